@@ -81,7 +81,7 @@ func look(in io.Reader, wanted string) (*content, error) {
 		// The last line may be incomplete.
 		c.sample = c.sample[:end]
 	}
-	c.macLines = !strings.Contains(c.sample, "\n") && strings.Contains(c.sample, "\r")
+	c.macLines = hasMacLines(c.sample)
 	return c, nil
 }
 
@@ -231,20 +231,41 @@ func (c *content) read(in io.Reader) (io.Reader, error) {
 	}
 	text := c.decode(in)
 	if c.macLines {
-		text = &macLines{text}
+		text = &macLines{Reader: text}
 	}
 	return text, nil
 }
 
-// macLines converts carriage returns to line feeds.
-type macLines struct{ io.Reader }
+// hasMacLines reports whether the first line ends with a carriage return alone. Such a text may
+// still have line feeds, in cells or at its end.
+func hasMacLines(sample string) bool {
+	quoted := false
+	for i, c := range sample {
+		if c == '"' {
+			quoted = !quoted
+		} else if !quoted && (c == '\r' || c == '\n') {
+			return !strings.HasPrefix(strings.TrimLeft(sample[i:], "\r"), "\n")
+		}
+	}
+	return !strings.Contains(sample, "\n")
+}
+
+// macLines converts carriage returns to line feeds. A line feed after one is the same line end.
+type macLines struct {
+	io.Reader
+	last byte
+}
 
 func (m *macLines) Read(p []byte) (int, error) {
 	n, err := m.Reader.Read(p)
-	for i, b := range p[:n] {
+	out := p[:0]
+	for _, b := range p[:n] {
 		if b == '\r' {
-			p[i] = '\n'
+			out = append(out, '\n')
+		} else if b != '\n' || m.last != '\r' {
+			out = append(out, b)
 		}
+		m.last = b
 	}
-	return n, err
+	return len(out), err
 }

@@ -11,6 +11,8 @@ import (
 	"unicode"
 
 	"golang.org/x/text/unicode/norm"
+
+	"github.com/ballastdb/ballast/cmd/ballast/internal/cells"
 )
 
 const (
@@ -19,6 +21,8 @@ const (
 	// shownNames is how many columns an error lists.
 	shownNames = 40
 )
+
+var delimiters = []rune{',', ';', '\t', '|'}
 
 var delimiterNames = map[rune]string{',': "commas", ';': "semicolons", '\t': "tabs", '|': "bars"}
 
@@ -39,7 +43,7 @@ func (t *Table) findDelimiter() (rune, error) {
 		return character[0], nil
 	}
 	best, most := ',', 0
-	for _, candidate := range []rune{',', ';', '\t', '|'} {
+	for _, candidate := range delimiters {
 		if score := agreement(t.content.sample, candidate); score > most {
 			best, most = candidate, score
 		}
@@ -121,11 +125,29 @@ func printable(text string) string {
 	return text
 }
 
-// FindHeader finds the line with all wanted column names, whatever is above it.
+// FindHeader finds the line with all wanted column names, below any titles.
 func (t *Table) FindHeader(ctx context.Context, wanted []string) error {
 	if len(t.options.Columns) > 0 {
 		return t.withoutHeader(ctx)
 	}
+	err := t.searchHeader(ctx, wanted)
+	var missing *MissingColumnError
+	if !errors.As(err, &missing) || t.workbook != nil || t.options.Delimiter != "" || len(wanted) < 2 {
+		return err
+	}
+	// Commas in names and numbers can outnumber the real delimiter.
+	likely := t.delimiter
+	for _, t.delimiter = range delimiters {
+		if t.delimiter != likely && t.searchHeader(ctx, wanted) == nil {
+			return nil
+		}
+	}
+	t.delimiter = likely
+	return err
+}
+
+func (t *Table) searchHeader(ctx context.Context, wanted []string) error {
+	var above Row
 	best := &MissingColumnError{}
 	most, seen := -1, 0
 	for row, err := range t.records(ctx) {
@@ -138,8 +160,9 @@ func (t *Table) FindHeader(ctx context.Context, wanted []string) error {
 		missing := slices.DeleteFunc(slices.Clone(wanted), func(name string) bool { return find(row.Cells, name) >= 0 })
 		if len(missing) == 0 {
 			t.header, t.headerLine = slices.Clone(row.Cells), row.Line
-			return t.ambiguous(wanted)
+			return errors.Join(t.ambiguous(wanted), t.refuseData(above, wanted))
 		}
+		above = Row{Line: row.Line, Cells: slices.Clone(row.Cells)}
 		// If several lines have equally many of the names, the one with the most texts is more
 		// likely to be the header. The others may be titles above it.
 		texts := 0
@@ -163,6 +186,27 @@ func (t *Table) FindHeader(ctx context.Context, wanted []string) error {
 		best.Sheets = t.workbook.others
 	}
 	return best
+}
+
+// refuseData refuses a row of data directly above the header, as in a file that was sorted with its
+// header. Unlike a title, it has a number and fills most of the wanted columns.
+func (t *Table) refuseData(above Row, wanted []string) error {
+	if t.fit(&above); above.Problem != "" || above.Line != t.headerLine-1 {
+		return nil
+	}
+	filled, number := 0, false
+	for _, name := range wanted {
+		if text := strings.TrimSpace(above.Cells[t.Column(name)]); text != "" {
+			_, point := cells.ReadNumber(text, cells.Point)
+			_, comma := cells.ReadNumber(text, cells.Comma)
+			filled, number = filled+1, number || point == nil || comma == nil
+		}
+	}
+	if !number || 2*filled <= len(wanted) {
+		return nil
+	}
+	return fmt.Errorf("line %d looks like data, but is above the header on line %d; move the header to the top, or ignore what is above it with --skip-lines %d",
+		above.Line, t.headerLine, above.Line)
 }
 
 // withoutHeader takes the column names from the options. If the first line has the same names, it

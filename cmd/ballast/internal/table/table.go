@@ -30,7 +30,7 @@ type Options struct {
 	// Encoding is a name such as windows-1252. Delimiter is one character or "tab".
 	Encoding  string `toml:"encoding,omitempty"`
 	Delimiter string `toml:"delimiter,omitempty"`
-	// Sheet is the name of a workbook's sheet; empty means the first.
+	// Sheet is the name of a workbook's sheet; empty means the first that is not hidden.
 	Sheet string `toml:"sheet,omitempty"`
 	// Columns are the column names, in order, of an input without a header.
 	Columns []string `toml:"columns,omitempty"`
@@ -47,6 +47,8 @@ type Row struct {
 	Cells []string
 	// Problem says why the row cannot be read. The following rows still can.
 	Problem string
+
+	long bool // it had more cells than the header, but those were empty
 }
 
 // Table is an open input. Call Close at the end.
@@ -165,6 +167,9 @@ func (t *Table) Guessed() bool { return t.content.guessed }
 
 // Form describes the recognised form in a few words.
 func (t *Table) Form() string {
+	if w := t.workbook; w != nil && len(w.others) > 0 {
+		return printable(fmt.Sprintf("Excel workbook, sheet %s; not read (--sheet): %s", w.sheet, strings.Join(w.others, ", ")))
+	}
 	if t.workbook != nil {
 		return "Excel workbook"
 	}
@@ -209,7 +214,7 @@ func (t *Table) Rows(ctx context.Context) iter.Seq2[Row, error] {
 func (t *Table) fit(row *Row) {
 	columns := len(t.header)
 	for len(row.Cells) > columns && row.Cells[len(row.Cells)-1] == "" {
-		row.Cells = row.Cells[:len(row.Cells)-1]
+		row.Cells, row.long = row.Cells[:len(row.Cells)-1], true
 	}
 	if len(row.Cells) != columns && t.workbook != nil {
 		// A sheet stores no cells after the last one with content.

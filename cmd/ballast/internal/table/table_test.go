@@ -132,7 +132,7 @@ func TestWorkbook(t *testing.T) {
 		t.Fatal(err)
 	}
 	rows, form, err := read(t, path, nil, Options{}, "id", "account", "amount", "date")
-	if err != nil || rows != "1|00123|19.99|46054.5|\n2|two lines|3000||\n" || form != "Excel workbook" {
+	if err != nil || rows != "1|00123|19.99|46054.5|\n2|two lines|3000||\n" || !strings.HasPrefix(form, "Excel workbook") {
 		t.Errorf("%q, %s, %v", rows, form, err)
 	}
 	if _, _, err := read(t, path, nil, Options{Sheet: "March"}, "id"); err == nil || !strings.Contains(err.Error(), "it has: Sheet1") {

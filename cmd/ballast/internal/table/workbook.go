@@ -33,7 +33,8 @@ func isWorkbook(file *os.File) bool {
 type workbook struct {
 	// dayZero is the day from which dates count. Workbooks from old Macs have another one.
 	dayZero time.Time
-	// others are the sheets that are not read.
+	// sheet is the sheet that is read, others are the rest.
+	sheet  string
 	others []string
 }
 
@@ -50,12 +51,16 @@ func (w *workbook) convert(ctx context.Context, file *os.File, sheet string) (_ 
 	case len(sheets) == 0:
 		return nil, errors.New("the workbook has no sheet")
 	case sheet == "":
-		sheet = sheets[0]
+		sheet = sheets[max(0, slices.IndexFunc(sheets, func(name string) bool {
+			visible, err := book.GetSheetVisible(name)
+			return visible && err == nil
+		}))]
 	case i < 0:
 		return nil, fmt.Errorf("the workbook has no sheet %q; it has: %s", sheet, strings.Join(sheets, ", "))
 	default:
 		sheet = sheets[i]
 	}
+	w.sheet = sheet
 	w.others = slices.DeleteFunc(slices.Clone(sheets), func(name string) bool { return name == sheet })
 	w.dayZero = time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC)
 	if props, err := book.GetWorkbookProps(); err != nil {
