@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -114,12 +115,40 @@ func (d *Dates) Read(text string, order Order, zone *time.Location) (time.Time, 
 	}
 	date := fmt.Sprintf("%04d-%02d-%02d", parts.year, month, day)
 	rest = strings.ToUpper(strings.Trim(strings.TrimLeft(rest, "T"), " ,"))
+	rest = plainOffset(rest)
 	for _, layout := range times {
 		if t, err := time.ParseInLocation("2006-01-02"+layout, date+" "+rest, zone); err == nil {
 			return known(text, t, zone)
 		}
 	}
 	return time.Time{}, notDate(text)
+}
+
+// Join returns one text for a date and a time of day that have a cell each.
+func (d *Dates) Join(date, clock string) string {
+	if clock == "" {
+		return date
+	}
+	if day, ok := d.count(date); ok {
+		date = day.Format(time.DateOnly)
+	}
+	if part, err := strconv.ParseFloat(clock, 64); err == nil && !d.DayZero.IsZero() && part >= 0 && part < 1 {
+		clock = d.DayZero.Add(time.Duration(min(math.Round(part*86400), 86399)) * time.Second).Format(time.TimeOnly)
+	}
+	return date + " " + clock
+}
+
+var looseOffset = regexp.MustCompile(`^(.+) (?:GMT|UTC)?([+-])(\d\d?)(?::?(\d\d))?$`)
+
+// plainOffset rewrites a zone such as GMT+2 as +0200. Go accepts that name, but reads it as UTC.
+func plainOffset(clock string) string {
+	if !strings.Contains(clock, " ") {
+		return clock
+	}
+	if m := looseOffset.FindStringSubmatch(clock); m != nil {
+		return fmt.Sprintf("%s %s%02s%02s", m[1], m[2], m[3], m[4])
+	}
+	return clock
 }
 
 // times are formats for the time of day, with and without a zone.
@@ -167,6 +196,9 @@ func splitDate(text string) (parts dateParts, rest string, ok bool) {
 	if len(text) >= 8 && strings.Trim(text[:8], "0123456789") == "" && (len(text) == 8 || text[8] == 'T' || text[8] == ' ') {
 		text = text[:4] + "-" + text[4:6] + "-" + text[6:]
 	}
+	if text != "" && !digit(rune(text[0])) {
+		return splitMonthFirst(text)
+	}
 	yearFirst := len(text) > 4 && strings.Trim(text[:4], "0123456789") == ""
 	a, separator, text := number(text)
 	if separator == "" || strings.Trim(separator, ".-/, ") != "" {
@@ -195,6 +227,14 @@ func splitDate(text string) (parts dateParts, rest string, ok bool) {
 	}
 	valid := parts.first >= 1 && parts.second >= 1 && min(parts.first, parts.second) <= 12 && max(parts.first, parts.second) <= 31
 	return parts, after + end, valid && parts.year >= 100
+}
+
+// splitMonthFirst splits a date such as Nov 2, 2026 off the start of a text.
+func splitMonthFirst(text string) (parts dateParts, rest string, ok bool) {
+	month, rest, named := monthName(text)
+	day, _, rest := number(strings.TrimLeft(rest, ".-/ "))
+	year, _, rest := number(rest)
+	return dateParts{first: day, second: int(month), year: year, ordered: true}, rest, named && day >= 1 && day <= 31 && year >= 1000
 }
 
 // century completes a year of two digits. Up to 68 it is in this century.

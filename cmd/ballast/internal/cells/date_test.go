@@ -34,6 +34,13 @@ func TestReadDate(t *testing.T) {
 		{"02-nov-26", AnyOrder, time.UTC, "2026-11-02T00:00:00Z"},
 		{"18.06.2026 07:47:30 CEST", DayFirst, berlin, "2026-06-18T05:47:30Z"},
 		{"18.06.2026 07:47:30 CEST", DayFirst, time.UTC, ""},
+		{"Nov 2, 2026", DayFirst, time.UTC, "2026-11-02T00:00:00Z"},
+		{"November 2, 2026 3:04 PM", AnyOrder, time.UTC, "2026-11-02T15:04:00Z"},
+		{"November 2026", AnyOrder, time.UTC, ""},
+		{"Nov 2 15:04:05", AnyOrder, time.UTC, ""},
+		{"2026-06-18 07:47:30 GMT+2", AnyOrder, time.UTC, "2026-06-18T05:47:30Z"},
+		{"2026-06-18 07:47:30 +02", AnyOrder, time.UTC, "2026-06-18T05:47:30Z"},
+		{"2026-06-18 07:47 UTC-03:30", AnyOrder, time.UTC, "2026-06-18T11:17:00Z"},
 		{"1700000000", AnyOrder, time.UTC, "2023-11-14T22:13:20Z"},
 		{"31.02.2026", DayFirst, time.UTC, ""},
 		{"13/13/2026", DayFirst, time.UTC, ""},
@@ -51,6 +58,15 @@ func TestReadDate(t *testing.T) {
 	}
 	if got, err := (&Dates{DayZero: time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC)}).Read("46054.5", AnyOrder, time.UTC); err != nil || got.Format(time.DateTime) != "2026-02-01 12:00:00" {
 		t.Errorf("a spreadsheet's date: %v, %v", got, err)
+	}
+}
+
+func TestDateAndTimeInTwoCellsOfASheet(t *testing.T) {
+	d := Dates{DayZero: time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC)}
+	for _, c := range [][2]string{{"46054", "0.5"}, {"46054", "12:00"}, {"01.02.2026", "0.5"}, {"46054.5", ""}} {
+		if got, err := d.Read(d.Join(c[0], c[1]), DayFirst, time.UTC); err != nil || got.Format(time.DateTime) != "2026-02-01 12:00:00" {
+			t.Errorf("%q: %v, %v", c, got, err)
+		}
 	}
 }
 
