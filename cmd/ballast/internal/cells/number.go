@@ -10,6 +10,7 @@ import (
 	"strings"
 	"unicode"
 
+	"golang.org/x/text/currency"
 	"golang.org/x/text/width"
 )
 
@@ -128,6 +129,18 @@ type Number struct {
 	Currency string
 }
 
+// Fits reports whether the number can be an amount of the asset. A sign that several currencies
+// share, such as $, fits those and every asset that is not a currency.
+func (n Number) Fits(asset string) bool {
+	if !sharedSign(n.Currency) {
+		return len(n.Currency) != len(asset) || strings.EqualFold(n.Currency, asset)
+	}
+	unit, err := currency.ParseISO(asset)
+	return err != nil || strings.Contains(fmt.Sprint(currency.NarrowSymbol(unit)), n.Currency)
+}
+
+func sharedSign(sign string) bool { return sign == "$" || sign == "¥" || sign == "kr" }
+
 // ReadNumber parses a cell in a notation.
 func ReadNumber(text string, notation Notation) (Number, error) {
 	if plain(text) && notation != Comma { // nearly all cells are
@@ -169,7 +182,7 @@ type body struct {
 	currency string
 }
 
-var signs = map[string]string{"€": "EUR", "£": "GBP", "₹": "INR", "₽": "RUB", "₺": "TRY", "₴": "UAH", "₩": "KRW", "zł": "PLN", "Kč": "CZK", "Ft": "HUF", "$": "", "¥": "", "kr": "", "US$": "USD", "A$": "AUD", "C$": "CAD", "R$": "BRL"}
+var signs = map[string]string{"€": "EUR", "£": "GBP", "₹": "INR", "₽": "RUB", "₺": "TRY", "₴": "UAH", "₩": "KRW", "zł": "PLN", "Kč": "CZK", "Ft": "HUF", "$": "$", "¥": "¥", "kr": "kr", "kr.": "kr", "US$": "USD", "A$": "AUD", "C$": "CAD", "R$": "BRL"}
 
 // strip removes the sign, brackets, currency, blanks and apostrophes.
 func strip(text string) (b body, err error) {
@@ -186,7 +199,7 @@ func strip(text string) (b body, err error) {
 	if first < 0 {
 		return fail()
 	}
-	if first > 0 && (rest[first-1] == '.' || rest[first-1] == ',') { // .50
+	if first > 0 && (rest[first-1] == '.' || rest[first-1] == ',') && !strings.HasSuffix(rest[:first], "kr.") { // .50
 		first--
 	}
 	for _, around := range []string{rest[:first], rest[last+1:]} {
@@ -214,7 +227,7 @@ func strip(text string) (b body, err error) {
 			continue
 		}
 		code, known := signs[unsigned]
-		if !known && (len(unsigned) != 3 || strings.ToUpper(unsigned) != unsigned || strings.ContainsFunc(unsigned, func(r rune) bool { return r < 'A' || r > 'Z' })) || b.currency != "" {
+		if !known && (len(unsigned) != 3 || strings.ToUpper(unsigned) != unsigned || strings.ContainsFunc(unsigned, func(r rune) bool { return r < 'A' || r > 'Z' })) || b.currency != "" && !sharedSign(b.currency) {
 			return fail()
 		}
 		if !known {

@@ -34,6 +34,9 @@ func TestReadNumber(t *testing.T) {
 		{"€ 12,00", Comma, "12.00"},
 		{"-$1,234.50", Point, "-1234.50"},
 		{"12.00 EUR", Point, "12.00"},
+		{"kr.50", Point, "50"},
+		{"1.250,00 kr.", Comma, "1250.00"},
+		{"$.50", Point, "0.50"},
 		{"6.0E-7", Point, "0.00000060"},
 		{"12.5E-1", Point, "1.25"},
 		{"1.23457E+15", Point, ""},
@@ -69,9 +72,21 @@ func TestReadNumber(t *testing.T) {
 			t.Errorf("%q as %d: %q, %v, want %q", c.text, c.notation, got.Decimal, err, c.want)
 		}
 	}
-	for text, want := range map[string]string{"€5": "EUR", "5 USD": "USD", "$5": "", "5": ""} {
+	for text, want := range map[string]string{"€5": "EUR", "5 USD": "USD", "$5": "$", "5": ""} {
 		if got, err := ReadNumber(text, Point); err != nil || got.Currency != want {
 			t.Errorf("%q: %+v, %v", text, got, err)
+		}
+	}
+}
+
+func TestCurrencyFitsTheAsset(t *testing.T) {
+	for text, want := range map[string]bool{
+		"$5 USD": true, "$5 MXN": true, "$5 EUR": false, "$5 credits": true, "$5 PTS": true, "5kr SEK": true, "5kr usd": false,
+		"¥5 JPY": true, "¥5 CNY": true, "¥5 EUR": false, "€5 eur": true, "€5 USD": false, "5 EUR": true,
+	} {
+		cell, asset, _ := strings.Cut(text, " ")
+		if number, err := ReadNumber(cell, Point); err != nil || number.Fits(asset) != want {
+			t.Errorf("%s: %v, want %t", text, err, want)
 		}
 	}
 }

@@ -13,6 +13,9 @@ var sumLabels = []string{
 
 // SumLabel reports whether a cell is the label of a sum, such as "Total:".
 func SumLabel(text string) bool {
+	if strings.ContainsFunc(text, digit) { // nearly all ids and dates do
+		return false
+	}
 	return slices.Contains(sumLabels, strings.ToLower(strings.TrimFunc(Name(text), func(r rune) bool { return r == ':' || r == '*' || blank(r) })))
 }
 
@@ -31,7 +34,7 @@ func (s *Sums) Repeats(amounts [3]int64, labelled func() bool) bool {
 		return true
 	}
 	for i, amount := range amounts {
-		s.above[i] += amount // a sum beyond 64 bits cannot be in a cell either
+		s.above[i] += amount // beyond 64 bits, only the last 64 are compared
 	}
 	return false
 }

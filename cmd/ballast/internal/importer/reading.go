@@ -5,6 +5,7 @@ import (
 	"errors"
 	"hash/maphash"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cells"
@@ -32,6 +33,8 @@ type reading struct {
 	kinds                   map[string]bool // words that were seen; true: a credit
 	copies                  *notes          // numbers of repeated rows, from 2
 	sums                    cells.Sums
+	hadText                 bool     // the last row had more than amounts
+	unsignedDebit           int      // line of the first debit without a minus; 0: none
 	cells                   []string // reused
 }
 
@@ -105,7 +108,7 @@ func (r *reading) findColumns(ctx context.Context) error {
 
 // decide reads all cells with numbers and dates, if the flags do not say how they are written.
 func (r *reading) decide(ctx context.Context) error {
-	if r.notation != cells.Undecided && (r.time < 0 || r.order != cells.AnyOrder) && !r.IDFromRow {
+	if r.notation != cells.Undecided && (r.time < 0 || r.order != cells.AnyOrder) && !r.IDFromRow && r.kind < 0 && r.debit < 0 {
 		return nil
 	}
 	numbers := cells.Numbers{Scale: r.scale}
@@ -123,6 +126,7 @@ func (r *reading) decide(ctx context.Context) error {
 				numbers.See(line.Cells[column], line.Line)
 			}
 		}
+		r.seeDebit(line)
 		if r.time >= 0 {
 			r.dates.See(line.Cells[r.time], line.Line)
 		}
@@ -143,6 +147,29 @@ func (r *reading) decide(ctx context.Context) error {
 		return &UsageError{Problem: err.Error()}
 	}
 	return contents.repeated(func(_, line, nth int) error { return r.copies.put(line, nth) })
+}
+
+// seeDebit records the first debit without a minus. The notation need not be known for that.
+func (r *reading) seeDebit(line table.Row) {
+	if r.unsignedDebit > 0 {
+		return
+	}
+	text := cell(line.Cells, r.debit)
+	if r.kind >= 0 {
+		if credit, err := r.isCredit(cells.Name(line.Cells[r.kind])); err == nil && !credit {
+			text = cell(line.Cells, r.amount)
+		}
+	}
+	if text == "" || r.leftOut(line.Cells) {
+		return
+	}
+	number, err := cells.ReadNumber(text, cells.Point)
+	if err != nil {
+		number, err = cells.ReadNumber(text, cells.Comma)
+	}
+	if err == nil && !isZero(number.Decimal) && !strings.HasPrefix(number.Decimal, "-") {
+		r.unsignedDebit = line.Line
+	}
 }
 
 // close ends the reading. An error means that rows may have been misread.

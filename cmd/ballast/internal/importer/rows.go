@@ -54,9 +54,6 @@ func (r *reading) content(row []string) string {
 
 // parse interprets one row. It returns errZero, errLeftOut, errSums, or what is wrong with the row.
 func (r *reading) parse(line table.Row, out *row) error {
-	if line.Problem == "" && r.repeatsSums(line.Cells) {
-		return errSums
-	}
 	if err := r.usable(line); err != nil {
 		return err
 	}
@@ -75,41 +72,59 @@ func (r *reading) usable(line table.Row) error {
 	if line.Problem != "" {
 		return errors.New(line.Problem)
 	}
-	for _, l := range r.leaveOut {
-		text := strings.TrimSpace(line.Cells[l.column])
-		if slices.ContainsFunc(l.values, func(value string) bool { return strings.EqualFold(value, text) }) {
-			return errLeftOut
+	labelled, bare := r.looksLikeSums(line.Cells)
+	switch {
+	case r.repeatsSums(line.Cells, labelled || bare):
+		return errSums
+	case r.leftOut(line.Cells):
+		return errLeftOut
+	case labelled && r.account < 0: // otherwise the check of accounts decides
+		return errors.New("it looks like a total, but is not the sum of the rows above (--leave-out COLUMN=VALUE leaves it out; with an --id or a --time it counts)")
+	}
+	return errors.Join(r.table.CheckSplit(line, r.amount), r.table.CheckSplit(line, r.credit), r.table.CheckSplit(line, r.debit))
+}
+
+func (r *reading) leftOut(row []string) bool {
+	return slices.ContainsFunc(r.leaveOut, func(l leaveOut) bool {
+		text := cell(row, l.column)
+		return slices.ContainsFunc(l.values, func(value string) bool { return strings.EqualFold(value, text) })
+	})
+}
+
+// looksLikeSums reports whether a row has a label such as "Total", or only amounts while the row
+// above had text. Call it once for each row, in order.
+func (r *reading) looksLikeSums(row []string) (labelled, bare bool) {
+	textAbove := r.hadText
+	r.hadText = true
+	for _, column := range [...]int{r.id, r.account, r.time} { // a real row has these
+		if text := cell(row, column); text != "" && !cells.SumLabel(text) {
+			return false, false
 		}
 	}
-	return nil
+	r.hadText = false
+	for i, text := range row {
+		if i != r.amount && i != r.credit && i != r.debit && strings.TrimSpace(text) != "" {
+			r.hadText, labelled = true, labelled || cells.SumLabel(text)
+		}
+	}
+	return labelled, textAbove && !r.hadText
 }
 
 // repeatsSums reports whether a row has the sums of the columns, as people add them below a table.
-func (r *reading) repeatsSums(row []string) bool {
+func (r *reading) repeatsSums(row []string, likely bool) bool {
 	var amounts [3]int64
 	for i, column := range [...]int{r.amount, r.credit, r.debit} {
-		var err error
-		if amounts[i], err = r.optional(cell(row, column)); err != nil {
+		decimal, err := r.optional(cell(row, column))
+		if err == nil && r.Total {
+			amounts[i], err = wrapped(decimal)
+		} else if err == nil && decimal != "0" {
+			amounts[i], err = amount.Parse(decimal, r.scale)
+		}
+		if err != nil {
 			return false
 		}
 	}
-	return r.sums.Repeats(amounts, func() bool {
-		for _, column := range []int{r.id, r.account, r.time} { // a real row has these
-			if text := cell(row, column); text != "" && !cells.SumLabel(text) {
-				return false
-			}
-		}
-		texts := 0
-		for i, text := range row {
-			if cells.SumLabel(text) {
-				return true
-			}
-			if i != r.amount && i != r.credit && i != r.debit && strings.TrimSpace(text) != "" {
-				texts++
-			}
-		}
-		return texts == 0
-	})
+	return r.sums.Repeats(amounts, func() bool { return likely })
 }
 
 func (r *reading) parseNames(row []string, out *row) error {
@@ -150,60 +165,78 @@ func (r *reading) contentID(content string, nth int) string {
 	return id
 }
 
-// parseAmount returns how much moves, and in which direction.
-func (r *reading) parseAmount(row []string, out *row) (err error) {
-	text := cell(row, r.amount)
-	switch {
-	case r.twoColumns():
-		if text, out.credit, err = r.either(cell(row, r.credit), cell(row, r.debit)); err != nil {
-			return err
-		}
-	case r.kind >= 0:
-		if out.credit, err = r.isCredit(cells.Name(row[r.kind])); err != nil {
-			return err
-		}
-	default:
-		out.credit = r.KindIs != "debit"
+// parseAmount sets how much moves, and in which direction.
+func (r *reading) parseAmount(row []string, out *row) error {
+	decimal, credit, err := r.moved(row, out.line)
+	if err != nil {
+		return err
 	}
-	if text == "" {
-		return errors.New("it has no amount")
-	}
-	if out.units, err = r.units(text); err != nil {
+	out.credit = credit
+	if out.units, err = amount.Parse(decimal, r.scale); err != nil {
 		return fmt.Errorf("amount: %w", err)
-	}
-	if out.units < 0 {
-		switch {
-		case r.Signed:
-			out.credit, out.units = !out.credit, -out.units
-		case !out.credit && r.KindIs == "": // a debit of -5.00 means 5.00
-			out.units = -out.units
-		}
-	}
-	switch {
-	case out.units == 0:
-		return errZero
-	case out.units < 0:
-		return fmt.Errorf("amount %.40q: it must be positive; the kind says which way it goes (--signed: the sign does)", text)
 	}
 	return nil
 }
 
+// moved returns a row's amount without a sign, and its direction.
+func (r *reading) moved(row []string, line int) (decimal string, credit bool, err error) {
+	if decimal, credit, err = r.written(row); err != nil {
+		return "", false, err
+	}
+	decimal, negative := strings.CutPrefix(decimal, "-")
+	switch {
+	case !negative:
+	case r.Signed:
+		credit = !credit
+	case credit || r.KindIs != "":
+		err = fmt.Errorf("amount %.40q: it must be positive; the kind says which way it goes (--signed: the sign does)", "-"+decimal)
+	case r.unsignedDebit > 0: // a debit of -5.00 means 5.00 only if all debits are written so
+		err = fmt.Errorf("the debit on line %d has a minus and that on line %d has none; if one gives money back, write it as a credit", line, r.unsignedDebit)
+	}
+	return decimal, credit, err
+}
+
+// written returns a row's amount with its sign, and the direction that its kind or column says.
+func (r *reading) written(row []string) (decimal string, credit bool, err error) {
+	if r.twoColumns() {
+		return r.either(cell(row, r.credit), cell(row, r.debit))
+	}
+	credit = r.KindIs != "debit"
+	if r.kind >= 0 {
+		if credit, err = r.isCredit(cells.Name(row[r.kind])); err != nil {
+			return "", false, err
+		}
+	}
+	text := cell(row, r.amount)
+	if text == "" {
+		return "", false, errors.New("it has no amount")
+	}
+	if decimal, err = r.decimal(text); err != nil {
+		return "", false, fmt.Errorf("amount: %w", err)
+	}
+	if isZero(decimal) {
+		return "", false, errZero
+	}
+	return decimal, credit, nil
+}
+
+func isZero(decimal string) bool { return strings.Trim(decimal, "-0.") == "" }
+
 // either returns the amount from the one of two columns that has one.
-func (r *reading) either(credit, debit string) (text string, isCredit bool, err error) {
+func (r *reading) either(credit, debit string) (decimal string, isCredit bool, err error) {
 	in, inErr := r.optional(credit)
 	out, outErr := r.optional(debit)
 	switch err := errors.Join(inErr, outErr); {
 	case err != nil:
 		return "", false, fmt.Errorf("amount: %w", err)
-	case in != 0 && out != 0:
-		return "", false, fmt.Errorf("it has a credit (%.40q) and a debit (%.40q)", credit, debit)
-	case in == 0 && out == 0:
+	case isZero(in) && isZero(out):
 		return "", false, errZero
+	case isZero(in):
+		return out, false, nil
+	case isZero(out):
+		return in, true, nil
 	}
-	if in != 0 {
-		return credit, true, nil
-	}
-	return debit, false, nil
+	return "", false, fmt.Errorf("it has a credit (%.40q) and a debit (%.40q)", credit, debit)
 }
 
 func (r *reading) isCredit(word string) (bool, error) {
@@ -225,11 +258,12 @@ func cell(row []string, column int) string {
 	return strings.TrimSpace(row[column])
 }
 
-func (r *reading) optional(text string) (int64, error) {
-	if text == "" {
-		return 0, nil
+// optional parses a number that may be missing. Accounting formats write a dash for 0.
+func (r *reading) optional(text string) (string, error) {
+	if text == "" || text == "-" || text == "–" {
+		return "0", nil
 	}
-	return r.units(text)
+	return r.decimal(text)
 }
 
 // units parses an amount of the ledger's asset.
@@ -243,8 +277,8 @@ func (r *reading) units(text string) (int64, error) {
 
 // decimal parses a number, and refuses one in another currency.
 func (r *reading) decimal(text string) (string, error) {
-	number, err := cells.ReadNumber(text, r.notation)
-	if err == nil && number.Currency != "" && len(r.asset) == len(number.Currency) && !strings.EqualFold(number.Currency, r.asset) {
+	number, err := r.table.Number(text, r.notation)
+	if err == nil && !number.Fits(r.asset) {
 		err = fmt.Errorf("%.40q is in %s, the ledger counts %s", text, number.Currency, r.asset)
 	}
 	return number.Decimal, err
@@ -255,9 +289,7 @@ func (r *reading) parseRest(row []string, out *row) error {
 		return fmt.Errorf("its currency is %.20q, the ledger counts %s", currency, r.asset)
 	}
 	if text := cell(row, r.time); text != "" {
-		if r.timeOfDay >= 0 {
-			text += " " + cell(row, r.timeOfDay)
-		}
+		text = r.dates.Join(text, cell(row, r.timeOfDay))
 		at, err := r.dates.Read(text, r.order, r.zone)
 		if err != nil {
 			return fmt.Errorf("time %.80q: %w", text, err)

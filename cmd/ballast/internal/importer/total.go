@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"math"
 	"math/big"
 	"strings"
 
@@ -41,24 +42,13 @@ func (t *totals) add(r *reading, line table.Row) error {
 	if err := r.parseRest(cells, &parsed); err != nil {
 		return err
 	}
-	text := cell(cells, r.amount)
-	decimal, err := r.decimal(text)
+	decimal, credit, err := r.moved(cells, line.Line)
 	if err != nil {
-		return fmt.Errorf("amount: %w", err)
+		return err
 	}
-	whole, decimals, _ := strings.Cut(decimal, ".")
-	if len(decimals) > totalPlaces {
-		return fmt.Errorf("amount %.80q: it has more than %d places", text, totalPlaces)
-	}
-	units, ok := new(big.Int).SetString(whole+decimals+strings.Repeat("0", totalPlaces-len(decimals)), 10)
-	if !ok {
-		return fmt.Errorf("amount %.80q is not a number", text)
-	}
-	credit := r.KindIs != "debit"
-	if r.kind >= 0 {
-		if credit, err = r.isCredit(cell(cells, r.kind)); err != nil {
-			return err
-		}
+	units, err := exact(decimal)
+	if err != nil {
+		return err
 	}
 	if !credit {
 		units.Neg(units)
@@ -76,6 +66,31 @@ func (t *totals) add(r *reading, line table.Row) error {
 		sum.digest[i] += binary.BigEndian.Uint64(digest[8*i:])
 	}
 	return nil
+}
+
+// exact returns a decimal as a whole number at totalPlaces.
+func exact(decimal string) (*big.Int, error) {
+	whole, decimals, _ := strings.Cut(decimal, ".")
+	if len(decimals) > totalPlaces {
+		return nil, fmt.Errorf("amount %.80q: it has more than %d places", decimal, totalPlaces)
+	}
+	units, ok := new(big.Int).SetString(whole+decimals+strings.Repeat("0", totalPlaces-len(decimals)), 10)
+	if !ok {
+		return nil, fmt.Errorf("amount %.80q is not a number", decimal)
+	}
+	return units, nil
+}
+
+// wrapped returns the last 64 bits of an exact amount. They are enough to recognise a sum.
+func wrapped(decimal string) (int64, error) {
+	if isZero(decimal) {
+		return 0, nil
+	}
+	units, err := exact(decimal)
+	if err != nil {
+		return 0, err
+	}
+	return int64(units.And(units, new(big.Int).SetUint64(math.MaxUint64)).Uint64()), nil
 }
 
 // rows passes on one movement for each account whose sum is not zero.

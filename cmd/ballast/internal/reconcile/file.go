@@ -66,7 +66,7 @@ func (f *File) Rows(ctx context.Context) iter.Seq2[Row, error] {
 			if err == nil {
 				row.Account = cells.Name(line.Cells[account])
 				row.Balance = line.Cells[balance]
-				if number, failed := cells.ReadNumber(row.Balance, notation); failed == nil {
+				if number, failed := in.Number(row.Balance, notation); failed == nil {
 					row.Balance = number.Decimal
 				} else if row.Account != "" {
 					row.Problem = fmt.Sprintf("account %q: the balance: %v", row.Account, failed)
