@@ -61,7 +61,7 @@ func newImportCommand(a *app) *cobra.Command {
 	flags.StringVar(&options.StateFile, "state", "", "state `file` (default: FILE.import)")
 	cmd.AddCommand(newImportRedisCommand(a))
 	markRare(flags, "docs/import.md", "report", "save-map", "attempt", "columns", "credit", "credit-is", "currency", "day-first", "debit", "debit-is", "decimal-comma", "decimal-point", "delimiter",
-		"encoding", "expect", "floor", "id-from-row", "id-prefix", "leave-out", "month-first", "rate", "reference", "sheet", "signed", "skip-bad", "skip-lines", "state", "time",
+		"encoding", "expect", "floor", "id-from-row", "id-prefix", "id-without", "leave-out", "month-first", "rate", "reference", "sheet", "signed", "skip-bad", "skip-lines", "state", "time",
 		"time-of-day", "timezone", "to-account", "tolerance", "total")
 	return cmd
 }

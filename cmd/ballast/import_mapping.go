@@ -23,6 +23,7 @@ func addTableFlags(flags *pflag.FlagSet, o *table.Options) {
 func addMappingFlags(flags *pflag.FlagSet, m *importer.Mapping) {
 	flags.StringVar(&m.ID, "id", m.ID, "`column` of the row's unique id")
 	flags.BoolVar(&m.IDFromRow, "id-from-row", false, "make ids of the rows' content; equal rows are numbered")
+	flags.StringSliceVar(&m.IDWithout, "id-without", nil, "`columns` that --id-from-row ignores, such as a row number")
 	flags.StringVar(&m.Account, "account", m.Account, "`column` of the account")
 	flags.StringVar(&m.ToAccount, "to-account", "", "one `account` for the whole file")
 	flags.StringVar(&m.Amount, "amount", m.Amount, "`column` of the amount")
@@ -103,6 +104,9 @@ func (f *importFiles) mapping(flags *pflag.FlagSet, m *importer.Mapping) error {
 			return err
 		}
 	}
+	if err := preferColumns(flags, m); err != nil {
+		return err
+	}
 	for _, rule := range f.leaveOut {
 		column, values, found := strings.Cut(rule, "=")
 		if !found {
@@ -115,6 +119,32 @@ func (f *importFiles) mapping(flags *pflag.FlagSet, m *importer.Mapping) error {
 	}
 	if f.mapTo != "" {
 		return m.Save(f.mapTo)
+	}
+	return nil
+}
+
+// preferColumns ensures that a column named by a flag is read. It clears the settings of --map that
+// take the column's place, and refuses flags that do.
+func preferColumns(flags *pflag.FlagSet, m *importer.Mapping) error {
+	for _, c := range []struct {
+		column, instead string
+		set             bool
+		unset           func()
+	}{
+		{"id", "id-from-row", m.IDFromRow, func() { m.IDFromRow = false }},
+		{"account", "to-account", m.ToAccount != "", func() { m.ToAccount = "" }},
+		{"kind", "kind-is", m.KindIs != "", func() { m.KindIs = "" }},
+		{"kind", "signed", m.Signed, func() { m.Signed = false }},
+		{"amount", "credit", m.Credit != "", func() { m.Credit = "" }},
+		{"amount", "debit", m.Debit != "", func() { m.Debit = "" }},
+	} {
+		if !c.set || !flags.Changed(c.column) {
+			continue
+		}
+		if flags.Changed(c.instead) {
+			return usagef("give --%s or --%s, not both", c.column, c.instead)
+		}
+		c.unset()
 	}
 	return nil
 }

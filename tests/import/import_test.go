@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 )
@@ -50,6 +51,36 @@ func TestRealTransactionsWithTheLeaderKilledTwice(t *testing.T) {
 	c.stop()
 	c = c.startAgain()
 	checkBalances(t, c, filepath.Join(data, "final_balances.csv"))
+}
+
+func TestFlagsReportsAndExitCodes(t *testing.T) {
+	c := startDev(t, "--nodes", "1")
+	c.must("ledger", "create", "eur", "--asset", "EUR", "--scale", "2")
+	file, mapping := filepath.Join(t.TempDir(), "rows.csv"), filepath.Join(t.TempDir(), "map.toml")
+	for _, step := range []struct {
+		rows, flags string
+		code        int
+		says        string
+	}{
+		{"1,a,Credit,5", "", 0, "a gets 5.00"},
+		{"1,a,Credit,5", "", 0, "ALREADY APPLIED"},
+		{"2,a,debit,9", "", 1, "REFUSED"},
+		{"3,a,credit,1\n4,a,gift,1", "--skip-bad", 1, "1 row skipped"},
+		{strings.Repeat("x", 255) + ",a,credit,1", "", 0, "a gets 1.00"},
+		{"5,a,debit,1", "--dry-run --to-account shop --kind-is credit --save-map " + mapping, 0, "shop gets 1.00"},
+		{"5,a,debit,1", "--dry-run --account account --kind kind --map " + mapping, 0, "a pays 1.00"},
+		{"5,a,debit,1", "--kind kind --signed", 2, "give --kind or --signed, not both"},
+		{"5,a,debit,1", "--account account --to-account shop", 2, "not both"},
+	} {
+		if err := os.WriteFile(file, []byte("id,account,kind,amount\n"+step.rows), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		run := c.begin(append([]string{"import", file, "--ledger", "eur", "--create-accounts"}, strings.Fields(step.flags)...)...)
+		code := run.exit()
+		if said := run.out.String() + run.err.String(); code != step.code || !strings.Contains(said, step.says) {
+			t.Errorf("%.20q %s: exit %d, want %d and %q:\n%s", step.rows, step.flags, code, step.code, step.says, said)
+		}
+	}
 }
 
 // killLeader kills the leader's process as kill -9 does; ballast dev starts it again.

@@ -101,7 +101,7 @@ func (r *run) check(ctx context.Context, t *table.Table) (*plan, error) {
 }
 
 func (p *plan) read(ctx context.Context, t *table.Table, how *reading) error {
-	sums := &totals{accounts: map[string]*total{}}
+	sums := &totals{accounts: map[string]*total{}, parts: p.movements}
 	for line, err := range t.Rows(ctx) {
 		if err != nil {
 			return err

@@ -60,17 +60,20 @@ func (r *run) noteEarlier(ctx context.Context) (err error) {
 			return err
 		}
 	}
+	if lasting && (r.Total || known.fileChanged) {
+		look.before = r.newest
+	}
 	first := r.plan.summary.From
-	if (r.DryRun || lasting) && !first.IsZero() {
+	if (r.DryRun || lasting) && !first.IsZero() && !r.Total {
 		look.since = first.Add(-aheadOfTime).UnixNano()
 	}
 	found := 0
-	if look.before > 0 && (!lasting || !first.IsZero()) {
+	if look.before > 0 && (!lasting || !first.IsZero() || r.Total) {
 		if found, err = look.find(ctx); err != nil {
 			return err
 		}
 	}
-	if r.DryRun {
+	if r.DryRun || r.plan.question != "" {
 		return nil
 	}
 	if lasting {
@@ -142,7 +145,10 @@ func (e *earlier) find(ctx context.Context) (count int, err error) {
 	})
 	e.plan.summary.AppliedBefore = int64(count)
 	e.plan.summary.AppliedBeforeLines = append(e.plan.summary.AppliedBeforeLines, e.plan.earlier.ranges(shownRanges)...)
-	if same > 0 {
+	if same > 0 && e.Total {
+		e.plan.question = fmt.Sprintf("the account on line %d has rows that an earlier --total included, and they would count again. "+
+			"Import only the new rows; if equal rows are new usage, give each file its own --id-prefix", first)
+	} else if same > 0 {
 		e.plan.summary.warn("possible duplicates: %s, the first on line %d, with the account, amount and time of an entry that has another id", render.Count(same, "row", "rows"), first)
 	}
 	return count, err
@@ -205,6 +211,9 @@ func (e *earlier) note(account string, entries []*ballastv1.Entry, last bool) er
 	for _, entry := range entries {
 		credited := entry.GetCreditAccount() == account
 		same := movement(account, credited, entry.GetAmount(), entry.GetEventTime())
+		if e.Total {
+			same = partKey(account, entry.GetOperationId())
+		}
 		if err := e.ids.add(entry.GetOperationId(), 0); err != nil {
 			return err
 		}

@@ -26,6 +26,9 @@ type Mapping struct {
 	// numbers equal rows.
 	ID        string `toml:"id,omitempty"`
 	IDFromRow bool   `toml:"id_from_row,omitempty"`
+	// IDWithout are columns that IDFromRow ignores, such as a row number that each export starts
+	// anew.
+	IDWithout []string `toml:"id_without,omitempty"`
 	// Account is the column of the account. ToAccount is a single account for the whole file
 	// instead.
 	Account   string `toml:"account,omitempty"`
@@ -44,7 +47,7 @@ type Mapping struct {
 	// Credit and Debit are two columns of amounts, instead of Amount and Kind.
 	Credit string `toml:"credit,omitempty"`
 	Debit  string `toml:"debit,omitempty"`
-	// Total moves one amount for each account and direction: the sum of its rows, rounded once to
+	// Total moves one amount for each account: the sum of its rows, rounded once to
 	// the ledger's decimal places.
 	Total bool `toml:"total,omitempty"`
 
@@ -149,6 +152,9 @@ func (m Mapping) columns() (names []string) {
 	add(!m.twoColumns(), m.Amount)
 	for _, name := range []string{m.Credit, m.Debit, m.Time, m.TimeOfDay, m.Expect, m.Reference, m.Currency} {
 		add(true, name)
+	}
+	for _, name := range m.IDWithout {
+		add(m.IDFromRow, name)
 	}
 	for name := range m.LeaveOut {
 		add(true, name)

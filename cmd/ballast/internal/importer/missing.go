@@ -2,6 +2,7 @@ package importer
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/ballastdb/ballast/cmd/ballast/internal/table"
 )
@@ -39,6 +40,9 @@ func (m Mapping) flagFor(column string) string {
 		if c.column == column {
 			return c.flag
 		}
+	}
+	if slices.Contains(m.IDWithout, column) {
+		return "--id-without or id_without of the mapping names it; correct the name there"
 	}
 	return "--leave-out or [leave_out] of the mapping names it; correct the name there"
 }

@@ -28,6 +28,7 @@ type reading struct {
 	time, timeOfDay, expect, reference       int
 	currency                                 int
 	leaveOut                                 []leaveOut
+	idWithout                                []int
 
 	creditWords, debitWords []string
 	kinds                   map[string]bool // words that were seen; true: a credit
@@ -100,6 +101,11 @@ func (r *reading) findColumns(ctx context.Context) error {
 	r.credit, r.debit = find(true, r.Credit), find(true, r.Debit)
 	r.time, r.timeOfDay = find(true, r.Time), find(true, r.TimeOfDay)
 	r.expect, r.reference, r.currency = find(true, r.Expect), find(true, r.Reference), find(true, r.Currency)
+	for _, name := range append([]string{r.Expect}, r.IDWithout...) {
+		if column := find(true, name); column >= 0 {
+			r.idWithout = append(r.idWithout, column)
+		}
+	}
 	for name, values := range r.LeaveOut {
 		r.leaveOut = append(r.leaveOut, leaveOut{r.table.Column(name), values})
 	}

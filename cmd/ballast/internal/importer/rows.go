@@ -43,11 +43,11 @@ var (
 )
 
 // content returns what makes two rows equal: all cells except the balance after the row, which
-// differs between equal rows.
+// differs between equal rows, and those of IDWithout.
 func (r *reading) content(row []string) string {
 	r.cells = append(r.cells[:0], row...)
-	if r.expect >= 0 {
-		r.cells[r.expect] = ""
+	for _, column := range r.idWithout {
+		r.cells[column] = ""
 	}
 	return strings.Join(r.cells, "\x1F")
 }

@@ -52,9 +52,9 @@ func TestShippedMappings(t *testing.T) {
 			"EUR", 2, "cus_a 9900",
 		},
 		"paypal-de": {
-			`"Datum","Uhrzeit","Zeitzone","Name","Währung","Brutto","Absender E-Mail-Adresse","Transaktionscode"` + "\n" +
-				`"18.06.2026","07:47:30","CEST","Muster GmbH","EUR","1.100,00","a@example.org","T1"` + "\n" +
-				`"21.06.2026","12:29:40","CEST","Beispiel AG","EUR","-6,19","b@example.org","T2"` + "\n",
+			`"Datum","Uhrzeit","Zeitzone","Name","Währung","Brutto","Absender E-Mail-Adresse","Transaktionscode","Auswirkung auf Guthaben"` + "\n" +
+				`"18.06.2026","07:47:30","CEST","Muster GmbH","EUR","1.100,00","a@example.org","T1","Haben"` + "\n" +
+				`"21.06.2026","12:29:40","CEST","Beispiel AG","EUR","-6,19","b@example.org","T2","Soll"` + "\n",
 			"EUR", 2, "a@example.org 110000, b@example.org -619",
 		},
 		"ing-de": {
@@ -65,9 +65,9 @@ func TestShippedMappings(t *testing.T) {
 			"EUR", 2, "Müller KG 98602",
 		},
 		"sparkasse": {
-			`"Auftragskonto";"Buchungstag";"Buchungstext";"Verwendungszweck";"Kontonummer";"Betrag";"Waehrung"` + "\r\n" +
-				`"DE01";"05.12.26";"LASTSCHRIFT";"Bestellung 1";"DE02";"-1143,41";"EUR"` + "\r\n" +
-				`"DE01";"03.12.26";"GUTSCHRIFT";"Rechnung 2";"DE03";"67,50";"EUR"` + "\r\n",
+			`"Auftragskonto";"Buchungstag";"Buchungstext";"Verwendungszweck";"Kontonummer";"Betrag";"Waehrung";"Info"` + "\r\n" +
+				`"DE01";"05.12.26";"LASTSCHRIFT";"Bestellung 1";"DE02";"-1143,41";"EUR";"Umsatz gebucht"` + "\r\n" +
+				`"DE01";"03.12.26";"GUTSCHRIFT";"Rechnung 2";"DE03";"67,50";"EUR";"Umsatz gebucht"` + "\r\n",
 			"EUR", 2, "DE02 -114341, DE03 6750",
 		},
 		"swedbank-se": {
@@ -217,7 +217,7 @@ func TestMissingColumns(t *testing.T) {
 		"day,customer,sum":   {`no column "id", no "account", no "kind", no "amount"; line 1 has: day, customer, sum`, "id: ", "--id-from-row", "account: ", "--to-account", "kind: ", "--signed", "amount: "},
 		"id,account,amount":  {`no column "kind"; line 1`, "--kind-is"},
 		"ID,Konto,KIND,Wert": {`no column "account", no "amount"`},
-		"Buchungstag;Verwendungszweck;Kontonummer;Betrag;Waehrung": {"--map sparkasse"},
+		"Buchungstag;Verwendungszweck;Kontonummer;Betrag;Waehrung;Info": {"--map sparkasse"},
 	} {
 		_, _, err := balances(t, header+"\n", "EUR", 2, func(*Options) {})
 		for _, part := range want {

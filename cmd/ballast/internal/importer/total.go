@@ -22,6 +22,9 @@ const totalPlaces = 24
 type totals struct {
 	accounts map[string]*total
 	order    []string
+	// parts gets a key for each row, to find those that an earlier sum included.
+	parts  *keys
+	failed error // of parts
 }
 
 type total struct {
@@ -29,7 +32,10 @@ type total struct {
 	sum  big.Int // at totalPlaces
 	// digest is the sum of the rows' digests, so that the same rows in another order are the same
 	// movement.
-	digest    [4]uint64
+	digest [4]uint64
+	// sample is the least of the rows' digests. It is part of the sum's id, so that an import of a
+	// file that has grown can see that it repeats a row.
+	sample    uint64
 	eventTime int64
 }
 
@@ -55,7 +61,7 @@ func (t *totals) add(r *reading, line table.Row) error {
 	}
 	sum := t.accounts[parsed.account]
 	if sum == nil {
-		sum = &total{line: line.Line}
+		sum = &total{line: line.Line, sample: math.MaxUint64}
 		t.accounts[parsed.account] = sum
 		t.order = append(t.order, parsed.account)
 	}
@@ -65,7 +71,25 @@ func (t *totals) add(r *reading, line table.Row) error {
 	for i := range sum.digest {
 		sum.digest[i] += binary.BigEndian.Uint64(digest[8*i:])
 	}
+	sample := binary.BigEndian.Uint64(digest[:])
+	sum.sample = min(sum.sample, sample)
+	if t.failed == nil {
+		t.failed = t.parts.add(partKey(parsed.account, totalID(r.prefix, sample)), sum.line)
+	}
 	return nil
+}
+
+// totalID returns the start of a sum's id.
+func totalID(prefix string, sample uint64) string {
+	return fmt.Sprintf("%stotal:%016x/", prefix, sample)
+}
+
+// partKey returns the key of the row that a sum's id has as its sample; empty for other ids.
+func partKey(account, id string) string {
+	if !strings.Contains(id, "total:") {
+		return ""
+	}
+	return account + "\x00" + id[:strings.LastIndexByte(id, '/')+1]
 }
 
 // exact returns a decimal as a whole number at totalPlaces.
@@ -95,6 +119,9 @@ func wrapped(decimal string) (int64, error) {
 
 // rows passes on one movement for each account whose sum is not zero.
 func (t *totals) rows(prefix string, scale uint32, do func(*row, error) error) error {
+	if t.failed != nil {
+		return t.failed
+	}
 	unit := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(totalPlaces-scale)), nil)
 	half := new(big.Int).Rsh(unit, 1)
 	for _, account := range t.order {
@@ -106,7 +133,7 @@ func (t *totals) rows(prefix string, scale uint32, do func(*row, error) error) e
 			id = binary.BigEndian.AppendUint64(id, part)
 		}
 		next := &row{
-			line: sum.line, account: account, id: prefix + "total:" + hex.EncodeToString(id[:16]), credit: sum.sum.Sign() > 0,
+			line: sum.line, account: account, id: totalID(prefix, sum.sample) + hex.EncodeToString(id[:16]), credit: sum.sum.Sign() > 0,
 			units: magnitude.Int64(), eventTime: sum.eventTime,
 		}
 		var err error
