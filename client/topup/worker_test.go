@@ -45,22 +45,27 @@ func TestChargedIsCredited(t *testing.T) {
 func TestPaidIsCreditedSoon(t *testing.T) {
 	for seed := range uint64(20) {
 		synctest.Test(t, func(t *testing.T) {
-			store := newStore(seed)
-			store.rnd = nil // it never fails
-			worker, err := topup.New(topup.Config{Store: store, Processor: topup.NewSimulated(topup.SimulatedConfig{
+			store := reliableStore()
+			work(t, rounds*time.Minute, store, topup.NewSimulated(topup.SimulatedConfig{
 				Seed: seed, DeclinePercent: 50, ErrorPercent: int(seed) % 3 * 50, Processing: 10 * time.Second,
-			})})
-			if err != nil {
-				t.Fatal(err)
-			}
-			ctx, cancel := context.WithTimeout(t.Context(), rounds*time.Minute)
-			defer cancel()
-			worker.Run(ctx)
+			}))
 			if len(store.open) != 0 || store.longest > time.Minute/2 {
 				t.Errorf("seed %d: %d accounts still wait; a top-up took %s", seed, len(store.open), store.longest)
 			}
 		})
 	}
+}
+
+// work runs a worker with the default settings for the length of its life.
+func work(t *testing.T, life time.Duration, store topup.Store, processor topup.Processor) {
+	t.Helper()
+	worker, err := topup.New(topup.Config{Store: store, Processor: processor})
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), life)
+	defer cancel()
+	worker.Run(ctx)
 }
 
 // killed is a store for a worker that is killed when it has charged.
@@ -73,19 +78,12 @@ func (killed) SettleTopUp(context.Context, string, client.Settlement, ...client.
 // If a worker is killed when the customer has paid, another one credits within a minute.
 func TestKilledWorkerIsReplacedSoon(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		store, processor := newStore(0), topup.NewSimulated(topup.SimulatedConfig{})
-		store.rnd = nil // it never fails
+		store, processor := reliableStore(), topup.NewSimulated(topup.SimulatedConfig{})
 		for _, life := range []struct {
 			topup.Store
 			time.Duration
 		}{{killed{store}, time.Second}, {store, time.Hour}} {
-			worker, err := topup.New(topup.Config{Store: life.Store, Processor: processor})
-			if err != nil {
-				t.Fatal(err)
-			}
-			ctx, cancel := context.WithTimeout(t.Context(), life.Duration)
-			worker.Run(ctx)
-			cancel()
+			work(t, life.Duration, life.Store, processor)
 		}
 		if charged, _ := processor.Settle(); !maps.Equal(charged, store.credited) || store.longest >= time.Minute {
 			t.Errorf("charged %v, credited %v; a top-up took %s", charged, store.credited, store.longest)
@@ -123,15 +121,8 @@ func (c *cutOff) Lookup(_ context.Context, charge topup.Charge) (topup.Outcome, 
 // The last request for a charge may still be on its way when the time for charging has passed, and nothing is found yet.
 func TestLateChargeIsCredited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		store := newStore(1)
-		store.rnd = nil // it never fails
-		worker, err := topup.New(topup.Config{Store: store, Processor: &cutOff{back: time.Now().Add(keyLifetime + 5*time.Second), asked: map[string]bool{}}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		ctx, cancel := context.WithTimeout(t.Context(), rounds*time.Minute)
-		defer cancel()
-		worker.Run(ctx)
+		store := reliableStore()
+		work(t, rounds*time.Minute, store, &cutOff{back: time.Now().Add(keyLifetime + 5*time.Second), asked: map[string]bool{}})
 		all := int64(0)
 		for i := range int64(rounds) {
 			all += 101 + i
@@ -217,6 +208,13 @@ func newStore(seed uint64) *fakeStore {
 	for i := range accounts {
 		s.make(fmt.Sprintf("account-%d", i))
 	}
+	return s
+}
+
+// reliableStore returns a store that never fails.
+func reliableStore() *fakeStore {
+	s := newStore(0)
+	s.rnd = nil
 	return s
 }
 
@@ -408,15 +406,8 @@ func TestReferenceThatCannotBeKept(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				store := newStore(0)
-				store.rnd = nil // it never fails
-				worker, err := topup.New(topup.Config{Store: store, Processor: naming(reference)})
-				if err != nil {
-					t.Fatal(err)
-				}
-				ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
-				defer cancel()
-				worker.Run(ctx)
+				store := reliableStore()
+				work(t, time.Hour, store, naming(reference))
 				if len(store.open) != 0 || len(store.problems) != 0 {
 					t.Errorf("%d accounts have a top-up that is not settled; %q", len(store.open), store.problems)
 				}
@@ -440,16 +431,9 @@ func (p naming) Lookup(ctx context.Context, c topup.Charge) (topup.Outcome, erro
 // it that it may have been asked before.
 func TestRepeatedChargeIsEqual(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		store := newStore(0)
-		store.rnd = nil // it never fails
+		store := reliableStore()
 		p := &comparing{asked: map[string]topup.Charge{}}
-		worker, err := topup.New(topup.Config{Store: store, Processor: p})
-		if err != nil {
-			t.Fatal(err)
-		}
-		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
-		defer cancel()
-		worker.Run(ctx)
+		work(t, time.Hour, store, p)
 		if len(store.open) != 0 || len(store.problems) != 0 || len(p.problems) != 0 || len(p.asked) == 0 {
 			t.Errorf("%d accounts have a top-up that is not settled; %q; %q", len(store.open), store.problems, p.problems)
 		}
@@ -486,16 +470,9 @@ func (p *comparing) Lookup(context.Context, topup.Charge) (topup.Outcome, error)
 // TestNoChargeWithoutItsCurrency: if the ledgers cannot be read at first, the worker waits, since each request must name one currency.
 func TestNoChargeWithoutItsCurrency(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		store := &forgetful{fakeStore: newStore(0)}
-		store.rnd = nil // it never fails
+		store := &forgetful{fakeStore: reliableStore()}
 		p := &comparing{asked: map[string]topup.Charge{}}
-		worker, err := topup.New(topup.Config{Store: store, Processor: p})
-		if err != nil {
-			t.Fatal(err)
-		}
-		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
-		defer cancel()
-		worker.Run(ctx)
+		work(t, time.Hour, store, p)
 		if len(p.asked) == 0 || len(store.open) != 0 {
 			t.Errorf("%d charges, %d accounts have a top-up that is not settled", len(p.asked), len(store.open))
 		}
