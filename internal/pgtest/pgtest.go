@@ -25,7 +25,7 @@ const patience = 2 * time.Minute
 
 // Server is a running server.
 type Server struct {
-	dir        string
+	bin, dir   string
 	credential *syscall.Credential // nil: the same user as this process
 	process    *childproc.Process
 }
@@ -33,6 +33,15 @@ type Server struct {
 // Start starts a server of version 15 or later, or skips the test and says why. Its data would not
 // survive a power cut.
 func Start(t *testing.T) *Server {
+	t.Helper()
+	s := newServer(t)
+	s.run(t, "initdb", "-U", "postgres", "-A", "trust", "-E", "UTF8", "--locale", "C")
+	s.Up(t)
+	return s
+}
+
+// newServer returns a server that has no data yet.
+func newServer(t *testing.T) *Server {
 	t.Helper()
 	bin, err := programs()
 	if err != nil {
@@ -42,25 +51,38 @@ func Start(t *testing.T) *Server {
 	if err != nil {
 		t.Skip(err)
 	}
-	data := filepath.Join(s.dir, "data")
-	initdb := exec.CommandContext(t.Context(), filepath.Join(bin, "initdb"), "-D", data, "-U", "postgres", "-A", "trust", "-E", "UTF8", "--locale", "C", "--no-sync")
-	initdb.Dir, initdb.Env = s.dir, []string{"PATH=" + bin + ":/usr/bin:/bin", "LC_ALL=C"}
-	initdb.SysProcAttr = &syscall.SysProcAttr{Credential: s.credential}
-	if output, err := initdb.CombinedOutput(); err != nil {
-		t.Fatalf("initdb: %v\n%s", err, output)
+	s.bin = bin
+	return s
+}
+
+func (s *Server) data() string { return filepath.Join(s.dir, "data") }
+
+// run runs a program that creates the server's data.
+func (s *Server) run(t *testing.T, program string, args ...string) {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), filepath.Join(s.bin, program), append(args, "-D", s.data(), "--no-sync")...)
+	cmd.Dir, cmd.Env = s.dir, []string{"PATH=" + s.bin + ":/usr/bin:/bin", "LC_ALL=C"}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: s.credential}
+	if output, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v\n%s", program, err, output)
 	}
+}
+
+// Up starts a server that is down, and waits until it answers.
+func (s *Server) Up(t *testing.T) {
+	t.Helper()
+	var err error
 	s.process, err = childproc.Start(childproc.Spec{
-		Path: filepath.Join(bin, "postgres"), Dir: s.dir, Env: []string{"LC_ALL=C"}, Credential: s.credential,
-		Args: []string{"-D", data, "-k", s.dir, "-c", "listen_addresses=", "-c", "fsync=off", "-c", "shared_buffers=16MB", "-c", "timezone=UTC"},
+		Path: filepath.Join(s.bin, "postgres"), Dir: s.dir, Env: []string{"LC_ALL=C"}, Credential: s.credential,
+		Args: []string{"-D", s.data(), "-k", s.dir, "-c", "listen_addresses=", "-c", "fsync=off", "-c", "shared_buffers=16MB", "-c", "timezone=UTC"},
 		// Fast shutdown, which does not wait for connections.
 		LogFile: filepath.Join(s.dir, "log"), StopSignal: syscall.SIGINT,
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { s.stop(t) })
+	t.Cleanup(func() { s.Down(t) })
 	s.await(t)
-	return s
 }
 
 // programs returns the directory of the server's programs.
@@ -133,11 +155,26 @@ func (s *Server) await(t *testing.T) {
 
 func (s *Server) log() string { return childproc.Tail(filepath.Join(s.dir, "log")) }
 
-func (s *Server) stop(t *testing.T) {
+// Crash ends the server and its sessions at once, without a checkpoint.
+func (s *Server) Crash(t *testing.T) {
+	t.Helper()
+	// After SIGKILL, sessions would outlive the server, and its shared memory would stay behind.
+	if err := syscall.Kill(s.process.PID(), syscall.SIGQUIT); err != nil {
+		t.Fatal(err)
+	}
+	<-s.process.Exited()
+}
+
+// Down shuts the server down, if it runs.
+func (s *Server) Down(t *testing.T) {
+	t.Helper()
 	if s.process.Stop(patience) {
 		t.Errorf("the server had to be killed\n%s", s.log())
 	}
 }
+
+// Host returns the server's host in a connection string: the directory of its socket.
+func (s *Server) Host() string { return s.dir }
 
 // Connect returns the connection string of a database.
 func (s *Server) Connect(database string) string {
@@ -154,16 +191,40 @@ func (s *Server) Database(t *testing.T, name string) string {
 // Do runs statements on a new connection.
 func Do(t *testing.T, connect string, statements ...string) {
 	t.Helper()
+	_ = Session(t, connect, statements...).Close(t.Context())
+}
+
+// Session runs statements on a new connection and leaves it open, at most until the test ends.
+func Session(t *testing.T, connect string, statements ...string) *pgx.Conn {
+	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	conn, err := pgx.Connect(ctx, connect)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = conn.Close(ctx) }()
+	t.Cleanup(func() { _ = conn.Close(context.Background()) })
 	for _, statement := range statements {
 		if _, err := conn.Exec(ctx, statement); err != nil {
 			t.Fatalf("%s: %v", statement, err)
 		}
 	}
+	return conn
+}
+
+// Blocked is the condition that a session waits for a lock.
+const Blocked = "EXISTS (SELECT FROM pg_locks WHERE NOT granted)"
+
+// Await waits until a condition in SQL is true.
+func Await(t *testing.T, connect, condition string) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	conn := Session(t, connect)
+	for holds := false; !holds; time.Sleep(10 * time.Millisecond) {
+		if err := conn.QueryRow(ctx, "SELECT "+condition).Scan(&holds); err != nil {
+			t.Fatalf("waiting for %s: %v", condition, err)
+		}
+	}
+	_ = conn.Close(ctx)
 }
