@@ -68,12 +68,6 @@ func (e *connectError) Error() string {
 	return strings.TrimSpace(lines[0] + " " + strings.Join(reasons, "; "))
 }
 
-// Unreachable reports whether no server answers at the address. It may be down, or the address wrong.
-func Unreachable(err error) bool {
-	var dial *net.OpError
-	return errors.As(err, &dial) && dial.Op == "dial"
-}
-
 // WithoutTransactions reports whether the error comes from a PgBouncer that allows no transactions.
 func WithoutTransactions(err error) bool {
 	var server *pgconn.PgError
@@ -103,22 +97,4 @@ func Code(err error) string {
 		return ""
 	}
 	return server.Code
-}
-
-// Reason explains a temporary error.
-func Reason(err error) string {
-	switch Code(err) {
-	case "25006":
-		return "this server takes no writes: it is a standby, or default_transaction_read_only is on; target_session_attrs=read-write in the connection string finds the primary"
-	case "57P01", "57P02", "57P03":
-		return "the server is shutting down or starting"
-	case "53300":
-		return "the server has no connection left"
-	case "25P03", "25P04":
-		return "the server ended a transaction that took too long"
-	}
-	if Unreachable(err) {
-		return "no server answers at this address"
-	}
-	return "the connection broke"
 }

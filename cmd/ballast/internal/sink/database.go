@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"hash/fnv"
 	"slices"
 	"time"
 
@@ -36,7 +35,7 @@ var (
 )
 
 // errMoved means that the position changed since this session read it. A transaction that seemed
-// lost did that.
+// lost did that or, behind a pooler, another sink or a failover.
 var errMoved = errors.New("the position has moved meanwhile")
 
 // database is a session with the database. Its lock prevents other sinks from writing.
@@ -51,8 +50,8 @@ type database struct {
 }
 
 // open starts a session. It checks that the tables belong to this cluster, and reads the position.
-// Call close at the end.
-func open(ctx context.Context, c *Config) (*database, error) {
+// All sessions of a sink have the same mark. Call close at the end.
+func open(ctx context.Context, c *Config, mark int64) (*database, error) {
 	connecting, connected := context.WithTimeout(ctx, c.Timeout)
 	conn, err := postgres.Connect(connecting, c.Connect)
 	connected()
@@ -63,18 +62,18 @@ func open(ctx context.Context, c *Config) (*database, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*c.Timeout)
 	defer cancel()
 	d := &database{conn: conn, schema: c.Schema}
-	if err := d.begin(ctx, c); err != nil {
+	if err := d.begin(ctx, c, mark); err != nil {
 		return nil, errors.Join(err, d.close(c.Timeout))
 	}
 	return d, nil
 }
 
-func (d *database) begin(ctx context.Context, c *Config) (err error) {
+func (d *database) begin(ctx context.Context, c *Config, mark int64) (err error) {
 	if d.pooled, err = postgres.Pooled(ctx, d.conn); err != nil {
 		return err
 	}
 	if !d.pooled {
-		if err := d.lock(ctx, c); err != nil {
+		if err := d.lock(ctx, c, mark); err != nil {
 			return err
 		}
 	}
@@ -127,39 +126,25 @@ func (d *database) look(ctx context.Context, tx pgx.Tx, c *Config) error {
 	return nil
 }
 
-// lock prevents other sinks from writing to the schema until the session ends. If a sink is killed
-// or disconnected, its session ends as soon as the server notices, which it is configured to do
-// within half a minute, also if an answer is on its way.
-func (d *database) lock(ctx context.Context, c *Config) error {
-	h := fnv.New64a()
-	_, _ = h.Write([]byte("ballast sink " + d.schema)) // it never fails
-	if _, err := d.conn.Exec(ctx, "SET tcp_keepalives_idle = 15; SET tcp_keepalives_interval = 5; SET tcp_keepalives_count = 3; SET tcp_user_timeout = '30s'"); err != nil {
-		return err
-	}
-	for waits := false; ; waits = true {
-		var got bool
-		if err := d.conn.QueryRow(ctx, "SELECT pg_try_advisory_lock($1)", int64(h.Sum64())).Scan(&got); err != nil { //nolint:gosec // any number will do
-			if waits && ctx.Err() != nil {
-				return otherSink(d.schema)
-			}
-			return err
-		}
-		if got {
-			return nil
-		}
-		if !waits {
-			c.Logger.Info("another sink writes these tables, or the session of one that was cut off has not ended yet; waiting for it", "schema", d.schema, "at_most", 2*c.Timeout)
-		}
-		select {
-		case <-ctx.Done():
-			return otherSink(d.schema)
-		case <-time.After(100 * time.Millisecond):
-		}
-	}
+// verify checks that the tables are still at the session's position. Without it, a sink that has
+// nothing to write would not notice a failover to a standby that lacks the last transactions.
+func (d *database) verify(ctx context.Context, patience time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	// One round trip, because a pooler may change the server's session between two.
+	return d.unmoved(d.conn.QueryRow(ctx, d.in("SELECT sequence FROM %s.position"), pgx.QueryExecModeExec))
 }
 
-func otherSink(schema string) error {
-	return fmt.Errorf("%w: schema %s; one is enough, and two would only wait for each other", ErrOtherSink, schema)
+// unmoved returns errMoved unless the row has the session's position.
+func (d *database) unmoved(position pgx.Row) error {
+	var sequence int64
+	if err := position.Scan(&sequence); err != nil {
+		return err
+	}
+	if uint64(sequence) != d.at.Sequence { //nolint:gosec // never negative
+		return fmt.Errorf("%w: expected %d, found %d", errMoved, d.at.Sequence, sequence)
+	}
+	return nil
 }
 
 func (d *database) close(patience time.Duration) error {
@@ -207,6 +192,7 @@ const (
 	undefinedColumn = "42703"
 	undefinedSchema = "3F000"
 	duplicateSchema = "42P06"
+	notPermitted    = "42501"
 )
 
 func isCode(err error, codes ...string) bool {
@@ -232,13 +218,12 @@ func passing(err error) bool {
 	return true
 }
 
-// hopeless reports whether an error of the first session is not worth waiting for: another sink is at
-// work, or there is a server, but no connection to it, as with a wrong certificate. A server that is
-// down is waited for, unless the sink is to end soon anyway.
+// hopeless reports whether an error of the first session is not worth waiting for: another sink is
+// at work, or the connection's settings are wrong, such as a certificate. A server that is down is
+// waited for, unless the sink is to end soon anyway.
 func hopeless(err error, once bool) bool {
-	var connecting *pgconn.ConnectError
-	noWay := errors.As(err, &connecting) && postgres.Code(err) == ""
-	return errors.Is(err, ErrOtherSink) || noWay && (once || !postgres.Unreachable(err))
+	var unreadable *pgconn.ParseConfigError
+	return errors.Is(err, ErrOtherSink) || errors.As(err, &unreadable) || postgres.NotConnected(err) && (once || !postgres.Away(err))
 }
 
 // orNone returns a number, or null if there is none.

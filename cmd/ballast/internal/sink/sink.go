@@ -14,6 +14,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"math/rand/v2"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -84,7 +85,7 @@ func Run(ctx context.Context, feed Feed, c Config) error {
 	if c.Progress == nil {
 		c.Progress = func(uint64, uint64) {}
 	}
-	s := &sink{config: c, feed: feed}
+	s := &sink{config: c, feed: feed, mark: rand.Int64()} //nolint:gosec // the mark is no secret
 	pause := firstPause
 	for {
 		wrote, err := s.session(ctx)
@@ -106,6 +107,7 @@ func Run(ctx context.Context, feed Feed, c Config) error {
 type sink struct {
 	config  Config
 	feed    Feed
+	mark    int64  // tells its sessions from those of other sinks
 	opened  bool   // a session was opened
 	refused bool   // the feed cannot continue
 	newest  uint64 // entry
@@ -118,8 +120,13 @@ type sink struct {
 func (s *sink) tell(err error) {
 	s.config.Failed(err)
 	reason := postgres.Reason(err)
-	if errors.Is(err, errMoved) || errors.Is(err, ErrOtherSink) {
-		reason = "another sink has written these entries, or a transaction that seemed lost; one sink is enough"
+	switch {
+	case errors.Is(err, errStale):
+		reason = errStale.Error()
+	case errors.Is(err, ErrOtherSink):
+		reason = "another sink holds the lock; one sink is enough"
+	case errors.Is(err, errMoved):
+		reason = "the position was moved by another sink, a failover, or a transaction that seemed lost"
 	}
 	if reason != s.waits || time.Since(s.told) >= repeatReason {
 		s.config.Logger.Warn("waiting for the database", "reason", reason, "error", err)
@@ -146,7 +153,7 @@ func (s *sink) rest(ctx context.Context, pause time.Duration) {
 // session works until the database becomes unavailable. It returns nil if there is nothing more to
 // do.
 func (s *sink) session(ctx context.Context) (wrote bool, err error) {
-	d, err := open(ctx, &s.config)
+	d, err := open(ctx, &s.config, s.mark)
 	if err != nil {
 		return false, err
 	}
@@ -188,10 +195,13 @@ func (s *sink) follow(ctx context.Context, d *database) error {
 		}
 		b.to = client.PositionOf(part)
 		caughtUp := part.GetSequence() >= part.GetNewestSequence()
-		if len(b.entries) > 0 && (caughtUp || len(b.entries) >= s.config.Batch) {
-			if b, err = s.commit(ctx, d, b); err != nil {
-				return err
-			}
+		if len(b.entries) == 0 {
+			err = d.verify(ctx, s.config.Timeout)
+		} else if caughtUp || len(b.entries) >= s.config.Batch {
+			b, err = s.commit(ctx, d, b)
+		}
+		if err != nil {
+			return err
 		}
 		s.newest = part.GetNewestSequence()
 		// A session alone does not show that the database takes entries again.

@@ -195,13 +195,13 @@ func TestRefusals(t *testing.T) {
 	other.ClusterID = "6f6f5c2e-1f53-4bb6-a3a7-000000000001"
 	want("another cluster", Run(t.Context(), b, other), ErrOtherCluster, "is of cluster "+cluster)
 
-	holder, err := open(t.Context(), &c)
+	holder, err := open(t.Context(), &c, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
 	short := c // on a busy machine a short time does not suffice to connect
 	for short.Timeout = 300 * time.Millisecond; ; short.Timeout *= 2 {
-		if err = Run(t.Context(), b, short); !pgconn.Timeout(err) || short.Timeout > c.Timeout {
+		if err = Run(t.Context(), b, short); !errors.Is(err, context.DeadlineExceeded) && !pgconn.Timeout(err) || short.Timeout > c.Timeout {
 			break
 		}
 	}
@@ -220,6 +220,12 @@ func TestRefusals(t *testing.T) {
 	b.grow(50)
 	want("somebody else's change", Run(t.Context(), b, c), ErrRows, "make them anew")
 	checkWhole(t, connect)
+
+	unreadable := configOf("port=none", "ballast")
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	unreadable.Failed = func(error) { cancel() }
+	want("a bad connection string", Run(ctx, b, unreadable), nil, "invalid port")
 
 	nowhere := configOf("host=/nonexistent dbname=x", "ballast")
 	if err := Run(t.Context(), b, nowhere); err == nil {

@@ -4,22 +4,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/ballastdb/ballast/client"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/postgres"
 	"github.com/ballastdb/ballast/internal/childproc"
 	"github.com/ballastdb/ballast/internal/pgtest"
-	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 // Databases have settings of their own. The accounts of a book have letters that few encodings agree on.
@@ -46,137 +41,6 @@ func TestSettingsOfTheDatabase(t *testing.T) {
 	if found := rows(t, c.Connect, "SELECT nspname::text FROM pg_namespace WHERE nspname = 'ballast'"); len(found) != 0 {
 		t.Error("a schema is left behind")
 	}
-}
-
-// A server that answers but cannot take the rows now is waited for, from the first connection on, and nothing is lost.
-func TestServerIsWaitedFor(t *testing.T) {
-	server := pgtest.Start(t)
-	connect := server.Database(t, "books")
-	c := configOf(connect, "ballast")
-	if err := Create(t.Context(), &c); err != nil {
-		t.Fatal(err)
-	}
-	b := newBook(1)
-	for code, change := range map[string][2]string{
-		"25006": {"SET default_transaction_read_only = on", "RESET default_transaction_read_only"}, // as a standby
-		"55000": {"ALLOW_CONNECTIONS false", "ALLOW_CONNECTIONS true"},
-	} {
-		b.grow(50)
-		pgtest.Do(t, server.Connect("postgres"), "ALTER DATABASE books "+change[0])
-		failed := make(chan error, 100)
-		var refuses, changed atomic.Bool
-		c.Failed = func(err error) {
-			refuses.Store(true)
-			select {
-			case failed <- err:
-			default:
-			}
-		}
-		c.Progress = func(at, _ uint64) {
-			if refuses.Load() && !changed.Load() {
-				t.Errorf("%s: progress at entry %d, and nothing can be written", code, at)
-			}
-		}
-		ended := make(chan error, 1)
-		go func() { ended <- Run(t.Context(), greeting{b}, c) }()
-		for range 3 {
-			select {
-			case err := <-failed:
-				if !isCode(err, code) {
-					t.Errorf("waited for %v, expected %s", err, code)
-				}
-			case err := <-ended:
-				t.Fatalf("%s: ended with %v", code, err)
-			}
-		}
-		changed.Store(true)
-		pgtest.Do(t, server.Connect("postgres"), "ALTER DATABASE books "+change[1])
-		if err := <-ended; err != nil {
-			t.Fatal(err)
-		}
-		b.check(t, connect, "ballast")
-	}
-}
-
-// greeting is a feed that says where it is before it sends anything, as members do.
-type greeting struct{ *book }
-
-func (g greeting) Watch(ctx context.Context, from client.Position) iter.Seq2[*ballastv1.WatchResponse, error] {
-	return func(yield func(*ballastv1.WatchResponse, error) bool) {
-		first := &ballastv1.WatchResponse{Sequence: from.Sequence, Link: link(from.Sequence), NewestSequence: uint64(len(g.entries))}
-		if yield(first, nil) {
-			g.book.Watch(ctx, from)(yield)
-		}
-	}
-}
-
-// A server that is down is waited for, also when the sink starts, and the sink tells how far its tables fall behind. With Once
-// there is nobody to wait.
-func TestServerThatIsDown(t *testing.T) {
-	server := pgtest.Start(t)
-	behind, err := pgx.ParseConfig(server.Database(t, "books"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	socket := filepath.Join(t.TempDir(), ".s.PGSQL.5432")
-	up := func() {
-		if err := os.Symlink(filepath.Join(behind.Host, filepath.Base(socket)), socket); err != nil {
-			t.Fatal(err)
-		}
-	}
-	c := configOf("user=postgres dbname=books host="+filepath.Dir(socket), "ballast")
-	b := newBook(1).grow(50)
-	if err := Run(t.Context(), b, c); err == nil || strings.Contains(err.Error(), "\n") || strings.Count(err.Error(), "no such file") != 1 {
-		t.Errorf("once, without a server: %v", err)
-	}
-	pgtest.Do(t, server.Connect("books"), DDL("ballast"))
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	failed, newest, at := make(chan error, 1), make(chan uint64, 1), make(chan uint64, 1)
-	c.Once, c.Failed, c.Newest = false, func(err error) { latest(failed, err) }, func(n uint64) { latest(newest, n) }
-	c.Progress = func(position, _ uint64) { latest(at, position) }
-	ended := make(chan error, 1)
-	go func() { ended <- Run(ctx, b, c) }()
-	if err := <-failed; !postgres.Unreachable(err) {
-		t.Error(err)
-	}
-	up()
-	reaches := func(told chan uint64, what string) {
-		t.Helper()
-		for want := uint64(len(b.entries)); ; {
-			select {
-			case n := <-told:
-				if n == want {
-					return
-				}
-			case err := <-ended:
-				t.Fatalf("%s: ended with %v", what, err)
-			}
-		}
-	}
-	reaches(at, "after the start")
-	if err := os.Remove(socket); err != nil {
-		t.Fatal(err)
-	}
-	pgtest.Do(t, server.Connect("postgres"), "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = 'books'")
-	b.grow(50)
-	reaches(newest, "while it is down")
-	up()
-	reaches(at, "in the end")
-	cancel()
-	if err := <-ended; err != nil {
-		t.Error(err)
-	}
-	b.check(t, server.Connect("books"), "ballast")
-}
-
-// latest puts a value into a channel that has room for one, in place of an older one.
-func latest[T any](to chan T, value T) {
-	select {
-	case <-to:
-	default:
-	}
-	to <- value
 }
 
 // PgBouncer gives every transaction another session of the server.

@@ -13,12 +13,8 @@ import (
 // After an error, only the position in a new session shows which.
 func (d *database) write(ctx context.Context, b *batch) error {
 	err := pgx.BeginFunc(ctx, d.conn, func(tx pgx.Tx) error {
-		var sequence int64
-		if err := tx.QueryRow(ctx, d.in("SELECT sequence FROM %s.position FOR UPDATE")).Scan(&sequence); err != nil {
+		if err := d.unmoved(tx.QueryRow(ctx, d.in("SELECT sequence FROM %s.position FOR UPDATE"))); err != nil {
 			return err
-		}
-		if uint64(sequence) != d.at.Sequence { //nolint:gosec // never negative
-			return fmt.Errorf("%w: expected %d, found %d", errMoved, d.at.Sequence, sequence)
 		}
 		for _, step := range []func(context.Context, pgx.Tx, *batch) error{
 			d.insertLedgers, d.insertAccounts, d.updateAccounts, d.insertHolds, d.updateHolds, d.insertTopUps, d.updateTopUps, d.insertEntries,
