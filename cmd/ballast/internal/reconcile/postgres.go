@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/ballastdb/ballast/cmd/ballast/internal/postgres"
+	"github.com/ballastdb/ballast/internal/wait"
 )
 
 // Postgres is another book in a PostgreSQL database: the rows of a query. Both queries run in one
@@ -27,25 +29,70 @@ type Postgres struct {
 	AsOf string
 	// Timeout limits connecting.
 	Timeout time.Duration
+	// Note, if set, is told what Rows waits for.
+	Note func(text string)
 
+	patience time.Duration // replaces the wait for an outage in tests
 	sequence uint64
 }
+
+// outage is how long Rows retries after it was first interrupted, unless Timeout is longer.
+const outage = time.Minute
 
 // Sequence implements Theirs.
 func (p *Postgres) Sequence() uint64 { return p.sequence }
 
-// Rows implements Theirs.
+// Rows implements Theirs. It yields nothing before it has all rows, because after an interruption
+// it has to start over with another snapshot.
 func (p *Postgres) Rows(ctx context.Context) iter.Seq2[Row, error] {
 	return func(yield func(Row, error) bool) {
-		if err := p.each(ctx, func(r Row) bool { return yield(r, nil) }); err != nil {
+		rows, err := p.read(ctx)
+		if err != nil {
 			yield(Row{}, err)
+			return
+		}
+		for i, row := range rows {
+			if !yield(Row{Account: row.account, Balance: row.balance, Place: fmt.Sprintf("row %d", i+1)}, nil) {
+				return
+			}
 		}
 	}
 }
 
-func (p *Postgres) each(ctx context.Context, yield func(Row) bool) (err error) {
-	wait, cancel := context.WithTimeout(ctx, p.Timeout)
-	connection, err := postgres.Connect(wait, p.Connect)
+type queried struct{ account, balance string }
+
+// read returns all rows, and waits out an outage. If no server answers the first attempt, it fails
+// at once, because the address is probably wrong.
+func (p *Postgres) read(ctx context.Context) ([]queried, error) {
+	patience := cmp.Or(p.patience, max(outage, p.Timeout))
+	var since time.Time
+	var told string
+	for pause := 100 * time.Millisecond; ; pause = min(2*pause, 2*time.Second) {
+		var rows []queried
+		err := p.each(ctx, func(row queried) { rows = append(rows, row) })
+		switch {
+		case err == nil:
+			return rows, nil
+		case ctx.Err() != nil, !postgres.Interrupted(err), since.IsZero() && postgres.NotConnected(err):
+			return nil, err
+		case since.IsZero():
+			since = time.Now()
+		case time.Since(since) >= patience:
+			return nil, fmt.Errorf("gave up after %s: %s: %w", patience, postgres.Reason(err), err)
+		}
+		if reason := postgres.Reason(err); p.Note != nil && reason != told {
+			p.Note(fmt.Sprintf("waiting for the database, %s at most: %s: %v", patience, reason, err))
+			told = reason
+		}
+		if err := wait.For(ctx, pause); err != nil {
+			return nil, err
+		}
+	}
+}
+
+func (p *Postgres) each(ctx context.Context, yield func(queried)) error {
+	connecting, cancel := context.WithTimeout(ctx, p.Timeout)
+	connection, err := postgres.Connect(connecting, p.Connect)
 	cancel()
 	if err != nil {
 		return err
@@ -64,16 +111,11 @@ func (p *Postgres) each(ctx context.Context, yield func(Row) bool) (err error) {
 			return err
 		}
 	}
-	return eachRow(ctx, conn, p.Query, 2, func(n int, cells [][]byte) error {
-		if !yield(Row{Account: string(cells[0]), Balance: string(cells[1]), Place: fmt.Sprintf("row %d", n)}) {
-			return errEnough
-		}
+	return eachRow(ctx, conn, p.Query, 2, func(_ int, cells [][]byte) error {
+		yield(queried{account: string(cells[0]), balance: string(cells[1])})
 		return nil
 	})
 }
-
-// errEnough means that the caller wants no more rows.
-var errEnough = errors.New("enough")
 
 func (p *Postgres) asOf(ctx context.Context, conn *pgconn.PgConn) error {
 	rows := 0
@@ -95,14 +137,7 @@ func (p *Postgres) asOf(ctx context.Context, conn *pgconn.PgConn) error {
 func eachRow(ctx context.Context, conn *pgconn.PgConn, query string, columns int, yield func(n int, cells [][]byte) error) error {
 	results := conn.Exec(ctx, query)
 	err := nextResult(results, columns, yield)
-	closed := results.Close()
-	switch {
-	case errors.Is(err, errEnough):
-		return nil
-	case err != nil:
-		return err
-	}
-	return closed
+	return cmp.Or(err, results.Close())
 }
 
 func nextResult(results *pgconn.MultiResultReader, columns int, yield func(n int, cells [][]byte) error) error {
