@@ -1,67 +1,76 @@
 package redis
 
 import (
+	"bufio"
 	"context"
-	"errors"
+	"encoding/json"
 	"fmt"
-	"net"
 	"os/exec"
+	"slices"
+	"strconv"
 	"strings"
+	"testing"
 )
 
-// redisCLI runs redis-cli as shell scripts do: one command each time, ended when it takes too long.
-func redisCLI(ctx context.Context, part, address string) error {
-	host, port, err := net.SplitHostPort(address)
-	if err != nil {
-		return err
-	}
-	ask := func(command string) (string, error) {
-		ctx, cancel := context.WithTimeout(ctx, timeoutOf(part))
+// redisCLI runs redis-cli as shell scripts do: a process for each call, killed at the timeout.
+func redisCLI(_ *testing.T, s settings) sender {
+	options := []string{"-2", "--json", "-h", s.Host, "-p", strconv.Itoa(s.Port)}
+	return func(ctx context.Context, c call) answer {
+		ctx, cancel := context.WithTimeout(ctx, s.timeout())
 		defer cancel()
-		out, err := exec.CommandContext(ctx, "redis-cli", append([]string{"-e", "-h", host, "-p", port}, strings.Fields(command)...)...).CombinedOutput()
-		answer := strings.TrimPrefix(strings.TrimSpace(string(out)), "(error) ")
-		if err != nil && !final(answer) {
-			return "", errors.Join(err, errors.New(answer))
+		args := c.Args
+		if c.Script != "" {
+			args = slices.Concat([]string{"--eval", c.Script}, c.Keys, []string{","}, c.Args)
 		}
-		return answer, nil
-	}
-	untilAnswered := func(command string) (string, error) {
-		for {
-			if answer, err := ask(command); err == nil || ctx.Err() != nil {
-				return answer, ctx.Err()
-			}
+		process := exec.CommandContext(ctx, "redis-cli", slices.Concat(options, args)...)
+		if c.Transaction != nil {
+			return typeTransaction(process, c.Transaction)
 		}
-	}
-	if part == plain {
-		for _, account := range []string{"once-late-redis-cli", "plain-late-redis-cli"} {
-			if _, err := ask("DECRBY balance:" + account + " 1"); err == nil {
-				return errors.New("an answer that came too late was heard")
-			}
+		printed, err := process.CombinedOutput()
+		if err != nil {
+			return answer{Lost: fmt.Sprintf("%v: %s", err, printed)}
 		}
-		return nil
+		return readPrinted(string(printed))
 	}
-	return rounds(part, 0, 1, func(r round) error { return budget(untilAnswered, r) }, func() (bool, error) {
-		answer, err := untilAnswered("EXISTS balance:" + enough)
-		return answer == "1", err
-	})
 }
 
-// budget is a budget of which a part is reserved, and less is spent. All its changes have ids, so copies have the same answers.
-func budget(ask func(command string) (string, error), r round) (errs error) {
-	for _, c := range []struct{ command, want string }{
-		{"SET balance:ACCOUNT?id=ACCOUNT-open 600 NX", "OK"},
-		{"BALLAST.HOLD balance:ACCOUNT 500 reserved:ACCOUNT EX 3600", "100"},
-		{"--eval testdata/budget.lua reserved:ACCOUNT spent:ACCOUNT , 500 320", "1"},
-		{"GET balance:ACCOUNT", "280"},
-		{"INCRBY balance:ACCOUNT?id=ACCOUNT-1 -50", "230"},
-		{"INCRBY balance:ACCOUNT?id=ACCOUNT-2 -500", "INSUFFICIENT "},
-		{"BALLAST.OUTCOME ACCOUNT-1", "applied"},
-		{"SET balance:ACCOUNT 500", "ERR SET would make or destroy money"},
-	} {
-		command := strings.ReplaceAll(c.command, "ACCOUNT", r.account("budget"))
-		if got, err := ask(command); err != nil || !strings.HasPrefix(got, c.want) {
-			errs = errors.Join(errs, err, fmt.Errorf("%s: %s, want %s", command, got, c.want))
+// typeTransaction enters one command at a time and stops at the first error. After a lost
+// connection redis-cli would connect again and send the other commands outside the transaction.
+func typeTransaction(process *exec.Cmd, commands [][]string) (last answer) {
+	input, err := process.StdinPipe()
+	if err != nil {
+		return answer{Lost: err.Error()}
+	}
+	output, err := process.StdoutPipe()
+	if err != nil {
+		return answer{Lost: err.Error()}
+	}
+	process.Stderr = process.Stdout
+	if err := process.Start(); err != nil {
+		return answer{Lost: err.Error()}
+	}
+	lines := bufio.NewScanner(output)
+	for _, command := range slices.Concat([][]string{{"MULTI"}}, commands, [][]string{{"EXEC"}}) {
+		fmt.Fprintln(input, strings.Join(command, " "))
+		lines.Scan()
+		if last = readPrinted(lines.Text()); last.Value == nil {
+			break
 		}
 	}
-	return errs
+	input.Close()
+	_ = process.Wait() // what it printed says more than its exit code
+	return last
+}
+
+// readPrinted reads the output of redis-cli --json.
+func readPrinted(printed string) (a answer) {
+	var into any = &a.Value
+	text, refused := strings.CutPrefix(printed, "error:")
+	if refused {
+		into = &a.Refused
+	}
+	if json.Unmarshal([]byte(text), into) != nil {
+		return answer{Lost: fmt.Sprintf("redis-cli printed %q", printed)}
+	}
+	return a
 }

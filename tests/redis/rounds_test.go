@@ -4,84 +4,154 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"reflect"
+	"regexp"
+	"slices"
 	"strings"
+	"sync"
 
-	"github.com/redis/go-redis/v9"
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/testcluster"
 )
 
-// A round is one run of a case, on accounts of its own. The programs in other languages have the same rules.
+// surroundings say what happens to the calls of a round.
+type surroundings int
 
-// enough is an account that ends the rounds while the leader is killed, once there is another leader.
-const enough = "enough"
+const (
+	quiet    surroundings = iota // nothing: programs run as they are, without ids in their keys
+	unsteady                     // members may die
+	allLate                      // the first reply to each call is held back
+	mainLate                     // the first reply to the main call of the case is held back
+)
 
-// round is the beginning of the names of all accounts of a round.
+// errDisturbed ends a quiet round that was not quiet, as when a busy machine causes an election.
+// A member may then leave an outcome open. It may also forward a call again and give the answer
+// for a repeat, although the client sent the call once.
+var errDisturbed = errors.New("the round was disturbed")
+
+// round is one run of a case, on accounts of its own. After an error it skips the remaining steps.
+//
+// In its calls "@" stands for the round's name. "#x" after a key stands for the id "@-x", which
+// quiet rounds leave out.
 type round struct {
-	part   string
-	number int
+	*bank
+	in            surroundings
+	name          string
+	caller, rival *caller
+	err           error
 }
 
-func (r round) account(name string) string { return fmt.Sprintf("%s-%d-%s", r.part, r.number, name) }
+var idMark = regexp.MustCompile(`#(\w+)`)
 
-// change names a change by an id in its key. Where no answer is lost, the programs run as they are.
-func (r round) change(account, id string) string {
-	if r.part == quiet {
-		return account
+func (r *round) expand(text string) string {
+	id := "?id=@-$1"
+	if r.in == quiet {
+		id = ""
 	}
-	return account + "?id=" + account + "-" + id
+	return strings.ReplaceAll(idMark.ReplaceAllString(text, id), "@", r.name)
 }
 
-// rounds runs a case once, or until there is enough. step is the distance to the next round of this caller.
-func rounds(part string, first, step int, run func(round) error, exists func() (bool, error)) error {
-	for r := (round{part, first}); ; r.number += step {
-		if err := run(r); err != nil || part != killed {
-			return err
+// holdBack withholds the next reply to this call; for a transaction, the reply to EXEC.
+func (r *round) holdBack(c *caller, text string) {
+	if parse(text).Transaction != nil {
+		c.holdBack("\r\nexec\r\n")
+	} else {
+		c.holdBack(r.name)
+	}
+}
+
+// ask repeats a call, as a program does, until it has a value or a refusal.
+func (r *round) ask(c *caller, text string) (a answer, err error) {
+	text = r.expand(text)
+	if r.in == allLate {
+		r.holdBack(c, text)
+	}
+	err = testcluster.Until(r.ctx, text, func(context.Context) error {
+		switch a = c.send(r.ctx, parse(text)); {
+		case r.in == quiet && a.Lost != "":
+			return testcluster.Final(errors.New(a.String()))
+		case r.in == quiet && a.open():
+			return testcluster.Final(fmt.Errorf("%w: %s: %s", errDisturbed, text, a))
+		case a.open(), a.loading():
+			c.repeated.Add(1)
+			return errors.New(a.String())
+		case r.in != unsteady && c.missed():
+			return testcluster.Final(errors.New("the reply was not held back"))
 		}
-		if over, err := exists(); over || err != nil {
-			return err
-		}
+		return nil
+	})
+	return a, err
+}
+
+// call checks the answer to a call. If replies can be lost, ifRepeated is right too.
+func (r *round) call(text, want string, ifRepeated ...string) {
+	if r.err != nil {
+		return
+	}
+	var got answer
+	got, r.err = r.ask(r.caller, text)
+	switch {
+	case r.err != nil, got.is(want):
+	case !slices.ContainsFunc(ifRepeated, got.is):
+		r.err = fmt.Errorf("%s: got %s, want %s", r.expand(text), got, want)
+	case r.in == quiet:
+		r.err = fmt.Errorf("%w: %s: got %s, want %s", errDisturbed, r.expand(text), got, want)
 	}
 }
 
-// final reports whether a client has its answer. A refusal is one; LOADING and OUTCOME_UNKNOWN ask for another call.
-func final(answer string) bool {
-	word, _, _ := strings.Cut(answer, " ")
-	return word != "" && word == strings.ToUpper(word) && word != "LOADING" && word != "OUTCOME_UNKNOWN"
+// main is call for the step at which a lost reply matters most. Each case has one.
+func (r *round) main(text, want string, ifRepeated ...string) {
+	if r.in == mainLate {
+		r.holdBack(r.caller, text)
+	}
+	r.call(text, want, ifRepeated...)
 }
 
-// answered makes a call until it has an answer, and returns the answer or the error.
-func answered[T any](ctx context.Context, call func() (T, error)) any {
-	for {
-		value, err := call()
-		var said redis.Error
-		switch {
-		case err == nil:
-			return value
-		case ctx.Err() != nil, errors.As(err, &said) && final(err.Error()):
-			return err
-		}
+// race makes two calls at once, by two clients. One must win and the other must lose.
+func (r *round) race(first, second, won, lost string) {
+	if r.err != nil {
+		return
+	}
+	var a, b answer
+	var errA, errB error
+	var both sync.WaitGroup
+	both.Go(func() { a, errA = r.ask(r.caller, first) })
+	both.Go(func() { b, errB = r.ask(r.rival, second) })
+	both.Wait()
+	if b.is(won) {
+		a, b = b, a
+	}
+	if r.err = errors.Join(errA, errB); r.err == nil && (!a.is(won) || !b.is(lost)) {
+		r.err = fmt.Errorf("%s and its rival: got %s and %s, want %s and %s", r.expand(first), a, b, won, lost)
 	}
 }
 
-// script is one that programs run.
-func script(name string) *redis.Script {
-	text, err := os.ReadFile("testdata/" + name + ".lua")
-	if err != nil {
-		panic(err)
+// until is a step that waits for a condition.
+func (r *round) until(what string, holds func(context.Context) error) {
+	if r.err == nil {
+		r.err = testcluster.Until(r.ctx, r.expand(what), holds)
 	}
-	return redis.NewScript(string(text))
 }
 
-// step is an answer and what it must be. A copy of a call whose first answer was lost may have another answer, which must tell the
-// caller the truth, too.
-type step struct{ got, want, repeated any }
-
-func (r round) compare(what string, steps ...step) (err error) {
-	for i, s := range steps {
-		if !reflect.DeepEqual(s.got, s.want) && (r.part == quiet || s.repeated == nil || !reflect.DeepEqual(s.got, s.repeated)) {
-			err = errors.Join(err, fmt.Errorf("%s, step %d: %v, want %v", r.account(what), i+1, s.got, s.want))
-		}
+// create opens an empty account with the Go client.
+func (r *round) create(account, ledger string) {
+	if r.err == nil {
+		_, r.err = r.direct.CreateAccount(r.ctx, r.expand(account), ledger, client.Limits{})
 	}
-	return err
+}
+
+// balance reads an account with the Go client.
+func (r *round) balance(account string) (posted, held int64) {
+	r.until(account+" is read", func(ctx context.Context) error {
+		a, err := r.direct.Account(ctx, r.expand(account))
+		posted, held = a.GetPosted(), a.GetHeld()
+		return err
+	})
+	return posted, held
+}
+
+// books checks what is posted and held on an account, whatever the Redis client was told.
+func (r *round) books(account string, posted, held int64) {
+	if p, h := r.balance(account); r.err == nil && (p != posted || h != held) {
+		r.err = fmt.Errorf("%s: %d posted and %d held, want %d and %d", r.expand(account), p, h, posted, held)
+	}
 }

@@ -1,143 +1,132 @@
 package redis
 
 import (
+	"bytes"
 	"context"
+	"errors"
 	"net"
-	"strings"
 	"sync"
 	"testing"
-	"time"
-
-	"github.com/ballastdb/ballast/internal/testcluster"
 )
 
-const (
-	// lateTimeout is how long clients wait for an answer that is held back for longer.
-	lateTimeout = time.Second
-	held        = lateTimeout + lateTimeout/2
-)
-
-// lateMark stands in the keys of all messages that are answered too late, until they are sent again.
-const lateMark = "late-"
-
-// way is the way from clients to the members: one address that leads to whichever of them answers.
+// way relays the connections of one client to the first member of a list that runs. It records the
+// traffic and can hold replies back.
 type way struct {
-	net.Listener
-	cluster  *testcluster.Cluster
+	address  *net.TCPAddr
+	members  []string
 	relaying sync.WaitGroup
 
-	mu   sync.Mutex
-	next int
-	seen map[string]int // how often each message with a lateMark arrived
+	mu                      sync.Mutex
+	mark                    []byte // of the next message whose reply is held back
+	sent, replies, withheld []byte
 }
 
-func newWay(t *testing.T, cluster *testcluster.Cluster) *way {
+func newWay(t *testing.T, members []string) *way {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
-	w := &way{Listener: listener, cluster: cluster, seen: map[string]int{}}
-	ctx, cancel := context.WithCancel(context.Background())
+	w := &way{address: listener.Addr().(*net.TCPAddr), members: members}
 	w.relaying.Go(func() {
 		for {
 			caller, err := listener.Accept()
 			if err != nil {
 				return
 			}
-			w.relaying.Go(func() { w.relay(ctx, caller) })
+			w.relaying.Go(func() { w.relay(t.Context(), caller) })
 		}
 	})
 	t.Cleanup(func() {
 		listener.Close()
-		cancel()
 		w.relaying.Wait()
 	})
 	return w
 }
 
-func (w *way) address() string { return w.Addr().String() }
-
-// received counts the messages about some accounts, by the beginning of their names. Copies are included in all.
-func (w *way) received(accounts string) (different, all int) {
+// holdBack withholds the reply to the next message that contains mark, which is in lower case. That
+// connection stays silent until the client gives up or the member dies.
+func (w *way) holdBack(mark string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for message, times := range w.seen {
-		if strings.Contains(message, ":"+accounts) {
-			different++
-			all += times
-		}
-	}
-	return different, all
+	w.mark = []byte(mark)
 }
 
-// arrive counts what a client sent, and reports whether its answer is to be late. Clients write a command, or a transaction, at once;
-// some write it together with the greeting of a new connection.
-func (w *way) arrive(sent []byte) (late bool) {
-	message := string(sent)
-	mark := strings.Index(message, lateMark)
-	if mark < 0 {
-		return false
-	}
-	message = message[strings.LastIndex(message[:mark], "\n*")+1:]
+// missed reports whether the message that holdBack waits for has not come.
+func (w *way) missed() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.seen[message]++
-	return w.seen[message]%2 == 1 // the next one is the copy
+	return w.mark != nil
 }
 
-// dial connects to the next member that answers.
-func (w *way) dial() (net.Conn, error) {
+// holding returns an error until a reply was held back.
+func (w *way) holding(context.Context) error {
+	if w.count("\r\n").withheld == 0 {
+		return errors.New("no reply was held back")
+	}
+	return nil
+}
+
+// counts says how often a text was sent by the client, passed to it, and held back.
+type counts struct{ sent, passed, withheld int }
+
+func (w *way) count(text string) counts {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	var err error
-	for range w.cluster.Members {
-		w.next++
-		var conn net.Conn
-		if conn, err = net.Dial("tcp", w.cluster.Members[w.next%len(w.cluster.Members)].RedisAddress); err == nil {
-			return conn, nil
+	in := func(traffic []byte) int { return bytes.Count(traffic, []byte(text)) }
+	return counts{in(w.sent), in(w.replies), in(w.withheld)}
+}
+
+func (w *way) dial() (conn net.Conn, err error) {
+	for _, member := range w.members {
+		if conn, err = net.Dial("tcp", member); err == nil {
+			break
 		}
 	}
-	return nil, err
+	return conn, err
 }
 
 func (w *way) relay(ctx context.Context, caller net.Conn) {
 	defer caller.Close()
 	member, err := w.dial()
 	if err != nil {
-		return // the caller is told by the end of its connection
+		return // the caller sees its connection end
 	}
 	defer member.Close()
 	defer context.AfterFunc(ctx, func() { caller.Close(); member.Close() })()
-	hold := make(chan time.Time, 1) // until when the next answer waits
+	silent := false
 	w.relaying.Go(func() {
 		defer member.Close()
-		pass(caller, member, func(sent []byte) {
-			if w.arrive(sent) {
-				hold <- time.Now().Add(held)
+		w.pass(caller, member, func(message []byte) bool {
+			w.sent = append(w.sent, message...)
+			if w.mark != nil && bytes.Contains(bytes.ToLower(message), w.mark) {
+				w.mark, silent = nil, true
 			}
+			return true
 		})
 	})
-	pass(member, caller, func([]byte) {
-		select {
-		case until := <-hold:
-			select {
-			case <-time.After(time.Until(until)):
-			case <-ctx.Done():
-			}
-		default:
+	w.pass(member, caller, func(reply []byte) bool {
+		if silent {
+			w.withheld = append(w.withheld, reply...)
+		} else {
+			w.replies = append(w.replies, reply...)
 		}
+		return !silent
 	})
 }
 
-// pass copies until one side ends.
-func pass(from, to net.Conn, look func([]byte)) {
-	buffer := make([]byte, 64<<10)
+// pass copies what allow accepts, until one side ends. allow runs under the lock.
+func (w *way) pass(from, to net.Conn, allow func([]byte) bool) {
+	buffer := make([]byte, 16<<10)
 	for {
 		n, err := from.Read(buffer)
 		if err != nil {
 			return
 		}
-		look(buffer[:n])
-		if _, err := to.Write(buffer[:n]); err != nil {
-			return
+		w.mu.Lock()
+		allowed := allow(buffer[:n])
+		w.mu.Unlock()
+		if allowed {
+			if _, err := to.Write(buffer[:n]); err != nil {
+				return
+			}
 		}
 	}
 }

@@ -1,30 +1,38 @@
-// node-redis, with the timeout of a socket that many programs set. It never sends a change again by itself.
-import assert from "node:assert/strict";
-import { createClient } from "redis";
-import { address, answered, change, part, rounds, timeout } from "./surroundings.js";
+// Drives node-redis, with the socket timeout that many programs set. It has no retries.
+import { defineScript, ErrorReply, RedisClient } from "redis";
+import { scripts, serve } from "./driver.js";
 
-const bank = createClient({ url: `redis://${address}`, socket: { socketTimeout: timeout * 1000, reconnectStrategy: () => 50 } });
-bank.on("error", () => {}); // each call is told
-await bank.connect();
+const defined = Object.fromEntries(scripts.map(([path, text]) => [path, defineScript({
+  SCRIPT: text,
+  parseCommand(parser, /** @type {string[]} */ keys, /** @type {string[]} */ args) {
+    parser.pushKeysLength(keys);
+    parser.push(...args);
+  },
+})]));
 
-// Money moves between two accounts, in one transaction.
-async function transfers(account) {
-  const [from, to] = [`balance:${account}-from`, `balance:${account}-to`];
-  for (const key of [from, to]) {
-    assert.equal(await answered(() => bank.set(change(key, "open"), 100, { condition: "NX" })), "OK");
-  }
-  const move = (id, units) => answered(() => bank.multi().decrBy(change(from, id), units).incrBy(to, units).exec());
-  assert.deepEqual(await move("first", 40), [60, 140]);
-  const both = await Promise.allSettled([move("second", 50), move("third", 50)]);
-  assert.deepEqual(both.map((one) => one.status).sort(), ["fulfilled", "rejected"]);
-  assert.match(both.find((one) => one.reason).reason.message, /^EXECABORT INSUFFICIENT /);
-  assert.deepEqual(await answered(() => bank.mGet([from, to])), ["10", "190"]);
+// The library's createClient does the same, but builds a class for each address, which is slow.
+const createClient = RedisClient.factory({ scripts: defined });
+
+/**
+ * @param {import("./driver.js").Settings} settings
+ * @returns {import("./driver.js").Client}
+ */
+function connect({ host, port, seconds }) {
+  const socket = { host, port, socketTimeout: seconds * 1000, reconnectStrategy: () => 50 };
+  const client = createClient({ socket });
+  client.on("error", () => {}); // each call gets its own error
+  let connected;
+  return {
+    async run({ args = [], script, keys, transaction }) {
+      await (connected ??= client.connect());
+      if (script) return client[script](keys, args);
+      if (!transaction) return client.sendCommand(args);
+      const multi = client.multi();
+      for (const command of transaction) multi.addCommand(command);
+      return multi.exec();
+    },
+    close: () => client.isOpen && client.destroy(),
+  };
 }
 
-if (part === "plain") {
-  await assert.rejects(bank.decrBy("balance:once-late-node-redis", 1));
-  await assert.rejects(bank.decrBy("balance:plain-late-node-redis", 1));
-} else {
-  await rounds("node-redis", transfers, (key) => bank.exists(key));
-}
-bank.destroy();
+await serve(connect, ErrorReply);

@@ -1,68 +1,76 @@
-"""redis-py, with the 10 retries that its newer versions have by default."""
-import itertools
+"""Drives redis-py, with the 10 retries of its newer versions. driver_test.go has the protocol."""
+import json
 import sys
+import threading
+from pathlib import Path
+from typing import Any
 
 import redis
 from redis.backoff import NoBackoff
 from redis.retry import Retry
 
-part, address, timeout = sys.argv[1:]
-host, port = address.split(":")
+Message = dict[str, Any]
+
+printing = threading.Lock()
 
 
-def connect(retries):
-    return redis.Redis(
-        host=host, port=int(port), decode_responses=True, socket_timeout=int(timeout), retry=Retry(NoBackoff(), retries),
-        retry_on_error=[redis.ConnectionError, redis.TimeoutError, redis.BusyLoadingError] if retries else [],
+def connect(settings: Message) -> redis.Redis:
+    retries = 0 if settings["once"] else 10
+    pool = redis.ConnectionPool(
+        host=settings["host"],
+        port=settings["port"],
+        decode_responses=True,
+        socket_timeout=settings["seconds"],
+        retry=Retry(NoBackoff(), retries),
+        retry_on_timeout=retries > 0,  # version 4 repeats transactions only if the pool has this
+        retry_on_error=[redis.ConnectionError, redis.TimeoutError] if retries else [],
     )
+    client = redis.Redis(connection_pool=pool)
+    client.response_callbacks.clear()  # "OK" stays "OK", as with the other clients
+    return client
 
 
-def answered(call, *args, **options):
-    """Makes a call until it has an answer. A refusal is one; OUTCOME_UNKNOWN is not. Returns refusals as text."""
-    while True:
-        try:
-            return call(*args, **options)
-        except redis.ResponseError as refused:
-            if not str(refused).startswith("OUTCOME_UNKNOWN "):
-                return str(refused)
-        except redis.RedisError:
-            pass
+def run(client: redis.Redis, call: Message) -> Any:
+    if "script" in call:
+        script = client.register_script(Path(call["script"]).read_text(encoding="utf-8"))
+        return script(call["keys"], call.get("args", []))
+    if "transaction" in call:
+        transaction = client.pipeline(transaction=True)
+        for command in call["transaction"]:
+            transaction.execute_command(*command)
+        return transaction.execute()
+    return client.execute_command(*call["args"])
 
 
-def expect(got, *want):
-    assert got in want, f"got {got!r}, want {want!r}"
-
-
-bank = connect(10)
-
-
-def quota_of_user(account):
-    """A quota that is filled from a database when it is missing."""
-    quota = f"credits:{account}"
-
-    def change(name):
-        return quota if part == "quiet" else f"{quota}?id={account}-{name}"
-
-    expect(answered(bank.get, quota), None)
-    refused = answered(bank.set, quota, 100000, ex=60)
-    assert "SET ... NX" in refused, refused
-    # None: there is a quota. It may be this program's own, if the first answer was lost. Both ways it goes on.
-    expect(answered(bank.set, quota, 100000, ex=60, nx=True), True, *([] if part == "quiet" else [None]))
-    expect(answered(bank.decrby, change("use"), 250), 99750)
-    refused = answered(bank.decrby, change("more"), 100000)
-    assert str(refused).startswith("INSUFFICIENT "), refused
-    expect(answered(bank.get, quota), "99750")
-
-
-if part == "plain":
+def answer(client: redis.Redis, request: Message) -> None:
+    """Prints the result of a call. If redis-py made a class of an error's first word, adds it."""
     try:
-        connect(0).decrby("balance:once-late-redis-py", 1)
-        raise AssertionError("an answer that came too late was heard")
-    except redis.TimeoutError:
-        pass
-    bank.decrby("balance:plain-late-redis-py", 1)
-else:
-    for n in itertools.count():
-        quota_of_user(f"{part}-{n}-redis-py")
-        if part != "killed" or answered(bank.exists, "balance:enough") == 1:
-            break
+        result = {"value": run(client, request["call"])}
+    except redis.BusyLoadingError as error:
+        result = {"refused": f"LOADING {error}"}
+    except redis.exceptions.ExecAbortError as error:
+        result = {"refused": f"EXECABORT {error}"}
+    except redis.ResponseError as error:
+        result = {"refused": str(error)}
+    except (redis.ConnectionError, redis.TimeoutError) as error:
+        result = {"lost": repr(error)}
+    except Exception as error:  # no case expects this answer, so the test shows it
+        result = {"refused": repr(error)}
+    with printing:
+        print(json.dumps({"id": request["id"], **result}), flush=True)
+
+
+def main() -> None:
+    clients: dict[int, redis.Redis] = {}
+    for line in sys.stdin:
+        request = json.loads(line)
+        number = request["client"]
+        if "settings" in request:
+            clients[number] = connect(request["settings"])
+        elif "call" in request:
+            threading.Thread(target=answer, args=(clients[number], request), daemon=True).start()
+        else:
+            clients.pop(number).connection_pool.disconnect()
+
+
+main()
