@@ -3,6 +3,7 @@
 package render
 
 import (
+	"cmp"
 	"encoding/csv"
 	"encoding/json"
 	"fmt"
@@ -37,6 +38,8 @@ func ParseFormat(name string) (Format, error) {
 type Column struct {
 	// Name is the header in CSV. Tables show it in capitals.
 	Name string
+	// Title replaces Name in tables, if it is not empty.
+	Title string
 	// Right aligns the column to the right in a table. Use it for numbers.
 	Right bool
 	// Show formats a cell for tables if it is not empty, for example BytesCell. Without it, tables
@@ -47,6 +50,9 @@ type Column struct {
 	// Drop, from 1, is the order in which columns are omitted from a table that is too wide; 0
 	// means never. Columns without any value are omitted first.
 	Drop int
+	// Shorten marks free text. If the table is too wide, long cells end in "…", and the column is
+	// omitted only if it has no value. Do not use it for amounts, or ids that people copy.
+	Shorten bool
 	// Wide omits the column from tables, but not from CSV.
 	Wide bool
 }
@@ -60,6 +66,9 @@ type Grid struct {
 	Rows    [][]string
 	// Wide makes a table show all columns, and complete times.
 	Wide bool
+	// Screen is the width of the terminal in characters; 0 for a file or pipe. On a terminal, a
+	// table names the columns that it omits, and if it cannot fit, each cell gets its own line.
+	Screen int
 }
 
 // Add appends a row, which must have one cell for each column.
@@ -104,7 +113,7 @@ func (g *Grid) writeCSV(w io.Writer) error {
 func (g *Grid) writeTable(w io.Writer) error {
 	lines := [][]string{make([]string, len(g.Columns))}
 	for i, c := range g.Columns {
-		lines[0][i] = strings.ToUpper(strings.ReplaceAll(c.Name, "_", " "))
+		lines[0][i] = strings.ToUpper(strings.ReplaceAll(cmp.Or(c.Title, c.Name), "_", " "))
 	}
 	for _, row := range g.Rows {
 		line := make([]string, len(row))
@@ -126,12 +135,55 @@ func (g *Grid) writeTable(w io.Writer) error {
 		}
 	}
 	shown := g.shown(widths)
+	for i, c := range g.Columns {
+		if over := total(widths, shown) - Width; c.Shorten && !g.Wide && over > 0 {
+			widths[i] = max(widths[i]-over, len(lines[0][i]))
+		}
+	}
+	if g.Screen > 0 && !g.Wide && total(widths, shown) > g.Screen {
+		return g.writeStacked(w, lines[0], lines[1:])
+	}
 	for _, line := range lines {
 		if _, err := io.WriteString(w, g.line(line, widths, shown)); err != nil {
 			return err
 		}
 	}
-	return nil
+	return g.writeOmitted(w, lines[0], shown)
+}
+
+// writeOmitted tells a terminal which columns have values but did not fit.
+func (g *Grid) writeOmitted(w io.Writer, header []string, shown []bool) error {
+	var omitted []string
+	for i, c := range g.Columns {
+		if !shown[i] && !c.Wide && g.hasValue(i) {
+			omitted = append(omitted, strings.ToLower(header[i]))
+		}
+	}
+	if g.Screen == 0 || omitted == nil {
+		return nil
+	}
+	_, err := fmt.Fprintln(w, Wrap("(-o wide also shows "+strings.Join(omitted, ", ")+")", 1))
+	return err
+}
+
+// writeStacked writes each row as a paragraph, with a line for each cell that is not empty.
+func (g *Grid) writeStacked(w io.Writer, header []string, rows [][]string) error {
+	width := 0
+	for i, c := range g.Columns {
+		if !c.Wide {
+			width = max(width, len(header[i])+2)
+		}
+	}
+	paragraphs := make([]string, len(rows))
+	for n, row := range rows {
+		for i, cell := range row {
+			if !g.Columns[i].Wide && g.Rows[n][i] != "" {
+				paragraphs[n] += Wrap(fmt.Sprintf("%-*s%s\n", width, header[i], cell), width)
+			}
+		}
+	}
+	_, err := io.WriteString(w, strings.Join(paragraphs, "\n"))
+	return err
 }
 
 // shown returns which columns a table has.
@@ -143,12 +195,14 @@ func (g *Grid) shown(widths []int) []bool {
 	if g.Wide {
 		return shown
 	}
-	for tooWide(widths, shown) {
+	for total(widths, shown) > Width {
 		next, first := -1, 0
 		for i, c := range g.Columns {
 			order := c.Drop
 			if !g.hasValue(i) {
 				order -= len(g.Columns)
+			} else if c.Shorten {
+				continue
 			}
 			if shown[i] && c.Drop > 0 && (next < 0 || order < first) {
 				next, first = i, order
@@ -162,14 +216,15 @@ func (g *Grid) shown(widths []int) []bool {
 	return shown
 }
 
-func tooWide(widths []int, shown []bool) bool {
-	total := -2
+// total returns the width of a table with these columns.
+func total(widths []int, shown []bool) int {
+	sum := -2
 	for i, width := range widths {
 		if shown[i] {
-			total += width + 2
+			sum += width + 2
 		}
 	}
-	return total > Width
+	return sum
 }
 
 func (g *Grid) hasValue(column int) bool {
@@ -193,6 +248,9 @@ func (g *Grid) line(cells []string, widths []int, shown []bool) string {
 		}
 		if out.Len() > 0 {
 			out.WriteString("  ")
+		}
+		if utf8.RuneCountInString(cell) > widths[i] {
+			cell = string([]rune(cell)[:widths[i]-1]) + "…"
 		}
 		padding := strings.Repeat(" ", widths[i]-utf8.RuneCountInString(cell))
 		if g.Columns[i].Right {

@@ -64,3 +64,25 @@ func TestTablesFitTheScreen(t *testing.T) {
 		t.Errorf("a wide table lacks something:\n%s", got)
 	}
 }
+
+// Only free text is shortened. A pipe always gets one line for each row.
+func TestLongCells(t *testing.T) {
+	x := func(n int) string { return strings.Repeat("é", n) }
+	for _, tt := range []struct {
+		id, text string
+		screen   int
+		want     string
+	}{
+		{"a", x(90), 0, "ID  REFERENCE\na   " + x(75) + "…\n"},
+		{"a", x(90), 80, "…\n(-o wide also shows code)\n"},
+		{x(70), x(20), 0, "\n" + x(70) + "  " + x(8) + "…\n"},
+		{x(70), x(20), 80, "ID         " + x(70) + "\nCODE       7\nREFERENCE  " + x(20) + "\n"},
+	} {
+		g := &Grid{Screen: tt.screen, Columns: []Column{{Name: "id"}, {Name: "code", Drop: 2}, {Name: "reference", Drop: 1, Shorten: true}}}
+		g.Add(tt.id, "7", tt.text)
+		var out bytes.Buffer
+		if err := Write(&out, Table, g, nil); err != nil || !strings.HasSuffix(out.String(), tt.want) {
+			t.Errorf("%v, got\n%s\nwant at its end\n%s", err, &out, tt.want)
+		}
+	}
+}
