@@ -14,6 +14,7 @@ import (
 	"github.com/ballastdb/ballast/internal/activity"
 	"github.com/ballastdb/ballast/internal/doctor"
 	"github.com/ballastdb/ballast/internal/render"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 // activityView is the activity on an account, newest first, in JSON.
@@ -56,7 +57,11 @@ func newAccountActivityCommand(a *app) *cobra.Command {
 		if a.format != render.Table {
 			return a.write(view.grid(), view)
 		}
-		view.text(a)
+		details, err := detailsOf(ctx, c, account, page.Events, read.choice())
+		if err != nil {
+			return err
+		}
+		view.text(a, details)
 		read.tell(a)
 		return nil
 	})
@@ -65,12 +70,41 @@ func newAccountActivityCommand(a *app) *cobra.Command {
 	return cmd
 }
 
+// detailsOf returns, by sequence number, what only the entries of these events say: which entry a
+// reversal undoes, and the amount of a top-up that has moved no money.
+func detailsOf(
+	ctx context.Context, c *client.Client, account *ballastv1.Account, events []*activity.Event, options []client.ReadOption,
+) (map[uint64]string, error) {
+	var stretch client.Stretch
+	for _, e := range events { // newest first
+		if e.What == "reversal" || strings.HasPrefix(e.What, "top_up") {
+			stretch.After, stretch.Before = e.Sequence-1, max(stretch.Before, e.Sequence+1)
+		}
+	}
+	details := map[uint64]string{}
+	if stretch.Before == 0 {
+		return details, nil
+	}
+	for e, err := range c.History(ctx, account.GetId(), stretch, options...) {
+		switch {
+		case err != nil:
+			return nil, err
+		case e.GetReversedSequence() != 0:
+			details[e.GetSequence()] = fmt.Sprintf(" of entry %d", e.GetReversedSequence())
+		case e.GetTopUp().GetAmount() != 0 && e.GetAmount() == 0:
+			details[e.GetSequence()] = " for " + denomination{scale: account.GetScale()}.format(e.GetTopUp().GetAmount())
+		}
+	}
+	return details, nil
+}
+
 // refusedWord begins the line of a refusal.
 const refusedWord = "REFUSED"
 
 // text has two lines for each event: what happened, and what to do.
-func (v *activityView) text(a *app) {
-	fmt.Fprintf(a.out, "%s: %s available, %s posted, %s held (%s)\n", v.ID, v.Available, v.Posted, v.Held, v.Ledger)
+func (v *activityView) text(a *app, details map[uint64]string) {
+	balances := []string{v.ID + ": " + v.Available + " available", v.Posted + " posted", v.Held + " held (" + v.Ledger + ")"}
+	fmt.Fprintln(a.out, listed("", balances))
 	for _, e := range v.Events {
 		var parts []string
 		if e.Refused() {
@@ -86,7 +120,7 @@ func (v *activityView) text(a *app) {
 			if e.HasAmount() {
 				what += " " + e.Amount
 			}
-			parts = []string{what, "balance " + e.Balance}
+			parts = []string{fmt.Sprintf("entry %d: %s%s", e.Sequence, what, details[e.Sequence]), "balance " + e.Balance}
 		}
 		if e.Reference != "" {
 			parts = append(parts, "reference "+e.Reference)
@@ -107,7 +141,7 @@ func (v *activityView) text(a *app) {
 	}
 }
 
-// listed joins parts with commas after a heading. Parts that do not fit the screen go below the first.
+// listed joins parts with commas after a heading. Parts that do not fit go below the first.
 func listed(heading string, parts []string) string {
 	text, width := heading+parts[0], len(heading)+utf8.RuneCountInString(parts[0])
 	for _, part := range parts[1:] {
@@ -119,7 +153,7 @@ func listed(heading string, parts []string) string {
 		text += ",\n" + strings.Repeat(" ", len(heading)) + part
 		width = len(heading) + n
 	}
-	return text
+	return render.Wrap(text, len(heading))
 }
 
 // inSeconds returns a time as tables show it, in UTC.

@@ -54,8 +54,8 @@ func TestActivity(t *testing.T) {
 	for _, want := range []string{
 		"alice: 14.00 available, 14.00 posted, 0.00 held (usd)\n",
 		"2023-11-14 22:13:20  REFUSED debit: insufficient funds, asked 100.00,\n                     available 14.00, reference call-9\n    ballast operation get too-much\n",
-		"debit -12.00, balance 26.00, reference call-1\n    LIKELY DUPLICATE: the same as entry 1. To undo it:\n    ballast reverse 2 --ledger usd\n",
-		"debit -12.00, balance 38.00, reference call-1\n    ballast reverse 1 --ledger usd\n",
+		"entry 2: debit -12.00, balance 26.00, reference call-1\n    LIKELY DUPLICATE: the same as entry 1. To undo it:\n    ballast reverse 2 --ledger usd\n",
+		"entry 1: debit -12.00, balance 38.00, reference call-1\n    ballast reverse 1 --ledger usd\n",
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("it lacks\n%s\ngot\n%s", want, got)
@@ -101,5 +101,21 @@ func TestAmountsHaveOneSign(t *testing.T) {
 	}
 	if got := s.run("credit", "alice", "12").out; !strings.Contains(got, " 12.00") {
 		t.Errorf("credit:\n%s", got)
+	}
+}
+
+// A reversal names the entry that it undoes, and a top-up its amount.
+func TestActivityDetails(t *testing.T) {
+	f, s := start(t)
+	f.open("alice", 900, 0)
+	f.entries = []*ballastv1.Entry{
+		{Sequence: 7, Kind: ballastv1.EntryKind_ENTRY_KIND_TOP_UP_OPENED, CreditAccount: "alice", TopUp: &ballastv1.TopUpChange{Id: "t", Amount: 5000}},
+		{Sequence: 8, Kind: ballastv1.EntryKind_ENTRY_KIND_REVERSAL, DebitAccount: "@usd", CreditAccount: "alice", Amount: 900, ReversedSequence: 5},
+	}
+	got := s.must("account", "activity", "alice")
+	for _, want := range []string{"entry 7: top-up opened for 50.00,", "entry 8: reversal 9.00 of entry 5,"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("it lacks %q:\n%s", want, got)
+		}
 	}
 }
