@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -116,7 +115,7 @@ func (a *app) write(grid *render.Grid, value any) error {
 		return a.writeWorkbook(grid)
 	}
 	if grid != nil {
-		grid.Wide = a.wide
+		grid.Wide, grid.Screen = a.wide, screenWidth(a.out)
 		if a.format == render.Table && len(grid.Rows) == 0 {
 			a.note("There are none.")
 			return nil
@@ -126,4 +125,4 @@ func (a *app) write(grid *render.Grid, value any) error {
 }
 
 // note tells the user something that is not part of the output.
-func (a *app) note(format string, args ...any) { fmt.Fprintf(a.err, format+"\n", args...) }
+func (a *app) note(format string, args ...any) { sayf(a.err, 2, format, args...) }

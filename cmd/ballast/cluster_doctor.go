@@ -95,15 +95,15 @@ func (v *doctorView) text(a *app) {
 		if f.Member != "" {
 			about = f.Member + ", " + f.Check
 		}
-		fmt.Fprintf(a.out, "%s (%s): %s\n", paint(a.out, f.Severity, strings.ToUpper(f.Severity.String())), about, f.What)
-		fmt.Fprintf(a.out, "    do:     %s\n    do not: %s\n", f.Do, strings.TrimPrefix(f.DoNot, "do not "))
+		sayf(a.out, 4, "%s (%s): %s", paint(a.out, f.Severity, strings.ToUpper(f.Severity.String())), about, f.What)
+		sayf(a.out, len("    do not: "), "    do:     %s\n    do not: %s", f.Do, strings.TrimPrefix(f.DoNot, "do not "))
 		if f.Page != "" {
-			fmt.Fprintf(a.out, "    see:    %s\n", f.Page)
+			sayf(a.out, 4, "    see:    %s", f.Page)
 		}
 	}
 	found := "nothing is wrong"
 	if len(v.Findings) > 0 {
 		found = fmt.Sprintf("%d found, the worst %s", len(v.Findings), v.Worst)
 	}
-	fmt.Fprintf(a.out, "%d of %d members answered, %d examined themselves and the others: %s\n", answered, len(v.Members), examined, found)
+	sayf(a.out, 0, "%d of %d members answered, %d examined themselves and the others: %s", answered, len(v.Members), examined, found)
 }

@@ -57,7 +57,7 @@ func newFindCommand(a *app) *cobra.Command {
 			kindColumn,
 			{Name: "amount", Right: true},
 			{Name: "ledger", Drop: 1},
-			{Name: "reference", Drop: 3},
+			{Name: "reference", Drop: 3, Shorten: true},
 			{Name: "operation", Drop: 2},
 		}}
 		found, accounts := []foundEntry{}, []string{}

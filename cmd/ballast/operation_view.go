@@ -118,7 +118,7 @@ func (v *operationView) grid(op *ballastv1.Operation) *render.Grid {
 	if v.Replayed {
 		result = "applied before"
 	}
-	g := &render.Grid{Columns: []render.Column{{Name: "operation", Wide: true}, {Name: "result", Drop: 3}, {Name: "sequence", Right: true, Drop: 4}}}
+	g := &render.Grid{Columns: []render.Column{{Name: "operation", Wide: true}, {Name: "result"}, {Name: "sequence", Right: true, Drop: 4}}}
 	if op.GetHold() != nil {
 		g.Columns[0].Wide = false // the hold's id, which a capture needs
 	}

@@ -236,7 +236,7 @@ func tellEntries(a *app, v *reconcile.View) {
 			{Name: "amount", Right: true},
 			{Name: "posted", Right: true},
 			{Name: "operation", Drop: 1},
-			{Name: "reference", Drop: 2},
+			{Name: "reference", Drop: 2, Shorten: true},
 		}}
 		for _, e := range d.Entries {
 			g.Add(strconv.FormatUint(e.Sequence, 10), e.LogTime, e.Kind, e.Amount, e.Posted, e.Operation, e.Reference)

@@ -203,7 +203,7 @@ func (v *statementView) grid() *render.Grid {
 		{Name: "counterparty", Drop: 5},
 		{Name: "event_time", Drop: 3, Time: true},
 		{Name: "code", Right: true, Drop: 2},
-		{Name: "reference", Drop: 6},
+		{Name: "reference", Drop: 6, Shorten: true},
 		{Name: "operation", Drop: 1},
 		{Name: "hold", Wide: true},
 		{Name: "remaining", Right: true, Wide: true},

@@ -77,21 +77,21 @@ func (a *app) showStatus(ctx context.Context, c *client.Client, _ []string) erro
 func (v *statusView) summary(a *app) {
 	for _, m := range v.Members {
 		if m.State != "" && m.Phase != "serving" {
-			fmt.Fprintf(a.out, "%s %s\n", m.Name, m.State)
+			sayf(a.out, 2, "%s %s", m.Name, m.State)
 		}
 	}
 	if v.Leader != "" {
-		fmt.Fprintf(a.out, "%s leads in term %d; %d of %d voters answer\nrefused ids are remembered for %s; cluster version %d\n",
+		sayf(a.out, 2, "%s leads in term %d; %d of %d voters answer\nrefused ids are remembered for %s; cluster version %d",
 			v.Leader, v.Term, v.ReachableVoters, v.Voters, v.window(), v.ClusterVersion)
 	}
 	if v.OldestEntryTime != "" {
-		fmt.Fprintf(a.out, "entries before %d, of %s, have expired\n", v.OldestEntry, v.OldestEntryTime)
+		sayf(a.out, 2, "entries before %d, of %s, have expired", v.OldestEntry, v.OldestEntryTime)
 	}
 	if raisable := v.raisable(); raisable > v.ClusterVersion {
-		fmt.Fprintf(a.out, "all members support cluster version %d: ballast cluster raise-version\n", raisable)
+		sayf(a.out, 2, "all members support cluster version %d: ballast cluster raise-version", raisable)
 	}
 	if v.DigestsEqual != nil && *v.DigestsEqual {
-		fmt.Fprintf(a.out, "all members have the same state at log index %d\n", v.DigestIndex)
+		sayf(a.out, 2, "all members have the same state at log index %d", v.DigestIndex)
 	}
 	if v.DigestIndex == 0 && v.Leader != "" {
 		fmt.Fprintln(a.out, "states are not compared yet: that starts with the first checkpoint")

@@ -1,0 +1,71 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/ballastdb/ballast/internal/render"
+)
+
+// onTerminal runs a command on a pseudo-terminal, and returns what that shows.
+func (s *session) onTerminal(args ...string) string {
+	must := func(err error) {
+		if err != nil {
+			s.t.Fatal(err)
+		}
+	}
+	screen, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
+	must(err)
+	defer screen.Close()
+	must(unix.IoctlSetPointerInt(int(screen.Fd()), unix.TIOCSPTLCK, 0))
+	n, err := unix.IoctlGetUint32(int(screen.Fd()), unix.TIOCGPTN)
+	must(err)
+	terminal, err := os.OpenFile(fmt.Sprint("/dev/pts/", n), os.O_RDWR|unix.O_NOCTTY, 0)
+	must(err)
+	go func() {
+		defer terminal.Close()
+		run(s.t.Context(), append([]string{"--endpoints", s.endpoint, "--timeout", "2s"}, args...), stdio{out: terminal, err: terminal})
+	}()
+	text, _ := io.ReadAll(screen) // ends with EIO when the terminal is closed
+	return strings.ReplaceAll(string(text), "\r", "")
+}
+
+// Long names and references fit a terminal, and push nothing important out.
+func TestOutputFitsTheTerminal(t *testing.T) {
+	t.Setenv("NO_COLOR", "1")
+	const account = "customer-6f9619ff-8b86-4011-b42d-00c04fc964ff"
+	f, s := start(t)
+	f.open(account, 0, 0)
+	f.status = answersOf(testMember{name: "node-1", state: leads, term: 1, applied: 5})[0].Status
+	credit := []string{"credit", account, "1234567", "--id", "pay", "--reference", "Invoice 2026-0017 of 3 February 2026, customer 4711"}
+	s.must(credit...)
+	s.run("debit", account, "9999999")
+	if got := s.must(credit...); !strings.Contains(got, "applied before") || strings.Count(got, "\n") != 2 {
+		t.Errorf("a pipe does not get the result in one row:\n%s", got)
+	}
+	for want, args := range map[string][]string{
+		"applied before":                      credit,
+		"Invoice 2026":                        {"statement", account},
+		"1234567.00":                          {"find", "pay"},
+		"ballast account activity " + account: {"find", "call-9"},
+		"4711":                                {"activity", account},
+		"ballast members add HOST:PORT":       {"doctor"},
+		"node-1 leads":                        {"status"},
+	} {
+		got := s.onTerminal(args...)
+		if !strings.Contains(got, want) {
+			t.Errorf("%q lacks %q:\n%s", args, want, got)
+		}
+		for line := range strings.SplitSeq(got, "\n") {
+			if utf8.RuneCountInString(line) > render.Width {
+				t.Errorf("%q: too wide: %s", args, line)
+			}
+		}
+	}
+}
