@@ -42,7 +42,8 @@ func (a *app) evidenceOf(ctx context.Context, c *client.Client, view *statusView
 	var all sync.WaitGroup
 	for i, m := range view.Members {
 		member := &doctor.Member{
-			Name: m.Name, Listed: m.Role != "unknown", Voter: m.voter, Status: m.status, Err: m.Error, Asked: m.asked.Asked, Took: m.asked.Took,
+			Name: m.Name, Listed: m.Role != "unknown", Voter: m.voter, Status: m.status, Err: m.Error, Refused: m.refused,
+			Asked: m.asked.Asked, Took: m.asked.Took,
 		}
 		e.Members = append(e.Members, member)
 		if m.status == nil || doctor.Starts(m.status) {

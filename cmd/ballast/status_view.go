@@ -45,6 +45,8 @@ type memberView struct {
 
 	voter  bool
 	status *ballastv1.StatusResponse
+	// refused means that Error is its refusal of the caller's certificate or token.
+	refused bool
 	// asked says at which address and when it was asked, and how long the answer took.
 	asked client.MemberStatus
 }
@@ -177,13 +179,13 @@ func (v *statusView) addSilent(member *memberView, a client.MemberStatus) {
 		v.Members = append(v.Members, member)
 	}
 	if !member.Reachable {
-		member.Error = inWords(a.Err)
+		member.Error, member.refused = inWords(a.Err), roleRefused(a.Err)
 	}
 }
 
 func (m *memberView) answered(s *ballastv1.StatusResponse) {
 	pid := s.GetPid()
-	m.status, m.Reachable, m.Error = s, true, ""
+	m.status, m.Reachable, m.Error, m.refused = s, true, "", false
 	m.State, m.PID, m.Term, m.Version = s.GetState(), &pid, s.GetTerm(), s.GetVersion()
 	if applied := s.GetAppliedIndex(); !doctor.Starts(s) {
 		m.AppliedIndex = &applied
@@ -265,7 +267,15 @@ func (v *statusView) compareDigests() {
 
 func (v *statusView) findProblems(answered bool) {
 	add := func(format string, args ...any) { v.Problems = append(v.Problems, fmt.Sprintf(format, args...)) }
+	for _, m := range v.Members {
+		if f := m.rejection(); f != nil {
+			add("%s: %s. What to do: %s", m.Name, f.What, f.Do)
+		}
+	}
 	switch {
+	case !answered && len(v.Problems) > 0:
+		add("%s", doctor.MayBeFine)
+		return
 	case !answered && v.needsTLS:
 		add("%s", doctor.CertificatesMissing)
 		return
@@ -316,8 +326,10 @@ func (v *statusView) firstOperatorAddress() string {
 }
 
 func (v *statusView) silent() string {
-	return v.names(func(m *memberView) bool { return !m.Reachable && m.Role != "unknown" })
+	return v.names(func(m *memberView) bool { return !m.Reachable && m.Role != "unknown" && m.rejection() == nil })
 }
+
+func (m *memberView) rejection() *doctor.Finding { return doctor.Rejection(m.Error, m.refused) }
 
 // starting names the members that only report the progress of their start.
 func (v *statusView) starting() string {

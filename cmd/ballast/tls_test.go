@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"net"
 	"strings"
 	"testing"
@@ -16,8 +17,12 @@ import (
 	"github.com/ballastdb/ballast/server/access"
 )
 
-// What a person sees who has the wrong role, and who has forgotten the certificate.
-func TestRefusedByRole(t *testing.T) {
+// readerToken is the only token that the member of startSecured accepts.
+const readerToken = "ballast_reads"
+
+// startSecured starts a member with a certificate for 127.0.0.1. The function that it returns
+// issues a certificate, and returns the flags --ca, --cert and --key for it.
+func startSecured(t *testing.T) (*session, func(tlsauth.Role, ...string) []string) {
 	dir, cluster := t.TempDir(), uuid.New()
 	must := func(err error) {
 		t.Helper()
@@ -47,6 +52,12 @@ func TestRefusedByRole(t *testing.T) {
 	}
 	f.open("alice", 100, 0)
 	guard := access.NewGuard(hclog.NewNullLogger())
+	guard.Bearers(func(secret string) (access.Bearer, error) {
+		if secret != readerToken {
+			return access.Bearer{}, errors.New("this token is unknown")
+		}
+		return access.Bearer{Identity: tlsauth.Identity{Role: tlsauth.Reader, Name: access.TokenName + "x"}}, nil
+	})
 	server := grpc.NewServer(append(guard.ServerOptions(), grpc.Creds(store.Server(guard.Refused)))...)
 	ballastv1.RegisterMoneyServiceServer(server, f)
 	ballastv1.RegisterOperatorServiceServer(server, f)
@@ -54,7 +65,30 @@ func TestRefusedByRole(t *testing.T) {
 	go func() { defer close(ended); _ = server.Serve(l) }()
 	t.Cleanup(func() { server.Stop(); <-ended })
 
-	s := &session{t: t, endpoint: l.Addr().String()}
+	return &session{t: t, endpoint: l.Addr().String()}, issue
+}
+
+// A certificate that this machine rejects is not reported as a dead cluster.
+func TestRejectedCertificate(t *testing.T) {
+	s, issue := startSecured(t)
+	_, foreign := startSecured(t)
+	for says, flags := range map[string][]string{
+		"does not match":    append(issue(tlsauth.Operator), "--endpoints", strings.Replace(s.endpoint, "127.0.0.1", "localhost", 1)),
+		"unknown authority": foreign(tlsauth.Operator),
+	} {
+		for _, command := range []string{"status", "doctor"} {
+			r := s.run(append(flags, command)...)
+			if text := r.out + r.err; r.code != exitUnavailable || !strings.Contains(text, says) ||
+				!strings.Contains(text, "may be fine") || strings.Contains(text, "quorum-lost") {
+				t.Errorf("%s does not say %q: %+v", command, says, r)
+			}
+		}
+	}
+}
+
+// A caller with the wrong role, or without a certificate, is told so.
+func TestRefusedByRole(t *testing.T) {
+	s, issue := startSecured(t)
 	reader, writer := issue(tlsauth.Reader), issue(tlsauth.Writer)
 	s.must(append(reader, "account", "get", "alice")...)
 	s.must(append(writer, "credit", "alice", "1")...)

@@ -64,6 +64,8 @@ type Member struct {
 	// Status is its answer. If it is nil, there was none, and Err says why.
 	Status *ballastv1.StatusResponse
 	Err    string
+	// Refused means that Err is its refusal of the caller's certificate or token.
+	Refused bool
 	// Asked is when it was asked for its status, by the caller's clock. Took is how long the answer
 	// took.
 	Asked time.Time
@@ -98,7 +100,7 @@ type Evidence struct {
 func Judge(e *Evidence) []Finding {
 	c := &chart{Evidence: e}
 	for _, check := range []func(*chart){
-		checkAnswers, checkQuorum, checkReplacements, checkHistories, checkHealth, checkClocks, checkDisks, checkMemory, checkCertificates, checkWays, checkConfiguration, checkVersions, checkSinks,
+		checkRejections, checkAnswers, checkQuorum, checkReplacements, checkHistories, checkHealth, checkClocks, checkDisks, checkMemory, checkCertificates, checkWays, checkConfiguration, checkVersions, checkSinks,
 	} {
 		check(c)
 		if c.over {

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"crypto/x509"
 	"fmt"
 	"os"
 	"regexp"
@@ -101,6 +102,11 @@ func stories() []story {
 				silence(e, m[i].Name)
 			}
 		}, nil},
+		{"certificate-rejected", Warning, "a:1", "does not match", only(x509.HostnameError{Certificate: &x509.Certificate{}, Host: "10.0.0.1"}, false), nil},
+		{"certificate-rejected", Warning, "a:1", "valid for b, not a", only(x509.HostnameError{Certificate: &x509.Certificate{DNSNames: []string{"b"}}, Host: "a"}, false), nil},
+		{"certificate-rejected", Warning, "a:1", "an unknown authority", only(x509.UnknownAuthorityError{}, false), nil},
+		{"certificate-rejected", Critical, "a:1", "has expired", only(x509.CertificateInvalidError{Reason: x509.Expired}, false), nil},
+		{"caller-refused", Warning, "a:1", "refuses your certificate", only(x509.UnknownAuthorityError{}, true), nil},
 		{"certificates-missing", Critical, "", "Set BALLAST_CA", func(e *Evidence, m []*Member) {
 			for i := range m {
 				silence(e, m[i].Name)
@@ -266,6 +272,13 @@ func ends(m *Member, certificate int, left time.Duration) {
 func TestNothingIsWrong(t *testing.T) {
 	if found := Judge(well()); len(found) > 0 || Worst(found) != 0 {
 		t.Errorf("found %+v", found)
+	}
+}
+
+// only leaves one endpoint, which fails with err.
+func only(err error, refused bool) func(*Evidence, []*Member) {
+	return func(e *Evidence, _ []*Member) {
+		e.Members = []*Member{{Name: "a:1", Err: err.Error(), Refused: refused}}
 	}
 }
 
