@@ -75,6 +75,9 @@ func (a *app) showStatus(ctx context.Context, c *client.Client, _ []string) erro
 }
 
 func (v *statusView) summary(a *app) {
+	if a.wide && v.ReachableVoters > 0 {
+		sayf(a.out, 2, "planned memory includes room for a second copy of the state and for future operation ids; a lower limit plans for fewer ids")
+	}
 	for _, m := range v.Members {
 		if m.State != "" && m.Phase != "serving" {
 			sayf(a.out, 2, "%s %s", m.Name, m.State)
@@ -132,8 +135,9 @@ func (v *statusView) grid() *render.Grid {
 		{Name: "version", Wide: true},
 		{Name: "cluster_versions", Wide: true},
 		{Name: "state", Wide: true},
-		{Name: "memory_limit_bytes", Right: true, Show: render.BytesCell, Wide: true},
-		{Name: "memory_needed_bytes", Right: true, Show: render.BytesCell, Wide: true},
+		{Name: "memory_limit_bytes", Title: "memory limit", Right: true, Show: render.BytesCell, Wide: true},
+		{Name: "memory_needed_bytes", Title: "memory planned", Right: true, Show: render.BytesCell, Wide: true},
+		{Name: "memory_used_bytes", Title: "memory used", Right: true, Show: render.BytesCell, Wide: true},
 	}}
 	for _, m := range v.Members {
 		state, phase := m.State, m.Phase
@@ -144,13 +148,13 @@ func (v *statusView) grid() *render.Grid {
 		if m.DigestIndex > 0 {
 			index = strconv.FormatUint(m.DigestIndex, 10)
 		}
-		limit, needed := "", ""
+		limit, needed, used := "", "", ""
 		if m.Memory != nil && m.Memory.LimitBytes > 0 {
-			limit, needed = fmt.Sprint(m.Memory.LimitBytes), fmt.Sprint(m.Memory.InstallBytes)
+			limit, needed, used = fmt.Sprint(m.Memory.LimitBytes), fmt.Sprint(m.Memory.InstallBytes), fmt.Sprint(m.Memory.UsedBytes)
 		}
 		g.Add(m.Name, m.Role, phase, number(m.PID), number(m.AppliedIndex), number(m.LagEntries), number(m.LagBytes), number(m.LagSeconds),
 			m.done(), m.rate(), m.left(), m.Snapshot.index(), m.Digest, index, m.ClientAddress, m.Version,
-			m.clusterVersions(), state, limit, needed)
+			m.clusterVersions(), state, limit, needed, used)
 	}
 	return g
 }

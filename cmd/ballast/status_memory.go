@@ -33,6 +33,6 @@ func (v *memoryView) low() string {
 	if v.Room == "" || v.Room == "ample" {
 		return ""
 	}
-	return fmt.Sprintf("its memory is %s: its limit is %s, a restart needs %s and receiving a snapshot %s: give it more (docs/runbooks/memory-low.md)",
-		v.Room, render.Bytes(v.LimitBytes), render.Bytes(v.StartBytes), render.Bytes(v.InstallBytes))
+	return fmt.Sprintf("its memory is %s: its limit is %s%s, a restart needs %s and receiving a snapshot %s: give it more (docs/runbooks/memory-low.md)",
+		v.Room, render.Bytes(v.LimitBytes), inBrackets(v.LimitFrom), render.Bytes(v.StartBytes), render.Bytes(v.InstallBytes))
 }

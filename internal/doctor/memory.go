@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/ballastdb/ballast/internal/render"
@@ -14,7 +15,7 @@ func checkMemory(c *chart) {
 		f := Finding{
 			Check: "memory-low", Severity: Critical, Member: m.Name, Page: pageMemory,
 			What: "the state hardly fits into its memory",
-			Do:   "give it more memory (MemoryMax of its unit, the container's limit, or a larger machine); it then recovers by itself", DoNot: "do not restart the other members in the meantime, and do not delete anything in the data directory",
+			Do:   moreMemory(memory.GetLimitFrom()), DoNot: "do not restart the other members in the meantime, and do not delete anything in the data directory",
 		}
 		switch memory.GetRoom() {
 		case ballastv1.MemoryRoom_MEMORY_ROOM_LOW:
@@ -27,4 +28,16 @@ func checkMemory(c *chart) {
 			render.Bytes(memory.GetLimitBytes()), render.Bytes(memory.GetStartBytes()), render.Bytes(memory.GetInstallBytes()))
 		c.add(f)
 	}
+}
+
+// moreMemory says how to raise a limit. from is its source, as memspace.Limit names it.
+func moreMemory(from string) string {
+	switch from {
+	case "GOMEMLIMIT":
+		return "the limit comes from GOMEMLIMIT in its environment: raise or remove that, then restart this member"
+	case "the machine":
+		return "the limit is the machine's memory: add memory, or replace the member with one on a larger machine"
+	}
+	return "the limit comes from " + cmp.Or(from, "its control group") +
+		": raise MemoryMax and MemoryHigh of its unit, or the container's limit; it then recovers by itself"
 }
