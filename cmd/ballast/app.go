@@ -32,7 +32,7 @@ type app struct {
 	wide      bool // tables have all columns
 	endpoints string
 	timeout   time.Duration
-	// ca, cert and key are the TLS files. Either all or none are set.
+	// ca, cert and key are the TLS files. Either all or none are set, or ca with a token.
 	ca, cert, key string
 
 	format render.Format
@@ -53,8 +53,11 @@ func (a *app) checkFlags() (err error) {
 	if a.timeout <= 0 {
 		return usagef("--timeout %s: it must be positive, such as 5s", a.timeout)
 	}
+	if tokenFromEnvironment() != "" {
+		return nil // credentials checks the files, for the commands that connect
+	}
 	if given := []string{a.ca, a.cert, a.key}; slices.Contains(given, "") && strings.Join(given, "") != "" {
-		return usagef("--ca %q, --cert %q, --key %q: give all three, or none", a.ca, a.cert, a.key)
+		return usagef("--ca %q, --cert %q, --key %q: give all three, or none, or --ca with BALLAST_TOKEN", a.ca, a.cert, a.key)
 	}
 	return nil
 }
@@ -64,14 +67,17 @@ func (a *app) connect() (*client.Client, error) {
 	if a.client != nil {
 		return a.client, nil
 	}
-	options := []client.Option{client.WithTimeout(a.timeout)}
-	if a.ca != "" {
-		options = append(options, client.WithTLS(a.ca, a.cert, a.key))
-	}
-	c, err := client.New([]string{a.endpoints}, options...)
+	options, err := a.credentials()
 	if err != nil {
-		if a.ca != "" {
+		return nil, err
+	}
+	c, err := client.New([]string{a.endpoints}, append(options, client.WithTimeout(a.timeout))...)
+	if err != nil {
+		if a.cert != "" {
 			return nil, usagef("--endpoints %q, --ca %s, --cert %s, --key %s: %v", a.endpoints, a.ca, a.cert, a.key, err)
+		}
+		if a.ca != "" {
+			return nil, usagef("--endpoints %q, --ca %s: %v", a.endpoints, a.ca, err)
 		}
 		return nil, usagef("--endpoints %q: %v", a.endpoints, err)
 	}
