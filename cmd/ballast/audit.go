@@ -3,7 +3,9 @@ package main
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -66,12 +68,25 @@ func newAuditCommand(a *app) *cobra.Command {
 		slices.SortStableFunc(list, func(a, b auditView) int { return cmp.Compare(b.at, a.at) })
 		list = list[:min(len(list), limit)]
 		g := &render.Grid{Columns: []render.Column{
-			{Name: "time", Time: true}, {Name: "member"}, {Name: "by"}, {Name: "from", Drop: 1}, {Name: "call"}, {Name: "outcome"}, {Name: "request", Drop: 3}, {Name: "error", Drop: 2},
+			{Name: "time", Time: true}, {Name: "member", Drop: 3}, {Name: "by"}, {Name: "from", Drop: 1}, {Name: "call"}, {Name: "outcome"}, {Name: "request", Shorten: true}, {Name: "error", Drop: 2},
 		}}
 		for _, v := range list {
+			if a.format == render.Table && !a.wide {
+				v.Request = subjectOf(v.Request)
+			}
 			g.Add(v.Time, v.Member, v.By, v.From, v.Call, v.Outcome, v.Request, v.Error)
 		}
 		return a.write(g, map[string]any{"actions": list})
 	})
 	return cmd
+}
+
+// subjectOf returns the name of the token or member that a request in JSON is about. If there is
+// none, it returns the request without braces and quotes.
+func subjectOf(request string) string {
+	var subject struct{ Name string }
+	if err := json.Unmarshal([]byte(request), &subject); err == nil && subject.Name != "" {
+		return subject.Name
+	}
+	return strings.NewReplacer("{", "", "}", "", `"`, "").Replace(request)
 }

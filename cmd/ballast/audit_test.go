@@ -24,6 +24,9 @@ func TestAudit(t *testing.T) {
 		{Time: fakeTime + 1e9, By: "operator alice", From: "10.0.0.9", Call: "RemoveMember", Request: `{"name":"node-3"}`, Outcome: "FailedPrecondition", Error: "the cluster would stop", Took: durationpb.New(1e6)},
 		{Time: fakeTime, By: "development", From: "127.0.0.1", Call: "Bootstrap", Request: "{}", Outcome: "begun"},
 	}
+	if out := s.must("audit"); !strings.Contains(out, "  node-3\n") {
+		t.Errorf("the table does not name what was removed:\n%s", out)
+	}
 	out := s.must("audit", "-o", "wide")
 	lines := strings.Split(strings.TrimSpace(out), "\n")
 	if len(lines) != 3 || !strings.Contains(lines[1], "RemoveMember") || !strings.Contains(lines[2], "Bootstrap") {
