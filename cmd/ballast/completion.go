@@ -41,7 +41,7 @@ func addCompletions(a *app, cmd *cobra.Command) {
 		}
 		child.LocalFlags().VisitAll(func(f *pflag.Flag) {
 			name, _ := pflag.UnquoteUsage(f)
-			if completers[name] == nil || f.Value.Type() != "string" && f.Value.Type() != "stringArray" {
+			if completers[name] == nil || !strings.HasPrefix(f.Value.Type(), "string") {
 				return
 			}
 			// It fails only if the flag already has a completion.

@@ -25,10 +25,14 @@ func TestEverydayWords(t *testing.T) {
 		{{"account", "list"}, {"ls"}},
 		{{"account", "get", "alice"}, {"show", "alice"}},
 		{{"ledger", "list"}, {"ledger", "ls"}},
+		{{"ledger", "list"}, {"ledger", "show", "usd"}},
 	} {
 		if is, was := s.must(same[0]...), s.must(same[1]...); is != was {
 			t.Errorf("%q:\n%s\n%q:\n%s", same[0], is, same[1], was)
 		}
+	}
+	if r := s.run("ledger", "show", "eur"); r.code != exitFailed || !strings.Contains(r.err, `no ledger "eur"`) {
+		t.Errorf("a ledger that does not exist: %+v", r)
 	}
 	for _, unfreeze := range []string{"unfreeze", "thaw"} {
 		s.must("account", "freeze", "alice")
@@ -112,6 +116,7 @@ func TestCompletion(t *testing.T) {
 		{[]string{"transfer", "alice", "bob", ""}, nil},
 		{[]string{"hold", "capture", "x", "--to", "a"}, []string{"alice"}},
 		{[]string{"account", "create", "carol", "--ledger", ""}, []string{"usd"}},
+		{[]string{"token", "create", "x", "--ledger", ""}, []string{"usd"}},
 		{[]string{"members", "remove", ""}, []string{"node-1"}},
 		{[]string{"backup", "x", "--from", "node"}, []string{"node-1"}},
 		{[]string{"bal"}, []string{"balance"}},

@@ -185,7 +185,7 @@ var usualVerbs = map[string]string{"hold": "hold create", "account": "account ge
 
 func addAliases(cmd *cobra.Command) {
 	for _, child := range cmd.Commands() {
-		child.Aliases = slices.Clone(aliases[child.Name()])
+		child.Aliases = append(child.Aliases, aliases[child.Name()]...)
 		addAliases(child)
 	}
 }

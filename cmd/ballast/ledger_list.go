@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"strconv"
 
 	"github.com/spf13/cobra"
@@ -24,12 +25,13 @@ type ledgerList struct {
 func newLedgerListCommand(a *app) *cobra.Command {
 	var read reading
 	cmd := &cobra.Command{
-		Use:     "list",
-		Short:   "List ledgers",
+		Use:     "list [LEDGER]",
+		Aliases: []string{"show", "get"},
+		Short:   "List ledgers, or show one",
 		Example: "  ballast ledger list",
-		Args:    args(),
+		Args:    args("[LEDGER]"),
 	}
-	cmd.RunE = a.bounded(func(ctx context.Context, c *client.Client, _ []string) error {
+	cmd.RunE = a.bounded(func(ctx context.Context, c *client.Client, args []string) error {
 		ledgers, err := c.Ledgers(ctx, read.options()...)
 		if err != nil {
 			return err
@@ -37,8 +39,14 @@ func newLedgerListCommand(a *app) *cobra.Command {
 		grid := &render.Grid{Columns: []render.Column{{Name: "name"}, {Name: "asset"}, {Name: "scale", Right: true}}}
 		list := ledgerList{Ledgers: []ledgerView{}}
 		for _, l := range ledgers {
+			if len(args) > 0 && l.GetName() != args[0] {
+				continue
+			}
 			grid.Add(l.GetName(), l.GetAsset(), strconv.Itoa(int(l.GetScale())))
 			list.Ledgers = append(list.Ledgers, ledgerView{Name: l.GetName(), Asset: l.GetAsset(), Scale: l.GetScale()})
+		}
+		if len(args) > 0 && len(list.Ledgers) == 0 {
+			return fmt.Errorf("there is no ledger %q. To see all: ballast ledger list", args[0])
 		}
 		if read.stale {
 			list.Read = read.view()

@@ -64,7 +64,8 @@ func newTokenCreateCommand(a *app) *cobra.Command {
 		Use:   "create NAME",
 		Short: "Create a token and print it",
 		Long: "Create a token for a person or a program without a certificate, and print it. It cannot be shown again: the\n" +
-			"cluster keeps only a hash. Programs send it as \"Authorization: Bearer TOKEN\", over TLS.",
+			"cluster keeps only a hash. Programs send it as \"Authorization: Bearer TOKEN\", over TLS. " +
+			"The ballast command takes it from BALLAST_TOKEN, with BALLAST_CA.",
 		Example: "  ballast token create shop --role writer --ledger usd --days 90",
 		Args:    args("NAME"),
 	}
