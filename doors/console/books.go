@@ -32,8 +32,7 @@ type books struct {
 	More int
 	// Uncounted is the number of accounts if there are too many to count them without being asked.
 	Uncounted uint64
-	// Unsummed is the number of entries in the period if there are too many to add them up by code
-	// without being asked.
+	// Unsummed is the number of entries if there are too many to read them without being asked.
 	Unsummed uint64
 	// Note says what is missing, and why.
 	Note string
@@ -54,7 +53,8 @@ type ledger struct {
 	Problem string
 
 	scale      uint32
-	start, end figures // of a period
+	start, end figures    // of a period
+	moved      *movements // in a period; nil if nothing moved, or it is not known
 }
 
 // line shows an amount at the start of a period, its change, and the amount at the end. The present
@@ -73,6 +73,8 @@ type figures struct {
 	credits, debits int64  // of the ledger's own accounts, where credits come from and debits go to
 	sequence        uint64 // of the newest entry of any account at that moment
 }
+
+const heldLabel = "of which holds set aside"
 
 func creditsOf(ledger string) string { return "@" + ledger + "/credits" }
 func debitsOf(ledger string) string  { return "@" + ledger + "/debits" }
@@ -100,7 +102,7 @@ func (v *visit) books() (any, error) {
 	}
 	var counted map[string]*figures
 	if page.Period == nil {
-		counted = v.count(page)
+		counted, _ = v.count(page)
 	}
 	for _, l := range ledgers {
 		shown := &ledger{Name: l.GetName(), Asset: l.GetAsset(), scale: l.GetScale()}
@@ -115,9 +117,9 @@ func (v *visit) books() (any, error) {
 		page.Ledgers = append(page.Ledgers, shown)
 	}
 	if page.Period != nil {
-		by := v.movements(page)
+		v.review(page)
 		for _, l := range page.Ledgers {
-			l.tell(by[l.Name])
+			l.tell()
 		}
 	}
 	return page, page.makeDownload()
@@ -157,7 +159,7 @@ func (v *visit) present(to *ledger, l *ballastv1.Ledger, counted map[string]*fig
 	}
 	to.Lines = []line{{Label: balances, End: write(now.posted)}}
 	if to.Counted {
-		to.Lines = append(to.Lines, line{Label: "of which holds set aside", End: write(now.held), Part: true})
+		to.Lines = append(to.Lines, line{Label: heldLabel, End: write(now.held), Part: true})
 	}
 	to.Lines = append(to.Lines,
 		line{Label: "Credits, from " + creditsOf(l.GetName()), End: write(now.credits)},
@@ -170,47 +172,4 @@ func (v *visit) present(to *ledger, l *ballastv1.Ledger, counted map[string]*fig
 func (l *ledger) total(f *figures, scale uint32) {
 	sum := f.posted + f.credits + f.debits
 	l.Sum, l.Balanced = amount.Format(sum, scale), sum == 0
-}
-
-// past reads a ledger at the start and the end of a day or month.
-func (v *visit) past(to *ledger, of *period) (err error) {
-	if to.start, err = v.at(to.Name, of.From); err != nil {
-		return err
-	}
-	to.end, err = v.at(to.Name, of.Until)
-	return err
-}
-
-// tell writes the lines of a day or month, and what entries moved by code.
-func (l *ledger) tell(by *movements) {
-	if l.Problem != "" {
-		return
-	}
-	if by == nil {
-		by = &movements{}
-	}
-	add := func(label string, start, end int64, parts []line) {
-		l.Lines = append(append(l.Lines, line{
-			Label: label, Start: amount.Format(start, l.scale), Change: amount.Format(end-start, l.scale), End: amount.Format(end, l.scale),
-		}), parts...)
-	}
-	add("Balances of all accounts", l.start.posted, l.end.posted, parts(by.transfers, "moved between them ", l.scale))
-	add("Credits, from "+creditsOf(l.Name), l.start.credits, l.end.credits, parts(by.credits, "", l.scale))
-	add("Debits, to "+debitsOf(l.Name), l.start.debits, l.end.debits, parts(by.debits, "", l.scale))
-	l.total(&l.end, l.scale)
-}
-
-// at reads a ledger's own accounts right before a moment. The customers' total follows from them,
-// because every entry takes from one account what it gives to another.
-func (v *visit) at(ledger string, moment time.Time) (figures, error) {
-	var of [2]int64
-	sequence := uint64(0)
-	for i, id := range []string{creditsOf(ledger), debitsOf(ledger)} {
-		answer, err := v.client.BalanceAt(v.ctx, id, moment.Add(-1), v.read()...)
-		if err != nil && !errors.Is(err, client.ErrUnknownAccount) { // the ledger was created later
-			return figures{}, err
-		}
-		of[i], sequence = answer.GetPosted(), max(sequence, answer.GetSequence())
-	}
-	return figures{posted: -of[0] - of[1], credits: of[0], debits: of[1], sequence: sequence}, nil
 }

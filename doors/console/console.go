@@ -111,11 +111,12 @@ type visit struct {
 	client *client.Client
 	query  string
 	state  *ballastv1.ReadState // from the newest answer
+	index  uint64               // the highest log index that any answer showed
 }
 
 // read lets any member answer from its own state, so that the console costs callers little.
 func (v *visit) read() []client.ReadOption {
-	return []client.ReadOption{client.Stale(), client.OnState(func(s *ballastv1.ReadState) { v.state = s })}
+	return []client.ReadOption{client.Stale(), client.OnState(func(s *ballastv1.ReadState) { v.state, v.index = s, max(v.index, s.GetIndex()) })}
 }
 
 // view is the data of the frame around a page.

@@ -159,6 +159,7 @@ usd,USD,Sum,0.00
 	today := time.Now().UTC()
 	const month = `ledger,asset,line,start,change,end
 usd,USD,Balances of all accounts,0.00,175.00,175.00
+usd,USD,of which holds set aside,0.00,0.00,0.00
 usd,USD,"moved between them without a code, 1 entry",,1.00,
 usd,USD,"Credits, from @usd/credits",0.00,-200.00,-200.00
 usd,USD,"without a code, 2 entries",,-200.00,

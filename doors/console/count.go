@@ -34,31 +34,31 @@ func (c *console) enterCount(w http.ResponseWriter, r *http.Request) (limit time
 // member busy whenever the page is opened.
 const countedUnasked = 100_000
 
-// count adds up all accounts at one log index, by ledger. It returns nil if that was not possible,
-// and page says why.
-func (v *visit) count(page *books) map[string]*figures {
-	accounts, err := v.client.ExportAccounts(v.ctx, v.follower(), &ballastv1.ExportAccountsRequest{IncludeSystem: true})
+// count adds up all accounts at one log index, by ledger. newest is the newest entry at that index.
+// It returns nil if that was not possible, and page says why.
+func (v *visit) count(page *books) (sums map[string]*figures, newest uint64) {
+	accounts, err := v.client.ExportAccounts(v.ctx, v.follower(), &ballastv1.ExportAccountsRequest{LeastIndex: v.index, IncludeSystem: true})
 	if err != nil {
 		page.Note = "Accounts were not counted: " + why(err)
-		return nil
+		return nil, 0
 	}
 	defer accounts.Close()
 	if rows := accounts.Head.GetExpectedRows(); rows > countedUnasked && v.r.FormValue("count") == "" {
 		page.Uncounted = rows
-		return nil
+		return nil, 0
 	}
-	sums := map[string]*figures{}
+	sums, v.index = map[string]*figures{}, accounts.Head.GetIndex()
 	for account, err := range accounts.Rows() {
 		if err != nil {
 			page.Note = "Accounts were not counted: " + why(err)
-			return nil
+			return nil, 0
 		}
 		if sums[account.GetLedger()] == nil {
 			sums[account.GetLedger()] = &figures{}
 		}
 		sums[account.GetLedger()].add(account)
 	}
-	return sums
+	return sums, accounts.Head.GetSequence()
 }
 
 func (f *figures) add(account *ballastv1.Account) {

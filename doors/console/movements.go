@@ -22,38 +22,35 @@ type moved struct {
 // movements has the totals of a ledger in a period, by the caller's code.
 type movements struct {
 	credits, debits, transfers map[uint32]*moved
+	held                       int64 // the change of what is held
 }
 
-// movements adds up the entries of a period, by ledger. It returns nil if that was not possible,
-// and page says why.
-func (v *visit) movements(page *books) map[string]*movements {
-	after, until := uint64(0), uint64(0)
-	for _, l := range page.Ledgers {
-		after, until = max(after, l.start.sequence), max(until, l.end.sequence)
-	}
+// movements adds up the entries after one sequence number and up to another, by ledger. It returns
+// nil if that was not possible, and page says what is missing and why.
+func (v *visit) movements(page *books, after, until uint64, missing string) map[string]*movements {
+	all := map[string]*movements{}
 	if until <= after {
-		return nil
+		return all
 	}
 	if until-after > summedUnasked && v.r.FormValue("count") == "" {
 		page.Unsummed = until - after
 		return nil
 	}
 	entries, err := v.client.ExportEntries(v.ctx, v.follower(), &ballastv1.ExportEntriesRequest{
-		LeastIndex: v.state.GetIndex(), AfterSequence: after, UntilSequence: until,
+		LeastIndex: v.index, AfterSequence: after, UntilSequence: until,
 	})
 	if err != nil {
-		page.Note = "Movements by code are missing: " + why(err)
+		page.Note = missing + why(err)
 		return nil
 	}
 	defer entries.Close()
-	all := map[string]*movements{}
 	for e, err := range entries.Rows() {
 		if err != nil {
-			page.Note = "Movements by code are missing: " + why(err)
+			page.Note = missing + why(err)
 			return nil
 		}
 		if all[e.GetLedger()] == nil {
-			all[e.GetLedger()] = &movements{map[uint32]*moved{}, map[uint32]*moved{}, map[uint32]*moved{}}
+			all[e.GetLedger()] = &movements{credits: map[uint32]*moved{}, debits: map[uint32]*moved{}, transfers: map[uint32]*moved{}}
 		}
 		all[e.GetLedger()].add(e)
 	}
@@ -63,6 +60,7 @@ func (v *visit) movements(page *books) map[string]*movements {
 // add counts an entry from the view of the ledger's own accounts: a reversal returns what they
 // gave.
 func (m *movements) add(e *ballastv1.Entry) {
+	m.held += heldBy(e)
 	if e.GetAmount() == 0 {
 		return
 	}
@@ -83,6 +81,24 @@ func (m *movements) add(e *ballastv1.Entry) {
 	}
 	of[e.GetCode()].entries++
 	of[e.GetCode()].units += units
+}
+
+// heldBy returns by how much an entry changed what is held.
+func heldBy(e *ballastv1.Entry) int64 {
+	switch {
+	case e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_HOLD_CREATED:
+		return e.GetHold().GetRemaining()
+	case e.GetHold() != nil:
+		return -e.GetAmount() - e.GetHold().GetReleased()
+	}
+	return 0
+}
+
+func sum(of map[uint32]*moved) (units int64) {
+	for _, m := range of {
+		units += m.units
+	}
+	return units
 }
 
 // parts returns the lines that explain the line above them, in order of code.

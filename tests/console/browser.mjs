@@ -109,6 +109,8 @@ const cases = {
     await choose(given.month);
     const balances = await row("Balances of all accounts").locator("td").allTextContents();
     assert.deepEqual(balances, ["0.00", "4110.00", "4110.00"]);
+    assert.deepEqual(await row("of which holds set aside").locator("td").allTextContents(), ["0.00", "249.60", "249.60"]);
+    await see("every account counted");
     await see("with code 20");
     assert.equal(await row("Sum").locator("td").last().textContent(), "0.00");
     const waits = page.waitForEvent("download");

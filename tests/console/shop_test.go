@@ -12,6 +12,7 @@ import (
 	"github.com/ballastdb/ballast/internal/testbuild"
 	"github.com/ballastdb/ballast/internal/testcluster"
 	"github.com/ballastdb/ballast/internal/tlsauth"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 // codeNames are customers whose names a careless page or spreadsheet would run.
@@ -88,10 +89,30 @@ func (s *shop) lastMonth(ctx context.Context) {
 	must(s.t, err)
 	_, err = s.operator.Transfer(ctx, "northwind", "blue-harbor", 10000, client.WithReference("split-7"))
 	must(s.t, err)
+	// Each of these holds is open at the end of the month, and goes on in another way.
+	const day = 24 * time.Hour
+	s.submit(ctx,
+		client.NewHold("northwind", 20000, client.HoldTerms{Timeout: 90 * day, InParts: true}, client.WithID("in-parts")),
+		client.NewHold("northwind", 4000, client.HoldTerms{Timeout: 90 * day}, client.WithID("captured")),
+		client.NewHold("northwind", 800, client.HoldTerms{Timeout: 90 * day}, client.WithID("voided")),
+		client.NewHold("northwind", 160, client.HoldTerms{Timeout: 3 * day}, client.WithID("expires")),
+	)
+}
+
+func (s *shop) submit(ctx context.Context, ops ...*ballastv1.Operation) {
+	results, err := s.operator.Submit(ctx, ops...)
+	must(s.t, err)
+	for i, r := range results {
+		must(s.t, client.AsRefusal(ops[i], r))
+	}
 }
 
 // thisMonth charges a customer twice and refuses a payment.
 func (s *shop) thisMonth(ctx context.Context) {
+	s.submit(ctx,
+		client.NewCaptureHold("in-parts", client.Capture{Amount: 5000}), client.NewExtendHold("in-parts", 100*24*time.Hour),
+		client.NewCaptureHold("captured", client.Capture{Amount: 1000}), client.NewVoidHold("voided"),
+	)
 	for range 2 {
 		_, err := s.operator.Debit(ctx, "acme-gmbh", 4990, client.WithCode(20), client.WithReference("invoice-1107"))
 		must(s.t, err)
