@@ -8,6 +8,9 @@
 // working tree, it is its own time divided by the first base's. So a difference must exceed the
 // base's own variation. Bytes and allocations per operation are compared directly, because they do
 // not depend on the machine.
+//
+// Among dozens of figures, one often looks worse by chance. So a benchmark that looks worse is
+// measured afresh in three times as many rounds, and that measurement decides.
 package main
 
 import (
@@ -23,7 +26,6 @@ import (
 	"slices"
 	"strings"
 	"syscall"
-	"time"
 )
 
 func main() {
@@ -99,15 +101,17 @@ func check(ctx context.Context, o options, stdout, stderr io.Writer) (worse []st
 	if err != nil {
 		return nil, err
 	}
-	began := time.Now()
-	s := newSamples()
-	for round := range o.rounds {
-		for _, p := range pairs {
-			if err := p.round(ctx, o, round, s); err != nil {
-				return nil, err
-			}
-		}
-		fmt.Fprintf(stderr, "round %d of %d after %v\n", round+1, o.rounds, time.Since(began).Round(time.Second))
+	s, err := measure(ctx, o, pairs, stderr)
+	if err != nil {
+		return nil, err
+	}
+	if worse, err = compareSamples(ctx, o, dir, s, stdout); err != nil || len(worse) == 0 {
+		return nil, err
+	}
+	o.rounds *= 3
+	fmt.Fprintf(stdout, "\nmeasured again in %d rounds:\n  %s\n\n", o.rounds, strings.Join(worse, "\n  "))
+	if s, err = measure(ctx, o, s.pairsOf(worse), stderr); err != nil {
+		return nil, err
 	}
 	return compareSamples(ctx, o, dir, s, stdout)
 }

@@ -88,7 +88,7 @@ func TestPlantedSlowdownIsCaught(t *testing.T) {
 		var out, errs bytes.Buffer
 		// Half as slow again counts: what else this machine does must not fail the test.
 		code := run(t.Context(), []string{
-			"-base", "HEAD", "-packages", ".", "-benchtime", "20ms", "-rounds", "8", "-threshold", "50", "-benchstat", benchstat,
+			"-base", "HEAD", "-packages", ".", "-benchtime", "10ms", "-rounds", "8", "-threshold", "50", "-benchstat", benchstat,
 		}, &out, &errs)
 		return code, out.String() + errs.String()
 	}
@@ -96,7 +96,7 @@ func TestPlantedSlowdownIsCaught(t *testing.T) {
 		t.Errorf("nothing changed, and the code is %d:\n%s", code, text)
 	}
 	write("200000", "1")
-	if code, text := check(); code != 1 || !strings.Contains(text, "Work") || strings.Contains(text[strings.Index(text, "worse than"):], "Allocate") {
+	if code, text := check(); code != 1 || !strings.Contains(text, "again in 24 rounds") || !strings.Contains(text, "Work") || strings.Contains(text[strings.Index(text, "worse than"):], "Allocate") {
 		t.Errorf("ten times the work, half the objects: code %d\n%s", code, text)
 	}
 	write("20000", "4")

@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"io"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // pair is a benchmark that both trees have.
@@ -26,9 +28,34 @@ type result map[string]float64
 type samples struct {
 	order      []string
 	base, work map[string][]string
+	from       map[string]pair
 }
 
-func newSamples() *samples { return &samples{base: map[string][]string{}, work: map[string][]string{}} }
+// measure runs all rounds.
+func measure(ctx context.Context, o options, pairs []pair, stderr io.Writer) (*samples, error) {
+	began := time.Now()
+	s := &samples{base: map[string][]string{}, work: map[string][]string{}, from: map[string]pair{}}
+	for round := range o.rounds {
+		for _, p := range pairs {
+			if err := p.round(ctx, o, round, s); err != nil {
+				return nil, err
+			}
+		}
+		fmt.Fprintf(stderr, "round %d of %d after %v\n", round+1, o.rounds, time.Since(began).Round(time.Second))
+	}
+	return s, nil
+}
+
+// pairsOf returns the pairs that the lines of findWorse are about.
+func (s *samples) pairsOf(worse []string) (pairs []pair) {
+	for _, line := range worse {
+		name, _, _ := strings.Cut(line, ": ")
+		if p := s.from["Benchmark"+name]; !slices.Contains(pairs, p) {
+			pairs = append(pairs, p)
+		}
+	}
+	return pairs
+}
 
 // ratioUnit is the time of a turn, divided by that of the first base turn in the same round.
 const ratioUnit = "of-base"
@@ -53,6 +80,7 @@ func (p pair) round(ctx context.Context, o options, round int, s *samples) error
 		if first[name] == nil || again[name] == nil {
 			continue // a new benchmark has nothing to compare with
 		}
+		s.from[name] = p
 		s.add(name, again[name].line(name, first[name]), r.line(name, first[name]))
 	}
 	return nil
