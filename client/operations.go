@@ -159,6 +159,24 @@ func NewTransferUpTo(from, to string, amount int64, options ...OpOption) *ballas
 	}}, options)
 }
 
+// Bound limits one change of a balance.
+type Bound struct {
+	// Available is the most that may be available after a credit, and the least after a debit, in
+	// minor units. It is at least 0.
+	Available int64
+	// Partial moves as much as possible if the whole amount cannot move.
+	Partial bool
+}
+
+// NewBoundedChange makes an operation that credits amount minor units, or debits them if amount is
+// negative. If that would pass the bound, it is refused with ErrBoundExceeded. Result.Amount says
+// how much moved. It needs cluster version 2.
+func NewBoundedChange(account string, amount int64, bound Bound, options ...OpOption) *ballastv1.Operation {
+	return build(&ballastv1.Operation{Kind: &ballastv1.Operation_BoundedChange{
+		BoundedChange: &ballastv1.BoundedChange{Account: account, Amount: amount, Bound: bound.Available, Partial: bound.Partial},
+	}}, options)
+}
+
 // NewReverse makes an operation that moves back what an entry moved, or amount minor units of it
 // (0: all).
 func NewReverse(sequence uint64, amount int64, options ...OpOption) *ballastv1.Operation {

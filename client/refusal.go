@@ -19,6 +19,8 @@ var (
 	ErrInsufficientFunds = errors.New("insufficient funds")
 	// ErrCeilingExceeded: the balance would rise above the account's ceiling.
 	ErrCeilingExceeded = errors.New("ceiling exceeded")
+	// ErrBoundExceeded: what is available would pass the bound of NewBoundedChange.
+	ErrBoundExceeded = errors.New("bound exceeded")
 	// ErrVelocityExceeded: the account's velocity caps allow less at present.
 	ErrVelocityExceeded = errors.New("velocity exceeded")
 	// ErrOverflow: a balance would not fit 64 bits.
@@ -131,6 +133,7 @@ var refusals = map[ballastv1.ResultCode]error{
 	ballastv1.ResultCode_RESULT_CODE_TOP_UP_LEASED:      ErrTopUpLeased,
 	ballastv1.ResultCode_RESULT_CODE_TOP_UP_OPEN:        ErrTopUpOpen,
 	ballastv1.ResultCode_RESULT_CODE_ENTRY_EXPIRED:      ErrEntryExpired,
+	ballastv1.ResultCode_RESULT_CODE_BOUND_EXCEEDED:     ErrBoundExceeded,
 }
 
 // RefusedError is a refusal. errors.Is matches ErrRefused and the reason's error, such as
@@ -158,7 +161,7 @@ func (e *RefusedError) Error() string {
 		fmt.Fprintf(&b, ": account %q", e.Account)
 	}
 	switch e.Code {
-	case ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS:
+	case ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS, ballastv1.ResultCode_RESULT_CODE_BOUND_EXCEEDED:
 		fmt.Fprintf(&b, ": asked %d, available %d (minor units)", e.Asked, e.Available)
 	case ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED:
 		fmt.Fprintf(&b, ": asked %d, the ceiling allows %d (minor units)", e.Asked, e.Available)

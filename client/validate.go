@@ -178,6 +178,10 @@ func validate(op *ballastv1.Operation) error {
 			checkThreshold("set_low_balance.threshold", kind.SetLowBalance.GetThreshold()))
 	case *ballastv1.Operation_TransferUpTo:
 		return validateUpTo(kind.TransferUpTo)
+	case *ballastv1.Operation_BoundedChange:
+		k := kind.BoundedChange
+		return first(checkAccount("bounded_change.account", k.GetAccount()),
+			checkAmount("bounded_change.amount", max(k.GetAmount(), -k.GetAmount())), checkCeiling("bounded_change.bound", k.GetBound()))
 	case *ballastv1.Operation_Reverse:
 		if kind.Reverse.GetSequence() == 0 {
 			return invalidf("reverse.sequence", "0, expected the sequence number of an entry")

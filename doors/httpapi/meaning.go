@@ -20,7 +20,7 @@ const (
 var meanings = func() map[protoreflect.Name]meaning {
 	all := map[protoreflect.Name]meaning{}
 	for m, names := range map[meaning]string{
-		money: "posted held floor ceiling available amount debit_posted credit_posted asked remaining captured released limit counted " +
+		money: "posted held floor ceiling bound available amount debit_posted credit_posted asked remaining captured released limit counted " +
 			"threshold low_balance target summed round_to",
 		moment: "log_time event_time created expires ended issued_at from_time until_time horizon time leased_until charge_by leased_at until " +
 			"rests_until looks_at answered_at",

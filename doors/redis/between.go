@@ -71,6 +71,11 @@ func taken(op *ballastv1.Operation, r *ballastv1.Result) int64 {
 		return kind.Transfer.GetAmount()
 	case *ballastv1.Operation_Hold:
 		return kind.Hold.GetAmount()
+	case *ballastv1.Operation_BoundedChange:
+		if kind.BoundedChange.GetAmount() > 0 {
+			return -r.GetAmount()
+		}
+		return r.GetAmount()
 	case *ballastv1.Operation_TransferUpTo:
 		return r.GetAmount()
 	}

@@ -128,7 +128,7 @@ func (c *session) open(args []string, opened, there reply) (step, error) {
 	}
 	s := step{
 		name: to.id, attempt: to.attempt, once: true,
-		refused: func(_ int, r *ballastv1.Result) (reply, bool) {
+		refused: func(r *ballastv1.Result) (reply, bool) {
 			return there, r.GetCode() == ballastv1.ResultCode_RESULT_CODE_ACCOUNT_EXISTS
 		},
 		applied: func([]*ballastv1.Result) reply { return opened },

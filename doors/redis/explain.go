@@ -87,7 +87,8 @@ func refusal(op *ballastv1.Operation, r *ballastv1.Result, named bool) string {
 		word = "INSUFFICIENT"
 		fallthrough
 	case ballastv1.ResultCode_RESULT_CODE_UNKNOWN_ACCOUNT, ballastv1.ResultCode_RESULT_CODE_ACCOUNT_FROZEN,
-		ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED, ballastv1.ResultCode_RESULT_CODE_VELOCITY_EXCEEDED:
+		ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED, ballastv1.ResultCode_RESULT_CODE_VELOCITY_EXCEEDED,
+		ballastv1.ResultCode_RESULT_CODE_BOUND_EXCEEDED:
 		if named {
 			again = fmt.Sprintf(" This is final for attempt %d of %s: try again on purpose with attempt %d.",
 				max(op.GetAttempt(), 1), op.GetId(), max(op.GetAttempt(), 1)+1)

@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/ballastdb/ballast/client"
@@ -39,13 +40,15 @@ func readWithin(args []string) (w within, err error) {
 		default:
 			return w, refuse("INCREX takes BYINT, BYFLOAT, LBOUND, UBOUND and SATURATE here, and not %.40q", args[i-1])
 		}
+		if value == "" {
+			return w, refuse("%s needs a number after it. Nothing was done", option)
+		}
 	}
 	return w, nil
 }
 
 // addWithin plans INCREX, which returns the balance and how much was moved: 0 if a bound prevented
-// it. Bounds are checked at the moment of the change: an upper one by the account's ceiling, a lower
-// one by its floor and by setting aside what is to stay.
+// it.
 func addWithin(c *session, args []string) (step, error) {
 	to, err := c.target(args[0])
 	if err != nil {
@@ -75,75 +78,36 @@ func addWithin(c *session, args []string) (step, error) {
 	if err != nil {
 		return step{}, err
 	}
-	pair := func(balance, moved int64) reply { return list(show(balance), show(moved)) }
-	s.applied = func(results []*ballastv1.Result) reply { return pair(results[0].GetAvailable(), n) }
-	if n > 0 {
-		return c.below(s, to, w, parse, pair)
+	if s.ops[0], err = w.limit(s.ops[0], n, parse); err != nil {
+		return step{}, err
 	}
-	moved := func(*ballastv1.Result) int64 { return n }
-	if w.saturated {
-		s.ops = []*ballastv1.Operation{client.NewTransferUpTo(to.Account, "", -n)}
-		moved = func(r *ballastv1.Result) int64 { return -r.GetAmount() }
-	}
-	low := int64(0)
-	if w.low != "" {
-		if low, err = parse(w.low); err != nil {
-			return step{}, err
-		}
-	}
-	take := 0 // the index of the operation that moves the money
-	if low = max(low, 0); low > 0 {
-		s.keep(to.Account, low)
-		take = 1
-	}
+	op := s.ops[0]
 	s.applied = func(results []*ballastv1.Result) reply {
-		return pair(results[len(results)-1].GetAvailable(), moved(results[take]))
+		return list(show(results[0].GetAvailable()), show(-taken(op, results[0])))
 	}
-	s.refused = func(at int, r *ballastv1.Result) (reply, bool) {
-		balance := r.GetAvailable()
-		if at > 0 {
-			balance += low // which was set aside
-		}
-		return pair(balance, 0), r.GetCode() == ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS
+	s.refused = func(r *ballastv1.Result) (reply, bool) {
+		return list(show(r.GetAvailable()), show(0)),
+			r.GetCode() == ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS || r.GetCode() == ballastv1.ResultCode_RESULT_CODE_BOUND_EXCEEDED
 	}
 	return s, nil
 }
 
-// keep sets money aside while a change takes effect, so that the change leaves at least that much.
-func (s *step) keep(account string, low int64) {
-	hold, void := client.NewHold(account, low, client.HoldTerms{}), client.NewVoidHold("")
-	s.ops = []*ballastv1.Operation{hold, s.ops[0], void}
-	s.named = func() {
-		if hold.Id == "" {
-			hold.Id = client.NewID()
-		}
-		void.GetVoidHold().Hold = hold.Id
+// limit returns the operation that changes a balance by n as plain does, but keeps to the bound
+// that it moves towards. A balance is never below 0, so a debit needs no bound for that.
+func (w within) limit(plain *ballastv1.Operation, n int64, parse func(string) (int64, error)) (*ballastv1.Operation, error) {
+	low, lowErr := parse(cmp.Or(w.low, "0"))
+	high, highErr := parse(cmp.Or(w.high, "0"))
+	switch account := accountOf(plain); {
+	case lowErr != nil || highErr != nil:
+		return nil, cmp.Or(lowErr, highErr)
+	case w.low != "" && w.high != "" && low > high:
+		return nil, refuse("LBOUND is above UBOUND. Nothing was done")
+	case n > 0 && w.high != "":
+		return client.NewBoundedChange(account, n, client.Bound{Available: max(high, 0), Partial: w.saturated}), nil
+	case n < 0 && low > 0:
+		return client.NewBoundedChange(account, n, client.Bound{Available: low, Partial: w.saturated}), nil
+	case n < 0 && w.saturated:
+		return client.NewTransferUpTo(account, "", -n), nil
 	}
-}
-
-// below completes an INCREX that raises a balance.
-func (c *session) below(s step, to target, w within, parse func(string) (int64, error), pair func(balance, moved int64) reply) (step, error) {
-	if w.high == "" {
-		return s, nil
-	}
-	high, err := parse(w.high)
-	if err != nil {
-		return step{}, err
-	}
-	if w.saturated {
-		return step{}, refuse("SATURATE works with a negative amount, and not with UBOUND: credit what you mean to. Nothing was done")
-	}
-	account, err := c.account(to.Account)
-	if err != nil {
-		return step{}, err
-	}
-	highest := max(high, 0) + account.GetFloor() // of the posted balance
-	if account.Ceiling == nil || account.GetCeiling() > highest {
-		return step{}, refuse("UBOUND needs a ceiling of the account that is no higher, which then counts for every change: "+
-			"ballast account set %s --ceiling %s. Nothing was done", to.Account, amount.Format(max(highest, 0), account.GetScale()))
-	}
-	s.refused = func(_ int, r *ballastv1.Result) (reply, bool) {
-		return pair(account.GetAvailable(), 0), r.GetCode() == ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED
-	}
-	return s, nil
+	return plain, nil
 }

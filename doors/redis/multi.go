@@ -200,6 +200,8 @@ func accountOf(op *ballastv1.Operation) string {
 		return kind.Credit.GetAccount()
 	case *ballastv1.Operation_Debit:
 		return kind.Debit.GetAccount()
+	case *ballastv1.Operation_BoundedChange:
+		return kind.BoundedChange.GetAccount()
 	case *ballastv1.Operation_Hold:
 		return kind.Hold.GetAccount()
 	case *ballastv1.Operation_Transfer:

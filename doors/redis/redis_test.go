@@ -291,15 +291,16 @@ func testBounds(c *talk) {
 	c.want("[0.60 -0.01]", "INCREX cash:x?id=x-4 BYFLOAT -0.01")
 	c.want("[0 -60]", "INCREX balance:x?id=x-5 BYINT -70 LBOUND 0 SATURATE")
 	c.want("[0 0]", "INCREX balance:x?id=x-6 BYINT -70 SATURATE")
-	c.want("-ERR UBOUND needs a ceiling of the account that is no higher, which then counts for every change: ballast account set x --ceiling 1.00.",
-		"INCREX balance:x?id=x-7 BYINT 7 UBOUND 100")
-	ceiling := int64(100)
-	_, err := c.site.client.SetLimits(c.t.Context(), "x", client.Limits{Ceiling: &ceiling})
-	must(c.t, err)
-	c.want("[90 90]", "INCREX balance:x?id=x-8 BYINT 90 UBOUND 100")
-	c.want("[90 0]", "INCREX balance:x?id=x-9 BYINT 11 UBOUND 100")
-	c.want("-ERR UBOUND needs", "INCREX balance:x?id=x-10 BYINT 1 UBOUND 99")
-	c.want("-ERR SATURATE works", "INCREX balance:x?id=x-10 BYINT 11 UBOUND 100 SATURATE")
+	for range 2 {
+		c.want("[90 90]", "INCREX balance:x?id=x-7 BYINT 90 UBOUND 100")
+		c.want("[90 0]", "INCREX balance:x?id=x-8 BYINT 11 UBOUND 100")
+		c.want("[100 10]", "INCREX balance:x?id=x-9 BYINT 11 LBOUND 0 UBOUND 100 SATURATE")
+		c.want("[100 0]", "INCREX balance:x?id=x-full UBOUND 99 SATURATE")
+		c.want("[0.50 -0.50]", "INCREX cash:x?id=x-half BYFLOAT -0.5 UBOUND 1") // now x-8 would fit
+	}
+	c.want("-CONFLICT", "INCREX balance:x?id=x-7 BYINT 90 UBOUND 200")
+	c.want("-ERR LBOUND is above", "INCREX balance:x?id=x-10 LBOUND 2 UBOUND 1")
+	c.want("-ERR UBOUND needs a number", "INCREX balance:x?id=x-10 BYINT 11 UBOUND")
 	c.want("-ERR INCREX takes", "INCREX balance:x?id=x-10 BY 11")
 	c.want("-ERR value is not an integer", "INCREX cash:x?id=x-10 BYINT 1")
 
@@ -317,6 +318,21 @@ func testBounds(c *talk) {
 		c.want("40", "GET balance:low")
 	}
 	c.want("-ERR This change has no id", "INCREX balance:low BYINT -1 LBOUND 1")
+
+	// A transaction that watches is recognised when it is repeated, whatever it does.
+	for _, change := range [][2]string{
+		{"[[50 10]]", "INCREX balance:low?id=low-7 BYINT 30 UBOUND 50 SATURATE"},
+		{"[[45 -5]]", "INCREX balance:low?id=low-8 BYINT -5 LBOUND 10"},
+		{"[40]", "BALLAST.HOLD balance:low 5 low-9"},
+		{"[[0 -40]]", "INCREX balance:low?id=low-10 BYINT -99 SATURATE"},
+	} {
+		for range 2 {
+			c.want("OK", "WATCH balance:low")
+			c.want("OK", "MULTI")
+			c.want("QUEUED", change[1])
+			c.want(change[0], "EXEC")
+		}
+	}
 }
 
 // Two callers that fill a missing balance at once: one does, and the other learns so.

@@ -106,7 +106,7 @@ func (s *scriptCall) applied(results []*ballastv1.Result) reply {
 }
 
 // refused returns the replies by which the program knows that nothing moved.
-func (s *scriptCall) refused(_ int, r *ballastv1.Result) (reply, bool) {
+func (s *scriptCall) refused(r *ballastv1.Result) (reply, bool) {
 	switch r.GetCode() {
 	case ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS, ballastv1.ResultCode_RESULT_CODE_EXCEEDS_HOLD:
 		return s.shaped(s.Insufficient, r.GetAvailable()), true

@@ -27,11 +27,9 @@ type step struct {
 	attempt uint32
 	// once means that it cannot take effect twice, even without an id.
 	once bool
-	// named completes operations that refer to each other by id. It is called once they have ids.
-	named func()
-	// refused returns the reply to refusals that are not an error for the program. at is the index
-	// of the operation that was refused. If it is nil, every refusal is an error.
-	refused func(at int, r *ballastv1.Result) (answer reply, is bool)
+	// refused returns the reply to refusals that are not an error for the program. If it is nil,
+	// every refusal is an error.
+	refused func(*ballastv1.Result) (answer reply, is bool)
 }
 
 func (s *step) changes() bool { return s.ops != nil }
@@ -197,7 +195,7 @@ func refusedAt(results []*ballastv1.Result) int {
 func (s *step) refusal(results []*ballastv1.Result) reply {
 	at := refusedAt(results)
 	if s.refused != nil {
-		if answer, is := s.refused(at, results[at]); is {
+		if answer, is := s.refused(results[at]); is {
 			return answer
 		}
 	}
@@ -232,9 +230,6 @@ func (c *session) allow(steps []step) error {
 			}
 			op.IssuedAt, used[strings.ToLower(op.Id)] = issued, true
 		}
-		if s.named != nil {
-			s.named()
-		}
 	}
 	return nil
 }
@@ -242,15 +237,13 @@ func (c *session) allow(steps []step) error {
 func (c *session) allowPlain(steps []step) error {
 	for _, s := range steps {
 		for _, op := range s.ops {
-			if s.once || c.server.config.Plain == AllPlain || c.server.config.Plain == PlainCredits && op.GetCredit() != nil {
+			credit := op.GetCredit() != nil || op.GetBoundedChange().GetAmount() > 0
+			if s.once || c.server.config.Plain == AllPlain || c.server.config.Plain == PlainCredits && credit {
 				continue
 			}
 			return refuse("This change has no id, and a client that sends it again could move money twice. "+
 				"Name it in the key, as in INCRBY \"KEY?id=invoice-17\" -5, or use BALLAST.DEBIT KEY 5 invoice-17. Nothing was done. (redis_plain_writes = %q)",
 				c.server.config.Plain)
-		}
-		if s.named != nil {
-			s.named()
 		}
 	}
 	return nil

@@ -148,7 +148,7 @@ func (c *session) lookUp(ctx context.Context, ids []string) ([]*ballastv1.GetOpe
 	return found, errors.Join(errs...)
 }
 
-// records reports whether an entry is the movement that the operation asks for.
+// records reports whether an entry is the change that the operation asks for.
 func records(e *ballastv1.Entry, op *ballastv1.Operation) bool {
 	switch kind := op.GetKind().(type) {
 	case *ballastv1.Operation_Credit:
@@ -159,6 +159,32 @@ func records(e *ballastv1.Entry, op *ballastv1.Operation) bool {
 		k := kind.Transfer
 		return e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_TRANSFER && e.GetDebitAccount() == k.GetDebitAccount() &&
 			e.GetCreditAccount() == k.GetCreditAccount() && e.GetAmount() == k.GetAmount()
+	case *ballastv1.Operation_TransferUpTo:
+		return e.GetDebitAccount() == accountOf(op) && e.GetAsked() == kind.TransferUpTo.GetAmount()
+	case *ballastv1.Operation_BoundedChange:
+		asked, plain := kind.BoundedChange.GetAmount(), client.NewCredit
+		if asked < 0 {
+			asked, plain = -asked, client.NewDebit
+		}
+		if kind.BoundedChange.GetPartial() {
+			asked = min(asked, e.GetAmount())
+		}
+		return records(e, plain(accountOf(op), asked))
+	case *ballastv1.Operation_CreateAccount:
+		return e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_ACCOUNT_CREATED && e.GetCreditAccount() == accountOf(op)
+	}
+	return recordsHold(e, op)
+}
+
+func recordsHold(e *ballastv1.Entry, op *ballastv1.Operation) bool {
+	switch h := e.GetHold(); e.GetKind() {
+	case ballastv1.EntryKind_ENTRY_KIND_HOLD_CREATED:
+		return e.GetCreditAccount() == op.GetHold().GetAccount() && h.GetRemaining() == op.GetHold().GetAmount()
+	case ballastv1.EntryKind_ENTRY_KIND_HOLD_CAPTURED:
+		asked := op.GetCaptureHold().GetAmount()
+		return h.GetId() == op.GetCaptureHold().GetHold() && (asked == 0 || asked == e.GetAmount())
+	case ballastv1.EntryKind_ENTRY_KIND_HOLD_VOIDED:
+		return h.GetId() == op.GetVoidHold().GetHold()
 	}
 	return false
 }

@@ -49,6 +49,8 @@ func (s *State) evaluateKind(op *Operation, m *member, res *Result) {
 		s.evaluateChange(op, m, res)
 	case KindUpTo:
 		s.evaluateUpTo(op, m, res)
+	case KindBoundedCredit, KindBoundedDebit:
+		s.evaluateBounded(op, m, res)
 	case KindReverse:
 		s.evaluateReverse(op, res)
 	case KindHold:

@@ -2,7 +2,7 @@ package ledger
 
 // This file compares an operation with the entry that history has under the same id. An entry does
 // not record everything that was asked for: whether an amount was "all of it", a condition on the
-// version, or the group. The comparison ignores these.
+// version, a bound, or the group. The comparison ignores these.
 
 // IDKey is an operation id, packed into 17 bytes.
 type IDKey = key
@@ -56,6 +56,8 @@ func (s *State) asksFor(op *Operation, e *Entry) bool {
 		return e.Kind == EntryKind(op.Kind) && op.Amount == e.Amount
 	case KindUpTo:
 		return e.Kind == EntryUpTo && op.Amount == e.Asked
+	case KindBoundedCredit, KindBoundedDebit:
+		return e.Kind == boundedEntry(op.Kind) && (op.Amount == e.Amount || op.Parts && op.Amount > e.Amount)
 	case KindReverse:
 		return e.Kind == EntryReversal && op.Entry == e.Original && (op.Amount == 0 || op.Amount == e.Amount)
 	case KindHold:

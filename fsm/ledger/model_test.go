@@ -436,13 +436,21 @@ func (b *books) move(op Operation, now int64) Result {
 	if op.IfVersion != 0 && op.IfVersion != named.version {
 		return Result{Code: CodeVersionMismatch, Side: side, Version: named.version}
 	}
+	if op.Kind.Bounded() {
+		return b.moveBounded(op, now, from, to)
+	}
 	if op.Kind != KindUpTo {
 		return b.moveBetween(op, now, from, to, op.Amount)
 	}
 	if res := passes(d, c); res.Code != CodeNone {
 		return res
 	}
-	amount := min(op.Amount, limited(d.available()), limited(d.capRoom(now)))
+	return b.moveAtMost(op, now, from, to, limited(d.available()))
+}
+
+func (b *books) moveAtMost(op Operation, now int64, from, to string, most int64) Result {
+	d, c := b.accounts[from], b.accounts[to]
+	amount := min(op.Amount, most, limited(d.capRoom(now)))
 	if c.ceiling != nil {
 		amount = min(amount, limited(new(big.Int).Sub(c.ceiling, c.posted)))
 	}
@@ -451,6 +459,26 @@ func (b *books) move(op Operation, now int64) Result {
 		res.Asked = op.Amount
 	}
 	return res.tellingAmount(max(amount, 1))
+}
+
+func (b *books) moveBounded(op Operation, now int64, from, to string) Result {
+	d, c := b.accounts[from], b.accounts[to]
+	if res := passes(d, c); res.Code != CodeNone {
+		return res
+	}
+	refused := Result{Code: CodeBoundExceeded, Side: SideCredit, Asked: op.Amount, Available: limited(c.available())}
+	distance := op.Ceiling - refused.Available
+	if c.system {
+		refused.Side, refused.Available = SideDebit, limited(d.available())
+		distance = refused.Available - op.Ceiling
+	}
+	switch {
+	case distance <= 0, distance < op.Amount && !op.Parts:
+		return refused
+	case !op.Parts:
+		return b.moveBetween(op, now, from, to, op.Amount).tellingAmount(op.Amount)
+	}
+	return b.moveAtMost(op, now, from, to, distance)
 }
 
 func (r Result) tellingAmount(amount int64) Result {

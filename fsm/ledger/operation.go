@@ -27,11 +27,17 @@ const (
 	KindReverse       Kind = 37
 	KindLeaseTopUp    Kind = 38
 	KindSettleTopUp   Kind = 39
+	KindBoundedCredit Kind = 40
+	KindBoundedDebit  Kind = 41
 )
 
 // tellsAmount reports whether results of this kind have an amount instead of the credited account's
 // balance.
 func (k Kind) tellsAmount() bool { return k >= KindHold }
+
+// Bounded reports whether this is a credit or a debit with a bound. It has the fields of a plain
+// one, its bound in Ceiling, and Parts if less than Amount may move. It needs cluster version 2.
+func (k Kind) Bounded() bool { return k == KindBoundedCredit || k == KindBoundedDebit }
 
 // ofTopUp reports whether operations of this kind have TopUp.
 func (k Kind) ofTopUp() bool { return k == KindSetTopUp || k == KindLeaseTopUp || k == KindSettleTopUp }

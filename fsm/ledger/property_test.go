@@ -181,7 +181,7 @@ func (r *run) operation() Operation {
 	amount := rapid.SampledFrom([]int64{1, 2, 10, 30, 50, math.MaxInt64 - 3, math.MaxInt64, 0})
 	hold := func() []byte { return fmt.Appendf(nil, "%d", max(1, r.nextID-rapid.IntRange(1, 12).Draw(t, "hold"))) }
 	timeout := rapid.SampledFrom([]int64{1, 5 * second, 30 * second, 100 * second, MaxHoldTimeout})
-	switch rapid.IntRange(0, 40).Draw(t, "kind") {
+	switch rapid.IntRange(0, 43).Draw(t, "kind") {
 	default:
 		op.Kind, op.Credit, op.Amount = KindCredit, account("credited"), amount.Draw(t, "amount")
 	case 4, 5, 6:
@@ -216,6 +216,12 @@ func (r *run) operation() Operation {
 		op.Kind, op.Debit, op.Amount = KindUpTo, account("debited"), amount.Draw(t, "amount")
 		if rapid.Bool().Draw(t, "to an account") {
 			op.Credit = account("to")
+		}
+	case 41, 42, 43:
+		op.Kind, op.Credit, op.Amount = KindBoundedCredit, account("changed"), amount.Draw(t, "amount")
+		op.HasCeiling, op.Ceiling, op.Parts = true, amount.Draw(t, "bound"), rapid.Bool().Draw(t, "partial")
+		if rapid.Bool().Draw(t, "debit") {
+			op.Kind, op.Debit, op.Credit = KindBoundedDebit, op.Credit, nil
 		}
 	case 25, 26:
 		op.Kind, op.Entry = KindReverse, uint64(max(1, int64(r.s.Sequence())+1-rapid.Int64Range(0, 9).Draw(t, "entry")))

@@ -44,11 +44,12 @@ const (
 	CodeTopUpLeased       Code = 35
 	CodeTopUpOpen         Code = 36
 	CodeEntryExpired      Code = 37
+	CodeBoundExceeded     Code = 38
 	// CodeNotSearched is for the leader only, which then searches history and proposes the
 	// operation again. It is never recorded.
 	CodeNotSearched Code = 0x7fff
 	// CodeNewest is the highest code that this version returns.
-	CodeNewest = CodeEntryExpired
+	CodeNewest = CodeBoundExceeded
 )
 
 // Side names one of an operation's two accounts.

@@ -1,7 +1,5 @@
 package ledger
 
-import "math"
-
 // evaluateUpTo moves as much as is available, and has room, up to the amount.
 func (s *State) evaluateUpTo(op *Operation, m *member, res *Result) {
 	mv, ok := s.resolveMovement(op, m, res)
@@ -12,17 +10,23 @@ func (s *State) evaluateUpTo(op *Operation, m *member, res *Result) {
 	if !s.versionHolds(op, mv, res) || !mayPass(&d.account, &c.account, res) {
 		return
 	}
-	ceiling := int64(math.MaxInt64)
-	if c.flags&flagCeiling != 0 {
-		ceiling = less(c.ceiling, c.posted)
+	s.movePart(op, res, EntryUpTo, mv, s.partOf(min(op.Amount, d.available()), mv))
+}
+
+// partOf returns how much of an amount the ceiling and the velocity caps allow. It is at least 1,
+// so that move has something to refuse, and gives the reason.
+func (s *State) partOf(amount int64, mv movement) int64 {
+	if c := &s.work.touched[mv.credit]; c.flags&flagCeiling != 0 {
+		amount = min(amount, less(c.ceiling, c.posted))
 	}
-	// If not even 1 can move, move returns the reason.
-	amount := max(1, min(op.Amount, d.available(), ceiling, s.velocityRoom(d)))
-	if !s.move(op, res, EntryUpTo, mv, amount) {
-		if res.Asked != 0 {
-			res.Asked = op.Amount
-		}
-		return
+	return max(1, min(amount, s.velocityRoom(&s.work.touched[mv.debit])))
+}
+
+// movePart moves an amount that may be less than the operation asks for. The result says how much.
+func (s *State) movePart(op *Operation, res *Result, kind EntryKind, mv movement, amount int64) {
+	if s.move(op, res, kind, mv, amount) {
+		res.Amount, res.CreditPosted = amount, 0
+	} else if res.Asked != 0 {
+		res.Asked = op.Amount
 	}
-	res.Amount, res.CreditPosted = amount, 0
 }

@@ -130,6 +130,8 @@ func validate(op *Operation) *FieldError {
 	switch op.Kind {
 	case KindCredit, KindDebit, KindTransfer, KindUpTo:
 		return validateMovement(op)
+	case KindBoundedCredit, KindBoundedDebit:
+		return validateBounded(op)
 	case KindCreateLedger:
 		return validateCreateLedger(op)
 	case KindCreateAccount, KindSetLimits:

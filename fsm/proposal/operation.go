@@ -54,7 +54,8 @@ var (
 	errUnknownOperation = errors.New("unknown kind of operation")
 )
 
-func knownOperation(k ledger.Kind) bool {
+// knownOperation reports whether a proposal may have this kind. first means format version 1.
+func knownOperation(k ledger.Kind, first bool) bool {
 	switch k {
 	case ledger.KindCredit, ledger.KindDebit, ledger.KindTransfer, ledger.KindCreateLedger, ledger.KindCreateAccount,
 		ledger.KindSetLimits, ledger.KindSetFrozen, ledger.KindCloseAccount, ledger.KindHold, ledger.KindCapture, ledger.KindVoid, ledger.KindExtend,
@@ -62,7 +63,7 @@ func knownOperation(k ledger.Kind) bool {
 		ledger.KindSetTopUp, ledger.KindLeaseTopUp, ledger.KindSettleTopUp:
 		return true
 	}
-	return false
+	return !first && k.Bounded()
 }
 
 // AppendOperation appends the encoding of op. A plain transfer with a UUID as its id and two
@@ -304,7 +305,7 @@ func (r *reader) operation(op *ledger.Operation) {
 		known = fieldsFirstEnd - 1
 	}
 	op.Kind, op.Attempt = ledger.Kind(kind), 1
-	if r.err == nil && !knownOperation(op.Kind) {
+	if r.err == nil && !knownOperation(op.Kind, r.first) {
 		r.err = fmt.Errorf("%w: number %d", errUnknownOperation, op.Kind)
 		return
 	}

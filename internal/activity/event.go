@@ -169,7 +169,7 @@ func Reason(code ballastv1.ResultCode) string {
 func ComparesAmounts(code ballastv1.ResultCode) bool {
 	return code == ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS || code == ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED ||
 		code == ballastv1.ResultCode_RESULT_CODE_EXCEEDS_HOLD || code == ballastv1.ResultCode_RESULT_CODE_EXCEEDS_ENTRY ||
-		code == ballastv1.ResultCode_RESULT_CODE_VELOCITY_EXCEEDED
+		code == ballastv1.ResultCode_RESULT_CODE_VELOCITY_EXCEEDED || code == ballastv1.ResultCode_RESULT_CODE_BOUND_EXCEEDED
 }
 
 // ShellWord quotes a text for a shell, if necessary.

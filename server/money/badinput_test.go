@@ -66,6 +66,7 @@ var badFields = map[string][]any{
 	"TransferUpTo.debit_account": append([]any{"credit-account"}, badAccount...), "TransferUpTo.credit_account": optional(append([]any{"debit-account"}, badAccount...)),
 	"TransferUpTo.amount": badAmount,
 	"Reverse.sequence":    {uint64(0)}, "Reverse.amount": badPart,
+	"BoundedChange.account": badAccount, "BoundedChange.amount": {int64(0), int64(math.MinInt64)}, "BoundedChange.bound": badPart, "BoundedChange.partial": Anything,
 	"Hold.account": badAccount, "Hold.amount": badAmount, "Hold.timeout": badTimeout, "Hold.in_parts": Anything,
 	"CaptureHold.hold": badID, "CaptureHold.amount": badPart, "CaptureHold.credit_account": optional(badAccount), "CaptureHold.last": Anything,
 	"SetTopUpPolicy.account": badAccount, "SetTopUpPolicy.source_account": optional(append([]any{"account"}, badAccount...)),
@@ -143,7 +144,7 @@ func eachOperation(t *testing.T, do func(kind string, o *ballastv1.Operation)) {
 func refusedRequest(operations ...*ballastv1.Operation) *outcome.Failure {
 	latest := time.Unix(1_800_000_000, 0).Add(time.Hour).UnixNano()
 	_, failure := encodeRequest(operations, &admission{
-		latest: latest, later: func() int64 { return latest }, next: func(_ []byte, attempt uint32) uint32 { return attempt },
+		since: 1, latest: latest, later: func() int64 { return latest }, next: func(_ []byte, attempt uint32) uint32 { return attempt },
 		original: func(uint64) (ledger.Original, error) {
 			return ledger.Original{Kind: ledger.EntryCredit, Amount: 5}, nil
 		},
@@ -275,7 +276,8 @@ func TestBadRequests(t *testing.T) {
 func TestNewFieldsWaitForTheClusterVersion(t *testing.T) {
 	long := strings.Repeat("x", ledger.MaxShortText+1)
 	for field, o := range map[string]*ballastv1.Operation{
-		"id": fakes.Credit(long, "alice", 1),
+		"id":    fakes.Credit(long, "alice", 1),
+		"bound": fakes.Op("x", &ballastv1.BoundedChange{Account: "alice", Amount: 1}),
 		"round_to": fakes.Op("x", &ballastv1.SetTopUpPolicy{
 			Account: "alice", Threshold: 1, Target: 10, RoundTo: 5, BackOff: ledger.MinBackOff, KeyLifetime: ledger.MinKeyLifetime,
 		}),

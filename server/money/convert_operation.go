@@ -86,6 +86,8 @@ func (r *operationReader) kind(p *ballastv1.Operation) error {
 	case *ballastv1.Operation_TransferUpTo:
 		op.Kind, op.Amount = ledger.KindUpTo, k.TransferUpTo.GetAmount()
 		op.Debit, op.Credit = r.bytes(k.TransferUpTo.GetDebitAccount()), r.bytes(k.TransferUpTo.GetCreditAccount())
+	case *ballastv1.Operation_BoundedChange:
+		r.boundedChange(k.BoundedChange)
 	case *ballastv1.Operation_Reverse:
 		op.Kind, op.Entry, op.Amount = ledger.KindReverse, k.Reverse.GetSequence(), k.Reverse.GetAmount()
 	case *ballastv1.Operation_Hold:
@@ -110,6 +112,16 @@ func (r *operationReader) kind(p *ballastv1.Operation) error {
 		return &ledger.FieldError{Field: "kind", Problem: "want one of the kinds that this version knows, found none"}
 	}
 	return nil
+}
+
+func (r *operationReader) boundedChange(c *ballastv1.BoundedChange) {
+	op := &r.op
+	op.HasCeiling, op.Ceiling, op.Parts = true, c.GetBound(), c.GetPartial()
+	if c.GetAmount() < 0 {
+		op.Kind, op.Debit, op.Amount = ledger.KindBoundedDebit, r.bytes(c.GetAccount()), -c.GetAmount()
+	} else {
+		op.Kind, op.Credit, op.Amount = ledger.KindBoundedCredit, r.bytes(c.GetAccount()), c.GetAmount()
+	}
 }
 
 func (r *operationReader) createLedger(c *ballastv1.CreateLedger) error {
@@ -208,6 +220,8 @@ func accountOn(p *ballastv1.Operation, side ledger.Side) string {
 			return k.TransferUpTo.GetDebitAccount()
 		}
 		return k.TransferUpTo.GetCreditAccount()
+	case *ballastv1.Operation_BoundedChange:
+		return k.BoundedChange.GetAccount()
 	case *ballastv1.Operation_Hold:
 		return k.Hold.GetAccount()
 	case *ballastv1.Operation_CaptureHold:

@@ -66,6 +66,10 @@ func kindBack(o *ledger.Operation, limit func(bool, int64) *int64) any {
 		return &ballastv1.SetLowBalance{Account: credit, Threshold: o.Amount}
 	case ledger.KindUpTo:
 		return &ballastv1.TransferUpTo{DebitAccount: debit, CreditAccount: credit, Amount: o.Amount}
+	case ledger.KindBoundedCredit:
+		return &ballastv1.BoundedChange{Account: credit, Amount: o.Amount, Bound: o.Ceiling, Partial: o.Parts}
+	case ledger.KindBoundedDebit:
+		return &ballastv1.BoundedChange{Account: debit, Amount: -o.Amount, Bound: o.Ceiling, Partial: o.Parts}
 	case ledger.KindReverse:
 		return &ballastv1.Reverse{Sequence: o.Entry, Amount: o.Amount}
 	case ledger.KindHold:
@@ -185,6 +189,7 @@ func TestOperationConversionIsComplete(t *testing.T) {
 		}},
 		"set_low_balance": &ballastv1.SetLowBalance{Account: "x", Threshold: 1},
 		"transfer_up_to":  &ballastv1.TransferUpTo{DebitAccount: "x", Amount: 1},
+		"bounded_change":  &ballastv1.BoundedChange{Account: "x", Amount: -1},
 		"reverse":         &ballastv1.Reverse{Sequence: 5},
 		"hold":            &ballastv1.Hold{Account: "x", Amount: 1, Timeout: 1},
 		"capture_hold":    &ballastv1.CaptureHold{Hold: "x"},

@@ -22,7 +22,7 @@ func TestOnlyGrowthIsRefused(t *testing.T) {
 			l.Threshold = 5 // 0 takes it away
 		}
 		now := admission{
-			latest: math.MaxInt64, noGrowth: low,
+			latest: math.MaxInt64, since: 1, noGrowth: low,
 			original: func(uint64) (ledger.Original, error) {
 				return ledger.Original{Kind: ledger.EntryCredit, Amount: 5}, nil
 			},

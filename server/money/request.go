@@ -106,6 +106,9 @@ func (a *admission) notYet(i int, op *ledger.Operation) *outcome.Failure {
 		return outcome.Invalid("operations[%d].round_to: want 0 at cluster version 1, found %d: an operator can raise the version (ballast cluster upgrade), "+
 			"which allows other values", i, op.TopUp.RoundTo)
 	}
+	if a.since == 0 && op.Kind.Bounded() {
+		return outcome.Invalid("operations[%d].bound: needs cluster version 2: an operator can raise the version (ballast cluster upgrade)", i)
+	}
 	if a.fits(op) {
 		return nil
 	}

@@ -43,6 +43,8 @@ func (m *Service) GetRefusals(ctx context.Context, r *ballastv1.GetRefusalsReque
 var entryKinds = map[ledger.Kind]ballastv1.EntryKind{
 	ledger.KindCredit:        ballastv1.EntryKind_ENTRY_KIND_CREDIT,
 	ledger.KindDebit:         ballastv1.EntryKind_ENTRY_KIND_DEBIT,
+	ledger.KindBoundedCredit: ballastv1.EntryKind_ENTRY_KIND_CREDIT,
+	ledger.KindBoundedDebit:  ballastv1.EntryKind_ENTRY_KIND_DEBIT,
 	ledger.KindTransfer:      ballastv1.EntryKind_ENTRY_KIND_TRANSFER,
 	ledger.KindCreateLedger:  ballastv1.EntryKind_ENTRY_KIND_LEDGER_CREATED,
 	ledger.KindCreateAccount: ballastv1.EntryKind_ENTRY_KIND_ACCOUNT_CREATED,

@@ -159,6 +159,8 @@ const (
 	ResultCode_RESULT_CODE_TOP_UP_OPEN ResultCode = 36
 	// The entry to reverse has expired.
 	ResultCode_RESULT_CODE_ENTRY_EXPIRED ResultCode = 37
+	// `available` would pass the bound of a BoundedChange. Result.available says what it is.
+	ResultCode_RESULT_CODE_BOUND_EXCEEDED ResultCode = 38
 )
 
 // Enum value maps for ResultCode.
@@ -202,6 +204,7 @@ var (
 		35: "RESULT_CODE_TOP_UP_LEASED",
 		36: "RESULT_CODE_TOP_UP_OPEN",
 		37: "RESULT_CODE_ENTRY_EXPIRED",
+		38: "RESULT_CODE_BOUND_EXCEEDED",
 	}
 	ResultCode_value = map[string]int32{
 		"RESULT_CODE_UNSPECIFIED":        0,
@@ -242,6 +245,7 @@ var (
 		"RESULT_CODE_TOP_UP_LEASED":      35,
 		"RESULT_CODE_TOP_UP_OPEN":        36,
 		"RESULT_CODE_ENTRY_EXPIRED":      37,
+		"RESULT_CODE_BOUND_EXCEEDED":     38,
 	}
 )
 
@@ -325,6 +329,7 @@ type Operation struct {
 	//	*Operation_TransferUpTo
 	//	*Operation_Reverse
 	//	*Operation_SetLowBalance
+	//	*Operation_BoundedChange
 	//	*Operation_Hold
 	//	*Operation_CaptureHold
 	//	*Operation_VoidHold
@@ -545,6 +550,15 @@ func (x *Operation) GetSetLowBalance() *SetLowBalance {
 	return nil
 }
 
+func (x *Operation) GetBoundedChange() *BoundedChange {
+	if x != nil {
+		if x, ok := x.Kind.(*Operation_BoundedChange); ok {
+			return x.BoundedChange
+		}
+	}
+	return nil
+}
+
 func (x *Operation) GetHold() *Hold {
 	if x != nil {
 		if x, ok := x.Kind.(*Operation_Hold); ok {
@@ -672,6 +686,11 @@ type Operation_SetLowBalance struct {
 	SetLowBalance *SetLowBalance `protobuf:"bytes,28,opt,name=set_low_balance,json=setLowBalance,proto3,oneof"`
 }
 
+type Operation_BoundedChange struct {
+	// Raises or lowers a balance, but not beyond a bound. Needs cluster version 2.
+	BoundedChange *BoundedChange `protobuf:"bytes,29,opt,name=bounded_change,json=boundedChange,proto3,oneof"`
+}
+
 type Operation_Hold struct {
 	// Holds an amount of an account. The hold's id is this operation's.
 	Hold *Hold `protobuf:"bytes,30,opt,name=hold,proto3,oneof"`
@@ -730,6 +749,8 @@ func (*Operation_TransferUpTo) isOperation_Kind() {}
 func (*Operation_Reverse) isOperation_Kind() {}
 
 func (*Operation_SetLowBalance) isOperation_Kind() {}
+
+func (*Operation_BoundedChange) isOperation_Kind() {}
 
 func (*Operation_Hold) isOperation_Kind() {}
 
@@ -1476,6 +1497,82 @@ func (x *TransferUpTo) GetAmount() int64 {
 	return 0
 }
 
+// BoundedChange is a credit or a debit that brings `available` no further than to a bound: a quota
+// that is refilled up to 100, or a debit that must leave 5. Otherwise it is refused as
+// BOUND_EXCEEDED. The account's own limits count too. Result.amount says how much moved, and the
+// entry is that of a plain credit or debit.
+type BoundedChange struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The account to change.
+	Account string `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
+	// Minor units to credit, or to debit if negative. Not 0.
+	Amount int64 `protobuf:"varint,2,opt,name=amount,proto3" json:"amount,omitempty"`
+	// Minor units, at least 0: the most that is available after a credit, the least after a debit.
+	Bound int64 `protobuf:"varint,3,opt,name=bound,proto3" json:"bound,omitempty"`
+	// If the whole amount cannot move, move as much as can. It is refused only if that is nothing.
+	Partial       bool `protobuf:"varint,4,opt,name=partial,proto3" json:"partial,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BoundedChange) Reset() {
+	*x = BoundedChange{}
+	mi := &file_ballast_v1_operation_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BoundedChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BoundedChange) ProtoMessage() {}
+
+func (x *BoundedChange) ProtoReflect() protoreflect.Message {
+	mi := &file_ballast_v1_operation_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BoundedChange.ProtoReflect.Descriptor instead.
+func (*BoundedChange) Descriptor() ([]byte, []int) {
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *BoundedChange) GetAccount() string {
+	if x != nil {
+		return x.Account
+	}
+	return ""
+}
+
+func (x *BoundedChange) GetAmount() int64 {
+	if x != nil {
+		return x.Amount
+	}
+	return 0
+}
+
+func (x *BoundedChange) GetBound() int64 {
+	if x != nil {
+		return x.Bound
+	}
+	return 0
+}
+
+func (x *BoundedChange) GetPartial() bool {
+	if x != nil {
+		return x.Partial
+	}
+	return false
+}
+
 // Reverse moves back what an entry moved, once. It is a movement like others: floor, ceiling, caps, frozen and closed count.
 // Entries of credits, debits, transfers, up-to transfers and captures can be reversed; not reversals. The entry must be
 // acknowledged: an operation cannot reverse another one of its request.
@@ -1491,7 +1588,7 @@ type Reverse struct {
 
 func (x *Reverse) Reset() {
 	*x = Reverse{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[13]
+	mi := &file_ballast_v1_operation_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1503,7 +1600,7 @@ func (x *Reverse) String() string {
 func (*Reverse) ProtoMessage() {}
 
 func (x *Reverse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[13]
+	mi := &file_ballast_v1_operation_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1516,7 +1613,7 @@ func (x *Reverse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reverse.ProtoReflect.Descriptor instead.
 func (*Reverse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{13}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Reverse) GetSequence() uint64 {
@@ -1552,7 +1649,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[14]
+	mi := &file_ballast_v1_operation_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1564,7 +1661,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[14]
+	mi := &file_ballast_v1_operation_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1577,7 +1674,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{14}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Hold) GetAccount() string {
@@ -1625,7 +1722,7 @@ type CaptureHold struct {
 
 func (x *CaptureHold) Reset() {
 	*x = CaptureHold{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[15]
+	mi := &file_ballast_v1_operation_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1637,7 +1734,7 @@ func (x *CaptureHold) String() string {
 func (*CaptureHold) ProtoMessage() {}
 
 func (x *CaptureHold) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[15]
+	mi := &file_ballast_v1_operation_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1650,7 +1747,7 @@ func (x *CaptureHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaptureHold.ProtoReflect.Descriptor instead.
 func (*CaptureHold) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{15}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *CaptureHold) GetHold() string {
@@ -1692,7 +1789,7 @@ type VoidHold struct {
 
 func (x *VoidHold) Reset() {
 	*x = VoidHold{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[16]
+	mi := &file_ballast_v1_operation_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1704,7 +1801,7 @@ func (x *VoidHold) String() string {
 func (*VoidHold) ProtoMessage() {}
 
 func (x *VoidHold) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[16]
+	mi := &file_ballast_v1_operation_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1717,7 +1814,7 @@ func (x *VoidHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoidHold.ProtoReflect.Descriptor instead.
 func (*VoidHold) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{16}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *VoidHold) GetHold() string {
@@ -1741,7 +1838,7 @@ type ExtendHold struct {
 
 func (x *ExtendHold) Reset() {
 	*x = ExtendHold{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[17]
+	mi := &file_ballast_v1_operation_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1753,7 +1850,7 @@ func (x *ExtendHold) String() string {
 func (*ExtendHold) ProtoMessage() {}
 
 func (x *ExtendHold) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[17]
+	mi := &file_ballast_v1_operation_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1766,7 +1863,7 @@ func (x *ExtendHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendHold.ProtoReflect.Descriptor instead.
 func (*ExtendHold) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{17}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ExtendHold) GetHold() string {
@@ -1828,7 +1925,7 @@ type SetTopUpPolicy struct {
 
 func (x *SetTopUpPolicy) Reset() {
 	*x = SetTopUpPolicy{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[18]
+	mi := &file_ballast_v1_operation_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1840,7 +1937,7 @@ func (x *SetTopUpPolicy) String() string {
 func (*SetTopUpPolicy) ProtoMessage() {}
 
 func (x *SetTopUpPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[18]
+	mi := &file_ballast_v1_operation_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1853,7 +1950,7 @@ func (x *SetTopUpPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTopUpPolicy.ProtoReflect.Descriptor instead.
 func (*SetTopUpPolicy) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{18}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SetTopUpPolicy) GetAccount() string {
@@ -1953,7 +2050,7 @@ type TopUpCount struct {
 
 func (x *TopUpCount) Reset() {
 	*x = TopUpCount{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[19]
+	mi := &file_ballast_v1_operation_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1965,7 +2062,7 @@ func (x *TopUpCount) String() string {
 func (*TopUpCount) ProtoMessage() {}
 
 func (x *TopUpCount) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[19]
+	mi := &file_ballast_v1_operation_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1978,7 +2075,7 @@ func (x *TopUpCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopUpCount.ProtoReflect.Descriptor instead.
 func (*TopUpCount) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{19}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *TopUpCount) GetWindow() int64 {
@@ -2009,7 +2106,7 @@ type LeaseTopUp struct {
 
 func (x *LeaseTopUp) Reset() {
 	*x = LeaseTopUp{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[20]
+	mi := &file_ballast_v1_operation_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2021,7 +2118,7 @@ func (x *LeaseTopUp) String() string {
 func (*LeaseTopUp) ProtoMessage() {}
 
 func (x *LeaseTopUp) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[20]
+	mi := &file_ballast_v1_operation_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2034,7 +2131,7 @@ func (x *LeaseTopUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseTopUp.ProtoReflect.Descriptor instead.
 func (*LeaseTopUp) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{20}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *LeaseTopUp) GetTopUp() string {
@@ -2069,7 +2166,7 @@ type SettleTopUp struct {
 
 func (x *SettleTopUp) Reset() {
 	*x = SettleTopUp{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[21]
+	mi := &file_ballast_v1_operation_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2081,7 +2178,7 @@ func (x *SettleTopUp) String() string {
 func (*SettleTopUp) ProtoMessage() {}
 
 func (x *SettleTopUp) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[21]
+	mi := &file_ballast_v1_operation_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2094,7 +2191,7 @@ func (x *SettleTopUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleTopUp.ProtoReflect.Descriptor instead.
 func (*SettleTopUp) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{21}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SettleTopUp) GetTopUp() string {
@@ -2161,7 +2258,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[22]
+	mi := &file_ballast_v1_operation_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2173,7 +2270,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[22]
+	mi := &file_ballast_v1_operation_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2186,7 +2283,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{22}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Result) GetCode() ResultCode {
@@ -2285,8 +2382,7 @@ var File_ballast_v1_operation_proto protoreflect.FileDescriptor
 const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\n" +
 	"\x1aballast/v1/operation.proto\x12\n" +
-	"ballast.v1\"\xda\n" +
-	"\n" +
+	"ballast.v1\"\x9e\v\n" +
 	"\tOperation\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x1b\n" +
@@ -2313,7 +2409,8 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\fset_velocity\x18\x19 \x01(\v2\x17.ballast.v1.SetVelocityH\x00R\vsetVelocity\x12@\n" +
 	"\x0etransfer_up_to\x18\x1a \x01(\v2\x18.ballast.v1.TransferUpToH\x00R\ftransferUpTo\x12/\n" +
 	"\areverse\x18\x1b \x01(\v2\x13.ballast.v1.ReverseH\x00R\areverse\x12C\n" +
-	"\x0fset_low_balance\x18\x1c \x01(\v2\x19.ballast.v1.SetLowBalanceH\x00R\rsetLowBalance\x12&\n" +
+	"\x0fset_low_balance\x18\x1c \x01(\v2\x19.ballast.v1.SetLowBalanceH\x00R\rsetLowBalance\x12B\n" +
+	"\x0ebounded_change\x18\x1d \x01(\v2\x19.ballast.v1.BoundedChangeH\x00R\rboundedChange\x12&\n" +
 	"\x04hold\x18\x1e \x01(\v2\x10.ballast.v1.HoldH\x00R\x04hold\x12<\n" +
 	"\fcapture_hold\x18\x1f \x01(\v2\x17.ballast.v1.CaptureHoldH\x00R\vcaptureHold\x123\n" +
 	"\tvoid_hold\x18  \x01(\v2\x14.ballast.v1.VoidHoldH\x00R\bvoidHold\x129\n" +
@@ -2373,7 +2470,12 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\fTransferUpTo\x12#\n" +
 	"\rdebit_account\x18\x01 \x01(\tR\fdebitAccount\x12%\n" +
 	"\x0ecredit_account\x18\x02 \x01(\tR\rcreditAccount\x12\x16\n" +
-	"\x06amount\x18\x03 \x01(\x03R\x06amount\"=\n" +
+	"\x06amount\x18\x03 \x01(\x03R\x06amount\"q\n" +
+	"\rBoundedChange\x12\x18\n" +
+	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
+	"\x06amount\x18\x02 \x01(\x03R\x06amount\x12\x14\n" +
+	"\x05bound\x18\x03 \x01(\x03R\x05bound\x12\x18\n" +
+	"\apartial\x18\x04 \x01(\bR\apartial\"=\n" +
 	"\aReverse\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\x03R\x06amount\"m\n" +
@@ -2439,7 +2541,7 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\x1aTOP_UP_OUTCOME_UNSPECIFIED\x10\x00\x12\x1c\n" +
 	"\x18TOP_UP_OUTCOME_SUCCEEDED\x10\x01\x12\x1b\n" +
 	"\x17TOP_UP_OUTCOME_DECLINED\x10\x02\x12\x1a\n" +
-	"\x16TOP_UP_OUTCOME_UNKNOWN\x10\x03*\x8e\t\n" +
+	"\x16TOP_UP_OUTCOME_UNKNOWN\x10\x03*\xae\t\n" +
 	"\n" +
 	"ResultCode\x12\x1b\n" +
 	"\x17RESULT_CODE_UNSPECIFIED\x10\x00\x12\x17\n" +
@@ -2480,7 +2582,8 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\x18RESULT_CODE_TOP_UP_ENDED\x10\"\x12\x1d\n" +
 	"\x19RESULT_CODE_TOP_UP_LEASED\x10#\x12\x1b\n" +
 	"\x17RESULT_CODE_TOP_UP_OPEN\x10$\x12\x1d\n" +
-	"\x19RESULT_CODE_ENTRY_EXPIRED\x10%B9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
+	"\x19RESULT_CODE_ENTRY_EXPIRED\x10%\x12\x1e\n" +
+	"\x1aRESULT_CODE_BOUND_EXCEEDED\x10&B9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
 
 var (
 	file_ballast_v1_operation_proto_rawDescOnce sync.Once
@@ -2495,7 +2598,7 @@ func file_ballast_v1_operation_proto_rawDescGZIP() []byte {
 }
 
 var file_ballast_v1_operation_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_ballast_v1_operation_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
+var file_ballast_v1_operation_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
 var file_ballast_v1_operation_proto_goTypes = []any{
 	(TopUpOutcome)(0),      // 0: ballast.v1.TopUpOutcome
 	(ResultCode)(0),        // 1: ballast.v1.ResultCode
@@ -2512,16 +2615,17 @@ var file_ballast_v1_operation_proto_goTypes = []any{
 	(*VelocityCap)(nil),    // 12: ballast.v1.VelocityCap
 	(*SetLowBalance)(nil),  // 13: ballast.v1.SetLowBalance
 	(*TransferUpTo)(nil),   // 14: ballast.v1.TransferUpTo
-	(*Reverse)(nil),        // 15: ballast.v1.Reverse
-	(*Hold)(nil),           // 16: ballast.v1.Hold
-	(*CaptureHold)(nil),    // 17: ballast.v1.CaptureHold
-	(*VoidHold)(nil),       // 18: ballast.v1.VoidHold
-	(*ExtendHold)(nil),     // 19: ballast.v1.ExtendHold
-	(*SetTopUpPolicy)(nil), // 20: ballast.v1.SetTopUpPolicy
-	(*TopUpCount)(nil),     // 21: ballast.v1.TopUpCount
-	(*LeaseTopUp)(nil),     // 22: ballast.v1.LeaseTopUp
-	(*SettleTopUp)(nil),    // 23: ballast.v1.SettleTopUp
-	(*Result)(nil),         // 24: ballast.v1.Result
+	(*BoundedChange)(nil),  // 15: ballast.v1.BoundedChange
+	(*Reverse)(nil),        // 16: ballast.v1.Reverse
+	(*Hold)(nil),           // 17: ballast.v1.Hold
+	(*CaptureHold)(nil),    // 18: ballast.v1.CaptureHold
+	(*VoidHold)(nil),       // 19: ballast.v1.VoidHold
+	(*ExtendHold)(nil),     // 20: ballast.v1.ExtendHold
+	(*SetTopUpPolicy)(nil), // 21: ballast.v1.SetTopUpPolicy
+	(*TopUpCount)(nil),     // 22: ballast.v1.TopUpCount
+	(*LeaseTopUp)(nil),     // 23: ballast.v1.LeaseTopUp
+	(*SettleTopUp)(nil),    // 24: ballast.v1.SettleTopUp
+	(*Result)(nil),         // 25: ballast.v1.Result
 }
 var file_ballast_v1_operation_proto_depIdxs = []int32{
 	3,  // 0: ballast.v1.Operation.credit:type_name -> ballast.v1.Credit
@@ -2534,25 +2638,26 @@ var file_ballast_v1_operation_proto_depIdxs = []int32{
 	10, // 7: ballast.v1.Operation.close_account:type_name -> ballast.v1.CloseAccount
 	11, // 8: ballast.v1.Operation.set_velocity:type_name -> ballast.v1.SetVelocity
 	14, // 9: ballast.v1.Operation.transfer_up_to:type_name -> ballast.v1.TransferUpTo
-	15, // 10: ballast.v1.Operation.reverse:type_name -> ballast.v1.Reverse
+	16, // 10: ballast.v1.Operation.reverse:type_name -> ballast.v1.Reverse
 	13, // 11: ballast.v1.Operation.set_low_balance:type_name -> ballast.v1.SetLowBalance
-	16, // 12: ballast.v1.Operation.hold:type_name -> ballast.v1.Hold
-	17, // 13: ballast.v1.Operation.capture_hold:type_name -> ballast.v1.CaptureHold
-	18, // 14: ballast.v1.Operation.void_hold:type_name -> ballast.v1.VoidHold
-	19, // 15: ballast.v1.Operation.extend_hold:type_name -> ballast.v1.ExtendHold
-	20, // 16: ballast.v1.Operation.set_top_up_policy:type_name -> ballast.v1.SetTopUpPolicy
-	22, // 17: ballast.v1.Operation.lease_top_up:type_name -> ballast.v1.LeaseTopUp
-	23, // 18: ballast.v1.Operation.settle_top_up:type_name -> ballast.v1.SettleTopUp
-	12, // 19: ballast.v1.SetVelocity.caps:type_name -> ballast.v1.VelocityCap
-	21, // 20: ballast.v1.SetTopUpPolicy.count_cap:type_name -> ballast.v1.TopUpCount
-	12, // 21: ballast.v1.SetTopUpPolicy.sum_cap:type_name -> ballast.v1.VelocityCap
-	0,  // 22: ballast.v1.SettleTopUp.outcome:type_name -> ballast.v1.TopUpOutcome
-	1,  // 23: ballast.v1.Result.code:type_name -> ballast.v1.ResultCode
-	24, // [24:24] is the sub-list for method output_type
-	24, // [24:24] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	15, // 12: ballast.v1.Operation.bounded_change:type_name -> ballast.v1.BoundedChange
+	17, // 13: ballast.v1.Operation.hold:type_name -> ballast.v1.Hold
+	18, // 14: ballast.v1.Operation.capture_hold:type_name -> ballast.v1.CaptureHold
+	19, // 15: ballast.v1.Operation.void_hold:type_name -> ballast.v1.VoidHold
+	20, // 16: ballast.v1.Operation.extend_hold:type_name -> ballast.v1.ExtendHold
+	21, // 17: ballast.v1.Operation.set_top_up_policy:type_name -> ballast.v1.SetTopUpPolicy
+	23, // 18: ballast.v1.Operation.lease_top_up:type_name -> ballast.v1.LeaseTopUp
+	24, // 19: ballast.v1.Operation.settle_top_up:type_name -> ballast.v1.SettleTopUp
+	12, // 20: ballast.v1.SetVelocity.caps:type_name -> ballast.v1.VelocityCap
+	22, // 21: ballast.v1.SetTopUpPolicy.count_cap:type_name -> ballast.v1.TopUpCount
+	12, // 22: ballast.v1.SetTopUpPolicy.sum_cap:type_name -> ballast.v1.VelocityCap
+	0,  // 23: ballast.v1.SettleTopUp.outcome:type_name -> ballast.v1.TopUpOutcome
+	1,  // 24: ballast.v1.Result.code:type_name -> ballast.v1.ResultCode
+	25, // [25:25] is the sub-list for method output_type
+	25, // [25:25] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_ballast_v1_operation_proto_init() }
@@ -2573,6 +2678,7 @@ func file_ballast_v1_operation_proto_init() {
 		(*Operation_TransferUpTo)(nil),
 		(*Operation_Reverse)(nil),
 		(*Operation_SetLowBalance)(nil),
+		(*Operation_BoundedChange)(nil),
 		(*Operation_Hold)(nil),
 		(*Operation_CaptureHold)(nil),
 		(*Operation_VoidHold)(nil),
@@ -2589,7 +2695,7 @@ func file_ballast_v1_operation_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ballast_v1_operation_proto_rawDesc), len(file_ballast_v1_operation_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   23,
+			NumMessages:   24,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

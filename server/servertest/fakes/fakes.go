@@ -327,6 +327,8 @@ func Op(id string, kind any) *ballastv1.Operation {
 		o.Kind = &ballastv1.Operation_SetLowBalance{SetLowBalance: k}
 	case *ballastv1.TransferUpTo:
 		o.Kind = &ballastv1.Operation_TransferUpTo{TransferUpTo: k}
+	case *ballastv1.BoundedChange:
+		o.Kind = &ballastv1.Operation_BoundedChange{BoundedChange: k}
 	case *ballastv1.Reverse:
 		o.Kind = &ballastv1.Operation_Reverse{Reverse: k}
 	case *ballastv1.Hold:
