@@ -65,10 +65,15 @@ func (s *State) eachRefusal(bucket int, do func(r record, text []byte) bool) {
 			piece := q.Get(pos + 1 + i)
 			text = append(append(text, piece[offKey:offKeep]...), piece[offFailed:offHow]...)
 		}
-		if pieces = 0; r.code() != CodeGroupRefused && !do(r, text) {
+		if pieces = 0; r.code() != CodeGroupRefused && !r.repeats() && !do(r, text) {
 			return
 		}
 	}
+}
+
+// repeats reports whether a record only says that a later call got an earlier refusal again.
+func (r record) repeats() bool {
+	return r.exact() && r.code() != CodeConflict && r.code() != CodeTooEarly
 }
 
 func refusalOf(r record, text []byte) Refusal {

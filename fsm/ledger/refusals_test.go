@@ -68,3 +68,16 @@ func TestRefusalsAreBounded(t *testing.T) {
 		t.Errorf("alice's refusal: known %v, code %d", known, r.Code)
 	}
 }
+
+// A job that repeats a refused invoice gets the same answer again. That is one refusal.
+func TestRepeatsAreOneRefusal(t *testing.T) {
+	st := newIDs(t, true)
+	first := st.now
+	for range 30 {
+		st.must(CodeInsufficientFunds, st.do(debitOf("invoice", 50)))
+		st.now += second
+	}
+	if list := st.s.Refusals([]byte("a"), 20); len(list) != 1 || list[0].Time != first {
+		t.Errorf("%+v", list)
+	}
+}
