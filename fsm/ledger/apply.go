@@ -195,11 +195,15 @@ func groupRefused(ops []Operation, results []Result, failed int) {
 }
 
 // keep returns the keep time for all records of the unit, so that its members are forgotten
-// together. It is at least each member's issued_at.
+// together. It is at least each member's issued_at. With Recall it is also at least that of the
+// refusals that they may replace, whose calls may have been issued later.
 func (s *State) keep() int64 {
 	keep := s.meta.logTime
 	for i := range s.work.ops {
 		keep = max(keep, s.work.ops[i].IssuedAt)
+		if m := &s.work.members[i]; m.hasPrior && s.recall.on {
+			keep = max(keep, s.refusedAt(m.prior).keep())
+		}
 	}
 	return keep
 }

@@ -139,7 +139,9 @@ func (s *State) judge(m *member, op *Operation, res *Result) {
 		return
 	}
 	known := p.done
-	if known == nil {
+	// A refusal does not show that the id never took effect: before Recall, a forgotten id could be
+	// used again. So history comes first.
+	if known == nil && (op.Found == nil || !s.recall.on) {
 		known = p.normal
 	}
 	if known == nil {
@@ -154,7 +156,9 @@ func (s *State) judge(m *member, op *Operation, res *Result) {
 	case same:
 		switch {
 		case s.recall.on:
-			m.repeatAnswer(op, known, res)
+			if m.repeatAnswer(op, known, res); m.verdict == fresh && !s.surelyNew(op, &m.key) {
+				m.verdict, *res = unsearched, Result{Code: CodeNotSearched, Attempt: op.Attempt}
+			}
 		case m.compareAttempt(op, known, res):
 		case known.applied():
 			m.verdict, *res = answered, known.result()

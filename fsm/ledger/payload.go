@@ -195,7 +195,11 @@ func hashPayloads(w *work, ops []Operation, calls bool) {
 			*to = payloadHash(w.buf)
 			return
 		}
-		*to, g[0], g[1] = chainMember(w.buf, &m.key, g)
+		k := m.key
+		if calls { // the id as it is written, so that a call has the same hash before and after Recall
+			k = ops[i].key()
+		}
+		*to, g[0], g[1] = chainMember(w.buf, &k, g)
 	}
 	for i := range ops {
 		to := &w.members[i].payload

@@ -52,6 +52,7 @@ const (
 func (s *State) Recall(index uint64, now int64) {
 	s.begin(index, now)
 	if !s.recall.on {
+		s.markAllOverruled()
 		s.recall = recall{on: true, base: s.meta.horizon}
 		if s.meta.sequence > 0 {
 			s.recall.since = s.meta.logTime

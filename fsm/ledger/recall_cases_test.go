@@ -192,6 +192,28 @@ func TestAnswerFromHistoryTellsWhatIsAvailable(t *testing.T) {
 	}
 }
 
+// A bounded change leaves a plain entry, perhaps of a part. A late repeat learns how much moved.
+func TestBoundedChangeFoundInHistory(t *testing.T) {
+	st := newIDs(t, true)
+	op := Operation{ID: []byte("refill"), Kind: KindBoundedCredit, Credit: []byte("a"), Amount: 50, HasCeiling: true, Ceiling: 30, Parts: true}
+	st.must(CodeApplied, st.do(op))
+	e, _, err := DecodeEntry(st.out.Entries)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if f := st.s.FoundIn(&op, &e); e.Kind != EntryCredit || !f.Same || f.Amount != 20 {
+		t.Errorf("%+v, of an entry of kind %d", f, e.Kind)
+	}
+	whole, smaller, debit := op, op, op
+	whole.Parts, smaller.Amount = false, 19
+	debit.Kind, debit.Debit, debit.Credit = KindBoundedDebit, op.Credit, nil
+	for _, other := range []Operation{whole, smaller, debit} {
+		if st.s.FoundIn(&other, &e).Same {
+			t.Errorf("%+v is taken for a credit of 20", other)
+		}
+	}
+}
+
 // An entry tells all terms of a policy: the same id with another one is a conflict, and no second copy of the call.
 func TestPolicyFoundInHistory(t *testing.T) {
 	st := newIDs(t, true)
@@ -256,5 +278,70 @@ func TestSettlementFoundInHistory(t *testing.T) {
 				t.Errorf("outcome %d is taken for the entry of outcome %d: %t", other, outcome, same)
 			}
 		}
+	}
+}
+
+// A small budget forgets what took effect sooner than what was refused. A member that restarts then
+// must not take the refusal of an earlier attempt for the newest answer.
+func TestOverruledRefusalStaysOverruled(t *testing.T) {
+	for _, upgraded := range []bool{false, true} {
+		st := newIDs(t, !upgraded)
+		settings := st.s.Settings()
+		settings.IDBudgetBytes = MinIDBudgetBytes
+		st.index++
+		if err := st.s.SetSettings(st.index, st.now, settings); err != nil {
+			t.Fatal(err)
+		}
+		credit := func(i int) {
+			st.now++
+			st.must(CodeApplied, st.do(Operation{ID: fmt.Append(nil, i), Kind: KindCredit, Credit: []byte("a"), Amount: 50}))
+		}
+		st.must(CodeInsufficientFunds, st.do(debitOf("keeps the others in the queue", 99)))
+		op := debitOf("invoice", 50)
+		op.IssuedAt = st.now
+		st.must(CodeInsufficientFunds, st.do(op))
+		credit(0)
+		op.Attempt = 2
+		first := st.must(CodeApplied, st.do(op))
+		st.recall()
+		for i := range int(MinIDBudgetBytes / operationBytes) {
+			credit(1 + i)
+		}
+		st.s = reload(t, st.s)
+		op.Found = &Found{Sequence: first.Sequence, Same: true}
+		if again := st.do(op); !again.Replayed || again.Sequence != first.Sequence {
+			t.Errorf("upgraded %t: entry %d took effect, and its retry got %+v", upgraded, first.Sequence, again)
+		}
+		if n := len(st.s.Refusals([]byte("a"), 20)); n != 2 {
+			t.Errorf("upgraded %t: support finds %d refusals, want both", upgraded, n)
+		}
+	}
+}
+
+// Callers' clocks differ. A refusal stays final although its next attempt seems to be older.
+func TestRefusalOutlivesAnAttemptThatSeemsOlder(t *testing.T) {
+	st := newIDs(t, true)
+	first, next := debitOf("invoice", 50), debitOf("invoice", 50)
+	first.IssuedAt, next.Attempt = st.now+30*second, 2
+	st.must(CodeInsufficientFunds, st.do(first))
+	st.must(CodeInsufficientFunds, st.do(next))
+	st.now += int64(st.s.Settings().IDWindow) + second
+	st.must(CodeApplied, st.do(Operation{ID: []byte("more"), Kind: KindCredit, Credit: []byte("a"), Amount: 50}))
+	st.must(CodeInsufficientFunds, st.do(first))
+}
+
+// Before the upgrade a forgotten id could be used again, and be refused. History knows better.
+func TestHistoryComesBeforeARefusal(t *testing.T) {
+	st := newIDs(t, false)
+	op := debitOf("invoice", 6)
+	first := st.must(CodeApplied, st.do(op))
+	st.now += int64(st.s.Settings().IDWindow) + second
+	st.must(CodeInsufficientFunds, st.do(op))
+	st.recall()
+	op.Attempt, op.Searched = 2, storyStart
+	st.must(CodeNotSearched, st.do(op))
+	op.Searched, op.Found = 0, &Found{Sequence: first.Sequence, Same: true}
+	if again := st.must(CodeApplied, st.do(op)); !again.Replayed {
+		t.Errorf("it took effect again: %+v", again)
 	}
 }

@@ -3,19 +3,25 @@ package ledger
 import (
 	"encoding/binary"
 	"errors"
+	"flag"
 	"fmt"
 	"math/rand/v2"
+	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 )
 
+var recallSeeds = flag.Uint64("recall-seeds", 100, "how many histories TestRecall plays")
+
 // TestRecall plays leaders that search history, callers that repeat themselves, and a state that forgets ids after a few others, at random.
 // No id may take effect twice, no refused call later, and what is repeated gets the first answer.
+// A member that restarts again and again must agree with one that never does.
 func TestRecall(t *testing.T) {
-	for seed := range uint64(40) {
+	for seed := range *recallSeeds {
 		if err := playRecall(seed, ""); err != nil {
-			t.Fatalf("seed %d: %v", seed, err)
+			t.Errorf("seed %d: %v", seed, err)
 		}
 	}
 }
@@ -40,18 +46,22 @@ func mustBeCaught(t *testing.T, bug string) {
 // play is a state, its history, and calls that are on their way.
 type play struct {
 	*rand.Rand
-	s        *State
-	bug      string
-	index    uint64
-	now      int64
-	out      Output
-	history  []Entry
-	indexed  int // entries that the index of history has
-	hole     [2]int
-	under    []*proposalOf
-	sent     []callOf
-	effects  map[string]uint64 // by canonical id: sequence of its entry
-	refusals map[string]Code   // by call
+	s      *State
+	steady *State // never restarts
+	// hurried means that the budget forgets ids long before the window does, and that callers are
+	// often refused and try again. crowded means that the budget forgets refusals, too.
+	hurried, crowded bool
+	bug              string
+	index            uint64
+	now              int64
+	out              Output
+	history          []Entry
+	indexed          int // entries that the index of history has
+	hole             [2]int
+	under            []*proposalOf
+	sent             []callOf
+	effects          map[string]uint64 // by canonical id: sequence of its entry
+	refusals         map[string]Code   // by call
 }
 
 // callOf is one call, copies of which may be repeated: a group has several operations.
@@ -70,12 +80,13 @@ const playSpan = int64(MinIDWindow)
 
 func playRecall(seed uint64, bug string) (err error) {
 	p := &play{
-		Rand: rand.New(rand.NewPCG(seed, 1)), s: New(), bug: bug, now: storyStart, effects: map[string]uint64{}, refusals: map[string]Code{},
+		Rand: rand.New(rand.NewPCG(seed, 1)), s: New(), steady: New(), hurried: seed%4 != 0, crowded: seed%4 == 1,
+		bug: bug, now: storyStart, effects: map[string]uint64{}, refusals: map[string]Code{},
 	}
 	settings := DefaultSettings()
 	settings.IDWindow = MinIDWindow
 	p.index++
-	if err := p.s.SetSettings(p.index, p.now, settings); err != nil {
+	if err := errors.Join(p.s.SetSettings(p.index, p.now, settings), p.steady.SetSettings(p.index, p.now, settings)); err != nil {
 		return err
 	}
 	upgraded := p.IntN(3) == 0
@@ -107,11 +118,15 @@ func playRecall(seed uint64, bug string) (err error) {
 func (p *play) recall() {
 	p.index++
 	p.s.Recall(p.index, p.now)
+	p.steady.Recall(p.index, p.now)
 }
 
 func (p *play) step() error {
-	p.now += []int64{0, 0, 1, 1e9, 5e9, playSpan / 2, playSpan + 1}[p.IntN(7)]
-	p.s.done.max = 3 // far below what a budget may be
+	pauses := []int64{0, 0, 1, 1e9, 5e9, playSpan / 2, playSpan + 1}
+	if p.hurried {
+		pauses = pauses[:5]
+	}
+	p.now += pauses[p.IntN(len(pauses))]
 	if p.indexed < len(p.history) && p.IntN(2) == 0 {
 		p.indexed += 1 + p.IntN(len(p.history)-p.indexed)
 	}
@@ -122,11 +137,17 @@ func (p *play) step() error {
 	if p.IntN(10) == 0 {
 		p.s = reload(panicking{}, p.s)
 	}
+	for _, s := range []*State{p.s, p.steady} {
+		s.done.max = 3 // far below what a budget may be
+		for b := 0; p.crowded && b < len(s.refused); b++ {
+			s.refused[b].max = 24
+		}
+	}
 	if len(p.sent) == 0 || p.IntN(2) == 0 {
 		p.sent = append(p.sent, p.newCall())
 	}
 	c := p.sent[len(p.sent)-1-p.IntN(min(len(p.sent), 12))]
-	if p.IntN(3) == 0 { // not a copy: the caller calls again
+	if p.IntN(3) == 0 || p.hurried && p.IntN(2) == 0 { // not a copy: the caller calls again
 		c = p.again(c)
 		p.sent = append(p.sent, c)
 	}
@@ -149,13 +170,18 @@ func (p *play) newCall() callOf {
 	}
 	ops := make([]Operation, n)
 	for i := range ops {
-		ops[i] = Operation{ID: p.newID(), Attempt: 1, IssuedAt: p.now, Kind: KindDebit, Debit: []byte("b"), Amount: 1 + int64(p.IntN(20)), Linked: i < n-1}
+		ops[i] = Operation{ID: p.newID(), Attempt: 1, IssuedAt: p.callersTime(), Kind: KindDebit, Debit: []byte("b"), Amount: 1 + int64(p.IntN(20)), Linked: i < n-1}
 		if p.IntN(2) == 0 {
 			ops[i].Kind, ops[i].Debit, ops[i].Credit = KindCredit, nil, []byte("b")
+		} else if p.hurried {
+			ops[i].Amount *= 2
 		}
 	}
 	return callOf{fmt.Sprintf("call %d", len(p.sent)), ops}
 }
+
+// callersTime is the time by a clock that may be wrong.
+func (p *play) callersTime() int64 { return p.now + []int64{0, 0, 0, 0, -5e9, 30e9}[p.IntN(6)] }
 
 // newID is an id of the caller's own or a UUIDv7 of a clock that may be wrong, or one that was used already.
 func (p *play) newID() []byte {
@@ -179,16 +205,21 @@ func (p *play) newID() []byte {
 func (p *play) again(c callOf) callOf {
 	ops := append([]Operation(nil), c.ops...)
 	for i := range ops {
-		ops[i].IssuedAt = p.now
+		if p.IntN(4) > 0 {
+			ops[i].IssuedAt = p.callersTime()
+		}
 		if p.IntN(3) == 0 && len(ops[i].ID) == UUIDTextLen && p.s.Recalls() { // before, other letters are another id
 			ops[i].ID = []byte([]string{strings.ToUpper(string(ops[i].ID)), strings.ToLower(string(ops[i].ID))}[p.IntN(2)])
 		}
 		if p.IntN(5) == 0 {
 			ops[i].Amount++
 		}
-		if p.IntN(4) == 0 {
+		if p.IntN(2) == 0 {
 			ops[i].Attempt++
 		}
+	}
+	if i := slices.IndexFunc(p.sent, func(c callOf) bool { return reflect.DeepEqual(c.ops, ops) }); i >= 0 {
+		return p.sent[i] // by chance it is a copy
 	}
 	return callOf{fmt.Sprintf("call %d", len(p.sent)), ops}
 }
@@ -244,8 +275,12 @@ func (p *play) same(op *Operation, e *Entry) bool {
 
 func (p *play) propose(c *proposalOf) error {
 	p.index++
+	p.steady.Apply(p.index, p.now, c.searched, &p.out)
+	results := slices.Clone(p.out.Results)
 	p.s.Apply(p.index, p.now, c.searched, &p.out)
-	results := append([]Result(nil), p.out.Results...)
+	if !slices.Equal(results, p.out.Results) || p.s.Space().Digest() != p.steady.Space().Digest() {
+		return fmt.Errorf("%s: a member that restarted differs; it answers %+v, the other %+v", c.name, p.out.Results, results)
+	}
 	if err := p.record(); err != nil {
 		return err
 	}
@@ -324,7 +359,11 @@ func (p *play) judge(c *proposalOf, i int, res *Result) error {
 		if res.Code != CodeTooOld && res.Replayed && res.At == 0 {
 			return fmt.Errorf("%s: a refusal that is given again does not tell since when", call)
 		}
-		p.refusals[call] = res.Code
+		// While a refusal is remembered, a higher attempt is made whatever its age: programs keep
+		// the issued_at of the first one.
+		if res.Code != CodeTooOld || op.Attempt == 1 {
+			p.refusals[call] = res.Code
+		}
 		if e := p.effects[fmt.Sprint(keyInAnyCase(op.ID))]; e > 0 && len(c.ops) == 1 && p.s.Recalls() && p.same(op, &p.history[e-1]) && p.alone(op) &&
 			res.Code != CodeSuperseded && !known {
 			return fmt.Errorf("%s asks for what entry %d did, and is refused (%d)", call, e, res.Code)

@@ -3,24 +3,25 @@ package ledger
 // Layout of an operation id record, which is operationBytes long:
 //
 //	index 8 | key 16 | payload 8 | keep 8 |
-//	sequence 8 or cell 2, side 1, 0, failed member or account 4 |
+//	sequence 8 or cell 2, side 1, overruled 1, failed member or account 4 |
 //	three values of 8 | attempt 4 | form of the key 1 | kind and flags 1 | code 2
 //
 // The values of an applied operation are: debit posted, credit posted or (Kind.tellsAmount) amount,
 // available. Those of a refused one are: asked, available, version.
 const (
-	offKey      = 8
-	offPayload  = 24
-	offKeep     = 32
-	offSequence = 40 // if applied
-	offCell     = 40 // if refused
-	offSide     = 42
-	offFailed   = 44
-	offValues   = 48
-	offAttempt  = 72
-	offHow      = 76
-	offKind     = 77
-	offCode     = 78
+	offKey       = 8
+	offPayload   = 24
+	offKeep      = 32
+	offSequence  = 40 // if applied
+	offCell      = 40 // if refused
+	offSide      = 42
+	offOverruled = 43 // 1: a later attempt has been answered
+	offFailed    = 44
+	offValues    = 48
+	offAttempt   = 72
+	offHow       = 76
+	offKind      = 77
+	offCode      = 78
 )
 
 // Flags stored next to the kind.
@@ -51,6 +52,7 @@ func (r record) ahead() bool     { return r[offKind]&recordAhead != 0 }
 func (r record) kind() Kind      { return Kind(r[offKind] &^ (recordExact | recordAhead)) }
 func (r record) code() Code      { return Code(le.Uint16(r[offCode:]) &^ (recordByContent << 8)) }
 func (r record) byContent() bool { return r[offCode+1]&recordByContent != 0 }
+func (r record) overruled() bool { return r[offOverruled] != 0 }
 func (r record) applied() bool   { return r.code() == CodeApplied }
 
 // newer reports whether a record of the same id is newer, whatever its payload. It compares

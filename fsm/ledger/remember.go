@@ -21,9 +21,11 @@ type idQueue struct {
 
 func (q *idQueue) locator(pos uint64) uint64 { return q.prefix | pos&(1<<q.bits-1) }
 
-func (q *idQueue) at(locator uint64) record {
-	return q.Get(page.Unwrap(q.Head(), locator&(1<<q.bits-1), q.bits))
+func (q *idQueue) position(locator uint64) uint64 {
+	return page.Unwrap(q.Head(), locator&(1<<q.bits-1), q.bits)
 }
+
+func (q *idQueue) at(locator uint64) record { return q.Get(q.position(locator)) }
 
 // live returns the window of locators whose records have not been dropped.
 func (q *idQueue) live() page.Window { return page.Window{First: q.Head(), Len: q.Len(), Bits: q.bits} }
@@ -48,7 +50,7 @@ const (
 // rememberDone records that the member's operation took effect.
 func (s *State) rememberDone(m *member, kind Kind, res *Result, keep int64) {
 	if m.hasPrior {
-		s.byRefusedKey.Delete(m.hash, m.prior)
+		s.overrule(m.hash, m.prior)
 	}
 	at := s.append(&s.done, m, m.payload, kind, res, s.keepUntilMade(&m.key, keep), 0, s.contentFlag())
 	s.byKey.Insert(m.hash, at)
@@ -69,8 +71,36 @@ func (s *State) rememberRefused(m *member, kind Kind, res *Result, keep int64, e
 		s.meta.exactCount++
 	}
 	at := s.append(&s.refused[bucketOf(cell)], m, payload, kind, res, keep, cell, flags)
-	if !has || !s.byRefusedKey.Replace(m.hash, prior, at) {
-		s.byRefusedKey.Insert(m.hash, at)
+	if has {
+		s.overrule(m.hash, prior)
+	}
+	s.byRefusedKey.Insert(m.hash, at)
+}
+
+// overrule removes a refusal from the index, because a later attempt was answered. With Recall that
+// answer may be forgotten first. So the refusal gets a mark, which keeps it out of the index after a
+// restart too.
+func (s *State) overrule(hash, locator uint64) {
+	if s.byRefusedKey.Delete(hash, locator) && s.recall.on {
+		q := &s.refused[locator>>bucketPosBits]
+		s.markOverruled(q, q.position(locator))
+	}
+}
+
+func (s *State) markOverruled(q *idQueue, pos uint64) {
+	q.Begin(pos)[offOverruled] = 1
+	q.End(pos, s.index)
+}
+
+// markAllOverruled marks the refusals that were overruled before Recall.
+func (s *State) markAllOverruled() {
+	for b := range s.refused {
+		q := &s.refused[b]
+		for pos := q.Head(); pos < q.Tail(); pos++ {
+			if r := record(q.Get(pos)); !s.forgotten(r) && !q.indexed(r, pos) {
+				s.markOverruled(q, pos)
+			}
+		}
 	}
 }
 
@@ -190,7 +220,7 @@ func (s *State) rebuildKeys(pause *pacer) error {
 			if r.applied() || r.cell() >= cellCount || bucketOf(r.cell()) != b {
 				return stateError("the id at position %d of bucket %d has code %d and cell %d", pos, b, r.code(), r.cell())
 			}
-			if !s.forgotten(r) && !r.isText() {
+			if !s.forgotten(r) && !r.isText() && !r.overruled() {
 				s.rebuildRefused(r, q.locator(pos))
 			}
 		}
