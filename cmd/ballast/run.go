@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/doctor"
 	"github.com/ballastdb/ballast/internal/manpages"
 	"github.com/ballastdb/ballast/internal/version"
@@ -38,6 +40,8 @@ func run(ctx context.Context, args []string, io stdio) int {
 	case err == nil || err.Error() == "":
 	case code == exitUnavailable && needsTLS(err):
 		fmt.Fprintln(io.err, "error:", doctor.CertificatesMissing)
+	case errors.Is(err, client.ErrMemoryLow):
+		fmt.Fprintln(io.err, "error: memory low:", inWords(err))
 	case code == exitUnavailable:
 		fmt.Fprintln(io.err, "error: unavailable:", inWords(err))
 		fmt.Fprintln(io.err, "Run ballast status to see which members answer and what to do. Reads with --stale need only one.")

@@ -82,7 +82,7 @@ func (k *Keeper) tell(before diskspace.Level) {
 	case r.Level >= diskspace.Tight:
 		log.Error("this member may soon fail to start, because its state needs almost all of its memory: give it more; docs/runbooks/memory-low.md says how")
 	case r.Level == diskspace.Low:
-		log.Warn("memory is low: this member cannot receive a snapshot, which needs room for a second copy of the state; docs/runbooks/memory-low.md says what to do")
+		log.Warn("memory is low: there is little or no room for the second copy of the state that receiving a snapshot needs; docs/runbooks/memory-low.md says what to do")
 	case before > diskspace.Ample:
 		log.Info("there is enough memory again")
 	}

@@ -15,6 +15,9 @@ const (
 	// idPart divides the memory for the state: 1/idPart of it is kept for remembered operation ids,
 	// however many accounts there are.
 	idPart = 4
+	// marginPart: memory is low while there is still room for 1/marginPart of a third state. That is
+	// for the operations that are under way when growth is stopped.
+	marginPart = 8
 )
 
 // State is how much memory a state takes, in bytes.
@@ -46,13 +49,13 @@ func (s State) Needs(limit uint64) Need {
 	return Need{State: state, Start: state + apart(limit), Install: 2*state + apart(limit)}
 }
 
-// Next returns the level that follows now. It is low while the state does not fit twice.
+// Next returns the level that follows now. It is low shortly before the state stops fitting twice.
 func (s State) Next(now diskspace.Level, limit uint64) diskspace.Level {
 	if limit == 0 {
 		return diskspace.Unwatched
 	}
 	need := s.Needs(limit)
-	return diskspace.Thresholds{Low: need.State}.Next(now, limit-min(limit, need.Start), false)
+	return diskspace.Thresholds{Low: need.State + need.State/marginPart}.Next(now, limit-min(limit, need.Start), false)
 }
 
 // IDBudget returns how much memory the ids may take: half of what the rest of the state leaves. So

@@ -17,10 +17,10 @@ func TestLevels(t *testing.T) {
 		want    diskspace.Level
 	}{
 		{0, diskspace.Ample},
-		{most - most/idPart, diskspace.Ample},
-		{most - most/idPart + 1, diskspace.Low},
-		{most - most/4, diskspace.Low}, // it is not left where it was entered
-		{most / 2, diskspace.Ample},
+		{most*93/100 - most/idPart, diskspace.Ample},
+		{most*95/100 - most/idPart, diskspace.Low}, // a snapshot still fits
+		{most*93/100 - most/idPart, diskspace.Low}, // it is not left where it was entered
+		{most * 2 / 5, diskspace.Ample},
 		{2 * most, diskspace.Full},
 	} {
 		if level = (State{Lasting: c.lasting}).Next(level, limit); level != c.want {

@@ -31,7 +31,7 @@ type Gate struct {
 	condemned atomic.Pointer[outcome.Failure]
 	noWrites  atomic.Pointer[outcome.Failure]
 	noRoom    atomic.Pointer[outcome.Failure]
-	noGrowth  atomic.Pointer[outcome.Failure]
+	noGrowth  atomic.Pointer[func() string]
 }
 
 // Close refuses all calls from now on with NOT_DONE. Current calls continue, except those that have
@@ -95,19 +95,27 @@ func (g *Gate) StopForRoom(message string) {
 // AllowForRoom ends StopForRoom.
 func (g *Gate) AllowForRoom() { g.noRoom.Store(nil) }
 
-// StopGrowth refuses operations that make the state grow because memory is low, with message, until
-// AllowGrowth. All others continue.
-func (g *Gate) StopGrowth(message string) {
-	f := outcome.NotDone(codes.ResourceExhausted, message)
-	f.RetryAfter, f.Reason = retryRoom, ballastv1.Reason_REASON_MEMORY_LOW
-	g.noGrowth.Store(f)
-}
+// LimitGrowth refuses operations that make the state grow whenever memoryLow returns a message,
+// until AllowGrowth. All others continue. Any goroutine may call memoryLow.
+func (g *Gate) LimitGrowth(memoryLow func() string) { g.noGrowth.Store(&memoryLow) }
 
-// AllowGrowth ends StopGrowth.
+// AllowGrowth ends LimitGrowth.
 func (g *Gate) AllowGrowth() { g.noGrowth.Store(nil) }
 
 // PassGrowth returns nil if the state may grow. Ask PassWrite as well.
-func (g *Gate) PassGrowth() *outcome.Failure { return copied(g.noGrowth.Load()) }
+func (g *Gate) PassGrowth() *outcome.Failure {
+	memoryLow := g.noGrowth.Load()
+	if memoryLow == nil {
+		return nil
+	}
+	message := (*memoryLow)()
+	if message == "" {
+		return nil
+	}
+	f := outcome.NotDone(codes.ResourceExhausted, message)
+	f.RetryAfter, f.Reason = retryRoom, ballastv1.Reason_REASON_MEMORY_LOW
+	return f
+}
 
 // Closed reports whether the gate refuses all calls.
 func (g *Gate) Closed() bool { return g.closed.Load() || g.condemned.Load() != nil }

@@ -66,20 +66,24 @@ func (m *Memory) look(ctx context.Context, answers []cluster.Answer) {
 	smallest, limit := m.smallest(answers)
 	m.least.Store(limit)
 	state := m.cfg.State()
-	before := m.level
-	if m.level = state.Next(before, limit); m.level >= diskspace.Low {
-		need := state.Needs(limit)
-		m.cfg.Gate.StopGrowth(fmt.Sprintf("no new accounts, ledgers, holds or policies: the memory of %s is %s, and with this state a member may need %s; "+
-			"give it more memory (docs/runbooks/memory-low.md); payments go on, and creation resumes by itself once there is room", cluster.Name(smallest), render.Bytes(limit), render.Bytes(need.Install)))
-		if before < diskspace.Low {
-			m.cfg.Logger.Error("memory is low: what makes the state grow is refused", "smallest", smallest, "limit", limit, "state", need.State, "install_needs", need.Install)
-		}
-	} else {
-		m.cfg.Gate.AllowGrowth()
-		if before >= diskspace.Low {
-			m.cfg.Logger.Info("memory is sufficient again: the state may grow", "smallest", smallest, "limit", limit)
-		}
+	level := state.Next(m.level, limit)
+	switch need := state.Needs(limit); {
+	case level >= diskspace.Low && m.level < diskspace.Low:
+		m.cfg.Logger.Error("memory is low: what makes the state grow is refused", "smallest", smallest, "limit", limit, "state", need.State, "install_needs", need.Install)
+	case level < diskspace.Low && m.level >= diskspace.Low:
+		m.cfg.Logger.Info("memory is sufficient again: the state may grow", "smallest", smallest, "limit", limit)
 	}
+	m.level = level
+	// Each request looks at the state itself, because an import adds tens of megabytes a second.
+	m.cfg.Gate.LimitGrowth(func() string {
+		now := m.cfg.State()
+		if now.Next(level, limit) < diskspace.Low {
+			return ""
+		}
+		return fmt.Sprintf("no new accounts, ledgers, holds or policies: the memory of %s is %s, and with this state a member may need %s; "+
+			"give it more memory (docs/runbooks/memory-low.md); payments go on, and creation resumes by itself once there is room",
+			cluster.Name(smallest), render.Bytes(limit), render.Bytes(now.Needs(limit).Install))
+	})
 	m.fitIDs(ctx, limit, state)
 }
 
@@ -126,12 +130,13 @@ func (m *Memory) fitIDs(ctx context.Context, limit uint64, state memspace.State)
 // vote. A member as large as the smallest voter may always replace another. A limit of 0 is
 // unknown.
 func (m *Memory) Unfit(limit uint64, votes bool) error {
-	least, need := m.least.Load(), m.cfg.State().Needs(limit)
+	state := m.cfg.State()
+	least, need := m.least.Load(), state.Needs(limit)
 	switch {
 	case limit == 0 || least == 0 || limit >= least:
 	case need.Start > limit:
 		return fmt.Errorf("it may use %s of memory, and needs %s to start with this state: give it more", render.Bytes(limit), render.Bytes(need.Start))
-	case votes && need.Install > limit:
+	case votes && state.Next(diskspace.Ample, limit) >= diskspace.Low:
 		return fmt.Errorf("it may use %s of memory, and a voter with this state may need %s, as every other has: "+
 			"accounts could no longer be created if it voted; give it more", render.Bytes(limit), render.Bytes(need.Install))
 	}

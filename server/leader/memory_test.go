@@ -79,6 +79,18 @@ func TestStateGrowsWithTheSmallestVoter(t *testing.T) {
 	}
 }
 
+// Growth stops between two checks too, and while a snapshot can still be installed.
+func TestGrowthStopsInTime(t *testing.T) {
+	const limit = 400 << 20
+	c := newMemoryCase(t, limit)
+	for c.told(limit); c.gate.PassGrowth() == nil && c.state.Lasting < limit; {
+		c.state.Lasting += 4 << 20
+	}
+	if need := c.state.Needs(limit).Install; need > limit || need < limit*9/10 {
+		t.Errorf("it stops when an install needs %d of %d", need, limit)
+	}
+}
+
 func TestOperationIDsGiveWay(t *testing.T) {
 	const limit = 400 << 20
 	c := newMemoryCase(t, limit)

@@ -34,8 +34,10 @@ type admission struct {
 	later  func() int64
 	// original returns what an entry moved that is to be reversed. Its errors are *outcome.Failure.
 	original func(sequence uint64) (ledger.Original, error)
-	// noGrowth is why operations that make the state grow are refused, or nil.
-	noGrowth *outcome.Failure
+	// noGrowth returns why the state may not grow, or nil. If it is nil itself, the state may grow.
+	noGrowth func() *outcome.Failure
+	// tookEffect reports whether an id is known to have taken effect.
+	tookEffect func(id []byte) bool
 }
 
 // encodeRequest checks the operations of one request and encodes them for a proposal. A failure
@@ -61,8 +63,8 @@ func encodeRequest(operations []*ballastv1.Operation, a *admission) ([]byte, *ou
 		if err != nil {
 			return nil, invalidOperation(i, p, err)
 		}
-		if a.noGrowth != nil && op.Grows() {
-			return nil, a.noGrowth
+		if failure := a.noRoom(op); failure != nil {
+			return nil, failure
 		}
 		if failure := a.notYet(i, op); failure != nil {
 			return nil, failure
@@ -98,6 +100,21 @@ func (a *admission) append(encoded []byte, op *ledger.Operation) []byte {
 // everything else.
 func (a *admission) fits(op *ledger.Operation) bool {
 	return a.since != 0 || len(op.ID) <= ledger.MaxShortText && len(op.Reference) <= ledger.MaxShortText && len(op.Hold) <= ledger.MaxShortText
+}
+
+// noRoom refuses what makes the state grow while memory is low. A repeat of an operation that took
+// effect adds nothing, and must get its first answer.
+func (a *admission) noRoom(op *ledger.Operation) *outcome.Failure {
+	if a.noGrowth == nil || !op.Grows() {
+		return nil
+	}
+	failure := a.noGrowth()
+	if failure == nil {
+		a.noGrowth = nil // one look is enough for a request
+	} else if a.tookEffect(op.ID) {
+		return nil
+	}
+	return failure
 }
 
 // notYet refuses what needs a higher cluster version.

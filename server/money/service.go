@@ -140,7 +140,11 @@ func (m *Service) admission(ctx context.Context) *admission {
 		since: m.cfg.Store.RemembersSince(), now: latest - int64(ledger.MaxIssuedAhead), next: m.nextAttempt,
 		latest: latest, later: m.latestIssueByLog,
 		original: func(sequence uint64) (ledger.Original, error) { return m.original(ctx, sequence) },
-		noGrowth: m.cfg.Gate.PassGrowth(),
+		noGrowth: m.cfg.Gate.PassGrowth,
+		tookEffect: func(id []byte) bool {
+			_, found, _ := m.cfg.Store.Requested(ctx, id) // if the search fails, the caller is told to retry
+			return found
+		},
 	}
 }
 

@@ -142,6 +142,9 @@ func TestStateThatOutgrowsTheMemory(t *testing.T) {
 		}
 		return nil
 	}))
+	early := client.NewID()
+	_, err = b.client.CreateAccount(b.ctx(), "early", "usd", client.Limits{}, client.WithID(early))
+	must(t, err)
 	began := time.Now()
 	made, err := b.create(5_000_000)
 	var refused *client.StatusError
@@ -149,6 +152,14 @@ func TestStateThatOutgrowsTheMemory(t *testing.T) {
 		t.Fatalf("%d accounts were made, then: %v", made, err)
 	}
 	t.Logf("%d accounts in %s, then: %v", made, time.Since(began).Round(time.Second), err)
+	status, err := b.leader().Status(b.ctx())
+	must(t, err)
+	if m := status.GetMemory(); m.GetInstallBytes() > m.GetLimitBytes() {
+		t.Errorf("accounts were refused too late for a snapshot to be installed: %v", m)
+	}
+	if r, err := b.client.CreateAccount(b.ctx(), "early", "usd", client.Limits{}, client.WithID(early)); err != nil || !r.GetReplayed() {
+		t.Errorf("a repeat of what took effect: %v, %v", r, err)
+	}
 	b.credit(8)
 	b.bulk(50, 2000)
 	b.payFor(long)
