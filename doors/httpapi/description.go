@@ -132,7 +132,7 @@ func (s *schemas) route(r *route) object {
 	if r.changes {
 		parameters = append(parameters,
 			object{{"name", keyHeader}, {"in", "header"}, {"description", "Names the change: repeated with the same key it takes effect once."}, {"schema", text}},
-			object{{"name", attemptHeader}, {"in", "header"}, {"description", "2 and so on: a new attempt after a refusal."}, {"schema", number}})
+			object{{"name", attemptHeader}, {"in", "header"}, {"description", "A new attempt after a refusal: next, or its number from 2."}, {"schema", text}})
 	}
 	properties := object{}
 	for _, fd := range r.input {
@@ -192,9 +192,9 @@ func (s *schemas) object(fields []protoreflect.FieldDescriptor) object {
 var needed = func() map[protoreflect.FullName]bool {
 	all := map[protoreflect.FullName]bool{}
 	for _, name := range strings.Fields("CreateLedger.name CreateLedger.asset CreateLedger.scale CreateAccount.account CreateAccount.ledger " +
-		"SetLimits.account SetFrozen.account Credit.account Credit.amount Debit.account Debit.amount " +
+		"SetLimits.account SetFrozen.account SetFrozen.frozen Credit.account Credit.amount Debit.account Debit.amount " +
 		"Transfer.debit_account Transfer.credit_account Transfer.amount TransferUpTo.debit_account TransferUpTo.amount Reverse.sequence " +
-		"Hold.account Hold.amount Hold.timeout CaptureHold.hold VoidHold.hold ExtendHold.hold ExtendHold.timeout " +
+		"Hold.account Hold.amount CaptureHold.hold VoidHold.hold ExtendHold.hold ExtendHold.timeout " +
 		"LeaseTopUpsRequest.worker LeaseTopUpsRequest.limit LeaseTopUpsRequest.timeout SettleTopUp.outcome") {
 		all["ballast.v1."+protoreflect.FullName(name)] = true
 	}

@@ -105,7 +105,10 @@ func testKeys(s *site) {
 	if again.header.Get("Idempotent-Replayed") != "true" || strings.Replace(again.body, `"replayed":true`, `"replayed":false`, 1) != first.body {
 		s.t.Errorf("the second answer: %+v, want %s", again, first.body)
 	}
-	s.has(s.want(409, "POST", "/v1/credits", `{"account": "carol", "amount": "6.00"}`, "Idempotency-Key", key), "code=conflict")
+	s.has(s.want(409, "POST", "/v1/credits", `{"account": "carol", "amount": "6.00"}`, "Idempotency-Key", key), "code=conflict", "ask=/v1/operations/"+key)
+	if a := s.ask("POST", "/v1/debits", `{"account": "carol", "amount": "1"}`, "Idempotency-Key", key); !strings.Contains(a.body, "credit of 5.00") {
+		s.t.Errorf("the conflict does not say what the key was used for: %s", a.body)
+	}
 	s.has(s.want(200, "GET", "/v1/accounts/carol", ""), "posted=5.00")
 	known := s.want(200, "GET", "/v1/operations/"+key, "")
 	s.has(known, "known=true")
@@ -121,6 +124,16 @@ func testKeys(s *site) {
 	s.want(422, "POST", "/v1/debits", `{"account": "carol", "amount": "7"}`, "Idempotency-Key", key)
 	s.has(s.want(200, "POST", "/v1/debits", `{"account": "carol", "amount": "7"}`, "Idempotency-Key", key, "Idempotency-Attempt", "2"), "posted=3.00", "attempt=2")
 	s.has(s.want(400, "POST", "/v1/debits", `{"account": "carol", "amount": "7"}`, "Idempotency-Attempt", "0"), "field=Idempotency-Attempt")
+
+	key = client.NewID()
+	next := func(status int) map[string]any {
+		return s.want(status, "POST", "/v1/debits", `{"account": "carol", "amount": "7"}`, "Idempotency-Key", key, "Idempotency-Attempt", "next")
+	}
+	s.has(next(422), "attempt=1")
+	s.has(next(422), "attempt=2")
+	s.want(200, "POST", "/v1/credits", `{"account": "carol", "amount": "14"}`)
+	s.has(next(200), "attempt=3", "posted=10.00")
+	s.has(next(200), "replayed=true", "posted=10.00")
 }
 
 func testBadInput(s *site) {
@@ -151,7 +164,7 @@ func testBadInput(s *site) {
 	}
 	for path, needs := range map[string][2]string{
 		"/v1/ledgers":               {`{"name": "jpy", "asset": "JPY"}`, "scale"}, // which nobody can change later
-		"/v1/holds":                 {`{"account": "alice", "amount": "5"}`, "timeout"},
+		"/v1/accounts/alice/frozen": {`{}`, "frozen"},
 		"/v1/top-ups/lease":         {`{"worker": "w", "limit": null, "timeout": "1m"}`, "limit"},
 		"/v1/groups":                {`{"operations": [{"debit": {"account": "alice"}}]}`, "operations[0].debit.amount"},
 		"/v1/accounts/alice/limits": {`{"floor": "5.00"}`, "floor"},
@@ -198,7 +211,7 @@ func testActivity(s *site) {
 	for range 2 {
 		s.want(200, "POST", "/v1/debits", `{"account": "grace", "amount": "5", "reference": "call-7"}`)
 	}
-	s.want(200, "POST", "/v1/holds", `{"account": "grace", "amount": "3", "timeout": "15m"}`)
+	s.want(200, "POST", "/v1/holds", `{"account": "grace", "amount": "3"}`)
 	s.want(422, "POST", "/v1/debits", `{"account": "grace", "amount": "7.50"}`)
 
 	all := s.want(200, "GET", "/v1/accounts/grace/activity", "")

@@ -12,6 +12,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/internal/activity"
 	"github.com/ballastdb/ballast/internal/limits"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -24,6 +25,9 @@ const (
 	replayedHeader = "Idempotent-Replayed"
 )
 
+// nextAttempt, in place of a number, makes another attempt if the last one was refused.
+const nextAttempt = "next"
+
 func operationPath(id string) string { return "/v1/operations/" + url.PathEscape(id) }
 
 // change submits an operation of one kind.
@@ -32,7 +36,7 @@ func (c *call) change(kind string, named, input []protoreflect.FieldDescriptor) 
 	if err != nil {
 		return nil, err
 	}
-	op, scale, err := c.operation(kind, body, "", named, input)
+	op, scale, err := c.operation(kind, 0, body, "", named, input)
 	if err != nil {
 		return nil, err
 	}
@@ -46,12 +50,15 @@ func (c *call) change(kind string, named, input []protoreflect.FieldDescriptor) 
 	return applied(op, results[0], scale), nil
 }
 
-// operation reads the requested operation. scale is that of its ledger; nil if the operation has no
-// amounts.
-func (c *call) operation(kind string, body []byte, path string, named, input []protoreflect.FieldDescriptor) (*ballastv1.Operation, *uint32, error) {
+// operation reads the requested operation, which has this place in its request. scale is that of
+// its ledger; nil if the operation has no amounts.
+func (c *call) operation(kind string, place int, body []byte, path string, named, input []protoreflect.FieldDescriptor) (*ballastv1.Operation, *uint32, error) {
 	op := &ballastv1.Operation{}
 	m := op.ProtoReflect()
 	what := m.Mutable(operation.Fields().ByName(protoreflect.Name(kind))).Message()
+	if hold := op.GetHold(); hold != nil {
+		hold.Timeout = int64(client.DefaultHoldTimeout)
+	}
 	r := reader{belongs: func(name string) string { return misplaced(name, named) }}
 	if err := c.readPath(&r, what, named); err != nil {
 		return nil, nil, err
@@ -60,6 +67,9 @@ func (c *call) operation(kind string, body []byte, path string, named, input []p
 		return nil, nil, err
 	}
 	scale, err := c.scaleOf(op)
+	if err != nil {
+		scale, err = c.scaleOfRepeat(place, err)
+	}
 	switch {
 	case err != nil:
 		return nil, nil, err
@@ -100,7 +110,7 @@ func (c *call) group() (any, error) {
 			return nil, beside(path, kind)
 		}
 		input := fieldsOf(operation.Fields().ByName(protoreflect.Name(kind[0].name)).Message())
-		if ops[i], scales[i], err = c.operation(kind[0].name, kind[0].value.(json.RawMessage), join(path, kind[0].name), nil, input); err != nil {
+		if ops[i], scales[i], err = c.operation(kind[0].name, i, kind[0].value.(json.RawMessage), join(path, kind[0].name), nil, input); err != nil {
 			return nil, err
 		}
 	}
@@ -135,8 +145,16 @@ var (
 	}()
 )
 
-// submit gives operations their ids and submits them. In a group, the first operation's id is the
-// key, and the others add their number to it.
+// idOf returns the id of the operation at a place of a request. The first one's id is the key, and
+// the others add their number to it.
+func idOf(key string, place int) string {
+	if place == 0 {
+		return key
+	}
+	return fmt.Sprintf("%s/%d", key, place+1)
+}
+
+// submit gives operations their ids and submits them.
 func (c *call) submit(ops ...*ballastv1.Operation) ([]*ballastv1.Result, error) {
 	key, attempt := c.r.Header.Get(keyHeader), uint64(1)
 	if len(c.r.Header.Values(keyHeader)) > 1 {
@@ -145,10 +163,11 @@ func (c *call) submit(ops ...*ballastv1.Operation) ([]*ballastv1.Result, error) 
 	if key == "" {
 		key = c.client.NewID()
 	}
-	if text := c.r.Header.Get(attemptHeader); text != "" {
+	text := c.r.Header.Get(attemptHeader)
+	if text != "" && text != nextAttempt {
 		var err error
 		if attempt, err = strconv.ParseUint(text, 10, 32); err != nil || attempt == 0 {
-			return nil, invalid(attemptHeader, "expected a whole number from 1, found %.40q", text)
+			return nil, invalid(attemptHeader, "expected next, or a whole number from 1, found %.40q", text)
 		}
 	}
 	issued, carried := client.IssuedAt(key)
@@ -157,10 +176,7 @@ func (c *call) submit(ops ...*ballastv1.Operation) ([]*ballastv1.Result, error) 
 		return nil, invalid(keyHeader, "expected a UUIDv7 before cluster version 2, found %.80q", key)
 	}
 	for i, op := range ops {
-		if op.Id = key; i > 0 {
-			op.Id = fmt.Sprintf("%s/%d", key, i+1)
-		}
-		op.Attempt, op.IssuedAt = uint32(attempt), issued
+		op.Id, op.Attempt, op.IssuedAt, op.RetryRefused = idOf(key, i), uint32(attempt), issued, text == nextAttempt
 	}
 	c.w.Header().Set(keyHeader, key)
 	results, err := c.client.Submit(c.r.Context(), ops...)
@@ -219,7 +235,8 @@ var passes = map[ballastv1.ResultCode]bool{
 func (c *call) refusal(op *ballastv1.Operation, r *ballastv1.Result, scale *uint32) *problem {
 	code := enumText(r.Code.Descriptor(), r.Code.Number())
 	p := &problem{status: refusalStatus(r.GetCode()), code: code, detail: "Refused: " + strings.ReplaceAll(code, "_", " ")}
-	p.more = object{{"operation", op.GetId()}, {"attempt", max(op.GetAttempt(), 1)}}
+	attempt := max(r.GetAttempt(), 1)
+	p.more = object{{"operation", op.GetId()}, {"attempt", attempt}}
 	if r.GetAccount() != "" {
 		p.detail += fmt.Sprintf(", account %q", r.GetAccount())
 		p.more = append(p.more, member{"account", r.GetAccount()})
@@ -232,9 +249,25 @@ func (c *call) refusal(op *ballastv1.Operation, r *ballastv1.Result, scale *uint
 	p.detail += "."
 	switch {
 	case r.GetCode() == ballastv1.ResultCode_RESULT_CODE_CONFLICT:
-		p.detail = "This Idempotency-Key was used for another operation. A retry needs the same body, reference and event_time included. Another operation needs another key."
+		p.detail = "This Idempotency-Key was used for another operation" + c.usedFor(op.GetId()) +
+			". A retry needs the same body, reference and event_time included. Another operation needs another key."
+		p.more = append(p.more, member{"ask", operationPath(op.GetId())})
 	case c.r.Header.Get(keyHeader) != "" && passes[r.GetCode()]:
-		p.detail += fmt.Sprintf(" This answer is final for this attempt. To try again, repeat the request with %s: %d.", attemptHeader, max(op.GetAttempt(), 1)+1)
+		p.detail += fmt.Sprintf(" This answer is final for this attempt. To try again, repeat the request with %s: %d.", attemptHeader, attempt+1)
 	}
 	return p
+}
+
+// usedFor says what took effect under an id, if anything did that the caller may see.
+func (c *call) usedFor(id string) string {
+	known, _ := c.client.Operation(c.r.Context(), id) // the conflict is the answer anyway
+	e := known.GetEntry()
+	if e == nil {
+		return ""
+	}
+	what := strings.ReplaceAll(enumText(e.Kind.Descriptor(), e.Kind.Number()), "_", " ")
+	if e.GetAmount() != 0 {
+		what += " of " + amount.Format(e.GetAmount(), e.GetScale())
+	}
+	return fmt.Sprintf(": %s, account %q, entry %d", what, activity.AccountOf(e), e.GetSequence())
 }

@@ -107,7 +107,11 @@ func ofStatus(s *client.StatusError) *problem {
 	case codes.OutOfRange:
 		return &problem{http.StatusConflict, "out_of_range", s.Message, nil}
 	case codes.ResourceExhausted:
-		return &problem{http.StatusTooManyRequests, "busy", "Nothing was done: repeat the request after a pause. " + s.Message, nil}
+		code := "busy"
+		if s.Reason != 0 { // memory_low, disk_low
+			code = enumText(s.Reason.Descriptor(), s.Reason.Number())
+		}
+		return &problem{http.StatusTooManyRequests, code, "Nothing was done: repeat the request after a pause. " + s.Message, nil}
 	}
 	return &problem{http.StatusServiceUnavailable, "unavailable", "Nothing was done: repeat the request after a pause. " + s.Message, nil}
 }

@@ -1,8 +1,10 @@
 package httpapi
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"net/http"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -48,6 +50,21 @@ func (c *call) scaleOf(op *ballastv1.Operation) (*uint32, error) {
 	what := op.ProtoReflect()
 	message := what.Get(what.WhichOneof(operation.Oneofs().ByName("kind"))).Message()
 	return c.scaleOfAccount(message.Get(message.Descriptor().Fields().ByName("account")).String())
+}
+
+// scaleOfRepeat replaces the failure to find what an operation names. Holds, top-ups and entries are
+// forgotten after some time, but a repeat must still get its first answer. So if the key took
+// effect, its entry gives the scale.
+func (c *call) scaleOfRepeat(place int, failure error) (*uint32, error) {
+	key, status := c.r.Header.Get(keyHeader), explain(failure).status
+	if key == "" || status != http.StatusNotFound && status != http.StatusGone {
+		return nil, failure
+	}
+	known, err := c.client.Operation(c.r.Context(), idOf(key, place))
+	if e := known.GetEntry(); e != nil {
+		return &e.Scale, nil
+	}
+	return nil, cmp.Or(err, failure)
 }
 
 func (c *call) scaleOfAccount(id string) (*uint32, error) {
