@@ -142,6 +142,9 @@ func validate(op *ballastv1.Operation) error {
 		return invalidf("issued_at", "%d, expected Unix nanoseconds above 0", op.GetIssuedAt())
 	}
 	if op.GetReference() != "" {
+		if n := len(op.GetReference()); n > limits.Reference {
+			return invalidf("reference", "%d bytes, expected at most %d: shorten it, and keep the whole text in your own records", n, limits.Reference)
+		}
 		if err := checkText("reference", op.GetReference(), limits.Reference); err != nil {
 			return err
 		}

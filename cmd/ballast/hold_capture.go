@@ -21,7 +21,7 @@ func newHoldCaptureCommand(a *app) *cobra.Command {
 	}
 	cmd.RunE = a.bounded(func(ctx context.Context, c *client.Client, args []string) error {
 		_, d, err := ofHold(ctx, c, args[0])
-		if err != nil {
+		if d, err = flags.ofRepeat(ctx, c, d, err); err != nil {
 			return err
 		}
 		if len(args) > 1 {

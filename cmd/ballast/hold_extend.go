@@ -24,7 +24,7 @@ func newHoldExtendCommand(a *app) *cobra.Command {
 			return err
 		}
 		_, d, err := ofHold(ctx, c, args[0])
-		if err != nil {
+		if d, err = flags.ofRepeat(ctx, c, d, err); err != nil {
 			return err
 		}
 		op := client.NewExtendHold(args[0], more)

@@ -34,6 +34,9 @@ type knownView struct {
 	Ledger            string `json:"ledger,omitempty"`
 	Asked             string `json:"asked,omitempty"`
 	Available         string `json:"available,omitempty"`
+	// Kind and Reference are those of a refused operation.
+	Kind      string `json:"kind,omitempty"`
+	Reference string `json:"reference,omitempty"`
 	// Entry is what took effect, as in a statement of Account.
 	Entry   *entryView `json:"entry,omitempty"`
 	Horizon string     `json:"horizon"`
@@ -61,6 +64,9 @@ func newOperationGetCommand(a *app) *cobra.Command {
 			if account, err := c.Account(ctx, view.Account, client.Stale()); err == nil {
 				view.denominate(of(account), answer.GetResult())
 			}
+		}
+		if view.Retry != "" {
+			view.Kind, view.Reference = refusalOf(ctx, c, args[0], answer.GetResult(), read.options()...)
 		}
 		if read.stale {
 			view.Read = read.view()
@@ -147,7 +153,11 @@ func (v *knownView) denominate(d denomination, result *ballastv1.Result) {
 func (v *knownView) next(result *ballastv1.Result) string {
 	switch {
 	case result.GetCode() != ballastv1.ResultCode_RESULT_CODE_APPLIED:
-		return wayOn(&ballastv1.Operation{Id: v.Operation, Attempt: v.Attempt}, result, true)
+		way := wayOn(&ballastv1.Operation{Id: v.Operation, Attempt: v.Attempt}, result, true)
+		if v.Reference != "" {
+			return "It had --reference " + shellWord(v.Reference) + "\n" + way
+		}
+		return way
 	case v.Entry == nil:
 		return "The member that answered does not have the entry. Ask again, or another member."
 	case v.Account == "":
@@ -178,8 +188,9 @@ func (v *knownView) table() *render.Grid {
 		add(render.Column{Name: "reference", Drop: 1}, e.Reference)
 	} else {
 		add(render.Column{Name: "result"}, v.Result)
-		add(render.Column{Name: "time", Time: true}, v.AnsweredAt)
+		add(render.Column{Name: "time", Time: true, Drop: 1}, v.AnsweredAt)
 		add(render.Column{Name: "account"}, v.Account)
+		add(kindColumn, v.Kind)
 		add(render.Column{Name: "asked", Right: true}, v.Asked)
 		add(render.Column{Name: "available", Right: true}, v.Available)
 	}
@@ -214,6 +225,8 @@ func (v *knownView) grid() *render.Grid {
 		{name: "issued_at", cell: v.IssuedAt},
 		{name: "answered_at", cell: v.AnsweredAt},
 		{name: "did", cell: v.Did},
+		{name: "kind", cell: v.Kind},
+		{name: "reference", cell: v.Reference},
 	} {
 		g.Columns = append(g.Columns, render.Column{Name: c.name, Right: c.right})
 		cells = append(cells, c.cell)

@@ -1,8 +1,10 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/exporter"
@@ -39,7 +41,7 @@ func usedBefore(ctx context.Context, c *client.Client, id string, result *ballas
 	case known.GetEntry() != nil:
 		return text + ": " + didInWords(known.GetEntry())
 	case known.GetResult().GetCode() != ballastv1.ResultCode_RESULT_CODE_APPLIED:
-		return text + ", which was refused: " + reasonInWords(known.GetResult().GetCode())
+		return text + ", which was refused: " + reasonInWords(known.GetResult().GetCode()) + "\nWhat it asked for: ballast operation get " + shellWord(id)
 	}
 	return text
 }
@@ -57,4 +59,33 @@ func didInWords(e *ballastv1.Entry) string {
 		return fmt.Sprintf("%s of %s from %s to %s%s", kind, amount, shellWord(e.GetDebitAccount()), shellWord(e.GetCreditAccount()), when)
 	}
 	return changeInWords(e, d) + when
+}
+
+// ofRepeat replaces the failure to find the hold or top-up that an operation names. The cluster
+// forgets those some time after their end, but a repeat must still get its first answer. So if the
+// id took effect, its entry gives the denomination.
+func (f *operationFlags) ofRepeat(ctx context.Context, c *client.Client, d denomination, failure error) (denomination, error) {
+	if failure == nil || f.id == "" || ctx.Err() != nil {
+		return d, failure
+	}
+	known, err := c.Operation(ctx, f.id)
+	if e := known.GetEntry(); e != nil {
+		return denomination{ledger: e.GetLedger(), scale: e.GetScale()}, nil
+	}
+	return d, cmp.Or(err, failure)
+}
+
+// refusalOf returns the kind and the reference of a refused operation, which a retry must repeat.
+// They are empty if the member does not have them.
+func refusalOf(ctx context.Context, c *client.Client, id string, result *ballastv1.Result, options ...client.ReadOption) (kind, reference string) {
+	found, err := c.Find(ctx, id, options...)
+	if err != nil {
+		return "", ""
+	}
+	for _, r := range found.Refusals {
+		if strings.EqualFold(r.GetOperationId(), id) && r.GetResult().GetCode() == result.GetCode() {
+			return exporter.KindName(r.GetKind()), r.GetReference()
+		}
+	}
+	return "", ""
 }

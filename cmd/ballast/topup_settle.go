@@ -34,7 +34,7 @@ func newTopUpSettleCommand(a *app) *cobra.Command {
 			return usagef("outcome %q: it must be succeeded, declined or unknown", args[1])
 		}
 		_, d, err := ofTopUp(ctx, c, args[0])
-		if err != nil {
+		if d, err = flags.ofRepeat(ctx, c, d, err); err != nil {
 			return err
 		}
 		settlement.Outcome = outcome

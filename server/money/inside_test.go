@@ -1,6 +1,10 @@
 package money
 
-import "google.golang.org/protobuf/proto"
+import (
+	"context"
+
+	"google.golang.org/protobuf/proto"
+)
 
 // Internals for tests that run the service on a whole member.
 var (
@@ -15,5 +19,5 @@ func (m *Service) WatchPlaceFree() bool { return m.watches.TryAcquire(1) }
 
 // Problem says what keeps a caller with these ledgers from making a request.
 func Problem(ledgers []string, store Store, request proto.Message) string {
-	return (&limit{ledgers: ledgers, store: store}).problem(request.ProtoReflect())
+	return (&limit{ctx: context.Background(), ledgers: ledgers, store: store}).problem(request.ProtoReflect())
 }

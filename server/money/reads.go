@@ -119,14 +119,15 @@ func (m *Service) GetOperation(
 			}
 		}
 	})
-	if err == nil && (sequence > 0 || !response.Known) {
+	if err == nil {
 		err = m.addEntry(ctx, response, []byte(r.GetId()), sequence)
 	}
 	return answerRead(response, err)
 }
 
-// addEntry adds the entry that took effect under an id: the one with that sequence number or, if
-// the state does not know the id, the one in history.
+// addEntry adds the entry that took effect under an id: the one with that sequence number, or
+// else the one in history. History overrules a refusal, because the state may remember a refused
+// call for longer than the one that took effect.
 func (m *Service) addEntry(ctx context.Context, response *ballastv1.GetOperationResponse, id []byte, sequence uint64) error {
 	if sequence > 0 {
 		if e, err := m.cfg.Store.NamedEntry(sequence); err == nil { // it may have expired or not have arrived yet

@@ -22,7 +22,7 @@ func Limits(of func(context.Context) []string, store func() Store) []grpc.Server
 	check := func(ctx context.Context, request any) error {
 		if ledgers := of(ctx); len(ledgers) > 0 {
 			if m, ok := request.(proto.Message); ok {
-				if problem := (&limit{ledgers: ledgers, store: store()}).problem(m.ProtoReflect()); problem != "" {
+				if problem := (&limit{ctx: ctx, ledgers: ledgers, store: store()}).problem(m.ProtoReflect()); problem != "" {
 					return outcome.NotDone(codes.PermissionDenied, problem)
 				}
 			}
@@ -80,6 +80,7 @@ func (s *limitedStream) RecvMsg(m any) error {
 
 // limit finds the parts of a request that concern other ledgers.
 type limit struct {
+	ctx     context.Context
 	ledgers []string
 	store   Store
 	made    []string // what earlier operations of the same group make, as owner names it
@@ -188,6 +189,11 @@ func (l *limit) owner(message, field protoreflect.Name, v protoreflect.Value, re
 			h, known = s.Hold([]byte(v.String()))
 			of = h.Ledger
 		})
+		if !known { // a late retry names a hold that only history has
+			if e, found, _ := l.store.Requested(l.ctx, []byte(v.String())); found && e.Kind == ledger.EntryHoldCreated {
+				read(func(s *ledger.State) { _, of, _, known = s.AccountNames(e.CreditSlot) })
+			}
+		}
 		return holdNamed(v.String()), of, known
 	case field == "top_up" || message == "GetTopUpRequest" && field == "id":
 		read(func(s *ledger.State) {

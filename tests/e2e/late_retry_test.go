@@ -1,0 +1,75 @@
+package e2e
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/fsm/ledger"
+	"github.com/ballastdb/ballast/internal/testbuild"
+	"github.com/ballastdb/ballast/internal/testcluster"
+	"github.com/ballastdb/ballast/internal/tlsauth"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// Members have forgotten an operation and its hold, and only history has them. Retries get the
+// first answer all the same, and nothing says that the operation was refused.
+func TestLateRetries(t *testing.T) {
+	t.Parallel()
+	program := filepath.Join(testbuild.Programs(t, "ballast"), "ballast")
+	w := openWeb(t)
+	files, err := w.cluster.Issue(tlsauth.Operator, "ops")
+	must(t, err)
+	s := &secured{t: t, cluster: w.cluster, program: program, files: files}
+	says := func(want, command string) {
+		t.Helper()
+		if out, errs, _ := s.ballast(append(strings.Fields(command), "--timeout", patience.String())...); !strings.Contains(out+errs, want) {
+			t.Errorf("ballast %s does not say %q:\n%s%s", command, want, out, errs)
+		}
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	shop := w.token(ctx, "shop", "writer", "usd")
+
+	says("insufficient funds", "debit in-usd 5 --id invoice --reference order-7")
+	says("debit", "operation get invoice")
+	says("--reference order-7", "operation get invoice")
+	says("refused before", "debit in-usd 5 --id invoice --reference order-7")
+	says("applied", "credit in-usd 100")
+	says("applied", "debit in-usd 5 --id invoice --reference order-7 --retry-refused")
+	says("ride", "hold create in-usd 10 --id ride")
+	says("applied", "hold capture ride 4 --id fare")
+
+	says("id_budget_bytes", fmt.Sprint("settings set id_budget_bytes=", ledger.MinIDBudgetBytes))
+	must(t, testcluster.Until(ctx, "the hold is forgotten", func(ctx context.Context) error {
+		ops := make([]*ballastv1.Operation, 5000)
+		for i := range ops {
+			ops[i] = client.NewCredit("in-eur", 1)
+		}
+		if _, err := w.operator.Submit(ctx, ops...); err != nil {
+			return err
+		}
+		if _, err := w.operator.GetHold(ctx, "ride"); !errors.Is(err, client.ErrUnknownHold) {
+			return errors.Join(errors.New("it is remembered"), err)
+		}
+		return nil
+	}))
+
+	says("debit of 5.00 from in-usd", "debit in-usd 6 --id invoice")
+	says("-5.00", "operation get invoice")
+	says("applied before", "debit in-usd 5 --id invoice --reference order-7 --retry-refused")
+	says("applied before", "hold capture ride 4 --id fare")
+	says("no hold", "hold capture ride 4 --id another")
+	must(t, testcluster.Until(ctx, "HTTP gives the first answer", func(ctx context.Context) error {
+		status, text := w.ask(ctx, w.cluster.Member(1), shop, "POST", "/v1/holds/ride/capture", `{"amount": "4"}`, "fare")
+		if !strings.Contains(text, `"replayed":true`) {
+			return fmt.Errorf("%d %s", status, text)
+		}
+		return nil
+	}))
+	says("91.00", "balance in-usd")
+}
