@@ -14,7 +14,6 @@ import (
 	"github.com/ballastdb/ballast/internal/activity"
 	"github.com/ballastdb/ballast/internal/doctor"
 	"github.com/ballastdb/ballast/internal/render"
-	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 // activityView is the activity on an account, newest first, in JSON.
@@ -57,11 +56,7 @@ func newAccountActivityCommand(a *app) *cobra.Command {
 		if a.format != render.Table {
 			return a.write(view.grid(), view)
 		}
-		details, err := detailsOf(ctx, c, account, page.Events, read.choice())
-		if err != nil {
-			return err
-		}
-		view.text(a, details)
+		view.text(a)
 		read.tell(a)
 		return nil
 	})
@@ -70,39 +65,11 @@ func newAccountActivityCommand(a *app) *cobra.Command {
 	return cmd
 }
 
-// detailsOf returns, by sequence number, what only the entries of these events say: which entry a
-// reversal undoes, and the amount of a top-up that has moved no money.
-func detailsOf(
-	ctx context.Context, c *client.Client, account *ballastv1.Account, events []*activity.Event, options []client.ReadOption,
-) (map[uint64]string, error) {
-	var stretch client.Stretch
-	for _, e := range events { // newest first
-		if e.What == "reversal" || strings.HasPrefix(e.What, "top_up") {
-			stretch.After, stretch.Before = e.Sequence-1, max(stretch.Before, e.Sequence+1)
-		}
-	}
-	details := map[uint64]string{}
-	if stretch.Before == 0 {
-		return details, nil
-	}
-	for e, err := range c.History(ctx, account.GetId(), stretch, options...) {
-		switch {
-		case err != nil:
-			return nil, err
-		case e.GetReversedSequence() != 0:
-			details[e.GetSequence()] = fmt.Sprintf(" of entry %d", e.GetReversedSequence())
-		case e.GetTopUp().GetAmount() != 0 && e.GetAmount() == 0:
-			details[e.GetSequence()] = " for " + denomination{scale: account.GetScale()}.format(e.GetTopUp().GetAmount())
-		}
-	}
-	return details, nil
-}
-
 // refusedWord begins the line of a refusal.
 const refusedWord = "REFUSED"
 
 // text has two lines for each event: what happened, and what to do.
-func (v *activityView) text(a *app, details map[uint64]string) {
+func (v *activityView) text(a *app) {
 	balances := []string{v.ID + ": " + v.Available + " available", v.Posted + " posted", v.Held + " held (" + v.Ledger + ")"}
 	fmt.Fprintln(a.out, listed("", balances))
 	for _, e := range v.Events {
@@ -120,7 +87,7 @@ func (v *activityView) text(a *app, details map[uint64]string) {
 			if e.HasAmount() {
 				what += " " + e.Amount
 			}
-			parts = []string{fmt.Sprintf("entry %d: %s%s", e.Sequence, what, details[e.Sequence]), "balance " + e.Balance}
+			parts = []string{fmt.Sprintf("entry %d: %s%s", e.Sequence, what, e.Detail), "balance " + e.Balance}
 		}
 		if e.Reference != "" {
 			parts = append(parts, "reference "+e.Reference)

@@ -158,6 +158,9 @@ func markTwice(entries []*Event) {
 			if later.At-earlier.At > int64(twiceWithin) {
 				break
 			}
+			if earlier.UndoneBy != 0 { // undoing the later one too would refund both
+				continue
+			}
 			if later.Reference != "" && later.units != 0 && later.Reference == earlier.Reference && later.units == earlier.units && later.What == earlier.What {
 				later.TwiceOf = earlier.Sequence
 				break

@@ -43,3 +43,14 @@ func TestPagesJoin(t *testing.T) {
 		}
 	}
 }
+
+// Of three equal charges the first was undone. Only one more is too many.
+func TestUndoneChargeHasNoDuplicate(t *testing.T) {
+	charge := func(sequence, undoneBy uint64) *Event {
+		return &Event{What: "debit", Reference: "order-7", units: -5, Sequence: sequence, UndoneBy: undoneBy}
+	}
+	all := []*Event{charge(3, 0), charge(2, 0), charge(1, 4)}
+	if markTwice(all); all[0].TwiceOf != 2 || all[1].TwiceOf != 0 {
+		t.Errorf("entries 3 and 2 are called duplicates of %d and %d", all[0].TwiceOf, all[1].TwiceOf)
+	}
+}

@@ -41,6 +41,8 @@ type Event struct {
 
 	// Other is the account at the other end of a transfer.
 	Other string `json:"-"`
+	// Detail follows the amount: which entry a reversal undoes, or what a top-up is to charge.
+	Detail string `json:"-"`
 	// Room means that Available is the room below a ceiling.
 	Room bool `json:"-"`
 	// At is its log time, Unix nanoseconds.
@@ -100,6 +102,11 @@ func ofEntry(e *ballastv1.Entry, account *ballastv1.Account) *Event {
 	}
 	if released := e.GetHold().GetReleased(); released != 0 && units == 0 {
 		event.words += ", " + amount.Format(released, account.GetScale()) + " available again"
+	}
+	if undone := e.GetReversedSequence(); undone != 0 {
+		event.Detail = fmt.Sprintf(" of entry %d", undone)
+	} else if charge := e.GetTopUp().GetAmount(); charge != 0 && units == 0 {
+		event.Detail = " for " + amount.Format(charge, account.GetScale())
 	}
 	switch debited, credited := e.GetDebitAccount(), e.GetCreditAccount(); {
 	case units == 0 || strings.HasPrefix(debited, "@") || strings.HasPrefix(credited, "@"):
