@@ -105,6 +105,7 @@ func (r *reconciling) theirs(a *app, args []string) (reconcile.Theirs, error) {
 	}
 	if r.postgres.Connect != "" {
 		r.postgres.Timeout = a.timeout
+		r.postgres.Note = func(text string) { a.note("%s", text) }
 		return &r.postgres, nil
 	}
 	if r.redis.given() {
@@ -123,7 +124,7 @@ func (a *app) reconcile(ctx context.Context, c *client.Client, r *reconciling, t
 	if err != nil {
 		return nil, err
 	}
-	r.options.Scale, r.file.Scale = denominated.scale, denominated.scale
+	r.options.Scale, r.file.Scale, r.file.Asset = denominated.scale, denominated.scale, denominated.asset
 	if r.redisBook != nil {
 		r.redisBook.Scale = denominated.scale
 	}

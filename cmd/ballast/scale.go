@@ -16,6 +16,7 @@ import (
 type denomination struct {
 	ledger string
 	scale  uint32
+	asset  string // only from ofLedger
 }
 
 func (d denomination) format(units int64) string { return amount.Format(units, d.scale) }
@@ -86,7 +87,7 @@ func ofLedger(ctx context.Context, c *client.Client, name string, options ...cli
 	}
 	for _, l := range ledgers {
 		if l.GetName() == name {
-			return denomination{ledger: name, scale: l.GetScale()}, nil
+			return denomination{ledger: name, scale: l.GetScale(), asset: l.GetAsset()}, nil
 		}
 	}
 	return denomination{}, fmt.Errorf("there is no ledger %q; make it with: ballast ledger create %s --asset ASSET --scale N", name, name)

@@ -27,8 +27,9 @@ type File struct {
 	Account, Balance string
 	// AsOf is the sequence number of our newest entry that it includes; 0 if unknown.
 	AsOf uint64
-	// Scale is the ledger's scale.
+	// Scale and Asset are the ledger's.
 	Scale uint32
+	Asset string
 	// Note, if set, gets what the user should know about how the file was read.
 	Note func(string)
 }
@@ -66,7 +67,11 @@ func (f *File) Rows(ctx context.Context) iter.Seq2[Row, error] {
 			if err == nil {
 				row.Account = cells.Name(line.Cells[account])
 				row.Balance = line.Cells[balance]
-				if number, failed := in.Number(row.Balance, notation); failed == nil {
+				number, failed := in.Number(row.Balance, notation)
+				if failed == nil && !number.Fits(f.Asset) {
+					failed = fmt.Errorf("%.40q is in %s, the ledger counts %s", row.Balance, number.Currency, f.Asset)
+				}
+				if failed == nil {
 					row.Balance = number.Decimal
 				} else if row.Account != "" {
 					row.Problem = fmt.Sprintf("account %q: the balance: %v", row.Account, failed)

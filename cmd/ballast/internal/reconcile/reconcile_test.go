@@ -367,3 +367,18 @@ func TestFile(t *testing.T) {
 		})
 	}
 }
+
+// Five dollars do not agree with five euros.
+func TestBalanceInAnotherCurrency(t *testing.T) {
+	book := &File{Name: "-", Stdin: strings.NewReader("id,sum\nann,5.00 EUR\nbob,$5.00\n"), Account: "id", Balance: "sum", Scale: 2, Asset: "EUR"}
+	var problems []string
+	for row, err := range book.Rows(t.Context()) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		problems = append(problems, row.Problem)
+	}
+	if len(problems) != 2 || problems[0] != "" || !strings.Contains(problems[1], "the ledger counts EUR") {
+		t.Errorf("%q", problems)
+	}
+}
