@@ -185,7 +185,7 @@ func (v *knownView) table() *render.Grid {
 		}
 		add(render.Column{Name: "held", Right: true}, e.Held)
 		add(render.Column{Name: "posted", Right: true}, e.Posted)
-		add(render.Column{Name: "reference", Drop: 1}, e.Reference)
+		add(render.Column{Name: "reference", Drop: 1, Shorten: true}, e.Reference)
 	} else {
 		add(render.Column{Name: "result"}, v.Result)
 		add(render.Column{Name: "time", Time: true, Drop: 1}, v.AnsweredAt)

@@ -84,7 +84,7 @@ func (v *statusView) summary(a *app) {
 		}
 	}
 	if v.Leader != "" {
-		sayf(a.out, 2, "%s leads in term %d; %d of %d voters answer\nrefused ids are remembered for %s; cluster version %d",
+		sayf(a.out, 2, "%s leads in term %d; %d of %d voters answer\noperation ids stay in memory for %s; cluster version %d",
 			v.Leader, v.Term, v.ReachableVoters, v.Voters, v.window(), v.ClusterVersion)
 	}
 	if v.OldestEntryTime != "" {

@@ -237,7 +237,7 @@ func stories() []story {
 			v := m[1].Examination.GetConfiguration()[1]
 			v.Changed, v.Pending = true, "warn"
 		}, nil},
-		{"memory-low", Warning, "node-2", "its memory is low: it cannot receive a snapshot, which needs room for a second copy of the state; its limit is 400.0 MiB", func(_ *Evidence, m []*Member) {
+		{"memory-low", Warning, "node-2", "its memory is low: little or no room is left to receive a snapshot, which is a second copy of the state; its limit is 400.0 MiB", func(_ *Evidence, m []*Member) {
 			m[1].Status.Memory = &ballastv1.MemoryStatus{LimitBytes: 400 << 20, InstallBytes: 410 << 20, Room: ballastv1.MemoryRoom_MEMORY_ROOM_LOW}
 		}, nil},
 		{"memory-low", Critical, "node-3", "the state hardly fits into its memory", func(_ *Evidence, m []*Member) {

@@ -19,7 +19,7 @@ func checkMemory(c *chart) {
 		}
 		switch memory.GetRoom() {
 		case ballastv1.MemoryRoom_MEMORY_ROOM_LOW:
-			f.Severity, f.What = Warning, "its memory is low: it cannot receive a snapshot, which needs room for a second copy of the state"
+			f.Severity, f.What = Warning, "its memory is low: little or no room is left to receive a snapshot, which is a second copy of the state"
 		case ballastv1.MemoryRoom_MEMORY_ROOM_TIGHT, ballastv1.MemoryRoom_MEMORY_ROOM_FULL:
 		default:
 			continue
