@@ -81,7 +81,7 @@ for line in sys.stdin:
     change("/v1/credits", account="in-usd", amount="1.00")
     print(flush=True)
 `))
-	run("node", write("credit.js", exampleOf(w.t, "const URL", "\n(async",
+	run("node", write("credit.js", exampleOf(w.t, "const BALLAST", "\n(async",
 		"http://127.0.0.1:7431", urls[2], `headers: {`, `headers: { Authorization: "Bearer `+token+`",`)+`
 (async () => {
   for await (const line of require("readline").createInterface({ input: process.stdin })) {
