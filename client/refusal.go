@@ -161,7 +161,9 @@ func (e *RefusedError) Error() string {
 		fmt.Fprintf(&b, ": account %q", e.Account)
 	}
 	switch e.Code {
-	case ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS, ballastv1.ResultCode_RESULT_CODE_BOUND_EXCEEDED:
+	case ballastv1.ResultCode_RESULT_CODE_BOUND_EXCEEDED:
+		fmt.Fprintf(&b, ": asked %d, its bound allows %d (minor units)", e.Asked, e.Available)
+	case ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS:
 		fmt.Fprintf(&b, ": asked %d, available %d (minor units)", e.Asked, e.Available)
 	case ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED:
 		fmt.Fprintf(&b, ": asked %d, the ceiling allows %d (minor units)", e.Asked, e.Available)

@@ -69,8 +69,8 @@ func passing(err error) bool {
 }
 
 // refusal returns the line that says why an operation was refused. Its first word is the result's
-// code.
-func refusal(op *ballastv1.Operation, r *ballastv1.Result, named bool) string {
+// code. name is the id that the caller gave, if any.
+func refusal(op *ballastv1.Operation, r *ballastv1.Result, name string) string {
 	word := strings.TrimPrefix(r.GetCode().String(), "RESULT_CODE_")
 	why := strings.TrimPrefix(client.AsRefusal(op, r).Error(), "refused: ")
 	if _, details, has := strings.Cut(why, ": "); has { // the part before repeats the word
@@ -89,9 +89,9 @@ func refusal(op *ballastv1.Operation, r *ballastv1.Result, named bool) string {
 	case ballastv1.ResultCode_RESULT_CODE_UNKNOWN_ACCOUNT, ballastv1.ResultCode_RESULT_CODE_ACCOUNT_FROZEN,
 		ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED, ballastv1.ResultCode_RESULT_CODE_VELOCITY_EXCEEDED,
 		ballastv1.ResultCode_RESULT_CODE_BOUND_EXCEEDED:
-		if named {
+		if name != "" {
 			again = fmt.Sprintf(" This is final for attempt %d of %s: try again on purpose with attempt %d.",
-				max(op.GetAttempt(), 1), op.GetId(), max(op.GetAttempt(), 1)+1)
+				max(op.GetAttempt(), 1), name, max(op.GetAttempt(), 1)+1)
 		}
 	}
 	return fmt.Sprintf("%s %s. Nothing moved.%s", word, why, again)

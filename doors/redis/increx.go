@@ -86,7 +86,11 @@ func addWithin(c *session, args []string) (step, error) {
 		return list(show(results[0].GetAvailable()), show(-taken(op, results[0])))
 	}
 	s.refused = func(r *ballastv1.Result) (reply, bool) {
-		return list(show(r.GetAvailable()), show(0)),
+		balance := r.GetAvailable() // with a bound: the distance from it
+		if n > 0 {
+			balance = -balance
+		}
+		return list(show(op.GetBoundedChange().GetBound()+balance), show(0)),
 			r.GetCode() == ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS || r.GetCode() == ballastv1.ResultCode_RESULT_CODE_BOUND_EXCEEDED
 	}
 	return s, nil

@@ -149,7 +149,7 @@ func (q *queue) outcome(ops []*ballastv1.Operation, results []*ballastv1.Result,
 			// The reply by which Redis reports that a watched key has changed.
 			return reply{kind: nullListReply}
 		}
-		return failure("EXECABORT %s", refusal(ops[at], results[at], true))
+		return failure("EXECABORT %s", refusal(ops[at], results[at], firstNamed(q.steps).name))
 	}
 	all, done := list(), 0
 	for _, s := range q.steps {

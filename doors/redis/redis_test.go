@@ -318,6 +318,10 @@ func testBounds(c *talk) {
 		c.want("40", "GET balance:low")
 	}
 	c.want("-ERR This change has no id", "INCREX balance:low BYINT -1 LBOUND 1")
+	c.want("OK", "MULTI")
+	c.want("QUEUED", "DECRBY balance:low?id=low-both 10")
+	c.want("QUEUED", "INCREX balance:low BYINT -10 LBOUND 25")
+	c.want(`-EXECABORT BOUND_EXCEEDED account "low": asked 10, its bound allows 5 (minor units). Nothing moved. This is final for attempt 1 of low-both:`, "EXEC")
 
 	// A transaction that watches is recognised when it is repeated, whatever it does.
 	for _, change := range [][2]string{

@@ -199,17 +199,22 @@ func (s *step) refusal(results []*ballastv1.Result) reply {
 			return answer
 		}
 	}
-	return failure("%s", refusal(s.ops[at], results[at], s.name != ""))
+	return failure("%s", refusal(s.ops[at], results[at], s.name))
+}
+
+// firstNamed returns the first step with an id, which names all that have none.
+func firstNamed(steps []step) step {
+	for _, s := range steps {
+		if s.name != "" {
+			return s
+		}
+	}
+	return step{}
 }
 
 // allow gives ids to changes that take effect together, or returns why they are not accepted.
 func (c *session) allow(steps []step) error {
-	first := step{}
-	for _, s := range steps {
-		if s.name != "" && first.name == "" {
-			first = s
-		}
-	}
+	first := firstNamed(steps)
 	if first.name == "" {
 		return c.allowPlain(steps)
 	}

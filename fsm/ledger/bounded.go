@@ -11,9 +11,9 @@ func (s *State) evaluateBounded(op *Operation, m *member, res *Result) {
 	if !s.versionHolds(op, mv, res) || !mayPass(&d.account, &c.account, res) {
 		return
 	}
-	available, allowed := c.available(), less(op.Ceiling, c.available())
+	allowed := less(op.Ceiling, c.available())
 	if op.Kind == KindBoundedDebit {
-		available, allowed = d.available(), less(d.available(), op.Ceiling)
+		allowed = less(d.available(), op.Ceiling)
 	}
 	amount := op.Amount
 	if op.Parts {
@@ -21,7 +21,7 @@ func (s *State) evaluateBounded(op *Operation, m *member, res *Result) {
 	}
 	if amount > allowed {
 		refuse(res, CodeBoundExceeded, mv.side)
-		res.Asked, res.Available = op.Amount, available
+		res.Asked, res.Available = op.Amount, allowed
 		return
 	}
 	s.movePart(op, res, boundedEntry(op.Kind), mv, amount)

@@ -466,15 +466,13 @@ func (b *books) moveBounded(op Operation, now int64, from, to string) Result {
 	if res := passes(d, c); res.Code != CodeNone {
 		return res
 	}
-	refused := Result{Code: CodeBoundExceeded, Side: SideCredit, Asked: op.Amount, Available: limited(c.available())}
-	distance := op.Ceiling - refused.Available
+	side, distance := SideCredit, op.Ceiling-limited(c.available())
 	if c.system {
-		refused.Side, refused.Available = SideDebit, limited(d.available())
-		distance = refused.Available - op.Ceiling
+		side, distance = SideDebit, limited(d.available())-op.Ceiling
 	}
 	switch {
 	case distance <= 0, distance < op.Amount && !op.Parts:
-		return refused
+		return Result{Code: CodeBoundExceeded, Side: side, Asked: op.Amount, Available: distance}
 	case !op.Parts:
 		return b.moveBetween(op, now, from, to, op.Amount).tellingAmount(op.Amount)
 	}

@@ -43,7 +43,7 @@ type Event struct {
 	Other string `json:"-"`
 	// Detail follows the amount: which entry a reversal undoes, or what a top-up is to charge.
 	Detail string `json:"-"`
-	// Room means that Available is the room below a ceiling.
+	// Room means that Available is what a ceiling or a bound allows.
 	Room bool `json:"-"`
 	// At is its log time, Unix nanoseconds.
 	At    int64 `json:"-"`
@@ -138,7 +138,7 @@ func ofRefusal(r *ballastv1.Refusal, scale uint32) *Event {
 	}
 	if ComparesAmounts(result.GetCode()) {
 		event.Available, event.AvailableUnits = amount.Format(result.GetAvailable(), scale), strconv.FormatInt(result.GetAvailable(), 10)
-		event.Room = result.GetCode() == ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED
+		event.Room = result.GetCode() == ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED || result.GetCode() == ballastv1.ResultCode_RESULT_CODE_BOUND_EXCEEDED
 	}
 	if event.Operation != "" {
 		event.Next = "ballast operation get " + ShellWord(event.Operation)

@@ -159,7 +159,8 @@ const (
 	ResultCode_RESULT_CODE_TOP_UP_OPEN ResultCode = 36
 	// The entry to reverse has expired.
 	ResultCode_RESULT_CODE_ENTRY_EXPIRED ResultCode = 37
-	// `available` would pass the bound of a BoundedChange. Result.available says what it is.
+	// `available` would pass the bound of a BoundedChange. Result.available is how much the bound
+	// allows to move; below 0 if it is passed already.
 	ResultCode_RESULT_CODE_BOUND_EXCEEDED ResultCode = 38
 )
 
