@@ -92,16 +92,20 @@ func (f *FSM) requestedElsewhere(ctx context.Context, ids [][]byte, newest uint6
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrMissing, err)
 	}
-	places := make(map[ledger.IDKey]int, len(ids))
+	places := make(map[ledger.IDKey][]int, len(ids)) // a UUID may be there in several spellings
 	for i, id := range ids {
-		places[ledger.KeyOfID(id)] = i
+		key := ledger.KeyOfID(id)
+		places[key] = append(places[key], i)
 	}
 	for _, encoded := range entries {
 		e, _, err := ledger.DecodeEntry(encoded)
 		if err != nil {
 			return nil, fmt.Errorf("another member's answer: %w", err)
 		}
-		if i, asked := places[ledger.KeyOfID(e.OperationID)]; asked && ledger.Asked(e.Kind) {
+		if !ledger.Asked(e.Kind) {
+			continue
+		}
+		for _, i := range places[ledger.KeyOfID(e.OperationID)] {
 			found = append(found, FoundEntry{i, e})
 		}
 	}

@@ -72,13 +72,18 @@ func (b *lifeBook) find(id []byte, horizon int64) (slot uint32, ok bool) {
 }
 
 // findAs does the same as find with another comparison. Ids that the comparison treats as equal
-// must have the same hash.
+// must have the same hash. Of several records it returns the lowest slot, because their order in the
+// index differs between members.
 func (b *lifeBook) findAs(id []byte, horizon int64, same func(a, b []byte) bool) (slot uint32, ok bool) {
-	found, ok := b.byID.Find(b.hash(id), func(locator uint64) bool {
+	b.byID.Find(b.hash(id), func(locator uint64) bool {
 		rec := b.table.Get(locator)
-		return same(b.idOf(rec), id) && (i64(rec[offEnded:]) == 0 || i64(rec[offEnded:]) >= horizon)
+		remembered := i64(rec[offEnded:]) == 0 || i64(rec[offEnded:]) >= horizon
+		if remembered && same(b.idOf(rec), id) && (!ok || uint32(locator) < slot) {
+			slot, ok = uint32(locator), true
+		}
+		return false
 	})
-	return uint32(found), ok
+	return slot, ok
 }
 
 // made completes a record that next returned.

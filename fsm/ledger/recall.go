@@ -64,6 +64,10 @@ func (s *State) Recall(index uint64, now int64) {
 			slot, _ := s.early.Append(index)
 			s.early.End(slot, index)
 		}
+		for pos := s.done.Head(); pos < s.done.Tail(); pos++ {
+			k := record(s.done.Get(pos)).key()
+			s.keepUntilMade(&k, s.meta.logTime+int64(MaxIssuedAhead)) // notes it if it is early
+		}
 	}
 	s.flush()
 }
@@ -138,8 +142,12 @@ func (s *State) surelyNew(op *Operation, k *key) bool {
 // remembersSince reports whether ids that carry this time need no search, because the state knows
 // all of them that took effect.
 func (s *State) remembersSince(made int64) bool {
-	return made >= s.meta.horizon && (s.recall.since == 0 || made > s.recall.since+int64(MaxIssuedAhead)) &&
-		made > i64(s.early.Get(uint64(made) >> earlyShift % earlyCells)[8:])
+	// Before Recall, early ids were not noted, and some are forgotten: a hash that is written as a
+	// UUID may seem to carry any time.
+	if s.recall.since != 0 && (made <= s.recall.since+int64(MaxIssuedAhead) || made-s.meta.logTime > maxAhead) {
+		return false
+	}
+	return made >= s.meta.horizon && made > i64(s.early.Get(uint64(made) >> earlyShift % earlyCells)[8:])
 }
 
 // RemembersSince returns the time from which ids that carry a time need no search, as far as one

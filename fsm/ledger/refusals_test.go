@@ -81,3 +81,23 @@ func TestRepeatsAreOneRefusal(t *testing.T) {
 		t.Errorf("%+v", list)
 	}
 }
+
+// A refusal that moves to the tail of its queue keeps its texts.
+func TestCarriedRefusalKeepsItsTexts(t *testing.T) {
+	st := newIDs(t, true)
+	for b := range st.s.refused {
+		st.s.refused[b].max = 32
+	}
+	op := debitOf("an id of more than sixteen bytes", 99)
+	op.IssuedAt, op.Reference = st.now+30*second, []byte("order 7")
+	st.must(CodeInsufficientFunds, st.do(op))
+	for i := range 32 {
+		st.now++
+		st.do(debitOf(fmt.Sprint(i), 50))
+	}
+	for _, r := range st.s.Refusals([]byte("a"), 100) {
+		if r.Asked == 99 && (r.ID != string(op.ID) || r.Reference != "order 7") {
+			t.Errorf("listed with id %q and reference %q", r.ID, r.Reference)
+		}
+	}
+}

@@ -181,13 +181,18 @@ func (s *State) mustCarry(q *idQueue, r record, over bool) bool {
 	return ahead > maxAhead || over && ahead > 0
 }
 
-// carry moves the record at the head to the tail.
+// carry moves the record at the head to the tail, with its texts.
 func (s *State) carry(q *idQueue, r record) {
-	pos, rec := q.Append(s.index)
-	copy(rec[8:], r[8:])
-	q.End(pos, s.index)
-	q.index.Replace(r.hash(q.index), q.locator(q.Head()), q.locator(pos))
-	q.DropHead(s.index)
+	for more := true; more; more = r.isText() {
+		pos, rec := q.Append(s.index)
+		copy(rec[8:], r[8:])
+		q.End(pos, s.index)
+		if !r.isText() {
+			q.index.Replace(r.hash(q.index), q.locator(q.Head()), q.locator(pos))
+		}
+		q.DropHead(s.index)
+		r = q.Get(q.Head())
+	}
 	q.dirty = true
 }
 
@@ -274,7 +279,14 @@ func (s *State) probeRecord(r record) (p probe, hash uint64) {
 // Operation returns the answer to the newest attempt of an operation id, as a replay. It returns
 // false if the id is not remembered: see SureHorizon for what that means.
 func (s *State) Operation(id []byte) (Result, bool) {
-	k := s.keyFor(id)
+	res, known := s.answerTo(s.keyFor(id))
+	if before := keyOf(id); !known && before != s.keyFor(id) { // see findBefore
+		return s.answerTo(before)
+	}
+	return res, known
+}
+
+func (s *State) answerTo(k key) (Result, bool) {
 	p := probe{s: s, key: &k}
 	s.byKey.Find(k.hash(s.byKey), p.sameDone)
 	if p.done != nil {
