@@ -120,7 +120,9 @@ func (m *Service) GetOperation(
 		}
 	})
 	if err == nil {
-		err = m.addEntry(ctx, response, []byte(r.GetId()), sequence)
+		if err = m.addEntry(ctx, response, []byte(r.GetId()), sequence); err != nil {
+			return nil, notSearched(ctx, err)
+		}
 	}
 	return answerRead(response, err)
 }

@@ -61,12 +61,7 @@ func (m *Service) recall(ctx context.Context, encoded []byte, count int) ([]byte
 	}
 	if err := m.cfg.Store.Recall(ctx, ops); err != nil {
 		m.cfg.Logger.Warn("history could not be searched for operation ids", "operations", count, "error", err)
-		if ctx.Err() != nil {
-			return nil, outcome.OfContext(ctx.Err(), ballastv1.Outcome_OUTCOME_NOT_DONE)
-		}
-		failure := outcome.Retryable("this member cannot check at the moment whether these operation ids were used before: try again")
-		failure.Cause = err
-		return nil, failure
+		return nil, notSearched(ctx, err)
 	}
 	searched := make([]byte, 0, len(encoded)+16*count)
 	for i := range ops {
@@ -76,6 +71,16 @@ func (m *Service) recall(ctx context.Context, encoded []byte, count int) ([]byte
 		return nil, outcome.Invalid("operations: want at most %d bytes encoded, found %d: split the request", maxRequestBytes, len(searched))
 	}
 	return searched, nil
+}
+
+// notSearched returns the failure of a call for which history could not be searched.
+func notSearched(ctx context.Context, err error) *outcome.Failure {
+	if ctx.Err() != nil {
+		return outcome.OfContext(ctx.Err(), ballastv1.Outcome_OUTCOME_NOT_DONE)
+	}
+	failure := outcome.Retryable("this member cannot check at the moment whether these operation ids were used before: try again")
+	failure.Cause = err
+	return failure
 }
 
 // settle waits for the results of a submission. If the state has meanwhile forgotten more ids than

@@ -22,7 +22,11 @@ func Limits(of func(context.Context) []string, store func() Store) []grpc.Server
 	check := func(ctx context.Context, request any) error {
 		if ledgers := of(ctx); len(ledgers) > 0 {
 			if m, ok := request.(proto.Message); ok {
-				if problem := (&limit{ctx: ctx, ledgers: ledgers, store: store()}).problem(m.ProtoReflect()); problem != "" {
+				l := &limit{ctx: ctx, ledgers: ledgers, store: store()}
+				switch problem := l.problem(m.ProtoReflect()); {
+				case l.unsearched != nil:
+					return notSearched(ctx, l.unsearched)
+				case problem != "":
 					return outcome.NotDone(codes.PermissionDenied, problem)
 				}
 			}
@@ -84,6 +88,10 @@ type limit struct {
 	ledgers []string
 	store   Store
 	made    []string // what earlier operations of the same group make, as owner names it
+	// id is that of the operation which is being checked. unsearched is why history could not be
+	// searched for it.
+	id         string
+	unsearched error
 }
 
 func (l *limit) says(format string, args ...any) string {
@@ -109,6 +117,9 @@ func (l *limit) problem(m protoreflect.Message) (found string) {
 	// Without a filter, callers check that no entry is missing.
 	if watch, ok := m.Interface().(*ballastv1.WatchRequest); ok && watch.GetFilter() == nil {
 		return l.says("ledger: expected one")
+	}
+	if op, ok := m.Interface().(*ballastv1.Operation); ok {
+		l.id = op.GetId()
 	}
 	m.Range(func(fd protoreflect.FieldDescriptor, v protoreflect.Value) bool {
 		switch {
@@ -189,10 +200,8 @@ func (l *limit) owner(message, field protoreflect.Name, v protoreflect.Value, re
 			h, known = s.Hold([]byte(v.String()))
 			of = h.Ledger
 		})
-		if !known { // a late retry names a hold that only history has
-			if e, found, _ := l.store.Requested(l.ctx, []byte(v.String())); found && e.Kind == ledger.EntryHoldCreated {
-				read(func(s *ledger.State) { _, of, _, known = s.AccountNames(e.CreditSlot) })
-			}
+		if !known {
+			of, known = l.ofRepeat()
 		}
 		return holdNamed(v.String()), of, known
 	case field == "top_up" || message == "GetTopUpRequest" && field == "id":
@@ -201,6 +210,9 @@ func (l *limit) owner(message, field protoreflect.Name, v protoreflect.Value, re
 			t, known = s.TopUp([]byte(v.String()))
 			of = t.Ledger
 		})
+		if !known {
+			of, known = l.ofRepeat()
+		}
 		return fmt.Sprintf("top-up %q", v.String()), of, known
 	case field == "sequence" && (message == "Reverse" || message == "Result"):
 		e, err := l.store.Entry(v.Uint())
@@ -214,4 +226,17 @@ func (l *limit) owner(message, field protoreflect.Name, v protoreflect.Value, re
 		return fmt.Sprintf("entry %d", v.Uint()), of, true // an entry that cannot be read here may belong to any ledger
 	}
 	return "", "", false
+}
+
+// ofRepeat returns the ledger in which the operation's id took effect. A late retry may name a hold
+// or a top-up that is forgotten. It can only get its first answer, or a conflict.
+func (l *limit) ofRepeat() (of string, known bool) {
+	if l.id == "" {
+		return "", false
+	}
+	e, found, err := l.store.Requested(l.ctx, []byte(l.id))
+	if l.unsearched = err; found {
+		l.store.ReadIndexed(func(s *ledger.State, _ uint64) { _, of, _, known = s.AccountNames(e.CreditSlot) })
+	}
+	return of, known
 }
