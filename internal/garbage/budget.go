@@ -17,7 +17,13 @@ type Budget struct {
 	// Most and Least limit it in percent of the live heap. Least prevents constant collections of a
 	// very large heap.
 	Most, Least int
+	// Small is how many bytes of garbage a small heap may have in spite of Most. Each collection scans
+	// every goroutine, so with many idle connections frequent ones slow down all callers.
+	Small uint64
 }
+
+// mostTimes limits the garbage of a small heap, which may grow a lot before the next check.
+const mostTimes = 8
 
 // period is how often the size of the live heap is checked.
 const period = time.Second
@@ -55,7 +61,7 @@ func (b Budget) Keep(ctx context.Context) {
 func (b Budget) percent(live uint64) int {
 	const step = 5
 	if live <= b.Bytes*100/uint64(b.Most) { //nolint:gosec // a percentage
-		return b.Most
+		return max(b.Most, int(min(b.Small/max(live, 1), mostTimes))*100)
 	}
 	return max(b.Least, int(b.Bytes*100/live)/step*step) //nolint:gosec // below Most
 }

@@ -38,3 +38,12 @@ func TestTheSettingComesBack(t *testing.T) {
 		t.Fatalf("found %d, want 77", after)
 	}
 }
+
+func TestSmallHeapIsCollectedRarely(t *testing.T) {
+	b := Budget{Bytes: 256 << 20, Most: 100, Least: 10, Small: 96 << 20}
+	for live, want := range map[uint64]int{0: 800, 30 << 20: 300, 100 << 20: 100, 512 << 20: 50} {
+		if got := b.percent(live); got != want {
+			t.Errorf("a heap of %d bytes: %d percent, want %d", live, got, want)
+		}
+	}
+}

@@ -104,7 +104,7 @@ func (n *node) fits(pages uint64) error {
 // neither scans nor frees. With Go's default, the heap could grow to twice the state's size before
 // a collection. A collection is cheap, because there are few pointers and their number does not
 // grow with the accounts. So it can run whenever this much garbage has come together.
-var garbageOfMember = garbage.Budget{Bytes: 256 << 20, Most: 100, Least: 10}
+var garbageOfMember = garbage.Budget{Bytes: 256 << 20, Most: 100, Least: 10, Small: 96 << 20}
 
 // startHeap limits garbage until the member stops.
 func (n *node) startHeap() error {

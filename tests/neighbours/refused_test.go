@@ -39,5 +39,12 @@ func BenchmarkRefused(b *testing.B) {
 		&situation{name: "without refusals", call: credit(quiet)},
 		&situation{name: "after 1,000,000 refusals", call: credit(others)},
 		&situation{name: "while that caller goes on", call: credit(others), beside: func() func() { return repeat(func() { ask(1) }) }},
+		&situation{name: "while that caller succeeds", call: credit(others), beside: func() func() {
+			return repeat(func() {
+				if err := credit(refused)(); err != nil {
+					b.Error(err)
+				}
+			})
+		}},
 	)
 }

@@ -64,7 +64,7 @@ func compare(b *testing.B, all ...*situation) {
 		}
 	}
 	for _, s := range all {
-		b.Logf("%-34s %s calls a second, p99 %s ms", s.name, quartiles(s.rates, 0), quartiles(s.p99s, 1))
+		b.Logf("%-36s %s calls a second, p99 %s ms", s.name, quartiles(s.rates, 0), quartiles(s.p99s, 1))
 	}
 }
 
