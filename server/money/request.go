@@ -57,10 +57,10 @@ func encodeRequest(operations []*ballastv1.Operation, a *admission) ([]byte, *ou
 	encoded := make([]byte, 0, 96*len(operations))
 	for i, p := range operations {
 		op, err := reader.read(p)
-		if failure := (*outcome.Failure)(nil); errors.As(err, &failure) {
-			return nil, failure
-		}
 		if err != nil {
+			if failure, is := errors.AsType[*outcome.Failure](err); is {
+				return nil, failure
+			}
 			return nil, invalidOperation(i, p, err)
 		}
 		if failure := a.noRoom(op); failure != nil {
