@@ -21,14 +21,14 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// BooksHead says what books show.
+// BooksHead describes an export.
 type BooksHead struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// UUID of the cluster.
 	ClusterId string `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
-	// Name of the member that gives them.
+	// Name of the exporting member.
 	Member string `protobuf:"bytes,2,opt,name=member,proto3" json:"member,omitempty"`
-	// Log index that they show.
+	// Log index that the export shows.
 	Index uint64 `protobuf:"varint,3,opt,name=index,proto3" json:"index,omitempty"`
 	// Log time at that index, Unix nanoseconds. 0 on an empty store.
 	LogTime int64 `protobuf:"varint,4,opt,name=log_time,json=logTime,proto3" json:"log_time,omitempty"`
@@ -36,7 +36,7 @@ type BooksHead struct {
 	Sequence uint64 `protobuf:"varint,5,opt,name=sequence,proto3" json:"sequence,omitempty"`
 	// Sequence number of the oldest entry that is available, 1 while none has expired.
 	OldestSequence uint64 `protobuf:"varint,7,opt,name=oldest_sequence,json=oldestSequence,proto3" json:"oldest_sequence,omitempty"`
-	// About how many rows will come.
+	// Estimated number of rows.
 	ExpectedRows  uint64 `protobuf:"varint,6,opt,name=expected_rows,json=expectedRows,proto3" json:"expected_rows,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -124,9 +124,9 @@ func (x *BooksHead) GetExpectedRows() uint64 {
 // ExportAccountsRequest selects accounts.
 type ExportAccountsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Show this log index or a later one; the member waits for it. 0: what it has.
+	// Export at this log index or a later one; the member waits for it. 0: its current index.
 	LeastIndex uint64 `protobuf:"varint,1,opt,name=least_index,json=leastIndex,proto3" json:"least_index,omitempty"`
-	// Also where the member leads others: they feel it.
+	// Allow the export even from a leader with followers, which slows down the cluster.
 	FromLeader bool `protobuf:"varint,2,opt,name=from_leader,json=fromLeader,proto3" json:"from_leader,omitempty"`
 	// Only accounts of this ledger. Empty: all.
 	Ledger string `protobuf:"bytes,3,opt,name=ledger,proto3" json:"ledger,omitempty"`
@@ -194,14 +194,15 @@ func (x *ExportAccountsRequest) GetIncludeSystem() bool {
 	return false
 }
 
-// ExportAccountsResponse is a piece of an export. The first has the head alone, the last the number of rows alone.
+// ExportAccountsResponse is a piece of an export. The first has only the head, the last only the
+// number of rows.
 type ExportAccountsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What the accounts show; in the first piece.
+	// Describes the export; in the first piece.
 	Head *BooksHead `protobuf:"bytes,1,opt,name=head,proto3" json:"head,omitempty"`
 	// At most 1,000 accounts, without their caps.
 	Accounts []*Account `protobuf:"bytes,2,rep,name=accounts,proto3" json:"accounts,omitempty"`
-	// How many accounts came; in the last piece. Absent: this is not the last.
+	// Number of accounts sent; in the last piece. Absent: this is not the last.
 	Rows          *uint64 `protobuf:"varint,3,opt,name=rows,proto3,oneof" json:"rows,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -261,9 +262,9 @@ func (x *ExportAccountsResponse) GetRows() uint64 {
 // ExportEntriesRequest selects entries.
 type ExportEntriesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Show this log index or a later one; the member waits for it. 0: what it has.
+	// Export at this log index or a later one; the member waits for it. 0: its current index.
 	LeastIndex uint64 `protobuf:"varint,1,opt,name=least_index,json=leastIndex,proto3" json:"least_index,omitempty"`
-	// Also where the member leads others: they feel it.
+	// Allow the export even from a leader with followers, which slows down the cluster.
 	FromLeader bool `protobuf:"varint,2,opt,name=from_leader,json=fromLeader,proto3" json:"from_leader,omitempty"`
 	// Only entries of this ledger. Empty: all.
 	Ledger string `protobuf:"bytes,3,opt,name=ledger,proto3" json:"ledger,omitempty"`
@@ -340,14 +341,15 @@ func (x *ExportEntriesRequest) GetUntilSequence() uint64 {
 	return 0
 }
 
-// ExportEntriesResponse is a piece of an export. The first has the head alone, the last the number of rows alone.
+// ExportEntriesResponse is a piece of an export. The first has only the head, the last only the
+// number of rows.
 type ExportEntriesResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What the entries go up to; in the first piece.
+	// Describes the export; in the first piece.
 	Head *BooksHead `protobuf:"bytes,1,opt,name=head,proto3" json:"head,omitempty"`
 	// Entries in order, at most 1,000.
 	Entries []*Entry `protobuf:"bytes,2,rep,name=entries,proto3" json:"entries,omitempty"`
-	// How many entries came; in the last piece. Absent: this is not the last.
+	// Number of entries sent; in the last piece. Absent: this is not the last.
 	Rows          *uint64 `protobuf:"varint,3,opt,name=rows,proto3,oneof" json:"rows,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -27,19 +27,25 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// BooksService gives whole books, as they are at one log index, for what is kept outside of the cluster: exports and
-// reconciliation.
+// BooksService exports the complete books as of one log index, for records outside the cluster and
+// for reconciliation. It changes nothing.
 //
-// Any member answers with what it has; one that leads others only where asked to, because its callers feel it. Nothing is
-// changed. Failures of all calls: INVALID_ARGUMENT (names the field), NOT_FOUND (no such ledger), FAILED_PRECONDITION (this member leads others, or does
-// not have what is asked: ask another one), RESOURCE_EXHAUSTED (it gives books to others: wait, or ask another one), UNAVAILABLE
-// (it broke off: what came is of no use, take it again), DEADLINE_EXCEEDED. What came is whole only where a message with rows
-// came last and the call ended well. A caller that takes nothing for a minute loses the call.
+// Any member answers from its own state. A leader with followers does so only with `from_leader`,
+// because an export slows down its other callers. An export is complete only if the last message
+// has `rows` and the call ends with OK. If the caller reads nothing for a minute, the member ends
+// the call.
+//
+// Any call can fail with INVALID_ARGUMENT (names the field), NOT_FOUND (no such ledger),
+// FAILED_PRECONDITION (this member is a leader with followers, or lacks the data: ask another one),
+// RESOURCE_EXHAUSTED (it is busy with other exports: wait, or ask another one), UNAVAILABLE (the
+// export was interrupted: discard it and start again) or DEADLINE_EXCEEDED.
 type BooksServiceClient interface {
-	// ExportAccounts streams every account as it is at one index, in order of opening. The member keeps what changes meanwhile, up
-	// to a bound: a caller that is too slow for how much changes gets UNAVAILABLE. One at a time on each member.
+	// ExportAccounts streams every account as of one index, in order of creation. The member keeps a
+	// limited amount of the data that changes meanwhile. If the caller is too slow for the rate of
+	// change, it gets UNAVAILABLE. Each member serves one such call at a time.
 	ExportAccounts(ctx context.Context, in *ExportAccountsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ExportAccountsResponse], error)
-	// ExportEntries streams entries in order of their sequence numbers, up to the newest at one index. Two at a time on each member.
+	// ExportEntries streams entries in order of their sequence numbers, up to the newest at one
+	// index. Each member serves two such calls at a time.
 	ExportEntries(ctx context.Context, in *ExportEntriesRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ExportEntriesResponse], error)
 }
 
@@ -93,19 +99,25 @@ type BooksService_ExportEntriesClient = grpc.ServerStreamingClient[ExportEntries
 // All implementations must embed UnimplementedBooksServiceServer
 // for forward compatibility.
 //
-// BooksService gives whole books, as they are at one log index, for what is kept outside of the cluster: exports and
-// reconciliation.
+// BooksService exports the complete books as of one log index, for records outside the cluster and
+// for reconciliation. It changes nothing.
 //
-// Any member answers with what it has; one that leads others only where asked to, because its callers feel it. Nothing is
-// changed. Failures of all calls: INVALID_ARGUMENT (names the field), NOT_FOUND (no such ledger), FAILED_PRECONDITION (this member leads others, or does
-// not have what is asked: ask another one), RESOURCE_EXHAUSTED (it gives books to others: wait, or ask another one), UNAVAILABLE
-// (it broke off: what came is of no use, take it again), DEADLINE_EXCEEDED. What came is whole only where a message with rows
-// came last and the call ended well. A caller that takes nothing for a minute loses the call.
+// Any member answers from its own state. A leader with followers does so only with `from_leader`,
+// because an export slows down its other callers. An export is complete only if the last message
+// has `rows` and the call ends with OK. If the caller reads nothing for a minute, the member ends
+// the call.
+//
+// Any call can fail with INVALID_ARGUMENT (names the field), NOT_FOUND (no such ledger),
+// FAILED_PRECONDITION (this member is a leader with followers, or lacks the data: ask another one),
+// RESOURCE_EXHAUSTED (it is busy with other exports: wait, or ask another one), UNAVAILABLE (the
+// export was interrupted: discard it and start again) or DEADLINE_EXCEEDED.
 type BooksServiceServer interface {
-	// ExportAccounts streams every account as it is at one index, in order of opening. The member keeps what changes meanwhile, up
-	// to a bound: a caller that is too slow for how much changes gets UNAVAILABLE. One at a time on each member.
+	// ExportAccounts streams every account as of one index, in order of creation. The member keeps a
+	// limited amount of the data that changes meanwhile. If the caller is too slow for the rate of
+	// change, it gets UNAVAILABLE. Each member serves one such call at a time.
 	ExportAccounts(*ExportAccountsRequest, grpc.ServerStreamingServer[ExportAccountsResponse]) error
-	// ExportEntries streams entries in order of their sequence numbers, up to the newest at one index. Two at a time on each member.
+	// ExportEntries streams entries in order of their sequence numbers, up to the newest at one
+	// index. Each member serves two such calls at a time.
 	ExportEntries(*ExportEntriesRequest, grpc.ServerStreamingServer[ExportEntriesResponse]) error
 	mustEmbedUnimplementedBooksServiceServer()
 }

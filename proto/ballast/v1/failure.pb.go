@@ -26,11 +26,12 @@ const (
 type Outcome int32
 
 const (
-	// Not said: treat it as UNKNOWN.
+	// Not set: treat it as UNKNOWN.
 	Outcome_OUTCOME_UNSPECIFIED Outcome = 0
 	// This call proposed nothing. An earlier call with the same ids that ended UNKNOWN stays unknown.
 	Outcome_OUTCOME_NOT_DONE Outcome = 1
-	// The operations were proposed and may or may not take effect: retry the same ids and attempts to learn it.
+	// The operations were proposed and may or may not take effect. Retry the same ids and attempts to
+	// find out.
 	Outcome_OUTCOME_UNKNOWN Outcome = 2
 )
 
@@ -75,25 +76,29 @@ func (Outcome) EnumDescriptor() ([]byte, []int) {
 	return file_ballast_v1_failure_proto_rawDescGZIP(), []int{0}
 }
 
-// Reason says more of why a call failed than its code does.
+// Reason says why a call failed, in more detail than its status code.
 type Reason int32
 
 const (
-	// Nothing more.
+	// No further detail.
 	Reason_REASON_UNSPECIFIED Reason = 0
-	// Writes are refused because disks are low: no majority of the voters has room. It ends by itself when there is room.
+	// Writes are refused because no majority of the voters has enough disk space. They resume
+	// automatically when there is space.
 	Reason_REASON_DISK_LOW Reason = 1
-	// The position of a watch is not one of this cluster's history: it is ahead of the newest entry, or its link differs.
+	// The position of a watch is not in this cluster's history: it is ahead of the newest entry, or
+	// its link differs.
 	Reason_REASON_OTHER_HISTORY Reason = 2
-	// The asked member does not lead, and only a leader does this: ask the one that the hint names. Where this is not the reason of a
-	// FAILED_PRECONDITION, asking another member, or again, does not help.
+	// Only the leader serves this call, and this member is not the leader. Ask the one that the hint
+	// names. If a FAILED_PRECONDITION has another reason, retrying does not help, on this member or
+	// another.
 	Reason_REASON_NOT_LEADER Reason = 3
-	// Entries that this needs have expired: oldest_sequence is the first that is left, on every member.
+	// The call needs entries that have expired. oldest_sequence is the oldest one that is kept, on
+	// every member.
 	Reason_REASON_HISTORY_EXPIRED Reason = 4
-	// The member that is to be removed leads: transfer leadership first.
+	// The member to remove is the leader. Transfer leadership first.
 	Reason_REASON_MEMBER_LEADS Reason = 5
-	// Operations that make the state grow are refused, because the memory of a voter has no room left. All others go on, and these do by
-	// themselves when there is room.
+	// Operations that grow the state are refused because a voter is low on memory. They are accepted
+	// again as soon as there is enough. Other operations continue.
 	Reason_REASON_MEMORY_LOW Reason = 6
 )
 
@@ -146,17 +151,17 @@ func (Reason) EnumDescriptor() ([]byte, []int) {
 	return file_ballast_v1_failure_proto_rawDescGZIP(), []int{1}
 }
 
-// Failure is the detail of every gRPC status that a money call ends with (in the status details), and of a failed
-// request on a stream. Refusals are not failures: they are Results.
+// Failure is the detail of every gRPC status that a money call ends with (in the status details),
+// and of a failed request on a stream. Refusals are not failures: they are Results.
 type Failure struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// What the call may have done.
 	Outcome Outcome `protobuf:"varint,1,opt,name=outcome,proto3,enum=ballast.v1.Outcome" json:"outcome,omitempty"`
-	// Where the answering member believes the leader to be. Absent: it knows none.
+	// The leader, as far as the answering member knows. Absent: it knows none.
 	Leader *LeaderHint `protobuf:"bytes,2,opt,name=leader,proto3" json:"leader,omitempty"`
-	// Wait at least this long before the next try. Absent or zero: at once, elsewhere.
+	// Wait at least this long before retrying. Absent or zero: retry at once on another member.
 	RetryAfter *durationpb.Duration `protobuf:"bytes,3,opt,name=retry_after,json=retryAfter,proto3" json:"retry_after,omitempty"`
-	// Why, for programs. Absent: the code says enough.
+	// Machine-readable reason. Absent: the status code says enough.
 	Reason Reason `protobuf:"varint,4,opt,name=reason,proto3,enum=ballast.v1.Reason" json:"reason,omitempty"`
 	// With HISTORY_EXPIRED: the oldest entry that is available, and its log time, Unix nanoseconds.
 	OldestSequence uint64 `protobuf:"varint,5,opt,name=oldest_sequence,json=oldestSequence,proto3" json:"oldest_sequence,omitempty"`
@@ -243,7 +248,7 @@ type LeaderHint struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The member's name.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// host:port of its client service; empty where it has not been announced yet.
+	// host:port of its client service; empty if it has not been announced yet.
 	ClientAddress string `protobuf:"bytes,2,opt,name=client_address,json=clientAddress,proto3" json:"client_address,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

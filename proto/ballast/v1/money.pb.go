@@ -27,9 +27,10 @@ type Consistency int32
 const (
 	// Linearizable.
 	Consistency_CONSISTENCY_UNSPECIFIED Consistency = 0
-	// Sees every change acknowledged before the read began. Served by the leader after a majority confirmed it.
+	// Sees every change acknowledged before the read began. Served by the leader after a majority
+	// confirmed it.
 	Consistency_CONSISTENCY_LINEARIZABLE Consistency = 1
-	// What the asked member has, served at once; see ReadState for how old it is.
+	// What the answering member has, served at once; see ReadState for how old it is.
 	Consistency_CONSISTENCY_STALE Consistency = 2
 )
 
@@ -104,7 +105,7 @@ const (
 	EntryKind_ENTRY_KIND_HOLD_VOIDED EntryKind = 11
 	// A hold was given more time.
 	EntryKind_ENTRY_KIND_HOLD_EXTENDED EntryKind = 12
-	// A hold expired. Nobody asked for it: the operation is the one that made the hold.
+	// A hold expired. This is automatic: the operation is the one that created the hold.
 	EntryKind_ENTRY_KIND_HOLD_EXPIRED EntryKind = 13
 	// As much as was available was moved.
 	EntryKind_ENTRY_KIND_UP_TO EntryKind = 14
@@ -114,12 +115,12 @@ const (
 	EntryKind_ENTRY_KIND_VELOCITY_SET EntryKind = 16
 	// A low-balance threshold was set or removed.
 	EntryKind_ENTRY_KIND_LOW_BALANCE_SET EntryKind = 17
-	// What is available fell below the account's low-balance threshold. Nobody asked for it: the operation is the one that
-	// lowered it, and its code, reference and event time are that one's.
+	// `available` fell below the account's low-balance threshold. This is automatic: the operation
+	// id, code, reference and event time are those of the operation that lowered it.
 	EntryKind_ENTRY_KIND_LOW_BALANCE EntryKind = 18
-	// A policy on topping up an account was set, or taken away.
+	// A top-up policy was set or removed.
 	EntryKind_ENTRY_KIND_TOP_UP_POLICY_SET EntryKind = 19
-	// A top-up was made. Nobody asked for it: the operation id is the top-up's.
+	// A top-up was created. This is automatic: the operation id is the top-up's.
 	EntryKind_ENTRY_KIND_TOP_UP_OPENED EntryKind = 20
 	// A top-up was leased.
 	EntryKind_ENTRY_KIND_TOP_UP_LEASED EntryKind = 21
@@ -127,9 +128,9 @@ const (
 	EntryKind_ENTRY_KIND_TOP_UP_SUCCEEDED EntryKind = 22
 	// A top-up was declined.
 	EntryKind_ENTRY_KIND_TOP_UP_DECLINED EntryKind = 23
-	// Nobody knows what became of the charge for a top-up, which stays open.
+	// The outcome of the charge for a top-up is unknown. The top-up stays open.
 	EntryKind_ENTRY_KIND_TOP_UP_UNKNOWN EntryKind = 24
-	// A top-up was taken back before anybody leased it. The operation id is the top-up's.
+	// A top-up was cancelled before it was leased. The operation id is the top-up's.
 	EntryKind_ENTRY_KIND_TOP_UP_CANCELLED EntryKind = 25
 )
 
@@ -220,7 +221,7 @@ func (EntryKind) EnumDescriptor() ([]byte, []int) {
 	return file_ballast_v1_money_proto_rawDescGZIP(), []int{1}
 }
 
-// HoldState says how far a hold has come.
+// HoldState says whether a hold is open, or how it ended.
 type HoldState int32
 
 const (
@@ -281,7 +282,7 @@ func (HoldState) EnumDescriptor() ([]byte, []int) {
 	return file_ballast_v1_money_proto_rawDescGZIP(), []int{2}
 }
 
-// TopUpState says how far a top-up has come.
+// TopUpState says whether a top-up is open, or how it ended.
 type TopUpState int32
 
 const (
@@ -293,7 +294,7 @@ const (
 	TopUpState_TOP_UP_STATE_SUCCEEDED TopUpState = 2
 	// Nothing was charged.
 	TopUpState_TOP_UP_STATE_DECLINED TopUpState = 3
-	// It was taken back before anybody leased it.
+	// It was cancelled before it was leased.
 	TopUpState_TOP_UP_STATE_CANCELLED TopUpState = 4
 )
 
@@ -351,8 +352,8 @@ type ReadState struct {
 	LogTime int64 `protobuf:"varint,2,opt,name=log_time,json=logTime,proto3" json:"log_time,omitempty"`
 	// True for a stale read.
 	Stale bool `protobuf:"varint,3,opt,name=stale,proto3" json:"stale,omitempty"`
-	// Stale reads: nanoseconds since the member last heard from a leader (0 on the leader itself); -1: never since it
-	// started.
+	// Stale reads: nanoseconds since the member last heard from a leader (0 on the leader itself);
+	// -1: never since it started.
 	Age           int64 `protobuf:"varint,4,opt,name=age,proto3" json:"age,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -467,7 +468,8 @@ type SubmitResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One result for each operation, in order.
 	Results []*Result `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
-	// Log time at which the request was applied, Unix nanoseconds; clients correct their own stamps by it.
+	// Log time at which the request was applied, Unix nanoseconds. Clients use it to correct their
+	// timestamps.
 	LogTime       int64 `protobuf:"varint,2,opt,name=log_time,json=logTime,proto3" json:"log_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -524,8 +526,8 @@ type SubmitStreamRequest struct {
 	Tag uint64 `protobuf:"varint,1,opt,name=tag,proto3" json:"tag,omitempty"`
 	// As in SubmitRequest.
 	Operations []*Operation `protobuf:"bytes,2,rep,name=operations,proto3" json:"operations,omitempty"`
-	// Nanoseconds that the caller waits for this request. 0: the server's own limit. Operations still queued when it has
-	// passed are dropped and answered NOT_DONE.
+	// Nanoseconds that the caller waits for this request. 0: the server's own limit. Operations still
+	// queued when it has passed are dropped and answered NOT_DONE.
 	Timeout       int64 `protobuf:"varint,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -587,7 +589,7 @@ type SubmitStreamResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The request's tag.
 	Tag uint64 `protobuf:"varint,1,opt,name=tag,proto3" json:"tag,omitempty"`
-	// What came of it.
+	// The outcome of the request.
 	//
 	// Types that are valid to be assigned to Outcome:
 	//
@@ -831,7 +833,7 @@ type Account struct {
 	Frozen bool `protobuf:"varint,10,opt,name=frozen,proto3" json:"frozen,omitempty"`
 	// No credits either.
 	FrozenCredits bool `protobuf:"varint,11,opt,name=frozen_credits,json=frozenCredits,proto3" json:"frozen_credits,omitempty"`
-	// Closed for ever.
+	// Closed forever.
 	Closed bool `protobuf:"varint,12,opt,name=closed,proto3" json:"closed,omitempty"`
 	// A ledger's own account, which operations cannot name.
 	System bool `protobuf:"varint,13,opt,name=system,proto3" json:"system,omitempty"`
@@ -841,7 +843,7 @@ type Account struct {
 	Caps []*CapUse `protobuf:"bytes,15,rep,name=caps,proto3" json:"caps,omitempty"`
 	// Low-balance threshold, minor units of `available`; 0: none.
 	LowBalance int64 `protobuf:"varint,16,opt,name=low_balance,json=lowBalance,proto3" json:"low_balance,omitempty"`
-	// `available` fell below the threshold, which was told by an entry, and has not been at or above it since.
+	// `available` fell below the threshold and has stayed below it. An entry has reported this.
 	Low           bool `protobuf:"varint,17,opt,name=low,proto3" json:"low,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1336,7 +1338,7 @@ type Entry struct {
 	Kind EntryKind `protobuf:"varint,3,opt,name=kind,proto3,enum=ballast.v1.EntryKind" json:"kind,omitempty"`
 	// The operation's id.
 	OperationId string `protobuf:"bytes,4,opt,name=operation_id,json=operationId,proto3" json:"operation_id,omitempty"`
-	// The account that was debited; empty where none was.
+	// The account that was debited; empty if none was.
 	DebitAccount string `protobuf:"bytes,5,opt,name=debit_account,json=debitAccount,proto3" json:"debit_account,omitempty"`
 	// The account that was credited, or the one that the entry is about.
 	CreditAccount string `protobuf:"bytes,6,opt,name=credit_account,json=creditAccount,proto3" json:"credit_account,omitempty"`
@@ -1352,13 +1354,13 @@ type Entry struct {
 	Code uint32 `protobuf:"varint,11,opt,name=code,proto3" json:"code,omitempty"`
 	// The caller's reference.
 	Reference string `protobuf:"bytes,12,opt,name=reference,proto3" json:"reference,omitempty"`
-	// Entries of a hold: what they say of it.
+	// Entries of a hold: the change to the hold.
 	Hold *HoldChange `protobuf:"bytes,13,opt,name=hold,proto3" json:"hold,omitempty"`
-	// Up-to transfers: what was asked, minor units.
+	// Up-to transfers: the requested amount, minor units.
 	Asked int64 `protobuf:"varint,14,opt,name=asked,proto3" json:"asked,omitempty"`
 	// Reversals: sequence number of the entry that was reversed.
 	ReversedSequence uint64 `protobuf:"varint,15,opt,name=reversed_sequence,json=reversedSequence,proto3" json:"reversed_sequence,omitempty"`
-	// Velocity caps set: all that the account has after.
+	// Velocity caps set: all caps of the account after the change.
 	Caps []*VelocityCap `protobuf:"bytes,16,rep,name=caps,proto3" json:"caps,omitempty"`
 	// The ledger of its accounts.
 	Ledger string `protobuf:"bytes,17,opt,name=ledger,proto3" json:"ledger,omitempty"`
@@ -1366,15 +1368,15 @@ type Entry struct {
 	Scale uint32 `protobuf:"varint,18,opt,name=scale,proto3" json:"scale,omitempty"`
 	// Ledger created: what it counts.
 	Asset string `protobuf:"bytes,19,opt,name=asset,proto3" json:"asset,omitempty"`
-	// Account opened, limits set: the limits after.
+	// Account opened, limits set: the new limits.
 	Limits *LimitsAfter `protobuf:"bytes,20,opt,name=limits,proto3" json:"limits,omitempty"`
-	// Frozen or thawed: the flags after.
+	// Frozen or thawed: the new flags.
 	Freeze *FreezeAfter `protobuf:"bytes,21,opt,name=freeze,proto3" json:"freeze,omitempty"`
 	// Low-balance threshold set, or crossed.
 	LowBalance *LowBalanceAfter `protobuf:"bytes,22,opt,name=low_balance,json=lowBalance,proto3" json:"low_balance,omitempty"`
-	// Entries of a top-up: what they say of it.
+	// Entries of a top-up: the change to the top-up.
 	TopUp *TopUpChange `protobuf:"bytes,30,opt,name=top_up,json=topUp,proto3" json:"top_up,omitempty"`
-	// Policy on top-ups set: the policy after, with `off` where it was taken away.
+	// Top-up policy set: the new policy, with `off` if it was removed.
 	TopUpPolicy   *SetTopUpPolicy `protobuf:"bytes,31,opt,name=top_up_policy,json=topUpPolicy,proto3" json:"top_up_policy,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1578,7 +1580,7 @@ func (x *Entry) GetTopUpPolicy() *SetTopUpPolicy {
 	return nil
 }
 
-// LimitsAfter is what an entry says of an account's limits.
+// LimitsAfter is an account's limits after an entry.
 type LimitsAfter struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The lowest balance that a debit may leave, minor units.
@@ -1633,7 +1635,7 @@ func (x *LimitsAfter) GetCeiling() int64 {
 	return 0
 }
 
-// FreezeAfter is what an entry says of an account's freeze.
+// FreezeAfter is an account's freeze flags after an entry.
 type FreezeAfter struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// No debits are accepted.
@@ -1688,7 +1690,7 @@ func (x *FreezeAfter) GetFrozenCredits() bool {
 	return false
 }
 
-// LowBalanceAfter is what an entry says of an account's low-balance threshold.
+// LowBalanceAfter is an account's low-balance threshold after an entry.
 type LowBalanceAfter struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Minor units; 0: none.
@@ -1743,22 +1745,22 @@ func (x *LowBalanceAfter) GetAvailable() int64 {
 	return 0
 }
 
-// TopUpChange is what an entry says of a top-up.
+// TopUpChange describes how an entry changed a top-up.
 type TopUpChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Its id: the processor's idempotency key.
 	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	// Sequence number of the top-up's entry before; 0: this is its first.
+	// Sequence number of the top-up's previous entry; 0: this is its first.
 	PreviousSequence uint64 `protobuf:"varint,2,opt,name=previous_sequence,json=previousSequence,proto3" json:"previous_sequence,omitempty"`
 	// What is to be charged, minor units.
 	Amount int64 `protobuf:"varint,3,opt,name=amount,proto3" json:"amount,omitempty"`
 	// Number of its newest lease; 0: none yet.
 	Lease uint32 `protobuf:"varint,4,opt,name=lease,proto3" json:"lease,omitempty"`
-	// End of the lease, of the back-off for one that was declined: log time, Unix nanoseconds. 0: none.
+	// End of the lease, or of the back-off if it was declined: log time, Unix nanoseconds. 0: none.
 	Until int64 `protobuf:"varint,5,opt,name=until,proto3" json:"until,omitempty"`
-	// Under this lease it may be looked up and not charged.
+	// Under this lease it may be looked up but not charged.
 	LookupOnly bool `protobuf:"varint,6,opt,name=lookup_only,json=lookupOnly,proto3" json:"lookup_only,omitempty"`
-	// This is its end.
+	// This entry ends the top-up.
 	Ended         bool `protobuf:"varint,7,opt,name=ended,proto3" json:"ended,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1843,22 +1845,22 @@ func (x *TopUpChange) GetEnded() bool {
 	return false
 }
 
-// HoldChange is what an entry says of a hold.
+// HoldChange describes how an entry changed a hold.
 type HoldChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Its id: that of the operation that made it.
 	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	// Sequence number of the hold's entry before; 0: this is its first.
+	// Sequence number of the hold's previous entry; 0: this is its first.
 	PreviousSequence uint64 `protobuf:"varint,2,opt,name=previous_sequence,json=previousSequence,proto3" json:"previous_sequence,omitempty"`
-	// Held after, minor units.
+	// Still held after this entry, minor units.
 	Remaining int64 `protobuf:"varint,3,opt,name=remaining,proto3" json:"remaining,omitempty"`
-	// Given back by this entry, minor units.
+	// Released by this entry, minor units.
 	Released int64 `protobuf:"varint,4,opt,name=released,proto3" json:"released,omitempty"`
-	// When it expires, as it is after: log time, Unix nanoseconds.
+	// When it expires, as of this entry: log time, Unix nanoseconds.
 	Expires int64 `protobuf:"varint,5,opt,name=expires,proto3" json:"expires,omitempty"`
 	// It may be captured in several parts.
 	InParts bool `protobuf:"varint,6,opt,name=in_parts,json=inParts,proto3" json:"in_parts,omitempty"`
-	// This is its end.
+	// This entry ends the hold.
 	Ended         bool `protobuf:"varint,7,opt,name=ended,proto3" json:"ended,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1956,8 +1958,8 @@ type GetStatementRequest struct {
 	Consistency Consistency `protobuf:"varint,4,opt,name=consistency,proto3,enum=ballast.v1.Consistency" json:"consistency,omitempty"`
 	// Only entries with a sequence number above this. 0: from the first.
 	AfterSequence uint64 `protobuf:"varint,5,opt,name=after_sequence,json=afterSequence,proto3" json:"after_sequence,omitempty"`
-	// Only entries with this log time or a later one, Unix nanoseconds. 0: from the first. Several entries may have the same log
-	// time; the order of entries is that of their sequence numbers.
+	// Only entries with this log time or a later one, Unix nanoseconds. 0: from the first. Several
+	// entries may have the same log time; the order of entries is that of their sequence numbers.
 	FromTime int64 `protobuf:"varint,6,opt,name=from_time,json=fromTime,proto3" json:"from_time,omitempty"`
 	// Only entries with an earlier log time than this, Unix nanoseconds. 0: to the newest.
 	UntilTime int64 `protobuf:"varint,7,opt,name=until_time,json=untilTime,proto3" json:"until_time,omitempty"`
@@ -2056,15 +2058,16 @@ func (x *GetStatementRequest) GetForward() bool {
 // GetStatementResponse is one page of a statement.
 type GetStatementResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Newest first, or oldest first where the request says forward. A page may be shorter than asked for and not be the last.
+	// Newest first, or oldest first with `forward`. A short page is not necessarily the last.
 	Entries []*Entry `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
-	// Give it as before_sequence for the next page. 0: this was the last, or the request says forward.
+	// Pass it as before_sequence for the next page. 0: this was the last, or `forward` is set.
 	NextBeforeSequence uint64 `protobuf:"varint,2,opt,name=next_before_sequence,json=nextBeforeSequence,proto3" json:"next_before_sequence,omitempty"`
 	// The ledger's scale.
 	Scale uint32 `protobuf:"varint,3,opt,name=scale,proto3" json:"scale,omitempty"`
 	// What the read saw.
 	State *ReadState `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`
-	// Forward: give it as after_sequence for the next page. 0: this was the last, or the request does not say forward.
+	// With `forward`, pass it as after_sequence for the next page. 0: this was the last, or `forward`
+	// is not set.
 	NextAfterSequence uint64 `protobuf:"varint,5,opt,name=next_after_sequence,json=nextAfterSequence,proto3" json:"next_after_sequence,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
@@ -2232,7 +2235,8 @@ type GetPastBalanceRequest_Sequence struct {
 }
 
 type GetPastBalanceRequest_Time struct {
-	// At this log time, Unix nanoseconds, above 0: after all entries with this log time or an earlier one.
+	// At this log time, Unix nanoseconds, above 0: after all entries with this log time or an
+	// earlier one.
 	Time int64 `protobuf:"varint,3,opt,name=time,proto3,oneof"`
 }
 
@@ -2240,10 +2244,10 @@ func (*GetPastBalanceRequest_Sequence) isGetPastBalanceRequest_At() {}
 
 func (*GetPastBalanceRequest_Time) isGetPastBalanceRequest_At() {}
 
-// GetPastBalanceResponse tells a balance of the past.
+// GetPastBalanceResponse is a past balance.
 type GetPastBalanceResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Posted balance then, minor units. What was held is not told.
+	// Posted balance at that point, minor units. The held amount is not reported.
 	Posted int64 `protobuf:"varint,1,opt,name=posted,proto3" json:"posted,omitempty"`
 	// The account's ledger.
 	Ledger string `protobuf:"bytes,2,opt,name=ledger,proto3" json:"ledger,omitempty"`
@@ -2253,8 +2257,8 @@ type GetPastBalanceResponse struct {
 	Sequence uint64 `protobuf:"varint,4,opt,name=sequence,proto3" json:"sequence,omitempty"`
 	// Sequence number of the account's newest entry then; 0: it had none.
 	LastSequence uint64 `protobuf:"varint,5,opt,name=last_sequence,json=lastSequence,proto3" json:"last_sequence,omitempty"`
-	// Nothing changes this answer any more. A time that log time has not passed yet is answered with the balance so far, and
-	// is not final.
+	// True if this answer cannot change. If log time has not passed the requested time yet, the
+	// answer is the balance so far and is not final.
 	Final bool `protobuf:"varint,6,opt,name=final,proto3" json:"final,omitempty"`
 	// What the read saw.
 	State         *ReadState `protobuf:"bytes,7,opt,name=state,proto3" json:"state,omitempty"`
@@ -2396,19 +2400,19 @@ func (x *GetOperationRequest) GetConsistency() Consistency {
 	return Consistency_CONSISTENCY_UNSPECIFIED
 }
 
-// GetOperationResponse tells what became of it.
+// GetOperationResponse reports an operation's outcome.
 type GetOperationResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Whether the id is known.
 	Known bool `protobuf:"varint,1,opt,name=known,proto3" json:"known,omitempty"`
-	// The answer that its newest attempt got, where known.
+	// The answer to its newest attempt, if the id is known.
 	Result *Result `protobuf:"bytes,2,opt,name=result,proto3" json:"result,omitempty"`
-	// Refusals of operations issued before this (Unix nanoseconds) are no longer remembered in every case. Before cluster version 2 that is so
-	// of all operations.
+	// Refusals of operations issued before this (Unix nanoseconds) may have been forgotten. Before
+	// cluster version 2, that applies to all operations.
 	Horizon int64 `protobuf:"varint,3,opt,name=horizon,proto3" json:"horizon,omitempty"`
 	// What the read saw.
 	State *ReadState `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`
-	// What took effect, where the asked member has it.
+	// The operation's entry, if it took effect and this member has the entry.
 	Entry         *Entry `protobuf:"bytes,5,opt,name=entry,proto3" json:"entry,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2490,19 +2494,21 @@ type HoldRecord struct {
 	Ledger string `protobuf:"bytes,3,opt,name=ledger,proto3" json:"ledger,omitempty"`
 	// Scale of the amounts below: decimal places of a minor unit.
 	Scale uint32 `protobuf:"varint,4,opt,name=scale,proto3" json:"scale,omitempty"`
-	// How far it has come. One that is due is shown as open until its turn to expire comes, but accepts nothing any more.
+	// Its state. A hold past its expiry time is shown as open until the expiry is processed, but
+	// accepts no operations.
 	State HoldState `protobuf:"varint,5,opt,name=state,proto3,enum=ballast.v1.HoldState" json:"state,omitempty"`
 	// Held when it was made, minor units.
 	Amount int64 `protobuf:"varint,6,opt,name=amount,proto3" json:"amount,omitempty"`
 	// Captured so far, minor units.
 	Captured int64 `protobuf:"varint,7,opt,name=captured,proto3" json:"captured,omitempty"`
-	// Held now, minor units; 0 once it has ended. What is neither captured nor remaining was given back.
+	// Held now, minor units; 0 once it has ended. What is neither captured nor remaining was given
+	// back.
 	Remaining int64 `protobuf:"varint,8,opt,name=remaining,proto3" json:"remaining,omitempty"`
 	// It may be captured in several parts.
 	InParts bool `protobuf:"varint,9,opt,name=in_parts,json=inParts,proto3" json:"in_parts,omitempty"`
-	// Log time of its making, Unix nanoseconds.
+	// Log time of its creation, Unix nanoseconds.
 	Created int64 `protobuf:"varint,10,opt,name=created,proto3" json:"created,omitempty"`
-	// Log time from which on it is expired, Unix nanoseconds.
+	// Log time at which it expires, Unix nanoseconds.
 	Expires int64 `protobuf:"varint,11,opt,name=expires,proto3" json:"expires,omitempty"`
 	// Log time of its end, Unix nanoseconds; 0 while it is open.
 	Ended int64 `protobuf:"varint,12,opt,name=ended,proto3" json:"ended,omitempty"`
@@ -2828,7 +2834,7 @@ func (x *ListHoldsRequest) GetConsistency() Consistency {
 // ListHoldsResponse is one page.
 type ListHoldsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Newest first; a page may be short, or empty, and not be the last.
+	// Newest first. A short or empty page is not necessarily the last.
 	Holds []*HoldRecord `protobuf:"bytes,1,rep,name=holds,proto3" json:"holds,omitempty"`
 	// For the next page. Empty: this was the last.
 	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
@@ -2892,7 +2898,8 @@ func (x *ListHoldsResponse) GetState() *ReadState {
 // TopUpRecord is a top-up's state.
 type TopUpRecord struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Its id, a UUID: the processor's idempotency key. It is derived from the account and the number of its top-ups so far.
+	// Its id, a UUID: the processor's idempotency key. It is derived from the account and the number
+	// of its top-ups so far.
 	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	// The account to credit.
 	Account string `protobuf:"bytes,2,opt,name=account,proto3" json:"account,omitempty"`
@@ -2900,26 +2907,29 @@ type TopUpRecord struct {
 	Ledger string `protobuf:"bytes,3,opt,name=ledger,proto3" json:"ledger,omitempty"`
 	// Scale of the amount: decimal places of a minor unit.
 	Scale uint32 `protobuf:"varint,4,opt,name=scale,proto3" json:"scale,omitempty"`
-	// How far it has come.
+	// Its state.
 	State TopUpState `protobuf:"varint,5,opt,name=state,proto3,enum=ballast.v1.TopUpState" json:"state,omitempty"`
 	// What is to be charged, minor units.
 	Amount int64 `protobuf:"varint,6,opt,name=amount,proto3" json:"amount,omitempty"`
-	// What the processor knows the customer's card by, as it was when the top-up was made.
+	// The processor's reference for the customer's card, as it was when the top-up was created.
 	PaymentReference string `protobuf:"bytes,7,opt,name=payment_reference,json=paymentReference,proto3" json:"payment_reference,omitempty"`
-	// Number of its newest lease; 0: none yet. Name it when settling.
+	// Number of its newest lease; 0: none yet. Pass it when settling.
 	Lease uint32 `protobuf:"varint,8,opt,name=lease,proto3" json:"lease,omitempty"`
-	// Who has the newest lease.
+	// The worker that has the newest lease.
 	Holder string `protobuf:"bytes,9,opt,name=holder,proto3" json:"holder,omitempty"`
-	// Log time from which on it may be leased (again), Unix nanoseconds. Of the lease that was asked for it may be less: see charge_by.
+	// Log time from which it may be leased (again), Unix nanoseconds. A lease may be shorter than
+	// requested: see charge_by.
 	LeasedUntil int64 `protobuf:"varint,10,opt,name=leased_until,json=leasedUntil,proto3" json:"leased_until,omitempty"`
-	// Log time until which it may be charged, Unix nanoseconds: the policy's key lifetime after its making. A lease that would end behind
-	// that ends there, unless less than a second is left: then it is for looking up.
+	// Log time until which it may be charged, Unix nanoseconds: its creation time plus the policy's
+	// key lifetime. A lease that would end later is cut to end at this time. If less than a second is
+	// left, the lease is not cut and is for lookup only.
 	ChargeBy int64 `protobuf:"varint,11,opt,name=charge_by,json=chargeBy,proto3" json:"charge_by,omitempty"`
-	// Under the newest lease it may be looked up and not charged: the lease ends behind charge_by.
+	// Under the newest lease it may be looked up but not charged, because the lease ends after
+	// charge_by.
 	LookupOnly bool `protobuf:"varint,12,opt,name=lookup_only,json=lookupOnly,proto3" json:"lookup_only,omitempty"`
-	// Somebody who had it leased could not tell what became of the charge.
+	// A worker that leased it could not determine the outcome of the charge.
 	Unknown bool `protobuf:"varint,13,opt,name=unknown,proto3" json:"unknown,omitempty"`
-	// Log time of its making, Unix nanoseconds.
+	// Log time of its creation, Unix nanoseconds.
 	Created int64 `protobuf:"varint,14,opt,name=created,proto3" json:"created,omitempty"`
 	// Log time of its end, Unix nanoseconds; 0 while it is open.
 	Ended int64 `protobuf:"varint,15,opt,name=ended,proto3" json:"ended,omitempty"`
@@ -3092,7 +3102,7 @@ func (x *TopUpRecord) GetLeasedAt() int64 {
 // LeaseTopUpsRequest asks for top-ups to charge.
 type LeaseTopUpsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Who asks, for people: up to 64 bytes of UTF-8 without control characters.
+	// The worker's name, for display: up to 64 bytes of UTF-8 without control characters.
 	Worker string `protobuf:"bytes,1,opt,name=worker,proto3" json:"worker,omitempty"`
 	// 1 to 100.
 	Limit uint32 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
@@ -3156,7 +3166,7 @@ func (x *LeaseTopUpsRequest) GetTimeout() int64 {
 // LeaseTopUpsResponse is what was leased.
 type LeaseTopUpsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// As they are with the new lease.
+	// The top-ups, with their new leases.
 	TopUps        []*TopUpRecord `protobuf:"bytes,1,rep,name=top_ups,json=topUps,proto3" json:"top_ups,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3385,7 +3395,7 @@ func (x *ListTopUpsRequest) GetConsistency() Consistency {
 // ListTopUpsResponse is one page.
 type ListTopUpsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// A page may be short, or empty, and not be the last.
+	// A short or empty page is not necessarily the last.
 	TopUps []*TopUpRecord `protobuf:"bytes,1,rep,name=top_ups,json=topUps,proto3" json:"top_ups,omitempty"`
 	// For the next page. Empty: this was the last.
 	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
@@ -3501,10 +3511,10 @@ func (x *GetTopUpPolicyRequest) GetConsistency() Consistency {
 	return Consistency_CONSISTENCY_UNSPECIFIED
 }
 
-// GetTopUpPolicyResponse tells an account's policy and how its top-ups stand.
+// GetTopUpPolicyResponse has an account's policy and the state of its top-ups.
 type GetTopUpPolicyResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The policy; with `off` where it was taken away, and its other fields as they were.
+	// The policy. If it was removed, `off` is set and the other fields keep their last values.
 	Policy *SetTopUpPolicy `protobuf:"bytes,1,opt,name=policy,proto3" json:"policy,omitempty"`
 	// The account's ledger.
 	Ledger string `protobuf:"bytes,2,opt,name=ledger,proto3" json:"ledger,omitempty"`
@@ -3516,9 +3526,10 @@ type GetTopUpPolicyResponse struct {
 	Made uint64 `protobuf:"varint,5,opt,name=made,proto3" json:"made,omitempty"`
 	// Declined in a row.
 	Declines uint32 `protobuf:"varint,6,opt,name=declines,proto3" json:"declines,omitempty"`
-	// Log time until which none is made after a decline, Unix nanoseconds; 0: none is in the way.
+	// Log time at which the back-off after a decline ends, Unix nanoseconds; 0: no back-off applies.
 	RestsUntil int64 `protobuf:"varint,7,opt,name=rests_until,json=restsUntil,proto3" json:"rests_until,omitempty"`
-	// Log time at which the account is looked at again because of a back-off or a cap, Unix nanoseconds; 0: not.
+	// Log time at which the account is checked again because of a back-off or a cap, Unix
+	// nanoseconds; 0: no check is scheduled.
 	LooksAt int64 `protobuf:"varint,8,opt,name=looks_at,json=looksAt,proto3" json:"looks_at,omitempty"`
 	// What counts against count_cap now.
 	Counted int64 `protobuf:"varint,9,opt,name=counted,proto3" json:"counted,omitempty"`
@@ -3738,18 +3749,19 @@ func (x *ListLedgersResponse) GetState() *ReadState {
 	return nil
 }
 
-// WatchRequest says from where on, and what, a watch tells.
+// WatchRequest says where a watch starts and which entries it streams.
 type WatchRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The position: the sequence number of the last entry that the caller has seen. 0: none, from the first entry on. A
-	// position ahead of what the member has is waited for.
+	// The position: the sequence number of the last entry that the caller has seen. 0: start with the
+	// first entry. If the member has not reached the position yet, it waits.
 	AfterSequence uint64 `protobuf:"varint,1,opt,name=after_sequence,json=afterSequence,proto3" json:"after_sequence,omitempty"`
-	// WatchResponse.link of that position, so that a position in another history (another cluster, or one that was
-	// restored from an older backup) is refused. 0: not compared.
+	// WatchResponse.link of that position, so that a position in another history (another cluster, or
+	// one that was restored from an older backup) is refused. 0: not compared.
 	AfterLink uint64 `protobuf:"fixed64,2,opt,name=after_link,json=afterLink,proto3" json:"after_link,omitempty"`
-	// Only what takes effect from now on: the position is the member's newest entry. Not together with after_sequence.
+	// Stream only new entries: the position is the member's newest entry. Cannot be combined with
+	// after_sequence.
 	FromNow bool `protobuf:"varint,3,opt,name=from_now,json=fromNow,proto3" json:"from_now,omitempty"`
-	// What of it to tell. Absent: everything.
+	// Which entries to stream. Absent: all.
 	Filter *WatchFilter `protobuf:"bytes,4,opt,name=filter,proto3" json:"filter,omitempty"`
 	// Nanoseconds, 100 ms to 60 s: a message is sent at least this often. 0: 5 s.
 	Heartbeat     int64 `protobuf:"varint,5,opt,name=heartbeat,proto3" json:"heartbeat,omitempty"`
@@ -3822,16 +3834,17 @@ func (x *WatchRequest) GetHeartbeat() int64 {
 	return 0
 }
 
-// WatchFilter selects entries: those that pass each field that is given.
+// WatchFilter selects the entries that match every field that is set.
 type WatchFilter struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Only entries of this ledger.
 	Ledger string `protobuf:"bytes,1,opt,name=ledger,proto3" json:"ledger,omitempty"`
-	// Only entries that name one of these accounts, at most 100. They need not exist yet; system accounts count.
+	// Only entries that name one of these accounts, at most 100. They need not exist yet; system
+	// accounts count.
 	Accounts []string `protobuf:"bytes,2,rep,name=accounts,proto3" json:"accounts,omitempty"`
 	// Only entries of these kinds.
 	Kinds []EntryKind `protobuf:"varint,3,rep,packed,name=kinds,proto3,enum=ballast.v1.EntryKind" json:"kinds,omitempty"`
-	// Only entries with one of these codes of the caller's own, at most 100.
+	// Only entries with one of these caller-defined codes, at most 100.
 	Codes         []uint32 `protobuf:"varint,4,rep,packed,name=codes,proto3" json:"codes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3895,16 +3908,18 @@ func (x *WatchFilter) GetCodes() []uint32 {
 	return nil
 }
 
-// WatchResponse is a part of a watch. One without entries is a heartbeat, or says how far the filter has been searched.
+// WatchResponse is one message of a watch. If it has no entries, it is a heartbeat or reports how
+// far the journal has been searched for matches.
 type WatchResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Entries in order of their sequence numbers, each above that of the response before.
 	Entries []*Entry `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
-	// The position: everything up to here has been told, or does not pass the filter. Keep it to resume.
+	// The position: you have received every matching entry up to here. Keep it to resume.
 	Sequence uint64 `protobuf:"varint,2,opt,name=sequence,proto3" json:"sequence,omitempty"`
-	// A check value of the journal up to that position, to be kept with it: see WatchRequest.after_link. 0 at position 0.
+	// A check value of the journal up to that position, to be kept with it: see
+	// WatchRequest.after_link. 0 at position 0.
 	Link uint64 `protobuf:"fixed64,3,opt,name=link,proto3" json:"link,omitempty"`
-	// The member's newest entry. Where it is `sequence`, everything up to `index` has been told.
+	// The member's newest entry. If it equals `sequence`, you have received everything up to `index`.
 	NewestSequence uint64 `protobuf:"varint,4,opt,name=newest_sequence,json=newestSequence,proto3" json:"newest_sequence,omitempty"`
 	// The applied log index at which that was the newest entry.
 	Index uint64 `protobuf:"varint,5,opt,name=index,proto3" json:"index,omitempty"`

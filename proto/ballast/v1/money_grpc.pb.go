@@ -42,62 +42,79 @@ const (
 //
 // MoneyService changes and reads balances.
 //
-// Any member answers; changes and linearizable reads are done by the leader, other members end the call with
-// FAILED_PRECONDITION and a Failure that carries the leader. Failures of all calls: INVALID_ARGUMENT (names the field;
-// nothing of the request was proposed), FAILED_PRECONDITION (not the leader), RESOURCE_EXHAUSTED (the queue is full; see
-// Failure.retry_after), UNAVAILABLE (no leader, or leadership lost: see Failure.outcome), DEADLINE_EXCEEDED (see
-// Failure.outcome). Without a deadline of the caller's the server applies its own.
+// Any member accepts calls, but only the leader serves changes and linearizable reads. Other
+// members fail those with FAILED_PRECONDITION and a Failure that names the leader. If the caller
+// sets no deadline, the server applies its own.
+//
+// Any call can fail with INVALID_ARGUMENT (names the field; no part of the request was proposed),
+// FAILED_PRECONDITION (not the leader), RESOURCE_EXHAUSTED (the queue is full, or disk space or
+// memory is low; see Failure.retry_after and Failure.reason), UNAVAILABLE (no leader, or leadership
+// lost; see Failure.outcome) or DEADLINE_EXCEEDED (see Failure.outcome).
 type MoneyServiceClient interface {
-	// Submit applies up to 8,000 operations, at most 1 MiB, in order, each answered on its own; operations linked to one
-	// group take effect together or not at all. Acknowledged means durable on a majority. Where the call fails after it
-	// was proposed the outcome is UNKNOWN: retry the same ids.
+	// Submit applies up to 8,000 operations, at most 1 MiB, in order. Each gets its own result.
+	// Operations linked into a group take effect together or not at all. Acknowledged means durable
+	// on a majority. If the call fails after it was proposed, the outcome is UNKNOWN: retry the same
+	// ids.
 	Submit(ctx context.Context, in *SubmitRequest, opts ...grpc.CallOption) (*SubmitResponse, error)
-	// SubmitStream carries many Submits on one stream. Each request has a tag and gets exactly one response with that tag,
-	// in any order. At most 1,024 requests may be unanswered. A failed request does not end the stream.
+	// SubmitStream carries many Submits on one stream. Each request has a tag and gets exactly one
+	// response with that tag, in any order. At most 1,024 requests may be unanswered. A failed
+	// request does not end the stream.
 	SubmitStream(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[SubmitStreamRequest, SubmitStreamResponse], error)
-	// GetAccounts reads up to 1,000 accounts at one index. Unknown ids are listed apart: unknown, zero and unavailable are
-	// three different answers.
+	// GetAccounts reads up to 1,000 accounts at one index. Unknown ids are listed separately:
+	// unknown, zero and unavailable are three different answers.
 	GetAccounts(ctx context.Context, in *GetAccountsRequest, opts ...grpc.CallOption) (*GetAccountsResponse, error)
-	// ListAccounts lists accounts in order of id, a page at a time. Each page is consistent; pages are not with each other.
+	// ListAccounts lists accounts in order of id, a page at a time. Each page is consistent;
+	// different pages may show different states.
 	ListAccounts(ctx context.Context, in *ListAccountsRequest, opts ...grpc.CallOption) (*ListAccountsResponse, error)
-	// GetStatement lists an account's entries, newest or oldest first, within sequence numbers or log times, a page at a time. Each
-	// tells the balance after it. NOT_FOUND: no such account. UNAVAILABLE: the asked member lacks entries that the answer needs,
-	// and says which; they are on their way to it, and another member may have them.
+	// GetStatement lists an account's entries in a range of sequence numbers or log times, newest or
+	// oldest first, a page at a time. Each includes the balance after it. NOT_FOUND: no such account.
+	// UNAVAILABLE: this member is still fetching entries that the answer needs, and names them.
+	// Another member may have them.
 	GetStatement(ctx context.Context, in *GetStatementRequest, opts ...grpc.CallOption) (*GetStatementResponse, error)
-	// GetPastBalance tells an account's posted balance right after an entry, or at a log time. NOT_FOUND: no such account,
-	// or it was not open yet then. OUT_OF_RANGE: no such entry yet. UNAVAILABLE: as with GetStatement. It is never answered
-	// from less than all entries that tell.
+	// GetPastBalance returns an account's posted balance right after an entry, or at a log time.
+	// NOT_FOUND: no such account, or it was not open yet. OUT_OF_RANGE: no such entry yet.
+	// UNAVAILABLE: as with GetStatement. If a member lacks any entry that could affect the answer, it
+	// refuses the query.
 	GetPastBalance(ctx context.Context, in *GetPastBalanceRequest, opts ...grpc.CallOption) (*GetPastBalanceResponse, error)
-	// GetOperation tells what became of an operation id: what took effect for as long as its history is kept, a refusal for the id window.
-	// An id that is not known is reported so, together with the horizon: what was issued before it may have been refused.
+	// GetOperation returns the outcome of an operation id. An operation that took effect is known for
+	// as long as its history is kept, a refusal for the id window. An unknown id is reported as such,
+	// with the horizon: an operation issued before that may have been refused.
 	GetOperation(ctx context.Context, in *GetOperationRequest, opts ...grpc.CallOption) (*GetOperationResponse, error)
-	// GetHold reads a hold, open or ended. NOT_FOUND: no hold of this id is remembered; the journal tells of it for longer.
+	// GetHold reads a hold, open or ended. NOT_FOUND: no hold with this id is remembered; its entries
+	// stay in the journal for longer.
 	GetHold(ctx context.Context, in *GetHoldRequest, opts ...grpc.CallOption) (*GetHoldResponse, error)
-	// ListHolds lists an account's open holds, newest first, a page at a time. Each page is consistent; pages are not with each
-	// other. NOT_FOUND: no such account.
+	// ListHolds lists an account's open holds, newest first, a page at a time. Each page is
+	// consistent; different pages may show different states. NOT_FOUND: no such account.
 	ListHolds(ctx context.Context, in *ListHoldsRequest, opts ...grpc.CallOption) (*ListHoldsResponse, error)
-	// LeaseTopUps leases top-ups that are due, those that have been due longest first, each by an operation LeaseTopUp that the server
-	// makes. What is leased and not told, because the call failed, is leased again when the lease has ended. None may be due: then
-	// the answer is empty, at once. Without a majority nothing can be leased, and so nobody can be charged.
+	// LeaseTopUps leases top-ups that are due, longest due first. The server submits a LeaseTopUp
+	// operation for each. If the call fails after leasing some, they are leased again when their
+	// leases end. If none is due, it returns an empty answer at once. Without a majority nothing can
+	// be leased, so no customer can be charged.
 	LeaseTopUps(ctx context.Context, in *LeaseTopUpsRequest, opts ...grpc.CallOption) (*LeaseTopUpsResponse, error)
-	// GetTopUp reads a top-up, open or ended. NOT_FOUND: no top-up of this id is remembered; the journal tells of it for longer.
+	// GetTopUp reads a top-up, open or ended. NOT_FOUND: no top-up with this id is remembered; its
+	// entries stay in the journal for longer.
 	GetTopUp(ctx context.Context, in *GetTopUpRequest, opts ...grpc.CallOption) (*GetTopUpResponse, error)
-	// ListTopUps lists open top-ups, or also those that have ended and are remembered, a page at a time, in no order that means
-	// anything. Each page is consistent; pages are not with each other.
+	// ListTopUps lists open top-ups, or also those that have ended and are remembered, a page at a
+	// time, in no particular order. Each page is consistent; different pages may show different
+	// states.
 	ListTopUps(ctx context.Context, in *ListTopUpsRequest, opts ...grpc.CallOption) (*ListTopUpsResponse, error)
-	// GetTopUpPolicy reads an account's policy on topping it up, and how its top-ups stand. NOT_FOUND: no such account, or it
-	// never had a policy.
+	// GetTopUpPolicy returns an account's top-up policy and the state of its top-ups. NOT_FOUND: no
+	// such account, or it never had a policy.
 	GetTopUpPolicy(ctx context.Context, in *GetTopUpPolicyRequest, opts ...grpc.CallOption) (*GetTopUpPolicyResponse, error)
 	// ListLedgers lists all ledgers in order of creation.
 	ListLedgers(ctx context.Context, in *ListLedgersRequest, opts ...grpc.CallOption) (*ListLedgersResponse, error)
-	// Watch tells the entries that follow a position, in order, each exactly once, and goes on with new ones as they take
-	// effect, until the caller ends it. Every state change has an entry: movements, holds and their expiry, accounts, caps,
-	// low balances, reversals. Any member serves it from its own journal, at the caller's own speed: one that reads slowly
-	// is told later and holds up nobody. A position is the sequence number of the last entry that the caller has seen, so
-	// a watch that ended is resumed with it on any member of the same cluster. What was told is committed: it never changes.
-	// OUT_OF_RANGE: no member can serve this position, see Failure.reason. UNAVAILABLE: this member cannot now (it is
-	// stopping, or lacks a part of the journal that is on its way to it): resume on another one. RESOURCE_EXHAUSTED: this
-	// member serves as many watches as it may: resume on another one.
+	// Watch streams the entries after a position, in order, each exactly once. It continues with new
+	// ones as they take effect, until the caller ends it. Every state change has an entry: movements,
+	// holds and their expiry, accounts, caps, low balances, reversals. Streamed entries are committed
+	// and never change.
+	//
+	// Any member serves a watch from its own journal, at the caller's pace: a slow reader lags, but
+	// does not delay others. A position is the sequence number of the last entry that the caller has
+	// seen. Use it to resume on any member of the same cluster.
+	//
+	// OUT_OF_RANGE: no member can serve this position; see Failure.reason. UNAVAILABLE: this member
+	// is stopping, or is still fetching part of the journal; resume on another one.
+	// RESOURCE_EXHAUSTED: this member has reached its limit of watches; resume on another one.
 	Watch(ctx context.Context, in *WatchRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchResponse], error)
 }
 
@@ -277,62 +294,79 @@ type MoneyService_WatchClient = grpc.ServerStreamingClient[WatchResponse]
 //
 // MoneyService changes and reads balances.
 //
-// Any member answers; changes and linearizable reads are done by the leader, other members end the call with
-// FAILED_PRECONDITION and a Failure that carries the leader. Failures of all calls: INVALID_ARGUMENT (names the field;
-// nothing of the request was proposed), FAILED_PRECONDITION (not the leader), RESOURCE_EXHAUSTED (the queue is full; see
-// Failure.retry_after), UNAVAILABLE (no leader, or leadership lost: see Failure.outcome), DEADLINE_EXCEEDED (see
-// Failure.outcome). Without a deadline of the caller's the server applies its own.
+// Any member accepts calls, but only the leader serves changes and linearizable reads. Other
+// members fail those with FAILED_PRECONDITION and a Failure that names the leader. If the caller
+// sets no deadline, the server applies its own.
+//
+// Any call can fail with INVALID_ARGUMENT (names the field; no part of the request was proposed),
+// FAILED_PRECONDITION (not the leader), RESOURCE_EXHAUSTED (the queue is full, or disk space or
+// memory is low; see Failure.retry_after and Failure.reason), UNAVAILABLE (no leader, or leadership
+// lost; see Failure.outcome) or DEADLINE_EXCEEDED (see Failure.outcome).
 type MoneyServiceServer interface {
-	// Submit applies up to 8,000 operations, at most 1 MiB, in order, each answered on its own; operations linked to one
-	// group take effect together or not at all. Acknowledged means durable on a majority. Where the call fails after it
-	// was proposed the outcome is UNKNOWN: retry the same ids.
+	// Submit applies up to 8,000 operations, at most 1 MiB, in order. Each gets its own result.
+	// Operations linked into a group take effect together or not at all. Acknowledged means durable
+	// on a majority. If the call fails after it was proposed, the outcome is UNKNOWN: retry the same
+	// ids.
 	Submit(context.Context, *SubmitRequest) (*SubmitResponse, error)
-	// SubmitStream carries many Submits on one stream. Each request has a tag and gets exactly one response with that tag,
-	// in any order. At most 1,024 requests may be unanswered. A failed request does not end the stream.
+	// SubmitStream carries many Submits on one stream. Each request has a tag and gets exactly one
+	// response with that tag, in any order. At most 1,024 requests may be unanswered. A failed
+	// request does not end the stream.
 	SubmitStream(grpc.BidiStreamingServer[SubmitStreamRequest, SubmitStreamResponse]) error
-	// GetAccounts reads up to 1,000 accounts at one index. Unknown ids are listed apart: unknown, zero and unavailable are
-	// three different answers.
+	// GetAccounts reads up to 1,000 accounts at one index. Unknown ids are listed separately:
+	// unknown, zero and unavailable are three different answers.
 	GetAccounts(context.Context, *GetAccountsRequest) (*GetAccountsResponse, error)
-	// ListAccounts lists accounts in order of id, a page at a time. Each page is consistent; pages are not with each other.
+	// ListAccounts lists accounts in order of id, a page at a time. Each page is consistent;
+	// different pages may show different states.
 	ListAccounts(context.Context, *ListAccountsRequest) (*ListAccountsResponse, error)
-	// GetStatement lists an account's entries, newest or oldest first, within sequence numbers or log times, a page at a time. Each
-	// tells the balance after it. NOT_FOUND: no such account. UNAVAILABLE: the asked member lacks entries that the answer needs,
-	// and says which; they are on their way to it, and another member may have them.
+	// GetStatement lists an account's entries in a range of sequence numbers or log times, newest or
+	// oldest first, a page at a time. Each includes the balance after it. NOT_FOUND: no such account.
+	// UNAVAILABLE: this member is still fetching entries that the answer needs, and names them.
+	// Another member may have them.
 	GetStatement(context.Context, *GetStatementRequest) (*GetStatementResponse, error)
-	// GetPastBalance tells an account's posted balance right after an entry, or at a log time. NOT_FOUND: no such account,
-	// or it was not open yet then. OUT_OF_RANGE: no such entry yet. UNAVAILABLE: as with GetStatement. It is never answered
-	// from less than all entries that tell.
+	// GetPastBalance returns an account's posted balance right after an entry, or at a log time.
+	// NOT_FOUND: no such account, or it was not open yet. OUT_OF_RANGE: no such entry yet.
+	// UNAVAILABLE: as with GetStatement. If a member lacks any entry that could affect the answer, it
+	// refuses the query.
 	GetPastBalance(context.Context, *GetPastBalanceRequest) (*GetPastBalanceResponse, error)
-	// GetOperation tells what became of an operation id: what took effect for as long as its history is kept, a refusal for the id window.
-	// An id that is not known is reported so, together with the horizon: what was issued before it may have been refused.
+	// GetOperation returns the outcome of an operation id. An operation that took effect is known for
+	// as long as its history is kept, a refusal for the id window. An unknown id is reported as such,
+	// with the horizon: an operation issued before that may have been refused.
 	GetOperation(context.Context, *GetOperationRequest) (*GetOperationResponse, error)
-	// GetHold reads a hold, open or ended. NOT_FOUND: no hold of this id is remembered; the journal tells of it for longer.
+	// GetHold reads a hold, open or ended. NOT_FOUND: no hold with this id is remembered; its entries
+	// stay in the journal for longer.
 	GetHold(context.Context, *GetHoldRequest) (*GetHoldResponse, error)
-	// ListHolds lists an account's open holds, newest first, a page at a time. Each page is consistent; pages are not with each
-	// other. NOT_FOUND: no such account.
+	// ListHolds lists an account's open holds, newest first, a page at a time. Each page is
+	// consistent; different pages may show different states. NOT_FOUND: no such account.
 	ListHolds(context.Context, *ListHoldsRequest) (*ListHoldsResponse, error)
-	// LeaseTopUps leases top-ups that are due, those that have been due longest first, each by an operation LeaseTopUp that the server
-	// makes. What is leased and not told, because the call failed, is leased again when the lease has ended. None may be due: then
-	// the answer is empty, at once. Without a majority nothing can be leased, and so nobody can be charged.
+	// LeaseTopUps leases top-ups that are due, longest due first. The server submits a LeaseTopUp
+	// operation for each. If the call fails after leasing some, they are leased again when their
+	// leases end. If none is due, it returns an empty answer at once. Without a majority nothing can
+	// be leased, so no customer can be charged.
 	LeaseTopUps(context.Context, *LeaseTopUpsRequest) (*LeaseTopUpsResponse, error)
-	// GetTopUp reads a top-up, open or ended. NOT_FOUND: no top-up of this id is remembered; the journal tells of it for longer.
+	// GetTopUp reads a top-up, open or ended. NOT_FOUND: no top-up with this id is remembered; its
+	// entries stay in the journal for longer.
 	GetTopUp(context.Context, *GetTopUpRequest) (*GetTopUpResponse, error)
-	// ListTopUps lists open top-ups, or also those that have ended and are remembered, a page at a time, in no order that means
-	// anything. Each page is consistent; pages are not with each other.
+	// ListTopUps lists open top-ups, or also those that have ended and are remembered, a page at a
+	// time, in no particular order. Each page is consistent; different pages may show different
+	// states.
 	ListTopUps(context.Context, *ListTopUpsRequest) (*ListTopUpsResponse, error)
-	// GetTopUpPolicy reads an account's policy on topping it up, and how its top-ups stand. NOT_FOUND: no such account, or it
-	// never had a policy.
+	// GetTopUpPolicy returns an account's top-up policy and the state of its top-ups. NOT_FOUND: no
+	// such account, or it never had a policy.
 	GetTopUpPolicy(context.Context, *GetTopUpPolicyRequest) (*GetTopUpPolicyResponse, error)
 	// ListLedgers lists all ledgers in order of creation.
 	ListLedgers(context.Context, *ListLedgersRequest) (*ListLedgersResponse, error)
-	// Watch tells the entries that follow a position, in order, each exactly once, and goes on with new ones as they take
-	// effect, until the caller ends it. Every state change has an entry: movements, holds and their expiry, accounts, caps,
-	// low balances, reversals. Any member serves it from its own journal, at the caller's own speed: one that reads slowly
-	// is told later and holds up nobody. A position is the sequence number of the last entry that the caller has seen, so
-	// a watch that ended is resumed with it on any member of the same cluster. What was told is committed: it never changes.
-	// OUT_OF_RANGE: no member can serve this position, see Failure.reason. UNAVAILABLE: this member cannot now (it is
-	// stopping, or lacks a part of the journal that is on its way to it): resume on another one. RESOURCE_EXHAUSTED: this
-	// member serves as many watches as it may: resume on another one.
+	// Watch streams the entries after a position, in order, each exactly once. It continues with new
+	// ones as they take effect, until the caller ends it. Every state change has an entry: movements,
+	// holds and their expiry, accounts, caps, low balances, reversals. Streamed entries are committed
+	// and never change.
+	//
+	// Any member serves a watch from its own journal, at the caller's pace: a slow reader lags, but
+	// does not delay others. A position is the sequence number of the last entry that the caller has
+	// seen. Use it to resume on any member of the same cluster.
+	//
+	// OUT_OF_RANGE: no member can serve this position; see Failure.reason. UNAVAILABLE: this member
+	// is stopping, or is still fetching part of the journal; resume on another one.
+	// RESOURCE_EXHAUSTED: this member has reached its limit of watches; resume on another one.
 	Watch(*WatchRequest, grpc.ServerStreamingServer[WatchResponse]) error
 	mustEmbedUnimplementedMoneyServiceServer()
 }

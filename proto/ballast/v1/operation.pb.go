@@ -21,7 +21,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// TopUpOutcome is what became of a charge.
+// TopUpOutcome is the outcome of a charge.
 type TopUpOutcome int32
 
 const (
@@ -29,9 +29,11 @@ const (
 	TopUpOutcome_TOP_UP_OUTCOME_UNSPECIFIED TopUpOutcome = 0
 	// It was charged: the account is credited in the same step.
 	TopUpOutcome_TOP_UP_OUTCOME_SUCCEEDED TopUpOutcome = 1
-	// Nothing was charged, and under this id nothing will be: the next top-up is made after the back-off, under another id.
+	// Nothing was charged, and under this id nothing will be: the next top-up is made after the
+	// back-off, under another id.
 	TopUpOutcome_TOP_UP_OUTCOME_DECLINED TopUpOutcome = 2
-	// Nobody knows: it stays open, and is leased again under the same id when the lease has ended.
+	// The outcome is unknown. The top-up stays open, and is leased again under the same id when the
+	// lease has ended.
 	TopUpOutcome_TOP_UP_OUTCOME_UNKNOWN TopUpOutcome = 3
 )
 
@@ -78,8 +80,8 @@ func (TopUpOutcome) EnumDescriptor() ([]byte, []int) {
 	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{0}
 }
 
-// ResultCode says what became of an operation. Numbers are append-only; docs/results.md has the meaning of each, who
-// must act, and whether a retry is of any use.
+// ResultCode is the outcome of an operation. Numbers are append-only. docs/results.md explains each
+// code, what to do, and whether a retry can help.
 type ResultCode int32
 
 const (
@@ -91,9 +93,11 @@ const (
 	ResultCode_RESULT_CODE_INVALID ResultCode = 2
 	// The id was used for another operation.
 	ResultCode_RESULT_CODE_CONFLICT ResultCode = 3
-	// A higher attempt of this id is known; this one can never take effect.
+	// A higher attempt with this id is known; this one can never take effect.
 	ResultCode_RESULT_CODE_SUPERSEDED ResultCode = 4
-	// Issued before the store's horizon: what became of earlier copies is no longer known, this one does nothing.
+	// Issued so long ago that refusals from that time are forgotten. The id never took effect, but an
+	// earlier copy may have been refused. This copy does nothing. (Before cluster version 2, an
+	// earlier copy may also have taken effect.)
 	ResultCode_RESULT_CODE_TOO_OLD ResultCode = 5
 	// Issued more than a minute ahead of log time.
 	ResultCode_RESULT_CODE_TOO_EARLY ResultCode = 6
@@ -103,9 +107,9 @@ const (
 	ResultCode_RESULT_CODE_UNKNOWN_LEDGER ResultCode = 8
 	// The account does not exist.
 	ResultCode_RESULT_CODE_UNKNOWN_ACCOUNT ResultCode = 9
-	// A ledger of this name exists.
+	// A ledger with this name exists.
 	ResultCode_RESULT_CODE_LEDGER_EXISTS ResultCode = 10
-	// An account of this id exists.
+	// An account with this id exists.
 	ResultCode_RESULT_CODE_ACCOUNT_EXISTS ResultCode = 11
 	// The two accounts belong to different ledgers.
 	ResultCode_RESULT_CODE_LEDGER_MISMATCH ResultCode = 12
@@ -121,11 +125,11 @@ const (
 	ResultCode_RESULT_CODE_OVERFLOW ResultCode = 17
 	// The account cannot be closed: posted or held is not zero.
 	ResultCode_RESULT_CODE_NOT_EMPTY ResultCode = 18
-	// A built-in bound of the store (number of ledgers, accounts or holds) is reached.
+	// A built-in limit of the store (number of ledgers, accounts, holds or reversals) is reached.
 	ResultCode_RESULT_CODE_LIMIT_REACHED ResultCode = 19
-	// No hold of this id is remembered.
+	// No hold with this id is remembered.
 	ResultCode_RESULT_CODE_UNKNOWN_HOLD ResultCode = 20
-	// A hold of this id is remembered.
+	// A hold with this id is remembered.
 	ResultCode_RESULT_CODE_HOLD_EXISTS ResultCode = 21
 	// The hold was captured; what was left is available again.
 	ResultCode_RESULT_CODE_HOLD_CAPTURED ResultCode = 22
@@ -133,11 +137,11 @@ const (
 	ResultCode_RESULT_CODE_HOLD_VOIDED ResultCode = 23
 	// The hold has expired.
 	ResultCode_RESULT_CODE_HOLD_EXPIRED ResultCode = 24
-	// More is asked than the hold still holds.
+	// The amount exceeds what is still held.
 	ResultCode_RESULT_CODE_EXCEEDS_HOLD ResultCode = 25
 	// The account to credit is the one that is debited.
 	ResultCode_RESULT_CODE_SAME_ACCOUNT ResultCode = 26
-	// The account's version is not the one of the condition.
+	// The account's version differs from `if_version`.
 	ResultCode_RESULT_CODE_VERSION_MISMATCH ResultCode = 27
 	// A velocity cap of the debited account leaves less than the amount.
 	ResultCode_RESULT_CODE_VELOCITY_EXCEEDED ResultCode = 28
@@ -147,9 +151,9 @@ const (
 	ResultCode_RESULT_CODE_NOT_REVERSIBLE ResultCode = 30
 	// The entry was reversed before.
 	ResultCode_RESULT_CODE_ALREADY_REVERSED ResultCode = 31
-	// More is asked than the entry moved.
+	// The amount exceeds what the entry moved.
 	ResultCode_RESULT_CODE_EXCEEDS_ENTRY ResultCode = 32
-	// No top-up of this id is remembered.
+	// No top-up with this id is remembered.
 	ResultCode_RESULT_CODE_UNKNOWN_TOP_UP ResultCode = 33
 	// The top-up is settled, or was cancelled.
 	ResultCode_RESULT_CODE_TOP_UP_ENDED ResultCode = 34
@@ -159,8 +163,8 @@ const (
 	ResultCode_RESULT_CODE_TOP_UP_OPEN ResultCode = 36
 	// The entry to reverse has expired.
 	ResultCode_RESULT_CODE_ENTRY_EXPIRED ResultCode = 37
-	// `available` would pass the bound of a BoundedChange. Result.available is how much the bound
-	// allows to move; below 0 if it is passed already.
+	// `available` would pass the bound of a BoundedChange. Result.available is how much could move
+	// within the bound; it is negative if the bound is already passed.
 	ResultCode_RESULT_CODE_BOUND_EXCEEDED ResultCode = 38
 )
 
@@ -277,42 +281,54 @@ func (ResultCode) EnumDescriptor() ([]byte, []int) {
 	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{1}
 }
 
-// Operation is one requested change of the store. It takes effect at most once, whoever retries it and however often.
+// Operation is one requested change to the store. It takes effect at most once, no matter who
+// retries it or how often.
 //
-// Identity: `id` names the change, `attempt` the try. The same id and attempt always get the same final answer, a
-// refusal too. To try a refused operation again on purpose, set `retry_refused`, or raise `attempt`: lower attempts are then dead.
-// Everything else in the message but `issued_at` is content: the same id with other content is refused as CONFLICT.
+// `id` names the change and `attempt` the try. The same id and attempt always get the same final
+// answer, even if it is a refusal. To try a refused operation again on purpose, set `retry_refused`
+// or raise `attempt`. Lower attempts can then never take effect. All other fields except
+// `issued_at` are content: the same id with different content is refused as CONFLICT.
 //
-// An id takes effect once for as long as the history is kept that has it. (Before cluster version 2: for the id window, and
-// `issued_at` is part of the content.)
+// An id takes effect once for as long as its history is kept. A refusal is kept for the id window.
+// (Before cluster version 2, all ids are forgotten after the id window, or earlier if the id budget
+// is used up, and `issued_at` is part of the content.)
 type Operation struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Idempotency key: 1 to 255 bytes (before cluster version 2: 64), UTF-8 without control characters. Unique over all kinds of
-	// operations in the store. A UUID is the same in any letter case.
+	// Idempotency key: 1 to 255 bytes (before cluster version 2: 64), UTF-8 without control
+	// characters. Unique over all kinds of operations in the store. A UUID is the same in any letter
+	// case.
 	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	// Counts from 1. 0 is read as 1.
 	Attempt uint32 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	// When this call was made, Unix nanoseconds; 0: when a member receives it. Copies of a call that a program sends by itself should have
-	// the same: one that comes so late that its refusal is forgotten is then refused as TOO_OLD. Nobody has to keep it for a retry. One
-	// issued more than a minute ahead of log time is refused as TOO_EARLY; a request with one issued more than an hour ahead ends with
-	// INVALID_ARGUMENT. (Before cluster version 2 it is part of the content: keep it with the id through every retry.)
+	// When this call was made, Unix nanoseconds; 0: when a member receives it. Automatic retries of a
+	// call should carry the same value, so that a copy that arrives after its refusal is forgotten is
+	// refused as TOO_OLD. A caller does not have to store it for a retry. If it is more than a minute
+	// ahead of log time, the operation is refused as TOO_EARLY. If it is more than an hour ahead, the
+	// whole request fails with INVALID_ARGUMENT. (Before cluster version 2 it is part of the content:
+	// keep it with the id through every retry.)
 	IssuedAt int64 `protobuf:"varint,3,opt,name=issued_at,json=issuedAt,proto3" json:"issued_at,omitempty"`
-	// When the business event happened, Unix nanoseconds, the caller's own meaning. 0: not given.
+	// When the business event happened, Unix nanoseconds. The caller defines its meaning. 0: not
+	// given.
 	EventTime int64 `protobuf:"varint,4,opt,name=event_time,json=eventTime,proto3" json:"event_time,omitempty"`
 	// The caller's own classification of the entry; Ballast stores it and never reads it.
 	Code uint32 `protobuf:"varint,5,opt,name=code,proto3" json:"code,omitempty"`
-	// The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control characters.
+	// The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without
+	// control characters.
 	Reference string `protobuf:"bytes,6,opt,name=reference,proto3" json:"reference,omitempty"`
-	// This operation and the next one of the request belong to one atomic group: all take effect or none does. The last
-	// member of a group leaves it false. A group has at most 1,000 members and lies within one request.
+	// This operation and the next one of the request belong to one atomic group: all take effect or
+	// none does. The last member of a group leaves it false. A group has at most 1,000 members and
+	// lies within one request.
 	Linked bool `protobuf:"varint,7,opt,name=linked,proto3" json:"linked,omitempty"`
-	// Only if the account's version is still this; 0: whatever it is. The account is the debited one of a debit, a transfer or
-	// an up-to transfer, the credited one of a credit, a hold's, of a reversal the one that is debited by it unless that is the
-	// ledger's own, else the one that the operation names. Changes by earlier members of the same group count. Operations that
-	// create a ledger or an account cannot have it.
+	// Apply the operation only if the account still has this version; 0: any version. A debit,
+	// transfer or up-to transfer checks the debited account, a credit the credited one, and an
+	// operation on a hold the hold's account. A reversal checks the account that it debits, or the
+	// other one if that is a system account. Other operations check the account that they name.
+	// Changes by earlier members of the same group count. Not allowed when creating a ledger or an
+	// account.
 	IfVersion uint64 `protobuf:"varint,8,opt,name=if_version,json=ifVersion,proto3" json:"if_version,omitempty"`
-	// If the stored answer is a refusal, the next attempt is made. Each request with it is another attempt: a program that repeats
-	// requests by itself names the `attempt` instead, as the client library does.
+	// If the stored answer is a refusal, make the next attempt. Each request with this flag is
+	// another attempt, so a program that retries automatically should set `attempt` instead, as the
+	// client library does.
 	RetryRefused bool `protobuf:"varint,9,opt,name=retry_refused,json=retryRefused,proto3" json:"retry_refused,omitempty"`
 	// What to do. Required.
 	//
@@ -643,7 +659,7 @@ type Operation_Transfer struct {
 }
 
 type Operation_CreateLedger struct {
-	// Makes a ledger.
+	// Creates a ledger.
 	CreateLedger *CreateLedger `protobuf:"bytes,20,opt,name=create_ledger,json=createLedger,proto3,oneof"`
 }
 
@@ -668,7 +684,7 @@ type Operation_CloseAccount struct {
 }
 
 type Operation_SetVelocity struct {
-	// Sets the caps on how much an account may be debited in a time.
+	// Sets the caps on how much an account may be debited within a time window.
 	SetVelocity *SetVelocity `protobuf:"bytes,25,opt,name=set_velocity,json=setVelocity,proto3,oneof"`
 }
 
@@ -678,12 +694,12 @@ type Operation_TransferUpTo struct {
 }
 
 type Operation_Reverse struct {
-	// Takes an entry back.
+	// Reverses an entry.
 	Reverse *Reverse `protobuf:"bytes,27,opt,name=reverse,proto3,oneof"`
 }
 
 type Operation_SetLowBalance struct {
-	// Sets the threshold below which an account's balance is told to be low.
+	// Sets the threshold below which an account's balance is reported as low.
 	SetLowBalance *SetLowBalance `protobuf:"bytes,28,opt,name=set_low_balance,json=setLowBalance,proto3,oneof"`
 }
 
@@ -698,12 +714,12 @@ type Operation_Hold struct {
 }
 
 type Operation_CaptureHold struct {
-	// Takes what is held, or a part of it.
+	// Captures all or part of a hold.
 	CaptureHold *CaptureHold `protobuf:"bytes,31,opt,name=capture_hold,json=captureHold,proto3,oneof"`
 }
 
 type Operation_VoidHold struct {
-	// Gives back what is held.
+	// Releases a hold.
 	VoidHold *VoidHold `protobuf:"bytes,32,opt,name=void_hold,json=voidHold,proto3,oneof"`
 }
 
@@ -713,17 +729,17 @@ type Operation_ExtendHold struct {
 }
 
 type Operation_SetTopUpPolicy struct {
-	// Sets an account's policy on topping it up, or takes it away.
+	// Sets or removes an account's top-up policy.
 	SetTopUpPolicy *SetTopUpPolicy `protobuf:"bytes,40,opt,name=set_top_up_policy,json=setTopUpPolicy,proto3,oneof"`
 }
 
 type Operation_LeaseTopUp struct {
-	// Leases a top-up: whoever has the lease may charge for it.
+	// Leases a top-up. The worker that has the lease may charge for it.
 	LeaseTopUp *LeaseTopUp `protobuf:"bytes,41,opt,name=lease_top_up,json=leaseTopUp,proto3,oneof"`
 }
 
 type Operation_SettleTopUp struct {
-	// Says what became of a charge.
+	// Reports the outcome of a charge.
 	SettleTopUp *SettleTopUp `protobuf:"bytes,42,opt,name=settle_top_up,json=settleTopUp,proto3,oneof"`
 }
 
@@ -770,7 +786,8 @@ func (*Operation_SettleTopUp) isOperation_Kind() {}
 // Credit raises the posted balance of an account.
 type Credit struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The account to raise: 1 to 64 bytes of printable text, not starting with '@' (reserved for system accounts).
+	// The account to raise: 1 to 64 bytes of printable text, not starting with '@' (reserved for
+	// system accounts).
 	Account string `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
 	// Minor units of the account's ledger, 1 to 2^63-1.
 	Amount        int64 `protobuf:"varint,2,opt,name=amount,proto3" json:"amount,omitempty"`
@@ -822,7 +839,8 @@ func (x *Credit) GetAmount() int64 {
 	return 0
 }
 
-// Debit lowers the posted balance of an account; refused where `available` is less than the amount.
+// Debit lowers the posted balance of an account. It is refused if `available` is less than the
+// amount.
 type Debit struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The account to lower.
@@ -941,13 +959,13 @@ func (x *Transfer) GetAmount() int64 {
 	return 0
 }
 
-// CreateLedger makes a named set of accounts in one asset at one scale, with its two system accounts `@NAME/credits`
-// and `@NAME/debits`, so that the books of the ledger always sum to zero.
+// CreateLedger makes a named set of accounts in one asset at one scale, with its two system
+// accounts `@NAME/credits` and `@NAME/debits`, so that the books of the ledger always sum to zero.
 type CreateLedger struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// 1 to 32 bytes: lower-case letters, digits, '-', '_', '.'; unique in the store.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// What is counted, for people: 1 to 16 bytes of printable ASCII such as "USD".
+	// What is counted, for display: 1 to 16 bytes of printable ASCII such as "USD".
 	Asset string `protobuf:"bytes,2,opt,name=asset,proto3" json:"asset,omitempty"`
 	// Decimal places of a minor unit, 0 to 18: at scale 6 one unit is a millionth.
 	Scale         uint32 `protobuf:"varint,3,opt,name=scale,proto3" json:"scale,omitempty"`
@@ -1013,7 +1031,8 @@ type CreateAccount struct {
 	Account string `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
 	// The ledger's name.
 	Ledger string `protobuf:"bytes,2,opt,name=ledger,proto3" json:"ledger,omitempty"`
-	// The lowest balance that a debit may leave, in minor units, at most 0: -100 allows 100 units below zero.
+	// The lowest balance that a debit may leave, in minor units, at most 0: -100 allows 100 units
+	// below zero.
 	Floor int64 `protobuf:"varint,3,opt,name=floor,proto3" json:"floor,omitempty"`
 	// The highest balance that a credit may leave, in minor units, at least 0. Absent: no ceiling.
 	Ceiling       *int64 `protobuf:"varint,4,opt,name=ceiling,proto3,oneof" json:"ceiling,omitempty"`
@@ -1084,11 +1103,11 @@ type SetLimits struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The account to change.
 	Account string `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
-	// The new floor, at most 0. Refused as INSUFFICIENT_FUNDS where the balance less what is held lies below it.
+	// The new floor, at most 0. Refused as INSUFFICIENT_FUNDS if the balance minus holds is below it.
 	Floor *int64 `protobuf:"varint,2,opt,name=floor,proto3,oneof" json:"floor,omitempty"`
-	// The new ceiling, at least 0. Refused as CEILING_EXCEEDED where the balance lies above it.
+	// The new ceiling, at least 0. Refused as CEILING_EXCEEDED if the balance is above it.
 	Ceiling *int64 `protobuf:"varint,3,opt,name=ceiling,proto3,oneof" json:"ceiling,omitempty"`
-	// Removes the ceiling. Must not come together with `ceiling`.
+	// Removes the ceiling. Cannot be combined with `ceiling`.
 	NoCeiling     bool `protobuf:"varint,4,opt,name=no_ceiling,json=noCeiling,proto3" json:"no_ceiling,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1152,7 +1171,8 @@ func (x *SetLimits) GetNoCeiling() bool {
 	return false
 }
 
-// SetFrozen freezes or thaws an account. A frozen account accepts no debits; with `credits_too` nothing at all.
+// SetFrozen freezes or thaws an account. A frozen account accepts no debits; with `credits_too`
+// nothing at all.
 type SetFrozen struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The account to change.
@@ -1216,7 +1236,7 @@ func (x *SetFrozen) GetCreditsToo() bool {
 	return false
 }
 
-// CloseAccount closes an account for ever; refused as NOT_EMPTY unless posted and held are zero.
+// CloseAccount closes an account forever; refused as NOT_EMPTY unless posted and held are zero.
 type CloseAccount struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The account to close.
@@ -1262,8 +1282,8 @@ func (x *CloseAccount) GetAccount() string {
 	return ""
 }
 
-// SetVelocity replaces all velocity caps of an account. A cap that keeps its window goes on counting, a new one counts from
-// when it takes effect.
+// SetVelocity replaces all velocity caps of an account. A cap with an unchanged window keeps its
+// count. A new cap starts counting when it takes effect.
 type SetVelocity struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The account to change.
@@ -1318,9 +1338,10 @@ func (x *SetVelocity) GetCaps() []*VelocityCap {
 	return nil
 }
 
-// VelocityCap bounds the sum of an account's debits in any stretch of log time of the window's length. It is kept in 16ths of the
-// window and errs on the safe side: what was debited counts for the window and up to a 16th of it longer. A hold counts from when it
-// is made, its captures do not count again; what a hold gives back stops counting. Reversals do not make room.
+// VelocityCap limits the sum of an account's debits in a sliding window of log time. It counts in
+// 16ths of the window and errs on the safe side: a debit counts for the window and up to a 16th
+// longer. A hold counts from its creation, and its captures do not count again. An amount that a
+// hold releases stops counting. Reversals do not lower the count.
 type VelocityCap struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Nanoseconds, 1 second to 400 days.
@@ -1375,15 +1396,16 @@ func (x *VelocityCap) GetLimit() int64 {
 	return 0
 }
 
-// SetLowBalance sets the threshold of `available` below which an account is low. An entry tells it in the same step as
-// whatever lowers it there (a debit, a hold, a changed floor, ...), after the entries of that operation or group, and is
-// not told again before `available` was at or above the threshold once more. Setting a threshold counts as being above
-// it: where the account is below it at that time, that is told at once.
+// SetLowBalance sets the threshold of `available` below which an account is low. When a change (a
+// debit, a hold, a new floor, ...) takes the account below it, a low-balance entry is written in
+// the same step, after the entries of that operation or group. No further one is written until
+// `available` has been at or above the threshold again. If the account is already below the
+// threshold when it is set, the entry is written at once.
 type SetLowBalance struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The account to change.
 	Account string `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
-	// Minor units of the account's ledger, 1 to 2^63-1; 0: none any more.
+	// Minor units of the account's ledger, 1 to 2^63-1; 0 removes the threshold.
 	Threshold     int64 `protobuf:"varint,2,opt,name=threshold,proto3" json:"threshold,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1433,8 +1455,9 @@ func (x *SetLowBalance) GetThreshold() int64 {
 	return 0
 }
 
-// TransferUpTo moves as much as is available and there is room for (floor, ceiling, velocity caps), up to an amount, for usage
-// that is metered after the fact. Result.amount tells how much. Refused, for the reason of the smallest, where that is nothing.
+// TransferUpTo moves as much of an amount as the available balance and the limits (floor, ceiling,
+// velocity caps) allow. It is for usage that is metered after the fact. Result.amount reports how
+// much moved. If nothing can move, it is refused with the code of the tightest limit.
 type TransferUpTo struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The account to lower.
@@ -1498,10 +1521,10 @@ func (x *TransferUpTo) GetAmount() int64 {
 	return 0
 }
 
-// BoundedChange is a credit or a debit that brings `available` no further than to a bound: a quota
-// that is refilled up to 100, or a debit that must leave 5. Otherwise it is refused as
-// BOUND_EXCEEDED. The account's own limits count too. Result.amount says how much moved, and the
-// entry is that of a plain credit or debit.
+// BoundedChange is a credit or a debit that must not take `available` past a bound: a quota that is
+// refilled up to 100, or a debit that must leave 5. If it would, it is refused as BOUND_EXCEEDED.
+// The account's own limits apply too. Result.amount reports how much moved. The entry is that of a
+// plain credit or debit.
 type BoundedChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The account to change.
@@ -1510,7 +1533,8 @@ type BoundedChange struct {
 	Amount int64 `protobuf:"varint,2,opt,name=amount,proto3" json:"amount,omitempty"`
 	// Minor units, at least 0: the most that is available after a credit, the least after a debit.
 	Bound int64 `protobuf:"varint,3,opt,name=bound,proto3" json:"bound,omitempty"`
-	// If the whole amount cannot move, move as much as can. It is refused only if that is nothing.
+	// If the whole amount cannot move, move as much as possible. The change is then refused only if
+	// nothing can move.
 	Partial       bool `protobuf:"varint,4,opt,name=partial,proto3" json:"partial,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1574,14 +1598,15 @@ func (x *BoundedChange) GetPartial() bool {
 	return false
 }
 
-// Reverse moves back what an entry moved, once. It is a movement like others: floor, ceiling, caps, frozen and closed count.
-// Entries of credits, debits, transfers, up-to transfers and captures can be reversed; not reversals. The entry must be
-// acknowledged: an operation cannot reverse another one of its request.
+// Reverse moves back what an entry moved, at most once. As with any movement, floor, ceiling and
+// caps apply, as do the rules for frozen and closed accounts. Credits, debits, transfers, up-to
+// transfers and captures can be reversed; reversals cannot. The entry must already be acknowledged,
+// so an operation cannot reverse another one in the same request.
 type Reverse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Sequence number of the entry, from 1.
 	Sequence uint64 `protobuf:"varint,1,opt,name=sequence,proto3" json:"sequence,omitempty"`
-	// Minor units, at most what the entry moved; 0: all of it. The rest stays where it is for good.
+	// Minor units, at most what the entry moved; 0: all of it. The rest cannot be reversed later.
 	Amount        int64 `protobuf:"varint,2,opt,name=amount,proto3" json:"amount,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1631,18 +1656,21 @@ func (x *Reverse) GetAmount() int64 {
 	return 0
 }
 
-// Hold sets an amount of an account aside: `available` counts it, `posted` does not. Its id is the operation's id. It has
-// exactly one end: it is captured, voided, or it expires by log time, with nobody asking for it. It is refused as a debit of
-// the amount would be. An ended hold is remembered as long as ids of operations are; an open one until its end.
+// Hold sets aside an amount in an account: it lowers `available`, but not `posted`. Its id is the
+// operation's id. It ends exactly once: it is captured, is voided, or expires automatically by log
+// time. It is refused if a debit of the amount would be. An open hold is always remembered. An
+// ended one is remembered for as long as operation ids stay in memory: the id window, or less if
+// the id budget is used up.
 type Hold struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The account whose money is held.
 	Account string `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
 	// Minor units of the account's ledger, 1 to 2^63-1.
 	Amount int64 `protobuf:"varint,2,opt,name=amount,proto3" json:"amount,omitempty"`
-	// Nanoseconds of log time until it expires, from when it takes effect: 1 to 400 days.
+	// Nanoseconds of log time from when it takes effect until it expires, 1 nanosecond to 400 days.
 	Timeout int64 `protobuf:"varint,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
-	// It may be captured in several parts. Otherwise the first capture ends it, and what remains is available again.
+	// It may be captured in several parts. Otherwise the first capture ends it, and what remains is
+	// available again.
 	InParts       bool `protobuf:"varint,4,opt,name=in_parts,json=inParts,proto3" json:"in_parts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1706,16 +1734,19 @@ func (x *Hold) GetInParts() bool {
 	return false
 }
 
-// CaptureHold debits the account of a hold by what it holds, or a part of it. A frozen account's holds cannot be captured.
+// CaptureHold debits all or part of the held amount from the hold's account. A frozen account's
+// holds cannot be captured.
 type CaptureHold struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The hold: the id of the operation that made it.
 	Hold string `protobuf:"bytes,1,opt,name=hold,proto3" json:"hold,omitempty"`
 	// Minor units, 1 to what remains; 0: all that remains.
 	Amount int64 `protobuf:"varint,2,opt,name=amount,proto3" json:"amount,omitempty"`
-	// The account of the same ledger to credit. Empty: the ledger's system account of debits, as with a debit.
+	// The account of the same ledger to credit. Empty: the ledger's system account of debits, as with
+	// a debit.
 	CreditAccount string `protobuf:"bytes,3,opt,name=credit_account,json=creditAccount,proto3" json:"credit_account,omitempty"`
-	// Of a hold in parts: this part is the last one, what remains is available again. Other holds end with any capture.
+	// For a hold with `in_parts`: this is the last capture, and the rest is released. Other holds end
+	// with any capture.
 	Last          bool `protobuf:"varint,4,opt,name=last,proto3" json:"last,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1779,7 +1810,7 @@ func (x *CaptureHold) GetLast() bool {
 	return false
 }
 
-// VoidHold ends a hold with nothing captured any more. It works on a frozen account too.
+// VoidHold ends a hold and releases what it still holds. It works on a frozen account too.
 type VoidHold struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The hold.
@@ -1825,13 +1856,13 @@ func (x *VoidHold) GetHold() string {
 	return ""
 }
 
-// ExtendHold lets a hold expire later: `timeout` from when this takes effect, or as before where that is later. It works on
-// a frozen account too.
+// ExtendHold makes a hold expire `timeout` after this operation takes effect, unless it already
+// expires later. It works on a frozen account too.
 type ExtendHold struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The hold.
 	Hold string `protobuf:"bytes,1,opt,name=hold,proto3" json:"hold,omitempty"`
-	// Nanoseconds of log time, 1 to 400 days.
+	// Nanoseconds of log time, 1 nanosecond to 400 days.
 	Timeout       int64 `protobuf:"varint,2,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1881,44 +1912,51 @@ func (x *ExtendHold) GetTimeout() int64 {
 	return 0
 }
 
-// SetTopUpPolicy gives an account a policy on topping it up, in the place of the one that it has.
+// SetTopUpPolicy sets or replaces an account's top-up policy.
 //
-// A top-up is made when less than `threshold` is available after any change of the account, whatever its kind, in the same step
-// as that change; also when the policy is set on an account that is already below. An account has one open top-up at most: none is
-// made before it is settled. None is made while the account is frozen, while a back-off or a cap stands in the way (then it is
-// looked at again when that is over), or where its amount would not fit below the account's ceiling. Setting a policy
-// ends a back-off. A top-up that nobody has leased yet is cancelled where the policy is taken away or the account is frozen; one that
-// is leased stays open. An account with an open top-up cannot be closed.
+// If less than `threshold` is available after any change to the account, a top-up is created in the
+// same step. This includes setting the policy on an account that is already below the threshold. An
+// account has at most one open top-up, which must end before the next is created. None is created
+// if the account is frozen, if the amount would not fit below its ceiling, or while a back-off or a
+// cap prevents it. The account is checked again when the back-off or cap allows. Setting a policy
+// ends a back-off.
+//
+// If the policy is removed or the account is frozen, a top-up that was never leased is cancelled.
+// One that was leased stays open. An account with an open top-up cannot be closed.
 type SetTopUpPolicy struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The account to top up.
 	Account string `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
-	// Takes the policy away. Together with no other field but `account`.
+	// Removes the policy. No other field except `account` may be set.
 	Off bool `protobuf:"varint,2,opt,name=off,proto3" json:"off,omitempty"`
 	// Minor units, at least 1: a top-up is made when less than this is available.
 	Threshold int64 `protobuf:"varint,3,opt,name=threshold,proto3" json:"threshold,omitempty"`
-	// Minor units to charge each time. Either this or target.
+	// Minor units to charge each time. Set either this or `target`.
 	Amount int64 `protobuf:"varint,4,opt,name=amount,proto3" json:"amount,omitempty"`
-	// Minor units, at least the threshold: charge as much as brings what is available to this, as it is when the top-up is made.
+	// Minor units, at least the threshold: charge enough to raise `available` to this. The amount is
+	// computed when the top-up is created.
 	Target int64 `protobuf:"varint,5,opt,name=target,proto3" json:"target,omitempty"`
-	// The account of the same ledger that a top-up debits when it succeeds. Empty: the ledger's system account of credits. It is a
-	// debit like others: the source's floor and caps count.
+	// The account of the same ledger that a top-up debits when it succeeds. Empty: the ledger's
+	// system account of credits. As with any debit, the source's floor and caps apply.
 	SourceAccount string `protobuf:"bytes,6,opt,name=source_account,json=sourceAccount,proto3" json:"source_account,omitempty"`
-	// At most so many top-ups are made in any stretch of time, declined ones included. Absent: any number.
+	// Limits the number of top-ups in a sliding window, including declined ones. Absent: no limit.
 	CountCap *TopUpCount `protobuf:"bytes,7,opt,name=count_cap,json=countCap,proto3" json:"count_cap,omitempty"`
-	// At most so much is charged, or may have been, in any stretch of time. The limit is at least the amount. Absent: any sum.
+	// Limits the sum that was charged, or may have been, in a sliding window. The limit must be at
+	// least the amount. Absent: no limit.
 	SumCap *VelocityCap `protobuf:"bytes,8,opt,name=sum_cap,json=sumCap,proto3" json:"sum_cap,omitempty"`
-	// Nanoseconds, 1 second to 400 days: for how long none is made after one was declined.
+	// Nanoseconds, 1 second to 400 days: how long to wait after a decline before the next top-up.
 	BackOff int64 `protobuf:"varint,9,opt,name=back_off,json=backOff,proto3" json:"back_off,omitempty"`
-	// Nanoseconds, 1 minute to 400 days: for how long from its first use the processor is sure to know an idempotency key again. Past
-	// it a top-up is never charged, only looked up. Take some minutes less than what the processor promises.
+	// Nanoseconds, 1 minute to 400 days: how long the processor is sure to recognise an idempotency
+	// key after its first use. After that a top-up is never charged, only looked up. Set it a few
+	// minutes below what the processor promises.
 	KeyLifetime int64 `protobuf:"varint,10,opt,name=key_lifetime,json=keyLifetime,proto3" json:"key_lifetime,omitempty"`
-	// What the processor knows the customer's card by, up to 64 bytes of UTF-8 without control characters. Not a card number:
-	// everyone who may read can read it.
+	// The processor's reference for the customer's card, up to 64 bytes of UTF-8 without control
+	// characters. Never use a card number: every caller with read access can see it.
 	PaymentReference string `protobuf:"bytes,11,opt,name=payment_reference,json=paymentReference,proto3" json:"payment_reference,omitempty"`
-	// Minor units: what is charged is a multiple of this, rounded up, or down if the ceiling or sum_cap is in the way. The amount must be a
-	// multiple of it; the target and the limit of sum_cap must be at least this. 0: the currency's usual unit, such as a cent; what is no
-	// currency is not rounded then. Other values need cluster version 2.
+	// Minor units: the charge is rounded up to a multiple of this, or down if it would exceed the
+	// ceiling or sum_cap. The amount must be a multiple of it; the target and the limit of sum_cap
+	// must be at least this. 0: the currency's usual unit, such as a cent, or no rounding if the
+	// asset is not a currency. Other values need cluster version 2.
 	RoundTo       int64 `protobuf:"varint,12,opt,name=round_to,json=roundTo,proto3" json:"round_to,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2038,7 +2076,8 @@ func (x *SetTopUpPolicy) GetRoundTo() int64 {
 	return 0
 }
 
-// TopUpCount bounds how many top-ups are made in any stretch of log time of the window's length, counted as VelocityCap does.
+// TopUpCount limits the number of top-ups in a sliding window of log time. It counts in the same
+// way as VelocityCap.
 type TopUpCount struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Nanoseconds, 1 second to 400 days.
@@ -2093,8 +2132,9 @@ func (x *TopUpCount) GetLimit() int64 {
 	return 0
 }
 
-// LeaseTopUp leases an open top-up that is not leased, so that one worker at a time charges for it. Most callers use
-// MoneyService.LeaseTopUps, which finds those that are due. The operation's reference names who leases.
+// LeaseTopUp leases an open top-up that is not leased, so that one worker at a time charges for it.
+// Most callers use MoneyService.LeaseTopUps, which finds those that are due. The operation's
+// reference names the worker.
 type LeaseTopUp struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The top-up's id.
@@ -2149,17 +2189,18 @@ func (x *LeaseTopUp) GetTimeout() int64 {
 	return 0
 }
 
-// SettleTopUp says what became of the charge for a top-up. Succeeded and declined settle it, once. The operation's reference is
-// for the processor's own id of the charge.
+// SettleTopUp reports the outcome of the charge for a top-up. SUCCEEDED and DECLINED settle it,
+// once. Use the operation's reference for the processor's id of the charge.
 type SettleTopUp struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The top-up's id.
 	TopUp string `protobuf:"bytes,1,opt,name=top_up,json=topUp,proto3" json:"top_up,omitempty"`
-	// What became of it.
+	// The outcome of the charge.
 	Outcome TopUpOutcome `protobuf:"varint,2,opt,name=outcome,proto3,enum=ballast.v1.TopUpOutcome" json:"outcome,omitempty"`
-	// The number of the lease under which that came to be known; refused as TOP_UP_LEASED where there is a newer one. 0: whatever the
-	// lease is, for a person who knows from the processor itself. To decline is refused then as TOP_UP_LEASED while a lease runs, whose
-	// worker may be charging.
+	// Number of the lease under which the worker learned the outcome. Refused as TOP_UP_LEASED if
+	// there is a newer lease. 0: any lease, for a person who has checked with the processor. With 0,
+	// a decline is refused as TOP_UP_LEASED while a lease is active, because its worker may be
+	// charging.
 	Lease         uint32 `protobuf:"varint,3,opt,name=lease,proto3" json:"lease,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2219,39 +2260,50 @@ func (x *SettleTopUp) GetLease() uint32 {
 // Result is the final answer to one attempt of one operation.
 type Result struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What became of it.
+	// The outcome.
 	Code ResultCode `protobuf:"varint,1,opt,name=code,proto3,enum=ballast.v1.ResultCode" json:"code,omitempty"`
-	// True where this is the first answer given again: the operation had been answered before this request.
+	// True if the operation was answered before this request, and this repeats that answer.
 	Replayed bool `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
-	// The attempt that this answer belongs to. For an operation that took effect under another attempt, that one.
+	// The attempt that this answer belongs to. If the operation took effect under another attempt, it
+	// is that attempt. If the id was only found in history, it is the attempt of the retry.
 	Attempt uint32 `protobuf:"varint,3,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	// APPLIED: the entry's sequence number, from 1. CONFLICT: that of what the id was used for; 0 where that was refused. Otherwise 0.
+	// APPLIED: the entry's sequence number, from 1. CONFLICT: the sequence number of the operation
+	// that used the id, or 0 if that was refused. Otherwise 0.
 	Sequence uint64 `protobuf:"varint,4,opt,name=sequence,proto3" json:"sequence,omitempty"`
-	// APPLIED: posted balance of the debited account right after, minor units (for a credit: the system account's).
-	// For operations on one account without an amount: 0. For operations on holds, and on top-ups where nothing moves: that of
-	// the hold's or the top-up's account.
+	// APPLIED: posted balance of the debited account right after the operation, minor units. For a
+	// credit, that is the system account. For operations on holds, and those on top-ups that move
+	// nothing, it is the hold's or top-up's account. 0 for operations on one account without an
+	// amount.
 	DebitPosted int64 `protobuf:"varint,5,opt,name=debit_posted,json=debitPosted,proto3" json:"debit_posted,omitempty"`
-	// APPLIED: posted balance of the credited account right after, minor units (for a debit: the system account's; for
-	// operations on one account without an amount: that account's). 0 where `amount` is told.
+	// APPLIED: posted balance of the credited account right after the operation, minor units. For a
+	// debit, that is the system account. For operations on one account without an amount, it is that
+	// account. 0 if `amount` is set.
 	CreditPosted int64 `protobuf:"varint,6,opt,name=credit_posted,json=creditPosted,proto3" json:"credit_posted,omitempty"`
-	// APPLIED: `available` right after of the account that the caller named: the debited one of a debit or transfer, the
-	// credited one of a credit, the hold's or the top-up's account, else the account. INSUFFICIENT_FUNDS: what was available (or, for SetLimits, the balance
-	// less held). CEILING_EXCEEDED: the room left below the ceiling. EXCEEDS_HOLD: what the hold still holds. VELOCITY_EXCEEDED:
-	// the room left by the caps. EXCEEDS_ENTRY: what the entry moved.
+	// APPLIED: `available` right after the operation, or the current value if the id was only found
+	// in history. It is that of the debited account for a debit or transfer, the credited one for a
+	// credit, the account of a hold or top-up, and otherwise the named account.
+	//
+	// INSUFFICIENT_FUNDS: what was available (for SetLimits, the balance minus holds).
+	// CEILING_EXCEEDED: the room left below the ceiling. EXCEEDS_HOLD: what is still held.
+	// VELOCITY_EXCEEDED: the room left by the caps. EXCEEDS_ENTRY: what the entry moved.
+	// BOUND_EXCEEDED: what the bound allows.
 	Available int64 `protobuf:"varint,7,opt,name=available,proto3" json:"available,omitempty"`
-	// Refusals that compare an amount: what was asked, minor units.
+	// Refusals that compare an amount: the requested amount, minor units.
 	Asked int64 `protobuf:"varint,8,opt,name=asked,proto3" json:"asked,omitempty"`
-	// Refusals about an account: which one; about a hold or a top-up: its account; EXCEEDS_ENTRY: the account whose version a
-	// reversal compares. GetOperation tells none where it does not exist.
+	// The account that a refusal is about, or the account of the hold or top-up that it is about.
+	// EXCEEDS_ENTRY: the account whose version a reversal checks. GetOperation leaves it empty if the
+	// account does not exist.
 	Account string `protobuf:"bytes,9,opt,name=account,proto3" json:"account,omitempty"`
-	// GROUP_REFUSED: the position in the group, from 0, of the member that was refused for a reason of its own.
+	// GROUP_REFUSED: the position in the group, from 0, of the member that was refused for a reason
+	// of its own.
 	FailedMember uint32 `protobuf:"varint,10,opt,name=failed_member,json=failedMember,proto3" json:"failed_member,omitempty"`
-	// APPLIED, minor units: what was held, captured, given back by a void, moved by an up-to transfer, a reversal or a top-up
-	// that succeeded; for an extension what is held, for a lease what is to be charged. 0 for others.
+	// APPLIED, minor units: the amount that was held, captured, released by a void, or moved by an
+	// up-to transfer, a bounded change, a reversal or a successful top-up. For an extension, the
+	// amount held; for a lease, the amount to charge. Otherwise 0.
 	Amount int64 `protobuf:"varint,11,opt,name=amount,proto3" json:"amount,omitempty"`
 	// VERSION_MISMATCH: the version that the account has.
 	Version uint64 `protobuf:"varint,12,opt,name=version,proto3" json:"version,omitempty"`
-	// Where `replayed`: when the answer was given first, log time in Unix nanoseconds.
+	// If `replayed`: when the answer was first given, log time in Unix nanoseconds.
 	AnsweredAt    int64 `protobuf:"varint,13,opt,name=answered_at,json=answeredAt,proto3" json:"answered_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

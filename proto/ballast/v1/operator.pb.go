@@ -158,7 +158,8 @@ const (
 	Phase_PHASE_STOPPING Phase = 9
 	// Raft does not run yet: the member reads its disk.
 	Phase_PHASE_STARTING Phase = 10
-	// Raft does not run yet: the data on its disk cannot be used, and it fetches a sound snapshot from other members.
+	// Raft does not run yet: the data on its disk cannot be used, and it fetches a sound snapshot
+	// from other members.
 	Phase_PHASE_REPAIRING Phase = 11
 )
 
@@ -286,12 +287,13 @@ const (
 	DiskRoom_DISK_ROOM_UNSPECIFIED DiskRoom = 0
 	// There is enough space.
 	DiskRoom_DISK_ROOM_AMPLE DiskRoom = 1
-	// Space is low: the member gives up leadership, receives no snapshots and fetches no older journal entries. If no
-	// majority has more space, writes are refused.
+	// Space is low: the member gives up leadership, receives no snapshots and fetches no older
+	// journal entries. If no majority has more space, writes are refused.
 	DiskRoom_DISK_ROOM_LOW DiskRoom = 2
 	// Less than half of low_bytes is free. If the member is the leader, it refuses writes.
 	DiskRoom_DISK_ROOM_TIGHT DiskRoom = 3
-	// Even the reserve is used up. The member stores no new log entries, but still votes and answers reads.
+	// Even the reserve is used up. The member stores no new log entries, but still votes and answers
+	// reads.
 	DiskRoom_DISK_ROOM_FULL DiskRoom = 4
 )
 
@@ -348,12 +350,13 @@ const (
 	MemoryRoom_MEMORY_ROOM_UNSPECIFIED MemoryRoom = 0
 	// The state fits a second time, which installing a leader's snapshot needs.
 	MemoryRoom_MEMORY_ROOM_AMPLE MemoryRoom = 1
-	// The state does not fit a second time. If the member votes, the cluster refuses operations that make the state grow;
-	// credits, debits, captures and reads go on.
+	// The state does not fit a second time. If the member votes, the cluster refuses operations that
+	// make the state grow; credits, debits, captures and reads go on.
 	MemoryRoom_MEMORY_ROOM_LOW MemoryRoom = 2
 	// Less than half of the state's size is left.
 	MemoryRoom_MEMORY_ROOM_TIGHT MemoryRoom = 3
-	// Less than an eighth of the state's size is left: the member may fail to start again with this memory.
+	// Less than an eighth of the state's size is left: the member may fail to start again with this
+	// memory.
 	MemoryRoom_MEMORY_ROOM_FULL MemoryRoom = 4
 )
 
@@ -462,9 +465,9 @@ func (Way) EnumDescriptor() ([]byte, []int) {
 // StatusRequest asks for a member's view.
 type StatusRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Answer even before raft runs, with the phase "starting" and few other fields. Without it, such a member answers
-	// UNAVAILABLE, as it does to every other call. So a caller that waits for a member does not take it for ready too
-	// early.
+	// Answer even before raft runs, with the phase "starting" and few other fields. Without it, such
+	// a member answers UNAVAILABLE, as it does to every other call. So a caller that waits for a
+	// member does not take it for ready too early.
 	WhileStarting bool `protobuf:"varint,1,opt,name=while_starting,json=whileStarting,proto3" json:"while_starting,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -512,7 +515,8 @@ type Checkpoint struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The log index.
 	Index uint64 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
-	// 16 bytes, equal on every member at the same index. If they differ, the state of a member is wrong.
+	// 16 bytes, equal on every member at the same index. If they differ, the state of a member is
+	// wrong.
 	Digest        []byte `protobuf:"bytes,2,opt,name=digest,proto3" json:"digest,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -722,9 +726,11 @@ type StatusResponse struct {
 	Checkpoints []*Checkpoint `protobuf:"bytes,14,rep,name=checkpoints,proto3" json:"checkpoints,omitempty"`
 	// All members in the latest configuration; empty before bootstrap or join.
 	Members []*Member `protobuf:"bytes,15,rep,name=members,proto3" json:"members,omitempty"`
-	// Operations issued before this (Unix nanoseconds) are refused as TOO_OLD.
+	// Ids of operations that took effect and were issued before this (Unix nanoseconds) may have left
+	// memory, and are looked up in history. (Before cluster version 2, they are forgotten, and
+	// unknown operations issued before this are refused as TOO_OLD.)
 	Horizon int64 `protobuf:"varint,16,opt,name=horizon,proto3" json:"horizon,omitempty"`
-	// How long operation ids are remembered at present: log time minus horizon.
+	// How long operation ids stay in memory at present: log time minus horizon.
 	EffectiveWindow *durationpb.Duration `protobuf:"bytes,17,opt,name=effective_window,json=effectiveWindow,proto3" json:"effective_window,omitempty"`
 	// Number of entries in the journal.
 	JournalLength uint64 `protobuf:"varint,18,opt,name=journal_length,json=journalLength,proto3" json:"journal_length,omitempty"`
@@ -742,7 +748,8 @@ type StatusResponse struct {
 	OperatorAddress string `protobuf:"bytes,24,opt,name=operator_address,json=operatorAddress,proto3" json:"operator_address,omitempty"`
 	// What the member is doing.
 	Phase Phase `protobuf:"varint,25,opt,name=phase,proto3,enum=ballast.v1.Phase" json:"phase,omitempty"`
-	// How far it is behind its leader; absent: unknown, because it has not heard lately how far the leader is.
+	// How far it is behind its leader; absent: unknown, because it has not heard lately how far the
+	// leader is.
 	Lag *Lag `protobuf:"bytes,26,opt,name=lag,proto3" json:"lag,omitempty"`
 	// How it catches up; absent: it is not catching up.
 	CatchUp *CatchUp `protobuf:"bytes,27,opt,name=catch_up,json=catchUp,proto3" json:"catch_up,omitempty"`
@@ -772,14 +779,16 @@ type StatusResponse struct {
 	NewestClusterVersion uint32 `protobuf:"varint,39,opt,name=newest_cluster_version,json=newestClusterVersion,proto3" json:"newest_cluster_version,omitempty"`
 	// The clocks. Only a leader has measured those of the others.
 	Clock *ClockStatus `protobuf:"bytes,40,opt,name=clock,proto3" json:"clock,omitempty"`
-	// Sequence number of the oldest entry that has not expired, so 1 if none has; 0: there are no entries.
+	// Sequence number of the oldest entry that has not expired, so 1 if none has; 0: there are no
+	// entries.
 	OldestSequence uint64 `protobuf:"varint,42,opt,name=oldest_sequence,json=oldestSequence,proto3" json:"oldest_sequence,omitempty"`
 	// Its log time, Unix nanoseconds; 0 if no entry has expired.
 	OldestTime int64 `protobuf:"varint,43,opt,name=oldest_time,json=oldestTime,proto3" json:"oldest_time,omitempty"`
-	// Entries of its history that cannot be searched for operation ids yet, because they are missing or not indexed. The
-	// cluster version can rise to 2 when no voter has any.
+	// Entries of its history that cannot be searched for operation ids yet, because they are missing
+	// or not indexed. The cluster version can rise to 2 when no voter has any.
 	UnsearchableEntries uint64 `protobuf:"varint,44,opt,name=unsearchable_entries,json=unsearchableEntries,proto3" json:"unsearchable_entries,omitempty"`
-	// Recovery epoch of this data directory: 0 before the cluster's first recovery from a lost majority.
+	// Recovery epoch of this data directory: 0 before the cluster's first recovery from a lost
+	// majority.
 	RecoveryEpoch uint64 `protobuf:"varint,41,opt,name=recovery_epoch,json=recoveryEpoch,proto3" json:"recovery_epoch,omitempty"`
 	// The memory that it may use, and how much its state needs.
 	Memory        *MemoryStatus `protobuf:"bytes,45,opt,name=memory,proto3" json:"memory,omitempty"`
@@ -1396,7 +1405,8 @@ type LogStatus struct {
 	LastIndex uint64 `protobuf:"varint,2,opt,name=last_index,json=lastIndex,proto3" json:"last_index,omitempty"`
 	// Bytes of the entries.
 	Bytes uint64 `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
-	// Age of the oldest entry; absent: unknown. A member that was away for less time catches up without a snapshot.
+	// Age of the oldest entry; absent: unknown. A member that was away for less time catches up
+	// without a snapshot.
 	Age *durationpb.Duration `protobuf:"bytes,4,opt,name=age,proto3" json:"age,omitempty"`
 	// Number of members for which old entries are kept.
 	Pins uint32 `protobuf:"varint,5,opt,name=pins,proto3" json:"pins,omitempty"`
@@ -2084,10 +2094,11 @@ type ClockStatus struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Time of the answering member's own clock, Unix nanoseconds.
 	Own int64 `protobuf:"varint,1,opt,name=own,proto3" json:"own,omitempty"`
-	// Time that the member would give a proposal at this moment, Unix nanoseconds; 0: it is not the leader, or does not
-	// know it yet.
+	// Time that the member would give a proposal at this moment, Unix nanoseconds; 0: it is not the
+	// leader, or does not know it yet.
 	Cluster int64 `protobuf:"varint,2,opt,name=cluster,proto3" json:"cluster,omitempty"`
-	// Median of the voters' clocks as last measured, continued to this moment, Unix nanoseconds; 0: as for cluster.
+	// Median of the voters' clocks as last measured, continued to this moment, Unix nanoseconds;
+	// 0: as for cluster.
 	Median int64 `protobuf:"varint,3,opt,name=median,proto3" json:"median,omitempty"`
 	// The voters' clocks as last measured; empty: as for cluster.
 	Members       []*MemberClock `protobuf:"bytes,4,rep,name=members,proto3" json:"members,omitempty"`
@@ -2211,8 +2222,10 @@ func (x *MemberClock) GetOffset() *durationpb.Duration {
 // MendClockRequest allows log time to step forward.
 type MendClockRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Size of the step that the operator expects. The real one may differ by 2 seconds or by a hundredth. Holds whose
-	// time ends within the step expire, and ids whose window ends within it are forgotten, as if that time had passed.
+	// Size of the step that the operator expects. The real one may differ by 2 seconds or by a
+	// hundredth. The step acts as if that time had passed: holds expire, and if their id window ends
+	// within it, refusals are forgotten and ids leave memory. (Before cluster version 2, those ids
+	// are forgotten.)
 	Forward       *durationpb.Duration `protobuf:"bytes,1,opt,name=forward,proto3" json:"forward,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2502,7 +2515,7 @@ func (x *AuditEntry) GetTook() *durationpb.Duration {
 	return nil
 }
 
-// BootstrapRequest starts a new cluster on the asked member.
+// BootstrapRequest starts a new cluster on the answering member.
 type BootstrapRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -2589,13 +2602,14 @@ type AddMemberRequest struct {
 	OperatorAddress string `protobuf:"bytes,4,opt,name=operator_address,json=operatorAddress,proto3" json:"operator_address,omitempty"`
 	// The cluster UUID in the new member's data directory. It must be that of this cluster.
 	ClusterId string `protobuf:"bytes,5,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
-	// Keep it a non-voter until PromoteMember. Otherwise the leader promotes it when it has caught up and is stable. To
-	// change this value, add the member again.
+	// Keep it a non-voter until PromoteMember. Otherwise the leader promotes it when it has caught up
+	// and is stable. To change this value, add the member again.
 	StayNonVoter bool `protobuf:"varint,6,opt,name=stay_non_voter,json=stayNonVoter,proto3" json:"stay_non_voter,omitempty"`
 	// The recovery epoch in the new member's data directory. It must be that of this cluster.
 	RecoveryEpoch uint64 `protobuf:"varint,7,opt,name=recovery_epoch,json=recoveryEpoch,proto3" json:"recovery_epoch,omitempty"`
-	// Incarnation of the member that it replaces, a UUID, or empty. The cluster only stores it, so that an interrupted
-	// replacement can go on and remove that member once this one votes. To change this value, add the member again.
+	// Incarnation of the member that it replaces, a UUID, or empty. The cluster only stores it, so
+	// that an interrupted replacement can go on and remove that member once this one votes. To change
+	// this value, add the member again.
 	Replaces      string `protobuf:"bytes,8,opt,name=replaces,proto3" json:"replaces,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2738,7 +2752,8 @@ type PromoteMemberRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Its name.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// Promote it as soon as it has caught up, even if it is not stable yet. This is for a cluster that is being formed.
+	// Promote it as soon as it has caught up, even if it is not stable yet. This is for a cluster
+	// that is being formed.
 	AtOnce        bool `protobuf:"varint,2,opt,name=at_once,json=atOnce,proto3" json:"at_once,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3131,41 +3146,51 @@ func (x *TransferLeadershipResponse) GetName() string {
 // Settings are replicated and the same on every member. SetSettings leaves absent fields unchanged.
 type Settings struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// How long operation ids are remembered, 1 minute to 400 days; default 7 days.
+	// How long refusals are kept and operation ids stay in memory, 1 minute to 400 days; default
+	// 7 days. Older ids are looked up in history, so an id takes effect once for as long as its
+	// history is kept. (Before cluster version 2, older ids are forgotten.)
 	IdWindow *durationpb.Duration `protobuf:"bytes,1,opt,name=id_window,json=idWindow,proto3" json:"id_window,omitempty"`
-	// Bytes that remembered ids may take, 1 MiB to 1 TiB; default 1 GiB. When they reach it, ids are remembered for less
-	// time.
+	// Bytes of memory for operation ids, 1 MiB to 1 TiB; default 1 GiB. If it is used up, the oldest
+	// ids leave memory before id_window ends, and are looked up in history. (Before cluster
+	// version 2, they are forgotten.)
 	IdBudgetBytes *uint64 `protobuf:"varint,2,opt,name=id_budget_bytes,json=idBudgetBytes,proto3,oneof" json:"id_budget_bytes,omitempty"`
-	// The part of id_budget_bytes that ids of refused operations may take, percent, 1 to 50; default 10.
+	// The part of id_budget_bytes that ids of refused operations may take, percent, 1 to 50; default
+	// 10.
 	RefusedSharePercent *uint32 `protobuf:"varint,3,opt,name=refused_share_percent,json=refusedSharePercent,proto3,oneof" json:"refused_share_percent,omitempty"`
 	// Log entries between two checkpoints of the digest, 1 to 1,000,000; default 1,000.
 	CheckpointInterval *uint32 `protobuf:"varint,4,opt,name=checkpoint_interval,json=checkpointInterval,proto3,oneof" json:"checkpoint_interval,omitempty"`
-	// Bytes of log that each member keeps for members that were away, 1 MiB to 1 TiB; default 1 GiB. Entries are deleted
-	// when this or log_retention_time is exceeded, but only if the member's own newest snapshot covers them.
+	// Bytes of log that each member keeps for members that were away, 1 MiB to 1 TiB; default 1 GiB.
+	// Entries are deleted when this or log_retention_time is exceeded, but only if the member's own
+	// newest snapshot covers them.
 	LogRetentionBytes *uint64 `protobuf:"varint,5,opt,name=log_retention_bytes,json=logRetentionBytes,proto3,oneof" json:"log_retention_bytes,omitempty"`
-	// How long each member keeps log entries for members that were away, 1 second to 30 days; default 1 hour.
+	// How long each member keeps log entries for members that were away, 1 second to 30 days; default
+	// 1 hour.
 	LogRetentionTime *durationpb.Duration `protobuf:"bytes,6,opt,name=log_retention_time,json=logRetentionTime,proto3" json:"log_retention_time,omitempty"`
-	// Bytes that the log may grow to while a member receives a snapshot, 1 MiB to 1 TiB; default 4 GiB. Beyond that, old
-	// entries are deleted, and that member may have to start again.
+	// Bytes that the log may grow to while a member receives a snapshot, 1 MiB to 1 TiB; default
+	// 4 GiB. Beyond that, old entries are deleted, and that member may have to start again.
 	LogPinBytes *uint64 `protobuf:"varint,7,opt,name=log_pin_bytes,json=logPinBytes,proto3,oneof" json:"log_pin_bytes,omitempty"`
-	// Least bytes of log between two snapshots, 16 KiB to 1 TiB; default 16 MiB. Between this and snapshot_max_log_bytes,
-	// a snapshot is due when the log since the last one is as large as what the snapshot would write.
+	// Minimum bytes of log between two snapshots, 16 KiB to 1 TiB; default 16 MiB. Between this and
+	// snapshot_max_log_bytes, a snapshot is due when the log since the last one is as large as what
+	// the snapshot would write.
 	SnapshotMinLogBytes *uint64 `protobuf:"varint,8,opt,name=snapshot_min_log_bytes,json=snapshotMinLogBytes,proto3,oneof" json:"snapshot_min_log_bytes,omitempty"`
-	// Most bytes of log between two snapshots, at least snapshot_min_log_bytes and at most 1 TiB; default 1 GiB. A member
-	// reads this log again when it starts.
+	// Maximum bytes of log between two snapshots, at least snapshot_min_log_bytes and at most 1 TiB;
+	// default 1 GiB. A member reads this log again when it starts.
 	SnapshotMaxLogBytes *uint64 `protobuf:"varint,9,opt,name=snapshot_max_log_bytes,json=snapshotMaxLogBytes,proto3,oneof" json:"snapshot_max_log_bytes,omitempty"`
 	// Snapshots that a leader sends at the same time, 1 to 16; default 1.
 	MaxTransfers *uint32 `protobuf:"varint,10,opt,name=max_transfers,json=maxTransfers,proto3,oneof" json:"max_transfers,omitempty"`
-	// Most bytes of snapshots that each member sends per second, 512 KiB to 100 GiB; default 64 MiB.
+	// Maximum bytes of snapshots that each member sends per second, 512 KiB to 100 GiB; default
+	// 64 MiB.
 	TransferRate *uint64 `protobuf:"varint,11,opt,name=transfer_rate,json=transferRate,proto3,oneof" json:"transfer_rate,omitempty"`
-	// Most bytes of journal that each member sends per second to members that lack entries, 512 KiB to 100 GiB; default 8
-	// MiB.
+	// Maximum bytes of journal that each member sends per second to members that lack entries,
+	// 512 KiB to 100 GiB; default 8 MiB.
 	BackfillRate *uint64 `protobuf:"varint,12,opt,name=backfill_rate,json=backfillRate,proto3,oneof" json:"backfill_rate,omitempty"`
-	// Least bytes of history to keep, 1 MiB to 1 EiB; 0, the default: no entry expires because of the size. When this or
-	// journal_retention_time is exceeded, the oldest entries expire, about 64 MiB at a time and on all members alike.
-	// Entries that are younger than id_window never expire.
+	// Minimum bytes of history to keep, 1 MiB to 1 EiB; 0, the default: no entry expires because of
+	// the size. When this or journal_retention_time is exceeded, the oldest entries expire, about
+	// 64 MiB at a time and on all members alike. Entries that are younger than id_window never
+	// expire.
 	JournalRetentionBytes *uint64 `protobuf:"varint,13,opt,name=journal_retention_bytes,json=journalRetentionBytes,proto3,oneof" json:"journal_retention_bytes,omitempty"`
-	// Least time to keep entries, 1 minute to 36,525 days; 0, the default: no entry expires because of its age.
+	// Minimum time to keep entries, 1 minute to 36,525 days; 0, the default: no entry expires because
+	// of its age.
 	JournalRetentionTime *durationpb.Duration `protobuf:"bytes,14,opt,name=journal_retention_time,json=journalRetentionTime,proto3" json:"journal_retention_time,omitempty"`
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache
@@ -3302,11 +3327,11 @@ func (x *Settings) GetJournalRetentionTime() *durationpb.Duration {
 // TakeSnapshotRequest asks for a snapshot.
 type TakeSnapshotRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Accept a snapshot of this log index or a later one, even if it exists or is being written already. A call can then
-	// be repeated without taking more snapshots. 0: take another one.
+	// Accept a snapshot of this log index or a later one, even if it exists or is being written
+	// already. A call can then be repeated without taking more snapshots. 0: take another one.
 	NotBefore uint64 `protobuf:"varint,1,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"`
-	// Do not wait for the snapshot. The answer has the log index at which members take it; to wait for it, send that as
-	// not_before.
+	// Do not wait for the snapshot. The answer has the log index at which members take it; to wait
+	// for it, send that as not_before.
 	AtOnce        bool `protobuf:"varint,2,opt,name=at_once,json=atOnce,proto3" json:"at_once,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3845,7 +3870,7 @@ type BackupRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The snapshot must have this log index or a later one; 0: any snapshot will do.
 	LeastIndex uint64 `protobuf:"varint,1,opt,name=least_index,json=leastIndex,proto3" json:"least_index,omitempty"`
-	// Allow the backup even if the member is the leader of others, which slows them down.
+	// Allow the backup even if the member is a leader with followers, which slows them down.
 	FromLeader    bool `protobuf:"varint,2,opt,name=from_leader,json=fromLeader,proto3" json:"from_leader,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4358,7 +4383,8 @@ type ExamineResponse struct {
 	Disk *DiskTrial `protobuf:"bytes,4,opt,name=disk,proto3" json:"disk,omitempty"`
 	// Its own certificate, then those of the trusted authorities; empty: connections are not secured.
 	Certificates []*Certificate `protobuf:"bytes,5,rep,name=certificates,proto3" json:"certificates,omitempty"`
-	// Why the next start or reload would refuse the present certificate files; empty: it would accept them.
+	// Why the next start or reload would refuse the present certificate files; empty: it would accept
+	// them.
 	CertificatesProblem string `protobuf:"bytes,6,opt,name=certificates_problem,json=certificatesProblem,proto3" json:"certificates_problem,omitempty"`
 	// The certificate files have changed, and the next reload would use them.
 	CertificatesChanged bool `protobuf:"varint,7,opt,name=certificates_changed,json=certificatesChanged,proto3" json:"certificates_changed,omitempty"`
@@ -4767,8 +4793,8 @@ type Reach struct {
 	Took *durationpb.Duration `protobuf:"bytes,4,opt,name=took,proto3" json:"took,omitempty"`
 	// Why it did not answer; empty: it did.
 	Error string `protobuf:"bytes,5,opt,name=error,proto3" json:"error,omitempty"`
-	// How far its clock is ahead of the answering member's, with an error of at most half of took; absent: unknown. Only
-	// WAY_MEMBER has it.
+	// How far its clock is ahead of the answering member's, with an error of at most half of took;
+	// absent: unknown. Only WAY_MEMBER has it.
 	ClockAhead    *durationpb.Duration `protobuf:"bytes,6,opt,name=clock_ahead,json=clockAhead,proto3" json:"clock_ahead,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

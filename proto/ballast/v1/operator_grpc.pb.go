@@ -43,62 +43,74 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// OperatorService shows and changes the cluster. Every member serves it on its client and operator addresses. The
-// leader makes the changes; other members answer FAILED_PRECONDITION with a Failure that names the leader.
+// OperatorService shows and changes the cluster. Every member serves it on its client and operator
+// addresses. The leader makes the changes; other members answer FAILED_PRECONDITION with a Failure
+// that names the leader.
 type OperatorServiceClient interface {
-	// Status returns how the asked member sees itself and the cluster. It never waits for a leader.
+	// Status returns how the answering member sees itself and the cluster. It never waits for a
+	// leader.
 	Status(ctx context.Context, in *StatusRequest, opts ...grpc.CallOption) (*StatusResponse, error)
-	// Bootstrap makes the asked member the first of a new cluster. FAILED_PRECONDITION: the member already has state.
+	// Bootstrap makes the answering member the first of a new cluster. FAILED_PRECONDITION: the
+	// member already has state.
 	Bootstrap(ctx context.Context, in *BootstrapRequest, opts ...grpc.CallOption) (*BootstrapResponse, error)
-	// AddMember adds a member as a non-voter and announces its addresses. Repeating it with the same values is harmless.
-	// ALREADY_EXISTS: the name or an address belongs to another member (remove that one first).
+	// AddMember adds a member as a non-voter and announces its addresses. Repeating it with the same
+	// values is harmless. ALREADY_EXISTS: the name or an address belongs to another member (remove
+	// that one first).
 	AddMember(ctx context.Context, in *AddMemberRequest, opts ...grpc.CallOption) (*AddMemberResponse, error)
-	// PromoteMember makes a non-voter a voter. FAILED_PRECONDITION: it has not caught up, or is not stable. The leader
-	// promotes new members by itself, unless they were added to stay non-voters.
+	// PromoteMember makes a non-voter a voter. FAILED_PRECONDITION: it has not caught up, or is not
+	// stable. The leader promotes new members by itself, unless they were added to stay non-voters.
 	PromoteMember(ctx context.Context, in *PromoteMemberRequest, opts ...grpc.CallOption) (*PromoteMemberResponse, error)
-	// RemoveMember removes a member for ever: it can only come back as a new one. FAILED_PRECONDITION: too few healthy
-	// voters would remain.
+	// RemoveMember removes a member forever: it can only come back as a new one. FAILED_PRECONDITION:
+	// too few healthy voters would remain.
 	RemoveMember(ctx context.Context, in *RemoveMemberRequest, opts ...grpc.CallOption) (*RemoveMemberResponse, error)
-	// RaiseClusterVersion raises the cluster version for ever, once every member's program supports the new one. For
-	// members that do not answer, the last known version counts. FAILED_PRECONDITION: the version is lower than the
-	// present one, or some members do not support it; the message names them.
+	// RaiseClusterVersion raises the cluster version forever, once every member's program supports
+	// the new one. For members that do not answer, the last known version counts.
+	// FAILED_PRECONDITION: the version is lower than the present one, or some members do not support
+	// it; the message names them.
 	RaiseClusterVersion(ctx context.Context, in *RaiseClusterVersionRequest, opts ...grpc.CallOption) (*RaiseClusterVersionResponse, error)
-	// TransferLeadership hands leadership to another voter that has caught up. There is one transfer at a time.
+	// TransferLeadership hands leadership to another voter that has caught up. There is one transfer
+	// at a time.
 	TransferLeadership(ctx context.Context, in *TransferLeadershipRequest, opts ...grpc.CallOption) (*TransferLeadershipResponse, error)
-	// GetSettings returns the replicated settings. The leader's answer is linearizable; another member answers from its
-	// own state.
+	// GetSettings returns the replicated settings. The leader's answer is linearizable; another
+	// member answers from its own state.
 	GetSettings(ctx context.Context, in *GetSettingsRequest, opts ...grpc.CallOption) (*GetSettingsResponse, error)
-	// SetSettings changes all settings in the request together. INVALID_ARGUMENT names the setting that is out of bounds.
+	// SetSettings changes all settings in the request together. INVALID_ARGUMENT names the setting
+	// that is out of bounds.
 	SetSettings(ctx context.Context, in *SetSettingsRequest, opts ...grpc.CallOption) (*SetSettingsResponse, error)
-	// GetSettingsHistory returns the newest changes of settings, newest first, at most 256. Only the leader answers.
+	// GetSettingsHistory returns the newest changes of settings, newest first, at most 256. Only the
+	// leader answers.
 	GetSettingsHistory(ctx context.Context, in *GetSettingsHistoryRequest, opts ...grpc.CallOption) (*GetSettingsHistoryResponse, error)
-	// TakeSnapshot makes every member take a snapshot at the same point of the log, even if none is due, and answers when
-	// the leader's is complete. Members that are down, or busy with an earlier snapshot, skip it. UNAVAILABLE: the leader
-	// could not take one.
+	// TakeSnapshot makes every member take a snapshot at the same point of the log, even if none is
+	// due, and answers when the leader's is complete. Members that are down, or busy with an earlier
+	// snapshot, skip it. UNAVAILABLE: the leader could not take one.
 	TakeSnapshot(ctx context.Context, in *TakeSnapshotRequest, opts ...grpc.CallOption) (*TakeSnapshotResponse, error)
-	// InspectSnapshot describes the asked member's newest snapshot in the last response. With verify, the member first
-	// reads every page of it and its whole journal, no faster than transfer_rate, and reports its progress. It repairs
-	// damage like the background checks do. A member runs one inspection at a time and answers UNAVAILABLE to others.
+	// InspectSnapshot describes the answering member's newest snapshot in the last response. With
+	// verify, the member first reads every page of it and its whole journal, no faster than
+	// transfer_rate, and reports its progress. It repairs damage like the background checks do. A
+	// member runs one inspection at a time and answers UNAVAILABLE to others.
 	InspectSnapshot(ctx context.Context, in *InspectSnapshotRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[InspectSnapshotResponse], error)
-	// MendClock moves log time forward to the median of the voters' clocks at once, instead of slowly.
-	// FAILED_PRECONDITION: log time is not behind, the clocks disagree, or the step differs from the one in the request.
+	// MendClock moves log time forward to the median of the voters' clocks at once, instead of
+	// slowly. FAILED_PRECONDITION: log time is not behind, the clocks disagree, or the step differs
+	// from the one in the request.
 	MendClock(ctx context.Context, in *MendClockRequest, opts ...grpc.CallOption) (*MendClockResponse, error)
-	// GetAudit returns what operators did at the asked member, newest first.
+	// GetAudit returns what operators did at the answering member, newest first.
 	GetAudit(ctx context.Context, in *GetAuditRequest, opts ...grpc.CallOption) (*GetAuditResponse, error)
-	// Backup streams the asked member's newest snapshot, with the journal up to it, in the format of
-	// docs/internals/backup.md. A member sends one backup at a time, no faster than transfer_rate. FAILED_PRECONDITION:
-	// the member is the leader of others and the request does not allow that, its snapshot is too old, or its journal is
-	// incomplete. Then ask another member.
+	// Backup streams the answering member's newest snapshot, with the journal up to it, in the format
+	// of docs/internals/backup.md. A member sends one backup at a time, no faster than transfer_rate.
+	// FAILED_PRECONDITION: the member is a leader with followers and the request does not allow that,
+	// its snapshot is too old, or its journal is incomplete. Then ask another member.
 	Backup(ctx context.Context, in *BackupRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[BackupResponse], error)
-	// Examine makes the asked member check itself and its connections: trial writes on its disk, its certificates, its
-	// configuration, and whether it reaches every other member by new connections. It changes nothing and takes a few
-	// seconds at most. Callers at the same time share one result, and a second passes between two checks.
+	// Examine makes the answering member check itself and its connections: trial writes on its disk,
+	// its certificates, its configuration, and whether it reaches every other member by new
+	// connections. It changes nothing and takes a few seconds at most. Callers at the same time share
+	// one result, and a second passes between two checks.
 	Examine(ctx context.Context, in *ExamineRequest, opts ...grpc.CallOption) (*ExamineResponse, error)
-	// CollectDebug streams diagnostics of the asked member in parts: its newest log lines, metrics and goroutines. They
-	// contain no keys and no account data. A member serves one such call at a time.
+	// CollectDebug streams diagnostics of the answering member in parts: its newest log lines,
+	// metrics and goroutines. They contain no keys and no account data. A member serves one such call
+	// at a time.
 	CollectDebug(ctx context.Context, in *CollectDebugRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[CollectDebugResponse], error)
-	// GetRedisScripts lists the scripts that the asked member refused to Redis clients since it started, because they are
-	// not declared: at most the latest 100, the most frequent first.
+	// GetRedisScripts lists the scripts that the answering member refused to Redis clients since it
+	// started, because they are not declared: at most the latest 100, the most frequent first.
 	GetRedisScripts(ctx context.Context, in *GetRedisScriptsRequest, opts ...grpc.CallOption) (*GetRedisScriptsResponse, error)
 }
 
@@ -321,62 +333,74 @@ func (c *operatorServiceClient) GetRedisScripts(ctx context.Context, in *GetRedi
 // All implementations must embed UnimplementedOperatorServiceServer
 // for forward compatibility.
 //
-// OperatorService shows and changes the cluster. Every member serves it on its client and operator addresses. The
-// leader makes the changes; other members answer FAILED_PRECONDITION with a Failure that names the leader.
+// OperatorService shows and changes the cluster. Every member serves it on its client and operator
+// addresses. The leader makes the changes; other members answer FAILED_PRECONDITION with a Failure
+// that names the leader.
 type OperatorServiceServer interface {
-	// Status returns how the asked member sees itself and the cluster. It never waits for a leader.
+	// Status returns how the answering member sees itself and the cluster. It never waits for a
+	// leader.
 	Status(context.Context, *StatusRequest) (*StatusResponse, error)
-	// Bootstrap makes the asked member the first of a new cluster. FAILED_PRECONDITION: the member already has state.
+	// Bootstrap makes the answering member the first of a new cluster. FAILED_PRECONDITION: the
+	// member already has state.
 	Bootstrap(context.Context, *BootstrapRequest) (*BootstrapResponse, error)
-	// AddMember adds a member as a non-voter and announces its addresses. Repeating it with the same values is harmless.
-	// ALREADY_EXISTS: the name or an address belongs to another member (remove that one first).
+	// AddMember adds a member as a non-voter and announces its addresses. Repeating it with the same
+	// values is harmless. ALREADY_EXISTS: the name or an address belongs to another member (remove
+	// that one first).
 	AddMember(context.Context, *AddMemberRequest) (*AddMemberResponse, error)
-	// PromoteMember makes a non-voter a voter. FAILED_PRECONDITION: it has not caught up, or is not stable. The leader
-	// promotes new members by itself, unless they were added to stay non-voters.
+	// PromoteMember makes a non-voter a voter. FAILED_PRECONDITION: it has not caught up, or is not
+	// stable. The leader promotes new members by itself, unless they were added to stay non-voters.
 	PromoteMember(context.Context, *PromoteMemberRequest) (*PromoteMemberResponse, error)
-	// RemoveMember removes a member for ever: it can only come back as a new one. FAILED_PRECONDITION: too few healthy
-	// voters would remain.
+	// RemoveMember removes a member forever: it can only come back as a new one. FAILED_PRECONDITION:
+	// too few healthy voters would remain.
 	RemoveMember(context.Context, *RemoveMemberRequest) (*RemoveMemberResponse, error)
-	// RaiseClusterVersion raises the cluster version for ever, once every member's program supports the new one. For
-	// members that do not answer, the last known version counts. FAILED_PRECONDITION: the version is lower than the
-	// present one, or some members do not support it; the message names them.
+	// RaiseClusterVersion raises the cluster version forever, once every member's program supports
+	// the new one. For members that do not answer, the last known version counts.
+	// FAILED_PRECONDITION: the version is lower than the present one, or some members do not support
+	// it; the message names them.
 	RaiseClusterVersion(context.Context, *RaiseClusterVersionRequest) (*RaiseClusterVersionResponse, error)
-	// TransferLeadership hands leadership to another voter that has caught up. There is one transfer at a time.
+	// TransferLeadership hands leadership to another voter that has caught up. There is one transfer
+	// at a time.
 	TransferLeadership(context.Context, *TransferLeadershipRequest) (*TransferLeadershipResponse, error)
-	// GetSettings returns the replicated settings. The leader's answer is linearizable; another member answers from its
-	// own state.
+	// GetSettings returns the replicated settings. The leader's answer is linearizable; another
+	// member answers from its own state.
 	GetSettings(context.Context, *GetSettingsRequest) (*GetSettingsResponse, error)
-	// SetSettings changes all settings in the request together. INVALID_ARGUMENT names the setting that is out of bounds.
+	// SetSettings changes all settings in the request together. INVALID_ARGUMENT names the setting
+	// that is out of bounds.
 	SetSettings(context.Context, *SetSettingsRequest) (*SetSettingsResponse, error)
-	// GetSettingsHistory returns the newest changes of settings, newest first, at most 256. Only the leader answers.
+	// GetSettingsHistory returns the newest changes of settings, newest first, at most 256. Only the
+	// leader answers.
 	GetSettingsHistory(context.Context, *GetSettingsHistoryRequest) (*GetSettingsHistoryResponse, error)
-	// TakeSnapshot makes every member take a snapshot at the same point of the log, even if none is due, and answers when
-	// the leader's is complete. Members that are down, or busy with an earlier snapshot, skip it. UNAVAILABLE: the leader
-	// could not take one.
+	// TakeSnapshot makes every member take a snapshot at the same point of the log, even if none is
+	// due, and answers when the leader's is complete. Members that are down, or busy with an earlier
+	// snapshot, skip it. UNAVAILABLE: the leader could not take one.
 	TakeSnapshot(context.Context, *TakeSnapshotRequest) (*TakeSnapshotResponse, error)
-	// InspectSnapshot describes the asked member's newest snapshot in the last response. With verify, the member first
-	// reads every page of it and its whole journal, no faster than transfer_rate, and reports its progress. It repairs
-	// damage like the background checks do. A member runs one inspection at a time and answers UNAVAILABLE to others.
+	// InspectSnapshot describes the answering member's newest snapshot in the last response. With
+	// verify, the member first reads every page of it and its whole journal, no faster than
+	// transfer_rate, and reports its progress. It repairs damage like the background checks do. A
+	// member runs one inspection at a time and answers UNAVAILABLE to others.
 	InspectSnapshot(*InspectSnapshotRequest, grpc.ServerStreamingServer[InspectSnapshotResponse]) error
-	// MendClock moves log time forward to the median of the voters' clocks at once, instead of slowly.
-	// FAILED_PRECONDITION: log time is not behind, the clocks disagree, or the step differs from the one in the request.
+	// MendClock moves log time forward to the median of the voters' clocks at once, instead of
+	// slowly. FAILED_PRECONDITION: log time is not behind, the clocks disagree, or the step differs
+	// from the one in the request.
 	MendClock(context.Context, *MendClockRequest) (*MendClockResponse, error)
-	// GetAudit returns what operators did at the asked member, newest first.
+	// GetAudit returns what operators did at the answering member, newest first.
 	GetAudit(context.Context, *GetAuditRequest) (*GetAuditResponse, error)
-	// Backup streams the asked member's newest snapshot, with the journal up to it, in the format of
-	// docs/internals/backup.md. A member sends one backup at a time, no faster than transfer_rate. FAILED_PRECONDITION:
-	// the member is the leader of others and the request does not allow that, its snapshot is too old, or its journal is
-	// incomplete. Then ask another member.
+	// Backup streams the answering member's newest snapshot, with the journal up to it, in the format
+	// of docs/internals/backup.md. A member sends one backup at a time, no faster than transfer_rate.
+	// FAILED_PRECONDITION: the member is a leader with followers and the request does not allow that,
+	// its snapshot is too old, or its journal is incomplete. Then ask another member.
 	Backup(*BackupRequest, grpc.ServerStreamingServer[BackupResponse]) error
-	// Examine makes the asked member check itself and its connections: trial writes on its disk, its certificates, its
-	// configuration, and whether it reaches every other member by new connections. It changes nothing and takes a few
-	// seconds at most. Callers at the same time share one result, and a second passes between two checks.
+	// Examine makes the answering member check itself and its connections: trial writes on its disk,
+	// its certificates, its configuration, and whether it reaches every other member by new
+	// connections. It changes nothing and takes a few seconds at most. Callers at the same time share
+	// one result, and a second passes between two checks.
 	Examine(context.Context, *ExamineRequest) (*ExamineResponse, error)
-	// CollectDebug streams diagnostics of the asked member in parts: its newest log lines, metrics and goroutines. They
-	// contain no keys and no account data. A member serves one such call at a time.
+	// CollectDebug streams diagnostics of the answering member in parts: its newest log lines,
+	// metrics and goroutines. They contain no keys and no account data. A member serves one such call
+	// at a time.
 	CollectDebug(*CollectDebugRequest, grpc.ServerStreamingServer[CollectDebugResponse]) error
-	// GetRedisScripts lists the scripts that the asked member refused to Redis clients since it started, because they are
-	// not declared: at most the latest 100, the most frequent first.
+	// GetRedisScripts lists the scripts that the answering member refused to Redis clients since it
+	// started, because they are not declared: at most the latest 100, the most frequent first.
 	GetRedisScripts(context.Context, *GetRedisScriptsRequest) (*GetRedisScriptsResponse, error)
 	mustEmbedUnimplementedOperatorServiceServer()
 }

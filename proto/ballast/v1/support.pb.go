@@ -81,7 +81,7 @@ type GetRefusalsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// At most 20, newest first.
 	Refusals []*Refusal `protobuf:"bytes,1,rep,name=refusals,proto3" json:"refusals,omitempty"`
-	// What the answer saw.
+	// What the read saw.
 	State         *ReadState `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -134,7 +134,8 @@ func (x *GetRefusalsResponse) GetState() *ReadState {
 // Refusal is an operation that was refused.
 type Refusal struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Id of the operation. Empty: it had more than 16 bytes, and was refused before cluster version 2.
+	// Id of the operation. Empty: it had more than 16 bytes, and was refused before cluster
+	// version 2.
 	OperationId string `protobuf:"bytes,1,opt,name=operation_id,json=operationId,proto3" json:"operation_id,omitempty"`
 	// Log time of the refusal, Unix nanoseconds.
 	Time int64 `protobuf:"varint,2,opt,name=time,proto3" json:"time,omitempty"`
@@ -275,7 +276,7 @@ type FindEntriesResponse struct {
 	Entries []*Entry `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
 	// True: this member could not search all of its history, and another one may find more.
 	Incomplete bool `protobuf:"varint,2,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
-	// What the answer saw.
+	// What the read saw.
 	State *ReadState `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
 	// Refused operations, newest first, at most 20.
 	Refusals      []*Refusal `protobuf:"bytes,4,rep,name=refusals,proto3" json:"refusals,omitempty"`

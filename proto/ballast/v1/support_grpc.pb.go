@@ -27,11 +27,12 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// SupportService answers what somebody needs to know who has a customer on the telephone. Any member answers. Nothing is changed.
-// Failures of all calls: INVALID_ARGUMENT (names the field), NOT_FOUND (no such account), UNAVAILABLE, DEADLINE_EXCEEDED.
+// SupportService answers the questions of customer support staff. Any member serves it, and it
+// changes nothing. Any call can fail with INVALID_ARGUMENT (names the field), NOT_FOUND (no such
+// account), UNAVAILABLE or DEADLINE_EXCEEDED.
 type SupportServiceClient interface {
-	// GetRefusals lists the newest refused operations of an account. Refusals are remembered for as long as operation ids are; if very many
-	// operations are refused, for less.
+	// GetRefusals lists the newest refused operations of an account. Refusals are kept for the id
+	// window, or less if very many operations are refused.
 	GetRefusals(ctx context.Context, in *GetRefusalsRequest, opts ...grpc.CallOption) (*GetRefusalsResponse, error)
 	// FindEntries finds entries by the id of their operation, or by their reference.
 	FindEntries(ctx context.Context, in *FindEntriesRequest, opts ...grpc.CallOption) (*FindEntriesResponse, error)
@@ -69,11 +70,12 @@ func (c *supportServiceClient) FindEntries(ctx context.Context, in *FindEntriesR
 // All implementations must embed UnimplementedSupportServiceServer
 // for forward compatibility.
 //
-// SupportService answers what somebody needs to know who has a customer on the telephone. Any member answers. Nothing is changed.
-// Failures of all calls: INVALID_ARGUMENT (names the field), NOT_FOUND (no such account), UNAVAILABLE, DEADLINE_EXCEEDED.
+// SupportService answers the questions of customer support staff. Any member serves it, and it
+// changes nothing. Any call can fail with INVALID_ARGUMENT (names the field), NOT_FOUND (no such
+// account), UNAVAILABLE or DEADLINE_EXCEEDED.
 type SupportServiceServer interface {
-	// GetRefusals lists the newest refused operations of an account. Refusals are remembered for as long as operation ids are; if very many
-	// operations are refused, for less.
+	// GetRefusals lists the newest refused operations of an account. Refusals are kept for the id
+	// window, or less if very many operations are refused.
 	GetRefusals(context.Context, *GetRefusalsRequest) (*GetRefusalsResponse, error)
 	// FindEntries finds entries by the id of their operation, or by their reference.
 	FindEntries(context.Context, *FindEntriesRequest) (*FindEntriesResponse, error)

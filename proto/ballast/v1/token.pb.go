@@ -21,10 +21,10 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Token is what is known of a token.
+// Token describes a token.
 type Token struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// 1 to 63 of a-z, 0-9, '-', '_' and '.'; logs have it.
+	// 1 to 63 characters from a-z, 0-9, '-', '_' and '.'. It appears in logs.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// reader, writer or operator.
 	Role string `protobuf:"bytes,2,opt,name=role,proto3" json:"role,omitempty"`
@@ -32,11 +32,12 @@ type Token struct {
 	Ledgers []string `protobuf:"bytes,3,rep,name=ledgers,proto3" json:"ledgers,omitempty"`
 	// When it was made, Unix nanoseconds.
 	Created int64 `protobuf:"varint,4,opt,name=created,proto3" json:"created,omitempty"`
-	// When it ends, Unix nanoseconds.
+	// When it expires, Unix nanoseconds.
 	Expires int64 `protobuf:"varint,5,opt,name=expires,proto3" json:"expires,omitempty"`
 	// Who made it.
 	By string `protobuf:"bytes,6,opt,name=by,proto3" json:"by,omitempty"`
-	// It waits for ConfirmToken, because it was made before the cluster was restored from a backup. Until then it is refused.
+	// It waits for ConfirmToken, because it was made before the cluster was restored from a backup.
+	// Until then it is refused.
 	Unconfirmed   bool `protobuf:"varint,7,opt,name=unconfirmed,proto3" json:"unconfirmed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -130,7 +131,7 @@ type CreateTokenRequest struct {
 	Role string `protobuf:"bytes,2,opt,name=role,proto3" json:"role,omitempty"`
 	// At most 8 ledgers that it is limited to. Empty: all.
 	Ledgers []string `protobuf:"bytes,3,rep,name=ledgers,proto3" json:"ledgers,omitempty"`
-	// When it ends, Unix nanoseconds.
+	// When it expires, Unix nanoseconds.
 	Expires int64 `protobuf:"varint,4,opt,name=expires,proto3" json:"expires,omitempty"`
 	// SHA-256 of the secret, 32 bytes.
 	Hash          []byte `protobuf:"bytes,5,opt,name=hash,proto3" json:"hash,omitempty"`

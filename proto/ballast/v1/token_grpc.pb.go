@@ -29,14 +29,17 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// TokenService keeps the tokens by which people and programs without a certificate are known. It needs cluster version 2. The
-// leader answers, other members end the call with FAILED_PRECONDITION and a Failure that carries the leader.
+// TokenService manages the tokens that authenticate people and programs without a certificate. It
+// needs cluster version 2. Only the leader answers. Other members fail the call with
+// FAILED_PRECONDITION and a Failure that names the leader.
 type TokenServiceClient interface {
-	// CreateToken makes a token. Its secret stays with the caller: the cluster keeps a hash. ALREADY_EXISTS: there is one of this name.
+	// CreateToken creates a token. The caller keeps the secret, and the cluster stores a hash.
+	// ALREADY_EXISTS: a token with this name exists.
 	CreateToken(ctx context.Context, in *CreateTokenRequest, opts ...grpc.CallOption) (*CreateTokenResponse, error)
-	// ConfirmToken puts a token in force that is not, because the cluster was restored from a backup. NOT_FOUND: there is none.
+	// ConfirmToken reactivates a token after the cluster was restored from a backup. NOT_FOUND: no
+	// such token.
 	ConfirmToken(ctx context.Context, in *ConfirmTokenRequest, opts ...grpc.CallOption) (*ConfirmTokenResponse, error)
-	// RevokeToken removes a token: members refuse it within a second. NOT_FOUND: there is none of this name.
+	// RevokeToken removes a token. Members refuse it within a second. NOT_FOUND: no such token.
 	RevokeToken(ctx context.Context, in *RevokeTokenRequest, opts ...grpc.CallOption) (*RevokeTokenResponse, error)
 	// ListTokens lists all tokens, in order of name.
 	ListTokens(ctx context.Context, in *ListTokensRequest, opts ...grpc.CallOption) (*ListTokensResponse, error)
@@ -94,14 +97,17 @@ func (c *tokenServiceClient) ListTokens(ctx context.Context, in *ListTokensReque
 // All implementations must embed UnimplementedTokenServiceServer
 // for forward compatibility.
 //
-// TokenService keeps the tokens by which people and programs without a certificate are known. It needs cluster version 2. The
-// leader answers, other members end the call with FAILED_PRECONDITION and a Failure that carries the leader.
+// TokenService manages the tokens that authenticate people and programs without a certificate. It
+// needs cluster version 2. Only the leader answers. Other members fail the call with
+// FAILED_PRECONDITION and a Failure that names the leader.
 type TokenServiceServer interface {
-	// CreateToken makes a token. Its secret stays with the caller: the cluster keeps a hash. ALREADY_EXISTS: there is one of this name.
+	// CreateToken creates a token. The caller keeps the secret, and the cluster stores a hash.
+	// ALREADY_EXISTS: a token with this name exists.
 	CreateToken(context.Context, *CreateTokenRequest) (*CreateTokenResponse, error)
-	// ConfirmToken puts a token in force that is not, because the cluster was restored from a backup. NOT_FOUND: there is none.
+	// ConfirmToken reactivates a token after the cluster was restored from a backup. NOT_FOUND: no
+	// such token.
 	ConfirmToken(context.Context, *ConfirmTokenRequest) (*ConfirmTokenResponse, error)
-	// RevokeToken removes a token: members refuse it within a second. NOT_FOUND: there is none of this name.
+	// RevokeToken removes a token. Members refuse it within a second. NOT_FOUND: no such token.
 	RevokeToken(context.Context, *RevokeTokenRequest) (*RevokeTokenResponse, error)
 	// ListTokens lists all tokens, in order of name.
 	ListTokens(context.Context, *ListTokensRequest) (*ListTokensResponse, error)

@@ -252,7 +252,8 @@ type AppendEntriesRequest struct {
 	PrevLogTerm       uint64                 `protobuf:"varint,6,opt,name=prev_log_term,json=prevLogTerm,proto3" json:"prev_log_term,omitempty"`
 	Entries           []*Entry               `protobuf:"bytes,7,rep,name=entries,proto3" json:"entries,omitempty"`
 	LeaderCommitIndex uint64                 `protobuf:"varint,8,opt,name=leader_commit_index,json=leaderCommitIndex,proto3" json:"leader_commit_index,omitempty"`
-	// How long commits take at the leader, in hundredths of the usual; 0: not known. Bulk work of the receiver's gives way to callers, too.
+	// Commit latency at the leader, in percent of the usual; 0: unknown. It lets the receiver's bulk
+	// work yield to callers too.
 	CommitStrain  uint32 `protobuf:"varint,9,opt,name=commit_strain,json=commitStrain,proto3" json:"commit_strain,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -359,9 +360,10 @@ type AppendEntriesResponse struct {
 	LastLog        uint64                 `protobuf:"varint,3,opt,name=last_log,json=lastLog,proto3" json:"last_log,omitempty"`
 	Success        bool                   `protobuf:"varint,4,opt,name=success,proto3" json:"success,omitempty"`
 	NoRetryBackoff bool                   `protobuf:"varint,5,opt,name=no_retry_backoff,json=noRetryBackoff,proto3" json:"no_retry_backoff,omitempty"`
-	// Newest snapshot mark that the answering member has applied and is done with: it would not skip the next one.
+	// Newest snapshot mark that the answering member has applied and finished, so that it would not
+	// skip the next one.
 	SettledMark uint64 `protobuf:"varint,6,opt,name=settled_mark,json=settledMark,proto3" json:"settled_mark,omitempty"`
-	// Index of its newest snapshot where that is damaged on its disk; 0: it is not.
+	// Index of its newest snapshot if that is damaged on disk; otherwise 0.
 	DamagedSnapshot uint64 `protobuf:"varint,7,opt,name=damaged_snapshot,json=damagedSnapshot,proto3" json:"damaged_snapshot,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
@@ -1036,13 +1038,13 @@ type InstallSnapshotRequest_Chunk struct {
 }
 
 type InstallSnapshotRequest_End struct {
-	// Last of what belongs to the snapshot.
+	// Ends the snapshot's data.
 	End *InstallSnapshotTrailer `protobuf:"bytes,3,opt,name=end,proto3,oneof"`
 }
 
 type InstallSnapshotRequest_Urgent struct {
-	// At any time, when it changed (false before the first): nothing can be committed until the receiver is up to date, so
-	// that it asks for pages as urgent ones.
+	// True if nothing can be committed until the receiver has caught up. The receiver then marks
+	// its page requests as urgent. Initially false, and sent whenever it changes.
 	Urgent bool `protobuf:"varint,4,opt,name=urgent,proto3,oneof"`
 }
 
@@ -1306,7 +1308,7 @@ type isInstallSnapshotResponse_Part interface {
 }
 
 type InstallSnapshotResponse_Progress struct {
-	// Sent when it changed, and not more often than a few times a second.
+	// Sent when it changes, at most a few times a second.
 	Progress *InstallSnapshotProgress `protobuf:"bytes,1,opt,name=progress,proto3,oneof"`
 }
 
@@ -1319,20 +1321,20 @@ func (*InstallSnapshotResponse_Progress) isInstallSnapshotResponse_Part() {}
 
 func (*InstallSnapshotResponse_Answer) isInstallSnapshotResponse_Part() {}
 
-// InstallSnapshotProgress tells how far a receiver is. All counts are since the beginning of this call.
+// InstallSnapshotProgress reports a receiver's progress. All counts start with this call.
 type InstallSnapshotProgress struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What it is at, a word.
+	// The current phase, in one word.
 	Phase string `protobuf:"bytes,1,opt,name=phase,proto3" json:"phase,omitempty"`
 	// Pages of the snapshot.
 	PagesTotal uint64 `protobuf:"varint,2,opt,name=pages_total,json=pagesTotal,proto3" json:"pages_total,omitempty"`
-	// Of them there by now, those reused included.
+	// Pages that the receiver has so far, including reused ones.
 	PagesDone uint64 `protobuf:"varint,3,opt,name=pages_done,json=pagesDone,proto3" json:"pages_done,omitempty"`
-	// Of them that were there before: in the present state, or staged earlier.
+	// Pages that it already had, in its current state or staged earlier.
 	PagesReused uint64 `protobuf:"varint,4,opt,name=pages_reused,json=pagesReused,proto3" json:"pages_reused,omitempty"`
 	// Bytes of pages and records received from the leader.
 	BytesFromLeader uint64 `protobuf:"varint,5,opt,name=bytes_from_leader,json=bytesFromLeader,proto3" json:"bytes_from_leader,omitempty"`
-	// And from other members.
+	// Bytes of pages and records received from other members.
 	BytesFromOthers uint64 `protobuf:"varint,6,opt,name=bytes_from_others,json=bytesFromOthers,proto3" json:"bytes_from_others,omitempty"`
 	// Bytes of the manifest.
 	BytesManifest uint64 `protobuf:"varint,7,opt,name=bytes_manifest,json=bytesManifest,proto3" json:"bytes_manifest,omitempty"`
@@ -1503,10 +1505,11 @@ type FetchPagesRequest struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Envelope *Envelope              `protobuf:"bytes,1,opt,name=envelope,proto3" json:"envelope,omitempty"`
 	Header   *Header                `protobuf:"bytes,2,opt,name=header,proto3" json:"header,omitempty"`
-	// Of the snapshot.
+	// Log index and term of the snapshot.
 	Index uint64 `protobuf:"varint,3,opt,name=index,proto3" json:"index,omitempty"`
 	Term  uint64 `protobuf:"varint,4,opt,name=term,proto3" json:"term,omitempty"`
-	// Which pages, and what of them is there: docs/internals/snapshots.md. Up to 1 MiB.
+	// The wanted pages, and what the caller already has of them; see docs/internals/snapshots.md. Up
+	// to 1 MiB.
 	Wants []byte `protobuf:"bytes,5,opt,name=wants,proto3" json:"wants,omitempty"`
 	// Sent at full speed: see InstallSnapshotRequest.urgent.
 	Urgent        bool `protobuf:"varint,6,opt,name=urgent,proto3" json:"urgent,omitempty"`
@@ -1589,7 +1592,7 @@ func (x *FetchPagesRequest) GetUrgent() bool {
 // FetchPagesResponse carries some of what was asked for, in the order asked.
 type FetchPagesResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// docs/internals/snapshots.md. Whole items.
+	// Whole items, in the format of docs/internals/snapshots.md.
 	Items         []byte `protobuf:"bytes,1,opt,name=items,proto3" json:"items,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1685,10 +1688,10 @@ func (x *FetchManifestRequest) GetHeader() *Header {
 	return nil
 }
 
-// FetchManifestResponse is a part of it.
+// FetchManifestResponse is a part of the manifest.
 type FetchManifestResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Of the whole manifest, bytes. In the first message.
+	// Size of the whole manifest in bytes; in the first message.
 	Size          uint64 `protobuf:"varint,1,opt,name=size,proto3" json:"size,omitempty"`
 	Chunk         []byte `protobuf:"bytes,2,opt,name=chunk,proto3" json:"chunk,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1745,7 +1748,7 @@ type FetchJournalRequest struct {
 	Envelope      *Envelope              `protobuf:"bytes,1,opt,name=envelope,proto3" json:"envelope,omitempty"`
 	Header        *Header                `protobuf:"bytes,2,opt,name=header,proto3" json:"header,omitempty"`
 	AfterSequence uint64                 `protobuf:"varint,3,opt,name=after_sequence,json=afterSequence,proto3" json:"after_sequence,omitempty"`
-	// Of the answer, up to 512 KiB. One entry comes whatever its size.
+	// Size limit of the answer, up to 512 KiB. The first entry is sent even if it is larger.
 	MaxBytes      uint64 `protobuf:"varint,4,opt,name=max_bytes,json=maxBytes,proto3" json:"max_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1809,7 +1812,7 @@ func (x *FetchJournalRequest) GetMaxBytes() uint64 {
 	return 0
 }
 
-// FetchJournalResponse is some of them, whole ones, in order. None: the journal ends there.
+// FetchJournalResponse carries whole entries, in order. If it has none, the journal ends there.
 type FetchJournalResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Entries       []byte                 `protobuf:"bytes,1,opt,name=entries,proto3" json:"entries,omitempty"`
@@ -1899,7 +1902,7 @@ func (x *ConfirmTermRequest) GetEnvelope() *Envelope {
 	return nil
 }
 
-// ConfirmTermResponse tells it.
+// ConfirmTermResponse has the current term.
 type ConfirmTermResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Term  uint64                 `protobuf:"varint,1,opt,name=term,proto3" json:"term,omitempty"`
@@ -1998,7 +2001,7 @@ func (x *CheckpointsRequest) GetEnvelope() *Envelope {
 	return nil
 }
 
-// CheckpointsResponse tells them as the receiver's own state has them, newest first.
+// CheckpointsResponse has the checkpoints of the receiver's own state, newest first.
 type CheckpointsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Checkpoints   []*Checkpoint          `protobuf:"bytes,1,rep,name=checkpoints,proto3" json:"checkpoints,omitempty"`
@@ -2102,7 +2105,7 @@ type SearchHistoryRequest struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Envelope *Envelope              `protobuf:"bytes,1,opt,name=envelope,proto3" json:"envelope,omitempty"`
 	Ids      [][]byte               `protobuf:"bytes,2,rep,name=ids,proto3" json:"ids,omitempty"`
-	// All entries up to this sequence number count.
+	// The search must cover all entries up to this sequence number.
 	Through       uint64 `protobuf:"varint,3,opt,name=through,proto3" json:"through,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2159,7 +2162,8 @@ func (x *SearchHistoryRequest) GetThrough() uint64 {
 	return 0
 }
 
-// SearchHistoryResponse has the entries of operations with one of the ids, encoded, in no order that means anything.
+// SearchHistoryResponse has the entries of operations with one of the ids, encoded, in no
+// particular order.
 type SearchHistoryResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Entries       [][]byte               `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
@@ -2204,7 +2208,7 @@ func (x *SearchHistoryResponse) GetEntries() [][]byte {
 	return nil
 }
 
-// CensusRequest is what a member says of itself.
+// CensusRequest is what a member reports about itself.
 type CensusRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// UUID of its cluster, 16 bytes.
@@ -2214,13 +2218,15 @@ type CensusRequest struct {
 	Id []byte `protobuf:"bytes,3,opt,name=id,proto3" json:"id,omitempty"`
 	// How often its data directory was opened, this time included; only rises.
 	Boots uint64 `protobuf:"varint,4,opt,name=boots,proto3" json:"boots,omitempty"`
-	// Random, made at this opening: two openings that count the same are not of one disk.
+	// Random value chosen at this opening. Two openings with equal `boots` and different tokens come
+	// from different disks.
 	BootToken uint64 `protobuf:"varint,5,opt,name=boot_token,json=bootToken,proto3" json:"boot_token,omitempty"`
 	// Its current term, on its disk.
 	Term uint64 `protobuf:"varint,6,opt,name=term,proto3" json:"term,omitempty"`
-	// Where its log, or else its newest snapshot, ends: on its disk.
+	// Last index on its disk: that of its log, or else of its newest snapshot.
 	LastIndex uint64 `protobuf:"varint,7,opt,name=last_index,json=lastIndex,proto3" json:"last_index,omitempty"`
-	// What it has applied, which is committed and on its disk; 0: nothing, or not known yet.
+	// Newest index that it has applied, which is committed and on its disk; 0: none, or not known
+	// yet.
 	AppliedIndex  uint64 `protobuf:"varint,8,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2312,7 +2318,7 @@ func (x *CensusRequest) GetAppliedIndex() uint64 {
 	return 0
 }
 
-// CensusResponse is how the receiver sees it.
+// CensusResponse is the receiver's view of the caller.
 type CensusResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RecoveryEpoch uint64                 `protobuf:"varint,1,opt,name=recovery_epoch,json=recoveryEpoch,proto3" json:"recovery_epoch,omitempty"`
@@ -2320,13 +2326,15 @@ type CensusResponse struct {
 	Id []byte `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
 	// Log index of the latest configuration that the receiver has; 0: it belongs to no cluster yet.
 	ConfigurationIndex uint64 `protobuf:"varint,3,opt,name=configuration_index,json=configurationIndex,proto3" json:"configuration_index,omitempty"`
-	// Whether the receiver knows that it is committed.
+	// Whether the receiver knows that this configuration is committed.
 	Committed bool `protobuf:"varint,4,opt,name=committed,proto3" json:"committed,omitempty"`
-	// All members that it lists.
+	// All members in this configuration.
 	Members []*CensusMember `protobuf:"bytes,5,rep,name=members,proto3" json:"members,omitempty"`
-	// What the receiver remembers of earlier openings of the asking member's data directory; missing: nothing.
+	// What the receiver remembers of earlier openings of the asking member's data directory; missing:
+	// nothing.
 	Remembered *CensusMemory `protobuf:"bytes,6,opt,name=remembered,proto3" json:"remembered,omitempty"`
-	// Where the receiver answers operators: who has no list of the members yet asks its leader there how far behind it is.
+	// The receiver's operator address. A member that has no member list yet uses it to ask its leader
+	// how far behind it is.
 	OperatorAddress string `protobuf:"bytes,7,opt,name=operator_address,json=operatorAddress,proto3" json:"operator_address,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
@@ -2472,7 +2480,8 @@ func (x *CensusMember) GetVoter() bool {
 	return false
 }
 
-// CensusMemory is the most that a member was heard to say of itself: none of it ever goes back on a disk that keeps what it is told.
+// CensusMemory has the highest values that a member has reported about itself. They never go back
+// unless its disk loses writes.
 type CensusMemory struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Boots         uint64                 `protobuf:"varint,1,opt,name=boots,proto3" json:"boots,omitempty"`

@@ -40,41 +40,48 @@ const (
 //
 // RaftService carries hashicorp/raft's messages between the members of one cluster.
 //
-// Every request begins with an Envelope. A member refuses an envelope of another cluster, of another recovery epoch, or
-// addressed to another incarnation with FAILED_PRECONDITION, before anything else of the message is looked at.
+// Every request begins with an Envelope. A member refuses an envelope of another cluster, of
+// another recovery epoch, or addressed to another incarnation with FAILED_PRECONDITION, before it
+// reads the rest of the message.
 type RaftServiceClient interface {
 	// AppendEntries replicates entries; one at a time, used when no pipeline is open.
 	AppendEntries(ctx context.Context, in *AppendEntriesRequest, opts ...grpc.CallOption) (*AppendEntriesResponse, error)
-	// AppendEntriesPipeline replicates entries back to back; answers come in order. The receiver ends the stream after the
-	// first answer that is not success.
+	// AppendEntriesPipeline replicates entries back to back; answers come in order. The receiver ends
+	// the stream after the first answer that is not success.
 	AppendEntriesPipeline(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[AppendEntriesPipelineRequest, AppendEntriesPipelineResponse], error)
 	// RequestVote asks for a vote.
 	RequestVote(ctx context.Context, in *RequestVoteRequest, opts ...grpc.CallOption) (*RequestVoteResponse, error)
-	// RequestPreVote asks whether a vote would be given. UNIMPLEMENTED with the text "unexpected command" where the peer's
-	// raft does not know it: the text is what the raft library looks for.
+	// RequestPreVote asks whether a vote would be granted. If the peer's raft does not support it, it
+	// fails with UNIMPLEMENTED and the text "unexpected command", which the raft library looks for.
 	RequestPreVote(ctx context.Context, in *RequestPreVoteRequest, opts ...grpc.CallOption) (*RequestPreVoteResponse, error)
 	// TimeoutNow makes the receiver start an election at once.
 	TimeoutNow(ctx context.Context, in *TimeoutNowRequest, opts ...grpc.CallOption) (*TimeoutNowResponse, error)
-	// InstallSnapshot offers a snapshot: the header first, then its manifest in chunks, then a trailer with length and checksum. The
-	// receiver pulls what it lacks from other members meanwhile, reports how far it is, and answers when raft has installed it.
+	// InstallSnapshot offers a snapshot: the header first, then its manifest in chunks, then a
+	// trailer with length and checksum. The receiver pulls what it lacks from other members
+	// meanwhile, reports its progress, and answers when raft has installed it.
 	InstallSnapshot(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[InstallSnapshotRequest, InstallSnapshotResponse], error)
-	// FetchPages pulls pages, or newer records of pages, of a snapshot. RESOURCE_EXHAUSTED: too many are being served.
+	// FetchPages pulls pages, or newer records of pages, of a snapshot. RESOURCE_EXHAUSTED: too many
+	// are being served.
 	FetchPages(ctx context.Context, in *FetchPagesRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[FetchPagesResponse], error)
 	// FetchManifest pulls the manifest of the receiver's newest snapshot. NOT_FOUND: it has none.
 	FetchManifest(ctx context.Context, in *FetchManifestRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[FetchManifestResponse], error)
-	// FetchJournal pulls entries of the journal. OUT_OF_RANGE: the receiver does not have the next one.
+	// FetchJournal pulls entries of the journal. OUT_OF_RANGE: the receiver does not have the next
+	// one.
 	FetchJournal(ctx context.Context, in *FetchJournalRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[FetchJournalResponse], error)
-	// ConfirmTerm tells the receiver's current term, read after the request arrived and without raft's main loop, and what
-	// its clock shows. It is one vote of a read-index round, or one reading for the cluster's time.
+	// ConfirmTerm returns the receiver's current term and clock. The term is read after the request
+	// arrives, outside raft's main loop. The answer is one vote of a read-index round, or one reading
+	// for the cluster's time.
 	ConfirmTerm(ctx context.Context, in *ConfirmTermRequest, opts ...grpc.CallOption) (*ConfirmTermResponse, error)
-	// Checkpoints tells the digests that the receiver's state had at its newest checkpoints, so that members can be compared.
+	// Checkpoints returns the digests of the receiver's state at its newest checkpoints, so that
+	// members can be compared.
 	Checkpoints(ctx context.Context, in *CheckpointsRequest, opts ...grpc.CallOption) (*CheckpointsResponse, error)
-	// SearchHistory tells a leader whose journal lacks entries what took effect under operation ids. UNAVAILABLE: the receiver lacks entries that
-	// may tell, too.
+	// SearchHistory returns what took effect under the given operation ids. A leader calls it if its
+	// own journal lacks entries. UNAVAILABLE: the receiver also lacks entries that could match.
 	SearchHistory(ctx context.Context, in *SearchHistoryRequest, opts ...grpc.CallOption) (*SearchHistoryResponse, error)
-	// Census tells a member how the receiver sees it, and has the receiver remember what the member says of itself. It carries no
-	// Envelope: who asks may have been replaced, removed, or left behind by a recovery, and is to learn just that. Refused with
-	// FAILED_PRECONDITION where the cluster is another.
+	// Census returns the receiver's view of the calling member, and the receiver remembers what the
+	// caller reports about itself. It carries no Envelope, because a caller must be able to learn
+	// that it was replaced, removed or left out of a recovery. FAILED_PRECONDITION: the caller
+	// belongs to another cluster.
 	Census(ctx context.Context, in *CensusRequest, opts ...grpc.CallOption) (*CensusResponse, error)
 }
 
@@ -255,41 +262,48 @@ func (c *raftServiceClient) Census(ctx context.Context, in *CensusRequest, opts 
 //
 // RaftService carries hashicorp/raft's messages between the members of one cluster.
 //
-// Every request begins with an Envelope. A member refuses an envelope of another cluster, of another recovery epoch, or
-// addressed to another incarnation with FAILED_PRECONDITION, before anything else of the message is looked at.
+// Every request begins with an Envelope. A member refuses an envelope of another cluster, of
+// another recovery epoch, or addressed to another incarnation with FAILED_PRECONDITION, before it
+// reads the rest of the message.
 type RaftServiceServer interface {
 	// AppendEntries replicates entries; one at a time, used when no pipeline is open.
 	AppendEntries(context.Context, *AppendEntriesRequest) (*AppendEntriesResponse, error)
-	// AppendEntriesPipeline replicates entries back to back; answers come in order. The receiver ends the stream after the
-	// first answer that is not success.
+	// AppendEntriesPipeline replicates entries back to back; answers come in order. The receiver ends
+	// the stream after the first answer that is not success.
 	AppendEntriesPipeline(grpc.BidiStreamingServer[AppendEntriesPipelineRequest, AppendEntriesPipelineResponse]) error
 	// RequestVote asks for a vote.
 	RequestVote(context.Context, *RequestVoteRequest) (*RequestVoteResponse, error)
-	// RequestPreVote asks whether a vote would be given. UNIMPLEMENTED with the text "unexpected command" where the peer's
-	// raft does not know it: the text is what the raft library looks for.
+	// RequestPreVote asks whether a vote would be granted. If the peer's raft does not support it, it
+	// fails with UNIMPLEMENTED and the text "unexpected command", which the raft library looks for.
 	RequestPreVote(context.Context, *RequestPreVoteRequest) (*RequestPreVoteResponse, error)
 	// TimeoutNow makes the receiver start an election at once.
 	TimeoutNow(context.Context, *TimeoutNowRequest) (*TimeoutNowResponse, error)
-	// InstallSnapshot offers a snapshot: the header first, then its manifest in chunks, then a trailer with length and checksum. The
-	// receiver pulls what it lacks from other members meanwhile, reports how far it is, and answers when raft has installed it.
+	// InstallSnapshot offers a snapshot: the header first, then its manifest in chunks, then a
+	// trailer with length and checksum. The receiver pulls what it lacks from other members
+	// meanwhile, reports its progress, and answers when raft has installed it.
 	InstallSnapshot(grpc.BidiStreamingServer[InstallSnapshotRequest, InstallSnapshotResponse]) error
-	// FetchPages pulls pages, or newer records of pages, of a snapshot. RESOURCE_EXHAUSTED: too many are being served.
+	// FetchPages pulls pages, or newer records of pages, of a snapshot. RESOURCE_EXHAUSTED: too many
+	// are being served.
 	FetchPages(*FetchPagesRequest, grpc.ServerStreamingServer[FetchPagesResponse]) error
 	// FetchManifest pulls the manifest of the receiver's newest snapshot. NOT_FOUND: it has none.
 	FetchManifest(*FetchManifestRequest, grpc.ServerStreamingServer[FetchManifestResponse]) error
-	// FetchJournal pulls entries of the journal. OUT_OF_RANGE: the receiver does not have the next one.
+	// FetchJournal pulls entries of the journal. OUT_OF_RANGE: the receiver does not have the next
+	// one.
 	FetchJournal(*FetchJournalRequest, grpc.ServerStreamingServer[FetchJournalResponse]) error
-	// ConfirmTerm tells the receiver's current term, read after the request arrived and without raft's main loop, and what
-	// its clock shows. It is one vote of a read-index round, or one reading for the cluster's time.
+	// ConfirmTerm returns the receiver's current term and clock. The term is read after the request
+	// arrives, outside raft's main loop. The answer is one vote of a read-index round, or one reading
+	// for the cluster's time.
 	ConfirmTerm(context.Context, *ConfirmTermRequest) (*ConfirmTermResponse, error)
-	// Checkpoints tells the digests that the receiver's state had at its newest checkpoints, so that members can be compared.
+	// Checkpoints returns the digests of the receiver's state at its newest checkpoints, so that
+	// members can be compared.
 	Checkpoints(context.Context, *CheckpointsRequest) (*CheckpointsResponse, error)
-	// SearchHistory tells a leader whose journal lacks entries what took effect under operation ids. UNAVAILABLE: the receiver lacks entries that
-	// may tell, too.
+	// SearchHistory returns what took effect under the given operation ids. A leader calls it if its
+	// own journal lacks entries. UNAVAILABLE: the receiver also lacks entries that could match.
 	SearchHistory(context.Context, *SearchHistoryRequest) (*SearchHistoryResponse, error)
-	// Census tells a member how the receiver sees it, and has the receiver remember what the member says of itself. It carries no
-	// Envelope: who asks may have been replaced, removed, or left behind by a recovery, and is to learn just that. Refused with
-	// FAILED_PRECONDITION where the cluster is another.
+	// Census returns the receiver's view of the calling member, and the receiver remembers what the
+	// caller reports about itself. It carries no Envelope, because a caller must be able to learn
+	// that it was replaced, removed or left out of a recovery. FAILED_PRECONDITION: the caller
+	// belongs to another cluster.
 	Census(context.Context, *CensusRequest) (*CensusResponse, error)
 	mustEmbedUnimplementedRaftServiceServer()
 }
