@@ -178,7 +178,11 @@ func TestStateThatOutgrowsTheMemory(t *testing.T) {
 	must(t, testcluster.Until(b.ctx(), "accounts are refused again", func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 		defer cancel()
-		if _, err := b.client.CreateAccount(ctx, client.NewID(), "usd", client.Limits{}); !errors.Is(err, client.ErrMemoryLow) {
+		ops := make([]*operation, 500) // ids that were forgotten meanwhile may have left room for a few
+		for i := range ops {
+			ops[i] = client.NewCreateAccount(client.NewID(), "usd", client.Limits{})
+		}
+		if _, err := b.client.Submit(ctx, ops...); !errors.Is(err, client.ErrMemoryLow) {
 			return fmt.Errorf("it ended with %v", err)
 		}
 		return nil
