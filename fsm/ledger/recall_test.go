@@ -13,12 +13,12 @@ import (
 	"time"
 )
 
-var recallSeeds = flag.Uint64("recall-seeds", 100, "how many histories TestRecall plays")
+var recallSeeds = flag.Uint64("recall-seeds", 100, "how many histories TestRecallAgainstModel plays")
 
-// TestRecall plays leaders that search history, callers that repeat themselves, and a state that forgets ids after a few others, at random.
+// TestRecallAgainstModel plays leaders that search history, callers that repeat themselves, and a state that forgets ids after a few others, at random.
 // No id may take effect twice, no refused call later, and what is repeated gets the first answer.
 // A member that restarts again and again must agree with one that never does.
-func TestRecall(t *testing.T) {
+func TestRecallAgainstModel(t *testing.T) {
 	for seed := range *recallSeeds {
 		if err := playRecall(seed, ""); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
@@ -26,8 +26,8 @@ func TestRecall(t *testing.T) {
 	}
 }
 
-// TestRecallNeedsEachStep leaves out one step of what a leader does after the other: the play above has to notice.
-func TestRecallNeedsEachStep(t *testing.T) {
+// TestRecallWithPlantedFaults leaves out one step of what a leader does after the other: the play above has to notice.
+func TestRecallWithPlantedFaults(t *testing.T) {
 	for _, bug := range []string{"does not wait for the index", "stamps after the search", "searches members one by one", "believes a hole", "skips old UUIDv7s"} {
 		t.Run(bug, func(t *testing.T) { mustBeCaught(t, bug) })
 	}

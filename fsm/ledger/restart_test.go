@@ -28,7 +28,7 @@ func newTwins(t *rapid.T) *twins {
 }
 
 // A member that restarts agrees with one that does not, for every kind of operation, and views stay pinned.
-func TestRestartedAgainstSteady(t *testing.T) {
+func TestRestartsAgainstModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := newTwins(t)
 		upgrade, done, refused := w.rnd.IntN(2)*w.rnd.IntN(100), uint64(2+w.rnd.IntN(30)), uint64(8+w.rnd.IntN(200))
