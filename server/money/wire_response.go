@@ -47,7 +47,9 @@ func appendResult(b []byte, r *ledger.Result, i int, accounts naming) []byte {
 	b = moneywire.AppendNumber(b, moneywire.ResultCreditPosted, uint64(r.CreditPosted))
 	b = moneywire.AppendNumber(b, moneywire.ResultAvailable, uint64(r.Available))
 	b = moneywire.AppendNumber(b, moneywire.ResultAsked, uint64(r.Asked))
-	b = moneywire.AppendText(b, moneywire.ResultAccount, accounts.of(i, r))
+	if r.Side != ledger.SideNone || r.Account != 0 { // only refusals name an account
+		b = moneywire.AppendText(b, moneywire.ResultAccount, accounts.of(i, r))
+	}
 	b = moneywire.AppendNumber(b, moneywire.ResultFailedMember, uint64(r.FailedMember))
 	b = moneywire.AppendNumber(b, moneywire.ResultAmount, uint64(r.Amount))
 	b = moneywire.AppendNumber(b, moneywire.ResultVersion, r.Version)
