@@ -102,10 +102,10 @@ func borrow(b *testing.B, bytes int) {
 	must(b, unix.Munmap(memory))
 }
 
-// BenchmarkApplyBatch is what a committed transfer costs a member: decoding its proposal, id check, two accounts, digest,
-// entry, chain and the journal's write. 2,000 random transfers in a proposal. Ten million
-// accounts take 4 GiB. "full": there is no room for more ids, and each operation forgets one.
-// "moment": all ids carry the same time.
+// BenchmarkApplyBatch is what a committed transfer costs a member: decoding its proposal, id check,
+// two accounts, digest, entry, chain and the journal's write. 2,000 random transfers in a proposal.
+// Ten million accounts take 4 GiB. "full": there is no room for more ids, and each operation
+// forgets one. "moment": all ids carry the same time.
 func BenchmarkApplyBatch(b *testing.B) {
 	const few = 64 << 20 // bytes of ids, less than making the accounts takes
 	for _, run := range []struct {

@@ -30,7 +30,8 @@ func pinnedNow(t *testing.T, f *FSM, most uint64) *Accounts {
 	return a
 }
 
-// TestPinnedAccounts: whatever is applied while they are read, they are as they were when they were pinned.
+// TestPinnedAccounts: whatever is applied while they are read, they are as they were when they were
+// pinned.
 func TestPinnedAccounts(t *testing.T) {
 	s := newScript(3).grow(40)
 	many := make([]ledger.Operation, 500) // several pages

@@ -51,9 +51,10 @@ func recordsSince(t *testing.T, f *FSM, base uint64) (newer, all int) {
 	return newer, all
 }
 
-// TestBytesOnTheWire counts what is sent: where one account in a hundred has changed, at random, at most 1.2 times the
-// records that changed, ids among them; where everything is new, at most 1.1 times the state; and a manifest of at most
-// 0.5 % of it. The one who leads sends nothing of it, where another member is up to date.
+// TestBytesOnTheWire counts what is sent: where one account in a hundred has changed, at random, at
+// most 1.2 times the records that changed, ids among them; where everything is new, at most 1.1
+// times the state; and a manifest of at most 0.5 % of it. The one who leads sends nothing of it,
+// where another member is up to date.
 func TestBytesOnTheWire(t *testing.T) {
 	const accounts = 20_000
 	leader, err := openDurable(t, newDurableDisk(t))
@@ -123,8 +124,8 @@ func (o *oneByOne) Read(b []byte) (int, error) {
 	return n, nil
 }
 
-// TestOvertaken: once the log goes beyond a snapshot that is received, or waits to be restored, what was built of it is
-// gone: it shares pages with a state that goes on.
+// TestOvertaken: once the log goes beyond a snapshot that is received, or waits to be restored,
+// what was built of it is gone: it shares pages with a state that goes on.
 func TestOvertaken(t *testing.T) {
 	log := newScript(2).grow(60).logs
 	a := openOn(t, vfs.NewMem())
@@ -171,8 +172,8 @@ func TestOvertaken(t *testing.T) {
 	requireSame(t, portraitOf(t, f), portraitOf(t, want), "the state that went on")
 }
 
-// TestChangedSharedPageStopsTheProcess: a page that is shared with the present state has changed since. That cannot be; if
-// it is, neither state is right.
+// TestChangedSharedPageStopsTheProcess: a page that is shared with the present state has changed
+// since. That cannot be; if it is, neither state is right.
 func TestChangedSharedPageStopsTheProcess(t *testing.T) {
 	log := newScript(2).grow(60).logs
 	a := openOn(t, vfs.NewMem())
@@ -189,8 +190,8 @@ func TestChangedSharedPageStopsTheProcess(t *testing.T) {
 	}
 }
 
-// TestReceiveBesideApply: entries are applied, read and snapshotted while a snapshot is compared, pulled and verified. The
-// race detector watches.
+// TestReceiveBesideApply: entries are applied, read and snapshotted while a snapshot is compared,
+// pulled and verified. The race detector watches.
 func TestReceiveBesideApply(t *testing.T) {
 	script := newScript(9)
 	for range 4 {
@@ -238,9 +239,10 @@ func TestReceiveBesideApply(t *testing.T) {
 	}
 }
 
-// TestCatchingUpAgainstModel: a member falls behind, by chance, again and again; snapshots are offered by one leader and
-// another, pulled over connections that break, staged ones overtaken by newer ones, by the log and by kills. Whenever one is
-// installed it is, page for page, the state of the others.
+// TestCatchingUpAgainstModel: a member falls behind, by chance, again and again; snapshots are
+// offered by one leader and another, pulled over connections that break, staged ones overtaken by
+// newer ones, by the log and by kills. Whenever one is installed it is, page for page, the state of
+// the others.
 func TestCatchingUpAgainstModel(t *testing.T) {
 	for seed := range uint64(12) {
 		rng := rand.New(rand.NewPCG(seed, 1))

@@ -193,8 +193,9 @@ func after(log []*raft.Log, index uint64) []*raft.Log {
 	return log
 }
 
-// TestStagedBesideTheLog: while another member's snapshot is staged, and until it is installed, entries are applied and
-// snapshots are taken. A start in between finds those; the install goes beyond them.
+// TestStagedBesideTheLog: while another member's snapshot is staged, and until it is installed,
+// entries are applied and snapshots are taken. A start in between finds those; the install goes
+// beyond them.
 func TestStagedBesideTheLog(t *testing.T) {
 	log := newScript(5).grow(45).logs
 	leader, err := openDurable(t, newDurableDisk(t))
@@ -240,7 +241,8 @@ func TestStagedBesideTheLog(t *testing.T) {
 	}
 }
 
-// crashStory is what happens between two states of a disk. prepare is undisturbed; in act every call may fail.
+// crashStory is what happens between two states of a disk. prepare is undisturbed; in act every
+// call may fail.
 type crashStory struct {
 	name    string
 	prepare func(t *testing.T, d *durable)
@@ -249,9 +251,10 @@ type crashStory struct {
 	reached uint64
 }
 
-// TestDurablePath crosses every call that changes the disk, while a snapshot is taken and while one is installed, with
-// {fails, fails but done, power cut after}. Then a start, on what the disk could hold, must find a state from which the
-// log leads to where the others are; and where the process lives on, it must take the next snapshot and get there too.
+// TestDurablePath crosses every call that changes the disk, while a snapshot is taken and while one
+// is installed, with {fails, fails but done, power cut after}. Then a start, on what the disk could
+// hold, must find a state from which the log leads to where the others are; and where the process
+// lives on, it must take the next snapshot and get there too.
 func TestDurablePath(t *testing.T) {
 	log := newScript(5).grow(45).logs
 	leader, err := openDurable(t, newDurableDisk(t))

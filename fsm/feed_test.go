@@ -28,8 +28,8 @@ func readFeed(t *testing.T, f *FSM, after uint64, maxBytes int) (entries []State
 	return entries, nil
 }
 
-// TestFeedTellsEveryEntry: from every position, in parts of any length, the feed is the journal; and links are those of the
-// entries.
+// TestFeedTellsEveryEntry: from every position, in parts of any length, the feed is the journal;
+// and links are those of the entries.
 func TestFeedTellsEveryEntry(t *testing.T) {
 	f := openOn(t, vfs.NewMem())
 	f.ApplyBatch(newScript(5).grow(80).logs)
@@ -64,7 +64,8 @@ func TestFeedTellsEveryEntry(t *testing.T) {
 	}
 }
 
-// TestFeedOfAJournalThatIsShorter: a reader gets entries or an error, never nothing where the state had more.
+// TestFeedOfAJournalThatIsShorter: a reader gets entries or an error, never nothing where the state
+// had more.
 func TestFeedOfAJournalThatIsShorter(t *testing.T) {
 	f := openOn(t, vfs.NewMem())
 	f.ApplyBatch(newScript(5).grow(10).logs)

@@ -12,7 +12,8 @@ import (
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
-// TestFindsEveryOperation compares what is found by ids and references with all entries, before and after a restart.
+// TestFindsEveryOperation compares what is found by ids and references with all entries, before and
+// after a restart.
 func TestFindsEveryOperation(t *testing.T) {
 	const upper, other = "5F3C1B1E-0A1B-4C3D-8E9F-001122334455", "nobody's id"
 	fsys, s := vfs.NewMem(), newScript(5)

@@ -91,8 +91,9 @@ func TestIndexThatDoesNotRiseStopsTheProcess(t *testing.T) {
 	}
 }
 
-// TestAppliedIndexIsWhatTheStateShows: raft's own AppliedIndex means queued. A batch stops in its middle here; what
-// comes after was never applied, and must not have been published while it was queued.
+// TestAppliedIndexIsWhatTheStateShows: raft's own AppliedIndex means queued. A batch stops in its
+// middle here; what comes after was never applied, and must not have been published while it was
+// queued.
 func TestAppliedIndexIsWhatTheStateShows(t *testing.T) {
 	f, seen := openFatal(t)
 	s := newScript(1).grow(5)
@@ -134,8 +135,8 @@ func TestPublishedIndexIsSeenByReads(t *testing.T) {
 	readers.Wait()
 }
 
-// TestShutdownAppliesAndSnapshotsNothing plays what raft may do while it shuts down: it drops a batch and delivers the
-// next.
+// TestShutdownAppliesAndSnapshotsNothing plays what raft may do while it shuts down: it drops a
+// batch and delivers the next.
 func TestShutdownAppliesAndSnapshotsNothing(t *testing.T) {
 	s := newScript(1).grow(30)
 	f, seen := openFatal(t)
@@ -241,7 +242,8 @@ func TestCheckpoints(t *testing.T) {
 	}
 }
 
-// TestCommandsAnswer: each command does what it says, and a refused one says why and changes nothing but log time.
+// TestCommandsAnswer: each command does what it says, and a refused one says why and changes
+// nothing but log time.
 func TestCommandsAnswer(t *testing.T) {
 	f := openOn(t, vfs.NewMem())
 	s := newScript(1)

@@ -252,7 +252,8 @@ func backfill(f *FSM, from []byte) error {
 	return nil
 }
 
-// filled is the portrait of a state machine whose journal's holes are filled from the one that it should be the same as.
+// filled is the portrait of a state machine whose journal's holes are filled from the one that it
+// should be the same as.
 func filled(t testing.TB, f *FSM, want portrait) portrait {
 	t.Helper()
 	must(t, backfill(f, []byte(want.journal)))

@@ -10,8 +10,9 @@ import (
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
-// TestJournalComesAfterTheState: with a snapshot of another member installed, and its journal not here yet, entries are
-// applied and snapshots taken; statements give what is here and say what is not, and are whole when it has been fetched.
+// TestJournalComesAfterTheState: with a snapshot of another member installed, and its journal not
+// here yet, entries are applied and snapshots taken; statements give what is here and say what is
+// not, and are whole when it has been fetched.
 func TestJournalComesAfterTheState(t *testing.T) {
 	log := newScript(2).grow(60).logs
 	a := openOn(t, vfs.NewMem())
@@ -126,8 +127,8 @@ func TestRestoreOverAnotherJournal(t *testing.T) {
 	}
 }
 
-// TestJournalScrubGoesRound: it reads all of the journal in pieces, tells of the damage, which becomes a hole that is fetched again, and
-// begins anew.
+// TestJournalScrubGoesRound: it reads all of the journal in pieces, tells of the damage, which
+// becomes a hole that is fetched again, and begins anew.
 func TestJournalScrubGoesRound(t *testing.T) {
 	disk := vfs.NewMem()
 	f := openOn(t, disk)

@@ -9,8 +9,8 @@ import (
 )
 
 // Lookup returns entries whose operation id or reference equals text, oldest first, and at most
-// limit of each kind. They are of the named ledgers, or of all if none is named. whole is false if a
-// part of history could not be searched here.
+// limit of each kind. They are of the named ledgers, or of all if none is named. whole is false if
+// a part of history could not be searched here.
 func (f *FSM) Lookup(ctx context.Context, text []byte, ledgers []string, limit int) (entries []StatementEntry, whole bool, err error) {
 	var newest uint64
 	f.Read(func(s *ledger.State) { newest = s.Sequence() })

@@ -40,8 +40,8 @@ func (p *published) Publish(index, term uint64) error {
 	return nil
 }
 
-// TestMembersPinAlike: however the log is cut into batches, and whenever the mark is written, members write the same pages
-// at it, and record the same index and term.
+// TestMembersPinAlike: however the log is cut into batches, and whenever the mark is written,
+// members write the same pages at it, and record the same index and term.
 func TestMembersPinAlike(t *testing.T) {
 	s := newScript(4).grow(60)
 	s.mark()
@@ -101,8 +101,9 @@ func TestOneMarkAtATime(t *testing.T) {
 	(<-f.Marks()).Release()
 }
 
-// TestNothingNewIsSaidAtOnce: raft gets a mark that was written and offered, once. Otherwise Snapshot itself fails: from
-// anything else raft concludes that what it has applied is in a snapshot.
+// TestNothingNewIsSaidAtOnce: raft gets a mark that was written and offered, once. Otherwise
+// Snapshot itself fails: from anything else raft concludes that what it has applied is in a
+// snapshot.
 func TestNothingNewIsSaidAtOnce(t *testing.T) {
 	f := openOn(t, vfs.NewMem())
 	s := newScript(4)

@@ -13,8 +13,9 @@ import (
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
-// TestMembersAreAlike: however the log is cut into batches, whatever is restored from a snapshot that was persisted
-// while batches went on, and whatever a crash took of the journal: at the same index every byte is the same.
+// TestMembersAreAlike: however the log is cut into batches, whatever is restored from a snapshot
+// that was persisted while batches went on, and whatever a crash took of the journal: at the same
+// index every byte is the same.
 func TestMembersAreAlike(t *testing.T) {
 	for seed := range uint64(6) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -53,7 +54,8 @@ func TestMembersAreAlike(t *testing.T) {
 	}
 }
 
-// applyWhilePersisting pins the state if there is one, applies logs, and gives what was written meanwhile.
+// applyWhilePersisting pins the state if there is one, applies logs, and gives what was written
+// meanwhile.
 func applyWhilePersisting(t *testing.T, f *FSM, logs []*raft.Log, rng *rand.Rand) []*taken {
 	if index, _ := f.Applied(); index == 0 {
 		deliver(f, logs, rng)

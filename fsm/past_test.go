@@ -106,8 +106,8 @@ func pages(t *testing.T, f *FSM, q StatementQuery) (got []uint64, err error) {
 	}
 }
 
-// TestPastAgainstModel: statements and balances of the past are those of a plain list of all entries; where entries are missing,
-// an answer is right as far as it goes, or says so.
+// TestPastAgainstModel: statements and balances of the past are those of a plain list of all
+// entries; where entries are missing, an answer is right as far as it goes, or says so.
 func TestPastAgainstModel(t *testing.T) {
 	for seed := range uint64(2) {
 		script := newScript(seed).grow(60)

@@ -15,8 +15,8 @@ import (
 	"github.com/ballastdb/ballast/snapshots"
 )
 
-// TestUnderRaft runs a member alone under the raft library, with a snapshot in the middle, and starts it again twice:
-// from the snapshot and the log behind it, and from the log alone.
+// TestUnderRaft runs a member alone under the raft library, with a snapshot in the middle, and
+// starts it again twice: from the snapshot and the log behind it, and from the log alone.
 func TestUnderRaft(t *testing.T) {
 	dir, kept := t.TempDir(), t.TempDir()
 	logs := raft.NewInmemStore()
@@ -137,7 +137,8 @@ func (o owner) Receive(meta []byte, digest page.Digest) (snapshots.Receiver, err
 	return r, nil
 }
 
-// BenchmarkApply is the whole of a follower's work on a proposal of transfers: decode, apply, journal.
+// BenchmarkApply is the whole of a follower's work on a proposal of transfers: decode, apply,
+// journal.
 func BenchmarkApply(b *testing.B) {
 	for _, n := range []int{1, 500, 4000} {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {

@@ -46,8 +46,9 @@ func logThatExpires(t *testing.T, seed uint64) *script {
 	return s
 }
 
-// TestMembersExpireAlike: at the same index members have the same beginning and the same bytes behind it, whatever they were restored
-// from, whether or not the files were gone, and however often the log was applied.
+// TestMembersExpireAlike: at the same index members have the same beginning and the same bytes
+// behind it, whatever they were restored from, whether or not the files were gone, and however
+// often the log was applied.
 func TestMembersExpireAlike(t *testing.T) {
 	for seed := range uint64(4) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -90,8 +91,8 @@ func TestMembersExpireAlike(t *testing.T) {
 	}
 }
 
-// TestFilesGoWithTheSnapshot: a beginning alone removes nothing; once a snapshot that has it is published, the files go, and a start from
-// it misses nothing.
+// TestFilesGoWithTheSnapshot: a beginning alone removes nothing; once a snapshot that has it is
+// published, the files go, and a start from it misses nothing.
 func TestFilesGoWithTheSnapshot(t *testing.T) {
 	s, disk := newScript(1).grow(300), newDurableDisk(t)
 	d, err := openDurable(t, disk)

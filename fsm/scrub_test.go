@@ -26,8 +26,8 @@ func scrubbed(t *testing.T, m *MemoryScrub) (damaged, bytes int) {
 	return damaged, bytes
 }
 
-// TestMemoryScrubSeesWhatTheDigestDoesNot: a bit that nobody wrote leaves the incremental digest as it is, and every
-// checkpoint agrees; also in a state that was restored.
+// TestMemoryScrubSeesWhatTheDigestDoesNot: a bit that nobody wrote leaves the incremental digest as
+// it is, and every checkpoint agrees; also in a state that was restored.
 func TestMemoryScrubSeesWhatTheDigestDoesNot(t *testing.T) {
 	s := newScript(3).grow(40)
 	f := openOn(t, vfs.NewMem())

@@ -30,7 +30,8 @@ func resealProposal(b []byte) []byte {
 	return b
 }
 
-// reseal sets checksum and digest right, as far as the pages load: what a program with a bug would write.
+// reseal sets checksum and digest right, as far as the pages load: what a program with a bug would
+// write.
 func (s *taken) reseal() {
 	if len(s.meta) != headerBytes {
 		return
@@ -79,7 +80,8 @@ func damages(good *taken, rng *rand.Rand) map[string]*taken {
 	return bad
 }
 
-// TestDamagedSnapshotIsNotRestored: nothing of it is taken, and the process ends: raft would go on with the old state.
+// TestDamagedSnapshotIsNotRestored: nothing of it is taken, and the process ends: raft would go on
+// with the old state.
 func TestDamagedSnapshotIsNotRestored(t *testing.T) {
 	log := newScript(2).grow(60).logs
 	disk := vfs.NewMem()
@@ -101,8 +103,8 @@ func TestDamagedSnapshotIsNotRestored(t *testing.T) {
 	requireSame(t, portraitOf(t, f), want, "after all that was refused")
 }
 
-// TestDamagedSnapshotIsNotReceived: it is refused before anything of it could be published, the member goes on as it was,
-// and takes a good one.
+// TestDamagedSnapshotIsNotReceived: it is refused before anything of it could be published, the
+// member goes on as it was, and takes a good one.
 func TestDamagedSnapshotIsNotReceived(t *testing.T) {
 	log := newScript(2).grow(60).logs
 	a := openOn(t, vfs.NewMem())
@@ -121,7 +123,8 @@ func TestDamagedSnapshotIsNotReceived(t *testing.T) {
 	requireSame(t, portraitOf(t, f), portraitOf(t, a), "after a good one")
 }
 
-// TestRestoreNeverGoesBack: an install older than the applied state would roll the state machine back.
+// TestRestoreNeverGoesBack: an install older than the applied state would roll the state machine
+// back.
 func TestRestoreNeverGoesBack(t *testing.T) {
 	log := newScript(2).grow(60).logs
 	f, seen := openFatal(t)
@@ -154,8 +157,8 @@ func (s *hookedSink) Page(p page.Page) error {
 	return s.sink.Page(p)
 }
 
-// TestMarkOfAReplacedStateIsNotKept: published after a newer one was installed, it would have raft move its last index
-// back.
+// TestMarkOfAReplacedStateIsNotKept: published after a newer one was installed, it would have raft
+// move its last index back.
 func TestMarkOfAReplacedStateIsNotKept(t *testing.T) {
 	log := newScript(2).grow(60).logs
 	a := openOn(t, vfs.NewMem())
@@ -172,8 +175,8 @@ func TestMarkOfAReplacedStateIsNotKept(t *testing.T) {
 	requireSame(t, portraitOf(t, f), portraitOf(t, a), "after the older snapshot")
 }
 
-// TestHeldSnapshots: a hold ends a mark that is being written, is there only when that one was released, and lets none
-// begin until it is over.
+// TestHeldSnapshots: a hold ends a mark that is being written, is there only when that one was
+// released, and lets none begin until it is over.
 func TestHeldSnapshots(t *testing.T) {
 	f := openOn(t, vfs.NewMem())
 	s := newScript(2).grow(30)
@@ -256,7 +259,8 @@ func TestFailedSyncStopsTheProcess(t *testing.T) {
 	}
 }
 
-// TestSnapshotGolden holds the bytes that snapshots in the field already have: a change here is a new format version.
+// TestSnapshotGolden holds the bytes that snapshots in the field already have: a change here is a
+// new format version.
 func TestSnapshotGolden(t *testing.T) {
 	h := snapshotHeader{
 		index: 0x0102030405060708, term: 0x1112131415161718, digest: page.Digest{0x2122232425262728, 0x3132333435363738},
@@ -289,8 +293,9 @@ func TestSnapshotGolden(t *testing.T) {
 	}
 }
 
-// FuzzRestore changes bytes of a good snapshot, sets its checksum and digest right, and restores it: it must be refused,
-// or be a state whose own snapshot is the same. The input itself is restored too, as a header.
+// FuzzRestore changes bytes of a good snapshot, sets its checksum and digest right, and restores
+// it: it must be refused, or be a state whose own snapshot is the same. The input itself is
+// restored too, as a header.
 func FuzzRestore(f *testing.F) {
 	disk := vfs.NewMem()
 	a := openOn(f, disk)
@@ -344,7 +349,8 @@ func FuzzRestore(f *testing.F) {
 	})
 }
 
-// TestSnapshotOfANewerClusterVersion is refused before anything of it is read: its pages may be laid out otherwise.
+// TestSnapshotOfANewerClusterVersion is refused before anything of it is read: its pages may be
+// laid out otherwise.
 func TestSnapshotOfANewerClusterVersion(t *testing.T) {
 	f, seen := openFatal(t)
 	h := snapshotHeader{index: 7, term: 1, version: SupportedVersion + 1}

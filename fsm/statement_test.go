@@ -10,8 +10,8 @@ import (
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
-// TestStatementsListEveryEntry compares each account's statement, in pages of different lengths, with a search through
-// all entries, before and after a restore.
+// TestStatementsListEveryEntry compares each account's statement, in pages of different lengths,
+// with a search through all entries, before and after a restore.
 func TestStatementsListEveryEntry(t *testing.T) {
 	s := newScript(11).grow(150)
 	a := openOn(t, vfs.NewMem())

@@ -60,8 +60,8 @@ func TestPullGolden(t *testing.T) {
 	golden(t, "area", appendAreaEntry(areaHead(7), page.ID{Table: 3, Number: 9}, pageRef{index: 5, checksum: 0xabc, offset: 24, length: 100}))
 }
 
-// TestItemsMakeThePage: whatever is held of a page, and whatever became of it, the item makes it out of that, and is not
-// much longer than the records that changed.
+// TestItemsMakeThePage: whatever is held of a page, and whatever became of it, the item makes it
+// out of that, and is not much longer than the records that changed.
 func TestItemsMakeThePage(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
 	for _, size := range []int{16, 32, 80, 128, page.Size} {

@@ -51,8 +51,8 @@ func TestManifestFind(t *testing.T) {
 	}
 }
 
-// FuzzManifest: any bytes are refused or decode to a manifest that encodes to the same bytes. The hash is set right, so
-// that the fuzzer gets past it.
+// FuzzManifest: any bytes are refused or decode to a manifest that encodes to the same bytes. The
+// hash is set right, so that the fuzzer gets past it.
 func FuzzManifest(f *testing.F) {
 	good := sampleManifest().encode()
 	f.Add(good[:len(good)-hashBytes])

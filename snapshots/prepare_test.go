@@ -24,8 +24,8 @@ func (m *member) sink(t *testing.T, index, configuration uint64) *Sink {
 	return s.(*Sink)
 }
 
-// TestPublish: what is prepared is not seen until a sink publishes it, whose index and term are then the mark's, not those
-// that raft asked for.
+// TestPublish: what is prepared is not seen until a sink publishes it, whose index and term are
+// then the mark's, not those that raft asked for.
 func TestPublish(t *testing.T) {
 	m := newMember(t)
 	check(t, m.persist(older))
@@ -62,8 +62,9 @@ func TestPublish(t *testing.T) {
 	m.holds(t, newer)
 }
 
-// TestConfigurationPastTheMark: with a configuration newer than the state it would go backwards when the log is replayed. Recorded is that
-// as of the mark, or else that of the snapshot before; where neither is known nothing is published.
+// TestConfigurationPastTheMark: with a configuration newer than the state it would go backwards
+// when the log is replayed. Recorded is that as of the mark, or else that of the snapshot before;
+// where neither is known nothing is published.
 func TestConfigurationPastTheMark(t *testing.T) {
 	m := newMember(t)
 	p, err := m.prepare(older)
@@ -93,7 +94,8 @@ func TestConfigurationPastTheMark(t *testing.T) {
 	}
 }
 
-// TestDroppedIsGone: what was prepared in vain leaves nothing, and what ends its writing is passed on.
+// TestDroppedIsGone: what was prepared in vain leaves nothing, and what ends its writing is passed
+// on.
 func TestDroppedIsGone(t *testing.T) {
 	m := newMember(t)
 	check(t, m.persist(older))
@@ -121,8 +123,8 @@ func TestDroppedIsGone(t *testing.T) {
 	check(t, m.persist(newer))
 }
 
-// TestPackIsWrittenInPieces: each when the pace lets it, written out before the next, and fsynced on the way: the log on the same
-// disk never has to wait for much of it.
+// TestPackIsWrittenInPieces: each when the pace lets it, written out before the next, and fsynced
+// on the way: the log on the same disk never has to wait for much of it.
 func TestPackIsWrittenInPieces(t *testing.T) {
 	disk := newDisk(t)
 	by := steps{piece: 64 << 10, sync: 512 << 10, free: 1 << 20}

@@ -214,7 +214,8 @@ func (m *member) stream(t testing.TB) []byte {
 type peers struct {
 	names   []raft.ServerID
 	members map[raft.ServerID]*member
-	// disturb is called for each chunk of items, and may change it, or end the pull; nil: nothing does.
+	// disturb is called for each chunk of items, and may change it, or end the pull; nil: nothing
+	// does.
 	disturb func(from raft.ServerID, items []byte) ([]byte, error)
 	asked   map[raft.ServerID]int // wants
 	sent    map[raft.ServerID]int // bytes of items
@@ -322,8 +323,8 @@ var (
 	newer = state{index: 9, tables: [2][]uint64{{1, 2, 9, 4, 5, 9}, {5, 5, 9}}}
 )
 
-// TestInstall: another member takes a snapshot in, on an empty disk, or over an older snapshot: then only pages that differ
-// are pulled and written.
+// TestInstall: another member takes a snapshot in, on an empty disk, or over an older snapshot:
+// then only pages that differ are pulled and written.
 func TestInstall(t *testing.T) {
 	a := newMember(t)
 	check(t, a.persist(older))
@@ -351,7 +352,8 @@ func TestInstall(t *testing.T) {
 	b.holds(t, newer)
 }
 
-// TestDamagedManifests: whatever is wrong with what is offered, the snapshot before stays, and a good one goes through.
+// TestDamagedManifests: whatever is wrong with what is offered, the snapshot before stays, and a
+// good one goes through.
 func TestDamagedManifests(t *testing.T) {
 	a := newMember(t)
 	check(t, a.persist(newer))
@@ -387,8 +389,9 @@ func TestDamagedManifests(t *testing.T) {
 	b.holds(t, newer)
 }
 
-// TestStaged: what is staged is not seen until raft hands its token over; a refusal keeps it, the same offered again is not
-// staged again, and an own snapshot may be taken meanwhile, though it no longer needs the packs that the staged one builds on.
+// TestStaged: what is staged is not seen until raft hands its token over; a refusal keeps it, the
+// same offered again is not staged again, and an own snapshot may be taken meanwhile, though it no
+// longer needs the packs that the staged one builds on.
 func TestStaged(t *testing.T) {
 	a := newMember(t)
 	check(t, a.persist(newer))
@@ -431,8 +434,8 @@ func TestStaged(t *testing.T) {
 	b.holds(t, newer)
 }
 
-// TestStagedIsOfTheOneWhoOffers: a leader that went wrong and stopped itself may have left its state staged; the next one, whose
-// snapshot is of the same index and term, has its own installed.
+// TestStagedIsOfTheOneWhoOffers: a leader that went wrong and stopped itself may have left its
+// state staged; the next one, whose snapshot is of the same index and term, has its own installed.
 func TestStagedIsOfTheOneWhoOffers(t *testing.T) {
 	wrong, right, b := newMember(t), newMember(t), newMember(t)
 	check(t, wrong.persist(state{index: 9, tables: [2][]uint64{{1, 2, 8, 4, 5, 9}, {5, 5, 9}}}))
@@ -443,8 +446,8 @@ func TestStagedIsOfTheOneWhoOffers(t *testing.T) {
 	b.holds(t, newer)
 }
 
-// TestStagedIsDropped: for a newer one, for a snapshot of the member's own, and in the end. What was pulled for it stays in
-// the staging area, over a restart too, and is not pulled again.
+// TestStagedIsDropped: for a newer one, for a snapshot of the member's own, and in the end. What
+// was pulled for it stays in the staging area, over a restart too, and is not pulled again.
 func TestStagedIsDropped(t *testing.T) {
 	a := newMember(t)
 	check(t, a.persist(newer))
@@ -497,8 +500,9 @@ func TestStagedIsDropped(t *testing.T) {
 	}
 }
 
-// TestUselessAreaGoes: a member that caught up from the log, and has a snapshot of its own, has no use for what it pulled for
-// an older one; it may never stage again. What is newer than its own snapshot stays.
+// TestUselessAreaGoes: a member that caught up from the log, and has a snapshot of its own, has no
+// use for what it pulled for an older one; it may never stage again. What is newer than its own
+// snapshot stays.
 func TestUselessAreaGoes(t *testing.T) {
 	a := newMember(t)
 	check(t, a.persist(newer))
@@ -589,8 +593,8 @@ func TestCreateRefuses(t *testing.T) {
 	b.holds(t, older)
 }
 
-// TestIdleMemberWritesNothing: raft asks a member that got a snapshot and nothing since for one at every interval. The
-// same again is taken, and the disk is not touched.
+// TestIdleMemberWritesNothing: raft asks a member that got a snapshot and nothing since for one at
+// every interval. The same again is taken, and the disk is not touched.
 func TestIdleMemberWritesNothing(t *testing.T) {
 	m := newMember(t)
 	check(t, m.persist(newer))
@@ -605,8 +609,8 @@ func TestIdleMemberWritesNothing(t *testing.T) {
 	m.holds(t, newer)
 }
 
-// TestNothingOlderIsServed: a crash may leave the manifest before beside the newest. If the newest is damaged, the log
-// behind the other is gone: it must not be served.
+// TestNothingOlderIsServed: a crash may leave the manifest before beside the newest. If the newest
+// is damaged, the log behind the other is gone: it must not be served.
 func TestNothingOlderIsServed(t *testing.T) {
 	disk := newDisk(t)
 	m := memberOn(t, disk)
@@ -635,8 +639,8 @@ func TestNothingOlderIsServed(t *testing.T) {
 
 func snapshotIDOf(st state) string { return snapshotID(st.index, 1) }
 
-// TestUnknownCommitIsFatal: after a failed rename, or fsync of the directory, only a start can tell what is there. What
-// the owner made durable for it must still be there then.
+// TestUnknownCommitIsFatal: after a failed rename, or fsync of the directory, only a start can tell
+// what is there. What the owner made durable for it must still be there then.
 func TestUnknownCommitIsFatal(t *testing.T) {
 	a := newMember(t)
 	check(t, a.persist(newer))
@@ -661,8 +665,8 @@ func TestUnknownCommitIsFatal(t *testing.T) {
 	}
 }
 
-// TestFailedCommitKeepsNothing: where the manifest certainly was not written, as on a full disk, the packs that only the snapshot
-// before needs still go when the next one is taken.
+// TestFailedCommitKeepsNothing: where the manifest certainly was not written, as on a full disk,
+// the packs that only the snapshot before needs still go when the next one is taken.
 func TestFailedCommitKeepsNothing(t *testing.T) {
 	a := newMember(t)
 	check(t, a.persist(newer))
@@ -686,7 +690,8 @@ func TestFailedCommitKeepsNothing(t *testing.T) {
 	}
 }
 
-// FuzzInstall changes a manifest, sets its hash right, and installs it: it must be refused, or be a snapshot that verifies.
+// FuzzInstall changes a manifest, sets its hash right, and installs it: it must be refused, or be a
+// snapshot that verifies.
 func FuzzInstall(f *testing.F) {
 	a := newMember(f)
 	check(f, a.persist(newer))

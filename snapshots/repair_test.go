@@ -66,9 +66,10 @@ func damagesOfSnapshot() []damage {
 	}
 }
 
-// TestRepairFaults damages a snapshot in every way, mends it from another member, and crosses every call that changes the disk
-// meanwhile with {fails, fails but done, power cut after}: the next start finds the damage again, or the new snapshot whole,
-// never anything else; and mending it once more works.
+// TestRepairFaults damages a snapshot in every way, mends it from another member, and crosses every
+// call that changes the disk meanwhile with {fails, fails but done, power cut after}: the next
+// start finds the damage again, or the new snapshot whole, never anything else; and mending it once
+// more works.
 func TestRepairFaults(t *testing.T) {
 	a := newMember(t)
 	older, newest := small(6, 3), small(9, 4)
@@ -173,7 +174,8 @@ func TestRepairUsesWhatIsGood(t *testing.T) {
 	memberOn(t, b.disk).holds(t, small(9, 40))
 }
 
-// TestRepairWithoutAManifest reads the packs by that of the member that repairs: of the same snapshots nothing is pulled, of others what differs.
+// TestRepairWithoutAManifest reads the packs by that of the member that repairs: of the same
+// snapshots nothing is pulled, of others what differs.
 func TestRepairWithoutAManifest(t *testing.T) {
 	a := newMember(t)
 	check(t, a.persist(small(5, 40)))

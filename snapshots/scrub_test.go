@@ -28,7 +28,8 @@ func pass(t *testing.T, c *Scrub, between func(step int)) (damaged []string, byt
 	return damaged, bytes
 }
 
-// TestScrubReadsAllAndNamesWhatIsDamaged, whatever is taken meanwhile; and the next snapshot takes damaged pages anew.
+// TestScrubReadsAllAndNamesWhatIsDamaged, whatever is taken meanwhile; and the next snapshot takes
+// damaged pages anew.
 func TestScrubReadsAllAndNamesWhatIsDamaged(t *testing.T) {
 	disk := newDisk(t)
 	s, err := Open(disk, dir)

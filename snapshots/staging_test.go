@@ -29,8 +29,8 @@ func large(index uint64) state {
 	return st
 }
 
-// TestOthersAreAskedFirst: a member that does not lead and has the snapshot gives all of it; one that has an older one is
-// left after a while, and the leader fills in.
+// TestOthersAreAskedFirst: a member that does not lead and has the snapshot gives all of it; one
+// that has an older one is left after a while, and the leader fills in.
 func TestOthersAreAskedFirst(t *testing.T) {
 	leader, same, older := newMember(t), newMember(t), newMember(t)
 	for _, m := range []*member{leader, same} {
@@ -61,8 +61,8 @@ func TestOthersAreAskedFirst(t *testing.T) {
 	}
 }
 
-// TestOnlyNewRecordsAreSent where an older version of a page is held, in memory or in the staging area. That it is not what
-// it should be is found out, and costs the whole page.
+// TestOnlyNewRecordsAreSent where an older version of a page is held, in memory or in the staging
+// area. That it is not what it should be is found out, and costs the whole page.
 func TestOnlyNewRecordsAreSent(t *testing.T) {
 	a := newMember(t)
 	check(t, a.persist(large(9)))
@@ -134,8 +134,8 @@ func TestLyingSource(t *testing.T) {
 
 var errBroken = errors.New("the connection broke")
 
-// TestBrokenConnectionsToOthers: a member that does not lead goes on being asked, however often the connection to it breaks, while
-// something comes.
+// TestBrokenConnectionsToOthers: a member that does not lead goes on being asked, however often the
+// connection to it breaks, while something comes.
 func TestBrokenConnectionsToOthers(t *testing.T) {
 	leader, other := newMember(t), newMember(t)
 	check(t, leader.persist(large(9)))
@@ -154,8 +154,8 @@ func TestBrokenConnectionsToOthers(t *testing.T) {
 	}
 }
 
-// TestBrokenConnections: what has arrived is not asked for again, in the same process, after a kill and after a power cut,
-// where it was synced.
+// TestBrokenConnections: what has arrived is not asked for again, in the same process, after a kill
+// and after a power cut, where it was synced.
 func TestBrokenConnections(t *testing.T) {
 	a := newMember(t)
 	check(t, a.persist(large(9)))
@@ -204,7 +204,8 @@ func TestBrokenConnections(t *testing.T) {
 	}
 }
 
-// TestOneIsStagedAtATime: another one that is offered meanwhile is refused, and the first one goes on.
+// TestOneIsStagedAtATime: another one that is offered meanwhile is refused, and the first one goes
+// on.
 func TestOneIsStagedAtATime(t *testing.T) {
 	a, b := newMember(t), newMember(t)
 	check(t, a.persist(newer))
@@ -317,8 +318,8 @@ func TestDamagedSource(t *testing.T) {
 	check(t, errors.Join(sn.Verify(), sn.Close()))
 }
 
-// TestServedSnapshotStays between the calls of one who pulls it, and a while after, though a newer one is taken; then its
-// packs go.
+// TestServedSnapshotStays between the calls of one who pulls it, and a while after, though a newer
+// one is taken; then its packs go.
 func TestServedSnapshotStays(t *testing.T) {
 	a, b := newMember(t), newMember(t)
 	check(t, a.persist(large(7)))
@@ -357,7 +358,8 @@ func TestServedSnapshotStays(t *testing.T) {
 	}
 }
 
-// TestStagingAreaIsBounded: where one snapshot after another is offered and none is taken, what no one needs goes.
+// TestStagingAreaIsBounded: where one snapshot after another is offered and none is taken, what no
+// one needs goes.
 func TestStagingAreaIsBounded(t *testing.T) {
 	a, b := newMember(t), newMember(t)
 	const pages = 500
@@ -376,14 +378,16 @@ func TestStagingAreaIsBounded(t *testing.T) {
 	}
 }
 
-// stageStory is what happens between two states of a disk: a member holds older, and takes in newest.
+// stageStory is what happens between two states of a disk: a member holds older, and takes in
+// newest.
 type stageStory struct {
 	name string
 	from func(*member) // what it was before
 }
 
-// TestStagingFaults crosses every call that changes the disk, while a snapshot is pulled and installed, with {fails, fails
-// but done, power cut after}. A start then finds the old snapshot or the new one, whole, and takes the new one in.
+// TestStagingFaults crosses every call that changes the disk, while a snapshot is pulled and
+// installed, with {fails, fails but done, power cut after}. A start then finds the old snapshot or
+// the new one, whole, and takes the new one in.
 func TestStagingFaults(t *testing.T) {
 	a := newMember(t)
 	small := func(index uint64, n int) state {
@@ -494,8 +498,9 @@ func (a *area) orNone() map[page.ID]pageRef {
 	return a.pages
 }
 
-// TestStagingAgainstModel: three members' snapshots move on, one follows with what it has, over connections that break, lie
-// and sources that are behind, killed and cut off in between; whenever it has installed one it holds exactly that state.
+// TestStagingAgainstModel: three members' snapshots move on, one follows with what it has, over
+// connections that break, lie and sources that are behind, killed and cut off in between; whenever
+// it has installed one it holds exactly that state.
 func TestStagingAgainstModel(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		leader, other, b := newMember(t), newMember(t), newMember(t)

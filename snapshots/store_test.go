@@ -59,7 +59,8 @@ func (s state) digest() page.Digest {
 	return page.Digest{s.index, sum}
 }
 
-// each calls yield for every page in order, without data. The first table has records, of the second nobody knows.
+// each calls yield for every page in order, without data. The first table has records, of the
+// second nobody knows.
 func (s state) each(yield func(page.Page) error) error {
 	for t, pages := range s.tables {
 		for n, index := range pages {
@@ -162,8 +163,8 @@ func change(t *rapid.T, st *state) {
 	}
 }
 
-// TestStoreAgainstModel takes snapshots of a changing state, keeps readers of old ones, opens the directory again in
-// between, and finds every snapshot as it was and the disk within its bound.
+// TestStoreAgainstModel takes snapshots of a changing state, keeps readers of old ones, opens the
+// directory again in between, and finds every snapshot as it was and the disk within its bound.
 func TestStoreAgainstModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		disk := newDisk(t)
@@ -218,7 +219,8 @@ func TestStoreAgainstModel(t *testing.T) {
 	})
 }
 
-// bounded checks that the directory holds the newest manifest and its packs only, at most twice what lives.
+// bounded checks that the directory holds the newest manifest and its packs only, at most twice
+// what lives.
 func bounded(t *rapid.T, disk *vfs.Mem, s *Store) {
 	names, err := disk.ReadDir(dir)
 	check(t, err)
@@ -237,9 +239,10 @@ func bounded(t *rapid.T, disk *vfs.Mem, s *Store) {
 	}
 }
 
-// TestFaults crosses every call that changes the disk while a snapshot is taken with {fails, fails but done, power cut
-// after}. Afterwards, as the process sees it and as the disk could be after a power cut, the newest snapshot is the one
-// before or the new one, whole; and the next snapshot works.
+// TestFaults crosses every call that changes the disk while a snapshot is taken with {fails, fails
+// but done, power cut after}. Afterwards, as the process sees it and as the disk could be after a
+// power cut, the newest snapshot is the one before or the new one, whole; and the next snapshot
+// works.
 func TestFaults(t *testing.T) {
 	before := state{index: 5, tables: [2][]uint64{{1, 2, 3, 4, 5}, {5, 5}}}
 	after := state{index: 9, tables: [2][]uint64{{1, 9, 9, 9, 9, 9}, {5, 5, 9}}}
@@ -283,7 +286,8 @@ func TestFaults(t *testing.T) {
 	}
 }
 
-// reopened opens a disk after a power cut: old or new, whole, and the next snapshot works. An acknowledged one is there.
+// reopened opens a disk after a power cut: old or new, whole, and the next snapshot works. An
+// acknowledged one is there.
 func reopened(t *testing.T, name string, disk *vfs.Mem, before, after state, acknowledged bool) {
 	t.Helper()
 	s, err := Open(disk, dir)
@@ -343,8 +347,8 @@ func same(t *testing.T, name string, s *Store, disk *vfs.Mem, before, after stat
 	newestHolds(t, s, after)
 }
 
-// TestDamage flips one bit, or cuts, in every file, at every place that a bit of it matters: it is named, and neither it
-// nor anything older is served.
+// TestDamage flips one bit, or cuts, in every file, at every place that a bit of it matters: it is
+// named, and neither it nor anything older is served.
 func TestDamage(t *testing.T) {
 	disk := newDisk(t)
 	s, err := Open(disk, dir)
@@ -460,7 +464,8 @@ func TestRefusals(t *testing.T) {
 	check(t, s.Close())
 }
 
-// TestIncremental counts bytes: a snapshot after one of 200 pages changed writes that page and the manifest.
+// TestIncremental counts bytes: a snapshot after one of 200 pages changed writes that page and the
+// manifest.
 func TestIncremental(t *testing.T) {
 	disk := newDisk(t)
 	s, err := Open(disk, dir)

@@ -5,9 +5,10 @@
 //	  ▲                    │ ◀── succeeded, declined, no idea
 //	  └────────────────────┘
 //
-// A policy on an account (client.SetTopUpPolicy) makes a top-up in the same step in which too little is left; it is agreed on by a
-// majority before anybody can see it. A Worker leases top-ups that are due, asks a Processor to charge with the
-// top-up's id as the idempotency key, and settles. What the worker relies on, and what follows:
+// A policy on an account (client.SetTopUpPolicy) makes a top-up in the same step in which too
+// little is left; it is agreed on by a majority before anybody can see it. A Worker leases top-ups
+// that are due, asks a Processor to charge with the top-up's id as the idempotency key, and
+// settles. What the worker relies on, and what follows:
 //
 //   - The store gives one worker at a time a lease, only with a majority: without one nobody is charged.
 //   - The processor charges once for one key, as long as it knows the key. The lease says whether that time may be over:
@@ -16,5 +17,6 @@
 //     same top-up is leased again later, under the same id, by this worker or another.
 //   - A worker keeps nothing. It can be killed at any point, and any number of them run side by side.
 //
-// The worker charges only while its lease lasts, by its own clock, counted from before it asked for it.
+// The worker charges only while its lease lasts, by its own clock, counted from before it asked for
+// it.
 package topup

@@ -9,12 +9,14 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// ErrSettledOtherwise says that a top-up ended another way than the processor tells now: a person must compare both.
+// ErrSettledOtherwise says that a top-up ended another way than the processor tells now: a person
+// must compare both.
 var ErrSettledOtherwise = errors.New("the top-up was settled otherwise")
 
-// Settle takes in what a processor's webhook says of a charge. id is the top-up's, which the processor got as the idempotency
-// key; put it into the charge's metadata, too, if its webhooks do not name the key. It is safe in any order with a Worker: before
-// it, after it, twice or never. Repeat the call, or have the processor repeat the webhook, until it returns nil.
+// Settle takes in what a processor's webhook says of a charge. id is the top-up's, which the
+// processor got as the idempotency key; put it into the charge's metadata, too, if its webhooks do
+// not name the key. It is safe in any order with a Worker: before it, after it, twice or never.
+// Repeat the call, or have the processor repeat the webhook, until it returns nil.
 func Settle(ctx context.Context, c *client.Client, id string, outcome Outcome) error {
 	s := client.Settlement{Outcome: ballastv1.TopUpOutcome_TOP_UP_OUTCOME_SUCCEEDED}
 	state := ballastv1.TopUpState_TOP_UP_STATE_SUCCEEDED

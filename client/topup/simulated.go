@@ -12,25 +12,29 @@ import (
 	"github.com/ballastdb/ballast/internal/wait"
 )
 
-// SimulatedConfig says how a Simulated processor behaves. Percentages are of charges that are asked for under a new key, or
-// again.
+// SimulatedConfig says how a Simulated processor behaves. Percentages are of charges that are asked
+// for under a new key, or again.
 type SimulatedConfig struct {
 	// Seed of what happens by chance.
 	Seed uint64
 	// DeclinePercent of new charges are declined.
 	DeclinePercent int
-	// LostPercent of requests never arrive, LatePercent arrive LateBy after the caller has given up, and AnswerLostPercent are
-	// done without the caller hearing of it: for the caller all of them are timeouts.
+	// LostPercent of requests never arrive, LatePercent arrive LateBy after the caller has given
+	// up, and AnswerLostPercent are done without the caller hearing of it: for the caller all of
+	// them are timeouts.
 	LostPercent, LatePercent, AnswerLostPercent int
 	LateBy                                      time.Duration
 	// DuplicatePercent of requests arrive twice.
 	DuplicatePercent int
-	// ErrorPercent of new charges end in an error, which is kept for the key and repeated. Half of them charged all the same.
+	// ErrorPercent of new charges end in an error, which is kept for the key and repeated. Half of
+	// them charged all the same.
 	ErrorPercent int
-	// Processing is how long it takes until the outcome of a charge is known. Until then, and for as long as the key is known,
-	// a request is answered that it is being processed: only Lookup tells the outcome.
+	// Processing is how long it takes until the outcome of a charge is known. Until then, and for
+	// as long as the key is known, a request is answered that it is being processed: only Lookup
+	// tells the outcome.
 	Processing time.Duration
-	// KeyLifetime is how long a key is known again, from its first use; 0: for ever. Then the same key charges again.
+	// KeyLifetime is how long a key is known again, from its first use; 0: for ever. Then the same
+	// key charges again.
 	KeyLifetime time.Duration
 	// Pause is how long a request takes, within its context.
 	Pause time.Duration
@@ -41,8 +45,9 @@ type SimulatedConfig struct {
 // ErrTimeout is what a caller of Simulated hears where it cannot know what happened.
 var ErrTimeout = errors.New("simulated processor: no answer in time")
 
-// Simulated is a payment processor for tests and for trying things out: it charges nobody, and counts what it would have
-// charged. It has idempotency keys with a lifetime, declines, loses requests and answers, gets requests late and twice.
+// Simulated is a payment processor for tests and for trying things out: it charges nobody, and
+// counts what it would have charged. It has idempotency keys with a lifetime, declines, loses
+// requests and answers, gets requests late and twice.
 type Simulated struct {
 	cfg SimulatedConfig
 
@@ -178,7 +183,8 @@ func (p *Simulated) answer(k used, again bool) (Outcome, error) {
 	return k.outcome, nil
 }
 
-// Made returns the outcomes of all charges that were made or declined, by the key: what webhooks say, in any order.
+// Made returns the outcomes of all charges that were made or declined, by the key: what webhooks
+// say, in any order.
 func (p *Simulated) Made() map[string]Outcome {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -192,8 +198,8 @@ func (p *Simulated) Made() map[string]Outcome {
 	return outcomes
 }
 
-// Settle lets everything arrive that is under way, and tells what was charged: by account, in minor units, and how many
-// keys were charged more than once, which must be none.
+// Settle lets everything arrive that is under way, and tells what was charged: by account, in minor
+// units, and how many keys were charged more than once, which must be none.
 func (p *Simulated) Settle() (charged map[string]int64, twice int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

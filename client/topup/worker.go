@@ -31,9 +31,9 @@ type Config struct {
 	Processor Processor
 	// Name is for people, up to 64 bytes: it is kept with each lease.
 	Name string
-	// Lease is how long a top-up is leased, 1 second to 1 hour, and how long a customer who has paid may wait if the worker is
-	// killed. Default 50 seconds. The processor has three quarters of it to answer, and less where a lease ends early because
-	// the key's lifetime does.
+	// Lease is how long a top-up is leased, 1 second to 1 hour, and how long a customer who has
+	// paid may wait if the worker is killed. Default 50 seconds. The processor has three quarters
+	// of it to answer, and less where a lease ends early because the key's lifetime does.
 	Lease time.Duration
 	// Concurrency is how many charges are under way at most, up to 100. Default 8.
 	Concurrency int
@@ -43,7 +43,8 @@ type Config struct {
 	Logger hclog.Logger
 }
 
-// settleTime is what settling has at least, also when the worker is being stopped: what was charged had better be known.
+// settleTime is what settling has at least, also when the worker is being stopped: what was charged
+// had better be known.
 const settleTime = 5 * time.Second
 
 // maxReference is how much of the processor's own id is kept, in bytes.
@@ -86,8 +87,8 @@ func defaultTo[T comparable](value *T, fallback T) {
 	}
 }
 
-// Run works until ctx ends, and returns when nothing is under way any more: charges end with ctx, settling what they answered
-// takes 5 seconds more at most. For one goroutine at a time.
+// Run works until ctx ends, and returns when nothing is under way any more: charges end with ctx,
+// settling what they answered takes 5 seconds more at most. For one goroutine at a time.
 func (w *Worker) Run(ctx context.Context) {
 	var charges sync.WaitGroup
 	defer charges.Wait()
@@ -145,8 +146,9 @@ const (
 // arrival is how long a request for a charge may be on its way to the processor.
 const arrival = time.Minute
 
-// find asks until it is known what became of a charge, or ctx ends. If the charge may only be looked up, and is not found,
-// that is final after arrived: until then the last request for it may still come in.
+// find asks until it is known what became of a charge, or ctx ends. If the charge may only be
+// looked up, and is not found, that is final after arrived: until then the last request for it may
+// still come in.
 func (w *Worker) find(ctx context.Context, c Charge, repeated, lookupOnly bool, arrived time.Time, logger hclog.Logger) Outcome {
 	for pause := firstPause; ; pause = min(2*pause, maxPause) {
 		outcome, err := w.ask(ctx, c, repeated, lookupOnly)
@@ -162,8 +164,9 @@ func (w *Worker) find(ctx context.Context, c Charge, repeated, lookupOnly bool, 
 	}
 }
 
-// ask charges. If that may have been tried before it looks up first, and charges only if there is nothing: a processor repeats
-// its first answer for as long as it knows the key, be it an error or that the charge is being processed.
+// ask charges. If that may have been tried before it looks up first, and charges only if there is
+// nothing: a processor repeats its first answer for as long as it knows the key, be it an error or
+// that the charge is being processed.
 func (w *Worker) ask(ctx context.Context, c Charge, repeated, lookupOnly bool) (Outcome, error) {
 	if repeated || lookupOnly {
 		found, err := w.cfg.Processor.Lookup(ctx, c)
@@ -179,8 +182,9 @@ func (w *Worker) ask(ctx context.Context, c Charge, repeated, lookupOnly bool) (
 	return outcome, err
 }
 
-// currency returns the asset of a ledger, which never changes. It asks until a member knows it, because each request for a
-// charge must name the same one. It fails when ctx ends. Without a Ledgers method of the Store it is empty.
+// currency returns the asset of a ledger, which never changes. It asks until a member knows it,
+// because each request for a charge must name the same one. It fails when ctx ends. Without a
+// Ledgers method of the Store it is empty.
 func (w *Worker) currency(ctx context.Context, ledger string) (string, error) {
 	store, ok := w.cfg.Store.(interface {
 		Ledgers(ctx context.Context, options ...client.ReadOption) ([]*ballastv1.Ledger, error)
@@ -204,8 +208,8 @@ func (w *Worker) currency(ctx context.Context, ledger string) (string, error) {
 	return "", nil
 }
 
-// settle tells the store, within the lease and for some seconds at least. Where that fails the top-up stays open, and the next
-// lease finds the same outcome.
+// settle tells the store, within the lease and for some seconds at least. Where that fails the
+// top-up stays open, and the next lease finds the same outcome.
 func (w *Worker) settle(ctx context.Context, t *ballastv1.TopUpRecord, outcome Outcome, end time.Time, logger hclog.Logger) {
 	until := time.Now().Add(settleTime)
 	if ctx.Err() == nil && end.After(until) {
@@ -229,7 +233,8 @@ func (w *Worker) settle(ctx context.Context, t *ballastv1.TopUpRecord, outcome O
 	logger.Info("top-up settled", "outcome", s.Outcome, "amount", t.GetAmount(), "reference", outcome.Reference)
 }
 
-// mayKeep: the store takes a reference like this. One that it does not take is left out: the outcome matters more.
+// mayKeep: the store takes a reference like this. One that it does not take is left out: the
+// outcome matters more.
 func mayKeep(reference string) bool {
 	return reference != "" && len(reference) <= maxReference && utf8.ValidString(reference) && !strings.ContainsFunc(reference, unicode.IsControl)
 }

@@ -25,14 +25,15 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// TestChargedIsCredited runs workers that are killed and started again, against a store that has no majority now and then and
-// whose answers get lost, and a processor with every fault. Whatever happens: each top-up is charged once at most, and what was
-// charged is what was credited.
+// TestChargedIsCredited runs workers that are killed and started again, against a store that has no
+// majority now and then and whose answers get lost, and a processor with every fault. Whatever
+// happens: each top-up is charged once at most, and what was charged is what was credited.
 func TestChargedIsCredited(t *testing.T) {
 	for seed := range uint64(20) {
 		for name, processor := range map[string]topup.SimulatedConfig{
 			"forgets keys": {KeyLifetime: keyLifetime + 5*time.Second},
-			// As Stripe does: errors are kept for the key and repeated, and some charges take a while.
+			// As Stripe does: errors are kept for the key and repeated, and some charges take a
+			// while.
 			"keeps errors": {ErrorPercent: 40, Processing: 3 * time.Second},
 		} {
 			t.Run(fmt.Sprint(name, " ", seed), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { storm(t, seed, processor) }) })
@@ -40,8 +41,9 @@ func TestChargedIsCredited(t *testing.T) {
 	}
 }
 
-// A customer who has paid gets the credit within a minute once the processor answers, and one whose charge failed gets the next
-// top-up, although the processor repeats its first answer for a day: an error, or that the charge is being processed.
+// A customer who has paid gets the credit within a minute once the processor answers, and one whose
+// charge failed gets the next top-up, although the processor repeats its first answer for a day: an
+// error, or that the charge is being processed.
 func TestPaidIsCreditedSoon(t *testing.T) {
 	for seed := range uint64(20) {
 		synctest.Test(t, func(t *testing.T) {
@@ -91,7 +93,8 @@ func TestKilledWorkerIsReplacedSoon(t *testing.T) {
 	})
 }
 
-// cutOff is a processor whose requests are held up on the way, and all arrive when the network is back.
+// cutOff is a processor whose requests are held up on the way, and all arrive when the network is
+// back.
 type cutOff struct {
 	back time.Time
 
@@ -118,7 +121,8 @@ func (c *cutOff) Lookup(_ context.Context, charge topup.Charge) (topup.Outcome, 
 	return topup.Outcome{Status: topup.Declined}, nil
 }
 
-// The last request for a charge may still be on its way when the time for charging has passed, and nothing is found yet.
+// The last request for a charge may still be on its way when the time for charging has passed, and
+// nothing is found yet.
 func TestLateChargeIsCredited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store := reliableStore()
@@ -310,7 +314,8 @@ func (s *fakeStore) SettleTopUp(_ context.Context, id string, of client.Settleme
 	return &ballastv1.Result{}, nil
 }
 
-// TestStoppedWorkerLeavesNothing: stopping ends charges that are under way, and Run returns when the last is settled.
+// TestStoppedWorkerLeavesNothing: stopping ends charges that are under way, and Run returns when
+// the last is settled.
 func TestStoppedWorkerLeavesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store := newStore(0)
@@ -369,7 +374,8 @@ func TestWorkerNeedsSense(t *testing.T) {
 	}
 }
 
-// TestSimulated: a key charges once while it is known, whatever is asked for; and again when it is not.
+// TestSimulated: a key charges once while it is known, whatever is asked for; and again when it is
+// not.
 func TestSimulated(t *testing.T) {
 	now := time.Unix(1_700_000_000, 0)
 	p := topup.NewSimulated(topup.SimulatedConfig{KeyLifetime: time.Hour, Now: func() time.Time { return now }})
@@ -427,8 +433,8 @@ func (p naming) Lookup(ctx context.Context, c topup.Charge) (topup.Outcome, erro
 	return p.Charge(ctx, c)
 }
 
-// TestRepeatedChargeIsEqual: a processor may compare what it is asked under one key, as those written for 0.1.0 do, and learns beside
-// it that it may have been asked before.
+// TestRepeatedChargeIsEqual: a processor may compare what it is asked under one key, as those
+// written for 0.1.0 do, and learns beside it that it may have been asked before.
 func TestRepeatedChargeIsEqual(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store := reliableStore()
@@ -467,7 +473,8 @@ func (p *comparing) Lookup(context.Context, topup.Charge) (topup.Outcome, error)
 	return topup.Outcome{Status: topup.Declined}, nil
 }
 
-// TestNoChargeWithoutItsCurrency: if the ledgers cannot be read at first, the worker waits, since each request must name one currency.
+// TestNoChargeWithoutItsCurrency: if the ledgers cannot be read at first, the worker waits, since
+// each request must name one currency.
 func TestNoChargeWithoutItsCurrency(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store := &forgetful{fakeStore: reliableStore()}

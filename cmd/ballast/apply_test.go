@@ -9,7 +9,8 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// TestApply: operations of any kind go as one group with ids that a retry repeats; the one that was refused is named.
+// TestApply: operations of any kind go as one group with ids that a retry repeats; the one that was
+// refused is named.
 func TestApply(t *testing.T) {
 	f, s := start(t)
 	s.must("account", "create", "alice", "--ledger", "usd")

@@ -48,7 +48,8 @@ func smallBackup(t *testing.T) []byte {
 	return out.Bytes()
 }
 
-// TestBackupFile: the file appears when all of it came, replaces nothing unasked, and nothing is left of one that broke off.
+// TestBackupFile: the file appears when all of it came, replaces nothing unasked, and nothing is
+// left of one that broke off.
 func TestBackupFile(t *testing.T) {
 	f, address := startFake(t)
 	f.status = &ballastv1.StatusResponse{Name: "node-2", Snapshot: &ballastv1.SnapshotStatus{Index: 9}}

@@ -16,7 +16,8 @@ import (
 
 var fakeHead = &ballastv1.BooksHead{ClusterId: "c1", Member: "node-2", Index: 17, LogTime: fakeTime, Sequence: 100}
 
-// ExportAccounts gives the accounts that the fake has, one at a time, and then fails where it should.
+// ExportAccounts gives the accounts that the fake has, one at a time, and then fails where it
+// should.
 func (f *fakeCluster) ExportAccounts(r *ballastv1.ExportAccountsRequest, stream grpc.ServerStreamingServer[ballastv1.ExportAccountsResponse]) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -70,7 +71,8 @@ func booksSession(t *testing.T) (*fakeCluster, *session) {
 	return f, s
 }
 
-// TestExportFile: the file appears when all of it came, replaces nothing unasked, and nothing is left of one that broke off.
+// TestExportFile: the file appears when all of it came, replaces nothing unasked, and nothing is
+// left of one that broke off.
 func TestExportFile(t *testing.T) {
 	f, s := booksSession(t)
 	dir := t.TempDir()

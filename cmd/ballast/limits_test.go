@@ -84,7 +84,8 @@ func TestOperationTellsItsStamp(t *testing.T) {
 	}
 }
 
-// TestAccountThatIsThere: one of another ledger, or with other limits, is not the one that was wanted.
+// TestAccountThatIsThere: one of another ledger, or with other limits, is not the one that was
+// wanted.
 func TestAccountThatIsThere(t *testing.T) {
 	f, s := start(t)
 	f.open("alice", 0, -500)

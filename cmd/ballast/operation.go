@@ -34,7 +34,8 @@ func (f *operationFlags) addFlags(flags *pflag.FlagSet) {
 	markRare(flags, "docs/cli.md", "attempt", "issued-at", "if-version")
 }
 
-// warnOfEmptyID tells a script that its variable is not set. The operation gets a new id, as always.
+// warnOfEmptyID tells a script that its variable is not set. The operation gets a new id, as
+// always.
 func (a *app) warnOfEmptyID(flags *pflag.FlagSet) {
 	if id := flags.Lookup("id"); flags.Lookup("retry-refused") != nil && id.Changed && id.Value.String() == "" {
 		a.note("warning: --id is empty, so this is a new operation, and a retry with --id '' would do it again")

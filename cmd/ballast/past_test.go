@@ -64,7 +64,8 @@ func TestStatementOfAStretch(t *testing.T) {
 	}
 }
 
-// TestStatementEndsWhereHistoryDoes: one that names no beginning shows what there is and says what is missing; another one is an error.
+// TestStatementEndsWhereHistoryDoes: one that names no beginning shows what there is and says what
+// is missing; another one is an error.
 func TestStatementEndsWhereHistoryDoes(t *testing.T) {
 	f, s := start(t)
 	s.must("account", "create", "alice", "--ledger", "usd")

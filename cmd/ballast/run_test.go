@@ -542,7 +542,8 @@ func golden(t *testing.T, name, got string) {
 	}
 }
 
-// TestSeveralOptionalArguments: a last name in brackets that ends in "..." stands for none, one or more.
+// TestSeveralOptionalArguments: a last name in brackets that ends in "..." stands for none, one or
+// more.
 func TestSeveralOptionalArguments(t *testing.T) {
 	cmd := newAccountCapCommand(&app{})
 	for _, given := range [][]string{{"alice"}, {"alice", "1.00/1h"}, {"alice", "1.00/1h", "5.00/24h"}} {

@@ -43,7 +43,8 @@ func TestTakingASnapshotIsInterrupted(t *testing.T) {
 	}
 }
 
-// A stopped member's disk is looked at by the ballastd that is installed, with this run's format and its words.
+// A stopped member's disk is looked at by the ballastd that is installed, with this run's format
+// and its words.
 func TestSnapshotsOnDiskAreLookedAtByBallastd(t *testing.T) {
 	dir := t.TempDir()
 	script := "#!/bin/sh\necho \"$@\"\necho damaged >&2\ntest \"$2\" = list || exit 78\n"
@@ -63,7 +64,8 @@ func TestSnapshotsOnDiskAreLookedAtByBallastd(t *testing.T) {
 	}
 }
 
-// TestSnapshotsOfMembersAreInspected: what a member has, and what of it is damaged, with the exit code for it.
+// TestSnapshotsOfMembersAreInspected: what a member has, and what of it is damaged, with the exit
+// code for it.
 func TestSnapshotsOfMembersAreInspected(t *testing.T) {
 	f, s := start(t)
 	if r := s.run("snapshot", "inspect"); r.code != exitUnavailable || !strings.Contains(r.err, "no member answers") {

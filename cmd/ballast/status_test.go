@@ -92,7 +92,8 @@ func TestStatusOfAHealthyCluster(t *testing.T) {
 	}
 }
 
-// TestStatusComparesWhoHasADigest: a new member without a state hides no difference between the others.
+// TestStatusComparesWhoHasADigest: a new member without a state hides no difference between the
+// others.
 func TestStatusComparesWhoHasADigest(t *testing.T) {
 	v := viewStatus(answersOf(
 		testMember{name: "a", state: leads, term: 3, applied: 50, checkpoints: map[uint64]byte{30: 3}},
@@ -132,7 +133,8 @@ func TestStatusNamesAWrongAddress(t *testing.T) {
 	}
 }
 
-// A member whose raft does not run yet has no say, and nobody is told to start it again; where all are starting, nobody is told to make a cluster.
+// A member whose raft does not run yet has no say, and nobody is told to start it again; where all
+// are starting, nobody is told to make a cluster.
 func TestStatusOfMembersThatStart(t *testing.T) {
 	answers := answersOf(
 		testMember{name: "a", state: leads, term: 3, applied: 5, checkpoints: map[uint64]byte{4: 1}},
@@ -213,8 +215,8 @@ func TestStatusExitCodes(t *testing.T) {
 	}
 }
 
-// A member that comes back shows what it is at, how much of how much, from whom, how fast and how long; one whose disk or
-// memory is damaged is a problem to look at.
+// A member that comes back shows what it is at, how much of how much, from whom, how fast and how
+// long; one whose disk or memory is damaged is a problem to look at.
 func TestStatusOfMembersThatComeBack(t *testing.T) {
 	answers := answersOf(
 		testMember{name: "a", state: leads, term: 3, applied: 9000}, testMember{name: "b", state: follows, term: 3, applied: 5000},

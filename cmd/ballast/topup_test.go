@@ -18,7 +18,8 @@ func TestNoTopUpPolicy(t *testing.T) {
 	}
 }
 
-// TestPolicyThatCannotRound: a unit that does not go with the amounts is refused in the caller's words.
+// TestPolicyThatCannotRound: a unit that does not go with the amounts is refused in the caller's
+// words.
 func TestPolicyThatCannotRound(t *testing.T) {
 	f, s := start(t)
 	f.open("alice", 0, 0)

@@ -139,7 +139,8 @@ func TestWatchForPrograms(t *testing.T) {
 	}
 }
 
-// TestWatchToNewestOfMemberBehind: what was acknowledged before the command is told, though a follower that is a little behind is asked.
+// TestWatchToNewestOfMemberBehind: what was acknowledged before the command is told, though a
+// follower that is a little behind is asked.
 func TestWatchToNewestOfMemberBehind(t *testing.T) {
 	f, s := start(t)
 	f.entries, _ = feedOfAll()

@@ -91,7 +91,8 @@ func TestConfigCheck(t *testing.T) {
 	}
 }
 
-// A member starts with its own certificate only, and writes nothing before it knows; config check says so before.
+// A member starts with its own certificate only, and writes nothing before it knows; config check
+// says so before.
 func TestAnotherMembersCertificateIsRefused(t *testing.T) {
 	dir := initialised(t)
 	_, anothers := certificate(t, clusterID, "node-2", time.Hour, time.Now())

@@ -105,7 +105,8 @@ func TestInitMakesTheDirectoryThatTheConfigurationNames(t *testing.T) {
 	}
 }
 
-// A member that belongs to no cluster starts, waits, and stops in order; its address in use is an error that names it.
+// A member that belongs to no cluster starts, waits, and stops in order; its address in use is an
+// error that names it.
 func TestRunUntilStopped(t *testing.T) {
 	dir := initialised(t)
 	ctx, stop := context.WithCancel(t.Context())

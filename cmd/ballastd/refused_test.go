@@ -10,7 +10,8 @@ import (
 	"github.com/google/uuid"
 )
 
-// The only member of a cluster, whose newest snapshot is damaged, is refused with commands that need nothing to be filled in but the backup.
+// The only member of a cluster, whose newest snapshot is damaged, is refused with commands that
+// need nothing to be filled in but the backup.
 func TestRefusalGivesTheCommands(t *testing.T) {
 	dir := initialised(t)
 	if err := os.WriteFile(filepath.Join(dir, "snapshots", "0000000000000009-0000000000000001.manifest"), []byte("not one"), 0o600); err != nil {

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// A stopped member's directory is looked at in all formats; what is damaged ends with 1 and is named.
+// A stopped member's directory is looked at in all formats; what is damaged ends with 1 and is
+// named.
 func TestSnapshotVerbs(t *testing.T) {
 	dir := initialised(t)
 	code, out := ballastd(t.Context(), "snapshot", "verify", "--data-dir", dir)

@@ -12,7 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// tellTimers is set for a program that is this test, and ends when it has told what it is like behind restWell.
+// tellTimers is set for a program that is this test, and ends when it has told what it is like
+// behind restWell.
 const tellTimers = "BALLASTD_TEST_TIMERS"
 
 var deathSignal int32 // prctl writes to it
@@ -32,7 +33,8 @@ func init() {
 	os.Exit(0)
 }
 
-// TestTimersAreCoarse: a member started itself again as the same process, which still dies with the one that started it.
+// TestTimersAreCoarse: a member started itself again as the same process, which still dies with the
+// one that started it.
 func TestTimersAreCoarse(t *testing.T) {
 	runtime.LockOSThread() // whose end is that of what it started
 	defer runtime.UnlockOSThread()

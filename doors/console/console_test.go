@@ -13,7 +13,8 @@ import (
 	"github.com/ballastdb/ballast/client"
 )
 
-// Support is asked why a customer was refused and charged twice, and finds both by any name that the customer has.
+// Support is asked why a customer was refused and charged twice, and finds both by any name that
+// the customer has.
 func TestRefusedAndChargedTwice(t *testing.T) {
 	s := open(t)
 	for _, id := range []string{"ann", "bob"} {

@@ -69,7 +69,8 @@ func open(t *testing.T) *site {
 	return s
 }
 
-// signedIn is a console of the same member that asks browsers to sign in: it accepts the token "good".
+// signedIn is a console of the same member that asks browsers to sign in: it accepts the token
+// "good".
 func (s *site) signedIn() *site {
 	server := httptest.NewTLSServer(console.New(console.Config{
 		Clock:  time.Now,

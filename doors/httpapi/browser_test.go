@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// A stranger's name may lead to this address, and a page under that name must not be taken for ours.
+// A stranger's name may lead to this address, and a page under that name must not be taken for
+// ours.
 func TestNamesOfStrangersAreRefused(t *testing.T) {
 	done := http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})
 	for host, want := range map[string]int{

@@ -43,8 +43,8 @@ var description = sync.OnceValue(func() (d struct {
 
 var inBraces = regexp.MustCompile(`\\\{\w+\\\}`)
 
-// checkDescribed expects a request that was answered, and its answer, to be as the description has them: what it leaves out, generated
-// clients do not see, and without what it requires they fail.
+// checkDescribed expects a request that was answered, and its answer, to be as the description has
+// them: what it leaves out, generated clients do not see, and without what it requires they fail.
 func checkDescribed(t testing.TB, method, path, body string, a answer) {
 	t.Helper()
 	path, _, _ = strings.Cut(path, "?")

@@ -12,7 +12,8 @@ import (
 // debianPython finds Debian's packages, whatever python3 is first in PATH.
 const debianPython = "/usr/bin/python3"
 
-// examples are the blocks of docs/http.md with a language, in their order: how each is run, what it says, and how to see whether it can run.
+// examples are the blocks of docs/http.md with a language, in their order: how each is run, what it
+// says, and how to see whether it can run.
 var examples = []struct{ language, program, says, needs string }{
 	{"sh", "sh", `"available":"100.00"`, "curl --version"},
 	{"python", "python3", "15.00", "python3 --version"},

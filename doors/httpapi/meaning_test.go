@@ -6,7 +6,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// Every signed 64-bit number that can come or go has a meaning: one that was forgotten would be shown as it is on the wire.
+// Every signed 64-bit number that can come or go has a meaning: one that was forgotten would be
+// shown as it is on the wire.
 func TestEveryNumberHasAMeaning(t *testing.T) {
 	seen := map[protoreflect.FullName]bool{}
 	var look func(protoreflect.MessageDescriptor)

@@ -96,7 +96,8 @@ func (s *site) ask(method, path, body string, headers ...string) answer {
 	return answer{response.StatusCode, response.Header, string(text)}
 }
 
-// want expects a status and an answer as it is described, and returns the members of the JSON object that came.
+// want expects a status and an answer as it is described, and returns the members of the JSON
+// object that came.
 func (s *site) want(status int, method, path, body string, headers ...string) map[string]any {
 	s.t.Helper()
 	a := s.ask(method, path, body, headers...)

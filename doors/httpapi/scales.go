@@ -52,8 +52,8 @@ func (c *call) scaleOf(op *ballastv1.Operation) (*uint32, error) {
 	return c.scaleOfAccount(message.Get(message.Descriptor().Fields().ByName("account")).String())
 }
 
-// scaleOfRepeat replaces the failure to find what an operation names. Holds, top-ups and entries are
-// forgotten after some time, but a repeat must still get its first answer. So if the key took
+// scaleOfRepeat replaces the failure to find what an operation names. Holds, top-ups and entries
+// are forgotten after some time, but a repeat must still get its first answer. So if the key took
 // effect, its entry gives the scale.
 func (c *call) scaleOfRepeat(place int, failure error) (*uint32, error) {
 	key, status := c.r.Header.Get(keyHeader), explain(failure).status

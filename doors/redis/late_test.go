@@ -14,8 +14,8 @@ import (
 	"github.com/ballastdb/ballast/internal/resptest"
 )
 
-// Clients wait for 3 s, then they send a command again. While no member answers they are told before that nothing was done, however many
-// calls their commands need.
+// Clients wait for 3 s, then they send a command again. While no member answers they are told
+// before that nothing was done, however many calls their commands need.
 func TestAnswersInTime(t *testing.T) {
 	t.Parallel()
 	rules, err := keys.Parse("{account} as decimals")

@@ -177,7 +177,8 @@ func testTransactions(c *talk) {
 	c.want("-ERR EXEC without MULTI", "EXEC")
 }
 
-// A program watches, and repeats its transaction with one id until nothing has changed meanwhile, or because the answer was lost.
+// A program watches, and repeats its transaction with one id until nothing has changed meanwhile,
+// or because the answer was lost.
 func testWatchAgain(c *talk) {
 	c.want("OK", "SET balance:w 100 NX")
 	pay := func(answer, id, amount string) {

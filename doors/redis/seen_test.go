@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// A program that writes values into its scripts sends a new one each time: the latest are kept, and the beginning of each.
+// A program that writes values into its scripts sends a new one each time: the latest are kept, and
+// the beginning of each.
 func TestSeenIsBounded(t *testing.T) {
 	s := seen{byHash: map[string]*SeenScript{}}
 	for i := range 3 * maxSeen {

@@ -12,7 +12,8 @@ import (
 	"github.com/ballastdb/ballast/internal/testbuild"
 )
 
-// Ballast keeps its promise in the demo. What Redis loses, where it is installed, is for the demo to tell.
+// Ballast keeps its promise in the demo. What Redis loses, where it is installed, is for the demo
+// to tell.
 func TestDemo(t *testing.T) {
 	t.Parallel()
 	redis.SetLogger(silence{})

@@ -164,8 +164,8 @@ func (s *redisStore) leader(ctx context.Context) (int, error) {
 	return 0, fmt.Errorf("sentinel names %v", named)
 }
 
-// ready requires a replica that is in step, and Sentinels that know all replicas and each other. They
-// do not lead a replica that they do not know to the next leader.
+// ready requires a replica that is in step, and Sentinels that know all replicas and each other.
+// They do not lead a replica that they do not know to the next leader.
 func (s *redisStore) ready(ctx context.Context) error {
 	about, err := s.bank.Info(ctx, "replication").Result()
 	if err != nil {

@@ -71,7 +71,8 @@ func TestExpiredEntriesSayWhatIsLeft(t *testing.T) {
 	check(t, again, h)
 }
 
-// TestHoleThatExpiresOnTheWay: what is still to be fetched becomes less, and what was fetched already fits.
+// TestHoleThatExpiresOnTheWay: what is still to be fetched becomes less, and what was fetched
+// already fits.
 func TestHoleThatExpiresOnTheWay(t *testing.T) {
 	for _, beginning := range []uint64{40, 100, 200, 250} {
 		t.Run(fmt.Sprint(beginning), func(t *testing.T) {
@@ -114,8 +115,8 @@ func TestHoleThatExpiresOnTheWay(t *testing.T) {
 	}
 }
 
-// TestCrashWhileHistoryExpires crosses the time while the beginning moves twice and files go. Then a start with the newest snapshot, which has a
-// beginning, must find all that lies behind it.
+// TestCrashWhileHistoryExpires crosses the time while the beginning moves twice and files go. Then
+// a start with the newest snapshot, which has a beginning, must find all that lies behind it.
 func TestCrashWhileHistoryExpires(t *testing.T) {
 	h := new(history).grow(200)
 	crossed(t, 20, vfs.NewMem, func(fsys *vfs.Mem) func(string, *vfs.Mem) {
@@ -136,7 +137,8 @@ func TestCrashWhileHistoryExpires(t *testing.T) {
 	})
 }
 
-// expireTwice appends, takes snapshots and lets go of what expires, as long as nothing fails. It answers what the newest snapshot names.
+// expireTwice appends, takes snapshots and lets go of what expires, as long as nothing fails. It
+// answers what the newest snapshot names.
 func expireTwice(fsys *vfs.Mem, h *history) (at Position, beginning Beginning) {
 	j, err := Open(testConfig(fsys, "/journal"))
 	if err != nil {

@@ -7,7 +7,8 @@ import (
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
-// TestCheckChangesNothing: not what a crash left beside a whole journal, nor where there is no journal yet.
+// TestCheckChangesNothing: not what a crash left beside a whole journal, nor where there is no
+// journal yet.
 func TestCheckChangesNothing(t *testing.T) {
 	fsys := vfs.NewMem()
 	config := testConfig(fsys, "/journal")

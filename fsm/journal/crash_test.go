@@ -20,8 +20,9 @@ type story struct {
 	synced uint64
 }
 
-// crossed has every call that changes the disk in a life meet each fault, {fails, fails but done, power cut after}, one call at a time, and
-// gives restart what may be left of the disk then, with what happened to it. There must be at least so many calls.
+// crossed has every call that changes the disk in a life meet each fault, {fails, fails but done,
+// power cut after}, one call at a time, and gives restart what may be left of the disk then, with
+// what happened to it. There must be at least so many calls.
 func crossed(t *testing.T, least int, begin func() *vfs.Mem, live func(*vfs.Mem) (restart func(what string, disk *vfs.Mem))) {
 	t.Helper()
 	cuts := 0
@@ -57,8 +58,9 @@ func crossed(t *testing.T, least int, begin func() *vfs.Mem, live func(*vfs.Mem)
 	}
 }
 
-// TestCrashLosesNothingThatWasSynced crosses a life of appends, snapshots, a snapshot of another member and the filling of the hole that
-// it leaves. Then a start must go on at the newest snapshot, hold only what is right and all that was synced, and be filled to the end.
+// TestCrashLosesNothingThatWasSynced crosses a life of appends, snapshots, a snapshot of another
+// member and the filling of the hole that it leaves. Then a start must go on at the newest
+// snapshot, hold only what is right and all that was synced, and be filled to the end.
 func TestCrashLosesNothingThatWasSynced(t *testing.T) {
 	crossed(t, 30, vfs.NewMem, func(fsys *vfs.Mem) func(string, *vfs.Mem) {
 		s := &story{h: new(history).grow(120)}
@@ -67,8 +69,8 @@ func TestCrashLosesNothingThatWasSynced(t *testing.T) {
 	})
 }
 
-// live appends 30 entries, takes a snapshot, appends 40, is given a snapshot of entry 90, appends 30, takes a snapshot,
-// and fills the hole, as long as nothing fails.
+// live appends 30 entries, takes a snapshot, appends 40, is given a snapshot of entry 90, appends
+// 30, takes a snapshot, and fills the hole, as long as nothing fails.
 func (s *story) live(fsys *vfs.Mem) {
 	h := s.h
 	j, err := Open(testConfig(fsys, "/journal"))
@@ -139,8 +141,8 @@ func (s *story) restart(t *testing.T, what string, disk *vfs.Mem) {
 	check(t, open(t, disk.Crash(9), "/journal"), s.h)
 }
 
-// TestReplayMakesTheSameFiles tears the journal at any length, cuts it to a snapshot and replays: the same bytes must be
-// at the same places, however the appends were split.
+// TestReplayMakesTheSameFiles tears the journal at any length, cuts it to a snapshot and replays:
+// the same bytes must be at the same places, however the appends were split.
 func TestReplayMakesTheSameFiles(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	h := new(history).grow(200)
@@ -174,7 +176,8 @@ func TestReplayMakesTheSameFiles(t *testing.T) {
 	}
 }
 
-// TestFailedWriteIsFinal: after any failed call that changes something the journal writes nothing more.
+// TestFailedWriteIsFinal: after any failed call that changes something the journal writes nothing
+// more.
 func TestFailedWriteIsFinal(t *testing.T) {
 	h := new(history).grow(100)
 	for _, kind := range []vfs.Kind{vfs.OpWrite, vfs.OpSync, vfs.OpSyncDir, vfs.OpCreate, vfs.OpTruncate, vfs.OpRemove} {
@@ -199,8 +202,8 @@ func TestFailedWriteIsFinal(t *testing.T) {
 	}
 }
 
-// TestSyncCoversWhatAnEarlierProcessWrote: a process that was killed, not the machine, leaves names and entries that
-// nothing has made durable yet.
+// TestSyncCoversWhatAnEarlierProcessWrote: a process that was killed, not the machine, leaves names
+// and entries that nothing has made durable yet.
 func TestSyncCoversWhatAnEarlierProcessWrote(t *testing.T) {
 	h, fsys := new(history).grow(150), vfs.NewMem()
 	config := testConfig(fsys, "/journal")
@@ -223,8 +226,8 @@ func TestSyncCoversWhatAnEarlierProcessWrote(t *testing.T) {
 	}
 }
 
-// TestCrashWhileDamageIsMended crosses the time while a damaged segment is set aside and fetched again, and another one is found by
-// reading again: a start finds what is left, and it is mended.
+// TestCrashWhileDamageIsMended crosses the time while a damaged segment is set aside and fetched
+// again, and another one is found by reading again: a start finds what is left, and it is mended.
 func TestCrashWhileDamageIsMended(t *testing.T) {
 	h, whole := new(history).grow(120), vfs.NewMem()
 	j := open(t, whole, "/journal")
@@ -243,8 +246,8 @@ func TestCrashWhileDamageIsMended(t *testing.T) {
 	})
 }
 
-// mend opens a damaged journal and fills its hole, then damages another segment, finds that and fills it, as long as nothing
-// fails.
+// mend opens a damaged journal and fills its hole, then damages another segment, finds that and
+// fills it, as long as nothing fails.
 func mend(fsys *vfs.Mem, h *history, second uint64) {
 	j, err := Open(testConfig(fsys, "/journal"))
 	if err != nil {

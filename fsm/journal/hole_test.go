@@ -10,7 +10,8 @@ import (
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
-// holed is a journal of 60 entries, a hole to 200, and entries to 300, synced; and what it would be without the hole.
+// holed is a journal of 60 entries, a hole to 200, and entries to 300, synced; and what it would be
+// without the hole.
 func holed(t testing.TB, fsys *vfs.Mem) (*Journal, *history) {
 	t.Helper()
 	h, j := new(history).grow(300), open(t, fsys, "/journal")
@@ -73,8 +74,8 @@ func TestFillResumes(t *testing.T) {
 	}
 }
 
-// TestOtherEntriesDoNotFillAHole: damaged ones are refused where they are; a whole other history at the end, and nothing of
-// it stays.
+// TestOtherEntriesDoNotFillAHole: damaged ones are refused where they are; a whole other history at
+// the end, and nothing of it stays.
 func TestOtherEntriesDoNotFillAHole(t *testing.T) {
 	fsys := vfs.NewMem()
 	j, h := holed(t, fsys)
@@ -126,7 +127,8 @@ func TestFillOfAHoleThatIsGone(t *testing.T) {
 	check(t, j, h)
 }
 
-// TestAnotherHistoryBecomesAHole: where it is seen, all of it; where it cannot be, when a hole is not filled from it.
+// TestAnotherHistoryBecomesAHole: where it is seen, all of it; where it cannot be, when a hole is
+// not filled from it.
 func TestAnotherHistoryBecomesAHole(t *testing.T) {
 	h, other := new(history).grow(300), &history{}
 	other.add([]byte("another history"))
@@ -159,7 +161,8 @@ func TestAnotherHistoryBecomesAHole(t *testing.T) {
 	}
 }
 
-// TestDamageIsSetAside damages a segment in the middle. It is never served; it is filled, and forgotten.
+// TestDamageIsSetAside damages a segment in the middle. It is never served; it is filled, and
+// forgotten.
 func TestDamageIsSetAside(t *testing.T) {
 	h := new(history).grow(300)
 	for name, damage := range map[string]func(b []byte){
@@ -216,8 +219,8 @@ func TestDamageIsSetAside(t *testing.T) {
 	}
 }
 
-// TestPlacedWhereTheScrubCondemns: the segment that was found to hold the position is set aside before the journal is cut there. What
-// it held becomes part of a hole.
+// TestPlacedWhereTheScrubCondemns: the segment that was found to hold the position is set aside
+// before the journal is cut there. What it held becomes part of a hole.
 func TestPlacedWhereTheScrubCondemns(t *testing.T) {
 	h, damage := new(history).grow(300), errors.New("found by the scrub")
 	for _, held := range []uint64{20, 150, 295} {
@@ -257,7 +260,8 @@ func TestDamageInTheSegmentBeingWritten(t *testing.T) {
 	check(t, open(t, fsys.Crash(1), "/journal"), h)
 }
 
-// TestTornEndIsNoDamage: what a crash tore behind the newest snapshot is not set aside, wherever it is.
+// TestTornEndIsNoDamage: what a crash tore behind the newest snapshot is not set aside, wherever it
+// is.
 func TestTornEndIsNoDamage(t *testing.T) {
 	h := new(history).grow(300)
 	for seed := range uint64(40) {

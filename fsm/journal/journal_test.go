@@ -23,7 +23,8 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 var update = flag.Bool("update", false, "write the golden files anew")
 
-// check compares a journal with what it should hold: every entry by cursor, and all of them as another member reads them.
+// check compares a journal with what it should hold: every entry by cursor, and all of them as
+// another member reads them.
 func check(t testing.TB, j *Journal, h *history) {
 	t.Helper()
 	if holes := j.Holes(); len(holes) > 0 {
@@ -97,7 +98,8 @@ func serveAll(t tester, j *Journal, h *history) (at uint64) {
 	}
 }
 
-// TestReadsBesideAppends is for the race detector, and for reads of entries that have just been appended.
+// TestReadsBesideAppends is for the race detector, and for reads of entries that have just been
+// appended.
 func TestReadsBesideAppends(t *testing.T) {
 	h := new(history).grow(2000)
 	j := open(t, vfs.OS{}, filepath.Join(t.TempDir(), "journal"))
@@ -155,7 +157,8 @@ func TestCursorNoticesACut(t *testing.T) {
 	}
 }
 
-// TestDamageIsNamed flips every bit of an entry in turn; the cursor must say which entry does not fit.
+// TestDamageIsNamed flips every bit of an entry in turn; the cursor must say which entry does not
+// fit.
 func TestDamageIsNamed(t *testing.T) {
 	const damaged = 70
 	h := new(history).grow(200)
@@ -186,7 +189,8 @@ func TestDamageIsNamed(t *testing.T) {
 	check(t, j, h)
 }
 
-// TestAnotherStatesEntriesAreRefused: what the state says it appended and what the journal got must agree.
+// TestAnotherStatesEntriesAreRefused: what the state says it appended and what the journal got must
+// agree.
 func TestAnotherStatesEntriesAreRefused(t *testing.T) {
 	h := new(history).grow(10)
 	for name, bad := range map[string]func(j *Journal) error{
@@ -252,7 +256,8 @@ func TestForeignFilesAreLeftAlone(t *testing.T) {
 	}
 }
 
-// TestGolden holds the bytes that journals in the field already have: a change here is a new format version.
+// TestGolden holds the bytes that journals in the field already have: a change here is a new format
+// version.
 func TestGolden(t *testing.T) {
 	from := Position{0x0102030405060707, 0x1112131415161718, Hash{0x2122232425262728, 0x3132333435363738}}
 	got, path := encodeHeader(from), filepath.Join("testdata", "header.bin")
@@ -276,8 +281,8 @@ func TestGolden(t *testing.T) {
 	}
 }
 
-// FuzzOpen opens any bytes as a segment, alone and before a good one, in a journal that goes on there: what it takes must
-// be readable, and lead to where the next one begins or be a hole.
+// FuzzOpen opens any bytes as a segment, alone and before a good one, in a journal that goes on
+// there: what it takes must be readable, and lead to where the next one begins or be a hole.
 func FuzzOpen(f *testing.F) {
 	h := new(history).grow(30)
 	whole := append(encodeHeader(Position{}), h.bytes[:h.at(20).Bytes]...)

@@ -22,7 +22,8 @@ type model struct {
 	past int       // other histories that it was placed in: none is like one before
 }
 
-// TestAgainstModel does everything that may be done to a journal, in any order, and compares it with a slice.
+// TestAgainstModel does everything that may be done to a journal, in any order, and compares it
+// with a slice.
 func TestAgainstModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := &model{T: t, fsys: vfs.NewMem(), h: &history{}}
@@ -81,7 +82,8 @@ func (m *model) expire(t *rapid.T) {
 	}
 }
 
-// somewhere is an entry that the owner may go back to: none that has expired, nor the last of these.
+// somewhere is an entry that the owner may go back to: none that has expired, nor the last of
+// these.
 func (m *model) somewhere(t *rapid.T) uint64 {
 	least := m.from.Sequence
 	if least > 0 {

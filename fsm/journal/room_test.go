@@ -8,8 +8,9 @@ import (
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
-// TestFullDisk fills the disk at every place of an append. While there is no space the files hold whole entries and a start finds them;
-// once there is some, the journal is the one that a large disk has.
+// TestFullDisk fills the disk at every place of an append. While there is no space the files hold
+// whole entries and a start finds them; once there is some, the journal is the one that a large
+// disk has.
 func TestFullDisk(t *testing.T) {
 	const before = 10
 	h := new(history).grow(61)
@@ -61,7 +62,8 @@ func TestFullDisk(t *testing.T) {
 	}
 }
 
-// TestNoRoom: where nobody gives room, or says that there will be none, a full disk ends the journal as any other failure does.
+// TestNoRoom: where nobody gives room, or says that there will be none, a full disk ends the
+// journal as any other failure does.
 func TestNoRoom(t *testing.T) {
 	h, gone := new(history).grow(20), errors.New("the member stops")
 	for _, room := range []func(error) error{nil, func(error) error { return gone }} {

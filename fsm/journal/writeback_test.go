@@ -11,7 +11,8 @@ import (
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
-// TestWriteBackLeavesLessThanAPiece to Sync in each segment, whatever the appends, and tells of nothing twice.
+// TestWriteBackLeavesLessThanAPiece to Sync in each segment, whatever the appends, and tells of
+// nothing twice.
 func TestWriteBackLeavesLessThanAPiece(t *testing.T) {
 	fsys, h, calls := vfs.NewMem(), new(history), 0
 	j := open(t, fsys, "/j")
@@ -94,7 +95,8 @@ func TestFailedWriteBackIsFinal(t *testing.T) {
 	}
 }
 
-// TestOldSegmentsLeaveTheKernelsMemory: the newest ones stay there, for those who read what was just written.
+// TestOldSegmentsLeaveTheKernelsMemory: the newest ones stay there, for those who read what was
+// just written.
 func TestOldSegmentsLeaveTheKernelsMemory(t *testing.T) {
 	const page, pages = 4096, 16
 	h := new(history)

@@ -95,7 +95,8 @@ func BenchmarkTransfers(b *testing.B) {
 	}
 }
 
-// BenchmarkBesideRefusals applies debits of 1,000 accounts after another caller was refused a thousand times, and a million times.
+// BenchmarkBesideRefusals applies debits of 1,000 accounts after another caller was refused a
+// thousand times, and a million times.
 func BenchmarkBesideRefusals(b *testing.B) {
 	for _, refusals := range []int{1_000, 1_000_000} {
 		b.Run(fmt.Sprint(refusals), func(b *testing.B) {

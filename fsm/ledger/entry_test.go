@@ -131,7 +131,8 @@ func golden(t *testing.T, file string, got string) {
 	}
 }
 
-// TestEntryGolden holds the bytes of entries, and through the links the chain's hash, to what is on disks.
+// TestEntryGolden holds the bytes of entries, and through the links the chain's hash, to what is on
+// disks.
 func TestEntryGolden(t *testing.T) {
 	_, b := encodeEveryKind(t)
 	var text strings.Builder
@@ -336,7 +337,8 @@ func checkTopUpEntry(t *testing.T, e *Entry) {
 	}
 }
 
-// TestChainSeesEveryBit flips each bit of a journal of ten entries: following the chain must stop, decoding or not.
+// TestChainSeesEveryBit flips each bit of a journal of ten entries: following the chain must stop,
+// decoding or not.
 func TestChainSeesEveryBit(t *testing.T) {
 	_, journal := encodeEveryKind(t)
 	for bit := range len(journal) * 8 {
@@ -365,8 +367,8 @@ func TestChainSeesEveryBit(t *testing.T) {
 	}
 }
 
-// FuzzDecodeEntry: whatever the bytes, decoding stays within them and within its bounds, and depends on nothing behind
-// the entry.
+// FuzzDecodeEntry: whatever the bytes, decoding stays within them and within its bounds, and
+// depends on nothing behind the entry.
 func FuzzDecodeEntry(f *testing.F) {
 	_, b := encodeEveryKind(f)
 	_, newer := newerEntries(f)

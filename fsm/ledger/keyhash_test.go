@@ -7,8 +7,8 @@ import (
 	"github.com/ballastdb/ballast/fsm/page"
 )
 
-// TestIdsOfAMomentAreNear: UUIDv7s of one moment share the beginning of their hashes, and nothing else does: ids that only look like them would crowd a
-// part of the index.
+// TestIdsOfAMomentAreNear: UUIDv7s of one moment share the beginning of their hashes, and nothing
+// else does: ids that only look like them would crowd a part of the index.
 func TestIdsOfAMomentAreNear(t *testing.T) {
 	x := page.NewIndex()
 	places := func(format string) int {

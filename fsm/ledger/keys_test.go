@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// TestEntryKeys: of every kind and version of entry that there is, the raw bytes give the keys of what they decode to.
+// TestEntryKeys: of every kind and version of entry that there is, the raw bytes give the keys of
+// what they decode to.
 func TestEntryKeys(t *testing.T) {
 	files, err := os.ReadDir("testdata")
 	if err != nil {

@@ -72,8 +72,8 @@ func (b *lifeBook) find(id []byte, horizon int64) (slot uint32, ok bool) {
 }
 
 // findAs does the same as find with another comparison. Ids that the comparison treats as equal
-// must have the same hash. Of several records it returns the lowest slot, because their order in the
-// index differs between members.
+// must have the same hash. Of several records it returns the lowest slot, because their order in
+// the index differs between members.
 func (b *lifeBook) findAs(id []byte, horizon int64, same func(a, b []byte) bool) (slot uint32, ok bool) {
 	b.byID.Find(b.hash(id), func(locator uint64) bool {
 		rec := b.table.Get(locator)

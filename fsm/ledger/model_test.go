@@ -8,8 +8,8 @@ import (
 	"slices"
 )
 
-// model is the ledger written for obviousness: maps, big numbers, copies of everything, and forgetting at once. It
-// knows no byte budget.
+// model is the ledger written for obviousness: maps, big numbers, copies of everything, and
+// forgetting at once. It knows no byte budget.
 type model struct {
 	now, window, horizon int64
 	books                books
@@ -121,7 +121,8 @@ func payloads(ops []Operation) (texts []string) {
 	return texts
 }
 
-// known is what the rule of ids says of an operation before its effect is looked at; CodeNone: to be evaluated.
+// known is what the rule of ids says of an operation before its effect is looked at; CodeNone: to
+// be evaluated.
 func (m *model) known(op Operation, payload string) Result {
 	again := func(a modelAnswer) Result {
 		a.result.Replayed, a.result.At = true, a.keep
@@ -199,7 +200,8 @@ func (m *model) unit(ops []Operation) []Result {
 	return results
 }
 
-// refuseOthers answers those without an answer because of the first that has one; false: nobody has.
+// refuseOthers answers those without an answer because of the first that has one; false: nobody
+// has.
 func refuseOthers(ops []Operation, results []Result) bool {
 	failed := slices.IndexFunc(results, func(r Result) bool { return r.Code != CodeNone })
 	if failed < 0 {
@@ -288,8 +290,8 @@ func (b *books) accountOf(op Operation, r Result) string {
 	return map[Side]string{SideDebit: string(op.Debit), SideCredit: string(op.Credit)}[r.Side]
 }
 
-// tellLow adds an entry for each account that a unit leaves below its threshold and that was not there before it, or whose
-// threshold it set.
+// tellLow adds an entry for each account that a unit leaves below its threshold and that was not
+// there before it, or whose threshold it set.
 func (b *books) tellLow(before *books, ops []Operation) {
 	for id, a := range b.accounts {
 		if a.low == 0 || !a.isLow(a.low) {

@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// TestUsualOperationsAreLikeOthers: the promise that the rare fields are empty changes what is looked at, and no answer.
+// TestUsualOperationsAreLikeOthers: the promise that the rare fields are empty changes what is
+// looked at, and no answer.
 func TestUsualOperationsAreLikeOthers(t *testing.T) {
 	for _, op := range []Operation{
 		{ID: []byte("a"), Attempt: 1, IssuedAt: 1, Kind: KindTransfer, Debit: []byte("x"), Credit: []byte("y"), Amount: 3, Reference: []byte("r"), Code: 7},

@@ -14,8 +14,9 @@ import (
 
 const second = int64(time.Second)
 
-// TestAgainstModel applies random proposals to a State, to one that knows no shortcut and is reloaded from its pages now and
-// then, and to the naive model. Copies of earlier operations arrive at any time: whole, with other attempts, changed, out of their group.
+// TestAgainstModel applies random proposals to a State, to one that knows no shortcut and is
+// reloaded from its pages now and then, and to the naive model. Copies of earlier operations arrive
+// at any time: whole, with other attempts, changed, out of their group.
 func TestAgainstModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := newRun(t)
@@ -101,7 +102,8 @@ func (r *run) step() {
 	}
 }
 
-// expire has history begin elsewhere, or be left as it is, and at the present log time, so that nothing else happens.
+// expire has history begin elsewhere, or be left as it is, and at the present log time, so that
+// nothing else happens.
 func (r *run) expire(to Beginning) {
 	r.index++
 	may := r.m.expire(to.Sequence+1, to.Time)
@@ -327,9 +329,10 @@ func (r *run) compareAccounts() {
 	}
 }
 
-// TestFinalUnderPressure has far too small a budget for its ids, floods of refusals, stamps ahead of time and late copies
-// of everything. Whatever is forgotten, an answer stays final: a refused attempt never takes effect, nothing takes
-// effect twice, and what is answered again is the first answer.
+// TestFinalUnderPressure has far too small a budget for its ids, floods of refusals, stamps ahead
+// of time and late copies of everything. Whatever is forgotten, an answer stays final: a refused
+// attempt never takes effect, nothing takes effect twice, and what is answered again is the first
+// answer.
 func TestFinalUnderPressure(t *testing.T) {
 	for seed := range uint64(6) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { pressure(t, seed) })

@@ -33,7 +33,8 @@ func (st *ids) recall() {
 	st.now++
 }
 
-// do applies one operation, issued now unless it says when, as a leader proposes it that found nothing in history.
+// do applies one operation, issued now unless it says when, as a leader proposes it that found
+// nothing in history.
 func (st *ids) do(op Operation) Result {
 	st.Helper()
 	if op.Attempt == 0 {
@@ -75,7 +76,8 @@ func TestSameCommandAgain(t *testing.T) {
 	}
 }
 
-// A refused id is refused again until the next attempt, whichever attempt a call names, and what took effect then is the answer to all.
+// A refused id is refused again until the next attempt, whichever attempt a call names, and what
+// took effect then is the answer to all.
 func TestRefusedIsTriedAgain(t *testing.T) {
 	st := newIDs(t, true)
 	st.must(CodeInsufficientFunds, st.do(debitOf("i", 12)))
@@ -108,7 +110,8 @@ func TestLateCopyOfARepeatedRefusal(t *testing.T) {
 	st.must(CodeApplied, st.do(debitOf("i", 12))) // another call, after the window
 }
 
-// What was recorded before Recall is known after it: under another issued_at, and of a UUID in other letters.
+// What was recorded before Recall is known after it: under another issued_at, and of a UUID in
+// other letters.
 func TestIDsRecordedBeforeRecall(t *testing.T) {
 	st := newIDs(t, false)
 	upper := strings.ToUpper("0198c1f2-7e4a-4bcd-8123-456789abcdef")
@@ -214,7 +217,8 @@ func TestBoundedChangeFoundInHistory(t *testing.T) {
 	}
 }
 
-// An entry tells all terms of a policy: the same id with another one is a conflict, and no second copy of the call.
+// An entry tells all terms of a policy: the same id with another one is a conflict, and no second
+// copy of the call.
 func TestPolicyFoundInHistory(t *testing.T) {
 	st := newIDs(t, true)
 	source := Operation{ID: []byte("c2"), Kind: KindCreateAccount, Ledger: []byte("usd"), Credit: []byte("bank")}

@@ -15,9 +15,10 @@ import (
 
 var recallSeeds = flag.Uint64("recall-seeds", 100, "how many histories TestRecallAgainstModel plays")
 
-// TestRecallAgainstModel plays leaders that search history, callers that repeat themselves, and a state that forgets ids after a few others, at random.
-// No id may take effect twice, no refused call later, and what is repeated gets the first answer.
-// A member that restarts again and again must agree with one that never does.
+// TestRecallAgainstModel plays leaders that search history, callers that repeat themselves, and a
+// state that forgets ids after a few others, at random. No id may take effect twice, no refused
+// call later, and what is repeated gets the first answer. A member that restarts again and again
+// must agree with one that never does.
 func TestRecallAgainstModel(t *testing.T) {
 	for seed := range *recallSeeds {
 		if err := playRecall(seed, ""); err != nil {
@@ -26,7 +27,8 @@ func TestRecallAgainstModel(t *testing.T) {
 	}
 }
 
-// TestRecallWithPlantedFaults leaves out one step of what a leader does after the other: the play above has to notice.
+// TestRecallWithPlantedFaults leaves out one step of what a leader does after the other: the play
+// above has to notice.
 func TestRecallWithPlantedFaults(t *testing.T) {
 	for _, bug := range []string{"does not wait for the index", "stamps after the search", "searches members one by one", "believes a hole", "skips old UUIDv7s"} {
 		t.Run(bug, func(t *testing.T) { mustBeCaught(t, bug) })
@@ -183,7 +185,8 @@ func (p *play) newCall() callOf {
 // callersTime is the time by a clock that may be wrong.
 func (p *play) callersTime() int64 { return p.now + []int64{0, 0, 0, 0, -5e9, 30e9}[p.IntN(6)] }
 
-// newID is an id of the caller's own or a UUIDv7 of a clock that may be wrong, or one that was used already.
+// newID is an id of the caller's own or a UUIDv7 of a clock that may be wrong, or one that was used
+// already.
 func (p *play) newID() []byte {
 	if len(p.sent) > 0 && p.IntN(8) == 0 {
 		return p.sent[p.IntN(len(p.sent))].ops[0].ID
@@ -201,7 +204,8 @@ func (p *play) newID() []byte {
 	return AppendUUID(nil, u[:])
 }
 
-// again is the same request, made anew: later, and maybe with other letters, another amount or another attempt.
+// again is the same request, made anew: later, and maybe with other letters, another amount or
+// another attempt.
 func (p *play) again(c callOf) callOf {
 	ops := append([]Operation(nil), c.ops...)
 	for i := range ops {
@@ -372,7 +376,8 @@ func (p *play) judge(c *proposalOf, i int, res *Result) error {
 	return nil
 }
 
-// alone: no other call has this id with other content or in a group, so that nothing but the first answer is right.
+// alone: no other call has this id with other content or in a group, so that nothing but the first
+// answer is right.
 func (p *play) alone(op *Operation) bool {
 	for _, c := range p.sent {
 		for _, o := range c.ops {

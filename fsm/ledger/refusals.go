@@ -32,8 +32,8 @@ func (s *State) Refusals(account []byte, limit int) (list []Refusal) {
 const RefusalBuckets = bucketCount
 
 // RefusedFor returns the refusals in a bucket that have this operation id or reference, newest
-// first, at most limit. They are on accounts of the named ledgers, or of all if none is named. Search
-// one bucket at a time, so that callers need not wait for all.
+// first, at most limit. They are on accounts of the named ledgers, or of all if none is named.
+// Search one bucket at a time, so that callers need not wait for all.
 func (s *State) RefusedFor(text []byte, ledgers []string, bucket, limit int) (list []Refusal) {
 	key := s.keyFor(text)
 	s.eachRefusal(bucket, func(r record, texts []byte) bool {

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// The newest refusals of an account are found with what was asked and what was there. A caller that is refused tens of thousands of times
-// takes none of them from others.
+// The newest refusals of an account are found with what was asked and what was there. A caller that
+// is refused tens of thousands of times takes none of them from others.
 func TestRefusals(t *testing.T) {
 	st, long := newStory(t), strings.Repeat("order", 51)
 	st.run([]string{
@@ -52,7 +52,8 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// A caller that is refused again and again takes a bounded part of the state, and no answer from others.
+// A caller that is refused again and again takes a bounded part of the state, and no answer from
+// others.
 func TestRefusalsAreBounded(t *testing.T) {
 	st := newStory(t)
 	st.run([]string{

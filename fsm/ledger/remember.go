@@ -78,8 +78,8 @@ func (s *State) rememberRefused(m *member, kind Kind, res *Result, keep int64, e
 }
 
 // overrule removes a refusal from the index, because a later attempt was answered. With Recall that
-// answer may be forgotten first. So the refusal gets a mark, which keeps it out of the index after a
-// restart too.
+// answer may be forgotten first. So the refusal gets a mark, which keeps it out of the index after
+// a restart too.
 func (s *State) overrule(hash, locator uint64) {
 	if s.byRefusedKey.Delete(hash, locator) && s.recall.on {
 		q := &s.refused[locator>>bucketPosBits]

@@ -27,7 +27,8 @@ func newTwins(t *rapid.T) *twins {
 	return &twins{run: newRun(t), rnd: rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 1)), history: map[key]Entry{}}
 }
 
-// A member that restarts agrees with one that does not, for every kind of operation, and views stay pinned.
+// A member that restarts agrees with one that does not, for every kind of operation, and views stay
+// pinned.
 func TestRestartsAgainstModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := newTwins(t)

@@ -43,8 +43,8 @@ func TestAmounts(t *testing.T) {
 	})
 }
 
-// TestListing lists more accounts than are sorted at a time, made in an order that is not that of their ids, between
-// listings too.
+// TestListing lists more accounts than are sorted at a time, made in an order that is not that of
+// their ids, between listings too.
 func TestListing(t *testing.T) {
 	s, out, index := New(), Output{}, uint64(1)
 	s.Apply(index, storyStart, []Operation{
@@ -100,7 +100,8 @@ func TestListing(t *testing.T) {
 	}
 }
 
-// TestRebuildRefuses: pages that are no state of this version are refused with the reason, not read as something else.
+// TestRebuildRefuses: pages that are no state of this version are refused with the reason, not read
+// as something else.
 func TestRebuildRefuses(t *testing.T) {
 	s, _ := encodeEveryKind(t)
 	for _, tc := range []struct {
@@ -172,7 +173,8 @@ func TestCheckBooksSees(t *testing.T) {
 	}
 }
 
-// TestGroupsMayBeLarge: the largest group, half of it creating what the other half uses, accepted and then refused.
+// TestGroupsMayBeLarge: the largest group, half of it creating what the other half uses, accepted
+// and then refused.
 func TestGroupsMayBeLarge(t *testing.T) {
 	s, out := New(), Output{}
 	ops := []Operation{{Kind: KindCreateLedger, Ledger: []byte("usd"), Asset: []byte("USD")}}
@@ -203,8 +205,8 @@ func TestGroupsMayBeLarge(t *testing.T) {
 	}
 }
 
-// groupOfEveryKind are 1,000 operations of all kinds, in an order in which all of them take effect on what
-// encodeEveryKind left, and leave nothing that the next group would meet.
+// groupOfEveryKind are 1,000 operations of all kinds, in an order in which all of them take effect
+// on what encodeEveryKind left, and leave nothing that the next group would meet.
 func groupOfEveryKind(s *State, round int) (ops []Operation) {
 	policy, _, _ := s.TopUpPolicy([]byte("dora"))
 	entry := s.Sequence() // of what is done right before
@@ -244,8 +246,9 @@ func groupOfEveryKind(s *State, round int) (ops []Operation) {
 	return ops
 }
 
-// TestGroupOfEveryKind: the largest group, over every kind of operation. Where its last member is refused nothing is left of all
-// the others, and they name it; else all of it takes effect, and a reloaded state is the same.
+// TestGroupOfEveryKind: the largest group, over every kind of operation. Where its last member is
+// refused nothing is left of all the others, and they name it; else all of it takes effect, and a
+// reloaded state is the same.
 func TestGroupOfEveryKind(t *testing.T) {
 	s, _ := encodeEveryKind(t)
 	out, index := Output{}, uint64(10)
@@ -341,7 +344,8 @@ func TestResultsDocumented(t *testing.T) {
 	}
 }
 
-// TestSettingsBounds: out of bounds is refused and changes nothing but time; the limits of queues follow what is set.
+// TestSettingsBounds: out of bounds is refused and changes nothing but time; the limits of queues
+// follow what is set.
 func TestSettingsBounds(t *testing.T) {
 	s := New()
 	for i, change := range []func(v *Settings){

@@ -31,9 +31,10 @@ const storyStart = int64(1_700_000_000) * int64(time.Second)
 //	account, operation, statement, list, ledgers, horizon, show-hold, holds, expiry; topupstory_test.go has more
 //	restart                             the pages move to a new State, which goes on
 //
-// An id is stamped with the time of its first mention, issued= sets another, attempt= raises the attempt. After every
-// command: the digest is that of the pages, books sum to zero, and the chain of entries holds. At the end a State fed
-// the same calls without the restarts must have the same pages.
+// An id is stamped with the time of its first mention, issued= sets another, attempt= raises the
+// attempt. After every command: the digest is that of the pages, books sum to zero, and the chain
+// of entries holds. At the end a State fed the same calls without the restarts must have the same
+// pages.
 func TestStories(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(files) == 0 {

@@ -46,7 +46,8 @@ func (st *story) since(at int64) string {
 	return time.Duration(at - storyStart).String()
 }
 
-// original is what the entry of this number moved, as who proposes a reversal looks it up in the journal.
+// original is what the entry of this number moved, as who proposes a reversal looks it up in the
+// journal.
 func (st *story) original(sequence uint64) Original {
 	for b := st.journal; len(b) > 0; {
 		e, n, err := DecodeEntry(b)

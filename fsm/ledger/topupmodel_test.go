@@ -29,7 +29,8 @@ type modelTopUp struct {
 	unknown                                            bool
 }
 
-// passTimeForTopUps forgets what ended before the horizon, and looks at every policy whose time has come.
+// passTimeForTopUps forgets what ended before the horizon, and looks at every policy whose time has
+// come.
 func (b *books) passTimeForTopUps(now, horizon int64) {
 	maps.DeleteFunc(b.topUps, func(_ string, t modelTopUp) bool { return t.ended != 0 && t.ended < horizon })
 	for id, p := range b.policies {

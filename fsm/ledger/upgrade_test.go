@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// Before the upgrade two spellings of a UUID made two holds. A third must name the same one on every member.
+// Before the upgrade two spellings of a UUID made two holds. A third must name the same one on
+// every member.
 func TestHoldInAThirdSpelling(t *testing.T) {
 	const id = "abcdefab-0000-4000-8000-000000000001"
 	st := newIDs(t, false)
@@ -28,8 +29,8 @@ func TestHoldInAThirdSpelling(t *testing.T) {
 	}
 }
 
-// Ids from before the upgrade may carry a time of the future: a clock was wrong, or a hash looks like
-// a UUIDv7. They must be searched for.
+// Ids from before the upgrade may carry a time of the future: a clock was wrong, or a hash looks
+// like a UUIDv7. They must be searched for.
 func TestEarlyIDFromBeforeTheUpgrade(t *testing.T) {
 	st := newIDs(t, false)
 	window := int64(st.s.Settings().IDWindow) + second

@@ -267,7 +267,8 @@ func TestValidateGroup(t *testing.T) {
 	}
 }
 
-// FuzzText compares with the standard library's idea of UTF-8 and Unicode's list of control characters.
+// FuzzText compares with the standard library's idea of UTF-8 and Unicode's list of control
+// characters.
 func FuzzText(f *testing.F) {
 	for _, s := range []string{"", "a b", "é", "\u0085", "\x7f", "\xc3", "日本", "\ufffd"} {
 		f.Add([]byte(s))

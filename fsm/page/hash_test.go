@@ -8,7 +8,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestHashGolden holds the hash to values that are stored in digests, checksums and journals: it may never change.
+// TestHashGolden holds the hash to values that are stored in digests, checksums and journals: it
+// may never change.
 func TestHashGolden(t *testing.T) {
 	b := make([]byte, 300)
 	for i := range b {
@@ -27,7 +28,8 @@ func TestHashGolden(t *testing.T) {
 	}
 }
 
-// reference is the hash as it is defined: stripes of 32 bytes, the last one padded, whose secrets come round.
+// reference is the hash as it is defined: stripes of 32 bytes, the last one padded, whose secrets
+// come round.
 func reference(seed uint64, b []byte) (lo, hi uint64) {
 	secret := [16]uint64{
 		secret0, secret1, secret2, secret3, secret4, secret5, secret6, secret7,
@@ -79,7 +81,8 @@ func TestHashIsTheReference(t *testing.T) {
 	}
 }
 
-// TestHashAvalanche flips every bit of inputs of many lengths: about half of the 128 bits must change each time.
+// TestHashAvalanche flips every bit of inputs of many lengths: about half of the 128 bits must
+// change each time.
 func TestHashAvalanche(t *testing.T) {
 	for _, n := range []int{1, 8, 16, 31, 32, 33, 80, 96, 128, 200} {
 		b := make([]byte, n)

@@ -88,10 +88,12 @@ func TestIndexGrows(t *testing.T) {
 	}
 }
 
-// near gives numbers that follow one another hashes that begin alike, in all bits that owners may use for that.
+// near gives numbers that follow one another hashes that begin alike, in all bits that owners may
+// use for that.
 func near(i uint64) uint64 { return i/50<<(64-alikeBits) | avalanche(i)>>alikeBits }
 
-// TestNearEntriesAreFoundSoon: where entries fill a part of the index after the other, searches do not take longer for it.
+// TestNearEntriesAreFoundSoon: where entries fill a part of the index after the other, searches do
+// not take longer for it.
 func TestNearEntriesAreFoundSoon(t *testing.T) {
 	const n = 500_000
 	x := NewIndex()
@@ -110,7 +112,8 @@ func TestNearEntriesAreFoundSoon(t *testing.T) {
 	}
 }
 
-// TestIndexLetsGo: of keys that come and go, without being deleted, all that are there are found, and the others take next to no room.
+// TestIndexLetsGo: of keys that come and go, without being deleted, all that are there are found,
+// and the others take next to no room.
 func TestIndexLetsGo(t *testing.T) {
 	t.Run("spread", func(t *testing.T) { letGo(t, avalanche) })
 	t.Run("near", func(t *testing.T) { letGo(t, near) })

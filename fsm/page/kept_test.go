@@ -21,8 +21,8 @@ func filled(records uint64, changes int) (*Space, *Table) {
 	return s, table
 }
 
-// TestViewOfManyChanges changes half of many pages' records, some twice, and reads them as they were: what is kept lies in many
-// chunks and blocks by then.
+// TestViewOfManyChanges changes half of many pages' records, some twice, and reads them as they
+// were: what is kept lies in many chunks and blocks by then.
 func TestViewOfManyChanges(t *testing.T) {
 	for _, changes := range []int{64, 128} {
 		t.Run(fmt.Sprint("of ", changes, " bytes"), func(t *testing.T) { viewManyChanges(t, changes) })
@@ -61,8 +61,8 @@ func viewManyChanges(t *testing.T, changes int) {
 	v.Close()
 }
 
-// TestViewOfDroppedPages reads a queue's pages while it drops them as fast: they come as they were, and the memory of those that were read
-// serves the next ones.
+// TestViewOfDroppedPages reads a queue's pages while it drops them as fast: they come as they were,
+// and the memory of those that were read serves the next ones.
 func TestViewOfDroppedPages(t *testing.T) {
 	const perPage, pages, ahead = Size / 64, 200, 5
 	s := NewSpace()
@@ -105,7 +105,8 @@ func TestViewOfDroppedPages(t *testing.T) {
 	v.Close()
 }
 
-// BenchmarkChangesUnderAView changes records at random while a view is open that has read nothing yet.
+// BenchmarkChangesUnderAView changes records at random while a view is open that has read nothing
+// yet.
 func BenchmarkChangesUnderAView(b *testing.B) {
 	const records = 1_000_000
 	s, table := filled(records, 64)
@@ -121,7 +122,8 @@ func BenchmarkChangesUnderAView(b *testing.B) {
 	v.Close()
 }
 
-// BenchmarkChangedPages reads pages of which an eighth of the records have changed since they were pinned.
+// BenchmarkChangedPages reads pages of which an eighth of the records have changed since they were
+// pinned.
 func BenchmarkChangedPages(b *testing.B) {
 	const records = 200_000
 	s, table := filled(records, 64)

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestRecordHashAvalanche flips every bit of records, and moves them: about half of the 128 bits must change each time.
+// TestRecordHashAvalanche flips every bit of records, and moves them: about half of the 128 bits
+// must change each time.
 func TestRecordHashAvalanche(t *testing.T) {
 	for _, n := range []int{16, 64, 80, 128, 352} {
 		rec := make([]byte, n)
@@ -47,7 +48,8 @@ func TestRecordPiecesDoNotCommute(t *testing.T) {
 	}
 }
 
-// TestChangesBefore: what is behind the part that changes counts in the digest from the making of a record on.
+// TestChangesBefore: what is behind the part that changes counts in the digest from the making of a
+// record on.
 func TestChangesBefore(t *testing.T) {
 	whole, part := NewSpace(), NewSpace()
 	for _, s := range []*Space{whole, part} {

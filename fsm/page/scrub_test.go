@@ -20,8 +20,8 @@ func scrub(s *Space) (damaged []ID) {
 	return damaged
 }
 
-// TestScrubSeesEverything flips every bit of every page in turn, where records are and where none is, also one that is
-// changed properly afterwards, and one that was changed before it was dropped.
+// TestScrubSeesEverything flips every bit of every page in turn, where records are and where none
+// is, also one that is changed properly afterwards, and one that was changed before it was dropped.
 func TestScrubSeesEverything(t *testing.T) {
 	r := newRig()
 	for i := range uint64(9) {

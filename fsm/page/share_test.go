@@ -27,8 +27,9 @@ type nothing struct{}
 func (nothing) Lock()   {}
 func (nothing) Unlock() {}
 
-// TestSharedSpace: a space is built from the pages of a later state, those that an earlier one has already taken from it. It
-// is that later state, takes no change of the earlier one's for its own unnoticed, and goes on like any other.
+// TestSharedSpace: a space is built from the pages of a later state, those that an earlier one has
+// already taken from it. It is that later state, takes no change of the earlier one's for its own
+// unnoticed, and goes on like any other.
 func TestSharedSpace(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := newRig()

@@ -113,8 +113,8 @@ func same(t *rapid.T, what string, r *rig, m *model) {
 	}
 }
 
-// TestSpaceAgainstModel changes a space at random, pins views in between, and loads every view's pages into a new
-// space: it must be the state at the pin, whatever happened since.
+// TestSpaceAgainstModel changes a space at random, pins views in between, and loads every view's
+// pages into a new space: it must be the state at the pin, whatever happened since.
 func TestSpaceAgainstModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := newRig()
@@ -172,8 +172,8 @@ func TestSpaceAgainstModel(t *testing.T) {
 	})
 }
 
-// TestViewCostsOnlyWhatChanges pins a view, changes one record again and again, and finds one record preserved; after
-// its page was read, none.
+// TestViewCostsOnlyWhatChanges pins a view, changes one record again and again, and finds one
+// record preserved; after its page was read, none.
 func TestViewCostsOnlyWhatChanges(t *testing.T) {
 	s := NewSpace()
 	table := s.Table(1, 128)
@@ -208,7 +208,8 @@ func TestViewCostsOnlyWhatChanges(t *testing.T) {
 	}
 }
 
-// TestDigestSeesEverything flips every byte of a record in turn: the recomputed digest must differ each time.
+// TestDigestSeesEverything flips every byte of a record in turn: the recomputed digest must differ
+// each time.
 func TestDigestSeesEverything(t *testing.T) {
 	r := newRig()
 	for i := range uint64(9) {
@@ -307,7 +308,8 @@ func TestMisusePanics(t *testing.T) {
 	}
 }
 
-// TestViewOf: it shows one table as it was pinned, keeps nothing of the other, and both go on beside a view of all.
+// TestViewOf: it shows one table as it was pinned, keeps nothing of the other, and both go on
+// beside a view of all.
 func TestViewOf(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := newRig()

@@ -2,7 +2,8 @@ package page
 
 import "testing"
 
-// TestNumberDivides compares the multiplication with the division, around every boundary that it could miss.
+// TestNumberDivides compares the multiplication with the division, around every boundary that it
+// could miss.
 func TestNumberDivides(t *testing.T) {
 	for size := uint64(16); size <= Size/2; size += 8 {
 		st := &store{perPage: Size / size}
@@ -17,7 +18,8 @@ func TestNumberDivides(t *testing.T) {
 	}
 }
 
-// A page whose records were all dropped is written by nobody: it weighs nothing in a snapshot to come.
+// A page whose records were all dropped is written by nobody: it weighs nothing in a snapshot to
+// come.
 func TestDroppedPagesAreNotChanged(t *testing.T) {
 	s := NewSpace()
 	q := s.Queue(1, 1024)
@@ -42,7 +44,8 @@ func TestDroppedPagesAreNotChanged(t *testing.T) {
 	}
 }
 
-// A page that was a queue's is zero where another table's records begin, whatever lay between the queue's own.
+// A page that was a queue's is zero where another table's records begin, whatever lay between the
+// queue's own.
 func TestPagesThatAreUsedAgainAreEmpty(t *testing.T) {
 	s := NewSpace()
 	q, table := s.Queue(1, 5000), s.Table(2, 64)

@@ -17,7 +17,8 @@ import (
 
 var update = flag.Bool("update", false, "write the golden files anew")
 
-// TestGolden holds the bytes that logs in the field already have: a change here is a new format version.
+// TestGolden holds the bytes that logs in the field already have: a change here is a new format
+// version.
 func TestGolden(t *testing.T) {
 	for name, got := range samples(t) {
 		path := filepath.Join("testdata", name+".bin")
@@ -113,7 +114,8 @@ func TestEveryFlippedBitIsFound(t *testing.T) {
 	}
 }
 
-// reseal puts a right checksum on changed bytes: what a newer program, not a broken disk, would have written.
+// reseal puts a right checksum on changed bytes: what a newer program, not a broken disk, would
+// have written.
 func reseal(b []byte) []byte {
 	b = bytes.Clone(b)
 	binary.LittleEndian.PutUint32(b[len(b)-crcLen:], checksum(b[:len(b)-crcLen]))
@@ -197,7 +199,8 @@ func TestBuilderKeepsItsLimits(t *testing.T) {
 	}
 }
 
-// TestTextTooLongIsStillRefused: text that the format cuts is longer than any bound of the ledger even then.
+// TestTextTooLongIsStillRefused: text that the format cuts is longer than any bound of the ledger
+// even then.
 func TestTextTooLongIsStillRefused(t *testing.T) {
 	for _, most := range []int{ledger.MaxIDLen, ledger.MaxAccountLen, ledger.MaxLedgerLen, ledger.MaxAssetLen, ledger.MaxReferenceLen} {
 		if most >= MaxText {

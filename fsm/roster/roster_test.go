@@ -13,7 +13,8 @@ import (
 	"github.com/ballastdb/ballast/fsm/page"
 )
 
-// TestAgainstModel compares with a map, and two rosters given the same commands with each other, page for page.
+// TestAgainstModel compares with a map, and two rosters given the same commands with each other,
+// page for page.
 func TestAgainstModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		spaceA, spaceB := page.NewSpace(), page.NewSpace()

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// Pages join without a gap and without a repeated event, also if entries and refusals have the same log time.
+// Pages join without a gap and without a repeated event, also if entries and refusals have the same
+// log time.
 func TestPagesJoin(t *testing.T) {
 	var all []*Event
 	sequence := uint64(100)

@@ -116,14 +116,17 @@ func withAddress(s Self, address string) Self { s.Address = address; return s }
 func sole(s Self) Self                        { s.Sole = true; return s }
 func withEpoch(s Self, epoch uint64) Self     { s.Epoch = epoch; return s }
 
-// Whatever subset of a cluster answers, each as of any moment of its past that a majority vote allows: a member that the newest
-// committed configuration lists is never called removed, and one that it does not list is never called listed. That one has no state
-// here: with some it counts itself, and may be called so by others who know as little. It only asks less often until more answer.
+// Whatever subset of a cluster answers, each as of any moment of its past that a majority vote
+// allows: a member that the newest committed configuration lists is never called removed, and one
+// that it does not list is never called listed. That one has no state here: with some it counts
+// itself, and may be called so by others who know as little. It only asks less often until more
+// answer.
 func TestJudgeNeverGoesAgainstWhatIsCommitted(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		history := drawHistory(t)
 		committed := history[len(history)-1]
-		// Each voter has some configuration of the past; a majority of the newest one's voters have that.
+		// Each voter has some configuration of the past; a majority of the newest one's voters have
+		// that.
 		have := map[string]int{}
 		for _, m := range committed {
 			have[m.ID] = rapid.IntRange(0, len(history)-1).Draw(t, "seen by "+m.ID)

@@ -79,7 +79,8 @@ func reading(boots, term, applied, last uint64) Self {
 	return Self{ID: idC, Fact: Fact{Boots: boots, Token: 100 * boots, Term: term, Applied: applied}, Last: last}
 }
 
-// overtakings are readings of one member, in the order in which they were made. In each row another fact changes on the way.
+// overtakings are readings of one member, in the order in which they were made. In each row another
+// fact changes on the way.
 var overtakings = map[string][]Self{
 	"term":                               {reading(1, 5, 90, 100), reading(1, 6, 90, 100), reading(1, 7, 90, 100)},
 	"applied":                            {reading(1, 5, 90, 100), reading(1, 5, 150, 160), reading(1, 5, 250, 260)},
@@ -89,8 +90,9 @@ var overtakings = map[string][]Self{
 	"all":                                {reading(1, 5, 90, 100), reading(1, 6, 150, 160), reading(2, 6, 0, 160), reading(2, 7, 170, 180), reading(2, 8, 190, 200)},
 }
 
-// TestReadingsThatOvertakeEachOther has what a healthy member says arrive in every order, at a hearer that may be started again at any time with what
-// it last kept. Nobody may take the member for one whose disk was rolled back, builds of the first release among them or not, and a disk
+// TestReadingsThatOvertakeEachOther has what a healthy member says arrive in every order, at a
+// hearer that may be started again at any time with what it last kept. Nobody may take the member
+// for one whose disk was rolled back, builds of the first release among them or not, and a disk
 // that was rolled back is found all the same.
 func TestReadingsThatOvertakeEachOther(t *testing.T) {
 	for name, readings := range overtakings {
@@ -127,8 +129,9 @@ func TestFirstReleaseIsSeenToFail(t *testing.T) {
 	}
 }
 
-// refused has a hearer told of the readings in an order, started again before the one with the index restart with what it had kept before that with the
-// index kept. It returns a reading whose answer makes its member end. A process that a later one followed reads no answers.
+// refused has a hearer told of the readings in an order, started again before the one with the
+// index restart with what it had kept before that with the index kept. It returns a reading whose
+// answer makes its member end. A process that a later one followed reads no answers.
 func refused(hearer, asker member, order []Self, restart, kept int) (at Self, by *Fact) {
 	memory, disk, newest := NewMemory(nil), map[string]Fact(nil), uint64(0)
 	for i, said := range order {

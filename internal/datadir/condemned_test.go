@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// TestCondemnedIsKeptAndCounted: until it is pardoned, over restarts; a damaged note is a note, too.
+// TestCondemnedIsKeptAndCounted: until it is pardoned, over restarts; a damaged note is a note,
+// too.
 func TestCondemnedIsKeptAndCounted(t *testing.T) {
 	dir := mustInit(t)
 	note := Condemned{At: time.Unix(1_800_000_000, 0).UTC(), Reason: "bit 3", Index: 77, Agreed: 70}

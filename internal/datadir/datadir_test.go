@@ -117,8 +117,8 @@ func TestOpenRefusesWhileInUse(t *testing.T) {
 	must(t, d.Close())
 }
 
-// Init may be cut short before any of its steps: until the identity is there the directory is refused as half
-// initialised, and in any case Init or Open brings it to use.
+// Init may be cut short before any of its steps: until the identity is there the directory is
+// refused as half initialised, and in any case Init or Open brings it to use.
 func TestInitCutShortAnywhere(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "count")
 	steps := len(initSteps(Layout{dir}, testIdentity(), createLog))

@@ -23,7 +23,8 @@ func TestGoldenLastRun(t *testing.T) {
 	}
 }
 
-// The last run is kept over openings, and neither its absence nor its damage keeps a member from starting.
+// The last run is kept over openings, and neither its absence nor its damage keeps a member from
+// starting.
 func TestLastRunIsKeptAndNotNeeded(t *testing.T) {
 	dir := mustInit(t)
 	if r, err := ReadLastRun(dir); err != nil || !r.At.IsZero() {

@@ -38,7 +38,8 @@ crc32c 084157f6
 	}
 }
 
-// Whatever is accepted is what an encoder would have written, and one changed bit is always refused.
+// Whatever is accepted is what an encoder would have written, and one changed bit is always
+// refused.
 func FuzzRecord(f *testing.F) {
 	good, err := encodeIdentity(testIdentity())
 	if err != nil {

@@ -10,7 +10,8 @@ import (
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
-// What there is is kept as it is, apart from what was kept before; a copy that cannot be finished leaves nothing.
+// What there is is kept as it is, apart from what was kept before; a copy that cannot be finished
+// leaves nothing.
 func TestKeepAside(t *testing.T) {
 	dir := mustInit(t)
 	must(t, os.WriteFile(filepath.Join(dir, "snapshots", "1.pack"), []byte("pages"), fileMode))

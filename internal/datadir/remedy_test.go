@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// A refusal gives the commands whole: with what the identity tells, and with what the process was started with.
+// A refusal gives the commands whole: with what the identity tells, and with what the process was
+// started with.
 func TestRemedyNamesWhatIsKnown(t *testing.T) {
 	dir := mustInit(t)
 	must(t, os.RemoveAll(filepath.Join(dir, journalName)))

@@ -103,7 +103,8 @@ func TestStartOnAFullDisk(t *testing.T) {
 	}
 }
 
-// Where the reserve is used up, too, a start has the room that is kept for it, and the next start as soon as there is some again.
+// Where the reserve is used up, too, a start has the room that is kept for it, and the next start
+// as soon as there is some again.
 func TestStartWithoutAReserve(t *testing.T) {
 	const size = 64 << 20
 	d := newDisk(t, size)
@@ -151,7 +152,8 @@ func TestReserveFollowsTheConfiguration(t *testing.T) {
 	}
 }
 
-// Nothing that goes wrong with the reserve keeps the level from being told, and what comes after a power cut goes on.
+// Nothing that goes wrong with the reserve keeps the level from being told, and what comes after a
+// power cut goes on.
 func TestReserveFaults(t *testing.T) {
 	for _, fault := range []vfs.Fault{vfs.Fail, vfs.FailPersisted, vfs.PowerCut} {
 		for at := range 12 {

@@ -54,7 +54,8 @@ func TestLevelsHaveHysteresis(t *testing.T) {
 	}
 }
 
-// Whatever came before: below a threshold the level is at least that, and from the place on where a level is left it is less.
+// Whatever came before: below a threshold the level is at least that, and from the place on where a
+// level is left it is less.
 func TestLevelsFollowFreeSpace(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		th := Thresholds{Low: rapid.Uint64Range(8, 1<<40).Draw(t, "low")}

@@ -282,7 +282,8 @@ func only(err error, refused bool) func(*Evidence, []*Member) {
 	}
 }
 
-// Each thing that can be wrong is found as itself, with nothing besides but what the row names, and with what to do and what not to.
+// Each thing that can be wrong is found as itself, with nothing besides but what the row names, and
+// with what to do and what not to.
 func TestFindings(t *testing.T) {
 	for _, s := range stories() {
 		t.Run(fmt.Sprint(s.check, " ", s.severity, " ", s.member), func(t *testing.T) {

@@ -27,7 +27,8 @@ func TestWriteFileReplacesContentAndLeavesNothingElse(t *testing.T) {
 
 func TestWriteFileThatFailsKeepsTheOldContent(t *testing.T) {
 	dir := t.TempDir()
-	// A directory cannot be replaced by a file: the rename fails, after the temporary file was written.
+	// A directory cannot be replaced by a file: the rename fails, after the temporary file was
+	// written.
 	path := filepath.Join(dir, "taken")
 	if err := os.Mkdir(path, 0o700); err != nil {
 		t.Fatal(err)

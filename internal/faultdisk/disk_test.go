@@ -13,7 +13,8 @@ import (
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
-// TestRealFilesUnderFaults: the calls of a library that knows nothing of it fail, and are lost with the power, as the disk in memory has it.
+// TestRealFilesUnderFaults: the calls of a library that knows nothing of it fail, and are lost with
+// the power, as the disk in memory has it.
 func TestRealFilesUnderFaults(t *testing.T) {
 	Run(t, func(d *Disk) {
 		mem := vfs.NewMem()

@@ -73,8 +73,8 @@ func Await(ctx context.Context, operator Operator, node string, say Say) (*balla
 	return status, nil
 }
 
-// mayAnswerLater reports whether it may help to ask again. It does not help against missing or wrong
-// certificates, and at an address that belongs to something else.
+// mayAnswerLater reports whether it may help to ask again. It does not help against missing or
+// wrong certificates, and at an address that belongs to something else.
 func mayAnswerLater(err error) bool {
 	var status *client.StatusError
 	if !errors.As(err, &status) {

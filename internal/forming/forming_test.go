@@ -13,8 +13,8 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// fakeOperator is one member and the cluster that it joins. Each list of errors is used up, one a call, then calls
-// succeed.
+// fakeOperator is one member and the cluster that it joins. Each list of errors is used up, one a
+// call, then calls succeed.
 type fakeOperator struct {
 	self                       *ballastv1.StatusResponse
 	statusErrs, addErrs        []error
@@ -108,7 +108,8 @@ func bounded(t *testing.T, d time.Duration) context.Context {
 	return ctx
 }
 
-// A join goes on through what passes: a member that starts, a cluster that elects, a member that is not caught up.
+// A join goes on through what passes: a member that starts, a cluster that elects, a member that is
+// not caught up.
 func TestJoin(t *testing.T) {
 	o := newFake()
 	o.statusErrs = []error{status(codes.Unavailable)}
@@ -155,7 +156,8 @@ func TestJoinInVain(t *testing.T) {
 	}
 }
 
-// Before there is a cluster nothing can be added to it, and a cluster is not begun twice. Whoever does not answer may belong to one.
+// Before there is a cluster nothing can be added to it, and a cluster is not begun twice. Whoever
+// does not answer may belong to one.
 func TestOrderOfForming(t *testing.T) {
 	alone := client.MemberStatus{Status: &ballastv1.StatusResponse{Id: "node-1/y", Name: "node-1", ClusterId: "c"}}
 	o := newFake()

@@ -16,7 +16,8 @@ func (c *fakeCluster) replace(t *testing.T, old, node string) error {
 	return err
 }
 
-// replacements are the ways in which one member can take the place of another, and what is done for each.
+// replacements are the ways in which one member can take the place of another, and what is done for
+// each.
 func replacements() map[string]replaceRow {
 	return map[string]replaceRow{
 		"another host":            {place("node-4/y", "4", 0), "node-2", "add node-4/y, remove node-2"},
@@ -33,7 +34,8 @@ type replaceRow struct {
 	want    string
 }
 
-// A new member comes before the old one goes, where they can be listed together; else after it. The leader hands over before it goes.
+// A new member comes before the old one goes, where they can be listed together; else after it. The
+// leader hands over before it goes.
 func TestReplace(t *testing.T) {
 	for name, row := range replacements() {
 		t.Run(name, func(t *testing.T) {
@@ -52,8 +54,8 @@ func TestReplace(t *testing.T) {
 	}
 }
 
-// Interrupted at any call, before it is done or before its answer is there, the same command repeated ends it: the new member is in, the
-// old one out, and nobody else was touched.
+// Interrupted at any call, before it is done or before its answer is there, the same command
+// repeated ends it: the new member is in, the old one out, and nobody else was touched.
 func TestReplaceGoesOn(t *testing.T) {
 	for name, row := range replacements() {
 		for _, after := range []bool{false, true} {
@@ -92,7 +94,8 @@ func (c *fakeCluster) ids() (all []string) {
 	return all
 }
 
-// The address of a member that did not come to take that place takes nobody's, and nobody is removed for it: it is a wrong address.
+// The address of a member that did not come to take that place takes nobody's, and nobody is
+// removed for it: it is a wrong address.
 func TestReplaceByAMember(t *testing.T) {
 	c := newCluster(place("node-4/y", "4", 0))
 	if err := c.replace(t, "node-2", "o:3"); err == nil || !strings.Contains(err.Error(), "node-3 at o:3 is a member already") || len(c.done) > 0 || len(c.members) != 3 {
@@ -131,7 +134,8 @@ func TestReplaceNobody(t *testing.T) {
 	}
 }
 
-// While a new disk under the old name keeps the member from answering, the wait says so, and not only its end.
+// While a new disk under the old name keeps the member from answering, the wait says so, and not
+// only its end.
 func TestReplaceSaysWhyNobodyAnswers(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()

@@ -17,8 +17,8 @@ type Budget struct {
 	// Most and Least limit it in percent of the live heap. Least prevents constant collections of a
 	// very large heap.
 	Most, Least int
-	// Small is how many bytes of garbage a small heap may have in spite of Most. Each collection scans
-	// every goroutine, so with many idle connections frequent ones slow down all callers.
+	// Small is how many bytes of garbage a small heap may have in spite of Most. Each collection
+	// scans every goroutine, so with many idle connections frequent ones slow down all callers.
 	Small uint64
 }
 

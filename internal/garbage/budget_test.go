@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// TestGarbageIsBounded: whatever lives, garbage takes at most the budget, or the least part of the heap.
+// TestGarbageIsBounded: whatever lives, garbage takes at most the budget, or the least part of the
+// heap.
 func TestGarbageIsBounded(t *testing.T) {
 	for _, b := range []Budget{{Bytes: 256 << 20, Most: 100, Least: 10}, {Bytes: 64 << 20, Most: 400, Least: 10}} {
 		before := 0

@@ -11,8 +11,8 @@ import (
 
 var guardRow = regexp.MustCompile(`(?m)^\| *([^|]+?) *\| *[a-z][a-z0-9/]* *\| *Test\w+ *\|`)
 
-// TestEveryGuardHasARow: a guard that is not in the table of docs/testing.md is never seen to fail, and a row without a
-// guard shows nothing.
+// TestEveryGuardHasARow: a guard that is not in the table of docs/testing.md is never seen to fail,
+// and a row without a guard shows nothing.
 func TestEveryGuardHasARow(t *testing.T) {
 	document, err := os.ReadFile("../../docs/testing.md")
 	if err != nil {
@@ -44,7 +44,8 @@ func TestEveryGuardHasARow(t *testing.T) {
 	}
 }
 
-// guardNames returns the literal names that a file gives to guard.On or to constants of type guard.Name.
+// guardNames returns the literal names that a file gives to guard.On or to constants of type
+// guard.Name.
 func guardNames(file *ast.File, pkg string) (names []string) {
 	isGuards := func(e ast.Expr, wanted string) bool {
 		s, ok := e.(*ast.SelectorExpr)

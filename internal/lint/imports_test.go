@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// rule says what packages must not depend on, directly or through others. Tests of a package are free.
+// rule says what packages must not depend on, directly or through others. Tests of a package are
+// free.
 type rule struct {
 	folder string   // of the module; the rule holds for it and for what is below it
 	except []string // but not for these

@@ -14,7 +14,8 @@ import (
 	"testing"
 )
 
-// exported finds what packages export to those in the given folders: the compiler has written that down.
+// exported finds what packages export to those in the given folders: the compiler has written that
+// down.
 func exported(t *testing.T, folders ...string) importer.Lookup {
 	t.Helper()
 	args := []string{"list", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}"}
@@ -33,8 +34,9 @@ func exported(t *testing.T, folders ...string) importer.Lookup {
 	return func(path string) (io.ReadCloser, error) { return os.Open(files[path]) }
 }
 
-// TestStateMachineRangesOverNoMap: map order differs between processes, so a range over one in the state machine makes
-// replicas differ. Only types tell a map from a slice, so these packages are type-checked.
+// TestStateMachineRangesOverNoMap: map order differs between processes, so a range over one in the
+// state machine makes replicas differ. Only types tell a map from a slice, so these packages are
+// type-checked.
 func TestStateMachineRangesOverNoMap(t *testing.T) {
 	dependencies := importer.ForCompiler(token.NewFileSet(), "gc", exported(t, "fsm/page", "fsm/ledger", "fsm/roster"))
 	for _, p := range load(t) {

@@ -125,7 +125,8 @@ func TestTrapsOfRaftAreNotUsed(t *testing.T) {
 	})
 }
 
-// packageVariablesOf returns package-level variables that are declared or made with the package's names.
+// packageVariablesOf returns package-level variables that are declared or made with the package's
+// names.
 func packageVariablesOf(file *ast.File, pkg string) []token.Pos {
 	var found []token.Pos
 	for _, decl := range file.Decls {

@@ -11,8 +11,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// BenchmarkAppend appends alone, and beside trimming that keeps the log to 64 MiB: what a lone caller waits for, and what many
-// do. Times are of one append, which may be of many entries.
+// BenchmarkAppend appends alone, and beside trimming that keeps the log to 64 MiB: what a lone
+// caller waits for, and what many do. Times are of one append, which may be of many entries.
 func BenchmarkAppend(b *testing.B) {
 	shapes := []struct {
 		name           string
@@ -29,8 +29,8 @@ func BenchmarkAppend(b *testing.B) {
 	}
 }
 
-// BenchmarkAppendTogether appends 8 KiB to several logs on one disk, to each as fast as it goes: members on one machine wait for each other's syncs.
-// Times are of one append.
+// BenchmarkAppendTogether appends 8 KiB to several logs on one disk, to each as fast as it goes:
+// members on one machine wait for each other's syncs. Times are of one append.
 func BenchmarkAppendTogether(b *testing.B) {
 	for _, logs := range []int{1, 2, 3} {
 		b.Run(fmt.Sprint(logs), func(b *testing.B) {

@@ -10,8 +10,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// TestConvert: a log is the same log in its other kind, with the term and the vote, also where a conversion was cut short; and one
-// of the wrong kind is refused unchanged.
+// TestConvert: a log is the same log in its other kind, with the term and the vote, also where a
+// conversion was cut short; and one of the wrong kind is refused unchanged.
 func TestConvert(t *testing.T) {
 	eachKind(t, func(t *testing.T, from Kind) {
 		dir, to := t.TempDir(), from.other()
@@ -56,7 +56,8 @@ func TestConvert(t *testing.T) {
 	})
 }
 
-// TestConvertAfterTheRename: both logs are there and whole; nothing is opened until the conversion was run again.
+// TestConvertAfterTheRename: both logs are there and whole; nothing is opened until the conversion
+// was run again.
 func TestConvertAfterTheRename(t *testing.T) {
 	dir := t.TempDir()
 	s := openTest(t, dir, Bolt)

@@ -13,7 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestDataSync: files are synced by the kernel's queue, by many at once, and without a queue; errors are the system call's.
+// TestDataSync: files are synced by the kernel's queue, by many at once, and without a queue;
+// errors are the system call's.
 func TestDataSync(t *testing.T) {
 	f, err := os.Create(filepath.Join(t.TempDir(), "file"))
 	if err != nil {

@@ -9,8 +9,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestDeleteLeavesNoHole: whatever raft deletes at either end, and after whichever chunk the process dies, the entries
-// that are left are consecutive, and those that were not to be deleted are all there.
+// TestDeleteLeavesNoHole: whatever raft deletes at either end, and after whichever chunk the
+// process dies, the entries that are left are consecutive, and those that were not to be deleted
+// are all there.
 func TestDeleteLeavesNoHole(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		count := rapid.Uint64Range(1, 4*deleteChunk).Draw(rt, "count")

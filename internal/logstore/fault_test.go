@@ -14,7 +14,8 @@ import (
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
-// story is everything that a store does durably, from the first start on. It ends at the first error.
+// story is everything that a store does durably, from the first start on. It ends at the first
+// error.
 func story(open func() (*Store, error), p *promised) error {
 	s, err := open()
 	if err != nil {
@@ -72,8 +73,9 @@ func sweepAll(s *Store) error {
 	}
 }
 
-// TestFaults crosses each call that writes, syncs or renames, of all that a store does, with each fault; then the power is cut, and what the
-// disk may hold is opened: all that was acknowledged must be there, nothing else, and the log goes on.
+// TestFaults crosses each call that writes, syncs or renames, of all that a store does, with each
+// fault; then the power is cut, and what the disk may hold is opened: all that was acknowledged
+// must be there, nothing else, and the log goes on.
 func TestFaults(t *testing.T) {
 	eachKind(t, func(t *testing.T, kind Kind) {
 		t.Parallel()
@@ -103,7 +105,8 @@ type faulty struct {
 	cuts  int    // of the power, so far
 }
 
-// mount makes a directory of what mem holds. Its end is to be called when the store on it is closed.
+// mount makes a directory of what mem holds. Its end is to be called when the store on it is
+// closed.
 func (f *faulty) mount(mem *vfs.Mem, inject func(vfs.Op) vfs.Fault) (dir string, end func()) {
 	dir, err := os.MkdirTemp(f.under, "")
 	must(f.T, err)
@@ -151,7 +154,8 @@ func (f *faulty) open(dir string, fatal func(error)) (*Store, error) {
 	return Open(Options{Dir: dir, Kind: f.kind, Logger: hclog.NewNullLogger(), Fatal: fatal})
 }
 
-// powerCut opens what the seed leaves of a disk and has it go on, and so again after each further power cut.
+// powerCut opens what the seed leaves of a disk and has it go on, and so again after each further
+// power cut.
 func (f *faulty) powerCut(mem *vfs.Mem, p *promised, seed uint64, cuts int) error {
 	after := *p
 	for range cuts {

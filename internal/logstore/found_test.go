@@ -11,7 +11,8 @@ import (
 	"github.com/ballastdb/ballast/internal/pagecache/cachetest"
 )
 
-// TestOpenSyncsWhatItFinds: what a killed process has written and not synced is on the disk before raft answers for it.
+// TestOpenSyncsWhatItFinds: what a killed process has written and not synced is on the disk before
+// raft answers for it.
 func TestOpenSyncsWhatItFinds(t *testing.T) {
 	for _, kind := range Kinds() {
 		t.Run(string(kind), func(t *testing.T) {
@@ -65,7 +66,8 @@ func unsynced(t *testing.T, file *os.File) uint64 {
 	return stat.Dirty + stat.Writeback
 }
 
-// TestStartReadsFromTheDisk: what the kernel has in memory of a log is no proof that it is on the disk.
+// TestStartReadsFromTheDisk: what the kernel has in memory of a log is no proof that it is on the
+// disk.
 func TestStartReadsFromTheDisk(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "log")
 	if err := os.WriteFile(path, make([]byte, 1<<20), 0o600); err != nil {
@@ -82,8 +84,8 @@ func TestStartReadsFromTheDisk(t *testing.T) {
 	}
 }
 
-// TestStartLeavesNothingAhead: what a start has read behind the log's end is not in memory when appends get there, because the kernel keeps it in
-// large pieces.
+// TestStartLeavesNothingAhead: what a start has read behind the log's end is not in memory when
+// appends get there, because the kernel keeps it in large pieces.
 func TestStartLeavesNothingAhead(t *testing.T) {
 	dir := t.TempDir()
 	store := openTest(t, dir, WAL)

@@ -76,8 +76,9 @@ func (m *model) require(t *rapid.T, s *Store) {
 	}
 }
 
-// TestLogBehavesLikeItsModel: whatever raft stores and deletes for each of its reasons, and whenever the store is opened
-// again or sweeps up, either kind of log holds what it should, and nothing else is seen of it.
+// TestLogBehavesLikeItsModel: whatever raft stores and deletes for each of its reasons, and
+// whenever the store is opened again or sweeps up, either kind of log holds what it should, and
+// nothing else is seen of it.
 func TestLogBehavesLikeItsModel(t *testing.T) {
 	eachKind(t, func(t *testing.T, kind Kind) {
 		rapid.Check(t, func(rt *rapid.T) {
@@ -166,7 +167,8 @@ func TestLogBehavesLikeItsModel(t *testing.T) {
 	})
 }
 
-// TestNothingBelowTheFirstEntry: what was deleted is not there any more, although raft-wal still has it in its file.
+// TestNothingBelowTheFirstEntry: what was deleted is not there any more, although raft-wal still
+// has it in its file.
 func TestNothingBelowTheFirstEntry(t *testing.T) {
 	eachKind(t, func(t *testing.T, kind Kind) {
 		s := openTest(t, t.TempDir(), kind)

@@ -19,9 +19,10 @@ type filling struct {
 	calls  []vfs.Op // of live
 }
 
-// TestPowerCutFaults cuts the power at each call while a segment is filled, and while the end of the next one is cut and written
-// again; and once more while the log is opened. Then all that was acknowledged must be there, and the log goes on. Segments as large as in
-// production take a second each: they have their turn only with more power cuts than usual (vfs.Seeds).
+// TestPowerCutFaults cuts the power at each call while a segment is filled, and while the end of
+// the next one is cut and written again; and once more while the log is opened. Then all that was
+// acknowledged must be there, and the log goes on. Segments as large as in production take a second
+// each: they have their turn only with more power cuts than usual (vfs.Seeds).
 func TestPowerCutFaults(t *testing.T) {
 	for _, c := range []struct {
 		name          string
@@ -88,7 +89,8 @@ func (f *filling) append(s *Store, term uint64) error {
 	return f.p.append(s.StoreLogsBeside, term, last+1, last+f.batch)
 }
 
-// live fills the segment, cuts the end of the next one, writes it again, and opens the log once more.
+// live fills the segment, cuts the end of the next one, writes it again, and opens the log once
+// more.
 func (f *filling) live(dir string) error {
 	s, err := f.open(dir, func(error) {})
 	if err != nil {
@@ -114,7 +116,8 @@ func (f *filling) live(dir string) error {
 	return errors.Join(f.append(s, 2), s.Close())
 }
 
-// cut cuts the power at one of the calls of live, 0: at none, and opens the log on what each seed leaves.
+// cut cuts the power at one of the calls of live, 0: at none, and opens the log on what each seed
+// leaves.
 func (f *filling) cut(at int, seeds uint64) {
 	before := f.p
 	defer func() { f.p = before }()

@@ -18,7 +18,8 @@ type contents struct {
 	candidate string
 }
 
-// promised is what a store has acknowledged, and what the write under way makes of that: after a failure either may be found.
+// promised is what a store has acknowledged, and what the write under way makes of that: after a
+// failure either may be found.
 type promised struct {
 	is, next contents
 	repeat   int    // of 3 bytes, the data of an entry; 0: 150 times
@@ -73,7 +74,8 @@ func (p *promised) vote(s *Store, term uint64, candidate string) error {
 	})
 }
 
-// check compares what a store that was opened again has with what was promised. What was found is promised from then on.
+// check compares what a store that was opened again has with what was promised. What was found is
+// promised from then on.
 func (p *promised) check(s *Store) error {
 	first, last := s.bounds()
 	if first > last || first == 0 && last != 0 {

@@ -33,8 +33,9 @@ func keeping(t *testing.T, kind Kind, count, mark uint64) *Store {
 	return s
 }
 
-// TestPinHoldsWhileAMemberRestores: a member restores the snapshot at 500 while the log grows by more than is kept of it. What
-// follows the snapshot must be there when it is done, or it needs the next snapshot, and the next, for ever.
+// TestPinHoldsWhileAMemberRestores: a member restores the snapshot at 500 while the log grows by
+// more than is kept of it. What follows the snapshot must be there when it is done, or it needs the
+// next snapshot, and the next, for ever.
 func TestPinHoldsWhileAMemberRestores(t *testing.T) {
 	eachKind(t, func(t *testing.T, kind Kind) {
 		s := keeping(t, kind, 600, 500)
@@ -63,7 +64,8 @@ func TestPinHoldsWhileAMemberRestores(t *testing.T) {
 	})
 }
 
-// TestPinEnds: a pin ends at its expiry, and when the log gets too heavy; it says so, and the others hold.
+// TestPinEnds: a pin ends at its expiry, and when the log gets too heavy; it says so, and the
+// others hold.
 func TestPinEnds(t *testing.T) {
 	s := keeping(t, Bolt, 1000, 990)
 	s.SetRetention(Retention{Bytes: 50 * entryBytes, PinBytes: 600 * entryBytes})
@@ -122,7 +124,8 @@ func TestRetention(t *testing.T) {
 	}
 }
 
-// TestTrimmingKeepsUp: the store's own goroutine keeps a growing log to its bytes, without being asked.
+// TestTrimmingKeepsUp: the store's own goroutine keeps a growing log to its bytes, without being
+// asked.
 func TestTrimmingKeepsUp(t *testing.T) {
 	eachKind(t, func(t *testing.T, kind Kind) {
 		s := openTest(t, t.TempDir(), kind)
@@ -169,8 +172,8 @@ func TestWeighedAfterOpening(t *testing.T) {
 	})
 }
 
-// TestWeights compares with what is obvious: a list of entries. Bytes of a block that was cut are shared out evenly, so all
-// entries weigh the same here.
+// TestWeights compares with what is obvious: a list of entries. Bytes of a block that was cut are
+// shared out evenly, so all entries weigh the same here.
 func TestWeights(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var w weights
@@ -214,8 +217,8 @@ func TestWeights(t *testing.T) {
 	})
 }
 
-// TestNothingIsWrittenAfterAFailure: raft-wal before 0.4.1 did not take back a write that had failed, and went on behind it.
-// 0.4.2 does; and nothing is written after it either way.
+// TestNothingIsWrittenAfterAFailure: raft-wal before 0.4.1 did not take back a write that had
+// failed, and went on behind it. 0.4.2 does; and nothing is written after it either way.
 func TestNothingIsWrittenAfterAFailure(t *testing.T) {
 	disk := newFakeBolt(t, 3)
 	s, err := newStore(disk, Options{Kind: WAL, Logger: hclog.NewNullLogger(), Fatal: func(error) {}})

@@ -10,7 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestWriteThatFindsNoSpace is tried again as long as there may be room; a sync that says the same is final, as is any other failure.
+// TestWriteThatFindsNoSpace is tried again as long as there may be room; a sync that says the same
+// is final, as is any other failure.
 func TestWriteThatFindsNoSpace(t *testing.T) {
 	full := func(op string) error {
 		return fmt.Errorf("append: %w", &fs.PathError{Op: op, Path: "1.wal", Err: unix.ENOSPC})

@@ -12,8 +12,8 @@ import (
 	"github.com/ballastdb/ballast/internal/pagecache/cachetest"
 )
 
-// TestTornAppendLeavesNothing: what a power cut has left of an append lies behind the next one, which is shorter, and must not be taken
-// for entries, whatever it looks like.
+// TestTornAppendLeavesNothing: what a power cut has left of an append lies behind the next one,
+// which is shorter, and must not be taken for entries, whatever it looks like.
 func TestTornAppendLeavesNothing(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "wal")
 	if err := makeLog(WAL, dir, hclog.NewNullLogger()); err != nil {

@@ -11,8 +11,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// TestAnyWriteErrorIsFatal: for each kind of write, the first error reaches Fatal once and raft as well, and nothing is
-// written afterwards, whatever the disk says by then.
+// TestAnyWriteErrorIsFatal: for each kind of write, the first error reaches Fatal once and raft as
+// well, and nothing is written afterwards, whatever the disk says by then.
 func TestAnyWriteErrorIsFatal(t *testing.T) {
 	writes := map[string]func(*Store) error{
 		"StoreLog":    func(s *Store) error { return s.StoreLog(&raft.Log{Index: 4}) },
@@ -51,8 +51,8 @@ func TestAnyWriteErrorIsFatal(t *testing.T) {
 	}
 }
 
-// TestBoltStaysOutOfTheWay: the file's list of free pages is not written at each commit, and a delete is many small
-// transactions.
+// TestBoltStaysOutOfTheWay: the file's list of free pages is not written at each commit, and a
+// delete is many small transactions.
 func TestBoltStaysOutOfTheWay(t *testing.T) {
 	t.Run("no free list on disk", func(t *testing.T) {
 		dir := t.TempDir()
@@ -67,8 +67,9 @@ func TestBoltStaysOutOfTheWay(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// Both meta pages: a 16-byte page header, then magic, version, page size, flags (4 bytes each), the root bucket
-		// (16 bytes) and the page of the free list, all ones where it is not kept.
+		// Both meta pages: a 16-byte page header, then magic, version, page size, flags (4 bytes
+		// each), the root bucket (16 bytes) and the page of the free list, all ones where it is not
+		// kept.
 		pageSize := int(binary.LittleEndian.Uint32(file[16+8:]))
 		for page := range 2 {
 			if found := binary.LittleEndian.Uint64(file[page*pageSize+16+32:]); found != math.MaxUint64 {

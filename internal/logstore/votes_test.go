@@ -9,9 +9,10 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestVoteIsOneTransaction: a vote for "old" in term 5 stands; raft begins to write one for "new" in term 6 and the
-// process dies between its two steps. What is found again must be the vote of term 5: the term 6 beside "old" would
-// make raft grant "old" a vote in term 6 without comparing logs.
+// TestVoteIsOneTransaction: a vote for "old" in term 5 stands; raft begins to write one for "new"
+// in term 6 and the process dies between its two steps. What is found again must be the vote of
+// term 5: the term 6 beside "old" would make raft grant "old" a vote in term 6 without comparing
+// logs.
 func TestVoteIsOneTransaction(t *testing.T) {
 	eachKind(t, func(t *testing.T, kind Kind) {
 		dir := t.TempDir()

@@ -9,7 +9,8 @@ import (
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
-// TestTornIndexIsWrittenAgain: a log whose list of segments names a torn index, as earlier builds left it after a power cut, has all its entries.
+// TestTornIndexIsWrittenAgain: a log whose list of segments names a torn index, as earlier builds
+// left it after a power cut, has all its entries.
 func TestTornIndexIsWrittenAgain(t *testing.T) {
 	const segment = 16 << 10
 	disk := vfs.NewMem()

@@ -9,8 +9,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// TestHungWriteEndsTheProcess: a write that does not end is told to Fatal while it hangs, once; and should it end after all,
-// nothing more is written.
+// TestHungWriteEndsTheProcess: a write that does not end is told to Fatal while it hangs, once; and
+// should it end after all, nothing more is written.
 func TestHungWriteEndsTheProcess(t *testing.T) {
 	told, hang := make(chan error, 2), make(chan struct{})
 	s, err := Open(Options{
@@ -41,8 +41,8 @@ func TestHungWriteEndsTheProcess(t *testing.T) {
 	}
 }
 
-// TestWatchdogCountsOnlyTimeInWhichItRan: what a stopped process or machine loses is one step of many, and the steps of a write
-// that ended are not those of the next.
+// TestWatchdogCountsOnlyTimeInWhichItRan: what a stopped process or machine loses is one step of
+// many, and the steps of a write that ended are not those of the next.
 func TestWatchdogCountsOnlyTimeInWhichItRan(t *testing.T) {
 	told := 0
 	var d disk

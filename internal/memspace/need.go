@@ -15,8 +15,8 @@ const (
 	// idPart divides the memory for the state: 1/idPart of it is kept for remembered operation ids,
 	// however many accounts there are.
 	idPart = 4
-	// marginPart: memory is low while there is still room for 1/marginPart of a third state. That is
-	// for the operations that are under way when growth is stopped.
+	// marginPart: memory is low while there is still room for 1/marginPart of a third state. That
+	// is for the operations that are under way when growth is stopped.
 	marginPart = 8
 )
 

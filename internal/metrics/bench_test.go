@@ -24,7 +24,8 @@ func (done) Error() error  { return nil }
 func (done) Index() uint64 { return 1 }
 func (done) Response() any { return nil }
 
-// BenchmarkSubmit is the path of a request from admission to its answer, without and with its measurement.
+// BenchmarkSubmit is the path of a request from admission to its answer, without and with its
+// measurement.
 func BenchmarkSubmit(b *testing.B) {
 	for name, observer := range map[string]commit.Observer{"bare": nil, "measured": metrics.New()} {
 		b.Run(name, func(b *testing.B) {

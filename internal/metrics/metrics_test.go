@@ -82,8 +82,8 @@ var (
 	labelName  = regexp.MustCompile(`([a-z_]+)="`)
 )
 
-// A live registry answers a scrape with exactly the metrics of the list, of the kinds and with the labels that it says,
-// and with those of the runtime and the process.
+// A live registry answers a scrape with exactly the metrics of the list, of the kinds and with the
+// labels that it says, and with those of the runtime and the process.
 func TestScrapeHasEveryMetric(t *testing.T) {
 	m := metrics.New()
 	m.Collect(everything)
@@ -152,7 +152,8 @@ func scrape(m *metrics.Metrics) string {
 	return w.Body.String()
 }
 
-// BenchmarkInstruments is what one operation costs at most: each of a bulk's requests and proposals has many.
+// BenchmarkInstruments is what one operation costs at most: each of a bulk's requests and proposals
+// has many.
 func BenchmarkInstruments(b *testing.B) {
 	m := metrics.New()
 	b.Run("answered", func(b *testing.B) {

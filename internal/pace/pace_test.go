@@ -10,7 +10,8 @@ type handClock struct{ time.Time }
 
 func (c *handClock) now() time.Time { return c.Time }
 
-// TestPace: whoever sends and whenever, no more goes than the rate allows, and what was not used is not made up for.
+// TestPace: whoever sends and whenever, no more goes than the rate allows, and what was not used is
+// not made up for.
 func TestPace(t *testing.T) {
 	start := time.Unix(1_785_000_000, 0)
 	clock := &handClock{start}
@@ -54,7 +55,8 @@ func TestPaceMakesUpForLateAwakenings(t *testing.T) {
 // piece is what goes at once.
 const piece = 64 << 10
 
-// pacedBytes sends chunks as fast as p lets them through for so long, and returns how many bytes went.
+// pacedBytes sends chunks as fast as p lets them through for so long, and returns how many bytes
+// went.
 func pacedBytes(p *Pace, clock *handClock, length time.Duration) (bytes int) {
 	for end := clock.Add(length); clock.Before(end); bytes += piece {
 		// A disk or a network lets through 400 MiB/s.
@@ -63,8 +65,9 @@ func pacedBytes(p *Pace, clock *handClock, length time.Duration) (bytes int) {
 	return bytes
 }
 
-// TestPaceGivesWay: while commits take longer than usual each interval halves the rate, down to the slowest that is no
-// standstill; afterwards it comes back step by step to the limit, or to none. In a normal time nothing is held back.
+// TestPaceGivesWay: while commits take longer than usual each interval halves the rate, down to the
+// slowest that is no standstill; afterwards it comes back step by step to the limit, or to none. In
+// a normal time nothing is held back.
 func TestPaceGivesWay(t *testing.T) {
 	for name, limit := range map[string]float64{"a limit": 200 << 20, "none": 0} {
 		t.Run(name, func(t *testing.T) {
@@ -106,8 +109,8 @@ func TestPaceKnowsNothingAfterAPause(t *testing.T) {
 	}
 }
 
-// TestPaceStartsSlowly: where a start is set, what was at rest begins with that and doubles while nobody feels it; once somebody
-// has it comes back in steps. The same after each rest.
+// TestPaceStartsSlowly: where a start is set, what was at rest begins with that and doubles while
+// nobody feels it; once somebody has it comes back in steps. The same after each rest.
 func TestPaceStartsSlowly(t *testing.T) {
 	const start, step, minimum = 16 << 20, 4 << 20, 8 << 20
 	clock, busy := &handClock{time.Unix(1_785_000_000, 0)}, 1.0
@@ -142,7 +145,8 @@ func TestPaceStartsSlowly(t *testing.T) {
 	}
 }
 
-// TestPaceBearsMoments: where it grows by a share, a disturbance of a second in every ten does not keep it near the minimum.
+// TestPaceBearsMoments: where it grows by a share, a disturbance of a second in every ten does not
+// keep it near the minimum.
 func TestPaceBearsMoments(t *testing.T) {
 	clock, busy := &handClock{time.Unix(1_785_000_000, 0)}, 1.0
 	p := New(Config{Now: clock.now, Busy: func() float64 { return busy }, Minimum: 1 << 19, Limit: 64 << 20, Growth: 0.25})
@@ -158,7 +162,8 @@ func TestPaceBearsMoments(t *testing.T) {
 	}
 }
 
-// TestPaceKeepsAShare: whoever feels it for however long, a share of the limit is left, also of one that is set later.
+// TestPaceKeepsAShare: whoever feels it for however long, a share of the limit is left, also of one
+// that is set later.
 func TestPaceKeepsAShare(t *testing.T) {
 	clock := &handClock{time.Unix(1_785_000_000, 0)}
 	p := New(Config{Now: clock.now, Busy: func() float64 { return 9 }, Minimum: 1 << 20, Limit: 64 << 20, Share: 0.125})

@@ -47,7 +47,8 @@ func TestCertificatesAsEditorsSaveThem(t *testing.T) {
 	}
 }
 
-// A certificate is good for what its role needs, and for nothing else; it does not outlive its authority.
+// A certificate is good for what its role needs, and for nothing else; it does not outlive its
+// authority.
 func TestIssuedCertificatesAreGoodForTheirRoleOnly(t *testing.T) {
 	now := time.Now()
 	a, cluster := authority(t, 30*24*time.Hour, now)

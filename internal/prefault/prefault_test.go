@@ -56,7 +56,8 @@ func TestPassMakesMemoryResident(t *testing.T) {
 	}
 }
 
-// TestAdviceEndsBehindTheFrontier: memory that was given back must not be filled again by the kernel.
+// TestAdviceEndsBehindTheFrontier: memory that was given back must not be filled again by the
+// kernel.
 func TestAdviceEndsBehindTheFrontier(t *testing.T) {
 	if _, err := os.Stat("/sys/kernel/mm/transparent_hugepage"); err != nil {
 		t.Skipf("the kernel has no huge pages: %v", err)
@@ -79,7 +80,8 @@ func TestAdviceEndsBehindTheFrontier(t *testing.T) {
 	}
 }
 
-// wantsHugePages tells whether the mapping that an address is in was advised to have them: proc(5), smaps.
+// wantsHugePages tells whether the mapping that an address is in was advised to have them: proc(5),
+// smaps.
 func wantsHugePages(t *testing.T, address uintptr) bool {
 	t.Helper()
 	smaps, err := os.ReadFile("/proc/self/smaps")

@@ -42,7 +42,8 @@ func TestParseFormat(t *testing.T) {
 	}
 }
 
-// A table that is too wide loses columns in their order, those without a value first; a wide one has everything.
+// A table that is too wide loses columns in their order, those without a value first; a wide one
+// has everything.
 func TestTablesFitTheScreen(t *testing.T) {
 	g := &Grid{Columns: []Column{
 		{Name: "id"}, {Name: "at", Time: true}, {Name: "second", Drop: 2}, {Name: "first", Drop: 1}, {Name: "none", Drop: 3}, {Name: "units", Wide: true},

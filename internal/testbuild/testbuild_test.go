@@ -9,7 +9,8 @@ import (
 	"testing"
 )
 
-// TestSourcesAreAll: go test would answer from its cache where a folder that is missing here changes.
+// TestSourcesAreAll: go test would answer from its cache where a folder that is missing here
+// changes.
 func TestSourcesAreAll(t *testing.T) {
 	root, err := moduleRoot()
 	if err != nil {

@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// TestEndsThatNothingExplains are errors, whatever the test does next with the member; those that the test asked for, or waited for, are not.
+// TestEndsThatNothingExplains are errors, whatever the test does next with the member; those that
+// the test asked for, or waited for, are not.
 func TestEndsThatNothingExplains(t *testing.T) {
 	for _, row := range []struct {
 		name, script string

@@ -28,7 +28,8 @@ func bare(i *issuer) credentials.TransportCredentials {
 	return credentials.NewTLS(&tls.Config{RootCAs: roots(i), MinVersion: tls.VersionTLS13})
 }
 
-// presenting connects with a certificate whatever the server's authorities are, as somebody with other software would.
+// presenting connects with a certificate whatever the server's authorities are, as somebody with
+// other software would.
 func presenting(i *issuer, files tlsauth.Files) credentials.TransportCredentials {
 	i.t.Helper()
 	pair, err := tls.LoadX509KeyPair(files.Certificate, files.Key)

@@ -95,8 +95,8 @@ func TestBothBehaveAlike(t *testing.T) {
 	})
 }
 
-// TestCrashLosesWhatWasNotSynced shows over many seeds that everything synced survives, and that each thing that was
-// not can both survive and be lost.
+// TestCrashLosesWhatWasNotSynced shows over many seeds that everything synced survives, and that
+// each thing that was not can both survive and be lost.
 func TestCrashLosesWhatWasNotSynced(t *testing.T) {
 	m := NewMem()
 	f := create(t, m, "/synced", "kept")
@@ -150,8 +150,9 @@ func TestRenameIsAtomicInACrash(t *testing.T) {
 	}
 }
 
-// TestWriteFileFaults: whatever call fails or is the last before a power cut, a file that is replaced has the old or the new content, and
-// the new one once that was reported. All small records of a member are written so.
+// TestWriteFileFaults: whatever call fails or is the last before a power cut, a file that is
+// replaced has the old or the new content, and the new one once that was reported. All small
+// records of a member are written so.
 func TestWriteFileFaults(t *testing.T) {
 	before, after := bytes.Repeat([]byte("old"), 7000), bytes.Repeat([]byte("new!"), 4000)
 	calls, cuts := 0, 0
@@ -184,7 +185,8 @@ func TestWriteFileFaults(t *testing.T) {
 	}
 }
 
-// TestRenamedDirectoryKeepsItsFiles, whichever of the two directories is synced first; what was not synced may be lost.
+// TestRenamedDirectoryKeepsItsFiles, whichever of the two directories is synced first; what was not
+// synced may be lost.
 func TestRenamedDirectoryKeepsItsFiles(t *testing.T) {
 	for _, order := range [][]string{{"/", "/new"}, {"/new", "/"}} {
 		m := NewMem()

@@ -57,7 +57,8 @@ func TestClosedLoopCountsTheMeasuredTimeOnly(t *testing.T) {
 	})
 }
 
-// A target that stalls for 2 s under an open loop held up all the calls of those 2 s, not only the few under way.
+// A target that stalls for 2 s under an open loop held up all the calls of those 2 s, not only the
+// few under way.
 func TestOpenLoopChargesForTheStall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		begin := time.Now()
@@ -77,7 +78,8 @@ func TestOpenLoopChargesForTheStall(t *testing.T) {
 		if result.Calls != 1000 {
 			t.Errorf("%d calls, want 1000: 100 a second for 10 s", result.Calls)
 		}
-		// A fifth of all calls were meant to start during the stall, so a tenth waited for more than a second.
+		// A fifth of all calls were meant to start during the stall, so a tenth waited for more
+		// than a second.
 		if p90 := result.Quantile(90); p90 < 900*time.Millisecond || p90 > 1100*time.Millisecond {
 			t.Errorf("p90 %v, want about 1 s", p90)
 		}

@@ -99,8 +99,8 @@ type Config struct {
 	// Debug returns the parts for CollectDebug, including a heap profile if heap is set. nil: there
 	// are none.
 	Debug func(heap bool) []DebugPart
-	// RedisScripts returns the undeclared scripts that Redis clients have sent. nil: this member does
-	// not serve Redis clients.
+	// RedisScripts returns the undeclared scripts that Redis clients have sent. nil: this member
+	// does not serve Redis clients.
 	RedisScripts func() []*ballastv1.RedisScript
 	// Timeout bounds each change, in addition to the caller's deadline. Default 10 s.
 	Timeout time.Duration

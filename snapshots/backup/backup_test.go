@@ -102,8 +102,8 @@ func TestGolden(t *testing.T) {
 	}
 }
 
-// TestEveryBitCounts: a backup that was cut off anywhere, that goes on behind its end, or in which any bit is another, is refused
-// with the place.
+// TestEveryBitCounts: a backup that was cut off anywhere, that goes on behind its end, or in which
+// any bit is another, is refused with the place.
 func TestEveryBitCounts(t *testing.T) {
 	good := write(t, sampleFrames())
 	refused := func(what string, at int, b []byte) {

@@ -101,8 +101,8 @@ func TestMarksWaitForMembers(t *testing.T) {
 	step("they write again, however long the log", 2)
 }
 
-// TestTake proposes until this member has a snapshot, a few times, and passes on why it has none. One that is there, or being
-// written, is waited for where it will do.
+// TestTake proposes until this member has a snapshot, a few times, and passes on why it has none.
+// One that is there, or being written, is waited for where it will do.
 func TestTake(t *testing.T) {
 	broken := errors.New("the disk is full")
 	for what, c := range map[string]struct {
@@ -143,7 +143,8 @@ func TestTake(t *testing.T) {
 	}
 }
 
-// TestTakeWaitsForMembers that still write the last mark, which would skip the next, but not for ever.
+// TestTakeWaitsForMembers that still write the last mark, which would skip the next, but not for
+// ever.
 func TestTakeWaitsForMembers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for what, c := range map[string]struct{ writing, waits time.Duration }{

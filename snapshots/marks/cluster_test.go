@@ -122,8 +122,8 @@ func (b *book) count() int {
 	return b.compared
 }
 
-// TestMembersSnapshotsAreEqual: under load, with marks by weight and by hand, while members lose power and come back, every
-// snapshot of a mark has the same pages on every member that took it.
+// TestMembersSnapshotsAreEqual: under load, with marks by weight and by hand, while members lose
+// power and come back, every snapshot of a mark has the same pages on every member that took it.
 func TestMembersSnapshotsAreEqual(t *testing.T) {
 	b := &book{t: t, seen: map[uint64]snapshotSeen{}}
 	c := newCluster(t, b.published)
@@ -169,8 +169,8 @@ func alone(t *testing.T) *member {
 	return m
 }
 
-// TestTakeByHand: a mark at once, the index of the snapshot is the mark's though the log has gone on, and raft is not
-// given the same twice.
+// TestTakeByHand: a mark at once, the index of the snapshot is the mark's though the log has gone
+// on, and raft is not given the same twice.
 func TestTakeByHand(t *testing.T) {
 	m := alone(t)
 	index, err := m.cadence.Take(t.Context(), 0)
@@ -195,7 +195,8 @@ func TestTakeByHand(t *testing.T) {
 	}
 }
 
-// TestCreditsAreDue: the state grows with every credit, by more than the log does, and a snapshot of it has to fall due all the same.
+// TestCreditsAreDue: the state grows with every credit, by more than the log does, and a snapshot
+// of it has to fall due all the same.
 func TestCreditsAreDue(t *testing.T) {
 	m := alone(t)
 	for range 40 {
@@ -256,8 +257,8 @@ func blockPack(m *member) (began chan struct{}, goOn func()) {
 	return began, func() { close(release); m.disk.Inject(nil) }
 }
 
-// TestInstallEndsASnapshot: a hold, which comes before an install, gives up a snapshot that is being written, waits until that
-// is over, and nothing of it stays on the disk.
+// TestInstallEndsASnapshot: a hold, which comes before an install, gives up a snapshot that is
+// being written, waits until that is over, and nothing of it stays on the disk.
 func TestInstallEndsASnapshot(t *testing.T) {
 	m := alone(t)
 	first, err := m.cadence.Take(t.Context(), 0)
@@ -302,8 +303,8 @@ func errorIs(f *fsm.FSM, err error) bool {
 	return errors.Is(got, err)
 }
 
-// TestMembershipChangesWhileWriting: a member that comes costs no mark and ends none. The snapshot has the configuration as of its mark,
-// and a start finds the newer one in the log.
+// TestMembershipChangesWhileWriting: a member that comes costs no mark and ends none. The snapshot
+// has the configuration as of its mark, and a start finds the newer one in the log.
 func TestMembershipChangesWhileWriting(t *testing.T) {
 	m := alone(t)
 	began, goOn := blockPack(m)
@@ -327,7 +328,8 @@ func TestMembershipChangesWhileWriting(t *testing.T) {
 	}
 }
 
-// raftThatWaits refuses a snapshot as raft does while it knows of a configuration that is not applied yet.
+// raftThatWaits refuses a snapshot as raft does while it knows of a configuration that is not
+// applied yet.
 type raftThatWaits struct {
 	Raft
 	refused func()
@@ -360,7 +362,8 @@ func TestRaftIsAskedAgain(t *testing.T) {
 	}
 }
 
-// TestShutdownWaitsForNoSnapshot: one that is being written ends at its next page, and is not there afterwards.
+// TestShutdownWaitsForNoSnapshot: one that is being written ends at its next page, and is not there
+// afterwards.
 func TestShutdownWaitsForNoSnapshot(t *testing.T) {
 	m := newMember(t, "a")
 	m.start(raft.Configuration{Servers: []raft.Server{{ID: "a", Address: "a"}}})
@@ -384,8 +387,9 @@ func TestShutdownWaitsForNoSnapshot(t *testing.T) {
 	must(t, store.Close())
 }
 
-// TestNoSecondTryWithoutItsPages: a snapshot whose manifest could not be written is given up with its pages. A member that comes at
-// that moment has raft asked again, which must not publish a manifest that names them.
+// TestNoSecondTryWithoutItsPages: a snapshot whose manifest could not be written is given up with
+// its pages. A member that comes at that moment has raft asked again, which must not publish a
+// manifest that names them.
 func TestNoSecondTryWithoutItsPages(t *testing.T) {
 	m := alone(t)
 	first, err := m.cadence.Take(t.Context(), 0)

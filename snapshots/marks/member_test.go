@@ -32,7 +32,8 @@ func must(t testing.TB, err error) {
 
 const keptDir = "/snapshots"
 
-// member is a state machine, its snapshots and raft on a disk in memory. Its log and votes survive its stops.
+// member is a state machine, its snapshots and raft on a disk in memory. Its log and votes survive
+// its stops.
 type member struct {
 	t         *testing.T
 	id        raft.ServerID

@@ -154,7 +154,8 @@ func untilWhole(t *testing.T, s store, h *history) {
 	}
 }
 
-// TestBackfillFromWhoeverHasIt: members that are gone, behind, or give what is wrong do not keep a hole from being filled.
+// TestBackfillFromWhoeverHasIt: members that are gone, behind, or give what is wrong do not keep a
+// hole from being filled.
 func TestBackfillFromWhoeverHasIt(t *testing.T) {
 	h, other := newHistory(total, "entry"), newHistory(total, "forged")
 	forged := &history{bytes: append(bytes.Clone(h.bytes[:h.ends[200].Bytes]), other.bytes...), ends: h.ends}
@@ -198,8 +199,8 @@ func (h *history) fork(at int, name string) {
 	}
 }
 
-// TestBackfillReplacesAnotherHistory: all members say that what is before the hole is wrong. As long as one of them cannot be
-// asked, nothing is thrown away.
+// TestBackfillReplacesAnotherHistory: all members say that what is before the hole is wrong. As
+// long as one of them cannot be asked, nothing is thrown away.
 func TestBackfillReplacesAnotherHistory(t *testing.T) {
 	h, other := newHistory(total, "entry"), newHistory(total, "another")
 	s := holed(t, other, h)
@@ -230,7 +231,8 @@ func TestBackfillReplacesAnotherHistory(t *testing.T) {
 	untilWhole(t, s, h)
 }
 
-// TestBackfillTellsItsProgress, keeps its rate, and ends when it is told to, also while a source hangs.
+// TestBackfillTellsItsProgress, keeps its rate, and ends when it is told to, also while a source
+// hangs.
 func TestBackfillTellsItsProgress(t *testing.T) {
 	h := newHistory(total, "entry")
 	s := holed(t, h, h)

@@ -40,8 +40,8 @@ func eventually(t *testing.T, what string, holds func() bool) {
 	}
 }
 
-// TestScrubWalksEveryPartAgainAndAgain: everything is looked at in each pass, what is damaged told each time, and one
-// part's end does not keep the others waiting.
+// TestScrubWalksEveryPartAgainAndAgain: everything is looked at in each pass, what is damaged told
+// each time, and one part's end does not keep the others waiting.
 func TestScrubWalksEveryPartAgainAndAgain(t *testing.T) {
 	bad := errors.New("bad")
 	var mu sync.Mutex

@@ -49,7 +49,8 @@ func manifestWith(t *testing.T, index uint64, digest page.Digest) []byte {
 	return manifest
 }
 
-// raftMeta is the smallest that there is: version 1, snapshot version 1, no owner's part, an empty configuration.
+// raftMeta is the smallest that there is: version 1, snapshot version 1, no owner's part, an empty
+// configuration.
 func raftMeta(t *testing.T) []byte {
 	t.Helper()
 	configuration := raft.EncodeConfiguration(raft.Configuration{})
@@ -84,8 +85,9 @@ func servers(ids ...raft.ServerID) (list []raft.Server) {
 	return list
 }
 
-// TestSnapshotTakesTheNewestThatTurnsOutGood: members that are not there, that have an older one, or offer nonsense are passed
-// over; the newest is tried first; one that fails, last; and it goes on until there is one.
+// TestSnapshotTakesTheNewestThatTurnsOutGood: members that are not there, that have an older one,
+// or offer nonsense are passed over; the newest is tried first; one that fails, last; and it goes
+// on until there is one.
 func TestSnapshotTakesTheNewestThatTurnsOutGood(t *testing.T) {
 	give := func(index uint64) func() ([]byte, error) {
 		manifest := manifestOf(t, index)
@@ -123,8 +125,9 @@ func TestSnapshotTakesTheNewestThatTurnsOutGood(t *testing.T) {
 	}
 }
 
-// TestSnapshotOfTheMajority: what one member says alone is not believed where a majority of all can be asked: not what is newer, and
-// not what is another state at the same index. It is waited for a majority for a while, not for ever.
+// TestSnapshotOfTheMajority: what one member says alone is not believed where a majority of all can
+// be asked: not what is newer, and not what is another state at the same index. It is waited for a
+// majority for a while, not for ever.
 func TestSnapshotOfTheMajority(t *testing.T) {
 	right, wrong, newer := manifestOf(t, 8), manifestWith(t, 8, page.Digest{99}), manifestOf(t, 9)
 	for name, c := range map[string]struct {
@@ -166,7 +169,8 @@ func TestSnapshotOfTheMajority(t *testing.T) {
 	}
 }
 
-// TestSnapshotWaitsForSomebody, until it is told to end; and knows when there is nobody to wait for.
+// TestSnapshotWaitsForSomebody, until it is told to end; and knows when there is nobody to wait
+// for.
 func TestSnapshotWaitsForSomebody(t *testing.T) {
 	cfg := SnapshotConfig{
 		Peers: servers("b", "c"), Members: &scriptedMembers{}, Logger: hclog.NewNullLogger(), Pause: time.Millisecond,

@@ -15,8 +15,8 @@ const (
 	tools  = "../../.cache/bin"
 )
 
-// A service of the wire grows by methods of its generated client interface, as gRPC's do everywhere: nobody but the
-// generated code implements it.
+// A service of the wire grows by methods of its generated client interface, as gRPC's do
+// everywhere: nobody but the generated code implements it.
 var grownService = regexp.MustCompile(`^- \w+ServiceClient\.\w+: added$`)
 
 // TestGoAPI: a program that compiles against the packages for callers still does.
@@ -41,7 +41,8 @@ func TestGoAPI(t *testing.T) {
 	}
 }
 
-// TestWire: peers and callers of the released commit are understood, and understand what they are answered.
+// TestWire: peers and callers of the released commit are understood, and understand what they are
+// answered.
 func TestWire(t *testing.T) {
 	buf, err := filepath.Abs(filepath.Join(tools, "buf"))
 	must(t, err)

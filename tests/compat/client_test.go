@@ -12,8 +12,8 @@ import (
 
 var external = regexp.MustCompile(`(?m)^package \w+_test$`)
 
-// TestReleasedTestsOfTheClient runs the released commit's tests of the client library with this tree's library. They are
-// programs written against it that also say what it must do.
+// TestReleasedTestsOfTheClient runs the released commit's tests of the client library with this
+// tree's library. They are programs written against it that also say what it must do.
 func TestReleasedTestsOfTheClient(t *testing.T) {
 	source, replaced := oldSource(t), map[string]string{} // what the compiler reads in place of a file; "" for nothing
 	for _, dir := range []string{"client", "client/topup"} {

@@ -18,8 +18,9 @@ import (
 // record has the lists of testdata written anew from the released programs.
 var record = flag.Bool("record", false, "write testdata's lists of verbs, flags and keys from the released programs")
 
-// TestCommandLine: every verb that a script uses is there and takes the flags that it took, with the values that they took. The help is
-// asked for, so that nothing is done. A verb or a flag that is hidden counts.
+// TestCommandLine: every verb that a script uses is there and takes the flags that it took, with
+// the values that they took. The help is asked for, so that nothing is done. A verb or a flag that
+// is hidden counts.
 func TestCommandLine(t *testing.T) {
 	list := filepath.Join("testdata", released, "commands.txt")
 	if *record {
@@ -43,7 +44,8 @@ func TestCommandLine(t *testing.T) {
 	}
 }
 
-// TestConfigurationKeys: each key is taken from the file, and its environment variable is looked at.
+// TestConfigurationKeys: each key is taken from the file, and its environment variable is looked
+// at.
 func TestConfigurationKeys(t *testing.T) {
 	file := filepath.Join("testdata", released, "ballastd.toml")
 	ballastd := newPrograms(t).ballastd()
@@ -58,7 +60,8 @@ func TestConfigurationKeys(t *testing.T) {
 		t.Errorf("%d of %d values come from the file:\n%s", n, len(keys), out)
 	}
 	for key := range keys {
-		// Nonsense is refused where it is looked at. A name of a file cannot be nonsense, nothing can.
+		// Nonsense is refused where it is looked at. A name of a file cannot be nonsense, nothing
+		// can.
 		name, refused := "BALLAST_"+strings.ToUpper(key), false
 		for _, nonsense := range []string{"", "?"} {
 			_, err := try(t.Context(), "", []string{name + "=" + nonsense}, ballastd, "config", "show", "--data-dir", t.TempDir())
@@ -131,7 +134,8 @@ var (
 // commandSections are the headings that list commands, in the help of all versions.
 var commandSections = []string{"Available Commands:", "Commands:", "Money:", "Books:", "Cluster:"}
 
-// recordCommands writes every verb of the programs with all its flags, each with a value that it takes.
+// recordCommands writes every verb of the programs with all its flags, each with a value that it
+// takes.
 func recordCommands(t *testing.T, p programs, list string) {
 	t.Helper()
 	var lines []string

@@ -24,14 +24,15 @@ import (
 	"github.com/ballastdb/ballast/internal/testcluster"
 )
 
-// lastEntry is when the newest entry of testdata was made. Members are given a clock that goes on from there: by today's, holds have expired and
-// ids are forgotten.
+// lastEntry is when the newest entry of testdata was made. Members are given a clock that goes on
+// from there: by today's, holds have expired and ids are forgotten.
 var lastEntry = time.Date(2026, 12, 21, 10, 48, 14, 100_000_000, time.UTC)
 
 // members are those of testdata's data directories, in a development cluster.
 var members = []string{"node-1", "node-2", "node-3"}
 
-// TestDataDirectories: three members go on with the data directories that released ones left, and each has every balance and every entry.
+// TestDataDirectories: three members go on with the data directories that released ones left, and
+// each has every balance and every entry.
 func TestDataDirectories(t *testing.T) {
 	if !inOwnNetwork(t) {
 		return
@@ -58,7 +59,8 @@ func TestDataDirectories(t *testing.T) {
 	b.checkJSON("settings.json", nil, "settings", "get")
 }
 
-// TestBackup: a backup of a released member is sound, and a new cluster made of it has every balance and every entry.
+// TestBackup: a backup of a released member is sound, and a new cluster made of it has every
+// balance and every entry.
 func TestBackup(t *testing.T) {
 	p := newPrograms(t)
 	file, err := filepath.Abs(filepath.Join("testdata", released, "cluster.backup"))
@@ -208,8 +210,8 @@ func tails(dir string) (text string) {
 // ownNetwork tells a test that it runs in a network of its own.
 const ownNetwork = "BALLAST_TEST_OWN_NETWORK"
 
-// inOwnNetwork runs the test again in a process with a loopback network of its own, and tells whether this is that: data directories know their
-// members' ports, which others may use here.
+// inOwnNetwork runs the test again in a process with a loopback network of its own, and tells
+// whether this is that: data directories know their members' ports, which others may use here.
 func inOwnNetwork(t *testing.T) bool {
 	t.Helper()
 	if os.Getenv(ownNetwork) != "" {

@@ -10,7 +10,8 @@ import (
 	"github.com/ballastdb/ballast/internal/testcluster"
 )
 
-// TestRecordedIDs: what was done under an id before an upgrade is not done again after it, and what was refused can be tried again.
+// TestRecordedIDs: what was done under an id before an upgrade is not done again after it, and what
+// was refused can be tried again.
 func TestRecordedIDs(t *testing.T) {
 	old, current := oldPrograms(t), newPrograms(t)
 	u := upgrade{t: t, cluster: testcluster.Start(t, testcluster.Options{Members: 1, Program: old.ballastd()})}

@@ -83,7 +83,8 @@ func command(t *testing.T, dir, name string, args ...string) string {
 	return out
 }
 
-// try runs a command in a directory, with more environment variables. What it says about a failure is in the error.
+// try runs a command in a directory, with more environment variables. What it says about a failure
+// is in the error.
 func try(ctx context.Context, dir string, env []string, name string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Dir = dir

@@ -18,8 +18,9 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// TestRollingUpgrade: the members of a cluster are upgraded one by one under load, and one is taken back to the old program meanwhile. Each
-// program leads the other, and each brings the other up to date by a snapshot. Nothing is lost or doubled.
+// TestRollingUpgrade: the members of a cluster are upgraded one by one under load, and one is taken
+// back to the old program meanwhile. Each program leads the other, and each brings the other up to
+// date by a snapshot. Nothing is lost or doubled.
 func TestRollingUpgrade(t *testing.T) {
 	old, current := oldPrograms(t), newPrograms(t)
 	u := upgrade{t: t, cluster: testcluster.Start(t, testcluster.Options{Program: old.ballastd()})}
@@ -71,8 +72,8 @@ func (u *upgrade) keepLittleLog() {
 	must(u.t, err)
 }
 
-// load has callers credit accounts of their own until check is called, which compares what each was answered with what its account has. One caller is
-// the command line of the released commit.
+// load has callers credit accounts of their own until check is called, which compares what each was
+// answered with what its account has. One caller is the command line of the released commit.
 func (u *upgrade) load(ballast string) (check func()) {
 	u.t.Helper()
 	_, err := u.client.CreateLedger(u.ctx(), "usd", "USD", 2)
@@ -140,7 +141,8 @@ func (u *upgrade) work() {
 	}))
 }
 
-// restart stops a member, lets the others go on until their logs begin behind what it has, and starts it with a program.
+// restart stops a member, lets the others go on until their logs begin behind what it has, and
+// starts it with a program.
 func (u *upgrade) restart(m *testcluster.Member, program string) {
 	u.t.Helper()
 	must(u.t, m.Stop(u.ctx()))

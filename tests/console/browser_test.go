@@ -1,4 +1,5 @@
-// Package console tries the console with a real browser, as people who answer customers and close the books use it.
+// Package console tries the console with a real browser, as people who answer customers and close
+// the books use it.
 package console
 
 import (
@@ -57,7 +58,8 @@ type said struct {
 	Hours time.Duration
 }
 
-// findBrowser returns the path of chromium, or skips the test if something that drives it is missing.
+// findBrowser returns the path of chromium, or skips the test if something that drives it is
+// missing.
 func findBrowser(t testing.TB) string {
 	t.Helper()
 	chromium, err := exec.LookPath("chromium")
@@ -69,7 +71,8 @@ func findBrowser(t testing.TB) string {
 	return chromium
 }
 
-// look has a browser look at the console, and hands on what it says. The browser waits while hear does what it asks for.
+// look has a browser look at the console, and hands on what it says. The browser waits while hear
+// does what it asks for.
 func look(ctx context.Context, g given, hear func(said)) error {
 	argument, err := json.Marshal(g)
 	if err != nil {

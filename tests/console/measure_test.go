@@ -92,7 +92,8 @@ func BenchmarkOpenConsoles(b *testing.B) {
 	}
 }
 
-// BenchmarkCallersBesideConsoles says what callers lose to them: rounds with and without consoles alternate.
+// BenchmarkCallersBesideConsoles says what callers lose to them: rounds with and without consoles
+// alternate.
 func BenchmarkCallersBesideConsoles(b *testing.B) {
 	s := openMany(b, 10_000)
 	open := s.readers(b)
@@ -159,7 +160,8 @@ func (s *shop) readers(b *testing.B) (open func() (closeAll func())) {
 	}
 }
 
-// keepOpen asks what a browser does whose reader looks at the members, and at a customer now and then.
+// keepOpen asks what a browser does whose reader looks at the members, and at a customer now and
+// then.
 func keepOpen(ctx context.Context, b *testing.B, member, secret string) {
 	transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
 	defer transport.CloseIdleConnections()

@@ -11,7 +11,8 @@ import (
 	"slices"
 )
 
-// shrink gives the pictures in a folder the 256 colours that they have most of: a third of the bytes, and no eye sees it.
+// shrink gives the pictures in a folder the 256 colours that they have most of: a third of the
+// bytes, and no eye sees it.
 func shrink(folder string) error {
 	files, err := filepath.Glob(filepath.Join(folder, "*.png"))
 	for _, file := range files {

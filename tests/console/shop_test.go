@@ -28,7 +28,8 @@ type shop struct {
 	month    time.Time // the one that is over
 }
 
-// openShop starts members whose clocks show the end of last month, does some business, and has them step to today.
+// openShop starts members whose clocks show the end of last month, does some business, and has them
+// step to today.
 func openShop(t *testing.T) *shop {
 	t.Helper()
 	s := &shop{t: t, program: filepath.Join(testbuild.Programs(t, "ballast"), "ballast")}

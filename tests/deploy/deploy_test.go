@@ -1,4 +1,5 @@
-// Package deploy tests what deploy/ has for an operator: the service unit and the example configuration.
+// Package deploy tests what deploy/ has for an operator: the service unit and the example
+// configuration.
 package deploy
 
 import (
@@ -71,7 +72,8 @@ func TestUnitKeepsItsPromises(t *testing.T) {
 	}
 }
 
-// TestUnitHidesNothingThatIsNeeded: the unit says why these are left out; tests/lab tries what they would break.
+// TestUnitHidesNothingThatIsNeeded: the unit says why these are left out; tests/lab tries what they
+// would break.
 func TestUnitHidesNothingThatIsNeeded(t *testing.T) {
 	for line := range strings.Lines(read(t, "ballastd.service")) {
 		if strings.HasPrefix(line, "ProcSubset=pid") || strings.HasPrefix(line, "PrivateUsers=yes") {

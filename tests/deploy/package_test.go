@@ -9,7 +9,8 @@ import (
 	"testing"
 )
 
-// TestRedHatPackage asks rpm what is in the package and what it would run. The one for Debian is installed in tests/lab.
+// TestRedHatPackage asks rpm what is in the package and what it would run. The one for Debian is
+// installed in tests/lab.
 func TestRedHatPackage(t *testing.T) {
 	if _, err := exec.LookPath("rpm"); err != nil {
 		t.Skip("rpm is not installed (package rpm)")

@@ -49,8 +49,8 @@ func alerts(t *testing.T) (list []alert) {
 	return list
 }
 
-// TestAlertsAreRules: each has an expression of metrics and labels that exist, says how bad it is and what it is, and waits for a time
-// that Prometheus understands.
+// TestAlertsAreRules: each has an expression of metrics and labels that exist, says how bad it is
+// and what it is, and waits for a time that Prometheus understands.
 func TestAlertsAreRules(t *testing.T) {
 	seen := map[string]bool{}
 	for _, a := range alerts(t) {
@@ -96,8 +96,9 @@ var (
 	comparison = regexp.MustCompile(`(==|!=|<=|>=|<|>)`)
 )
 
-// checkExpression checks an expression without its language's parser, which would bring hundreds of modules: every name is one of a
-// function, of a metric, or of a label of one of them; what is opened is closed; it compares something.
+// checkExpression checks an expression without its language's parser, which would bring hundreds of
+// modules: every name is one of a function, of a metric, or of a label of one of them; what is
+// opened is closed; it compares something.
 func checkExpression(expr string) error {
 	labels := []string{"job", "instance", "le"}
 	names := []string{"up", "process_start_time_seconds"}

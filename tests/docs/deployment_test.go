@@ -32,8 +32,8 @@ func blocks(t *testing.T) (found []docblocks.Block, root string) {
 	return docblocks.Of(string(page)), root
 }
 
-// TestDeploymentPageNamesItsPlaces: tests/lab runs the blocks on hosts, where it can; that each can be run somewhere, and is
-// shell, is seen everywhere.
+// TestDeploymentPageNamesItsPlaces: tests/lab runs the blocks on hosts, where it can; that each can
+// be run somewhere, and is shell, is seen everywhere.
 func TestDeploymentPageNamesItsPlaces(t *testing.T) {
 	places := []string{docblocks.Workstation, docblocks.Trial, "node-1", "node-2", "node-3"}
 	found, root := blocks(t)
@@ -50,8 +50,9 @@ func TestDeploymentPageNamesItsPlaces(t *testing.T) {
 	}
 }
 
-// TestDeploymentTrial runs the block for one machine as it stands, but for the addresses: another loopback network, so that
-// nothing else on the machine is met. Then money moves, and everybody stops in order.
+// TestDeploymentTrial runs the block for one machine as it stands, but for the addresses: another
+// loopback network, so that nothing else on the machine is met. Then money moves, and everybody
+// stops in order.
 func TestDeploymentTrial(t *testing.T) {
 	found, _ := blocks(t)
 	trial := slices.IndexFunc(found, func(b docblocks.Block) bool { return slices.Contains(b.Places, docblocks.Trial) })

@@ -37,8 +37,8 @@ func text(t *testing.T, path string) string {
 	return string(b)
 }
 
-// TestLinksLead follows every relative link of every page to a file, and to a heading if it names one.
-// Each page must be linked from another one, or no reader finds it.
+// TestLinksLead follows every relative link of every page to a file, and to a heading if it names
+// one. Each page must be linked from another one, or no reader finds it.
 func TestLinksLead(t *testing.T) {
 	linked := map[string]bool{"README.md": true}
 	pages := tracked(t, "*.md")

@@ -12,7 +12,8 @@ import (
 	"github.com/ballastdb/ballast/internal/testbuild"
 )
 
-// TestPlan makes a plan of three loopback addresses, twice, and runs the commands of its READMEs in order.
+// TestPlan makes a plan of three loopback addresses, twice, and runs the commands of its READMEs in
+// order.
 func TestPlan(t *testing.T) {
 	bin, dir := testbuild.Programs(t, "ballast", "ballastd"), t.TempDir()
 	env := []string{"PATH=" + bin + ":" + os.Getenv("PATH")}

@@ -14,8 +14,9 @@ import (
 
 const runbooks = "../../docs/runbooks/"
 
-// awaited are pages that the index names and that are being written: what they lack of the form of the others is not held against
-// them. A page goes from here once it has that form and mentions its alerts.
+// awaited are pages that the index names and that are being written: what they lack of the form of
+// the others is not held against them. A page goes from here once it has that form and mentions its
+// alerts.
 var awaited []string
 
 // pagesOf are the runbooks by name, without the index.
@@ -47,7 +48,8 @@ func index(t *testing.T) string {
 	return string(text)
 }
 
-// TestEveryRunbookSaysWhatItMust: what it looks like, what to do, what never to do; and the index leads to it.
+// TestEveryRunbookSaysWhatItMust: what it looks like, what to do, what never to do; and the index
+// leads to it.
 func TestEveryRunbookSaysWhatItMust(t *testing.T) {
 	list := index(t)
 	for name, page := range pagesOf(t) {
@@ -79,8 +81,8 @@ func TestLinksOfRunbooksLead(t *testing.T) {
 
 var row = regexp.MustCompile("(?m)^\\| `(Ballast\\w+)` \\| \\[([a-z-]+\\.md)\\]")
 
-// TestAlertsAndRunbooksNameEachOther: each alert's runbook is there, with the heading that it names, and mentions the alert; the index
-// has exactly the alerts that there are.
+// TestAlertsAndRunbooksNameEachOther: each alert's runbook is there, with the heading that it
+// names, and mentions the alert; the index has exactly the alerts that there are.
 func TestAlertsAndRunbooksNameEachOther(t *testing.T) {
 	pages, listed := pagesOf(t), map[string]string{}
 	for _, m := range row.FindAllStringSubmatch(index(t), -1) {
@@ -132,7 +134,8 @@ var (
 	flagWord = regexp.MustCompile(`--[a-z][a-z-]*`)
 )
 
-// TestCommandsOfRunbooksExist: every command of ours in a block is a verb that exists, with flags that it has, and every block is shell.
+// TestCommandsOfRunbooksExist: every command of ours in a block is a verb that exists, with flags
+// that it has, and every block is shell.
 func TestCommandsOfRunbooksExist(t *testing.T) {
 	bin := testbuild.Programs(t, "ballast", "ballastd")
 	helps := map[string]string{}

@@ -6,7 +6,8 @@ import (
 	"github.com/ballastdb/ballast/internal/testcluster"
 )
 
-// The only member moves to another machine by one command: as many copies are there after it as before.
+// The only member moves to another machine by one command: as many copies are there after it as
+// before.
 func TestTheOnlyMemberIsReplaced(t *testing.T) {
 	b := openBank(t, testcluster.Options{Members: 2, Idle: 1})
 	program := ballastProgram(t)

@@ -25,9 +25,9 @@ import (
 	"github.com/ballastdb/ballast/snapshots/backup"
 )
 
-// TestBackupAndRestore: a backup is taken of a follower of three members under load, verified, and restored into a new cluster,
-// which two empty members join: the same digest at the same index, accounts, ids and statements. The clusters do not take
-// each other's members.
+// TestBackupAndRestore: a backup is taken of a follower of three members under load, verified, and
+// restored into a new cluster, which two empty members join: the same digest at the same index,
+// accounts, ids and statements. The clusters do not take each other's members.
 func TestBackupAndRestore(t *testing.T) {
 	b := openBank(t, testcluster.Options{})
 	program := ballastProgram(t)
@@ -73,8 +73,8 @@ func TestBackupAndRestore(t *testing.T) {
 	must(t, to.WaitEqual(restored.ctx()))
 }
 
-// transactions are operations of real transactions, where they are here, else made up ones; the accounts that they need are made
-// first.
+// transactions are operations of real transactions, where they are here, else made up ones; the
+// accounts that they need are made first.
 func transactions(t *testing.T, b *bank) (ops []*operation) {
 	t.Helper()
 	const most = 1500
@@ -185,8 +185,8 @@ func (b *bank) ballastOut(program string, args ...string) string {
 	return string(out)
 }
 
-// checkWhoIsAsked: the backup came from a follower; the leader gives one only when it is asked for by name; a file that is there
-// stays.
+// checkWhoIsAsked: the backup came from a follower; the leader gives one only when it is asked for
+// by name; a file that is there stays.
 func (b *bank) checkWhoIsAsked(program, file string, about backup.About) {
 	t := b.t
 	t.Helper()
@@ -249,8 +249,8 @@ func newEmptyCluster(t *testing.T) *testcluster.Cluster {
 	return to
 }
 
-// checkRefusedRestores: into the cluster that the backup is of, or from one that is damaged, nothing is restored, and what is left of
-// the try is refused by a start with the way out.
+// checkRefusedRestores: into the cluster that the backup is of, or from one that is damaged,
+// nothing is restored, and what is left of the try is refused by a start with the way out.
 func checkRefusedRestores(t *testing.T, b *bank, to *testcluster.Cluster, file string) {
 	t.Helper()
 	m := to.Member(1)
@@ -297,7 +297,8 @@ func checkRestoredDisk(t *testing.T, m *testcluster.Member, about backup.About) 
 	}
 }
 
-// formRestored starts the members of a restored cluster: the first leads by itself, the others join it.
+// formRestored starts the members of a restored cluster: the first leads by itself, the others join
+// it.
 func formRestored(t *testing.T, to *testcluster.Cluster) *bank {
 	t.Helper()
 	must(t, to.StartAll())

@@ -15,8 +15,9 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// TestEmptyMembersAreSeenComing: of two members that join on empty disks one gets its pages and says from whom, how much of how much, and
-// how fast, while the other waits for its turn; each has its journal fetched afterwards, and then serves.
+// TestEmptyMembersAreSeenComing: of two members that join on empty disks one gets its pages and
+// says from whom, how much of how much, and how fast, while the other waits for its turn; each has
+// its journal fetched afterwards, and then serves.
 func TestEmptyMembersAreSeenComing(t *testing.T) {
 	b := openBank(t, testcluster.Options{Members: 4, Idle: 2})
 	b.accounts(24_000) // 3 MB of pages, 6 s at the least rate there is

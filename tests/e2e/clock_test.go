@@ -30,8 +30,9 @@ func (b *bank) logTimeAhead() time.Duration {
 	return time.Until(time.Unix(0, s.GetLogTime()))
 }
 
-// A follower's clock that jumps by a year, and then the leader's, moves log time by nothing: writes go on, what was done under an id is
-// still remembered, and a hold of an hour is open. Only what a majority's clocks show for good can be followed, and then at once by command alone.
+// A follower's clock that jumps by a year, and then the leader's, moves log time by nothing: writes
+// go on, what was done under an id is still remembered, and a hold of an hour is open. Only what a
+// majority's clocks show for good can be followed, and then at once by command alone.
 func TestClocksThatJump(t *testing.T) {
 	b := openBank(t, testcluster.Options{})
 	b.credit(8)

@@ -159,8 +159,9 @@ func TestIsolatedMemberDoesNotDisturb(t *testing.T) {
 		return lostLeader(ctx, alone)
 	}))
 	b.credit(8)
-	// Seeking votes it asks first, and without a majority's word it does not raise its term. How the others' term moves
-	// meanwhile is their own affair: on a busy machine they may hold an election.
+	// Seeking votes it asks first, and without a majority's word it does not raise its term. How
+	// the others' term moves meanwhile is their own affair: on a busy machine they may hold an
+	// election.
 	after, err := alone.Status(b.ctx())
 	must(t, err)
 	if after.Term != before.Term {

@@ -17,7 +17,8 @@ import (
 	"github.com/ballastdb/ballast/internal/testcluster"
 )
 
-// A member whose log cannot be written must end, say why in its last line, and come back with nothing lost.
+// A member whose log cannot be written must end, say why in its last line, and come back with
+// nothing lost.
 func TestLogWriteErrorEndsTheProcess(t *testing.T) {
 	// Its own log is a file too, and must stay below the limit that fails the raft log.
 	b := openBank(t, testcluster.Options{Config: map[string]string{"log_level": "error"}})
@@ -43,7 +44,8 @@ func TestLogWriteErrorEndsTheProcess(t *testing.T) {
 	b.check()
 }
 
-// A leader whose log disk hangs must end, say why in its last line, and leave the cluster to another one.
+// A leader whose log disk hangs must end, say why in its last line, and leave the cluster to
+// another one.
 func TestHungLogEndsTheProcess(t *testing.T) {
 	b := openBank(t, testcluster.Options{Config: map[string]string{"log_level": "error", "log_write_limit": "1s"}})
 	b.credit(4)
@@ -91,7 +93,8 @@ func TestShortStallOfTheLogIsRiddenOut(t *testing.T) {
 	b.check()
 }
 
-// A leader sends what it proposes while its own disk writes, and acknowledges nothing before that disk has it.
+// A leader sends what it proposes while its own disk writes, and acknowledges nothing before that
+// disk has it.
 func TestNothingIsAcknowledgedBeforeTheLeadersDisk(t *testing.T) {
 	b := openBank(t, testcluster.Options{})
 	b.credit(4)
@@ -111,8 +114,8 @@ func TestNothingIsAcknowledgedBeforeTheLeadersDisk(t *testing.T) {
 	b.check()
 }
 
-// A wiped disk under an old name is another member: it ends as soon as a majority has told it that its name is taken, nothing
-// that it lacks is lost, and the commands that it names lead out.
+// A wiped disk under an old name is another member: it ends as soon as a majority has told it that
+// its name is taken, nothing that it lacks is lost, and the commands that it names lead out.
 func TestWipedMemberIsNotTakenForTheOldOne(t *testing.T) {
 	b := openBank(t, testcluster.Options{})
 	program := ballastProgram(t)

@@ -65,8 +65,8 @@ func (s *secured) found() (map[string]string, int) {
 	return all, code
 }
 
-// finds asks the doctor until it finds all of these, in these words, and exits with 1. While the machine is busy it may
-// name other causes for a while.
+// finds asks the doctor until it finds all of these, in these words, and exits with 1. While the
+// machine is busy it may name other causes for a while.
 func (s *secured) finds(ctx context.Context, findings map[string]string) {
 	s.t.Helper()
 	must(s.t, testcluster.Until(ctx, "the doctor finds what is wrong", func(context.Context) error {
@@ -84,8 +84,9 @@ func (s *secured) finds(ctx context.Context, findings map[string]string) {
 	}))
 }
 
-// Of three members one is stopped, one has a certificate near its end, one was started with another configuration and does not reach the
-// leader: the doctor finds each. What a debug bundle of them has is of use, and has no key in it and nothing of accounts.
+// Of three members one is stopped, one has a certificate near its end, one was started with another
+// configuration and does not reach the leader: the doctor finds each. What a debug bundle of them
+// has is of use, and has no key in it and nothing of accounts.
 func TestDoctorAndDebugBundle(t *testing.T) {
 	t.Parallel()
 	cluster := testcluster.Start(t, testcluster.Options{TLS: true})
@@ -138,7 +139,8 @@ func TestDoctorAndDebugBundle(t *testing.T) {
 	s.checkBundle(leader, drifted, stopped, planted)
 }
 
-// plant has accounts, references and operation ids that can be told from everything else, in changes that are done and that are refused.
+// plant has accounts, references and operation ids that can be told from everything else, in
+// changes that are done and that are refused.
 func plant(ctx context.Context, t *testing.T, c *client.Client) []string {
 	t.Helper()
 	const account, unknown, reference, id = "planted-account-4711", "planted-unknown-4712", "planted-reference-4713", "planted-operation-4714"
@@ -225,7 +227,8 @@ func (s *secured) keyLines() (lines []string) {
 	return lines
 }
 
-// unpack reads a bundle: content by name, without the directory on top. What is compressed in it is there both ways.
+// unpack reads a bundle: content by name, without the directory on top. What is compressed in it is
+// there both ways.
 func (s *secured) unpack(file string) map[string]string {
 	s.t.Helper()
 	f, err := os.Open(file)

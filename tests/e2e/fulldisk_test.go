@@ -24,15 +24,17 @@ import (
 )
 
 const (
-	// smallDisk is large enough for the thresholds that a member has without being told (512 MiB, and a reserve of 128 MiB). Its file is
-	// sparse, and what fills it is allocated and not written, so it takes a few MiB.
+	// smallDisk is large enough for the thresholds that a member has without being told (512 MiB,
+	// and a reserve of 128 MiB). Its file is sparse, and what fills it is allocated and not
+	// written, so it takes a few MiB.
 	smallDisk = 6 << 30
 	diskLow   = 512 << 20
 	// ownMounts tells the test that it runs with mounts of its own.
 	ownMounts = "BALLAST_TEST_OWN_MOUNTS"
 )
 
-// withOwnMounts runs the test again in a process with mounts of its own, which are gone with it, however it ends.
+// withOwnMounts runs the test again in a process with mounts of its own, which are gone with it,
+// however it ends.
 func withOwnMounts(t *testing.T) {
 	t.Helper()
 	t.Parallel()
@@ -80,7 +82,8 @@ func mountDisk(t *testing.T, at string) {
 	t.Cleanup(func() { must(t, unix.Unmount(at, unix.MNT_DETACH)) })
 }
 
-// leaveFree fills a member's disk with a file beside its data directory, or empties that, until so much is free.
+// leaveFree fills a member's disk with a file beside its data directory, or empties that, until so
+// much is free.
 func leaveFree(t *testing.T, m *testcluster.Member, want int64) {
 	t.Helper()
 	f, err := os.OpenFile(filepath.Join(m.Dir, "filler"), os.O_RDWR|os.O_CREATE, 0o600)
@@ -198,8 +201,9 @@ func (l *load) goesOn(b *bank) {
 	l.is(b, "writes go on", func(acked int64, _ int) bool { return acked >= before+10 })
 }
 
-// On real file systems that fill up under load: a leader whose disk is low hands over, with a majority low writes are refused with a code of
-// their own, members outlive a disk without a byte, and once there is room all goes on by itself with everything that was acknowledged.
+// On real file systems that fill up under load: a leader whose disk is low hands over, with a
+// majority low writes are refused with a code of their own, members outlive a disk without a byte,
+// and once there is room all goes on by itself with everything that was acknowledged.
 func TestRealDisksThatFillUp(t *testing.T) {
 	if os.Getenv(ownMounts) == "" {
 		withOwnMounts(t)
@@ -220,7 +224,8 @@ func TestRealDisksThatFillUp(t *testing.T) {
 		b.waitReserve(m, 128<<20)
 	}
 
-	// Full within a moment, before anybody has looked: a write finds no space, gets some of the reserve, and the member lives on.
+	// Full within a moment, before anybody has looked: a write finds no space, gets some of the
+	// reserve, and the member lives on.
 	sudden := b.followers()[0]
 	fillUp(t, sudden)
 	l.goesOn(b)

@@ -24,7 +24,8 @@ type bank struct {
 	expected map[string]int64
 }
 
-// openBank forms a cluster for a test, which runs beside others from here on: most of the time they wait.
+// openBank forms a cluster for a test, which runs beside others from here on: most of the time they
+// wait.
 func openBank(t *testing.T, options testcluster.Options) *bank {
 	t.Helper()
 	t.Parallel()

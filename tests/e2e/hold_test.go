@@ -9,8 +9,8 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// TestHoldsOutliveTheirLeader: holds made under one leader are captured under another, expire with nobody writing, and are the
-// same on a member that comes back with what it had on its disk.
+// TestHoldsOutliveTheirLeader: holds made under one leader are captured under another, expire with
+// nobody writing, and are the same on a member that comes back with what it had on its disk.
 func TestHoldsOutliveTheirLeader(t *testing.T) {
 	b := openBank(t, testcluster.Options{})
 	const account = "account-0"

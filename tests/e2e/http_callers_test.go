@@ -20,8 +20,8 @@ import (
 	"github.com/ballastdb/ballast/internal/testcluster"
 )
 
-// curl, Python, Node, gRPC from Python, and a generated client credit an account through the death of the leader: each credit takes effect
-// once, also those of which no answer came.
+// curl, Python, Node, gRPC from Python, and a generated client credit an account through the death
+// of the leader: each credit takes effect once, also those of which no answer came.
 func TestHTTPThroughTheDeathOfTheLeader(t *testing.T) {
 	t.Parallel()
 	w := openWeb(t)
@@ -107,7 +107,8 @@ for line in sys.stdin:
 	return all
 }
 
-// caller is a program that credits account in-usd with 1.00 for each line that it reads, and writes a line when that has taken effect.
+// caller is a program that credits account in-usd with 1.00 for each line that it reads, and writes
+// a line when that has taken effect.
 type caller struct {
 	t       *testing.T
 	command *exec.Cmd
@@ -163,7 +164,8 @@ func exampleOf(t *testing.T, begins, ends string, replace ...string) string {
 	return strings.TrimSuffix(found, ends)
 }
 
-// generated builds a program with the client that a generator makes of docs/openapi.json; empty: there is no generator.
+// generated builds a program with the client that a generator makes of docs/openapi.json; empty:
+// there is no generator.
 func generated(ctx context.Context, t *testing.T, folder string) (program string) {
 	t.Helper()
 	generator, err := filepath.Abs("../../.cache/bin/oapi-codegen")
@@ -194,7 +196,8 @@ func generated(ctx context.Context, t *testing.T, folder string) (program string
 // debianPython finds Debian's packages, whatever python3 is first in PATH.
 const debianPython = "/usr/bin/python3"
 
-// generatedForPython makes Python of proto/ as docs/http.md says, and reports whether it can be used.
+// generatedForPython makes Python of proto/ as docs/http.md says, and reports whether it can be
+// used.
 func (w *web) generatedForPython(ctx context.Context, folder string) bool {
 	w.t.Helper()
 	wire, err := filepath.Abs("../../proto")

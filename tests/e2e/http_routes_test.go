@@ -13,7 +13,8 @@ import (
 	"github.com/ballastdb/ballast/internal/testcluster"
 )
 
-// requests has a request for every route of docs/openapi.json, about an account of ledger usd, its hold and its top-up.
+// requests has a request for every route of docs/openapi.json, about an account of ledger usd, its
+// hold and its top-up.
 var requests = map[string]string{
 	"POST /v1/ledgers":                          `{"name": "chf", "asset": "CHF", "scale": 2}`,
 	"GET /v1/ledgers":                           "",
@@ -45,7 +46,8 @@ var requests = map[string]string{
 	"GET /v1/feed":                              "?ledger=usd&heartbeat=nonsense", // which is looked at first
 }
 
-// Every route, and every call by gRPC that depends on ledgers, with every kind of token: what a role or a ledger does not allow is refused, and so is a token that is not in force.
+// Every route, and every call by gRPC that depends on ledgers, with every kind of token: what a
+// role or a ledger does not allow is refused, and so is a token that is not in force.
 func TestEveryRouteByToken(t *testing.T) {
 	t.Parallel()
 	w := openWeb(t)

@@ -91,7 +91,8 @@ func (w *web) want(ctx context.Context, m *testcluster.Member, token client.Toke
 	}
 }
 
-// Tokens do what their role and ledgers allow, by HTTP and by gRPC, at every member, until they are revoked.
+// Tokens do what their role and ledgers allow, by HTTP and by gRPC, at every member, until they are
+// revoked.
 func TestTokens(t *testing.T) {
 	t.Parallel()
 	w := openWeb(t)

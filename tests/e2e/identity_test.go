@@ -41,7 +41,8 @@ func copyDir(ctx context.Context, from, to string) error {
 	return nil
 }
 
-// A disk that was rolled back to an older copy has forgotten what it promised: it does not come back, however often it is started.
+// A disk that was rolled back to an older copy has forgotten what it promised: it does not come
+// back, however often it is started.
 func TestRolledBackDiskIsRefused(t *testing.T) {
 	b := openBank(t, testcluster.Options{})
 	b.credit(4)
@@ -80,8 +81,8 @@ func TestRemovedMemberIsRefused(t *testing.T) {
 	b.check()
 }
 
-// Two of three disks are lost for good: the third goes on with all that it has, two new members join, and a member of the old history
-// that comes back after all is refused.
+// Two of three disks are lost for good: the third goes on with all that it has, two new members
+// join, and a member of the old history that comes back after all is refused.
 func TestRecoveryFromALostMajority(t *testing.T) {
 	b := openBank(t, testcluster.Options{})
 	program := ballastProgram(t)
@@ -102,7 +103,8 @@ func TestRecoveryFromALostMajority(t *testing.T) {
 	recover := []string{"cluster", "recover", "--config", survivor.Dir + "/ballastd.toml"}
 	program = besideDaemon(b, program)
 
-	// One that runs is not lost; without the phrase nothing happens; with it the survivor leads alone.
+	// One that runs is not lost; without the phrase nothing happens; with it the survivor leads
+	// alone.
 	must(t, lost[1].Start())
 	must(t, lost[1].WaitAnswers(b.ctx()))
 	wantBallast(b, program, 1, recover, lost[1].Name+" answers", "--compare")
@@ -130,7 +132,8 @@ func TestRecoveryFromALostMajority(t *testing.T) {
 	}))
 	b.check()
 
-	// Nobody comes back with an old disk, nor with a new one of the old epoch; with one of the new epoch, under the old names.
+	// Nobody comes back with an old disk, nor with a new one of the old epoch; with one of the new
+	// epoch, under the old names.
 	must(t, lost[0].Start())
 	b.endsRefused(lost[0], "from before a recovery", "--recovery-epoch "+epoch)
 	for _, m := range lost {

@@ -20,9 +20,10 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// TestIncident replays the failure that Ballast is built against (docs/architecture.md): a network drop cuts off all replicas at once,
-// and the loaded leader is killed and started with a wrong configuration. Meanwhile programs charge for usage as they did in Redis,
-// and a payment processor that loses requests and answers charges cards. go test -v tells the story as it happens.
+// TestIncident replays the failure that Ballast is built against (docs/architecture.md): a network
+// drop cuts off all replicas at once, and the loaded leader is killed and started with a wrong
+// configuration. Meanwhile programs charge for usage as they did in Redis, and a payment processor
+// that loses requests and answers charges cards. go test -v tells the story as it happens.
 func TestIncident(t *testing.T) {
 	s := newStorm(t)
 	s.tell("%d programs charge customers for usage, by a script for Redis. Cards are charged when a balance runs low.", len(s.programs))
@@ -62,7 +63,8 @@ func TestIncident(t *testing.T) {
 	s.tell("All members have the same books.")
 }
 
-// storm is usage on all accounts of a bank, a worker that tops them up, and a processor with all its faults.
+// storm is usage on all accounts of a bank, a worker that tops them up, and a processor with all
+// its faults.
 type storm struct {
 	*bank
 	began     time.Time
@@ -199,7 +201,8 @@ func (s *storm) until(condition func() bool) {
 	}
 }
 
-// checkNobodyIsCharged: without a majority no read is answered, and once what was leased before has ended nobody is charged.
+// checkNobodyIsCharged: without a majority no read is answered, and once what was leased before has
+// ended nobody is charged.
 func (s *storm) checkNobodyIsCharged() {
 	s.t.Helper()
 	failed := s.leases.failed.Load()

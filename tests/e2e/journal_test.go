@@ -18,8 +18,9 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// TestJournalIsMended: a follower's journal is gone, or damaged in the middle. It starts all the same and answers balances;
-// statements that need what is missing say so; once it reaches others it fetches that by itself, and they are whole.
+// TestJournalIsMended: a follower's journal is gone, or damaged in the middle. It starts all the
+// same and answers balances; statements that need what is missing say so; once it reaches others it
+// fetches that by itself, and they are whole.
 func TestJournalIsMended(t *testing.T) {
 	b := openBank(t, testcluster.Options{})
 	b.bulk(20, 50)

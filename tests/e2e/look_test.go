@@ -11,7 +11,8 @@ import (
 	"github.com/ballastdb/ballast/internal/testcluster"
 )
 
-// firstIndexAbove tells, by what a member logs when it deletes old entries, whether its log up to index is gone.
+// firstIndexAbove tells, by what a member logs when it deletes old entries, whether its log up to
+// index is gone.
 func firstIndexAbove(m *testcluster.Member, index uint64) error {
 	data, err := os.ReadFile(m.LogPath())
 	if err != nil {

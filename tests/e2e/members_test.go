@@ -16,7 +16,8 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// ballast runs a command line of the built program against the cluster, and returns what it printed and its exit code.
+// ballast runs a command line of the built program against the cluster, and returns what it printed
+// and its exit code.
 func ballast(b *bank, program string, args ...string) (string, int) {
 	b.t.Helper()
 	cmd := exec.CommandContext(b.ctx(), program, args...)
@@ -44,7 +45,8 @@ func wantBallast(b *bank, program string, code int, args []string, says ...strin
 	}
 }
 
-// rolesAre waits until the members have the roles, by number from 1: "v" voter, "n" non-voter, "-" none.
+// rolesAre waits until the members have the roles, by number from 1: "v" voter, "n" non-voter, "-"
+// none.
 func (b *bank) rolesAre(want string) {
 	b.t.Helper()
 	must(b.t, testcluster.Until(b.ctx(), "the roles are "+want, func(ctx context.Context) error {
@@ -75,8 +77,9 @@ func (b *bank) rolesAre(want string) {
 	}))
 }
 
-// A member that was added is promoted by the leader itself, one that is to stay a non-voter by command only; a voter is not
-// removed where too few would remain; one member takes another's place, also where the command is repeated.
+// A member that was added is promoted by the leader itself, one that is to stay a non-voter by
+// command only; a voter is not removed where too few would remain; one member takes another's
+// place, also where the command is repeated.
 func TestMembersByCommand(t *testing.T) {
 	b := openBank(t, testcluster.Options{Members: 5, Idle: 2})
 	program := ballastProgram(t)
@@ -103,7 +106,8 @@ func TestMembersByCommand(t *testing.T) {
 	b.credit(4)
 	b.check()
 
-	// The leader's place is taken by the one that was removed, with a new data directory under its old name.
+	// The leader's place is taken by the one that was removed, with a new data directory under its
+	// old name.
 	must(t, silent[0].Wipe(b.ctx()))
 	must(t, silent[0].Start())
 	must(t, silent[0].WaitAnswers(b.ctx()))
@@ -119,7 +123,8 @@ func TestMembersByCommand(t *testing.T) {
 	wantBallast(b, program, 0, []string{"settings", "history"}, "id_window", " 7d ", " 2h ", "development")
 }
 
-// The leader's place is taken by another member; interrupted at each step, the same call repeated goes on.
+// The leader's place is taken by another member; interrupted at each step, the same call repeated
+// goes on.
 func TestReplacementGoesOn(t *testing.T) {
 	b := openBank(t, testcluster.Options{Members: 4, Idle: 1})
 	b.credit(4)

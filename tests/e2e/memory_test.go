@@ -97,7 +97,8 @@ func (b *bank) submit(ops []*operation) error {
 	}
 }
 
-// payFor makes 10,000 payments a second for a time such as "10m", and shows the memory each minute; "" is no time.
+// payFor makes 10,000 payments a second for a time such as "10m", and shows the memory each minute;
+// "" is no time.
 func (b *bank) payFor(duration string) {
 	if duration == "" {
 		return
@@ -115,8 +116,9 @@ func (b *bank) payFor(duration string) {
 	}
 }
 
-// Three members with little memory: accounts are refused before a member is killed, payments go on, all of them start again, and a
-// smaller one is not taken in. With more memory accounts can be made again. PAY_FOR=10m makes it longer and larger.
+// Three members with little memory: accounts are refused before a member is killed, payments go on,
+// all of them start again, and a smaller one is not taken in. With more memory accounts can be made
+// again. PAY_FOR=10m makes it longer and larger.
 func TestStateThatOutgrowsTheMemory(t *testing.T) {
 	limit, long := 320<<20, os.Getenv("PAY_FOR")
 	if long != "" {

@@ -19,8 +19,9 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// TestDamagedSnapshotIsRepairedFromAnother: whatever of a follower's newest snapshot is damaged while it is stopped, it says
-// so when it starts, takes in a newer one from the others before it takes part, and has what they have.
+// TestDamagedSnapshotIsRepairedFromAnother: whatever of a follower's newest snapshot is damaged
+// while it is stopped, it says so when it starts, takes in a newer one from the others before it
+// takes part, and has what they have.
 func TestDamagedSnapshotIsRepairedFromAnother(t *testing.T) {
 	b := openBank(t, testcluster.Options{})
 	m := b.followers()[0]
@@ -63,8 +64,9 @@ func TestDamagedSnapshotIsRepairedFromAnother(t *testing.T) {
 	}
 }
 
-// TestRepairIsSeen: a member that repairs its snapshot before raft runs says so, how much of how much, from whom and how fast, by its status, its
-// metrics and its probes; it refuses everything else, and nobody is told to restart it. The same connection then reaches the member that is up.
+// TestRepairIsSeen: a member that repairs its snapshot before raft runs says so, how much of how
+// much, from whom and how fast, by its status, its metrics and its probes; it refuses everything
+// else, and nobody is told to restart it. The same connection then reaches the member that is up.
 func TestRepairIsSeen(t *testing.T) {
 	b := openBank(t, testcluster.Options{})
 	program := ballastProgram(t)
@@ -115,8 +117,8 @@ func TestRepairIsSeen(t *testing.T) {
 	b.check()
 }
 
-// TestLostSnapshotsAreRepairedFromAnother: all snapshots of a follower are gone, and the beginning of its log was deleted long ago: it
-// does not start with a gap, nor does it have to be given up.
+// TestLostSnapshotsAreRepairedFromAnother: all snapshots of a follower are gone, and the beginning
+// of its log was deleted long ago: it does not start with a gap, nor does it have to be given up.
 func TestLostSnapshotsAreRepairedFromAnother(t *testing.T) {
 	b := openBank(t, testcluster.Options{})
 	m := b.followers()[0]
@@ -146,8 +148,8 @@ func TestLostSnapshotsAreRepairedFromAnother(t *testing.T) {
 	b.check()
 }
 
-// TestDamagedSnapshotAndNobodyThere: with all others away it serves nothing and says what it waits for; and goes on when one is
-// back.
+// TestDamagedSnapshotAndNobodyThere: with all others away it serves nothing and says what it waits
+// for; and goes on when one is back.
 func TestDamagedSnapshotAndNobodyThere(t *testing.T) {
 	b := openBank(t, testcluster.Options{})
 	m := b.followers()[0]
@@ -167,8 +169,9 @@ func TestDamagedSnapshotAndNobodyThere(t *testing.T) {
 	b.check()
 }
 
-// takeSnapshots has every member that runs take a snapshot, after some changes. One that is still writing an earlier one when it comes
-// to the mark passes over it, as it may: then there is another one.
+// takeSnapshots has every member that runs take a snapshot, after some changes. One that is still
+// writing an earlier one when it comes to the mark passes over it, as it may: then there is another
+// one.
 func (b *bank) takeSnapshots() {
 	b.t.Helper()
 	b.bulk(10, 10)

@@ -11,7 +11,8 @@ import (
 	"github.com/ballastdb/ballast/internal/testcluster"
 )
 
-// Members stopped in order and started again one after the other, the leader among them, cost callers nothing but time.
+// Members stopped in order and started again one after the other, the leader among them, cost
+// callers nothing but time.
 func TestRollingRestartUnderLoad(t *testing.T) {
 	const callers = 8
 	b := openBank(t, testcluster.Options{})

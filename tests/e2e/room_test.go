@@ -56,8 +56,8 @@ func (b *bank) tryCredit() error {
 	return err
 }
 
-// A leader whose disk is low hands over before it is full, and writes go on. Where the others are low too writes are
-// refused and reads go on; with room again all goes on by itself.
+// A leader whose disk is low hands over before it is full, and writes go on. Where the others are
+// low too writes are refused and reads go on; with room again all goes on by itself.
 func TestDisksThatFillUp(t *testing.T) {
 	b := openBank(t, roomOptions())
 	b.credit(4)
@@ -113,7 +113,8 @@ func TestDisksThatFillUp(t *testing.T) {
 	b.checkEqual()
 }
 
-// A follower whose disk is full takes no more of the log, lives on, is not ready, and catches up when there is room.
+// A follower whose disk is full takes no more of the log, lives on, is not ready, and catches up
+// when there is room.
 func TestFollowerWithAFullDisk(t *testing.T) {
 	b := openBank(t, roomOptions())
 	full := b.followers()[0]

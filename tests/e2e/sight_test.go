@@ -31,7 +31,8 @@ func get(ctx context.Context, m *testcluster.Member, path string) (code int, tex
 	return answer.StatusCode, string(body), err
 }
 
-// inPhase is nil once a member says that it is in this phase, and its metrics say so too; status is then what it said.
+// inPhase is nil once a member says that it is in this phase, and its metrics say so too; status is
+// then what it said.
 func inPhase(ctx context.Context, m *testcluster.Member, phase ballastv1.Phase, name string, status **ballastv1.StatusResponse) error {
 	s, err := m.Status(ctx)
 	if err != nil {
@@ -48,8 +49,8 @@ func inPhase(ctx context.Context, m *testcluster.Member, phase ballastv1.Phase, 
 	return err
 }
 
-// A member that was away and comes back says that it is catching up, how far behind it is and for how long, and is not
-// ready; then that it serves, and is ready.
+// A member that was away and comes back says that it is catching up, how far behind it is and for
+// how long, and is not ready; then that it serves, and is ready.
 func TestMemberThatComesBackIsSeen(t *testing.T) {
 	b := openBank(t, testcluster.Options{})
 	away := b.followers()[0]

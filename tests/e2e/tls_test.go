@@ -35,8 +35,8 @@ func dialWith(t *testing.T, cluster *testcluster.Cluster, options ...client.Opti
 	return c
 }
 
-// Three members that speak TLS with each other serve clients by their roles, also after the leader was killed and
-// leadership was handed over; strangers learn why they are refused.
+// Three members that speak TLS with each other serve clients by their roles, also after the leader
+// was killed and leadership was handed over; strangers learn why they are refused.
 func TestClusterWithTLS(t *testing.T) {
 	t.Parallel()
 	cluster := testcluster.Start(t, testcluster.Options{TLS: true})
@@ -110,7 +110,8 @@ func strangers(ctx context.Context, t *testing.T, cluster *testcluster.Cluster) 
 	wantRefused(t, err, codes.Unavailable, "authority that is not in the CA file")
 }
 
-// SIGHUP makes a member use its renewed certificate and its new log level, and a bad file changes nothing.
+// SIGHUP makes a member use its renewed certificate and its new log level, and a bad file changes
+// nothing.
 func TestReloadWithoutRestart(t *testing.T) {
 	t.Parallel()
 	cluster := testcluster.Start(t, testcluster.Options{TLS: true, Config: map[string]string{"log_level": "info"}})

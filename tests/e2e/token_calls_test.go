@@ -21,13 +21,15 @@ import (
 	"github.com/ballastdb/ballast/server/access"
 )
 
-// limitedCall is a request about account in-usd, its hold and its top-up, and what comes of it with a token for ledger usd, and with one for eur.
+// limitedCall is a request about account in-usd, its hold and its top-up, and what comes of it with
+// a token for ledger usd, and with one for eur.
 type limitedCall struct {
 	request  proto.Message
 	usd, eur codes.Code
 }
 
-// limitedCalls has every call that a token with a ledger may make. Roles, and tokens that are not in force, are tried in server/access.
+// limitedCalls has every call that a token with a ledger may make. Roles, and tokens that are not
+// in force, are tried in server/access.
 func limitedCalls(hold, topUp string) map[protoreflect.FullName]limitedCall {
 	const may, not = codes.OK, codes.PermissionDenied
 	credit := func() []*ballastv1.Operation {
@@ -60,7 +62,8 @@ func limitedCalls(hold, topUp string) map[protoreflect.FullName]limitedCall {
 	}
 }
 
-// tryEveryCall makes every call that a writer may, by gRPC, with tokens that are limited to the ledger that it is about, and to another one.
+// tryEveryCall makes every call that a writer may, by gRPC, with tokens that are limited to the
+// ledger that it is about, and to another one.
 func (w *web) tryEveryCall(ctx context.Context, m *testcluster.Member, usd, eur client.Token, hold, topUp string) {
 	w.t.Helper()
 	calls := limitedCalls(hold, topUp)

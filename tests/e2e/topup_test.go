@@ -11,7 +11,8 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// TestWebhooksInAnyOrder: what a processor's webhook says is taken in before a worker settles, after it, and twice; once it counts.
+// TestWebhooksInAnyOrder: what a processor's webhook says is taken in before a worker settles,
+// after it, and twice; once it counts.
 func TestWebhooksInAnyOrder(t *testing.T) {
 	const charged = 50 * 10_000 // 50 cents: the ledger has six decimals
 	b := openBank(t, testcluster.Options{})

@@ -13,8 +13,9 @@ import (
 	"github.com/ballastdb/ballast/internal/testcluster"
 )
 
-// TestDamagedFollowerStopsItself: a balance changes in a follower's memory. At the next checkpoint it finds that the
-// majority has another state, stops, and says why; the others go on; started again it has the majority's state.
+// TestDamagedFollowerStopsItself: a balance changes in a follower's memory. At the next checkpoint
+// it finds that the majority has another state, stops, and says why; the others go on; started
+// again it has the majority's state.
 func TestDamagedFollowerStopsItself(t *testing.T) {
 	b := openBank(t, testcluster.Options{})
 	b.credit(8)
@@ -25,7 +26,8 @@ func TestDamagedFollowerStopsItself(t *testing.T) {
 	b.stopsItself(m)
 }
 
-// TestDamagedLeaderStopsItself: the same on the leader. Another one takes over, with the right balances.
+// TestDamagedLeaderStopsItself: the same on the leader. Another one takes over, with the right
+// balances.
 func TestDamagedLeaderStopsItself(t *testing.T) {
 	b := openBank(t, testcluster.Options{})
 	b.credit(8)

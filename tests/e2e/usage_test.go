@@ -32,8 +32,8 @@ const (
 	unclear
 )
 
-// program charges one customer for usage as it did when the balance was in Redis: by a script, through a client library that sends a
-// charge again by itself when it hears nothing.
+// program charges one customer for usage as it did when the balance was in Redis: by a script,
+// through a client library that sends a charge again by itself when it hears nothing.
 type program struct {
 	t        *testing.T
 	redis    *redis.Client
@@ -62,7 +62,8 @@ func (p *program) charge() verdict {
 		key += fmt.Sprintf("?id=%s-%d", p.customer, p.cost)
 	}
 	for {
-		// What a Redis script returns: the balance, whether there is one, whether the credits were taken.
+		// What a Redis script returns: the balance, whether there is one, whether the credits were
+		// taken.
 		answer, err := creditsScript().Run(context.Background(), p.redis, []string{key}, p.cost).Int64Slice()
 		switch {
 		case err != nil && p.named:

@@ -15,11 +15,13 @@ import (
 	"github.com/ballastdb/ballast/internal/testcluster"
 )
 
-// nextVersion is the build tag of a program that applies one more cluster version (fsm/version_next.go).
+// nextVersion is the build tag of a program that applies one more cluster version
+// (fsm/version_next.go).
 const nextVersion = "nextversion"
 
-// TestClusterVersion: it is raised only when every member's program goes along, never lowered, and a program that does not know
-// it ends with exit code 78 instead of going on, whether it meets it in the log or in its snapshot.
+// TestClusterVersion: it is raised only when every member's program goes along, never lowered, and
+// a program that does not know it ends with exit code 78 instead of going on, whether it meets it
+// in the log or in its snapshot.
 func TestClusterVersion(t *testing.T) {
 	b := openBank(t, testcluster.Options{})
 	b.credit(20)

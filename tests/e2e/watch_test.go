@@ -11,8 +11,9 @@ import (
 	"github.com/ballastdb/ballast/internal/testcluster"
 )
 
-// TestFeedThroughAChangeOfLeaders: watches on every member, and one that goes from member to member, are told every entry
-// once and in order, while the leader is killed and comes back. All of them are told the same.
+// TestFeedThroughAChangeOfLeaders: watches on every member, and one that goes from member to
+// member, are told every entry once and in order, while the leader is killed and comes back. All of
+// them are told the same.
 func TestFeedThroughAChangeOfLeaders(t *testing.T) {
 	b := openBank(t, testcluster.Options{})
 	ctx, end := context.WithCancelCause(b.ctx())

@@ -69,7 +69,8 @@ func (c *devCluster) start() {
 	}()
 	c.t.Cleanup(c.stop)
 	c.t.Cleanup(c.showLogs)
-	// Members answer before the cluster is formed; a member's end before then is an error, and ends ballast dev.
+	// Members answer before the cluster is formed; a member's end before then is an error, and ends
+	// ballast dev.
 	c.until("the cluster", func(status) bool { return strings.Contains(c.told(), "Ctrl-C stops all members") })
 }
 
@@ -222,7 +223,8 @@ func (c *devCluster) waitForEntries(n uint64) {
 	c.until(fmt.Sprintf("%d entries", n), func(s status) bool { return s.JournalLength >= n })
 }
 
-// waitForEqualDigests waits until all three members are compared at a checkpoint of what is there now.
+// waitForEqualDigests waits until all three members are compared at a checkpoint of what is there
+// now.
 func (c *devCluster) waitForEqualDigests() status {
 	c.t.Helper()
 	applied := uint64(0)

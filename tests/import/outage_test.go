@@ -10,15 +10,16 @@ import (
 	"time"
 )
 
-// Without a majority nothing is acknowledged and nothing hangs, stale reads say how old they are, and when one member
-// returns, writes go on.
+// Without a majority nothing is acknowledged and nothing hangs, stale reads say how old they are,
+// and when one member returns, writes go on.
 func TestMajorityLost(t *testing.T) {
 	c := startDev(t, "--no-restart")
 	c.must("ledger", "create", "usd", "--asset", "USD", "--scale", "2")
 	c.must("account", "create", "alice", "--ledger", "usd")
 	c.must("credit", "alice", "100.00")
 
-	// A follower applies what was acknowledged when it hears that it was: only then is a stale read of it certain.
+	// A follower applies what was acknowledged when it hears that it was: only then is a stale read
+	// of it certain.
 	killed := c.waitForEqualDigests().Members[:2]
 	for _, m := range killed {
 		if err := syscall.Kill(m.PID, syscall.SIGKILL); err != nil {

@@ -66,8 +66,8 @@ func (c *devCluster) reconcile(t *testing.T, want int, args ...string) (found re
 	return found
 }
 
-// reconcileWithTheBank: the exact balances agree, and of those that the bank printed just the rows that it rounded differ, by as
-// much; the same from a file and from a database.
+// reconcileWithTheBank: the exact balances agree, and of those that the bank printed just the rows
+// that it rounded differ, by as much; the same from a file and from a database.
 func reconcileWithTheBank(t *testing.T, c *devCluster, data string) {
 	t.Helper()
 	path := filepath.Join(data, "final_balances.csv")

@@ -21,9 +21,9 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// TestSinkExactlyOnce: with traffic going on, the sink is killed, its sessions with the database are ended and a leader is killed; in
-// the end its tables have what the cluster exports, row by row. A reconciliation beside all of that, as of the sink's position, finds
-// nothing.
+// TestSinkExactlyOnce: with traffic going on, the sink is killed, its sessions with the database
+// are ended and a leader is killed; in the end its tables have what the cluster exports, row by
+// row. A reconciliation beside all of that, as of the sink's position, finds nothing.
 func TestSinkExactlyOnce(t *testing.T) {
 	server := pgtest.Start(t)
 	connect := server.Database(t, "books")
@@ -223,7 +223,8 @@ func (l *load) more(t *testing.T, n int) {
 	}
 }
 
-// stop ends the traffic, and waits until the holds that are left have expired: what is compared afterwards stays as it is.
+// stop ends the traffic, and waits until the holds that are left have expired: what is compared
+// afterwards stays as it is.
 func (l *load) stop(t *testing.T) {
 	t.Helper()
 	l.cancel()

@@ -20,7 +20,8 @@ import (
 // patience bounds every wait for something that will happen.
 const patience = 3 * time.Minute
 
-// lab is hosts on a network, and a workstation: a directory with the package's programs on its PATH.
+// lab is hosts on a network, and a workstation: a directory with the package's programs on its
+// PATH.
 type lab struct {
 	t           *testing.T
 	hosts       []*host
@@ -57,8 +58,9 @@ func open(t *testing.T) *lab {
 	return l
 }
 
-// endedAlone fails the test where a host's member has ended by itself. Only then does systemd tell an exit code other than 0: what tests do
-// ends it by a signal. A refusal, or a member that hung, is one that the test waited for; the watchdog has it write its goroutines and exit with 2.
+// endedAlone fails the test where a host's member has ended by itself. Only then does systemd tell
+// an exit code other than 0: what tests do ends it by a signal. A refusal, or a member that hung,
+// is one that the test waited for; the watchdog has it write its goroutines and exit with 2.
 func (l *lab) endedAlone(h *host) {
 	if h.nspawn == nil {
 		return
@@ -152,7 +154,8 @@ func (l *lab) connect() *client.Client {
 	return c
 }
 
-// leader is the host whose member leads, as soon as all members that are listed in up follow it and have what it has.
+// leader is the host whose member leads, as soon as all members that are listed in up follow it and
+// have what it has.
 func (l *lab) leader(c *client.Client, up ...*host) (leader *host) {
 	l.t.Helper()
 	l.until("all follow one leader and have caught up", func(ctx context.Context) error {

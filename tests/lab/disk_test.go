@@ -55,12 +55,14 @@ func (d *disk) mount() error {
 	return os.MkdirAll(d.state(), 0o755)
 }
 
-// unmount fails where the file system lives on in another mount: mounting it again would show the one that was shut down.
+// unmount fails where the file system lives on in another mount: mounting it again would show the
+// one that was shut down.
 func (d *disk) unmount() error {
 	return sh("umount %s; held=$(losetup -j %s); test -z \"$held\" || { echo still held: $held; exit 1; }", d.mounted, d.image)
 }
 
-// cut is a power cut: what was not synced is lost, and nothing is written any more. The host must stand still.
+// cut is a power cut: what was not synced is lost, and nothing is written any more. The host must
+// stand still.
 func (d *disk) cut() (err error) {
 	const (
 		shutdown   = 0x8004587d // EXT4_IOC_SHUTDOWN: _IOR('X', 125, uint32)

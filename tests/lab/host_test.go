@@ -18,7 +18,8 @@ import (
 	"github.com/ballastdb/ballast/internal/testcluster"
 )
 
-// host is a machine: a root of its own over the common tree, a disk for the data, a network, and systemd as PID 1.
+// host is a machine: a root of its own over the common tree, a disk for the data, a network, and
+// systemd as PID 1.
 type host struct {
 	number        int
 	name, address string
@@ -160,8 +161,8 @@ func (h *host) run(ctx context.Context, script string) (string, error) {
 	return string(out), err
 }
 
-// powerOff pulls the plug: every process is gone at once, and the network is silent. What was written but not synced is on
-// the disk all the same; see powerCut.
+// powerOff pulls the plug: every process is gone at once, and the network is silent. What was
+// written but not synced is on the disk all the same; see powerCut.
 func (h *host) powerOff() error {
 	if h.nspawn == nil {
 		return nil
@@ -170,7 +171,8 @@ func (h *host) powerOff() error {
 	if victim == 0 {
 		victim = h.nspawn.Process.Pid
 	}
-	// Without power nothing answers: neither the member nor, in its place, the kernel that says that nobody listens.
+	// Without power nothing answers: neither the member nor, in its place, the kernel that says
+	// that nobody listens.
 	if err := cable(h.number, "down"); err != nil {
 		return err
 	}
@@ -204,7 +206,8 @@ func (h *host) freezer(ctx context.Context, state string) error {
 	})
 }
 
-// powerCut cuts the power of a frozen host and its disk; at the next boot the disk has what was synced.
+// powerCut cuts the power of a frozen host and its disk; at the next boot the disk has what was
+// synced.
 func (h *host) powerCut(ctx context.Context) error {
 	if err := h.disk.cut(); err != nil {
 		return err

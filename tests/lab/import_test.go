@@ -20,8 +20,9 @@ import (
 // dataVariable names the directory of the real transactions; the default is beside the tree.
 const dataVariable = "BALLAST_DATA"
 
-// TestRealTransactions: the real transactions are imported, and meanwhile the leader is killed with -9, a host loses its power
-// and comes back, and all three lose power at once. Every row takes effect once: the balances are the bank's own.
+// TestRealTransactions: the real transactions are imported, and meanwhile the leader is killed with
+// -9, a host loses its power and comes back, and all three lose power at once. Every row takes
+// effect once: the balances are the bank's own.
 func TestRealTransactions(t *testing.T) {
 	data := os.Getenv(dataVariable)
 	if data == "" {
@@ -105,7 +106,8 @@ func (l *lab) rows(journal func(context.Context) (uint64, error), want uint64) {
 	})
 }
 
-// checkReport expects every row to have taken effect, and to have left the balance that the bank had.
+// checkReport expects every row to have taken effect, and to have left the balance that the bank
+// had.
 func (l *lab) checkReport(file string) {
 	l.t.Helper()
 	text, err := os.ReadFile(file)

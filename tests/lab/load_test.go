@@ -38,7 +38,8 @@ func (l *lab) prepareAccounts(c *client.Client) {
 	}
 }
 
-// start lets the callers begin. The client's own patience is all that a fault may cost them: a call that fails is a failure.
+// start lets the callers begin. The client's own patience is all that a fault may cost them: a call
+// that fails is a failure.
 func (l *lab) start(c *client.Client) *load {
 	ctx, stop := context.WithCancel(context.Background())
 	w := &load{l: l, c: c, stop: stop, failed: make(chan error, callers)}

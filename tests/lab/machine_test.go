@@ -11,8 +11,8 @@ import (
 	"syscall"
 )
 
-// hierarchies are those of cgroup v1 (and the unified one beside it) in which every host has a group of its own: without,
-// the systemds of two hosts take each other's services for theirs.
+// hierarchies are those of cgroup v1 (and the unified one beside it) in which every host has a
+// group of its own: without, the systemds of two hosts take each other's services for theirs.
 var hierarchies = []string{"systemd", "unified", "pids", "memory", "freezer", "blkio"}
 
 const cgroups = "/sys/fs/cgroup"

@@ -4,7 +4,8 @@ package lab
 
 import "fmt"
 
-// gateway is the address of the tests themselves on the hosts' network; addressOf those of the hosts.
+// gateway is the address of the tests themselves on the hosts' network; addressOf those of the
+// hosts.
 const gateway = "10.77.0.254"
 
 func addressOf(number int) string { return fmt.Sprintf("10.77.0.%d", number) }

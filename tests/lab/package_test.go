@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// TestPurgeKeepsTheData: the package goes, configuration and all; with it installed and configured again the member goes on.
+// TestPurgeKeepsTheData: the package goes, configuration and all; with it installed and configured
+// again the member goes on.
 func TestPurgeKeepsTheData(t *testing.T) {
 	l := open(t)
 	l.follow()

@@ -11,8 +11,8 @@ import (
 	"runtime"
 )
 
-// The two packages of a run: the program that is tested, twice, under two versions. The second is built with the tag nextversion,
-// and so applies one more cluster version (fsm/version_next.go).
+// The two packages of a run: the program that is tested, twice, under two versions. The second is
+// built with the tag nextversion, and so applies one more cluster version (fsm/version_next.go).
 const (
 	firstVersion  = "0.1.0~lab1"
 	secondVersion = "0.1.0~lab2"

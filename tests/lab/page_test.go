@@ -31,8 +31,8 @@ path=${address#*:}
 cp "${@:1:$#-1}" "$LAB_ROOTS/${address%%:*}$path"
 `
 
-// follow runs every block of docs/deployment.md in order, as it stands, on the hosts that it names: three empty hosts become
-// a cluster.
+// follow runs every block of docs/deployment.md in order, as it stands, on the hosts that it names:
+// three empty hosts become a cluster.
 func (l *lab) follow() {
 	l.t.Helper()
 	l.install()
@@ -85,7 +85,8 @@ func (l *lab) carryOut(blocks []docblocks.Block) {
 	}
 }
 
-// furnish puts into the workstation's directory what the page takes to be there: the package, and a way to copy files.
+// furnish puts into the workstation's directory what the page takes to be there: the package, and a
+// way to copy files.
 func (l *lab) furnish() {
 	l.t.Helper()
 	roots, bin := filepath.Join(l.workstation, ".roots"), filepath.Join(l.workstation, ".bin")

@@ -9,8 +9,8 @@ import (
 	"github.com/ballastdb/ballast/client"
 )
 
-// TestHostLosesPower: the leader's host is gone from one moment to the next, silently. Calls take longer, none fails; when it is
-// back its member is too, without a hand.
+// TestHostLosesPower: the leader's host is gone from one moment to the next, silently. Calls take
+// longer, none fails; when it is back its member is too, without a hand.
 func TestHostLosesPower(t *testing.T) {
 	l := open(t)
 	l.follow()
@@ -27,7 +27,8 @@ func TestHostLosesPower(t *testing.T) {
 	load.end(false)
 }
 
-// TestAllLosePower: all three hosts and their disks at once, under load. What was acknowledged is there when the power is back.
+// TestAllLosePower: all three hosts and their disks at once, under load. What was acknowledged is
+// there when the power is back.
 func TestAllLosePower(t *testing.T) {
 	l := open(t)
 	l.follow()
@@ -50,8 +51,9 @@ func TestAllLosePower(t *testing.T) {
 	again.ended.Wait()
 }
 
-// TestWipedDiskIsReplaced: a host comes back with an empty disk. Its member does not start on it, nor does anything make data for
-// it: the operator removes the old member, makes a data directory, and puts the new one in its place. It catches up and votes.
+// TestWipedDiskIsReplaced: a host comes back with an empty disk. Its member does not start on it,
+// nor does anything make data for it: the operator removes the old member, makes a data directory,
+// and puts the new one in its place. It catches up and votes.
 func TestWipedDiskIsReplaced(t *testing.T) {
 	l := open(t)
 	l.follow()

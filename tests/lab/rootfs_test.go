@@ -21,7 +21,8 @@ const (
 	included = "systemd,systemd-sysv,dbus,iproute2,procps"
 )
 
-// rootfs is the tree that every host's root lies over; it is made once and kept in the cache under what it consists of.
+// rootfs is the tree that every host's root lies over; it is made once and kept in the cache under
+// what it consists of.
 func rootfs(ctx context.Context, cache string) (string, error) {
 	if ready := os.Getenv(rootfsVariable); ready != "" {
 		return ready, nil

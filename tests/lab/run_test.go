@@ -22,12 +22,12 @@ const (
 	missingVariable = "BALLAST_LAB_MISSING" // why tests skip
 )
 
-// namespaces are those of a run. The first process in a PID namespace takes all others with it when it ends, and with the
-// last of them the mounts and the network are gone, however the run ended.
+// namespaces are those of a run. The first process in a PID namespace takes all others with it when
+// it ends, and with the last of them the mounts and the network are gone, however the run ended.
 const namespaces = syscall.CLONE_NEWPID | syscall.CLONE_NEWNET | syscall.CLONE_NEWNS
 
-// TestMain runs the tests in a second process, with process ids, mounts and a network of its own, and afterwards removes
-// what outlives those: the run's directory and control groups.
+// TestMain runs the tests in a second process, with process ids, mounts and a network of its own,
+// and afterwards removes what outlives those: the run's directory and control groups.
 func TestMain(m *testing.M) {
 	code := func() int {
 		if os.Getenv(runVariable) != "" {
@@ -53,9 +53,10 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// settle makes the inner process at home: /proc of its own process ids, a /run that no other machine manager looks into, and
-// the network's loopback. Its mounts are shared among the run's own namespaces: each host starts with a copy of all of them,
-// and a disk is let go of only when it is unmounted in all copies.
+// settle makes the inner process at home: /proc of its own process ids, a /run that no other
+// machine manager looks into, and the network's loopback. Its mounts are shared among the run's own
+// namespaces: each host starts with a copy of all of them, and a disk is let go of only when it is
+// unmounted in all copies.
 func settle() error {
 	return sh("mount --make-rshared / && mount -t proc proc /proc && mount -t tmpfs tmpfs /run && ip link set lo up")
 }

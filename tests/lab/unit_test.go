@@ -24,7 +24,8 @@ func mainPID(l *lab, h *host) string {
 
 const statusText = "systemctl show -P StatusText ballastd"
 
-// TestUnitSaysHowItIs: a member is ready when it listens, and its STATUS line says what it waits for or does.
+// TestUnitSaysHowItIs: a member is ready when it listens, and its STATUS line says what it waits
+// for or does.
 func TestUnitSaysHowItIs(t *testing.T) {
 	l := open(t)
 	l.install()
@@ -49,7 +50,8 @@ func TestUnitSaysHowItIs(t *testing.T) {
 	l.leader(c, l.hosts...)
 }
 
-// TestRefusedStartIsNotRepeated: after exit code 78 systemd leaves the unit alone, and the journal says what to do.
+// TestRefusedStartIsNotRepeated: after exit code 78 systemd leaves the unit alone, and the journal
+// says what to do.
 func TestRefusedStartIsNotRepeated(t *testing.T) {
 	l := open(t)
 	fresh := l.hosts[0]
@@ -73,7 +75,8 @@ func TestRefusedStartIsNotRepeated(t *testing.T) {
 	load.end(false)
 }
 
-// refused waits until the unit has failed for good with exit code 78, and looks for one of the texts in its journal.
+// refused waits until the unit has failed for good with exit code 78, and looks for one of the
+// texts in its journal.
 func refused(l *lab, h *host, texts ...string) {
 	l.t.Helper()
 	h.refused = true
@@ -91,7 +94,8 @@ func refused(l *lab, h *host, texts ...string) {
 	l.t.Errorf("%s: its journal does not say %q:\n%s", h.name, texts, tail(journal))
 }
 
-// TestWatchdogEndsAMemberThatHangs: a stopped process answers nobody; systemd kills it and starts it again.
+// TestWatchdogEndsAMemberThatHangs: a stopped process answers nobody; systemd kills it and starts
+// it again.
 func TestWatchdogEndsAMemberThatHangs(t *testing.T) {
 	l := open(t)
 	l.follow()
@@ -115,8 +119,9 @@ systemctl daemon-reload; systemctl restart ballastd`)
 	load.end(false)
 }
 
-// TestSandboxHidesNothingNeeded: metrics say when a member started, and of 1,500 clients that reconnect at once none has to try again. The
-// process is stopped meanwhile, so that none is taken off the queue.
+// TestSandboxHidesNothingNeeded: metrics say when a member started, and of 1,500 clients that
+// reconnect at once none has to try again. The process is stopped meanwhile, so that none is taken
+// off the queue.
 func TestSandboxHidesNothingNeeded(t *testing.T) {
 	l := open(t)
 	l.follow()

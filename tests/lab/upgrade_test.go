@@ -15,9 +15,10 @@ import (
 	"github.com/ballastdb/ballast/fsm"
 )
 
-// TestUpgrade: from the first package to the second, which raises the cluster version, under load and with no failed call, by
-// what `ballast cluster upgrade` says to do on which host; it is interrupted once and goes on. Installing restarts nothing.
-// From then on the first package is refused with 78, by systemd for good, and the others are unharmed.
+// TestUpgrade: from the first package to the second, which raises the cluster version, under load
+// and with no failed call, by what `ballast cluster upgrade` says to do on which host; it is
+// interrupted once and goes on. Installing restarts nothing. From then on the first package is
+// refused with 78, by systemd for good, and the others are unharmed.
 func TestUpgrade(t *testing.T) {
 	l := open(t)
 	l.follow()
@@ -64,7 +65,8 @@ type upgrading struct {
 // instruction is what `ballast cluster upgrade` says of a host.
 var instruction = regexp.MustCompile(`^(\S+) still runs .*; on (\S+), run: (.*)$`)
 
-// run runs the command until as many hosts as that have been upgraded: then it is interrupted, unless those are all.
+// run runs the command until as many hosts as that have been upgraded: then it is interrupted,
+// unless those are all.
 func (u *upgrading) run(hosts int) {
 	u.t.Helper()
 	if u.done == nil {

@@ -13,7 +13,8 @@ import (
 	"github.com/ballastdb/ballast/internal/wait"
 )
 
-// foundWithin is how long a member may go on with a balance that changed in its memory, while that account is used.
+// foundWithin is how long a member may go on with a balance that changed in its memory, while that
+// account is used.
 const foundWithin = 30 * time.Second
 
 // damageDisk kills a member and flips bytes all over the newest pack of its snapshots.
@@ -36,8 +37,8 @@ func (n *nemesis) damageDisk(m *testcluster.Member) error {
 	return os.WriteFile(path, data, 0o600)
 }
 
-// damageMemory changes a balance in a member's memory: of an account that no history is about, since what it shows until it
-// finds out may be wrong.
+// damageMemory changes a balance in a member's memory: of an account that no history is about,
+// since what it shows until it finds out may be wrong.
 func (n *nemesis) damageMemory(m *testcluster.Member) error {
 	n.damaged[m] = true
 	now := m.Faults()

@@ -16,8 +16,8 @@ import (
 	"github.com/ballastdb/ballast/tests/linearizability/history"
 )
 
-// load is the clients of one round. What each worker asks for is drawn from the seed; what it makes of the answers
-// (retry, raise the attempt, forget) is drawn too, but depends on them.
+// load is the clients of one round. What each worker asks for is drawn from the seed; what it makes
+// of the answers (retry, raise the attempt, forget) is drawn too, but depends on them.
 type load struct {
 	clients  []*client.Client
 	cells    [][]string // accounts
@@ -28,7 +28,8 @@ type load struct {
 	recorder *history.Recorder
 
 	mu sync.Mutex
-	// held are ids of holds that somebody asked for on accounts of a cell, by its first: any worker may end them.
+	// held are ids of holds that somebody asked for on accounts of a cell, by its first: any worker
+	// may end them.
 	held map[string][]string
 }
 

@@ -13,7 +13,8 @@ import (
 	"github.com/ballastdb/ballast/tests/linearizability/network"
 )
 
-// nemesis does the steps of a schedule to a cluster, one after the other. One goroutine owns it and the cluster.
+// nemesis does the steps of a schedule to a cluster, one after the other. One goroutine owns it and
+// the cluster.
 type nemesis struct {
 	cluster *testcluster.Cluster
 	network *network.Network
@@ -113,7 +114,8 @@ func (n *nemesis) hold(ctx context.Context, s Step, hit []*testcluster.Member) e
 	return nil
 }
 
-// choose finds the member that the target means at this moment. Without a leader, the first member stands for it.
+// choose finds the member that the target means at this moment. Without a leader, the first member
+// stands for it.
 func (n *nemesis) choose(statuses []*ballastv1.StatusResponse, target Target) *testcluster.Member {
 	leader, term := 0, uint64(0)
 	for i, s := range statuses {
@@ -203,8 +205,9 @@ func (n *nemesis) begins() {
 	n.killed, n.terminated, n.damaged = map[*testcluster.Member]bool{}, map[*testcluster.Member]bool{}, map[*testcluster.Member]bool{}
 }
 
-// startAgain starts a member that was killed, or asked to stop: that one gets the time that an ordered stop may take,
-// and must end well. A member that ended by itself does not start: no fault here but damage is a reason to, and findsOut waits for that.
+// startAgain starts a member that was killed, or asked to stop: that one gets the time that an
+// ordered stop may take, and must end well. A member that ended by itself does not start: no fault
+// here but damage is a reason to, and findsOut waits for that.
 func (n *nemesis) startAgain(m *testcluster.Member) error {
 	if n.terminated[m] && !n.killed[m] {
 		ctx, cancel := context.WithTimeout(context.Background(), orderedStop)

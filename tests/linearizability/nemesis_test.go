@@ -26,8 +26,8 @@ func TestNemesisInstallsShort(t *testing.T) {
 	runRounds(t, Config{Seed: 1, RoundLength: 15 * time.Second}, 0, installing)
 }
 
-// runRounds runs rounds on one cluster until the time has passed, at least one, each with the next of the sets of faults, and fails on any
-// violation.
+// runRounds runs rounds on one cluster until the time has passed, at least one, each with the next
+// of the sets of faults, and fails on any violation.
 func runRounds(t *testing.T, cfg Config, length time.Duration, faults ...[]Fault) {
 	t.Helper()
 	cluster := testcluster.Start(t, testcluster.Options{Config: quiet})
@@ -58,7 +58,8 @@ func runRounds(t *testing.T, cfg Config, length time.Duration, faults ...[]Fault
 	}
 }
 
-// checkInstalls tells from the members' logs how many snapshots they took in from others. None: nothing was tested.
+// checkInstalls tells from the members' logs how many snapshots they took in from others. None:
+// nothing was tested.
 func checkInstalls(t *testing.T, cluster *testcluster.Cluster) {
 	t.Helper()
 	installed, disturbed, repaired := 0, 0, 0

@@ -14,10 +14,11 @@ import (
 )
 
 const (
-	// outgrowLimit is how long the others may take to leave a member behind, on a busy machine; idleLimit how long nothing may be written
-	// meanwhile: with a second member away nothing is.
+	// outgrowLimit is how long the others may take to leave a member behind, on a busy machine;
+	// idleLimit how long nothing may be written meanwhile: with a second member away nothing is.
 	outgrowLimit, idleLimit = 90 * time.Second, 10 * time.Second
-	// fillerLedger is nobody's history; fillerAccounts are in it, and fillerBatch of them are credited at once.
+	// fillerLedger is nobody's history; fillerAccounts are in it, and fillerBatch of them are
+	// credited at once.
 	fillerLedger   = "filler"
 	fillerAccounts = 2000
 	fillerBatch    = 1000
@@ -32,8 +33,8 @@ type outgrower struct {
 	next    int
 }
 
-// newOutgrower has every member keep as little log as it may, and sends snapshots as slowly as can be, so that the next faults find
-// them on their way.
+// newOutgrower has every member keep as little log as it may, and sends snapshots as slowly as can
+// be, so that the next faults find them on their way.
 func newOutgrower(ctx context.Context, cluster *testcluster.Cluster) (*outgrower, error) {
 	c, err := client.New(cluster.Endpoints())
 	if err != nil {
@@ -80,8 +81,8 @@ func (o *outgrower) fill(ctx context.Context) error {
 	return err
 }
 
-// outgrow goes on until the logs of all others begin behind what a member has, which is cut off from them. It reports whether they do:
-// where no majority is left they cannot.
+// outgrow goes on until the logs of all others begin behind what a member has, which is cut off
+// from them. It reports whether they do: where no majority is left they cannot.
 func (o *outgrower) outgrow(ctx context.Context, away *testcluster.Member) bool {
 	ctx, cancel := context.WithTimeout(ctx, outgrowLimit)
 	defer cancel()
@@ -113,7 +114,8 @@ func (o *outgrower) outgrown(ctx context.Context, away *testcluster.Member) bool
 	return true
 }
 
-// sound reports whether every member answers and is next to caught up: what one of them loses then, another one has.
+// sound reports whether every member answers and is next to caught up: what one of them loses then,
+// another one has.
 func (o *outgrower) sound(ctx context.Context) bool {
 	const near = 100
 	newest := uint64(0)

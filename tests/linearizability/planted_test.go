@@ -22,7 +22,8 @@ import (
 	"github.com/ballastdb/ballast/tests/linearizability/network"
 )
 
-// plants are the bugs of internal/planted, each with the events that make it show for certain, and the broken promise that it must be accused of.
+// plants are the bugs of internal/planted, each with the events that make it show for certain, and
+// the broken promise that it must be accused of.
 var plants = []struct {
 	bug     planted.Bug
 	provoke func(*scene)
@@ -189,8 +190,8 @@ func (s *scene) repeatWhatWasRefused() {
 	s.submit(s.ctx, s.clients[0], debit)
 }
 
-// loseTheAnswer has a change take effect and its answer held back; then no member can be reached, so that every further try surely does
-// nothing, until the caller gives up.
+// loseTheAnswer has a change take effect and its answer held back; then no member can be reached,
+// so that every further try surely does nothing, until the caller gives up.
 func (s *scene) loseTheAnswer() {
 	between, err := network.New(network.Plan{}, s.cluster.Endpoints(), func(network.Copy) {})
 	s.must(err)

@@ -24,12 +24,13 @@ import (
 // Config of a run.
 type Config struct {
 	Seed uint64
-	// RoundLength is how long one round's faults last. Each round has a ledger and a history of its own, so that what is
-	// checked at once, and the memory that it takes, stay bounded.
+	// RoundLength is how long one round's faults last. Each round has a ledger and a history of its
+	// own, so that what is checked at once, and the memory that it takes, stay bounded.
 	RoundLength time.Duration
 	// Faults to draw from; nil: all.
 	Faults []Fault
-	// Pictures is a folder for porcupine's picture of a history that is not linearizable; empty: none is made.
+	// Pictures is a folder for porcupine's picture of a history that is not linearizable; empty:
+	// none is made.
 	Pictures string
 	Log      func(format string, args ...any)
 }
@@ -43,8 +44,9 @@ const (
 	searchLimit = 60 * time.Second
 )
 
-// Round runs one round on a cluster and returns its verdict. An error means that the round could not be run, or that a
-// member ended by itself, or that the cluster did not recover when all faults were healed.
+// Round runs one round on a cluster and returns its verdict. An error means that the round could
+// not be run, or that a member ended by itself, or that the cluster did not recover when all faults
+// were healed.
 func Round(ctx context.Context, cluster *testcluster.Cluster, cfg Config, number int) (*history.Verdict, error) {
 	r := rand.New(rand.NewPCG(cfg.Seed, uint64(number)))
 	from := cfg.Faults
@@ -164,7 +166,8 @@ func (r *round) prepare(ctx context.Context) ([]*ballastv1.Account, error) {
 	}
 }
 
-// settle waits until the healed cluster agrees with itself, asks it what happened, and checks the history.
+// settle waits until the healed cluster agrees with itself, asks it what happened, and checks the
+// history.
 func (r *round) settle(ctx context.Context, initial []*ballastv1.Account) (*history.Verdict, error) {
 	ctx, cancel := context.WithTimeout(ctx, settleLimit)
 	defer cancel()
@@ -188,7 +191,8 @@ func (r *round) settle(ctx context.Context, initial []*ballastv1.Account) (*hist
 	return verdict, r.draw(verdict)
 }
 
-// summary counts what the round was made of: a run in which nothing was unknown or refused has tested little.
+// summary counts what the round was made of: a run in which nothing was unknown or refused has
+// tested little.
 func (r *round) summary(v *history.Verdict) string {
 	counts := map[history.Outcome]int{}
 	copies, refused := 0, 0

@@ -75,20 +75,22 @@ func (s Step) String() string {
 	return fmt.Sprintf("%s, for %s", strings.Join(texts, " and "), s.Lasts.Round(time.Millisecond))
 }
 
-// all faults that a random schedule draws from; those that cost most are drawn less by being listed less.
+// all faults that a random schedule draws from; those that cost most are drawn less by being listed
+// less.
 var all = []Fault{
 	Kill, Kill, Pause, Pause, Restart, Transfer, Transfer, Isolate, Isolate, CutFrom, CutTo,
 	HoldRequests, HoldAnswers, StallLog, JumpClock, HoldThenKill, IsolateAndKill, KillAll,
 }
 
-// installing are the faults of rounds in which members need snapshots from others, and are disturbed while they take them in: the
-// receiver, the one that gives the pages, and the leader.
+// installing are the faults of rounds in which members need snapshots from others, and are
+// disturbed while they take them in: the receiver, the one that gives the pages, and the leader.
 var installing = []Fault{
 	StayAway, StayAway, StayAway, StayAway, StayAway, Kill, Kill, Kill, Pause, Restart, Transfer, Transfer, Isolate, IsolateAndKill,
 	KillAll, StallLog, DamageDisk, DamageDisk, DamageMemory,
 }
 
-// alone reports whether a fault comes without a second one: the other members must be able to go on, or to help.
+// alone reports whether a fault comes without a second one: the other members must be able to go
+// on, or to help.
 func (f Fault) alone() bool { return f == StayAway || f == DamageDisk || f == DamageMemory }
 
 // Schedule draws the steps of one round of the given length.

@@ -57,8 +57,8 @@ func BenchmarkAllocate(b *testing.B) {
 }
 `
 
-// A slowdown and an allocation that were planted are seen, each in its figure; what did not change is not blamed, nor is
-// what got better.
+// A slowdown and an allocation that were planted are seen, each in its figure; what did not change
+// is not blamed, nor is what got better.
 func TestPlantedSlowdownIsCaught(t *testing.T) {
 	benchstat := filepath.Join(t.TempDir(), "benchstat")
 	if output, err := exec.CommandContext(t.Context(), "go", "build", "-modfile=../versions/go.mod", "-o", benchstat, "golang.org/x/perf/cmd/benchstat").CombinedOutput(); err != nil {
@@ -123,7 +123,8 @@ func TestTableThatIsNotUnderstoodIsAnError(t *testing.T) {
 	}
 }
 
-// A benchmark is found where it was, although its package was split and another one has a benchmark of the same name.
+// A benchmark is found where it was, although its package was split and another one has a benchmark
+// of the same name.
 func TestMovedBenchmarksAreFound(t *testing.T) {
 	t.Chdir(t.TempDir())
 	write := func(file, text string) {

@@ -140,8 +140,8 @@ func folder(file string) string {
 	return "."
 }
 
-// patterns returns a pattern for each benchmark of a place that asked matches. asked has the form of
-// go test -bench: one part for each level, separated by slashes.
+// patterns returns a pattern for each benchmark of a place that asked matches. asked has the form
+// of go test -bench: one part for each level, separated by slashes.
 func (p place) patterns(asked string) (patterns []string, err error) {
 	first, rest, deeper := strings.Cut(asked, "/")
 	top, err := regexp.Compile(first)

@@ -60,7 +60,8 @@ func list(ctx context.Context, patterns []string) ([]goPackage, error) {
 // detector, so it would only slow down the test itself.
 var noRace = []string{"/tests/"}
 
-// split separates the packages whose tests wait for clusters, those where the race detector matters, and the others.
+// split separates the packages whose tests wait for clusters, those where the race detector
+// matters, and the others.
 func split(packages []goPackage) (waiting, racing, plain []goPackage) {
 	for _, p := range packages {
 		switch {

@@ -14,8 +14,8 @@ const (
 )
 
 // scratch returns a directory in memory for the temporary files of tests with clusters, or "" if
-// there is too little. Members sync every write: a disk that stalls for some seconds, as a shared one
-// does, would have them elect another leader, which is not what these tests are about.
+// there is too little. Members sync every write: a disk that stalls for some seconds, as a shared
+// one does, would have them elect another leader, which is not what these tests are about.
 func scratch() string {
 	var files unix.Statfs_t
 	var memory unix.Sysinfo_t

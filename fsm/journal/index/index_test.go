@@ -241,7 +241,8 @@ func TestAgainstModel(t *testing.T) {
 	})
 }
 
-// TestAppendedAfterFallingBehind: too many tails waited, and the last was just written: there is none until the next step.
+// TestAppendedAfterFallingBehind: too many tails waited, and the last was just written: there is
+// none until the next step.
 func TestAppendedAfterFallingBehind(t *testing.T) {
 	m := &model{fsys: vfs.NewMem()}
 	m.open(t)
@@ -256,7 +257,8 @@ func TestAppendedAfterFallingBehind(t *testing.T) {
 	m.check(t)
 }
 
-// TestExpiredInPart: history expires up to the middle of a tail that is about to become a run. What is left can be found meanwhile.
+// TestExpiredInPart: history expires up to the middle of a tail that is about to become a run. What
+// is left can be found meanwhile.
 func TestExpiredInPart(t *testing.T) {
 	m := &model{fsys: vfs.NewMem()}
 	m.open(t)

@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// fanIn runs of similar size are merged into one run of the next size. A search then looks at one
-	// or two runs of each size, and each key is written once per size.
+	// fanIn runs of similar size are merged into one run of the next size. A search then looks at
+	// one or two runs of each size, and each key is written once per size.
 	fanInBits = 2
 	fanIn     = 1 << fanInBits
 	// syncedKeys is the size from which a run is made durable. Rebuilding a smaller one is faster

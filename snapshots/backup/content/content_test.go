@@ -38,7 +38,8 @@ const (
 	start   = int64(1_785_000_000_000_000_000)
 )
 
-// member is a state machine and its snapshots on a disk in memory, as they are before raft starts or while it runs.
+// member is a state machine and its snapshots on a disk in memory, as they are before raft starts
+// or while it runs.
 type member struct {
 	machine *fsm.FSM
 	store   *snapshots.Store
@@ -195,8 +196,8 @@ func portrait(t testing.TB, m *member) string {
 	return out.String()
 }
 
-// TestRestoredIsTheSame: the same index, digest, accounts, ids and journal; another, single member. A power cut right behind it
-// changes nothing.
+// TestRestoredIsTheSame: the same index, digest, accounts, ids and journal; another, single member.
+// A power cut right behind it changes nothing.
 func TestRestoredIsTheSame(t *testing.T) {
 	from := sample(t)
 	want, b := portrait(t, from), take(t, from)
@@ -231,8 +232,9 @@ func requireRestored(t *testing.T, fsys vfs.FS, want string) {
 	}
 }
 
-// TestRestoreFaults crosses every call that changes the disk with {fails, fails but done, power cut after}: the restore says that it
-// failed, and after the directories were emptied another one succeeds.
+// TestRestoreFaults crosses every call that changes the disk with {fails, fails but done, power cut
+// after}: the restore says that it failed, and after the directories were emptied another one
+// succeeds.
 func TestRestoreFaults(t *testing.T) {
 	from := sample(t)
 	want, b := portrait(t, from), take(t, from)
@@ -322,7 +324,8 @@ func together(t testing.TB, about backup.About, frames []framed) []byte {
 	return out.Bytes()
 }
 
-// TestWrongContentIsRefused: frames that are right each for itself, and wrong together. Nothing of it is restored.
+// TestWrongContentIsRefused: frames that are right each for itself, and wrong together. Nothing of
+// it is restored.
 func TestWrongContentIsRefused(t *testing.T) {
 	good := take(t, sample(t))
 	without := func(kind backup.Kind) func(*backup.About, []framed) []framed {

@@ -19,9 +19,10 @@ type attemptKey struct {
 
 func (k attemptKey) String() string { return fmt.Sprintf("%s attempt %d", k.id, k.attempt) }
 
-// attempt is all that is known of one attempt from all calls that tried it, late copies included. As an attempt has at
-// most one effect and one answer, all its calls together are one operation of the model: it takes effect, if at all, at
-// one moment after the first call that may have proposed it began, and before the first answer was given.
+// attempt is all that is known of one attempt from all calls that tried it, late copies included.
+// As an attempt has at most one effect and one answer, all its calls together are one operation of
+// the model: it takes effect, if at all, at one moment after the first call that may have proposed
+// it began, and before the first answer was given.
 type attempt struct {
 	attemptKey
 	operations []*ballastv1.Operation
@@ -41,7 +42,8 @@ func (a *attempt) applied() bool {
 	return a.answered() && a.results[0].GetCode() == ballastv1.ResultCode_RESULT_CODE_APPLIED
 }
 
-// merge folds the calls of each attempt together. Answers that contradict each other are violations.
+// merge folds the calls of each attempt together. Answers that contradict each other are
+// violations.
 func merge(calls []*Call) (attempts map[attemptKey]*attempt, violations []Violation) {
 	attempts = map[attemptKey]*attempt{}
 	for _, c := range calls {
@@ -76,15 +78,16 @@ func merge(calls []*Call) (attempts map[attemptKey]*attempt, violations []Violat
 	return attempts, violations
 }
 
-// ownAnswer reports whether results answer this attempt itself. The alternative is news about another one: that a higher
-// attempt is known, or the answer to the newest one.
+// ownAnswer reports whether results answer this attempt itself. The alternative is news about
+// another one: that a higher attempt is known, or the answer to the newest one.
 func ownAnswer(attempt uint32, results []*ballastv1.Result) bool {
 	return !slices.ContainsFunc(results, func(r *ballastv1.Result) bool {
 		return r.GetCode() == ballastv1.ResultCode_RESULT_CODE_SUPERSEDED || r.GetAttempt() != attempt
 	})
 }
 
-// sameAnswers compares everything but whether an answer was given again, and when it was given first.
+// sameAnswers compares everything but whether an answer was given again, and when it was given
+// first.
 func sameAnswers(a, b []*ballastv1.Result) bool {
 	return slices.EqualFunc(a, b, func(x, y *ballastv1.Result) bool {
 		x, y = proto.CloneOf(x), proto.CloneOf(y)

@@ -1,5 +1,5 @@
-// Package history records what clients of a cluster asked and were told, and checks it: against a model with porcupine
-// (model.go), and against what the store says in the end (truth.go).
+// Package history records what clients of a cluster asked and were told, and checks it: against a
+// model with porcupine (model.go), and against what the store says in the end (truth.go).
 package history
 
 import (
@@ -23,7 +23,8 @@ const (
 	Unknown
 )
 
-// Call is one call of one client, or one late copy of a client's request that the network delivered again.
+// Call is one call of one client, or one late copy of a client's request that the network delivered
+// again.
 type Call struct {
 	Client int
 	// Start and End in nanoseconds of the recorder's monotonic clock.
@@ -37,7 +38,8 @@ type Call struct {
 	Operations []*ballastv1.Operation
 	// Results of an answered change.
 	Results []*ballastv1.Result
-	// Read is the answer to a linearizable read of some accounts. Nil for a change and for a read that failed.
+	// Read is the answer to a linearizable read of some accounts. Nil for a change and for a read
+	// that failed.
 	Read *Read
 }
 
@@ -83,7 +85,8 @@ func (r *Recorder) Calls() []*Call {
 	return slices.Clone(r.calls)
 }
 
-// Split cuts a request into its changes: single operations and atomic groups, each with its results where there are any.
+// Split cuts a request into its changes: single operations and atomic groups, each with its results
+// where there are any.
 func Split(ops []*ballastv1.Operation, results []*ballastv1.Result) (changes []Change) {
 	for first, i := 0, 0; i < len(ops); i++ {
 		if ops[i].GetLinked() && i < len(ops)-1 {

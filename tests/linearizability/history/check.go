@@ -19,13 +19,14 @@ type Verdict struct {
 	Undecided int
 	// Attempts, Reads: what was checked.
 	Attempts, Reads int
-	// Info is porcupine's picture of the first cell that is not linearizable, for porcupine.Visualize.
+	// Info is porcupine's picture of the first cell that is not linearizable, for
+	// porcupine.Visualize.
 	Info  *porcupine.LinearizationInfo
 	Model *porcupine.Model
 }
 
-// Check compares what callers were told with what can have happened. initial are the accounts as they were before the
-// first call, CellSize of them a cell. limit bounds the search in each cell.
+// Check compares what callers were told with what can have happened. initial are the accounts as
+// they were before the first call, CellSize of them a cell. limit bounds the search in each cell.
 func Check(calls []*Call, initial []*ballastv1.Account, truth *Truth, limit time.Duration) *Verdict {
 	attempts, violations := merge(calls)
 	v := &Verdict{Violations: violations}
@@ -100,7 +101,8 @@ func (c *cell) concerns(a *attempt) bool {
 	return false
 }
 
-// mostAhead is how far log time may be ahead of the true time: the tolerance among members' clocks, with room.
+// mostAhead is how far log time may be ahead of the true time: the tolerance among members' clocks,
+// with room.
 const mostAhead = 10 * time.Second
 
 // logTimeIsSane: no member's clock that is set wrong takes log time along.
@@ -113,7 +115,8 @@ func logTimeIsSane(calls []*Call) []Violation {
 	return nil
 }
 
-// readsGoForward: a linearizable read sees at least the index that any read saw that had ended before it began.
+// readsGoForward: a linearizable read sees at least the index that any read saw that had ended
+// before it began.
 func readsGoForward(calls []*Call) (violations []Violation) {
 	var reads []*Call
 	for _, c := range calls {

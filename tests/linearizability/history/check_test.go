@@ -13,8 +13,8 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// reference is a store that does everything right, one call at a time. Its histories must be accepted, and the same
-// histories with one thing spoilt must not.
+// reference is a store that does everything right, one call at a time. Its histories must be
+// accepted, and the same histories with one thing spoilt must not.
 type reference struct {
 	rand     *rand.Rand
 	initial  []*ballastv1.Account

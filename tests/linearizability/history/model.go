@@ -11,15 +11,18 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// CellSize is how many accounts a cell has. Money moves within a cell only, so each cell is checked by itself.
+// CellSize is how many accounts a cell has. Money moves within a cell only, so each cell is checked
+// by itself.
 const CellSize = 3
 
-// cellState is what the model keeps of a cell. Comparable, so that porcupine recognises states that it has seen.
+// cellState is what the model keeps of a cell. Comparable, so that porcupine recognises states that
+// it has seen.
 type cellState struct {
 	posted, held [CellSize]int64
 	// last is the sequence number of each account's newest entry.
 	last [CellSize]uint64
-	// ids has a byte for each id of which more than one attempt is known: highest attempt seen * 2 + took effect.
+	// ids has a byte for each id of which more than one attempt is known: highest attempt seen * 2
+	// + took effect.
 	ids string
 	// holds has a byte for each hold that anybody asked for: what has become of it.
 	holds string
@@ -103,7 +106,8 @@ func (c *cell) apply(s cellState, a *attempt) (cellState, bool) {
 		want := c.operation(&s, op, result)
 		if want == ballastv1.ResultCode_RESULT_CODE_APPLIED {
 			if result.GetCode() != want {
-				// Refused although the model accepts it: right only if another member of the group is at fault.
+				// Refused although the model accepts it: right only if another member of the group
+				// is at fault.
 				if result.GetCode() != ballastv1.ResultCode_RESULT_CODE_GROUP_REFUSED {
 					return before, stateless(result.GetCode())
 				}
@@ -111,8 +115,8 @@ func (c *cell) apply(s cellState, a *attempt) (cellState, bool) {
 			}
 			continue
 		}
-		// The first member that the model refuses must be the one that was refused for a reason of its own, the
-		// others for its sake; nothing of the group takes effect.
+		// The first member that the model refuses must be the one that was refused for a reason of
+		// its own, the others for its sake; nothing of the group takes effect.
 		return before, result.GetCode() == want && refusedAround(a.results, i)
 	}
 	if !a.applied() {
@@ -121,7 +125,8 @@ func (c *cell) apply(s cellState, a *attempt) (cellState, bool) {
 	return s, true
 }
 
-// stateless refusals depend on the clock in the log or on accounts outside of the cell: any state explains them.
+// stateless refusals depend on the clock in the log or on accounts outside of the cell: any state
+// explains them.
 func stateless(code ballastv1.ResultCode) bool {
 	switch code {
 	case ballastv1.ResultCode_RESULT_CODE_TOO_EARLY, ballastv1.ResultCode_RESULT_CODE_TOO_OLD,
@@ -142,8 +147,8 @@ func refusedAround(results []*ballastv1.Result, i int) bool {
 	return true
 }
 
-// operation applies op to s if the model accepts it, and returns what its code must be. An answer whose numbers do not
-// fit returns RESULT_CODE_UNSPECIFIED, which no answer has.
+// operation applies op to s if the model accepts it, and returns what its code must be. An answer
+// whose numbers do not fit returns RESULT_CODE_UNSPECIFIED, which no answer has.
 func (c *cell) operation(s *cellState, op *ballastv1.Operation, r *ballastv1.Result) ballastv1.ResultCode {
 	if id := holdNamed(op); id != "" {
 		h, ok := c.wanted[id]
@@ -205,7 +210,8 @@ func (c *cell) index(account string) int {
 	return -1
 }
 
-// move is what an operation does to accounts that callers can name; an empty side is a system account.
+// move is what an operation does to accounts that callers can name; an empty side is a system
+// account.
 type move struct {
 	debit, credit string
 	amount        int64

@@ -7,7 +7,8 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// Truth is what the store says when all is over: every fault healed, every call and late copy ended.
+// Truth is what the store says when all is over: every fault healed, every call and late copy
+// ended.
 type Truth struct {
 	// Time on the recorder's clock after which all of it was read.
 	Time int64
@@ -19,7 +20,8 @@ type Truth struct {
 	Operations map[string]*ballastv1.GetOperationResponse
 }
 
-// NeedsOperation lists the ids whose fate the calls alone do not tell: those that were not simply acknowledged.
+// NeedsOperation lists the ids whose fate the calls alone do not tell: those that were not simply
+// acknowledged.
 func NeedsOperation(calls []*Call) []string {
 	attempts, _ := merge(calls)
 	byID := map[string]int{}
@@ -40,8 +42,8 @@ func NeedsOperation(calls []*Call) []string {
 	return ids
 }
 
-// settle compares the attempts with what the store says became of them, and gives the ones without an answer the one
-// that they turned out to have.
+// settle compares the attempts with what the store says became of them, and gives the ones without
+// an answer the one that they turned out to have.
 func (t *Truth) settle(attempts map[attemptKey]*attempt) (violations []Violation) {
 	entries, violations := t.entriesByID(attempts)
 	for _, a := range inOrder(attempts) {
@@ -82,7 +84,8 @@ func (t *Truth) settle(attempts map[attemptKey]*attempt) (violations []Violation
 	return violations
 }
 
-// entriesByID checks that each entry belongs to an operation of the history, and each operation to one entry.
+// entriesByID checks that each entry belongs to an operation of the history, and each operation to
+// one entry.
 func (t *Truth) entriesByID(attempts map[attemptKey]*attempt) (map[string]*ballastv1.Entry, []Violation) {
 	asked := map[string]bool{}
 	for _, a := range attempts {
@@ -118,7 +121,8 @@ func (t *Truth) tookEffectIn(a *attempt, id string) bool {
 	return !op.GetKnown() || op.GetResult().GetAttempt() == a.attempt
 }
 
-// forgotten says how the store's memory of a refused attempt differs from the answer that it gave; empty: not at all.
+// forgotten says how the store's memory of a refused attempt differs from the answer that it gave;
+// empty: not at all.
 func (t *Truth) forgotten(a *attempt) string {
 	for i, op := range a.operations {
 		now := t.Operations[op.GetId()]

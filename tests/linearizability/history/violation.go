@@ -9,7 +9,8 @@ type Kind string
 const (
 	// NotLinearizable: no order of the calls explains what was read and answered.
 	NotLinearizable Kind = "not linearizable"
-	// WentBack: a linearizable read showed an older index than a read that had ended before it began.
+	// WentBack: a linearizable read showed an older index than a read that had ended before it
+	// began.
 	WentBack Kind = "a read went back"
 	// TwoAnswers: one attempt got two different answers.
 	TwoAnswers Kind = "two answers to one attempt"
@@ -25,7 +26,8 @@ const (
 	Forgotten Kind = "answer forgotten"
 	// Stranger: an entry that nobody asked for.
 	Stranger Kind = "entry that nobody asked for"
-	// Unbalanced: the books of a ledger do not sum to zero, or an account's entries not to its balance.
+	// Unbalanced: the books of a ledger do not sum to zero, or an account's entries not to its
+	// balance.
 	Unbalanced Kind = "books do not balance"
 	// ClockLeapt: log time followed one member's wrong clock.
 	ClockLeapt Kind = "log time leapt"

@@ -1,5 +1,6 @@
-// Package network is the network between clients and members: it stands before each member as a proxy, and delays
-// requests, holds requests or answers while the way is cut, and delivers requests a second time, late.
+// Package network is the network between clients and members: it stands before each member as a
+// proxy, and delays requests, holds requests or answers while the way is cut, and delivers requests
+// a second time, late.
 package network
 
 import (

@@ -47,8 +47,8 @@ type member struct {
 	answers  *gate
 }
 
-// New listens before each of the members whose client addresses are given. copied is told of every late copy, from
-// several goroutines.
+// New listens before each of the members whose client addresses are given. copied is told of every
+// late copy, from several goroutines.
 func New(plan Plan, targets []string, copied func(Copy)) (*Network, error) {
 	n := &Network{plan: plan, copied: copied}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
@@ -139,7 +139,8 @@ func (n *Network) Close() {
 	n.serving.Wait()
 }
 
-// deliverAgain sends a copy of a request to every member after a while: whoever leads then takes it.
+// deliverAgain sends a copy of a request to every member after a while: whoever leads then takes
+// it.
 func (n *Network) deliverAgain(ops []*ballastv1.Operation, after time.Duration) {
 	n.copies.Go(func() {
 		timer := time.NewTimer(after)

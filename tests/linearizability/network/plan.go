@@ -8,15 +8,16 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// Plan says what happens to requests. It is drawn from the seed and the request's first operation, so that the same
-// operation meets the same fate in every run of a seed, in whatever order requests arrive.
+// Plan says what happens to requests. It is drawn from the seed and the request's first operation,
+// so that the same operation meets the same fate in every run of a seed, in whatever order requests
+// arrive.
 type Plan struct {
 	Seed uint64
 	// Delayed is the part of requests that wait before they are passed on, up to LongestDelay.
 	Delayed      float64
 	LongestDelay time.Duration
-	// Copied is the part of requests of which a copy arrives later, up to LatestCopy after the answer; CopiedRefused the
-	// same for requests with a refusal in the answer.
+	// Copied is the part of requests of which a copy arrives later, up to LatestCopy after the
+	// answer; CopiedRefused the same for requests with a refusal in the answer.
 	Copied, CopiedRefused float64
 	LatestCopy            time.Duration
 }

@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// TestBeyondLogMeansThatItIsCut: a member that comes back once beyondLog has returned finds no log to go on with at any other.
+// TestBeyondLogMeansThatItIsCut: a member that comes back once beyondLog has returned finds no log
+// to go on with at any other.
 func TestBeyondLogMeansThatItIsCut(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short: it runs a cluster of real processes; make test and CI run it")

@@ -8,8 +8,8 @@ import (
 	"github.com/ballastdb/ballast/internal/workload"
 )
 
-// smoked are the cases that a test runs, so that the harness does not rot: without a member that pulls, with one, and with
-// members that join again and again.
+// smoked are the cases that a test runs, so that the harness does not rot: without a member that
+// pulls, with one, and with members that join again and again.
 var smoked = []string{"retention", "one-percent", "resync"}
 
 func TestSmoke(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 	"github.com/ballastdb/ballast/internal/workload"
 )
 
-// filled is a timeline of 6 s: 100 calls of 1 to 100 ms in each second, ten times as slow in the middle two, and one
-// failure there.
+// filled is a timeline of 6 s: 100 calls of 1 to 100 ms in each second, ten times as slow in the
+// middle two, and one failure there.
 func filled() *Timeline {
 	t := newTimeline("a <title>")
 	t.phases = []phase{{name: "before", to: 2 * time.Second}, {name: "back", from: 2 * time.Second, to: 4 * time.Second}, {name: "after", from: 4 * time.Second, to: 6 * time.Second}}
@@ -47,7 +47,8 @@ func TestTimelineSummarisesByPhase(t *testing.T) {
 	}
 }
 
-// TestSilence: the longest time without an answer counts where it ends, also where answers come out of turn; failures are none.
+// TestSilence: the longest time without an answer counts where it ends, also where answers come out
+// of turn; failures are none.
 func TestSilence(t *testing.T) {
 	line := newTimeline("")
 	answer := func(meant, took time.Duration, err error) {

@@ -116,7 +116,8 @@ func TestTargetsTakeTurns(t *testing.T) {
 	}
 }
 
-// TestBusyIsWhoIsNotAtRest: a process that does something keeps the next turn waiting until it stops.
+// TestBusyIsWhoIsNotAtRest: a process that does something keeps the next turn waiting until it
+// stops.
 func TestBusyIsWhoIsNotAtRest(t *testing.T) {
 	work := exec.CommandContext(t.Context(), "sh", "-c", "while :; do :; done")
 	if err := work.Start(); err != nil {
@@ -160,7 +161,8 @@ func TestReadsReachTheTarget(t *testing.T) {
 	}
 }
 
-// A peer that does not do what it promises must not be compared with, whenever that shows; the others' figures stay.
+// A peer that does not do what it promises must not be compared with, whenever that shows; the
+// others' figures stay.
 func TestUnfairPeerDoesNotCount(t *testing.T) {
 	unfair := errors.New("WAIT answers that 0 replicas have the write")
 	calls := 0

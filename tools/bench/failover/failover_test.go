@@ -9,7 +9,8 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// TestHarness runs one kill and one hand-over: it shows that the harness works, and measures nothing.
+// TestHarness runs one kill and one hand-over: it shows that the harness works, and measures
+// nothing.
 func TestHarness(t *testing.T) {
 	report, err := Run(t.Context(), Options{Dir: t.TempDir(), Kills: 1, Transfers: 1, Tell: func(line string) { t.Log(line) }})
 	if err != nil {

@@ -4,7 +4,8 @@ import (
 	"testing"
 )
 
-// TestEveryKindIsMeasured: every case works, so that make bench does; figures of one round mean nothing.
+// TestEveryKindIsMeasured: every case works, so that make bench does; figures of one round mean
+// nothing.
 func TestEveryKindIsMeasured(t *testing.T) {
 	costs, err := Measure(t.Context(), batch, 2)
 	if err != nil {

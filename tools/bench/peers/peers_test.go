@@ -40,8 +40,9 @@ func start(t *testing.T, system compare.System) {
 	}
 }
 
-// Each target does each kind of operation, alone and several in a call, and reads what was prepared; and once two of three
-// are gone, nothing is acknowledged and the set-up is not called fair.
+// Each target does each kind of operation, alone and several in a call, and reads what was
+// prepared; and once two of three are gone, nothing is acknowledged and the set-up is not called
+// fair.
 func TestPeersKeepTheirPromise(t *testing.T) {
 	for name, peer := range map[string]running{"redis": newRedis(), "etcd": newEtcd(), "postgres": newPostgres()} {
 		t.Run(name, func(t *testing.T) {

@@ -12,8 +12,8 @@ func plan(out string, hosts ...string) Options {
 	return Options{Name: "bank", Hosts: hosts, Out: out}
 }
 
-// A host that cannot be one is refused before anything is written: what is written down once is kept, and the plan could not be
-// made again with the right one.
+// A host that cannot be one is refused before anything is written: what is written down once is
+// kept, and the plan could not be made again with the right one.
 func TestHostsAreCheckedBeforeAnythingIsWritten(t *testing.T) {
 	for _, hosts := range [][]string{
 		{},

@@ -42,7 +42,8 @@ func hashes(t *testing.T, dir string) map[string][32]byte {
 	return found
 }
 
-// Each host gets a configuration that ballastd takes, with its own addresses, and a certificate in its own name that is for them.
+// Each host gets a configuration that ballastd takes, with its own addresses, and a certificate in
+// its own name that is for them.
 func TestWrite(t *testing.T) {
 	out := t.TempDir()
 	p, err := Write(three(out))
@@ -94,7 +95,8 @@ func TestWriteAgain(t *testing.T) {
 			t.Errorf("a second run changed %s", path)
 		}
 	}
-	// Every file that may be missing, one at a time; a certificate that is gone is made anew with its key.
+	// Every file that may be missing, one at a time; a certificate that is gone is made anew with
+	// its key.
 	for path := range before {
 		if strings.Contains(path, "authority") || filepath.Base(path) == "plan.json" || filepath.Ext(path) == ".key" {
 			continue

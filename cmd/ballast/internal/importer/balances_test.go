@@ -53,8 +53,8 @@ func (s *fakeStore) has(t *testing.T, want elsewhere) {
 	}
 }
 
-// TestBalancesAreBroughtOnce: equal balances stay, and differences are reported. They are corrected on
-// request, unless money has moved here.
+// TestBalancesAreBroughtOnce: equal balances stay, and differences are reported. They are corrected
+// on request, unless money has moved here.
 func TestBalancesAreBroughtOnce(t *testing.T) {
 	store := newFakeStore()
 	store.accounts["open"] = &ballastv1.Account{Id: "open", Ledger: "czk", Version: 1}
@@ -87,7 +87,8 @@ func TestBalancesAreBroughtOnce(t *testing.T) {
 	store.has(t, elsewhere{"a": "10.00", "b": "2.00", "c": "-1.00", "open": "7.00", "zero": "0.00", "new": "1.00"})
 }
 
-// TestSettingsAreNoUse: an account that was only set up gets its balance, and one whose history is gone keeps its own.
+// TestSettingsAreNoUse: an account that was only set up gets its balance, and one whose history is
+// gone keeps its own.
 func TestSettingsAreNoUse(t *testing.T) {
 	store := newFakeStore()
 	for _, id := range []string{"set", "old"} {
@@ -102,7 +103,8 @@ func TestSettingsAreNoUse(t *testing.T) {
 	store.has(t, elsewhere{"set": "1.00", "old": "0.00"})
 }
 
-// TestBalancesAndFaults: whatever calls fail, and wherever a run ends, each account ends with the balance.
+// TestBalancesAndFaults: whatever calls fail, and wherever a run ends, each account ends with the
+// balance.
 func TestBalancesAndFaults(t *testing.T) {
 	for seed := range int64(5) {
 		store, there := newFakeStore(), elsewhere{}

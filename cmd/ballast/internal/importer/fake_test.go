@@ -42,8 +42,8 @@ type fakeStore struct {
 	// fault decides before and after each call; nil: none.
 	fault func(call int, applied bool) error
 	order []string // ids in the order of their effect
-	// fast is how far the importer's clock is ahead; what answers tell corrects it. logTime stands still until something
-	// is submitted. checksTime: stamps that do not fit it are refused.
+	// fast is how far the importer's clock is ahead; what answers tell corrects it. logTime stands
+	// still until something is submitted. checksTime: stamps that do not fit it are refused.
 	fast       time.Duration
 	logTime    int64
 	checksTime bool

@@ -58,8 +58,8 @@ func randomFile(seed int64, rows, accounts int) string {
 	return out.String()
 }
 
-// Whatever calls fail, before or after they took effect, every row takes effect once and in order within its account,
-// and is counted as this run's.
+// Whatever calls fail, before or after they took effect, every row takes effect once and in order
+// within its account, and is counted as this run's.
 func TestFaultsNeitherDoubleNorReorder(t *testing.T) {
 	const rows = 3000
 	for seed := range int64(5) {
@@ -83,7 +83,8 @@ func TestFaultsNeitherDoubleNorReorder(t *testing.T) {
 	}
 }
 
-// A run that is cut short is gone on with by the next: same stamp, no doubled row, and the report tells the two apart.
+// A run that is cut short is gone on with by the next: same stamp, no doubled row, and the report
+// tells the two apart.
 func TestResume(t *testing.T) {
 	const rows = 2000
 	path := writeFile(t, randomFile(1, rows, 20))
@@ -116,8 +117,9 @@ func TestResume(t *testing.T) {
 	}
 }
 
-// Without the state file no row takes effect again, also where the store has forgotten the ids: not in the run that
-// finds them, and not in the one that goes on with that run's state. Rows that never took effect are applied.
+// Without the state file no row takes effect again, also where the store has forgotten the ids: not
+// in the run that finds them, and not in the one that goes on with that run's state. Rows that
+// never took effect are applied.
 func TestWithoutStateFileRowsConflict(t *testing.T) {
 	const rows, before = 400, 150
 	for _, forgotten := range []bool{false, true} {
@@ -156,7 +158,8 @@ func TestWithoutStateFileRowsConflict(t *testing.T) {
 	}
 }
 
-// Where ids last, a file that grew, and one whose rows another file had, are imported at any time: every row took effect, now or earlier.
+// Where ids last, a file that grew, and one whose rows another file had, are imported at any time:
+// every row took effect, now or earlier.
 func TestRowsOfEarlierFilesAreRecognised(t *testing.T) {
 	const rows, before = 400, 150
 	content := randomFile(1, rows, 5)

@@ -8,7 +8,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// However long nothing could be sent, over any span no more rows pass than its length and the burst allow.
+// However long nothing could be sent, over any span no more rows pass than its length and the burst
+// allow.
 func TestPaceMakesUpForABurstAtMost(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rate := rapid.Float64Range(0.5, 5000).Draw(t, "rate")

@@ -153,7 +153,8 @@ func TestRowsArePeoples(t *testing.T) {
 	}
 }
 
-// An export tells what has happened: before its debits are refused, the user says how low accounts may go.
+// An export tells what has happened: before its debits are refused, the user says how low accounts
+// may go.
 func TestAsksHowLowNewAccountsMayGo(t *testing.T) {
 	store := newFakeStore()
 	options := optionsFor(writeFile(t, "id,account,amount\n1,a,5.00\n2,b,-6.19\n3,c,-20.00\n"))
@@ -325,7 +326,8 @@ func TestSpoolGivesRowsBack(t *testing.T) {
 	}
 }
 
-// FuzzImport reads arbitrary files: nothing panics, and what is sent lies within the store's bounds.
+// FuzzImport reads arbitrary files: nothing panics, and what is sent lies within the store's
+// bounds.
 func FuzzImport(f *testing.F) {
 	f.Add(header + "1,a,1993-01-01,credit,10.00,10.00\n2,b,,debit,3,\n")
 	f.Add("\xEF\xBB\xBF" + header + "\"1\n2\",a,,credit,\"1\",\n\"")

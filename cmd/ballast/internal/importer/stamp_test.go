@@ -7,8 +7,9 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// Whatever this machine's clock and however long the store was idle, the stamp is neither ahead of the cluster's time
-// nor much behind it, so that no row is refused for it; and the store is asked only where there is doubt.
+// Whatever this machine's clock and however long the store was idle, the stamp is neither ahead of
+// the cluster's time nor much behind it, so that no row is refused for it; and the store is asked
+// only where there is doubt.
 func TestStampIsTheClustersTime(t *testing.T) {
 	for name, c := range map[string]struct {
 		fast, idle time.Duration

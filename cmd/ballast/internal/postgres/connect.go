@@ -51,7 +51,8 @@ func Connect(ctx context.Context, connect string) (*pgx.Conn, error) {
 	return conn, nil
 }
 
-// connectError says each reason once and in one line. The driver repeats them for each address, with and without TLS.
+// connectError says each reason once and in one line. The driver repeats them for each address,
+// with and without TLS.
 type connectError struct{ err error }
 
 func (e *connectError) Unwrap() error { return e.err }

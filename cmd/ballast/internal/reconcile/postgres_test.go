@@ -9,7 +9,8 @@ import (
 	"github.com/ballastdb/ballast/internal/pgtest"
 )
 
-// TestPostgres: numbers of every type come with all of their digits, both queries see one moment, and what is wrong is said.
+// TestPostgres: numbers of every type come with all of their digits, both queries see one moment,
+// and what is wrong is said.
 func TestPostgres(t *testing.T) {
 	connect := pgtest.Start(t).Database(t, "billing")
 	pgtest.Do(t, connect,

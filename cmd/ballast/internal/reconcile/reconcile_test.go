@@ -150,8 +150,8 @@ func bookOf(balances map[string]int64) *listed {
 	return l
 }
 
-// TestFindsJustWhatDiffers compares, as of a random entry, with a book that has what the ledger had then, but for what was changed
-// on purpose.
+// TestFindsJustWhatDiffers compares, as of a random entry, with a book that has what the ledger had
+// then, but for what was changed on purpose.
 func TestFindsJustWhatDiffers(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		h := newHistory()
@@ -284,7 +284,8 @@ func TestOptions(t *testing.T) {
 	}
 }
 
-// TestExplainsAsFarAsHistoryGoes: a difference whose cause has expired is told all the same, with the entries that there are.
+// TestExplainsAsFarAsHistoryGoes: a difference whose cause has expired is told all the same, with
+// the entries that there are.
 func TestExplainsAsFarAsHistoryGoes(t *testing.T) {
 	h := small()
 	h.expired = uint64(len(h.entries)) - 1
@@ -294,7 +295,8 @@ func TestExplainsAsFarAsHistoryGoes(t *testing.T) {
 	}
 }
 
-// TestTheirsCannotBeRead: what is wrong with the other book is said with its place, and is no difference.
+// TestTheirsCannotBeRead: what is wrong with the other book is said with its place, and is no
+// difference.
 func TestTheirsCannotBeRead(t *testing.T) {
 	row := func(account, balance string) []Row {
 		return []Row{{Account: account, Balance: balance, Place: "line 7"}}

@@ -101,7 +101,8 @@ func each(from, until int, format string) string {
 	return b.String()
 }
 
-// TestEachOnce: a table that shrinks while it is read has SCAN give keys again; each comes once, and all that were there do.
+// TestEachOnce: a table that shrinks while it is read has SCAN give keys again; each comes once,
+// and all that were there do.
 func TestEachOnce(t *testing.T) {
 	redis := redistest.Start(t)
 	redis.Do(t, "MSET"+each(0, 20_000, " balance:%d 1.5"), "MSET"+each(0, 40_000, " passing:%d 1"))
@@ -209,7 +210,8 @@ func TestSecretsStaySecret(t *testing.T) {
 	}
 }
 
-// TestRestartEndsReading: SCAN does not go on where it was, so keys would be missing without a word.
+// TestRestartEndsReading: SCAN does not go on where it was, so keys would be missing without a
+// word.
 func TestRestartEndsReading(t *testing.T) {
 	redis := redistest.Start(t)
 	redis.Do(t, "MSET"+each(0, 5000, " %d 1.5"), "SAVE")

@@ -25,7 +25,8 @@ type book struct {
 	holds    []*held
 	topUps   []*toppedUp
 	next     int
-	// breaks is how many more parts are told before the feed's iteration ends by an error; below 0: for ever.
+	// breaks is how many more parts are told before the feed's iteration ends by an error; below 0:
+	// for ever.
 	breaks int
 	// behind: the next part is of a member that has applied nothing yet of what came last.
 	behind bool

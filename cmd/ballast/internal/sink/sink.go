@@ -49,8 +49,8 @@ type Config struct {
 	Logger hclog.Logger
 	// Progress, if set, gets the position after each transaction, and the newest entry.
 	Progress func(at, newest uint64)
-	// Failed, if set, gets each error that the sink waits out. While it waits, Newest, if set, gets the
-	// newest entry.
+	// Failed, if set, gets each error that the sink waits out. While it waits, Newest, if set, gets
+	// the newest entry.
 	Failed func(error)
 	Newest func(uint64)
 }

@@ -111,8 +111,8 @@ func configOf(connect, schema string) Config {
 	return Config{Connect: connect, Schema: schema, ClusterID: cluster, Batch: 30, Timeout: time.Minute, Once: true, Since: 1}
 }
 
-// TestExactlyOnce: however often a sink is stopped and its session with the database killed, at random points, the tables have each
-// entry once.
+// TestExactlyOnce: however often a sink is stopped and its session with the database killed, at
+// random points, the tables have each entry once.
 func TestExactlyOnce(t *testing.T) {
 	server := pgtest.Start(t)
 	for seed := range uint64(2) {
@@ -135,7 +135,8 @@ func TestExactlyOnce(t *testing.T) {
 	}
 }
 
-// disturb runs a sink and, after a random number of parts of the feed, stops it or kills all sessions with its database.
+// disturb runs a sink and, after a random number of parts of the feed, stops it or kills all
+// sessions with its database.
 func disturb(t *testing.T, b *book, c Config, admin string, rng *rand.Rand) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())

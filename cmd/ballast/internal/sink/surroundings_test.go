@@ -17,7 +17,8 @@ import (
 	"github.com/ballastdb/ballast/internal/pgtest"
 )
 
-// Databases have settings of their own. The accounts of a book have letters that few encodings agree on.
+// Databases have settings of their own. The accounts of a book have letters that few encodings
+// agree on.
 func TestSettingsOfTheDatabase(t *testing.T) {
 	server := pgtest.Start(t)
 	connect := server.Database(t, "books")

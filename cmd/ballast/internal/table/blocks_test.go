@@ -10,7 +10,8 @@ import (
 	"testing/iotest"
 )
 
-// What was read once is read again; anything else is not given out past the block in which it differs.
+// What was read once is read again; anything else is not given out past the block in which it
+// differs.
 func TestSameReader(t *testing.T) {
 	random := rand.New(rand.NewSource(1))
 	for _, size := range []int{0, 1, blockLen - 1, blockLen, blockLen + 1, 3*blockLen + 17} {

@@ -121,7 +121,8 @@ type bytesSeen struct {
 	undefined bool   // has bytes that are undefined in Windows-1252
 	// characters are those of several bytes in UTF-8, strays are bytes that belong to none.
 	characters, strays int
-	// run counts adjacent bytes such as letters with accents have. Four in a row are no Western word.
+	// run counts adjacent bytes such as letters with accents have. Four in a row are no Western
+	// word.
 	run, longest int
 }
 

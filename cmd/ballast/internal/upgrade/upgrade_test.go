@@ -108,7 +108,8 @@ func run(t *testing.T, c *fakeCluster, change func(*Options)) (result Result, sa
 	return result, said, err
 }
 
-// The whole way: non-voters and followers first, the leader last and after a hand-over, then the cluster version.
+// The whole way: non-voters and followers first, the leader last and after a hand-over, then the
+// cluster version.
 func TestUpgrade(t *testing.T) {
 	c := newFake()
 	result, said, err := run(t, c, nil)

@@ -6,7 +6,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestBuffersHoldWhatWasAskedFor gives buffers back in any order, as gRPC does: cut, but from the start.
+// TestBuffersHoldWhatWasAskedFor gives buffers back in any order, as gRPC does: cut, but from the
+// start.
 func TestBuffersHoldWhatWasAskedFor(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var pool Pool

@@ -11,7 +11,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// What is kept is the end of what was written, beginning with a whole line, and as much of it as there is room for.
+// What is kept is the end of what was written, beginning with a whole line, and as much of it as
+// there is room for.
 func TestNewestLinesAreKept(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		size := rapid.IntRange(1, 200).Draw(t, "size")
@@ -53,7 +54,8 @@ func TestManyWriters(t *testing.T) {
 	}
 }
 
-// As the sink of a logger it has what the logger says from its own level on, with names and fields, whatever the logger's level.
+// As the sink of a logger it has what the logger says from its own level on, with names and fields,
+// whatever the logger's level.
 func TestAsASink(t *testing.T) {
 	ring := New(1 << 10)
 	logger := hclog.NewInterceptLogger(&hclog.LoggerOptions{Name: "main", Level: hclog.Error, Output: &bytes.Buffer{}})
