@@ -11,7 +11,7 @@ type alarm struct {
 }
 
 // alarmPause is the shortest time between two rings. A call may end this much late. In return,
-// thousands of calls that end one after the other do not each cause a look through all of them.
+// thousands of calls that end one after the other do not each cause a scan of all of them.
 const alarmPause = time.Millisecond
 
 // by makes the alarm ring at t or earlier.

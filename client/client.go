@@ -22,7 +22,7 @@ type Client struct {
 }
 
 // New makes a client for a cluster. endpoints are client addresses of its members, as host:port.
-// One is enough; all are better. One string may hold several, separated by commas, as in
+// One is enough; all are better. One string may list several, separated by commas, as in
 // BALLAST_ENDPOINTS. New does not connect: if the cluster is down, the first call reports it.
 func New(endpoints []string, options ...Option) (*Client, error) {
 	cfg, err := newConfig(options)
@@ -59,7 +59,7 @@ func (c *Client) deadline(ctx context.Context) time.Time {
 }
 
 // over reports whether there is no time for another try. Ask this before react: a call that had
-// little time says nothing about the member, so it must not change who is presumed to lead.
+// little time says nothing about the member, so it must not change the presumed leader.
 func (c *Client) over(ctx context.Context, deadline time.Time) bool {
 	return c.closing.Err() != nil || ctx.Err() != nil || !time.Now().Before(deadline)
 }

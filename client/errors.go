@@ -40,7 +40,7 @@ var (
 // UnknownOutcomeError says that operations were or may have been sent, but no final answer came in
 // time.
 type UnknownOutcomeError struct {
-	// IDs of all operations of the call, in order. Retry all of them, unchanged.
+	// IDs lists the ids of all operations of the call, in order. Retry all of them, unchanged.
 	IDs []string
 	// Cause is how the last try failed.
 	Cause error
@@ -74,7 +74,7 @@ type StatusError struct {
 	Code codes.Code
 	// Message says what happened and what to do.
 	Message string
-	// Reason tells more than the code, if the member gave one.
+	// Reason is more specific than the code. It is set only if the member gave one.
 	Reason ballastv1.Reason
 	// OldestSequence and OldestTime are the oldest available entry and its log time, if the
 	// requested one has expired.

@@ -23,7 +23,8 @@ type failure struct {
 	shared bool
 	// ofStream: the whole stream ended, with all requests on it.
 	ofStream bool
-	// silent: the member's answers are overdue for so long that its connection should be closed.
+	// silent: the member's answers have been overdue for so long that its connection should be
+	// closed.
 	silent bool
 	// leader is the client address that the member named as the leader's, or empty.
 	leader string
@@ -117,7 +118,7 @@ func (f *failure) final() bool {
 	return false
 }
 
-// moreTelling chooses the failure to report. A member's own report tells more than a later
+// moreTelling chooses the failure to report. A member's own report says more than a later
 // connection error.
 func moreTelling(sofar, next *failure) *failure {
 	if sofar == nil || next.said || next.final() || !sofar.said {

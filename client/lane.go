@@ -117,7 +117,7 @@ func (l *lane) leave(c *call, cause error) *failure {
 
 // giveUp ends a call that the member has not answered in time. If it was not sent yet, it never
 // will be. If it was sent, it may still reach the member. When all calls of a request are given up,
-// the request no longer holds others back. The caller holds the lane's mutex.
+// the request no longer delays others. The caller holds the lane's mutex.
 func (l *lane) giveUp(c *call, now time.Time, cause error) *failure {
 	f := notSent(l.endpoint, codes.DeadlineExceeded, "no answer in time", cause)
 	f.maybe, f.silent = c.state == callSent, l.silent(now)
@@ -321,7 +321,7 @@ func (l *lane) land(r *request) {
 	l.unload(r)
 }
 
-// unload stops counting a request in the lane's load, so that it no longer holds others back.
+// unload stops counting a request in the lane's load, so that it no longer delays others.
 func (l *lane) unload(r *request) {
 	if r.unloaded {
 		return

@@ -23,7 +23,7 @@ func WithIssuedAt(t time.Time) OpOption {
 // WithAttempt numbers a deliberate new try of a refused operation, from 1 (the default).
 func WithAttempt(n uint32) OpOption { return func(op *ballastv1.Operation) { op.Attempt = n } }
 
-// WithEventTime says when the business event happened, in the caller's own meaning.
+// WithEventTime sets the time of the business event. The caller decides what it means.
 func WithEventTime(t time.Time) OpOption {
 	return func(op *ballastv1.Operation) { op.EventTime = t.UnixNano() }
 }
@@ -130,7 +130,7 @@ func WithIfVersion(version uint64) OpOption {
 type Cap struct {
 	// Window is 1 second to 400 days.
 	Window time.Duration
-	// Limit in minor units, at least 0.
+	// Limit is in minor units, at least 0.
 	Limit int64
 }
 
@@ -205,7 +205,7 @@ func NewHold(account string, amount int64, terms HoldTerms, options ...OpOption)
 
 // Capture says how much of a hold to capture. The zero value captures all of it.
 type Capture struct {
-	// Amount in minor units. 0 captures all that remains. To charge nothing, void the hold.
+	// Amount is in minor units. 0 captures all that remains. To charge nothing, void the hold.
 	Amount int64
 	// To is the account to credit. If it is empty, the money leaves the ledger, as with a debit.
 	To string

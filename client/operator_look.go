@@ -36,7 +36,7 @@ const maxDebugPart = 64 << 20
 
 // DebugPart is one file of a member's debug data.
 type DebugPart struct {
-	// Name of the file.
+	// Name is the file's name.
 	Name string
 	Data []byte
 	// Problem says why Data is missing or incomplete, or is empty.

@@ -91,9 +91,9 @@ func (c *Client) Accounts(ctx context.Context, ids []string, options ...ReadOpti
 
 // Filter selects accounts. The zero Filter selects all except system accounts.
 type Filter struct {
-	// Prefix of the ids.
+	// Prefix selects accounts whose ids start with it.
 	Prefix string
-	// Ledger that they belong to.
+	// Ledger selects the accounts of one ledger.
 	Ledger string
 	// System includes system accounts.
 	System bool
@@ -130,7 +130,7 @@ func (c *Client) ListAccounts(ctx context.Context, filter Filter, options ...Rea
 type Stretch struct {
 	// After and Before select the sequence numbers between them, both excluded. 0: no bound.
 	After, Before uint64
-	// From and Until select log times from From on and before Until. Zero: no bound.
+	// From and Until select log times at or after From, and before Until. Zero means no bound.
 	From, Until time.Time
 	// Forward lists the oldest first.
 	Forward bool

@@ -139,14 +139,14 @@ var refusals = map[ballastv1.ResultCode]error{
 // RefusedError is a refusal. errors.Is matches ErrRefused and the reason's error, such as
 // ErrInsufficientFunds.
 type RefusedError struct {
-	// ID and Attempt of the operation.
+	// ID and Attempt identify the operation.
 	ID      string
 	Attempt uint32
 	// Code says why.
 	Code ballastv1.ResultCode
-	// Account that was refused; empty if the reason is not an account.
+	// Account is the account that caused the refusal, or empty if no account did.
 	Account string
-	// Asked and Available in minor units, if the refusal compares amounts.
+	// Asked and Available are in minor units. They are set if the refusal compares amounts.
 	Asked, Available int64
 	// Result is the whole answer.
 	Result *ballastv1.Result

@@ -48,8 +48,8 @@ func (c *Client) submitOnce(ctx context.Context, ops []*ballastv1.Operation) ([]
 	return nil, track.asError(ops, c.explain(ctx, track.last.asError()))
 }
 
-// submit tries until there are results, or until another try has no time or no use. If there are
-// results, track has no failure.
+// submit tries until there are results, or until time runs out or another try would not help. If
+// there are results, track has no failure.
 func (c *Client) submit(ctx context.Context, operations []byte, count int) (results []*ballastv1.Result, track outcome) {
 	deadline := c.deadline(ctx)
 	if f := c.reserve(ctx, int64(len(operations)), deadline); f != nil {

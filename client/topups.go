@@ -14,7 +14,7 @@ import (
 // TopUpPolicy says when and how an account is topped up. SetTopUpPolicy in the API describes each
 // field in detail.
 type TopUpPolicy struct {
-	// Threshold in minor units, at least 1. A top-up is made when less than this is available.
+	// Threshold is in minor units, at least 1. A top-up is made when less than this is available.
 	Threshold int64
 	// Set either Amount or Target, in minor units. Amount is charged each time. With Target, the
 	// charge brings the available balance up to it.
@@ -32,8 +32,8 @@ type TopUpPolicy struct {
 	// KeyLifetime is how long the payment processor recognises an idempotency key. Set it some
 	// minutes lower than the processor promises.
 	KeyLifetime time.Duration
-	// RoundTo is the unit in minor units of which every charge is a multiple. 0: the currency's
-	// usual unit, such as a cent. Other values need cluster version 2.
+	// RoundTo makes every charge a multiple of this many minor units. 0: the currency's usual unit,
+	// such as a cent. Other values need cluster version 2.
 	RoundTo int64
 	// Payment is the processor's reference to the customer's card. Never use a card number.
 	Payment string

@@ -9,9 +9,9 @@ import (
 // gone.
 const settleTimeout = time.Minute
 
-// ChargeUsage charges an account for work whose cost is known only afterwards. It sets aside most
-// minor units, runs the work, and debits the cost that the work returns, from 0 to most. The rest
-// is available again.
+// ChargeUsage charges an account for work whose cost is known only afterwards. It sets aside the
+// maximum cost (most, in minor units), runs the work, and debits the cost that the work returns,
+// from 0 to most. The rest is available again.
 //
 // If less than most is available, the work does not run, and the error is ErrInsufficientFunds. If
 // the work returns an error, nothing is charged, and ChargeUsage returns that error. Finished work

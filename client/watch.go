@@ -15,7 +15,7 @@ import (
 // one transaction: then each entry takes effect exactly once on your side. The zero Position is the
 // beginning.
 type Position struct {
-	// Sequence number of the last entry that was sent or filtered out.
+	// Sequence is the number of the last entry that was sent or filtered out.
 	Sequence uint64
 	// Link is a check value of the history up to Sequence. 0: do not compare.
 	Link uint64
@@ -74,8 +74,8 @@ type watching struct {
 //
 // It ends with an error if it cannot continue: a field is invalid, this caller is not allowed to
 // watch, the position is from another cluster (a *StatusError with the member's Reason), or ctx has
-// ended. A slow caller holds up nobody else: while it works on a part, only the connection's
-// buffers fill.
+// ended. A slow caller does not delay other callers: while it works on a part, only the
+// connection's buffers fill.
 func (c *Client) Watch(ctx context.Context, options ...WatchOption) iter.Seq2[*ballastv1.WatchResponse, error] {
 	return func(yield func(*ballastv1.WatchResponse, error) bool) {
 		w := &watching{client: c, request: &ballastv1.WatchRequest{}, heartbeat: defaultHeartbeat, interrupted: func(error) {}}

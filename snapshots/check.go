@@ -16,7 +16,7 @@ import (
 type Report struct {
 	// Manifest is the path of the newest manifest, or empty if there is none.
 	Manifest string
-	// Description of the newest snapshot, if its manifest can be read.
+	// Description describes the newest snapshot, if its manifest can be read.
 	Description
 	// Meta is the owner's meta.
 	Meta []byte

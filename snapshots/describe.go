@@ -2,9 +2,9 @@ package snapshots
 
 // Description describes a snapshot in numbers.
 type Description struct {
-	// Index and Term of the newest log entry in the snapshot.
+	// Index and Term identify the newest log entry in the snapshot.
 	Index, Term uint64
-	// Digest of the state in hexadecimal.
+	// Digest is the state's digest in hexadecimal.
 	Digest string
 	// Pages is the number of pages of the state, and Bytes their size on disk.
 	Pages int
@@ -13,7 +13,7 @@ type Description struct {
 	// size.
 	Packs     []PackDescription
 	PackBytes uint64
-	// Tables of the state, in order.
+	// Tables lists the state's tables in order.
 	Tables []TableDescription
 }
 

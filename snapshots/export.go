@@ -69,7 +69,7 @@ func (e *Export) Pages(ctx context.Context, send func(items []byte) error) error
 // Close releases the snapshot.
 func (e *Export) Close() { e.from.release() }
 
-// Import receives the contents of an Export and checks each page. For one goroutine.
+// Import receives the contents of an Export and checks each page. Use it from one goroutine.
 type Import struct {
 	*Manifest
 	meta raftMeta

@@ -25,9 +25,9 @@ const (
 
 // Manifest describes a snapshot: where each page is stored, and which state they form.
 type Manifest struct {
-	// Index and Term of the last log entry that the state contains.
+	// Index and Term identify the last log entry that the state contains.
 	Index, Term uint64
-	// Digest of all pages of the state.
+	// Digest covers all pages of the state.
 	Digest page.Digest
 	// Meta is what the state's owner needs in addition to the pages, at most 1 MiB.
 	Meta []byte

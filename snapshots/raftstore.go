@@ -32,7 +32,7 @@ type RaftConfig struct {
 	// ServeIdle is how long a snapshot that others pull pages from stays open after the last call,
 	// even if a newer one has replaced it. Its packs stay on disk for that time. Default 30 s.
 	ServeIdle time.Duration
-	// PullPause is the first pause before asking members again that failed. It doubles each time.
+	// PullPause is the first pause before retrying members that failed. It doubles each time.
 	// Default 200 ms.
 	PullPause time.Duration
 	// Damaged is called for damage on disk that was found while reading for other members. It must
@@ -41,7 +41,7 @@ type RaftConfig struct {
 	// Pace may briefly delay the writing of this many more bytes of the member's own snapshot. nil:
 	// no delay.
 	Pace func(bytes int)
-	// Logger, nil: none.
+	// Logger is optional.
 	Logger hclog.Logger
 	// Fatal must end the process, because it is unknown which manifest a power failure would leave.
 	// The next start finds out.

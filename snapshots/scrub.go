@@ -14,7 +14,7 @@ const scrubPages = 16
 
 // Scrub checks the newest snapshot on disk: the manifest's file, then every page. If a newer
 // snapshot is taken meanwhile, it continues there at the same place. It holds no reference to a
-// snapshot between calls. For one goroutine.
+// snapshot between calls. Use it from one goroutine.
 type Scrub struct {
 	store *Store
 	began bool     // the manifest was checked

@@ -17,8 +17,8 @@ import (
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
-// ErrReopen: an earlier error has left open which manifest a power failure would leave. Reopen the
-// directory.
+// ErrReopen: after an earlier error, it is unknown which manifest a power failure would leave.
+// Reopen the directory.
 var ErrReopen = errors.New("snapshots: an earlier commit failed half-way; open the directory again to learn what is there")
 
 // ErrBusy: another snapshot is being written.

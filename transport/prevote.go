@@ -10,7 +10,7 @@ import (
 	"github.com/ballastdb/ballast/internal/guard"
 )
 
-// silent returns the leader that raft still follows although nobody hears from it, or "". Raft
+// silent returns the leader that raft still follows although it has gone silent, or "". Raft
 // refuses votes as long as it follows a leader. That can last up to three election timeouts after
 // the last contact, because it checks only when a timer fires. A member that noticed earlier would
 // ask in vain and wait for one to two more timeouts. So a request for a vote is changed into a form

@@ -28,7 +28,7 @@ const (
 type TransferStatus struct {
 	To      raft.ServerID
 	Address raft.ServerAddress
-	// Index and Term of the snapshot.
+	// Index and Term identify the snapshot.
 	Index, Term uint64
 	State       TransferState
 	// Since is when the call began. Begun is when its turn came, or zero.

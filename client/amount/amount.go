@@ -45,8 +45,8 @@ func Format(units int64, scale uint32) string {
 }
 
 // Parse reads decimal text, such as "12", "-0.5" or "+3.40", as minor units. Extra zeros are
-// accepted ("1.50" at scale 1); any other extra digit is ErrTooManyDecimals. Exponents, thousands
-// separators and spaces are errors.
+// accepted ("1.50" at scale 1); any other extra digit causes ErrTooManyDecimals. Exponents,
+// thousands separators and spaces are errors.
 func Parse(text string, scale uint32) (int64, error) {
 	if scale > MaxScale {
 		return 0, fmt.Errorf("%w: %d, expected 0 to %d", ErrScale, scale, MaxScale)

@@ -1,22 +1,23 @@
-// Package topup charges customers for top-ups: exactly once each, whatever fails.
+// Package topup charges customers exactly once for each top-up, whatever fails.
 //
 //	       LeaseTopUps            Charge(id)              SettleTopUp
 //	store ─────────────▶ worker ─────────────▶ processor
-//	  ▲                    │ ◀── succeeded, declined, no idea
+//	  ▲                    │ ◀── succeeded, declined, unknown
 //	  └────────────────────┘
 //
-// A policy on an account (client.SetTopUpPolicy) makes a top-up in the same step in which too
-// little is left; it is agreed on by a majority before anybody can see it. A Worker leases top-ups
-// that are due, asks a Processor to charge with the top-up's id as the idempotency key, and
-// settles. What the worker relies on, and what follows:
+// When an account's available balance falls too low, its policy (client.SetTopUpPolicy) creates a
+// top-up in the same step. The top-up becomes visible only after a majority has committed it. A
+// Worker leases the top-ups that are due, asks a Processor to charge with the top-up's id as the
+// idempotency key, and settles them. These rules make that safe:
 //
-//   - The store gives one worker at a time a lease, only with a majority: without one nobody is charged.
-//   - The processor charges once for one key, as long as it knows the key. The lease says whether that time may be over:
-//     then the worker looks up what became of the charge, and never charges.
-//   - Where the answer is lost, at the processor or at the store, nobody knows what happened. Nothing is settled then: the
-//     same top-up is leased again later, under the same id, by this worker or another.
-//   - A worker keeps nothing. It can be killed at any point, and any number of them run side by side.
+//   - The store leases a top-up to one worker at a time. A lease needs a majority, so without a
+//     majority no customer is charged.
+//   - The processor charges once for each key, as long as it remembers the key. If the lease says
+//     that the key may have expired, the worker only looks up the outcome and never charges.
+//   - If an answer from the processor or the store is lost, the outcome is unknown and the top-up
+//     stays open. This worker or another one leases it again later, under the same id.
+//   - A worker keeps no state. You can kill it at any point, and run any number side by side.
 //
-// The worker charges only while its lease lasts, by its own clock, counted from before it asked for
-// it.
+// A worker charges only while its lease lasts. It measures that time on its own clock, starting
+// before it requests the lease.
 package topup

@@ -5,63 +5,66 @@ import (
 	"errors"
 )
 
-// Processor is who charges cards: a payment service provider behind its own client. Both calls end
-// when ctx does, and may be made by several goroutines.
+// Processor charges cards. It wraps the client of a payment service provider. Both methods must
+// return when ctx ends, and must be safe for concurrent use.
 type Processor interface {
-	// Charge charges c.Amount with c.ID as the idempotency key: however often it is asked with the
-	// same ID, within the lifetime of its keys, it charges once and gives the same answer. Declined
-	// only if nothing was charged, and nothing can be any more under this ID, by a request that is
-	// still under way either. An error is as good as Unknown; see ErrStored.
+	// Charge charges c.Amount with c.ID as the idempotency key. Within the key's lifetime, repeated
+	// calls with the same ID charge once and return the same answer.
+	//
+	// Return Declined only if nothing was charged and nothing can be charged under this ID later,
+	// not even by a request that is still in flight. An error counts as Unknown; see ErrStored.
 	Charge(ctx context.Context, c Charge) (Outcome, error)
-	// Lookup returns what became of the charge for c.ID, and charges nothing. Unknown while the
-	// charge is being processed. Declined with a Reference if it failed, and without one if the
-	// processor has no charge for c.ID. It must find a charge as soon as that is made: a customer
-	// who has paid is not credited if a search index lags behind.
+	// Lookup returns the outcome of the charge for c.ID, and never charges. It returns Unknown
+	// while the charge is being processed. If the charge failed, it returns Declined with a
+	// Reference. If the processor has no charge for c.ID, it returns Declined without one.
+	//
+	// Lookup must find a charge as soon as it is made. If it uses a search index that lags, a
+	// customer who has paid is not credited.
 	Lookup(ctx context.Context, c Charge) (Outcome, error)
 }
 
-// ErrStored is what Charge returns, wrapped or not, if the processor repeats an error that it keeps
-// for this ID: every further try would end the same way. Stripe marks such answers with the header
-// Idempotent-Replayed.
+// ErrStored means that the processor replayed an error that it has stored for this ID, so every
+// retry would fail the same way. Charge returns it in that case, and may wrap it. Stripe marks such
+// answers with the header Idempotent-Replayed.
 var ErrStored = errors.New("the processor repeats a stored error")
 
-// Charge is what to charge.
+// Charge describes a charge to make.
 type Charge struct {
-	// ID is the top-up's, a UUID: the idempotency key.
+	// ID is the top-up's id, a UUID. Use it as the idempotency key.
 	ID string
-	// Account, and the Ledger that it belongs to.
+	// Account is the account to top up, and Ledger is its ledger.
 	Account, Ledger string
-	// Amount in minor units of Scale decimal places.
+	// Amount is in minor units, with Scale decimal places.
 	Amount int64
 	Scale  uint32
-	// Payment is what the processor knows the customer's card by.
+	// Payment is the processor's reference to the customer's card.
 	Payment string
-	// Currency is the asset that the ledger counts, such as USD; empty if the Store has no Ledgers
-	// method.
+	// Currency is the asset that the ledger counts, such as USD. It is empty if the Store has no
+	// Ledgers method.
 	Currency string
 }
 
-// Repeated reports whether somebody may have asked for this charge before. Call it within Charge,
-// with its context. It is no field of the Charge, so that all requests for one charge are equal,
-// and a processor can compare them.
+// Repeated reports whether this charge may have been requested before. Call it from
+// Processor.Charge, with that call's context. It is not a field of Charge, so that all requests for
+// one charge are equal and a processor can compare them.
 func Repeated(ctx context.Context) bool { return ctx.Value(repeatedKey{}) != nil }
 
 type repeatedKey struct{}
 
-// Status is what became of a charge.
+// Status is the result of a charge.
 type Status uint8
 
-// What became of a charge.
+// Values of Status.
 const (
-	Unknown   Status = iota // nobody knows, yet
-	Succeeded               // it was charged
+	Unknown   Status = iota // the result is not known yet
+	Succeeded               // the customer was charged
 	Declined                // nothing was charged
 )
 
 // Outcome is a processor's answer.
 type Outcome struct {
 	Status Status
-	// Reference is the processor's own id of the charge. It is kept in the entry where it is up to
-	// 64 bytes of UTF-8 without control characters, and else left out.
+	// Reference is the processor's own id for the charge. It is stored in the entry if it is at
+	// most 64 bytes of UTF-8 without control characters. Otherwise it is left out.
 	Reference string
 }

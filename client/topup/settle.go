@@ -9,14 +9,17 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// ErrSettledOtherwise says that a top-up ended another way than the processor tells now: a person
-// must compare both.
+// ErrSettledOtherwise means that a top-up has already ended, and the processor reports a different
+// outcome. A person must compare the two records.
 var ErrSettledOtherwise = errors.New("the top-up was settled otherwise")
 
-// Settle takes in what a processor's webhook says of a charge. id is the top-up's, which the
-// processor got as the idempotency key; put it into the charge's metadata, too, if its webhooks do
-// not name the key. It is safe in any order with a Worker: before it, after it, twice or never.
-// Repeat the call, or have the processor repeat the webhook, until it returns nil.
+// Settle records the outcome of a charge from a processor's webhook. id is the top-up's id, which
+// the processor received as the idempotency key. If the webhooks do not include that key, put the
+// id into the charge's metadata too.
+//
+// Settle is safe to use alongside a Worker: you may call it before or after the worker settles,
+// twice, or not at all. Retry the call, or let the processor resend the webhook, until it returns
+// nil.
 func Settle(ctx context.Context, c *client.Client, id string, outcome Outcome) error {
 	s := client.Settlement{Outcome: ballastv1.TopUpOutcome_TOP_UP_OUTCOME_SUCCEEDED}
 	state := ballastv1.TopUpState_TOP_UP_STATE_SUCCEEDED
@@ -25,7 +28,7 @@ func Settle(ctx context.Context, c *client.Client, id string, outcome Outcome) e
 	case Declined:
 		s.Outcome, state = ballastv1.TopUpOutcome_TOP_UP_OUTCOME_DECLINED, ballastv1.TopUpState_TOP_UP_STATE_DECLINED
 	default:
-		return nil // it is being processed: there will be another webhook
+		return nil // still being processed: another webhook will follow
 	}
 	var options []client.OpOption
 	if mayKeep(outcome.Reference) {
@@ -38,7 +41,7 @@ func Settle(ctx context.Context, c *client.Client, id string, outcome Outcome) e
 	}
 	switch refused.Code {
 	case ballastv1.ResultCode_RESULT_CODE_TOP_UP_LEASED:
-		return nil // declined, and a worker that has it will find that out itself
+		return nil // declined: the worker with the lease will find that out
 	case ballastv1.ResultCode_RESULT_CODE_TOP_UP_ENDED:
 		t, err := c.GetTopUp(ctx, id)
 		if err != nil {

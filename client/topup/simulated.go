@@ -12,42 +12,41 @@ import (
 	"github.com/ballastdb/ballast/internal/wait"
 )
 
-// SimulatedConfig says how a Simulated processor behaves. Percentages are of charges that are asked
-// for under a new key, or again.
+// SimulatedConfig configures a Simulated processor. Percentages apply to new charges or to all
+// requests, including retries, as each field says.
 type SimulatedConfig struct {
-	// Seed of what happens by chance.
+	// Seed determines the random choices.
 	Seed uint64
 	// DeclinePercent of new charges are declined.
 	DeclinePercent int
-	// LostPercent of requests never arrive, LatePercent arrive LateBy after the caller has given
-	// up, and AnswerLostPercent are done without the caller hearing of it: for the caller all of
-	// them are timeouts.
+	// LostPercent of requests never arrive. LatePercent arrive LateBy after the caller has given
+	// up. AnswerLostPercent are processed, but the answer is lost. The caller sees a timeout in all
+	// three cases.
 	LostPercent, LatePercent, AnswerLostPercent int
 	LateBy                                      time.Duration
 	// DuplicatePercent of requests arrive twice.
 	DuplicatePercent int
-	// ErrorPercent of new charges end in an error, which is kept for the key and repeated. Half of
-	// them charged all the same.
+	// ErrorPercent of new charges end in an error, which is stored for the key and replayed. Half
+	// of them charge the customer anyway.
 	ErrorPercent int
-	// Processing is how long it takes until the outcome of a charge is known. Until then, and for
-	// as long as the key is known, a request is answered that it is being processed: only Lookup
-	// tells the outcome.
+	// Processing is how long it takes until the outcome of a charge is known. If it is set, Charge
+	// answers Unknown for as long as the key is remembered, and only Lookup returns the outcome.
 	Processing time.Duration
-	// KeyLifetime is how long a key is known again, from its first use; 0: for ever. Then the same
-	// key charges again.
+	// KeyLifetime is how long a key is remembered after its first use; 0 means forever. After that,
+	// the same key charges again.
 	KeyLifetime time.Duration
-	// Pause is how long a request takes, within its context.
+	// Pause is how long a request takes, unless its context ends first.
 	Pause time.Duration
-	// Now tells the time; nil: time.Now.
+	// Now returns the current time. Default time.Now.
 	Now func() time.Time
 }
 
-// ErrTimeout is what a caller of Simulated hears where it cannot know what happened.
+// ErrTimeout means that Simulated did not answer, so the caller cannot know what happened.
 var ErrTimeout = errors.New("simulated processor: no answer in time")
 
-// Simulated is a payment processor for tests and for trying things out: it charges nobody, and
-// counts what it would have charged. It has idempotency keys with a lifetime, declines, loses
-// requests and answers, gets requests late and twice.
+// Simulated is a payment processor for tests and experiments. It moves no real money, and counts
+// what it would have charged. Its idempotency keys have a lifetime. It can decline charges, lose
+// requests and answers, and receive requests late or twice.
 type Simulated struct {
 	cfg SimulatedConfig
 
@@ -59,12 +58,12 @@ type Simulated struct {
 	asked   int
 }
 
-// used is a key that is known again.
+// used is a key that the processor remembers.
 type used struct {
 	charge  Charge
 	at      time.Time
 	outcome Outcome
-	failed  bool // an error is what is repeated
+	failed  bool // the stored answer is an error
 }
 
 // underWay is a request that arrives later.
@@ -81,7 +80,7 @@ type Made struct {
 
 var _ Processor = (*Simulated)(nil)
 
-// NewSimulated returns a processor that has charged nobody yet.
+// NewSimulated returns a processor with no charges yet.
 func NewSimulated(cfg SimulatedConfig) *Simulated {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
@@ -89,7 +88,7 @@ func NewSimulated(cfg SimulatedConfig) *Simulated {
 	return &Simulated{cfg: cfg, rnd: rand.New(rand.NewPCG(cfg.Seed, 0)), keys: map[string]used{}, history: map[string][]Made{}}
 }
 
-// Charge is Processor's.
+// Charge implements Processor.
 func (p *Simulated) Charge(ctx context.Context, c Charge) (Outcome, error) {
 	if p.cfg.Pause > 0 && wait.For(ctx, p.cfg.Pause) != nil {
 		return Outcome{}, ctx.Err()
@@ -108,7 +107,7 @@ func (p *Simulated) Charge(ctx context.Context, c Charge) (Outcome, error) {
 	}
 	outcome, err := p.process(c, now)
 	if p.rnd.IntN(100) < p.cfg.DuplicatePercent {
-		_, _ = p.process(c, now) // the answer of the first is what counts
+		_, _ = p.process(c, now) // the caller gets the first answer
 	}
 	if p.rnd.IntN(100) < p.cfg.AnswerLostPercent {
 		return Outcome{}, ErrTimeout
@@ -116,7 +115,7 @@ func (p *Simulated) Charge(ctx context.Context, c Charge) (Outcome, error) {
 	return outcome, err
 }
 
-// Lookup is Processor's.
+// Lookup implements Processor.
 func (p *Simulated) Lookup(ctx context.Context, c Charge) (Outcome, error) {
 	if p.cfg.Pause > 0 && wait.For(ctx, p.cfg.Pause) != nil {
 		return Outcome{}, ctx.Err()
@@ -130,24 +129,24 @@ func (p *Simulated) Lookup(ctx context.Context, c Charge) (Outcome, error) {
 	if made := p.history[c.ID]; len(made) > 0 {
 		return Outcome{Status: Succeeded, Reference: made[0].Reference}, nil
 	}
-	if k := p.keys[c.ID]; k.outcome.Status == Declined { // it keeps what it declined, too
+	if k := p.keys[c.ID]; k.outcome.Status == Declined { // declined charges are remembered too
 		return k.outcome, nil
 	}
 	return Outcome{Status: Declined}, nil
 }
 
-// arrive processes requests that have arrived since.
+// arrive processes the late requests that are due.
 func (p *Simulated) arrive(now time.Time) {
 	p.late = slices.DeleteFunc(p.late, func(r underWay) bool {
 		if r.at.After(now) {
 			return false
 		}
-		_, _ = p.process(r.Charge, r.at) // nobody waits for the answer any more
+		_, _ = p.process(r.Charge, r.at) // the caller has stopped waiting
 		return true
 	})
 }
 
-// process is what the processor does with a request that arrives.
+// process handles a request that has arrived.
 func (p *Simulated) process(c Charge, now time.Time) (Outcome, error) {
 	known, ok := p.keys[c.ID]
 	if ok && (p.cfg.KeyLifetime == 0 || now.Sub(known.at) < p.cfg.KeyLifetime) {
@@ -164,13 +163,13 @@ func (p *Simulated) process(c Charge, now time.Time) (Outcome, error) {
 	}
 	k := used{charge: c, at: now, outcome: outcome, failed: p.rnd.IntN(100) < p.cfg.ErrorPercent}
 	if k.failed && p.rnd.IntN(2) == 0 {
-		delete(p.history, c.ID) // the error came before the money
+		delete(p.history, c.ID) // it failed before any money moved
 	}
 	p.keys[c.ID] = k
 	return p.answer(k, false)
 }
 
-// answer is what a key is answered: the same each time.
+// answer returns the stored answer for a key, which never changes.
 func (p *Simulated) answer(k used, again bool) (Outcome, error) {
 	switch {
 	case k.failed && again:
@@ -183,8 +182,8 @@ func (p *Simulated) answer(k used, again bool) (Outcome, error) {
 	return k.outcome, nil
 }
 
-// Made returns the outcomes of all charges that were made or declined, by the key: what webhooks
-// say, in any order.
+// Made returns the outcomes of all successful and declined charges, by key. This is what webhooks
+// would report, in any order.
 func (p *Simulated) Made() map[string]Outcome {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -198,8 +197,9 @@ func (p *Simulated) Made() map[string]Outcome {
 	return outcomes
 }
 
-// Settle lets everything arrive that is under way, and tells what was charged: by account, in minor
-// units, and how many keys were charged more than once, which must be none.
+// Settle delivers all requests that are still in flight. It returns the total charged to each
+// account, in minor units, and the number of keys that were charged more than once, which must be
+// 0.
 func (p *Simulated) Settle() (charged map[string]int64, twice int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -216,7 +216,7 @@ func (p *Simulated) Settle() (charged map[string]int64, twice int) {
 	return charged, twice
 }
 
-// Asked is how many charges were asked for, repetitions included.
+// Asked returns the number of charge requests, including retries.
 func (p *Simulated) Asked() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()

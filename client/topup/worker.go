@@ -17,7 +17,7 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// Store is where top-ups are agreed on; *client.Client is one.
+// Store leases and settles top-ups by consensus. *client.Client implements it.
 type Store interface {
 	LeaseTopUps(ctx context.Context, worker string, limit uint32, lease time.Duration) ([]*ballastv1.TopUpRecord, error)
 	SettleTopUp(ctx context.Context, id string, s client.Settlement, options ...client.OpOption) (*ballastv1.Result, error)
@@ -25,41 +25,42 @@ type Store interface {
 
 var _ Store = (*client.Client)(nil)
 
-// Config of a Worker. Store and Processor are needed; zero values of the rest mean the defaults.
+// Config configures a Worker. Store and Processor are required. For the other fields, zero means
+// the default.
 type Config struct {
 	Store     Store
 	Processor Processor
-	// Name is for people, up to 64 bytes: it is kept with each lease.
+	// Name identifies the worker for people, in up to 64 bytes. It is stored with each lease.
 	Name string
-	// Lease is how long a top-up is leased, 1 second to 1 hour, and how long a customer who has
-	// paid may wait if the worker is killed. Default 50 seconds. The processor has three quarters
-	// of it to answer, and less where a lease ends early because the key's lifetime does.
+	// Lease is how long a top-up is leased, from 1 second to 1 hour. Default 50 seconds. If the
+	// worker is killed, a customer who has paid may wait this long. The processor gets three
+	// quarters of this time to answer, or less if the key's lifetime cuts the lease short.
 	Lease time.Duration
-	// Concurrency is how many charges are under way at most, up to 100. Default 8.
+	// Concurrency limits the number of charges in flight, up to 100. Default 8.
 	Concurrency int
-	// Poll is the pause after fewer top-ups were due than asked for. Default 1 second.
+	// Poll is how long the worker waits if no top-up was due or leasing failed. Default 1 second.
 	Poll time.Duration
-	// Logger, nil: none.
+	// Logger is optional.
 	Logger hclog.Logger
 }
 
-// settleTime is what settling has at least, also when the worker is being stopped: what was charged
-// had better be known.
+// settleTime is the minimum time allowed for settling, even while the worker is stopping, so that
+// the store learns what was charged.
 const settleTime = 5 * time.Second
 
-// maxReference is how much of the processor's own id is kept, in bytes.
+// maxReference is the length of the longest processor reference that is stored, in bytes.
 const maxReference = 64
 
 // Worker leases, charges and settles until it is stopped.
 type Worker struct {
 	cfg Config
-	// free has room for the charges that may be begun.
+	// free has one slot for each charge that may be in flight.
 	free chan struct{}
 	// assets are the ledgers' currencies.
 	assets *sync.Map
 }
 
-// New returns a worker that does nothing before Run.
+// New returns a worker. It does nothing until Run.
 func New(cfg Config) (*Worker, error) {
 	if cfg.Store == nil || cfg.Processor == nil {
 		return nil, errors.New("top-up worker: want a Store and a Processor, found none")
@@ -87,22 +88,23 @@ func defaultTo[T comparable](value *T, fallback T) {
 	}
 }
 
-// Run works until ctx ends, and returns when nothing is under way any more: charges end with ctx,
-// settling what they answered takes 5 seconds more at most. For one goroutine at a time.
+// Run works until ctx ends, then waits for the work in flight. Charges are cancelled with ctx, and
+// get up to 5 more seconds to be settled. A settlement that has already started may continue until
+// its lease ends. Call Run from one goroutine at a time.
 func (w *Worker) Run(ctx context.Context) {
 	var charges sync.WaitGroup
 	defer charges.Wait()
 	for {
-		select { // room for one charge at least
+		select { // wait for at least one free slot
 		case w.free <- struct{}{}:
 		case <-ctx.Done():
 			return
 		}
-		begun := time.Now() // before the lease begins, so that it ends before the store's does
+		begun := time.Now() // taken first, so that the lease ends here before it does in the store
 		leased, err := w.cfg.Store.LeaseTopUps(ctx, w.cfg.Name, w.room(), w.cfg.Lease)
 		<-w.free
 		for _, t := range leased {
-			w.free <- struct{}{} // there is room: nobody else takes any
+			w.free <- struct{}{} // never blocks: only this goroutine takes slots
 			length := min(w.cfg.Lease, time.Duration(t.GetLeasedUntil()-t.GetLeasedAt()))
 			charges.Go(func() {
 				defer func() { <-w.free }()
@@ -118,10 +120,10 @@ func (w *Worker) Run(ctx context.Context) {
 	}
 }
 
-// room is how many charges may be begun, the one that was taken included.
+// room returns how many charges may start, including the slot that Run has already taken.
 func (w *Worker) room() uint32 { return uint32(cap(w.free) - len(w.free) + 1) }
 
-// charge has the processor charge for a top-up under its lease, and settles it.
+// charge asks the processor to charge for a leased top-up, and settles it.
 func (w *Worker) charge(ctx context.Context, t *ballastv1.TopUpRecord, begun time.Time, lease time.Duration) {
 	logger := w.cfg.Logger.With("top_up", t.GetId(), "account", t.GetAccount(), "lease", t.GetLease())
 	limited, cancel := context.WithDeadline(ctx, begun.Add(lease*3/4))
@@ -137,7 +139,7 @@ func (w *Worker) charge(ctx context.Context, t *ballastv1.TopUpRecord, begun tim
 	w.settle(ctx, t, outcome, begun.Add(lease), logger)
 }
 
-// Pauses between questions about a charge whose outcome is not known.
+// Pauses between tries while the outcome of a charge is unknown.
 const (
 	firstPause = time.Second
 	maxPause   = 10 * time.Second
@@ -146,9 +148,9 @@ const (
 // arrival is how long a request for a charge may be on its way to the processor.
 const arrival = time.Minute
 
-// find asks until it is known what became of a charge, or ctx ends. If the charge may only be
-// looked up, and is not found, that is final after arrived: until then the last request for it may
-// still come in.
+// find retries until the outcome of a charge is known or ctx ends. If the charge may only be looked
+// up, "not found" is final only after the time in arrived. Until then, the last request may still
+// reach the processor.
 func (w *Worker) find(ctx context.Context, c Charge, repeated, lookupOnly bool, arrived time.Time, logger hclog.Logger) Outcome {
 	for pause := firstPause; ; pause = min(2*pause, maxPause) {
 		outcome, err := w.ask(ctx, c, repeated, lookupOnly)
@@ -164,9 +166,9 @@ func (w *Worker) find(ctx context.Context, c Charge, repeated, lookupOnly bool, 
 	}
 }
 
-// ask charges. If that may have been tried before it looks up first, and charges only if there is
-// nothing: a processor repeats its first answer for as long as it knows the key, be it an error or
-// that the charge is being processed.
+// ask makes the charge. If it may have been tried before, ask looks it up first, and charges only
+// if it finds nothing. That is because a processor replays its first answer while it remembers the
+// key, even if that answer was an error or "still processing".
 func (w *Worker) ask(ctx context.Context, c Charge, repeated, lookupOnly bool) (Outcome, error) {
 	if repeated || lookupOnly {
 		found, err := w.cfg.Processor.Lookup(ctx, c)
@@ -183,8 +185,8 @@ func (w *Worker) ask(ctx context.Context, c Charge, repeated, lookupOnly bool) (
 }
 
 // currency returns the asset of a ledger, which never changes. It asks until a member knows it,
-// because each request for a charge must name the same one. It fails when ctx ends. Without a
-// Ledgers method of the Store it is empty.
+// because each request for a charge must name the same one. It fails when ctx ends. If the Store
+// has no Ledgers method, the asset is empty.
 func (w *Worker) currency(ctx context.Context, ledger string) (string, error) {
 	store, ok := w.cfg.Store.(interface {
 		Ledgers(ctx context.Context, options ...client.ReadOption) ([]*ballastv1.Ledger, error)
@@ -208,8 +210,8 @@ func (w *Worker) currency(ctx context.Context, ledger string) (string, error) {
 	return "", nil
 }
 
-// settle tells the store, within the lease and for some seconds at least. Where that fails the
-// top-up stays open, and the next lease finds the same outcome.
+// settle reports the outcome to the store. It tries until the lease ends, and for at least
+// settleTime. If that fails, the top-up stays open, and the next lease finds the same outcome.
 func (w *Worker) settle(ctx context.Context, t *ballastv1.TopUpRecord, outcome Outcome, end time.Time, logger hclog.Logger) {
 	until := time.Now().Add(settleTime)
 	if ctx.Err() == nil && end.After(until) {
@@ -233,8 +235,8 @@ func (w *Worker) settle(ctx context.Context, t *ballastv1.TopUpRecord, outcome O
 	logger.Info("top-up settled", "outcome", s.Outcome, "amount", t.GetAmount(), "reference", outcome.Reference)
 }
 
-// mayKeep: the store takes a reference like this. One that it does not take is left out: the
-// outcome matters more.
+// mayKeep reports whether the store accepts this reference. If not, the reference is left out,
+// because recording the outcome matters more.
 func mayKeep(reference string) bool {
 	return reference != "" && len(reference) <= maxReference && utf8.ValidString(reference) && !strings.ContainsFunc(reference, unicode.IsControl)
 }

@@ -31,8 +31,8 @@ const consoleTime = 8 * time.Hour
 // consoleView is a link to the console in JSON.
 type consoleView struct {
 	Link string `json:"link"`
-	// Token is the one that the link signs in with, and Expires its end. Both are empty without
-	// TLS, because there is no sign-in.
+	// Token is the token that the link signs in with, and Expires is when it expires. Both are
+	// empty without TLS, because there is no sign-in.
 	Token   string `json:"token,omitempty"`
 	Expires string `json:"expires,omitempty"`
 }

@@ -65,7 +65,7 @@ type bundleView struct {
 	File  string `json:"file"`
 	Files int    `json:"files"`
 	Bytes int64  `json:"bytes"`
-	// Members is how many members sent everything, of Listed.
+	// Members is how many of the Listed members sent everything.
 	Members int `json:"members"`
 	Listed  int `json:"listed"`
 	// Missing describes what could not be collected.

@@ -24,7 +24,7 @@ type tokenView struct {
 	Created string   `json:"created"`
 	Expires string   `json:"expires"`
 	By      string   `json:"by"`
-	// Token is the secret, only of a new token.
+	// Token is the secret. It is set only for a new token.
 	Token string `json:"token,omitempty"`
 }
 

@@ -22,8 +22,8 @@ type topUpView struct {
 	Lease       uint32 `json:"lease"`
 	Holder      string `json:"holder,omitempty"`
 	LeasedUntil string `json:"leased_until"` // empty: never leased
-	// ChargeBy is until when it may be charged. LookupOnly means that under the newest lease it
-	// must not be charged.
+	// ChargeBy is the deadline for charging it. LookupOnly means that it must not be charged under
+	// the newest lease.
 	ChargeBy   string `json:"charge_by"`
 	LookupOnly bool   `json:"lookup_only"`
 	// Unknown means that an earlier lease holder could not find out the outcome of the charge.

@@ -21,9 +21,9 @@ const ledgersShown = 50
 // books is the content of the page about the books.
 type books struct {
 	// At is the requested day or month, as the reader wrote it. Zone is the time zone in which it
-	// ends. Problem says what is wrong with them: then there is nothing else.
+	// ends. Problem says what is wrong with them; if it is set, the page shows nothing else.
 	At, Zone, Problem string
-	// Months are those to choose from.
+	// Months lists the months that the reader can choose.
 	Months []string
 	// Period is the day or month; nil for the present books.
 	Period  *period

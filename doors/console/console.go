@@ -36,7 +36,7 @@ type Config struct {
 	// Caller returns the token of a request, or why it is refused. It is nil without TLS: there is
 	// no sign-in.
 	Caller func(*http.Request) (token string, refused error)
-	// Clock returns the time that ends links.
+	// Clock returns the current time, which decides when links expire.
 	Clock func() time.Time
 	// Certificate returns what the member at a client address presents. It is nil without TLS.
 	Certificate func(ctx context.Context, address string) (*ballastv1.Certificate, error)

@@ -14,7 +14,7 @@ import (
 // notice is a page with a single message: what happened, and what to do.
 type notice struct {
 	Title, Text string
-	// Command is one to run, if that helps.
+	// Command is a command that may help, if there is one.
 	Command string
 	// Open is the text of a link to To, a path of the console. Forward sends the browser there.
 	Open    string

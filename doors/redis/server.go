@@ -50,8 +50,8 @@ type Config struct {
 	Keys keys.Rules
 	// Plain says how to treat changes without an id.
 	Plain PlainWrites
-	// TTL is the remaining lifetime that programs see for an account. 0 means none, which is the
-	// truth.
+	// TTL is the remaining lifetime that programs see for an account. 0 means no expiry. Accounts
+	// never really expire.
 	TTL time.Duration
 	// Ledger is the ledger of accounts that SET ... NX opens. If it is empty, SET opens none.
 	Ledger string

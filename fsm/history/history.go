@@ -39,7 +39,7 @@ var ErrInvalid = errors.New("the history of settings is not valid")
 
 // Change is one change of one setting.
 type Change struct {
-	// Index of the log entry that made the change.
+	// Index is the index of the log entry that made the change.
 	Index uint64
 	// Time is the log time in Unix nanoseconds.
 	Time int64

@@ -13,9 +13,10 @@ var ErrExpired = errors.New("entries of the journal have expired")
 
 // Beginning is where the journal begins, as set by its owner. The zero value means at entry 1.
 type Beginning struct {
-	// Position right before the oldest entry.
+	// Position is right before the oldest entry.
 	Position
-	// Time of that entry in Unix nanoseconds, for messages only. 0: nothing has expired.
+	// Time is the time of that entry in Unix nanoseconds, for messages only. 0: nothing has
+	// expired.
 	Time int64
 }
 

@@ -18,8 +18,8 @@ var (
 )
 
 // Filler writes the entries of a hole, oldest first, into separate files. They join the journal
-// only when they have led to the hash at which the hole ends. For one goroutine. The caller must
-// close it.
+// only when they have led to the hash at which the hole ends. Use it from one goroutine. The caller
+// must close it.
 type Filler struct {
 	j        *Journal
 	hole     Hole

@@ -54,9 +54,9 @@ type Config struct {
 	// from the journal. It is created if its parent exists. If Marks is empty, such a read starts
 	// by reading a whole segment.
 	Marks string
-	// FS, nil: the real one.
+	// FS is the file system. If it is nil, the real one is used.
 	FS vfs.FS
-	// Format of the entries.
+	// Format defines the entries.
 	Format Format
 	// SegmentBytes is the limit for a segment. 0: DefaultSegmentBytes. Members with different
 	// limits have the same journal, but in different files.
@@ -65,7 +65,7 @@ type Config struct {
 	// write is tried again; an error ends the journal. If Room is nil, such a write fails like any
 	// other.
 	Room func(error) error
-	// Logger, nil: none.
+	// Logger is optional.
 	Logger hclog.Logger
 }
 

@@ -5,8 +5,8 @@ import "fmt"
 // Table holds records at slots 0 to Len()-1. Records are changed in place and never removed.
 type Table struct{ st *store }
 
-// ChangesBefore declares that the bytes of a record from at on never change after its creation.
-// Changes of earlier bytes then need not read them. at must be a multiple of 64.
+// ChangesBefore declares that the bytes of a record from offset at onwards never change after its
+// creation. Changes of earlier bytes then need not read them. at must be a multiple of 64.
 func (t *Table) ChangesBefore(at int) {
 	if at <= 0 || at%pieceBytes != 0 || uint64(at) > t.st.size {
 		panic(fmt.Sprintf("page: table %d: records of %d bytes that change before byte %d", t.st.id, t.st.size, at))

@@ -29,7 +29,7 @@ type viewStore struct {
 // Page is one page of a view.
 type Page struct {
 	ID
-	// Index of the newest change to the page.
+	// Index is the log index of the newest change to the page.
 	Index uint64
 	// RecordSize is the record size of its table in bytes. 0: unknown.
 	RecordSize int

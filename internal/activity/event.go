@@ -43,7 +43,7 @@ type Event struct {
 	Other string `json:"-"`
 	// Detail follows the amount: which entry a reversal undoes, or what a top-up is to charge.
 	Detail string `json:"-"`
-	// Room means that Available is what a ceiling or a bound allows.
+	// Room means that Available is how much a ceiling or a bound still allows.
 	Room bool `json:"-"`
 	// At is its log time, Unix nanoseconds.
 	At    int64 `json:"-"`

@@ -1,5 +1,5 @@
-// Package census decides whether a member is still what its data directory says, from what the
-// other members report. docs/internals/census.md has the rules and explains why each is safe. The
+// Package census decides whether a member still matches what its data directory says, based on the
+// other members' reports. docs/internals/census.md has the rules and explains why each is safe. The
 // package only judges: server/node asks the members and writes to disk.
 package census
 
@@ -58,7 +58,7 @@ type Self struct {
 
 // Answer is how another member sees the one that asks.
 type Answer struct {
-	// ID is the answering member's.
+	// ID is the answering member's server id.
 	ID    string
 	Epoch uint64
 	// Configuration is the log index of its latest configuration. Committed reports whether it

@@ -7,8 +7,8 @@ import (
 )
 
 // Share returns environment variables for each of several Go programs that run side by side on this
-// machine. They give each program its share of the processors, at least one, as if it had a machine
-// of its own.
+// machine. They give each program its share of the processors, at least one, as if it had its own
+// machine.
 //
 // If every program uses all processors, there are more threads than processors. A waiting thread
 // then delays the others in its program, most of all when the garbage collector stops them. If

@@ -19,7 +19,7 @@ type Config struct {
 	// DataDir is the data directory that `ballastd init` made.
 	DataDir string
 	// ClientAddress, MemberAddress and OperatorAddress are host:port. The member listens on them,
-	// and others are told to use them. They must differ.
+	// and advertises them to others. They must differ.
 	ClientAddress, MemberAddress, OperatorAddress string
 	// HTTPAddress is the host:port that serves HTTP with JSON; empty if none does.
 	HTTPAddress string
@@ -45,8 +45,8 @@ type Config struct {
 	LogLevel, LogFormat string
 	// LogStore is the kind of raft log: boltdb or wal.
 	LogStore string
-	// LogWriteLimit is how long one write of the raft log may take. After that the disk hangs, and
-	// the process ends.
+	// LogWriteLimit is how long one write of the raft log may take. After that the disk counts as
+	// hung, and the process ends.
 	LogWriteLimit time.Duration
 	// HeartbeatTimeout is how long a follower waits without news from a leader before it seeks
 	// votes, and a leader without a quorum before it steps down.

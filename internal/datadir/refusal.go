@@ -9,11 +9,12 @@ type Problem string
 const (
 	// Missing: there is nothing at the path.
 	Missing Problem = "missing"
-	// NotDirectory: the path is something else than a directory.
+	// NotDirectory: the path is not a directory.
 	NotDirectory Problem = "not a directory"
-	// WrongOwner: the directory belongs to another user than the one that runs the process.
+	// WrongOwner: the directory does not belong to the user that runs the process.
 	WrongOwner Problem = "wrong owner"
-	// WrongMode: users outside its group may read it, or others than the owner may write to it.
+	// WrongMode: users outside its group may read it, or users other than the owner may write to
+	// it.
 	WrongMode Problem = "wrong mode"
 	// Locked: another live process holds it.
 	Locked Problem = "in use"
@@ -30,7 +31,7 @@ const (
 	Newer Problem = "newer format"
 	// Incomplete: it has an identity but lacks something that Init made.
 	Incomplete Problem = "incomplete"
-	// OtherLog: its raft log is of another kind than the configured one.
+	// OtherLog: its raft log is not of the configured kind.
 	OtherLog Problem = "other kind of raft log"
 	// Damaged: its newest snapshot is damaged or known to be wrong, and no other member is known
 	// that has one.

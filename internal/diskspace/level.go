@@ -52,7 +52,7 @@ const (
 // Auto is a configured number of bytes that stands for a part of the disk.
 const Auto = -1
 
-// Thresholds in bytes.
+// Thresholds are in bytes.
 type Thresholds struct {
 	// Low is the free space below which the level is low; 0 if the disk is not watched.
 	Low uint64
@@ -81,8 +81,8 @@ func (t Thresholds) Clear() uint64 { return t.Low + t.Low/2 }
 // Minimum returns the free space that the reserve maintains by shrinking.
 func (t Thresholds) Minimum() uint64 { return t.Low / 8 }
 
-// Next returns the level that follows now when free bytes are free. reserved reports whether the
-// reserve is not empty yet.
+// Next returns the new level, given the current level and the number of free bytes. reserved
+// reports whether the reserve is not empty yet.
 func (t Thresholds) Next(now Level, free uint64, reserved bool) Level {
 	if t.Low == 0 {
 		return Unwatched

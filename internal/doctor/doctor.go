@@ -11,7 +11,7 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// Severity of a finding. Higher is worse.
+// Severity says how serious a finding is. Higher is worse.
 type Severity int
 
 // Severities.
@@ -70,7 +70,7 @@ type Member struct {
 	// took.
 	Asked time.Time
 	Took  time.Duration
-	// Examination is the result of its examination of itself. If it is nil, there is none, and
+	// Examination is the result of its self-examination. If it is nil, there is none, and
 	// ExamineErr says why.
 	Examination *ballastv1.ExamineResponse
 	ExamineErr  string

@@ -22,7 +22,7 @@ const child = "BALLAST_FAULTDISK"
 // impossible starts the message of a process in which the kernel does not allow this.
 const impossible = "the file calls cannot be taken over: "
 
-// Run runs a test, or a subtest, in a process of its own, because intercepting calls cannot be
+// Run runs a test, or a subtest, in a separate process, because intercepting calls cannot be
 // undone. It returns when that process has ended. The test must call nothing else. If the kernel
 // does not allow it, the test is skipped with a message.
 func Run(t *testing.T, do func(*Disk)) {

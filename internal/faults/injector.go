@@ -56,7 +56,7 @@ func (i *Injector) Now() time.Time {
 	return now
 }
 
-// DiskFree returns the free space that the member sees if free bytes are really free.
+// DiskFree returns the free space that the member sees when the real free space is free bytes.
 func (i *Injector) DiskFree(free uint64) uint64 {
 	if asked := i.Current().DiskFree; asked > 0 {
 		return min(free, asked)

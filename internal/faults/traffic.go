@@ -26,7 +26,7 @@ const rewrite = 100 * time.Millisecond
 // method, such as "FetchPages".
 type Traffic map[string]map[string]Amount
 
-// Amount of traffic in bytes.
+// Amount is an amount of traffic in bytes.
 type Amount struct {
 	Sent     int64 `json:"sent"`
 	Received int64 `json:"received"`

@@ -1,4 +1,4 @@
-// Package grpctext translates gRPC's messages about connections and codes for people.
+// Package grpctext turns gRPC's connection errors and codes into plain language.
 package grpctext
 
 import (

@@ -90,7 +90,7 @@ func (s *Store) deleteOldEnd(high uint64) error {
 }
 
 // keepFrom returns the lowest index that must stay. asked is the lowest one that raft needs. It
-// breaks pins that no longer hold.
+// breaks pins that are no longer valid.
 func (s *Store) keepFrom(now time.Time, asked uint64) uint64 {
 	mark := uint64(math.MaxUint64)
 	if h := s.hooks.Load(); h != nil && guard.On("log-clamp") {

@@ -69,7 +69,7 @@ func Find(dir string) ([]Kind, error) {
 	return found, nil
 }
 
-// KindError means that the log is of another kind than the one to be opened. Nothing was changed.
+// KindError means that the log is not of the requested kind. Nothing was changed.
 type KindError struct {
 	// Dir is the directory of the log.
 	Dir string

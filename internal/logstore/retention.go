@@ -71,7 +71,7 @@ type broken struct {
 }
 
 // keep returns the lowest index that must stay when the newest snapshot is at mark. It also drops
-// and returns the pins that no longer hold. Without limits, only what was asked for may go.
+// and returns the pins that are no longer valid. Without limits, only what was asked for may go.
 func (k *keeper) keep(now time.Time, asked, mark uint64) (uint64, []broken) {
 	lowest := min(asked, mark)
 	if k.set {

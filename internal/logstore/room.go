@@ -25,7 +25,7 @@ func (d *disk) withRoom(do func() error) error {
 }
 
 // foundNoSpace reports whether a write failed for lack of space. A failed sync does not count,
-// because nobody knows what is on the disk after it.
+// because the contents of the disk are then unknown.
 func foundNoSpace(err error) bool {
 	var at *fs.PathError
 	return errors.As(err, &at) && (at.Op == "write" || at.Op == "open") && errors.Is(at.Err, unix.ENOSPC)

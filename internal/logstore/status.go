@@ -33,7 +33,7 @@ func (s *Store) unpin(p *Pin) {
 
 // Status describes a store.
 type Status struct {
-	// Kind of the log.
+	// Kind is the kind of the log.
 	Kind Kind
 	// First and Last are the log's bounds, both 0 if it is empty.
 	First, Last uint64

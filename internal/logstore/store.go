@@ -1,4 +1,4 @@
-// Package logstore keeps raft's log and its few durable words (term, vote) in a bbolt file or in
+// Package logstore keeps raft's log and its few durable values (term, vote) in a bbolt file or in
 // raft-wal's segments.
 //
 // It adds to raft-boltdb and raft-wal what raft needs on a disk that can fail. A vote is one
@@ -155,7 +155,7 @@ func (s *Store) Close() error {
 	return s.backend.Close()
 }
 
-// Kind of the log.
+// Kind returns the kind of the log.
 func (s *Store) Kind() Kind { return s.kind }
 
 // FirstIndex returns the index of the oldest entry, 0 if the log is empty.

@@ -40,7 +40,7 @@ func guardsVote(key []byte, name string) bool {
 	return guard.On("vote-one-write") && string(key) == name
 }
 
-// SetUint64 writes a number. It holds the term of a vote until the candidate is Set.
+// SetUint64 writes a number. It keeps the term of a vote in memory until the candidate is Set.
 func (s *Store) SetUint64(key []byte, value uint64) error {
 	if guardsVote(key, raftVoteTerm) {
 		s.vote.Lock()
@@ -51,7 +51,7 @@ func (s *Store) SetUint64(key []byte, value uint64) error {
 	return s.write("set a number", func() error { return s.backend.SetUint64(key, value) })
 }
 
-// Set writes a value. It writes the candidate of a vote together with the term held for it.
+// Set writes a value. It writes the candidate of a vote together with the term kept for it.
 func (s *Store) Set(key, value []byte) error {
 	if guardsVote(key, raftVoteCandidate) {
 		return s.setVote(value)

@@ -49,7 +49,8 @@ func (s State) Needs(limit uint64) Need {
 	return Need{State: state, Start: state + apart(limit), Install: 2*state + apart(limit)}
 }
 
-// Next returns the level that follows now. It is low shortly before the state stops fitting twice.
+// Next returns the new level, given the current one. It is low shortly before the state stops
+// fitting twice.
 func (s State) Next(now diskspace.Level, limit uint64) diskspace.Level {
 	if limit == 0 {
 		return diskspace.Unwatched

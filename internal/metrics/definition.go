@@ -1,4 +1,4 @@
-// Package metrics is what a member reports to Prometheus. It has one table of names, the
+// Package metrics defines what a member reports to Prometheus. It has one table of names, the
 // instruments that the hot paths write, and a collector that reads everything else at each scrape.
 //
 // Names never change: docs/metrics.md lists them, and a test compares that page with this table and
@@ -7,7 +7,7 @@ package metrics
 
 import "github.com/prometheus/client_golang/prometheus"
 
-// Kind of a metric.
+// Kind is the type of a metric.
 type Kind string
 
 // Kinds.

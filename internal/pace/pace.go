@@ -1,9 +1,9 @@
 // Package pace makes bulk work give way to callers. It limits the rate of the work, lowers the
 // limit while callers are affected, and raises it again afterwards.
 //
-//	nothing known: Start, doubled each interval ── until the first disturbance, or Free
-//	disturbed:     half of what went in the interval, not below Minimum or Share
-//	after that:    Step, or the share Growth, more each interval ── until Limit, or Free
+//	at first:      Start, doubled each interval ── until the first disturbance, or Free
+//	if disturbed:  half the rate of that interval, but at least Minimum or Share
+//	after that:    raised each interval by Step or the fraction Growth ── until Limit, or Free
 package pace
 
 import (
@@ -15,9 +15,9 @@ import (
 const (
 	// Interval is how often the rate is adjusted.
 	Interval = 250 * time.Millisecond
-	// BusyFrom is how many times its usual value the latency may be before the rate is cut.
+	// BusyFrom is the latency above which the rate is cut, as a multiple of the usual latency.
 	BusyFrom = 1.5
-	// Free is the rate, in bytes per second, from which on there is no limit, unless one is set.
+	// Free is the rate, in bytes per second, at which pacing stops, unless a limit is set.
 	Free = 256 << 20
 	// defaultStep adds 4 MiB/s each second.
 	defaultStep = 1 << 20
@@ -29,8 +29,8 @@ const (
 type Config struct {
 	// Now is the clock. Default time.Now.
 	Now func() time.Time
-	// Busy returns how many times its usual value the latency of callers is at present. It is
-	// called once per Interval, under a lock. Without it, the work never gives way.
+	// Busy returns the callers' current latency as a multiple of the usual one. It is called once
+	// per Interval, under a lock. Without it, the work never gives way.
 	Busy func() float64
 	// Limit is never exceeded; 0 means no limit. Set changes it.
 	Limit float64

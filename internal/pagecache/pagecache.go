@@ -1,10 +1,10 @@
 // Package pagecache tells the kernel which parts of files it need not cache.
 //
 // Written data stays in the kernel's page cache until something else needs the memory. A member
-// that writes 100 MB per second fills all memory with a log that nobody reads. That has a cost: the
-// kernel must find each new page. On a host that gives memory to a virtual machine page by page,
-// one page takes 8 µs, twenty times as long as the write itself. A page that was released before
-// costs nothing.
+// that writes 100 MB per second fills all memory with a log that is never read. That has a cost:
+// the kernel must find each new page. On a host that gives memory to a virtual machine page by
+// page, one page takes 8 µs, twenty times as long as the write itself. A page that was released
+// before costs nothing.
 package pagecache
 
 import (

@@ -30,7 +30,7 @@ const (
 	// early is how long before its creation a certificate is already valid, for clocks that are
 	// behind.
 	early = 5 * time.Minute
-	// serialBits is long enough that nobody can guess a serial number and that none repeats.
+	// serialBits is long enough that serial numbers cannot be guessed and do not repeat.
 	serialBits = 120
 	// maxHosts limits the hosts in one certificate.
 	maxHosts = 64

@@ -4,5 +4,5 @@ package planted
 
 import "os"
 
-// In reports whether the bug is active. The one that BALLAST_PLANT names is.
+// In reports whether the bug is active. Only the bug that BALLAST_PLANT names is active.
 func In(b Bug) bool { return string(b) == os.Getenv("BALLAST_PLANT") }

@@ -1,4 +1,4 @@
-// Package procstat reads from Linux's /proc what processes use.
+// Package procstat reads the resource usage of processes from Linux's /proc.
 package procstat
 
 import (

@@ -1,4 +1,4 @@
-// Package redact removes from text what must not leave a machine.
+// Package redact removes secrets from text before it leaves a machine.
 package redact
 
 import (

@@ -134,8 +134,8 @@ func copyFile(from, to string) error {
 	if err != nil {
 		return err
 	}
-	// A child that is forked meanwhile would have the file open for writing, and nobody could run
-	// it.
+	// A child that is forked meanwhile would have the file open for writing, and it could not be
+	// run.
 	syscall.ForkLock.RLock()
 	defer syscall.ForkLock.RUnlock()
 	out, err := os.OpenFile(to, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o755)

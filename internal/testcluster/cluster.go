@@ -1,8 +1,8 @@
 // Package testcluster runs a Ballast cluster of real ballastd processes on loopback, for tests. It
 // can start, kill, stop, pause and resume each member, and inject faults (internal/faults).
 //
-// Every cluster has loopback addresses of its own (127.x.y.N), so that tests can run at the same
-// time. Its processes end with the test's process, even if that is killed.
+// Every cluster has its own loopback addresses (127.x.y.N), so that tests can run at the same time.
+// Its processes end with the test's process, even if that is killed.
 package testcluster
 
 import (
@@ -58,7 +58,7 @@ type Options struct {
 	HTTP bool
 	// Redis makes members serve the Redis protocol. Older programs do not support it.
 	Redis bool
-	// TLS secures all connections, with a certificate authority of the cluster's own.
+	// TLS secures all connections with the cluster's own certificate authority.
 	TLS bool
 }
 

@@ -22,7 +22,7 @@ type AuthInfo struct {
 	credentials.TLSInfo
 	// Identity is the identity of the other end, if Refused is nil.
 	Identity Identity
-	// Refused says why this connection may do nothing. Servers return it for every call. If the
+	// Refused says why this connection is refused. Servers return it for every call. If the
 	// handshake refused the certificate, the caller would only see a TLS alert without a reason.
 	Refused error
 	// closing closes a refused connection. It is stopped if the caller authenticates in another
@@ -32,8 +32,7 @@ type AuthInfo struct {
 
 type asKey struct{}
 
-// As returns a context for a caller that authenticated in another way than with the connection's
-// certificate.
+// As returns a context for a caller that authenticated without the connection's certificate.
 func As(ctx context.Context, who Identity) context.Context {
 	if p, ok := peer.FromContext(ctx); ok {
 		if info, ok := p.AuthInfo.(AuthInfo); ok && info.closing != nil {

@@ -30,8 +30,8 @@ func (s *Store) http(asks tls.ClientAuthType) *tls.Config {
 	}
 }
 
-// Caller returns the identity of the other end of a connection made with HTTP, or why it may do
-// nothing.
+// Caller returns the identity of the other end of a connection made with HTTP, or why it is
+// refused.
 func (s *Store) Caller(state *tls.ConnectionState) (Identity, error) {
 	if state == nil {
 		return Identity{}, errors.New("the call did not come by TLS")

@@ -8,7 +8,7 @@ type Role int
 
 // Roles.
 const (
-	// NoRole is the zero value, which no one has.
+	// NoRole is the zero value. No caller has this role.
 	NoRole Role = iota
 	// Reader reads balances, statements and the status.
 	Reader

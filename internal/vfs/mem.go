@@ -124,7 +124,7 @@ func (m *Mem) used() (bytes int64) {
 	return bytes
 }
 
-// room returns how long a file can become that should get end bytes long.
+// room returns the length that a file can reach if a write tries to extend it to end bytes.
 func (m *Mem) room(node *inode, end int64) int64 {
 	have := int64(len(node.data))
 	if m.limit == 0 || end <= have {

@@ -159,7 +159,7 @@ func WriteFile(fsys FS, name string, data []byte, perm fs.FileMode) error {
 	return fsys.SyncDir(filepath.Dir(name))
 }
 
-// TempSuffix ends the names of incomplete files. Anyone who opens a directory may remove them.
+// TempSuffix ends the names of incomplete files. Any code that opens a directory may remove them.
 const TempSuffix = ".tmp"
 
 // allocator is a file that can reserve blocks without writing them.

@@ -1,4 +1,4 @@
-// Package wait waits for time to pass, but not longer than its caller.
+// Package wait sleeps for a given time, or until the caller's context ends.
 package wait
 
 import (

@@ -73,9 +73,9 @@ type Call struct {
 }
 
 // garbageOfLoad is how much garbage this process accumulates before it collects. By default, it
-// would collect many times per second, and take processor time from members on the same machine.
-// With the heap of a floor beside it, it would constantly take new memory, whose page faults cost
-// more.
+// would collect many times per second, and take processor time from members on the same machine. If
+// a baseline such as raft alone shared its heap, it would constantly take new memory, whose page
+// faults cost more.
 var garbageOfLoad = garbage.Budget{Bytes: 64 << 20, Most: 400, Least: 10}
 
 // Run runs a workload once. It counts failed calls and continues, unless every call would fail. It

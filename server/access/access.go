@@ -1,6 +1,6 @@
-// Package access decides who may make which call. It has one table with a rule for every call that
-// a member answers, and a check that gRPC runs before it reads a message. Whether a token may use
-// the ledgers that a message concerns is checked afterwards, by money.Limits.
+// Package access decides which callers may make which call. It has one table with a rule for every
+// call that a member answers, and a check that gRPC runs before it reads a message. Whether a token
+// may use the ledgers that a message concerns is checked afterwards, by money.Limits.
 package access
 
 import (
@@ -21,7 +21,7 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// Rule says who may make a call.
+// Rule says which callers may make a call.
 type Rule struct {
 	// Least is the lowest role that is allowed.
 	Least tlsauth.Role

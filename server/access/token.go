@@ -24,7 +24,7 @@ type Bearer struct {
 }
 
 // Tokens returns the owner of a secret, or an error if it is refused. The error may be a gRPC
-// status, which says then that nothing was done.
+// status, which then says that nothing was done.
 type Tokens func(secret string) (Bearer, error)
 
 // bearing keeps the current calls of callers with a token, to end them when the token is revoked.

@@ -41,7 +41,7 @@ const begun = "begun"
 type Entry struct {
 	// ID is the same in both lines of a call. It is unique until the member restarts.
 	ID string `json:"id"`
-	// Time of the request by the member's own clock.
+	// Time is when the request was made, by the member's own clock.
 	Time time.Time `json:"time"`
 	// By is the role and name in the certificate, From the host.
 	By   string `json:"by"`

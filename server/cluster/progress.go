@@ -27,7 +27,7 @@ type Progress struct {
 	// supports.
 	Version       string
 	NewestVersion uint32
-	// Members of its configuration. None: it has not joined a cluster yet.
+	// Members lists the members in its configuration. None: it has not joined a cluster yet.
 	Members []raft.ServerID
 	// Unsearchable is how many entries of its history cannot be searched for operation ids.
 	Unsearchable uint64

@@ -1,6 +1,6 @@
-// Package gate decides whether a member takes calls at all. It refuses all of them at shutdown or
-// if the state is wrong, writes alone if disks are low
-// or no majority agrees on the state, and what makes the state grow if memory is low.
+// Package gate decides whether a member accepts calls. It refuses all calls at shutdown or if the
+// state is wrong. It refuses only writes if disks are low or no majority agrees on the state. If
+// memory is low, it refuses operations that make the state grow.
 package gate
 
 import (
@@ -34,8 +34,8 @@ type Gate struct {
 	noGrowth  atomic.Pointer[func() string]
 }
 
-// Close refuses all calls from now on with NOT_DONE. Current calls continue, except those that have
-// no end of their own.
+// Close refuses all calls from now on with NOT_DONE. Current calls continue, except those that
+// never end by themselves.
 func (g *Gate) Close() {
 	g.closed.Store(true)
 	g.make()

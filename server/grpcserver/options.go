@@ -31,7 +31,7 @@ type Config struct {
 	MaxReceive, MaxSend int
 	// MaxStreams bounds the concurrent calls of one connection. Default 1,024.
 	MaxStreams uint32
-	// Observer gets notice of every call. May be nil.
+	// Observer is notified of every call. May be nil.
 	Observer commit.Observer
 }
 

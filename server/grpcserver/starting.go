@@ -17,7 +17,7 @@ import (
 // status and refuses all other calls with what the member is doing. The servers and their
 // connections stay the same afterwards.
 type Starting struct {
-	// Identity of the member.
+	// Identity identifies the member.
 	Identity status.Identity
 	// Facts returns what is known while the member starts.
 	Facts func() status.Facts

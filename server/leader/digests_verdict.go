@@ -32,7 +32,7 @@ const (
 // Verdict is a judgement with its reasons.
 type Verdict struct {
 	Judgement Judgement
-	// Index of the checkpoint.
+	// Index is the log index of the checkpoint.
 	Index uint64
 	// Own is this member's digest at the checkpoint, Majority the majority's, if there is one.
 	Own, Majority page.Digest

@@ -29,7 +29,7 @@ type CustodianConfig struct {
 	// HandOver hands leadership to any other member.
 	HandOver func(ctx context.Context) error
 	Logger   hclog.Logger
-	// Period between two probes. Default 5 s.
+	// Period is the time between two probes. Default 5 s.
 	Period time.Duration
 	// Limit bounds a probe and a hand-over. Default 10 s.
 	Limit time.Duration

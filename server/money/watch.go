@@ -30,7 +30,7 @@ const (
 // watcher is one Watch. It does not take part in applying. It waits until the applied index moves,
 // and reads the journal from its position on, as fast as its caller reads.
 //
-//	begin -> [search the journal up to the latest entry, send] -> wait for entries or heartbeat -> ...
+//	begin -> [search the journal to its end, send] -> wait for entries or heartbeat -> ...
 //
 // It ends with its caller, when the member's gate closes, or when this member cannot continue to
 // read the journal.

@@ -37,7 +37,7 @@ func (n *node) openSpace() error {
 }
 
 // whenRoom makes the first write of a start. If the disk is completely full, it waits for room,
-// because nothing after it can do without.
+// because every later step needs some.
 func (n *node) whenRoom(ctx context.Context, write func() error) error {
 	err := write()
 	if errors.Is(err, unix.ENOSPC) {

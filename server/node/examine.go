@@ -100,7 +100,7 @@ func (l looker) configuration(answer *ballastv1.ExamineResponse) {
 	}
 }
 
-// shown returns a value without private keys, because somebody may have put a key where a path
+// shown returns a value without private keys, because an operator may have put a key where a path
 // belongs.
 func shown(value string) string { return string(redact.PrivateKeys([]byte(value))) }
 

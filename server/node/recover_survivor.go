@@ -27,7 +27,7 @@ type Survivor struct {
 	At time.Time
 	// Snapshot is the index of its latest snapshot. 0: there is none.
 	Snapshot uint64
-	// Members of its latest configuration.
+	// Members lists the members in its latest configuration.
 	Members []raft.Server
 	// CurrentTerm is the latest term that it has seen.
 	CurrentTerm uint64

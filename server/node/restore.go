@@ -21,11 +21,11 @@ type RestoreOptions struct {
 	// Dir is the new data directory. It must be missing, empty, or left by an interrupted restore
 	// or init.
 	Dir string
-	// ClusterID of the new cluster. It must differ from the old one.
+	// ClusterID identifies the new cluster. It must differ from the old one.
 	ClusterID uuid.UUID
-	// Name of the first member, and the MemberAddress where others will reach it.
+	// Name is the first member's name. MemberAddress is where others will reach it.
 	Name, MemberAddress string
-	// LogKind of its raft log.
+	// LogKind is the kind of its raft log.
 	LogKind string
 	Logger  hclog.Logger
 	// Progress gets the number of bytes read so far. May be nil.

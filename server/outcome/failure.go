@@ -24,7 +24,7 @@ type Failure struct {
 	RetryAfter time.Duration
 	// Leader is the member to ask next, if it is known.
 	Leader *ballastv1.LeaderHint
-	// Reason tells programs more than the code.
+	// Reason gives programs more detail than the code.
 	Reason ballastv1.Reason
 	// Oldest is the oldest available entry, with HISTORY_EXPIRED.
 	Oldest OldestEntry

@@ -61,8 +61,8 @@ func OfProposed(err error) *Failure {
 	return f
 }
 
-// NotLeader returns the failure of a call that only the leader can serve. The services add who the
-// leader is.
+// NotLeader returns the failure of a call that only the leader can serve. The services add the
+// leader hint.
 func NotLeader(cause error) *Failure {
 	f := NotDone(codes.FailedPrecondition, "this member is not the leader: ask the leader")
 	f.Reason, f.Cause = ballastv1.Reason_REASON_NOT_LEADER, cause

@@ -281,7 +281,7 @@ func (f *Snapshots) Take(ctx context.Context, notBefore uint64) (uint64, error) 
 	return f.Index, f.Err
 }
 
-// Backups sends pieces, waits if told to, and then ends with err.
+// Backups sends pieces, waits if Waiting is set, and then returns Err.
 type Backups struct {
 	Pieces  []string
 	Waiting chan struct{} // it sends a value here, then waits until this is closed; nil: it does not wait
@@ -304,7 +304,7 @@ func (f *Backups) Backup(_ context.Context, _ uint64, start func(uint64, uint64)
 	return f.Err
 }
 
-// Inspector reports its progress once, waits if told to, and then answers.
+// Inspector reports its progress once, waits if Waiting is set, and then answers.
 type Inspector struct {
 	Waiting chan struct{} // it sends a value here, then waits until this is closed; nil: it does not wait
 	Err     error

@@ -27,7 +27,7 @@ type Facts struct {
 	// Sent is what this member has sent to members that catch up since its process started.
 	Sent    SentFacts
 	Journal *JournalFacts
-	// Verdict of the latest comparison of digests.
+	// Verdict is the result of the latest comparison of digests.
 	Verdict *leader.Verdict
 	Scrub   []ScrubFacts
 	Disk    *DiskFacts
@@ -49,29 +49,29 @@ type RaftFacts struct {
 	// SinceContact is the time since this member heard from a leader. 0: it leads. Negative: never
 	// since it started.
 	SinceContact time.Duration
-	// Voters and NonVoters of the latest configuration. Member: it includes this member. Voter:
-	// this member votes.
+	// Voters and NonVoters count the members of the latest configuration. Member: it includes this
+	// member. Voter: this member votes.
 	Voters, NonVoters int
 	Member, Voter     bool
 }
 
 // LoadFacts describe what waits to be written.
 type LoadFacts struct {
-	// Operations and Bytes in the queue, and Proposals with raft.
+	// Operations and Bytes measure the queue. Proposals counts those that raft is working on.
 	Operations, Bytes, Proposals int
 }
 
 // LogFacts describe the raft log.
 type LogFacts struct {
-	// Kind of store: "boltdb" or "wal".
+	// Kind is the kind of store: "boltdb" or "wal".
 	Kind string
-	// First and Last index; 0: the log is empty.
+	// First and Last are its first and last index, or 0 if the log is empty.
 	First, Last uint64
-	// Bytes of entries between them.
+	// Bytes is the size of the entries between them.
 	Bytes uint64
-	// Age of the oldest entry; 0: not known.
+	// Age is the age of the oldest entry, or 0 if it is unknown.
 	Age time.Duration
-	// Pins is how often log entries are being kept for a member that catches up.
+	// Pins counts the pins that keep log entries for members that are catching up.
 	Pins int
 	// Writes has the durations of writes, until they were on disk.
 	Writes Distribution
@@ -79,7 +79,7 @@ type LogFacts struct {
 
 // Distribution is a distribution of durations.
 type Distribution struct {
-	// Count of the durations, and their Sum.
+	// Count is the number of durations, and Sum is their total.
 	Count uint64
 	Sum   time.Duration
 	// Below counts the durations below each bound.
@@ -89,10 +89,10 @@ type Distribution struct {
 // SnapshotFacts describe this member's latest snapshot, and the snapshots taken since the process
 // started.
 type SnapshotFacts struct {
-	// Index and Term; 0: there is none.
+	// Index and Term identify the snapshot. They are 0 if there is none.
 	Index, Term uint64
-	// Pages of the state, their Bytes on disk, and the Packs that contain them, with PackBytes in
-	// total.
+	// Pages counts the state's pages, and Bytes is their size on disk. Packs counts the packs that
+	// contain them, and PackBytes is their total size.
 	Pages, Packs     int
 	Bytes, PackBytes uint64
 	// At is when it was published, or zero if that is not known.
@@ -111,12 +111,12 @@ type SnapshotFacts struct {
 // InstallFacts describe a snapshot that is being transferred to this member or, in TransferFacts,
 // to another one.
 type InstallFacts struct {
-	// Index of the snapshot.
+	// Index is the log index of the snapshot.
 	Index uint64
 	// Step is the current step, in a word or two.
 	Step string
-	// PagesTotal of the snapshot, PagesDone of them received or reused, PagesReused of those were
-	// already there.
+	// PagesTotal counts the snapshot's pages. PagesDone of them were received or reused, and
+	// PagesReused of those were already there.
 	PagesTotal, PagesDone, PagesReused uint64
 	// Bytes received, by source. BytesManifest came from the leader too, but are counted
 	// separately.
@@ -134,21 +134,21 @@ func (i InstallFacts) Bytes() uint64 { return i.BytesLeader + i.BytesOthers + i.
 type TransferFacts struct {
 	// To is the receiver's name.
 	To string
-	// Waiting for its turn. Otherwise the transfer is running.
+	// Waiting means that the transfer waits for its turn. Otherwise it is running.
 	Waiting bool
 	InstallFacts
 }
 
 // JournalFacts describe the journal.
 type JournalFacts struct {
-	// Entries and Bytes up to its end, including holes.
+	// Entries and Bytes measure the journal up to its end, including holes.
 	Entries, Bytes uint64
 	// Holes are missing ranges, with MissingEntries and MissingBytes in total.
 	Holes                        int
 	MissingEntries, MissingBytes uint64
 	// Source is the member from which a hole is being filled, or empty.
 	Source string
-	// Filled bytes of the current hole.
+	// Filled is how many bytes of the current hole have been filled.
 	Filled uint64
 }
 
@@ -156,18 +156,19 @@ type JournalFacts struct {
 type ScrubFacts struct {
 	// Part is what is checked, in one word.
 	Part string
-	// Bytes read in the current pass.
+	// Bytes is how much the current pass has read.
 	Bytes uint64
-	// Passes that are complete, and the time of the last one, or zero.
+	// Passes counts the completed passes. The time of the last one is zero if there was none.
 	Passes uint64
 	Last   time.Time
-	// Damaged places found in the current pass or, if there are none so far, in the last one.
+	// Damaged counts the damaged places found in the current pass or, if there are none so far, in
+	// the last one.
 	Damaged uint64
 }
 
 // DiskFacts describe the file system of the data directory.
 type DiskFacts struct {
-	// Free bytes for this process, out of Size.
+	// Free is how many bytes are free for this process, out of Size.
 	Free, Size uint64
 	// Writable: the last trial write succeeded, and not too long ago. Otherwise, Problem says what
 	// is wrong.
@@ -178,7 +179,7 @@ type DiskFacts struct {
 	// Room is the level of free space, Low the number of free bytes below which the disk is low.
 	Room diskspace.Level
 	Low  uint64
-	// Reserved bytes in the reserve file, out of ReserveWanted.
+	// Reserved is the size of the reserve file in bytes, out of ReserveWanted.
 	Reserved, ReserveWanted uint64
 }
 

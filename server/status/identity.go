@@ -19,7 +19,7 @@ type Identity struct {
 	ClusterID string
 	// Epoch counts recoveries from a lost majority.
 	Epoch uint64
-	// Version of the program, and PID of the process.
+	// Version is the program's version, and PID is the process id.
 	Version string
 	PID     int
 }

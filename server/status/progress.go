@@ -26,7 +26,7 @@ const (
 
 // ProgressFacts describe how far a member is behind its leader, and how fast this changes.
 type ProgressFacts struct {
-	// Phase that it is in.
+	// Phase is the member's current phase.
 	Phase Phase
 	// Known: the leader, which may be this member, has recently reported its progress. Otherwise,
 	// the lags mean nothing.

@@ -16,11 +16,12 @@ type About struct {
 	Version   string `json:"version"`
 	// TakenAt is the time on the member's clock, for display only.
 	TakenAt time.Time `json:"taken_at"`
-	// Index and Term of the newest log entry in the state, and LogTime there in Unix nanoseconds.
+	// Index and Term identify the newest log entry in the state. LogTime is its log time in Unix
+	// nanoseconds.
 	Index   uint64 `json:"index"`
 	Term    uint64 `json:"term"`
 	LogTime int64  `json:"log_time"`
-	// Digest of the state in hexadecimal.
+	// Digest is the state's digest in hexadecimal.
 	Digest string `json:"digest"`
 	// Pages is the number of pages of the state, and PageBytes their size.
 	Pages     uint64 `json:"pages"`

@@ -64,7 +64,7 @@ var ErrNewerVersion = errors.New("backup of a newer version")
 
 // DamagedError means that the bytes are not a complete backup. Do not use any of it.
 type DamagedError struct {
-	// Offset of the damaged header or frame in the backup.
+	// Offset is the position of the damaged header or frame in the backup.
 	Offset uint64
 	// Part is what is damaged, or what was expected there.
 	Part string

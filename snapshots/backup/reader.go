@@ -13,7 +13,7 @@ import (
 )
 
 // Reader reads a backup, and checks that it is complete and undamaged. Its errors are a
-// *DamagedError, ErrNewerVersion, or the stream's. For one goroutine.
+// *DamagedError, ErrNewerVersion, or the stream's. Use it from one goroutine.
 type Reader struct {
 	from   *bufio.Reader
 	about  About

@@ -8,7 +8,7 @@ import (
 	"io"
 )
 
-// Writer writes a backup. After an error, the stream is unusable. For one goroutine.
+// Writer writes a backup. After an error, the stream is unusable. Use it from one goroutine.
 type Writer struct {
 	to     io.Writer
 	sum    hash.Hash

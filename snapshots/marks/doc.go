@@ -65,7 +65,7 @@
 // # Recovery
 //
 // The rename of the manifest is the commit point. After a crash before it, the next start removes
-// what was written. After a crash behind it, the snapshot counts, whatever raft has noted. The next
+// what was written. After a crash after it, the snapshot counts, whatever raft has noted. The next
 // start loads it, and finds the log from M+1 on.
 //
 // # What must not use marks

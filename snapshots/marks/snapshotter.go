@@ -34,7 +34,7 @@ type SnapshotterConfig struct {
 
 // Status describes a member's snapshots since its process started.
 type Status struct {
-	// Index and Term of the newest snapshot, or 0 if there is none.
+	// Index and Term identify the newest snapshot. They are 0 if there is none.
 	Index, Term uint64
 	// Taken, Failed and Skipped count marks. After a failure, the next mark makes up for it.
 	Taken, Failed, Skipped uint64

@@ -46,7 +46,7 @@ type Source struct {
 
 // BackfillConfig configures a Backfill.
 type BackfillConfig struct {
-	// Journal to fill. Required.
+	// Journal is the journal to fill. It is required.
 	Journal Journal
 	// Sources returns the members to ask, in order. The leader should be last. Required.
 	Sources func() []Source

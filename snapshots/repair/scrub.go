@@ -26,7 +26,7 @@ type Part interface {
 // ScrubConfig configures a Scrub. Zero values mean the defaults.
 type ScrubConfig struct {
 	Parts []Part
-	// Found is called for damage every time that it is met. Required.
+	// Found is called each time that damage is found, even the same damage. It is required.
 	Found func(part string, err error)
 	// Rate is the limit for all parts together, in bytes per second. Default 8 MiB/s.
 	Rate int
@@ -39,7 +39,7 @@ type ScrubConfig struct {
 type ScrubStatus struct {
 	// Part is the part's name.
 	Part string
-	// Bytes read in the current pass.
+	// Bytes is how much the current pass has read.
 	Bytes uint64
 	// Passes counts the completed passes. Last is when the newest one ended, or zero.
 	Passes uint64

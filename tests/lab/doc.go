@@ -1,6 +1,6 @@
-// Package lab tries what an operator has, on hosts: the Debian package, the service unit and
-// docs/deployment.md, on three machines with systemd as PID 1 that this one pretends to be.
-// README.md says how, what it needs and what it leaves alone.
+// Package lab tests what an operator gets: the Debian package, the service unit and
+// docs/deployment.md. It simulates three hosts on this machine, each with systemd as PID 1.
+// README.md explains how it works, what it needs and what it leaves untouched.
 //
-// All of it is behind the build tag lab: `make test-lab`.
+// The tests need the build tag "lab". Run them with `make test-lab`.
 package lab

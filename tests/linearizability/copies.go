@@ -7,7 +7,7 @@ import (
 	"github.com/ballastdb/ballast/tests/linearizability/network"
 )
 
-// recordCopy records a late copy as calls of its own, one for each change of the request.
+// recordCopy records a late copy as separate calls, one for each change of the request.
 func recordCopy(recorder *history.Recorder, c network.Copy) {
 	end := recorder.Now()
 	start := end - int64(time.Since(c.Started))

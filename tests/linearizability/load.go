@@ -28,8 +28,8 @@ type load struct {
 	recorder *history.Recorder
 
 	mu sync.Mutex
-	// held are ids of holds that somebody asked for on accounts of a cell, by its first: any worker
-	// may end them.
+	// held has the ids of the holds requested in each cell, keyed by the cell's first account. Any
+	// worker may end them.
 	held map[string][]string
 }
 

@@ -205,9 +205,9 @@ func (n *nemesis) begins() {
 	n.killed, n.terminated, n.damaged = map[*testcluster.Member]bool{}, map[*testcluster.Member]bool{}, map[*testcluster.Member]bool{}
 }
 
-// startAgain starts a member that was killed, or asked to stop: that one gets the time that an
-// ordered stop may take, and must end well. A member that ended by itself does not start: no fault
-// here but damage is a reason to, and findsOut waits for that.
+// startAgain restarts a member that was killed or asked to stop. In the second case, it waits for a
+// graceful stop, which must succeed. A member that exited by itself is not restarted: only damage
+// may cause that, and findsOut waits for it.
 func (n *nemesis) startAgain(m *testcluster.Member) error {
 	if n.terminated[m] && !n.killed[m] {
 		ctx, cancel := context.WithTimeout(context.Background(), orderedStop)

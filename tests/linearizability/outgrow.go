@@ -14,11 +14,11 @@ import (
 )
 
 const (
-	// outgrowLimit is how long the others may take to leave a member behind, on a busy machine;
-	// idleLimit how long nothing may be written meanwhile: with a second member away nothing is.
+	// outgrowLimit is how long the others may take to leave a member behind on a busy machine.
+	// idleLimit is how long writes may stall meanwhile, as they do if a second member is away.
 	outgrowLimit, idleLimit = 90 * time.Second, 10 * time.Second
-	// fillerLedger is nobody's history; fillerAccounts are in it, and fillerBatch of them are
-	// credited at once.
+	// fillerLedger is not part of any checked history. It has fillerAccounts accounts, and
+	// fillerBatch of them are credited at once.
 	fillerLedger   = "filler"
 	fillerAccounts = 2000
 	fillerBatch    = 1000
@@ -33,8 +33,8 @@ type outgrower struct {
 	next    int
 }
 
-// newOutgrower has every member keep as little log as it may, and sends snapshots as slowly as can
-// be, so that the next faults find them on their way.
+// newOutgrower makes every member keep as little log as possible and send snapshots at the lowest
+// rate, so that the next faults hit during a transfer.
 func newOutgrower(ctx context.Context, cluster *testcluster.Cluster) (*outgrower, error) {
 	c, err := client.New(cluster.Endpoints())
 	if err != nil {
@@ -54,10 +54,10 @@ func newOutgrower(ctx context.Context, cluster *testcluster.Cluster) (*outgrower
 	return o, nil
 }
 
-// Close ends its client.
+// Close closes its client.
 func (o *outgrower) Close() error { return o.client.Close() }
 
-// open makes the ledger and its accounts, where an earlier round has not.
+// open makes the ledger and its accounts, unless an earlier round did.
 func (o *outgrower) open(ctx context.Context) error {
 	ops := []*ballastv1.Operation{client.NewCreateLedger(fillerLedger, "FIL", 0)}
 	for i := range fillerAccounts {
@@ -81,8 +81,8 @@ func (o *outgrower) fill(ctx context.Context) error {
 	return err
 }
 
-// outgrow goes on until the logs of all others begin behind what a member has, which is cut off
-// from them. It reports whether they do: where no majority is left they cannot.
+// outgrow writes until all other members have deleted the entries that an isolated member needs
+// next. It reports whether that happened, which is impossible without a majority.
 func (o *outgrower) outgrow(ctx context.Context, away *testcluster.Member) bool {
 	ctx, cancel := context.WithTimeout(ctx, outgrowLimit)
 	defer cancel()
@@ -114,8 +114,8 @@ func (o *outgrower) outgrown(ctx context.Context, away *testcluster.Member) bool
 	return true
 }
 
-// sound reports whether every member answers and is next to caught up: what one of them loses then,
-// another one has.
+// sound reports whether every member answers and is nearly caught up. If one of them then loses
+// data, another still has it.
 func (o *outgrower) sound(ctx context.Context) bool {
 	const near = 100
 	newest := uint64(0)

@@ -21,16 +21,16 @@ import (
 	"github.com/ballastdb/ballast/tests/linearizability/network"
 )
 
-// Config of a run.
+// Config configures a run.
 type Config struct {
 	Seed uint64
-	// RoundLength is how long one round's faults last. Each round has a ledger and a history of its
-	// own, so that what is checked at once, and the memory that it takes, stay bounded.
+	// RoundLength is how long one round's faults last. Each round has its own ledger and history,
+	// which bounds the size and memory of each check.
 	RoundLength time.Duration
-	// Faults to draw from; nil: all.
+	// Faults lists the faults to choose from; nil means all.
 	Faults []Fault
-	// Pictures is a folder for porcupine's picture of a history that is not linearizable; empty:
-	// none is made.
+	// Pictures is a folder for porcupine's picture of a history that is not linearizable. If it is
+	// empty, no picture is made.
 	Pictures string
 	Log      func(format string, args ...any)
 }
@@ -93,7 +93,7 @@ type round struct {
 	network  *network.Network
 	recorder *history.Recorder
 	clients  []*client.Client
-	// outgrower is nil where no fault needs it.
+	// outgrower is nil if no fault needs it.
 	outgrower *outgrower
 	digests   history.Digests
 	// early are violations seen before the faults began.

@@ -7,15 +7,15 @@ import (
 	"time"
 )
 
-// Fault is one kind of trouble.
+// Fault is a kind of injected failure.
 type Fault string
 
-// Faults. Those that name a target do it to one member, by its role at that moment.
+// Faults. A fault with a target hits one member, chosen by its role at that moment.
 const (
 	Kill           Fault = "kill -9"                        // and start again when the step ends
 	Pause          Fault = "pause"                          // SIGSTOP, SIGCONT when the step ends
 	Restart        Fault = "restart"                        // SIGTERM, start again when the step ends
-	Transfer       Fault = "transfer leadership"            // to whoever the leader picks
+	Transfer       Fault = "transfer leadership"            // to a member that the leader picks
 	Isolate        Fault = "isolate"                        // from all members, both ways
 	CutFrom        Fault = "cut what it sends to members"   // one way
 	CutTo          Fault = "cut what members send to it"    // the other way
@@ -24,11 +24,11 @@ const (
 	StallLog       Fault = "stall its log writes"           // each write waits
 	JumpClock      Fault = "jump its clock"                 // and back when the step ends
 	KillAll        Fault = "kill -9 all"                    // and start again when the step ends
-	HoldThenKill   Fault = "hold its answers, then kill -9" // what it did is done, nobody was told
+	HoldThenKill   Fault = "hold its answers, then kill -9" // changes take effect without an answer
 	IsolateAndKill Fault = "isolate, later kill -9"         // what it has not sent is lost
 	StayAway       Fault = "stay away beyond the log"       // isolated until it needs a snapshot
 	DamageDisk     Fault = "kill -9 and damage its disk"    // its newest snapshot
-	DamageMemory   Fault = "damage its memory"              // a balance; it ends by itself when it finds out
+	DamageMemory   Fault = "damage its memory"              // a balance; it exits when it notices
 )
 
 // Target chooses a member by its role when the step begins.
@@ -45,21 +45,21 @@ func (t Target) String() string {
 	return [...]string{"leader", "first follower", "second follower"}[t]
 }
 
-// Step is one or two faults at the same time, for a while, after a while of peace.
+// Step is a quiet period, followed by one or two faults at the same time.
 type Step struct {
 	Peace, Lasts time.Duration
 	Faults       []TargetedFault
 }
 
-// TargetedFault is a fault and whom it hits.
+// TargetedFault is a fault and the member that it hits.
 type TargetedFault struct {
 	Fault  Fault
 	Target Target
-	// Clock is by how much JumpClock jumps; Stall is how long each write waits for StallLog.
+	// Clock is how far JumpClock jumps; Stall is how long each write waits for StallLog.
 	Clock, Stall time.Duration
 }
 
-// String is the step as the log shows it.
+// String formats the step for the log.
 func (s Step) String() string {
 	var texts []string
 	for _, f := range s.Faults {
@@ -75,15 +75,15 @@ func (s Step) String() string {
 	return fmt.Sprintf("%s, for %s", strings.Join(texts, " and "), s.Lasts.Round(time.Millisecond))
 }
 
-// all faults that a random schedule draws from; those that cost most are drawn less by being listed
-// less.
+// all lists the faults for a random schedule. Expensive ones are listed less often, so they are
+// chosen less often.
 var all = []Fault{
 	Kill, Kill, Pause, Pause, Restart, Transfer, Transfer, Isolate, Isolate, CutFrom, CutTo,
 	HoldRequests, HoldAnswers, StallLog, JumpClock, HoldThenKill, IsolateAndKill, KillAll,
 }
 
-// installing are the faults of rounds in which members need snapshots from others, and are
-// disturbed while they take them in: the receiver, the one that gives the pages, and the leader.
+// installing lists the faults for rounds in which members need snapshots. They disturb the transfer
+// at the receiver, the member that sends the pages, and the leader.
 var installing = []Fault{
 	StayAway, StayAway, StayAway, StayAway, StayAway, Kill, Kill, Kill, Pause, Restart, Transfer, Transfer, Isolate, IsolateAndKill,
 	KillAll, StallLog, DamageDisk, DamageDisk, DamageMemory,

@@ -15,8 +15,8 @@ import (
 	"github.com/ballastdb/ballast/tests/linearizability/history"
 )
 
-// askTruth reads what the store says became of a round: its ledger's accounts, their entries, and
-// the ids whose fate the calls do not tell. Nothing may be under way.
+// askTruth reads the store's final state after a round: the ledger's accounts, their entries, and
+// the ids whose outcome the calls do not show. No call may be in flight.
 func askTruth(ctx context.Context, c *client.Client, ledger string, recorder *history.Recorder) (*history.Truth, error) {
 	truth := &history.Truth{Operations: map[string]*ballastv1.GetOperationResponse{}}
 	for account, err := range c.ListAccounts(ctx, client.Filter{Ledger: ledger, System: true}) {

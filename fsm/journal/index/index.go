@@ -38,7 +38,7 @@ type Config struct {
 	// TailKeys is the number of keys held in memory before they are written to a file, at least 2.
 	// 0: a default that keeps searches and writes quick.
 	TailKeys int
-	// Logger, nil: none.
+	// Logger is optional.
 	Logger hclog.Logger
 }
 

@@ -95,10 +95,10 @@ type Raft struct {
 	ConfigIndex   uint64
 	verify        error
 
-	// Proposals gets a future for each Apply, unless respond is set, which answers it at once.
+	// Proposals gets a future for each Apply, unless Respond is set and answers it at once.
 	Proposals chan *Future
 	Respond   func(f *Future)
-	// Changes records configuration changes and transfers; change, if set, answers them.
+	// Changes records configuration changes and transfers. Change, if set, answers them.
 	Changes []string
 	Change  func(verb string, id raft.ServerID) *Future
 }

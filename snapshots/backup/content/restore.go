@@ -23,7 +23,7 @@ type Place struct {
 	Snapshots, Journal string
 	// Only is the first and only member of the new cluster.
 	Only raft.Server
-	// Logger, nil: none.
+	// Logger is optional.
 	Logger hclog.Logger
 }
 

@@ -27,7 +27,7 @@ type attempt struct {
 	attemptKey
 	operations []*ballastv1.Operation
 	start, end int64 // end is math.MaxInt64 while nothing bounds it
-	// results is the attempt's own answer; nil where none was given.
+	// results is the attempt's own answer; nil if none was given.
 	results []*ballastv1.Result
 	// maybe: some call ended unknown.
 	maybe bool

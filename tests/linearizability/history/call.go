@@ -1,5 +1,5 @@
-// Package history records what clients of a cluster asked and were told, and checks it: against a
-// model with porcupine (model.go), and against what the store says in the end (truth.go).
+// Package history records the requests of a cluster's clients and the answers. It checks them
+// against a model with porcupine (model.go), and against the store's final state (truth.go).
 package history
 
 import (
@@ -10,7 +10,7 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// Outcome is what the caller was told about one call.
+// Outcome is how a call ended, as its caller saw it.
 type Outcome uint8
 
 // Outcomes. Done and refused are both Answered: the results say which.
@@ -27,19 +27,19 @@ const (
 // again.
 type Call struct {
 	Client int
-	// Start and End in nanoseconds of the recorder's monotonic clock.
+	// Start and End are in nanoseconds on the recorder's monotonic clock.
 	Start, End int64
 	Outcome    Outcome
-	// Error is what the call ended with; empty where it was answered.
+	// Error is the call's error, or empty if it was answered.
 	Error string
-	// LateCopy: sent by the network, not by a client.
+	// LateCopy means that the network sent the call, not a client.
 	LateCopy bool
-	// Operations of a change: one, or one atomic group. Nil for a read.
+	// Operations has one operation or one atomic group. It is nil for a read.
 	Operations []*ballastv1.Operation
-	// Results of an answered change.
+	// Results is set if a change was answered.
 	Results []*ballastv1.Result
-	// Read is the answer to a linearizable read of some accounts. Nil for a change and for a read
-	// that failed.
+	// Read is the answer to a linearizable read of some accounts. It is nil for a change and for a
+	// read that failed.
 	Read *Read
 }
 
@@ -47,13 +47,13 @@ type Call struct {
 type Read struct {
 	Accounts []*ballastv1.Account
 	Unknown  []string
-	// Index of the log that it showed.
+	// Index is the log index of the state that was read.
 	Index uint64
-	// Ahead is how far log time was ahead of the clock of the host, which no fault touches.
+	// Ahead is how far log time was ahead of the host's clock, which faults do not affect.
 	Ahead time.Duration
 }
 
-// key names the attempt that a change is a try of.
+// key identifies the attempt that a change belongs to.
 func (c *Call) key() attemptKey {
 	return attemptKey{c.Operations[0].GetId(), max(c.Operations[0].GetAttempt(), 1)}
 }
@@ -68,10 +68,10 @@ type Recorder struct {
 // NewRecorder starts the clock.
 func NewRecorder() *Recorder { return &Recorder{start: time.Now()} }
 
-// Now is the recorder's clock: nanoseconds since it was made, monotonic.
+// Now returns the nanoseconds since the recorder was made, on a monotonic clock.
 func (r *Recorder) Now() int64 { return int64(time.Since(r.start)) }
 
-// Add takes in a finished call. It must not be changed afterwards.
+// Add records a finished call. Do not change the call afterwards.
 func (r *Recorder) Add(c *Call) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -86,7 +86,7 @@ func (r *Recorder) Calls() []*Call {
 }
 
 // Split cuts a request into its changes: single operations and atomic groups, each with its results
-// where there are any.
+// if there are any.
 func Split(ops []*ballastv1.Operation, results []*ballastv1.Result) (changes []Change) {
 	for first, i := 0, 0; i < len(ops); i++ {
 		if ops[i].GetLinked() && i < len(ops)-1 {
@@ -102,7 +102,7 @@ func Split(ops []*ballastv1.Operation, results []*ballastv1.Result) (changes []C
 	return changes
 }
 
-// Change is one operation or one atomic group, with its results where they are known.
+// Change is one operation or one atomic group, with its results if they are known.
 type Change struct {
 	Operations []*ballastv1.Operation
 	Results    []*ballastv1.Result

@@ -12,12 +12,12 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// Verdict on a run.
+// Verdict is the result of checking a run.
 type Verdict struct {
 	Violations []Violation
-	// Undecided cells: porcupine ran out of time.
+	// Undecided counts the cells for which porcupine ran out of time.
 	Undecided int
-	// Attempts, Reads: what was checked.
+	// Attempts and Reads count what was checked.
 	Attempts, Reads int
 	// Info is porcupine's picture of the first cell that is not linearizable, for
 	// porcupine.Visualize.
@@ -25,8 +25,9 @@ type Verdict struct {
 	Model *porcupine.Model
 }
 
-// Check compares what callers were told with what can have happened. initial are the accounts as
-// they were before the first call, CellSize of them a cell. limit bounds the search in each cell.
+// Check compares the answers that callers received with what could have happened. initial has the
+// accounts as they were before the first call, CellSize for each cell. limit bounds the search in
+// each cell.
 func Check(calls []*Call, initial []*ballastv1.Account, truth *Truth, limit time.Duration) *Verdict {
 	attempts, violations := merge(calls)
 	v := &Verdict{Violations: violations}
@@ -102,10 +103,10 @@ func (c *cell) concerns(a *attempt) bool {
 }
 
 // mostAhead is how far log time may be ahead of the true time: the tolerance among members' clocks,
-// with room.
+// plus a margin.
 const mostAhead = 10 * time.Second
 
-// logTimeIsSane: no member's clock that is set wrong takes log time along.
+// logTimeIsSane checks that log time does not follow a member's wrong clock.
 func logTimeIsSane(calls []*Call) []Violation {
 	for _, c := range calls {
 		if c.Read != nil && c.Read.Ahead > mostAhead {
@@ -115,7 +116,7 @@ func logTimeIsSane(calls []*Call) []Violation {
 	return nil
 }
 
-// readsGoForward: a linearizable read sees at least the index that any read saw that had ended
+// readsGoForward checks that a linearizable read never sees an older index than a read that ended
 // before it began.
 func readsGoForward(calls []*Call) (violations []Violation) {
 	var reads []*Call

@@ -18,7 +18,7 @@ type checkpoint struct {
 	digest string
 }
 
-// Add takes in what a member reports.
+// Add records a member's report.
 func (d *Digests) Add(member string, checkpoints []*ballastv1.Checkpoint) {
 	if d.members == nil {
 		d.members, d.indexes = map[checkpoint][]string{}, map[uint64][]string{}
@@ -48,7 +48,7 @@ func (d *Digests) Check() (violations []Violation) {
 	return violations
 }
 
-// Compared returns at how many indexes at least n members reported a digest.
+// Compared counts the indexes at which at least n members reported a digest.
 func (d *Digests) Compared(n int) int {
 	count := 0
 	for index, digests := range d.indexes {

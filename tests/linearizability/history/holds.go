@@ -28,7 +28,7 @@ var withoutOpenHold = map[byte]ballastv1.ResultCode{
 	holdVoided:   ballastv1.ResultCode_RESULT_CODE_HOLD_VOIDED,
 }
 
-// learnHolds finds all holds that anybody asked for on accounts of the cell.
+// learnHolds finds all holds that were requested on accounts of the cell.
 func (c *cell) learnHolds(attempts []*attempt) {
 	c.wanted = map[string]hold{}
 	for _, a := range attempts {

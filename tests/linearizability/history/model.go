@@ -24,7 +24,7 @@ type cellState struct {
 	// ids has a byte for each id of which more than one attempt is known: highest attempt seen * 2
 	// + took effect.
 	ids string
-	// holds has a byte for each hold that anybody asked for: what has become of it.
+	// holds has one byte with the state of each requested hold.
 	holds string
 }
 
@@ -115,8 +115,8 @@ func (c *cell) apply(s cellState, a *attempt) (cellState, bool) {
 			}
 			continue
 		}
-		// The first member that the model refuses must be the one that was refused for a reason of
-		// its own, the others for its sake; nothing of the group takes effect.
+		// The first member that the model refuses must have the real reason in its answer. The
+		// others must be refused because of it, and nothing in the group takes effect.
 		return before, result.GetCode() == want && refusedAround(a.results, i)
 	}
 	if !a.applied() {

@@ -7,21 +7,22 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// Truth is what the store says when all is over: every fault healed, every call and late copy
+// Truth is the store's final state, after every fault was healed and every call and late copy has
 // ended.
 type Truth struct {
-	// Time on the recorder's clock after which all of it was read.
+	// Time is on the recorder's clock. Everything was read after it.
 	Time int64
-	// Accounts, system accounts included.
+	// Accounts includes the system accounts.
 	Accounts []*ballastv1.Account
-	// Entries of all accounts that callers can name, each once, in order of sequence.
+	// Entries has the entries of all accounts that callers can name, each once, in order of
+	// sequence.
 	Entries []*ballastv1.Entry
-	// Operations is what became of each id of NeedsOperation.
+	// Operations has the outcome of each id that NeedsOperation returns.
 	Operations map[string]*ballastv1.GetOperationResponse
 }
 
-// NeedsOperation lists the ids whose fate the calls alone do not tell: those that were not simply
-// acknowledged.
+// NeedsOperation lists the ids that were not simply acknowledged. The calls alone do not show their
+// outcome.
 func NeedsOperation(calls []*Call) []string {
 	attempts, _ := merge(calls)
 	byID := map[string]int{}
@@ -42,8 +43,7 @@ func NeedsOperation(calls []*Call) []string {
 	return ids
 }
 
-// settle compares the attempts with what the store says became of them, and gives the ones without
-// an answer the one that they turned out to have.
+// settle compares the attempts with their outcomes in the store, and fills in the missing answers.
 func (t *Truth) settle(attempts map[attemptKey]*attempt) (violations []Violation) {
 	entries, violations := t.entriesByID(attempts)
 	for _, a := range inOrder(attempts) {
@@ -112,7 +112,7 @@ func (t *Truth) entriesByID(attempts map[attemptKey]*attempt) (map[string]*balla
 	return entries, violations
 }
 
-// tookEffectIn reports whether it was this attempt under which an id that has an entry took effect.
+// tookEffectIn reports whether this attempt is the one that created its id's entry.
 func (t *Truth) tookEffectIn(a *attempt, id string) bool {
 	op := t.Operations[id]
 	if op == nil { // not asked for: the id's only attempt was acknowledged
@@ -121,8 +121,8 @@ func (t *Truth) tookEffectIn(a *attempt, id string) bool {
 	return !op.GetKnown() || op.GetResult().GetAttempt() == a.attempt
 }
 
-// forgotten says how the store's memory of a refused attempt differs from the answer that it gave;
-// empty: not at all.
+// forgotten says how the store's memory of a refused attempt differs from the answer that it gave.
+// It returns "" if they match.
 func (t *Truth) forgotten(a *attempt) string {
 	for i, op := range a.operations {
 		now := t.Operations[op.GetId()]
@@ -144,7 +144,7 @@ func transient(code ballastv1.ResultCode) bool {
 	return code == ballastv1.ResultCode_RESULT_CODE_TOO_OLD || code == ballastv1.ResultCode_RESULT_CODE_TOO_EARLY
 }
 
-// answersOf makes the answer that entries prove.
+// answersOf reconstructs an answer from its entries.
 func answersOf(entries []*ballastv1.Entry, attempt uint32) []*ballastv1.Result {
 	results := make([]*ballastv1.Result, len(entries))
 	for i, e := range entries {

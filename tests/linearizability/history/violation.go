@@ -2,10 +2,10 @@ package history
 
 import "fmt"
 
-// Kind of a violation.
+// Kind is the kind of a violation.
 type Kind string
 
-// Kinds of violations, each a promise that was broken.
+// Each kind of violation is a broken promise.
 const (
 	// NotLinearizable: no order of the calls explains what was read and answered.
 	NotLinearizable Kind = "not linearizable"
@@ -14,20 +14,21 @@ const (
 	WentBack Kind = "a read went back"
 	// TwoAnswers: one attempt got two different answers.
 	TwoAnswers Kind = "two answers to one attempt"
-	// Lost: an acknowledged operation has no entry, or another one than was acknowledged.
+	// Lost: an acknowledged operation has no entry, or its entry differs from the answer.
 	Lost Kind = "acknowledged and lost"
 	// AppliedTwice: an id has two entries.
 	AppliedTwice Kind = "applied twice"
 	// RefusedTookEffect: a refused attempt has an entry.
 	RefusedTookEffect Kind = "refused and took effect"
-	// NotDoneTookEffect: an attempt of which every call was reported not done has an entry.
+	// NotDoneTookEffect: an attempt has an entry, although all of its calls were reported as not
+	// done.
 	NotDoneTookEffect Kind = "not done and took effect"
-	// Forgotten: an answered attempt is not remembered, or otherwise.
+	// Forgotten: an answered attempt is not remembered, or is remembered with a different answer.
 	Forgotten Kind = "answer forgotten"
-	// Stranger: an entry that nobody asked for.
+	// Stranger: an entry exists that no client requested.
 	Stranger Kind = "entry that nobody asked for"
-	// Unbalanced: the books of a ledger do not sum to zero, or an account's entries not to its
-	// balance.
+	// Unbalanced: the books of a ledger do not sum to zero, or an account's entries do not sum to
+	// its balance.
 	Unbalanced Kind = "books do not balance"
 	// ClockLeapt: log time followed one member's wrong clock.
 	ClockLeapt Kind = "log time leapt"

@@ -1,6 +1,6 @@
-// Package network is the network between clients and members: it stands before each member as a
-// proxy, and delays requests, holds requests or answers while the way is cut, and delivers requests
-// a second time, late.
+// Package network simulates the network between clients and members, with a proxy in front of each
+// member. It delays requests, blocks requests or answers while a link is cut, and delivers late
+// copies of requests.
 package network
 
 import (
@@ -8,7 +8,7 @@ import (
 	"sync"
 )
 
-// gate lets what comes by pass, or holds it.
+// gate lets messages pass, or blocks them.
 type gate struct {
 	mu     sync.Mutex
 	opened chan struct{} // closed while the gate is open

@@ -17,7 +17,7 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// Copy is what came of a late copy of a request at one member.
+// Copy is the outcome of a late copy of a request at one member.
 type Copy struct {
 	Operations []*ballastv1.Operation
 	Results    []*ballastv1.Result
@@ -25,7 +25,7 @@ type Copy struct {
 	Started    time.Time
 }
 
-// Network is the way from clients to members.
+// Network connects clients to members.
 type Network struct {
 	plan    Plan
 	copied  func(Copy)
@@ -36,7 +36,7 @@ type Network struct {
 	serving sync.WaitGroup
 }
 
-// member is the proxy before one member.
+// member is the proxy in front of one member.
 type member struct {
 	target   string
 	conn     *grpc.ClientConn
@@ -47,8 +47,8 @@ type member struct {
 	answers  *gate
 }
 
-// New listens before each of the members whose client addresses are given. copied is told of every
-// late copy, from several goroutines.
+// New starts a proxy for each of the members' client addresses. It calls copied for every late
+// copy, from several goroutines.
 func New(plan Plan, targets []string, copied func(Copy)) (*Network, error) {
 	n := &Network{plan: plan, copied: copied}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
@@ -88,7 +88,7 @@ func (n *Network) stand(target string) (*member, error) {
 	return m, nil
 }
 
-// Dial opens a connection to the proxy that stands before address; for grpc.WithContextDialer.
+// Dial connects to the proxy in front of address. Pass it to grpc.WithContextDialer.
 func (n *Network) Dial(ctx context.Context, address string) (net.Conn, error) {
 	for _, m := range n.members {
 		if m.target == address {
@@ -98,7 +98,7 @@ func (n *Network) Dial(ctx context.Context, address string) (net.Conn, error) {
 	return nil, fmt.Errorf("no member answers clients at %s", address)
 }
 
-// Cut holds requests to member i, or answers from it, until Heal.
+// Cut blocks requests to member i, or answers from it, until Heal.
 func (n *Network) Cut(i int, requests, answers bool) {
 	if requests {
 		n.members[i].requests.close()
@@ -116,7 +116,7 @@ func (n *Network) Heal() {
 	}
 }
 
-// Lose ends every connection of clients, for good.
+// Lose closes all client connections for good.
 func (n *Network) Lose() {
 	for _, m := range n.members {
 		m.server.Stop()
@@ -139,8 +139,8 @@ func (n *Network) Close() {
 	n.serving.Wait()
 }
 
-// deliverAgain sends a copy of a request to every member after a while: whoever leads then takes
-// it.
+// deliverAgain sends a copy of a request to every member after a while, so that it reaches the
+// leader at that time.
 func (n *Network) deliverAgain(ops []*ballastv1.Operation, after time.Duration) {
 	n.copies.Go(func() {
 		timer := time.NewTimer(after)

@@ -8,21 +8,21 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// Plan says what happens to requests. It is drawn from the seed and the request's first operation,
-// so that the same operation meets the same fate in every run of a seed, in whatever order requests
-// arrive.
+// Plan decides what happens to requests. Each decision depends on the seed and the request's first
+// operation. So an operation is treated the same in every run with that seed, whatever the order of
+// requests.
 type Plan struct {
 	Seed uint64
-	// Delayed is the part of requests that wait before they are passed on, up to LongestDelay.
+	// Delayed is the fraction of requests that wait before they are passed on, up to LongestDelay.
 	Delayed      float64
 	LongestDelay time.Duration
-	// Copied is the part of requests of which a copy arrives later, up to LatestCopy after the
-	// answer; CopiedRefused the same for requests with a refusal in the answer.
+	// Copied is the fraction of requests that are delivered again, up to LatestCopy after the
+	// answer. CopiedRefused is that fraction for requests whose answer has a refusal.
 	Copied, CopiedRefused float64
 	LatestCopy            time.Duration
 }
 
-// fate of one request.
+// fate is what happens to one request.
 type fate struct {
 	delay         time.Duration
 	copyAfter     time.Duration

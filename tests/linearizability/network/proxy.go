@@ -33,7 +33,7 @@ func pass[Request, Response any](ctx context.Context, p *proxy, request Request,
 	return response, err
 }
 
-// Submit passes a batch on, late where the plan says so, and may have it delivered again.
+// Submit forwards a batch. Depending on the plan, it delays the batch, and delivers it again.
 func (p *proxy) Submit(ctx context.Context, request *ballastv1.SubmitRequest) (*ballastv1.SubmitResponse, error) {
 	ops := request.GetOperations()
 	f := p.before(ctx, ops)

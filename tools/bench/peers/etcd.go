@@ -30,7 +30,7 @@ type etcdPeer struct {
 	clients          []*clientv3.Client
 }
 
-// Name of the peer.
+// Name returns the peer's name.
 func (*etcdPeer) Name() string { return "etcd" }
 
 const (

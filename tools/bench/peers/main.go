@@ -1,5 +1,5 @@
 // Command peers is ballastbench's compare with other stores: Redis, etcd and PostgreSQL. It is a
-// module of its own, so that programs that import Ballast's client do not depend on the clients of
+// separate module, so that programs that import Ballast's client do not depend on the clients of
 // other stores.
 package main
 

@@ -35,7 +35,7 @@ type postgresPeer struct {
 	standby      *pgxpool.Pool
 }
 
-// Name of the peer.
+// Name returns the peer's name.
 func (*postgresPeer) Name() string { return "postgres" }
 
 // postgresConnections is less than the number of callers, who share them in a pool. With one server

@@ -28,7 +28,7 @@ type redisPeer struct {
 	nodes   []*redis.Client // the master first
 }
 
-// Name of the peer.
+// Name returns the peer's name.
 func (*redisPeer) Name() string { return "redis" }
 
 const (

@@ -7,8 +7,8 @@
 // of callers.
 //
 // Both have an advantage over a cluster of processes: the members share one process, so nothing is
-// scheduled or copied between three processes. The part of their speed that Ballast reaches is
-// what everything above raft leaves over.
+// scheduled or copied between three processes. The gap between their speed and Ballast's is the
+// cost of everything above raft.
 package raftalone
 
 import (

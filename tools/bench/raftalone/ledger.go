@@ -100,8 +100,7 @@ func (l *LedgerCluster) Prepare(ctx context.Context, accounts int) error {
 	return nil
 }
 
-// Submit applies the operations, each with an id of its own. They must be credits, debits and
-// transfers.
+// Submit applies the operations, each with its own id. They must be credits, debits and transfers.
 func (l *LedgerCluster) Submit(ctx context.Context, ops []*ballastv1.Operation) (refused int, err error) {
 	encoded := make([]byte, 0, 96*len(ops))
 	var op ledger.Operation

@@ -29,7 +29,7 @@ var ErrNotDate = errors.New("not a date")
 // Dates collects what the dates of a column reveal about their order.
 type Dates struct {
 	// DayZero is the day from which numbers count days, as in spreadsheets. If it is zero, numbers
-	// are no dates.
+	// are not dates.
 	DayZero time.Time
 
 	day, month, open example

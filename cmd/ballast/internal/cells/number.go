@@ -1,4 +1,4 @@
-// Package cells reads the cells of people's tables: numbers, dates and names. It decides once for a
+// Package cells reads the cells of users' tables: numbers, dates and names. It decides once for a
 // whole column how numbers and dates are written, never for a single cell, because 3.000 is three
 // in one country and three thousand in another.
 package cells

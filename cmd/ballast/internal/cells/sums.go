@@ -19,12 +19,12 @@ func SumLabel(text string) bool {
 	return slices.Contains(sumLabels, strings.ToLower(strings.TrimFunc(Name(text), func(r rune) bool { return r == ':' || r == '*' || blank(r) })))
 }
 
-// Sums recognises the row below a table that repeats the sums of its columns. It is no row of its
-// own: counted as one, it would double the file.
+// Sums recognises the row below a table that repeats the sums of its columns. Counting it as data
+// would double the file's total.
 type Sums struct{ above [3]int64 }
 
 // Repeats reports whether the amounts of a row are the sums of all rows above. An amount of 0 is an
-// empty cell. If labelled is false as well, the row is an ordinary one, and counts for the next.
+// empty cell. labelled must return true as well. Any other row is added to the sums.
 func (s *Sums) Repeats(amounts [3]int64, labelled func() bool) bool {
 	equal := amounts != [3]int64{}
 	for i, amount := range amounts {

@@ -5,8 +5,8 @@ import (
 	"unicode"
 )
 
-// Plain rewrites a number that has one reading only, such as 1,234.50 or 50,00, with digits and a
-// point. It refuses currencies, because a lone amount is in the ledger's.
+// Plain rewrites an unambiguous number, such as 1,234.50 or 50,00, with only digits and a decimal
+// point. It refuses currencies, because a single amount is always in the ledger's currency.
 func Plain(text string) (string, bool) {
 	if strings.ContainsFunc(text, func(r rune) bool { return unicode.IsLetter(r) || unicode.Is(unicode.Sc, r) }) {
 		return "", false

@@ -99,8 +99,8 @@ type Options struct {
 	CallTimeout time.Duration
 	// Classify returns what an error of Store means.
 	Classify func(error) Failure
-	// Describe returns the text for people of an error of Store. Without it, the error's own text
-	// is shown.
+	// Describe turns an error from Store into a message for the user. If it is nil, the error's own
+	// text is shown.
 	Describe func(error) string
 	Progress Progress
 	// Clock measures waiting times. Without it, time.Now does.

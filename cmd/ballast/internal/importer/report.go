@@ -26,8 +26,9 @@ type Report struct {
 	// Refused rows changed nothing; RefusedReasons counts them by result code.
 	Refused        int64            `json:"refused"`
 	RefusedReasons map[string]int64 `json:"refused_reasons"`
-	// Differing rows took effect, but left another balance than the file expected. When balances
-	// are imported, this also counts accounts that keep another balance than the other system has.
+	// Differing rows took effect, but left a different balance than the file expected. When
+	// balances are imported, this also counts accounts whose balance stays different from the other
+	// system's.
 	Differing int64 `json:"differing"`
 	// Skipped rows cannot be imported and were not sent.
 	Skipped int64 `json:"skipped"`

@@ -84,7 +84,7 @@ func (r *run) lane(ctx context.Context, queue <-chan row, pace *pace) error {
 	}
 }
 
-// fill adds waiting rows to the batch while there is room. It does not wait for more.
+// fill adds waiting rows to the batch until it is full. It does not wait for more.
 func fill(batch []row, queue <-chan row) []row {
 	for len(batch) < cap(batch) {
 		select {

@@ -24,8 +24,9 @@ type Summary struct {
 	Ledger string `json:"ledger"`
 	// Form describes the kind of file.
 	Form string `json:"form"`
-	// Rows is the number of rows in the file. Zero of them move nothing, LeftOut were omitted on
-	// request, Sums repeat the sums of the rows above, and Blank have no text.
+	// Rows is the number of rows in the file. Zero counts those that move nothing, LeftOut those
+	// omitted on request, Sums those that repeat the sums of the rows above, and Blank those
+	// without text.
 	Rows    int64 `json:"rows"`
 	Zero    int64 `json:"zero"`
 	LeftOut int64 `json:"left_out"`
@@ -48,8 +49,8 @@ type Summary struct {
 	// AppliedBeforeLines are the first of them, such as "2-40".
 	AppliedBefore      int64    `json:"applied_before"`
 	AppliedBeforeLines []string `json:"applied_before_lines"`
-	// Agree is how many accounts already have the other system's balance. Differ is how many have
-	// another balance and keep it. Kept describes the first of those.
+	// Agree is how many accounts already have the other system's balance. Differ is how many have a
+	// different balance and keep it. Kept describes the first of those.
 	Agree  int64    `json:"agree,omitempty"`
 	Differ int64    `json:"differ,omitempty"`
 	Kept   []string `json:"kept,omitempty"`

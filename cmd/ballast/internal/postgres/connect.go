@@ -1,4 +1,4 @@
-// Package postgres connects to PostgreSQL servers of other people, with their firewalls, poolers
+// Package postgres connects to users' PostgreSQL servers, and copes with their firewalls, poolers
 // and settings.
 package postgres
 
@@ -61,7 +61,7 @@ func (e *connectError) Error() string {
 	lines := strings.Split(e.err.Error(), "\n\t")
 	var reasons []string
 	for i, reason := range lines[1:] {
-		// Where the server has no TLS and that is no must, the reason follows.
+		// If the server has no TLS and TLS is optional, the real reason comes next.
 		if withoutTLS := strings.HasSuffix(reason, "server refused TLS connection") && i+2 < len(lines); !withoutTLS && !slices.Contains(reasons, reason) {
 			reasons = append(reasons, reason)
 		}
@@ -76,7 +76,7 @@ func WithoutTransactions(err error) bool {
 }
 
 // Pooled reports whether there is a pooler, such as PgBouncer, in between. If so, the server's
-// process is another one than the connection was told.
+// process id differs from the one reported when connecting.
 func Pooled(ctx context.Context, conn *pgx.Conn) (bool, error) {
 	result := conn.PgConn().Exec(ctx, "SELECT pg_backend_pid()")
 	var pid string

@@ -29,7 +29,7 @@ type Postgres struct {
 	AsOf string
 	// Timeout limits connecting.
 	Timeout time.Duration
-	// Note, if set, is told what Rows waits for.
+	// Note, if set, gets a message about what Rows is waiting for.
 	Note func(text string)
 
 	patience time.Duration // replaces the wait for an outage in tests

@@ -70,7 +70,7 @@ type Options struct {
 	// Sequence is the entry as of which to compare. 0 means the one that the other book names, or
 	// else the present. It works only for posted balances.
 	Sequence uint64
-	// Tolerance is by how much balances may differ, in minor units.
+	// Tolerance is how much balances may differ, in minor units.
 	Tolerance int64
 	// Listed skips accounts that the other book does not have.
 	Listed bool

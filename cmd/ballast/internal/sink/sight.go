@@ -15,8 +15,8 @@ import (
 type Status struct {
 	Schema  string `json:"schema"`
 	Cluster string `json:"cluster"`
-	// Position is the newest entry in the tables. Newest is the newest entry that there was at At,
-	// when the feed sent something last.
+	// Position is the newest entry in the tables. At is when the feed last sent something, and
+	// Newest was the newest entry at that time.
 	Position uint64    `json:"position"`
 	Newest   uint64    `json:"newest"`
 	At       time.Time `json:"at"`

@@ -1,6 +1,5 @@
-// Package table reads rows from the files that people have: CSV with any common delimiter, encoding
-// and line end, compressed or not, and Excel workbooks. It recognises the form by itself, and
-// reports it.
+// Package table reads rows from users' files: CSV with any common delimiter, encoding and line end,
+// compressed or not, and Excel workbooks. It recognises the form by itself, and reports it.
 //
 // An input can be read repeatedly. It returns the same rows each time, or a *ChangedError.
 package table
@@ -151,7 +150,7 @@ func (t *Table) Close() error { return t.file.Close() }
 func (t *Table) Sum() [sha256.Size]byte { return t.content.sum }
 
 // DayZero returns the day from which a workbook's dates count. It is zero for text, where numbers
-// are no dates.
+// are not dates.
 func (t *Table) DayZero() time.Time {
 	if t.workbook == nil {
 		return time.Time{}

@@ -1,8 +1,10 @@
-// Command generated credits an account by HTTP with the client that oapi-codegen makes of docs/openapi.json:
+// Command generated credits an account over HTTP, with the client that oapi-codegen generates from
+// docs/openapi.json:
 //
 //	generated TOKEN ACCOUNT URL...
 //
-// Each line that it reads is the Idempotency-Key of a credit of 1.00. It repeats the line when the credit has taken effect.
+// Each line that it reads is the Idempotency-Key of a credit of 1.00. It echoes the line once the
+// credit has taken effect.
 package main
 
 import (
@@ -36,7 +38,8 @@ func main() {
 	}
 }
 
-// credit reports whether a credit has taken effect. Where the answer does not tell, it asks.
+// credit reports whether a credit has taken effect. If the answer is inconclusive, it looks the
+// credit up.
 func credit(member *ClientWithResponses, account, key string) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), 15*time.Second)
 	defer cancel()
