@@ -21,15 +21,17 @@ const storyStart = int64(1_700_000_000) * int64(time.Second)
 
 // TestStories runs testdata/*.txt. A story is blocks of commands, "----", and what they answer:
 //
-//	at 10s                              the next proposals are stamped so long after the story's start
-//	credit alice 100 id=a1              one operation, a proposal by itself
-//	group / end, batch / end            the lines between are an atomic group, or independent operations of one proposal
-//	flood 1000 debit alice 1 id=f       so many operations with ids f0, f1, ..., 100 in a proposal, step= apart; counts
-//	                                    by code. attempt=n: one id, attempts 1, 2, ...
-//	settings window=1h budget=2MiB      SetSettings
-//	tick                                a proposal without operations
-//	account, operation, statement, list, ledgers, horizon, show-hold, holds, expiry; topupstory_test.go has more
-//	restart                             the pages move to a new State, which goes on
+//	at 10s                          the time of the next proposals, from the story's start
+//	credit alice 100 id=a1          one operation, a proposal by itself
+//	group / end                     the lines between are an atomic group
+//	batch / end                     the lines between are independent operations of one proposal
+//	flood 1000 debit alice 1 id=f   operations with ids f0, f1, ..., 100 in a proposal, step=
+//	                                apart; counts by code. attempt=n: one id, attempts 1, 2, ...
+//	settings window=1h budget=2MiB  SetSettings
+//	tick                            a proposal without operations
+//	restart                         the pages move to a new State, which goes on
+//	account, operation, statement, list, ledgers, horizon, show-hold, holds, expiry
+//	                                reads; topupstory_test.go has more
 //
 // An id is stamped with the time of its first mention, issued= sets another, attempt= raises the
 // attempt. After every command: the digest is that of the pages, books sum to zero, and the chain

@@ -8,7 +8,8 @@ import (
 
 // Words of stories about top-ups. ACCOUNT/N is the N-th top-up of an account.
 //
-//	policy alice below=10 amount=20 (or to=30) unit=5 from=bank count=2/1h sum=50/24h back-off=1m key=1h card=c7 id=p1
+//	policy alice below=10 amount=20 (or to=30) unit=5 from=bank count=2/1h sum=50/24h
+//	       back-off=1m key=1h card=c7 id=p1
 //	no-policy alice id=p2
 //	lease alice/1 30s by=worker id=l1
 //	settle alice/1 succeeded lease=1 id=s1

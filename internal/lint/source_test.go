@@ -4,11 +4,13 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
+	"unicode/utf8"
 )
 
 // eachFile parses every file of the packages that are not generated; with tests where asked.
@@ -147,4 +149,21 @@ func packageVariablesOf(file *ast.File, pkg string) []token.Pos {
 		})
 	}
 	return found
+}
+
+// A tab counts as four columns. Comments that follow code on its line are free.
+func TestCommentLinesEndByColumn100(t *testing.T) {
+	eachFile(t, load(t), true, func(_ goPackage, fset *token.FileSet, file *ast.File) {
+		name := fset.File(file.Pos()).Name()
+		source, err := os.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i, line := range strings.Split(string(source), "\n") {
+			line = strings.ReplaceAll(line, "\t", "    ")
+			if n := utf8.RuneCountInString(line); n > 100 && strings.HasPrefix(strings.TrimSpace(line), "// ") {
+				t.Errorf("%s:%d: the comment ends in column %d", name, i+1, n)
+			}
+		}
+	})
 }
