@@ -156,6 +156,9 @@ func (s *state) command(index, term uint64, p *proposal.Proposal, out *ledger.Ou
 		return nil
 	case proposal.KindSettings:
 		return s.changeSettings(index, p)
+	case proposal.KindSurvey:
+		s.books.Surveyed(index, p.Time, p.Early)
+		return nil
 	case proposal.KindExpire:
 		return s.books.Expire(index, p.Time, p.Beginning)
 	}

@@ -43,13 +43,14 @@ const (
 
 // member is one operation of the current unit, which is a group or a single operation.
 type member struct {
-	key     key
-	hash    uint64     // hash of the key in byKey and byRefusedKey
-	home    *page.Line // the key's line in byKey; valid until the next id is recorded
-	debit   lookup
-	credit  lookup
-	payload uint64 // hash of the content
-	call    uint64 // hash of the call, including its issued_at: see State.identifyCalls
+	key      key
+	hash     uint64     // hash of the key in byKey and byRefusedKey
+	home     *page.Line // the key's line in byKey; valid until the next id is recorded
+	debit    lookup
+	credit   lookup
+	payload  uint64 // hash of the content
+	call     uint64 // hash of the call, including its issued_at: see State.identifyCalls
+	issuedAt int64
 	// Locators of the refusal records that a new one replaces.
 	prior, priorExact       uint64
 	hasPrior, hasPriorExact bool
@@ -129,7 +130,7 @@ func (s *State) judge(m *member, op *Operation, res *Result) {
 		return m.call
 	}}
 	p.find(m.hash)
-	m.verdict, m.keepable = fresh, false
+	m.verdict, m.keepable, m.issuedAt = fresh, false, op.IssuedAt
 	m.prior, m.hasPrior = p.normalAt, p.normal != nil
 	m.priorExact, m.hasPriorExact = p.exactAt, p.exact != nil
 	if p.done == nil && p.normal == nil && p.exact == nil {
@@ -156,8 +157,8 @@ func (s *State) judge(m *member, op *Operation, res *Result) {
 	case same:
 		switch {
 		case s.recall.on:
-			if m.repeatAnswer(op, known, res); m.verdict == fresh && !s.surelyNew(op, &m.key) {
-				m.verdict, *res = unsearched, Result{Code: CodeNotSearched, Attempt: op.Attempt}
+			if m.repeatAnswer(op, known, res); m.verdict == fresh {
+				s.judgeNextAttempt(m, op, &p, res)
 			}
 		case m.compareAttempt(op, known, res):
 		case known.applied():
@@ -207,6 +208,8 @@ func (s *State) compare(m *member, op *Operation, known record, p *probe) likene
 		}
 	case known.payload() == p.call(), !known.applied() && known.kind() == op.Kind:
 		return same
+	case known.applied() && le.Uint64(known[offSequence:]) <= s.meta.beginning.Sequence:
+		return other // its entry has expired, so nothing can show that it is the same
 	case known.applied() && op.Found == nil:
 		return undecided
 	case known.applied() && op.Found.Same:
@@ -222,6 +225,21 @@ func (m *member) repeatAnswer(op *Operation, known record, res *Result) {
 	if known.applied() || op.Attempt <= known.attempt() {
 		m.verdict, *res = answered, known.result()
 		m.keepable = !known.applied() && op.IssuedAt > known.keep()
+	}
+}
+
+// judgeNextAttempt judges an attempt that follows a refusal. If it was issued before the horizon,
+// it may be a late copy of a call whose own refusal is forgotten. That cannot be so if it has the
+// issued_at of the remembered refusal, as attempts do that keep the issued_at of the first.
+func (s *State) judgeNextAttempt(m *member, op *Operation, p *probe, res *Result) {
+	switch {
+	case !s.surelyNew(op, &m.key):
+		m.verdict, *res = unsearched, Result{Code: CodeNotSearched, Attempt: op.Attempt}
+	case op.IssuedAt >= s.horizonOf(op):
+	case p.normal.byContent() && i64(p.normal.issuedAt()) == op.IssuedAt:
+	case !p.normal.byContent() && p.normal.payload() == p.call():
+	default:
+		m.reject(op, CodeTooOld, false, res)
 	}
 }
 

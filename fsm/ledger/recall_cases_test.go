@@ -349,3 +349,80 @@ func TestHistoryComesBeforeARefusal(t *testing.T) {
 		t.Errorf("it took effect again: %+v", again)
 	}
 }
+
+// A copy of a refused second attempt arrives after the window, and after the caller has started
+// over with a first attempt.
+func TestLateCopyOfAHigherAttempt(t *testing.T) {
+	st := newIDs(t, true)
+	late := debitOf("invoice", 50)
+	late.Attempt, late.IssuedAt = 2, st.now
+	st.must(CodeInsufficientFunds, st.do(late))
+	st.now += int64(st.s.Settings().IDWindow) + second
+	st.must(CodeInsufficientFunds, st.do(debitOf("invoice", 50)))
+	st.must(CodeApplied, st.do(Operation{ID: []byte("more"), Kind: KindCredit, Credit: []byte("a"), Amount: 50}))
+	st.must(CodeTooOld, st.do(late))
+	late.IssuedAt = st.now
+	st.must(CodeApplied, st.do(late))
+}
+
+// A program that keeps the issued_at of its first attempt may go on for longer than the window.
+func TestAttemptsWithOneIssuedAt(t *testing.T) {
+	for want, version := range map[Code]uint64{CodeInsufficientFunds: 0, CodeVersionMismatch: 99} {
+		st := newIDs(t, false)
+		op := debitOf("invoice", 50)
+		op.IssuedAt, op.IfVersion = st.now, version
+		for op.Attempt = 1; op.Attempt <= 5; op.Attempt++ {
+			if op.Attempt == 3 {
+				st.recall()
+			}
+			first, again := st.must(want, st.do(op)), st.do(op)
+			if again.Replayed, again.At = false, first.At; again != first {
+				t.Errorf("the first answer is %+v, its repeat %+v", first, again)
+			}
+			st.now += int64(st.s.Settings().IDWindow) - second
+		}
+	}
+}
+
+// An id of version 1 carries tomorrow's time, and is sent again tomorrow.
+func TestEarlyIDFromBeforeRecall(t *testing.T) {
+	st := newIDs(t, false)
+	tomorrow := st.now + int64(24*time.Hour)
+	id := func(at int64) string {
+		return fmt.Sprintf("%08X-%04X-7ABC-8123-456789ABCDEF", at/1e6>>16, at/1e6&0xffff)
+	}
+	early, usual := debitOf(id(tomorrow), 5), debitOf(id(tomorrow+second), 5)
+	st.must(CodeApplied, st.do(early))
+	entry, _, err := DecodeEntry(st.out.Entries)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var found EarlyIDs
+	found.Add(&entry)
+	st.recall()
+	st.now = tomorrow
+	st.must(CodeApplied, st.do(debitOf("time passes", 1)))
+	if !st.s.NeedsSearch(&early) {
+		t.Error("before the survey, the id is taken for a new one")
+	}
+	st.index++
+	st.s.Surveyed(st.index, st.now, found.Times())
+	if s := reload(t, st.s); !s.NeedsSearch(&early) || s.NeedsSearch(&usual) {
+		t.Errorf("after the survey it is searched for: %t; a new id: %t", s.NeedsSearch(&early), s.NeedsSearch(&usual))
+	}
+}
+
+// A record of version 1 is compared with its entry. If that has expired, no search can help.
+func TestRecordOutlivesItsEntry(t *testing.T) {
+	st := newIDs(t, false)
+	op := debitOf("invoice", 5)
+	op.IssuedAt = st.now + 30*second
+	first := st.must(CodeApplied, st.do(op))
+	st.must(CodeApplied, st.do(debitOf("stays", 1)))
+	st.recall()
+	st.index, st.now = st.index+1, st.now+int64(st.s.Settings().IDWindow)
+	if err := st.s.Expire(st.index, st.now, Beginning{Sequence: first.Sequence, Bytes: 1, Time: storyStart}); err != nil {
+		t.Fatal(err)
+	}
+	st.must(CodeConflict, st.do(debitOf("invoice", 5)))
+}

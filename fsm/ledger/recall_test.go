@@ -30,7 +30,10 @@ func TestRecallAgainstModel(t *testing.T) {
 // TestRecallWithPlantedFaults leaves out one step of what a leader does after the other: the play
 // above has to notice.
 func TestRecallWithPlantedFaults(t *testing.T) {
-	for _, bug := range []string{"does not wait for the index", "stamps after the search", "searches members one by one", "believes a hole", "skips old UUIDv7s"} {
+	for _, bug := range []string{
+		"does not wait for the index", "stamps after the search", "searches members one by one", "believes a hole", "skips old UUIDv7s",
+		"drops the oldest entry that is kept", "surveys nothing",
+	} {
 		t.Run(bug, func(t *testing.T) { mustBeCaught(t, bug) })
 	}
 }
@@ -58,7 +61,8 @@ type play struct {
 	now              int64
 	out              Output
 	history          []Entry
-	indexed          int // entries that the index of history has
+	indexed          int    // entries that the index of history has
+	expired          uint64 // entries that history has lost to retention
 	hole             [2]int
 	under            []*proposalOf
 	sent             []callOf
@@ -76,6 +80,7 @@ type callOf struct {
 type proposalOf struct {
 	callOf
 	searched []Operation
+	searches int
 }
 
 const playSpan = int64(MinIDWindow)
@@ -123,6 +128,28 @@ func (p *play) recall() {
 	p.steady.Recall(p.index, p.now)
 }
 
+// survey is what a leader does once after an upgrade.
+func (p *play) survey() {
+	var early EarlyIDs
+	for at := p.expired; at < p.s.Unsurveyed() && p.bug != "surveys nothing"; at++ {
+		early.Add(&p.history[at])
+	}
+	p.index++
+	p.s.Surveyed(p.index, p.now, early.Times())
+	p.steady.Surveyed(p.index, p.now, early.Times())
+}
+
+// expire removes history up to an entry, or as much of it as the state allows.
+func (p *play) expire(newest uint64) {
+	for ; newest > p.expired; newest-- {
+		to := Beginning{Sequence: newest, Bytes: newest, Time: p.history[newest].Time}
+		p.index++
+		if errors.Join(p.s.Expire(p.index, p.now, to), p.steady.Expire(p.index, p.now, to)) == nil {
+			p.expired = newest
+		}
+	}
+}
+
 func (p *play) step() error {
 	pauses := []int64{0, 0, 1, 1e9, 5e9, playSpan / 2, playSpan + 1}
 	if p.hurried {
@@ -135,6 +162,12 @@ func (p *play) step() error {
 	if p.IntN(20) == 0 {
 		n := p.IntN(len(p.history) + 1)
 		p.hole = [2]int{n, n + p.IntN(5)}
+	}
+	if p.s.Unsurveyed() != 0 && p.IntN(5) == 0 {
+		p.survey()
+	}
+	if p.IntN(15) == 0 {
+		p.expire(uint64(p.IntN(len(p.history))))
 	}
 	if p.IntN(10) == 0 {
 		p.s = reload(panicking{}, p.s)
@@ -261,6 +294,9 @@ func (p *play) search(ops []Operation) []Operation {
 			if p.bug == "believes a hole" && at >= p.hole[0] && at < p.hole[1] {
 				continue
 			}
+			if e.Sequence <= p.expired || p.bug == "drops the oldest entry that is kept" && e.Sequence == p.expired+1 {
+				continue
+			}
 			if keyInAnyCase(e.OperationID) == k {
 				op.Found = &Found{Sequence: e.Sequence, Time: e.Time, Same: p.same(op, &e), DebitPosted: e.DebitPosted, CreditPosted: e.CreditPosted}
 			}
@@ -289,7 +325,14 @@ func (p *play) propose(c *proposalOf) error {
 		return err
 	}
 	if results[0].Code == CodeNotSearched {
-		again := &proposalOf{callOf: c.callOf, searched: p.search(c.ops)}
+		if p.now <= max(p.s.meta.horizon, p.s.recall.since) {
+			p.under = append(p.under, c) // no search helps before time has passed
+			return nil
+		}
+		if c.searches > 20 {
+			return fmt.Errorf("%s is sent back for a search again and again", c.name)
+		}
+		again := &proposalOf{callOf: c.callOf, searched: p.search(c.ops), searches: c.searches + 1}
 		for i := range again.searched { // a UUIDv7 that needs no search was sent back for another reason
 			if again.searched[i].Searched == 0 {
 				p.indexed = len(p.history)
@@ -311,17 +354,15 @@ func (p *play) propose(c *proposalOf) error {
 }
 
 func (p *play) searchAnyway(c *proposalOf) error {
-	bug := p.bug
 	for i := range c.searched {
 		op := &c.searched[i]
 		op.Searched = p.s.LogTime()
-		for _, e := range p.history {
+		for _, e := range p.history[p.expired:] {
 			if keyInAnyCase(e.OperationID) == keyInAnyCase(op.ID) {
 				op.Found = &Found{Sequence: e.Sequence, Time: e.Time, Same: p.same(op, &e), DebitPosted: e.DebitPosted, CreditPosted: e.CreditPosted}
 			}
 		}
 	}
-	p.bug = bug
 	return p.propose(c)
 }
 
@@ -334,7 +375,7 @@ func (p *play) record() error {
 		}
 		b = b[n:]
 		id := fmt.Sprint(keyInAnyCase(e.OperationID))
-		if first, twice := p.effects[id]; twice && p.s.Recalls() {
+		if first := p.effects[id]; first > p.expired && p.s.Recalls() {
 			return fmt.Errorf("operation %s took effect twice, as entries %d and %d", e.OperationID, first, e.Sequence)
 		}
 		p.effects[id] = e.Sequence
@@ -349,11 +390,11 @@ func (p *play) judge(c *proposalOf, i int, res *Result) error {
 	refused, known := p.refusals[call]
 	switch {
 	case res.Code == CodeApplied && known:
-		if first := p.effects[fmt.Sprint(keyInAnyCase(op.ID))]; !res.Replayed || first != res.Sequence {
+		if first := p.effects[fmt.Sprint(keyInAnyCase(op.ID))]; !res.Replayed || first != res.Sequence && res.Sequence > p.expired {
 			return fmt.Errorf("%s was refused (%d), and a copy of it took effect", call, refused)
 		}
 	case res.Code == CodeApplied && res.Replayed:
-		if first := p.effects[fmt.Sprint(keyInAnyCase(op.ID))]; first != res.Sequence {
+		if first := p.effects[fmt.Sprint(keyInAnyCase(op.ID))]; first != res.Sequence && res.Sequence > p.expired {
 			return fmt.Errorf("%s: the first answer was entry %d, again %d", call, first, res.Sequence)
 		}
 	case res.Code == CodeApplied:
@@ -363,12 +404,8 @@ func (p *play) judge(c *proposalOf, i int, res *Result) error {
 		if res.Code != CodeTooOld && res.Replayed && res.At == 0 {
 			return fmt.Errorf("%s: a refusal that is given again does not tell since when", call)
 		}
-		// While a refusal is remembered, a higher attempt is made whatever its age: programs keep
-		// the issued_at of the first one.
-		if res.Code != CodeTooOld || op.Attempt == 1 {
-			p.refusals[call] = res.Code
-		}
-		if e := p.effects[fmt.Sprint(keyInAnyCase(op.ID))]; e > 0 && len(c.ops) == 1 && p.s.Recalls() && p.same(op, &p.history[e-1]) && p.alone(op) &&
+		p.refusals[call] = res.Code
+		if e := p.effects[fmt.Sprint(keyInAnyCase(op.ID))]; e > p.expired && len(c.ops) == 1 && p.s.Recalls() && p.same(op, &p.history[e-1]) && p.alone(op) &&
 			res.Code != CodeSuperseded && !known {
 			return fmt.Errorf("%s asks for what entry %d did, and is refused (%d)", call, e, res.Code)
 		}

@@ -7,7 +7,7 @@ package ledger
 //	three values of 8 | attempt 4 | form of the key 1 | kind and flags 1 | code 2
 //
 // The values of an applied operation are: debit posted, credit posted or (Kind.tellsAmount) amount,
-// available. Those of a refused one are: asked, available, version.
+// available. Those of a refused one are: asked, available, version; see also issuedAt.
 const (
 	offKey       = 8
 	offPayload   = 24
@@ -85,10 +85,24 @@ func (r record) result() Result {
 		res.Account = le.Uint32(r[offFailed:])
 	}
 	res.Asked, res.Available, res.Version = i64(r[offValues:]), i64(r[offValues+8:]), le.Uint64(r[offValues+16:])
-	if res.Code == CodeConflict {
+	switch res.Code {
+	case CodeVersionMismatch:
+		res.Available = 0
+	case CodeConflict:
 		res.Sequence, res.Version = res.Version, 0
+	default:
+		res.Version = 0
 	}
 	return res
+}
+
+// issuedAt returns the place of the call's issued_at in a refusal that is recorded by content. It
+// takes the place of a value that this refusal does not have.
+func (r record) issuedAt() []byte {
+	if r.code() == CodeVersionMismatch {
+		return r[offValues+8:]
+	}
+	return r[offValues+16:]
 }
 
 // put writes whole words, because the record is hashed word by word right after. If a word was just
@@ -114,4 +128,7 @@ func (r record) put(m *member, payload uint64, kind Kind, res *Result, keep int6
 		le.PutUint64(r[offValues+16:], res.Version|res.Sequence)
 	}
 	le.PutUint64(r[offAttempt:], uint64(res.Attempt)|uint64(m.key.how)<<32|uint64(kind)<<40|uint64(res.Code)<<48|uint64(flags)<<40)
+	if res.Code != CodeApplied && r.byContent() {
+		putI64(r.issuedAt(), m.issuedAt)
+	}
 }

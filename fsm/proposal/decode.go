@@ -100,6 +100,11 @@ func (d *Decoder) decodeBody(p *Proposal, count uint32, r *reader) error {
 		if r.err == nil && p.Kind == KindAddToken && p.Token.Validate() != nil {
 			return corrupt("%v: %v", p.Kind, p.Token.Validate())
 		}
+	case KindSurvey:
+		want = uint32(len(r.b) / 8)
+		for range want {
+			p.Early = append(p.Early, int64(r.fixed64("time")))
+		}
 	case KindRaiseVersion:
 		p.Version = r.fixed32("cluster version")
 	default:

@@ -135,6 +135,15 @@ func EncodeRaiseVersion(now int64, clusterVersion, version uint32) []byte {
 	return finish(binary.LittleEndian.AppendUint32(b, version), now, 1)
 }
 
+// EncodeSurvey encodes the result of a survey: the times of ledger.EarlyIDs.
+func EncodeSurvey(now int64, clusterVersion uint32, early []int64) []byte {
+	b := begin(make([]byte, 0, Overhead+8*len(early)), KindSurvey, clusterVersion)
+	for _, made := range early {
+		b = binary.LittleEndian.AppendUint64(b, uint64(made))
+	}
+	return finish(b, now, len(early))
+}
+
 // EncodeSettings encodes a command that changes 1 to MaxSettings settings, sorted by number. by is
 // the name of the caller that changes them.
 func EncodeSettings(now int64, clusterVersion uint32, by string, settings []Setting) ([]byte, error) {

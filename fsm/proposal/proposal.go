@@ -35,6 +35,8 @@ const (
 	KindTick Kind = 9
 	// KindExpire moves the beginning of the journal.
 	KindExpire Kind = 10
+	// KindSurvey notes the early ids from before RecallVersion: see ledger.State.Surveyed.
+	KindSurvey Kind = 14
 )
 
 // String returns the kind's name as used in docs/internals/proposal.md.
@@ -66,6 +68,8 @@ func (k Kind) String() string {
 		return "confirm-token"
 	case KindRemoveToken:
 		return "remove-token"
+	case KindSurvey:
+		return "survey"
 	}
 	return fmt.Sprintf("kind %d", uint8(k))
 }
@@ -145,6 +149,8 @@ type Proposal struct {
 	Version uint32
 	// Beginning is the new beginning of the journal (KindExpire).
 	Beginning ledger.Beginning
+	// Early has the times of early ids, in Unix nanoseconds (KindSurvey).
+	Early []int64
 	// Token of KindAddToken. KindRemoveToken sets only its name, and KindConfirmToken its name and
 	// cluster.
 	Token tokens.Token

@@ -122,6 +122,7 @@ func samples(t *testing.T) map[string][]byte {
 		"mark":          EncodeMark(sampleTime, 1),
 		"tick":          EncodeTick(sampleTime, 1),
 		"raise-version": EncodeRaiseVersion(sampleTime, 1, 2),
+		"survey-2":      EncodeSurvey(sampleTime, 2, []int64{sampleTime + 1, 2 * sampleTime}),
 		"expire":        EncodeExpire(sampleTime, 1, ledger.Beginning{Sequence: 731204, Bytes: 67108800, Hash: page.Digest{1, 2}, Time: sampleTime - 3}),
 	}
 }
@@ -155,6 +156,8 @@ func encodeAgain(t interface{ Fatal(...any) }, p Proposal) []byte {
 		return EncodeMark(p.Time, p.ClusterVersion)
 	case KindTick:
 		return EncodeTick(p.Time, p.ClusterVersion)
+	case KindSurvey:
+		return EncodeSurvey(p.Time, p.ClusterVersion, p.Early)
 	case KindExpire:
 		return EncodeExpire(p.Time, p.ClusterVersion, p.Beginning)
 	case KindAddToken:

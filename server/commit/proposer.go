@@ -109,6 +109,14 @@ func (p *Proposer) RaiseVersion(ctx context.Context, wanted uint32) error {
 	return err
 }
 
+// Surveyed records the times of the early ids that a survey found.
+func (p *Proposer) Surveyed(ctx context.Context, early []int64) error {
+	_, err := p.propose(ctx, func(now int64, version uint32) ([]byte, error) {
+		return proposal.EncodeSurvey(now, version, early), nil
+	})
+	return err
+}
+
 // Forget removes a member's addresses.
 func (p *Proposer) Forget(ctx context.Context, id raft.ServerID) error {
 	_, err := p.propose(ctx, func(now int64, version uint32) ([]byte, error) {

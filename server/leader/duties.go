@@ -22,6 +22,7 @@ type Duties interface {
 	Checkpoint(ctx context.Context) error
 	Tick(ctx context.Context) error
 	Expire(ctx context.Context, to ledger.Beginning) error
+	Surveyed(ctx context.Context, early []int64) error
 }
 
 // TermClock is the time for a leader's stamps. *Clock implements it.
@@ -64,7 +65,9 @@ type TermLoopConfig struct {
 	NextDue func() (at int64, ok bool)
 	// Expirable returns how far the journal may be cut now, or false. May be nil.
 	Expirable func() (to ledger.Beginning, ok bool, err error)
-	Logger    hclog.Logger
+	// Survey is a step of fsm.Survey. May be nil.
+	Survey func() (early []int64, done bool, err error)
+	Logger hclog.Logger
 	// Tick is the time between two steps. Default 100 ms.
 	Tick time.Duration
 	// Quiet is how long nothing must be applied before a checkpoint is proposed. Default 1 s.
@@ -96,6 +99,8 @@ type TermLoop struct {
 	clockSet time.Time
 	// cutLooked is when the journal was last checked for entries that may expire.
 	cutLooked time.Time
+	// surveyFailed is when the survey last failed.
+	surveyFailed time.Time
 }
 
 // NewTermLoop returns a TermLoop. It does nothing until Run.
@@ -155,6 +160,7 @@ func (l *TermLoop) Step(ctx context.Context, now time.Time) {
 	}
 	l.expire(ctx)
 	l.cutHistory(ctx, now)
+	l.survey(ctx, now)
 	l.checkpoint(ctx, now)
 }
 
@@ -193,6 +199,24 @@ func (l *TermLoop) cutHistory(ctx context.Context, now time.Time) {
 		l.cfg.Logger.Warn("old entries could not expire, or only some of them", "error", err)
 	} else if ok {
 		l.cfg.Logger.Info("old entries have expired", "oldest", to.Sequence+1, "of", time.Unix(0, to.Time).UTC())
+	}
+}
+
+// survey looks through a part of the history from before an upgrade, and proposes the result at its
+// end. After a failure it pauses for a HistoryPeriod.
+func (l *TermLoop) survey(ctx context.Context, now time.Time) {
+	if l.cfg.Survey == nil || now.Sub(l.surveyFailed) < l.cfg.HistoryPeriod {
+		return
+	}
+	early, done, err := l.cfg.Survey()
+	if done {
+		err = l.cfg.Duties.Surveyed(ctx, early)
+	}
+	if err != nil {
+		l.surveyFailed = now
+		l.cfg.Logger.Warn("the operation ids from before the upgrade are not all read yet: UUIDv7s are slower until then", "error", err)
+	} else if done {
+		l.cfg.Logger.Info("the operation ids from before the upgrade are read")
 	}
 }
 

@@ -56,6 +56,10 @@ func (d *fakeDuties) Expire(_ context.Context, to ledger.Beginning) error {
 	return d.do(fmt.Sprintf("expire %d", to.Sequence))
 }
 
+func (d *fakeDuties) Surveyed(_ context.Context, early []int64) error {
+	return d.do(fmt.Sprint("surveyed ", early))
+}
+
 func TestDutiesOfALeader(t *testing.T) {
 	r, d := fakes.NewRaft(), &fakeDuties{}
 	self := roster.Member{ID: "a", MemberAddress: "m:1", ClientAddress: "c:1"}

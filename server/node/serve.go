@@ -39,7 +39,7 @@ func (n *node) startWriting() error {
 	})
 	n.duties = leader.NewTermLoop(leader.TermLoopConfig{
 		Raft: n.raft, Duties: n.proposer, Clock: n.clock, LogTime: n.logTime, Elected: n.raft.LeaderCh(), Self: n.self(), Announced: n.machine.Member,
-		New:     n.machine.New,
+		New: n.machine.New, Survey: n.machine.NewSurvey().Step,
 		Applied: n.machine.Applied, Covered: n.machine.LastCheckpointCovers, NextDue: n.machine.NextDue, Expirable: n.machine.Expirable, Logger: n.Logger.Named("leader"),
 	})
 	n.undo.pushClose("end the leader's duties", run(n.duties.Run))

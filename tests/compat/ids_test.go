@@ -3,8 +3,13 @@
 package compat
 
 import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/testcluster"
@@ -38,6 +43,9 @@ func TestRecordedIDs(t *testing.T) {
 	for _, id := range ids {
 		done(old.ballast(), "debit", "alice", "5", "--id", id)
 	}
+	soon := time.Now().Add(50 * time.Second).UnixMilli()
+	early := fmt.Sprintf("%08X-%04X-7ABC-8123-456789ABCDEF", soon>>16, soon&0xffff)
+	done(old.ballast(), "debit", "alice", "5", "--id", early)
 	refused := []string{"debit", "alice", "120", "--id", "invoice-91"}
 	if _, err := run(old.ballast(), refused...); err == nil {
 		t.Fatal("more than there is was debited")
@@ -48,8 +56,15 @@ func TestRecordedIDs(t *testing.T) {
 	one.SetProgram(current.ballastd())
 	must(t, one.Start())
 	u.raise()
+	must(t, testcluster.Until(u.ctx(), "the leader has surveyed history", func(context.Context) error {
+		log, err := os.ReadFile(one.LogPath())
+		if err == nil && !strings.Contains(string(log), "the operation ids from before the upgrade are read") {
+			return errors.New("its log does not say so")
+		}
+		return err
+	}))
 
-	for _, id := range append(ids, strings.ToLower(uuid)) {
+	for _, id := range append(ids, strings.ToLower(uuid), strings.ToLower(early)) {
 		if out := done(current.ballast(), "debit", "alice", "5", "--id", id); !strings.Contains(out, "applied before") {
 			t.Errorf("%s: %s", id, out)
 		}
@@ -59,7 +74,7 @@ func TestRecordedIDs(t *testing.T) {
 		t.Errorf("a refused id: %v", err)
 	}
 	done(current.ballast(), append(refused, "--retry-refused")...)
-	if account, err := c.Account(u.ctx(), "alice"); err != nil || account.GetPosted() != 7000 {
-		t.Errorf("alice has %v, want 70.00 (%v)", account, err)
+	if account, err := c.Account(u.ctx(), "alice"); err != nil || account.GetPosted() != 6500 {
+		t.Errorf("alice has %v, want 65.00 (%v)", account, err)
 	}
 }

@@ -1,0 +1,126 @@
+package ledger
+
+import (
+	"encoding/binary"
+	"math"
+	"slices"
+	"time"
+)
+
+// This file decides which ids need no search of history (recall.go).
+//
+// A UUIDv7 carries the time at which it was made, and cannot have taken effect before that. While
+// this time is above the horizon, the state remembers everything that matters, and no search is
+// needed. That would fail if the clock that made the id was ahead. If it was ahead by up to
+// maxAhead, the id is remembered until the time that it carries is forgotten. If it was ahead by
+// more, the id is *early*, and all ids that carry a time near that one are searched for.
+//
+// Before Recall, early ids were not noted. So after an upgrade every id is searched for, until a
+// leader has surveyed the older entries for early ids.
+
+// The table of early ids has one place for times within 2^40 ns, which is 18 minutes. Times 52 days
+// apart share a place.
+const (
+	earlyShift = 40
+	earlyCells = 4096
+)
+
+func earlyCell(made int64) uint64 { return uint64(made) >> earlyShift % earlyCells }
+
+// remembersSince reports whether ids that carry this time need no search, because the state knows
+// all of them that took effect.
+func (s *State) remembersSince(made int64) bool {
+	return made >= s.RemembersSince() && made > i64(s.early.Get(earlyCell(made))[8:])
+}
+
+// RemembersSince returns the time from which ids that carry a time need no search, as far as one
+// number can say. It returns 0 if Recall was not called.
+func (s *State) RemembersSince() int64 {
+	switch {
+	case !s.recall.on:
+		return 0
+	case s.recall.unsurveyed != 0:
+		return math.MaxInt64
+	}
+	return max(s.meta.horizon, s.recall.since+1)
+}
+
+// NeedsSearch reports whether the leader must search history for the id before it proposes the
+// operation.
+func (s *State) NeedsSearch(op *Operation) bool {
+	if !s.recall.on {
+		return false
+	}
+	k := op.key()
+	if !op.UUID {
+		k = keyInAnyCase(op.ID)
+	}
+	made, ok := k.made()
+	return !ok || !s.remembersSince(made)
+}
+
+// made returns the time that a UUIDv7 carries.
+func (k *key) made() (int64, bool) {
+	if k.how != keyUUID || k.b[6]>>4 != 7 {
+		return 0, false
+	}
+	milliseconds := int64(binary.BigEndian.Uint64(k.b[:]) >> 16)
+	return milliseconds * int64(time.Millisecond), milliseconds <= math.MaxInt64/int64(time.Millisecond)
+}
+
+// keepUntilMade returns the keep time for an id that took effect. It covers at least the time that
+// the id carries, or marks that time as early.
+func (s *State) keepUntilMade(k *key, keep int64) int64 {
+	made, ok := k.made()
+	if !ok || !s.recall.on || made <= keep {
+		return keep
+	}
+	if made-s.meta.logTime <= maxAhead {
+		return made
+	}
+	s.noteEarly(made)
+	return keep
+}
+
+func (s *State) noteEarly(made int64) {
+	if cell := earlyCell(made); i64(s.early.Get(cell)[8:]) < made {
+		putI64(s.early.Begin(cell)[8:], made)
+		s.early.End(cell, s.index)
+	}
+}
+
+// EarlyIDs collects the times of ids that took effect before the time that they carry. It keeps the
+// latest for each place in the state's table.
+type EarlyIDs [earlyCells]int64
+
+// Add looks at the id of an entry.
+func (x *EarlyIDs) Add(e *Entry) {
+	id, isUUID := parseAnyUUID(e.OperationID)
+	k := key{id, keyUUID}
+	if made, ok := k.made(); isUUID && ok && made > e.Time {
+		x[earlyCell(made)] = max(x[earlyCell(made)], made)
+	}
+}
+
+// Times returns what was collected, in Unix nanoseconds.
+func (x *EarlyIDs) Times() []int64 {
+	return slices.DeleteFunc(slices.Clone(x[:]), func(made int64) bool { return made == 0 })
+}
+
+// Unsurveyed returns the entry up to which a leader must look for early ids, or 0 if none has to.
+func (s *State) Unsurveyed() uint64 { return s.recall.unsurveyed }
+
+// Surveyed notes the times of all early ids up to the entry that Unsurveyed names. If no survey is
+// due, it only advances log time.
+func (s *State) Surveyed(index uint64, now int64, early []int64) {
+	s.begin(index, now)
+	if s.recall.unsurveyed != 0 {
+		for _, made := range early {
+			s.noteEarly(made)
+		}
+		s.recall.unsurveyed = 0
+		s.recall.encode(s.recalls.Begin(0))
+		s.recalls.End(0, index)
+	}
+	s.flush()
+}
