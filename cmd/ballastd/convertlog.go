@@ -6,7 +6,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
 
-	"github.com/ballastdb/ballast/server/node"
+	"github.com/ballastdb/ballast/server/offline"
 )
 
 func convertLogCommand(io stdio) *cobra.Command {
@@ -20,7 +20,7 @@ func convertLogCommand(io stdio) *cobra.Command {
 		Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			logger := hclog.New(&hclog.LoggerOptions{Name: "ballastd", Level: hclog.Info, Output: io.err})
-			if err := node.ConvertLog(dir, kind, logger); err != nil {
+			if err := offline.ConvertLog(dir, kind, logger); err != nil {
 				return failed(err)
 			}
 			_, err := fmt.Fprintf(io.out, "the raft log in %s is of the kind %s; start the member with log_store = %q\n", dir, kind, kind)

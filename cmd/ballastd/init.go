@@ -9,7 +9,7 @@ import (
 
 	"github.com/ballastdb/ballast/internal/config"
 	"github.com/ballastdb/ballast/internal/datadir"
-	"github.com/ballastdb/ballast/server/node"
+	"github.com/ballastdb/ballast/server/offline"
 )
 
 func initCommand(io stdio) *cobra.Command {
@@ -42,7 +42,7 @@ func initCommand(io stdio) *cobra.Command {
 			}
 			dir := loaded.DataDir
 			logger := hclog.New(&hclog.LoggerOptions{Name: "ballastd", Level: hclog.Warn, Output: io.err})
-			identity, err := node.Init(dir, node.NewMember{ClusterID: id, Name: name, Epoch: epoch}, loaded.LogStore, logger)
+			identity, err := offline.Init(dir, offline.NewMember{ClusterID: id, Name: name, Epoch: epoch}, loaded.LogStore, logger)
 			if err != nil {
 				return failed(startedWith(loaded, err))
 			}

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ballastdb/ballast/server/node"
+	"github.com/ballastdb/ballast/server/offline"
 )
 
 func recoverCommand(io stdio) *cobra.Command {
@@ -37,10 +38,9 @@ func recoverCommand(io stdio) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		plan, err := node.PlanRecovery(cmd.Context(), node.RecoverOptions{
-			Config: loaded.Config, TLS: certificates, Compare: compare,
-			Logger: hclog.New(&hclog.LoggerOptions{Name: "ballastd", Level: hclog.Warn, Output: io.err}),
-		})
+		logger := hclog.New(&hclog.LoggerOptions{Name: "ballastd", Level: hclog.Warn, Output: io.err})
+		member := node.Options{Config: loaded.Config, TLS: certificates, Logger: logger}
+		plan, err := offline.PlanRecovery(cmd.Context(), offline.RecoverOptions{Dir: loaded.DataDir, Compare: compare, Alone: member.CheckAlone, Logger: logger})
 		if err != nil {
 			return failed(startedWith(loaded, err))
 		}
@@ -51,7 +51,7 @@ func recoverCommand(io stdio) *cobra.Command {
 			return failed(errors.New("nothing was changed: repeat the command with the phrase"))
 		}
 		epoch, err := plan.Do(phrase)
-		if errors.Is(err, node.ErrPhrase) {
+		if errors.Is(err, offline.ErrPhrase) {
 			return failed(fmt.Errorf("--phrase: expected %q, found %q; nothing was changed: read what the command says without --phrase", plan.Phrase(), phrase))
 		}
 		if err != nil {
@@ -64,7 +64,7 @@ func recoverCommand(io stdio) *cobra.Command {
 }
 
 // recoveryStatement says what a recovery does and what it costs.
-func recoveryStatement(r *node.Recovery) string {
+func recoveryStatement(r *offline.Recovery) string {
 	var b strings.Builder
 	say := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	say("member          %s of cluster %s, recovery epoch %d", r.Identity.Name, r.Identity.ClusterID, r.Identity.RecoveryEpoch)
@@ -98,7 +98,7 @@ func written(at time.Time) string {
 }
 
 // recoveredText says how to continue after a recovery.
-func recoveredText(r *node.Recovery, epoch uint64) string {
+func recoveredText(r *offline.Recovery, epoch uint64) string {
 	return fmt.Sprintf(`recovered %s as the only member of cluster %s, recovery epoch %d; what was there is in %s/before-recovery-%d
 1. start this member, and look at it: ballast status
 2. on each other host, with its old data directory moved away and never started again:

@@ -13,7 +13,7 @@ import (
 	"github.com/ballastdb/ballast/internal/config"
 	"github.com/ballastdb/ballast/internal/datadir"
 	"github.com/ballastdb/ballast/internal/render"
-	"github.com/ballastdb/ballast/server/node"
+	"github.com/ballastdb/ballast/server/offline"
 )
 
 func restoreCommand(io stdio) *cobra.Command {
@@ -47,7 +47,7 @@ func restoreCommand(io stdio) *cobra.Command {
 				return err
 			}
 			return failed(readBackup(io, args[0], func(from *os.File, progress func(uint64)) error {
-				summary, identity, err := node.Restore(from, node.RestoreOptions{
+				summary, identity, err := offline.Restore(from, offline.RestoreOptions{
 					Dir: loaded.DataDir, ClusterID: id, Name: name, MemberAddress: loaded.MemberAddress, LogKind: loaded.LogStore,
 					Logger:   hclog.New(&hclog.LoggerOptions{Name: "ballastd", Level: hclog.Warn, Output: io.err}),
 					Progress: progress,
@@ -91,7 +91,7 @@ func backupCommand(io stdio) *cobra.Command {
 			return err
 		}
 		return failed(readBackup(io, args[0], func(from *os.File, progress func(uint64)) error {
-			s, err := node.VerifyBackup(from, progress)
+			s, err := offline.VerifyBackup(from, progress)
 			if err != nil {
 				return err
 			}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/snapshotparts"
-	"github.com/ballastdb/ballast/server/node"
+	"github.com/ballastdb/ballast/server/offline"
 )
 
 // snapshotCommand returns the command "snapshot", which examines the disk of a stopped member.
@@ -45,7 +45,7 @@ func snapshotVerb(io stdio, name, short string, verify bool, grid func(*lookView
 		if err != nil {
 			return err
 		}
-		look, err := node.LookAt(dir, verify)
+		look, err := offline.LookAt(dir, verify)
 		if err != nil {
 			return failed(err)
 		}
@@ -75,10 +75,10 @@ type lookView struct {
 	ClusterID string `json:"cluster_id"`
 	DataDir   string `json:"data_dir"`
 	// Sound means that nothing was found that needs an operator, as far as the command looked.
-	Sound    bool           `json:"sound"`
-	Snapshot *snapshotView  `json:"snapshot"`
-	Journal  *journalView   `json:"journal"`
-	Findings []node.Finding `json:"findings"`
+	Sound    bool              `json:"sound"`
+	Snapshot *snapshotView     `json:"snapshot"`
+	Journal  *journalView      `json:"journal"`
+	Findings []offline.Finding `json:"findings"`
 }
 
 // snapshotView is the newest snapshot; null if there is none that can be read.
@@ -106,10 +106,10 @@ type journalView struct {
 	Needed   uint64 `json:"needed_entries"`
 }
 
-func viewLook(l *node.Look, dir string) *lookView {
+func viewLook(l *offline.Look, dir string) *lookView {
 	v := &lookView{
 		Member: l.Identity.Name, ClusterID: l.Identity.ClusterID.String(), DataDir: dir, Sound: l.Sound(),
-		Findings: append([]node.Finding{}, l.Findings()...),
+		Findings: append([]offline.Finding{}, l.Findings()...),
 	}
 	if s := l.Snapshots; s.Manifest != "" && len(s.Digest) > 0 {
 		v.Snapshot = &snapshotView{

@@ -66,8 +66,8 @@ var rules = []rule{
 		why: "callers import the client: it must not bring the server along",
 	},
 	{
-		folder: "server", except: []string{"server/node"}, folders: []string{"server/node", "internal/datadir", "internal/logstore", "cmd", "client"}, paths: []string{"github.com/hashicorp/raft-boltdb"},
-		why: "server/node is the one place that wires everything",
+		folder: "server", except: []string{"server/node", "server/offline"}, folders: []string{"server/node", "internal/datadir", "internal/logstore", "cmd", "client"}, paths: []string{"github.com/hashicorp/raft-boltdb"},
+		why: "server/node is the one place that wires a running member; server/offline opens the files of a stopped one",
 	},
 	{
 		folder: "doors", folders: []string{"server", "fsm", "transport", "snapshots", "internal/logstore", "internal/config", "internal/datadir", "cmd"}, paths: []string{"github.com/hashicorp/raft"},

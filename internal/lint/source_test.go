@@ -151,7 +151,7 @@ func packageVariablesOf(file *ast.File, pkg string) []token.Pos {
 	return found
 }
 
-// A tab counts as four columns. Comments that follow code on its line are free.
+// Tab stops are four columns apart. Comments that follow code on its line are free.
 func TestCommentLinesEndByColumn100(t *testing.T) {
 	eachFile(t, load(t), true, func(_ goPackage, fset *token.FileSet, file *ast.File) {
 		name := fset.File(file.Pos()).Name()
@@ -160,7 +160,7 @@ func TestCommentLinesEndByColumn100(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i, line := range strings.Split(string(source), "\n") {
-			line = strings.ReplaceAll(line, "\t", "    ")
+			line = strings.ReplaceAll(strings.Replace(line, "//\t", "//  ", 1), "\t", "    ")
 			if n := utf8.RuneCountInString(line); n > 100 && strings.HasPrefix(strings.TrimSpace(line), "// ") {
 				t.Errorf("%s:%d: the comment ends in column %d", name, i+1, n)
 			}

@@ -16,6 +16,7 @@ import (
 	"github.com/ballastdb/ballast/internal/census"
 	"github.com/ballastdb/ballast/internal/datadir"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
+	"github.com/ballastdb/ballast/server/raftlog"
 	"github.com/ballastdb/ballast/transport"
 )
 
@@ -93,13 +94,13 @@ func (n *node) takeFirstCensus(ctx context.Context) (err error) {
 	verdict := n.ask(ctx, members, self, n.knownPeers(configuration))
 	if verdict.Final() && self.Last > 0 {
 		// The whole log is read only now, to find configurations in it. Raft will read it again.
-		all, last, err := configurationsOnDisk(n.log, list)
+		all, last, err := raftlog.ConfigurationsOnDisk(n.log, list)
 		if err != nil {
 			return err
 		}
-		configuration, self.Configuration = last.Configuration, last.index
-		self.Sole = soleVoter(configuration, n.id)
-		self.Joining = !slices.ContainsFunc(all, func(c indexedConfiguration) bool { return c.lists(n.id) })
+		configuration, self.Configuration = last.Configuration, last.Index
+		self.Sole = raftlog.SoleVoter(configuration, n.id)
+		self.Joining = !slices.ContainsFunc(all, func(c raftlog.Configuration) bool { return c.Lists(n.id) })
 		verdict = n.ask(ctx, members, self, n.knownPeers(configuration))
 	}
 	if verdict.Final() {
@@ -134,7 +135,7 @@ func (n *node) selfOnDisk() (census.Self, error) {
 		return self, fmt.Errorf("read the raft log: %w", err)
 	}
 	self.Last = max(self.Last, n.snapshots.NewestIndex())
-	self.Term, err = currentTerm(n.log)
+	self.Term, err = raftlog.CurrentTerm(n.log)
 	return self, err
 }
 
@@ -147,10 +148,10 @@ func (n *node) selfRunning() census.Self {
 	self.Term = n.raft.CurrentTerm()
 	listed := n.fed.listed.Load() // first, because a configuration that lists it may be committed meanwhile
 	committed := n.committedConfiguration()
-	self.Configuration = committed.index
-	self.Joining = self.Last > 0 && !committed.lists(n.id) && !listed
-	if configuration, err := latestConfiguration(n.raft); err == nil {
-		self.Sole = soleVoter(configuration, n.id)
+	self.Configuration = committed.Index
+	self.Joining = self.Last > 0 && !committed.Lists(n.id) && !listed
+	if configuration, err := raftlog.LatestConfiguration(n.raft); err == nil {
+		self.Sole = raftlog.SoleVoter(configuration, n.id)
 	}
 	return self
 }
@@ -198,7 +199,7 @@ func (n *node) untilNextCensus() time.Duration {
 
 // census asks once. done: this member must stop.
 func (n *node) census(ctx context.Context) (done bool) {
-	configuration, err := latestConfiguration(n.raft)
+	configuration, err := raftlog.LatestConfiguration(n.raft)
 	if err != nil {
 		return false
 	}
@@ -297,7 +298,7 @@ func answerFromWire(a *raftv1.CensusResponse) census.Answer {
 func (n *node) answerCensus(said *raftv1.CensusRequest) *raftv1.CensusResponse {
 	answer := &raftv1.CensusResponse{RecoveryEpoch: n.identity.Epoch, Id: []byte(n.id), OperatorAddress: n.Config.OperatorAddress}
 	configuration := n.committedConfiguration()
-	answer.ConfigurationIndex, answer.Committed = configuration.index, configuration.index > 0
+	answer.ConfigurationIndex, answer.Committed = configuration.Index, configuration.Index > 0
 	listed := false
 	for _, s := range configuration.Servers {
 		answer.Members = append(answer.Members, &raftv1.CensusMember{Id: []byte(s.ID), Address: []byte(s.Address), Voter: s.Suffrage == raft.Voter})
@@ -359,7 +360,7 @@ func (n *node) noteHistories(self census.Self, answers []census.Answer) {
 
 // keepHeard stores the other members' reports on disk, for the next start.
 func (n *node) keepHeard() {
-	configuration, err := latestConfiguration(n.raft)
+	configuration, err := raftlog.LatestConfiguration(n.raft)
 	if err != nil {
 		return
 	}
@@ -379,4 +380,16 @@ func (n *node) keepHeard() {
 	if err != nil {
 		n.Logger.Warn("the reports of the other members could not be stored", "error", err)
 	}
+}
+
+// committedConfiguration returns the latest configuration that this running member knows to be
+// committed, from its log or its latest snapshot. Index 0: there is none.
+func (n *node) committedConfiguration() (c raftlog.Configuration) {
+	if list, err := n.snapshots.List(); err == nil && len(list) > 0 {
+		c = raftlog.Configuration{Configuration: list[0].Configuration, Index: list[0].ConfigurationIndex}
+	}
+	if applied := n.fed.configured.Load(); applied != nil && applied.Index > c.Index {
+		return *applied
+	}
+	return c
 }

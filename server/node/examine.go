@@ -22,6 +22,7 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/examine"
 	"github.com/ballastdb/ballast/server/operator"
+	"github.com/ballastdb/ballast/server/raftlog"
 	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/snapshots/backup"
 )
@@ -105,14 +106,14 @@ func (l looker) configuration(answer *ballastv1.ExamineResponse) {
 func shown(value string) string { return string(redact.PrivateKeys([]byte(value))) }
 
 // TryDisk implements examine.Self.
-func (l looker) TryDisk(ctx context.Context) *ballastv1.DiskTrial { return l.n.disk.trial(ctx) }
+func (l looker) TryDisk(ctx context.Context) *ballastv1.DiskTrial { return l.n.disk.Trial(ctx) }
 
 // Now implements examine.Self.
 func (l looker) Now() time.Time { return l.n.hooks.clock() }
 
 // Others implements examine.Self.
 func (l looker) Others() (list []roster.Member) {
-	configuration, err := latestConfiguration(l.n.raft)
+	configuration, err := raftlog.LatestConfiguration(l.n.raft)
 	if err != nil {
 		return nil // raft is shut down
 	}

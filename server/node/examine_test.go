@@ -1,12 +1,10 @@
 package node
 
 import (
-	"context"
 	"errors"
 	"io"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/ballastdb/ballast/internal/config"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -60,25 +58,4 @@ func TestExamineAndCollect(t *testing.T) {
 		}
 	}
 	r.end(t)
-}
-
-// A disk that hangs does not block the caller, and one that is missing is reported.
-func TestDiskTrial(t *testing.T) {
-	d := newDiskProbe(t.TempDir())
-	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
-	defer cancel()
-	if trial := d.trial(ctx); trial.GetWrites() != 0 || trial.GetProblem() == "" { // no goroutine runs it
-		t.Errorf("a hung disk: %v", trial)
-	}
-	end := run(d.run)
-	defer func() { must(t, end()) }()
-	if trial := d.trial(t.Context()); trial.GetWrites() == 0 || trial.GetWrites() > burstWrites || trial.GetProblem() != "" {
-		t.Errorf("a good disk: %v", trial)
-	}
-	gone := newDiskProbe(t.TempDir() + "/gone")
-	endGone := run(gone.run)
-	defer func() { must(t, endGone()) }()
-	if trial := gone.trial(t.Context()); trial.GetWrites() != 0 || !strings.Contains(trial.GetProblem(), "no such file") {
-		t.Errorf("no disk: %v", trial)
-	}
 }

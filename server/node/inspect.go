@@ -18,8 +18,8 @@ const (
 	// maxFindings bounds the findings in a report, because a broken disk could damage every page.
 	maxFindings = 1000
 
-	runningMendsSnapshot = "nothing: the member replaces the snapshot with a new one from its memory; check that with ballast snapshot verify, and if it finds new damage, replace the disk (docs/runbooks/disk-replaced.md)"
-	runningMendsJournal  = "nothing: the member fetches these entries from the others (ballast status shows the progress); until then, it refuses statements that need them; balances are correct"
+	runningRepairsSnapshot = "nothing: the member replaces the snapshot with a new one from its memory; check that with ballast snapshot verify, and if it finds new damage, replace the disk (docs/runbooks/disk-replaced.md)"
+	runningRepairsJournal  = "nothing: the member fetches these entries from the others (ballast status shows the progress); until then, it refuses statements that need them; balances are correct"
 )
 
 // inspector examines this member's disk for operators.
@@ -35,7 +35,7 @@ func (i inspector) Inspect(ctx context.Context, verify bool, progress func(read,
 		}
 	}
 	for _, h := range i.n.machine.JournalHoles() {
-		found(report, "", fmt.Sprintf("entries %d to %d of the journal are missing", h.After.Sequence+1, h.Until.Sequence), runningMendsJournal)
+		found(report, "", fmt.Sprintf("entries %d to %d of the journal are missing", h.After.Sequence+1, h.Until.Sequence), runningRepairsJournal)
 	}
 	return report, nil
 }
@@ -97,11 +97,11 @@ func (i inspector) damage(report *ballastv1.SnapshotReport, part string, err err
 	var file *snapshots.DamagedError
 	switch {
 	case errors.As(err, &file) && file.Page != nil:
-		found(report, file.File, fmt.Sprintf("page %d of table %d: %v", file.Page.Number, file.Page.Table, file.Reason), runningMendsSnapshot)
+		found(report, file.File, fmt.Sprintf("page %d of table %d: %v", file.Page.Number, file.Page.Table, file.Reason), runningRepairsSnapshot)
 	case errors.As(err, &file):
-		found(report, file.File, fmt.Sprint(file.Reason), runningMendsSnapshot)
+		found(report, file.File, fmt.Sprint(file.Reason), runningRepairsSnapshot)
 	case errors.Is(err, journal.ErrCorrupt):
-		found(report, "", err.Error(), runningMendsJournal)
+		found(report, "", err.Error(), runningRepairsJournal)
 	default:
 		found(report, "", err.Error(), "check the member's log (journalctl -u ballastd on its host): the file or the disk may be damaged")
 	}

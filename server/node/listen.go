@@ -11,11 +11,20 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/ballastdb/ballast/internal/config"
+	"github.com/ballastdb/ballast/server/grpcserver"
 )
 
 // streamsEnd is how long current calls may continue when the server stops. It is short, because
 // streams end only when their callers end them.
 const streamsEnd = 500 * time.Millisecond
+
+const (
+	// callerConnections bounds the concurrent connections to the client address, and to the
+	// operator address.
+	callerConnections = 4096
+	// memberConnections bounds those to the member address. Every other member uses three.
+	memberConnections = 256
+)
 
 // listeners has all open addresses. They are bound before anything runs, so that an address in use
 // is reported at once.
@@ -43,7 +52,7 @@ func listen(c config.Config, logger hclog.Logger) (*listeners, error) {
 			return nil, errors.Join(fmt.Errorf("%s = %s: %w; stop the process that has it, or configure another address",
 				each.key, each.address, err), l.close())
 		}
-		*each.to = &limited{Listener: listener, most: each.most, logger: logger.With("address", each.address)}
+		*each.to = grpcserver.LimitConnections(listener, each.most, logger.With("address", each.address))
 	}
 	return l, nil
 }

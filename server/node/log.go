@@ -7,11 +7,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
-
 	"github.com/ballastdb/ballast/fsm/upkeep"
 	"github.com/ballastdb/ballast/internal/datadir"
 	"github.com/ballastdb/ballast/internal/logstore"
+	"github.com/ballastdb/ballast/server/raftlog"
 )
 
 func (n *node) openLog() (err error) {
@@ -23,9 +22,9 @@ func (n *node) openLog() (err error) {
 		return refuseKind(n.dir.Root(), err)
 	}
 	n.undo.pushClose("close the raft log", n.log.Close)
-	n.cache = newLogCache(n.log, logCacheBytes)
-	n.early = newEarlyLog(n.cache, n.log.StoreLogsBeside)
-	n.undo.pushClose("write the rest of the raft log", n.early.close)
+	n.cache = raftlog.NewCache(n.log, raftlog.CacheBytes)
+	n.early = raftlog.NewEarly(n.cache, n.log.StoreLogsBeside)
+	n.undo.pushClose("write the rest of the raft log", n.early.Close)
 	n.kept.over(n.log)
 	return nil
 }
@@ -76,17 +75,6 @@ func trimLog(ctx context.Context, log trimmed, machine settled, currentTerm func
 	machine.OnUpkeep(func(u upkeep.Settings) {
 		log.SetRetention(logstore.Retention{Bytes: u.LogRetentionBytes, Age: u.LogRetentionTime, PinBytes: u.LogPinBytes})
 	})
-}
-
-// ConvertLog converts the raft log in the data directory dir to a kind. No process may have the
-// directory open.
-func ConvertLog(dir, kind string, logger hclog.Logger) (err error) {
-	open, err := datadir.Open(dir)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, open.Close()) }()
-	return logstore.Convert(open.Raft(), logstore.Kind(kind), logger)
 }
 
 // refuseKind turns an error about a log of the wrong kind into a refusal of the data directory.

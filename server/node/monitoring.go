@@ -10,22 +10,24 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/internal/metrics"
+	"github.com/ballastdb/ballast/internal/pace"
+	"github.com/ballastdb/ballast/server/health"
 	"github.com/ballastdb/ballast/server/status"
 	"github.com/ballastdb/ballast/server/web"
 )
 
-// startSight starts the member's monitoring: its lag behind the leader, its liveness, and whether
+// startMonitoring starts the member's monitoring: its lag behind the leader, its liveness, and whether
 // its disk can be written.
-func (n *node) startSight() error {
-	n.disk = newDiskProbe(n.dir.Root())
-	n.undo.pushClose("end the trial writes", run(n.disk.run))
+func (n *node) startMonitoring() error {
+	n.disk = health.NewDiskProbe(n.dir.Root())
+	n.undo.pushClose("end the trial writes", run(n.disk.Run))
 	n.progress = status.NewProgress(status.ProgressConfig{
 		Raft: n.raft, LocalID: n.id, Roster: n.machine, Asker: n.peers, Gate: n.gate, Facts: n.ownFacts, LogTime: n.logTime,
 		OperatorAddress: n.operatorOf,
 	})
 	n.undo.pushClose("end the comparison with the leader", run(n.progress.Run))
-	n.alive = newLiveness(&pulse{raft: n.raft, fed: n.fed}, n.Logger.Named("pulse"))
-	n.undo.pushClose("end the checks of the member's pulse", run(n.alive.run))
+	n.alive = health.NewLiveness(&health.Pulse{Raft: n.raft, Batches: n.fed.batches}, n.Logger.Named("pulse"))
+	n.undo.pushClose("end the checks of the member's pulse", run(n.alive.Run))
 	return nil
 }
 
@@ -35,7 +37,7 @@ func (n *node) hangs() []string {
 	if !n.starting.Ended() {
 		return nil
 	}
-	return n.alive.problems()
+	return n.alive.Problems()
 }
 
 // servePages serves the HTTP pages at the operator address.
@@ -81,11 +83,11 @@ func (n *node) servePages(on net.Listener) {
 // pace of transfers.
 type observer struct {
 	*metrics.Metrics
-	commits *tally
+	commits *pace.Tally
 }
 
 // Committed implements commit.Observer.
 func (o observer) Committed(took time.Duration) {
 	o.Metrics.Committed(took)
-	o.commits.add(took)
+	o.commits.Add(took)
 }

@@ -1,17 +1,12 @@
 package node
 
 import (
-	"context"
-	"errors"
 	"io"
 	"net/http"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/hashicorp/go-hclog"
 
 	"github.com/ballastdb/ballast/internal/metrics"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -97,46 +92,5 @@ func TestPagesOfAMember(t *testing.T) {
 	r.end(t)
 	if rest, _ := filepath.Glob(filepath.Join(c.DataDir, ".probe*")); len(rest) > 0 {
 		t.Errorf("left behind: %v", rest)
-	}
-}
-
-func TestDiskProbeTellsWhatIsWrong(t *testing.T) {
-	d := newDiskProbe(t.TempDir())
-	if f := d.facts(); f.Writable {
-		t.Errorf("before the first trial: %+v", f)
-	}
-	d.try()
-	if f := d.facts(); !f.Writable || f.Problem != "" {
-		t.Errorf("a good disk: %+v", f)
-	}
-	d.begun, d.limit = time.Now().Add(-time.Minute), time.Second // a write that hangs
-	if f := d.facts(); f.Writable || !strings.Contains(f.Problem, "hanging") {
-		t.Errorf("a hung disk: %+v", f)
-	}
-	must(t, os.RemoveAll(d.dir))
-	d.try()
-	if f := d.facts(); f.Writable || !strings.Contains(f.Problem, "no such file") {
-		t.Errorf("no disk: %+v", f)
-	}
-}
-
-// A process counts as hanging only after its pulse was missing for a long time, and no longer once
-// the pulse is back.
-func TestLivenessNeedsTime(t *testing.T) {
-	var err error
-	l := &liveness{alive: func(context.Context) error { return err }, logger: hclog.NewNullLogger(), tick: time.Second, limit: time.Minute, last: time.Now()}
-	err = errors.New("raft's main loop does not answer")
-	l.feel(t.Context())
-	if p := l.problems(); len(p) > 0 {
-		t.Errorf("once missed: %q", p)
-	}
-	l.last = time.Now().Add(-2 * time.Minute)
-	if p := l.problems(); len(p) != 1 || !strings.Contains(p[0], "raft's main loop does not answer, for 2m0s") {
-		t.Errorf("missed for long: %q", p)
-	}
-	err = nil
-	l.feel(t.Context())
-	if p := l.problems(); len(p) > 0 {
-		t.Errorf("felt again: %q", p)
 	}
 }

@@ -25,6 +25,7 @@ import (
 	"github.com/ballastdb/ballast/internal/logstore"
 	"github.com/ballastdb/ballast/internal/memspace"
 	"github.com/ballastdb/ballast/internal/metrics"
+	"github.com/ballastdb/ballast/internal/pace"
 	"github.com/ballastdb/ballast/internal/systemd"
 	"github.com/ballastdb/ballast/internal/tlsauth"
 	"github.com/ballastdb/ballast/server/access"
@@ -33,9 +34,11 @@ import (
 	"github.com/ballastdb/ballast/server/commit"
 	"github.com/ballastdb/ballast/server/gate"
 	"github.com/ballastdb/ballast/server/grpcserver"
+	"github.com/ballastdb/ballast/server/health"
 	"github.com/ballastdb/ballast/server/leader"
 	"github.com/ballastdb/ballast/server/money"
 	"github.com/ballastdb/ballast/server/operator"
+	"github.com/ballastdb/ballast/server/raftlog"
 	"github.com/ballastdb/ballast/server/status"
 	"github.com/ballastdb/ballast/server/web"
 	"github.com/ballastdb/ballast/snapshots"
@@ -99,8 +102,8 @@ type node struct {
 	identity  transport.Identity
 	id        raft.ServerID
 	log       *logstore.Store
-	cache     *logCache
-	early     *earlyLog // the log that raft writes to, in front of cache
+	cache     *raftlog.Cache
+	early     *raftlog.Early // the log that raft writes to, in front of cache
 	snapshots *snapshots.RaftStore
 	space     *diskspace.Keeper
 	memory    *memspace.Keeper
@@ -112,9 +115,9 @@ type node struct {
 	listeners *listeners
 	machine   *fsm.FSM
 	transport *transport.Transport
-	commits   tally       // this member's proposals that were committed
-	strain    *strain     // how much bulk work slows down callers
-	fed       *fedMachine // machine, as raft uses it
+	commits   pace.Tally   // this member's proposals that were committed
+	strain    *pace.Strain // how much bulk work slows down callers
+	fed       *fedMachine  // machine, as raft uses it
 	raft      *raft.Raft
 	// snapshotter takes this member's own snapshots.
 	snapshotter *marks.Snapshotter
@@ -138,9 +141,9 @@ type node struct {
 	metrics   *metrics.Metrics
 	peers     *cluster.StatusPeers
 	progress  *status.Progress
-	alive     *liveness
+	alive     *health.Liveness
 	staging   *staging
-	disk      *diskProbe
+	disk      *health.DiskProbe
 	comparer  *leader.Comparer
 	custodian *leader.Custodian
 	scrub     *repair.Scrub
@@ -233,7 +236,7 @@ func (n *node) build(ctx context.Context) error {
 		n.serveMembers,
 		n.startCensus,
 		n.startBackfill,
-		n.startSight,
+		n.startMonitoring,
 		n.serveCallers,
 		n.watchPulse,
 	} {
@@ -297,14 +300,14 @@ func (n *node) startRaft() (err error) {
 	}
 	n.machine.ExpectReplay(last)
 	n.fed = &fedMachine{machine: n.machine, self: n.id, applied: n.metrics.Applied, room: n.awaitRoom}
-	n.raft, err = raft.NewRaft(rc, n.fed, n.early, words{n.log, n.early}, n.snapshots, n.transport)
+	n.raft, err = raft.NewRaft(rc, n.fed, n.early, n.early.Stable(n.log), n.snapshots, n.transport)
 	if err != nil {
 		return fmt.Errorf("start raft: %w", err)
 	}
-	if found, err := latestConfiguration(n.raft); err == nil && (&indexedConfiguration{Configuration: found}).lists(n.id) {
+	if found, err := raftlog.LatestConfiguration(n.raft); err == nil && (&raftlog.Configuration{Configuration: found}).Lists(n.id) {
 		n.fed.listed.Store(true)
 	}
-	n.early.share(func() bool { return leadsOthers(n.raft) })
+	n.early.Share(func() bool { return raftlog.LeadsOthers(n.raft) })
 	n.startSnapshots()
 	n.machine.Started()
 	n.undo.push("stop raft", n.stopRaft)

@@ -23,6 +23,7 @@ import (
 	"github.com/ballastdb/ballast/internal/datadir"
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/offline"
 )
 
 // Raft may never answer a call that was made while it shut down: cluster.Await says so.
@@ -47,7 +48,7 @@ func loopback(number int) string { return fmt.Sprint(network, number) }
 func initialised(t *testing.T, host string) config.Config {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "data")
-	_, err := Init(dir, NewMember{ClusterID: uuid.New(), Name: "node-1"}, "wal", hclog.NewNullLogger())
+	_, err := offline.Init(dir, offline.NewMember{ClusterID: uuid.New(), Name: "node-1"}, "wal", hclog.NewNullLogger())
 	must(t, err)
 	loaded, err := config.Load(config.Input{
 		Flags: map[string]string{
@@ -223,5 +224,12 @@ func TestStackUnwindsInReverseAndGoesOnAfterErrors(t *testing.T) {
 	must(t, s.unwind(t.Context())) // Once.
 	if fmt.Sprint(order) != "[2 1 0]" {
 		t.Fatalf("order %v", order)
+	}
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
 	}
 }

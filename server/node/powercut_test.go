@@ -21,6 +21,7 @@ import (
 	"github.com/ballastdb/ballast/internal/diskspace"
 	"github.com/ballastdb/ballast/internal/logstore"
 	"github.com/ballastdb/ballast/internal/vfs"
+	"github.com/ballastdb/ballast/server/raftlog"
 	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/transport"
 )
@@ -67,9 +68,9 @@ func (p *powered) start(t *testing.T, members *raft.Configuration) {
 	})
 	must(t, err)
 	n.undo.pushClose("close the raft log", n.log.Close)
-	n.cache = newLogCache(n.log, 1<<20)
-	n.early = newEarlyLog(n.cache, n.log.StoreLogsBeside)
-	n.undo.pushClose("write the rest of the raft log", n.early.close)
+	n.cache = raftlog.NewCache(n.log, 1<<20)
+	n.early = raftlog.NewEarly(n.cache, n.log.StoreLogsBeside)
+	n.undo.pushClose("write the rest of the raft log", n.early.Close)
 	n.machine, err = fsm.Open(fsm.Config{Dir: "/", FS: p.disk, Fatal: fatal})
 	must(t, err)
 	n.undo.pushClose("close the state machine", n.machine.Close)
@@ -79,7 +80,7 @@ func (p *powered) start(t *testing.T, members *raft.Configuration) {
 	n.snapshots = snapshots.NewRaftStore(snapshots.RaftConfig{Store: store, Owner: stateOwner{n.machine}, Admit: n.admitInstall, Fatal: fatal})
 	n.undo.pushClose("drop the staged snapshot", n.snapshots.Close)
 	n.attachLog()
-	must(t, reconcile(n.log, n.snapshots, n.Logger))
+	must(t, raftlog.Reconcile(n.log, n.snapshots, n.Logger))
 	l, err := net.Listen("tcp", p.address)
 	must(t, err)
 	n.transport, err = transport.New(transport.Config{
@@ -90,7 +91,7 @@ func (p *powered) start(t *testing.T, members *raft.Configuration) {
 	must(t, err)
 	n.undo.pushClose("close the transport", n.transport.Close)
 	if members != nil {
-		must(t, raft.BootstrapCluster(raftConfig(n.Config, n.id, n.Logger), n.early, words{n.log, n.early}, n.snapshots, n.transport, *members))
+		must(t, raft.BootstrapCluster(raftConfig(n.Config, n.id, n.Logger), n.early, n.early.Stable(n.log), n.snapshots, n.transport, *members))
 	}
 	must(t, n.startRaft())
 	served := make(chan struct{})

@@ -12,9 +12,6 @@ import (
 )
 
 const (
-	// logCacheBytes is how much of the latest log stays in memory, for followers that are slightly
-	// behind.
-	logCacheBytes = 64 << 20
 	// maxAppendEntries bounds the entries in one append, in one read of the log cache and in one
 	// batch for the state machine. Entries are proposals of up to 256 KiB, so this is up to 16 MiB.
 	// Raft also allocates this many slots at every commit.

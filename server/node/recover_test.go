@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -19,6 +20,7 @@ import (
 	"github.com/ballastdb/ballast/internal/diskspace"
 	"github.com/ballastdb/ballast/internal/logstore"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/offline"
 	"github.com/ballastdb/ballast/transport"
 )
 
@@ -51,7 +53,7 @@ func survivor(t *testing.T, host string, deposits int) config.Config {
 
 func appendConfiguration(t *testing.T, dir string, servers func(self raft.Server) []raft.Server) {
 	t.Helper()
-	s, err := Survey(dir, hclog.NewNullLogger())
+	s, err := offline.Survey(dir, hclog.NewNullLogger())
 	must(t, err)
 	log, err := logstore.Open(logstore.Options{Dir: filepath.Join(dir, "raft"), Kind: logstore.WAL, Logger: hclog.NewNullLogger(), Fatal: func(error) {}})
 	must(t, err)
@@ -61,9 +63,9 @@ func appendConfiguration(t *testing.T, dir string, servers func(self raft.Server
 	must(t, log.Close())
 }
 
-func plan(t *testing.T, c config.Config, cut func(string, bool) error) *Recovery {
+func plan(t *testing.T, c config.Config, cut func(string, bool) error) *offline.Recovery {
 	t.Helper()
-	r, err := PlanRecovery(t.Context(), RecoverOptions{Config: c, Logger: hclog.NewNullLogger(), cut: cut})
+	r, err := offline.PlanRecovery(t.Context(), offline.RecoverOptions{Dir: c.DataDir, Alone: alone(c), Logger: hclog.NewNullLogger(), Cut: cut})
 	must(t, err)
 	return r
 }
@@ -114,7 +116,7 @@ func TestRecoveryCutShortAnywhere(t *testing.T) {
 				if !errors.Is(err, errCut) {
 					t.Fatal(err)
 				}
-				s, err := Survey(dir.DataDir, hclog.NewNullLogger())
+				s, err := offline.Survey(dir.DataDir, hclog.NewNullLogger())
 				must(t, err)
 				changed := i > 1 || i == 1 && after
 				if kept, err := filepath.Glob(filepath.Join(dir.DataDir, "before-recovery-*")); err != nil || changed && len(kept) != 1 {
@@ -146,7 +148,7 @@ func TestRecovery(t *testing.T) {
 		t.Errorf("given up: %s", r.Lost())
 	}
 	for _, phrase := range []string{"", "yes", strings.ToUpper(r.Phrase()), r.Phrase() + " "} {
-		if _, err := r.Do(phrase); !errors.Is(err, ErrPhrase) {
+		if _, err := r.Do(phrase); !errors.Is(err, offline.ErrPhrase) {
 			t.Errorf("phrase %q: %v", phrase, err)
 		}
 	}
@@ -201,19 +203,23 @@ func TestRecoveryRefused(t *testing.T) {
 	} {
 		of := c
 		of.DataDir = row.dir
-		_, err := PlanRecovery(t.Context(), RecoverOptions{Config: of, Compare: row.compare, Logger: hclog.NewNullLogger()})
+		_, err := offline.PlanRecovery(t.Context(), offline.RecoverOptions{Dir: of.DataDir, Alone: alone(of), Compare: row.compare, Logger: hclog.NewNullLogger()})
 		if err == nil || !strings.Contains(err.Error(), row.says) {
 			t.Errorf("%s: %v, want %q", name, err, row.says)
 		}
 	}
-	if r, err := PlanRecovery(t.Context(), RecoverOptions{Config: further, Compare: []string{c.DataDir}, Logger: hclog.NewNullLogger()}); err != nil || len(r.Compared) != 1 {
+	if r, err := offline.PlanRecovery(t.Context(), offline.RecoverOptions{Dir: further.DataDir, Alone: alone(further), Compare: []string{c.DataDir}, Logger: hclog.NewNullLogger()}); err != nil || len(r.Compared) != 1 {
 		t.Errorf("the one that has more: %v", err)
 	}
 	r := start(t, c)
 	r.status(t)
-	_, err := PlanRecovery(t.Context(), RecoverOptions{Config: c, Logger: hclog.NewNullLogger()})
+	_, err := offline.PlanRecovery(t.Context(), offline.RecoverOptions{Dir: c.DataDir, Alone: alone(c), Logger: hclog.NewNullLogger()})
 	if !isRefused(err, datadir.Locked) {
 		t.Errorf("of a member that runs: %v", err)
 	}
 	r.end(t)
+}
+
+func alone(c config.Config) func(context.Context, *offline.Survivor) error {
+	return Options{Config: c, Logger: hclog.NewNullLogger()}.CheckAlone
 }

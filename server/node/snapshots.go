@@ -10,6 +10,7 @@ import (
 	"github.com/ballastdb/ballast/internal/guard"
 	"github.com/ballastdb/ballast/internal/pace"
 	"github.com/ballastdb/ballast/internal/vfs"
+	"github.com/ballastdb/ballast/server/raftlog"
 	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/snapshots/marks"
 )
@@ -31,7 +32,7 @@ func (n *node) openSnapshots() error {
 	})
 	n.undo.pushClose("drop the staged snapshot", n.snapshots.Close)
 	n.attachLog()
-	return reconcile(n.log, n.snapshots, n.Logger.Named("log"))
+	return raftlog.Reconcile(n.log, n.snapshots, n.Logger.Named("log"))
 }
 
 // Rates for writing this member's own snapshots, in bytes per second. Writing starts at the initial
@@ -51,7 +52,7 @@ const (
 // paceSnapshots slows this member's own snapshots down for callers. Waits are short because of the
 // lowest rate, so a writer can check after each wait whether to continue.
 func (n *node) paceSnapshots() func(bytes int) {
-	n.strain = newStrain(n.commits.read, n.logWrites, func() bool { return n.machine.Snapshotting() || n.transport.Felt() })
+	n.strain = pace.NewStrain(n.commits.Read, n.logWrites, func() bool { return n.machine.Snapshotting() || n.transport.Felt() })
 	p := pace.New(pace.Config{
 		Busy: func() float64 { return n.transport.Strain() }, Limit: snapshotLimit, Minimum: snapshotLowest, Start: snapshotStart, Step: snapshotStep, Slack: snapshotSlack,
 	})

@@ -14,6 +14,7 @@ import (
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/proposal"
 	"github.com/ballastdb/ballast/internal/vfs"
+	"github.com/ballastdb/ballast/server/raftlog"
 	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/snapshots/pull"
 )
@@ -35,7 +36,7 @@ func newBase(t *testing.T) *base {
 	t.Cleanup(func() { must(t, f.machine.Close()) })
 	store, err := snapshots.Open(f.disk, "/snapshots")
 	must(t, err)
-	f.cache = newLogCache(monotonic{raft.NewInmemStore()}, 1<<20)
+	f.cache = raftlog.NewCache(monotonic{raft.NewInmemStore()}, 1<<20)
 	f.snapshots = snapshots.NewRaftStore(snapshots.RaftConfig{
 		Store: store, Owner: stateOwner{f.machine}, Admit: f.admitInstall, Fatal: fatal,
 	})
@@ -194,3 +195,8 @@ func TestInstallKeepsWhatIsAcknowledged(t *testing.T) {
 		}
 	}
 }
+
+// monotonic is a log without gaps.
+type monotonic struct{ raft.LogStore }
+
+func (monotonic) IsMonotonic() bool { return true }

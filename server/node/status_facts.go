@@ -48,7 +48,7 @@ func (n *node) ownFacts() status.Facts {
 }
 
 func (n *node) diskFacts() *status.DiskFacts {
-	f, s := n.disk.facts(), n.space.State()
+	f, s := n.disk.Facts(), n.space.State()
 	f.Free, f.Size, f.Room, f.Low, f.Reserved, f.ReserveWanted = s.Free, s.Size, s.Level, s.Low, s.Reserved, s.Reserve
 	return f
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ballastdb/ballast/internal/datadir"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/offline"
 )
 
 // contents returns the hashes of all files in a directory.
@@ -62,7 +63,7 @@ func TestLookAtAStoppedMember(t *testing.T) {
 	c := initialised(t, loopback(10))
 	r := start(t, c)
 	r.status(t)
-	if _, err := LookAt(c.DataDir, false); !isRefused(err, datadir.Locked) {
+	if _, err := offline.LookAt(c.DataDir, false); !isRefused(err, datadir.Locked) {
 		t.Errorf("a running member's directory: %v", err)
 	}
 	operator := ballastv1.NewOperatorServiceClient(r.conn)
@@ -79,7 +80,7 @@ func TestLookAtAStoppedMember(t *testing.T) {
 	r.end(t)
 
 	before := contents(t, c.DataDir)
-	look, err := LookAt(c.DataDir, true)
+	look, err := offline.LookAt(c.DataDir, true)
 	must(t, err)
 	if !look.Sound() || look.Snapshots.Index != taken.GetIndex() || look.Snapshots.Checked != look.Snapshots.Pages || look.Journal.End.Sequence == 0 || look.At.IsZero() {
 		t.Errorf("a sound member: %+v, findings %v", look, look.Findings())
@@ -111,7 +112,7 @@ func TestLookAtAStoppedMember(t *testing.T) {
 		kept, err := os.ReadFile(test.file)
 		must(t, err)
 		test.damage()
-		look, err := LookAt(c.DataDir, true)
+		look, err := offline.LookAt(c.DataDir, true)
 		must(t, err)
 		alone, command := look.Findings(), "ballastd restore --data-dir "+c.DataDir
 		if test.file == segment {
@@ -121,7 +122,7 @@ func TestLookAtAStoppedMember(t *testing.T) {
 			t.Errorf("%s, of the only member: %+v", test.name, alone)
 		}
 		note(t, c)
-		look, err = LookAt(c.DataDir, true)
+		look, err = offline.LookAt(c.DataDir, true)
 		must(t, err)
 		must(t, os.Remove(filepath.Join(c.DataDir, "peers")))
 		found := look.Findings()
@@ -130,7 +131,7 @@ func TestLookAtAStoppedMember(t *testing.T) {
 		}
 		must(t, os.WriteFile(test.file, kept, 0o600))
 	}
-	look, err = LookAt(c.DataDir, true)
+	look, err = offline.LookAt(c.DataDir, true)
 	must(t, err)
 	if !look.Sound() {
 		t.Errorf("mended: %v", look.Findings())

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/health"
 )
 
 // startProgress returns a text that changes as long as the start makes progress.
@@ -21,9 +22,9 @@ func (n *node) startProgress() string {
 
 // watchPulse tells the service manager regularly what the member is doing and that it is alive.
 func (n *node) watchPulse() error {
-	p := &pulse{raft: n.raft, fed: n.fed}
+	p := &health.Pulse{Raft: n.raft, Batches: n.fed.batches}
 	n.undo.pushClose("end the watch over the member's pulse", run(func(ctx context.Context) {
-		n.Systemd.Watch(ctx, n.doing, p.alive)
+		n.Systemd.Watch(ctx, n.doing, p.Alive)
 	}))
 	return nil
 }

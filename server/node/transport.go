@@ -1,6 +1,7 @@
 package node
 
 import (
+	"errors"
 	"math"
 	"time"
 
@@ -28,7 +29,7 @@ func (n *node) openTransport() (err error) {
 		Credentials: n.security.peer, Caller: n.security.caller(),
 		Voters: n.voters, Tell: n.tell,
 		Judge: n.judgeOffer, Conflict: n.cutLog, PinLog: n.pinLog, Outgrown: n.noteOutgrown,
-		BeforeInstall: n.beforeInstall, Strain: n.strain.busy,
+		BeforeInstall: n.beforeInstall, Strain: n.strain.Busy,
 		// Called only once members are served, which is after raft was started.
 		CurrentTerm: func() uint64 { return n.raft.CurrentTerm() },
 		Silent:      n.silentLeader,
@@ -39,7 +40,7 @@ func (n *node) openTransport() (err error) {
 	}
 	n.undo.pushClose("close the transport", n.transport.Close)
 	n.machine.OnUpkeep(n.setTransfers)
-	n.undo.pushClose("end the watch over latencies", run(n.strain.run))
+	n.undo.pushClose("end the watch over latencies", run(n.strain.Run))
 	return nil
 }
 
@@ -71,4 +72,10 @@ func (n *node) setTransfers(s upkeep.Settings) {
 			n.Logger.Error("a setting could not be applied", "setting", what, "error", err)
 		}
 	}
+}
+
+// joinClose closes a transport that was used only for calls.
+func joinClose(err error, t *transport.Transport) error {
+	t.StopCalls()
+	return errors.Join(err, t.Close())
 }

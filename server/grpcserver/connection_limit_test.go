@@ -1,4 +1,4 @@
-package node
+package grpcserver
 
 import (
 	"errors"
@@ -56,4 +56,11 @@ func TestConnectionsAreBounded(t *testing.T) {
 		t.Fatal(err)
 	}
 	must(t, errors.Join(second.Close(), third.Close()))
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
 }

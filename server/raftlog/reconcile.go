@@ -1,4 +1,4 @@
-package node
+package raftlog
 
 import (
 	"fmt"
@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// emptiable is the part of the log that reconcile needs.
+// emptiable is the part of the log that Reconcile needs.
 type emptiable interface {
 	FirstIndex() (uint64, error)
 	LastIndex() (uint64, error)
@@ -20,14 +20,14 @@ type emptiable interface {
 	Wipe() error
 }
 
-// reconcile makes sure, before raft runs, that the log continues where the latest snapshot ends.
+// Reconcile makes sure, before raft runs, that the log continues where the latest snapshot ends.
 //
 // A crash right after a snapshot was installed leaves a log that ends before it. Such a log may
 // have entries that were never committed, so it is deleted. If the log begins after the snapshot,
 // entries are lost, and the member must not start: loadSnapshot would have fetched a newer snapshot
 // if any member had one. If the log conflicts with a snapshot that came from another member, its
 // entries from there on were never committed, so they are deleted.
-func reconcile(log emptiable, snapshots raft.SnapshotStore, logger hclog.Logger) error {
+func Reconcile(log emptiable, snapshots raft.SnapshotStore, logger hclog.Logger) error {
 	list, err := snapshots.List()
 	if err != nil {
 		return fmt.Errorf("list the snapshots: %w", err)

@@ -1,4 +1,4 @@
-package node
+package raftlog
 
 import (
 	"sync"
@@ -6,13 +6,13 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// logCache keeps the latest log entries in memory, so that a leader does not have to read back from
+// Cache keeps the latest log entries in memory, so that a leader does not have to read back from
 // disk, for each follower, what it has just written. It is bounded by bytes. Raft's own cache is
 // bounded by the number of entries, which may have any size.
 //
 // Raft uses the same entries, so do not change their Data.
-type logCache struct {
-	logStore
+type Cache struct {
+	Store
 	limit int
 
 	mu sync.RWMutex
@@ -21,35 +21,39 @@ type logCache struct {
 	bytes   int
 }
 
-// logStore is the log behind the cache.
-type logStore interface {
+// Store is the log behind the cache.
+type Store interface {
 	raft.LogStore
 	raft.MonotonicLogStore
 }
 
+// CacheBytes is how much of the latest log stays in memory, for followers that are slightly
+// behind.
+const CacheBytes = 64 << 20
+
 // entryOverhead is the memory of an entry besides its data, in bytes.
 const entryOverhead = 128
 
-// newLogCache keeps up to limit bytes of the latest entries of store.
-func newLogCache(store logStore, limit int) *logCache {
-	return &logCache{logStore: store, limit: limit}
+// NewCache keeps up to limit bytes of the latest entries of store.
+func NewCache(store Store, limit int) *Cache {
+	return &Cache{Store: store, limit: limit}
 }
 
 // GetLog reads from memory if possible. It returns an error for entries that the store has deleted
 // by itself, even if they are still in memory.
-func (c *logCache) GetLog(index uint64, log *raft.Log) error {
+func (c *Cache) GetLog(index uint64, log *raft.Log) error {
 	entry := c.find(index)
 	if entry == nil {
-		return c.logStore.GetLog(index, log)
+		return c.Store.GetLog(index, log)
 	}
-	if first, err := c.logStore.FirstIndex(); err != nil || index < first {
-		return c.logStore.GetLog(index, log)
+	if first, err := c.Store.FirstIndex(); err != nil || index < first {
+		return c.Store.GetLog(index, log)
 	}
 	*log = *entry
 	return nil
 }
 
-func (c *logCache) find(index uint64) *raft.Log {
+func (c *Cache) find(index uint64) *raft.Log {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	if len(c.entries) == 0 {
@@ -63,11 +67,11 @@ func (c *logCache) find(index uint64) *raft.Log {
 }
 
 // StoreLog stores one entry and keeps it.
-func (c *logCache) StoreLog(log *raft.Log) error { return c.StoreLogs([]*raft.Log{log}) }
+func (c *Cache) StoreLog(log *raft.Log) error { return c.StoreLogs([]*raft.Log{log}) }
 
 // StoreLogs stores entries and caches them once they are on disk.
-func (c *logCache) StoreLogs(logs []*raft.Log) error {
-	if err := c.logStore.StoreLogs(logs); err != nil {
+func (c *Cache) StoreLogs(logs []*raft.Log) error {
+	if err := c.Store.StoreLogs(logs); err != nil {
 		return err
 	}
 	c.keep(logs)
@@ -75,7 +79,7 @@ func (c *logCache) StoreLogs(logs []*raft.Log) error {
 }
 
 // keep caches entries that continue the log.
-func (c *logCache) keep(logs []*raft.Log) {
+func (c *Cache) keep(logs []*raft.Log) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, entry := range logs {
@@ -89,7 +93,7 @@ func (c *logCache) keep(logs []*raft.Log) {
 }
 
 // trim drops the oldest entries until the rest fits in the limit.
-func (c *logCache) trim() {
+func (c *Cache) trim() {
 	drop := 0
 	for c.bytes > c.limit {
 		c.bytes -= weight(c.entries[drop])
@@ -101,18 +105,18 @@ func (c *logCache) trim() {
 
 // DeleteRange deletes entries of the store. If the end of the log is deleted, it first clears the
 // cache, because new entries will have the same indexes.
-func (c *logCache) DeleteRange(low, high uint64) error {
+func (c *Cache) DeleteRange(low, high uint64) error {
 	c.mu.Lock()
 	if n := len(c.entries); n > 0 && high >= c.entries[n-1].Index {
 		c.forget()
 	}
 	c.mu.Unlock()
-	return c.logStore.DeleteRange(low, high)
+	return c.Store.DeleteRange(low, high)
 }
 
 // IsMonotonic returns what the store returns. Raft asks the outermost log.
-func (c *logCache) IsMonotonic() bool { return c.logStore.IsMonotonic() }
+func (c *Cache) IsMonotonic() bool { return c.Store.IsMonotonic() }
 
-func (c *logCache) forget() { c.entries, c.bytes = nil, 0 }
+func (c *Cache) forget() { c.entries, c.bytes = nil, 0 }
 
 func weight(entry *raft.Log) int { return len(entry.Data) + len(entry.Extensions) + entryOverhead }

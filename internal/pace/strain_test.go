@@ -1,4 +1,4 @@
-package node
+package pace
 
 import (
 	"testing"
@@ -8,13 +8,13 @@ import (
 // TestBusy: latencies are compared with those before the current bulk work. Latencies that callers
 // do not notice are normal, and so are those after a lasting change of load.
 func TestBusy(t *testing.T) {
-	var done tally
+	var done Tally
 	bulk := false
-	l := &latency{read: done.read, bulk: func() bool { return bulk }}
+	l := &latency{read: done.Read, bulk: func() bool { return bulk }}
 	windows := func(count int, each time.Duration) float64 {
 		for range count {
 			for range 10 {
-				done.add(each)
+				done.Add(each)
 			}
 			l.tick()
 		}
@@ -53,13 +53,13 @@ func TestBusy(t *testing.T) {
 
 // TestBusyWaitsForEnough: a few slow measurements do not end a window before its maximum length.
 func TestBusyWaitsForEnough(t *testing.T) {
-	var done tally
-	l := &latency{read: done.read, bulk: func() bool { return true }}
+	var done Tally
+	l := &latency{read: done.Read, bulk: func() bool { return true }}
 	for range busyEnough {
-		done.add(5 * time.Millisecond)
+		done.Add(5 * time.Millisecond)
 	}
 	l.tick()
-	done.add(time.Second)
+	done.Add(time.Second)
 	for range busyTicks - 1 {
 		if l.tick(); l.busy() != 1 {
 			t.Fatalf("one slow one in a short window: %.2f times its usual", l.busy())

@@ -1,4 +1,4 @@
-package node
+package offline
 
 import (
 	"errors"
@@ -70,15 +70,15 @@ func LookAt(dir string, verify bool) (l *Look, err error) {
 }
 
 const (
-	mendSnapshot = "systemctl start ballastd, while the other members run: the member first fetches an undamaged snapshot from them; never copy files into its data directory"
-	mendJournal  = "systemctl start ballastd, while the other members run: the member sets the damaged file aside and fetches these entries from them; until then, it refuses statements that need them; balances are correct"
-	keepJournal  = "systemctl start ballastd: no other member is known that could have these entries, so statements that need them are refused; balances are correct"
-	mendTorn     = "nothing: a crash left an incomplete end of the file, which the member writes again from its log when it starts"
+	repairSnapshot = "systemctl start ballastd, while the other members run: the member first fetches an undamaged snapshot from them; never copy files into its data directory"
+	repairJournal  = "systemctl start ballastd, while the other members run: the member sets the damaged file aside and fetches these entries from them; until then, it refuses statements that need them; balances are correct"
+	keepJournal    = "systemctl start ballastd: no other member is known that could have these entries, so statements that need them are refused; balances are correct"
+	repairTorn     = "nothing: a crash left an incomplete end of the file, which the member writes again from its log when it starts"
 )
 
 // Findings returns all problems. None: everything that was examined is undamaged.
 func (l *Look) Findings() (list []Finding) {
-	snapshot, entries := mendSnapshot, mendJournal
+	snapshot, entries := repairSnapshot, repairJournal
 	if l.restore != "" {
 		snapshot, entries = l.restore, keepJournal
 	}
@@ -95,7 +95,7 @@ func (l *Look) Findings() (list []Finding) {
 	for _, d := range l.Journal.Damage {
 		f := Finding{File: d.File, What: fmt.Sprintf("entry %d and everything after it in this file: %v", d.Sequence, d.Reason), Do: entries}
 		if d.Sequence > l.Needed.Sequence {
-			f.Do, f.Harmless = mendTorn, true
+			f.Do, f.Harmless = repairTorn, true
 		}
 		list = append(list, f)
 	}

@@ -1,4 +1,4 @@
-package node
+package health
 
 import (
 	"context"
@@ -19,9 +19,9 @@ const (
 	burstLimit = time.Second
 )
 
-// burst makes trial writes one after the other and returns how long each took. Only run's goroutine
+// burst makes trial writes one after the other and returns how long each took. Only Run's goroutine
 // calls it.
-func (d *diskProbe) burst() (took []time.Duration) {
+func (d *DiskProbe) burst() (took []time.Duration) {
 	for begun := time.Now(); len(took) < burstWrites && time.Since(begun) < burstLimit; {
 		d.try()
 		d.mu.Lock()
@@ -35,8 +35,8 @@ func (d *diskProbe) burst() (took []time.Duration) {
 	return took
 }
 
-// trial requests some trial writes. It waits for a hanging write only until ctx ends.
-func (d *diskProbe) trial(ctx context.Context) *ballastv1.DiskTrial {
+// Trial requests some trial writes. It waits for a hanging write only until ctx ends.
+func (d *DiskProbe) Trial(ctx context.Context) *ballastv1.DiskTrial {
 	answer := make(chan []time.Duration, 1)
 	var took []time.Duration
 	select {
@@ -47,7 +47,7 @@ func (d *diskProbe) trial(ctx context.Context) *ballastv1.DiskTrial {
 		}
 	case <-ctx.Done():
 	}
-	t := &ballastv1.DiskTrial{Writes: uint32(len(took)), Problem: d.facts().Problem} //nolint:gosec // at most burstWrites
+	t := &ballastv1.DiskTrial{Writes: uint32(len(took)), Problem: d.Facts().Problem} //nolint:gosec // at most burstWrites
 	if len(took) == 0 {
 		if t.Problem == "" {
 			t.Problem = fmt.Sprintf("a trial write has been hanging for %s", d.waiting().Round(100*time.Millisecond))
@@ -60,7 +60,7 @@ func (d *diskProbe) trial(ctx context.Context) *ballastv1.DiskTrial {
 }
 
 // waiting returns how long the current write has taken so far, or 0.
-func (d *diskProbe) waiting() time.Duration {
+func (d *DiskProbe) waiting() time.Duration {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.begun.IsZero() {

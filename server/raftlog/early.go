@@ -1,4 +1,4 @@
-package node
+package raftlog
 
 import (
 	"context"
@@ -8,11 +8,9 @@ import (
 	"sync/atomic"
 
 	"github.com/hashicorp/raft"
-
-	"github.com/ballastdb/ballast/internal/logstore"
 )
 
-// earlyLog lets a leader's disk write a proposal at the same time as the followers' disks, not
+// Early lets a leader's disk write a proposal at the same time as the followers' disks, not
 // before them. That saves callers the wait for one write.
 //
 // Raft sends an entry to the others once StoreLogs has returned, and then counts it as stored on
@@ -30,8 +28,8 @@ import (
 //
 // If a write fails, the process ends (Options.Fatal of the log). Until then, nothing more counts as
 // stored.
-type earlyLog struct {
-	*logCache
+type Early struct {
+	*Cache
 	// store writes the waiting entries.
 	store func([]*raft.Log) error
 	// shared reports whether an entry that is appended now needs another member's answer to be
@@ -51,24 +49,24 @@ type earlyLog struct {
 }
 
 // earlyBytes is how much may wait to be written. Above that, an append waits.
-const earlyBytes = logCacheBytes / 4
+const earlyBytes = CacheBytes / 4
 
 var errLogClosed = errors.New("the raft log is closed")
 
-// newEarlyLog starts the writer of a log. close stops it.
-func newEarlyLog(cache *logCache, store func([]*raft.Log) error) *earlyLog {
-	l := &earlyLog{logCache: cache, store: store, written: make(chan struct{}), done: make(chan struct{})}
+// NewEarly starts the writer of a log. Close stops it.
+func NewEarly(cache *Cache, store func([]*raft.Log) error) *Early {
+	l := &Early{Cache: cache, store: store, written: make(chan struct{}), done: make(chan struct{})}
 	l.work.L = &l.mu
 	go l.write()
 	return l
 }
 
-// share lets entries be written early while shared returns true. Raft's own goroutine calls it.
-func (l *earlyLog) share(shared func() bool) { l.shared.Store(&shared) }
+// Share lets entries be written early while shared returns true. Raft's own goroutine calls it.
+func (l *Early) Share(shared func() bool) { l.shared.Store(&shared) }
 
 // early reports whether entries may be on other members' disks before they are on this one's.
 // Configurations may not, because they decide who must confirm the entries before them.
-func (l *earlyLog) early(logs []*raft.Log) bool {
+func (l *Early) early(logs []*raft.Log) bool {
 	for _, log := range logs {
 		if log.Type != raft.LogCommand {
 			return false
@@ -79,10 +77,10 @@ func (l *earlyLog) early(logs []*raft.Log) bool {
 }
 
 // StoreLog implements raft.LogStore.
-func (l *earlyLog) StoreLog(log *raft.Log) error { return l.StoreLogs([]*raft.Log{log}) }
+func (l *Early) StoreLog(log *raft.Log) error { return l.StoreLogs([]*raft.Log{log}) }
 
-// StoreLogs implements raft.LogStore. See earlyLog for what is on disk when it returns.
-func (l *earlyLog) StoreLogs(logs []*raft.Log) error {
+// StoreLogs implements raft.LogStore. See Early for what is on disk when it returns.
+func (l *Early) StoreLogs(logs []*raft.Log) error {
 	if len(logs) == 0 {
 		return nil
 	}
@@ -90,7 +88,7 @@ func (l *earlyLog) StoreLogs(logs []*raft.Log) error {
 		if err := l.settle(); err != nil {
 			return err
 		}
-		return l.logCache.StoreLogs(logs)
+		return l.Cache.StoreLogs(logs)
 	}
 	l.mu.Lock()
 	if l.bytes > earlyBytes {
@@ -117,15 +115,15 @@ func (l *earlyLog) StoreLogs(logs []*raft.Log) error {
 }
 
 // DeleteRange implements raft.LogStore.
-func (l *earlyLog) DeleteRange(low, high uint64) error {
+func (l *Early) DeleteRange(low, high uint64) error {
 	if err := l.settle(); err != nil {
 		return err
 	}
-	return l.logCache.DeleteRange(low, high)
+	return l.Cache.DeleteRange(low, high)
 }
 
 // Stored waits until the entry at index, and all before it, are on this member's disk, or ctx ends.
-func (l *earlyLog) Stored(ctx context.Context, index uint64) error {
+func (l *Early) Stored(ctx context.Context, index uint64) error {
 	for {
 		l.mu.Lock()
 		reached, failed, written := l.unwritten == 0 || index < l.unwritten, l.failed, l.written
@@ -145,10 +143,10 @@ func (l *earlyLog) Stored(ctx context.Context, index uint64) error {
 }
 
 // settle waits until everything is on disk.
-func (l *earlyLog) settle() error { return l.Stored(context.Background(), ^uint64(0)) }
+func (l *Early) settle() error { return l.Stored(context.Background(), ^uint64(0)) }
 
 // write is the writer's loop. It writes everything that waits in one append.
-func (l *earlyLog) write() {
+func (l *Early) write() {
 	defer close(l.done)
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -180,13 +178,13 @@ func (l *earlyLog) write() {
 }
 
 // tell wakes the callers of Stored. The caller holds mu.
-func (l *earlyLog) tell() {
+func (l *Early) tell() {
 	close(l.written)
 	l.written = make(chan struct{})
 }
 
-// close writes what waits and stops the writer. Raft must have stopped before.
-func (l *earlyLog) close() error {
+// Close writes what waits and stops the writer. Raft must have stopped before.
+func (l *Early) Close() error {
 	l.mu.Lock()
 	l.closing = true
 	l.work.Signal()
@@ -198,31 +196,33 @@ func (l *earlyLog) close() error {
 	return l.failed
 }
 
-// words stores raft's few durable values, such as term and vote. Before it stores one, it waits
-// until the log is on disk, because the value may depend on it.
-type words struct {
-	*logstore.Store
-	log *earlyLog
+// Stable wraps the store of raft's few durable values, such as term and vote. Before it stores one,
+// it waits until the log is on disk, because the value may depend on it.
+func (l *Early) Stable(store raft.StableStore) raft.StableStore { return stable{store, l} }
+
+type stable struct {
+	raft.StableStore
+	log *Early
 }
 
 // Set implements raft.StableStore.
-func (w words) Set(key, value []byte) error {
+func (w stable) Set(key, value []byte) error {
 	if err := w.log.settle(); err != nil {
 		return err
 	}
-	return w.Store.Set(key, value)
+	return w.StableStore.Set(key, value)
 }
 
 // SetUint64 implements raft.StableStore.
-func (w words) SetUint64(key []byte, value uint64) error {
+func (w stable) SetUint64(key []byte, value uint64) error {
 	if err := w.log.settle(); err != nil {
 		return err
 	}
-	return w.Store.SetUint64(key, value)
+	return w.StableStore.SetUint64(key, value)
 }
 
-// leadsOthers reports whether this member leads and has at least one other voter.
-func leadsOthers(r *raft.Raft) bool {
+// LeadsOthers reports whether this member leads and has at least one other voter.
+func LeadsOthers(r *raft.Raft) bool {
 	if r.State() != raft.Leader {
 		return false
 	}

@@ -1,4 +1,4 @@
-package node
+package health
 
 import (
 	"context"
@@ -17,9 +17,9 @@ const (
 	livenessLimit = 30 * time.Second
 )
 
-// liveness remembers when the member last had a pulse, for HTTP health checks. The service
+// Liveness remembers when the member last had a pulse, for HTTP health checks. The service
 // manager's watchdog makes its own checks.
-type liveness struct {
+type Liveness struct {
 	alive       func(ctx context.Context) error
 	logger      hclog.Logger
 	tick, limit time.Duration
@@ -29,15 +29,17 @@ type liveness struct {
 	problem error     // what has failed since then
 }
 
-func newLiveness(p *pulse, logger hclog.Logger) *liveness {
-	return &liveness{alive: p.alive, logger: logger, tick: livenessTick, limit: livenessLimit, last: time.Now()}
+// NewLiveness returns a Liveness. It checks nothing until Run.
+func NewLiveness(p *Pulse, logger hclog.Logger) *Liveness {
+	return &Liveness{alive: p.Alive, logger: logger, tick: livenessTick, limit: livenessLimit, last: time.Now()}
 }
 
-func (l *liveness) run(ctx context.Context) {
+// Run checks the pulse until ctx ends.
+func (l *Liveness) Run(ctx context.Context) {
 	ticker := time.NewTicker(l.tick)
 	defer ticker.Stop()
 	for {
-		l.feel(ctx)
+		l.check(ctx)
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
@@ -46,7 +48,7 @@ func (l *liveness) run(ctx context.Context) {
 	}
 }
 
-func (l *liveness) feel(ctx context.Context) {
+func (l *Liveness) check(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, l.tick)
 	defer cancel()
 	err := l.alive(ctx)
@@ -57,8 +59,8 @@ func (l *liveness) feel(ctx context.Context) {
 	}
 }
 
-// problems returns why the process counts as hanging, or nothing.
-func (l *liveness) problems() []string {
+// Problems returns why the process counts as hanging, or nothing.
+func (l *Liveness) Problems() []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	silent := time.Since(l.last)

@@ -1,4 +1,4 @@
-package node
+package grpcserver
 
 import (
 	"net"
@@ -7,17 +7,13 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-const (
-	// callerConnections bounds the concurrent connections to the client address, and to the
-	// operator address.
-	callerConnections = 4096
-	// memberConnections bounds those to the member address. Every other member uses three.
-	memberConnections = 256
-)
+// LimitConnections returns a listener with a bounded number of connections. It closes further ones at
+// once. If they stayed open, the callers would wait, and each connection would cost memory before
+// its caller has proven anything.
+func LimitConnections(l net.Listener, most int, logger hclog.Logger) net.Listener {
+	return &limited{Listener: l, most: most, logger: logger}
+}
 
-// limited is a listener with a bounded number of connections. It closes further ones at once. If
-// they stayed open, the callers would wait, and each connection would cost memory before its caller
-// has proven anything.
 type limited struct {
 	net.Listener
 	most   int

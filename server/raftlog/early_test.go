@@ -1,4 +1,4 @@
-package node
+package raftlog
 
 import (
 	"bytes"
@@ -15,9 +15,9 @@ import (
 func TestEarlyLogAnswersLikeItsStore(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		plain, disk := raft.NewInmemStore(), raft.NewInmemStore()
-		early := newEarlyLog(newLogCache(monotonic{disk}, 1<<20), disk.StoreLogs)
+		early := NewEarly(NewCache(monotonic{disk}, 1<<20), disk.StoreLogs)
 		leads := false
-		early.share(func() bool { return leads })
+		early.Share(func() bool { return leads })
 		next := uint64(1)
 		t.Repeat(map[string]func(*rapid.T){
 			"lead": func(t *rapid.T) { leads = rapid.Bool().Draw(t, "leads") },
@@ -61,7 +61,7 @@ func TestEarlyLogAnswersLikeItsStore(t *testing.T) {
 				}
 			},
 		})
-		if err := early.close(); err != nil {
+		if err := early.Close(); err != nil {
 			t.Fatal(err)
 		}
 		if last, _ := disk.LastIndex(); last+1 != next {
@@ -85,11 +85,11 @@ func (d slowDisk) StoreLogs(logs []*raft.Log) error {
 	return d.monotonic.StoreLogs(logs)
 }
 
-func newSlowDisk(t *testing.T) (slowDisk, *earlyLog) {
+func newSlowDisk(t *testing.T) (slowDisk, *Early) {
 	disk := slowDisk{monotonic{raft.NewInmemStore()}, make(chan []*raft.Log), make(chan error)}
-	early := newEarlyLog(newLogCache(disk, 1<<20), disk.StoreLogs)
-	early.share(func() bool { return true })
-	t.Cleanup(func() { _ = early.close() })
+	early := NewEarly(NewCache(disk, 1<<20), disk.StoreLogs)
+	early.Share(func() bool { return true })
+	t.Cleanup(func() { _ = early.Close() })
 	return disk, early
 }
 
@@ -153,7 +153,7 @@ func TestEarlyLogEndsWithItsDisk(t *testing.T) {
 		t.Errorf("waited for entry 1: %v, expected %v", err, broken)
 	}
 	for name, err := range map[string]error{
-		"an append": early.StoreLogs(command(2)), "a delete": early.DeleteRange(1, 1), "a term": words{log: early}.SetUint64(nil, 4),
+		"an append": early.StoreLogs(command(2)), "a delete": early.DeleteRange(1, 1), "a term": stable{log: early}.SetUint64(nil, 4),
 	} {
 		if !errors.Is(err, broken) {
 			t.Errorf("%s: %v, expected %v", name, err, broken)

@@ -1,4 +1,4 @@
-package node
+package raftlog
 
 import (
 	"testing"
@@ -45,7 +45,7 @@ func TestReconcileLogAndSnapshot(t *testing.T) {
 				must(t, err)
 				must(t, sink.Close())
 			}
-			err = reconcile(log, snapshots, hclog.NewNullLogger())
+			err = Reconcile(log, snapshots, hclog.NewNullLogger())
 			if (err != nil) != tt.refused {
 				t.Fatalf("got %v, want refused %v", err, tt.refused)
 			}

@@ -1,18 +1,16 @@
-package node
+package pace
 
 import (
 	"context"
 	"math"
 	"sync/atomic"
 	"time"
-
-	"github.com/ballastdb/ballast/internal/pace"
 )
 
 const (
 	// busyTick is how often latencies are read, as often as a pace asks for them. A window ends
 	// after busyEnough measurements or busyTicks.
-	busyTick   = pace.Interval
+	busyTick   = Interval
 	busyEnough = 8
 	busyTicks  = 4
 	// felt is the latency below which callers do not notice even a multiple of it.
@@ -27,21 +25,21 @@ const (
 	learnIdle, learnBulk, learnLess = 0.025, 0.00125, 0.05
 )
 
-// strain measures what this member's bulk work must not slow down: commits and writes of the log.
+// Strain measures what this member's bulk work must not slow down: commits and writes of the log.
 // Bulk work is sending to members that catch up, and writing snapshots.
-type strain struct{ commits, writes latency }
+type Strain struct{ commits, writes latency }
 
-// newStrain measures with two counters. bulk reports whether bulk work is running.
-func newStrain(commits, writes func() (uint64, time.Duration), bulk func() bool) *strain {
-	return &strain{commits: latency{read: commits, bulk: bulk}, writes: latency{read: writes, bulk: bulk}}
+// NewStrain measures with two counters. bulk reports whether bulk work is running.
+func NewStrain(commits, writes func() (uint64, time.Duration), bulk func() bool) *Strain {
+	return &Strain{commits: latency{read: commits, bulk: bulk}, writes: latency{read: writes, bulk: bulk}}
 }
 
-// busy returns the current latency as a multiple of the usual one, for commits or log writes,
+// Busy returns the current latency as a multiple of the usual one, for commits or log writes,
 // whichever is worse.
-func (s *strain) busy() float64 { return max(s.commits.busy(), s.writes.busy()) }
+func (s *Strain) Busy() float64 { return max(s.commits.busy(), s.writes.busy()) }
 
-// run samples until ctx ends.
-func (s *strain) run(ctx context.Context) {
+// Run samples until ctx ends.
+func (s *Strain) Run(ctx context.Context) {
 	tick := time.NewTicker(busyTick)
 	defer tick.Stop()
 	for {
@@ -80,7 +78,7 @@ func (l *latency) tick() {
 	ticks := l.ticks
 	l.count, l.total, l.ticks = count, total, 0
 	if done == 0 {
-		l.ratio.Store(math.Float64bits(1)) // nothing was measured, so nobody waits
+		l.ratio.Store(math.Float64bits(1)) // nothing was measured, so no caller waits
 		return
 	}
 	now := max(took.Seconds()/float64(done), felt.Seconds())
@@ -100,14 +98,16 @@ func (l *latency) tick() {
 
 func (l *latency) busy() float64 { return math.Float64frombits(l.ratio.Load()) }
 
-// tally counts events and their total time.
-type tally struct{ count, total atomic.Uint64 }
+// Tally counts events and their total time.
+type Tally struct{ count, total atomic.Uint64 }
 
-func (t *tally) add(took time.Duration) {
+// Add counts an event.
+func (t *Tally) Add(took time.Duration) {
 	t.total.Add(uint64(max(took, 0)))
 	t.count.Add(1)
 }
 
-func (t *tally) read() (count uint64, total time.Duration) {
+// Read returns the events so far, and their total time.
+func (t *Tally) Read() (count uint64, total time.Duration) {
 	return t.count.Load(), time.Duration(t.total.Load()) //nolint:gosec // a sum of durations
 }

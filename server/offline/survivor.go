@@ -1,4 +1,4 @@
-package node
+package offline
 
 import (
 	"errors"
@@ -11,7 +11,9 @@ import (
 	"github.com/ballastdb/ballast/internal/datadir"
 	"github.com/ballastdb/ballast/internal/logstore"
 	"github.com/ballastdb/ballast/internal/vfs"
+	"github.com/ballastdb/ballast/server/raftlog"
 	"github.com/ballastdb/ballast/snapshots"
+	"github.com/ballastdb/ballast/transport"
 )
 
 // Survivor describes the data of a stopped member, for a recovery without the others.
@@ -44,7 +46,9 @@ func (s *Survivor) Beyond(o *Survivor) bool {
 	return s.Term > o.Term || s.Term == o.Term && s.Index > o.Index
 }
 
-func (s *Survivor) id() raft.ServerID { return serverID(s.Identity) }
+func (s *Survivor) id() raft.ServerID {
+	return transport.ServerID(s.Identity.Name, s.Identity.Incarnation)
+}
 
 // Survey examines the data directory of a stopped member without changing it. It reads the whole
 // latest snapshot.
@@ -103,12 +107,12 @@ func (s *Survivor) read(log *logstore.Store, of *snapshots.RaftStore) error {
 	if err != nil {
 		return err
 	}
-	_, configuration, err := configurationsOnDisk(log, list)
+	_, configuration, err := raftlog.ConfigurationsOnDisk(log, list)
 	if err != nil {
 		return err
 	}
 	s.Members = configuration.Servers
-	if s.CurrentTerm, err = currentTerm(log); err != nil {
+	if s.CurrentTerm, err = raftlog.CurrentTerm(log); err != nil {
 		return err
 	}
 	if len(list) > 0 {

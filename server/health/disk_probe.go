@@ -1,4 +1,4 @@
-package node
+package health
 
 import (
 	"context"
@@ -23,8 +23,8 @@ const (
 	probeBytes = 4096
 )
 
-// diskProbe checks whether the data directory can be written.
-type diskProbe struct {
+// DiskProbe checks whether the data directory can be written.
+type DiskProbe struct {
 	dir   string
 	tick  time.Duration
 	limit time.Duration
@@ -39,13 +39,14 @@ type diskProbe struct {
 	tried   bool
 }
 
-func newDiskProbe(dir string) *diskProbe {
-	return &diskProbe{dir: dir, tick: diskTick, limit: diskLimit, asked: make(chan chan<- []time.Duration)}
+// NewDiskProbe returns a probe for a directory. It writes nothing until Run.
+func NewDiskProbe(dir string) *DiskProbe {
+	return &DiskProbe{dir: dir, tick: diskTick, limit: diskLimit, asked: make(chan chan<- []time.Duration)}
 }
 
-// run makes trial writes until ctx ends. A write that hangs in the kernel blocks only this
+// Run makes trial writes until ctx ends. A write that hangs in the kernel blocks only this
 // goroutine.
-func (d *diskProbe) run(ctx context.Context) {
+func (d *DiskProbe) Run(ctx context.Context) {
 	ticker := time.NewTicker(d.tick)
 	defer ticker.Stop()
 	defer func() { _ = os.Remove(filepath.Join(d.dir, probeName)) }() // if this fails, the next start removes it
@@ -62,7 +63,7 @@ func (d *diskProbe) run(ctx context.Context) {
 	}
 }
 
-func (d *diskProbe) try() {
+func (d *DiskProbe) try() {
 	begun := time.Now()
 	d.note(func() { d.begun = begun })
 	err := writeProbe(filepath.Join(d.dir, probeName))
@@ -74,7 +75,7 @@ func (d *diskProbe) try() {
 	})
 }
 
-func (d *diskProbe) note(change func()) {
+func (d *DiskProbe) note(change func()) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	change()
@@ -92,8 +93,8 @@ func writeProbe(path string) error {
 	return errors.Join(err, f.Close())
 }
 
-// facts returns what is currently known about the disk, except its free space.
-func (d *diskProbe) facts() *status.DiskFacts {
+// Facts returns what is currently known about the disk, except its free space.
+func (d *DiskProbe) Facts() *status.DiskFacts {
 	f := &status.DiskFacts{}
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -1,4 +1,4 @@
-package node
+package offline
 
 import (
 	"time"
@@ -18,7 +18,7 @@ type NewMember struct {
 	Epoch uint64
 }
 
-// Init makes the data directory of a new member, with an empty raft log of this kind. Run never
+// Init makes the data directory of a new member, with an empty raft log of this kind. A start never
 // creates one. Errors are those of datadir.Init.
 func Init(dir string, m NewMember, logKind string, logger hclog.Logger) (datadir.Identity, error) {
 	identity, err := newIdentity(m)

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/ballastdb/ballast/server/health"
 )
 
 // loops is a raft and a state machine that answer only when allowed to.
@@ -34,18 +36,18 @@ func TestPulse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &loops{raft: make(chan struct{}), apply: make(chan struct{})}
 		fed := &fedMachine{machine: l}
-		p := &pulse{raft: l, fed: fed}
+		p := &health.Pulse{Raft: l, Batches: fed.batches}
 		look := func(want error) {
 			t.Helper()
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
-			if err := p.alive(ctx); !errors.Is(err, want) {
+			if err := p.Alive(ctx); !errors.Is(err, want) {
 				t.Fatalf("%v, want %v", err, want)
 			}
 		}
-		look(errRaftSilent)
-		look(errRaftSilent) // raft has not answered the first question, so there is no second one
-		close(l.raft)       // the answer is that this member does not lead
+		look(health.ErrRaftSilent)
+		look(health.ErrRaftSilent) // raft has not answered the first question, so there is no second one
+		close(l.raft)              // the answer is that this member does not lead
 		synctest.Wait()
 		look(nil)
 		look(nil) // idle
@@ -53,7 +55,7 @@ func TestPulse(t *testing.T) {
 		go fed.ApplyBatch([]*raft.Log{{}, {}, {}})
 		synctest.Wait()
 		look(nil) // it may have just begun
-		look(errApplyStuck)
+		look(health.ErrApplyStuck)
 		l.apply <- struct{}{}
 		synctest.Wait()
 		look(nil)

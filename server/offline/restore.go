@@ -1,4 +1,4 @@
-package node
+package offline
 
 import (
 	"fmt"
@@ -11,6 +11,7 @@ import (
 	"github.com/ballastdb/ballast/internal/datadir"
 	"github.com/ballastdb/ballast/internal/logstore"
 	"github.com/ballastdb/ballast/internal/vfs"
+	"github.com/ballastdb/ballast/server/raftlog"
 	"github.com/ballastdb/ballast/snapshots/backup"
 	"github.com/ballastdb/ballast/snapshots/backup/content"
 	"github.com/ballastdb/ballast/transport"
@@ -34,7 +35,7 @@ type RestoreOptions struct {
 
 // Restore makes a data directory from a backup, for the only voter of a new cluster. The member
 // starts as leader with the state, ids and journal of the backup. The identity is written last, so
-// after any earlier failure Run refuses the directory as half-initialised. If the file is not a
+// after any earlier failure a start refuses the directory as half-initialised. If the file is not a
 // backup, or ClusterID is the backup's own cluster, nothing is created.
 func Restore(from io.Reader, o RestoreOptions) (*content.Summary, datadir.Identity, error) {
 	r, err := backup.NewReader(from)
@@ -81,7 +82,7 @@ func makeLog(layout datadir.Layout, kind string, logger hclog.Logger, term uint6
 		return err
 	}
 	if term > 0 {
-		err = log.SetUint64([]byte(raftCurrentTerm), term)
+		err = log.SetUint64([]byte(raftlog.TermKey), term)
 	}
 	if closed := log.Close(); err == nil {
 		err = closed

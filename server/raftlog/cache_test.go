@@ -1,4 +1,4 @@
-package node
+package raftlog
 
 import (
 	"bytes"
@@ -14,7 +14,7 @@ import (
 func TestLogCacheAnswersLikeItsStore(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		const limit = 4 * (entryOverhead + 40)
-		plain, cached := raft.NewInmemStore(), newLogCache(monotonic{raft.NewInmemStore()}, limit)
+		plain, cached := raft.NewInmemStore(), NewCache(monotonic{raft.NewInmemStore()}, limit)
 		both := func(do func(raft.LogStore) error) {
 			if a, b := do(plain), do(cached); !errors.Is(b, a) {
 				t.Fatalf("the store said %v, the cache %v", a, b)
