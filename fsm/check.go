@@ -8,10 +8,10 @@ import (
 )
 
 // CheckJournal reads the whole journal in dir, which belongs to a stopped member, and changes
-// nothing. meta comes from the member's newest snapshot and is empty if there is none. holds
+// nothing. meta comes from the member's newest snapshot and is empty if there is none. contains
 // reports whether the journal reaches the position that the snapshot needs, with the hash that the
 // snapshot names.
-func CheckJournal(fsys vfs.FS, dir string, meta []byte) (r journal.Report, needs journal.Position, holds bool, err error) {
+func CheckJournal(fsys vfs.FS, dir string, meta []byte) (r journal.Report, needs journal.Position, contains bool, err error) {
 	var beginning journal.Beginning
 	if len(meta) > 0 {
 		header, err := decodeSnapshotHeader(meta)
@@ -20,6 +20,6 @@ func CheckJournal(fsys vfs.FS, dir string, meta []byte) (r journal.Report, needs
 		}
 		needs, beginning = header.journal, header.beginning
 	}
-	r, holds, err = journal.Check(journal.Config{Dir: dir, FS: fsys, Format: entryFormat{}, Logger: hclog.NewNullLogger()}, needs, beginning)
-	return r, needs, holds, err
+	r, contains, err = journal.Check(journal.Config{Dir: dir, FS: fsys, Format: entryFormat{}, Logger: hclog.NewNullLogger()}, needs, beginning)
+	return r, needs, contains, err
 }

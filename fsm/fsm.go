@@ -99,7 +99,7 @@ type FSM struct {
 	settled       atomic.Uint64 // index of a mark: see Settled
 	last          *Mark         // newest released mark; nil: none
 	skipped       uint64        // number of marks at which nothing was pinned
-	holds         int           // number of reasons not to take snapshots
+	pauses        int           // number of reasons not to take snapshots
 	idle          chan struct{} // closed when nothing is pinned; nil: no caller waits
 	stopped       error         // why nothing more is applied or snapshotted
 }

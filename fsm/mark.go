@@ -28,7 +28,7 @@ type PageSink interface {
 //
 //	pinned ── Write ── Offer ── raft asks Snapshot, which publishes it ── Release
 //
-// HoldSnapshots, a restored snapshot or a shutdown can end it at any step: see Err.
+// PauseSnapshots, a restored snapshot or a shutdown can end it at any step: see Err.
 type Mark struct {
 	f      *FSM
 	state  *state // the pinned state
@@ -59,7 +59,7 @@ var (
 func (f *FSM) Marks() <-chan *Mark { return f.marks }
 
 // reachMark pins the state at a mark that was just applied. If the previous mark is still being
-// written, or snapshots are held back, this member skips the mark, because waiting would delay all
+// written, or snapshots are paused, this member skips the mark, because waiting would delay all
 // callers. The caller holds mu.
 func (f *FSM) reachMark() {
 	f.state.space().Rebase()
@@ -88,8 +88,8 @@ func (f *FSM) pin() (*Mark, error) {
 	switch {
 	case f.halted() != nil:
 		return nil, f.halted()
-	case f.holds > 0:
-		return nil, ErrHeld
+	case f.pauses > 0:
+		return nil, ErrPaused
 	case f.pinned != nil:
 		return nil, fmt.Errorf("%w: that of index %d", ErrPinned, f.pinned.header.index)
 	}
@@ -180,8 +180,8 @@ func (m *Mark) err() error {
 		return f.halted()
 	case f.state != m.state:
 		return ErrReplaced
-	case f.holds > 0:
-		return ErrHeld
+	case f.pauses > 0:
+		return ErrPaused
 	}
 	return nil
 }

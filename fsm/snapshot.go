@@ -32,8 +32,8 @@ func (f *FSM) Snapshot() (raft.FSMSnapshot, error) {
 	if err := f.halted(); err != nil {
 		return nil, err
 	}
-	if f.holds > 0 {
-		return nil, ErrHeld
+	if f.pauses > 0 {
+		return nil, ErrPaused
 	}
 	m := f.pinned
 	if m == nil && !guard.On(guardNothingNew) {

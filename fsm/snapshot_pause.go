@@ -6,9 +6,9 @@ import (
 	"sync"
 )
 
-// ErrHeld: no snapshot can be taken now, because another member's snapshot is about to be
+// ErrPaused: no snapshot can be taken now, because another member's snapshot is about to be
 // installed.
-var ErrHeld = errors.New("snapshots are held back: another member's is being installed")
+var ErrPaused = errors.New("snapshots are paused: another member's is being installed")
 
 // Snapshotting reports whether a mark is pinned. A mark stays pinned until its Release, when raft
 // has noted the snapshot's index too.
@@ -18,12 +18,12 @@ func (f *FSM) Snapshotting() bool {
 	return f.pinned != nil
 }
 
-// HoldSnapshots stops this member from taking snapshots until release is called: marks are skipped,
-// and a snapshot that is being written gives up. It waits until that snapshot is released or ctx
-// ends. Do not call it on raft's own goroutine, which raft may need to release the snapshot.
-func (f *FSM) HoldSnapshots(ctx context.Context) (release func(), err error) {
+// PauseSnapshots stops this member from taking snapshots until release is called: marks are
+// skipped, and a snapshot that is being written gives up. It waits until that snapshot is released
+// or ctx ends. Do not call it on raft's own goroutine, which raft may need to release the snapshot.
+func (f *FSM) PauseSnapshots(ctx context.Context) (release func(), err error) {
 	f.mu.Lock()
-	f.holds++
+	f.pauses++
 	var idle chan struct{}
 	if f.pinned != nil {
 		if f.idle == nil {
@@ -34,7 +34,7 @@ func (f *FSM) HoldSnapshots(ctx context.Context) (release func(), err error) {
 	f.mu.Unlock()
 	release = sync.OnceFunc(func() {
 		f.mu.Lock()
-		f.holds--
+		f.pauses--
 		f.mu.Unlock()
 	})
 	if idle == nil {

@@ -185,14 +185,14 @@ func TestHeldSnapshots(t *testing.T) {
 	must(t, err)
 	given, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := f.HoldSnapshots(given); !errors.Is(err, context.Canceled) {
+	if _, err := f.PauseSnapshots(given); !errors.Is(err, context.Canceled) {
 		t.Fatalf("held while a mark is pinned: %v", err)
 	}
 	held := make(chan func(), 1)
 	out := &hookedSink{at: func() {
 		var waiting sync.WaitGroup
 		waiting.Go(func() {
-			release, err := f.HoldSnapshots(t.Context())
+			release, err := f.PauseSnapshots(t.Context())
 			if err != nil {
 				t.Error(err)
 			}
@@ -201,7 +201,7 @@ func TestHeldSnapshots(t *testing.T) {
 		t.Cleanup(waiting.Wait)
 		for { // until the hold is known
 			f.mu.RLock()
-			holds := f.holds
+			holds := f.pauses
 			f.mu.RUnlock()
 			if holds > 0 {
 				return
@@ -209,22 +209,22 @@ func TestHeldSnapshots(t *testing.T) {
 			runtime.Gosched()
 		}
 	}}
-	if err := m.Write(out); !errors.Is(err, ErrHeld) {
-		t.Errorf("written while held: %v", err)
+	if err := m.Write(out); !errors.Is(err, ErrPaused) {
+		t.Errorf("written while paused: %v", err)
 	}
 	if len(held) > 0 || !f.Snapshotting() {
 		t.Error("held before the mark was released")
 	}
 	m.Offer()
-	if _, err := f.Snapshot(); !errors.Is(err, ErrHeld) {
-		t.Errorf("a mark is given while held: %v", err)
+	if _, err := f.Snapshot(); !errors.Is(err, ErrPaused) {
+		t.Errorf("a mark is given while paused: %v", err)
 	}
 	m.Release()
 	m.Release()
 	release := <-held
 	f.ApplyBatch(s.mark())
 	if len(f.Marks()) != 0 || f.Weight().Skipped != 1 {
-		t.Error("a mark is pinned while held")
+		t.Error("a mark is pinned while paused")
 	}
 	release()
 	release()

@@ -83,7 +83,7 @@ func (g *staging) sleep(d time.Duration) error {
 	}
 }
 
-var errNoSource = errors.New("nobody has them")
+var errNoSource = errors.New("no member has them")
 
 // round asks each source for the remaining pages, repeatedly while it sends some.
 func (g *staging) round() error {

@@ -39,7 +39,7 @@ func newLink(c *Config, name, address string) (*link, error) {
 		if err != nil {
 			return nil, err
 		}
-		return holder.hold(conn), nil
+		return holder.keep(conn), nil
 	}
 	secure := insecure.NewCredentials()
 	if c.Credentials != nil {
@@ -81,7 +81,7 @@ type heldSocket struct {
 	holder *socketHolder
 }
 
-func (h *socketHolder) hold(conn net.Conn) net.Conn {
+func (h *socketHolder) keep(conn net.Conn) net.Conn {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.newest = &heldSocket{Conn: conn, holder: h}

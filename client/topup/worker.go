@@ -101,7 +101,7 @@ func (w *Worker) Run(ctx context.Context) {
 			return
 		}
 		begun := time.Now() // taken first, so that the lease ends here before it does in the store
-		leased, err := w.cfg.Store.LeaseTopUps(ctx, w.cfg.Name, w.room(), w.cfg.Lease)
+		leased, err := w.cfg.Store.LeaseTopUps(ctx, w.cfg.Name, w.slots(), w.cfg.Lease)
 		<-w.free
 		for _, t := range leased {
 			w.free <- struct{}{} // never blocks: only this goroutine takes slots
@@ -120,8 +120,8 @@ func (w *Worker) Run(ctx context.Context) {
 	}
 }
 
-// room returns how many charges may start, including the slot that Run has already taken.
-func (w *Worker) room() uint32 { return uint32(cap(w.free) - len(w.free) + 1) }
+// slots returns how many charges may start, including the slot that Run has already taken.
+func (w *Worker) slots() uint32 { return uint32(cap(w.free) - len(w.free) + 1) }
 
 // charge asks the processor to charge for a leased top-up, and settles it.
 func (w *Worker) charge(ctx context.Context, t *ballastv1.TopUpRecord, begun time.Time, lease time.Duration) {
@@ -158,7 +158,7 @@ func (w *Worker) find(ctx context.Context, c Charge, repeated, lookupOnly bool, 
 		if err == nil && outcome.Status != Unknown && !early {
 			return outcome
 		}
-		logger.Warn("it is not known yet what became of a charge", "error", err)
+		logger.Warn("the outcome of a charge is not known yet", "error", err)
 		repeated = true
 		if wait.For(ctx, pause) != nil {
 			return Outcome{}

@@ -61,7 +61,7 @@ func (f issueFlags) request() (r pki.Request, err error) {
 	case f.member != "" && len(f.hosts) == 0:
 		return r, usagef("--host is missing: the host name or IP address at which others reach the member")
 	case f.client != "" && len(f.hosts) > 0:
-		return r, usagef("--host %s: nobody connects to a client", f.hosts[0])
+		return r, usagef("--host %s: a client accepts no connections", f.hosts[0])
 	}
 	r.Hosts = f.hosts
 	r.Identity = tlsauth.Identity{Role: tlsauth.Member, Name: f.member}

@@ -103,7 +103,7 @@ func (v *doctorView) text(a *app) {
 	}
 	found := "nothing is wrong"
 	if len(v.Findings) > 0 {
-		found = fmt.Sprintf("%d found, the worst %s", len(v.Findings), v.Worst)
+		found = fmt.Sprintf("%d found, highest severity: %s", len(v.Findings), v.Worst)
 	}
 	sayf(a.out, 0, "%d of %d members answered, %d examined themselves and the others: %s", answered, len(v.Members), examined, found)
 }

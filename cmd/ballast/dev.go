@@ -87,7 +87,7 @@ func (a *app) dev(ctx context.Context, config devcluster.Config, topUps bool) er
 			cluster.Stop()
 			return err
 		}
-		config.Tell("top-ups are charged at a simulated processor: nobody is charged, some are declined or get no answer")
+		config.Tell("top-ups are charged at a simulated processor: no card is charged, some are declined or get no answer")
 	}
 	err = cluster.Wait(ctx)
 	stopCharging()

@@ -62,7 +62,7 @@ func TestDoctor(t *testing.T) {
 	}
 	for _, want := range []string{
 		"WARNING (alone): one voter", "do:     add two more", "do not: expect it to survive", "CRITICAL (node-1, unreachable): it cannot reach node-2: member address b:1 (connection refused)",
-		"see:    docs/runbooks/", "1 of 1 members answered, 1 examined themselves", "the worst critical",
+		"see:    docs/runbooks/", "1 of 1 members answered, 1 examined themselves", "highest severity: critical",
 	} {
 		if !strings.Contains(r.out, want) {
 			t.Errorf("%q is missing:\n%s", want, r.out)

@@ -67,7 +67,7 @@ func newReconcileCommand(a *app) *cobra.Command {
 	flags.StringVar(&r.postgres.Query, "query", "", "`SQL` that returns two columns, accounts and balances")
 	r.redis.addFlags(flags, "redis")
 	flags.StringVar(&r.postgres.AsOf, "position", "", "`SQL` that returns the sequence number of the last entry that the other system has seen")
-	flags.Uint64Var(&r.options.Sequence, "at", 0, "compare with the ledger's balances right after this entry, a `sequence` number")
+	flags.Uint64Var(&r.options.Sequence, "at", 0, "compare with the ledger's balances right after this entry, a `sequence` number; 0: the newest")
 	flags.StringVar(&r.balance, "of", string(reconcile.Posted), "which of the ledger's balances: posted, held or available")
 	flags.StringVar(&r.tolerance, "tolerance", "0", "`amount` by which a balance may differ")
 	flags.BoolVar(&r.options.Listed, "listed", false, "only accounts that the other system has")
@@ -180,8 +180,8 @@ func summary(v *reconcile.View) string {
 	if v.Tolerated > 0 {
 		text += fmt.Sprintf(", %d of them within the tolerance", v.Tolerated)
 	}
-	if v.Untold > 0 {
-		text += fmt.Sprintf("; %d more that differ are not listed (--limit)", v.Untold)
+	if v.Unlisted > 0 {
+		text += fmt.Sprintf("; %d more that differ are not listed (--limit)", v.Unlisted)
 	}
 	if len(v.Skipped) > 0 {
 		text += "; " + render.Count(len(v.Skipped), "row", "rows") + " skipped"
@@ -224,7 +224,7 @@ func tellEntries(a *app, v *reconcile.View) {
 		}
 		why := "its newest entries; none after which both agreed was found"
 		if d.AgreedAt > 0 {
-			why = fmt.Sprintf("%d entries since both agreed at entry %d", d.Since, d.AgreedAt)
+			why = fmt.Sprintf("%s since both agreed at entry %d", render.Count(d.Since, "entry", "entries"), d.AgreedAt)
 		}
 		if d.Expired {
 			why = "its newest entries; older ones have expired"

@@ -226,7 +226,7 @@ func newSettingsSetCommand(a *app) *cobra.Command {
 				return operatorError(err)
 			}
 			if forgets(now, wanted) {
-				return usagef("this would delete existing entries for good, on every member: statements, feeds and reversals could not use them " +
+				return usagef("this lets old entries be deleted for good, on every member: statements, feeds and reversals could not use them " +
 					"any more. Nothing was changed. Export them first (ballast export entries), then repeat this with --forget")
 			}
 		}

@@ -41,7 +41,7 @@ func newTopUpLeaseCommand(a *app) *cobra.Command {
 		return a.write(topUpGrid(list.TopUps), list)
 	})
 	cmd.Flags().Uint32Var(&limit, "limit", 1, "at most this many, 1 to 100")
-	cmd.Flags().DurationVar(&lease, "for", time.Minute, "how long nobody else gets them, 1s to 1h")
+	cmd.Flags().DurationVar(&lease, "for", time.Minute, "how long no other worker gets them, 1s to 1h")
 	cmd.Flags().StringVar(&worker, "worker", "", "your `name`, for people")
 	return cmd
 }

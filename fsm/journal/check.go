@@ -30,10 +30,10 @@ type Damage struct {
 }
 
 // Check reads a whole journal, including its chain, and changes nothing. No process may have the
-// journal open. holds reports whether the journal has the needed position, which comes from a
+// journal open. contains reports whether the journal has the needed position, which comes from a
 // snapshot. Entries before beginning have expired by that snapshot. A journal that was never opened
 // counts as empty.
-func Check(c Config, needed Position, beginning Beginning) (r Report, holds bool, err error) {
+func Check(c Config, needed Position, beginning Beginning) (r Report, contains bool, err error) {
 	if c.FS == nil {
 		c.FS = vfs.OS{}
 	}
@@ -56,9 +56,9 @@ func Check(c Config, needed Position, beginning Beginning) (r Report, holds bool
 	for _, s := range j.suspects {
 		r.Damage = append(r.Damage, Damage{filepath.Join(j.dir, segmentName(s.first, suffix)), s.first, s.reason})
 	}
-	holds, err = j.Holds(needed)
+	contains, err = j.Contains(needed)
 	if errors.Is(err, ErrMissing) || errors.Is(err, ErrCorrupt) {
 		err = nil
 	}
-	return r, holds, err
+	return r, contains, err
 }

@@ -8,9 +8,9 @@ import (
 	"sort"
 )
 
-// Holds reports whether the journal has pos between two entries, with the same sequence number,
+// Contains reports whether the journal has pos between two entries, with the same sequence number,
 // bytes and hash. The end of a hole counts, because the next segment begins there.
-func (j *Journal) Holds(pos Position) (bool, error) {
+func (j *Journal) Contains(pos Position) (bool, error) {
 	got, err := j.positionAt(pos.Sequence)
 	if errors.Is(err, ErrMissing) || errors.Is(err, ErrNotFound) || errors.Is(err, ErrExpired) {
 		return false, nil
@@ -72,7 +72,7 @@ func (j *Journal) Place(at Position) error {
 	if at.Sequence == math.MaxUint64 {
 		return errors.New("place the journal: no entry can follow the last sequence number")
 	}
-	held, err := j.Holds(at)
+	held, err := j.Contains(at)
 	damaged := errors.Is(err, ErrCorrupt)
 	if err != nil && !damaged {
 		return fmt.Errorf("place the journal: %w", err)

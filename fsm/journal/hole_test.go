@@ -226,7 +226,7 @@ func TestPlacedWhereTheScrubCondemns(t *testing.T) {
 	for _, held := range []uint64{20, 150, 295} {
 		j := open(t, vfs.NewMem(), "/journal")
 		catchUp(t, j, h)
-		if holds, err := j.Holds(h.at(held)); err != nil || !holds {
+		if holds, err := j.Contains(h.at(held)); err != nil || !holds {
 			t.Fatalf("entry %d is not held: %v", held, err)
 		}
 		i, err := j.segmentOf(held, 0)

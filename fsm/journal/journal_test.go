@@ -224,7 +224,7 @@ func TestAnotherStatesEntriesAreRefused(t *testing.T) {
 	}
 	wrong := h.at(5)
 	wrong.Hash[1]++
-	if ok, err := j.Holds(wrong); ok || err != nil {
+	if ok, err := j.Contains(wrong); ok || err != nil {
 		t.Errorf("it holds a position with another hash: %v, %v", ok, err)
 	}
 	check(t, j, h)

@@ -106,7 +106,7 @@ func (m *model) truncate(t *rapid.T) {
 	n := m.somewhere(t)
 	pos := m.h.at(n)
 	between := n > 0 && !m.held[n-1] && (n == m.h.end().Sequence || !m.held[n])
-	if held, err := m.j.Holds(pos); err != nil || held == (between && !m.beginsSegment(pos)) {
+	if held, err := m.j.Contains(pos); err != nil || held == (between && !m.beginsSegment(pos)) {
 		t.Fatalf("it holds %+v: %v, %v", pos, held, err)
 	} else if !held {
 		if err := m.j.Truncate(n, pos.Bytes); !errors.Is(err, ErrMissing) {

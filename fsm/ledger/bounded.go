@@ -8,7 +8,7 @@ func (s *State) evaluateBounded(op *Operation, m *member, res *Result) {
 		return
 	}
 	d, c := &s.work.touched[mv.debit], &s.work.touched[mv.credit]
-	if !s.versionHolds(op, mv, res) || !mayPass(&d.account, &c.account, res) {
+	if !s.versionMatches(op, mv, res) || !mayPass(&d.account, &c.account, res) {
 		return
 	}
 	allowed := less(op.Ceiling, c.available())

@@ -74,7 +74,7 @@ func (s *State) evaluateMovement(op *Operation, m *member, res *Result) {
 		return
 	}
 	d, c := &s.work.touched[mv.debit].account, &s.work.touched[mv.credit].account
-	if s.versionHolds(op, mv, res) && mayPass(d, c, res) {
+	if s.versionMatches(op, mv, res) && mayPass(d, c, res) {
 		s.move(op, res, EntryKind(op.Kind), mv, op.Amount)
 	}
 }
@@ -97,8 +97,8 @@ func (s *State) move(op *Operation, res *Result, kind EntryKind, mv movement, am
 	return true
 }
 
-// versionHolds checks the caller's condition on the version of the named account.
-func (s *State) versionHolds(op *Operation, mv movement, res *Result) bool {
+// versionMatches checks the caller's condition on the version of the named account.
+func (s *State) versionMatches(op *Operation, mv movement, res *Result) bool {
 	if op.IfVersion == 0 {
 		return true
 	}

@@ -103,7 +103,7 @@ func (s *State) evaluateReverse(op *Operation, res *Result) {
 	if amount == 0 {
 		amount = of.Amount
 	}
-	if !s.versionHolds(op, mv, res) || !mayPass(&d.account, &c.account, res) {
+	if !s.versionMatches(op, mv, res) || !mayPass(&d.account, &c.account, res) {
 		return
 	}
 	if amount > of.Amount {

@@ -126,7 +126,7 @@ func (t *topUp) problem() string {
 	case (t.state == TopUpOpen) != (t.ended == 0):
 		return "it is open and has ended, or neither"
 	case (t.lease == 0) != (t.leasedAt == 0):
-		return "it was leased at no time, or at a time by nobody"
+		return "it has a lease without a time, or a time without a lease"
 	}
 	return ""
 }

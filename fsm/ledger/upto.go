@@ -7,7 +7,7 @@ func (s *State) evaluateUpTo(op *Operation, m *member, res *Result) {
 		return
 	}
 	d, c := &s.work.touched[mv.debit], &s.work.touched[mv.credit]
-	if !s.versionHolds(op, mv, res) || !mayPass(&d.account, &c.account, res) {
+	if !s.versionMatches(op, mv, res) || !mayPass(&d.account, &c.account, res) {
 		return
 	}
 	s.movePart(op, res, EntryUpTo, mv, s.partOf(min(op.Amount, d.available()), mv))
@@ -19,7 +19,7 @@ func (s *State) partOf(amount int64, mv movement) int64 {
 	if c := &s.work.touched[mv.credit]; c.flags&flagCeiling != 0 {
 		amount = min(amount, less(c.ceiling, c.posted))
 	}
-	return max(1, min(amount, s.velocityRoom(&s.work.touched[mv.debit])))
+	return max(1, min(amount, s.velocityLeft(&s.work.touched[mv.debit])))
 }
 
 // movePart moves an amount that may be less than the operation asks for. The result says how much.

@@ -148,8 +148,8 @@ func (s *State) openVelocity(account uint32, create bool) (*velocityDraft, bool)
 	return &w.velocities[len(w.velocities)-1], true
 }
 
-// velocityRoom returns how much the account's caps still allow to debit now. It may be negative.
-func (s *State) velocityRoom(t *touch) int64 {
+// velocityLeft returns how much the account's caps still allow to debit now. It may be negative.
+func (s *State) velocityLeft(t *touch) int64 {
 	room := int64(1<<63 - 1)
 	if t.flags&flagVelocity == 0 {
 		return room
@@ -169,7 +169,7 @@ func (s *State) spend(t *touch, amount int64, res *Result) bool {
 	if t.flags&flagVelocity == 0 {
 		return true
 	}
-	if room := s.velocityRoom(t); amount > room {
+	if room := s.velocityLeft(t); amount > room {
 		refuse(res, CodeVelocityExceeded, SideDebit)
 		res.Asked, res.Available = amount, room
 		return false

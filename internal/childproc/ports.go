@@ -22,7 +22,7 @@ func FreePorts(n int) (int, error) {
 			return base, nil
 		}
 	}
-	return 0, fmt.Errorf("no %d ports in a row that nobody listens on were found from %d to %d in %d tries; see ss -ltn", n, lowest, end, tries)
+	return 0, fmt.Errorf("no %d free ports in a row were found from %d to %d in %d tries; see ss -ltn", n, lowest, end, tries)
 }
 
 // block is how many ports are reserved together.

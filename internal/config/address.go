@@ -32,7 +32,7 @@ func checkHost(v string, tls bool) error {
 		return fmt.Errorf("without TLS only loopback addresses are served (127.0.0.1, ::1, localhost), found host %q: "+
 			"money must not travel in the clear; give tls_ca, tls_certificate and tls_key (ballast certs makes them)", host)
 	case host == "" || ip != nil && ip.IsUnspecified():
-		return fmt.Errorf("expected the host at which others reach this member, found %q: the address is told to them", host)
+		return fmt.Errorf("expected the host at which others reach this member, found %q: they get this address from it", host)
 	}
 	return nil
 }

@@ -69,7 +69,7 @@ func (r *replacement) run(ctx context.Context, members []*ballastv1.Member) erro
 			r.old, r.self.GetName(), r.node)
 	case gone == nil:
 		if r.self.GetName() != r.old {
-			r.say(fmt.Sprintf("there is no member %q (any more): nobody is removed", r.old))
+			r.say(fmt.Sprintf("there is no member %q (any more), so none is removed", r.old))
 		}
 		return addAndWait(ctx, r, r.node, r.self, stay, "", r.say)
 	case inTheWay(gone, r.self):

@@ -68,9 +68,9 @@ func (s *Store) termOf(index uint64) (uint64, error) {
 	return log.Term, nil
 }
 
-// Holds reports whether the log has the entry with that index and term, so that no snapshot needs
-// to be installed. conflict means that the entry there has another term (see RequestCut).
-func (s *Store) Holds(index, term uint64) (held, conflict bool, err error) {
+// Contains reports whether the log has the entry with that index and term, so that no snapshot
+// needs to be installed. conflict means that the entry there has another term (see RequestCut).
+func (s *Store) Contains(index, term uint64) (held, conflict bool, err error) {
 	first, last := s.bounds()
 	if last == 0 || index < first || index > last {
 		return false, false, nil

@@ -53,6 +53,6 @@ func (s *Store) snapshotEntry(index, first uint64, log *raft.Log) error {
 	return raft.ErrLogNotFound
 }
 
-// pinsHold is a guard (docs/testing.md): entries that arrive while a member restores a snapshot
+// pinsCount is a guard (docs/testing.md): entries that arrive while a member restores a snapshot
 // must still exist afterwards.
-func pinsHold() bool { return guard.On("restore-pin") }
+func pinsCount() bool { return guard.On("restore-pin") }

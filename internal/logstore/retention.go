@@ -91,7 +91,7 @@ func (k *keeper) keep(now time.Time, asked, mark uint64) (uint64, []broken) {
 		case p.index < lowest && bytes > max(k.limits.PinBytes, k.limits.Bytes) && k.limits.PinBytes > 0:
 			gone = append(gone, broken{p, false, bytes})
 			continue
-		case p.index < lowest && pinsHold():
+		case p.index < lowest && pinsCount():
 			lowest = p.index
 		}
 		held = append(held, p)

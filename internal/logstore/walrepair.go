@@ -23,7 +23,7 @@ import (
 //   - The append that fills a segment ends with an index of the segment. When the log's new end is
 //     cut, raft-wal writes such an index alone. It takes the index for the end of the segment even
 //     if the index is incomplete. So the segment is closed after the last complete append
-//     (finishRotation), and the index is rebuilt from the entries (mendIndex).
+//     (finishRotation), and the index is rebuilt from the entries (rebuildIndex).
 //   - The list of segments is one bbolt transaction, so it is either the old or the new list. A new
 //     segment is listed first, and made again if its file is missing.
 //   - If these repairs are themselves interrupted, the next start repeats them.
@@ -47,7 +47,7 @@ func finishRotation(dir string, meta types.MetaStore, disk types.VFS) error {
 		full = state.Segments
 	}
 	for _, info := range full {
-		if err := mendIndex(dir, disk, info); err != nil {
+		if err := rebuildIndex(dir, disk, info); err != nil {
 			return fmt.Errorf("segment %s: %w", segment.FileName(info), err)
 		}
 	}
@@ -94,9 +94,9 @@ const (
 	indexSlot     = 4 // where an entry's frame begins
 )
 
-// mendIndex rebuilds the index of a full segment if a power cut has torn it. Missing pages read as
-// zeros or lie beyond the end of the file.
-func mendIndex(dir string, disk types.VFS, info types.SegmentInfo) error {
+// rebuildIndex rebuilds the index of a full segment if a power cut has torn it. Missing pages read
+// as zeros or lie beyond the end of the file.
+func rebuildIndex(dir string, disk types.VFS, info types.SegmentInfo) error {
 	if info.MaxIndex < info.BaseIndex || !guard.On("wal-index") {
 		return nil
 	}

@@ -192,7 +192,7 @@ func (a *Authority) check(r Request, now time.Time) error {
 	case r.Identity.Role == tlsauth.Member && len(r.Hosts) == 0:
 		return errors.New("a member's certificate needs the hosts at which it is reached: others check them")
 	case r.Identity.Role != tlsauth.Member && len(r.Hosts) > 0:
-		return errors.New("a client's certificate has no hosts: nobody connects to a client")
+		return errors.New("a client's certificate has no hosts: a client accepts no connections")
 	}
 	return nil
 }

@@ -7,9 +7,9 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// LimitConnections returns a listener with a bounded number of connections. It closes further ones at
-// once. If they stayed open, the callers would wait, and each connection would cost memory before
-// its caller has proven anything.
+// LimitConnections returns a listener with a bounded number of connections. It closes further ones
+// at once. If they stayed open, the callers would wait, and each connection would cost memory
+// before its caller has proven anything.
 func LimitConnections(l net.Listener, most int, logger hclog.Logger) net.Listener {
 	return &limited{Listener: l, most: most, logger: logger}
 }

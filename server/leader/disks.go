@@ -78,7 +78,7 @@ type roomView struct {
 func (v roomView) refusal() string {
 	switch {
 	case len(v.low) > 0 && v.roomy <= v.voters/2:
-		return fmt.Sprintf("writes are refused, because the disk of %s is low and of %d voters %d answer and have room: make room there, or start the members that are down; nothing is lost, reads go on, and writes go on by themselves",
+		return fmt.Sprintf("writes are refused, because the disk of %s is low and, of %d voters, only %d answer and have free space: make room there, or start the members that are down; nothing is lost, reads go on, and writes go on by themselves",
 			strings.Join(v.low, ", "), v.voters, v.roomy)
 	case v.own >= diskspace.Tight:
 		return "writes are refused, because the disk of the leader is nearly full and leadership could not be handed over yet: make room there; nothing is lost, reads go on, and writes go on by themselves"
@@ -105,7 +105,7 @@ func (r *Room) look(ctx context.Context) {
 		})
 	} else {
 		r.cfg.Gate.AllowForRoom()
-		r.say("", func() { r.cfg.Logger.Info("writes are no longer refused for want of room") })
+		r.say("", func() { r.cfg.Logger.Info("there is enough disk space again, and writes are accepted") })
 	}
 	if v.own >= diskspace.Low && v.roomy > 0 {
 		r.handOver(ctx)

@@ -142,7 +142,7 @@ func (m *Service) admission(ctx context.Context) *admission {
 		original: func(sequence uint64) (ledger.Original, error) { return m.original(ctx, sequence) },
 		noGrowth: m.cfg.Gate.PassGrowth,
 		tookEffect: func(id []byte) bool {
-			_, found, _ := m.cfg.Store.Requested(ctx, id) // if the search fails, the caller is told to retry
+			_, found, _ := m.cfg.Store.Requested(ctx, id) // if the search fails, the caller must retry
 			return found
 		},
 	}

@@ -74,7 +74,7 @@ func (r *replica) start() {
 	r.transport, err = transport.New(transport.Config{
 		Identity: transport.Identity{ClusterID: [16]byte{7}, Incarnation: [16]byte{r.name[0]}},
 		LocalID:  r.id(), LocalAddress: raft.ServerAddress(r.address), Logger: hclog.NewNullLogger(),
-		Stager: r, Pages: r.snapshots, NewestSnapshot: r.snapshots.NewestIndex, BeforeInstall: r.machine.HoldSnapshots,
+		Stager: r, Pages: r.snapshots, NewestSnapshot: r.snapshots.NewestIndex, BeforeInstall: r.machine.PauseSnapshots,
 		CurrentTerm: func() uint64 { return r.raft.CurrentTerm() },
 	})
 	must(t, err)

@@ -16,8 +16,8 @@ import (
 	"github.com/ballastdb/ballast/server/web"
 )
 
-// startMonitoring starts the member's monitoring: its lag behind the leader, its liveness, and whether
-// its disk can be written.
+// startMonitoring starts the member's monitoring: its lag behind the leader, its liveness, and
+// whether its disk can be written.
 func (n *node) startMonitoring() error {
 	n.disk = health.NewDiskProbe(n.dir.Root())
 	n.undo.pushClose("end the trial writes", run(n.disk.Run))

@@ -32,7 +32,7 @@ func (n *node) loadSnapshot(ctx context.Context) error {
 		"damage", damage, "to_give_the_member_up_instead", n.dir.Replace())
 	n.repairs.Store(true)
 	defer n.repairs.Store(false)
-	if err := n.repairSnapshot(ctx); errors.Is(err, repair.ErrNobody) {
+	if err := n.repairSnapshot(ctx); errors.Is(err, repair.ErrNoSource) {
 		return n.dir.RefuseDamaged(damage)
 	} else if err != nil {
 		return fmt.Errorf("repair the newest snapshot (%w): %w", damage, err)

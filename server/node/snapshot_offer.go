@@ -12,7 +12,7 @@ import (
 // judgeOffer compares an offered snapshot with the log and the state. Everything up to the
 // snapshot's index is committed.
 func (n *node) judgeOffer(index, term uint64) (transport.Verdict, error) {
-	held, conflict, err := n.log.Holds(index, term)
+	held, conflict, err := n.log.Contains(index, term)
 	if err != nil {
 		return transport.Wanted, err
 	}
@@ -97,7 +97,7 @@ const quietWithin = 5 * time.Second
 // the installation. It stops this member from taking its own snapshots, and waits until the state
 // machine's queue, which goes first, is empty.
 func (n *node) beforeInstall(ctx context.Context) (after func(), err error) {
-	release, err := n.machine.HoldSnapshots(ctx)
+	release, err := n.machine.PauseSnapshots(ctx)
 	if err != nil {
 		return nil, err
 	}

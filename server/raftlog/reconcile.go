@@ -11,9 +11,9 @@ import (
 type emptiable interface {
 	FirstIndex() (uint64, error)
 	LastIndex() (uint64, error)
-	// Holds reports whether the log has the entry with this index and term (held), or one of
+	// Contains reports whether the log has the entry with this index and term (held), or one of
 	// another term (conflict).
-	Holds(index, term uint64) (held, conflict bool, err error)
+	Contains(index, term uint64) (held, conflict bool, err error)
 	// DeleteRange deletes the entries from first to last.
 	DeleteRange(first, last uint64) error
 	// Wipe deletes all entries.
@@ -63,7 +63,7 @@ func Reconcile(log emptiable, snapshots raft.SnapshotStore, logger hclog.Logger)
 // cutConflict deletes the log if its entry at the snapshot's index has another term. Entries from
 // there on were never committed, and the snapshot covers those before it.
 func cutConflict(log emptiable, newest *raft.SnapshotMeta, last uint64, logger hclog.Logger) error {
-	_, conflict, err := log.Holds(newest.Index, newest.Term)
+	_, conflict, err := log.Contains(newest.Index, newest.Term)
 	if err != nil || !conflict {
 		return err
 	}

@@ -272,18 +272,18 @@ func TestInstallEndsASnapshot(t *testing.T) {
 	<-began
 	held := make(chan func())
 	go func() {
-		release, err := m.machine.HoldSnapshots(context.Background())
+		release, err := m.machine.PauseSnapshots(context.Background())
 		if err != nil || m.machine.Snapshotting() {
 			t.Errorf("held with %v while a snapshot is being written", err)
 		}
 		held <- release
 	}()
-	for !errorIs(m.machine, fsm.ErrHeld) {
+	for !errorIs(m.machine, fsm.ErrPaused) {
 		runtime.Gosched()
 	}
 	goOn()
 	release := <-held
-	if _, err := m.snapshotter.Taken(t.Context(), index); !errors.Is(err, fsm.ErrHeld) {
+	if _, err := m.snapshotter.Taken(t.Context(), index); !errors.Is(err, fsm.ErrPaused) {
 		t.Errorf("the snapshot ended with %v, want that it is held", err)
 	}
 	if at, _ := m.kept.NewestSnapshot(); at != first {

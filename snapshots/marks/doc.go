@@ -51,7 +51,7 @@
 //
 // A member skips a mark if it is still writing the previous one, or if another member's snapshot is
 // being installed. It then has no snapshot of that mark, and takes the next one. Before an install,
-// the member stops writing its own snapshot and waits until that has ended (fsm.HoldSnapshots). If
+// the member stops writing its own snapshot and waits until that has ended (fsm.PauseSnapshots). If
 // the older snapshot were published after the install, raft would move its last index back. A
 // shutdown also ends a mark, so it never waits for a long snapshot.
 //

@@ -162,7 +162,7 @@ func (s *Snapshotter) publish(ctx context.Context, m *fsm.Mark) (written uint64,
 }
 
 // offer makes raft publish the mark. It returns when raft has noted the snapshot or shuts down.
-// Until then the mark stays pinned: see fsm.HoldSnapshots. Raft refuses while a committed
+// Until then the mark stays pinned: see fsm.PauseSnapshots. Raft refuses while a committed
 // configuration is not applied here yet. offer then waits for that and asks again.
 func (s *Snapshotter) offer(ctx context.Context, m *fsm.Mark) error {
 	// The first error may have another cause. If a snapshot could not be published, it is given up,
@@ -241,6 +241,6 @@ func (s *Snapshotter) note(m *fsm.Mark, written uint64, took time.Duration, err 
 
 // givenUp reports whether the snapshot gave way to something else, which is not a failure.
 func givenUp(err error) bool {
-	return errors.Is(err, fsm.ErrHeld) || errors.Is(err, fsm.ErrShuttingDown) || errors.Is(err, fsm.ErrReplaced) ||
+	return errors.Is(err, fsm.ErrPaused) || errors.Is(err, fsm.ErrShuttingDown) || errors.Is(err, fsm.ErrReplaced) ||
 		errors.Is(err, context.Canceled) || errors.Is(err, raft.ErrRaftShutdown)
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/ballastdb/ballast/snapshots/pull"
 )
 
-// ErrNobody: no other member of the cluster is known that could send a snapshot.
-var ErrNobody = errors.New("no other member of the cluster is known")
+// ErrNoSource: no other member of the cluster is known that could send a snapshot.
+var ErrNoSource = errors.New("no other member of the cluster is known")
 
 // Members asks other members, one at a time. Both calls must return by themselves if a member does
 // not answer.
@@ -64,7 +64,7 @@ const agreeRounds = 5
 // offer. Offers from members whose snapshots have failed come last.
 func Snapshot(ctx context.Context, cfg SnapshotConfig) (snapshots.Offer, error) {
 	if len(cfg.Peers) == 0 {
-		return snapshots.Offer{}, ErrNobody
+		return snapshots.Offer{}, ErrNoSource
 	}
 	if cfg.Pause == 0 {
 		cfg.Pause = 2 * time.Second

@@ -189,7 +189,7 @@ func TestSnapshotWaitsForSomebody(t *testing.T) {
 		t.Errorf("%d rounds", rounds)
 	}
 	cfg.Peers = nil
-	if _, err := Snapshot(t.Context(), cfg); !errors.Is(err, ErrNobody) {
+	if _, err := Snapshot(t.Context(), cfg); !errors.Is(err, ErrNoSource) {
 		t.Errorf("with nobody: %v", err)
 	}
 }

@@ -86,7 +86,7 @@ func (x *Index) judge(r *run) error {
 	x.mu.Unlock()
 	limit := uint64(0)
 	for _, end := range slices.Backward(r.ends) {
-		held, err := x.journal.Holds(end)
+		held, err := x.journal.Contains(end)
 		if err != nil && !errors.Is(err, journal.ErrCorrupt) && !errors.Is(err, journal.ErrReplaced) {
 			return err
 		}

@@ -77,7 +77,7 @@ func (r *run) foresee() error {
 			many, place, amount.Format(lowest, r.scale))
 		return nil
 	}
-	r.plan.summary.warn("%s would go below the floor of %s, and such debits be refused: %s. --floor %s has room for all",
+	r.plan.summary.warn("%s would go below the floor of %s, and those debits would be refused: %s. --floor %s allows them all",
 		many, amount.Format(r.floor, r.scale), place, amount.Format(lowest, r.scale))
 	return nil
 }

@@ -9,7 +9,7 @@
 // fsynced there. Before a new stamp is made, the accounts' statements are searched for rows that an
 // earlier import applied. From cluster version 2 on, the store recognises them by itself. 3.
 // Accounts: unknown ones are created, if the user asked for that. 4. Rows are sent. Each account
-// belongs to one lane, and each lane has one batch in flight. This keeps the order within an
+// belongs to one sender, and each sender has one batch in flight. This keeps the order within an
 // account while many accounts move. A batch with an unknown outcome is sent again unchanged.
 //
 // After a crash at any point, run the import again. Ids and stamp are the same, so the store
@@ -110,9 +110,9 @@ type Options struct {
 }
 
 const (
-	lanes     = 32
-	batchRows = 256 // most rows in one Submit
-	laneQueue = 512 // most rows waiting for a lane
+	senders     = 32
+	batchRows   = 256 // most rows in one Submit
+	senderQueue = 512 // most rows waiting for a sender
 )
 
 // UsageError means that the options or the file's header are wrong. Nothing was sent.

@@ -12,7 +12,7 @@ import (
 // be worth the same time. So after a failover, at most one second's worth of rows follows.
 const maxBurst = 500 * time.Millisecond
 
-// pace limits all lanes together to a number of rows per second. It is a token bucket, stored as
+// pace limits all senders together to a number of rows per second. It is a token bucket, stored as
 // the time at which the next row is due. It also limits the rows in flight, because rows that wait
 // for a leader would all arrive at once.
 type pace struct {

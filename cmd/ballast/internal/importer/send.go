@@ -12,15 +12,15 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// send sends the rows: one reader, many lanes. An account is always on the same lane.
+// send sends the rows: one reader, many senders. An account is always on the same sender.
 func (r *run) send(ctx context.Context) error {
 	r.Progress.Start(r.plan.rows)
 	group, ctx := errgroup.WithContext(ctx)
-	queues := make([]chan row, lanes)
+	queues := make([]chan row, senders)
 	pace := newPace(r.Rate)
 	for i := range queues {
-		queues[i] = make(chan row, laneQueue)
-		group.Go(func() error { return r.lane(ctx, queues[i], pace) })
+		queues[i] = make(chan row, senderQueue)
+		group.Go(func() error { return r.sender(ctx, queues[i], pace) })
 	}
 	group.Go(func() error {
 		defer func() {
@@ -34,7 +34,7 @@ func (r *run) send(ctx context.Context) error {
 				return ctx.Err()
 			}
 			select {
-			case queues[laneOf(next.account)] <- *next:
+			case queues[senderOf(next.account)] <- *next:
 				return nil
 			case <-ctx.Done():
 				return ctx.Err()
@@ -44,14 +44,14 @@ func (r *run) send(ctx context.Context) error {
 	return group.Wait()
 }
 
-func laneOf(account string) int {
+func senderOf(account string) int {
 	hash := fnv.New32a()
 	_, _ = hash.Write([]byte(account)) // never fails
-	return int(hash.Sum32() % lanes)
+	return int(hash.Sum32() % senders)
 }
 
-// lane sends its rows in order, one batch at a time.
-func (r *run) lane(ctx context.Context, queue <-chan row, pace *pace) error {
+// sender sends its rows in order, one batch at a time.
+func (r *run) sender(ctx context.Context, queue <-chan row, pace *pace) error {
 	batch := make([]row, 0, pace.batch())
 	for {
 		batch = batch[:0]

@@ -277,8 +277,8 @@ func TestOptions(t *testing.T) {
 			if v := r.View(); name == "far apart" && (v.Largest != "92233720368547858.08" || v.Differences[1].Difference != "-92233720368547858.07") {
 				t.Errorf("%+v", v)
 			}
-			if v := r.View(); name == "more than are told" && v.Untold != 1 {
-				t.Errorf("%d are not told, want 1", v.Untold)
+			if v := r.View(); name == "more than are told" && v.Unlisted != 1 {
+				t.Errorf("%d are not told, want 1", v.Unlisted)
 			}
 		})
 	}

@@ -91,8 +91,8 @@ type View struct {
 	Differ      uint64           `json:"differ"`
 	Largest     string           `json:"largest"`
 	Differences []DifferenceView `json:"differences"`
-	// Untold is how many differences are not listed.
-	Untold uint64 `json:"untold"`
+	// Unlisted is how many differences are not listed.
+	Unlisted uint64 `json:"untold"`
 	// Skipped are rows of the other book that were left out.
 	Skipped []string `json:"skipped,omitempty"`
 }
@@ -128,7 +128,7 @@ func (r *Report) View() *View {
 	v := &View{
 		Ledger: r.Ledger, Equal: r.Equal(), Index: r.Index, Sequence: r.Sequence, LogTime: timetext.Format(r.LogTime), Compared: r.Compared,
 		Agree: r.Agree, Tolerated: r.Tolerated, Differ: r.Differ, Largest: r.Largest(), Differences: []DifferenceView{},
-		Untold: r.Differ - uint64(len(r.Differences)), Skipped: r.Skipped,
+		Unlisted: r.Differ - uint64(len(r.Differences)), Skipped: r.Skipped,
 	}
 	for i := range r.Differences {
 		v.Differences = append(v.Differences, r.Differences[i].view(r.scale))
