@@ -89,8 +89,7 @@ func defaultTo[T comparable](value *T, fallback T) {
 }
 
 // Run works until ctx ends, then waits for the work in flight. Charges are cancelled with ctx, and
-// get up to 5 more seconds to be settled. A settlement that has already started may continue until
-// its lease ends. Call Run from one goroutine at a time.
+// get up to 5 more seconds to be settled. Call Run from one goroutine at a time.
 func (w *Worker) Run(ctx context.Context) {
 	var charges sync.WaitGroup
 	defer charges.Wait()
@@ -211,14 +210,12 @@ func (w *Worker) currency(ctx context.Context, ledger string) (string, error) {
 }
 
 // settle reports the outcome to the store. It tries until the lease ends, and for at least
-// settleTime. If that fails, the top-up stays open, and the next lease finds the same outcome.
+// settleTime. Once ctx has ended, it tries for settleTime at most. If that fails, the top-up stays
+// open, and the next lease finds the same outcome.
 func (w *Worker) settle(ctx context.Context, t *ballastv1.TopUpRecord, outcome Outcome, end time.Time, logger hclog.Logger) {
-	until := time.Now().Add(settleTime)
-	if ctx.Err() == nil && end.After(until) {
-		until = end
-	}
-	ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), until)
+	settling, cancel := context.WithTimeout(context.WithoutCancel(ctx), max(time.Until(end), settleTime))
 	defer cancel()
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(settleTime, cancel) })()
 	s := client.Settlement{Lease: t.GetLease(), Outcome: map[Status]ballastv1.TopUpOutcome{
 		Succeeded: ballastv1.TopUpOutcome_TOP_UP_OUTCOME_SUCCEEDED,
 		Declined:  ballastv1.TopUpOutcome_TOP_UP_OUTCOME_DECLINED,
@@ -228,7 +225,7 @@ func (w *Worker) settle(ctx context.Context, t *ballastv1.TopUpRecord, outcome O
 	if r := outcome.Reference; mayKeep(r) {
 		options = append(options, client.WithReference(r))
 	}
-	if _, err := w.cfg.Store.SettleTopUp(ctx, t.GetId(), s, options...); err != nil {
+	if _, err := w.cfg.Store.SettleTopUp(settling, t.GetId(), s, options...); err != nil {
 		logger.Warn("a top-up is not settled", "outcome", s.Outcome, "reference", outcome.Reference, "error", err)
 		return
 	}

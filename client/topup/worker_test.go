@@ -503,3 +503,21 @@ func (s *forgetful) Ledgers(context.Context, ...client.ReadOption) ([]*ballastv1
 	}
 	return []*ballastv1.Ledger{{Name: "usd", Asset: "USD"}}, nil
 }
+
+// silent is a store that never answers a settlement.
+type silent struct{ *fakeStore }
+
+func (silent) SettleTopUp(ctx context.Context, _ string, _ client.Settlement, _ ...client.OpOption) (*ballastv1.Result, error) {
+	<-ctx.Done()
+	return nil, ctx.Err()
+}
+
+func TestStoppedWorkerSettlesForFiveSeconds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		begun := time.Now()
+		work(t, 10*time.Second, silent{reliableStore()}, topup.NewSimulated(topup.SimulatedConfig{}))
+		if took := time.Since(begun); took != 15*time.Second {
+			t.Errorf("it was stopped after 10s and returned after %s, want 15s", took)
+		}
+	})
+}
