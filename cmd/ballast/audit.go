@@ -33,7 +33,7 @@ func newAuditCommand(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "audit",
 		Short:   "Show what operators did",
-		Long:    "Show what operators did, newest first: when, on which member, who, from where, and the outcome.",
+		Long:    "Show what operators did, newest first: when, who, and the outcome. -o wide adds on which member and from where.",
 		Example: "  ballast audit --limit 20\n  ballast audit -o json",
 		Args:    args(),
 	}

@@ -125,6 +125,8 @@ func plain(f *pflag.Flag) *pflag.Flag {
 		if d, err := time.ParseDuration(f.DefValue); err == nil && d > 0 {
 			shown.DefValue = quantity.Duration(d)
 		}
+	case kind == "uintSlice":
+		shown.DefValue, shown.Value = "", plainNumber{f.Value}
 	case kind == "int", strings.HasPrefix(kind, "uint"):
 		shown.Value = plainNumber{f.Value}
 	}

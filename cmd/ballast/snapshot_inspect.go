@@ -24,7 +24,7 @@ func newSnapshotInspectCommand(a *app) *cobra.Command {
 		Use:     "inspect [MEMBER]",
 		Short:   "Show what is in a member's newest snapshot",
 		Long:    "Show the tables and files of a member's newest snapshot. docs/internals explains them.",
-		Example: "  ballast snapshot inspect node-2\n  ballast snapshot inspect --data-dir /var/lib/ballast",
+		Example: "  ballast snapshot inspect node-2\n  ballast snapshot inspect --data-dir /var/lib/ballast/data",
 	}
 	return a.snapshotLook(cmd, false, func(ctx context.Context, c *client.Client, list []client.MemberStatus) error {
 		report, err := c.Operator().InspectSnapshot(ctx, list[0].Endpoint, false, nil)
@@ -42,7 +42,7 @@ func newSnapshotVerifyCommand(a *app) *cobra.Command {
 		Short: "Check snapshots and journals for damage",
 		Long: "Read the newest snapshot and the whole journal of MEMBER, or of all members one after the other. It lists all damage " +
 			"and what to do about it. Exits with 1 if anything is damaged, and with 3 if a member does not answer.",
-		Example: "  ballast snapshot verify\n  ballast snapshot verify node-2\n  ballast snapshot verify --data-dir /var/lib/ballast",
+		Example: "  ballast snapshot verify\n  ballast snapshot verify node-2\n  ballast snapshot verify --data-dir /var/lib/ballast/data",
 	}
 	return a.snapshotLook(cmd, true, a.verifySnapshots)
 }

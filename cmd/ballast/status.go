@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -79,7 +80,8 @@ func (v *statusView) summary(a *app) {
 		sayf(a.out, 2, "planned memory includes room for a second copy of the state and for future operation ids; a lower limit plans for fewer ids")
 	}
 	for _, m := range v.Members {
-		if m.State != "" && m.Phase != "serving" {
+		warns := strings.Contains(m.State, "; ") && len(m.problems()) == 0 // problems are printed below
+		if m.State != "" && m.Phase != "serving" || warns {
 			sayf(a.out, 2, "%s %s", m.Name, m.State)
 		}
 	}

@@ -260,3 +260,17 @@ func TestStatusOfMembersThatComeBack(t *testing.T) {
 	}
 	golden(t, "snapshots.txt", out.String())
 }
+
+func TestStatusShowsTheWarningsOfAMemberThatServes(t *testing.T) {
+	v := viewStatus(answersOf(testMember{name: "a", state: leads}, testMember{name: "b", state: follows}))
+	for i, state := range []string{"leads 2 members in term 3", "follows a in term 3; its certificate ends in 5 days"} {
+		v.Members[i].State, v.Members[i].Phase = state, "serving"
+	}
+	var out strings.Builder
+	a := &app{}
+	a.out = &out
+	v.summary(a)
+	if text := out.String(); !strings.Contains(text, "its certificate ends") || strings.Contains(text, "leads 2 members") {
+		t.Errorf("want only the state of b:\n%s", text)
+	}
+}

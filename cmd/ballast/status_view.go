@@ -290,7 +290,7 @@ func (v *statusView) findProblems(answered bool) {
 		return
 	}
 	if silent := v.silent(); silent != "" {
-		add("No answer from %s. Start it again: that is always safe. Never empty its data directory.", silent)
+		add("No answer from %s. Starting a member again is always safe. Never empty its data directory.", silent)
 	}
 	if starting := v.starting(); starting != "" {
 		add("Still starting: %s. Let it continue, do not restart it.", starting)

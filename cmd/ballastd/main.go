@@ -53,7 +53,7 @@ func run(ctx context.Context, args []string, io stdio) int {
 		Use:   "ballastd",
 		Short: "One member of a Ballast cluster",
 		Long:  rootHelp,
-		Example: "  ballastd init --data-dir /var/lib/ballast --cluster-id UUID --name node-1  # once\n" +
+		Example: "  ballastd init --config FILE --cluster-id UUID --name node-1  # once\n" +
 			"  ballastd run --config /etc/ballast/ballastd.toml",
 		Version:       version.String(),
 		SilenceErrors: true,

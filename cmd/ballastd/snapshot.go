@@ -38,7 +38,7 @@ func snapshotVerb(io stdio, name, short string, verify bool, grid func(*lookView
 	var dir, output string
 	cmd := &cobra.Command{
 		Use: name + " --data-dir D", Short: short, Args: cobra.NoArgs,
-		Example: "  ballastd snapshot " + name + " --data-dir /var/lib/ballast",
+		Example: "  ballastd snapshot " + name + " --data-dir /var/lib/ballast/data",
 	}
 	cmd.RunE = func(*cobra.Command, []string) error {
 		format, err := render.ParseFormat(output)

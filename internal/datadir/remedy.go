@@ -26,6 +26,13 @@ func (e *RefusedError) StartedWith(file, operator string) {
 	}
 }
 
+// RunBy makes the remedy's commands create files as this user.
+func (e *RefusedError) RunBy(user string) {
+	for _, command := range []string{"ballastd init --", "ballastd restore --", "ballastd convert-log --"} {
+		e.Remedy = strings.ReplaceAll(e.Remedy, command, "runuser -u "+user+" -- "+command)
+	}
+}
+
 // InitCommand is the command that makes this member's data directory again, for a cluster of that
 // recovery epoch.
 func (d *Dir) InitCommand(epoch uint64) string { return initFor(d.root, d.identity, epoch) }

@@ -3,13 +3,14 @@ package grpctext
 
 import (
 	"regexp"
+	"strings"
 
 	"google.golang.org/grpc/status"
 )
 
 var (
 	// dialing matches the text that gRPC puts before the reason of a failed connection.
-	dialing = regexp.MustCompile(`(?:last )?connection error: desc = "(?:transport: )?(?:Error while dialing: |error while dialing: )?(.*?)"`)
+	dialing = regexp.MustCompile(`(?:last )?connection error: desc = "(?:transport: )?(?:Error while dialing: |error while dialing: )?((?:[^"\\]|\\.)*)"`)
 	// awaited matches gRPC's text for a connection that was not ready in time.
 	awaited = regexp.MustCompile(`(?:received context error )?while waiting for (?:new LB policy update|connections to become ready)`)
 	// nested matches a status inside the text of another one.
@@ -18,7 +19,9 @@ var (
 
 // Plain returns a status message without gRPC's own terms.
 func Plain(message string) string {
-	text := dialing.ReplaceAllString(message, "cannot connect: $1")
+	text := dialing.ReplaceAllStringFunc(message, func(quoted string) string {
+		return strings.ReplaceAll(dialing.ReplaceAllString(quoted, "cannot connect: $1"), `\"`, `"`)
+	})
 	return awaited.ReplaceAllString(nested.ReplaceAllString(text, ""), "no connection")
 }
 

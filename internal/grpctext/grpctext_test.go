@@ -18,6 +18,7 @@ func TestOf(t *testing.T) {
 		want string
 	}{
 		"a connection":      {down, "cannot connect: dial tcp 10.0.0.1:7411: connect: connection refused"},
+		"with quotes":       {errors.New(`connection error: desc = "transport: unknown authority \"a\""`), `cannot connect: unknown authority "a"`},
 		"a wrapped one":     {fmt.Errorf("probe: %w", down), "probe: cannot connect: dial tcp 10.0.0.1:7411: connect: connection refused"},
 		"a joined one":      {errors.Join(down, nil), "cannot connect: dial tcp 10.0.0.1:7411: connect: connection refused"},
 		"nothing of gRPC's": {errors.New("no such file"), "no such file"},

@@ -64,7 +64,7 @@ func TestWipedDiskIsReplaced(t *testing.T) {
 	must(t, h.powerOff())
 	must(t, h.disk.wipe())
 	l.boot(h)
-	refused(l, h, "ballastd init")
+	refused(l, h, "runuser -u ballast -- ballastd init")
 	l.on(h, "! test -e /var/lib/ballast/data")
 	load.goesOn("with an empty disk in " + h.name)
 

@@ -156,7 +156,7 @@ func (b *Book) decimals(text, place string, minor bool) (decimal, problem string
 	if minor {
 		units, err := amount.Parse(text, 0)
 		if err != nil {
-			return "", err.Error() + ", of minor units"
+			return "", err.Error() + ", of minor units; if it counts whole ones, end its rule with \"as decimals\""
 		}
 		return amount.Format(units, b.Scale), ""
 	}
