@@ -23,6 +23,7 @@ import (
 	"github.com/ballastdb/ballast/internal/config"
 	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/server/node"
+	"github.com/ballastdb/ballast/server/offline"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -38,7 +39,7 @@ type site struct {
 func open(t *testing.T) *site {
 	t.Helper()
 	dir, host := filepath.Join(t.TempDir(), "data"), fmt.Sprintf("127.%d.%d.1", 1+rand.IntN(250), rand.IntN(250))
-	_, err := node.Init(dir, node.NewMember{ClusterID: uuid.New(), Name: "node-1"}, "wal", hclog.NewNullLogger())
+	_, err := offline.Init(dir, offline.NewMember{ClusterID: uuid.New(), Name: "node-1"}, "wal", hclog.NewNullLogger())
 	must(t, err)
 	loaded, err := config.Load(config.Input{LookupEnv: func(string) (string, bool) { return "", false }, Flags: map[string]string{
 		"data_dir": dir, "client_address": host + ":7401", "member_address": host + ":7411", "operator_address": host + ":7421", "http_address": host + ":7431",
