@@ -78,8 +78,8 @@ func TestLoadRefuses(t *testing.T) {
 		{"elections before heartbeats", "heartbeat_timeout = '1s'\nelection_timeout = '500ms'", "at least heartbeat_timeout"},
 		{"a removed key", "trailing_logs = 5", `unknown key "trailing_logs"`},
 		{"half of TLS", "tls_ca = '/ca'\ntls_key = '/key'", "give all three"},
-		{"all addresses with TLS", tls + "member_address = '0.0.0.0:1'", "told to them"},
-		{"no host with TLS", tls + "member_address = ':1'", "told to them"},
+		{"all addresses with TLS", tls + "member_address = '0.0.0.0:1'", "they get this address"},
+		{"no host with TLS", tls + "member_address = ':1'", "they get this address"},
 		{"level", "log_level = 'loud'", "trace, debug, info, warn, error"},
 	}
 	for _, tt := range tests {
