@@ -1,12 +1,16 @@
 package node
 
 import (
+	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
 	"time"
 
+	"google.golang.org/grpc/status"
+
 	"github.com/ballastdb/ballast/internal/tlsauth"
+	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/outcome"
@@ -37,6 +41,25 @@ func (n *node) bearer(secret string) (access.Bearer, error) {
 	return access.Bearer{
 		Identity: tlsauth.Identity{Cluster: t.Cluster, Role: tlsauth.Role(t.Role), Name: access.TokenName + t.Name}, Ledgers: t.Limits(),
 	}, nil
+}
+
+// tokenLag is how long it may take until this member knows a new token.
+const tokenLag = 300 * time.Millisecond
+
+// checkToken returns an error if a secret is certainly refused. If this member cannot tell, it lets
+// the caller in, because the services check the secret for each call, if need be on another member.
+func (n *node) checkToken(ctx context.Context, secret string) error {
+	refusal := func() error {
+		_, err := n.bearer(secret)
+		if _, cannotTell := status.FromError(err); cannotTell {
+			return nil
+		}
+		return err
+	}
+	if err := refusal(); err == nil || wait.For(ctx, tokenLag) != nil {
+		return err
+	}
+	return refusal()
 }
 
 // uninformed returns why this member may not know which tokens are valid, or "". Tokens may have

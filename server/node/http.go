@@ -7,10 +7,8 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/status"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/console"
@@ -48,26 +46,13 @@ func (n *node) serveHTTP(on net.Listener) {
 	})
 }
 
-// tokenLag is how long it may take until this member knows a new token.
-const tokenLag = 300 * time.Millisecond
-
-// shownToken returns the secret in a request, or an error if it is refused. The services check it
-// again for each call.
+// shownToken returns the secret in a request, or an error if it is refused.
 func (n *node) shownToken(r *http.Request) (string, error) {
 	secret, shown := access.BearerSecret(r.Header.Get("Authorization"))
 	if !shown || secret == "" {
 		return "", errors.New("expected a header \"Authorization: Bearer TOKEN\": ballast token create makes one")
 	}
-	_, err := n.bearer(secret)
-	if _, unavailable := status.FromError(err); err == nil || unavailable {
-		return secret, nil // another member can check it
-	}
-	select {
-	case <-time.After(tokenLag):
-	case <-r.Context().Done():
-	}
-	_, err = n.bearer(secret)
-	return secret, err
+	return secret, n.checkToken(r.Context(), secret)
 }
 
 // clientFor makes a client that calls with a token. An empty secret means that there is no TLS.

@@ -6,9 +6,6 @@ import (
 	"fmt"
 	"net"
 	"strings"
-	"time"
-
-	"google.golang.org/grpc/status"
 
 	"github.com/ballastdb/ballast/doors/redis"
 	"github.com/ballastdb/ballast/fsm/proposal"
@@ -63,18 +60,4 @@ func (n *node) redisScripts() (all []*ballastv1.RedisScript) {
 		all = append(all, &ballastv1.RedisScript{Sha1: s.SHA1, Text: strings.ToValidUTF8(s.Text, "\uFFFD"), Times: s.Times, LastTime: s.Last.UnixNano()})
 	}
 	return all
-}
-
-// checkToken returns an error if a secret is refused. The services check it again for each call.
-func (n *node) checkToken(ctx context.Context, secret string) error {
-	_, err := n.bearer(secret)
-	if _, unavailable := status.FromError(err); err == nil || unavailable {
-		return nil // another member can check it
-	}
-	select {
-	case <-time.After(tokenLag):
-	case <-ctx.Done():
-	}
-	_, err = n.bearer(secret)
-	return err
 }

@@ -164,7 +164,14 @@ func TestRedisTokens(t *testing.T) {
 		conns = append(conns, conn)
 		want(conn, "-NOAUTH", "GET", "in-usd")
 		want(conn, "-NOAUTH", "HELLO", "3")
-		want(conn, "-WRONGPASS", "AUTH", "ballast_nonsense")
+		must(t, testcluster.Until(ctx, m.Name+" can check tokens itself", func(context.Context) error {
+			got, err := conn.Do("AUTH", "ballast_nonsense")
+			if err == nil && !strings.HasPrefix(got, "-WRONGPASS") {
+				want(conn, "-NOAUTH", "GET", "in-usd") // another member has checked it
+				return fmt.Errorf("it answers %s", got)
+			}
+			return err
+		}))
 		want(conn, "[server redis", "HELLO", "3", "AUTH", "default", string(secret))
 		want(conn, fmt.Sprint(5*(i+1)), "BALLAST.CREDIT", "in-usd", "5", fmt.Sprintf("credit-%d", i))
 		want(conn, "-NOPERM", "BALLAST.CREDIT", "in-eur", "5", fmt.Sprintf("other-%d", i))
