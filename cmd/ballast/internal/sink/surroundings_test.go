@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -108,7 +109,8 @@ func startPgBouncer(t *testing.T, connect, mode string) string {
 	}
 	t.Cleanup(func() { process.Stop(time.Minute) })
 	for socket := filepath.Join(dir, fmt.Sprintf(".s.PGSQL.%d", port)); ; time.Sleep(10 * time.Millisecond) {
-		if _, err := os.Stat(socket); err == nil {
+		if conn, err := net.Dial("unix", socket); err == nil {
+			conn.Close()
 			return fmt.Sprintf("host=%s port=%d user=postgres dbname=books", dir, port)
 		}
 		select {
