@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+	"golang.org/x/sys/unix"
 
 	"github.com/ballastdb/ballast/internal/pagecache/cachetest"
 )
@@ -91,13 +92,27 @@ func TestStartLeavesNothingAhead(t *testing.T) {
 	store := openTest(t, dir, WAL)
 	must(t, store.StoreLogs(entries(1, 3)))
 	store = reopen(t, store, dir)
-	must(t, store.StoreLogs(entries(4, 5)))
 	segments, err := filepath.Glob(filepath.Join(WAL.path(dir), "*.wal"))
 	if err != nil || len(segments) != 1 {
 		t.Fatalf("expected one segment, found %v: %v", segments, err)
 	}
+	keepCached(t, segments[0], 4*4096) // as if the start's read-ahead were still running
+	must(t, store.StoreLogs(entries(4, 5)))
 	if n, most := cachetest.Pages(t, segments[0]), uint64(3*zeroAhead/4096); n > most {
 		t.Errorf("%d pages of the segment are in memory, expected at most %d: what was written, in pieces of 256 KiB", n, most)
 	}
 	must(t, store.Close())
+}
+
+// keepCached maps the first bytes of a file, so that the kernel cannot drop them from its cache.
+func keepCached(t *testing.T, path string, bytes int) {
+	t.Helper()
+	file, err := os.Open(path)
+	must(t, err)
+	defer file.Close()
+	mapped, err := unix.Mmap(int(file.Fd()), 0, bytes, unix.PROT_READ, unix.MAP_SHARED)
+	must(t, err)
+	t.Cleanup(func() { must(t, unix.Munmap(mapped)) })
+	must(t, unix.Madvise(mapped, unix.MADV_RANDOM)) // or mapping them would read ahead itself
+	must(t, unix.Madvise(mapped, unix.MADV_POPULATE_READ))
 }

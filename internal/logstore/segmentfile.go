@@ -95,6 +95,8 @@ func (f *segmentFile) WriteAt(p []byte, offset int64) (int, error) {
 		if err := f.clear(offset); err != nil {
 			return 0, err
 		}
+		// A read-ahead that was still running could not be dropped, and clear has set off more.
+		pagecache.Forget(f.file, f.size)
 		f.left = false
 	}
 	n, err := f.WritableFile.WriteAt(p, offset)
