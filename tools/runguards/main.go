@@ -14,10 +14,13 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"text/tabwriter"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 )
 
 func main() {
@@ -53,16 +56,15 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	}
 	defer os.RemoveAll(dir)
 
-	runner := &runner{dir: dir, timeout: *timeout, binaries: map[string]binary{}}
+	if *only != "" {
+		rows = slices.DeleteFunc(rows, func(r row) bool { return r.Guard != *only })
+	}
+	verdicts := (&runner{dir: dir, timeout: *timeout}).checkAll(ctx, rows)
 	printed := tabwriter.NewWriter(stdout, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(printed, "GUARD\tPACKAGE\tTEST\tGUARDED\tUNGUARDED\tVERDICT")
-	bad, checked := 0, 0
-	for _, row := range rows {
-		if *only != "" && row.Guard != *only {
-			continue
-		}
-		v := runner.check(ctx, row)
-		checked++
+	bad := 0
+	for i, row := range rows {
+		v := verdicts[i]
 		if !v.good() {
 			bad++
 			fmt.Fprintf(stderr, "runguards: %s, %s: %s\n%s\n", row.Guard, row.Test, v.words(), v.output)
@@ -72,8 +74,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintf(printed, "%s\t%s\t%s\t%s\t%s\t%s\n", row.Guard, row.Package, row.Test, v.guarded, v.unguarded, v.words())
 	}
 	printed.Flush()
-	fmt.Fprintf(stdout, "\n%d guards, %d not shown to be tested\n", checked, bad)
-	if bad > 0 || checked == 0 {
+	fmt.Fprintf(stdout, "\n%d guards, %d not shown to be tested\n", len(rows), bad)
+	if bad > 0 || len(rows) == 0 {
 		return 1
 	}
 	return 0
@@ -81,9 +83,34 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 
 // runner runs guards' tests from binaries that it builds once for each package.
 type runner struct {
-	dir      string
-	timeout  time.Duration
-	binaries map[string]binary
+	dir     string
+	timeout time.Duration
+}
+
+// atOnce is how many guards are checked at a time. Without its guard, a test mostly waits for
+// something that does not happen.
+const atOnce = 4
+
+// checkAll returns a verdict for each row. It builds first, so that no compiler slows the tests.
+func (r *runner) checkAll(ctx context.Context, rows []row) []verdict {
+	binaries := map[string]binary{}
+	for _, row := range rows {
+		if built, ok := binaries[row.Package]; !ok {
+			built.path, built.err = r.build(ctx, row.Package)
+			binaries[row.Package] = built
+		}
+	}
+	verdicts := make([]verdict, len(rows))
+	var checks errgroup.Group
+	checks.SetLimit(atOnce)
+	for i, row := range rows {
+		checks.Go(func() error {
+			verdicts[i] = r.check(ctx, binaries[row.Package], row)
+			return nil
+		})
+	}
+	_ = checks.Wait() // a verdict says what went wrong
+	return verdicts
 }
 
 type binary struct {
@@ -92,12 +119,7 @@ type binary struct {
 }
 
 // check runs one row's test with and without the guard.
-func (r *runner) check(ctx context.Context, row row) verdict {
-	built, ok := r.binaries[row.Package]
-	if !ok {
-		built.path, built.err = r.build(ctx, row.Package)
-		r.binaries[row.Package] = built
-	}
+func (r *runner) check(ctx context.Context, built binary, row row) verdict {
 	if built.err != nil {
 		return verdict{guarded: notRun, unguarded: notRun, output: built.err.Error()}
 	}
