@@ -93,7 +93,7 @@ DURABLE   := ./fsm ./fsm/journal ./internal/logstore ./internal/vfs ./server/aud
 
 .PHONY: power-cuts
 power-cuts: ## Cut the power more than 10,000 times, while each kind of durable file is written
-	@POWER_CUTS=$(or $(POWER_CUTS),3) $(GO) test -count=1 -timeout 30m -run 'Faults$$|^TestCrash|^TestDurablePath$$' $(ARGS) $(DURABLE)
+	@POWER_CUTS=$(or $(POWER_CUTS),3) $(GO) test -count=1 -timeout 30m -run 'Faults$$|^TestCrash' $(ARGS) $(DURABLE)
 
 .PHONY: fuzz
 fuzz: ## Run every fuzzer of the module for FUZZTIME (20s)

@@ -37,15 +37,9 @@ func TestCallsGatherWhileMoreAreInFlight(t *testing.T) {
 			l.enqueue(&call{count: 1, expires: time.Now().Add(time.Hour)})
 			send()
 		}
-		for range 100 {
+		for range 200 {
 			settle()
 			send()
-		}
-		sent := 0
-		for range 100 {
-			settle()
-			send()
-			sent++
 		}
 		if len(flight) > looseRequests {
 			t.Errorf("%d callers are in %d requests, expected at most %d", callers, len(flight), looseRequests)

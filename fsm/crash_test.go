@@ -251,11 +251,11 @@ type crashStory struct {
 	reached uint64
 }
 
-// TestDurablePath crosses every call that changes the disk, while a snapshot is taken and while one
-// is installed, with {fails, fails but done, power cut after}. Then a start, on what the disk could
-// hold, must find a state from which the log leads to where the others are; and where the process
+// TestSnapshotFaults crosses every call that changes the disk, while a snapshot is taken and while
+// one is installed, with {fails, fails but done, power cut after}. Then a start, on what the disk
+// could hold, must find a state from which the log leads to where the others are. If the process
 // lives on, it must take the next snapshot and get there too.
-func TestDurablePath(t *testing.T) {
+func TestSnapshotFaults(t *testing.T) {
 	log := newScript(5).grow(45).logs
 	leader, err := openDurable(t, newDurableDisk(t))
 	must(t, err)

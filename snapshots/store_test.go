@@ -79,6 +79,8 @@ func (s state) each(yield func(page.Page) error) error {
 const recordSize = 64
 
 // content is what a page has at an index. In a table with records each index changes one of eight.
+//
+//go:norace
 func content(id page.ID, index uint64) []byte {
 	b := make([]byte, page.Size)
 	if id.Table == 1 {

@@ -8,7 +8,6 @@ import (
 	"io"
 	"os/exec"
 	"strings"
-	"sync"
 	"testing"
 )
 
@@ -31,17 +30,22 @@ func short(path string) string { return strings.TrimPrefix(path, module+"/") }
 // load returns all packages of the module with what they depend on.
 func load(t *testing.T) []goPackage {
 	t.Helper()
-	packages, err := listed()
-	if err != nil {
-		t.Fatalf("go list: %v", err)
+	if listed == nil {
+		var err error
+		if listed, err = list(); err != nil {
+			t.Fatalf("go list: %v", err)
+		}
 	}
-	if len(packages) < 10 {
-		t.Fatalf("go list found %d packages, wanted the whole module", len(packages))
+	if len(listed) < 10 {
+		t.Fatalf("go list found %d packages, wanted the whole module", len(listed))
 	}
-	return packages
+	return listed
 }
 
-var listed = sync.OnceValues(func() (packages []goPackage, err error) {
+// listed is shared by all tests, which run one after the other.
+var listed []goPackage
+
+func list() (packages []goPackage, err error) {
 	command := exec.Command("go", "list", "-e",
 		"-json=ImportPath,Dir,Name,GoFiles,TestGoFiles,XTestGoFiles,Imports,Deps,Error", module+"/...")
 	var stderr bytes.Buffer
@@ -59,4 +63,4 @@ var listed = sync.OnceValues(func() (packages []goPackage, err error) {
 		}
 		packages = append(packages, p)
 	}
-})
+}

@@ -73,6 +73,10 @@ func (m *Member) init(ctx context.Context) error {
 	if err := m.secure(&file); err != nil {
 		return err
 	}
+	if m.cluster.options.Config["disk_reserve"] == "" {
+		// Allocating the usual 128 MiB in memory takes longer than most tests do.
+		file.WriteString("disk_reserve = \"4MiB\"\n")
+	}
 	for key, value := range m.cluster.options.Config {
 		fmt.Fprintf(&file, "%s = %q\n", key, value)
 	}

@@ -214,7 +214,7 @@ func TestRealDisksThatFillUp(t *testing.T) {
 	for i := range 3 {
 		mountDisk(t, filepath.Join(dir, fmt.Sprintf("node-%d", i+1)))
 	}
-	b := openBank(t, testcluster.Options{Dir: dir, Config: map[string]string{"log_level": "info"}})
+	b := openBank(t, testcluster.Options{Dir: dir, Config: map[string]string{"log_level": "info", "disk_reserve": "auto"}})
 	const account = "account-0"
 	l := startLoad(b, account)
 	l.goesOn(b)

@@ -2,11 +2,10 @@
 // with their output, skips with their reason, one line for each package, and a last line `N passed,
 // N failed, N skipped`.
 //
-// Packages with concurrency run under the race detector. Their tests named ..Faults and
-// ..AgainstModel run without it, because they try thousands of cases in one goroutine. If there is
-// no C compiler, everything runs without the race detector, and each such package counts as one
-// skip with that reason. Packages below tests/ mostly wait for real processes, and run beside all
-// others. Tests with the build tag "lab" are not built.
+// Packages with concurrency run under the race detector, except for tests that try thousands of
+// cases in one goroutine (see tables). If there is no C compiler, everything runs without the race
+// detector, and each such package counts as one skip with that reason. Packages below tests/ mostly
+// wait for real processes, and run beside all others. Tests with the build tag "lab" are not built.
 package main
 
 import (
@@ -17,7 +16,9 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"runtime"
 	"slices"
+	"strconv"
 	"sync"
 	"syscall"
 	"time"
@@ -64,7 +65,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	// Packages that compute get a lower priority than those that wait for other processes. If the
 	// members of a cluster do not run for seconds, they elect new leaders, which is not what its
 	// test is about.
-	behind := slices.Concat([]string{"nice", "-n", "10"}, common)
+	// Many of them wait for timers, too, so more run at a time than there are processors.
+	behind := slices.Concat([]string{"nice", "-n", "10"}, common, []string{"-p", strconv.Itoa(runtime.NumCPU() + 2)})
 	first := slices.Concat(common, []string{"-parallel", clusters})
 	if dir := scratch(); dir != "" {
 		defer os.RemoveAll(dir)

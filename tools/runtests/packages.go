@@ -117,13 +117,13 @@ func fileConcurrent(file *ast.File) bool {
 }
 
 // tables matches the names of tests that try many cases in one goroutine, such as faults at each
-// call, or operations compared with a model. The race detector finds nothing in them and makes them
-// ten times slower.
-const tables = "(Faults|AgainstModel)$"
+// call, operations compared with a model, or every bit flipped. The race detector finds nothing in
+// them and makes them ten times slower.
+const tables = "Faults$|AgainstModel$|^TestCrash|SeesEvery|^TestStories$"
 
 // withTables returns the packages that have such tests.
 func withTables(packages []goPackage) (list []goPackage) {
-	name := regexp.MustCompile("^Test.*" + tables)
+	name := regexp.MustCompile(tables)
 	for _, p := range packages {
 		if slices.ContainsFunc(testNames(p), name.MatchString) {
 			list = append(list, p)
@@ -132,7 +132,7 @@ func withTables(packages []goPackage) (list []goPackage) {
 	return list
 }
 
-// testNames returns the names of the functions in a package's test files.
+// testNames returns the names of a package's tests.
 func testNames(p goPackage) (names []string) {
 	for _, file := range slices.Concat(p.TestGoFiles, p.XTestGoFiles) {
 		parsed, err := parser.ParseFile(token.NewFileSet(), filepath.Join(p.Dir, file), nil, 0)
@@ -140,7 +140,7 @@ func testNames(p goPackage) (names []string) {
 			continue // the file counts for the other tests, where go test reports the problem
 		}
 		for _, d := range parsed.Decls {
-			if f, ok := d.(*ast.FuncDecl); ok {
+			if f, ok := d.(*ast.FuncDecl); ok && strings.HasPrefix(f.Name.Name, "Test") {
 				names = append(names, f.Name.Name)
 			}
 		}

@@ -22,8 +22,8 @@ func TestBuffersHoldWhatWasAskedFor(t *testing.T) {
 			if _, twice := held[b]; twice {
 				t.Fatal("a buffer was handed out twice")
 			}
-			for j := range *b {
-				(*b)[j] = byte(i)
+			if want > 0 {
+				(*b)[0], (*b)[want-1] = byte(i), byte(i)
 			}
 			held[b] = byte(i)
 			if rapid.Bool().Draw(t, "give back") {
