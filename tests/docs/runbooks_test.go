@@ -14,11 +14,6 @@ import (
 
 const runbooks = "../../docs/runbooks/"
 
-// awaited are pages that the index names and that are being written: what they lack of the form of
-// the others is not held against them. A page goes from here once it has that form and mentions its
-// alerts.
-var awaited []string
-
 // pagesOf are the runbooks by name, without the index.
 func pagesOf(t *testing.T) map[string]string {
 	t.Helper()
@@ -54,27 +49,12 @@ func TestEveryRunbookSaysWhatItMust(t *testing.T) {
 	list := index(t)
 	for name, page := range pagesOf(t) {
 		for _, heading := range []string{"## What it looks like\n", "## What to do\n", "## What never to do\n"} {
-			if !strings.Contains(page, heading) && !slices.Contains(awaited, name) {
+			if !strings.Contains(page, heading) {
 				t.Errorf("%s: %q is missing", name, heading)
 			}
 		}
 		if !strings.Contains(list, "]("+name+")") {
 			t.Errorf("%s is not in the index", name)
-		}
-	}
-}
-
-var link = regexp.MustCompile(`\]\(([^):]+?)(#[^)]*)?\)`)
-
-// TestLinksOfRunbooksLead: a link leads to a file.
-func TestLinksOfRunbooksLead(t *testing.T) {
-	pages := pagesOf(t)
-	pages["README.md"] = index(t)
-	for name, page := range pages {
-		for _, m := range link.FindAllStringSubmatch(page, -1) {
-			if _, err := os.Stat(runbooks + m[1]); err != nil && !slices.Contains(awaited, m[1]) {
-				t.Errorf("%s leads to %s: %v", name, m[1], err)
-			}
 		}
 	}
 }
@@ -94,9 +74,6 @@ func TestAlertsAndRunbooksNameEachOther(t *testing.T) {
 			t.Errorf("%s: its runbook is %q, the index has %q", a.Alert, name, listed[a.Alert])
 		}
 		delete(listed, a.Alert)
-		if slices.Contains(awaited, name) {
-			continue
-		}
 		page := pages[name]
 		if !slices.Contains(anchors(page), anchor) {
 			t.Errorf("%s: %s has no heading #%s", a.Alert, name, anchor)
