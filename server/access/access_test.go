@@ -54,7 +54,7 @@ func TestTableHasEveryCall(t *testing.T) {
 	}
 }
 
-var documentedRow = regexp.MustCompile("(?m)^\\| `(/[^`]+)` \\| ([a-z]+) \\| (yes|no) \\|$")
+var documentedRow = regexp.MustCompile("(?m)^\\| `([\\w.]+)` \\| ([\\w, ]+) \\| ([a-z]+) \\| (yes|no) \\|$")
 
 // documented returns the rules in docs/security.md.
 func documented(t *testing.T) map[string]map[string]bool {
@@ -69,13 +69,16 @@ func documented(t *testing.T) map[string]map[string]bool {
 	}
 	rows := map[string]map[string]bool{}
 	for _, row := range documentedRow.FindAllStringSubmatch(string(document), -1) {
-		roles, known := includes[row[2]]
+		roles, known := includes[row[3]]
 		if !known {
-			t.Fatalf("%s: unknown role %q", row[1], row[2])
+			t.Fatalf("%s: unknown role %q", row[1], row[3])
 		}
-		rows[row[1]] = map[string]bool{"member": row[3] == "yes"}
+		may := map[string]bool{"member": row[4] == "yes"}
 		for _, role := range roles {
-			rows[row[1]][role] = true
+			may[role] = true
+		}
+		for name := range strings.SplitSeq(row[2], ", ") {
+			rows["/"+row[1]+"/"+name] = may
 		}
 	}
 	return rows
