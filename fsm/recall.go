@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/ballastdb/ballast/fsm/journal"
 	"github.com/ballastdb/ballast/fsm/ledger"
 )
 
@@ -56,10 +57,10 @@ func (f *FSM) Requested(ctx context.Context, id []byte) (ledger.Entry, bool, err
 }
 
 // requested returns the entries, up to newest, of operations with these ids. It searches here, and
-// otherwise on another member.
+// on another member if a part of history is missing or damaged here.
 func (f *FSM) requested(ctx context.Context, ids [][]byte, newest uint64) ([]FoundEntry, error) {
 	found, err := f.requestedHere(ctx, ids, newest)
-	if errors.Is(err, ErrMissing) && f.others != nil {
+	if (errors.Is(err, ErrMissing) || errors.Is(err, journal.ErrCorrupt)) && f.others != nil {
 		return f.requestedElsewhere(ctx, ids, newest)
 	}
 	return found, err

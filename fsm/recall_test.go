@@ -1,8 +1,11 @@
 package fsm
 
 import (
+	"bytes"
 	"context"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -31,5 +34,38 @@ func TestRecallElsewhereFindsEverySpelling(t *testing.T) {
 				t.Errorf("%s: %s is proposed as searched and new", name, ops[i].ID)
 			}
 		}
+	}
+}
+
+// A leader may meet damage before its scrub does. It asks the others then, as it does at a hole.
+func TestRecallElsewhereIfTheEntryIsDamaged(t *testing.T) {
+	s := newScript(5)
+	op := ledger.Operation{ID: []byte("invoice-90"), Kind: ledger.KindCredit, Credit: s.account(), Amount: 5}
+	s.operations(op)
+	disk := vfs.NewMem()
+	whole, damaged := openOn(t, vfs.NewMem()), openOn(t, disk)
+	for _, f := range []*FSM{whole, damaged} {
+		deliver(f, s.logs, rand.New(rand.NewPCG(1, 1)))
+		must(t, f.WaitIndexed(t.Context(), f.JournalEnd().Sequence))
+	}
+	segments, err := disk.ReadDir("/journal")
+	must(t, err)
+	for _, name := range segments {
+		path := filepath.Join("/journal", name)
+		if at := bytes.Index(disk.Bytes(path), op.ID); at >= 0 {
+			file, err := disk.OpenFile(path, os.O_RDWR, 0)
+			must(t, err)
+			_, err = file.WriteAt([]byte("X"), int64(at))
+			must(t, err)
+		}
+	}
+	asked := false
+	damaged.others = func(ctx context.Context, ids [][]byte, through uint64) ([][]byte, error) {
+		asked = true
+		return whole.EntriesOf(ctx, ids, through)
+	}
+	ops := []ledger.Operation{op}
+	if err := damaged.Recall(t.Context(), ops); err != nil || ops[0].Found == nil || !asked {
+		t.Errorf("found %+v, asked the others: %v, error: %v", ops[0].Found, asked, err)
 	}
 }

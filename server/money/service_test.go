@@ -291,6 +291,9 @@ func TestStatementSaysWhatIsMissing(t *testing.T) {
 	if f := money.JournalFailure(fakes.Context(t), fmt.Errorf("%w: the state machine has not started", fsm.ErrMissing)); f.Code != codes.Unavailable || f.RetryAfter <= 0 {
 		t.Errorf("a read before the start fails with %+v", f)
 	}
+	if f := money.JournalFailure(fakes.Context(t), journal.ErrCorrupt); f.Code != codes.Unavailable || f.RetryAfter <= 0 {
+		t.Errorf("a read that meets damage fails with %+v", f)
+	}
 }
 
 func TestGetOperationAndLedgers(t *testing.T) {

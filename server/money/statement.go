@@ -156,6 +156,9 @@ func journalFailure(ctx context.Context, err error) *outcome.Failure {
 		return outcome.Retryable("this member has just started and is still reading its journal: try again, or ask another member")
 	}
 	f := outcome.NotDone(codes.Internal, "the journal cannot be read: ask another member")
+	if errors.Is(err, journal.ErrCorrupt) { // the scrub will have it fetched again
+		f = outcome.Retryable("this part of the journal is damaged on this member, which will repair it: try again, or ask another member")
+	}
 	f.Cause = err
 	return f
 }

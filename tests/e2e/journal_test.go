@@ -24,17 +24,18 @@ import (
 func TestJournalIsMended(t *testing.T) {
 	b := openBank(t, testcluster.Options{})
 	b.bulk(20, 50)
-	for what, damage := range map[string]func(path string) error{
-		"gone": os.Remove,
-		"damaged": func(path string) error {
-			content, err := os.ReadFile(path)
-			if err != nil {
-				return err
-			}
-			content[len(content)/2] ^= 1
-			return os.WriteFile(path, content, 0o600)
-		},
-	} {
+	flip := func(path string) error {
+		content, err := os.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		content[len(content)/2] ^= 1
+		return os.WriteFile(path, content, 0o600)
+	}
+	// A start finds the first two. By the third there are more segments, and it reads only the
+	// newest: a reader or the scrub finds that damage.
+	for i, damage := range []func(path string) error{flip, os.Remove, flip} {
+		what := fmt.Sprint("damage ", i+1)
 		hurt := b.followers()[0]
 		b.checkEqual()
 		want := wholeStatement(b.ctx(), t, hurt)
@@ -49,9 +50,11 @@ func TestJournalIsMended(t *testing.T) {
 		must(t, b.cluster.Isolate(hurt))
 		must(t, hurt.Start())
 		must(t, hurt.WaitAnswers(b.ctx()))
-		b.says(hurt, "entries of the journal that belong to the snapshot are not on this disk")
+		if i < 2 {
+			b.says(hurt, "entries of the journal that belong to the snapshot are not on this disk")
+		}
 		_, err = statement(b.ctx(), hurt)
-		if s := status.Convert(err); s.Code() != codes.Unavailable || !strings.Contains(s.Message(), "of the journal are on their way") {
+		if s := status.Convert(err); s.Code() != codes.Unavailable || !strings.Contains(s.Message(), "ask another member") {
 			t.Fatalf("%s: a statement of which entries are missing: %v", what, err)
 		}
 		must(t, b.cluster.Heal())
