@@ -50,14 +50,19 @@ type supply struct {
 	text string    // ids that are made but not taken yet
 }
 
+// time returns the time of the call. It reads the clock once.
+func (s *supply) time(clock *logClock) time.Time {
+	if s.now.IsZero() {
+		s.now = clock.now()
+	}
+	return s.now
+}
+
 // take returns an id and its time. wanted is how many ids the call may still need, including this
 // one.
 func (s *supply) take(clock *logClock, wanted int) (id string, now time.Time) {
 	if s.text == "" {
-		if s.now.IsZero() {
-			s.now = clock.now()
-		}
-		s.text = newIDs(s.now, min(wanted, idsAtOnce))
+		s.text = newIDs(s.time(clock), min(wanted, idsAtOnce))
 	}
 	id, s.text = s.text[:idLength], s.text[idLength:]
 	return id, s.now

@@ -85,7 +85,7 @@ func (c *Client) complete(op *ballastv1.Operation, ids *supply, wanted int) erro
 		if issuedAt, ok := IssuedAt(op.Id); ok {
 			op.IssuedAt = issuedAt
 		} else {
-			op.IssuedAt = max(c.clock.now().UnixNano(), 1)
+			op.IssuedAt = max(ids.time(c.clock).UnixNano(), 1)
 		}
 	}
 	return nil

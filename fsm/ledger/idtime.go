@@ -52,9 +52,7 @@ func (s *State) NeedsSearch(op *Operation) bool {
 		return false
 	}
 	k := op.key()
-	if !op.UUID {
-		k = keyInAnyCase(op.ID)
-	}
+	k.ignoreCase(op.ID)
 	made, ok := k.made()
 	return !ok || !s.remembersSince(made)
 }

@@ -60,8 +60,8 @@ func (s *State) lookAhead(from, until int) []member {
 func (s *State) hashAhead(ops []Operation, members []member) {
 	for i := range members {
 		m, op := &members[i], &ops[i]
-		if m.key = op.key(); s.recall.on && !op.UUID {
-			m.key = keyInAnyCase(op.ID)
+		if m.key = op.key(); s.recall.on && m.key.how == keyDigest {
+			m.key.ignoreCase(op.ID)
 		}
 		m.hash = m.key.hash(s.byKey)
 		m.debit, m.credit = lookup{}, lookup{}

@@ -39,10 +39,16 @@ func keyOf(id []byte) (k key) {
 
 // keyInAnyCase does the same as keyOf, but ignores the letter case of a UUID.
 func keyInAnyCase(id []byte) key {
+	k := keyOf(id)
+	k.ignoreCase(id)
+	return k
+}
+
+// ignoreCase changes the key of an id to that of its UUID, if it is one in any letter case.
+func (k *key) ignoreCase(id []byte) {
 	if u, ok := parseAnyUUID(id); ok {
-		return key{u, keyUUID}
+		*k = key{u, keyUUID}
 	}
-	return keyOf(id)
 }
 
 // keyFor returns the key of an id as callers write it.
