@@ -26,7 +26,7 @@ import (
 // has the tables.
 const (
 	magic         = "BALLASTI"
-	formatVersion = 1
+	formatVersion = 2
 	headerLen     = 4096
 	fixedLen      = 44
 	positionLen   = 32
@@ -188,11 +188,20 @@ func (r *run) block(n uint64) (block, error) {
 	return block{uint64(le.Uint32(b[:])), uint64(le.Uint32(b[4:])), b}, nil
 }
 
-// checkBlock returns the checksum over everything else in a block.
+// checkBlock returns the checksum over everything else in a block. A search checks a block of each
+// run, so this takes four independent products, in a third of the time of page.Hash.
 func checkBlock(salt uint64, b *[blockLen]byte) uint32 {
-	lo, hi := page.HashWords(salt, le.Uint64(b[:]), uint64(le.Uint32(b[12:])), le.Uint64(b[16:]), le.Uint64(b[24:]))
-	lo, _ = page.HashWords(lo, le.Uint64(b[32:])^hi, le.Uint64(b[40:]), le.Uint64(b[48:]), le.Uint64(b[56:]))
-	return uint32(lo)
+	salt *= 0x9e3779b97f4a7c15
+	sum := fold(le.Uint64(b[0:])^salt, uint64(le.Uint32(b[12:]))^0xa0761d6478bd642f) +
+		fold(le.Uint64(b[16:])^0xe7037ed1a0b428db, le.Uint64(b[24:])^0x8ebc6af09c88c6e3) +
+		fold(le.Uint64(b[32:])^0x589965cc75374cc3, le.Uint64(b[40:])^0x1d8e4e27c47d124f) +
+		fold(le.Uint64(b[48:])^0x2d358dccaa6c78a5, le.Uint64(b[56:])^0x8bb84b93962eacc9)
+	return uint32(sum ^ sum>>32)
+}
+
+func fold(x, y uint64) uint64 {
+	hi, lo := bits.Mul64(x, y)
+	return hi ^ lo
 }
 
 func checkRecords(salt uint64, b []byte) uint32 {
@@ -211,41 +220,45 @@ func (r *run) records(n uint64, b block) ([]byte, error) {
 	return nil, fmt.Errorf("%w: %s: records of block %d", errDamaged, r.path, n)
 }
 
-// The filter has 384 bits. Each key sets 4 of them.
+// The filter has six words of 64 bits. Each key sets one bit in each.
 const (
 	filterAt    = 16
 	filterWords = 6
 )
 
-// filterBits returns the places of a key's bits in the filter, 9 bits each.
-func filterBits(key uint64) uint64 { return (key >> (64 - keyBits)) * 0x9e3779b97f4a7c15 }
+// filterBits returns the places of a key's bits in the filter's words, 6 bits each.
+func filterBits(key uint64) uint64 {
+	return (key >> (64 - keyBits)) * 0x9e3779b97f4a7c15 >> (64 - 6*filterWords)
+}
 
 func setBits(b *[blockLen]byte, key uint64) {
 	places := filterBits(key)
-	for range 4 {
-		n := places >> 55 * (filterWords * 64) >> 9
-		b[filterAt+n/8] |= 1 << (n % 8)
-		places <<= 9
+	for word := range uint64(filterWords) {
+		b[filterAt+8*word+places%64/8] |= 1 << (places % 8)
+		places >>= 6
 	}
 }
 
-func (b *block) mayHave(key uint64) bool {
-	places := filterBits(key)
-	for range 4 {
-		n := places >> 55 * (filterWords * 64) >> 9
-		if b.b[filterAt+n/8]&(1<<(n%8)) == 0 {
-			return false
-		}
-		places <<= 9
-	}
-	return true
+// mayHave reports whether all of a key's bits are set. It has no branch, because the processor
+// could not predict one.
+func mayHave(b *[blockLen]byte, key uint64) bool {
+	p := filterBits(key)
+	return le.Uint64(b[16:])>>(p%64)&(le.Uint64(b[24:])>>(p>>6%64))&(le.Uint64(b[32:])>>(p>>12%64))&
+		(le.Uint64(b[40:])>>(p>>18%64))&(le.Uint64(b[48:])>>(p>>24%64))&(le.Uint64(b[56:])>>(p>>30%64))&1 != 0
+}
+
+// lacks reports whether the run certainly does not have a key. This is the usual end of a search.
+func (r *run) lacks(key uint64) bool {
+	n := key >> r.shift
+	b := (*[blockLen]byte)(r.data[headerLen+n*blockLen:])
+	return !mayHave(b, key) && le.Uint32(b[8:]) == checkBlock(r.salt+n, b)
 }
 
 // find yields the entries that may have a key.
 func (r *run) find(key uint64, yield func(sequence uint64)) error {
 	n := key >> r.shift
 	b, err := r.block(n)
-	if err != nil || !b.mayHave(key) {
+	if err != nil {
 		return err
 	}
 	records, err := r.records(n, b)

@@ -33,12 +33,15 @@ func sample(t testing.TB, fsys vfs.FS) *run {
 func TestRunGolden(t *testing.T) {
 	fsys := vfs.NewMem()
 	r := sample(t, fsys)
-	const want = "589c7e80239d263d5149c3974aa296227202ab7ccbc15ff23cf51376b6ba72e5"
+	const want = "fd123e2dedce95486497f4ad79b147d7a35043b823b54b4ceaaeb825216055a9"
 	if got := fmt.Sprintf("%x", sha256.Sum256(fsys.Bytes(r.path))); got != want {
 		t.Errorf("a run has the hash %s, want %s", got, want)
 	}
 	for i := 101; i <= 5100; i++ {
 		found := 0
+		if r.lacks(idKey(key(7, uint16(i)))) {
+			t.Fatalf("the filter lacks entry %d", i)
+		}
 		must(t, r.find(idKey(key(7, uint16(i))), func(sequence uint64) {
 			if sequence == uint64(i) {
 				found++
@@ -55,15 +58,30 @@ func TestMostAbsentKeysCostOneBlock(t *testing.T) {
 	r := sample(t, vfs.NewMem())
 	hits := 0
 	for i := range 10000 {
-		absent := idKey(key(9, uint16(i+1)))
-		b, err := r.block(absent >> r.shift)
-		must(t, err)
-		if b.mayHave(absent) {
+		if !r.lacks(idKey(key(9, uint16(i+1)))) {
 			hits++
 		}
 	}
 	if hits > 300 {
 		t.Errorf("the filters let %d of 10000 absent keys pass", hits)
+	}
+}
+
+// TestDamagedBlockDeniesNothing flips each bit of each block, and clears each block.
+func TestDamagedBlockDeniesNothing(t *testing.T) {
+	r := sample(t, vfs.NewMem())
+	for n := range r.blocks() {
+		b, key := r.data[headerLen+n*blockLen:][:blockLen], n<<r.shift
+		denies := func() bool { return r.lacks(key) || r.find(key, func(uint64) {}) == nil }
+		for bit := range 8 * blockLen {
+			if b[bit/8] ^= 1 << (bit % 8); denies() {
+				t.Fatalf("bit %d of block %d goes unnoticed", bit, n)
+			}
+			b[bit/8] ^= 1 << (bit % 8)
+		}
+		if clear(b); denies() {
+			t.Fatalf("block %d is zeros, unnoticed", n)
+		}
 	}
 }
 
@@ -94,6 +112,7 @@ func FuzzRun(f *testing.F) {
 			return
 		}
 		for key := range uint64(64) {
+			_ = r.lacks(key << 58)
 			_ = r.find(key<<58, func(uint64) {})
 			_, _ = r.items(r.limit, key, 6, nil)
 		}

@@ -132,6 +132,9 @@ func (r *run) findAll(keys []uint64, found *Found) error {
 		}
 		runtime.KeepAlive(touched)
 		for i, key := range some {
+			if r.lacks(key) {
+				continue
+			}
 			if err := r.findOne(first+i, key, found); err != nil {
 				return err
 			}
