@@ -29,3 +29,12 @@ func TestSaidOutcomeGoesBeforeTheCode(t *testing.T) {
 		}
 	}
 }
+
+// The deadline of a call may end its last try. That says nothing about why the earlier ones failed.
+func TestTryThatRanOutOfTimeHidesNoReason(t *testing.T) {
+	refused := &failure{code: codes.Unavailable, message: "error reading server preface"}
+	late := &failure{code: codes.DeadlineExceeded}
+	if moreTelling(refused, late) != refused || moreTelling(late, refused) != refused {
+		t.Error("the reason is lost")
+	}
+}
