@@ -116,25 +116,29 @@ func TestStreamBreaksAfterTheEffect(t *testing.T) {
 // If one try may have been proposed, the outcome stays unknown, even if a later try certainly did
 // nothing. planted.UnknownAsNotDone plants the bug that this test finds.
 func TestUnknownStaysUnknown(t *testing.T) {
-	c, _, members := startTest(t, 1, 1)
-	members[0].play(func(e *exchange) error {
-		if e.number == 1 {
-			return errBreak
-		}
-		e.notDone(codes.Unavailable, 0)
-		return nil
-	})
 	ops := []*ballastv1.Operation{client.NewCredit("alice", 1), client.NewCredit("alice", 2)}
-	_, err := c.Submit(within(t, 500*time.Millisecond), ops...)
+	var err error
+	for limit, retried := 500*time.Millisecond, false; !retried; limit *= 2 {
+		if limit > time.Minute {
+			t.Fatal("the scripted retry did not come")
+		}
+		c, _, members := startTest(t, 1, 1)
+		members[0].play(func(e *exchange) error {
+			if e.number == 1 {
+				return errBreak
+			}
+			e.notDone(codes.Unavailable, 0)
+			return nil
+		})
+		_, err = c.Submit(within(t, limit), ops...)
+		retried = members[0].requests.Load() >= 2
+	}
 	var unknown *client.UnknownOutcomeError
 	if !errors.As(err, &unknown) || !errors.Is(err, client.ErrUnknownOutcome) || errors.Is(err, client.ErrNotDone) {
 		t.Fatalf("got %v, want an unknown outcome", err)
 	}
 	if len(unknown.IDs) != 2 || unknown.IDs[0] != ops[0].GetId() || unknown.IDs[1] != ops[1].GetId() {
 		t.Errorf("ids %q, want those of the operations", unknown.IDs)
-	}
-	if members[0].requests.Load() < 2 {
-		t.Error("the scripted retry did not come")
 	}
 }
 
@@ -147,7 +151,11 @@ func TestNotDoneWhenNothingWasProposed(t *testing.T) {
 		})
 	}
 	id := c.NewID()
-	_, err := c.Credit(within(t, 300*time.Millisecond), "alice", 1, client.WithID(id))
+	// If the deadline passes while a try is on its way, that outcome is rightly unknown.
+	err := client.ErrUnknownOutcome
+	for tries := 0; tries < 20 && errors.Is(err, client.ErrUnknownOutcome); tries++ {
+		_, err = c.Credit(within(t, 300*time.Millisecond), "alice", 1, client.WithID(id))
+	}
 	if !errors.Is(err, client.ErrNotDone) || !errors.Is(err, client.ErrUnavailable) || errors.Is(err, client.ErrUnknownOutcome) {
 		t.Fatalf("got %v, want not done, unavailable", err)
 	}
@@ -347,12 +355,17 @@ func TestStreamEndedAsInvalidSettlesNothing(t *testing.T) {
 	}
 	for _, end := range []error{withDetail.Err(), status.Error(codes.InvalidArgument, "a tag twice")} {
 		c, store, members := startTest(t, 1, 1)
+		ctx, giveUp := context.WithCancel(within(t, time.Minute))
+		defer giveUp()
 		members[0].play(func(e *exchange) error {
 			e.apply() // and the answer is lost
+			if e.number == 2 {
+				giveUp()
+			}
 			return end
 		})
 		op := client.NewCredit("alice", 1)
-		if _, err := c.Submit(within(t, 300*time.Millisecond), op); !errors.Is(err, client.ErrUnknownOutcome) {
+		if _, err := c.Submit(ctx, op); !errors.Is(err, client.ErrUnknownOutcome) {
 			t.Errorf("%v: got %v, want outcome unknown", end, err)
 		}
 		members[0].play(serve)

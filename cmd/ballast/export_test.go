@@ -143,9 +143,7 @@ func TestExportToStandardOutput(t *testing.T) {
 	if got := s.run("export", "accounts", "-", "--ledger", "usd", "--format", "csv").out; strings.Count(got, "\n") != 4 {
 		t.Errorf("CSV:\n%s", got)
 	}
-	if r := s.run("export", "accounts", "-", "--from", "node-9", "--timeout", "100ms"); r.code != exitUnavailable || !strings.Contains(r.err, `no member with the name "node-9"`) {
-		t.Errorf("of a member that is not there: exit %d, %s", r.code, r.err)
-	}
+	s.waitsInVain(`no member with the name "node-9"`, "export", "accounts", "-", "--from", "node-9")
 }
 
 // TestReconcile: what differs is told with its entries, and scripts know by the exit code.

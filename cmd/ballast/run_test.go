@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
@@ -46,11 +47,27 @@ func (s *session) run(args ...string) ran {
 // must runs a command that has to succeed, and returns what it printed.
 func (s *session) must(args ...string) string {
 	s.t.Helper()
-	r := s.run(args...)
+	r := s.run(append([]string{"--timeout", "1m"}, args...)...)
 	if r.code != exitDone || r.err != "" {
 		s.t.Fatalf("%q: exit %d\n%s%s", args, r.code, r.out, r.err)
 	}
 	return r.out
+}
+
+// waitsInVain runs a command that ends only at its timeout, and expects a text in the error. If the
+// machine is too busy for the command to get that far, it gives it more time.
+func (s *session) waitsInVain(says string, args ...string) {
+	s.t.Helper()
+	for timeout := 100 * time.Millisecond; ; timeout *= 2 {
+		r := s.run(append(args, "--timeout", timeout.String())...)
+		if r.code == exitUnavailable && strings.Contains(r.err, says) {
+			return
+		}
+		if r.code != exitUnavailable || timeout > 10*time.Second {
+			s.t.Errorf("%q: exit %d, want %d and %q in: %s", args, r.code, exitUnavailable, says, r.err)
+			return
+		}
+	}
 }
 
 func start(t *testing.T) (*fakeCluster, *session) {

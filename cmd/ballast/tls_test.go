@@ -99,10 +99,10 @@ func TestRefusedByRole(t *testing.T) {
 	}{
 		{append(reader, "credit", "alice", "1"), exitFailed, "needs the role writer, and this certificate is that of reader reader"},
 		{append(writer, "settings", "set", "id_window=2h"), exitFailed, "needs the role operator"},
-		{[]string{"account", "get", "alice"}, exitUnavailable, "The members require TLS. Set BALLAST_CA"},
 	} {
 		if r := s.run(tt.args...); r.code != tt.code || !strings.Contains(r.err, tt.says) {
 			t.Errorf("%q: exit %d, want %d, and %q in: %s", tt.args, r.code, tt.code, tt.says, r.err)
 		}
 	}
+	s.waitsInVain("The members require TLS. Set BALLAST_CA", "account", "get", "alice")
 }
