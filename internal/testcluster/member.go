@@ -208,6 +208,10 @@ func (m *Member) PID() int {
 	return m.process.pid
 }
 
+// ExpectRemoval allows the running process to end with exit code 78, as a member does some seconds
+// after it was removed from the cluster.
+func (m *Member) ExpectRemoval() { m.process.removed = true }
+
 // Kill ends the process with SIGKILL and waits until it is gone.
 func (m *Member) Kill() error {
 	if m.process == nil {

@@ -20,7 +20,12 @@ type process struct {
 	// end and judges it itself.
 	asked   []syscall.Signal
 	noticed bool
+
+	removed bool // see Member.ExpectRemoval
 }
+
+// exitRefused is the exit code of a member that must not take part.
+const exitRefused = 78
 
 // startProcess starts a command and appends its output to the file log. The command ends with this
 // process, even if that is killed.
@@ -79,6 +84,9 @@ func (p *process) unexplained() error {
 		return nil
 	}
 	if p.state.Success() && slices.Contains(p.asked, syscall.SIGTERM) {
+		return nil
+	}
+	if p.removed && p.state.ExitCode() == exitRefused {
 		return nil
 	}
 	return fmt.Errorf("process %d ended by itself: %v", p.pid, p.state)

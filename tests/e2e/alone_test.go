@@ -14,6 +14,7 @@ func TestTheOnlyMemberIsReplaced(t *testing.T) {
 	b.credit(4)
 	old, node := b.cluster.Member(1), b.cluster.Member(2)
 	must(t, node.WaitAnswers(b.ctx()))
+	old.ExpectRemoval()
 	wantBallast(b, program, 0, []string{"members", "replace", old.Name, node.OperatorAddress}, "in the place of "+old.Name)
 }
 

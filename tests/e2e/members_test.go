@@ -111,12 +111,13 @@ func TestMembersByCommand(t *testing.T) {
 	must(t, silent[0].Wipe(b.ctx()))
 	must(t, silent[0].Start())
 	must(t, silent[0].WaitAnswers(b.ctx()))
+	wantBallast(b, program, 1, []string{"members", "replace", "nobody", silent[0].OperatorAddress}, `no member "nobody"`)
 	leader := b.leader()
+	leader.ExpectRemoval()
 	for range 2 {
 		wantBallast(b, program, 0, []string{"members", "replace", leader.Name, silent[0].OperatorAddress}, "in the place of "+leader.Name)
 	}
 	wantBallast(b, program, 1, []string{"members", "replace", fourth.Name, fifth.OperatorAddress}, "is a member already")
-	wantBallast(b, program, 1, []string{"members", "replace", "nobody", leader.OperatorAddress}, `no member "nobody"`)
 	b.credit(4)
 	b.check()
 	wantBallast(b, program, 0, []string{"settings", "set", "id_window=2h"})
@@ -130,6 +131,7 @@ func TestReplacementGoesOn(t *testing.T) {
 	b.credit(4)
 	old, node := b.leader(), b.cluster.Member(4)
 	must(t, node.WaitAnswers(b.ctx()))
+	old.ExpectRemoval()
 	for _, step := range []string{"adding ", " is caught up; ", " votes", "removing ", " leads: handing", "the end"} {
 		if step == " leads: handing" { // on a busy machine another may lead by now
 			must(t, testcluster.Until(b.ctx(), old.Name+" leads", func(ctx context.Context) error {
