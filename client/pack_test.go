@@ -11,7 +11,7 @@ import (
 
 // A single call goes at once. Many callers share a few requests. Nothing waits while no request is
 // in flight.
-func TestCallsGatherWhileMoreAreInFlight(t *testing.T) {
+func TestCallsGatherInBulk(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		l := newLane("", nil, nil, nil)
 		var flight []*request // oldest first

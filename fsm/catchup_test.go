@@ -51,11 +51,11 @@ func recordsSince(t *testing.T, f *FSM, base uint64) (newer, all int) {
 	return newer, all
 }
 
-// TestBytesOnTheWire counts what is sent: where one account in a hundred has changed, at random, at
+// TestBytesSentInBulk counts what is sent: if one account in a hundred has changed, at random, at
 // most 1.2 times the records that changed, ids among them; where everything is new, at most 1.1
 // times the state; and a manifest of at most 0.5 % of it. The one who leads sends nothing of it,
 // where another member is up to date.
-func TestBytesOnTheWire(t *testing.T) {
+func TestBytesSentInBulk(t *testing.T) {
 	const accounts = 20_000
 	leader, err := openDurable(t, newDurableDisk(t))
 	must(t, err)

@@ -9,9 +9,9 @@ import (
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
-// TestSnapshotWritesWhatChanged: after one page in a hundred has changed, a snapshot writes at most
+// TestBytesWrittenInBulk: after one page in a hundred has changed, a snapshot writes at most
 // one fiftieth of the state, manifest and all.
-func TestSnapshotWritesWhatChanged(t *testing.T) {
+func TestBytesWrittenInBulk(t *testing.T) {
 	d, err := openDurable(t, newDurableDisk(t))
 	must(t, err)
 	s := newScript(6)

@@ -358,9 +358,9 @@ func TestServedSnapshotStays(t *testing.T) {
 	}
 }
 
-// TestStagingAreaIsBounded: where one snapshot after another is offered and none is taken, what no
+// TestStagingAreaInBulk: where one snapshot after another is offered and none is taken, what no
 // one needs goes.
-func TestStagingAreaIsBounded(t *testing.T) {
+func TestStagingAreaInBulk(t *testing.T) {
 	a, b := newMember(t), newMember(t)
 	const pages = 500
 	for i := range uint64(8) {

@@ -307,8 +307,8 @@ func TestApplyAllocates(t *testing.T) {
 	}
 }
 
-// TestLedgerLimit: the bound of ledgers is a refusal, not a wrap.
-func TestLedgerLimit(t *testing.T) {
+// TestLedgersInBulk: the bound of ledgers is a refusal, not a wrap.
+func TestLedgersInBulk(t *testing.T) {
 	s, out := New(), Output{}
 	ops := make([]Operation, 0, MaxBatch)
 	for i := range maxLedgers + 1 {

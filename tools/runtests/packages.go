@@ -117,9 +117,9 @@ func fileConcurrent(file *ast.File) bool {
 }
 
 // tables matches the names of tests that try many cases in one goroutine, such as faults at each
-// call, operations compared with a model, or every bit flipped. The race detector finds nothing in
-// them and makes them ten times slower.
-const tables = "Faults$|AgainstModel$|^TestCrash|SeesEvery|^TestStories$"
+// call, operations compared with a model, or every bit flipped, and those that measure sizes with
+// much data. The race detector finds nothing in them and makes them ten times slower.
+const tables = "Faults$|AgainstModel$|InBulk$|^TestCrash|SeesEvery|^TestStories$"
 
 // withTables returns the packages that have such tests.
 func withTables(packages []goPackage) (list []goPackage) {

@@ -12,7 +12,7 @@ import (
 )
 
 // What a run remembers of a file does not grow with its rows, nor with its accounts.
-func TestMemoryIsBounded(t *testing.T) {
+func TestMemoryIsBoundedInBulk(t *testing.T) {
 	held := func(rows int) int64 {
 		options, err := optionsFor(manyRows(t, rows)).withDefaults()
 		if err != nil {
