@@ -61,7 +61,7 @@ func (a *app) showPastBalance(ctx context.Context, c *client.Client, account, at
 		return err
 	}
 	if !view.Final && a.format == render.Table {
-		a.note("This is the balance so far: %s is not over yet.", at)
+		a.note("This is the balance so far. It is final once the cluster has written something after %s.", at)
 	}
 	read.tell(a)
 	return nil

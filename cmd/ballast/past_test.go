@@ -25,7 +25,7 @@ func TestBalanceAt(t *testing.T) {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}
 	if r := s.run("balance-at", "alice", "2023-11-15", "--stale"); r.code != exitDone || !strings.Contains(r.out, "12.50") ||
-		!strings.Contains(r.err, "is not over yet") || !strings.Contains(r.err, "stale: as of log index 17") {
+		!strings.Contains(r.err, "the balance so far") || !strings.Contains(r.err, "stale: as of log index 17") {
 		t.Errorf("at a time: exit %d\n%s%s", r.code, r.out, r.err)
 	}
 	for _, c := range []struct {

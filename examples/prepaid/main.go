@@ -1,6 +1,7 @@
 // Command prepaid counts the words of texts for prepaid customers, for a cent each and at most a
 // dollar:
 //
+//	BALLAST_ENDPOINTS=127.0.0.1:7401 go run ./examples/prepaid &
 //	curl --data 'to be or not to be' localhost:8080/count/alice
 package main
 
