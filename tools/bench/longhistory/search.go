@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"runtime/debug"
 	"time"
 
 	"github.com/ballastdb/ballast/fsm"
@@ -23,6 +24,9 @@ func search(ctx context.Context, dir string, out io.Writer) error {
 		return err
 	}
 	defer func() { _ = f.Close() }() // nothing was written
+	// This frees the copy of the snapshot, which a member does not keep.
+	debug.FreeOSMemory()
+	fmt.Fprintf(out, "memory with the state alone %s\n", memory())
 	began, cpu := time.Now(), processTime()
 	newest := f.JournalEnd().Sequence
 	if err := f.WaitIndexed(ctx, newest); err != nil {
