@@ -85,7 +85,7 @@ test-bench: ## Tests of the benchmarks and of what Ballast is measured beside; s
 	cd tools/bench && $(GO) test -timeout 10m ./...
 
 .PHONY: guards
-guards: ## Build each guard of docs/testing.md out and expect its test to fail
+guards: ## Turn off each workaround for a fault of a library, and expect its test to fail
 	@$(GO) build -o $(TOOLBIN)/ ./tools/runguards && $(TOOLBIN)/runguards $(ARGS)
 
 # Packages with files that must outlive a power cut, and the tests of that.

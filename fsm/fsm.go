@@ -46,7 +46,7 @@ type Config struct {
 	Awaited func() bool
 }
 
-// Guards against faults of the raft library: see docs/testing.md.
+// Guards against faults of the raft library.
 const (
 	guardAppliedIndex guard.Name = "applied-shown"
 	guardShutdown     guard.Name = "apply-at-shutdown"

@@ -94,6 +94,8 @@ func TestIndexThatDoesNotRiseStopsTheProcess(t *testing.T) {
 // TestAppliedIndexIsWhatTheStateShows: raft's own AppliedIndex means queued. A batch stops in its
 // middle here; what comes after was never applied, and must not have been published while it was
 // queued.
+//
+// Guard "applied-shown".
 func TestAppliedIndexIsWhatTheStateShows(t *testing.T) {
 	f, seen := openFatal(t)
 	s := newScript(1).grow(5)
@@ -137,6 +139,8 @@ func TestPublishedIndexIsSeenByReads(t *testing.T) {
 
 // TestShutdownAppliesAndSnapshotsNothing plays what raft may do while it shuts down: it drops a
 // batch and delivers the next.
+//
+// Guard "apply-at-shutdown".
 func TestShutdownAppliesAndSnapshotsNothing(t *testing.T) {
 	s := newScript(1).grow(30)
 	f, seen := openFatal(t)

@@ -43,8 +43,7 @@ type Mark struct {
 	released bool
 }
 
-// guardMark (docs/testing.md): members' snapshots are equal only if they were pinned at the same
-// index.
+// guardMark: members' snapshots are equal only if they were pinned at the same index.
 const guardMark guard.Name = "snapshot-mark"
 
 var (

@@ -42,6 +42,9 @@ func (p *published) Publish(index, term uint64) error {
 
 // TestMembersPinAlike: however the log is cut into batches, and whenever the mark is written,
 // members write the same pages at it, and record the same index and term.
+//
+// Guard "snapshot-mark". Without it, members take snapshots at different indexes, and cannot serve
+// each other's pages.
 func TestMembersPinAlike(t *testing.T) {
 	s := newScript(4).grow(60)
 	s.mark()
@@ -104,6 +107,8 @@ func TestOneMarkAtATime(t *testing.T) {
 // TestNothingNewIsSaidAtOnce: raft gets a mark that was written and offered, once. Otherwise
 // Snapshot itself fails: from anything else raft concludes that what it has applied is in a
 // snapshot.
+//
+// Guard "nothing-new".
 func TestNothingNewIsSaidAtOnce(t *testing.T) {
 	f := openOn(t, vfs.NewMem())
 	s := newScript(4)

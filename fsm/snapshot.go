@@ -9,7 +9,7 @@ import (
 	"github.com/ballastdb/ballast/internal/guard"
 )
 
-// guardNothingNew (docs/testing.md): raft must not assume a snapshot that was not taken.
+// guardNothingNew: raft must not assume a snapshot that was not taken.
 const guardNothingNew guard.Name = "nothing-new"
 
 // MarkSink is a raft.SnapshotSink that publishes a snapshot that is already on disk.

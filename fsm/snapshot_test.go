@@ -82,6 +82,8 @@ func damages(good *taken, rng *rand.Rand) map[string]*taken {
 
 // TestDamagedSnapshotIsNotRestored: nothing of it is taken, and the process ends: raft would go on
 // with the old state.
+//
+// Guard "failed-restore".
 func TestDamagedSnapshotIsNotRestored(t *testing.T) {
 	log := newScript(2).grow(60).logs
 	disk := vfs.NewMem()

@@ -65,6 +65,8 @@ func TestPublish(t *testing.T) {
 // TestConfigurationPastTheMark: with a configuration newer than the state it would go backwards
 // when the log is replayed. Recorded is that as of the mark, or else that of the snapshot before;
 // where neither is known nothing is published.
+//
+// Guard "snapshot-configuration".
 func TestConfigurationPastTheMark(t *testing.T) {
 	m := newMember(t)
 	p, err := m.prepare(older)

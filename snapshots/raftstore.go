@@ -13,7 +13,7 @@ import (
 	"github.com/ballastdb/ballast/internal/guard"
 )
 
-// Guards against faults of the raft library: see docs/testing.md.
+// Guards against faults of the raft library.
 const (
 	guardShouldSnapshot guard.Name = "idle-snapshot"
 	guardFallBack       guard.Name = "no-older-snapshot"

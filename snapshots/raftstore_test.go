@@ -436,6 +436,8 @@ func TestStaged(t *testing.T) {
 
 // TestStagedIsOfTheOneWhoOffers: a leader that went wrong and stopped itself may have left its
 // state staged; the next one, whose snapshot is of the same index and term, has its own installed.
+//
+// Guard "wrong-leader".
 func TestStagedIsOfTheOneWhoOffers(t *testing.T) {
 	wrong, right, b := newMember(t), newMember(t), newMember(t)
 	check(t, wrong.persist(state{index: 9, tables: [2][]uint64{{1, 2, 8, 4, 5, 9}, {5, 5, 9}}}))
@@ -595,6 +597,9 @@ func TestCreateRefuses(t *testing.T) {
 
 // TestIdleMemberWritesNothing: raft asks a member that got a snapshot and nothing since for one at
 // every interval. The same again is taken, and the disk is not touched.
+//
+// Guard "idle-snapshot". Without it, an idle member writes the snapshot that it received again and
+// again.
 func TestIdleMemberWritesNothing(t *testing.T) {
 	m := newMember(t)
 	check(t, m.persist(newer))
@@ -611,6 +616,8 @@ func TestIdleMemberWritesNothing(t *testing.T) {
 
 // TestNothingOlderIsServed: a crash may leave the manifest before beside the newest. If the newest
 // is damaged, the log behind the other is gone: it must not be served.
+//
+// Guard "no-older-snapshot" (hashicorp/raft#85).
 func TestNothingOlderIsServed(t *testing.T) {
 	disk := newDisk(t)
 	m := memberOn(t, disk)

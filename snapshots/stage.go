@@ -36,7 +36,7 @@ type staged struct {
 	theirs  *Manifest // the manifest as it was offered
 }
 
-// Guards (docs/testing.md) in this file.
+// Guards against mixing up snapshots that are received.
 const (
 	guardWrongLeader guard.Name = "wrong-leader"
 	guardOneStaging  guard.Name = "one-staging"

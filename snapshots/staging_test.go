@@ -206,6 +206,8 @@ func TestBrokenConnections(t *testing.T) {
 
 // TestOneIsStagedAtATime: another one that is offered meanwhile is refused, and the first one goes
 // on.
+//
+// Guard "one-staging". Without it, two snapshots are received at once, into one staging area.
 func TestOneIsStagedAtATime(t *testing.T) {
 	a, b := newMember(t), newMember(t)
 	check(t, a.persist(newer))

@@ -20,6 +20,8 @@ import (
 
 // TestHeartbeatsGoThroughTheMainLoop: raft's fast path for heartbeats, which changes state in
 // parallel with its main loop, is never used.
+//
+// Guard "heartbeat-main-loop" (hashicorp/raft#695).
 func TestHeartbeatsGoThroughTheMainLoop(t *testing.T) {
 	a, b := startMember(t, "a", nil), startMember(t, "b", nil)
 	b.SetHeartbeatHandler(func(rpc raft.RPC) {
@@ -47,6 +49,9 @@ func TestHeartbeatsGoThroughTheMainLoop(t *testing.T) {
 
 // TestHeartbeatOutlivesAStall: raft's main loop writes the log for 300 ms while a heartbeat waits.
 // We promise to tolerate that, so the heartbeat must not fail.
+//
+// Guard "heartbeat-in-stall" (hashicorp/raft#695). Without it, a usual disk stall costs an election
+// if timeouts are short.
 func TestHeartbeatOutlivesAStall(t *testing.T) { inOwnTime(testHeartbeatOutlivesAStall)(t) }
 
 func testHeartbeatOutlivesAStall(t *testing.T, in *network) {
@@ -80,6 +85,8 @@ func (rejecting) AppendEntriesPipeline(stream raftv1.RaftService_AppendEntriesPi
 
 // TestPipelineEndsAtARejection: raft takes no more answers after a rejection, but continues to send
 // until it gets an error. That must come at once, or raft waits for ever.
+//
+// Guard "pipeline-rejection" (hashicorp/raft#612).
 func TestPipelineEndsAtARejection(t *testing.T) {
 	a := startMember(t, "a", nil)
 	id, address := scripted(t, "b", rejecting{})
@@ -153,6 +160,9 @@ func (s *storing) expect(t *testing.T, entries []*raft.Log) {
 // TestOversizedAppends: 12 MiB in one request of raft arrive, both by single calls and in the
 // pipeline, and everything that raft counts as stored is stored. If the peer rejects a part, the
 // request fails.
+//
+// Guard "grpc-appends". Without it, a request above gRPC's limit, or shortened on the way, counts
+// as stored.
 func TestOversizedAppends(t *testing.T) {
 	const count, size = 48, 256 << 10
 	setup := func(t *testing.T, rejectFrom uint64) (*member, *member, *storing) {
@@ -213,6 +223,8 @@ func sendOne(t *testing.T, from, to *member, r *raft.AppendEntriesRequest) (raft
 
 // TestEntriesBelongToRaft: raft and its log cache keep a request's entries long after the answer,
 // so their bytes must not be reused.
+//
+// Guard "log-data".
 func TestEntriesBelongToRaft(t *testing.T) {
 	a, b, s := startMember(t, "a", nil), startMember(t, "b", nil), &storing{}
 	b.answerAll(t, s.answer)
@@ -234,6 +246,8 @@ func TestEntriesBelongToRaft(t *testing.T) {
 
 // TestPeerWithoutPreVote: an older peer, or an older raft behind a peer, does not support pre-vote.
 // Raft counts that as a yes, but recognises it only by a text.
+//
+// Guard "prevote".
 func TestPeerWithoutPreVote(t *testing.T) {
 	ask := func(a *member, id raft.ServerID, address raft.ServerAddress) error {
 		return a.RequestPreVote(id, address, &raft.RequestPreVoteRequest{RPCHeader: header(a), Term: 4}, &raft.RequestPreVoteResponse{})
@@ -263,6 +277,9 @@ func TestPeerWithoutPreVote(t *testing.T) {
 
 // TestStrangersAreRefused: calls from another cluster, another history or another data directory
 // are refused before raft sees them. The error says what was expected and what was found.
+//
+// Guard "cluster-id". Without it, two histories are joined, or a wiped disk is accepted under its
+// old name.
 func TestStrangersAreRefused(t *testing.T) {
 	strangers := map[string]struct {
 		set  func(*Config)
@@ -371,6 +388,8 @@ func TestSlowConsumer(t *testing.T) {
 // TestWhoNoticedFirstIsHeard: raft refuses to vote while it follows a leader. If that leader was
 // silent for an election timeout, it must vote anyway. If the leader is active, it must still
 // refuse.
+//
+// Guard "silent-leader".
 func TestWhoNoticedFirstIsHeard(t *testing.T) {
 	var silent atomic.Value
 	silent.Store(raft.ServerAddress(""))

@@ -17,7 +17,7 @@ import (
 	"github.com/ballastdb/ballast/snapshots/pull"
 )
 
-// guardInstall is described in docs/testing.md.
+// guardInstall: raft's main loop must not receive the pages, or it answers no vote meanwhile.
 const guardInstall guard.Name = "install-beside-raft"
 
 // receiving is a snapshot that a leader offers to this member.

@@ -116,6 +116,9 @@ func (s *slowStager) Stage(_ context.Context, _ *raft.InstallSnapshotRequest, da
 
 // TestVotesWhileStaging: verifying a received snapshot takes long, and raft's main loop answers
 // votes meanwhile. In the end, raft gets only the token.
+//
+// Guard "install-beside-raft". Without it, raft's main loop receives a snapshot page by page, and
+// answers no vote or heartbeat.
 func TestVotesWhileStaging(t *testing.T) {
 	snapshot := randomBytes(3 * chunkBytes)
 	slow := &slowStager{staging: make(chan struct{}), open: make(chan struct{})}

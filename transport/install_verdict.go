@@ -8,11 +8,11 @@ import (
 	"github.com/ballastdb/ballast/internal/guard"
 )
 
-// Guards against faults of the raft library, described in docs/testing.md.
+// Guards against faults of the raft library.
 const (
-	// guardUnguardedInstall is the row "no-guard": raft installs any offered snapshot.
-	guardUnguardedInstall guard.Name = "no-guard"
-	guardConflict         guard.Name = "conflicting-log"
+	// guardOldInstall: raft installs any offered snapshot, even an old one.
+	guardOldInstall guard.Name = "old-install"
+	guardConflict   guard.Name = "conflicting-log"
 	// guardInstallTerm and guardInstallPin are for a leader that brings a member up to date.
 	guardInstallTerm guard.Name = "install-term"
 	guardInstallPin  guard.Name = "install-pin"
@@ -56,9 +56,9 @@ func (t *Transport) judge(r *raft.InstallSnapshotRequest) (*raft.InstallSnapshot
 	case verdict == Conflicting && guard.On(guardConflict):
 		t.config.Conflict(r.LastLogIndex, r.LastLogTerm)
 		return nil, errConflict
-	case verdict == InLog && guard.On(guardUnguardedInstall):
+	case verdict == InLog && guard.On(guardOldInstall):
 		return &raft.InstallSnapshotResponse{Term: r.Term, Success: true}, nil
-	case verdict == Outgrown && guard.On(guardUnguardedInstall):
+	case verdict == Outgrown && guard.On(guardOldInstall):
 		return nil, errOutgrown
 	}
 	return nil, nil

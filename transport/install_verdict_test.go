@@ -25,6 +25,8 @@ func offer(a, b *member, snapshot []byte) (raft.InstallSnapshotResponse, error) 
 // ever. So if the log has passed the snapshot, the answer is success. If the state has passed it
 // but the log lacks it, the offer is refused as outgrown. This is checked before staging and again
 // afterwards.
+//
+// Guard "old-install".
 func TestOldSnapshotsAreNotInstalled(t *testing.T) {
 	snapshot := randomBytes(1000)
 	for name, c := range map[string]struct {
@@ -106,6 +108,8 @@ func (s *stubborn) answer(rpc raft.RPC) (any, error) {
 // TestConflictingLogIsCut: a leader does what raft does: it sends a snapshot, an append, a
 // snapshot, and so on, until an append is accepted. A member with a conflicting log must not let
 // this go on for ever.
+//
+// Guard "conflicting-log".
 func TestConflictingLogIsCut(t *testing.T) {
 	s := &stubborn{}
 	s.conflict.Store(true)

@@ -63,6 +63,8 @@ func neverTimeOut(c *Config) {
 
 // TestStopCallsEndsEveryCall: raft's shutdown waits for its goroutines, and these for their calls.
 // So stopping must end calls to silent peers and to unreachable ones.
+//
+// Guard "raft-shutdown".
 func TestStopCallsEndsEveryCall(t *testing.T) {
 	deafID, deafAddress := scripted(t, "b", deaf{})
 	closed := listen(t, "127.0.0.1:0")
@@ -173,6 +175,8 @@ func TestConfirmTermDoesNotWait(t *testing.T) {
 
 // TestAppendWaitsForAnUnreachablePeer: one call waits until the peer can be reached. If it failed
 // at once, raft would double its pause.
+//
+// Guard "back-off".
 func TestAppendWaitsForAnUnreachablePeer(t *testing.T) {
 	l := listen(t, "127.0.0.1:0")
 	address := l.Addr().String()

@@ -11,6 +11,8 @@ import (
 // TestAnswersWaitForTheOwnDisk: raft assumes that an entry is on the leader's disk once it has
 // passed it to the log, which may still be writing it. So raft must not see other members' answers
 // before that write is complete.
+//
+// Guard "own-disk".
 func TestAnswersWaitForTheOwnDisk(t *testing.T) {
 	asked, stored := make(chan uint64, 2), make(chan struct{})
 	a := startMember(t, "a", func(c *Config) {

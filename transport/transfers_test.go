@@ -98,6 +98,9 @@ func testProgressIsSeen(t *testing.T, in *network) {
 // TestStagingEnds: a leader ends a transfer if the receiver makes no progress, if it loses the
 // leadership, and if it stops. The receiver's staging then ends as well. Slow progress does not end
 // it.
+//
+// Guard "install-term". Without it, a deposed leader goes on bringing a member up to date, and
+// holds a turn.
 func TestStagingEnds(t *testing.T) {
 	for name, c := range map[string]struct {
 		act  func(*member, *atomic.Uint64, *atomic.Bool)
@@ -194,6 +197,9 @@ func testLaterCallTakesOver(t *testing.T, in *network) {
 // TestLogIsPinned: the log after a snapshot is kept from the start of the transfer until some time
 // after its end, but not while it waits for its turn. A later transfer to the same member replaces
 // the pin, and Close releases all.
+//
+// Guard "install-pin". Without it, the log behind a snapshot is deleted while it is on its way, and
+// the member needs another one.
 func TestLogIsPinned(t *testing.T) {
 	var pinned, all atomic.Int32
 	snapshot := randomBytes(10)

@@ -36,6 +36,8 @@ func c() Self {
 
 func fresh() Self { return Self{ID: idC, Address: "c:1", Fact: Fact{Boots: 1, Token: 11}} }
 
+// Guard "rolled-back". Without it, a disk that was put back to an older copy votes again, without
+// what it acknowledged.
 func TestJudge(t *testing.T) {
 	three, without := voters(idA, idB, idC), voters(idA, idB)
 	uncommitted := func(a *Answer) { a.Committed = false }

@@ -2,9 +2,9 @@
 // be turned off in a build, to show that its test then fails.
 //
 // In a normal build, On is the constant true, and the compiler removes the check. With the build
-// tag "unguarded", the guard that BALLAST_UNGUARD names is off. `make guards` does this for all
-// rows of the table in docs/testing.md.
+// tag "unguarded", the guard that BALLAST_UNGUARD names is off. `make guards` does this for each
+// test that names a guard in its comment (docs/testing.md).
 package guard
 
-// Name is the name of a guard, as in the first column of the table in docs/testing.md.
+// Name is the name of a guard: words with hyphens between them.
 type Name string

@@ -53,6 +53,6 @@ func (s *Store) snapshotEntry(index, first uint64, log *raft.Log) error {
 	return raft.ErrLogNotFound
 }
 
-// pinsCount is a guard (docs/testing.md): entries that arrive while a member restores a snapshot
-// must still exist afterwards.
+// pinsCount is a guard: entries that arrive while a member restores a snapshot must still exist
+// afterwards.
 func pinsCount() bool { return guard.On("restore-pin") }

@@ -169,6 +169,8 @@ func TestLogBehavesLikeItsModel(t *testing.T) {
 
 // TestNothingBelowTheFirstEntry: what was deleted is not there any more, although raft-wal still
 // has it in its file.
+//
+// Guard "log-hide".
 func TestNothingBelowTheFirstEntry(t *testing.T) {
 	eachKind(t, func(t *testing.T, kind Kind) {
 		s := openTest(t, t.TempDir(), kind)

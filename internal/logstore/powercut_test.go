@@ -23,6 +23,9 @@ type filling struct {
 // the next one is cut and written again; and once more while the log is opened. Then all that was
 // acknowledged must be there, and the log goes on. Segments as large as in production take a second
 // each: they have their turn only with more power cuts than usual (vfs.Seeds).
+//
+// Guard "wal-index". Without it, raft-wal takes a torn append for the end of a full segment, and
+// acknowledged entries cannot be read.
 func TestPowerCutFaults(t *testing.T) {
 	for _, c := range []struct {
 		name          string

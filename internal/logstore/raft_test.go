@@ -111,6 +111,8 @@ func (f *follower) install(index, term uint64) {
 // TestInstallLeavesNothingOfTheOldLog: after an install the old log, with entries that were never
 // committed, is gone, and stays gone when the process dies before it was deleted from the file; and
 // the log goes on right behind the snapshot.
+//
+// Guard "install-gap".
 func TestInstallLeavesNothingOfTheOldLog(t *testing.T) {
 	eachKind(t, func(t *testing.T, kind Kind) {
 		dir, snapshots := t.TempDir(), snapshotAt(t, 0, 0)
@@ -135,6 +137,8 @@ func TestInstallLeavesNothingOfTheOldLog(t *testing.T) {
 // TestRaftStartsBehindTheSnapshot: raft has compacted as far as it had applied, which is beyond the
 // snapshot that it has: started again it needs what lies between, and does not find it where the
 // wish was granted.
+//
+// Guard "log-clamp".
 func TestRaftStartsBehindTheSnapshot(t *testing.T) {
 	eachKind(t, func(t *testing.T, kind Kind) {
 		dir, snapshots := t.TempDir(), snapshotAt(t, 10, 1)
@@ -154,6 +158,8 @@ func TestRaftStartsBehindTheSnapshot(t *testing.T) {
 // TestLogGoesOnBehindTheSnapshot: a leader's append that follows the snapshot's entry is compared
 // with the snapshot's term, also once the log begins right behind it. Rejected, the leader would
 // offer the same snapshot again.
+//
+// Guard "snapshot-entry".
 func TestLogGoesOnBehindTheSnapshot(t *testing.T) {
 	eachKind(t, func(t *testing.T, kind Kind) {
 		dir, snapshots := t.TempDir(), snapshotAt(t, 30, 2)
@@ -191,6 +197,8 @@ func TestNoSnapshotEntryInFrontOfTheFirst(t *testing.T) {
 // term. Raft alone would install the snapshot, reject what follows, and be offered the snapshot
 // again, for ever. Cut at the next open, the log takes the snapshot and what follows. Entries
 // below, which may be committed, stay.
+//
+// Guard "conflicting-log" (hashicorp/raft#697).
 func TestConflictAtTheSnapshotIsCut(t *testing.T) {
 	eachKind(t, func(t *testing.T, kind Kind) {
 		dir, snapshots := t.TempDir(), snapshotAt(t, 0, 0)

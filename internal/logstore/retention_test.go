@@ -36,6 +36,8 @@ func keeping(t *testing.T, kind Kind, count, mark uint64) *Store {
 // TestPinHoldsWhileAMemberRestores: a member restores the snapshot at 500 while the log grows by
 // more than is kept of it. What follows the snapshot must be there when it is done, or it needs the
 // next snapshot, and the next, for ever.
+//
+// Guard "restore-pin".
 func TestPinHoldsWhileAMemberRestores(t *testing.T) {
 	eachKind(t, func(t *testing.T, kind Kind) {
 		s := keeping(t, kind, 600, 500)
@@ -219,6 +221,8 @@ func TestWeights(t *testing.T) {
 
 // TestNothingIsWrittenAfterAFailure: raft-wal before 0.4.1 did not take back a write that had
 // failed, and went on behind it. 0.4.2 does; and nothing is written after it either way.
+//
+// Guard "raft-wal".
 func TestNothingIsWrittenAfterAFailure(t *testing.T) {
 	disk := newFakeBolt(t, 3)
 	s, err := newStore(disk, Options{Kind: WAL, Logger: hclog.NewNullLogger(), Fatal: func(error) {}})

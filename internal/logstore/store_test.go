@@ -13,6 +13,9 @@ import (
 
 // TestAnyWriteErrorIsFatal: for each kind of write, the first error reaches Fatal once and raft as
 // well, and nothing is written afterwards, whatever the disk says by then.
+//
+// Guard "log-write-error" (hashicorp/raft#503). Without it, the process goes on after a failed
+// write, and a later fsync can falsely succeed.
 func TestAnyWriteErrorIsFatal(t *testing.T) {
 	writes := map[string]func(*Store) error{
 		"StoreLog":    func(s *Store) error { return s.StoreLog(&raft.Log{Index: 4}) },
@@ -53,6 +56,8 @@ func TestAnyWriteErrorIsFatal(t *testing.T) {
 
 // TestBoltStaysOutOfTheWay: the file's list of free pages is not written at each commit, and a
 // delete is many small transactions.
+//
+// Guard "bbolt". Without it, one big delete stalls writes.
 func TestBoltStaysOutOfTheWay(t *testing.T) {
 	t.Run("no free list on disk", func(t *testing.T) {
 		dir := t.TempDir()

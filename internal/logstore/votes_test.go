@@ -13,6 +13,8 @@ import (
 // in term 6 and the process dies between its two steps. What is found again must be the vote of
 // term 5: the term 6 beside "old" would make raft grant "old" a vote in term 6 without comparing
 // logs.
+//
+// Guard "vote-one-write" (hashicorp/raft#661).
 func TestVoteIsOneTransaction(t *testing.T) {
 	eachKind(t, func(t *testing.T, kind Kind) {
 		dir := t.TempDir()

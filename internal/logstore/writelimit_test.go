@@ -11,6 +11,9 @@ import (
 
 // TestHungWriteEndsTheProcess: a write that does not end is told to Fatal while it hangs, once; and
 // should it end after all, nothing more is written.
+//
+// Guard "log-write-hang" (hashicorp/raft#614). Without it, a member with a hanging disk keeps its
+// leadership.
 func TestHungWriteEndsTheProcess(t *testing.T) {
 	told, hang := make(chan error, 2), make(chan struct{})
 	s, err := Open(Options{

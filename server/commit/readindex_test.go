@@ -182,6 +182,8 @@ func wantRead(t *testing.T, got <-chan readResult, index uint64) {
 	}
 }
 
+// Guard "read-majority". Without it, a leader without a majority serves a read, because raft counts
+// answers from before the question.
 func TestReadNeedsAMajorityOfTheVoters(t *testing.T) {
 	s := newReadStory(t, nil)
 	got := s.read(fakes.Context(t))
@@ -325,7 +327,9 @@ func TestReadWithoutThisTermsMarkerIsRefused(t *testing.T) {
 	wantFailure(t, fakes.Receive(t, "a read", s.read(fakes.Context(t))).err, codes.Unavailable, fakes.NotDone)
 }
 
-// The guard "AppliedIndex": what raft calls applied may still be queued for the state machine.
+// What raft calls applied may still be queued for the state machine.
+//
+// Guard "read-applied".
 func TestReadWaitsForTheStateMachineNotForItsQueue(t *testing.T) {
 	s := newReadStory(t, nil)
 	s.raft.With(func(r *fakes.Raft) { r.Commit, r.Applied = 30, 30 })
@@ -362,8 +366,8 @@ func TestReadDoesNotWaitForEntriesThatNeverReachTheStateMachine(t *testing.T) {
 	}
 }
 
-// The guard "VerifyLeader": it can succeed with answers to earlier requests, even if nobody can be
-// reached any more.
+// raft.VerifyLeader can succeed with answers to earlier requests, even if no member can be reached
+// any more.
 func TestReadIsRefusedWhenNobodyCanBeReached(t *testing.T) {
 	s := newReadStory(t, nil) // raft.VerifyLeader of the fake succeeds
 	got := s.read(fakes.Context(t))

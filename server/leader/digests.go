@@ -16,7 +16,7 @@ import (
 	"github.com/ballastdb/ballast/server/gate"
 )
 
-// guardDigest is described in docs/testing.md.
+// guardDigest: a member with a wrong state must not go on serving it.
 const guardDigest guard.Name = "digest-majority"
 
 // CheckpointReader asks another member for the latest checkpoints of its own state, newest first.

@@ -85,6 +85,8 @@ func startComparer(t *testing.T) *compareRig {
 
 // TestOutvotedMemberCondemnsItself: it does so as soon as a majority has another digest, and not
 // before.
+//
+// Guard "digest-majority". Without it, a member with a wrong state goes on serving it.
 func TestOutvotedMemberCondemnsItself(t *testing.T) {
 	rig := startComparer(t)
 	rig.set("a:1x b:1x c:1x")

@@ -14,7 +14,7 @@ import (
 	"github.com/ballastdb/ballast/server/cluster"
 )
 
-// guardUnreadable is described in docs/testing.md.
+// guardUnreadable: raft keeps a leader that cannot read its snapshot, so members wait for ever.
 const guardUnreadable guard.Name = "readable-snapshot"
 
 // errProbeHangs: reading the latest snapshot takes too long to be useful to another member.

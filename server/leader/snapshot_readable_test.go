@@ -17,6 +17,9 @@ import (
 // TestLeaderThatCannotReadItsSnapshotHandsOver: it does so if reading fails or hangs, and tries
 // again if the first hand-over fails. A follower does nothing, and a leader that can read its
 // snapshot again stays leader.
+//
+// Guard "readable-snapshot" (hashicorp/raft#522). Without it, a leader that cannot read its
+// snapshot stays leader, and members that need it wait forever.
 func TestLeaderThatCannotReadItsSnapshotHandsOver(t *testing.T) {
 	failing := errors.New("input/output error")
 	hang := make(chan struct{})

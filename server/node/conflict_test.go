@@ -96,6 +96,8 @@ func (w *wired) stop(t *testing.T) {
 // reject the next append, again and again. Instead, the member records where to cut its log and
 // stops. After a restart, it has removed exactly those entries, installs the snapshot, and
 // continues.
+//
+// Guard "conflicting-log".
 func TestConflictingLogCatchesUp(t *testing.T) {
 	const mark, end = 10, 12
 	leaderID, identity := wiredID("a")

@@ -36,6 +36,8 @@ func TestRaftConfigIsValid(t *testing.T) {
 
 // TestRaftTakesNoSnapshots: its timer waits for up to twice the interval. If that overflowed, it
 // would fire at once.
+//
+// Guard "snapshot-timer".
 func TestRaftTakesNoSnapshots(t *testing.T) {
 	rc := raftConfig(testConfig(t), "a", hclog.NewNullLogger())
 	if longest := 2 * rc.SnapshotInterval; longest < rc.SnapshotInterval || rc.SnapshotInterval < 365*24*time.Hour {
@@ -45,6 +47,9 @@ func TestRaftTakesNoSnapshots(t *testing.T) {
 
 // A follower that lacks hundreds of entries gets them in requests of bounded size, even if each
 // entry has the maximum size. Raft itself only counts entries.
+//
+// Guard "max-append". Without it, every commit allocates for 1,024 entries, and requests have no
+// bound in bytes.
 func TestAppendsAreBounded(t *testing.T) {
 	const entries, budget = 300, 16 << 20
 	leader, follower := lonelyLeader(t), newDeafFollower(t)

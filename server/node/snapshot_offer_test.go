@@ -58,6 +58,9 @@ func TestOffersAreJudged(t *testing.T) {
 }
 
 // TestTheQueueIsWaitedFor: this ends when the queue is empty or the caller leaves.
+//
+// Guard "install-queue". Without it, raft's main loop waits for the state machine's queue, and
+// answers no vote or heartbeat.
 func TestTheQueueIsWaitedFor(t *testing.T) {
 	left := 5
 	if err := quiet(t.Context(), func() bool { left--; return left == 0 }); err != nil || left != 0 {

@@ -15,7 +15,7 @@ import (
 	"github.com/ballastdb/ballast/snapshots/marks"
 )
 
-// guardOwnSnapshot is described in docs/testing.md.
+// guardOwnSnapshot: an own snapshot that ends after a newer install sets raft's last index back.
 const guardOwnSnapshot guard.Name = "own-snapshot-first"
 
 // openSnapshots opens the snapshots, and makes sure that the log continues where the latest one

@@ -124,6 +124,8 @@ func (s *slowSink) Close() error {
 // TestInstallWaitsForOwnSnapshot: a member's own snapshot is on disk, but raft has not recorded it
 // yet, when a newer one arrives. If raft recorded it later, its last index would go backwards on a
 // member that has acknowledged more.
+//
+// Guard "own-snapshot-first" (hashicorp/raft#248).
 func TestInstallWaitsForOwnSnapshot(t *testing.T) {
 	const own, newer = 6, 20
 	stream, peer := streamAt(t, newer)
@@ -186,6 +188,8 @@ func TestInstallWaitsForOwnSnapshot(t *testing.T) {
 
 // TestInstallKeepsWhatIsAcknowledged: an installation below the end of the log could remove entries
 // that the member has acknowledged.
+//
+// Guard "install-log".
 func TestInstallKeepsWhatIsAcknowledged(t *testing.T) {
 	f := newBase(t)
 	must(t, f.cache.StoreLogs(markers(2, 9)))

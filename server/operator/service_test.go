@@ -99,7 +99,9 @@ func TestAddMemberRefusesOneWithAnotherHistory(t *testing.T) {
 	}
 }
 
-// The guard "AddVoter": raft counts a new voter at once, so it must have the log before.
+// Raft counts a new voter at once, so it must have the log before.
+//
+// Guard "promote-caught-up".
 func TestPromoteOnlyWhenCaughtUp(t *testing.T) {
 	m := servertest.New(t, nil)
 	m.Servers(fakes.Voter(fakes.IDA), fakes.NonVoter(fakes.IDB))
@@ -255,8 +257,10 @@ func TestTransferToTheFurthestVoter(t *testing.T) {
 	servertest.WantFailure(t, err, codes.FailedPrecondition, "is not the leader")
 }
 
-// The guard "hand-over": a transfer to a busy peer can leave the leader refusing all writes. So
-// raft is asked for a transfer only if the peer has the whole log.
+// A transfer to a busy peer can leave the leader refusing all writes. So raft is asked for a
+// transfer only if the peer has the whole log.
+//
+// Guard "hand-over" (hashicorp/raft#696).
 func TestTransferOnlyToACaughtUpVoter(t *testing.T) {
 	m := servertest.New(t, nil)
 	m.Servers(fakes.Voter(fakes.IDA), fakes.Voter(fakes.IDB))

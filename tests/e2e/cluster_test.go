@@ -149,6 +149,9 @@ func TestLaggingMemberGetsASnapshot(t *testing.T) {
 }
 
 // A member that cannot reach the others must not raise the term: it asks before it seeks votes.
+//
+// Guard "prevote-wired". Without it, a member that was cut off returns with a higher term and
+// deposes the leader.
 func TestIsolatedMemberDoesNotDisturb(t *testing.T) {
 	b := openBank(t, testcluster.Options{})
 	alone := b.followers()[0]

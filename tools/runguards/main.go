@@ -1,4 +1,4 @@
-// Command runguards shows that each guard in docs/testing.md is tested. It builds the guard's
+// Command runguards shows that each guard (package internal/guard) is tested. It builds the guard's
 // package with the tag "unguarded" and runs the guard's test twice. The first run is normal, and
 // must pass. In the second, BALLAST_UNGUARD names the guard, and the test must fail. If any guard's
 // test does not do both, the command exits with 1.
@@ -32,21 +32,15 @@ func main() {
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	flags := flag.NewFlagSet("runguards", flag.ContinueOnError)
 	flags.SetOutput(stderr)
-	table := flags.String("table", "docs/testing.md", "file with the rows `| name | package | TestName |`")
 	timeout := flags.Duration("timeout", 2*time.Minute, "for one run of one test; a guard's test may fail by hanging")
 	only := flags.String("guard", "", "only this guard")
 	verbose := flags.Bool("v", false, "print what the unguarded tests say")
 	if err := flags.Parse(args); err != nil {
 		return 2
 	}
-	text, err := os.ReadFile(*table)
+	rows, err := find(os.DirFS("."))
 	if err != nil {
 		fmt.Fprintln(stderr, "runguards:", err)
-		return 2
-	}
-	rows := parseTable(string(text))
-	if len(rows) == 0 {
-		fmt.Fprintf(stderr, "runguards: %s has no row `| name | package | TestName |`\n", *table)
 		return 2
 	}
 	dir, err := os.MkdirTemp("", "ballast-guards-")

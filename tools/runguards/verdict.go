@@ -1,27 +1,5 @@
 package main
 
-import (
-	"regexp"
-	"strings"
-)
-
-// row of the guards' table.
-type row struct{ Guard, Package, Test string }
-
-var rowPattern = regexp.MustCompile(`^\|\s*([^|]+?)\s*\|\s*([a-z][a-z0-9/]*)\s*\|\s*(Test\w+)\s*\|`)
-
-// parseTable returns the rows `| name | package | TestName |` of a document. More columns may
-// follow. It ignores backquotes around a cell.
-func parseTable(text string) []row {
-	var rows []row
-	for line := range strings.Lines(text) {
-		if m := rowPattern.FindStringSubmatch(strings.ReplaceAll(line, "`", "")); m != nil {
-			rows = append(rows, row{Guard: m[1], Package: m[2], Test: m[3]})
-		}
-	}
-	return rows
-}
-
 // outcome is the result of one run of a test.
 type outcome string
 

@@ -1,18 +1,6 @@
 package main
 
-import (
-	"slices"
-	"testing"
-)
-
-func TestParseTable(t *testing.T) {
-	got := parseTable("# Testing\n\n| guard | package | test | what |\n|---|---|---|---|\n" +
-		"| heartbeats | transport | TestHeartbeats | why |\n| `log data` | `fsm/page` | `TestX` |\n| not a row | TestY |\n")
-	want := []row{{"heartbeats", "transport", "TestHeartbeats"}, {"log data", "fsm/page", "TestX"}}
-	if !slices.Equal(got, want) {
-		t.Errorf("found %v, wanted %v", got, want)
-	}
-}
+import "testing"
 
 func TestOnlyPassThenFailIsGood(t *testing.T) {
 	for _, guarded := range []outcome{passed, failed, notRun} {
