@@ -1,6 +1,6 @@
 // Package census decides whether a member still matches what its data directory says, based on the
-// other members' reports. docs/internals/census.md has the rules and explains why each is safe. The
-// package only judges: server/node asks the members and writes to disk.
+// other members' reports. docs/internals/census.md has the rules and their limits. The package only
+// judges: server/node asks the members and writes to disk.
 package census
 
 import (
