@@ -20,7 +20,7 @@ const (
 	Histogram Kind = "histogram"
 )
 
-// Definition is one metric as docs/metrics.md lists it.
+// Definition is one metric.
 type Definition struct {
 	// Name includes the unit, in Prometheus' base units: seconds and bytes.
 	Name string

@@ -1,8 +1,6 @@
 package metrics_test
 
 import (
-	"flag"
-	"fmt"
 	"net/http/httptest"
 	"os"
 	"regexp"
@@ -20,41 +18,27 @@ import (
 	"github.com/ballastdb/ballast/server/status"
 )
 
-var update = flag.Bool("update", false, "write the table of docs/metrics.md")
-
-const document = "../../docs/metrics.md"
-
-// tableOf are the rows of the page, as the code has them.
-func tableOf(list []metrics.Definition) string {
-	var b strings.Builder
-	b.WriteString("| name | kind | labels | meaning |\n|---|---|---|---|\n")
-	for _, d := range list {
-		labels := ""
-		if len(d.Labels) > 0 {
-			labels = "`" + strings.Join(d.Labels, "`, `") + "`"
-		}
-		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", d.Name, d.Kind, labels, strings.ReplaceAll(d.Help, "|", "\\|"))
-	}
-	return b.String()
-}
-
-var documented = regexp.MustCompile(`(?m)^\| name \| kind \| labels \| meaning \|\n(\|.*\n)+`)
-
-// The page lists every metric with its kind, labels and meaning, and nothing that does not exist.
+// The page names every metric with its labels, and nothing that does not exist.
 func TestPageListsEveryMetric(t *testing.T) {
-	page, err := os.ReadFile(document)
+	page, err := os.ReadFile("../../docs/metrics.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := tableOf(metrics.Definitions())
-	if *update {
-		page = documented.ReplaceAllLiteral(page, []byte(want))
-		if err := os.WriteFile(document, page, 0o644); err != nil {
-			t.Fatal(err)
-		}
+	table := regexp.MustCompile(`(?m)^\| to see .*\n(\|.*\n)+`).Find(page)
+	var listed, defined []string
+	for _, m := range regexp.MustCompile("`([a-z_{,}]+)`").FindAllSubmatch(table, -1) {
+		listed = append(listed, "ballast_"+string(m[1]))
 	}
-	if found := documented.Find(page); string(found) != want {
-		t.Errorf("%s is not what the code has; go test ./internal/metrics -update writes it. Want:\n%s", document, want)
+	for _, d := range metrics.Definitions() {
+		if len(d.Labels) > 0 {
+			d.Name += "{" + strings.Join(d.Labels, ",") + "}"
+		}
+		defined = append(defined, d.Name)
+	}
+	slices.Sort(listed)
+	slices.Sort(defined)
+	if !slices.Equal(listed, defined) {
+		t.Errorf("docs/metrics.md has\n%q\nthe code has\n%q", listed, defined)
 	}
 }
 

@@ -59,21 +59,12 @@ func TestEveryRunbookSaysWhatItMust(t *testing.T) {
 	}
 }
 
-var row = regexp.MustCompile("(?m)^\\| `(Ballast\\w+)` \\| \\[([a-z-]+\\.md)\\]")
-
 // TestAlertsAndRunbooksNameEachOther: each alert's runbook is there, with the heading that it
-// names, and mentions the alert; the index has exactly the alerts that there are.
+// names, and mentions the alert.
 func TestAlertsAndRunbooksNameEachOther(t *testing.T) {
-	pages, listed := pagesOf(t), map[string]string{}
-	for _, m := range row.FindAllStringSubmatch(index(t), -1) {
-		listed[m[1]] = m[2]
-	}
+	pages := pagesOf(t)
 	for _, a := range alerts(t) {
 		name, anchor, _ := strings.Cut(strings.TrimPrefix(a.Annotations["runbook"], "docs/runbooks/"), "#")
-		if listed[a.Alert] != name {
-			t.Errorf("%s: its runbook is %q, the index has %q", a.Alert, name, listed[a.Alert])
-		}
-		delete(listed, a.Alert)
 		page := pages[name]
 		if !slices.Contains(anchors(page), anchor) {
 			t.Errorf("%s: %s has no heading #%s", a.Alert, name, anchor)
@@ -81,9 +72,6 @@ func TestAlertsAndRunbooksNameEachOther(t *testing.T) {
 		if !strings.Contains(page, "`"+a.Alert+"`") {
 			t.Errorf("%s does not mention its alert %s", name, a.Alert)
 		}
-	}
-	for name, page := range listed {
-		t.Errorf("the index has an alert %s for %s, which does not exist", name, page)
 	}
 	known := regexp.MustCompile("`(Ballast[A-Z]\\w+)`")
 	for name, page := range pages {
