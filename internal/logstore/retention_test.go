@@ -237,3 +237,21 @@ func TestNothingIsWrittenAfterAFailure(t *testing.T) {
 		t.Errorf("a write behind one that failed: %v, %d writes reached the files", err, disk.writes-before)
 	}
 }
+
+// The age of the log is that of its oldest entry, also if a quiet cluster has few of them.
+func TestNewEntriesDoNotMakeTheLogYounger(t *testing.T) {
+	var w weights
+	w.add(1, entryBytes, time.Time{}) // as raft's first entry
+	for i := uint64(2); i <= 10; i++ {
+		w.add(i, entryBytes, secondOf(i))
+	}
+	if got := w.oldest(); !got.Equal(secondOf(2)) {
+		t.Errorf("expected %v, found %v", secondOf(2), got)
+	}
+	// Within a block the time of a later entry is not known. Too young is the safe side.
+	w.dropBelow(5)
+	w.add(11, entryBytes, secondOf(11))
+	if got := w.oldest(); got.Before(secondOf(5)) || got.After(secondOf(10)) {
+		t.Errorf("expected %v to %v, found %v", secondOf(5), secondOf(10), got)
+	}
+}

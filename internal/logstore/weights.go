@@ -22,14 +22,16 @@ func weigh(log *raft.Log) uint64 { return uint64(len(log.Data)+len(log.Extension
 type block struct {
 	first, count uint64
 	bytes        uint64
-	// newest is when the leader appended the newest of them; zero if that is unknown.
-	newest time.Time
+	// oldest and newest are when the leader appended these entries; zero if that is unknown. After
+	// take, oldest may be too late.
+	oldest, newest time.Time
 }
 
 // take removes the oldest n entries and returns their weight. The block must have that many.
 func (b *block) take(n uint64) uint64 {
 	bytes := b.share(n)
 	b.first, b.count, b.bytes = b.first+n, b.count-n, b.bytes-bytes
+	b.oldest = b.newest
 	return bytes
 }
 
@@ -59,6 +61,9 @@ func (w *weights) add(index, bytes uint64, at time.Time) {
 	b.count++
 	b.bytes += bytes
 	w.total += bytes
+	if b.oldest.IsZero() {
+		b.oldest = at
+	}
 	if at.After(b.newest) {
 		b.newest = at
 	}
@@ -129,7 +134,7 @@ func (w *weights) oldest() time.Time {
 	if len(w.blocks) == 0 {
 		return time.Time{}
 	}
-	return w.blocks[0].newest
+	return w.blocks[0].oldest
 }
 
 // keep returns the lowest index that stays if the log may have at most limit bytes, and only
