@@ -142,11 +142,11 @@ proto-check: proto-tools ## Generated Go current, lint, nothing broken since the
 
 # ---- packages ----
 
-VERSION   ?= 0.1.0
+VERSION   ?= 0.2.0
 ARCHES    ?= amd64
 
 .PHONY: package
-package: $(TOOLBIN)/nfpm ## Debian and Red Hat packages in dist/: make package VERSION=0.1.0 ARCHES="amd64 arm64"
+package: $(TOOLBIN)/nfpm ## Debian and Red Hat packages in dist/: make package VERSION=0.2.0 ARCHES="amd64 arm64"
 	@GO=$(GO) deploy/package.sh $(VERSION) $(ARCHES)
 
 .PHONY: release

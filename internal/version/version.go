@@ -8,7 +8,7 @@ import (
 
 // number is the next release of this source. Packages set their own when they are linked
 // (deploy/package.sh).
-var number = "0.1.0"
+var number = "0.2.0"
 
 // String returns the release, the commit if the build knows it, and the build tags if the build is
 // not for production.
