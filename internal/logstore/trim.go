@@ -240,7 +240,7 @@ func (s *Store) sample(first, last uint64) weights {
 			newest = log.AppendedAt
 		}
 		count := high - low + 1
-		blocks = append(blocks, block{first: low, count: count, bytes: count * weigh(&log), newest: newest})
+		blocks = append(blocks, block{first: low, count: count, bytes: count * weigh(&log), oldest: newest, newest: newest})
 		total += count * weigh(&log)
 		high = low - 1
 	}

@@ -23,7 +23,7 @@ type block struct {
 	first, count uint64
 	bytes        uint64
 	// oldest and newest are when the leader appended these entries; zero if that is unknown. After
-	// take, oldest may be too late.
+	// take, and in blocks that were sampled at the start, oldest may be too late.
 	oldest, newest time.Time
 }
 
