@@ -24,7 +24,10 @@ func TestAppendsToThoseWhoOnlyFollowAreGathered(t *testing.T) {
 		}
 		return pipeline
 	}
+	// The delay grows with the time since the append before.
+	quiet := func(p raft.AppendPipeline) { p.(*pipeline).gathered = time.Now().Add(-time.Hour) }
 	send := func(p raft.AppendPipeline, r *raft.AppendEntriesRequest) {
+		quiet(p)
 		if _, err := p.AppendEntries(r, &raft.AppendEntriesResponse{}); err != nil {
 			t.Error(err)
 		}
@@ -46,6 +49,7 @@ func TestAppendsToThoseWhoOnlyFollowAreGathered(t *testing.T) {
 	follower := open()
 	within(t, "appends to a member that is behind", func() { send(follower, behind); send(follower, behind) })
 	held := make(chan struct{})
+	quiet(follower)
 	go func() {
 		defer close(held)
 		_, _ = follower.AppendEntries(appendOf(a, 2, 1, 10), &raft.AppendEntriesResponse{}) // it ends with the pipeline
