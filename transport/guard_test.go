@@ -95,7 +95,9 @@ func TestPipelineEndsAtARejection(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer pipeline.Close()
-	if _, err := pipeline.AppendEntries(appendOf(a, 1, 1, 10), &raft.AppendEntriesResponse{}); err != nil {
+	// The rejection may end the pipeline before the call has returned.
+	_, err = pipeline.AppendEntries(appendOf(a, 1, 1, 10), &raft.AppendEntriesResponse{})
+	if err != nil && !errors.Is(err, errPipelineRejected) {
 		t.Fatal(err)
 	}
 	rejected := <-pipeline.Consumer() // the last answer that raft takes
