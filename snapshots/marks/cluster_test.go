@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"reflect"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -83,6 +84,16 @@ func (c *cluster) leader() *member {
 	}
 }
 
+// settle waits until all members have applied the same and none writes a snapshot. Under a load
+// that never waits, slow members skip marks while the state grows, which makes them slower still.
+func (c *cluster) settle() {
+	for slices.ContainsFunc(c.members, func(m *member) bool {
+		return m.raft.AppliedIndex() < c.leader().raft.AppliedIndex() || m.snapshotter.Status().Writing != 0
+	}) {
+		time.Sleep(time.Millisecond) // the three share no event
+	}
+}
+
 // book compares members' snapshots at the same mark, page for page.
 type book struct {
 	t        *testing.T
@@ -135,7 +146,10 @@ func TestMembersSnapshotsAreEqual(t *testing.T) {
 	}
 	rng := rand.New(rand.NewPCG(1, 1))
 	for round := range uint64(6) {
-		for enough := b.count() + 6; b.count() < enough; {
+		for batch, enough := 1, b.count()+6; b.count() < enough; batch++ {
+			if batch%16 == 0 {
+				c.settle()
+			}
 			ops := make([]ledger.Operation, 40)
 			for i := range ops {
 				ops[i] = ledger.Operation{

@@ -50,6 +50,7 @@ type member struct {
 	cadence     *Cadence
 	settings    upkeep.Settings
 	end         func()
+	endMarks    func()
 }
 
 func newMember(t *testing.T, id string) *member {
@@ -94,15 +95,20 @@ func (m *member) start(configuration raft.Configuration) {
 		Settings: func() upkeep.Settings { return m.settings }, Propose: m.mark, Taken: m.snapshotter.Taken,
 		Logger: logger, Tick: 5 * time.Millisecond,
 	})
+	m.end, m.endMarks = background(m.snapshotter.Run), background(m.cadence.Run)
+}
+
+// background starts run, and returns a function that ends it.
+func background(run func(context.Context)) (end func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
-	running.Go(func() { m.snapshotter.Run(ctx) })
-	running.Go(func() { m.cadence.Run(ctx) })
-	m.end = func() { cancel(); running.Wait() }
+	running.Go(func() { run(ctx) })
+	return func() { cancel(); running.Wait() }
 }
 
 // stop stops it as a node does.
 func (m *member) stop() {
+	m.endMarks() // raft never answers a proposal that is under way when it shuts down
 	m.machine.BeginShutdown()
 	must(m.t, m.raft.Shutdown().Error())
 	m.end()
