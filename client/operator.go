@@ -5,7 +5,6 @@ import (
 	"sync"
 	"time"
 
-	"google.golang.org/grpc"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -116,8 +115,8 @@ func (o *Operator) Bootstrap(ctx context.Context, endpoint string) error {
 // the change. Repeating it is harmless.
 func (o *Operator) AddMember(ctx context.Context, member *ballastv1.AddMemberRequest) (uint64, error) {
 	var answer *ballastv1.AddMemberResponse
-	err := o.c.change(ctx, func(ctx context.Context, l *link, trace grpc.CallOption) (err error) {
-		answer, err = l.operator.AddMember(ctx, member, trace)
+	err := o.c.change(ctx, func(ctx context.Context, l *link) (err error) {
+		answer, err = l.operator.AddMember(ctx, member)
 		return err
 	})
 	return answer.GetIndex(), err
@@ -127,8 +126,8 @@ func (o *Operator) AddMember(ctx context.Context, member *ballastv1.AddMemberReq
 // lags is refused. Unless atOnce is set, it must have been caught up for a while.
 func (o *Operator) PromoteMember(ctx context.Context, name string, atOnce bool) (uint64, error) {
 	var answer *ballastv1.PromoteMemberResponse
-	err := o.c.change(ctx, func(ctx context.Context, l *link, trace grpc.CallOption) (err error) {
-		answer, err = l.operator.PromoteMember(ctx, &ballastv1.PromoteMemberRequest{Name: name, AtOnce: atOnce}, trace)
+	err := o.c.change(ctx, func(ctx context.Context, l *link) (err error) {
+		answer, err = l.operator.PromoteMember(ctx, &ballastv1.PromoteMemberRequest{Name: name, AtOnce: atOnce})
 		return err
 	})
 	return answer.GetIndex(), err
@@ -138,8 +137,8 @@ func (o *Operator) PromoteMember(ctx context.Context, name string, atOnce bool) 
 // too few healthy voters would remain, unless force is set.
 func (o *Operator) RemoveMember(ctx context.Context, name string, force bool) (uint64, error) {
 	var answer *ballastv1.RemoveMemberResponse
-	err := o.c.change(ctx, func(ctx context.Context, l *link, trace grpc.CallOption) (err error) {
-		answer, err = l.operator.RemoveMember(ctx, &ballastv1.RemoveMemberRequest{Name: name, Force: force}, trace)
+	err := o.c.change(ctx, func(ctx context.Context, l *link) (err error) {
+		answer, err = l.operator.RemoveMember(ctx, &ballastv1.RemoveMemberRequest{Name: name, Force: force})
 		return err
 	})
 	return answer.GetIndex(), err
@@ -149,8 +148,8 @@ func (o *Operator) RemoveMember(ctx context.Context, name string, force bool) (u
 // It returns the new leader's name.
 func (o *Operator) TransferLeadership(ctx context.Context, name string) (string, error) {
 	var answer *ballastv1.TransferLeadershipResponse
-	err := o.c.change(ctx, func(ctx context.Context, l *link, trace grpc.CallOption) (err error) {
-		answer, err = l.operator.TransferLeadership(ctx, &ballastv1.TransferLeadershipRequest{Name: name}, trace)
+	err := o.c.change(ctx, func(ctx context.Context, l *link) (err error) {
+		answer, err = l.operator.TransferLeadership(ctx, &ballastv1.TransferLeadershipRequest{Name: name})
 		return err
 	})
 	return answer.GetName(), err
@@ -182,8 +181,8 @@ func (o *Operator) Settings(ctx context.Context) (*ballastv1.Settings, error) {
 // Repeating it is harmless.
 func (o *Operator) SetSettings(ctx context.Context, settings *ballastv1.Settings) (*ballastv1.Settings, error) {
 	var answer *ballastv1.SetSettingsResponse
-	err := o.c.change(ctx, func(ctx context.Context, l *link, trace grpc.CallOption) (err error) {
-		answer, err = l.operator.SetSettings(ctx, &ballastv1.SetSettingsRequest{Settings: settings}, trace)
+	err := o.c.change(ctx, func(ctx context.Context, l *link) (err error) {
+		answer, err = l.operator.SetSettings(ctx, &ballastv1.SetSettingsRequest{Settings: settings})
 		return err
 	})
 	return answer.GetSettings(), err
@@ -237,8 +236,8 @@ func (o *Operator) takeSnapshot(ctx context.Context, request *ballastv1.TakeSnap
 // Otherwise it is refused, so repeating it is harmless.
 func (o *Operator) MendClock(ctx context.Context, forward time.Duration) (time.Duration, error) {
 	var answer *ballastv1.MendClockResponse
-	err := o.c.change(ctx, func(ctx context.Context, l *link, trace grpc.CallOption) (err error) {
-		answer, err = l.operator.MendClock(ctx, &ballastv1.MendClockRequest{Forward: durationpb.New(forward)}, trace)
+	err := o.c.change(ctx, func(ctx context.Context, l *link) (err error) {
+		answer, err = l.operator.MendClock(ctx, &ballastv1.MendClockRequest{Forward: durationpb.New(forward)})
 		return err
 	})
 	return answer.GetForward().AsDuration(), err

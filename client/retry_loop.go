@@ -5,9 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/peer"
 	"google.golang.org/protobuf/proto"
 
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -44,19 +42,13 @@ func (c *Client) readBy(ctx context.Context, stale bool, ask attempt) error {
 }
 
 // change asks the leader to change the cluster itself. Such a change has no id, so it is tried
-// again only if the last try certainly did nothing: the member said so, or it was never reached.
-// ask must pass trace to its call, which is how change learns the latter.
-func (c *Client) change(ctx context.Context, ask func(ctx context.Context, l *link, trace grpc.CallOption) error) error {
-	var reached peer.Peer // gRPC fills it in once the call has a connection
-	traced := asker(func(ctx context.Context, l *link) error {
-		reached = peer.Peer{}
-		return ask(ctx, l, grpc.Peer(&reached))
-	})
-	return c.ask(ctx, c.directory.leader, traced.bounded(), tryTimeout, func(f *failure) bool {
+// again only if the last try certainly did nothing.
+func (c *Client) change(ctx context.Context, ask asker) error {
+	return c.ask(ctx, c.directory.leader, ask.bounded(), tryTimeout, func(f *failure) bool {
 		if f.code == codes.FailedPrecondition {
 			return f.notLeader() // otherwise the change itself is impossible
 		}
-		return !f.final() && (!f.maybe || reached.Addr == nil)
+		return !f.final() && !f.maybe
 	})
 }
 

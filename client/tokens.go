@@ -69,10 +69,10 @@ func (o *Operator) CreateToken(ctx context.Context, terms TokenTerms) (Token, *b
 	secret := Token("ballast_" + base64.RawURLEncoding.EncodeToString(random))
 	hash := sha256.Sum256([]byte(secret))
 	var answer *ballastv1.CreateTokenResponse
-	err := o.c.change(ctx, func(ctx context.Context, l *link, trace grpc.CallOption) (err error) {
+	err := o.c.change(ctx, func(ctx context.Context, l *link) (err error) {
 		answer, err = ballastv1.NewTokenServiceClient(l.conn).CreateToken(ctx, &ballastv1.CreateTokenRequest{
 			Name: terms.Name, Role: terms.Role, Ledgers: terms.Ledgers, Expires: terms.Expires.UnixNano(), Hash: hash[:],
-		}, trace)
+		})
 		return err
 	})
 	if err != nil {
@@ -91,8 +91,8 @@ func (o *Operator) ConfirmToken(ctx context.Context, name string) error {
 
 // RevokeToken removes a token. Members refuse it within a second.
 func (o *Operator) RevokeToken(ctx context.Context, name string) error {
-	return o.c.change(ctx, func(ctx context.Context, l *link, trace grpc.CallOption) error {
-		_, err := ballastv1.NewTokenServiceClient(l.conn).RevokeToken(ctx, &ballastv1.RevokeTokenRequest{Name: name}, trace)
+	return o.c.change(ctx, func(ctx context.Context, l *link) error {
+		_, err := ballastv1.NewTokenServiceClient(l.conn).RevokeToken(ctx, &ballastv1.RevokeTokenRequest{Name: name})
 		return err
 	})
 }

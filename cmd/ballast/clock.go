@@ -80,6 +80,9 @@ func newClockMendCommand(a *app) *cobra.Command {
 		if forward <= 0 {
 			return usagef("--forward must be above 0: give how far log time is behind, as shown by ballast clock show")
 		}
+		if err := findLeader(ctx, c); err != nil {
+			return err
+		}
 		step, err := c.Operator().MendClock(ctx, forward)
 		if err != nil {
 			return operatorError(err)

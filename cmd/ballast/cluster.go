@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 
 	"google.golang.org/grpc/codes"
@@ -34,4 +35,14 @@ func (v membershipView) grid() *render.Grid {
 	g := &render.Grid{Columns: []render.Column{{Name: "name"}, {Name: "role"}}}
 	g.Add(v.Name, v.Role)
 	return g
+}
+
+// findLeader lets the client find the leader before an operator's change. A change has no id, so
+// the library does not take it past a member that is down; a read it does. Other errors of the read
+// are left for the change to report.
+func findLeader(ctx context.Context, c *client.Client) error {
+	if _, err := c.Operator().Settings(ctx); errors.Is(err, client.ErrUnavailable) {
+		return err
+	}
+	return nil
 }

@@ -117,6 +117,9 @@ func reachable(address, endpoint string) string {
 // and is revoked.
 func (a *app) consoleLink(ctx context.Context, c *client.Client, host string) (*consoleView, error) {
 	name, expires := "console-"+strings.ToLower(rand.Text()[:8]), time.Now().Add(consoleTime)
+	if err := findLeader(ctx, c); err != nil {
+		return nil, err
+	}
 	secret, made, err := c.Operator().CreateToken(ctx, client.TokenTerms{Name: name, Role: "reader", Expires: expires})
 	if err != nil {
 		return nil, operatorError(err)

@@ -22,6 +22,9 @@ func newLeaderTransferCommand(a *app) *cobra.Command {
 		if len(args) == 1 {
 			name = args[0]
 		}
+		if err := findLeader(ctx, c); err != nil {
+			return err
+		}
 		leader, err := c.Operator().TransferLeadership(ctx, name)
 		if err != nil {
 			return operatorError(err)

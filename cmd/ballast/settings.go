@@ -230,6 +230,9 @@ func newSettingsSetCommand(a *app) *cobra.Command {
 					"any more. Nothing was changed. Export them first (ballast export entries), then repeat this with --forget")
 			}
 		}
+		if err := findLeader(ctx, c); err != nil {
+			return err
+		}
 		settings, err := c.Operator().SetSettings(ctx, wanted)
 		if err != nil {
 			return operatorError(err)

@@ -73,6 +73,9 @@ func newTokenCreateCommand(a *app) *cobra.Command {
 		if days < 1 || days > longestDays {
 			return usagef("--days %d: it must be 1 to %d", days, longestDays)
 		}
+		if err := findLeader(ctx, c); err != nil {
+			return err
+		}
 		secret, made, err := c.Operator().CreateToken(ctx, client.TokenTerms{Name: args[0], Role: role, Ledgers: ledgers, Expires: time.Now().AddDate(0, 0, days)})
 		if err != nil {
 			return operatorError(err)
@@ -127,6 +130,9 @@ func newTokenRevokeCommand(a *app) *cobra.Command {
 		Short:   "Revoke a token: members refuse it within a second",
 		Example: "  ballast token revoke shop",
 	}, "revoked", func(ctx context.Context, c *client.Client, name string) error {
+		if err := findLeader(ctx, c); err != nil {
+			return err
+		}
 		return c.Operator().RevokeToken(ctx, name)
 	})
 }

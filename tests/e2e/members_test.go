@@ -124,6 +124,19 @@ func TestMembersByCommand(t *testing.T) {
 	wantBallast(b, program, 0, []string{"settings", "history"}, "id_window", " 7d ", " 2h ", "development")
 }
 
+// Operators' changes reach the leader although the first endpoint is down.
+func TestChangesPassADeadEndpoint(t *testing.T) {
+	b := openBank(t, testcluster.Options{Members: 3})
+	program := ballastProgram(t)
+	must(t, b.cluster.Member(1).Kill())
+	b.credit(1)
+	for _, args := range [][]string{
+		{"settings", "set", "id_window=2h"}, {"token", "create", "shop", "--role", "reader"}, {"token", "revoke", "shop"},
+	} {
+		wantBallast(b, program, 0, append(args, "--timeout", "1m"))
+	}
+}
+
 // The leader's place is taken by another member; interrupted at each step, the same call repeated
 // goes on.
 func TestReplacementGoesOn(t *testing.T) {
