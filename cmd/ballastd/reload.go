@@ -96,15 +96,14 @@ func (r *reloader) reloadCertificates() {
 	}
 }
 
-// configured returns the present values, and those after a restart, or why a restart would be
-// refused.
-func (r *reloader) configured() (running, next []config.Value, refused error) {
+// configured returns the present values, and the configuration after a restart, or why a restart
+// would be refused.
+func (r *reloader) configured() (running []config.Value, next *config.Loaded, refused error) {
 	r.mu.Lock()
 	running = slices.Clone(r.running)
 	r.mu.Unlock()
-	loaded, err := r.load()
-	if err != nil {
-		return running, nil, err
+	if next, refused = r.load(); refused != nil {
+		return running, nil, refused
 	}
-	return running, loaded.Values, nil
+	return running, next, nil
 }

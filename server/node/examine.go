@@ -19,6 +19,7 @@ import (
 	"github.com/ballastdb/ballast/internal/config"
 	"github.com/ballastdb/ballast/internal/datadir"
 	"github.com/ballastdb/ballast/internal/redact"
+	"github.com/ballastdb/ballast/internal/tlsauth"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/examine"
 	"github.com/ballastdb/ballast/server/operator"
@@ -49,22 +50,39 @@ func (l looker) Describe(answer *ballastv1.ExamineResponse) {
 	} {
 		answer.Formats = append(answer.Formats, &ballastv1.Format{Name: f.name, Version: f.version})
 	}
-	l.certificates(answer)
-	l.configuration(answer)
+	running, next := n.Values, (*config.Loaded)(nil)
+	if n.Configured != nil {
+		var err error
+		if running, next, err = n.Configured(); err != nil {
+			answer.ConfigurationProblem = shown(err.Error())
+		}
+	}
+	l.certificates(answer, next)
+	l.configuration(answer, running, next)
 }
 
-func (l looker) certificates(answer *ballastv1.ExamineResponse) {
+// certificates describes the certificates in use, and checks the files of the next start. next is
+// nil if the configuration of that start is unknown.
+func (l looker) certificates(answer *ballastv1.ExamineResponse, next *config.Loaded) {
 	store := l.n.TLS
-	if store == nil {
-		return
+	if store != nil {
+		answer.Certificates = append(answer.Certificates, certificateProto(store.Identity().URI().String(), store.Certificate(), false))
+		for _, c := range store.Authorities() {
+			answer.Certificates = append(answer.Certificates, certificateProto(c.Subject.CommonName, c, true))
+		}
 	}
-	answer.Certificates = append(answer.Certificates, certificateProto(store.Identity().URI().String(), store.Certificate(), false))
-	for _, c := range store.Authorities() {
-		answer.Certificates = append(answer.Certificates, certificateProto(c.Subject.CommonName, c, true))
+	var err error
+	switch {
+	case next != nil && tlsFiles(next.Config) != tlsFiles(l.n.Config):
+		var other *tlsauth.Store
+		if other, err = OpenTLS(next.Config); other != nil {
+			err = CheckIdentity(other, l.n.dir.Identity())
+		}
+	case store != nil:
+		answer.CertificatesChanged, err = store.OnDisk()
 	}
-	changed, err := store.OnDisk()
-	if answer.CertificatesChanged = changed; err != nil {
-		answer.CertificatesProblem = err.Error()
+	if err != nil {
+		answer.CertificatesProblem = shown(err.Error())
 	}
 }
 
@@ -74,16 +92,10 @@ func certificateProto(identity string, c *x509.Certificate, authority bool) *bal
 	}
 }
 
-func (l looker) configuration(answer *ballastv1.ExamineResponse) {
-	running, next := l.n.Values, map[string]string(nil)
-	if l.n.Configured != nil {
-		values, read, err := l.n.Configured()
-		running = values
-		if err != nil {
-			answer.ConfigurationProblem = shown(err.Error())
-		} else {
-			next = config.ByKey(read)
-		}
+func (l looker) configuration(answer *ballastv1.ExamineResponse, running []config.Value, next *config.Loaded) {
+	var pending map[string]string
+	if next != nil {
+		pending = config.ByKey(next.Values)
 	}
 	drifted := map[string]string{}
 	for _, d := range l.n.drifted {
@@ -94,7 +106,7 @@ func (l looker) configuration(answer *ballastv1.ExamineResponse) {
 		if was, ok := drifted[v.Key]; ok {
 			value.Drifted, value.LastGood = true, shown(was)
 		}
-		if now, ok := next[v.Key]; ok && now != v.Text {
+		if now, ok := pending[v.Key]; ok && now != v.Text {
 			value.Changed, value.Pending = true, shown(now)
 		}
 		answer.Configuration = append(answer.Configuration, value)

@@ -15,8 +15,8 @@ import (
 func TestExamineAndCollect(t *testing.T) {
 	c := initialised(t, loopback(27))
 	values := []config.Value{{Key: "log_level", Text: "info", Origin: "default"}, {Key: "tls_key", Text: "-----BEGIN PRIVATE KEY-----\nc2VjcmV0\n", Origin: "file x"}}
-	configured := func() ([]config.Value, []config.Value, error) {
-		return values, []config.Value{{Key: "log_level", Text: "warn"}, values[1]}, nil
+	configured := func() ([]config.Value, *config.Loaded, error) {
+		return values, &config.Loaded{Values: []config.Value{{Key: "log_level", Text: "warn"}, values[1]}}, nil
 	}
 	r := startWith(t, c, func(o *Options) {
 		o.Configured, o.RecentLog = configured, func() []byte { return []byte("a line\n") }

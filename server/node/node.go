@@ -57,9 +57,9 @@ type Options struct {
 	// Values has the configured values with their origins. Once the member is up, they are stored
 	// in the data directory, for comparison at the next start. nil: nothing is stored or compared.
 	Values []config.Value
-	// Configured returns the values that the member runs with, and those that a restart would use,
-	// or why it would refuse them. nil: only Values are known.
-	Configured func() (running, next []config.Value, refused error)
+	// Configured returns the values that the member runs with, and the configuration that a restart
+	// would use, or why it would refuse it. nil: only Values are known.
+	Configured func() (running []config.Value, next *config.Loaded, refused error)
 	// RecentLog returns the latest lines of the log, at all levels. nil: none are kept.
 	RecentLog func() []byte
 	// Logger is used by all parts.

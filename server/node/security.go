@@ -29,11 +29,15 @@ func OpenTLS(c config.Config) (*tlsauth.Store, error) {
 	if !c.TLS() {
 		return nil, nil
 	}
-	store, err := tlsauth.Open(tlsauth.Files{CA: c.TLSCA, Certificate: c.TLSCertificate, Key: c.TLSKey}, nil)
+	store, err := tlsauth.Open(tlsFiles(c), nil)
 	if err != nil {
 		return nil, &config.Error{Problems: []string{err.Error()}}
 	}
 	return store, nil
+}
+
+func tlsFiles(c config.Config) tlsauth.Files {
+	return tlsauth.Files{CA: c.TLSCA, Certificate: c.TLSCertificate, Key: c.TLSKey}
 }
 
 // CheckIdentity returns a *config.Error if the certificate does not belong to this member.

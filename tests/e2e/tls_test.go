@@ -151,6 +151,37 @@ func TestReloadWithoutRestart(t *testing.T) {
 	}
 }
 
+// A reload reads the files that a member started with, a restart those that its configuration names
+// now. The doctor advises on restarts, so a member must check the latter for it.
+func TestExamineChecksTheCertificateOfTheNextStart(t *testing.T) {
+	t.Parallel()
+	cluster := testcluster.Start(t, testcluster.Options{Members: 1, TLS: true})
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	m, operator := cluster.Member(1), dial(t, cluster, tlsauth.Operator).Operator()
+	path := filepath.Join(m.Dir, "ballastd.toml")
+	file, err := os.ReadFile(path)
+	must(t, err)
+	stranger, err := cluster.Issue(tlsauth.Writer, "stranger")
+	must(t, err)
+	moved := m.TLS.Certificate + ".moved"
+	check := func(certificate, key, want string) {
+		t.Helper()
+		changed := strings.NewReplacer(m.TLS.Certificate, certificate, m.TLS.Key, key).Replace(string(file))
+		must(t, os.WriteFile(path, []byte(changed), 0o600))
+		x, err := operator.Examine(ctx, m.ClientAddress)
+		must(t, err)
+		if got := x.GetCertificatesProblem(); (got == "") != (want == "") || !strings.Contains(got, want) {
+			t.Errorf("with %s: problem %q, want %q", filepath.Base(certificate), got, want)
+		}
+	}
+	check(moved, m.TLS.Key, "no such file")
+	check(stranger.Certificate, stranger.Key, "give this member's own certificate")
+	must(t, os.Rename(m.TLS.Certificate, moved))
+	check(moved, m.TLS.Key, "")
+	check(m.TLS.Certificate, m.TLS.Key, "no such file")
+}
+
 // serial is the serial number of the certificate that a member shows on its client address.
 func serial(t *testing.T, m *testcluster.Member) string {
 	t.Helper()
