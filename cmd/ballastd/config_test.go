@@ -153,14 +153,14 @@ func TestReloadDoesWhatItSays(t *testing.T) {
 		}
 	}
 	base := lines + "data_dir = '/d'\n"
-	after(base, "have not changed")
+	after(base, "have not changed", "]  reloaded\n")
 	after(base+"log_level = 'debug'\n", "log level changed: was=info is=debug")
 	if !below.IsDebug() {
 		t.Error("loggers below did not follow")
 	}
 	after(base+"log_level = 'error'\n", "log level changed: was=debug is=error")
 	after(base+"log_level = 'info'\nshutdown_timeout = '9s'\n", "log level changed", "only when the member is started again: key=shutdown_timeout running=10s configured=9s")
-	after("log_level = 'loud'\n", "nothing of it was reloaded")
+	after("log_level = 'loud'\n", "nothing of it was reloaded", "the reload is incomplete")
 	must(t, os.WriteFile(files.Certificate, nil, 0o600))
-	after(base+"log_level = 'info'\n", "were not reloaded", "stay in use")
+	after(base+"log_level = 'info'\n", "were not reloaded", "stay in use", "the reload is incomplete")
 }

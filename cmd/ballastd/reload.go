@@ -48,16 +48,19 @@ func (r *reloader) onHangup() (stop func()) {
 // reload reads everything again and logs what it did.
 func (r *reloader) reload() {
 	r.logger.Info("reloading: SIGHUP was received")
-	r.reloadConfig()
-	r.reloadCertificates()
+	configuration, certificates := r.reloadConfig(), r.reloadCertificates()
+	if !configuration || !certificates {
+		r.logger.Error("the reload is incomplete: correct what the errors above name, then reload again")
+		return
+	}
 	r.logger.Info("reloaded")
 }
 
-func (r *reloader) reloadConfig() {
+func (r *reloader) reloadConfig() (ok bool) {
 	loaded, err := r.load()
 	if err != nil {
 		r.logger.Error("the configuration is refused and nothing of it was reloaded; the member runs on as it was, and would not start again", "error", err)
-		return
+		return false
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -78,11 +81,12 @@ func (r *reloader) reloadConfig() {
 				"running", was.Text, "configured", v.Text, "origin", v.Origin)
 		}
 	}
+	return true
 }
 
-func (r *reloader) reloadCertificates() {
+func (r *reloader) reloadCertificates() (ok bool) {
 	if r.certificates == nil {
-		return
+		return true
 	}
 	changed, err := r.certificates.Reload()
 	switch {
@@ -94,6 +98,7 @@ func (r *reloader) reloadCertificates() {
 		r.logger.Info("the certificates were reloaded: new connections use them")
 		node.LogCertificate(r.logger, r.certificates)
 	}
+	return err == nil
 }
 
 // configured returns the present values, and the configuration after a restart, or why a restart
