@@ -21,7 +21,7 @@ func main() {
 	defer stop()
 	o := options{}
 	flag.StringVar(&o.program, "ballastd", "bin/ballastd", "`path` of ballastd")
-	flag.IntVar(&o.port, "port", 7600, "base of all `ports`; the demo uses some 30 above it")
+	flag.IntVar(&o.port, "port", 7600, "lowest `port`; the demo uses some 30 above it")
 	flag.DurationVar(&o.load, "load", 24*time.Second, "how long callers pay")
 	record := flag.String("record", "", "write an animated SVG to this `file`")
 	flag.Parse()

@@ -27,7 +27,7 @@ func (silence) Printf(context.Context, string, ...any) {}
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	kills := flag.Int("kills", 3, "how `often` each leader is killed")
+	kills := flag.Int("kills", 3, "kill each leader this `number` of times")
 	ballastd := flag.String("ballastd", "bin/ballastd", "`path` of ballastd")
 	flag.Parse()
 
@@ -70,7 +70,7 @@ func worth(payments int) string {
 	if payments == 0 {
 		return "0"
 	}
-	return fmt.Sprintf("%d = %s", payments, money(payments*price))
+	return fmt.Sprintf("%d (%s)", payments, money(payments*price))
 }
 
 func money(cents int) string { return fmt.Sprintf("%d.%02d", cents/100, cents%100) }
