@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -48,7 +49,7 @@ type packageRun struct {
 
 type testRun struct {
 	output   strings.Builder
-	action   string // the last of pass, fail or skip; empty while it runs
+	action   string // pass, fail or skip, the worst of all rounds (-count); empty while it runs
 	parent   bool
 	subFails bool
 }
@@ -108,14 +109,25 @@ func (r *report) take(e event) {
 		t = &testRun{}
 		p.tests[e.Test] = t
 	}
+	if t.action == "fail" {
+		return // later rounds must not hide it
+	}
 	switch e.Action {
 	case "output":
 		t.output.WriteString(e.Output)
 	case "run":
+		if t.action == "pass" {
+			t.action = ""
+			if !r.verbose {
+				t.output.Reset()
+			}
+		}
 		if i := strings.LastIndexByte(e.Test, '/'); i > 0 && p.tests[e.Test[:i]] != nil {
 			p.tests[e.Test[:i]].parent = true
 		}
-	case "pass", "fail", "skip":
+	case "pass":
+		t.action = cmp.Or(t.action, e.Action)
+	case "fail", "skip":
 		t.action = e.Action
 	}
 }

@@ -41,6 +41,20 @@ const (
 `
 	cutOff = `{"Action":"run","Package":"p","Test":"TestA"}
 `
+	failsOnce = `{"Action":"run","Package":"p","Test":"TestA"}
+{"Action":"output","Package":"p","Test":"TestA","Output":"    a_test.go:7: by chance\n"}
+{"Action":"fail","Package":"p","Test":"TestA"}
+{"Action":"run","Package":"p","Test":"TestA"}
+{"Action":"pass","Package":"p","Test":"TestA"}
+{"Action":"fail","Package":"p"}
+`
+	hangsLater = `{"Action":"run","Package":"p","Test":"TestA"}
+{"Action":"pass","Package":"p","Test":"TestA"}
+` + panicked
+	skipsOnce = `{"Action":"run","Package":"p","Test":"TestA"}
+{"Action":"output","Package":"p","Test":"TestA","Output":"    a_test.go:9: no network\n"}
+{"Action":"skip","Package":"p","Test":"TestA"}
+` + good
 	good = `{"Action":"run","Package":"p","Test":"TestA"}
 {"Action":"pass","Package":"p","Test":"TestA"}
 {"Action":"pass","Package":"p"}
@@ -59,6 +73,9 @@ func TestSummary(t *testing.T) {
 		"does not build":     {notBuilt, "0 passed, 1 failed, 0 skipped", "syntax error", 1},
 		"leak":               {leaked, "1 passed, 1 failed, 0 skipped", "found a goroutine", 1},
 		"no end":             {cutOff, "0 passed, 1 failed, 0 skipped", "TestA", 1},
+		"one round fails":    {failsOnce, "0 passed, 1 failed, 0 skipped", "by chance", 1},
+		"one round hangs":    {hangsLater, "0 passed, 1 failed, 0 skipped", "test timed out", 1},
+		"one round skips":    {skipsOnce, "0 passed, 0 failed, 1 skipped", "TestA: no network", 1},
 		"all good":           {good, "1 passed, 0 failed, 0 skipped", "ok", 0},
 		"nothing ran":        {"", "0 passed, 0 failed, 0 skipped", "", 1},
 	} {
