@@ -34,7 +34,7 @@ func checkConfiguration(c *chart) {
 				What: "it could not restart with its present configuration: " + problem,
 				Do:   "correct the file, then check it as the user that ballastd runs as: ballastd config check --config /etc/ballast/ballastd.toml", DoNot: "do not restart it before that: it would stay down, with exit code 78",
 			})
-		case len(pending) > 0:
+		case len(pending) > 0 && m.Examination.GetCertificatesProblem() == "": // or a restart would fail
 			c.add(Finding{
 				Check: "configuration-pending", Severity: Note, Member: m.Name, Page: pageConfiguration, What: "its configuration has changed since it started: " + strings.Join(pending, "; "),
 				Do: "restart it when all other members are healthy, then check again", DoNot: "do not restart two members at a time",

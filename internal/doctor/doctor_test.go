@@ -212,6 +212,10 @@ func stories() []story {
 		{"authority-ending", Critical, "", "trusted by node-2", func(_ *Evidence, m []*Member) { ends(m[1], 1, 20*day); m[1].Examination.Certificates[1].Serial = "9" }, nil},
 		{"own-certificate-ending", Warning, "", "your own certificate", func(e *Evidence, _ []*Member) { e.Own.NotAfter = at.Add(5 * day).UnixNano() }, nil},
 		{"certificate-files", Warning, "node-2", "could not restart with its present certificate files", func(_ *Evidence, m []*Member) { m[1].Examination.CertificatesProblem = "no such file" }, nil},
+		{"certificate-files", Warning, "node-3", "could not restart", func(_ *Evidence, m []*Member) { // and no note advises a restart
+			v := m[2].Examination.GetConfiguration()[1]
+			v.Changed, v.Pending, m[2].Examination.CertificatesProblem = true, "warn", "no such file"
+		}, nil},
 		{"certificates-not-loaded", Note, "node-2", "newer than the certificates that it uses", func(_ *Evidence, m []*Member) { m[1].Examination.CertificatesChanged = true }, nil},
 		{"not-secured", Note, "", "do not use TLS", func(_ *Evidence, m []*Member) {
 			for _, m := range m {
