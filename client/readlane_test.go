@@ -250,8 +250,10 @@ func TestClosingEndsReads(t *testing.T) {
 	inBubble(t, func(t *testing.T, l *askedLane) {
 		l.busy(t)
 		waits := l.read(t, time.Minute, "alice")
+		// Close first. If the requests in flight ended first, the waiting read could still be sent.
+		go l.close()
+		synctest.Wait()
 		l.end()
-		l.close()
 		expect(t, waits, "Unavailable")
 		expect(t, l.read(t, time.Minute, "alice"), "Unavailable")
 	})
