@@ -50,7 +50,7 @@ func TestAudit(t *testing.T) {
 		}
 	}
 	f.status = nil
-	if r := s.run("audit", "--timeout", "1s"); r.code != exitUnavailable || !strings.Contains(r.err, "its actions are missing here") {
+	if r := s.run("audit"); r.code != exitUnavailable || !strings.Contains(r.err, "its actions are missing here") {
 		t.Errorf("of a member that does not answer: exit %d, %s", r.code, r.err)
 	}
 }

@@ -28,7 +28,7 @@ func (f *fakeCluster) MendClock(_ context.Context, r *ballastv1.MendClockRequest
 func TestClockShow(t *testing.T) {
 	f, s := start(t)
 	f.status = &ballastv1.StatusResponse{Id: "node-1/x", Name: "node-1", LogTime: fakeTime}
-	if r := s.run("clock", "show", "--timeout", "1s"); r.code != exitUnavailable || !strings.Contains(r.err, "no leader has reported the voters' clocks") {
+	if r := s.run("clock", "show"); r.code != exitUnavailable || !strings.Contains(r.err, "no leader has reported the voters' clocks") {
 		t.Errorf("of a follower: exit %d, %s", r.code, r.err)
 	}
 	f.status.RaftState = ballastv1.RaftState_RAFT_STATE_LEADER

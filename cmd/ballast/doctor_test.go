@@ -86,7 +86,7 @@ func TestDoctor(t *testing.T) {
 		t.Errorf("exit %d:\n%s", r.code, r.out)
 	}
 	f.status = nil
-	if r = s.run("cluster", "doctor", "--timeout", "2s"); r.code != exitUnavailable || !strings.Contains(r.out, "nobody-answers") || strings.Contains(r.err, "error") {
+	if r = s.run("cluster", "doctor"); r.code != exitUnavailable || !strings.Contains(r.out, "nobody-answers") || strings.Contains(r.err, "error") {
 		t.Errorf("exit %d:\n%s%s", r.code, r.out, r.err)
 	}
 }
@@ -160,7 +160,7 @@ func TestDebugBundle(t *testing.T) {
 		t.Errorf("to standard output: exit %d, %s", r.code, r.err)
 	}
 	f.status = nil
-	if r := s.run("debug", "bundle", "--timeout", "2s", file+"2"); r.code != exitDone || !strings.Contains(r.err, "missing:") {
+	if r := s.run("debug", "bundle", file+"2"); r.code != exitDone || !strings.Contains(r.err, "missing:") {
 		t.Errorf("of nobody: exit %d, %s", r.code, r.err)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -464,9 +465,11 @@ func (f *fakeCluster) TransferLeadership(_ context.Context, request *ballastv1.T
 	return &ballastv1.TransferLeadershipResponse{Name: request.GetName()}, nil
 }
 
-// failure is a status with the detail that says what the call may have done.
+// failure is a status with the detail that says what the call may have done. It asks for a pause
+// beyond any timeout, so the command ends with this answer. If the command tried again, its timeout
+// could end a try, whose outcome would be unknown.
 func failure(code codes.Code, message string, outcome ballastv1.Outcome) error {
-	st, err := status.New(code, message).WithDetails(&ballastv1.Failure{Outcome: outcome})
+	st, err := status.New(code, message).WithDetails(&ballastv1.Failure{Outcome: outcome, RetryAfter: durationpb.New(time.Hour)})
 	if err != nil {
 		panic(err)
 	}

@@ -40,14 +40,14 @@ type ran struct {
 func (s *session) run(args ...string) ran {
 	s.t.Helper()
 	var out, err bytes.Buffer
-	code := run(s.t.Context(), append([]string{"--endpoints", s.endpoint, "--timeout", "2s"}, args...), stdio{in: strings.NewReader(s.in), out: &out, err: &err})
+	code := run(s.t.Context(), append([]string{"--endpoints", s.endpoint, "--timeout", "1m"}, args...), stdio{in: strings.NewReader(s.in), out: &out, err: &err})
 	return ran{code: code, out: out.String(), err: err.String()}
 }
 
 // must runs a command that has to succeed, and returns what it printed.
 func (s *session) must(args ...string) string {
 	s.t.Helper()
-	r := s.run(append([]string{"--timeout", "1m"}, args...)...)
+	r := s.run(args...)
 	if r.code != exitDone || r.err != "" {
 		s.t.Fatalf("%q: exit %d\n%s%s", args, r.code, r.out, r.err)
 	}
@@ -55,17 +55,17 @@ func (s *session) must(args ...string) string {
 }
 
 // waitsInVain runs a command that ends only at its timeout, and expects a text in the error. If the
-// machine is too busy for the command to get that far, it gives it more time.
-func (s *session) waitsInVain(says string, args ...string) {
+// machine is too busy for the command to get that far, it gives it more time. It returns the error.
+func (s *session) waitsInVain(says string, args ...string) string {
 	s.t.Helper()
 	for timeout := 100 * time.Millisecond; ; timeout *= 2 {
 		r := s.run(append(args, "--timeout", timeout.String())...)
 		if r.code == exitUnavailable && strings.Contains(r.err, says) {
-			return
+			return r.err
 		}
 		if r.code != exitUnavailable || timeout > 10*time.Second {
 			s.t.Errorf("%q: exit %d, want %d and %q in: %s", args, r.code, exitUnavailable, says, r.err)
-			return
+			return r.err
 		}
 	}
 }

@@ -30,7 +30,7 @@ func (s *session) onTerminal(args ...string) string {
 	must(err)
 	go func() {
 		defer terminal.Close()
-		run(s.t.Context(), append([]string{"--endpoints", s.endpoint, "--timeout", "2s"}, args...), stdio{out: terminal, err: terminal})
+		run(s.t.Context(), append([]string{"--endpoints", s.endpoint, "--timeout", "1m"}, args...), stdio{out: terminal, err: terminal})
 	}()
 	text, _ := io.ReadAll(screen) // ends with EIO when the terminal is closed
 	return strings.ReplaceAll(string(text), "\r", "")

@@ -21,7 +21,7 @@ func TestTakingASnapshotSaysHowFarItIs(t *testing.T) {
 	looked := make(chan struct{})
 	f.looked = func() { close(looked) }
 	f.awaited = func(context.Context) { <-looked }
-	r := s.run("snapshot", "take", "-o", "csv", "--timeout", "1m")
+	r := s.run("snapshot", "take", "-o", "csv")
 	if r.code != exitDone || r.out != "index\n12\n" || !strings.Contains(r.err, "a writes the snapshot of index 2: 300 of 1000 pages, 30 %") {
 		t.Errorf("%+v", r)
 	}

@@ -177,7 +177,7 @@ func TestWatchIsToldNothing(t *testing.T) {
 		t.Errorf("a position that is refused: exit %d\n%s", r.code, r.err)
 	}
 	f.failRead = status.Error(codes.Unavailable, "no journal")
-	if r := s.run("watch", "--timeout", "300ms"); r.code != exitUnavailable || strings.Count(r.err, "trying to continue") != 1 {
-		t.Errorf("nobody serves it: exit %d\n%s", r.code, r.err)
+	if said := s.waitsInVain("trying to continue", "watch"); strings.Count(said, "trying to continue") != 1 {
+		t.Errorf("no member serves it:\n%s", said)
 	}
 }
