@@ -11,7 +11,7 @@ import (
 // TestRecoveryOfATornLog: the survivor's log ends with an index that a power cut left incomplete.
 // It is recovered with all its money.
 func TestRecoveryOfATornLog(t *testing.T) {
-	c := survivor(t, "127.114.0.60", 3)
+	c := survivor(t, loopback(60), 3)
 	segments, err := filepath.Glob(filepath.Join(c.DataDir, "raft", "wal", "*.wal"))
 	must(t, err)
 	segment, err := os.OpenFile(segments[len(segments)-1], os.O_RDWR, 0)
