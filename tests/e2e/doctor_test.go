@@ -129,7 +129,7 @@ func TestDoctorAndDebugBundle(t *testing.T) {
 		"warning no-spare":                           "2 of 3 voters answer",
 		"critical certificate-ending " + leader.Name: "its certificate expires in 3 days",
 		"warning drift " + drifted.Name:              `log_level was "debug", is "info"`,
-		"note configuration-pending " + drifted.Name: "will be \"[a private key was here]",
+		"warning certificate-files " + drifted.Name:  "[a private key was here]",
 		"critical unreachable " + drifted.Name:       "it cannot reach " + leader.Name + ": member address " + leader.MemberAddress + " (no answer within",
 	})
 	out, _, _ := s.ballast("cluster", "doctor")
