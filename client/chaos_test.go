@@ -42,10 +42,12 @@ func testOutcomes(t *testing.T, seed uint64) {
 
 	told := make(map[string]error)
 	var mu sync.Mutex
+	var done atomic.Int64
+	more := untilOneSucceeds(10, &done)
 	var wg sync.WaitGroup
 	for range 32 {
 		wg.Go(func() {
-			for range 10 {
+			for i := 0; more(i); i++ {
 				ops := []*ballastv1.Operation{client.NewCredit("alice", 1)}
 				if random.IntN(4) == 0 {
 					ops = append(ops, client.NewCredit("alice", 1))
@@ -54,6 +56,9 @@ func testOutcomes(t *testing.T, seed uint64) {
 				ctx, cancel := context.WithTimeout(context.Background(), timeout)
 				_, err := c.Submit(ctx, ops...)
 				cancel()
+				if err == nil {
+					done.Add(1)
+				}
 				mu.Lock()
 				for _, op := range ops {
 					told[op.GetId()] = err
@@ -66,6 +71,13 @@ func testOutcomes(t *testing.T, seed uint64) {
 	_ = c.Close()
 	stop() // no late effects after this point
 	compare(t, store, told)
+}
+
+// untilOneSucceeds tells a caller whether to make another call. On a busy machine all short
+// timeouts may run out, so callers go on until one call has succeeded, for two minutes at most.
+func untilOneSucceeds(least int, succeeded *atomic.Int64) func(calls int) bool {
+	giveUp := time.Now().Add(2 * time.Minute)
+	return func(calls int) bool { return calls < least || succeeded.Load() == 0 && time.Now().Before(giveUp) }
 }
 
 // misbehave answers one request in a random way that the protocol allows.
@@ -160,10 +172,11 @@ func TestReadsAreTrue(t *testing.T) {
 	}
 	defer func() { _ = c.Close() }()
 	var answered atomic.Int64
+	more := untilOneSucceeds(20, &answered)
 	var wg sync.WaitGroup
 	for range 64 {
 		wg.Go(func() {
-			for range 20 {
+			for i := 0; more(i); i++ {
 				if readSome(t, c, random) {
 					answered.Add(1)
 				}
