@@ -14,10 +14,17 @@ import (
 	"github.com/ballastdb/ballast/internal/resptest"
 )
 
+// realAnswerTime is for TestAnswersInTime. The other tests must pass on a busy machine, too.
+var realAnswerTime time.Duration
+
+func init() { realAnswerTime, answerTime = answerTime, time.Minute }
+
 // Clients wait for 3 s, then they send a command again. While no member answers they are told
 // before that nothing was done, however many calls their commands need.
 func TestAnswersInTime(t *testing.T) {
-	t.Parallel()
+	long := answerTime
+	answerTime = realAnswerTime
+	t.Cleanup(func() { answerTime = long })
 	rules, err := keys.Parse("{account} as decimals")
 	must(t, err)
 	silent, err := net.Listen("tcp", "127.0.0.1:0") // a member that hangs

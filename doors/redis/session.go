@@ -16,15 +16,16 @@ const (
 	// commandTime is how long a command may take to arrive, a caller to read its answer, and a new
 	// connection to authenticate.
 	commandTime = 30 * time.Second
-	// answerTime is shorter than the time that clients wait for an answer, which is 3 s or more. A
-	// client that gets no answer sends the command again.
-	answerTime = 2500 * time.Millisecond
 	// maxPending is how many commands of a pipeline are answered together.
 	maxPending = 1000
 	readBuffer = 8 << 10
 	// fullAnswer is how many bytes of answers are collected before they are sent.
 	fullAnswer = 64 << 10
 )
+
+// answerTime is shorter than the time that clients wait for an answer, which is 3 s or more. A
+// client that gets no answer sends the command again. Only tests change it.
+var answerTime = 2500 * time.Millisecond
 
 var errStopping = errors.New("this member stops")
 
