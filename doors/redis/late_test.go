@@ -53,8 +53,9 @@ func TestAnswersInTime(t *testing.T) {
 			t.Errorf("%s, %v", answer, err)
 		}
 	}
-	if took := time.Since(begun); took > 3*time.Second {
-		t.Errorf("the answers took %v", took)
+	// A second call with a time of its own would double the wait. A busy machine adds less.
+	if took := time.Since(begun); answerTime >= 3*time.Second || took >= 2*answerTime {
+		t.Errorf("the answers took %v, and one may take %v", took, answerTime)
 	}
 }
 
