@@ -165,7 +165,8 @@ func (l *load) work(ctx context.Context, rng *rand.Rand) {
 	var holds []string
 	for ctx.Err() == nil {
 		op := l.next(rng, &holds)
-		_, err := l.client.Submit(ctx, op)
+		// A call that is cancelled may still take effect, after stop has looked at its account.
+		_, err := l.client.Submit(context.WithoutCancel(ctx), op)
 		if hold := op.GetHold(); hold != nil && err == nil {
 			holds = append(holds, op.GetId())
 		}
