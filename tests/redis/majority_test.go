@@ -42,7 +42,12 @@ func noMajority(b *bank) {
 			return a.waits.err
 		})
 		b.start(func() error {
-			if got := a.givesUp.caller.send(b.ctx, a.withoutID(a.givesUp)); !got.loading() {
+			got := a.givesUp.caller.send(b.ctx, a.withoutID(a.givesUp))
+			// If a command's time ends in the middle of a try, its outcome is unknown.
+			for got.is("-OUTCOME_UNKNOWN ...") && b.ctx.Err() == nil {
+				got = a.givesUp.caller.send(b.ctx, a.withoutID(a.givesUp))
+			}
+			if !got.loading() {
 				return fmt.Errorf("%s, %s: got %s, want LOADING", a.givesUp.name, a.name, got)
 			}
 			return nil
