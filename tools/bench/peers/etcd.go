@@ -38,13 +38,11 @@ const (
 	etcdClients = 8
 	// etcdTxnOps is the most operations that a transaction may have when accounts are made.
 	etcdTxnOps = 1024
-	// etcdTries limits the tries of a compare-and-swap.
-	etcdTries = 100
 )
 
 // Start starts three members and waits until they have a leader and agree on it.
 func (p *etcdPeer) Start(ctx context.Context, env compare.Env) (err error) {
-	if p.program, err = find("etcd", ".cache/etcd/etcd", "../../.cache/etcd/etcd"); err != nil {
+	if p.program, err = find("etcd", ".cache/etcd/etcd", "../../../.cache/etcd/etcd"); err != nil {
 		return err
 	}
 	output, err := exec.CommandContext(ctx, p.program, "--version").Output()
@@ -231,8 +229,6 @@ type etcdCAS struct{ etcdPut }
 
 // Submit does one operation after the other.
 func (t etcdCAS) Submit(ctx context.Context, ops []*ballastv1.Operation) (refused int, err error) {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
 	for _, op := range ops {
 		c, err := changeOf(op)
 		if err != nil {
@@ -249,9 +245,15 @@ func (t etcdCAS) Submit(ctx context.Context, ops []*ballastv1.Operation) (refuse
 	return refused, nil
 }
 
-// change reads the balances, and swaps them if they are unchanged and the id is new.
+// change reads the balances, and swaps them if they are unchanged and the id is new. On a busy
+// account that takes hundreds of tries, so only the time of each try is limited.
 func (t etcdCAS) change(ctx context.Context, c change) (done bool, err error) {
 	client := t.p.client(c.from + c.to)
+	try := func(compares []clientv3.Cmp, then, otherwise []clientv3.Op) (*clientv3.TxnResponse, error) {
+		ctx, cancel := context.WithTimeout(ctx, callTimeout)
+		defer cancel()
+		return client.Txn(ctx).If(compares...).Then(then...).Else(otherwise...).Commit()
+	}
 	var gets []clientv3.Op
 	var accounts []string
 	for _, account := range []string{c.from, c.to} {
@@ -260,12 +262,12 @@ func (t etcdCAS) change(ctx context.Context, c change) (done bool, err error) {
 			gets = append(gets, clientv3.OpGet(account))
 		}
 	}
-	seen, err := client.Txn(ctx).Then(gets...).Commit()
+	seen, err := try(nil, gets, nil)
 	if err != nil {
 		return false, err
 	}
 	id := "id/" + c.id
-	for range etcdTries {
+	for {
 		compares := []clientv3.Cmp{clientv3.Compare(clientv3.CreateRevision(id), "=", 0)}
 		puts := []clientv3.Op{clientv3.OpPut(id, "done")}
 		for i, account := range accounts {
@@ -282,11 +284,10 @@ func (t etcdCAS) change(ctx context.Context, c change) (done bool, err error) {
 		}
 		// If it fails, the answer contains the present values, so that the next try need not read
 		// them.
-		if seen, err = client.Txn(ctx).If(compares...).Then(puts...).Else(gets...).Commit(); err != nil || seen.Succeeded {
+		if seen, err = try(compares, puts, gets); err != nil || seen.Succeeded {
 			return err == nil, err
 		}
 	}
-	return false, fmt.Errorf("%d tries to swap %v met another change each", etcdTries, accounts)
 }
 
 // balanceOf returns balance and revision from the answer's i-th get; 0 and 0 if there is no such

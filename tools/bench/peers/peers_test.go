@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"sync"
 	"testing"
 	"time"
 
@@ -131,5 +132,25 @@ func TestFloorIsChecked(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// If many callers swap one balance, one of them wins each time. The others must keep trying.
+func TestSwapsOfABusyAccountAllSucceed(t *testing.T) {
+	peer := &etcdPeer{}
+	start(t, peer)
+	for _, target := range peer.Targets() {
+		if target.Name != compare.EtcdCAS {
+			continue
+		}
+		var callers sync.WaitGroup
+		for range 200 {
+			callers.Go(func() {
+				if _, err := target.Submit(t.Context(), []*ballastv1.Operation{client.NewCredit(workload.AccountID(1), 1)}); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		callers.Wait()
 	}
 }
