@@ -11,8 +11,8 @@ import (
 	"io"
 	"strconv"
 
-	"github.com/ballastdb/ballast/cmd/ballast/internal/workbook"
 	"github.com/ballastdb/ballast/internal/timetext"
+	"github.com/ballastdb/ballast/internal/workbook"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
