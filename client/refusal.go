@@ -11,8 +11,8 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// Reasons why the cluster refuses an operation, for errors.Is. docs/results.md says what to do
-// about each.
+// Reasons why the cluster refuses an operation, for errors.Is. docs/reference/results.md says what
+// to do about each.
 var (
 	// ErrRefused matches every refusal: the cluster answered, and the operation did nothing. See
 	// *RefusedError.

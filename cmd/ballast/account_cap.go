@@ -73,7 +73,7 @@ func newAccountCapCommand(a *app) *cobra.Command {
 	cmd.Flags().BoolVar(&terms.replace, "replace", false, "remove the caps and terms that you do not name")
 	cmd.Flags().BoolVar(&terms.off, "off", false, "remove all caps")
 	flags.addFlags(cmd.Flags())
-	markRare(cmd.Flags(), "docs/cli.md", "code", "event-time", "reference", "retry-refused")
+	markRare(cmd.Flags(), "docs/reference/cli.md", "code", "event-time", "reference", "retry-refused")
 	return cmd
 }
 

@@ -131,7 +131,7 @@ func newAllowanceSetCommand(a *app) *cobra.Command {
 	})
 	allowance.addFlags(cmd.Flags())
 	flags.addFlags(cmd.Flags())
-	markRare(cmd.Flags(), "docs/cli.md", "code", "event-time", "reference", "retry-refused")
+	markRare(cmd.Flags(), "docs/reference/cli.md", "code", "event-time", "reference", "retry-refused")
 	return cmd
 }
 

@@ -177,7 +177,7 @@ func (a *app) collect(ctx context.Context, c *client.Client, to io.Writer, heap 
 
 func (b *bundle) readme() []byte {
 	text := fmt.Sprintf("Debug bundle of a Ballast cluster, made %s by ballast %s.\n", b.at.UTC().Format(time.RFC3339), version.String())
-	text += "docs/debug-bundle.md says what is in it, and what is not: no keys, and nothing of accounts.\n"
+	text += "docs/operating/debug-bundle.md says what is in it, and what is not: no keys, and nothing of accounts.\n"
 	if len(b.view.Missing) > 0 {
 		text += "\nMissing:\n  " + strings.Join(b.view.Missing, "\n  ") + "\n"
 	}

@@ -195,7 +195,7 @@ func (a *app) ownCertificate() (*ballastv1.Certificate, error) {
 	}, nil
 }
 
-// doctorView is the result in JSON. docs/doctor.md describes it.
+// doctorView is the result in JSON. docs/operating/doctor.md describes it.
 type doctorView struct {
 	Worst    doctor.Severity  `json:"worst"`
 	Leader   string           `json:"leader"`

@@ -17,7 +17,7 @@ import (
 	"github.com/ballastdb/ballast/internal/timetext"
 )
 
-// Exit codes, documented in docs/cli.md.
+// Exit codes, documented in docs/reference/cli.md.
 const (
 	exitDone        = 0
 	exitFailed      = 1

@@ -122,7 +122,7 @@ func flagsOf(flags *pflag.FlagSet) string {
 func plain(f *pflag.Flag) *pflag.Flag {
 	shown := *f
 	if f.Name == "endpoints" {
-		shown.DefValue = "" // too long; docs/cli.md has it
+		shown.DefValue = "" // too long; docs/reference/cli.md has it
 	}
 	switch kind := f.Value.Type(); {
 	case kind == "uintSlice":

@@ -59,7 +59,7 @@ func newImportCommand(a *app) *cobra.Command {
 		"leave malformed rows out instead of stopping before anything is sent; the exit code is 1 then")
 	flags.StringVar(&options.StateFile, "state", "", "state `file` (default: FILE.import)")
 	cmd.AddCommand(newImportRedisCommand(a))
-	markRare(flags, "docs/import.md", "report", "save-map", "attempt", "columns", "credit", "credit-is", "currency",
+	markRare(flags, "docs/guides/import.md", "report", "save-map", "attempt", "columns", "credit", "credit-is", "currency",
 		"day-first", "debit", "debit-is", "decimal-comma", "decimal-point", "delimiter",
 		"encoding", "expect", "floor", "id-from-row", "id-prefix", "id-without", "leave-out", "month-first", "rate",
 		"reference", "sheet", "signed", "skip-bad", "skip-lines", "state", "time",

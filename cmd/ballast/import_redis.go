@@ -69,7 +69,7 @@ func newImportRedisCommand(a *app) *cobra.Command {
 	flags.StringVar(&report, "report", "", "write a report to this `file`, JSON")
 	flags.Uint32Var(&options.Attempt, "attempt", 1, "raise it to try refused balances again on purpose")
 	flags.Float64Var(&options.Rate, "rate", 0, "at most this many `accounts` a second (default: no limit)")
-	markRare(flags, "docs/redis-move.md", "attempt", "database", "keys", "major-units", "minor-units", "rate", "round", "skip-bad")
+	markRare(flags, "docs/guides/redis-move.md", "attempt", "database", "keys", "major-units", "minor-units", "rate", "round", "skip-bad")
 	return cmd
 }
 

@@ -9,9 +9,9 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// TestRedisMovesOver tells the move as docs/redis-move.md does: a look, an import while Redis
-// serves, the rest when its writers have stopped, and a comparison. A balance that was used here is
-// never put back.
+// TestRedisMovesOver tells the move as docs/guides/redis-move.md does: a look, an import while
+// Redis serves, the rest when its writers have stopped, and a comparison. A balance that was used
+// here is never put back.
 func TestRedisMovesOver(t *testing.T) {
 	redis := redistest.Start(t, "--requirepass", "sesame")
 	t.Setenv("REDISCLI_AUTH", "sesame")

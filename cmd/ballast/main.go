@@ -1,5 +1,5 @@
 // Command ballast is the command line of a Ballast cluster: balances, ledgers, imports, the cluster
-// itself. `ballast help` lists the commands, and docs/cli.md describes them.
+// itself. `ballast help` lists the commands, and docs/reference/cli.md describes them.
 package main
 
 import (

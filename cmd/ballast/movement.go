@@ -47,7 +47,7 @@ func newCreditCommand(a *app) *cobra.Command {
 	cmd.Flags().StringVar(&bound, "bound", "", "refuse if more than this `amount` would be available afterwards")
 	cmd.Flags().BoolVar(&partial, "partial", false, "with --bound: add as much as fits")
 	flags.addFlags(cmd.Flags())
-	markRare(cmd.Flags(), "docs/cli.md", "bound", "partial")
+	markRare(cmd.Flags(), "docs/reference/cli.md", "bound", "partial")
 	return cmd
 }
 
@@ -106,7 +106,7 @@ func newDebitCommand(a *app) *cobra.Command {
 	cmd.Flags().BoolVar(&partial, "partial", false, partialHelp)
 	cmd.Flags().BoolVar(&overrun, "overrun", false, "book work that is already delivered: beyond the caps, down to the debt limit")
 	cmd.Flags().StringVar(&bound, "bound", "", "refuse if less than this `amount` would be available afterwards")
-	markRare(cmd.Flags(), "docs/cli.md", "bound")
+	markRare(cmd.Flags(), "docs/reference/cli.md", "bound")
 	flags.addFlags(cmd.Flags())
 	return cmd
 }

@@ -36,7 +36,7 @@ func (f *operationFlags) addFlags(flags *pflag.FlagSet) {
 	flags.Uint32Var(&f.code, "code", 0, "your own classification, kept with the entry")
 	flags.Uint64Var(&f.ifVersion, "if-version", 0, "do it only if the account still has this `version`")
 	flags.StringVar(&f.reference, "reference", "", "your own reference `text`, kept with the entry")
-	markRare(flags, "docs/cli.md", "attempt", "issued-at", "if-version")
+	markRare(flags, "docs/reference/cli.md", "attempt", "issued-at", "if-version")
 }
 
 // warnOfEmptyID tells a script that its variable is not set. The operation gets a new id, as

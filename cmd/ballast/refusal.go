@@ -136,8 +136,8 @@ func aboutID(op *ballastv1.Operation, code ballastv1.ResultCode) string {
 	}
 }
 
-// wayOn says what to do after a refusal, like docs/results.md. It suggests another attempt only if
-// that can help. ownID means that the caller gave the operation's id.
+// wayOn says what to do after a refusal, like docs/reference/results.md. It suggests another
+// attempt only if that can help. ownID means that the caller gave the operation's id.
 func wayOn(op *ballastv1.Operation, result *ballastv1.Result, ownID bool) string {
 	final := "nothing was done"
 	if ownID {

@@ -48,7 +48,7 @@ func TestRetryRefused(t *testing.T) {
 	}
 }
 
-// Another attempt is proposed only where docs/results.md says that one can be of use.
+// Another attempt is proposed only where docs/reference/results.md says that one can be of use.
 func TestWayOnAfterRefusals(t *testing.T) {
 	op := &ballastv1.Operation{Id: "invoice 17", Attempt: 1, IssuedAt: fakeTime}
 	of := func(code ballastv1.ResultCode) string { return wayOn(op, &ballastv1.Result{Code: code}, true) }

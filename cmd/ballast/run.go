@@ -78,7 +78,7 @@ func newRoot(a *app) *cobra.Command {
 	flags.StringVar(&a.cert, "cert", os.Getenv("BALLAST_CERT"), "your certificate, a `file`; also BALLAST_CERT")
 	flags.StringVar(&a.key, "key", os.Getenv("BALLAST_KEY"), "your private key, a `file`; also BALLAST_KEY")
 
-	markRare(flags, "docs/security.md", "ca", "cert", "key")
+	markRare(flags, "docs/operating/security.md", "ca", "cert", "key")
 
 	addGroup(root, "Money",
 		newBalanceCommand(a), newCreditCommand(a), newDebitCommand(a), newTransferCommand(a),

@@ -240,15 +240,15 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// TestHelpHasEveryExitCode: those of docs/cli.md.
+// TestHelpHasEveryExitCode: those of docs/reference/cli.md.
 func TestHelpHasEveryExitCode(t *testing.T) {
-	page, err := os.ReadFile("../../docs/cli.md")
+	page, err := os.ReadFile("../../docs/reference/cli.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	codes := regexp.MustCompile(`(?m)^\| (\d+) \| `).FindAllStringSubmatch(string(page), -1)
 	if len(codes) <= exitNotCompared {
-		t.Fatalf("docs/cli.md has %d exit codes", len(codes))
+		t.Fatalf("docs/reference/cli.md has %d exit codes", len(codes))
 	}
 	for _, code := range codes {
 		if !strings.Contains(rootHelp, " "+code[1]+" ") && !strings.Contains(rootHelp, "\n"+code[1]+" ") {

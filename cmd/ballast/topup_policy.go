@@ -189,8 +189,8 @@ func newTopUpPolicyCommand(a *app) *cobra.Command {
 	policy.addFlags(cmd.Flags())
 	flags.addFlags(cmd.Flags())
 	read.addFlags(cmd.Flags())
-	markRare(cmd.Flags(), "docs/topups.md", "back-off", "key-lifetime", "round-to", "source", "expires", "ignore-holds")
-	markRare(cmd.Flags(), "docs/cli.md", "code", "event-time", "stale")
+	markRare(cmd.Flags(), "docs/concepts/topups.md", "back-off", "key-lifetime", "round-to", "source", "expires", "ignore-holds")
+	markRare(cmd.Flags(), "docs/reference/cli.md", "code", "event-time", "stale")
 	return cmd
 }
 

@@ -19,7 +19,7 @@ import (
 	"github.com/ballastdb/ballast/server/node"
 )
 
-// Exit codes. docs/configuration.md describes them.
+// Exit codes. docs/reference/configuration.md describes them.
 const (
 	exitDone   = 0
 	exitFailed = 1

@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. The job that scrapes the members is called "ballast", as in docs/metrics.md. Each alert names the
+# Alert rules for Prometheus. The job that scrapes the members is called "ballast", as in docs/reference/metrics.md. Each alert names the
 # page that says what it looks like, what to do and what never to do; docs/runbooks/README.md has the same list. page: somebody must
 # look now; ticket: in working hours.
 groups:

@@ -20,12 +20,12 @@ storage:
   size: 20Gi
   className: "" # default: the cluster's default class
 
-# Of each member. For production, request as much memory as the limit: docs/deployment.md#sizing.
+# Of each member. For production, request as much memory as the limit: docs/operating/deployment.md#sizing.
 resources:
   requests: {cpu: 250m, memory: 1Gi}
   limits: {memory: 4Gi}
 
-# Further keys of docs/configuration.md, such as {log_level: debug}. A member logs and ignores an unknown one.
+# Further keys of docs/reference/configuration.md, such as {log_level: debug}. A member logs and ignores an unknown one.
 config: {}
 
 http:

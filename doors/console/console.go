@@ -1,6 +1,6 @@
 // Package console shows a cluster in a browser: a customer's account, the books, and the members.
 // It only reads and stores nothing. It sends each request with the reader's own credentials, so the
-// members decide what that reader may see. docs/console.md is the user's guide.
+// members decide what that reader may see. docs/guides/console.md is the user's guide.
 package console
 
 import (

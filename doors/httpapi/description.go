@@ -32,7 +32,7 @@ var Description = sync.OnceValue(func() []byte {
 	text, err := json.MarshalIndent(object{
 		{"openapi", "3.0.3"},
 		{"info", object{{"title", "Ballast"}, {"version", "1"}, {"description", "Balances over HTTP. Amounts are decimal text of the ledger, " +
-			"such as \"5.00\". Beside each, NAME_units has it in minor units. See docs/http.md."}}},
+			"such as \"5.00\". Beside each, NAME_units has it in minor units. See docs/guides/http.md."}}},
 		{"servers", []object{{{"url", "/"}, {"description", "Any member, at its http_address."}}}},
 		{"paths", paths},
 		{"security", []object{{}, {{"token", []string{}}}}},

@@ -12,8 +12,8 @@ import (
 // debianPython finds Debian's packages, whatever python3 is first in PATH.
 const debianPython = "/usr/bin/python3"
 
-// examples are the blocks of docs/http.md with a language, in their order: how each is run, what it
-// says, and how to see whether it can run.
+// examples are the blocks of docs/guides/http.md with a language, in their order: how each is run,
+// what it says, and how to see whether it can run.
 var examples = []struct{ language, program, says, needs string }{
 	{"sh", "sh", `"available":"100.00"`, "curl --version"},
 	{"python", "python3", "15.00", "python3 --version"},
@@ -23,9 +23,9 @@ var examples = []struct{ language, program, says, needs string }{
 	{"python", debianPython, "15.00", debianPython + " -c 'import grpc' && grpc_python_plugin </dev/null"},
 }
 
-// The examples of docs/http.md do what they say.
+// The examples of docs/guides/http.md do what they say.
 func TestExamples(t *testing.T) {
-	page, err := os.ReadFile("../../docs/http.md")
+	page, err := os.ReadFile("../../docs/guides/http.md")
 	must(t, err)
 	wire, err := filepath.Abs("../../proto")
 	must(t, err)
@@ -33,7 +33,7 @@ func TestExamples(t *testing.T) {
 	must(t, os.Symlink(wire, filepath.Join(folder, "proto")))
 	blocks := regexp.MustCompile("(?s)```(\\w+)\n(.*?)```").FindAllStringSubmatch(string(page), -1)
 	if len(blocks) != len(examples) {
-		t.Fatalf("docs/http.md has %d examples, want %d", len(blocks), len(examples))
+		t.Fatalf("docs/guides/http.md has %d examples, want %d", len(blocks), len(examples))
 	}
 	for i, example := range examples {
 		language, text := blocks[i][1], strings.ReplaceAll(blocks[i][2], "127.0.0.1:", s.host+":")

@@ -4,8 +4,8 @@
 // with its caller's credentials, and the member that handles it decides.
 //
 // Names and types come from the wire messages by reflection, and their meaning from opinfo, both
-// for the handlers and for the OpenAPI description. routes.go lists all requests. docs/http.md is
-// the user's guide.
+// for the handlers and for the OpenAPI description. routes.go lists all requests.
+// docs/guides/http.md is the user's guide.
 package httpapi
 
 import (

@@ -130,7 +130,7 @@ var alternatives = func() map[string]string {
 		"HGETALL": "Use HGET of one field.", "DBSIZE": "Use ballast status.",
 		"CLUSTER": "This instance has cluster support disabled: every member takes every command.",
 		"CONFIG":  "Use ballast settings, or the member's configuration file.",
-		"SCRIPT":  "Declare scripts in redis_scripts: docs/concepts/redis-scripts.md.",
+		"SCRIPT":  "Declare scripts in redis_scripts: docs/guides/redis-scripts.md.",
 		"SAVE":    "Use ballast backup.", "BGSAVE": "Use ballast backup.", "SHUTDOWN": "Stop the service ballastd.",
 		"FAILOVER": "Use ballast leader transfer.",
 	}
@@ -142,9 +142,9 @@ var alternatives = func() map[string]string {
 		"Accounts have no end.": "EXPIREAT PEXPIREAT PERSIST EXPIRETIME " +
 			"PEXPIRETIME HEXPIRE",
 		"Use ballast account list, or ballast export accounts.":                              "KEYS SCAN HSCAN RANDOMKEY HKEYS HVALS HLEN",
-		"Use the feed: docs/feed.md.":                                                        "MONITOR SSUBSCRIBE PUBLISH",
+		"Use the feed: docs/guides/feed.md.":                                                 "MONITOR SSUBSCRIBE PUBLISH",
 		"Every change is on the disks of a majority before it is answered.":                  "WAIT WAITAOF",
-		"Use BALLAST.DEBIT, or declare what a script does: docs/redis.md.":                   "FCALL FCALL_RO FUNCTION EVAL_RO EVALSHA_RO",
+		"Use BALLAST.DEBIT, or declare what a script does: docs/guides/redis.md.":            "FCALL FCALL_RO FUNCTION EVAL_RO EVALSHA_RO",
 		"Members copy to each other by themselves: ballast members add.":                     "REPLICAOF SLAVEOF PSYNC SYNC REPLCONF",
 		"Use BALLAST.TRANSFER to move money, and ballast import to bring it from elsewhere.": "COPY MOVE MIGRATE DUMP RESTORE",
 	} {
@@ -159,5 +159,5 @@ var alternatives = func() map[string]string {
 func unknownCommand(name string) reply {
 	word, _, _ := strings.Cut(name, " ")
 	return failure("ERR unknown command '%.60s'. Nothing was done. %s", name,
-		cmp.Or(alternatives[word], "Only balances are kept here: keep other data in Redis. docs/redis.md lists the commands."))
+		cmp.Or(alternatives[word], "Only balances are kept here: keep other data in Redis. docs/guides/redis.md lists the commands."))
 }

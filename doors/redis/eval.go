@@ -35,7 +35,7 @@ func evalHash(c *session, args []string) (step, error) {
 func (c *session) undeclared(hash, text string) error {
 	c.server.refused.note(hash, text)
 	return refuse("The script %s is not declared, and no scripts run here. ballast redis scripts drafts a declaration of what it does. "+
-		"Or use BALLAST.DEBIT: docs/concepts/redis-scripts.md. Nothing was done.", hash)
+		"Or use BALLAST.DEBIT: docs/guides/redis-scripts.md. Nothing was done.", hash)
 }
 
 func loadScript(c *session, args []string) reply {

@@ -1,7 +1,7 @@
 // Package redis serves the Redis protocol, for programs that keep balances in Redis. It only
 // translates. A command becomes a call of the client library, which finds the leader. The outcome
 // becomes a reply that makes Redis clients do the right thing by themselves: they repeat a write if
-// its answer is missing, and after some errors. docs/redis.md is the user's guide.
+// its answer is missing, and after some errors. docs/guides/redis.md is the user's guide.
 package redis
 
 import (

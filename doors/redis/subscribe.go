@@ -83,7 +83,7 @@ func subscribe(command string) func(*session, []string) reply {
 		s, subscribed := &c.subscriber, c.subscriptions(command)
 		switch {
 		case slices.ContainsFunc(names, func(name string) bool { return !isSentinelChannel(name) || len(name) > maxNameBytes }):
-			return failure("ERR There are no channels here. The feed has every change: docs/feed.md")
+			return failure("ERR There are no channels here. The feed has every change: docs/guides/feed.md")
 		case s.count()+len(names) > maxSubscriptions:
 			return failure("ERR A connection has at most %d subscriptions", maxSubscriptions)
 		case s.count() == 0:

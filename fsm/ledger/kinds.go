@@ -51,7 +51,7 @@ type kindRules struct {
 	// validate checks the values of its fields, without looking at the state.
 	validate func(op *Operation) *FieldError
 	// evaluate decides it, using the unit's copies. The order of its checks is documented in
-	// docs/results.md.
+	// docs/reference/results.md.
 	evaluate func(s *State, op *Operation, m *opState, res *Result)
 	// matches reports whether it asks for what an entry records: see State.MatchesEntry. Only kinds
 	// from before Version3 have it.

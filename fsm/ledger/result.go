@@ -1,7 +1,7 @@
 package ledger
 
 // Code is the outcome of an operation. The numbers are those of ballast.v1.ResultCode and never
-// change. docs/results.md explains each.
+// change. docs/reference/results.md explains each.
 type Code uint16
 
 // Codes. CodeNone is never returned.

@@ -340,9 +340,9 @@ func TestLedgersInBulk(t *testing.T) {
 	}
 }
 
-// TestResultsDocumented: docs/results.md has a row for every code, in order.
+// TestResultsDocumented: docs/reference/results.md has a row for every code, in order.
 func TestResultsDocumented(t *testing.T) {
-	doc, err := os.ReadFile("../../docs/results.md")
+	doc, err := os.ReadFile("../../docs/reference/results.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,7 +1,7 @@
 // Package config reads a member's local configuration. A flag overrides the environment, the
 // environment overrides the file, and the file overrides the default. Every value remembers its
 // origin. Unknown keys, values of the wrong type and values out of range are errors.
-// docs/configuration.md lists the keys.
+// docs/reference/configuration.md lists the keys.
 //
 // Only settings that are local to a member belong here. Roles and membership come from consensus,
 // and run-time settings are replicated state.

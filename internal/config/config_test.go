@@ -58,7 +58,7 @@ func TestStrongestOriginWins(t *testing.T) {
 func TestLoadRefuses(t *testing.T) {
 	tests := []struct{ name, file, says string }{
 		{"misspelt key", "dat_dir = '/d'", `unknown key "dat_dir"; did you mean "data_dir"?`},
-		{"unheard-of key", "replica_of = 'self'", `unknown key "replica_of"; docs/configuration.md`},
+		{"unheard-of key", "replica_of = 'self'", `unknown key "replica_of"; docs/reference/configuration.md`},
 		{"a table", "[faults]\nx = 1", `unknown key "faults"`},
 		{"wrong type", "data_dir = true", "data_dir is a bool"},
 		{"a list", "peers = ['a:1', 'b:1']", `peers is a list, expected one string; for several values, write "a,b,c"`},
@@ -120,7 +120,7 @@ func TestOtherAddressesAreAcceptedWithTLS(t *testing.T) {
 
 // Every key and its default stand in the documentation, and no others.
 func TestEveryKeyIsDocumented(t *testing.T) {
-	doc, err := os.ReadFile("../../docs/configuration.md")
+	doc, err := os.ReadFile("../../docs/reference/configuration.md")
 	if err != nil {
 		t.Fatal(err)
 	}

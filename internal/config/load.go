@@ -169,7 +169,7 @@ func checkKnown(name string) string {
 	}
 	best := spelling.Nearest(name, known)
 	if best == "" {
-		return fmt.Sprintf("unknown key %q; docs/configuration.md lists all keys", name)
+		return fmt.Sprintf("unknown key %q; docs/reference/configuration.md lists all keys", name)
 	}
 	return fmt.Sprintf("unknown key %q; did you mean %q?", name, best)
 }

@@ -60,7 +60,7 @@ func checkCertificates(c *diagnosis) {
 	if plain > 0 && plain == len(c.examined()) {
 		c.add(Finding{
 			Check: "not-secured", Severity: Note, What: "connections do not use TLS: anyone who can reach the loopback addresses can do anything",
-			Do:    "for anything but development, use TLS: ballast cluster plan creates the certificates, see docs/security.md",
+			Do:    "for anything but development, use TLS: ballast cluster plan creates the certificates, see docs/operating/security.md",
 			DoNot: "do not forward the ports to other hosts",
 		})
 	}
@@ -153,7 +153,7 @@ func (c *diagnosis) authorityEnds(a *authority) {
 		What: fmt.Sprintf("the certificate authority %s, serial %s, %s; trusted by %s",
 			a.GetIdentity(), a.GetSerial(), endsIn(left), strings.Join(a.by, ", ")),
 		Do: "create another authority for the same cluster UUID, let all members trust both, then renew every certificate with the new one: " +
-			"docs/security.md",
+			"docs/operating/security.md",
 		DoNot: "do not replace the authority in one step: members with the old one and members with the new one would refuse each other",
 	}
 	if left < caNow.of(a.Certificate) {

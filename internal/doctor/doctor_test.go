@@ -421,9 +421,9 @@ func TestFindings(t *testing.T) {
 
 var documented = regexp.MustCompile("(?m)^\\| `([a-z-]+)` \\| (note|warning|critical)")
 
-// docs/doctor.md and the stories name the same checks.
+// docs/operating/doctor.md and the stories name the same checks.
 func TestChecksAreDocumented(t *testing.T) {
-	text, err := os.ReadFile("../../docs/doctor.md")
+	text, err := os.ReadFile("../../docs/operating/doctor.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -439,7 +439,7 @@ func TestChecksAreDocumented(t *testing.T) {
 	slices.Sort(inDocument)
 	slices.Sort(inStories)
 	if !slices.Equal(inDocument, inStories) {
-		t.Errorf("docs/doctor.md has\n%q\nthe stories have\n%q", inDocument, inStories)
+		t.Errorf("docs/operating/doctor.md has\n%q\nthe stories have\n%q", inDocument, inStories)
 	}
 }
 

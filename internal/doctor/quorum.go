@@ -31,7 +31,7 @@ func checkAnswers(c *diagnosis) {
 		c.over = true
 		c.add(Finding{
 			Check: "certificates-missing", Severity: Critical, What: CertificatesMissing,
-			Do:    "use the certificates that ballast cluster plan wrote to the folder operator; see docs/security.md",
+			Do:    "use the certificates that ballast cluster plan wrote to the folder operator; see docs/operating/security.md",
 			DoNot: "do not restart or recover anything: there may be nothing wrong",
 		})
 		return

@@ -20,7 +20,7 @@ func Rejection(err string, refused bool) *Finding {
 	switch {
 	case refused:
 		f.Check, f.What = "caller-refused", "the member refuses your certificate or token ("+err+")"
-		f.Do = "ask an operator for another one; see docs/security.md"
+		f.Do = "ask an operator for another one; see docs/operating/security.md"
 	case wrongName.MatchString(err):
 		f.What = "the name in this address does not match the member's certificate"
 		f.Do = "use a name or IP address that the certificate lists; to see them: ballast certs show FILE"

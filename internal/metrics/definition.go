@@ -1,8 +1,8 @@
 // Package metrics defines what a member reports to Prometheus. It has one table of names, the
 // instruments that the hot paths write, and a collector that reads everything else at each scrape.
 //
-// Names never change: docs/metrics.md lists them, and a test compares that page with this table and
-// the live registry.
+// Names never change: docs/reference/metrics.md lists them, and a test compares that page with this
+// table and the live registry.
 package metrics
 
 import "github.com/prometheus/client_golang/prometheus"

@@ -21,7 +21,7 @@ import (
 
 // The page names every metric with its labels, and nothing that does not exist.
 func TestPageListsEveryMetric(t *testing.T) {
-	page, err := os.ReadFile("../../docs/metrics.md")
+	page, err := os.ReadFile("../../docs/reference/metrics.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,7 +39,7 @@ func TestPageListsEveryMetric(t *testing.T) {
 	slices.Sort(listed)
 	slices.Sort(defined)
 	if !slices.Equal(listed, defined) {
-		t.Errorf("docs/metrics.md has\n%q\nthe code has\n%q", listed, defined)
+		t.Errorf("docs/reference/metrics.md has\n%q\nthe code has\n%q", listed, defined)
 	}
 }
 

@@ -7,8 +7,8 @@
 //	ballast://<cluster UUID>/member/<name>
 //	ballast://<cluster UUID>/<reader|writer|operator|archiver>/<name>
 //
-// Which role may make which call is decided in server/access. docs/security.md is the guide for
-// operators.
+// Which role may make which call is decided in server/access. docs/operating/security.md is the
+// guide for operators.
 package tlsauth
 
 import (

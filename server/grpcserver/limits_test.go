@@ -44,7 +44,8 @@ func (c *crowd) GetAccounts(ctx context.Context, _ *ballastv1.GetAccountsRequest
 	}
 }
 
-// TestCallsOfAConnectionAreBounded: calls above the limit in docs/security.md wait for the others.
+// TestCallsOfAConnectionAreBounded: calls above the limit in docs/operating/security.md wait for
+// the others.
 func TestCallsOfAConnectionAreBounded(t *testing.T) {
 	const most, beyond = 1024, 76
 	c := &crowd{leave: make(chan struct{})}

@@ -77,7 +77,7 @@ func TestPagesOfAMember(t *testing.T) {
 	for _, line := range strings.Split(text, "\n") {
 		name, isType := strings.CutPrefix(line, "# TYPE ballast_")
 		if name, _, _ = strings.Cut(name, " "); isType && !known["ballast_"+name] {
-			t.Errorf("ballast_%s is not in docs/metrics.md", name)
+			t.Errorf("ballast_%s is not in docs/reference/metrics.md", name)
 		}
 	}
 	for _, want := range []string{

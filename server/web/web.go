@@ -1,6 +1,6 @@
 // Package web serves a member's HTTP pages: metrics, liveness, readiness and profiles
-// (docs/metrics.md). They use the same operator address as gRPC, so that there is no further port
-// to secure. The caller's first bytes show which protocol it uses.
+// (docs/reference/metrics.md). They use the same operator address as gRPC, so that there is no
+// further port to secure. The caller's first bytes show which protocol it uses.
 package web
 
 import (

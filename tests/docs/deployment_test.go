@@ -18,14 +18,14 @@ import (
 	"github.com/ballastdb/ballast/internal/testing/testbuild"
 )
 
-// blocks are those of docs/deployment.md, and the top of the source tree.
+// blocks are those of docs/operating/deployment.md, and the top of the source tree.
 func blocks(t *testing.T) (found []docblocks.Block, root string) {
 	t.Helper()
 	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)
 	}
-	page, err := os.ReadFile(filepath.Join(root, "docs/deployment.md"))
+	page, err := os.ReadFile(filepath.Join(root, "docs/operating/deployment.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -149,10 +149,11 @@ func (c *caller) await(credits int) {
 	}
 }
 
-// exampleOf is the part of an example of docs/http.md that makes changes, for a cluster with TLS.
+// exampleOf is the part of an example of docs/guides/http.md that makes changes, for a cluster with
+// TLS.
 func exampleOf(t *testing.T, begins, ends string, replace ...string) string {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/http.md")
+	page, err := os.ReadFile("../../docs/guides/http.md")
 	must(t, err)
 	found := regexp.MustCompile(`(?s)` + regexp.QuoteMeta(begins) + `.*?` + regexp.QuoteMeta(ends)).FindString(string(page))
 	for i := 0; i < len(replace); i += 2 {
@@ -198,8 +199,8 @@ func generated(ctx context.Context, t *testing.T, folder string) (program string
 // debianPython finds Debian's packages, whatever python3 is first in PATH.
 const debianPython = "/usr/bin/python3"
 
-// generatedForPython makes Python of proto/ as docs/http.md says, and reports whether it can be
-// used.
+// generatedForPython makes Python of proto/ as docs/guides/http.md says, and reports whether it can
+// be used.
 func (w *web) generatedForPython(ctx context.Context, folder string) bool {
 	w.t.Helper()
 	wire, err := filepath.Abs("../../proto")

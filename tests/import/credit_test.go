@@ -92,7 +92,7 @@ func TestSinkOfGrantsAndBudgets(t *testing.T) {
 // checkDocumentedQueries runs the queries of the manual, with the year of the history.
 func checkDocumentedQueries(t *testing.T, connect string) {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/books.md")
+	page, err := os.ReadFile("../../docs/guides/books.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,5 +1,6 @@
 // Package importtest runs the programs as a user would. In one test, a development cluster loses
 // its leader while a real bank's transactions are imported. In another, it loses its majority.
 //
-// The bank's data is not part of the project. Without it that test is skipped: see docs/testing.md.
+// The bank's data is not part of the project. Without it that test is skipped: see
+// docs/internals/testing.md.
 package importtest

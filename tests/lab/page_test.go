@@ -16,7 +16,7 @@ import (
 )
 
 // page is what operators follow.
-const page = module + "/docs/deployment.md"
+const page = module + "/docs/operating/deployment.md"
 
 // home of root on a host, by Debian's /etc/passwd.
 const home = "/root"
@@ -31,8 +31,8 @@ path=${address#*:}
 cp "${@:1:$#-1}" "$LAB_ROOTS/${address%%:*}$path"
 `
 
-// follow runs every block of docs/deployment.md in order, as it stands, on the hosts that it names:
-// three empty hosts become a cluster.
+// follow runs every block of docs/operating/deployment.md in order, as it stands, on the hosts that
+// it names: three empty hosts become a cluster.
 func (l *lab) follow() {
 	l.t.Helper()
 	l.install()

@@ -1,5 +1,5 @@
 // Package redis tests a cluster with real clients of the Redis protocol. Each case runs with each
-// client. docs/redis.md says what they may expect.
+// client. docs/guides/redis.md says what they may expect.
 package redis
 
 import (

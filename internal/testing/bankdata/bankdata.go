@@ -1,5 +1,5 @@
 // Package bankdata finds the transactions of a real bank, which are not part of the repository.
-// docs/testing.md says where they come from.
+// docs/internals/testing.md says where they come from.
 package bankdata
 
 import (
@@ -16,7 +16,7 @@ func Dir(t testing.TB) string {
 	t.Helper()
 	dir := os.Getenv(variable)
 	if dir == "" {
-		t.Skipf("set %s to the directory with the bank's transactions: see docs/testing.md", variable)
+		t.Skipf("set %s to the directory with the bank's transactions: see docs/internals/testing.md", variable)
 	}
 	for _, name := range []string{"transactions.csv", "final_balances.csv"} {
 		if _, err := os.Stat(filepath.Join(dir, name)); err != nil { //nolint:gosec // the person who runs the tests names it

@@ -80,8 +80,8 @@ func (TopUpOutcome) EnumDescriptor() ([]byte, []int) {
 	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{0}
 }
 
-// ResultCode is the outcome of an operation. Numbers are append-only. docs/results.md explains each
-// code, what to do, and whether a retry can help.
+// ResultCode is the outcome of an operation. Numbers are append-only. docs/reference/results.md
+// explains each code, what to do, and whether a retry can help.
 type ResultCode int32
 
 const (

@@ -12,7 +12,7 @@ ca.key makes certificates of every role, for members and operators: keep this fo
 backed up. Without it no certificate can be renewed when it ends.
 `
 
-const memberConfiguration = `# %s. Every key: docs/configuration.md.
+const memberConfiguration = `# %s. Every key: docs/reference/configuration.md.
 data_dir         = "%s"
 client_address   = "%s"
 member_address   = "%s"

@@ -10,7 +10,7 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// accountColumns are the columns of accounts; docs/books.md lists them.
+// accountColumns are the columns of accounts; docs/guides/books.md lists them.
 var accountColumns = []column[*ballastv1.Account]{
 	{"account", func(a *ballastv1.Account) cell { return text(a.GetId()) }},
 	{"ledger", func(a *ballastv1.Account) cell { return text(a.GetLedger()) }},
@@ -34,7 +34,7 @@ var accountColumns = []column[*ballastv1.Account]{
 	{"parent", func(a *ballastv1.Account) cell { return text(a.GetParent()) }},
 }
 
-// entryColumns are the columns of entries; docs/books.md lists them.
+// entryColumns are the columns of entries; docs/guides/books.md lists them.
 var entryColumns = []column[*ballastv1.Entry]{
 	{"sequence", func(e *ballastv1.Entry) cell { return number(e.GetSequence()) }},
 	{"log_time", func(e *ballastv1.Entry) cell { return moment(timetext.FormatFixed(e.GetLogTime())) }},

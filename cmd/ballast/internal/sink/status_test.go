@@ -43,13 +43,13 @@ func TestSightTells(t *testing.T) {
 			t.Errorf("no %s in\n%s", want, text)
 		}
 	}
-	page, err := os.ReadFile("../../../../docs/metrics.md")
+	page, err := os.ReadFile("../../../../docs/reference/metrics.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for line := range strings.Lines(get("/metrics")) {
 		if name, is := strings.CutPrefix(line, "# TYPE "); is && !strings.Contains(string(page), "`"+strings.Fields(name)[0]+"`") {
-			t.Errorf("docs/metrics.md lacks %s", name)
+			t.Errorf("docs/reference/metrics.md lacks %s", name)
 		}
 	}
 	http.DefaultClient.CloseIdleConnections()
