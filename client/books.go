@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"iter"
 
 	"google.golang.org/grpc/codes"
@@ -74,12 +73,9 @@ func (c *Client) ExportEntries(
 
 func openBooks[R, T any](in *incoming[R], read func(*R) exportChunk[T]) (*Books[T], error) {
 	next := func() (exportChunk[T], error) {
-		r, err := in.receive()
-		switch {
-		case errors.Is(err, io.EOF):
-			return exportChunk[T]{}, in.cut("the last piece is missing")
-		case err != nil:
-			return exportChunk[T]{}, in.failed(err)
+		r, err := in.piece()
+		if err != nil {
+			return exportChunk[T]{}, err
 		}
 		return read(r), nil
 	}

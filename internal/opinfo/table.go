@@ -132,6 +132,13 @@ var requests = table{
 		"least_index": Plain, "ledger": Ledger, "after_sequence": Plain, "until_sequence": Plain,
 	}},
 
+	"Period":              {fields: fields{"from": Instant, "until": Instant, "timezone": Plain}},
+	"GetUsageRequest":     {fields: fields{"account": Account | Required}},
+	"ExportReportRequest": {fields: fields{"ledger": Ledger | Required, "accounts": Account, "least_index": Plain}},
+	"ExportBalancesRequest": {Scope: AllUnlessNamed, fields: fields{
+		"ledger": Ledger, "until": Instant, "accounts": Account, "least_index": Plain,
+	}},
+
 	"GetClockRequest":     {},
 	"AdvanceClockRequest": {Scope: AllLedgers, fields: fields{"id": Plain, "by": Duration, "to": Instant}},
 
@@ -181,6 +188,14 @@ var answers = map[protoreflect.Name]fields{
 	"CalendarCapUse":       {"used": Money, "started_at": Instant, "resets_at": Instant},
 	"RefusingCap":          {"limit": Money, "window": Duration, "room_at": Instant},
 	"GetBudgetResponse":    {"spendable": Money},
+
+	"ReportHead":     {"log_time": Instant},
+	"DaySums":        {"start": Instant},
+	"AccountBalance": {"posted": Money, "free": Money},
+	"Sums": {
+		"opening": Money, "paid_in": Money, "granted": Money, "transferred_in": Money, "transferred_out": Money, "used": Money,
+		"refunded": Money, "expired": Money, "revoked": Money, "closing": Money,
+	},
 
 	"TopUpChange": {"amount": Money, "until": Instant},
 	"TopUpRecord": {

@@ -58,6 +58,10 @@ func Rules() Table {
 		ballastv1.BooksService_ExportAccounts_FullMethodName: reader,
 		ballastv1.BooksService_ExportEntries_FullMethodName:  reader,
 
+		ballastv1.ReportService_ExportReport_FullMethodName:   reader,
+		ballastv1.ReportService_ExportBalances_FullMethodName: reader,
+		ballastv1.ReportService_GetUsage_FullMethodName:       reader,
+
 		ballastv1.OperatorService_Status_FullMethodName:              {Least: tlsauth.Reader, Members: true, Archivers: true},
 		ballastv1.OperatorService_GetSettings_FullMethodName:         reader,
 		ballastv1.OperatorService_GetSettingsHistory_FullMethodName:  reader,
