@@ -64,15 +64,15 @@ func Read(ctx context.Context, c *client.Client, account *ballastv1.Account, r R
 		}
 	}
 	slices.SortStableFunc(all, func(x, y *Event) int { return int(min(1, max(-1, y.At-x.At))) })
-	page.Events, page.Older = cut(all, r)
+	page.Events, page.Older = Cut(all, r)
 	if err := offerRest(ctx, c, page.Events, account.GetLedger(), options); err != nil {
 		return nil, err
 	}
 	return page, nil
 }
 
-// cut ends a page, and returns where the next one starts.
-func cut(all []*Event, r Range) ([]*Event, *Range) {
+// Cut ends a page after r.Limit of the events that r selects, and returns where the next one starts.
+func Cut(all []*Event, r Range) ([]*Event, *Range) {
 	n := min(len(all), r.Limit)
 	for n > 0 && n < len(all) && all[n].Refused() && all[n].At == all[n-1].At {
 		// Refusals have no sequence number, so a page cannot end between two events of the same
@@ -130,6 +130,9 @@ func entries(
 // markTwice marks charges that are likely duplicates. The entries are sorted newest first.
 func markTwice(entries []*Event) {
 	for i, later := range entries {
+		if later.Entry.GetReversedSequence() != 0 { // refunds of two charges often look the same
+			continue
+		}
 		for _, earlier := range entries[i+1:] {
 			if later.At-earlier.At > int64(twiceWithin) {
 				break

@@ -3,6 +3,8 @@ package activity
 import (
 	"fmt"
 	"testing"
+
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 // Pages join without a gap and without a repeated event, also if entries and refusals have the same
@@ -41,7 +43,7 @@ func TestPagesJoin(t *testing.T) {
 					left = append(left, e)
 				}
 			}
-			page, r = cut(left, *r)
+			page, r = Cut(left, *r)
 			for _, e := range page {
 				seen += fmt.Sprint(e.At, e.What, e.Sequence, " ")
 			}
@@ -64,5 +66,15 @@ func TestUndoneChargeHasNoDuplicate(t *testing.T) {
 	all := []*Event{charge(3, 0), charge(2, 0), charge(1, 4)}
 	if markTwice(all); all[0].TwiceOf != 2 || all[1].TwiceOf != 0 {
 		t.Errorf("entries 3 and 2 are called duplicates of %d and %d", all[0].TwiceOf, all[1].TwiceOf)
+	}
+}
+
+func TestRefundsOfTwoChargesAreNoDuplicates(t *testing.T) {
+	refund := func(sequence, of uint64) *Event {
+		return &Event{What: "reversal", Sequence: sequence, Reference: "outage", units: 100, Entry: &ballastv1.Entry{ReversedSequence: of}}
+	}
+	all := []*Event{refund(4, 2), refund(3, 1)}
+	if markTwice(all); all[0].TwiceOf != 0 {
+		t.Errorf("entry 4 counts as a duplicate of entry %d", all[0].TwiceOf)
 	}
 }

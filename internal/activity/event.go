@@ -54,6 +54,8 @@ type Event struct {
 	// Next is the command for the next step.
 	Next string `json:"next"`
 
+	// Entry is nil for a refusal.
+	Entry *ballastv1.Entry `json:"-"`
 	// Other is the account at the other end of a transfer.
 	Other string `json:"-"`
 	// Detail follows the amount, such as when a grant ends.
@@ -81,6 +83,7 @@ func ofEntry(e *ballastv1.Entry, account *ballastv1.Account) *Event {
 		What: kindName(e.GetKind()), Sequence: e.GetSequence(), Amount: amount.Format(shown, scale), AmountUnits: digits(shown),
 		Reference: e.GetReference(), Operation: e.GetOperationId(), Grant: e.GetGrant().GetId(), Parts: PartsOf(e),
 		Next: nextStep(e, account), Detail: detailOf(e, scale), At: EffectiveTime(e), units: side.Units, words: KindInWords(e),
+		Entry: e,
 	}
 	if account.GetSystem() { // its late entries lie between others, so only log times are in order
 		event.At = e.GetLogTime()
