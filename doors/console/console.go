@@ -36,6 +36,9 @@ type Config struct {
 	// Caller returns the token of a request, or why it is refused. It is nil without TLS: there is
 	// no sign-in.
 	Caller func(*http.Request) (token string, refused error)
+	// Describe returns the name of a token, and whether its role may change anything. The name is
+	// empty if this member does not know the token. Describe is nil without TLS.
+	Describe func(token string) (name string, writes bool)
 	// Clock returns the current time, which decides when links expire.
 	Clock func() time.Time
 	// Certificate returns what the member at a client address presents. It is nil without TLS.

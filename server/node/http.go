@@ -27,7 +27,7 @@ func (n *node) serveHTTP(on net.Listener) {
 	server := httpapi.New(cfg)
 	pages := console.Config{Client: server.Client, Caller: cfg.Caller, Clock: n.hooks.clock}
 	if n.TLS != nil {
-		pages.Certificate = n.security.certificateAt
+		pages.Certificate, pages.Describe = n.security.certificateAt, n.describeToken
 	}
 	server.Handle(console.Path, console.New(pages))
 	done := make(chan struct{})

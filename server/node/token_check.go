@@ -46,6 +46,17 @@ func (n *node) bearer(secret string) (access.Bearer, error) {
 	}, nil
 }
 
+// describeToken returns the name of a secret's token, and whether its role may write. Neither ever
+// changes, so it needs no leader. It does not check whether the token is still valid.
+func (n *node) describeToken(secret string) (name string, writes bool) {
+	if !n.starting.Ended() {
+		return "", false
+	}
+	t, _ := n.machine.Token(sha256.Sum256([]byte(secret)))
+	role := tlsauth.Role(t.Role)
+	return t.Name, role == tlsauth.Writer || role == tlsauth.Operator
+}
+
 // tokenLag is how long it may take until this member knows a new token.
 const tokenLag = 300 * time.Millisecond
 
