@@ -29,9 +29,17 @@ type call struct {
 	client *client.Client // the caller's client
 	scales *callers.Scales
 
-	// key is the id of a change. created has the scales of what its operations create.
-	key     string
-	created map[opinfo.Name]*uint32
+	// givenKey and givenAttempt are what the caller sent for a change, or empty.
+	givenKey, givenAttempt string
+	// pathValues are the ids in the path of a request in a batch. r and w are those of the batch.
+	pathValues map[string]string
+
+	// key is the id of a change. scalesOfOps has the scale of each of its operations, and created
+	// those of what the operations create.
+	key         string
+	ops         []*ballastv1.Operation
+	scalesOfOps []*uint32
+	created     map[opinfo.Name]*uint32
 }
 
 // body reads a JSON object. An empty body counts as an empty object.
@@ -40,7 +48,7 @@ func (c *call) body(limit int64) ([]byte, error) {
 	var long *http.MaxBytesError
 	switch {
 	case errors.As(err, &long):
-		return nil, &problem{http.StatusRequestEntityTooLarge, "too_large", fmt.Sprintf("The body has more than %d bytes.", limit), nil}
+		return nil, tooLarge(limit)
 	case err != nil:
 		return nil, invalid("", "the body did not come whole: %v", err)
 	case !utf8.Valid(data):
@@ -51,10 +59,18 @@ func (c *call) body(limit int64) ([]byte, error) {
 	return data, nil
 }
 
+func tooLarge(limit int64) error {
+	return &problem{http.StatusRequestEntityTooLarge, "too_large", fmt.Sprintf("The body has more than %d bytes.", limit), nil}
+}
+
 // readPath sets the fields that the path contains.
 func (c *call) readPath(r *reader, m protoreflect.Message) error {
 	for _, fd := range c.route.named {
-		if err := r.text(m, fd, c.r.PathValue(string(fd.Name()))); err != nil {
+		value, inBatch := c.pathValues[string(fd.Name())]
+		if !inBatch {
+			value = c.r.PathValue(string(fd.Name()))
+		}
+		if err := r.text(m, fd, value); err != nil {
 			return err
 		}
 	}

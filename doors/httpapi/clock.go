@@ -20,7 +20,10 @@ func (c *call) advanceClock() (any, error) {
 	if err := c.readRequest(request); err != nil {
 		return nil, err
 	}
-	if err := c.readKey(); err != nil {
+	if err := c.readHeaders(); err != nil {
+		return nil, err
+	}
+	if err := c.chooseKey(); err != nil {
 		return nil, err
 	}
 	request.Id = c.key

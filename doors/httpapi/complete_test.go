@@ -18,6 +18,9 @@ func TestEverythingHasARoute(t *testing.T) {
 	t.Run("the past", s.sub(testPast))
 	t.Run("a group uses what it makes", s.sub(testGroupUsesWhatItMakes))
 	t.Run("defaults", s.sub(testDefaults))
+	t.Run("a batch answers as single requests do", s.sub(testBatchIsLikeSingleRequests))
+	t.Run("one key twice in a batch", s.sub(testBatchWithOneKeyTwice))
+	t.Run("wrong batches", s.sub(testWrongBatches))
 }
 
 // funded opens an account with a balance of 100.00.

@@ -22,6 +22,7 @@ type schema struct {
 	Properties map[string]*schema
 	Required   []string
 	Items      *schema
+	Open       bool `json:"additionalProperties"`
 }
 
 type content map[string]struct{ Schema *schema }
@@ -89,7 +90,9 @@ func conforms(t testing.TB, at string, s *schema, value any) {
 	case map[string]any:
 		is = "object"
 		for name, member := range v {
-			conforms(t, at+"."+name, s.Properties[name], member)
+			if !s.Open {
+				conforms(t, at+"."+name, s.Properties[name], member)
+			}
 		}
 		for _, name := range s.Required {
 			if _, there := v[name]; !there {

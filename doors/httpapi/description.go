@@ -63,10 +63,13 @@ func (s *schemas) route(r *route) object {
 	}
 	if r.method == http.MethodPost {
 		var body object
-		if r.request != nil {
+		switch {
+		case r.request != nil:
 			body = s.request(r.summary, r.input)
-		} else {
+		case r.isGroup():
 			body = s.group()
+		default:
+			body = batchSchema
 		}
 		o = append(o, property{"requestBody", append(content("application/json", body), property{"required", body.has("required")})})
 	}

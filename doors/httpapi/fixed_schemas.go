@@ -1,6 +1,9 @@
 package httpapi
 
-import "slices"
+import (
+	"fmt"
+	"slices"
+)
 
 // The schemas of single values. described adds a description to one.
 var (
@@ -8,6 +11,8 @@ var (
 	boolean = object{{"type", "boolean"}}
 	text    = object{{"type", "string"}}
 	instant = object{{"type", "string"}, {"format", "date-time"}}
+
+	anyObject = object{{"type", "object"}, {"additionalProperties", true}}
 )
 
 func described(schema object, description string) object {
@@ -36,6 +41,15 @@ func objectOf(description string, required []string, properties object) object {
 	return o
 }
 
+// batchSchema is the schema of the body of a batch.
+var batchSchema = objectOf("Independent changes.", []string{"requests"}, object{{"requests", described(listOf(
+	objectOf("One change, as it would be sent by itself.", []string{"path", "key"}, object{
+		{"path", described(text, "The path of a route that submits operations, such as /v1/debits. Escape ids as in a URL.")},
+		{"key", described(text, "Its Idempotency-Key.")},
+		{"attempt", described(text, "Its Idempotency-Attempt.")},
+		{"body", described(anyObject, "The body that its route takes.")},
+	})), fmt.Sprintf("1 to %d changes. They take effect in any order.", maxBatch))}})
+
 // fixedSchemas are the schemas of answers that are not wire messages.
 var fixedSchemas = object{
 	{"Applied", objectOf("An operation that took effect.", []string{"operation", "result", "attempt", "replayed", "sequence"}, object{
@@ -57,6 +71,12 @@ var fixedSchemas = object{
 		{"operation", described(text, "The group's Idempotency-Key.")},
 		{"operations", described(listOf(reference("Applied")), "The answer to each operation, in order.")},
 	})},
+	{"BatchAnswer", objectOf("The answers to a batch.", []string{"answers"}, object{{"answers", described(listOf(
+		objectOf("What the change would have got by itself.", []string{"status", "replayed", "body"}, object{
+			{"status", described(number, "The HTTP status.")},
+			{"replayed", described(boolean, "This is the first answer, given again: the header Idempotent-Replayed.")},
+			{"body", described(anyObject, "With status 200 an Applied or an AppliedGroup, and otherwise a Problem.")},
+		})), "One for each request, in order.")}})},
 	{"Activity", objectOf("A page of an account's activity.", []string{"account", "events", "next_page_token", "refusals_missing"}, object{
 		{"account", reference("Account")},
 		{"events", described(listOf(reference("Event")), "Newest first.")},

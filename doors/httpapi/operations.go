@@ -34,116 +34,165 @@ const nextAttempt = "next"
 
 func operationPath(id string) string { return "/v1/operations/" + url.PathEscape(id) }
 
-// change submits an operation of one kind.
-func (c *call) change(kind protoreflect.FieldDescriptor, input []protoreflect.FieldDescriptor) (any, error) {
-	body, err := c.body(maxBody)
+// change serves a route that submits operations.
+func (c *call) change() (any, error) {
+	body, err := c.body(c.route.maxBody)
 	if err != nil {
 		return nil, err
 	}
-	if err := c.readKey(); err != nil {
+	if err := c.readHeaders(); err != nil {
 		return nil, err
 	}
-	op, scale, err := c.operation(kind, 0, body, "", input)
+	if err := c.prepare(body); err != nil {
+		return nil, err
+	}
+	c.w.Header().Set(keyHeader, c.key)
+	results, err := c.submit()
 	if err != nil {
 		return nil, err
 	}
-	results, err := c.submit(op)
-	if err != nil {
-		return nil, err
+	if results[0].GetReplayed() {
+		c.w.Header().Set(replayedHeader, "true")
 	}
-	if results[0].GetCode() != ballastv1.ResultCode_RESULT_CODE_APPLIED {
-		return nil, c.refusal(op, results[0], scale)
-	}
-	return applied(op, results[0], scale), nil
+	return c.outcome(results)
 }
 
-// readKey finds the id of the change. If the request has no key, it makes one.
-func (c *call) readKey() (err error) {
+// readHeaders reads the key and the attempt of a change.
+func (c *call) readHeaders() error {
 	if err := checkHeaders(c.r.Header); err != nil {
 		return err
 	}
 	if len(c.r.Header.Values(keyHeader)) > 1 {
 		return invalid(keyHeader, "there are several of this header, expected one")
 	}
-	if c.key = c.r.Header.Get(keyHeader); c.key == "" {
+	c.givenKey, c.givenAttempt = c.r.Header.Get(keyHeader), c.r.Header.Get(attemptHeader)
+	return nil
+}
+
+// chooseKey finds the id of the change. If the request has no key, it makes one.
+func (c *call) chooseKey() (err error) {
+	if c.key = c.givenKey; c.key == "" {
 		c.key = c.client.NewID()
 	}
 	c.key, err = c.storedID(c.key)
 	return err
 }
 
-// operation reads the operation at a place of the request, and returns it with the scale of its
-// ledger.
-func (c *call) operation(
-	kind protoreflect.FieldDescriptor, place int, body []byte, path string, input []protoreflect.FieldDescriptor,
-) (*ballastv1.Operation, *uint32, error) {
-	op := &ballastv1.Operation{Id: idOf(c.key, place)}
+// prepare makes the operations of a change from its body, ready to be submitted.
+func (c *call) prepare(body []byte) error {
+	if err := c.chooseKey(); err != nil {
+		return err
+	}
+	if err := c.route.readOperations(c, body); err != nil {
+		return err
+	}
+	attempt := uint64(1)
+	if text := c.givenAttempt; text != "" && text != nextAttempt {
+		var err error
+		if attempt, err = strconv.ParseUint(text, 10, 32); err != nil || attempt == 0 {
+			return invalid(attemptHeader, "expected next, or a whole number from 1, found %.40q", text)
+		}
+	}
+	issued, carried := client.IssuedAt(c.key)
+	if !carried && !c.config.AnyKey() {
+		// The time is part of what a repeat must have in common with the first request.
+		return invalid(keyHeader, "expected a UUIDv7 before cluster version 2, found %.80q", c.key)
+	}
+	for _, op := range c.ops {
+		op.Attempt, op.IssuedAt, op.RetryRefused = uint32(attempt), issued, c.givenAttempt == nextAttempt
+	}
+	return nil
+}
+
+// addOperation reads the next operation of the request.
+func (c *call) addOperation(kind protoreflect.FieldDescriptor, body []byte, path string, input []protoreflect.FieldDescriptor) error {
+	op := &ballastv1.Operation{Id: idOf(c.key, len(c.ops))}
 	m := op.ProtoReflect()
 	what := m.Mutable(kind).Message()
 	r := reader{belongs: func(name string) string { return misplaced(name, c.route.named) }}
 	if err := c.readPath(&r, what); err != nil {
-		return nil, nil, err
+		return err
 	}
 	if err := r.object(body, path, target{what, input}, target{m, details}); err != nil {
-		return nil, nil, err
+		return err
 	}
 	if err := c.unquoteIDs(what); err != nil {
-		return nil, nil, err
+		return err
 	}
 	scale, err := c.scaleOfOperation(op)
 	if err != nil {
-		return nil, nil, err
+		return err
 	}
 	if err := c.checkOmittedCaps(op, body, path); err != nil {
-		return nil, nil, err
+		return err
 	}
 	if err := c.checkOmittedTimezone(op, path); err != nil {
-		return nil, nil, err
+		return err
 	}
-	return op, scale, r.setAmounts(scale)
+	c.ops, c.scalesOfOps = append(c.ops, op), append(c.scalesOfOps, scale)
+	return r.setAmounts(scale)
 }
 
-// group submits operations that take effect together or not at all.
-func (c *call) group() (any, error) {
-	body, err := c.body(maxGroupBody)
-	if err != nil {
-		return nil, err
-	}
+// readGroup reads operations that take effect together or not at all.
+func (c *call) readGroup(body []byte) error {
 	all, err := properties(body, "")
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if i := slices.IndexFunc(all, func(m property) bool { return m.name != "operations" }); len(all) > 1 && i >= 0 {
-		return nil, outside(all[i], "", "credit", `move it into the operations that it is for, such as {"operations": [%s]}`)
+		return outside(all[i], "", "credit", `move it into the operations that it is for, such as {"operations": [%s]}`)
 	}
 	var parts []json.RawMessage
 	if len(all) != 1 || all[0].name != "operations" || json.Unmarshal(all[0].value.(json.RawMessage), &parts) != nil {
-		return nil, invalid("operations", `expected {"operations": [{"debit": {"account": "alice", "amount": "5.00"}}, ...]}`)
+		return invalid("operations", `expected {"operations": [{"debit": {"account": "alice", "amount": "5.00"}}, ...]}`)
 	}
 	if len(parts) == 0 || len(parts) > limits.Group {
-		return nil, invalid("operations", "%d, expected 1 to %d", len(parts), limits.Group)
+		return invalid("operations", "%d, expected 1 to %d", len(parts), limits.Group)
 	}
-	if err := c.readKey(); err != nil {
-		return nil, err
-	}
-	ops, scales := make([]*ballastv1.Operation, len(parts)), make([]*uint32, len(parts))
 	for i, part := range parts {
 		path := fmt.Sprintf("operations[%d]", i)
 		kind, err := properties(part, path)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		if len(kind) != 1 || !slices.Contains(groupKinds, kind[0].name) {
-			return nil, beside(path, kind)
+			return beside(path, kind)
 		}
 		field, body := kindNamed(kind[0].name), kind[0].value.(json.RawMessage)
-		if ops[i], scales[i], err = c.operation(field, i, body, join(path, kind[0].name), fieldsOf(field.Message())); err != nil {
-			return nil, err
+		if err := c.addOperation(field, body, join(path, kind[0].name), fieldsOf(field.Message())); err != nil {
+			return err
 		}
 	}
-	results, err := c.submit(client.Group(ops...)...)
-	if err != nil {
-		return nil, err
+	c.ops = client.Group(c.ops...)
+	return nil
+}
+
+// idOf returns the id of the operation at a place of a request. The first one has the key, and
+// the others have no id of their own: see client.NameGroup.
+func idOf(key string, place int) string {
+	if place == 0 {
+		return key
+	}
+	return opid.InGroup(key, place)
+}
+
+// submit submits the operations of the change.
+func (c *call) submit() ([]*ballastv1.Result, error) {
+	results, err := c.client.Submit(c.r.Context(), c.ops...)
+	if said, is := errors.AsType[*client.StatusError](err); is && !c.route.isGroup() {
+		said.Message = strings.TrimPrefix(said.Message, "operations[0].") // only a group has this list
+	}
+	return results, err
+}
+
+// outcome returns the answer to the change, or its refusal.
+func (c *call) outcome(results []*ballastv1.Result) (any, error) {
+	ops, scales := c.ops, c.scalesOfOps
+	if !c.route.isGroup() {
+		if results[0].GetCode() != ballastv1.ResultCode_RESULT_CODE_APPLIED {
+			return nil, c.refusal(ops[0], results[0], scales[0])
+		}
+		return applied(ops[0], results[0], scales[0]), nil
 	}
 	answers := make([]object, len(ops))
 	for i, r := range results {
@@ -163,53 +212,16 @@ func (c *call) group() (any, error) {
 	return object{{"operation", ops[0].GetId()}, {"operations", answers}}, nil
 }
 
-// idOf returns the id of the operation at a place of a request. The first one has the key, and
-// the others have no id of their own: see client.NameGroup.
-func idOf(key string, place int) string {
-	if place == 0 {
-		return key
-	}
-	return opid.InGroup(key, place)
-}
-
-// submit gives operations their ids and submits them.
-func (c *call) submit(ops ...*ballastv1.Operation) ([]*ballastv1.Result, error) {
-	key, attempt := c.key, uint64(1)
-	text := c.r.Header.Get(attemptHeader)
-	if text != "" && text != nextAttempt {
-		var err error
-		if attempt, err = strconv.ParseUint(text, 10, 32); err != nil || attempt == 0 {
-			return nil, invalid(attemptHeader, "expected next, or a whole number from 1, found %.40q", text)
-		}
-	}
-	issued, carried := client.IssuedAt(key)
-	if !carried && !c.config.AnyKey() {
-		// The time is part of what a repeat must have in common with the first request.
-		return nil, invalid(keyHeader, "expected a UUIDv7 before cluster version 2, found %.80q", key)
-	}
-	for i, op := range ops {
-		op.Id, op.Attempt, op.IssuedAt, op.RetryRefused = idOf(key, i), uint32(attempt), issued, text == nextAttempt
-	}
-	c.w.Header().Set(keyHeader, key)
-	results, err := c.client.Submit(c.r.Context(), ops...)
-	if said, is := errors.AsType[*client.StatusError](err); is && c.route.request != nil {
-		said.Message = strings.TrimPrefix(said.Message, "operations[0].") // only a group has this list
-	}
-	if err == nil && results[0].GetReplayed() {
-		c.w.Header().Set(replayedHeader, "true")
-	}
-	return results, err
-}
-
 // applied returns the answer for an operation that took effect.
 func applied(op *ballastv1.Operation, r *ballastv1.Result, scale *uint32) object {
-	o := object{
+	const most = 13 // properties
+	o := append(make(object, 0, most), object{
 		{"operation", op.GetId()},
-		{"result", enumText(r.Code.Descriptor(), r.Code.Number())},
+		{"result", "applied"},
 		{"attempt", r.GetAttempt()},
 		{"replayed", r.GetReplayed()},
 		{"sequence", r.GetSequence()},
-	}
+	}...)
 	layout := opinfo.LayoutOf(op)
 	if layout == opinfo.EmptyResult {
 		return o
@@ -284,7 +296,7 @@ func (c *call) refusal(op *ballastv1.Operation, r *ballastv1.Result, scale *uint
 		p.detail += " This request did nothing. Before you use another key, ask about this one: " +
 			"if the answer has history_begins, an earlier request may have taken effect before that time."
 		p.more = append(p.more, property{"ask", operationPath(op.GetId())})
-	case c.r.Header.Get(keyHeader) != "" && passes[r.GetCode()]:
+	case c.givenKey != "" && passes[r.GetCode()]:
 		p.detail += fmt.Sprintf(" This answer is final for this attempt. To try again, repeat the request with %s: %d.", attemptHeader, attempt+1)
 	}
 	return p

@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -45,8 +44,11 @@ func (p *problem) write(w http.ResponseWriter) {
 	}
 	w.Header().Set("Content-Type", "application/problem+json")
 	w.WriteHeader(p.status)
-	body := append(object{{"title", http.StatusText(p.status)}, {"status", p.status}, {"code", p.code}, {"detail", p.detail}}, p.more...)
-	_ = json.NewEncoder(w).Encode(body) // the caller may have left
+	writeJSON(w, p.body())
+}
+
+func (p *problem) body() object {
+	return append(object{{"title", http.StatusText(p.status)}, {"status", p.status}, {"code", p.code}, {"detail", p.detail}}, p.more...)
 }
 
 // explain converts an error of the client library.

@@ -25,6 +25,9 @@ var unescape = strings.NewReplacer(`\"`, `"`, `\\`, `\`)
 // keep storing them during an upgrade, and a retry may reach any member. So a new id loses its
 // quotes only when the cluster version shows that all members agree.
 func (c *call) storedID(key string) (string, error) {
+	if !strings.HasPrefix(key, `"`) {
+		return key, nil
+	}
 	parts := quotedID.FindStringSubmatch(key)
 	if parts == nil {
 		return key, nil
@@ -48,8 +51,9 @@ var namedByOperation = []opinfo.Field{opinfo.OperationID, opinfo.Hold, opinfo.Gr
 // unquoteIDs applies storedID to the fields of a message that have the id of an operation. A hold
 // or a grant has the id of the operation that made it.
 func (c *call) unquoteIDs(m protoreflect.Message) error {
-	for _, fd := range fieldsOf(m.Descriptor()) {
-		if slices.Contains(namedByOperation, opinfo.OfField(fd).Class()) && !fd.IsList() {
+	fields := m.Descriptor().Fields()
+	for i := range fields.Len() {
+		if fd := fields.Get(i); slices.Contains(namedByOperation, opinfo.OfField(fd).Class()) && !fd.IsList() {
 			id, err := c.storedID(m.Get(fd).String())
 			if err != nil {
 				return err

@@ -1,11 +1,9 @@
 package httpapi
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -60,39 +58,6 @@ func (r *reader) setAmounts(ledgerScale *uint32) error {
 		a.to.Set(a.field, protoreflect.ValueOfInt64(units))
 	}
 	return nil
-}
-
-// properties splits a JSON object into its properties. A repeated name is an error, because
-// programs disagree on which one counts.
-func properties(data []byte, path string) ([]property, error) {
-	decoder := json.NewDecoder(bytes.NewReader(data))
-	if start, err := decoder.Token(); err != nil || start != json.Delim('{') {
-		return nil, invalid(path, "expected a JSON object such as {\"account\": \"alice\", \"amount\": \"5.00\"}")
-	}
-	var all []property
-	seen := map[string]bool{}
-	for decoder.More() {
-		name, err := decoder.Token()
-		if err != nil {
-			return nil, invalid(path, "not JSON: %v", err)
-		}
-		var value json.RawMessage
-		if err := decoder.Decode(&value); err != nil {
-			return nil, invalid(path, "not JSON: %v", err)
-		}
-		m := property{fmt.Sprint(name), value}
-		if seen[m.name] {
-			return nil, invalid(join(path, m.name), "it is there twice")
-		}
-		all, seen[m.name] = append(all, m), true
-	}
-	if _, err := decoder.Token(); err != nil {
-		return nil, invalid(path, "not JSON: %v", err)
-	}
-	if _, err := decoder.Token(); !errors.Is(err, io.EOF) {
-		return nil, invalid(path, "there is something behind the JSON object")
-	}
-	return all, nil
 }
 
 func join(path, name string) string {
@@ -162,12 +127,16 @@ func fieldsOf(d protoreflect.MessageDescriptor, but ...string) (fields []protore
 }
 
 func (r *reader) property(name string, value json.RawMessage, path string, into []target) error {
-	var known []string
 	for _, t := range into {
 		for _, fd := range t.fields {
 			if string(fd.Name()) == name {
 				return r.field(t.message, fd, value, join(path, name))
 			}
+		}
+	}
+	var known []string
+	for _, t := range into {
+		for _, fd := range t.fields {
 			known = append(known, string(fd.Name()))
 		}
 	}
@@ -217,8 +186,8 @@ func (r *reader) field(m protoreflect.Message, fd protoreflect.FieldDescriptor, 
 		return r.object(value, path, all(m.Mutable(fd).Message()))
 	}
 	if opinfo.OfField(fd).Class() == opinfo.Money {
-		var text string
-		if json.Unmarshal(value, &text) != nil {
+		text, isText := unquote(value)
+		if !isText {
 			return invalid(path, "expected a decimal as text, such as \"5.00\", found %.40s: a JSON number may be rounded on its way", value)
 		}
 		r.amounts = append(r.amounts, waiting{m, fd, path, text})
@@ -242,12 +211,9 @@ func isEndOfNewGrant(fd protoreflect.FieldDescriptor) bool {
 // scalar parses a value that is not a list, a message or an amount. Numbers and booleans may be
 // quoted, because in a URL they are text.
 func scalar(fd protoreflect.FieldDescriptor, value json.RawMessage, path string) (v protoreflect.Value, err error) {
-	text, quoted := string(value), false
-	if len(value) > 0 && value[0] == '"' {
-		if err := json.Unmarshal(value, &text); err != nil {
-			return v, invalid(path, "not JSON: %v", err)
-		}
-		quoted = true
+	text, quoted := unquote(value)
+	if !quoted {
+		text = string(value)
 	}
 	switch fd.Kind() {
 	case protoreflect.StringKind:

@@ -59,6 +59,7 @@ var routes = []route{
 	change("/v1/bounded-changes", "bounded_change", "boundedChange", "Raises or lowers a balance, but not beyond a bound."),
 	change("/v1/reversals", "reverse", "reverse", "Moves back what an entry moved, or a part of it."),
 	group("/v1/groups", "submitGroup", "Does several operations together: all take effect or none does."),
+	batch("/v1/batch", "submitBatch", "Does several independent changes, each with its own key and its own answer."),
 
 	change("/v1/holds", "hold", "createHold", "Sets an amount aside. The hold's id is that of the operation."),
 	read("/v1/holds/{id}", "MoneyService.GetHold", "getHold", "Reads a hold."),
@@ -96,7 +97,7 @@ type route struct {
 	// changes means that it takes an Idempotency-Key.
 	changes bool
 	// request is the wire message that the route stands for: a kind of operation, or the request of
-	// rpc. A group has neither.
+	// rpc. A group and a batch have neither.
 	request protoreflect.MessageDescriptor
 	rpc     protoreflect.MethodDescriptor
 	// named are the fields in the path's braces. input are the other fields, which come from the
@@ -108,17 +109,23 @@ type route struct {
 	// streams means that the answer goes on until the caller ends it.
 	streams bool
 	serve   func(*call) (any, error)
+	// readOperations reads a body of at most maxBody bytes. Only routes that submit operations have it.
+	readOperations func(c *call, body []byte) error
+	maxBody        int64
 }
+
+func (r *route) isGroup() bool { return r.readOperations != nil && r.request == nil }
 
 // Serves reports whether a route stands for a kind of operation, or for the request of a call.
 func Serves(request protoreflect.FullName) bool {
 	return slices.ContainsFunc(routes, func(r route) bool { return r.request != nil && r.request.FullName() == request })
 }
 
-// Largest request bodies in bytes. Only groups are long.
+// Largest request bodies in bytes. Only groups and batches are long.
 const (
 	maxBody      = 16 << 10
 	maxGroupBody = 512 << 10
+	maxBatchBody = 1 << 20
 )
 
 var operation = (&ballastv1.Operation{}).ProtoReflect().Descriptor()
@@ -135,14 +142,15 @@ func change(path, kind, name, summary string) route {
 	named, input := divide(path, fieldsOf(field.Message()))
 	return route{
 		method: http.MethodPost, path: path, name: name, summary: summary, changes: true, request: field.Message(),
-		named: named, input: slices.Concat(input, details), schema: "Applied",
-		serve: func(c *call) (any, error) { return c.change(field, input) },
+		named: named, input: slices.Concat(input, details), schema: "Applied", serve: (*call).change, maxBody: maxBody,
+		readOperations: func(c *call, body []byte) error { return c.addOperation(field, body, "", input) },
 	}
 }
 
 func group(path, name, summary string) route {
 	return route{
-		method: http.MethodPost, path: path, name: name, summary: summary, changes: true, schema: "AppliedGroup", serve: (*call).group,
+		method: http.MethodPost, path: path, name: name, summary: summary, changes: true, schema: "AppliedGroup",
+		serve: (*call).change, readOperations: (*call).readGroup, maxBody: maxGroupBody,
 	}
 }
 

@@ -70,7 +70,7 @@ func (c *call) scaleOfNames(names iter.Seq[opinfo.Name]) (*uint32, error) {
 // key took effect, its entry gives the scale.
 func (c *call) scaleOfRepeat(id string, failure error) (*uint32, error) {
 	status := explain(failure).status
-	if c.r.Header.Get(keyHeader) == "" || status != http.StatusNotFound && status != http.StatusGone {
+	if c.givenKey == "" || status != http.StatusNotFound && status != http.StatusGone {
 		return nil, failure
 	}
 	known, err := c.client.Operation(c.r.Context(), id)

@@ -10,7 +10,6 @@ package httpapi
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"net"
 	"net/http"
@@ -116,7 +115,7 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, route *route) {
 		p.write(w)
 	case answer != nil:
 		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(answer) // the caller may have left
+		writeJSON(w, answer)
 	}
 }
 

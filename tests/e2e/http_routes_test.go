@@ -101,6 +101,8 @@ func TestEveryRouteByToken(t *testing.T) {
 	must(t, err)
 	w.tryEveryCall(ctx, leader, w.token(ctx, "usd", "writer", "usd"), tokens["other ledger"], hold, grant, topUp)
 
+	w.tryBatch(ctx, m, tokens["other ledger"], tokens["revoked"])
+
 	var description struct{ Paths map[string]map[string]any }
 	text, err := os.ReadFile("../../docs/openapi.json")
 	must(t, err)
@@ -110,6 +112,9 @@ func TestEveryRouteByToken(t *testing.T) {
 	for path, methods := range description.Paths {
 		for method := range methods {
 			route := strings.ToUpper(method) + " " + path
+			if path == "/v1/batch" { // its requests are refused one by one
+				continue
+			}
 			body := requests[route]
 			about := "in-usd"
 			switch {
@@ -151,5 +156,24 @@ func TestEveryRouteByToken(t *testing.T) {
 				})
 			}
 		}
+	}
+}
+
+// tryBatch expects that a request that a token may not make does not harm the others of its batch.
+func (w *web) tryBatch(ctx context.Context, m *testcluster.Member, ofEUR, revoked client.Token) {
+	const batch = `{"requests": [
+		{"path": "/v1/credits", "key": "allowed", "body": {"account": "in-eur", "amount": "1"}},
+		{"path": "/v1/credits", "key": "denied", "body": {"account": "in-usd", "amount": "1"}},
+		{"path": "/v1/transfers", "key": "half", "body": {"debit_account": "in-eur", "credit_account": "in-usd", "amount": "1"}},
+		{"path": "/v1/transfers", "key": "whole", "body": {"debit_account": "in-eur", "credit_account": "to-eur", "amount": "1"}}]}`
+	w.ask(ctx, m, ofEUR, "POST", "/v1/accounts", `{"account": "to-eur", "ledger": "eur"}`, "open-to-eur")
+	w.ask(ctx, m, ofEUR, "POST", "/v1/credits", `{"account": "in-eur", "amount": "1"}`, "fund-in-eur")
+	_, text := w.ask(ctx, m, ofEUR, "POST", "/v1/batch", batch, "")
+	var got struct{ Answers []struct{ Status int } }
+	if json.Unmarshal([]byte(text), &got) != nil || fmt.Sprint(got.Answers) != "[{200} {403} {403} {200}]" {
+		w.t.Errorf("a batch with the token of one ledger: %s", text)
+	}
+	if status, text := w.ask(ctx, m, revoked, "POST", "/v1/batch", batch, ""); status != 401 {
+		w.t.Errorf("a batch with a revoked token: %d %s", status, text)
 	}
 }

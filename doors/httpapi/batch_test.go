@@ -1,0 +1,158 @@
+package httpapi_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// request is one request of a batch.
+type request struct {
+	Path    string          `json:"path"`
+	Key     string          `json:"key"`
+	Attempt string          `json:"attempt,omitempty"`
+	Body    json.RawMessage `json:"body,omitempty"`
+}
+
+func batchOf(t testing.TB, requests ...request) string {
+	body, err := json.Marshal(map[string]any{"requests": requests})
+	must(t, err)
+	return string(body)
+}
+
+// batch sends requests in one batch, and returns each answer as its status and its body.
+func (s *site) batch(requests ...request) (answers []string) {
+	s.t.Helper()
+	body := batchOf(s.t, requests...)
+	a := s.ask("POST", "/v1/batch", body)
+	checkDescribed(s.t, "POST", "/v1/batch", body, a)
+	var all struct {
+		Answers []struct {
+			Status   int
+			Replayed bool
+			Body     json.RawMessage
+		}
+	}
+	must(s.t, json.Unmarshal([]byte(a.body), &all))
+	if len(all.Answers) != len(requests) {
+		s.t.Fatalf("got %d %s", a.status, a.body)
+	}
+	for _, one := range all.Answers {
+		answers = append(answers, fmt.Sprintf("%d %t %s", one.Status, one.Replayed, one.Body))
+	}
+	return answers
+}
+
+// The same requests are sent singly for one set of accounts, and in batches for another. In each
+// text, WHO stands for the set.
+func testBatchIsLikeSingleRequests(s *site) {
+	change := func(status int, path, key, attempt, body string) func(string) (int, request) {
+		return func(who string) (int, request) {
+			named := strings.NewReplacer("WHO", who).Replace
+			return status, request{named(path), named(key), attempt, json.RawMessage(named(body))}
+		}
+	}
+	good := []func(string) (int, request){
+		change(200, "/v1/debits", "WHO-ü", "", `{"account": "WHO-a", "amount": "1"}`),
+		change(200, "/v1/debits", ` "WHO-quoted" `, "", `{"account": "WHO-b", "amount": "1"}`),
+		change(200, "/v1/holds/WHO%2Fhold/capture", "WHO-capture", "", ``),
+		change(200, "/v1/groups", "WHO-group", "", `{"operations": [{"create_account": {"account": "WHO-new", "ledger": "usd"}},
+			{"credit": {"account": "WHO-new", "amount": "2"}}]}`),
+		change(422, "/v1/debits", "WHO-much", "", `{"account": "WHO-d", "amount": "500"}`),
+		change(422, "/v1/debits", "WHO-again", "next", `{"account": "WHO-d", "amount": "500"}`),
+		change(422, "/v1/groups", "WHO-both", "3", `{"operations": [{"credit": {"account": "WHO-d", "amount": "1"}},
+			{"debit": {"account": "WHO-d", "amount": "500"}}]}`),
+		change(409, "/v1/debits", "WHO/hold", "", `{"account": "WHO-a", "amount": "1"}`),
+		change(404, "/v1/debits", "WHO-nobody", "", `{"account": "WHO-nobody", "amount": "1"}`),
+		change(400, "/v1/debits", "WHO-number", "", `{"account": "WHO-a", "amount": 1}`),
+		change(400, "/v1/debits", "WHO-zero", "0", `{"account": "WHO-a", "amount": "1"}`),
+		change(413, "/v1/debits", "WHO-large", "", `{"reference": "`+strings.Repeat("x", 16<<10)+`"}`),
+	}
+	// The client library refuses this one, and with it every call that contains it.
+	bad := change(400, "/v1/debits", "WHO-long", "", `{"account": "WHO-a", "amount": "1", "reference": "`+strings.Repeat("x", 256)+`"}`)
+	for _, who := range []string{"singly", "jointly"} {
+		for _, account := range []string{"-a", "-b", "-c", "-d"} {
+			s.funded(who + account)
+		}
+		s.want(200, "POST", "/v1/holds", `{"account": "`+who+`-c", "amount": "5"}`, "Idempotency-Key", who+"/hold")
+	}
+	varying := regexp.MustCompile(`singly|jointly|("sequence":|entry )\d+`)
+	for round, changes := range [][]func(string) (int, request){good, good, append(good, bad)} { // later rounds are replays
+		var requests []request
+		for _, change := range changes {
+			_, r := change("jointly")
+			requests = append(requests, r)
+		}
+		for i, got := range s.batch(requests...) {
+			status, r := changes[i]("singly")
+			single := s.ask("POST", r.Path, string(r.Body), "Idempotency-Key", r.Key, "Idempotency-Attempt", r.Attempt)
+			want := fmt.Sprintf("%d %t %s", single.status, single.header.Get("Idempotent-Replayed") != "", strings.TrimSpace(single.body))
+			if single.status != status || varying.ReplaceAllString(got, "") != varying.ReplaceAllString(want, "") {
+				s.t.Errorf("round %d, %s: want status %d\nin a batch: %s\nby itself:  %s", round, r.Key, status, got, want)
+			}
+		}
+	}
+	s.has(s.want(200, "GET", "/v1/accounts/jointly-a", ""), "posted=99.00")
+}
+
+func testBatchWithOneKeyTwice(s *site) {
+	s.funded("twice")
+	debit := request{Path: "/v1/debits", Key: "twice", Body: json.RawMessage(`{"account": "twice", "amount": "1"}`)}
+	answers := strings.Join(s.batch(debit, debit), "\n")
+	if strings.Count(answers, `"replayed":true`) != 1 || strings.Count(answers, `"replayed":false`) != 1 {
+		s.t.Errorf("want one first answer and one replay, got\n%s", answers)
+	}
+	s.has(s.want(200, "GET", "/v1/accounts/twice", ""), "posted=99.00")
+}
+
+func testWrongBatches(s *site) {
+	s.funded("wrong")
+	debits := make([]request, 1001)
+	for i := range debits {
+		debits[i] = request{Path: "/v1/debits", Key: fmt.Sprint("wrong-", i), Body: json.RawMessage(`{"account": "wrong", "amount": "0.01"}`)}
+	}
+	for _, body := range []string{``, `{"requests": []}`, `{"requests": {}}`, `{"operations": []}`, batchOf(s.t, debits...)} {
+		s.has(s.want(400, "POST", "/v1/batch", body), "field=requests")
+	}
+	s.want(400, "POST", "/v1/batch", strings.TrimSuffix(batchOf(s.t, debits[0]), "}"))
+	s.want(413, "POST", "/v1/batch", batchOf(s.t, debits[0])+strings.Repeat(" ", 1<<20))
+
+	const body = `"body": {"account": "wrong", "amount": "1"}`
+	for item, field := range map[string]string{
+		`5`:                                    "<nil>",
+		`{"path": "/v1/debits", ` + body + `}`: "key",
+		`{"path": "/v1/debits", "key": "a\nb", ` + body + `}`:              "key",
+		`{"path": "/v1/debits", "key": "k", "key": "l", ` + body + `}`:     "key",
+		`{"path": "/v1/debits", "key": "k", "attempt": 0, ` + body + `}`:   "Idempotency-Attempt",
+		`{"path": "/v1/debits", "key": "k", "amount": "2", ` + body + `}`:  "amount",
+		`{"path": "/v1/holds/h?amount=1/capture", "key": "k"}`:             "path",
+		`{"path": "/v1/holds//capture", "key": "k"}`:                       "path",
+		`{"path": "/v1/batch", "key": "k"}`:                                "path",
+		`{"path": "/v1/clock/advance", "key": "k", "body": {"by": "14d"}}`: "path",
+	} {
+		answer := inside(decoded(s.t, s.ask("POST", "/v1/batch", `{"requests": [`+item+`]}`).body), "answers", 0)
+		s.has(inside(answer, "body"), "status=400", "field="+field)
+	}
+	s.has(s.want(200, "GET", "/v1/accounts/wrong", ""), "posted=100.00")
+	s.batch(debits[:1000]...)
+	s.has(s.want(200, "GET", "/v1/accounts/wrong", ""), "posted=90.00")
+}
+
+// BenchmarkBatch reports what one debit in a batch costs, with the member and the caller.
+func BenchmarkBatch(b *testing.B) {
+	s := open(b)
+	s.want(200, "POST", "/v1/credits", `{"account": "alice", "amount": "1000000000"}`)
+	const size = 250
+	var body []byte
+	for i := range b.N {
+		body = fmt.Appendf(body, `,{"path":"/v1/debits","key":"debit-%d","body":{"account":"alice","amount":"0.01"}}`, i)
+		if (i+1)%size == 0 || i == b.N-1 {
+			if a := s.ask("POST", "/v1/batch", `{"requests":[`+string(body[1:])+`]}`); strings.Contains(a.body, `"code"`) {
+				b.Fatal(a.body)
+			}
+			body = body[:0]
+		}
+	}
+}

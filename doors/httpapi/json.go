@@ -1,0 +1,160 @@
+package httpapi
+
+import (
+	"bytes"
+	"encoding/json"
+	"io"
+	"slices"
+	"strconv"
+)
+
+// Reading and writing JSON is most of what a change costs here. encoding/json checks the syntax and
+// handles every escape. This file only finds where values end, and copies plain text.
+
+// properties splits a JSON object into its properties. A repeated name is an error, because
+// programs disagree on which one counts.
+func properties(data []byte, path string) ([]property, error) {
+	data = bytes.Trim(data, jsonSpace)
+	if !bytes.HasPrefix(data, []byte("{")) {
+		return nil, invalid(path, "expected a JSON object such as {\"account\": \"alice\", \"amount\": \"5.00\"}")
+	}
+	if !json.Valid(data) {
+		if err := json.NewDecoder(bytes.NewReader(data)).Decode(new(json.RawMessage)); err != nil {
+			return nil, invalid(path, "not JSON: %v", err)
+		}
+		return nil, invalid(path, "there is something behind the JSON object")
+	}
+	return validProperties(data, path)
+}
+
+// validProperties is properties for an object that is known to be valid JSON.
+func validProperties(data []byte, path string) ([]property, error) {
+	const most = 100 // more than any request has, and few enough to compare each with each
+	all := make([]property, 0, 4)
+	for quoted, rest := nextValue(data[1:]); quoted != nil; quoted, rest = nextValue(rest) {
+		name, _ := unquote(quoted)
+		if object(all).has(name) {
+			return nil, invalid(join(path, name), "it is there twice")
+		}
+		if len(all) == most {
+			return nil, invalid(path, "it has more than %d fields", most)
+		}
+		var value json.RawMessage
+		value, rest = nextValue(rest)
+		all = append(all, property{name, value})
+	}
+	return all, nil
+}
+
+const jsonSpace = " \t\r\n"
+
+// nextValue returns the next name or value inside a valid JSON object or list, and what follows it.
+// At the end of the object or list it returns nil.
+func nextValue(data []byte) (value, rest []byte) {
+	data = bytes.TrimLeft(data, ",:"+jsonSpace)
+	switch data[0] {
+	case '}', ']':
+		return nil, nil
+	case '"', '{', '[':
+	default:
+		end := bytes.IndexAny(data, ",}]"+jsonSpace)
+		return data[:end], data[end:]
+	}
+	for i, depth := 0, 0; ; i++ {
+		switch data[i] {
+		case '"':
+			for i++; data[i] != '"'; i++ {
+				if data[i] == '\\' {
+					i++
+				}
+			}
+		case '{', '[':
+			depth++
+		case '}', ']':
+			depth--
+		}
+		if depth == 0 {
+			return data[:i+1], data[i+1:]
+		}
+	}
+}
+
+// unquote returns the text that a valid JSON value stands for, if it is a text.
+func unquote(value []byte) (text string, isText bool) {
+	switch {
+	case value[0] != '"':
+		return "", false
+	case !slices.Contains(value, '\\'):
+		return string(value[1 : len(value)-1]), true
+	}
+	var unescaped string
+	err := json.Unmarshal(value, &unescaped)
+	return unescaped, err == nil
+}
+
+// writeJSON writes an answer as one line.
+func writeJSON(w io.Writer, value any) {
+	size := 512
+	if answers, is := value.(batchAnswer); is {
+		size = 256 * (len(answers) + 1)
+	}
+	_, _ = w.Write(append(appendJSON(make([]byte, 0, size), value), '\n')) // the caller may have left
+}
+
+// appendJSON appends what json.Marshal would return.
+func appendJSON(b []byte, value any) []byte {
+	switch v := value.(type) {
+	case batchAnswer:
+		return append(appendList(append(b, `{"answers":`...), v), '}')
+	case object:
+		b = append(b, '{')
+		for i, p := range v {
+			if i > 0 {
+				b = append(b, ',')
+			}
+			b = appendJSON(append(appendText(b, p.name), ':'), p.value)
+		}
+		return append(b, '}')
+	case []any:
+		return appendList(b, v)
+	case string:
+		return appendText(b, v)
+	case bool:
+		return strconv.AppendBool(b, v)
+	case int:
+		return strconv.AppendInt(b, int64(v), 10)
+	case uint32:
+		return strconv.AppendUint(b, uint64(v), 10)
+	case uint64:
+		return strconv.AppendUint(b, v, 10)
+	}
+	return appendMarshalled(b, value)
+}
+
+func appendList(b []byte, list []any) []byte {
+	b = append(b, '[')
+	for i, element := range list {
+		if i > 0 {
+			b = append(b, ',')
+		}
+		b = appendJSON(b, element)
+	}
+	return append(b, ']')
+}
+
+func appendText(b []byte, text string) []byte {
+	for i := range len(text) {
+		if c := text[i]; c < ' ' || c > '~' || c == '"' || c == '\\' || c == '<' || c == '>' || c == '&' {
+			return appendMarshalled(b, text)
+		}
+	}
+	return append(append(append(b, '"'), text...), '"')
+}
+
+func appendMarshalled(b []byte, value any) []byte {
+	text, err := json.Marshal(value)
+	if err != nil {
+		panic(err) // answers have only texts, whole numbers, booleans, lists and objects
+	}
+	return append(b, text...)
+}
