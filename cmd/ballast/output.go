@@ -125,18 +125,30 @@ func removeLeft(name string) error {
 // formatWorkbook is the output format for spreadsheets.
 const formatWorkbook render.Format = "xlsx"
 
+// checkWorkbookTarget refuses to write a workbook to a terminal.
+func (a *app) checkWorkbookTarget() error {
+	if a.format == formatWorkbook && screenWidth(a.out) > 0 {
+		return usagef("-o xlsx is not for a terminal: add > FILE.xlsx")
+	}
+	return nil
+}
+
 // writeWorkbook writes a grid as an Excel workbook.
 func (a *app) writeWorkbook(grid *render.Grid) error {
-	if file, ok := a.out.(*os.File); ok && term.IsTerminal(int(file.Fd())) {
-		return usagef("-o xlsx is not for a terminal: add > FILE.xlsx")
+	if err := a.checkWorkbookTarget(); err != nil {
+		return err
 	}
 	names := make([]string, len(grid.Columns))
 	for i, c := range grid.Columns {
 		names[i] = c.Name
 	}
-	out, err := workbook.New(a.out, "ballast", names...)
+	book, err := workbook.New(a.out)
 	if err != nil {
 		return err
+	}
+	table, err := book.Table("ballast", names...)
+	if err != nil {
+		return errors.Join(err, book.Discard())
 	}
 	row := make([]any, len(grid.Columns))
 	for _, cells := range grid.Rows {
@@ -150,11 +162,11 @@ func (a *app) writeWorkbook(grid *render.Grid) error {
 				row[i] = cell
 			}
 		}
-		if err := out.Add(row...); err != nil {
-			return err
+		if err := table.Add(row...); err != nil {
+			return errors.Join(err, book.Discard())
 		}
 	}
-	return out.Close()
+	return book.Close()
 }
 
 // holdsTime reports whether a column of this name contains times. No column with text from callers

@@ -92,3 +92,24 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestInstantsInAZone(t *testing.T) {
+	for text, want := range map[string]string{
+		"2026-12-01":           "2026-12-01T00:00:00+01:00",
+		"2026-07-01 12:00:00":  "2026-07-01T12:00:00+02:00",
+		"2026-07-01T12:00:00Z": "2026-07-01T14:00:00+02:00",
+		"2026-03-29 03:00:00":  "2026-03-29T03:00:00+02:00",
+		"2026-03-29 02:30:00":  "does not exist",
+		"2026-10-25 02:30:00":  "write 2026-10-25T02:30:00+02:00 or 2026-10-25T02:30:00+01:00",
+		"soon":                 "must look like",
+	} {
+		at, err := ParseInstant(text, zone(t, "Europe/Berlin"))
+		got := at.Format(time.RFC3339)
+		if err != nil {
+			got = err.Error()
+		}
+		if !strings.Contains(got, want) {
+			t.Errorf("%s: %s, want %s", text, got, want)
+		}
+	}
+}

@@ -26,79 +26,92 @@ const (
 	exactDigits = 15
 )
 
-// Writer writes one table. Call Close at the end.
+// Writer writes a workbook. Call Close or Discard at the end.
 type Writer struct {
 	out    io.Writer
 	book   *excelize.File
+	bold   int
+	styles map[string]int
+	tables []*Table
+}
+
+// Table is a sheet with a header. Rows that do not fit go on further sheets.
+type Table struct {
+	writer *Writer
 	name   string
 	header []any
-	styles map[string]int
 
 	sheets, rows int
 	sheet        *excelize.StreamWriter
 }
 
-// New starts a table with these columns.
-func New(out io.Writer, name string, columns ...string) (*Writer, error) {
-	w := &Writer{out: out, book: excelize.NewFile(), name: name, styles: map[string]int{}}
-	bold, err := w.book.NewStyle(&excelize.Style{Font: &excelize.Font{Bold: true}})
-	if err != nil {
-		return nil, errors.Join(err, w.book.Close())
-	}
-	for _, c := range columns {
-		w.header = append(w.header, excelize.Cell{StyleID: bold, Value: strings.ReplaceAll(c, "_", " ")})
-	}
-	if err := w.next(); err != nil {
-		return nil, errors.Join(err, w.book.Close())
+// New starts a workbook without tables.
+func New(out io.Writer) (*Writer, error) {
+	w := &Writer{out: out, book: excelize.NewFile(), styles: map[string]int{}}
+	var err error
+	if w.bold, err = w.book.NewStyle(&excelize.Style{Font: &excelize.Font{Bold: true}}); err != nil {
+		return nil, errors.Join(err, w.Discard())
 	}
 	return w, nil
 }
 
+// Table appends a table with these columns. Tables may be filled in any order.
+func (w *Writer) Table(name string, columns ...string) (*Table, error) {
+	t := &Table{writer: w, name: name}
+	for _, c := range columns {
+		t.header = append(t.header, excelize.Cell{StyleID: w.bold, Value: strings.ReplaceAll(c, "_", " ")})
+	}
+	if err := t.next(); err != nil {
+		return nil, err
+	}
+	w.tables = append(w.tables, t)
+	return t, nil
+}
+
 // next starts another sheet.
-func (w *Writer) next() (err error) {
-	if w.sheet != nil {
-		if err := w.sheet.Flush(); err != nil {
+func (t *Table) next() (err error) {
+	book, name := t.writer.book, t.name
+	if t.sheets++; t.sheets > 1 {
+		if err := t.sheet.Flush(); err != nil {
 			return err
 		}
+		name += " " + strconv.Itoa(t.sheets)
 	}
-	w.sheets++
-	name := w.name
-	if w.sheets == 1 {
-		err = w.book.SetSheetName("Sheet1", name)
+	if len(t.writer.tables) == 0 { // a new workbook already has a sheet
+		err = book.SetSheetName("Sheet1", name)
 	} else {
-		name += " " + strconv.Itoa(w.sheets)
-		_, err = w.book.NewSheet(name)
+		_, err = book.NewSheet(name)
 	}
 	if err != nil {
 		return err
 	}
-	if w.sheet, err = w.book.NewStreamWriter(name); err != nil {
+	if t.sheet, err = book.NewStreamWriter(name); err != nil {
 		return err
 	}
-	w.rows = 1
+	t.rows = 1
 	return errors.Join(
-		w.sheet.SetColWidth(1, max(1, len(w.header)), 20),
-		w.sheet.SetPanes(&excelize.Panes{Freeze: true, YSplit: 1, TopLeftCell: "A2", ActivePane: "bottomLeft"}),
-		w.sheet.SetRow("A1", w.header),
+		t.sheet.SetColWidth(1, max(1, len(t.header)), 20),
+		t.sheet.SetPanes(&excelize.Panes{Freeze: true, YSplit: 1, TopLeftCell: "A2", ActivePane: "bottomLeft"}),
+		t.sheet.SetRow("A1", t.header),
 	)
 }
 
 // Add writes a row.
-func (w *Writer) Add(cells ...any) error {
-	if w.rows == maxRows {
-		if err := w.next(); err != nil {
+func (t *Table) Add(cells ...any) error {
+	if t.rows == maxRows {
+		if err := t.next(); err != nil {
 			return err
 		}
 	}
-	w.rows++
+	t.rows++
 	row := make([]any, len(cells))
 	for i, cell := range cells {
 		var err error
-		if row[i], err = w.cell(cell); err != nil {
+		if row[i], err = t.writer.cell(cell); err != nil {
 			return err
 		}
 	}
-	return w.sheet.SetRow("A"+strconv.Itoa(w.rows), row)
+	return t.sheet.SetRow("A"+strconv.Itoa(t.rows), row)
 }
 
 func (w *Writer) cell(value any) (any, error) {
@@ -137,9 +150,13 @@ func (w *Writer) styled(value any, format string) (any, error) {
 
 // Close writes the workbook. Before that, there is no output.
 func (w *Writer) Close() error {
-	err := w.sheet.Flush()
-	if err == nil {
-		err = w.book.Write(w.out)
+	for _, t := range w.tables {
+		if err := t.sheet.Flush(); err != nil {
+			return errors.Join(err, w.Discard())
+		}
 	}
-	return errors.Join(err, w.book.Close())
+	return errors.Join(w.book.Write(w.out), w.Discard())
 }
+
+// Discard removes the temporary files of a large workbook, and writes nothing.
+func (w *Writer) Discard() error { return w.book.Close() }

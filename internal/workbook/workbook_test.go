@@ -9,7 +9,11 @@ import (
 
 func TestCellsKeepTheirKind(t *testing.T) {
 	var out bytes.Buffer
-	w, err := New(&out, "accounts", "account", "posted", "log_time")
+	w, err := New(&out)
+	if err != nil {
+		t.Fatal(err)
+	}
+	table, err := w.Table("accounts", "account", "posted", "log_time")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -18,7 +22,7 @@ func TestCellsKeepTheirKind(t *testing.T) {
 		{"00123", Number("12345678901234567.89"), Time("")},
 		{"+49", Number(""), Time("soon")},
 	} {
-		if err := w.Add(row...); err != nil {
+		if err := table.Add(row...); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -78,6 +78,7 @@ type Writer[T any] struct {
 	out     *bufio.Writer
 	csv     *csv.Writer
 	book    *workbook.Writer
+	table   *workbook.Table
 	cells   []string
 	line    []byte
 	rows    uint64
@@ -104,7 +105,10 @@ func begin[T any](w io.Writer, format Format, columns []column[T]) (*Writer[T], 
 		return e, e.csv.Write(e.cells)
 	case XLSX:
 		var err error
-		e.book, err = workbook.New(e.out, "ballast", e.cells...)
+		if e.book, err = workbook.New(e.out); err != nil {
+			return nil, err
+		}
+		e.table, err = e.book.Table("ballast", e.cells...)
 		return e, err
 	}
 	return e, nil
@@ -124,7 +128,7 @@ func (e *Writer[T]) Write(row T) error {
 		for i, c := range e.columns {
 			cells[i] = c.of(row).forWorkbook()
 		}
-		return e.book.Add(cells...)
+		return e.table.Add(cells...)
 	}
 	e.line = append(e.line[:0], '{')
 	for i, c := range e.columns {

@@ -1,0 +1,88 @@
+package report
+
+import (
+	"slices"
+
+	"github.com/ballastdb/ballast/client/amount"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// Column is one of the amounts in a row.
+type Column struct {
+	Name string
+	// Of returns the amount in minor units.
+	Of func(*ballastv1.Sums) int64
+}
+
+// Movements are the columns of rows that have no balance.
+var Movements = []Column{
+	{"paid_in", (*ballastv1.Sums).GetPaidIn},
+	{"granted", (*ballastv1.Sums).GetGranted},
+	{"transferred_in", (*ballastv1.Sums).GetTransferredIn},
+	{"transferred_out", (*ballastv1.Sums).GetTransferredOut},
+	{"used", (*ballastv1.Sums).GetUsed},
+	{"refunded", (*ballastv1.Sums).GetRefunded},
+	{"expired", (*ballastv1.Sums).GetExpired},
+	{"revoked", (*ballastv1.Sums).GetRevoked},
+}
+
+// withBalances are the movements between an opening and a closing balance.
+var withBalances = slices.Concat(
+	[]Column{{"opening", (*ballastv1.Sums).GetOpening}}, Movements, []Column{{"closing", (*ballastv1.Sums).GetClosing}})
+
+// Row has the sums of an account, a code, a day or a whole ledger.
+type Row struct {
+	// Keys say what it is about. There is one for each of its table's Keys.
+	Keys []string
+	// All is all money, and Free the part of it that is free credit.
+	All, Free *ballastv1.Sums
+}
+
+// Paid returns the part of a column that is paid credit.
+func (r Row) Paid(c Column) int64 { return c.Of(r.All) - c.Of(r.Free) }
+
+// Layout says which columns a table has.
+type Layout struct {
+	// Name is the name of the sheet, or of the field in JSON.
+	Name    string
+	Keys    []string
+	Columns []Column
+}
+
+// The tables of a report.
+var (
+	Accounts = Layout{"accounts", []string{"account"}, withBalances}
+	Codes    = Layout{"codes", []string{"code", "code_name"}, Movements}
+	Days     = Layout{"days", []string{"date"}, withBalances}
+	Totals   = Layout{"totals", nil, withBalances}
+)
+
+// Header returns the names of the columns in files: the keys, the amounts, and then the amounts
+// again for paid and for free credit.
+func (l Layout) Header() []string {
+	names := slices.Clone(l.Keys)
+	for _, suffix := range []string{"", "_paid", "_free"} {
+		for _, c := range l.Columns {
+			names = append(names, c.Name+suffix)
+		}
+	}
+	return names
+}
+
+// Cells returns a row in the order of Header, with amounts as decimals.
+func (l Layout) Cells(row Row, scale uint32) []string {
+	keys, n := len(l.Keys), len(l.Columns)
+	cells := make([]string, keys+3*n)
+	copy(cells, row.Keys)
+	zero := amount.Format(0, scale) // most cells have it
+	for i, c := range l.Columns {
+		for part, units := range [...]int64{c.Of(row.All), row.Paid(c), c.Of(row.Free)} {
+			text := zero
+			if units != 0 {
+				text = amount.Format(units, scale)
+			}
+			cells[keys+part*n+i] = text
+		}
+	}
+	return cells
+}

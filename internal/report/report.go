@@ -1,0 +1,111 @@
+// Package report turns the sums that a member sends into tables: CSV, JSON and workbooks. The
+// command line and the console share it, so that both give the same files. Rows of accounts are
+// written as they arrive.
+package report
+
+import (
+	"fmt"
+	"iter"
+	"strconv"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/render"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// Report is a ledger's sums over a period. Read its accounts first, because the totals follow them.
+type Report struct {
+	Head *ballastv1.ReportHead
+	// Stream yields the accounts. It can be read once.
+	Stream iter.Seq2[*ballastv1.AccountSums, error]
+	// Totals is complete when Stream has ended.
+	Totals *ballastv1.ReportTotals
+	// CodeName returns the name of a code, or an empty text.
+	CodeName func(code uint32) string
+
+	read bool // Stream has been read
+}
+
+// New returns the report that a stream brings.
+func New(stream *client.Report[*ballastv1.AccountSums], codeName func(uint32) string) *Report {
+	return &Report{Head: stream.Head, Stream: stream.Rows(), Totals: stream.Totals, CodeName: codeName}
+}
+
+// Each passes the rows of Accounts, Codes or Days to do. Accounts can be read only once, and not
+// after another table. If Each fails, the report is incomplete and must be discarded.
+func (r *Report) Each(table Layout, do func(Row) error) error {
+	if table.Name == Accounts.Name {
+		return r.eachAccount(do)
+	}
+	if !r.read {
+		if err := r.eachAccount(func(Row) error { return nil }); err != nil {
+			return err
+		}
+	}
+	rows := r.codes
+	if table.Name == Days.Name {
+		rows = r.days
+	}
+	for _, row := range rows() {
+		if err := do(row); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *Report) eachAccount(do func(Row) error) error {
+	r.read = true
+	rows := 0
+	for a, err := range r.Stream {
+		if err != nil {
+			return fmt.Errorf("the report stopped after %d accounts and is incomplete: run it again: %w", rows, err)
+		}
+		if err := do(Row{Keys: []string{a.GetAccount()}, All: a.GetSums(), Free: a.GetFree()}); err != nil {
+			return err
+		}
+		rows++
+	}
+	return nil
+}
+
+func (r *Report) codes() (rows []Row) {
+	for _, c := range r.Totals.GetCodes() {
+		keys := []string{strconv.FormatUint(uint64(c.GetCode()), 10), r.CodeName(c.GetCode())}
+		rows = append(rows, Row{Keys: keys, All: c.GetSums(), Free: c.GetFree()})
+	}
+	return rows
+}
+
+func (r *Report) days() (rows []Row) {
+	for _, d := range r.Totals.GetDays() {
+		rows = append(rows, Row{Keys: []string{d.GetDate()}, All: d.GetSums(), Free: d.GetFree()})
+	}
+	return rows
+}
+
+// Total returns the sums of all accounts. Call it after Each.
+func (r *Report) Total() Row { return Row{All: r.Totals.GetSums(), Free: r.Totals.GetFree()} }
+
+// Warnings returns the sentences that a reader must see beside the report.
+func (r *Report) Warnings() []string { return Warnings(r.Head, r.Totals.GetUnknownCodes()) }
+
+// Warnings returns why sums may change later, or may lack something.
+func Warnings(head *ballastv1.ReportHead, unknownCodes uint64) []string {
+	warnings := []string{}
+	switch byEventTime := IsByEventTime(head.GetPeriod()); {
+	case byEventTime && head.GetOldestSequence() > 1:
+		warnings = append(warnings, fmt.Sprintf(
+			"Entries up to %d have expired. They count as before the period, whatever their event time.", head.GetOldestSequence()-1))
+		fallthrough
+	case byEventTime:
+		warnings = append(warnings, "A later entry with an earlier event time can still change these figures.")
+	case !head.GetFinal():
+		warnings = append(warnings, "These are the figures so far. They are final once the cluster has written something after the period.")
+	}
+	if unknownCodes > 0 {
+		warnings = append(warnings, "The entry with the code has expired for "+
+			render.Count(unknownCodes, "capture or refund, which counts", "captures or refunds, which count")+" under code 0.")
+	}
+	return warnings
+}
