@@ -95,49 +95,6 @@ func (r *readFlags) age() string {
 	}
 }
 
-// rangeFlags select a part of an account's history.
-type rangeFlags struct {
-	of          client.Stretch
-	from, until string
-}
-
-func (f *rangeFlags) addFlags(flags *pflag.FlagSet) {
-	flags.Uint64Var(&f.of.Before, "before", 0, "only entries below this `sequence` number")
-	flags.Uint64Var(&f.of.After, "after", 0, "only entries above this `sequence` number")
-	flags.StringVar(&f.from, "from", "", "only entries that count from this `time` or later")
-	flags.StringVar(&f.until, "until", "", "only entries that count from before this `time`")
-	flags.BoolVar(&f.of.Forward, "forward", false, "oldest first")
-}
-
-func (f *rangeFlags) stretch() (client.Stretch, error) {
-	for _, t := range []struct {
-		flag, text string
-		target     *time.Time
-	}{{"--from", f.from, &f.of.From}, {"--until", f.until, &f.of.Until}} {
-		if t.text == "" {
-			continue
-		}
-		at, err := parseLogTime(t.flag, t.text)
-		if err != nil {
-			return f.of, err
-		}
-		*t.target = at
-	}
-	return f.of, nil
-}
-
-// parseLogTime parses a log time, which must be later than 1970.
-func parseLogTime(what, text string) (time.Time, error) {
-	at, err := timetext.Parse(text)
-	if err == nil && at.UnixNano() <= 0 {
-		return at, usagef("%s %s: want a time after 1970", what, text)
-	}
-	if err != nil {
-		return at, usagef("%s: %v", what, err)
-	}
-	return at, nil
-}
-
 // lookAround asks all members for their status. A member that does not answer delays the others
 // only briefly.
 func lookAround(ctx context.Context, c *client.Client) []client.MemberStatus {

@@ -7,13 +7,16 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/exporter"
 	"github.com/ballastdb/ballast/internal/activity"
 	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/internal/report"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -57,10 +60,14 @@ type entryView struct {
 }
 
 type statementView struct {
-	Account string      `json:"account"`
-	Ledger  string      `json:"ledger"`
-	Parent  string      `json:"parent,omitempty"`
-	Entries []entryView `json:"entries"`
+	Account string `json:"account"`
+	Ledger  string `json:"ledger"`
+	Parent  string `json:"parent,omitempty"`
+	// Period is set if the user gave --month, --day, --timezone or --by. Sequence is then the
+	// account's newest entry when the statement was read.
+	Period   *report.PeriodView `json:"period,omitempty"`
+	Sequence uint64             `json:"sequence,omitempty"`
+	Entries  []entryView        `json:"entries"`
 	// NextBefore is the value of --before for the next older entries. With --forward, NextAfter is
 	// the value of --after for the next newer ones. 0 means that there are none.
 	NextBefore uint64 `json:"next_before"`
@@ -73,78 +80,155 @@ type statementView struct {
 	Read       *readView `json:"read,omitempty"`
 }
 
+// statementFlags select a part of an account's history.
+type statementFlags struct {
+	read    readFlags
+	when    periodFlags
+	stretch client.Stretch
+	limit   int
+	// period is what when names; nil for all time.
+	period *ballastv1.Period
+}
+
 func newStatementCommand(a *app) *cobra.Command {
-	var read readFlags
-	var limit int
-	var of rangeFlags
+	var f statementFlags
 	cmd := &cobra.Command{
 		Use:   "statement ACCOUNT",
 		Short: "List an account's entries, newest first",
 		Example: "  ballast statement alice --limit 20\n" +
-			"  ballast statement alice --from 2026-01-01 --until 2026-02-01 -o csv",
+			"  ballast statement alice --month 2026-11 --timezone Europe/Berlin -o csv",
 		Args: args("ACCOUNT"),
 	}
 	cmd.RunE = a.connected(func(ctx context.Context, c *client.Client, args []string) error {
-		if limit < 0 {
-			return usagef("--limit %d: it must be 0 (all) or more", limit)
+		if err := f.check(cmd.Flags()); err != nil {
+			return err
 		}
-		stretch, err := of.stretch()
+		view, err := f.statement(ctx, c, args[0])
 		if err != nil {
 			return err
 		}
-		account, err := c.Account(ctx, args[0], read.choice()...)
-		if err != nil {
-			return accountError(err, args[0])
-		}
-		d := denomination{ledger: account.GetLedger(), scale: account.GetScale()}
-		options := read.options()
-		if limit > 0 && limit < 1000 {
-			options = append(options, client.WithPageSize(uint32(limit)))
-		}
-		view := &statementView{Account: args[0], Ledger: d.ledger, Parent: account.GetParent(), Entries: []entryView{}}
-		for entry, err := range c.History(ctx, args[0], stretch, options...) {
-			if err != nil && view.endsAt(err, stretch) {
-				break
-			}
-			if err != nil {
-				return accountError(sayOldest(err), args[0])
-			}
-			if limit > 0 && len(view.Entries) == limit {
-				break
-			}
-			view.Entries = append(view.Entries, viewEntry(entry, args[0], d))
-		}
-		if n := len(view.Entries); n > 0 && n == limit && stretch.Forward {
-			view.NextAfter = view.Entries[n-1].Sequence
-		} else if n > 0 && n == limit {
-			view.NextBefore = view.Entries[n-1].Sequence
-		}
-		if read.stale {
-			view.Read = read.view()
-		}
-		if err := a.write(view.grid(a.format == render.Table && !a.wide), view); err != nil {
-			return err
-		}
-		if view.Expired {
-			a.note("older entries of %s have expired: the oldest available of all accounts is entry %d of %s", args[0], view.Oldest, view.OldestTime)
-		}
-		if byTime := of.from != "" || of.until != ""; byTime && args[0] == "@"+d.ledger+"/expired" {
-			a.note("These entries were selected by when they were written, which may be later than they were due.\n"+
-				"For the exact sum of a period, use: ballast balance %s --at TIME", shellWord(args[0]))
-		}
-		if view.NextBefore > 0 && a.format == render.Table {
-			a.note("older entries, if any: --before %d", view.NextBefore)
-		}
-		if view.NextAfter > 0 && a.format == render.Table {
-			a.note("newer entries, if any: --after %d", view.NextAfter)
-		}
-		read.printAge(a)
-		return nil
+		return a.showStatement(view, &f)
 	})
-	cmd.Flags().IntVar(&limit, "limit", 100, "at most this many entries; 0: all")
-	of.addFlags(cmd.Flags())
-	read.addFlags(cmd.Flags())
+	flags := cmd.Flags()
+	flags.IntVar(&f.limit, "limit", 100, "at most this many entries; 0: all, as is the default for a month or a day")
+	flags.Uint64Var(&f.stretch.Before, "before", 0, "only entries below this `sequence` number")
+	flags.Uint64Var(&f.stretch.After, "after", 0, "only entries above this `sequence` number")
+	flags.BoolVar(&f.stretch.Forward, "forward", false, "oldest first")
+	f.when.addFlags(flags, "only entries of")
+	f.when.addBounds(flags)
+	f.read.addFlags(flags)
 	return cmd
+}
+
+func (f *statementFlags) check(flags *pflag.FlagSet) (err error) {
+	if f.limit < 0 {
+		return usagef("--limit %d: it must be 0 (all) or more", f.limit)
+	}
+	if f.when.month+f.when.day != "" {
+		f.limit = givenOr(flags, "limit", f.limit, 0)
+	}
+	// Members find entries by their booking. Event times are in no order, so all entries are read.
+	if f.period, err = f.when.period(); err != nil || report.IsByEventTime(f.period) {
+		return err
+	}
+	if from := f.period.GetFrom(); from != 0 {
+		f.stretch.From = time.Unix(0, from)
+	}
+	if until := f.period.GetUntil(); until != 0 {
+		f.stretch.Until = time.Unix(0, until)
+	}
+	return nil
+}
+
+// statement reads the selected entries of an account.
+func (f *statementFlags) statement(ctx context.Context, c *client.Client, id string) (*statementView, error) {
+	account, err := c.Account(ctx, id, f.read.choice()...)
+	if err != nil {
+		return nil, accountError(err, id)
+	}
+	view := &statementView{Account: id, Ledger: account.GetLedger(), Parent: account.GetParent(), Entries: []entryView{}}
+	if f.when.used() {
+		view.Period, view.Sequence = report.ViewPeriod(f.period), account.GetLastSequence()
+	}
+	byEventTime := report.IsByEventTime(f.period)
+	options := f.read.options()
+	if f.limit > 0 && f.limit < 1000 && !byEventTime {
+		options = append(options, client.WithPageSize(uint32(f.limit)))
+	}
+	for entry, err := range c.History(ctx, id, f.stretch, options...) {
+		if err != nil && view.endsAt(err, f.stretch) {
+			break
+		}
+		if err != nil {
+			return nil, accountError(sayOldest(err), id)
+		}
+		if f.limit > 0 && len(view.Entries) == f.limit {
+			break
+		}
+		tooNew := view.Period != nil && entry.GetSequence() > view.Sequence
+		if !tooNew && (!byEventTime || report.Contains(f.period, entry)) {
+			view.Entries = append(view.Entries, viewEntry(entry, id, of(account)))
+		}
+	}
+	if n := len(view.Entries); n > 0 && n == f.limit && f.stretch.Forward {
+		view.NextAfter = view.Entries[n-1].Sequence
+	} else if n > 0 && n == f.limit {
+		view.NextBefore = view.Entries[n-1].Sequence
+	}
+	view.Read = f.read.viewIfStale()
+	return view, nil
+}
+
+func (a *app) showStatement(view *statementView, f *statementFlags) error {
+	brief := a.format == render.Table && !a.wide
+	grid := view.grid(brief)
+	if brief && view.Period != nil {
+		showPeriodTimes(grid, f.period)
+	}
+	if err := a.write(grid, view); err != nil {
+		return err
+	}
+	if view.Period != nil {
+		a.note("Entries of %s, as of entry %d.", report.Describe(f.period), view.Sequence)
+	}
+	if view.Expired {
+		a.note("older entries of %s have expired: the oldest available of all accounts is entry %d of %s",
+			view.Account, view.Oldest, view.OldestTime)
+	}
+	if byTime := f.period != nil; byTime && view.Account == "@"+view.Ledger+"/expired" {
+		a.note("These entries were selected by when they were written, which may be later than they were due.\n"+
+			"For the exact sum of a period, use: ballast balance %s --at TIME", shellWord(view.Account))
+	}
+	if view.NextBefore > 0 && a.format == render.Table {
+		a.note("older entries, if any: --before %d", view.NextBefore)
+	}
+	if view.NextAfter > 0 && a.format == render.Table {
+		a.note("newer entries, if any: --after %d", view.NextAfter)
+	}
+	f.read.printAge(a)
+	return nil
+}
+
+// showPeriodTimes makes a table show times in the period's zone. By event time, that time is the
+// last to be left out, and the balance is not shown, because it follows the order of booking.
+func showPeriodTimes(grid *render.Grid, p *ballastv1.Period) {
+	zone := report.ZoneOf(p)
+	for i := range grid.Columns {
+		column := &grid.Columns[i]
+		if column.Time {
+			column.Show = func(cell string) string {
+				at, _ := time.Parse(time.RFC3339Nano, cell) // viewEntry has written it
+				return at.In(zone).Format(time.DateTime)
+			}
+		}
+		switch {
+		case !report.IsByEventTime(p):
+		case column.Name == "event_time":
+			column.Drop = 0
+		case column.Name == "posted":
+			column.Wide = true
+		}
+	}
 }
 
 // endsAt reports whether the statement may simply end where the stored history starts, because the

@@ -1,0 +1,158 @@
+package main
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/ballastdb/ballast/internal/period"
+	"github.com/ballastdb/ballast/internal/report"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// reportsPage explains the flags of periods.
+const reportsPage = "docs/reference/reports.md"
+
+// periodFlags name a period, and say by which time entries count in it.
+type periodFlags struct {
+	month, day, timezone, by string
+	// from and until are for commands that have addBounds, and at for those that have --at.
+	from, until, at string
+}
+
+// addFlags adds the flags that all commands with a period have. what begins their descriptions,
+// such as "only entries of".
+func (f *periodFlags) addFlags(flags *pflag.FlagSet, what string) {
+	flags.StringVar(&f.month, "month", "", what+" this `month`, such as 2026-11")
+	flags.StringVar(&f.day, "day", "", what+" this `day`, such as 2026-11-30")
+	flags.StringVar(&f.timezone, "timezone", "", "the `zone` of days and times, such as Europe/Berlin (default UTC)")
+	flags.StringVar(&f.by, "by", "", "the `time` by which entries count: booking (the default) or event-time")
+}
+
+func (f *periodFlags) addBounds(flags *pflag.FlagSet) {
+	flags.StringVar(&f.from, "from", "", "only entries that count from this `time` or later")
+	flags.StringVar(&f.until, "until", "", "only entries that count from before this `time`")
+}
+
+// used reports whether the user gave one of the flags of addFlags. Only then does the output name
+// the period, so that older scripts get what they expect.
+func (f *periodFlags) used() bool { return f.month+f.day+f.timezone+f.by != "" }
+
+// period returns the period that the flags name, or nil if they name none. With --at it has no
+// start, and includes that instant. The caller handles an --at that is a sequence number.
+func (f *periodFlags) period() (*ballastv1.Period, error) {
+	zone, err := period.Zone(f.timezone)
+	if err != nil {
+		return nil, usagef("--timezone: %v", err)
+	}
+	p := &ballastv1.Period{Timezone: zone.String()}
+	switch cmp.Or(f.by, report.ByBooking) {
+	case report.ByBooking:
+		p.By = ballastv1.TimeBasis_TIME_BASIS_BOOKING
+	case report.ByEventTime:
+		p.By = ballastv1.TimeBasis_TIME_BASIS_EVENT_TIME
+	default:
+		return nil, usagef("--by %q: it must be %s or %s", f.by, report.ByBooking, report.ByEventTime)
+	}
+	given := ""
+	for _, flag := range []struct {
+		name, text string
+		parse      func(string, *time.Location) (period.Period, error)
+	}{
+		{"--month", f.month, period.ParseMonth},
+		{"--day", f.day, period.ParseDay},
+	} {
+		if flag.text == "" {
+			continue
+		}
+		if given != "" {
+			return nil, usagef("%s and %s exclude each other", given, flag.name)
+		}
+		calendar, err := flag.parse(flag.text, zone)
+		if err != nil {
+			return nil, usagef("%s: %v", flag.name, err)
+		}
+		given, p.From, p.Until = flag.name, calendar.From.UnixNano(), calendar.Until.UnixNano()
+	}
+	if err := f.readInstants(p, zone, given); err != nil {
+		return nil, err
+	}
+	switch {
+	case p.GetFrom() != 0 || p.GetUntil() != 0:
+		return p, nil
+	case f.used():
+		return nil, usagef("--timezone and --by need a period. Add one, such as --month 2026-11 or --day 2026-11-30.")
+	}
+	return nil, nil
+}
+
+// readInstants reads --from, --until and --at. calendar is the flag that has already set the
+// period, if any.
+func (f *periodFlags) readInstants(p *ballastv1.Period, zone *time.Location, calendar string) error {
+	for _, flag := range []struct {
+		name, text string
+		bound      *int64
+		later      int64
+	}{{"--from", f.from, &p.From, 0}, {"--until", f.until, &p.Until, 0}, {"--at", f.at, &p.Until, 1}} {
+		if flag.text == "" {
+			continue
+		}
+		if calendar != "" {
+			return usagef("%s and %s exclude each other", calendar, flag.name)
+		}
+		at, err := parseLogTimeIn(flag.name, flag.text, zone)
+		if err != nil {
+			return err
+		}
+		*flag.bound = at.UnixNano() + flag.later
+	}
+	return nil
+}
+
+// required returns the period of a command that cannot do without one.
+func (f *periodFlags) required() (*ballastv1.Period, error) {
+	p, err := f.period()
+	switch {
+	case err != nil:
+		return nil, err
+	case p == nil:
+		return nil, usagef("The period is missing. Add --month 2026-11, --day 2026-11-30, or --from and --until.")
+	case p.GetUntil() != 0 && p.GetUntil() <= p.GetFrom():
+		return nil, usagef("--until %s: it must be later than --from %s", f.until, f.from)
+	}
+	return p, nil
+}
+
+// refuseWithSequence refuses the flags of periods beside an --at that names an entry.
+func (f *periodFlags) refuseWithSequence() error {
+	if f.used() {
+		return usagef("--at %s is a sequence number, so it does not go with --month, --day, --timezone or --by", f.at)
+	}
+	return nil
+}
+
+// lastInstant returns the instant at which a balance is the period's closing balance.
+func lastInstant(p *ballastv1.Period) time.Time { return time.Unix(0, p.GetUntil()-1) }
+
+// describeEnd says in words of which instant balances are.
+func describeEnd(p *ballastv1.Period) string {
+	if p.GetFrom() != 0 {
+		return "at the end of " + report.Describe(p)
+	}
+	return "at " + lastInstant(p).In(report.ZoneOf(p)).Format(time.RFC3339Nano) + ", " + report.Basis(p)
+}
+
+// parseLogTime parses a log time, which must be later than 1970. Without an offset it is in UTC.
+func parseLogTime(what, text string) (time.Time, error) { return parseLogTimeIn(what, text, time.UTC) }
+
+func parseLogTimeIn(what, text string, zone *time.Location) (time.Time, error) {
+	at, err := period.ParseInstant(text, zone)
+	if err != nil {
+		return at, usagef("%s: %v", what, err)
+	}
+	if at.UnixNano() <= 0 {
+		return at, usagef("%s %s: want a time after 1970", what, text)
+	}
+	return at, nil
+}
