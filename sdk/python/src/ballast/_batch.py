@@ -1,0 +1,89 @@
+"""Lets concurrent changes share requests. No change waits for others: those that are ready go together."""
+
+import asyncio
+import time
+from collections import deque
+
+from ._members import Members, Reply, Request, no_answer, not_sent
+from ._wire import to_json
+
+# Batches are small enough that this process prepares one while the cluster works on another.
+MAX_IN_FLIGHT = 2
+MAX_REQUESTS = 128
+MAX_BYTES = 512 * 1024  # of paths and bodies; with the ids a batch stays below the member's 1 MiB
+
+Waiting = tuple[Request, "asyncio.Future[Reply]"]
+
+
+class Batcher:
+    def __init__(self, members: Members) -> None:
+        self._members = members
+        self._queue: deque[Waiting] = deque()
+        self._senders: set[asyncio.Task[None] | None] = set()
+
+    def send(self, request: Request) -> "asyncio.Future[Reply]":
+        future: asyncio.Future[Reply] = asyncio.get_running_loop().create_future()
+        self._queue.append((request, future))
+        if len(self._senders) < MAX_IN_FLIGHT:
+            self._senders.add(asyncio.create_task(self._drain()))
+        return future
+
+    async def _drain(self) -> None:
+        try:
+            while batch := self._take():
+                replies = await self._send([request for request, _ in batch])
+                for (_, future), reply in zip(batch, replies, strict=True):
+                    if not future.cancelled():
+                        future.set_result(reply)
+        finally:
+            self._senders.discard(asyncio.current_task())
+
+    def _take(self) -> list[Waiting]:
+        """Removes the next batch from the queue. Calls that were cancelled or have timed out are not sent."""
+        batch: list[Waiting] = []
+        size, now = 0, time.monotonic()
+        while self._queue and len(batch) < MAX_REQUESTS:
+            request, future = self._queue[0]
+            size += len(request.path) + len(request.body)
+            if batch and size > MAX_BYTES:
+                break
+            self._queue.popleft()
+            if future.cancelled():
+                continue
+            if request.deadline <= now:
+                future.set_result(not_sent("The request was not sent, because earlier ones took too long."))
+            else:
+                batch.append((request, future))
+        return batch
+
+    async def _send(self, requests: list[Request]) -> list[Reply]:
+        if len(requests) > 1:
+            reply = await self._members.send(_combined(requests))
+            if reply.body.get("code") != "no_such_path":  # members of release 0.2.0 take no batches
+                return _split(reply, len(requests))
+        return await asyncio.gather(*map(self._members.send, requests))
+
+
+def _combined(requests: list[Request]) -> Request:
+    items = b",".join(
+        b'{"path":"%b","key":%b,"attempt":"%d","body":%b}'
+        % (r.path.encode(), to_json(r.id).encode(), r.attempt, r.body)
+        for r in requests
+    )
+    deadline, try_timeout = max(r.deadline for r in requests), max(r.try_timeout for r in requests)
+    return Request("POST", "/v1/batch", b'{"requests":[%b]}' % items, deadline, try_timeout)
+
+
+def _split(reply: Reply, count: int) -> list[Reply]:
+    if reply.status != 200:
+        return [reply] * count
+    try:
+        replies = [
+            Reply(answer["status"], answer["body"], answer["replayed"], reply.member)
+            for answer in reply.body["answers"]
+        ]
+    except (KeyError, TypeError):
+        replies = []
+    if len(replies) != count:
+        return [no_answer(f"{reply.member} did not answer each request of a batch.", reply.member)] * count
+    return replies

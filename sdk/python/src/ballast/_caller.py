@@ -1,0 +1,95 @@
+"""What the generated methods call: once for `await`, and once for callers that block."""
+
+import asyncio
+import os
+from collections.abc import AsyncIterator, Iterator, Sequence
+from typing import Any
+
+from ._loop import run
+from ._pages import AsyncPages, Pages
+from ._session import Session, Settings
+from ._wire import Fields, Route
+
+DEV_CLUSTER = "http://127.0.0.1:7431,http://127.0.0.1:7432,http://127.0.0.1:7433"
+
+
+class Client:
+    """The settings and the connections of a client."""
+
+    def __init__(
+        self,
+        url: str | Sequence[str] | None = None,
+        *,
+        token: str | None = None,
+        ca: str | os.PathLike[str] | None = None,
+        timeout: float = 30,
+    ) -> None:
+        """Makes a client. It connects at its first call.
+
+        url: the members' HTTP addresses, as a list or with commas. Default: BALLAST_URL, or those of `ballast dev`.
+        token: for a cluster with TLS. Default: BALLAST_TOKEN.
+        ca: the file with the CA certificate that signed the members' certificates. Default: BALLAST_CA.
+        timeout: for how many seconds a call retries.
+        """
+        url = os.environ.get("BALLAST_URL", DEV_CLUSTER) if url is None else url
+        urls = [one.strip().rstrip("/") for one in (url.split(",") if isinstance(url, str) else url)]
+        if not urls or not all(one.startswith(("http://", "https://")) for one in urls):
+            raise ValueError(f"Expected the members' HTTP addresses, such as https://bank-1:7431, but got {url!r}.")
+        token = (os.environ.get("BALLAST_TOKEN", "") if token is None else token).strip()
+        if not (token.isascii() and token.isprintable()):
+            raise ValueError("The token has characters that no token has. Copy it again.")
+        if not timeout > 0:
+            raise ValueError(f"The timeout must be more than 0 seconds, but is {timeout}.")
+        ca = os.environ.get("BALLAST_CA", "") if ca is None else ca
+        self._settings = Settings(urls, token, os.fspath(ca) or None, timeout)
+        self._sessions: dict[asyncio.AbstractEventLoop, Session] = {}
+
+    def _session(self) -> Session:
+        """Returns the session of the running event loop, because connections cannot move between loops."""
+        loop = asyncio.get_running_loop()
+        if loop not in self._sessions:
+            for other in list(self._sessions):
+                if other.is_closed():
+                    self._sessions.pop(other, None)
+            self._sessions[loop] = Session(self._settings)
+        return self._sessions[loop]
+
+    async def _close(self) -> None:
+        if session := self._sessions.pop(asyncio.get_running_loop(), None):
+            await session.close()
+
+    async def _answer(self, route: Route, fields: Fields) -> Any:
+        return await self._session().call(route, fields)
+
+    async def _result(self, route: Route, fields: Fields) -> Any:
+        answer = await self._answer(route, fields)
+        return getattr(answer, route.field) if route.field else answer
+
+    async def _parts(self, route: Route, fields: Fields) -> AsyncIterator[Any]:
+        async for part in self._session().stream(route, fields):
+            yield part
+
+
+class AsyncCaller(Client):
+    _call = Client._result
+    _stream = Client._parts
+
+    def _pages(self, route: Route, fields: Fields) -> AsyncPages[Any, Any]:
+        return AsyncPages(self._answer, route, fields)
+
+
+class Caller(Client):
+    def _call(self, route: Route, fields: Fields) -> Any:
+        return run(self._result(route, fields))
+
+    def _pages(self, route: Route, fields: Fields) -> Pages[Any, Any]:
+        return Pages(self._answer, route, fields)
+
+    def _stream(self, route: Route, fields: Fields) -> Iterator[Any]:
+        parts = self._parts(route, fields)  # when it is dropped, its event loop closes it
+
+        async def next_part() -> Any:
+            return await anext(parts)
+
+        while True:
+            yield run(next_part())

@@ -1,0 +1,123 @@
+"""The three ways in which a call fails: it is refused, it is not done, or its outcome is unknown."""
+
+from decimal import Decimal
+from typing import Any
+
+from .types import Problem, RefusingCap
+
+__all__ = [
+    "AuthenticationError",
+    "BallastError",
+    "HistoryExpiredError",
+    "InvalidRequestError",
+    "NotDoneError",
+    "NotFoundError",
+    "PermissionDeniedError",
+    "RefusedError",
+    "SignatureError",
+    "UnavailableError",
+    "UnknownOutcomeError",
+]
+
+
+class BallastError(Exception):
+    """The base of all errors of calls."""
+
+    code: str
+    """For programs, such as "insufficient_funds"."""
+
+    def __init__(self, problem: dict[str, Any], id: str | None = None) -> None:
+        super().__init__(problem, id)  # so that task queues can pickle it
+        self._problem = Problem(problem)
+        self.code = self._problem.code
+        self.detail: str = self._problem.detail
+        """For people: what happened, and what to do."""
+        self.status: int | None = self._problem.status
+        """The HTTP status, or None if Ballast did not answer."""
+        self.field: str | None = self._problem.field
+        """The part of the request that is wrong, or the operation that made a group fail."""
+        self.id = id
+        """The id of the change, or None if the call has none."""
+
+    def __str__(self) -> str:
+        return self.detail
+
+
+class RefusedError(BallastError):
+    """Ballast refused the change, and nothing moved. Each reason has a subclass.
+
+    The same id gets the same refusal again. To try again on purpose, pass `retry_refused=True`.
+    """
+
+    def __init__(self, problem: dict[str, Any], id: str | None = None) -> None:
+        super().__init__(problem, id)
+        self.account: str | None = self._problem.account
+        """The account that refused."""
+        self.asked: Decimal | None = self._problem.asked
+        """The amount that was refused."""
+        self.available: Decimal | None = self._problem.available
+        """The most that would have passed."""
+        self.cap: RefusingCap | None = self._problem.cap
+        """The cap that refused, and when it has room again."""
+        self.attempt: int | None = self._problem.attempt
+
+
+class NotDoneError(BallastError):
+    """Nothing of this call took effect. An earlier call with the same id may have."""
+
+
+class InvalidRequestError(NotDoneError):
+    """The request is wrong. `field` says where."""
+
+
+class AuthenticationError(NotDoneError):
+    """The token is missing, wrong, expired or revoked."""
+
+
+class PermissionDeniedError(NotDoneError):
+    """The token may not do this."""
+
+
+class NotFoundError(NotDoneError):
+    """What the request names does not exist."""
+
+
+class HistoryExpiredError(NotDoneError):
+    """The entries are no longer kept."""
+
+    @property
+    def oldest_sequence(self) -> int | None:
+        """The oldest entry that is kept."""
+        return self._problem.oldest_sequence
+
+
+class UnavailableError(NotDoneError):
+    """No member could serve the call before its timeout."""
+
+
+class UnknownOutcomeError(BallastError):
+    """The change may have taken effect, or may yet. Repeat the call with `id=error.id`, never with a new id."""
+
+
+class SignatureError(BallastError):
+    """A request that claims to come from Ballast does not have a valid signature. Answer it with 401."""
+
+
+_BY_STATUS: dict[int, type[NotDoneError]] = {
+    400: InvalidRequestError,
+    401: AuthenticationError,
+    403: PermissionDeniedError,
+    404: NotFoundError,
+    410: HistoryExpiredError,
+    413: InvalidRequestError,
+}
+
+
+def error_of(status: int, problem: dict[str, Any], id: str | None) -> BallastError:
+    """Returns the error for an answer that another try would not change."""
+    for refusal in RefusedError.__subclasses__():
+        if getattr(refusal, "code", None) == problem["code"]:
+            return refusal(problem, id)
+    if "attempt" in problem and status != 400:  # a refusal that is newer than this library
+        return RefusedError(problem, id)
+    return _BY_STATUS.get(status, NotDoneError)(problem, id)

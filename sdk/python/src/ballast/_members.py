@@ -1,0 +1,125 @@
+"""Sends one request to one member, and says what its answer, or the lack of one, means."""
+
+import asyncio
+import json
+import ssl
+import time
+from collections import deque
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+import httpx
+
+from ._wire import Fields
+
+# httpx gets slow if many requests wait in its pool, so they wait here.
+MAX_REQUESTS = 32
+
+
+@dataclass(slots=True)
+class Request:
+    """A call's request, which is the same at every try."""
+
+    method: str
+    path: str
+    body: bytes
+    deadline: float
+    """When the call ends, by time.monotonic."""
+    try_timeout: float
+    id: str | None = None
+    attempt: int = 1
+
+
+@dataclass(slots=True)
+class Reply:
+    """The end of one try. A failed connection counts as 503, and a missing answer as 504."""
+
+    status: int
+    body: Fields
+    replayed: bool = False
+    member: str | None = None
+    timed_out: bool = False
+
+    @property
+    def retryable(self) -> bool:
+        return self.status == 429 or (self.status >= 500 and self.status != 501)
+
+    @property
+    def in_doubt(self) -> bool:
+        """Reports whether the request may have taken effect, or may yet."""
+        return self.retryable and self.status not in (429, 503)
+
+
+def not_sent(detail: str, member: str | None = None) -> Reply:
+    return Reply(503, {"code": "unavailable", "detail": detail}, member=member)
+
+
+def no_answer(detail: str, member: str | None) -> Reply:
+    return Reply(504, {"code": "no_answer", "detail": detail}, member=member)
+
+
+def reply_of_error(error: Exception, member: str) -> Reply:
+    reason = str(error) or type(error).__name__
+    if isinstance(error, httpx.ConnectError | httpx.ConnectTimeout):
+        reply = not_sent(f"Could not connect to {member}: {reason}.", member)
+    else:
+        reply = no_answer(f"{member} did not answer: {reason}.", member)
+    reply.timed_out = isinstance(error, httpx.TimeoutException)
+    return reply
+
+
+def reply_of_response(response: httpx.Response, member: str) -> Reply:
+    """Trusts only Ballast's own answers. A proxy may send 503 after it has passed the request on."""
+    try:
+        body = json.loads(response.content)
+    except ValueError:
+        body = None
+    status = response.status_code
+    is_problem = response.headers.get("Content-Type", "").startswith("application/problem+json")
+    if not isinstance(body, dict) or not (status == 200 or (is_problem and {"code", "detail"} <= body.keys())):
+        return no_answer(f"{member} sent an answer that is not Ballast's: {status} {response.text[:100]!r}.", member)
+    return Reply(status, body, "Idempotent-Replayed" in response.headers, member)
+
+
+class Members:
+    """The connections to a cluster. All requests go to one member, until a try fails there."""
+
+    def __init__(self, urls: Sequence[str], token: str | None, ca: str | None) -> None:
+        self._urls = deque(urls)
+        self._slots = asyncio.Semaphore(MAX_REQUESTS)
+        headers = {"Content-Type": "application/json", "User-Agent": "ballast-python"}
+        if token:
+            headers["Authorization"] = f"Bearer {token}"
+        self.http = httpx.AsyncClient(
+            headers=headers,
+            verify=ssl.create_default_context(cafile=ca),
+            limits=httpx.Limits(max_connections=None, max_keepalive_connections=MAX_REQUESTS),
+            trust_env=False,  # a proxy for the internet is not the way to one's own database
+        )
+
+    @property
+    def current(self) -> str:
+        return self._urls[0]
+
+    def leave(self, member: str | None) -> None:
+        """Moves on to the next member, unless another call has done so."""
+        if member == self.current:
+            self._urls.rotate(-1)
+
+    async def send(self, request: Request) -> Reply:
+        headers = {}
+        if request.id is not None:
+            headers[b"Idempotency-Key"] = request.id.encode()
+        if request.attempt > 1:
+            headers[b"Idempotency-Attempt"] = b"%d" % request.attempt
+        async with self._slots:
+            member, timeout = self.current, min(request.try_timeout, request.deadline - time.monotonic())
+            if timeout <= 0 or self.http.is_closed:
+                return not_sent("The request was not sent.")
+            try:
+                response = await self.http.request(
+                    request.method, member + request.path, content=request.body, headers=headers, timeout=timeout
+                )
+            except Exception as error:  # httpx lets some errors of TLS and of anyio through
+                return reply_of_error(error, member)
+        return reply_of_response(response, member)

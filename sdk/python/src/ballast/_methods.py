@@ -1,0 +1,462 @@
+# Generated from docs/openapi.json by `make sdk-types`. Do not edit.
+"""One method for each route."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator, Iterator, Sequence
+from typing import TYPE_CHECKING, Literal
+from . import params, types
+from ._caller import AsyncCaller, Caller
+from ._pages import AsyncPages, Pages
+from ._wire import Amount, Route
+
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+
+CREATE_LEDGER = Route("POST", "/v1/ledgers", types.Applied, has_id=True, batched=True)
+LIST_LEDGERS = Route("GET", "/v1/ledgers", types.ListLedgersAnswer, field="ledgers")
+CREATE_ACCOUNT = Route("POST", "/v1/accounts", types.Applied, has_id=True, batched=True)
+LIST_ACCOUNTS = Route("GET", "/v1/accounts", types.ListAccountsAnswer, field="accounts")
+GET_ACCOUNT = Route("GET", "/v1/accounts/{id}", types.Account)
+GET_ACCOUNTS = Route("GET", "/v1/balances", types.GetAccountsAnswer)
+SET_LIMITS = Route("POST", "/v1/accounts/{account}/limits", types.Applied, has_id=True, batched=True)
+SET_FROZEN = Route("POST", "/v1/accounts/{account}/frozen", types.Applied, has_id=True, batched=True)
+SET_CAPS = Route("POST", "/v1/accounts/{account}/caps", types.Applied, has_id=True, batched=True)
+GET_BUDGET = Route("GET", "/v1/accounts/{account}/budget", types.GetBudgetAnswer)
+LIST_CHILDREN = Route("GET", "/v1/accounts/{account}/children", types.ListChildrenAnswer, field="accounts")
+SET_LOW_BALANCE = Route("POST", "/v1/accounts/{account}/low-balance", types.Applied, has_id=True, batched=True)
+CLOSE_ACCOUNT = Route("POST", "/v1/accounts/{account}/close", types.Applied, has_id=True, batched=True)
+GET_STATEMENT = Route("GET", "/v1/accounts/{account}/statement", types.GetStatementAnswer, field="entries")
+GET_PAST_BALANCE = Route("GET", "/v1/accounts/{account}/past-balance", types.GetPastBalanceAnswer)
+GET_ACTIVITY = Route("GET", "/v1/accounts/{account}/activity", types.Activity, field="events")
+GET_REFUSALS = Route("GET", "/v1/accounts/{account}/refusals", types.GetRefusalsAnswer, field="refusals")
+LIST_HOLDS = Route("GET", "/v1/accounts/{account}/holds", types.ListHoldsAnswer, field="holds")
+LIST_GRANTS = Route("GET", "/v1/accounts/{account}/grants", types.ListGrantsAnswer, field="grants")
+SET_ALLOWANCE = Route("POST", "/v1/accounts/{account}/allowance", types.Applied, has_id=True, batched=True)
+GET_ALLOWANCE = Route("GET", "/v1/accounts/{account}/allowance", types.GetAllowanceAnswer)
+SET_TOP_UP_POLICY = Route("POST", "/v1/accounts/{account}/top-up-policy", types.Applied, has_id=True, batched=True)
+GET_TOP_UP_POLICY = Route("GET", "/v1/accounts/{account}/top-up-policy", types.GetTopUpPolicyAnswer)
+CREDIT = Route("POST", "/v1/credits", types.Applied, has_id=True, batched=True)
+DEBIT = Route("POST", "/v1/debits", types.Applied, has_id=True, batched=True)
+TRANSFER = Route("POST", "/v1/transfers", types.Applied, has_id=True, batched=True)
+TRANSFER_UP_TO = Route("POST", "/v1/partial-debits", types.Applied, has_id=True, batched=True)
+BOUNDED_CHANGE = Route("POST", "/v1/bounded-changes", types.Applied, has_id=True, batched=True)
+REVERSE = Route("POST", "/v1/reversals", types.Applied, has_id=True, batched=True)
+SUBMIT_GROUP = Route("POST", "/v1/groups", types.AppliedGroup, has_id=True, batched=True)
+CREATE_HOLD = Route("POST", "/v1/holds", types.Applied, has_id=True, batched=True)
+GET_HOLD = Route("GET", "/v1/holds/{id}", types.GetHoldAnswer, field="hold")
+CAPTURE_HOLD = Route("POST", "/v1/holds/{hold}/capture", types.Applied, has_id=True, batched=True)
+VOID_HOLD = Route("POST", "/v1/holds/{hold}/void", types.Applied, has_id=True, batched=True)
+EXTEND_HOLD = Route("POST", "/v1/holds/{hold}/extend", types.Applied, has_id=True, batched=True)
+CREATE_GRANT = Route("POST", "/v1/grants", types.Applied, has_id=True, batched=True)
+GET_GRANT = Route("GET", "/v1/grants/{id}", types.GetGrantAnswer, field="grant")
+EXTEND_GRANT = Route("POST", "/v1/grants/{grant}/extend", types.Applied, has_id=True, batched=True)
+REVOKE_GRANT = Route("POST", "/v1/grants/{grant}/revoke", types.Applied, has_id=True, batched=True)
+GET_OPERATION = Route("GET", "/v1/operations/{id}", types.GetOperationAnswer)
+GET_ENTRY = Route("GET", "/v1/entries/{sequence}", types.GetEntryAnswer, field="entry")
+FIND = Route("GET", "/v1/find", types.FindEntriesAnswer)
+LIST_TOP_UPS = Route("GET", "/v1/top-ups", types.ListTopUpsAnswer, field="top_ups")
+GET_TOP_UP = Route("GET", "/v1/top-ups/{id}", types.GetTopUpAnswer, field="top_up")
+LEASE_TOP_UPS = Route("POST", "/v1/top-ups/lease", types.LeaseTopUpsAnswer, field="top_ups")
+SETTLE_TOP_UP = Route("POST", "/v1/top-ups/{top_up}/settle", types.Applied, has_id=True, batched=True)
+GET_CLOCK = Route("GET", "/v1/clock", types.GetClockAnswer)
+ADVANCE_CLOCK = Route("POST", "/v1/clock/advance", types.AdvanceClockAnswer, has_id=True)
+WATCH = Route("GET", "/v1/feed", types.WatchAnswer)
+
+
+class Methods(Caller):
+    def create_ledger(self, name: str, asset: str, scale: int, **options: Unpack[params.CreateLedgerOptions]) -> types.Applied:
+        """Creates a ledger."""
+        return self._call(CREATE_LEDGER, {"name": name, "asset": asset, "scale": scale, **options})
+
+    def list_ledgers(self, **options: Unpack[params.ListLedgersOptions]) -> list[types.Ledger]:
+        """Lists the ledgers that the caller may use."""
+        return self._call(LIST_LEDGERS, {**options})
+
+    def create_account(self, account: str, **options: Unpack[params.CreateAccountOptions]) -> types.Applied:
+        """Opens an account."""
+        return self._call(CREATE_ACCOUNT, {"account": account, **options})
+
+    def list_accounts(self, **options: Unpack[params.ListAccountsOptions]) -> Pages[types.Account, types.ListAccountsAnswer]:
+        """Lists accounts in order of id, a page at a time."""
+        return self._pages(LIST_ACCOUNTS, {**options})
+
+    def get_account(self, id: str, **options: Unpack[params.GetAccountOptions]) -> types.Account:
+        """Reads an account with its balance."""
+        return self._call(GET_ACCOUNT, {"id": id, **options})
+
+    def get_accounts(self, ids: Sequence[str], **options: Unpack[params.GetAccountsOptions]) -> types.GetAccountsAnswer:
+        """Reads several accounts at the same instant."""
+        return self._call(GET_ACCOUNTS, {"ids": ids, **options})
+
+    def set_limits(self, account: str, **options: Unpack[params.SetLimitsOptions]) -> types.Applied:
+        """Changes an account's floor, ceiling or debt limit."""
+        return self._call(SET_LIMITS, {"account": account, **options})
+
+    def set_frozen(self, account: str, frozen: bool, **options: Unpack[params.SetFrozenOptions]) -> types.Applied:
+        """Freezes or thaws an account."""
+        return self._call(SET_FROZEN, {"account": account, "frozen": frozen, **options})
+
+    def set_caps(self, account: str, **options: Unpack[params.SetCapsOptions]) -> types.Applied:
+        """Replaces all caps on an account's debits."""
+        return self._call(SET_CAPS, {"account": account, **options})
+
+    def get_budget(self, account: str, **options: Unpack[params.GetBudgetOptions]) -> types.GetBudgetAnswer:
+        """Reads what an account can spend now, and the caps of every level."""
+        return self._call(GET_BUDGET, {"account": account, **options})
+
+    def list_children(self, account: str, **options: Unpack[params.ListChildrenOptions]) -> Pages[types.Account, types.ListChildrenAnswer]:
+        """Lists the accounts directly below an account, a page at a time."""
+        return self._pages(LIST_CHILDREN, {"account": account, **options})
+
+    def set_low_balance(self, account: str, threshold: Amount, **options: Unpack[params.SetLowBalanceOptions]) -> types.Applied:
+        """Sets or removes an account's low-balance threshold."""
+        return self._call(SET_LOW_BALANCE, {"account": account, "threshold": threshold, **options})
+
+    def close_account(self, account: str, **options: Unpack[params.CloseAccountOptions]) -> types.Applied:
+        """Closes an empty account forever."""
+        return self._call(CLOSE_ACCOUNT, {"account": account, **options})
+
+    def get_statement(self, account: str, **options: Unpack[params.GetStatementOptions]) -> Pages[types.Entry, types.GetStatementAnswer]:
+        """Lists an account's entries, newest first, a page at a time."""
+        return self._pages(GET_STATEMENT, {"account": account, **options})
+
+    def get_past_balance(self, account: str, **options: Unpack[params.GetPastBalanceOptions]) -> types.GetPastBalanceAnswer:
+        """Reads an account's posted balance at a time, or after an entry."""
+        return self._call(GET_PAST_BALANCE, {"account": account, **options})
+
+    def get_activity(self, account: str, **options: Unpack[params.GetActivityOptions]) -> Pages[types.Event, types.Activity]:
+        """Lists what happened on an account, refusals too, newest first, a page at a time."""
+        return self._pages(GET_ACTIVITY, {"account": account, **options})
+
+    def get_refusals(self, account: str, **options: Unpack[params.GetRefusalsOptions]) -> list[types.Refusal]:
+        """Lists an account's newest refused operations."""
+        return self._call(GET_REFUSALS, {"account": account, **options})
+
+    def list_holds(self, account: str, **options: Unpack[params.ListHoldsOptions]) -> Pages[types.HoldRecord, types.ListHoldsAnswer]:
+        """Lists an account's open holds, a page at a time."""
+        return self._pages(LIST_HOLDS, {"account": account, **options})
+
+    def list_grants(self, account: str, **options: Unpack[params.ListGrantsOptions]) -> Pages[types.GrantRecord, types.ListGrantsAnswer]:
+        """Lists an account's grants in the order in which they are spent."""
+        return self._pages(LIST_GRANTS, {"account": account, **options})
+
+    def set_allowance(self, account: str, **options: Unpack[params.SetAllowanceOptions]) -> types.Applied:
+        """Sets, replaces or ends an account's allowance."""
+        return self._call(SET_ALLOWANCE, {"account": account, **options})
+
+    def get_allowance(self, account: str, **options: Unpack[params.GetAllowanceOptions]) -> types.GetAllowanceAnswer:
+        """Reads an account's allowance and its present period."""
+        return self._call(GET_ALLOWANCE, {"account": account, **options})
+
+    def set_top_up_policy(self, account: str, **options: Unpack[params.SetTopUpPolicyOptions]) -> types.Applied:
+        """Sets or removes an account's top-up policy."""
+        return self._call(SET_TOP_UP_POLICY, {"account": account, **options})
+
+    def get_top_up_policy(self, account: str, **options: Unpack[params.GetTopUpPolicyOptions]) -> types.GetTopUpPolicyAnswer:
+        """Reads an account's top-up policy and the state of its top-ups."""
+        return self._call(GET_TOP_UP_POLICY, {"account": account, **options})
+
+    def credit(self, account: str, amount: Amount, **options: Unpack[params.CreditOptions]) -> types.Applied:
+        """Raises an account's balance."""
+        return self._call(CREDIT, {"account": account, "amount": amount, **options})
+
+    def debit(self, account: str, amount: Amount, **options: Unpack[params.DebitOptions]) -> types.Applied:
+        """Lowers an account's balance, or refuses if less is available."""
+        return self._call(DEBIT, {"account": account, "amount": amount, **options})
+
+    def transfer(self, debit_account: str, credit_account: str, amount: Amount, **options: Unpack[params.TransferOptions]) -> types.Applied:
+        """Moves an amount between two accounts of a ledger."""
+        return self._call(TRANSFER, {"debit_account": debit_account, "credit_account": credit_account, "amount": amount, **options})
+
+    def transfer_up_to(self, debit_account: str, amount: Amount, **options: Unpack[params.TransferUpToOptions]) -> types.Applied:
+        """Debits or transfers what is available, up to an amount."""
+        return self._call(TRANSFER_UP_TO, {"debit_account": debit_account, "amount": amount, **options})
+
+    def bounded_change(self, account: str, amount: Amount, bound: Amount, **options: Unpack[params.BoundedChangeOptions]) -> types.Applied:
+        """Raises or lowers a balance, but not beyond a bound."""
+        return self._call(BOUNDED_CHANGE, {"account": account, "amount": amount, "bound": bound, **options})
+
+    def reverse(self, sequence: int, **options: Unpack[params.ReverseOptions]) -> types.Applied:
+        """Moves back what an entry moved, or a part of it."""
+        return self._call(REVERSE, {"sequence": sequence, **options})
+
+    def submit_group(self, operations: Sequence[params.Operation], **options: Unpack[params.SubmitGroupOptions]) -> types.AppliedGroup:
+        """Does several operations together: all take effect or none does."""
+        return self._call(SUBMIT_GROUP, {"operations": operations, **options})
+
+    def create_hold(self, account: str, amount: Amount, **options: Unpack[params.CreateHoldOptions]) -> types.Applied:
+        """Sets an amount aside. The hold's id is that of the operation."""
+        return self._call(CREATE_HOLD, {"account": account, "amount": amount, **options})
+
+    def get_hold(self, id: str, **options: Unpack[params.GetHoldOptions]) -> types.HoldRecord:
+        """Reads a hold."""
+        return self._call(GET_HOLD, {"id": id, **options})
+
+    def capture_hold(self, hold: str, **options: Unpack[params.CaptureHoldOptions]) -> types.Applied:
+        """Debits the held amount, or a part of it."""
+        return self._call(CAPTURE_HOLD, {"hold": hold, **options})
+
+    def void_hold(self, hold: str, **options: Unpack[params.VoidHoldOptions]) -> types.Applied:
+        """Ends a hold: its amount is available again."""
+        return self._call(VOID_HOLD, {"hold": hold, **options})
+
+    def extend_hold(self, hold: str, **options: Unpack[params.ExtendHoldOptions]) -> types.Applied:
+        """Gives a hold more time."""
+        return self._call(EXTEND_HOLD, {"hold": hold, **options})
+
+    def create_grant(self, account: str, amount: Amount, **options: Unpack[params.CreateGrantOptions]) -> types.Applied:
+        """Gives an account credit that can end. The grant's id is that of the operation."""
+        return self._call(CREATE_GRANT, {"account": account, "amount": amount, **options})
+
+    def get_grant(self, id: str, **options: Unpack[params.GetGrantOptions]) -> types.GrantRecord:
+        """Reads a grant."""
+        return self._call(GET_GRANT, {"id": id, **options})
+
+    def extend_grant(self, grant: str, **options: Unpack[params.ExtendGrantOptions]) -> types.Applied:
+        """Gives a grant more time."""
+        return self._call(EXTEND_GRANT, {"grant": grant, **options})
+
+    def revoke_grant(self, grant: str, **options: Unpack[params.RevokeGrantOptions]) -> types.Applied:
+        """Ends a grant and takes back what is left of it."""
+        return self._call(REVOKE_GRANT, {"grant": grant, **options})
+
+    def get_operation(self, id: str, **options: Unpack[params.GetOperationOptions]) -> types.GetOperationAnswer:
+        """Reads the outcome of an operation, by its Idempotency-Key."""
+        return self._call(GET_OPERATION, {"id": id, **options})
+
+    def get_entry(self, sequence: int, **options: Unpack[params.GetEntryOptions]) -> types.Entry:
+        """Reads an entry."""
+        return self._call(GET_ENTRY, {"sequence": sequence, **options})
+
+    def find(self, text: str, **options: Unpack[params.FindOptions]) -> types.FindEntriesAnswer:
+        """Finds entries and refusals by operation id or reference."""
+        return self._call(FIND, {"text": text, **options})
+
+    def list_top_ups(self, **options: Unpack[params.ListTopUpsOptions]) -> Pages[types.TopUpRecord, types.ListTopUpsAnswer]:
+        """Lists top-ups, a page at a time."""
+        return self._pages(LIST_TOP_UPS, {**options})
+
+    def get_top_up(self, id: str, **options: Unpack[params.GetTopUpOptions]) -> types.TopUpRecord:
+        """Reads a top-up."""
+        return self._call(GET_TOP_UP, {"id": id, **options})
+
+    def lease_top_ups(self, **options: Unpack[params.LeaseTopUpsOptions]) -> list[types.TopUpRecord]:
+        """Leases top-ups that are due, to charge for them."""
+        return self._call(LEASE_TOP_UPS, {**options})
+
+    def settle_top_up(self, top_up: str, outcome: Literal["succeeded", "declined", "unknown"], **options: Unpack[params.SettleTopUpOptions]) -> types.Applied:
+        """Reports the outcome of the charge for a top-up."""
+        return self._call(SETTLE_TOP_UP, {"top_up": top_up, "outcome": outcome, **options})
+
+    def get_clock(self, **options: Unpack[params.GetClockOptions]) -> types.GetClockAnswer:
+        """Reads the cluster's time."""
+        return self._call(GET_CLOCK, {**options})
+
+    def advance_clock(self, **options: Unpack[params.AdvanceClockOptions]) -> types.AdvanceClockAnswer:
+        """Moves the clock of a cluster that was created with ballast dev --clock."""
+        return self._call(ADVANCE_CLOCK, {**options})
+
+    def watch(self, **options: Unpack[params.WatchOptions]) -> Iterator[types.WatchAnswer]:
+        """Sends every change as it takes effect: JSON lines, or server-sent events if asked for."""
+        return self._stream(WATCH, {**options})
+
+
+class AsyncMethods(AsyncCaller):
+    async def create_ledger(self, name: str, asset: str, scale: int, **options: Unpack[params.CreateLedgerOptions]) -> types.Applied:
+        """Creates a ledger."""
+        return await self._call(CREATE_LEDGER, {"name": name, "asset": asset, "scale": scale, **options})
+
+    async def list_ledgers(self, **options: Unpack[params.ListLedgersOptions]) -> list[types.Ledger]:
+        """Lists the ledgers that the caller may use."""
+        return await self._call(LIST_LEDGERS, {**options})
+
+    async def create_account(self, account: str, **options: Unpack[params.CreateAccountOptions]) -> types.Applied:
+        """Opens an account."""
+        return await self._call(CREATE_ACCOUNT, {"account": account, **options})
+
+    def list_accounts(self, **options: Unpack[params.ListAccountsOptions]) -> AsyncPages[types.Account, types.ListAccountsAnswer]:
+        """Lists accounts in order of id, a page at a time."""
+        return self._pages(LIST_ACCOUNTS, {**options})
+
+    async def get_account(self, id: str, **options: Unpack[params.GetAccountOptions]) -> types.Account:
+        """Reads an account with its balance."""
+        return await self._call(GET_ACCOUNT, {"id": id, **options})
+
+    async def get_accounts(self, ids: Sequence[str], **options: Unpack[params.GetAccountsOptions]) -> types.GetAccountsAnswer:
+        """Reads several accounts at the same instant."""
+        return await self._call(GET_ACCOUNTS, {"ids": ids, **options})
+
+    async def set_limits(self, account: str, **options: Unpack[params.SetLimitsOptions]) -> types.Applied:
+        """Changes an account's floor, ceiling or debt limit."""
+        return await self._call(SET_LIMITS, {"account": account, **options})
+
+    async def set_frozen(self, account: str, frozen: bool, **options: Unpack[params.SetFrozenOptions]) -> types.Applied:
+        """Freezes or thaws an account."""
+        return await self._call(SET_FROZEN, {"account": account, "frozen": frozen, **options})
+
+    async def set_caps(self, account: str, **options: Unpack[params.SetCapsOptions]) -> types.Applied:
+        """Replaces all caps on an account's debits."""
+        return await self._call(SET_CAPS, {"account": account, **options})
+
+    async def get_budget(self, account: str, **options: Unpack[params.GetBudgetOptions]) -> types.GetBudgetAnswer:
+        """Reads what an account can spend now, and the caps of every level."""
+        return await self._call(GET_BUDGET, {"account": account, **options})
+
+    def list_children(self, account: str, **options: Unpack[params.ListChildrenOptions]) -> AsyncPages[types.Account, types.ListChildrenAnswer]:
+        """Lists the accounts directly below an account, a page at a time."""
+        return self._pages(LIST_CHILDREN, {"account": account, **options})
+
+    async def set_low_balance(self, account: str, threshold: Amount, **options: Unpack[params.SetLowBalanceOptions]) -> types.Applied:
+        """Sets or removes an account's low-balance threshold."""
+        return await self._call(SET_LOW_BALANCE, {"account": account, "threshold": threshold, **options})
+
+    async def close_account(self, account: str, **options: Unpack[params.CloseAccountOptions]) -> types.Applied:
+        """Closes an empty account forever."""
+        return await self._call(CLOSE_ACCOUNT, {"account": account, **options})
+
+    def get_statement(self, account: str, **options: Unpack[params.GetStatementOptions]) -> AsyncPages[types.Entry, types.GetStatementAnswer]:
+        """Lists an account's entries, newest first, a page at a time."""
+        return self._pages(GET_STATEMENT, {"account": account, **options})
+
+    async def get_past_balance(self, account: str, **options: Unpack[params.GetPastBalanceOptions]) -> types.GetPastBalanceAnswer:
+        """Reads an account's posted balance at a time, or after an entry."""
+        return await self._call(GET_PAST_BALANCE, {"account": account, **options})
+
+    def get_activity(self, account: str, **options: Unpack[params.GetActivityOptions]) -> AsyncPages[types.Event, types.Activity]:
+        """Lists what happened on an account, refusals too, newest first, a page at a time."""
+        return self._pages(GET_ACTIVITY, {"account": account, **options})
+
+    async def get_refusals(self, account: str, **options: Unpack[params.GetRefusalsOptions]) -> list[types.Refusal]:
+        """Lists an account's newest refused operations."""
+        return await self._call(GET_REFUSALS, {"account": account, **options})
+
+    def list_holds(self, account: str, **options: Unpack[params.ListHoldsOptions]) -> AsyncPages[types.HoldRecord, types.ListHoldsAnswer]:
+        """Lists an account's open holds, a page at a time."""
+        return self._pages(LIST_HOLDS, {"account": account, **options})
+
+    def list_grants(self, account: str, **options: Unpack[params.ListGrantsOptions]) -> AsyncPages[types.GrantRecord, types.ListGrantsAnswer]:
+        """Lists an account's grants in the order in which they are spent."""
+        return self._pages(LIST_GRANTS, {"account": account, **options})
+
+    async def set_allowance(self, account: str, **options: Unpack[params.SetAllowanceOptions]) -> types.Applied:
+        """Sets, replaces or ends an account's allowance."""
+        return await self._call(SET_ALLOWANCE, {"account": account, **options})
+
+    async def get_allowance(self, account: str, **options: Unpack[params.GetAllowanceOptions]) -> types.GetAllowanceAnswer:
+        """Reads an account's allowance and its present period."""
+        return await self._call(GET_ALLOWANCE, {"account": account, **options})
+
+    async def set_top_up_policy(self, account: str, **options: Unpack[params.SetTopUpPolicyOptions]) -> types.Applied:
+        """Sets or removes an account's top-up policy."""
+        return await self._call(SET_TOP_UP_POLICY, {"account": account, **options})
+
+    async def get_top_up_policy(self, account: str, **options: Unpack[params.GetTopUpPolicyOptions]) -> types.GetTopUpPolicyAnswer:
+        """Reads an account's top-up policy and the state of its top-ups."""
+        return await self._call(GET_TOP_UP_POLICY, {"account": account, **options})
+
+    async def credit(self, account: str, amount: Amount, **options: Unpack[params.CreditOptions]) -> types.Applied:
+        """Raises an account's balance."""
+        return await self._call(CREDIT, {"account": account, "amount": amount, **options})
+
+    async def debit(self, account: str, amount: Amount, **options: Unpack[params.DebitOptions]) -> types.Applied:
+        """Lowers an account's balance, or refuses if less is available."""
+        return await self._call(DEBIT, {"account": account, "amount": amount, **options})
+
+    async def transfer(self, debit_account: str, credit_account: str, amount: Amount, **options: Unpack[params.TransferOptions]) -> types.Applied:
+        """Moves an amount between two accounts of a ledger."""
+        return await self._call(TRANSFER, {"debit_account": debit_account, "credit_account": credit_account, "amount": amount, **options})
+
+    async def transfer_up_to(self, debit_account: str, amount: Amount, **options: Unpack[params.TransferUpToOptions]) -> types.Applied:
+        """Debits or transfers what is available, up to an amount."""
+        return await self._call(TRANSFER_UP_TO, {"debit_account": debit_account, "amount": amount, **options})
+
+    async def bounded_change(self, account: str, amount: Amount, bound: Amount, **options: Unpack[params.BoundedChangeOptions]) -> types.Applied:
+        """Raises or lowers a balance, but not beyond a bound."""
+        return await self._call(BOUNDED_CHANGE, {"account": account, "amount": amount, "bound": bound, **options})
+
+    async def reverse(self, sequence: int, **options: Unpack[params.ReverseOptions]) -> types.Applied:
+        """Moves back what an entry moved, or a part of it."""
+        return await self._call(REVERSE, {"sequence": sequence, **options})
+
+    async def submit_group(self, operations: Sequence[params.Operation], **options: Unpack[params.SubmitGroupOptions]) -> types.AppliedGroup:
+        """Does several operations together: all take effect or none does."""
+        return await self._call(SUBMIT_GROUP, {"operations": operations, **options})
+
+    async def create_hold(self, account: str, amount: Amount, **options: Unpack[params.CreateHoldOptions]) -> types.Applied:
+        """Sets an amount aside. The hold's id is that of the operation."""
+        return await self._call(CREATE_HOLD, {"account": account, "amount": amount, **options})
+
+    async def get_hold(self, id: str, **options: Unpack[params.GetHoldOptions]) -> types.HoldRecord:
+        """Reads a hold."""
+        return await self._call(GET_HOLD, {"id": id, **options})
+
+    async def capture_hold(self, hold: str, **options: Unpack[params.CaptureHoldOptions]) -> types.Applied:
+        """Debits the held amount, or a part of it."""
+        return await self._call(CAPTURE_HOLD, {"hold": hold, **options})
+
+    async def void_hold(self, hold: str, **options: Unpack[params.VoidHoldOptions]) -> types.Applied:
+        """Ends a hold: its amount is available again."""
+        return await self._call(VOID_HOLD, {"hold": hold, **options})
+
+    async def extend_hold(self, hold: str, **options: Unpack[params.ExtendHoldOptions]) -> types.Applied:
+        """Gives a hold more time."""
+        return await self._call(EXTEND_HOLD, {"hold": hold, **options})
+
+    async def create_grant(self, account: str, amount: Amount, **options: Unpack[params.CreateGrantOptions]) -> types.Applied:
+        """Gives an account credit that can end. The grant's id is that of the operation."""
+        return await self._call(CREATE_GRANT, {"account": account, "amount": amount, **options})
+
+    async def get_grant(self, id: str, **options: Unpack[params.GetGrantOptions]) -> types.GrantRecord:
+        """Reads a grant."""
+        return await self._call(GET_GRANT, {"id": id, **options})
+
+    async def extend_grant(self, grant: str, **options: Unpack[params.ExtendGrantOptions]) -> types.Applied:
+        """Gives a grant more time."""
+        return await self._call(EXTEND_GRANT, {"grant": grant, **options})
+
+    async def revoke_grant(self, grant: str, **options: Unpack[params.RevokeGrantOptions]) -> types.Applied:
+        """Ends a grant and takes back what is left of it."""
+        return await self._call(REVOKE_GRANT, {"grant": grant, **options})
+
+    async def get_operation(self, id: str, **options: Unpack[params.GetOperationOptions]) -> types.GetOperationAnswer:
+        """Reads the outcome of an operation, by its Idempotency-Key."""
+        return await self._call(GET_OPERATION, {"id": id, **options})
+
+    async def get_entry(self, sequence: int, **options: Unpack[params.GetEntryOptions]) -> types.Entry:
+        """Reads an entry."""
+        return await self._call(GET_ENTRY, {"sequence": sequence, **options})
+
+    async def find(self, text: str, **options: Unpack[params.FindOptions]) -> types.FindEntriesAnswer:
+        """Finds entries and refusals by operation id or reference."""
+        return await self._call(FIND, {"text": text, **options})
+
+    def list_top_ups(self, **options: Unpack[params.ListTopUpsOptions]) -> AsyncPages[types.TopUpRecord, types.ListTopUpsAnswer]:
+        """Lists top-ups, a page at a time."""
+        return self._pages(LIST_TOP_UPS, {**options})
+
+    async def get_top_up(self, id: str, **options: Unpack[params.GetTopUpOptions]) -> types.TopUpRecord:
+        """Reads a top-up."""
+        return await self._call(GET_TOP_UP, {"id": id, **options})
+
+    async def lease_top_ups(self, **options: Unpack[params.LeaseTopUpsOptions]) -> list[types.TopUpRecord]:
+        """Leases top-ups that are due, to charge for them."""
+        return await self._call(LEASE_TOP_UPS, {**options})
+
+    async def settle_top_up(self, top_up: str, outcome: Literal["succeeded", "declined", "unknown"], **options: Unpack[params.SettleTopUpOptions]) -> types.Applied:
+        """Reports the outcome of the charge for a top-up."""
+        return await self._call(SETTLE_TOP_UP, {"top_up": top_up, "outcome": outcome, **options})
+
+    async def get_clock(self, **options: Unpack[params.GetClockOptions]) -> types.GetClockAnswer:
+        """Reads the cluster's time."""
+        return await self._call(GET_CLOCK, {**options})
+
+    async def advance_clock(self, **options: Unpack[params.AdvanceClockOptions]) -> types.AdvanceClockAnswer:
+        """Moves the clock of a cluster that was created with ballast dev --clock."""
+        return await self._call(ADVANCE_CLOCK, {**options})
+
+    def watch(self, **options: Unpack[params.WatchOptions]) -> AsyncIterator[types.WatchAnswer]:
+        """Sends every change as it takes effect: JSON lines, or server-sent events if asked for."""
+        return self._stream(WATCH, {**options})

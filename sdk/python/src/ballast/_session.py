@@ -1,0 +1,124 @@
+"""The rules of a call: its id, its retries, and what may be said of its outcome. Both clients run this code."""
+
+import asyncio
+import os
+import random
+import time
+from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
+from contextlib import aclosing
+from dataclasses import dataclass, field
+from typing import Any
+
+from ._batch import Batcher
+from ._errors import BallastError, UnavailableError, UnknownOutcomeError, error_of
+from ._feed import Feed
+from ._members import Members, Reply, Request
+from ._wire import Fields, Route, read_duration
+
+FIRST_TRY_TIMEOUT = 3.0
+FIRST_PAUSE, LONGEST_PAUSE = 0.02, 1.0
+# Another attempt cannot change these refusals.
+PERMANENT = ("invalid", "conflict", "superseded", "too_old")
+
+
+@dataclass(frozen=True)
+class Settings:
+    urls: Sequence[str]
+    token: str | None = field(repr=False)
+    ca: str | None
+    timeout: float
+
+
+def new_id() -> str:
+    """Returns a UUIDv7. Its time lets Ballast recognise a very late copy of a request."""
+    now, rest = f"{time.time_ns() // 1_000_000:012x}", os.urandom(10).hex()
+    return f"{now[:8]}-{now[8:]}-7{rest[:3]}-{'89ab'[int(rest[3], 16) % 4]}{rest[4:7]}-{rest[7:19]}"
+
+
+def checked_id(id: object) -> str:
+    if id is None:
+        return new_id()
+    if not isinstance(id, str):
+        raise TypeError(f"An id is text, but got {type(id).__name__}. Pass str(id).")
+    # A member would make up an id for an empty one at each try. A header cannot carry the others.
+    if not id or id != id.strip(" ") or min(id) < " " or "\x7f" in id:
+        raise ValueError(f"The id {id!r} is empty, has a control character, or begins or ends with a space.")
+    id.encode()  # fails for a lone surrogate, before that can fail a whole batch
+    return id
+
+
+class Session:
+    """A client's state in one event loop."""
+
+    def __init__(self, settings: Settings) -> None:
+        self._timeout = settings.timeout
+        self._members = Members(settings.urls, settings.token, settings.ca)
+        self._batcher = Batcher(self._members)
+
+    async def close(self) -> None:
+        await self._members.http.aclose()
+
+    def _request(self, route: Route, fields: Fields, id: str | None = None) -> Request:
+        deadline, try_timeout = time.monotonic() + self._timeout, min(FIRST_TRY_TIMEOUT, self._timeout / 4)
+        return Request(route.method, *route.encode(fields), deadline, try_timeout, id)
+
+    async def call(self, route: Route, fields: Fields) -> Any:
+        """Returns the route's answer, or raises a BallastError."""
+        id = checked_id(fields.pop("id", None)) if route.has_id else None
+        retry_refused = route.batched and fields.pop("retry_refused", False)
+        request = self._request(route, fields, id)
+        send = self._batcher.send if route.batched else self._members.send
+        reply = await self._retry(request, send)
+        if retry_refused and reply.replayed and reply.status != 200 and reply.body["code"] not in PERMANENT:
+            # With "next" in place of the number, a late copy of the request would make yet another attempt.
+            request.attempt = reply.body["attempt"] + 1
+            reply = await self._retry(request, send)
+        if reply.status != 200:
+            raise error_of(reply.status, reply.body, id)
+        return route.answer(reply.body)
+
+    async def _retry(self, request: Request, send: Callable[[Request], Awaitable[Reply]]) -> Reply:
+        """Tries one member after the other, and returns the reply that settles the request."""
+        in_doubt, pause, failure = False, FIRST_PAUSE, None
+        while (reply := await send(request)).retryable:
+            in_doubt |= reply.in_doubt and request.method == "POST"
+            failure = max(reply, failure or reply, key=_detail)
+            self._members.leave(reply.member)
+            if reply.timed_out:
+                request.try_timeout *= 2
+            if time.monotonic() + pause >= request.deadline or self._members.http.is_closed:
+                error = UnavailableError(failure.body, request.id)
+                raise _unknown(error) if in_doubt else error
+            await asyncio.sleep(random.uniform(pause / 2, pause))
+            pause = min(2 * pause, LONGEST_PAUSE)
+        # Only the ledger's own refusals have an attempt. Other errors, such as that of a token
+        # that was revoked meanwhile, say nothing about an earlier try.
+        if in_doubt and reply.status != 200 and "attempt" not in reply.body:
+            raise _unknown(error_of(reply.status, reply.body, request.id))
+        return reply
+
+    async def stream(self, route: Route, fields: Fields) -> AsyncIterator[Any]:
+        """Yields the parts of the feed. If the connection fails, it resumes after the last one at the next member."""
+        heartbeat = read_duration(fields.setdefault("heartbeat", "1s"))
+        async with aclosing(Feed(self._members, heartbeat.total_seconds())) as feed:
+            while (reply := await self._retry(self._request(route, fields), feed.connect)).status == 200:
+                while reply.status == 200:
+                    fields.update(from_now=None, after_sequence=reply.body["sequence"], after_link=reply.body["link"])
+                    yield route.answer(reply.body)
+                    reply = await feed.receive()
+                self._members.leave(reply.member)
+                await asyncio.sleep(FIRST_PAUSE)
+        raise error_of(reply.status, reply.body, None)
+
+
+def _detail(reply: Reply) -> tuple[bool, bool]:
+    """Ranks failures. A member's own report says more than a failed connection, and that more than no try."""
+    return "status" in reply.body, reply.member is not None
+
+
+def _unknown(last: BallastError) -> UnknownOutcomeError:
+    advice = f"Repeat the call with id={last.id!r}." if last.id else "Repeat the call."
+    detail = f"The change may have taken effect, or may yet. {advice} The last try ended with: {last.code}."
+    error = UnknownOutcomeError({"code": "outcome_unknown", "detail": detail}, last.id)
+    error.__cause__ = last
+    return error

@@ -1,0 +1,156 @@
+"""Converts between Python's values and the JSON of Ballast's HTTP routes."""
+
+import functools
+import json
+import re
+import typing
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from datetime import date, datetime, timedelta
+from decimal import Decimal
+from types import UnionType
+from typing import TYPE_CHECKING, Any
+from urllib.parse import quote, urlencode
+
+Amount = Decimal | str
+"""A decimal of the ledger, such as "5.00". Never a float."""
+Duration = timedelta | str
+"""A timedelta, or text such as "15m" or "14d"."""
+Time = datetime | str
+"""A datetime with a time zone, or text such as "2027-01-31T12:00:00Z"."""
+
+Fields = dict[str, Any]
+
+
+class Record:
+    """An answer, or a part of one. Its fields are converted to their annotated types when they are first read."""
+
+    def __init__(self, fields: Mapping[str, Any]) -> None:
+        self._fields = fields
+
+    def to_dict(self) -> Fields:
+        """Returns the JSON as Ballast sent it, including fields that are newer than this library."""
+        return dict(self._fields)
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, type(self)) and self._fields == other._fields
+
+    def __repr__(self) -> str:
+        shown = (f"{name}={value!r}" for name, value in self._fields.items() if not name.endswith("_units"))
+        return f"{type(self).__name__}({', '.join(shown)})"
+
+    def __dir__(self) -> list[str]:
+        return [*_readers(type(self)), "to_dict"]  # type: ignore[arg-type]
+
+    if not TYPE_CHECKING:  # or a type checker would accept any name
+
+        def __getattr__(self, name):
+            read = _readers(type(self)).get(name)
+            if read is None:
+                raise AttributeError(f"{type(self).__name__} has no field {name!r}")
+            sent = self._fields.get(name.removesuffix("_"))
+            value = self.__dict__[name] = None if sent is None else read(sent)
+            return value
+
+
+@functools.cache
+def _readers(record: type[Record]) -> dict[str, Callable[[Any], Any]]:
+    return {name: _reader(hint) for name, hint in typing.get_type_hints(record).items()}
+
+
+def _reader(hint: Any) -> Callable[[Any], Any]:
+    origin, arguments = typing.get_origin(hint), typing.get_args(hint)
+    if origin in (UnionType, typing.Union) and arguments[1:] == (type(None),):
+        return _reader(arguments[0])
+    if origin is list:
+        read = _reader(arguments[0])
+        return lambda items: [read(item) for item in items]
+    if origin is None and isinstance(hint, type) and issubclass(hint, Record | Decimal | int):
+        return hint
+    return {datetime: read_time, timedelta: read_duration}.get(hint, lambda value: value)
+
+
+def read_time(text: str) -> datetime:
+    """Reads RFC 3339. Python keeps six of the up to nine decimal places."""
+    text = re.sub(r"\.(\d+)", lambda fraction: f".{fraction[1]:0<6.6}", text)
+    return datetime.fromisoformat(text.replace("Z", "+00:00"))
+
+
+_SECONDS = {"d": 86400, "h": 3600, "m": 60, "s": 1, "ms": 1e-3, "us": 1e-6, "µs": 1e-6, "ns": 1e-9}
+_TERM = r"(\d+\.?\d*|\.\d+)([mnuµ]?s|[dhm])"
+
+
+def read_duration(duration: Duration) -> timedelta:
+    if isinstance(duration, timedelta):
+        return duration
+    if not isinstance(duration, str) or not re.fullmatch(f"-?({_TERM})+", duration):
+        raise ValueError(f'Expected a timedelta, or a duration with its unit such as "15m", but got {duration!r}.')
+    length = timedelta(seconds=sum(float(number) * _SECONDS[unit] for number, unit in re.findall(_TERM, duration)))
+    return -length if duration.startswith("-") else length
+
+
+def to_text(value: object) -> str:
+    """Returns a single value as Ballast reads it."""
+    match value:
+        case str():
+            return value
+        case Decimal():
+            return format(value, "f")
+        case bool() | int():
+            return json.dumps(value)
+        case float():
+            raise TypeError(f'Floats are not exact. Pass the amount as a Decimal or as text, such as "{value}".')
+        case datetime() if value.utcoffset() is None:
+            raise ValueError(f"The time {value} has no time zone. Add one, such as datetime.timezone.utc.")
+        case date():
+            return value.isoformat()
+        case timedelta():
+            return f"{Decimal(value // timedelta(microseconds=1)).scaleb(-6):f}s"
+    raise TypeError(f"Ballast takes no value of type {type(value).__name__} here.")
+
+
+def _plain(value: object) -> object:
+    # None is sent as null. If it were left out, a capture of None would take the whole hold.
+    if value is None or isinstance(value, str | int):
+        return value
+    if isinstance(value, dict):
+        return {name.removesuffix("_"): _plain(item) for name, item in value.items()}
+    if isinstance(value, list | tuple):
+        return [_plain(item) for item in value]
+    return to_text(value)
+
+
+to_json = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode
+
+
+def _path_segment(name: str, value: object) -> str:
+    if not (text := to_text(value)):
+        raise ValueError(f"The {name} is empty.")
+    return quote(text, safe="").replace(".", "%2E")  # httpx would remove the ids "." and ".."
+
+
+@dataclass(frozen=True)
+class Route:
+    """One kind of request. `field` names the part of the answer that the caller wants."""
+
+    method: str
+    path: str
+    answer: type[Record]
+    field: str | None = None
+    has_id: bool = False
+    batched: bool = False
+
+    def encode(self, fields: Fields) -> tuple[str, bytes]:
+        """Returns the request's path with its query, and its body."""
+        path, fields = self.path, dict(fields)
+        if "{" in path:
+            path = re.sub(r"{(\w+)}", lambda name: _path_segment(name[1], fields.pop(name[1])), path)
+        if self.method == "POST":
+            return path, to_json(_plain(fields)).encode()
+        query = [
+            (name.removesuffix("_"), to_text(item))
+            for name, value in fields.items()
+            if value is not None
+            for item in (value if isinstance(value, list | tuple) else [value])
+        ]
+        return f"{path}?{urlencode(query)}" if query else path, b""

@@ -1,0 +1,1721 @@
+# Generated from docs/openapi.json by `make sdk-types`. Do not edit.
+"""The fields of requests."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Literal, TypedDict
+from ._wire import Amount, Duration, Time
+
+
+class CreateLedgerOptions(TypedDict, total=False):
+    """The options of create_ledger."""
+
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
+
+
+class ListLedgersOptions(TypedDict, total=False):
+    """The options of list_ledgers."""
+
+    consistency: Literal["linearizable", "stale"]
+    """How fresh the answer must be."""
+
+
+class CreateAccountOptions(TypedDict, total=False):
+    """The options of create_account."""
+
+    ledger: str
+    """The ledger's name. Required unless `parent` is set."""
+    floor: Amount
+    """The lowest balance that a debit may leave, at most 0: "-5.00" allows an overdraft of 5.00. A decimal of the
+    ledger, such as "5.00"."""
+    ceiling: Amount
+    """The highest balance that a credit may leave, at least 0. Absent: no ceiling. A decimal of the ledger, such as
+    "5.00"."""
+    debt_limit: Amount
+    """How far an overrun may take `available` below 0, at least 0. Needs cluster version 3. A decimal of the ledger,
+    such as "5.00"."""
+    parent: str
+    """The account whose money this one spends, under the caps and freezes of every level. The new account has its
+    parent's ledger, so `ledger` may be empty, and no floor, ceiling or debt limit. The parent never changes, and there
+    are at most four levels. Needs cluster version 3."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
+
+
+class ListAccountsOptions(TypedDict, total=False):
+    """The options of list_accounts."""
+
+    prefix: str
+    """Only ids that begin with this. Empty: all."""
+    ledger: str
+    """Only accounts of this ledger. Empty: all."""
+    include_system: bool
+    """Also list system accounts."""
+    page_size: int
+    """1 to 1,000; 0: 100."""
+    page_token: str
+    """From the previous page. Empty: the first."""
+    consistency: Literal["linearizable", "stale"]
+    """How fresh the answer must be."""
+
+
+class GetAccountOptions(TypedDict, total=False):
+    """The options of get_account."""
+
+    consistency: Literal["linearizable", "stale"]
+    """How fresh the answer must be."""
+
+
+class GetAccountsOptions(TypedDict, total=False):
+    """The options of get_accounts."""
+
+    consistency: Literal["linearizable", "stale"]
+    """How fresh the answer must be."""
+
+
+class SetLimitsOptions(TypedDict, total=False):
+    """The options of set_limits."""
+
+    floor: Amount
+    """The new floor, at most 0. Refused as INSUFFICIENT_FUNDS if the balance minus holds is below it. A decimal of the
+    ledger, such as "5.00"."""
+    ceiling: Amount
+    """The new ceiling, at least 0. Refused as CEILING_EXCEEDED if the balance is above it. A decimal of the ledger,
+    such as "5.00"."""
+    no_ceiling: bool
+    """Removes the ceiling. Cannot be combined with `ceiling`."""
+    debt_limit: Amount
+    """The new debt limit, at least 0. Refused as INSUFFICIENT_FUNDS if the account owes more. Needs cluster version 3.
+    A decimal of the ledger, such as "5.00"."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
+
+
+class SetFrozenOptions(TypedDict, total=False):
+    """The options of set_frozen."""
+
+    credits_too: bool
+    """Also refuse credits. Only together with `frozen`."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
+
+
+class SetCapsOptionsCap(TypedDict, total=False):
+    """VelocityCap limits the sum of an account's debits in a sliding window of log time."""
+
+    window: Duration
+    """A duration, 1 second to 400 days. Text with a unit, such as "15m"."""
+    limit: Amount
+    """The highest sum, at least 0. A decimal of the ledger, such as "5.00"."""
+
+
+class SetCapsOptionsCalendarCap(TypedDict, total=False):
+    """CalendarCap limits what an account and those below it spend in a day, a week, a month or a year."""
+
+    period: str
+    """"day", "week", "month" or "year"."""
+    limit: Amount
+    """The highest sum in one window, at least 0. A decimal of the ledger, such as "5.00"."""
+    timezone: str
+    """The name of the time zone whose calendar counts, such as "Europe/Berlin". Empty: UTC."""
+    from_: str
+    """When one of the windows begins, by the clocks of the time zone: "2027-01-17" or "2027-01-17T06:00". Empty: they
+    begin at midnight, on Monday, on the 1st, or on 1 January."""
+    alert_percent: int
+    """1 to 100: write an entry when this share of the limit is used, once in each window. 0: no alert."""
+
+
+class SetCapsOptions(TypedDict, total=False):
+    """The options of set_caps."""
+
+    caps: Sequence[SetCapsOptionsCap]
+    """0 to 2 rolling caps of different windows."""
+    calendar_caps: Sequence[SetCapsOptionsCalendarCap]
+    """Caps by the calendar, at most one for each period, and at most 4 together with `caps`. Needs cluster version
+    3."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
+
+
+class GetBudgetOptions(TypedDict, total=False):
+    """The options of get_budget."""
+
+    consistency: Literal["linearizable", "stale"]
+    """How fresh the answer must be."""
+
+
+class ListChildrenOptions(TypedDict, total=False):
+    """The options of list_children."""
+
+    page_size: int
+    """1 to 1,000; 0: 100."""
+    page_token: str
+    """From the previous page. Empty: the first."""
+    consistency: Literal["linearizable", "stale"]
+    """How fresh the answer must be."""
+
+
+class SetLowBalanceOptions(TypedDict, total=False):
+    """The options of set_low_balance."""
+
+    ignore_holds: bool
+    """Compare the threshold with `available` plus `held`, so that a large hold alone does not cross it. Needs cluster
+    version 3."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
+
+
+class CloseAccountOptions(TypedDict, total=False):
+    """The options of close_account."""
+
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
+
+
+class GetStatementOptions(TypedDict, total=False):
+    """The options of get_statement."""
+
+    before_sequence: int
+    """Only entries with a sequence number below this. 0: from the newest."""
+    page_size: int
+    """1 to 1,000; 0: 100."""
+    consistency: Literal["linearizable", "stale"]
+    """How fresh the answer must be."""
+    after_sequence: int
+    """Only entries with a sequence number above this. 0: from the first."""
+    from_time: Time
+    """Only entries with this log time or a later one. If absent: from the first. Several entries may have the same log
+    time; the order of entries is that of their sequence numbers."""
+    until_time: Time
+    """Only entries with an earlier log time than this. If absent: to the newest."""
+    forward: bool
+    """Oldest first."""
+
+
+class GetPastBalanceOptions(TypedDict, total=False):
+    """The options of get_past_balance."""
+
+    sequence: int
+    """Right after the entry of this sequence number; 0: before the first."""
+    time: Time
+    """At this log time: after all entries that count from this instant or an earlier one, even if they were written
+    later: see Entry.due_time."""
+    consistency: Literal["linearizable", "stale"]
+    """How fresh the answer must be."""
+
+
+class GetActivityOptions(TypedDict, total=False):
+    """The options of get_activity."""
+
+    page_size: int
+    """1 to 1,000; 0: 100."""
+    page_token: str
+    """From the previous page. Empty: the first."""
+    consistency: Literal["linearizable", "stale"]
+    """How fresh the answer must be."""
+
+
+class GetRefusalsOptions(TypedDict, total=False):
+    """The options of get_refusals."""
+
+    consistency: Literal["linearizable", "stale"]
+    """How fresh the answer must be."""
+
+
+class ListHoldsOptions(TypedDict, total=False):
+    """The options of list_holds."""
+
+    page_size: int
+    """1 to 1,000; 0: 100."""
+    page_token: str
+    """From the previous page. Empty: the first."""
+    consistency: Literal["linearizable", "stale"]
+    """How fresh the answer must be."""
+
+
+class ListGrantsOptions(TypedDict, total=False):
+    """The options of list_grants."""
+
+    all: bool
+    """Also list grants that are used up or have ended, newest first and in pages. Otherwise the answer has all grants
+    with money left or held, in the order in which they are spent."""
+    page_size: int
+    """With `all`: 1 to 1,000; 0: 100. The first page is longer if more grants than that are due to be made."""
+    page_token: str
+    """From the previous page. Empty: the first."""
+    consistency: Literal["linearizable", "stale"]
+    """How fresh the answer must be."""
+
+
+class SetAllowanceOptions(TypedDict, total=False):
+    """The options of set_allowance."""
+
+    off: bool
+    """Ends the allowance when the present period has run out. No other field except `account` may be set."""
+    amount: Amount
+    """An amount for each period, more than 0. A decimal of the ledger, such as "5.00"."""
+    every: str
+    """"day", "week", "month", "year", or a fixed length from "1h" to "400d"."""
+    from_: str
+    """When the first period begins, by the clocks of the time zone: "2027-01-31" or "2027-01-31T06:00". Months that
+    begin on the 31st begin on the last day of a shorter month. Empty: at the start of today, or for a fixed length now;
+    but an account that has such periods already keeps them."""
+    timezone: str
+    """The name of the time zone whose calendar counts, such as "Europe/Berlin". Empty: UTC. Send it again when you
+    change an allowance: another zone is another schedule, whose present period is granted at once."""
+    rollover: Amount
+    """An amount: what is unused at the end of a period is carried into the next, up to this much in all. It is spent
+    before the new allowance. A decimal of the ledger, such as "5.00"."""
+    times: int
+    """The number of periods, counted from the first. 0: no limit."""
+    priority: int
+    """0 to 100. Grants with a lower number are spent first. Absent: 50."""
+    free: bool
+    """The customer does not pay for it."""
+    now: bool
+    """If the present period has had less than `amount`, grant the difference at once."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
+
+
+class GetAllowanceOptions(TypedDict, total=False):
+    """The options of get_allowance."""
+
+    consistency: Literal["linearizable", "stale"]
+    """How fresh the answer must be."""
+
+
+class SetTopUpPolicyOptionsCountCap(TypedDict, total=False):
+    """Limits the number of top-ups in a sliding window, including declined ones. Absent: no limit."""
+
+    window: Duration
+    """A duration, 1 second to 400 days. Text with a unit, such as "15m"."""
+    limit: int
+    """At least 1."""
+
+
+class SetTopUpPolicyOptionsSumCap(TypedDict, total=False):
+    """Limits the sum that was charged, or may have been, in a sliding window. The limit must be at least the amount.
+    Absent: no limit."""
+
+    window: Duration
+    """A duration, 1 second to 400 days. Text with a unit, such as "15m"."""
+    limit: Amount
+    """The highest sum, at least 0. A decimal of the ledger, such as "5.00"."""
+
+
+class SetTopUpPolicyOptions(TypedDict, total=False):
+    """The options of set_top_up_policy."""
+
+    off: bool
+    """Removes the policy. No other field except `account` may be set."""
+    threshold: Amount
+    """An amount, more than 0: a top-up is made when less than this is available. A decimal of the ledger, such as
+    "5.00"."""
+    amount: Amount
+    """An amount to charge each time. Set either this or `target`. A decimal of the ledger, such as "5.00"."""
+    target: Amount
+    """An amount, at least the threshold: charge enough to raise `available` to this. The amount is computed when the
+    top-up is created. A decimal of the ledger, such as "5.00"."""
+    source_account: str
+    """The account of the same ledger that a top-up debits when it succeeds. Empty: the ledger's system account of
+    credits. As with any debit, the source's floor and caps apply."""
+    count_cap: SetTopUpPolicyOptionsCountCap
+    """Limits the number of top-ups in a sliding window, including declined ones. Absent: no limit."""
+    sum_cap: SetTopUpPolicyOptionsSumCap
+    """Limits the sum that was charged, or may have been, in a sliding window. The limit must be at least the amount.
+    Absent: no limit."""
+    back_off: Duration
+    """A duration, 1 second to 400 days: how long to wait after a decline before the next top-up. Default: 1h0m0s. Text
+    with a unit, such as "15m"."""
+    key_lifetime: Duration
+    """A duration, 1 minute to 400 days: how long the processor is sure to recognise an idempotency key after its first
+    use. After that a top-up is never charged, only looked up. Set it a few minutes below what the processor promises.
+    Default: 23h0m0s. Text with a unit, such as "15m"."""
+    payment_reference: str
+    """The processor's reference for the customer's card, up to 64 bytes of UTF-8 without control characters. Never use
+    a card number: every caller with read access can see it."""
+    round_to: Amount
+    """An amount: the charge is rounded up to a multiple of this, or down if it would exceed the ceiling or sum_cap. The
+    amount must be a multiple of it; the target and the limit of sum_cap must be at least this. 0: the currency's usual
+    unit, such as a cent, or no rounding if the asset is not a currency. Other values need cluster version 2. A decimal
+    of the ledger, such as "5.00"."""
+    ignore_holds: bool
+    """Compare the threshold with `available` plus `held`, so that a large hold alone does not cross it. Needs cluster
+    version 3."""
+    expires_in: Duration
+    """A duration, in whole seconds, up to 100 years: each top-up buys a paid grant that lasts this long. 0: it credits
+    the plain balance. Needs cluster version 3. Text with a unit, such as "15m"."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
+
+
+class GetTopUpPolicyOptions(TypedDict, total=False):
+    """The options of get_top_up_policy."""
+
+    consistency: Literal["linearizable", "stale"]
+    """How fresh the answer must be."""
+
+
+class CreditOptions(TypedDict, total=False):
+    """The options of credit."""
+
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
+
+
+class DebitOptions(TypedDict, total=False):
+    """The options of debit."""
+
+    overrun: bool
+    """The work is already delivered, so book it even beyond the caps and below an `available` of 0, down to the debt
+    limit. It still counts against the caps, and freezes apply. Needs cluster version 3."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
+
+
+class TransferOptions(TypedDict, total=False):
+    """The options of transfer."""
+
+    spend_grants: bool
+    """Let grants pay. Without it only the plain balance and the overdraft can go to another account, so that credit
+    with an end does not lose its end. Needs cluster version 3."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
+
+
+class TransferUpToOptions(TypedDict, total=False):
+    """The options of transfer_up_to."""
+
+    credit_account: str
+    """The account to raise. Empty: the ledger's system account of debits, as with a debit."""
+    spend_grants: bool
+    """Let grants pay. Without it only the plain balance and the overdraft can go to another account, so that credit
+    with an end does not lose its end. Needs cluster version 3."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
+
+
+class BoundedChangeOptions(TypedDict, total=False):
+    """The options of bounded_change."""
+
+    partial: bool
+    """If the whole amount cannot move, move as much as possible. The change is then refused only if nothing can
+    move."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
+
+
+class ReverseOptions(TypedDict, total=False):
+    """The options of reverse."""
+
+    amount: Amount
+    """An amount of at most what is not refunded yet. The rest can be reversed later only with `in_parts`. Leave it out
+    to reverse all of that; null is refused. A decimal of the ledger, such as "5.00"."""
+    in_parts: bool
+    """Accept this refund even if the entry was partly refunded before, as long as all refunds together stay within its
+    amount. Needs cluster version 3."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
+
+
+class OperationCredit(TypedDict, total=False):
+    """Raises a balance; the other side is the ledger's system account of credits."""
+
+    account: str
+    """The account to raise: 1 to 64 bytes of printable text, not starting with '@' (reserved for system accounts)."""
+    amount: Amount
+    """An amount of the account's ledger, more than 0. A decimal of the ledger, such as "5.00"."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+
+
+class OperationDebit(TypedDict, total=False):
+    """Lowers a balance; the other side is the ledger's system account of debits."""
+
+    account: str
+    """The account to lower."""
+    amount: Amount
+    """An amount of the account's ledger, more than 0. A decimal of the ledger, such as "5.00"."""
+    overrun: bool
+    """The work is already delivered, so book it even beyond the caps and below an `available` of 0, down to the debt
+    limit. It still counts against the caps, and freezes apply. Needs cluster version 3."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+
+
+class OperationTransfer(TypedDict, total=False):
+    """Moves an amount between two accounts of one ledger."""
+
+    debit_account: str
+    """The account to lower."""
+    credit_account: str
+    """The account to raise. Must differ from debit_account."""
+    amount: Amount
+    """An amount of the ledger, more than 0. A decimal of the ledger, such as "5.00"."""
+    spend_grants: bool
+    """Let grants pay. Without it only the plain balance and the overdraft can go to another account, so that credit
+    with an end does not lose its end. Needs cluster version 3."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+
+
+class OperationCreateLedger(TypedDict, total=False):
+    """Creates a ledger."""
+
+    name: str
+    """1 to 32 bytes: lower-case letters, digits, '-', '_', '.'; unique in the store."""
+    asset: str
+    """What is counted, for display: 1 to 16 bytes of printable ASCII such as "USD"."""
+    scale: int
+    """Decimal places of a minor unit, 0 to 18: at scale 6 one unit is a millionth."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+
+
+class OperationCreateAccount(TypedDict, total=False):
+    """Opens an account."""
+
+    account: str
+    """The new id: 1 to 64 bytes of printable text, unique in the store, not starting with '@'."""
+    ledger: str
+    """The ledger's name. Required unless `parent` is set."""
+    floor: Amount
+    """The lowest balance that a debit may leave, at most 0: "-5.00" allows an overdraft of 5.00. A decimal of the
+    ledger, such as "5.00"."""
+    ceiling: Amount
+    """The highest balance that a credit may leave, at least 0. Absent: no ceiling. A decimal of the ledger, such as
+    "5.00"."""
+    debt_limit: Amount
+    """How far an overrun may take `available` below 0, at least 0. Needs cluster version 3. A decimal of the ledger,
+    such as "5.00"."""
+    parent: str
+    """The account whose money this one spends, under the caps and freezes of every level. The new account has its
+    parent's ledger, so `ledger` may be empty, and no floor, ceiling or debt limit. The parent never changes, and there
+    are at most four levels. Needs cluster version 3."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+
+
+class OperationSetLimits(TypedDict, total=False):
+    """Changes an account's floor or ceiling."""
+
+    account: str
+    """The account to change."""
+    floor: Amount
+    """The new floor, at most 0. Refused as INSUFFICIENT_FUNDS if the balance minus holds is below it. A decimal of the
+    ledger, such as "5.00"."""
+    ceiling: Amount
+    """The new ceiling, at least 0. Refused as CEILING_EXCEEDED if the balance is above it. A decimal of the ledger,
+    such as "5.00"."""
+    no_ceiling: bool
+    """Removes the ceiling. Cannot be combined with `ceiling`."""
+    debt_limit: Amount
+    """The new debt limit, at least 0. Refused as INSUFFICIENT_FUNDS if the account owes more. Needs cluster version 3.
+    A decimal of the ledger, such as "5.00"."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+
+
+class OperationSetFrozen(TypedDict, total=False):
+    """Freezes or thaws an account."""
+
+    account: str
+    """The account to change."""
+    frozen: bool
+    """True freezes, false thaws."""
+    credits_too: bool
+    """Also refuse credits. Only together with `frozen`."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+
+
+class OperationCloseAccount(TypedDict, total=False):
+    """Closes an account whose balance is zero."""
+
+    account: str
+    """The account to close."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+
+
+class OperationSetVelocityCap(TypedDict, total=False):
+    """VelocityCap limits the sum of an account's debits in a sliding window of log time."""
+
+    window: Duration
+    """A duration, 1 second to 400 days. Text with a unit, such as "15m"."""
+    limit: Amount
+    """The highest sum, at least 0. A decimal of the ledger, such as "5.00"."""
+
+
+class OperationSetVelocityCalendarCap(TypedDict, total=False):
+    """CalendarCap limits what an account and those below it spend in a day, a week, a month or a year."""
+
+    period: str
+    """"day", "week", "month" or "year"."""
+    limit: Amount
+    """The highest sum in one window, at least 0. A decimal of the ledger, such as "5.00"."""
+    timezone: str
+    """The name of the time zone whose calendar counts, such as "Europe/Berlin". Empty: UTC."""
+    from_: str
+    """When one of the windows begins, by the clocks of the time zone: "2027-01-17" or "2027-01-17T06:00". Empty: they
+    begin at midnight, on Monday, on the 1st, or on 1 January."""
+    alert_percent: int
+    """1 to 100: write an entry when this share of the limit is used, once in each window. 0: no alert."""
+
+
+class OperationSetVelocity(TypedDict, total=False):
+    """Sets the caps on how much an account may be debited within a time window."""
+
+    account: str
+    """The account to change."""
+    caps: Sequence[OperationSetVelocityCap]
+    """0 to 2 rolling caps of different windows."""
+    calendar_caps: Sequence[OperationSetVelocityCalendarCap]
+    """Caps by the calendar, at most one for each period, and at most 4 together with `caps`. Needs cluster version
+    3."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+
+
+class OperationTransferUpTo(TypedDict, total=False):
+    """Moves as much as is available, up to an amount."""
+
+    debit_account: str
+    """The account to lower."""
+    credit_account: str
+    """The account to raise. Empty: the ledger's system account of debits, as with a debit."""
+    amount: Amount
+    """An amount, more than 0: the most to move. A decimal of the ledger, such as "5.00"."""
+    spend_grants: bool
+    """Let grants pay. Without it only the plain balance and the overdraft can go to another account, so that credit
+    with an end does not lose its end. Needs cluster version 3."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+
+
+class OperationReverse(TypedDict, total=False):
+    """Reverses an entry."""
+
+    sequence: int
+    """Sequence number of the entry, from 1."""
+    amount: Amount
+    """An amount of at most what is not refunded yet. The rest can be reversed later only with `in_parts`. Leave it out
+    to reverse all of that; null is refused. A decimal of the ledger, such as "5.00"."""
+    in_parts: bool
+    """Accept this refund even if the entry was partly refunded before, as long as all refunds together stay within its
+    amount. Needs cluster version 3."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+
+
+class OperationSetLowBalance(TypedDict, total=False):
+    """Sets the threshold below which an account's balance is reported as low."""
+
+    account: str
+    """The account to change."""
+    threshold: Amount
+    """An amount of the account's ledger, more than 0; 0 removes the threshold. A decimal of the ledger, such as
+    "5.00"."""
+    ignore_holds: bool
+    """Compare the threshold with `available` plus `held`, so that a large hold alone does not cross it. Needs cluster
+    version 3."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+
+
+class OperationBoundedChange(TypedDict, total=False):
+    """Raises or lowers a balance, but not beyond a bound. Needs cluster version 2."""
+
+    account: str
+    """The account to change."""
+    amount: Amount
+    """An amount to credit, or to debit if negative. Not 0. A decimal of the ledger, such as "5.00"."""
+    bound: Amount
+    """An amount, at least 0: the most that is available after a credit, the least after a debit. A decimal of the
+    ledger, such as "5.00"."""
+    partial: bool
+    """If the whole amount cannot move, move as much as possible. The change is then refused only if nothing can
+    move."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+
+
+class OperationHold(TypedDict, total=False):
+    """Holds an amount of an account. The hold's id is this operation's."""
+
+    account: str
+    """The account whose money is held."""
+    amount: Amount
+    """An amount of the account's ledger, more than 0. A decimal of the ledger, such as "5.00"."""
+    timeout: Duration
+    """The time from when it takes effect until it expires, 1 nanosecond to 400 days. Default: 15m0s. Text with a unit,
+    such as "15m"."""
+    in_parts: bool
+    """It may be captured in several parts. Otherwise the first capture ends it, and what remains is available again."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+
+
+class OperationCaptureHold(TypedDict, total=False):
+    """Captures all or part of a hold."""
+
+    hold: str
+    """The hold: the id of the operation that made it."""
+    amount: Amount
+    """An amount of at most what remains, or more with `overrun`. Leave it out to capture all that remains; null is
+    refused. A decimal of the ledger, such as "5.00"."""
+    credit_account: str
+    """The account of the same ledger to credit. Empty: the ledger's system account of debits, as with a debit."""
+    last: bool
+    """For a hold with `in_parts`: this is the last capture, and the rest is released. Other holds end with any
+    capture."""
+    overrun: bool
+    """Allow an amount above what is held. The rest is booked as an overrun debit or transfer of its own, in the next
+    entry, down to the debt limit. Needs cluster version 3."""
+    spend_grants: bool
+    """Let grants pay the `credit_account`. Without it, the capture of a hold that pins grants to another account is
+    refused as SPENDS_GRANTS. Needs cluster version 3."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+
+
+class OperationVoidHold(TypedDict, total=False):
+    """Releases a hold."""
+
+    hold: str
+    """The hold."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+
+
+class OperationExtendHold(TypedDict, total=False):
+    """Gives a hold more time."""
+
+    hold: str
+    """The hold."""
+    timeout: Duration
+    """A duration, 1 nanosecond to 400 days. Default: 15m0s. Text with a unit, such as "15m"."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+
+
+class OperationSetTopUpPolicyCountCap(TypedDict, total=False):
+    """Limits the number of top-ups in a sliding window, including declined ones. Absent: no limit."""
+
+    window: Duration
+    """A duration, 1 second to 400 days. Text with a unit, such as "15m"."""
+    limit: int
+    """At least 1."""
+
+
+class OperationSetTopUpPolicySumCap(TypedDict, total=False):
+    """Limits the sum that was charged, or may have been, in a sliding window. The limit must be at least the amount.
+    Absent: no limit."""
+
+    window: Duration
+    """A duration, 1 second to 400 days. Text with a unit, such as "15m"."""
+    limit: Amount
+    """The highest sum, at least 0. A decimal of the ledger, such as "5.00"."""
+
+
+class OperationSetTopUpPolicy(TypedDict, total=False):
+    """Sets or removes an account's top-up policy."""
+
+    account: str
+    """The account to top up."""
+    off: bool
+    """Removes the policy. No other field except `account` may be set."""
+    threshold: Amount
+    """An amount, more than 0: a top-up is made when less than this is available. A decimal of the ledger, such as
+    "5.00"."""
+    amount: Amount
+    """An amount to charge each time. Set either this or `target`. A decimal of the ledger, such as "5.00"."""
+    target: Amount
+    """An amount, at least the threshold: charge enough to raise `available` to this. The amount is computed when the
+    top-up is created. A decimal of the ledger, such as "5.00"."""
+    source_account: str
+    """The account of the same ledger that a top-up debits when it succeeds. Empty: the ledger's system account of
+    credits. As with any debit, the source's floor and caps apply."""
+    count_cap: OperationSetTopUpPolicyCountCap
+    """Limits the number of top-ups in a sliding window, including declined ones. Absent: no limit."""
+    sum_cap: OperationSetTopUpPolicySumCap
+    """Limits the sum that was charged, or may have been, in a sliding window. The limit must be at least the amount.
+    Absent: no limit."""
+    back_off: Duration
+    """A duration, 1 second to 400 days: how long to wait after a decline before the next top-up. Default: 1h0m0s. Text
+    with a unit, such as "15m"."""
+    key_lifetime: Duration
+    """A duration, 1 minute to 400 days: how long the processor is sure to recognise an idempotency key after its first
+    use. After that a top-up is never charged, only looked up. Set it a few minutes below what the processor promises.
+    Default: 23h0m0s. Text with a unit, such as "15m"."""
+    payment_reference: str
+    """The processor's reference for the customer's card, up to 64 bytes of UTF-8 without control characters. Never use
+    a card number: every caller with read access can see it."""
+    round_to: Amount
+    """An amount: the charge is rounded up to a multiple of this, or down if it would exceed the ceiling or sum_cap. The
+    amount must be a multiple of it; the target and the limit of sum_cap must be at least this. 0: the currency's usual
+    unit, such as a cent, or no rounding if the asset is not a currency. Other values need cluster version 2. A decimal
+    of the ledger, such as "5.00"."""
+    ignore_holds: bool
+    """Compare the threshold with `available` plus `held`, so that a large hold alone does not cross it. Needs cluster
+    version 3."""
+    expires_in: Duration
+    """A duration, in whole seconds, up to 100 years: each top-up buys a paid grant that lasts this long. 0: it credits
+    the plain balance. Needs cluster version 3. Text with a unit, such as "15m"."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+
+
+class OperationSettleTopUp(TypedDict, total=False):
+    """Reports the outcome of a charge."""
+
+    top_up: str
+    """The top-up's id."""
+    outcome: Literal["succeeded", "declined", "unknown"]
+    """The outcome of the charge."""
+    lease: int
+    """Number of the lease under which the worker learned the outcome. Refused as TOP_UP_LEASED if there is a newer
+    lease. 0: any lease, for a person who has checked with the processor. With 0, a decline is refused as TOP_UP_LEASED
+    while a lease is active, because its worker may be charging."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+
+
+class OperationCreateGrant(TypedDict, total=False):
+    """Gives an account credit with terms. The grant's id is this operation's. This kind and the next three need cluster
+    version 3."""
+
+    account: str
+    """The account to credit."""
+    amount: Amount
+    """An amount, more than 0. A decimal of the ledger, such as "5.00"."""
+    expires_in: Duration
+    """A duration from when it takes effect until it ends, up to 100 years. Without this and `expires_at` it never ends.
+    Text with a unit, such as "15m"."""
+    expires_at: Time
+    """When it ends. From that instant on it cannot be spent. Not together with `expires_in`."""
+    priority: int
+    """0 to 100. Grants with a lower number are spent first. Absent: 50."""
+    free: bool
+    """The customer did not pay for it."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+
+
+class OperationExtendGrant(TypedDict, total=False):
+    """Gives a grant more time."""
+
+    grant: str
+    """The grant: the id of the operation that made it."""
+    expires_in: Duration
+    """A duration from when this operation takes effect, up to 100 years. Text with a unit, such as "15m"."""
+    expires_at: Time
+    """The new end."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+
+
+class OperationRevokeGrant(TypedDict, total=False):
+    """Ends a grant and takes back what is left of it."""
+
+    grant: str
+    """The grant."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+
+
+class OperationSetAllowance(TypedDict, total=False):
+    """Sets or ends an account's allowance."""
+
+    account: str
+    """The account."""
+    off: bool
+    """Ends the allowance when the present period has run out. No other field except `account` may be set."""
+    amount: Amount
+    """An amount for each period, more than 0. A decimal of the ledger, such as "5.00"."""
+    every: str
+    """"day", "week", "month", "year", or a fixed length from "1h" to "400d"."""
+    from_: str
+    """When the first period begins, by the clocks of the time zone: "2027-01-31" or "2027-01-31T06:00". Months that
+    begin on the 31st begin on the last day of a shorter month. Empty: at the start of today, or for a fixed length now;
+    but an account that has such periods already keeps them."""
+    timezone: str
+    """The name of the time zone whose calendar counts, such as "Europe/Berlin". Empty: UTC. Send it again when you
+    change an allowance: another zone is another schedule, whose present period is granted at once."""
+    rollover: Amount
+    """An amount: what is unused at the end of a period is carried into the next, up to this much in all. It is spent
+    before the new allowance. A decimal of the ledger, such as "5.00"."""
+    times: int
+    """The number of periods, counted from the first. 0: no limit."""
+    priority: int
+    """0 to 100. Grants with a lower number are spent first. Absent: 50."""
+    free: bool
+    """The customer does not pay for it."""
+    now: bool
+    """If the present period has had less than `amount`, grant the difference at once."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+
+
+class Operation(TypedDict, total=False):
+    """One operation, under the name of its kind."""
+
+    credit: OperationCredit
+    """Raises a balance; the other side is the ledger's system account of credits."""
+    debit: OperationDebit
+    """Lowers a balance; the other side is the ledger's system account of debits."""
+    transfer: OperationTransfer
+    """Moves an amount between two accounts of one ledger."""
+    create_ledger: OperationCreateLedger
+    """Creates a ledger."""
+    create_account: OperationCreateAccount
+    """Opens an account."""
+    set_limits: OperationSetLimits
+    """Changes an account's floor or ceiling."""
+    set_frozen: OperationSetFrozen
+    """Freezes or thaws an account."""
+    close_account: OperationCloseAccount
+    """Closes an account whose balance is zero."""
+    set_velocity: OperationSetVelocity
+    """Sets the caps on how much an account may be debited within a time window."""
+    transfer_up_to: OperationTransferUpTo
+    """Moves as much as is available, up to an amount."""
+    reverse: OperationReverse
+    """Reverses an entry."""
+    set_low_balance: OperationSetLowBalance
+    """Sets the threshold below which an account's balance is reported as low."""
+    bounded_change: OperationBoundedChange
+    """Raises or lowers a balance, but not beyond a bound. Needs cluster version 2."""
+    hold: OperationHold
+    """Holds an amount of an account. The hold's id is this operation's."""
+    capture_hold: OperationCaptureHold
+    """Captures all or part of a hold."""
+    void_hold: OperationVoidHold
+    """Releases a hold."""
+    extend_hold: OperationExtendHold
+    """Gives a hold more time."""
+    set_top_up_policy: OperationSetTopUpPolicy
+    """Sets or removes an account's top-up policy."""
+    settle_top_up: OperationSettleTopUp
+    """Reports the outcome of a charge."""
+    create_grant: OperationCreateGrant
+    """Gives an account credit with terms. The grant's id is this operation's. This kind and the next three need cluster
+    version 3."""
+    extend_grant: OperationExtendGrant
+    """Gives a grant more time."""
+    revoke_grant: OperationRevokeGrant
+    """Ends a grant and takes back what is left of it."""
+    set_allowance: OperationSetAllowance
+    """Sets or ends an account's allowance."""
+
+
+class SubmitGroupOptions(TypedDict, total=False):
+    """The options of submit_group."""
+
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
+
+
+class CreateHoldOptions(TypedDict, total=False):
+    """The options of create_hold."""
+
+    timeout: Duration
+    """The time from when it takes effect until it expires, 1 nanosecond to 400 days. Default: 15m0s. Text with a unit,
+    such as "15m"."""
+    in_parts: bool
+    """It may be captured in several parts. Otherwise the first capture ends it, and what remains is available again."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
+
+
+class GetHoldOptions(TypedDict, total=False):
+    """The options of get_hold."""
+
+    consistency: Literal["linearizable", "stale"]
+    """How fresh the answer must be."""
+
+
+class CaptureHoldOptions(TypedDict, total=False):
+    """The options of capture_hold."""
+
+    amount: Amount
+    """An amount of at most what remains, or more with `overrun`. Leave it out to capture all that remains; null is
+    refused. A decimal of the ledger, such as "5.00"."""
+    credit_account: str
+    """The account of the same ledger to credit. Empty: the ledger's system account of debits, as with a debit."""
+    last: bool
+    """For a hold with `in_parts`: this is the last capture, and the rest is released. Other holds end with any
+    capture."""
+    overrun: bool
+    """Allow an amount above what is held. The rest is booked as an overrun debit or transfer of its own, in the next
+    entry, down to the debt limit. Needs cluster version 3."""
+    spend_grants: bool
+    """Let grants pay the `credit_account`. Without it, the capture of a hold that pins grants to another account is
+    refused as SPENDS_GRANTS. Needs cluster version 3."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
+
+
+class VoidHoldOptions(TypedDict, total=False):
+    """The options of void_hold."""
+
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
+
+
+class ExtendHoldOptions(TypedDict, total=False):
+    """The options of extend_hold."""
+
+    timeout: Duration
+    """A duration, 1 nanosecond to 400 days. Default: 15m0s. Text with a unit, such as "15m"."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
+
+
+class CreateGrantOptions(TypedDict, total=False):
+    """The options of create_grant."""
+
+    expires_in: Duration
+    """A duration from when it takes effect until it ends, up to 100 years. Without this and `expires_at` it never ends.
+    Text with a unit, such as "15m"."""
+    expires_at: Time
+    """When it ends. From that instant on it cannot be spent. Not together with `expires_in`."""
+    priority: int
+    """0 to 100. Grants with a lower number are spent first. Absent: 50."""
+    free: bool
+    """The customer did not pay for it."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
+
+
+class GetGrantOptions(TypedDict, total=False):
+    """The options of get_grant."""
+
+    consistency: Literal["linearizable", "stale"]
+    """How fresh the answer must be."""
+
+
+class ExtendGrantOptions(TypedDict, total=False):
+    """The options of extend_grant."""
+
+    expires_in: Duration
+    """A duration from when this operation takes effect, up to 100 years. Text with a unit, such as "15m"."""
+    expires_at: Time
+    """The new end."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
+
+
+class RevokeGrantOptions(TypedDict, total=False):
+    """The options of revoke_grant."""
+
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
+
+
+class GetOperationOptions(TypedDict, total=False):
+    """The options of get_operation."""
+
+    consistency: Literal["linearizable", "stale"]
+    """How fresh the answer must be."""
+
+
+class GetEntryOptions(TypedDict, total=False):
+    """The options of get_entry."""
+
+    consistency: Literal["linearizable", "stale"]
+    """How fresh the answer must be."""
+
+
+class FindOptions(TypedDict, total=False):
+    """The options of find."""
+
+    consistency: Literal["linearizable", "stale"]
+    """How fresh the answer must be."""
+
+
+class ListTopUpsOptions(TypedDict, total=False):
+    """The options of list_top_ups."""
+
+    include_ended: bool
+    """Also those that have ended."""
+    page_size: int
+    """1 to 1,000; 0: 100."""
+    page_token: str
+    """From the previous page. Empty: the first."""
+    consistency: Literal["linearizable", "stale"]
+    """How fresh the answer must be."""
+
+
+class GetTopUpOptions(TypedDict, total=False):
+    """The options of get_top_up."""
+
+    consistency: Literal["linearizable", "stale"]
+    """How fresh the answer must be."""
+
+
+class LeaseTopUpsOptions(TypedDict, total=False):
+    """The options of lease_top_ups."""
+
+    worker: str
+    """The worker's name, for display: up to 64 bytes of UTF-8 without control characters."""
+    limit: int
+    """1 to 100. Default: 1."""
+    timeout: Duration
+    """The time until they may be leased again, 1 second to 1 hour. Default: 1m0s. Text with a unit, such as "15m"."""
+
+
+class SettleTopUpOptions(TypedDict, total=False):
+    """The options of settle_top_up."""
+
+    lease: int
+    """Number of the lease under which the worker learned the outcome. Refused as TOP_UP_LEASED if there is a newer
+    lease. 0: any lease, for a person who has checked with the processor. With 0, a decline is refused as TOP_UP_LEASED
+    while a lease is active, because its worker may be charging."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int
+    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
+
+
+class GetClockOptions(TypedDict, total=False):
+    """The options of get_clock."""
+
+    consistency: Literal["linearizable", "stale"]
+    """How fresh the answer must be."""
+
+
+class AdvanceClockOptions(TypedDict, total=False):
+    """The options of advance_clock."""
+
+    by: Duration
+    """A duration, by which the clock moves forward: at most 10 years. Set this or to. Text with a unit, such as
+    "15m"."""
+    to: Time
+    """The time to move the clock to. It may be the present time of the clock."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+
+
+class WatchOptions(TypedDict, total=False):
+    """The options of watch."""
+
+    after_sequence: int
+    """The position: the sequence number of the last entry that the caller has seen. 0: start with the first entry. If
+    the member has not reached the position yet, it waits."""
+    after_link: str
+    """WatchResponse.link of that position, so that a position in another history (another cluster, or one that was
+    restored from an older backup) is refused. 0: not compared."""
+    from_now: bool
+    """Stream only new entries: the position is the member's newest entry. Cannot be combined with after_sequence."""
+    heartbeat: Duration
+    """A duration, 100 ms to 60 s: a message is sent at least this often. 0: 5 s. Text with a unit, such as "15m"."""
+    ledger: str
+    """Only entries of this ledger."""
+    accounts: Sequence[str]
+    """Only entries that name one of these accounts, at most 100. They need not exist yet; system accounts count."""
+    kinds: Sequence[Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert"]]
+    """Only entries of these kinds."""
+    codes: Sequence[int]
+    """Only entries with one of these caller-defined codes, at most 100."""

@@ -1,0 +1,57 @@
+"""A throw-away cluster for tests. With pytest, use the fixture `ballast_cluster`."""
+
+import json
+import shutil
+import subprocess
+import tempfile
+
+from ._client import Ballast
+
+
+class Cluster:
+    """A running `ballast dev` with no data. Use it in a `with` block, or call `stop`."""
+
+    url: str
+    """The members' HTTP addresses, as BALLAST_URL and the clients take them."""
+    endpoints: str
+    """The members' client addresses, as BALLAST_ENDPOINTS and the command line take them."""
+    client: Ballast
+
+    def __init__(self, *, clock: str | None = "2027-01-01", nodes: int = 1) -> None:
+        """Starts the cluster. Its time stands at `clock` until `advance_clock` moves it. None is real time."""
+        if not shutil.which("ballast"):
+            raise FileNotFoundError(
+                "The command ballast is not on PATH. Install Ballast, which has ballast and ballastd."
+            )
+        command = ["ballast", "dev", "--temp", "--port", "0", "--nodes", str(nodes), "-o", "json"]
+        if clock:
+            command += ["--clock", clock]
+        with tempfile.TemporaryFile("w+") as messages:
+            self._process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=messages)
+            assert self._process.stdout
+            try:
+                if not (line := self._process.stdout.readline()):
+                    messages.seek(0)
+                    raise RuntimeError(f"The cluster did not start:\n{messages.read()}")
+            except BaseException:
+                self._terminate()
+                raise
+        ready = json.loads(line)
+        self.url = ",".join(f"http://{member['http_address']}" for member in ready["members"])
+        self.endpoints = ready["endpoints"]
+        self.client = Ballast(self.url, token="", ca="")
+
+    def stop(self) -> None:
+        """Stops the members and removes their data."""
+        self.client.close()
+        self._terminate()
+
+    def _terminate(self) -> None:
+        with self._process:
+            self._process.terminate()
+
+    def __enter__(self) -> "Cluster":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.stop()

@@ -1,0 +1,1149 @@
+# Generated from docs/openapi.json by `make sdk-types`. Do not edit.
+"""The answers of Ballast."""
+
+from __future__ import annotations
+
+from datetime import datetime, timedelta
+from decimal import Decimal
+from typing import Literal
+from ._wire import Record
+
+
+class Applied(Record):
+    """An operation that took effect."""
+
+    operation: str
+    """The operation's id: its Idempotency-Key."""
+    result: str
+    """Always "applied"."""
+    attempt: int
+    """The attempt that took effect, from 1."""
+    replayed: bool
+    """This is the first answer, given again."""
+    sequence: int
+    """Sequence number of the operation's entry."""
+    amount: Decimal | None
+    """What was moved, held or released. A decimal of the ledger, such as "5.00"."""
+    amount_units: int | None
+    """`amount` in minor units: a whole number."""
+    posted: Decimal | None
+    """The account's posted balance afterwards. For a transfer, that of the debited account. A decimal of the ledger,
+    such as "5.00"."""
+    posted_units: int | None
+    """`posted` in minor units: a whole number."""
+    available: Decimal | None
+    """What the account had available afterwards. A decimal of the ledger, such as "5.00"."""
+    available_units: int | None
+    """`available` in minor units: a whole number."""
+    credit_posted: Decimal | None
+    """For a transfer, the posted balance of the credited account afterwards. A decimal of the ledger, such as
+    "5.00"."""
+    credit_posted_units: int | None
+    """`credit_posted` in minor units: a whole number."""
+
+
+class Ledger(Record):
+    """Ledger describes a ledger."""
+
+    name: str
+    """Its name."""
+    asset: str
+    """What it counts."""
+    scale: int
+    """Decimal places of a minor unit."""
+
+
+class ReadState(Record):
+    """ReadState says what a read saw."""
+
+    index: int
+    """The applied log index that the answer shows."""
+    log_time: datetime | None
+    """Log time at that index. Absent on an empty store."""
+    stale: bool
+    """True for a stale read."""
+    age: timedelta
+    """Stale reads: the time since the member last heard from a leader. "-1ns": never since it started. Text with a
+    unit, such as "15m"."""
+
+
+class ListLedgersAnswer(Record):
+    """ListLedgersResponse lists them."""
+
+    ledgers: list[Ledger]
+    """In order of creation."""
+    state: ReadState | None
+
+
+class VelocityCap(Record):
+    """VelocityCap limits the sum of an account's debits in a sliding window of log time."""
+
+    window: timedelta
+    """A duration, 1 second to 400 days. Text with a unit, such as "15m"."""
+    limit: Decimal
+    """The highest sum, at least 0. A decimal of the ledger, such as "5.00"."""
+    limit_units: int
+    """`limit` in minor units: a whole number."""
+
+
+class CapUse(Record):
+    """CapUse is a velocity cap and how much of it is used."""
+
+    cap: VelocityCap | None
+    counted: Decimal
+    """What counts against it at log time. A decimal of the ledger, such as "5.00"."""
+    counted_units: int
+    """`counted` in minor units: a whole number."""
+
+
+class CalendarCap(Record):
+    """CalendarCap limits what an account and those below it spend in a day, a week, a month or a year."""
+
+    period: str
+    """"day", "week", "month" or "year"."""
+    limit: Decimal
+    """The highest sum in one window, at least 0. A decimal of the ledger, such as "5.00"."""
+    limit_units: int
+    """`limit` in minor units: a whole number."""
+    timezone: str
+    """The name of the time zone whose calendar counts, such as "Europe/Berlin". Empty: UTC."""
+    from_: str
+    """When one of the windows begins, by the clocks of the time zone: "2027-01-17" or "2027-01-17T06:00". Empty: they
+    begin at midnight, on Monday, on the 1st, or on 1 January."""
+    alert_percent: int
+    """1 to 100: write an entry when this share of the limit is used, once in each window. 0: no alert."""
+
+
+class CalendarCapUse(Record):
+    """CalendarCapUse is a calendar cap with what counts against it in its present window."""
+
+    cap: CalendarCap | None
+    used: Decimal
+    """What counts against it. Only overruns, or a lower limit, take it above the limit. A decimal of the ledger, such
+    as "5.00"."""
+    used_units: int
+    """`used` in minor units: a whole number."""
+    started_at: datetime | None
+    """When the window began."""
+    resets_at: datetime | None
+    """When the window ends and the count starts again from 0."""
+
+
+class Account(Record):
+    """Account is an account's state."""
+
+    id: str
+    """Its id."""
+    ledger: str
+    """Its ledger's name."""
+    scale: int
+    """Scale of the amounts below: decimal places of a minor unit."""
+    posted: Decimal
+    """Sum of credits less debits. A decimal of the ledger, such as "5.00"."""
+    posted_units: int
+    """`posted` in minor units: a whole number."""
+    held: Decimal
+    """Set aside by holds. A decimal of the ledger, such as "5.00"."""
+    held_units: int
+    """`held` in minor units: a whole number."""
+    floor: Decimal
+    """The lowest balance that a debit may leave. A decimal of the ledger, such as "5.00"."""
+    floor_units: int
+    """`floor` in minor units: a whole number."""
+    ceiling: Decimal | None
+    """The highest balance that a credit may leave. Absent: none. A decimal of the ledger, such as "5.00"."""
+    ceiling_units: int | None
+    """`ceiling` in minor units: a whole number."""
+    available: Decimal
+    """posted - held - floor: what a debit may take, limited to the range of int64. A decimal of the ledger, such as
+    "5.00"."""
+    available_units: int
+    """`available` in minor units: a whole number."""
+    version: int
+    """Counts the account's changes, from 1."""
+    frozen: bool
+    """No debits are accepted."""
+    frozen_credits: bool
+    """No credits either."""
+    closed: bool
+    """Closed forever."""
+    system: bool
+    """A ledger's own account, which operations cannot name."""
+    last_sequence: int
+    """Sequence number of its newest entry; 0: none."""
+    caps: list[CapUse]
+    """Rolling caps on its debits."""
+    low_balance: Decimal
+    """Low-balance threshold of `available`; 0: none. A decimal of the ledger, such as "5.00"."""
+    low_balance_units: int
+    """`low_balance` in minor units: a whole number."""
+    low: bool
+    """`available` fell below the threshold and has stayed below it. An entry has reported this."""
+    granted: Decimal
+    """How much of `available` is in grants. A decimal of the ledger, such as "5.00"."""
+    granted_units: int
+    """`granted` in minor units: a whole number."""
+    debt_limit: Decimal
+    """How far an overrun may take `available` below 0. A decimal of the ledger, such as "5.00"."""
+    debt_limit_units: int
+    """`debt_limit` in minor units: a whole number."""
+    parent: str
+    """The account whose money this one spends. If it is set, `posted` and `held` are 0, and `available` is what the
+    account could spend now, under the caps and freezes of every level."""
+    calendar_caps: list[CalendarCapUse]
+    """Its caps by the calendar."""
+    low_ignores_holds: bool
+    """`low` compares the threshold with `available` plus `held`."""
+
+
+class ListAccountsAnswer(Record):
+    """ListAccountsResponse is one page."""
+
+    accounts: list[Account]
+    """In order of id."""
+    next_page_token: str
+    """For the next page. Empty: this was the last."""
+    state: ReadState | None
+
+
+class GetAccountsAnswer(Record):
+    """GetAccountsResponse answers a GetAccountsRequest."""
+
+    accounts: list[Account]
+    """The accounts found, in the order asked."""
+    unknown: list[str]
+    """The ids that no account has."""
+    state: ReadState | None
+
+
+class GetBudgetAnswer(Record):
+    """GetBudgetResponse says what an account can spend."""
+
+    spendable: Decimal
+    """The largest debit that would be accepted now, under the caps and freezes of every level. An amount; negative if
+    the root is in debt. A decimal of the ledger, such as "5.00"."""
+    spendable_units: int
+    """`spendable` in minor units: a whole number."""
+    ledger: str
+    """The account's ledger."""
+    scale: int
+    """Scale of the amounts: decimal places of a minor unit."""
+    levels: list[Account]
+    """The account and its ancestors with their caps. The last one is the root, which pays."""
+    state: ReadState | None
+
+
+class ListChildrenAnswer(Record):
+    """ListChildrenResponse is a page of accounts."""
+
+    accounts: list[Account]
+    """The children, closed ones too, oldest first."""
+    next_page_token: str
+    """For the next page. Empty: this was the last."""
+    state: ReadState | None
+
+
+class HoldChange(Record):
+    """HoldChange describes how an entry changed a hold."""
+
+    id: str
+    """Its id: that of the operation that made it."""
+    previous_sequence: int
+    """Sequence number of the hold's previous entry; 0: this is its first."""
+    remaining: Decimal
+    """Still held after this entry. A decimal of the ledger, such as "5.00"."""
+    remaining_units: int
+    """`remaining` in minor units: a whole number."""
+    released: Decimal
+    """Released by this entry. A decimal of the ledger, such as "5.00"."""
+    released_units: int
+    """`released` in minor units: a whole number."""
+    expires: datetime | None
+    """When it expires, as of this entry: log time."""
+    in_parts: bool
+    """It may be captured in several parts."""
+    ended: bool
+    """This entry ends the hold."""
+
+
+class LimitsAfter(Record):
+    """LimitsAfter is an account's limits after an entry."""
+
+    floor: Decimal
+    """The lowest balance that a debit may leave. A decimal of the ledger, such as "5.00"."""
+    floor_units: int
+    """`floor` in minor units: a whole number."""
+    ceiling: Decimal | None
+    """The highest balance that a credit may leave. Absent: none. A decimal of the ledger, such as "5.00"."""
+    ceiling_units: int | None
+    """`ceiling` in minor units: a whole number."""
+    debt_limit: Decimal
+    """How far an overrun may take `available` below 0. A decimal of the ledger, such as "5.00"."""
+    debt_limit_units: int
+    """`debt_limit` in minor units: a whole number."""
+
+
+class FreezeAfter(Record):
+    """FreezeAfter is an account's freeze flags after an entry."""
+
+    frozen: bool
+    """No debits are accepted."""
+    frozen_credits: bool
+    """No credits either."""
+
+
+class LowBalanceAfter(Record):
+    """LowBalanceAfter is an account's low-balance threshold after an entry."""
+
+    threshold: Decimal
+    """An amount; 0: none. A decimal of the ledger, such as "5.00"."""
+    threshold_units: int
+    """`threshold` in minor units: a whole number."""
+    available: Decimal
+    """`available` right after. A decimal of the ledger, such as "5.00"."""
+    available_units: int
+    """`available` in minor units: a whole number."""
+    ignore_holds: bool
+    """The threshold is compared with `available` plus what is held."""
+
+
+class TopUpChange(Record):
+    """TopUpChange describes how an entry changed a top-up."""
+
+    id: str
+    """Its id: the processor's idempotency key."""
+    previous_sequence: int
+    """Sequence number of the top-up's previous entry; 0: this is its first."""
+    amount: Decimal
+    """What is to be charged. A decimal of the ledger, such as "5.00"."""
+    amount_units: int
+    """`amount` in minor units: a whole number."""
+    lease: int
+    """Number of its newest lease; 0: none yet."""
+    until: datetime | None
+    """End of the lease, or of the back-off if it was declined: log time. If absent: none."""
+    lookup_only: bool
+    """Under this lease it may be looked up but not charged."""
+    ended: bool
+    """This entry ends the top-up."""
+
+
+class TopUpCount(Record):
+    """TopUpCount limits the number of top-ups in a sliding window of log time."""
+
+    window: timedelta
+    """A duration, 1 second to 400 days. Text with a unit, such as "15m"."""
+    limit: int
+    """At least 1."""
+
+
+class SetTopUpPolicy(Record):
+    """SetTopUpPolicy sets or replaces an account's top-up policy."""
+
+    account: str
+    """The account to top up."""
+    off: bool
+    """Removes the policy. No other field except `account` may be set."""
+    threshold: Decimal
+    """An amount, more than 0: a top-up is made when less than this is available. A decimal of the ledger, such as
+    "5.00"."""
+    threshold_units: int
+    """`threshold` in minor units: a whole number."""
+    amount: Decimal
+    """An amount to charge each time. Set either this or `target`. A decimal of the ledger, such as "5.00"."""
+    amount_units: int
+    """`amount` in minor units: a whole number."""
+    target: Decimal
+    """An amount, at least the threshold: charge enough to raise `available` to this. The amount is computed when the
+    top-up is created. A decimal of the ledger, such as "5.00"."""
+    target_units: int
+    """`target` in minor units: a whole number."""
+    source_account: str
+    """The account of the same ledger that a top-up debits when it succeeds. Empty: the ledger's system account of
+    credits. As with any debit, the source's floor and caps apply."""
+    count_cap: TopUpCount | None
+    sum_cap: VelocityCap | None
+    back_off: timedelta
+    """A duration, 1 second to 400 days: how long to wait after a decline before the next top-up. Text with a unit, such
+    as "15m"."""
+    key_lifetime: timedelta
+    """A duration, 1 minute to 400 days: how long the processor is sure to recognise an idempotency key after its first
+    use. After that a top-up is never charged, only looked up. Set it a few minutes below what the processor promises.
+    Text with a unit, such as "15m"."""
+    payment_reference: str
+    """The processor's reference for the customer's card, up to 64 bytes of UTF-8 without control characters. Never use
+    a card number: every caller with read access can see it."""
+    round_to: Decimal
+    """An amount: the charge is rounded up to a multiple of this, or down if it would exceed the ceiling or sum_cap. The
+    amount must be a multiple of it; the target and the limit of sum_cap must be at least this. 0: the currency's usual
+    unit, such as a cent, or no rounding if the asset is not a currency. Other values need cluster version 2. A decimal
+    of the ledger, such as "5.00"."""
+    round_to_units: int
+    """`round_to` in minor units: a whole number."""
+    ignore_holds: bool
+    """Compare the threshold with `available` plus `held`, so that a large hold alone does not cross it. Needs cluster
+    version 3."""
+    expires_in: timedelta
+    """A duration, in whole seconds, up to 100 years: each top-up buys a paid grant that lasts this long. 0: it credits
+    the plain balance. Needs cluster version 3. Text with a unit, such as "15m"."""
+
+
+class GrantPart(Record):
+    """GrantPart is one grant's share in an entry."""
+
+    grant: str
+    """The grant's id."""
+    first_sequence: int
+    """Sequence number of the entry that made the grant."""
+    amount: Decimal
+    """Its share. A decimal of the ledger, such as "5.00"."""
+    amount_units: int
+    """`amount` in minor units: a whole number."""
+    released: bool
+    """A hold gave this amount back to the grant. It is not part of the entry's amount."""
+    free: bool
+    """The customer did not pay for the grant."""
+    left: Decimal
+    """What is left of the grant afterwards. A decimal of the ledger, such as "5.00"."""
+    left_units: int
+    """`left` in minor units: a whole number."""
+    held: Decimal
+    """What holds pin of it afterwards. A decimal of the ledger, such as "5.00"."""
+    held_units: int
+    """`held` in minor units: a whole number."""
+
+
+class GrantChange(Record):
+    """GrantChange is a grant right after an entry about it."""
+
+    id: str
+    """Its id."""
+    first_sequence: int
+    """Sequence number of the entry that made it."""
+    origin: Literal["caller", "allowance", "rollover", "top_up"]
+    """What made it."""
+    priority: int
+    """Its priority."""
+    free: bool
+    """The customer did not pay for it."""
+    amount: Decimal
+    """What was granted. A decimal of the ledger, such as "5.00"."""
+    amount_units: int
+    """`amount` in minor units: a whole number."""
+    left: Decimal
+    """What is left. A new grant has less than its amount if it paid off a negative plain balance. A decimal of the
+    ledger, such as "5.00"."""
+    left_units: int
+    """`left` in minor units: a whole number."""
+    held: Decimal
+    """What holds pin of it. A decimal of the ledger, such as "5.00"."""
+    held_units: int
+    """`held` in minor units: a whole number."""
+    expires_at: datetime | None
+    """When it ends; if absent: never."""
+
+
+class SetAllowance(Record):
+    """SetAllowance gives an account a grant for each period."""
+
+    account: str
+    """The account."""
+    off: bool
+    """Ends the allowance when the present period has run out. No other field except `account` may be set."""
+    amount: Decimal
+    """An amount for each period, more than 0. A decimal of the ledger, such as "5.00"."""
+    amount_units: int
+    """`amount` in minor units: a whole number."""
+    every: str
+    """"day", "week", "month", "year", or a fixed length from "1h" to "400d"."""
+    from_: str
+    """When the first period begins, by the clocks of the time zone: "2027-01-31" or "2027-01-31T06:00". Months that
+    begin on the 31st begin on the last day of a shorter month. Empty: at the start of today, or for a fixed length now;
+    but an account that has such periods already keeps them."""
+    timezone: str
+    """The name of the time zone whose calendar counts, such as "Europe/Berlin". Empty: UTC. Send it again when you
+    change an allowance: another zone is another schedule, whose present period is granted at once."""
+    rollover: Decimal
+    """An amount: what is unused at the end of a period is carried into the next, up to this much in all. It is spent
+    before the new allowance. A decimal of the ledger, such as "5.00"."""
+    rollover_units: int
+    """`rollover` in minor units: a whole number."""
+    times: int
+    """The number of periods, counted from the first. 0: no limit."""
+    priority: int | None
+    """0 to 100. Grants with a lower number are spent first. Absent: 50."""
+    free: bool
+    """The customer does not pay for it."""
+    now: bool
+    """If the present period has had less than `amount`, grant the difference at once."""
+
+
+class Entry(Record):
+    """Entry is the immutable record of an operation that took effect."""
+
+    sequence: int
+    """Position in the journal, from 1, without gaps."""
+    log_time: datetime | None
+    """Log time."""
+    kind: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert"]
+    """What it records."""
+    operation_id: str
+    """The operation's id."""
+    debit_account: str
+    """The account that was debited; empty if none was."""
+    credit_account: str
+    """The account that was credited, or the one that the entry is about."""
+    amount: Decimal
+    """An amount; 0 for entries without an amount. A decimal of the ledger, such as "5.00"."""
+    amount_units: int
+    """`amount` in minor units: a whole number."""
+    debit_posted: Decimal
+    """Posted balance of the debited account right after. A decimal of the ledger, such as "5.00"."""
+    debit_posted_units: int
+    """`debit_posted` in minor units: a whole number."""
+    credit_posted: Decimal
+    """Posted balance of the credited account right after. A decimal of the ledger, such as "5.00"."""
+    credit_posted_units: int
+    """`credit_posted` in minor units: a whole number."""
+    event_time: datetime | None
+    """The caller's event time; if absent: not given."""
+    code: int
+    """The caller's code."""
+    reference: str
+    """The caller's reference."""
+    hold: HoldChange | None
+    asked: Decimal
+    """Up-to transfers: the requested amount. A decimal of the ledger, such as "5.00"."""
+    asked_units: int
+    """`asked` in minor units: a whole number."""
+    reversed_sequence: int
+    """Reversals: sequence number of the entry that was reversed."""
+    caps: list[VelocityCap]
+    """Velocity caps set: all caps of the account after the change."""
+    ledger: str
+    """The ledger of its accounts."""
+    scale: int
+    """Scale of all amounts in it: decimal places of a minor unit."""
+    asset: str
+    """Ledger created: what it counts."""
+    limits: LimitsAfter | None
+    freeze: FreezeAfter | None
+    low_balance: LowBalanceAfter | None
+    top_up: TopUpChange | None
+    top_up_policy: SetTopUpPolicy | None
+    due_time: datetime | None
+    """Expiries and renewals: the instant from which the entry counts. It may be earlier than `log_time`. If absent: it
+    counts from `log_time`."""
+    parts: list[GrantPart]
+    """The grants that paid the amount, that a hold pinned or released, that a refund went back to, or that a rollover
+    came from. What they do not cover of the amount is plain balance."""
+    grant: GrantChange | None
+    overrun: bool
+    """The debit or transfer was allowed to overrun."""
+    excess: Decimal
+    """A capture above its hold: the amount of the next entry, which books the rest. An amount. A decimal of the ledger,
+    such as "5.00"."""
+    excess_units: int
+    """`excess` in minor units: a whole number."""
+    spenders: list[str]
+    """If an account with a parent spent the money, or a refund gives it back: that account, then its ancestors without
+    the root. The entry is in the statement of each."""
+    payer: str
+    """If there are `spenders`: their root, which is the debited or the credited account."""
+    parent: str
+    """Account opened: its parent, if it has one."""
+    allowance: SetAllowance | None
+    calendar_caps: list[CalendarCap]
+    """Velocity caps set: all calendar caps of the account after the change."""
+    alert: CalendarCapUse | None
+
+
+class GetStatementAnswer(Record):
+    """GetStatementResponse is one page of a statement."""
+
+    entries: list[Entry]
+    """Newest first, or oldest first with `forward`. A short page is not necessarily the last."""
+    next_before_sequence: int
+    """Pass it as before_sequence for the next page. 0: this was the last, or `forward` is set."""
+    scale: int
+    """The ledger's scale."""
+    state: ReadState | None
+    next_after_sequence: int
+    """With `forward`, pass it as after_sequence for the next page. 0: this was the last, or `forward` is not set."""
+
+
+class GetPastBalanceAnswer(Record):
+    """GetPastBalanceResponse is a past balance."""
+
+    posted: Decimal
+    """Posted balance at that point. The held amount is not reported. A decimal of the ledger, such as "5.00"."""
+    posted_units: int
+    """`posted` in minor units: a whole number."""
+    ledger: str
+    """The account's ledger."""
+    scale: int
+    """The ledger's scale."""
+    sequence: int
+    """Sequence number of the last entry, of any account, that counts; 0: none."""
+    last_sequence: int
+    """Sequence number of the account's newest entry then; 0: it had none."""
+    final: bool
+    """True if this answer cannot change. If log time has not passed the requested time yet, the answer is the balance
+    so far and is not final."""
+    state: ReadState | None
+
+
+class EventPart(Record):
+    """A grant's share in an event."""
+
+    grant: str
+    """The grant's id."""
+    effect: str
+    """What happened to the share: spent, held, released, refunded or carried."""
+    amount: Decimal
+    """The share. A decimal of the ledger, such as "5.00"."""
+    amount_units: int
+    """`amount` in minor units: a whole number."""
+    free: bool
+    """The customer did not pay for the grant."""
+    left: Decimal | None
+    """What can still be spent of the grant afterwards. A decimal of the ledger, such as "5.00"."""
+    left_units: int | None
+    """`left` in minor units: a whole number."""
+
+
+class Event(Record):
+    """An entry or a refusal on an account."""
+
+    time: datetime
+    """The instant from which the event counts."""
+    log_time: datetime | None
+    """When its entry was written, if that was later."""
+    what: str
+    """The kind of the entry, or "refused"."""
+    sequence: int | None
+    """Sequence number of the entry."""
+    amount: Decimal
+    """What the entry added to the account. For an open hold, what it holds. For a refusal, what was asked for. A
+    decimal of the ledger, such as "5.00"."""
+    amount_units: int
+    """`amount` in minor units: a whole number."""
+    balance: Decimal | None
+    """Posted balance after the entry. An account with a parent has none. A decimal of the ledger, such as "5.00"."""
+    balance_units: int | None
+    """`balance` in minor units: a whole number."""
+    available: Decimal | None
+    """What was available when the operation was refused. A decimal of the ledger, such as "5.00"."""
+    available_units: int | None
+    """`available` in minor units: a whole number."""
+    reason: str | None
+    """Why it was refused, for people."""
+    reference: str | None
+    """The caller's reference."""
+    operation: str | None
+    """The operation's id."""
+    refused_by: str | None
+    """The level above this account that refused."""
+    cap: str | None
+    """The cap that refused, and when it has room again, for people."""
+    twice_of: int | None
+    """An earlier entry with the same reference and amount: a likely duplicate."""
+    undone_by: int | None
+    """The entry after which all of it was given back."""
+    refunded: Decimal | None
+    """The sum of its reversals. A decimal of the ledger, such as "5.00"."""
+    refunded_units: int | None
+    """`refunded` in minor units: a whole number."""
+    refunded_by: list[int] | None
+    """The entries of its reversals, oldest first."""
+    spender: str | None
+    """The account below this one that spent the amount."""
+    grant: str | None
+    """The grant that the entry is about."""
+    parts: list[EventPart] | None
+    """The grants that paid, or got money back."""
+    next: str
+    """The command for the next step."""
+
+
+class Activity(Record):
+    """A page of an account's activity."""
+
+    account: Account
+    events: list[Event]
+    """Newest first."""
+    next_page_token: str
+    """For the next page. Empty: this was the last."""
+    refusals_missing: bool
+    """The cluster is being upgraded, and a member cannot list refusals yet."""
+
+
+class RefusingCap(Record):
+    """RefusingCap is the cap that refused an operation."""
+
+    limit: Decimal
+    """Its limit. A decimal of the ledger, such as "5.00"."""
+    limit_units: int
+    """`limit` in minor units: a whole number."""
+    period: str
+    """A calendar cap: "day", "week", "month" or "year"."""
+    timezone: str
+    """A calendar cap: its time zone. Empty: UTC."""
+    window: timedelta
+    """A rolling cap: its window. "0s" for a calendar cap. Text with a unit, such as "15m"."""
+    room_at: datetime | None
+    """When there is room for the amount again, unless more is spent. If absent: the amount is above the limit, so
+    waiting does not help."""
+
+
+class Result(Record):
+    """Result is the final answer to one attempt of one operation."""
+
+    code: Literal["applied", "invalid", "conflict", "superseded", "too_old", "too_early", "group_refused", "unknown_ledger", "unknown_account", "ledger_exists", "account_exists", "ledger_mismatch", "account_closed", "account_frozen", "insufficient_funds", "ceiling_exceeded", "overflow", "not_empty", "limit_reached", "unknown_hold", "hold_exists", "hold_captured", "hold_voided", "hold_expired", "exceeds_hold", "same_account", "version_mismatch", "velocity_exceeded", "unknown_entry", "not_reversible", "already_reversed", "exceeds_entry", "unknown_top_up", "top_up_ended", "top_up_leased", "top_up_open", "entry_expired", "bound_exceeded", "unknown_grant", "grant_exists", "grant_ended", "too_many_grants", "spends_grants", "has_parent", "has_children", "too_many_levels"]
+    """The outcome."""
+    replayed: bool
+    """True if the operation was answered before this request, and this repeats that answer."""
+    attempt: int
+    """The attempt that this answer belongs to. If the operation took effect under another attempt, it is that attempt.
+    If only an entry from before cluster version 3 has the id, it is the attempt of the retry."""
+    sequence: int
+    """APPLIED: the entry's sequence number, from 1. CONFLICT: the sequence number of the operation that used the id, or
+    0 if that was refused. Otherwise 0."""
+    debit_posted: Decimal | None
+    """APPLIED: posted balance of the debited account right after the operation. For a credit, that is the system
+    account. For operations on holds, and those on top-ups that move nothing, it is the hold's or top-up's account. 0
+    for operations on one account without an amount. A decimal of the ledger, such as "5.00"."""
+    debit_posted_units: int
+    """`debit_posted` in minor units: a whole number."""
+    credit_posted: Decimal | None
+    """APPLIED: posted balance of the credited account right after the operation. For a debit, that is the system
+    account. For operations on one account without an amount, it is that account. 0 if `amount` is set. A decimal of the
+    ledger, such as "5.00"."""
+    credit_posted_units: int
+    """`credit_posted` in minor units: a whole number."""
+    available: Decimal | None
+    """APPLIED: `available` right after the operation, or the current value if the id was only found in history. It is
+    that of the debited account for a debit or transfer, the credited one for a credit, the account of a hold or top-up,
+    and otherwise the named account. INSUFFICIENT_FUNDS: what was available (for SetLimits, the balance minus holds).
+    CEILING_EXCEEDED: the room left below the ceiling. EXCEEDS_HOLD: what is still held. VELOCITY_EXCEEDED: the room
+    left by the caps. EXCEEDS_ENTRY: what the entry moved. BOUND_EXCEEDED: what the bound allows. A decimal of the
+    ledger, such as "5.00"."""
+    available_units: int
+    """`available` in minor units: a whole number."""
+    asked: Decimal | None
+    """Refusals that compare an amount: the requested amount. A decimal of the ledger, such as "5.00"."""
+    asked_units: int
+    """`asked` in minor units: a whole number."""
+    account: str
+    """The account that a refusal is about, or the account of the hold or top-up that it is about. EXCEEDS_ENTRY: the
+    account whose version a reversal checks. GetOperation leaves it empty if the account does not exist. If an account
+    with a parent spends, it is the level that refused."""
+    failed_member: int
+    """GROUP_REFUSED: the position in the group, from 0, of the operation that was refused for a reason of its own."""
+    amount: Decimal | None
+    """APPLIED: the amount that was held, captured, released by a void, or moved by an up-to transfer, a bounded change,
+    a reversal or a successful top-up. For an extension, the amount held; for a lease, the amount to charge. Otherwise
+    0. A decimal of the ledger, such as "5.00"."""
+    amount_units: int
+    """`amount` in minor units: a whole number."""
+    version: int
+    """VERSION_MISMATCH: the version that the account has."""
+    answered_at: datetime | None
+    """If `replayed`: when the answer was first given, log time."""
+    cap: RefusingCap | None
+
+
+class Refusal(Record):
+    """Refusal is an operation that was refused."""
+
+    operation_id: str
+    """Id of the operation. Empty: it had more than 16 bytes, and was refused before cluster version 2."""
+    time: datetime | None
+    """Log time of the refusal."""
+    kind: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert"]
+    """The entry that it would have made."""
+    result: Result | None
+    reference: str
+    """The caller's reference, kept from cluster version 2 on."""
+    spender: str
+    """Set if a level above the operation's account refused, which `result.account` then names: the account that was to
+    spend. GetRefusals lists the refusal for this account."""
+
+
+class GetRefusalsAnswer(Record):
+    """GetRefusalsResponse has the refusals."""
+
+    refusals: list[Refusal]
+    """At most 20, newest first."""
+    state: ReadState | None
+
+
+class HoldRecord(Record):
+    """HoldRecord is a hold's state."""
+
+    id: str
+    """Its id: that of the operation that made it."""
+    account: str
+    """The account whose money it holds."""
+    ledger: str
+    """The account's ledger."""
+    scale: int
+    """Scale of the amounts below: decimal places of a minor unit."""
+    state: Literal["open", "captured", "voided", "expired"]
+    """Its state. A hold past its expiry time is shown as open until the expiry is processed, but accepts no
+    operations."""
+    amount: Decimal
+    """Held when it was made. A decimal of the ledger, such as "5.00"."""
+    amount_units: int
+    """`amount` in minor units: a whole number."""
+    captured: Decimal
+    """Captured so far. A decimal of the ledger, such as "5.00"."""
+    captured_units: int
+    """`captured` in minor units: a whole number."""
+    remaining: Decimal
+    """Held now; 0 once it has ended. What is neither captured nor remaining was given back. A decimal of the ledger,
+    such as "5.00"."""
+    remaining_units: int
+    """`remaining` in minor units: a whole number."""
+    in_parts: bool
+    """It may be captured in several parts."""
+    created: datetime | None
+    """Log time of its creation."""
+    expires: datetime | None
+    """Log time at which it expires."""
+    ended: datetime | None
+    """Log time of its end. Absent while it is open."""
+    first_sequence: int
+    """Sequence number of the entry that made it."""
+    last_sequence: int
+    """Sequence number of its newest entry, which names the one before."""
+    spender: str
+    """The account with a parent that made the hold, if any. `account` is then its root."""
+
+
+class ListHoldsAnswer(Record):
+    """ListHoldsResponse is one page."""
+
+    holds: list[HoldRecord]
+    """Newest first. A short or empty page is not necessarily the last."""
+    next_page_token: str
+    """For the next page. Empty: this was the last."""
+    state: ReadState | None
+
+
+class GrantRecord(Record):
+    """GrantRecord is a grant."""
+
+    id: str
+    """Its id: that of the operation or the top-up that made it, or one derived from the allowance's period."""
+    account: str
+    """Its account."""
+    ledger: str
+    """The account's ledger."""
+    scale: int
+    """Scale of the amounts below: decimal places of a minor unit."""
+    state: Literal["open", "spent", "expired", "revoked"]
+    """Its state."""
+    origin: Literal["caller", "allowance", "rollover", "top_up"]
+    """What made it."""
+    priority: int
+    """Grants with a lower number are spent first."""
+    free: bool
+    """The customer did not pay for it."""
+    amount: Decimal
+    """What was granted. A decimal of the ledger, such as "5.00"."""
+    amount_units: int
+    """`amount` in minor units: a whole number."""
+    left: Decimal
+    """What can still be spent. A decimal of the ledger, such as "5.00"."""
+    left_units: int
+    """`left` in minor units: a whole number."""
+    held: Decimal
+    """Pinned by open holds. It can be captured even after the grant has ended. A decimal of the ledger, such as
+    "5.00"."""
+    held_units: int
+    """`held` in minor units: a whole number."""
+    spent: Decimal
+    """Spent and not refunded. It includes what the grant paid off of a negative plain balance. A decimal of the ledger,
+    such as "5.00"."""
+    spent_units: int
+    """`spent` in minor units: a whole number."""
+    expired: Decimal
+    """Expired. A decimal of the ledger, such as "5.00"."""
+    expired_units: int
+    """`expired` in minor units: a whole number."""
+    revoked: Decimal
+    """Taken back by a revocation. A decimal of the ledger, such as "5.00"."""
+    revoked_units: int
+    """`revoked` in minor units: a whole number."""
+    carried: Decimal
+    """Carried into the next period's rollover. A decimal of the ledger, such as "5.00"."""
+    carried_units: int
+    """`carried` in minor units: a whole number."""
+    created: datetime | None
+    """When it began."""
+    expires_at: datetime | None
+    """When it ends or ended; if absent: never."""
+    first_sequence: int
+    """Sequence number of the entry that made it; 0: an allowance's entry is not written yet."""
+    last_sequence: int
+    """Sequence number of the newest entry that changed it."""
+
+
+class ListGrantsAnswer(Record):
+    """ListGrantsResponse is a page of grants."""
+
+    grants: list[GrantRecord]
+    """The grants."""
+    next_page_token: str
+    """For the next page. Empty: this was the last."""
+    state: ReadState | None
+
+
+class GetAllowanceAnswer(Record):
+    """GetAllowanceResponse has an account's allowance."""
+
+    allowance: SetAllowance | None
+    ledger: str
+    """The account's ledger."""
+    scale: int
+    """Scale of the amounts: decimal places of a minor unit."""
+    period: int
+    """The number of the present period, from 1; 0: none is running."""
+    started_at: datetime | None
+    """When the present period began; if absent: none is running."""
+    ends_at: datetime | None
+    """When the present period ends; if absent: none is running."""
+    renews_at: datetime | None
+    """When the next grant is made; if absent: none follows."""
+    state: ReadState | None
+
+
+class GetTopUpPolicyAnswer(Record):
+    """GetTopUpPolicyResponse has an account's policy and the state of its top-ups."""
+
+    policy: SetTopUpPolicy | None
+    ledger: str
+    """The account's ledger."""
+    scale: int
+    """Scale of the amounts: decimal places of a minor unit."""
+    open_top_up: str
+    """Id of the open top-up; empty: there is none."""
+    made: int
+    """Top-ups made so far."""
+    declines: int
+    """Declined in a row."""
+    rests_until: datetime | None
+    """Log time at which the back-off after a decline ends; if absent: no back-off applies."""
+    looks_at: datetime | None
+    """Log time at which the account is checked again because of a back-off or a cap; if absent: no check is
+    scheduled."""
+    counted: int
+    """What counts against count_cap now."""
+    summed: Decimal
+    """What counts against sum_cap now. A decimal of the ledger, such as "5.00"."""
+    summed_units: int
+    """`summed` in minor units: a whole number."""
+    state: ReadState | None
+
+
+class AppliedGroup(Record):
+    """A group that took effect."""
+
+    operation: str
+    """The group's Idempotency-Key."""
+    operations: list[Applied]
+    """The answer to each operation, in order."""
+
+
+class GetHoldAnswer(Record):
+    """GetHoldResponse answers a GetHoldRequest."""
+
+    hold: HoldRecord | None
+    state: ReadState | None
+
+
+class GetGrantAnswer(Record):
+    """GetGrantResponse has a grant."""
+
+    grant: GrantRecord | None
+    state: ReadState | None
+
+
+class GetOperationAnswer(Record):
+    """GetOperationResponse reports an operation's outcome."""
+
+    known: bool
+    """Whether the id is known."""
+    result: Result | None
+    horizon: datetime | None
+    """Refusals of operations issued before this may have been forgotten. Before cluster version 2, that applies to all
+    operations."""
+    state: ReadState | None
+    entry: Entry | None
+    in_group: bool
+    """True if the operation was refused as a part of an atomic group. Only the whole group can be tried again."""
+    history_begins: datetime | None
+    """Set if the id is not known and older history has expired: the log time of the oldest entry that is kept. Whether
+    the id took effect before then cannot be known any more."""
+    cluster_version: int
+    """The cluster version that the read saw. 0: the member is too old to say."""
+
+
+class GetEntryAnswer(Record):
+    """GetEntryResponse has the entry."""
+
+    entry: Entry | None
+    state: ReadState | None
+
+
+class FindEntriesAnswer(Record):
+    """FindEntriesResponse has the entries."""
+
+    entries: list[Entry]
+    """At most 100, oldest first."""
+    incomplete: bool
+    """True: this member could not search all of its history, and another one may find more."""
+    state: ReadState | None
+    refusals: list[Refusal]
+    """Refused operations, newest first, at most 20. For an operation that was refused with its group, this has the
+    operation that caused that."""
+
+
+class TopUpRecord(Record):
+    """TopUpRecord is a top-up's state."""
+
+    id: str
+    """Its id, a UUID: the processor's idempotency key. It is derived from the account and the number of its top-ups so
+    far."""
+    account: str
+    """The account to credit."""
+    ledger: str
+    """The account's ledger."""
+    scale: int
+    """Scale of the amount: decimal places of a minor unit."""
+    state: Literal["open", "succeeded", "declined", "cancelled"]
+    """Its state."""
+    amount: Decimal
+    """What is to be charged. A decimal of the ledger, such as "5.00"."""
+    amount_units: int
+    """`amount` in minor units: a whole number."""
+    payment_reference: str
+    """The processor's reference for the customer's card, as it was when the top-up was created."""
+    lease: int
+    """Number of its newest lease; 0: none yet. Pass it when settling."""
+    holder: str
+    """The worker that has the newest lease."""
+    leased_until: datetime | None
+    """Log time from which it may be leased (again). A lease may be shorter than requested: see charge_by."""
+    charge_by: datetime | None
+    """Log time until which it may be charged: its creation time plus the policy's key lifetime. A lease that would end
+    later is cut to end at this time. If less than a second is left, the lease is not cut and is for lookup only."""
+    lookup_only: bool
+    """Under the newest lease it may be looked up but not charged, because the lease ends after charge_by."""
+    unknown: bool
+    """A worker that leased it could not determine the outcome of the charge."""
+    created: datetime | None
+    """Log time of its creation."""
+    ended: datetime | None
+    """Log time of its end. Absent while it is open."""
+    first_sequence: int
+    """Sequence number of the entry that made it."""
+    last_sequence: int
+    """Sequence number of its newest entry, which names the one before."""
+    leased_at: datetime | None
+    """Log time at which the newest lease began; if absent: there was none."""
+
+
+class ListTopUpsAnswer(Record):
+    """ListTopUpsResponse is one page."""
+
+    top_ups: list[TopUpRecord]
+    """A short or empty page is not necessarily the last."""
+    next_page_token: str
+    """For the next page. Empty: this was the last."""
+    state: ReadState | None
+
+
+class GetTopUpAnswer(Record):
+    """GetTopUpResponse answers a GetTopUpRequest."""
+
+    top_up: TopUpRecord | None
+    state: ReadState | None
+
+
+class LeaseTopUpsAnswer(Record):
+    """LeaseTopUpsResponse is what was leased."""
+
+    top_ups: list[TopUpRecord]
+    """The top-ups, with their new leases."""
+
+
+class GetClockAnswer(Record):
+    """GetClockResponse has the cluster's time."""
+
+    time: datetime | None
+    """The time of the test clock. Without one, it is the present by the clock of the member that answers."""
+    test_clock: bool
+    """Whether the cluster has a test clock, which stands still until it is advanced."""
+
+
+class AdvanceClockAnswer(Record):
+    """AdvanceClockResponse means that the clock has moved, and that all that fell due is done."""
+
+    time: datetime | None
+    """The time that this advance reached."""
+    replayed: bool
+    """Whether an earlier request with this id had moved the clock already."""
+
+
+class WatchAnswer(Record):
+    """WatchResponse is one message of a watch."""
+
+    entries: list[Entry]
+    """Entries in order of their sequence numbers, each above that of the response before."""
+    sequence: int
+    """The position: you have received every matching entry up to here. Keep it to resume."""
+    link: str
+    """A check value of the journal up to that position, to be kept with it: see WatchRequest.after_link. 0 at position
+    0."""
+    newest_sequence: int
+    """The member's newest entry. If it equals `sequence`, you have received everything up to `index`."""
+    index: int
+    """The applied log index at which that was the newest entry."""
+    log_time: datetime | None
+    """Log time at that index."""
+
+
+class Problem(Record):
+    """An error or a refusal (RFC 9457)."""
+
+    title: str
+    """The name of the HTTP status."""
+    status: int
+    """The HTTP status."""
+    code: str
+    """For programs, such as insufficient_funds."""
+    detail: str
+    """For people: what happened, and what to do."""
+    field: str | None
+    """What is wrong in the request."""
+    operation: str | None
+    """The operation's id."""
+    attempt: int | None
+    """The attempt that was refused."""
+    account: str | None
+    """The account that a refusal is about. If an account with a parent spends, the level that refused."""
+    cap: RefusingCap | None
+    asked: Decimal | None
+    """The amount that was refused. A decimal of the ledger, such as "5.00"."""
+    asked_units: int | None
+    """`asked` in minor units: a whole number."""
+    available: Decimal | None
+    """The most that would have passed. A decimal of the ledger, such as "5.00"."""
+    available_units: int | None
+    """`available` in minor units: a whole number."""
+    ask: str | None
+    """GET this path for the outcome of the operation."""
+    oldest_sequence: int | None
+    """If entries have expired, the oldest one that is kept."""

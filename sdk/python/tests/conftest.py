@@ -1,0 +1,104 @@
+import json
+import threading
+import uuid
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, field
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from typing import Any
+
+import httpx
+import pytest
+
+from ballast import Ballast
+from ballast.testing import Cluster
+
+
+@pytest.fixture(scope="session")
+def cluster() -> Iterator[Cluster]:
+    with Cluster() as cluster:
+        cluster.client.create_ledger("usd", "USD", 2)
+        yield cluster
+
+
+@pytest.fixture
+def client(cluster: Cluster) -> Ballast:
+    return cluster.client
+
+
+@pytest.fixture
+def alice(client: Ballast) -> str:
+    """A new account with 10.00."""
+    name = f"alice-{uuid.uuid4()}"
+    client.create_account(name, ledger="usd")
+    client.credit(name, "10.00")
+    return name
+
+
+Answer = tuple[int, Any] | None
+"""A status with a body, or None to close the connection."""
+
+
+@dataclass
+class Seen:
+    """A request that has reached the proxy."""
+
+    path: str
+    headers: dict[str, str]
+    body: bytes
+    forward: Callable[[], tuple[int, Any]]
+
+
+def problem(status: int, code: str, **more: object) -> Answer:
+    return status, {"title": code, "status": status, "code": code, "detail": code, **more}
+
+
+def lose_answer(request: Seen) -> Answer:
+    request.forward()
+    return None
+
+
+@dataclass
+class Proxy:
+    """Stands before the cluster. Each function of the script answers one request, and `then` answers the rest."""
+
+    url: str = ""
+    script: list[Callable[[Seen], Answer]] = field(default_factory=list)
+    then: Callable[[Seen], Answer] = field(default_factory=lambda: lambda request: request.forward())
+    seen: list[Seen] = field(default_factory=list)
+
+
+@pytest.fixture
+def proxy(cluster: Cluster) -> Iterator[Proxy]:
+    proxy = Proxy()
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_POST(self) -> None:
+            content = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            headers = {name: value for name, value in self.headers.items() if name.startswith("Idempotency")}
+
+            def forward() -> tuple[int, Any]:
+                response = member.request(self.command, self.path, content=content, headers=headers)
+                return response.status_code, response.json()
+
+            proxy.seen.append(request := Seen(self.path, headers, content, forward))
+            if answer := (proxy.script.pop(0) if proxy.script else proxy.then)(request):
+                status, body = answer
+                self.send_response(status)
+                if isinstance(body, dict):
+                    self.send_header(
+                        "Content-Type", "application/json" if status == 200 else "application/problem+json"
+                    )
+                self.end_headers()
+                self.wfile.write((json.dumps(body) if isinstance(body, dict) else body).encode())
+
+        do_GET = do_POST
+
+        def log_message(self, *_: object, **__: object) -> None:
+            pass
+
+    member = httpx.Client(base_url=cluster.url, trust_env=False, verify=False, timeout=60)
+    with member, ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
+        proxy.url = f"http://127.0.0.1:{server.server_port}"
+        threading.Thread(target=server.serve_forever, args=[0.01]).start()
+        yield proxy
+        server.shutdown()

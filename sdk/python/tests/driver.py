@@ -1,0 +1,63 @@
+"""Makes the calls of the scenarios in tests/sdk, whose driver_test.go has the contract."""
+
+import asyncio
+import json
+import sys
+from contextlib import suppress
+from typing import Any
+
+import ballast
+
+client = ballast.AsyncBallast(timeout=float(sys.argv[1]))
+OUTCOMES = {ballast.RefusedError: "refused", ballast.NotDoneError: "not_done", ballast.UnknownOutcomeError: "unknown"}
+
+
+class WorkError(Exception):
+    pass
+
+
+async def make(call: str, account: str, **given: Any) -> dict[str, Any]:
+    match call:
+        case "debit" | "credit":
+            applied = await getattr(client, call)(account, **given)
+            return {"id": applied.operation, "available": applied.available}
+        case "hold":
+            with suppress(WorkError):
+                async with client.hold(account, given["amount"], timeout=given["timeout"]) as hold:
+                    await asyncio.sleep(given.get("work_ms", 0) / 1000)
+                    if "capture" not in given:
+                        raise WorkError
+                    return {"id": (await hold.capture(given["capture"], reference=given["reference"])).operation}
+            return {}
+        case "balance":
+            return {"available": (await client.get_account(account)).available}
+        case "statement":
+            return {"sequences": [entry.sequence async for entry in client.get_statement(account, **given)]}
+        case "watch":
+            sequences = []
+            async for entry in (entry async for part in client.watch(accounts=[account]) for entry in part.entries):
+                sequences.append(entry.sequence)
+                if entry.reference == given["until"]:
+                    return {"sequences": sequences}
+    raise ValueError(call)
+
+
+async def answer(n: int, **given: Any) -> None:
+    try:
+        result = {"outcome": "done"} | await make(**given)
+    except Exception as error:
+        outcome = next((name for kind, name in OUTCOMES.items() if isinstance(error, kind)), "crash")
+        result = {"outcome": outcome, "error": type(error).__name__, "message": str(error)}
+        result |= {name: getattr(error, name, None) for name in ("id", "asked", "available")}
+    print(json.dumps({"n": n} | result, default=str), flush=True)
+
+
+async def main() -> None:
+    calls = []
+    async with client:
+        while line := await asyncio.to_thread(sys.stdin.readline):
+            calls.append(asyncio.create_task(answer(**json.loads(line))))
+        await asyncio.gather(*calls)
+
+
+asyncio.run(main())

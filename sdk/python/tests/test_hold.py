@@ -1,0 +1,91 @@
+"""The block that holds money."""
+
+import asyncio
+from decimal import Decimal
+
+import pytest
+from conftest import Proxy, lose_answer, problem
+
+import ballast
+from ballast import AsyncBallast, Ballast
+from ballast.testing import Cluster
+
+
+def test_a_capture_releases_the_rest(client: Ballast, alice: str) -> None:
+    with client.hold(alice, "1.00") as hold:
+        assert client.get_account(alice).available == 9
+        assert hold.capture(Decimal("0.40")).available == Decimal("9.60")
+    with client.hold(alice, "1.00") as hold:
+        assert hold.capture().available == Decimal("8.60")
+
+
+def test_without_a_capture_nothing_is_charged(client: Ballast, alice: str) -> None:
+    with pytest.raises(ZeroDivisionError), client.hold(alice, "1.00") as failed:
+        failed.capture(Decimal(1 // 0))
+    with client.hold(alice, "1.00") as forgotten:
+        pass
+    with client.hold(alice, "1.00") as free:
+        free.capture(Decimal("0.00"))
+    with pytest.raises(TypeError), client.hold(alice, "1.00") as slip:
+        slip.capture(None)  # type: ignore[arg-type]
+    assert {client.get_hold(hold.id).state for hold in (failed, forgotten, free, slip)} == {"voided"}
+    assert client.get_account(alice).available == 10
+
+
+def test_a_refused_capture_can_be_corrected(client: Ballast, alice: str) -> None:
+    with client.hold(alice, "1.00") as hold:
+        with pytest.raises(ballast.ExceedsHoldError):
+            hold.capture("1.20")
+        assert hold.capture("1.20", overrun=True).available == Decimal("8.80")
+
+
+def test_it_is_extended_while_the_block_blocks(client: Ballast, alice: str) -> None:
+    with client.hold(alice, "1.00", timeout="90ms"):
+        extensions = (
+            entry for part in client.watch(accounts=[alice], kinds=["hold_extended"]) for entry in part.entries
+        )
+        assert next(extensions).sequence < next(extensions).sequence
+
+
+def test_a_hold_that_has_ended_fails_before_the_work(client: Ballast, alice: str) -> None:
+    with client.hold(alice, "1.00", id=alice) as hold:
+        hold.capture()
+    with pytest.raises(ballast.HoldCapturedError), client.hold(alice, "1.00", id=alice):
+        pytest.fail("the block ran again")
+
+
+def test_a_failed_void_does_not_hide_the_blocks_error(
+    proxy: Proxy, alice: str, caplog: pytest.LogCaptureFixture
+) -> None:
+    with pytest.raises(KeyError), Ballast(proxy.url).hold(alice, "1.00"):
+        proxy.then = lambda _: problem(401, "unauthenticated")
+        raise KeyError
+    assert "could not be voided" in caplog.text
+
+
+def test_an_unknown_capture_is_not_voided_and_keeps_its_id(proxy: Proxy, alice: str) -> None:
+    with pytest.raises(ballast.UnknownOutcomeError), Ballast(proxy.url).hold(alice, "1.00") as hold:
+        proxy.script = [lose_answer, lambda _: problem(401, "unauthenticated")]
+        hold.capture("0.40")
+    assert not any(request.path.endswith("/void") for request in proxy.seen)
+    applied = hold.capture("0.40")
+    assert (applied.replayed, applied.available) == (True, Decimal("9.60"))
+
+
+def test_a_cancelled_task_voids_its_hold(cluster: Cluster, alice: str) -> None:
+    async def cancel_work() -> str:
+        async with AsyncBallast(cluster.url) as client:
+            working = asyncio.Event()
+
+            async def work() -> None:
+                async with client.hold(alice, "1.00", id=alice):
+                    working.set()
+                    await asyncio.Future()
+
+            task = asyncio.create_task(work())
+            await working.wait()
+            task.cancel()
+            await asyncio.wait([task])
+            return (await client.get_hold(alice)).state
+
+    assert asyncio.run(cancel_work()) == "voided"
