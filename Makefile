@@ -1,6 +1,7 @@
 # Two commands for everybody: `make run` and `make test`. `make help` lists the rest.
 
 GO        ?= go
+PYTHON    ?= python3
 BIN       := bin
 TOOLBIN   := .cache/bin
 FUZZTIME  ?= 20s
@@ -145,6 +146,32 @@ proto-image: proto-tools ## Bless the wire as it is now; needs a CHANGELOG line
 .PHONY: proto-check
 proto-check: proto-tools ## Generated Go current, lint, nothing broken since the committed image
 	@$(GO) build -o $(TOOLBIN)/ ./tools/protocheck && PATH=$(CURDIR)/$(TOOLBIN):$$PATH $(TOOLBIN)/protocheck
+
+# ---- the libraries for Python and TypeScript; make test runs their tests too ----
+
+NODE_MODULES := sdk/typescript/node_modules/.package-lock.json
+
+$(NODE_MODULES): sdk/typescript/package-lock.json
+	npm ci --prefix sdk/typescript
+
+.PHONY: sdk
+sdk: $(NODE_MODULES) ## The Python wheel and the npm tarball in dist/; needs hatchling, build and npm
+	$(PYTHON) -m build --no-isolation --wheel --outdir dist sdk/python
+	cd sdk/typescript && npm pack --pack-destination ../../dist
+
+.PHONY: sdk-types
+sdk-types: ## Generate the libraries' types and methods from docs/openapi.json
+	$(PYTHON) sdk/python/generate.py
+	$(if $(wildcard sdk/typescript/package.json),npm run --silent --prefix sdk/typescript generate)
+
+.PHONY: test-sdk
+test-sdk: $(NODE_MODULES) ## Test both libraries on real clusters; skips a library whose tools are not installed
+	@$(MAKE) --no-print-directory test ARGS='$(ARGS) ./tests/sdk'
+
+.PHONY: lint-sdk
+lint-sdk: $(NODE_MODULES) ## ruff and mypy, eslint and tsc
+	cd sdk/python && $(PYTHON) -m ruff check && $(PYTHON) -m ruff format --check && $(PYTHON) -m mypy
+	npm run --silent --prefix sdk/typescript lint
 
 # ---- packages ----
 
