@@ -2,7 +2,7 @@
 // how, and may change at any time. Tests write the file. Only builds with the tag "faults" use this
 // package (server/node).
 //
-// Connections stall, but never lose bytes, because that is how TCP shows a lost network to its
+// Connections stall or are reset, but never lose bytes, because that is how TCP shows a lost network to its
 // users. To cut what A sends to B, A stalls its writes to B and B stalls its reads from A. This
 // stops requests in one direction and answers in the other.
 package faults
@@ -32,6 +32,11 @@ type Faults struct {
 	// to them, sending or receiving stalls.
 	StallWritesTo  []string `json:"stall_writes_to,omitempty"`
 	StallReadsFrom []string `json:"stall_reads_from,omitempty"`
+	// RefusedBy are member addresses that reset the connections that this member opened to them,
+	// and refuse new ones, as a firewall may do.
+	RefusedBy []string `json:"refused_by,omitempty"`
+	// ResetAt resets the connections that this member opened before this time, in Unix nanoseconds.
+	ResetAt int64 `json:"reset_at,omitempty"`
 	// RoundTrip is added to connections that this member opens, from now on, to the member
 	// addresses in Distant.
 	RoundTrip time.Duration `json:"round_trip,omitempty"`

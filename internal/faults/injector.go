@@ -2,9 +2,11 @@ package faults
 
 import (
 	"context"
+	"errors"
 	"net"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
 )
 
@@ -101,6 +103,9 @@ func (i *Injector) Dial(ctx context.Context, address string) (net.Conn, error) {
 	if err := wait(stalls, ctx.Done(), ctx.Err); err != nil {
 		return nil, err
 	}
+	if slices.Contains(i.Current().RefusedBy, address) {
+		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: syscall.ECONNREFUSED}
+	}
 	var d net.Dialer
 	conn, err := d.DialContext(ctx, "tcp", address)
 	if err != nil {
@@ -109,7 +114,7 @@ func (i *Injector) Dial(ctx context.Context, address string) (net.Conn, error) {
 	if f := i.Current(); slices.Contains(f.Distant, address) {
 		conn = distant(conn, f.RoundTrip)
 	}
-	return &stallingConn{Conn: conn, injector: i, address: address, closed: make(chan struct{})}, nil
+	return &stallingConn{Conn: conn, injector: i, address: address, opened: time.Now().UnixNano(), closed: make(chan struct{})}, nil
 }
 
 // wait waits while stalls returns true, or until done is closed.
@@ -128,11 +133,16 @@ type stallingConn struct {
 	net.Conn
 	injector  *Injector
 	address   string
+	opened    int64 // Unix nanoseconds
 	closed    chan struct{}
 	closeOnce sync.Once
 }
 
+// Write is also where a reset happens, so an idle connection stays open until it is used.
 func (c *stallingConn) Write(b []byte) (int, error) {
+	if f := c.injector.Current(); c.opened < f.ResetAt || slices.Contains(f.RefusedBy, c.address) {
+		return 0, errors.Join(syscall.ECONNRESET, c.Close())
+	}
 	stalls := func() bool { return slices.Contains(c.injector.Current().StallWritesTo, c.address) }
 	if err := wait(stalls, c.closed, isClosed); err != nil {
 		return 0, err

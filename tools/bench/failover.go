@@ -17,8 +17,9 @@ import (
 // failoverOptions are the flags of failover.
 type failoverOptions struct {
 	bench            benchOptions
-	out              string
+	out, program     string
 	kills, transfers int
+	faults           int
 	settings         map[string]string
 	enforce          bool
 }
@@ -34,8 +35,8 @@ func failoverCommand(io stdio) *cobra.Command {
 			"table, and leaves failover.json in the directory that --out names.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if o.kills < 0 || o.transfers < 0 || o.kills+o.transfers == 0 {
-				return fmt.Errorf("--kills %d, --transfers %d: want none below 0, and one above", o.kills, o.transfers)
+			if min(o.kills, o.transfers, o.faults) < 0 || o.kills+o.transfers+o.faults == 0 {
+				return fmt.Errorf("--kills %d, --transfers %d, --faults %d: want none below 0, and one above", o.kills, o.transfers, o.faults)
 			}
 			if err := measureFailover(cmd.Context(), o, io); err != nil {
 				return &failedError{err}
@@ -50,6 +51,8 @@ func failoverCommand(io stdio) *cobra.Command {
 	f.StringVar(&o.out, "out", ".cache/failover", "`directory` for the rows")
 	f.IntVar(&o.kills, "kills", 50, "how often the leader is killed")
 	f.IntVar(&o.transfers, "transfers", 20, "how often leadership is handed over")
+	f.IntVar(&o.faults, "faults", 0, "how often each of seven other faults happens, to count the elections that it causes")
+	f.StringVar(&o.program, "ballastd", "", "`path` of another ballastd, built with -tags faults (default: that of the working tree)")
 	f.StringToStringVar(&o.settings, "config", nil, "more `key=value` of the members' configuration")
 	f.BoolVar(&o.enforce, "enforce", false, "fail where a bar is missed")
 	return cmd
@@ -66,7 +69,8 @@ func measureFailover(ctx context.Context, o failoverOptions, stdio stdio) (err e
 		return err
 	}
 	report, err := failover.Run(ctx, failover.Options{
-		Dir: dir, Kills: o.kills, Transfers: o.transfers, Config: o.settings, Tell: func(line string) { fmt.Fprintln(stdio.err, line) },
+		Dir: dir, Kills: o.kills, Transfers: o.transfers, Faults: o.faults, Program: o.program, Config: o.settings,
+		Tell: func(line string) { fmt.Fprintln(stdio.err, line) },
 	})
 	if report == nil {
 		return err
@@ -81,7 +85,7 @@ func measureFailover(ctx context.Context, o failoverOptions, stdio stdio) (err e
 	}
 	for _, row := range rows {
 		if o.enforce && row.Met != nil && !*row.Met {
-			return fmt.Errorf("%s is %.1f %s, the bar is %.0f", row.Name, row.Value, row.Unit, *row.Bar)
+			return fmt.Errorf("%s is %.2f %s, the bar is %g", row.Name, row.Value, row.Unit, *row.Bar)
 		}
 	}
 	return nil

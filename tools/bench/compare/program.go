@@ -10,14 +10,7 @@ import (
 )
 
 // DefaultLogStore returns the default kind of a member's raft log.
-func DefaultLogStore() string {
-	for _, key := range config.Keys() {
-		if key.Name == "log_store" {
-			return key.Default
-		}
-	}
-	return ""
-}
+func DefaultLogStore() string { return config.Default("log_store") }
 
 // FindProgram returns ballastd: the named one, the one beside this program, or the one on PATH.
 func FindProgram(named string) (string, error) {

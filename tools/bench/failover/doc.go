@@ -12,6 +12,8 @@
 //     count.
 //   - Handed over: leadership is transferred. The slowest write in the seconds around each transfer
 //     is compared with the slowest in the same time before it.
+//   - Other faults: the leader is slow, its disk stalls, links are reset or cut in one direction, or
+//     its machine vanishes. What counts is the number of elections.
 //
 // No call may fail, and at the end every account must have what was acknowledged.
 package failover

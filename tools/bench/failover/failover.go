@@ -1,14 +1,17 @@
 package failover
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"time"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/childproc"
+	"github.com/ballastdb/ballast/internal/config"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -32,6 +35,10 @@ type Options struct {
 	Dir string
 	// Kills is how many leaders are killed, and Transfers how often leadership is transferred.
 	Kills, Transfers int
+	// Faults is how often each of the other faults happens, to count the elections that it causes.
+	Faults int
+	// Program is another ballastd, built with the tag "faults". Empty: that of the working tree.
+	Program string
 	// Config has more keys for the members' configuration.
 	Config map[string]string
 	// Tell, if set, gets progress messages, one line at a time.
@@ -60,7 +67,10 @@ func Run(ctx context.Context, o Options) (report *Report, err error) {
 	if err := r.form(ctx); err != nil {
 		return nil, err
 	}
-	report = &Report{}
+	report = &Report{Elections: map[string]uint64{}}
+	if report.ElectionTimeout, err = time.ParseDuration(cmp.Or(o.Config["election_timeout"], config.Default("election_timeout"))); err != nil {
+		return nil, err
+	}
 	for i := range o.Kills {
 		took, err := r.kill(ctx)
 		if err != nil {
@@ -78,15 +88,25 @@ func Run(ctx context.Context, o Options) (report *Report, err error) {
 		r.tell("transfer %d of %d: took %d ms; slowest write %d ms, before %d ms", i+1, o.Transfers, h.Took.Milliseconds(),
 			h.Slowest.Milliseconds(), h.Before.Milliseconds())
 	}
+	for _, f := range otherFaults() {
+		for i := range o.Faults {
+			count, err := r.elections(ctx, f)
+			if err != nil {
+				return report, fmt.Errorf("%s %d: %w", f.name, i+1, err)
+			}
+			report.Elections[f.name] += count
+			r.tell("%s %d of %d: %d elections", f.name, i+1, o.Faults, count)
+		}
+	}
 	return report, r.settle(ctx, report)
 }
 
 func (r *rig) form(ctx context.Context) (err error) {
-	config := map[string]string{"log_level": "info"}
-	for key, value := range r.Config {
-		config[key] = value
-	}
-	r.cluster, err = testcluster.New(ctx, testcluster.Options{Dir: filepath.Join(r.Dir, "cluster"), Config: config, Env: childproc.Share(3)})
+	keys := map[string]string{"log_level": "info"}
+	maps.Copy(keys, r.Config)
+	r.cluster, err = testcluster.New(ctx, testcluster.Options{
+		Dir: filepath.Join(r.Dir, "cluster"), Program: r.Program, Config: keys, Env: childproc.Share(3),
+	})
 	if err != nil {
 		return err
 	}

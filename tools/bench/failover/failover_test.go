@@ -24,7 +24,7 @@ func TestHarness(t *testing.T) {
 func TestRows(t *testing.T) {
 	ms := time.Millisecond
 	r := &Report{
-		Kills: []time.Duration{900 * ms, 3000 * ms, 1000 * ms, 2100 * ms}, Done: 10, Balance: 9,
+		Kills: []time.Duration{900 * ms, 3000 * ms, 1000 * ms, 2100 * ms}, Done: 10, Balance: 9, ElectionTimeout: 500 * ms,
 		Handovers: []Handover{{Slowest: 80 * ms, Before: 10 * ms}, {Slowest: 130 * ms, Before: 40 * ms}},
 	}
 	rows, err := r.Rows()
@@ -35,8 +35,7 @@ func TestRows(t *testing.T) {
 		value float64
 		met   bool
 	}{
-		"failover/second_slowest": {2100, false}, "failover/lost_or_twice": {1, false}, "failover/failed": {0, true},
-		"handover/added": {90, true},
+		"failover/p50_in_timeouts": {2, false}, "failover/lost_or_twice": {1, false}, "failover/failed": {0, true},
 	}
 	for _, row := range rows {
 		w, barred := want[row.Name]

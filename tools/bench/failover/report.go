@@ -3,6 +3,7 @@ package failover
 import (
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"text/tabwriter"
 	"time"
@@ -10,18 +11,17 @@ import (
 	"github.com/ballastdb/ballast/internal/workload"
 )
 
-// Bars in milliseconds.
-const (
-	// barSecondSlowest is for the second slowest of the kills.
-	barSecondSlowest = 2000
-	// barAdded is for each transfer: its slowest write minus the slowest in the same time before.
-	barAdded = 100
-)
+// barMedian bounds the median of the kills, in election timeouts.
+const barMedian = 0.3
 
 // Report is the result of a measurement.
 type Report struct {
 	// Kills has, for each kill, the time from the signal to the next acknowledged write.
 	Kills []time.Duration
+	// ElectionTimeout is that of the members.
+	ElectionTimeout time.Duration
+	// Elections counts the terms that began, by the name of the fault.
+	Elections map[string]uint64
 	// Handovers are the transfers.
 	Handovers []Handover
 	// Done and Failed count the writes. Skipped counts those that were not started because too many
@@ -48,8 +48,9 @@ func (r *Report) Rows() ([]workload.Row, error) {
 		sorted := slices.Sorted(slices.Values(r.Kills))
 		rows = append(rows,
 			workload.Row{Name: "failover/kills", Value: float64(n), Unit: workload.UnitCalls},
-			latency("failover/p50", sorted[(n-1)/2]), latency("failover/second_slowest", sorted[max(n-2, 0)]), latency("failover/max", sorted[n-1]))
-		bars["failover/second_slowest"] = barSecondSlowest
+			latency("failover/p50", sorted[(n-1)/2]), latency("failover/second_slowest", sorted[max(n-2, 0)]), latency("failover/max", sorted[n-1]),
+			workload.Row{Name: "failover/p50_in_timeouts", Value: sorted[(n-1)/2].Seconds() / r.ElectionTimeout.Seconds(), Unit: "timeouts"})
+		bars["failover/p50_in_timeouts"] = barMedian
 	}
 	if n := len(r.Handovers); n > 0 {
 		var slowest, before, took time.Duration
@@ -63,7 +64,9 @@ func (r *Report) Rows() ([]workload.Row, error) {
 			workload.Row{Name: "handover/transfers", Value: float64(n), Unit: workload.UnitCalls},
 			latency("handover/longest_transfer", took), latency("handover/slowest_write_before", before),
 			latency("handover/slowest_write", slowest), latency("handover/added_p50", added[(n-1)/2]), latency("handover/added", added[n-1]))
-		bars["handover/added"] = barAdded
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.Elections)) {
+		rows = append(rows, workload.Row{Name: "elections/" + name, Value: float64(r.Elections[name]), Unit: "count"})
 	}
 	_, err := workload.ApplyBars(rows, bars)
 	return rows, err
@@ -80,9 +83,9 @@ func WriteTable(w io.Writer, rows []workload.Row) error {
 	for _, row := range rows {
 		bar, met := "", ""
 		if row.Bar != nil {
-			bar, met = fmt.Sprintf("%.0f", *row.Bar), map[bool]string{true: "yes", false: "no"}[*row.Met]
+			bar, met = fmt.Sprintf("%g", *row.Bar), map[bool]string{true: "yes", false: "no"}[*row.Met]
 		}
-		fmt.Fprintf(table, "%s\t%.1f\t%s\t%s\t%s\n", row.Name, row.Value, row.Unit, bar, met)
+		fmt.Fprintf(table, "%s\t%.2f\t%s\t%s\t%s\n", row.Name, row.Value, row.Unit, bar, met)
 	}
 	return table.Flush()
 }
