@@ -77,6 +77,7 @@ type node struct {
 	address string
 	timeout time.Duration          // of heartbeats, elections and the leader's lease
 	stall   atomic.Pointer[func()] // before each write of the log
+	adjust  func(*Config)
 
 	*member
 	fsm   *counter
@@ -105,6 +106,9 @@ func (n *node) start() {
 	n.address = l.Addr().String()
 	n.config = testConfig(n.t, n.name, l.Addr())
 	n.config.Timeouts = Timeouts{} // as in production
+	if n.adjust != nil {
+		n.adjust(&n.config)
+	}
 	n.member = start(n.t, l, n.config)
 	n.fsm = &counter{}
 	n.raft, err = raft.NewRaft(raftConfig(n.config.LocalID, n.timeout), n.fsm, n.store, n.store, snapshots, n.member)

@@ -64,6 +64,9 @@ type Config struct {
 	// Silent returns the leader that raft still follows on this member although nothing was heard
 	// from it for an election timeout, or "". It must not wait. Default: "".
 	Silent func() raft.ServerAddress
+	// Position returns where raft stands on this member: see PositionOf. It must not wait. Default:
+	// no leader is known, so there are no early elections.
+	Position func() Position
 	// Voters returns the voters of the latest configuration, including this member if it votes.
 	// They are brought up to date first. It must not wait. Default: none.
 	Voters func() []raft.ServerID
@@ -296,6 +299,9 @@ func (c *Config) hooks() {
 	}
 	if c.Silent == nil {
 		c.Silent = func() raft.ServerAddress { return "" }
+	}
+	if c.Position == nil {
+		c.Position = func() Position { return Position{} }
 	}
 	if c.Voters == nil {
 		c.Voters = func() []raft.ServerID { return nil }

@@ -31,6 +31,13 @@ func (h *reportedLatency) note(m *raftv1.AppendEntriesRequest, now time.Time) {
 	h.ratio, h.at = float64(m.GetCommitStrain())/100, now
 }
 
+// last returns when the newest append or heartbeat arrived.
+func (h *reportedLatency) last() time.Time {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.at
+}
+
 // read returns the reported latency ratio, or 0 if there was no recent report.
 func (h *reportedLatency) read(now time.Time) float64 {
 	h.mu.Lock()

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -183,7 +184,11 @@ func (s *service) RequestPreVote(ctx context.Context, m *raftv1.RequestPreVoteRe
 		return nil, err
 	}
 	r := preVoteFromWire(m)
-	if leader := s.silent(); leader != "" {
+	silent := s.silent()
+	if silent == "" && s.transport.outranks(r) {
+		return preVoteAnswerToWire(&raft.RequestPreVoteResponse{RPCHeader: s.transport.raftHeader(), Term: r.Term}), nil
+	}
+	if leader := cmp.Or(silent, s.transport.deadLeader()); leader != "" {
 		r.Addr = []byte(leader)
 	}
 	return exchange(ctx, s.transport, r, preVoteAnswerToWire)
@@ -219,6 +224,9 @@ func (s *service) AppendEntriesPipeline(stream raftv1.RaftService_AppendEntriesP
 	t.running.Go(func() { served <- s.serveAppends(stream) })
 	select {
 	case err := <-served:
+		if err != nil && stream.Context().Err() != nil { // the other end has gone
+			t.running.Go(t.checkLeader)
+		}
 		return err
 	case <-t.calls.Done():
 		return stopping()

@@ -37,6 +37,7 @@ type Transport struct {
 	pace        *pace.Pace      // of all transfers to members that catch up
 	journalPace *pace.Pace      // of the journal's part
 	heard       reportedLatency // from the leader
+	failover    failover
 
 	// calls ends with StopCalls. That ends every call in progress, and every handler that still
 	// waits for raft to take its message.

@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"time"
 
@@ -129,7 +130,9 @@ func (s *serverSide) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthIn
 			err = fmt.Errorf("the connection is not TLS, and only TLS is answered here: %w", err)
 			_, _ = raw.Write([]byte(plaintextAnswer)) // the caller may not read it
 		}
-		s.refused(raw.RemoteAddr(), err)
+		if !errors.Is(err, io.EOF) { // otherwise the caller only checked that the port is open
+			s.refused(raw.RemoteAddr(), err)
+		}
 		return nil, nil, err
 	}
 	info := authInfo(conn.ConnectionState())

@@ -1,6 +1,9 @@
 package money
 
 import (
+	"context"
+	"time"
+
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/outcome"
 )
@@ -8,11 +11,28 @@ import (
 // mayWrite returns why this member takes no writes at present, or nil. Ask it before any check of a
 // request. The checks depend on the cluster version, the journal and the cluster's time, and only a
 // leader that is ready knows these. Any other member could refuse for good what the leader accepts.
-func (m *Service) mayWrite() *outcome.Failure {
+func (m *Service) mayWrite(ctx context.Context) *outcome.Failure {
 	if failure := m.cfg.Gate.PassWrite(); failure != nil {
 		return m.hinted(failure)
 	}
+	m.awaitLeader(ctx)
 	return m.leadsAndIsReady()
+}
+
+// readyWait is how long a call waits for a new leader to become ready. It usually takes one commit.
+const readyWait = 100 * time.Millisecond
+
+// awaitLeader waits if a new leader is about to take calls. The caller then gets that leader's
+// address or its answer, instead of a reason to pause and try again.
+func (m *Service) awaitLeader(ctx context.Context) {
+	if m.cfg.AwaitElection != nil {
+		m.cfg.AwaitElection(ctx)
+	}
+	if term, leads := cluster.Leads(m.cfg.Raft); leads && m.cfg.Marked != nil && !m.cfg.Ready(term) {
+		ctx, cancel := context.WithTimeout(ctx, readyWait)
+		defer cancel()
+		_ = m.cfg.Marked(ctx, term) // what follows checks again
+	}
 }
 
 // leadsAndIsReady returns nil if this member can propose.

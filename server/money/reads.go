@@ -176,6 +176,7 @@ func (m *Service) fresh(ctx context.Context, consistency ballastv1.Consistency) 
 	}
 	switch consistency {
 	case ballastv1.Consistency_CONSISTENCY_UNSPECIFIED, ballastv1.Consistency_CONSISTENCY_LINEARIZABLE:
+		m.awaitLeader(ctx)
 		if _, err := m.cfg.Reads.Wait(ctx); err != nil {
 			return nil, m.hinted(err)
 		}

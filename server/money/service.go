@@ -66,6 +66,10 @@ type Config struct {
 	// Ready reports whether a leader's clock and state are up to date for its term. Before that,
 	// nothing is checked or proposed.
 	Ready func(term uint64) bool
+	// AwaitElection waits briefly while a dead leader is being replaced. Marked waits until this
+	// leader has committed the marker of its term. Both only save callers a retry, and may be nil.
+	AwaitElection func(ctx context.Context)
+	Marked        func(ctx context.Context, term uint64) error
 	// Joined reports whether the state has reached the entry that added this member. Before that it
 	// may be empty, and stale reads are refused. nil: it has.
 	Joined func() bool
@@ -125,7 +129,7 @@ func (m *Service) Submit(ctx context.Context, r *ballastv1.SubmitRequest) (*ball
 
 // submit checks and proposes operations and returns their results.
 func (m *Service) submit(ctx context.Context, operations []*ballastv1.Operation) (*ballastv1.SubmitResponse, *outcome.Failure) {
-	if failure := m.mayWrite(); failure != nil {
+	if failure := m.mayWrite(ctx); failure != nil {
 		return nil, failure
 	}
 	a := m.admission(ctx)

@@ -105,7 +105,7 @@ func (s *submitStream) begin(request *streamRequest) error {
 
 // admit checks operations and queues them. err: they cannot be decoded.
 func (s *submitStream) admit(ctx context.Context, operations *wireOperations) (*submission, *outcome.Failure, error) {
-	if failure := s.money.mayWrite(); failure != nil {
+	if failure := s.money.mayWrite(ctx); failure != nil {
 		return nil, failure, nil
 	}
 	a := s.money.admission(ctx)

@@ -74,6 +74,7 @@ func (n *node) makeServices() error {
 	})
 	n.money = money.New(money.Config{
 		Raft: n.raft, Coalescer: n.coalescer, Reads: n.reads, Store: n.machine, Gate: n.gate,
+		AwaitElection: n.transport.AwaitElection, Marked: n.duties.Marked,
 		Joined: n.inRoster, Ready: n.readyToLead, Leader: cluster.LeaderHint(n.raft, n.machine), Logger: n.Logger.Named("money"),
 	})
 	n.books = money.NewBooks(money.BooksConfig{

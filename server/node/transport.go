@@ -33,6 +33,7 @@ func (n *node) openTransport() (err error) {
 		// Called only once members are served, which is after raft was started.
 		CurrentTerm: func() uint64 { return n.raft.CurrentTerm() },
 		Silent:      n.silentLeader,
+		Position:    func() transport.Position { return transport.PositionOf(n.raft) },
 		Leading:     func(term uint64) bool { return n.leading() && n.raft.CurrentTerm() == term },
 	})
 	if err != nil {
