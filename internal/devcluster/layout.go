@@ -43,6 +43,9 @@ func (m *Member) ConfigFile() string { return filepath.Join(m.Dir, "ballastd.tom
 // LogFile returns the path of the file with the member's output.
 func (m *Member) LogFile() string { return filepath.Join(m.Dir, "ballastd.log") }
 
+// pidFile returns the path of the file with the member's process id, so that a user can kill it.
+func (m *Member) pidFile() string { return filepath.Join(m.Dir, "pid") }
+
 func layOut(dir string, shape Shape) ([]Member, error) {
 	total := shape.Nodes + shape.NonVoters
 	switch {

@@ -3,6 +3,7 @@ package devcluster
 import (
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"sync"
 	"time"
@@ -75,11 +76,15 @@ func (s *supervisor) startMember(m *Member) (*childproc.Process, error) {
 	s.mu.Lock()
 	s.pids[m.Name] = p.PID()
 	s.mu.Unlock()
+	if err := os.WriteFile(m.pidFile(), fmt.Appendln(nil, p.PID()), 0o600); err != nil {
+		s.notify(fmt.Sprintf("%s runs as process %d, but that could not be noted: %v", m.Name, p.PID(), err))
+	}
 	return p, nil
 }
 
 // supervise watches a member's process and restarts it if it dies.
 func (s *supervisor) supervise(m *Member, p *childproc.Process) {
+	defer os.Remove(m.pidFile()) // another process may get that id later
 	for {
 		select {
 		case <-s.stopping:
