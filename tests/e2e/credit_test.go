@@ -138,7 +138,7 @@ func TestCreditWithALimitedToken(t *testing.T) {
 // A command that changes one setting keeps the others.
 func TestCommandsKeepWhatTheyDoNotSet(t *testing.T) {
 	t.Parallel()
-	run := pageShell(t, ballastProgram(t))
+	run := newPageReader(t, newPageTools(t), "ballast dev --clock 2027-01-01").run
 	for _, step := range [][2]string{
 		{"ledger create usd --asset USD --scale 2", "applied"},
 		{"account create a --ledger usd --debt-limit 3", "applied"},
