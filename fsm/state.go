@@ -10,6 +10,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/page"
 	"github.com/ballastdb/ballast/fsm/proposal"
 	"github.com/ballastdb/ballast/fsm/roster"
+	"github.com/ballastdb/ballast/fsm/sinks"
 	"github.com/ballastdb/ballast/fsm/tokens"
 	"github.com/ballastdb/ballast/fsm/upkeep"
 )
@@ -28,6 +29,7 @@ const (
 	tableUpkeep      = 195
 	tableHistory     = 196
 	tableTokens      = 197
+	tableSinks       = 198
 )
 
 // Layout of the tableCluster record: index 8 | cluster version 4 | zero 4 | marker term 8 | zero 8.
@@ -50,6 +52,7 @@ type state struct {
 	upkeep      *upkeep.Table
 	history     *history.Table
 	tokens      *tokens.Table
+	sinks       *sinks.Table
 }
 
 func newState() *state {
@@ -61,6 +64,7 @@ func newState() *state {
 	s.upkeep = upkeep.New(space, tableUpkeep)
 	s.history = history.New(space, tableHistory)
 	s.tokens = tokens.New(space, tableTokens)
+	s.sinks = sinks.New(space, tableSinks)
 	return s
 }
 
@@ -85,7 +89,7 @@ func (s *state) rebuild(yield page.YieldFunc) error {
 	if err := s.upkeep.Check(); err != nil {
 		return err
 	}
-	if err := errors.Join(s.history.Check(), s.tokens.Rebuild()); err != nil {
+	if err := errors.Join(s.history.Check(), s.tokens.Rebuild(), s.sinks.Check()); err != nil {
 		return err
 	}
 	if err := s.books.Rebuild(yield); err != nil {
@@ -176,6 +180,10 @@ func (s *state) command(index, term uint64, p *proposal.Proposal, out *ledger.Ou
 		return s.members.Put(index, roster.Member(p.Member))
 	case proposal.KindAddToken, proposal.KindConfirmToken, proposal.KindRemoveToken:
 		return s.changeTokens(index, p)
+	case proposal.KindSaveSink:
+		return s.sinks.Save(index, p.Sink)
+	case proposal.KindDeleteSink:
+		s.sinks.Delete(index, p.Sink.Name)
 	case proposal.KindForget:
 		return s.members.Remove(index, p.Member.ID)
 	case proposal.KindRaiseVersion:

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/fsm/ledger"
+	"github.com/ballastdb/ballast/fsm/sinks"
 	"github.com/ballastdb/ballast/fsm/tokens"
 )
 
@@ -74,6 +75,10 @@ func (k Kind) String() string {
 		return "start-clock"
 	case KindAdvanceClock:
 		return "advance-clock"
+	case KindSaveSink:
+		return "save-sink"
+	case KindDeleteSink:
+		return "delete-sink"
 	}
 	return fmt.Sprintf("kind %d", uint8(k))
 }
@@ -161,6 +166,8 @@ type Proposal struct {
 	// Token of KindAddToken. KindRemoveToken sets only its name, and KindConfirmToken its name and
 	// cluster.
 	Token tokens.Token
+	// Sink of KindSaveSink. KindDeleteSink sets only its name.
+	Sink *sinks.Sink
 }
 
 // Member is a member's raft server id and its addresses. Each address is host:port, with at most

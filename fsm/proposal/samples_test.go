@@ -8,6 +8,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/fsm/page"
+	"github.com/ballastdb/ballast/fsm/sinks"
 	"github.com/ballastdb/ballast/fsm/tokens"
 )
 
@@ -158,6 +159,11 @@ func samples(t *testing.T) map[string][]byte {
 		"expire": EncodeExpire(sampleTime, 1, ledger.Beginning{
 			Sequence: 731204, Bytes: 67108800, Hash: page.Digest{1, 2}, Time: sampleTime - 3,
 		}),
+		"delete-sink-3": must(EncodeDeleteSink(sampleTime, 3, "mail")),
+		"save-sink-3": must(EncodeSaveSink(sampleTime, 3, &sinks.Sink{
+			Name: "mail", Owner: "token:hooks", Holder: "web-1", Revision: 1, Position: 2, Lease: 3,
+			Failed: []sinks.Failed{{Sequence: 4, Status: 422}, {Sequence: 5, Resend: true}},
+		})),
 	}
 }
 
@@ -204,6 +210,10 @@ func encodeAgain(t interface{ Fatal(...any) }, p Proposal) []byte {
 		return EncodeStartClock(p.Time, p.ClusterVersion, p.Version)
 	case KindAdvanceClock:
 		return EncodeAdvanceClock(p.Time, p.ClusterVersion, p.Advance)
+	case KindSaveSink:
+		return must(EncodeSaveSink(p.Time, p.ClusterVersion, p.Sink))
+	case KindDeleteSink:
+		return must(EncodeDeleteSink(p.Time, p.ClusterVersion, p.Sink.Name))
 	case KindRaiseVersion:
 		return EncodeRaiseVersion(p.Time, p.ClusterVersion, p.Version)
 	}

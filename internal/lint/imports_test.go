@@ -34,7 +34,7 @@ var rules = []rule{
 	},
 	{
 		folder: "fsm/proposal", onlyStdlib: true, allow: []string{
-			"fsm/tokens", "fsm/ledger", "fsm/page", "internal/limits", "internal/prefault",
+			"fsm/sinks", "fsm/tokens", "fsm/ledger", "fsm/page", "internal/limits", "internal/prefault",
 		},
 		why: "a codec: bytes to operations and back",
 	},
@@ -48,6 +48,10 @@ var rules = []rule{
 	{folder: "fsm/upkeep", onlyStdlib: true, allow: []string{"fsm/page", "internal/prefault"}, why: "part of the replicated state"},
 	{folder: "fsm/tokens", onlyStdlib: true, allow: []string{"fsm/page", "internal/prefault"}, why: "part of the replicated state"},
 	{folder: "fsm/roster", onlyStdlib: true, allow: []string{"fsm/page", "internal/prefault"}, why: "part of the replicated state"},
+	{
+		folder: "fsm/sinks", onlyStdlib: true, allow: []string{"fsm/page", "internal/limits", "internal/prefault"},
+		why: "part of the replicated state",
+	},
 	{
 		folder: "fsm", folders: []string{
 			"transport", "server", "client", "internal/logstore", "snapshots", "internal/config", "internal/datadir", "cmd",

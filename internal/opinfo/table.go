@@ -142,6 +142,11 @@ var requests = table{
 	"GetClockRequest":     {},
 	"AdvanceClockRequest": {Scope: AllLedgers, fields: fields{"id": Plain, "by": Duration, "to": Instant}},
 
+	"ListSinksRequest": {Scope: AllLedgers, fields: fields{"name": Plain}},
+	"SaveSinkRequest":  {Scope: AllLedgers, fields: fields{"read_sequence": Plain}},
+	"Sink":             {fields: fields{"name": Plain, "revision": Plain, "owner": Plain, "position": Plain, "holder": Plain, "lease": Duration}},
+	"FailedEvent":      {fields: fields{"sequence": Plain}},
+
 	"StatusRequest":             {},
 	"GetSettingsRequest":        {},
 	"GetSettingsHistoryRequest": {},

@@ -55,6 +55,11 @@ func Rules() Table {
 		ballastv1.ClockService_GetClock_FullMethodName:     reader,
 		ballastv1.ClockService_AdvanceClock_FullMethodName: operator,
 
+		// The service lets a reader save only the sinks that it owns.
+		ballastv1.SinkService_SaveSink_FullMethodName:   reader,
+		ballastv1.SinkService_ListSinks_FullMethodName:  reader,
+		ballastv1.SinkService_DeleteSink_FullMethodName: operator,
+
 		ballastv1.BooksService_ExportAccounts_FullMethodName: reader,
 		ballastv1.BooksService_ExportEntries_FullMethodName:  reader,
 

@@ -117,6 +117,8 @@ func (n *node) registerServices(client, operator *grpc.Server) {
 	n.starting.Register(operator, ballastv1.TokenService_ServiceDesc, tokens)
 	n.starting.Register(operator, ballastv1.OperatorService_ServiceDesc, operators)
 	n.starting.Register(client, ballastv1.ClockService_ServiceDesc, func() any { return n.operator.ClockService(n.proposer) })
+	sinks := sync.OnceValue(func() any { return n.operator.Sinks(n.proposer, n.machine) })
+	n.starting.Register(client, ballastv1.SinkService_ServiceDesc, sinks)
 	n.starting.Register(client, ballastv1.ArchiveService_ServiceDesc, n.archival)
 	n.starting.Register(operator, ballastv1.ArchiveService_ServiceDesc, n.archival)
 	n.health.Register(client)

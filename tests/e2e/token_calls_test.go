@@ -65,6 +65,9 @@ func limitedCalls(hold, grant, topUp string) map[protoreflect.FullName]limitedCa
 		"CreditService.GetBudget":    {&ballastv1.GetBudgetRequest{Account: "in-usd"}, may, not},
 		"CreditService.ListChildren": {&ballastv1.ListChildrenRequest{Account: "in-usd"}, may, not},
 
+		"SinkService.ListSinks": {&ballastv1.ListSinksRequest{}, not, not}, // a position counts the entries of all ledgers
+		"SinkService.SaveSink":  {&ballastv1.SaveSinkRequest{Sink: &ballastv1.Sink{Name: "mail"}}, not, not},
+
 		// About no ledger.
 		"ClockService.GetClock":              {&ballastv1.GetClockRequest{}, may, may},
 		"OperatorService.Status":             {&ballastv1.StatusRequest{}, may, may},

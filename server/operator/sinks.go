@@ -1,0 +1,231 @@
+package operator
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"google.golang.org/grpc/codes"
+
+	"github.com/ballastdb/ballast/fsm/proposal"
+	"github.com/ballastdb/ballast/fsm/sinks"
+	"github.com/ballastdb/ballast/internal/tlsauth"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/outcome"
+)
+
+// SinkCommands are the replicated changes of sinks. *commit.Proposer implements them.
+type SinkCommands interface {
+	SaveSink(ctx context.Context, s *sinks.Sink) error
+	DeleteSink(ctx context.Context, name string) error
+}
+
+// SinkStore has the sinks. *fsm.FSM implements it.
+type SinkStore interface {
+	Sinks() []sinks.Sink
+	SinkNamed(name string) (sinks.Sink, bool)
+}
+
+// Sinks is the sink service. A reader may save the sinks that it has created, so a process that
+// sends webhooks needs no right to move money.
+type Sinks struct {
+	ballastv1.UnimplementedSinkServiceServer
+	operator *Service
+	commands SinkCommands
+	store    SinkStore
+	// turn lets one change at a time wait for the proposer, which the leader's own duties need too.
+	turn chan struct{}
+}
+
+// Sinks returns the sink service of the cluster.
+func (o *Service) Sinks(commands SinkCommands, store SinkStore) *Sinks {
+	return &Sinks{operator: o, commands: commands, store: store, turn: make(chan struct{}, 1)}
+}
+
+// maxOwnedSinks keeps one reader from filling the table.
+const maxOwnedSinks = 16
+
+var sinkName = regexp.MustCompile(`^[A-Za-z0-9._-]{1,63}$`)
+
+// ListSinks implements ballastv1.SinkServiceServer.
+func (s *Sinks) ListSinks(ctx context.Context, r *ballastv1.ListSinksRequest) (*ballastv1.ListSinksResponse, error) {
+	ctx, cancel := context.WithTimeout(ctx, s.operator.cfg.Timeout)
+	defer cancel()
+	if err := s.catchUp(ctx); err != nil {
+		return nil, outcome.WithLeader(err, s.operator.leader)
+	}
+	answer := &ballastv1.ListSinksResponse{}
+	for _, found := range s.store.Sinks() {
+		if r.GetName() == "" || r.GetName() == found.Name {
+			answer.Sinks = append(answer.Sinks, sinkProto(&found))
+		}
+	}
+	slices.SortFunc(answer.Sinks, func(a, b *ballastv1.Sink) int { return cmp.Compare(a.GetName(), b.GetName()) })
+	answer.NewestSequence = s.operator.cfg.Store.Head().Sequence
+	return answer, nil
+}
+
+// SaveSink implements ballastv1.SinkServiceServer.
+func (s *Sinks) SaveSink(ctx context.Context, r *ballastv1.SaveSinkRequest) (*ballastv1.SaveSinkResponse, error) {
+	wanted, err := sinkOf(r.GetSink())
+	if err != nil {
+		return nil, err
+	}
+	answer := &ballastv1.SaveSinkResponse{}
+	err = s.change(ctx, func(ctx context.Context) error {
+		if stored, _ := s.store.SinkNamed(wanted.Name); stored.Revision == wanted.Revision {
+			if err := cmp.Or(s.authorize(ctx, &stored, wanted), s.checkPosition(r)); err != nil {
+				return err
+			}
+			if err := s.commands.SaveSink(ctx, wanted); err != nil {
+				return err
+			}
+			answer.Saved = true
+		}
+		if stored, exists := s.store.SinkNamed(wanted.Name); exists {
+			answer.Sink = sinkProto(&stored)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	answer.NewestSequence = s.operator.cfg.Store.Head().Sequence
+	return answer, nil
+}
+
+// DeleteSink implements ballastv1.SinkServiceServer.
+func (s *Sinks) DeleteSink(ctx context.Context, r *ballastv1.DeleteSinkRequest) (*ballastv1.DeleteSinkResponse, error) {
+	err := s.change(ctx, func(ctx context.Context) error {
+		if _, exists := s.store.SinkNamed(r.GetName()); !exists {
+			return outcome.NotFound("there is no sink %q", outcome.Clip(r.GetName()))
+		}
+		return s.commands.DeleteSink(ctx, r.GetName())
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &ballastv1.DeleteSinkResponse{}, nil
+}
+
+// catchUp waits until this member, as leader, has applied all that is committed. It requires a
+// cluster version at which all members know sinks.
+func (s *Sinks) catchUp(ctx context.Context) error {
+	cfg := &s.operator.cfg
+	if failure := cfg.Gate.Pass(); failure != nil {
+		return failure
+	}
+	if _, err := cfg.Reads.Wait(ctx); err != nil {
+		return err
+	}
+	if v := cfg.Store.ClusterVersion(); v < proposal.Version3 {
+		return outcome.Precondition("webhooks need cluster version %d, but the cluster has version %d: upgrade all members, "+
+			"then run ballast cluster raise-version", proposal.Version3, v)
+	}
+	return nil
+}
+
+// change runs one change at a time on the leader.
+func (s *Sinks) change(ctx context.Context, do func(context.Context) error) error {
+	o := s.operator
+	ctx, cancel := context.WithTimeout(ctx, o.cfg.Timeout)
+	defer cancel()
+	if err := s.catchUp(ctx); err != nil {
+		return outcome.WithLeader(err, o.leader)
+	}
+	if failure := o.cfg.Gate.PassWrite(); failure != nil {
+		return outcome.WithLeader(failure, o.leader)
+	}
+	select {
+	case s.turn <- struct{}{}:
+		defer func() { <-s.turn }()
+	case <-ctx.Done():
+		return outcome.Retryable("other sinks are being saved: try again")
+	}
+	if err := do(ctx); err != nil {
+		return outcome.WithLeader(err, o.leader)
+	}
+	return nil
+}
+
+// authorize returns an error unless the caller may replace stored by wanted. It fills in the owner
+// if the request has none.
+func (s *Sinks) authorize(ctx context.Context, stored, wanted *sinks.Sink) error {
+	caller, anonymous := tlsauth.FromContext(ctx)
+	isOperator := anonymous != nil || caller.Role.Includes(tlsauth.Operator) // only a cluster without TLS has anonymous callers
+	owner := stored.Owner
+	if stored.Revision == 0 {
+		owner = caller.Name
+	}
+	wanted.Owner = cmp.Or(wanted.Owner, owner)
+	if !isOperator && (owner != caller.Name || wanted.Owner != owner) {
+		return outcome.NotDone(codes.PermissionDenied, fmt.Sprintf("the sink %s belongs to %q: choose another name, "+
+			"or ask an operator to run ballast sink set %[1]s --owner %[3]s", wanted.Name, owner, caller.Name))
+	}
+	if stored.Revision != 0 {
+		return nil
+	}
+	all := s.store.Sinks()
+	if len(all) >= sinks.MaxSinks {
+		return outcome.Precondition("the cluster has %d sinks, which is its limit: delete one first (ballast sink list)", len(all))
+	}
+	if owned := slices.DeleteFunc(all, func(o sinks.Sink) bool { return o.Owner != owner }); !isOperator && len(owned) >= maxOwnedSinks {
+		return outcome.Precondition("%s has %d sinks, which is the limit for one caller: delete one first (ballast sink list)", owner, len(owned))
+	}
+	return nil
+}
+
+// checkPosition refuses a position that is not in this cluster's history. A sink that saved it
+// would skip entries.
+func (s *Sinks) checkPosition(r *ballastv1.SaveSinkRequest) error {
+	store := s.operator.cfg.Store
+	newest := store.Head().Sequence
+	replaced := r.GetReadSequence() > newest
+	if !replaced && r.GetReadLink() != 0 {
+		link, err := store.LinkAt(r.GetReadSequence())
+		replaced = err == nil && link != r.GetReadLink() // an entry that has expired cannot be compared
+	}
+	if replaced {
+		f := outcome.NotDone(codes.OutOfRange, "the sink has read entries that a restore has replaced: continue from the saved position")
+		f.Reason = ballastv1.Reason_REASON_OTHER_HISTORY
+		return f
+	}
+	if position := r.GetSink().GetPosition(); position > newest {
+		return outcome.Invalid("position: want at most %d, the newest entry, found %d", newest, position)
+	}
+	return nil
+}
+
+func sinkOf(p *ballastv1.Sink) (*sinks.Sink, error) {
+	if !sinkName.MatchString(p.GetName()) {
+		return nil, outcome.Invalid("name: want 1 to 63 letters, digits, dots, hyphens and underscores, found %q", outcome.Clip(p.GetName()))
+	}
+	if strings.ContainsFunc(p.GetOwner()+p.GetHolder(), unicode.IsControl) {
+		return nil, outcome.Invalid("sink: want an owner and a holder without control characters")
+	}
+	s := &sinks.Sink{
+		Name: p.GetName(), Owner: p.GetOwner(), Holder: p.GetHolder(), Revision: p.GetRevision(), Position: p.GetPosition(), Lease: p.GetLease(),
+	}
+	for _, f := range p.GetFailed() {
+		if f.GetStatus() > 999 {
+			return nil, outcome.Invalid("status: want an HTTP status or 0, found %d", f.GetStatus())
+		}
+		s.Failed = append(s.Failed, sinks.Failed{Sequence: f.GetSequence(), Status: uint16(f.GetStatus()), Resend: f.GetResend()})
+	}
+	if err := s.Validate(); err != nil {
+		return nil, outcome.Invalid("%v", err)
+	}
+	return s, nil
+}
+
+func sinkProto(s *sinks.Sink) *ballastv1.Sink {
+	p := &ballastv1.Sink{Name: s.Name, Owner: s.Owner, Holder: s.Holder, Revision: s.Revision, Position: s.Position, Lease: s.Lease}
+	for _, f := range s.Failed {
+		p.Failed = append(p.Failed, &ballastv1.FailedEvent{Sequence: f.Sequence, Status: uint32(f.Status), Resend: f.Resend})
+	}
+	return p
+}
