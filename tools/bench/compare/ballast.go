@@ -26,6 +26,7 @@ type Ballast struct {
 	redis   redisTarget
 	env     Env
 	leader  string
+	httpAt  string // the leader's HTTP address
 	http    *http.Client
 }
 
@@ -49,7 +50,7 @@ func (b *Ballast) Start(ctx context.Context, env Env) (err error) {
 	}
 	for _, m := range b.cluster.Members() {
 		if m.Name == b.cluster.Leader() {
-			b.redis = newRedisTarget(m.RedisAddress)
+			b.redis, b.httpAt = newRedisTarget(m.RedisAddress), m.HTTPAddress
 			b.unary, err = workload.NewUnaryTarget(m.ClientAddress)
 		}
 	}
@@ -109,24 +110,28 @@ func (b *Ballast) PIDs() []int {
 	return b.cluster.PIDs()
 }
 
-// Targets returns the client library, plain unary gRPC and the Redis protocol.
+// Targets returns the client library, plain unary gRPC, the Redis protocol and HTTP.
 func (b *Ballast) Targets() []Target {
 	promise := "idempotent by operation id; on the disks of two of three"
 	if b.cluster == nil { // only the names are needed
 		if b.Small {
 			return []Target{{Name: OursSmall, Share: smallShare}}
 		}
-		return []Target{{Name: Ours}, {Name: OursUnary}, {Name: OursRedis}}
+		return []Target{{Name: Ours}, {Name: OursUnary}, {Name: OursRedis}, {Name: OursHTTP}}
 	}
 	library := workload.NewClientTarget(b.cluster.Client())
 	if b.Small {
 		return []Target{{Name: OursSmall, Promise: promise, Target: library, Share: smallShare}}
 	}
-	return []Target{
+	targets := []Target{
 		{Name: Ours, Promise: promise + "; client library", Target: library},
 		{Name: OursUnary, Promise: promise + "; a unary gRPC call each", Target: b.unary},
 		{Name: OursRedis, Promise: promise + "; Redis commands", Target: b.redis},
 	}
+	if hasWrk() {
+		targets = append(targets, Target{Name: OursHTTP, Promise: promise + "; HTTP requests", Load: wrkLoad(b.env.Dir, b.httpAt)})
+	}
+	return targets
 }
 
 // Stop stops the members.

@@ -31,14 +31,13 @@ type Bar struct {
 	// Figure is a figure of the case's first target.
 	Figure string
 	// Of names another target. The bar then applies to the ratio to the same figure of that target.
-	// If it is empty, the bar applies to the figure itself.
+	// If it is empty, the bar applies to the figure itself, which must not depend on the machine's
+	// speed.
 	Of string
 	// Least or Most is the limit; the other one is 0.
 	Least, Most float64
 	// LogStore is the log store to which the bar applies; empty means any.
 	LogStore string
-	// For is the shortest duration after which the figure can be judged; 0 means any.
-	For time.Duration
 }
 
 // Figures of a target in a case.

@@ -11,6 +11,8 @@ const (
 	Ours        = "ballast"
 	OursUnary   = "ballast-unary"
 	OursRedis   = "ballast-redis"
+	OursHTTP    = "ballast-http"
+	EmptyHTTP   = "empty-handler"
 	OursSmall   = "ballast-small"
 	Raft        = "raft"
 	RaftLedger  = "raft+ledger"
@@ -50,20 +52,18 @@ func Cases() []Case {
 			Summary: "256 callers, one operation a call, through the client library", Workload: config("callers256", 100_000, mixed, 256, 1),
 			Targets: []string{Ours, Raft, RaftLedger, RedisIncr, RedisScript, EtcdPut, EtcdCAS, Postgres},
 			Bars: []Bar{
-				{Figure: Throughput, Least: 100_000},
+				{Figure: Throughput, Of: Raft, Least: 0.85},
 				{Figure: Throughput, Of: RedisIncr, Least: 3},
 				{Figure: Throughput, Of: RedisScript, Least: 3},
 				{Figure: Throughput, Of: EtcdPut, Least: 10},
 				{Figure: Throughput, Of: EtcdCAS, Least: 10},
 				{Figure: Throughput, Of: Postgres, Least: 10},
 				{Figure: GCShare, Most: 0.05},
-				{Figure: GCPause, Most: 2},
 			},
 		},
 		{
 			Summary: "256 callers, one operation a call, plain unary gRPC", Workload: config("unary256", 100_000, mixed, 256, 1),
 			Targets: []string{OursUnary, Ours, Raft},
-			Bars:    []Bar{{Figure: Throughput, Least: 15_000}},
 		},
 		{
 			Summary: "a caller by itself, one operation a call", Workload: config("lone", 100_000, mixed, 1, 1),
@@ -72,30 +72,36 @@ func Cases() []Case {
 		},
 		{
 			Summary: "Redis commands, a caller by itself", Workload: config("redis1", 100_000, either, 1, 1), Targets: commands,
+			Bars: []Bar{{Figure: Throughput, Of: RedisIncr, Least: 1}},
 		},
 		{
 			Summary: "Redis commands, 50 callers", Workload: config("redis50", 100_000, either, 50, 1), Targets: commands,
+			Bars: []Bar{{Figure: Throughput, Of: RedisIncr, Least: 1.5}},
 		},
 		{
 			Summary: "Redis commands, 8 callers with pipelines of 100", Workload: config("redis-pipe", 100_000, either, 8, 100), Targets: commands,
+			Bars: []Bar{{Figure: Throughput, Of: RedisIncr, Least: 1.5}},
+		},
+		{
+			Summary:  "HTTP, 256 connections of wrk, one credit a request with its own key",
+			Workload: config("http", 100_000, workload.Mix{Credit: 1}, 256, 1), Targets: []string{OursHTTP, EmptyHTTP},
+			Bars: []Bar{{Figure: Throughput, Of: EmptyHTTP, Least: 0.6}},
 		},
 		{
 			Summary:  "linearizable reads of one account, 256 callers, through the client library",
 			Workload: config("reads", 100_000, workload.Mix{Read: 1}, 256, 1),
 			Targets:  []string{Ours, RedisIncr, EtcdPut, Postgres},
-			Bars:     []Bar{{Figure: Throughput, Least: 50_000}, {Figure: LogEntries, Most: 0.001}},
+			Bars:     []Bar{{Figure: LogEntries, Most: 0.001}},
 		},
 		{
 			Summary:  "stale reads of one account, 256 callers, through the client library",
 			Workload: config("stale-reads", 100_000, workload.Mix{Stale: 1}, 256, 1),
 			Targets:  []string{Ours, RedisIncr, EtcdPut, Postgres},
-			Bars:     []Bar{{Figure: Throughput, Least: 80_000}},
 		},
 		{
 			Summary:  "linearizable reads of one account, 256 callers, plain unary gRPC",
 			Workload: config("unary-reads", 100_000, workload.Mix{Read: 1}, 256, 1),
 			Targets:  []string{OursUnary, Ours},
-			Bars:     []Bar{{Figure: Throughput, Least: 20_000}},
 		},
 		{
 			Summary: "as callers256 with some accounts much busier than others (Zipf, s 1.1)", Workload: skewed,
@@ -111,20 +117,16 @@ func Cases() []Case {
 			Bars: []Bar{
 				{Figure: Throughput, Of: Raft, Least: 0.5, LogStore: "boltdb"},
 				{Figure: Throughput, Of: Raft, Least: 0.25, LogStore: "wal"},
-				{Figure: Throughput, Least: 400_000, For: time.Minute},
 				{Figure: QueueBytes, Most: 32 << 20},
 				{Figure: GCShare, Most: 0.05},
-				{Figure: GCPause, Most: 2},
 			},
 		},
 		{
 			Summary: "bulk transfers for long, with the snapshots that fall due", Workload: steady,
 			Targets: []string{Ours}, Rounds: 1,
 			Bars: []Bar{
-				{Figure: Throughput, Least: 250_000, For: 10 * time.Minute},
 				{Figure: QueueBytes, Most: 32 << 20},
 				{Figure: GCShare, Most: 0.05},
-				{Figure: GCPause, Most: 2},
 			},
 		},
 		{

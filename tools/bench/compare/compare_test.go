@@ -215,7 +215,6 @@ func TestBarsAreJudged(t *testing.T) {
 		{Figure: Throughput, Least: 1},
 		{Figure: P50, Most: 0.001},
 		{Figure: Throughput, Of: "peer", Least: 1000},
-		{Figure: Throughput, Least: 1, For: time.Hour},
 		{Figure: Throughput, Of: "peer", Least: 0.1, LogStore: "boltdb"},
 	}
 	report, err := testRun(t, c, &fake{name: "ours"}, &fake{name: "peer"})
@@ -225,8 +224,8 @@ func TestBarsAreJudged(t *testing.T) {
 	if got, want := names(report.Missed()), []string{"test/ours/p50", "test/ours/throughput/of/peer"}; !slices.Equal(got, want) {
 		t.Errorf("missed %v, want %v", got, want)
 	}
-	if lines := report.Unjudged(); len(lines) != 2 {
-		t.Errorf("unjudged %q, want the bar for an hour and that for boltdb", lines)
+	if lines := report.Unjudged(); len(lines) != 1 {
+		t.Errorf("unjudged %q, want the bar for boltdb", lines)
 	}
 	for _, row := range report.Rows() {
 		if row.Name == "test/peer/throughput" && row.Bar != nil {
@@ -264,6 +263,9 @@ func TestCases(t *testing.T) {
 		for _, bar := range c.Bars {
 			if bar.Of != "" && !slices.Contains(c.Targets, bar.Of) {
 				t.Errorf("%s: a bar against %s, which takes no part", c.Name(), bar.Of)
+			}
+			if unit := unitOf(bar.Figure); bar.Of == "" && (unit == workload.UnitThroughput || unit == workload.UnitLatency) {
+				t.Errorf("%s: the bar for %s depends on the machine's speed", c.Name(), bar.Figure)
 			}
 			if !slices.Contains(figureOrder(), bar.Figure) || (bar.Least == 0) == (bar.Most == 0) {
 				t.Errorf("%s: bar %+v", c.Name(), bar)

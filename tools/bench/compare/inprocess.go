@@ -9,10 +9,11 @@ import (
 	"github.com/ballastdb/ballast/tools/bench/raftalone"
 )
 
-// InProcess returns what Ballast could reach at best: raft alone, and raft with the ledger in one
-// process. Both run in this process, so their CPU time counts as the client's.
+// InProcess returns what Ballast could reach at best: raft alone, raft with the ledger in one
+// process, and an HTTP handler that does nothing. They run in this process, so their CPU time counts
+// as the client's.
 func InProcess(logger hclog.Logger) []System {
-	return []System{&raftAlone{logger: logger}, &ledgerAlone{logger: logger}}
+	return []System{&raftAlone{logger: logger}, &ledgerAlone{logger: logger}, &emptyHandler{}}
 }
 
 // inProcess has the common methods of systems in this process.

@@ -134,7 +134,7 @@ func (r *Report) Rows() (rows []workload.Row) {
 				row := workload.Row{Name: o.c.Name() + "/" + t.name + "/" + name, Value: figures[name], Unit: unitOf(name)}
 				if t.name == o.c.Targets[0] {
 					for _, bar := range o.c.Bars {
-						if bar.Figure == name && bar.Of == "" && r.judges(o, t, bar) {
+						if bar.Figure == name && bar.Of == "" && r.judges(bar) {
 							bar.judge(&row)
 						}
 					}
@@ -168,7 +168,7 @@ func (r *Report) ratios(o *outcome) (rows []workload.Row) {
 				Name: o.c.Name() + "/" + ours.name + "/" + name + "/of/" + t.name, Value: own[name] / others[name], Unit: workload.UnitRatio,
 			}
 			for _, bar := range o.c.Bars {
-				if bar.Figure == name && bar.Of == t.name && r.judges(o, ours, bar) {
+				if bar.Figure == name && bar.Of == t.name && r.judges(bar) {
 					bar.judge(&row)
 				}
 			}
@@ -179,9 +179,7 @@ func (r *Report) ratios(o *outcome) (rows []workload.Row) {
 }
 
 // judges reports whether the measurement allows a verdict on a bar.
-func (r *Report) judges(o *outcome, t *targetOutcome, bar Bar) bool {
-	return (bar.LogStore == "" || bar.LogStore == r.logStore) && t.turn.result.Elapsed >= bar.For
-}
+func (r *Report) judges(bar Bar) bool { return bar.LogStore == "" || bar.LogStore == r.logStore }
 
 // judge compares a row with the bar.
 func (b Bar) judge(row *workload.Row) {
@@ -216,9 +214,6 @@ func (r *Report) Unjudged() (lines []string) {
 				lines = append(lines, fmt.Sprintf("%s: the bar is for --log-store %s", name, bar.LogStore))
 			case ours == nil || bar.Of != "" && o.of(bar.Of) == nil:
 				lines = append(lines, name+": a target is missing")
-			case ours.turn.result.Elapsed < bar.For:
-				lines = append(lines, fmt.Sprintf("%s: %.4g after %v, the bar of %.4g is for %v", name, ours.figures()[bar.Figure],
-					ours.turn.result.Elapsed.Round(time.Second), max(bar.Least, bar.Most), bar.For))
 			}
 		}
 	}

@@ -55,6 +55,16 @@ type Target struct {
 	// Share means that it has one in Share of a workload's accounts; 0 means all.
 	Share int
 	workload.Target
+	// Load makes the calls of a workload with another program, in place of Target. It may be nil.
+	Load func(context.Context, workload.Config) (workload.Result, error)
+}
+
+// run makes the calls of a workload.
+func (t Target) run(ctx context.Context, config workload.Config) (workload.Result, error) {
+	if t.Load != nil {
+		return t.Load(ctx, config)
+	}
+	return workload.Run(ctx, config, t.Target)
 }
 
 // Observer is a System that reports more about itself.

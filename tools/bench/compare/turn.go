@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"runtime"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -105,7 +106,7 @@ func takeTurn(ctx context.Context, config workload.Config, system System, target
 	watchCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go func() { watched <- t.watch(watchCtx, config, system, dir) }()
-	result, err := workload.Run(ctx, config, target.Target)
+	result, err := target.run(ctx, config)
 	if err != nil {
 		cancel()
 		return nil, errors.Join(err, <-watched)
@@ -189,6 +190,16 @@ func (t *turn) sample(ctx context.Context, system System) error {
 	return err
 }
 
+// medianThroughput returns the median of the turns, or the throughput of a single one.
+func (t *turn) medianThroughput() float64 {
+	n := len(t.throughputs)
+	if n == 0 {
+		return t.result.Throughput()
+	}
+	sorted := slices.Sorted(slices.Values(t.throughputs))
+	return (sorted[(n-1)/2] + sorted[n/2]) / 2
+}
+
 // figures returns the target's values by name.
 func (t *turn) figures() map[string]float64 {
 	r := &t.result
@@ -196,7 +207,7 @@ func (t *turn) figures() map[string]float64 {
 	ms := func(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
 	micros := func(d time.Duration) float64 { return float64(d) / float64(time.Microsecond) / operations }
 	f := map[string]float64{
-		Throughput: r.Throughput(), P50: ms(r.Quantile(50)), P99: ms(r.Quantile(99)), Longest: ms(r.Longest),
+		Throughput: t.medianThroughput(), P50: ms(r.Quantile(50)), P99: ms(r.Quantile(99)), Longest: ms(r.Longest),
 		Failed: float64(r.Failed), Refused: float64(r.Refused), Written: float64(t.written) / operations,
 		ClientCPU: micros(t.client.CPU), ClientBytes: float64(t.allocBytes) / operations, ClientCount: float64(t.allocs) / operations,
 	}

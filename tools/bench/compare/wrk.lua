@@ -1,0 +1,27 @@
+-- Each request credits one of the workload's accounts, with a new UUIDv7 as its key.
+local ffi = require("ffi")
+ffi.cdef("typedef struct { long seconds, microseconds; } timeval; int gettimeofday(timeval *, void *);")
+local now = ffi.new("timeval")
+local accounts, run, count, form
+
+function init(args)
+  accounts, run, count = tonumber(args[1]), tonumber(args[2]), 0
+  local body = '{"account": "b%07d", "amount": "0.01"}'
+  form = "POST /v1/credits HTTP/1.1\r\nHost: " .. wrk.headers["Host"] .. "\r\nContent-Type: application/json\r\n" ..
+    "Idempotency-Key: %08x-%04x-7000-8%03x-%012x\r\nContent-Length: " .. #body:format(0) .. "\r\n\r\n" .. body
+end
+
+function request()
+  ffi.C.gettimeofday(now, nil)
+  local ms = tonumber(now.seconds) * 1000 + math.floor(tonumber(now.microseconds) / 1000)
+  count = count + 1
+  return form:format(math.floor(ms / 65536), ms % 65536, run, count, math.random(accounts) - 1)
+end
+
+function done(summary, latency)
+  local e = summary.errors
+  print(("RESULT %d %d %d %d"):format(summary.requests, e.connect + e.read + e.write + e.status + e.timeout, summary.duration, latency.max))
+  for permille = 1, 1000 do
+    print(latency:percentile((permille - 0.5) / 10))
+  end
+end
