@@ -43,12 +43,16 @@ func (f *FSM) addLate(ctx context.Context, st *Statement, b *PastBalance, time i
 	return f.eachLate(ctx, st, b.Sequence, time, add)
 }
 
-// lastLate returns the last of a customer's entries above after that count by a time, or after if
+// lastLate returns the last of an account's entries above after that count by a time, or after if
 // there is none.
 func (f *FSM) lastLate(ctx context.Context, st *Statement, after uint64, time int64) (last uint64, err error) {
 	last = after
+	each := f.eachLate
+	if st.Account.System {
+		each = f.eachLateOfAll
+	}
 	if st.mayBeLate {
-		err = f.eachLate(ctx, st, after, time, func(e *ledger.Entry) { last = e.Sequence })
+		err = each(ctx, st, after, time, func(e *ledger.Entry) { last = e.Sequence })
 	}
 	return last, err
 }

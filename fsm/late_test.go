@@ -124,10 +124,10 @@ func TestPastGoesByTheDueInstant(t *testing.T) {
 			t.Errorf("%s had %d after %s, want %d", r.account, r.posted, time.Duration(r.at-start), want)
 		}
 	}
-	for _, id := range slices.Concat(b.keys, b.accounts[4:40]) {
+	for _, id := range slices.Concat(b.keys, b.accounts[4:40], systemAccounts, systemAccounts, systemAccounts) {
 		for range 4 {
-			b.compareStatement(all, StatementQuery{Account: []byte(id), From: b.instantSince(start), Forward: true, Limit: 1000})
-			b.compareStatement(all, StatementQuery{Account: []byte(id), Until: b.instantSince(start), Limit: 1000})
+			b.compareStatement(all, StatementQuery{Account: []byte(id), From: b.instantSince(start), Forward: true, Limit: 50})
+			b.compareStatement(all, StatementQuery{Account: []byte(id), Until: b.instantSince(start), Limit: 50})
 		}
 	}
 }
@@ -159,10 +159,19 @@ func (b *backlog) compareStatement(all []StatementEntry, q StatementQuery) {
 			want = append(want, e.Sequence)
 		}
 	}
-	st, err := b.f.Statement(b.t.Context(), q)
-	must(b.t, err)
-	for i := range st.Entries {
-		got = append(got, st.Entries[i].Sequence)
+	for page := q; ; {
+		st, err := b.f.Statement(b.t.Context(), page)
+		must(b.t, err)
+		for i := range st.Entries {
+			got = append(got, st.Entries[i].Sequence)
+		}
+		if st.Next == 0 {
+			break
+		}
+		if len(st.Entries) == 0 {
+			b.t.Errorf("%s from %d until %d: an empty page is not the last", q.Account, q.From, q.Until)
+		}
+		page.continueAt(st.Next)
 	}
 	if slices.Sort(got); !slices.Equal(got, want) {
 		b.t.Errorf("%s from %d until %d: %d, want %d", q.Account, q.From, q.Until, got, want)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/ballastdb/ballast/fsm/journal"
 	"github.com/ballastdb/ballast/fsm/ledger"
@@ -43,12 +44,21 @@ type StatementQuery struct {
 	// Only entries with a sequence number above After and below Before. 0: no limit.
 	After, Before uint64
 	// Only entries that count from an instant from From to before Until, in Unix nanoseconds. 0: no
-	// limit. For a system account, that is their log time.
+	// limit.
 	From, Until int64
 	// Forward lists the oldest entries first, otherwise the newest come first.
 	Forward bool
 	// Limit is the largest number of entries on a page, at least 1.
 	Limit int
+}
+
+// continueAt turns the query into that for the page after one with this Next.
+func (q *StatementQuery) continueAt(next uint64) {
+	if q.Forward {
+		q.After = next
+	} else {
+		q.Before = next
+	}
 }
 
 // Statement is a page of an account's entries.
@@ -100,6 +110,11 @@ func (f *FSM) NamedEntry(sequence uint64) (StatementEntry, error) {
 // the account does not exist.
 func (f *FSM) Statement(ctx context.Context, q StatementQuery) (Statement, error) {
 	st, newest, err := f.statementHead(q.Account, math.MaxInt64)
+	if err == nil && st.Account.System && st.mayBeLate && q.Until != 0 {
+		if err = f.AwaitWritten(ctx, q.Until-1); err == nil {
+			st, newest, err = f.statementHead(q.Account, math.MaxInt64)
+		}
+	}
 	if err != nil {
 		return Statement{}, err
 	}
@@ -136,20 +151,22 @@ func (f *FSM) fillStatement(ctx context.Context, c *journal.Cursor, st *Statemen
 	beginning := f.journal.Beginning().Sequence
 	for _, bound := range []struct {
 		time int64
+		// late says whether to move the bound past the late entries that count from before it.
+		late bool
 		set  func(first uint64)
 	}{
-		{q.From, func(first uint64) {
+		{q.From, !st.Account.System, func(first uint64) {
 			if first > beginning+1 {
 				q.After = max(q.After, first-1)
 			}
 		}},
-		{q.Until, func(first uint64) { q.Before = min(q.Before, first) }},
+		{q.Until, true, func(first uint64) { q.Before = min(q.Before, first) }},
 	} {
 		if bound.time == 0 {
 			continue
 		}
 		first, err := sequenceAt(ctx, c, bound.time, beginning, newest)
-		if err == nil && !st.Account.System {
+		if err == nil && bound.late {
 			var last uint64
 			last, err = f.lastLate(ctx, st, first-1, bound.time-1)
 			first = last + 1
@@ -159,10 +176,30 @@ func (f *FSM) fillStatement(ctx context.Context, c *journal.Cursor, st *Statemen
 		}
 		bound.set(first)
 	}
-	if q.Forward {
-		return f.statementForward(ctx, st, q)
+	return f.statementPage(ctx, c, st, q)
+}
+
+// statementPage collects the entries between q.After and q.Before. A system account's late entries
+// lie between others, so near both ends of a time range some entries do not belong to it.
+func (f *FSM) statementPage(ctx context.Context, c *journal.Cursor, st *Statement, q StatementQuery) (err error) {
+	for {
+		if q.Forward {
+			err = f.statementForward(ctx, st, q)
+		} else {
+			err = f.statementBackward(ctx, c, st, q)
+		}
+		if err != nil || !st.Account.System {
+			return err
+		}
+		st.Entries = slices.DeleteFunc(st.Entries, func(e StatementEntry) bool {
+			return e.EffectiveTime() < q.From || q.Until != 0 && e.EffectiveTime() >= q.Until
+		})
+		if len(st.Entries) > 0 || st.Next == 0 {
+			return nil
+		}
+		q.continueAt(st.Next)
+		st.Next = 0
 	}
-	return f.statementBackward(ctx, c, st, q)
 }
 
 func (f *FSM) statementForward(ctx context.Context, st *Statement, q StatementQuery) error {

@@ -195,10 +195,6 @@ func (a *app) showStatement(view *statementView, f *statementFlags) error {
 		a.note("older entries of %s have expired: the oldest available of all accounts is entry %d of %s",
 			view.Account, view.Oldest, view.OldestTime)
 	}
-	if byTime := f.period != nil; byTime && view.Account == "@"+view.Ledger+"/expired" {
-		a.note("These entries were selected by when they were written, which may be later than they were due.\n"+
-			"For the exact sum of a period, use: ballast balance %s --at TIME", shellWord(view.Account))
-	}
 	if view.NextBefore > 0 && a.format == render.Table {
 		a.note("older entries, if any: --before %d", view.NextBefore)
 	}
