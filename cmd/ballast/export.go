@@ -13,6 +13,7 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/exporter"
 	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/internal/report"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -29,6 +30,9 @@ type exportFlags struct {
 	ledger string
 	force  bool
 	bare   bool
+	when   periodFlags
+	// period is what when names; nil for the present, or for all entries.
+	period *ballastv1.Period
 }
 
 func (e *exportFlags) addFlags(flags *pflag.FlagSet) {
@@ -64,22 +68,40 @@ func newExportAccountsCommand(a *app) *cobra.Command {
 	var e exportFlags
 	var system bool
 	cmd := &cobra.Command{
-		Use:     "accounts FILE",
-		Short:   "Save all accounts with their balances",
-		Long:    "Save all accounts with their balances to a file.\n\n" + exportHelp,
-		Example: "  ballast export accounts balances.csv --ledger usd\n  ballast export accounts - --format ndjson | gzip > balances.ndjson.gz",
-		Args:    args("FILE"),
+		Use:   "accounts FILE",
+		Short: "Save all accounts with their balances, now or in the past",
+		Long:  "Save all accounts with their balances to a file, now or in the past.\n\n" + exportHelp,
+		Example: "  ballast export accounts balances.csv --ledger usd\n" +
+			"  ballast export accounts closing.xlsx --month 2026-11 --timezone Europe/Berlin\n" +
+			"  ballast export accounts - --format ndjson | gzip > balances.ndjson.gz",
+		Args: args("FILE"),
 	}
-	cmd.RunE = a.connected(func(ctx context.Context, c *client.Client, args []string) error {
-		return export(ctx, a, c, &e, "accounts", args[0], exporter.Accounts,
-			func(ctx context.Context, r booksRequest) (*client.Books[*ballastv1.Account], error) {
+	cmd.RunE = a.connected(func(ctx context.Context, c *client.Client, args []string) (err error) {
+		if isDigits(e.when.at) {
+			return usagef("--at takes a time here, not a sequence number")
+		}
+		if e.period, err = e.when.period(); err != nil {
+			return err
+		}
+		if e.period != nil {
+			return export(a, &e, "balances", args[0], exporter.Balances, func() (*exportRows[*ballastv1.AccountBalance], error) {
+				return e.balances(ctx, a, c, system)
+			})
+		}
+		return export(a, &e, "accounts", args[0], exporter.Accounts, func() (*exportRows[*ballastv1.Account], error) {
+			return rowsOf(openBooks(ctx, a, c, e.source, func(ctx context.Context, r booksRequest) (*client.Books[*ballastv1.Account], error) {
 				return c.ExportAccounts(ctx, r.endpoint, &ballastv1.ExportAccountsRequest{
 					LeastIndex: r.least, FromLeader: r.fromLeader, Ledger: e.ledger, IncludeSystem: system,
 				})
-			})
+			}))
+		})
 	})
-	e.addFlags(cmd.Flags())
-	cmd.Flags().BoolVar(&system, "system", false, "include the ledgers' own accounts, where credits come from and debits go")
+	flags := cmd.Flags()
+	e.addFlags(flags)
+	flags.BoolVar(&system, "system", false, "include the ledgers' own accounts, where credits come from and debits go")
+	flags.StringVar(&e.when.at, "at", "", "the balances at this `time`")
+	e.when.addFlags(flags, "the balances at the end of")
+	markRare(flags, "docs/guides/books.md", "bare", "from", "stale")
 	return cmd
 }
 
@@ -87,34 +109,38 @@ func newExportEntriesCommand(a *app) *cobra.Command {
 	var e exportFlags
 	var after, until uint64
 	cmd := &cobra.Command{
-		Use:     "entries FILE",
-		Short:   "Save all entries",
-		Long:    "Save all entries to a file.\n\n" + exportHelp,
-		Example: "  ballast export entries entries.csv\n  ballast export entries new.ndjson --after 24316 --ledger usd",
-		Args:    args("FILE"),
+		Use:   "entries FILE",
+		Short: "Save all entries, or those of a month or a day",
+		Long:  "Save all entries to a file, or those of a month or a day.\n\n" + exportHelp,
+		Example: "  ballast export entries entries.csv\n" +
+			"  ballast export entries november.csv --month 2026-11 --timezone Europe/Berlin\n" +
+			"  ballast export entries new.ndjson --after 24316 --ledger usd",
+		Args: args("FILE"),
 	}
-	cmd.RunE = a.connected(func(ctx context.Context, c *client.Client, args []string) error {
+	cmd.RunE = a.connected(func(ctx context.Context, c *client.Client, args []string) (err error) {
 		if until > 0 && until <= after {
 			return usagef("--until %d: it must be above --after %d", until, after)
 		}
-		return export(ctx, a, c, &e, "entries", args[0], exporter.Entries,
-			func(ctx context.Context, r booksRequest) (*client.Books[*ballastv1.Entry], error) {
-				return c.ExportEntries(ctx, r.endpoint, &ballastv1.ExportEntriesRequest{
-					LeastIndex: r.least, FromLeader: r.fromLeader, Ledger: e.ledger, AfterSequence: after, UntilSequence: until,
-				})
-			})
+		if e.period, err = e.when.period(); err != nil {
+			return err
+		}
+		return export(a, &e, "entries", args[0], exporter.Entries, func() (*exportRows[*ballastv1.Entry], error) {
+			return e.entries(ctx, a, c, after, until)
+		})
 	})
-	e.addFlags(cmd.Flags())
-	cmd.Flags().Uint64Var(&after, "after", 0, "only entries above this `sequence` number")
-	cmd.Flags().Uint64Var(&until, "until", 0, "only entries up to this `sequence` number (default: the newest)")
+	flags := cmd.Flags()
+	e.addFlags(flags)
+	flags.Uint64Var(&after, "after", 0, "only entries above this `sequence` number")
+	flags.Uint64Var(&until, "until", 0, "only entries up to this `sequence` number (default: the newest)")
+	e.when.addFlags(flags, "only entries of")
+	markRare(flags, "docs/guides/books.md", "bare", "from", "stale")
 	return cmd
 }
 
-// export reads books from a member and writes them to a file.
+// export reads rows from a member and writes them to a file.
 func export[T any](
-	ctx context.Context, a *app, c *client.Client, e *exportFlags, what, file string,
-	writer func(io.Writer, exporter.Format) (*exporter.Writer[T], error),
-	open func(context.Context, booksRequest) (*client.Books[T], error),
+	a *app, e *exportFlags, what, file string,
+	writer func(io.Writer, exporter.Format) (*exporter.Writer[T], error), open func() (*exportRows[T], error),
 ) error {
 	format, err := e.chosen(file)
 	if err != nil {
@@ -124,49 +150,53 @@ func export[T any](
 	if err != nil {
 		return err
 	}
-	books, err := openBooks(ctx, a, c, e.source, open)
+	rows, err := open()
 	if err != nil {
 		return errors.Join(err, to.drop())
 	}
-	defer books.Close()
+	defer rows.close()
 	w, err := writer(to.out, format)
-	if err == nil {
-		err = copyRows(a, books, w)
-	}
-	if err == nil {
-		err = w.End(what, books.Head, e.bare)
-	}
 	if err != nil {
+		return errors.Join(err, to.drop())
+	}
+	w.Period = report.ViewPeriod(e.period)
+	if err := copyRows(a, rows, w); err != nil {
+		return errors.Join(err, w.Discard(), to.drop())
+	}
+	if err := w.End(what, rows.head, e.bare); err != nil {
 		return errors.Join(err, to.drop())
 	}
 	if err := to.keep(e.force); err != nil {
 		return err
 	}
-	if oldest := books.Head.GetOldestSequence(); oldest > 1 {
-		a.note("entries up to %d have expired: the oldest available is entry %d", oldest-1, oldest)
-	}
+	head := rows.head
 	view := &exportView{
-		File: file, Export: what, Rows: w.Rows(), Index: books.Head.GetIndex(), Sequence: books.Head.GetSequence(),
-		LogTime: timetext.Format(books.Head.GetLogTime()), Cluster: books.Head.GetClusterId(), Member: books.Head.GetMember(),
+		File: file, Export: what, Rows: w.Rows(), Index: head.GetIndex(), Sequence: head.GetSequence(),
+		LogTime: timetext.Format(head.GetLogTime()), Cluster: head.GetClusterId(), Member: head.GetMember(), Period: w.Period,
 	}
 	if file == "-" { // the export goes to standard output
 		a.note("%d %s at index %d, from %s", view.Rows, what, view.Index, view.Member)
-		return nil
+	} else if err := a.write(view.grid(), view); err != nil {
+		return err
 	}
-	return a.write(view.grid(), view)
+	a.warn(rows.notes)
+	return nil
 }
 
 // copyRows writes all rows as they arrive.
-func copyRows[T any](a *app, books *client.Books[T], w *exporter.Writer[T]) error {
-	tick := a.newTicker()
-	for row, err := range books.Rows() {
+func copyRows[T any](a *app, rows *exportRows[T], w *exporter.Writer[T]) error {
+	tick, read := a.newTicker(), uint64(0)
+	for row, err := range rows.all {
 		if err != nil {
 			return brokeOff(err, w.Rows())
 		}
-		if err := w.Write(row); err != nil {
-			return err
+		if rows.keep == nil || rows.keep(row) {
+			if err := w.Write(row); err != nil {
+				return err
+			}
 		}
-		tick.at(w.Rows(), books.Head.GetExpectedRows())
+		read++
+		tick.at(read, rows.head.GetExpectedRows())
 	}
 	return nil
 }
@@ -181,6 +211,8 @@ type exportView struct {
 	LogTime  string `json:"log_time"`
 	Cluster  string `json:"cluster"`
 	Member   string `json:"member"`
+	// Period is set for past balances, and for the entries of a period.
+	Period *report.PeriodView `json:"period,omitempty"`
 }
 
 func (v *exportView) grid() *render.Grid {

@@ -79,7 +79,7 @@ func commandsOf(cmd *cobra.Command, title, group string) string {
 var rareCommands = []string{
 	"ballast operation", "ballast watch", "ballast settings", "ballast apply", "ballast reconcile", "ballast sink", "ballast leader",
 	"ballast snapshot", "ballast certs", "ballast token", "ballast clock", "ballast audit", "ballast redis",
-	"ballast archive", "ballast backup", "ballast debug", "ballast bench", "ballast completion",
+	"ballast archive", "ballast backup", "ballast debug", "ballast bench", "ballast completion", "ballast usage", "ballast members",
 }
 
 // rare marks flags that few people need. The help only names them; the page of the documentation

@@ -2,6 +2,8 @@ package main
 
 import (
 	"cmp"
+	"errors"
+	"strconv"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -24,10 +26,26 @@ type periodFlags struct {
 // addFlags adds the flags that all commands with a period have. what begins their descriptions,
 // such as "only entries of".
 func (f *periodFlags) addFlags(flags *pflag.FlagSet, what string) {
-	flags.StringVar(&f.month, "month", "", what+" this `month`, such as 2026-11")
-	flags.StringVar(&f.day, "day", "", what+" this `day`, such as 2026-11-30")
-	flags.StringVar(&f.timezone, "timezone", "", "the `zone` of days and times, such as Europe/Berlin (default UTC)")
-	flags.StringVar(&f.by, "by", "", "the `time` by which entries count: booking (the default) or event-time")
+	flags.Var(notEmpty{&f.month}, "month", what+" this `month`, such as 2026-11")
+	flags.Var(notEmpty{&f.day}, "day", what+" this `day`, such as 2026-11-30")
+	flags.Var(notEmpty{&f.timezone}, "timezone", "the `zone` of days and times, such as Europe/Berlin (default UTC)")
+	flags.Var(notEmpty{&f.by}, "by", "the `time` by which entries count: booking (the default) or event-time")
+}
+
+// notEmpty is a text flag that refuses an empty value. Otherwise a script with an unset variable
+// would get today's balances for those of a month.
+type notEmpty struct{ text *string }
+
+func (n notEmpty) String() string { return *n.text }
+
+func (notEmpty) Type() string { return "string" }
+
+func (n notEmpty) Set(text string) error {
+	if text == "" {
+		return errors.New("it must not be empty")
+	}
+	*n.text = text
+	return nil
 }
 
 func (f *periodFlags) addBounds(flags *pflag.FlagSet) {
@@ -40,7 +58,7 @@ func (f *periodFlags) addBounds(flags *pflag.FlagSet) {
 func (f *periodFlags) used() bool { return f.month+f.day+f.timezone+f.by != "" }
 
 // period returns the period that the flags name, or nil if they name none. With --at it has no
-// start, and includes that instant. The caller handles an --at that is a sequence number.
+// start, and includes that instant.
 func (f *periodFlags) period() (*ballastv1.Period, error) {
 	zone, err := period.Zone(f.timezone)
 	if err != nil {
@@ -124,12 +142,26 @@ func (f *periodFlags) required() (*ballastv1.Period, error) {
 	return p, nil
 }
 
-// refuseWithSequence refuses the flags of periods beside an --at that names an entry.
-func (f *periodFlags) refuseWithSequence() error {
-	if f.used() {
-		return usagef("--at %s is a sequence number, so it does not go with --month, --day, --timezone or --by", f.at)
+// sequenceOrPeriod returns the sequence number if --at is one, and otherwise the period.
+func (f *periodFlags) sequenceOrPeriod() (sequence uint64, p *ballastv1.Period, err error) {
+	if !isDigits(f.at) {
+		p, err = f.period()
+		return 0, p, err
 	}
-	return nil
+	if f.used() {
+		return 0, nil, usagef("--at %s is a sequence number, so it does not go with --month, --day, --timezone or --by", f.at)
+	}
+	if sequence, err = strconv.ParseUint(f.at, 10, 64); err != nil {
+		return 0, nil, usagef("sequence %s: it is not within 0 to 2^64-1", f.at)
+	}
+	return sequence, nil, nil
+}
+
+// warn shows why figures may change or lack something.
+func (a *app) warn(warnings []string) {
+	for _, warning := range warnings {
+		a.note("%s", warning)
+	}
 }
 
 // lastInstant returns the instant at which a balance is the period's closing balance.

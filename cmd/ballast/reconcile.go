@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,6 +17,8 @@ import (
 	"github.com/ballastdb/ballast/cmd/ballast/internal/reconcile"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/redisbook"
 	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/internal/report"
+	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -25,7 +26,7 @@ const reconcileHelp = `Compare the balances of a ledger with those of another sy
 input), a PostgreSQL query or a Redis. For
 each account that differs it lists the entries that explain the difference.
 
-Exit codes: 0 equal within the tolerance; 5 balances differ; 6 they could not be compared.`
+Exit codes: 0 equal within the tolerance; 5 balances differ; 6 not compared.`
 
 // reconcileFlags has the flags of the command.
 type reconcileFlags struct {
@@ -33,12 +34,16 @@ type reconcileFlags struct {
 	options   reconcile.Options
 	tolerance string
 	balance   string
-	at        string
+	when      periodFlags
+	// period is what when names; nil for the present, or for a sequence number.
+	period    *ballastv1.Period
 	file      reconcile.File
 	decimal   string
 	postgres  reconcile.Postgres
 	redis     redisFlags
 	redisBook *redisbook.Book
+	// warnings say why our balances of the period may still change.
+	warnings []string
 }
 
 func newReconcileCommand(a *app) *cobra.Command {
@@ -58,11 +63,11 @@ func newReconcileCommand(a *app) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		report, err := a.reconcile(ctx, c, &r, theirs)
+		result, err := a.reconcile(ctx, c, &r, theirs)
 		if err != nil {
 			return notCompared(err)
 		}
-		return a.printReport(report)
+		return a.printComparison(result.View(), &r)
 	})
 	flags := cmd.Flags()
 	flags.StringVar(&r.options.Ledger, "ledger", "", "the `ledger` whose accounts are compared")
@@ -73,7 +78,7 @@ func newReconcileCommand(a *app) *cobra.Command {
 	r.redis.addFlags(flags, "redis")
 	flags.StringVar(&r.postgres.AsOf, "position", "",
 		"`SQL` that returns the sequence number of the last entry that the other system has seen")
-	flags.StringVar(&r.at, "at", "",
+	flags.StringVar(&r.when.at, "at", "",
 		"compare with the ledger's balances at this `time`, or right after the entry with this sequence number")
 	flags.StringVar(&r.balance, "of", string(reconcile.Posted), "which of the ledger's balances: posted, held or available")
 	flags.StringVar(&r.tolerance, "tolerance", "0", "`amount` by which a balance may differ")
@@ -83,23 +88,26 @@ func newReconcileCommand(a *app) *cobra.Command {
 	flags.IntVar(&r.options.Limit, "limit", 1000, "list at most this many differences; all are counted")
 	flags.IntVar(&r.options.Entries, "entries", 5, "list at most this many entries for each; 0: none")
 	flags.IntVar(&r.options.Depth, "depth", 1000, "how many entries to search for the last one after which both agreed")
+	r.when.addFlags(flags, "compare at the end of")
 	addNotationFlags(flags, &r.decimal)
 	addTableFlags(flags, &r.file.Options)
 	r.source.addFlags(flags)
 	markRare(flags, "docs/guides/books.md", "at", "position", "of", "listed", "missing-as-zero", "from", "stale", "columns",
 		"decimal-comma", "database", "decimal-point", "delimiter", "depth", "encoding", "entries", "field", "keys",
 		"limit", "major-units", "minor-units", "password", "rdb", "round", "sheet", "skip-bad", "skip-lines")
+	markRare(flags, "docs/guides/books.md", "day", "timezone", "by")
 	return cmd
 }
 
-// parseAt reads --at.
-func (r *reconcileFlags) parseAt() error {
-	if sequence, err := strconv.ParseUint(cmp.Or(r.at, "0"), 0, 64); err == nil {
+// parseAt reads --at and the flags of periods.
+func (r *reconcileFlags) parseAt() (err error) {
+	if sequence, err := strconv.ParseUint(r.when.at, 0, 64); err == nil && !r.when.used() {
 		r.options.Sequence = sequence
 		return nil
 	}
-	at, err := parseLogTime("--at", r.at)
-	r.options.Time = at.UnixNano()
+	if _, r.period, err = r.when.sequenceOrPeriod(); r.period != nil {
+		r.options.Time, r.options.ByEventTime = lastInstant(r.period).UnixNano(), report.IsByEventTime(r.period)
+	}
 	return err
 }
 
@@ -109,9 +117,13 @@ func (r *reconcileFlags) findSequence(ctx context.Context, c *client.Client) err
 	read := readFlags{stale: r.source.stale}
 	past, err := c.BalanceAt(ctx, "@"+r.options.Ledger+"/credits", time.Unix(0, r.options.Time), read.choice()...)
 	if errors.Is(err, client.ErrUnknownAccount) {
-		return usagef("--at %s: ledger %s did not exist yet", r.at, r.options.Ledger)
+		return usagef("Ledger %s did not exist yet at %s. For imported history, add --by event-time.",
+			r.options.Ledger, timetext.Words(r.options.Time))
 	}
 	r.options.Sequence = past.GetSequence()
+	if r.when.used() {
+		r.warnings = report.Warnings(&ballastv1.ReportHead{Final: past.GetFinal()}, 0)
+	}
 	return err
 }
 
@@ -131,7 +143,7 @@ func (r *reconcileFlags) theirs(a *app, args []string) (reconcile.Theirs, error)
 	case (r.postgres.Connect != "") != (r.postgres.Query != "") || r.postgres.AsOf != "" && r.postgres.Connect == "":
 		return nil, usagef("--postgres and --query need each other, and --position needs both")
 	case (r.options.Sequence > 0 || r.options.Time > 0) && r.postgres.AsOf != "":
-		return nil, usagef("--at and --position exclude each other")
+		return nil, usagef("--position does not go with --at, --month or --day")
 	}
 	switch r.options.Balance = reconcile.Balance(r.balance); r.options.Balance {
 	case reconcile.Posted, reconcile.Held, reconcile.Available:
@@ -169,12 +181,12 @@ func (a *app) reconcile(ctx context.Context, c *client.Client, r *reconcileFlags
 	if r.options.Tolerance < 0 {
 		return nil, usagef("--tolerance %s: it must not be negative", r.tolerance)
 	}
-	if r.options.Time != 0 {
+	if r.options.Time != 0 && !r.options.ByEventTime {
 		if err := r.findSequence(ctx, c); err != nil {
 			return nil, err
 		}
 	}
-	return reconcile.Run(ctx, &ourBooks{a, c, r.source}, theirs, r.options)
+	return reconcile.Run(ctx, &ourBooks{a, c, r}, theirs, r.options)
 }
 
 // notCompared chooses the exit code for an error that prevented the comparison.
@@ -185,9 +197,11 @@ func notCompared(err error) error {
 	return codeError{code: exitNotCompared, err: err}
 }
 
-// printReport writes the result and chooses the exit code.
-func (a *app) printReport(report *reconcile.Report) error {
-	view := report.View()
+// printComparison writes the result and chooses the exit code.
+func (a *app) printComparison(view *reconcile.View, r *reconcileFlags) error {
+	if r.when.used() {
+		view.Period = report.ViewPeriod(r.period)
+	}
 	if len(view.Differences) > 0 || a.format != render.Table {
 		if err := a.write(differenceGrid(view), view); err != nil {
 			return err
@@ -202,6 +216,10 @@ func (a *app) printReport(report *reconcile.Report) error {
 		}
 		a.note("skipped: %s", row)
 	}
+	if view.Period != nil {
+		a.note("Our balances are those %s.", describeEnd(r.period))
+	}
+	a.warn(r.warnings)
 	a.note("%s", summary(view))
 	if view.Equal {
 		return nil
@@ -286,58 +304,4 @@ func printEntries(a *app, v *reconcile.View) {
 		// The table before it was written successfully.
 		_ = render.Write(a.out, render.Table, g, nil)
 	}
-}
-
-// ourBooks adapts the cluster to the comparison.
-type ourBooks struct {
-	a      *app
-	c      *client.Client
-	source booksSource
-}
-
-// Accounts implements reconcile.Ours.
-func (b *ourBooks) Accounts(ctx context.Context, ledger string) (*ballastv1.BooksHead, iter.Seq2[*ballastv1.Account, error], error) {
-	books, err := openBooks(ctx, b.a, b.c, b.source, func(ctx context.Context, r booksRequest) (*client.Books[*ballastv1.Account], error) {
-		return b.c.ExportAccounts(ctx, r.endpoint, &ballastv1.ExportAccountsRequest{
-			LeastIndex: r.least, FromLeader: r.fromLeader, Ledger: ledger,
-		})
-	})
-	if err != nil {
-		return nil, nil, err
-	}
-	return books.Head, books.Rows(), nil
-}
-
-// Entries implements reconcile.Ours.
-func (b *ourBooks) Entries(ctx context.Context, ledger string, after, until uint64) iter.Seq2[*ballastv1.Entry, error] {
-	return func(yield func(*ballastv1.Entry, error) bool) {
-		books, err := openBooks(ctx, b.a, b.c, b.source, func(ctx context.Context, r booksRequest) (*client.Books[*ballastv1.Entry], error) {
-			return b.c.ExportEntries(ctx, r.endpoint, &ballastv1.ExportEntriesRequest{
-				LeastIndex: r.least, FromLeader: r.fromLeader, Ledger: ledger, AfterSequence: after, UntilSequence: until,
-			})
-		})
-		if err == nil && books.Head.GetSequence() < until {
-			books.Close()
-			err = fmt.Errorf("%s has entries up to %d, expected %d: run it again, or without --stale",
-				books.Head.GetMember(), books.Head.GetSequence(), until)
-		}
-		if err != nil {
-			yield(nil, err)
-			return
-		}
-		for entry, err := range books.Rows() {
-			if !yield(entry, err) || err != nil {
-				return
-			}
-		}
-	}
-}
-
-// Statement implements reconcile.Ours.
-func (b *ourBooks) Statement(ctx context.Context, account string, before uint64) iter.Seq2[*ballastv1.Entry, error] {
-	options := []client.ReadOption{client.WithPageSize(100)}
-	if b.source.stale {
-		options = append(options, client.Stale())
-	}
-	return b.c.Statement(ctx, account, before, options...)
 }

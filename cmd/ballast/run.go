@@ -94,7 +94,7 @@ func newRoot(a *app) *cobra.Command {
 			newTopUpLeaseCommand(a), newTopUpSettleCommand(a)),
 	)
 	addGroup(root, "Books",
-		newStatementCommand(a), newFindCommand(a),
+		newStatementCommand(a), newReportCommand(a), newUsageCommand(a), newFindCommand(a),
 		noun("operation", "Find out what became of an operation", newOperationGetCommand(a)),
 		newWatchCommand(a), newApplyCommand(a), newImportCommand(a),
 		noun("export", "Save all accounts or entries to a file", newExportAccountsCommand(a), newExportEntriesCommand(a)),

@@ -2,33 +2,50 @@ package report
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/ballastdb/ballast/client/amount"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
+// Sign says how a column counts towards the closing balance.
+type Sign string
+
+// Signs. The amounts themselves have no minus sign, except for a balance below zero.
+const (
+	Balance Sign = ""
+	In      Sign = "+"
+	Out     Sign = "-"
+)
+
 // Column is one of the amounts in a row.
 type Column struct {
 	Name string
+	Sign Sign
 	// Of returns the amount in minor units.
 	Of func(*ballastv1.Sums) int64
 }
 
+// Label returns the column's name for people, with its sign: "+ paid in".
+func (c Column) Label() string {
+	return strings.TrimSpace(string(c.Sign) + " " + strings.ReplaceAll(c.Name, "_", " "))
+}
+
 // Movements are the columns of rows that have no balance.
 var Movements = []Column{
-	{"paid_in", (*ballastv1.Sums).GetPaidIn},
-	{"granted", (*ballastv1.Sums).GetGranted},
-	{"transferred_in", (*ballastv1.Sums).GetTransferredIn},
-	{"transferred_out", (*ballastv1.Sums).GetTransferredOut},
-	{"used", (*ballastv1.Sums).GetUsed},
-	{"refunded", (*ballastv1.Sums).GetRefunded},
-	{"expired", (*ballastv1.Sums).GetExpired},
-	{"revoked", (*ballastv1.Sums).GetRevoked},
+	{"paid_in", In, (*ballastv1.Sums).GetPaidIn},
+	{"granted", In, (*ballastv1.Sums).GetGranted},
+	{"transferred_in", In, (*ballastv1.Sums).GetTransferredIn},
+	{"transferred_out", Out, (*ballastv1.Sums).GetTransferredOut},
+	{"used", Out, (*ballastv1.Sums).GetUsed},
+	{"refunded", In, (*ballastv1.Sums).GetRefunded},
+	{"expired", Out, (*ballastv1.Sums).GetExpired},
+	{"revoked", Out, (*ballastv1.Sums).GetRevoked},
 }
 
 // withBalances are the movements between an opening and a closing balance.
 var withBalances = slices.Concat(
-	[]Column{{"opening", (*ballastv1.Sums).GetOpening}}, Movements, []Column{{"closing", (*ballastv1.Sums).GetClosing}})
+	[]Column{{"opening", Balance, (*ballastv1.Sums).GetOpening}}, Movements, []Column{{"closing", Balance, (*ballastv1.Sums).GetClosing}})
 
 // Row has the sums of an account, a code, a day or a whole ledger.
 type Row struct {

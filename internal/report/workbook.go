@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"strconv"
-	"strings"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/client/amount"
@@ -79,7 +78,7 @@ func (r *Report) summary() (rows [][]any) {
 	money := func(units int64) workbook.Number { return workbook.Number(amount.Format(units, r.Head.GetScale())) }
 	total := r.Total()
 	for _, c := range Totals.Columns {
-		rows = append(rows, []any{strings.ReplaceAll(c.Name, "_", " "), money(c.Of(total.All)), money(total.Paid(c)), money(c.Of(total.Free))})
+		rows = append(rows, []any{c.Label(), money(c.Of(total.All)), money(total.Paid(c)), money(c.Of(total.Free))})
 	}
 	head := ViewHead(r.Head)
 	rows = append(rows, [][]any{

@@ -34,6 +34,16 @@ var accountColumns = []column[*ballastv1.Account]{
 	{"parent", func(a *ballastv1.Account) cell { return text(a.GetParent()) }},
 }
 
+// balanceColumns are the columns of past balances; docs/guides/books.md lists them.
+var balanceColumns = []column[*ballastv1.AccountBalance]{
+	{"account", func(b *ballastv1.AccountBalance) cell { return text(b.GetAccount()) }},
+	{"ledger", func(b *ballastv1.AccountBalance) cell { return text(b.GetLedger()) }},
+	{"posted", func(b *ballastv1.AccountBalance) cell { return money(b.GetPosted(), b.GetScale()) }},
+	{"paid", func(b *ballastv1.AccountBalance) cell { return money(b.GetPosted()-b.GetFree(), b.GetScale()) }},
+	{"free", func(b *ballastv1.AccountBalance) cell { return money(b.GetFree(), b.GetScale()) }},
+	{"parent", func(b *ballastv1.AccountBalance) cell { return text(b.GetParent()) }},
+}
+
 // entryColumns are the columns of entries; docs/guides/books.md lists them.
 var entryColumns = []column[*ballastv1.Entry]{
 	{"sequence", func(e *ballastv1.Entry) cell { return number(e.GetSequence()) }},

@@ -5,12 +5,14 @@ package exporter
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/csv"
 	"errors"
 	"fmt"
 	"io"
 	"strconv"
 
+	"github.com/ballastdb/ballast/internal/report"
 	"github.com/ballastdb/ballast/internal/timetext"
 	"github.com/ballastdb/ballast/internal/workbook"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -73,6 +75,10 @@ type column[T any] struct {
 
 // Writer writes rows. Call End, because rows may stay buffered until then.
 type Writer[T any] struct {
+	// Period, if set, is what the rows are about. The last line names it, and a workbook has a
+	// sheet for it.
+	Period *report.PeriodView
+
 	columns []column[T]
 	format  Format
 	out     *bufio.Writer
@@ -92,6 +98,11 @@ func Accounts(w io.Writer, format Format) (*Writer[*ballastv1.Account], error) {
 // Entries returns a writer for entries, and writes what precedes the rows.
 func Entries(w io.Writer, format Format) (*Writer[*ballastv1.Entry], error) {
 	return begin(w, format, entryColumns)
+}
+
+// Balances returns a writer for past balances, and writes what precedes the rows.
+func Balances(w io.Writer, format Format) (*Writer[*ballastv1.AccountBalance], error) {
+	return begin(w, format, balanceColumns)
 }
 
 func begin[T any](w io.Writer, format Format, columns []column[T]) (*Writer[T], error) {
@@ -160,7 +171,7 @@ func (e *Writer[T]) End(what string, head *ballastv1.BooksHead, bare bool) error
 		}
 	}
 	if e.book != nil { // a truncated workbook cannot be opened, so it needs no last line
-		return errors.Join(e.book.Close(), e.out.Flush())
+		return errors.Join(e.describePeriod(head), e.book.Close(), e.out.Flush())
 	}
 	if !bare {
 		if err := e.last(what, head); err != nil {
@@ -170,14 +181,43 @@ func (e *Writer[T]) End(what string, head *ballastv1.BooksHead, bare bool) error
 	return e.out.Flush()
 }
 
+// Discard releases what a workbook holds, after an export has failed.
+func (e *Writer[T]) Discard() error {
+	if e.book == nil {
+		return nil
+	}
+	return e.book.Discard()
+}
+
+func (e *Writer[T]) describePeriod(head *ballastv1.BooksHead) error {
+	p := e.Period
+	if p == nil {
+		return nil
+	}
+	sheet, err := e.book.Table("period", "from", "until", "timezone", "by", "as_of_entry")
+	if err != nil {
+		return err
+	}
+	return sheet.Add(p.From, p.Until, p.Timezone, p.By, number(head.GetSequence()).forWorkbook())
+}
+
 func (e *Writer[T]) last(what string, head *ballastv1.BooksHead) error {
-	format := `{"whole":true,"export":%s,"rows":%d,"index":%d,"sequence":%d,"log_time":%s,"cluster":%s}` + "\n"
+	format := `{"whole":true,"export":%s,"rows":%d,"index":%d,"sequence":%d,"log_time":%s,"cluster":%s%s}` + "\n"
 	quote := func(s string) string { return string(appendJSON(nil, s)) }
 	if e.csv != nil {
-		format = LastLine + "%s, %d rows, index %d, sequence %d, log time %s, cluster %s\n"
+		format = LastLine + "%s, %d rows, index %d, sequence %d, log time %s, cluster %s%s\n"
 		quote = func(s string) string { return s }
 	}
+	period := ""
+	switch p := e.Period; {
+	case p == nil:
+	case e.csv == nil:
+		period = fmt.Sprintf(`,"period":{"from":%s,"until":%s,"timezone":%s,"by":%s}`,
+			quote(p.From), quote(p.Until), quote(p.Timezone), quote(p.By))
+	default:
+		period = fmt.Sprintf("; from %s until %s by %s", cmp.Or(p.From, "the first entry"), p.Until, p.By)
+	}
 	_, err := fmt.Fprintf(e.out, format, quote(what), e.rows, head.GetIndex(), head.GetSequence(),
-		quote(timetext.Format(head.GetLogTime())), quote(head.GetClusterId()))
+		quote(timetext.Format(head.GetLogTime())), quote(head.GetClusterId()), period)
 	return err
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/activity"
+	"github.com/ballastdb/ballast/internal/report"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -28,7 +29,9 @@ func (c *comparison) explain(ctx context.Context, ours Ours) error {
 // equalled theirs. Everything after it is what they lack, or have differently. If there is no such
 // entry, it keeps the newest ones.
 func (c *comparison) explainOne(ctx context.Context, ours Ours, d *Difference) error {
-	walked := 0
+	walked, uncounted := 0, 0
+	upToThen := &ballastv1.Period{Until: c.options.Time + 1, By: ballastv1.TimeBasis_TIME_BASIS_EVENT_TIME}
+	byEventTime := d.ours.units // the balance after the next entry that counts by event time
 	for e, err := range ours.Statement(ctx, d.Account, max(c.report.Sequence, c.late[d.Account])+1) {
 		if errors.Is(err, client.ErrExpired) {
 			d.Expired = true
@@ -37,7 +40,17 @@ func (c *comparison) explainOne(ctx context.Context, ours Ours, d *Difference) e
 		if err != nil {
 			return err
 		}
-		off := distance(activity.SideOf(e, d.Account).Posted, d.theirs.units)
+		side := activity.SideOf(e, d.Account)
+		if c.options.ByEventTime && !report.Contains(upToThen, e) {
+			if uncounted++; uncounted > c.options.Depth {
+				break
+			}
+			continue
+		}
+		if c.options.ByEventTime && hasBalance(e, d.Account) {
+			side.Posted, byEventTime = byEventTime, byEventTime-side.Units
+		}
+		off := distance(side.Posted, d.theirs.units)
 		if c.options.Balance == Posted && !d.theirs.absent && off <= uint64(c.options.Tolerance) {
 			d.AgreedAt = e.GetSequence()
 			break
@@ -46,7 +59,7 @@ func (c *comparison) explainOne(ctx context.Context, ours Ours, d *Difference) e
 			break
 		}
 		if len(d.entries) < c.options.Entries {
-			d.entries = append(d.entries, e)
+			d.entries = append(d.entries, postedEntry{e, side.Posted})
 		}
 		d.Since++
 	}
@@ -54,6 +67,11 @@ func (c *comparison) explainOne(ctx context.Context, ours Ours, d *Difference) e
 		d.Since = 0 // there is no such entry
 	}
 	return nil
+}
+
+// hasBalance reports whether an entry is booked on the account. One with a parent only spends.
+func hasBalance(e *ballastv1.Entry, account string) bool {
+	return e.GetDebitAccount() == account || e.GetCreditAccount() == account
 }
 
 // moved returns how much an entry moved from one account to another; 0 if it concerns a single

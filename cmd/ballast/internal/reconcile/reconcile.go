@@ -74,6 +74,9 @@ type Options struct {
 	// Time, if set, is the instant as of which to compare, in Unix nanoseconds. Sequence is then
 	// the last entry written by that time. Later entries count too if they were due by then.
 	Time int64
+	// ByEventTime means that Ours.Accounts already has the balances at Time, added up by event
+	// time. Sequence must be 0.
+	ByEventTime bool
 	// Tolerance is how much balances may differ, in minor units.
 	Tolerance int64
 	// Listed skips accounts that the other book does not have.
@@ -103,7 +106,7 @@ func Run(ctx context.Context, ours Ours, theirs Theirs, o Options) (*Report, err
 	if c.options.Sequence == 0 {
 		c.options.Sequence = theirs.Sequence()
 	}
-	if c.options.Sequence > 0 && c.options.Balance != Posted {
+	if past := c.options.Sequence > 0 || o.ByEventTime; past && c.options.Balance != Posted {
 		return nil, fmt.Errorf("%w: %s balances of the past are not known: compare posted ones, or compare now", ErrTheirs, c.options.Balance)
 	}
 	if err := c.compare(ctx, ours); err != nil {

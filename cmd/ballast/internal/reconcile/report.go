@@ -7,6 +7,7 @@ import (
 	"github.com/ballastdb/ballast/client/amount"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/exporter"
 	"github.com/ballastdb/ballast/internal/activity"
+	"github.com/ballastdb/ballast/internal/report"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -57,7 +58,13 @@ type Difference struct {
 
 	ours, theirs balance
 	distance     uint64
-	entries      []*ballastv1.Entry
+	entries      []postedEntry
+}
+
+// postedEntry is an entry with the account's balance after it.
+type postedEntry struct {
+	*ballastv1.Entry
+	posted int64
 }
 
 // Equal reports whether nothing differs.
@@ -96,6 +103,8 @@ type View struct {
 	Unlisted uint64 `json:"untold"`
 	// Skipped are rows of the other book that were left out.
 	Skipped []string `json:"skipped,omitempty"`
+	// Period is for the caller to set, if the balances are those at the end of one.
+	Period *report.PeriodView `json:"period,omitempty"`
 }
 
 // DifferenceView is a difference in JSON. A missing balance is empty.
@@ -148,10 +157,10 @@ func (d *Difference) view(scale uint32) DifferenceView {
 		AgreedAt: d.AgreedAt, Since: d.Since, Expired: d.Expired, Entries: []EntryView{},
 	}
 	for _, e := range d.entries {
-		side := activity.SideOf(e, d.Account)
+		side := activity.SideOf(e.Entry, d.Account)
 		v.Entries = append(v.Entries, EntryView{
 			Sequence: e.GetSequence(), LogTime: timetext.Format(e.GetLogTime()), Kind: exporter.KindName(e.GetKind()),
-			Amount: amount.Format(side.Units, scale), Posted: amount.Format(side.Posted, scale), Operation: e.GetOperationId(),
+			Amount: amount.Format(side.Units, scale), Posted: amount.Format(e.posted, scale), Operation: e.GetOperationId(),
 			EventTime: timetext.Format(e.GetEventTime()), Code: e.GetCode(), Reference: e.GetReference(), DueTime: timetext.Format(e.GetDueTime()),
 		})
 	}

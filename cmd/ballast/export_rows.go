@@ -1,0 +1,95 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"time"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/report"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// exportRows are the rows of an export, on their way from a member.
+type exportRows[T any] struct {
+	head *ballastv1.BooksHead
+	all  iter.Seq2[T, error]
+	// keep selects the rows to write; nil selects all.
+	keep  func(T) bool
+	close func()
+	// notes are shown when the export is complete.
+	notes []string
+}
+
+func rowsOf[T any](books *client.Books[T], err error) (*exportRows[T], error) {
+	if err != nil {
+		return nil, err
+	}
+	rows := &exportRows[T]{head: books.Head, all: books.Rows(), close: books.Close}
+	if oldest := books.Head.GetOldestSequence(); oldest > 1 {
+		rows.notes = []string{fmt.Sprintf("entries up to %d have expired: the oldest available is entry %d", oldest-1, oldest)}
+	}
+	return rows, nil
+}
+
+// balances returns the balances at the end of the period.
+func (e *exportFlags) balances(ctx context.Context, a *app, c *client.Client, system bool) (*exportRows[*ballastv1.AccountBalance], error) {
+	balances, err := openBalances(ctx, a, c, e.source, e.period, &ballastv1.ExportBalancesRequest{Ledger: e.ledger, IncludeSystem: system})
+	if err != nil {
+		return nil, err
+	}
+	about := fmt.Sprintf("Balances %s, as of entry %d.", describeEnd(e.period), balances.Head.GetSequence())
+	return &exportRows[*ballastv1.AccountBalance]{
+		head: asBooksHead(balances.Head), all: balances.Rows(), close: balances.Close,
+		notes: append([]string{about}, report.Warnings(balances.Head, 0)...),
+	}, nil
+}
+
+// entries returns the entries between two sequence numbers that count in the period. Late entries
+// can be anywhere after the period's start, so it reads on to the newest one.
+func (e *exportFlags) entries(ctx context.Context, a *app, c *client.Client, after, until uint64) (*exportRows[*ballastv1.Entry], error) {
+	final := false
+	if e.period != nil {
+		start, _, err := e.writtenBefore(ctx, c, e.period.GetFrom())
+		if err == nil {
+			_, final, err = e.writtenBefore(ctx, c, e.period.GetUntil())
+		}
+		if err != nil {
+			return nil, err
+		}
+		if !report.IsByEventTime(e.period) && (until == 0 || start < until) {
+			after = max(after, start)
+		}
+	}
+	rows, err := rowsOf(openBooks(ctx, a, c, e.source, func(ctx context.Context, r booksRequest) (*client.Books[*ballastv1.Entry], error) {
+		return c.ExportEntries(ctx, r.endpoint, &ballastv1.ExportEntriesRequest{
+			LeastIndex: r.least, FromLeader: r.fromLeader, Ledger: e.ledger, AfterSequence: after, UntilSequence: until,
+		})
+	}))
+	if err != nil || e.period == nil {
+		return rows, err
+	}
+	rows.keep = func(entry *ballastv1.Entry) bool { return report.Contains(e.period, entry) }
+	rows.notes = append(
+		[]string{fmt.Sprintf("Entries of %s, as of entry %d.", report.Describe(e.period), rows.head.GetSequence())},
+		report.Warnings(&ballastv1.ReportHead{Period: e.period, Final: final, OldestSequence: rows.head.GetOldestSequence()}, 0)...)
+	return rows, nil
+}
+
+// writtenBefore returns the last entry that was written before an instant, and whether log time has
+// reached that instant. It waits for the entries that were due before it, and fails if entries
+// after it have expired. It asks for a balance of the oldest ledger, which has the very first entry.
+func (e *exportFlags) writtenBefore(ctx context.Context, c *client.Client, instant int64) (sequence uint64, reached bool, err error) {
+	read := readFlags{stale: e.source.stale}
+	ledgers, err := c.Ledgers(ctx, read.choice()...)
+	if err != nil || len(ledgers) == 0 {
+		return 0, false, err
+	}
+	past, err := c.BalanceAt(ctx, "@"+ledgers[0].GetName()+"/credits", time.Unix(0, instant-1), read.choice()...)
+	if errors.Is(err, client.ErrUnknownAccount) {
+		return 0, true, nil
+	}
+	return past.GetSequence(), past.GetFinal(), err
+}

@@ -1,0 +1,144 @@
+package main
+
+import (
+	"context"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/internal/report"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+const reportHelp = `Add up a ledger's entries over a period. Each account has its opening balance, the money that came in and
+went out, and its closing balance. The totals are also given by code and by day, with paid and free credit apart.
+
+A table or CSV has the rows that --per names. JSON and workbooks have all of them.`
+
+// reportFlags has the flags of the command.
+type reportFlags struct {
+	when   periodFlags
+	source booksSource
+	ledger string
+	per    string
+}
+
+// reportTables are the values of --per.
+var reportTables = map[string]report.Layout{"": report.Accounts, "account": report.Accounts, "code": report.Codes, "day": report.Days}
+
+func newReportCommand(a *app) *cobra.Command {
+	var f reportFlags
+	cmd := &cobra.Command{
+		Use:   "report [ACCOUNT...] --month MONTH",
+		Short: "Add up a month: opening, paid in, used, closing",
+		Long:  reportHelp,
+		Example: "  ballast report --month 2026-11 --timezone Europe/Berlin\n" +
+			"  ballast report --month 2026-11 --ledger usd -o xlsx > november.xlsx\n" +
+			"  ballast report alice --from 2026-01-01 --until 2027-01-01 --per code -o csv",
+		Args: args("[ACCOUNT...]"),
+	}
+	cmd.RunE = a.connected(func(ctx context.Context, c *client.Client, accounts []string) error {
+		request, err := f.request(ctx, a, c, accounts)
+		if err != nil {
+			return err
+		}
+		stream, err := openBooks(ctx, a, c, f.source, func(ctx context.Context, r booksRequest) (*client.Report[*ballastv1.AccountSums], error) {
+			request.LeastIndex, request.FromLeader = r.least, r.fromLeader
+			return c.ExportReport(ctx, r.endpoint, request)
+		})
+		if err != nil {
+			return err
+		}
+		defer stream.Close()
+		return a.writeReport(report.New(stream, func(uint32) string { return "" }), f.per)
+	})
+	flags := cmd.Flags()
+	f.when.addFlags(flags, "add up")
+	f.when.addBounds(flags)
+	flags.StringVar(&f.ledger, "ledger", "", "the `ledger`, if there are several")
+	flags.StringVar(&f.per, "per", "", "a row for each `account`, code or day")
+	flags.StringVar(&f.source.from, "member", "", "`member` to read from; may be the leader (default: a follower)")
+	flags.BoolVar(&f.source.stale, "stale", false, "accept data that may be out of date; works without a majority")
+	markRare(flags, reportsPage, "member", "stale")
+	return cmd
+}
+
+// request checks the command line, and asks for no more than the output shows.
+func (f *reportFlags) request(ctx context.Context, a *app, c *client.Client, accounts []string) (*ballastv1.ExportReportRequest, error) {
+	p, err := f.when.required()
+	if err != nil {
+		return nil, err
+	}
+	everything := a.format == render.JSON || a.format == formatWorkbook
+	table, known := reportTables[f.per]
+	switch {
+	case !known:
+		return nil, usagef("--per %q: it must be account, code or day", f.per)
+	case everything && f.per != "":
+		return nil, usagef("-o %s has accounts, codes and days. Leave out --per, or use -o csv.", a.format)
+	}
+	if err := a.checkWorkbookTarget(); err != nil {
+		return nil, err
+	}
+	ledger, err := f.chooseLedger(ctx, c, accounts)
+	return &ballastv1.ExportReportRequest{
+		Ledger: ledger, Period: p, Accounts: accounts,
+		TotalsOnly: table.Name != report.Accounts.Name, ByDay: everything || table.Name == report.Days.Name,
+	}, err
+}
+
+// chooseLedger returns the ledger that was named, or that of the accounts, or the only one.
+func (f *reportFlags) chooseLedger(ctx context.Context, c *client.Client, accounts []string) (string, error) {
+	read := readFlags{stale: f.source.stale}
+	ledger := f.ledger
+	for _, id := range accounts {
+		account, err := c.Account(ctx, id, read.choice()...)
+		switch {
+		case err != nil:
+			return "", accountError(err, id)
+		case account.GetSystem():
+			return "", usagef("%s is one of the ledger's own accounts, and a report adds up those of customers. Leave it out.", id)
+		case account.GetParent() != "":
+			return "", usagef("%s has a parent, so it has no balance. To see what it spent, use: ballast usage %s", id, shellWord(id))
+		case ledger != "" && account.GetLedger() != ledger:
+			return "", usagef("%s is in the ledger %s, not in %s. A report covers one ledger.", id, account.GetLedger(), ledger)
+		}
+		ledger = account.GetLedger()
+	}
+	ledgers, err := c.Ledgers(ctx, read.choice()...)
+	if err != nil {
+		return "", err
+	}
+	var names []string
+	for _, l := range ledgers {
+		if l.GetName() == ledger || ledger == "" && len(ledgers) == 1 {
+			return l.GetName(), nil
+		}
+		names = append(names, l.GetName())
+	}
+	if names == nil {
+		return "", usagef("There is no ledger yet. Create one with: ballast ledger create")
+	}
+	return "", usagef("Add --ledger with one of these: %s", strings.Join(names, ", "))
+}
+
+func (a *app) writeReport(r *report.Report, per string) (err error) {
+	switch a.format {
+	case render.CSV:
+		err = r.WriteCSV(a.out, reportTables[per])
+	case render.JSON:
+		err = r.WriteJSON(a.out)
+	case formatWorkbook:
+		err = r.WriteWorkbook(a.out)
+	default:
+		err = a.writeReportTables(r, per)
+	}
+	if err != nil {
+		return err
+	}
+	a.note("Ledger %s, %s, as of entry %d.", r.Head.GetLedger(), report.Describe(r.Head.GetPeriod()), r.Head.GetSequence())
+	a.warn(r.Warnings())
+	return nil
+}

@@ -1,0 +1,97 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/internal/report"
+)
+
+// maxReportRows is how many accounts a table lists. It must hold them all to align its columns.
+const maxReportRows = 1000
+
+// writeReportTables writes a report for people: the rows that --per names, or else accounts and
+// codes, and then the totals.
+func (a *app) writeReportTables(r *report.Report, per string) error {
+	tables := []report.Layout{reportTables[per]}
+	if per == "" {
+		tables = append(tables, report.Codes)
+	}
+	var grids []*render.Grid
+	unlisted := 0
+	for _, table := range tables {
+		var rows []report.Row
+		err := r.Each(table, func(row report.Row) error {
+			if len(rows) == maxReportRows && table.Name == report.Accounts.Name {
+				unlisted++
+			} else {
+				rows = append(rows, row)
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+		if onlyCode0 := len(rows) == 1 && rows[0].Keys[0] == "0"; len(rows) > 0 && !(onlyCode0 && len(grids) > 0) {
+			grids = append(grids, rowsGrid(table, rows, r.Head.GetScale()))
+		}
+	}
+	for i, grid := range append(grids, totalsGrid(r.Total(), r.Head.GetScale())) {
+		if i > 0 {
+			fmt.Fprintln(a.out)
+		}
+		if err := a.write(grid, nil); err != nil {
+			return err
+		}
+	}
+	if unlisted > 0 {
+		a.note("The totals include %s. To get all, use -o csv or -o xlsx.",
+			render.Count(unlisted, "more account that is not listed", "more accounts that are not listed"))
+	}
+	return nil
+}
+
+// rowsGrid leaves out the movements that no row has. It never drops another column, because the
+// rest would not add up.
+func rowsGrid(table report.Layout, rows []report.Row, scale uint32) *render.Grid {
+	g := &render.Grid{Columns: []render.Column{{Name: table.Keys[0]}}}
+	for _, c := range table.Columns {
+		used := slices.ContainsFunc(rows, func(row report.Row) bool { return c.Of(row.All) != 0 })
+		g.Columns = append(g.Columns, render.Column{Name: c.Name, Right: true, Wide: !used && !isBalance(c)})
+	}
+	for _, row := range rows {
+		cells := []string{row.Keys[0]}
+		if table.Name == report.Codes.Name {
+			cells[0] = codeLabel(row.Keys[0], row.Keys[1])
+		}
+		for _, c := range table.Columns {
+			cells = append(cells, amount.Format(c.Of(row.All), scale))
+		}
+		g.Add(cells...)
+	}
+	return g
+}
+
+// totalsGrid lists the totals from top to bottom, with the signs that make them add up.
+func totalsGrid(total report.Row, scale uint32) *render.Grid {
+	g := &render.Grid{Columns: []render.Column{
+		{Name: "totals"}, {Name: "all", Right: true}, {Name: "paid_credit", Right: true}, {Name: "free_credit", Right: true},
+	}}
+	for _, c := range report.Totals.Columns {
+		g.Add(c.Label(), amount.Format(c.Of(total.All), scale), amount.Format(total.Paid(c), scale), amount.Format(c.Of(total.Free), scale))
+	}
+	return g
+}
+
+func isBalance(c report.Column) bool { return c.Sign == report.Balance }
+
+// codeLabel returns a code's name if it has one, and "none" for 0.
+func codeLabel(code, name string) string {
+	if code == "0" {
+		return "(none)"
+	}
+	return cmp.Or(name, code)
+}
