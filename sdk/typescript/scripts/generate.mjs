@@ -1,0 +1,144 @@
+// Writes src/generated from docs/openapi.json: the types, a method for each route, and an error
+// class for each refusal. Every build runs it, so the library cannot fall behind the description.
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+
+const api = JSON.parse(readFileSync(new URL("../../../docs/openapi.json", import.meta.url), "utf8"));
+const schemas = api.components.schemas;
+
+const camel = (name) => name.replace(/_(.)/g, (_, letter) => letter.toUpperCase());
+const pascal = (name) => camel(`_${name}`);
+const nameOf = (reference) => reference.$ref.split("/").at(-1);
+const indent = (text) => text.replace(/^(?=.)/gm, "  ");
+const comment = (text) => (text ? `/** ${text.replaceAll("*/", "*\\/")} */\n` : "");
+
+/** Returns the type of a schema. Requests may have a Date for a time. */
+function typeOf(schema, inRequest = false) {
+  const alternatives = schema.oneOf ?? schema.anyOf;
+  if (alternatives) return alternatives.map((one) => typeOf(one, inRequest)).join(" | ");
+  if (schema.$ref) return (inRequest ? "types." : "") + nameOf(schema);
+  if (schema.enum) return schema.enum.map((value) => JSON.stringify(value)).join(" | ");
+  switch (schema.type) {
+    case "string":
+      return inRequest && schema.format === "date-time" ? "string | Date" : "string";
+    case "integer":
+      return "number";
+    case "boolean":
+      return "boolean";
+    case "array":
+      return `${inRequest ? "Readonly" : ""}Array<${typeOf(schema.items, inRequest)}>`;
+    case "object":
+      return schema.properties ? objectOf(fieldsOf(schema), inRequest) : "Record<string, unknown>";
+  }
+  throw new Error(`No type for the schema ${JSON.stringify(schema)}`);
+}
+
+function fieldsOf({ properties = {}, required = [] } = {}) {
+  return Object.entries(properties).map(([name, schema]) => ({ name, schema, required: required.includes(name) }));
+}
+
+function objectOf(fields, inRequest) {
+  const line = ({ name, schema, required }) => `${comment(schema.description)}${name}${required ? "" : "?"}: ${typeOf(schema, inRequest)};`;
+  return `{\n${indent(fields.map(line).join("\n"))}\n}`;
+}
+
+/** Returns the result type of a route, and the expression that calls it. */
+function callOf(route, method, path, input) {
+  const answer = nameOf(Object.values(route.responses["200"].content)[0].schema);
+  const fields = fieldsOf(schemas[answer]).filter(({ name }) => name !== "state");
+  if (route.responses["200"].content["application/x-ndjson"]) {
+    return [`AsyncGenerator<types.${answer}, void>`, `this.#transport.watch(${path}, ${input})`];
+  }
+  if (fields.some(({ name }) => name === "next_page_token" || name === "next_before_sequence")) {
+    const list = fields.find(({ schema }) => schema.type === "array");
+    const result = `Pages<types.${nameOf(list.schema.items)}, types.${answer}>`;
+    return [result, `new Pages((query) => this.#transport.read(${path}, query), ${input}, "${list.name}")`];
+  }
+  let call = `${method === "get" ? "read" : "post"}<types.${answer}>(${path}, ${input})`;
+  if (takes(route, "Idempotency-Key")) call = `change<types.${answer}>(${path}, ${input})`;
+  if (takes(route, "Idempotency-Attempt")) call = `change<types.${answer}>(${path}, ${input}, "${route.operationId}")`;
+  const [only] = fields;
+  const wrapped = fields.length === 1 && (only.schema.$ref ? only.schema : only.schema.items);
+  if (!wrapped?.$ref) return [`Promise<types.${answer}>`, `this.#transport.${call}`];
+  const type = `types.${nameOf(wrapped)}${only.schema.items ? "[]" : ""}`;
+  return [`Promise<${type}>`, `(await this.#transport.${call}).${only.name}${only.required ? "" : "!"}`];
+}
+
+const takes = (route, header) => route.parameters?.some(({ name }) => name === header);
+
+/** Returns the method for a route, and the type of its options. Required fields are arguments. */
+function methodOf(template, method, route) {
+  const parameters = (place) => route.parameters?.filter((parameter) => parameter.in === place) ?? [];
+  const fields = [...parameters("query"), ...fieldsOf(route.requestBody?.content["application/json"].schema)];
+  const required = fields.filter((field) => field.required);
+  const optional = fields.filter((field) => !field.required);
+
+  const options = `${pascal(route.operationId)}Options`;
+  const base = [
+    takes(route, "Idempotency-Attempt") && "ChangeOptions",
+    takes(route, "Idempotency-Key") && 'Pick<ChangeOptions, "id">',
+    route.operationId === "watch" && "Abortable",
+  ].find(Boolean);
+  const own = optional.length > 0 ? objectOf(optional, true) : undefined;
+  const type = [base, own].filter(Boolean).join(" & ") || "Record<string, never>";
+
+  const positional = [...parameters("path"), ...required].map(({ name, schema }) => `${camel(name)}: ${typeOf(schema, true)}`);
+  const path = `\`${template.replace(/\{(\w+)\}/g, (_, name) => `\${pathSegment(${camel(name)})}`)}\``;
+  const input = `{ ${["...optionsObject(options)", ...required.map(({ name }) => `${name}: ${camel(name)}`)].join(", ")} }`;
+  const [result, call] = callOf(route, method, path, input);
+  const signature = `${route.operationId}(${[...positional, `options?: ${options}`].join(", ")}): ${result}`;
+  return {
+    options: `export type ${options} = ${type};\n`,
+    method: `${comment(route.summary)}${result.startsWith("Promise") ? "async " : ""}${signature} {\n  return ${call};\n}\n`,
+  };
+}
+
+function write(file, ...parts) {
+  const folder = new URL("../src/generated/", import.meta.url);
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(new URL(file, folder), ["// Made by scripts/generate.mjs from docs/openapi.json. Do not edit.\n", ...parts].join("\n"));
+}
+
+write(
+  "types.ts",
+  ...Object.entries(schemas).map(([name, schema]) => `${comment(schema.description)}export interface ${name} ${typeOf(schema)}\n`),
+);
+
+const routes = Object.entries(api.paths)
+  .flatMap(([path, methods]) => Object.entries(methods).map(([method, route]) => [path, method, route]))
+  .filter(([path]) => path !== "/v1/batch") // the transport uses it by itself
+  .map((route) => methodOf(...route));
+write(
+  "routes.ts",
+  `import { optionsObject, pathSegment } from "../encode.js";
+import { Pages } from "../pages.js";
+import type { Abortable, ChangeOptions, Transport } from "../transport.js";
+import type * as types from "./types.js";
+`,
+  ...routes.map(({ options }) => options),
+  `/** Has a method for each route of the HTTP API. */
+export class Routes {
+  readonly #transport: Transport;
+
+  constructor(transport: Transport) {
+    this.#transport = transport;
+  }
+
+${indent(routes.map(({ method }) => method).join("\n"))}}
+`,
+);
+
+const refusals = schemas.Result.properties.code.enum.filter((code) => code !== "applied" && code !== "invalid");
+const classOf = (code) => (code === "overflow" ? "BalanceOverflowError" : `${pascal(code)}Error`); // as in Python
+write(
+  "refusals.ts",
+  `import { RefusedError } from "../errors.js";\n`,
+  ...refusals.map((code) => {
+    const body = `{\n  declare readonly code: "${code}";\n}`;
+    return `${comment(`Refused as \`${code}\`.`)}export class ${classOf(code)} extends RefusedError ${body}\n`;
+  }),
+  `/** The error class of each refusal, by its code. */
+export const refusals = new Map<string, typeof RefusedError>([
+${indent(refusals.map((code) => `["${code}", ${classOf(code)}],`).join("\n"))}
+]);
+`,
+);

@@ -1,0 +1,148 @@
+// Packs concurrent changes into batches.
+//
+// A request costs both sides far more than a change in it. But a single caller must not wait for a
+// batch to fill. So changes wait in a queue, and only a few requests are in flight. While these are
+// on their way, new changes collect: batches grow with the load, and no timer is needed.
+//
+// A change counts as sent from the moment it is packed. If its time ends before that, it is never
+// sent. The batcher does not retry: see Call.
+import { performance } from "node:perf_hooks";
+import { clearTimeout, setImmediate, setTimeout } from "node:timers";
+import type { Applied, BatchAnswer } from "./generated/types.js";
+import { type Members, problemOf, type Reply, type Request } from "./members.js";
+
+/** The limits of POST /v1/batch are 1,000 changes and 1 MiB. A character has up to three bytes. */
+const maxChanges = 1000;
+const maxCharacters = 256 * 1024;
+/** So many requests may be in flight, and up to maxInFlight if the further ones are full. */
+const usualInFlight = 2;
+const maxInFlight = 8;
+/** A smaller queue is not worth two requests. */
+const smallestSplit = 64;
+/** A member of release 0.2.0 gets this many single requests for a batch, and is asked again later. */
+const maxSingles = 32;
+const askAgainMs = 60_000;
+
+interface Waiting {
+  request: Request;
+  /** The request as an element of a batch. */
+  json: string;
+  waitMs: number;
+  state: "queued" | "sent" | "expired";
+  settle: (reply: Reply) => void;
+}
+
+export class Batcher {
+  readonly #members: Members;
+  /** Until when a member counts as one without batches. */
+  readonly #singlesUntil = new Map<string, number>();
+  #queue: Waiting[] = [];
+  #scheduled = false;
+  #requestsInFlight = 0;
+  #changesInFlight = 0;
+
+  constructor(members: Members) {
+    this.#members = members;
+  }
+
+  /** Makes one try. Its request gets `waitMs` for the answer, and the try ends within `leftMs`. */
+  send(request: Request, waitMs: number, leftMs: number): Promise<Reply> {
+    return new Promise((resolve) => {
+      const { path, key, attempt = 1, body } = request;
+      const json = `{"path":"${path}","key":${JSON.stringify(key)},${attempt > 1 ? `"attempt":"${attempt}",` : ""}"body":${body}}`;
+      const timeout = setTimeout(() => {
+        resolve({ error: new Error("no answer in time"), sent: waiting.state === "sent" });
+        waiting.state = "expired";
+      }, leftMs);
+      const settle = (reply: Reply) => {
+        clearTimeout(timeout);
+        resolve(reply);
+      };
+      const waiting: Waiting = { request, json, waitMs, state: "queued", settle };
+      this.#queue.push(waiting);
+      this.#schedule();
+    });
+  }
+
+  /** Sends after this turn of the event loop, in which an answer may wake many more callers. */
+  #schedule(): void {
+    if (this.#scheduled || !this.#isDue()) return;
+    this.#scheduled = true;
+    setImmediate(() => {
+      this.#scheduled = false;
+      while (this.#isDue()) void this.#sendNext();
+    });
+  }
+
+  #isDue(): boolean {
+    const queued = this.#queue.length;
+    if (queued === 0 || this.#requestsInFlight >= maxInFlight) return false;
+    return this.#requestsInFlight < usualInFlight || queued >= maxChanges;
+  }
+
+  async #sendNext(): Promise<void> {
+    const takesBatches = performance.now() >= (this.#singlesUntil.get(this.#members.current) ?? 0);
+    const changes = this.#pack(takesBatches ? this.#batchSize() : maxSingles);
+    this.#requestsInFlight++;
+    this.#changesInFlight += changes.length;
+    await (takesBatches && changes.length > 1 ? this.#sendBatch(changes) : this.#sendSingly(changes));
+    this.#requestsInFlight--;
+    this.#changesInFlight -= changes.length;
+    this.#schedule();
+  }
+
+  /** Takes half of all changes, so that the cluster works on one half while we read the other. */
+  #batchSize(): number {
+    const half = Math.ceil((this.#queue.length + this.#changesInFlight) / usualInFlight);
+    return Math.min(Math.max(half, smallestSplit), maxChanges);
+  }
+
+  #pack(most: number): Waiting[] {
+    const changes: Waiting[] = [];
+    let [taken, characters] = [0, 0];
+    for (const waiting of this.#queue) {
+      if (waiting.state === "queued") {
+        characters += waiting.json.length + 1;
+        if (changes.length === most || (changes.length > 0 && characters > maxCharacters)) break;
+        waiting.state = "sent";
+        changes.push(waiting);
+      }
+      taken++;
+    }
+    this.#queue = this.#queue.slice(taken);
+    return changes;
+  }
+
+  async #sendSingly(changes: Waiting[]): Promise<void> {
+    await Promise.all(changes.map(async ({ request, waitMs, settle }) => settle(await this.#members.send(request, waitMs, readApplied))));
+  }
+
+  async #sendBatch(changes: Waiting[]): Promise<void> {
+    const body = `{"requests":[${changes.map(({ json }) => json).join(",")}]}`;
+    const waitMs = Math.max(...changes.map((change) => change.waitMs));
+    const reply = await this.#members.send({ path: "/v1/batch", body }, waitMs, (response) => readAnswers(response, changes.length));
+    if (reply.status === 200) {
+      const { member } = reply;
+      (reply.body as BatchAnswer["answers"]).forEach(({ status, replayed, body }, i) => changes[i]!.settle({ member, status, replayed, body }));
+    } else if (reply.status === 404 && problemOf(reply).code === "no_such_path") {
+      this.#singlesUntil.set(reply.member, performance.now() + askAgainMs);
+      const waiting = changes.filter(({ state }) => state === "sent");
+      for (const change of waiting) change.state = "queued";
+      this.#queue = [...waiting, ...this.#queue];
+    } else {
+      for (const { settle } of changes) settle(reply);
+    }
+  }
+}
+
+async function readApplied(response: Response): Promise<Applied> {
+  const applied = (await response.json()) as Applied;
+  if (typeof applied.operation !== "string") throw new Error("the answer is not Ballast's");
+  return applied;
+}
+
+async function readAnswers(response: Response, count: number): Promise<BatchAnswer["answers"]> {
+  const { answers } = (await response.json()) as Partial<BatchAnswer>;
+  if (answers?.length !== count) throw new Error("the answer is not Ballast's");
+  return answers;
+}

@@ -1,0 +1,45 @@
+import { optionsObject } from "./encode.js";
+import { Routes } from "./generated/routes.js";
+import { type Hold, type HoldOptions, withHold } from "./hold.js";
+import { Members } from "./members.js";
+import { Transport } from "./transport.js";
+
+export interface BallastOptions {
+  /** The HTTP addresses of the members: a list, or text with commas. Default: BALLAST_URL, or else those of `ballast dev`. */
+  url?: string | readonly string[];
+  /** The token for a cluster with TLS. Default: BALLAST_TOKEN. */
+  token?: string;
+  /** How long a call may take with all its retries. Default: 30,000. */
+  timeoutMs?: number;
+}
+
+const devUrl = "http://127.0.0.1:7431,http://127.0.0.1:7432,http://127.0.0.1:7433";
+const longestTimerMs = 2 ** 31 - 1;
+
+/** A client of one cluster. Make one and share it: its concurrent changes share requests. */
+export class Ballast extends Routes {
+  constructor(options?: BallastOptions) {
+    const { url = process.env.BALLAST_URL || devUrl, token = process.env.BALLAST_TOKEN, timeoutMs = 30_000, ...unknown } =
+      optionsObject(options) ?? {};
+    const [misspelt] = Object.keys(unknown);
+    if (misspelt) throw new TypeError(`There is no option ${misspelt}. There are: url, token, timeoutMs.`);
+    if (!(Number.isFinite(timeoutMs) && timeoutMs >= 1 && timeoutMs <= longestTimerMs)) {
+      throw new TypeError(`timeoutMs: expected milliseconds from 1 to ${longestTimerMs}, found ${timeoutMs}.`);
+    }
+    super(new Transport(new Members(url, token), timeoutMs));
+  }
+
+  /**
+   * Sets an amount aside, runs `work`, and returns its result. The hold is extended while the work
+   * runs. It is voided if the work throws, or ends without a capture.
+   *
+   * @example
+   * await ballast.hold("alice", "1.00", async (hold) => {
+   *   const cost = await work();
+   *   await hold.capture(cost);
+   * });
+   */
+  hold<T>(account: string, amount: string, work: (hold: Hold) => T | Promise<T>, options?: HoldOptions): Promise<T> {
+    return withHold(this, account, amount, work, options);
+  }
+}

@@ -1,0 +1,97 @@
+// Turns the arguments of a call into a request. A slip that JSON or a URL would turn into another
+// valid request is a TypeError here. The member checks everything else.
+import { randomUUID } from "node:crypto";
+
+export type Fields = Record<string, unknown>;
+
+let millisecond = 0;
+let idPrefix = "";
+
+/** Makes an id for a change: a UUIDv7. Store it before the call if you must retry after a crash. */
+export function newId(): string {
+  const now = Date.now();
+  if (now !== millisecond) {
+    const time = now.toString(16).padStart(12, "0");
+    [millisecond, idPrefix] = [now, `${time.slice(0, 8)}-${time.slice(8)}-7`];
+  }
+  return idPrefix + randomUUID().slice(idPrefix.length);
+}
+
+/** Returns the caller's id. A header would change spaces at its ends, and so name another change. */
+export function checkId(id: unknown): string {
+  if (typeof id !== "string" || /^$|^ | $|[\p{Cc}\p{Cs}]/u.test(id)) {
+    throw new TypeError(`id: expected text without control characters or spaces at its ends, found ${show(id)}.`);
+  }
+  return id;
+}
+
+/** Catches `captureHold(id, "0.40")`, which must not capture the whole hold. */
+export function optionsObject<T extends object>(options: T | undefined): T | undefined {
+  if (options !== undefined && (typeof options !== "object" || options === null)) {
+    throw new TypeError(`Expected an object with options as the last argument, found ${show(options)}.`);
+  }
+  return options;
+}
+
+/** Escapes an id for a path. */
+export function pathSegment(id: string | number): string {
+  if (id === "." || id === "..") {
+    throw new TypeError(`fetch removes the id "${id}" from a URL. Use getAccounts or submitGroup, which send ids as fields.`);
+  }
+  if (!(typeof id === "string" ? id !== "" : Number.isSafeInteger(id))) throw new TypeError(`Expected an id, found ${show(id)}.`);
+  return encodeURIComponent(id);
+}
+
+/** Returns the JSON for the body of a POST. */
+export function encodeBody(fields: Fields): string {
+  checkValues(fields);
+  return JSON.stringify(fields);
+}
+
+/** Returns the query of a GET with its question mark, or nothing. */
+export function encodeQuery(fields: Fields): string {
+  checkValues(fields);
+  const query = new URLSearchParams();
+  for (const [name, value] of Object.entries(fields)) {
+    const values = [value ?? []].flat() as (string | number | boolean | Date)[];
+    if (Array.isArray(value) && values.length === 0) throw new TypeError(`${name}: the list is empty, and a URL cannot say that.`);
+    for (const one of values) query.append(name, one instanceof Date ? one.toISOString() : String(one));
+  }
+  const text = query.toString();
+  return text && `?${text}`;
+}
+
+/**
+ * JSON drops undefined, and writes NaN and an invalid Date as null. The member would take such a
+ * field as left out: a capture would take the whole hold, and a grant would never expire.
+ */
+function checkValues(fields: object): void {
+  for (const name in fields) {
+    const value = (fields as Fields)[name];
+    if (name === "amount" && typeof value !== "string") {
+      throw new TypeError(`amount: expected a decimal as text, such as "5.00", found ${show(value)}.`);
+    } else if (typeof value === "number" && !Number.isSafeInteger(value)) {
+      throw new TypeError(`${name}: expected a whole number, or an amount as text such as "5.00", found ${show(value)}.`);
+    } else if (value instanceof Date && Number.isNaN(value.getTime())) {
+      throw new TypeError(`${name}: the Date is invalid.`);
+    } else if (typeof value === "object" && value !== null) {
+      checkValues(value);
+    }
+  }
+}
+
+function show(value: unknown): string {
+  return typeof value === "string" ? JSON.stringify(value) : typeof value === "number" ? `the number ${value}` : String(value);
+}
+
+const unitsInMs = { d: 86_400_000, h: 3_600_000, ms: 1, m: 60_000, s: 1000 };
+
+/** Returns the milliseconds of a duration such as "1h30m". */
+export function parseDuration(name: string, text: string): number {
+  const parts = [...String(text).matchAll(/([\d.]+)(d|h|ms|m|s)/g)];
+  const total = parts.reduce((sum, [, count, unit]) => sum + Number(count) * unitsInMs[unit as keyof typeof unitsInMs], 0);
+  if (parts.map(([part]) => part).join("") !== text || !(total > 0)) {
+    throw new TypeError(`${name}: expected a duration with its unit, such as "90s" or "15m", found ${show(text)}.`);
+  }
+  return total;
+}

@@ -1,0 +1,76 @@
+import type { Problem, RefusingCap } from "./generated/types.js";
+
+/** What an error is made from: a member's answer, or the library's own words in the same form. */
+export type Details = Pick<Problem, "code" | "detail"> & Partial<Problem>;
+
+/**
+ * The base of all errors of calls. Each is a {@link RefusedError}, a {@link NotDoneError} or an
+ * {@link UnknownOutcomeError}.
+ */
+export class BallastError extends Error {
+  /** For programs, such as `insufficient_funds`. */
+  readonly code: string;
+  /** The HTTP status, if a member answered. */
+  declare readonly status?: number;
+  /** The id of the change, if the call was one. */
+  declare readonly id?: string;
+  /** What is wrong in the request, or the operation for which a group was refused. */
+  declare readonly field?: string;
+
+  constructor(details: Details, options?: ErrorOptions) {
+    super(details.detail, options);
+    Object.defineProperty(this, "name", { value: new.target.name, writable: true, configurable: true });
+    this.code = details.code;
+    const { status, operation: id, field, account, asked, available, attempt, cap, oldest_sequence } = details;
+    for (const [name, value] of Object.entries({ status, id, field, account, asked, available, attempt, cap, oldest_sequence })) {
+      if (value !== undefined) Object.assign(this, { [name]: value });
+    }
+  }
+}
+
+/** The call moved nothing, and a retry gets the same answer. To try again, set `retry_refused`. */
+export class RefusedError extends BallastError {
+  /** The account that refused. */
+  declare readonly account?: string;
+  /** The amount that was refused. */
+  declare readonly asked?: string;
+  /** The most that would have passed. */
+  declare readonly available?: string;
+  /** The attempt that was refused, from 1. */
+  declare readonly attempt?: number;
+  /** The cap that refused, and when it has room again. */
+  declare readonly cap?: RefusingCap;
+}
+
+/** Nothing of this call took effect. An earlier call with the same id may have. */
+export class NotDoneError extends BallastError {}
+
+/** The request is wrong, and `field` says where. */
+export class InvalidRequestError extends NotDoneError {}
+
+/** The token is missing, wrong, expired or revoked. */
+export class AuthenticationError extends NotDoneError {}
+
+/** The token's role or ledgers do not allow the call. */
+export class PermissionDeniedError extends NotDoneError {}
+
+/** What the call names does not exist. */
+export class NotFoundError extends NotDoneError {}
+
+/** The entries that the call needs are no longer kept. */
+export class HistoryExpiredError extends NotDoneError {
+  /** The oldest entry that is kept. */
+  declare readonly oldest_sequence?: number;
+}
+
+/** No member could do it in time. It is safe to call again. */
+export class UnavailableError extends NotDoneError {}
+
+/**
+ * The change may have taken effect, or may yet. Call again with the same `id`, or look the id up
+ * with `getOperation`. Never use a new id. `cause` is how the last try failed.
+ */
+export class UnknownOutcomeError extends BallastError {}
+
+/** A request that claims to come from Ballast is not signed with your secret. Answer 401. */
+export class SignatureError extends BallastError {}

@@ -1,0 +1,69 @@
+// Follows the feed from member to member.
+import { clearTimeout, setTimeout } from "node:timers";
+import { setTimeout as sleep } from "node:timers/promises";
+import { encodeQuery, type Fields, parseDuration } from "./encode.js";
+import type { WatchAnswer } from "./generated/types.js";
+import type { Members } from "./members.js";
+import { Call } from "./retry.js";
+
+const reconnectPauseMs = 50;
+
+/** Yields each part of the feed once. It fails if no member can continue within `timeoutMs`. */
+export async function* watch(
+  members: Members,
+  timeoutMs: number,
+  path: string,
+  query: Fields,
+  signal?: AbortSignal,
+): AsyncGenerator<WatchAnswer, void> {
+  const silenceMs = 2 * parseDuration("heartbeat", (query.heartbeat as string | undefined) ?? "5s") + 1000;
+  let connection = new AbortController();
+  const disconnect = () => connection.abort();
+  signal?.addEventListener("abort", disconnect);
+  try {
+    while (!signal?.aborted) {
+      const request = { path: path + encodeQuery(query) };
+      const connect = (waitMs: number) => members.send(request, waitMs, begin, (connection = new AbortController()));
+      const answer = await new Call(members, timeoutMs).run(connect, signal);
+      const { first, rest } = answer.body as Awaited<ReturnType<typeof begin>>;
+      for (let part: WatchAnswer | void = first; part && !signal?.aborted; ) {
+        query = { ...query, after_sequence: part.sequence, after_link: part.link, from_now: undefined };
+        yield part;
+        const silence = setTimeout(disconnect, silenceMs); // the caller's own time does not count
+        part = await rest.next().then(({ value }) => value, ignore);
+        clearTimeout(silence);
+      }
+      signal?.throwIfAborted();
+      disconnect();
+      members.leave(answer.member);
+      await sleep(reconnectPauseMs);
+    }
+  } catch (error) {
+    if (!signal?.aborted) throw error;
+  } finally {
+    signal?.removeEventListener("abort", disconnect);
+    disconnect();
+  }
+}
+
+/** However a connection ends, the next one continues after the last whole part. */
+function ignore(): void {}
+
+/** Waits for the first part, so that a member that sends only headers counts as a failed try. */
+async function begin(response: Response) {
+  const rest = parts(response.body as AsyncIterable<Uint8Array>);
+  const { value: first } = await rest.next();
+  if (!first || typeof first.link !== "string") throw new Error("the feed did not begin");
+  return { first, rest };
+}
+
+async function* parts(body: AsyncIterable<Uint8Array>): AsyncGenerator<WatchAnswer, void> {
+  const decoder = new TextDecoder();
+  let unfinished = "";
+  for await (const chunk of body) {
+    const lines = decoder.decode(chunk, { stream: true }).split("\n");
+    lines[0] = unfinished + lines[0];
+    unfinished = lines.pop()!;
+    for (const line of lines) yield JSON.parse(line) as WatchAnswer;
+  }
+}

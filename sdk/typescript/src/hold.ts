@@ -1,0 +1,128 @@
+import { clearTimeout, setTimeout } from "node:timers";
+import { newId, optionsObject, parseDuration } from "./encode.js";
+import { NotDoneError, RefusedError, UnknownOutcomeError } from "./errors.js";
+import type { CaptureHoldOptions, CreateHoldOptions, Routes } from "./generated/routes.js";
+import type { Applied } from "./generated/types.js";
+
+export type HoldOptions = Omit<CreateHoldOptions, "in_parts" | "timeout"> & {
+  /** How long the amount stays held if your process dies, such as "30s". Default: "1m". */
+  timeout?: string;
+};
+
+export type CaptureOptions = Omit<CaptureHoldOptions, "amount" | "last">;
+
+/** An amount that is set aside while your work runs. */
+export interface Hold {
+  readonly id: string;
+  /** Aborts if the hold turns out to have expired, or somebody else has ended it. */
+  readonly signal: AbortSignal;
+  /** Debits the whole amount. */
+  capture(): Promise<Applied>;
+  /** Debits this amount, and releases the rest. An amount of zero voids the hold. */
+  capture(amount: string, options?: CaptureOptions): Promise<Applied>;
+  /** Releases the whole amount. */
+  void(): Promise<Applied>;
+}
+
+const longestIntervalMs = 3_600_000;
+
+/** Runs `work` with a hold. See Ballast.hold. */
+export async function withHold<T>(
+  routes: Routes,
+  account: string,
+  amount: string,
+  work: (hold: Hold) => T | Promise<T>,
+  options?: HoldOptions,
+): Promise<T> {
+  if (typeof work !== "function") throw new TypeError("hold takes a function as its third argument. Without one, use createHold.");
+  const timeout = optionsObject(options)?.timeout ?? "1m";
+  const intervalMs = Math.min(parseDuration("timeout", timeout) / 3, longestIntervalMs);
+  const { operation: id, replayed } = await routes.createHold(account, amount, { ...options, timeout });
+  const extend = () => routes.extendHold(id, { timeout });
+  if (replayed) await extend(); // it may have ended since, and then the work must not begin
+
+  const hold = new OpenHold(routes, id, extend, intervalMs);
+  try {
+    return await work(hold);
+  } finally {
+    await hold.finish();
+  }
+}
+
+class OpenHold implements Hold {
+  readonly #routes: Routes;
+  readonly #lost = new AbortController();
+  readonly signal = this.#lost.signal;
+  #timer: NodeJS.Timeout | undefined;
+  #ended = false;
+  /** The capture or void that runs. They run one after the other, even if nobody awaits them. */
+  #ending: Promise<unknown> = Promise.resolve();
+  /** The error of a capture that may yet take effect. */
+  #inDoubt: UnknownOutcomeError | undefined;
+
+  constructor(
+    routes: Routes,
+    readonly id: string,
+    extend: () => Promise<unknown>,
+    intervalMs: number,
+  ) {
+    this.#routes = routes;
+    // Extensions may overlap, so that one that hangs does not delay the next.
+    const tick = () => {
+      this.#timer?.refresh();
+      extend().catch(async (error: unknown) => {
+        await this.#ending; // our own capture may be what ended the hold
+        if (!(error instanceof RefusedError) || this.#ended || this.#inDoubt) return;
+        this.#end();
+        this.#lost.abort(error);
+      });
+    };
+    this.#timer = setTimeout(tick, intervalMs).unref();
+  }
+
+  async capture(...given: [] | [amount: string, options?: CaptureOptions]): Promise<Applied> {
+    const [amount, options] = given;
+    if (typeof amount === "string" && /^0+(\.0+)?$/.test(amount)) return this.void();
+    // An amount that is undefined is passed on as a mistake. It does not stand for the whole hold.
+    return this.#endWith(() => this.#capture(given.length === 0 ? {} : { ...optionsObject(options), amount }));
+  }
+
+  async void(): Promise<Applied> {
+    return this.#endWith(() => this.#routes.voidHold(this.id));
+  }
+
+  /** Voids the hold unless it has ended or may be captured. If that fails, the hold expires. */
+  async finish(): Promise<void> {
+    await this.#ending;
+    const isOpen = !this.#ended && !this.#inDoubt;
+    this.#end();
+    if (isOpen) await this.void().catch(() => {});
+  }
+
+  async #capture(options: CaptureHoldOptions): Promise<Applied> {
+    try {
+      return await this.#routes.captureHold(this.id, { ...options, id: this.#inDoubt?.id ?? options.id ?? newId() });
+    } catch (error) {
+      if (error instanceof UnknownOutcomeError) this.#inDoubt = error;
+      const isRecorded = error instanceof RefusedError && error.attempt !== undefined;
+      if (isRecorded && error.code !== "conflict") this.#inDoubt = undefined;
+      const saysNotDone = error instanceof NotDoneError || (error instanceof RefusedError && !isRecorded);
+      throw saysNotDone ? (this.#inDoubt ?? error) : error; // it speaks only of this call
+    }
+  }
+
+  #endWith(change: () => Promise<Applied>): Promise<Applied> {
+    const done = this.#ending.then(change).then((applied) => {
+      this.#end();
+      return applied;
+    });
+    this.#ending = done.catch(() => {});
+    return done;
+  }
+
+  #end(): void {
+    this.#ended = true;
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+  }
+}

@@ -1,0 +1,136 @@
+// Sends one request to one member, and says what is known afterwards.
+import { clearTimeout, setTimeout } from "node:timers";
+import type { Problem } from "./generated/types.js";
+
+/** How one try ended: with Ballast's own answer, or without one. */
+export type Reply = Answer | NoAnswer;
+
+export interface Answer {
+  /** The URL of the member. */
+  member: string;
+  status: number;
+  replayed: boolean;
+  /** With any status but 200, it is a Problem. */
+  body: unknown;
+}
+
+export interface NoAnswer {
+  member?: string;
+  status?: undefined;
+  error: Error;
+  /** The request may have reached a member. */
+  sent: boolean;
+  timedOut?: boolean;
+}
+
+export interface Request {
+  path: string;
+  /** JSON. A request without a body is a GET. */
+  body?: string;
+  key?: string;
+  attempt?: number;
+}
+
+export const problemOf = (answer: Answer) => answer.body as Problem;
+
+/** The members of a cluster. All calls use the same one, until it fails. */
+export class Members {
+  readonly #urls: readonly string[];
+  readonly #headers: Record<string, string>;
+  #index = 0;
+
+  constructor(urls: string | readonly string[], token: string | undefined) {
+    this.#urls = (typeof urls === "string" ? urls.split(",") : urls).map(checkUrl);
+    if (this.#urls.length === 0) throw new TypeError("url: the list is empty.");
+    token = token?.trim();
+    if (token && !/^[!-~]+$/.test(token)) throw new TypeError("token: it has a space or a character that no token has.");
+    this.#headers = token ? { Authorization: `Bearer ${token}` } : {};
+  }
+
+  get current(): string {
+    return this.#urls[this.#index]!;
+  }
+
+  /** Moves on to the next member, unless another call has done so already. */
+  leave(member: string | undefined): void {
+    if (member === this.current) this.#index = (this.#index + 1) % this.#urls.length;
+  }
+
+  /**
+   * Sends a request to the current member, and waits for its answer. `read` makes the body of a
+   * success. If it throws, the answer does not count as Ballast's.
+   */
+  async send(
+    request: Request,
+    waitMs: number,
+    read: (response: Response) => Promise<unknown> = (response) => response.json(),
+    controller = new AbortController(),
+  ): Promise<Reply> {
+    const member = this.current;
+    const timeout = setTimeout(() => controller.abort(new TimeoutError(`no answer within ${Math.round(waitMs)} ms`)), waitMs);
+    try {
+      const response = await fetch(member + request.path, {
+        method: request.body === undefined ? "GET" : "POST",
+        headers: this.#headersOf(request),
+        body: request.body,
+        redirect: "error",
+        signal: controller.signal,
+      });
+      const body = await (response.status === 200 ? read(response) : readProblem(response));
+      return { member, status: response.status, replayed: response.headers.has("Idempotent-Replayed"), body };
+    } catch (thrown) {
+      this.leave(member);
+      controller.abort();
+      return noAnswer(member, thrown as Error);
+    } finally {
+      clearTimeout(timeout);
+    }
+  }
+
+  #headersOf({ body, key, attempt }: Request): Record<string, string> {
+    const headers = { ...this.#headers };
+    if (body !== undefined) headers["Content-Type"] = "application/json";
+    if (key !== undefined) headers["Idempotency-Key"] = Buffer.from(key).toString("latin1"); // fetch sends a byte for each character
+    if (attempt !== undefined) headers["Idempotency-Attempt"] = String(attempt);
+    return headers;
+  }
+}
+
+class TimeoutError extends Error {}
+
+function checkUrl(text: string): string {
+  const url = URL.canParse(text) ? new URL(text) : undefined;
+  if (!url || !/^https?:$/.test(url.protocol) || url.username || url.password || url.search || url.hash) {
+    throw new TypeError('url: expected the HTTP addresses of members, such as "https://bank-1:7431", without a user or a query.');
+  }
+  return url.href.replace(/\/+$/, "");
+}
+
+/** Reads an error that Ballast wrote. A proxy's 503 does not say whether the member did the work. */
+async function readProblem(response: Response): Promise<Problem> {
+  const text = await response.text();
+  const isProblem = response.headers.get("Content-Type")?.startsWith("application/problem+json");
+  const problem = (isProblem ? JSON.parse(text) : {}) as Problem;
+  const isOurs = typeof problem.code === "string" && (response.status !== 503 || problem.code === "unavailable");
+  if (!isOurs) throw new Error(`status ${response.status}, not from Ballast: ${text.slice(0, 200).trim()}`);
+  return problem;
+}
+
+type SystemError = Error & { code?: string; syscall?: string; errors?: SystemError[] };
+
+function noAnswer(member: string, thrown: Error): NoAnswer {
+  const cause = (thrown.cause ?? thrown) as SystemError; // fetch wraps the reason in "fetch failed"
+  const advice = isUntrusted(cause) ? ". Set NODE_EXTRA_CA_CERTS to the cluster's CA certificate" : "";
+  const error = new Error(`${member}: ${cause.message?.trim() || cause.code}${advice}`, { cause });
+  return { member, error, sent: !neverConnected(cause), timedOut: thrown instanceof TimeoutError };
+}
+
+function isUntrusted({ code = "" }: SystemError): boolean {
+  return /^UNABLE_TO_(VERIFY|GET_ISSUER)|SELF_SIGNED_CERT/.test(code);
+}
+
+function neverConnected(error: SystemError): boolean {
+  if (error.errors) return error.errors.every(neverConnected); // one for each address of the host
+  const badCertificate = isUntrusted(error) || /^CERT_|^ERR_TLS_CERT_/.test(error.code ?? "");
+  return error.syscall === "connect" || error.syscall === "getaddrinfo" || error.code === "UND_ERR_CONNECT_TIMEOUT" || badCertificate;
+}

@@ -1,0 +1,104 @@
+// Repeats a request until it is answered, and decides between refused, not done and unknown.
+import { performance } from "node:perf_hooks";
+import { setTimeout as sleep } from "node:timers/promises";
+import * as errors from "./errors.js";
+import { refusals } from "./generated/refusals.js";
+import { type Answer, type Members, problemOf, type Reply } from "./members.js";
+
+const firstPauseMs = 20;
+const longestPauseMs = 1000;
+const firstWaitMs = 3000;
+/** A member answers every request within 10 seconds. */
+const longestWaitMs = 12_000;
+
+/** One call, with all its tries. */
+export class Call {
+  readonly #members: Members;
+  readonly #deadline: number;
+  readonly #change: { id?: string } | undefined;
+  #waitMs: number;
+
+  /** `change` is missing for a read, which never has an unknown outcome. */
+  constructor(members: Members, timeoutMs: number, change?: { id?: string }) {
+    this.#members = members;
+    this.#deadline = performance.now() + timeoutMs;
+    this.#change = change;
+    this.#waitMs = Math.min(timeoutMs / 4, firstWaitMs);
+  }
+
+  /**
+   * Returns a success or a recorded refusal, and throws for all else.
+   *
+   * After a try that may have taken effect, only these two settle the call. Any other answer, such
+   * as a 401, speaks only of its own try.
+   */
+  async run(send: (waitMs: number, leftMs: number) => Promise<Reply>, signal?: AbortSignal): Promise<Answer> {
+    let inDoubt = false;
+    let failure: Error | undefined;
+    for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(2 * pauseMs, longestPauseMs)) {
+      const leftMs = Math.max(Math.ceil(this.#deadline - performance.now()), 1);
+      const reply = await send(Math.min(this.#waitMs, leftMs), leftMs);
+      if (reply.status === 200 || (reply.status !== undefined && problemOf(reply).attempt !== undefined)) return reply;
+
+      signal?.throwIfAborted();
+      inDoubt ||= this.#change !== undefined && mayHaveEffect(reply);
+      if (reply.status !== undefined) {
+        failure = this.errorOf(reply);
+        if (!isTemporary(reply.status)) throw inDoubt ? this.#unknown(failure) : failure;
+        this.#members.leave(reply.member);
+      } else {
+        if (!(failure instanceof errors.BallastError)) failure = reply.error; // a member's own words say more
+        if (reply.timedOut) this.#waitMs = Math.min(2 * this.#waitMs, longestWaitMs);
+      }
+
+      const jittered = pauseMs * (0.5 + Math.random() / 2);
+      if (performance.now() + jittered >= this.#deadline) throw inDoubt ? this.#unknown(failure) : this.#unavailable(failure);
+      await sleep(jittered, undefined, { signal });
+    }
+  }
+
+  /** Returns the error for an answer that is not a success. */
+  errorOf(answer: Answer): errors.BallastError {
+    const problem = problemOf(answer);
+    const isRefusal = problem.attempt !== undefined && problem.code !== "invalid";
+    const Class = refusals.get(problem.code) ?? (isRefusal ? errors.RefusedError : (byStatus[answer.status] ?? errors.NotDoneError));
+    const detail = problem.detail
+      .replace(/repeat the request with Idempotency-Attempt: \d+/, "call again with the same id and retry_refused")
+      .replaceAll("Idempotency-Key", "id");
+    return new Class({ ...problem, detail, operation: this.#change?.id });
+  }
+
+  #unknown(cause: Error): errors.UnknownOutcomeError {
+    const id = this.#change?.id;
+    const advice = id === undefined ? "Call again." : `Call again with the same id, ${JSON.stringify(id)}: it takes effect once.`;
+    const detail = `It may have taken effect, or may yet. ${advice}`;
+    return new errors.UnknownOutcomeError({ code: "outcome_unknown", detail, operation: id }, { cause });
+  }
+
+  #unavailable(cause: Error): errors.UnavailableError {
+    const code = cause instanceof errors.UnavailableError ? cause.code : "unavailable";
+    const detail = `Not done: no member could do it in time. The last try: ${cause.message}`;
+    return new errors.UnavailableError({ code, detail, operation: this.#change?.id }, { cause });
+  }
+}
+
+const byStatus: Record<number, typeof errors.BallastError> = {
+  400: errors.InvalidRequestError,
+  401: errors.AuthenticationError,
+  403: errors.PermissionDeniedError,
+  404: errors.NotFoundError,
+  410: errors.HistoryExpiredError,
+  413: errors.InvalidRequestError,
+  429: errors.UnavailableError,
+  500: errors.BallastError,
+  503: errors.UnavailableError,
+  504: errors.BallastError,
+};
+
+function isTemporary(status: number): boolean {
+  return status === 429 || (status >= 500 && status !== 501);
+}
+
+function mayHaveEffect(reply: Reply): boolean {
+  return reply.status === undefined ? reply.sent : reply.status >= 500 && reply.status !== 501 && reply.status !== 503;
+}

@@ -1,0 +1,54 @@
+// A real cluster for your tests, with any test runner.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import type { Socket } from "node:net";
+import { createInterface } from "node:readline";
+import { Ballast } from "./client.js";
+
+export interface ClusterOptions {
+  /** The time at which the clock stands until `advanceClock`, or false for real time. Default: "2027-01-01". */
+  clock?: string | Date | false;
+  /** The number of members. Default: 1. */
+  nodes?: number;
+  /** The program `ballast`, with `ballastd` beside it. Default: the one on PATH. */
+  program?: string;
+}
+
+export interface Cluster extends AsyncDisposable {
+  /** A client of the cluster. */
+  readonly ballast: Ballast;
+  /** For BALLAST_URL: the HTTP addresses of the members. */
+  readonly url: string;
+  /** For BALLAST_ENDPOINTS, which the command line uses. */
+  readonly endpoints: string;
+  /** Stops the cluster and removes its data. */
+  stop(this: void): Promise<void>;
+}
+
+/** Starts an empty cluster on free ports. If you do not stop it, it ends with your process. */
+export async function startCluster({ clock = "2027-01-01", nodes = 1, program = "ballast" }: ClusterOptions = {}): Promise<Cluster> {
+  const clockFlag = clock === false ? [] : ["--clock", typeof clock === "string" ? clock : clock.toISOString()];
+  const dev = spawn(program, ["dev", "--temp", "--port", "0", "--nodes", String(nodes), ...clockFlag, "-o", "json"]);
+  await once(dev, "spawn").catch((cause: unknown) => {
+    throw new Error(`Cannot run ${program}. Install ballast and ballastd, and put them on PATH.`, { cause });
+  });
+  const kill = () => dev.kill();
+  process.once("exit", kill);
+  const closed = once(dev, "close").then(() => void process.off("exit", kill));
+  let messages = "";
+  dev.stderr.setEncoding("utf8").on("data", (text: string) => (messages = (messages + text).slice(-4000)));
+
+  const [line] = ((await Promise.race([once(createInterface(dev.stdout), "line"), closed])) ?? []) as string[];
+  if (line === undefined) throw new Error(`The cluster did not start: ${messages.trim()}`);
+  const { endpoints, members } = JSON.parse(line) as { endpoints: string; members: { http_address: string }[] };
+  const url = members.map((member) => `http://${member.http_address}`).join(",");
+
+  const handles = [dev, dev.stdin as Socket, dev.stdout as Socket, dev.stderr as Socket];
+  for (const handle of handles) handle.unref(); // a forgotten cluster must not keep the tests from ending
+  const stop = async () => {
+    dev.ref();
+    kill();
+    await closed;
+  };
+  return { ballast: new Ballast({ url, token: "" }), url, endpoints, stop, [Symbol.asyncDispose]: stop };
+}

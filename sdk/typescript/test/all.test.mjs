@@ -1,0 +1,8 @@
+// The tests run in one process, so that they can share one cluster.
+import { after } from "node:test";
+import { cluster } from "./support.mjs";
+import "./calls.mjs";
+import "./faults.mjs";
+import "./holds.mjs";
+
+after(cluster.stop);

@@ -1,0 +1,135 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { test } from "node:test";
+import * as library from "ballastdb";
+import { startCluster } from "ballastdb/testing";
+import { available, ballast, cluster, funded, proxy } from "./support.mjs";
+
+const { Ballast, ConflictError, InsufficientFundsError, InvalidRequestError, NotFoundError, RefusedError, UnknownAccountError } = library;
+
+test("every route that the member serves has a method, and every refusal a class", async () => {
+  const { paths, components } = await (await fetch(`${cluster.url}/v1/openapi.json`)).json();
+  const names = Object.values(paths).flatMap((methods) => Object.values(methods).map((route) => route.operationId));
+  assert.deepEqual(names.filter((name) => typeof ballast[name] !== "function"), ["submitBatch"]);
+  const className = (code) => `_${code.replace("overflow", "balance_overflow")}_error`.replace(/_(.)/g, (_, c) => c.toUpperCase());
+  const codes = components.schemas.Result.properties.code.enum;
+  assert.deepEqual(codes.filter((code) => !(library[className(code)]?.prototype instanceof RefusedError)), ["applied", "invalid"]);
+});
+
+test("require and import give the same classes, and need no other package", () => {
+  assert.equal(createRequire(import.meta.url)("ballastdb").InsufficientFundsError, InsufficientFundsError);
+  assert.equal(JSON.parse(readFileSync(new URL("../package.json", import.meta.url))).dependencies, undefined);
+});
+
+test("a change gets a UUIDv7 with the present time", async () => {
+  const before = Date.now();
+  const { operation, available } = await ballast.debit(await funded(), "0.01");
+  assert.equal(available, "99.99");
+  assert.match(operation, /^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/);
+  const time = parseInt(operation.replace("-", "").slice(0, 12), 16);
+  assert.ok(time >= before && time <= Date.now());
+});
+
+test("an id names the same change alone and in a batch", async () => {
+  const account = await funded();
+  const id = 'Rechnung "ü"/請求書 💶?#%2F';
+  await ballast.createHold(account, "5.00", { id });
+  const [again] = await Promise.all([ballast.createHold(account, "5.00", { id }), ballast.createHold(account, "1.00")]);
+  assert.deepEqual([again.operation, again.replayed], [id, true]);
+  assert.equal((await ballast.getHold(id)).amount, "5.00");
+  await Promise.all([ballast.captureHold(id, { amount: "2.00" }), assert.rejects(ballast.captureHold("none"), library.UnknownHoldError)]);
+  assert.equal(await available(account), "97.00");
+  await assert.rejects(ballast.debit(account, "1.00", { id }), ConflictError);
+});
+
+test("a refusal has its type, what was asked and what is available", async () => {
+  const account = await funded();
+  const error = await ballast.debit(account, "100.01", { id: "too-much" }).catch((error) => error);
+  assert.ok(error instanceof InsufficientFundsError);
+  assert.match(error.stack, /^InsufficientFundsError: Refused: .* retry_refused/);
+  const details = { code: "insufficient_funds", status: 422, id: "too-much", account, asked: "100.01", available: "100.00", attempt: 1 };
+  assert.deepEqual({ ...error }, details);
+
+  await assert.rejects(ballast.getAccount("nobody"), UnknownAccountError);
+  await assert.rejects(ballast.getEntry(1e9), NotFoundError);
+  await assert.rejects(ballast.debit(account, "0.001"), (error) => error instanceof InvalidRequestError && error.field === "amount");
+  const group = [{ credit: { account, amount: "1" } }, { debit: { account, amount: "500" } }];
+  await assert.rejects(ballast.submitGroup(group), { name: "InsufficientFundsError", field: "operations[1]" });
+});
+
+test("retry_refused makes one new attempt for each call", async () => {
+  const account = await funded();
+  const pay = (options) => ballast.debit(account, "150.00", { id: "invoice", ...options });
+  for (const attempt of [1, 2, 3]) await assert.rejects(pay({ retry_refused: true }), { attempt });
+  await ballast.credit(account, "50.00");
+  await assert.rejects(pay(), { attempt: 3 });
+  const [paid] = await Promise.all([pay({ retry_refused: true }), assert.rejects(ballast.debit(account, "999"))]);
+  assert.deepEqual([paid.attempt, paid.available], [4, "0.00"]);
+  assert.equal((await pay({ retry_refused: true })).replayed, true);
+});
+
+test("a slip that could move another amount is not sent", async (t) => {
+  const { url, seen } = await proxy(t);
+  const client = new Ballast({ url });
+  for (const slip of [
+    () => client.debit("a", 5),
+    () => client.debit("a", 5n),
+    () => client.debit("a", "5", { id: "" }),
+    () => client.debit("a", "5", { id: null }),
+    () => client.debit("a", "5", { id: "17 " }),
+    () => client.debit("a", "5", { id: "\ud800" }),
+    () => client.debit("a", "5", "invoice-17"),
+    () => client.debit("a", "5", { if_version: NaN }),
+    () => client.captureHold("h", "0.40"),
+    () => client.captureHold("h", 0.4),
+    () => client.captureHold("h", { amount: undefined }),
+    () => client.captureHold(undefined),
+    () => client.reverse(7, { amount: NaN }),
+    () => client.submitGroup([{ capture_hold: { hold: "h", amount: undefined } }]),
+    () => client.setLimits("a", { floor: -0.5 }),
+    () => client.createGrant("a", "5", { expires_at: new Date("soon") }),
+    () => client.listHolds(".").toArray(),
+    () => client.watch({ accounts: [] }).next(),
+    () => client.hold("a", "1", () => {}, { timeout: 60 }),
+    () => client.hold("a", "1", { timeout: "1m" }),
+  ]) {
+    await assert.rejects(slip, TypeError, String(slip));
+  }
+  assert.deepEqual(seen, []);
+  for (const options of [url, { url: "localhost:7431" }, { url: [] }, { timeoutMs: 0 }, { timeout: 5 }, { token: "a\nb" }]) {
+    assert.throws(() => new Ballast(options), TypeError);
+  }
+});
+
+test("lists fetch their pages, in both directions", async () => {
+  const account = await funded("paged-0");
+  await Promise.all([1, 2, 3, 4].map((n) => funded(`paged-${n}`)));
+  const accounts = ballast.listAccounts({ prefix: "paged-", page_size: 2 });
+  assert.deepEqual((await accounts.toArray()).map(({ id }) => id), [0, 1, 2, 3, 4].map((n) => `paged-${n}`));
+  assert.equal((await accounts.toArray(3)).length, 3);
+  const { value: page } = await accounts.pages().next();
+  assert.equal((await ballast.listAccounts({ prefix: "paged-", page_token: page.next_page_token }).toArray()).length, 3);
+
+  for (const amount of ["1.00", "2.00", "3.00"]) await ballast.debit(account, amount);
+  const amounts = async (options) => (await ballast.getStatement(account, { page_size: 2, ...options }).toArray()).map((e) => e.amount);
+  assert.deepEqual(await amounts(), ["3.00", "2.00", "1.00", "100.00", "0.00"]);
+  assert.deepEqual(await amounts({ forward: true }), ["0.00", "100.00", "1.00", "2.00", "3.00"]);
+  assert.equal((await ballast.getActivity(account, { page_size: 2 }).toArray()).length, 5);
+  assert.deepEqual((await ballast.getAccounts(["paged-1", "a+b"])).unknown, ["a+b"]);
+});
+
+test("the clock for tests ends a grant", async () => {
+  const account = await funded();
+  const expires_at = new Date(Date.parse((await ballast.getClock()).time) + 14 * 86_400_000);
+  await ballast.createGrant(account, "5.00", { expires_at });
+  assert.equal(await available(account), "105.00");
+  await ballast.advanceClock({ by: "14d" });
+  assert.equal(await available(account), "100.00");
+  assert.equal((await ballast.getPastBalance(account, { time: new Date(expires_at - 1) })).posted, "105.00");
+});
+
+test("a cluster that cannot start says why", async () => {
+  await assert.rejects(startCluster({ program: "/no/such/ballast" }), /put them on PATH/);
+  await assert.rejects(startCluster({ clock: "never" }), /did not start: .*clock/s);
+});

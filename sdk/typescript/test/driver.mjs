@@ -1,0 +1,59 @@
+// Makes the calls of the scenarios in tests/sdk: one JSON object a line in, and one out.
+import { createInterface } from "node:readline";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Ballast, NotDoneError, RefusedError, UnknownOutcomeError } from "ballastdb";
+
+const ballast = new Ballast({ timeoutMs: 1000 * Number(process.argv[2]) });
+const failedWork = new Error("the work failed");
+
+const change = (kind) => async ({ account, amount, id, reference, retry_refused }) => {
+  const { operation, available } = await ballast[kind](account, amount, { id, reference, retry_refused });
+  return { id: operation, available };
+};
+
+const calls = {
+  debit: change("debit"),
+  credit: change("credit"),
+  async hold({ account, amount, id, timeout, work_ms, capture, reference }) {
+    const work = async (hold) => {
+      await sleep(work_ms);
+      if (capture === undefined) throw failedWork;
+      const { operation, available } = await hold.capture(capture, { reference });
+      return { id: operation, available };
+    };
+    try {
+      return await ballast.hold(account, amount, work, { id, timeout });
+    } catch (error) {
+      if (error !== failedWork) throw error;
+    }
+  },
+  async balance({ account }) {
+    return { available: (await ballast.getAccount(account)).available };
+  },
+  async statement({ account, page_size }) {
+    const entries = await ballast.getStatement(account, { page_size }).toArray();
+    return { sequences: entries.map(({ sequence }) => sequence) };
+  },
+  async watch({ account, until }) {
+    const sequences = [];
+    for await (const { entries } of ballast.watch({ accounts: [account], heartbeat: "500ms" })) {
+      for (const { sequence, reference } of entries) {
+        sequences.push(sequence);
+        if (reference === until) return { sequences };
+      }
+    }
+  },
+};
+
+function failure(error) {
+  const outcomes = { refused: RefusedError, not_done: NotDoneError, unknown: UnknownOutcomeError };
+  const outcome = Object.keys(outcomes).find((name) => error instanceof outcomes[name]) ?? "crash";
+  return { outcome, error: error.name, id: error.id, asked: error.asked, available: error.available, message: error.message };
+}
+
+for await (const line of createInterface(process.stdin)) {
+  const call = JSON.parse(line);
+  calls[call.call](call)
+    .then((answer) => ({ outcome: "done", ...answer }), failure)
+    .then((answer) => console.log(JSON.stringify({ n: call.n, ...answer })));
+}

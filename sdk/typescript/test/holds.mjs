@@ -1,0 +1,80 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Ballast, ExceedsHoldError, HoldCapturedError, HoldVoidedError, InsufficientFundsError, UnknownOutcomeError } from "ballastdb";
+import { available, ballast, funded, proxy, until } from "./support.mjs";
+
+const kinds = async (account) => (await ballast.getStatement(account, { forward: true }).toArray()).slice(2).map(({ kind }) => kind);
+
+test("a hold is captured in part or in full, and the result is returned", async () => {
+  const account = await funded();
+  const result = await ballast.hold(account, "1.00", async (hold) => {
+    assert.equal(await available(account), "99.00");
+    await assert.rejects(hold.capture("1.20"), ExceedsHoldError);
+    await hold.capture("0.40");
+    return "reply";
+  });
+  assert.deepEqual([result, await available(account)], ["reply", "99.60"]);
+  assert.equal((await ballast.hold(account, "1.00", (hold) => hold.capture())).available, "98.60");
+  await assert.rejects(ballast.hold(account, "99.00", assert.fail), InsufficientFundsError);
+});
+
+test("a hold is voided unless it is captured", async () => {
+  const account = await funded();
+  const failure = new Error("the work failed");
+  await assert.rejects(ballast.hold(account, "1.00", () => Promise.reject(failure)), failure);
+  await ballast.hold(account, "1.00", () => {});
+  await ballast.hold(account, "1.00", (hold) => hold.capture("0.00"));
+  await assert.rejects(ballast.hold(account, "1.00", (hold) => hold.capture(undefined)), TypeError);
+  assert.deepEqual(await kinds(account), Array(4).fill(["hold_created", "hold_voided"]).flat());
+});
+
+test("a capture that is not awaited still comes before the end", async () => {
+  const account = await funded();
+  await ballast.hold(account, "1.00", (hold) => void hold.capture("0.40"));
+  assert.equal(await available(account), "99.60");
+});
+
+test("a hold is extended while the work runs, and its signal says when it is lost", async () => {
+  const account = await funded();
+  const work = async (hold) => {
+    const expiry = async () => Date.parse((await ballast.getHold(hold.id)).expires);
+    const first = await expiry();
+    await ballast.advanceClock({ by: "500ms" });
+    await until(async () => (await expiry()) === first + 500);
+    await ballast.voidHold(hold.id);
+    await until(() => hold.signal.aborted);
+    assert.ok(hold.signal.reason instanceof HoldVoidedError);
+  };
+  await ballast.hold(account, "1.00", work, { timeout: "1s" });
+});
+
+test("the work does not run again with the id of a hold that has ended", async () => {
+  const account = await funded();
+  await ballast.hold(account, "1.00", (hold) => hold.capture(), { id: "job" });
+  await assert.rejects(ballast.hold(account, "1.00", assert.fail, { id: "job" }), HoldCapturedError);
+});
+
+test("a capture with an unknown outcome keeps its id, and the hold is not voided", async (t) => {
+  const account = await funded();
+  let captures = 0;
+  const { url, seen } = await proxy(t, (x) => {
+    if (!x.path.endsWith("/capture") || ++captures === 4) return x.pass();
+    return captures === 1 ? x.dropAnswer() : x.problem(401, "unauthenticated");
+  });
+  const client = new Ballast({ url });
+  await client.hold(account, "1.00", async (hold) => {
+    await assert.rejects(hold.capture("0.40"), UnknownOutcomeError);
+    await assert.rejects(hold.capture("0.40"), UnknownOutcomeError);
+    assert.equal((await hold.capture("0.40")).replayed, true);
+  });
+  captures = 0;
+  await assert.rejects(client.hold(account, "1.00", (hold) => hold.capture("0.40")), UnknownOutcomeError);
+  assert.equal(await available(account), "99.20");
+  assert.ok(!seen.some((path) => path.endsWith("/void")));
+});
+
+test("a void that fails does not hide the error of the work", async (t) => {
+  const { url } = await proxy(t, (x) => (x.path.endsWith("/void") ? x.problem(401, "unauthenticated") : x.pass()));
+  const failure = new Error("the work failed");
+  await assert.rejects(new Ballast({ url }).hold(await funded(), "1.00", () => Promise.reject(failure)), failure);
+});
