@@ -34,6 +34,22 @@ type Accounts struct {
 func (f *FSM) PinAccounts(most uint64) (*Accounts, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	return f.pinAccounts(most)
+}
+
+// PinWithFreeCredit does the same as PinAccounts, and lets see read the state that it pins. From
+// the first account that Each yields, free has the free credit of all accounts by their slots.
+func (f *FSM) PinWithFreeCredit(most uint64, see func(s *ledger.State, index uint64)) (a *Accounts, free map[uint32]int64, err error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if a, err = f.pinAccounts(most); err != nil {
+		return nil, nil, err
+	}
+	see(f.state.books, f.index)
+	return a, f.state.books.PinFreeCredit(a.pinned, f.mu.RLocker()), nil
+}
+
+func (f *FSM) pinAccounts(most uint64) (*Accounts, error) {
 	if err := f.halted(); err != nil {
 		return nil, err
 	}

@@ -96,7 +96,7 @@ func (b *Books) ExportAccounts(
 		return failure
 	}
 	defer d.end()
-	accounts, err := b.pin(ctx)
+	accounts, err := whenWritten(ctx, b, func() (*fsm.Accounts, error) { return b.cfg.Store.PinAccounts(b.cfg.Preserve) })
 	if err != nil {
 		return b.failure(ctx, err)
 	}
@@ -124,18 +124,18 @@ func (b *Books) ExportAccounts(
 	if err == nil && len(piece) > 0 {
 		err = flush()
 	}
-	return b.finish(ctx, "accounts", head, d.rows, err, func() error {
+	return b.finish(ctx, "accounts", head.GetIndex(), d.rows, err, func() error {
 		return d.send(&ballastv1.ExportAccountsResponse{Rows: &d.rows}, 0)
 	})
 }
 
-// pin pins the accounts as soon as no entries about ended grants are outstanding.
-func (b *Books) pin(ctx context.Context) (*fsm.Accounts, error) {
+// whenWritten repeats open until no entries about ended grants are outstanding.
+func whenWritten[T any](ctx context.Context, b *Books, open func() (*T, error)) (*T, error) {
 	for {
 		applied, _ := b.cfg.Store.Applied()
-		accounts, err := b.cfg.Store.PinAccounts(b.cfg.Preserve)
+		opened, err := open()
 		if !errors.Is(err, fsm.ErrDue) {
-			return accounts, err
+			return opened, err
 		}
 		if err := b.awaitNext(ctx, applied); err != nil {
 			return nil, err
@@ -199,7 +199,7 @@ func (b *Books) ExportEntries(
 			err = d.goOn()
 		}
 	}
-	return b.finish(ctx, "entries", head, d.rows, err, func() error {
+	return b.finish(ctx, "entries", head.GetIndex(), d.rows, err, func() error {
 		return d.send(&ballastv1.ExportEntriesResponse{Rows: &d.rows}, 0)
 	})
 }
@@ -250,7 +250,7 @@ func (b *Books) signed(head *ballastv1.BooksHead) *ballastv1.BooksHead {
 
 // finish ends an export. If all of it was sent and the state can be trusted, whole sends the last
 // message.
-func (b *Books) finish(ctx context.Context, what string, head *ballastv1.BooksHead, rows uint64, err error, whole func() error) error {
+func (b *Books) finish(ctx context.Context, what string, index, rows uint64, err error, whole func() error) error {
 	if err == nil {
 		if failure := b.cfg.Gate.Err(); failure != nil {
 			return failure
@@ -258,11 +258,10 @@ func (b *Books) finish(ctx context.Context, what string, head *ballastv1.BooksHe
 		err = whole()
 	}
 	if err != nil {
-		b.cfg.Logger.Warn("an export was interrupted", "by", access.Caller(ctx), "what", what, "index", head.GetIndex(),
-			"rows", rows, "error", err)
+		b.cfg.Logger.Warn("an export was interrupted", "by", access.Caller(ctx), "what", what, "index", index, "rows", rows, "error", err)
 		return b.failure(ctx, err)
 	}
-	b.cfg.Logger.Info("an export was completed", "by", access.Caller(ctx), "what", what, "index", head.GetIndex(), "rows", rows)
+	b.cfg.Logger.Info("an export was completed", "by", access.Caller(ctx), "what", what, "index", index, "rows", rows)
 	return nil
 }
 

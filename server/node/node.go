@@ -138,6 +138,7 @@ type node struct {
 	promotion *leader.Promotion
 	money     *money.Service
 	books     *money.Books
+	reports   *money.Reports
 	operator  *operator.Service
 	health    *grpcserver.Health
 	// Monitoring.
@@ -244,6 +245,7 @@ func (n *node) build(ctx context.Context) error {
 		n.startReading,
 		n.watchMemory,
 		n.makeServices,
+		n.startReports,
 		n.startTakingNewer,
 		n.startComparing,
 		n.startRoom,
@@ -361,6 +363,7 @@ func (n *node) answerCallers() error {
 	options = append(options, money.Limits(access.Ledgers, func() money.Store { return n.machine })...)
 	client, operator := grpc.NewServer(options...), grpc.NewServer(options...)
 	n.registerServices(client, operator)
+	n.registerReports(client)
 	n.undo.push("stop answering callers", n.answering.unwind)
 	split := web.Split(n.listeners.operator, n.TLS != nil, n.Logger.Named("operators"))
 	n.answering.pushClose("stop listening to operators", split.Close)

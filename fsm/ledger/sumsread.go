@@ -1,0 +1,52 @@
+package ledger
+
+import "sync"
+
+// This file has what reports need from the state besides accounts: see package fsm/sums.
+
+// ExpiredSlot returns the slot of the account that receives a ledger's expired grants. It returns
+// false if the ledger has not had a grant yet.
+func (s *State) ExpiredSlot(ledger string) (uint32, bool) {
+	return s.find(systemID([]byte(ledger), expiredSuffix))
+}
+
+// FreeCredit returns how much of an account's posted balance is in free grants, at log time.
+func (s *State) FreeCredit(account []byte) (free int64) {
+	grants, _ := s.ActiveGrants(account)
+	for i := range grants {
+		if grants[i].Free {
+			free += grants[i].Left + grants[i].Held
+		}
+	}
+	return free
+}
+
+// Unwritten returns the entries that are still to be written for the account at slot, oldest first.
+// They have only their kind, accounts, amount and extension.
+func (s *State) Unwritten(slot uint32) (entries []Entry) {
+	if !s.isDue(slot) {
+		return nil
+	}
+	effects := s.projected(slot, s.meta.logTime).work.effects
+	for i := range effects {
+		e := &effects[i]
+		entries = append(entries, Entry{
+			Kind: e.kind, Time: s.meta.logTime, HasDebit: e.hasDebit, HasCredit: e.hasCredit, DebitSlot: e.debit, CreditSlot: e.credit,
+			Amount: e.amount, Extension: e.more,
+		})
+	}
+	return entries
+}
+
+// PinFreeCredit adds the grants to accounts that were pinned under the same exclusive access. From
+// the first account that Each yields, the map has the free credit of all accounts by their slots.
+func (s *State) PinFreeCredit(p *Pinned, lock sync.Locker) map[uint32]int64 {
+	free := map[uint32]int64{}
+	p.sides = append(p.sides, sideView{s.space.ViewOf(lock, tableGrants), grantBytes, func(rec []byte) {
+		var g grant
+		if g.decode(rec); g.origin != 0 && g.free && g.active() {
+			free[g.account] += g.left + g.held
+		}
+	}})
+	return free
+}

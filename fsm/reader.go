@@ -1,0 +1,42 @@
+package fsm
+
+import (
+	"fmt"
+
+	"github.com/ballastdb/ballast/fsm/journal"
+	"github.com/ballastdb/ballast/fsm/ledger"
+)
+
+// Reader reads entries in any order. It keeps the neighbours of the last one, so it is fast in both
+// directions. One goroutine may use it at a time. The caller must close it.
+type Reader struct {
+	machine *FSM
+	cursor  *journal.Cursor
+	near    [][]byte
+	first   uint64 // sequence number of near[0]
+}
+
+// OpenReader opens a reader. Like a keeping feed, it can read every entry that is here now, even if
+// that expires meanwhile.
+func (f *FSM) OpenReader() *Reader { return &Reader{machine: f, cursor: f.journal.KeepingCursor()} }
+
+// Close closes the reader's file.
+func (r *Reader) Close() error { return r.cursor.Close() }
+
+// Read decodes an entry that the state has into e. Its texts are valid until the next call. It
+// fails like Feed.Read.
+func (r *Reader) Read(sequence uint64, e *ledger.Entry) (err error) {
+	if sequence < r.first || sequence-r.first >= uint64(len(r.near)) {
+		if err := r.machine.hasStarted(); err != nil {
+			return fmt.Errorf("%w: %w", ErrMissing, err)
+		}
+		if r.near, r.first, err = r.cursor.Around(sequence, r.near[:0]); err != nil {
+			r.near = nil
+			return readError(sequence, err)
+		}
+	}
+	if *e, _, err = ledger.DecodeEntry(r.near[sequence-r.first]); err != nil {
+		return fmt.Errorf("entry %d: %w", sequence, err)
+	}
+	return nil
+}

@@ -1,0 +1,109 @@
+package sums
+
+import (
+	"github.com/ballastdb/ballast/fsm"
+	"github.com/ballastdb/ballast/fsm/ledger"
+)
+
+// entryCode is the code under which an entry counts.
+type entryCode struct {
+	number  uint32
+	unknown bool // the entry that has the code has expired
+}
+
+// codeFinder finds the codes of entries that have none of their own. A capture and its excess count
+// under the code of their hold, and a reversal under that of the entry that it reverses.
+type codeFinder struct {
+	reader *fsm.Reader
+	// expired is the newest expired entry. Its file may still be here, but not on every member.
+	expired uint64
+	// holds has the hold's code for some entries about holds, at their sequence number modulo its
+	// length. It is made when the first hold is met.
+	holds []holdCode
+	size  int
+}
+
+type holdCode struct {
+	sequence uint64
+	code     entryCode
+}
+
+// How many codes of holds a reader of all entries remembers, and a reader of one account's.
+const (
+	scanHolds = 1 << 18
+	walkHolds = 1 << 10
+)
+
+// of returns the code under which an entry counts.
+func (f *codeFinder) of(e *ledger.Entry) (entryCode, error) {
+	switch {
+	case e.Code != 0:
+		return entryCode{number: e.Code}, nil
+	case e.Kind == ledger.EntryHoldCaptured:
+		return f.ofHold(e)
+	case e.Kind == ledger.EntryReversal:
+		return f.ofEarlier(e.Original, func(*ledger.Entry) bool { return true })
+	case e.More().Overrun && e.PrevDebit == e.Sequence-1:
+		return f.ofEarlier(e.PrevDebit, func(capture *ledger.Entry) bool { return capture.More().Excess != 0 })
+	}
+	return entryCode{}, nil
+}
+
+// ofEarlier returns the code of an earlier entry if that applies, and otherwise none.
+func (f *codeFinder) ofEarlier(sequence uint64, applies func(*ledger.Entry) bool) (entryCode, error) {
+	if sequence <= f.expired {
+		return entryCode{unknown: true}, nil
+	}
+	var e ledger.Entry
+	if err := f.reader.Read(sequence, &e); err != nil || !applies(&e) {
+		return entryCode{}, err
+	}
+	return f.of(&e)
+}
+
+// ofHold follows a capture's hold back to its first entry, or to one whose code is remembered.
+func (f *codeFinder) ofHold(capture *ledger.Entry) (entryCode, error) {
+	var e ledger.Entry
+	code, found := f.recall(capture.Sequence)
+	for at := capture.PrevHold; !found; at = e.PrevHold {
+		if code, found = f.recall(at); found {
+			break
+		}
+		if at <= f.expired {
+			code.unknown = true
+			break
+		}
+		if err := f.reader.Read(at, &e); err != nil {
+			return code, err
+		}
+		code, found = entryCode{number: e.Code}, e.Kind == ledger.EntryHoldCreated
+	}
+	// The hold's next capture needs one of these, in either direction.
+	f.remember(capture.Sequence, code)
+	f.remember(capture.PrevHold, code)
+	return code, nil
+}
+
+// note takes the code from a new hold, which saves reading it again for its capture.
+func (f *codeFinder) note(e *ledger.Entry) {
+	if e.Kind == ledger.EntryHoldCreated {
+		f.remember(e.Sequence, entryCode{number: e.Code})
+	}
+}
+
+func (f *codeFinder) remember(sequence uint64, code entryCode) {
+	if f.holds == nil {
+		f.holds = make([]holdCode, f.size)
+	}
+	f.holds[sequence%uint64(f.size)] = holdCode{sequence, code}
+}
+
+func (f *codeFinder) recall(sequence uint64) (entryCode, bool) {
+	if f.holds == nil {
+		return entryCode{}, false
+	}
+	if h := f.holds[sequence%uint64(f.size)]; h.sequence == sequence {
+		return h.code, true
+	}
+	return entryCode{}, false
+}

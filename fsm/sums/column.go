@@ -1,0 +1,180 @@
+package sums
+
+import "github.com/ballastdb/ballast/fsm/ledger"
+
+// Column is a kind of movement, as seen from one account. The numbers are in summary files.
+type Column uint8
+
+// The columns of a report. Those before TransferredOut raise the balance, and the others lower it.
+const (
+	PaidIn Column = iota
+	Granted
+	TransferredIn
+	Refunded
+	TransferredOut
+	Used
+	Expired
+	Revoked
+	columns
+)
+
+// change returns what an amount in this column adds to the balance.
+func (c Column) change(amount int64) int64 {
+	if c < TransferredOut {
+		return amount
+	}
+	return -amount
+}
+
+// posting is what an entry means for one account.
+type posting struct {
+	booked, event int64 // Unix nanoseconds; event is 0 if the caller gave none
+	// free is the part of amount that is free credit. It exceeds amount only if paid credit turns
+	// into free credit, or the reverse.
+	amount, free int64
+	code         uint32
+	child        uint32 // slot of the account's child that spent it; 0, a system account's slot: none
+	column       Column
+	unknownCode  bool
+}
+
+// role says what an account is for.
+type role uint8
+
+const (
+	customer role = iota
+	credits
+	debits
+	expired
+)
+
+// roles has the roles of system accounts by their slots.
+type roles map[uint32]role
+
+func (r roles) add(s *ledger.State, l *ledger.LedgerInfo) {
+	r[l.CreditsSlot], r[l.DebitsSlot] = credits, debits
+	if slot, ok := s.ExpiredSlot(l.Name); ok {
+		r[slot] = expired
+	}
+}
+
+// The account on the other side decides a customer's column. So a reversal needs no rule of its
+// own: that of a debit is a refund, that of a credit is revoked, and that of a transfer goes back.
+var (
+	columnFrom = [...]Column{customer: TransferredIn, credits: PaidIn, debits: Refunded, expired: TransferredIn}
+	columnTo   = [...]Column{customer: TransferredOut, credits: Revoked, debits: Used, expired: Expired}
+)
+
+// counts reports whether an entry can have postings.
+func counts(e *ledger.Entry) bool { return e.Amount != 0 || e.Kind == ledger.EntryGrantCarried }
+
+// appendPostings appends what an entry means for the account at slot, which is one of its accounts.
+// Together, the postings change the balance and the free credit exactly as the entry did.
+func (r roles) appendPostings(list []posting, e *ledger.Entry, slot uint32, code entryCode) []posting {
+	if !counts(e) {
+		return list
+	}
+	x := e.More()
+	p := posting{booked: e.EffectiveTime(), event: e.EventTime, amount: e.Amount}
+	uncoded, owner, depth := p, slot, len(x.Levels)
+	p.code, p.unknownCode = code.number, code.unknown
+	for i, level := range x.Levels {
+		if level.Slot == slot {
+			owner, depth = x.Payer, i
+		}
+	}
+	if depth > 0 && owner == x.Payer {
+		p.child = x.Levels[depth-1].Slot
+	}
+	pays := e.HasDebit && e.DebitSlot == owner
+	switch {
+	case r[slot] != customer:
+		p.column = transfer(!pays)
+		return append(list, p)
+	case pays:
+		p.column, p.free = columnTo[r[e.CreditSlot]], freePaid(e)
+	case isGranting(e.Kind):
+		p.column, p.free = Granted, freeReceived(e)
+	default:
+		p.column, p.free = columnFrom[r[e.DebitSlot]], freeReceived(e)
+	}
+	if p.amount != 0 || p.free != 0 {
+		list = append(list, p)
+	}
+	if owner != slot { // an account with a parent has no balance, so the money passes through it
+		p.column, p.child, p.unknownCode = transfer(pays), 0, false
+		return append(list, p)
+	}
+	if g := x.Grant; !pays && g != nil && g.Free && g.Left < g.Amount {
+		// A new free grant has paid off a debt, so it paid for that much of the earlier usage.
+		uncoded.column, uncoded.amount, uncoded.free = Used, 0, g.Amount-g.Left
+		return append(list, uncoded)
+	}
+	return list
+}
+
+func transfer(in bool) Column {
+	if in {
+		return TransferredIn
+	}
+	return TransferredOut
+}
+
+// isGranting reports whether entries of a kind count as granted. A top-up is paid in, even if it
+// buys a grant.
+func isGranting(k ledger.EntryKind) bool {
+	return k == ledger.EntryGrantCreated || k == ledger.EntryAllowanceGranted || k == ledger.EntryGrantCarried
+}
+
+// freePaid returns how much free credit the debited account gave.
+func freePaid(e *ledger.Entry) int64 {
+	switch e.Kind {
+	case ledger.EntryReversal: // its parts are the credited account's
+		return 0
+	case ledger.EntryGrantExpired, ledger.EntryGrantRevoked:
+		return ifFree(e.More().Grant, e.Amount)
+	}
+	return freeParts(e)
+}
+
+// freeReceived returns how much free credit the credited account got.
+func freeReceived(e *ledger.Entry) int64 {
+	switch g := e.More().Grant; e.Kind {
+	case ledger.EntryReversal:
+		return freeParts(e)
+	case ledger.EntryGrantCarried: // a rollover is free if any of its parts was
+		return ifFree(g, g.Amount) - freeParts(e)
+	default:
+		return ifFree(g, e.Amount)
+	}
+}
+
+func ifFree(g *ledger.GrantChange, amount int64) int64 {
+	if g != nil && g.Free {
+		return amount
+	}
+	return 0
+}
+
+func freeParts(e *ledger.Entry) (free int64) {
+	for _, p := range e.More().Parts {
+		if p.Free && !p.Released {
+			free += p.Amount
+		}
+	}
+	return free
+}
+
+// appendSlots appends the slots of all accounts whose statement has the entry.
+func appendSlots(slots []uint32, e *ledger.Entry) []uint32 {
+	if e.HasDebit {
+		slots = append(slots, e.DebitSlot)
+	}
+	if e.HasCredit {
+		slots = append(slots, e.CreditSlot)
+	}
+	for _, level := range e.More().Levels {
+		slots = append(slots, level.Slot)
+	}
+	return slots
+}

@@ -1,0 +1,162 @@
+package sums
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/ballastdb/ballast/fsm"
+	"github.com/ballastdb/ballast/fsm/journal"
+	"github.com/ballastdb/ballast/fsm/ledger"
+)
+
+// Query selects the accounts and the period of a report.
+type Query struct {
+	// Ledger must exist. Empty: all ledgers, and the report has no totals.
+	Ledger string
+	Period Period
+	// Accounts selects these accounts. None: all customers' accounts without a parent, with System
+	// also the ledger's own accounts, and with Children also those with a parent.
+	Accounts         []string
+	System, Children bool
+	// Totals asks for totals.
+	Totals bool
+	// Preserve is how many bytes of changed accounts to keep while the report runs.
+	Preserve uint64
+}
+
+// Row has the sums of one account.
+type Row struct {
+	Account, Ledger, Parent string
+	Scale                   uint8
+	System                  bool
+	Sums
+}
+
+// inTotals reports whether the account's money is a customer's, and in no other row.
+func (r *Row) inTotals() bool { return !r.System && r.Parent == "" }
+
+// Report adds up accounts as of one state. The caller must close it.
+type Report struct {
+	*view
+	query Query
+	// A report has either the named accounts, or a pin on all accounts with their free credit.
+	named  []account
+	pinned *fsm.Accounts
+	free   map[uint32]int64
+
+	tally    *tally
+	sum      Sums
+	accounts uint64 // in sum
+}
+
+// OpenReport begins a report at the present state. It fails with fsm.ErrDue if entries about ended
+// grants are outstanding, with fsm.ErrUnknownAccount if a named account is not in the ledger, and
+// like a read of the journal if this member lacks entries that the report needs.
+func (s *Store) OpenReport(q Query) (r *Report, err error) {
+	r = &Report{view: s.openView(scanHolds), query: q, tally: newTally(q.Period, false)}
+	if len(q.Accounts) > 0 {
+		s.machine.ReadIndexed(func(state *ledger.State, index uint64) {
+			r.see(state, index, q.Ledger)
+			err = r.readNamed(state)
+		})
+	} else {
+		err = r.pin()
+	}
+	if err != nil {
+		return nil, errors.Join(err, r.Close())
+	}
+	return r, nil
+}
+
+func (r *Report) readNamed(state *ledger.State) error {
+	for _, id := range r.query.Accounts {
+		a, err := readAccount(state, id)
+		switch {
+		case err != nil:
+			return err
+		case r.query.Ledger != "" && a.Ledger != r.query.Ledger:
+			return fmt.Errorf("%w: %q", fsm.ErrUnknownAccount, id)
+		case a.System && state.HasDue():
+			return fsm.ErrDue
+		}
+		r.named = append(r.named, a)
+	}
+	slices.SortFunc(r.named, func(a, b account) int { return cmp.Compare(a.slot, b.slot) })
+	r.named = slices.CompactFunc(r.named, func(a, b account) bool { return a.slot == b.slot })
+	return nil
+}
+
+func (r *Report) pin() (err error) {
+	r.pinned, r.free, err = r.store.machine.PinWithFreeCredit(r.query.Preserve, func(state *ledger.State, index uint64) {
+		r.see(state, index, r.query.Ledger)
+	})
+	if err != nil {
+		return err
+	}
+	if err := r.checkKept(&r.query.Period); err != nil {
+		return err
+	}
+	// A caller can still ask another member if the report fails before it has begun.
+	var after ledger.Entry
+	for _, hole := range r.store.machine.JournalHoles() {
+		next := hole.Until.Sequence + 1
+		if next > r.Sequence || r.reader.Read(next, &after) != nil || !r.query.Period.excludesUpTo(after.Time) {
+			return &journal.MissingError{Hole: hole}
+		}
+	}
+	return nil
+}
+
+// Abandon releases the memory that the state keeps for the report, and lets Each fail with the
+// reason. Unlike the other methods, it may be called while Each runs.
+func (r *Report) Abandon(reason error) {
+	if r.pinned != nil {
+		r.pinned.Close(reason)
+	}
+}
+
+// Close ends the report.
+func (r *Report) Close() error {
+	r.Abandon(nil)
+	return r.close()
+}
+
+// Each yields the accounts in order of opening. Call it once. It leaves out customers' accounts
+// that were opened after the period, unless they have a movement that counts by its end. While it
+// has nothing to yield, it calls working now and then. It stops at the first error: that of either
+// function, ErrOverflow, ErrTooLarge, or that of a read of the accounts or the journal.
+func (r *Report) Each(working func() error, yield func(*Row) error) error {
+	emit := func(row *Row) error {
+		if r.query.Totals && row.inTotals() {
+			r.tally.merge(&r.sum, &row.Sums)
+			r.accounts++
+		}
+		if r.tally.err != nil {
+			return r.tally.err
+		}
+		return yield(row)
+	}
+	r.goOn = func() error { return cmp.Or(r.tally.err, working()) }
+	if r.pinned != nil {
+		return r.scanAll(emit)
+	}
+	for i := range r.named {
+		a := &r.named[i]
+		existed, err := r.walk(a, r.tally, r.query.Totals && a.inTotals())
+		if err == nil && existed {
+			err = emit(&a.Row)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Totals returns the sums of the customers' accounts that Each has yielded, and their number.
+func (r *Report) Totals() (totals Totals, accounts uint64, err error) {
+	totals, err = r.tally.totals(&r.sum, r.store.nameOf)
+	return totals, r.accounts, err
+}

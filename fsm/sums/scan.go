@@ -1,0 +1,193 @@
+package sums
+
+import (
+	"errors"
+	"math"
+	"slices"
+	"sort"
+
+	"github.com/ballastdb/ballast/fsm"
+	"github.com/ballastdb/ballast/fsm/ledger"
+)
+
+// pass adds up some of a report's accounts in one scan of the journal.
+type pass struct {
+	*Report
+	rows    []passRow
+	parents map[uint32]string // by the child's slot
+	// places has the place in rows plus 1 for each slot from that of the first row on. 0: none.
+	places []uint32
+	// unopened is the lowest slot that was opened after the period. Slots rise with time.
+	unopened uint32
+}
+
+// passRow is a Row without what most accounts lack, because a pass has a million of them.
+type passRow struct {
+	all      Columns
+	free     *Columns // nil: none so far
+	slot     uint32
+	inTotals bool
+	moved    bool // it has a movement that counts before the period's end
+}
+
+// scanAll emits the rows of the pinned accounts.
+func (r *Report) scanAll(emit func(*Row) error) error {
+	q, size := &r.query, min(r.pinned.Count(), uint64(r.store.cfg.PassAccounts))
+	p := pass{Report: r, rows: make([]passRow, 0, size), parents: map[uint32]string{}}
+	err := r.pinned.Each(func(a *ledger.Account) error {
+		if q.Ledger != "" && a.Ledger != q.Ledger || a.System && !q.System || a.Parent != "" && !q.Children {
+			return nil
+		}
+		if len(p.rows) == cap(p.rows) {
+			if err := p.run(emit); err != nil {
+				return err
+			}
+		}
+		p.add(a)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	r.Abandon(nil) // the last pass needs no pin
+	return p.run(emit)
+}
+
+func (p *pass) add(a *ledger.Account) {
+	row := passRow{all: Columns{Closing: a.Posted}, slot: a.Slot, inTotals: p.query.Totals && !a.System && a.Parent == ""}
+	if free := p.free[a.Slot]; free != 0 {
+		row.free = &Columns{Closing: free}
+	}
+	if a.Parent != "" {
+		p.parents[a.Slot] = a.Parent
+	}
+	p.rows = append(p.rows, row)
+	p.places = append(p.places, make([]uint32, int(a.Slot-p.rows[0].slot)+1-len(p.places))...)
+	p.places[len(p.places)-1] = uint32(len(p.rows))
+}
+
+func (p *pass) rowOf(slot uint32) *passRow {
+	if at := int(slot) - int(p.rows[0].slot); at >= 0 && at < len(p.places) && p.places[at] != 0 {
+		return &p.rows[p.places[at]-1]
+	}
+	return nil
+}
+
+// run adds up the rows, emits them, and leaves the pass empty.
+func (p *pass) run(emit func(*Row) error) error {
+	if len(p.rows) == 0 {
+		return nil
+	}
+	if err := p.scan(); err != nil {
+		return err
+	}
+	var rows []Row
+	for some := range slices.Chunk(p.rows, 256) {
+		rows = p.appendRows(rows[:0], some)
+		for i := range rows {
+			if err := emit(&rows[i]); err != nil {
+				return err
+			}
+		}
+	}
+	p.rows, p.places = p.rows[:0], p.places[:0]
+	clear(p.parents)
+	return nil
+}
+
+// scan counts all entries that may belong to the period or to a later time.
+func (p *pass) scan() error {
+	first, err := p.firstEntry()
+	if err != nil {
+		return err
+	}
+	p.unopened = math.MaxUint32
+	var e ledger.Entry
+	for sequence := first; sequence <= p.Sequence; sequence++ {
+		if err := p.step(1); err != nil {
+			return err
+		}
+		if err := p.reader.Read(sequence, &e); err != nil {
+			return err
+		}
+		switch {
+		case counts(&e):
+			if err := p.count(&e); err != nil {
+				return err
+			}
+		case opens(&e) && p.query.Period.endsBy(e.Time):
+			p.unopened = min(p.unopened, e.CreditSlot)
+		default:
+			p.codes.note(&e)
+		}
+	}
+	return p.tally.err
+}
+
+// firstEntry returns the oldest entry that the period does not exclude by its log time. OpenReport
+// has checked that no hole lies after it.
+func (p *pass) firstEntry() (first uint64, err error) {
+	var e ledger.Entry
+	oldest := p.Beginning.Sequence + 1
+	skipped := sort.Search(int(p.Sequence+1-oldest), func(i int) bool {
+		failed := p.reader.Read(oldest+uint64(i), &e)
+		if !errors.Is(failed, fsm.ErrMissing) {
+			err = errors.Join(err, failed)
+		}
+		return failed == nil && !p.query.Period.excludesUpTo(e.Time)
+	})
+	if first = oldest + uint64(skipped); skipped > 0 && err == nil {
+		err = p.reader.Read(first-1, &e) // fails if a hole has appeared that may be in the period
+	}
+	return first, err
+}
+
+func (p *pass) count(e *ledger.Entry) (err error) {
+	var slots [2 + ledger.MaxLevels]uint32
+	var postings [2]posting
+	t := p.tally
+	for _, slot := range appendSlots(slots[:0], e) {
+		row := p.rowOf(slot)
+		if row == nil {
+			continue
+		}
+		var code entryCode
+		if row.inTotals {
+			if code, err = p.codeIn(&t.period, e); err != nil {
+				return err
+			}
+		}
+		list := p.roles.appendPostings(postings[:0], e, slot, code)
+		for i := range list {
+			posting := &list[i]
+			if posting.free != 0 && row.free == nil {
+				row.free = &Columns{}
+			}
+			row.moved = row.moved || !t.period.endsBy(t.period.timeOf(posting.booked, posting.event))
+			if t.post(&row.all, row.free, posting) && row.inTotals {
+				t.breakDown(posting)
+			}
+		}
+	}
+	return nil
+}
+
+// appendRows completes the rows of the accounts that existed in the period.
+func (p *pass) appendRows(rows []Row, from []passRow) []Row {
+	p.store.machine.Read(func(state *ledger.State) {
+		for i := range from {
+			r := &from[i]
+			row := Row{Parent: p.parents[r.slot], System: p.roles[r.slot] != customer, Sums: Sums{All: r.all}}
+			if r.slot >= p.unopened && !r.moved && !row.System {
+				continue
+			}
+			row.Account, row.Ledger, row.Scale, _ = state.AccountNames(r.slot)
+			if r.free != nil {
+				row.Free = *r.free
+			}
+			p.tally.open(&row.Sums)
+			rows = append(rows, row)
+		}
+	})
+	return rows
+}

@@ -1,0 +1,118 @@
+package sums
+
+import (
+	"cmp"
+	"errors"
+	"path/filepath"
+	"sync/atomic"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/ballastdb/ballast/fsm"
+	"github.com/ballastdb/ballast/fsm/journal"
+	"github.com/ballastdb/ballast/fsm/ledger"
+)
+
+// Config configures a Store. Zero numbers mean the defaults.
+type Config struct {
+	Machine *fsm.FSM
+	// Dir is the state machine's directory. Summaries are in Dir/derived/sums.
+	Dir    string
+	Logger hclog.Logger
+	// SummaryEntries is how many entries one summary file covers. Default 65,536.
+	SummaryEntries uint64
+	// MinRun is how many of these an account needs to be in the file. Default 16.
+	MinRun int
+	// PassAccounts is how many accounts a report adds up in one pass over the journal, which bounds
+	// its memory. Default 1,048,576.
+	PassAccounts int
+}
+
+// Store answers questions about sums from one member's state and journal. Any goroutine may use it.
+type Store struct {
+	cfg     Config
+	machine *fsm.FSM
+	dir     string
+	// incomplete is set when a reader finds a summary missing or damaged.
+	incomplete atomic.Bool
+}
+
+// New returns a store. It works without Run, but the sums of busy accounts then take longer.
+func New(cfg Config) *Store {
+	cfg.SummaryEntries = cmp.Or(cfg.SummaryEntries, 1<<16)
+	cfg.MinRun = cmp.Or(cfg.MinRun, 16)
+	cfg.PassAccounts = cmp.Or(cfg.PassAccounts, 1<<20)
+	return &Store{cfg: cfg, machine: cfg.Machine, dir: filepath.Join(cfg.Dir, "derived", "sums")}
+}
+
+// Head describes the state that an answer is as of.
+type Head struct {
+	Index    uint64
+	LogTime  int64  // Unix nanoseconds
+	Sequence uint64 // of the newest entry
+	// Beginning is where the journal begins.
+	Beginning ledger.Beginning
+	// Ledger is the ledger that the answer is about, if it is about one.
+	Ledger ledger.LedgerInfo
+}
+
+// view reads the journal as of one state. Close it.
+type view struct {
+	Head
+	store  *Store
+	roles  roles
+	reader *fsm.Reader
+	codes  codeFinder
+	// goOn returns an error if reading should stop.
+	goOn  func() error
+	steps int
+}
+
+// openView returns a view that keeps the journal's files. Call see afterwards.
+func (s *Store) openView(holds int) *view {
+	return &view{store: s, roles: roles{}, reader: s.machine.OpenReader(), codes: codeFinder{reader: s.machine.OpenReader(), size: holds}}
+}
+
+// see takes the view's head from the state. name is a ledger that exists, or empty for all.
+func (v *view) see(state *ledger.State, index uint64, name string) {
+	v.Head = Head{Index: index, LogTime: state.LogTime(), Sequence: state.Sequence(), Beginning: state.Beginning()}
+	v.codes.expired = v.Beginning.Sequence
+	if name != "" {
+		v.Ledger, _ = state.Ledger([]byte(name))
+		v.roles.add(state, &v.Ledger)
+		return
+	}
+	for _, l := range state.Ledgers() {
+		v.roles.add(state, &l)
+	}
+}
+
+func (v *view) close() error { return errors.Join(v.reader.Close(), v.codes.reader.Close()) }
+
+// checkKept returns an ExpiredError if expired entries may have been booked in the period or later.
+func (v *view) checkKept(p *Period) error {
+	if v.Beginning.Sequence == 0 || p.beginsAfter(v.Beginning.Time) {
+		return nil
+	}
+	return &journal.ExpiredError{
+		Beginning: journal.Beginning{Position: journal.Position{Sequence: v.Beginning.Sequence}, Time: v.Beginning.Time},
+	}
+}
+
+// nameOf returns the id of an account. It never changes, so any later state has it too.
+func (s *Store) nameOf(slot uint32) (id string) {
+	s.machine.Read(func(state *ledger.State) { id, _, _, _ = state.AccountNames(slot) })
+	return id
+}
+
+// checkEvery is how many entries a view reads between two calls of goOn.
+const checkEvery = 1 << 12
+
+// step counts entries that were read, and returns an error if reading should stop.
+func (v *view) step(entries int) error {
+	if v.steps += entries; v.steps < checkEvery {
+		return nil
+	}
+	v.steps = 0
+	return v.goOn()
+}

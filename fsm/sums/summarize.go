@@ -1,0 +1,172 @@
+package sums
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/ballastdb/ballast/fsm"
+	"github.com/ballastdb/ballast/fsm/ledger"
+)
+
+const (
+	// lookEvery is how often Run looks for work, and retryAfter how long it waits after a failure.
+	lookEvery  = time.Second
+	retryAfter = time.Minute
+	// After each summary Run pauses as long as it took. If the journal grows by busyRate entries a
+	// second or more, it pauses busyPause times as long, so that writes keep the processors.
+	busyRate  = 10_000
+	busyPause = 100
+)
+
+// span is the range of summaries that a state can have, by their numbers from 0.
+type span struct{ from, until uint64 }
+
+func (s *Store) span() (have span) {
+	size := s.cfg.SummaryEntries
+	s.machine.Read(func(state *ledger.State) {
+		have = span{(state.Beginning().Sequence + size - 1) / size, state.Sequence() / size}
+	})
+	return have
+}
+
+// Run writes missing summaries and removes expired ones, until ctx ends. Only one goroutine may run
+// it.
+func (s *Store) Run(ctx context.Context) {
+	var done span
+	for wait := lookEvery; sleep(ctx, wait); {
+		wait = lookEvery
+		if have := s.span(); s.incomplete.Swap(false) || have != done {
+			if err := s.Summarize(ctx, s.pause); err != nil && ctx.Err() == nil {
+				s.cfg.Logger.Warn("a summary of the journal was not written: the usage of busy accounts takes longer", "error", err)
+				s.incomplete.Store(true)
+				wait = retryAfter
+			}
+			done = have
+		}
+	}
+}
+
+// pause waits after work that took some time.
+func (s *Store) pause(ctx context.Context, took time.Duration) {
+	for range busyPause {
+		before := s.machine.Head().Sequence
+		if !sleep(ctx, took) || float64(s.machine.Head().Sequence-before) < busyRate*took.Seconds() {
+			return
+		}
+	}
+}
+
+// sleep reports whether the time has passed before ctx ended.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(d):
+		return true
+	}
+}
+
+// Summarize makes the summaries match the present state, the newest first. After each one it calls
+// pause with the time that it took. It passes over entries that are missing on this member.
+func (s *Store) Summarize(ctx context.Context, pause func(context.Context, time.Duration)) error {
+	have, missing := s.span(), map[string]bool{}
+	firstOf := func(number uint64) uint64 { return number*s.cfg.SummaryEntries + 1 }
+	for n := have.from; n < have.until; n++ {
+		missing[s.pathOf(firstOf(n))] = true
+	}
+	files, err := os.ReadDir(s.dir)
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	for _, file := range files {
+		// A member that replays its log after a start will need the later summaries again.
+		path := filepath.Join(s.dir, file.Name())
+		if filepath.Ext(path) != summarySuffix || path < s.pathOf(firstOf(have.from)) {
+			_ = os.Remove(path) // if it stays, it is never read
+		}
+		delete(missing, path)
+	}
+	for n := have.until; n > have.from && ctx.Err() == nil; n-- {
+		if began := time.Now(); missing[s.pathOf(firstOf(n-1))] {
+			err := s.write(firstOf(n - 1))
+			if err != nil && !errors.Is(err, fsm.ErrMissing) && !errors.Is(err, fsm.ErrExpired) && !errors.Is(err, fsm.ErrChanged) {
+				return err
+			}
+			pause(ctx, time.Since(began))
+		}
+	}
+	return ctx.Err()
+}
+
+// write writes the summary that begins with an entry. It is not synced, because readers check it.
+func (s *Store) write(first uint64) error {
+	v := s.openView(scanHolds)
+	s.machine.ReadIndexed(func(state *ledger.State, index uint64) { v.see(state, index, "") })
+	file, err := v.summarize(first, first+s.cfg.SummaryEntries-1)
+	if err = errors.Join(err, v.close()); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(s.dir, 0o700); err != nil {
+		return err
+	}
+	temporary := s.pathOf(first) + ".tmp"
+	if err := os.WriteFile(temporary, file, 0o600); err != nil {
+		_ = os.Remove(temporary) // the disk may be full
+		return err
+	}
+	return os.Rename(temporary, s.pathOf(first))
+}
+
+// summarize returns the summary of the entries from first to last.
+func (v *view) summarize(first, last uint64) ([]byte, error) {
+	entries, runs := map[uint32]int{}, map[uint32]*run{}
+	link, err := v.eachOfCustomers(first, last, func(_ *ledger.Entry, slot uint32) error {
+		if entries[slot]++; entries[slot] == v.store.cfg.MinRun {
+			runs[slot] = &run{}
+		}
+		return nil
+	})
+	if err == nil && len(runs) > 0 {
+		_, err = v.eachOfCustomers(first, last, func(e *ledger.Entry, slot uint32) error {
+			r := runs[slot]
+			if r == nil {
+				return nil
+			}
+			if r.last == 0 {
+				r.previous, _ = e.Previous(slot)
+				r.firstTime = e.Time
+			}
+			v.codes.note(e)
+			code, err := v.codes.of(e)
+			r.last, r.postings = e.Sequence, v.roles.appendPostings(r.postings, e, slot, code)
+			return err
+		})
+	}
+	return encodeSummary(runs, link), err
+}
+
+// eachOfCustomers passes entries to do, once for each customer's account in whose statement they
+// are, and returns the last one's link. It leaves out the entry that opens an account, so that a
+// walk reads that one itself.
+func (v *view) eachOfCustomers(first, last uint64, do func(e *ledger.Entry, slot uint32) error) (link uint64, err error) {
+	var e ledger.Entry
+	var slots []uint32
+	for sequence := first; sequence <= last; sequence++ {
+		if err := v.reader.Read(sequence, &e); err != nil {
+			return 0, err
+		}
+		slots = appendSlots(slots[:0], &e)
+		for _, slot := range slots {
+			if v.roles[slot] != customer || opens(&e) && slot == e.CreditSlot {
+				continue
+			}
+			if err := do(&e, slot); err != nil {
+				return 0, err
+			}
+		}
+	}
+	return e.Link, nil
+}
