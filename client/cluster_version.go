@@ -37,6 +37,9 @@ func (c *Client) checkClusterVersion(ctx context.Context, ops []*ballastv1.Opera
 
 // fieldOfVersion3 names a field of an operation that needs cluster version 3, or returns "".
 func fieldOfVersion3(op *ballastv1.Operation) string {
+	if op.GetCodeName() != "" {
+		return "code_name"
+	}
 	when := func(set bool, field string) string {
 		if set {
 			return field

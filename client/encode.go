@@ -39,7 +39,8 @@ func encodeOperations(ops []*ballastv1.Operation) ([]byte, error) {
 // operations it returns b unchanged and false. The operation was validated, so its texts are short
 // and valid UTF-8.
 func appendSimple(b []byte, op *ballastv1.Operation) ([]byte, bool) {
-	if op.GetOptimistic() || op.GetDebit().GetOverrun() || op.GetTransfer().GetSpendGrants() || len(op.ProtoReflect().GetUnknown()) > 0 {
+	rare := op.GetOptimistic() || op.GetCodeName() != "" || op.GetDebit().GetOverrun() || op.GetTransfer().GetSpendGrants()
+	if rare || len(op.ProtoReflect().GetUnknown()) > 0 {
 		return b, false
 	}
 	grown, start := moneywire.Open(b, moneywire.RequestOperations)

@@ -97,8 +97,8 @@ func (e *StatusError) Error() string {
 // Unwrap returns the cause.
 func (e *StatusError) Unwrap() error { return e.Cause }
 
-// Is makes errors.Is find ErrUnavailable and ErrInvalid by the code, and ErrDiskLow, ErrMemoryLow
-// and ErrExpired by the reason.
+// Is makes errors.Is find ErrUnavailable and ErrInvalid by the code, and ErrDiskLow, ErrMemoryLow,
+// ErrExpired and ErrUnknownCode by the reason.
 func (e *StatusError) Is(target error) bool {
 	switch target {
 	case ErrDiskLow:
@@ -107,6 +107,8 @@ func (e *StatusError) Is(target error) bool {
 		return e.Reason == ballastv1.Reason_REASON_MEMORY_LOW
 	case ErrExpired:
 		return e.Reason == ballastv1.Reason_REASON_HISTORY_EXPIRED
+	case ErrUnknownCode:
+		return e.Reason == ballastv1.Reason_REASON_UNKNOWN_CODE
 	case ErrInvalid:
 		return e.Code == codes.InvalidArgument
 	case ErrUnavailable:

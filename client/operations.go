@@ -29,7 +29,9 @@ func WithEventTime(t time.Time) OpOption {
 }
 
 // WithCode sets the caller's own classification of the entry.
-func WithCode(code uint32) OpOption { return func(op *ballastv1.Operation) { op.Code = code } }
+func WithCode(code uint32) OpOption {
+	return func(op *ballastv1.Operation) { op.Code, op.CodeName = code, "" }
+}
 
 // WithReference sets the caller's own reference, up to 255 bytes.
 func WithReference(reference string) OpOption {

@@ -127,55 +127,6 @@ func (c *Client) ListAccounts(ctx context.Context, filter Filter, options ...Rea
 	})
 }
 
-// Stretch selects a part of an account's history. The zero Stretch is all of it, newest entry
-// first.
-type Stretch struct {
-	// After and Before select the sequence numbers between them, both excluded. 0: no bound.
-	After, Before uint64
-	// From and Until select log times at or after From, and before Until. Zero means no bound.
-	From, Until time.Time
-	// Forward lists the oldest first.
-	Forward bool
-}
-
-// Statement lists an account's entries below sequence number before (0: all), newest first.
-// Iteration stops after the first error, which is ErrUnknownAccount if there is no such account.
-func (c *Client) Statement(ctx context.Context, account string, before uint64, options ...ReadOption) iter.Seq2[*ballastv1.Entry, error] {
-	return c.History(ctx, account, Stretch{Before: before}, options...)
-}
-
-// History lists the entries of an account in a Stretch, each with the balance after it. Iteration
-// stops after the first error, which is ErrUnknownAccount if there is no such account.
-func (c *Client) History(ctx context.Context, account string, of Stretch, options ...ReadOption) iter.Seq2[*ballastv1.Entry, error] {
-	r := newRead(options)
-	return listed(func() nextPage[*ballastv1.Entry] {
-		request := &ballastv1.GetStatementRequest{
-			Account: account, AfterSequence: of.After, BeforeSequence: of.Before, FromTime: nanoseconds(of.From), UntilTime: nanoseconds(of.Until),
-			Forward: of.Forward, PageSize: r.pageSize, Consistency: r.consistency,
-		}
-		return func() ([]*ballastv1.Entry, bool, error) {
-			var page *ballastv1.GetStatementResponse
-			err := c.read(ctx, r.stale(), func(ctx context.Context, l *link) (err error) {
-				page, err = l.money.GetStatement(ctx, request)
-				return err
-			})
-			if hasCode(err, codes.NotFound) {
-				err = fmt.Errorf("%w: %q", ErrUnknownAccount, account)
-			}
-			if err != nil {
-				return nil, false, err
-			}
-			r.state(page.GetState())
-			if of.Forward {
-				request.AfterSequence = page.GetNextAfterSequence()
-				return page.GetEntries(), request.AfterSequence != 0, nil
-			}
-			request.BeforeSequence = page.GetNextBeforeSequence()
-			return page.GetEntries(), request.BeforeSequence != 0, nil
-		}
-	})
-}
-
 // nanoseconds returns a time as Unix nanoseconds, and 0 for the zero time. A time out of range
 // becomes the nearest possible value, which is beyond all log times as well.
 func nanoseconds(t time.Time) int64 {

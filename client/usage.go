@@ -44,7 +44,7 @@ func (c *Client) ChargeUsage(
 	defer func() { // also if the work panics
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
 		defer cancel()
-		end.Reference, end.Code, end.EventTime = hold.GetReference(), hold.GetCode(), hold.GetEventTime()
+		end.Reference, end.Code, end.CodeName, end.EventTime = hold.GetReference(), hold.GetCode(), hold.GetCodeName(), hold.GetEventTime()
 		if _, failed := c.do(ctx, end); err == nil {
 			err = failed
 		}

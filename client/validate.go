@@ -150,6 +150,9 @@ func validate(op *ballastv1.Operation) error {
 			return err
 		}
 	}
+	if err := checkCodeName(op); err != nil {
+		return err
+	}
 	if op.GetIfVersion() != 0 && (op.GetCreateLedger() != nil || op.GetCreateAccount() != nil) {
 		return invalidf("if_version", "%d, expected none: a new account or ledger has no version yet", op.GetIfVersion())
 	}

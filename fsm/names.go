@@ -5,14 +5,17 @@ import "github.com/ballastdb/ballast/fsm/ledger"
 // namesAtOnce is how many entries are named under one lock, which blocks changes of the state.
 const namesAtOnce = 64
 
-// name fills in the names behind the slots in entries. Names never change, so entries may be from a
-// newer or older state.
+// name fills in the names behind the slots and codes in entries. The names of slots never change,
+// and codes are shown by their newest names, so entries may be from a newer or older state.
 func (f *FSM) name(entries []StatementEntry) {
 	for len(entries) > 0 {
 		part := entries[:min(namesAtOnce, len(entries))]
 		f.Read(func(s *ledger.State) {
 			for i := range part {
 				part[i].name(s)
+				if part[i].Code != 0 {
+					part[i].CodeName = f.state.codeNames.Name(part[i].LedgerName, part[i].Code)
+				}
 			}
 		})
 		entries = entries[len(part):]

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/ballastdb/ballast/fsm/codenames"
 	"github.com/ballastdb/ballast/fsm/history"
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/fsm/page"
@@ -30,6 +31,7 @@ const (
 	tableHistory     = 196
 	tableTokens      = 197
 	tableSinks       = 198
+	tableCodeNames   = 199
 )
 
 // Layout of the tableCluster record: index 8 | cluster version 4 | zero 4 | marker term 8 | zero 8.
@@ -46,6 +48,7 @@ var ErrVersion = errors.New("cluster version can only be raised")
 // state is everything that is replicated. It is stored in the pages of one space.
 type state struct {
 	books       *ledger.State
+	codeNames   *codenames.Table
 	members     *roster.Roster
 	cluster     *page.Table
 	checkpoints checkpoints
@@ -65,6 +68,7 @@ func newState() *state {
 	s.history = history.New(space, tableHistory)
 	s.tokens = tokens.New(space, tableTokens)
 	s.sinks = sinks.New(space, tableSinks)
+	s.codeNames = codenames.New(space, tableCodeNames)
 	return s
 }
 
@@ -90,6 +94,9 @@ func (s *state) rebuild(yield page.YieldFunc) error {
 		return err
 	}
 	if err := errors.Join(s.history.Check(), s.tokens.Rebuild(), s.sinks.Check()); err != nil {
+		return err
+	}
+	if err := s.codeNames.Rebuild(); err != nil {
 		return err
 	}
 	if err := s.books.Rebuild(yield); err != nil {
@@ -186,6 +193,8 @@ func (s *state) command(index, term uint64, p *proposal.Proposal, out *ledger.Ou
 		s.sinks.Delete(index, p.Sink.Name)
 	case proposal.KindForget:
 		return s.members.Remove(index, p.Member.ID)
+	case proposal.KindNameCode:
+		return s.codeNames.Apply(index, p.CodeName)
 	case proposal.KindRaiseVersion:
 		if v := s.version(); p.Version < v {
 			return fmt.Errorf("%w: it is %d, wanted %d", ErrVersion, v, p.Version)

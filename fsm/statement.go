@@ -31,6 +31,8 @@ type StatementEntry struct {
 	DebitAccount, CreditAccount string
 	LedgerName                  string
 	LedgerScale                 uint8
+	// CodeName is the name that its code has now, if any.
+	CodeName string
 	// SourceAccount is set if the entry sets a top-up policy.
 	SourceAccount string
 	// Spenders and PayerAccount are the ids behind the Levels and the Payer of its extension.

@@ -22,6 +22,7 @@ type schema struct {
 	Properties map[string]*schema
 	Required   []string
 	Items      *schema
+	OneOf      []*schema
 	Open       bool `json:"additionalProperties"`
 }
 
@@ -84,6 +85,11 @@ func conforms(t testing.TB, at string, s *schema, value any) {
 	if s == nil {
 		t.Errorf("%s: it is not described", at)
 		return
+	}
+	for _, choice := range s.OneOf {
+		if _, isText := value.(string); isText == (choice.Type == "string") {
+			s = choice
+		}
 	}
 	is := s.Type
 	switch v := value.(type) {

@@ -141,6 +141,10 @@ func (s *schemas) request(description string, fields []protoreflect.FieldDescrip
 func (s *schemas) input(fd protoreflect.FieldDescriptor) object {
 	description := describe(fd)
 	switch {
+	case fd == codeField:
+		return described(codeSchema, "The caller's own classification of the entry: a number, or a name that it has in the ledger.")
+	case fd == watchedCodes:
+		return described(listOf(codeSchema), description+" Names need `ledger`.")
 	case fd.Message() != nil && fd.IsList():
 		return described(listOf(s.request(describeMessage(fd.Message()), fieldsOf(fd.Message()))), description)
 	case fd.Message() != nil:

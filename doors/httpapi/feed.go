@@ -88,6 +88,9 @@ func (c *call) watchOptions() ([]client.WatchOption, error) {
 	if err := c.readQuery(&r, all(request.ProtoReflect(), "filter"), all(filter.ProtoReflect())); err != nil {
 		return nil, err
 	}
+	if err := c.addNamedCodes(filter, r.codeNames); err != nil {
+		return nil, err
+	}
 	at := client.Position{Sequence: request.GetAfterSequence(), Link: request.GetAfterLink()}
 	last := c.r.Header.Get("Last-Event-ID")
 	if last != "" {

@@ -95,6 +95,8 @@ var fixedSchemas = object{
 		{"available", decimal("What was available when the operation was refused.")},
 		unitsOf("available"),
 		{"reason", described(text, "Why it was refused, for people.")},
+		{"code", described(number, "The caller's code of the entry.")},
+		{"code_name", described(text, "The name of that code.")},
 		{"reference", described(text, "The caller's reference.")},
 		{"operation", described(text, "The operation's id.")},
 		{"refused_by", described(text, "The level above this account that refused.")},

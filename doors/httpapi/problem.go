@@ -80,6 +80,10 @@ func explain(err error) *problem {
 		}
 	case errors.Is(err, client.ErrUnknownAccount):
 		return notFound("unknown_account", "there is no such account")
+	case errors.Is(err, client.ErrUnknownCode) && errors.As(err, &said):
+		p = ofStatus(said) // it names the field
+		p.status, p.code = http.StatusNotFound, "unknown_code"
+		return p
 	case errors.Is(err, client.ErrExpired) && errors.As(err, &said):
 		return &problem{http.StatusGone, "history_expired", said.Message, object{{"oldest_sequence", said.OldestSequence}}}
 	case errors.As(err, &said):

@@ -21,6 +21,8 @@ import (
 // known.
 type reader struct {
 	amounts []waiting
+	// codeNames are the names among the codes of a feed, which wait for their ledger too.
+	codeNames []string
 	// belongs says where an unknown field belongs, if anywhere; nil: nothing can be misplaced.
 	belongs func(name string) string
 }
@@ -174,6 +176,10 @@ func (r *reader) field(m protoreflect.Message, fd protoreflect.FieldDescriptor, 
 				}
 				continue
 			}
+			if name, isName := codeNameIn(element); isName && fd == watchedCodes {
+				r.codeNames = append(r.codeNames, name)
+				continue
+			}
 			v, err := scalar(fd, element, at)
 			if err != nil {
 				return err
@@ -192,6 +198,9 @@ func (r *reader) field(m protoreflect.Message, fd protoreflect.FieldDescriptor, 
 		}
 		r.amounts = append(r.amounts, waiting{m, fd, path, text})
 		return nil
+	}
+	if fd == codeField {
+		return readCode(m, value, path)
 	}
 	v, err := scalar(fd, value, path)
 	if err != nil {

@@ -21,6 +21,11 @@ import (
 var routes = []route{
 	change("/v1/ledgers", "create_ledger", "createLedger", "Creates a ledger."),
 	read("/v1/ledgers", "MoneyService.ListLedgers", "listLedgers", "Lists the ledgers that the caller may use."),
+	read("/v1/ledgers/{ledger}/codes", "CodeService.ListCodes", "listCodes", "Lists the codes of a ledger that have a name."),
+	read("/v1/ledgers/{ledger}/codes", "CodeService.NameCode", "nameCode",
+		"Gives a code its first name. It is safe to repeat.").posted().servedBy((*call).nameCode),
+	read("/v1/ledgers/{ledger}/codes/rename", "CodeService.RenameCode", "renameCode",
+		"Changes the name that is shown for a code. The former name keeps working.").posted().servedBy((*call).renameCode),
 
 	change("/v1/accounts", "create_account", "createAccount", "Opens an account."),
 	read("/v1/accounts", "MoneyService.ListAccounts", "listAccounts", "Lists accounts in order of id, a page at a time."),
@@ -35,8 +40,8 @@ var routes = []route{
 		"Lists the accounts directly below an account, a page at a time."),
 	change("/v1/accounts/{account}/low-balance", "set_low_balance", "setLowBalance", "Sets or removes an account's low-balance threshold."),
 	change("/v1/accounts/{account}/close", "close_account", "closeAccount", "Closes an empty account forever."),
-	read("/v1/accounts/{account}/statement", "MoneyService.GetStatement", "getStatement",
-		"Lists an account's entries, newest first, a page at a time."),
+	statementRoute("/v1/accounts/{account}/statement", "getStatement",
+		"Lists an account's entries, newest first, a page at a time. With a filter, an empty page may have a next one."),
 	read("/v1/accounts/{account}/past-balance", "MoneyService.GetPastBalance", "getPastBalance",
 		"Reads an account's posted balance at a time, or after an entry."),
 	activityOf("/v1/accounts/{account}/activity", "getActivity",

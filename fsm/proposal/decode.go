@@ -101,6 +101,8 @@ func (d *Decoder) decodeBody(p *Proposal, count uint32, r *reader) error {
 		if r.err == nil && p.Kind == KindAddToken && p.Token.Validate() != nil {
 			return corrupt("%v: %v", p.Kind, p.Token.Validate())
 		}
+	case KindNameCode:
+		p.CodeName = r.codeName()
 	case KindSurvey:
 		want = uint32(len(r.b) / 8)
 		for range want {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/ballastdb/ballast/fsm/codenames"
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/fsm/sinks"
 	"github.com/ballastdb/ballast/fsm/tokens"
@@ -69,6 +70,8 @@ func (k Kind) String() string {
 		return "confirm-token"
 	case KindRemoveToken:
 		return "remove-token"
+	case KindNameCode:
+		return "name-code"
 	case KindSurvey:
 		return "survey"
 	case KindStartClock:
@@ -157,6 +160,8 @@ type Proposal struct {
 	Member Member
 	// Version is the requested cluster version (KindRaiseVersion, KindStartClock).
 	Version uint32
+	// CodeName of KindNameCode.
+	CodeName codenames.Change
 	// Advance of KindAdvanceClock.
 	Advance ledger.ClockAdvance
 	// Beginning is the new beginning of the journal (KindExpire).

@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/ballastdb/ballast/fsm/codenames"
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/fsm/page"
 	"github.com/ballastdb/ballast/fsm/sinks"
@@ -155,6 +156,7 @@ func samples(t *testing.T) map[string][]byte {
 		"raise-version":   EncodeRaiseVersion(sampleTime, 1, 2),
 		"start-clock":     EncodeStartClock(sampleTime, 1, 3),
 		"advance-clock-3": EncodeAdvanceClock(sampleTime, 3, ledger.ClockAdvance{ID: [16]byte{1, 15: 16}, By: 2, To: 3}),
+		"name-code-3":     must(EncodeNameCode(sampleTime, 3, codenames.Change{Ledger: "usd", Code: 101, Name: "gpt-4", Rename: true})),
 		"survey-2":        EncodeSurvey(sampleTime, 2, []int64{sampleTime + 1, 2 * sampleTime}),
 		"expire": EncodeExpire(sampleTime, 1, ledger.Beginning{
 			Sequence: 731204, Bytes: 67108800, Hash: page.Digest{1, 2}, Time: sampleTime - 3,
@@ -196,6 +198,8 @@ func encodeAgain(t interface{ Fatal(...any) }, p Proposal) []byte {
 		return EncodeMark(p.Time, p.ClusterVersion)
 	case KindTick:
 		return EncodeTick(p.Time, p.ClusterVersion)
+	case KindNameCode:
+		return must(EncodeNameCode(p.Time, p.ClusterVersion, p.CodeName))
 	case KindSurvey:
 		return EncodeSurvey(p.Time, p.ClusterVersion, p.Early)
 	case KindExpire:

@@ -34,7 +34,7 @@ var rules = []rule{
 	},
 	{
 		folder: "fsm/proposal", onlyStdlib: true, allow: []string{
-			"fsm/sinks", "fsm/tokens", "fsm/ledger", "fsm/page", "internal/limits", "internal/prefault",
+			"fsm/sinks", "fsm/tokens", "fsm/codenames", "fsm/ledger", "fsm/page", "internal/limits", "internal/prefault",
 		},
 		why: "a codec: bytes to operations and back",
 	},
@@ -44,6 +44,10 @@ var rules = []rule{
 			"fsm", "server", "transport", "client", "internal/logstore", "internal/config", "internal/datadir",
 		},
 		why: "a judgement on what it is told; the command line asks",
+	},
+	{
+		folder: "fsm/codenames", onlyStdlib: true, allow: []string{"fsm/page", "internal/limits", "internal/prefault"},
+		why: "part of the replicated state",
 	},
 	{folder: "fsm/upkeep", onlyStdlib: true, allow: []string{"fsm/page", "internal/prefault"}, why: "part of the replicated state"},
 	{folder: "fsm/tokens", onlyStdlib: true, allow: []string{"fsm/page", "internal/prefault"}, why: "part of the replicated state"},

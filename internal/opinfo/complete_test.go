@@ -41,6 +41,7 @@ var exceptions = map[string]string{
 
 	"MoneyService.Submit " + route:                "each kind has its own route, and groups have one",
 	"MoneyService.SubmitStream " + route:          "it is Submit for heavy load",
+	"StatementService.FilterStatement " + route:   "its filters are parameters of the route of GetStatement",
 	"BooksService.ExportAccounts " + route:        "an export must go to one chosen member; over HTTP, page through /v1/accounts",
 	"BooksService.ExportEntries " + route:         "an export must go to one chosen member; over HTTP, read /v1/feed",
 	"ReportService.ExportReport " + route:         "a report must go to one chosen member, and may take minutes",

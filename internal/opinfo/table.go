@@ -89,7 +89,7 @@ var requests = table{
 	"SubmitRequest":       {},
 	"SubmitStreamRequest": {fields: fields{"tag": Plain, "timeout": Duration}},
 	"Operation": {fields: fields{
-		"id": OperationID, "issued_at": Instant, "event_time": Instant, "reference": Plain, "if_version": Plain,
+		"id": OperationID, "issued_at": Instant, "event_time": Instant, "reference": Plain, "if_version": Plain, "code_name": Plain,
 	}},
 	"VelocityCap": {fields: fields{"window": Duration | Required, "limit": Money | Required}},
 	"CalendarCap": {fields: fields{"period": Plain | Required, "limit": Money | Required, "timezone": Plain, "from": Plain}},
@@ -106,6 +106,11 @@ var requests = table{
 	"GetOperationRequest":   {fields: fields{"id": OperationID | Required}},
 	"FindEntriesRequest":    {fields: fields{"text": Plain | Required}},
 	"GetEntryRequest":       {fields: fields{"sequence": Plain | Required}}, // the answer shows the ledger
+
+	"FilterStatementRequest": {fields: fields{"code": Plain, "reference": Plain}},
+	"ListCodesRequest":       {fields: fields{"ledger": Ledger | Required}},
+	"NameCodeRequest":        {fields: fields{"ledger": Ledger | Required, "code": Plain | Required, "name": Plain | Required}},
+	"RenameCodeRequest":      {fields: fields{"ledger": Ledger | Required, "name": Plain | Required, "new_name": Plain | Required}},
 
 	"GetHoldRequest":   {fields: fields{"id": Hold | Required}},
 	"ListHoldsRequest": {fields: fields{"account": Account | Required, "page_token": Plain}},

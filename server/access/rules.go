@@ -46,6 +46,12 @@ func Rules() Table {
 
 		ballastv1.EntryService_GetEntry_FullMethodName: reader,
 
+		ballastv1.StatementService_FilterStatement_FullMethodName: reader,
+
+		ballastv1.CodeService_NameCode_FullMethodName:   writer,
+		ballastv1.CodeService_RenameCode_FullMethodName: writer,
+		ballastv1.CodeService_ListCodes_FullMethodName:  reader,
+
 		ballastv1.CreditService_GetGrant_FullMethodName:     reader,
 		ballastv1.CreditService_ListGrants_FullMethodName:   reader,
 		ballastv1.CreditService_GetAllowance_FullMethodName: reader,

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"math/bits"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -38,6 +39,8 @@ type admission struct {
 	original originalFunc
 	// hasZone reports whether the state has these rules for a time zone. nil: it has none.
 	hasZone func(*ledger.Zone) bool
+	// resolveCodes replaces the names of codes by their numbers.
+	resolveCodes func([]*ballastv1.Operation) *outcome.Failure
 	// noGrowth returns why the state may not grow, or nil. If it is nil itself, the state may grow.
 	noGrowth func() *outcome.Failure
 	// tookEffect reports whether an id is known to have taken effect.
@@ -53,6 +56,11 @@ func encodeRequest(operations []*ballastv1.Operation, a *admission) ([]byte, *ou
 	}
 	if failure := checkTogether(operations); failure != nil {
 		return nil, failure
+	}
+	if slices.ContainsFunc(operations, hasCodeName) {
+		if failure := a.resolveCodes(operations); failure != nil {
+			return nil, failure
+		}
 	}
 	reader, latest := operationReader{original: a.original, hasZone: a.hasZone}, a.latest
 	if a.since != 0 {

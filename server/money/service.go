@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/ballastdb/ballast/fsm"
+	"github.com/ballastdb/ballast/fsm/codenames"
 	"github.com/ballastdb/ballast/fsm/ledger"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/cluster"
@@ -21,6 +22,7 @@ import (
 // Store is what the services read. *fsm.FSM implements it.
 type Store interface {
 	commit.AppliedState
+	CodeStore
 	// ReadIndexed calls read with the state and its log index, under a lock that keeps both
 	// unchanged.
 	ReadIndexed(read func(state *ledger.State, index uint64))
@@ -73,6 +75,8 @@ type Config struct {
 	// Joined reports whether the state has reached the entry that added this member. Before that it
 	// may be empty, and stale reads are refused. nil: it has.
 	Joined func() bool
+	// NameCode proposes the name of a code, and waits until it is applied.
+	NameCode func(context.Context, codenames.Change) error
 	// Leader returns the leader as this member knows it, or nil.
 	Leader func() *ballastv1.LeaderHint
 	// DefaultTimeout applies to calls without a deadline, MaxTimeout bounds all others. Defaults 10
@@ -96,11 +100,15 @@ type Service struct {
 	ballastv1.UnimplementedMoneyServiceServer
 	ballastv1.UnimplementedSupportServiceServer
 	ballastv1.UnimplementedEntryServiceServer
+	ballastv1.UnimplementedCodeServiceServer
+	ballastv1.UnimplementedStatementServiceServer
 	ballastv1.UnimplementedCreditServiceServer
 	cfg Config
 	// watches bounds the number of watches, watchReads how many read at the same time. Together
 	// they use one core at most.
 	watches, watchReads *semaphore.Weighted
+	// naming lets one name at a time wait for the proposer, which the leader's duties need too.
+	naming *semaphore.Weighted
 }
 
 // New returns the money service. It has no goroutines between calls.
@@ -113,7 +121,9 @@ func New(cfg Config) *Service {
 	cfg.WatchPace = cmp.Or(cfg.WatchPace, 10*time.Millisecond)
 	cfg.WatchIdle = cmp.Or(cfg.WatchIdle, time.Minute)
 	cfg.WatchCatch = cmp.Or(cfg.WatchCatch, 3*time.Second)
-	return &Service{cfg: cfg, watches: semaphore.NewWeighted(cfg.Watches), watchReads: semaphore.NewWeighted(1)}
+	return &Service{
+		cfg: cfg, watches: semaphore.NewWeighted(cfg.Watches), watchReads: semaphore.NewWeighted(1), naming: semaphore.NewWeighted(1),
+	}
 }
 
 // Submit implements ballastv1.MoneyServiceServer.
@@ -155,9 +165,10 @@ func (m *Service) admission(ctx context.Context) *admission {
 		version: m.cfg.Store.ClusterVersion(), // first: if it is raised meanwhile, since is the newer of the two
 		since:   m.cfg.Store.RemembersSince(), now: latest - int64(ledger.MaxIssuedAhead), next: m.nextAttempt,
 		latest: latest, later: m.latestIssueByLog,
-		original: func(sequence uint64) (ledger.Original, *ledger.Extension, error) { return m.original(ctx, sequence) },
-		hasZone:  m.hasZone,
-		noGrowth: m.cfg.Gate.PassGrowth,
+		original:     func(sequence uint64) (ledger.Original, *ledger.Extension, error) { return m.original(ctx, sequence) },
+		hasZone:      m.hasZone,
+		resolveCodes: func(operations []*ballastv1.Operation) *outcome.Failure { return m.resolveCodes(ctx, operations) },
+		noGrowth:     m.cfg.Gate.PassGrowth,
 		tookEffect: func(id []byte) bool {
 			_, found, _ := m.cfg.Store.Requested(ctx, id) // if the search fails, the caller must retry
 			return found

@@ -17,6 +17,13 @@ import (
 func (m *Service) GetStatement(
 	ctx context.Context, r *ballastv1.GetStatementRequest,
 ) (*ballastv1.GetStatementResponse, error) {
+	return m.statement(ctx, r, m.cfg.Store.Statement)
+}
+
+// statement answers a request with the page that read returns.
+func (m *Service) statement(
+	ctx context.Context, r *ballastv1.GetStatementRequest, read func(context.Context, fsm.StatementQuery) (fsm.Statement, error),
+) (*ballastv1.GetStatementResponse, error) {
 	query, failure := statementQuery(r)
 	if failure != nil {
 		return nil, failure
@@ -27,8 +34,8 @@ func (m *Service) GetStatement(
 	if err != nil {
 		return nil, err
 	}
-	// Statement reads the journal, so it must not run under the state's lock.
-	st, err := m.cfg.Store.Statement(ctx, query)
+	// This reads the journal, so it must not run under the state's lock.
+	st, err := read(ctx, query)
 	if err != nil {
 		return nil, statementFailure(ctx, r.GetAccount(), err)
 	}
@@ -116,6 +123,9 @@ func (m *Service) GetPastBalance(
 }
 
 func statementFailure(ctx context.Context, account string, err error) *outcome.Failure {
+	if failure, is := errors.AsType[*outcome.Failure](err); is {
+		return failure
+	}
 	if errors.Is(err, fsm.ErrUnknownAccount) {
 		return outcome.NotFound("account: there is no account %q, or it did not exist at that time", outcome.Clip(account))
 	}

@@ -177,7 +177,7 @@ func (c *ledgerCheck) name(name opinfo.Name) error {
 		}
 		return c.deny("the request names another ledger") // a door may have added the name, so it is not repeated
 	}
-	what, owner, known := c.owner(name)
+	what, owner, known := ownerOf(c.store, name)
 	switch {
 	case what == "":
 		return c.deny("this request cannot be checked")
@@ -195,7 +195,7 @@ func (c *ledgerCheck) name(name opinfo.Name) error {
 			return notSearched(c.ctx, err)
 		}
 		if found {
-			owner = c.ledgerOfEntry(&e)
+			owner = ledgerOfEntry(c.store, &e)
 		}
 	}
 	// An operation may not name something unknown, because another ledger could create it before
@@ -206,19 +206,19 @@ func (c *ledgerCheck) name(name opinfo.Name) error {
 	return nil
 }
 
-// owner finds the ledger of a name. what describes the name for the caller. It is empty for a class
-// of names that is not known here.
-func (c *ledgerCheck) owner(name opinfo.Name) (what, owner string, known bool) {
+// ownerOf finds the ledger of a name. what describes the name for the caller. It is empty for a
+// class of names that is not known here.
+func ownerOf(store Store, name opinfo.Name) (what, owner string, known bool) {
 	if name.Class() == opinfo.Entry {
 		what = fmt.Sprintf("entry %d", name.Sequence)
-		e, err := c.store.Entry(name.Sequence)
+		e, err := store.Entry(name.Sequence)
 		if err != nil {
 			return what, "", false
 		}
-		return what, c.ledgerOfEntry(&e), true
+		return what, ledgerOfEntry(store, &e), true
 	}
 	id, quoted := []byte(name.ID), fmt.Sprintf("%q", outcome.Clip(name.ID))
-	c.store.ReadIndexed(func(s *ledger.State, _ uint64) {
+	store.ReadIndexed(func(s *ledger.State, _ uint64) {
 		switch name.Class() {
 		case opinfo.Account:
 			a, found := s.Account(id)
@@ -237,12 +237,12 @@ func (c *ledgerCheck) owner(name opinfo.Name) (what, owner string, known bool) {
 	return what, owner, known
 }
 
-func (c *ledgerCheck) ledgerOfEntry(e *ledger.Entry) (name string) {
+func ledgerOfEntry(store Store, e *ledger.Entry) (name string) {
 	slot := e.CreditSlot
 	if e.HasDebit {
 		slot = e.DebitSlot
 	}
-	c.store.ReadIndexed(func(s *ledger.State, _ uint64) { _, name, _, _ = s.AccountNames(slot) })
+	store.ReadIndexed(func(s *ledger.State, _ uint64) { _, name, _, _ = s.AccountNames(slot) })
 	return name
 }
 
@@ -273,7 +273,7 @@ func mayBeForeign(r *ballastv1.Refusal) bool {
 // ownsOutcome reports whether the outcome of an operation shows nothing of other ledgers.
 func (c *ledgerCheck) ownsOutcome(a *ballastv1.GetOperationResponse) bool {
 	owns := func(name opinfo.Name) bool {
-		_, owner, _ := c.owner(name)
+		_, owner, _ := ownerOf(c.store, name)
 		return slices.Contains(c.ledgers, owner)
 	}
 	switch r := a.GetResult(); {

@@ -73,7 +73,7 @@ func (n *node) makeServices() error {
 		Raft: n.raft, LocalID: n.id, Roster: n.machine, Peers: n.peers, Pauser: n.coalescer, Logger: n.Logger.Named("transfer"),
 	})
 	n.money = money.New(money.Config{
-		Raft: n.raft, Coalescer: n.coalescer, Reads: n.reads, Store: n.machine, Gate: n.gate,
+		Raft: n.raft, Coalescer: n.coalescer, Reads: n.reads, Store: n.machine, Gate: n.gate, NameCode: n.proposer.NameCode,
 		AwaitElection: n.transport.AwaitElection, Marked: n.duties.Marked,
 		Joined: n.inRoster, Ready: n.readyToLead, Leader: cluster.LeaderHint(n.raft, n.machine), Logger: n.Logger.Named("money"),
 	})
@@ -108,6 +108,8 @@ func (n *node) registerServices(client, operator *grpc.Server) {
 	operators := func() any { return n.operator }
 	n.starting.Register(client, ballastv1.MoneyService_ServiceDesc, func() any { return n.money })
 	n.starting.Register(client, ballastv1.SupportService_ServiceDesc, func() any { return n.money })
+	n.starting.Register(client, ballastv1.CodeService_ServiceDesc, func() any { return n.money })
+	n.starting.Register(client, ballastv1.StatementService_ServiceDesc, func() any { return n.money })
 	n.starting.Register(client, ballastv1.EntryService_ServiceDesc, func() any { return n.money })
 	n.starting.Register(client, ballastv1.CreditService_ServiceDesc, func() any { return n.money })
 	n.starting.Register(client, ballastv1.BooksService_ServiceDesc, func() any { return n.books })

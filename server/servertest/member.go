@@ -92,7 +92,7 @@ func New(t *testing.T, change func(*money.Config)) *Member {
 	})
 	cfg := money.Config{
 		Raft: m.Raft, Coalescer: m.Coalescer, Reads: reads, Store: m.Fsm, Gate: m.Gate, Logger: logger,
-		Leader: cluster.LeaderHint(m.Raft, m.Fsm), Ready: fakes.SetClock{}.Ready,
+		Leader: cluster.LeaderHint(m.Raft, m.Fsm), Ready: fakes.SetClock{}.Ready, NameCode: proposer.NameCode,
 	}
 	if change != nil {
 		change(&cfg)
@@ -141,6 +141,8 @@ func (m *Member) Serve(t *testing.T, payments *money.Service, operators *operato
 	m.register = func(s *grpc.Server) {
 		ballastv1.RegisterMoneyServiceServer(s, payments)
 		ballastv1.RegisterSupportServiceServer(s, payments)
+		ballastv1.RegisterCodeServiceServer(s, payments)
+		ballastv1.RegisterStatementServiceServer(s, payments)
 		ballastv1.RegisterEntryServiceServer(s, payments)
 		ballastv1.RegisterCreditServiceServer(s, payments)
 		ballastv1.RegisterBooksServiceServer(s, money.NewBooks(money.BooksConfig{

@@ -20,6 +20,8 @@ import (
 var requests = map[string]string{
 	"POST /v1/ledgers":                          `{"name": "chf", "asset": "CHF", "scale": 2}`,
 	"POST /v1/accounts":                         `{"account": "new", "ledger": "usd"}`,
+	"POST /v1/ledgers/{ledger}/codes":           `{"code": 1, "name": "one"}`,
+	"POST /v1/ledgers/{ledger}/codes/rename":    `{"name": "one", "new_name": "uno"}`,
 	"GET /v1/accounts":                          "?ledger=usd",
 	"POST /v1/accounts/{account}/limits":        `{"floor": "-1"}`,
 	"POST /v1/accounts/{account}/frozen":        `{"frozen": false}`,
@@ -120,6 +122,8 @@ func TestEveryRouteByToken(t *testing.T) {
 			switch {
 			case strings.Contains(path, "/holds/"), strings.Contains(path, "/operations/"):
 				about = hold
+			case strings.Contains(path, "/ledgers/"):
+				about = "usd"
 			case strings.Contains(path, "/grants/"):
 				about = grant
 			case strings.Contains(path, "/top-ups/"):

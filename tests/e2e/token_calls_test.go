@@ -59,6 +59,13 @@ func limitedCalls(hold, grant, topUp string) map[protoreflect.FullName]limitedCa
 		"BooksService.ExportAccounts": {&ballastv1.ExportAccountsRequest{Ledger: "usd", FromLeader: true}, may, not},
 		"BooksService.ExportEntries":  {&ballastv1.ExportEntriesRequest{Ledger: "usd", FromLeader: true}, may, not},
 
+		"CodeService.NameCode":   {&ballastv1.NameCodeRequest{Ledger: "usd", Code: 7, Name: "seven"}, may, not},
+		"CodeService.RenameCode": {&ballastv1.RenameCodeRequest{Ledger: "usd", Name: "seven", NewName: "sieben"}, may, not},
+		"CodeService.ListCodes":  {&ballastv1.ListCodesRequest{Ledger: "usd"}, may, not},
+		"StatementService.FilterStatement": {
+			&ballastv1.FilterStatementRequest{Statement: &ballastv1.GetStatementRequest{Account: "in-usd"}, Code: "7"}, may, not,
+		},
+
 		"CreditService.GetGrant":     {&ballastv1.GetGrantRequest{Id: grant}, may, not},
 		"CreditService.ListGrants":   {&ballastv1.ListGrantsRequest{Account: "in-usd"}, may, not},
 		"CreditService.GetAllowance": {&ballastv1.GetAllowanceRequest{Account: "in-usd"}, may, not},

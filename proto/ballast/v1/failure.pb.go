@@ -100,6 +100,8 @@ const (
 	// Operations that grow the state are refused because a voter is low on memory. They are accepted
 	// again as soon as there is enough. Other operations continue.
 	Reason_REASON_MEMORY_LOW Reason = 6
+	// The ledger has no code with a name that the request uses.
+	Reason_REASON_UNKNOWN_CODE Reason = 7
 )
 
 // Enum value maps for Reason.
@@ -112,6 +114,7 @@ var (
 		4: "REASON_HISTORY_EXPIRED",
 		5: "REASON_MEMBER_LEADS",
 		6: "REASON_MEMORY_LOW",
+		7: "REASON_UNKNOWN_CODE",
 	}
 	Reason_value = map[string]int32{
 		"REASON_UNSPECIFIED":     0,
@@ -121,6 +124,7 @@ var (
 		"REASON_HISTORY_EXPIRED": 4,
 		"REASON_MEMBER_LEADS":    5,
 		"REASON_MEMORY_LOW":      6,
+		"REASON_UNKNOWN_CODE":    7,
 	}
 )
 
@@ -320,7 +324,7 @@ const file_ballast_v1_failure_proto_rawDesc = "" +
 	"\aOutcome\x12\x17\n" +
 	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10OUTCOME_NOT_DONE\x10\x01\x12\x13\n" +
-	"\x0fOUTCOME_UNKNOWN\x10\x02*\xb2\x01\n" +
+	"\x0fOUTCOME_UNKNOWN\x10\x02*\xcb\x01\n" +
 	"\x06Reason\x12\x16\n" +
 	"\x12REASON_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fREASON_DISK_LOW\x10\x01\x12\x18\n" +
@@ -328,7 +332,8 @@ const file_ballast_v1_failure_proto_rawDesc = "" +
 	"\x11REASON_NOT_LEADER\x10\x03\x12\x1a\n" +
 	"\x16REASON_HISTORY_EXPIRED\x10\x04\x12\x17\n" +
 	"\x13REASON_MEMBER_LEADS\x10\x05\x12\x15\n" +
-	"\x11REASON_MEMORY_LOW\x10\x06B9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
+	"\x11REASON_MEMORY_LOW\x10\x06\x12\x17\n" +
+	"\x13REASON_UNKNOWN_CODE\x10\aB9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
 
 var (
 	file_ballast_v1_failure_proto_rawDescOnce sync.Once

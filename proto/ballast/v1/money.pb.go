@@ -1545,7 +1545,10 @@ type Entry struct {
 	// Velocity caps set: all calendar caps of the account after the change.
 	CalendarCaps []*CalendarCap `protobuf:"bytes,51,rep,name=calendar_caps,json=calendarCaps,proto3" json:"calendar_caps,omitempty"`
 	// Cap alert: the cap and its use.
-	Alert         *CalendarCapUse `protobuf:"bytes,52,opt,name=alert,proto3" json:"alert,omitempty"`
+	Alert *CalendarCapUse `protobuf:"bytes,52,opt,name=alert,proto3" json:"alert,omitempty"`
+	// The name that `code` has now; empty if it has none. It is looked up when the entry is read, and
+	// is no part of the entry's history.
+	CodeName      string `protobuf:"bytes,53,opt,name=code_name,json=codeName,proto3" json:"code_name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1823,6 +1826,13 @@ func (x *Entry) GetAlert() *CalendarCapUse {
 		return x.Alert
 	}
 	return nil
+}
+
+func (x *Entry) GetCodeName() string {
+	if x != nil {
+		return x.CodeName
+	}
+	return ""
 }
 
 // LimitsAfter is an account's limits after an entry.
@@ -4680,7 +4690,7 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x14ListAccountsResponse\x12/\n" +
 	"\baccounts\x18\x01 \x03(\v2\x13.ballast.v1.AccountR\baccounts\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12+\n" +
-	"\x05state\x18\x03 \x01(\v2\x15.ballast.v1.ReadStateR\x05state\"\x94\n" +
+	"\x05state\x18\x03 \x01(\v2\x15.ballast.v1.ReadStateR\x05state\"\xb1\n" +
 	"\n" +
 	"\x05Entry\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x19\n" +
@@ -4720,7 +4730,8 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x06parent\x18' \x01(\tR\x06parent\x126\n" +
 	"\tallowance\x182 \x01(\v2\x18.ballast.v1.SetAllowanceR\tallowance\x12<\n" +
 	"\rcalendar_caps\x183 \x03(\v2\x17.ballast.v1.CalendarCapR\fcalendarCaps\x120\n" +
-	"\x05alert\x184 \x01(\v2\x1a.ballast.v1.CalendarCapUseR\x05alert\"m\n" +
+	"\x05alert\x184 \x01(\v2\x1a.ballast.v1.CalendarCapUseR\x05alert\x12\x1b\n" +
+	"\tcode_name\x185 \x01(\tR\bcodeName\"m\n" +
 	"\vLimitsAfter\x12\x14\n" +
 	"\x05floor\x18\x01 \x01(\x03R\x05floor\x12\x1d\n" +
 	"\aceiling\x18\x02 \x01(\x03H\x00R\aceiling\x88\x01\x01\x12\x1d\n" +

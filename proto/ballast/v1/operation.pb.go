@@ -369,6 +369,11 @@ type Operation struct {
 	// that took effect gets the first answer. VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the
 	// id. Set it on every operation of a group. Needs cluster version 3.
 	Optimistic bool `protobuf:"varint,43,opt,name=optimistic,proto3" json:"optimistic,omitempty"`
+	// Instead of `code`: a name that the code has or had in the operation's ledger (CodeService). The
+	// content is the number, so a retry may use any name of the code. If the name is unknown, or what
+	// the operation is about does not exist, the whole request fails with INVALID_ARGUMENT, and no id
+	// is used up. Needs cluster version 3.
+	CodeName string `protobuf:"bytes,44,opt,name=code_name,json=codeName,proto3" json:"code_name,omitempty"`
 	// What to do. Required.
 	//
 	// Types that are valid to be assigned to Kind:
@@ -500,6 +505,13 @@ func (x *Operation) GetOptimistic() bool {
 		return x.Optimistic
 	}
 	return false
+}
+
+func (x *Operation) GetCodeName() string {
+	if x != nil {
+		return x.CodeName
+	}
+	return ""
 }
 
 func (x *Operation) GetKind() isOperation_Kind {
@@ -3222,7 +3234,7 @@ var File_ballast_v1_operation_proto protoreflect.FileDescriptor
 const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\n" +
 	"\x1aballast/v1/operation.proto\x12\n" +
-	"ballast.v1\"\xb9\r\n" +
+	"ballast.v1\"\xd6\r\n" +
 	"\tOperation\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x1b\n" +
@@ -3237,7 +3249,8 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\rretry_refused\x18\t \x01(\bR\fretryRefused\x12\x1e\n" +
 	"\n" +
 	"optimistic\x18+ \x01(\bR\n" +
-	"optimistic\x12,\n" +
+	"optimistic\x12\x1b\n" +
+	"\tcode_name\x18, \x01(\tR\bcodeName\x12,\n" +
 	"\x06credit\x18\n" +
 	" \x01(\v2\x12.ballast.v1.CreditH\x00R\x06credit\x12)\n" +
 	"\x05debit\x18\v \x01(\v2\x11.ballast.v1.DebitH\x00R\x05debit\x122\n" +

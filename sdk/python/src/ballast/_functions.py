@@ -39,10 +39,13 @@ __all__ = [
     "lease_top_ups",
     "list_accounts",
     "list_children",
+    "list_codes",
     "list_grants",
     "list_holds",
     "list_ledgers",
     "list_top_ups",
+    "name_code",
+    "rename_code",
     "reverse",
     "revoke_grant",
     "set_allowance",
@@ -63,6 +66,9 @@ __all__ = [
 hold = default.hold
 create_ledger = default.create_ledger
 list_ledgers = default.list_ledgers
+list_codes = default.list_codes
+name_code = default.name_code
+rename_code = default.rename_code
 create_account = default.create_account
 list_accounts = default.list_accounts
 get_account = default.get_account

@@ -17,6 +17,9 @@ if TYPE_CHECKING:
 
 CREATE_LEDGER = Route("POST", "/v1/ledgers", types.Applied, has_id=True, batched=True)
 LIST_LEDGERS = Route("GET", "/v1/ledgers", types.ListLedgersAnswer, field="ledgers")
+LIST_CODES = Route("GET", "/v1/ledgers/{ledger}/codes", types.ListCodesAnswer, field="codes")
+NAME_CODE = Route("POST", "/v1/ledgers/{ledger}/codes", types.NameCodeAnswer, field="code")
+RENAME_CODE = Route("POST", "/v1/ledgers/{ledger}/codes/rename", types.RenameCodeAnswer, field="code")
 CREATE_ACCOUNT = Route("POST", "/v1/accounts", types.Applied, has_id=True, batched=True)
 LIST_ACCOUNTS = Route("GET", "/v1/accounts", types.ListAccountsAnswer, field="accounts")
 GET_ACCOUNT = Route("GET", "/v1/accounts/{id}", types.Account)
@@ -75,6 +78,18 @@ class Methods(Caller):
         """Lists the ledgers that the caller may use."""
         return self._call(LIST_LEDGERS, {**options})
 
+    def list_codes(self, ledger: str, **options: Unpack[params.ListCodesOptions]) -> list[types.NamedCode]:
+        """Lists the codes of a ledger that have a name."""
+        return self._call(LIST_CODES, {"ledger": ledger, **options})
+
+    def name_code(self, ledger: str, code: int, name: str, **options: Unpack[params.NameCodeOptions]) -> types.NamedCode:
+        """Gives a code its first name. It is safe to repeat."""
+        return self._call(NAME_CODE, {"ledger": ledger, "code": code, "name": name, **options})
+
+    def rename_code(self, ledger: str, name: str, new_name: str, **options: Unpack[params.RenameCodeOptions]) -> types.NamedCode:
+        """Changes the name that is shown for a code. The former name keeps working."""
+        return self._call(RENAME_CODE, {"ledger": ledger, "name": name, "new_name": new_name, **options})
+
     def create_account(self, account: str, **options: Unpack[params.CreateAccountOptions]) -> types.Applied:
         """Opens an account."""
         return self._call(CREATE_ACCOUNT, {"account": account, **options})
@@ -120,7 +135,8 @@ class Methods(Caller):
         return self._call(CLOSE_ACCOUNT, {"account": account, **options})
 
     def get_statement(self, account: str, **options: Unpack[params.GetStatementOptions]) -> Pages[types.Entry, types.GetStatementAnswer]:
-        """Lists an account's entries, newest first, a page at a time."""
+        """Lists an account's entries, newest first, a page at a time. With a filter, an empty page may have a next
+        one."""
         return self._pages(GET_STATEMENT, {"account": account, **options})
 
     def get_past_balance(self, account: str, **options: Unpack[params.GetPastBalanceOptions]) -> types.GetPastBalanceAnswer:
@@ -273,6 +289,18 @@ class AsyncMethods(AsyncCaller):
         """Lists the ledgers that the caller may use."""
         return await self._call(LIST_LEDGERS, {**options})
 
+    async def list_codes(self, ledger: str, **options: Unpack[params.ListCodesOptions]) -> list[types.NamedCode]:
+        """Lists the codes of a ledger that have a name."""
+        return await self._call(LIST_CODES, {"ledger": ledger, **options})
+
+    async def name_code(self, ledger: str, code: int, name: str, **options: Unpack[params.NameCodeOptions]) -> types.NamedCode:
+        """Gives a code its first name. It is safe to repeat."""
+        return await self._call(NAME_CODE, {"ledger": ledger, "code": code, "name": name, **options})
+
+    async def rename_code(self, ledger: str, name: str, new_name: str, **options: Unpack[params.RenameCodeOptions]) -> types.NamedCode:
+        """Changes the name that is shown for a code. The former name keeps working."""
+        return await self._call(RENAME_CODE, {"ledger": ledger, "name": name, "new_name": new_name, **options})
+
     async def create_account(self, account: str, **options: Unpack[params.CreateAccountOptions]) -> types.Applied:
         """Opens an account."""
         return await self._call(CREATE_ACCOUNT, {"account": account, **options})
@@ -318,7 +346,8 @@ class AsyncMethods(AsyncCaller):
         return await self._call(CLOSE_ACCOUNT, {"account": account, **options})
 
     def get_statement(self, account: str, **options: Unpack[params.GetStatementOptions]) -> AsyncPages[types.Entry, types.GetStatementAnswer]:
-        """Lists an account's entries, newest first, a page at a time."""
+        """Lists an account's entries, newest first, a page at a time. With a filter, an empty page may have a next
+        one."""
         return self._pages(GET_STATEMENT, {"account": account, **options})
 
     async def get_past_balance(self, account: str, **options: Unpack[params.GetPastBalanceOptions]) -> types.GetPastBalanceAnswer:

@@ -14,8 +14,8 @@ class CreateLedgerOptions(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -35,6 +35,21 @@ class ListLedgersOptions(TypedDict, total=False):
 
     consistency: Literal["linearizable", "stale"]
     """How fresh the answer must be."""
+
+
+class ListCodesOptions(TypedDict, total=False):
+    """The options of list_codes."""
+
+    consistency: Literal["linearizable", "stale"]
+    """How fresh the answer must be."""
+
+
+class NameCodeOptions(TypedDict, total=False):
+    """The options of name_code."""
+
+
+class RenameCodeOptions(TypedDict, total=False):
+    """The options of rename_code."""
 
 
 class CreateAccountOptions(TypedDict, total=False):
@@ -58,8 +73,8 @@ class CreateAccountOptions(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -122,8 +137,8 @@ class SetLimitsOptions(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -146,8 +161,8 @@ class SetFrozenOptions(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -198,8 +213,8 @@ class SetCapsOptions(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -241,8 +256,8 @@ class SetLowBalanceOptions(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -263,8 +278,8 @@ class CloseAccountOptions(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -297,6 +312,10 @@ class GetStatementOptions(TypedDict, total=False):
     """Only entries with an earlier log time than this. If absent: to the newest."""
     forward: bool
     """Oldest first."""
+    code: str
+    """Only entries with this code: its name or its number. 0 selects the entries without a code."""
+    reference: str
+    """Only entries with exactly this reference."""
 
 
 class GetPastBalanceOptions(TypedDict, total=False):
@@ -384,8 +403,8 @@ class SetAllowanceOptions(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -471,8 +490,8 @@ class SetTopUpPolicyOptions(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -500,8 +519,8 @@ class CreditOptions(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -525,8 +544,8 @@ class DebitOptions(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -550,8 +569,8 @@ class TransferOptions(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -577,8 +596,8 @@ class TransferUpToOptions(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -602,8 +621,8 @@ class BoundedChangeOptions(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -630,8 +649,8 @@ class ReverseOptions(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -656,8 +675,8 @@ class OperationCredit(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -681,8 +700,8 @@ class OperationDebit(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -708,8 +727,8 @@ class OperationTransfer(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -732,8 +751,8 @@ class OperationCreateLedger(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -767,8 +786,8 @@ class OperationCreateAccount(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -798,8 +817,8 @@ class OperationSetLimits(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -822,8 +841,8 @@ class OperationSetFrozen(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -842,8 +861,8 @@ class OperationCloseAccount(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -892,8 +911,8 @@ class OperationSetVelocity(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -919,8 +938,8 @@ class OperationTransferUpTo(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -945,8 +964,8 @@ class OperationReverse(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -971,8 +990,8 @@ class OperationSetLowBalance(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -999,8 +1018,8 @@ class OperationBoundedChange(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -1026,8 +1045,8 @@ class OperationHold(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -1060,8 +1079,8 @@ class OperationCaptureHold(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -1080,8 +1099,8 @@ class OperationVoidHold(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -1102,8 +1121,8 @@ class OperationExtendHold(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -1180,8 +1199,8 @@ class OperationSetTopUpPolicy(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -1206,8 +1225,8 @@ class OperationSettleTopUp(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -1238,8 +1257,8 @@ class OperationCreateGrant(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -1262,8 +1281,8 @@ class OperationExtendGrant(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -1282,8 +1301,8 @@ class OperationRevokeGrant(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -1326,8 +1345,8 @@ class OperationSetAllowance(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -1410,8 +1429,8 @@ class CreateHoldOptions(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -1453,8 +1472,8 @@ class CaptureHoldOptions(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -1475,8 +1494,8 @@ class VoidHoldOptions(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -1499,8 +1518,8 @@ class ExtendHoldOptions(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -1530,8 +1549,8 @@ class CreateGrantOptions(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -1563,8 +1582,8 @@ class ExtendGrantOptions(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -1585,8 +1604,8 @@ class RevokeGrantOptions(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -1663,8 +1682,8 @@ class SettleTopUpOptions(TypedDict, total=False):
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
-    code: int
-    """The caller's own classification of the entry; Ballast stores it and never reads it."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
     event_time: Time
     """When the business event happened. The caller defines its meaning. If absent: not given."""
     if_version: int
@@ -1717,5 +1736,5 @@ class WatchOptions(TypedDict, total=False):
     """Only entries that name one of these accounts, at most 100. They need not exist yet; system accounts count."""
     kinds: Sequence[Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert"]]
     """Only entries of these kinds."""
-    codes: Sequence[int]
-    """Only entries with one of these caller-defined codes, at most 100."""
+    codes: Sequence[int | str]
+    """Only entries with one of these caller-defined codes, at most 100. Names need `ledger`."""

@@ -75,6 +75,37 @@ class ListLedgersAnswer(Record):
     state: ReadState | None
 
 
+class NamedCode(Record):
+    """NamedCode is a code with its names."""
+
+    code: int
+    """The number that entries keep."""
+    name: str
+    """The name that is shown for it."""
+    former_names: list[str]
+    """The other names that it has had. Requests may still use them."""
+
+
+class ListCodesAnswer(Record):
+    """ListCodesResponse has the codes of a ledger that have a name."""
+
+    codes: list[NamedCode]
+    """All of them, in order of their numbers."""
+    state: ReadState | None
+
+
+class NameCodeAnswer(Record):
+    """NameCodeResponse answers a NameCodeRequest."""
+
+    code: NamedCode | None
+
+
+class RenameCodeAnswer(Record):
+    """RenameCodeResponse answers a RenameCodeRequest."""
+
+    code: NamedCode | None
+
+
 class VelocityCap(Record):
     """VelocityCap limits the sum of an account's debits in a sliding window of log time."""
 
@@ -556,6 +587,9 @@ class Entry(Record):
     calendar_caps: list[CalendarCap]
     """Velocity caps set: all calendar caps of the account after the change."""
     alert: CalendarCapUse | None
+    code_name: str
+    """The name that `code` has now; empty if it has none. It is looked up when the entry is read, and is no part of the
+    entry's history."""
 
 
 class GetStatementAnswer(Record):
@@ -638,6 +672,10 @@ class Event(Record):
     """`available` in minor units: a whole number."""
     reason: str | None
     """Why it was refused, for people."""
+    code: int | None
+    """The caller's code of the entry."""
+    code_name: str | None
+    """The name of that code."""
     reference: str | None
     """The caller's reference."""
     operation: str | None

@@ -1,0 +1,89 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"time"
+
+	"google.golang.org/grpc/codes"
+
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// Stretch selects a part of an account's history. The zero Stretch is all of it, newest entry
+// first.
+type Stretch struct {
+	// After and Before select the sequence numbers between them, both excluded. 0: no bound.
+	After, Before uint64
+	// From and Until select log times at or after From, and before Until. Zero means no bound.
+	From, Until time.Time
+	// Forward lists the oldest first.
+	Forward bool
+	// Code selects the entries with a code, given by its name or its decimal number. "0" selects
+	// those without one. If the ledger has no such name, the error is ErrUnknownCode.
+	Code string
+	// Reference selects the entries with exactly this reference.
+	Reference string
+}
+
+// Statement lists an account's entries below sequence number before (0: all), newest first.
+// Iteration stops after the first error, which is ErrUnknownAccount if there is no such account.
+func (c *Client) Statement(ctx context.Context, account string, before uint64, options ...ReadOption) iter.Seq2[*ballastv1.Entry, error] {
+	return c.History(ctx, account, Stretch{Before: before}, options...)
+}
+
+// History lists the entries of an account in a Stretch, each with the balance after it. Iteration
+// stops after the first error, which is one of StatementPage.
+func (c *Client) History(ctx context.Context, account string, of Stretch, options ...ReadOption) iter.Seq2[*ballastv1.Entry, error] {
+	return listed(func() nextPage[*ballastv1.Entry] {
+		rest := of
+		return func() ([]*ballastv1.Entry, bool, error) {
+			page, err := c.StatementPage(ctx, account, rest, options...)
+			if of.Forward {
+				rest.After = page.GetNextAfterSequence()
+				return page.GetEntries(), rest.After != 0, err
+			}
+			rest.Before = page.GetNextBeforeSequence()
+			return page.GetEntries(), rest.Before != 0, err
+		}
+	})
+}
+
+// StatementPage reads the first page of a Stretch. With a Code or a Reference, the member looks at
+// 10,000 entries at most. So a page may be empty, and is the last only if it names no next one.
+//
+// If there is no such account, the error is ErrUnknownAccount. If the member is too old to filter,
+// it is errors.ErrUnsupported.
+func (c *Client) StatementPage(
+	ctx context.Context, account string, of Stretch, options ...ReadOption,
+) (*ballastv1.GetStatementResponse, error) {
+	r := newRead(options)
+	request := &ballastv1.GetStatementRequest{
+		Account: account, AfterSequence: of.After, BeforeSequence: of.Before, FromTime: nanoseconds(of.From), UntilTime: nanoseconds(of.Until),
+		Forward: of.Forward, PageSize: r.pageSize, Consistency: r.consistency,
+	}
+	var page *ballastv1.GetStatementResponse
+	err := c.read(ctx, r.stale(), func(ctx context.Context, l *link) (err error) {
+		if of.Code == "" && of.Reference == "" {
+			page, err = l.money.GetStatement(ctx, request)
+			return err
+		}
+		filter := &ballastv1.FilterStatementRequest{Statement: request, Code: of.Code, Reference: of.Reference}
+		answer, err := ballastv1.NewStatementServiceClient(l.conn).FilterStatement(ctx, filter)
+		page = answer.GetPage()
+		return err
+	})
+	switch {
+	case hasCode(err, codes.NotFound):
+		return nil, fmt.Errorf("%w: %q", ErrUnknownAccount, account)
+	case hasCode(err, codes.Unimplemented):
+		return nil, fmt.Errorf("%w: the member that answered is older than 0.3.0, and cannot filter a statement: upgrade all members",
+			errors.ErrUnsupported)
+	case err != nil:
+		return nil, err
+	}
+	r.state(page.GetState())
+	return page, nil
+}
