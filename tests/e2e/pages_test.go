@@ -101,7 +101,12 @@ func newPageReader(t *testing.T, tools *pageTools, text string) *pageReader {
 	first := startDev(t, program, flags...)
 	r.env = append(r.env, "BALLAST_ENDPOINTS="+first.Endpoints, "BALLAST_URL="+first.HTTP, "URL="+first.HTTP)
 	address := strings.TrimPrefix(first.HTTP, "http://")
-	ours := []string{"localhost:7431", address, "127.0.0.1:7431", address, "127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403", first.Endpoints}
+	_, redisPort, _ := strings.Cut(first.Redis, ":")
+	ours := []string{
+		"127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403", first.Endpoints,
+		"localhost:7431", address, "127.0.0.1:7431", address,
+		"redis-cli -p 7441", "redis-cli --no-raw -p " + redisPort, // as in a terminal
+	}
 	if strings.Contains(text, "ballast dev --temp --port 7500") {
 		second := startDev(t, program, "--temp", "--clock", "2027-01-01")
 		ours = append(ours, "127.0.0.1:7501", second.Endpoints, "http://127.0.0.1:7531", second.HTTP)

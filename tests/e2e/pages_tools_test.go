@@ -37,7 +37,9 @@ func (p *pageTools) prepare(t *testing.T, dir, text string) []string {
 	must(t, err)
 	env := slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "BALLAST_") })
 	env = append(env, "PATH="+p.programs+":"+os.Getenv("PATH"), "NO_COLOR=1")
-	uses("curl")
+	for _, tool := range []string{"curl", "jq", "redis-cli"} {
+		uses(tool)
+	}
 	if uses("go") {
 		work := exec.CommandContext(t.Context(), "go", "work", "init", root)
 		work.Dir = dir

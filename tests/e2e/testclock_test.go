@@ -218,7 +218,7 @@ func wantHTTP(t *testing.T, method, url, body string, status int, says string) {
 
 // dev is a running ballast dev, with what its line of JSON says.
 type dev struct {
-	Endpoints, HTTP, Clock, Dir string
+	Endpoints, HTTP, Redis, Clock, Dir string
 	// stop ends it, and checks that it has printed nothing else.
 	stop func()
 }
