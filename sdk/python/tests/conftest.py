@@ -44,6 +44,8 @@ class Seen:
 
     path: str
     headers: dict[str, str]
+    """Those that name a change."""
+    all_headers: dict[str, str]
     body: bytes
     forward: Callable[[], tuple[int, Any]]
 
@@ -80,7 +82,7 @@ def proxy(cluster: Cluster) -> Iterator[Proxy]:
                 response = member.request(self.command, self.path, content=content, headers=headers)
                 return response.status_code, response.json()
 
-            proxy.seen.append(request := Seen(self.path, headers, content, forward))
+            proxy.seen.append(request := Seen(self.path, headers, dict(self.headers), content, forward))
             if answer := (proxy.script.pop(0) if proxy.script else proxy.then)(request):
                 status, body = answer
                 self.send_response(status)
