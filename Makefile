@@ -160,9 +160,8 @@ sdk: $(NODE_MODULES) ## The Python wheel and the npm tarball in dist/; needs hat
 	cd sdk/typescript && npm pack --pack-destination ../../dist
 
 .PHONY: sdk-types
-sdk-types: ## Generate the libraries' types and methods from docs/openapi.json
+sdk-types: ## Generate Python's types and methods from docs/openapi.json; TypeScript's build does that by itself
 	$(PYTHON) sdk/python/generate.py
-	$(if $(wildcard sdk/typescript/package.json),npm run --silent --prefix sdk/typescript generate)
 
 .PHONY: test-sdk
 test-sdk: $(NODE_MODULES) ## Test both libraries on real clusters; skips a library whose tools are not installed
@@ -170,7 +169,9 @@ test-sdk: $(NODE_MODULES) ## Test both libraries on real clusters; skips a libra
 
 .PHONY: lint-sdk
 lint-sdk: $(NODE_MODULES) ## ruff and mypy, eslint and tsc
-	cd sdk/python && $(PYTHON) -m ruff check && $(PYTHON) -m ruff format --check && $(PYTHON) -m mypy
+	$(PYTHON) -m ruff check sdk/python examples
+	$(PYTHON) -m ruff format --check sdk/python examples
+	cd sdk/python && $(PYTHON) -m mypy
 	npm run --silent --prefix sdk/typescript lint
 
 # ---- packages ----

@@ -1,0 +1,124 @@
+package sdk
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"sync"
+	"testing"
+	"time"
+)
+
+// library is one language's driver: a small program that makes calls with the library, and has no
+// retries or rules of its own.
+//
+// A driver gets the client's timeout in seconds as its argument, and all else from the environment.
+// It makes one client. It reads one call a line, starts each at once, and writes one answer a line
+// when a call ends. It exits at the end of its input.
+type library struct {
+	name    string
+	command []string
+	env     []string
+}
+
+// call is a line of a driver's input.
+type call struct {
+	N int `json:"n"`
+	// Call is one of these:
+	//   - debit, credit: with Amount, Reference and perhaps ID.
+	//   - hold: holds Amount for a block that captures Capture with Reference. Without Capture the
+	//     block raises an error, and the call is done.
+	//   - balance: answers with Available.
+	//   - statement: answers with the Sequences of all pages.
+	//   - watch: answers with the Sequences of the account's feed, up to the reference Until.
+	Call      string `json:"call"`
+	Account   string `json:"account"`
+	Amount    string `json:"amount,omitempty"`
+	ID        string `json:"id,omitempty"`
+	Reference string `json:"reference,omitempty"`
+	Timeout   string `json:"timeout,omitempty"`
+	Capture   string `json:"capture,omitempty"`
+	PageSize  int    `json:"page_size,omitempty"`
+	Until     string `json:"until,omitempty"`
+}
+
+// Outcomes of a call. The driver takes them from the class of the error alone.
+const (
+	done    = "done"
+	refused = "refused"
+	notDone = "not_done"
+	unknown = "unknown"
+)
+
+// answer is a line of a driver's output.
+type answer struct {
+	N       int
+	Outcome string
+	// Error is the name of the error's class.
+	Error, Message   string
+	ID               string
+	Asked, Available string
+	Sequences        []uint64
+}
+
+// driver is a running driver.
+type driver struct {
+	mu      sync.Mutex
+	input   io.Writer
+	calls   int
+	waiting map[int]chan answer
+	ended   chan struct{}
+}
+
+// start starts the driver. It ends with the test.
+func (l library) start(t *testing.T, timeout time.Duration, env ...string) *driver {
+	t.Helper()
+	command := exec.CommandContext(t.Context(), l.command[0], l.command[1:]...)
+	command.Args = append(command.Args, fmt.Sprint(timeout.Seconds()))
+	command.Env, command.Stderr = append(append(os.Environ(), l.env...), env...), t.Output()
+	input, err := command.StdinPipe()
+	must(t, err)
+	output, err := command.StdoutPipe()
+	must(t, err)
+	must(t, command.Start())
+	d := &driver{input: input, waiting: map[int]chan answer{}, ended: make(chan struct{})}
+	go d.read(output)
+	t.Cleanup(func() {
+		<-d.ended
+		_ = command.Wait() // the test's context has killed it
+	})
+	return d
+}
+
+func (d *driver) read(output io.Reader) {
+	defer close(d.ended)
+	for lines := json.NewDecoder(output); ; {
+		var a answer
+		if lines.Decode(&a) != nil {
+			return
+		}
+		d.mu.Lock()
+		d.waiting[a.N] <- a
+		d.mu.Unlock()
+	}
+}
+
+// do makes a call and waits for its answer. Many goroutines may do that at once.
+func (d *driver) do(c call) answer {
+	answered := make(chan answer, 1)
+	d.mu.Lock()
+	d.calls++
+	c.N, d.waiting[d.calls] = d.calls, answered
+	d.mu.Unlock()
+	err := json.NewEncoder(d.input).Encode(c) // one write of a short line, which a pipe keeps whole
+	select {
+	case a := <-answered:
+		return a
+	case <-d.ended:
+		return answer{Outcome: "crash", Message: fmt.Sprint("the driver has ended: ", err)}
+	case <-time.After(2 * patience):
+		return answer{Outcome: "crash", Message: "the call does not end"}
+	}
+}
