@@ -8,7 +8,6 @@ import (
 	"net"
 	"net/http"
 
-	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/console"
 	"github.com/ballastdb/ballast/doors/httpapi"
 	"github.com/ballastdb/ballast/fsm/proposal"
@@ -53,19 +52,4 @@ func (n *node) shownToken(r *http.Request) (string, error) {
 		return "", errors.New("expected a header \"Authorization: Bearer TOKEN\": ballast token create makes one")
 	}
 	return secret, n.checkToken(r.Context(), secret)
-}
-
-// doorClients returns a function that makes a door's client for a token. These clients share their
-// connections. An empty secret means that there is no TLS.
-func (n *node) doorClients() func(secret string) (*client.Client, error) {
-	shared, err := client.New([]string{n.Config.ClientAddress}, client.WithTransportCredentials(n.security.anyPeer()))
-	return func(secret string) (*client.Client, error) {
-		switch {
-		case err != nil:
-			return nil, err
-		case secret == "":
-			return shared.As(nil), nil
-		}
-		return shared.As(client.Token(secret)), nil // shared makes no calls itself, so it needs no Close
-	}
 }

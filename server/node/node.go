@@ -16,6 +16,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/test/bufconn"
 
 	"github.com/ballastdb/ballast/doors/redis"
 	"github.com/ballastdb/ballast/fsm"
@@ -81,6 +82,8 @@ type node struct {
 	hooks hooks
 	// redis serves the Redis protocol. nil: this member does not serve it.
 	redis *redis.Server
+	// ownDoors takes the connections of this member's doors to its own services.
+	ownDoors *bufconn.Listener
 	// buildStep is the current step of build, from 1.
 	buildStep atomic.Int32
 	// started is when this process started, by the host's clock.
@@ -178,7 +181,7 @@ func newNode(options Options) *node {
 		stopping: stopping, stopWaiting: sync.OnceFunc(func() { close(stopping) }),
 		Options: options, undo: stack{logger: options.Logger}, answering: stack{logger: options.Logger}, hooks: newHooks(options.Logger),
 		gate: &gate.Gate{}, metrics: metrics.New(),
-		started: time.Now(), outgrown: make(chan struct{}, 1), failed: make(chan error, 9),
+		started: time.Now(), outgrown: make(chan struct{}, 1), failed: make(chan error, 10), ownDoors: bufconn.Listen(doorBuffer),
 	}
 }
 
@@ -373,9 +376,9 @@ func (n *node) answerCallers() error {
 		stopOperator(func() { stopCalls(operator) })
 		return nil
 	})
-	stopClient := serve(client, n.listeners.client, n.failed)
+	stopClient, stopDoors := serve(client, n.listeners.client, n.failed), serve(client, n.ownDoors, n.failed)
 	n.answering.pushClose("stop answering clients", func() error {
-		stopClient(func() { stopCalls(client) })
+		stopClient(func() { stopDoors(func() { stopCalls(client) }) })
 		return nil
 	})
 	if n.listeners.http != nil {
