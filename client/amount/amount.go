@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"strconv"
 	"strings"
 )
 
@@ -36,10 +37,11 @@ func Format(units int64, scale uint32) string {
 	if units < 0 {
 		magnitude, sign = -magnitude, "-"
 	}
+	digits := strconv.FormatUint(magnitude, 10)
 	if places == 0 {
-		return fmt.Sprintf("%s%d", sign, magnitude)
+		return sign + digits
 	}
-	digits := fmt.Sprintf("%0*d", places+1, magnitude)
+	digits = strings.Repeat("0", max(places+1-len(digits), 0)) + digits
 	point := len(digits) - places
 	return sign + digits[:point] + "." + digits[point:]
 }

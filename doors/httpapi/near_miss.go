@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -40,15 +39,29 @@ func checkQuery(r *http.Request, route *route) error {
 	return nil
 }
 
+// usualHeaders come with nearly every change, and need no closer look.
+var usualHeaders = map[string]bool{
+	keyHeader: true, attemptHeader: true, "Content-Type": true, "Content-Length": true, "Authorization": true, "User-Agent": true,
+	"Accept": true, "Accept-Encoding": true, "Connection": true,
+}
+
 // checkHeaders refuses a header that looks like the key's or the attempt's, unless the request also
 // has the right one.
 func checkHeaders(header http.Header) error {
-	for _, name := range slices.Sorted(maps.Keys(header)) {
-		if meant := meantHeader(name); meant != "" && name != meant && header.Get(meant) == "" {
-			return invalid(name, "this header is not used here: send it as the header %s", meant)
+	var wrong []string
+	for name := range header {
+		if usualHeaders[name] {
+			continue
+		}
+		if meant := meantHeader(name); meant != "" && header.Get(meant) == "" {
+			wrong = append(wrong, name)
 		}
 	}
-	return nil
+	if wrong == nil {
+		return nil
+	}
+	first := slices.Min(wrong)
+	return invalid(first, "this header is not used here: send it as the header %s", meantHeader(first))
 }
 
 // meantHeader returns the header that a name looks like, or "". X-Request-Id is not like the key's,

@@ -56,8 +56,7 @@ func auth(c *session, args []string) reply {
 	if check == nil {
 		return okay
 	}
-	ctx, cancel := c.callContext()
-	defer cancel()
+	ctx := c.callContext()
 	token := args[len(args)-1]
 	if err := check(ctx, token); err != nil {
 		return failure("WRONGPASS %v", err)
@@ -168,8 +167,7 @@ func commandInfo(_ *session, args []string) reply {
 
 // outcome returns the outcome of a change.
 func outcome(c *session, args []string) reply {
-	ctx, cancel := c.callContext()
-	defer cancel()
+	ctx := c.callContext()
 	answer, err := c.caller.Client.Operation(ctx, args[0])
 	switch {
 	case err != nil:

@@ -52,8 +52,7 @@ func watch(c *session, args []string) reply {
 	if len(c.watched)+len(ids) > maxPending {
 		return failure("ERR WATCH takes at most %d accounts", maxPending)
 	}
-	ctx, cancel := c.callContext()
-	defer cancel()
+	ctx := c.callContext()
 	found, err := c.accounts(ctx, ids)
 	if err != nil {
 		return explain(err)
@@ -86,8 +85,7 @@ func exec(c *session, _ []string) reply {
 	case len(q.steps) == 0:
 		return list()
 	}
-	ctx, cancel := c.callContext()
-	defer cancel()
+	ctx := c.callContext()
 	var answer reply
 	for submitted := math.MaxInt; ; {
 		steps, err := c.skipExisting(ctx, q.steps, watched)

@@ -54,8 +54,7 @@ func (c *session) checkSharedMoney(read []string, ops []*ballastv1.Operation) er
 	if len(changed) == 1 {
 		return nil
 	}
-	ctx, cancel := c.callContext()
-	defer cancel()
+	ctx := c.callContext()
 	found, err := c.accounts(ctx, slices.Collect(maps.Keys(changed)))
 	for _, a := range found {
 		if a.GetParent() != "" {

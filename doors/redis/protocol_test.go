@@ -15,7 +15,7 @@ func readerOf(text string) *reader {
 }
 
 func TestRead(t *testing.T) {
-	long := strings.Repeat("x", maxPreallocated+1)
+	long := strings.Repeat("x", readBuffer+1)
 	for _, args := range [][]string{{"GET", "alice"}, {"PING"}, {"ECHO", ""}, {"ECHO", "a\r\nb"}, {"ECHO", long}} {
 		got, err := readerOf(resptest.Encode(args...)).next()
 		if err != nil || !slices.Equal(got, args) {
@@ -89,7 +89,7 @@ func TestReplies(t *testing.T) {
 
 func FuzzRead(f *testing.F) {
 	f.Add(resptest.Encode("GET", "alice"))
-	f.Add(resptest.Encode("SET", "a", strings.Repeat("x", maxPreallocated+1)) + "*1\r\n$4\r\nPI")
+	f.Add(resptest.Encode("SET", "a", strings.Repeat("x", readBuffer+1)) + "*1\r\n$4\r\nPI")
 	f.Add("ECHO \"a\\x41\" 'b'\r\n")
 	f.Add("*1048576\r\n$0\r\n\r\n")
 	f.Fuzz(func(t *testing.T, data string) {

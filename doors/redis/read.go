@@ -5,8 +5,8 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"strconv"
+	"strings"
 )
 
 // Limits of a command. If it exceeds one of the first two, its rest is skipped and the command is
@@ -20,8 +20,8 @@ const (
 	maxLength          = 512 << 20
 )
 
-// maxPreallocated is the argument length from which memory is allocated only as bytes arrive.
-const maxPreallocated = 4 << 10
+// usualArguments is how many arguments, with the command's name, get room before they arrive.
+const usualArguments = 8
 
 // errTooLarge concerns one command. The next one can still be read.
 var errTooLarge = errors.New("too large")
@@ -51,7 +51,7 @@ func (r *reader) next() ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	var args []string
+	args := make([]string, 0, min(count, usualArguments))
 	size, tooLarge := 0, count > maxArguments
 	for range count {
 		n, err := r.length('$', maxLength)
@@ -96,26 +96,24 @@ func (r *reader) length(kind byte, most int) (int, error) {
 	return n, nil
 }
 
+// bulk reads an argument of n bytes. Memory for a long one is allocated only as its bytes arrive.
 func (r *reader) bulk(n int) (string, error) {
-	var text []byte
-	if n <= maxPreallocated {
-		text = make([]byte, n)
-		if _, err := io.ReadFull(r.in, text); err != nil {
+	var text strings.Builder
+	for text.Len() < n {
+		part, err := r.in.Peek(min(n-text.Len(), r.in.Size()))
+		if err != nil {
 			return "", err
 		}
-	} else {
-		var all bytes.Buffer
-		if _, err := io.CopyN(&all, r.in, int64(n)); err != nil {
-			return "", err
-		}
-		text = all.Bytes()
+		text.Write(part)
+		_, _ = r.in.Discard(len(part)) // they are in the buffer
 	}
-	var end [2]byte
-	if _, err := io.ReadFull(r.in, end[:]); err != nil {
+	end, err := r.in.Peek(2)
+	if err != nil {
 		return "", err
 	}
-	if string(end[:]) != "\r\n" {
+	if string(end) != "\r\n" {
 		return "", protocolError("an argument is longer than its length says")
 	}
-	return string(text), nil
+	_, err = r.in.Discard(2)
+	return text.String(), err
 }

@@ -184,8 +184,7 @@ func (c *session) idOfEnd(hold string, amount int64) (string, error) {
 	if len(legacy) > limits.ID {
 		return opid.EndOfHold(hold, amount), nil
 	}
-	ctx, cancel := c.callContext()
-	defer cancel()
+	ctx := c.callContext()
 	known, err := c.caller.Client.Operation(ctx, legacy)
 	switch {
 	case isDenied(err): // another ledger has used that id

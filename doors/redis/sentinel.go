@@ -68,8 +68,7 @@ func describeInstance(name string, m member, flags string, more ...string) reply
 }
 
 func (c *session) reachesLeader() bool {
-	ctx, cancel := c.callContext()
-	defer cancel()
+	ctx := c.callContext()
 	_, err := c.caller.Client.Operation(ctx, "sentinel")
 	return err == nil || !isTransient(err)
 }

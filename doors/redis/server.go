@@ -79,8 +79,9 @@ type Server struct {
 	config  Config
 	callers *callers.Callers
 	// calls is the context of all calls. endCalls cancels it.
-	calls    context.Context
-	endCalls context.CancelFunc
+	calls     context.Context
+	endCalls  context.CancelFunc
+	deadlines deadlines
 	// serving ends when Close starts.
 	serving context.Context
 	stop    context.CancelFunc

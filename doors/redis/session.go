@@ -216,8 +216,8 @@ func (c *session) add(s step, err error) {
 
 // callContext limits the calls for which a client waits. A command that needs several calls has
 // this time for all of them.
-func (c *session) callContext() (context.Context, context.CancelFunc) {
-	return context.WithDeadline(c.server.calls, c.lastRead.Add(c.server.config.AnswerTime))
+func (c *session) callContext() context.Context {
+	return c.server.deadlines.by(c.server.calls, c.lastRead.Add(c.server.config.AnswerTime))
 }
 
 // write adds an answer to the output.

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/moneywire"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -45,8 +46,7 @@ func (c *session) runPending() {
 	if len(c.pending) == 0 {
 		return
 	}
-	ctx, cancel := c.callContext()
-	defer cancel()
+	ctx := c.callContext()
 	for rest := c.pending; len(rest) > 0 && c.writeErr == nil; {
 		var replies []reply
 		count := 1
@@ -73,21 +73,22 @@ func (c *session) runPending() {
 
 // batchSize counts the changes at the front that can share a call. Their ids must differ.
 func batchSize(steps []step) int {
-	seen := map[string]bool{}
-	for i := range steps {
+	changes, ops := 0, 0
+	for ; changes < len(steps) && steps[changes].changes(); changes++ {
+		ops += len(steps[changes].ops)
+	}
+	if changes == 1 {
+		return 1
+	}
+	seen := moneywire.NewIDSet(ops) // if it takes two ids for equal, they only go in separate calls
+	for i := range changes {
 		for _, op := range steps[i].ops {
-			if id := strings.ToLower(op.GetId()); id != "" {
-				if seen[id] {
-					return i
-				}
-				seen[id] = true
+			if id := strings.ToLower(op.GetId()); id != "" && !seen.AddString(id) {
+				return max(i, 1)
 			}
 		}
-		if !steps[i].changes() {
-			return i
-		}
 	}
-	return len(steps)
+	return changes
 }
 
 // runBatch does steps in one call. If one of them makes the whole call fail, it does each step
@@ -167,7 +168,7 @@ func (c *session) accounts(ctx context.Context, ids []string) (map[string]*balla
 
 // change submits the operations of steps. Each step takes effect independently.
 func (c *session) change(ctx context.Context, steps []step) ([]reply, error) {
-	var ops []*ballastv1.Operation
+	ops := make([]*ballastv1.Operation, 0, len(steps))
 	for _, s := range steps {
 		ops = append(ops, client.Group(s.ops...)...)
 	}
@@ -231,7 +232,10 @@ func (c *session) assignIDs(steps []step) error {
 		return c.checkPlainWrites(steps)
 	}
 	for _, s := range steps {
-		if _, carried := client.IssuedAt(s.name); s.name != "" && !carried && !c.server.config.AnyKey() {
+		if s.name == "" || c.server.config.AnyKey() {
+			continue
+		}
+		if _, carried := client.IssuedAt(s.name); !carried {
 			return refuse("The id %.80q is no UUIDv7, and others are accepted from cluster version 2 on: ballast cluster raise-version", s.name)
 		}
 	}

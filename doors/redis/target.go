@@ -154,8 +154,7 @@ func (c *session) scale(account string) (uint32, error) {
 // account reads an account after the pending commands were done.
 func (c *session) account(id string) (*ballastv1.Account, error) {
 	c.runPending()
-	ctx, cancel := c.callContext()
-	defer cancel()
+	ctx := c.callContext()
 	found, err := c.caller.Client.Account(ctx, id)
 	if errors.Is(err, client.ErrUnknownAccount) {
 		return nil, unknownAccount(id)
@@ -173,8 +172,7 @@ func (c *session) newScale() (uint32, error) {
 	if scale, ok := c.caller.Scales.Get(known); ok {
 		return scale, nil
 	}
-	ctx, cancel := c.callContext()
-	defer cancel()
+	ctx := c.callContext()
 	ledgers, err := c.caller.Client.Ledgers(ctx)
 	if err != nil {
 		return 0, err
