@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	"github.com/ballastdb/ballast/tools/bench/prepaid"
 )
 
@@ -28,7 +29,7 @@ func prepaidCommand(io stdio) *cobra.Command {
 			if accounts < 1 || keys < 1 {
 				return errors.New("--accounts and --keys: want at least 1")
 			}
-			err := onPrepaidCluster(cmd.Context(), o, io, func(c *prepaid.Cluster) error {
+			err := onPrepaidCluster(cmd.Context(), o, testcluster.Options{Members: 3}, io, func(c *prepaid.Cluster) error {
 				if args[0] == "midnight" {
 					return c.Midnight(cmd.Context(), accounts, before)
 				}
@@ -50,7 +51,38 @@ func prepaidCommand(io stdio) *cobra.Command {
 	return cmd
 }
 
-func onPrepaidCluster(ctx context.Context, o benchOptions, io stdio, measure func(*prepaid.Cluster) error) (err error) {
+// reportsCommand returns the command that measures reports and usage.
+func reportsCommand(io stdio) *cobra.Command {
+	var o benchOptions
+	var entries int
+	cmd := &cobra.Command{
+		Use:   "reports",
+		Short: "Measure a month's report beside an export of its entries, and the usage of a busy account",
+		Long:  "Starts a member of its own. It is built from the module's tree, which must hold the working directory.",
+		Args:  cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if entries < 1000 || o.rounds < 1 {
+				return errors.New("want at least 1000 for --entries, and at least 1 for --rounds")
+			}
+			err := onPrepaidCluster(cmd.Context(), o, prepaid.ForReports, io, func(c *prepaid.Cluster) error {
+				return c.Reports(cmd.Context(), entries/10, entries, o.rounds)
+			})
+			if err != nil {
+				return &failedError{err}
+			}
+			return nil
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&o.dir, "dir", "", "a `directory` on the disk to measure (default: a temporary one under the working directory)")
+	f.IntVar(&o.rounds, "rounds", 3, "turns that the export and the report have")
+	f.IntVar(&entries, "entries", 10_000_000, "entries of the month. There are a tenth as many accounts, and one has a hundredth of them")
+	return cmd
+}
+
+func onPrepaidCluster(
+	ctx context.Context, o benchOptions, shape testcluster.Options, io stdio, measure func(*prepaid.Cluster) error,
+) (err error) {
 	dir, remove, err := benchDir(o)
 	if err != nil {
 		return err
@@ -59,7 +91,7 @@ func onPrepaidCluster(ctx context.Context, o benchOptions, io stdio, measure fun
 	if dir, err = filepath.Abs(dir); err != nil {
 		return err
 	}
-	c, err := prepaid.Start(ctx, dir, io.out)
+	c, err := prepaid.Start(ctx, dir, shape, io.out)
 	if err != nil {
 		return err
 	}

@@ -1,5 +1,6 @@
 // Package prepaid measures grants, allowances and budgets on three real members: what they cost
-// beside plain accounts, and what callers notice when very many allowances renew at once.
+// beside plain accounts, and what callers notice when very many allowances renew at once. It also
+// measures reports and usage.
 package prepaid
 
 import (
@@ -33,11 +34,11 @@ type Cluster struct {
 }
 
 // Start starts a cluster below dir. Measurements print to out. The caller must close it.
-func Start(ctx context.Context, dir string, out io.Writer) (_ *Cluster, err error) {
+func Start(ctx context.Context, dir string, options testcluster.Options, out io.Writer) (_ *Cluster, err error) {
 	c := &Cluster{out: out}
-	c.members, err = testcluster.New(ctx, testcluster.Options{
-		Dir: filepath.Join(dir, "cluster"), Config: map[string]string{"log_level": "info"}, Env: childproc.Share(3),
-	})
+	options.Dir, options.Config = filepath.Join(dir, "cluster"), map[string]string{"log_level": "info"}
+	options.Env = childproc.Share(options.Members)
+	c.members, err = testcluster.New(ctx, options)
 	if err != nil {
 		return nil, err
 	}
