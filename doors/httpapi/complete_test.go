@@ -16,6 +16,7 @@ func TestEverythingHasARoute(t *testing.T) {
 	t.Run("caps, thresholds and closing", s.sub(testSettings))
 	t.Run("partial and bounded", s.sub(testPartialAndBounded))
 	t.Run("the past", s.sub(testPast))
+	t.Run("usage", s.sub(testUsage))
 	t.Run("a group uses what it makes", s.sub(testGroupUsesWhatItMakes))
 	t.Run("defaults", s.sub(testDefaults))
 	t.Run("a batch answers as single requests do", s.sub(testBatchIsLikeSingleRequests))

@@ -44,6 +44,7 @@ var routes = []route{
 		"Lists an account's entries, newest first, a page at a time. With a filter, an empty page may have a next one."),
 	read("/v1/accounts/{account}/past-balance", "MoneyService.GetPastBalance", "getPastBalance",
 		"Reads an account's posted balance at a time, or after an entry."),
+	usageRoute("/v1/accounts/{account}/usage", "getUsage", "Adds up an account's entries over a period, by day, code and child account."),
 	activityOf("/v1/accounts/{account}/activity", "getActivity",
 		"Lists what happened on an account, refusals too, newest first, a page at a time."),
 	read("/v1/accounts/{account}/refusals", "SupportService.GetRefusals", "getRefusals", "Lists an account's newest refused operations."),

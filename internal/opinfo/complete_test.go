@@ -46,7 +46,6 @@ var exceptions = map[string]string{
 	"BooksService.ExportEntries " + route:         "an export must go to one chosen member; over HTTP, read /v1/feed",
 	"ReportService.ExportReport " + route:         "a report must go to one chosen member, and may take minutes",
 	"ReportService.ExportBalances " + route:       "an export must go to one chosen member; over HTTP, read one account's past balance",
-	"ReportService.GetUsage " + route:             "it is not served yet",
 	"OperatorService.Status " + route:             "clusters are managed with the command line",
 	"OperatorService.GetSettings " + route:        "clusters are managed with the command line",
 	"OperatorService.GetSettingsHistory " + route: "clusters are managed with the command line",

@@ -137,7 +137,7 @@ var requests = table{
 		"least_index": Plain, "ledger": Ledger, "after_sequence": Plain, "until_sequence": Plain,
 	}},
 
-	"Period":              {fields: fields{"from": Instant, "until": Instant, "timezone": Plain}},
+	"Period":              {fields: fields{"from": Instant, "until": Instant, "timezone": Plain, "month": Plain, "day": Plain}},
 	"GetUsageRequest":     {fields: fields{"account": Account | Required}},
 	"ExportReportRequest": {fields: fields{"ledger": Ledger | Required, "accounts": Account, "least_index": Plain}},
 	"ExportBalancesRequest": {Scope: AllUnlessNamed, fields: fields{

@@ -1,7 +1,9 @@
 package money
 
 import (
+	"cmp"
 	"slices"
+	"time"
 
 	"github.com/ballastdb/ballast/fsm/sums"
 	"github.com/ballastdb/ballast/internal/period"
@@ -9,34 +11,55 @@ import (
 	"github.com/ballastdb/ballast/server/outcome"
 )
 
-// periodOf checks a period. The result always has a zone.
-func periodOf(p *ballastv1.Period) (sums.Period, *outcome.Failure) {
-	from, until := p.GetFrom(), p.GetUntil()
-	zone, err := period.Zone(p.GetTimezone())
-	switch _, known := ballastv1.TimeBasis_name[int32(p.GetBy())]; {
-	case err != nil:
-		return sums.Period{}, outcome.Invalid("timezone: %v", err)
-	case !known:
-		return sums.Period{}, outcome.Invalid("by: want booking or event time, found %d", p.GetBy())
-	case from < 0:
-		return sums.Period{}, outcome.Invalid("from: want a time after 1970, found %d Unix nanoseconds", from)
-	case until < 0:
-		return sums.Period{}, outcome.Invalid("until: want a time after 1970, found %d Unix nanoseconds", until)
-	case until != 0 && until < from:
-		return sums.Period{}, outcome.Invalid("until: the period ends before it begins")
+// checkPeriod checks a period. It returns it with all its fields filled in, and as the store takes it.
+func checkPeriod(asked *ballastv1.Period) (*ballastv1.Period, sums.Period, *outcome.Failure) {
+	zone, err := period.Zone(asked.GetTimezone())
+	if err != nil {
+		return nil, sums.Period{}, outcome.Invalid("timezone: %v", err)
 	}
-	return sums.Period{From: from, Until: until, Zone: zone, ByEvent: p.GetBy() == ballastv1.TimeBasis_TIME_BASIS_EVENT_TIME}, nil
+	p := &ballastv1.Period{
+		From: asked.GetFrom(), Until: asked.GetUntil(), Month: asked.GetMonth(), Day: asked.GetDay(),
+		Timezone: zone.String(), By: cmp.Or(asked.GetBy(), ballastv1.TimeBasis_TIME_BASIS_BOOKING),
+	}
+	byEvent, failure := p.GetBy() == ballastv1.TimeBasis_TIME_BASIS_EVENT_TIME, setInstants(p, zone)
+	switch {
+	case !byEvent && p.GetBy() != ballastv1.TimeBasis_TIME_BASIS_BOOKING:
+		failure = outcome.Invalid("by: want booking or event time, found %d", p.GetBy())
+	case p.GetFrom() < 0:
+		failure = outcome.Invalid("from: want a time after 1970")
+	case p.GetUntil() < 0:
+		failure = outcome.Invalid("until: want a time after 1970")
+	case p.GetUntil() != 0 && p.GetUntil() < p.GetFrom():
+		failure = outcome.Invalid("until: the period ends before it begins")
+	}
+	return p, sums.Period{From: p.GetFrom(), Until: p.GetUntil(), Zone: zone, ByEvent: byEvent}, failure
 }
 
-func (s *Reports) headProto(h *sums.Head, p *sums.Period) *ballastv1.ReportHead {
-	by := ballastv1.TimeBasis_TIME_BASIS_BOOKING
-	if p.ByEvent {
-		by = ballastv1.TimeBasis_TIME_BASIS_EVENT_TIME
+// setInstants sets the ends of a period that names a month or a day.
+func setInstants(p *ballastv1.Period, zone *time.Location) *outcome.Failure {
+	field, text, parse := "month", p.GetMonth(), period.ParseMonth
+	if text == "" {
+		field, text, parse = "day", p.GetDay(), period.ParseDay
 	}
+	if text == "" {
+		return nil
+	}
+	if p.GetFrom() != 0 || p.GetUntil() != 0 || p.GetMonth() != "" && p.GetDay() != "" {
+		return outcome.Invalid("%s: send either a month, or a day, or from and until", field)
+	}
+	named, err := parse(text, zone)
+	if err != nil {
+		return outcome.Invalid("%s: %v", field, err)
+	}
+	p.From, p.Until = named.From.UnixNano(), named.Until.UnixNano()
+	return nil
+}
+
+func (s *Reports) headProto(h *sums.Head, p *ballastv1.Period) *ballastv1.ReportHead {
+	hasEnded := p.GetUntil() != 0 && p.GetUntil() <= h.LogTime
 	return &ballastv1.ReportHead{
-		Period:   &ballastv1.Period{From: p.From, Until: p.Until, Timezone: p.Zone.String(), By: by},
+		Period: p, Final: hasEnded && p.GetBy() == ballastv1.TimeBasis_TIME_BASIS_BOOKING,
 		Sequence: h.Sequence, Index: h.Index, LogTime: h.LogTime, OldestSequence: h.Beginning.Sequence + 1,
-		Final:  !p.ByEvent && p.Until != 0 && p.Until <= h.LogTime,
 		Ledger: h.Ledger.Name, Asset: h.Ledger.Asset, Scale: uint32(h.Ledger.Scale),
 		ClusterId: s.books.cfg.ClusterID, Member: s.books.cfg.Member,
 	}
@@ -65,28 +88,35 @@ func accountSumsProto(row *sums.Row) *ballastv1.AccountSums {
 	return p
 }
 
-func codesProto(codes []sums.CodeSums) (list []*ballastv1.CodeSums) {
+// codeNamer returns the name of a code in one ledger.
+type codeNamer func(code uint32) string
+
+func (s *Reports) codeNamer(ledger string) codeNamer {
+	return func(code uint32) string { return s.money.cfg.Store.CodeName(ledger, code) }
+}
+
+func (name codeNamer) codesProto(codes []sums.CodeSums) (list []*ballastv1.CodeSums) {
 	for i := range codes {
-		p := &ballastv1.CodeSums{Code: codes[i].Code}
+		p := &ballastv1.CodeSums{Code: codes[i].Code, CodeName: name(codes[i].Code)}
 		p.Sums, p.Free = sumsProto(&codes[i].Sums)
 		list = append(list, p)
 	}
 	return list
 }
 
-func childrenProto(children []sums.ChildSums) (list []*ballastv1.ChildSums) {
+func (name codeNamer) childrenProto(children []sums.ChildSums) (list []*ballastv1.ChildSums) {
 	for i := range children {
-		p := &ballastv1.ChildSums{Account: children[i].Account, Codes: codesProto(children[i].Codes)}
+		p := &ballastv1.ChildSums{Account: children[i].Account, Codes: name.codesProto(children[i].Codes)}
 		p.Sums, p.Free = sumsProto(&children[i].Sums)
 		list = append(list, p)
 	}
 	return list
 }
 
-func daysProto(days []sums.DaySums) (list []*ballastv1.DaySums) {
+func (name codeNamer) daysProto(days []sums.DaySums) (list []*ballastv1.DaySums) {
 	for i := range days {
 		d := &days[i]
-		p := &ballastv1.DaySums{Date: d.Date, Start: d.Start, Codes: codesProto(d.Codes), Children: childrenProto(d.Children)}
+		p := &ballastv1.DaySums{Date: d.Date, Start: d.Start, Codes: name.codesProto(d.Codes), Children: name.childrenProto(d.Children)}
 		p.Sums, p.Free = sumsProto(&d.Sums)
 		list = append(list, p)
 	}
@@ -94,14 +124,14 @@ func daysProto(days []sums.DaySums) (list []*ballastv1.DaySums) {
 }
 
 // totalsPieces splits a report's totals into messages.
-func totalsPieces(t *sums.Totals, accounts uint64) []*ballastv1.ExportReportResponse {
+func (name codeNamer) totalsPieces(t *sums.Totals, accounts uint64) []*ballastv1.ExportReportResponse {
 	first := &ballastv1.ReportTotals{Accounts: accounts, UnknownCodes: t.UnknownCodes}
 	first.Sums, first.Free = sumsProto(&t.Sums)
 	pieces := []*ballastv1.ExportReportResponse{{Totals: first}}
-	for codes := range slices.Chunk(codesProto(t.Codes), pieceRows) {
+	for codes := range slices.Chunk(name.codesProto(t.Codes), pieceRows) {
 		pieces = append(pieces, &ballastv1.ExportReportResponse{Totals: &ballastv1.ReportTotals{Codes: codes}})
 	}
-	for day := range slices.Chunk(daysProto(t.Days), 1) {
+	for day := range slices.Chunk(name.daysProto(t.Days), 1) {
 		pieces = append(pieces, &ballastv1.ExportReportResponse{Totals: &ballastv1.ReportTotals{Days: day}})
 	}
 	return pieces

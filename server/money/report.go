@@ -56,7 +56,7 @@ func (s *Reports) GetUsage(ctx context.Context, r *ballastv1.GetUsageRequest) (*
 	if failure := checkRead("account", r.GetAccount(), ledger.MaxAccountLen); failure != nil {
 		return nil, failure
 	}
-	period, failure := periodOf(r.GetPeriod())
+	shown, period, failure := checkPeriod(r.GetPeriod())
 	if failure != nil {
 		return nil, failure
 	}
@@ -83,9 +83,10 @@ func (s *Reports) GetUsage(ctx context.Context, r *ballastv1.GetUsageRequest) (*
 		return nil, s.money.hinted(failure)
 	}
 	seen.Index, seen.LogTime = head.Index, head.LogTime
+	name := s.codeNamer(head.Ledger.Name)
 	response := &ballastv1.GetUsageResponse{
-		Head: s.headProto(&head, &period), Account: r.GetAccount(), State: seen, UnknownCodes: totals.UnknownCodes,
-		Codes: codesProto(totals.Codes), Children: childrenProto(totals.Children), Days: daysProto(totals.Days),
+		Head: s.headProto(&head, shown), Account: r.GetAccount(), State: seen, UnknownCodes: totals.UnknownCodes,
+		Codes: name.codesProto(totals.Codes), Children: name.childrenProto(totals.Children), Days: name.daysProto(totals.Days),
 	}
 	response.Sums, response.Free = sumsProto(&totals.Sums)
 	if proto.Size(response) > maxAnswerBytes {
@@ -96,7 +97,7 @@ func (s *Reports) GetUsage(ctx context.Context, r *ballastv1.GetUsageRequest) (*
 
 // ExportReport implements ballastv1.ReportServiceServer.
 func (s *Reports) ExportReport(r *ballastv1.ExportReportRequest, stream grpc.ServerStreamingServer[ballastv1.ExportReportResponse]) error {
-	period, failure := periodOf(r.GetPeriod())
+	shown, period, failure := checkPeriod(r.GetPeriod())
 	if failure != nil {
 		return failure
 	}
@@ -112,7 +113,7 @@ func (s *Reports) ExportReport(r *ballastv1.ExportReportRequest, stream grpc.Ser
 	}
 	type response = ballastv1.ExportReportResponse
 	return streamReport(s, stream, r, q, reportPieces[response]{
-		period: period,
+		period: shown,
 		head:   func(head *ballastv1.ReportHead) *response { return &response{Head: head} },
 		add: func(piece *response, row *sums.Row) bool {
 			if !r.GetTotalsOnly() {
@@ -120,7 +121,7 @@ func (s *Reports) ExportReport(r *ballastv1.ExportReportRequest, stream grpc.Ser
 			}
 			return !r.GetTotalsOnly()
 		},
-		totals: totalsPieces,
+		totals: s.codeNamer(q.Ledger).totalsPieces,
 		last:   func(rows *uint64) *response { return &response{Rows: rows} },
 	})
 }
@@ -129,7 +130,7 @@ func (s *Reports) ExportReport(r *ballastv1.ExportReportRequest, stream grpc.Ser
 func (s *Reports) ExportBalances(
 	r *ballastv1.ExportBalancesRequest, stream grpc.ServerStreamingServer[ballastv1.ExportBalancesResponse],
 ) error {
-	period, failure := periodOf(&ballastv1.Period{Until: r.GetUntil(), By: r.GetBy()})
+	shown, period, failure := checkPeriod(&ballastv1.Period{Until: r.GetUntil(), By: r.GetBy()})
 	if failure != nil {
 		return failure
 	}
@@ -139,7 +140,7 @@ func (s *Reports) ExportBalances(
 	}
 	type response = ballastv1.ExportBalancesResponse
 	return streamReport(s, stream, r, q, reportPieces[response]{
-		period: period,
+		period: shown,
 		head:   func(head *ballastv1.ReportHead) *response { return &response{Head: head} },
 		add: func(piece *response, row *sums.Row) bool {
 			piece.Balances = append(piece.Balances, &ballastv1.AccountBalance{
@@ -160,7 +161,7 @@ type reportRequest interface {
 
 // reportPieces makes the messages of a stream.
 type reportPieces[T any] struct {
-	period sums.Period // as the head shows it
+	period *ballastv1.Period // as the head shows it
 	head   func(*ballastv1.ReportHead) *T
 	add    func(piece *T, row *sums.Row) (added bool)
 	totals func(totals *sums.Totals, accounts uint64) []*T // called if the query asks for totals
@@ -190,7 +191,7 @@ func streamReport[T any](s *Reports, stream grpc.ServerStreamingServer[T], r rep
 	}
 	defer report.Close()
 	d.onIdle(func() { report.Abandon(errIdle) })
-	if err = d.send(pieces.head(s.headProto(&report.Head, &pieces.period)), 0); err == nil {
+	if err = d.send(pieces.head(s.headProto(&report.Head, pieces.period)), 0); err == nil {
 		err = reportFailure(ctx, sendRows(d, report, pieces.add))
 	}
 	if err == nil && q.Totals {

@@ -20,6 +20,7 @@ import (
 	"google.golang.org/grpc/test/bufconn"
 
 	"github.com/ballastdb/ballast/fsm"
+	"github.com/ballastdb/ballast/fsm/sums"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/commit"
@@ -145,9 +146,10 @@ func (m *Member) Serve(t *testing.T, payments *money.Service, operators *operato
 		ballastv1.RegisterStatementServiceServer(s, payments)
 		ballastv1.RegisterEntryServiceServer(s, payments)
 		ballastv1.RegisterCreditServiceServer(s, payments)
-		ballastv1.RegisterBooksServiceServer(s, money.NewBooks(money.BooksConfig{
-			Raft: m.Raft, Store: m.Fsm, Gate: m.Gate, Logger: logger, ClusterID: ClusterID, Member: "a",
-		}))
+		books := money.NewBooks(money.BooksConfig{Raft: m.Raft, Store: m.Fsm, Gate: m.Gate, Logger: logger, ClusterID: ClusterID, Member: "a"})
+		ballastv1.RegisterBooksServiceServer(s, books)
+		store := sums.New(sums.Config{Machine: m.Fsm, Dir: t.TempDir(), Logger: logger})
+		ballastv1.RegisterReportServiceServer(s, money.NewReports(payments, books, store))
 		ballastv1.RegisterOperatorServiceServer(s, operators)
 	}
 	m.Conn = Serve(t, logger, m.register)

@@ -83,8 +83,12 @@ type Period struct {
 	Until int64 `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"`
 	// The IANA time zone in which days begin, such as Europe/Berlin. Empty: UTC.
 	Timezone string `protobuf:"bytes,3,opt,name=timezone,proto3" json:"timezone,omitempty"`
-	// Which time of an entry counts.
-	By            TimeBasis `protobuf:"varint,4,opt,name=by,proto3,enum=ballast.v1.TimeBasis" json:"by,omitempty"`
+	// Whether entries count by their booking, which is the default, or by the caller's event time.
+	By TimeBasis `protobuf:"varint,4,opt,name=by,proto3,enum=ballast.v1.TimeBasis" json:"by,omitempty"`
+	// A month of the time zone, such as 2026-11, in place of `from` and `until`.
+	Month string `protobuf:"bytes,5,opt,name=month,proto3" json:"month,omitempty"`
+	// A day of the time zone, such as 2026-11-30, in place of `from` and `until`.
+	Day           string `protobuf:"bytes,6,opt,name=day,proto3" json:"day,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -147,9 +151,26 @@ func (x *Period) GetBy() TimeBasis {
 	return TimeBasis_TIME_BASIS_UNSPECIFIED
 }
 
-// Sums are the columns of a report, in minor units. The closing balance is the opening balance plus
+func (x *Period) GetMonth() string {
+	if x != nil {
+		return x.Month
+	}
+	return ""
+}
+
+func (x *Period) GetDay() string {
+	if x != nil {
+		return x.Day
+	}
+	return ""
+}
+
+// Sums are the columns of a report. Amounts are in minor units. The closing balance is the opening balance plus
 // `paid_in`, `granted`, `transferred_in` and `refunded`, minus `transferred_out`, `used`, `expired`
 // and `revoked`. Sums by code have no balances.
+//
+// Answers have the part that is free credit beside them, and the rest is paid credit. If a new free
+// grant pays off a debt, that much of the earlier usage moves from paid to free, under no code.
 type Sums struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The posted balance before the period.
@@ -369,7 +390,9 @@ type CodeSums struct {
 	// All movements with this code.
 	Sums *Sums `protobuf:"bytes,2,opt,name=sums,proto3" json:"sums,omitempty"`
 	// The part of `sums` that is free credit. Absent: none.
-	Free          *Sums `protobuf:"bytes,3,opt,name=free,proto3" json:"free,omitempty"`
+	Free *Sums `protobuf:"bytes,3,opt,name=free,proto3" json:"free,omitempty"`
+	// The code's name. Empty: it has none.
+	CodeName      string `protobuf:"bytes,4,opt,name=code_name,json=codeName,proto3" json:"code_name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -423,6 +446,13 @@ func (x *CodeSums) GetFree() *Sums {
 		return x.Free
 	}
 	return nil
+}
+
+func (x *CodeSums) GetCodeName() string {
+	if x != nil {
+		return x.CodeName
+	}
+	return ""
 }
 
 // ChildSums are what a child account and the accounts below it spent.
@@ -593,7 +623,7 @@ func (x *DaySums) GetChildren() []*ChildSums {
 // ReportHead says what an answer covers.
 type ReportHead struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The period, with its time zone and basis filled in.
+	// The period, with its instants, time zone and basis filled in.
 	Period *Period `protobuf:"bytes,1,opt,name=period,proto3" json:"period,omitempty"`
 	// Sequence number of the newest entry that was looked at; 0: there is none.
 	Sequence uint64 `protobuf:"varint,2,opt,name=sequence,proto3" json:"sequence,omitempty"`
@@ -1464,12 +1494,14 @@ var File_ballast_v1_report_proto protoreflect.FileDescriptor
 const file_ballast_v1_report_proto_rawDesc = "" +
 	"\n" +
 	"\x17ballast/v1/report.proto\x12\n" +
-	"ballast.v1\x1a\x16ballast/v1/money.proto\"u\n" +
+	"ballast.v1\x1a\x16ballast/v1/money.proto\"\x9d\x01\n" +
 	"\x06Period\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x03R\x04from\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x03R\x05until\x12\x1a\n" +
 	"\btimezone\x18\x03 \x01(\tR\btimezone\x12%\n" +
-	"\x02by\x18\x04 \x01(\x0e2\x15.ballast.v1.TimeBasisR\x02by\"\xa1\x02\n" +
+	"\x02by\x18\x04 \x01(\x0e2\x15.ballast.v1.TimeBasisR\x02by\x12\x14\n" +
+	"\x05month\x18\x05 \x01(\tR\x05month\x12\x10\n" +
+	"\x03day\x18\x06 \x01(\tR\x03day\"\xa1\x02\n" +
 	"\x04Sums\x12\x18\n" +
 	"\aopening\x18\x01 \x01(\x03R\aopening\x12\x17\n" +
 	"\apaid_in\x18\x02 \x01(\x03R\x06paidIn\x12\x18\n" +
@@ -1487,11 +1519,12 @@ const file_ballast_v1_report_proto_rawDesc = "" +
 	"\x06parent\x18\x02 \x01(\tR\x06parent\x12\x16\n" +
 	"\x06system\x18\x03 \x01(\bR\x06system\x12$\n" +
 	"\x04sums\x18\x04 \x01(\v2\x10.ballast.v1.SumsR\x04sums\x12$\n" +
-	"\x04free\x18\x05 \x01(\v2\x10.ballast.v1.SumsR\x04free\"j\n" +
+	"\x04free\x18\x05 \x01(\v2\x10.ballast.v1.SumsR\x04free\"\x87\x01\n" +
 	"\bCodeSums\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\rR\x04code\x12$\n" +
 	"\x04sums\x18\x02 \x01(\v2\x10.ballast.v1.SumsR\x04sums\x12$\n" +
-	"\x04free\x18\x03 \x01(\v2\x10.ballast.v1.SumsR\x04free\"\x9d\x01\n" +
+	"\x04free\x18\x03 \x01(\v2\x10.ballast.v1.SumsR\x04free\x12\x1b\n" +
+	"\tcode_name\x18\x04 \x01(\tR\bcodeName\"\x9d\x01\n" +
 	"\tChildSums\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12$\n" +
 	"\x04sums\x18\x02 \x01(\v2\x10.ballast.v1.SumsR\x04sums\x12$\n" +

@@ -35,6 +35,7 @@ __all__ = [
     "get_statement",
     "get_top_up",
     "get_top_up_policy",
+    "get_usage",
     "hold",
     "lease_top_ups",
     "list_accounts",
@@ -82,6 +83,7 @@ set_low_balance = default.set_low_balance
 close_account = default.close_account
 get_statement = default.get_statement
 get_past_balance = default.get_past_balance
+get_usage = default.get_usage
 get_activity = default.get_activity
 get_refusals = default.get_refusals
 list_holds = default.list_holds

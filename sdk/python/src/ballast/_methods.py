@@ -33,6 +33,7 @@ SET_LOW_BALANCE = Route("POST", "/v1/accounts/{account}/low-balance", types.Appl
 CLOSE_ACCOUNT = Route("POST", "/v1/accounts/{account}/close", types.Applied, has_id=True, batched=True)
 GET_STATEMENT = Route("GET", "/v1/accounts/{account}/statement", types.GetStatementAnswer, field="entries")
 GET_PAST_BALANCE = Route("GET", "/v1/accounts/{account}/past-balance", types.GetPastBalanceAnswer)
+GET_USAGE = Route("GET", "/v1/accounts/{account}/usage", types.GetUsageAnswer)
 GET_ACTIVITY = Route("GET", "/v1/accounts/{account}/activity", types.Activity, field="events")
 GET_REFUSALS = Route("GET", "/v1/accounts/{account}/refusals", types.GetRefusalsAnswer, field="refusals")
 LIST_HOLDS = Route("GET", "/v1/accounts/{account}/holds", types.ListHoldsAnswer, field="holds")
@@ -142,6 +143,10 @@ class Methods(Caller):
     def get_past_balance(self, account: str, **options: Unpack[params.GetPastBalanceOptions]) -> types.GetPastBalanceAnswer:
         """Reads an account's posted balance at a time, or after an entry."""
         return self._call(GET_PAST_BALANCE, {"account": account, **options})
+
+    def get_usage(self, account: str, **options: Unpack[params.GetUsageOptions]) -> types.GetUsageAnswer:
+        """Adds up an account's entries over a period, by day, code and child account."""
+        return self._call(GET_USAGE, {"account": account, **options})
 
     def get_activity(self, account: str, **options: Unpack[params.GetActivityOptions]) -> Pages[types.Event, types.Activity]:
         """Lists what happened on an account, refusals too, newest first, a page at a time."""
@@ -353,6 +358,10 @@ class AsyncMethods(AsyncCaller):
     async def get_past_balance(self, account: str, **options: Unpack[params.GetPastBalanceOptions]) -> types.GetPastBalanceAnswer:
         """Reads an account's posted balance at a time, or after an entry."""
         return await self._call(GET_PAST_BALANCE, {"account": account, **options})
+
+    async def get_usage(self, account: str, **options: Unpack[params.GetUsageOptions]) -> types.GetUsageAnswer:
+        """Adds up an account's entries over a period, by day, code and child account."""
+        return await self._call(GET_USAGE, {"account": account, **options})
 
     def get_activity(self, account: str, **options: Unpack[params.GetActivityOptions]) -> AsyncPages[types.Event, types.Activity]:
         """Lists what happened on an account, refusals too, newest first, a page at a time."""

@@ -330,6 +330,25 @@ class GetPastBalanceOptions(TypedDict, total=False):
     """How fresh the answer must be."""
 
 
+class GetUsageOptions(TypedDict, total=False):
+    """The options of get_usage."""
+
+    from_: Time
+    """The first instant. If absent: since the first entry."""
+    until: Time
+    """The first instant after the period. If absent: no end."""
+    timezone: str
+    """The IANA time zone in which days begin, such as Europe/Berlin. Empty: UTC."""
+    by: Literal["booking", "event_time"]
+    """Whether entries count by their booking, which is the default, or by the caller's event time."""
+    month: str
+    """A month of the time zone, such as 2026-11, in place of `from` and `until`."""
+    day: str
+    """A day of the time zone, such as 2026-11-30, in place of `from` and `until`."""
+    consistency: Literal["linearizable", "stale"]
+    """How fresh the answer must be."""
+
+
 class GetActivityOptions(TypedDict, total=False):
     """The options of get_activity."""
 

@@ -627,6 +627,151 @@ class GetPastBalanceAnswer(Record):
     state: ReadState | None
 
 
+class Period(Record):
+    """Period is a half-open range of time: `from` belongs to it, and `until` does not."""
+
+    from_: datetime | None
+    """The first instant. If absent: since the first entry."""
+    until: datetime | None
+    """The first instant after the period. If absent: no end."""
+    timezone: str
+    """The IANA time zone in which days begin, such as Europe/Berlin. Empty: UTC."""
+    by: Literal["booking", "event_time"]
+    """Whether entries count by their booking, which is the default, or by the caller's event time."""
+    month: str
+    """A month of the time zone, such as 2026-11, in place of `from` and `until`."""
+    day: str
+    """A day of the time zone, such as 2026-11-30, in place of `from` and `until`."""
+
+
+class ReportHead(Record):
+    """ReportHead says what an answer covers."""
+
+    period: Period | None
+    sequence: int
+    """Sequence number of the newest entry that was looked at; 0: there is none."""
+    index: int
+    """Log index of that state."""
+    log_time: datetime | None
+    """Log time of that state."""
+    final: bool
+    """True: later entries cannot change these sums. That is so by booking, once the period has ended."""
+    oldest_sequence: int
+    """Sequence number of the oldest entry that is kept, 1 while none has expired. By event time, expired entries count
+    as before the period."""
+    ledger: str
+    """The ledger. Empty: balances of all ledgers."""
+    asset: str
+    """The ledger's asset."""
+    scale: int
+    """The ledger's number of decimals."""
+    cluster_id: str
+    """UUID of the cluster."""
+    member: str
+    """Name of the member that answered."""
+
+
+class Sums(Record):
+    """Sums are the columns of a report."""
+
+    opening: Decimal
+    """The posted balance before the period. A decimal of the ledger, such as "5.00"."""
+    opening_units: int
+    """`opening` in minor units: a whole number."""
+    paid_in: Decimal
+    """Credits and top-ups. A decimal of the ledger, such as "5.00"."""
+    paid_in_units: int
+    """`paid_in` in minor units: a whole number."""
+    granted: Decimal
+    """Grants and allowances. A decimal of the ledger, such as "5.00"."""
+    granted_units: int
+    """`granted` in minor units: a whole number."""
+    transferred_in: Decimal
+    """Money from other accounts. A decimal of the ledger, such as "5.00"."""
+    transferred_in_units: int
+    """`transferred_in` in minor units: a whole number."""
+    transferred_out: Decimal
+    """Money to other accounts. A decimal of the ledger, such as "5.00"."""
+    transferred_out_units: int
+    """`transferred_out` in minor units: a whole number."""
+    used: Decimal
+    """Debits, captures and overruns. A decimal of the ledger, such as "5.00"."""
+    used_units: int
+    """`used` in minor units: a whole number."""
+    refunded: Decimal
+    """Reversals of debits, captures and overruns. A decimal of the ledger, such as "5.00"."""
+    refunded_units: int
+    """`refunded` in minor units: a whole number."""
+    expired: Decimal
+    """What was left of grants when they ended. A decimal of the ledger, such as "5.00"."""
+    expired_units: int
+    """`expired` in minor units: a whole number."""
+    revoked: Decimal
+    """Credit that was taken back: revoked grants, and reversals of credits. A decimal of the ledger, such as "5.00"."""
+    revoked_units: int
+    """`revoked` in minor units: a whole number."""
+    closing: Decimal
+    """The posted balance at the end of the period. A decimal of the ledger, such as "5.00"."""
+    closing_units: int
+    """`closing` in minor units: a whole number."""
+
+
+class CodeSums(Record):
+    """CodeSums are the movements with one code."""
+
+    code: int
+    """The code. 0: none."""
+    sums: Sums | None
+    free: Sums | None
+    code_name: str
+    """The code's name. Empty: it has none."""
+
+
+class ChildSums(Record):
+    """ChildSums are what a child account and the accounts below it spent."""
+
+    account: str
+    """Id of the child account."""
+    sums: Sums | None
+    free: Sums | None
+    codes: list[CodeSums]
+    """The same by code, in order of code."""
+
+
+class DaySums(Record):
+    """DaySums are the movements of one calendar day."""
+
+    date: str
+    """The date in the period's time zone, such as 2026-11-30."""
+    start: datetime | None
+    """The day's first instant."""
+    sums: Sums | None
+    free: Sums | None
+    codes: list[CodeSums]
+    """The movements by code, in order of code."""
+    children: list[ChildSums]
+    """The movements by child account, in order of id. Only GetUsage has them."""
+
+
+class GetUsageAnswer(Record):
+    """GetUsageResponse has the sums of one account."""
+
+    head: ReportHead | None
+    account: str
+    """Id of the account."""
+    sums: Sums | None
+    free: Sums | None
+    codes: list[CodeSums]
+    """The movements by code, in order of code."""
+    children: list[ChildSums]
+    """The movements by child account, in order of id. What the account spent itself is in none."""
+    days: list[DaySums]
+    """The movements by day, oldest first."""
+    unknown_codes: int
+    """Number of captures and reversals that count under no code, because the entry that has their code has expired."""
+    state: ReadState | None
+
+
 class EventPart(Record):
     """A grant's share in an event."""
 
