@@ -59,6 +59,10 @@ func limitedCalls(hold, grant, topUp string) map[protoreflect.FullName]limitedCa
 		"BooksService.ExportAccounts": {&ballastv1.ExportAccountsRequest{Ledger: "usd", FromLeader: true}, may, not},
 		"BooksService.ExportEntries":  {&ballastv1.ExportEntriesRequest{Ledger: "usd", FromLeader: true}, may, not},
 
+		"ReportService.GetUsage":       {&ballastv1.GetUsageRequest{Account: "in-usd"}, may, not},
+		"ReportService.ExportReport":   {&ballastv1.ExportReportRequest{Ledger: "usd", FromLeader: true}, may, not},
+		"ReportService.ExportBalances": {&ballastv1.ExportBalancesRequest{FromLeader: true}, not, not}, // of all ledgers
+
 		"CodeService.NameCode":   {&ballastv1.NameCodeRequest{Ledger: "usd", Code: 7, Name: "seven"}, may, not},
 		"CodeService.RenameCode": {&ballastv1.RenameCodeRequest{Ledger: "usd", Name: "seven", NewName: "sieben"}, may, not},
 		"CodeService.ListCodes":  {&ballastv1.ListCodesRequest{Ledger: "usd"}, may, not},
