@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 )
 
@@ -206,5 +207,20 @@ func TestEntriesHaveRoomForAllGrants(t *testing.T) {
 	}
 	if err := reload(t, c.s).CheckBooks(); err != nil {
 		t.Error(err)
+	}
+}
+
+// The ids of an allowance's grants can be computed in advance. A caller that took one could revoke
+// another tenant's grant, or have a period granted twice.
+func TestACallerCannotTakeTheIDOfAnAllowancesGrant(t *testing.T) {
+	id := derivedUUID("allowance", []byte("victim"), 0, hour, 0)
+	text := string(AppendUUID(nil, id))
+	packed := grantOf(string(id), "c", 1, hour)
+	packed.UUID = true
+	for _, op := range []Operation{packed, grantOf(text, "c", 1, hour), grantOf(strings.ToUpper(text), "c", 1, hour)} {
+		op.Attempt, op.IssuedAt = 1, hour
+		if e := validate(&op); e != errDerivedID {
+			t.Errorf("a grant with the id %q: %v", op.ID, e)
+		}
 	}
 }

@@ -48,10 +48,25 @@ var (
 	errLifespan = &FieldError{"expires_in", "want 1 ns to 100 years"}
 	errNoEnd    = &FieldError{"expires_in", "want the new end: expires_in or expires_at"}
 	errPriority = &FieldError{"priority", "want 0 to 100"}
+
+	errDerivedID = &FieldError{"id", "want no UUID of version 8: those name the grants of allowances and top-ups"}
 )
 
 func validateGrant(op *Operation) *FieldError {
-	return cmp.Or(validateAmountOf(op.Credit, op), validateEnd(op.terms()), validatePriority(op.terms()))
+	return cmp.Or(validateAmountOf(op.Credit, op), validateEnd(op.terms()), validatePriority(op.terms()), validateNewGrantID(op))
+}
+
+// validateNewGrantID keeps callers from taking an id that derivedUUID may return later. Such ids can
+// be computed in advance, also those of other tenants.
+func validateNewGrantID(op *Operation) *FieldError {
+	id, isUUID := parseAnyUUID(op.ID)
+	if op.UUID {
+		isUUID = copy(id[:], op.ID) == len(id)
+	}
+	if isUUID && id[6]>>4 == 8 {
+		return errDerivedID
+	}
+	return nil
 }
 
 func validateExtendGrant(op *Operation) *FieldError {
