@@ -100,6 +100,9 @@ func (v *activityView) text(a *app) {
 		} else {
 			parts = entryParts(e)
 		}
+		if e.Code != 0 {
+			parts = append(parts, "code "+client.CodeLabel(e.Code, e.CodeName))
+		}
 		if e.Reference != "" {
 			parts = append(parts, "reference "+e.Reference)
 		}
@@ -180,6 +183,8 @@ func (v *activityView) grid() *render.Grid {
 		{Name: "refunded", Right: true},
 		{Name: "spender"},
 		{Name: "grant"},
+		{Name: "code", Right: true},
+		{Name: "code_name"},
 	}}
 	number := func(n uint64) string {
 		if n == 0 {
@@ -189,7 +194,7 @@ func (v *activityView) grid() *render.Grid {
 	}
 	for _, e := range v.Events {
 		g.Add(e.Time, e.What, number(e.Sequence), e.Amount, e.Balance, e.Available, e.Reason, e.Reference, e.Operation,
-			number(e.TwiceOf), number(e.UndoneBy), e.Next, e.Refunded, e.Spender, e.Grant)
+			number(e.TwiceOf), number(e.UndoneBy), e.Next, e.Refunded, e.Spender, e.Grant, number(uint64(e.Code)), e.CodeName)
 	}
 	return g
 }

@@ -78,7 +78,7 @@ func commandsOf(cmd *cobra.Command, title, group string) string {
 // rareCommands are those that the main help only names, to fit one screen.
 var rareCommands = []string{
 	"ballast operation", "ballast watch", "ballast settings", "ballast apply", "ballast reconcile", "ballast sink", "ballast leader",
-	"ballast snapshot", "ballast certs", "ballast token", "ballast clock", "ballast audit", "ballast redis",
+	"ballast code", "ballast snapshot", "ballast certs", "ballast token", "ballast clock", "ballast audit", "ballast redis",
 	"ballast archive", "ballast backup", "ballast debug", "ballast bench", "ballast completion", "ballast usage", "ballast members",
 }
 

@@ -30,8 +30,8 @@ const importHelp = `Import the rows of a table, each a credit, a debit or a gran
 A summary of the file as it was understood comes first; --dry-run ends there. Flags say which column is which, or --map: a file, or one of
 %s.
 
-Each row takes effect once: run the same command again after any interruption. Exits 0 if every row took effect, now or
-earlier, with the expected balance; 1 if rows were skipped, refused or differ.`
+Each row takes effect once, so run the command again after any interruption. It exits 1 if a row was skipped or refused, or
+a balance differs.`
 
 func newImportCommand(a *app) *cobra.Command {
 	options := importer.Options{Mapping: importer.DefaultMapping()}
@@ -64,7 +64,7 @@ func newImportCommand(a *app) *cobra.Command {
 		"encoding", "expect", "floor", "id-from-row", "id-prefix", "id-without", "leave-out", "month-first", "rate",
 		"reference", "sheet", "signed", "skip-bad", "skip-lines", "state", "time",
 		"time-of-day", "timezone", "to-account", "tolerance", "total", "accept", "debit-account", "duplicates", "marks",
-		"expires", "free", "priority")
+		"expires", "free", "priority", "code", "code-is")
 	return cmd
 }
 
@@ -307,6 +307,10 @@ func (s importStore) AccountIDs(ctx context.Context, ledger string) iter.Seq2[st
 
 func (s importStore) ClusterVersion(ctx context.Context) (uint32, error) {
 	return versionInForce(ctx, s.Client)
+}
+
+func (s importStore) Codes(ctx context.Context, ledger string) ([]*ballastv1.NamedCode, error) {
+	return s.Client.Codes(ctx, ledger)
 }
 
 func (s importStore) Ledgers(ctx context.Context) ([]*ballastv1.Ledger, error) {

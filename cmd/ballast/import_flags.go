@@ -43,6 +43,8 @@ func addMappingFlags(flags *pflag.FlagSet, m *importer.Mapping) {
 	flags.StringVar(&m.Timezone, "timezone", "", "where times without a zone are, such as Europe/Berlin; a `name` (default UTC)")
 	flags.StringVar(&m.Expect, "expect", "", "`column` of the balance after the row, compared with the ledger's (default: none)")
 	flags.StringVar(&m.Reference, "reference", "", "`column` of the entry's reference (default: none)")
+	flags.StringVar(&m.Code, "code", "", "`column` of the entry's code, a number or its name (default: none)")
+	flags.StringVar(&m.CodeIs, "code-is", "", "`code` of the rows that have none, a number or its name")
 	flags.StringVar(&m.Expires, "expires", "", "`column` of the end that makes a credit a grant; a date means its first moment")
 	flags.StringVar(&m.Free, "free", "", "`column` that says yes for grants that the customer did not pay for")
 	flags.StringVar(&m.Priority, "priority", "", "`column` of a grant's priority, 0 to 100; lower numbers are spent first")

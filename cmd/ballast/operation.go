@@ -21,7 +21,8 @@ import (
 // operationFlags are the flags of every command that changes something.
 type operationFlags struct {
 	id, issuedAt, eventTime, reference string
-	attempt, code                      uint32
+	attempt                            uint32
+	code                               codeFlag
 	retryRefused                       bool
 	ifVersion                          uint64
 }
@@ -33,7 +34,7 @@ func (f *operationFlags) addFlags(flags *pflag.FlagSet) {
 	flags.Uint32Var(&f.attempt, "attempt", 1, "number of the attempt; --retry-refused chooses it for you")
 	flags.BoolVar(&f.retryRefused, "retry-refused", false, "if this operation was refused before, try it again")
 	flags.StringVar(&f.eventTime, "event-time", "", "`time` of the business event, kept with the entry")
-	flags.Uint32Var(&f.code, "code", 0, "your own classification, kept with the entry")
+	flags.Var(&f.code, "code", "your own classification: a number or its name")
 	flags.Uint64Var(&f.ifVersion, "if-version", 0, "do it only if the account still has this `version`")
 	flags.StringVar(&f.reference, "reference", "", "your own reference `text`, kept with the entry")
 	markRare(flags, "docs/reference/cli.md", "attempt", "issued-at", "if-version")
@@ -49,7 +50,7 @@ func (a *app) warnOfEmptyID(flags *pflag.FlagSet) {
 
 // apply copies the flags into an operation.
 func (f *operationFlags) apply(c *client.Client, op *ballastv1.Operation) error {
-	op.Id, op.Attempt, op.Code, op.Reference = f.id, f.attempt, f.code, f.reference
+	op.Id, op.Attempt, op.Code, op.CodeName, op.Reference = f.id, f.attempt, f.code.number, f.code.name, f.reference
 	op.IfVersion, op.RetryRefused = f.ifVersion, f.retryRefused
 	if f.attempt == 0 {
 		return usagef("--attempt 0: attempts count from 1")
@@ -109,6 +110,9 @@ func (a *app) applyAndSubmit(ctx context.Context, c *client.Client, flags *opera
 // submit sends one operation and shows its outcome.
 func (a *app) submit(ctx context.Context, c *client.Client, flags *operationFlags, op *ballastv1.Operation, d denomination) error {
 	results, err := c.Submit(ctx, op)
+	if said, is := errors.AsType[*client.StatusError](err); is && errors.Is(err, client.ErrUnknownCode) {
+		return usagef("Nothing was changed. --%s", strings.TrimPrefix(said.Message, "operations[0]."))
+	}
 	if err != nil {
 		return notAnswered(op, flags.id != "", err)
 	}

@@ -98,7 +98,7 @@ func newRoot(a *app) *cobra.Command {
 		noun("operation", "Find out what became of an operation", newOperationGetCommand(a)),
 		newWatchCommand(a), newApplyCommand(a), newImportCommand(a),
 		noun("export", "Save all accounts or entries to a file", newExportAccountsCommand(a), newExportEntriesCommand(a)),
-		newReconcileCommand(a),
+		newReconcileCommand(a), newCodeCommand(a),
 		noun("sink", "Keep another database up to date", newSinkPostgresCommand(a)),
 	)
 	addGroup(root, "Cluster",

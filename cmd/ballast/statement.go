@@ -37,6 +37,7 @@ type entryView struct {
 	Operation    string `json:"operation"`
 	EventTime    string `json:"event_time"`
 	Code         uint32 `json:"code"`
+	CodeName     string `json:"code_name,omitempty"`
 	Reference    string `json:"reference"`
 	// Hold is the id of the hold that the entry is about. Remaining is what it still holds
 	// afterwards, and Released what the entry gave back. Held is the change of the total that the
@@ -92,15 +93,17 @@ type statementFlags struct {
 
 func newStatementCommand(a *app) *cobra.Command {
 	var f statementFlags
+	var filter statementFilter
 	cmd := &cobra.Command{
 		Use:   "statement ACCOUNT",
 		Short: "List an account's entries, newest first",
 		Example: "  ballast statement alice --limit 20\n" +
+			"  ballast statement alice --code gpt-4 --reference chat-7\n" +
 			"  ballast statement alice --month 2026-11 --timezone Europe/Berlin -o csv",
 		Args: args("ACCOUNT"),
 	}
 	cmd.RunE = a.connected(func(ctx context.Context, c *client.Client, args []string) error {
-		if err := f.check(cmd.Flags()); err != nil {
+		if err := cmp.Or(f.check(cmd.Flags()), filter.apply(cmd.Flags(), &f.stretch)); err != nil {
 			return err
 		}
 		view, err := f.statement(ctx, c, args[0])
@@ -114,6 +117,7 @@ func newStatementCommand(a *app) *cobra.Command {
 	flags.Uint64Var(&f.stretch.Before, "before", 0, "only entries below this `sequence` number")
 	flags.Uint64Var(&f.stretch.After, "after", 0, "only entries above this `sequence` number")
 	flags.BoolVar(&f.stretch.Forward, "forward", false, "oldest first")
+	filter.addFlags(flags)
 	f.when.addFlags(flags, "only entries of")
 	f.when.addBounds(flags)
 	f.read.addFlags(flags)
@@ -268,7 +272,7 @@ func viewEntry(entry *ballastv1.Entry, account string, d denomination) entryView
 		Amount: d.format(side.Units), AmountUnits: strconv.FormatInt(side.Units, 10),
 		Posted: d.format(side.Posted), PostedUnits: strconv.FormatInt(side.Posted, 10),
 		Counterparty: side.Other, Operation: entry.GetOperationId(),
-		EventTime: timetext.Format(entry.GetEventTime()), Code: entry.GetCode(), Reference: entry.GetReference(),
+		EventTime: timetext.Format(entry.GetEventTime()), Code: entry.GetCode(), CodeName: entry.GetCodeName(), Reference: entry.GetReference(),
 		DueTime: dueTime(entry), Spender: activity.Spender(entry), Payer: entry.GetPayer(), Overrun: entry.GetOverrun(),
 		Grant: entry.GetGrant().GetId(), Parts: activity.PartsOf(entry),
 	}
@@ -282,7 +286,7 @@ func viewEntry(entry *ballastv1.Entry, account string, d denomination) entryView
 }
 
 // grid returns the rows. A brief table has room for one time, so it shows that from which each
-// entry counts.
+// entry counts, and it shows a code by its name.
 func (v *statementView) grid(brief bool) *render.Grid {
 	has := func(field func(entryView) string) bool {
 		return slices.ContainsFunc(v.Entries, func(e entryView) bool { return field(e) != "" })
@@ -290,6 +294,10 @@ func (v *statementView) grid(brief bool) *render.Grid {
 	timeColumn := "log_time"
 	if brief && has(func(e entryView) string { return e.DueTime }) {
 		timeColumn = "time"
+	}
+	codeColumn := render.Column{Name: "code", Right: true, Drop: 2}
+	if brief && has(func(e entryView) string { return e.CodeName }) {
+		codeColumn = render.Column{Name: "code", Drop: 8}
 	}
 	g := &render.Grid{Columns: []render.Column{
 		{Name: "sequence", Right: true},
@@ -301,7 +309,7 @@ func (v *statementView) grid(brief bool) *render.Grid {
 		{Name: "posted_units", Wide: true},
 		{Name: "counterparty", Drop: 5},
 		{Name: "event_time", Drop: 3, Time: true},
-		{Name: "code", Right: true, Drop: 2},
+		codeColumn,
 		{Name: "reference", Drop: 6, Shorten: true},
 		{Name: "operation", Drop: 1},
 		{Name: "hold", Wide: true},
@@ -311,15 +319,16 @@ func (v *statementView) grid(brief bool) *render.Grid {
 		{Name: "due_time", Time: true, Wide: true},
 		{Name: "spender", Drop: 7, Wide: !has(func(e entryView) string { return e.Spender })},
 		{Name: "grant", Wide: true},
+		{Name: "code_name", Wide: true},
 	}}
 	for _, e := range v.Entries {
-		at := e.LogTime
+		at, code := e.LogTime, strconv.FormatUint(uint64(e.Code), 10)
 		if brief {
-			at = cmp.Or(e.DueTime, at)
+			at, code = cmp.Or(e.DueTime, at), cmp.Or(e.CodeName, code)
 		}
 		g.Add(strconv.FormatUint(e.Sequence, 10), at, e.Kind, e.Amount, e.Posted, e.AmountUnits, e.PostedUnits,
-			e.Counterparty, e.EventTime, strconv.FormatUint(uint64(e.Code), 10), e.Reference, e.Operation,
-			e.Hold, e.Remaining, e.Released, e.Held, e.DueTime, e.Spender, e.Grant)
+			e.Counterparty, e.EventTime, code, e.Reference, e.Operation,
+			e.Hold, e.Remaining, e.Released, e.Held, e.DueTime, e.Spender, e.Grant, e.CodeName)
 	}
 	return g
 }

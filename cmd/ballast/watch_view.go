@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/exporter"
 	"github.com/ballastdb/ballast/internal/activity"
 	"github.com/ballastdb/ballast/internal/quantity"
@@ -35,6 +36,7 @@ type feedView struct {
 
 	EventTime string `json:"event_time,omitempty"`
 	Code      uint32 `json:"code,omitempty"`
+	CodeName  string `json:"code_name,omitempty"`
 	Reference string `json:"reference,omitempty"`
 
 	Asked            string `json:"asked,omitempty"`
@@ -127,7 +129,7 @@ func viewFeed(e *ballastv1.Entry) *feedView {
 		Operation: e.GetOperationId(),
 		Ledger:    e.GetLedger(), Scale: e.GetScale(), Asset: e.GetAsset(), DebitAccount: e.GetDebitAccount(),
 		CreditAccount: e.GetCreditAccount(),
-		EventTime:     timetext.Format(e.GetEventTime()), Code: e.GetCode(), Reference: e.GetReference(),
+		EventTime:     timetext.Format(e.GetEventTime()), Code: e.GetCode(), CodeName: e.GetCodeName(), Reference: e.GetReference(),
 		ReversedSequence: e.GetReversedSequence(), feedCredit: viewFeedCredit(e, d),
 	}
 	if v.DebitAccount != "" {
@@ -203,7 +205,7 @@ func entryInWords(e *ballastv1.Entry) string {
 	d := denomination{ledger: e.GetLedger(), scale: e.GetScale()}
 	text := e.GetLedger() + ": " + changeInWords(e, d) + sourcesInWords(e, d)
 	if e.GetCode() != 0 {
-		text += fmt.Sprintf(", code %d", e.GetCode())
+		text += ", code " + client.CodeLabel(e.GetCode(), e.GetCodeName())
 	}
 	if e.GetReference() != "" {
 		text += fmt.Sprintf(", reference %q", e.GetReference())

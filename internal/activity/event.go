@@ -35,6 +35,9 @@ type Event struct {
 	Reason         string `json:"reason,omitempty"`
 	Reference      string `json:"reference,omitempty"`
 	Operation      string `json:"operation,omitempty"`
+	// Code is the caller's code of an entry, and CodeName its name.
+	Code     uint32 `json:"code,omitempty"`
+	CodeName string `json:"code_name,omitempty"`
 	// RefusedBy is the level above this account that refused. Cap names the cap, for people.
 	RefusedBy string `json:"refused_by,omitempty"`
 	Cap       string `json:"cap,omitempty"`
@@ -83,7 +86,7 @@ func ofEntry(e *ballastv1.Entry, account *ballastv1.Account) *Event {
 		What: kindName(e.GetKind()), Sequence: e.GetSequence(), Amount: amount.Format(shown, scale), AmountUnits: digits(shown),
 		Reference: e.GetReference(), Operation: e.GetOperationId(), Grant: e.GetGrant().GetId(), Parts: PartsOf(e),
 		Next: nextStep(e, account), Detail: detailOf(e, scale), At: EffectiveTime(e), units: side.Units, words: KindInWords(e),
-		Entry: e,
+		Entry: e, Code: e.GetCode(), CodeName: e.GetCodeName(),
 	}
 	if account.GetSystem() { // its late entries lie between others, so only log times are in order
 		event.At = e.GetLogTime()

@@ -78,6 +78,7 @@ var entryColumns = []column[*ballastv1.Entry]{
 	{"effective_time", func(e *ballastv1.Entry) cell { return moment(timetext.FormatFixed(activity.EffectiveTime(e))) }},
 	{"spender", func(e *ballastv1.Entry) cell { return text(activity.Spender(e)) }},
 	{"grant", func(e *ballastv1.Entry) cell { return text(e.GetGrant().GetId()) }},
+	{"code_name", func(e *ballastv1.Entry) cell { return text(e.GetCodeName()) }},
 }
 
 func money(units int64, scale uint32) cell {

@@ -88,6 +88,10 @@ func (s *fakeStore) faulty(applied bool) error {
 }
 
 // ClusterVersion is one without grants. tests/import has those, with a real cluster.
+func (s *fakeStore) Codes(context.Context, string) ([]*ballastv1.NamedCode, error) {
+	return []*ballastv1.NamedCode{{Code: 101, Name: "gpt-4", FormerNames: []string{"gpt4"}}, {Code: 102, Name: "whisper"}}, nil
+}
+
 func (s *fakeStore) ClusterVersion(context.Context) (uint32, error) { return 2, nil }
 
 func (s *fakeStore) Ledgers(context.Context) ([]*ballastv1.Ledger, error) {

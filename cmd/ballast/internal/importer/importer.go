@@ -50,6 +50,8 @@ type Store interface {
 	AccountIDs(ctx context.Context, ledger string) iter.Seq2[string, error]
 	// Ledgers reads all ledgers.
 	Ledgers(ctx context.Context) ([]*ballastv1.Ledger, error)
+	// Codes reads the codes of a ledger that have a name.
+	Codes(ctx context.Context, ledger string) ([]*ballastv1.NamedCode, error)
 	// Now returns this machine's time, corrected by the cluster's time in the answers to Submit.
 	Now() time.Time
 }
@@ -264,6 +266,7 @@ type run struct {
 
 	scale            uint32
 	asset            string
+	codes            *codeReader
 	logTime          int64 // of the newest state that was read; 0: none
 	floor, tolerance int64
 	newest           uint64 // newest entry of the file's accounts before this run
@@ -280,6 +283,9 @@ type run struct {
 // prepare does everything that changes nothing in the store.
 func (r *run) prepare(ctx context.Context, in *table.Table) error {
 	if err := r.findLedger(ctx); err != nil {
+		return err
+	}
+	if err := r.findCodes(ctx); err != nil {
 		return err
 	}
 	check := r.checkBalances

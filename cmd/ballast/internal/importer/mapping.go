@@ -63,6 +63,10 @@ type Mapping struct {
 	TimeOfDay string `toml:"time_of_day,omitempty"`
 	Expect    string `toml:"expect,omitempty"`
 	Reference string `toml:"reference,omitempty"`
+	// Code is the column of the entry's code, a number or its name. CodeIs is the code of the rows
+	// that have none there.
+	Code   string `toml:"code,omitempty"`
+	CodeIs string `toml:"code_is,omitempty"`
 	// Expires, Free and Priority are the columns that make a credit a grant: its end, whether the
 	// customer did not pay for it, and its place in the order of spending.
 	Expires  string `toml:"expires,omitempty"`
@@ -179,6 +183,7 @@ func (m Mapping) columns() (names []string) {
 	for _, name := range []string{m.Credit, m.Debit, m.Time, m.TimeOfDay, m.Expect, m.Reference, m.Currency, m.Expires, m.Free, m.Priority} {
 		add(name != m.Time && name != m.Reference || !slices.Contains(m.Optional, name), name)
 	}
+	add(true, m.Code)
 	for _, name := range m.IDWithout {
 		add(m.IDFromRow, name)
 	}
@@ -220,6 +225,8 @@ func (m Mapping) check() error {
 		return &UsageError{Problem: "--total moves one amount for each account, so there is no balance after each row: leave out --expect"}
 	case m.Total && m.readsGrants():
 		return &UsageError{Problem: "--total adds rows up, so they cannot be grants: leave out --expires, --free and --priority"}
+	case m.Total && m.Code != "":
+		return &UsageError{Problem: "--total adds rows up, so they cannot keep their codes: give --code-is instead of --code"}
 	case m.TimeOfDay != "" && m.Time == "":
 		return &UsageError{Problem: "--time-of-day belongs to --time, the column of the date"}
 	case m.Duplicates != "" && m.Duplicates != skipDuplicates && m.Duplicates != importDuplicates:

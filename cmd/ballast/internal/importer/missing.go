@@ -39,6 +39,7 @@ func (m Mapping) flagFor(column string) string {
 		{m.TimeOfDay, "name the column of the time of day with --time-of-day"},
 		{m.Expect, "name the column of the balance with --expect"},
 		{m.Reference, "name the column of the reference with --reference"},
+		{m.Code, "name the column of the code with --code, or one code for the whole file with --code-is"},
 		{m.Currency, "name the column of the currency with --currency"},
 		{m.Expires, "name the column of the grants' ends with --expires"},
 		{m.Free, "name the column that says which grants are free with --free"},

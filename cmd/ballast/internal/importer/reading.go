@@ -23,11 +23,12 @@ type reading struct {
 	dates    cells.Dates
 	order    cells.Order
 	zone     *time.Location
+	codes    *codeReader
 
 	// These are the positions of columns; -1 means that a column is not read.
 	id, account, debitAccount, kind, amount, credit, debit int
 	time, timeOfDay, expect, reference, currency           int
-	expires, free, priority                                int
+	expires, free, priority, code                          int
 
 	inUse                            []int // all of the above, and those of leaveOut
 	leaveOut, leaveOutWithoutAccount []leaveOut
@@ -65,7 +66,7 @@ func newReading(ctx context.Context, o *run, t *table.Table, ignored []int) (*re
 		m.KindIs = "credit" // scripts rely on this since 0.2.0: without a kind among --columns, all rows are credits
 	}
 	r := &reading{
-		Mapping: m, table: t, prefix: o.IDPrefix, scale: o.scale, asset: o.asset,
+		Mapping: m, table: t, prefix: o.IDPrefix, scale: o.scale, asset: o.asset, codes: o.codes,
 		creditWords: slices.Concat(creditWords, m.CreditIs), debitWords: slices.Concat(debitWords, m.DebitIs),
 		dates: cells.Dates{DayZero: t.DayZero()}, kinds: map[string]bool{}, copies: newLineValues(), legacyCopies: newLineValues(),
 	}
@@ -121,6 +122,7 @@ func (r *reading) findColumns(ctx context.Context) error {
 	r.expect, r.reference, r.currency = find(true, r.Expect), find(true, r.Reference), find(true, r.Currency)
 	r.currency = r.currencyOfAmount()
 	r.expires, r.free, r.priority = find(true, r.Expires), find(true, r.Free), find(true, r.Priority)
+	r.code = find(true, r.Code)
 	r.idWithout = r.positions(append([]string{r.Expect}, r.IDWithout...))
 	if len(r.IDWith) > 0 && find(true, r.IDWith[0]) >= 0 {
 		r.idWith = r.positions(r.IDWith)
@@ -128,7 +130,7 @@ func (r *reading) findColumns(ctx context.Context) error {
 	r.leaveOut, r.leaveOutWithoutAccount = r.rules(r.LeaveOut), r.rules(r.LeaveOutWithoutAccount)
 	r.inUse = []int{
 		r.id, r.account, r.debitAccount, r.kind, r.amount, r.credit, r.debit, r.time, r.timeOfDay, r.expect, r.reference, r.currency,
-		r.expires, r.free, r.priority,
+		r.expires, r.free, r.priority, r.code,
 	}
 	for _, rule := range r.leaveOut {
 		r.inUse = append(r.inUse, rule.column)

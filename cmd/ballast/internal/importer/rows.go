@@ -27,6 +27,7 @@ type row struct {
 	legacyID  string // the id that Ballast 0.2.0 gave the row; empty if it is the same
 	account   string
 	reference string
+	code      int64 // 0 to 2^32-1
 	credit    bool
 	units     int64
 	eventTime int64 // Unix nanoseconds; 0: not given
@@ -346,6 +347,9 @@ func (r *reading) parseRest(row []string, out *row) error {
 		if out.reference = strings.Clone(cells.Name(oneLine.Replace(text))); textProblem(out.reference, maxIDLen) != "" {
 			return fmt.Errorf("reference %.80q: %s", out.reference, textProblem(out.reference, maxIDLen))
 		}
+	}
+	if err := r.codes.read(cell(row, r.code), out); err != nil {
+		return err
 	}
 	return r.parseGrant(row, out)
 }

@@ -105,7 +105,9 @@ func fill(batch []row, queue <-chan row) []row {
 }
 
 func (r *run) operation(next *row) *ballastv1.Operation {
-	op := &ballastv1.Operation{Id: next.id, Attempt: r.Attempt, IssuedAt: r.issuedAt, EventTime: next.eventTime, Reference: next.reference}
+	op := &ballastv1.Operation{
+		Id: next.id, Attempt: r.Attempt, IssuedAt: r.issuedAt, EventTime: next.eventTime, Reference: next.reference, Code: uint32(next.code),
+	}
 	switch {
 	case next.isGrant:
 		op.Kind = &ballastv1.Operation_CreateGrant{CreateGrant: next.createGrant()}

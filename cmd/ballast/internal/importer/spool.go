@@ -111,7 +111,7 @@ func (r *row) append(out []byte) []byte {
 		flags |= 8
 	}
 	out = append(out, flags)
-	for _, n := range []int64{int64(r.line), r.units, r.eventTime, r.expect, r.expires, r.priority} {
+	for _, n := range []int64{int64(r.line), r.units, r.eventTime, r.expect, r.expires, r.priority, r.code} {
 		out = binary.AppendVarint(out, n)
 	}
 	for _, text := range []string{r.id, r.legacyID, r.account, r.reference} {
@@ -127,7 +127,7 @@ func (r *row) decode(in []byte) {
 	r.isGrant, r.free = in[0]&4 != 0, in[0]&8 != 0
 	in = in[1:]
 	line := int64(0)
-	for _, n := range []*int64{&line, &r.units, &r.eventTime, &r.expect, &r.expires, &r.priority} {
+	for _, n := range []*int64{&line, &r.units, &r.eventTime, &r.expect, &r.expires, &r.priority, &r.code} {
 		value, length := binary.Varint(in)
 		*n, in = value, in[length:]
 	}

@@ -160,7 +160,7 @@ func (t *totals) rows(r *reading, do func(*row, error) error) error {
 		magnitude.Add(magnitude, half).Quo(magnitude, unit)
 		next := &row{
 			line: sum.line, account: account, id: sum.digest.id(start, 24) + idDate(sum.date()), legacyID: sum.legacy.id(legacyStart, 32),
-			credit: sum.sum.Sign() > 0, units: magnitude.Int64(), eventTime: sum.eventTime,
+			credit: sum.sum.Sign() > 0, units: magnitude.Int64(), eventTime: sum.eventTime, code: r.codes.otherwise,
 		}
 		var err error
 		switch {
