@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 
@@ -37,7 +38,7 @@ var Description = sync.OnceValue(func() []byte {
 		{"paths", paths},
 		{"security", []object{{}, {{"token", []string{}}}}},
 		{"components", object{
-			{"schemas", append(schemas.made, fixedSchemas...)},
+			{"schemas", slices.Concat(schemas.made, fixedSchemas, webhookSchemas)},
 			{
 				"securitySchemes", object{
 					{"token", object{{"type", "http"}, {"scheme", "bearer"}, {"description", "With TLS. ballast token create makes one."}}},

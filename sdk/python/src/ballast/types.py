@@ -1330,3 +1330,61 @@ class Problem(Record):
     """GET this path for the outcome of the operation."""
     oldest_sequence: int | None
     """If entries have expired, the oldest one that is kept."""
+
+
+class WebhookEvent(Record):
+    """What ballast sink webhook sends. Its id is in the header webhook-id."""
+
+    type: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert"]
+    """The kind of the entry."""
+    timestamp: datetime
+    """The log time of the entry."""
+    data: Entry
+
+
+class ProcessorCharge(Record):
+    """The charge for a top-up. It is the same in every request with this id."""
+
+    id: str
+    """The top-up's id. Use it as the payment processor's idempotency key."""
+    account: str
+    """The account that will be credited."""
+    ledger: str
+    """The account's ledger."""
+    currency: str
+    """The ledger's asset, such as USD."""
+    amount: Decimal
+    """What to charge. A decimal of the ledger, such as "5.00"."""
+    amount_units: int
+    """`amount` in minor units: a whole number."""
+    scale: int
+    """The decimal places of the ledger's minor unit. The payment processor may use others."""
+    payment: str
+    """The payment reference of the account's top-up policy."""
+
+
+class ProcessorRequest(Record):
+    """What ballast topup worker sends to the handlers charge and lookup."""
+
+    type: Literal["top_up.charge", "top_up.lookup"]
+    """What to do. Go by this field, because the path is not signed."""
+    timestamp: datetime
+    """When the request was sent."""
+    deadline: datetime
+    """When the worker stops waiting. Do not begin a charge later."""
+    repeated: bool
+    """The charge may have been requested before."""
+    data: ProcessorCharge
+
+
+class ProcessorAnswer(Record):
+    """What the handlers charge and lookup answer, with status 200."""
+
+    id: str
+    """The top-up's id, repeated from the request."""
+    status: Literal["succeeded", "declined", "not_found", "unknown", "stored_error"]
+    """What became of the charge. Only lookup may answer not_found, and only charge may answer stored_error."""
+    reference: str | None
+    """The payment processor's id for the charge. If lookup answers declined, it is required."""
+    detail: str | None
+    """Why the outcome is not known, for the worker's log."""

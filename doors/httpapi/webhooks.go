@@ -1,0 +1,56 @@
+package httpapi
+
+import (
+	"encoding/json"
+	"time"
+
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// WebhookEvent returns the body of the webhook for an entry. It has the entry as the feed sends it.
+func WebhookEvent(e *ballastv1.Entry) ([]byte, error) {
+	return json.Marshal(object{
+		{"type", enumText(e.GetKind().Descriptor(), e.GetKind().Number())},
+		{"timestamp", time.Unix(0, e.GetLogTime()).UTC()},
+		{"data", render(e.ProtoReflect())},
+	})
+}
+
+func oneOfTexts(texts ...string) object { return object{{"type", "string"}, {"enum", texts}} }
+
+// webhookSchemas describe what the command line sends to a user's service, and what it expects
+// back. No route uses them, but the libraries take their types from here.
+var webhookSchemas = object{
+	{"WebhookEvent", objectOf("What ballast sink webhook sends. Its id is in the header webhook-id.",
+		[]string{"type", "timestamp", "data"}, object{
+			{"type", described(oneOfTexts(enumTexts(ballastv1.EntryKind(0).Descriptor())...), "The kind of the entry.")},
+			{"timestamp", described(instant, "The log time of the entry.")},
+			{"data", reference("Entry")},
+		})},
+	{"ProcessorRequest", objectOf("What ballast topup worker sends to the handlers charge and lookup.",
+		[]string{"type", "timestamp", "deadline", "repeated", "data"}, object{
+			{"type", described(oneOfTexts("top_up.charge", "top_up.lookup"), "What to do. Go by this field, because the path is not signed.")},
+			{"timestamp", described(instant, "When the request was sent.")},
+			{"deadline", described(instant, "When the worker stops waiting. Do not begin a charge later.")},
+			{"repeated", described(boolean, "The charge may have been requested before.")},
+			{"data", reference("ProcessorCharge")},
+		})},
+	{"ProcessorCharge", objectOf("The charge for a top-up. It is the same in every request with this id.",
+		[]string{"id", "account", "ledger", "currency", "amount", "amount_units", "scale", "payment"}, object{
+			{"id", described(text, "The top-up's id. Use it as the payment processor's idempotency key.")},
+			{"account", described(text, "The account that will be credited.")},
+			{"ledger", described(text, "The account's ledger.")},
+			{"currency", described(text, "The ledger's asset, such as USD.")},
+			{"amount", decimal("What to charge.")},
+			unitsOf("amount"),
+			{"scale", described(number, "The decimal places of the ledger's minor unit. The payment processor may use others.")},
+			{"payment", described(text, "The payment reference of the account's top-up policy.")},
+		})},
+	{"ProcessorAnswer", objectOf("What the handlers charge and lookup answer, with status 200.", []string{"id", "status"}, object{
+		{"id", described(text, "The top-up's id, repeated from the request.")},
+		{"status", described(oneOfTexts("succeeded", "declined", "not_found", "unknown", "stored_error"),
+			"What became of the charge. Only lookup may answer not_found, and only charge may answer stored_error.")},
+		{"reference", described(text, "The payment processor's id for the charge. If lookup answers declined, it is required.")},
+		{"detail", described(text, "Why the outcome is not known, for the worker's log.")},
+	})},
+}
