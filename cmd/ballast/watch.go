@@ -85,14 +85,11 @@ func (f *watchFlags) options(a *app) ([]client.WatchOption, error) {
 	if f.limit < 0 {
 		return nil, usagef("--limit %d: it must be 0 (none) or more", f.limit)
 	}
-	filter := &ballastv1.WatchFilter{Ledger: f.ledger, Accounts: f.accounts}
-	for _, name := range f.kinds {
-		kind, ok := ballastv1.EntryKind_value["ENTRY_KIND_"+strings.ToUpper(strings.ReplaceAll(name, "-", "_"))]
-		if !ok || kind == 0 {
-			return nil, usagef("--kind %q: want one of %s", name, strings.Join(kindNames(), ", "))
-		}
-		filter.Kinds = append(filter.Kinds, ballastv1.EntryKind(kind))
+	kinds, err := parseKinds(f.kinds)
+	if err != nil {
+		return nil, err
 	}
+	filter := &ballastv1.WatchFilter{Ledger: f.ledger, Accounts: f.accounts, Kinds: kinds}
 	for _, code := range f.codes {
 		if uint64(code) > 1<<32-1 {
 			return nil, usagef("--code %d: want at most %d", code, uint64(1<<32-1))
@@ -115,6 +112,18 @@ func (f *watchFlags) beat() time.Duration {
 }
 
 const endingBeat = 200 * time.Millisecond
+
+// parseKinds reads the values of --kind.
+func parseKinds(names []string) (kinds []ballastv1.EntryKind, err error) {
+	for _, name := range names {
+		kind, ok := ballastv1.EntryKind_value["ENTRY_KIND_"+strings.ToUpper(strings.ReplaceAll(name, "-", "_"))]
+		if !ok || kind == 0 {
+			return nil, usagef("--kind %q: want one of %s", name, strings.Join(kindNames(), ", "))
+		}
+		kinds = append(kinds, ballastv1.EntryKind(kind))
+	}
+	return kinds, nil
+}
 
 // kindNames returns the names of all kinds of entries, in the order of their numbers.
 func kindNames() (names []string) {

@@ -1,0 +1,130 @@
+package webhook
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"strconv"
+	"time"
+)
+
+// MaxConcurrency is the most requests that may be in flight to one endpoint.
+const MaxConcurrency = 100
+
+// maxAnswer is how much of an answer is read, in bytes.
+const maxAnswer = 64 << 10
+
+// Endpoint is a URL that gets signed requests.
+type Endpoint struct {
+	url     *url.URL
+	secrets *Secrets
+	http    *http.Client
+}
+
+// NewEndpoint checks a URL. Plain HTTP is accepted only for loopback, unless allowHTTP is set. No
+// error repeats the URL, because its path or query may be confidential.
+func NewEndpoint(address string, secrets *Secrets, allowHTTP bool) (*Endpoint, error) {
+	u, err := url.Parse(address)
+	switch {
+	case err != nil || u.Hostname() == "" || u.Scheme != "https" && u.Scheme != "http":
+		return nil, errors.New("expected a URL such as https://billing.example.com/ballast")
+	case u.User != nil:
+		return nil, errors.New("it has a user name or password: leave them out, the signature identifies the sender")
+	case u.Scheme == "http" && !allowHTTP && !isLoopback(u.Hostname()):
+		return nil, errors.New("plain HTTP can be read and changed on the way: use https, or add --allow-http if you trust the network")
+	}
+	transport := http.DefaultTransport.(*http.Transport).Clone()
+	transport.MaxIdleConnsPerHost = MaxConcurrency
+	noRedirects := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	return &Endpoint{url: u, secrets: secrets, http: &http.Client{Transport: transport, CheckRedirect: noRedirects}}, nil
+}
+
+func isLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
+
+// Close closes the idle connections.
+func (e *Endpoint) Close() { e.http.CloseIdleConnections() }
+
+// answer is what an endpoint answered.
+type answer struct {
+	// status is the HTTP status, or 0 if there was no answer.
+	status     int
+	body       []byte
+	retryAfter time.Duration
+	// err says why there is no answer, or why its body is incomplete.
+	err error
+}
+
+func (a *answer) accepted() bool { return a.status/100 == 2 }
+
+// unavailable reports whether the answer says that the receiver takes no events at all.
+func (a *answer) unavailable() bool {
+	switch a.status {
+	case 0, http.StatusUnauthorized, http.StatusTooManyRequests,
+		http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
+		return true
+	}
+	return a.status/100 == 3 || a.retryAfter > 0
+}
+
+// problem describes an answer that is not the expected one. It leaves out the body, which is not
+// ours to log.
+func (a *answer) problem() error {
+	advice := ""
+	switch {
+	case a.status == 0:
+		return fmt.Errorf("the receiver did not answer: %w", a.err)
+	case a.status == http.StatusUnauthorized:
+		advice = ": check that both sides have the same secret and the right time"
+	case a.status/100 == 3:
+		advice = ": redirects are not followed, so give the final URL"
+	}
+	return fmt.Errorf("the receiver answered %d %s%s", a.status, http.StatusText(a.status), advice)
+}
+
+// post sends one signed request to the URL, or to a path below it.
+func (e *Endpoint) post(ctx context.Context, path, id string, body []byte) answer {
+	target := e.url
+	if path != "" {
+		target = target.JoinPath(path)
+	}
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, target.String(), bytes.NewReader(body))
+	if err != nil {
+		return answer{err: withoutURL(err)}
+	}
+	timestamp := strconv.FormatInt(time.Now().Unix(), 10)
+	request.Header = http.Header{
+		"Content-Type": {"application/json"}, "User-Agent": {"Ballast"},
+		"Webhook-Id": {id}, "Webhook-Timestamp": {timestamp}, "Webhook-Signature": {e.secrets.sign(id, timestamp, body)},
+	}
+	response, err := e.http.Do(request)
+	if err != nil {
+		return answer{err: withoutURL(err)}
+	}
+	defer func() { _ = response.Body.Close() }() // it was only read
+	a := answer{status: response.StatusCode, retryAfter: retryAfter(response.Header.Get("Retry-After"))}
+	a.body, a.err = io.ReadAll(http.MaxBytesReader(nil, response.Body, maxAnswer))
+	return a
+}
+
+func withoutURL(err error) error {
+	if withURL, is := errors.AsType[*url.Error](err); is {
+		return withURL.Err
+	}
+	return err
+}
+
+// retryAfter reads the header Retry-After, which has seconds or a date.
+func retryAfter(header string) time.Duration {
+	if seconds, err := strconv.ParseUint(header, 10, 32); err == nil {
+		return time.Duration(seconds) * time.Second
+	}
+	if at, err := http.ParseTime(header); err == nil {
+		return max(time.Until(at), 0)
+	}
+	return 0
+}
