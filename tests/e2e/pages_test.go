@@ -35,6 +35,7 @@ var (
 	shownCommand   = regexp.MustCompile(`(?m)^\$ ((?:[^'\n]|'[^']*')+)\n`)
 	fileComment    = regexp.MustCompile(`^(?:#|//) ([\w.]+\.(?:py|mjs|go))\n`)
 	startsTestTime = regexp.MustCompile(`ballast dev (--temp )?--clock 2027-01-01`)
+	mustSucceed    = regexp.MustCompile(`^(python3|node|go|kill) `)
 	digits         = regexp.MustCompile(`\d+`)
 )
 
@@ -148,7 +149,10 @@ func (r *pageReader) run(command string) string {
 	defer cancel()
 	shell := exec.CommandContext(ctx, "sh", "-c", `ballast() { command ballast --timeout 1m "$@"; }; `+r.toOurs.Replace(command))
 	shell.Dir, shell.Env = r.dir, r.env
-	out, _ := shell.CombinedOutput() // pages show refusals, too
+	out, err := shell.CombinedOutput()
+	if err != nil && mustSucceed.MatchString(command) { // of ballast, pages show refusals too
+		r.t.Fatalf("%s: %v\n%s", command, err, out)
+	}
 	if len(out) > 0 && out[len(out)-1] != '\n' {
 		out = append(out, '\n')
 	}
