@@ -66,7 +66,7 @@ func (a *app) showPastBalance(ctx context.Context, c *client.Client, account str
 		answer, err = c.BalanceAt(ctx, account, lastInstant(p), read.options()...)
 	}
 	if err != nil {
-		return notOpenYet(ctx, c, err, account)
+		return notOpenYet(ctx, c, err, account, when.used() && !report.IsByEventTime(p))
 	}
 	d := denomination{ledger: answer.GetLedger(), scale: answer.GetScale()}
 	view := &pastBalanceView{
@@ -80,7 +80,7 @@ func (a *app) showPastBalance(ctx context.Context, c *client.Client, account str
 		return err
 	}
 	if when.used() {
-		a.note("The balance %s, as of entry %d.", describeEnd(p), view.Sequence)
+		a.note("%s", closingCaption("The balance", p, view.Sequence))
 	}
 	a.warn(warnings)
 	if !view.Final && warnings == nil && a.format == render.Table {
@@ -120,12 +120,15 @@ func (a *app) balanceByEventTime(
 }
 
 // notOpenYet distinguishes an account that was opened later from one that does not exist.
-func notOpenYet(ctx context.Context, c *client.Client, err error, id string) error {
+func notOpenYet(ctx context.Context, c *client.Client, err error, id string, byBooking bool) error {
 	if !errors.Is(err, client.ErrUnknownAccount) {
 		return err
 	}
 	if _, now := c.Account(ctx, id, client.Stale()); now != nil {
 		return accountError(err, id)
+	}
+	if byBooking {
+		return fmt.Errorf("account %q was not open yet. If its history was imported, add --by event-time", id)
 	}
 	return fmt.Errorf("account %q was not open yet. Its first entry: ballast statement %s --forward --limit 1", id, shellWord(id))
 }

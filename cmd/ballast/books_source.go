@@ -23,6 +23,9 @@ func (s *booksSource) addFlags(flags *pflag.FlagSet) {
 	flags.BoolVar(&s.stale, "stale", false, "accept data that may be out of date; works without a majority")
 }
 
+// choice returns the options for the reads that go with an export.
+func (s *booksSource) choice() []client.ReadOption { return (&readFlags{stale: s.stale}).choice() }
+
 // booksRequest has the parameters of every request for books.
 type booksRequest struct {
 	endpoint   string

@@ -40,7 +40,7 @@ func (e *exportFlags) balances(ctx context.Context, a *app, c *client.Client, sy
 	if err != nil {
 		return nil, err
 	}
-	about := fmt.Sprintf("Balances %s, as of entry %d.", describeEnd(e.period), balances.Head.GetSequence())
+	about := closingCaption("Balances", e.period, balances.Head.GetSequence())
 	return &exportRows[*ballastv1.AccountBalance]{
 		head: asBooksHead(balances.Head), all: balances.Rows(), close: balances.Close,
 		notes: append([]string{about}, report.Warnings(balances.Head, 0)...),
@@ -73,7 +73,7 @@ func (e *exportFlags) entries(ctx context.Context, a *app, c *client.Client, aft
 	}
 	rows.keep = func(entry *ballastv1.Entry) bool { return report.Contains(e.period, entry) }
 	rows.notes = append(
-		[]string{fmt.Sprintf("Entries of %s, as of entry %d.", report.Describe(e.period), rows.head.GetSequence())},
+		[]string{caption("Entries", e.period, rows.head.GetSequence())},
 		report.Warnings(&ballastv1.ReportHead{Period: e.period, Final: final, OldestSequence: rows.head.GetOldestSequence()}, 0)...)
 	return rows, nil
 }
@@ -82,12 +82,11 @@ func (e *exportFlags) entries(ctx context.Context, a *app, c *client.Client, aft
 // reached that instant. It waits for the entries that were due before it, and fails if entries
 // after it have expired. It asks for a balance of the oldest ledger, which has the very first entry.
 func (e *exportFlags) writtenBefore(ctx context.Context, c *client.Client, instant int64) (sequence uint64, reached bool, err error) {
-	read := readFlags{stale: e.source.stale}
-	ledgers, err := c.Ledgers(ctx, read.choice()...)
+	ledgers, err := c.Ledgers(ctx, e.source.choice()...)
 	if err != nil || len(ledgers) == 0 {
 		return 0, false, err
 	}
-	past, err := c.BalanceAt(ctx, "@"+ledgers[0].GetName()+"/credits", time.Unix(0, instant-1), read.choice()...)
+	past, err := c.BalanceAt(ctx, "@"+ledgers[0].GetName()+"/credits", time.Unix(0, instant-1), e.source.choice()...)
 	if errors.Is(err, client.ErrUnknownAccount) {
 		return 0, true, nil
 	}

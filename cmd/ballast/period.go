@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"strconv"
 	"time"
 
@@ -167,12 +168,34 @@ func (a *app) warn(warnings []string) {
 // lastInstant returns the instant at which a balance is the period's closing balance.
 func lastInstant(p *ballastv1.Period) time.Time { return time.Unix(0, p.GetUntil()-1) }
 
-// describeEnd says in words of which instant balances are.
-func describeEnd(p *ballastv1.Period) string {
-	if p.GetFrom() != 0 {
-		return "at the end of " + report.Describe(p)
+// caption says of which period an output is, and as of which entry. A month or a day gets a second
+// line with its instants.
+func caption(subject string, p *ballastv1.Period, sequence uint64) string {
+	return captionWith(subject, "for", p, sequence)
+}
+
+func captionWith(subject, preposition string, p *ballastv1.Period, sequence uint64) string {
+	v, zone := report.ViewPeriod(p), report.ZoneOf(p)
+	span := period.Period{From: time.Unix(0, p.GetFrom()).In(zone), Until: time.Unix(0, p.GetUntil()).In(zone)}
+	asOf := fmt.Sprintf(", %s, as of entry %d.", report.Basis(p), sequence)
+	switch {
+	case v.From == "":
+		return subject + " until " + v.Until + asOf
+	case v.Until == "":
+		return subject + " from " + v.From + asOf
+	case span.IsMonth(), span.IsDay():
+		return fmt.Sprintf("%s %s %s in %s%s\nThe period runs %s.", subject, preposition, span.Name(), zone, asOf, span.Instants())
 	}
-	return "at " + lastInstant(p).In(report.ZoneOf(p)).Format(time.RFC3339Nano) + ", " + report.Basis(p)
+	return subject + " " + span.Instants() + asOf
+}
+
+// closingCaption is the caption of balances at the end of a period, or at the instant of --at.
+func closingCaption(subject string, p *ballastv1.Period, sequence uint64) string {
+	if p.GetFrom() != 0 {
+		return captionWith(subject, "at the end of", p, sequence)
+	}
+	at := lastInstant(p).In(report.ZoneOf(p)).Format(time.RFC3339Nano)
+	return fmt.Sprintf("%s at %s, %s, as of entry %d.", subject, at, report.Basis(p), sequence)
 }
 
 // parseLogTime parses a log time, which must be later than 1970. Without an offset it is in UTC.

@@ -114,8 +114,7 @@ func (r *reconcileFlags) parseAt() (err error) {
 // findSequence finds the last entry that was written by the time of --at. The read waits until all
 // entries that were due by then are written too.
 func (r *reconcileFlags) findSequence(ctx context.Context, c *client.Client) error {
-	read := readFlags{stale: r.source.stale}
-	past, err := c.BalanceAt(ctx, "@"+r.options.Ledger+"/credits", time.Unix(0, r.options.Time), read.choice()...)
+	past, err := c.BalanceAt(ctx, "@"+r.options.Ledger+"/credits", time.Unix(0, r.options.Time), r.source.choice()...)
 	if errors.Is(err, client.ErrUnknownAccount) {
 		return usagef("Ledger %s did not exist yet at %s. For imported history, add --by event-time.",
 			r.options.Ledger, timetext.Words(r.options.Time))
@@ -217,7 +216,7 @@ func (a *app) printComparison(view *reconcile.View, r *reconcileFlags) error {
 		a.note("skipped: %s", row)
 	}
 	if view.Period != nil {
-		a.note("Our balances are those %s.", describeEnd(r.period))
+		a.note("%s", closingCaption("Our balances", r.period, view.Sequence))
 	}
 	a.warn(r.warnings)
 	a.note("%s", summary(view))

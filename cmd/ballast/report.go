@@ -52,7 +52,7 @@ func newReportCommand(a *app) *cobra.Command {
 			return err
 		}
 		defer stream.Close()
-		return a.writeReport(report.New(stream, func(uint32) string { return "" }), f.per)
+		return a.writeReport(report.New(stream), f.per)
 	})
 	flags := cmd.Flags()
 	f.when.addFlags(flags, "add up")
@@ -91,10 +91,9 @@ func (f *reportFlags) request(ctx context.Context, a *app, c *client.Client, acc
 
 // chooseLedger returns the ledger that was named, or that of the accounts, or the only one.
 func (f *reportFlags) chooseLedger(ctx context.Context, c *client.Client, accounts []string) (string, error) {
-	read := readFlags{stale: f.source.stale}
 	ledger := f.ledger
 	for _, id := range accounts {
-		account, err := c.Account(ctx, id, read.choice()...)
+		account, err := c.Account(ctx, id, f.source.choice()...)
 		switch {
 		case err != nil:
 			return "", accountError(err, id)
@@ -107,7 +106,7 @@ func (f *reportFlags) chooseLedger(ctx context.Context, c *client.Client, accoun
 		}
 		ledger = account.GetLedger()
 	}
-	ledgers, err := c.Ledgers(ctx, read.choice()...)
+	ledgers, err := c.Ledgers(ctx, f.source.choice()...)
 	if err != nil {
 		return "", err
 	}
@@ -138,7 +137,7 @@ func (a *app) writeReport(r *report.Report, per string) (err error) {
 	if err != nil {
 		return err
 	}
-	a.note("Ledger %s, %s, as of entry %d.", r.Head.GetLedger(), report.Describe(r.Head.GetPeriod()), r.Head.GetSequence())
+	a.note("%s", caption("Ledger "+r.Head.GetLedger(), r.Head.GetPeriod(), r.Head.GetSequence()))
 	a.warn(r.Warnings())
 	return nil
 }

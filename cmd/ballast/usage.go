@@ -44,12 +44,12 @@ func newUsageCommand(a *app) *cobra.Command {
 		if err != nil {
 			return accountError(err, args[0])
 		}
-		view := viewUsage(answer, group, func(uint32) string { return "" })
+		view := viewUsage(answer, group)
 		view.Read = read.viewIfStale()
 		if err := a.write(view.grid(group, a.format == render.Table), view); err != nil {
 			return err
 		}
-		a.note("Usage of %s, %s, as of entry %d.", view.Account, report.Describe(answer.GetHead().GetPeriod()), view.Sequence)
+		a.note("%s", caption("Usage of "+view.Account, answer.GetHead().GetPeriod(), view.Sequence))
 		a.warn(view.Warnings)
 		read.printAge(a)
 		return nil
@@ -83,6 +83,7 @@ func parseUsageGroup(per []string) (g usageGroup, err error) {
 type usageKey struct {
 	date, child string
 	code        uint32
+	codeName    string
 }
 
 // usageSums are minor units. free is the part of used less refunded that was free credit.
@@ -103,7 +104,7 @@ func groupUsage(answer *ballastv1.GetUsageResponse, g usageGroup) map[usageKey]u
 				key.date = date
 			}
 			if g.code {
-				key.code = c.GetCode()
+				key.code, key.codeName = c.GetCode(), c.GetCodeName()
 			}
 			sums, more := rows[key], usageOfSums(c.GetSums(), c.GetFree())
 			rows[key] = usageSums{sums.used + sign*more.used, sums.refunded + sign*more.refunded, sums.free + sign*more.free}
@@ -146,7 +147,7 @@ type usageView struct {
 	Read     *readView  `json:"read,omitempty"`
 }
 
-func viewUsage(answer *ballastv1.GetUsageResponse, g usageGroup, codeName func(uint32) string) *usageView {
+func viewUsage(answer *ballastv1.GetUsageResponse, g usageGroup) *usageView {
 	head := answer.GetHead()
 	money := func(units int64) string { return amount.Format(units, head.GetScale()) }
 	amounts := func(s usageSums) usageRow {
@@ -167,7 +168,7 @@ func viewUsage(answer *ballastv1.GetUsageResponse, g usageGroup, codeName func(u
 			row.Child = cmp.Or(key.child, v.Account)
 		}
 		if g.code {
-			row.Code, row.CodeName = &key.code, codeName(key.code)
+			row.Code, row.CodeName = &key.code, key.codeName
 		}
 		v.Rows = append(v.Rows, row)
 	}

@@ -20,15 +20,13 @@ type Report struct {
 	Stream iter.Seq2[*ballastv1.AccountSums, error]
 	// Totals is complete when Stream has ended.
 	Totals *ballastv1.ReportTotals
-	// CodeName returns the name of a code, or an empty text.
-	CodeName func(code uint32) string
 
 	read bool // Stream has been read
 }
 
 // New returns the report that a stream brings.
-func New(stream *client.Report[*ballastv1.AccountSums], codeName func(uint32) string) *Report {
-	return &Report{Head: stream.Head, Stream: stream.Rows(), Totals: stream.Totals, CodeName: codeName}
+func New(stream *client.Report[*ballastv1.AccountSums]) *Report {
+	return &Report{Head: stream.Head, Stream: stream.Rows(), Totals: stream.Totals}
 }
 
 // Each passes the rows of Accounts, Codes or Days to do. Accounts can be read only once, and not
@@ -71,7 +69,7 @@ func (r *Report) eachAccount(do func(Row) error) error {
 
 func (r *Report) codes() (rows []Row) {
 	for _, c := range r.Totals.GetCodes() {
-		keys := []string{strconv.FormatUint(uint64(c.GetCode()), 10), r.CodeName(c.GetCode())}
+		keys := []string{strconv.FormatUint(uint64(c.GetCode()), 10), c.GetCodeName()}
 		rows = append(rows, Row{Keys: keys, All: c.GetSums(), Free: c.GetFree()})
 	}
 	return rows
@@ -104,8 +102,8 @@ func Warnings(head *ballastv1.ReportHead, unknownCodes uint64) []string {
 		warnings = append(warnings, "These are the figures so far. They are final once the cluster has written something after the period.")
 	}
 	if unknownCodes > 0 {
-		warnings = append(warnings, "The entry with the code has expired for "+
-			render.Count(unknownCodes, "capture or refund, which counts", "captures or refunds, which count")+" under code 0.")
+		warnings = append(warnings, render.Count(unknownCodes, "capture or refund counts", "captures or refunds count")+
+			" under code 0, because the hold or charge with the code has expired from history.")
 	}
 	return warnings
 }

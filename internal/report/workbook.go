@@ -20,7 +20,7 @@ func Download(ctx context.Context, c *client.Client, w io.Writer, ledger string,
 		return err
 	}
 	defer stream.Close()
-	return New(stream, func(uint32) string { return "" }).WriteWorkbook(w)
+	return New(stream).WriteWorkbook(w)
 }
 
 // WriteWorkbook writes the whole report as an Excel workbook, with the sheets summary, accounts,
@@ -58,13 +58,13 @@ func (r *Report) fill(book *workbook.Writer) error {
 	return nil
 }
 
-// workbookCells returns a row whose amounts are numbers. The keys stay text, also an account that
-// is called 007 or =1+1.
+// workbookCells returns a row whose amounts and code are numbers. Names stay text, also an account
+// that is called 007 or =1+1.
 func (l Layout) workbookCells(row Row, scale uint32) []any {
 	texts := l.Cells(row, scale)
 	cells := make([]any, len(texts))
 	for i, text := range texts {
-		if i < len(l.Keys) {
+		if i < len(l.Keys) && l.Keys[i] != "code" {
 			cells[i] = text
 		} else {
 			cells[i] = workbook.Number(text)

@@ -214,8 +214,8 @@ func (e *Writer[T]) last(what string, head *ballastv1.BooksHead) error {
 	case e.csv == nil:
 		period = fmt.Sprintf(`,"period":{"from":%s,"until":%s,"timezone":%s,"by":%s}`,
 			quote(p.From), quote(p.Until), quote(p.Timezone), quote(p.By))
-	default:
-		period = fmt.Sprintf("; from %s until %s by %s", cmp.Or(p.From, "the first entry"), p.Until, p.By)
+	default: // the line must not have as many commas as a row, or readers take it for one
+		period = fmt.Sprintf(", from %s until %s by %s", cmp.Or(p.From, "the first entry"), p.Until, p.By)
 	}
 	_, err := fmt.Fprintf(e.out, format, quote(what), e.rows, head.GetIndex(), head.GetSequence(),
 		quote(timetext.Format(head.GetLogTime())), quote(head.GetClusterId()), period)

@@ -1,0 +1,85 @@
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/internal/report"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+func TestWrongPeriodsSayWhatToWrite(t *testing.T) {
+	_, s := booksSession(t)
+	for line, says := range map[string]string{
+		"statement alice --month 11/2026":                                             "write it like 2026-11",
+		"statement alice --month 2026-11-01":                                          "is not a month",
+		"statement alice --day 2026-02-30":                                            "is not a day",
+		"statement alice --month 2026-11 --day 2026-11-02":                            "--month and --day exclude each other",
+		"statement alice --month 2026-11 --until 2026-11-09":                          "--month and --until exclude each other",
+		"statement alice --month 2026-11 --timezone Berlin":                           "write it like Europe/Berlin",
+		"statement alice --month 2026-11 --by event":                                  "booking or event-time",
+		"statement alice --by event-time":                                             "need a period",
+		"balance alice --month=":                                                      "must not be empty",
+		"balance alice --timezone UTC":                                                "need a period",
+		"balance alice bob --month 2026-11":                                           "name one account",
+		"balance alice --at 7 --by event-time":                                        "is a sequence number",
+		"balance alice --at 2026-10-25T02:30:00 --timezone Europe/Berlin":             "happens twice",
+		"export accounts - --at 7":                                                    "not a sequence number",
+		"export accounts - --at 2026-11-01 --day 2026-11-01":                          "--day and --at exclude each other",
+		"reconcile --ledger usd --postgres a --query b --position c --day=2026-11-01": "--position does not go with",
+		"report": "The period is missing",
+		"report --from 2026-12-01 --until 2026-11-01":  "must be later",
+		"report --month 2026-11 --per week":            "account, code or day",
+		"report --month 2026-11 --per code -o json":    "Leave out --per",
+		"report --month 2026-11 --ledger eur":          "one of these: usd",
+		"report alice --month 2026-11 --ledger eur":    "alice is in the ledger usd",
+		"usage alice --month 2026-11 --per day,parent": "day, code or child",
+	} {
+		if r := s.run(strings.Fields(line)...); r.code != exitUsage || !strings.Contains(r.err, says) || r.out != "" {
+			t.Errorf("%s: exit %d, want %q in\n%s%s", line, r.code, says, r.out, r.err)
+		}
+	}
+}
+
+func TestStatementOfAMonthIsWhole(t *testing.T) {
+	f, s := booksSession(t)
+	for range 101 {
+		s.must("credit", "bob", "1")
+	}
+	f.mu.Lock()
+	f.accounts["bob"].LastSequence = 104
+	f.mu.Unlock()
+	r := s.run("statement", "bob", "--month", "2023-11", "--timezone", "Asia/Tokyo")
+	if rows := strings.Count(r.out, "2023-11-15 07:13:20"); rows != 102 { // fakeTime in Tokyo
+		t.Errorf("%d rows in\n%s", rows, r.out)
+	}
+	if want := "(from 2023-11-01T00:00:00+09:00 until 2023-12-01T00:00:00+09:00), by booking, as of entry 104"; !strings.Contains(r.err, want) {
+		t.Errorf("the note is %s", r.err)
+	}
+	if out := s.must("statement", "bob", "--from", "2023-11-01", "-o", "json"); strings.Contains(out, "period") {
+		t.Errorf("without the flags of periods, JSON has changed:\n%.300s", out)
+	}
+}
+
+func TestReportTableSaysWhatItDoesNotList(t *testing.T) {
+	var out, notes bytes.Buffer
+	a := &app{stdio: stdio{out: &out, err: &notes}, format: render.Table}
+	r := &report.Report{
+		Head:   &ballastv1.ReportHead{Scale: 2},
+		Totals: &ballastv1.ReportTotals{},
+		Stream: func(yield func(*ballastv1.AccountSums, error) bool) {
+			for i := 0; i < maxReportRows+2 && yield(&ballastv1.AccountSums{Account: fmt.Sprint("customer-", i)}, nil); {
+				i++
+			}
+		},
+	}
+	if err := a.writeReportTables(r, ""); err != nil {
+		t.Fatal(err)
+	}
+	if rows := strings.Count(out.String(), "customer-"); rows != maxReportRows || !strings.Contains(notes.String(), "2 more accounts") {
+		t.Errorf("%d rows, and the note %q", rows, notes.String())
+	}
+}
