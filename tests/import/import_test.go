@@ -48,6 +48,7 @@ func TestRealTransactionsWithTheLeaderKilledTwice(t *testing.T) {
 		t.Errorf("the second import took the journal from %d to %d entries", entries, now.JournalLength)
 	}
 
+	closeEveryMonthOfTheBank(t, c, data)
 	reconcileWithTheBank(t, c, data)
 
 	c.stop()
