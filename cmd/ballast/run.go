@@ -91,7 +91,7 @@ func newRoot(a *app) *cobra.Command {
 			newAccountCloseCommand(a)),
 		noun("ledger", "Create and list ledgers", newLedgerCreateCommand(a), newLedgerListCommand(a)),
 		noun("topup", "Charge customers before their balance runs out", newTopUpPolicyCommand(a), newTopUpListCommand(a), newTopUpGetCommand(a),
-			newTopUpLeaseCommand(a), newTopUpSettleCommand(a)),
+			newTopUpWorkerCommand(a), newTopUpLeaseCommand(a), newTopUpSettleCommand(a)),
 	)
 	addGroup(root, "Books",
 		newStatementCommand(a), newReportCommand(a), newUsageCommand(a), newFindCommand(a),
@@ -99,7 +99,7 @@ func newRoot(a *app) *cobra.Command {
 		newWatchCommand(a), newApplyCommand(a), newImportCommand(a),
 		noun("export", "Save all accounts or entries to a file", newExportAccountsCommand(a), newExportEntriesCommand(a)),
 		newReconcileCommand(a), newCodeCommand(a),
-		noun("sink", "Keep another database up to date", newSinkPostgresCommand(a)),
+		newSinkCommand(a),
 	)
 	addGroup(root, "Cluster",
 		newStatusCommand(a), newConsoleCommand(a),

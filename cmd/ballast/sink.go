@@ -112,7 +112,9 @@ func (a *app) sink(ctx context.Context, c *client.Client, config sink.Config, cr
 		}
 	}
 	if status != "" {
-		done, err := serveSinkStatus(&config, status)
+		var handler sink.StatusHandler
+		handler.Watch(&config)
+		done, err := serveSinkStatus(&handler, status)
 		if err != nil {
 			return err
 		}
@@ -178,13 +180,11 @@ func (f feed) Watch(ctx context.Context, from client.Position) iter.Seq2[*ballas
 const maxSinkStatus = 64 << 10
 
 // serveSinkStatus serves the status of a sink. done stops that.
-func serveSinkStatus(config *sink.Config, address string) (done func(), err error) {
+func serveSinkStatus(handler *sink.StatusHandler, address string) (done func(), err error) {
 	listener, err := net.Listen("tcp", address)
 	if err != nil {
 		return nil, usagef("--status-address: %v", err)
 	}
-	var handler sink.StatusHandler
-	handler.Watch(config)
 	var serving sync.WaitGroup
 	serving.Go(func() { _ = handler.Serve(listener) }) // ends with the listener
 	return func() {
@@ -201,6 +201,9 @@ func sinkStatuses(ctx context.Context, addresses []string) (sinks []doctor.Sink)
 			found.Err = err.Error()
 		} else {
 			found.Behind, found.Heard, found.Waiting, found.LastError = status.Behind(), status.At, status.Waiting, status.LastError
+			if w := status.Webhook; w != nil {
+				found.Webhook, found.Failed = w.Name, w.Failed
+			}
 		}
 		sinks = append(sinks, found)
 	}

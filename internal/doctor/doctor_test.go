@@ -160,6 +160,12 @@ func stories() []story {
 		{"sink-behind", Warning, "", "is 7 entries behind: it is waiting for its database: no route", func(e *Evidence, _ []*Member) {
 			e.Sinks = []Sink{{Address: "127.0.0.1:9110", Heard: e.At, Behind: 7, Waiting: true, LastError: "no route"}}
 		}, nil},
+		{"sink-behind", Warning, "", "is 7 entries behind; its last error: the receiver answered 500", func(e *Evidence, _ []*Member) {
+			e.Sinks = []Sink{{Webhook: "mail", Heard: e.At, Behind: 7, Waiting: true, LastError: "the receiver answered 500"}}
+		}, nil},
+		{"sink-failed-events", Warning, "", "mail has given up events", func(e *Evidence, _ []*Member) {
+			e.Sinks = []Sink{{Webhook: "mail", Heard: e.At, Failed: 2}}
+		}, nil},
 		{"archive-silent", Warning, "", "connection refused", func(e *Evidence, _ []*Member) {
 			e.Archivers = []Archiver{{Err: "connection refused"}}
 		}, nil},

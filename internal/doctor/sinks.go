@@ -13,7 +13,7 @@ const (
 	sinkLag = 100_000
 )
 
-// Sink is the status of a sink, which keeps tables of a database up to date.
+// Sink is the status of a sink, which keeps tables of a database up to date or sends webhooks.
 type Sink struct {
 	// Address is the one that was asked. Err says why there is no answer.
 	Address, Err string
@@ -23,6 +23,10 @@ type Sink struct {
 	// Waiting means that it waits for its database, because of LastError.
 	Waiting   bool
 	LastError string
+	// Webhook is the name of a webhook sink, and empty for another one. Failed is how many events
+	// it has given up.
+	Webhook string
+	Failed  int
 }
 
 // checkSinks checks the sinks that the caller named.
@@ -33,10 +37,12 @@ func checkSinks(c *diagnosis) {
 			c.add(Finding{
 				Check: "sink-silent", Severity: Warning,
 				What:  fmt.Sprintf("the sink at %s does not answer: %s", s.Address, s.Err),
-				Do:    "start it again with the same command: it continues where its tables end",
-				DoNot: "do not create its tables again: nothing is lost",
+				Do:    "start it again with the same command: it continues where it stopped",
+				DoNot: "do not delete it or create its tables again: nothing is lost",
 			})
-		case s.Waiting || s.Behind > sinkLag || c.At.Sub(s.Heard) > sinkTimeout:
+		case s.Webhook != "":
+			checkWebhookSink(c, &s)
+		case s.isBehind(c.At):
 			why := "it is still reading"
 			if s.Waiting {
 				why = "it is waiting for its database: " + s.LastError
@@ -47,5 +53,30 @@ func checkSinks(c *diagnosis) {
 				Do:   "check its database and its log", DoNot: "do not close books that are based on its tables before it has caught up",
 			})
 		}
+	}
+}
+
+func (s *Sink) isBehind(now time.Time) bool {
+	return s.Waiting || s.Behind > sinkLag || now.Sub(s.Heard) > sinkTimeout
+}
+
+func checkWebhookSink(c *diagnosis, s *Sink) {
+	if s.isBehind(c.At) {
+		what := fmt.Sprintf("the webhook sink %s at %s is %d entries behind", s.Webhook, s.Address, s.Behind)
+		if s.LastError != "" {
+			what += "; its last error: " + s.LastError
+		}
+		c.add(Finding{
+			Check: "sink-behind", Severity: Warning, What: what,
+			Do: "check its receiver and its log: it keeps trying by itself", DoNot: "do not move its position: that skips events",
+		})
+	}
+	if s.Failed > 0 {
+		c.add(Finding{
+			Check: "sink-failed-events", Severity: Warning,
+			What:  fmt.Sprintf("the webhook sink %s has given up events that its receiver kept rejecting: %d", s.Webhook, s.Failed),
+			Do:    fmt.Sprintf("list them with ballast sink failed %s, repair the receiver, then run ballast sink resend %[1]s --all", s.Webhook),
+			DoNot: "do not wait until their entries expire",
+		})
 	}
 }

@@ -35,8 +35,8 @@ type delivery struct {
 	// read is how far the feed was read.
 	read client.Position
 
-	// record is the sink as the cluster has it. savedAt is when its save was requested, which is when
-	// the lease began. changed means that an event was done since.
+	// record is the sink as the cluster has it. savedAt is when its save was requested, which is
+	// when the lease began. changed means that an event was done since.
 	record  *ballastv1.Sink
 	savedAt time.Time
 	changed bool

@@ -25,9 +25,9 @@ type event struct {
 	// failures counts its attempts. The next one is at due.
 	failures int
 	due      time.Time
-	// failingSince is its first failure since the receiver was last unavailable. rejectedSince is its
-	// first failure while the receiver accepted other events. acceptedBefore is queue.accepted at its
-	// last failure.
+	// failingSince is its first failure since the receiver was last unavailable. rejectedSince is
+	// its first failure while the receiver accepted other events. acceptedBefore is queue.accepted
+	// at its last failure.
 	failingSince, rejectedSince time.Time
 	acceptedBefore              uint64
 	// overtakes is the event that this one is being sent ahead of. overtaken is set on that one if
@@ -42,9 +42,9 @@ func (e *event) isResend() bool { return e.place == nil }
 // earlier ones of its accounts are done.
 //
 // A status does not show whether the event or the receiver is at fault: a wrong secret often gets
-// 400 or 500 too. So an event is given up only if the receiver accepts others meanwhile. If no other
-// is being sent, a later event of the same account is tried ahead of it. A receiver that rejects
-// everything therefore has nothing given up, and gets all events in order once it is repaired.
+// 400 or 500 too. So an event is given up only if the receiver accepts others meanwhile. If no
+// other is being sent, a later event of the same account is tried ahead of it. A receiver that
+// rejects everything therefore has nothing given up, and gets all in order once it is repaired.
 type queue struct {
 	giveUpAfter time.Duration
 
