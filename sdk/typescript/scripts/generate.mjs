@@ -1,6 +1,6 @@
 // Writes src/generated from docs/openapi.json: the types, a method for each route, and an error
 // class for each refusal. Every build runs it, so the library cannot fall behind the description.
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 
 const api = JSON.parse(readFileSync(new URL("../../../docs/openapi.json", import.meta.url), "utf8"));
 const schemas = api.components.schemas;
@@ -92,10 +92,12 @@ function methodOf(template, method, route) {
   };
 }
 
-function write(file, ...parts) {
-  const folder = new URL("../src/generated/", import.meta.url);
-  mkdirSync(folder, { recursive: true });
-  writeFileSync(new URL(file, folder), ["// Made by scripts/generate.mjs from docs/openapi.json. Do not edit.\n", ...parts].join("\n"));
+/** Replaces a file in one step, because another build may be reading it. */
+function write(name, ...parts) {
+  const [file, draft] = [name, `${name}.${process.pid}`].map((path) => new URL(`../src/generated/${path}`, import.meta.url));
+  mkdirSync(new URL(".", file), { recursive: true });
+  writeFileSync(draft, ["// Made by scripts/generate.mjs from docs/openapi.json. Do not edit.\n", ...parts].join("\n"));
+  renameSync(draft, file);
 }
 
 write(

@@ -123,7 +123,8 @@ export class Batcher {
     const reply = await this.#members.send({ path: "/v1/batch", body }, waitMs, (response) => readAnswers(response, changes.length));
     if (reply.status === 200) {
       const { member } = reply;
-      (reply.body as BatchAnswer["answers"]).forEach(({ status, replayed, body }, i) => changes[i]!.settle({ member, status, replayed, body }));
+      const answers = reply.body as BatchAnswer["answers"];
+      answers.forEach(({ status, replayed, body }, i) => changes[i]!.settle({ member, status, replayed, body }));
     } else if (reply.status === 404 && problemOf(reply).code === "no_such_path") {
       this.#singlesUntil.set(reply.member, performance.now() + askAgainMs);
       const waiting = changes.filter(({ state }) => state === "sent");

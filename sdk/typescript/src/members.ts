@@ -73,7 +73,7 @@ export class Members {
         method: request.body === undefined ? "GET" : "POST",
         headers: this.#headersOf(request),
         body: request.body,
-        redirect: "error",
+        redirect: "manual", // with "error", Node 20 ignores the signal after a garbage collection
         signal: controller.signal,
       });
       const body = await (response.status === 200 ? read(response) : readProblem(response));
@@ -106,12 +106,15 @@ function checkUrl(text: string): string {
   return url.href.replace(/\/+$/, "");
 }
 
+const ourStatuses = new Set([400, 401, 403, 404, 405, 409, 410, 413, 422, 429, 500, 501, 503, 504]);
+
 /** Reads an error that Ballast wrote. A proxy's 503 does not say whether the member did the work. */
 async function readProblem(response: Response): Promise<Problem> {
   const text = await response.text();
   const isProblem = response.headers.get("Content-Type")?.startsWith("application/problem+json");
   const problem = (isProblem ? JSON.parse(text) : {}) as Problem;
-  const isOurs = typeof problem.code === "string" && (response.status !== 503 || problem.code === "unavailable");
+  const hasOurForm = ourStatuses.has(response.status) && typeof problem.code === "string" && typeof problem.detail === "string";
+  const isOurs = hasOurForm && (response.status !== 503 || problem.code === "unavailable");
   if (!isOurs) throw new Error(`status ${response.status}, not from Ballast: ${text.slice(0, 200).trim()}`);
   return problem;
 }

@@ -7,7 +7,8 @@ import { type Answer, type Members, problemOf, type Reply } from "./members.js";
 
 const firstPauseMs = 20;
 const longestPauseMs = 1000;
-const firstWaitMs = 3000;
+/** A member waits 3 seconds for a leader that hangs, and then finds the next one by itself. */
+const firstWaitMs = 4000;
 /** A member answers every request within 10 seconds. */
 const longestWaitMs = 12_000;
 
@@ -15,6 +16,8 @@ const longestWaitMs = 12_000;
 export class Call {
   readonly #members: Members;
   readonly #deadline: number;
+  /** A later try would hardly be answered in time, and would only turn "not done" into "unknown". */
+  readonly #lastTry: number;
   readonly #change: { id?: string } | undefined;
   #waitMs: number;
 
@@ -22,6 +25,7 @@ export class Call {
   constructor(members: Members, timeoutMs: number, change?: { id?: string }) {
     this.#members = members;
     this.#deadline = performance.now() + timeoutMs;
+    this.#lastTry = this.#deadline - Math.min(timeoutMs / 8, longestPauseMs);
     this.#change = change;
     this.#waitMs = Math.min(timeoutMs / 4, firstWaitMs);
   }
@@ -52,7 +56,7 @@ export class Call {
       }
 
       const jittered = pauseMs * (0.5 + Math.random() / 2);
-      if (performance.now() + jittered >= this.#deadline) throw inDoubt ? this.#unknown(failure) : this.#unavailable(failure);
+      if (performance.now() + jittered >= this.#lastTry) throw inDoubt ? this.#unknown(failure) : this.#unavailable(failure);
       await sleep(jittered, undefined, { signal });
     }
   }

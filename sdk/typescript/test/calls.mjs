@@ -129,6 +129,19 @@ test("the clock for tests ends a grant", async () => {
   assert.equal((await ballast.getPastBalance(account, { time: new Date(expires_at - 1) })).posted, "105.00");
 });
 
+test("codes have names, and usage is summed by them", async () => {
+  const account = await funded();
+  assert.deepEqual(await ballast.nameCode("usd", 101, "chat"), { code: 101, name: "chat", former_names: [] });
+  await Promise.all([ballast.debit(account, "1.00", { code: "chat" }), ballast.debit(account, "2.00", { code: 102 })]);
+  await ballast.renameCode("usd", "chat", "talk");
+  assert.deepEqual((await ballast.listCodes("usd")).map(({ name }) => name), ["talk"]);
+  const entries = await ballast.getStatement(account, { code: "talk", page_size: 1 }).toArray();
+  assert.deepEqual(entries.map(({ amount, code_name }) => [amount, code_name]), [["1.00", "talk"]]);
+  const usage = await ballast.getUsage(account, { month: "2027-01" });
+  assert.deepEqual([usage.sums.used, usage.codes.find(({ code }) => code === 101).code_name], ["3.00", "talk"]);
+  await assert.rejects(ballast.debit(account, "1.00", { code: "none" }), { name: "NotFoundError", code: "unknown_code" });
+});
+
 test("a cluster that cannot start says why", async () => {
   await assert.rejects(startCluster({ program: "/no/such/ballast" }), /put them on PATH/);
   await assert.rejects(startCluster({ clock: "never" }), /did not start: .*clock/s);

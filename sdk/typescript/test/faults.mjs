@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 import { AuthenticationError, Ballast, UnavailableError, UnknownOutcomeError } from "ballastdb";
 import { available, ballast, cluster, deadUrl, funded, proxy, until } from "./support.mjs";
 
@@ -82,6 +84,7 @@ test("a proxy's 503 leaves the outcome unknown, and a member's 429 or 503 does n
   };
   assert.equal(await outcomeAfter((x) => x.outgoing.writeHead(503).end("<h1>Unavailable</h1>")), "UnknownOutcomeError");
   assert.equal(await outcomeAfter((x) => x.problem(503, "upstream_reset")), "UnknownOutcomeError");
+  assert.equal(await outcomeAfter((x) => x.problem(408, "timeout")), "UnknownOutcomeError");
   assert.equal(await outcomeAfter((x) => x.problem(504, "outcome_unknown")), "UnknownOutcomeError");
   assert.equal(await outcomeAfter((x) => x.problem(503, "unavailable")), "PermissionDeniedError");
   assert.equal(await outcomeAfter((x) => x.problem(429, "busy")), "PermissionDeniedError");
@@ -96,6 +99,14 @@ test("calls leave a member that hangs, and end in time if all hang", async (t) =
   ]);
   assert.equal(countDone(results), 300);
   assert.equal(await available(account), "97.00");
+});
+
+test("an answer that stops halfway is given up, also after a garbage collection", { timeout: 20_000 }, async (t) => {
+  setFlagsFromString("--expose-gc");
+  const collecting = setInterval(runInNewContext("gc"), 100);
+  t.after(() => clearInterval(collecting));
+  const { url } = await proxy(t, (x) => x.outgoing.writeHead(200).write("{"));
+  await assert.rejects(new Ballast({ url, timeoutMs: 600 }).getClock(), UnavailableError);
 });
 
 test("a list continues at another member", async (t) => {
@@ -119,7 +130,8 @@ test("the feed continues after a cut in a line, and after silence", async (t) =>
   const [references, stop] = [[], new AbortController()];
   let parts = 0;
   const watching = (async () => {
-    for await (const { entries } of new Ballast({ url }).watch({ accounts: [account], from_now: true, heartbeat: "100ms", signal: stop.signal })) {
+    const feed = new Ballast({ url }).watch({ accounts: [account], from_now: true, heartbeat: "100ms", signal: stop.signal });
+    for await (const { entries } of feed) {
       parts++;
       references.push(...entries.map(({ reference }) => reference));
     }
