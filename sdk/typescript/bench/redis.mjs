@@ -1,0 +1,77 @@
+// Redis with the same promise as Ballast: on disk and at a second server before the answer.
+import { spawn } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { once } from "node:events";
+import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
+import { createClient } from "redis";
+
+/** Debits once for each id, never below zero, and remembers the answer for 7 days. It keeps no history. */
+const debitScript = `
+local known = redis.call('GET', KEYS[1])
+if known then return tonumber(known) end
+local left = -1
+if tonumber(redis.call('GET', KEYS[2])) >= tonumber(ARGV[1]) then left = redis.call('DECRBY', KEYS[2], ARGV[1]) end
+redis.call('SET', KEYS[1], left, 'EX', 604800)
+return left`;
+
+async function freePort() {
+  const server = createServer().listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const { port } = server.address();
+  await once(server.close(), "close");
+  return port;
+}
+
+/** Starts a master and two replicas, which end with this process. Returns two ways to debit one unit. */
+export async function startRedis(accounts, units, callers) {
+  const folder = mkdtempSync(join(tmpdir(), "ballast-bench-redis-"));
+  const servers = [];
+  process.once("exit", () => {
+    for (const server of servers) server.kill("SIGKILL");
+    rmSync(folder, { recursive: true, maxRetries: 5 });
+  });
+  const master = await freePort();
+  for (const port of [master, await freePort(), await freePort()]) {
+    const dir = join(folder, String(port));
+    mkdirSync(dir);
+    const settings = { bind: "127.0.0.1", port, dir, appendonly: "yes", appendfsync: "always", save: "", "repl-diskless-sync-delay": 0 };
+    const flags = Object.entries(settings).flatMap(([name, value]) => [`--${name}`, String(value)]);
+    if (port !== master) flags.push("--replicaof", "127.0.0.1", String(master));
+    servers.push(spawn("redis-server", flags, { stdio: "ignore" }));
+    await once(servers.at(-1), "spawn").catch(() => Promise.reject(new Error("Install redis-server, and put it on PATH.")));
+  }
+  // The timer that node-redis sets for each command by default would only slow it down.
+  const options = { socket: { host: "127.0.0.1", port: master }, commandOptions: { timeout: 0 } };
+  const connect = () => createClient(options).on("error", () => {}).connect();
+  const shared = await connect();
+  while ((await shared.info("replication")).split("state=online").length < 3) await sleep(50);
+  await shared.mSet(accounts.map((account) => [account, String(units)]));
+  const script = await shared.scriptLoad(debitScript);
+  const own = await Promise.all(Array.from({ length: callers }, connect));
+
+  async function debit(client, account, replicated) {
+    const debited = client.evalSha(script, { keys: [`id:${randomUUID()}`, account], arguments: ["1"] });
+    const [left, replicas] = await Promise.all([debited, replicated(client)]);
+    if (left < 0 || replicas < 1) throw new Error(`${left} is left, and ${replicas} replicas have the debit.`);
+  }
+  const wait = (client) => client.wait(1, 10_000);
+  // WAIT blocks its connection, so a tuned program sends one for all calls of a turn of the event loop.
+  const nextWaits = new Map();
+  function sharedWait(client) {
+    if (!nextWaits.has(client)) nextWaits.set(client, nextTurn().then(() => (nextWaits.delete(client), wait(client))));
+    return nextWaits.get(client);
+  }
+
+  return {
+    version: /redis_version:(\S+)/.exec(await shared.info("server"))[1],
+    balances: async () => (await shared.mGet(accounts)).map(Number),
+    ways: {
+      "node-redis, a connection for each caller": (account, caller) => debit(own[caller], account, wait),
+      "node-redis, two connections, calls share a WAIT": (account, caller) => debit(own[caller % 2], account, sharedWait),
+    },
+  };
+}
