@@ -6,4 +6,6 @@ export type * from "./generated/routes.js";
 export type * from "./generated/types.js";
 export type { CaptureOptions, Hold, HoldOptions } from "./hold.js";
 export type { Pages } from "./pages.js";
+export { type ChargeOutcome, type LookupOutcome, type Processor, type TopUpHandler, topUpHandler } from "./topups.js";
 export type { ChangeOptions } from "./transport.js";
+export { type RawBody, type RequestHeaders, type Secrets, verifyWebhook, type WebhookEvent } from "./webhooks.js";

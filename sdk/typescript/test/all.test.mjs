@@ -4,5 +4,7 @@ import { cluster } from "./support.mjs";
 import "./calls.mjs";
 import "./faults.mjs";
 import "./holds.mjs";
+import "./webhooks.mjs";
+import "./topups.mjs";
 
 after(cluster.stop);

@@ -1,9 +1,11 @@
 // What the tests share: one real cluster, and proxies in front of it that misbehave on request.
+import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { createServer, request } from "node:http";
 import { buffer } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { startCluster } from "ballastdb/testing";
+import { Webhook } from "standardwebhooks";
 
 export const cluster = await startCluster();
 export const { ballast } = cluster;
@@ -70,4 +72,12 @@ export async function deadUrl() {
   const { port } = server.address();
   await once(server.close(), "close");
   return `http://127.0.0.1:${port}`;
+}
+
+export const newSecret = () => `whsec_${randomBytes(32).toString("base64")}`;
+
+/** Returns the headers with which the package of Standard Webhooks signs a body. */
+export function signed(body, secret, time = new Date()) {
+  const signature = new Webhook(secret).sign("evt_1", time, body);
+  return { "webhook-id": "evt_1", "webhook-timestamp": String(Math.floor(time / 1000)), "webhook-signature": signature };
 }

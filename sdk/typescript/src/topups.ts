@@ -1,0 +1,50 @@
+// Answers the requests of `ballast topup worker --processor`.
+import { SignatureError } from "./errors.js";
+import type { ProcessorAnswer, ProcessorCharge, ProcessorRequest } from "./generated/types.js";
+import { keysOf, type RawBody, type RequestHeaders, type Secrets, verify } from "./webhooks.js";
+
+type Outcome<Status extends ProcessorAnswer["status"]> = Omit<ProcessorAnswer, "id" | "status"> & { status: Status };
+
+/** `declined` means that nothing was charged, and nothing can be under this id. If in doubt, say `unknown`. */
+export type ChargeOutcome = Outcome<"succeeded" | "declined" | "unknown" | "stored_error">;
+
+/** After `not_found`, the worker may charge. Say it only if you have seen all of the customer's payments. */
+export type LookupOutcome = Outcome<"succeeded" | "not_found" | "unknown"> | (Outcome<"declined"> & { reference: string });
+
+/** Your side of a top-up. If a function throws, the outcome is unknown, which is always safe. */
+export interface Processor {
+  /** Charges the customer, with `charge.id` as the payment processor's idempotency key. */
+  charge(charge: ProcessorCharge, request: ProcessorRequest): ChargeOutcome | Promise<ChargeOutcome>;
+  /** Finds out what became of the charge with this id. It must not charge. */
+  lookup(charge: ProcessorCharge, request: ProcessorRequest): LookupOutcome | Promise<LookupOutcome>;
+}
+
+/** Takes a request of the worker, and returns the status and the JSON to answer with. */
+export type TopUpHandler = (body: RawBody, headers: RequestHeaders) => Promise<{ status: number; body: string }>;
+
+/** Returns one handler for both paths, `/charge` and `/lookup`. It verifies the signature. */
+export function topUpHandler(processor: Processor, secret: Secrets): TopUpHandler {
+  const keys = keysOf(secret);
+  const answer = (status: number, body: object) => ({ status, body: JSON.stringify(body) });
+  return async (body, headers) => {
+    try {
+      const request = JSON.parse(verify(body, headers, keys).text) as ProcessorRequest;
+      const { status, reference, detail } = await outcomeOf(processor, request);
+      return answer(200, { id: request.data.id, status, reference, detail });
+    } catch (error) {
+      return answer(error instanceof SignatureError ? 401 : 500, { detail: String(error).slice(0, 1000) });
+    }
+  };
+}
+
+/** The path is not signed, so the body decides which function runs. */
+async function outcomeOf(processor: Processor, request: ProcessorRequest): Promise<ChargeOutcome | LookupOutcome> {
+  switch (request.type) {
+    case "top_up.lookup":
+      return processor.lookup(request.data, request);
+    case "top_up.charge":
+      if (Date.now() < Date.parse(request.deadline)) return processor.charge(request.data, request);
+      return { status: "unknown", detail: "The request came after its deadline, so no charge was begun." };
+  }
+  throw new Error(`The request has the unknown type ${String(request.type)}.`);
+}

@@ -1,0 +1,61 @@
+// The part of Stripe's API that the recipe uses, for the real package stripe to talk to. The name
+// of the payment method chooses what happens, as with Stripe's test cards.
+import { text } from "node:stream/consumers";
+import Stripe from "stripe";
+import { serve } from "./support.mjs";
+
+const failure = (status, type, more) => [status, { error: { type, message: "It failed.", ...more } }];
+
+export async function fakeStripe(t) {
+  const intents = [];
+  const firstAnswers = new Map();
+
+  function create(fields) {
+    const intent = (status) => {
+      const [amount, metadata] = [Number(fields.amount), { ballast_top_up: fields["metadata[ballast_top_up]"] }];
+      intents.unshift({ ...fields, id: `pi_${intents.length + 1}`, amount, status, metadata });
+      return intents[0];
+    };
+    const cardError = (status) => failure(402, "card_error", { payment_intent: intent(status) });
+    return {
+      pm_good: () => [200, intent("succeeded")],
+      pm_slow: () => [200, intent("processing")],
+      pm_declined: () => cardError("requires_payment_method"),
+      pm_3ds: () => [200, intent("requires_action")],
+      pm_uncancelable: () => cardError("requires_payment_method"),
+      pm_missing: () => failure(400, "invalid_request_error", { code: "resource_missing" }),
+      pm_locked: () => failure(400, "invalid_request_error", { code: "lock_timeout" }),
+      pm_otherkey: () => failure(400, "idempotency_error"),
+      pm_inuse: () => failure(409, "invalid_request_error", { code: "idempotency_key_in_use" }),
+      pm_unauthorized: () => failure(401, "invalid_request_error"),
+      pm_500: () => (intent("succeeded"), failure(500, "api_error")),
+    }[fields.payment_method]();
+  }
+
+  function cancel(id) {
+    const intent = intents.find((intent) => intent.id === id);
+    if (intent.payment_method === "pm_uncancelable" || intent.status === "canceled") return failure(400, "invalid_request_error");
+    return [200, Object.assign(intent, { status: "canceled" })];
+  }
+
+  function list({ customer, starting_after }) {
+    if (customer === "cus_deleted") return failure(400, "invalid_request_error", { code: "resource_missing" });
+    const all = intents.filter((intent) => intent.customer === customer);
+    const rest = all.slice(all.findIndex(({ id }) => id === starting_after) + 1);
+    return [200, { object: "list", data: rest.slice(0, 2), has_more: rest.length > 2 }];
+  }
+
+  const url = await serve(t, async (request, response) => {
+    const { pathname, searchParams } = new URL(request.url, "http://stripe");
+    const fields = Object.fromEntries(request.method === "GET" ? searchParams : new URLSearchParams(await text(request)));
+    const key = request.headers["idempotency-key"];
+    let answer = firstAnswers.get(key);
+    if (answer) response.setHeader("Idempotent-Replayed", "true");
+    else if (request.method === "GET") answer = list(fields);
+    else if (pathname.endsWith("/cancel")) answer = cancel(pathname.split("/").at(-2));
+    else firstAnswers.set(key, (answer = structuredClone(create(fields))));
+    response.writeHead(answer[0], { "Content-Type": "application/json" }).end(JSON.stringify(answer[1]));
+  });
+  const { hostname: host, port } = new URL(url);
+  return { intents, stripe: new Stripe("sk_test_fake", { protocol: "http", host, port, maxNetworkRetries: 0, telemetry: false }) };
+}

@@ -1,0 +1,28 @@
+// tsc checks this file, and nothing runs it. A line that is marked must not compile.
+import { type Account, type Ballast, InsufficientFundsError, topUpHandler, verifyWebhook } from "ballastdb";
+import { startCluster } from "ballastdb/testing";
+
+export async function calls(ballast: Ballast): Promise<unknown[]> {
+  // @ts-expect-error An amount is text.
+  await ballast.debit("alice", 5);
+  // @ts-expect-error There is no such option.
+  await ballast.debit("alice", "5.00", { idempotencyKey: "invoice-17" });
+  // @ts-expect-error A capture cannot have an amount that may be missing.
+  await ballast.hold("alice", "1.00", (hold) => hold.capture(process.env.COST));
+  // @ts-expect-error There is no such kind.
+  await ballast.submitGroup([{ charge: { account: "alice", amount: "1.00" } }]);
+  // @ts-expect-error A lookup that says declined needs a reference.
+  topUpHandler({ charge: () => ({ status: "unknown" }), lookup: () => ({ status: "declined" }) }, "");
+  // @ts-expect-error Only a lookup may say not_found.
+  topUpHandler({ charge: () => ({ status: "not_found" }), lookup: () => ({ status: "unknown" }) }, "");
+
+  const accounts: Account[] = await ballast.listAccounts({ prefix: "a" }).toArray();
+  const length: number = await ballast.hold("alice", "1.00", (hold) => hold.id.length);
+  const available: string | undefined = await ballast.createGrant("alice", "5.00", { expires_at: new Date() }).then(
+    (applied) => applied.available,
+    (error: unknown) => (error instanceof InsufficientFundsError ? error.available : undefined),
+  );
+  const sequence: number = verifyWebhook("", new Headers(), "").data.sequence;
+  await using cluster = await startCluster();
+  return [accounts, length, available, sequence, cluster.url];
+}
