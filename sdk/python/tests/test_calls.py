@@ -1,13 +1,16 @@
 """Values, errors and lists, on a real cluster."""
 
 import asyncio
+import inspect
 import json
 import os
 import pickle
 import re
 import subprocess
 import sys
+import time
 import uuid
+from collections.abc import Callable
 from datetime import datetime, timedelta, timezone
 from decimal import Decimal
 from pathlib import Path
@@ -33,6 +36,26 @@ def test_each_route_of_the_member_has_a_method(cluster: Cluster) -> None:
     for route in (route for verbs in paths.values() for route in verbs.values()):
         name = re.sub("[A-Z]", r"_\g<0>", route["operationId"]).lower()
         assert all(hasattr(where, name) for where in (ballast, Ballast, AsyncBallast)), name
+
+
+def test_each_amount_of_an_answer_has_the_type_decimal() -> None:
+    records = [record for record in vars(ballast.types).values() if isinstance(record, type)]
+    fields = map(inspect.get_annotations, records)
+    amounts = [(hints, name) for hints in fields for name in hints if f"{name}_units" in hints]
+    assert len(amounts) > 50
+    for hints, name in amounts:
+        assert (hints[name].split()[0], hints[f"{name}_units"].split()[0]) == ("Decimal", "int"), name
+
+
+def test_usage_by_the_names_of_codes(client: Ballast, alice: str) -> None:
+    assert client.name_code("usd", 101, "gpt-4") in client.list_codes("usd")
+    client.debit(alice, "0.25", code="gpt-4")
+    client.debit(alice, "1.00")
+    assert [entry.code_name for entry in client.get_statement(alice, code="gpt-4")] == ["gpt-4"]
+    usage = client.get_usage(alice, from_=client.get_clock().time or "")
+    assert {row.code: row.sums.used for row in usage.codes} == {0: 1, 101: Decimal("0.25")}
+    with pytest.raises(ballast.NotFoundError):
+        client.debit(alice, "1.00", code="gpt-5")
 
 
 def test_amounts_are_decimals(client: Ballast, alice: str) -> None:
@@ -146,6 +169,33 @@ def test_the_feed_continues_at_a_position(client: Ballast, alice: str) -> None:
     assert (entry.amount, entry.reference) == (1, "line\u2028break")
     with pytest.raises(ballast.NotDoneError):
         next(client.watch(after_sequence=start.sequence, after_link="1"))
+
+
+def test_what_is_dropped_closes_its_connections(cluster: Cluster, alice: str) -> None:
+    client = Ballast(cluster.url)
+    feed = client.watch()
+    next(feed)
+    client.get_account(alice)
+    [session] = client._sessions.values()
+    connections = session._members.http._transport._pool.connections  # type: ignore[attr-defined]
+    assert len(connections) == 2
+    del feed
+    wait_until(connections[0].is_closed)
+    del client
+    wait_until(connections[1].is_closed)
+
+
+def wait_until(holds: Callable[[], bool]) -> None:
+    deadline = time.monotonic() + 60
+    while not holds():
+        assert time.monotonic() < deadline
+        time.sleep(0.005)
+
+
+@pytest.mark.parametrize("settings", [{"url": "bank-1:7431"}, {"url": []}, {"token": "a\nb"}, {"timeout": 0}])
+def test_wrong_settings_fail_at_once(settings: Any) -> None:
+    with pytest.raises(ValueError):
+        Ballast(**settings)
 
 
 def test_one_client_serves_several_event_loops(cluster: Cluster, alice: str) -> None:

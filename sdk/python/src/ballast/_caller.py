@@ -2,7 +2,9 @@
 
 import asyncio
 import os
+import weakref
 from collections.abc import AsyncIterator, Iterator, Sequence
+from contextlib import suppress
 from typing import Any
 
 from ._loop import run
@@ -11,6 +13,13 @@ from ._session import Session, Settings
 from ._wire import Fields, Route
 
 DEV_CLUSTER = "http://127.0.0.1:7431,http://127.0.0.1:7432,http://127.0.0.1:7433"
+
+
+def _close_later(sessions: dict[asyncio.AbstractEventLoop, Session]) -> None:
+    """Closes the connections of a client that was dropped without `close`."""
+    for loop, session in sessions.items():
+        with suppress(RuntimeError):  # the loop is closed
+            loop.call_soon_threadsafe(lambda session: asyncio.ensure_future(session.close()), session)
 
 
 class Client:
@@ -41,8 +50,11 @@ class Client:
         if not timeout > 0:
             raise ValueError(f"The timeout must be more than 0 seconds, but is {timeout}.")
         ca = os.environ.get("BALLAST_CA", "") if ca is None else ca
+        if ca and not os.path.isfile(ca):
+            raise FileNotFoundError(f"The CA certificate {ca} does not exist.")
         self._settings = Settings(urls, token, os.fspath(ca) or None, timeout)
         self._sessions: dict[asyncio.AbstractEventLoop, Session] = {}
+        weakref.finalize(self, _close_later, self._sessions).atexit = False  # type: ignore[misc]
 
     def _session(self) -> Session:
         """Returns the session of the running event loop, because connections cannot move between loops."""

@@ -122,4 +122,7 @@ class Members:
                 )
             except Exception as error:  # httpx lets some errors of TLS and of anyio through
                 return reply_of_error(error, member)
-        return reply_of_response(response, member)
+        reply = reply_of_response(response, member)
+        if request.id and reply.status == 200 and not reply.body.keys() & {"operation", "replayed"}:
+            return no_answer(f"{member} sent an answer that does not name the change.", member)
+        return reply
