@@ -12,7 +12,9 @@ These functions find the cluster through BALLAST_URL, BALLAST_TOKEN and BALLAST_
 
 from . import _namespace
 from . import params as params
+from . import topups as topups
 from . import types as types
+from . import webhooks as webhooks
 from ._client import AsyncBallast as AsyncBallast
 from ._client import Ballast as Ballast
 from ._errors import *
