@@ -1,0 +1,69 @@
+"""Charges cards at Stripe for `ballast topup worker`."""
+
+import os
+
+import stripe
+from ballast import topups
+from ballast.topups import Outcome, TopUp
+from flask import Flask, request
+
+# The decimal places of Stripe's amounts. Add your currency from https://docs.stripe.com/currencies.
+DECIMALS = {"USD": 2, "EUR": 2, "GBP": 2, "JPY": 0}
+
+app = Flask(__name__)
+# The worker retries, and waits 37 seconds for a charge and its cancellation together.
+client = stripe.StripeClient(
+    os.environ["STRIPE_SECRET_KEY"], max_network_retries=0, http_client=stripe.RequestsClient(timeout=15)
+)
+
+
+def charge(top_up: TopUp) -> Outcome:
+    amount = top_up.amount.scaleb(DECIMALS[top_up.currency])
+    if amount != int(amount):
+        return Outcome("declined", detail=f"Stripe cannot charge exactly {top_up.amount} {top_up.currency}.")
+    customer, payment_method = top_up.payment.split("/")
+    # Every parameter comes from the top-up, because Stripe refuses a known key with other parameters.
+    parameters = {
+        "amount": int(amount),
+        "currency": top_up.currency.lower(),
+        "customer": customer,
+        "payment_method": payment_method,
+        "confirm": True,
+        "off_session": True,
+        "metadata": {"ballast_top_up": top_up.id},
+    }
+    try:
+        return outcome_of(client.v1.payment_intents.create(parameters, {"idempotency_key": top_up.id}))
+    except (stripe.CardError, stripe.InvalidRequestError) as error:
+        if error.code in ("idempotency_key_in_use", "lock_timeout"):
+            raise
+        intent = error.error and error.error.payment_intent
+        return outcome_of(intent) if intent else Outcome("declined", detail=str(error))
+    except stripe.APIError as error:
+        failed_inside = error.http_status >= 500 or error.http_status == 424
+        if failed_inside and error.headers.get("Idempotent-Replayed") == "true":
+            return Outcome("stored_error", detail=str(error))  # Stripe may still complete the charge
+        raise
+
+
+def lookup(top_up: TopUp) -> Outcome:
+    customer, _ = top_up.payment.split("/")
+    # Stripe's search would be shorter, but it lags behind, and a charge that it misses is not credited.
+    for intent in client.v1.payment_intents.list({"customer": customer, "limit": 100}).auto_paging_iter():
+        if "ballast_top_up" in intent.metadata and intent.metadata["ballast_top_up"] == top_up.id:
+            return outcome_of(intent)
+    return Outcome("not_found")
+
+
+def outcome_of(intent: stripe.PaymentIntent) -> Outcome:
+    if intent.status in ("requires_payment_method", "requires_action", "requires_confirmation"):
+        intent = client.v1.payment_intents.cancel(intent.id)  # or the customer could still pay it
+    status = {"succeeded": "succeeded", "canceled": "declined"}.get(intent.status, "unknown")
+    return Outcome(status, intent.id)
+
+
+@app.post("/top-ups/charge")
+@app.post("/top-ups/lookup")
+def answer_worker():
+    secret = os.environ["BALLAST_PROCESSOR_SECRET"]
+    return topups.handle(request.get_data(), request.headers, secret, charge=charge, lookup=lookup)

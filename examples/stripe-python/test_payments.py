@@ -1,0 +1,155 @@
+"""Runs the recipe with Stripe's library and Ballast's worker. Stripe itself is simulated, after its documentation."""
+
+import os
+import subprocess
+import threading
+from contextlib import contextmanager
+from decimal import Decimal
+from pathlib import Path
+
+import ballast
+import pytest
+import stripe
+from ballast.topups import TopUp
+from flask import Flask, request
+from werkzeug.serving import make_server
+
+os.environ["STRIPE_SECRET_KEY"] = "sk_test_simulated"
+import payments
+
+
+@contextmanager
+def serving(app):
+    server = make_server("127.0.0.1", 0, app, threaded=True)
+    threading.Thread(target=server.serve_forever, args=[0.01]).start()
+    try:
+        yield f"http://127.0.0.1:{server.port}"
+    finally:
+        server.shutdown()
+
+
+def error(status, type, **more):
+    return {"error": {"type": type, "message": type, **more}}, status
+
+
+# What the simulated Stripe does with each payment method: the PaymentIntent's status, and the first answer.
+CARDS = {
+    "pm_good": ("succeeded", lambda intent: (intent, 200)),
+    "pm_slow": ("processing", lambda intent: (intent, 200)),
+    "pm_declined": ("requires_payment_method", lambda intent: error(402, "card_error", payment_intent=intent)),
+    "pm_paid_meanwhile": (
+        "succeeded",
+        lambda intent: error(402, "card_error", payment_intent=intent | {"status": "requires_action"}),
+    ),
+    "pm_outage": ("succeeded", lambda _: error(500, "api_error")),
+    "pm_detached": (None, lambda _: error(400, "invalid_request_error", code="resource_missing")),
+    "pm_locked": (None, lambda _: error(400, "invalid_request_error", code="lock_timeout")),
+    "pm_limited": (None, lambda _: error(429, "invalid_request_error", code="rate_limit")),
+    "pm_in_use": (None, lambda _: error(409, "idempotency_error", code="idempotency_key_in_use")),
+}
+
+
+@pytest.fixture
+def intents(monkeypatch):
+    """The PaymentIntents of a simulated Stripe, which the recipe calls."""
+    app, intents, answers = Flask("stripe"), {}, {}
+
+    @app.post("/v1/payment_intents")
+    def create():
+        key, form = request.headers["Idempotency-Key"], request.form
+        if key in answers:
+            return *answers[key], {"Idempotent-Replayed": "true"}
+        status, answer = CARDS[form["payment_method"]]
+        intent = {"id": f"pi_{len(intents)}", "object": "payment_intent", "status": status}
+        intent |= {"amount": int(form["amount"]), "metadata": {"ballast_top_up": form["metadata[ballast_top_up]"]}}
+        if status:
+            intents[intent["id"]] = intent
+        answers[key] = answer(dict(intent))
+        return answers[key]
+
+    @app.post("/v1/payment_intents/<id>/cancel")
+    def cancel(id):
+        if not intents[id]["status"].startswith("requires_"):
+            return error(400, "invalid_request_error", code="payment_intent_unexpected_state")
+        intents[id]["status"] = "canceled"
+        return intents[id]
+
+    @app.get("/v1/payment_intents")
+    def one_a_page():
+        ids = list(reversed(intents))
+        rest = ids[ids.index(request.args["starting_after"]) + 1 :] if "starting_after" in request.args else ids
+        page = [intents[id] for id in rest[:1]]
+        return {"object": "list", "url": request.path, "data": page, "has_more": len(rest) > 1}
+
+    with serving(app) as url:
+        monkeypatch.setenv("NO_PROXY", "127.0.0.1")
+        monkeypatch.setattr(stripe, "enable_telemetry", False)
+        client = stripe.StripeClient("sk_test_simulated", base_addresses={"api": url}, max_network_retries=0)
+        monkeypatch.setattr(payments, "client", client)
+        yield intents
+
+
+def top_up(card, amount="50.000000", currency="USD", id="t-1"):
+    return TopUp({"id": id, "amount": amount, "currency": currency, "payment": f"cus_1/{card}"})
+
+
+def status_of(function, top_up):
+    try:
+        return function(top_up).status
+    except stripe.StripeError:
+        return "unknown"  # Flask answers 500
+
+
+@pytest.mark.parametrize(
+    ("card", "first", "again", "found"),
+    [
+        ("pm_good", "succeeded", "succeeded", "succeeded"),
+        ("pm_slow", "unknown", "unknown", "unknown"),
+        ("pm_declined", "declined", "unknown", "declined"),
+        ("pm_paid_meanwhile", "unknown", "unknown", "succeeded"),
+        ("pm_outage", "unknown", "stored_error", "succeeded"),
+        ("pm_detached", "declined", "declined", "not_found"),
+        ("pm_locked", "unknown", "unknown", "not_found"),
+        ("pm_limited", "unknown", "unknown", "not_found"),
+        ("pm_in_use", "unknown", "unknown", "not_found"),
+    ],
+)
+def test_what_stripe_answers(intents, card, first, again, found):
+    assert [status_of(payments.charge, top_up(card)) for _ in range(2)] == [first, again]
+    assert len(intents) <= 1
+    intents["pi_newer"] = {"id": "pi_newer", "object": "payment_intent", "status": "succeeded", "metadata": {}}
+    assert status_of(payments.lookup, top_up(card)) == found
+
+
+def test_amounts_are_exact(intents):
+    payments.charge(top_up("pm_good", "19.990000", id="dollars"))
+    payments.charge(top_up("pm_good", "500.00", "JPY", id="yen"))
+    assert payments.charge(top_up("pm_good", "19.995", id="half a cent")).status == "declined"
+    assert [intent["amount"] for intent in intents.values()] == [1999, 500]
+
+
+def test_the_worker_tops_up_through_the_recipe(ballast_cluster, intents, monkeypatch):
+    monkeypatch.setenv("BALLAST_PROCESSOR_SECRET", "whsec_" + "A" * 32)
+    ballast.create_ledger("usd", "USD", 6)
+    cards = {"alice": "pm_good", "bob": "pm_declined"}
+    for name, card in cards.items():
+        ballast.create_account(name, ledger="usd")
+        ballast.set_top_up_policy(name, threshold="10.00", amount="50.00", payment_reference=f"cus_{name}/{card}")
+
+    command = ["ballast", "topup", "worker", "--processor"]
+    with serving(payments.app) as url, subprocess.Popen([*command, f"{url}/top-ups"]) as worker:
+        try:
+            settled = set()
+            for part in ballast.watch(kinds=["top_up_succeeded", "top_up_declined", "top_up_unknown"]):
+                settled |= {entry.kind for entry in part.entries}
+                if len(settled) == 2 or "top_up_unknown" in settled or worker.poll() is not None:
+                    break
+        finally:
+            worker.terminate()
+    assert [ballast.get_account(name).available for name in cards] == [Decimal(50), 0]
+    assert sorted(intent["status"] for intent in intents.values()) == ["canceled", "succeeded"]
+
+
+def test_the_manual_shows_this_code():
+    code = Path(payments.__file__)
+    assert code.read_text() in (code.parents[2] / "docs/recipes/stripe-python.md").read_text()
