@@ -135,14 +135,12 @@ func (f filteredFeed) Follow(ctx context.Context, after uint64) iter.Seq2[*balla
 	return f.Watch(ctx, client.From(client.Position{Sequence: after}), client.WithFilter(f.filter), client.WithHeartbeat(time.Second))
 }
 
-// checkLedger refuses a misspelt ledger, with which the position would pass every event.
+// checkLedger refuses a misspelt ledger, with which the position would pass every event. It
+// asks even if no ledger is named, so that a wrong address or certificate shows at the start.
 func (f filteredFeed) checkLedger(ctx context.Context) error {
 	name := f.filter.GetLedger()
-	if name == "" {
-		return nil
-	}
 	ledgers, err := f.Ledgers(ctx)
-	if err == nil && !slices.ContainsFunc(ledgers, func(l *ballastv1.Ledger) bool { return l.GetName() == name }) {
+	if err == nil && name != "" && !slices.ContainsFunc(ledgers, func(l *ballastv1.Ledger) bool { return l.GetName() == name }) {
 		return usagef("--ledger %q: there is no such ledger. ballast ledger list shows them", name)
 	}
 	return err

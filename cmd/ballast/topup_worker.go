@@ -67,6 +67,9 @@ func checkLease(lease time.Duration) error {
 
 // runWorker works until ctx ends, or until the cluster refuses this caller.
 func runWorker(ctx context.Context, c *client.Client, config topup.Config) error {
+	if _, err := c.Ledgers(ctx); err != nil { // so that a wrong address or certificate shows at the start
+		return err
+	}
 	working, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	config.Store = workerStore{Client: c, stop: stop}

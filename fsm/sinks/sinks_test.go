@@ -74,7 +74,8 @@ func TestAFullTableReusesFreeRecords(t *testing.T) {
 
 func TestGoldenRecord(t *testing.T) {
 	table := New(page.NewSpace(), 198)
-	if err := table.Save(1, &Sink{Name: "n", Owner: "oo", Holder: "hhh", Position: 2, Lease: 3, Failed: []Failed{{4, 500, true}}}); err != nil {
+	sink := Sink{Name: "n", Owner: "oo", Holder: "hhh", Position: 2, Lease: 3, Failed: []Failed{{4, 500, true}}}
+	if err := table.Save(1, &sink); err != nil {
 		t.Fatal(err)
 	}
 	padded := func(digits string, bytes int) string { return digits + strings.Repeat("0", 2*bytes-len(digits)) }

@@ -149,8 +149,10 @@ var requests = table{
 
 	"ListSinksRequest": {Scope: AllLedgers, fields: fields{"name": Plain}},
 	"SaveSinkRequest":  {Scope: AllLedgers, fields: fields{"read_sequence": Plain}},
-	"Sink":             {fields: fields{"name": Plain, "revision": Plain, "owner": Plain, "position": Plain, "holder": Plain, "lease": Duration}},
-	"FailedEvent":      {fields: fields{"sequence": Plain}},
+	"Sink": {fields: fields{
+		"name": Plain, "revision": Plain, "owner": Plain, "position": Plain, "holder": Plain, "lease": Duration,
+	}},
+	"FailedEvent": {fields: fields{"sequence": Plain}},
 
 	"StatusRequest":             {},
 	"GetSettingsRequest":        {},

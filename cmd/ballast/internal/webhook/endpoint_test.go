@@ -154,7 +154,8 @@ func TestOnlyClearAnswersCount(t *testing.T) {
 		if charge != c.charge || lookup != c.lookup || (chargeErr != nil) != (charge == unknown) || (lookupErr != nil) != (lookup == unknown) {
 			t.Errorf("%d %.80s: charge %v, lookup %v: %v", c.status, c.body, charge, lookup, errs)
 		}
-		if errors.Is(errs, topup.ErrStored) != strings.Contains(c.body, "stored_error") || errs != nil && strings.Contains(errs.Error(), "private") {
+		showsURL := errs != nil && strings.Contains(errs.Error(), "private")
+		if showsURL || errors.Is(errs, topup.ErrStored) != strings.Contains(c.body, "stored_error") {
 			t.Errorf("%d %.80s: %v", c.status, c.body, errs)
 		}
 	}
