@@ -11,7 +11,7 @@ export type ChargeOutcome = Outcome<"succeeded" | "declined" | "unknown" | "stor
 /** After `not_found`, the worker may charge. Say it only if you have seen all of the customer's payments. */
 export type LookupOutcome = Outcome<"succeeded" | "not_found" | "unknown"> | (Outcome<"declined"> & { reference: string });
 
-/** Your side of a top-up. If a function throws, the outcome is unknown, which is always safe. */
+/** Your side of a top-up. If a function throws, the outcome is unknown, and the worker logs the error. */
 export interface Processor {
   /** Charges the customer, with `charge.id` as the payment processor's idempotency key. */
   charge(charge: ProcessorCharge, request: ProcessorRequest): ChargeOutcome | Promise<ChargeOutcome>;
@@ -27,12 +27,19 @@ export function topUpHandler(processor: Processor, secret: Secrets): TopUpHandle
   const keys = keysOf(secret);
   const answer = (status: number, body: object) => ({ status, body: JSON.stringify(body) });
   return async (body, headers) => {
+    let request: ProcessorRequest;
     try {
-      const request = JSON.parse(verify(body, headers, keys).text) as ProcessorRequest;
-      const { status, reference, detail } = await outcomeOf(processor, request);
-      return answer(200, { id: request.data.id, status, reference, detail });
+      request = JSON.parse(verify(body, headers, keys).text) as ProcessorRequest;
     } catch (error) {
-      return answer(error instanceof SignatureError ? 401 : 500, { detail: String(error).slice(0, 1000) });
+      if (error instanceof SignatureError) return answer(401, { detail: error.message });
+      throw error;
+    }
+    const { id } = request.data;
+    try {
+      const { status, reference, detail } = await outcomeOf(processor, request);
+      return answer(200, { id, status, reference, detail });
+    } catch (error) {
+      return answer(200, { id, status: "unknown", detail: String(error).slice(0, 1000) }); // the worker logs it
     }
   };
 }

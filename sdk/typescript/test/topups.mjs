@@ -1,10 +1,14 @@
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
+import { buffer } from "node:stream/consumers";
 import { test } from "node:test";
-import { topUpHandler } from "ballastdb";
+import { topUpHandler, verifyWebhook } from "ballastdb";
+import { Webhook } from "standardwebhooks";
 import typescript from "typescript";
 import { fakeStripe } from "./fake-stripe.mjs";
-import { newSecret, signed } from "./support.mjs";
+import { available, ballast, cluster, funded, newSecret, serve, signed, until } from "./support.mjs";
 
 const read = (path) => readFileSync(new URL(path, import.meta.url), "utf8");
 const recipe = typescript.transpile(read("../examples/stripe.ts"), { target: "es2022", module: "es2022" });
@@ -26,8 +30,8 @@ test("the handler charges only for a signed request in time", async () => {
   const processor = { charge: () => ({ status: "succeeded", reference: `pi_${++charges}` }), lookup: () => assert.fail("it is down") };
   assert.equal((await ask(processor, "charge", {}, { signedWith: newSecret() })).http, 401);
   assert.equal((await ask(processor, "charge", {}, { deadline: new Date(Date.now() - 1) })).status, "unknown");
-  assert.equal((await ask(processor, "refund")).http, 500);
-  assert.match(JSON.stringify(await ask(processor, "lookup")), /"http":500,.*it is down/);
+  assert.equal((await ask(processor, "refund")).status, "unknown");
+  assert.match(JSON.stringify(await ask(processor, "lookup")), /"status":"unknown",.*it is down/);
   assert.deepEqual(await ask(processor, "charge"), { http: 200, id: "top-up", status: "succeeded", reference: "pi_1" });
   assert.throws(() => topUpHandler(processor, undefined), TypeError);
 });
@@ -36,12 +40,12 @@ test("the recipe for Stripe says declined only if nothing can be charged", async
   const { stripe, intents } = await fakeStripe(t);
   const processor = stripeProcessor(stripe);
   const outcomes = {
-    // The answers to a charge, to the same charge again, and to a lookup. 500 counts as unknown.
+    // The answers to a charge, to the same charge again, and to a lookup.
     pm_good: ["succeeded", "succeeded", "succeeded"],
     pm_slow: ["unknown", "unknown", "unknown"],
-    pm_declined: ["declined", 500, "declined"],
-    pm_3ds: ["declined", 500, "declined"],
-    pm_uncancelable: [500, 500, 500],
+    pm_declined: ["declined", "unknown", "declined"],
+    pm_3ds: ["declined", "unknown", "declined"],
+    pm_uncancelable: ["unknown", "unknown", "unknown"],
     pm_missing: ["declined", "declined", "not_found"],
     pm_locked: ["unknown", "unknown", "not_found"],
     pm_otherkey: ["unknown", "unknown", "not_found"],
@@ -49,16 +53,13 @@ test("the recipe for Stripe says declined only if nothing can be charged", async
     pm_unauthorized: ["unknown", "unknown", "not_found"],
     pm_500: ["unknown", "stored_error", "succeeded"],
   };
-  const outcome = async (type, id, payment = `cus_1/${id}`) => {
-    const { http, status = http } = await ask(processor, type, { id, payment });
-    return status;
-  };
+  const outcome = async (type, id, payment = `cus_1/${id}`) => (await ask(processor, type, { id, payment })).status;
   for (const [id, wanted] of Object.entries(outcomes)) {
     assert.deepEqual([await outcome("charge", id), await outcome("charge", id), await outcome("lookup", id)], wanted, id);
   }
   assert.equal(intents.length, 6);
   assert.equal(await outcome("lookup", "pm_good"), "succeeded"); // it is on the third page by now
-  assert.equal(await outcome("lookup", "gone", "cus_deleted/pm_good"), 500);
+  assert.equal(await outcome("lookup", "gone", "cus_deleted/pm_good"), "unknown");
   assert.equal(await outcome("charge", "no card", "cus_1"), "declined");
 });
 
@@ -75,6 +76,34 @@ test("the recipe for Stripe never rounds", async (t) => {
   assert.equal(await charged("USD", "19990001", 6), "declined");
   assert.equal(await charged("TOKENS", "5", 0), "declined");
   assert.equal(intents.length, 3);
+});
+
+test("the real worker charges once through the recipe, and the real sink reports it", async (t) => {
+  const { stripe, intents } = await fakeStripe(t);
+  const handle = topUpHandler(stripeProcessor(stripe), secret);
+  const [paths, webhooks] = [[], []];
+  const url = await serve(t, async (request, response) => {
+    const raw = await buffer(request);
+    if (request.url === "/events") return response.end(void webhooks.push([raw, request.headers]));
+    const { status, body } = await handle(raw, request.headers);
+    if (paths.push(request.url) === 1) return response.destroy(); // the card is charged, and the answer is lost
+    response.writeHead(status, { "Content-Type": "application/json" }).end(body);
+  });
+  const account = await funded();
+  const policy = { threshold: "200.00", amount: "150.00", payment_reference: "cus_1/pm_good" };
+  const { sequence } = await ballast.setTopUpPolicy(account, policy);
+
+  const env = { ...process.env, BALLAST_ENDPOINTS: cluster.endpoints, BALLAST_PROCESSOR_SECRET: secret, BALLAST_WEBHOOK_SECRET: secret };
+  for (const command of [`topup worker --processor ${url}`, `sink webhook --name test --after ${sequence} --url ${url}/events`]) {
+    const program = spawn("ballast", command.split(" "), { env, stdio: "ignore" });
+    const ended = once(program, "close");
+    t.after(() => (program.kill("SIGKILL"), ended));
+  }
+  await until(() => webhooks.length > 0);
+  const { id, ...event } = verifyWebhook(...webhooks[0], secret);
+  assert.deepEqual(event, new Webhook(secret).verify(...webhooks[0]));
+  assert.deepEqual([id.slice(0, 4), event.type, event.data.amount], ["evt_", "top_up_succeeded", "150.00"]);
+  assert.deepEqual([paths, intents.map(({ amount }) => amount), await available(account)], [["/charge", "/lookup"], [15000], "250.00"]);
 });
 
 test("the manual shows the recipe that is tested here", () => {
