@@ -39,9 +39,9 @@ demo-recording: build ## Record the demo for the README
 	@$(GO) run ./examples/demo --record docs/demo.svg
 
 .PHONY: console-pictures
-console-pictures: ## Make the documentation's pictures of the console anew; needs chromium, nodejs and npm
+console-pictures: ## Make the documentation's pictures of the console anew; needs chromium, fonts-inter, nodejs and npm
 	npm ci --prefix tests/console
-	$(GO) test -count=1 -run '^TestInABrowser$$' ./tests/console -args -pictures ../../docs/console
+	$(GO) test -count=1 -run '^TestPictures$$' ./tests/console -args -pictures ../../docs/console
 
 # Benchmarks are a module of their own, so that importers of the client and `go install .../cmd/...` do not get them.
 .PHONY: build-bench

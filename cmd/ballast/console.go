@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
@@ -13,6 +12,8 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/url"
+	"os/user"
 	"slices"
 	"strings"
 	"time"
@@ -20,6 +21,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/consoleuser"
 	"github.com/ballastdb/ballast/internal/pki"
 	"github.com/ballastdb/ballast/internal/render"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -37,30 +39,65 @@ type consoleView struct {
 	Expires string `json:"expires,omitempty"`
 }
 
+// consoleFlags say whom a link is for.
+type consoleFlags struct{ role, user string }
+
+func (f *consoleFlags) writes() bool { return f.role == "writer" }
+
+// check also fills in the user of a writer's link.
+func (f *consoleFlags) check() error {
+	if f.role != "reader" && !f.writes() {
+		return usagef("--role is reader or writer, not %q", f.role)
+	}
+	if f.user == "" && !f.writes() {
+		return nil
+	}
+	if f.user == "" {
+		if login, err := user.Current(); err == nil {
+			f.user = login.Username
+		}
+	}
+	f.user = strings.ToLower(f.user)
+	if err := consoleuser.Check(f.user); err != nil {
+		return usagef("%q cannot be recorded as the user: %v. Give such a name with --user", f.user, err)
+	}
+	return nil
+}
+
 func newConsoleCommand(a *app) *cobra.Command {
+	var flags consoleFlags
 	cmd := &cobra.Command{
 		Use:   "console",
 		Short: "Print a link to the console for your browser",
-		Long: "Print a link that opens the console in a browser: customers, books and members, to read only. The link works once, " +
-			"within 10 minutes, and signs the browser in for 8 hours.",
-		Example: "  ballast console",
+		Long: "Print a link that opens the console in a browser: customers, books and members. The link works once, " +
+			"within 10 minutes, and signs the browser in for 8 hours.\n\nA reader can only look. A writer can also refund, release a hold, " +
+			"give goodwill credit and freeze an account. Each action is recorded with the user's name and a reason.",
+		Example: "  ballast console\n  ballast console --role writer --user anna",
 		Args:    args(),
 	}
+	cmd.Flags().StringVar(&flags.role, "role", "reader", "what the browser may do: reader or writer")
+	cmd.Flags().StringVar(&flags.user, "user", "", "the `name` under which actions are recorded; default: your login name")
 	cmd.RunE = a.withTimeout(func(ctx context.Context, c *client.Client, _ []string) error {
+		if err := flags.check(); err != nil {
+			return err
+		}
 		host, err := consoleHost(ctx, c)
 		if err != nil {
 			return err
 		}
-		view := &consoleView{Link: "http://" + host + "/console/"}
-		if a.ca != "" {
-			if view, err = a.consoleLink(ctx, c, host); err != nil {
-				return err
-			}
+		view, err := a.consoleLink(ctx, c, host, flags)
+		if err != nil {
+			return err
 		}
 		if a.format == render.Table {
 			fmt.Fprintln(a.out, view.Link)
+			if flags.writes() {
+				a.note("Actions are recorded under the name %s.", flags.user)
+			}
 			if view.Token != "" {
 				a.note("Open it within 10 minutes: it works once. To end the session early: ballast token revoke %s", view.Token)
+			} else if flags.writes() {
+				a.note("Open it within 10 minutes: it works once.")
 			}
 			return nil
 		}
@@ -115,38 +152,52 @@ func reachable(address, endpoint string) string {
 }
 
 // consoleLink makes a token, and a member turns it into a link. If that fails, the token is useless
-// and is revoked.
-func (a *app) consoleLink(ctx context.Context, c *client.Client, host string) (*consoleView, error) {
-	name, expires := "console-"+strings.ToLower(rand.Text()[:8]), time.Now().Add(consoleTime)
+// and is revoked. Without TLS there are no tokens, and only a writer signs in.
+func (a *app) consoleLink(ctx context.Context, c *client.Client, host string, flags consoleFlags) (*consoleView, error) {
+	if a.ca == "" && !flags.writes() {
+		return &consoleView{Link: "http://" + host + "/console/"}, nil
+	}
+	if a.ca == "" {
+		path, err := askForLink(ctx, &http.Transport{}, "http://"+host, "", flags.user)
+		if err != nil {
+			return nil, fmt.Errorf("%s made no link: %w", host, err)
+		}
+		return &consoleView{Link: "http://" + host + path}, nil
+	}
+	authority, err := pki.ReadFile(a.ca)
+	if err != nil {
+		return nil, err
+	}
+	trusted := x509.NewCertPool()
+	trusted.AppendCertsFromPEM(authority)
 	if err := findLeader(ctx, c); err != nil {
 		return nil, err
 	}
-	secret, made, err := c.Operator().CreateToken(ctx, client.TokenTerms{Name: name, Role: "reader", Expires: expires})
+	name := consoleuser.NewTokenName(flags.user)
+	secret, made, err := c.Operator().CreateToken(ctx, client.TokenTerms{Name: name, Role: flags.role, Expires: time.Now().Add(consoleTime)})
 	if err != nil {
 		return nil, operatorError(err)
 	}
-	path, err := a.askForLink(ctx, host, string(secret))
+	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: trusted, MinVersion: tls.VersionTLS13}}
+	path, err := askForLink(ctx, transport, "https://"+host, string(secret), "")
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("%s made no link: %w", host, err), c.Operator().RevokeToken(context.WithoutCancel(ctx), name))
 	}
 	return &consoleView{Link: "https://" + host + path, Token: name, Expires: viewToken(made).Expires}, nil
 }
 
-// askForLink exchanges a token for the path of a link.
-func (a *app) askForLink(ctx context.Context, host, secret string) (string, error) {
-	authority, err := pki.ReadFile(a.ca)
-	if err != nil {
-		return "", err
-	}
-	trusted := x509.NewCertPool()
-	trusted.AppendCertsFromPEM(authority)
-	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: trusted, MinVersion: tls.VersionTLS13}}
+// askForLink exchanges a token, or without TLS the name of a writer, for the path of a link.
+func askForLink(ctx context.Context, transport *http.Transport, member, secret, writer string) (string, error) {
 	defer transport.CloseIdleConnections()
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+host+"/console/links", nil)
+	form := strings.NewReader(url.Values{"user": {writer}}.Encode())
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, member+"/console/links", form)
 	if err != nil {
 		return "", err
 	}
-	request.Header.Set("Authorization", "Bearer "+secret)
+	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	if secret != "" {
+		request.Header.Set("Authorization", "Bearer "+secret)
+	}
 	response, err := (&http.Client{Transport: transport}).Do(request)
 	if err != nil {
 		return "", err

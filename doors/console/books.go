@@ -3,181 +3,169 @@ package console
 import (
 	"cmp"
 	"errors"
-	"html/template"
+	"net/http"
+	"slices"
 	"strconv"
 	"time"
 
-	"google.golang.org/grpc/codes"
-
 	"github.com/ballastdb/ballast/client"
-	"github.com/ballastdb/ballast/client/amount"
-	"github.com/ballastdb/ballast/internal/grpctext"
+	"github.com/ballastdb/ballast/internal/period"
+	"github.com/ballastdb/ballast/internal/report"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// ledgersShown limits how many ledgers one page reads from the member.
-const ledgersShown = 50
+// monthsOffered is how many months the list of periods has.
+const monthsOffered = 24
 
-// books is the content of the page about the books.
+// books is the content of the page about the books: one ledger over a day or a month.
 type books struct {
-	// At is the requested day or month, as the reader wrote it. Zone is the time zone in which it
-	// ends. Problem says what is wrong with them; if it is set, the page shows nothing else.
-	At, Zone, Problem string
-	// Months lists the months that the reader can choose.
-	Months []string
-	// Period is the day or month; nil for the present books.
-	Period  *period
-	Ledgers []*ledger
-	// More is how many ledgers are not shown.
-	More int
-	// Uncounted is the number of accounts if there are too many to count them without being asked.
-	Uncounted uint64
-	// Unsummed is the number of entries if there are too many to read them without being asked.
-	Unsummed uint64
-	// Note says what is missing, and why.
-	Note string
-	// Download contains exactly what is shown. FileName is a name for it.
-	Download template.URL
-	FileName string
-}
-
-// ledger is one part of the books. Its lines add up to zero.
-type ledger struct {
-	Name, Asset string
-	Lines       []line
-	// Sum is the sum of the lines, shown at the end.
-	Sum string
-	// Balanced means that the sum is zero. Counted means that every account was counted for it.
-	Balanced, Counted bool
-	// Problem says why there are no lines.
+	calendar
+	Ledgers []*ballastv1.Ledger
+	Ledger  *ballastv1.Ledger
+	Period  period.Period
+	// ZoneName is the time zone as the user wrote it.
+	ZoneName    string
+	ByEventTime bool
+	// Problem says why the page has no figures.
 	Problem string
-
-	scale      uint32
-	start, end figures    // of a period
-	moved      *movements // in a period; nil if nothing moved, or it is not known
+	*figures
 }
 
-// line shows an amount at the start of a period, its change, and the amount at the end. The present
-// books have only the end.
-type line struct {
-	Label              string
-	Start, Change, End string
-	// Part means that the line explains a part of the line above, and does not count for the sum.
-	Part bool
-}
-
-// figures are the amounts of a ledger at one moment, in minor units.
-type figures struct {
-	count           int
-	posted, held    int64  // of customers' accounts
-	credits, debits int64  // of the ledger's own accounts, where credits come from and debits go to
-	expired         int64  // of its own account for what was left of ended grants
-	sequence        uint64 // of the newest entry of any account at that moment
-}
-
-const (
-	heldLabel    = "of which holds set aside"
-	expiredLabel = "Expired grants, to "
-)
-
-func creditsOf(ledger string) string { return "@" + ledger + "/credits" }
-func debitsOf(ledger string) string  { return "@" + ledger + "/debits" }
-func expiredOf(ledger string) string { return "@" + ledger + "/expired" }
-
-// books shows what each ledger adds up to, at present or at the end of a day or month.
-func (v *pageRequest) books() (any, error) {
-	page := &books{At: cmp.Or(v.r.FormValue("at"), v.r.FormValue("month")), Zone: cmp.Or(v.r.FormValue("zone"), time.UTC.String())}
-	zone, err := time.LoadLocation(page.Zone)
-	if err != nil {
-		page.Problem, zone = "There is no time zone "+strconv.Quote(page.Zone)+". Write it such as Europe/Berlin.", time.UTC
+// readChoice reads which books the address asks for.
+func (v *pageRequest) readChoice() (_ *books, err error) {
+	page := &books{
+		calendar: v.calendar, Period: period.MonthOf(v.Now), ZoneName: cmp.Or(v.r.FormValue("zone"), v.Zone()),
+		ByEventTime: v.r.FormValue("by") == report.ByEventTime,
 	}
-	page.Months = lastMonths(v.now.In(zone))
-	if page.At != "" && page.Problem == "" {
-		page.Period, page.Problem = readPeriod(page.At, zone, v.now)
+	if page.Ledgers, err = v.client.Ledgers(v.ctx, v.read()...); err != nil || len(page.Ledgers) == 0 {
+		return page, err
 	}
-	if page.Problem != "" {
-		return page, nil
+	name := cmp.Or(v.r.FormValue("ledger"), page.Ledgers[0].GetName())
+	chosen := slices.IndexFunc(page.Ledgers, func(l *ballastv1.Ledger) bool { return l.GetName() == name })
+	if page.Ledger = page.Ledgers[max(chosen, 0)]; chosen < 0 {
+		page.Problem = "There is no ledger " + strconv.Quote(name) + ". Choose one from the list."
 	}
-	ledgers, err := v.client.Ledgers(v.ctx, v.read()...)
-	if err != nil {
-		return nil, err
+	if _, err := period.Zone(page.ZoneName); err != nil {
+		page.Problem = "There is no time zone " + strconv.Quote(page.ZoneName) + ". Write it such as Europe/Berlin."
 	}
-	if len(ledgers) > ledgersShown {
-		page.More, ledgers = len(ledgers)-ledgersShown, ledgers[:ledgersShown]
-	}
-	var counted map[string]*figures
-	if page.Period == nil {
-		counted, _ = v.count(page)
-	}
-	for _, l := range ledgers {
-		shown := &ledger{Name: l.GetName(), Asset: l.GetAsset(), scale: l.GetScale()}
-		if page.Period != nil {
-			err = v.past(shown, page.Period)
+	if at := cmp.Or(v.r.FormValue("at"), v.r.FormValue("month")); at != "" {
+		if named, err := period.Parse(at, v.Now.Location()); err == nil {
+			page.Period = named
 		} else {
-			err = v.present(shown, l, counted)
-		}
-		if shown.Problem = expected(err); err != nil && shown.Problem == "" {
-			return nil, err
-		}
-		page.Ledgers = append(page.Ledgers, shown)
-	}
-	if page.Period != nil {
-		v.review(page)
-		for _, l := range page.Ledgers {
-			l.describePeriod()
+			page.Problem = capitalized(err.Error()) + "."
 		}
 	}
-	return page, page.makeDownload()
+	return page, nil
 }
 
-// expected returns the text for a ledger that cannot be shown although others can. It is empty for
-// any other error.
-func expected(err error) string {
-	var said *client.StatusError
-	switch {
-	case errors.Is(err, client.ErrExpired):
-		return "The entries of this time have expired."
-	case errors.As(err, &said) && said.Code == codes.PermissionDenied:
-		return grpctext.Plain(said.Message)
+// books shows what a ledger's balances were, and what changed them.
+func (v *pageRequest) books() error {
+	page, err := v.readChoice()
+	if err != nil {
+		return err
 	}
-	return ""
-}
-
-// present adds the lines of the present books.
-func (v *pageRequest) present(to *ledger, l *ballastv1.Ledger, counted map[string]*figures) error {
-	now := counted[l.GetName()]
-	if to.Counted = now != nil; now == nil {
-		answer, err := v.client.Accounts(v.ctx, []string{creditsOf(l.GetName()), debitsOf(l.GetName()), expiredOf(l.GetName())}, v.read()...)
-		if err != nil {
+	if page.Ledger != nil && page.Problem == "" {
+		page.figures, err = v.readFigures(page)
+		if errors.Is(err, client.ErrExpired) || errors.Is(err, errors.ErrUnsupported) {
+			page.Problem = whyNoSums(err)
+		} else if err != nil {
 			return err
 		}
-		now = &figures{}
-		for _, account := range answer.GetAccounts() {
-			now.add(account)
-		}
-		now.posted = -now.credits - now.debits - now.expired
 	}
-	write := func(units int64) string { return amount.Format(units, l.GetScale()) }
-	balances := "Balances of all accounts"
-	if to.Counted {
-		balances = "Balances of " + plural(now.count, "account")
-	}
-	to.Lines = []line{{Label: balances, End: write(now.posted)}}
-	if to.Counted {
-		to.Lines = append(to.Lines, line{Label: heldLabel, End: write(now.held), Part: true})
-	}
-	to.Lines = append(to.Lines,
-		line{Label: "Credits, from " + creditsOf(l.GetName()), End: write(now.credits)},
-		line{Label: "Debits, to " + debitsOf(l.GetName()), End: write(now.debits)},
-	)
-	if now.expired != 0 {
-		to.Lines = append(to.Lines, line{Label: expiredLabel + expiredOf(l.GetName()), End: write(now.expired)})
-	}
-	to.total(now, l.GetScale())
-	return nil
+	return v.render(http.StatusOK, "books", "Books", page)
 }
 
-func (l *ledger) total(f *figures, scale uint32) {
-	sum := f.posted + f.credits + f.debits + f.expired
-	l.Sum, l.Balanced = amount.Format(sum, scale), sum == 0
+// workbook sends the workbook of ballast report.
+func (v *pageRequest) workbook() error {
+	page, err := v.readChoice()
+	if err != nil {
+		return err
+	}
+	if page.Ledger == nil || page.Problem != "" {
+		return &noticeError{http.StatusBadRequest, notice{
+			Title: "There is no such workbook", Text: cmp.Or(page.Problem, "There are no ledgers yet."), Open: "Open the books", To: booksPath,
+		}}
+	}
+	file := &download{to: v.w, name: page.Ledger.GetName() + "-" + page.At() + ".xlsx"}
+	err = report.Download(v.ctx, v.client, file, page.Ledger.GetName(), page.wirePeriod())
+	if err != nil && file.begun {
+		panic(http.ErrAbortHandler) // the browser must not keep a part of the file as if it were whole
+	}
+	if errors.Is(err, client.ErrExpired) || errors.Is(err, errors.ErrUnsupported) {
+		return &noticeError{http.StatusConflict, notice{Title: "There is no such workbook", Text: whyNoSums(err)}}
+	}
+	return err
+}
+
+// download sets the headers of a workbook at the first write. Until then an error can be a page.
+type download struct {
+	to    http.ResponseWriter
+	name  string
+	begun bool
+}
+
+func (d *download) Write(p []byte) (int, error) {
+	if !d.begun {
+		d.to.Header().Set("Content-Type", "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet")
+		d.to.Header().Set("Content-Disposition", "attachment; filename="+strconv.Quote(d.name))
+		d.begun = true
+	}
+	return d.to.Write(p)
+}
+
+func (b *books) wirePeriod() *ballastv1.Period {
+	p := wirePeriod(b.Period)
+	if b.ByEventTime {
+		p.By = ballastv1.TimeBasis_TIME_BASIS_EVENT_TIME
+	}
+	return p
+}
+
+// address returns the address of the same books for another day or month.
+func (b *books) address(path, at string) string {
+	by := ""
+	if b.ByEventTime {
+		by = report.ByEventTime
+	}
+	return address(path, "ledger", b.Ledger.GetName(), "at", at, "zone", b.Zone(), "by", by)
+}
+
+// At returns the period as addresses have it.
+func (b *books) At() string { return b.named(b.Period.From) }
+
+// named returns the day or month of an instant, whichever the page shows.
+func (b *books) named(t time.Time) string {
+	if b.Period.IsDay() {
+		return t.Format(time.DateOnly)
+	}
+	return t.Format(period.MonthOnly)
+}
+
+// Previous returns the address of the period before.
+func (b *books) Previous() string { return b.address(booksPath, b.named(b.Period.From.Add(-1))) }
+
+// Next returns the address of the period after.
+func (b *books) Next() string { return b.address(booksPath, b.named(b.Period.Until)) }
+
+// Download returns the address of the workbook.
+func (b *books) Download() string { return b.address(workbookPath, b.At()) }
+
+// Ahead reports whether the period has not begun.
+func (b *books) Ahead() bool { return b.Period.From.After(b.Now) }
+
+// Running reports whether the present lies in the period.
+func (b *books) Running() bool { return b.Period.Contains(b.Now) }
+
+// choice is an entry of the list of periods.
+type choice struct{ Value, Name string }
+
+// Periods returns the last months, and the period of the page.
+func (b *books) Periods() (list []choice) {
+	for month := period.MonthOf(b.Now); len(list) < monthsOffered; month = period.MonthOf(month.From.Add(-1)) {
+		list = append(list, choice{month.From.Format(period.MonthOnly), month.Name()})
+	}
+	if shown := (choice{b.At(), b.Period.Name()}); !slices.Contains(list, shown) {
+		list = slices.Insert(list, 0, shown)
+	}
+	return list
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -46,7 +47,7 @@ type member struct {
 }
 
 // cluster asks every member for its status, and shows what is wrong.
-func (v *pageRequest) cluster() (any, error) {
+func (v *pageRequest) cluster() error {
 	ctx, cancel := context.WithTimeout(v.ctx, statusTime)
 	defer cancel()
 	page := &cluster{At: time.Now().UnixNano(), Secured: v.Certificate != nil}
@@ -55,7 +56,7 @@ func (v *pageRequest) cluster() (any, error) {
 		v.console.addCertificates(ctx, page.Members)
 	}
 	page.diagnose()
-	return page, nil
+	return v.render(http.StatusOK, "cluster", "Cluster", page)
 }
 
 // fold combines the members' answers. It takes the configuration from the member that has seen the

@@ -136,16 +136,24 @@ func budgetsOf(account *ballastv1.Account) (all []budget) {
 // Full reports whether the cap leaves no room.
 func (b budget) Full() bool { return b.Used >= b.Limit }
 
+// Percent returns the share that is used. It is 100 only if there is no room.
+func (b budget) Percent() int {
+	if b.Full() {
+		return 100
+	}
+	return min(99, share(b.Used, b.Limit))
+}
+
 // Bar shows the use. It changes its colour at the alert, and again when there is no room.
 func (b budget) Bar() template.HTML {
-	if b.Full() {
-		return bar(100, "bad")
-	}
-	percent := min(99, int(float64(b.Used)*100/float64(b.Limit)))
-	if b.AlertPercent != 0 && percent >= int(b.AlertPercent) {
+	switch percent := b.Percent(); {
+	case b.Full():
+		return bar(percent, "bad")
+	case b.AlertPercent != 0 && percent >= int(b.AlertPercent):
 		return bar(percent, "warn")
+	default:
+		return bar(percent, "good")
 	}
-	return bar(percent, "good")
 }
 
 // BudgetsOf returns the caps of a child.
@@ -156,7 +164,7 @@ func (c credit) Root() *ballastv1.Account { return c.Ancestors[0] }
 
 // AllowanceTerms describes the allowance.
 func (c credit) AllowanceTerms() string {
-	return activity.AllowanceInWords(c.Allowance.GetAllowance(), c.Allowance.GetScale())
+	return trimAmounts(activity.AllowanceInWords(c.Allowance.GetAllowance(), c.Allowance.GetScale()))
 }
 
 // originNames names the grants whose ids no caller chose.
@@ -168,18 +176,31 @@ var originNames = map[ballastv1.GrantOrigin]string{
 
 // GrantName returns the id that a caller gave a grant, or else what made it.
 func (credit) GrantName(g *ballastv1.GrantRecord) string {
-	return cmp.Or(originNames[g.GetOrigin()], g.GetId())
+	return cmp.Or(originNames[g.GetOrigin()], grantName(g.GetId()))
+}
+
+func grantName(id string) string {
+	if actionID.MatchString(id) {
+		return "goodwill"
+	}
+	return id
+}
+
+// GrantBar shows how much of a grant is left.
+func (credit) GrantBar(g *ballastv1.GrantRecord) template.HTML {
+	return bar(share(g.GetLeft(), g.GetAmount()), "good")
 }
 
 // PartInWords describes a grant's share in an event. If that grant is still listed, it has the same
 // name as there.
 func (c credit) PartInWords(part activity.Part) string {
+	part.Amount = trimZeros(part.Amount)
 	for _, g := range slices.Concat(c.Grants, c.rootGrants) {
 		if name, ok := originNames[g.GetOrigin()]; ok && g.GetId() == part.Grant {
 			return part.Naming("the " + name)
 		}
 	}
-	return part.String()
+	return part.Naming(cmp.Or(grantName(readable(part.Grant)), "a grant"))
 }
 
 // Plain returns what is available outside of grants and the overdraft, in minor units.

@@ -1,259 +1,193 @@
 package console
 
 import (
-	"errors"
-	"net/url"
+	"cmp"
+	"net/http"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/activity"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-const (
-	// eventsShown is the size of a page. holdsShown and accountsShown are upper limits.
-	eventsShown   = 25
-	holdsShown    = 20
-	accountsShown = 20
-)
+// holdsShown limits the list of open holds.
+const holdsShown = 20
 
 // customer is the content of the page about a customer.
 type customer struct {
-	Query string
-	// Now is the present in Unix nanoseconds, by the test clock if the cluster has one.
-	Now int64
-	// Account is the one that was searched for, directly or by an operation id or a reference.
+	calendar
+	credit
+	history
 	Account *ballastv1.Account
 	// Asset is what its ledger counts, such as EUR.
 	Asset string
-	// Found and Refusals have that id or reference.
-	Found    []*ballastv1.Entry
-	Refusals []*ballastv1.Refusal
-	// Choices are accounts whose ids start like the searched text, at most accountsShown.
-	Choices []*ballastv1.Account
-	// Partly means that this member could not search its whole history.
-	Partly bool
-
-	credit
-	Holds     []*ballastv1.HoldRecord
+	// Acts means that the page offers actions.
+	Acts bool
+	// Found is what led here, if the user did not search for the account's id.
+	Found     *matches
+	Done      *receipt
+	Usage     *usage
+	Codes     client.Codes
+	Holds     []openHold
 	MoreHolds bool
-	Events    []*activity.Event
-	// Older is the link to the next page of events.
-	Older string
-	// Later means that this is not the first page of events.
-	Later bool
 }
 
-// customer finds an account by its id, by an operation id or by a reference, like ballast find.
-func (v *pageRequest) customer() (any, error) {
-	v.query = strings.TrimSpace(v.r.FormValue("q"))
-	page := &customer{Query: v.query, Now: v.now.UnixNano()}
-	if v.query == "" {
-		return page, v.choose(page, "")
-	}
-	account, err := v.client.Account(v.ctx, v.query, v.read()...)
-	var wrong *client.InvalidError
-	if errors.Is(err, client.ErrUnknownAccount) || errors.As(err, &wrong) {
-		// A reference may be longer than an account's id.
-		return page, v.find(page)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return page, v.show(page, account)
+// openHold is a hold with the reference of its first entry.
+type openHold struct {
+	*ballastv1.HoldRecord
+	Reference string
 }
 
-// choose lists accounts whose ids start with prefix.
-func (v *pageRequest) choose(page *customer, prefix string) error {
-	for account, err := range v.client.ListAccounts(v.ctx, client.Filter{Prefix: prefix},
-		append(v.read(), client.WithPageSize(accountsShown))...) {
-		var wrong *client.InvalidError
-		var said *client.StatusError
-		if errors.As(err, &wrong) || errors.As(err, &said) && !errors.Is(err, client.ErrUnavailable) {
-			// No id can start with this text, or the reader may not list accounts: either way there
-			// are no choices.
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		if page.Choices = append(page.Choices, account); len(page.Choices) == accountsShown {
-			break
-		}
-	}
-	return nil
+// receipt confirms an action.
+type receipt struct {
+	signature
+	Text     string
+	Sequence uint64
+	// Before means that the form had taken effect already.
+	Before bool
 }
 
-// guess lists accounts that the reader may have meant. Readers type a part of an id, make mistakes
-// towards its end, and write capital letters.
-func (v *pageRequest) guess(page *customer) error {
-	for _, text := range []string{page.Query, strings.ToLower(page.Query)} {
-		letters := []rune(text)
-		for _, kept := range []int{len(letters), len(letters) * 3 / 4, len(letters) / 2} {
-			if err := v.choose(page, string(letters[:max(kept, 1)])); err != nil || len(page.Choices) > 0 {
-				return err
-			}
-		}
+func (v *pageRequest) customer(account *ballastv1.Account, found *matches) (err error) {
+	page := &customer{
+		calendar: v.calendar, Account: account, Asset: v.assetOf(account.GetLedger()), Found: found,
+		Acts: v.Writer != "" && !account.GetSystem() && !account.GetClosed(),
 	}
-	return nil
-}
-
-// find searches for an operation id or a reference.
-func (v *pageRequest) find(page *customer) error {
-	found, err := v.client.Find(v.ctx, page.Query, v.read()...)
-	if err != nil {
+	if page.Codes, err = v.client.Codes(v.ctx, account.GetLedger(), v.read()...); err != nil {
 		return err
 	}
-	page.Found, page.Refusals, page.Partly = found.Entries, found.Refusals, !found.Whole
-	var accounts []string
-	for _, e := range found.Entries {
-		if account := activity.AccountOf(e); !slices.Contains(accounts, account) {
-			accounts = append(accounts, account)
-		}
-	}
-	for _, refusal := range found.Refusals {
-		if account := activity.AccountOfRefusal(refusal); !slices.Contains(accounts, account) {
-			accounts = append(accounts, account)
-		}
-	}
-	switch {
-	case len(accounts) == 0:
-		return v.guess(page)
-	case len(accounts) > 1:
-		return nil
-	}
-	account, err := v.client.Account(v.ctx, accounts[0], v.read()...)
-	if errors.Is(err, client.ErrUnknownAccount) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	return v.show(page, account)
-}
-
-// show adds the events of an account.
-func (v *pageRequest) show(page *customer, account *ballastv1.Account) error {
-	page.Account = account
-	// A reader who may not list ledgers sees the amounts without their unit.
-	ledgers, _ := v.client.Ledgers(v.ctx, v.read()...)
-	for _, l := range ledgers {
-		if l.GetName() == account.GetLedger() {
-			page.Asset = l.GetAsset()
-		}
-	}
-	var err error
 	if page.credit, err = v.readCredit(account); err != nil {
 		return err
 	}
-	if account.GetHeld() != 0 || len(page.Ancestors) > 0 && page.Root().GetHeld() != 0 {
-		for hold, err := range v.client.ListHolds(v.ctx, account.GetId(), append(v.read(), client.WithPageSize(holdsShown+1))...) {
-			if err != nil {
-				return err
-			}
-			if len(page.Holds) == holdsShown {
-				page.MoreHolds = true
-				break
-			}
-			page.Holds = append(page.Holds, hold)
+	for _, read := range []func(*customer) error{v.readReceipt, v.readHolds, v.readHistory} {
+		if err := read(page); err != nil {
+			return err
 		}
 	}
-	r := activity.Range{Limit: eventsShown}
-	// Anything but a number starts at the newest event.
-	r.Before, _ = strconv.ParseUint(v.r.FormValue("before"), 10, 64)
-	r.Until, _ = strconv.ParseInt(v.r.FormValue("until"), 10, 64)
-	page.Later = r.Before != 0 || r.Until != 0
-	happened, err := activity.Read(v.ctx, v.client, account, r, v.read()...)
-	if err != nil {
-		return err
+	if !account.GetSystem() {
+		page.Usage = v.readUsage(page)
 	}
-	page.Events = happened.Events
-	if next := happened.Older; next != nil {
-		page.Older = "?" + url.Values{
-			"q": {account.GetId()}, "before": {strconv.FormatUint(next.Before, 10)}, "until": {strconv.FormatInt(next.Until, 10)},
-		}.Encode()
+	return v.render(http.StatusOK, "customer", account.GetId(), page)
+}
+
+// readReceipt describes the action that led to this page. Its words come from the entry, so that an
+// address cannot make the page claim anything.
+func (v *pageRequest) readReceipt(page *customer) error {
+	before := v.r.FormValue("done-before")
+	sequence, _ := strconv.ParseUint(cmp.Or(v.r.FormValue("done"), before), 10, 64)
+	if sequence == 0 {
+		return nil
+	}
+	e, err := v.client.Entry(v.ctx, sequence, v.read()...)
+	if err != nil {
+		return notFound(err)
+	}
+	signed := signatureOf(e.GetOperationId(), e.GetReference())
+	if signed == nil {
+		return nil
+	}
+	account := activity.AccountOf(e)
+	if e.GetReversedSequence() != 0 {
+		account = e.GetCreditAccount()
+	}
+	moved := amountText(cmp.Or(e.GetAmount(), e.GetHold().GetReleased()), e.GetScale()) + " " + page.Asset
+	page.Done = &receipt{signature: *signed, Sequence: sequence, Before: before != ""}
+	switch {
+	case e.GetReversedSequence() != 0:
+		page.Done.Text = moved + " was refunded to " + account + "."
+	case e.GetHold() != nil:
+		page.Done.Text = "The hold of " + moved + " on " + account + " was released."
+	case e.GetGrant() != nil:
+		page.Done.Text = moved + " of goodwill credit was given to " + account + "."
+	case e.GetFreeze().GetFrozen():
+		page.Done.Text = account + " was frozen."
+	default:
+		page.Done.Text = account + " was unfrozen."
 	}
 	return nil
 }
 
-// Owner returns the account that an entry is about.
-func (c *customer) Owner(e *ballastv1.Entry) string { return activity.AccountOf(e) }
+func (v *pageRequest) readHolds(page *customer) error {
+	if page.Payer().GetHeld() == 0 {
+		return nil
+	}
+	for hold, err := range v.client.ListHolds(v.ctx, page.Account.GetId(), v.read(client.WithPageSize(holdsShown+1))...) {
+		if err != nil {
+			return err
+		}
+		if page.MoreHolds = len(page.Holds) == holdsShown; page.MoreHolds {
+			break
+		}
+		first, _ := v.client.Entry(v.ctx, hold.GetFirstSequence(), client.Stale()) // without it, the hold's id is shown
+		page.Holds = append(page.Holds, openHold{hold, cmp.Or(first.GetReference(), hold.GetId())})
+	}
+	return nil
+}
 
-// Reason returns in words why an operation was refused.
-func (c *customer) Reason(r *ballastv1.Refusal) string {
-	return activity.Reason(r.GetResult().GetCode())
+// Payer returns the account that has the money.
+func (c *customer) Payer() *ballastv1.Account {
+	if len(c.Ancestors) > 0 {
+		return c.Root()
+	}
+	return c.Account
+}
+
+// Overdraft returns how far below zero the account may go, in minor units.
+func (c *customer) Overdraft() int64 { return -c.Account.GetFloor() }
+
+// Action returns the address of an action's form.
+func (c *customer) Action(name string, fields ...string) string {
+	return address(Path+name, append(fields, "account", c.Account.GetId())...)
+}
+
+// Release returns the address of the form that releases a hold.
+func (c *customer) Release(h openHold) string {
+	return address(Path+"release", "account", cmp.Or(h.GetSpender(), h.GetAccount()), "hold", h.GetId())
 }
 
 // shortcut is a link to a row that answers most questions.
 type shortcut struct{ Text, Class, Anchor string }
 
-// Overdraft returns how far below zero the account may go, in minor units.
-func (c *customer) Overdraft() int64 { return -c.Account.GetFloor() }
-
-// Full reports whether there may be more choices.
-func (c *customer) Full() bool { return len(c.Choices) == accountsShown }
-
 // Marks returns links to the newest refusal and the newest likely duplicate on the page.
 func (c *customer) Marks() (marks []shortcut) {
-	refused, twice := []*activity.Event(nil), []*activity.Event(nil)
-	for _, e := range c.Events {
-		if e.Refused() {
-			refused = append(refused, e)
-		} else if c.Marked(e) {
-			twice = append(twice, e)
+	mark := func(what, class string, is func(*row) bool) {
+		if rows := slices.DeleteFunc(slices.Clone(c.Rows), func(r *row) bool { return !is(r) }); len(rows) > 0 {
+			marks = append(marks, shortcut{plural(len(rows), what), class, rows[0].Anchor()})
 		}
 	}
-	if len(refused) > 0 {
-		marks = append(marks, shortcut{plural(len(refused), "refusal"), "warn", c.Anchor(refused[0])})
-	}
-	if len(twice) > 0 {
-		marks = append(marks, shortcut{plural(len(twice), "likely duplicate"), "bad", c.Anchor(twice[0])})
-	}
+	mark("refusal", "warn", (*row).Refused)
+	mark("likely duplicate", "bad", (*row).Duplicate)
 	return marks
 }
 
-// Marked reports whether an event is a refusal, or a likely duplicate that was not reversed.
-func (c *customer) Marked(e *activity.Event) bool {
-	return e.Refused() || e.TwiceOf != 0 && e.UndoneBy == 0
-}
-
-// Anchor returns the name of an event's row.
-func (c *customer) Anchor(e *activity.Event) string {
-	if e.Refused() {
-		return "refused-" + strconv.FormatInt(e.At, 10)
+// Asked reports whether the user searched for a row, or has just made it.
+func (c *customer) Asked(r *row) bool {
+	if r.Refused() {
+		return len(c.Found.Refusals) > 0 && (r.Operation == c.Found.Query || r.Reference == c.Found.Query)
 	}
-	return "entry-" + strconv.FormatUint(e.Sequence, 10)
-}
-
-// Asked reports whether the reader searched for this event.
-func (c *customer) Asked(e *activity.Event) bool {
-	return c.Query != c.Account.GetId() && (e.Operation == c.Query || e.Reference == c.Query)
+	isFound := slices.ContainsFunc(c.Found.Entries, func(e *ballastv1.Entry) bool { return r.has(e.GetSequence()) })
+	return isFound || c.Done != nil && r.has(c.Done.Sequence)
 }
 
 // Shows reports whether an entry is on the page.
 func (c *customer) Shows(sequence uint64) bool {
-	return slices.ContainsFunc(c.Events, func(e *activity.Event) bool { return e.Sequence == sequence })
+	return slices.ContainsFunc(c.Rows, func(r *row) bool { return r.has(sequence) })
 }
 
-// AllShown reports whether the page shows everything that was found.
+// AllShown reports whether the page shows all entries that were found.
 func (c *customer) AllShown() bool {
-	return !slices.ContainsFunc(c.Found, func(e *ballastv1.Entry) bool { return !c.Shows(e.GetSequence()) })
+	return !slices.ContainsFunc(c.Found.Entries, func(e *ballastv1.Entry) bool { return !c.Shows(e.GetSequence()) })
 }
 
-// Kind returns the kind of an entry in words.
-func (c *customer) Kind(e *ballastv1.Entry) string { return activity.KindInWords(e) }
-
-// Time returns the instant from which an entry counts.
-func (c *customer) Time(e *ballastv1.Entry) int64 { return activity.EffectiveTime(e) }
-
-// Units returns the amount of an entry as the page of its account shows it.
-func (c *customer) Units(e *ballastv1.Entry) int64 {
-	return activity.ShownUnits(e, activity.AccountOf(e))
+// Link returns the address of an entry's row.
+func (c *customer) Link(sequence uint64) string {
+	if i := slices.IndexFunc(c.Rows, func(r *row) bool { return r.has(sequence) }); i >= 0 {
+		return "#" + c.Rows[i].Anchor()
+	}
+	return entryAddress(c.Account.GetId(), sequence)
 }
 
-// Void returns the command that ends a hold.
-func (c *customer) Void(h *ballastv1.HoldRecord) string {
-	return "ballast hold void " + activity.ShellWord(h.GetId())
+// entryAddress returns the address of an account's activity from an entry back.
+func entryAddress(account string, sequence uint64) string {
+	return address(customerPath, "q", account, "before", strconv.FormatUint(sequence+1, 10)) + "#entry-" + strconv.FormatUint(sequence, 10)
 }

@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"html"
 	"io"
 	"math/rand/v2"
 	"net/http"
 	"net/http/cookiejar"
 	"net/http/httptest"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -22,6 +24,7 @@ import (
 	"github.com/ballastdb/ballast/doors/console"
 	"github.com/ballastdb/ballast/internal/config"
 	"github.com/ballastdb/ballast/internal/wait"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/node"
 	"github.com/ballastdb/ballast/server/offline"
 )
@@ -38,6 +41,7 @@ type site struct {
 
 func open(t *testing.T) *site {
 	t.Helper()
+	t.Parallel() // most of a test is the wait for the first election
 	dir, host := filepath.Join(t.TempDir(), "data"), fmt.Sprintf("127.%d.%d.1", 1+rand.IntN(250), rand.IntN(250))
 	_, err := offline.Init(dir, offline.NewMember{ClusterID: uuid.New(), Name: "node-1"}, "wal", hclog.NewNullLogger())
 	must(t, err)
@@ -52,6 +56,7 @@ func open(t *testing.T) *site {
 		ended <- node.Run(ctx, node.Options{Config: loaded.Config, Logger: hclog.NewNullLogger(), Fatal: func(err error) { panic(err) }})
 	}()
 	s := &site{t: t, url: "http://" + host + ":7431", browser: &http.Client{Transport: &http.Transport{}, Timeout: 30 * time.Second}}
+	s.browser.Jar, _ = cookiejar.New(nil) // never fails
 	s.client, err = client.New([]string{host + ":7401"})
 	must(t, err)
 	t.Cleanup(func() {
@@ -71,12 +76,13 @@ func open(t *testing.T) *site {
 	return s
 }
 
-// signedIn is a console of the same member that asks browsers to sign in: it accepts the token
-// "good".
+// signedIn is a console of the same member that asks browsers to sign in: it accepts the reader's
+// token "good".
 func (s *site) signedIn() *site {
 	server := httptest.NewTLSServer(console.New(console.Config{
-		Clock:  time.Now,
-		Client: func(string) (*client.Client, func(), error) { return s.client, func() {}, nil },
+		Clock:    time.Now,
+		Client:   func(string) (*client.Client, func(), error) { return s.client, func() {}, nil },
+		Describe: func(string) (string, bool) { return "console-abcdefgh.ann", false },
 		Caller: func(r *http.Request) (string, error) {
 			if r.Header.Get("Authorization") != "Bearer good" {
 				return "", errors.New("the token is not known")
@@ -120,4 +126,60 @@ func (s *site) see(status int, method, path string, texts ...string) (string, ht
 		}
 	}
 	return page, answer.Header
+}
+
+var (
+	digits = regexp.MustCompile(`<span class="(?:thousands|fine)">(\d+)</span>`)
+	markup = regexp.MustCompile(`<[^>]*>`)
+)
+
+// textOf returns what a user reads in a page.
+func textOf(page string) string {
+	return html.UnescapeString(strings.Join(strings.Fields(markup.ReplaceAllString(digits.ReplaceAllString(page, "$1"), " ")), " "))
+}
+
+// read expects a page whose text has each of the texts, and none of those that begin with "!".
+func (s *site) read(path string, texts ...string) string {
+	s.t.Helper()
+	page, _ := s.see(http.StatusOK, "GET", "/console/"+path)
+	s.expect(page, texts...)
+	return page
+}
+
+func (s *site) expect(page string, texts ...string) {
+	s.t.Helper()
+	shown := textOf(page)
+	for _, text := range texts {
+		if wanted, absent := strings.CutPrefix(text, "!"); strings.Contains(shown, wanted) == absent {
+			s.t.Errorf("expected %q in:\n%s", text, shown)
+		}
+	}
+}
+
+// link returns the address of the link with a text, without the console's path.
+func (s *site) link(page, text string) string {
+	s.t.Helper()
+	match := regexp.MustCompile(`href="/console/([^"#]*)[^>]*>` + regexp.QuoteMeta(text) + `</a>`).FindStringSubmatch(page)
+	if match == nil {
+		s.t.Fatalf("there is no link %q in:\n%s", text, textOf(page))
+	}
+	return html.UnescapeString(match[1])
+}
+
+// do submits operations that must take effect, and returns the entry of the last.
+func (s *site) do(ops ...*ballastv1.Operation) (sequence uint64) {
+	s.t.Helper()
+	for _, op := range ops {
+		results, err := s.client.Submit(s.t.Context(), op)
+		must(s.t, err)
+		must(s.t, client.AsRefusal(op, results[0]))
+		sequence = results[0].GetSequence()
+	}
+	return sequence
+}
+
+// customer opens an account with 100.00.
+func (s *site) customer(id string) {
+	s.t.Helper()
+	s.do(client.NewCreateAccount(id, "usd", client.Limits{}), client.NewCredit(id, 10000))
 }

@@ -22,6 +22,14 @@ type notice struct {
 	Forward bool
 }
 
+// noticeError ends a request with a notice.
+type noticeError struct {
+	status int
+	notice
+}
+
+func (e *noticeError) Error() string { return e.Title }
+
 func (c *console) notice(w http.ResponseWriter, status int, n notice) {
 	write(w, status, "notice", &view{Title: n.Title, Page: "notice", Body: n})
 }
@@ -30,13 +38,16 @@ func (c *console) notice(w http.ResponseWriter, status int, n notice) {
 func (c *console) failed(w http.ResponseWriter, r *http.Request, err error) {
 	var said *client.StatusError
 	var wrong *client.InvalidError
+	var told *noticeError
 	switch {
+	case errors.As(err, &told):
+		c.notice(w, told.status, told.notice)
 	case errors.As(err, &wrong):
 		c.notice(w, http.StatusBadRequest, notice{Title: "This cannot be searched for", Text: wrong.Problem})
 	case errors.As(err, &said) && said.Code == codes.Unauthenticated:
 		c.signIn(w, r, sessionEnded)
 	case errors.As(err, &said) && said.Code == codes.PermissionDenied:
-		c.notice(w, http.StatusForbidden, notice{Title: "You may not see this", Text: grpctext.Plain(said.Message)})
+		c.notice(w, http.StatusForbidden, notice{Title: "This session may not see or do this", Text: grpctext.Plain(said.Message)})
 	case errors.As(err, &said):
 		c.notice(w, http.StatusServiceUnavailable, notice{
 			Title: "No answer from the cluster", Text: "Reload the page in a moment. " + grpctext.Plain(said.Message), Command: "ballast status",
@@ -48,4 +59,10 @@ func (c *console) failed(w http.ResponseWriter, r *http.Request, err error) {
 	default:
 		c.notice(w, http.StatusServiceUnavailable, notice{Title: "No answer", Text: "Reload the page in a moment. " + err.Error()})
 	}
+}
+
+// denied reports whether the session may not make a call, or has ended.
+func denied(err error) bool {
+	var said *client.StatusError
+	return errors.As(err, &said) && (said.Code == codes.PermissionDenied || said.Code == codes.Unauthenticated)
 }

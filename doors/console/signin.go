@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/ballastdb/ballast/internal/consoleuser"
 )
 
 const (
@@ -15,14 +17,15 @@ const (
 	linkTime = 10 * time.Minute
 	// maxLinks limits how many links can be valid at the same time.
 	maxLinks = 1000
-	// cookie holds the token. Browsers accept this prefix only over TLS and only for this host.
-	cookie = "__Host-ballast-console"
 	// wantedCookie holds the address that a reader opened without a session, for wantedTime.
 	wantedCookie = "__Host-ballast-console-wanted"
 	wantedTime   = time.Hour
 	// maxWanted is the longest address that is kept, in bytes. Browsers refuse long cookies.
 	maxWanted = 2000
 )
+
+// readingPaths are the pages to which the console leads a browser by itself. No form is among them.
+var readingPaths = []string{customerPath, booksPath, clusterPath}
 
 // links holds the unused sign-in links. They are only in memory, so a restart ends them.
 type links struct {
@@ -32,7 +35,7 @@ type links struct {
 }
 
 type link struct {
-	token string
+	token string // the value of the session's cookie
 	ends  time.Time
 }
 
@@ -66,38 +69,16 @@ func (l *links) take(code string) string {
 	return waits.token
 }
 
-// Reasons to sign in.
-const (
-	noSession    = "This browser is not signed in."
-	sessionEnded = "Your session has ended."
-)
-
-// token returns the token of the browser's session, or why the reader must sign in. Both are empty
-// without TLS: all callers are the same.
-func (c *console) token(r *http.Request) (token, refused string) {
-	if c.Caller == nil {
-		return "", ""
-	}
-	session, err := r.Cookie(cookie)
-	if err != nil {
-		return "", noSession
-	}
-	if !c.accepts(r, session.Value) {
-		return "", sessionEnded
-	}
-	return session.Value, ""
-}
-
-// accepts reports whether a token is in force.
-func (c *console) accepts(r *http.Request, token string) bool {
-	shown := r.Clone(r.Context())
-	shown.Header.Set("Authorization", "Bearer "+token)
-	_, refused := c.Caller(shown)
-	return refused == nil
-}
-
 // signIn explains how to get a session. The browser keeps the address, and enter leads back to it.
 func (c *console) signIn(w http.ResponseWriter, r *http.Request, why string) {
+	// A browser leaves out the session's cookie if it follows a link from another site, such as a
+	// ticket. It sends it once this site leads on.
+	if r.Header.Get("Sec-Fetch-Site") == "cross-site" && slices.Contains(readingPaths, r.URL.Path) {
+		c.notice(w, http.StatusUnauthorized, notice{
+			Title: "Opening the console", Text: "The page opens by itself.", Forward: true, Open: "Open the page", To: r.URL.RequestURI(),
+		})
+		return
+	}
 	if wanted := url.QueryEscape(r.URL.RequestURI()); len(wanted) <= maxWanted {
 		setWanted(w, wanted, int(wantedTime.Seconds()))
 	}
@@ -126,21 +107,24 @@ func wanted(r *http.Request) string {
 		return Path
 	}
 	u, err := url.Parse(address)
-	if err != nil || !slices.Contains([]string{customerPath, booksPath, clusterPath}, u.Path) {
+	if err != nil || !slices.Contains(readingPaths, u.Path) {
 		return Path
 	}
 	return (&url.URL{Path: u.Path, RawQuery: u.RawQuery}).String() // without a host
 }
 
-// makeLink returns a path that signs a browser in with the caller's token.
+// makeLink returns a path that signs a browser in with the caller's token. Without TLS there are no
+// tokens, and only a writer signs in, with the name in the field "user".
 func (c *console) makeLink(w http.ResponseWriter, r *http.Request) {
-	if c.Caller == nil {
-		http.Error(w, "Without TLS there is nothing to sign in to: open "+Path, http.StatusConflict)
-		return
-	}
-	token, refused := c.Caller(r)
-	if refused != nil {
-		http.Error(w, refused.Error(), http.StatusUnauthorized)
+	token := r.PostFormValue("user")
+	if c.Caller != nil {
+		var refused error
+		if token, refused = c.Caller(r); refused != nil {
+			http.Error(w, refused.Error(), http.StatusUnauthorized)
+			return
+		}
+	} else if consoleuser.Check(token) != nil {
+		http.Error(w, "Without TLS a reader does not sign in: open "+Path, http.StatusConflict)
 		return
 	}
 	code := c.links.add(token)
@@ -169,7 +153,7 @@ func (c *console) enter(w http.ResponseWriter, r *http.Request) {
 		})
 		return
 	}
-	http.SetCookie(w, &http.Cookie{Name: cookie, Value: token, Path: "/", Secure: true, HttpOnly: true, SameSite: http.SameSiteStrictMode})
+	http.SetCookie(w, c.sessionCookie(token))
 	setWanted(w, "", -1)
 	c.notice(w, http.StatusOK, notice{
 		Title: "You are signed in", Text: "The console opens by itself.", Forward: true, Open: "Open the console", To: wanted(r),
@@ -178,6 +162,6 @@ func (c *console) enter(w http.ResponseWriter, r *http.Request) {
 
 // leave ends the browser's session. The token stays valid until it expires or is revoked.
 func (c *console) leave(w http.ResponseWriter, _ *http.Request) {
-	http.SetCookie(w, &http.Cookie{Name: cookie, Path: "/", MaxAge: -1, Secure: true, HttpOnly: true, SameSite: http.SameSiteStrictMode})
+	http.SetCookie(w, c.sessionCookie(""))
 	c.notice(w, http.StatusOK, notice{Title: "You are signed out", Text: "To sign in again, open a new link.", Command: "ballast console"})
 }

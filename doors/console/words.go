@@ -4,22 +4,20 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"html"
 	"html/template"
 	"strings"
 	"time"
 
-	"github.com/ballastdb/ballast/client/amount"
 	"github.com/ballastdb/ballast/internal/render"
 )
 
 // words are the functions with which templates format values.
 var words = template.FuncMap{
-	"amount": amount.Format,
-	"money":  money,
-	"bytes":  render.Bytes,
-	"moment": moment,
-	"left":   func(until, now int64) string { return left(time.Duration(until - now)) },
+	"money":   money,
+	"grouped": grouped,
+	"aligned": aligned,
+	"short":   trimAmounts,
+	"bytes":   render.Bytes,
 	"ends": func(nanoseconds int64) string {
 		if until := time.Until(time.Unix(0, nanoseconds)); until > 0 {
 			return "in " + left(until)
@@ -36,27 +34,10 @@ var words = template.FuncMap{
 	},
 	"count": plural,
 	"used":  func(size, free uint64) uint64 { return size - min(free, size) },
+	"bar":   bar,
 	"meter": meter,
 	"trim":  func(doNot string) string { return strings.TrimPrefix(doNot, "do not ") },
 	"file":  func(name string) string { return Path + "files/" + name + "?v=" + version(name) },
-}
-
-// money separates the thousands of an amount visually. When copied, the text is still a number for
-// commands and spreadsheets.
-func money(amount string) template.HTML {
-	digits := strings.TrimLeft(amount, "-")
-	whole, fraction, _ := strings.Cut(digits, ".")
-	out := strings.TrimSuffix(amount, digits)
-	for len(whole) > 3 {
-		n := (len(whole)-1)%3 + 1
-		out += `<span class="thousands">` + html.EscapeString(whole[:n]) + `</span>`
-		whole = whole[n:]
-	}
-	out += html.EscapeString(whole)
-	if fraction != "" {
-		out += "." + html.EscapeString(fraction)
-	}
-	return template.HTML(out) //nolint:gosec // escaped above
 }
 
 // meter shows usage as a bar, in the colour of the member's own judgement of the free space. It
@@ -75,21 +56,22 @@ func meter(used, size uint64, room fmt.Stringer) template.HTML {
 	return bar(percent, "good")
 }
 
-// bar shows a share in the colour of a class: good, warn or bad.
+// share returns a part's percentage of a whole, rounded down.
+func share(part, whole int64) int {
+	if whole == 0 {
+		return 0
+	}
+	return int(float64(part) * 100 / float64(whole))
+}
+
+// bar shows a share in the colour of a class: good, warn, bad, or that of a code.
 func bar(percent int, class string) template.HTML {
-	const form = `<meter max="100" class="%s" value="%d">%d %%</meter>`
-	return template.HTML(fmt.Sprintf(form, class, percent, percent)) //nolint:gosec // digits and constants only
+	const form = `<svg class="bar %s" role="meter" aria-label="Share" aria-valuenow="%[2]d"><rect width="%[2]d%%" height="100%%"/></svg>`
+	return template.HTML(fmt.Sprintf(form, class, percent)) //nolint:gosec // digits and constants only
 }
 
 // oldAnswer is the age from which a page says that its member has not heard from a leader.
 const oldAnswer = 3 * time.Second
-
-// moment formats a time in UTC. The page's script converts it to the reader's time zone.
-func moment(nanoseconds int64) template.HTML {
-	t := time.Unix(0, nanoseconds).UTC()
-	return template.HTML(fmt.Sprintf(`<time datetime="%s">%s</time>`,
-		t.Format(time.RFC3339), t.Format(time.DateTime))) //nolint:gosec // digits only
-}
 
 // left formats a duration in its largest unit.
 func left(d time.Duration) string {
@@ -111,6 +93,14 @@ func plural(n int, what string) string {
 		return "1 " + what
 	}
 	return fmt.Sprintf("%d %ss", n, what)
+}
+
+// capitalized returns an English text with a capital first letter.
+func capitalized(text string) string {
+	if text == "" {
+		return ""
+	}
+	return strings.ToUpper(text[:1]) + text[1:]
 }
 
 // version returns the version of a file, so that browsers cache the file until it changes.

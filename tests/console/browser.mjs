@@ -1,42 +1,11 @@
-// Looks at the console as people do. browser_test.go starts it with what it needs as JSON, and reads a line of JSON for each case.
+// Looks at the console as people do. browser_test.go reads a line of JSON for each case.
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
-import { createInterface } from "node:readline";
-import { chromium } from "playwright-core";
+import { actionCases } from "./actions.mjs";
+import { pictures } from "./pictures.mjs";
+import { browser, button, context, follow, given, home, link, order, page, patience, row, see, tell, wrong } from "./session.mjs";
 
-const given = JSON.parse(process.argv[2]);
-const home = given.links.first.replace(/enter.*/, "");
-const patience = 60_000;
-
-const browser = await chromium.launch({
-  executablePath: given.chromium,
-  args: ["--disable-quic", "--disable-background-networking", "--disable-component-update", "--disable-sync", "--no-first-run"],
-});
-const context = await browser.newContext({
-  ignoreHTTPSErrors: true, // the browser's own list of authorities lacks the cluster's
-  viewport: { width: 1000, height: 760 },
-  timezoneId: "Europe/Berlin",
-  permissions: ["clipboard-read", "clipboard-write"],
-});
-const page = await context.newPage();
-page.setDefaultTimeout(patience);
-
-// Nothing may run that a customer's name says, come from elsewhere, or be forbidden by our own policy.
-const wrong = [];
-page.on("dialog", (dialog) => { wrong.push(`a dialog: ${dialog.message()}`); dialog.dismiss(); });
-page.on("pageerror", (error) => wrong.push(`an error: ${error}`));
-page.on("console", (message) => { if (/Content Security Policy/.test(message.text())) wrong.push(message.text()); });
-page.on("request", (request) => { if (!/^(data:|blob:)/.test(request.url()) && !request.url().startsWith(home)) wrong.push(`a request to ${request.url()}`); });
-
-const tell = (line) => console.log(JSON.stringify(line));
-const done = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
-const order = async (line) => { // and wait until it is done
-  tell(line);
-  await done.next();
-};
-const see = (text, where = page) => where.getByText(text).first().waitFor();
-const choose = (name) => Promise.all([page.waitForEvent("load"), page.getByRole("link", { name, exact: true }).click()]);
-const row = (text) => page.locator("tr", { hasText: text });
+const choose = (name) => follow(link(name));
 const search = async (text) => { // by keyboard alone
   await page.keyboard.press("/");
   await page.keyboard.type(text);
@@ -89,11 +58,19 @@ const cases = {
     const twice = row("likely duplicate");
     await twice.first().waitFor();
     assert.equal(await twice.count(), 1);
-    const undo = twice.locator("[data-copy]");
-    await undo.press("Enter");
-    assert.match(await page.evaluate(() => navigator.clipboard.readText()), /^ballast reverse \d+/);
     await search("invoice-1107");
     await see("Found invoice-1107");
+  },
+
+  async "a link in a ticket opens the customer, but no form"() {
+    const tab = await context.newPage();
+    for (const [path, says] of [["?q=acme-gmbh", "Open holds"], ["freeze?account=acme-gmbh", "This browser is not signed in"]]) {
+      await tab.route("https://tickets.test/", (route) => route.fulfill({ contentType: "text/html", body: `<a href="${home}${path}">Open</a>` }));
+      await tab.goto("https://tickets.test/");
+      await link("Open", tab).click();
+      await see(says, tab);
+    }
+    await tab.close();
   },
 
   async "names that are code stay text"() {
@@ -103,26 +80,40 @@ const cases = {
     }
   },
 
+  async "filters and the chart narrow the activity"() {
+    await search("acme-gmbh");
+    const shown = () => page.locator(".activity tbody tr").count();
+    await choose("Charges");
+    assert.equal(await shown(), 2);
+    await choose("All");
+    await page.getByPlaceholder("Reference or id").fill("BOOKING");
+    await follow(button("Filter"));
+    assert.equal(await shown(), 1);
+    await follow(page.getByLabel("Usage by day and code").locator("a", { hasText: "99.80" }));
+    await see("invoice-1107");
+    assert.equal(await row("deposit-acme-gmbh").count(), 0);
+  },
+
   async "the books of a month add up"() {
     await choose("Books");
-    await see("every account counted");
-    await choose(given.month);
-    const balances = await row("Balances of all accounts").locator("td").allTextContents();
-    assert.deepEqual(balances, ["0.00", "4110.00", "4110.00"]);
-    assert.deepEqual(await row("of which holds set aside").locator("td").allTextContents(), ["0.00", "249.60", "249.60"]);
-    await see("every account counted");
-    await see("with code 20");
-    assert.equal(await row("Sum").locator("td").last().textContent(), "0.00");
+    await Promise.all([page.waitForEvent("load"), page.getByLabel("Period", { exact: true }).selectOption(given.at)]);
+    await see(`${given.month} in Europe/Berlin`);
+    const amounts = await page.locator(".book tr:not(.part) .total").allInnerTexts();
+    assert.deepEqual(amounts, ["0.00", "4550.00", "440.00", "0.00", "0.00", "4110.00"]);
+    assert.equal(await row("storage").locator(".total").innerText(), "440.00");
     const waits = page.waitForEvent("download");
-    await page.getByText("Download what is shown").click();
-    const file = await readFile(await (await waits).path(), "utf8");
-    assert.match(file, /^usd,USD,Balances of all accounts,0.00,4110.00,4110.00$/m);
+    await link("Download workbook").click();
+    const file = await waits;
+    assert.equal(file.suggestedFilename(), `usd-${given.at}.xlsx`);
+    assert.equal((await readFile(await file.path(), "latin1")).slice(0, 2), "PK");
   },
+
+  ...actionCases,
 
   async "a phone shows every page without scrolling sideways"() {
     const { width, height } = page.viewportSize();
     await page.setViewportSize({ width: 360, height: 740 });
-    for (const path of ["", "?q=acme-gmbh", "?q=invoice-1107", "books", `books?at=${given.at}`, "cluster"]) {
+    for (const path of ["", "?q=acme-gmbh", "?q=invoice-1107", "?q=invoice-1", "?q=twice", "books", `books?at=${given.at}`, "cluster"]) {
       await page.goto(home + path);
       assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 360, `the width of ${path || "the first page"}`);
     }
@@ -147,34 +138,6 @@ const cases = {
   },
 };
 
-// Pictures for the documentation, in place of the cases.
-async function pictures() {
-  const take = async (name) => {
-    await page.evaluate(() => { // what only programs for tests say
-      const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
-      while (texts.nextNode()) texts.currentNode.data = texts.currentNode.data.replace(" (tags faults)", "");
-    });
-    await page.screenshot({ path: `${given.pictures}/${name}.png`, fullPage: true });
-  };
-  await page.goto(given.links.first);
-  await see("Find a customer");
-  for (const [name, path, ready] of [
-    ["customer", "?q=acme-gmbh", "Open holds"], ["books", `books?at=${given.at}&zone=Europe/Berlin`, "adds up"], ["cluster", "cluster", "Nothing is wrong"],
-  ]) {
-    for (const [kind, colorScheme, width] of [["light", "light", 1000], ["dark", "dark", 1000], ["phone", "light", 390]]) {
-      await page.emulateMedia({ colorScheme });
-      await page.setViewportSize({ width, height: 500 });
-      await page.goto(home + path);
-      await see(ready);
-      await take(`${name}-${kind}`);
-    }
-  }
-  await page.setViewportSize({ width: 1000, height: 500 });
-  await order({ do: "kill", member: given.other });
-  await see("no answer");
-  await take("cluster-fault");
-}
-
 // How long a reader waits for the first content of each page: at the first visit ever, with a handshake and no file kept, and at the next one.
 async function measure() {
   await page.goto(given.links.first);
@@ -182,7 +145,7 @@ async function measure() {
   const session = await context.storageState();
   for (const path of given.measure) {
     const times = [[], []];
-    for (let left = path.includes("count=all") ? 1 : 5; left > 0; left--) {
+    for (let left = path.startsWith("books") ? 1 : 5; left > 0; left--) {
       const fresh = await browser.newContext({ ignoreHTTPSErrors: true, storageState: session });
       const visitor = await fresh.newPage();
       for (const list of times) {
@@ -198,7 +161,7 @@ async function measure() {
   }
 }
 
-const plan = given.pictures ? { pictures } : given.measure ? { measure } : cases;
+const plan = given.pictures ? pictures : given.measure ? { measure } : cases;
 try {
   for (const [name, look] of Object.entries(plan)) {
     const began = Date.now();

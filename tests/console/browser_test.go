@@ -8,19 +8,16 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/ballastdb/ballast/internal/faults"
 )
-
-var pictures = flag.String("pictures", "", "folder for pictures of the pages, which are then made in place of the test")
 
 // patience bounds the whole look of the browser.
 const patience = 5 * time.Minute
@@ -34,6 +31,7 @@ type given struct {
 		Second  string `json:"second"`
 		Revoked string `json:"revoked"`
 		Unused  string `json:"unused"`
+		Writer  string `json:"writer"`
 	} `json:"links"`
 	// Names of accounts that look like code.
 	Names []string `json:"names"`
@@ -52,8 +50,8 @@ type given struct {
 type said struct {
 	Case, Error string
 	// Took, and Again at the next look, in milliseconds.
-	Took, Again int
-	Do, Member  string
+	Took, Again         int
+	Do, Member, Account string
 	// Hours is how far ahead to set the member's clock.
 	Hours time.Duration
 }
@@ -72,8 +70,8 @@ func findBrowser(t testing.TB) string {
 }
 
 // look has a browser look at the console, and hands on what it says. The browser waits while hear
-// does what it asks for.
-func look(ctx context.Context, g given, hear func(said)) error {
+// does what it asks for, and gets hear's answer as JSON.
+func look(ctx context.Context, g given, hear func(said) any) error {
 	argument, err := json.Marshal(g)
 	if err != nil {
 		return err
@@ -98,9 +96,8 @@ func look(ctx context.Context, g given, hear func(said)) error {
 		if err := json.Unmarshal(scan.Bytes(), &says); err != nil {
 			return errors.Join(fmt.Errorf("the browser said %q: %w", scan.Text(), err), command.Cancel(), command.Wait())
 		}
-		hear(says)
-		if says.Do != "" {
-			if _, err := fmt.Fprintln(done); err != nil {
+		if answer := hear(says); says.Do != "" {
+			if err := json.NewEncoder(done).Encode(answer); err != nil {
 				return errors.Join(err, command.Cancel(), command.Wait())
 			}
 		}
@@ -116,53 +113,84 @@ func TestInABrowser(t *testing.T) {
 	chromium := findBrowser(t)
 	s := openShop(t)
 	g := given{Chromium: chromium, Names: codeNames, Month: s.month.Format("January 2006"), At: s.month.Format("2006-01")}
-	session := ""
-	g.Links.Revoked, session = s.link()
-	must(t, s.operator.Operator().RevokeToken(t.Context(), session))
+	g.Links.Revoked, s.session = s.link()
+	must(t, s.operator.Operator().RevokeToken(t.Context(), s.session))
 	g.Links.First, _ = s.link()
 	g.Links.Unused, _ = s.link()
-	g.Links.Second, session = s.link()
+	g.Links.Second, s.session = s.link()
+	g.Links.Writer, _ = s.link("--role", "writer", "--user", "Anna")
 	g.Asked, g.Other = s.roles(g.Links.First)
-	if *pictures != "" {
-		var err error
-		g.Pictures, err = filepath.Abs(*pictures)
-		must(t, err)
-	}
+	s.browse(t, g)
+}
+
+// browse runs the browser, and reports each of its cases as a subtest.
+func (s *shop) browse(t *testing.T, g given) {
 	cases := 0
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	must(t, look(ctx, g, func(says said) {
-		switch m := s.cluster.Named(says.Member); says.Do {
-		case "kill":
-			must(t, m.Kill())
-		case "start":
-			must(t, m.Start())
-		case "set the clock":
-			must(t, m.SetFaults(faults.Faults{ClockOffset: says.Hours * time.Hour}))
-		case "revoke":
-			must(t, s.operator.Operator().RevokeToken(t.Context(), session))
-		default:
-			cases++
-			t.Run(says.Case, func(t *testing.T) {
-				t.Logf("%d ms", says.Took)
-				if says.Error != "" {
-					t.Error(says.Error)
-				}
-			})
+	must(t, look(ctx, g, func(says said) any {
+		if says.Do != "" {
+			return s.obey(ctx, says)
 		}
+		cases++
+		t.Run(says.Case, func(t *testing.T) {
+			t.Logf("%d ms", says.Took)
+			if says.Error != "" {
+				t.Error(says.Error)
+			}
+		})
+		return nil
 	}))
 	if cases == 0 {
 		t.Error("the browser looked at nothing")
 	}
-	if *pictures != "" {
-		must(t, shrink(*pictures))
+}
+
+// obey does what the browser asks for.
+func (s *shop) obey(ctx context.Context, says said) any {
+	switch m := s.cluster.Named(says.Member); says.Do {
+	case "kill":
+		must(s.t, m.Kill())
+	case "start":
+		must(s.t, m.Start())
+	case "set the clock":
+		must(s.t, m.SetFaults(faults.Faults{ClockOffset: says.Hours * time.Hour}))
+	case "revoke":
+		must(s.t, s.operator.Operator().RevokeToken(ctx, s.session))
+	case "let another member lead":
+		if s.leader(ctx) == m {
+			_, err := s.operator.Operator().TransferLeadership(ctx, "")
+			must(s.t, err)
+		}
+	case "pause the leader":
+		leader := s.leader(ctx)
+		must(s.t, leader.Pause())
+		return leader.Name
+	case "list the actions":
+		return s.actions(ctx, says.Account)
+	default:
+		s.t.Fatalf("the browser asks to %q", says.Do)
 	}
+	return nil
+}
+
+// actions returns the entries of an account's statement that the console has made, sorted.
+func (s *shop) actions(ctx context.Context, account string) []string {
+	lines := []string{}
+	for e, err := range s.operator.Statement(ctx, account, 0) {
+		must(s.t, err)
+		if strings.HasPrefix(e.GetOperationId(), "console-") {
+			lines = append(lines, fmt.Sprint(strings.TrimPrefix(e.GetKind().String(), "ENTRY_KIND_"), " ", e.GetAmount(), " ", e.GetReference()))
+		}
+	}
+	slices.Sort(lines)
+	return lines
 }
 
 // link runs ballast console and returns the link and the name of the token behind it.
-func (s *shop) link() (link, token string) {
+func (s *shop) link(flags ...string) (link, token string) {
 	s.t.Helper()
-	command := exec.CommandContext(s.t.Context(), s.program, "console", "-o", "json")
+	command := exec.CommandContext(s.t.Context(), s.program, append([]string{"console", "-o", "json"}, flags...)...)
 	command.Env = append(os.Environ(), "BALLAST_ENDPOINTS="+strings.Join(s.cluster.Endpoints()[:1], ","),
 		"BALLAST_CA="+s.files.CA, "BALLAST_CERT="+s.files.Certificate, "BALLAST_KEY="+s.files.Key)
 	out, err := command.Output()

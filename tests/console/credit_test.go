@@ -12,7 +12,8 @@ import (
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 )
 
-var markup = regexp.MustCompile(`<[^>]*>`)
+// markup matches charts and tags.
+var markup = regexp.MustCompile(`(?s)<svg role="img".*?</figure>|<[^>]*>|&nbsp;`)
 
 // TestGrantsAndBudgets reads the pages of a history with grants, refunds in parts and budgets.
 func TestGrantsAndBudgets(t *testing.T) {
@@ -41,22 +42,21 @@ func TestGrantsAndBudgets(t *testing.T) {
 	}
 
 	see("?q=alice", "Allowance of 20.00 every month (Europe/Berlin), rollover up to 25.00", "The next comes in 21 days",
-		"rollover 23.50 25.00", "plain balance 10.00", "1.50 from the rollover",
-		"pack 30.00 30.00 in 297 days 2028-01-01 00:00:00", "0.70 of it refunded in 2 parts", "--in-parts")
-	see("?q=bob", "a debt of 5.00", "The allowance is switched off", "overrun debit")
-	see("?q=acme", "Accounts below it", "team 11.50 of 200.00 a month", "debit for key-1")
-	key := see("?q=key-1", "below acme › team", "Can spend now 1.50", "10.00 a day Asia/Tokyo 8.50 alert at 80 % 85 % in 15 hours",
-		"200.00 a month for all of team", "cap alert: 9.00 used of 10.00/day")
+		"rollover 23.50 of 25.00", "Plain balance 10.00", "1.50 from the rollover",
+		"pack 30.00 of 30.00 ends in 297 days 1 Jan 2028, 00:00", "0.70 of it refunded")
+	see("?q=bob", "Debt limit 5.00", "The allowance is switched off", "Overrun charge", "1.50 above the hold is in the next entry")
+	see("?q=acme", "Accounts below it used in 30 days team 11.00 11.50 of 200.00 a month", "Charge for key-1")
+	key := see("?q=key-1", "below acme › team", "Can spend now 1.50",
+		"10.00 a day Asia/Tokyo 85 % 8.50 used, alert at 80 % resets in 15 hours", "200.00 a month for all of team",
+		"Cap alert request-1 9.00 used of 10.00/day")
 	if strings.Contains(key, "Balance") {
 		t.Errorf("a key has a balance:\n%s", key)
 	}
-	see("?q=key-2", "ballast hold void request-3")
+	see("?q=key-2", "Open holds request-3 1.00")
 
-	const addsUp = "Sum adds up, every account counted 0.00"
-	see("books", "Balances of 3 accounts", "Expired grants, to @usd/expired", addsUp)
 	// The trial ended at the first instant of 15 January, but its entry was written on the 21st.
-	see("books?at=2027-01-15", "Expired grants, to @usd/expired 0.00 0.80 0.80", addsUp)
+	see("books?at=2027-01-15", "at their end 0.00 0.80 0.80")
 	// The refund and the capture have no codes of their own.
-	see("books?at=2027-01-21", "with code 7, 1 entry -0.50", "with code 8, 1 entry 0.30", "@usd/expired 0.80 1.20 2.00", addsUp)
-	see("books?at=2027-01", "with code 7, 3 entries 2.30", "with code 9, 2 entries 2.50", addsUp)
+	see("books?at=2027-01-21", "given back 0.00 0.50 0.50 Code 7 0.00 0.50 0.50", "Code 8 0.00 0.30 0.30", "at their end 0.00 1.20 1.20")
+	see("books?at=2027-01", "Closing balance 81.00", "Code 7 0.00 3.00 3.00 Code 9 2.50 0.00 2.50")
 }

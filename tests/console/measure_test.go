@@ -65,16 +65,16 @@ func BenchmarkPages(b *testing.B) {
 	s := openMany(b, manyAccounts)
 	month := time.Now().UTC().Format("2006-01")
 	g := given{Chromium: driver, Measure: []string{
-		"nothing", "", "?q=" + busyAccount, "?q=invoice-1", "books", "books?at=" + month, "cluster", "books?count=all",
-		"books?count=all&at=" + month,
+		"nothing", "", "?q=" + busyAccount, "?q=invoice-1", "books?at=" + month, "cluster",
 	}}
 	g.Links.First, _ = s.link()
 	for b.Loop() {
-		must(b, look(b.Context(), g, func(says said) {
+		must(b, look(b.Context(), g, func(says said) any {
 			if says.Error != "" {
 				b.Error(says.Error)
 			}
 			b.Logf("/console/%-30s cold %4d ms, warm %4d ms", says.Case, says.Took, says.Again)
+			return nil
 		}))
 	}
 }

@@ -26,6 +26,7 @@ type shop struct {
 	files    tlsauth.Files
 	operator *client.Client
 	month    time.Time // the one that is over
+	session  string    // the token that the browser may ask to revoke
 }
 
 // openShop starts members whose clocks show the end of last month, does some business, and has them
@@ -80,6 +81,8 @@ func (s *shop) dial(options ...client.Option) *client.Client {
 func (s *shop) lastMonth(ctx context.Context) {
 	_, err := s.operator.CreateLedger(ctx, "usd", "USD", 2)
 	must(s.t, err)
+	_, err = s.operator.NameCode(ctx, "usd", 20, "storage")
+	must(s.t, err)
 	for account, deposit := range map[string]int64{"acme-gmbh": 125000, "blue-harbor": 80000, "northwind": 250000} {
 		_, err = s.operator.CreateAccount(ctx, account, "usd", client.Limits{})
 		must(s.t, err)
@@ -91,7 +94,6 @@ func (s *shop) lastMonth(ctx context.Context) {
 	_, err = s.operator.Transfer(ctx, "northwind", "blue-harbor", 10000, client.WithReference("split-7"))
 	must(s.t, err)
 	// Each of these holds is open at the end of the month, and goes on in another way.
-	const day = 24 * time.Hour
 	s.submit(ctx,
 		client.NewHold("northwind", 20000, client.HoldTerms{Timeout: 90 * day, InParts: true}, client.WithID("in-parts")),
 		client.NewHold("northwind", 4000, client.HoldTerms{Timeout: 90 * day}, client.WithID("captured")),
@@ -123,16 +125,27 @@ func (s *shop) thisMonth(ctx context.Context) {
 	if _, err = s.operator.Debit(ctx, "acme-gmbh", 200000, client.WithID("order-5521")); err == nil {
 		s.t.Fatal("order-5521 was not refused")
 	}
+	for _, account := range []string{"twice", "lost-answer", "in-flight", "untouched"} { // for actions.mjs
+		s.submit(ctx,
+			client.NewCreateAccount(account, "usd", client.Limits{}), client.NewCredit(account, 10000),
+			client.NewDebit(account, 4000, client.WithReference("invoice-1")), client.NewHold(account, 2000, client.HoldTerms{Timeout: time.Hour}),
+		)
+	}
 	for _, name := range codeNames {
 		_, err = s.operator.CreateAccount(ctx, name, "usd", client.Limits{})
 		must(s.t, err)
 	}
 }
 
+func (s *shop) leader(ctx context.Context) *testcluster.Member {
+	leader, err := s.cluster.WaitLeader(ctx)
+	must(s.t, err)
+	return leader
+}
+
 // roles are the member that answers a link, and another follower.
 func (s *shop) roles(link string) (asked, other string) {
-	leader, err := s.cluster.WaitLeader(s.t.Context())
-	must(s.t, err)
+	leader := s.leader(s.t.Context())
 	for _, m := range s.cluster.Members {
 		if strings.Contains(link, m.HTTPAddress) {
 			asked = m.Name

@@ -52,7 +52,7 @@ func TestConsoleLink(t *testing.T) {
 	see(link, 200, "You are signed in")
 	see(link, 410, "A link works once")
 	see(home+"?q=in-usd", 200, "Ledger usd")
-	see(home+"books", 200, "every account counted")
+	see(home+"books", 200, "Closing balance")
 	see(home+"cluster", 200, "in 399 days<small>")
 	must(t, w.operator.Operator().RevokeToken(ctx, token))
 	must(t, testcluster.Until(ctx, "the session ends", func(ctx context.Context) error { return look(ctx, home, 401, "Sign in") }))

@@ -1,41 +1,21 @@
 // Small comforts: every page works without them.
 "use strict";
 
-const zone = Intl.DateTimeFormat().resolvedOptions().timeZone || "UTC";
-
-// Times come in UTC and are shown in the reader's time zone. In a list, a day is written once.
-function localise(root) {
-  const form = new Intl.DateTimeFormat("sv-SE", { dateStyle: "short", timeStyle: "medium", timeZone: zone });
-  let list, before; // the table and day of the time above
-  for (const time of root.querySelectorAll("time[datetime]")) {
-    const [day, hour] = form.format(new Date(time.dateTime)).split(" ");
-    const first = document.createElement("span");
-    first.textContent = day + " ";
-    const table = time.closest(".time")?.closest("table");
-    first.classList.toggle("again", !!table && table === list && day === before);
-    [list, before] = [table, day];
-    time.title = time.textContent + " UTC";
-    time.replaceChildren(first, hour);
-  }
+// The member writes times, charts and months in the browser's time zone, which it learns from a cookie.
+function tellZone() {
+  const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
+  const cookie = `ballast-console-zone=${zone}`;
+  const told = () => document.cookie.split("; ").includes(cookie);
+  if (!zone || told()) return;
+  document.cookie = `${cookie}; path=/console/; max-age=31536000; samesite=lax`;
+  const shown = document.body.dataset.zone;
+  if (told() && shown && shown !== zone && !new URLSearchParams(location.search).get("zone")) location.reload();
 }
 
-// Whoever has not chosen a time zone gets their own.
-function chooseZone() {
-  document.querySelector("[data-zone]").textContent = zone;
-  const field = document.querySelector("[data-own-zone]");
-  const chosen = new URL(location.href);
-  if (!field || chosen.searchParams.get("zone")) return;
-  if (chosen.searchParams.get("at")) { // the page shows a day or month of UTC
-    chosen.searchParams.set("zone", zone);
-    return location.replace(chosen);
-  }
-  field.value = zone;
-  for (const link of document.querySelectorAll("a[data-in-zone]")) {
-    const to = new URL(link.href);
-    to.searchParams.set("zone", zone);
-    link.href = to;
-  }
-}
+// A list of choices needs no button.
+document.addEventListener("change", (event) => {
+  if (event.target.matches("[data-submits]")) event.target.form.requestSubmit();
+});
 
 document.addEventListener("click", async (event) => {
   const command = event.target.closest("[data-copy]");
@@ -70,7 +50,6 @@ async function renew() {
     if (answer.status === 401) return location.reload(); // the session has ended
     if (!answer.ok) throw answer;
     const next = new DOMParser().parseFromString(await answer.text(), "text/html").querySelector("[data-live]");
-    localise(next);
     count(live, next);
     live.replaceWith(next);
     lost.hidden = true;
@@ -79,8 +58,7 @@ async function renew() {
   }
 }
 
-localise(document);
-chooseZone();
+tellZone();
 if (document.querySelector("[data-live]")) {
   (async () => {
     for (;;) {

@@ -1,0 +1,205 @@
+package console
+
+import (
+	"crypto/rand"
+	"errors"
+	"net/http"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/activity"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// An action is one operation. Its form gets the operation's id before it is shown, and keeps it in
+// its address. So the cluster applies it once, whoever sends it how often, and the console needs no
+// state.
+
+// action is something that a writer can do to an account.
+type action struct {
+	// Name is the last part of its path.
+	Name, Title string
+	// HasAmount means that the user enters an amount, and reviews it before it moves.
+	HasAmount bool
+	// plan fills in what will happen, and returns the operation. The operation must follow from the
+	// form's fields alone: if the account has changed since, the cluster decides.
+	plan func(*pageRequest, *form) (*ballastv1.Operation, error)
+}
+
+var actions = []action{
+	{Name: "refund", Title: "Refund a charge", HasAmount: true, plan: planRefund},
+	{Name: "goodwill", Title: "Give goodwill credit", HasAmount: true, plan: planGoodwill},
+	{Name: "release", Title: "Release a hold", plan: planRelease},
+	{Name: "freeze", Title: "Freeze the account", plan: planFreeze},
+	{Name: "unfreeze", Title: "Unfreeze the account", plan: planUnfreeze},
+}
+
+// actionID matches the ids of actions.
+var actionID = regexp.MustCompile(`^console-[a-z2-7]{26}$`)
+
+const (
+	// byConsole stands between the user and the reason in the reference of an action's entry.
+	byConsole = " via console: "
+	// maxReasonBytes leaves room for the longest user in a reference of 255 bytes.
+	maxReasonBytes = 175
+)
+
+// signature is who did an action, and why.
+type signature struct{ User, Reason string }
+
+// signatureOf returns nil unless an operation is an action.
+func signatureOf(id, reference string) *signature {
+	user, reason, found := strings.Cut(reference, byConsole)
+	if !found || !actionID.MatchString(id) {
+		return nil
+	}
+	return &signature{user, reason}
+}
+
+// serve shows the form for GET, and does the action for POST.
+func (a action) serve(v *pageRequest) error {
+	if err := v.r.ParseForm(); err != nil {
+		return badForm()
+	}
+	f := &form{action: a, calendar: v.calendar, Writer: v.Writer, Fields: v.r.Form, Problems: map[string]string{}}
+	f.posted = v.r.Method == http.MethodPost
+	switch id := f.Fields.Get("id"); {
+	case v.unknown:
+		return &noticeError{http.StatusServiceUnavailable, notice{Title: "This member is still catching up", Text: "Reload the page in a moment."}}
+	case v.Writer == "":
+		return &noticeError{http.StatusForbidden, notice{
+			Title: "This session is read-only", Text: "Nothing was done. Ask an operator for a writer's link, or run this command:",
+			Command: "ballast console --role writer",
+		}}
+	case id == "" && !f.posted:
+		f.Fields.Set("id", "console-"+strings.ToLower(rand.Text()))
+		http.Redirect(v.w, v.r, Path+a.Name+"?"+f.Fields.Encode(), http.StatusSeeOther)
+		return nil
+	case !actionID.MatchString(id):
+		return badForm()
+	}
+	v.fresh = true
+	err := f.answer(v)
+	if f.posted && unanswered(err) {
+		f.Unanswered, f.Reviewing = why(err), true
+		return v.render(http.StatusServiceUnavailable, "action", a.Title, f)
+	}
+	return err
+}
+
+// unanswered reports whether the same form may get an answer if it is sent again.
+func unanswered(err error) bool {
+	var told *noticeError
+	var wrong *client.InvalidError
+	return err != nil && !errors.As(err, &told) && !errors.As(err, &wrong) && !denied(err)
+}
+
+func badForm() error {
+	return &noticeError{http.StatusBadRequest, notice{
+		Title: "This form is incomplete", Text: "Nothing was done. Open the customer's page, and start again from there.",
+	}}
+}
+
+func (f *form) answer(v *pageRequest) (err error) {
+	if f.Account, err = v.client.Account(v.ctx, f.Fields.Get("account"), v.read()...); err != nil {
+		return notFound(err)
+	}
+	f.Asset = v.assetOf(f.Account.GetLedger())
+	earlier, err := v.client.Operation(v.ctx, f.Fields.Get("id"))
+	if err != nil {
+		return err
+	}
+	if earlier.GetKnown() {
+		return f.conclude(v, earlier.GetResult(), true)
+	}
+	if f.Account.GetClosed() {
+		f.Obstacle = "This account is closed."
+	}
+	op, err := f.plan(v, f)
+	if err != nil {
+		return notFound(err)
+	}
+	filledIn := f.posted || f.Fields.Has("review")
+	if filledIn {
+		op.Id, op.Reference = f.Fields.Get("id"), f.Writer+byConsole+f.reason()
+	}
+	if f.posted && len(f.Problems) == 0 {
+		return f.submit(v, op)
+	}
+	status := http.StatusOK
+	if f.posted {
+		status = http.StatusUnprocessableEntity
+	}
+	f.Reviewing = filledIn && len(f.Problems) == 0
+	return v.render(status, "action", f.Title, f)
+}
+
+func (f *form) submit(v *pageRequest, op *ballastv1.Operation) error {
+	results, err := v.client.Submit(v.ctx, op)
+	if wrong := (*client.InvalidError)(nil); errors.As(err, &wrong) {
+		return &noticeError{http.StatusUnprocessableEntity, notice{
+			Title: "Nothing was done", Text: capitalized(wrong.Problem) + ".", Open: "Back to the customer", To: f.Back(),
+		}}
+	}
+	if err != nil {
+		return err
+	}
+	return f.conclude(v, results[0], results[0].GetReplayed())
+}
+
+// notFound explains an error about something that the form names and that does not exist.
+func notFound(err error) error {
+	for _, missing := range []error{client.ErrUnknownAccount, client.ErrUnknownEntry, client.ErrExpired, client.ErrUnknownHold} {
+		if errors.Is(err, missing) {
+			return &noticeError{http.StatusNotFound, notice{
+				Title: "This is not found", Text: "Nothing was done. The account, entry or hold does not exist, or is too old to be kept.",
+			}}
+		}
+	}
+	return err
+}
+
+// conclude leads to the entry that has the form's id, or explains the refusal.
+func (f *form) conclude(v *pageRequest, result *ballastv1.Result, repeated bool) error {
+	// A conflict has a sequence number too: the form took effect with other values in another tab.
+	if sequence := result.GetSequence(); sequence != 0 {
+		field := "done"
+		if repeated || result.GetCode() != ballastv1.ResultCode_RESULT_CODE_APPLIED {
+			field = "done-before"
+		}
+		to := address(customerPath, "q", f.Fields.Get("account"), field, strconv.FormatUint(sequence, 10))
+		http.Redirect(v.w, v.r, to, http.StatusSeeOther)
+		return nil
+	}
+	// A refusal is final for its id, so a form with a new id cannot do the same thing twice.
+	f.Fields.Del("id")
+	f.Fields.Del("review")
+	if result.GetCode() == ballastv1.ResultCode_RESULT_CODE_ALREADY_REVERSED {
+		f.Fields.Set("further", "yes")
+	}
+	return &noticeError{http.StatusConflict, notice{
+		Title: "Nothing was done", Text: f.refusalInWords(result), Open: "Start again", To: Path + f.Name + "?" + f.Fields.Encode(),
+	}}
+}
+
+// refusalsInWords has the refusals whose names do not explain them.
+var refusalsInWords = map[ballastv1.ResultCode]string{
+	ballastv1.ResultCode_RESULT_CODE_ALREADY_REVERSED:   "This charge was refunded before, whole or in part. Check the customer's page first.",
+	ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED:   "The balance would rise above the account's ceiling.",
+	ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS: "The account that received the money does not have that much available.",
+	ballastv1.ResultCode_RESULT_CODE_HOLD_CAPTURED:      "The hold was captured in the meantime. You can refund the charge instead.",
+	ballastv1.ResultCode_RESULT_CODE_HOLD_VOIDED:        "The hold was released in the meantime.",
+	ballastv1.ResultCode_RESULT_CODE_HOLD_EXPIRED:       "The hold has expired, so its money is available again.",
+}
+
+func (f *form) refusalInWords(result *ballastv1.Result) string {
+	if result.GetCode() == ballastv1.ResultCode_RESULT_CODE_EXCEEDS_ENTRY {
+		return "Only " + f.text(result.GetAvailable()) + " of this charge is left to refund."
+	}
+	if words, ok := refusalsInWords[result.GetCode()]; ok {
+		return words
+	}
+	return "The cluster refused it: " + activity.Reason(result.GetCode()) + "."
+}

@@ -1,0 +1,79 @@
+package console
+
+import (
+	"context"
+	"fmt"
+	"html/template"
+	"time"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/period"
+)
+
+const (
+	// zoneCookie holds the browser's time zone. The page's script sets it.
+	zoneCookie = "ballast-console-zone"
+	// clockTimeout limits the question about a test clock, so that pages still come if no member
+	// answers.
+	clockTimeout = time.Second
+)
+
+// calendar is the present in the user's time zone. Pages write all their times with it.
+type calendar struct {
+	Now time.Time
+	// TestClock means that Now is the time of a test clock.
+	TestClock bool
+}
+
+// readCalendar takes the time zone from the address, or else from the browser, or else UTC.
+func (v *pageRequest) readCalendar() {
+	ctx, cancel := context.WithTimeout(v.ctx, clockTimeout)
+	defer cancel()
+	if v.Now, v.TestClock, _ = v.client.Clock(ctx, client.Stale()); !v.TestClock {
+		v.Now = time.Now()
+	}
+	name := v.r.FormValue("zone")
+	if cookie, err := v.r.Cookie(zoneCookie); name == "" && err == nil {
+		name = cookie.Value
+	}
+	zone, err := period.Zone(name)
+	if err != nil {
+		zone = time.UTC
+	}
+	v.Now = v.Now.In(zone)
+}
+
+// Zone returns the name of the time zone.
+func (c calendar) Zone() string { return c.Now.Location().String() }
+
+// Layouts of the time of day.
+const (
+	secondLayout = ", 15:04:05"
+	minuteLayout = ", 15:04"
+)
+
+// Moment writes Unix nanoseconds to the second.
+func (c calendar) Moment(at int64) template.HTML { return c.element(at, secondLayout) }
+
+// Minute writes Unix nanoseconds to the minute.
+func (c calendar) Minute(at int64) template.HTML { return c.element(at, minuteLayout) }
+
+func (c calendar) element(at int64, clock string) template.HTML {
+	const form = `<time datetime="%[1]s" title="%[1]s">%s</time>`
+	return template.HTML(fmt.Sprintf(form, time.Unix(0, at).UTC().Format(time.RFC3339), c.text(at, clock))) //nolint:gosec // only times
+}
+
+// text leaves out the present year.
+func (c calendar) text(at int64, clock string) string {
+	t := time.Unix(0, at).In(c.Now.Location())
+	if t.Year() == c.Now.Year() {
+		return t.Format("2 Jan" + clock)
+	}
+	return t.Format("2 Jan 2006" + clock)
+}
+
+// Left returns the time until Unix nanoseconds, in words.
+func (c calendar) Left(until int64) string { return left(time.Unix(0, until).Sub(c.Now)) }
+
+// Past reports whether an instant has come.
+func (c calendar) Past(at int64) bool { return at <= c.Now.UnixNano() }

@@ -1,0 +1,105 @@
+package console
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/ballastdb/ballast/internal/activity"
+	"github.com/ballastdb/ballast/internal/period"
+)
+
+// rowKind is a kind of row that the activity can be limited to.
+type rowKind struct {
+	Name, Label string
+	matches     func(*row) bool
+}
+
+var rowKinds = []rowKind{
+	{"", "All", func(*row) bool { return true }},
+	{"charges", "Charges", func(r *row) bool { return isCharge(r.Entry, r.account) }},
+	{"in", "Money in", func(r *row) bool { return r.Shown().Class == "in" && r.Entry.GetReversedSequence() == 0 }},
+	{"refunds", "Refunds", func(r *row) bool { return r.Entry.GetReversedSequence() != 0 }},
+	{"holds", "Holds", func(r *row) bool { return r.Entry.GetHold() != nil }},
+	{"refused", "Refused", (*row).Refused},
+	{"console", "By staff", func(r *row) bool { return r.Signature() != nil }},
+}
+
+// filter selects rows of the activity. It works on rows, not on entries, so that a capture matches
+// the code and reference of its hold, and a charge keeps the mark of its refund.
+type filter struct {
+	account string
+	// These are the fields as the user sent them. From and To are days, and both are included.
+	Kind, Code, Text, From, To string
+	// Zone is set if the address names one.
+	Zone string
+	// Problem says what is wrong with a field.
+	Problem string
+
+	kind        rowKind
+	code        uint32
+	from, until int64 // Unix nanoseconds; 0: no bound
+}
+
+func (v *pageRequest) readFilter(page *customer) filter {
+	field := func(name string) string { return strings.TrimSpace(v.r.FormValue(name)) }
+	f := filter{
+		account: page.Account.GetId(), Code: field("code"), Text: field("text"), From: field("from"), To: field("to"), Zone: field("zone"),
+		kind: rowKinds[max(0, slices.IndexFunc(rowKinds, func(k rowKind) bool { return k.Name == field("kind") }))],
+	}
+	f.Kind = f.kind.Name
+	if f.Code != "" {
+		var err error
+		if f.code, err = page.Codes.Number(f.Code); err != nil {
+			f.Problem = "This ledger has no code " + strconv.Quote(f.Code) + "."
+		}
+	}
+	day := func(text string) period.Period {
+		day, err := period.ParseDay(text, v.Now.Location())
+		if err != nil {
+			f.Problem = strconv.Quote(text) + " is not a day. Write it such as 2026-11-30."
+		}
+		return day
+	}
+	if f.From != "" {
+		f.from = day(f.From).From.UnixNano()
+	}
+	if f.To != "" {
+		f.until = day(f.To).Until.UnixNano()
+	}
+	return f
+}
+
+// Narrowed reports whether a field of the filter's form is set.
+func (f filter) Narrowed() bool { return f.Code+f.Text+f.From+f.To != "" }
+
+// endsAt reports whether an event is older than the first day.
+func (f filter) endsAt(e *activity.Event) bool { return e.At < f.from }
+
+func (f filter) matches(r *row) bool {
+	if !f.kind.matches(r) || f.Code != "" && (r.Refused() || r.coded.GetCode() != f.code) {
+		return false
+	}
+	texts := []string{r.Reference, r.Operation, r.Hold.GetReference(), r.Hold.GetOperationId()}
+	return slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(strings.ToLower(text), strings.ToLower(f.Text)) })
+}
+
+// address returns the address of the activity with this filter, and more fields.
+func (f filter) address(more ...string) string {
+	fields := []string{"q", f.account, "kind", f.Kind, "code", f.Code, "text", f.Text, "from", f.From, "to", f.To, "zone", f.Zone}
+	return address(customerPath, append(fields, more...)...) + "#activity"
+}
+
+// Kinds returns the kinds to choose from.
+func (filter) Kinds() []rowKind { return rowKinds }
+
+// With returns the address of the first page of a kind.
+func (f filter) With(kind string) string {
+	f.Kind = kind
+	return f.address()
+}
+
+// Cleared returns the address without the fields of the form.
+func (f filter) Cleared() string {
+	return filter{account: f.account, Kind: f.Kind, Zone: f.Zone}.address()
+}

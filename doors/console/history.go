@@ -1,0 +1,150 @@
+package console
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/activity"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+const (
+	// rowsShown is the size of a page.
+	rowsShown = 25
+	// eventsRead is how many events are read for a page, so that most captures find their holds.
+	eventsRead = 150
+	// eventsSearched is how many are read if those do not fill the page.
+	eventsSearched = 5000
+)
+
+// history is the part of the customer's page with the activity.
+type history struct {
+	Filter filter
+	Rows   []*row
+	// Older is the address of the next page. Later means that this is not the first.
+	Older string
+	Later bool
+	// SearchedTo is set if the search ended before the page was full, Unix nanoseconds.
+	SearchedTo int64
+}
+
+func (v *pageRequest) readHistory(page *customer) error {
+	if page.Filter = v.readFilter(page); page.Filter.Problem != "" {
+		return nil
+	}
+	r, err := v.rangeOf(page)
+	if err != nil {
+		return err
+	}
+	if err := v.readRows(page, r); err != nil || page.SearchedTo == 0 {
+		return err
+	}
+	r.Limit = eventsSearched
+	return v.readRows(page, r)
+}
+
+// readRows fills the page from the events that a range selects.
+func (v *pageRequest) readRows(page *customer, r activity.Range) error {
+	page.Rows, page.Older, page.SearchedTo = nil, "", 0
+	read, err := activity.Read(v.ctx, v.client, page.Account, r, v.read()...)
+	if err != nil {
+		return err
+	}
+	events, older := read.Events, read.Older
+	if end := slices.IndexFunc(events, page.Filter.endsAt); end >= 0 {
+		events, older = events[:end], nil
+	}
+	// Events after the end of the page are read only for their holds and codes.
+	for _, candidate := range rowsOf(read.Events, page.Account.GetId()) {
+		if candidate.position >= len(events) || !page.Filter.matches(candidate) {
+			continue
+		}
+		if shown, err := v.complete(candidate, page); err != nil {
+			return err
+		} else if !shown {
+			continue
+		}
+		if page.Rows = append(page.Rows, candidate); len(page.Rows) == rowsShown {
+			r.Limit = candidate.position + 1
+			var next *activity.Range
+			events, next = activity.Cut(events, r)
+			older = cmp.Or(next, older)
+		}
+	}
+	if older != nil {
+		page.Older = page.Filter.address("before", strconv.FormatUint(older.Before, 10), "until", strconv.FormatInt(older.Until, 10))
+		if len(page.Rows) < rowsShown {
+			page.SearchedTo = events[len(events)-1].At
+		}
+	}
+	return nil
+}
+
+// rangeOf returns which events to read for a page.
+func (v *pageRequest) rangeOf(page *customer) (activity.Range, error) {
+	r := activity.Range{Limit: eventsRead}
+	// Anything but a number starts at the newest event.
+	r.Before, _ = strconv.ParseUint(v.r.FormValue("before"), 10, 64)
+	r.Until, _ = strconv.ParseInt(v.r.FormValue("until"), 10, 64)
+	page.Later = r.Before != 0 || r.Until != 0
+	if r.Before != 0 && r.Until == 0 { // a link to an entry: leave out later refusals
+		if e, err := v.client.Entry(v.ctx, r.Before-1, v.read()...); err == nil {
+			r.Until = e.GetLogTime() + 1
+		}
+	}
+	if page.Later || page.Filter.until == 0 {
+		return r, nil
+	}
+	// With a sequence number, the refunds that came after the chosen days are found too.
+	r.Until = page.Filter.until
+	stretch := client.Stretch{Until: time.Unix(0, r.Until)}
+	for e, err := range v.client.History(v.ctx, page.Account.GetId(), stretch, v.read(client.WithPageSize(1))...) {
+		if errors.Is(err, client.ErrExpired) {
+			break
+		}
+		r.Before = e.GetSequence() + 1
+		return r, err
+	}
+	return r, nil
+}
+
+// complete looks up what the events that were read do not say about a row's hold. It reports
+// whether the row is to be shown: a hold that has ended is in a later row.
+func (v *pageRequest) complete(r *row, page *customer) (shown bool, _ error) {
+	change := r.Entry.GetHold()
+	switch {
+	case r.onlyHolds() && (page.Later || page.Filter.until != 0):
+		hold, err := v.client.GetHold(v.ctx, change.GetId(), v.read()...)
+		if errors.Is(err, client.ErrUnknownHold) || err == nil && hold.GetState() != ballastv1.HoldState_HOLD_STATE_OPEN {
+			return r.position == 0, nil // a link may lead to it
+		}
+		return true, err
+	case change.GetPreviousSequence() != 0 && r.Hold == nil:
+		// If this entry cannot be read, the row only lacks the hold's reference and code.
+		previous, _ := v.client.Entry(v.ctx, change.GetPreviousSequence(), v.read()...)
+		if previous.GetKind() == ballastv1.EntryKind_ENTRY_KIND_HOLD_CREATED {
+			r.Hold, r.coded = previous, cmp.Or(r.coded, previous)
+		}
+	}
+	return true, nil
+}
+
+// AmountDecimals returns the most decimals that an amount of the page has.
+func (h history) AmountDecimals() (most int) {
+	for _, r := range h.Rows {
+		most = max(most, decimals(r.Shown().Text))
+	}
+	return most
+}
+
+// BalanceDecimals returns the most decimals that a balance of the page has.
+func (h history) BalanceDecimals() (most int) {
+	for _, r := range h.Rows {
+		most = max(most, decimals(trimZeros(r.Balance)))
+	}
+	return most
+}

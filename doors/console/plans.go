@@ -1,0 +1,113 @@
+package console
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/ballastdb/ballast/client"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// lifetime is how long goodwill credit lasts, in days. 0: it never ends.
+type lifetime int
+
+var lifetimes = []lifetime{0, 30, 90, 365}
+
+// Value returns the lifetime as the form sends it.
+func (l lifetime) Value() string { return strconv.Itoa(int(l)) }
+
+// String returns when the credit ends.
+func (l lifetime) String() string {
+	if l == 0 {
+		return "Never"
+	}
+	return "After " + plural(int(l), "day")
+}
+
+func planGoodwill(_ *pageRequest, f *form) (*ballastv1.Operation, error) {
+	account, units := f.Account, f.amount()
+	days, err := strconv.Atoi(cmp.Or(f.Fields.Get("days"), "0"))
+	if err != nil || !slices.Contains(lifetimes, lifetime(days)) {
+		return nil, badForm()
+	}
+	if account.GetParent() != "" {
+		f.Obstacle = "This account has no money of its own. Give the credit to the account at the top, which pays for it."
+	}
+	if units > math.MaxInt64-max(account.GetPosted(), 0) {
+		f.Problems["amount"] = "This amount is too large."
+	}
+	lasts := time.Duration(days) * 24 * time.Hour
+	ending := "It never expires."
+	if lasts != 0 {
+		ending = "What is left of it expires on " + f.Now.Add(lasts).Format("2 January 2006") + "."
+	}
+	f.Lifetimes, f.Button = lifetimes, "Give "+f.text(units)
+	f.Facts = []fact{{Name: "Available", Value: f.text(account.GetAvailable())}}
+	f.Changes = []change{{"Balance of " + account.GetId(), account.GetPosted(), account.GetPosted() + units}}
+	f.Effects = []string{
+		"The customer gets a grant of " + f.text(units) + ", which is spent before the plain balance.", ending,
+		"The books show it as free credit, not as money paid in.",
+	}
+	if account.GetPosted() < 0 {
+		f.Effects = append(f.Effects, "It first pays off what the customer owes.")
+	}
+	return client.NewCreateGrant(account.GetId(), units, client.GrantTerms{Expires: client.Expiry{In: lasts}, Free: true}), nil
+}
+
+func planRelease(v *pageRequest, f *form) (*ballastv1.Operation, error) {
+	hold, err := v.client.GetHold(v.ctx, f.Fields.Get("hold"), v.read()...)
+	if err != nil {
+		return nil, err
+	}
+	if id := f.Account.GetId(); id != hold.GetAccount() && id != hold.GetSpender() {
+		return nil, client.ErrUnknownHold
+	}
+	payer, err := v.client.Account(v.ctx, hold.GetAccount(), v.read()...)
+	if err != nil {
+		return nil, err
+	}
+	if hold.GetState() != ballastv1.HoldState_HOLD_STATE_OPEN {
+		f.Obstacle = "This hold has ended, so it holds nothing."
+	}
+	first, _ := v.client.Entry(v.ctx, hold.GetFirstSequence(), v.read()...) // without it, only the reference is missing
+	held := f.text(hold.GetRemaining())
+	f.Button = "Release " + held
+	f.Facts = []fact{
+		{Name: "Hold", Value: held + ", entry #" + strconv.FormatUint(hold.GetFirstSequence(), 10)},
+		{Name: "Reference", Value: first.GetReference()}, {Name: "Made", At: hold.GetCreated()}, {Name: "Expires", At: hold.GetExpires()},
+	}
+	f.Changes = []change{{"Held on " + payer.GetId(), payer.GetHeld(), payer.GetHeld() - hold.GetRemaining()}}
+	f.Effects = []string{"The hold ends, and " + held + " is available again.", "If its work is still running, the capture will be refused."}
+	if len(first.GetParts()) > 0 {
+		f.Effects = append(f.Effects, "What it holds of a grant that has ended expires at once.")
+	}
+	return client.NewVoidHold(hold.GetId()), nil
+}
+
+func planFreeze(_ *pageRequest, f *form) (*ballastv1.Operation, error) {
+	if f.Account.GetFrozen() {
+		f.Obstacle = "This account is frozen already."
+	}
+	f.Button, f.Danger = "Freeze "+f.Account.GetId(), true
+	f.Facts = []fact{{Name: "Available", Value: f.text(f.Account.GetAvailable())}}
+	f.Effects = []string{
+		"Charges, new holds and captures are refused, also for the accounts below this one.",
+		"Money can still come in, but no automatic top-up starts.", "You can unfreeze the account at any time.",
+	}
+	return client.NewSetFrozen(f.Account.GetId(), client.DebitsFrozen), nil
+}
+
+func planUnfreeze(_ *pageRequest, f *form) (*ballastv1.Operation, error) {
+	if !f.Account.GetFrozen() {
+		f.Obstacle = "This account is not frozen."
+	}
+	f.Button = "Unfreeze " + f.Account.GetId()
+	f.Effects = []string{
+		"Charges, holds and captures are accepted again, unless an account above this one is frozen.",
+		"If the account has automatic top-ups and is low on money, the customer's card is charged.",
+	}
+	return client.NewSetFrozen(f.Account.GetId(), client.Thawed), nil
+}

@@ -1,0 +1,111 @@
+package console
+
+import (
+	"bytes"
+	"context"
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/ballastdb/ballast/client"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// pageRequest is one request for a page.
+type pageRequest struct {
+	*console
+	session
+	calendar
+	ctx    context.Context
+	w      http.ResponseWriter
+	r      *http.Request
+	client *client.Client
+	// fresh means that the page must show everything that was acknowledged before.
+	fresh bool
+	query string
+	state *ballastv1.ReadState // from the newest answer
+}
+
+// serve returns a handler that calls answer with the user's credentials, and explains its error.
+func (c *console) serve(limit time.Duration, answer func(*pageRequest) error) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		user, refused := c.session(r)
+		if refused != "" {
+			c.signIn(w, r, refused)
+			return
+		}
+		asks, done, err := c.Client(user.token)
+		if err != nil {
+			c.failed(w, r, err)
+			return
+		}
+		defer done()
+		// This fails only if the connection is closed, and then so does the answer.
+		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(2 * limit))
+		ctx, cancel := context.WithTimeout(r.Context(), limit)
+		defer cancel()
+		v := &pageRequest{console: c, session: user, ctx: ctx, w: w, r: r, client: asks}
+		v.readCalendar()
+		if err := answer(v); err != nil {
+			c.failed(w, r, err)
+		}
+	}
+}
+
+// read lets any member answer from its own state, so that the console costs callers little.
+func (v *pageRequest) read(more ...client.ReadOption) []client.ReadOption {
+	options := append([]client.ReadOption{client.OnState(func(s *ballastv1.ReadState) { v.state = s })}, more...)
+	if v.fresh {
+		return options
+	}
+	return append(options, client.Stale())
+}
+
+// assetOf returns what a ledger counts, such as EUR. It is empty if the ledgers cannot be listed.
+func (v *pageRequest) assetOf(ledger string) string {
+	ledgers, _ := v.client.Ledgers(v.ctx, client.Stale())
+	for _, l := range ledgers {
+		if l.GetName() == ledger {
+			return l.GetAsset()
+		}
+	}
+	return ""
+}
+
+// address returns a path with a query of names and values. It leaves out empty values.
+func address(path string, fields ...string) string {
+	query := url.Values{}
+	for i := 0; i < len(fields); i += 2 {
+		if fields[i+1] != "" {
+			query.Set(fields[i], fields[i+1])
+		}
+	}
+	return (&url.URL{Path: path, RawQuery: query.Encode()}).String()
+}
+
+// view is the data of the frame around a page.
+type view struct {
+	session
+	calendar
+	Title, Page, Query string
+	State              *ballastv1.ReadState
+	Body               any
+}
+
+// render sends the page of a template.
+func (v *pageRequest) render(status int, name, title string, body any) error {
+	write(v.w, status, name, &view{session: v.session, calendar: v.calendar, Title: title, Page: name, Query: v.query, State: v.state, Body: body})
+	return nil
+}
+
+// write sends a page once it is complete.
+func write(w http.ResponseWriter, status int, name string, v *view) {
+	var page bytes.Buffer
+	if err := templates[name].ExecuteTemplate(&page, "frame.html", v); err != nil {
+		http.Error(w, "This page could not be made: "+err.Error(), http.StatusInternalServerError)
+		return
+	}
+	w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	w.WriteHeader(status)
+	_, _ = w.Write(page.Bytes()) // the user may have left
+}

@@ -1,0 +1,220 @@
+package console
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/google/uuid"
+
+	"github.com/ballastdb/ballast/internal/activity"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// row is a line of a customer's activity: an event, with the earlier entries that belong to it.
+type row struct {
+	*activity.Event
+	account string
+	// position is the event's index in the list that the row was made from.
+	position int
+	// Hold is the entry that made the hold which this event captures or ends.
+	Hold *ballastv1.Entry
+	// coded is the entry under whose code the event counts in reports.
+	coded *ballastv1.Entry
+}
+
+// rowsOf makes rows of events, newest first. A hold that was captured or has ended has no row of
+// its own: it is a part of the row that says what became of it.
+func rowsOf(events []*activity.Event, account string) []*row {
+	var all []*row
+	holds, codes, continued := map[string]*ballastv1.Entry{}, map[uint64]*ballastv1.Entry{}, map[string]bool{}
+	for i, event := range slices.Backward(events) {
+		r, e := &row{Event: event, account: account, position: i, coded: event.Entry}, event.Entry
+		switch id := e.GetHold().GetId(); {
+		case e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_HOLD_CREATED:
+			holds[id] = e
+		case id != "":
+			r.Hold, continued[id] = holds[id], continued[id] || !r.onlyHolds()
+		}
+		if e.GetCode() == 0 {
+			r.coded = cmp.Or(r.Hold, codes[e.GetReversedSequence()])
+		}
+		if e != nil {
+			codes[e.GetSequence()] = r.coded
+		}
+		all = append(all, r)
+	}
+	slices.Reverse(all)
+	return slices.DeleteFunc(all, func(r *row) bool { return r.onlyHolds() && continued[r.Entry.GetHold().GetId()] })
+}
+
+// onlyHolds reports whether the event makes or extends a hold.
+func (r *row) onlyHolds() bool {
+	kind := r.Entry.GetKind()
+	return kind == ballastv1.EntryKind_ENTRY_KIND_HOLD_CREATED || kind == ballastv1.EntryKind_ENTRY_KIND_HOLD_EXTENDED
+}
+
+// has reports whether the row stands for an entry.
+func (r *row) has(sequence uint64) bool {
+	return sequence != 0 && (r.Sequence == sequence || r.Hold.GetSequence() == sequence)
+}
+
+// Anchor returns the name of the row in its page.
+func (r *row) Anchor() string {
+	if r.Refused() {
+		return "refused-" + strconv.FormatInt(r.At, 10) + "-" + strconv.Itoa(r.position)
+	}
+	return "entry-" + strconv.FormatUint(r.Sequence, 10)
+}
+
+// kindsInWords has the words of support and finance for the commonest entries.
+var kindsInWords = map[ballastv1.EntryKind]string{
+	ballastv1.EntryKind_ENTRY_KIND_CREDIT:           "Paid in",
+	ballastv1.EntryKind_ENTRY_KIND_TOP_UP_SUCCEEDED: "Top-up",
+	ballastv1.EntryKind_ENTRY_KIND_DEBIT:            "Charge",
+	ballastv1.EntryKind_ENTRY_KIND_HOLD_CAPTURED:    "Charge",
+	ballastv1.EntryKind_ENTRY_KIND_HOLD_CREATED:     "Hold",
+	ballastv1.EntryKind_ENTRY_KIND_HOLD_VOIDED:      "Hold released",
+	ballastv1.EntryKind_ENTRY_KIND_HOLD_EXPIRED:     "Hold expired",
+}
+
+// kindOf names an entry. words are those of the command line, which serve for all other entries.
+func kindOf(e *ballastv1.Entry, words string) string {
+	betweenCustomers := e.GetAmount() != 0 && !activity.IsSystem(e.GetDebitAccount()) && !activity.IsSystem(e.GetCreditAccount())
+	switch {
+	case betweenCustomers:
+		return capitalized(words)
+	case e.GetOverrun() && e.GetHold() == nil:
+		return "Overrun charge"
+	case e.GetReversedSequence() != 0 && strings.HasSuffix(e.GetDebitAccount(), "/debits"):
+		return "Refund"
+	case e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED && actionID.MatchString(e.GetOperationId()):
+		return "Goodwill credit"
+	}
+	return cmp.Or(kindsInWords[e.GetKind()], capitalized(trimAmounts(words)))
+}
+
+// refusalWords turns the names of the wire into those of the page.
+var refusalWords = strings.NewReplacer("debit:", "charge:", "velocity exceeded", "over budget")
+
+// Title says what happened.
+func (r *row) Title() string {
+	if r.Refused() {
+		return capitalized(refusalWords.Replace(r.Reason))
+	}
+	return kindOf(r.Entry, r.Words())
+}
+
+// Note returns what else there is to say about an entry.
+func (c *customer) Note(r *row) string {
+	e := r.Entry
+	switch hold := e.GetHold(); {
+	case e.GetReversedSequence() != 0:
+		return ""
+	case e.GetExcess() != 0:
+		return amountText(e.GetExcess(), e.GetScale()) + " above the hold is in the next entry"
+	case e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_HOLD_CAPTURED && hold.GetRemaining() != 0:
+		return amountText(hold.GetRemaining(), e.GetScale()) + " stayed on hold"
+	case e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_HOLD_CAPTURED:
+		return amountText(e.GetAmount()+hold.GetReleased(), e.GetScale()) + " was held"
+	case e.GetParent() != "":
+		return "below " + e.GetParent()
+	}
+	detail := strings.Replace(r.Detail, activity.EndInWords(e.GetGrant()), "", 1) // that end is in UTC
+	if detail != r.Detail {
+		detail += " until " + c.text(e.GetGrant().GetExpiresAt(), minuteLayout)
+	}
+	return trimAmounts(strings.TrimLeft(detail, ":, "))
+}
+
+// GrantName names the grant that the entry is about, unless the title does.
+func (r *row) GrantName() string {
+	grant := r.Entry.GetGrant()
+	if r.Signature() != nil || grant.GetFirstSequence() == r.Sequence && originNames[grant.GetOrigin()] != "" {
+		return ""
+	}
+	return cmp.Or(originNames[grant.GetOrigin()], grantName(readable(r.Grant)))
+}
+
+// ShownParts returns the grants that paid or got money back. What a hold gives back to them is left
+// out, because the row does not show the hold taking it. So are the sources of a rollover.
+func (r *row) ShownParts() (parts []activity.Part) {
+	for i, part := range r.Entry.GetParts() {
+		if !part.GetReleased() && r.Parts[i].Effect != activity.PartCarried {
+			parts = append(parts, r.Parts[i])
+		}
+	}
+	return parts
+}
+
+// Signature returns who did the event in the console, or nil.
+func (r *row) Signature() *signature { return signatureOf(r.Operation, r.Reference) }
+
+// ShownReference returns the caller's name for the event: its reference or that of its hold, or
+// else an id that a person can read.
+func (r *row) ShownReference() string {
+	ofHold := cmp.Or(r.Hold.GetReference(), readable(r.Entry.GetHold().GetId()))
+	switch {
+	case r.Signature() != nil:
+		return ofHold
+	case r.Grant != "":
+		return r.Reference
+	}
+	return cmp.Or(r.Reference, ofHold, readable(r.Operation))
+}
+
+// readable returns an id unless it is a UUID, which tells a reader nothing.
+func readable(id string) string {
+	if uuid.Validate(id) == nil {
+		return ""
+	}
+	return id
+}
+
+// Code returns the name or number of the code, or "".
+func (r *row) Code() string {
+	if r.coded.GetCode() == 0 {
+		return ""
+	}
+	return cmp.Or(r.coded.GetCodeName(), fmt.Sprint("code ", r.coded.GetCode()))
+}
+
+// Duplicate reports whether the event is a likely duplicate that was not refunded.
+func (r *row) Duplicate() bool { return r.TwiceOf != 0 && r.UndoneBy == 0 && r.Entry.GetAmount() != 0 }
+
+// Refundable reports whether the event is a charge of which something can be refunded.
+func (r *row) Refundable() bool { return r.UndoneBy == 0 && isCharge(r.Entry, r.account) }
+
+// LastRefund returns the newest entry that refunds this one.
+func (r *row) LastRefund() uint64 { return slices.Max(r.RefundedBy) }
+
+// shownAmount is the amount of a row.
+type shownAmount struct {
+	Text string
+	// Class is in or out if money moved. Otherwise it is held or refused.
+	Class string
+}
+
+// amountOf returns what an entry moved from the view of an account, or else what it is about.
+func amountOf(e *ballastv1.Entry, account string) shownAmount {
+	moved, held := activity.SideOf(e, account).Units, cmp.Or(e.GetHold().GetRemaining(), e.GetHold().GetReleased())
+	switch {
+	case moved > 0:
+		return shownAmount{"+" + amountText(moved, e.GetScale()), "in"}
+	case moved < 0:
+		return shownAmount{amountText(moved, e.GetScale()), "out"}
+	case held != 0:
+		return shownAmount{amountText(held, e.GetScale()), "held"}
+	}
+	return shownAmount{}
+}
+
+// Shown returns the row's amount.
+func (r *row) Shown() shownAmount {
+	if r.Refused() && r.HasAmount() {
+		return shownAmount{trimZeros(r.Amount), "refused"}
+	}
+	return amountOf(r.Entry, r.account)
+}

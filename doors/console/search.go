@@ -1,0 +1,155 @@
+package console
+
+import (
+	"errors"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/activity"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// accountsShown limits a list of accounts.
+const accountsShown = 20
+
+// matches is what a search has found.
+type matches struct {
+	calendar
+	Query string
+	// Entries and Refusals have that id, reference or number.
+	Entries  []*ballastv1.Entry
+	Refusals []*ballastv1.Refusal
+	// Accounts have ids that start like the query. Similar means that only a part of it matches.
+	Accounts []*ballastv1.Account
+	Similar  bool
+	// Partly means that this member could not search its whole history.
+	Partly bool
+}
+
+// search finds an account by its id, an operation id, a reference, or an entry number such as #17.
+// If exactly one account matches, it shows that customer's page.
+func (v *pageRequest) search() error {
+	v.query = strings.TrimSpace(v.r.FormValue("q"))
+	v.fresh = v.r.Form.Has("done") || v.r.Form.Has("done-before")
+	found := &matches{calendar: v.calendar, Query: v.query}
+	if v.query == "" {
+		if err := v.listAccounts(found, ""); err != nil {
+			return err
+		}
+		return v.render(http.StatusOK, "search", "Customers", found)
+	}
+	account, err := v.client.Account(v.ctx, v.query, v.read()...)
+	if errors.Is(err, client.ErrUnknownAccount) || errors.Is(err, client.ErrInvalid) { // a reference may be longer than an id
+		account, err = v.find(found)
+	}
+	switch {
+	case err != nil:
+		return err
+	case account == nil:
+		return v.render(http.StatusOK, "search", v.query, found)
+	}
+	return v.customer(account, found)
+}
+
+// find searches for entries and refusals. It returns their account if they all have the same.
+func (v *pageRequest) find(found *matches) (*ballastv1.Account, error) {
+	if err := v.findEntries(found); err != nil {
+		return nil, err
+	}
+	var accounts []string
+	for _, e := range found.Entries {
+		accounts = append(accounts, activity.AccountOf(e))
+	}
+	for _, refusal := range found.Refusals {
+		accounts = append(accounts, activity.AccountOfRefusal(refusal))
+	}
+	switch accounts = slices.Compact(accounts); {
+	case len(accounts) == 0:
+		return nil, v.guess(found)
+	case len(accounts) > 1 || accounts[0] == "":
+		return nil, nil //nolint:nilnil // the matches are shown instead
+	}
+	account, err := v.client.Account(v.ctx, accounts[0], v.read()...)
+	if errors.Is(err, client.ErrUnknownAccount) {
+		return nil, nil //nolint:nilnil // the refusal says so
+	}
+	return account, err
+}
+
+func (v *pageRequest) findEntries(found *matches) error {
+	answer, err := v.client.Find(v.ctx, found.Query, v.read()...)
+	if err != nil {
+		return err
+	}
+	found.Entries, found.Refusals, found.Partly = answer.Entries, answer.Refusals, !answer.Whole
+	digits, numbered := strings.CutPrefix(found.Query, "#")
+	sequence, _ := strconv.ParseUint(digits, 10, 64)
+	if !numbered || sequence == 0 {
+		return nil
+	}
+	entry, err := v.client.Entry(v.ctx, sequence, v.read()...)
+	if errors.Is(err, client.ErrUnknownEntry) || errors.Is(err, client.ErrExpired) {
+		return nil
+	}
+	found.Entries = append(found.Entries, entry)
+	return err
+}
+
+// guess lists accounts that the user may have meant. Users type a part of an id, write capital
+// letters, and make mistakes towards its end.
+func (v *pageRequest) guess(found *matches) error {
+	letters := []rune(found.Query)
+	for _, kept := range []int{len(letters), len(letters) * 3 / 4, len(letters) / 2} {
+		prefix := string(letters[:max(kept, 1)])
+		for _, prefix := range slices.Compact([]string{prefix, strings.ToLower(prefix)}) {
+			if err := v.listAccounts(found, prefix); err != nil || len(found.Accounts) > 0 {
+				found.Similar = kept < len(letters)
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// listAccounts lists accounts whose ids start with prefix.
+func (v *pageRequest) listAccounts(found *matches, prefix string) error {
+	for account, err := range v.client.ListAccounts(v.ctx, client.Filter{Prefix: prefix}, v.read(client.WithPageSize(accountsShown))...) {
+		var said *client.StatusError
+		if errors.Is(err, client.ErrInvalid) || errors.As(err, &said) && !errors.Is(err, client.ErrUnavailable) {
+			return nil // no id can start with this text, or the user may not list accounts
+		}
+		if err != nil {
+			return err
+		}
+		if found.Accounts = append(found.Accounts, account); found.Full() {
+			break
+		}
+	}
+	return nil
+}
+
+// Full reports whether there may be more accounts.
+func (m *matches) Full() bool { return len(m.Accounts) == accountsShown }
+
+// Owner returns the account that an entry is about.
+func (*matches) Owner(e *ballastv1.Entry) string { return activity.AccountOf(e) }
+
+// Kind returns the kind of an entry in words.
+func (*matches) Kind(e *ballastv1.Entry) string { return kindOf(e, activity.KindInWords(e)) }
+
+// Time returns the instant from which an entry counts.
+func (*matches) Time(e *ballastv1.Entry) int64 { return activity.EffectiveTime(e) }
+
+// Amount returns the amount of an entry as the page of its account shows it.
+func (*matches) Amount(e *ballastv1.Entry) shownAmount { return amountOf(e, activity.AccountOf(e)) }
+
+// Link returns the address of the customer's activity from an entry back.
+func (*matches) Link(e *ballastv1.Entry) string {
+	return entryAddress(activity.AccountOf(e), e.GetSequence())
+}
+
+// Reason returns in words why an operation was refused.
+func (*matches) Reason(r *ballastv1.Refusal) string { return activity.Reason(r.GetResult().GetCode()) }
