@@ -422,6 +422,9 @@ func historyExpired() error {
 
 // GetPastBalance answers that of alice; she was opened by entry 3 at fakeTime.
 func (f *fakeCluster) GetPastBalance(_ context.Context, r *ballastv1.GetPastBalanceRequest) (*ballastv1.GetPastBalanceResponse, error) {
+	if f.allExpired {
+		return nil, historyExpired()
+	}
 	state, err := f.read(r.GetConsistency())
 	if r.GetAccount() != "alice" || r.GetTime() == 0 && r.GetSequence() < 3 || r.GetTime() != 0 && r.GetTime() < fakeTime {
 		err = status.Error(codes.NotFound, "no such account")

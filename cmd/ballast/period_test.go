@@ -56,11 +56,24 @@ func TestStatementOfAMonthIsWhole(t *testing.T) {
 	if rows := strings.Count(r.out, "2023-11-15 07:13:20"); rows != 102 { // fakeTime in Tokyo
 		t.Errorf("%d rows in\n%s", rows, r.out)
 	}
-	if want := "(from 2023-11-01T00:00:00+09:00 until 2023-12-01T00:00:00+09:00), by booking, as of entry 104"; !strings.Contains(r.err, want) {
+	want := "by booking, as of entry 104.\nThe period runs from 2023-11-01T00:00:00+09:00 until 2023-12-01T00:00:00+09:00."
+	if !strings.Contains(r.err, want) {
 		t.Errorf("the note is %s", r.err)
 	}
 	if out := s.must("statement", "bob", "--from", "2023-11-01", "-o", "json"); strings.Contains(out, "period") {
 		t.Errorf("without the flags of periods, JSON has changed:\n%.300s", out)
+	}
+}
+
+// An export of all entries begins with the oldest that is kept. That of a month must not.
+func TestMonthWithExpiredEntriesFails(t *testing.T) {
+	f, s := booksSession(t)
+	f.allExpired = true
+	for _, line := range []string{"export entries -", "export entries - --by event-time", "balance alice", "statement alice"} {
+		r := s.run(append(strings.Fields(line), "--month", "2023-11")...)
+		if r.code != exitFailed || r.out != "" || !strings.Contains(r.err, "the oldest available is entry 2") {
+			t.Errorf("%s: exit %d\n%s%s", line, r.code, r.out, r.err)
+		}
 	}
 }
 

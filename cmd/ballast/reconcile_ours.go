@@ -22,7 +22,8 @@ func (b *ourBooks) Accounts(ctx context.Context, ledger string) (*ballastv1.Book
 	if b.flags.options.ByEventTime {
 		return b.accountsByEventTime(ctx, ledger)
 	}
-	books, err := openBooks(ctx, b.a, b.c, b.flags.source, func(ctx context.Context, r booksRequest) (*client.Books[*ballastv1.Account], error) {
+	source := b.flags.source
+	books, err := openBooks(ctx, b.a, b.c, source, func(ctx context.Context, r booksRequest) (*client.Books[*ballastv1.Account], error) {
 		return b.c.ExportAccounts(ctx, r.endpoint, &ballastv1.ExportAccountsRequest{
 			LeastIndex: r.least, FromLeader: r.fromLeader, Ledger: ledger,
 		})
@@ -54,7 +55,8 @@ func (b *ourBooks) accountsByEventTime(
 // Entries implements reconcile.Ours.
 func (b *ourBooks) Entries(ctx context.Context, ledger string, after, until uint64) iter.Seq2[*ballastv1.Entry, error] {
 	return func(yield func(*ballastv1.Entry, error) bool) {
-		books, err := openBooks(ctx, b.a, b.c, b.flags.source, func(ctx context.Context, r booksRequest) (*client.Books[*ballastv1.Entry], error) {
+		source := b.flags.source
+		books, err := openBooks(ctx, b.a, b.c, source, func(ctx context.Context, r booksRequest) (*client.Books[*ballastv1.Entry], error) {
 			return b.c.ExportEntries(ctx, r.endpoint, &ballastv1.ExportEntriesRequest{
 				LeastIndex: r.least, FromLeader: r.fromLeader, Ledger: ledger, AfterSequence: after, UntilSequence: until,
 			})

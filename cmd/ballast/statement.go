@@ -193,7 +193,7 @@ func (a *app) showStatement(view *statementView, f *statementFlags) error {
 		return err
 	}
 	if view.Period != nil {
-		a.note("Entries of %s, as of entry %d.", report.Describe(f.period), view.Sequence)
+		a.note("%s", caption("Entries", f.period, view.Sequence))
 	}
 	if view.Expired {
 		a.note("older entries of %s have expired: the oldest available of all accounts is entry %d of %s",

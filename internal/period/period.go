@@ -118,7 +118,9 @@ func (p Period) IsDay() bool { return p.equal(DayOf(p.From)) }
 // IsMonth reports whether the period is one whole month.
 func (p Period) IsMonth() bool { return p.equal(MonthOf(p.From)) }
 
-func (p Period) equal(other Period) bool { return p.From.Equal(other.From) && p.Until.Equal(other.Until) }
+func (p Period) equal(other Period) bool {
+	return p.From.Equal(other.From) && p.Until.Equal(other.Until)
+}
 
 // Days returns the days of the period in order. The first and the last are cut to the period.
 func (p Period) Days() iter.Seq[Period] {
@@ -154,12 +156,4 @@ func (p Period) Name() string {
 // 2026-12-01T00:00:00+01:00".
 func (p Period) Instants() string {
 	return "from " + p.From.Format(time.RFC3339Nano) + " until " + p.Until.Format(time.RFC3339Nano)
-}
-
-// String describes the period in full: "November 2026 in Europe/Berlin (from ... until ...)".
-func (p Period) String() string {
-	if !p.IsMonth() && !p.IsDay() {
-		return p.Instants()
-	}
-	return fmt.Sprintf("%s in %s (%s)", p.Name(), p.From.Location(), p.Instants())
 }

@@ -42,11 +42,11 @@ func TestDaysFillTheirMonth(t *testing.T) {
 		for ; month.From.Year() < 2045; month = MonthOf(month.Until) {
 			days := slices.Collect(month.Days())
 			if len(days) != month.Last().Day() || !days[len(days)-1].Until.Equal(month.Until) {
-				t.Fatalf("%s has %d days", month, len(days))
+				t.Fatalf("%s has %d days", month.Name(), len(days))
 			}
 			for i, day := range days {
 				if day.From.Day() != i+1 || !day.IsDay() || !day.Contains(day.Last()) || day.Contains(day.Until) {
-					t.Fatalf("day %d of %s is %s", i+1, month, day)
+					t.Fatalf("day %d of %s is %s", i+1, month.Name(), day.Instants())
 				}
 			}
 		}
@@ -55,8 +55,8 @@ func TestDaysFillTheirMonth(t *testing.T) {
 
 func TestNames(t *testing.T) {
 	month, _ := ParseMonth("2026-11", zone(t, "Europe/Berlin"))
-	if want := "November 2026 in Europe/Berlin (from 2026-11-01T00:00:00+01:00 until 2026-12-01T00:00:00+01:00)"; month.String() != want {
-		t.Errorf("the month is %q", month)
+	if got := month.Name(); got != "November 2026" {
+		t.Errorf("the month is %q", got)
 	}
 	if got := DayOf(month.Last()).Name(); got != "30 November 2026" {
 		t.Errorf("its last day is %q", got)
@@ -88,7 +88,7 @@ func FuzzParse(f *testing.F) {
 			return
 		}
 		if p.From.UnixNano() <= 0 || !strings.HasPrefix(p.From.Format(time.DateOnly), text) || !p.IsDay() && !p.IsMonth() {
-			t.Errorf("%q became %s", text, p)
+			t.Errorf("%q became %s", text, p.Instants())
 		}
 	})
 }

@@ -62,24 +62,6 @@ func Contains(p *ballastv1.Period, e *ballastv1.Entry) bool {
 	return (p.GetFrom() == 0 || at >= p.GetFrom()) && (p.GetUntil() == 0 || at < p.GetUntil())
 }
 
-// Describe returns a period in words, with its instants: "November 2026 in Europe/Berlin (from ...
-// until ...), by booking".
-func Describe(p *ballastv1.Period) string {
-	v, zone := ViewPeriod(p), ZoneOf(p)
-	var text string
-	switch {
-	case v.From == "" && v.Until == "":
-		text = "all time"
-	case v.From == "":
-		text = "until " + v.Until
-	case v.Until == "":
-		text = "from " + v.From
-	default:
-		text = period.Period{From: time.Unix(0, p.GetFrom()).In(zone), Until: time.Unix(0, p.GetUntil()).In(zone)}.String()
-	}
-	return text + ", " + Basis(p)
-}
-
 // Basis returns "by booking" or "by event time".
 func Basis(p *ballastv1.Period) string {
 	if IsByEventTime(p) {

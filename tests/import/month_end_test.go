@@ -151,8 +151,10 @@ func TestMonthEndInBerlin(t *testing.T) {
 		{"statement key -o csv --by event-time --limit 2", "amount", "-4.00 -2.00"},
 		{"export accounts -", "account posted paid free parent", "acme,102.00,80.00,22.00, 007,20.00,20.00,0.00, key,0.00,0.00,0.00,acme"},
 		{"export entries - --after 10", "kind amount", "transfer,20.00 debit,2.00"},
-		{"report -o csv", "account paid_in granted transferred_in transferred_out used expired closing closing_paid used_free",
-			"acme,100.00,30.00,0.00,20.00,8.00,0.00,102.00,80.00,8.00 007,0.00,0.00,20.00,0.00,0.00,0.00,20.00,20.00,0.00"},
+		{
+			"report -o csv", "account paid_in granted transferred_in transferred_out used expired closing closing_paid used_free",
+			"acme,100.00,30.00,0.00,20.00,8.00,0.00,102.00,80.00,8.00 007,0.00,0.00,20.00,0.00,0.00,0.00,20.00,20.00,0.00",
+		},
 		{"report 007 -o csv", "account closing", "007,20.00"},
 		{"report -o csv --per code --by event-time", "code used", "0,0.00 7,10.00 8,2.00"},
 		{"report -o csv --per day", "date opening closing", "2027-01-10,0.00,124.00 2027-01-31,124.00,122.00"},
