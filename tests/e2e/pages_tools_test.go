@@ -53,7 +53,7 @@ func buildTypeScript(ctx context.Context, dir string) error {
 
 // pythonWith returns a Python that has these modules, or skips the test.
 func pythonWith(t *testing.T, modules string) string {
-	for _, program := range []string{"python3", "/usr/bin/python3"} {
+	for _, program := range []string{os.Getenv("PYTHON"), "python3", "/usr/bin/python3"} {
 		check := exec.CommandContext(t.Context(), program, "-c", "import sys, "+modules+"; print(sys.executable)")
 		if out, err := check.Output(); err == nil {
 			return strings.TrimSpace(string(out))
