@@ -32,8 +32,8 @@ type Allowance struct {
 	// From is when the first period begins, by the clocks of the time zone: "2027-01-31" or
 	// "2027-01-31T06:00". Empty: today, unless the account already has such periods.
 	From string
-	// Timezone is a name such as "Europe/Berlin". Empty: UTC. Give it again when you change an
-	// allowance: another zone is another schedule, whose present period is granted at once.
+	// Timezone is a name such as "Europe/Berlin" or "UTC". Empty: that of the running allowance, or
+	// else UTC. Another zone is another schedule, whose present period is granted at once.
 	Timezone string
 	// Rollover is the most, in minor units, that is carried into the next period if it is unused.
 	Rollover int64

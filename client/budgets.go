@@ -15,15 +15,19 @@ func NewCreateChildAccount(account, parent string, options ...OpOption) *ballast
 	}}, options)
 }
 
+// DefaultFrom lets the windows of a cap begin at midnight, on Monday, on the 1st, or on 1 January.
+const DefaultFrom = "2001-01-01"
+
 // CalendarCap limits what an account and those below it spend in a day, a week, a month or a year.
 type CalendarCap struct {
 	Period Period
 	// Limit is in minor units, at least 0.
 	Limit int64
-	// Timezone is a name such as "Asia/Tokyo". Empty: UTC.
+	// Timezone is a name such as "Asia/Tokyo" or "UTC". Empty: that of the account's cap for this
+	// period, or else UTC.
 	Timezone string
 	// From is when one of the windows begins, by the clocks of the time zone: "2027-01-17" or
-	// "2027-01-17T06:00". Empty: at midnight, on Monday, on the 1st, or on 1 January.
+	// "2027-01-17T06:00". Empty: that of the account's cap for this period, or else DefaultFrom.
 	From string
 	// AlertPercent is 1 to 100: an entry is written when this share of the limit is used, once in
 	// each window. 0: no alert.

@@ -66,7 +66,7 @@ func (f *allowanceFlags) terms(flags *pflag.FlagSet, present *ballastv1.SetAllow
 	}
 	t = client.Allowance{
 		Every: client.Period(givenOr(flags, "every", f.every, present.GetEvery())), From: f.from, Now: f.now,
-		Timezone: givenOr(flags, "timezone", f.timezone, present.GetTimezone()), Rollover: present.GetRollover(),
+		Timezone: cmp.Or(givenOr(flags, "timezone", f.timezone, present.GetTimezone()), "UTC"), Rollover: present.GetRollover(),
 		Times: givenOr(flags, "times", f.times, present.GetTimes()), Free: givenOr(flags, "free", f.free, present.GetFree()),
 		Priority: new(givenOr(flags, "priority", f.priority, present.GetPriority())),
 	}
@@ -81,7 +81,7 @@ func (f *allowanceFlags) terms(flags *pflag.FlagSet, present *ballastv1.SetAllow
 
 // losesStart reports whether only the zone changes, which would make the periods count from today.
 func losesStart(present *ballastv1.SetAllowance, t client.Allowance) bool {
-	otherZone := cmp.Or(t.Timezone, "UTC") != cmp.Or(present.GetTimezone(), "UTC")
+	otherZone := t.Timezone != cmp.Or(present.GetTimezone(), "UTC")
 	return otherZone && t.From == "" && string(t.Every) == present.GetEvery()
 }
 

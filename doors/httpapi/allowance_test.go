@@ -8,7 +8,7 @@ func TestAnOmittedTimezoneStartsNoNewSchedule(t *testing.T) {
 	const path, first = "/v1/accounts/alice/allowance", `{"amount": "1.00", "every": "year", "from": "2020-01-01"}`
 	s.want(200, "POST", path, first, "Idempotency-Key", "first")
 	s.want(200, "POST", path, `{"amount": "20.00", "every": "year", "timezone": "Asia/Tokyo"}`)
-	s.has(s.want(400, "POST", path, `{"amount": "50.00", "every": "year", "now": true}`), "field=timezone")
+	s.has(s.want(200, "POST", path, `{"amount": "50.00", "every": "year", "now": true}`), "available=51.00")
 	s.has(s.want(200, "POST", path, `{"amount": "50.00", "every": "year", "now": true, "timezone": "Asia/Tokyo"}`), "available=51.00")
 	s.has(s.want(200, "POST", path, first, "Idempotency-Key", "first"), "replayed=true")
 	s.want(200, "POST", path, `{"amount": "50.00", "every": "year", "timezone": "UTC"}`)
@@ -20,6 +20,6 @@ func TestAnOmittedTimezoneAfterOff(t *testing.T) {
 	const path = "/v1/accounts/alice/allowance"
 	s.want(200, "POST", path, `{"amount": "20.00", "every": "year", "timezone": "Asia/Tokyo"}`)
 	s.want(200, "POST", path, `{"off": true}`)
-	s.has(s.want(400, "POST", path, `{"amount": "20.00", "every": "year"}`), "field=timezone")
+	s.has(s.want(200, "POST", path, `{"amount": "20.00", "every": "year"}`), "available=20.00")
 	s.has(s.want(200, "POST", path, `{"amount": "20.00", "every": "year", "timezone": "Asia/Tokyo"}`), "available=20.00")
 }

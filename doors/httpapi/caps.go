@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"encoding/json"
-	"fmt"
 
 	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -11,16 +10,12 @@ import (
 // givenCaps shows what a request for caps has left out: that is nil.
 type givenCaps struct {
 	Rolling  []json.RawMessage `json:"caps"`
-	Calendar []struct {
-		Period   string  `json:"period"`
-		Timezone *string `json:"timezone"`
-		From     *string `json:"from"`
-	} `json:"calendar_caps"`
+	Calendar []json.RawMessage `json:"calendar_caps"`
 }
 
-// checkOmittedCaps refuses a request that would remove caps, or set their counts back, without
-// saying so. The operation replaces all caps, so a caller may only leave out what the account does
-// not have.
+// checkOmittedCaps refuses a request that would remove caps without saying so. The operation
+// replaces all caps, and on the wire a list that is left out is an empty one. JSON can tell them
+// apart, so a caller may only leave out a list that is empty for the account.
 func (c *call) checkOmittedCaps(op *ballastv1.Operation, body []byte, path string) error {
 	k := op.GetSetVelocity()
 	if k == nil {
@@ -50,29 +45,14 @@ func (c *call) checkOmittedCaps(op *ballastv1.Operation, body []byte, path strin
 	return omitted
 }
 
-// omitted returns an error about the first thing that the account has and the request leaves out.
+// omitted returns an error about the first list that the account has and the request leaves out.
 func (g *givenCaps) omitted(account *ballastv1.Account, path string) error {
-	const (
-		list = "it is missing, but the account has such caps: send them again to keep them, or [] to remove them"
-		term = `it is missing, but the present cap has %q: send that again to keep its count, or "" for a new cap without it`
-	)
+	const list = "it is missing, but the account has such caps: send them again to keep them, or [] to remove them"
 	switch {
 	case g.Rolling == nil && len(account.GetCaps()) > 0:
 		return invalid(join(path, "caps"), list)
 	case g.Calendar == nil && len(account.GetCalendarCaps()) > 0:
 		return invalid(join(path, "calendar_caps"), list)
-	}
-	for i, given := range g.Calendar {
-		at := join(path, fmt.Sprintf("calendar_caps[%d]", i))
-		for _, use := range account.GetCalendarCaps() {
-			switch present := use.GetCap(); {
-			case present.GetPeriod() != given.Period:
-			case given.Timezone == nil && present.GetTimezone() != "":
-				return invalid(join(at, "timezone"), term, present.GetTimezone())
-			case given.From == nil && present.GetFrom() != "":
-				return invalid(join(at, "from"), term, present.GetFrom())
-			}
-		}
 	}
 	return nil
 }

@@ -88,12 +88,13 @@ func TestOmittedTermsOfACapKeepItsCount(t *testing.T) {
 	set(200, `"limit": "10", "timezone": "Asia/Tokyo", "from": "2020-03-01"`)
 	s.want(200, "POST", "/v1/credits", `{"account": "alice", "amount": "100.00"}`)
 	s.want(200, "POST", "/v1/debits", `{"account": "alice", "amount": "10.00"}`)
-	s.has(set(400, `"limit": "12", "from": "2020-03-01"`), "field=calendar_caps[0].timezone")
-	s.has(set(400, `"limit": "12", "timezone": "Asia/Tokyo", "from": null`), "field=calendar_caps[0].from")
+	set(200, `"limit": "12", "from": "2020-03-01"`)
+	set(200, `"limit": "12", "timezone": "Asia/Tokyo", "from": null`)
 	s.has(set(200, `"limit": "1"`, "Idempotency-Key", "first"), "replayed=true")
 	set(200, `"limit": "12", "timezone": "Asia/Tokyo", "from": "2020-03-01"`)
 	s.has(s.want(200, "GET", "/v1/accounts/alice/budget", ""), "spendable=2.00")
-	set(200, `"limit": "12", "timezone": "", "from": ""`)
+	set(200, `"limit": "12", "timezone": "UTC", "from": "2001-01-01"`)
+	s.has(s.want(200, "GET", "/v1/accounts/alice/budget", ""), "spendable=12.00")
 }
 
 // On the wire, an end of 0 means none. A program that computes 0 does not mean that.

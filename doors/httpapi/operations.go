@@ -126,9 +126,6 @@ func (c *call) addOperation(kind protoreflect.FieldDescriptor, body []byte, path
 	if err := c.checkOmittedCaps(op, body, path); err != nil {
 		return err
 	}
-	if err := c.checkOmittedTimezone(op, path); err != nil {
-		return err
-	}
 	c.ops, c.scalesOfOps = append(c.ops, op), append(c.scalesOfOps, scale)
 	return r.setAmounts(scale)
 }

@@ -106,7 +106,11 @@ func (s *State) evaluateSetAllowance(op *Operation, m *opState, res *Result) {
 		s.work.extend().Terms = t
 		return
 	}
-	c, ok := s.zones.calendarOf(&t.Allowance.Schedule)
+	var replaced calendar
+	if d := s.walletOf(i); d != nil && d.allowance.running(s.meta.logTime) {
+		replaced = d.allowance.calendar
+	}
+	c, ok := s.zones.calendarOf(&t.Allowance.Schedule, replaced)
 	if !ok {
 		refuse(res, CodeLimitReached, SideNone)
 		return
@@ -122,7 +126,7 @@ func (s *State) evaluateSetAllowance(op *Operation, m *opState, res *Result) {
 
 	s.acceptChange(op, res, EntryAllowanceSet, i)
 	set := *t.Allowance
-	set.From = a.calendar.anchor
+	set.Schedule = s.zones.scheduleOf(&a.calendar)
 	s.work.extend().Terms = &Terms{Allowance: &set, Priority: t.Priority, Free: t.Free}
 	if a.hasPeriod(a.window.n) {
 		s.grantPresentPeriod(d, t.Allowance.Now)

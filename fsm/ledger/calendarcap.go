@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"math/bits"
 	"time"
 
@@ -15,7 +16,7 @@ const MaxAllCaps = limits.AllCaps
 // No job resets it: the first operation after the end of a window finds a new one.
 type CalendarCap struct {
 	// Schedule gives the windows. Without From they begin at midnight, on Monday, on the 1st, or on
-	// 1 January.
+	// 1 January. But an operation without From keeps that of the cap with the same period.
 	Schedule
 	Limit int64 // minor units, at least 0
 	// AlertPercent is the share of the limit at which an EntryCapAlert is written, once in each
@@ -202,25 +203,35 @@ func (s *State) setCalendarCaps(i int, caps []CalendarCap, res *Result) bool {
 	before := d.budget
 	d.caps, d.changed = [MaxAllCaps]calendarCap{}, true
 	for n := range caps {
-		c, known := s.zones.calendarOf(&caps[n].Schedule)
+		was := calendarCap{calendar: calendar{anchor: firstMonday}}
+		for _, one := range before.set() {
+			if one.calendar.period == caps[n].Period {
+				was = one
+			}
+		}
+		c, known := s.zones.calendarOf(&caps[n].Schedule, was.calendar)
 		if !known {
 			refuse(res, CodeLimitReached, SideNone)
 			return false
 		}
-		if c.anchor == 0 {
-			c.anchor = firstMonday
-		}
-		now := calendarCap{calendar: c, window: c.windowAt(s.meta.logTime, s.zones.at(&c)), since: s.newestSequence() + 1}
-		for _, was := range before.set() {
-			if was.calendar == c {
-				now = was
-			}
+		now := was
+		if c.anchor = cmp.Or(c.anchor, was.calendar.anchor); c != was.calendar {
+			now = calendarCap{calendar: c, window: c.windowAt(s.meta.logTime, s.zones.at(&c)), since: s.newestSequence() + 1}
 		}
 		now.limit, now.percent = caps[n].Limit, caps[n].AlertPercent
 		d.caps[n] = now
 	}
 	s.work.touched[i].setFlag(flagCalendarCaps, len(caps) > 0)
 	return true
+}
+
+// calendarTerms returns the calendar caps of the account at place i, as an entry records them.
+func (s *State) calendarTerms(i int) *Terms {
+	t, caps := &Terms{}, s.calendarCaps(i)
+	for n := range caps {
+		t.Caps = append(t.Caps, caps[n].use(&s.zones).CalendarCap)
+	}
+	return t
 }
 
 // countCalendar adds an amount to the calendar caps of the account at place i.

@@ -65,6 +65,21 @@ func periodAt(v Schedule, at int64) (n int, start, end int64) {
 	return n, startOf(v, n), startOf(v, n+1)
 }
 
+// settled returns the schedule of an operation as reads show it.
+func settled(v Schedule) Schedule {
+	if v.Zone == UTC {
+		v.Zone = ""
+	}
+	switch {
+	case v.Unconverted && v.Period == PeriodFixed:
+		v.From = startOf(Schedule{Period: PeriodDay, Zone: v.Zone, From: v.From}, 0)
+	case v.Unconverted:
+		v.From = wallClock(v.Zone, v.From).UnixNano()
+	}
+	v.Unconverted = false
+	return v
+}
+
 // plan is an allowance.
 type plan struct {
 	AllowanceTerms
@@ -99,6 +114,10 @@ func (p *plan) running(now int64) bool {
 
 func (a *customer) setAllowance(t *Terms, now int64) {
 	p, terms := &a.plan, *t.Allowance
+	if terms.Zone == "" && p.running(now) {
+		terms.Zone = p.Zone
+	}
+	terms.Schedule = settled(terms.Schedule)
 	switch {
 	case terms.Off:
 		p.Off = true
@@ -182,7 +201,12 @@ func (a *customer) setCaps(op *Operation, tick int) {
 	before := a.calendar
 	a.calendar = nil
 	for _, c := range op.terms().Caps {
-		b := modelBudget{since: tick}
+		b, was := modelBudget{since: tick}, Schedule{}
+		if i := slices.IndexFunc(before, func(b modelBudget) bool { return b.Period == c.Period }); i >= 0 {
+			was = before[i].Schedule
+		}
+		c.Zone, c.From = cmp.Or(c.Zone, was.Zone), cmp.Or(c.From, was.From)
+		c.Schedule = settled(c.Schedule)
 		if i := slices.IndexFunc(before, func(b modelBudget) bool { return b.Schedule == c.Schedule }); i >= 0 {
 			b = before[i]
 		}

@@ -76,6 +76,7 @@ func (r *creditRun) schedule(op *Operation, period Period) Schedule {
 	v := Schedule{Period: period, Zone: oneOf(r, r.zone, r.zone, r.zone, oneOf(r, modelZones...))}
 	if r.chance(3) {
 		v.From = oneOf(r, time.Date(2026, 12, 31, 6, 0, 0, 0, time.UTC), time.Date(2024, 2, 29, 2, 30, 0, 0, time.UTC)).UnixNano()
+		v.Unconverted = r.chance(4)
 	}
 	if period == PeriodFixed {
 		v.Length, v.Zone = oneOf(r, 7*hour, 36*hour, 30*day), ""
@@ -85,6 +86,9 @@ func (r *creditRun) schedule(op *Operation, period Period) Schedule {
 			op.Facts = &Facts{}
 		}
 		op.Facts.Zones = append(op.Facts.Zones, zoneRules()[v.Zone])
+	}
+	if r.chance(4) {
+		v.Zone = oneOf(r, "", "", UTC)
 	}
 	return v
 }

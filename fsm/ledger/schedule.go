@@ -35,17 +35,25 @@ type Schedule struct {
 	Period Period
 	// Length of a PeriodFixed, in nanoseconds.
 	Length int64
-	// Zone is the name of the time zone whose calendar counts. Empty: UTC.
+	// Zone is the name of the time zone whose calendar counts. In an operation, empty keeps the
+	// zone of the schedule that is replaced, and UTC must be named. Elsewhere, empty means UTC.
 	Zone string
 	// From is the start of period 0. For PeriodFixed it is an instant in Unix nanoseconds.
 	// Otherwise it is what the zone's clocks show then, written as if it were UTC. 0: not given.
 	From int64
+	// Unconverted means that an operation has From in the other of its two forms. Only the state
+	// can convert it, because the operation need not name the zone.
+	Unconverted bool
 }
+
+// UTC is the zone that needs no rules.
+const UTC = "UTC"
 
 func (v *Schedule) code(c *coder) {
 	codeUint(c, &v.Period)
 	c.text(&v.Zone)
 	c.ints(&v.Length, &v.From)
+	c.flags(&v.Unconverted)
 }
 
 var (
@@ -65,7 +73,7 @@ func (v *Schedule) validate() *FieldError {
 		return errPeriod
 	case v.Zone != "" && !isZoneName(v.Zone):
 		return errZone
-	case v.From != 0 && (!fromInRange || !fixed && hasFraction):
+	case (v.From != 0 || v.Unconverted) && (!fromInRange || !fixed && hasFraction):
 		return errFrom
 	}
 	return nil

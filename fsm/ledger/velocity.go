@@ -42,7 +42,7 @@ func (s *State) evaluateSetVelocity(op *Operation, m *opState, res *Result) {
 	}
 	s.acceptChange(op, res, EntryVelocitySet, i)
 	if len(calendar) > 0 {
-		s.work.extend().Terms = op.Terms
+		s.work.extend().Terms = s.calendarTerms(i)
 	}
 }
 

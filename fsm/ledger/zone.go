@@ -3,6 +3,7 @@ package ledger
 import (
 	"slices"
 	"sort"
+	"time"
 
 	"github.com/ballastdb/ballast/fsm/page"
 	"github.com/ballastdb/ballast/internal/limits"
@@ -118,16 +119,27 @@ func (t *zoneTable) at(c *calendar) *Zone {
 	return t.zones[c.zone-1]
 }
 
-// calendarOf returns the stored form of a schedule, or false if the state lacks its zone. That
-// happens only if the table is full.
-func (t *zoneTable) calendarOf(v *Schedule) (calendar, bool) {
+// calendarOf returns the stored form of an operation's schedule, or false if the table of zones was
+// full. If it names no zone, it keeps that of the calendar that it replaces: a caller that only
+// changes an amount must not start new periods. The anchor is 0 if the schedule has none.
+func (t *zoneTable) calendarOf(v *Schedule, replaced calendar) (calendar, bool) {
 	c := calendar{period: v.Period, length: v.Length, anchor: v.From}
-	if v.Zone == "" {
-		return c, true
+	switch slot, known := t.byName[v.Zone]; {
+	case v.Zone == "":
+		c.zone = replaced.zone
+	case known:
+		c.zone = slot + 1
+	case v.Zone != UTC:
+		return c, false
 	}
-	slot, ok := t.byName[v.Zone]
-	c.zone = slot + 1
-	return c, ok
+	if v.Unconverted {
+		convert, seconds := t.at(&c).localOf, v.From/int64(time.Second)
+		if v.Period == PeriodFixed {
+			convert = t.at(&c).instantOf
+		}
+		c.anchor += (convert(seconds) - seconds) * int64(time.Second)
+	}
+	return c, true
 }
 
 func (t *zoneTable) scheduleOf(c *calendar) Schedule {

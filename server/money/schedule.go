@@ -19,33 +19,28 @@ var periodNames = [...]string{ledger.PeriodDay: "day", ledger.PeriodWeek: "week"
 // localLayouts are the ways to write a time by a zone's clocks, the shortest first.
 var localLayouts = []string{time.DateOnly, "2006-01-02T15:04", "2006-01-02T15:04:05"}
 
-// zone is a time zone as this member knows it. rules is nil for UTC.
-type zone struct {
-	location *time.Location
-	rules    *ledger.Zone
-}
-
 // zones has the zones that were loaded, by name. A change of the zone files counts after a restart.
 var zones sync.Map
 
 // zoneName keeps other spellings of the same file out of zones, and out of the state.
 var zoneName = regexp.MustCompile(`^[A-Z][A-Za-z0-9_+-]*(/[A-Z][A-Za-z0-9_+-]*){0,2}$`)
 
-func loadZone(name string) (z zone, ok bool) {
-	if name == "" || name == "UTC" {
-		return zone{location: time.UTC}, true
+// loadZone returns the rules of a zone. They are nil for UTC, and if the name is empty.
+func loadZone(name string) (z *ledger.Zone, ok bool) {
+	if name == "" || name == ledger.UTC {
+		return nil, true
 	}
 	if loaded, ok := zones.Load(name); ok {
-		return loaded.(zone), true
+		return loaded.(*ledger.Zone), true
 	}
 	if len(name) > ledger.MaxZoneName || name == "Local" || !zoneName.MatchString(name) {
-		return z, false
+		return nil, false
 	}
 	location, err := time.LoadLocation(name)
 	if err != nil {
-		return z, false
+		return nil, false
 	}
-	z = zone{location, &ledger.Zone{Name: name, Shifts: shiftsOf(location)}}
+	z = &ledger.Zone{Name: name, Shifts: shiftsOf(location)}
 	zones.Store(name, z)
 	return z, true
 }
@@ -84,16 +79,15 @@ func (r *operationReader) schedule(field, period, from, timezone string) (v ledg
 			return v, &ledger.FieldError{Field: field, Problem: "want day, week, month, year, or a length from 1h to 400d"}
 		}
 	}
-	z, ok := loadZone(timezone)
+	rules, ok := loadZone(timezone)
 	if !ok {
 		return v, &ledger.FieldError{Field: "timezone", Problem: "want the name of a time zone, such as Europe/Berlin"}
 	}
-	if v.From, ok = parseFrom(from, v.Period, z.location); !ok {
+	if v.From, v.Unconverted, ok = parseFrom(from, v.Period); !ok {
 		return v, &ledger.FieldError{Field: "from", Problem: "want a date in the years 2000 to 2099, such as 2027-01-31 or 2027-01-31T06:00"}
 	}
-	if z.rules != nil {
-		v.Zone = timezone
-		r.addZone(z.rules)
+	if v.Zone = timezone; rules != nil {
+		r.addZone(rules)
 	}
 	return v, nil
 }
@@ -113,26 +107,19 @@ func (r *operationReader) addZone(z *ledger.Zone) {
 	r.op.Facts.Zones = append(r.op.Facts.Zones, *z)
 }
 
-// parseFrom returns ledger.Schedule.From. The text is a time by the zone's clocks, or an instant in
-// the form of RFC 3339.
-func parseFrom(text string, period ledger.Period, location *time.Location) (from int64, ok bool) {
+// parseFrom returns From and Unconverted of a ledger.Schedule. The text is a time by the zone's
+// clocks, or an instant in the form of RFC 3339.
+func parseFrom(text string, period ledger.Period) (from int64, unconverted, ok bool) {
 	if text == "" {
-		return 0, true
-	}
-	local := location
-	if period != ledger.PeriodFixed {
-		local = time.UTC
+		return 0, false, true
 	}
 	t, err := time.Parse(time.RFC3339Nano, text)
-	if err == nil && period != ledger.PeriodFixed {
-		_, offset := t.In(location).Zone()
-		t = t.Add(time.Duration(offset) * time.Second)
-	}
+	isInstant := err == nil
 	for i := 0; i < len(localLayouts) && err != nil; i++ {
-		t, err = time.ParseInLocation(localLayouts[i], text, local)
+		t, err = time.Parse(localLayouts[i], text)
 	}
 	year := t.UTC().Year()
-	return t.UnixNano(), err == nil && year >= 2000 && year < 2100
+	return t.UnixNano(), isInstant != (period == ledger.PeriodFixed), err == nil && year >= 2000 && year < 2100
 }
 
 // scheduleTexts returns the period and the start of a schedule as callers write them.

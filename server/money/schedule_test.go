@@ -15,7 +15,7 @@ import (
 // SetZone stands in for a member's zone file. nil: it has none of this name.
 func SetZone(name string, location *time.Location) {
 	if zones.Delete(name); location != nil {
-		zones.Store(name, zone{location, &ledger.Zone{Name: name, Shifts: shiftsOf(location)}})
+		zones.Store(name, &ledger.Zone{Name: name, Shifts: shiftsOf(location)})
 	}
 }
 
@@ -36,15 +36,19 @@ func TestEveryZoneGoesIntoTheLogAsItIs(t *testing.T) {
 		switch z, ok := loadZone(file.Name); {
 		case !ok:
 			t.Errorf("%s is refused", file.Name)
-		case z.rules != nil:
+		case z != nil:
 			compareZone(t, z)
 		}
 	}
 }
 
 // compareZone compares the offsets on both sides of each shift, and every 13 days between them.
-func compareZone(t *testing.T, z zone) {
-	shifts := z.rules.Shifts
+func compareZone(t *testing.T, z *ledger.Zone) {
+	location, err := time.LoadLocation(z.Name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	shifts := z.Shifts
 	var instants []int64
 	for _, shift := range shifts[1:] {
 		instants = append(instants, int64(shift.At)-1, int64(shift.At))
@@ -57,8 +61,8 @@ func compareZone(t *testing.T, z zone) {
 			continue
 		}
 		got := shifts[sort.Search(len(shifts), func(i int) bool { return int64(shifts[i].At) > at })-1].Offset
-		if _, want := time.Unix(at, 0).In(z.location).Zone(); int(got) != want {
-			t.Errorf("%s, with %d shifts, at %s: offset %d, want %d", z.rules.Name, len(shifts), time.Unix(at, 0).UTC(), got, want)
+		if _, want := time.Unix(at, 0).In(location).Zone(); int(got) != want {
+			t.Errorf("%s, with %d shifts, at %s: offset %d, want %d", z.Name, len(shifts), time.Unix(at, 0).UTC(), got, want)
 			return
 		}
 	}

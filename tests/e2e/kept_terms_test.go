@@ -25,6 +25,13 @@ func TestCommandsThatKeepTerms(t *testing.T) {
 		t.Errorf("the period was granted again:\n%s", out)
 	}
 
+	// --replace removes the terms that the cluster would keep.
+	run("account cap bob 10.00/month --timezone Asia/Tokyo --from 2027-01-17")
+	run("account cap bob 10.00/month --replace")
+	if out := run("account budget bob"); !strings.Contains(out, "2027-04-01T00:00:00") {
+		t.Errorf("the cap has kept its zone or its start:\n%s", out)
+	}
+
 	// A retry gets its first answer, although the terms have changed since.
 	for _, c := range []struct{ first, change string }{
 		{"allowance set alice 20.00 --every month --id plan", "--rollover 5.00"},

@@ -2527,10 +2527,12 @@ type CalendarCap struct {
 	Period string `protobuf:"bytes,1,opt,name=period,proto3" json:"period,omitempty"`
 	// The highest sum in one window, minor units, at least 0.
 	Limit int64 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
-	// The name of the time zone whose calendar counts, such as "Europe/Berlin". Empty: UTC.
+	// The name of the time zone whose calendar counts, such as "Europe/Berlin" or "UTC". Empty:
+	// that of the account's cap for this period, or else UTC. Reads show UTC as empty.
 	Timezone string `protobuf:"bytes,3,opt,name=timezone,proto3" json:"timezone,omitempty"`
 	// When one of the windows begins, by the clocks of the time zone: "2027-01-17" or
-	// "2027-01-17T06:00". Empty: they begin at midnight, on Monday, on the 1st, or on 1 January.
+	// "2027-01-17T06:00". Empty: that of the account's cap for this period, or else "2001-01-01",
+	// so that windows begin at midnight, on Monday, on the 1st, or on 1 January.
 	From string `protobuf:"bytes,4,opt,name=from,proto3" json:"from,omitempty"`
 	// 1 to 100: write an entry when this share of the limit is used, once in each window. 0: no
 	// alert.
@@ -2836,9 +2838,9 @@ type SetAllowance struct {
 	// Empty: at the start of today, or for a fixed length now; but an account that has such periods
 	// already keeps them.
 	From string `protobuf:"bytes,5,opt,name=from,proto3" json:"from,omitempty"`
-	// The name of the time zone whose calendar counts, such as "Europe/Berlin". Empty: UTC. Send it
-	// again when you change an allowance: another zone is another schedule, whose present period is
-	// granted at once.
+	// The name of the time zone whose calendar counts, such as "Europe/Berlin" or "UTC". Empty:
+	// that of the account's running allowance, or else UTC. Reads show UTC as empty. Another zone is
+	// another schedule, whose present period is granted at once.
 	Timezone string `protobuf:"bytes,6,opt,name=timezone,proto3" json:"timezone,omitempty"`
 	// Minor units: what is unused at the end of a period is carried into the next, up to this much in
 	// all. It is spent before the new allowance.

@@ -137,10 +137,12 @@ class CalendarCap(Record):
     limit_units: int
     """`limit` in minor units: a whole number."""
     timezone: str
-    """The name of the time zone whose calendar counts, such as "Europe/Berlin". Empty: UTC."""
+    """The name of the time zone whose calendar counts, such as "Europe/Berlin" or "UTC". Empty: that of the account's
+    cap for this period, or else UTC. Reads show UTC as empty."""
     from_: str
-    """When one of the windows begins, by the clocks of the time zone: "2027-01-17" or "2027-01-17T06:00". Empty: they
-    begin at midnight, on Monday, on the 1st, or on 1 January."""
+    """When one of the windows begins, by the clocks of the time zone: "2027-01-17" or "2027-01-17T06:00". Empty: that
+    of the account's cap for this period, or else "2001-01-01", so that windows begin at midnight, on Monday, on the
+    1st, or on 1 January."""
     alert_percent: int
     """1 to 100: write an entry when this share of the limit is used, once in each window. 0: no alert."""
 
@@ -492,8 +494,9 @@ class SetAllowance(Record):
     begin on the 31st begin on the last day of a shorter month. Empty: at the start of today, or for a fixed length now;
     but an account that has such periods already keeps them."""
     timezone: str
-    """The name of the time zone whose calendar counts, such as "Europe/Berlin". Empty: UTC. Send it again when you
-    change an allowance: another zone is another schedule, whose present period is granted at once."""
+    """The name of the time zone whose calendar counts, such as "Europe/Berlin" or "UTC". Empty: that of the account's
+    running allowance, or else UTC. Reads show UTC as empty. Another zone is another schedule, whose present period is
+    granted at once."""
     rollover: Decimal
     """An amount: what is unused at the end of a period is carried into the next, up to this much in all. It is spent
     before the new allowance. A decimal of the ledger, such as "5.00"."""
