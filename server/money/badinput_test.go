@@ -50,6 +50,7 @@ var badFields = map[string][]any{
 	"Operation.issued_at":  {int64(0), int64(-1), int64(math.MinInt64), int64(math.MaxInt64)},
 	"Operation.event_time": Anything,
 	"Operation.code":       Anything,
+	"Operation.code_name":  {"101", "4o", "a b", "a\n", strings.Repeat("a", 65)},
 	"Operation.reference":  optional(append([]any{strings.Repeat("x", ledger.MaxReferenceLen+1)}, badText...)),
 	"Operation.linked":     {true}, // the group does not end
 	"Operation.if_version": Anything, "Operation.retry_refused": Anything, "Operation.optimistic": Anything,

@@ -3,6 +3,7 @@ package money
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/ballastdb/ballast/internal/codename"
 	"github.com/ballastdb/ballast/internal/opinfo"
@@ -11,6 +12,25 @@ import (
 )
 
 func hasCodeName(op *ballastv1.Operation) bool { return op.GetCodeName() != "" }
+
+// replaceCodeNames checks the names of codes in operations, and replaces them by their numbers.
+func (a *admission) replaceCodeNames(operations []*ballastv1.Operation) *outcome.Failure {
+	if !slices.ContainsFunc(operations, hasCodeName) {
+		return nil
+	}
+	for i, op := range operations {
+		if !hasCodeName(op) {
+			continue
+		}
+		if err := codename.Check(op.GetCodeName()); err != nil {
+			return outcome.Invalid("operations[%d].code_name: %v", i, err)
+		}
+		if op.GetCode() != 0 {
+			return outcome.Invalid("operations[%d].code: want either code or code_name, found both", i)
+		}
+	}
+	return a.resolveCodes(operations)
+}
 
 // resolveCodes replaces the names of codes in operations by their numbers, so the log and the
 // comparison of retries only see numbers.
@@ -74,17 +94,7 @@ func (m *Service) resolveCode(ctx context.Context, i int, op *ballastv1.Operatio
 	if !hasCodeName(op) {
 		return nil
 	}
-	if number, known := m.cfg.Store.CodeNumber(ledgerName, op.GetCodeName()); known && op.GetCode() == 0 {
-		op.Code, op.CodeName = number, ""
-		return nil
-	}
 	field := fmt.Sprintf("operations[%d].code", i)
-	if op.GetCode() != 0 {
-		return outcome.Invalid("%s: want either code or code_name, found both", field)
-	}
-	if err := codename.Check(op.GetCodeName()); err != nil {
-		return outcome.Invalid("%s_name: %v", field, err)
-	}
 	if ledgerName == "" {
 		// A late retry may name a hold that is forgotten, and must get its first answer.
 		e, found, err := m.cfg.Store.Requested(ctx, []byte(op.GetId()))

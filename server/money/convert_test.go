@@ -270,7 +270,8 @@ func TestOperationConversionIsComplete(t *testing.T) {
 		}
 		p := fakes.Op("id", kind)
 		setEach(p, func(field string, with proto.Message) {
-			if field != "retry_refused" { // it makes the attempt another one: see admission.next
+			// These two change the attempt and the code: see admission.next and resolveCodes.
+			if field != "retry_refused" && field != "code_name" {
 				check(string(name)+"."+field, with.(*ballastv1.Operation))
 			}
 		})

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"hash/maphash"
 	"math/bits"
-	"slices"
 	"time"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -57,10 +56,8 @@ func encodeRequest(operations []*ballastv1.Operation, a *admission) ([]byte, *ou
 	if failure := checkTogether(operations); failure != nil {
 		return nil, failure
 	}
-	if slices.ContainsFunc(operations, hasCodeName) {
-		if failure := a.resolveCodes(operations); failure != nil {
-			return nil, failure
-		}
+	if failure := a.replaceCodeNames(operations); failure != nil {
+		return nil, failure
 	}
 	reader, latest := operationReader{original: a.original, hasZone: a.hasZone}, a.latest
 	if a.since != 0 {

@@ -74,6 +74,8 @@ func (b *bank) sellCredit(holdFor time.Duration) {
 func TestCreditsGoOnAsIfNothingHadHappened(t *testing.T) {
 	b, to := withTestClock(t), storeAfter(nil)
 	b.sellCredit(30 * 24 * time.Hour)
+	_, err := b.client.NameCode(b.ctx, "usd", 101, "gpt-4")
+	must(t, err)
 	b.advance(50 * time.Hour)
 	b.archiveOnce(to)
 	fromLog := to.save(t)
@@ -81,7 +83,7 @@ func TestCreditsGoOnAsIfNothingHadHappened(t *testing.T) {
 	b.archiveOnce(to)
 	goOn := func() (story []string) {
 		b.advance(8 * 24 * time.Hour)
-		b.submit(client.NewCaptureHold("call", client.Capture{Amount: 1100}, client.WithID("done")))
+		b.submit(client.NewCaptureHold("call", client.Capture{Amount: 1100}, client.WithID("done"), client.WithCodeName("gpt-4")))
 		for _, e := range b.entries(b.submit(client.NewDebit("key", 7, client.WithID("later")))[0].GetSequence()) {
 			story = append(story, e.String())
 		}

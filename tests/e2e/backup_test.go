@@ -42,7 +42,10 @@ func testBackupAndRestore(t *testing.T, rows [][]string) {
 	must(t, err)
 	_, _, err = b.client.Operator().CreateToken(b.ctx(), client.TokenTerms{Name: "shop", Role: "writer", Expires: time.Now().Add(time.Hour)})
 	must(t, err)
+	_, err = b.client.NameCode(b.ctx(), "usd", 101, "gpt-4")
+	must(t, err)
 	ops := transactions(t, rows)
+	ops[0].Code, ops[0].CodeName = 0, "gpt-4" // its retry needs the restored name
 	first := b.submitAll(ops)
 	want := b.allStatements(ops)
 
