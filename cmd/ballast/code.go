@@ -206,3 +206,24 @@ func (f *statementFilter) apply(flags *pflag.FlagSet, to *client.Stretch) error 
 	}
 	return nil
 }
+
+// readNames reads the names of codes if --code has one. A name belongs to a ledger, so the watch is
+// then limited to that ledger.
+func (f *watchFlags) readNames(ctx context.Context, c *client.Client) (err error) {
+	if !slices.ContainsFunc(f.codes, func(text string) bool { return codename.Check(text) == nil }) {
+		return nil
+	}
+	if f.ledger, err = ledgerOrOnly(ctx, c, f.ledger); err != nil {
+		return err
+	}
+	f.names, err = c.Codes(ctx, f.ledger)
+	return ledgerError(err, f.ledger)
+}
+
+// codeProblem returns why client.Codes.Number failed.
+func codeProblem(err error) string {
+	if invalid, is := errors.AsType[*client.InvalidError](err); is {
+		return invalid.Problem
+	}
+	return err.Error()
+}

@@ -22,11 +22,13 @@ import (
 
 // watchFlags are the flags of `ballast watch`.
 type watchFlags struct {
-	after     string
-	ledger    string
-	accounts  []string
-	kinds     []string
-	codes     []uint
+	after    string
+	ledger   string
+	accounts []string
+	kinds    []string
+	codes    []string
+	// names has the names that codes may use.
+	names     client.Codes
 	limit     int
 	toNewest  bool
 	positions bool
@@ -55,7 +57,7 @@ func newWatchCommand(a *app) *cobra.Command {
 	f.StringVar(&flags.ledger, "ledger", "", "only entries of this `ledger`")
 	f.StringArrayVar(&flags.accounts, "account", nil, "only entries of this `account`; can be repeated")
 	f.StringArrayVar(&flags.kinds, "kind", nil, "only this `kind`, such as transfer, hold_expired or low_balance; can be repeated")
-	f.UintSliceVar(&flags.codes, "code", nil, "only entries with this `code`; can be repeated")
+	f.StringSliceVar(&flags.codes, "code", nil, "only entries with this `code`, a number or its name; can be repeated")
 	f.IntVar(&flags.limit, "limit", 0, "stop after this many entries; 0: never")
 	f.BoolVar(&flags.toNewest, "to-newest", false, "stop after everything that was acknowledged before it started")
 	f.BoolVar(&flags.positions, "positions", false, "also print positions")
@@ -90,11 +92,12 @@ func (f *watchFlags) options(a *app) ([]client.WatchOption, error) {
 		return nil, err
 	}
 	filter := &ballastv1.WatchFilter{Ledger: f.ledger, Accounts: f.accounts, Kinds: kinds}
-	for _, code := range f.codes {
-		if uint64(code) > 1<<32-1 {
-			return nil, usagef("--code %d: want at most %d", code, uint64(1<<32-1))
+	for _, text := range f.codes {
+		code, err := f.names.Number(text)
+		if err != nil {
+			return nil, usagef("--code %s: %s", text, codeProblem(err))
 		}
-		filter.Codes = append(filter.Codes, uint32(code))
+		filter.Codes = append(filter.Codes, code)
 	}
 	if f.ledger != "" || len(f.accounts)+len(f.kinds)+len(f.codes) > 0 {
 		options = append(options, client.WithFilter(filter))
@@ -161,6 +164,9 @@ func formatPosition(p client.Position) string { return fmt.Sprintf("%d:%016x", p
 func (a *app) watch(ctx context.Context, c *client.Client, flags *watchFlags) error {
 	if a.format == render.CSV {
 		return usagef("-o csv: watch prints text or, with -o json, JSON")
+	}
+	if err := flags.readNames(ctx, c); err != nil {
+		return err
 	}
 	options, err := flags.options(a)
 	if err != nil {
