@@ -79,6 +79,7 @@ def test_amounts_are_decimals(client: Ballast, alice: str) -> None:
         (Decimal("NaN"), {}, ballast.InvalidRequestError),
         ("1.00", {"id": ""}, ValueError),
         ("1.00", {"id": 17}, TypeError),
+        ("1.00", {"id": "ü" * 128}, ValueError),
         ("1.00", {"id": " 17"}, ValueError),
         ("1.00", {"id": "a\r\nb"}, ValueError),
         ("1.00", {"id": "\ud800"}, ValueError),

@@ -3,6 +3,7 @@
 import asyncio
 import json
 import socket
+import sys
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
@@ -153,6 +154,24 @@ def test_a_call_that_is_cancelled_in_the_queue_is_not_sent(proxy: Proxy, alice: 
 
     asyncio.run(cancel_one())
     assert [json.loads(request.body)["amount"] for request in proxy.seen] == ["1.00"]
+
+
+@pytest.mark.skipif(sys.version_info < (3, 12), reason="Eager tasks need Python 3.12.")
+def test_batches_go_on_after_eager_tasks_that_never_wait(cluster: Cluster, alice: str) -> None:
+    async def debit() -> Any:
+        asyncio.get_running_loop().set_task_factory(getattr(asyncio, "eager_task_factory"))  # noqa: B009
+        async with AsyncBallast(cluster.url, timeout=1e-9) as client:
+            for _ in range(5):
+                with pytest.raises(ballast.UnavailableError):
+                    await asyncio.wait_for(client.debit(alice, "1.00"), 10)
+
+    asyncio.run(debit())
+
+
+def test_a_url_that_is_too_long_is_not_retried(client: Ballast) -> None:
+    assert len(client.get_accounts(ids=[f"{n:050}" for n in range(295)]).unknown) == 295
+    with pytest.raises(ValueError, match="URL"):
+        client.get_accounts(ids=[f"{n:050}" for n in range(300)])
 
 
 def test_threads_share_a_client(client: Ballast, alice: str) -> None:

@@ -19,24 +19,22 @@ class Batcher:
     def __init__(self, members: Members) -> None:
         self._members = members
         self._queue: deque[Waiting] = deque()
-        self._senders: set[asyncio.Task[None] | None] = set()
+        self._senders: list[asyncio.Task[None]] = []
 
     def send(self, request: Request) -> "asyncio.Future[Reply]":
         future: asyncio.Future[Reply] = asyncio.get_running_loop().create_future()
         self._queue.append((request, future))
+        self._senders = [task for task in self._senders if not task.done()]
         if len(self._senders) < MAX_IN_FLIGHT:
-            self._senders.add(asyncio.create_task(self._drain()))
+            self._senders.append(asyncio.create_task(self._drain()))
         return future
 
     async def _drain(self) -> None:
-        try:
-            while batch := self._take():
-                replies = await self._send([request for request, _ in batch])
-                for (_, future), reply in zip(batch, replies, strict=True):
-                    if not future.cancelled():
-                        future.set_result(reply)
-        finally:
-            self._senders.discard(asyncio.current_task())
+        while batch := self._take():
+            replies = await self._send([request for request, _ in batch])
+            for (_, future), reply in zip(batch, replies, strict=True):
+                if not future.cancelled():
+                    future.set_result(reply)
 
     def _take(self) -> list[Waiting]:
         """Removes the next batch from the queue. Calls that were cancelled or have timed out are not sent."""

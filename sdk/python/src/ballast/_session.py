@@ -18,6 +18,7 @@ from ._wire import Fields, Route, read_duration
 # If the leader hangs, another member waits 3 s for it before it asks the new one.
 FIRST_TRY_TIMEOUT = 4.0
 FIRST_PAUSE, LONGEST_PAUSE = 0.02, 1.0
+MAX_ID_BYTES = 255
 # Another attempt cannot change these refusals.
 PERMANENT = ("invalid", "conflict", "superseded", "too_old")
 
@@ -44,7 +45,8 @@ def checked_id(id: object) -> str:
     # A member would make up an id for an empty one at each try. A header cannot carry the others.
     if not id or id != id.strip(" ") or min(id) < " " or "\x7f" in id:
         raise ValueError(f"The id {id!r} is empty, has a control character, or begins or ends with a space.")
-    id.encode()  # fails for a lone surrogate, before that can fail a whole batch
+    if len(id.encode()) > MAX_ID_BYTES:  # a member checks that too, but a huge id would fail the whole batch
+        raise ValueError(f"The id {id[:40]!r}... has more than {MAX_ID_BYTES} bytes.")
     return id
 
 

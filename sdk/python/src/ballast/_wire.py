@@ -21,6 +21,8 @@ Time = datetime | str
 
 Fields = dict[str, Any]
 
+MAX_URL_BYTES = 16 * 1024
+
 
 class Record:
     """An answer, or a part of one. Its fields are converted to their annotated types when they are first read."""
@@ -153,4 +155,7 @@ class Route:
             if value is not None
             for item in (value if isinstance(value, list | tuple) else [value])
         ]
-        return f"{path}?{urlencode(query)}" if query else path, b""
+        path = f"{path}?{urlencode(query)}" if query else path
+        if len(path) > MAX_URL_BYTES:  # a member would close the connection, which looks like a reason to retry
+            raise ValueError(f"The request's URL has more than {MAX_URL_BYTES} bytes. Ask for less in one call.")
+        return path, b""
