@@ -181,9 +181,9 @@ def test_what_is_dropped_closes_its_connections(cluster: Cluster, alice: str) ->
     connections = session._members.http._transport._pool.connections  # type: ignore[attr-defined]
     assert len(connections) == 2
     del feed
-    wait_until(connections[0].is_closed)
+    wait_until(lambda: any(connection.is_closed() for connection in connections))
     del client
-    wait_until(connections[1].is_closed)
+    wait_until(lambda: all(connection.is_closed() for connection in connections))
 
 
 def wait_until(holds: Callable[[], bool]) -> None:
