@@ -25,12 +25,12 @@ func newSinkCommand(a *app) *cobra.Command {
 		newSinkDeleteCommand(a))
 }
 
-// sinkError explains the answer of a member that does not know sinks.
+// sinkError explains a refusal of the sink service, or of a member that does not have it.
 func sinkError(err error) error {
 	if status, is := errors.AsType[*client.StatusError](err); is && status.Code == codes.Unimplemented {
 		return errors.New("webhooks need cluster version 3: upgrade all members, then run ballast cluster raise-version")
 	}
-	return err
+	return operatorError(err)
 }
 
 // sinkView is a webhook sink in JSON.
@@ -282,7 +282,7 @@ func changeSink(ctx context.Context, c *client.Client, name string, change func(
 			return err
 		}
 		if answer, err := c.SaveSink(ctx, &ballastv1.SaveSinkRequest{Sink: s}); err != nil || answer.GetSaved() {
-			return err
+			return sinkError(err)
 		}
 	}
 }

@@ -46,7 +46,7 @@ func newTopUpWorkerCommand(a *app) *cobra.Command {
 		if len(config.Name) > limits.Holder {
 			return usagef("--name: it has %d bytes, and may have %d", len(config.Name), limits.Holder)
 		}
-		config.Processor = webhook.Processor{Endpoint: endpoint}
+		config.Processor = webhook.Processor{Endpoint: endpoint, Logger: config.Logger}
 		return a.connected(func(ctx context.Context, c *client.Client, _ []string) error { return runWorker(ctx, c, config) })(cmd, args)
 	}
 	flags := cmd.Flags()

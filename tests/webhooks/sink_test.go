@@ -286,8 +286,8 @@ func testOwned(b *bank, name string) {
 	b.start(b.writer, "sink", "set", name, "--after=0").wantExit(1, denied)
 	b.start(b.hooks, "sink", "set", name, "--owner=support").wantExit(1, "operator")
 	b.start(b.hooks, "sink", "delete", name).wantExit(1, "operator")
-	b.start(b.hooks, "sink", "set", name, "--after=99999999").wantExit(2, "the newest entry")
-	b.start(b.hooks, "sink", "webhook", "--name=a b", "--url", r.url).wantExit(2, "letters, digits")
+	b.start(b.hooks, "sink", "set", name, "--after=99999999").wantExit(1, "the newest entry")
+	b.start(b.hooks, "sink", "webhook", "--name=a b", "--url", r.url).wantExit(1, "letters, digits")
 	b.start(b.hooks, "sink", "webhook", "--name=a", "--url", r.url, "--ledger=none").wantExit(2, "no such ledger")
 	b.start(b.hooks, "sink", "webhook", "--name=a", "--url", r.url, "--secret-file", secret).wantExit(2, "cannot be read")
 

@@ -96,7 +96,7 @@ func serveProcessor(t *testing.T, handler http.HandlerFunc) (Processor, context.
 	t.Cleanup(endpoint.Close)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	t.Cleanup(cancel)
-	return Processor{endpoint}, ctx
+	return Processor{endpoint, hclog.NewNullLogger()}, ctx
 }
 
 func TestOnlyClearAnswersCount(t *testing.T) {
@@ -114,7 +114,7 @@ func TestOnlyClearAnswersCount(t *testing.T) {
 	}{
 		{200, success, paid, paid},
 		{200, `{"id": "t", "status": "succeeded", "reference": "pi", "detail": null, "new": 1}`, paid, paid},
-		{200, `{"id": "t", "status": "declined", "reference": "pi"}`, declined, declined},
+		{200, `{"id": "t", "status": "declined", "reference": "pi", "detail": "no funds"}`, declined, declined},
 		{200, `{"id": "t", "status": "declined"}`, nothing, unknown},
 		{200, `{"id": "t", "status": "not_found"}`, unknown, nothing},
 		{200, `{"id": "t", "status": "not_found", "reference": "pi"}`, unknown, unknown},

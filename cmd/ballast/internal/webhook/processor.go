@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"github.com/ballastdb/ballast/client/amount"
 	"github.com/ballastdb/ballast/client/topup"
 )
@@ -17,7 +19,10 @@ import (
 // Processor is a topup.Processor that calls the handlers charge and lookup below an endpoint. An
 // answer counts only if it names the top-up and has a status that fits the handler. Any other is an
 // error, which the worker treats as an unknown outcome.
-type Processor struct{ Endpoint *Endpoint }
+type Processor struct {
+	Endpoint *Endpoint
+	Logger   hclog.Logger
+}
 
 // processorRequest is the schema ProcessorRequest of the OpenAPI description.
 type processorRequest struct {
@@ -114,6 +119,8 @@ func (p Processor) call(ctx context.Context, handler string, c topup.Charge, rep
 		return nil, errors.New(`the answer is not JSON such as {"id": "...", "status": "succeeded"}`)
 	case a.ID != c.ID:
 		return nil, errors.New(`the answer does not repeat the top-up's id in the field "id"`)
+	case a.Status == "declined" && a.Detail != "":
+		p.Logger.Info("the handler says why it declined", "top_up", c.ID, "detail", fmt.Sprintf("%.200q", a.Detail))
 	}
 	return &a, nil
 }
