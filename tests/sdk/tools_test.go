@@ -51,7 +51,7 @@ func dependOn(t *testing.T, paths ...string) {
 	}
 }
 
-// python returns the Python that $PYTHON names, or python3. It skips the test if that lacks a module.
+// python returns $PYTHON, or else python3. It skips the test if that Python lacks a module.
 func python(t *testing.T, modules ...string) string {
 	t.Helper()
 	dependOn(t, "sdk/python", "docs/openapi.json")
