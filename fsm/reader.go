@@ -16,15 +16,17 @@ type Reader struct {
 	first   uint64 // sequence number of near[0]
 }
 
-// OpenReader opens a reader. Like a keeping feed, it can read every entry that is here now, even if
-// that expires meanwhile.
-func (f *FSM) OpenReader() *Reader { return &Reader{machine: f, cursor: f.journal.KeepingCursor()} }
+// OpenReader opens a reader. It reads no file yet.
+func (f *FSM) OpenReader() *Reader { return &Reader{machine: f, cursor: f.journal.Cursor()} }
+
+// OpenKeepingReader opens a reader that keeps the present entries, as OpenKeepingFeed does.
+func (f *FSM) OpenKeepingReader() *Reader { return &Reader{machine: f, cursor: f.journal.KeepingCursor()} }
 
 // Close closes the reader's file.
 func (r *Reader) Close() error { return r.cursor.Close() }
 
-// Read decodes an entry that the state has into e. Its texts are valid until the next call. It
-// fails like Feed.Read.
+// Read decodes an entry that the state has into e, as ledger.Entry.Skim does. Its texts are valid
+// until the next call. It fails like Feed.Read.
 func (r *Reader) Read(sequence uint64, e *ledger.Entry) (err error) {
 	if sequence < r.first || sequence-r.first >= uint64(len(r.near)) {
 		if err := r.machine.hasStarted(); err != nil {
@@ -35,7 +37,7 @@ func (r *Reader) Read(sequence uint64, e *ledger.Entry) (err error) {
 			return readError(sequence, err)
 		}
 	}
-	if *e, _, err = ledger.DecodeEntry(r.near[sequence-r.first]); err != nil {
+	if err := e.Skim(r.near[sequence-r.first]); err != nil {
 		return fmt.Errorf("entry %d: %w", sequence, err)
 	}
 	return nil

@@ -32,42 +32,58 @@ func EntryLen(b []byte) (int, error) {
 // DecodeEntry decodes the first entry in b and returns its length. It checks only the form. Chain
 // checks that the content is what was written.
 func DecodeEntry(b []byte) (Entry, int, error) {
-	n, err := EntryLen(b)
+	var e Entry
+	n, err := e.decode(b, true)
 	if err != nil {
 		return Entry{}, 0, err
 	}
-	if len(b) < n {
-		return Entry{}, 0, ErrEntryShort
-	}
-	e, rest, err := decodeFixed(b[:n-linkBytes])
-	if err != nil {
-		return Entry{}, 0, err
-	}
-	if err := e.decodeDetails(rest); err != nil {
-		return Entry{}, 0, err
-	}
-	long, rounds := max(len(e.OperationID), len(e.Reference), len(e.Hold)) > MaxShortText, e.Policy != nil && e.Policy.RoundTo != 0
-	if b[2] != entryVersionThree && (long || rounds) != (b[2] == entryVersionTwo) {
-		return Entry{}, 0, corrupt("version %d with texts of %d, %d and %d bytes, and a rounding unit: %t",
-			b[2], len(e.OperationID), len(e.Reference), len(e.Hold), rounds)
-	}
-	e.Link = le.Uint64(b[n-linkBytes:])
 	return e, n, nil
 }
 
-func decodeFixed(b []byte) (Entry, []byte, error) {
+// Skim replaces e with the first entry in b, for a reader of very many entries that needs no ids.
+// An operation id that is a UUID stays as its 16 bytes, so most entries allocate nothing.
+func (e *Entry) Skim(b []byte) error {
+	_, err := e.decode(b, false)
+	return err
+}
+
+func (e *Entry) decode(b []byte, uuidAsText bool) (int, error) {
+	n, err := EntryLen(b)
+	if err != nil {
+		return 0, err
+	}
+	if len(b) < n {
+		return 0, ErrEntryShort
+	}
+	rest, err := e.decodeFixed(b[:n-linkBytes], uuidAsText)
+	if err != nil {
+		return 0, err
+	}
+	if err := e.decodeDetails(rest); err != nil {
+		return 0, err
+	}
+	long, rounds := max(len(e.OperationID), len(e.Reference), len(e.Hold)) > MaxShortText, e.Policy != nil && e.Policy.RoundTo != 0
+	if b[2] != entryVersionThree && (long || rounds) != (b[2] == entryVersionTwo) {
+		return 0, corrupt("version %d with texts of %d, %d and %d bytes, and a rounding unit: %t",
+			b[2], len(e.OperationID), len(e.Reference), len(e.Hold), rounds)
+	}
+	e.Link = le.Uint64(b[n-linkBytes:])
+	return n, nil
+}
+
+func (e *Entry) decodeFixed(b []byte, uuidAsText bool) ([]byte, error) {
 	if b[2] < entryVersion || b[2] > entryVersionThree {
-		return Entry{}, nil, corrupt("version %d, this program reads %d to %d", b[2], entryVersion, entryVersionThree)
+		return nil, corrupt("version %d, this program reads %d to %d", b[2], entryVersion, entryVersionThree)
 	}
-	e := Entry{
-		Kind: EntryKind(b[3]), Sequence: le.Uint64(b[8:]), Time: i64(b[16:]), DebitSlot: le.Uint32(b[24:]), CreditSlot: le.Uint32(b[28:]),
-		PrevDebit: le.Uint64(b[32:]), PrevCredit: le.Uint64(b[40:]), Amount: i64(b[48:]), DebitPosted: i64(b[56:]), CreditPosted: i64(b[64:]),
-	}
+	*e = Entry{}
+	e.Kind, e.Sequence, e.Time = EntryKind(b[3]), le.Uint64(b[8:]), i64(b[16:])
+	e.DebitSlot, e.CreditSlot, e.PrevDebit, e.PrevCredit = le.Uint32(b[24:]), le.Uint32(b[28:]), le.Uint64(b[32:]), le.Uint64(b[40:])
+	e.Amount, e.DebitPosted, e.CreditPosted = i64(b[48:]), i64(b[56:]), i64(b[64:])
 	flags, idLen, refLen := le.Uint16(b[4:]), int(b[6]), int(b[7])
 	e.HasDebit, e.HasCredit = flags&entryHasDebit != 0, flags&entryHasCredit != 0
 	rest := b[entryFixed:]
 	if (flags&(entryHasFingerprint|entryHasExtension) != 0) != (b[2] == entryVersionThree) {
-		return e, nil, corrupt("version %d with flags %#x", b[2], flags)
+		return nil, corrupt("version %d with flags %#x", b[2], flags)
 	}
 	var err error
 	if flags&entryHasFingerprint != 0 {
@@ -77,7 +93,7 @@ func decodeFixed(b []byte) (Entry, []byte, error) {
 		rest, err = e.cutExtension(rest)
 	}
 	if err != nil {
-		return e, nil, err
+		return nil, err
 	}
 	need := idLen + refLen
 	if flags&entryHasEventTime != 0 {
@@ -89,11 +105,11 @@ func decodeFixed(b []byte) (Entry, []byte, error) {
 	uuid := flags&entryUUID != 0
 	switch {
 	case flags&^entryFlags != 0:
-		return e, nil, corrupt("flags %#x, known are %#x", flags, entryFlags)
+		return nil, corrupt("flags %#x, known are %#x", flags, entryFlags)
 	case idLen == 0 || idLen > MaxIDLen || uuid && idLen != 16 || refLen > MaxReferenceLen:
-		return e, nil, corrupt("an id of %d bytes and a reference of %d", idLen, refLen)
+		return nil, corrupt("an id of %d bytes and a reference of %d", idLen, refLen)
 	case len(rest) < need:
-		return e, nil, corrupt("%d bytes, its parts need %d more", len(b), need-len(rest))
+		return nil, corrupt("%d bytes, its parts need %d more", len(b), need-len(rest))
 	}
 	if flags&entryHasEventTime != 0 {
 		e.EventTime, rest = i64(rest), rest[8:]
@@ -102,10 +118,10 @@ func decodeFixed(b []byte) (Entry, []byte, error) {
 		e.Code, rest = le.Uint32(rest), rest[4:]
 	}
 	e.OperationID, e.Reference, rest = rest[:idLen:idLen], rest[idLen:idLen+refLen:idLen+refLen], rest[idLen+refLen:]
-	if uuid {
+	if uuid && uuidAsText {
 		e.OperationID = AppendUUID(make([]byte, 0, UUIDTextLen), e.OperationID)
 	}
-	return e, rest, nil
+	return rest, nil
 }
 
 func (e *Entry) decodeDetails(b []byte) error {

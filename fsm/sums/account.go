@@ -17,7 +17,7 @@ var ErrSystemAccount = errors.New("it is one of the ledger's own accounts")
 // has a zone, by day. It fails with fsm.ErrUnknownAccount, ErrSystemAccount, ErrOverflow,
 // ErrTooLarge, or like a read of the journal.
 func (s *Store) Usage(ctx context.Context, id string, p Period) (_ Head, _ Totals, err error) {
-	v := s.openView(walkHolds)
+	v := s.openView(s.machine.OpenReader, walkHolds)
 	defer func() { err = errors.Join(err, v.close()) }()
 	var a account
 	s.machine.ReadIndexed(func(state *ledger.State, index uint64) {

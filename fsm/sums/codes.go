@@ -28,10 +28,11 @@ type holdCode struct {
 	code     entryCode
 }
 
-// How many codes of holds a reader of all entries remembers, and a reader of one account's.
+// How many codes of holds are remembered by a report, while a summary is written, and for usage.
 const (
-	scanHolds = 1 << 18
-	walkHolds = 1 << 10
+	scanHolds    = 1 << 18
+	summaryHolds = 1 << 16
+	walkHolds    = 1 << 10
 )
 
 // of returns the code under which an entry counts.

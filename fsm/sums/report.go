@@ -55,7 +55,7 @@ type Report struct {
 // grants are outstanding, with fsm.ErrUnknownAccount if a named account is not in the ledger, and
 // like a read of the journal if this member lacks entries that the report needs.
 func (s *Store) OpenReport(q Query) (r *Report, err error) {
-	r = &Report{view: s.openView(scanHolds), query: q, tally: newTally(q.Period, false)}
+	r = &Report{view: s.openView(s.machine.OpenKeepingReader, scanHolds), query: q, tally: newTally(q.Period, false)}
 	if len(q.Accounts) > 0 {
 		s.machine.ReadIndexed(func(state *ledger.State, index uint64) {
 			r.see(state, index, q.Ledger)

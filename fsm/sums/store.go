@@ -68,9 +68,9 @@ type view struct {
 	steps int
 }
 
-// openView returns a view that keeps the journal's files. Call see afterwards.
-func (s *Store) openView(holds int) *view {
-	return &view{store: s, roles: roles{}, reader: s.machine.OpenReader(), codes: codeFinder{reader: s.machine.OpenReader(), size: holds}}
+// openView returns a view that remembers the codes of so many holds. Call see afterwards.
+func (s *Store) openView(open func() *fsm.Reader, holds int) *view {
+	return &view{store: s, roles: roles{}, reader: open(), codes: codeFinder{reader: open(), size: holds}}
 }
 
 // see takes the view's head from the state. name is a ledger that exists, or empty for all.

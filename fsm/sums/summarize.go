@@ -103,7 +103,7 @@ func (s *Store) Summarize(ctx context.Context, pause func(context.Context, time.
 
 // write writes the summary that begins with an entry. It is not synced, because readers check it.
 func (s *Store) write(first uint64) error {
-	v := s.openView(scanHolds)
+	v := s.openView(s.machine.OpenReader, summaryHolds)
 	s.machine.ReadIndexed(func(state *ledger.State, index uint64) { v.see(state, index, "") })
 	file, err := v.summarize(first, first+s.cfg.SummaryEntries-1)
 	if err = errors.Join(err, v.close()); err != nil {
