@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -198,6 +197,10 @@ func (h *history) run(steps int) {
 				h.submit(&ballastv1.CreateAccount{Account: family[0], Parent: family[1]})
 				h.all = append(h.all, family[0])
 			}
+		case i == steps/2: // a paid allowance becomes a free one, and so does its rollover
+			h.open("plan", "usd")
+			h.submit(&ballastv1.SetAllowance{Account: "plan", Amount: 5000, Every: "day", Rollover: 20000})
+			h.submit(&ballastv1.SetAllowance{Account: "plan", Amount: 5000, Every: "day", Rollover: 20000, Free: true})
 		case i%(steps/3) == steps/4:
 			h.open(fmt.Sprint("late-", i), "usd")
 		case i > steps/8 && h.oneIn(2):
@@ -236,7 +239,7 @@ func (h *history) compare(r *replay, rounds int) {
 
 // damage spoils, cuts or removes most summaries.
 func (h *history) damage() {
-	files, _ := filepath.Glob(filepath.Join(h.dir, "derived", "sums", "*"))
+	files := h.summaries()
 	if len(files) < 5 {
 		h.t.Fatalf("there are only %d summaries", len(files))
 	}

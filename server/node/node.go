@@ -366,7 +366,6 @@ func (n *node) answerCallers() error {
 	options = append(options, money.Limits(access.Ledgers, func() money.Store { return n.machine })...)
 	client, operator := grpc.NewServer(options...), grpc.NewServer(options...)
 	n.registerServices(client, operator)
-	n.registerReports(client)
 	n.undo.push("stop answering callers", n.answering.unwind)
 	split := web.Split(n.listeners.operator, n.TLS != nil, n.Logger.Named("operators"))
 	n.answering.pushClose("stop listening to operators", split.Close)

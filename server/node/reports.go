@@ -1,10 +1,7 @@
 package node
 
 import (
-	"google.golang.org/grpc"
-
 	"github.com/ballastdb/ballast/fsm/sums"
-	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/money"
 )
 
@@ -14,8 +11,4 @@ func (n *node) startReports() error {
 	n.reports = money.NewReports(n.money, n.books, store)
 	n.undo.pushClose("stop writing summaries", run(store.Run))
 	return nil
-}
-
-func (n *node) registerReports(client *grpc.Server) {
-	n.starting.Register(client, ballastv1.ReportService_ServiceDesc, func() any { return n.reports })
 }

@@ -56,6 +56,7 @@ func testDataDirectories(t *testing.T, r release) {
 		endpoints: "127.0.0.1:27001,127.0.0.1:27002,127.0.0.1:27003", http: "127.0.0.1:27031", redis: "127.0.0.1:27041",
 	}
 	b.await()
+	b.checkReports()
 	if r == v020 {
 		b.checkMembers020()
 		return
@@ -90,6 +91,7 @@ func testBackup(t *testing.T, r release) {
 		t: t, release: r, ballast: p.ballast(), members: []string{m.Name}, endpoints: m.ClientAddress, http: m.HTTPAddress, redis: m.RedisAddress,
 	}
 	b.await()
+	b.checkReports()
 	if r == v020 {
 		b.checkBackup020()
 	} else {

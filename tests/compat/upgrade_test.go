@@ -31,6 +31,7 @@ func testRollingUpgrade(t *testing.T, r release) {
 	must(t, err)
 	t.Cleanup(func() { must(t, c.Close()) })
 	u.client = c
+	checkNoReports(t, c)
 	u.keepLittleLog()
 	check := u.load(old.ballast())
 

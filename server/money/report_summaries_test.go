@@ -1,0 +1,120 @@
+package money_test
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"sync"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/ballastdb/ballast/fsm/sums"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/servertest/fakes"
+)
+
+func (r *reporting) summaries() []string {
+	files, _ := filepath.Glob(filepath.Join(r.dir, "derived", "sums", "*"))
+	return files
+}
+
+// metered funds alice, and debits 1 from her in each of n seconds.
+func (r *reporting) metered(t *testing.T, n int) {
+	t.Helper()
+	r.Submit(t, "APPLIED", fakes.Credit("funds", "alice", 1000))
+	for i := range n {
+		r.Now = r.Now.Add(time.Second)
+		r.Submit(t, "APPLIED", fakes.Debit(fmt.Sprint("call-", i), "alice", 1))
+	}
+}
+
+func TestADamagedSummaryIsWrittenAgain(t *testing.T) {
+	t.Parallel()
+	r := newReporting(t, sums.Config{SummaryEntries: 20})
+	r.Open(t, "alice")
+	r.metered(t, 60)
+	ctx, stop := context.WithCancel(t.Context())
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer stop()
+	running.Go(func() { r.store.Run(ctx) })
+	oldest := filepath.Join(r.dir, "derived", "sums", "00000000000000000001.sums") // it is written last
+	var whole []byte
+	fakes.Eventually(t, "the summaries are written", func() bool { whole, _ = os.ReadFile(oldest); return whole != nil })
+
+	if err := os.WriteFile(oldest, append(bytes.Clone(whole[:len(whole)-1]), 4), 0o600); err != nil { // an amount of 2
+		t.Fatal(err)
+	}
+	q := &ballastv1.GetUsageRequest{Account: "alice"}
+	wantSame(t, q, r.mustUsage(t, q).GetSums(), &ballastv1.Sums{PaidIn: 1000, Used: 60, Closing: 940})
+	fakes.Eventually(t, "it is written again", func() bool { again, _ := os.ReadFile(oldest); return bytes.Equal(again, whole) })
+}
+
+func TestUsageNeedsNoSummaries(t *testing.T) {
+	r := newReporting(t, sums.Config{SummaryEntries: 20})
+	r.Open(t, "alice")
+	r.metered(t, 60)
+	if err := os.WriteFile(filepath.Join(r.dir, "derived"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := r.store.Summarize(t.Context(), nil); err == nil {
+		t.Error("summaries were written below a file")
+	}
+	q := &ballastv1.GetUsageRequest{Account: "alice"}
+	wantSame(t, q, r.mustUsage(t, q).GetSums(), &ballastv1.Sums{PaidIn: 1000, Used: 60, Closing: 940})
+}
+
+// When history expires, its summaries go too, and a capture whose hold has gone says that its code
+// is unknown.
+func TestSummariesAndCodesExpire(t *testing.T) {
+	r := newReporting(t, sums.Config{SummaryEntries: 20})
+	r.Open(t, "alice", "bob")
+	hold := fakes.Op("hold", &ballastv1.Hold{Account: "bob", Amount: 5, Timeout: int64(20 * 24 * time.Hour)})
+	hold.Code = 7
+	r.Submit(t, "APPLIED APPLIED", fakes.Credit("bob's", "bob", 5), hold)
+	r.metered(t, 60)
+	r.summarize(t)
+	before := len(r.summaries())
+	r.Now = r.Now.Add(8 * 24 * time.Hour) // beyond the id window
+	r.Submit(t, "APPLIED", r.Stamped(fakes.Op("capture", &ballastv1.CaptureHold{Hold: "hold"})))
+	p := &ballastv1.Period{From: r.Now.UnixNano()}
+	check := func(code uint32, unknown uint64) {
+		t.Helper()
+		want := &ballastv1.ReportTotals{Codes: []*ballastv1.CodeSums{{Code: code, Sums: &ballastv1.Sums{Used: 5}}}, UnknownCodes: unknown}
+		u := r.mustUsage(t, &ballastv1.GetUsageRequest{Account: "bob", Period: p})
+		wantSame(t, p, &ballastv1.ReportTotals{Codes: u.GetCodes(), UnknownCodes: u.GetUnknownCodes()}, want)
+		all := r.mustReport(t, &ballastv1.ExportReportRequest{Ledger: "usd", Period: p}).GetTotals()
+		wantSame(t, p, &ballastv1.ReportTotals{Codes: all.GetCodes(), UnknownCodes: all.GetUnknownCodes()}, want)
+	}
+	check(7, 0)
+
+	settings := &ballastv1.Settings{JournalRetentionTime: durationpb.New(24 * time.Hour)}
+	if _, err := r.Operator.SetSettings(fakes.Context(t), &ballastv1.SetSettingsRequest{Settings: settings}); err != nil {
+		t.Fatal(err)
+	}
+	r.Terms.Step(fakes.Context(t), time.Now().Add(time.Hour))
+	check(0, 1)
+	if r.summarize(t); before != 3 || len(r.summaries()) != 0 {
+		t.Errorf("%d summaries before entry %d expired, and then %v", before, r.Fsm.Beginning().Sequence, r.summaries())
+	}
+}
+
+func TestSumsHaveTheNamesOfCodes(t *testing.T) {
+	r := newReporting(t, sums.Config{})
+	r.RaiseVersion(t, 3)
+	r.Open(t, "alice")
+	credit := fakes.Credit("pack", "alice", 5)
+	credit.Code = 101
+	r.Submit(t, "APPLIED", credit)
+	naming := &ballastv1.NameCodeRequest{Ledger: "usd", Code: 101, Name: "pack"}
+	if _, err := ballastv1.NewCodeServiceClient(r.Conn).NameCode(fakes.Context(t), naming); err != nil {
+		t.Fatal(err)
+	}
+	want := &ballastv1.CodeSums{Code: 101, CodeName: "pack", Sums: &ballastv1.Sums{PaidIn: 5}}
+	wantSame(t, nil, r.mustUsage(t, &ballastv1.GetUsageRequest{Account: "alice"}).GetDays()[0].GetCodes()[0], want)
+	wantSame(t, nil, r.mustReport(t, &ballastv1.ExportReportRequest{Ledger: "usd"}).GetTotals().GetCodes()[0], want)
+}
