@@ -136,8 +136,11 @@ func (p *pass) firstEntry() (first uint64, err error) {
 		}
 		return failed == nil && !p.query.Period.excludesUpTo(e.Time)
 	})
+	// The search takes a missing entry for an old one, and a hole may have appeared since.
 	if first = oldest + uint64(skipped); skipped > 0 && err == nil {
-		err = p.reader.Read(first-1, &e) // fails if a hole has appeared that may be in the period
+		if err = p.reader.Read(first-1, &e); err == nil && !p.query.Period.excludesUpTo(e.Time) {
+			err = fsm.ErrChanged
+		}
 	}
 	return first, err
 }
