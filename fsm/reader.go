@@ -20,7 +20,9 @@ type Reader struct {
 func (f *FSM) OpenReader() *Reader { return &Reader{machine: f, cursor: f.journal.Cursor()} }
 
 // OpenKeepingReader opens a reader that keeps the present entries, as OpenKeepingFeed does.
-func (f *FSM) OpenKeepingReader() *Reader { return &Reader{machine: f, cursor: f.journal.KeepingCursor()} }
+func (f *FSM) OpenKeepingReader() *Reader {
+	return &Reader{machine: f, cursor: f.journal.KeepingCursor()}
+}
 
 // Close closes the reader's file.
 func (r *Reader) Close() error { return r.cursor.Close() }

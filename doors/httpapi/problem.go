@@ -86,6 +86,8 @@ func explain(err error) *problem {
 		return p
 	case errors.Is(err, client.ErrExpired) && errors.As(err, &said):
 		return &problem{http.StatusGone, "history_expired", said.Message, object{{"oldest_sequence", said.OldestSequence}}}
+	case errors.Is(err, errors.ErrUnsupported):
+		return ofStatus(&client.StatusError{Code: codes.Unimplemented})
 	case errors.As(err, &said):
 		return ofStatus(said)
 	case errors.Is(err, context.Canceled), errors.Is(err, client.ErrClosed):

@@ -274,14 +274,16 @@ func (r *replay) report(q *ballastv1.ExportReportRequest, zone *time.Location) *
 			continue
 		}
 		if all, free := addUp(r.linesOf(a.id), p, true); !q.GetTotalsOnly() {
-			whole.Accounts = append(whole.Accounts, &ballastv1.AccountSums{Account: a.id, Parent: a.parent, System: a.system(), Sums: all, Free: free})
+			row := &ballastv1.AccountSums{Account: a.id, Parent: a.parent, System: a.system(), Sums: all, Free: free}
+			whole.Accounts = append(whole.Accounts, row)
 		}
 		if !a.system() && a.parent == "" {
 			customers = append(customers, a.id)
 		}
 	}
 	lines := r.linesOf(customers...)
-	whole.Rows, whole.Totals = new(uint64(len(whole.Accounts))), &ballastv1.ReportTotals{Codes: byCode(lines, p), Accounts: uint64(len(customers))}
+	whole.Rows = new(uint64(len(whole.Accounts)))
+	whole.Totals = &ballastv1.ReportTotals{Codes: byCode(lines, p), Accounts: uint64(len(customers))}
 	if whole.Totals.Sums, whole.Totals.Free = addUp(lines, p, true); q.GetByDay() {
 		whole.Totals.Days = byDay(lines, p, zone, false)
 	}

@@ -10,15 +10,17 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/ballastdb/ballast/fsm/sums"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/servertest"
 	"github.com/ballastdb/ballast/server/servertest/fakes"
 )
 
 func (r *reporting) summaries() []string {
-	files, _ := filepath.Glob(filepath.Join(r.dir, "derived", "sums", "*"))
+	files, _ := filepath.Glob(filepath.Join(r.Dir, "derived", "sums", "*"))
 	return files
 }
 
@@ -42,7 +44,7 @@ func TestADamagedSummaryIsWrittenAgain(t *testing.T) {
 	defer running.Wait()
 	defer stop()
 	running.Go(func() { r.store.Run(ctx) })
-	oldest := filepath.Join(r.dir, "derived", "sums", "00000000000000000001.sums") // it is written last
+	oldest := filepath.Join(r.Dir, "derived", "sums", "00000000000000000001.sums") // it is written last
 	var whole []byte
 	fakes.Eventually(t, "the summaries are written", func() bool { whole, _ = os.ReadFile(oldest); return whole != nil })
 
@@ -58,7 +60,7 @@ func TestUsageNeedsNoSummaries(t *testing.T) {
 	r := newReporting(t, sums.Config{SummaryEntries: 20})
 	r.Open(t, "alice")
 	r.metered(t, 60)
-	if err := os.WriteFile(filepath.Join(r.dir, "derived"), nil, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(r.Dir, "derived", "sums"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if err := r.store.Summarize(t.Context(), nil); err == nil {
@@ -117,4 +119,36 @@ func TestSumsHaveTheNamesOfCodes(t *testing.T) {
 	want := &ballastv1.CodeSums{Code: 101, CodeName: "pack", Sums: &ballastv1.Sums{PaidIn: 5}}
 	wantSame(t, nil, r.mustUsage(t, &ballastv1.GetUsageRequest{Account: "alice"}).GetDays()[0].GetCodes()[0], want)
 	wantSame(t, nil, r.mustReport(t, &ballastv1.ExportReportRequest{Ledger: "usd"}).GetTotals().GetCodes()[0], want)
+}
+
+// A member that lacks a part of the journal refuses what needs it before the answer begins, and
+// answers the rest.
+func TestSumsNeverLeaveOutAHole(t *testing.T) {
+	r, ctx := newReporting(t, sums.Config{}), fakes.Context(t)
+	r.Open(t, "alice")
+	r.metered(t, 60)
+	segments, _ := filepath.Glob(filepath.Join(r.Dir, "journal", "*.journal"))
+	b, err := os.ReadFile(segments[2])
+	if err == nil {
+		b[len(b)/2] ^= 1
+		err = os.WriteFile(segments[2], b, 0o600)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	all := &ballastv1.ExportReportRequest{Ledger: "usd"}
+	_, err = merged(r.reports.ExportReport(ctx, all))
+	servertest.WantFailure(t, err, codes.Unavailable)
+	if _, _, err := r.Fsm.JournalScrub().Next(ctx); len(r.Fsm.JournalHoles()) != 1 {
+		t.Fatalf("the scrub has made no hole: %v", err)
+	}
+
+	got, err := merged(r.reports.ExportReport(ctx, all))
+	if servertest.WantFailure(t, err, codes.Unavailable, "ask another member"); got.GetHead() != nil {
+		t.Errorf("the report began: %v", got)
+	}
+	_, err = r.reports.GetUsage(ctx, &ballastv1.GetUsageRequest{Account: "alice"})
+	servertest.WantFailure(t, err, codes.Unavailable, "ask another member")
+	recent := &ballastv1.ExportReportRequest{Ledger: "usd", Period: &ballastv1.Period{From: r.Now.Add(-9 * time.Second).UnixNano()}}
+	wantSame(t, recent, r.mustReport(t, recent).GetTotals().GetSums(), &ballastv1.Sums{Opening: 950, Used: 10, Closing: 940})
 }

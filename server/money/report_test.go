@@ -26,7 +26,6 @@ import (
 // reporting is a member with a report service whose store a test controls.
 type reporting struct {
 	*servertest.Member
-	dir     string
 	store   *sums.Store
 	reports ballastv1.ReportServiceClient
 }
@@ -39,8 +38,8 @@ func newReporting(t *testing.T, cfg sums.Config) *reporting {
 func reportingOf(t *testing.T, m *servertest.Member, cfg sums.Config) *reporting {
 	t.Helper()
 	logger := hclog.NewNullLogger()
-	cfg.Machine, cfg.Dir, cfg.Logger = m.Fsm, t.TempDir(), logger
-	r := &reporting{Member: m, dir: cfg.Dir, store: sums.New(cfg)}
+	cfg.Machine, cfg.Dir, cfg.Logger = m.Fsm, m.Dir, logger
+	r := &reporting{Member: m, store: sums.New(cfg)}
 	reads := money.New(money.Config{Raft: m.Raft, Reads: m.OperatorConfig.Reads, Store: m.Fsm, Gate: m.Gate, Logger: logger})
 	books := money.NewBooks(money.BooksConfig{Raft: m.Raft, Store: m.Fsm, Gate: m.Gate, Logger: logger, Member: "a"})
 	r.reports = ballastv1.NewReportServiceClient(servertest.Serve(t, logger, func(s *grpc.Server) {
@@ -182,7 +181,8 @@ func TestSumsOfExpiredHistorySaySo(t *testing.T) {
 	r.summarize(t)
 	says := func(_ any, err error) {
 		t.Helper()
-		if f := fakes.FailureOf(t, err, codes.OutOfRange); f.GetReason() != ballastv1.Reason_REASON_HISTORY_EXPIRED || f.GetOldestSequence() != oldest {
+		f := fakes.FailureOf(t, err, codes.OutOfRange)
+		if f.GetReason() != ballastv1.Reason_REASON_HISTORY_EXPIRED || f.GetOldestSequence() != oldest {
 			t.Errorf("%v (%v)", err, f)
 		}
 	}

@@ -40,6 +40,7 @@ const ClusterID = "6f6f5c2e-1f53-4bb6-a3a7-000000000000"
 type Member struct {
 	Raft      *fakes.Raft
 	Fsm       *fsm.FSM
+	Dir       string // of Fsm
 	Gate      *gate.Gate
 	Coalescer *commit.Coalescer
 	Pauser    countedPauser
@@ -64,10 +65,10 @@ func New(t *testing.T, change func(*money.Config)) *Member {
 	logger := hclog.NewNullLogger()
 	m := &Member{
 		Raft: fakes.NewRaft(), Gate: &gate.Gate{}, Peers: &fakes.Peers{Known: map[string]func() (cluster.Progress, error){}},
-		Now: time.Unix(1_800_000_000, 0),
+		Now: time.Unix(1_800_000_000, 0), Dir: t.TempDir(),
 	}
 	var err error
-	m.Fsm, err = fsm.Open(fsm.Config{Dir: t.TempDir(), SegmentBytes: 1000, Fatal: func(err error) { t.Errorf("fatal: %v", err) }})
+	m.Fsm, err = fsm.Open(fsm.Config{Dir: m.Dir, SegmentBytes: 1000, Fatal: func(err error) { t.Errorf("fatal: %v", err) }})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -148,7 +149,7 @@ func (m *Member) Serve(t *testing.T, payments *money.Service, operators *operato
 		ballastv1.RegisterCreditServiceServer(s, payments)
 		books := money.NewBooks(money.BooksConfig{Raft: m.Raft, Store: m.Fsm, Gate: m.Gate, Logger: logger, ClusterID: ClusterID, Member: "a"})
 		ballastv1.RegisterBooksServiceServer(s, books)
-		store := sums.New(sums.Config{Machine: m.Fsm, Dir: t.TempDir(), Logger: logger})
+		store := sums.New(sums.Config{Machine: m.Fsm, Dir: m.Dir, Logger: logger})
 		ballastv1.RegisterReportServiceServer(s, money.NewReports(payments, books, store))
 		ballastv1.RegisterOperatorServiceServer(s, operators)
 	}
