@@ -11,8 +11,8 @@ import (
 
 // Period selects entries by their time.
 type Period struct {
-	// From is the first instant and Until the first one after the period, in Unix nanoseconds. 0: no
-	// bound.
+	// From is the first instant and Until the first one after the period, in Unix nanoseconds.
+	// 0: no bound.
 	From, Until int64
 	// Zone is where days begin. nil: no sums by day are wanted.
 	Zone *time.Location

@@ -74,8 +74,8 @@ func FuzzSummary(f *testing.F) {
 	})
 }
 
-// On 7 November 2010 the clocks of St. John's went from 00:01 back to 23:01 of the day before. A day
-// that has begun stays begun, so that days do not overlap.
+// On 7 November 2010 the clocks of St. John's went from 00:01 back to 23:01 of the day before.
+// A day that has begun stays begun, so that days do not overlap.
 func TestClocksSetBackOverMidnight(t *testing.T) {
 	zone, err := time.LoadLocation("America/St_Johns")
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/ballastdb/ballast/server/outcome"
 )
 
-// checkPeriod checks a period. It returns it with all its fields filled in, and as the store takes it.
+// checkPeriod checks a period. It returns it with its fields filled in, and as the store takes it.
 func checkPeriod(asked *ballastv1.Period) (*ballastv1.Period, sums.Period, *outcome.Failure) {
 	zone, err := period.Zone(asked.GetTimezone())
 	if err != nil {

@@ -28,11 +28,11 @@ const (
 	maxReportAccounts = 1000
 	// maxAnswerBytes is the most that gRPC clients receive by default.
 	maxAnswerBytes = 4 << 20
-	// reportHeartbeat is how often a report without rows to send shows its caller that it still runs.
+	// reportHeartbeat is how often a report with no rows to send shows that it still runs.
 	reportHeartbeat = 10 * time.Second
 )
 
-// Reports is the report service. Its streams are exports of the books, and usage is an ordinary read.
+// Reports is the report service. Its streams are exports, and usage is an ordinary read.
 type Reports struct {
 	ballastv1.UnimplementedReportServiceServer
 	money *Service

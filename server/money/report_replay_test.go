@@ -84,7 +84,7 @@ func (r *replay) inherited(e *ballastv1.Entry) uint32 {
 	return r.codes[e.GetReversedSequence()]
 }
 
-// columnsOf returns the columns of the debited and of the credited account, if these are customers'.
+// columnsOf returns the columns of the debited and the credited account, if these are customers'.
 func (r *replay) columnsOf(e *ballastv1.Entry) (out, in protoreflect.Name) {
 	switch e.GetKind() {
 	case ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED, ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_GRANTED,
