@@ -122,7 +122,7 @@ func (f *capFlags) calendarCap(flags *pflag.FlagSet, period client.Period, accou
 	if flags.Changed("alert") && (err != nil || percent > 100) {
 		return client.CalendarCap{}, usagef("--alert %q: write a whole share from 1%% to 100%%, or 0 for no alert", f.alert)
 	}
-	// The defaults are spelled out, because the cluster would keep the terms that --replace removes.
+	// The defaults are spelled out, because the cluster would keep what --replace removes.
 	return client.CalendarCap{
 		Period:       period,
 		Timezone:     cmp.Or(givenOr(flags, "timezone", f.timezone, present.GetTimezone()), "UTC"),

@@ -56,7 +56,7 @@ func (c *call) statementPage(filter *ballastv1.FilterStatementRequest) (*ballast
 		Forward: r.GetForward(), Code: filter.GetCode(), Reference: filter.GetReference(),
 	}, append(freshness(r.GetConsistency()), client.WithPageSize(r.GetPageSize()))...)
 	if errors.Is(err, errors.ErrUnsupported) {
-		return nil, &problem{http.StatusNotImplemented, "not_implemented", "The member is too old to filter a statement. Upgrade all members.", nil}
+		return nil, &problem{http.StatusNotImplemented, "not_implemented", "The member is too old for filters. Upgrade all members.", nil}
 	}
 	return page, err
 }

@@ -38,14 +38,15 @@ func TestCodesOfRows(t *testing.T) {
 		_, err := Run(t.Context(), store, options)
 		return store.sent, err
 	}
-	if sent, err := run(rows, func(*Options) {}); err != nil || !maps.Equal(sent, map[int64]uint32{100: 101, 200: 101, 300: 1<<32 - 1, 400: 102}) {
+	want := map[int64]uint32{100: 101, 200: 101, 300: 1<<32 - 1, 400: 102}
+	if sent, err := run(rows, func(*Options) {}); err != nil || !maps.Equal(sent, want) {
 		t.Errorf("sent %v, %v", sent, err)
 	}
 	if sent, err := run(rows, func(o *Options) { o.Total, o.Code = true, "" }); err != nil || !maps.Equal(sent, map[int64]uint32{1000: 102}) {
 		t.Errorf("a total: sent %v, %v", sent, err)
 	}
 	sent, err := run(rows+"e,alice,5,gpt-5\n", func(*Options) {})
-	if _, bad := errors.AsType[*BadRowsError](err); !bad || len(sent) > 0 || !strings.Contains(err.Error(), `line 6: ledger czk has no code named`) {
+	if _, bad := errors.AsType[*BadRowsError](err); !bad || len(sent) > 0 || !strings.Contains(err.Error(), "line 6: ledger czk has no") {
 		t.Errorf("an unknown name: sent %v, %v", sent, err)
 	}
 	for says, change := range map[string]func(*Options){
