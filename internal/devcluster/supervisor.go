@@ -84,7 +84,7 @@ func (s *supervisor) startMember(m *Member) (*childproc.Process, error) {
 
 // supervise watches a member's process and restarts it if it dies.
 func (s *supervisor) supervise(m *Member, p *childproc.Process) {
-	defer os.Remove(m.pidFile()) // another process may get that id later
+	defer func() { _ = os.Remove(m.pidFile()) }() // another process may get that id later
 	for {
 		select {
 		case <-s.stopping:

@@ -84,7 +84,7 @@ type pageReader struct {
 	t   *testing.T
 	dir string
 	env []string
-	// toOurs replaces the addresses that the page names by those of our clusters, toShown the reverse.
+	// toOurs replaces the addresses on the page by those of our clusters. toShown does the reverse.
 	toOurs, toShown *strings.Replacer
 }
 
