@@ -89,7 +89,7 @@ func TestSinkOfGrantsAndBudgets(t *testing.T) {
 	checkDocumentedQueries(t, atOnce)
 }
 
-// checkDocumentedQueries runs the queries of the manual, with the year of the history.
+// checkDocumentedQueries runs the queries of the manual, with the history's name of the team.
 func checkDocumentedQueries(t *testing.T, connect string) {
 	t.Helper()
 	page, err := os.ReadFile("../../docs/guides/books.md")
@@ -98,12 +98,10 @@ func checkDocumentedQueries(t *testing.T, connect string) {
 	}
 	var got []string
 	for _, query := range regexp.MustCompile(`(?ms)^select .*?;$`).FindAllString(string(page), -1) {
-		query = strings.NewReplacer("'2026-", "'2027-", "team-a", "team").Replace(query)
+		query = strings.ReplaceAll(query, "team-a", "team")
 		got = append(got, strings.Join(credittest.Rows(t, connect, query), ", "))
 	}
-	credittest.Same(t, "the answers", got, []string{
-		"alice 80.00 2.60, bob 1.00 3.00", "alice 73.50, bob 0.00", "7.60", "key-1 8.50, key-2 2.00",
-	})
+	credittest.Same(t, "the answers", got, []string{"alice 73.50, bob 0.00", "7.60", "key-1 8.50, key-2 2.00"})
 }
 
 // TestBooksOfGrantsAndBudgets reads the same history with each command.
