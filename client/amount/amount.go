@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -33,17 +34,19 @@ var (
 func Format(units int64, scale uint32) string {
 	places := int(min(scale, MaxScale))
 	magnitude := uint64(units)
-	sign := ""
+	text := make([]byte, 0, len("-9223372036854775.808"))
 	if units < 0 {
-		magnitude, sign = -magnitude, "-"
+		magnitude, text = -magnitude, append(text, '-')
 	}
-	digits := strconv.FormatUint(magnitude, 10)
-	if places == 0 {
-		return sign + digits
+	first := len(text)
+	text = strconv.AppendUint(text, magnitude, 10)
+	for len(text)-first <= places {
+		text = slices.Insert(text, first, '0')
 	}
-	digits = strings.Repeat("0", max(places+1-len(digits), 0)) + digits
-	point := len(digits) - places
-	return sign + digits[:point] + "." + digits[point:]
+	if places > 0 {
+		text = slices.Insert(text, len(text)-places, '.')
+	}
+	return string(text)
 }
 
 // Parse reads decimal text, such as "12", "-0.5" or "+3.40", as minor units. Extra zeros are

@@ -7,6 +7,8 @@
 package opinfo
 
 import (
+	"reflect"
+
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -156,10 +158,12 @@ func Kinds() protoreflect.FieldDescriptors { return kindOneof.Fields() }
 // kindOf returns the message of an operation's kind and its row. The message is nil if the
 // operation has no kind.
 func kindOf(op *ballastv1.Operation) (protoreflect.Message, Message) {
-	m := op.ProtoReflect()
-	fd := m.WhichOneof(kindOneof)
-	if fd == nil {
+	// The generated wrapper of a kind has one field. Doors call this several times for each
+	// operation, and WhichOneof with Get takes much longer.
+	wrapper := reflect.ValueOf(op.GetKind())
+	if !wrapper.IsValid() || wrapper.IsNil() {
 		return nil, Message{}
 	}
-	return m.Get(fd).Message(), kinds[fd.Message().Name()]
+	m := wrapper.Elem().Field(0).Interface().(protoreflect.ProtoMessage).ProtoReflect()
+	return m, kinds[m.Descriptor().Name()]
 }
