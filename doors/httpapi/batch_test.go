@@ -1,11 +1,25 @@
 package httpapi_test
 
 import (
+	"cmp"
+	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"net"
 	"regexp"
+	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
+
+	"github.com/hashicorp/go-hclog"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/doors/httpapi"
 )
 
 // request is one request of a batch.
@@ -105,6 +119,60 @@ func testBatchWithOneKeyTwice(s *site) {
 		s.t.Errorf("want one first answer and one replay, got\n%s", answers)
 	}
 	s.has(s.want(200, "GET", "/v1/accounts/twice", ""), "posted=99.00")
+}
+
+// losingStream loses the first answer that comes.
+type losingStream struct{ grpc.ClientStream }
+
+func (s losingStream) RecvMsg(m any) error {
+	return cmp.Or(s.ClientStream.RecvMsg(m), status.Error(codes.Unavailable, "the answer was lost"))
+}
+
+// The leader's results are lost, and then the token is revoked. The retries do nothing, but the
+// first try has moved money.
+func testBatchWithLostResults(s *site) {
+	s.funded("lost")
+	var revoked atomic.Bool
+	lose := func(
+		ctx context.Context, desc *grpc.StreamDesc, conn *grpc.ClientConn, method string, open grpc.Streamer, options ...grpc.CallOption,
+	) (grpc.ClientStream, error) {
+		submits := strings.HasSuffix(method, "/SubmitStream")
+		if submits && revoked.Swap(true) {
+			return nil, status.Error(codes.Unauthenticated, "the token was revoked")
+		}
+		stream, err := open(ctx, desc, conn, method, options...)
+		if submits && err == nil {
+			stream = losingStream{stream}
+		}
+		return stream, err
+	}
+	door := httpapi.New(httpapi.Config{
+		Connect: func(string) (*client.Client, error) {
+			return client.New([]string{s.host + ":7401"}, client.WithDialOptions(grpc.WithChainStreamInterceptor(lose)))
+		},
+		AnyKey: func() bool { return true }, Logger: hclog.NewNullLogger(),
+	})
+	listener, err := new(net.ListenConfig).Listen(s.t.Context(), "tcp", s.host+":0")
+	must(s.t, err)
+	served := make(chan error, 1)
+	go func() { served <- door.Serve(listener) }()
+	defer func() { must(s.t, errors.Join(door.Close(s.t.Context()), <-served)) }()
+
+	debit := func(key, amount string) request {
+		return request{Path: "/v1/debits", Key: key, Body: json.RawMessage(`{"account": "lost", "amount": "` + amount + `"}`)}
+	}
+	through := *s
+	through.url = "http://" + listener.Addr().String()
+	answers := slices.Concat(
+		through.batch(debit("lost-1", "1"), debit("lost-2", "2"), debit("lost-3", "wrong")),
+		through.batch(debit("lost-4", "4"), debit("lost-5", "5")),
+	)
+	for i, want := range []string{`^504 .*"operation":"lost-1"`, `^504 .*"operation":"lost-2"`, `^400 `, `^401 `, `^401 `} {
+		if !regexp.MustCompile(want).MatchString(answers[i]) {
+			s.t.Errorf("answer %d is %s, want %s", i+1, answers[i], want)
+		}
+	}
+	s.has(s.want(200, "GET", "/v1/accounts/lost", ""), "posted=97.00")
 }
 
 func testWrongBatches(s *site) {

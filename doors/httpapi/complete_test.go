@@ -21,6 +21,7 @@ func TestEverythingHasARoute(t *testing.T) {
 	t.Run("defaults", s.sub(testDefaults))
 	t.Run("a batch answers as single requests do", s.sub(testBatchIsLikeSingleRequests))
 	t.Run("one key twice in a batch", s.sub(testBatchWithOneKeyTwice))
+	t.Run("a batch whose results are lost", s.sub(testBatchWithLostResults))
 	t.Run("wrong batches", s.sub(testWrongBatches))
 }
 
