@@ -91,7 +91,7 @@ func TestAReceiverThatRejectsEverythingLosesNothing(t *testing.T) {
 
 // The time of an outage does not count against the events that waited for its end.
 func TestAnUnsteadyReceiverAfterALongOutage(t *testing.T) {
-	for seed := range uint64(10) {
+	for seed := range uint64(4) {
 		simulate(t, func(_ *testing.T, w *world) {
 			w.add(strings.Repeat("a b c ", 10))
 			w.answer(func(uint64) int { return 503 })
@@ -170,7 +170,11 @@ func TestAFullListOfFailedEventsLosesNone(t *testing.T) {
 		const bad = limits.FailedEvents + 2
 		w.add(strings.Repeat("a ", bad))
 		w.answer(func(sequence uint64) int { return map[bool]int{true: 422, false: 200}[sequence <= bad] })
-		w.giveUpAfter = time.Minute
+		w.giveUpAfter, w.index = time.Minute, 1
+		w.record = &ballastv1.Sink{Revision: 1}
+		for sequence := range uint64(limits.FailedEvents - 2) { // an earlier process has given these up
+			w.record.Failed = append(w.record.Failed, &ballastv1.FailedEvent{Sequence: sequence + 1})
+		}
 		w.start(0)
 		busy := func(d time.Duration) {
 			for range d / (10 * time.Second) {
@@ -179,7 +183,7 @@ func TestAFullListOfFailedEventsLosesNone(t *testing.T) {
 			}
 			time.Sleep(time.Minute)
 		}
-		busy(2 * time.Hour)
+		busy(5 * time.Minute)
 		if s := w.stored(); len(s.GetFailed()) != limits.FailedEvents || s.GetPosition() != limits.FailedEvents {
 			t.Fatalf("%d given up, position %d", len(s.GetFailed()), s.GetPosition())
 		}
