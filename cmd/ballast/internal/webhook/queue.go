@@ -44,7 +44,8 @@ func (e *event) isResend() bool { return e.place == nil }
 // A status does not show whether the event or the receiver is at fault: a wrong secret often gets
 // 400 or 500 too. So an event is given up only if the receiver accepts others meanwhile. If no
 // other is being sent, a later event of the same account is tried ahead of it. A receiver that
-// rejects everything therefore has nothing given up, and gets all in order once it is repaired.
+// rejects everything therefore has nothing given up. If it is repaired during such a try, that
+// event arrives early, so these tries become rare while they fail.
 type queue struct {
 	giveUpAfter time.Duration
 
@@ -57,6 +58,9 @@ type queue struct {
 	fresh, retries []*event
 	// accepted counts the events that the receiver has accepted.
 	accepted uint64
+	// failedOvertakers counts those since the last accepted event. The next waits for overtakeFrom.
+	failedOvertakers int
+	overtakeFrom     time.Time
 }
 
 func newQueue(giveUpAfter time.Duration) *queue {
@@ -118,6 +122,7 @@ func (q *queue) nextDue() (time.Time, bool) {
 // delivered removes an event that the receiver has accepted.
 func (q *queue) delivered(e *event, now time.Time) {
 	q.accepted++
+	q.failedOvertakers, q.overtakeFrom = 0, time.Time{}
 	q.remove(e)
 	if ahead := e.overtakes; ahead != nil {
 		ahead.overtaken = true
@@ -149,7 +154,9 @@ func (q *queue) failed(e *event, now time.Time, unavailable bool) (hopeless bool
 func (q *queue) retry(e *event, now time.Time, mayOvertake bool) (overtaker *event) {
 	if e.overtakes != nil {
 		e, e.overtakes = e.overtakes, nil
-	} else if mayOvertake {
+		q.failedOvertakers++
+		q.overtakeFrom = now.Add(pause(q.failedOvertakers, q.giveUpAfter/64, q.giveUpAfter))
+	} else if mayOvertake && !now.Before(q.overtakeFrom) {
 		overtaker = q.overtakerOf(e, now)
 	}
 	if overtaker != nil {

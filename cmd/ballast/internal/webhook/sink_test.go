@@ -70,7 +70,17 @@ func TestAReceiverThatRejectsEverythingLosesNothing(t *testing.T) {
 				w.add("a b")
 				p := w.start(0)
 				time.Sleep(time.Minute)
-				w.answer(func(uint64) int { return status })
+				repair, repaired, triedAhead := false, false, 0
+				w.answer(func(sequence uint64) int {
+					isFirst := sequence <= 5 // of its account
+					if repaired = repaired || repair && isFirst; repaired {
+						return 200
+					}
+					if !isFirst {
+						triedAhead++
+					}
+					return status
+				})
 				w.add(strings.Repeat("a b c a>c ", 10))
 				time.Sleep(3 * time.Hour)
 				w.locked(func() {
@@ -80,8 +90,12 @@ func TestAReceiverThatRejectsEverythingLosesNothing(t *testing.T) {
 					if perMinute := len(w.requests) / 180; perMinute < 1 || perMinute > 5 {
 						t.Errorf("%d requests a minute", perMinute)
 					}
+					// A repair during one of these would let that event arrive first.
+					if triedAhead > 10 {
+						t.Errorf("%d events were tried ahead of their turn", triedAhead)
+					}
+					repair = true
 				})
-				w.answer(rejecting())
 				time.Sleep(2 * time.Minute)
 				w.wantDone()
 			})
