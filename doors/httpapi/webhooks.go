@@ -51,6 +51,6 @@ var webhookSchemas = object{
 		{"status", described(oneOfTexts("succeeded", "declined", "not_found", "unknown", "stored_error"),
 			"What became of the charge. Only lookup may answer not_found, and only charge may answer stored_error.")},
 		{"reference", described(text, "The payment processor's id for the charge. If lookup answers declined, it is required.")},
-		{"detail", described(text, "Why the outcome is not known, for the worker's log.")},
+		{"detail", described(text, "Why it was declined or is not known, for the worker's log.")},
 	})},
 }

@@ -1390,4 +1390,4 @@ class ProcessorAnswer(Record):
     reference: str | None
     """The payment processor's id for the charge. If lookup answers declined, it is required."""
     detail: str | None
-    """Why the outcome is not known, for the worker's log."""
+    """Why it was declined or is not known, for the worker's log."""
