@@ -26,7 +26,8 @@ func (b book) checkReports() {
 		must(t, err)
 		account, err := c.Account(ctx, row.GetAccount())
 		must(t, err)
-		if posted[row.GetAccount()] = account.GetPosted(); row.GetSums().GetOpening() != 0 || row.GetSums().GetClosing() != account.GetPosted() {
+		posted[row.GetAccount()] = account.GetPosted()
+		if row.GetSums().GetOpening() != 0 || row.GetSums().GetClosing() != account.GetPosted() {
 			t.Errorf("the account has %d, and its row is %v", account.GetPosted(), row)
 		}
 	}
