@@ -67,7 +67,7 @@ func (a action) serve(v *pageRequest) error {
 	f.posted = v.r.Method == http.MethodPost
 	switch id := f.Fields.Get("id"); {
 	case v.unknown:
-		return &noticeError{http.StatusServiceUnavailable, notice{Title: "This member is still catching up", Text: "Reload the page in a moment."}}
+		return &noticeError{http.StatusServiceUnavailable, notice{Title: "This member is catching up", Text: "Reload the page in a moment."}}
 	case v.Writer == "":
 		return &noticeError{http.StatusForbidden, notice{
 			Title: "This session is read-only", Text: "Nothing was done. Ask an operator for a writer's link, or run this command:",

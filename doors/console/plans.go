@@ -77,7 +77,9 @@ func planRelease(v *pageRequest, f *form) (*ballastv1.Operation, error) {
 	f.Button = "Release " + held
 	f.Facts = []fact{
 		{Name: "Hold", Value: held + ", entry #" + strconv.FormatUint(hold.GetFirstSequence(), 10)},
-		{Name: "Reference", Value: first.GetReference()}, {Name: "Made", At: hold.GetCreated()}, {Name: "Expires", At: hold.GetExpires()},
+		{Name: "Reference", Value: first.GetReference()},
+		{Name: "Made", At: hold.GetCreated()},
+		{Name: "Expires", At: hold.GetExpires()},
 	}
 	f.Changes = []change{{"Held on " + payer.GetId(), payer.GetHeld(), payer.GetHeld() - hold.GetRemaining()}}
 	f.Effects = []string{"The hold ends, and " + held + " is available again.", "If its work is still running, the capture will be refused."}

@@ -29,7 +29,8 @@ func planRefund(v *pageRequest, f *form) (*ballastv1.Operation, error) {
 	rest := charge.GetAmount() - refunded
 	f.Facts = []fact{
 		{Name: "Charge", Value: fmt.Sprintf("%s, entry #%d", f.text(charge.GetAmount()), charge.GetSequence())},
-		{Name: "Time", At: activity.EffectiveTime(charge)}, {Name: "Reference", Value: charge.GetReference()},
+		{Name: "Time", At: activity.EffectiveTime(charge)},
+		{Name: "Reference", Value: charge.GetReference()},
 	}
 	if refunded != 0 {
 		f.Facts = append(f.Facts, fact{Name: "Refunded before", Value: f.text(refunded)})

@@ -47,16 +47,24 @@ const once = [
 ];
 const recorded = (account) => order({ do: "list the actions", account });
 
-async function prepare(action, account) {
+// openForms opens the same four forms in a tab each, filled in by their addresses, and returns their last buttons.
+async function openForms(account) {
   const tab = await openTab(writer);
   await tab.goto(`${home}?q=${account}`);
-  return action(tab, account);
-}
-
-async function prepareAll(account) {
-  const buttons = [];
-  for (const action of Object.values(actions)) buttons.push(await prepare(action, account));
-  return buttons;
+  const addresses = [];
+  for (const [name, fields] of Object.entries({
+    "Refund": { amount: "12.5", reason: "Outage on <b>Monday</b>" },
+    "Release": { reason: "The job crashed" },
+    "Give goodwill credit": { amount: "5", days: "30", reason: "Sorry for the wait" },
+    "Freeze": { reason: "Stolen key" },
+  })) {
+    addresses.push(`${await link(name, tab).evaluate((a) => a.href)}&review=yes&${new URLSearchParams(fields)}`);
+  }
+  return Promise.all(addresses.map(async (address, i) => {
+    const form = i === 0 ? tab : await openTab(writer);
+    await form.goto(address);
+    return form.locator("main button");
+  }));
 }
 
 // pressUnanswered lets the member do the action, but the browser never sees the answer and stays on the form.
@@ -81,12 +89,12 @@ const fieldsOf = (last) => last.evaluate((element) => [...new FormData(element.f
 
 export const actionCases = {
   async "each action takes effect once, also if it is pressed twice and reloaded"() {
-    const first = await openTab(writer);
-    await first.goto(given.links.writer);
-    await see("Find a customer", first);
+    const tab = await openTab(writer);
+    await tab.goto(given.links.writer);
+    await link("twice", tab).click();
+    await see("Open holds", tab);
     for (const action of Object.values(actions)) {
-      const last = await prepare(action, "twice");
-      const tab = last.page();
+      const last = await action(tab, "twice");
       await tab.evaluate(() => { // a browser would cancel the first of two quick presses, so send that one beside it
         const form = document.querySelector("main form");
         const send = () => fetch(form.action, { method: "POST", body: new URLSearchParams(new FormData(form)), keepalive: true, redirect: "manual" });
@@ -98,27 +106,26 @@ export const actionCases = {
       await see("This was done already, and was not done again", tab);
     }
     assert.deepEqual(await recorded("twice"), once);
-    await first.goto(`${home}?q=twice`);
-    await see("Frozen: no charges", first);
-    await see("12.50 of it refunded", first);
-    assert.deepEqual(await first.locator(".figures dd").allInnerTexts(), ["77.50 USD", "77.50", "0.00"]);
-    await follow(link("Unfreeze", first));
-    await first.getByLabel("Reason").fill("The key was replaced");
-    assert.match(await press(button("Unfreeze twice", first)), /^Done\. twice was unfrozen/);
+    await see("Frozen: no charges", tab);
+    await see("12.50 of it refunded", tab);
+    assert.deepEqual(await tab.locator(".figures dd").allInnerTexts(), ["77.50 USD", "77.50", "0.00"]);
+    await follow(link("Unfreeze", tab));
+    await tab.getByLabel("Reason").fill("The key was replaced");
+    assert.match(await press(button("Unfreeze twice", tab)), /^Done\. twice was unfrozen/);
     await closeTabs();
   },
 
   async "each action takes effect once if the leader is killed in between"() {
     await order({ do: "let another member lead", member: given.asked });
-    const [lost, waiting] = [await prepareAll("lost-answer"), await prepareAll("in-flight")];
-    for (const last of lost) await pressUnanswered(last);
+    const [lost, waiting] = await Promise.all(["lost-answer", "in-flight"].map(openForms));
+    await Promise.all(lost.map(pressUnanswered));
     const leader = await order({ do: "pause the leader" });
     const sent = waiting.map((last) => last.page().waitForRequest((request) => request.method() === "POST"));
     const pressed = Promise.all(waiting.map(press));
     await Promise.all(sent);
     await order({ do: "kill", member: leader });
     for (const says of await pressed) assert.match(says, /by anna/);
-    for (const last of lost) assert.match(await press(last), /^This was done already/);
+    for (const says of await Promise.all(lost.map(press))) assert.match(says, /^This was done already/);
     assert.deepEqual(await recorded("lost-answer"), once);
     assert.deepEqual(await recorded("in-flight"), once);
     await order({ do: "start", member: leader });
@@ -126,21 +133,19 @@ export const actionCases = {
   },
 
   async "another site cannot trigger an action"() {
-    const target = new URL(home);
-    const tab = await writer.newPage();
-    for (const action of Object.values(actions)) {
-      const last = await prepare(action, "untouched");
-      const to = await last.evaluate((element) => element.form.action);
+    let forms = "";
+    for (const [i, last] of (await openForms("untouched")).entries()) {
       const inputs = (await fieldsOf(last)).map(([name, value]) => `<input name="${name}" value="${value}">`).join("");
-      // The browser sends the session's cookie from another port of the same host.
-      for (const site of ["https://elsewhere.test/", `https://${target.hostname}:8443/`]) {
-        await tab.route(site, (route) => route.fulfill({
-          contentType: "text/html", body: `<form method="post" action="${to}">${inputs}<button>Win</button></form>`,
-        }), { times: 1 });
-        await tab.goto(site);
-        await follow(button("Win", tab));
-        await see("A page of another origin may not change anything", tab);
-      }
+      forms += `<form method="post" action="${last.page().url().split("?")[0]}" target="f${i}">${inputs}</form><iframe name="f${i}"></iframe>`;
+    }
+    const tab = await writer.newPage();
+    // From another port of the same host, the browser even sends the session's cookie.
+    for (const site of ["https://elsewhere.test/", `https://${new URL(home).hostname}:8443/`]) {
+      await tab.route(site, (route) => route.fulfill({ contentType: "text/html", body: forms }));
+      await tab.goto(site);
+      const answers = Object.keys(actions).map((name) => tab.waitForResponse(home + name));
+      await tab.evaluate(() => [...document.forms].forEach((form) => form.submit()));
+      assert.deepEqual((await Promise.all(answers)).map((answer) => answer.status()), [403, 403, 403, 403]);
     }
     assert.deepEqual(await recorded("untouched"), []);
   },
@@ -155,13 +160,13 @@ export const actionCases = {
     assert.equal(forms.length, 4);
     for (const tab of forms) {
       const fields = await fieldsOf(tab.locator("main button"));
-      await page.goto(tab.url());
-      await see("This session is read-only");
-      const status = await page.evaluate(async (sent) => {
-        return (await fetch(location.pathname, { method: "POST", body: new URLSearchParams(sent) })).status;
-      }, fields);
+      const status = await page.evaluate(async ([to, sent]) => {
+        return (await fetch(to, { method: "POST", body: new URLSearchParams(sent) })).status;
+      }, [tab.url().split("?")[0], fields]);
       assert.equal(status, 403);
     }
+    await page.goto(forms[0].url());
+    await see("This session is read-only");
     assert.deepEqual(await recorded("untouched"), []);
     await closeTabs();
   },

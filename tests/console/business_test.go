@@ -139,7 +139,8 @@ func (b *business) lastDay() {
 	launch := client.GrantTerms{Expires: client.Expiry{In: 12 * day}, Free: true}
 	b.do(client.NewCreateGrant("acme-gmbh", 250*dollar, launch, client.WithID("spring-promo")))
 	b.wait(95*time.Minute + 12*time.Second)
-	b.do(client.NewHold("acme-staging", 25*dollar, client.HoldTerms{Timeout: day}, client.WithReference("batch-2291"), client.WithCode(embeddings)))
+	b.do(client.NewHold("acme-staging", 25*dollar, client.HoldTerms{Timeout: day},
+		client.WithReference("batch-2291"), client.WithCode(embeddings)))
 	for range 2 {
 		b.wait(41 * time.Second)
 		b.do(client.NewDebit("acme-gmbh", 49*dollar, client.WithCode(seats), client.WithReference("seats-2027-03")))
