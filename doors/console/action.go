@@ -40,8 +40,8 @@ var actions = []action{
 var actionID = regexp.MustCompile(`^console-[a-z2-7]{26}$`)
 
 const (
-	// byConsole stands between the user and the reason in the reference of an action's entry.
-	byConsole = " via console: "
+	// beforeReason stands between the user and the reason in the reference of an action's entry.
+	beforeReason = ": "
 	// maxReasonBytes leaves room for the longest user in a reference of 255 bytes.
 	maxReasonBytes = 175
 )
@@ -51,7 +51,7 @@ type signature struct{ User, Reason string }
 
 // signatureOf returns nil unless an operation is an action.
 func signatureOf(id, reference string) *signature {
-	user, reason, found := strings.Cut(reference, byConsole)
+	user, reason, found := strings.Cut(reference, beforeReason)
 	if !found || !actionID.MatchString(id) {
 		return nil
 	}
@@ -123,7 +123,7 @@ func (f *form) answer(v *pageRequest) (err error) {
 	}
 	filledIn := f.posted || f.Fields.Has("review")
 	if filledIn {
-		op.Id, op.Reference = f.Fields.Get("id"), f.Writer+byConsole+f.reason()
+		op.Id, op.Reference = f.Fields.Get("id"), f.Writer+beforeReason+f.reason()
 	}
 	if f.posted && len(f.Problems) == 0 {
 		return f.submit(v, op)

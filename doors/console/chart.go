@@ -179,8 +179,9 @@ func (d chartData) usageChart(totals []*ballastv1.CodeSums) *chart {
 		labels[colourOf(code.GetCode(), colours)] = codeLabel(code)
 	}
 	labels[codesCharted] = "Other codes"
+	hasCodes := slices.ContainsFunc(totals, func(c *ballastv1.CodeSums) bool { return c.GetCode() != 0 })
 	for colour, used := range usedByColour(totals, colours) {
-		if used != 0 {
+		if used != 0 && hasCodes {
 			c.Legend = append(c.Legend, series{labels[colour], amountText(used, d.scale), colour})
 		}
 	}

@@ -40,10 +40,10 @@ const actions = {
 
 // What the account's statement must have from the console after all four, sorted.
 const once = [
-  "FROZEN_SET 0 anna via console: Stolen key",
-  "GRANT_CREATED 500 anna via console: Sorry for the wait",
-  "HOLD_VOIDED 0 anna via console: The job crashed",
-  "REVERSAL 1250 anna via console: Outage on <b>Monday</b>",
+  "FROZEN_SET 0 anna: Stolen key",
+  "GRANT_CREATED 500 anna: Sorry for the wait",
+  "HOLD_VOIDED 0 anna: The job crashed",
+  "REVERSAL 1250 anna: Outage on <b>Monday</b>",
 ];
 const recorded = (account) => order({ do: "list the actions", account });
 

@@ -1,0 +1,25 @@
+package consoleuser
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestTokenNamesItsUser(t *testing.T) {
+	const longestTokenName = 63
+	for _, user := range []string{"anna", "anna.b-c_1", "console-abcdefgh.bob", strings.Repeat("a", 40)} {
+		if name := NewTokenName(user); Check(user) != nil || Of(name) != user || len(name) > longestTokenName {
+			t.Errorf("%q: the token %q belongs to %q, and Check says %v", user, name, Of(name), Check(user))
+		}
+	}
+	for _, name := range []string{"shop.eu", NewTokenName("")} {
+		if Of(name) != name {
+			t.Errorf("the token %q belongs to %q", name, Of(name))
+		}
+	}
+	for _, user := range []string{"", "anna: b", "anna\n", "änna", strings.Repeat("a", 41)} {
+		if Check(user) == nil {
+			t.Errorf("%q is accepted", user)
+		}
+	}
+}
