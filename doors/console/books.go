@@ -150,6 +150,11 @@ func (b *books) Next() string { return b.address(booksPath, b.named(b.Period.Unt
 // Download returns the address of the workbook.
 func (b *books) Download() string { return b.address(workbookPath, b.At()) }
 
+// Extent returns the period with its time zone and its instants.
+func (b *books) Extent() string {
+	return b.Period.Name() + " in " + b.Zone() + " (" + b.Period.Instants() + ")"
+}
+
 // Ahead reports whether the period has not begun.
 func (b *books) Ahead() bool { return b.Period.From.After(b.Now) }
 
