@@ -1,11 +1,17 @@
 """A throw-away cluster for tests. With pytest, use the fixture `ballast_cluster`."""
 
 import json
+import os
 import shutil
+import signal
 import subprocess
 import tempfile
+import time
+from pathlib import Path
 
 from ._client import Ballast
+
+ELECTION_TIMEOUT = 30.0
 
 
 class Cluster:
@@ -40,6 +46,23 @@ class Cluster:
         self.url = ",".join(f"http://{member['http_address']}" for member in ready["members"])
         self.endpoints = ready["endpoints"]
         self.client = Ballast(self.url, token="", ca="")
+        self._dir = Path(ready["dir"])
+
+    def kill_leader(self) -> None:
+        """Kills the leader with SIGKILL. With `nodes=3` another member takes over. The dead one restarts by itself."""
+        os.kill(int((self._dir / self._leader() / "pid").read_text()), signal.SIGKILL)
+
+    def _leader(self) -> str:
+        command = ["ballast", "status", "--endpoints", self.endpoints, "-o", "json"]
+        environment = {name: value for name, value in os.environ.items() if not name.startswith("BALLAST_")}
+        deadline = time.monotonic() + ELECTION_TIMEOUT
+        while True:
+            status = subprocess.run(command, env=environment, capture_output=True, text=True)
+            if status.returncode == 0:
+                return str(json.loads(status.stdout)["leader"])
+            if time.monotonic() > deadline:
+                raise RuntimeError(f"The cluster has no leader to kill:\n{status.stdout}{status.stderr}")
+            time.sleep(0.1)
 
     def stop(self) -> None:
         """Stops the members and removes their data."""
