@@ -250,6 +250,7 @@ var passes = map[ballastv1.ResultCode]bool{
 // advice explains the refusals whose names do not say what to do.
 var advice = map[ballastv1.ResultCode]string{
 	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_HOLD:     " Add overrun to capture more than was held.",
+	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_ENTRY:    " Only that much of the entry is left to refund. An overrun has a second entry.",
 	ballastv1.ResultCode_RESULT_CODE_ALREADY_REVERSED: " If a part of the entry is left, add in_parts to refund it.",
 	ballastv1.ResultCode_RESULT_CODE_GRANT_ENDED:      " The grant has ended, or the end that you sent is not in the future.",
 	ballastv1.ResultCode_RESULT_CODE_TOO_MANY_GRANTS:  " One of the account's grants must first be spent, expire or be revoked.",

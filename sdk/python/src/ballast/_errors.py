@@ -1,5 +1,6 @@
 """The three ways in which a call fails: it is refused, it is not done, or its outcome is unknown."""
 
+import re
 from decimal import Decimal
 from typing import Any
 
@@ -20,6 +21,13 @@ __all__ = [
 ]
 
 
+def _with_argument_names(detail: str) -> str:
+    """A member's advice names HTTP headers, which a caller of this library never sets."""
+    retry = "call again with the same id and retry_refused=True"
+    detail = re.sub(r"repeat the request with Idempotency-Attempt: \d+", retry, detail)
+    return re.sub(r"Idempotency-Key|(?<=another )key\b", "id", detail)
+
+
 class BallastError(Exception):
     """The base of all errors of calls."""
 
@@ -30,7 +38,7 @@ class BallastError(Exception):
         super().__init__(problem, id)  # so that task queues can pickle it
         self._problem = Problem(problem)
         self.code = self._problem.code
-        self.detail: str = self._problem.detail
+        self.detail = _with_argument_names(self._problem.detail)
         """For people: what happened, and what to do."""
         self.status: int | None = self._problem.status
         """The HTTP status, or None if Ballast did not answer."""

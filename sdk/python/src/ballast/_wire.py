@@ -38,7 +38,8 @@ class Record:
         return isinstance(other, type(self)) and self._fields == other._fields
 
     def __repr__(self) -> str:
-        shown = (f"{name}={value!r}" for name, value in self._fields.items() if not name.endswith("_units"))
+        sent = (name for name in _readers(type(self)) if name.removesuffix("_") in self._fields)  # type: ignore[arg-type]
+        shown = (f"{name}={getattr(self, name)!r}" for name in sent if not name.endswith("_units"))
         return f"{type(self).__name__}({', '.join(shown)})"
 
     def __dir__(self) -> list[str]:

@@ -1,0 +1,26 @@
+"""What a person reads: the text of errors and of answers."""
+
+import pytest
+
+from ballast import Ballast, ConflictError, ExceedsEntryError, InsufficientFundsError
+
+
+def test_errors_name_arguments_instead_of_headers(client: Ballast, alice: str) -> None:
+    with pytest.raises(InsufficientFundsError, match="call again with the same id and retry_refused=True"):
+        client.debit(alice, "11.00", id=f"{alice}-refused")
+    client.debit(alice, "1.00", id=alice)
+    with pytest.raises(ConflictError, match=r"^This id was used .* needs another id\.$"):
+        client.debit(alice, "2.00", id=alice)
+
+
+def test_an_answer_prints_the_values_of_its_attributes(client: Ballast, alice: str) -> None:
+    assert "available=Decimal('10.00')" in repr(client.get_account(alice))
+    assert "from_=datetime.datetime(2027, 1, 1, " in repr(client.get_usage(alice, month="2027-01"))
+
+
+def test_a_refused_refund_of_an_overrun_points_to_its_second_entry(client: Ballast, alice: str) -> None:
+    hold = client.create_hold(alice, "1.00").operation
+    capture = client.capture_hold(hold, amount="1.50", overrun=True)
+    with pytest.raises(ExceedsEntryError, match="second entry"):
+        client.reverse(capture.sequence, amount=capture.amount or "")
+    assert client.reverse(capture.sequence + 1).available == 9
