@@ -18,13 +18,15 @@ client = stripe.StripeClient(
 
 
 def charge(top_up: TopUp) -> Outcome:
-    amount = top_up.amount.scaleb(DECIMALS[top_up.currency])
-    if amount != int(amount):
+    customer, _, payment_method = top_up.payment.partition("/")
+    amount = stripe_amount(top_up)
+    if not customer or not payment_method:
+        return Outcome("declined", detail="The payment reference is not cus_.../pm_...")
+    if amount is None:
         return Outcome("declined", detail=f"Stripe cannot charge exactly {top_up.amount} {top_up.currency}.")
-    customer, payment_method = top_up.payment.split("/")
     # Every parameter comes from the top-up, because Stripe refuses a known key with other parameters.
     parameters = {
-        "amount": int(amount),
+        "amount": amount,
         "currency": top_up.currency.lower(),
         "customer": customer,
         "payment_method": payment_method,
@@ -33,33 +35,48 @@ def charge(top_up: TopUp) -> Outcome:
         "metadata": {"ballast_top_up": top_up.id},
     }
     try:
-        return outcome_of(client.v1.payment_intents.create(parameters, {"idempotency_key": top_up.id}))
+        intent = client.v1.payment_intents.create(parameters, {"idempotency_key": top_up.id})
     except (stripe.CardError, stripe.InvalidRequestError) as error:
         if error.code in ("idempotency_key_in_use", "lock_timeout"):
             raise
         intent = error.error and error.error.payment_intent
-        return outcome_of(intent) if intent else Outcome("declined", detail=str(error))
+        if not intent:
+            return Outcome("declined", detail=str(error))
     except stripe.APIError as error:
         failed_inside = error.http_status >= 500 or error.http_status == 424
         if failed_inside and error.headers.get("Idempotent-Replayed") == "true":
             return Outcome("stored_error", detail=str(error))  # Stripe may still complete the charge
         raise
+    return outcome_of(intent, top_up)  # outside the try block, because a failed cancellation is no decline
 
 
 def lookup(top_up: TopUp) -> Outcome:
-    customer, _ = top_up.payment.split("/")
+    customer, _, _ = top_up.payment.partition("/")
+    if not customer:
+        return Outcome("not_found")
     # Stripe's search would be shorter, but it lags behind, and a charge that it misses is not credited.
     for intent in client.v1.payment_intents.list({"customer": customer, "limit": 100}).auto_paging_iter():
         if "ballast_top_up" in intent.metadata and intent.metadata["ballast_top_up"] == top_up.id:
-            return outcome_of(intent)
+            return outcome_of(intent, top_up)
     return Outcome("not_found")
 
 
-def outcome_of(intent: stripe.PaymentIntent) -> Outcome:
+def outcome_of(intent: stripe.PaymentIntent, top_up: TopUp) -> Outcome:
     if intent.status in ("requires_payment_method", "requires_action", "requires_confirmation"):
         intent = client.v1.payment_intents.cancel(intent.id)  # or the customer could still pay it
+    if intent.status == "succeeded" and intent.amount != stripe_amount(top_up):
+        return Outcome("unknown", detail=f"{intent.id} has paid another amount. Settle this top-up by hand.")
     status = {"succeeded": "succeeded", "canceled": "declined"}.get(intent.status, "unknown")
     return Outcome(status, intent.id)
+
+
+def stripe_amount(top_up: TopUp) -> int | None:
+    """Returns the amount in Stripe's unit, or None if it would have to be rounded."""
+    decimals = DECIMALS.get(top_up.currency.upper())
+    if decimals is None:
+        return None
+    amount = top_up.amount.scaleb(decimals)
+    return int(amount) if amount == int(amount) else None
 
 
 @app.post("/top-ups/charge")

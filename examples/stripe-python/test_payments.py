@@ -41,6 +41,7 @@ CARDS = {
         "succeeded",
         lambda intent: error(402, "card_error", payment_intent=intent | {"status": "requires_action"}),
     ),
+    "pm_confirmed_meanwhile": ("succeeded", lambda intent: (intent | {"status": "requires_action"}, 200)),
     "pm_outage": ("succeeded", lambda _: error(500, "api_error")),
     "pm_detached": (None, lambda _: error(400, "invalid_request_error", code="resource_missing")),
     "pm_locked": (None, lambda _: error(400, "invalid_request_error", code="lock_timeout")),
@@ -107,6 +108,7 @@ def status_of(function, top_up):
         ("pm_slow", "unknown", "unknown", "unknown"),
         ("pm_declined", "declined", "unknown", "declined"),
         ("pm_paid_meanwhile", "unknown", "unknown", "succeeded"),
+        ("pm_confirmed_meanwhile", "unknown", "unknown", "succeeded"),
         ("pm_outage", "unknown", "stored_error", "succeeded"),
         ("pm_detached", "declined", "declined", "not_found"),
         ("pm_locked", "unknown", "unknown", "not_found"),
@@ -123,9 +125,23 @@ def test_what_stripe_answers(intents, card, first, again, found):
 
 def test_amounts_are_exact(intents):
     payments.charge(top_up("pm_good", "19.990000", id="dollars"))
-    payments.charge(top_up("pm_good", "500.00", "JPY", id="yen"))
+    payments.charge(top_up("pm_good", "500.00", "jpy", id="yen"))
     assert payments.charge(top_up("pm_good", "19.995", id="half a cent")).status == "declined"
     assert [intent["amount"] for intent in intents.values()] == [1999, 500]
+
+
+def test_a_payment_of_another_amount_is_not_credited(intents):
+    # After a restore, a policy with a target can make a top-up with an old id and another amount.
+    payments.charge(top_up("pm_good", "50.00"))
+    assert payments.lookup(top_up("pm_good", "80.00")).status == "unknown"
+
+
+@pytest.mark.parametrize(
+    ("payment", "currency"), [("cus_1", "USD"), ("/pm_good", "USD"), ("", "USD"), ("cus_1/pm_good", "TOKENS")]
+)
+def test_a_wrong_policy_is_declined(intents, payment, currency):
+    wrong = TopUp({"id": "t-1", "amount": "50.00", "currency": currency, "payment": payment})
+    assert [payments.charge(wrong).status, payments.lookup(wrong).status] == ["declined", "not_found"]
 
 
 def test_the_worker_tops_up_through_the_recipe(ballast_cluster, intents, monkeypatch):

@@ -22,6 +22,8 @@ export interface Processor {
 /** Takes a request of the worker, and returns the status and the JSON to answer with. */
 export type TopUpHandler = (body: RawBody, headers: RequestHeaders) => Promise<{ status: number; body: string }>;
 
+const types = ["top_up.charge", "top_up.lookup"];
+
 /** Returns one handler for both paths, `/charge` and `/lookup`. It verifies the signature. */
 export function topUpHandler(processor: Processor, secret: Secrets): TopUpHandler {
   const keys = keysOf(secret);
@@ -34,6 +36,8 @@ export function topUpHandler(processor: Processor, secret: Secrets): TopUpHandle
       if (error instanceof SignatureError) return answer(401, { detail: error.message });
       throw error;
     }
+    // A webhook sink with the same secret would count status 200 as a delivery.
+    if (!types.includes(request.type)) return answer(400, { detail: "The request is not one of a top-up worker." });
     const { id } = request.data;
     try {
       const { status, reference, detail } = await outcomeOf(processor, request);
@@ -46,12 +50,7 @@ export function topUpHandler(processor: Processor, secret: Secrets): TopUpHandle
 
 /** The path is not signed, so the body decides which function runs. */
 async function outcomeOf(processor: Processor, request: ProcessorRequest): Promise<ChargeOutcome | LookupOutcome> {
-  switch (request.type) {
-    case "top_up.lookup":
-      return processor.lookup(request.data, request);
-    case "top_up.charge":
-      if (Date.now() < Date.parse(request.deadline)) return processor.charge(request.data, request);
-      return { status: "unknown", detail: "The request came after its deadline, so no charge was begun." };
-  }
-  throw new Error(`The request has the unknown type ${String(request.type)}.`);
+  if (request.type === "top_up.lookup") return processor.lookup(request.data, request);
+  if (Date.now() < Date.parse(request.deadline)) return processor.charge(request.data, request);
+  return { status: "unknown", detail: "The request came after its deadline, so no charge was begun." };
 }

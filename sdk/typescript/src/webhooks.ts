@@ -28,7 +28,7 @@ export function verifyWebhook(body: RawBody, headers: RequestHeaders, secret: Se
 }
 
 export function keysOf(secrets: Secrets): Buffer[] {
-  const keys = [secrets].flat().map((secret) => {
+  const keys = (typeof secrets === "string" ? secrets.trim().split(/\s+/) : [secrets].flat()).map((secret) => {
     const base64 = /^(?:whsec_)?([A-Za-z0-9+/]+=*)$/.exec(typeof secret === "string" ? secret.trim() : "")?.[1];
     return Buffer.from(base64 ?? "", "base64");
   });

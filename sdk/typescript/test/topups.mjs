@@ -30,7 +30,9 @@ test("the handler charges only for a signed request in time", async () => {
   const processor = { charge: () => ({ status: "succeeded", reference: `pi_${++charges}` }), lookup: () => assert.fail("it is down") };
   assert.equal((await ask(processor, "charge", {}, { signedWith: newSecret() })).http, 401);
   assert.equal((await ask(processor, "charge", {}, { deadline: new Date(Date.now() - 1) })).status, "unknown");
-  assert.equal((await ask(processor, "refund")).status, "unknown");
+  assert.equal((await ask(processor, "refund")).http, 400);
+  const event = JSON.stringify({ type: "top_up_succeeded", data: {} }); // a sink would count 200 as delivered
+  assert.equal((await topUpHandler(processor, secret)(event, signed(event, secret))).status, 400);
   assert.match(JSON.stringify(await ask(processor, "lookup")), /"status":"unknown",.*it is down/);
   assert.deepEqual(await ask(processor, "charge"), { http: 200, id: "top-up", status: "succeeded", reference: "pi_1" });
   assert.throws(() => topUpHandler(processor, undefined), TypeError);
@@ -59,6 +61,8 @@ test("the recipe for Stripe says declined only if nothing can be charged", async
   }
   assert.equal(intents.length, 6);
   assert.equal(await outcome("lookup", "pm_good"), "succeeded"); // it is on the third page by now
+  // After a restore, a policy with a target can make a top-up with an old id and another amount.
+  assert.equal((await ask(processor, "lookup", { id: "pm_good", payment: "cus_1/pm_good", amount_units: "8000" })).status, "unknown");
   assert.equal(await outcome("lookup", "gone", "cus_deleted/pm_good"), "unknown");
   assert.equal(await outcome("charge", "no card", "cus_1"), "declined");
 });

@@ -26,6 +26,7 @@ test("a webhook verifies in every form of body and headers", async () => {
     for (const given of [headers, new Headers(headers), upper]) assert.deepEqual(verifyWebhook(raw, given, secret), event);
   }
   assert.deepEqual(verifyWebhook(body, headers, [newSecret(), `${secret}\n`]), event);
+  assert.deepEqual(verifyWebhook(body, headers, `${newSecret()}\n${secret}\n`), event); // the text of the sink's --secret-file
 });
 
 test("it accepts and rejects what the package standardwebhooks does", () => {
