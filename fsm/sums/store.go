@@ -11,6 +11,7 @@ import (
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/journal"
 	"github.com/ballastdb/ballast/fsm/ledger"
+	"github.com/ballastdb/ballast/internal/diskspace"
 )
 
 // Config configures a Store. Zero numbers mean the defaults.
@@ -19,6 +20,8 @@ type Config struct {
 	// Dir is the state machine's directory. Summaries are in Dir/derived/sums.
 	Dir    string
 	Logger hclog.Logger
+	// Disk returns how much room the disk has. nil: it is not watched.
+	Disk func() diskspace.State
 	// SummaryEntries is how many entries one summary file covers. Default 65,536.
 	SummaryEntries uint64
 	// MinRun is how many of these an account needs to be in the file. Default 16.
@@ -42,6 +45,9 @@ func New(cfg Config) *Store {
 	cfg.SummaryEntries = cmp.Or(cfg.SummaryEntries, 1<<16)
 	cfg.MinRun = cmp.Or(cfg.MinRun, 16)
 	cfg.PassAccounts = cmp.Or(cfg.PassAccounts, 1<<20)
+	if cfg.Disk == nil {
+		cfg.Disk = func() diskspace.State { return diskspace.State{} }
+	}
 	return &Store{cfg: cfg, machine: cfg.Machine, dir: filepath.Join(cfg.Dir, "derived", "sums")}
 }
 

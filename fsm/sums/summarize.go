@@ -21,6 +21,8 @@ const (
 	busyPause = 100
 )
 
+var errNoRoom = errors.New("the disk has less than twice disk_low free: free some space")
+
 // span is the range of summaries that a state can have, by their numbers from 0.
 type span struct{ from, until uint64 }
 
@@ -32,17 +34,22 @@ func (s *Store) span() (have span) {
 	return have
 }
 
-// Run writes missing summaries and removes expired ones, until ctx ends. Only one goroutine may run
-// it.
+// Run writes missing summaries and removes expired ones, until ctx ends. It removes all of them
+// before the disk is low, because writes would stop then. Only one goroutine may run it.
 func (s *Store) Run(ctx context.Context) {
 	var done span
-	for wait := lookEvery; sleep(ctx, wait); {
-		wait = lookEvery
-		if have := s.span(); s.incomplete.Swap(false) || have != done {
+	var failed time.Time
+	for sleep(ctx, lookEvery) {
+		switch disk, have := s.cfg.Disk(), s.span(); {
+		case disk.Free < disk.Clear():
+			_ = os.RemoveAll(s.dir) // what stays is tried again at the next look
+			s.incomplete.Store(true)
+		case time.Since(failed) < retryAfter:
+		case s.incomplete.Swap(false) || have != done:
 			if err := s.Summarize(ctx, s.pause); err != nil && ctx.Err() == nil {
 				s.cfg.Logger.Warn("a summary of the journal was not written: the usage of busy accounts takes longer", "error", err)
 				s.incomplete.Store(true)
-				wait = retryAfter
+				failed = time.Now()
 			}
 			done = have
 		}
@@ -103,6 +110,9 @@ func (s *Store) Summarize(ctx context.Context, pause func(context.Context, time.
 
 // write writes the summary that begins with an entry. It is not synced, because readers check it.
 func (s *Store) write(first uint64) error {
+	if disk := s.cfg.Disk(); disk.Free < 2*disk.Low {
+		return errNoRoom
+	}
 	v := s.openView(s.machine.OpenReader, summaryHolds)
 	s.machine.ReadIndexed(func(state *ledger.State, index uint64) { v.see(state, index, "") })
 	file, err := v.summarize(first, first+s.cfg.SummaryEntries-1)

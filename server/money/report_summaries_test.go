@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/ballastdb/ballast/fsm/sums"
+	"github.com/ballastdb/ballast/internal/diskspace"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/servertest"
 	"github.com/ballastdb/ballast/server/servertest/fakes"
@@ -151,4 +153,32 @@ func TestSumsNeverLeaveOutAHole(t *testing.T) {
 	servertest.WantFailure(t, err, codes.Unavailable, "ask another member")
 	recent := &ballastv1.ExportReportRequest{Ledger: "usd", Period: &ballastv1.Period{From: r.Now.Add(-9 * time.Second).UnixNano()}}
 	wantSame(t, recent, r.mustReport(t, recent).GetTotals().GetSums(), &ballastv1.Sums{Opening: 950, Used: 10, Closing: 940})
+}
+
+// Writes stop when the disk is low, so summaries give up their room before that.
+func TestSummariesLeaveTheDiskToWrites(t *testing.T) {
+	t.Parallel()
+	var free atomic.Uint64
+	r := newReporting(t, sums.Config{SummaryEntries: 20, Disk: func() diskspace.State {
+		return diskspace.State{Thresholds: diskspace.Thresholds{Low: 100}, Free: free.Load()}
+	}})
+	r.Open(t, "alice")
+	r.metered(t, 60)
+	free.Store(200)
+	err := r.store.Summarize(t.Context(), func(context.Context, time.Duration) { free.Store(199) })
+	if err == nil || len(r.summaries()) != 1 {
+		t.Fatalf("there was room for one summary, and these were written: %v, %v", r.summaries(), err)
+	}
+
+	free.Store(149)
+	ctx, stop := context.WithCancel(t.Context())
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer stop()
+	running.Go(func() { r.store.Run(ctx) })
+	fakes.Eventually(t, "the summaries are removed", func() bool { return len(r.summaries()) == 0 })
+	q := &ballastv1.GetUsageRequest{Account: "alice"}
+	wantSame(t, q, r.mustUsage(t, q).GetSums(), &ballastv1.Sums{PaidIn: 1000, Used: 60, Closing: 940})
+	free.Store(200)
+	fakes.Eventually(t, "they are written again", func() bool { return len(r.summaries()) == 3 })
 }
