@@ -69,11 +69,16 @@ func TestStatementOfAMonthIsWhole(t *testing.T) {
 func TestMonthWithExpiredEntriesFails(t *testing.T) {
 	f, s := booksSession(t)
 	f.allExpired = true
-	for _, line := range []string{"export entries -", "export entries - --by event-time", "balance alice", "statement alice"} {
+	for _, line := range []string{
+		"export entries -", "export entries - --by event-time", "balance alice", "statement alice", "statement alice --by event-time",
+	} {
 		r := s.run(append(strings.Fields(line), "--month", "2023-11")...)
 		if r.code != exitFailed || r.out != "" || !strings.Contains(r.err, "the oldest available is entry 2") {
 			t.Errorf("%s: exit %d\n%s%s", line, r.code, r.out, r.err)
 		}
+	}
+	if r := s.run("statement", "alice", "--by", "event-time", "--month", "2023-12"); r.code != 0 || !strings.Contains(r.err, "have expired") {
+		t.Errorf("a month that is kept: exit %d\n%s%s", r.code, r.out, r.err)
 	}
 }
 

@@ -160,7 +160,7 @@ func (f *statementFlags) statement(ctx context.Context, c *client.Client, id str
 		options = append(options, client.WithPageSize(uint32(f.limit)))
 	}
 	for entry, err := range c.History(ctx, id, f.stretch, options...) {
-		if err != nil && view.endsAt(err, f.stretch) {
+		if err != nil && view.endsAt(err, f.stretch, f.period) {
 			break
 		}
 		if err != nil {
@@ -232,11 +232,14 @@ func showPeriodTimes(grid *render.Grid, p *ballastv1.Period) {
 }
 
 // endsAt reports whether the statement may simply end where the stored history starts, because the
-// user gave no start.
-func (v *statementView) endsAt(err error, asked client.Stretch) bool {
+// user gave no start, or a period by event time that begins later.
+func (v *statementView) endsAt(err error, asked client.Stretch, p *ballastv1.Period) bool {
 	var status *client.StatusError
 	hasStart := asked.Forward || asked.After > 0 || !asked.From.IsZero()
 	if !errors.Is(err, client.ErrExpired) || !errors.As(err, &status) || hasStart {
+		return false
+	}
+	if from := p.GetFrom(); from != 0 && from <= status.OldestTime.UnixNano() {
 		return false
 	}
 	if len(v.Entries) == 0 && (asked.Before > 0 || !asked.Until.IsZero()) {
