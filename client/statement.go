@@ -17,12 +17,15 @@ import (
 type Stretch struct {
 	// After and Before select the sequence numbers between them, both excluded. 0: no bound.
 	After, Before uint64
-	// From and Until select log times at or after From, and before Until. Zero means no bound.
+	// From and Until select the entries that count from From or later, and from before Until. An
+	// entry counts from its due time if it has one, and otherwise from its log time. Zero means no
+	// bound.
 	From, Until time.Time
 	// Forward lists the oldest first.
 	Forward bool
 	// Code selects the entries with a code, given by its name or its decimal number. "0" selects
-	// those without one. If the ledger has no such name, the error is ErrUnknownCode.
+	// those without one. A capture or a refund without a code counts under that of its hold or
+	// charge. If the ledger has no such name, the error is ErrUnknownCode.
 	Code string
 	// Reference selects the entries with exactly this reference.
 	Reference string

@@ -35,6 +35,16 @@ const (
 	walkHolds    = 1 << 10
 )
 
+// CodesIn returns a function that finds the code under which sums count an entry. It reads earlier
+// entries with reader. expired is the newest entry that has expired.
+func CodesIn(reader *fsm.Reader, expired uint64) func(*ledger.Entry) (uint32, error) {
+	f := codeFinder{reader: reader, expired: expired, size: walkHolds}
+	return func(e *ledger.Entry) (uint32, error) {
+		code, err := f.of(e)
+		return code.number, err
+	}
+}
+
 // of returns the code under which an entry counts.
 func (f *codeFinder) of(e *ledger.Entry) (entryCode, error) {
 	switch {

@@ -252,3 +252,33 @@ func TestFilteredStatementsSkipNothing(t *testing.T) {
 		t.Errorf("an unknown account: %v", err)
 	}
 }
+
+// The entries of a code are those that usage counts under it, so that both have the same sum.
+func TestAFilteredStatementHasWhatUsageCounts(t *testing.T) {
+	n := openNamedCodes(t)
+	gpt, terms := client.WithCodeName("gpt-4"), client.HoldTerms{Timeout: time.Hour}
+	charge := n.do(client.NewDebit("alice", 30, gpt), client.NewDebit("alice", 1),
+		client.NewHold("alice", 200, terms, gpt, client.WithID("coded")), client.NewHold("alice", 2, terms, client.WithID("plain")))[0]
+	n.do(client.NewCaptureHold("coded", client.Capture{}), client.NewCaptureHold("plain", client.Capture{}),
+		client.NewReverse(charge.GetSequence(), 10))
+	usage, err := n.c.Usage(t.Context(), "alice", nil)
+	if err != nil || len(usage.GetCodes()) != 2 {
+		t.Fatalf("%v, %v", usage, err)
+	}
+	for _, code := range usage.GetCodes() {
+		var net int64
+		for e, err := range n.c.History(t.Context(), "alice", client.Stretch{Code: fmt.Sprint(code.GetCode())}) {
+			switch {
+			case err != nil:
+				t.Fatal(err)
+			case e.GetCreditAccount() == "@usd/debits":
+				net += e.GetAmount()
+			case e.GetDebitAccount() == "@usd/debits":
+				net -= e.GetAmount()
+			}
+		}
+		if want := code.GetSums().GetUsed() - code.GetSums().GetRefunded(); net != want {
+			t.Errorf("the entries of code %d add up to %d, and its usage to %d", code.GetCode(), net, want)
+		}
+	}
+}

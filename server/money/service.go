@@ -53,6 +53,8 @@ type Store interface {
 	Head() fsm.Head
 	LinkAt(sequence uint64) (uint64, error)
 	OpenFeed() *fsm.Feed
+	// OpenReader reads entries in any order.
+	OpenReader() *fsm.Reader
 }
 
 var _ Store = (*fsm.FSM)(nil)

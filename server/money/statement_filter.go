@@ -6,6 +6,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/ledger"
+	"github.com/ballastdb/ballast/fsm/sums"
 	"github.com/ballastdb/ballast/internal/limits"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/outcome"
@@ -27,7 +28,9 @@ func (m *Service) FilterStatement(
 		return nil, outcome.Invalid("reference: want at most %d bytes, found %d", limits.Reference, n)
 	}
 	page, err := m.statement(ctx, r.GetStatement(), func(ctx context.Context, q fsm.StatementQuery) (fsm.Statement, error) {
-		matches, err := m.statementFilter(r)
+		reader := m.cfg.Store.OpenReader()
+		defer reader.Close()
+		matches, err := m.statementFilter(r, reader)
 		if err != nil {
 			return fsm.Statement{}, err
 		}
@@ -36,29 +39,43 @@ func (m *Service) FilterStatement(
 	return answerRead(&ballastv1.FilterStatementResponse{Page: page}, err)
 }
 
-// statementFilter returns a function that reports whether an entry is wanted.
-func (m *Service) statementFilter(r *ballastv1.FilterStatementRequest) (func(*ledger.Entry) bool, error) {
-	var code uint32
-	if r.GetCode() != "" {
-		var account ledger.Account
-		var known bool
-		m.cfg.Store.ReadIndexed(func(s *ledger.State, _ uint64) { account, known = s.Account([]byte(r.GetStatement().GetAccount())) })
-		if !known {
-			return nil, fsm.ErrUnknownAccount
-		}
-		var failure *outcome.Failure
-		if code, failure = m.codeNumber("code", account.Ledger, r.GetCode()); failure != nil {
-			return nil, failure
-		}
+// entryFilter reports whether an entry is wanted.
+type entryFilter func(*ledger.Entry) (bool, error)
+
+// statementFilter returns the filter of a request. A code selects what usage counts under it, so
+// the filter reads the hold of a capture, and the charge of a refund, with reader.
+func (m *Service) statementFilter(r *ballastv1.FilterStatementRequest, reader *fsm.Reader) (entryFilter, error) {
+	hasReference := func(e *ledger.Entry) bool { return r.GetReference() == "" || string(e.Reference) == r.GetReference() }
+	if r.GetCode() == "" {
+		return func(e *ledger.Entry) (bool, error) { return hasReference(e), nil }, nil
 	}
-	return func(e *ledger.Entry) bool {
-		return (r.GetCode() == "" || e.Code == code) && (r.GetReference() == "" || string(e.Reference) == r.GetReference())
+	var account ledger.Account
+	var known bool
+	var expired uint64
+	m.cfg.Store.ReadIndexed(func(s *ledger.State, _ uint64) {
+		account, known = s.Account([]byte(r.GetStatement().GetAccount()))
+		expired = s.Beginning().Sequence
+	})
+	if !known {
+		return nil, fsm.ErrUnknownAccount
+	}
+	wanted, failure := m.codeNumber("code", account.Ledger, r.GetCode())
+	if failure != nil {
+		return nil, failure
+	}
+	codeOf := sums.CodesIn(reader, expired)
+	return func(e *ledger.Entry) (bool, error) {
+		if !hasReference(e) {
+			return false, nil
+		}
+		code, err := codeOf(e)
+		return code == wanted, err
 	}, nil
 }
 
 // filteredStatement reads a page of the entries that match. Its Next is the last entry that was
 // looked at, whether that matched or not.
-func (m *Service) filteredStatement(ctx context.Context, q fsm.StatementQuery, matches func(*ledger.Entry) bool) (fsm.Statement, error) {
+func (m *Service) filteredStatement(ctx context.Context, q fsm.StatementQuery, matches entryFilter) (fsm.Statement, error) {
 	limit, began := q.Limit, time.Now()
 	q.Limit = filterStep
 	var page fsm.Statement
@@ -76,7 +93,11 @@ func (m *Service) filteredStatement(ctx context.Context, q fsm.StatementQuery, m
 		page.Next = step.Next
 		for i := range step.Entries {
 			e := &step.Entries[i]
-			if !matches(&e.Entry) {
+			wanted, err := matches(&e.Entry)
+			if err != nil {
+				return fsm.Statement{}, err
+			}
+			if !wanted {
 				continue
 			}
 			if page.Entries = append(page.Entries, *e); len(page.Entries) == limit {

@@ -2231,10 +2231,11 @@ type GetStatementRequest struct {
 	Consistency Consistency `protobuf:"varint,4,opt,name=consistency,proto3,enum=ballast.v1.Consistency" json:"consistency,omitempty"`
 	// Only entries with a sequence number above this. 0: from the first.
 	AfterSequence uint64 `protobuf:"varint,5,opt,name=after_sequence,json=afterSequence,proto3" json:"after_sequence,omitempty"`
-	// Only entries with this log time or a later one, Unix nanoseconds. 0: from the first. Several
-	// entries may have the same log time; the order of entries is that of their sequence numbers.
+	// Only entries that count from this instant or a later one, Unix nanoseconds. 0: from the first.
+	// An entry counts from its due_time if it has one, and otherwise from its log_time. Several may
+	// have the same instant; the order of entries is that of their sequence numbers.
 	FromTime int64 `protobuf:"varint,6,opt,name=from_time,json=fromTime,proto3" json:"from_time,omitempty"`
-	// Only entries with an earlier log time than this, Unix nanoseconds. 0: to the newest.
+	// Only entries that count from before this instant, Unix nanoseconds. 0: to the newest.
 	UntilTime int64 `protobuf:"varint,7,opt,name=until_time,json=untilTime,proto3" json:"until_time,omitempty"`
 	// Oldest first.
 	Forward       bool `protobuf:"varint,8,opt,name=forward,proto3" json:"forward,omitempty"`

@@ -26,7 +26,8 @@ type FilterStatementRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The account, the range and the page.
 	Statement *GetStatementRequest `protobuf:"bytes,1,opt,name=statement,proto3" json:"statement,omitempty"`
-	// Only entries with this code: its name or its number. 0 selects the entries without a code.
+	// Only entries with this code: its name or its number. 0 selects the entries without a code. As in
+	// reports, a capture or a refund without a code counts under that of its hold or charge.
 	Code string `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`
 	// Only entries with exactly this reference.
 	Reference     string `protobuf:"bytes,3,opt,name=reference,proto3" json:"reference,omitempty"`

@@ -308,14 +308,16 @@ class GetStatementOptions(TypedDict, total=False):
     after_sequence: int
     """Only entries with a sequence number above this. 0: from the first."""
     from_time: Time
-    """Only entries with this log time or a later one. If absent: from the first. Several entries may have the same log
-    time; the order of entries is that of their sequence numbers."""
+    """Only entries that count from this instant or a later one. If absent: from the first. An entry counts from its
+    due_time if it has one, and otherwise from its log_time. Several may have the same instant; the order of entries is
+    that of their sequence numbers."""
     until_time: Time
-    """Only entries with an earlier log time than this. If absent: to the newest."""
+    """Only entries that count from before this instant. If absent: to the newest."""
     forward: bool
     """Oldest first."""
     code: str
-    """Only entries with this code: its name or its number. 0 selects the entries without a code."""
+    """Only entries with this code: its name or its number. 0 selects the entries without a code. As in reports, a
+    capture or a refund without a code counts under that of its hold or charge."""
     reference: str
     """Only entries with exactly this reference."""
 
