@@ -133,19 +133,18 @@ export const actionCases = {
   },
 
   async "another site cannot trigger an action"() {
-    let forms = "";
-    for (const [i, last] of (await openForms("untouched")).entries()) {
-      const inputs = (await fieldsOf(last)).map(([name, value]) => `<input name="${name}" value="${value}">`).join("");
-      forms += `<form method="post" action="${last.page().url().split("?")[0]}" target="f${i}">${inputs}</form><iframe name="f${i}"></iframe>`;
-    }
     const tab = await writer.newPage();
-    // From another port of the same host, the browser even sends the session's cookie.
-    for (const site of ["https://elsewhere.test/", `https://${new URL(home).hostname}:8443/`]) {
-      await tab.route(site, (route) => route.fulfill({ contentType: "text/html", body: forms }));
-      await tab.goto(site);
-      const answers = Object.keys(actions).map((name) => tab.waitForResponse(home + name));
-      await tab.evaluate(() => [...document.forms].forEach((form) => form.submit()));
-      assert.deepEqual((await Promise.all(answers)).map((answer) => answer.status()), [403, 403, 403, 403]);
+    for (const last of await openForms("untouched")) {
+      const to = last.page().url().split("?")[0];
+      const inputs = (await fieldsOf(last)).map(([name, value]) => `<input name="${name}" value="${value}">`).join("");
+      const body = `<form method="post" action="${to}">${inputs}</form><script>document.forms[0].submit()</script>`;
+      // From another port of the same host, the browser even sends the session's cookie.
+      for (const site of ["https://elsewhere.test/", `https://${new URL(home).hostname}:8443/`]) {
+        await tab.route(site, (route) => route.fulfill({ contentType: "text/html", body }), { times: 1 });
+        const [answer] = await Promise.all([tab.waitForResponse(to), tab.goto(site, { waitUntil: "commit" })]);
+        assert.equal(answer.status(), 403);
+        await see("A page of another origin may not change anything", tab);
+      }
     }
     assert.deepEqual(await recorded("untouched"), []);
   },

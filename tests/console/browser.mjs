@@ -145,7 +145,7 @@ async function measure() {
   const session = await context.storageState();
   for (const path of given.measure) {
     const times = [[], []];
-    for (let left = path.startsWith("books") ? 1 : 5; left > 0; left--) {
+    for (let left = 5; left > 0; left--) {
       const fresh = await browser.newContext({ ignoreHTTPSErrors: true, storageState: session });
       const visitor = await fresh.newPage();
       for (const list of times) {
