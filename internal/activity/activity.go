@@ -71,7 +71,7 @@ func Read(ctx context.Context, c *client.Client, account *ballastv1.Account, r R
 	return page, nil
 }
 
-// Cut ends a page after r.Limit of the events that r selects, and returns where the next one starts.
+// Cut ends a page after r.Limit events, and returns where the next one starts.
 func Cut(all []*Event, r Range) ([]*Event, *Range) {
 	n := min(len(all), r.Limit)
 	for n > 0 && n < len(all) && all[n].Refused() && all[n].At == all[n-1].At {
