@@ -1,10 +1,13 @@
 """The block that holds money."""
 
 import asyncio
+import threading
+from datetime import timedelta
 from decimal import Decimal
+from typing import Any
 
 import pytest
-from conftest import Proxy, lose_answer, problem
+from conftest import Answer, Proxy, Seen, lose_answer, problem
 
 import ballast
 from ballast import AsyncBallast, Ballast
@@ -89,3 +92,48 @@ def test_a_cancelled_task_voids_its_hold(cluster: Cluster, alice: str) -> None:
             return (await client.get_hold(alice)).state
 
     assert asyncio.run(cancel_work()) == "voided"
+
+
+def test_a_capture_that_still_runs_is_not_overtaken_by_the_void(proxy: Proxy, client: Ballast, alice: str) -> None:
+    async def cancel_while_capturing() -> None:
+        async with AsyncBallast(proxy.url) as through:
+            with pytest.raises(asyncio.CancelledError):
+                async with through.hold(alice, "1.00") as hold:
+                    proxy.script = [lambda _: problem(503, "unavailable")]
+                    capture = asyncio.create_task(hold.capture("0.40"))  # as asyncio.shield does
+                    raise asyncio.CancelledError
+            await capture
+
+    asyncio.run(cancel_while_capturing())
+    assert client.get_account(alice).available == Decimal("9.60")
+
+
+def test_a_capture_stays_unknown_until_it_is_answered(proxy: Proxy, client: Ballast, alice: str) -> None:
+    with Ballast(proxy.url).hold(alice, "1.00") as hold:
+        proxy.script = [lose_answer, *[lambda _: problem(401, "unauthenticated")] * 2]
+        for _ in range(2):
+            with pytest.raises(ballast.UnknownOutcomeError):
+                hold.capture("1.20")
+        with pytest.raises(ballast.ExceedsHoldError):
+            hold.capture("1.20")
+        assert hold.capture("1.20", overrun=True).available == Decimal("8.80")
+
+
+def test_an_extension_that_hangs_does_not_delay_the_next(proxy: Proxy, alice: str) -> None:
+    extended = threading.Event()
+
+    def fail_the_first(request: Seen) -> Answer:
+        if request.headers == proxy.seen[1].headers:
+            return problem(503, "unavailable")
+        extended.set()
+        return request.forward()
+
+    with Ballast(proxy.url, timeout=600).hold(alice, "1.00", timeout="300ms"):
+        proxy.then = fail_the_first
+        assert extended.wait(20)
+
+
+@pytest.mark.parametrize("timeout", ["0s", timedelta(0), "-1m"])
+def test_a_timeout_must_be_positive(client: Ballast, alice: str, timeout: Any) -> None:
+    with pytest.raises(ValueError, match="timeout"):
+        client.hold(alice, "1.00", timeout=timeout)

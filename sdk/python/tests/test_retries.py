@@ -4,6 +4,7 @@ import asyncio
 import json
 import socket
 import sys
+import threading
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
@@ -56,10 +57,13 @@ def test_not_done_is_unknown_after_a_lost_answer(proxy: Proxy, answer: Answer, e
     assert isinstance(second.value.__cause__, error)
 
 
-def test_a_proxys_503_does_not_mean_not_done(proxy: Proxy, client: Ballast, alice: str) -> None:
+@pytest.mark.parametrize(
+    "answer", [(503, "upstream reset"), (502, "<html>"), problem(503, "upstream_reset"), problem(408, "timeout")]
+)
+def test_a_proxys_error_does_not_mean_not_done(proxy: Proxy, client: Ballast, alice: str, answer: Answer) -> None:
     def pass_on_and_fail(request: Seen) -> Answer:
         request.forward()
-        return 503, "upstream reset"
+        return answer
 
     proxy.script, proxy.then = [pass_on_and_fail], lambda _: problem(401, "unauthenticated")
     with pytest.raises(ballast.UnknownOutcomeError) as caught:
@@ -179,3 +183,23 @@ def test_threads_share_a_client(client: Ballast, alice: str) -> None:
         left = {applied.available for applied in threads.map(lambda _: client.debit(alice, "0.10"), range(100))}
     assert len(left) == 100
     assert client.get_account(alice).available == 0
+
+
+def test_a_kind_of_change_that_waits_does_not_delay_the_others(proxy: Proxy, alice: str) -> None:
+    paid = threading.Event()
+
+    def delay_holds(request: Seen) -> Answer:  # as a cluster does that is low on memory
+        if b"/v1/holds" in request.path.encode() + request.body:
+            paid.wait(20)
+        return request.forward()
+
+    async def pay() -> None:
+        async with AsyncBallast(proxy.url) as client:
+            holds = asyncio.gather(*(client.create_hold(alice, "1.00") for _ in range(2)))
+            assert (await asyncio.create_task(client.debit(alice, "1.00"))).available == 9
+            assert not holds.done()
+            paid.set()
+            await holds
+
+    proxy.then = delay_holds
+    asyncio.run(pay())

@@ -2,7 +2,7 @@
 
 import asyncio
 import time
-from collections import deque
+from collections import defaultdict, deque
 
 from ._members import Members, Reply, Request, no_answer, not_sent
 from ._wire import to_json
@@ -16,6 +16,17 @@ Waiting = tuple[Request, "asyncio.Future[Reply]"]
 
 
 class Batcher:
+    """Each kind of change has its own batches: a cluster that is low on memory delays holds, but not debits."""
+
+    def __init__(self, members: Members) -> None:
+        self._queues: dict[str, _Queue] = defaultdict(lambda: _Queue(members))
+
+    def send(self, request: Request) -> "asyncio.Future[Reply]":
+        kind = request.path.rpartition("/")[2]  # such as "debits" or "capture"; no path ends with an id
+        return self._queues[kind].send(request)
+
+
+class _Queue:
     def __init__(self, members: Members) -> None:
         self._members = members
         self._queue: deque[Waiting] = deque()
@@ -24,17 +35,25 @@ class Batcher:
     def send(self, request: Request) -> "asyncio.Future[Reply]":
         future: asyncio.Future[Reply] = asyncio.get_running_loop().create_future()
         self._queue.append((request, future))
-        self._senders = [task for task in self._senders if not task.done()]
-        if len(self._senders) < MAX_IN_FLIGHT:
-            self._senders.append(asyncio.create_task(self._drain()))
+        self._start_sender()
         return future
+
+    def _start_sender(self, _ended: object = None) -> None:
+        self._senders = [task for task in self._senders if not task.done()]
+        if self._queue and len(self._senders) < MAX_IN_FLIGHT:
+            self._senders.append(task := asyncio.create_task(self._drain()))
+            # A program that ends cancels all tasks, and then waits for its blocks to void their holds.
+            task.add_done_callback(self._start_sender)
 
     async def _drain(self) -> None:
         while batch := self._take():
-            replies = await self._send([request for request, _ in batch])
-            for (_, future), reply in zip(batch, replies, strict=True):
-                if not future.cancelled():
-                    future.set_result(reply)
+            replies = [no_answer("The request was cancelled.", None)] * len(batch)
+            try:
+                replies = await self._send([request for request, _ in batch])
+            finally:
+                for (_, future), reply in zip(batch, replies, strict=True):
+                    if not future.cancelled():
+                        future.set_result(reply)
 
     def _take(self) -> list[Waiting]:
         """Removes the next batch from the queue. Calls that were cancelled or have timed out are not sent."""

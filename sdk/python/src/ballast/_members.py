@@ -14,6 +14,7 @@ from ._wire import Fields
 
 # httpx gets slow if many requests wait in its pool, so they wait here.
 MAX_REQUESTS = 32
+OUR_STATUSES = (400, 401, 403, 404, 405, 409, 410, 413, 422, 429, 500, 501, 503, 504)
 
 
 @dataclass(slots=True)
@@ -75,10 +76,15 @@ def reply_of_response(response: httpx.Response, member: str) -> Reply:
     except ValueError:
         body = None
     status = response.status_code
-    is_problem = response.headers.get("Content-Type", "").startswith("application/problem+json")
-    if not isinstance(body, dict) or not (status == 200 or (is_problem and {"code", "detail"} <= body.keys())):
+    if not isinstance(body, dict) or not (status == 200 or _is_our_problem(response, body)):
         return no_answer(f"{member} sent an answer that is not Ballast's: {status} {response.text[:100]!r}.", member)
     return Reply(status, body, "Idempotent-Replayed" in response.headers, member)
+
+
+def _is_our_problem(response: httpx.Response, body: Fields) -> bool:
+    is_problem = response.headers.get("Content-Type", "").startswith("application/problem+json")
+    has_our_form = is_problem and response.status_code in OUR_STATUSES and {"code", "detail"} <= body.keys()
+    return has_our_form and (response.status_code != 503 or body["code"] == "unavailable")
 
 
 class Members:

@@ -1,0 +1,109 @@
+"""Calls while the process forks, collects garbage or ends. Each program runs in a process of its own."""
+
+import os
+import subprocess
+import sys
+import textwrap
+from decimal import Decimal
+from pathlib import Path
+
+from ballast import Ballast
+from ballast.testing import Cluster
+
+
+def run(url: str, alice: str, program: str) -> None:
+    environment = os.environ | {"BALLAST_URL": url, "PYTHONPATH": str(Path(__file__).parent.parent / "src")}
+    source = f"import ballast\nalice = {alice!r}\n{textwrap.dedent(program)}"
+    command = [sys.executable, "-W", "ignore::DeprecationWarning", "-c", source]
+    ended = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=45)
+    assert (ended.returncode, ended.stderr) == (0, "")
+
+
+def test_a_child_that_exits_leaves_its_parents_hold_open(cluster: Cluster, client: Ballast, alice: str) -> None:
+    program = """
+        import os, sys
+        with ballast.hold(alice, "1.00") as hold:
+            if os.fork() == 0:
+                sys.exit()
+            os.wait()
+            hold.capture("0.40")
+    """
+    run(cluster.url, alice, program)
+    assert client.get_account(alice).available == Decimal("9.60")
+
+
+def test_a_generator_that_holds_does_not_block_the_exit(cluster: Cluster, alice: str) -> None:
+    program = """
+        def answer():
+            with ballast.hold(alice, "1.00"):
+                yield "a word"
+
+        words = answer()
+        next(words)
+    """
+    run(cluster.url, alice, program)
+
+
+def test_a_generator_may_be_collected_in_the_librarys_thread(cluster: Cluster, client: Ballast, alice: str) -> None:
+    program = """
+        import gc
+
+        def answer(cycle, cost):
+            with ballast.hold(alice, "1.00") as hold:
+                try:
+                    yield "a word"
+                finally:
+                    if cost:
+                        hold.capture(cost)
+
+        async def collect():
+            gc.collect()
+
+        gc.disable()
+        for cost in ("0.40", None):
+            cycle = []
+            cycle.append(answer(cycle, cost))
+            next(cycle[0])
+        del cycle
+        ballast._loop.run(collect())
+    """
+    run(cluster.url, alice, program)
+    assert client.get_account(alice).available == Decimal("9.60")
+
+
+def test_a_name_is_resolved_after_the_main_thread_has_ended(cluster: Cluster, client: Ballast, alice: str) -> None:
+    program = """
+        import atexit, threading
+
+        def work():
+            threading.main_thread().join()
+            ballast.Ballast(timeout=10).debit(alice, "1.00")
+
+        ballast.get_account(alice)
+        threading.Thread(target=work).start()
+        atexit.register(lambda: ballast.Ballast(timeout=10).debit(alice, "2.00"))
+    """
+    run(cluster.url.replace("127.0.0.1", "localhost"), alice, program)
+    assert client.get_account(alice).available == 7
+
+
+def test_asyncio_ends_while_calls_and_holds_run(cluster: Cluster, alice: str) -> None:
+    program = """
+        import asyncio
+
+        async def main():
+            client, working = ballast.AsyncBallast(), asyncio.Semaphore(0)
+
+            async def work():
+                async with client.hold(alice, "0.01"):
+                    working.release()
+                    while True:
+                        await client.credit(alice, "0.01")
+
+            tasks = [asyncio.create_task(work()) for _ in range(300)]
+            for _ in tasks:
+                await working.acquire()
+
+        asyncio.run(main())
+    """
+    run(cluster.url, alice, program)
