@@ -4,6 +4,9 @@ import { randomUUID } from "node:crypto";
 
 export type Fields = Record<string, unknown>;
 
+const maxIdBytes = 255;
+const maxPathBytes = 16 * 1024;
+
 let millisecond = 0;
 let idPrefix = "";
 
@@ -22,7 +25,14 @@ export function checkId(id: unknown): string {
   if (typeof id !== "string" || /^$|^ | $|[\p{Cc}\p{Cs}]/u.test(id)) {
     throw new TypeError(`id: expected text without control characters or spaces at its ends, found ${show(id)}.`);
   }
+  if (Buffer.byteLength(id) > maxIdBytes) throw new TypeError(`id: it has more than ${maxIdBytes} bytes.`);
   return id;
+}
+
+/** Returns a path with its query. A member rejects a longer one without saying why, which looks like a reason to retry. */
+export function checkPath(path: string): string {
+  if (path.length > maxPathBytes) throw new TypeError(`The URL has more than ${maxPathBytes} bytes. Ask for less in one call.`);
+  return path;
 }
 
 /** Catches `captureHold(id, "0.40")`, which must not capture the whole hold. */

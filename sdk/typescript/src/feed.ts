@@ -1,7 +1,7 @@
 // Follows the feed from member to member.
 import { clearTimeout, setTimeout } from "node:timers";
 import { setTimeout as sleep } from "node:timers/promises";
-import { encodeQuery, type Fields, parseDuration } from "./encode.js";
+import { checkPath, encodeQuery, type Fields, parseDuration } from "./encode.js";
 import type { WatchAnswer } from "./generated/types.js";
 import type { Members } from "./members.js";
 import { Call } from "./retry.js";
@@ -22,7 +22,7 @@ export async function* watch(
   signal?.addEventListener("abort", disconnect);
   try {
     while (!signal?.aborted) {
-      const request = { path: path + encodeQuery(query) };
+      const request = { path: checkPath(path + encodeQuery(query)) };
       const connect = (waitMs: number) => members.send(request, waitMs, begin, (connection = new AbortController()));
       const answer = await new Call(members, timeoutMs).run(connect, signal);
       const { first, rest } = answer.body as Awaited<ReturnType<typeof begin>>;

@@ -35,7 +35,8 @@ export async function withHold<T>(
   options?: HoldOptions,
 ): Promise<T> {
   if (typeof work !== "function") throw new TypeError("hold takes a function as its third argument. Without one, use createHold.");
-  const timeout = optionsObject(options)?.timeout ?? "1m";
+  const { timeout = "1m", in_parts }: CreateHoldOptions = optionsObject(options) ?? {};
+  if (in_parts) throw new TypeError("hold captures once. For several captures, use createHold and captureHold.");
   const intervalMs = Math.min(parseDuration("timeout", timeout) / 3, longestIntervalMs);
   const { operation: id, replayed } = await routes.createHold(account, amount, { ...options, timeout });
   const extend = () => routes.extendHold(id, { timeout });

@@ -1,6 +1,6 @@
 // The four ways in which the generated methods reach the cluster.
 import { Batcher } from "./batcher.js";
-import { checkId, encodeBody, encodeQuery, type Fields, newId } from "./encode.js";
+import { checkId, checkPath, encodeBody, encodeQuery, type Fields, newId } from "./encode.js";
 import { watch } from "./feed.js";
 import type { WatchAnswer } from "./generated/types.js";
 import { type Answer, type Members, problemOf, type Request } from "./members.js";
@@ -37,18 +37,18 @@ export class Transport {
   }
 
   async read<T>(path: string, fields: Fields): Promise<T> {
-    return this.#send(new Call(this.#members, this.#timeoutMs), { path: path + encodeQuery(fields) });
+    return this.#send(new Call(this.#members, this.#timeoutMs), { path: checkPath(path + encodeQuery(fields)) });
   }
 
   /** Makes a change that is safe to repeat without an id. */
   async post<T>(path: string, fields: Fields): Promise<T> {
-    return this.#send(new Call(this.#members, this.#timeoutMs, {}), { path, body: encodeBody(fields) });
+    return this.#send(new Call(this.#members, this.#timeoutMs, {}), { path: checkPath(path), body: encodeBody(fields) });
   }
 
   /** Makes a change with an id. If it is an operation, it shares requests with those of its `kind`. */
   async change<T>(path: string, { id: given, retry_refused, ...fields }: ChangeOptions & Fields, kind?: string): Promise<T> {
     const id = given === undefined ? newId() : checkId(given);
-    const request: Request = { path, key: id, body: encodeBody(fields) };
+    const request: Request = { path: checkPath(path), key: id, body: encodeBody(fields) };
     const call = new Call(this.#members, this.#timeoutMs, { id });
     if (kind === undefined) return this.#send(call, request);
 

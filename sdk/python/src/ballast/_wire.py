@@ -108,7 +108,8 @@ def to_text(value: object) -> str:
         case date():
             return value.isoformat()
         case timedelta():
-            return f"{Decimal(value // timedelta(microseconds=1)).scaleb(-6):f}s"
+            # Arithmetic with a Decimal would round to the precision of the caller's context.
+            return format(Decimal(f"{value // timedelta(microseconds=1)}e-6"), "f") + "s"
     raise TypeError(f"Ballast takes no value of type {type(value).__name__} here.")
 
 
@@ -132,6 +133,17 @@ def _path_segment(name: str, value: object) -> str:
     return quote(text, safe="").replace(".", "%2E")  # httpx would remove the ids "." and ".."
 
 
+def _query(fields: Fields) -> str:
+    query = []
+    for name, value in fields.items():
+        values = value if isinstance(value, list | tuple) else [value]
+        if not values:  # if it were left out, it would select everything
+            raise ValueError(f"The list {name} is empty, and a URL cannot say that.")
+        if value is not None:
+            query += [(name.removesuffix("_"), to_text(item)) for item in values]
+    return urlencode(query)
+
+
 @dataclass(frozen=True)
 class Route:
     """One kind of request. `field` names the part of the answer that the caller wants."""
@@ -148,15 +160,8 @@ class Route:
         path, fields = self.path, dict(fields)
         if "{" in path:
             path = re.sub(r"{(\w+)}", lambda name: _path_segment(name[1], fields.pop(name[1])), path)
-        if self.method == "POST":
-            return path, to_json(_plain(fields)).encode()
-        query = [
-            (name.removesuffix("_"), to_text(item))
-            for name, value in fields.items()
-            if value is not None
-            for item in (value if isinstance(value, list | tuple) else [value])
-        ]
-        path = f"{path}?{urlencode(query)}" if query else path
+        if self.method != "POST" and (query := _query(fields)):
+            path = f"{path}?{query}"
         if len(path) > MAX_URL_BYTES:  # a member would close the connection, which looks like a reason to retry
             raise ValueError(f"The request's URL has more than {MAX_URL_BYTES} bytes. Ask for less in one call.")
-        return path, b""
+        return path, to_json(_plain(fields)).encode() if self.method == "POST" else b""
