@@ -1,4 +1,4 @@
-# Publishes the programs, the packages, the image and the chart for a tag such as v1.2.3.
+# Publishes the programs, the packages, the libraries, the image and the chart for a tag such as v1.2.3.
 name: Release
 
 on:
@@ -29,12 +29,28 @@ jobs:
         with:
           go-version-file: go.mod
           cache: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.13"
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 22
+          package-manager-cache: false
       - name: Name the release
         run: |
           echo "VERSION=${GITHUB_REF_NAME#v}" >>"$GITHUB_ENV"
           echo "REGISTRY=ghcr.io/${GITHUB_REPOSITORY_OWNER,,}" >>"$GITHUB_ENV"
       - name: Build
         run: make release image chart VERSION="$VERSION" ARCHES="amd64 arm64"
+      - name: Build the libraries for Python and TypeScript
+        env:
+          GH_TOKEN: "" # their build tools must not be able to publish
+        run: |
+          python3 -m pip install build hatchling
+          sed -i "s/^version = .*/version = \"$VERSION\"/" sdk/python/pyproject.toml
+          npm version --prefix sdk/typescript --no-git-tag-version --allow-same-version "$VERSION"
+          make sdk
+          cd dist && sha256sum ballastdb-* >>SHA256SUMS
       - name: Publish the image
         run: |
           skopeo login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
@@ -43,8 +59,8 @@ jobs:
         run: |
           helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
           helm push "dist/ballast-$VERSION.tgz" "oci://$REGISTRY/charts"
-      - name: Publish the programs and packages
+      - name: Publish the programs, the packages and the libraries
         run: |
           flags=(--verify-tag --title "Ballast $VERSION" --notes "CHANGELOG.md lists the changes.")
           if [[ $VERSION == *-* ]]; then flags+=(--prerelease); fi
-          gh release create "$GITHUB_REF_NAME" "${flags[@]}" dist/*.tar.gz dist/*.deb dist/*.rpm dist/SHA256SUMS
+          gh release create "$GITHUB_REF_NAME" "${flags[@]}" dist/*.tar.gz dist/*.deb dist/*.rpm dist/ballastdb-* dist/SHA256SUMS
