@@ -95,11 +95,15 @@ archive:
     schedule: "17 3 * * *"
     identitySecret: "" # if the archive is encrypted: a Secret with the key `identity`
 
-# PostgreSQL sinks by name. Each also takes args, env, envFrom, volumes, volumeMounts and resources.
+# Sinks by name: with `connect` for PostgreSQL, with `url` for webhooks.
+# Each also takes args, env, envFrom, volumes, volumeMounts and resources.
 sinks: {}
 #  books:
 #    connect: host=postgres dbname=billing user=ballast
 #    envFrom: [{secretRef: {name: books-database}}] # has PGPASSWORD
+#  mail:
+#    url: https://shop.example/events
+#    envFrom: [{secretRef: {name: mail-webhook}}] # has BALLAST_WEBHOOK_SECRET
 
 # Your programs by name, such as top-up workers. Each gets a certificate and the variables BALLAST_ENDPOINTS, BALLAST_CA,
 # BALLAST_CERT and BALLAST_KEY. Each also takes command, args, env, envFrom, volumes, volumeMounts and resources.
@@ -108,6 +112,9 @@ workers: {}
 #    image: example.com/top-up-worker:1.0
 #    replicas: 2
 #    role: writer
+#  cards: # with `processor` in place of `image`, it runs `ballast topup worker`
+#    processor: https://shop.example/pay
+#    envFrom: [{secretRef: {name: cards-processor}}] # has BALLAST_PROCESSOR_SECRET
 
 monitoring:
   enabled: false # ServiceMonitors and alert rules; needs the Prometheus Operator

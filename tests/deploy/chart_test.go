@@ -29,6 +29,7 @@ var everything = []string{
 	"members=5", "redis.enabled=true", "config.log_level=debug", "clients.shop=writer", "spread.zones=required",
 	"archive.enabled=true", "archive.target=s3://bucket/ballast", "archive.secret=s3", "archive.verify.identitySecret=age",
 	"sinks.books.connect=host=db", "workers.cards.image=example.com/cards", "monitoring.enabled=true", "monitoring.dashboard.enabled=true",
+	"sinks.mail.url=https://shop.example/events", "workers.pay.processor=https://shop.example/pay",
 }
 
 var certManager = []string{"tls.certManager.enabled=true", "tls.certManager.issuerRef.name=ca", "clusterId=" + testCluster}
@@ -68,8 +69,8 @@ type object struct {
 		Template   struct {
 			Spec struct {
 				Containers []struct {
-					Args []string
-					Env  []struct{ Name, Value string }
+					Command, Args []string
+					Env           []struct{ Name, Value string }
 				}
 			}
 		}
@@ -112,6 +113,7 @@ func TestChartRefusesWrongValues(t *testing.T) {
 		"members=2": "members", "replicas=5": "replicas", "clusterId=bank": "clusterId", "clients.shop=member": "shop",
 		"clients.operator=reader": "choose another", "tls.certManager.enabled=true": "uuidgen", "archive.enabled=true": "archive.target",
 		"archive.enabled=true,archive.target=s3://b/p,archive.args={--encrypt-to,age1x}": "identitySecret",
+		"sinks.a.connect=host=db,sinks.a.url=https://shop.example":                       "sinks", "workers.a.replicas=2": "processor",
 	} {
 		if _, err := template(t, []string{value}); err == nil || !strings.Contains(strings.SplitN(err.Error(), "\n", 2)[1], says) {
 			t.Errorf("%s: got %v, want an error that says %q", value, err, says)
@@ -142,6 +144,23 @@ func TestChartConfiguresMembersCorrectly(t *testing.T) {
 	const host = "ballast-4.ballast-members.billing.svc.cluster.local"
 	if c.RedisAddress != host+":7441" || c.Listen(c.ClientAddress) != "0.0.0.0:7401" || len(c.Peers) != 5 || c.LogLevel != "debug" {
 		t.Errorf("the member's configuration is %+v", c.Config)
+	}
+}
+
+func TestChartRunsSinksAndWorkers(t *testing.T) {
+	_, objects := render(t, everything)
+	for name, want := range map[string]string{
+		"sink-books":   "ballast sink postgres --connect host=db --create-if-missing --status-address=:9187",
+		"sink-mail":    "ballast sink webhook --name mail --url https://shop.example/events --status-address=:9187",
+		"worker-pay":   "ballast topup worker --processor https://shop.example/pay",
+		"worker-cards": "",
+	} {
+		if got := strings.Join(objects["Deployment/ballast-"+name].Spec.Template.Spec.Containers[0].Command, " "); got != want {
+			t.Errorf("%s runs %q, want %q", name, got, want)
+		}
+	}
+	if objects["ServiceMonitor/ballast-sink-mail"].Kind == "" {
+		t.Error("the webhook sink is not scraped")
 	}
 }
 

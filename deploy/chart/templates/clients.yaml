@@ -1,8 +1,11 @@
 {{- range $name, $sink := .Values.sinks -}}
 {{- $command := list "ballast" "sink" "postgres" "--connect" $sink.connect "--create-if-missing" "--status-address=:9187" -}}
+{{- if $sink.url }}{{ $command = list "ballast" "sink" "webhook" "--name" $name "--url" $sink.url "--status-address=:9187" }}{{ end -}}
 {{- include "ballast.client" (list $ (printf "sink-%s" $name) (merge (dict "command" $command "status" true) $sink)) -}}
 {{- end -}}
 
 {{- range $name, $worker := .Values.workers -}}
-{{- include "ballast.client" (list $ (printf "worker-%s" $name) $worker) -}}
+{{- $own := dict -}}
+{{- with $worker.processor }}{{ $own = dict "command" (list "ballast" "topup" "worker" "--processor" .) }}{{ end -}}
+{{- include "ballast.client" (list $ (printf "worker-%s" $name) (merge $own $worker)) -}}
 {{- end -}}
