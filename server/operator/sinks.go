@@ -4,9 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
+	"time"
 	"unicode"
 
 	"google.golang.org/grpc/codes"
@@ -14,6 +17,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/proposal"
 	"github.com/ballastdb/ballast/fsm/sinks"
 	"github.com/ballastdb/ballast/internal/tlsauth"
+	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/outcome"
 )
@@ -39,6 +43,15 @@ type Sinks struct {
 	store    SinkStore
 	// turn lets one change at a time wait for the proposer, which the leader's own duties need too.
 	turn chan struct{}
+	// recent has the recentSaves of each sink by name. Only the holder of turn changes it.
+	recent sync.Map
+}
+
+// recentSaves is what this member remembers about a sink. A lease is renewed here and not in the
+// log, so that an idle sink does not make the log and the archive grow.
+type recentSaves struct {
+	renewals  uint32
+	writtenAt time.Time
 }
 
 // Sinks returns the sink service of the cluster.
@@ -46,8 +59,13 @@ func (o *Service) Sinks(commands SinkCommands, store SinkStore) *Sinks {
 	return &Sinks{operator: o, commands: commands, store: store, turn: make(chan struct{}, 1)}
 }
 
-// maxOwnedSinks keeps one reader from filling the table.
-const maxOwnedSinks = 16
+const (
+	// maxOwnedSinks keeps one reader from filling the table.
+	maxOwnedSinks = 16
+	// writeInterval is the shortest time between two changes of one sink. It keeps a reader from
+	// flooding the log.
+	writeInterval = 100 * time.Millisecond
+)
 
 var sinkName = regexp.MustCompile(`^[A-Za-z0-9._-]{1,63}$`)
 
@@ -61,7 +79,7 @@ func (s *Sinks) ListSinks(ctx context.Context, r *ballastv1.ListSinksRequest) (*
 	answer := &ballastv1.ListSinksResponse{}
 	for _, found := range s.store.Sinks() {
 		if r.GetName() == "" || r.GetName() == found.Name {
-			answer.Sinks = append(answer.Sinks, sinkProto(&found))
+			answer.Sinks = append(answer.Sinks, s.sinkProto(&found))
 		}
 	}
 	slices.SortFunc(answer.Sinks, func(a, b *ballastv1.Sink) int { return cmp.Compare(a.GetName(), b.GetName()) })
@@ -75,27 +93,69 @@ func (s *Sinks) SaveSink(ctx context.Context, r *ballastv1.SaveSinkRequest) (*ba
 	if err != nil {
 		return nil, err
 	}
-	answer := &ballastv1.SaveSinkResponse{}
-	err = s.change(ctx, func(ctx context.Context) error {
-		if stored, _ := s.store.SinkNamed(wanted.Name); stored.Revision == wanted.Revision {
-			if err := cmp.Or(s.authorize(ctx, &stored, wanted), s.checkPosition(r)); err != nil {
-				return err
+	for {
+		answer := &ballastv1.SaveSinkResponse{}
+		var pause time.Duration
+		err := s.change(ctx, func(ctx context.Context) (err error) {
+			answer.Saved, pause, err = s.save(ctx, r, *wanted)
+			if stored, exists := s.store.SinkNamed(wanted.Name); exists {
+				answer.Sink = s.sinkProto(&stored)
 			}
-			if err := s.commands.SaveSink(ctx, wanted); err != nil {
-				return err
-			}
-			answer.Saved = true
+			return err
+		})
+		if err != nil {
+			return nil, err
 		}
-		if stored, exists := s.store.SinkNamed(wanted.Name); exists {
-			answer.Sink = sinkProto(&stored)
+		if pause <= 0 {
+			answer.NewestSequence = s.operator.cfg.Store.Head().Sequence
+			return answer, nil
 		}
-		return nil
-	})
-	if err != nil {
-		return nil, err
+		if err := wait.For(ctx, pause); err != nil {
+			return nil, outcome.OfContext(err, ballastv1.Outcome_OUTCOME_NOT_DONE)
+		}
 	}
-	answer.NewestSequence = s.operator.cfg.Store.Head().Sequence
-	return answer, nil
+}
+
+// save makes one try. If the sink has just been written, it returns the pause before the next one,
+// which the caller spends without holding up other sinks.
+func (s *Sinks) save(ctx context.Context, r *ballastv1.SaveSinkRequest, wanted sinks.Sink) (saved bool, pause time.Duration, err error) {
+	stored, exists := s.store.SinkNamed(wanted.Name)
+	if !exists && wanted.Revision != 0 {
+		return false, 0, nil
+	}
+	if err := s.authorize(ctx, &stored, &wanted); err != nil {
+		return false, 0, err
+	}
+	if exists && (stored.Revision != wanted.Revision || s.renewal(wanted.Name) != r.GetSink().GetRenewal()) {
+		return false, 0, nil
+	}
+	if err := s.checkPosition(r); err != nil {
+		return false, 0, err
+	}
+	recent := s.recentOf(wanted.Name)
+	if reflect.DeepEqual(stored, wanted) {
+		recent.renewals++
+		s.recent.Store(wanted.Name, recent)
+		return true, 0, nil
+	}
+	if pause := writeInterval - time.Since(recent.writtenAt); pause > 0 {
+		return false, pause, nil
+	}
+	recent.writtenAt = time.Now()
+	s.recent.Store(wanted.Name, recent)
+	return true, 0, s.commands.SaveSink(ctx, &wanted)
+}
+
+func (s *Sinks) recentOf(name string) recentSaves {
+	value, _ := s.recent.Load(name)
+	recent, _ := value.(recentSaves)
+	return recent
+}
+
+// renewal includes the term, because a new leader does not know whether the lease was renewed at
+// the old one. A process that stands by therefore waits a whole lease after an election.
+func (s *Sinks) renewal(name string) uint64 {
+	return s.operator.cfg.Raft.CurrentTerm()<<32 | uint64(s.recentOf(name).renewals)
 }
 
 // DeleteSink implements ballastv1.SinkServiceServer.
@@ -104,6 +164,7 @@ func (s *Sinks) DeleteSink(ctx context.Context, r *ballastv1.DeleteSinkRequest) 
 		if _, exists := s.store.SinkNamed(r.GetName()); !exists {
 			return outcome.NotFound("there is no sink %q", outcome.Clip(r.GetName()))
 		}
+		s.recent.Delete(r.GetName())
 		return s.commands.DeleteSink(ctx, r.GetName())
 	})
 	if err != nil {
@@ -222,9 +283,12 @@ func sinkOf(p *ballastv1.Sink) (*sinks.Sink, error) {
 	return s, nil
 }
 
-func sinkProto(s *sinks.Sink) *ballastv1.Sink {
-	p := &ballastv1.Sink{Name: s.Name, Owner: s.Owner, Holder: s.Holder, Revision: s.Revision, Position: s.Position, Lease: s.Lease}
-	for _, f := range s.Failed {
+func (s *Sinks) sinkProto(stored *sinks.Sink) *ballastv1.Sink {
+	p := &ballastv1.Sink{
+		Name: stored.Name, Owner: stored.Owner, Holder: stored.Holder, Revision: stored.Revision, Renewal: s.renewal(stored.Name),
+		Position: stored.Position, Lease: stored.Lease,
+	}
+	for _, f := range stored.Failed {
 		p.Failed = append(p.Failed, &ballastv1.FailedEvent{Sequence: f.Sequence, Status: uint32(f.Status), Resend: f.Resend})
 	}
 	return p

@@ -15,6 +15,9 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/childproc"
@@ -102,6 +105,8 @@ func TestSink(t *testing.T) {
 	b.run("rejected", testRejected)
 	b.run("signed", testSigned)
 	b.run("owned", testOwned)
+	b.run("idle", testIdle)
+	b.run("hasty", testHasty)
 }
 
 // The sink gets SIGKILL before the receiver has an event, before it answers, and after the position
@@ -279,9 +284,10 @@ func testOwned(b *bank, name string) {
 	r := b.receive(acceptAll)
 	p := b.startSink(b.hooks, name, r)
 	b.awaitSaved(name, b.credit("owned-a"))
-	p.Stop(patience)
 
 	const denied = `belongs to "token:hooks"`
+	b.startSink(b.reader, name, r).wantExit(1, denied) // at once, and not when it should take over
+	p.Stop(patience)
 	b.startSink(b.reader, name, r).wantExit(1, denied, "ballast sink set owned --owner support")
 	b.start(b.writer, "sink", "set", name, "--after=0").wantExit(1, denied)
 	b.start(b.hooks, "sink", "set", name, "--owner=support").wantExit(1, "operator")
@@ -298,6 +304,37 @@ func testOwned(b *bank, name string) {
 	b.start(b.reader, "sink", "list").wantExit(0, name, "support")
 	b.start(b.operator, "sink", "delete", name).wantExit(0)
 	p.wantExit(1, "it was deleted")
+}
+
+// A save that changes nothing renews the lease, and keeps a quiet cluster's log and archive quiet.
+func testIdle(b *bank, name string) {
+	save := func(s *ballastv1.Sink) *ballastv1.SaveSinkResponse {
+		answer, err := b.client.SaveSink(b.ctx(), &ballastv1.SaveSinkRequest{Sink: s})
+		must(b.t, err)
+		return answer
+	}
+	first := save(&ballastv1.Sink{Name: name, Holder: "one"}).GetSink()
+	renewed := save(first)
+	if !renewed.GetSaved() || renewed.GetSink().GetRevision() != first.GetRevision() || proto.Equal(b.sink(name), first) {
+		b.t.Fatalf("%v was renewed as %v", first, renewed)
+	}
+	if first.Holder = "two"; save(first).GetSaved() {
+		b.t.Error("a process that missed the renewal has taken over")
+	}
+}
+
+// A caller cannot write to the log as fast as it likes.
+func testHasty(b *bank, name string) {
+	s, begun := &ballastv1.Sink{Name: name}, time.Now()
+	for i := range 10 {
+		s.Holder = fmt.Sprint(i)
+		answer, err := b.client.SaveSink(b.ctx(), &ballastv1.SaveSinkRequest{Sink: s})
+		must(b.t, err)
+		s = answer.GetSink()
+	}
+	if took := time.Since(begun); took < 900*time.Millisecond || s.GetHolder() != "9" {
+		b.t.Errorf("10 saves took %s, and left %v", took, s)
+	}
 }
 
 // Two processes run while the leader is killed, and then the one that holds the lease.

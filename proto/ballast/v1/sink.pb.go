@@ -26,7 +26,7 @@ type Sink struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Its name: 1 to 63 letters, digits, dots, hyphens and underscores.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// Changes with every save. 0: the sink does not exist yet.
+	// Changes with every save that changes the sink. 0: the sink does not exist yet.
 	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
 	// The name of the certificate, or "token:" and the name of the token, that may save it. It is
 	// the caller that created the sink. Only an operator can change it.
@@ -35,11 +35,14 @@ type Sink struct {
 	Position uint64 `protobuf:"varint,4,opt,name=position,proto3" json:"position,omitempty"`
 	// The process that delivers the events, in at most 80 bytes. Empty: none.
 	Holder string `protobuf:"bytes,5,opt,name=holder,proto3" json:"holder,omitempty"`
-	// Nanoseconds. If the revision stays the same for this long, another process may become the
-	// holder. The processes measure that time, and the cluster does not.
+	// Nanoseconds. If the revision and the renewal stay the same for this long, another process may
+	// become the holder. The processes measure that time, and the cluster does not.
 	Lease int64 `protobuf:"varint,6,opt,name=lease,proto3" json:"lease,omitempty"`
 	// The events that the receiver kept rejecting, in order of their entries. At most 500.
-	Failed        []*FailedEvent `protobuf:"bytes,7,rep,name=failed,proto3" json:"failed,omitempty"`
+	Failed []*FailedEvent `protobuf:"bytes,7,rep,name=failed,proto3" json:"failed,omitempty"`
+	// Changes with every save that changes nothing else, and with every election. It is kept only
+	// in the leader's memory.
+	Renewal       uint64 `protobuf:"fixed64,8,opt,name=renewal,proto3" json:"renewal,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -121,6 +124,13 @@ func (x *Sink) GetFailed() []*FailedEvent {
 		return x.Failed
 	}
 	return nil
+}
+
+func (x *Sink) GetRenewal() uint64 {
+	if x != nil {
+		return x.Renewal
+	}
+	return 0
 }
 
 // FailedEvent is an event that a sink has stopped trying to deliver.
@@ -291,7 +301,7 @@ func (x *ListSinksResponse) GetNewestSequence() uint64 {
 // SaveSinkRequest has a sink as it should be.
 type SaveSinkRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The sink, with the revision that the caller read.
+	// The sink, with the revision and the renewal that the caller read.
 	Sink *Sink `protobuf:"bytes,1,opt,name=sink,proto3" json:"sink,omitempty"`
 	// How far the caller has read the feed: WatchResponse.sequence. If that position is from a
 	// history that a restore has replaced, nothing is saved, and the reason is OTHER_HISTORY.
@@ -356,7 +366,8 @@ func (x *SaveSinkRequest) GetReadLink() uint64 {
 // SaveSinkResponse says whether the sink was saved.
 type SaveSinkResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// False if the sink has another revision. An earlier copy of this request may be the cause.
+	// False if the sink has another revision or renewal. An earlier copy of this request may be the
+	// cause.
 	Saved bool `protobuf:"varint,1,opt,name=saved,proto3" json:"saved,omitempty"`
 	// The sink as it is now. Absent if it does not exist.
 	Sink *Sink `protobuf:"bytes,2,opt,name=sink,proto3" json:"sink,omitempty"`
@@ -505,7 +516,7 @@ var File_ballast_v1_sink_proto protoreflect.FileDescriptor
 const file_ballast_v1_sink_proto_rawDesc = "" +
 	"\n" +
 	"\x15ballast/v1/sink.proto\x12\n" +
-	"ballast.v1\"\xc7\x01\n" +
+	"ballast.v1\"\xe1\x01\n" +
 	"\x04Sink\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x14\n" +
@@ -513,7 +524,8 @@ const file_ballast_v1_sink_proto_rawDesc = "" +
 	"\bposition\x18\x04 \x01(\x04R\bposition\x12\x16\n" +
 	"\x06holder\x18\x05 \x01(\tR\x06holder\x12\x14\n" +
 	"\x05lease\x18\x06 \x01(\x03R\x05lease\x12/\n" +
-	"\x06failed\x18\a \x03(\v2\x17.ballast.v1.FailedEventR\x06failed\"Y\n" +
+	"\x06failed\x18\a \x03(\v2\x17.ballast.v1.FailedEventR\x06failed\x12\x18\n" +
+	"\arenewal\x18\b \x01(\x06R\arenewal\"Y\n" +
 	"\vFailedEvent\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x16\n" +
 	"\x06status\x18\x02 \x01(\rR\x06status\x12\x16\n" +

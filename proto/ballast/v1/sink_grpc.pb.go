@@ -35,6 +35,8 @@ type SinkServiceClient interface {
 	ListSinks(ctx context.Context, in *ListSinksRequest, opts ...grpc.CallOption) (*ListSinksResponse, error)
 	// SaveSink creates or replaces a sink, unless it has changed since the caller read it. Only its
 	// owner and operators may replace it. After any failure, the same request may be sent again.
+	// A save that changes nothing writes nothing to the log, and only changes the sink's renewal.
+	// A sink changes at most ten times a second: a faster caller waits.
 	SaveSink(ctx context.Context, in *SaveSinkRequest, opts ...grpc.CallOption) (*SaveSinkResponse, error)
 	// DeleteSink forgets a sink, with its position and its failed events.
 	DeleteSink(ctx context.Context, in *DeleteSinkRequest, opts ...grpc.CallOption) (*DeleteSinkResponse, error)
@@ -89,6 +91,8 @@ type SinkServiceServer interface {
 	ListSinks(context.Context, *ListSinksRequest) (*ListSinksResponse, error)
 	// SaveSink creates or replaces a sink, unless it has changed since the caller read it. Only its
 	// owner and operators may replace it. After any failure, the same request may be sent again.
+	// A save that changes nothing writes nothing to the log, and only changes the sink's renewal.
+	// A sink changes at most ten times a second: a faster caller waits.
 	SaveSink(context.Context, *SaveSinkRequest) (*SaveSinkResponse, error)
 	// DeleteSink forgets a sink, with its position and its failed events.
 	DeleteSink(context.Context, *DeleteSinkRequest) (*DeleteSinkResponse, error)

@@ -194,7 +194,9 @@ func (d *delivery) finish(ctx context.Context, a *attempt) {
 	}
 	d.status.Errors++
 	d.noteError("an event was not delivered", a.answer.problem(), "entry", sequence)
-	hopeless := d.queue.failed(e, now, a.answer.unavailable())
+	// If the queue is full, no new event can show that the receiver crashes only on this one.
+	suspect := a.answer.broken() && d.queue.size >= maxPending
+	hopeless := d.queue.failed(e, now, a.answer.unavailable() && !suspect)
 	switch {
 	case e.isResend():
 		d.queue.remove(e)

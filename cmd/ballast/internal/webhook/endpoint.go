@@ -64,11 +64,15 @@ func (a *answer) accepted() bool { return a.status/100 == 2 }
 // unavailable reports whether the answer says that the receiver takes no events at all.
 func (a *answer) unavailable() bool {
 	switch a.status {
-	case 0, http.StatusUnauthorized, http.StatusTooManyRequests,
-		http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
+	case http.StatusUnauthorized, http.StatusTooManyRequests, http.StatusServiceUnavailable:
 		return true
 	}
-	return a.status/100 == 3 || a.retryAfter > 0
+	return a.broken() || a.status/100 == 3 || a.retryAfter > 0
+}
+
+// broken reports whether the receiver has crashed or hangs, which one event can cause too.
+func (a *answer) broken() bool {
+	return a.status == 0 || a.status == http.StatusBadGateway || a.status == http.StatusGatewayTimeout
 }
 
 // problem describes an answer that is not the expected one. It leaves out the body, which is not

@@ -212,7 +212,10 @@ func (p *process) SaveSink(ctx context.Context, r *ballastv1.SaveSinkRequest) (*
 		if len(r.GetSink().GetFailed()) > limits.FailedEvents {
 			w.t.Error("too many failed events")
 		}
-		if answer.Saved = r.GetSink().GetRevision() == w.record.GetRevision(); answer.GetSaved() {
+		answer.Saved = r.GetSink().GetRevision() == w.record.GetRevision() && r.GetSink().GetRenewal() == w.record.GetRenewal()
+		if proto.Equal(r.GetSink(), w.record) {
+			w.record.Renewal++
+		} else if answer.GetSaved() {
 			w.index++
 			w.record = proto.CloneOf(r.GetSink())
 			w.record.Revision = w.index

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"math"
 	"os"
 	"time"
 
@@ -111,10 +112,10 @@ type sink struct {
 func (s *sink) pollInterval() time.Duration { return min(time.Second, s.Lease/10) }
 
 // acquire waits until this process holds the lease. A holder saves the sink three times in each
-// lease. So if the revision stays the same for a whole lease, the holder has stopped sending. Only
-// durations are compared, never two machines' clocks.
+// lease. So if its revision and renewal stay the same for a whole lease, the holder has stopped
+// sending. Only durations are compared, never two machines' clocks.
 func (s *sink) acquire(ctx context.Context) (*delivery, error) {
-	var revision uint64
+	var revision, renewal uint64
 	var since time.Time
 	for {
 		list, err := s.cluster.Sinks(ctx, s.Name)
@@ -130,8 +131,8 @@ func (s *sink) acquire(ctx context.Context) (*delivery, error) {
 		case s.After != nil:
 			record.Position = *s.After
 		}
-		if record.GetRevision() != revision {
-			revision, since = record.GetRevision(), time.Now()
+		if record.GetRevision() != revision || record.GetRenewal() != renewal {
+			revision, renewal, since = record.GetRevision(), record.GetRenewal(), time.Now()
 		}
 		holder := record.GetHolder()
 		if holder == "" || holder == s.holder || time.Since(since) >= time.Duration(record.GetLease()) {
@@ -150,6 +151,9 @@ func (s *sink) acquire(ctx context.Context) (*delivery, error) {
 			continue
 		}
 		if !s.status.Standby {
+			if err := s.checkOwner(ctx); err != nil {
+				return nil, err
+			}
 			s.Logger.Info("another process holds the lease, so this one stands by", "holder", holder, "lease", time.Duration(record.GetLease()))
 		}
 		s.status.Standby, s.status.Waiting = true, false
@@ -159,6 +163,13 @@ func (s *sink) acquire(ctx context.Context) (*delivery, error) {
 			return nil, err
 		}
 	}
+}
+
+// checkOwner returns an error if this caller may not save the sink. It would otherwise stand by,
+// and fail when it is needed. No sink has the revision of this request, so nothing is saved.
+func (s *sink) checkOwner(ctx context.Context) error {
+	_, err := s.cluster.SaveSink(ctx, &ballastv1.SaveSinkRequest{Sink: &ballastv1.Sink{Name: s.Name, Revision: math.MaxUint64}})
+	return err
 }
 
 func (s *sink) noteRecord(record *ballastv1.Sink, newest uint64) {

@@ -179,6 +179,19 @@ func TestAnEventThatHangsTheReceiverIsGivenUp(t *testing.T) {
 	})
 }
 
+// The account is so busy that its events fill the queue, and no other account's are read.
+func TestAnEventThatCrashesTheReceiverDoesNotBlockAllForEver(t *testing.T) {
+	simulate(t, func(t *testing.T, w *world) {
+		w.add(strings.Repeat("a ", maxPending+10))
+		w.answer(func(sequence uint64) int { return map[bool]int{true: 502, false: 200}[sequence == 1] })
+		w.start(0)
+		time.Sleep(65 * time.Minute)
+		if got := w.failed(); !slices.Equal(got, []uint64{1}) {
+			t.Fatalf("given up %v", got)
+		}
+	})
+}
+
 func TestAFullListOfFailedEventsLosesNone(t *testing.T) {
 	simulate(t, func(t *testing.T, w *world) {
 		const bad = limits.FailedEvents + 2
