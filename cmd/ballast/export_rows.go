@@ -80,7 +80,8 @@ func (e *exportFlags) entries(ctx context.Context, a *app, c *client.Client, aft
 
 // writtenBefore returns the last entry that was written before an instant, and whether log time has
 // reached that instant. It waits for the entries that were due before it, and fails if entries
-// after it have expired. It asks for a balance of the oldest ledger, which has the very first entry.
+// after it have expired. It asks for a balance of the oldest ledger, which has the very first
+// entry.
 func (e *exportFlags) writtenBefore(ctx context.Context, c *client.Client, instant int64) (sequence uint64, reached bool, err error) {
 	ledgers, err := c.Ledgers(ctx, e.source.choice()...)
 	if err != nil || len(ledgers) == 0 {

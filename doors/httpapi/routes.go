@@ -115,7 +115,8 @@ type route struct {
 	// streams means that the answer goes on until the caller ends it.
 	streams bool
 	serve   func(*call) (any, error)
-	// readOperations reads a body of at most maxBody bytes. Only routes that submit operations have it.
+	// readOperations reads a body of at most maxBody bytes. Only routes that submit operations have
+	// it.
 	readOperations func(c *call, body []byte) error
 	maxBody        int64
 }

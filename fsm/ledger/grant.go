@@ -56,8 +56,8 @@ func validateGrant(op *Operation) *FieldError {
 	return cmp.Or(validateAmountOf(op.Credit, op), validateEnd(op.terms()), validatePriority(op.terms()), validateNewGrantID(op))
 }
 
-// validateNewGrantID keeps callers from taking an id that derivedUUID may return later. Such ids can
-// be computed in advance, also those of other tenants.
+// validateNewGrantID keeps callers from taking an id that derivedUUID may return later. Such ids
+// can be computed in advance, also those of other tenants.
 func validateNewGrantID(op *Operation) *FieldError {
 	id, isUUID := parseAnyUUID(op.ID)
 	if op.UUID {

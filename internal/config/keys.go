@@ -218,8 +218,8 @@ func address(field func(*Config) *string) func(*Config, string) error {
 	}
 }
 
-// Default returns the default of a key, as it would be written in a file. It is empty if the key has
-// none.
+// Default returns the default of a key, as it would be written in a file. It is empty if the key
+// has none.
 func Default(name string) string {
 	for _, key := range Keys() {
 		if key.Name == name {

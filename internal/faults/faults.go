@@ -2,9 +2,9 @@
 // how, and may change at any time. Tests write the file. Only builds with the tag "faults" use this
 // package (server/node).
 //
-// Connections stall or are reset, but never lose bytes, because that is how TCP shows a lost network to its
-// users. To cut what A sends to B, A stalls its writes to B and B stalls its reads from A. This
-// stops requests in one direction and answers in the other.
+// Connections stall or are reset, but never lose bytes, because that is how TCP shows a lost
+// network to its users. To cut what A sends to B, A stalls its writes to B and B stalls its reads
+// from A. This stops requests in one direction and answers in the other.
 package faults
 
 import (

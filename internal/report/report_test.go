@@ -41,7 +41,8 @@ for sheet in openpyxl.load_workbook(io.BytesIO(sys.stdin.buffer.read())):
         print(sheet.title, *(f"{cell.data_type}:{cell.value}" for cell in row if cell.value is not None), sep="|")
 `
 
-// openpyxl shares no code with our writer. It marks texts with s, numbers with n and formulas with f.
+// openpyxl shares no code with our writer. It marks texts with s, numbers with n and formulas with
+// f.
 func TestAnotherProgramReadsTheWorkbook(t *testing.T) {
 	interpreters := []string{"python3", "/usr/bin/python3"} // only the system's has the system's packages
 	found := slices.IndexFunc(interpreters, func(name string) bool {
