@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/report"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -99,5 +100,19 @@ func TestReportTableSaysWhatItDoesNotList(t *testing.T) {
 	}
 	if rows := strings.Count(out.String(), "customer-"); rows != maxReportRows || !strings.Contains(notes.String(), "2 more accounts") {
 		t.Errorf("%d rows, and the note %q", rows, notes.String())
+	}
+}
+
+// A new member is usually a non-voter that still fetches old entries. An export would break off there.
+func TestAMemberWithAllEntriesIsPreferred(t *testing.T) {
+	members := []*ballastv1.Member{{Name: "new", Role: ballastv1.Role_ROLE_NON_VOTER}, {Name: "old"}}
+	answers := []client.MemberStatus{
+		{Endpoint: "new", Status: &ballastv1.StatusResponse{Name: "new", Members: members, Journal: &ballastv1.JournalStatus{Holes: 1}}},
+		{Endpoint: "old", Status: &ballastv1.StatusResponse{Name: "old", Members: members}},
+	}
+	for i, want := range []string{"new", "old"} {
+		if _, got, err := chooseSource(answers[:i+1], "", func(*ballastv1.StatusResponse) error { return nil }); got != want {
+			t.Errorf("of %d members: %q, %v; want %s", i+1, got, err, want)
+		}
 	}
 }

@@ -104,8 +104,9 @@ func lookAround(ctx context.Context, c *client.Client) []client.MemberStatus {
 }
 
 // chooseSource returns the member to copy from. That is the named one, or else a follower,
-// preferably a non-voter. It takes the leader only if there is no other member. ready returns why a
-// member cannot be copied from yet. The error says what the command waits for.
+// preferably a non-voter that has all entries. It takes the leader only if there is no other
+// member. ready returns why a member cannot be copied from yet. The error says what the command
+// waits for.
 func chooseSource(
 	answers []client.MemberStatus, from string, ready func(*ballastv1.StatusResponse) error,
 ) (found *ballastv1.StatusResponse, endpoint string, err error) {
@@ -149,10 +150,13 @@ func sourceRank(s *ballastv1.StatusResponse) int {
 	if s.GetRaftState() == ballastv1.RaftState_RAFT_STATE_LEADER && len(s.GetMembers()) > 1 {
 		return 0
 	}
+	if wholeJournal(s) != nil {
+		return 1
+	}
 	for _, m := range s.GetMembers() {
 		if m.GetName() == s.GetName() && m.GetRole() == ballastv1.Role_ROLE_NON_VOTER {
-			return 2
+			return 3
 		}
 	}
-	return 1
+	return 2
 }

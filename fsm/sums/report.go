@@ -64,6 +64,9 @@ func (s *Store) OpenReport(q Query) (r *Report, err error) {
 	} else {
 		err = r.pin()
 	}
+	if err == nil {
+		err = r.checkHoles()
+	}
 	if err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
@@ -95,10 +98,12 @@ func (r *Report) pin() (err error) {
 	if err != nil {
 		return err
 	}
-	if err := r.checkKept(&r.query.Period); err != nil {
-		return err
-	}
-	// A caller can still ask another member if the report fails before it has begun.
+	return r.checkKept(&r.query.Period)
+}
+
+// checkHoles fails if this member lacks entries that the period does not exclude. A caller can
+// still ask another member if the report fails before it has begun.
+func (r *Report) checkHoles() error {
 	var after ledger.Entry
 	for _, hole := range r.store.machine.JournalHoles() {
 		next := hole.Until.Sequence + 1

@@ -145,9 +145,11 @@ func TestSumsNeverLeaveOutAHole(t *testing.T) {
 		t.Fatalf("the scrub has made no hole: %v", err)
 	}
 
-	got, err := merged(r.reports.ExportReport(ctx, all))
-	if servertest.WantFailure(t, err, codes.Unavailable, "ask another member"); got.GetHead() != nil {
-		t.Errorf("the report began: %v", got)
+	for _, q := range []*ballastv1.ExportReportRequest{all, {Ledger: "usd", Accounts: []string{"alice"}}} {
+		got, err := merged(r.reports.ExportReport(ctx, q))
+		if servertest.WantFailure(t, err, codes.Unavailable, "ask another member"); got.GetHead() != nil {
+			t.Errorf("the report began: %v", got)
+		}
 	}
 	_, err = r.reports.GetUsage(ctx, &ballastv1.GetUsageRequest{Account: "alice"})
 	servertest.WantFailure(t, err, codes.Unavailable, "ask another member")
