@@ -94,11 +94,12 @@ func (a *app) showPastBalance(ctx context.Context, c *client.Client, account str
 func (a *app) balanceByEventTime(
 	ctx context.Context, c *client.Client, id string, p *ballastv1.Period, read *readFlags,
 ) (answer *ballastv1.GetPastBalanceResponse, warnings []string, err error) {
-	if _, err := c.Account(ctx, id, read.options()...); err != nil {
+	account, err := c.Account(ctx, id, read.options()...)
+	if err != nil {
 		return nil, nil, err
 	}
 	balances, err := openBalances(ctx, a, c, booksSource{stale: read.stale}, p,
-		&ballastv1.ExportBalancesRequest{Accounts: []string{id}, IncludeSystem: true})
+		&ballastv1.ExportBalancesRequest{Ledger: account.GetLedger(), Accounts: []string{id}, IncludeSystem: true})
 	if err != nil {
 		return nil, nil, err
 	}

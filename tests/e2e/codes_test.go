@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"os/exec"
 	"strings"
 	"testing"
 
@@ -83,6 +84,23 @@ func TestNamesOfCodesOverHTTP(t *testing.T) {
 	want(usd, 404, "GET /v1/feed?ledger=usd&codes=typo", "", "", `"code":"unknown_code"`)
 	if first := w.firstOfFeed(ctx, usd, "?ledger=usd&codes=gpt-4&codes=5"); !strings.Contains(first, `"operation_id":"first"`) {
 		t.Errorf("the feed of gpt-4 begins with %s", first)
+	}
+	w.tryPeriods(ctx, usd)
+}
+
+// tryPeriods runs the commands that take a period with a token that is limited to usd.
+func (w *web) tryPeriods(ctx context.Context, usd client.Token) {
+	program := ballastProgram(w.t)
+	for line, says := range map[string]string{
+		"report": "in-usd", "usage in-usd": "Usage of in-usd", "balance in-usd": "4.00", "statement in-usd": "There are none",
+		"export accounts - --ledger usd": "in-usd", "export entries - --ledger usd": "0 rows",
+	} {
+		cmd := exec.CommandContext(ctx, program, append(strings.Fields(line), "--month", "2200-01", "--by", "event-time")...)
+		cmd.Env = append(cmd.Environ(),
+			"BALLAST_ENDPOINTS="+strings.Join(w.cluster.Endpoints(), ","), "BALLAST_CA="+w.ca, "BALLAST_TOKEN="+string(usd))
+		if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), says) || strings.Contains(string(out), "eur") {
+			w.t.Errorf("%s: %v\n%s", line, err, out)
+		}
 	}
 }
 
