@@ -1,6 +1,7 @@
 """The block that holds money."""
 
 import asyncio
+import itertools
 import threading
 from datetime import timedelta
 from decimal import Decimal
@@ -137,3 +138,10 @@ def test_an_extension_that_hangs_does_not_delay_the_next(proxy: Proxy, alice: st
 def test_a_timeout_must_be_positive(client: Ballast, alice: str, timeout: Any) -> None:
     with pytest.raises(ValueError, match="timeout"):
         client.hold(alice, "1.00", timeout=timeout)
+
+
+def test_a_hold_whose_block_never_ends_is_not_extended_for_ever(client: Ballast, alice: str) -> None:
+    client.hold(alice, "1.00", timeout="90ms").__enter__()  # as if Ctrl-C came just before the block
+    parts = client.watch(accounts=[alice], kinds=["hold_extended", "hold_voided"])
+    kinds = (entry.kind for part in parts for entry in part.entries)
+    assert "hold_voided" in itertools.islice(kinds, 100)

@@ -42,6 +42,7 @@ class AsyncHold:
             raise ValueError(f"The hold's timeout must be more than 0, but is {fields['timeout']}.")
         self._call, self._fields = call, fields | {"id": self.id, "timeout": self._timeout}
         self._ended = False
+        self._left = False  # the block has ended, whether or not __aexit__ was called
         self._ending = asyncio.Lock()  # captures and voids run one after the other, even in tasks of their own
         self._unknown_capture: str | None = None  # its id
 
@@ -103,6 +104,8 @@ class AsyncHold:
         try:
             while True:
                 await asyncio.sleep(self._timeout.total_seconds() / 3)
+                if self._left:
+                    return await self._void_or_let_expire()
                 running.add(task := asyncio.create_task(self._extend_or_warn()))
                 task.add_done_callback(running.discard)
         finally:
@@ -143,9 +146,14 @@ class Hold:
         return self
 
     def __exit__(self, *_: object) -> None:
+        self._hold._left = True
         # A forked child leaves the hold to its parent. While Python shuts down, the hold can only expire.
         if not sys.is_finalizing() and os.getpid() == self._process:
             run(self._hold.__aexit__())
+
+    def __del__(self) -> None:
+        # Ctrl-C or a signal can interrupt __enter__ or __exit__. The hold must not then be extended for ever.
+        self._hold._left = True
 
     def capture(self, amount: Amount | EllipsisType = ..., /, **options: Unpack[CaptureHoldOptions]) -> Applied:
         """Debits the amount, or all that is held, and releases the rest. See AsyncHold.capture."""
