@@ -72,5 +72,5 @@ function header(headers: RequestHeaders, name: string): string {
 }
 
 function rejected(detail: string): SignatureError {
-  return new SignatureError({ code: "bad_signature", detail });
+  return new SignatureError({ code: "invalid_signature", detail });
 }

@@ -27,6 +27,7 @@ test("a webhook verifies in every form of body and headers", async () => {
   }
   assert.deepEqual(verifyWebhook(body, headers, [newSecret(), `${secret}\n`]), event);
   assert.deepEqual(verifyWebhook(body, headers, `${newSecret()}\n${secret}\n`), event); // the text of the sink's --secret-file
+  assert.throws(() => verifyWebhook(body, headers, newSecret()), { code: "invalid_signature" }); // as in Python
 });
 
 test("it accepts and rejects what the package standardwebhooks does", () => {
