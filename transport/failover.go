@@ -53,8 +53,9 @@ type Position struct {
 
 // failover has the state of early elections.
 type failover struct {
-	running sync.Mutex
-	current atomic.Pointer[deadLeader] // nil between early elections
+	running   sync.Mutex                 // locked during a check and its election
+	current   atomic.Pointer[deadLeader] // nil between early elections
+	pipelines atomic.Int32               // of appends to this member, open at present
 }
 
 // deadLeader is a leader whose address has refused a connection.
@@ -77,11 +78,26 @@ func (t *Transport) AwaitElection(ctx context.Context) {
 	}
 }
 
-// checkLeader runs when a pipeline of appends has broken. If the leader is dead, it holds an early
-// election.
-func (t *Transport) checkLeader() {
+// pipelineBroke checks the leader. If a check is under way, it may concern an earlier leader, so
+// another one follows.
+func (t *Transport) pipelineBroke() {
 	t.failover.running.Lock()
 	defer t.failover.running.Unlock()
+	t.checkLeader()
+}
+
+// askedForPreVote checks the leader if this member has no pipeline whose end would tell it. That is
+// so while it is behind, receives a snapshot or has a full disk. Without the check, it would vote
+// against every early election.
+func (t *Transport) askedForPreVote() {
+	if t.failover.pipelines.Load() == 0 && t.failover.running.TryLock() {
+		defer t.failover.running.Unlock()
+		t.checkLeader()
+	}
+}
+
+// checkLeader holds an early election if the leader is dead. The caller has locked running.
+func (t *Transport) checkLeader() {
 	at := t.config.Position()
 	if at.Leader.ID == "" || at.Leader.ID == t.config.LocalID || !t.refusesConnections(at.Leader.Address) {
 		return

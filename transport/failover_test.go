@@ -106,6 +106,7 @@ func TestADeadLeaderIsReplacedAtOnce(t *testing.T) {
 	}
 }
 
+// A follower that is behind has no pipeline that could break, but its vote is needed.
 func TestTheLongerLogWinsAnEarlyElection(t *testing.T) {
 	nodes, networks := patientCluster(t, "a", "b", "c")
 	a, b, c := nodes[0], nodes[1], nodes[2]
@@ -113,7 +114,6 @@ func TestTheLongerLogWinsAnEarlyElection(t *testing.T) {
 	networks[0].reset(b.address)
 	replicate(t, a, []*node{c})
 	a.kill()
-	b.running.Go(b.checkLeader) // b has no pipeline that could break
 	if next := leader(t, nodes); next != c {
 		t.Errorf("%s leads, although c has the longer log", next.name)
 	}
@@ -134,6 +134,32 @@ func TestAFollowerThatIsRefusedDoesNotUnseatTheLeader(t *testing.T) {
 		if n.raft.CurrentTerm() != term {
 			t.Errorf("%s is in term %d, after term %d", n.name, n.raft.CurrentTerm(), term)
 		}
+	}
+}
+
+// A firewall refuses all new connections to the leader, and one follower loses its pipeline.
+func TestAFollowerWithAPipelineKeepsItsLeader(t *testing.T) {
+	nodes, networks := patientCluster(t, "a", "b", "c")
+	a, b := nodes[0], nodes[1]
+	term := a.raft.CurrentTerm()
+	networks[1].refuse(a.address)
+	networks[2].refuse(a.address)
+	networks[0].refuse(b.address)
+	networks[0].reset(b.address)
+	eventually(t, "b takes the leader for dead", func() bool { return b.failover.current.Load() != nil })
+	b.AwaitElection(t.Context())
+	if a.raft.State() != raft.Leader || a.raft.CurrentTerm() != term {
+		t.Errorf("a is %v in term %d, after it led in term %d", a.raft.State(), a.raft.CurrentTerm(), term)
+	}
+}
+
+func TestALeaderIsReplacedTwice(t *testing.T) {
+	nodes, _ := patientCluster(t, "a", "b", "c", "d", "e")
+	for first := nodes[0]; len(nodes) > 3; {
+		first.kill()
+		nodes = slices.DeleteFunc(nodes, func(n *node) bool { return n == first })
+		first = leader(t, nodes)
+		replicate(t, first, nodes)
 	}
 }
 

@@ -183,6 +183,10 @@ func (s *service) RequestPreVote(ctx context.Context, m *raftv1.RequestPreVoteRe
 	if err := s.admit(ctx, m.GetEnvelope(), m.GetHeader()); err != nil {
 		return nil, err
 	}
+	if s.transport.enter() {
+		defer s.transport.running.Done()
+		s.transport.running.Go(s.transport.askedForPreVote) // the candidate asks again
+	}
 	r := preVoteFromWire(m)
 	silent := s.silent()
 	if silent == "" && s.transport.outranks(r) {
@@ -220,12 +224,14 @@ func (s *service) AppendEntriesPipeline(stream raftv1.RaftService_AppendEntriesP
 		return stopping()
 	}
 	defer t.running.Done()
+	t.failover.pipelines.Add(1)
+	defer t.failover.pipelines.Add(-1)
 	served := make(chan error, 1)
 	t.running.Go(func() { served <- s.serveAppends(stream) })
 	select {
 	case err := <-served:
 		if err != nil && stream.Context().Err() != nil { // the other end has gone
-			t.running.Go(t.checkLeader)
+			t.running.Go(t.pipelineBroke)
 		}
 		return err
 	case <-t.calls.Done():
