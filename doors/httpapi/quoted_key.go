@@ -28,9 +28,6 @@ func (c *call) storedID(key string) (string, error) {
 	if !strings.HasPrefix(key, `"`) {
 		return key, nil
 	}
-	if !strings.HasPrefix(key, `"`) {
-		return key, nil
-	}
 	parts := quotedID.FindStringSubmatch(key)
 	if parts == nil {
 		return key, nil

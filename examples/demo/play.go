@@ -124,8 +124,8 @@ func watch(ctx context.Context, s *screen, c *client.Client, payers *payers, loa
 	}
 }
 
-// kill ends the leader like the kernel or a power failure would, and waits until another leader has
-// acknowledged a payment.
+// kill ends the leader like the kernel would, and waits until another leader has acknowledged
+// a payment.
 func kill(ctx context.Context, s *screen, c *client.Client, payers *payers, leader *ballastv1.StatusResponse) error {
 	s.loud("        kill -9 %s, the leader", leader.GetName())
 	if err := syscall.Kill(int(leader.GetPid()), syscall.SIGKILL); err != nil {
@@ -134,7 +134,7 @@ func kill(ctx context.Context, s *screen, c *client.Client, payers *payers, lead
 	killed := time.Now()
 	for {
 		if next := leaderOf(ctx, c); next != nil && next.GetTerm() > leader.GetTerm() && payers.newest() > killed.UnixNano() {
-			s.loud("        %s leads. The longest wait of a caller was %.1f s", next.GetName(), payers.takeLongest().Seconds())
+			s.loud("        %s leads. The longest wait of a caller was %.2f s", next.GetName(), payers.takeLongest().Seconds())
 			return nil
 		}
 		select {

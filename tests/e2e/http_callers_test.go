@@ -40,7 +40,7 @@ func TestHTTPThroughTheDeathOfTheLeader(t *testing.T) {
 	}
 	must(t, leader.Kill())
 	for _, c := range callers {
-		c.ask(half) // no member leads yet
+		c.ask(half) // the first of these still go to the dead member
 		must(t, c.asked.Close())
 	}
 	for _, c := range callers {
