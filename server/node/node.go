@@ -84,6 +84,8 @@ type node struct {
 	redis *redis.Server
 	// ownDoors takes the connections of this member's doors to its own services.
 	ownDoors *bufconn.Listener
+	// doorConns has the doors' connections to other members.
+	doorConns doorConnections
 	// buildStep is the current step of build, from 1.
 	buildStep atomic.Int32
 	// started is when this process started, by the host's clock.
@@ -393,6 +395,9 @@ func (n *node) answerCallers() error {
 // parts that were started after the servers.
 func (n *node) serveCallers() error {
 	n.starting.End()
+	if n.listeners.http != nil || n.listeners.redis != nil {
+		n.undo.pushClose("end the watch over leaders", run(n.watchLeaders))
+	}
 	n.undo.pushClose("end the watch over health", run(func(ctx context.Context) { n.health.Run(ctx, n.raft) }))
 	n.undo.push("stop answering callers", n.answering.unwind)
 	return nil

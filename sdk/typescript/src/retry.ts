@@ -7,7 +7,7 @@ import { type Answer, type Members, problemOf, type Reply } from "./members.js";
 
 const firstPauseMs = 20;
 const longestPauseMs = 1000;
-/** A member waits 3 seconds for a leader that hangs, and then finds the next one by itself. */
+/** A member waits up to 3 seconds for a leader that hangs, and then finds the next one by itself. */
 const firstWaitMs = 4000;
 /** A member answers every request within 10 seconds. */
 const longestWaitMs = 12_000;

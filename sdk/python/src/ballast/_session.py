@@ -15,7 +15,7 @@ from ._feed import Feed
 from ._members import Members, Reply, Request
 from ._wire import Fields, Route, read_duration
 
-# If the leader hangs, another member waits 3 s for it before it asks the new one.
+# If the leader hangs, another member waits up to 3 s for it before it asks the new one.
 FIRST_TRY_TIMEOUT = 4.0
 FIRST_PAUSE, LONGEST_PAUSE = 0.02, 1.0
 MAX_ID_BYTES = 255
