@@ -116,6 +116,7 @@ type serverSide struct {
 // ServerHandshake implements credentials.TransportCredentials.
 func (s *serverSide) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	b := s.store.current.Load()
+	began := false // the caller has sent its first message
 	conn := tls.Server(raw, &tls.Config{
 		MinVersion:   tls.VersionTLS13,
 		Certificates: []tls.Certificate{b.own},
@@ -123,6 +124,10 @@ func (s *serverSide) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthIn
 		// The certificate is verified below. The handshake could not give a reason for a refusal.
 		ClientAuth:             tls.RequestClientCert,
 		SessionTicketsDisabled: true,
+		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
+			began = true
+			return nil, nil // keeps this configuration
+		},
 	})
 	if err := conn.Handshake(); err != nil {
 		var notTLS tls.RecordHeaderError
@@ -130,7 +135,7 @@ func (s *serverSide) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthIn
 			err = fmt.Errorf("the connection is not TLS, and only TLS is answered here: %w", err)
 			_, _ = raw.Write([]byte(plaintextAnswer)) // the caller may not read it
 		}
-		if !errors.Is(err, io.EOF) { // otherwise the caller only checked that the port is open
+		if began || !errors.Is(err, io.EOF) { // otherwise the caller only checked that the port is open
 			s.refused(raw.RemoteAddr(), err)
 		}
 		return nil, nil, err

@@ -2,6 +2,9 @@ package tlsauth_test
 
 import (
 	"context"
+	"crypto/tls"
+	"errors"
+	"io"
 	"net"
 	"strings"
 	"testing"
@@ -146,6 +149,36 @@ func TestServerRefuses(t *testing.T) {
 	}
 	if code, says := call(t, s.address, trusting); code != codes.Aborted || says != "reader r" {
 		t.Errorf("after all that a good certificate got %v: %s", code, says)
+	}
+}
+
+// halfClosing ends its side of the connection after its first write.
+type halfClosing struct{ *net.TCPConn }
+
+func (c halfClosing) Write(b []byte) (int, error) {
+	n, err := c.TCPConn.Write(b)
+	return n, errors.Join(err, c.CloseWrite())
+}
+
+// A check whether the port is open is no refusal. A handshake that the caller gives up is one: some
+// libraries end it without an alert if they do not trust the certificate.
+func TestOnlyAHandshakeThatBeganIsReported(t *testing.T) {
+	i := newIssuer(t)
+	s := serve(t, i.store(tlsauth.Member, "node-1"))
+	for want, begins := range []bool{false, true} {
+		raw, err := net.Dial("tcp", s.address)
+		i.must(err)
+		conn := halfClosing{raw.(*net.TCPConn)}
+		if begins {
+			_ = tls.Client(conn, &tls.Config{ServerName: "localhost", NextProtos: []string{"h2"}}).Handshake()
+		} else {
+			i.must(conn.CloseWrite())
+		}
+		_, _ = io.Copy(io.Discard, conn) // the server closes the connection after its report
+		i.must(conn.Close())
+		if len(s.refused) != want {
+			t.Errorf("a handshake began: %v; %d refusals are reported", begins, len(s.refused))
+		}
 	}
 }
 
