@@ -86,10 +86,11 @@ func (t *Transport) pipelineBroke() {
 	t.checkLeader()
 }
 
-// askedForPreVote checks the leader if this member has no pipeline whose end would tell it. That is
+// refusedPreVote checks the leader if this member has no pipeline whose end would tell it. That is
 // so while it is behind, receives a snapshot or has a full disk. Without the check, it would vote
-// against every early election.
-func (t *Transport) askedForPreVote() {
+// against every early election. After a granted pre-vote there must be no check, because this
+// member would then stand against that candidate.
+func (t *Transport) refusedPreVote() {
 	if t.failover.pipelines.Load() == 0 && t.failover.running.TryLock() {
 		defer t.failover.running.Unlock()
 		t.checkLeader()

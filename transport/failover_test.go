@@ -17,12 +17,15 @@ type wiring struct {
 	mu      sync.Mutex
 	open    map[string][]net.Conn
 	refused []string
+	// refusals counts the connections that were refused.
+	refusals int
 }
 
 func (n *wiring) dial(ctx context.Context, address string) (net.Conn, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if slices.Contains(n.refused, address) {
+		n.refusals++
 		return nil, syscall.ECONNREFUSED
 	}
 	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
@@ -150,6 +153,30 @@ func TestAFollowerWithAPipelineKeepsItsLeader(t *testing.T) {
 	b.AwaitElection(t.Context())
 	if a.raft.State() != raft.Leader || a.raft.CurrentTerm() != term {
 		t.Errorf("a is %v in term %d, after it led in term %d", a.raft.State(), a.raft.CurrentTerm(), term)
+	}
+}
+
+// A member that grants a pre-vote must not stand against that candidate: the votes would be split.
+func TestAGrantedPreVoteStartsNoEarlyElection(t *testing.T) {
+	nodes, networks := patientCluster(t, "a", "b", "c")
+	a, b, c := nodes[0], nodes[1], nodes[2]
+	networks[0].refuse(b.address)
+	networks[0].reset(b.address)
+	replicate(t, a, []*node{c})
+	eventually(t, "b has no pipeline", func() bool { return b.failover.pipelines.Load() == 0 })
+	b.pipelineBroke() // waits for the check that b has begun
+	networks[1].refuse(a.address)
+
+	at := PositionOf(c.raft)
+	request := &raft.RequestPreVoteRequest{RPCHeader: c.raftHeader(), Term: at.Term + 1, LastLogIndex: at.LastIndex, LastLogTerm: at.LastTerm}
+	request.Addr = []byte(a.address) // raft grants it then, as if a were silent
+	var answer raft.RequestPreVoteResponse
+	if err := c.RequestPreVote(b.id, b.member.address, request, &answer); err != nil || !answer.Granted {
+		t.Fatalf("the pre-vote: %+v, %v", answer, err)
+	}
+	b.stop() // waits for b's checks
+	if networks[1].refusals > 0 {
+		t.Error("b checked the leader after it had granted a pre-vote")
 	}
 }
 

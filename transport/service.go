@@ -183,10 +183,6 @@ func (s *service) RequestPreVote(ctx context.Context, m *raftv1.RequestPreVoteRe
 	if err := s.admit(ctx, m.GetEnvelope(), m.GetHeader()); err != nil {
 		return nil, err
 	}
-	if s.transport.enter() {
-		defer s.transport.running.Done()
-		s.transport.running.Go(s.transport.askedForPreVote) // the candidate asks again
-	}
 	r := preVoteFromWire(m)
 	silent := s.silent()
 	if silent == "" && s.transport.outranks(r) {
@@ -195,7 +191,14 @@ func (s *service) RequestPreVote(ctx context.Context, m *raftv1.RequestPreVoteRe
 	if leader := cmp.Or(silent, s.transport.deadLeader()); leader != "" {
 		r.Addr = []byte(leader)
 	}
-	return exchange(ctx, s.transport, r, preVoteAnswerToWire)
+	answer, err := exchange(ctx, s.transport, r, preVoteAnswerToWire)
+	if err == nil && !answer.GetGranted() && s.transport.enter() {
+		go func() {
+			defer s.transport.running.Done()
+			s.transport.refusedPreVote()
+		}()
+	}
+	return answer, err
 }
 
 // TimeoutNow implements raftv1.RaftServiceServer.
