@@ -71,6 +71,7 @@ func TestInvalidTermsOfCredit(t *testing.T) {
 		"a time after 1970":        grant(client.GrantTerms{Expires: client.Expiry{At: time.Unix(0, 0)}}),
 		"at most 100 years":        grant(client.GrantTerms{Expires: client.Expiry{In: -1}}),
 		"101, expected 0 to 100":   grant(client.GrantTerms{Priority: new(uint32(101))}),
+		"no UUID of version 8":     client.NewCreateGrant("a", 1, client.GrantTerms{}, client.WithID("3f2a1b4c-1111-8222-9333-444455556666")),
 		"expected it or":           client.NewExtendGrant("g", client.Expiry{}),
 		"a length from 1h to 400d": client.NewSetAllowance("a", client.Allowance{Amount: 1, Every: client.FixedPeriod(time.Minute)}),
 		"set those on the root":    client.NewCreateChildAccount("a", "b", client.WithDebtLimit(1)),

@@ -213,7 +213,7 @@ func validate(op *ballastv1.Operation) error {
 	case *ballastv1.Operation_SettleTopUp:
 		return validateSettlement(kind.SettleTopUp)
 	case *ballastv1.Operation_CreateGrant:
-		return validateCreateGrant(kind.CreateGrant)
+		return validateCreateGrant(op.GetId(), kind.CreateGrant)
 	case *ballastv1.Operation_ExtendGrant:
 		return validateExtendGrant(kind.ExtendGrant)
 	case *ballastv1.Operation_RevokeGrant:

@@ -16,7 +16,10 @@ import (
 
 var calendarPeriods = []Period{Day, Week, Month, Year}
 
-func validateCreateGrant(k *ballastv1.CreateGrant) error {
+func validateCreateGrant(id string, k *ballastv1.CreateGrant) error {
+	if limits.IsReservedGrantID(id) {
+		return invalidf("id", "%q, expected no UUID of version 8: those name the grants of allowances and top-ups", id)
+	}
 	return first(checkAccount("create_grant.account", k.GetAccount()), checkAmount("create_grant.amount", k.GetAmount()),
 		checkExpiry("create_grant", k.GetExpiresIn(), k.GetExpiresAt()), checkPriority("create_grant.priority", k.GetPriority()))
 }

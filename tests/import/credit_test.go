@@ -170,5 +170,7 @@ func TestImportOfGrants(t *testing.T) {
 		`"conflict": 1`, `"grant_ended": 1`, "grant of 1.00 to account ann refused")
 	const malformed = "b1,ann,debit,1,2028-01-01,,\nb2,ann,credit,1,soon,,\nb3,ann,credit,1,,maybe,\nb4,ann,credit,1,,,101\n"
 	dev.says(t, 1, load+writeFile(t, header+malformed), "it is a debit", `end "soon"`, "it must be yes or no", "from 0 to 100")
+	const reserved = "3F2A1B4C-1111-8222-9333-444455556666,ann,credit,1,never,,\n"
+	dev.says(t, 1, load+"--dry-run "+writeFile(t, header+reserved), "UUID of version 8", "--id-prefix")
 	dev.says(t, 0, "balance ann", "26.00")
 }

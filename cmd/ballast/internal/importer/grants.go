@@ -45,6 +45,9 @@ func (r *reading) parseGrant(row []string, out *row) (err error) {
 	if !out.credit {
 		return errors.New("it is a debit, but has the terms of a grant: empty the cells of its end, priority and free")
 	}
+	if limits.IsReservedGrantID(out.id) {
+		return fmt.Errorf("id %q: a grant's id cannot be a UUID of version 8 (--id-prefix puts a text before each id)", out.id)
+	}
 	out.grantTerms = grantTerms{isGrant: true, free: saysFree.has(free), priority: limits.DefaultPriority}
 	if priority != "" {
 		if out.priority, err = strconv.ParseInt(priority, 10, 64); err != nil || out.priority < 0 || out.priority > limits.MaxPriority {
