@@ -148,7 +148,7 @@ func staysOpen(ctx context.Context, conn net.Conn) bool {
 	return err == nil || ctx.Err() != nil
 }
 
-// stillFollows reports whether raft still follows a dead leader, and that has shown no sign of life.
+// stillFollows reports whether raft still follows a dead leader that has shown no sign of life.
 func (t *Transport) stillFollows(dead *deadLeader, at Position) bool {
 	return at.Term == dead.term && at.Leader.ID == dead.ID && t.heard.last().Sub(dead.refused) < lateMessages
 }
