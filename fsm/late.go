@@ -15,7 +15,8 @@ import (
 var ErrDue = errors.New("entries about ended grants are still being written")
 
 // AwaitWritten waits until all entries that count from an instant up to at are written, as far as
-// log time has come. Only reads of many accounts, or of system accounts, need that.
+// log time has come. Reads of many accounts or of system accounts need that, and so does a
+// statement of a range that has ended.
 func (f *FSM) AwaitWritten(ctx context.Context, at int64) error {
 	for {
 		var written bool

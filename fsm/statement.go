@@ -112,7 +112,8 @@ func (f *FSM) NamedEntry(sequence uint64) (StatementEntry, error) {
 // the account does not exist.
 func (f *FSM) Statement(ctx context.Context, q StatementQuery) (Statement, error) {
 	st, newest, err := f.statementHead(q.Account, math.MaxInt64)
-	if err == nil && st.Account.System && st.mayBeLate && q.Until != 0 {
+	// A range that has ended must be complete. A customer's newest entries never wait.
+	if err == nil && st.mayBeLate && q.Until != 0 && (st.Account.System || q.Until <= st.LogTime) {
 		if err = f.AwaitWritten(ctx, q.Until-1); err == nil {
 			st, newest, err = f.statementHead(q.Account, math.MaxInt64)
 		}

@@ -78,6 +78,41 @@ func TestAccountsAddUpDuringABacklog(t *testing.T) {
 	}
 }
 
+// A statement of a period that has ended adds up to its closing balance, so it waits for its late
+// entries.
+func TestAStatementOfAnEndedPeriodHasItsLateEntries(t *testing.T) {
+	m := servertest.New(t, nil)
+	m.RaiseVersion(t, ledger.Version3)
+	m.Open(t)
+	var ops []*ballastv1.Operation
+	for i := range 900 {
+		id := fmt.Sprint("customer-", i)
+		ops = append(ops, fakes.Op("o"+id, &ballastv1.CreateAccount{Account: id, Ledger: "usd"}),
+			fakes.Op("g"+id, &ballastv1.CreateGrant{Account: id, Amount: 7, ExpiresIn: int64(time.Hour)}))
+	}
+	applied(m, t, ops...)
+	due := m.Now.Add(time.Hour).UnixNano()
+	m.Pass(t, 2*time.Hour)
+	statement := func(ctx context.Context, until int64) (int, error) {
+		st, err := m.Fsm.Statement(ctx, fsm.StatementQuery{Account: []byte("customer-899"), Until: until, Limit: 10})
+		return len(st.Entries), err
+	}
+	for _, until := range []int64{0, due, m.Now.UnixNano() + 1} {
+		if entries, err := statement(fakes.Context(t), until); entries != 2 || err != nil {
+			t.Errorf("until %d, which needs no wait: %d entries, %v", until, entries, err)
+		}
+	}
+	short, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+	defer cancel()
+	if entries, err := statement(short, due+1); err == nil {
+		t.Fatalf("before the end of the grant is written: %d entries", entries)
+	}
+	fakes.Eventually(t, "all is written", func() bool { m.Pass(t, 0); _, isDue := m.Fsm.NextDue(); return !isDue })
+	if entries, err := statement(fakes.Context(t), due+1); entries != 3 || err != nil {
+		t.Errorf("afterwards: %d entries, %v", entries, err)
+	}
+}
+
 // Two leaders have different rules for a zone, and a follower has none.
 func TestMembersAgreeWhateverTheirZoneFiles(t *testing.T) {
 	const name = "Test/Nowhere"
