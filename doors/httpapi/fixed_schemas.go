@@ -69,6 +69,7 @@ var fixedSchemas = object{
 	})},
 	{"AppliedGroup", objectOf("A group that took effect.", []string{"operation", "operations"}, object{
 		{"operation", described(text, "The group's Idempotency-Key.")},
+		{"replayed", described(boolean, "This is the first answer, given again. A member of release 0.2.0 says that only in `operations`.")},
 		{"operations", described(listOf(reference("Applied")), "The answer to each operation, in order.")},
 	})},
 	{"BatchAnswer", objectOf("The answers to a batch.", []string{"answers"}, object{{"answers", described(listOf(

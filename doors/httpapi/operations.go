@@ -206,7 +206,7 @@ func (c *call) outcome(results []*ballastv1.Result) (any, error) {
 	if answers[0] == nil { // no result has the reason any more
 		return nil, c.refusal(ops[0], results[0], scales[0])
 	}
-	return object{{"operation", ops[0].GetId()}, {"operations", answers}}, nil
+	return object{{"operation", ops[0].GetId()}, {"replayed", results[0].GetReplayed()}, {"operations", answers}}, nil
 }
 
 // applied returns the answer for an operation that took effect.
@@ -247,6 +247,14 @@ var passes = map[ballastv1.ResultCode]bool{
 	ballastv1.ResultCode_RESULT_CODE_TOO_EARLY:    true, ballastv1.ResultCode_RESULT_CODE_TOP_UP_LEASED: true,
 }
 
+// leavesGrantsOut reports whether op is a transfer that may spend only the plain balance.
+func leavesGrantsOut(op *ballastv1.Operation) bool {
+	if upTo := op.GetTransferUpTo(); upTo != nil {
+		return upTo.GetCreditAccount() != "" && !upTo.GetSpendGrants()
+	}
+	return op.GetTransfer() != nil && !op.GetTransfer().GetSpendGrants()
+}
+
 // advice explains the refusals whose names do not say what to do.
 var advice = map[ballastv1.ResultCode]string{
 	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_HOLD:     " Add overrun to capture more than was held.",
@@ -285,6 +293,9 @@ func (c *call) refusal(op *ballastv1.Operation, r *ballastv1.Result, scale *uint
 		p.more = append(p.more, property{"cap", (&writer{}).message(limit.ProtoReflect(), scale)})
 	}
 	p.detail += "." + advice[r.GetCode()]
+	if r.GetCode() == ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS && leavesGrantsOut(op) {
+		p.detail += " If the account has grants, they pay for a transfer only with spend_grants."
+	}
 	switch {
 	case r.GetCode() == ballastv1.ResultCode_RESULT_CODE_CONFLICT:
 		p.detail = "This Idempotency-Key was used for another operation" + c.usedFor(op.GetId()) +

@@ -278,7 +278,8 @@ func signed(fd protoreflect.FieldDescriptor, text string, value json.RawMessage,
 	case opinfo.Duration:
 		d, err := quantity.ParseDuration(text)
 		if err != nil {
-			return v, invalid(path, "expected a duration with its unit, such as \"15m\", \"36h\" or \"14d\", found %.40s", value)
+			return v, invalid(path, "expected a duration with its unit, such as \"15m\", \"36h\" or \"14d\", found %.40s. "+
+				"The longest unit is the day", value)
 		}
 		return protoreflect.ValueOfInt64(int64(d)), nil
 	}

@@ -1138,6 +1138,8 @@ class AppliedGroup(Record):
 
     operation: str
     """The group's Idempotency-Key."""
+    replayed: bool | None
+    """This is the first answer, given again. A member of release 0.2.0 says that only in `operations`."""
     operations: list[Applied]
     """The answer to each operation, in order."""
 
