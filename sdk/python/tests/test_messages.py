@@ -2,7 +2,14 @@
 
 import pytest
 
-from ballast import Ballast, ConflictError, ExceedsEntryError, InsufficientFundsError
+from ballast import (
+    Ballast,
+    ConflictError,
+    ExceedsEntryError,
+    InsufficientFundsError,
+    NotFoundError,
+    UnknownAccountError,
+)
 
 
 def test_errors_name_arguments_instead_of_headers(client: Ballast, alice: str) -> None:
@@ -24,3 +31,13 @@ def test_a_refused_refund_of_an_overrun_points_to_its_second_entry(client: Balla
     with pytest.raises(ExceedsEntryError, match="second entry"):
         client.reverse(capture.sequence, amount=capture.amount or "")
     assert client.reverse(capture.sequence + 1).available == 9
+
+
+def test_every_read_of_a_missing_account_raises_the_same_error(client: Ballast, alice: str) -> None:
+    for read in (client.get_account, client.get_budget, client.get_allowance, client.get_refusals):
+        with pytest.raises(UnknownAccountError):
+            read("nobody")
+    with pytest.raises(UnknownAccountError):
+        list(client.get_statement("nobody"))
+    with pytest.raises(NotFoundError, match="never had an allowance"):
+        client.get_allowance(alice)

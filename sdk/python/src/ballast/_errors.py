@@ -123,6 +123,9 @@ _BY_STATUS: dict[int, type[NotDoneError]] = {
 
 def error_of(status: int, problem: dict[str, Any], id: str | None) -> BallastError:
     """Returns the error for an answer that another try would not change."""
+    # Some reads report a missing account as not_found.
+    if problem["code"] == "not_found" and problem.get("detail", "").startswith("account: there is no account "):
+        problem = problem | {"code": "unknown_account"}
     for refusal in RefusedError.__subclasses__():
         if getattr(refusal, "code", None) == problem["code"]:
             return refusal(problem, id)
