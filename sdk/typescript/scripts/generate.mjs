@@ -4,6 +4,7 @@ import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 
 const api = JSON.parse(readFileSync(new URL("../../../docs/openapi.json", import.meta.url), "utf8"));
 const schemas = api.components.schemas;
+const groupOperation = api.paths["/v1/groups"].post.requestBody.content["application/json"].schema.properties.operations.items;
 
 const camel = (name) => name.replace(/_(.)/g, (_, letter) => letter.toUpperCase());
 const pascal = (name) => camel(`_${name}`);
@@ -25,7 +26,7 @@ function typeOf(schema, inRequest = false) {
     case "boolean":
       return "boolean";
     case "array":
-      return `${inRequest ? "Readonly" : ""}Array<${typeOf(schema.items, inRequest)}>`;
+      return `${inRequest ? "Readonly" : ""}Array<${schema.items === groupOperation ? "GroupOperation" : typeOf(schema.items, inRequest)}>`;
     case "object":
       return schema.properties ? objectOf(fieldsOf(schema), inRequest) : "Record<string, unknown>";
   }
@@ -36,8 +37,10 @@ function fieldsOf({ properties = {}, required = [] } = {}) {
   return Object.entries(properties).map(([name, schema]) => ({ name, schema, required: required.includes(name) }));
 }
 
-function objectOf(fields, inRequest) {
-  const line = ({ name, schema, required }) => `${comment(schema.description)}${name}${required ? "" : "?"}: ${typeOf(schema, inRequest)};`;
+/** `orElse` is added to the type of each field. */
+function objectOf(fields, inRequest, orElse = "") {
+  const line = ({ name, schema, required }) =>
+    `${comment(schema.description)}${name}${required ? "" : "?"}: ${typeOf(schema, inRequest)}${orElse};`;
   return `{\n${indent(fields.map(line).join("\n"))}\n}`;
 }
 
@@ -78,7 +81,8 @@ function methodOf(template, method, route) {
     takes(route, "Idempotency-Key") && 'Pick<ChangeOptions, "id">',
     route.operationId === "watch" && "Abortable",
   ].find(Boolean);
-  const own = optional.length > 0 ? objectOf(optional, true) : undefined;
+  // A read may get a filter that is undefined. In a change, that could hide a missing amount or end.
+  const own = optional.length > 0 ? objectOf(optional, true, method === "get" ? " | undefined" : "") : undefined;
   const type = [base, own].filter(Boolean).join(" & ") || "Record<string, never>";
 
   const positional = [...parameters("path"), ...required].map(({ name, schema }) => `${camel(name)}: ${typeOf(schema, true)}`);
@@ -117,6 +121,9 @@ import type { Abortable, ChangeOptions, Transport } from "../transport.js";
 import type * as types from "./types.js";
 `,
   ...routes.map(({ options }) => options),
+  `/** One operation of a group, under the name of its kind. */
+export type GroupOperation = ${typeOf(groupOperation, true)};
+`,
   `/** Has a method for each route of the HTTP API. */
 export class Routes {
   readonly #transport: Transport;

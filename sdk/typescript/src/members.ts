@@ -31,7 +31,12 @@ export interface Request {
   attempt?: number;
 }
 
-export const problemOf = (answer: Answer) => answer.body as Problem;
+/** Returns the problem in an answer. A missing account gets one code, whichever route it was. */
+export function problemOf(answer: Answer): Problem {
+  const problem = answer.body as Problem;
+  const lacksAccount = problem.code === "not_found" && problem.detail.startsWith("account: there is no account ");
+  return lacksAccount ? { ...problem, code: "unknown_account" } : problem;
+}
 
 /** The members of a cluster. All calls use the same one, until it fails. */
 export class Members {

@@ -1,9 +1,15 @@
 // A real cluster for your tests, with any test runner.
-import { spawn } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
+import { readFile } from "node:fs/promises";
 import type { Socket } from "node:net";
+import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { setTimeout as sleep } from "node:timers/promises";
+import { promisify } from "node:util";
 import { Ballast } from "./client.js";
+
+const electionTimeoutMs = 30_000;
 
 export interface ClusterOptions {
   /** The time at which the clock stands until `advanceClock`, or false for real time. Default: "2027-01-01". */
@@ -21,6 +27,11 @@ export interface Cluster extends AsyncDisposable {
   readonly url: string;
   /** For BALLAST_ENDPOINTS, which the command line uses. */
   readonly endpoints: string;
+  /**
+   * Kills the leader with SIGKILL, and returns its process id. With `nodes: 3` another member takes
+   * over. The dead one restarts by itself.
+   */
+  killLeader(this: void): Promise<number>;
   /** Stops the cluster and removes its data. */
   stop(this: void): Promise<void>;
 }
@@ -40,7 +51,7 @@ export async function startCluster({ clock = "2027-01-01", nodes = 1, program = 
 
   const [line] = ((await Promise.race([once(createInterface(dev.stdout), "line"), closed])) ?? []) as string[];
   if (line === undefined) throw new Error(`The cluster did not start: ${messages.trim()}`);
-  const { endpoints, members } = JSON.parse(line) as { endpoints: string; members: { http_address: string }[] };
+  const { endpoints, dir, members } = JSON.parse(line) as { endpoints: string; dir: string; members: { http_address: string }[] };
   const url = members.map((member) => `http://${member.http_address}`).join(",");
 
   const handles = [dev, dev.stdin as Socket, dev.stdout as Socket, dev.stderr as Socket];
@@ -50,5 +61,24 @@ export async function startCluster({ clock = "2027-01-01", nodes = 1, program = 
     kill();
     await closed;
   };
-  return { ballast: new Ballast({ url, token: "" }), url, endpoints, stop, [Symbol.asyncDispose]: stop };
+  const killLeader = async () => {
+    const pid = Number(await readFile(join(dir, await leaderOf(program, endpoints), "pid"), "utf8"));
+    if (!(pid > 0)) throw new Error("The leader's process id is not known yet. Call killLeader again."); // 0 would kill our own group
+    process.kill(pid, "SIGKILL");
+    return pid;
+  };
+  return { ballast: new Ballast({ url, token: "" }), url, endpoints, killLeader, stop, [Symbol.asyncDispose]: stop };
+}
+
+/** Waits until the cluster has a leader, and returns its name. */
+async function leaderOf(program: string, endpoints: string): Promise<string> {
+  const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("BALLAST_")));
+  for (const deadline = performance.now() + electionTimeoutMs; ; await sleep(100)) {
+    try {
+      const { stdout } = await promisify(execFile)(program, ["status", "--endpoints", endpoints, "-o", "json"], { env });
+      return (JSON.parse(stdout) as { leader: string }).leader;
+    } catch (cause) {
+      if (performance.now() > deadline) throw new Error("The cluster has no leader to kill.", { cause });
+    }
+  }
 }

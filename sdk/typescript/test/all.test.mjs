@@ -2,6 +2,7 @@
 import { after } from "node:test";
 import { cluster } from "./support.mjs";
 import "./calls.mjs";
+import "./everyday.mjs";
 import "./faults.mjs";
 import "./holds.mjs";
 import "./webhooks.mjs";

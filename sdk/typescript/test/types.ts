@@ -1,5 +1,5 @@
 // tsc checks this file, and nothing runs it. A line that is marked must not compile.
-import { type Account, type Ballast, InsufficientFundsError, topUpHandler, verifyWebhook } from "ballastdb";
+import { type Account, type Ballast, type GroupOperation, InsufficientFundsError, topUpHandler, verifyWebhook } from "ballastdb";
 import { startCluster } from "ballastdb/testing";
 
 export async function calls(ballast: Ballast): Promise<unknown[]> {
@@ -15,6 +15,10 @@ export async function calls(ballast: Ballast): Promise<unknown[]> {
   topUpHandler({ charge: () => ({ status: "unknown" }), lookup: () => ({ status: "declined" }) }, "");
   // @ts-expect-error Only a lookup may say not_found.
   topUpHandler({ charge: () => ({ status: "not_found" }), lookup: () => ({ status: "unknown" }) }, "");
+
+  const operations: GroupOperation[] = [{ debit: { account: "alice", amount: "1.00" } }];
+  await ballast.submitGroup(operations);
+  await ballast.getStatement("alice", { code: process.env.CODE }).toArray();
 
   const accounts: Account[] = await ballast.listAccounts({ prefix: "a" }).toArray();
   const length: number = await ballast.hold("alice", "1.00", (hold) => hold.id.length);
