@@ -26,16 +26,21 @@ func TestBooks(t *testing.T) {
 	page := s.read("books", "Ledger usd, in USD So far", "Closing balance 183.00 USD", "Accounts 2",
 		"credits and top-ups 200.00 0.00 200.00 +", "and goodwill 0.00 5.00 5.00", "captured holds 20.00 5.00 25.00 chat 20.00 5.00 25.00",
 		"given back 3.00 0.00 3.00 chat 3.00", "at the end 183.00 0.00 183.00", "Customers transferred 1.00")
-	s.read("books?ledger=points", "Ledger points, in PTS", "Closing balance 0 PTS", "Nothing was used")
+	s.do(client.NewCreateChildAccount("key", "ann"), client.NewHold("key", 250, anHour), client.NewHold("=1+1", 100, anHour))
+	s.read("books", "Adds up", "On hold now: 3.50", "Closing balance 183.00")
+	s.read("books?ledger=points", "On hold now: 0 ", "Ledger points, in PTS", "Closing balance 0 PTS", "Nothing was used")
 	s.do(client.NewCreateAccount("cid", "points", client.Limits{}))
 	for code := range uint32(14) {
 		s.do(client.NewCredit("cid", int64(code)+1, client.WithCode(code)))
 	}
 	s.read("books?ledger=points", "top-ups 105 Code 13 14 Code 12 13", "Code 2 3 2 more codes 3 −")
-	s.read("books?at=2020-05&by=event-time", "Used 25.00", "can still change these figures")
+	s.read("books?at=2020-05&by=event-time", "Used 25.00", "Adds up", "can still change these figures")
 	s.read("books?at=2020-05&by=event-time&zone=Asia/Tokyo", "Used 0.00")
-	s.read("books?at=2020-05", "Final", "Used 0.00")
+	s.read("books?at=2020-05", "Final", "Used 0.00", "Adds up", "!On hold")
 	s.read("books?at="+time.Now().AddDate(0, 2, 0).Format("2006-01"), "Has not begun")
+
+	s.do(client.NewCreateGrant("cid", 9, client.GrantTerms{}, client.WithID("promo")), client.NewRevokeGrant("promo"))
+	s.read("books?ledger=points", "Revoked", "Adds up")
 
 	// The addresses of release 0.2.0 keep their meaning.
 	s.read("books?count=all", "Closing balance 183.00")

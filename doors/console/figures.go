@@ -24,6 +24,11 @@ type figures struct {
 	HasFree bool
 	// Decimals is the most that an amount has.
 	Decimals int
+	// Unexplained is what is left if the closing balances of all accounts are added up, the ledger's
+	// own too. Every entry takes from one account what it gives to another, so it must be 0.
+	Unexplained int64
+	// Holds is nil unless the period is running.
+	Holds *holdTotal
 }
 
 // line is a balance, a movement, or the part of a movement that has one code.
@@ -61,18 +66,23 @@ var (
 
 func (v *pageRequest) readFigures(page *books) (*figures, error) {
 	stream, err := v.client.ExportReport(v.ctx, "", &ballastv1.ExportReportRequest{
-		Ledger: page.Ledger.GetName(), Period: page.wirePeriod(), TotalsOnly: true, ByDay: true,
+		Ledger: page.Ledger.GetName(), Period: page.wirePeriod(), IncludeSystem: true, ByDay: true,
 	})
 	if err != nil {
 		return nil, err
 	}
 	defer stream.Close()
-	for _, err := range stream.Rows() { // the totals follow the rows
+	f := &figures{Head: stream.Head, Totals: stream.Totals}
+	for row, err := range stream.Rows() { // the totals follow the rows
 		if err != nil {
 			return nil, err
 		}
+		f.Unexplained += row.GetSums().GetClosing()
 	}
-	f := &figures{Head: stream.Head, Totals: stream.Totals, Warnings: report.Warnings(stream.Head, stream.Totals.GetUnknownCodes())}
+	f.Warnings = report.Warnings(f.Head, f.Totals.GetUnknownCodes())
+	if page.Running() {
+		f.Holds = v.readHoldTotal(page, f)
+	}
 	f.addLines()
 	if page.Period.IsMonth() && !page.Ahead() {
 		data := chartData{
