@@ -24,7 +24,7 @@ type action struct {
 	// HasAmount means that the user enters an amount, and reviews it before it moves.
 	HasAmount bool
 	// plan fills in what will happen, and returns the operation. The operation must follow from the
-	// form's fields alone: if the account has changed since, the cluster decides.
+	// form's fields alone, so that it is the same each time the form is sent.
 	plan func(*pageRequest, *form) (*ballastv1.Operation, error)
 }
 
@@ -107,33 +107,34 @@ func (f *form) answer(v *pageRequest) (err error) {
 		return notFound(err)
 	}
 	f.Asset = v.assetOf(f.Account.GetLedger())
-	earlier, err := v.client.Operation(v.ctx, f.Fields.Get("id"))
-	if err != nil {
-		return err
-	}
-	if earlier.GetKnown() {
-		return f.conclude(v, earlier.GetResult(), true)
-	}
 	if f.Account.GetClosed() {
 		f.Obstacle = "This account is closed."
 	}
-	op, err := f.plan(v, f)
-	if err != nil {
-		return notFound(err)
+	op, unplanned := f.plan(v, f)
+	// This read comes last, so that the form never takes its own effect for somebody else's.
+	earlier, err := v.client.Operation(v.ctx, f.Fields.Get("id"))
+	switch {
+	case err != nil:
+		return err
+	case earlier.GetKnown():
+		return f.conclude(v, earlier.GetResult(), true)
+	case unplanned != nil:
+		return notFound(unplanned)
 	}
 	filledIn := f.posted || f.Fields.Has("review")
 	if filledIn {
 		op.Id, op.Reference = f.Fields.Get("id"), f.Writer+beforeReason+f.reason()
 	}
-	if f.posted && len(f.Problems) == 0 {
-		return f.submit(v, op)
-	}
-	status := http.StatusOK
-	if f.posted {
-		status = http.StatusUnprocessableEntity
-	}
 	f.Reviewing = filledIn && len(f.Problems) == 0
-	return v.render(status, "action", f.Title, f)
+	switch {
+	case !f.posted:
+		return v.render(http.StatusOK, "action", f.Title, f)
+	case f.Obstacle != "" || f.Outdated != "":
+		return v.render(http.StatusConflict, "action", f.Title, f)
+	case len(f.Problems) > 0:
+		return v.render(http.StatusUnprocessableEntity, "action", f.Title, f)
+	}
+	return f.submit(v, op)
 }
 
 func (f *form) submit(v *pageRequest, op *ballastv1.Operation) error {
@@ -176,20 +177,19 @@ func (f *form) conclude(v *pageRequest, result *ballastv1.Result, repeated bool)
 	// A refusal is final for its id, so a form with a new id cannot do the same thing twice.
 	f.Fields.Del("id")
 	f.Fields.Del("review")
-	if result.GetCode() == ballastv1.ResultCode_RESULT_CODE_ALREADY_REVERSED {
-		f.Fields.Set("further", "yes")
-	}
 	return &noticeError{http.StatusConflict, notice{
 		Title: "Nothing was done", Text: f.refusalInWords(result), Open: "Start again", To: Path + f.Name + "?" + f.Fields.Encode(),
 	}}
 }
+
+const holdCaptured = "The hold was captured in the meantime. You can refund the charge instead."
 
 // refusalsInWords has the refusals whose names do not explain them.
 var refusalsInWords = map[ballastv1.ResultCode]string{
 	ballastv1.ResultCode_RESULT_CODE_ALREADY_REVERSED:   "This charge was refunded before, whole or in part. Check the customer's page first.",
 	ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED:   "The balance would rise above the account's ceiling.",
 	ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS: "The account that received the money does not have that much available.",
-	ballastv1.ResultCode_RESULT_CODE_HOLD_CAPTURED:      "The hold was captured in the meantime. You can refund the charge instead.",
+	ballastv1.ResultCode_RESULT_CODE_HOLD_CAPTURED:      holdCaptured,
 	ballastv1.ResultCode_RESULT_CODE_HOLD_VOIDED:        "The hold was released in the meantime.",
 	ballastv1.ResultCode_RESULT_CODE_HOLD_EXPIRED:       "The hold has expired, so its money is available again.",
 }

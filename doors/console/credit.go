@@ -7,8 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"google.golang.org/grpc/codes"
-
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/activity"
 	"github.com/ballastdb/ballast/internal/quantity"
@@ -59,7 +57,7 @@ func (v *pageRequest) readCredit(account *ballastv1.Account) (credit, error) {
 	if err == nil {
 		err = v.readChildren(&page, account.GetId())
 	}
-	if status := (*client.StatusError)(nil); errors.As(err, &status) && status.Code == codes.Unimplemented {
+	if unimplemented(err) {
 		return page, nil // an older member answered, so the cluster has none of them yet
 	}
 	return page, err

@@ -22,8 +22,12 @@ type form struct {
 	Fields url.Values
 	// Problems says what is wrong with a field, by its name.
 	Problems map[string]string
-	// Obstacle says why the cluster would refuse the action at present.
+	// Obstacle says why the action cannot be done at present.
 	Obstacle string
+	// Outdated says what has changed since the user saw the form, who must then confirm it again.
+	Outdated string
+	// Caution is what the user should know before filling in the form.
+	Caution string
 	// Facts describe what the action is about. Changes and Effects say what will happen.
 	Facts   []fact
 	Changes []change

@@ -36,6 +36,9 @@ func planGoodwill(_ *pageRequest, f *form) (*ballastv1.Operation, error) {
 	if account.GetParent() != "" {
 		f.Obstacle = "This account has no money of its own. Give the credit to the account at the top, which pays for it."
 	}
+	if account.GetFrozenCredits() {
+		f.Obstacle = "This account is frozen so that no money can come in. Unfreeze it first."
+	}
 	if units > math.MaxInt64-max(account.GetPosted(), 0) {
 		f.Problems["amount"] = "This amount is too large."
 	}
@@ -69,7 +72,9 @@ func planRelease(v *pageRequest, f *form) (*ballastv1.Operation, error) {
 	if err != nil {
 		return nil, err
 	}
-	if hold.GetState() != ballastv1.HoldState_HOLD_STATE_OPEN {
+	if state := hold.GetState(); state == ballastv1.HoldState_HOLD_STATE_CAPTURED {
+		f.Obstacle = holdCaptured
+	} else if state != ballastv1.HoldState_HOLD_STATE_OPEN {
 		f.Obstacle = "This hold has ended, so it holds nothing."
 	}
 	first, _ := v.client.Entry(v.ctx, hold.GetFirstSequence(), v.read()...) // without it, only the reference is missing
@@ -110,6 +115,9 @@ func planUnfreeze(_ *pageRequest, f *form) (*ballastv1.Operation, error) {
 	f.Effects = []string{
 		"Charges, holds and captures are accepted again, unless an account above this one is frozen.",
 		"If the account has automatic top-ups and is low on money, the customer's card is charged.",
+	}
+	if f.Account.GetFrozenCredits() {
+		f.Effects = append(f.Effects, "Money can come in again. This freeze refuses that too.")
 	}
 	return client.NewSetFrozen(f.Account.GetId(), client.Thawed), nil
 }

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -35,22 +36,27 @@ func planRefund(v *pageRequest, f *form) (*ballastv1.Operation, error) {
 	if refunded != 0 {
 		f.Facts = append(f.Facts, fact{Name: "Refunded before", Value: f.text(refunded)})
 	}
-	if !f.posted {
-		// The form says whether its user has seen an earlier refund. If not, and a colleague is
-		// faster, the cluster refuses this one.
-		if refunded != 0 {
-			f.Fields.Set("further", "yes")
-		}
-		if !f.Fields.Has("amount") {
-			f.Fields.Set("amount", amountText(rest, charge.GetScale()))
-		}
-		if rest == 0 {
-			f.Obstacle = "All of this charge has been refunded."
-		}
+	// The form carries the sum that its user has seen. If a colleague was faster, it is outdated.
+	seen, present := f.Fields.Get("refunded"), strconv.FormatInt(refunded, 10)
+	if f.posted {
+		seen = cmp.Or(seen, "0")
+	}
+	if seen != "" && seen != present {
+		f.Outdated = "Nothing was done, because somebody has refunded a part of this charge in the meantime. Check whether more is due."
+	}
+	f.Fields.Set("refunded", present)
+	if !f.posted && !f.Fields.Has("amount") {
+		f.Fields.Set("amount", amountText(rest, charge.GetScale()))
+	}
+	if rest == 0 {
+		f.Obstacle = "All of this charge has been refunded."
 	}
 	units := f.amount()
-	if units > rest && !f.posted {
+	if units > rest {
 		f.Problems["amount"] = "At most " + f.text(rest) + " can be refunded."
+	}
+	if f.Caution, err = v.otherEntryOf(charge, f); err != nil {
+		return nil, err
 	}
 	expiring, err := v.expiringPart(charge, refunded, units)
 	if err != nil {
@@ -66,28 +72,54 @@ func planRefund(v *pageRequest, f *form) (*ballastv1.Operation, error) {
 		f.Effects = append(f.Effects, f.text(expiring)+" of it came from grants that have ended, and expires at once. "+
 			"To give the customer that part too, give goodwill credit.")
 	}
+	if charge.GetDebitPosted() < 0 {
+		f.Effects = append(f.Effects, "This charge left the balance below zero. If a grant has paid off that debt, the money goes back to "+
+			"that grant. If the grant has ended, the money expires at once, and the balance rises by less.")
+	}
 	f.Effects = append(f.Effects, "A refund cannot be undone.")
 	op := client.NewReverse(charge.GetSequence(), units)
-	op.GetReverse().InParts = f.Fields.Has("further")
+	op.GetReverse().InParts = refunded != 0
 	return op, nil
 }
 
-// readCharge returns the entry that a form names, and how much of it is known to be refunded.
+// readCharge returns the entry that a form names, and how much of it is refunded.
 func (v *pageRequest) readCharge(f *form) (_ *ballastv1.Entry, refunded int64, _ error) {
 	sequence, err := strconv.ParseUint(f.Fields.Get("entry"), 10, 63)
-	if err != nil {
+	if err != nil || sequence == 0 {
 		return nil, 0, badForm()
 	}
-	// No refusal is older than Until, so the only event is the entry.
-	page, err := activity.Read(v.ctx, v.client, f.Account, activity.Range{Limit: 1, Before: sequence + 1, Until: 1}, v.read()...)
+	charge, err := v.client.Entry(v.ctx, sequence, v.read()...)
 	if err != nil {
 		return nil, 0, err
 	}
-	if len(page.Events) == 0 || page.Events[0].Sequence != sequence || !isCharge(page.Events[0].Entry, f.Account.GetId()) {
+	if !isCharge(charge, f.Account.GetId()) {
 		return nil, 0, client.ErrUnknownEntry
 	}
-	refunded, _ = strconv.ParseInt(page.Events[0].RefundedUnits, 10, 64) // it is empty if there is no refund
-	return page.Events[0].Entry, refunded, nil
+	// An older leader does not tell the sum. Its cluster refuses any second refund.
+	request, answer := &ballastv1.GetEntryRequest{Sequence: sequence}, &ballastv1.GetEntryResponse{}
+	if err := v.client.Read(v.ctx, ballastv1.EntryService_GetEntry_FullMethodName, request, answer); err != nil && !unimplemented(err) {
+		return nil, 0, err
+	}
+	return charge, answer.GetReversed(), nil
+}
+
+// otherEntryOf describes the other entry of a capture above its hold. For other charges it is empty.
+func (v *pageRequest) otherEntryOf(charge *ballastv1.Entry, f *form) (string, error) {
+	sequence, units := charge.GetSequence()+1, charge.GetExcess()
+	if charge.GetOverrun() && charge.GetHold() == nil {
+		before, err := v.client.Entry(v.ctx, charge.GetSequence()-1, v.read()...)
+		if err != nil && !errors.Is(err, client.ErrUnknownEntry) && !errors.Is(err, client.ErrExpired) { // it may be another tenant's
+			return "", err
+		}
+		if before.GetExcess() != 0 {
+			sequence, units = before.GetSequence(), before.GetAmount()
+		}
+	}
+	if units == 0 {
+		return "", nil
+	}
+	return fmt.Sprintf("The work cost more than was held. The other %s of this charge is entry #%d, which is refunded separately.",
+		f.text(units), sequence), nil
 }
 
 // expiringPart returns how much of a refund goes back to grants that have ended. Refunds begin with

@@ -30,6 +30,7 @@ type row struct {
 func rowsOf(events []*activity.Event, account string) []*row {
 	var all []*row
 	holds, codes, continued := map[string]*ballastv1.Entry{}, map[uint64]*ballastv1.Entry{}, map[string]bool{}
+	var capture *row // the latest one above its hold
 	for i, event := range slices.Backward(events) {
 		r, e := &row{Event: event, account: account, position: i, coded: event.Entry}, event.Entry
 		switch id := e.GetHold().GetId(); {
@@ -40,6 +41,11 @@ func rowsOf(events []*activity.Event, account string) []*row {
 		}
 		if e.GetCode() == 0 {
 			r.coded = cmp.Or(r.Hold, codes[e.GetReversedSequence()])
+		}
+		if capture != nil && e.GetSequence() == capture.Sequence+1 { // the amount above the hold
+			r.Hold, r.coded = capture.Hold, capture.coded
+		} else if e.GetExcess() != 0 {
+			capture = r
 		}
 		if e != nil {
 			codes[e.GetSequence()] = r.coded

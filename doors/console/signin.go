@@ -79,6 +79,10 @@ func (c *console) signIn(w http.ResponseWriter, r *http.Request, why string) {
 		})
 		return
 	}
+	if r.Method == http.MethodPost {
+		why += " If you have sent this form before, it may have taken effect. After you have signed in, reload this page: " +
+			"that cannot do it twice, but a new form can."
+	}
 	if wanted := url.QueryEscape(r.URL.RequestURI()); len(wanted) <= maxWanted {
 		setWanted(w, wanted, int(wantedTime.Seconds()))
 	}

@@ -17,7 +17,8 @@ func (m *Service) GetEntry(ctx context.Context, r *ballastv1.GetEntryRequest) (*
 	if r.GetSequence() == 0 {
 		return nil, outcome.Invalid("sequence: want the sequence number of an entry, from 1, found 0")
 	}
-	state, err := m.read(ctx, r.GetConsistency(), func(*ledger.State) {})
+	var reversed int64
+	state, err := m.read(ctx, r.GetConsistency(), func(s *ledger.State) { _, reversed = s.Reversal(r.GetSequence()) })
 	if err != nil {
 		return nil, err
 	}
@@ -30,5 +31,5 @@ func (m *Service) GetEntry(ctx context.Context, r *ballastv1.GetEntryRequest) (*
 	case err != nil:
 		return nil, journalFailure(ctx, err)
 	}
-	return &ballastv1.GetEntryResponse{Entry: entryProto(&e), State: state}, nil
+	return &ballastv1.GetEntryResponse{Entry: entryProto(&e), State: state, Reversed: reversed}, nil
 }

@@ -82,7 +82,9 @@ type GetEntryResponse struct {
 	// The entry.
 	Entry *Entry `protobuf:"bytes,1,opt,name=entry,proto3" json:"entry,omitempty"`
 	// What the read saw.
-	State         *ReadState `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
+	State *ReadState `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
+	// The sum of the entry's reversals so far, in minor units. Members before 0.3.0 send 0.
+	Reversed      int64 `protobuf:"varint,3,opt,name=reversed,proto3" json:"reversed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -131,6 +133,13 @@ func (x *GetEntryResponse) GetState() *ReadState {
 	return nil
 }
 
+func (x *GetEntryResponse) GetReversed() int64 {
+	if x != nil {
+		return x.Reversed
+	}
+	return 0
+}
+
 var File_ballast_v1_entry_proto protoreflect.FileDescriptor
 
 const file_ballast_v1_entry_proto_rawDesc = "" +
@@ -139,10 +148,11 @@ const file_ballast_v1_entry_proto_rawDesc = "" +
 	"ballast.v1\x1a\x16ballast/v1/money.proto\"h\n" +
 	"\x0fGetEntryRequest\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x129\n" +
-	"\vconsistency\x18\x02 \x01(\x0e2\x17.ballast.v1.ConsistencyR\vconsistency\"h\n" +
+	"\vconsistency\x18\x02 \x01(\x0e2\x17.ballast.v1.ConsistencyR\vconsistency\"\x84\x01\n" +
 	"\x10GetEntryResponse\x12'\n" +
 	"\x05entry\x18\x01 \x01(\v2\x11.ballast.v1.EntryR\x05entry\x12+\n" +
-	"\x05state\x18\x02 \x01(\v2\x15.ballast.v1.ReadStateR\x05state2U\n" +
+	"\x05state\x18\x02 \x01(\v2\x15.ballast.v1.ReadStateR\x05state\x12\x1a\n" +
+	"\breversed\x18\x03 \x01(\x03R\breversed2U\n" +
 	"\fEntryService\x12E\n" +
 	"\bGetEntry\x12\x1b.ballast.v1.GetEntryRequest\x1a\x1c.ballast.v1.GetEntryResponseB9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
 

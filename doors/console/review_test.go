@@ -1,0 +1,112 @@
+package console_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/ballastdb/ballast/client"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// An action does what its review has shown, or nothing. The cases share a member.
+func TestReviewsTellTheTruth(t *testing.T) {
+	shared := open(t)
+	shared.signInAs("eve")
+	for name, test := range map[string]func(*site){
+		"colleagues refund the rest": colleaguesRefundTheRest,
+		"an old charge":              refundOfAnOldCharge,
+		"an overrun":                 refundOfAnOverrun,
+		"an overdraft":               refundOfAnOverdraft,
+		"a transfer":                 refundOfATransfer,
+		"a stricter freeze":          freezeAfterAStricterOne,
+		"a captured hold":            releaseOfACapturedHold,
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := *shared
+			s.t = t
+			test(&s)
+		})
+	}
+}
+
+func (s *site) review(account string, entry uint64, amount string, texts ...string) string {
+	s.t.Helper()
+	return s.read(fmt.Sprintf("refund?account=%s&entry=%d&reason=outage&review=yes&amount=%s", account, entry, amount), texts...)
+}
+
+func colleaguesRefundTheRest(s *site) {
+	s.customer("ann")
+	charge := s.do(client.NewDebit("ann", 4000))
+	s.do(client.NewReverse(charge, 500))
+	first, second := s.review("ann", charge, "10"), s.review("ann", charge, "10")
+	s.send("refund", fieldsOf(first), 200, "Available 75.00")
+	s.send("refund", fieldsOf(first), 200, "This was done already")
+	stopped := s.send("refund", fieldsOf(second), 409, "Nothing was done", "Refunded before 15.00", "75.00 → 85.00")
+	s.read("?q=ann", "Available 75.00")
+	s.send("refund", fieldsOf(stopped), 200, "Available 85.00")
+	s.send("refund", fieldsOf(second), 200, "This was done already", "Available 85.00")
+}
+
+func refundOfAnOldCharge(s *site) {
+	s.customer("busy")
+	charge := s.do(client.NewDebit("busy", 4000))
+	later := make([]*ballastv1.Operation, 1000)
+	for i := range later {
+		later[i] = client.NewDebit("busy", 1)
+	}
+	_, err := s.client.Submit(s.t.Context(), later...)
+	must(s.t, err)
+	s.do(client.NewReverse(charge, 1000))
+	s.review("busy", charge, "40", "Refunded before 10.00", "At most 30.00")
+	s.send("refund", fieldsOf(s.review("busy", charge, "30")), 200, "Available 90.00")
+}
+
+func refundOfAnOverrun(s *site) {
+	s.customer("llm")
+	s.do(client.NewHold("llm", 1000, anHour, client.WithID("call"), client.WithCode(7), client.WithReference("job-9")))
+	capture := s.do(client.NewCaptureHold("call", client.Capture{Amount: 1380}, client.WithOverrun()))
+	s.read("?q=llm&code=7", "Used 13.80", "-10.00", "-3.80")
+	s.read("?q=llm&text=job-9", "-10.00", "-3.80")
+	s.review("llm", capture+1, "3.80", fmt.Sprintf("The other 10.00 USD of this charge is entry #%d", capture))
+	review := s.review("llm", capture, "10", fmt.Sprintf("The other 3.80 USD of this charge is entry #%d", capture+1))
+	s.send("refund", fieldsOf(review), 200, "Available 96.20")
+	s.review("llm", s.do(client.NewDebit("llm", 100, client.WithOverrun())), "1", "!The other")
+}
+
+// The balance does not rise as the review's figures say, so its words must warn of that.
+func refundOfAnOverdraft(s *site) {
+	charge := s.do(client.NewCreateAccount("owes", "usd", client.Limits{Floor: new(int64(-1000))}), client.NewDebit("owes", 500))
+	s.do(client.NewCreateGrant("owes", 600, client.GrantTerms{}, client.WithID("trial")), client.NewRevokeGrant("trial"))
+	s.send("refund", fieldsOf(s.review("owes", charge, "5", "If a grant has paid off that debt")), 200, "Balance 0.00")
+}
+
+func refundOfATransfer(s *site) {
+	s.customer("buyer")
+	s.customer("seller")
+	transfer := s.do(client.NewTransfer("buyer", "seller", 3000))
+	s.see(404, "GET", fmt.Sprintf("/console/refund?account=seller&entry=%d", transfer))
+	review := s.review("buyer", transfer, "30", "Balance of buyer 70.00 → 100.00", "taken from seller")
+	spent := s.do(client.NewDebit("seller", 12000))
+	refused := s.send("refund", fieldsOf(review), 409, "does not have that much")
+	s.do(client.NewReverse(spent, 0))
+	s.send("refund", fieldsOf(s.read(s.link(refused, "Start again")), "amount", "30", "reason", "outage"), 200, "Available 100.00")
+	s.send("refund", fieldsOf(review), 409, "Nothing was done")
+}
+
+func freezeAfterAStricterOne(s *site) {
+	s.customer("fraud")
+	form := s.read("freeze?account=fraud")
+	s.do(client.NewSetFrozen("fraud", client.FullyFrozen))
+	s.send("freeze", fieldsOf(form, "reason", "suspect"), 409, "frozen already")
+	s.read("?q=fraud", "Frozen, credits too")
+	s.read("goodwill?account=fraud", "no money can come in", "!Review")
+	s.read("unfreeze?account=fraud", "Money can come in again")
+}
+
+func releaseOfACapturedHold(s *site) {
+	s.customer("rider")
+	s.do(client.NewHold("rider", 1000, anHour, client.WithID("ride")))
+	form := s.read("release?account=rider&hold=ride")
+	s.do(client.NewCaptureHold("ride", client.Capture{Amount: 700}))
+	s.send("release", fieldsOf(form, "reason", "stuck"), 409, "You can refund the charge instead")
+}
