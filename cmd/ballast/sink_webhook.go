@@ -131,8 +131,8 @@ type filteredFeed struct {
 }
 
 // Follow implements webhook.Cluster.
-func (f filteredFeed) Follow(ctx context.Context, after uint64) iter.Seq2[*ballastv1.WatchResponse, error] {
-	return f.Watch(ctx, client.From(client.Position{Sequence: after}), client.WithFilter(f.filter), client.WithHeartbeat(time.Second))
+func (f filteredFeed) Follow(ctx context.Context, after client.Position) iter.Seq2[*ballastv1.WatchResponse, error] {
+	return f.Watch(ctx, client.From(after), client.WithFilter(f.filter), client.WithHeartbeat(time.Second))
 }
 
 // checkLedger refuses a misspelt ledger, with which the position would pass every event. It

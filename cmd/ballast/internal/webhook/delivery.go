@@ -33,7 +33,8 @@ type delivery struct {
 	queue   *queue
 	backoff backoff
 	// read is how far the feed was read.
-	read client.Position
+	read  client.Position
+	watch *watch
 
 	// record is the sink as the cluster has it. savedAt is when its save was requested, which is
 	// when the lease began. changed means that an event was done since.
@@ -71,10 +72,8 @@ func (d *delivery) run(ctx context.Context) error {
 	leased, end := context.WithCancelCause(ctx)
 	expiry := time.AfterFunc(time.Until(d.leaseEnd()), func() { end(errLeaseEnded) })
 	defer expiry.Stop()
-	parts := make(chan *ballastv1.WatchResponse)
-	after := d.read.Sequence
-	d.workers.Go(func() { end(d.follow(leased, after, parts)) })
-	end(d.loop(leased, parts, expiry))
+	d.follow(leased)
+	end(d.loop(leased, expiry))
 	d.workers.Wait()
 	err := context.Cause(leased)
 	if ctx.Err() != nil || errors.Is(err, client.ErrExpired) {
@@ -85,20 +84,7 @@ func (d *delivery) run(ctx context.Context) error {
 
 func (d *delivery) leaseEnd() time.Time { return d.savedAt.Add(d.Lease) }
 
-func (d *delivery) follow(ctx context.Context, after uint64, parts chan<- *ballastv1.WatchResponse) error {
-	for part, err := range d.cluster.Follow(ctx, after) {
-		if err != nil {
-			return err
-		}
-		select {
-		case parts <- part:
-		case <-ctx.Done():
-		}
-	}
-	return ctx.Err()
-}
-
-func (d *delivery) loop(ctx context.Context, parts <-chan *ballastv1.WatchResponse, expiry *time.Timer) error {
+func (d *delivery) loop(ctx context.Context, expiry *time.Timer) error {
 	wake := time.NewTimer(0)
 	defer wake.Stop()
 	for ctx.Err() == nil {
@@ -117,13 +103,16 @@ func (d *delivery) loop(ctx context.Context, parts <-chan *ballastv1.WatchRespon
 		wake.Reset(time.Until(d.sendWhatIsDue(ctx)))
 		d.status.Pending, d.status.Waiting = d.queue.size, d.backoff.active() && d.queue.size > 0
 		d.Report(d.status)
-		more := parts
+		d.leaveStalledMember(ctx)
+		more := d.watch.parts
 		if d.queue.size >= maxPending {
 			more = nil
 		}
 		select {
 		case part := <-more:
 			d.enqueue(part)
+		case err := <-d.watch.failure:
+			return err
 		case a := <-d.attempts:
 			if a.answer.status != 0 || ctx.Err() == nil { // otherwise it was cancelled here
 				d.finish(ctx, &a)

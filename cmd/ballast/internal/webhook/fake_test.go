@@ -41,6 +41,8 @@ type world struct {
 	index   uint64
 	// expired is the newest entry that has expired.
 	expired uint64
+	// staleWatches is how many of the next watches get a member that is cut off from the leader.
+	staleWatches int
 	// status answers a request. 0: the connection fails.
 	status     func(sequence uint64) int
 	retryAfter string
@@ -237,8 +239,15 @@ func (w *world) errExpired() error {
 }
 
 // Follow keeps working for a process that is cut off, as a follower without a leader does.
-func (p *process) Follow(ctx context.Context, after uint64) iter.Seq2[*ballastv1.WatchResponse, error] {
+func (p *process) Follow(ctx context.Context, from client.Position) iter.Seq2[*ballastv1.WatchResponse, error] {
 	return func(yield func(*ballastv1.WatchResponse, error) bool) {
+		after, stale := from.Sequence, false
+		p.w.locked(func() { stale, p.w.staleWatches = p.w.staleWatches > 0, p.w.staleWatches-1 })
+		for stale && wait.For(ctx, time.Second) == nil {
+			if !yield(&ballastv1.WatchResponse{Sequence: after, NewestSequence: after}, nil) {
+				return
+			}
+		}
 		if after < p.w.expired {
 			yield(nil, p.w.errExpired())
 			return

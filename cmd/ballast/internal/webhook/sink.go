@@ -24,7 +24,7 @@ type Cluster interface {
 	SaveSink(ctx context.Context, request *ballastv1.SaveSinkRequest) (*ballastv1.SaveSinkResponse, error)
 	Entry(ctx context.Context, sequence uint64, options ...client.ReadOption) (*ballastv1.Entry, error)
 	// Follow yields the chosen entries after a position.
-	Follow(ctx context.Context, after uint64) iter.Seq2[*ballastv1.WatchResponse, error]
+	Follow(ctx context.Context, after client.Position) iter.Seq2[*ballastv1.WatchResponse, error]
 }
 
 // Config configures a sink. All fields but After are required.

@@ -273,6 +273,17 @@ func TestOnlyTheHolderOfTheLeaseSends(t *testing.T) {
 	})
 }
 
+// Such a member keeps sending heartbeats, so the watch would never end by itself.
+func TestAMemberThatGetsNoNewEntriesIsLeft(t *testing.T) {
+	simulate(t, func(_ *testing.T, w *world) {
+		w.add("a b a")
+		w.staleWatches = 2
+		w.start(0)
+		time.Sleep(time.Minute)
+		w.wantDone()
+	})
+}
+
 func TestARunningSinkFollowsItsRecord(t *testing.T) {
 	simulate(t, func(t *testing.T, w *world) {
 		w.add("a a")
