@@ -2,11 +2,13 @@ package main
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/cmd/ballast/internal/reconcile"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/report"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -66,6 +68,26 @@ func TestStatementOfAMonthIsWhole(t *testing.T) {
 	}
 }
 
+// In UTC, the first entry of November in Berlin would seem to belong to October.
+func TestReconciliationShowsTimesInThePeriodsZone(t *testing.T) {
+	var view reconcile.View
+	const differences = `{"differences": [{"account": "bob", "entries": [{"log_time": "2026-10-31T23:30:00Z"}]}]}`
+	if err := json.Unmarshal([]byte(differences), &view); err != nil {
+		t.Fatal(err)
+	}
+	for zone, want := range map[string]string{"": "2026-10-31 23:30:00", "Europe/Berlin": "2026-11-01 00:30:00"} {
+		r := &reconcileFlags{when: periodFlags{month: "2026-11", timezone: zone}}
+		if err := r.parseAt(); err != nil {
+			t.Fatal(err)
+		}
+		var out bytes.Buffer
+		_ = (&app{stdio: stdio{out: &out, err: &out}, format: render.Table}).printComparison(&view, r) // the error is the exit code
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("--timezone %q: no %s in\n%s", zone, want, &out)
+		}
+	}
+}
+
 // An export of all entries begins with the oldest that is kept. That of a month must not.
 func TestMonthWithExpiredEntriesFails(t *testing.T) {
 	f, s := booksSession(t)
@@ -103,7 +125,7 @@ func TestReportTableSaysWhatItDoesNotList(t *testing.T) {
 	}
 }
 
-// A new member is usually a non-voter that still fetches old entries. An export would break off there.
+// A new member is usually a non-voter that still fetches old entries, so an export fails there.
 func TestAMemberWithAllEntriesIsPreferred(t *testing.T) {
 	members := []*ballastv1.Member{{Name: "new", Role: ballastv1.Role_ROLE_NON_VOTER}, {Name: "old"}}
 	answers := []client.MemberStatus{

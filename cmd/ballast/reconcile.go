@@ -83,7 +83,7 @@ func newReconcileCommand(a *app) *cobra.Command {
 	flags.StringVar(&r.balance, "of", string(reconcile.Posted), "which of the ledger's balances: posted, held or available")
 	flags.StringVar(&r.tolerance, "tolerance", "0", "`amount` by which a balance may differ")
 	flags.BoolVar(&r.options.Listed, "listed", false, "only accounts that the other system has")
-	flags.BoolVar(&r.options.SkipBad, "skip-bad", false, "leave out values that are no amounts, and name them")
+	flags.BoolVar(&r.options.SkipBad, "skip-bad", false, "leave out values that are not amounts, and name them")
 	flags.BoolVar(&r.options.Zero, "missing-as-zero", false, "treat a missing account as one with a balance of 0")
 	flags.IntVar(&r.options.Limit, "limit", 1000, "list at most this many differences; all are counted")
 	flags.IntVar(&r.options.Entries, "entries", 5, "list at most this many entries for each; 0: none")
@@ -207,7 +207,7 @@ func (a *app) printComparison(view *reconcile.View, r *reconcileFlags) error {
 		}
 	}
 	if a.format == render.Table {
-		printEntries(a, view)
+		printEntries(a, view, report.ZoneOf(r.period))
 	}
 	for i, row := range view.Skipped {
 		if i == 10 {
@@ -272,7 +272,7 @@ func differenceGrid(v *reconcile.View) *render.Grid {
 }
 
 // printEntries shows the entries of each difference.
-func printEntries(a *app, v *reconcile.View) {
+func printEntries(a *app, v *reconcile.View, zone *time.Location) {
 	for _, d := range v.Differences {
 		if len(d.Entries) == 0 {
 			if d.Expired {
@@ -280,7 +280,7 @@ func printEntries(a *app, v *reconcile.View) {
 			}
 			continue
 		}
-		why := "its newest entries; none after which both agreed was found"
+		why := "found no moment at which both agreed. These are its newest entries:"
 		if d.AgreedAt > 0 {
 			why = fmt.Sprintf("%s since both agreed at entry %d", render.Count(d.Since, "entry", "entries"), d.AgreedAt)
 		}
@@ -299,6 +299,9 @@ func printEntries(a *app, v *reconcile.View) {
 		}}
 		for _, e := range d.Entries {
 			g.Add(strconv.FormatUint(e.Sequence, 10), cmp.Or(e.DueTime, e.LogTime), e.Kind, e.Amount, e.Posted, e.Operation, e.Reference)
+		}
+		if zone != time.UTC {
+			showTimesIn(g, zone)
 		}
 		// The table before it was written successfully.
 		_ = render.Write(a.out, render.Table, g, nil)

@@ -212,21 +212,27 @@ func (a *app) showStatement(view *statementView, f *statementFlags) error {
 // showPeriodTimes makes a table show times in the period's zone. By event time, that time is the
 // last to be left out, and the balance is not shown, because it follows the order of booking.
 func showPeriodTimes(grid *render.Grid, p *ballastv1.Period) {
-	zone := report.ZoneOf(p)
+	showTimesIn(grid, report.ZoneOf(p))
 	for i := range grid.Columns {
 		column := &grid.Columns[i]
-		if column.Time {
-			column.Show = func(cell string) string {
-				at, _ := time.Parse(time.RFC3339Nano, cell) // viewEntry has written it
-				return at.In(zone).Format(time.DateTime)
-			}
-		}
 		switch {
 		case !report.IsByEventTime(p):
 		case column.Name == "event_time":
 			column.Drop = 0
 		case column.Name == "posted":
 			column.Wide = true
+		}
+	}
+}
+
+// showTimesIn makes a table show its times in a zone.
+func showTimesIn(grid *render.Grid, zone *time.Location) {
+	for i := range grid.Columns {
+		if column := &grid.Columns[i]; column.Time {
+			column.Show = func(cell string) string {
+				at, _ := time.Parse(time.RFC3339Nano, cell) // timetext.Format has written it
+				return at.In(zone).Format(time.DateTime)
+			}
 		}
 	}
 }
