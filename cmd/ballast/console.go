@@ -108,10 +108,10 @@ func newConsoleCommand(a *app) *cobra.Command {
 	return cmd
 }
 
-// consoleHost finds a member that serves HTTP, preferably a follower.
+// consoleHost finds a member that serves HTTP.
 func consoleHost(ctx context.Context, c *client.Client) (string, error) {
 	answers := c.Operator().StatusOfAll(ctx)
-	slices.SortStableFunc(answers, func(x, y client.MemberStatus) int { return cmp.Compare(ledBy(x), ledBy(y)) })
+	slices.SortStableFunc(answers, byFitForConsole)
 	err := error(codeError{code: exitUnavailable, err: errors.New("no member answers")})
 	for _, m := range answers {
 		if m.Status == nil {
@@ -130,6 +130,12 @@ func consoleHost(ctx context.Context, c *client.Client) (string, error) {
 		err = errors.New("no member answers HTTP: set http_address in the configuration of one and restart it")
 	}
 	return "", err
+}
+
+// byFitForConsole puts upgraded members first, because an older console has no actions. Then it
+// prefers followers.
+func byFitForConsole(x, y client.MemberStatus) int {
+	return cmp.Or(cmp.Compare(y.Status.GetNewestClusterVersion(), x.Status.GetNewestClusterVersion()), cmp.Compare(ledBy(x), ledBy(y)))
 }
 
 func ledBy(m client.MemberStatus) int {

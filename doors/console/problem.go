@@ -70,5 +70,5 @@ func denied(err error) bool {
 // unimplemented reports whether the member that answered is too old for a call.
 func unimplemented(err error) bool {
 	var said *client.StatusError
-	return errors.As(err, &said) && said.Code == codes.Unimplemented
+	return errors.Is(err, errors.ErrUnsupported) || errors.As(err, &said) && said.Code == codes.Unimplemented
 }

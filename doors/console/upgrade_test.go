@@ -1,0 +1,78 @@
+package console_test
+
+import (
+	"errors"
+	"io"
+	"net"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/types/known/emptypb"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/doors/console"
+)
+
+// releasedServices are the services of release 0.2.0.
+var releasedServices = []string{
+	"BooksService", "MoneyService", "OperatorService", "SupportService", "TokenService",
+}
+
+// behindOldLeader makes the site a console whose calls reach only the released services.
+func (s *site) behindOldLeader() {
+	member, err := grpc.NewClient(strings.TrimPrefix(strings.Replace(s.url, ":7431", ":7401", 1), "http://"),
+		grpc.WithTransportCredentials(insecure.NewCredentials()))
+	must(s.t, err)
+	old := grpc.NewServer(grpc.UnknownServiceHandler(func(_ any, stream grpc.ServerStream) error {
+		method, _ := grpc.MethodFromServerStream(stream)
+		if !slices.ContainsFunc(releasedServices, func(name string) bool { return strings.Contains(method, "."+name+"/") }) {
+			return status.Error(codes.Unimplemented, "unknown service")
+		}
+		call, err := member.NewStream(stream.Context(), &grpc.StreamDesc{ServerStreams: true}, method)
+		if err != nil {
+			return err
+		}
+		var message emptypb.Empty // it keeps all fields as unknown ones
+		for err = errors.Join(stream.RecvMsg(&message), call.SendMsg(&message), call.CloseSend()); err == nil; {
+			if err = call.RecvMsg(&message); err == nil {
+				err = stream.SendMsg(&message)
+			}
+		}
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		return err
+	}))
+	listener, err := new(net.ListenConfig).Listen(s.t.Context(), "tcp", "127.0.0.1:0")
+	must(s.t, err)
+	go func() { _ = old.Serve(listener) }() // Stop ends it
+	through, err := client.New([]string{listener.Addr().String()})
+	must(s.t, err)
+	server := httptest.NewServer(console.New(console.Config{
+		Clock: time.Now, Client: func(string) (*client.Client, func(), error) { return through, func() {}, nil },
+	}))
+	s.url = server.URL
+	s.t.Cleanup(func() {
+		server.Close()
+		must(s.t, through.Close())
+		old.Stop()
+		must(s.t, member.Close())
+	})
+}
+
+// A refund that took effect must not end on a page that says "No answer".
+func TestActionsDuringAnUpgrade(t *testing.T) {
+	s := open(t)
+	s.customer("ann")
+	charge := s.do(client.NewDebit("ann", 4000))
+	s.behindOldLeader()
+	s.signInAs("eve")
+	s.send("refund", fieldsOf(s.review("ann", charge, "10")), 200, "Done. 10.00 USD was refunded", "too old to add up periods")
+}
