@@ -13,7 +13,8 @@ func TestConsolePrefersAnUpgradedFollower(t *testing.T) {
 		return client.MemberStatus{Endpoint: name, Status: &ballastv1.StatusResponse{NewestClusterVersion: newest, RaftState: state}}
 	}
 	members := []client.MemberStatus{
-		{Endpoint: "silent"}, member("old", 2, ballastv1.RaftState_RAFT_STATE_FOLLOWER),
+		{Endpoint: "silent"},
+		member("old", 2, ballastv1.RaftState_RAFT_STATE_FOLLOWER),
 		member("leader", 3, ballastv1.RaftState_RAFT_STATE_LEADER), member("follower", 3, ballastv1.RaftState_RAFT_STATE_FOLLOWER),
 	}
 	slices.SortStableFunc(members, byFitForConsole)

@@ -192,3 +192,13 @@ func TestUnansweredActionIsOfferedAgain(t *testing.T) {
 	through.Store(s.client)
 	s.send("goodwill", offered, 200, "Done.", "Available 105.00")
 }
+
+// A damaged address is not the cluster's fault, and reloading would not help.
+func TestDamagedAddresses(t *testing.T) {
+	s := open(t)
+	s.customer("ann")
+	s.signInAs("eve")
+	for _, path := range []string{"?q=M%FCller", "freeze?account=%ff", "?q=ann&until=-5", "release?account=ann&hold=", "freeze?account="} {
+		s.see(400, "GET", "/console/"+path, "This address is not valid")
+	}
+}

@@ -34,6 +34,10 @@ func (c *console) notice(w http.ResponseWriter, status int, n notice) {
 	write(w, status, "notice", &view{Title: n.Title, Page: "notice", Body: n})
 }
 
+func (c *console) badAddress(w http.ResponseWriter, problem string) {
+	c.notice(w, http.StatusBadRequest, notice{Title: "This address is not valid", Text: "Search again above. Details: " + problem})
+}
+
 // failed shows why there is no answer.
 func (c *console) failed(w http.ResponseWriter, r *http.Request, err error) {
 	var said *client.StatusError
@@ -43,7 +47,9 @@ func (c *console) failed(w http.ResponseWriter, r *http.Request, err error) {
 	case errors.As(err, &told):
 		c.notice(w, told.status, told.notice)
 	case errors.As(err, &wrong):
-		c.notice(w, http.StatusBadRequest, notice{Title: "This cannot be searched for", Text: wrong.Problem})
+		c.badAddress(w, wrong.Problem)
+	case errors.As(err, &said) && said.Code == codes.InvalidArgument:
+		c.badAddress(w, grpctext.Plain(said.Message))
 	case errors.As(err, &said) && said.Code == codes.Unauthenticated:
 		c.signIn(w, r, sessionEnded)
 	case errors.As(err, &said) && said.Code == codes.PermissionDenied:

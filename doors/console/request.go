@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/url"
 	"time"
+	"unicode/utf8"
 
 	"github.com/ballastdb/ballast/client"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -32,6 +33,10 @@ func (c *console) serve(limit time.Duration, answer func(*pageRequest) error) ht
 		user, refused := c.session(r)
 		if refused != "" {
 			c.signIn(w, r, refused)
+			return
+		}
+		if query, _ := url.QueryUnescape(r.URL.RawQuery); !utf8.ValidString(query) {
+			c.badAddress(w, "it has a character that is not UTF-8")
 			return
 		}
 		asks, done, err := c.Client(user.token)
