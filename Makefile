@@ -70,9 +70,10 @@ bench-check: ## Compare the working tree's speed with a commit, fail where it is
 	@$(GO) build -o $(TOOLBIN)/ ./tools/benchcheck && $(TOOLBIN)/benchcheck -base $(or $(BASE),main) $(ARGS)
 
 .PHONY: profile
-profile: build-bench ## Profile ballastd under load anew, for the compiler: 2 minutes, on a machine with nothing else to do
+profile: build-bench ## Profile ballastd under load anew, for the compiler: 4 minutes, on a machine with nothing else to do
 	@rm -rf .cache/profiles
-	$(BIN)/ballastbench compare bulk callers256 unary256 lone reads unary-reads --without raft,raft+ledger --rounds 1 --profiles .cache/profiles
+	$(BIN)/ballastbench compare bulk callers256 unary256 lone reads unary-reads redis50 redis-pipe http \
+		--without raft,raft+ledger,empty-handler --rounds 1 --profiles .cache/profiles
 	$(GO) tool pprof -proto -output $(PROFILE) .cache/profiles/*-server.pprof
 
 # ---- tests ----

@@ -83,8 +83,8 @@ func Cases() []Case {
 			Bars: []Bar{{Figure: Throughput, Of: RedisIncr, Least: 1.5}},
 		},
 		{
-			Summary:  "HTTP, 256 connections of wrk, one credit a request with its own key",
-			Workload: config("http", 100_000, workload.Mix{Credit: 1}, 256, 1), Targets: []string{OursHTTP, EmptyHTTP},
+			Summary:  "HTTP, 256 connections of wrk, one credit a request with its own key, to 1,000 accounts",
+			Workload: config("http", 1000, workload.Mix{Credit: 1}, 256, 1), Targets: []string{OursHTTP, EmptyHTTP},
 			Bars: []Bar{{Figure: Throughput, Of: EmptyHTTP, Least: 0.6}},
 		},
 		{
