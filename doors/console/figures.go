@@ -24,8 +24,8 @@ type figures struct {
 	HasFree bool
 	// Decimals is the most that an amount has.
 	Decimals int
-	// Unexplained is what is left if the closing balances of all accounts are added up, the ledger's
-	// own too. Every entry takes from one account what it gives to another, so it must be 0.
+	// Unexplained is the sum of all closing balances, with those of the ledger's own accounts.
+	// Every entry takes from one account what it gives to another, so it must be 0.
 	Unexplained int64
 	// Holds is nil unless the period is running.
 	Holds *holdTotal

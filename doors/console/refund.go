@@ -103,7 +103,7 @@ func (v *pageRequest) readCharge(f *form) (_ *ballastv1.Entry, refunded int64, _
 	return charge, answer.GetReversed(), nil
 }
 
-// otherEntryOf describes the other entry of a capture above its hold. For other charges it is empty.
+// otherEntryOf describes the other entry of a capture above its hold, or returns "".
 func (v *pageRequest) otherEntryOf(charge *ballastv1.Entry, f *form) (string, error) {
 	sequence, units := charge.GetSequence()+1, charge.GetExcess()
 	if charge.GetOverrun() && charge.GetHold() == nil {

@@ -195,6 +195,9 @@ func (s *schemas) answer(d protoreflect.MessageDescriptor) object {
 	s.made = append(s.made, property{name, nil})
 	properties, required := object{}, []string(nil)
 	for _, fd := range fieldsOf(d) {
+		if fd.FullName() == grpcOnly {
+			continue
+		}
 		field, class := string(fd.Name()), opinfo.OfField(fd).Class()
 		properties = append(properties, property{field, s.field(fd, describe(fd))})
 		always := !fd.HasPresence() && class != opinfo.Instant

@@ -34,6 +34,10 @@ func (o *object) addMoney(name string, units int64, scale *uint32) {
 	*o = append(*o, property{name + "_units", strconv.FormatInt(units, 10)})
 }
 
+// grpcOnly is left out of answers. With it, the libraries' getEntry would not return an entry,
+// because they unwrap only answers that have one field.
+const grpcOnly = "ballast.v1.GetEntryResponse.reversed"
+
 // writer converts wire messages to JSON objects.
 type writer struct {
 	// scaleOf returns the scale of an account, or nil if it is unknown. It may be nil itself.
@@ -61,7 +65,7 @@ func (w *writer) message(m protoreflect.Message, scale *uint32) object {
 		fd := fields.Get(i)
 		name, v := string(fd.Name()), m.Get(fd)
 		switch class := opinfo.OfField(fd).Class(); {
-		case fd.HasPresence() && !m.Has(fd):
+		case fd.HasPresence() && !m.Has(fd), fd.FullName() == grpcOnly:
 		case fd.IsList():
 			all := make([]any, v.List().Len())
 			for j := range all {
