@@ -170,6 +170,7 @@ var answers = map[protoreflect.Name]fields{
 	"Refusal":              {"time": Instant},
 	"WatchResponse":        {"log_time": Instant},
 	"GetClockResponse":     {"time": Instant},
+	"GetEntryResponse":     {"reversed": Money},
 	"AdvanceClockResponse": {"time": Instant},
 	"BooksHead":            {"log_time": Instant},
 
