@@ -24,6 +24,7 @@ func TestBooks(t *testing.T) {
 	s.do(client.NewReverse(charge, 300), client.NewTransfer("ann", "=1+1", 100), client.NewCreateLedger("points", "PTS", 0))
 
 	page := s.read("books", "Ledger usd, in USD So far", "Closing balance 183.00 USD", "Accounts 2",
+		"Paid in 200.00 Granted 5.00 Used 25.00",
 		"credits and top-ups 200.00 0.00 200.00 +", "and goodwill 0.00 5.00 5.00", "captured holds 20.00 5.00 25.00 chat 20.00 5.00 25.00",
 		"given back 3.00 0.00 3.00 chat 3.00", "at the end 183.00 0.00 183.00", "Customers transferred 1.00")
 	s.do(client.NewCreateChildAccount("key", "ann"), client.NewHold("key", 250, anHour), client.NewHold("=1+1", 100, anHour))

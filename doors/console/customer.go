@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"errors"
 	"net/http"
 	"slices"
 	"strconv"
@@ -79,8 +80,11 @@ func (v *pageRequest) readReceipt(page *customer) error {
 		return nil
 	}
 	e, err := v.client.Entry(v.ctx, sequence, v.read()...)
+	if errors.Is(err, client.ErrExpired) || errors.Is(err, client.ErrUnknownEntry) {
+		return nil // the address is old, and the page needs no receipt
+	}
 	if err != nil {
-		return notFound(err)
+		return err
 	}
 	signed := signatureOf(e.GetOperationId(), e.GetReference())
 	if signed == nil {

@@ -30,6 +30,8 @@ type history struct {
 	Later bool
 	// SearchedTo is set if the search ended before the page was full, Unix nanoseconds.
 	SearchedTo int64
+	// Expired means that the activity ends here only because older entries are no longer kept.
+	Expired bool
 }
 
 func (v *pageRequest) readHistory(page *customer) error {
@@ -54,9 +56,9 @@ func (v *pageRequest) readRows(page *customer, r activity.Range) error {
 	if err != nil {
 		return err
 	}
-	events, older := read.Events, read.Older
+	events, older, expired := read.Events, read.Older, read.Expired
 	if end := slices.IndexFunc(events, page.Filter.endsAt); end >= 0 {
-		events, older = events[:end], nil
+		events, older, expired = events[:end], nil, false
 	}
 	// Events after the end of the page are read only for their holds and codes.
 	for _, candidate := range rowsOf(read.Events, page.Account.GetId()) {
@@ -75,7 +77,7 @@ func (v *pageRequest) readRows(page *customer, r activity.Range) error {
 			older = cmp.Or(next, older)
 		}
 	}
-	if older != nil {
+	if page.Expired = expired && older == nil; older != nil {
 		page.Older = page.Filter.address("before", strconv.FormatUint(older.Before, 10), "until", strconv.FormatInt(older.Until, 10))
 		if len(page.Rows) < rowsShown {
 			page.SearchedTo = events[len(events)-1].At

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"net/http/httptest"
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -18,6 +19,8 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/console"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/outcome"
 )
 
 // releasedServices are the services of release 0.2.0.
@@ -25,15 +28,15 @@ var releasedServices = []string{
 	"BooksService", "MoneyService", "OperatorService", "SupportService", "TokenService",
 }
 
-// behindOldLeader makes the site a console whose calls reach only the released services.
-func (s *site) behindOldLeader() {
+// failCalls makes the site a console whose calls reach the member only if fail returns nil.
+func (s *site) failCalls(fail func(method string) error) {
 	member, err := grpc.NewClient(strings.TrimPrefix(strings.Replace(s.url, ":7431", ":7401", 1), "http://"),
 		grpc.WithTransportCredentials(insecure.NewCredentials()))
 	must(s.t, err)
-	old := grpc.NewServer(grpc.UnknownServiceHandler(func(_ any, stream grpc.ServerStream) error {
+	proxy := grpc.NewServer(grpc.UnknownServiceHandler(func(_ any, stream grpc.ServerStream) error {
 		method, _ := grpc.MethodFromServerStream(stream)
-		if !slices.ContainsFunc(releasedServices, func(name string) bool { return strings.Contains(method, "."+name+"/") }) {
-			return status.Error(codes.Unimplemented, "unknown service")
+		if err := fail(method); err != nil {
+			return err
 		}
 		call, err := member.NewStream(stream.Context(), &grpc.StreamDesc{ServerStreams: true}, method)
 		if err != nil {
@@ -52,7 +55,7 @@ func (s *site) behindOldLeader() {
 	}))
 	listener, err := new(net.ListenConfig).Listen(s.t.Context(), "tcp", "127.0.0.1:0")
 	must(s.t, err)
-	go func() { _ = old.Serve(listener) }() // Stop ends it
+	go func() { _ = proxy.Serve(listener) }() // Stop ends it
 	through, err := client.New([]string{listener.Addr().String()})
 	must(s.t, err)
 	server := httptest.NewServer(console.New(console.Config{
@@ -62,7 +65,7 @@ func (s *site) behindOldLeader() {
 	s.t.Cleanup(func() {
 		server.Close()
 		must(s.t, through.Close())
-		old.Stop()
+		proxy.Stop()
 		must(s.t, member.Close())
 	})
 }
@@ -72,7 +75,31 @@ func TestActionsDuringAnUpgrade(t *testing.T) {
 	s := open(t)
 	s.customer("ann")
 	charge := s.do(client.NewDebit("ann", 4000))
-	s.behindOldLeader()
+	s.failCalls(func(method string) error {
+		if slices.ContainsFunc(releasedServices, func(name string) bool { return strings.Contains(method, "."+name+"/") }) {
+			return nil
+		}
+		return status.Error(codes.Unimplemented, "unknown service")
+	})
 	s.signInAs("eve")
 	s.send("refund", fieldsOf(s.review("ann", charge, "10")), 200, "Done. 10.00 USD was refunded", "too old to add up periods")
+}
+
+// A page must not say that nothing happened if the entries have expired.
+func TestExpiredHistory(t *testing.T) {
+	s := open(t)
+	s.customer("ann")
+	s.read("?q=ann", "!expired")
+	s.failCalls(func(method string) error {
+		if !slices.Contains([]string{"GetStatement", "GetEntry", "GetUsage", "ExportReport"}, path.Base(method)) {
+			return nil
+		}
+		expired := outcome.NotDone(codes.OutOfRange, "entries up to 3 have expired")
+		expired.Reason = ballastv1.Reason_REASON_HISTORY_EXPIRED
+		return expired
+	})
+	for _, query := range []string{"", "&kind=charges", "&to=2020-01-01", "&done=3"} {
+		s.read("?q=ann"+query, "Available 100.00", "cannot be added up", "Older entries have expired", "!Nothing has happened")
+	}
+	s.read("books", "cannot be added up", "!Closing balance")
 }

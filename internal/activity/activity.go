@@ -38,6 +38,8 @@ type Page struct {
 	Older *Range
 	// NoRefusals means that a member runs a version that cannot list refusals.
 	NoRefusals bool
+	// Expired means that the account has older entries that are no longer kept.
+	Expired bool
 }
 
 // Read reads the entries and refusals of an account and merges them.
@@ -46,11 +48,11 @@ func Read(ctx context.Context, c *client.Client, account *ballastv1.Account, r R
 	if err != nil {
 		return nil, err
 	}
-	all, err := entries(ctx, c, account, r, refunded, options)
+	all, expired, err := entries(ctx, c, account, r, refunded, options)
 	if err != nil {
 		return nil, err
 	}
-	page := &Page{}
+	page := &Page{Expired: expired}
 	refusals, err := c.Refusals(ctx, account.GetId(), options...)
 	var status *client.StatusError
 	if errors.As(err, &status) && status.Code == codes.Unimplemented {
@@ -97,7 +99,7 @@ func Cut(all []*Event, r Range) ([]*Event, *Range) {
 // entries reads the entries of a page, and some before them to find duplicates.
 func entries(
 	ctx context.Context, c *client.Client, account *ballastv1.Account, r Range, refunded refunds, options []client.ReadOption,
-) (list []*Event, err error) {
+) (list []*Event, expired bool, err error) {
 	stretch := client.Stretch{Before: r.Before}
 	if r.Before == 0 && r.Until != 0 {
 		stretch.Until = time.Unix(0, r.Until)
@@ -105,11 +107,11 @@ func entries(
 	ended := map[string]bool{}
 	sized := append(slices.Clone(options), client.WithPageSize(uint32(min(r.Limit+lookBack, 1000)))) //nolint:gosec // at most 1000
 	for e, err := range c.History(ctx, account.GetId(), stretch, sized...) {
-		if errors.Is(err, client.ErrExpired) {
+		if expired = errors.Is(err, client.ErrExpired); expired {
 			break
 		}
 		if err != nil {
-			return nil, err
+			return nil, false, err
 		}
 		refunded.see(e)
 		event := ofEntry(e, account)
@@ -124,7 +126,7 @@ func entries(
 		}
 	}
 	markTwice(list)
-	return list, nil
+	return list, expired, nil
 }
 
 // markTwice marks charges that are likely duplicates. The entries are sorted newest first.
