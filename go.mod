@@ -2,6 +2,9 @@ module github.com/ballastdb/ballast
 
 go 1.26.0
 
+// Some packages from npm bring Go files.
+ignore node_modules
+
 require (
 	filippo.io/age v1.3.2
 	github.com/BurntSushi/toml v1.6.0

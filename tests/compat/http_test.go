@@ -107,6 +107,8 @@ func TestHTTPRoutesNoticeBreaks(t *testing.T) {
 		{`"/v1/credits"`, `"/v1/deposits"`},
 		{`"name":"Idempotency-Attempt"`, `"name":"Attempt"`},
 		{`"posted_units":{"type":"string"`, `"posted_units":{"type":"integer"`},
+		{`"posted_units":{"type":"string"`, `"posted_units":{"oneOf":[{"type":"string"},{"type":"integer"}]`},
+		{`"timeout":{"type":"string"`, `"timeout":{"oneOf":[{"type":"integer"},{"type":"boolean"}]`},
 		{`"required":["account","amount"]`, `"required":["account","amount","reference"]`},
 		{`"required":["accounts","next_page_token"]`, `"required":["accounts"]`},
 	} {
@@ -128,6 +130,12 @@ func (d descriptions) compare(at string, old, current any) (broken []string) {
 	is, staysObject := resolve(d.current, current).(object)
 	if !isObject || !staysObject {
 		return differences(at, old, current)
+	}
+	// A request's field may accept a further type, as long as it still accepts the old one.
+	if choices, widened := is["oneOf"].([]any); widened && was["oneOf"] == nil && !strings.Contains(at, ".responses.") {
+		if slices.ContainsFunc(choices, func(choice any) bool { return len(d.compare(at, was, choice)) == 0 }) {
+			return nil
+		}
 	}
 	schemaPart := !strings.HasSuffix(at, ".properties") // otherwise the keys are names of fields
 	if schemaPart && !strings.Contains(at, ".responses.") {
