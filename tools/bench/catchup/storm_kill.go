@@ -12,8 +12,8 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// usualElection is the longest time without a leader once a majority can vote. It is a little more
-// than twice the slowest failover in docs/performance.md.
+// usualElection is the longest time without a leader once a majority can vote. It is twice the
+// three election timeouts that a follower may wait for its leader.
 const usualElection = 3 * time.Second
 
 // sentAgain limits how much the disturbed member receives, as a multiple of what it needs.
