@@ -114,6 +114,9 @@ func (e *emptyHandler) Stop() error {
 	if e.server == nil {
 		return nil
 	}
-	defer func() { <-e.served }()
-	return e.server.Close()
+	err := e.server.Close()
+	if served := <-e.served; !errors.Is(served, http.ErrServerClosed) {
+		return errors.Join(err, served)
+	}
+	return err
 }
