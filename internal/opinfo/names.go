@@ -37,11 +37,8 @@ func NamesIn(m protoreflect.Message) iter.Seq[Name] {
 		if m == nil {
 			return
 		}
-		row, _ := OfRequest(m.Descriptor())
-		all := m.Descriptor().Fields()
-		for i := range all.Len() {
-			fd := all.Get(i)
-			if f := row.fields[fd.Name()]; f.IsName() && !fd.IsList() && !yield(NameOf(f, m.Get(fd))) {
+		for _, f := range compile(m.Descriptor()).byIndex {
+			if f.IsName() && !f.descriptor.IsList() && !yield(NameOf(f.Field, m.Get(f.descriptor))) {
 				return
 			}
 		}

@@ -109,42 +109,18 @@ type (
 
 // OfRequest describes a message that callers send. It returns false if the message has no row.
 func OfRequest(d protoreflect.MessageDescriptor) (Message, bool) {
-	if d.ParentFile().Package() != operation.ParentFile().Package() {
-		return Message{}, false
-	}
-	if m, found := kinds[d.Name()]; found {
-		return m, true
-	}
-	m, found := requests[d.Name()]
-	return m, found
+	c := compile(d)
+	return c.Message, c.isRequest
 }
 
 // OfField describes a field. In a request, texts and 64-bit numbers are Unclassified unless a table
 // has them, because they could name something. In an answer that holds for signed 64-bit numbers.
-func OfField(fd protoreflect.FieldDescriptor) Field {
-	m, isRequest := OfRequest(fd.ContainingMessage())
-	if !isRequest {
-		m.fields = answers[fd.ContainingMessage().Name()]
-	}
-	if f, found := m.fields[fd.Name()]; found {
-		return f
-	}
-	switch fd.Kind() {
-	case protoreflect.Int64Kind:
-		return Unclassified
-	case protoreflect.StringKind, protoreflect.BytesKind, protoreflect.Uint64Kind:
-		if isRequest {
-			return Unclassified
-		}
-	}
-	return Plain
-}
+func OfField(fd protoreflect.FieldDescriptor) Field { return compileField(fd).Field }
 
 // Default returns the value of a field that a person left out, if it has one.
 func Default(fd protoreflect.FieldDescriptor) (protoreflect.Value, bool) {
-	m, _ := OfRequest(fd.ContainingMessage())
-	value, found := m.defaults[fd.Name()]
-	return protoreflect.ValueOf(value), found
+	preset := compileField(fd).preset
+	return preset, preset.IsValid()
 }
 
 var (
@@ -165,5 +141,5 @@ func kindOf(op *ballastv1.Operation) (protoreflect.Message, Message) {
 		return nil, Message{}
 	}
 	m := wrapper.Elem().Field(0).Interface().(protoreflect.ProtoMessage).ProtoReflect()
-	return m, kinds[m.Descriptor().Name()]
+	return m, compile(m.Descriptor()).Message
 }
