@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"encoding/json"
 	"errors"
 	"maps"
 	"net/http"
@@ -60,10 +59,10 @@ func (c *call) readBatch() (requests [][]byte, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(all) != 1 || all[0].name != "requests" || all[0].value.(json.RawMessage)[0] != '[' {
+	if len(all) != 1 || all[0].name != "requests" || all[0].value[0] != '[' {
 		return nil, invalid("requests", `expected {"requests": [%s, ...]}`, exampleItem)
 	}
-	for request, rest := nextValue(all[0].value.(json.RawMessage)[1:]); request != nil; request, rest = nextValue(rest) {
+	for request, rest := nextValue(all[0].value[1:]); request != nil; request, rest = nextValue(rest) {
 		if len(requests) == maxBatch {
 			return nil, invalid("requests", "there are more than %d: send several batches", maxBatch)
 		}
@@ -88,7 +87,7 @@ func (it *item) read(request []byte) error {
 	}
 	path, body := "", []byte("{}")
 	for _, field := range fields {
-		switch value := field.value.(json.RawMessage); field.name {
+		switch value := field.value; field.name {
 		case "path":
 			path, err = headerText(field.name, value)
 		case "key":

@@ -6,14 +6,22 @@ import (
 	"io"
 	"slices"
 	"strconv"
+
+	"github.com/ballastdb/ballast/client/amount"
 )
 
 // Reading and writing JSON is most of what a change costs here. encoding/json checks the syntax and
 // handles every escape. This file only finds where values end, and copies plain text.
 
+// rawProperty is a property of a request, with its value as it was sent.
+type rawProperty struct {
+	name  string
+	value json.RawMessage
+}
+
 // properties splits a JSON object into its properties. A repeated name is an error, because
 // programs disagree on which one counts.
-func properties(data []byte, path string) ([]property, error) {
+func properties(data []byte, path string) ([]rawProperty, error) {
 	data = bytes.Trim(data, jsonSpace)
 	if !bytes.HasPrefix(data, []byte("{")) {
 		return nil, invalid(path, "expected a JSON object such as {\"account\": \"alice\", \"amount\": \"5.00\"}")
@@ -28,12 +36,12 @@ func properties(data []byte, path string) ([]property, error) {
 }
 
 // validProperties is properties for an object that is known to be valid JSON.
-func validProperties(data []byte, path string) ([]property, error) {
+func validProperties(data []byte, path string) ([]rawProperty, error) {
 	const most = 100 // more than any request has, and few enough to compare each with each
-	all := make([]property, 0, 4)
+	all := make([]rawProperty, 0, 4)
 	for quoted, rest := nextValue(data[1:]); quoted != nil; quoted, rest = nextValue(rest) {
 		name, _ := unquote(quoted)
-		if object(all).has(name) {
+		if slices.ContainsFunc(all, func(p rawProperty) bool { return p.name == name }) {
 			return nil, invalid(join(path, name), "it is there twice")
 		}
 		if len(all) == most {
@@ -41,7 +49,7 @@ func validProperties(data []byte, path string) ([]property, error) {
 		}
 		var value json.RawMessage
 		value, rest = nextValue(rest)
-		all = append(all, property{name, value})
+		all = append(all, rawProperty{name, value})
 	}
 	return all, nil
 }
@@ -112,7 +120,7 @@ func appendJSON(b []byte, value any) []byte {
 			if i > 0 {
 				b = append(b, ',')
 			}
-			b = appendJSON(append(appendText(b, p.name), ':'), p.value)
+			b = p.append(b)
 		}
 		return append(b, '}')
 	case []any:
@@ -129,6 +137,17 @@ func appendJSON(b []byte, value any) []byte {
 		return strconv.AppendUint(b, v, 10)
 	}
 	return appendMarshalled(b, value)
+}
+
+func (p property) append(b []byte) []byte {
+	m, isMoney := p.value.(money)
+	if !isMoney {
+		return appendJSON(append(appendText(b, p.name), ':'), p.value)
+	}
+	if m.scale != nil {
+		b = append(appendText(append(appendText(b, p.name), ':'), amount.Format(m.units, *m.scale)), ',')
+	}
+	return append(strconv.AppendInt(append(appendText(b, p.name+"_units"), ':', '"'), m.units, 10), '"')
 }
 
 func appendList(b []byte, list []any) []byte {

@@ -31,7 +31,7 @@ func FuzzJSON(f *testing.F) {
 			t.Errorf("got %s, want %s", got, want)
 		default:
 			for _, p := range got {
-				if !bytes.Equal(p.value.(json.RawMessage), want[p.name]) {
+				if !bytes.Equal(p.value, want[p.name]) {
 					t.Errorf("%s is %s, want %s", p.name, p.value, want[p.name])
 				}
 			}

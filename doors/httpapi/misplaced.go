@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -33,8 +32,8 @@ func misplaced(name string, named []protoreflect.FieldDescriptor) string {
 }
 
 // beside explains an operation of a group that is not one kind with its fields inside.
-func beside(path string, given []property) error {
-	kinds := slices.DeleteFunc(slices.Clone(given), func(m property) bool { return !slices.Contains(groupKinds, m.name) })
+func beside(path string, given []rawProperty) error {
+	kinds := slices.DeleteFunc(slices.Clone(given), func(m rawProperty) bool { return !slices.Contains(groupKinds, m.name) })
 	switch {
 	case len(kinds) == 0:
 		return invalid(path, "expected one of %s, and in it what it needs, such as {\"credit\": {\"account\": \"alice\", \"amount\": \"5.00\"}}",
@@ -42,16 +41,16 @@ func beside(path string, given []property) error {
 	case len(kinds) > 1:
 		return invalid(path, "found %s and %s: write one operation in each element of the list", kinds[0].name, kinds[1].name)
 	}
-	i := slices.IndexFunc(given, func(m property) bool { return m.name != kinds[0].name })
+	i := slices.IndexFunc(given, func(m rawProperty) bool { return m.name != kinds[0].name })
 	return outside(given[i], path, kinds[0].name, fmt.Sprintf("move it into %q: %%s", kinds[0].name))
 }
 
 // outside explains a property that stands outside the operation of this kind. advice is a format
 // that shows the operation with the property inside.
-func outside(m property, path, kind, advice string) error {
+func outside(m rawProperty, path, kind, advice string) error {
 	fields := append(fieldsOf(kindNamed(kind).Message()), details...)
 	if slices.ContainsFunc(fields, func(fd protoreflect.FieldDescriptor) bool { return string(fd.Name()) == m.name }) {
-		inside := fmt.Sprintf("{%q: {..., %q: %.40s}}", kind, m.name, m.value.(json.RawMessage))
+		inside := fmt.Sprintf("{%q: {..., %q: %.40s}}", kind, m.name, m.value)
 		return invalid(join(path, m.name), advice, inside)
 	}
 	if where := misplaced(m.name, nil); where != "" {

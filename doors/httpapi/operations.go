@@ -136,11 +136,11 @@ func (c *call) readGroup(body []byte) error {
 	if err != nil {
 		return err
 	}
-	if i := slices.IndexFunc(all, func(m property) bool { return m.name != "operations" }); len(all) > 1 && i >= 0 {
+	if i := slices.IndexFunc(all, func(m rawProperty) bool { return m.name != "operations" }); len(all) > 1 && i >= 0 {
 		return outside(all[i], "", "credit", `move it into the operations that it is for, such as {"operations": [%s]}`)
 	}
 	var parts []json.RawMessage
-	if len(all) != 1 || all[0].name != "operations" || json.Unmarshal(all[0].value.(json.RawMessage), &parts) != nil {
+	if len(all) != 1 || all[0].name != "operations" || json.Unmarshal(all[0].value, &parts) != nil {
 		return invalid("operations", `expected {"operations": [{"debit": {"account": "alice", "amount": "5.00"}}, ...]}`)
 	}
 	if len(parts) == 0 || len(parts) > limits.Group {
@@ -155,7 +155,7 @@ func (c *call) readGroup(body []byte) error {
 		if len(kind) != 1 || !slices.Contains(groupKinds, kind[0].name) {
 			return beside(path, kind)
 		}
-		field, body := kindNamed(kind[0].name), kind[0].value.(json.RawMessage)
+		field, body := kindNamed(kind[0].name), kind[0].value
 		if err := c.addOperation(field, body, join(path, kind[0].name), fieldsOf(field.Message())); err != nil {
 			return err
 		}
@@ -211,7 +211,7 @@ func (c *call) outcome(results []*ballastv1.Result) (any, error) {
 
 // applied returns the answer for an operation that took effect.
 func applied(op *ballastv1.Operation, r *ballastv1.Result, scale *uint32) object {
-	const most = 13 // properties
+	const most = 9 // properties
 	o := append(make(object, 0, most), object{
 		{"operation", op.GetId()},
 		{"result", "applied"},

@@ -77,7 +77,7 @@ func (r *reader) object(data []byte, path string, into ...target) error {
 		return err
 	}
 	for _, m := range all {
-		if err := r.property(m.name, m.value.(json.RawMessage), path, into); err != nil {
+		if err := r.property(m.name, m.value, path, into); err != nil {
 			return err
 		}
 	}
@@ -90,22 +90,29 @@ func (r *reader) object(data []byte, path string, into ...target) error {
 }
 
 // complete checks that the required fields were given, and sets the defaults of the others.
-func (t target) complete(given []property, path string) error {
-	off := t.message.Descriptor().Fields().ByName("off")
-	removes := off != nil && t.message.Has(off) // a setting that is switched off has no other values
+func (t target) complete(given []rawProperty, path string) error {
 	for _, fd := range t.fields {
-		name := string(fd.Name())
-		if slices.ContainsFunc(given, func(m property) bool { return m.name == name && string(m.value.(json.RawMessage)) != "null" }) {
-			continue
-		}
-		if opinfo.OfField(fd).Has(opinfo.Required) {
-			return invalid(join(path, name), "it is missing")
-		}
-		if value, has := opinfo.Default(fd); has && !removes {
-			t.message.Set(fd, value)
+		required := opinfo.OfField(fd).Has(opinfo.Required)
+		preset, hasDefault := opinfo.Default(fd)
+		switch {
+		case !required && !hasDefault, isGiven(given, string(fd.Name())):
+		case required:
+			return invalid(join(path, string(fd.Name())), "it is missing")
+		case !t.switchesOff():
+			t.message.Set(fd, preset)
 		}
 	}
 	return nil
+}
+
+func isGiven(given []rawProperty, name string) bool {
+	return slices.ContainsFunc(given, func(p rawProperty) bool { return p.name == name && string(p.value) != "null" })
+}
+
+// switchesOff reports whether the message removes a setting. It then has no other values.
+func (t target) switchesOff() bool {
+	off := t.message.Descriptor().Fields().ByName("off")
+	return off != nil && t.message.Has(off)
 }
 
 // target is a message and the fields that callers may set in it.

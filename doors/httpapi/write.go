@@ -7,7 +7,6 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"github.com/ballastdb/ballast/client/amount"
 	"github.com/ballastdb/ballast/internal/opinfo"
 )
 
@@ -26,12 +25,15 @@ func (o object) has(name string) bool {
 // MarshalJSON implements json.Marshaler.
 func (o object) MarshalJSON() ([]byte, error) { return appendJSON(nil, o), nil }
 
-// addMoney adds an amount in minor units, and as a decimal of the ledger if its scale is known.
+// money is an amount. It is written as two properties: a decimal of the ledger if its scale is known,
+// and minor units under the same name with "_units".
+type money struct {
+	units int64
+	scale *uint32
+}
+
 func (o *object) addMoney(name string, units int64, scale *uint32) {
-	if scale != nil {
-		*o = append(*o, property{name, amount.Format(units, *scale)})
-	}
-	*o = append(*o, property{name + "_units", strconv.FormatInt(units, 10)})
+	*o = append(*o, property{name, money{units, scale}})
 }
 
 // grpcOnly is left out of answers. With it, the libraries' getEntry would not return an entry,
