@@ -92,8 +92,8 @@ type Config struct {
 	Watches   int64
 	WatchPace time.Duration
 	// WatchIdle is how long a watch's caller may pause reading before the watch loses its place.
-	// Default 1 min. WatchCatch is how long a follower waits for the position where a watch begins.
-	// Default 3 s.
+	// Default 1 min. WatchCatch is how long a follower waits for the position where a watch begins,
+	// and for a leader during a watch. Default 3 s.
 	WatchIdle, WatchCatch time.Duration
 }
 

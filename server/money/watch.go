@@ -32,8 +32,8 @@ const (
 //
 //	begin -> [search the journal to its end, send] -> wait for entries or heartbeat -> ...
 //
-// It ends with its caller, when the member's gate closes, or when this member cannot continue to
-// read the journal.
+// It ends with its caller, when the member's gate closes, when it has no leader for long, or when
+// it cannot continue to read the journal.
 type watcher struct {
 	money  *Service
 	stream grpc.ServerStreamingServer[ballastv1.WatchResponse]
@@ -218,7 +218,11 @@ func (w *watcher) send(entries []*ballastv1.Entry, head fsm.Head) error {
 
 // rest waits until something is applied after index, and at least until the pace allows another
 // check. It sends a heartbeat when one is due.
+//
+// A member without a leader may be cut off while the others go on. Its heartbeats would keep the
+// caller here, so it ends the watch.
 func (w *watcher) rest(ctx context.Context, looked time.Time, index uint64) error {
+	var leaderless time.Time // the first heartbeat without a leader
 	for {
 		timed, cancel := context.WithDeadline(ctx, w.sent.Add(w.heartbeat))
 		err := w.money.cfg.Store.WaitApplied(timed, index+1)
@@ -230,6 +234,12 @@ func (w *watcher) rest(ctx context.Context, looked time.Time, index uint64) erro
 			return wait.For(ctx, time.Until(looked.Add(w.money.cfg.WatchPace)))
 		case !errors.Is(err, context.DeadlineExceeded):
 			return err
+		case w.money.cfg.Leader() != nil:
+			leaderless = time.Time{}
+		case leaderless.IsZero():
+			leaderless = time.Now()
+		case time.Since(leaderless) >= w.money.cfg.WatchCatch:
+			return outcome.Retryable("this member has no leader, and may lack the newest entries: resume at another member")
 		}
 		if err := w.send(nil, w.money.cfg.Store.Head()); err != nil {
 			return err

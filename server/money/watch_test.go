@@ -334,6 +334,25 @@ func TestFollowerSendsOnWhoIsAhead(t *testing.T) {
 	}
 }
 
+// A member without a leader may be cut off while the others go on. Its heartbeats would keep
+// the caller there.
+func TestWatchEndsAtAMemberWithoutLeader(t *testing.T) {
+	m := servertest.New(t, func(cfg *money.Config) { cfg.WatchCatch = 20 * time.Millisecond })
+	m.Open(t, "alice")
+	m.Raft.With(func(r *fakes.Raft) { r.Role, r.Leader = raft.Follower, fakes.Voter(fakes.IDB) })
+	w := watch(m, t, &ballastv1.WatchRequest{Heartbeat: int64(money.MinHeartbeat)})
+	w.upTo(2)
+	for range 3 {
+		w.next()
+	}
+	m.Raft.With(func(r *fakes.Raft) { r.Leader = raft.Server{} })
+	w.fails(codes.Unavailable)
+
+	w = watch(m, t, &ballastv1.WatchRequest{Heartbeat: int64(money.MinHeartbeat)})
+	w.upTo(2) // what it has, it still sends
+	w.fails(codes.Unavailable)
+}
+
 // stuckStream is a caller that does not read until told to.
 type stuckStream struct {
 	grpc.ServerStreamingServer[ballastv1.WatchResponse]

@@ -41,8 +41,9 @@ func (d *delivery) follow(ctx context.Context) {
 	})
 }
 
-// leaveStalledMember starts another watch if this one gets no further. A member that is cut off
-// from the leader keeps sending heartbeats, so only the leader's answers to saves show that.
+// leaveStalledMember starts another watch if this one gets no further. A member that hears its
+// leader but stores nothing keeps sending heartbeats, and so does an older one that is cut off.
+// Only the leader's answers to saves show that.
 func (d *delivery) leaveStalledMember(ctx context.Context) {
 	switch w := d.watch; {
 	case d.read.Sequence >= d.status.Newest, d.queue.size >= maxPending:
