@@ -1,6 +1,7 @@
 package callers
 
 import (
+	"strings"
 	"sync"
 	"sync/atomic"
 )
@@ -42,7 +43,7 @@ func (s *Scales) Put(account string, scale uint32) {
 		s.total.Add(-int64(len(s.of)))
 		s.of = map[string]uint32{}
 	}
-	s.of[account] = scale
+	s.of[strings.Clone(account)] = scale // it may be a part of a long request
 	s.total.Add(1)
 }
 
