@@ -39,21 +39,12 @@ func checkQuery(r *http.Request, route *route) error {
 	return nil
 }
 
-// usualHeaders come with nearly every change, and need no closer look.
-var usualHeaders = map[string]bool{
-	keyHeader: true, attemptHeader: true, "Content-Type": true, "Content-Length": true, "Authorization": true, "User-Agent": true,
-	"Accept": true, "Accept-Encoding": true, "Connection": true,
-}
-
 // checkHeaders refuses a header that looks like the key's or the attempt's, unless the request also
 // has the right one.
 func checkHeaders(header http.Header) error {
 	var wrong []string
 	for name := range header {
-		if usualHeaders[name] {
-			continue
-		}
-		if meant := meantHeader(name); meant != "" && header.Get(meant) == "" {
+		if meant := meantHeader(name); meant != "" && meant != name && header.Get(meant) == "" {
 			wrong = append(wrong, name)
 		}
 	}

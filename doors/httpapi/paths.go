@@ -62,10 +62,6 @@ func (s *Server) withEscapedID(r *http.Request) string {
 // would redirect the ids "." and ".." and an empty id to another route, whose answer looks right.
 func keepIDs(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if path := r.URL.Path; !strings.Contains(path, "//") && !strings.Contains(path, "/.") { // nothing would be cleaned
-			next.ServeHTTP(w, r)
-			return
-		}
 		segments := strings.Split(r.URL.EscapedPath(), "/")
 		if len(segments) <= idSegment || segments[1] != "v1" || segments[2] == "" {
 			next.ServeHTTP(w, r)

@@ -25,8 +25,8 @@ func (o object) has(name string) bool {
 // MarshalJSON implements json.Marshaler.
 func (o object) MarshalJSON() ([]byte, error) { return appendJSON(nil, o), nil }
 
-// money is an amount. It is written as two properties: a decimal of the ledger if its scale is known,
-// and minor units under the same name with "_units".
+// money is an amount. It is written as two properties: a decimal of the ledger if its scale is
+// known, and minor units under the same name with "_units".
 type money struct {
 	units int64
 	scale *uint32

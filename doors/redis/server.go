@@ -79,9 +79,8 @@ type Server struct {
 	config  Config
 	callers *callers.Callers
 	// calls is the context of all calls. endCalls cancels it.
-	calls     context.Context
-	endCalls  context.CancelFunc
-	deadlines deadlines
+	calls    context.Context
+	endCalls context.CancelFunc
 	// serving ends when Close starts.
 	serving context.Context
 	stop    context.CancelFunc

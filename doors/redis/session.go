@@ -40,6 +40,9 @@ type session struct {
 	commandDeadline time.Time
 	// lastRead is when the newest bytes arrived. The time for an answer starts there.
 	lastRead time.Time
+	// calls is the context of the commands that came with these bytes, or nil until one needs it.
+	calls       context.Context
+	cancelCalls context.CancelFunc
 
 	caller  *callers.Caller // nil: not authenticated
 	resp3   bool            // version 3 of the protocol
@@ -66,6 +69,7 @@ func newSession(s *Server, conn net.Conn) *session {
 
 // serve answers commands until the connection ends.
 func (c *session) serve() error {
+	defer c.endCalls()
 	if c.server.config.Check == nil {
 		if err := c.setCaller(""); err != nil {
 			c.write(explain(err))
@@ -119,6 +123,7 @@ func (c *session) Read(p []byte) (int, error) {
 			// flag.
 			return 0, errStopping
 		}
+		c.endCalls()
 		n, err := c.conn.Read(p)
 		c.lastRead = time.Now()
 		woken := n == 0 && errors.Is(err, os.ErrDeadlineExceeded) && (deadline.IsZero() || c.lastRead.Before(deadline))
@@ -217,7 +222,18 @@ func (c *session) add(s step, err error) {
 // callContext limits the calls for which a client waits. A command that needs several calls has
 // this time for all of them.
 func (c *session) callContext() context.Context {
-	return c.server.deadlines.by(c.server.calls, c.lastRead.Add(c.server.config.AnswerTime))
+	if c.calls == nil {
+		c.calls, c.cancelCalls = context.WithDeadline(c.server.calls, c.lastRead.Add(c.server.config.AnswerTime))
+	}
+	return c.calls
+}
+
+// endCalls releases the context of the commands that were answered.
+func (c *session) endCalls() {
+	if c.calls != nil {
+		c.cancelCalls()
+		c.calls = nil
+	}
 }
 
 // write adds an answer to the output.
