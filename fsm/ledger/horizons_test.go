@@ -103,6 +103,32 @@ func TestGroupEvictedInTwoStepsIsTooOld(t *testing.T) {
 	c.want(CodeTooOld, group...)
 }
 
+// A later attempt replaces the first one's records. Once its own cause is evicted, a copy of the
+// first is decided again up to that cause. So it can get a second reason, but never takes effect.
+func TestEvictedLaterAttemptKeepsTheFirstRefused(t *testing.T) {
+	c := newCluster(t, Version3)
+	c.crowd()
+	issued := c.now
+	group := func(n uint32) []Operation {
+		return []Operation{debit("g", "a", 2000).issued(issued).attempt(n), debit("g/2", "b", 2000).issued(issued).attempt(n)}
+	}
+	c.want(CodeInsufficientFunds, group(1)...)
+	c.want(CodeApplied, credit("", "a", 1000))
+	c.want(CodeInsufficientFunds, group(2)...)
+	c.flood(CodeInsufficientFunds, 0, debit("", "b", 5000))
+	c.want(CodeApplied, credit("", "b", 5000))
+	c.want(CodeTooOld, group(1)...)
+
+	c.want(CodeApplied, debit("", "a", 7))
+	if second := c.want(CodeInsufficientFunds, group(1)...); second.Available != 1993 || second.Attempt != 1 {
+		t.Errorf("the copy got %+v", second)
+	}
+	c.want(CodeApplied, credit("", "a", 7))
+	c.want(CodeInsufficientFunds, group(1)...)
+	c.want(CodeTooOld, group(2)...)
+	c.wantBalance("a", 2000)
+}
+
 func TestBorrowingStaysWithinTheBudget(t *testing.T) {
 	c := newCluster(t, Version3)
 	c.crowd()

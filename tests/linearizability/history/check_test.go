@@ -373,6 +373,25 @@ func TestRefusedGroupIsDecidedStepByStep(t *testing.T) {
 	}
 }
 
+// One operation of a group may be refused for two reasons only if the group has another attempt.
+func TestSecondReasonNeedsAnotherAttempt(t *testing.T) {
+	refused := func(attempt uint32, available int64) *Call {
+		return &Call{
+			Outcome:    Answered,
+			Operations: []*ballastv1.Operation{{Id: "x", Attempt: attempt, Linked: true}, {Id: "y", Attempt: attempt}},
+			Results: []*ballastv1.Result{
+				{Code: noFunds, Attempt: attempt, Available: available, Asked: 3}, {Code: ballastv1.ResultCode_RESULT_CODE_GROUP_REFUSED, Attempt: attempt},
+			},
+		}
+	}
+	for between, want := range map[uint32]int{1: 1, 2: 0} {
+		attempts, _ := merge([]*Call{refused(1, 1), refused(between, 1), refused(1, 2)})
+		if got := attempts[0].checkAnswers(); len(got) != want {
+			t.Errorf("with attempt %d in between: %v", between, got)
+		}
+	}
+}
+
 func TestDigests(t *testing.T) {
 	var d Digests
 	d.Add("n1", []*ballastv1.Checkpoint{{Index: 5, Digest: []byte("x")}, {Index: 9, Digest: []byte("y")}})
