@@ -150,7 +150,7 @@ func (s *Progress) poll(ctx context.Context) (told bool) {
 	switch {
 	case facts.Raft.State == raft.Leader:
 		s.leader, s.told = leaderView{}, true
-	case answer != nil:
+	case answer.GetCommitIndex() > 0: // a leader that has just started does not know it yet
 		s.leader.take(now, answer, cluster.Name(s.cfg.LocalID))
 		s.told = true
 	}

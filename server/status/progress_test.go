@@ -101,6 +101,10 @@ func TestCurrentAfterAStartOnlyWithEverything(t *testing.T) {
 	if b.Current(100) {
 		t.Error("before the leader told anything")
 	}
+	b.after(t, 0, 0, 90)
+	if b.Current(90) {
+		t.Error("the leader has just started, and has committed nothing yet")
+	}
 	b.after(t, 0, 100, 90)
 	if b.Current(99) {
 		t.Error("one entry is missing")
