@@ -1,7 +1,9 @@
 package httpapi
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -43,8 +45,19 @@ func (c *call) feed() (any, error) {
 	if err := conn.SetReadDeadline(time.Time{}); err != nil {
 		return nil, err
 	}
+	// The library would try for ever, but this member may be the one that is cut off. The caller
+	// must get the chance to ask another.
+	ctx, giveUp := context.WithCancel(c.r.Context())
+	defer giveUp()
+	late := time.AfterFunc(answerTime, giveUp)
+	defer late.Stop()
+	options = append(options, client.OnInterruption(func(err error) {
+		if said, is := errors.AsType[*client.StatusError](err); is && said.Reason == ballastv1.Reason_REASON_NOT_LEADER {
+			giveUp()
+		}
+	}))
 	begun := false
-	for part, err := range c.client.Watch(c.r.Context(), options...) {
+	for part, err := range c.client.Watch(ctx, options...) {
 		switch {
 		case err != nil && !begun:
 			return nil, err
@@ -52,6 +65,7 @@ func (c *call) feed() (any, error) {
 			// The caller sees that the feed was interrupted, and resumes.
 			panic(http.ErrAbortHandler)
 		case !begun:
+			late.Stop()
 			c.w.Header().Set("Content-Type", form)
 			c.w.Header().Set("Cache-Control", "no-store")
 			c.w.Header().Set("X-Accel-Buffering", "no") // nginx would hold the feed back in its buffer

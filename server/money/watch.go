@@ -58,8 +58,10 @@ func (m *Service) Watch(r *ballastv1.WatchRequest, stream grpc.ServerStreamingSe
 	if failure := m.cfg.Gate.Pass(); failure != nil {
 		return m.hinted(failure)
 	}
-	if failure := m.joined(); failure != nil && r.GetFromNow() { // its "now" could be the start of history
-		return m.hinted(failure)
+	if r.GetFromNow() && m.cfg.Uninformed != nil {
+		if why := m.cfg.Uninformed(); why != "" { // its newest entry may be an old one
+			return m.hinted(outcome.Retryable("this member %s and may lack the newest entries: ask another one", why))
+		}
 	}
 	if !m.watches.TryAcquire(1) {
 		return tooManyWatches(m.cfg.Watches)
@@ -239,7 +241,7 @@ func (w *watcher) rest(ctx context.Context, looked time.Time, index uint64) erro
 		case leaderless.IsZero():
 			leaderless = time.Now()
 		case time.Since(leaderless) >= w.money.cfg.WatchCatch:
-			return outcome.Retryable("this member has no leader, and may lack the newest entries: resume at another member")
+			return outcome.NotLeader(nil)
 		}
 		if err := w.send(nil, w.money.cfg.Store.Head()); err != nil {
 			return err

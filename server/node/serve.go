@@ -74,7 +74,7 @@ func (n *node) makeServices() error {
 	})
 	n.money = money.New(money.Config{
 		Raft: n.raft, Coalescer: n.coalescer, Reads: n.reads, Store: n.machine, Gate: n.gate, NameCode: n.proposer.NameCode,
-		AwaitElection: n.transport.AwaitElection, Marked: n.duties.Marked,
+		AwaitElection: n.transport.AwaitElection, Marked: n.duties.Marked, Uninformed: n.uninformed,
 		Joined: n.inRoster, Ready: n.readyToLead, Leader: cluster.LeaderHint(n.raft, n.machine), Logger: n.Logger.Named("money"),
 	})
 	n.books = money.NewBooks(money.BooksConfig{
