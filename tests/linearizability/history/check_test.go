@@ -380,7 +380,8 @@ func TestSecondReasonNeedsAnotherAttempt(t *testing.T) {
 			Outcome:    Answered,
 			Operations: []*ballastv1.Operation{{Id: "x", Attempt: attempt, Linked: true}, {Id: "y", Attempt: attempt}},
 			Results: []*ballastv1.Result{
-				{Code: noFunds, Attempt: attempt, Available: available, Asked: 3}, {Code: ballastv1.ResultCode_RESULT_CODE_GROUP_REFUSED, Attempt: attempt},
+				{Code: noFunds, Attempt: attempt, Available: available, Asked: 3},
+				{Code: ballastv1.ResultCode_RESULT_CODE_GROUP_REFUSED, Attempt: attempt},
 			},
 		}
 	}
