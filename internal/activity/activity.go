@@ -131,23 +131,22 @@ func entries(
 
 // markTwice marks charges that are likely duplicates. The entries are sorted newest first.
 func markTwice(entries []*Event) {
-	for i, later := range entries {
-		if later.Entry.GetReversedSequence() != 0 { // refunds of two charges often look the same
+	type charge struct {
+		reference, what string
+		units           int64
+	}
+	newest := map[charge]*Event{}
+	for _, e := range slices.Backward(entries) {
+		if e.Reference == "" || e.units == 0 {
 			continue
 		}
-		for _, earlier := range entries[i+1:] {
-			if later.At-earlier.At > int64(twiceWithin) {
-				break
-			}
-			if earlier.UndoneBy != 0 { // undoing the later one too would refund both
-				continue
-			}
-			sameReference := later.Reference != "" && later.Reference == earlier.Reference
-			sameAmount := later.units != 0 && later.units == earlier.units
-			if sameReference && sameAmount && later.What == earlier.What {
-				later.TwiceOf = earlier.Sequence
-				break
-			}
+		like := charge{e.Reference, e.What, e.units}
+		isRefund := e.Entry.GetReversedSequence() != 0 // refunds of two charges often look the same
+		if earlier := newest[like]; earlier != nil && !isRefund && e.At-earlier.At <= int64(twiceWithin) {
+			e.TwiceOf = earlier.Sequence
+		}
+		if e.UndoneBy == 0 { // otherwise undoing a later one too would refund both
+			newest[like] = e
 		}
 	}
 }
