@@ -34,8 +34,8 @@ type attempt struct {
 	start, end int64
 	// calls are in the order of their ends, and so are the answers among them.
 	calls, acknowledgements, refusals []*Call
-	// oneOfSeveral means that its id has other attempts.
-	oneOfSeveral bool
+	// overtaken means that the next attempt of its id began before its own last call ended.
+	overtaken bool
 	// entries has the entry of each operation, if the attempt took effect.
 	entries []*ballastv1.Entry
 }
@@ -69,12 +69,10 @@ func merge(calls []*Call) (list []*attempt, violations []Violation) {
 		}
 		attempts[k].add(c)
 	}
-	counts := map[string]int{}
 	for _, a := range list {
-		counts[a.id]++
-	}
-	for _, a := range list {
-		a.oneOfSeveral = counts[a.id] > 1
+		if next := attempts[attemptKey{a.id, a.number + 1}]; next != nil {
+			a.overtaken = slices.ContainsFunc(next.calls, func(c *Call) bool { return c.Start <= a.calls[len(a.calls)-1].End })
+		}
 	}
 	return list, violations
 }
@@ -167,10 +165,10 @@ func (a *attempt) reasons() (calls []*Call) {
 // mayFollow reports whether a copy can get another refusal once the id budget has evicted the first
 // one. Usually it is TOO_OLD, but the store finds that out only at the operation that was refused,
 // and only if it still knows that operation's account. That operation may be the one at which
-// another attempt of the group was refused.
+// a later attempt of the group was refused.
 func (a *attempt) mayFollow(second, first refusal) bool {
 	forgotten := slices.Contains(slices.Collect(maps.Values(whenForgotten)), second.code)
-	earlierInGroup := len(a.operations) > 1 && (second.place < first.place || first.place < 0 || a.oneOfSeveral)
+	earlierInGroup := len(a.operations) > 1 && (second.place < first.place || first.place < 0 || a.overtaken)
 	return first.permanent() || second.permanent() || forgotten || earlierInGroup
 }
 

@@ -373,8 +373,8 @@ func TestRefusedGroupIsDecidedStepByStep(t *testing.T) {
 	}
 }
 
-// One operation of a group may be refused for two reasons only if the group has another attempt.
-func TestSecondReasonNeedsAnotherAttempt(t *testing.T) {
+// One operation of a group may be refused for two reasons only if the group has a later attempt.
+func TestSecondReasonNeedsALaterAttempt(t *testing.T) {
 	refused := func(attempt uint32, available int64) *Call {
 		return &Call{
 			Outcome:    Answered,
