@@ -5,6 +5,7 @@ import (
 	"context"
 	"math"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -81,11 +82,12 @@ type ProgressConfig struct {
 type Progress struct {
 	cfg ProgressConfig
 
-	found roster.Member // last answer of OperatorAddress; only Run's goroutine uses it
+	found atomic.Pointer[roster.Member] // last answer of OperatorAddress
 
 	mu      sync.Mutex
 	told    bool
-	reached bool // see Current
+	toldAt  time.Time // when it last led, or got its leader's report
+	reached bool      // see Current
 	leader  leaderView
 	applied meter
 	bytes   meter
@@ -149,10 +151,11 @@ func (s *Progress) poll(ctx context.Context) (told bool) {
 	}
 	switch {
 	case facts.Raft.State == raft.Leader:
-		s.leader, s.told = leaderView{}, true
+		s.leader, s.told, s.toldAt = leaderView{}, true, now
 	case answer.GetCommitIndex() > 0: // a leader that has just started does not know it yet
 		s.leader.take(now, answer, cluster.Name(s.cfg.LocalID))
-		s.told = true
+		s.reached = s.reached && now.Sub(s.toldAt) < progressStale
+		s.told, s.toldAt = true, now
 	}
 	return s.told
 }
@@ -173,20 +176,23 @@ func (s *Progress) askLeader(ctx context.Context) *ballastv1.StatusResponse {
 	return answer
 }
 
+// LeaderCommit asks the leader for its commit index. It returns 0 if there is no answer, or if the
+// leader has just started and does not know it yet.
+func (s *Progress) LeaderCommit(ctx context.Context) uint64 { return s.askLeader(ctx).GetCommitIndex() }
+
 // whereIs adds the operator address of a member that is not in the roster yet.
 func (s *Progress) whereIs(ctx context.Context, m roster.Member) roster.Member {
 	if m.OperatorAddress != "" || s.cfg.OperatorAddress == nil {
 		return m
 	}
-	if s.found.ID != m.ID || s.found.MemberAddress != m.MemberAddress {
-		address, err := s.cfg.OperatorAddress(ctx, raft.ServerAddress(m.MemberAddress))
-		if err != nil || address == "" {
-			return m // the next check asks again
-		}
-		s.found = m
-		s.found.OperatorAddress = address
+	if found := s.found.Load(); found != nil && found.ID == m.ID && found.MemberAddress == m.MemberAddress {
+		return *found
 	}
-	return s.found
+	if address, err := s.cfg.OperatorAddress(ctx, raft.ServerAddress(m.MemberAddress)); err == nil && address != "" {
+		m.OperatorAddress = address
+		s.found.Store(&m)
+	}
+	return m
 }
 
 func (l *leaderView) take(now time.Time, answer *ballastv1.StatusResponse, self string) {
@@ -202,14 +208,14 @@ func (l *leaderView) take(now time.Time, answer *ballastv1.StatusResponse, self 
 }
 
 // Current reports whether a state with this applied index shows what the leader had committed when
-// it last reported. After a start it must show all of it once. From then on, what is always in
-// transit may be missing.
+// it last reported. After a start, or a time without reports, it must show all of it once. From
+// then on, what is always in transit may be missing.
 func (s *Progress) Current(applied uint64) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	lag := s.leader.commit - min(s.leader.commit, applied)
 	s.reached = s.reached || s.told && lag == 0
-	return s.reached && lag <= cluster.MaxLag
+	return s.reached && lag <= cluster.MaxLag && s.cfg.Now().Sub(s.toldAt) < progressStale
 }
 
 // Facts adds the comparison with the leader to f.

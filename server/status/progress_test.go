@@ -122,6 +122,26 @@ func TestCurrentAfterAStartOnlyWithEverything(t *testing.T) {
 	}
 }
 
+// A token may have been revoked while the member was cut off or paused.
+func TestCurrentAfterAnAbsenceOnlyWithEverything(t *testing.T) {
+	b := newBehind()
+	b.after(t, 0, 100, 100)
+	if !b.Current(100) {
+		t.Error("it has everything")
+	}
+	b.now = b.now.Add(time.Minute)
+	if b.Current(100) {
+		t.Error("the leader's report is a minute old")
+	}
+	b.after(t, 0, 101, 100)
+	if b.Current(100) {
+		t.Error("one entry is missing")
+	}
+	if !b.Current(101) {
+		t.Error("it has everything again")
+	}
+}
+
 func TestPhases(t *testing.T) {
 	b := newBehind()
 	b.leader.answer = &ballastv1.StatusResponse{Transfers: []*ballastv1.SnapshotTransfer{{To: "c", Waiting: true}, {To: "a", Waiting: true}}}
