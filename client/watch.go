@@ -32,7 +32,7 @@ func From(p Position) WatchOption {
 	return func(w *watchSession) { w.request.AfterSequence, w.request.AfterLink = p.Sequence, p.Link }
 }
 
-// FromNow starts after the newest entry of the first member that is asked.
+// FromNow starts after the newest entry. The first part, a heartbeat, says which one that was.
 func FromNow() WatchOption { return func(w *watchSession) { w.request.FromNow = true } }
 
 // WithFilter sends only what matches the filter.

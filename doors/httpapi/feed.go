@@ -51,14 +51,19 @@ func (c *call) feed() (any, error) {
 	defer giveUp()
 	late := time.AfterFunc(answerTime, giveUp)
 	defer late.Stop()
+	why := "no member has answered"
 	options = append(options, client.OnInterruption(func(err error) {
-		if said, is := errors.AsType[*client.StatusError](err); is && said.Reason == ballastv1.Reason_REASON_NOT_LEADER {
-			giveUp()
+		if said, is := errors.AsType[*client.StatusError](err); is {
+			if why = said.Message; said.Reason == ballastv1.Reason_REASON_NOT_LEADER {
+				giveUp()
+			}
 		}
 	}))
 	begun := false
 	for part, err := range c.client.Watch(ctx, options...) {
 		switch {
+		case err != nil && !begun && ctx.Err() != nil:
+			return nil, c.noFeed(form, why)
 		case err != nil && !begun:
 			return nil, err
 		case err != nil:
@@ -92,6 +97,19 @@ func (c *call) feed() (any, error) {
 		}
 	}
 	return nil, nil
+}
+
+// noFeed answers a feed that could not begin. A browser never asks again after an error, so it gets
+// a stream without events.
+func (c *call) noFeed(form, why string) error {
+	detail := "The feed cannot begin. Ask another member, or repeat the request after a pause. The last reason was: " + why
+	if form != events {
+		return &problem{http.StatusServiceUnavailable, "unavailable", detail, nil}
+	}
+	c.w.Header().Set("Content-Type", events)
+	c.w.Header().Set("Cache-Control", "no-store")
+	_, _ = fmt.Fprintf(c.w, ": %q\n\n", detail) // a comment; the caller may have left
+	return nil
 }
 
 // watchOptions reads which entries the caller wants. A browser that reconnects sends the id of the

@@ -77,9 +77,8 @@ type Config struct {
 	// Joined reports whether the state has reached the entry that added this member. Before that it
 	// may be empty, and stale reads are refused. nil: it has.
 	Joined func() bool
-	// Uninformed returns why the state may lack what the cluster has committed, as in "is catching
-	// up", or "". It may be nil.
-	Uninformed func() string
+	// LeaderCommit asks the leader for its commit index. 0: there is no answer.
+	LeaderCommit func(context.Context) uint64
 	// NameCode proposes the name of a code, and waits until it is applied.
 	NameCode func(context.Context, codenames.Change) error
 	// Leader returns the leader as this member knows it, or nil.

@@ -15,6 +15,7 @@ import (
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/access"
+	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/outcome"
 )
 
@@ -58,11 +59,6 @@ func (m *Service) Watch(r *ballastv1.WatchRequest, stream grpc.ServerStreamingSe
 	if failure := m.cfg.Gate.Pass(); failure != nil {
 		return m.hinted(failure)
 	}
-	if r.GetFromNow() && m.cfg.Uninformed != nil {
-		if why := m.cfg.Uninformed(); why != "" { // its newest entry may be an old one
-			return m.hinted(outcome.Retryable("this member %s and may lack the newest entries: ask another one", why))
-		}
-	}
 	if !m.watches.TryAcquire(1) {
 		return tooManyWatches(m.cfg.Watches)
 	}
@@ -99,10 +95,11 @@ func (w *watcher) configure(r *ballastv1.WatchRequest) *outcome.Failure {
 
 // run serves the watch until it cannot continue, and returns the reason.
 func (w *watcher) run(ctx context.Context, fromNow bool) error {
-	head := w.money.cfg.Store.Head()
+	begin := w.begin
 	if fromNow {
-		w.position, w.link = head.Sequence, head.Link
-	} else if err := w.begin(ctx, head); err != nil {
+		begin = w.beginNow
+	}
+	if err := begin(ctx); err != nil {
 		return err
 	}
 	if err := w.send(nil, w.money.cfg.Store.Head()); err != nil { // tells the caller that the watch has begun
@@ -120,11 +117,31 @@ func (w *watcher) run(ctx context.Context, fromNow bool) error {
 	}
 }
 
+// beginNow takes the newest entry as the position. It first waits for what the leader has
+// committed. Otherwise a member that is catching up would send old entries as new ones.
+func (w *watcher) beginNow(ctx context.Context) error {
+	m := w.money
+	ctx, cancel := context.WithTimeout(ctx, m.cfg.WatchCatch)
+	defer cancel()
+	if _, leads := cluster.Leads(m.cfg.Raft); leads {
+		if _, err := m.cfg.Reads.Wait(ctx); err != nil {
+			return outcome.Retryable("this member cannot confirm that it still leads: ask another one")
+		}
+	} else if commit := m.cfg.LeaderCommit(ctx); commit == 0 {
+		return outcome.Retryable("this member has no contact with a leader, and may lack the newest entries: ask another one")
+	} else if err := m.cfg.Store.WaitApplied(ctx, commit); err != nil {
+		return outcome.Retryable("this member is catching up with its leader: ask another one")
+	}
+	head := m.cfg.Store.Head()
+	w.position, w.link = head.Sequence, head.Link
+	return nil
+}
+
 // begin waits until the state has the position, and compares its link. A leader has the whole
 // history. If it lacks the position after a linearizable read, the position belongs to another
 // history.
-func (w *watcher) begin(ctx context.Context, head fsm.Head) error {
-	if w.position > head.Sequence {
+func (w *watcher) begin(ctx context.Context) error {
+	if w.position > w.money.cfg.Store.Head().Sequence {
 		if err := w.reach(ctx); err != nil {
 			return err
 		}

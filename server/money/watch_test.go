@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -351,6 +352,28 @@ func TestWatchEndsAtAMemberWithoutLeader(t *testing.T) {
 	w = watch(m, t, &ballastv1.WatchRequest{Heartbeat: int64(money.MinHeartbeat)})
 	w.upTo(2) // what it has, it still sends
 	w.fails(codes.Unavailable)
+}
+
+// A follower that is behind does not take its own newest entry for the cluster's.
+func TestWatchFromNowWaitsForTheLeadersCommit(t *testing.T) {
+	var commit atomic.Uint64
+	m := servertest.New(t, func(cfg *money.Config) {
+		cfg.WatchCatch, cfg.LeaderCommit = 20*time.Millisecond, func(context.Context) uint64 { return commit.Load() }
+	})
+	m.Open(t, "alice")
+	m.Raft.With(func(r *fakes.Raft) { r.Role = raft.Follower })
+	fromNow := &ballastv1.WatchRequest{FromNow: true}
+	watch(m, t, fromNow).fails(codes.Unavailable)
+	commit.Store(m.Fsm.Head().Index + 1)
+	if first, err := watch(m, t, fromNow).stream.Recv(); err == nil {
+		t.Errorf("it began at %v", first)
+	}
+	follow(m, t, ledger.Operation{
+		ID: []byte("missed"), Attempt: 1, IssuedAt: m.Now.UnixNano(), Kind: ledger.KindCredit, Credit: []byte("alice"), Amount: 1,
+	})
+	if first := watch(m, t, fromNow).next(); first.GetSequence() != 3 {
+		t.Errorf("it began at %v", first)
+	}
 }
 
 // stuckStream is a caller that does not read until told to.

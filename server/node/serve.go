@@ -74,8 +74,9 @@ func (n *node) makeServices() error {
 	})
 	n.money = money.New(money.Config{
 		Raft: n.raft, Coalescer: n.coalescer, Reads: n.reads, Store: n.machine, Gate: n.gate, NameCode: n.proposer.NameCode,
-		AwaitElection: n.transport.AwaitElection, Marked: n.duties.Marked, Uninformed: n.uninformed,
-		Joined: n.inRoster, Ready: n.readyToLead, Leader: cluster.LeaderHint(n.raft, n.machine), Logger: n.Logger.Named("money"),
+		AwaitElection: n.transport.AwaitElection, Marked: n.duties.Marked,
+		LeaderCommit: func(ctx context.Context) uint64 { return n.progress.LeaderCommit(ctx) }, // progress is made later
+		Joined:       n.inRoster, Ready: n.readyToLead, Leader: cluster.LeaderHint(n.raft, n.machine), Logger: n.Logger.Named("money"),
 	})
 	n.books = money.NewBooks(money.BooksConfig{
 		Raft: n.raft, Store: n.machine, Gate: n.gate, Logger: n.Logger.Named("books"), Pace: n.transport.Wait,

@@ -76,8 +76,8 @@ func (n *node) checkToken(ctx context.Context, secret string) error {
 	return refusal()
 }
 
-// uninformed returns why this member may lack entries that the cluster has committed, or "". It
-// then knows neither which tokens are valid, nor where the feed ends.
+// uninformed returns why this member may not know which tokens are valid, or "". Tokens may have
+// been made or revoked in entries that it has not applied.
 func (n *node) uninformed() string {
 	term, leads := cluster.Leads(n.raft)
 	applied, _ := n.machine.Applied()

@@ -95,6 +95,7 @@ func New(t *testing.T, change func(*money.Config)) *Member {
 	cfg := money.Config{
 		Raft: m.Raft, Coalescer: m.Coalescer, Reads: reads, Store: m.Fsm, Gate: m.Gate, Logger: logger,
 		Leader: cluster.LeaderHint(m.Raft, m.Fsm), Ready: fakes.SetClock{}.Ready, NameCode: proposer.NameCode,
+		LeaderCommit: func(context.Context) uint64 { return m.Raft.CommitIndex() },
 	}
 	if change != nil {
 		change(&cfg)
