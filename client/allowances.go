@@ -2,8 +2,10 @@ package client
 
 import (
 	"context"
+	"fmt"
 	"time"
 
+	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/quantity"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -22,6 +24,10 @@ const (
 // FixedPeriod returns a period of a fixed length, from 1 hour to 400 days. Only allowances can have
 // one.
 func FixedPeriod(length time.Duration) Period { return Period(quantity.Duration(length)) }
+
+// Months returns a period of 2 to 12 months. Only allowances can have one. It needs cluster
+// version 4.
+func Months(n int) Period { return Period(limits.FormatMonths(int64(n))) }
 
 // Allowance gives an account a grant for each period. SetAllowance in the API describes each field
 // in detail.
@@ -47,8 +53,9 @@ type Allowance struct {
 	Now bool
 }
 
-// NewSetAllowance makes an operation that sets an account's allowance, or replaces all its terms.
-// Allowances need cluster version 3.
+// NewSetAllowance makes an operation that sets an account's allowance, or replaces all its terms
+// that Allowance has. The others stay unless an option names them. Allowances need cluster
+// version 3.
 func NewSetAllowance(account string, a Allowance, options ...OpOption) *ballastv1.Operation {
 	return build(&ballastv1.Operation{Kind: &ballastv1.Operation_SetAllowance{SetAllowance: &ballastv1.SetAllowance{
 		Account: account, Amount: a.Amount, Every: string(a.Every), From: a.From, Timezone: a.Timezone, Rollover: a.Rollover,
@@ -63,7 +70,7 @@ func NewEndAllowance(account string, options ...OpOption) *ballastv1.Operation {
 	}}, options)
 }
 
-// SetAllowance sets an account's allowance, or replaces all its terms.
+// SetAllowance sets an account's allowance, or replaces its terms: see NewSetAllowance.
 func (c *Client) SetAllowance(ctx context.Context, account string, a Allowance, options ...OpOption) (*ballastv1.Result, error) {
 	return c.do(ctx, NewSetAllowance(account, a, options...))
 }
@@ -73,13 +80,32 @@ func (c *Client) EndAllowance(ctx context.Context, account string, options ...Op
 	return c.do(ctx, NewEndAllowance(account, options...))
 }
 
-// GetAllowance reads an account's allowance and its present period. If the account does not exist
-// or never had one, the error is ErrNoAllowance.
+// ListAllowances reads all allowances of an account, in order of name. If there is no such account,
+// the error is ErrUnknownAccount.
+func (c *Client) ListAllowances(ctx context.Context, account string, options ...ReadOption) ([]*ballastv1.GetAllowanceResponse, error) {
+	r, answer := newRead(options), &ballastv1.ListAllowancesResponse{}
+	request := &ballastv1.ListAllowancesRequest{Account: account, Consistency: r.consistency}
+	err := c.readNamed(ctx, r, ballastv1.AllowanceService_ListAllowances_FullMethodName, request, answer, ErrUnknownAccount, account)
+	return answer.GetAllowances(), err
+}
+
+// GetAllowance reads an account's allowance without a name, and its present period. If the account
+// does not exist or never had one, the error is ErrNoAllowance.
 func (c *Client) GetAllowance(ctx context.Context, account string, options ...ReadOption) (*ballastv1.GetAllowanceResponse, error) {
+	return c.GetNamedAllowance(ctx, account, "", options...)
+}
+
+// GetNamedAllowance does the same as GetAllowance for the allowance with a name.
+func (c *Client) GetNamedAllowance(
+	ctx context.Context, account, name string, options ...ReadOption,
+) (*ballastv1.GetAllowanceResponse, error) {
 	r, answer := newRead(options), &ballastv1.GetAllowanceResponse{}
-	request := &ballastv1.GetAllowanceRequest{Account: account, Consistency: r.consistency}
+	request := &ballastv1.GetAllowanceRequest{Account: account, Name: name, Consistency: r.consistency}
 	if err := c.readNamed(ctx, r, ballastv1.CreditService_GetAllowance_FullMethodName, request, answer, ErrNoAllowance, account); err != nil {
 		return nil, err
+	}
+	if answer.GetAllowance().GetName() != name { // an older member ignores the name
+		return nil, fmt.Errorf("%w: %q has none named %q", ErrNoAllowance, account, name)
 	}
 	return answer, nil
 }

@@ -53,6 +53,61 @@ func TestResumeDoesNotReachAnOlderLeader(t *testing.T) {
 	}
 }
 
+// An older leader would ignore the amount of a revocation, and take back the whole grant.
+func TestPaymentsDoNotReachAnOlderLeader(t *testing.T) {
+	c, _, _ := startTest(t, 1, 1)
+	for field, op := range map[string]*ballastv1.Operation{
+		"add_extra":            client.NewAddExtra("a", client.Extra{Period: client.Day, Amount: 1}),
+		"set_velocity.only":    client.NewSetCaps("a", client.Caps{Only: []string{"7"}}),
+		"calendar_caps.alerts": client.NewSetCaps("a", client.Caps{Calendar: []client.CalendarCap{{Period: client.Day, Alerts: []uint32{5}}}}),
+		"payout":               client.NewPayoutAll("a"),
+		"chargeback":           client.NewChargeback(client.Dispute{Payment: "g"}),
+		"revoke_grant.amount":  client.NewRevokePart("g", 1),
+		"hold.no_grants":       client.NewHold("a", 1, client.HoldTerms{}, client.WithNoGrants()),
+		"create_grant.price":   client.NewCreateGrant("a", 1, client.GrantTerms{}, client.WithPrice(1, "USD")),
+		"set_allowance.price":  client.NewSetAllowance("a", client.Allowance{Amount: 1, Every: client.Month}, client.WithPrice(0, "")),
+	} {
+		_, err := c.Submit(t.Context(), op)
+		if !errors.Is(err, client.ErrInvalid) || !strings.Contains(err.Error(), field+": this needs cluster version 4") {
+			t.Errorf("%s: got %v", field, err)
+		}
+	}
+}
+
+// An older leader would make general credit at once, or replace the allowance without a name.
+func TestPlansDoNotReachAnOlderLeader(t *testing.T) {
+	c, _, _ := startTest(t, 1, 1)
+	terms, monthly := client.GrantTerms{Expires: client.Expiry{In: time.Hour}}, client.Allowance{Amount: 1, Every: client.Month}
+	for field, op := range map[string]*ballastv1.Operation{
+		"create_grant.only":       client.NewCreateGrant("a", 1, terms, client.WithOnly("video")),
+		"create_grant.starts_at":  client.NewCreateGrant("a", 1, terms, client.WithStart(time.Now())),
+		"create_grant.warn":       client.NewCreateGrant("a", 1, terms, client.WithWarning(time.Minute)),
+		"set_allowance.name":      client.NewEndAllowance("a", client.WithAllowanceName("images")),
+		"set_allowance.only":      client.NewSetAllowance("a", monthly, client.WithOnly("7")),
+		"set_allowance.all_codes": client.NewSetAllowance("a", monthly, client.WithOnly()),
+		"set_allowance.alerts":    client.NewSetAllowance("a", monthly, client.WithAlerts()),
+		"set_allowance.prorate":   client.NewSetAllowance("a", monthly, client.WithProrate()),
+		"set_allowance.every":     client.NewSetAllowance("a", client.Allowance{Amount: 1, Every: client.Months(3)}),
+	} {
+		_, err := c.Submit(t.Context(), op)
+		if !errors.Is(err, client.ErrInvalid) || !strings.Contains(err.Error(), field+": this needs cluster version 4") {
+			t.Errorf("%s: got %v", field, err)
+		}
+	}
+}
+
+// An older member would list all accounts.
+func TestBelowDoesNotReachAnOlderMember(t *testing.T) {
+	c, _, _ := startTest(t, 1, 1)
+	var got error
+	for _, got = range c.ListAccounts(t.Context(), client.Filter{Ledger: "usd", Below: new(int64)}) {
+		break
+	}
+	if !errors.Is(got, client.ErrInvalid) || !strings.Contains(got.Error(), "below: this needs cluster version 4") {
+		t.Errorf("got %v", got)
+	}
+}
+
 func TestAnOlderLeaderIsNoticedInTime(t *testing.T) {
 	c, _, _ := startTest(t, 1, 1)
 	if _, err := c.GetBudget(t.Context(), "alice"); !errors.Is(err, errors.ErrUnsupported) {
@@ -86,6 +141,13 @@ func TestInvalidTermsOfCredit(t *testing.T) {
 		"expected day, week":       caps(client.CalendarCap{Period: "24h"}),
 		"two caps for a day":       caps(client.CalendarCap{Period: client.Day}, client.CalendarCap{Period: client.Day}),
 		"an alert at 101 percent":  caps(client.CalendarCap{Period: client.Day, AlertPercent: 101}),
+
+		"costs nothing is free":  client.NewCreateGrant("a", 1, client.GrantTerms{}, client.WithPrice(0, "")),
+		"together with free":     client.NewCreateGrant("a", 1, client.GrantTerms{Free: true}, client.WithPrice(1, "")),
+		"a code of ISO 4217":     client.NewCreateGrant("a", 1, client.GrantTerms{}, client.WithPrice(1, "usd")),
+		"revoke_grant.amount: 0": client.NewRevokePart("g", 0),
+		"minor units, or all":    client.NewPayout("a", 0),
+		"either the id of a":     client.NewChargeback(client.Dispute{Payment: "g", Sequence: 1}),
 	} {
 		if _, err := c.Submit(t.Context(), op); !errors.Is(err, client.ErrInvalid) || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

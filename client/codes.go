@@ -130,6 +130,18 @@ func (all Codes) Number(text string) (uint32, error) {
 	return 0, fmt.Errorf("%w: %w", ErrUnknownCode, invalidf("code", "the ledger has no code named %q", name))
 }
 
+// numbers returns the codes that texts stand for, each once and in rising order.
+func (all Codes) numbers(texts []string) (numbers []uint32, err error) {
+	numbers = make([]uint32, len(texts))
+	for i, text := range texts {
+		if numbers[i], err = all.Number(text); err != nil {
+			return nil, err
+		}
+	}
+	slices.Sort(numbers)
+	return slices.Compact(numbers), nil
+}
+
 // CodeLabel returns a code as people read it: its name, or else its number.
 func CodeLabel(code uint32, name string) string {
 	if name != "" {

@@ -96,6 +96,9 @@ type Filter struct {
 	Ledger string
 	// System includes system accounts.
 	System bool
+	// Below selects open accounts without a parent that have less than this available, in minor
+	// units. It needs Ledger, and cluster version 4.
+	Below *int64
 }
 
 // ListAccounts lists accounts in order of id. Each page is consistent in itself, but later pages
@@ -105,10 +108,13 @@ func (c *Client) ListAccounts(ctx context.Context, filter Filter, options ...Rea
 	r := newRead(options)
 	return listed(func() nextPage[*ballastv1.Account] {
 		request := &ballastv1.ListAccountsRequest{
-			Prefix: filter.Prefix, Ledger: filter.Ledger, IncludeSystem: filter.System,
+			Prefix: filter.Prefix, Ledger: filter.Ledger, IncludeSystem: filter.System, Below: filter.Below,
 			PageSize: r.pageSize, Consistency: r.consistency,
 		}
 		return func() ([]*ballastv1.Account, bool, error) {
+			if err := c.checkVersionOfRead(ctx, request); err != nil {
+				return nil, false, err
+			}
 			var page *ballastv1.ListAccountsResponse
 			err := c.read(ctx, r.stale(), func(ctx context.Context, l *link) (err error) {
 				page, err = l.money.ListAccounts(ctx, request)

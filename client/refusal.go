@@ -18,7 +18,7 @@ var (
 	// *RefusedError.
 	ErrRefused = errors.New("refused")
 
-	// ErrInsufficientFunds: less money is available than requested.
+	// ErrInsufficientFunds: less money is available than requested. See RefusedError.NextAllowance.
 	ErrInsufficientFunds = errors.New("insufficient funds")
 	// ErrCeilingExceeded: the balance would rise above the account's ceiling.
 	ErrCeilingExceeded = errors.New("ceiling exceeded")
@@ -75,6 +75,27 @@ var (
 	ErrTooManyGrants = errors.New("too many grants")
 	// ErrSpendsGrants: the capture would move grants to another account. See WithSpendGrants.
 	ErrSpendsGrants = errors.New("spends grants")
+	// ErrExceedsGrant: less is left of the grant than was to be revoked.
+	ErrExceedsGrant = errors.New("exceeds grant")
+	// ErrPriceNeeded: the allowance has a price, so Allowance.Now and WithProrate need WithPrice.
+	ErrPriceNeeded = errors.New("price needed")
+	// ErrRestrictedCredit: the hold has drawn credit for certain codes, and the capture has another
+	// code or goes to another account.
+	ErrRestrictedCredit = errors.New("restricted credit")
+	// ErrTooManyAllowances: the account has 8 other allowances that are running.
+	ErrTooManyAllowances = errors.New("too many allowances")
+	// ErrUnknownCap: the account has no calendar cap for this period and exactly these codes.
+	ErrUnknownCap = errors.New("unknown cap")
+	// ErrTooManyCaps: the account would have more than 8 caps in all its lists.
+	ErrTooManyCaps = errors.New("too many caps")
+
+	// ErrNotAPayment: what was to be charged back is no credit, paid grant or top-up.
+	ErrNotAPayment = errors.New("not a payment")
+	// ErrExceedsPayment: less is left of the payment than was to be charged back.
+	ErrExceedsPayment = errors.New("exceeds payment")
+	// ErrCurrencyMismatch: the chargeback is not in the payment's currency, or the ledger cannot
+	// hold an amount in its own currency exactly.
+	ErrCurrencyMismatch = errors.New("currency mismatch")
 
 	// ErrHasParent: the account has a parent, and so no money of its own. Use its root.
 	ErrHasParent = errors.New("has parent")
@@ -83,7 +104,7 @@ var (
 	// ErrTooManyLevels: the parent is already on the fourth level.
 	ErrTooManyLevels = errors.New("too many levels")
 
-	// ErrUnknownEntry: no entry has this sequence number.
+	// ErrUnknownEntry: no entry has this sequence number, or no payment this id.
 	ErrUnknownEntry = errors.New("unknown entry")
 	// ErrEntryExpired: the entry is no longer kept.
 	ErrEntryExpired = errors.New("entry expired")
@@ -120,51 +141,60 @@ var (
 
 // refusals maps each result code except APPLIED to its error.
 var refusals = map[ballastv1.ResultCode]error{
-	ballastv1.ResultCode_RESULT_CODE_INVALID:            ErrInvalid,
-	ballastv1.ResultCode_RESULT_CODE_CONFLICT:           ErrConflict,
-	ballastv1.ResultCode_RESULT_CODE_SUPERSEDED:         ErrSuperseded,
-	ballastv1.ResultCode_RESULT_CODE_TOO_OLD:            ErrTooOld,
-	ballastv1.ResultCode_RESULT_CODE_TOO_EARLY:          ErrTooEarly,
-	ballastv1.ResultCode_RESULT_CODE_GROUP_REFUSED:      ErrGroupRefused,
-	ballastv1.ResultCode_RESULT_CODE_UNKNOWN_LEDGER:     ErrUnknownLedger,
-	ballastv1.ResultCode_RESULT_CODE_UNKNOWN_ACCOUNT:    ErrUnknownAccount,
-	ballastv1.ResultCode_RESULT_CODE_LEDGER_EXISTS:      ErrLedgerExists,
-	ballastv1.ResultCode_RESULT_CODE_ACCOUNT_EXISTS:     ErrAccountExists,
-	ballastv1.ResultCode_RESULT_CODE_LEDGER_MISMATCH:    ErrLedgerMismatch,
-	ballastv1.ResultCode_RESULT_CODE_ACCOUNT_CLOSED:     ErrAccountClosed,
-	ballastv1.ResultCode_RESULT_CODE_ACCOUNT_FROZEN:     ErrAccountFrozen,
-	ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS: ErrInsufficientFunds,
-	ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED:   ErrCeilingExceeded,
-	ballastv1.ResultCode_RESULT_CODE_OVERFLOW:           ErrOverflow,
-	ballastv1.ResultCode_RESULT_CODE_NOT_EMPTY:          ErrNotEmpty,
-	ballastv1.ResultCode_RESULT_CODE_LIMIT_REACHED:      ErrLimitReached,
-	ballastv1.ResultCode_RESULT_CODE_UNKNOWN_HOLD:       ErrUnknownHold,
-	ballastv1.ResultCode_RESULT_CODE_HOLD_EXISTS:        ErrHoldExists,
-	ballastv1.ResultCode_RESULT_CODE_HOLD_CAPTURED:      ErrHoldCaptured,
-	ballastv1.ResultCode_RESULT_CODE_HOLD_VOIDED:        ErrHoldVoided,
-	ballastv1.ResultCode_RESULT_CODE_HOLD_EXPIRED:       ErrHoldExpired,
-	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_HOLD:       ErrExceedsHold,
-	ballastv1.ResultCode_RESULT_CODE_SAME_ACCOUNT:       ErrSameAccount,
-	ballastv1.ResultCode_RESULT_CODE_VERSION_MISMATCH:   ErrVersionMismatch,
-	ballastv1.ResultCode_RESULT_CODE_VELOCITY_EXCEEDED:  ErrVelocityExceeded,
-	ballastv1.ResultCode_RESULT_CODE_UNKNOWN_ENTRY:      ErrUnknownEntry,
-	ballastv1.ResultCode_RESULT_CODE_NOT_REVERSIBLE:     ErrNotReversible,
-	ballastv1.ResultCode_RESULT_CODE_ALREADY_REVERSED:   ErrAlreadyReversed,
-	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_ENTRY:      ErrExceedsEntry,
-	ballastv1.ResultCode_RESULT_CODE_UNKNOWN_TOP_UP:     ErrUnknownTopUp,
-	ballastv1.ResultCode_RESULT_CODE_TOP_UP_ENDED:       ErrTopUpEnded,
-	ballastv1.ResultCode_RESULT_CODE_TOP_UP_LEASED:      ErrTopUpLeased,
-	ballastv1.ResultCode_RESULT_CODE_TOP_UP_OPEN:        ErrTopUpOpen,
-	ballastv1.ResultCode_RESULT_CODE_ENTRY_EXPIRED:      ErrEntryExpired,
-	ballastv1.ResultCode_RESULT_CODE_BOUND_EXCEEDED:     ErrBoundExceeded,
-	ballastv1.ResultCode_RESULT_CODE_UNKNOWN_GRANT:      ErrUnknownGrant,
-	ballastv1.ResultCode_RESULT_CODE_GRANT_EXISTS:       ErrGrantExists,
-	ballastv1.ResultCode_RESULT_CODE_GRANT_ENDED:        ErrGrantEnded,
-	ballastv1.ResultCode_RESULT_CODE_TOO_MANY_GRANTS:    ErrTooManyGrants,
-	ballastv1.ResultCode_RESULT_CODE_SPENDS_GRANTS:      ErrSpendsGrants,
-	ballastv1.ResultCode_RESULT_CODE_HAS_PARENT:         ErrHasParent,
-	ballastv1.ResultCode_RESULT_CODE_HAS_CHILDREN:       ErrHasChildren,
-	ballastv1.ResultCode_RESULT_CODE_TOO_MANY_LEVELS:    ErrTooManyLevels,
+	ballastv1.ResultCode_RESULT_CODE_INVALID:             ErrInvalid,
+	ballastv1.ResultCode_RESULT_CODE_CONFLICT:            ErrConflict,
+	ballastv1.ResultCode_RESULT_CODE_SUPERSEDED:          ErrSuperseded,
+	ballastv1.ResultCode_RESULT_CODE_TOO_OLD:             ErrTooOld,
+	ballastv1.ResultCode_RESULT_CODE_TOO_EARLY:           ErrTooEarly,
+	ballastv1.ResultCode_RESULT_CODE_GROUP_REFUSED:       ErrGroupRefused,
+	ballastv1.ResultCode_RESULT_CODE_UNKNOWN_LEDGER:      ErrUnknownLedger,
+	ballastv1.ResultCode_RESULT_CODE_UNKNOWN_ACCOUNT:     ErrUnknownAccount,
+	ballastv1.ResultCode_RESULT_CODE_LEDGER_EXISTS:       ErrLedgerExists,
+	ballastv1.ResultCode_RESULT_CODE_ACCOUNT_EXISTS:      ErrAccountExists,
+	ballastv1.ResultCode_RESULT_CODE_LEDGER_MISMATCH:     ErrLedgerMismatch,
+	ballastv1.ResultCode_RESULT_CODE_ACCOUNT_CLOSED:      ErrAccountClosed,
+	ballastv1.ResultCode_RESULT_CODE_ACCOUNT_FROZEN:      ErrAccountFrozen,
+	ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS:  ErrInsufficientFunds,
+	ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED:    ErrCeilingExceeded,
+	ballastv1.ResultCode_RESULT_CODE_OVERFLOW:            ErrOverflow,
+	ballastv1.ResultCode_RESULT_CODE_NOT_EMPTY:           ErrNotEmpty,
+	ballastv1.ResultCode_RESULT_CODE_LIMIT_REACHED:       ErrLimitReached,
+	ballastv1.ResultCode_RESULT_CODE_UNKNOWN_HOLD:        ErrUnknownHold,
+	ballastv1.ResultCode_RESULT_CODE_HOLD_EXISTS:         ErrHoldExists,
+	ballastv1.ResultCode_RESULT_CODE_HOLD_CAPTURED:       ErrHoldCaptured,
+	ballastv1.ResultCode_RESULT_CODE_HOLD_VOIDED:         ErrHoldVoided,
+	ballastv1.ResultCode_RESULT_CODE_HOLD_EXPIRED:        ErrHoldExpired,
+	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_HOLD:        ErrExceedsHold,
+	ballastv1.ResultCode_RESULT_CODE_SAME_ACCOUNT:        ErrSameAccount,
+	ballastv1.ResultCode_RESULT_CODE_VERSION_MISMATCH:    ErrVersionMismatch,
+	ballastv1.ResultCode_RESULT_CODE_VELOCITY_EXCEEDED:   ErrVelocityExceeded,
+	ballastv1.ResultCode_RESULT_CODE_UNKNOWN_ENTRY:       ErrUnknownEntry,
+	ballastv1.ResultCode_RESULT_CODE_NOT_REVERSIBLE:      ErrNotReversible,
+	ballastv1.ResultCode_RESULT_CODE_ALREADY_REVERSED:    ErrAlreadyReversed,
+	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_ENTRY:       ErrExceedsEntry,
+	ballastv1.ResultCode_RESULT_CODE_UNKNOWN_TOP_UP:      ErrUnknownTopUp,
+	ballastv1.ResultCode_RESULT_CODE_TOP_UP_ENDED:        ErrTopUpEnded,
+	ballastv1.ResultCode_RESULT_CODE_TOP_UP_LEASED:       ErrTopUpLeased,
+	ballastv1.ResultCode_RESULT_CODE_TOP_UP_OPEN:         ErrTopUpOpen,
+	ballastv1.ResultCode_RESULT_CODE_ENTRY_EXPIRED:       ErrEntryExpired,
+	ballastv1.ResultCode_RESULT_CODE_BOUND_EXCEEDED:      ErrBoundExceeded,
+	ballastv1.ResultCode_RESULT_CODE_UNKNOWN_GRANT:       ErrUnknownGrant,
+	ballastv1.ResultCode_RESULT_CODE_GRANT_EXISTS:        ErrGrantExists,
+	ballastv1.ResultCode_RESULT_CODE_GRANT_ENDED:         ErrGrantEnded,
+	ballastv1.ResultCode_RESULT_CODE_TOO_MANY_GRANTS:     ErrTooManyGrants,
+	ballastv1.ResultCode_RESULT_CODE_SPENDS_GRANTS:       ErrSpendsGrants,
+	ballastv1.ResultCode_RESULT_CODE_HAS_PARENT:          ErrHasParent,
+	ballastv1.ResultCode_RESULT_CODE_HAS_CHILDREN:        ErrHasChildren,
+	ballastv1.ResultCode_RESULT_CODE_TOO_MANY_LEVELS:     ErrTooManyLevels,
+	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_GRANT:       ErrExceedsGrant,
+	ballastv1.ResultCode_RESULT_CODE_NOT_A_PAYMENT:       ErrNotAPayment,
+	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_PAYMENT:     ErrExceedsPayment,
+	ballastv1.ResultCode_RESULT_CODE_CURRENCY_MISMATCH:   ErrCurrencyMismatch,
+	ballastv1.ResultCode_RESULT_CODE_PRICE_NEEDED:        ErrPriceNeeded,
+	ballastv1.ResultCode_RESULT_CODE_RESTRICTED_CREDIT:   ErrRestrictedCredit,
+	ballastv1.ResultCode_RESULT_CODE_TOO_MANY_ALLOWANCES: ErrTooManyAllowances,
+	ballastv1.ResultCode_RESULT_CODE_UNKNOWN_CAP:         ErrUnknownCap,
+	ballastv1.ResultCode_RESULT_CODE_TOO_MANY_CAPS:       ErrTooManyCaps,
 }
 
 // RefusedError is a refusal. errors.Is matches ErrRefused and the reason's error, such as
@@ -197,6 +227,9 @@ func (e *RefusedError) Error() string {
 		fmt.Fprintf(&b, ": asked %d, its bound allows %d (minor units)", e.Asked, e.Available)
 	case ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS:
 		fmt.Fprintf(&b, ": asked %d, available %d (minor units)", e.Asked, e.Available)
+		if at, ok := e.NextAllowance(); ok {
+			fmt.Fprintf(&b, ": the next allowance comes at %s", at.Format(time.RFC3339))
+		}
 	case ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED:
 		fmt.Fprintf(&b, ": asked %d, the ceiling allows %d (minor units)", e.Asked, e.Available)
 	case ballastv1.ResultCode_RESULT_CODE_VELOCITY_EXCEEDED:
@@ -210,6 +243,8 @@ func (e *RefusedError) Error() string {
 		fmt.Fprintf(&b, ": its version is %d", e.Result.GetVersion())
 	case ballastv1.ResultCode_RESULT_CODE_EXCEEDS_HOLD:
 		fmt.Fprintf(&b, ": asked %d, held %d (minor units)", e.Asked, e.Available)
+	case ballastv1.ResultCode_RESULT_CODE_EXCEEDS_GRANT:
+		fmt.Fprintf(&b, ": asked %d, left %d (minor units)", e.Asked, e.Available)
 	case ballastv1.ResultCode_RESULT_CODE_GROUP_REFUSED:
 		fmt.Fprintf(&b, ": because of the operation at index %d of its group", e.Result.GetFailedMember())
 	}
@@ -224,6 +259,15 @@ func (e *RefusedError) Cap() *ballastv1.RefusingCap { return e.Result.GetCap() }
 // false if Cap is nil, or if the amount is above the cap's limit, so that waiting does not help.
 func (e *RefusedError) RoomAt() (time.Time, bool) {
 	if at := e.Cap().GetRoomAt(); at != 0 {
+		return time.Unix(0, at).UTC(), true
+	}
+	return time.Time{}, false
+}
+
+// NextAllowance returns when an allowance next brings credit that could pay. It returns false if
+// none will, if the reason is not ErrInsufficientFunds, and before cluster version 4.
+func (e *RefusedError) NextAllowance() (time.Time, bool) {
+	if at := e.Result.GetNextAllowanceAt(); at != 0 {
 		return time.Unix(0, at).UTC(), true
 	}
 	return time.Time{}, false

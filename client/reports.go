@@ -82,6 +82,44 @@ func (c *Client) ExportBalances(
 		})
 }
 
+// Revenue is a revenue report.
+type Revenue struct {
+	// Head says what the report covers.
+	Head *ballastv1.ReportHead
+	// Currencies has a row for the ledger's asset, and then one for each other currency.
+	Currencies []*ballastv1.Revenue
+}
+
+// ExportRevenue asks for what a ledger's customers have paid in a period, and what became of that
+// money. It chooses a member and fails like ExportReport. If the member is older than 0.4.0, the
+// error is errors.ErrUnsupported.
+func (c *Client) ExportRevenue(ctx context.Context, endpoint string, request *ballastv1.ExportRevenueRequest) (*Revenue, error) {
+	report, err := openReport(ctx, c, endpoint,
+		func(ctx context.Context, l *link, from source) (grpc.ServerStreamingClient[ballastv1.ExportRevenueResponse], error) {
+			r := proto.CloneOf(request)
+			r.LeastIndex, r.FromLeader = max(r.GetLeastIndex(), from.leastIndex), r.GetFromLeader() || from.mayLead
+			return ballastv1.NewRevenueServiceClient(l.conn).ExportRevenue(ctx, r)
+		},
+		func(_ *Report[*ballastv1.Revenue], r *ballastv1.ExportRevenueResponse) exportChunk[*ballastv1.Revenue] {
+			return exportChunk[*ballastv1.Revenue]{rows: r.GetCurrencies(), all: r.Rows}
+		})
+	if errors.Is(err, errors.ErrUnsupported) {
+		return nil, fmt.Errorf("%w: the revenue report needs a member of version 0.4.0 or newer: upgrade all members", errors.ErrUnsupported)
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer report.Close()
+	revenue := &Revenue{Head: report.Head}
+	for row, err := range report.Rows() {
+		if err != nil {
+			return nil, err
+		}
+		revenue.Currencies = append(revenue.Currencies, row)
+	}
+	return revenue, nil
+}
+
 // source is a member to ask for a report, with what the request must say for it.
 type source struct {
 	endpoint   string

@@ -151,6 +151,8 @@ func readResult(b []byte, p *ballastv1.Result) bool {
 			p.Version = r.Varint()
 		case moneywire.ResultAnsweredAt:
 			p.AnsweredAt = int64(r.Varint())
+		case moneywire.ResultRestricted:
+			p.Restricted = new(int64(r.Varint()))
 		default:
 			return false
 		}

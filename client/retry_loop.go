@@ -125,6 +125,9 @@ func hasCode(err error, code codes.Code) bool {
 // member that can answer, and fills answer. It is for programs that forward requests; others use
 // the Client's method for each call.
 func (c *Client) Read(ctx context.Context, method string, request, answer proto.Message) error {
+	if err := c.checkVersionOfRead(ctx, request); err != nil {
+		return err
+	}
 	from, ok := request.(interface{ GetConsistency() ballastv1.Consistency })
 	stale := ok && from.GetConsistency() == ballastv1.Consistency_CONSISTENCY_STALE
 	return c.read(ctx, stale, func(ctx context.Context, l *link) error { return l.conn.Invoke(ctx, method, request, answer) })

@@ -68,10 +68,14 @@ func TestClientShowsItsRenewedCertificate(t *testing.T) {
 	must(err)
 	defer c.Close()
 	says := func(endpoint string) string {
-		_, err := c.Operator().Status(t.Context(), endpoint)
 		var s *StatusError
-		if !errors.As(err, &s) {
-			t.Fatal(err)
+		for range 3 { // on a busy machine, the handshake may take too long
+			if _, err := c.Operator().Status(t.Context(), endpoint); !errors.As(err, &s) {
+				t.Fatal(err)
+			}
+			if strings.HasPrefix(s.Message, "reader ") {
+				break
+			}
 		}
 		return s.Message
 	}

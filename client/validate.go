@@ -178,6 +178,8 @@ func validate(op *ballastv1.Operation) error {
 		return checkAccount("close_account.account", kind.CloseAccount.GetAccount())
 	case *ballastv1.Operation_SetVelocity:
 		return validateVelocity(kind.SetVelocity)
+	case *ballastv1.Operation_AddExtra:
+		return validateAddExtra(kind.AddExtra)
 	case *ballastv1.Operation_SetLowBalance:
 		return first(checkAccount("set_low_balance.account", kind.SetLowBalance.GetAccount()),
 			checkThreshold("set_low_balance.threshold", kind.SetLowBalance.GetThreshold()))
@@ -217,7 +219,11 @@ func validate(op *ballastv1.Operation) error {
 	case *ballastv1.Operation_ExtendGrant:
 		return validateExtendGrant(kind.ExtendGrant)
 	case *ballastv1.Operation_RevokeGrant:
-		return checkText("revoke_grant.grant", kind.RevokeGrant.GetGrant(), limits.ID)
+		return validateRevokeGrant(kind.RevokeGrant)
+	case *ballastv1.Operation_Payout:
+		return validatePayout(kind.Payout)
+	case *ballastv1.Operation_Chargeback:
+		return validateChargeback(kind.Chargeback)
 	case *ballastv1.Operation_SetAllowance:
 		return validateAllowance(kind.SetAllowance)
 	}

@@ -20,8 +20,32 @@ func validateCreateGrant(id string, k *ballastv1.CreateGrant) error {
 	if limits.IsReservedGrantID(id) {
 		return invalidf("id", "%q, expected no UUID of version 8: those name the grants of allowances and top-ups", id)
 	}
-	return first(checkAccount("create_grant.account", k.GetAccount()), checkAmount("create_grant.amount", k.GetAmount()),
-		checkExpiry("create_grant", k.GetExpiresIn(), k.GetExpiresAt()), checkPriority("create_grant.priority", k.GetPriority()))
+	if err := checkAccount("create_grant.account", k.GetAccount()); err != nil {
+		return err
+	}
+	return first(checkAmount("create_grant.amount", k.GetAmount()), checkPrice("create_grant", k.Price, 1, k.GetCurrency(), k.GetFree()),
+		checkExpiry("create_grant", k.GetExpiresIn(), k.GetExpiresAt()), checkPriority("create_grant.priority", k.GetPriority()),
+		inField("create_grant.only", limits.CheckOnly(k.GetOnly())), checkStartAndWarning(k))
+}
+
+// inField turns what is wrong with a field into an ErrInvalid. It returns nil for nil.
+func inField(field string, problem error) error {
+	if problem == nil {
+		return nil
+	}
+	return invalidf(field, "%v", problem)
+}
+
+func checkStartAndWarning(k *ballastv1.CreateGrant) error {
+	switch starts, warn := k.GetStartsAt(), k.GetWarn(); {
+	case starts < 0, k.GetExpiresAt() > 0 && starts >= k.GetExpiresAt():
+		return invalidf("create_grant.starts_at", "expected a time after 1970, and before the grant's end")
+	case warn < 0 || warn > limits.MaxGrantLifetime:
+		return invalidf("create_grant.warn", "%s, expected more than 0 and at most 100 years", time.Duration(warn))
+	case warn > 0 && k.GetExpiresIn() == 0 && k.GetExpiresAt() == 0:
+		return invalidf("create_grant.warn", "for a grant that never ends, expected an end too")
+	}
+	return nil
 }
 
 func validateExtendGrant(k *ballastv1.ExtendGrant) error {
@@ -54,21 +78,29 @@ func validateAllowance(k *ballastv1.SetAllowance) error {
 	if err := checkAccount("set_allowance.account", k.GetAccount()); err != nil {
 		return err
 	}
-	if k.GetOff() {
-		if !proto.Equal(k, &ballastv1.SetAllowance{Account: k.GetAccount(), Off: true}) {
-			return invalidf("set_allowance.off", "together with other fields, expected the account alone")
-		}
+	switch {
+	case k.GetName() != "" && !limits.IsAllowanceName(k.GetName()):
+		return invalidf("set_allowance.name", "%.40q, expected up to %d of a-z, 0-9, '-', '_', '.'", k.GetName(), limits.AllowanceName)
+	case k.GetOff() && !proto.Equal(k, &ballastv1.SetAllowance{Account: k.GetAccount(), Name: k.Name, Off: true}):
+		return invalidf("set_allowance.off", "together with other fields, expected only the account and the name")
+	case k.GetOff():
 		return nil
+	case k.GetProrate() && k.GetNow():
+		return invalidf("set_allowance.prorate", "together with now, expected one of them")
+	case k.GetAllCodes() && len(k.GetOnly()) > 0:
+		return invalidf("set_allowance.all_codes", "together with only, expected one of them")
 	}
 	return first(checkAmount("set_allowance.amount", k.GetAmount()), checkEvery("set_allowance.every", k.GetEvery()),
-		checkThreshold("set_allowance.rollover", k.GetRollover()), checkPriority("set_allowance.priority", k.GetPriority()))
+		checkThreshold("set_allowance.rollover", k.GetRollover()), checkPriority("set_allowance.priority", k.GetPriority()),
+		checkPrice("set_allowance", k.Price, 0, k.GetCurrency(), k.GetFree()),
+		inField("set_allowance.only", limits.CheckOnly(k.GetOnly())), inField("set_allowance.alerts", limits.CheckAlerts(k.GetAlerts())))
 }
 
 func checkEvery(field, every string) error {
 	length, err := quantity.ParseDuration(every)
 	fixed := err == nil && int64(length) >= limits.MinFixedPeriod && int64(length) <= limits.MaxFixedPeriod
-	if !fixed && !slices.Contains(calendarPeriods, Period(every)) {
-		return invalidf(field, "%.40q, expected day, week, month, year, or a length from 1h to 400d", every)
+	if _, isMonths := limits.ParseMonths(every); !fixed && !isMonths && !slices.Contains(calendarPeriods, Period(every)) {
+		return invalidf(field, "%.40q, expected day, week, month, year, 2months to 12months, or a length from 1h to 400d", every)
 	}
 	return nil
 }
@@ -108,10 +140,25 @@ func checkCalendarCaps(k *ballastv1.SetVelocity) error {
 			return invalidf(field, "a limit of %d, expected at least 0", c.GetLimit())
 		case c.GetAlertPercent() > 100:
 			return invalidf(field, "an alert at %d percent, expected 1 to 100, or 0 for none", c.GetAlertPercent())
+		case len(c.GetAlerts()) > 0 && c.GetAlertPercent() != 0 && !slices.Contains(c.GetAlerts(), c.GetAlertPercent()):
+			return invalidf(field, "alert_percent %d beside the alerts %v, expected only one of the two", c.GetAlertPercent(), c.GetAlerts())
+		}
+		if err := limits.CheckAlerts(c.GetAlerts()); err != nil {
+			return invalidf(field, "alerts: %v", err)
 		}
 		seen = append(seen, c.GetPeriod())
 	}
-	return nil
+	return inField("set_velocity.only", limits.CheckOnly(k.GetOnly()))
+}
+
+func validateAddExtra(k *ballastv1.AddExtra) error {
+	switch {
+	case !slices.Contains(calendarPeriods, Period(k.GetPeriod())):
+		return invalidf("add_extra.period", "%.40q, expected day, week, month or year: only a calendar cap can have extra room", k.GetPeriod())
+	case k.GetAmount() == 0:
+		return invalidf("add_extra.amount", "0, expected the room to add, or a negative amount to take it back")
+	}
+	return first(checkAccount("add_extra.account", k.GetAccount()), inField("add_extra.only", limits.CheckOnly(k.GetOnly())))
 }
 
 // checkGrantLifetime checks how long the grants of a top-up policy last.

@@ -17,8 +17,9 @@ type PastBalance struct {
 	// Sequence is the last entry that counts, or 0 if none does. If several entries have the same
 	// log time, all of them count.
 	Sequence uint64
-	// Posted was the balance at that point, in minor units.
-	Posted int64
+	// Posted was the balance at that point, in minor units, and Restricted what was left of its
+	// credit for certain codes.
+	Posted, Restricted int64
 	// LastSequence was the account's newest entry at that point, or 0 if it had none.
 	LastSequence uint64
 	// Final reports that this answer can no longer change. A balance is not final if log time has
@@ -84,7 +85,7 @@ func (f *FSM) balanceAfter(ctx context.Context, st *Statement, sequence uint64, 
 	a := &st.Account
 	b := PastBalance{
 		Account: *a, Sequence: sequence, Posted: a.Posted - a.Unwritten, LastSequence: a.LastSequence, Final: final,
-		Index: st.Index, LogTime: st.LogTime,
+		Restricted: a.Restricted - a.UnwrittenRestricted, Index: st.Index, LogTime: st.LogTime,
 	}
 	if sequence >= a.LastSequence {
 		return b, nil
@@ -101,6 +102,8 @@ func (f *FSM) balanceAfter(ctx context.Context, st *Statement, sequence uint64, 
 	if b.LastSequence, err = leadsOn(next, a.Slot); err != nil {
 		return PastBalance{}, err
 	}
+	restricted := next.RestrictedOf(a.Slot)
+	b.Restricted = restricted.After - restricted.Change
 	switch {
 	case next.HasDebit && next.DebitSlot == a.Slot:
 		b.Posted = next.DebitPosted + next.Amount

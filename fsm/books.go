@@ -3,6 +3,7 @@ package fsm
 import (
 	"errors"
 	"fmt"
+	"sync"
 
 	"github.com/ballastdb/ballast/fsm/ledger"
 )
@@ -37,16 +38,19 @@ func (f *FSM) PinAccounts(most uint64) (*Accounts, error) {
 	return f.pinAccounts(most)
 }
 
-// PinWithFreeCredit does the same as PinAccounts, and lets see read the state that it pins. From
-// the first account that Each yields, free has the free credit of all accounts by their slots.
-func (f *FSM) PinWithFreeCredit(most uint64, see func(s *ledger.State, index uint64)) (a *Accounts, free map[uint32]int64, err error) {
+// PinWith does the same as PinAccounts, and lets see read the state that it pins. It also pins
+// more, with ledger.State.PinFreeCredit or PinHoldings. What that returns is complete from the
+// first account that Each yields.
+func PinWith[T any](
+	f *FSM, most uint64, see func(s *ledger.State, index uint64), more func(*ledger.State, *ledger.Pinned, sync.Locker) T,
+) (a *Accounts, pinned T, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if a, err = f.pinAccounts(most); err != nil {
-		return nil, nil, err
+		return nil, pinned, err
 	}
 	see(f.state.books, f.index)
-	return a, f.state.books.PinFreeCredit(a.pinned, f.mu.RLocker()), nil
+	return a, more(f.state.books, a.pinned, f.mu.RLocker()), nil
 }
 
 func (f *FSM) pinAccounts(most uint64) (*Accounts, error) {

@@ -37,11 +37,13 @@ func (f *FSM) AwaitWritten(ctx context.Context, at int64) error {
 func (f *FSM) addLate(ctx context.Context, st *Statement, b *PastBalance, time int64) error {
 	add := func(e *format.Entry) {
 		b.Posted, b.LastSequence = b.Posted+e.ChangeOf(st.Account.Slot), e.Sequence
+		b.Restricted += e.RestrictedOf(st.Account.Slot).Change
 	}
 	if st.Account.System {
 		return f.eachLateOfAll(ctx, st, b.Sequence, time, add)
 	}
 	b.Posted += st.Account.Unwritten
+	b.Restricted += st.Account.UnwrittenRestricted
 	return f.eachLate(ctx, st, b.Sequence, time, add)
 }
 

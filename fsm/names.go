@@ -1,6 +1,10 @@
 package fsm
 
-import "github.com/ballastdb/ballast/fsm/ledger"
+import (
+	"github.com/ballastdb/ballast/fsm/codenames"
+	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/fsm/ledger"
+)
 
 // namesAtOnce is how many entries are named under one lock, which blocks changes of the state.
 const namesAtOnce = 64
@@ -13,9 +17,7 @@ func (f *FSM) name(entries []StatementEntry) {
 		f.Read(func(s *ledger.State) {
 			for i := range part {
 				part[i].name(s)
-				if part[i].Code != 0 {
-					part[i].CodeName = f.state.codeNames.Name(part[i].LedgerName, part[i].Code)
-				}
+				part[i].nameCodes(f.state.codeNames)
 			}
 		})
 		entries = entries[len(part):]
@@ -38,5 +40,25 @@ func (e *StatementEntry) name(s *ledger.State) {
 	}
 	if e.Policy != nil && e.Policy.On {
 		e.SourceAccount, _, _, _ = s.AccountNames(e.Policy.Source)
+	}
+}
+
+func (e *StatementEntry) nameCodes(names *codenames.Table) {
+	if e.Code != 0 {
+		e.CodeName = names.Name(e.LedgerName, e.Code)
+	}
+	nameSet := func(set *format.CodeSet) {
+		for _, code := range set.List() {
+			if e.OnlyNames == nil {
+				e.OnlyNames = map[uint32]string{}
+			}
+			e.OnlyNames[code] = names.Name(e.LedgerName, code)
+		}
+	}
+	if g := e.More().Grant; g != nil {
+		nameSet(&g.Only)
+	}
+	if t := e.More().Terms; t != nil {
+		nameSet(&t.Only)
 	}
 }

@@ -1,14 +1,12 @@
 package fsm
 
 import (
-	"fmt"
 	"testing"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/page"
 	"github.com/ballastdb/ballast/fsm/proposal"
 	"github.com/ballastdb/ballast/internal/vfs"
@@ -135,37 +133,4 @@ func (o owner) Receive(meta []byte, digest page.Digest) (snapshots.Receiver, err
 		return nil, err
 	}
 	return r, nil
-}
-
-// BenchmarkApply is the whole of a follower's work on a proposal of transfers: decode, apply,
-// journal.
-func BenchmarkApply(b *testing.B) {
-	for _, n := range []int{1, 500, 4000} {
-		b.Run(fmt.Sprint(n), func(b *testing.B) {
-			f, err := Open(Config{Dir: b.TempDir(), Fatal: func(err error) { b.Error(err) }})
-			must(b, err)
-			defer f.Close()
-			s := newScript(1)
-			f.ApplyBatch(s.logs)
-			s.logs = s.logs[:0]
-			ops := make([]format.Operation, n)
-			for b.Loop() {
-				b.StopTimer()
-				for i := range ops {
-					s.ids++
-					ops[i] = format.Operation{
-						Kind: format.KindTransfer, ID: fmt.Appendf(nil, "0198c1f2-7e4a-7bcd-8123-%012x", s.ids),
-						Debit: []byte("account-0"), Credit: []byte("account-1"), Amount: 1,
-					}
-				}
-				s.operations(append([]format.Operation{{Kind: format.KindCredit, Credit: []byte("account-0"), Amount: int64(n)}}, ops[1:]...)...)
-				last := s.logs[len(s.logs)-1]
-				b.StartTimer()
-				if r := f.Apply(last).(*Response); r.Results[n-1].Code != format.CodeApplied {
-					b.Fatalf("answered %+v", r.Results[n-1])
-				}
-			}
-			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*n), "ns/operation")
-		})
-	}
 }

@@ -32,8 +32,10 @@ type StatementEntry struct {
 	DebitAccount, CreditAccount string
 	LedgerName                  string
 	LedgerScale                 uint8
-	// CodeName is the name that its code has now, if any.
-	CodeName string
+	// CodeName is the name that its code has now, if any. OnlyNames has those of the codes in its
+	// sets.
+	CodeName  string
+	OnlyNames map[uint32]string
 	// SourceAccount is set if the entry sets a top-up policy.
 	SourceAccount string
 	// Spenders and PayerAccount are the ids behind the Levels and the Payer of its extension.
@@ -140,7 +142,8 @@ func (f *FSM) statementHead(account []byte, until int64) (st Statement, newest u
 			err = fmt.Errorf("%w: %q", ErrUnknownAccount, account)
 			return
 		}
-		unwritten := s.UnwrittenBy(found.Slot, until)
+		unwritten, restricted := s.UnwrittenBy(found.Slot, until)
+		found.Restricted, found.UnwrittenRestricted = found.Restricted-found.UnwrittenRestricted+restricted, restricted
 		found.Posted, found.Unwritten = found.Posted-found.Unwritten+unwritten, unwritten
 		st, newest = Statement{Account: found, Index: index, LogTime: s.LogTime(), mayBeLate: s.MayBeLate(&found)}, s.Sequence()
 	})

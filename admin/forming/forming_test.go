@@ -124,6 +124,23 @@ func TestJoin(t *testing.T) {
 	}
 }
 
+// A blank member that has just started has not heard of a recovery yet.
+func TestBlankMemberIsAddedInTheClustersEpoch(t *testing.T) {
+	for phase, want := range map[ballastv1.Phase]uint64{ballastv1.Phase_PHASE_BLANK: 7, ballastv1.Phase_PHASE_SERVING: 0} {
+		o := newFake()
+		o.self.Phase = phase
+		o.others = []client.MemberStatus{{Status: &ballastv1.StatusResponse{
+			RecoveryEpoch: 7, Members: []*ballastv1.Member{{Name: "node-1"}},
+		}}}
+		if _, err := Join(withTimeout(t, time.Minute), o, "o:1", true, Silent); err != nil {
+			t.Fatal(err)
+		}
+		if got := o.added[0].GetRecoveryEpoch(); got != want {
+			t.Errorf("%v: added in epoch %d, want %d", phase, got, want)
+		}
+	}
+}
+
 func TestJoinAsNonVoter(t *testing.T) {
 	o := newFake()
 	if _, err := Join(withTimeout(t, time.Minute), o, "o:1", false, Silent); err != nil || o.promotions != 0 {

@@ -56,10 +56,11 @@ func add(
 	}
 	say("adding " + self.GetName() + " as a non-voter")
 	request := &ballastv1.AddMemberRequest{
-		Id: self.GetId(), ClusterId: self.GetClusterId(), RecoveryEpoch: self.GetRecoveryEpoch(), MemberAddress: self.GetMemberAddress(),
+		Id: self.GetId(), ClusterId: self.GetClusterId(), MemberAddress: self.GetMemberAddress(),
 		ClientAddress: self.GetClientAddress(), OperatorAddress: self.GetOperatorAddress(), StayNonVoter: stay, Replaces: replaces,
 	}
 	err = retryWhileUnavailable(ctx, say, func() (err error) {
+		request.RecoveryEpoch = epochOf(ctx, o, self)
 		index, err = o.AddMember(ctx, request)
 		return err
 	})
@@ -67,6 +68,23 @@ func add(
 		return 0, fmt.Errorf("add %s: %w", self.GetName(), err)
 	}
 	return index, nil
+}
+
+// epochOf returns the recovery epoch of a new member's data directory. A blank member will take the
+// cluster's, but may not have heard of it yet.
+func epochOf(ctx context.Context, o Operator, self *ballastv1.StatusResponse) uint64 {
+	epoch := self.GetRecoveryEpoch()
+	if self.GetPhase() != ballastv1.Phase_PHASE_BLANK {
+		return epoch
+	}
+	ctx, cancel := context.WithTimeout(ctx, hintTimeout)
+	defer cancel()
+	for _, a := range o.StatusOfAll(ctx) {
+		if len(a.Status.GetMembers()) > 0 {
+			epoch = max(epoch, a.Status.GetRecoveryEpoch())
+		}
+	}
+	return epoch
 }
 
 // awaitRole waits for a member that was added at a log index. If it stays a non-voter, that is

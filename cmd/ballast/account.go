@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -16,6 +15,7 @@ import (
 	"github.com/ballastdb/ballast/cmd/ballast/internal/exporter"
 	"github.com/ballastdb/ballast/internal/render"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/activity"
 )
 
 func newAccountCreateCommand(a *cli.App) *cobra.Command {
@@ -123,7 +123,7 @@ func newAccountGetCommand(a *cli.App) *cobra.Command {
 		Args:    cli.Args("ACCOUNT..."),
 	}
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, ids []string) error {
-		return showAccounts(ctx, a, c, ids, &read, accountGrid)
+		return showAccounts(ctx, a, c, ids, "", &read, accountGrid)
 	})
 	read.addFlags(cmd.Flags())
 	return cmd
@@ -131,7 +131,7 @@ func newAccountGetCommand(a *cli.App) *cobra.Command {
 
 // showAccounts shows the accounts that exist, and fails if one does not.
 func showAccounts(
-	ctx context.Context, a *cli.App, c *client.Client, ids []string, read *readFlags, grid func([]*accountView) *render.Grid,
+	ctx context.Context, a *cli.App, c *client.Client, ids []string, code string, read *readFlags, grid func([]*accountView) *render.Grid,
 ) error {
 	answer, err := c.Accounts(ctx, ids, read.options()...)
 	if err != nil {
@@ -139,7 +139,11 @@ func showAccounts(
 	}
 	list := &accountList{Accounts: []*accountView{}}
 	for _, account := range answer.GetAccounts() {
-		list.Accounts = append(list.Accounts, viewAccount(account))
+		view, err := viewAccountFor(ctx, c, account, code, read)
+		if err != nil {
+			return err
+		}
+		list.Accounts = append(list.Accounts, view)
 	}
 	var value any = list
 	if read.stale {
@@ -171,13 +175,17 @@ func quoteAll(names []string) string {
 func newAccountListCommand(a *cli.App) *cobra.Command {
 	var read readFlags
 	var filter client.Filter
+	var below string
 	cmd := &cobra.Command{
 		Use:     "list",
 		Short:   "List accounts",
-		Example: "  ballast account list --ledger usd\n  ballast account list --prefix team- -o csv",
+		Example: "  ballast account list --ledger usd --below 5.00\n  ballast account list --prefix team- -o csv",
 		Args:    cli.Args(),
 	}
 	cmd.RunE = a.Connected(func(ctx context.Context, c *client.Client, _ []string) error {
+		if err := setBelow(ctx, c, &filter, below); err != nil {
+			return err
+		}
 		list := &accountList{Accounts: []*accountView{}}
 		for account, err := range c.ListAccounts(ctx, filter, read.options()...) {
 			if err != nil {
@@ -203,9 +211,27 @@ func newAccountListCommand(a *cli.App) *cobra.Command {
 	flags := cmd.Flags()
 	flags.Var(cli.NotEmpty(&filter.Prefix), "prefix", "only accounts whose id begins with this `text`")
 	flags.Var(cli.NotEmpty(&filter.Ledger), "ledger", "only accounts of this `ledger`")
+	flags.Var(cli.NotEmpty(&below), "below", "only customers with less than this `amount` available")
 	flags.BoolVar(&filter.System, "system", false, "include the ledgers' own accounts, where credits come from and debits go")
 	read.addFlags(flags)
 	return cmd
+}
+
+// setBelow adds the amount of --below to a filter, if there is one. An amount belongs to a ledger.
+func setBelow(ctx context.Context, c *client.Client, filter *client.Filter, text string) (err error) {
+	if text == "" {
+		return nil
+	}
+	if filter.Ledger, err = ledgerOrOnly(ctx, c, filter.Ledger, "--below is an amount of one ledger"); err != nil {
+		return err
+	}
+	d, err := ofLedger(ctx, c, filter.Ledger)
+	if err != nil {
+		return err
+	}
+	below, err := d.parse("--below", text)
+	filter.Below = &below
+	return err
 }
 
 func newAccountCloseCommand(a *cli.App) *cobra.Command {
@@ -260,18 +286,15 @@ type accountView struct {
 	GrantedUnits   string `json:"granted_units,omitempty"`
 	DebtLimit      string `json:"debt_limit,omitempty"`
 	DebtLimitUnits string `json:"debt_limit_units,omitempty"`
+	// Restricted is what is left of credit for certain codes. It is in Available only if Code is
+	// set, as far as it pays for that code.
+	Restricted      string `json:"restricted,omitempty"`
+	RestrictedUnits string `json:"restricted_units,omitempty"`
+	Code            string `json:"code,omitempty"`
 	// Parent is the account whose money this one spends. Available is then what it could spend now.
 	Parent       string            `json:"parent,omitempty"`
 	CalendarCaps []calendarCapView `json:"calendar_caps,omitempty"`
-}
-
-// capView is a velocity cap in JSON.
-type capView struct {
-	Window       string `json:"window"`
-	Limit        string `json:"limit"`
-	LimitUnits   string `json:"limit_units"`
-	Counted      string `json:"counted"`
-	CountedUnits string `json:"counted_units"`
+	CodeCaps     []capListView     `json:"code_caps,omitempty"`
 }
 
 // flagSystem marks a ledger's own accounts.
@@ -297,25 +320,17 @@ func viewAccount(account *ballastv1.Account) *accountView {
 	if account.Ceiling != nil {
 		v.Ceiling, v.CeilingUnits = d.format(account.GetCeiling()), units(account.GetCeiling())
 	}
-	for _, c := range account.GetCaps() {
-		v.Caps = append(v.Caps, capView{
-			Window: time.Duration(c.GetCap().GetWindow()).String(), Limit: d.format(c.GetCap().GetLimit()), LimitUnits: units(c.GetCap().GetLimit()),
-			Counted: d.format(c.GetCounted()), CountedUnits: units(c.GetCounted()),
-		})
-	}
 	if low := account.GetLowBalance(); low != 0 {
 		v.LowBalance, v.LowBalanceUnits = d.format(low), units(low)
 	}
 	v.Parent, v.LowIgnoresHolds = account.GetParent(), account.GetLowIgnoresHolds()
-	if granted := account.GetGranted(); granted != 0 {
-		v.Granted, v.GrantedUnits = d.withUnits(granted)
+	v.Granted, v.GrantedUnits = d.unlessZero(account.GetGranted())
+	v.DebtLimit, v.DebtLimitUnits = d.unlessZero(account.GetDebtLimit())
+	v.Restricted, v.RestrictedUnits = d.unlessZero(account.GetRestricted())
+	for _, list := range activity.CapLists(account) {
+		v.CodeCaps = append(v.CodeCaps, viewCapList(list, d))
 	}
-	if debt := account.GetDebtLimit(); debt != 0 {
-		v.DebtLimit, v.DebtLimitUnits = d.withUnits(debt)
-	}
-	for _, use := range account.GetCalendarCaps() {
-		v.CalendarCaps = append(v.CalendarCaps, viewCalendarCap(use, d))
-	}
+	v.Caps, v.CalendarCaps, v.CodeCaps = v.CodeCaps[0].Caps, v.CodeCaps[0].CalendarCaps, v.CodeCaps[1:]
 	v.Flags = append(v.Flags, exporter.Flags(account)...)
 	return v
 }
@@ -337,7 +352,7 @@ func accountGrid(accounts []*accountView) *render.Grid {
 		{Name: "available_units", Wide: true},
 		{Name: "version", Right: true, Drop: 1},
 		{Name: "flags", Drop: 5},
-		{Name: "caps", Show: shortWindows, Wide: !any(func(v *accountView) bool { return len(v.Caps)+len(v.CalendarCaps) > 0 })},
+		{Name: "caps", Show: shortWindows, Wide: !any(func(v *accountView) bool { return len(v.Caps)+len(v.CalendarCaps)+len(v.CodeCaps) > 0 })},
 		{Name: "low_balance", Right: true, Wide: !any(func(v *accountView) bool { return v.LowBalance != "" })},
 	}}
 	for _, v := range accounts {
@@ -347,12 +362,9 @@ func accountGrid(accounts []*accountView) *render.Grid {
 		if slices.Contains(v.Flags, flagSystem) {
 			limit = func(string) string { return "" }
 		}
-		var caps []string
-		for _, c := range v.Caps {
-			caps = append(caps, c.Counted+" of "+c.Limit+"/"+c.Window)
-		}
-		for _, c := range v.CalendarCaps {
-			caps = append(caps, c.Used+" of "+c.Limit+"/"+c.Period)
+		caps := (&capListView{Caps: v.Caps, CalendarCaps: v.CalendarCaps}).inWords()
+		for _, list := range v.CodeCaps {
+			caps = append(caps, list.inWords()...)
 		}
 		g.Add(v.ID, v.Ledger, v.Posted, v.Held, limit(v.Floor), v.Ceiling, limit(v.Available),
 			v.PostedUnits, v.HeldUnits, limit(v.FloorUnits), v.CeilingUnits, limit(v.AvailableUnits),
@@ -361,8 +373,11 @@ func accountGrid(accounts []*accountView) *render.Grid {
 	addColumnIfUsed(g, render.Column{Name: "granted", Right: true}, accounts, func(v *accountView) string { return v.Granted })
 	addColumnIfUsed(g, render.Column{Name: "debt_limit", Right: true}, accounts, func(v *accountView) string { return v.DebtLimit })
 	addColumnIfUsed(g, render.Column{Name: "parent"}, accounts, func(v *accountView) string { return v.Parent })
+	addColumnIfUsed(g, restrictedColumn, accounts, func(v *accountView) string { return v.Restricted })
 	return g
 }
+
+var restrictedColumn = render.Column{Name: "restricted", Right: true}
 
 // addColumnIfUsed adds a last column to a grid, if any of its rows has a value for it. So scripts
 // that read the columns by position find the same ones as long as a feature is not in use.

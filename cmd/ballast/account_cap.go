@@ -3,8 +3,9 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -17,81 +18,159 @@ import (
 	"github.com/ballastdb/ballast/internal/quantity"
 	"github.com/ballastdb/ballast/internal/render"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/activity"
 )
 
 const accountCapHelp = `Limit how much an account and those below it can spend. /day, /week, /month and /year follow the calendar. A
-length such as /24h or /30d rolls. An account has at most four caps, two of them rolling.
+length such as /24h or /30d rolls. A list has at most four caps, two of them rolling. An account has one list for all charges,
+one for each set of codes, and eight caps in all.
 
-The account keeps the caps and terms that you do not give, unless you add --replace. A cap keeps its count if its window stays.`
+The list keeps the caps and terms that you do not give, unless you add --replace. A cap keeps its count if its window stays.`
 
-// capFlags are the terms of the calendar caps on a command line.
+// capFlags are the terms of the caps on a command line.
 type capFlags struct {
-	timezone, from, alert string
-	replace, off          bool
+	timezone, from, alert, only, extra string
+	replace, off                       bool
 }
 
 var calendarFlags = []string{"timezone", "from", "alert"}
+
+var calendarPeriods = []client.Period{client.Day, client.Week, client.Month, client.Year}
 
 func newAccountCapCommand(a *cli.App) *cobra.Command {
 	var flags operationFlags
 	var terms capFlags
 	cmd := &cobra.Command{
-		Use:     "cap ACCOUNT AMOUNT/TIME... | --off",
-		Short:   "Limit how much can be spent per hour, day or month",
-		Long:    accountCapHelp,
-		Example: "  ballast account cap key-7 10.00/day 200.00/month --timezone Asia/Tokyo\n  ballast account cap alice 100.00/1h 500.00/24h",
-		Args:    cli.Args("ACCOUNT", "[AMOUNT/TIME...]"),
+		Use:   "cap ACCOUNT AMOUNT/TIME... | --extra AMOUNT/TIME | --off",
+		Short: "Limit how much can be spent per hour, day or month",
+		Long:  accountCapHelp,
+		Example: "  ballast account cap key-7 10.00/day 200.00/month --timezone Asia/Tokyo\n" +
+			"  ballast account cap key-7 5.00/1h --only gpt-4",
+		Args: cli.Args("ACCOUNT", "[AMOUNT/TIME...]"),
 	}
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
-		if err := cmp.Or(onOrOff(args[1:], terms.off, "AMOUNT/TIME", "100.00/1h"),
-			cli.Excludes(cmd.Flags(), "off", calendarFlags...)); err != nil {
+		only, err := terms.check(cmd.Flags(), args[1:])
+		if err != nil {
 			return err
 		}
 		account, err := c.Account(ctx, args[0])
 		if err != nil {
 			return accountError(err, args[0])
 		}
-		present := capsOf(account, flags.firstEntry(ctx, c))
-		if terms.off || terms.replace {
-			present = client.Caps{}
+		list, err := c.CapsFor(ctx, account, only)
+		if errors.Is(err, client.ErrInvalid) {
+			return cli.Usagef("--only: %s. To see the names: ballast code list", codeProblem(err))
+		} else if err != nil {
+			return err
 		}
-		named, err := terms.read(cmd.Flags(), args[1:], present, of(account))
+		if terms.off && list == nil && !flags.isRepeat(ctx, c) {
+			return noCapList(account, only)
+		}
+		if terms.extra != "" {
+			extra, err := terms.readExtra(only, of(account))
+			if err != nil {
+				return err
+			}
+			return applyAndSubmit(ctx, a, c, &flags, client.NewAddExtra(args[0], extra), of(account))
+		}
+		caps, kept, err := terms.merge(cmd.Flags(), args[1:], account, capsOf(list, flags.firstEntry(ctx, c)))
 		if err != nil {
 			return err
 		}
-		caps, kept := mergeCaps(present, named, of(account))
-		if len(kept) > 0 && (len(caps.Rolling) > limits.Caps || len(caps.Rolling)+len(caps.Calendar) > limits.AllCaps) {
-			return cli.Usagef("Nothing was changed. Account %q also has %s, and there is room for four caps, two of them rolling. "+
-				"Name all that it is to have, and add --replace.", args[0], strings.Join(kept, " "))
-		}
+		caps.Only = only
 		if err := applyAndSubmit(ctx, a, c, &flags, client.NewSetCaps(args[0], caps), of(account)); err != nil {
 			return err
 		}
-		if len(kept) > 0 && a.Format == render.Table {
-			a.Note("Account %q also has %s. To keep only the caps that you name, add --replace.", args[0], strings.Join(kept, " "))
+		switch {
+		case a.Format != render.Table:
+		case len(kept) > 0:
+			a.Note("Account %q also has %s%s. To keep only the caps that you name, add --replace.",
+				args[0], strings.Join(kept, " "), activity.ForCodes(only))
+		case terms.off && only == nil && len(account.GetCodeCaps()) > 0:
+			a.Note("Account %q keeps its caps for codes. To remove a list of those, add --only.", args[0])
 		}
 		return nil
 	})
 	cmd.Flags().StringVar(&terms.timezone, "timezone", "", timezoneHelp)
 	cmd.Flags().StringVar(&terms.from, "from", "", "`date` on which a window begins: with 2027-01-17, months begin on the 17th")
-	cmd.Flags().StringVar(&terms.alert, "alert", "", "write an entry when this `share` of a calendar cap is used, such as 80%")
+	cmd.Flags().StringVar(&terms.alert, "alert", "", "write an entry at these `shares` of a calendar cap, such as 50%,80%,100%")
+	cmd.Flags().StringVar(&terms.only, "only", "", "the list of caps that count only these `codes`, such as image,video")
+	cmd.Flags().Var(cli.NotEmpty(&terms.extra), "extra", "add `room` until a calendar cap resets, such as 50.00/month")
 	cmd.Flags().BoolVar(&terms.replace, "replace", false, "remove the caps and terms that you do not name")
-	cmd.Flags().BoolVar(&terms.off, "off", false, "remove all caps")
+	cmd.Flags().BoolVar(&terms.off, "off", false, "remove all caps of the list")
 	flags.addFlags(cmd.Flags())
 	cli.MarkRare(cmd.Flags(), "docs/reference/cli.md", "code", "event-time", "reference", "retry-refused")
 	return cmd
 }
 
+// noCapList is the error for a set of codes that has no list of caps.
+func noCapList(account *ballastv1.Account, only []string) error {
+	var lists []string
+	for _, list := range account.GetCodeCaps() {
+		lists = append(lists, "--only "+strings.Join(list.GetOnly(), ","))
+	}
+	if lists == nil {
+		return fmt.Errorf("account %q has no caps for certain codes, so nothing was changed", account.GetId())
+	}
+	return fmt.Errorf("account %q has no list of caps for exactly %s, so nothing was changed. Its lists are: %s",
+		account.GetId(), strings.Join(only, ","), strings.Join(lists, "; "))
+}
+
+// check checks that the flags go together, and returns the codes of --only.
+func (f *capFlags) check(flags *pflag.FlagSet, texts []string) (only []string, err error) {
+	if flags.Changed("only") {
+		if only, err = limits.ParseOnly(f.only); err != nil {
+			return nil, cli.Usagef("--only %q: %v", f.only, err)
+		}
+	}
+	switch {
+	case f.extra == "":
+		return only, cmp.Or(onOrOff(texts, f.off, "AMOUNT/TIME", "100.00/1h"), cli.Excludes(flags, "off", calendarFlags...))
+	case len(texts) > 0:
+		return nil, cli.Usagef("--extra adds room to a cap that exists. Set %s with a command of its own.", texts[0])
+	}
+	return only, cli.Excludes(flags, "extra", append([]string{"off", "replace"}, calendarFlags...)...)
+}
+
+func (f *capFlags) readExtra(only []string, d denomination) (extra client.Extra, err error) {
+	amount, per, _ := strings.Cut(f.extra, "/")
+	if extra.Period, extra.Only = client.Period(per), only; !slices.Contains(calendarPeriods, extra.Period) {
+		return extra, cli.Usagef("--extra %q: write an amount and the period of a calendar cap, such as 50.00/month (day, week, year)", f.extra)
+	}
+	if extra.Amount, err = d.parse("--extra", amount); err == nil && extra.Amount == 0 {
+		err = cli.Usagef("--extra %q adds nothing. To take extra room back, give a negative amount.", f.extra)
+	}
+	return extra, err
+}
+
+// merge returns the list that the command asks for, and in words the caps that it keeps unnamed.
+func (f *capFlags) merge(
+	flags *pflag.FlagSet, texts []string, account *ballastv1.Account, present client.Caps,
+) (caps client.Caps, kept []string, err error) {
+	named, err := f.read(flags, texts, account, present)
+	if err != nil || f.off || f.replace {
+		return named, nil, err
+	}
+	caps, kept = mergeCaps(present, named, of(account))
+	if len(kept) > 0 && (len(caps.Rolling) > limits.Caps || len(caps.Rolling)+len(caps.Calendar) > limits.AllCaps) {
+		err = cli.Usagef("Nothing was changed. Account %q also has %s, and there is room for four caps, two of them rolling. "+
+			"Name all that it is to have, and add --replace.", account.GetId(), strings.Join(kept, " "))
+	}
+	return caps, kept, err
+}
+
 // read parses caps such as 10.00/day and 100.00/1h.
-func (f *capFlags) read(flags *pflag.FlagSet, texts []string, present client.Caps, d denomination) (caps client.Caps, err error) {
+func (f *capFlags) read(
+	flags *pflag.FlagSet, texts []string, account *ballastv1.Account, present client.Caps,
+) (caps client.Caps, err error) {
 	for _, text := range texts {
 		amount, per, _ := strings.Cut(text, "/")
 		period := client.Period(per)
 		window, notRolling := quantity.ParseDuration(per)
-		if notRolling != nil && !slices.Contains([]client.Period{client.Day, client.Week, client.Month, client.Year}, period) {
+		if notRolling != nil && !slices.Contains(calendarPeriods, period) {
 			return caps, cli.Usagef("cap %q: write an amount and a time, such as 100.00/1h, 500.00/7d or 10.00/day (week, month, year)", text)
 		}
-		limit, err := d.parse("cap", amount)
+		limit, err := of(account).parse("cap", amount)
 		if err != nil {
 			return caps, err
 		}
@@ -99,7 +178,7 @@ func (f *capFlags) read(flags *pflag.FlagSet, texts []string, present client.Cap
 			caps.Rolling = append(caps.Rolling, client.Cap{Window: window, Limit: limit})
 			continue
 		}
-		one, err := f.calendarCap(flags, period, present.Calendar)
+		one, err := f.calendarCap(flags, period, account, present.Calendar)
 		if err != nil {
 			return caps, err
 		}
@@ -113,37 +192,49 @@ func (f *capFlags) read(flags *pflag.FlagSet, texts []string, present client.Cap
 }
 
 // calendarCap returns the terms of the cap for a period: those of the flags, or else those that the
-// account's cap for that period has. A cap for a new period gets the zone of the others.
-func (f *capFlags) calendarCap(flags *pflag.FlagSet, period client.Period, all []client.CalendarCap) (client.CalendarCap, error) {
-	var present client.CalendarCap
-	for _, one := range all {
-		if one.Period == period {
-			present = one
+// list's cap for that period has. A cap for a new period gets the zone of the others.
+func (f *capFlags) calendarCap(
+	flags *pflag.FlagSet, period client.Period, account *ballastv1.Account, all []client.CalendarCap,
+) (client.CalendarCap, error) {
+	var one client.CalendarCap
+	for _, use := range account.GetCalendarCaps() {
+		one.Timezone = use.GetCap().GetTimezone()
+	}
+	for _, present := range all {
+		if one.Timezone = present.Timezone; present.Period == period {
+			one = present
 			break
 		}
-		present.Timezone = one.Timezone
-	}
-	percent, err := strconv.ParseUint(strings.TrimSuffix(f.alert, "%"), 10, 32)
-	if flags.Changed("alert") && (err != nil || percent > 100) {
-		return client.CalendarCap{}, cli.Usagef("--alert %q: write a whole share from 1%% to 100%%, or 0 for no alert", f.alert)
 	}
 	// The defaults are spelled out, because the cluster would keep what --replace removes.
-	return client.CalendarCap{
-		Period:       period,
-		Timezone:     cmp.Or(cli.GivenOr(flags, "timezone", f.timezone, present.Timezone), "UTC"),
-		From:         cmp.Or(cli.GivenOr(flags, "from", f.from, present.From), client.DefaultFrom),
-		AlertPercent: cli.GivenOr(flags, "alert", uint32(percent), present.AlertPercent),
-	}, nil
+	hasSeveral := len(one.Alerts) > 0
+	if f.replace {
+		one = client.CalendarCap{}
+	}
+	one.Period = period
+	one.Timezone = cmp.Or(cli.GivenOr(flags, "timezone", f.timezone, one.Timezone), "UTC")
+	one.From = cmp.Or(cli.GivenOr(flags, "from", f.from, one.From), client.DefaultFrom)
+	if !flags.Changed("alert") && !f.replace {
+		return one, nil
+	}
+	levels, err := limits.ParseAlerts(cli.GivenOr(flags, "alert", f.alert, "0"))
+	if err != nil {
+		return one, cli.Usagef("--alert %q: write up to four whole shares from 1%% to 100%%, such as 50%%,80%%, or 0 for no alert", f.alert)
+	}
+	if one.AlertPercent = levels[0]; hasSeveral || len(levels) > 1 { // a single share needs no cluster version 4
+		one.Alerts = levels
+	}
+	return one, nil
 }
 
-// capsOf returns an account's caps. For a retry they are those of its first entry.
-func capsOf(account *ballastv1.Account, first *ballastv1.Entry) (caps client.Caps) {
+// capsOf returns the terms of a list of caps. For a retry they are those of its first entry.
+func capsOf(list *ballastv1.CodeCaps, first *ballastv1.Entry) (caps client.Caps) {
 	rolling, calendar := first.GetCaps(), first.GetCalendarCaps()
 	if first == nil {
-		for _, use := range account.GetCaps() {
+		for _, use := range list.GetCaps() {
 			rolling = append(rolling, use.GetCap())
 		}
-		for _, use := range account.GetCalendarCaps() {
+		for _, use := range list.GetCalendarCaps() {
 			calendar = append(calendar, use.GetCap())
 		}
 	}
@@ -152,7 +243,7 @@ func capsOf(account *ballastv1.Account, first *ballastv1.Entry) (caps client.Cap
 	}
 	for _, c := range calendar {
 		caps.Calendar = append(caps.Calendar, client.CalendarCap{
-			Period: client.Period(c.GetPeriod()), Limit: c.GetLimit(), AlertPercent: c.GetAlertPercent(),
+			Period: client.Period(c.GetPeriod()), Limit: c.GetLimit(), AlertPercent: c.GetAlertPercent(), Alerts: c.GetAlerts(),
 			Timezone: cmp.Or(c.GetTimezone(), "UTC"), From: cmp.Or(c.GetFrom(), client.DefaultFrom),
 		})
 	}

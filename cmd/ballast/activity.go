@@ -64,6 +64,7 @@ func newAccountActivityCommand(a *cli.App) *cobra.Command {
 		if a.Format != render.Table {
 			return a.Write(view.grid(), view)
 		}
+		activity.AddSources(ctx, c, view.Events, read.choice()...)
 		view.text(a)
 		read.printAge(a)
 		return nil
@@ -79,6 +80,9 @@ const refusedWord = "REFUSED"
 // text has two lines for each event: what happened, and what to do.
 func (v *activityView) text(a *cli.App) {
 	balances := []string{v.ID + ": " + v.Available + " available", v.Posted + " posted", v.Held + " held (" + v.Ledger + ")"}
+	if v.Restricted != "" {
+		balances = slices.Insert(balances, 1, v.Restricted+" restricted")
+	}
 	if v.parent != "" {
 		balances = []string{balances[0], "below " + v.parent + " (" + v.Ledger + ")"}
 	}
@@ -143,7 +147,7 @@ func entryParts(e *activity.Event) []string {
 		parts = append(parts, "balance "+e.Balance)
 	}
 	if e.Grant != "" {
-		parts = append(parts, "grant "+cli.ShellWord(e.Grant))
+		parts = append(parts, "grant "+cli.ShellWord(e.Grant)+activity.Named(e.Entry.GetGrant().GetAllowance()))
 	}
 	for _, part := range e.Parts {
 		parts = append(parts, part.String())

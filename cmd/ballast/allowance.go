@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
-	"strconv"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -15,14 +13,14 @@ import (
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/render"
-	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 const timezoneHelp = "time `zone` whose calendar counts, such as Europe/Berlin (default: UTC)"
 
 func newAllowanceCommand(a *cli.App) *cobra.Command {
-	return cli.Noun("allowance", "Give credit for each month or other period", newAllowanceSetCommand(a), newAllowanceGetCommand(a))
+	return cli.Noun("allowance", "Give credit for each month or other period", newAllowanceSetCommand(a), newAllowanceGetCommand(a),
+		newAllowanceListCommand(a))
 }
 
 // allowanceFlags are the terms of an allowance.
@@ -30,21 +28,27 @@ type allowanceFlags struct {
 	every, from, timezone, rollover string
 	times, priority                 uint32
 	free, now, off                  bool
+	paid                            priceFlags
+	allowanceExtraFlags
 }
 
 func (f *allowanceFlags) addFlags(flags *pflag.FlagSet) {
-	flags.StringVar(&f.every, "every", "", "`period`: day, week, month, year, or a length such as 30d")
-	flags.StringVar(&f.from, "from", "", "`date` on which the first period begins (default: today)")
-	flags.StringVar(&f.timezone, "timezone", "", timezoneHelp)
-	flags.StringVar(&f.rollover, "rollover", "", "carry what is unused into the next period, up to this `amount`")
+	flags.StringVar(&f.every, "every", "", "`period`: day, week, month, 3months, year, 30d")
+	flags.StringVar(&f.from, "from", "", "`date` on which period 1 begins (default: today)")
+	flags.StringVar(&f.timezone, "timezone", "", "`zone` whose calendar counts (default: UTC)")
+	flags.StringVar(&f.rollover, "rollover", "", "carry up to this `amount` into the next period")
 	flags.Uint32Var(&f.times, "times", 0, "end after this many periods")
 	flags.Uint32Var(&f.priority, "priority", limits.DefaultPriority, priorityHelp)
 	flags.BoolVar(&f.free, "free", false, "the customer does not pay for it")
+	f.paid.addFlags(flags, "`amount` that the customer pays for each period; 0 removes it")
 	flags.BoolVar(&f.now, "now", false, "grant the difference to a higher amount at once")
+	f.allowanceExtraFlags.addFlags(flags)
 	flags.BoolVar(&f.off, "off", false, "end the allowance; the present period runs out")
 }
 
-var allowanceTermFlags = []string{"every", "from", "timezone", "rollover", "times", "priority", "free", "now"}
+var allowanceTermFlags = []string{
+	"every", "from", "timezone", "rollover", "times", "priority", "free", "now", "price", "currency", "only", "all-codes", "alert", "prorate",
+}
 
 // keptTerms returns the terms that stay unless the user gives others. If the allowance is off, its
 // schedule stays while its last period runs out, so that this period is not granted again.
@@ -72,9 +76,6 @@ func (f *allowanceFlags) terms(flags *pflag.FlagSet, present *ballastv1.SetAllow
 		Times: cli.GivenOr(flags, "times", f.times, present.GetTimes()), Free: cli.GivenOr(flags, "free", f.free, present.GetFree()),
 		Priority: new(cli.GivenOr(flags, "priority", f.priority, present.GetPriority())),
 	}
-	if t.Every == "" {
-		return t, cli.Usagef("--every is missing, such as --every month")
-	}
 	if flags.Changed("rollover") {
 		t.Rollover, err = d.parseNotNegative("--rollover", f.rollover)
 	}
@@ -101,8 +102,9 @@ func newAllowanceSetCommand(a *cli.App) *cobra.Command {
 		Short: "Set, change or end an account's allowance",
 		Long: "Grant AMOUNT for each period, beginning with the present one. If the account has an allowance, it keeps the terms that " +
 			"you do not give, and a new amount counts from the next period.",
-		Example: "  ballast allowance set alice 20.00 --every month --rollover 40.00\n  ballast allowance set alice 50.00 --now",
-		Args:    cli.Args("ACCOUNT", "[AMOUNT]"),
+		Example: "  ballast allowance set alice 20.00 --every month --rollover 40.00\n  ballast allowance set alice 50.00 --prorate\n" +
+			"  ballast allowance set acme 20.00 --every month --name images --only image",
+		Args: cli.Args("ACCOUNT", "[AMOUNT]"),
 	}
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
 		if err := cli.Excludes(cmd.Flags(), "off", allowanceTermFlags...); err != nil {
@@ -116,17 +118,27 @@ func newAllowanceSetCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if allowance.off {
-			return applyAndSubmit(ctx, a, c, &flags, client.NewEndAllowance(args[0]), d)
-		}
-		present, err := c.GetAllowance(ctx, args[0])
-		if err != nil && !errors.Is(err, client.ErrNoAllowance) {
+		options, err := allowance.options(cmd.Flags())
+		if err != nil {
 			return err
 		}
-		old := cmp.Or(flags.firstEntry(ctx, c).GetAllowance(), keptTerms(present))
+		present, err := c.GetNamedAllowance(ctx, args[0], allowance.name)
+		switch {
+		case err != nil && !errors.Is(err, client.ErrNoAllowance):
+			return err
+		case err != nil && allowance.off && allowance.name != "" && !flags.isRepeat(ctx, c):
+			return noAllowance(ctx, c, args[0], allowance.name)
+		case allowance.off:
+			return endAllowance(ctx, a, c, &flags, client.NewEndAllowance(args[0], options...), d)
+		}
+		repeated := flags.firstEntry(ctx, c).GetAllowance()
+		old := cmp.Or(repeated, keptTerms(present))
 		terms, err := allowance.terms(cmd.Flags(), old, d)
 		if err != nil {
 			return err
+		}
+		if terms.Every == "" {
+			return noPeriod(ctx, c, args[0], allowance.name)
 		}
 		if changesOnlyZone(old, terms) && zoneStartsSchedule(ctx, c) && !flags.isRepeat(ctx, c) {
 			return cli.Usagef("Nothing was changed. Another time zone starts a new schedule, so give --from too. The present one counts from %s.",
@@ -140,15 +152,33 @@ func newAllowanceSetCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if err := applyAndSubmit(ctx, a, c, &flags, client.NewSetAllowance(args[0], terms), d); err != nil {
+		price, err := allowance.paid.option(cmd.Flags(), d, cmp.Or(repeated, present.GetAllowance()).GetCurrency())
+		if err != nil {
 			return err
 		}
-		was := present.GetAllowance()
-		lost := was.GetRollover() > 0 && terms.Rollover == 0 || was.GetFree() && !terms.Free
-		if lost && was.GetOff() && a.Format == render.Table {
-			a.Note("The allowance was off, so its earlier --rollover and --free are not kept. If they still apply, give them again.")
+		op := client.NewSetAllowance(args[0], terms, append(options, price)...)
+		if terms.Free && op.GetSetAllowance().GetPrice() > 0 {
+			return cli.Usagef("a free allowance cannot have a price: give --free=false with --price")
 		}
-		tellRenewal(ctx, a, c, args[0])
+		if err := applyAndSubmit(ctx, a, c, &flags, op, d); err != nil {
+			return err
+		}
+		warnOfPriceInUnits(ctx, a, c, op.GetSetAllowance(), d)
+		if a.Format != render.Table {
+			return nil
+		}
+		was := present.GetAllowance()
+		lost := was.GetRollover() > 0 && terms.Rollover == 0 || was.GetFree() && !terms.Free ||
+			was.GetPrice() > 0 && !cmd.Flags().Changed("price")
+		if lost && was.GetOff() {
+			a.Note("The allowance was off, so its earlier --rollover, --free and --price are not kept. If they still apply, give them again.")
+		}
+		if allowance.name == "" && repeated == nil && (was == nil || was.GetOff()) {
+			if others := otherAllowances(ctx, c, args[0], ""); others != "" {
+				a.Note("This is a new allowance without a name, beside: %s. To change one of those, give --name.", others)
+			}
+		}
+		tellPeriod(ctx, a, c, args[0], allowance.name, present)
 		return nil
 	})
 	allowance.addFlags(cmd.Flags())
@@ -157,116 +187,21 @@ func newAllowanceSetCommand(a *cli.App) *cobra.Command {
 	return cmd
 }
 
-// tellRenewal shows when the next grant is made. If that cannot be read, the allowance is still
-// fine.
-func tellRenewal(ctx context.Context, a *cli.App, c *client.Client, account string) {
-	if a.Format != render.Table {
-		return
+// noPeriod is the error for a new allowance without --every. The user may have meant another one.
+func noPeriod(ctx context.Context, c *client.Client, account, name string) error {
+	if others := otherAllowances(ctx, c, account, name); others != "" {
+		return cli.Usagef("Nothing was changed. Account %q has other allowances: %s. Choose one with --name, or give --every to add one.",
+			account, others)
 	}
-	if r, err := c.GetAllowance(ctx, account); err == nil {
-		if r.GetCutByCeiling() {
-			a.Note("The account's ceiling has cut this period's grant. Once there is room, --now grants the rest.")
-		}
-		if r.GetRenewsAt() != 0 {
-			a.Note("The next period begins at %s.", timetext.Words(r.GetRenewsAt()))
-		}
-	}
+	return cli.Usagef("--every is missing, such as --every month")
 }
 
-func newAllowanceGetCommand(a *cli.App) *cobra.Command {
-	var read readFlags
-	cmd := &cobra.Command{
-		Use:     "get ACCOUNT",
-		Short:   "Show an account's allowance and its present period",
-		Example: "  ballast allowance get alice",
-		Args:    cli.Args("ACCOUNT"),
+func endAllowance(ctx context.Context, a *cli.App, c *client.Client, flags *operationFlags, op *ballastv1.Operation, d denomination) error {
+	if err := applyAndSubmit(ctx, a, c, flags, op, d); err != nil || a.Format != render.Table {
+		return err
 	}
-	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
-		r, err := c.GetAllowance(ctx, args[0], read.options()...)
-		if errors.Is(err, client.ErrNoAllowance) {
-			return noAllowance(ctx, c, args[0])
-		}
-		if err != nil {
-			return err
-		}
-		view := viewAllowance(r)
-		view.Read = read.viewIfStale()
-		return read.write(a, view.grid(), view)
-	})
-	read.addFlags(cmd.Flags())
-	return cmd
-}
-
-// noAllowance says why an account has no allowance.
-func noAllowance(ctx context.Context, c *client.Client, id string) error {
-	account, err := c.Account(ctx, id, client.Stale())
-	switch {
-	case err != nil:
-		return accountError(err, id)
-	case account.GetParent() != "":
-		return fmt.Errorf("account %q has no allowance. %s", id, askTheRoot(id))
+	if others := otherAllowances(ctx, c, subject(op), op.GetSetAllowance().GetName()); others != "" {
+		a.Note("These allowances go on: %s. --name chooses the one to end.", others)
 	}
-	return fmt.Errorf("account %q has no allowance; set one with: ballast allowance set", id)
-}
-
-// askTheRoot says where the money of an account with a parent is.
-func askTheRoot(id string) string {
-	return "It spends the money of its root, which is the last line of: ballast account budget " + cli.ShellWord(id)
-}
-
-// allowanceView is an allowance in JSON.
-type allowanceView struct {
-	Account       string `json:"account"`
-	Ledger        string `json:"ledger"`
-	On            bool   `json:"on"`
-	Amount        string `json:"amount"`
-	AmountUnits   string `json:"amount_units"`
-	Every         string `json:"every"`
-	From          string `json:"from"`
-	Timezone      string `json:"timezone"`
-	Rollover      string `json:"rollover"`
-	RolloverUnits string `json:"rollover_units"`
-	Times         uint32 `json:"times"`
-	Priority      uint32 `json:"priority"`
-	Free          bool   `json:"free"`
-	// Period is the number of the present period, from 1. It is 0 if none is running.
-	Period    uint32 `json:"period"`
-	StartedAt string `json:"started_at,omitempty"`
-	EndsAt    string `json:"ends_at,omitempty"`
-	RenewsAt  string `json:"renews_at,omitempty"`
-	// CutByCeiling means that the ceiling left no room for all of the present period's grant.
-	CutByCeiling bool      `json:"cut_by_ceiling,omitempty"`
-	Read         *readView `json:"read,omitempty"`
-}
-
-func viewAllowance(r *ballastv1.GetAllowanceResponse) *allowanceView {
-	t, d := r.GetAllowance(), denomination{ledger: r.GetLedger(), scale: r.GetScale()}
-	v := &allowanceView{
-		Account: t.GetAccount(), Ledger: d.ledger, On: !t.GetOff(), Every: t.GetEvery(), From: t.GetFrom(),
-		Timezone: cmp.Or(t.GetTimezone(), "UTC"), Times: t.GetTimes(), Priority: t.GetPriority(), Free: t.GetFree(), Period: r.GetPeriod(),
-		StartedAt: timetext.Format(r.GetStartedAt()), EndsAt: timetext.Format(r.GetEndsAt()), RenewsAt: timetext.Format(r.GetRenewsAt()),
-	}
-	v.CutByCeiling = r.GetCutByCeiling()
-	v.Amount, v.AmountUnits = d.withUnits(t.GetAmount())
-	v.Rollover, v.RolloverUnits = d.withUnits(t.GetRollover())
-	return v
-}
-
-func (v *allowanceView) grid() *render.Grid {
-	fields := []string{
-		"account", v.Account, "on", strconv.FormatBool(v.On), "amount", v.Amount, "every", v.Every, "from", v.From, "timezone", v.Timezone,
-		"rollover", v.Rollover, "times", emptyIfZero(v.Times), "priority", fmt.Sprint(v.Priority), "free", strconv.FormatBool(v.Free),
-		"period", emptyIfZero(v.Period), "started_at", v.StartedAt, "ends_at", v.EndsAt, "renews_at", v.RenewsAt,
-	}
-	if v.CutByCeiling {
-		fields = append(fields, "cut_by_ceiling", "true")
-	}
-	return fieldGrid(fields...)
-}
-
-func emptyIfZero(n uint32) string {
-	if n == 0 {
-		return ""
-	}
-	return fmt.Sprint(n)
+	return nil
 }

@@ -22,6 +22,9 @@ type pastBalanceView struct {
 	Ledger      string `json:"ledger"`
 	Posted      string `json:"posted"`
 	PostedUnits string `json:"posted_units"`
+	// Restricted is what was left of credit for certain codes.
+	Restricted      string `json:"restricted,omitempty"`
+	RestrictedUnits string `json:"restricted_units,omitempty"`
 	// Sequence is the last entry of any account that counts. LastSequence is the account's own
 	// newest entry at that point; 0 if it had none. By event time, Sequence is the newest entry
 	// that was looked at, and LastSequence is 0.
@@ -74,6 +77,7 @@ func showPastBalance(ctx context.Context, a *cli.App, c *client.Client, account 
 		Account: account, Ledger: d.ledger, Posted: d.format(answer.GetPosted()), PostedUnits: strconv.FormatInt(answer.GetPosted(), 10),
 		Sequence: answer.GetSequence(), LastSequence: answer.GetLastSequence(), Final: answer.GetFinal(), Read: read.viewIfStale(),
 	}
+	view.Restricted, view.RestrictedUnits = d.unlessZero(answer.GetRestricted())
 	if when.used() {
 		view.Period = report.ViewPeriod(p)
 	}
@@ -111,7 +115,7 @@ func balanceByEventTime(
 		}
 		if b.GetAccount() == id {
 			answer = &ballastv1.GetPastBalanceResponse{
-				Ledger: b.GetLedger(), Scale: b.GetScale(), Posted: b.GetPosted(), Sequence: balances.Head.GetSequence(),
+				Ledger: b.GetLedger(), Scale: b.GetScale(), Posted: b.GetPosted(), Restricted: b.Restricted, Sequence: balances.Head.GetSequence(),
 			}
 		}
 	}
@@ -147,5 +151,6 @@ func (v *pastBalanceView) grid() *render.Grid {
 	}}
 	g.Add(v.Account, v.Ledger, v.Posted, v.PostedUnits, strconv.FormatUint(v.Sequence, 10), strconv.FormatUint(v.LastSequence, 10),
 		strconv.FormatBool(v.Final))
+	addColumnIfUsed(g, restrictedColumn, []*pastBalanceView{v}, func(v *pastBalanceView) string { return v.Restricted })
 	return g
 }

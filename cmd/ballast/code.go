@@ -68,7 +68,7 @@ func newCodeRenameCommand(a *cli.App) *cobra.Command {
 
 // changeCode changes the name of a code, and shows the code.
 func changeCode(ctx context.Context, a *cli.App, c *client.Client, ledger string, change func(string) (*ballastv1.NamedCode, error)) error {
-	ledger, err := ledgerOrOnly(ctx, c, ledger)
+	ledger, err := ledgerOrOnly(ctx, c, ledger, namesHaveALedger)
 	if err != nil {
 		return err
 	}
@@ -84,8 +84,11 @@ func changeCode(ctx context.Context, a *cli.App, c *client.Client, ledger string
 	return a.Write(codeGrid(view), view)
 }
 
-// ledgerOrOnly returns the given ledger, or else the only one that the caller may use.
-func ledgerOrOnly(ctx context.Context, c *client.Client, given string) (string, error) {
+const namesHaveALedger = "each ledger has its own names of codes"
+
+// ledgerOrOnly returns the given ledger, or else the only one that the caller may use. why says why
+// one is needed.
+func ledgerOrOnly(ctx context.Context, c *client.Client, given, why string) (string, error) {
 	if given != "" {
 		return given, nil
 	}
@@ -94,7 +97,7 @@ func ledgerOrOnly(ctx context.Context, c *client.Client, given string) (string, 
 		return "", err
 	}
 	if len(ledgers) != 1 {
-		return "", cli.Usagef("--ledger is missing: each ledger has its own names of codes (see: ballast ledger list)")
+		return "", cli.Usagef("--ledger is missing: %s (see: ballast ledger list)", why)
 	}
 	return ledgers[0].GetName(), nil
 }
@@ -214,7 +217,7 @@ func (f *watchFlags) readNames(ctx context.Context, c *client.Client) (err error
 	if !slices.ContainsFunc(f.codes, func(text string) bool { return limits.CheckCodeName(text) == nil }) {
 		return nil
 	}
-	if f.ledger, err = ledgerOrOnly(ctx, c, f.ledger); err != nil {
+	if f.ledger, err = ledgerOrOnly(ctx, c, f.ledger, namesHaveALedger); err != nil {
 		return err
 	}
 	f.names, err = c.Codes(ctx, f.ledger)

@@ -99,8 +99,8 @@ func TestExportFile(t *testing.T) {
 	if out := s.must("export", "accounts", file, "-o", "json"); !strings.Contains(out, `"rows": 2`) || !strings.Contains(out, `"index": 17`) {
 		t.Errorf("the summary is %s", out)
 	}
-	want := "account,ledger,posted,held,floor,ceiling,available,version,last_sequence,flags,low_balance,caps,granted,debt_limit,parent\n" +
-		"alice,usd,12.80,0.00,0.00,,12.80,3,0,,,,0.00,0.00,\nbob,usd,3.00,0.00,0.00,,3.00,2,0,,,,0.00,0.00,\n" +
+	want := "account,ledger,posted,held,floor,ceiling,available,version,last_sequence,flags,low_balance,caps,granted,debt_limit,parent," +
+		"restricted\nalice,usd,12.80,0.00,0.00,,12.80,3,0,,,,0.00,0.00,,0.00\nbob,usd,3.00,0.00,0.00,,3.00,2,0,,,,0.00,0.00,,0.00\n" +
 		"# whole: accounts, 2 rows, index 17, sequence 100, log time 2023-11-14T22:13:20Z, cluster c1\n"
 	check := func(want string) {
 		t.Helper()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/activity"
 )
 
 const (
@@ -57,14 +59,18 @@ func grantError(err error, id string) error {
 func newGrantCreateCommand(a *cli.App) *cobra.Command {
 	var flags operationFlags
 	var expires string
+	var paid priceFlags
+	var extras grantExtraFlags
 	terms := client.GrantTerms{Priority: new(uint32)}
 	cmd := &cobra.Command{
 		Use:   "create ACCOUNT AMOUNT",
 		Short: "Add credit with an end and a priority",
 		Long: "Add credit that is spent before the account's plain balance. What is left at its end expires. The grant's id is the " +
 			"--id of this command.",
-		Example: "  ballast grant create alice 5.00 --expires 14d --free --id trial-alice",
-		Args:    cli.Args("ACCOUNT", "AMOUNT"),
+		Example: "  ballast grant create alice 5.00 --expires 14d --free --id trial-alice\n" +
+			"  ballast grant create acme 100.00 --price 80.00 --expires 365d --id pack-1\n" +
+			"  ballast grant create acme 10.00 --only video --free --expires 30d --warn 7d",
+		Args: cli.Args("ACCOUNT", "AMOUNT"),
 	}
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) (err error) {
 		if cmd.Flags().Changed("expires") {
@@ -80,16 +86,30 @@ func newGrantCreateCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		op := client.NewCreateGrant(args[0], units, terms)
+		price, err := paid.option(cmd.Flags(), d, "")
+		if err != nil {
+			return err
+		}
+		options, err := extras.options()
+		if err != nil {
+			return err
+		}
+		op := client.NewCreateGrant(args[0], units, terms, append(options, price)...)
+		if cmd.Flags().Changed("price") && (terms.Free || op.GetCreateGrant().GetPrice() == 0) {
+			return cli.Usagef("give either --price above 0, or --free if the customer paid nothing")
+		}
 		if err := applyAndSubmit(ctx, a, c, &flags, op, d); err != nil {
 			return err
 		}
+		warnOfPriceInUnits(ctx, a, c, op.GetCreateGrant(), d)
 		tellGrantEnd(ctx, a, c, op.GetId())
 		return nil
 	})
 	cmd.Flags().StringVar(&expires, "expires", "", expiresHelp+" (default: never)")
 	cmd.Flags().Uint32Var(terms.Priority, "priority", limits.DefaultPriority, priorityHelp)
 	cmd.Flags().BoolVar(&terms.Free, "free", false, "the customer did not pay for it")
+	paid.addFlags(cmd.Flags(), "`amount` that the customer paid for all of it (default: its face value)")
+	extras.addFlags(cmd.Flags())
 	flags.addFlags(cmd.Flags())
 	return cmd
 }
@@ -100,7 +120,11 @@ func tellGrantEnd(ctx context.Context, a *cli.App, c *client.Client, id string) 
 	if a.Format != render.Table {
 		return
 	}
-	if g, err := c.GetGrant(ctx, id); err == nil && g.GetState() == ballastv1.GrantState_GRANT_STATE_OPEN && g.GetExpiresAt() != 0 {
+	g, _ := c.GetGrant(ctx, id)
+	if g.GetWaiting() != 0 {
+		a.Note("It starts at %s, and is in no balance until then.", timetext.Words(g.GetStartsAt()))
+	}
+	if (g.GetState() == ballastv1.GrantState_GRANT_STATE_OPEN || g.GetWaiting() != 0) && g.GetExpiresAt() != 0 {
 		a.Note("What is left of it expires at %s.", timetext.Words(g.GetExpiresAt()))
 	}
 }
@@ -141,11 +165,12 @@ func newGrantExtendCommand(a *cli.App) *cobra.Command {
 func newGrantRevokeCommand(a *cli.App) *cobra.Command {
 	var flags operationFlags
 	cmd := &cobra.Command{
-		Use:     "revoke GRANT",
-		Short:   "End a grant and take back what is left",
-		Long:    "End a grant and take back what is neither spent nor held. The account's other money stays.",
-		Example: "  ballast grant revoke trial-alice",
-		Args:    cli.Args("GRANT"),
+		Use:   "revoke GRANT [AMOUNT]",
+		Short: "End a grant and take back what is left",
+		Long: "End a grant and take back what is neither spent nor held. With AMOUNT, take back only that much, and let the grant go on. " +
+			"The account's other money stays.",
+		Example: "  ballast grant revoke trial-alice\n  ballast grant revoke pack-1 30.00",
+		Args:    cli.Args("GRANT", "[AMOUNT]"),
 	}
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
 		d, err := ofGrant(ctx, c, args[0])
@@ -153,14 +178,38 @@ func newGrantRevokeCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		op := client.NewRevokeGrant(args[0])
+		if len(args) > 1 {
+			units, err := d.parsePositive("amount", args[1])
+			if err != nil {
+				return err
+			}
+			op = client.NewRevokePart(args[0], units)
+		}
 		if err := applyAndSubmit(ctx, a, c, &flags, op, d); err != nil {
 			return err
 		}
+		tellWaiting(ctx, a, c, op.GetId(), d)
 		tellPause(ctx, a, c, op)
 		return nil
 	})
 	flags.addFlags(cmd.Flags())
 	return cmd
+}
+
+// tellWaiting explains a revocation that moved nothing because its grant had not started. If that
+// cannot be read, the revocation is still fine.
+func tellWaiting(ctx context.Context, a *cli.App, c *client.Client, operation string, d denomination) {
+	if a.Format != render.Table {
+		return
+	}
+	answer, _ := c.Operation(ctx, operation)
+	switch e := answer.GetEntry(); {
+	case e.GetGrant().GetStartsAt() <= e.GetLogTime():
+	case e.GetGrant().GetWaiting() == 0:
+		a.Note("The grant had not started, so no balance changes. All of it is revoked.")
+	default:
+		a.Note("The grant had not started, so no balance changes. %s is left for its start.", d.format(e.GetGrant().GetWaiting()))
+	}
 }
 
 func newGrantGetCommand(a *cli.App) *cobra.Command {
@@ -217,31 +266,36 @@ func newGrantListCommand(a *cli.App) *cobra.Command {
 
 // grantView is a grant in JSON.
 type grantView struct {
-	ID            string    `json:"id"`
-	Account       string    `json:"account"`
-	Ledger        string    `json:"ledger"`
-	State         string    `json:"state"`
-	Origin        string    `json:"origin"`
-	Priority      uint32    `json:"priority"`
-	Free          bool      `json:"free"`
-	Amount        string    `json:"amount"`
-	AmountUnits   string    `json:"amount_units"`
-	Left          string    `json:"left"`
-	LeftUnits     string    `json:"left_units"`
-	Held          string    `json:"held"`
-	HeldUnits     string    `json:"held_units"`
-	Spent         string    `json:"spent"`
-	SpentUnits    string    `json:"spent_units"`
-	Expired       string    `json:"expired"`
-	ExpiredUnits  string    `json:"expired_units"`
-	Revoked       string    `json:"revoked"`
-	RevokedUnits  string    `json:"revoked_units"`
-	Carried       string    `json:"carried"`
-	CarriedUnits  string    `json:"carried_units"`
-	Created       string    `json:"created"`
-	Expires       string    `json:"expires,omitempty"`
-	FirstSequence uint64    `json:"first_sequence"`
-	LastSequence  uint64    `json:"last_sequence"`
+	ID            string `json:"id"`
+	Account       string `json:"account"`
+	Ledger        string `json:"ledger"`
+	State         string `json:"state"`
+	Origin        string `json:"origin"`
+	Priority      uint32 `json:"priority"`
+	Free          bool   `json:"free"`
+	Amount        string `json:"amount"`
+	AmountUnits   string `json:"amount_units"`
+	Left          string `json:"left"`
+	LeftUnits     string `json:"left_units"`
+	Held          string `json:"held"`
+	HeldUnits     string `json:"held_units"`
+	Spent         string `json:"spent"`
+	SpentUnits    string `json:"spent_units"`
+	Expired       string `json:"expired"`
+	ExpiredUnits  string `json:"expired_units"`
+	Revoked       string `json:"revoked"`
+	RevokedUnits  string `json:"revoked_units"`
+	Carried       string `json:"carried"`
+	CarriedUnits  string `json:"carried_units"`
+	Created       string `json:"created"`
+	Expires       string `json:"expires,omitempty"`
+	FirstSequence uint64 `json:"first_sequence"`
+	LastSequence  uint64 `json:"last_sequence"`
+	grantExtrasView
+	priceView
+	// Deferred is the share of the price that is neither earned nor lost yet.
+	Deferred      string    `json:"deferred,omitempty"`
+	DeferredUnits string    `json:"deferred_units,omitempty"`
 	Read          *readView `json:"read,omitempty"`
 }
 
@@ -258,7 +312,7 @@ func viewGrant(g *ballastv1.GrantRecord) *grantView {
 		State:   strings.ToLower(strings.TrimPrefix(g.GetState().String(), "GRANT_STATE_")),
 		Origin:  strings.ToLower(strings.TrimPrefix(g.GetOrigin().String(), "GRANT_ORIGIN_")),
 		Created: timetext.Format(g.GetCreated()), Expires: timetext.Format(g.GetExpiresAt()),
-		FirstSequence: g.GetFirstSequence(), LastSequence: g.GetLastSequence(),
+		FirstSequence: g.GetFirstSequence(), LastSequence: g.GetLastSequence(), grantExtrasView: viewGrantExtras(g, d),
 	}
 	v.Amount, v.AmountUnits = d.withUnits(g.GetAmount())
 	v.Left, v.LeftUnits = d.withUnits(g.GetLeft())
@@ -267,15 +321,26 @@ func viewGrant(g *ballastv1.GrantRecord) *grantView {
 	v.Expired, v.ExpiredUnits = d.withUnits(g.GetExpired())
 	v.Revoked, v.RevokedUnits = d.withUnits(g.GetRevoked())
 	v.Carried, v.CarriedUnits = d.withUnits(g.GetCarried())
+	if v.priceView = viewPrice(g.GetPrice(), g.GetCurrency(), d); g.Deferred != nil {
+		d.scale = activity.ScaleOf(g.GetCurrency(), d.scale)
+		v.Deferred, v.DeferredUnits = d.withUnits(g.GetDeferred())
+	}
 	return v
 }
 
 // grid has a line for each field, because the grant is shown alone.
 func (v *grantView) grid() *render.Grid {
-	return fieldGrid(
+	fields := []string{
 		"id", v.ID, "account", v.Account, "state", v.State, "origin", v.Origin, "priority", fmt.Sprint(v.Priority),
 		"free", strconv.FormatBool(v.Free), "amount", v.Amount, "left", v.Left, "held", v.Held, "spent", v.Spent, "expired", v.Expired,
-		"revoked", v.Revoked, "carried", v.Carried, "created", v.Created, "expires", v.Expires)
+		"revoked", v.Revoked, "carried", v.Carried, "created", v.Created, "expires", v.Expires,
+	}
+	fields = appendUsed(fields, "allowance", v.Allowance, "only", strings.Join(v.Only, ","), "starts", v.StartsAt, "waiting", v.Waiting,
+		"warn", v.Warn)
+	if v.Price != "" {
+		fields = slices.Concat(fields, v.fields(), []string{"deferred", strings.TrimSpace(v.Deferred + " " + v.Currency)})
+	}
+	return fieldGrid(fields...)
 }
 
 // fieldGrid returns a grid with a line for each pair of a name and a value.
@@ -288,11 +353,18 @@ func fieldGrid(pairs ...string) *render.Grid {
 }
 
 func grantGrid(grants []*grantView) *render.Grid {
+	priced := slices.ContainsFunc(grants, func(v *grantView) bool { return v.Price != "" })
+	foreign := slices.ContainsFunc(grants, func(v *grantView) bool { return v.Currency != "" })
+	state, starts := render.Column{Name: "state", Drop: 5}, render.Column{Name: "starts", Time: true, Drop: 6}
+	if slices.ContainsFunc(grants, func(v *grantView) bool { return v.Waiting != "" }) { // without them it looks used up
+		state.Drop = 0
+		starts.Drop = 0
+	}
 	g := &render.Grid{Columns: []render.Column{
 		{Name: "id"},
 		{Name: "account", Wide: true},
 		{Name: "origin", Drop: 7},
-		{Name: "state", Drop: 5},
+		state,
 		{Name: "priority", Right: true, Drop: 2},
 		{Name: "free", Drop: 1},
 		{Name: "amount", Right: true, Drop: 6},
@@ -306,10 +378,16 @@ func grantGrid(grants []*grantView) *render.Grid {
 		{Name: "left_units", Wide: true},
 		{Name: "created", Wide: true, Time: true},
 		{Name: "expires", Time: true},
+		{Name: "price", Right: true, Wide: !priced, Drop: 4},
+		{Name: "currency", Wide: !foreign, Drop: 4},
+		{Name: "deferred", Right: true, Wide: true},
 	}}
 	for _, v := range grants {
 		g.Add(v.ID, v.Account, v.Origin, v.State, fmt.Sprint(v.Priority), strconv.FormatBool(v.Free), v.Amount, v.Left, v.Held, v.Spent,
-			v.Expired, v.Revoked, v.Carried, v.AmountUnits, v.LeftUnits, v.Created, v.Expires)
+			v.Expired, v.Revoked, v.Carried, v.AmountUnits, v.LeftUnits, v.Created, v.Expires, v.Price, v.Currency, v.Deferred)
 	}
+	addColumnIfUsed(g, render.Column{Name: "only"}, grants, func(v *grantView) string { return strings.Join(v.Only, ",") })
+	addColumnIfUsed(g, render.Column{Name: "allowance", Drop: 7}, grants, func(v *grantView) string { return v.Allowance })
+	addColumnIfUsed(g, starts, grants, func(v *grantView) string { return v.StartsAt })
 	return g
 }

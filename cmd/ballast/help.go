@@ -76,6 +76,7 @@ var rareCommands = []string{
 	"ballast code", "ballast snapshot", "ballast certs", "ballast token", "ballast clock", "ballast audit", "ballast redis",
 	"ballast archive", "ballast backup", "ballast debug", "ballast bench", "ballast completion", "ballast usage", "ballast members",
 	"ballast dropped",
+	"ballast payout", "ballast chargeback", "ballast export",
 }
 
 func flagsOf(flags *pflag.FlagSet) string {

@@ -52,6 +52,7 @@ func holdError(err error, id string) error {
 func newHoldCreateCommand(a *cli.App) *cobra.Command {
 	var flags operationFlags
 	var terms client.HoldTerms
+	var noGrants bool
 	cmd := &cobra.Command{
 		Use:   "create ACCOUNT AMOUNT",
 		Short: "Set money aside",
@@ -72,7 +73,7 @@ func newHoldCreateCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		op := client.NewHold(args[0], units, terms)
+		op := client.NewHold(args[0], units, terms, optionIf(noGrants, client.WithNoGrants()))
 		if err := flags.apply(c, op); err != nil {
 			return err
 		}
@@ -84,6 +85,7 @@ func newHoldCreateCommand(a *cli.App) *cobra.Command {
 	})
 	lifetime(cmd.Flags(), &terms.Timeout)
 	cmd.Flags().BoolVar(&terms.InParts, "in-parts", false, "allow several captures")
+	cmd.Flags().BoolVar(&noGrants, "no-grants", false, "leave grants alone, for a hold that will be captured --to another account")
 	flags.addFlags(cmd.Flags())
 	return cmd
 }

@@ -65,7 +65,7 @@ func newImportCommand(a *cli.App) *cobra.Command {
 		"encoding", "expect", "floor", "id-from-row", "id-prefix", "id-without", "leave-out", "month-first", "rate",
 		"reference", "sheet", "signed", "skip-bad", "skip-lines", "state", "time",
 		"time-of-day", "timezone", "to-account", "tolerance", "total", "accept", "debit-account", "duplicates", "marks",
-		"expires", "free", "priority", "code", "code-is")
+		"expires", "free", "priority", "code", "code-is", "price", "price-currency", "price-currency-is", "only", "starts")
 	return cmd
 }
 

@@ -147,6 +147,14 @@ func (d denomination) withUnits(units int64) (decimal, digits string) {
 	return d.format(units), strconv.FormatInt(units, 10)
 }
 
+// unlessZero does the same as withUnits for an amount that is left out if it is 0.
+func (d denomination) unlessZero(units int64) (decimal, digits string) {
+	if units == 0 {
+		return "", ""
+	}
+	return d.withUnits(units)
+}
+
 func (d denomination) parseNotNegative(what, text string) (int64, error) {
 	units, err := d.parse(what, text)
 	if err == nil && units < 0 {
@@ -160,7 +168,7 @@ func (d denomination) parsePositive(what, text string) (int64, error) {
 	switch {
 	case err != nil || units > 0:
 		return units, err
-	case strings.HasPrefix(what, "--"):
+	case units == 0 || strings.HasPrefix(what, "--"):
 		return 0, cli.Usagef("%s %s must be positive", what, text)
 	}
 	return 0, cli.Usagef("%s %s must be positive: debit lowers a balance, credit raises it", what, text)

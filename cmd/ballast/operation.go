@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -116,7 +117,7 @@ func submit(ctx context.Context, a *cli.App, c *client.Client, flags *operationF
 	result := results[0]
 	view := viewOf(op, result, d)
 	if result.GetCode() == ballastv1.ResultCode_RESULT_CODE_APPLIED {
-		return a.Write(view.grid(op), view)
+		return showApplied(ctx, a, c, op, view, d)
 	}
 	text, way := refusalText(op, result, d), wayOn(op, result, flags.id != "")
 	switch result.GetCode() {
@@ -126,10 +127,17 @@ func submit(ctx context.Context, a *cli.App, c *client.Client, flags *operationF
 		text, way = compareAccounts(ctx, c, op.GetCreateAccount(), text, way)
 	case ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS:
 		text += grantsHint(ctx, c, op, result, d)
+		if at := result.GetNextAllowanceAt(); at != 0 {
+			text += "; the next allowance comes at " + timetext.Words(at)
+		}
+	case ballastv1.ResultCode_RESULT_CODE_VELOCITY_EXCEEDED:
+		text += capHint(ctx, c, result, d)
 	case ballastv1.ResultCode_RESULT_CODE_CONFLICT:
 		text = usedBefore(ctx, c, op.GetId(), result)
 	case ballastv1.ResultCode_RESULT_CODE_TOO_OLD:
 		text, way = explainTooOld(ctx, c, op, text, way)
+	case ballastv1.ResultCode_RESULT_CODE_EXCEEDS_PAYMENT, ballastv1.ResultCode_RESULT_CODE_CURRENCY_MISMATCH:
+		text, way = describePayment(ctx, c, op.GetChargeback(), text, way)
 	}
 	view.Refusal = text
 	if a.Format == render.JSON {
@@ -138,6 +146,24 @@ func submit(ctx context.Context, a *cli.App, c *client.Client, flags *operationF
 		}
 	}
 	return fmt.Errorf("%s: %s\n%s", refusedBefore(result), text, way)
+}
+
+// showApplied shows an operation that took effect, with what only its entries tell.
+func showApplied(ctx context.Context, a *cli.App, c *client.Client, op *ballastv1.Operation, view *operationView, d denomination) error {
+	switch {
+	case op.GetChargeback() != nil && a.Format == render.JSON:
+		entry, _ := c.Entry(ctx, view.Sequence) // the chargeback is fine without it
+		view.paidView = viewPaid(entry, d)
+	case changesPeriod(op):
+		view.Changes = readPeriodChanges(ctx, c, view.Sequence, d)
+	}
+	if err := a.Write(view.grid(op), view); err != nil {
+		return err
+	}
+	if changesPeriod(op) && a.Format != render.JSON {
+		tellPeriodChanges(a, op, view.Changes)
+	}
+	return nil
 }
 
 // notAnswered says how to find out the outcome of an operation. ownID means that the caller gave
@@ -203,6 +229,8 @@ type operationView struct {
 	Grant             string `json:"grant,omitempty"`
 	Reversed          uint64 `json:"reversed,omitempty"`
 	TopUp             string `json:"top_up,omitempty"`
+	Payment           string `json:"payment,omitempty"`
+	PaymentSequence   uint64 `json:"payment_sequence,omitempty"`
 	DebitAccount      string `json:"debit_account,omitempty"`
 	CreditAccount     string `json:"credit_account,omitempty"`
 	Amount            string `json:"amount,omitempty"`
@@ -217,6 +245,15 @@ type operationView struct {
 	AskedUnits        string `json:"asked_units,omitempty"`
 	Available         string `json:"available,omitempty"`
 	AvailableUnits    string `json:"available_units,omitempty"`
+	Restricted        string `json:"restricted,omitempty"`
+	RestrictedUnits   string `json:"restricted_units,omitempty"`
+	NextAllowanceAt   string `json:"next_allowance_at,omitempty"`
+	paidView
+	// Revoked is the part taken from a grant that has not started. Amount is then 0.
+	Revoked      string `json:"revoked,omitempty"`
+	RevokedUnits string `json:"revoked_units,omitempty"`
+	// Changes is what --prorate or --now did to the present period; absent if that is not known.
+	Changes []*periodChange `json:"changes,omitzero"`
 
 	// RefusedBy is the account that a refusal is about, if that is not Account. If an account with
 	// a parent spends, it is the level that refused. Cap is the cap that refused.
@@ -232,13 +269,15 @@ type refusingCapView struct {
 	Timezone   string `json:"timezone,omitempty"`
 	Window     string `json:"window,omitempty"`
 	RoomAt     string `json:"room_at,omitempty"`
+	// Code is that of the charge, if the cap is for certain codes.
+	Code uint32 `json:"code,omitempty"`
 }
 
 func viewRefusingCap(c *ballastv1.RefusingCap, d denomination) *refusingCapView {
 	if c == nil {
 		return nil
 	}
-	v := &refusingCapView{Period: c.GetPeriod(), Timezone: c.GetTimezone(), RoomAt: timetext.Format(c.GetRoomAt())}
+	v := &refusingCapView{Period: c.GetPeriod(), Timezone: c.GetTimezone(), RoomAt: timetext.Format(c.GetRoomAt()), Code: c.GetCode()}
 	v.Limit, v.LimitUnits = d.withUnits(c.GetLimit())
 	if c.GetWindow() != 0 {
 		v.Window = time.Duration(c.GetWindow()).String()
@@ -259,13 +298,17 @@ func viewOf(op *ballastv1.Operation, result *ballastv1.Result, d denomination) *
 	}
 	applied := result.GetCode() == ballastv1.ResultCode_RESULT_CODE_APPLIED
 	layout := opinfo.LayoutOf(op)
-	v.Account, v.Hold, v.TopUp, v.Reversed = subject(op), holdOf(op), topUpOf(op), opinfo.Subject(op).Sequence
+	v.Account, v.Hold, v.TopUp, v.Reversed = subject(op), holdOf(op), topUpOf(op), op.GetReverse().GetSequence()
+	v.Payment, v.PaymentSequence = op.GetChargeback().GetPayment(), op.GetChargeback().GetSequence()
 	v.Grant, v.Cap = grantOf(op), viewRefusingCap(result.GetCap(), d)
 	if result.GetAccount() != v.Account {
 		v.RefusedBy = result.GetAccount()
 	}
 	if _, fixed := opinfo.FixedAmount(op); fixed || applied && layout.HasAmount() {
 		show(opinfo.Amount(op, result), &v.Amount, &v.AmountUnits)
+	}
+	if applied && result.GetAmount() == 0 {
+		v.Revoked, v.RevokedUnits = d.unlessZero(op.GetRevokeGrant().GetAmount())
 	}
 	switch posted, known := opinfo.Posted(op, result); {
 	case layout == opinfo.TransferResult:
@@ -284,7 +327,9 @@ func viewOf(op *ballastv1.Operation, result *ballastv1.Result, d denomination) *
 	}
 	if applied && layout.HasAmount() || comparesAmounts(result.GetCode()) {
 		show(result.GetAvailable(), &v.Available, &v.AvailableUnits)
+		v.Restricted, v.RestrictedUnits = d.unlessZero(result.GetRestricted())
 	}
+	v.NextAllowanceAt = timetext.Format(result.GetNextAllowanceAt())
 	return v
 }
 
@@ -303,6 +348,7 @@ func reasonInWords(code ballastv1.ResultCode) string {
 // subjectColumns name the column for what an operation is about.
 var subjectColumns = map[opinfo.Field]string{
 	opinfo.Ledger: "ledger", opinfo.Account: "account", opinfo.Hold: "hold", opinfo.TopUp: "top_up", opinfo.Grant: "grant",
+	opinfo.Payment: "payment", opinfo.Entry: "payment",
 }
 
 // grid shows an operation that took effect.
@@ -331,12 +377,14 @@ func (v *operationView) grid(op *ballastv1.Operation) *render.Grid {
 	case op.GetHold() != nil:
 		add("account", v.Account, false)
 		add("held", v.Amount, true)
-	case about == opinfo.Entry:
+	case v.Reversed != 0:
 		add("reversed", strconv.FormatUint(v.Reversed, 10), true)
 		add("amount", v.Amount, true)
 	default:
-		add(subjectColumns[about], opinfo.Subject(op).ID, false)
-		if v.Amount != "" {
+		add(subjectColumns[about], cmp.Or(opinfo.Subject(op).ID, strconv.FormatUint(v.PaymentSequence, 10)), false)
+		if v.Revoked != "" {
+			add("revoked", v.Revoked, true)
+		} else if v.Amount != "" {
 			add("amount", v.Amount, true)
 		}
 		if v.Posted != "" {
@@ -345,6 +393,9 @@ func (v *operationView) grid(op *ballastv1.Operation) *render.Grid {
 	}
 	if v.Available != "" {
 		add("available", v.Available, true)
+	}
+	if v.Restricted != "" {
+		add("restricted", v.Restricted, true)
 	}
 	g.Columns = append(g.Columns, render.Column{Name: "issued_at", Wide: true})
 	g.Add(append(cells, v.IssuedAt)...)

@@ -11,7 +11,6 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/exporter"
-	"github.com/ballastdb/ballast/internal/captext"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -79,6 +78,10 @@ func newOperationGetCommand(a *cli.App) *cobra.Command {
 			// units are shown.
 			if account, err := c.Account(ctx, view.Account, client.Stale()); err == nil {
 				view.denominate(of(account), answer.GetResult())
+				if refusing := answer.GetResult().GetCap(); refusing != nil {
+					names := activity.CodesFor(ctx, c, account.GetLedger(), refusing, read.choice()...)
+					view.Cap = activity.CapOfRefusal(refusing, account.GetScale(), names)
+				}
 			}
 		}
 		if view.Known && answer.GetResult().GetCode() != ballastv1.ResultCode_RESULT_CODE_APPLIED {
@@ -168,9 +171,6 @@ func viewKnown(id string, answer *ballastv1.GetOperationResponse) *knownView {
 // denominate adds the amounts as decimals of the account's ledger.
 func (v *knownView) denominate(d denomination, result *ballastv1.Result) {
 	v.Ledger = d.ledger
-	if c := result.GetCap(); c != nil {
-		v.Cap = captext.Refusal(c, d.format(c.GetLimit()))
-	}
 	if comparesAmounts(result.GetCode()) {
 		v.Asked = d.format(result.GetAsked())
 	}

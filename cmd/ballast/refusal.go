@@ -9,7 +9,6 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/exporter"
-	"github.com/ballastdb/ballast/internal/captext"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -19,6 +18,9 @@ import (
 // available.
 func refusalText(op *ballastv1.Operation, result *ballastv1.Result, d denomination) string {
 	if text, _ := aboutPolicy(op, result, d); text != "" {
+		return text
+	}
+	if text, _ := aboutPayment(op, result, d); text != "" {
 		return text
 	}
 	account := result.GetAccount()
@@ -66,7 +68,7 @@ func refusalText(op *ballastv1.Operation, result *ballastv1.Result, d denominati
 		}
 		return fmt.Sprintf("account %q: its balance would leave the range of 64 bits", account)
 	case ballastv1.ResultCode_RESULT_CODE_NOT_EMPTY:
-		return fmt.Sprintf("account %q still has money posted or held", account)
+		return fmt.Sprintf("account %q still has money posted or held, or a grant that has not started", account)
 	case ballastv1.ResultCode_RESULT_CODE_UNKNOWN_HOLD:
 		return fmt.Sprintf("there is no hold %q, or it ended long ago", holdOf(op))
 	case ballastv1.ResultCode_RESULT_CODE_HOLD_EXISTS:
@@ -84,11 +86,7 @@ func refusalText(op *ballastv1.Operation, result *ballastv1.Result, d denominati
 	case ballastv1.ResultCode_RESULT_CODE_VERSION_MISMATCH:
 		return fmt.Sprintf("account %q has changed: its version is %d, not %d", account, result.GetVersion(), op.GetIfVersion())
 	case ballastv1.ResultCode_RESULT_CODE_VELOCITY_EXCEEDED:
-		text := fmt.Sprintf("account %q: its caps allow less at the moment: asked %s, room %s (ledger %s)", account, asked, available, d.ledger)
-		if limit := result.GetCap(); limit != nil {
-			text += "; " + captext.Refusal(limit, d.format(limit.GetLimit()))
-		}
-		return text
+		return fmt.Sprintf("account %q: its caps allow less at the moment: asked %s, room %s (ledger %s)", account, asked, available, d.ledger)
 	case ballastv1.ResultCode_RESULT_CODE_BOUND_EXCEEDED:
 		return fmt.Sprintf("account %q: the change would cross --bound %s: asked %s, the most that would pass is %s (ledger %s)",
 			account, d.format(op.GetBoundedChange().GetBound()), asked, d.format(max(0, result.GetAvailable())), d.ledger)
@@ -97,6 +95,9 @@ func refusalText(op *ballastv1.Operation, result *ballastv1.Result, d denominati
 	case ballastv1.ResultCode_RESULT_CODE_ENTRY_EXPIRED:
 		return fmt.Sprintf("entry %d has expired: ballast status shows the oldest one", op.GetReverse().GetSequence())
 	case ballastv1.ResultCode_RESULT_CODE_NOT_REVERSIBLE:
+		if op.GetReverse().GetAmount() != 0 {
+			return fmt.Sprintf("no part of entry %d can be reversed", op.GetReverse().GetSequence())
+		}
 		return fmt.Sprintf("entry %d moved nothing that can be moved back", op.GetReverse().GetSequence())
 	case ballastv1.ResultCode_RESULT_CODE_ALREADY_REVERSED:
 		return fmt.Sprintf("entry %d was reversed before", op.GetReverse().GetSequence())
@@ -148,7 +149,8 @@ func wayOn(op *ballastv1.Operation, result *ballastv1.Result, ownID bool) string
 		final = fmt.Sprintf("nothing was done, and the answer to %s is final", cli.ShellWord(op.GetId()))
 	}
 	_, policyAdvice := aboutPolicy(op, result, denomination{})
-	if advice := cmp.Or(policyAdvice, creditAdvice(op, result)); advice != "" {
+	_, paymentAdvice := aboutPayment(op, result, denomination{})
+	if advice := cmp.Or(policyAdvice, paymentAdvice, creditAdvice(op, result)); advice != "" {
 		return final + ". " + advice
 	}
 	switch result.GetCode() {
@@ -177,6 +179,8 @@ func wayOn(op *ballastv1.Operation, result *ballastv1.Result, ownID bool) string
 	case ballastv1.ResultCode_RESULT_CODE_ACCOUNT_FROZEN:
 		return fmt.Sprintf("nothing was done. Once it is unfrozen (ballast account unfreeze %s), %s",
 			cli.ShellWord(cmp.Or(result.GetAccount(), subject(op))), tryAgain(op, ownID))
+	case ballastv1.ResultCode_RESULT_CODE_NOT_EMPTY:
+		return "nothing was done. End its holds, revoke its grants, and pay out its cash or settle its debt. Then " + tryAgain(op, ownID)
 	case ballastv1.ResultCode_RESULT_CODE_HAS_CHILDREN:
 		return fmt.Sprintf("nothing was done. Once they are closed (ballast account children %s), %s",
 			cli.ShellWord(cmp.Or(result.GetAccount(), subject(op))), tryAgain(op, ownID))
@@ -188,9 +192,14 @@ func wayOn(op *ballastv1.Operation, result *ballastv1.Result, ownID bool) string
 		}
 	case ballastv1.ResultCode_RESULT_CODE_TOO_MANY_GRANTS:
 		return "nothing was done. Once one of them is spent, has expired or is revoked, " + tryAgain(op, ownID)
+	case ballastv1.ResultCode_RESULT_CODE_TOO_MANY_ALLOWANCES:
+		return "nothing was done. Once one of them is off and its period is over, " + tryAgain(op, ownID)
 	case ballastv1.ResultCode_RESULT_CODE_TOO_EARLY:
 		return "nothing was done. Once its time has come, " + tryAgain(op, ownID)
 	case ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS:
+		if op.GetPayout() != nil {
+			return "nothing was done. To refund a grant, use ballast grant revoke. Once there is cash, " + tryAgain(op, ownID)
+		}
 		if op.GetSetLimits() == nil {
 			return "nothing was done. Once there is money, " + tryAgain(op, ownID)
 		}

@@ -16,7 +16,10 @@ import (
 const reportHelp = `Add up a ledger's entries over a period. Each account has its opening balance, the money that came in and
 went out, and its closing balance. The totals are also given by code and by day, with paid and free credit apart.
 
-A table or CSV has the rows that --per names. JSON and workbooks have all of them.`
+A table or CSV has the rows that --per names. JSON and workbooks have all of them.
+
+With --revenue it adds up money instead of credit: what was sold, earned, lost by expiry and returned, in each currency.
+--journal writes that as debits and credits for an accounting system.`
 
 // reportFlags has the flags of the command.
 type reportFlags struct {
@@ -24,6 +27,9 @@ type reportFlags struct {
 	source booksSource
 	ledger string
 	per    string
+
+	revenue, journal bool
+	currency         string
 }
 
 // reportTables are the values of --per.
@@ -36,6 +42,7 @@ func newReportCommand(a *cli.App) *cobra.Command {
 		Short: "Add up a month: opening, paid in, used, closing",
 		Long:  reportHelp,
 		Example: "  ballast report --month 2026-11 --timezone Europe/Berlin\n" +
+			"  ballast report --month 2026-11 --revenue\n" +
 			"  ballast report --month 2026-11 --ledger usd -o xlsx > november.xlsx\n" +
 			"  ballast report alice --from 2026-01-01 --until 2027-01-01 --per code -o csv",
 		Args: cli.Args("[ACCOUNT...]"),
@@ -45,6 +52,14 @@ func newReportCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		var revenue *report.Revenue
+		if a.Format == cli.FormatWorkbook {
+			if revenue, err = report.RevenueSheet(f.askRevenue(ctx, a, c, request)); err != nil {
+				return err
+			}
+		} else if f.revenue || f.journal {
+			return f.writeRevenue(ctx, a, c, request)
+		}
 		stream, err := openBooks(ctx, a, c, f.source, func(ctx context.Context, r booksRequest) (*client.Report[*ballastv1.AccountSums], error) {
 			request.LeastIndex, request.FromLeader = r.least, r.fromLeader
 			return c.ExportReport(ctx, r.endpoint, request)
@@ -53,16 +68,21 @@ func newReportCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		defer stream.Close()
-		return writePeriodReport(a, report.New(stream), f.per)
+		r := report.New(stream)
+		r.Revenue = revenue
+		return writePeriodReport(a, r, f.per)
 	})
 	flags := cmd.Flags()
 	f.when.addFlags(flags, "add up")
 	f.when.addBounds(flags)
 	flags.StringVar(&f.ledger, "ledger", "", "the `ledger`, if there are several")
 	flags.StringVar(&f.per, "per", "", "a row for each `account`, code or day")
+	flags.BoolVar(&f.revenue, "revenue", false, "add up what was paid: sold, earned, breakage, returned")
+	flags.BoolVar(&f.journal, "journal", false, "write the revenue as debits and credits, in CSV")
+	flags.StringVar(&f.currency, "currency", "", "with --journal: only this `currency`")
 	flags.StringVar(&f.source.from, "member", "", "`member` to read from; may be the leader (default: a follower)")
 	flags.BoolVar(&f.source.stale, "stale", false, "accept data that may be out of date; works without a majority")
-	cli.MarkRare(flags, reportsPage, "member", "stale")
+	cli.MarkRare(flags, reportsPage, "currency", "member", "stale")
 	return cmd
 }
 
@@ -79,6 +99,12 @@ func (f *reportFlags) request(
 	switch {
 	case !known:
 		return nil, cli.Usagef("--per %q: it must be account, code or day", f.per)
+	case f.per != "" && (f.revenue || f.journal):
+		return nil, cli.Usagef("The revenue has a row for each currency. Leave out --per.")
+	case f.journal && everything:
+		return nil, cli.Usagef("--journal writes CSV. Leave out -o %s.", a.Format)
+	case f.currency != "" && !f.journal:
+		return nil, cli.Usagef("--currency needs --journal.")
 	case everything && f.per != "":
 		return nil, cli.Usagef("-o %s has accounts, codes and days. Leave out --per, or use -o csv.", a.Format)
 	}

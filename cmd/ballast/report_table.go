@@ -81,8 +81,12 @@ func totalsGrid(total report.Row, scale uint32) *render.Grid {
 	g := &render.Grid{Columns: []render.Column{
 		{Name: "totals"}, {Name: "all", Right: true}, {Name: "paid_credit", Right: true}, {Name: "free_credit", Right: true},
 	}}
-	for _, c := range report.Totals.Columns {
-		g.Add(c.Label(), amount.Format(c.Of(total.All), scale), amount.Format(total.Paid(c), scale), amount.Format(c.Of(total.Free), scale))
+	for _, line := range report.Lines(total) {
+		cells := []string{line.Label, "", "", ""}
+		for i, units := range line.Amounts {
+			cells[1+i] = amount.Format(units, scale)
+		}
+		g.Add(cells...)
 	}
 	return g
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"time"
 
@@ -33,15 +32,17 @@ type entryView struct {
 	Amount      string `json:"amount"`
 	AmountUnits string `json:"amount_units"`
 	// Posted is the account's balance right after the entry; 0 if the account has a parent.
-	Posted       string `json:"posted"`
-	PostedUnits  string `json:"posted_units"`
-	Counterparty string `json:"counterparty"`
-	Operation    string `json:"operation"`
-	EventTime    string `json:"event_time"`
-	Code         uint32 `json:"code"`
-	CodeName     string `json:"code_name,omitempty"`
-	Reference    string `json:"reference"`
-	Caller       string `json:"caller,omitempty"`
+	Posted          string `json:"posted"`
+	PostedUnits     string `json:"posted_units"`
+	Restricted      string `json:"restricted,omitempty"`
+	RestrictedUnits string `json:"restricted_units,omitempty"`
+	Counterparty    string `json:"counterparty"`
+	Operation       string `json:"operation"`
+	EventTime       string `json:"event_time"`
+	Code            uint32 `json:"code"`
+	CodeName        string `json:"code_name,omitempty"`
+	Reference       string `json:"reference"`
+	Caller          string `json:"caller,omitempty"`
 	// Hold is the id of the hold that the entry is about. Remaining is what it still holds
 	// afterwards, and Released what the entry gave back. Held is the change of the total that the
 	// account holds.
@@ -61,6 +62,18 @@ type entryView struct {
 	// Grant is the grant that the entry is about. Parts are those that paid, or got money back.
 	Grant string          `json:"grant,omitempty"`
 	Parts []activity.Part `json:"parts,omitempty"`
+	paidView
+	// Allowance is the name of the allowance that the entry is about. AlertPercent is the share
+	// that an alert of an allowance or a cap has reached.
+	Allowance    string `json:"allowance,omitempty"`
+	AlertPercent uint32 `json:"alert_percent,omitempty"`
+}
+
+func (v entryView) alertInWords() string {
+	if v.AlertPercent == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%d%%", v.AlertPercent)
 }
 
 type statementView struct {
@@ -286,8 +299,11 @@ func viewEntry(entry *ballastv1.Entry, account string, d denomination) entryView
 		Counterparty: side.Other, Operation: entry.GetOperationId(),
 		EventTime: timetext.Format(entry.GetEventTime()), Code: entry.GetCode(), CodeName: entry.GetCodeName(), Reference: entry.GetReference(),
 		DueTime: dueTime(entry), Spender: activity.Spender(entry), Payer: entry.GetPayer(), Overrun: entry.GetOverrun(),
-		Grant: entry.GetGrant().GetId(), Parts: activity.PartsOf(entry), Caller: entry.GetCaller(),
+		Grant: entry.GetGrant().GetId(), Parts: activity.PartsOf(entry), Caller: entry.GetCaller(), paidView: viewPaid(entry, d),
+		Allowance:    cmp.Or(entry.GetGrant().GetAllowance(), entry.GetAllowance().GetName(), entry.GetAllowanceAlert().GetName()),
+		AlertPercent: cmp.Or(entry.GetAllowanceAlert().GetPercent(), entry.GetAlert().GetCap().GetAlertPercent()),
 	}
+	v.Restricted, v.RestrictedUnits = d.unlessZero(side.Restricted)
 	if h := entry.GetHold(); h != nil {
 		v.Hold, v.Remaining, v.Released = h.GetId(), d.format(h.GetRemaining()), d.format(h.GetReleased())
 		held := activity.HeldBy(entry)
@@ -297,12 +313,26 @@ func viewEntry(entry *ballastv1.Entry, account string, d denomination) entryView
 	return v
 }
 
-// grid returns the rows. A brief table has room for one time, so it shows that from which each
-// entry counts, and it shows a code by its name.
-func (v *statementView) grid(brief bool) *render.Grid {
-	has := func(field func(entryView) string) bool {
-		return slices.ContainsFunc(v.Entries, func(e entryView) bool { return field(e) != "" })
+// count returns how many entries have a field.
+func (v *statementView) count(field func(entryView) string) (n int) {
+	for _, e := range v.Entries {
+		if field(e) != "" {
+			n++
+		}
 	}
+	return n
+}
+
+// yieldsToCodes reports whether a table that is too wide leaves a field out before the names of
+// codes: at most half of the entries have it, and no more than have such a name.
+func (v *statementView) yieldsToCodes(field func(entryView) string) bool {
+	return v.count(field) <= min(len(v.Entries)/2, v.count(func(e entryView) string { return e.CodeName }))
+}
+
+// grid returns the rows. A brief table has room for one time, so it shows that from which each
+// entry counts, and it shows a code by its name. It has one column for prices and chargebacks.
+func (v *statementView) grid(brief bool) *render.Grid {
+	has := func(field func(entryView) string) bool { return v.count(field) > 0 }
 	timeColumn := "log_time"
 	if brief && has(func(e entryView) string { return e.DueTime }) {
 		timeColumn = "time"
@@ -310,6 +340,13 @@ func (v *statementView) grid(brief bool) *render.Grid {
 	codeColumn := render.Column{Name: "code", Right: true, Drop: 2}
 	if brief && has(func(e entryView) string { return e.CodeName }) {
 		codeColumn = render.Column{Name: "code", Drop: 8}
+	}
+	priceColumn := render.Column{Name: "price", Right: true, Wide: true}
+	if brief && has(entryView.inWords) {
+		priceColumn = render.Column{Name: "money", Right: true, Drop: 9}
+		if v.yieldsToCodes(entryView.inWords) {
+			priceColumn.Drop = 7
+		}
 	}
 	g := &render.Grid{Columns: []render.Column{
 		{Name: "sequence", Right: true},
@@ -322,7 +359,7 @@ func (v *statementView) grid(brief bool) *render.Grid {
 		{Name: "counterparty", Drop: 5},
 		{Name: "event_time", Drop: 3, Time: true},
 		codeColumn,
-		{Name: "reference", Drop: 6, Shorten: true},
+		{Name: "reference", Drop: 6, Shorten: !v.yieldsToCodes(func(e entryView) string { return e.Reference })},
 		{Name: "operation", Drop: 1},
 		{Name: "hold", Wide: true},
 		{Name: "remaining", Right: true, Wide: true},
@@ -333,15 +370,24 @@ func (v *statementView) grid(brief bool) *render.Grid {
 		{Name: "grant", Wide: true},
 		{Name: "code_name", Wide: true},
 		{Name: "caller", Drop: 6, Wide: !has(func(e entryView) string { return callername.Shown(e.Caller) })},
+		priceColumn,
+		{Name: "charged_back", Right: true, Wide: true},
+		{Name: "currency", Wide: true},
+		{Name: "restricted", Right: true, Drop: 7, Wide: !has(func(e entryView) string { return e.Restricted })},
 	}}
 	for _, e := range v.Entries {
 		at, code := e.LogTime, strconv.FormatUint(uint64(e.Code), 10)
+		price := e.Price
 		if brief {
 			at, code = cmp.Or(e.DueTime, at), cmp.Or(e.CodeName, code)
+			price = e.inWords()
 		}
 		g.Add(strconv.FormatUint(e.Sequence, 10), at, e.Kind, e.Amount, e.Posted, e.AmountUnits, e.PostedUnits,
 			e.Counterparty, e.EventTime, code, e.Reference, e.Operation,
-			e.Hold, e.Remaining, e.Released, e.Held, e.DueTime, e.Spender, e.Grant, e.CodeName, e.Caller)
+			e.Hold, e.Remaining, e.Released, e.Held, e.DueTime, e.Spender, e.Grant, e.CodeName, e.Caller, price, e.ChargedBack, e.Currency,
+			e.Restricted)
 	}
+	addColumnIfUsed(g, render.Column{Name: "allowance", Drop: 7}, v.Entries, func(e entryView) string { return e.Allowance })
+	addColumnIfUsed(g, render.Column{Name: "alert", Right: true, Drop: 7}, v.Entries, entryView.alertInWords)
 	return g
 }

@@ -37,7 +37,7 @@ func tellObstacle(ctx context.Context, a *cli.App, c *client.Client, account str
 	}
 	r, _ := c.GetTopUpPolicy(ctx, account)
 	if r.GetPaused() {
-		a.Note("The top-up policy of %q is paused, because a top-up was taken back. To charge the card again: ballast topup policy %s --resume",
+		a.Note("The top-up policy of %q is paused, because a payment was taken back. To charge the card again: ballast topup policy %s --resume",
 			account, cli.ShellWord(account))
 	} else if words, ok := obstacleWords[r.GetHeldBack()]; ok {
 		a.Note("Account %q is below its threshold, but gets no top-up %s.", account, words)

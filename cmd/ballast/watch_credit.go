@@ -25,6 +25,28 @@ type feedCredit struct {
 	Allowance    *feedAllowance    `json:"allowance,omitempty"`
 	CalendarCaps []feedCalendarCap `json:"calendar_caps,omitempty"`
 	Alert        *feedAlert        `json:"alert,omitempty"`
+	Only         []string          `json:"only,omitempty"`
+	Cap          *calendarCapView  `json:"cap,omitempty"`
+	RefusingCap  *refusingCapView  `json:"refusing_cap,omitempty"`
+
+	Chargeback     *activity.Chargeback `json:"chargeback,omitempty"`
+	Disputed       string               `json:"disputed,omitempty"`
+	DisputedUnits  string               `json:"disputed_units,omitempty"`
+	ReversesPayout bool                 `json:"reverses_payout,omitempty"`
+
+	DebitRestricted       string              `json:"debit_restricted,omitempty"`
+	DebitRestrictedUnits  string              `json:"debit_restricted_units,omitempty"`
+	CreditRestricted      string              `json:"credit_restricted,omitempty"`
+	CreditRestrictedUnits string              `json:"credit_restricted_units,omitempty"`
+	AllowanceAlert        *feedAllowanceAlert `json:"allowance_alert,omitempty"`
+}
+
+type feedAllowanceAlert struct {
+	Name    string `json:"name,omitempty"`
+	Percent uint32 `json:"percent"`
+	periodUseView
+	StartedAt string `json:"started_at"`
+	EndsAt    string `json:"ends_at"`
 }
 
 type feedGrant struct {
@@ -40,6 +62,9 @@ type feedGrant struct {
 	Held        string `json:"held"`
 	HeldUnits   string `json:"held_units"`
 	ExpiresAt   string `json:"expires_at,omitempty"`
+
+	Value *activity.Value `json:"value,omitempty"`
+	grantExtrasView
 }
 
 type feedAllowance struct {
@@ -54,43 +79,59 @@ type feedAllowance struct {
 	Times         uint32  `json:"times,omitempty"`
 	Priority      *uint32 `json:"priority,omitempty"`
 	Free          bool    `json:"free,omitempty"`
+	priceView
+	allowanceExtrasView
+	Prorate bool `json:"prorate,omitempty"`
 }
 
 type feedCalendarCap struct {
-	Period       string `json:"period"`
-	Limit        string `json:"limit"`
-	LimitUnits   string `json:"limit_units"`
-	Timezone     string `json:"timezone,omitempty"`
-	From         string `json:"from,omitempty"`
-	AlertPercent uint32 `json:"alert_percent,omitempty"`
+	Period       string   `json:"period"`
+	Limit        string   `json:"limit"`
+	LimitUnits   string   `json:"limit_units"`
+	Timezone     string   `json:"timezone,omitempty"`
+	From         string   `json:"from,omitempty"`
+	AlertPercent uint32   `json:"alert_percent,omitempty"`
+	Alerts       []uint32 `json:"alerts,omitempty"`
 }
 
 type feedAlert struct {
-	Cap       feedCalendarCap `json:"cap"`
-	Used      string          `json:"used"`
-	UsedUnits string          `json:"used_units"`
-	StartedAt string          `json:"started_at"`
-	ResetsAt  string          `json:"resets_at"`
+	Cap        feedCalendarCap `json:"cap"`
+	Used       string          `json:"used"`
+	UsedUnits  string          `json:"used_units"`
+	StartedAt  string          `json:"started_at"`
+	ResetsAt   string          `json:"resets_at"`
+	Extra      string          `json:"extra,omitempty"`
+	ExtraUnits string          `json:"extra_units,omitempty"`
 }
 
 func viewFeedCredit(e *ballastv1.Entry, d denomination) feedCredit {
 	amount := func(units int64) (text, digits string) { return d.format(units), strconv.FormatInt(units, 10) }
 	calendarCap := func(c *ballastv1.CalendarCap) feedCalendarCap {
 		one := feedCalendarCap{Period: c.GetPeriod(), Timezone: c.GetTimezone(), From: c.GetFrom(), AlertPercent: c.GetAlertPercent()}
+		one.Alerts = c.GetAlerts()
 		one.Limit, one.LimitUnits = amount(c.GetLimit())
 		return one
 	}
 	v := feedCredit{
 		DueTime: dueTime(e), Parts: activity.PartsOf(e), Overrun: e.GetOverrun(),
 		Spenders: e.GetSpenders(), Payer: e.GetPayer(), Parent: e.GetParent(),
+		Chargeback: activity.ChargebackOf(e), ReversesPayout: e.GetReversesPayout(),
 	}
-	if e.GetExcess() != 0 {
-		v.Excess, v.ExcessUnits = amount(e.GetExcess())
+	v.Disputed, v.DisputedUnits = d.unlessZero(e.GetDisputed())
+	v.Excess, v.ExcessUnits = d.unlessZero(e.GetExcess())
+	v.DebitRestricted, v.DebitRestrictedUnits = d.unlessZero(e.GetDebitRestricted())
+	v.CreditRestricted, v.CreditRestrictedUnits = d.unlessZero(e.GetCreditRestricted())
+	if a := e.GetAllowanceAlert(); a != nil {
+		v.AllowanceAlert = &feedAllowanceAlert{
+			Name: a.GetName(), Percent: a.GetPercent(), periodUseView: viewPeriodUse(a.GetCredit(), a.GetSpent(), d),
+			StartedAt: timetext.Format(a.GetStartedAt()), EndsAt: timetext.Format(a.GetEndsAt()),
+		}
 	}
 	if g := e.GetGrant(); g != nil {
 		v.Grant = &feedGrant{
 			ID: g.GetId(), First: g.GetFirstSequence(), Origin: activity.OriginName(g.GetOrigin()), Priority: g.GetPriority(),
-			Free: g.GetFree(), ExpiresAt: timetext.Format(g.GetExpiresAt()),
+			Free: g.GetFree(), ExpiresAt: timetext.Format(g.GetExpiresAt()), Value: activity.ValueOf(g.GetValue(), d.scale),
+			grantExtrasView: viewGrantExtras(g, d),
 		}
 		v.Grant.Amount, v.Grant.AmountUnits = amount(g.GetAmount())
 		v.Grant.Left, v.Grant.LeftUnits = amount(g.GetLeft())
@@ -99,7 +140,8 @@ func viewFeedCredit(e *ballastv1.Entry, d denomination) feedCredit {
 	if a := e.GetAllowance(); a != nil {
 		v.Allowance = &feedAllowance{
 			Off: a.GetOff(), Every: a.GetEvery(), From: a.GetFrom(), Timezone: a.GetTimezone(), Times: a.GetTimes(),
-			Priority: a.Priority, Free: a.GetFree(),
+			Priority: a.Priority, Free: a.GetFree(), priceView: viewPrice(a.GetPrice(), a.GetCurrency(), d),
+			allowanceExtrasView: viewAllowanceExtras(a), Prorate: a.GetProrate(),
 		}
 		if !a.GetOff() {
 			v.Allowance.Amount, v.Allowance.AmountUnits = amount(a.GetAmount())
@@ -114,6 +156,12 @@ func viewFeedCredit(e *ballastv1.Entry, d denomination) feedCredit {
 			Cap: calendarCap(a.GetCap()), StartedAt: timetext.Format(a.GetStartedAt()), ResetsAt: timetext.Format(a.GetResetsAt()),
 		}
 		v.Alert.Used, v.Alert.UsedUnits = amount(a.GetUsed())
+		if a.GetExtra() != 0 {
+			v.Alert.Extra, v.Alert.ExtraUnits = amount(a.GetExtra())
+		}
+	}
+	if v.Only, v.RefusingCap = e.GetOnly(), viewRefusingCap(e.GetRefusingCap(), d); e.GetCap() != nil {
+		v.Cap = new(viewCalendarCap(e.GetCap(), d))
 	}
 	return v
 }
@@ -132,13 +180,20 @@ func creditEntryInWords(e *ballastv1.Entry, d denomination) string {
 	account, g := cli.ShellWord(activity.AccountOf(e)), e.GetGrant()
 	grant, until := cli.ShellWord(g.GetId()), activity.EndInWords(g)
 	switch e.GetKind() {
-	case ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED, ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_GRANTED:
+	case ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED, ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_GRANTED,
+		ballastv1.EntryKind_ENTRY_KIND_GRANT_STARTED:
 		text := fmt.Sprintf("%s of %s to %s (now %s)%s", activity.KindInWords(e), d.format(e.GetAmount()), account,
-			d.format(e.GetCreditPosted()), until)
-		if paidOff := g.GetAmount() - g.GetLeft(); paidOff != 0 {
+			d.format(e.GetCreditPosted()), activity.TermsInWords(g, d.scale))
+		if paidOff := e.GetAmount() - g.GetLeft(); paidOff != 0 {
 			text += ", " + d.format(paidOff) + " of it pays off debt"
 		}
 		return text
+	case ballastv1.EntryKind_ENTRY_KIND_GRANT_SCHEDULED:
+		return fmt.Sprintf("%s for %s: %s%s", activity.KindInWords(e), account, d.format(g.GetAmount()), activity.TermsInWords(g, d.scale))
+	case ballastv1.EntryKind_ENTRY_KIND_GRANT_ENDING:
+		return fmt.Sprintf("GRANT ENDS SOON: %s of %s has %s left%s", grant, account, d.format(g.GetLeft()), until)
+	case ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_ALERT:
+		return fmt.Sprintf("ALLOWANCE ALERT: account %s has %s", account, activity.AllowanceAlertInWords(e.GetAllowanceAlert(), d.scale))
 	case ballastv1.EntryKind_ENTRY_KIND_GRANT_EXTENDED:
 		return fmt.Sprintf("grant %s of %s extended%s", grant, account, until)
 	case ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED, ballastv1.EntryKind_ENTRY_KIND_GRANT_EXPIRED:
@@ -147,16 +202,26 @@ func creditEntryInWords(e *ballastv1.Entry, d denomination) string {
 	case ballastv1.EntryKind_ENTRY_KIND_GRANT_CARRIED:
 		return fmt.Sprintf("rollover of %s for %s%s", d.format(g.GetAmount()), account, until)
 	case ballastv1.EntryKind_ENTRY_KIND_DEBT_PAID:
+		if e.GetDisputed() != 0 || len(e.GetParts()) > 0 && e.GetParts()[0].GetChargedBack() {
+			return fmt.Sprintf("%s of the debt of %s is paid, after a chargeback", d.format(activity.DebtPaid(e)), account)
+		}
 		return fmt.Sprintf("grants pay %s of the debt of %s", d.format(activity.InParts(e)), account)
+	case ballastv1.EntryKind_ENTRY_KIND_CHARGEBACK:
+		return fmt.Sprintf("CHARGEBACK: %s from %s (now %s), for %s", d.format(e.GetAmount()), account, d.format(e.GetDebitPosted()),
+			activity.ChargebackInWords(e))
 	case ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_SET:
 		if e.GetAllowance().GetOff() {
-			return "account " + account + " gets no further allowance"
+			return "account " + account + " gets no further allowance" + activity.Named(e.GetAllowance().GetName())
 		}
 		return "account " + account + " has an allowance of " + activity.AllowanceInWords(e.GetAllowance(), d.scale)
 	case ballastv1.EntryKind_ENTRY_KIND_CAP_ALERT:
 		a := e.GetAlert()
 		return fmt.Sprintf("CAP ALERT: account %s has used %s of %s, which resets at %s", account, d.format(a.GetUsed()),
-			activity.CapInWords(a.GetCap(), d.scale), timetext.Words(a.GetResetsAt()))
+			activity.CapOfEntry(e, d.scale), timetext.Words(a.GetResetsAt()))
+	case ballastv1.EntryKind_ENTRY_KIND_CAP_EXTRA_ADDED:
+		return fmt.Sprintf("account %s may spend %s until %s", account, activity.CapOfEntry(e, d.scale), timetext.Words(e.GetCap().GetResetsAt()))
+	case ballastv1.EntryKind_ENTRY_KIND_CAP_REFUSED:
+		return fmt.Sprintf("CAP REFUSED: account %s has no room for %s in %s", account, d.format(e.GetAsked()), activity.CapOfEntry(e, d.scale))
 	}
 	return ""
 }

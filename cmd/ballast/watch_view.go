@@ -3,14 +3,12 @@ package main
 import (
 	"fmt"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/exporter"
 	"github.com/ballastdb/ballast/internal/callername"
-	"github.com/ballastdb/ballast/internal/quantity"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
@@ -166,7 +164,7 @@ func viewFeed(e *ballastv1.Entry) *feedView {
 	if f := e.GetFreeze(); f != nil {
 		v.Freeze = &feedFreeze{f.GetFrozen(), f.GetFrozenCredits()}
 	}
-	if e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_VELOCITY_SET {
+	if e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_VELOCITY_SET || e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_CODE_CAPS_SET {
 		caps := []feedCap{}
 		for _, c := range e.GetCaps() {
 			one := feedCap{Window: time.Duration(c.GetWindow()).String()}
@@ -246,18 +244,11 @@ func changeInWords(e *ballastv1.Entry, d denomination) string {
 		return "account " + account + " is unfrozen"
 	case ballastv1.EntryKind_ENTRY_KIND_ACCOUNT_CLOSED:
 		return "account " + account + " is closed"
-	case ballastv1.EntryKind_ENTRY_KIND_VELOCITY_SET:
-		var caps []string
-		for _, c := range e.GetCaps() {
-			caps = append(caps, d.format(c.GetLimit())+"/"+quantity.Duration(time.Duration(c.GetWindow())))
+	case ballastv1.EntryKind_ENTRY_KIND_VELOCITY_SET, ballastv1.EntryKind_ENTRY_KIND_CODE_CAPS_SET:
+		if caps := activity.CapsInWords(e, d.scale); caps != "" {
+			return "account " + account + " has caps of " + caps + activity.ForCodes(e.GetOnly())
 		}
-		for _, c := range e.GetCalendarCaps() {
-			caps = append(caps, activity.CapInWords(c, d.scale))
-		}
-		if caps == nil {
-			return "account " + account + " has no caps"
-		}
-		return "account " + account + " has caps of " + strings.Join(caps, " and ")
+		return "account " + account + " has no caps" + activity.ForCodes(e.GetOnly())
 	case ballastv1.EntryKind_ENTRY_KIND_LOW_BALANCE_SET:
 		if e.GetLowBalance().GetThreshold() == 0 {
 			return "account " + account + " has no low-balance threshold"

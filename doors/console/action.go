@@ -14,9 +14,9 @@ import (
 	"github.com/ballastdb/ballast/views/activity"
 )
 
-// An action is one operation. Its form gets the operation's id before it is shown, and keeps it in
-// its address. So the cluster applies it once, whoever sends it how often, and the console needs no
-// state.
+// An action is one operation or group. Its form gets the operation's id before it is shown, and
+// keeps it in its address. So the cluster applies it once, whoever sends it how often, and the
+// console needs no state.
 
 // action is something that a writer can do to an account.
 type action struct {
@@ -24,9 +24,9 @@ type action struct {
 	Name, Title string
 	// HasAmount means that the user enters an amount, and reviews it before it moves.
 	HasAmount bool
-	// plan fills in what will happen, and returns the operation. The operation must follow from the
-	// form's fields alone, so that it is the same each time the form is sent.
-	plan func(*pageRequest, *form) (*ballastv1.Operation, error)
+	// plan fills in what will happen, and returns the operations. They must follow from the form's
+	// fields alone, so that they are the same each time the form is sent.
+	plan func(*pageRequest, *form) ([]*ballastv1.Operation, error)
 }
 
 var actions = []action{
@@ -37,8 +37,8 @@ var actions = []action{
 	{Name: "unfreeze", Title: "Unfreeze the account", plan: planUnfreeze},
 }
 
-// actionID matches the ids of actions.
-var actionID = regexp.MustCompile(`^console-[a-z2-7]{26}$`)
+// actionID matches the ids of actions, and of the further operations of their groups.
+var actionID = regexp.MustCompile(`^console-[a-z2-7]{26}(/[0-9]+)?$`)
 
 const (
 	// beforeReason stands between the user and the reason in the reference of an action's entry.
@@ -79,7 +79,7 @@ func (a action) serve(v *pageRequest) error {
 		f.Fields.Set("id", "console-"+strings.ToLower(rand.Text()))
 		http.Redirect(v.w, v.r, Path+a.Name+"?"+f.Fields.Encode(), http.StatusSeeOther)
 		return nil
-	case !actionID.MatchString(id):
+	case !actionID.MatchString(id), strings.Contains(id, "/"):
 		return badForm()
 	}
 	v.fresh = true
@@ -112,7 +112,7 @@ func (f *form) answer(v *pageRequest) (err error) {
 	if f.Account.GetClosed() {
 		f.Obstacle = "This account is closed."
 	}
-	op, unplanned := f.plan(v, f)
+	ops, unplanned := f.plan(v, f)
 	// This read comes last, so that the form never takes its own effect for somebody else's.
 	earlier, err := v.client.Operation(v.ctx, f.Fields.Get("id"))
 	switch {
@@ -125,7 +125,10 @@ func (f *form) answer(v *pageRequest) (err error) {
 	}
 	filledIn := f.posted || f.Fields.Has("review")
 	if filledIn {
-		op.Id, op.Reference = f.Fields.Get("id"), f.Writer+beforeReason+f.reason()
+		reference := f.Writer + beforeReason + f.reason()
+		for _, op := range ops {
+			op.Id, op.Reference = f.Fields.Get("id"), reference
+		}
 	}
 	f.Reviewing = filledIn && len(f.Problems) == 0
 	switch {
@@ -136,11 +139,11 @@ func (f *form) answer(v *pageRequest) (err error) {
 	case len(f.Problems) > 0:
 		return v.render(http.StatusUnprocessableEntity, "action", f.Title, f)
 	}
-	return f.submit(v, op)
+	return f.submit(v, ops)
 }
 
-func (f *form) submit(v *pageRequest, op *ballastv1.Operation) error {
-	results, err := v.client.Submit(v.ctx, op)
+func (f *form) submit(v *pageRequest, ops []*ballastv1.Operation) error {
+	results, err := v.client.Submit(v.ctx, client.Group(client.NameGroup(ops...)...)...)
 	if wrong := (*client.InvalidError)(nil); errors.As(err, &wrong) {
 		return &noticeError{http.StatusUnprocessableEntity, notice{
 			Title: "Nothing was done", Text: capitalized(wrong.Problem) + ".", Open: "Back to the customer", To: f.Back(),
@@ -149,7 +152,7 @@ func (f *form) submit(v *pageRequest, op *ballastv1.Operation) error {
 	if err != nil {
 		return err
 	}
-	return f.conclude(v, results[0], results[0].GetReplayed())
+	return f.conclude(v, results[results[0].GetFailedMember()], results[0].GetReplayed())
 }
 
 // notFound explains an error about something that the form names and that does not exist.
@@ -191,13 +194,14 @@ var refusalsInWords = map[ballastv1.ResultCode]string{
 	ballastv1.ResultCode_RESULT_CODE_ALREADY_REVERSED:   "This charge was refunded before, whole or in part. Check the customer's page first.",
 	ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED:   "The balance would rise above the account's ceiling.",
 	ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS: "The account that received the money does not have that much available.",
+	ballastv1.ResultCode_RESULT_CODE_GROUP_REFUSED:      "One of the refunds was refused, so none was made.",
 	ballastv1.ResultCode_RESULT_CODE_HOLD_CAPTURED:      holdCaptured,
 	ballastv1.ResultCode_RESULT_CODE_HOLD_VOIDED:        "The hold was released in the meantime.",
 	ballastv1.ResultCode_RESULT_CODE_HOLD_EXPIRED:       "The hold has expired, so its money is available again.",
 }
 
 func (f *form) refusalInWords(result *ballastv1.Result) string {
-	if result.GetCode() == ballastv1.ResultCode_RESULT_CODE_EXCEEDS_ENTRY {
+	if result.GetCode() == ballastv1.ResultCode_RESULT_CODE_EXCEEDS_ENTRY && f.HasAmount {
 		return "Only " + f.text(result.GetAvailable()) + " of this charge is left to refund."
 	}
 	if words, ok := refusalsInWords[result.GetCode()]; ok {

@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"errors"
+	"io"
 	"net/http"
 	"slices"
 	"strconv"
@@ -29,13 +30,16 @@ type books struct {
 	// Problem says why the page has no figures.
 	Problem string
 	*figures
+	// OfRevenue means that the page has Revenue in place of the figures.
+	OfRevenue bool
+	Revenue   *revenue
 }
 
 // readChoice reads which books the address asks for.
 func (v *pageRequest) readChoice() (_ *books, err error) {
 	page := &books{
 		calendar: v.calendar, Period: period.MonthOf(v.Now), ZoneName: cmp.Or(v.r.FormValue("zone"), v.Zone()),
-		ByEventTime: v.r.FormValue("by") == report.ByEventTime,
+		ByEventTime: v.r.FormValue("by") == report.ByEventTime, OfRevenue: v.r.FormValue("view") == revenueView,
 	}
 	if page.Ledgers, err = v.client.Ledgers(v.ctx, v.read()...); err != nil || len(page.Ledgers) == 0 {
 		return page, err
@@ -65,7 +69,11 @@ func (v *pageRequest) books() error {
 		return err
 	}
 	if page.Ledger != nil && page.Problem == "" {
-		page.figures, err = v.readFigures(page)
+		if page.OfRevenue {
+			page.Revenue, err = v.readRevenue(page)
+		} else {
+			page.figures, err = v.readFigures(page)
+		}
 		if errors.Is(err, client.ErrExpired) || errors.Is(err, errors.ErrUnsupported) {
 			page.Problem = whyNoSums(err)
 		} else if err != nil {
@@ -77,36 +85,44 @@ func (v *pageRequest) books() error {
 
 // workbook sends the workbook of ballast report.
 func (v *pageRequest) workbook() error {
+	const mediaType = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"
+	return v.sendFile("workbook", ".xlsx", mediaType, func(page *books, to io.Writer) error {
+		return report.Download(v.ctx, v.client, to, page.Ledger.GetName(), page.wirePeriod())
+	})
+}
+
+// sendFile sends a file about the books that the address asks for.
+func (v *pageRequest) sendFile(what, suffix, mediaType string, write func(*books, io.Writer) error) error {
 	page, err := v.readChoice()
 	if err != nil {
 		return err
 	}
 	if page.Ledger == nil || page.Problem != "" {
 		return &noticeError{http.StatusBadRequest, notice{
-			Title: "There is no such workbook", Text: cmp.Or(page.Problem, "There are no ledgers yet."), Open: "Open the books", To: booksPath,
+			Title: "There is no such " + what, Text: cmp.Or(page.Problem, "There are no ledgers yet."), Open: "Open the books", To: booksPath,
 		}}
 	}
-	file := &download{to: v.w, name: page.Ledger.GetName() + "-" + page.At() + ".xlsx"}
-	err = report.Download(v.ctx, v.client, file, page.Ledger.GetName(), page.wirePeriod())
+	file := &download{to: v.w, name: page.Ledger.GetName() + "-" + page.At() + suffix, mediaType: mediaType}
+	err = write(page, file)
 	if err != nil && file.begun {
 		panic(http.ErrAbortHandler) // the browser must not keep a part of the file as if it were whole
 	}
 	if errors.Is(err, client.ErrExpired) || errors.Is(err, errors.ErrUnsupported) {
-		return &noticeError{http.StatusConflict, notice{Title: "There is no such workbook", Text: whyNoSums(err)}}
+		return &noticeError{http.StatusConflict, notice{Title: "There is no such " + what, Text: whyNoSums(err)}}
 	}
 	return err
 }
 
-// download sets the headers of a workbook at the first write. Until then an error can be a page.
+// download sets the headers of a file at the first write. Until then an error can be a page.
 type download struct {
-	to    http.ResponseWriter
-	name  string
-	begun bool
+	to              http.ResponseWriter
+	name, mediaType string
+	begun           bool
 }
 
 func (d *download) Write(p []byte) (int, error) {
 	if !d.begun {
-		d.to.Header().Set("Content-Type", "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet")
+		d.to.Header().Set("Content-Type", d.mediaType)
 		d.to.Header().Set("Content-Disposition", "attachment; filename="+strconv.Quote(d.name))
 		d.begun = true
 	}
@@ -123,11 +139,18 @@ func (b *books) wirePeriod() *ballastv1.Period {
 
 // address returns the address of the same books for another day or month.
 func (b *books) address(path, at string) string {
+	if b.OfRevenue && path == booksPath {
+		return b.addressOf(revenueView, path, at)
+	}
+	return b.addressOf("", path, at)
+}
+
+func (b *books) addressOf(view, path, at string) string {
 	by := ""
 	if b.ByEventTime {
 		by = report.ByEventTime
 	}
-	return address(path, "ledger", b.Ledger.GetName(), "at", at, "zone", b.Zone(), "by", by)
+	return address(path, "ledger", b.Ledger.GetName(), "at", at, "zone", b.Zone(), "by", by, "view", view)
 }
 
 // At returns the period as addresses have it.

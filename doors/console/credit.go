@@ -5,7 +5,10 @@ import (
 	"errors"
 	"html/template"
 	"slices"
+	"strings"
 	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/quantity"
@@ -16,14 +19,12 @@ import (
 // childrenShown limits the list of the accounts below one.
 const childrenShown = 20
 
-// credit is the part of the customer's page about grants, the allowance and budgets.
+// credit is the part of the customer's page about grants, allowances and budgets.
 type credit struct {
-	// Grants have money left or held, in the order in which they are spent.
+	// Grants have money left, held or still to come, in the order in which they are spent.
 	Grants []*ballastv1.GrantRecord
-	// rootGrants are those of the root, if the account has a parent.
-	rootGrants []*ballastv1.GrantRecord
-	// Allowance is nil unless a period is running or follows.
-	Allowance *ballastv1.GetAllowanceResponse
+	// Allowances have a period that is running or follows.
+	Allowances []allowance
 	// Ancestors are the accounts above this one, the root first.
 	Ancestors []*ballastv1.Account
 	// Budgets are the caps of this account, then those of its ancestors.
@@ -37,8 +38,11 @@ type budget struct {
 	Account string
 	// Window is such as "a day", and Zone its time zone.
 	Window, Zone string
-	Used, Limit  int64
-	AlertPercent uint32
+	// Allowed is Limit plus Extra.
+	Used, Limit, Extra, Allowed int64
+	Alerts                      []uint32
+	// Only has the codes that it counts. Empty: all.
+	Only []string
 	// ResetsAt is when the count starts again, in Unix nanoseconds; 0 for a rolling cap.
 	ResetsAt int64
 }
@@ -63,26 +67,25 @@ func (v *pageRequest) readCredit(account *ballastv1.Account) (credit, error) {
 	return page, err
 }
 
-func (v *pageRequest) grantsOf(account string) (grants []*ballastv1.GrantRecord, _ error) {
+func (v *pageRequest) readGrants(page *credit, account string) error {
 	for grant, err := range v.client.ListGrants(v.ctx, account, false, v.read()...) {
 		if err != nil {
-			return nil, err
+			return err
 		}
-		grants = append(grants, grant)
+		page.Grants = append(page.Grants, grant)
 	}
-	return grants, nil
-}
-
-func (v *pageRequest) readGrants(page *credit, account string) (err error) {
-	if page.Grants, err = v.grantsOf(account); err != nil {
-		return err
+	all, err := v.client.ListAllowances(v.ctx, account, v.read()...)
+	if unimplemented(err) { // the member is older, and knows only the one without a name
+		all = make([]*ballastv1.GetAllowanceResponse, 1)
+		all[0], err = v.client.GetAllowance(v.ctx, account, v.read()...)
 	}
-	allowance, err := v.client.GetAllowance(v.ctx, account, v.read()...)
+	for _, one := range all {
+		if one.GetEndsAt() != 0 || one.GetRenewsAt() != 0 {
+			page.Allowances = append(page.Allowances, allowance{one})
+		}
+	}
 	if errors.Is(err, client.ErrNoAllowance) {
 		return nil
-	}
-	if allowance.GetEndsAt() != 0 || allowance.GetRenewsAt() != 0 {
-		page.Allowance = allowance
 	}
 	return err
 }
@@ -97,8 +100,7 @@ func (v *pageRequest) readAncestors(page *credit, account string) error {
 			page.Ancestors, page.Budgets = slices.Insert(page.Ancestors, 0, level), append(page.Budgets, budgetsOf(level)...)
 		}
 	}
-	page.rootGrants, err = v.grantsOf(page.Root().GetId())
-	return err
+	return nil
 }
 
 func (v *pageRequest) readChildren(page *credit, account string) error {
@@ -115,39 +117,42 @@ func (v *pageRequest) readChildren(page *credit, account string) error {
 }
 
 func budgetsOf(account *ballastv1.Account) (all []budget) {
-	for _, use := range account.GetCalendarCaps() {
-		c := use.GetCap()
-		all = append(all, budget{
-			Account: account.GetId(), Window: "a " + c.GetPeriod(), Zone: c.GetTimezone(), Used: use.GetUsed(), Limit: c.GetLimit(),
-			AlertPercent: c.GetAlertPercent(), ResetsAt: use.GetResetsAt(),
-		})
-	}
-	for _, use := range account.GetCaps() {
-		all = append(all, budget{
-			Account: account.GetId(), Window: "in any " + quantity.Duration(time.Duration(use.GetCap().GetWindow())),
-			Used: use.GetCounted(), Limit: use.GetCap().GetLimit(),
-		})
+	for _, list := range activity.CapLists(account) {
+		for _, use := range list.GetCalendarCaps() {
+			c := use.GetCap()
+			all = append(all, budget{
+				Account: account.GetId(), Only: list.GetOnly(), Window: "a " + c.GetPeriod(), Zone: c.GetTimezone(), ResetsAt: use.GetResetsAt(),
+				Used: use.GetUsed(), Limit: c.GetLimit(), Extra: use.GetExtra(), Allowed: activity.Allowed(use), Alerts: activity.AlertsOf(c),
+			})
+		}
+		for _, use := range list.GetCaps() {
+			c := use.GetCap()
+			all = append(all, budget{
+				Account: account.GetId(), Only: list.GetOnly(), Window: "in any " + quantity.Duration(time.Duration(c.GetWindow())),
+				Used: use.GetCounted(), Limit: c.GetLimit(), Allowed: c.GetLimit(),
+			})
+		}
 	}
 	return all
 }
 
 // Full reports whether the cap leaves no room.
-func (b budget) Full() bool { return b.Used >= b.Limit }
+func (b budget) Full() bool { return b.Used >= b.Allowed }
 
 // Percent returns the share that is used. It is 100 only if there is no room.
 func (b budget) Percent() int {
 	if b.Full() {
 		return 100
 	}
-	return min(99, share(b.Used, b.Limit))
+	return min(99, share(b.Used, b.Allowed))
 }
 
-// Bar shows the use. It changes its colour at the alert, and again when there is no room.
+// Bar shows the use. It changes its colour at the first alert, and again when there is no room.
 func (b budget) Bar() template.HTML {
 	switch percent := b.Percent(); {
 	case b.Full():
 		return bar(percent, "bad")
-	case b.AlertPercent != 0 && percent >= int(b.AlertPercent):
+	case len(b.Alerts) > 0 && percent >= int(b.Alerts[0]):
 		return bar(percent, "warn")
 	default:
 		return bar(percent, "good")
@@ -160,9 +165,26 @@ func (credit) BudgetsOf(account *ballastv1.Account) []budget { return budgetsOf(
 // Root returns the account that pays for one with a parent.
 func (c credit) Root() *ballastv1.Account { return c.Ancestors[0] }
 
-// AllowanceTerms describes the allowance.
-func (c credit) AllowanceTerms() string {
-	return trimAmounts(activity.AllowanceInWords(c.Allowance.GetAllowance(), c.Allowance.GetScale()))
+// allowance is an allowance with its present period.
+type allowance struct {
+	*ballastv1.GetAllowanceResponse
+}
+
+// Terms describes the allowance, without what its heading shows.
+func (a allowance) Terms() string {
+	terms := proto.CloneOf(a.GetAllowance())
+	terms.Name, terms.Only, terms.Alerts = nil, nil, nil
+	return strings.Replace(trimAmounts(activity.AllowanceInWords(terms, a.GetScale())), "months", " months", 1)
+}
+
+// Use returns what was spent of the period's credit.
+func (a allowance) Use() budget {
+	return budget{Used: a.GetSpent(), Allowed: a.GetCredit(), Alerts: a.GetAllowance().GetAlerts()}
+}
+
+// Warning says how long before its end a grant warns of that.
+func (credit) Warning(g *ballastv1.GrantRecord) string {
+	return quantity.Duration(time.Duration(g.GetWarn()))
 }
 
 // originNames names the grants whose ids no caller chose.
@@ -174,7 +196,7 @@ var originNames = map[ballastv1.GrantOrigin]string{
 
 // GrantName returns the id that a caller gave a grant, or else what made it.
 func (credit) GrantName(g *ballastv1.GrantRecord) string {
-	return cmp.Or(originNames[g.GetOrigin()], grantName(g.GetId()))
+	return cmp.Or(originNames[g.GetOrigin()], grantName(g.GetId())) + activity.Named(g.GetAllowance())
 }
 
 func grantName(id string) string {
@@ -189,19 +211,16 @@ func (credit) GrantBar(g *ballastv1.GrantRecord) template.HTML {
 	return bar(share(g.GetLeft(), g.GetAmount()), "good")
 }
 
-// PartInWords describes a grant's share in an event. If that grant is still listed, it has the same
-// name as there.
-func (c credit) PartInWords(part activity.Part) string {
+// PartInWords describes a grant's share in an event, with the name that the list of grants has.
+func (credit) PartInWords(part activity.Part) string {
 	part.Amount = trimZeros(part.Amount)
-	for _, g := range slices.Concat(c.Grants, c.rootGrants) {
-		if name, ok := originNames[g.GetOrigin()]; ok && g.GetId() == part.Grant {
-			return part.Naming("the " + name)
-		}
+	if name, ok := originNames[part.Source.Origin]; ok {
+		return part.Naming("the " + name + activity.Named(part.Source.Allowance))
 	}
 	return part.Naming(cmp.Or(grantName(readable(part.Grant)), "a grant"))
 }
 
 // Plain returns what is available outside of grants and the overdraft, in minor units.
 func (c *customer) Plain() int64 {
-	return c.Account.GetPosted() - c.Account.GetHeld() - c.Account.GetGranted()
+	return c.Account.GetPosted() - c.Account.GetHeld() - c.Account.GetGranted() - c.Account.GetRestricted()
 }

@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"errors"
 	"net/http"
 	"slices"
 	"strconv"
@@ -43,8 +42,10 @@ type openHold struct {
 // receipt confirms an action.
 type receipt struct {
 	signature
-	Text     string
+	Text string
+	// Sequence is the action's first entry. Several means that it has others.
 	Sequence uint64
+	Several  bool
 	// Before means that the form had taken effect already.
 	Before bool
 }
@@ -79,26 +80,17 @@ func (v *pageRequest) readReceipt(page *customer) error {
 	if sequence == 0 {
 		return nil
 	}
-	e, err := v.client.Entry(v.ctx, sequence, v.read()...)
-	if errors.Is(err, client.ErrExpired) || errors.Is(err, client.ErrUnknownEntry) {
-		return nil // the address is old, and the page needs no receipt
-	}
-	if err != nil {
-		return err
-	}
+	e, err := v.entryIfShown(sequence) // if the address is old, the page needs no receipt
 	signed := signatureOf(e)
 	if signed == nil {
-		return nil
+		return err
 	}
 	account := activity.AccountOf(e)
-	if e.GetReversedSequence() != 0 {
-		account = e.GetCreditAccount()
-	}
 	moved := amountText(cmp.Or(e.GetAmount(), e.GetHold().GetReleased()), e.GetScale()) + " " + page.Asset
 	page.Done = &receipt{signature: *signed, Sequence: sequence, Before: before != ""}
 	switch {
 	case e.GetReversedSequence() != 0:
-		page.Done.Text = moved + " was refunded to " + account + "."
+		err = v.describeRefunds(page.Done, e)
 	case e.GetHold() != nil:
 		page.Done.Text = "The hold of " + moved + " on " + account + " was released."
 	case e.GetGrant() != nil:
@@ -108,7 +100,25 @@ func (v *pageRequest) readReceipt(page *customer) error {
 	default:
 		page.Done.Text = account + " was unfrozen."
 	}
-	return nil
+	return err
+}
+
+// describeRefunds says what a refund, and those in its group, gave back to each account.
+func (v *pageRequest) describeRefunds(done *receipt, e *ballastv1.Entry) error {
+	group, err := v.readGroup(e)
+	if group == nil {
+		done.Text = "Several charges were refunded."
+		done.Several = true
+		return err
+	}
+	refunds := slices.DeleteFunc(group, func(e *ballastv1.Entry) bool { return e.GetReversedSequence() == 0 })
+	var totals totals
+	for _, refund := range refunds {
+		totals.add(refund.GetCreditAccount(), refund.GetAmount(), v.moneyOf(refund))
+	}
+	done.Text = totals.join("%s was refunded to %s.", " ")
+	done.Several = len(refunds) > 1
+	return err
 }
 
 func (v *pageRequest) readHolds(page *customer) error {

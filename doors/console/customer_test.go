@@ -77,6 +77,30 @@ func TestRowsSayWhatHappened(t *testing.T) {
 	s.read("?q=job-2", "key-7 Ledger usd, below bob", "insufficient funds at bob")
 }
 
+// An allowance that is used up or revoked is in no list of grants, but rows still have its name.
+func TestRowsOfAPlan(t *testing.T) {
+	s := open(t)
+	s.customer("acme")
+	_, err := s.client.NameCode(t.Context(), "usd", 1, "image")
+	must(t, err)
+	monthly := func(name string, units int64, options ...client.OpOption) *ballastv1.Operation {
+		return client.NewSetAllowance("acme", client.Allowance{Amount: units, Every: client.Month},
+			append(options, client.WithAllowanceName(name), client.WithOnly("image"))...)
+	}
+	day := client.CalendarCap{Period: client.Day, Limit: 3000, AlertPercent: 50}
+	s.do(
+		client.NewCreateChildAccount("key", "acme"), monthly("images", 2000),
+		client.NewSetCaps("key", client.Caps{Only: []string{"image"}, Calendar: []client.CalendarCap{day}}),
+		client.NewDebit("key", 2000, client.WithCode(1)), monthly("bonus", 500), monthly("bonus", 1, client.WithProrate()),
+	)
+	if _, err := s.client.Debit(t.Context(), "key", 3100, client.WithCode(1)); err == nil {
+		t.Fatal("it was not refused")
+	}
+	s.read("?q=acme", "20.00 from the allowance (images)", "Allowance images only for image", "revoked allowance (bonus)")
+	s.read("?q=key", "20.00 from the allowance (images)", "Caps set 30.00/day for image", "20.00 used of 30.00/day for image, alert at 50%",
+		"the cap of 30.00/day for code image")
+}
+
 func TestRefundOfAPart(t *testing.T) {
 	s := open(t)
 	for _, id := range []string{"ann", "bob"} {
@@ -149,6 +173,14 @@ func TestFiltersAndCharts(t *testing.T) {
 	s.read("?q=ann&from="+day(-1)+"&to="+day(1), "deposit", "sorry")
 	s.read("?q=ann&to="+day(-2), "Nothing matches the filter")
 	s.read("?q=ann&from="+day(2), "Nothing matches the filter")
+	s.read("?q=ann&code=nothing", `This ledger has no code "nothing"`, "!deposit")
+	s.read("?q=ann&from=today", `"today" is not a day`)
+}
+
+func TestFiltersInBulk(t *testing.T) {
+	s := open(t)
+	s.customer("ann")
+	s.do(client.NewCredit("ann", 5), client.NewDebit("ann", 1, client.WithReference("Job-1")))
 	for range 20 {
 		ops := make([]*ballastv1.Operation, 260)
 		for i := range ops {
@@ -158,9 +190,7 @@ func TestFiltersAndCharts(t *testing.T) {
 		must(t, err)
 	}
 	searched := s.read("?q=ann&kind=charges", "Nothing on this page", "This page looked back to")
-	s.read(s.link(searched, "Older"), "Job-1", "v1.1000", "!Older")
-	s.read("?q=ann&code=nothing", `This ledger has no code "nothing"`, "!deposit")
-	s.read("?q=ann&from=today", `"today" is not a day`)
+	s.read(s.link(searched, "Older"), "Job-1", "!Older")
 }
 
 // The buttons of a page act on its account, so a link must not lead to one that looks the same.

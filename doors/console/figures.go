@@ -59,7 +59,7 @@ var (
 		{"−", "Used", "charges and captured holds", (*ballastv1.Sums).GetUsed, true},
 		{"+", "Refunded", "charges that were given back", (*ballastv1.Sums).GetRefunded, true},
 		{"−", "Expired", "what was left of grants at their end", (*ballastv1.Sums).GetExpired, true},
-		{"−", "Revoked", "grants and credits that were taken back", (*ballastv1.Sums).GetRevoked, false},
+		{"−", "Revoked", "payouts, chargebacks, and other credit that was taken back", (*ballastv1.Sums).GetRevoked, false},
 	}
 	closing = movement{"", "Closing balance", "all customers' balances at the end", (*ballastv1.Sums).GetClosing, true}
 )
@@ -94,6 +94,11 @@ func (v *pageRequest) readFigures(page *books) (*figures, error) {
 		f.Balance = data.balanceChart(f.Totals.GetSums().GetOpening())
 	}
 	return f, nil
+}
+
+// Have returns the sum of the closing balances above 0, in minor units.
+func (f *figures) Have() int64 {
+	return f.Totals.GetSums().GetClosing() + f.Totals.GetSums().GetClosingOwed()
 }
 
 // text writes an amount, and keeps track of the longest.

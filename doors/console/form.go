@@ -28,6 +28,8 @@ type form struct {
 	Outdated string
 	// Caution is what the user should know before filling in the form.
 	Caution string
+	// Instead leads to another form, if its Text is set.
+	Instead otherForm
 	// Facts describe what the action is about. Changes and Effects say what will happen.
 	Facts   []fact
 	Changes []change
@@ -44,6 +46,8 @@ type form struct {
 
 	posted bool // the button was pressed
 }
+
+type otherForm struct{ Text, To string }
 
 type fact struct {
 	Name, Value string

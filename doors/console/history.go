@@ -42,11 +42,16 @@ func (v *pageRequest) readHistory(page *customer) error {
 	if err != nil {
 		return err
 	}
-	if err := v.readRows(page, r); err != nil || page.SearchedTo == 0 {
-		return err
+	if err = v.readRows(page, r); err == nil && page.SearchedTo != 0 {
+		r.Limit = eventsSearched
+		err = v.readRows(page, r)
 	}
-	r.Limit = eventsSearched
-	return v.readRows(page, r)
+	var shown []*activity.Event
+	for _, row := range page.Rows {
+		shown = append(shown, row.Event)
+	}
+	activity.AddSources(v.ctx, v.client, shown, v.read()...)
+	return err
 }
 
 // readRows fills the page from the events that a range selects.
@@ -126,13 +131,20 @@ func (v *pageRequest) complete(r *row, page *customer) (shown bool, _ error) {
 		}
 		return true, err
 	case change.GetPreviousSequence() != 0 && r.Hold == nil:
-		// If this entry cannot be read, the row only lacks the hold's reference and code.
-		previous, _ := v.client.Entry(v.ctx, change.GetPreviousSequence(), v.read()...)
-		if previous.GetKind() == ballastv1.EntryKind_ENTRY_KIND_HOLD_CREATED {
-			r.Hold, r.coded = previous, cmp.Or(r.coded, previous)
-		}
+		r.Hold = v.holdBefore(r.Entry)
+		r.coded = cmp.Or(r.coded, r.Hold)
 	}
 	return true, nil
+}
+
+// holdBefore returns the entry that made an entry's hold, if nothing else happened to the hold in
+// between. Otherwise, or if that cannot be read, it returns nil.
+func (v *pageRequest) holdBefore(e *ballastv1.Entry) *ballastv1.Entry {
+	previous, _ := v.client.Entry(v.ctx, e.GetHold().GetPreviousSequence(), v.read()...)
+	if previous.GetKind() != ballastv1.EntryKind_ENTRY_KIND_HOLD_CREATED {
+		return nil
+	}
+	return previous
 }
 
 // AmountDecimals returns the most decimals that an amount of the page has.

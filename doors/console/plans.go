@@ -27,7 +27,7 @@ func (l lifetime) String() string {
 	return "After " + plural(int(l), "day")
 }
 
-func planGoodwill(_ *pageRequest, f *form) (*ballastv1.Operation, error) {
+func planGoodwill(_ *pageRequest, f *form) ([]*ballastv1.Operation, error) {
 	account, units := f.Account, f.amount()
 	days, err := strconv.Atoi(cmp.Or(f.Fields.Get("days"), "0"))
 	if err != nil || !slices.Contains(lifetimes, lifetime(days)) {
@@ -57,10 +57,10 @@ func planGoodwill(_ *pageRequest, f *form) (*ballastv1.Operation, error) {
 	if account.GetPosted() < 0 {
 		f.Effects = append(f.Effects, "It first pays off what the customer owes.")
 	}
-	return client.NewCreateGrant(account.GetId(), units, client.GrantTerms{Expires: client.Expiry{In: lasts}, Free: true}), nil
+	return one(client.NewCreateGrant(account.GetId(), units, client.GrantTerms{Expires: client.Expiry{In: lasts}, Free: true})), nil
 }
 
-func planRelease(v *pageRequest, f *form) (*ballastv1.Operation, error) {
+func planRelease(v *pageRequest, f *form) ([]*ballastv1.Operation, error) {
 	hold, err := v.client.GetHold(v.ctx, f.Fields.Get("hold"), v.read()...)
 	if err != nil {
 		return nil, err
@@ -91,10 +91,10 @@ func planRelease(v *pageRequest, f *form) (*ballastv1.Operation, error) {
 	if len(first.GetParts()) > 0 {
 		f.Effects = append(f.Effects, "What it holds of a grant that has ended expires at once.")
 	}
-	return client.NewVoidHold(hold.GetId()), nil
+	return one(client.NewVoidHold(hold.GetId())), nil
 }
 
-func planFreeze(_ *pageRequest, f *form) (*ballastv1.Operation, error) {
+func planFreeze(_ *pageRequest, f *form) ([]*ballastv1.Operation, error) {
 	if f.Account.GetFrozen() {
 		f.Obstacle = "This account is frozen already."
 	}
@@ -104,10 +104,10 @@ func planFreeze(_ *pageRequest, f *form) (*ballastv1.Operation, error) {
 		"Charges, new holds and captures are refused, also for the accounts below this one.",
 		"Money can still come in, but no automatic top-up starts.", "You can unfreeze the account at any time.",
 	}
-	return client.NewSetFrozen(f.Account.GetId(), client.DebitsFrozen), nil
+	return one(client.NewSetFrozen(f.Account.GetId(), client.DebitsFrozen)), nil
 }
 
-func planUnfreeze(_ *pageRequest, f *form) (*ballastv1.Operation, error) {
+func planUnfreeze(_ *pageRequest, f *form) ([]*ballastv1.Operation, error) {
 	if !f.Account.GetFrozen() {
 		f.Obstacle = "This account is not frozen."
 	}
@@ -119,5 +119,7 @@ func planUnfreeze(_ *pageRequest, f *form) (*ballastv1.Operation, error) {
 	if f.Account.GetFrozenCredits() {
 		f.Effects = append(f.Effects, "Money can come in again. This freeze refuses that too.")
 	}
-	return client.NewSetFrozen(f.Account.GetId(), client.Thawed), nil
+	return one(client.NewSetFrozen(f.Account.GetId(), client.Thawed)), nil
 }
+
+func one(op *ballastv1.Operation) []*ballastv1.Operation { return []*ballastv1.Operation{op} }

@@ -16,6 +16,7 @@ func TestReviewsTellTheTruth(t *testing.T) {
 		"colleagues refund the rest": colleaguesRefundTheRest,
 		"an old charge":              refundOfAnOldCharge,
 		"an overrun":                 refundOfAnOverrun,
+		"a group":                    refundOfAGroup,
 		"an overdraft":               refundOfAnOverdraft,
 		"a transfer":                 refundOfATransfer,
 		"a stricter freeze":          freezeAfterAStricterOne,
@@ -67,10 +68,44 @@ func refundOfAnOverrun(s *site) {
 	capture := s.do(client.NewCaptureHold("call", client.Capture{Amount: 1380}, client.WithOverrun()))
 	s.read("?q=llm&code=7", "Used 13.80", "-10.00", "-3.80")
 	s.read("?q=llm&text=job-9", "-10.00", "-3.80")
-	s.review("llm", capture+1, "3.80", fmt.Sprintf("The other 10.00 USD of this charge is entry #%d", capture))
-	review := s.review("llm", capture, "10", fmt.Sprintf("The other 3.80 USD of this charge is entry #%d", capture+1))
-	s.send("refund", fieldsOf(review), 200, "Available 96.20")
-	s.review("llm", s.do(client.NewDebit("llm", 100, client.WithOverrun())), "1", "!The other")
+	both := fmt.Sprintf("13.80 USD, entry #%d, with 3.80 USD above its hold in entry #%d", capture, capture+1)
+	s.review("llm", capture+1, "13.81", both, "At most 13.80")
+	review := s.review("llm", capture, "5", both, "86.20 → 91.20")
+	s.send("refund", fieldsOf(review), 200, "5.00 USD was refunded to llm", "Available 91.20", "1.20 of it refunded")
+	s.send("refund", fieldsOf(review), 200, "This was done already", "Available 91.20")
+	s.send("refund", fieldsOf(s.review("llm", capture+1, "8.80", "Refunded before 5.00")), 200, "Available 100.00")
+	s.review("llm", s.do(client.NewDebit("llm", 100, client.WithOverrun())), "1", "!above its hold")
+}
+
+// The group has charges of two ledgers, an overrun, and a credit, which is no charge.
+func refundOfAGroup(s *site) {
+	s.customer("studio")
+	s.do(client.NewCreateLedger("images", "IMG", 0), client.NewCreateAccount("quota", "images", client.Limits{}),
+		client.NewCredit("quota", 50), client.NewHold("studio", 100, anHour, client.WithID("render"), client.WithCode(4)))
+	results, err := s.client.Submit(s.t.Context(), client.Group(client.NewDebit("quota", 7), client.NewCredit("quota", 1),
+		client.NewDebit("studio", 200, client.WithCode(3)),
+		client.NewCaptureHold("render", client.Capture{Amount: 130}, client.WithOverrun()))...)
+	must(s.t, err)
+	s.do(client.NewDebit("studio", 1000))
+	form := fmt.Sprintf("refund?account=studio&entry=%d", results[2].GetSequence())
+	s.read(form, "The same group gave 1 IMG to quota", "does not take that back")
+	outdated := s.read(form, "Refund a group", "7 IMG from quota", "2.00 USD from studio for code 3", "1.00 USD from studio for code 4",
+		"0.30 USD from studio for code 4", "Total to refund 7 IMG to quota, 3.30 USD to studio", "Refund 4 charges", "!10.00")
+	alone := s.read(s.link(outdated, fmt.Sprint("Refund only entry #", results[2].GetSequence())), "Refund a charge", "!quota")
+	s.send("refund", fieldsOf(alone, "amount", "0.50", "reason", "slow"), 200, "0.50 USD was refunded to studio. It is entry")
+	review := s.send("refund", fieldsOf(outdated, "reason", "outage"), 409, "Nothing was done", "of which 0.50 USD was refunded before",
+		"2.80 USD to studio")
+
+	s.do(client.NewSetFrozen("quota", client.FullyFrozen))
+	refused := s.send("refund", fieldsOf(review, "reason", "outage"), 409, "account frozen")
+	s.read("?q=studio", "Available 87.20")
+	s.do(client.NewSetFrozen("quota", client.Thawed))
+	again := fieldsOf(s.read(s.link(refused, "Start again")), "reason", "outage")
+	s.send("refund", again, 200, "2.80 USD was refunded to studio. 7 IMG was refunded to quota.", "Available 90.00",
+		"Each charge has its own refund", "!It is entry")
+	s.send("refund", again, 200, "This was done already", "Available 90.00")
+	s.read("?q=quota", "Available 51", "outage")
+	s.read(form, "All of this charge has been refunded")
 }
 
 // The balance does not rise as the review's figures say, so its words must warn of that.

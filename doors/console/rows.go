@@ -10,6 +10,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/ballastdb/ballast/internal/callername"
+	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
 )
@@ -85,6 +86,7 @@ var kindsInWords = map[ballastv1.EntryKind]string{
 	ballastv1.EntryKind_ENTRY_KIND_HOLD_CREATED:     "Hold",
 	ballastv1.EntryKind_ENTRY_KIND_HOLD_VOIDED:      "Hold released",
 	ballastv1.EntryKind_ENTRY_KIND_HOLD_EXPIRED:     "Hold expired",
+	ballastv1.EntryKind_ENTRY_KIND_PAYOUT:           "Paid out",
 }
 
 // kindOf names an entry. words are those of the command line, which serve for all other entries.
@@ -128,28 +130,33 @@ func (c *customer) Note(r *row) string {
 		return amountText(e.GetAmount()+hold.GetReleased(), e.GetScale()) + " was held"
 	case e.GetParent() != "":
 		return "below " + e.GetParent()
+	case e.GetCap() != nil:
+		return trimAmounts(activity.CapOfEntry(e, e.GetScale())) + " until " + c.text(e.GetCap().GetResetsAt(), minuteLayout)
 	}
 	detail := strings.Replace(r.Detail, activity.EndInWords(e.GetGrant()), "", 1) // that end is in UTC
 	if detail != r.Detail {
 		detail += " until " + c.text(e.GetGrant().GetExpiresAt(), minuteLayout)
 	}
+	if start := e.GetGrant().GetStartsAt(); start != 0 {
+		detail = strings.Replace(detail, timetext.Words(start), c.text(start, minuteLayout), 1)
+	}
 	return trimAmounts(strings.TrimLeft(detail, ":, "))
 }
 
-// GrantName names the grant that the entry is about, unless the title does.
+// GrantName names the grant that the entry is about, as far as the title does not.
 func (r *row) GrantName() string {
 	grant := r.Entry.GetGrant()
 	if r.Signature() != nil || grant.GetFirstSequence() == r.Sequence && originNames[grant.GetOrigin()] != "" {
-		return ""
+		return grant.GetAllowance()
 	}
-	return cmp.Or(originNames[grant.GetOrigin()], grantName(readable(r.Grant)))
+	return cmp.Or(originNames[grant.GetOrigin()], grantName(readable(r.Grant))) + activity.Named(grant.GetAllowance())
 }
 
 // ShownParts returns the grants that paid or got money back. What a hold gives back to them is left
 // out, because the row does not show the hold taking it. So are the sources of a rollover.
 func (r *row) ShownParts() (parts []activity.Part) {
 	for i, part := range r.Entry.GetParts() {
-		if !part.GetReleased() && r.Parts[i].Effect != activity.PartCarried {
+		if !part.GetReleased() && part.GetAmount() != 0 && r.Parts[i].Effect != activity.PartCarried {
 			parts = append(parts, r.Parts[i])
 		}
 	}
@@ -193,11 +200,13 @@ func readable(id string) string {
 }
 
 // Code returns the name or number of the code, or "".
-func (r *row) Code() string {
-	if r.coded.GetCode() == 0 {
+func (r *row) Code() string { return codeOf(r.coded) }
+
+func codeOf(e *ballastv1.Entry) string {
+	if e.GetCode() == 0 {
 		return ""
 	}
-	return cmp.Or(r.coded.GetCodeName(), fmt.Sprint("code ", r.coded.GetCode()))
+	return cmp.Or(e.GetCodeName(), fmt.Sprint("code ", e.GetCode()))
 }
 
 // Duplicate reports whether the event is a likely duplicate that was not refunded.
@@ -205,6 +214,14 @@ func (r *row) Duplicate() bool { return r.TwiceOf != 0 && r.UndoneBy == 0 && r.E
 
 // Refundable reports whether the event is a charge of which something can be refunded.
 func (r *row) Refundable() bool { return r.UndoneBy == 0 && isCharge(r.Entry, r.account) }
+
+// Undone returns the word for an event that was reversed.
+func (r *row) Undone() string {
+	if r.Entry.GetKind() == ballastv1.EntryKind_ENTRY_KIND_PAYOUT || r.Entry.GetChargeback() != nil {
+		return "reversed"
+	}
+	return "refunded"
+}
 
 // LastRefund returns the newest entry that refunds this one.
 func (r *row) LastRefund() uint64 { return slices.Max(r.RefundedBy) }

@@ -26,6 +26,9 @@ type usage struct {
 	Balance, Used *chart
 	// Children has what each account below has used, in minor units.
 	Children map[string]int64
+	// Spenders are the accounts at any depth below that spent the most. It is empty if Children
+	// tell the same.
+	Spenders []*ballastv1.Spender
 	// Problem says why there are no charts.
 	Problem string
 }
@@ -58,7 +61,29 @@ func (v *pageRequest) readUsage(page *customer) *usage {
 	for _, child := range answer.GetChildren() {
 		u.Children[child.GetAccount()] = child.GetSums().GetUsed()
 	}
+	if len(u.Children) > 0 {
+		u.Spenders = v.topSpenders(ctx, page, shown)
+	}
 	return u
+}
+
+// spendersShown limits the ranking of the accounts below one.
+const spendersShown = 10
+
+func (v *pageRequest) topSpenders(ctx context.Context, page *customer, shown period.Period) (top []*ballastv1.Spender) {
+	id := page.Account.GetId()
+	for spender, err := range v.client.ListSpenders(ctx, id, wirePeriod(shown), v.read(client.WithPageSize(spendersShown))...) {
+		if err != nil { // the page is of use without them
+			return nil
+		}
+		if top = append(top, spender); len(top) == spendersShown {
+			break
+		}
+	}
+	if !page.MoreChildren && !slices.ContainsFunc(top, func(s *ballastv1.Spender) bool { return s.GetParent() != id }) {
+		return nil
+	}
+	return top
 }
 
 func wirePeriod(p period.Period) *ballastv1.Period {

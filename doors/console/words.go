@@ -17,6 +17,7 @@ var words = template.FuncMap{
 	"grouped": grouped,
 	"aligned": aligned,
 	"short":   trimAmounts,
+	"capital": capitalized,
 	"bytes":   render.Bytes,
 	"ends": func(nanoseconds int64) string {
 		if until := time.Until(time.Unix(0, nanoseconds)); until > 0 {

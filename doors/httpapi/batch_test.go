@@ -209,20 +209,3 @@ func testWrongBatches(s *site) {
 	s.batch(debits[:1000]...)
 	s.has(s.want(200, "GET", "/v1/accounts/wrong", ""), "posted=90.00")
 }
-
-// BenchmarkBatch reports what one debit in a batch costs, with the member and the caller.
-func BenchmarkBatch(b *testing.B) {
-	s := open(b)
-	s.want(200, "POST", "/v1/credits", `{"account": "alice", "amount": "1000000000"}`)
-	const size = 250
-	var body []byte
-	for i := range b.N {
-		body = fmt.Appendf(body, `,{"path":"/v1/debits","key":"debit-%d","body":{"account":"alice","amount":"0.01"}}`, i)
-		if (i+1)%size == 0 || i == b.N-1 {
-			if a := s.ask("POST", "/v1/batch", `{"requests":[`+string(body[1:])+`]}`); strings.Contains(a.body, `"code"`) {
-				b.Fatal(a.body)
-			}
-			body = body[:0]
-		}
-	}
-}

@@ -2,7 +2,9 @@ package httpapi
 
 import (
 	"encoding/json"
+	"errors"
 
+	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -14,8 +16,8 @@ type givenCaps struct {
 }
 
 // checkOmittedCaps refuses a request that would remove caps without saying so. The operation
-// replaces all caps, and on the wire a list that is left out is an empty one. JSON can tell them
-// apart, so a caller may only leave out a list that is empty for the account.
+// replaces a whole list, and on the wire a list that is left out is an empty one. JSON can tell
+// them apart, so a caller may only leave out a list that is empty for the account.
 func (c *call) checkOmittedCaps(op *ballastv1.Operation, body []byte, path string) error {
 	k := op.GetSetVelocity()
 	if k == nil {
@@ -35,7 +37,11 @@ func (c *call) checkOmittedCaps(op *ballastv1.Operation, body []byte, path strin
 	if err != nil {
 		return err
 	}
-	omitted := given.omitted(account, path)
+	list, err := c.capsFor(account, k.GetOnly())
+	if err != nil {
+		return err
+	}
+	omitted := given.omitted(list, path)
 	if omitted == nil {
 		return nil
 	}
@@ -45,8 +51,17 @@ func (c *call) checkOmittedCaps(op *ballastv1.Operation, body []byte, path strin
 	return omitted
 }
 
+// capsFor returns the account's list of caps for exactly these codes, or nil.
+func (c *call) capsFor(account *ballastv1.Account, only []string) (*ballastv1.CodeCaps, error) {
+	list, err := c.client.CapsFor(c.r.Context(), account, only)
+	if errors.Is(err, client.ErrInvalid) { // the operation gets that answer too
+		return nil, nil
+	}
+	return list, err
+}
+
 // omitted returns an error about the first list that the account has and the request leaves out.
-func (g *givenCaps) omitted(account *ballastv1.Account, path string) error {
+func (g *givenCaps) omitted(account *ballastv1.CodeCaps, path string) error {
 	const list = "it is missing, but the account has such caps: send them again to keep them, or [] to remove them"
 	switch {
 	case g.Rolling == nil && len(account.GetCaps()) > 0:

@@ -51,7 +51,11 @@ var ownDescriptions = map[protoreflect.FullName]string{
 		"null is refused.",
 	"ballast.v1.Reverse.amount": "An amount of at most what is not refunded yet. The rest can be reversed later only with `in_parts`. " +
 		"Leave it out to reverse all of that; null is refused.",
-	"ballast.v1.RefusingCap.window": `A rolling cap: its window. "0s" for a calendar cap.`,
+	"ballast.v1.RevokeGrant.amount": "An amount of at most what is left: take back only this much, and let the grant go on. Leave it " +
+		"out to end the grant; null is refused. Needs cluster version 4.",
+	"ballast.v1.ExportReportRequest.accounts": "Only these accounts of the ledger, at most 1,000, each with its row. Empty: all, as totals.",
+	"ballast.v1.RefusingCap.window":           `A rolling cap: its window. "0s" for a calendar cap.`,
+
 	"ballast.v1.ReadState.age":      `Stale reads: the time since the member last heard from a leader. "-1ns": never since it started.`,
 	"ballast.v1.ReadState.log_time": "Log time at that index. Absent on an empty store.",
 	"ballast.v1.HoldRecord.ended":   "Log time of its end. Absent while it is open.",

@@ -195,7 +195,7 @@ func (s *schemas) answer(d protoreflect.MessageDescriptor) object {
 	s.made = append(s.made, property{name, nil})
 	properties, required := object{}, []string(nil)
 	for _, fd := range fieldsOf(d) {
-		if fd.FullName() == grpcOnly {
+		if isGRPCOnly(fd) {
 			continue
 		}
 		field, class := string(fd.Name()), opinfo.OfField(fd).Class()

@@ -63,6 +63,8 @@ var appliedProperties = object{
 	unitsOf("posted"),
 	{"available", decimal("What the account had available afterwards.")},
 	unitsOf("available"),
+	{"restricted", decimal("What the account had left of credit for certain codes. It is in posted, but not in available.")},
+	unitsOf("restricted"),
 	{"credit_posted", decimal("For a transfer, the posted balance of the credited account afterwards.")},
 	unitsOf("credit_posted"),
 }
@@ -135,6 +137,7 @@ var fixedSchemas = object{
 		{"attempt", described(number, "The attempt that was refused.")},
 		{"account", described(text, "The account that a refusal is about. If an account with a parent spends, the level that refused.")},
 		{"cap", reference("RefusingCap")},
+		{"next_allowance_at", described(instant, "If funds were lacking, when an allowance next brings credit that could pay.")},
 		{"asked", decimal("The amount that was refused.")},
 		unitsOf("asked"),
 		{"available", decimal("The most that would have passed.")},

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
@@ -220,13 +221,16 @@ func applied(op *ballastv1.Operation, r *ballastv1.Result, scale *uint32) object
 	if layout == opinfo.EmptyResult {
 		return o
 	}
-	if moved := opinfo.Amount(op, r); moved != 0 {
+	if moved := opinfo.Amount(op, r); moved != 0 || op.GetReverse() != nil { // a chargeback may have moved nothing
 		o.addMoney("amount", moved, scale)
 	}
 	if posted, known := opinfo.Posted(op, r); known {
 		o.addMoney("posted", posted, scale)
 	}
 	o.addMoney("available", r.GetAvailable(), scale)
+	if r.Restricted != nil {
+		o.addMoney("restricted", r.GetRestricted(), scale)
+	}
 	if layout == opinfo.TransferResult {
 		o.addMoney("credit_posted", r.GetCreditPosted(), scale)
 	}
@@ -240,8 +244,8 @@ var passes = map[ballastv1.ResultCode]bool{
 	ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED: true, ballastv1.ResultCode_RESULT_CODE_VELOCITY_EXCEEDED: true,
 	ballastv1.ResultCode_RESULT_CODE_BOUND_EXCEEDED: true, ballastv1.ResultCode_RESULT_CODE_NOT_EMPTY: true,
 	ballastv1.ResultCode_RESULT_CODE_TOP_UP_OPEN: true, ballastv1.ResultCode_RESULT_CODE_TOO_MANY_GRANTS: true,
-	ballastv1.ResultCode_RESULT_CODE_HAS_CHILDREN: true,
-	ballastv1.ResultCode_RESULT_CODE_TOO_EARLY:    true, ballastv1.ResultCode_RESULT_CODE_TOP_UP_LEASED: true,
+	ballastv1.ResultCode_RESULT_CODE_HAS_CHILDREN: true, ballastv1.ResultCode_RESULT_CODE_TOO_MANY_ALLOWANCES: true,
+	ballastv1.ResultCode_RESULT_CODE_TOO_EARLY: true, ballastv1.ResultCode_RESULT_CODE_TOP_UP_LEASED: true,
 }
 
 // leavesGrantsOut reports whether op is a transfer that may spend only the plain balance.
@@ -254,16 +258,27 @@ func leavesGrantsOut(op *ballastv1.Operation) bool {
 
 // advice explains the refusals whose names do not say what to do.
 var advice = map[ballastv1.ResultCode]string{
-	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_HOLD:     " Add overrun to capture more than was held.",
-	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_ENTRY:    " Only that much of the entry is left to refund. An overrun has a second entry.",
-	ballastv1.ResultCode_RESULT_CODE_ALREADY_REVERSED: " If a part of the entry is left, add in_parts to refund it.",
-	ballastv1.ResultCode_RESULT_CODE_GRANT_ENDED:      " The grant has ended, or the end that you sent is not in the future.",
-	ballastv1.ResultCode_RESULT_CODE_TOO_MANY_GRANTS:  " One of the account's grants must first be spent, expire or be revoked.",
-	ballastv1.ResultCode_RESULT_CODE_SPENDS_GRANTS:    " The hold is paid from grants. Add spend_grants to move them to another account.",
-	ballastv1.ResultCode_RESULT_CODE_HAS_PARENT:       " An account with a parent has no money of its own. Use its root.",
-	ballastv1.ResultCode_RESULT_CODE_NOT_EMPTY:        " Move its balance elsewhere, and capture or void its holds first.",
-	ballastv1.ResultCode_RESULT_CODE_HAS_CHILDREN:     " Close the accounts below it first.",
-	ballastv1.ResultCode_RESULT_CODE_TOO_MANY_LEVELS:  " There are at most four levels. Choose a parent that is higher up.",
+	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_HOLD:      " Add overrun to capture more than was held.",
+	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_ENTRY:     " Only that much of the entry is left to refund. An overrun has a second entry.",
+	ballastv1.ResultCode_RESULT_CODE_ALREADY_REVERSED:  " If a part of the entry is left, add in_parts to refund it.",
+	ballastv1.ResultCode_RESULT_CODE_GRANT_ENDED:       " The grant has ended, or the end that you sent is not in the future.",
+	ballastv1.ResultCode_RESULT_CODE_TOO_MANY_GRANTS:   " One of the account's grants must first be spent, expire or be revoked.",
+	ballastv1.ResultCode_RESULT_CODE_SPENDS_GRANTS:     " The hold is paid from grants. Add spend_grants to move them to another account.",
+	ballastv1.ResultCode_RESULT_CODE_HAS_PARENT:        " An account with a parent has no money of its own. Use its root.",
+	ballastv1.ResultCode_RESULT_CODE_NOT_EMPTY:         " Move its balance elsewhere, end its holds, and revoke its grants first.",
+	ballastv1.ResultCode_RESULT_CODE_HAS_CHILDREN:      " Close the accounts below it first.",
+	ballastv1.ResultCode_RESULT_CODE_TOO_MANY_LEVELS:   " There are at most four levels. Choose a parent that is higher up.",
+	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_GRANT:     " Only that much is left of the grant.",
+	ballastv1.ResultCode_RESULT_CODE_NOT_A_PAYMENT:     " Only a credit, a paid grant or a top-up can be charged back.",
+	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_PAYMENT:   " That much is not left of the payment. Leave out amount to charge back the rest.",
+	ballastv1.ResultCode_RESULT_CODE_CURRENCY_MISMATCH: " Send the payment's currency, and an amount that the ledger can hold exactly.",
+	ballastv1.ResultCode_RESULT_CODE_UNKNOWN_CAP:       " Send the period of one of the account's calendar caps, and all its codes as only.",
+	ballastv1.ResultCode_RESULT_CODE_TOO_MANY_CAPS:     " An account has at most 8 caps in all its lists. Remove one first.",
+	ballastv1.ResultCode_RESULT_CODE_PRICE_NEEDED:      " The allowance has a price. Send what the whole period costs as price.",
+
+	ballastv1.ResultCode_RESULT_CODE_RESTRICTED_CREDIT: " The hold is paid from credit for its code. Capture it with that code or none, " +
+		"and not to another account.",
+	ballastv1.ResultCode_RESULT_CODE_TOO_MANY_ALLOWANCES: " End one of the account's 8 allowances, and wait for the end of its period.",
 }
 
 // adviceFor explains a refusal, also where its code means something else for this kind of
@@ -273,6 +288,11 @@ func adviceFor(op *ballastv1.Operation, code ballastv1.ResultCode) string {
 	switch {
 	case lacksFunds && leavesGrantsOut(op):
 		return " If the account has grants, they pay for a transfer only with spend_grants."
+	case lacksFunds && op.GetPayout() != nil:
+		return " Grants, held money and the overdraft cannot be paid out."
+	case op.GetChargeback() != nil && code == ballastv1.ResultCode_RESULT_CODE_UNKNOWN_GRANT:
+		return " The grant ended so long ago that it is forgotten, and with it how much had expired. To charge it back as if all was " +
+			"spent, send the sequence of its entry and the amount, with a new key. The account's statement has that entry."
 	case lacksFunds && op.GetSetLimits() != nil:
 		return " The limits must cover what the account owes and holds. Grants do not count for that, because they can end."
 	case op.GetSetAllowance() != nil && code == ballastv1.ResultCode_RESULT_CODE_GRANT_ENDED:
@@ -311,6 +331,11 @@ func (c *call) refusal(op *ballastv1.Operation, r *ballastv1.Result, scale *uint
 	if limit := r.GetCap(); limit != nil && scale != nil {
 		p.detail += ": " + captext.Refusal(limit, amount.Format(limit.GetLimit(), *scale))
 		p.more = append(p.more, property{"cap", (&writer{}).message(limit.ProtoReflect(), scale)})
+	}
+	if r.NextAllowanceAt != nil {
+		at := time.Unix(0, r.GetNextAllowanceAt()).UTC().Format(time.RFC3339Nano)
+		p.detail += ": the next allowance comes at " + at
+		p.more = append(p.more, property{"next_allowance_at", at})
 	}
 	p.detail += "." + adviceFor(op, r.GetCode())
 	switch {

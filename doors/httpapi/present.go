@@ -13,27 +13,32 @@ import (
 
 // alwaysSet are the messages and times that the wire could leave out, but members always send.
 var alwaysSet = map[protoreflect.Name][]protoreflect.Name{
-	"AdvanceClockResponse": {"time"},
-	"CalendarCapUse":       {"cap", "started_at", "resets_at"},
-	"CapUse":               {"cap"},
-	"ChildSums":            {"sums"},
-	"CodeSums":             {"sums"},
-	"DaySums":              {"start", "sums"},
-	"Entry":                {"log_time"},
-	"GetClockResponse":     {"time"},
-	"GetEntryResponse":     {"entry"},
-	"GetGrantResponse":     {"grant"},
-	"GetHoldResponse":      {"hold"},
-	"GetTopUpResponse":     {"top_up"},
-	"GetUsageResponse":     {"head", "sums"},
-	"GrantRecord":          {"created"},
-	"HoldChange":           {"expires"},
-	"HoldRecord":           {"created", "expires"},
-	"NameCodeResponse":     {"code"},
-	"Refusal":              {"time", "result"},
-	"RenameCodeResponse":   {"code"},
-	"ReportHead":           {"period", "log_time"},
-	"TopUpRecord":          {"created", "charge_by"},
+	"AdvanceClockResponse":  {"time"},
+	"AllowanceAlert":        {"started_at", "ends_at"},
+	"CalendarCapUse":        {"cap", "started_at", "resets_at"},
+	"CapUse":                {"cap"},
+	"ChildSums":             {"sums"},
+	"CodeSums":              {"sums"},
+	"DaySums":               {"start", "sums"},
+	"Entry":                 {"log_time"},
+	"AccountSums":           {"sums"},
+	"ExportReportResponse":  {"head", "totals"},
+	"ExportRevenueResponse": {"head"},
+	"ReportTotals":          {"sums"},
+	"GetClockResponse":      {"time"},
+	"GetEntryResponse":      {"entry"},
+	"GetGrantResponse":      {"grant"},
+	"GetHoldResponse":       {"hold"},
+	"GetTopUpResponse":      {"top_up"},
+	"GetUsageResponse":      {"head", "sums"},
+	"GrantRecord":           {"created"},
+	"HoldChange":            {"expires"},
+	"HoldRecord":            {"created", "expires"},
+	"NameCodeResponse":      {"code"},
+	"Refusal":               {"time", "result"},
+	"RenameCodeResponse":    {"code"},
+	"ReportHead":            {"period", "log_time"},
+	"TopUpRecord":           {"created", "charge_by"},
 }
 
 // isAlwaysPresent reports whether writer writes a field in every answer.
@@ -41,7 +46,8 @@ func isAlwaysPresent(fd protoreflect.FieldDescriptor) bool {
 	if !fd.HasPresence() && opinfo.OfField(fd).Class() != opinfo.Instant {
 		return true
 	}
-	isReadState := fd.Message() != nil && fd.Message().Name() == "ReadState"
+	isInList := fd.ContainingMessage().Name() == "GetAllowanceResponse" // a list has one state for all
+	isReadState := fd.Message() != nil && fd.Message().Name() == "ReadState" && !isInList
 	return isReadState || slices.Contains(alwaysSet[fd.ContainingMessage().Name()], fd.Name())
 }
 
@@ -66,8 +72,8 @@ func appliedWith(description string, amounts ...string) object {
 // appliedSchemaOf returns the name of the schema with which a kind of operation is answered.
 func appliedSchemaOf(kind protoreflect.MessageDescriptor) string {
 	row, _ := opinfo.OfRequest(kind)
-	// An amount of 0 is left out: a charge may be declined, and a grant may be used up.
-	mayMoveNothing := kind.Name() == "SettleTopUp" || kind.Name() == "RevokeGrant"
+	// An amount of 0 is left out: a charge may be declined, and a grant may be used up or expired.
+	mayMoveNothing := kind.Name() == "SettleTopUp" || kind.Name() == "RevokeGrant" || kind.Name() == "Chargeback"
 	switch layout := row.Result; {
 	case layout == opinfo.EmptyResult, layout == opinfo.AmountOnlyResult && mayMoveNothing:
 		return "Applied"

@@ -162,7 +162,8 @@ func refusalStatus(code ballastv1.ResultCode) int {
 		return http.StatusBadRequest
 	case ballastv1.ResultCode_RESULT_CODE_UNKNOWN_ACCOUNT, ballastv1.ResultCode_RESULT_CODE_UNKNOWN_LEDGER,
 		ballastv1.ResultCode_RESULT_CODE_UNKNOWN_HOLD, ballastv1.ResultCode_RESULT_CODE_UNKNOWN_GRANT,
-		ballastv1.ResultCode_RESULT_CODE_UNKNOWN_ENTRY, ballastv1.ResultCode_RESULT_CODE_UNKNOWN_TOP_UP:
+		ballastv1.ResultCode_RESULT_CODE_UNKNOWN_ENTRY, ballastv1.ResultCode_RESULT_CODE_UNKNOWN_TOP_UP,
+		ballastv1.ResultCode_RESULT_CODE_UNKNOWN_CAP:
 		return http.StatusNotFound
 	case ballastv1.ResultCode_RESULT_CODE_CONFLICT, ballastv1.ResultCode_RESULT_CODE_SUPERSEDED,
 		ballastv1.ResultCode_RESULT_CODE_VERSION_MISMATCH,

@@ -46,14 +46,14 @@ func (c *call) storedID(key string) (string, error) {
 	return bare, nil
 }
 
-var namedByOperation = []opinfo.Field{opinfo.OperationID, opinfo.Hold, opinfo.Grant}
+var namedByOperation = []opinfo.Field{opinfo.OperationID, opinfo.Hold, opinfo.Grant, opinfo.Payment}
 
 // unquoteIDs applies storedID to the fields of a message that have the id of an operation. A hold
 // or a grant has the id of the operation that made it.
 func (c *call) unquoteIDs(m protoreflect.Message) error {
 	fields := m.Descriptor().Fields()
 	for i := range fields.Len() {
-		if fd := fields.Get(i); slices.Contains(namedByOperation, opinfo.OfField(fd).Class()) && !fd.IsList() {
+		if fd := fields.Get(i); slices.Contains(namedByOperation, opinfo.OfField(fd).Class()) && !fd.IsList() && m.Has(fd) {
 			id, err := c.storedID(m.Get(fd).String())
 			if err != nil {
 				return err

@@ -40,9 +40,15 @@ func (r *reader) setAmounts(ledgerScale *uint32) error {
 		if ledgerScale == nil {
 			return invalid(a.path, "the request names no ledger or account, so the amount cannot be read")
 		}
-		scale := *ledgerScale
+		scale, inCurrency := opinfo.ScaleOf(a.to, a.field)
+		if !inCurrency {
+			scale = *ledgerScale
+		}
 		units, err := amount.Parse(a.text, scale)
 		switch {
+		case errors.Is(err, amount.ErrTooManyDecimals) && inCurrency:
+			return invalid(a.path, "%q has more decimal places than its currency, which counts in steps of %s: nothing is rounded",
+				a.text, amount.Format(1, scale))
 		case errors.Is(err, amount.ErrTooManyDecimals):
 			return invalid(a.path, "%q has more decimal places than the ledger, which counts in steps of %s: nothing is rounded",
 				a.text, amount.Format(1, scale))
@@ -190,6 +196,9 @@ func (r *reader) field(m protoreflect.Message, fd protoreflect.FieldDescriptor, 
 			if name, isName := codeNameIn(element); isName && fd == watchedCodes {
 				r.codeNames = append(r.codeNames, name)
 				continue
+			}
+			if _, err := strconv.ParseUint(string(element), 10, 32); err == nil && fd.Name() == "only" { // a code's number
+				element = strconv.AppendQuote(nil, string(element))
 			}
 			v, err := scalar(fd, element, at)
 			if err != nil {

@@ -26,14 +26,20 @@ var routes = []route{
 		"Gives a code its first name. It is safe to repeat.").posted().servedBy((*call).nameCode),
 	read("/v1/ledgers/{ledger}/codes/rename", "CodeService.RenameCode", "renameCode",
 		"Changes the name that is shown for a code. The former name keeps working.").posted().servedBy((*call).renameCode),
+	reportRoute("/v1/ledgers/{ledger}/report", "ReportService.ExportReport", "getReport",
+		"Adds up a ledger's entries over a period. It has rows only for the accounts that you name.").servedBy((*call).report),
+	reportRoute("/v1/ledgers/{ledger}/revenue", "RevenueService.ExportRevenue", "getRevenue",
+		"Adds up what a ledger's customers have paid in a period, and what became of that money.").servedBy((*call).revenue),
 
 	change("/v1/accounts", "create_account", "createAccount", "Opens an account."),
-	read("/v1/accounts", "MoneyService.ListAccounts", "listAccounts", "Lists accounts in order of id, a page at a time."),
+	read("/v1/accounts", "MoneyService.ListAccounts", "listAccounts",
+		"Lists accounts in order of id, a page at a time. With below, an empty page may have a next one."),
 	accountRoute("/v1/accounts/{id}", "getAccount", "Reads an account with its balance."),
 	read("/v1/balances", "MoneyService.GetAccounts", "getAccounts", "Reads several accounts at the same instant."),
 	change("/v1/accounts/{account}/limits", "set_limits", "setLimits", "Changes an account's floor, ceiling or debt limit."),
 	change("/v1/accounts/{account}/frozen", "set_frozen", "setFrozen", "Freezes or thaws an account."),
-	change("/v1/accounts/{account}/caps", "set_velocity", "setCaps", "Replaces all caps on an account's debits."),
+	change("/v1/accounts/{account}/caps", "set_velocity", "setCaps", "Replaces an account's caps for all charges, or for a set of codes."),
+	change("/v1/accounts/{account}/caps/extra", "add_extra", "addExtra", "Adds room to a calendar cap until its present window ends."),
 	read("/v1/accounts/{account}/budget", "CreditService.GetBudget", "getBudget",
 		"Reads what an account can spend now, and the caps of every level."),
 	read("/v1/accounts/{account}/children", "CreditService.ListChildren", "listChildren",
@@ -44,7 +50,10 @@ var routes = []route{
 		"Lists an account's entries, newest first, a page at a time. With a filter, an empty page may have a next one.").saysNotFound(),
 	read("/v1/accounts/{account}/past-balance", "MoneyService.GetPastBalance", "getPastBalance",
 		"Reads an account's posted balance at a time, or after an entry.").saysNotFound(),
-	usageRoute("/v1/accounts/{account}/usage", "getUsage", "Adds up an account's entries over a period, by day, code and child account."),
+	periodRoute("/v1/accounts/{account}/usage", "ReportService.GetUsage", "getUsage",
+		"Adds up an account's entries over a period, by day, code and child account.").servedBy((*call).usage),
+	periodRoute("/v1/accounts/{account}/spenders", "SpenderService.ListSpenders", "listSpenders",
+		"Lists the accounts at any depth below an account by what they spent, a page at a time.").servedBy((*call).spenders),
 	activityOf("/v1/accounts/{account}/activity", "getActivity",
 		"Lists what happened on an account, refusals too, newest first, a page at a time."),
 	read("/v1/accounts/{account}/refusals", "SupportService.GetRefusals", "getRefusals",
@@ -53,9 +62,10 @@ var routes = []route{
 		"Lists an account's open holds, a page at a time.").saysNotFound(),
 	read("/v1/accounts/{account}/grants", "CreditService.ListGrants", "listGrants",
 		"Lists an account's grants in the order in which they are spent."),
-	change("/v1/accounts/{account}/allowance", "set_allowance", "setAllowance", "Sets, replaces or ends an account's allowance."),
+	change("/v1/accounts/{account}/allowance", "set_allowance", "setAllowance", "Sets, replaces or ends an allowance of an account."),
 	read("/v1/accounts/{account}/allowance", "CreditService.GetAllowance", "getAllowance",
-		"Reads an account's allowance and its present period."),
+		"Reads an allowance of an account, and its present period."),
+	read("/v1/accounts/{account}/allowances", "AllowanceService.ListAllowances", "listAllowances", "Lists an account's allowances."),
 	change("/v1/accounts/{account}/top-up-policy", "set_top_up_policy", "setTopUpPolicy", "Sets or removes an account's top-up policy."),
 	read("/v1/accounts/{account}/top-up-policy", "MoneyService.GetTopUpPolicy", "getTopUpPolicy",
 		"Reads an account's top-up policy and the state of its top-ups.").saysNotFound(),
@@ -66,6 +76,8 @@ var routes = []route{
 	change("/v1/partial-debits", "transfer_up_to", "transferUpTo", "Debits or transfers what is available, up to an amount."),
 	change("/v1/bounded-changes", "bounded_change", "boundedChange", "Raises or lowers a balance, but not beyond a bound."),
 	change("/v1/reversals", "reverse", "reverse", "Moves back what an entry moved, or a part of it."),
+	change("/v1/payouts", "payout", "payout", "Returns cash to a customer. It takes no grant, no held money and no overdraft."),
+	change("/v1/chargebacks", "chargeback", "chargeback", "Takes back the credit that a disputed payment bought."),
 	group("/v1/groups", "submitGroup", "Does several operations together: all take effect or none does."),
 	batch("/v1/batch", "submitBatch", "Does several independent changes, each with its own key and its own answer."),
 
@@ -78,7 +90,7 @@ var routes = []route{
 	change("/v1/grants", "create_grant", "createGrant", "Gives an account credit that can end. The grant's id is that of the operation."),
 	read("/v1/grants/{id}", "CreditService.GetGrant", "getGrant", "Reads a grant."),
 	change("/v1/grants/{grant}/extend", "extend_grant", "extendGrant", "Gives a grant more time."),
-	change("/v1/grants/{grant}/revoke", "revoke_grant", "revokeGrant", "Ends a grant and takes back what is left of it."),
+	change("/v1/grants/{grant}/revoke", "revoke_grant", "revokeGrant", "Ends a grant and takes back what is left, or takes back a part."),
 
 	read("/v1/operations/{id}", "MoneyService.GetOperation", "getOperation",
 		"Reads the outcome of an operation, by its Idempotency-Key.").servedBy((*call).operationByID),
@@ -116,7 +128,9 @@ type route struct {
 	schema string
 	// streams means that the answer goes on until the caller ends it.
 	streams bool
-	serve   func(*call) (any, error)
+	// slow means that the answer may take reportTime.
+	slow  bool
+	serve func(*call) (any, error)
 	// readOperations reads a body of at most maxBody bytes. Only routes that submit operations have
 	// it.
 	readOperations func(c *call, body []byte) error

@@ -18,6 +18,9 @@ func (c *call) scaleOfOperation(op *ballastv1.Operation) (*uint32, error) {
 	if k := op.GetCreateAccount(); k != nil && k.GetLedger() == "" && k.GetParent() == "" {
 		return nil, invalid("ledger", "it is missing: name the account's ledger, or its parent")
 	}
+	if k := op.GetChargeback(); k != nil && k.GetOf() == nil {
+		return nil, invalid("payment", "it is missing: send the id of a credit, a grant or a top-up, or the sequence number of its entry")
+	}
 	scale, err := c.scaleOfNames(opinfo.Names(op))
 	if err != nil {
 		if scale, err = c.scaleOfRepeat(op.GetId(), err); err != nil {
@@ -59,6 +62,8 @@ func (c *call) scaleOfNames(names iter.Seq[opinfo.Name]) (*uint32, error) {
 			return c.scaleOfTopUp(name.ID)
 		case opinfo.Entry:
 			return c.scaleOfEntry(name.Sequence)
+		case opinfo.Payment:
+			return c.scaleOfPayment(name.ID)
 		}
 		return nil, fmt.Errorf("the scale of a name of class %d cannot be found", name.Class())
 	}
@@ -155,4 +160,19 @@ func (c *call) scaleOfEntry(sequence uint64) (*uint32, error) {
 		return nil, err
 	}
 	return &entry.Scale, nil
+}
+
+func (c *call) scaleOfPayment(id string) (*uint32, error) {
+	if id == "" {
+		return nil, invalid("payment", "it is empty")
+	}
+	payment, err := c.client.FindPayment(c.r.Context(), id)
+	if errors.Is(err, client.ErrUnknownEntry) {
+		return nil, notFound("unknown_entry", fmt.Sprintf("No credit, grant or top-up %q is known. Nothing was done. A top-up's id is "+
+			"forgotten after some days: find its top_up_succeeded entry by its reference, and send that entry's sequence.", id))
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &payment.Scale, nil
 }

@@ -141,7 +141,11 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, route *route) err
 	}
 	defer s.callers.Leave(is)
 	if !route.streams {
-		ctx, cancel := context.WithTimeout(r.Context(), answerTime)
+		limit := answerTime
+		if route.slow {
+			limit = reportTime
+		}
+		ctx, cancel := context.WithTimeout(r.Context(), limit)
 		defer cancel()
 		r = r.WithContext(ctx)
 	}

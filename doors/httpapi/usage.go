@@ -1,29 +1,40 @@
 package httpapi
 
 import (
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ballastdb/ballast/doors/callers"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// usageRoute returns the route that reads an account's usage. A query cannot nest, so the fields of
-// the period stand beside those of the request.
-func usageRoute(path, name, summary string) route {
-	r := read(path, "ReportService.GetUsage", name, summary).servedBy((*call).usage)
+// periodRoute returns a route that adds up an account's entries. A query cannot nest, so the fields
+// of the period stand beside those of the request.
+func periodRoute(path, rpc, name, summary string) route {
+	r := read(path, rpc, name, summary)
 	r.input = append(fieldsOf(r.request.Fields().ByName("period").Message()), fieldsOf(r.request, "account", "period")...)
 	return r
 }
 
-func (c *call) usage() (any, error) {
-	r, request, period := &reader{}, &ballastv1.GetUsageRequest{}, &ballastv1.Period{}
+// readWithPeriod reads the request of a periodRoute, and takes a place for its answer.
+func (c *call) readWithPeriod(request proto.Message, period *ballastv1.Period) (release func(), err error) {
+	r := &reader{}
 	if err := c.readPath(r, request.ProtoReflect()); err != nil {
 		return nil, err
 	}
 	if err := c.readQuery(r, all(period.ProtoReflect()), all(request.ProtoReflect(), "account", "period")); err != nil {
 		return nil, err
 	}
-	release, err := c.places.usage.Take(c.r.Context(), c.token)
-	if err != nil {
+	if release, err = c.places.usage.Take(c.r.Context(), c.token); err != nil {
 		return nil, callers.ErrFull
+	}
+	return release, nil
+}
+
+func (c *call) usage() (any, error) {
+	request, period := &ballastv1.GetUsageRequest{}, &ballastv1.Period{}
+	release, err := c.readWithPeriod(request, period)
+	if err != nil {
+		return nil, err
 	}
 	defer release()
 	usage, err := c.client.Usage(c.r.Context(), request.GetAccount(), period, freshness(request.GetConsistency())...)
@@ -31,4 +42,17 @@ func (c *call) usage() (any, error) {
 		return nil, err
 	}
 	return nil, c.send(c.writer().message(usage.ProtoReflect(), &usage.GetHead().Scale))
+}
+
+func (c *call) spenders() (any, error) {
+	request, answer := &ballastv1.ListSpendersRequest{Period: &ballastv1.Period{}}, &ballastv1.ListSpendersResponse{}
+	release, err := c.readWithPeriod(request, request.GetPeriod())
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	if err := c.client.Read(c.r.Context(), ballastv1.SpenderService_ListSpenders_FullMethodName, request, answer); err != nil {
+		return nil, err
+	}
+	return render(answer.ProtoReflect()), nil
 }

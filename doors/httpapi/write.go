@@ -42,9 +42,12 @@ func (o *object) addMoney(name string, units int64, scale *uint32) {
 	*o = append(*o, property{name, money{units, scale}})
 }
 
-// grpcOnly is left out of answers. With it, the libraries' getEntry would not return an entry,
-// because they unwrap only answers that have one field.
-const grpcOnly = "ballast.v1.GetEntryResponse.reversed"
+// isGRPCOnly reports whether a field is left out of answers. With `reversed`, the libraries'
+// getEntry would not return an entry, because they unwrap only answers that have one field. `rows`
+// ends a stream.
+func isGRPCOnly(fd protoreflect.FieldDescriptor) bool {
+	return fd.FullName() == "ballast.v1.GetEntryResponse.reversed" || fd.Name() == "rows"
+}
 
 // writer converts wire messages to JSON objects.
 type writer struct {
@@ -73,17 +76,26 @@ func (w *writer) message(m protoreflect.Message, scale *uint32) object {
 		fd := fields.Get(i)
 		name, v := string(fd.Name()), m.Get(fd)
 		switch class := opinfo.OfField(fd).Class(); {
-		case fd.HasPresence() && !m.Has(fd), fd.FullName() == grpcOnly:
+		case fd.HasPresence() && !m.Has(fd), isGRPCOnly(fd):
 		case fd.IsList():
 			o = append(o, property{name, w.list(fd, v.List(), scale)})
 		case class == opinfo.Money:
-			o.addMoney(name, v.Int(), scale)
+			o.addMoney(name, v.Int(), scaleOfField(m, fd, scale))
 		case class == opinfo.Instant && v.Int() == 0:
 		default:
 			o = append(o, property{name, w.value(fd, v, scale)})
 		}
 	}
 	return o
+}
+
+// scaleOfField returns the scale of an amount: that of its currency if it has one, and otherwise
+// the ledger's.
+func scaleOfField(m protoreflect.Message, fd protoreflect.FieldDescriptor, ledgerScale *uint32) *uint32 {
+	if scale, differs := opinfo.ScaleOf(m, fd); differs {
+		return new(scale)
+	}
+	return ledgerScale
 }
 
 func (w *writer) list(fd protoreflect.FieldDescriptor, list protoreflect.List, scale *uint32) lazyList {

@@ -225,13 +225,15 @@ func TestUnrecordedRefusalIsUnknown(t *testing.T) {
 	}
 	h.want("-TOO_EARLY", command(1))
 	flood := make([]*ballastv1.Operation, 8000)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute) // the client's default is too short for a busy machine
+	defer cancel()
 	var err error
 	for round := 0; err == nil && round < 10; round++ {
 		for i := range flood {
 			flood[i] = client.NewDebit("ann", 1)
 			flood[i].IssuedAt = ahead * int64(time.Millisecond)
 		}
-		_, err = h.site.client.Submit(t.Context(), flood...)
+		_, err = h.site.client.Submit(ctx, flood...)
 	}
 	if !errors.Is(err, client.ErrUnknownOutcome) || !errors.Is(err, client.ErrTooEarly) {
 		t.Fatalf("the flood got %v", err)

@@ -81,10 +81,13 @@ func (c *coder) bytes(v *[]byte) {
 }
 
 func (c *coder) text(v *string) {
-	b := []byte(*v)
-	if c.bytes(&b); c.reading {
-		*v = string(b)
+	if !c.reading {
+		c.b = append(binary.AppendUvarint(c.b, uint64(len(*v))), *v...)
+		return
 	}
+	var b []byte
+	c.bytes(&b)
+	*v = string(b)
 }
 
 // length codes the length of a list of at most limit elements. When reading, it makes the list. The

@@ -40,10 +40,24 @@ const (
 	EntryAllowanceGranted EntryKind = 31
 	EntryGrantCarried     EntryKind = 32
 	EntryCapAlert         EntryKind = 33
-	// EntryDebtPaid needs cluster version 4. It has no amount, only parts.
-	EntryDebtPaid EntryKind = 34
+	// These need cluster version 4. An EntryDebtPaid has no amount, only parts or a change of the
+	// debt from chargebacks.
+	EntryDebtPaid   EntryKind = 34
+	EntryPayout     EntryKind = 35
+	EntryChargeback EntryKind = 36
+	// A grant that starts later has an EntryGrantScheduled, without an amount, and then an
+	// EntryGrantStarted. An EntryGrantEnding warns of a grant's end.
+	EntryGrantScheduled EntryKind = 37
+	EntryGrantStarted   EntryKind = 38
+	EntryGrantEnding    EntryKind = 39
+	EntryAllowanceAlert EntryKind = 40
+	// An EntryCodeCapsSet is like an EntryVelocitySet, for the list of some codes. An
+	// EntryCapRefused tells of a cap's first refusal in a window.
+	EntryCodeCapsSet   EntryKind = 41
+	EntryCapExtraAdded EntryKind = 42
+	EntryCapRefused    EntryKind = 43
 	// EntryNewest is the highest kind that this version writes.
-	EntryNewest = EntryDebtPaid
+	EntryNewest = EntryCapRefused
 )
 
 // Entry is the immutable record of an operation that took effect. Its byte slices alias the buffer
@@ -93,8 +107,9 @@ type Entry struct {
 	Expires             int64
 	InParts, Ended      bool
 
-	// Asked is the requested amount of an EntryUpTo. Original is the entry that an EntryReversal
-	// reversed. Caps are the caps after an EntryVelocitySet.
+	// Asked is the requested amount of an EntryUpTo, an EntryCapExtraAdded or an EntryCapRefused.
+	// Original is the entry that an EntryReversal reversed. Caps are the rolling caps after an
+	// EntryVelocitySet or an EntryCodeCapsSet.
 	Asked    int64
 	Original uint64
 	Caps     [MaxCaps]Cap

@@ -1,6 +1,7 @@
 package format
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 )
@@ -137,15 +138,20 @@ func (e *Entry) cutTail(b []byte, version byte, flags uint16) (rest []byte, err 
 func (e *Entry) decodeDetails(b []byte) error {
 	want := 0
 	switch e.Kind {
-	case EntryCredit, EntryDebit, EntryTransfer, EntryAccountClosed:
-	case EntryGrantCreated, EntryGrantExtended, EntryGrantRevoked, EntryGrantExpired, EntryAllowanceGranted, EntryGrantCarried:
+	case EntryCredit, EntryDebit, EntryTransfer, EntryAccountClosed, EntryPayout:
+	case EntryGrantCreated, EntryGrantExtended, EntryGrantRevoked, EntryGrantExpired, EntryAllowanceGranted, EntryGrantCarried,
+		EntryGrantScheduled, EntryGrantStarted, EntryGrantEnding:
 		return e.requireExtension(b, e.More().Grant != nil)
 	case EntryAllowanceSet:
 		return e.requireExtension(b, e.More().Terms != nil && e.More().Terms.Allowance != nil)
 	case EntryCapAlert:
 		return e.requireExtension(b, e.More().Alert != nil)
+	case EntryAllowanceAlert:
+		return e.requireExtension(b, e.More().AllowanceAlert != nil)
 	case EntryDebtPaid:
-		return e.requireExtension(b, len(e.More().Parts) > 0)
+		return e.requireExtension(b, len(e.More().Parts) > 0 || e.More().Disputed != 0)
+	case EntryChargeback:
+		return e.requireExtension(b, e.More().Chargeback != nil)
 	case EntryLedgerCreated:
 		want = 3
 	case EntryAccountCreated:
@@ -158,6 +164,12 @@ func (e *Entry) decodeDetails(b []byte) error {
 		return e.decodeHold(b)
 	case EntryUpTo, EntryReversal, EntryVelocitySet, EntryLowBalanceSet, EntryLowBalance:
 		return e.decodeNumbers(b)
+	case EntryCodeCapsSet:
+		return cmp.Or(e.decodeNumbers(b), e.requireExtension(nil, e.More().Terms != nil))
+	case EntryCapExtraAdded:
+		return cmp.Or(e.decodeNumbers(b), e.requireExtension(nil, e.More().Alert != nil))
+	case EntryCapRefused:
+		return cmp.Or(e.decodeNumbers(b), e.requireExtension(nil, e.More().Refusing != nil))
 	case EntryTopUpPolicySet:
 		return e.decodePolicy(b)
 	case EntryTopUpOpened, EntryTopUpLeased, EntryTopUpSucceeded, EntryTopUpDeclined, EntryTopUpUnknown, EntryTopUpCancelled:
@@ -205,7 +217,7 @@ func (e *Entry) requireExtension(details []byte, complete bool) error {
 func (e *Entry) decodeNumbers(b []byte) error {
 	want := 8
 	switch e.Kind {
-	case EntryVelocitySet:
+	case EntryVelocitySet, EntryCodeCapsSet:
 		want = 16 * MaxCaps
 	case EntryLowBalanceSet, EntryLowBalance:
 		want = 16
@@ -214,11 +226,11 @@ func (e *Entry) decodeNumbers(b []byte) error {
 		return corrupt("kind %d has %d bytes of details, want %d", e.Kind, len(b), want)
 	}
 	switch e.Kind {
-	case EntryUpTo:
+	case EntryUpTo, EntryCapExtraAdded, EntryCapRefused:
 		e.Asked = i64(b)
 	case EntryReversal:
 		e.Original = le.Uint64(b)
-	case EntryVelocitySet:
+	case EntryVelocitySet, EntryCodeCapsSet:
 		for i := range e.Caps {
 			e.Caps[i] = Cap{i64(b[16*i:]), i64(b[16*i+8:])}
 		}

@@ -21,8 +21,9 @@ type Draft struct {
 	// Details must be set for the kinds that Details names. Extension may be nil.
 	Details   *Details
 	Extension *Extension
-	// If HasFingerprint is set, the entry gets a Fingerprint of Op with this Content.
+	// If HasFingerprint is set, the entry gets a Fingerprint of Op with this Place and Content.
 	HasFingerprint bool
+	Place          GroupPlace
 	Content        uint64
 	Caller         []byte
 }
@@ -93,7 +94,7 @@ func AppendEntry(dst []byte, d *Draft, sequence uint64, time int64, hash *page.D
 		version = entryVersionThree
 	}
 	if d.HasFingerprint {
-		dst = appendFingerprint(dst, d.Content, op)
+		dst = appendFingerprint(dst, d)
 		flags |= entryHasFingerprint
 		version = entryVersionThree
 	}
@@ -130,11 +131,11 @@ func (d *Draft) appendDetails(dst []byte) []byte {
 		return appendPolicyDetails(dst, d.Details.Policy)
 	case EntryTopUpOpened, EntryTopUpLeased, EntryTopUpSucceeded, EntryTopUpDeclined, EntryTopUpUnknown, EntryTopUpCancelled:
 		return appendTopUpDetails(dst, &d.Details.TopUp)
-	case EntryUpTo:
+	case EntryUpTo, EntryCapExtraAdded, EntryCapRefused:
 		return le.AppendUint64(dst, uint64(op.Amount))
 	case EntryReversal:
 		return le.AppendUint64(dst, op.Entry)
-	case EntryVelocitySet:
+	case EntryVelocitySet, EntryCodeCapsSet:
 		for _, c := range op.Caps {
 			dst = le.AppendUint64(le.AppendUint64(dst, uint64(c.Window)), uint64(c.Limit))
 		}

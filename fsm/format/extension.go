@@ -24,6 +24,17 @@ type Extension struct {
 	Overrun bool
 	Excess  int64
 
+	// Chargeback is set on a chargeback, and on its reversal. OfPayout marks the reversal of a
+	// payout.
+	Chargeback *Chargeback
+	OfPayout   bool
+	// Disputed is what the entry added to the debt from chargebacks of its customer's account. That
+	// is the debited account of a chargeback, and otherwise the credited one.
+	Disputed int64
+
+	// DebitRestricted and CreditRestricted are the restricted credit of the entry's two accounts.
+	DebitRestricted, CreditRestricted Restricted
+
 	// Grant is the grant that the entry is about.
 	Grant *GrantChange
 
@@ -35,24 +46,42 @@ type Extension struct {
 	// against calendar caps. For a capture these are those of its hold.
 	CountedAt int64
 	CountedBy uint64
+	// CountedCode is the code by which caps have counted the amount, if the entry has none: that
+	// of a capture's hold. It is only set for accounts with caps for codes.
+	CountedCode uint32
 
 	// Terms has the settings after an entry that changes a debt limit, a threshold, a top-up
 	// policy, an allowance or caps, or that opens an account.
 	Terms *Terms
-	// Alert is set on an EntryCapAlert.
-	Alert *CalendarCapUse
+	// Alert is the cap of an EntryCapExtraAdded, or of an EntryCapAlert with the share that was
+	// reached as its AlertPercent. Refusing is the cap of an EntryCapRefused. If such a cap is for
+	// certain codes, Terms has them.
+	Alert    *CalendarCapUse
+	Refusing *RefusingCap
+	// AllowanceAlert is set on an EntryAllowanceAlert.
+	AllowanceAlert *AllowanceAlert
 }
+
+// Restricted is what an account has left of credit for certain codes after an entry, and what that
+// entry has added to it.
+type Restricted struct{ After, Change int64 }
 
 // Part is the share of one grant in an entry.
 type Part struct {
 	Grant []byte // its id
 	First uint64 // the entry that created it, which tells it from a later grant with the same id
 	Free  bool
+	// Restricted means that the grant pays only for certain codes.
+	Restricted bool
 	// Released marks an amount that a hold gave back. It is not part of the entry's amount.
 	Released bool
-	Amount   int64
-	// Left and Held are the grant's amounts afterwards.
-	Left, Held int64
+	// ChargedBack marks an amount that a chargeback took from the grant, or that its reversal gave
+	// back. It may be 0 if only the grant's value changed.
+	ChargedBack bool
+	Amount      int64
+	// Left, Held and Waiting are the grant's amounts afterwards.
+	Left, Held, Waiting int64
+	Value               Value
 }
 
 // GrantChange is a grant as an entry about it records it. The amounts are those afterwards.
@@ -63,7 +92,16 @@ type GrantChange struct {
 	Priority           uint8
 	Free               bool
 	Amount, Left, Held int64
+	Waiting            int64 // comes when the grant starts
 	Expires            int64 // Unix nanoseconds; 0: never
+	GrantExtras
+	// Price is in the currency of Value. It is 0 if the grant has none.
+	Price int64
+	Value Value
+	// Returned is the money that a downgrade gave back for the entry's amount. Unless HasReturned
+	// is set, revoked credit returns the value that it had.
+	HasReturned bool
+	Returned    int64
 }
 
 // Level is an account below the root that an entry concerns.
@@ -73,10 +111,11 @@ type Level struct {
 }
 
 const (
-	// MaxParts is the most parts in an entry. A capture may name its last grant twice.
-	MaxParts = MaxActiveGrants + 8
+	// MaxParts is the most parts in an entry. Each allowance may add a grant and its rollovers, and
+	// a capture may name its last grant twice.
+	MaxParts = MaxActiveGrants + 4*MaxAllowances
 	// maxExtension is an upper bound for the length of an encoded Extension.
-	maxExtension = MaxParts*(MaxIDLen+48) + 1024
+	maxExtension = MaxParts*(MaxIDLen+82) + 2048
 )
 
 var noExtension Extension
@@ -125,13 +164,28 @@ func (e *Entry) ChangeOf(slot uint32) int64 {
 	return 0
 }
 
+// RestrictedOf returns the restricted credit of the account at slot.
+func (e *Entry) RestrictedOf(slot uint32) Restricted {
+	switch {
+	case e.HasDebit && e.DebitSlot == slot:
+		return e.More().DebitRestricted
+	case e.HasCredit && e.CreditSlot == slot:
+		return e.More().CreditRestricted
+	}
+	return Restricted{}
+}
+
 func (x *Extension) code(c *coder) {
 	hasParts, hasLevels := len(x.Parts) > 0, len(x.Levels) > 0
 	hasDue, hasOverdraft, hasExcess, hasCounted := x.Due != 0, x.Overdraft != 0, x.Excess != 0, x.CountedBy != 0
 	hasGrant, hasTerms, hasAlert := x.Grant != nil, x.Terms != nil, x.Alert != nil
 	hasDebtEnd, hasOtherDebt, hasLater := x.DebtEnd != 0, x.OtherDebt != 0, x.Later != 0
+	hasChargeback, hasDisputed := x.Chargeback != nil, x.Disputed != 0
+	hasRestricted, hasAllowanceAlert := x.hasRestricted(), x.AllowanceAlert != nil
+	hasCountedCode, hasExtra, hasRefusing := x.CountedCode != 0, hasAlert && x.Alert.Extra != 0, x.Refusing != nil
 	c.flags(&hasParts, &hasLevels, &hasDue, &hasGrant, &hasOverdraft, &hasCounted, &x.Overrun, &hasExcess, &hasTerms, &hasAlert,
-		&hasDebtEnd, &hasOtherDebt, &hasLater)
+		&hasDebtEnd, &hasOtherDebt, &hasLater, &hasChargeback, &x.OfPayout, &hasDisputed, &hasRestricted, &hasAllowanceAlert,
+		&hasCountedCode, &hasExtra, &hasRefusing)
 	if hasParts {
 		length(c, &x.Parts, MaxParts)
 		for i := range x.Parts {
@@ -166,24 +220,66 @@ func (x *Extension) code(c *coder) {
 	c.optionalInt(hasDebtEnd, &x.DebtEnd)
 	c.optionalInt(hasOtherDebt, &x.OtherDebt)
 	c.optionalInt(hasLater, &x.Later)
+	if present(c, hasChargeback, &x.Chargeback) {
+		x.Chargeback.code(c)
+	}
+	c.optionalInt(hasDisputed, &x.Disputed)
+	if hasRestricted {
+		c.ints(&x.DebitRestricted.After, &x.DebitRestricted.Change, &x.CreditRestricted.After, &x.CreditRestricted.Change)
+		c.require(x.hasRestricted())
+	}
+	if present(c, hasAllowanceAlert, &x.AllowanceAlert) {
+		x.AllowanceAlert.code(c)
+	}
+	if hasCountedCode {
+		codeUint(c, &x.CountedCode)
+		c.require(x.CountedCode != 0)
+	}
+	if c.require(hasAlert || !hasExtra); hasAlert {
+		c.optionalInt(hasExtra, &x.Alert.Extra)
+	}
+	if present(c, hasRefusing, &x.Refusing) {
+		x.Refusing.code(c)
+	}
 	// A flag that announces an empty field would give the same value a second encoding.
 	c.require(hasParts == (len(x.Parts) > 0) && hasLevels == (len(x.Levels) > 0) && hasCounted == (x.CountedBy != 0))
 }
 
+func (x *Extension) hasRestricted() bool {
+	return x.DebitRestricted != Restricted{} || x.CreditRestricted != Restricted{}
+}
+
 func (p *Part) code(c *coder) {
-	c.flags(&p.Free, &p.Released)
+	hasWaiting := p.Waiting != 0
+	c.flags(&p.Free, &p.Released, &p.Value.Priced, &p.ChargedBack, &p.Restricted, &hasWaiting)
 	c.bytes(&p.Grant)
 	codeUint(c, &p.First)
 	c.ints(&p.Amount, &p.Left, &p.Held)
+	if p.Value.Priced {
+		p.Value.code(c)
+	}
+	c.optionalInt(hasWaiting, &p.Waiting)
 }
 
 func (g *GrantChange) code(c *coder) {
-	c.flags(&g.Free)
+	hasWaiting, hasExtras := g.Waiting != 0, g.GrantExtras != GrantExtras{}
+	c.flags(&g.Free, &g.Value.Priced, &hasWaiting, &hasExtras, &g.HasReturned)
 	c.bytes(&g.ID)
 	codeUint(c, &g.First)
 	codeUint(c, &g.Origin)
 	codeUint(c, &g.Priority)
 	c.ints(&g.Amount, &g.Left, &g.Held, &g.Expires)
+	if g.Value.Priced {
+		c.ints(&g.Price)
+		g.Value.code(c)
+	}
+	c.optionalInt(hasWaiting, &g.Waiting)
+	if hasExtras {
+		g.GrantExtras.code(c)
+	}
+	if g.HasReturned {
+		c.ints(&g.Returned)
+	}
 }
 
 // appendExtension encodes x and then its length in 2 bytes, because entries are read from both

@@ -1,7 +1,7 @@
 package format
 
 // fieldSet is a set of the optional fields of an Operation.
-type fieldSet uint32
+type fieldSet uint64
 
 const (
 	fieldDebit fieldSet = 1 << iota
@@ -35,6 +35,14 @@ const (
 	fieldParent
 	fieldCalendarCaps
 	fieldResume
+	fieldNoGrants
+	fieldPrice // with HasPrice
+	fieldCurrency
+	fieldPayment
+	fieldOnly // with HasOnly
+	fieldStarts
+	fieldWarn
+	fieldPeriod
 )
 
 // termNames has the names in ballast.v1 of the fields that cluster version 3 added to older kinds.
@@ -98,14 +106,22 @@ func (t *Terms) fields() fieldSet {
 		fieldAllowance.only(t.Allowance != nil) |
 		fieldParent.only(len(t.Parent) > 0) |
 		fieldCalendarCaps.only(len(t.Caps) > 0) |
-		fieldResume.only(t.Resume)
+		fieldResume.only(t.Resume) |
+		fieldNoGrants.only(t.NoGrants) |
+		fieldPrice.only(t.HasPrice || t.Price != 0) |
+		fieldCurrency.only(t.Currency != "") |
+		fieldPayment.only(len(t.Payment) > 0) |
+		fieldOnly.only(t.HasOnly || !t.Only.IsAll()) |
+		fieldStarts.only(t.Starts != 0) |
+		fieldWarn.only(t.Warn != 0) |
+		fieldPeriod.only(t.Period != 0)
 }
 
 // Since returns the lowest cluster version at which the operation may be proposed, and the field,
 // as ballast.v1 calls it, that needs this version.
 func (op *Operation) Since() (version uint32, field string) {
-	if op.GetTerms().Resume {
-		return Version4, "resume"
+	if field := op.needsVersion4(); field != "" {
+		return Version4, field
 	}
 	if !op.simple && op.Optimistic {
 		return Version3, "optimistic"
@@ -133,4 +149,32 @@ func (op *Operation) Since() (version uint32, field string) {
 		return Version2, "round_to"
 	}
 	return Version1, "kind"
+}
+
+// needsVersion4 returns the field that needs cluster version 4, or "".
+func (op *Operation) needsVersion4() string {
+	switch t := op.GetTerms(); {
+	case op.Kind.Since() == Version4:
+		return "kind"
+	case t == &noTerms:
+	case t.Resume:
+		return "resume"
+	case t.NoGrants:
+		return "no_grants"
+	case t.HasPrice:
+		return "price"
+	case op.Kind == KindRevokeGrant && op.Amount != 0:
+		return "amount"
+	case t.HasOnly:
+		return "only"
+	case t.Starts != 0:
+		return "starts_at"
+	case t.Warn != 0:
+		return "warn"
+	case haveAlerts(t.Caps):
+		return "alerts"
+	case t.Allowance != nil:
+		return t.Allowance.needsVersion4()
+	}
+	return ""
 }

@@ -11,13 +11,39 @@ type Fingerprint struct {
 	Content uint64
 	Attempt uint32
 	Kind    Kind
+	Place   GroupPlace
 }
 
-// fingerprintBytes is the length of an encoded fingerprint: content 8 | attempt 4 | kind 1.
+// GroupPlace says where an operation stood in its atomic group. The numbers are those of
+// ballast.v1.GroupPlace. 0: it was in none, or its entry is older than cluster version 4.
+type GroupPlace uint8
+
+// Places in a group.
+const (
+	PlaceFirst  GroupPlace = 1
+	PlaceMiddle GroupPlace = 2
+	PlaceLast   GroupPlace = 3
+)
+
+// PlaceIn returns the place of operation i of n that take effect together.
+func PlaceIn(i, n int) GroupPlace {
+	switch {
+	case n == 1:
+		return 0
+	case i == 0:
+		return PlaceFirst
+	case i == n-1:
+		return PlaceLast
+	}
+	return PlaceMiddle
+}
+
+// fingerprintBytes is the length of an encoded fingerprint: content 8 | attempt 4 | kind + 64 ×
+// place 1.
 const fingerprintBytes = 13
 
-func appendFingerprint(dst []byte, content uint64, op *Operation) []byte {
-	return append(le.AppendUint32(le.AppendUint64(dst, content), op.Attempt), byte(op.Kind))
+func appendFingerprint(dst []byte, d *Draft) []byte {
+	return append(le.AppendUint32(le.AppendUint64(dst, d.Content), d.Op.Attempt), byte(d.Op.Kind)+maxKinds*byte(d.Place))
 }
 
 // cutFingerprint decodes the fingerprint at the end of b, and returns what comes before it.
@@ -26,7 +52,8 @@ func (e *Entry) cutFingerprint(b []byte) ([]byte, error) {
 	if at < 0 {
 		return nil, corrupt("%d bytes for a fingerprint, want %d", len(b), fingerprintBytes)
 	}
-	e.Fingerprint = Fingerprint{Content: le.Uint64(b[at:]), Attempt: le.Uint32(b[at+8:]), Kind: Kind(b[at+12])}
+	e.Fingerprint = Fingerprint{Content: le.Uint64(b[at:]), Attempt: le.Uint32(b[at+8:])}
+	e.Fingerprint.Kind, e.Fingerprint.Place = Kind(b[at+12]%maxKinds), GroupPlace(b[at+12]/maxKinds)
 	if e.Fingerprint.Attempt == 0 || e.Fingerprint.Kind == 0 {
 		return nil, corrupt("a fingerprint of attempt %d and kind %d", e.Fingerprint.Attempt, e.Fingerprint.Kind)
 	}

@@ -12,7 +12,7 @@ const (
 	// next one is refused.
 	MaxOpenGrants = limits.OpenGrants
 	// MaxActiveGrants limits the grants that an entry can name. Refunds and top-ups can take an
-	// account beyond MaxOpenGrants, but not beyond this. An allowance may add a few: see maxParts.
+	// account beyond MaxOpenGrants, but not beyond this. Allowances may add a few: see MaxParts.
 	MaxActiveGrants = 2 * MaxOpenGrants
 	// MaxPriority is the highest priority number, which is spent last.
 	MaxPriority = limits.MaxPriority
@@ -33,7 +33,27 @@ const (
 	OriginTopUp     GrantOrigin = 4
 )
 
+// GrantExtras are the terms that few grants have. They need cluster version 4.
+type GrantExtras struct {
+	Only CodeSet
+	// Starts is the instant for which the grant was scheduled, or 0. Warn is as in Terms.
+	Starts, Warn int64
+	// Allowance is the name of the allowance that made it.
+	Allowance string
+}
+
+func (x *GrantExtras) code(c *coder) {
+	x.Only.code(c)
+	c.ints(&x.Starts, &x.Warn)
+	c.text(&x.Allowance)
+	c.require(*x != GrantExtras{})
+}
+
 var (
+	errOnly   = &FieldError{"only", "want 1 to 8 codes, each from 1"}
+	errStarts = &FieldError{"starts_at", "want a time after 1970, and before expires_at"}
+	errWarn   = &FieldError{"warn", "want 1 ns to 100 years, and only for a grant that ends"}
+
 	errGrant    = &FieldError{"grant", "want 1 to 255 bytes of UTF-8 without control characters: the id of the operation that made it"}
 	errExpires  = &FieldError{"expires_at", "want a time after 1970, and not together with expires_in"}
 	errLifespan = &FieldError{"expires_in", "want 1 ns to 100 years"}
@@ -44,7 +64,33 @@ var (
 )
 
 func validateGrant(op *Operation) *FieldError {
-	return cmp.Or(validateAmountOf(op.Credit, op), validateEnd(op.GetTerms()), validatePriority(op.GetTerms()), validateNewGrantID(op))
+	t := op.GetTerms()
+	switch {
+	case t.HasPrice && t.Price == 0:
+		return errPrice
+	case t.HasOnly && t.Only.IsAll():
+		return errOnly
+	case t.Starts < 0, t.Expires > 0 && t.Starts >= t.Expires:
+		return errStarts
+	case t.Warn < 0 || t.Warn > MaxGrantLifetime, t.Warn > 0 && t.Expires == 0 && t.Lifetime == 0:
+		return errWarn
+	}
+	return cmp.Or(validateAmountOf(op.Credit, op), validateEnd(t), validateCreditTerms(t), validateNewGrantID(op))
+}
+
+// validateCreditTerms checks the terms that grants and allowances have in common.
+func validateCreditTerms(t *Terms) *FieldError {
+	switch {
+	case t.Priority > MaxPriority:
+		return errPriority
+	case !t.Only.IsAll() && !t.HasOnly, t.Only != CodeSet{} && !t.Only.Valid():
+		return errOnly
+	}
+	return validatePrice(t)
+}
+
+func validateRevokeGrant(op *Operation) *FieldError {
+	return cmp.Or(validateGrantID(op), validateAllOrPart(op))
 }
 
 // validateNewGrantID keeps callers from taking an id that derivedUUID may return later. Such ids
@@ -54,11 +100,19 @@ func validateNewGrantID(op *Operation) *FieldError {
 	if op.UUID {
 		isUUID = copy(id[:], op.ID) == len(id)
 	}
-	if isUUID && id[6]>>4 == 8 {
+	if isUUID && isDerived(id) {
 		return errDerivedID
 	}
 	return nil
 }
+
+// MayBeDerivedID reports whether a text could be the id of an allowance's grant or of a top-up.
+func MayBeDerivedID(text []byte) bool {
+	id, isUUID := ParseAnyUUID(text)
+	return isUUID && isDerived(id)
+}
+
+func isDerived(id [16]byte) bool { return id[6]>>4 == 8 }
 
 func validateExtendGrant(op *Operation) *FieldError {
 	t := op.GetTerms()
@@ -83,59 +137,4 @@ func validateEnd(t *Terms) *FieldError {
 		return errLifespan
 	}
 	return nil
-}
-
-func validatePriority(t *Terms) *FieldError {
-	if t.Priority > MaxPriority {
-		return errPriority
-	}
-	return nil
-}
-
-// AllowanceTerms is what a caller sets of an allowance, beside Terms.Priority and Terms.Free.
-type AllowanceTerms struct {
-	// Off ends the allowance when the present period has run out. No other field is set then.
-	Off bool
-	// Amount is granted in each period, in minor units.
-	Amount int64
-	// Schedule gives the periods. Without From, period 0 begins now, or for periods of the calendar
-	// at the start of today. But an account that has such periods already keeps them.
-	Schedule
-	// Rollover is the most that is carried into the next period, in minor units.
-	Rollover int64
-	// Times is the number of periods, counted from period 0. 0: no limit.
-	Times uint32
-	// Now grants at once what the present period has had less than Amount.
-	Now bool
-}
-
-func (t *AllowanceTerms) code(c *coder) {
-	c.flags(&t.Off, &t.Now)
-	c.ints(&t.Amount, &t.Rollover)
-	codeUint(c, &t.Times)
-	t.Schedule.code(c)
-}
-
-var (
-	errRollover = &FieldError{"rollover", "want at least 0 minor units"}
-	errOff      = &FieldError{"off", "want no other field but the account"}
-)
-
-func validateSetAllowance(op *Operation) *FieldError {
-	t := op.GetTerms()
-	switch a := t.Allowance; {
-	case !isAccount(op.Credit):
-		return errAccount
-	case a == nil:
-		return errAmount
-	case a.Off && (*a != AllowanceTerms{Off: true} || t.Priority != 0 || t.Free):
-		return errOff
-	case a.Off:
-		return nil
-	case a.Amount <= 0:
-		return errAmount
-	case a.Rollover < 0:
-		return errRollover
-	}
-	return cmp.Or(t.Allowance.Validate(), validatePriority(t))
 }

@@ -41,7 +41,8 @@ func EntryKeys(seed uint64, b []byte) (size int, id, reference uint64) {
 func Asked(kind EntryKind) bool {
 	switch kind {
 	case EntryHoldExpired, EntryLowBalance, EntryTopUpOpened, EntryTopUpCancelled,
-		EntryGrantExpired, EntryAllowanceGranted, EntryGrantCarried, EntryCapAlert, EntryDebtPaid:
+		EntryGrantExpired, EntryAllowanceGranted, EntryGrantCarried, EntryCapAlert, EntryDebtPaid,
+		EntryGrantStarted, EntryGrantEnding, EntryAllowanceAlert, EntryCapRefused:
 		return false
 	}
 	return true

@@ -31,6 +31,9 @@ const (
 	KindExtendGrant   Kind = 43
 	KindRevokeGrant   Kind = 44
 	KindSetAllowance  Kind = 45
+	KindPayout        Kind = 46
+	KindChargeback    Kind = 47
+	KindAddExtra      Kind = 48
 )
 
 // maxKinds limits the numbers of kinds, because the record of an operation id has six bits for one.
@@ -107,7 +110,7 @@ var kinds = [256]kindInfo{
 	},
 	KindSetVelocity: {
 		since: Version1, entry: EntryVelocitySet, validate: validateSetVelocity,
-		fields: fieldCredit | fieldCaps | fieldCalendarCaps | fieldIfVersion,
+		fields: fieldCredit | fieldCaps | fieldCalendarCaps | fieldOnly | fieldIfVersion,
 		grows:  func(op *Operation) bool { return op.fields()&(fieldCaps|fieldCalendarCaps) != 0 },
 	},
 	KindSetLowBalance: {
@@ -117,7 +120,7 @@ var kinds = [256]kindInfo{
 	},
 	KindHold: {
 		since: Version1, entry: EntryHoldCreated, validate: validateHold, resultHasAmount: true,
-		fields: fieldDebit | fieldAmount | fieldTimeout | fieldParts | fieldIfVersion,
+		fields: fieldDebit | fieldAmount | fieldTimeout | fieldParts | fieldNoGrants | fieldIfVersion,
 		grows:  always,
 	},
 	KindCapture: {
@@ -147,21 +150,34 @@ var kinds = [256]kindInfo{
 	},
 	KindGrant: {
 		since: Version3, entry: EntryGrantCreated, validate: validateGrant,
-		fields: fieldCredit | fieldAmount | fieldExpires | fieldLifetime | fieldGrantOrder | fieldIfVersion,
-		grows:  always,
+		fields: fieldCredit | fieldAmount | fieldExpires | fieldLifetime | fieldGrantOrder | fieldPrice | fieldCurrency |
+			fieldOnly | fieldStarts | fieldWarn | fieldIfVersion,
+		grows: always,
 	},
 	KindExtendGrant: {
 		since: Version3, entry: EntryGrantExtended, validate: validateExtendGrant,
 		fields: fieldGrant | fieldExpires | fieldLifetime | fieldIfVersion,
 	},
 	KindRevokeGrant: {
-		since: Version3, entry: EntryGrantRevoked, validate: validateGrantID, resultHasAmount: true,
-		fields: fieldGrant | fieldIfVersion,
+		since: Version3, entry: EntryGrantRevoked, validate: validateRevokeGrant, resultHasAmount: true,
+		fields: fieldGrant | fieldAmount | fieldIfVersion,
 	},
 	KindSetAllowance: {
 		since: Version3, entry: EntryAllowanceSet, validate: validateSetAllowance,
-		fields: fieldCredit | fieldAllowance | fieldGrantOrder | fieldIfVersion,
+		fields: fieldCredit | fieldAllowance | fieldGrantOrder | fieldPrice | fieldCurrency | fieldOnly | fieldIfVersion,
 		grows:  func(op *Operation) bool { return !op.GetTerms().Allowance.Off },
+	},
+	KindPayout: {
+		since: Version4, entry: EntryPayout, validate: validatePayout, resultHasAmount: true,
+		fields: fieldDebit | fieldAmount | fieldIfVersion,
+	},
+	KindChargeback: {
+		since: Version4, entry: EntryChargeback, validate: validateChargeback, resultHasAmount: true,
+		fields: fieldPayment | fieldEntry | fieldAmount | fieldCurrency | fieldIfVersion,
+	},
+	KindAddExtra: {
+		since: Version4, entry: EntryCapExtraAdded, validate: validateAddExtra,
+		fields: fieldCredit | fieldAmount | fieldPeriod | fieldOnly | fieldIfVersion,
 	},
 }
 

@@ -81,8 +81,21 @@ func validateCapture(op *Operation) *FieldError {
 		return e
 	case len(op.Credit) > 0 && !isAccount(op.Credit):
 		return errCredit
-	case op.Amount < 0:
+	}
+	return validateAllOrPart(op)
+}
+
+// validateAllOrPart checks an amount for which 0 means all of it.
+func validateAllOrPart(op *Operation) *FieldError {
+	if op.Amount < 0 {
 		return errCapture
 	}
 	return nil
+}
+
+func validatePayout(op *Operation) *FieldError {
+	if !isAccount(op.Debit) {
+		return errAccount
+	}
+	return validateAllOrPart(op)
 }

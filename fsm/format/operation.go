@@ -53,9 +53,9 @@ type Operation struct {
 	// part of the operation's content: see caller.go.
 	Caller []byte
 
-	// Debit is the debited account (KindDebit, KindTransfer, KindUpTo, KindSetTopUp), or the
-	// account whose money is held (KindHold). For KindSetTopUp, empty means the ledger's system
-	// account.
+	// Debit is the debited account (KindDebit, KindTransfer, KindUpTo, KindPayout, KindSetTopUp),
+	// or the account whose money is held (KindHold). For KindSetTopUp, empty means the ledger's
+	// system account.
 	Debit []byte
 	// Credit is the credited account (KindCredit, KindTransfer, KindCapture, KindUpTo), or the
 	// account to create or change (KindCreateAccount, KindSetLimits, KindSetFrozen,
@@ -63,8 +63,9 @@ type Operation struct {
 	// KindUpTo, empty means the ledger's system account.
 	Credit []byte
 	// Amount is positive and in minor units (KindCredit, KindDebit, KindTransfer, KindHold,
-	// KindUpTo). Some kinds also accept 0: everything (KindCapture, KindReverse), or up to the
-	// target (KindSetTopUp). For KindSetLowBalance it is the threshold, and 0 removes it.
+	// KindUpTo). Some kinds also accept 0: everything (KindCapture, KindReverse, KindPayout,
+	// KindRevokeGrant, KindChargeback), or up to the target (KindSetTopUp). For KindSetLowBalance
+	// it is the threshold, and 0 removes it. For KindAddExtra it is negative to take room back.
 	Amount int64
 
 	// Simple operations set none of the fields below: see SetSimple.
@@ -103,8 +104,8 @@ type Operation struct {
 	// Optimistic means that the caller keeps the id while it retries with newer versions. It
 	// needs cluster version 3.
 	Optimistic bool
-	// Entry is the sequence number of the entry to reverse, and Original is what that entry moved
-	// (KindReverse). Amount 0 reverses all of it.
+	// Entry is the sequence number of the entry to reverse or to charge back, and Original is what
+	// that entry moved (KindReverse, KindChargeback).
 	Entry    uint64
 	Original Original
 	// Caps replace all caps of the account (KindSetVelocity), or are the caps for its top-ups
@@ -185,8 +186,8 @@ type Found struct {
 	// Attempt is the one that took effect, or 0 if the entry is too old to tell.
 	Attempt uint32
 	// Same is set if the operation that took effect asked for the same thing.
-	Same                                         bool
-	DebitPosted, CreditPosted, Available, Amount int64
+	Same                                                     bool
+	DebitPosted, CreditPosted, Available, Amount, Restricted int64
 }
 
 // IsPlain reports whether an entry without a fingerprint can say everything about the operation's

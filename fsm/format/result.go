@@ -53,11 +53,20 @@ const (
 	CodeHasParent         Code = 44
 	CodeHasChildren       Code = 45
 	CodeTooManyLevels     Code = 46
+	CodeExceedsGrant      Code = 47
+	CodeNotAPayment       Code = 48
+	CodeExceedsPayment    Code = 49
+	CodeCurrencyMismatch  Code = 50
+	CodePriceNeeded       Code = 51
+	CodeRestrictedCredit  Code = 52
+	CodeTooManyAllowances Code = 53
+	CodeUnknownCap        Code = 54
+	CodeTooManyCaps       Code = 55
 	// CodeNotSearched is for the leader only, which then searches history and proposes the
 	// operation again. It is never recorded.
 	CodeNotSearched Code = 0x7fff
 	// CodeNewest is the highest code that this version returns.
-	CodeNewest = CodeTooManyLevels
+	CodeNewest = CodeTooManyCaps
 )
 
 // Side names one of an operation's two accounts.
@@ -84,6 +93,7 @@ type Result struct {
 	DebitPosted  int64
 	CreditPosted int64
 	Available    int64
+	Restricted   int64
 	Asked        int64
 	Amount       int64
 	Version      uint64 // CodeVersionMismatch: the current version
@@ -101,8 +111,18 @@ type Result struct {
 	// explains both.
 	Level uint8
 	Cap   CapID
-	// CapTerms has the terms of that cap, from cluster version 4 on.
+	// CapTerms has the terms of that cap, from cluster version 4 on. With CodeInsufficientFunds it
+	// has only RoomAt: see NextAllowance.
 	CapTerms CapTerms
+}
+
+// NextAllowance returns when an allowance next brings credit for what was refused for lack of
+// funds, in Unix nanoseconds, or 0.
+func (r *Result) NextAllowance() int64 {
+	if r.Code != CodeInsufficientFunds {
+		return 0
+	}
+	return r.CapTerms.RoomAt
 }
 
 // CapID says which of an account's caps refused. A calendar cap has the number of its Period, and
@@ -118,11 +138,13 @@ type CapTerms struct {
 	Window int64  // of a rolling cap
 	RoomAt int64  // log time, or math.MaxInt64 if the cap never has room
 	Zone   uint32 // of a calendar cap: slot + 1, or 0 for UTC
+	Code   uint32 // of the charge, if the cap is for certain codes
 }
 
 func (v *CapTerms) code(c *coder) {
 	c.ints(&v.Limit, &v.Window, &v.RoomAt)
 	codeUint(c, &v.Zone)
+	codeUint(c, &v.Code)
 }
 
 // Append appends the terms in the form in which a refusal is remembered with them.

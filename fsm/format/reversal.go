@@ -1,18 +1,16 @@
 package format
 
 import (
+	"cmp"
 	"math"
 	"slices"
 )
 
 func validateReverse(op *Operation) *FieldError {
-	switch {
-	case op.Entry == 0:
+	if op.Entry == 0 {
 		return errEntry
-	case op.Amount < 0:
-		return errCapture
 	}
-	return nil
+	return validateAllOrPart(op)
 }
 
 // Original is what the entry to be reversed moved. The state keeps no entries, so the proposer
@@ -38,24 +36,32 @@ func OriginalOf(e *Entry) Original {
 // Reversible reports whether entries of this kind can be reversed.
 func (k EntryKind) Reversible() bool {
 	switch k {
-	case EntryCredit, EntryDebit, EntryTransfer, EntryHoldCaptured, EntryUpTo, EntryTopUpSucceeded:
+	case EntryCredit, EntryDebit, EntryTransfer, EntryHoldCaptured, EntryUpTo, EntryTopUpSucceeded, EntryPayout, EntryChargeback:
 		return true
 	}
 	return false
 }
 
-// SourceOf returns what a reversal needs to know about who paid for an entry.
+// SourceOf returns what a reversal needs to know about who paid for an entry. For a chargeback it
+// has the grant that the entry made, which the state may have forgotten.
 func SourceOf(e *Entry) *Extension {
 	x := e.More()
 	source := &Extension{
 		Overdraft: x.Overdraft, DebtEnd: x.DebtEnd, Levels: x.Levels, Payer: x.Payer, CountedAt: e.Time, CountedBy: e.Sequence,
+		CountedCode: cmp.Or(x.CountedCode, e.Code), Chargeback: x.Chargeback,
 	}
 	if x.CountedBy != 0 {
 		source.CountedAt, source.CountedBy = x.CountedAt, x.CountedBy
 	}
+	if g := x.Grant; g != nil && g.First == e.Sequence {
+		source.Grant = new(*g)
+		source.Grant.ID = slices.Clone(g.ID)
+	}
 	for _, p := range x.Parts {
 		if !p.Released {
-			source.Parts = append(source.Parts, Part{Grant: slices.Clone(p.Grant), First: p.First, Free: p.Free, Amount: p.Amount})
+			source.Parts = append(source.Parts, Part{
+				Grant: slices.Clone(p.Grant), First: p.First, Free: p.Free, Restricted: p.Restricted, Amount: p.Amount, Value: p.Value,
+			})
 		}
 	}
 	if len(x.Parts) == 0 && x.Overdraft == 0 && x.DebtEnd == 0 && e.DebitPosted < 0 { // without grants, all of the balance is plain
@@ -64,7 +70,7 @@ func SourceOf(e *Entry) *Extension {
 	return source
 }
 
-// GetSource returns who paid for the entry that the operation reverses. It never returns nil.
+// GetSource returns SourceOf the entry that the operation names. It never returns nil.
 func (op *Operation) GetSource() *Extension {
 	if op.Facts == nil || op.Facts.Source == nil {
 		return &noExtension

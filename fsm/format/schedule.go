@@ -29,10 +29,14 @@ const (
 	LatestAnchor   = 4_102_444_800*int64(time.Second) - 1
 )
 
+// MaxMonths is the most months in a period.
+const MaxMonths = limits.Months
+
 // Schedule divides time into periods. Allowances and calendar caps use it.
 type Schedule struct {
 	Period Period
-	// Length of a PeriodFixed, in nanoseconds.
+	// Length of a PeriodFixed, in nanoseconds. For PeriodMonth it is 0, or for an allowance 2 to
+	// MaxMonths months.
 	Length int64
 	// Zone is the name of the time zone whose calendar counts. In an operation, empty keeps the
 	// zone of the schedule that is replaced, and UTC must be named. Elsewhere, empty means UTC.
@@ -56,7 +60,7 @@ func (v *Schedule) code(c *coder) {
 }
 
 var (
-	errPeriod = &FieldError{"period", "want day, week, month or year, or for an allowance a length of 1 hour to 400 days"}
+	errPeriod = &FieldError{"period", "want day, week, month or year, or for an allowance 2 to 12 months or a length of 1 hour to 400 days"}
 	errZone   = &FieldError{"timezone", "want the name of a time zone, such as Europe/Berlin"}
 	errFrom   = &FieldError{"from", "want a time in the years 2000 to 2099, in whole seconds"}
 )
@@ -64,12 +68,13 @@ var (
 // Validate returns the first field that is outside its limits, or nil.
 func (v *Schedule) Validate() *FieldError {
 	fixed := v.Period == PeriodFixed
+	months := v.Period == PeriodMonth && v.Length >= 2 && v.Length <= MaxMonths
 	hasFraction := v.From%int64(time.Second) != 0
 	fromInRange := v.From >= EarliestAnchor && v.From <= LatestAnchor
 	switch {
 	case v.Period < PeriodDay || v.Period > PeriodFixed:
 		return errPeriod
-	case fixed && (v.Length < MinFixedPeriod || v.Length > MaxFixedPeriod), !fixed && v.Length != 0:
+	case fixed && (v.Length < MinFixedPeriod || v.Length > MaxFixedPeriod), !fixed && !months && v.Length != 0:
 		return errPeriod
 	case v.Zone != "" && !isZoneName(v.Zone):
 		return errZone

@@ -37,6 +37,32 @@ type Terms struct {
 	// Resume ends the pause and the back-off of a policy. Its other terms may then be left out. It
 	// needs cluster version 4 (KindSetTopUp).
 	Resume bool
+
+	// The fields below need cluster version 4 too.
+
+	// NoGrants makes a hold leave the account's grants alone (KindHold).
+	NoGrants bool
+	// Price is what the customer paid for a grant (KindGrant), or for each period
+	// (KindSetAllowance). It counts only if HasPrice is set. Without that an allowance keeps its
+	// price, and 0 removes it.
+	HasPrice bool
+	Price    int64
+	// Currency is that of Price, or of the operation's Amount (KindChargeback), which is then in
+	// that currency's minor units. Empty: the ledger's asset, in the ledger's minor units.
+	Currency string
+	// Payment is the id of the credit, grant or top-up to charge back, unless the operation's Entry
+	// names it (KindChargeback).
+	Payment []byte
+	// Only is the codes that credit pays for (KindGrant, KindSetAllowance), or that a list of caps
+	// counts (KindSetVelocity, KindAddExtra). It counts only if HasOnly is set. Without that an
+	// allowance keeps its codes.
+	HasOnly bool
+	Only    CodeSet
+	// Starts is when a grant begins, in Unix nanoseconds, and its Lifetime counts from then. Warn
+	// is how many nanoseconds before its end an entry warns of that (KindGrant).
+	Starts, Warn int64
+	// Period names a calendar cap in the list for Only (KindAddExtra).
+	Period Period
 }
 
 var noTerms Terms
@@ -52,8 +78,11 @@ func (op *Operation) GetTerms() *Terms {
 func (t *Terms) code(c *coder) {
 	hasGrant := len(t.Grant) > 0 || t.Expires != 0 || t.Lifetime != 0 || t.Priority != 0
 	hasAllowance, hasParent, hasCaps := t.Allowance != nil, len(t.Parent) > 0, len(t.Caps) > 0
+	hasCurrency, hasPayment := t.Currency != "", len(t.Payment) > 0
+	hasStart, hasWarning := t.Starts != 0, t.Warn != 0
+	hasAlerts, hasPeriod := haveAlerts(t.Caps), t.Period != 0
 	c.flags(&t.Overrun, &t.SpendGrants, &t.InParts, &t.IgnoreHolds, &t.Free, &t.HasDebtLimit, &hasGrant, &hasAllowance, &hasParent, &hasCaps,
-		&t.Resume)
+		&t.Resume, &t.NoGrants, &t.HasPrice, &hasCurrency, &hasPayment, &t.HasOnly, &hasStart, &hasWarning, &hasAlerts, &hasPeriod)
 	if t.HasDebtLimit {
 		c.ints(&t.DebtLimit)
 	}
@@ -77,6 +106,29 @@ func (t *Terms) code(c *coder) {
 			t.Caps[i].code(c)
 		}
 	}
+	if t.HasPrice {
+		c.ints(&t.Price)
+	}
+	if hasCurrency {
+		c.text(&t.Currency)
+		c.require(t.Currency != "")
+	}
+	if hasPayment {
+		c.bytes(&t.Payment)
+		c.require(len(t.Payment) > 0)
+	}
+	if t.HasOnly {
+		t.Only.code(c)
+	}
+	c.optionalInt(hasStart, &t.Starts)
+	c.optionalInt(hasWarning, &t.Warn)
+	if hasAlerts {
+		codeAlerts(c, t.Caps)
+	}
+	if hasPeriod {
+		codeUint(c, &t.Period)
+		c.require(t.Period != 0)
+	}
 }
 
 // appendPayload encodes the terms for the operation's appendPayload. Terms that set nothing ask for
@@ -96,8 +148,11 @@ type Facts struct {
 	// Zones are time zones that the operation names and that the state lacks, or has in another
 	// form.
 	Zones []Zone
-	// Source says who paid for the entry that the operation reverses: see SourceOf.
+	// Source describes the entry that the operation reverses or charges back: see SourceOf.
 	Source *Extension
+	// Payment is the entry that a chargeback's Terms.Payment names, or 0 if the journal has none.
+	// The operation's Original says what it moved.
+	Payment uint64
 }
 
 // AppendTerms appends the operation's Terms and Facts in the form that proposals carry.
@@ -130,8 +185,12 @@ func (op *Operation) codeTerms(c *coder) {
 	for i := range f.Zones {
 		f.Zones[i].code(c)
 	}
-	hasSource := f.Source != nil
-	if c.flags(&hasSource); present(c, hasSource, &f.Source) {
+	hasSource, hasPayment := f.Source != nil, f.Payment != 0
+	if c.flags(&hasSource, &hasPayment); present(c, hasSource, &f.Source) {
 		f.Source.code(c)
+	}
+	if hasPayment {
+		codeUint(c, &f.Payment)
+		c.require(f.Payment != 0)
 	}
 }

@@ -11,21 +11,21 @@ import (
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
-// counting is a file system that counts the bytes of segments that are read.
+// counting is a file system that counts the reads of segments, and their bytes.
 type counting struct {
 	vfs.FS
-	read *atomic.Int64
+	read, calls *atomic.Int64
 }
 
 type countedFile struct {
 	vfs.File
-	read *atomic.Int64
+	read, calls *atomic.Int64
 }
 
 func (c counting) OpenFile(name string, flag int, perm os.FileMode) (vfs.File, error) {
 	f, err := c.FS.OpenFile(name, flag, perm)
 	if err == nil && strings.HasSuffix(name, suffix) {
-		f = countedFile{f, c.read}
+		f = countedFile{f, c.read, c.calls}
 	}
 	return f, err
 }
@@ -33,6 +33,7 @@ func (c counting) OpenFile(name string, flag int, perm os.FileMode) (vfs.File, e
 func (f countedFile) ReadAt(b []byte, at int64) (int, error) {
 	n, err := f.File.ReadAt(b, at)
 	f.read.Add(int64(n))
+	f.calls.Add(1)
 	return n, err
 }
 
@@ -46,7 +47,7 @@ func TestOpeningReadsNoHistory(t *testing.T) {
 			removeAll(t, fsys, "/journal-marks")
 		}
 		read.Store(0)
-		j := open(t, counting{fsys, &read}, "/journal")
+		j := open(t, counting{fsys, &read, new(atomic.Int64)}, "/journal")
 		must(t, j.Place(h.end()))
 		if most := 2*testSegment + 16*len(j.segments); read.Load() > int64(most) {
 			t.Errorf("index points lost: %v: %d bytes of %d were read to open it, want at most %d", lost, read.Load(), len(h.bytes), most)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"sort"
 
 	"github.com/ballastdb/ballast/internal/vfs"
@@ -17,8 +18,11 @@ type Cursor struct {
 	file  vfs.File
 	first uint64 // first entry of the open file
 	cuts  uint64 // the journal's cuts when the file was opened
-	buf   []byte
-	keeps bool // see KeepingCursor
+	keeps bool   // see KeepingCursor
+
+	// buf has the open file from the offset bufAt on. last is the offset of the last block, or 0.
+	buf         []byte
+	bufAt, last int64
 
 	// Index points of the open file, if its segment is full: see indexpoints.go.
 	points vfs.File // nil: not open
@@ -48,6 +52,7 @@ func (c *Cursor) closeFile() error {
 		err = errors.Join(err, c.file.Close())
 	}
 	c.file, c.points, c.found = nil, nil, nil
+	c.last = 0
 	return err
 }
 
@@ -99,18 +104,37 @@ func (c *Cursor) block(sequence uint64) (block, error) {
 	if err != nil {
 		return block{}, err
 	}
-	n := int(b.to.Bytes - b.from.Bytes)
-	if cap(c.buf) < n {
-		c.buf = make([]byte, n)
-	}
-	b.data = c.buf[:n]
-	if _, err := c.file.ReadAt(b.data, offset); err != nil && !errors.Is(err, io.EOF) {
+	end := offset + int64(b.to.Bytes-b.from.Bytes)
+	if b.data, err = c.readBlock(offset, end); err != nil && !errors.Is(err, io.EOF) {
 		return block{}, fmt.Errorf("%w: entry %d cannot be read: %w", ErrCorrupt, sequence, err)
 	} else if err != nil {
-		err = fmt.Errorf("%w: entry %d: the segment ends at less than %d bytes", ErrCorrupt, sequence, offset+int64(n))
+		err = fmt.Errorf("%w: entry %d: the segment ends at less than %d bytes", ErrCorrupt, sequence, end)
 		return block{}, errors.Join(c.j.unchanged(c.cuts), err)
 	}
 	return b, c.j.unchanged(c.cuts)
+}
+
+// readBehind is the most that a cursor reads at once while it goes backward.
+const readBehind = 1 << 20
+
+// readBlock reads a part of the open file. The kernel reads ahead only forward. So while each block
+// lies just before the last one, each read takes twice as much as the one before.
+func (c *Cursor) readBlock(offset, end int64) ([]byte, error) {
+	backward := end == c.last
+	if !backward || offset < c.bufAt {
+		c.bufAt = offset
+		if backward {
+			c.bufAt = max(0, min(offset, end-int64(min(2*len(c.buf), readBehind))))
+		}
+		c.last = 0
+		n := int(end - c.bufAt)
+		c.buf = slices.Grow(c.buf[:0], n)[:n]
+		if _, err := c.file.ReadAt(c.buf, c.bufAt); err != nil {
+			return nil, err
+		}
+	}
+	c.last = offset
+	return c.buf[offset-c.bufAt : end-c.bufAt], nil
 }
 
 // locate finds the block that contains an entry, and opens its segment.

@@ -30,14 +30,18 @@ type account struct {
 	holds        []*hold // open ones
 	floor        int64
 	hasCeiling   bool
+	hadCeiling   bool
 
 	debts
-	allowance allowance
-	alerts    [format.PeriodFixed]alert // by the period of their cap
-	capsSet   uint64                    // the entry that last set its caps
-	card      card
-	months    map[string]*Flows
-	reading   *Reading // after the step before; nil: there is none
+	disputes
+	restrictions
+	allowances map[string]*allowance
+	caps
+	spendings  map[uint64]*spending // of itself and the accounts below it, by their entries
+	excessCode uint32               // of the capture whose excess is the next entry
+	card       card
+	months     map[string]*Flows
+	reading    *Reading // after the step before; nil: there is none
 }
 
 // plain returns the plain balance.
@@ -64,25 +68,32 @@ type grant struct {
 	left, held       int64
 	created, expires int64
 	returned         int64 // when money last came back to it
+	format.GrantExtras
+	waiting  int64
+	refilled bool  // money came back to it, so it may have been empty when its warning was due
+	warnedOf int64 // the end that its last warning was about
 }
 
-func (g *grant) set(left, held, at int64) {
+func (g *grant) set(left, held, waiting, at int64) {
 	if left > g.left {
 		g.returned = at
 	}
 	g.account.left += left - g.left
 	g.account.pinned += held - g.held
+	if g.isRestricted() {
+		g.account.restricted += left - g.left
+		g.account.restrictedHeld += held - g.held
+	}
+	g.waiting = waiting
 	g.left = left
 	g.held = held
 }
 
 type hold struct {
-	id      string
-	first   uint64
-	created int64
-	// levels are the accounts whose caps it counts against.
-	levels    []*account
+	id        string
+	first     uint64
 	remaining int64
+	code      uint32
 	// overdraft is the most of it that the plain balance may not cover.
 	overdraft int64
 }
@@ -92,6 +103,7 @@ type change struct {
 	*account
 	entry *format.Entry
 	other *account // the other side; nil: the entry has only one
+	pays  bool     // it is the debited one
 	// amount is the change of the posted balance, and toPlain that of the plain balance.
 	amount, toPlain int64
 	shortfallBefore int64
@@ -110,6 +122,7 @@ func (j *Judge) follow(e *format.Entry) {
 			j.followHold(c)
 		}
 		j.judgeShare(c)
+		j.judgeCodes(c)
 		j.judgeMoney(c)
 		j.followFlows(c)
 		j.followAllowance(c)
@@ -130,7 +143,7 @@ func (j *Judge) changesOf(e *format.Entry) (changes []change) {
 	add := func(a, other *account, amount int64) {
 		if a != nil && a.role == customer {
 			changes = append(changes, change{
-				account: a, entry: e, other: other, amount: amount, toPlain: -a.plain(), shortfallBefore: a.shortfall(),
+				account: a, entry: e, other: other, pays: a == debit, amount: amount, toPlain: -a.plain(), shortfallBefore: a.shortfall(),
 			})
 		}
 	}
@@ -176,6 +189,8 @@ func (j *Judge) open(id string, r role) *account {
 	}
 	a := &account{id: id, role: r, months: map[string]*Flows{}}
 	a.root = a
+	a.spendings = map[uint64]*spending{}
+	a.written = map[capKey]written{}
 	j.accounts = append(j.accounts, a)
 	j.byID[id] = a
 	return a
@@ -190,7 +205,8 @@ func (j *Judge) followGrants(e *format.Entry) {
 	for _, p := range x.Parts {
 		g := j.grants[p.First]
 		j.judgeColor(g, p.Free)
-		g.set(p.Left, p.Held, at)
+		g.refilled = g.refilled || p.Left > g.left
+		g.set(p.Left, p.Held, p.Waiting, at)
 	}
 	c := x.Grant
 	if c == nil {
@@ -199,15 +215,20 @@ func (j *Judge) followGrants(e *format.Entry) {
 	g := j.grants[c.First]
 	if g == nil {
 		g = &grant{account: j.accounts[e.CreditSlot], origin: c.Origin, free: c.Free, amount: c.Amount, created: at, expires: c.Expires}
+		g.GrantExtras = c.GrantExtras
 		j.grants[c.First] = g
 		g.account.grants = append(g.account.grants, g)
 	}
 	j.judgeColor(g, c.Free)
-	g.set(c.Left, c.Held, at)
+	j.judgeTimes(e, g)
+	g.set(c.Left, c.Held, c.Waiting, at)
 	switch e.Kind {
 	case format.EntryGrantExtended:
 		g.expires = c.Expires
 	case format.EntryGrantRevoked:
+		if c.Expires == 0 || c.Expires > at { // only a part
+			break
+		}
 		if !g.revoked {
 			g.expires = at
 		}
@@ -215,8 +236,11 @@ func (j *Judge) followGrants(e *format.Entry) {
 	}
 }
 
-// newGrant returns the grant that the entry gave the account, or nil.
+// newGrant returns the grant that the entry gave the account or started, or nil.
 func (j *Judge) newGrant(c *change) *grant {
+	if c.entry.Kind == format.EntryGrantStarted {
+		return j.grants[c.entry.More().Grant.First]
+	}
 	if g := j.grants[c.entry.Sequence]; g != nil && g.account == c.account {
 		return g
 	}
@@ -227,11 +251,9 @@ func (j *Judge) followHold(c *change) {
 	e := c.entry
 	switch e.Kind {
 	case format.EntryHoldCreated:
-		h := &hold{id: string(e.Hold), first: e.Sequence, created: e.Time, levels: []*account{c.account}}
-		for _, level := range e.More().Levels {
-			h.levels = append(h.levels, j.accounts[level.Slot])
-		}
+		h := &hold{id: string(e.Hold), first: e.Sequence}
 		c.holds = append(c.holds, h)
+		h.code = e.Code
 	case format.EntryHoldCaptured, format.EntryHoldVoided, format.EntryHoldExpired:
 	default:
 		return

@@ -1,10 +1,13 @@
 package laws
 
-import "github.com/ballastdb/ballast/fsm/format"
+import (
+	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/fsm/ledger"
+)
 
 // This file has laws 7 and 8 for allowances.
 
-// allowance is what the entries say of an account's allowance.
+// allowance is what the entries say of one of an account's allowances.
 type allowance struct {
 	// terms are the last that were set, with Off if the allowance was ended since.
 	terms format.AllowanceTerms
@@ -14,21 +17,33 @@ type allowance struct {
 	edited bool
 	// old is set while the present period is from before the raise.
 	old bool
-	// bounded is set if the account has had a ceiling.
-	bounded bool
 	// promised is the lowest amount in force since the newest period got its first grant.
 	promised int64
-	lapses   []lapse
+	// prorated is when it was last prorated, and prorating the newest entry of that operation.
+	prorated  int64
+	prorating uint64
+	lapses    []lapse
+	levels    levels
 }
 
-func (a *allowance) raise() { a.old = true }
+func (a *account) allowanceNamed(name string) *allowance {
+	if a.allowances == nil {
+		a.allowances = map[string]*allowance{}
+	}
+	if a.allowances[name] == nil {
+		a.allowances[name] = &allowance{}
+	}
+	return a.allowances[name]
+}
 
 // period is one period of one schedule. Another schedule is another allowance, even if its period
 // overlaps this one.
 type period struct {
 	schedule     format.Schedule
 	end, granted int64
-	// most is the highest amount that the period was promised.
+	// taken is what prorating has taken back.
+	taken int64
+	// most is the highest amount that the period was promised, and what prorating may round up.
 	most int64
 }
 
@@ -56,22 +71,26 @@ func (a *allowance) grantedUntil(end int64) (granted int64) {
 type lapse struct{ at, amount, rollover int64 }
 
 func (j *Judge) followAllowance(c *change) {
-	a := &c.allowance
 	switch x := c.entry.More(); c.entry.Kind {
 	case format.EntryAllowanceSet:
-		a.edited = true
-		if x.Terms.Allowance.Off {
-			a.terms.Off = true
-			return
-		}
-		a.terms = *x.Terms.Allowance
-		a.promised = min(a.promised, a.terms.Amount)
+		c.allowanceNamed(x.Terms.Allowance.Name).followEdit(c.entry)
 	case format.EntryAccountClosed:
-		a.terms.Off = true
+		for _, a := range c.allowances {
+			a.terms.Off = true
+		}
 	case format.EntryAllowanceGranted:
 		j.followPeriod(c, j.newGrant(c))
+	case format.EntryAllowanceAlert:
+		j.followAllowanceAlert(c.account, x.AllowanceAlert)
+	case format.EntryGrantRevoked:
+		a := c.allowanceNamed(x.Grant.Allowance)
+		if p := a.present(x.Grant.Expires); p != nil && c.entry.Sequence == a.prorating+1 {
+			a.prorating++
+			p.taken += c.entry.Amount
+		}
 	case format.EntryGrantExpired:
 		g := j.grants[x.Grant.First]
+		a := c.allowanceNamed(g.Allowance)
 		ofAllowance := g.origin == format.OriginAllowance || g.origin == format.OriginRollover
 		goesOn := !a.terms.Off && a.terms.Times == 0
 		// Money that is held or spent at the grant's end is not unused.
@@ -79,11 +98,35 @@ func (j *Judge) followAllowance(c *change) {
 			a.lapses = append(a.lapses, lapse{g.expires, c.entry.Amount, a.terms.Rollover})
 		}
 	}
-	a.bounded = a.bounded || c.hasCeiling
+	c.hadCeiling = c.hadCeiling || c.hasCeiling
+}
+
+func (a *allowance) followEdit(e *format.Entry) {
+	t := e.More().Terms.Allowance
+	a.edited = true
+	if t.Off {
+		a.terms.Off = true
+		return
+	}
+	if t.Schedule != a.terms.Schedule || a.terms.Off {
+		a.levels.last = 0
+	}
+	if t.Schedule != a.terms.Schedule { // it may come back to a period that had other terms
+		a.promised = 0
+	}
+	a.terms = *t
+	a.promised = min(a.promised, t.Amount)
+	if t.Prorate {
+		a.prorated, a.prorating = e.Time, e.Sequence
+		for i := range a.periods {
+			a.periods[i].most = max(a.periods[i].most, t.Amount) + 1
+		}
+	}
 }
 
 func (j *Judge) followPeriod(c *change, g *grant) {
-	a := &c.allowance
+	a := c.allowanceNamed(g.Allowance)
+	a.levels.last = 0
 	for len(a.periods) > 0 && a.periods[0].end <= g.created {
 		a.periods = a.periods[1:]
 	}
@@ -97,49 +140,53 @@ func (j *Judge) followPeriod(c *change, g *grant) {
 	if a.terms.Now {
 		p.most = max(p.most, a.terms.Amount)
 	}
-	if p.granted += g.amount; p.granted > p.most {
+	if p.granted += g.amount; p.granted-p.taken > p.most {
 		j.report(7, c.account, "a period is granted twice", "has got %d for a period of %d", p.granted, p.most)
 	}
 }
 
 // judgeLapses checks that credit expired only if the rollover had no room for it.
 func (j *Judge) judgeLapses(a *account) {
-	for _, l := range a.allowance.lapses {
-		room := l.rollover
-		for i := len(a.grants) - 1; i >= 0 && room > 0; i-- {
-			if g := a.grants[i]; g.origin == format.OriginRollover && g.created <= l.at && g.expires > l.at {
-				room -= g.amount
+	for name, w := range a.allowances {
+		for _, l := range w.lapses {
+			room := l.rollover
+			for i := len(a.grants) - 1; i >= 0 && room > 0; i-- {
+				if g := a.grants[i]; g.origin == format.OriginRollover && g.Allowance == name && g.created <= l.at && g.expires > l.at {
+					room -= g.amount
+				}
+			}
+			if room > 0 {
+				j.report(7, a, "credit expires that the rollover had room for", "loses %d with room for %d", l.amount, room)
 			}
 		}
-		if room > 0 {
-			j.report(7, a, "credit expires that the rollover had room for", "loses %d with room for %d", l.amount, room)
-		}
+		w.lapses = nil
 	}
-	a.allowance.lapses = nil
 }
 
 // judgeAllowance checks that an allowance that was accepted is running and has granted its period.
-func (j *Judge) judgeAllowance(a *account, r *Reading) {
-	w := &a.allowance
+func (j *Judge) judgeAllowance(a *account, name string, r *ledger.Allowance) {
+	w := a.allowances[name]
 	edited := w.edited
 	w.edited = false
 	if w.terms.Amount == 0 || w.terms.Off {
 		return
 	}
-	granted := w.grantedUntil(r.Allowance.End)
+	j.judgeAllowanceAlerts(a, r)
+	granted := w.grantedUntil(r.End)
 	switch {
-	case !r.HasAllowance() && (edited || w.terms.Times == 0):
+	case r.Off && (edited || w.terms.Times == 0):
 		j.report(8, a, "an allowance that was accepted is off", "was set to %d, with times %d", w.terms.Amount, w.terms.Times)
-	case !r.HasAllowance() || r.Allowance.Number == 0 || w.old:
-	case r.Allowance.CutByCeiling:
-		if !w.bounded {
+	case r.Off || r.Number == 0 || w.old:
+	case r.CutByCeiling:
+		if !a.hadCeiling {
 			j.report(8, a, "an allowance blames a ceiling that is not there", "has got %d of %d", granted, w.terms.Amount)
 		}
-	case granted == 0:
-		j.report(8, a, "a period gets no grant", "is in period %d", r.Allowance.Number)
-	case w.present(r.Allowance.End) == &w.periods[len(w.periods)-1] && granted < w.promised:
-		j.report(8, a, "a period gets less than the allowance", "has got %d of %d", granted, w.promised)
 	case edited && w.terms.Now && granted < w.terms.Amount:
 		j.report(8, a, "an upgrade is not granted", "has got %d of %d", granted, w.terms.Amount)
+	case w.prorated >= r.Start: // it gets a share
+	case granted == 0:
+		j.report(8, a, "a period gets no grant", "is in period %d", r.Number)
+	case granted < w.promised:
+		j.report(8, a, "a period gets less than the allowance", "has got %d of %d", granted, w.promised)
 	}
 }

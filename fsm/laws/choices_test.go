@@ -1,7 +1,6 @@
 package laws
 
 import (
-	"fmt"
 	"math"
 	"slices"
 	"time"
@@ -33,9 +32,12 @@ var choices = []choice{
 	{format.KindExtend, "extend hold", 1, func(g *generator, a *action) bool { a.Timeout = g.duration(); return g.openHold(a) }},
 	{format.KindGrant, "grant", 5, (*generator).grant},
 	{format.KindExtendGrant, "extend grant", 1, func(g *generator, a *action) bool { g.end(a); return g.someGrant(a) }},
-	{format.KindRevokeGrant, "revoke grant", 2, (*generator).someGrant},
+	{format.KindRevokeGrant, "revoke grant", 2, (*generator).revoke},
+	{format.KindPayout, "payout", 1, (*generator).payout},
+	{format.KindChargeback, "chargeback", 3, (*generator).chargeback},
 	{format.KindSetAllowance, "set allowance", 4, (*generator).allowance},
 	{format.KindSetVelocity, "set caps", 3, (*generator).caps},
+	{format.KindAddExtra, "add extra room", 2, (*generator).extra},
 	{format.KindSetLimits, "set limits", 2, (*generator).limits},
 	{format.KindSetFrozen, "set frozen", 1, (*generator).freeze},
 	{format.KindSetLowBalance, "set threshold", 1, (*generator).threshold},
@@ -69,6 +71,9 @@ func (g *generator) action(kind format.Kind) action {
 		a.Code = 7
 		a.Reference = []byte("order")
 		a.EventTime = start
+	}
+	if g.uses("codes") {
+		a.Code = pick[uint32](g, 1, 2, 3)
 	}
 	return a
 }
@@ -167,13 +172,14 @@ func (g *generator) reverse(a *action) bool {
 	a.excess = m.excess
 	a.account = m.account
 	a.Terms.InParts = g.uses("refunds in parts")
-	a.Amount = orZero(g, "refunds in parts", 1+g.Int64N(g.pair.first.entryOf(a).Amount))
+	a.Amount = orZero(g, "refunds in parts", 1+g.Int64N(max(1, g.pair.first.entryOf(a).Amount)))
 	return true
 }
 
 func (g *generator) hold(a *action) bool {
 	a.Timeout = g.duration()
 	a.Parts = g.uses("holds in parts")
+	a.Terms.NoGrants = g.isNewest() && g.uses("holds without grants")
 	return g.spend(a)
 }
 
@@ -216,6 +222,9 @@ func (g *generator) grant(a *action) bool {
 		g.end(a)
 	}
 	g.order(a)
+	g.price(a, g.amount())
+	g.restrict(a)
+	g.grantTimes(a)
 	a.Credit = []byte(a.account)
 	a.Amount = g.term(a)
 	return true
@@ -247,9 +256,10 @@ func (g *generator) schedule(period format.Period) format.Schedule {
 
 func (g *generator) allowance(a *action) bool {
 	a.Credit = []byte(a.account)
-	was, _, has := g.pair.first.state.Allowance(a.Credit)
+	name := g.allowanceName()
+	was, _, has := g.pair.first.state.Allowance(a.Credit, name)
 	if has && !was.Off && g.oneIn(4) {
-		a.Terms.Allowance = &format.AllowanceTerms{Off: true}
+		a.Terms.Allowance = &format.AllowanceTerms{Off: true, Name: name}
 		return true
 	}
 	period := pick(g, format.PeriodDay, format.PeriodWeek, format.PeriodMonth, format.PeriodMonth, format.PeriodYear, format.PeriodFixed)
@@ -257,42 +267,19 @@ func (g *generator) allowance(a *action) bool {
 		period = format.PeriodMonth
 	}
 	t := &format.AllowanceTerms{
-		Amount: g.term(a), Schedule: g.schedule(period), Now: g.uses("upgrades"),
+		Amount: g.term(a), Schedule: g.schedule(period), Now: g.uses("upgrades"), Name: name,
 		Rollover: orZero(g, "rollovers", pick(g, g.term(a), 100)), Times: orZero(g, "times", pick[uint32](g, 0, 1, 2, 5)),
+	}
+	if period == format.PeriodMonth && g.usesNew("several months") {
+		t.Length = pick[int64](g, 2, 3, 12)
 	}
 	if has && !g.uses("new schedules") {
 		t.Schedule = pick(g, was.Schedule, format.Schedule{Period: was.Period, Length: was.Length})
 	}
 	a.Terms.Allowance = t
+	g.planTerms(a)
 	g.order(a)
-	return true
-}
-
-func (g *generator) caps(a *action) bool {
-	a.Credit = g.level(a)
-	if account, _ := g.pair.first.state.Account(a.Credit); len(account.CalendarCaps) > 0 && g.oneIn(2) {
-		for _, c := range account.CalendarCaps { // the same caps with more room
-			c.Limit += 2 * g.amount()
-			a.Terms.Caps = append(a.Terms.Caps, c.CalendarCap)
-		}
-		return true
-	}
-	for i, window := range [...]time.Duration{day, 10 * day} {
-		if !g.uses("rolling caps") {
-			break
-		}
-		a.Caps[i] = format.Cap{Window: int64(window), Limit: 5 * g.amount()}
-	}
-	if g.oneIn(4) {
-		a.Caps[0], a.Caps[1] = a.Caps[1], a.Caps[0]
-	}
-	for _, period := range []format.Period{format.PeriodDay, format.PeriodWeek, format.PeriodMonth, format.PeriodYear} {
-		if g.uses(fmt.Sprint("caps of period ", period)) && len(a.Terms.Caps) < 2 {
-			a.Terms.Caps = append(a.Terms.Caps, format.CalendarCap{
-				Schedule: g.schedule(period), Limit: 3 * g.amount(), AlertPercent: pick[uint8](g, 0, 20, 50, 50, 100),
-			})
-		}
-	}
+	g.price(a, pick(g, 0, g.amount(), g.amount(), g.amount()))
 	return true
 }
 
@@ -337,7 +324,7 @@ func (g *generator) policy(a *action) bool {
 		return true
 	}
 	policy, _, _ := g.pair.first.state.TopUpPolicy(a.Credit)
-	a.Terms.Resume = policy.Paused && g.oneIn(2) || policy.On && g.pair.first.state.Version() >= format.Version4 && g.oneIn(8)
+	a.Terms.Resume = policy.Paused && g.oneIn(2) || policy.On && g.isNewest() && g.oneIn(8)
 	if a.Terms.Resume && g.oneIn(2) {
 		a.TopUp = &format.TopUpFields{}
 		return true

@@ -51,12 +51,17 @@ func (j *Judge) judgeMoney(c *change) {
 		together = e.Expires == c.timedOut
 		c.timedOut = e.Expires
 	}
-	if !together && (c.amount != 0 || c.toPlain <= 0) {
+	if !together && !collects(e) && (c.amount != 0 || c.toPlain <= 0) {
 		c.fitDebts(c.shortfallBefore)
 	}
 	eased := max(0, c.shortfallBefore-c.shortfall())
 	var paid payers
 	switch {
+	case c.isChargedBack():
+		paid = j.followChargeback(c, eased)
+	case collects(e):
+		paid = payers{eased, eased, eased}
+	case e.More().Chargeback != nil && c.amount == 0: // the other side of one that moves nothing
 	case g != nil && c.amount > 0:
 		paid[colorOf(g.free)] = c.toPlain
 		j.payByNewGrant(c)
@@ -76,7 +81,10 @@ func (j *Judge) judgeMoney(c *change) {
 		c.hold.overdraft = c.shortfall() - c.shortfallBefore
 	}
 	c.notePayers(paid)
-	if e.Kind == format.EntryGrantExpired && c.amount < 0 && c.owed() > 0 && !j.grants[e.More().Grant.First].revoked {
+	if e.Kind != format.EntryGrantExpired || c.amount >= 0 {
+		return
+	}
+	if g := j.grants[e.More().Grant.First]; c.owed() > 0 && !g.revoked && !g.isRestricted() {
 		j.report(1, c.account, "credit expires while charges are owed", "loses %d and owes %d", e.Amount, c.owed())
 	}
 }
@@ -146,13 +154,13 @@ func (a *account) fitDebts(most int64) {
 // judgeBalance checks what must hold between any two steps.
 func (j *Judge) judgeBalance(a *account) {
 	a.fitDebts(a.shortfall())
-	if a.owed() > 0 && a.left > 0 {
+	if a.owed() > 0 && a.left > a.restricted {
 		j.report(1, a, "free credit lies beside debt from charges", "owes %d and has %d free in grants", a.owed(), a.left)
 	}
-	if a.plain() > a.cash.most {
+	if a.plain()-a.leeway > a.cash.most {
 		j.report(2, a, "the plain balance exceeds the cash", "has a plain balance of %d and cash of %d", a.plain(), a.cash.most)
 	}
-	if a.unrefunded == 0 && a.plain() < a.cash.least {
+	if a.unrefunded == 0 && a.plain()+a.unexplained() < a.cash.least {
 		j.report(3, a, "cash is missing after all charges were refunded", "has a plain balance of %d and cash of %d", a.plain(), a.cash.least)
 	}
 }

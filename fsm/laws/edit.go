@@ -17,6 +17,11 @@ func (r *Reading) Aspects() map[string]any {
 		g.LastSequence = 0
 		grants[i] = g
 	}
+	rolling, calendar := map[format.CodeSet]any{}, map[format.CodeSet]any{}
+	for list := range listsOf(&r.Account) {
+		rolling[list.Only] = list.Caps
+		calendar[list.Only] = list.CalendarCaps
+	}
 	topUp := r.TopUp
 	topUp.FirstSequence = 0
 	topUp.LastSequence = 0
@@ -26,7 +31,7 @@ func (r *Reading) Aspects() map[string]any {
 		"posted": r.Posted, "held": r.Held, "grants": grants,
 		"floor": r.Floor, "ceiling": [2]any{r.HasCeiling, r.Ceiling}, "debt limit": r.DebtLimit,
 		"freeze": [2]bool{r.Frozen, r.FrozenCredits}, "threshold": [2]any{r.LowBalance, r.LowIgnoresHolds},
-		"rolling caps": r.Caps, "calendar caps": r.CalendarCaps, "allowance": r.Allowance, "policy": policy, "top-up": topUp,
+		"rolling caps": rolling, "calendar caps": calendar, "allowance": r.Allowances, "policy": policy, "top-up": topUp,
 	}
 }
 
@@ -41,7 +46,7 @@ func named(op *format.Operation) map[string]bool {
 		return map[string]bool{"freeze": true}
 	case format.KindSetLowBalance:
 		return map[string]bool{"threshold": true}
-	case format.KindSetVelocity:
+	case format.KindSetVelocity, format.KindAddExtra:
 		return map[string]bool{"rolling caps": true, "calendar caps": true}
 	case format.KindSetAllowance:
 		return map[string]bool{"allowance": true, "posted": true, "grants": true}
@@ -65,49 +70,46 @@ func (j *Judge) judgeEdit(a *account, op *format.Operation, before, after *Readi
 			j.report(7, a, "an edit changes what it does not name", "had %s %+v and has %+v", name, was[name], is)
 		}
 	}
-	j.judgeRoom(a, before, after)
+	j.judgeCapsEdit(a, op, before, after)
+	j.judgeRoomOfTopUps(a, before, after)
 	if op.Kind == format.KindSetAllowance {
 		j.judgeAllowanceEdit(a, op.Terms.Allowance, before, after)
+		j.judgeOtherTerms(a, op.Terms, before, after)
 	}
 }
 
-// judgeRoom checks that caps whose windows stay keep their counts.
-func (j *Judge) judgeRoom(a *account, before, after *Reading) {
-	compare := func(kind string, sameWindows bool, was, is int64) {
-		if sameWindows && is < was {
-			j.report(7, a, "an edit gives fresh room to "+kind, "had used %d and has used %d", was, is)
-		}
+// judgeRoom checks that a cap whose window stays keeps its count.
+func (j *Judge) judgeRoom(a *account, kind string, was, is int64) {
+	if is < was {
+		j.report(7, a, "an edit gives fresh room to "+kind, "had used %d and has used %d", was, is)
 	}
-	for _, was := range before.CalendarCaps {
-		for _, is := range after.CalendarCaps {
-			compare("a calendar cap", was.Start == is.Start && was.End == is.End, was.Used, is.Used)
-		}
-	}
-	for _, was := range before.Caps {
-		for _, is := range after.Caps {
-			compare("a rolling cap", was.Window == is.Window, was.Counted, is.Counted)
-		}
-	}
+}
+
+func (j *Judge) judgeRoomOfTopUps(a *account, before, after *Reading) {
 	count := before.Policy.CountCap
 	sum := before.Policy.SumCap
 	if before.Policy.Open != "" && before.TopUp.Lease == 0 { // the edit may cancel it
 		count.Counted--
 		sum.Counted -= before.TopUp.Amount
 	}
-	compare("top-ups", count.Window == after.Policy.CountCap.Window, count.Counted, after.Policy.CountCap.Counted)
-	compare("top-ups", sum.Window == after.Policy.SumCap.Window, sum.Counted, after.Policy.SumCap.Counted)
+	if count.Window == after.Policy.CountCap.Window {
+		j.judgeRoom(a, "top-ups", count.Counted, after.Policy.CountCap.Counted)
+	}
+	if sum.Window == after.Policy.SumCap.Window {
+		j.judgeRoom(a, "top-ups", sum.Counted, after.Policy.SumCap.Counted)
+	}
 }
 
 // judgeAllowanceEdit checks that an edit takes no credit, and keeps periods that it does not name.
 func (j *Judge) judgeAllowanceEdit(a *account, t *format.AllowanceTerms, before, after *Reading) {
-	if after.Posted < before.Posted || after.Granted < before.Granted {
+	if !t.Prorate && (after.Posted < before.Posted || after.Granted < before.Granted) {
 		j.report(7, a, "an edit of an allowance takes credit", "had %d in grants and has %d", before.Granted, after.Granted)
 	}
-	was := &before.Allowance
-	is := &after.Allowance
+	was := before.Allowance(t.Name)
+	is := after.Allowance(t.Name)
 	// With Now, a period can get more, but never more than the amount in all.
 	most := int64(0)
-	if t.Now {
+	if t.Now || t.Prorate {
 		most = t.Amount
 	}
 	if was.Number > 0 && is.Start == was.Start && is.End == was.End && after.Posted-before.Posted > most {
@@ -116,5 +118,21 @@ func (j *Judge) judgeAllowanceEdit(a *account, t *format.AllowanceTerms, before,
 	keeps := t.Period == was.Period && t.Length == was.Length && t.From == 0 && t.Zone == ""
 	if keeps && was.Number > 0 && is.Number > 0 && (is.Start != was.Start || is.End != was.End || is.Zone != was.Zone) {
 		j.report(7, a, "an edit moves periods that it does not name", "had the schedule %+v and has %+v", was.Schedule, is.Schedule)
+	}
+}
+
+// judgeOtherTerms checks that an edit keeps the other allowances, and the terms that a program for
+// cluster version 3 does not know.
+func (j *Judge) judgeOtherTerms(a *account, t *format.Terms, before, after *Reading) {
+	for _, was := range before.Allowances {
+		is := after.Allowance(was.Name)
+		switch {
+		case was.Name != t.Allowance.Name:
+			if is != was && (!was.Off || was.Number > 0) {
+				j.report(7, a, "an edit changes another allowance", "had %+v and has %+v", was, is)
+			}
+		case !t.HasOnly && is.Only != was.Only, !t.Allowance.HasAlerts && is.Alerts != was.Alerts:
+			j.report(7, a, "an edit changes codes or alerts that it does not name", "had %+v and has %+v", was, is)
+		}
 	}
 }

@@ -30,13 +30,19 @@ var focus = map[int][]format.Kind{
 	1:  {format.KindGrant, format.KindHold, format.KindCapture, format.KindVoid, format.KindDebit},
 	2:  {format.KindGrant, format.KindHold, format.KindDebit, format.KindReverse},
 	3:  {format.KindGrant, format.KindCredit, format.KindDebit, format.KindReverse},
-	4:  {format.KindGrant, format.KindDebit},
+	4:  {format.KindGrant, format.KindSetVelocity, format.KindDebit},
 	5:  {format.KindGrant, format.KindHold, format.KindDebit},
-	6:  {format.KindGrant, format.KindSetAllowance, format.KindDebit},
+	6:  {format.KindGrant, format.KindSetAllowance, format.KindDebit, format.KindChargeback},
 	7:  {format.KindSetAllowance, format.KindSetVelocity, format.KindDebit},
-	8:  {format.KindSetAllowance, format.KindSetVelocity, format.KindHold, format.KindDebit},
+	8:  {format.KindSetAllowance, format.KindSetVelocity, format.KindAddExtra, format.KindHold, format.KindCapture, format.KindDebit},
 	9:  {format.KindSetTopUp, format.KindSettleTopUp, format.KindDebit},
 	10: {format.KindSetAllowance, format.KindSetTopUp, format.KindSettleTopUp, format.KindCredit},
+}
+
+// disputing has the kinds of histories in which chargebacks take the cash that paid for others.
+var disputing = []format.Kind{
+	format.KindCredit, format.KindCredit, format.KindGrant, format.KindDebit, format.KindDebit, format.KindChargeback,
+	format.KindChargeback, format.KindReverse,
 }
 
 // generate returns a history, and the pair that has played it.
@@ -48,6 +54,9 @@ func generate(h history, seed, n uint64) (history, *pair) {
 		if slices.Contains(focus[h.law], c.kind) || g.Float64() < share {
 			g.kinds = append(g.kinds, slices.Repeat([]format.Kind{c.kind}, c.weight)...)
 		}
+	}
+	if (g.law == 2 || g.law == 3) && g.version == newest && g.oneIn(4) {
+		g.kinds = disputing
 	}
 	g.open()
 	if g.law != 10 && g.oneIn(60) || g.law == 3 && g.oneIn(15) {
@@ -106,6 +115,11 @@ func (g *generator) crowd() {
 	daily := func(amount int64) format.Operation {
 		terms := &format.AllowanceTerms{Amount: amount, Schedule: format.Schedule{Period: format.PeriodDay}, Now: true}
 		return format.Operation{Kind: format.KindSetAllowance, Credit: a, Terms: &format.Terms{Allowance: terms}}
+	}
+	if g.isNewest() && g.oneIn(2) {
+		for _, op := range g.manyAllowances(a) {
+			do(op)
+		}
 	}
 	switch g.IntN(3) {
 	case 0: // they pay off one charge
@@ -177,7 +191,7 @@ func (g *generator) add(s step) {
 		switch e := &g.pair.first.entries[results[i].Sequence-1]; {
 		case a.Kind == format.KindGrant:
 			g.grants = append(g.grants, a.ID)
-		case e.Amount > 0 && e.More().Grant == nil && a.Kind != format.KindReverse:
+		case e.Amount > 0 && e.More().Grant == nil && a.Kind != format.KindReverse, a.Kind == format.KindChargeback:
 			g.movements = append(g.movements, action{of: string(a.ID), account: a.account})
 			if e.More().Excess > 0 {
 				g.movements = append(g.movements, action{of: string(a.ID), account: a.account, excess: true})
@@ -186,9 +200,17 @@ func (g *generator) add(s step) {
 	}
 }
 
-// undoing returns a hold or a charge that the second run makes and undoes.
+// undoing returns a hold, a charge, a payout or a chargeback that the second run makes and undoes.
 func (g *generator) undoing() step {
 	a := g.action(pick(g, format.KindHold, format.KindHold, format.KindDebit, format.KindDebit, format.KindUpTo, format.KindBoundedDebit))
+	if g.isNewest() && g.oneIn(3) {
+		back := action{Operation: format.Operation{ID: a.ID, Kind: pick(g, format.KindPayout, format.KindChargeback, format.KindChargeback)}}
+		back.Terms = &format.Terms{}
+		back.account = "a"
+		if choiceOf(back.Kind).fill(g, &back) {
+			return step{actions: []action{back}, twin: undone}
+		}
+	}
 	a.Credit = nil
 	s := step{actions: []action{a}, twin: undone, part: 1 + g.Int64N(max(1, a.Amount-1))}
 	switch {
@@ -208,6 +230,9 @@ func (g *generator) repeating() step {
 		if a := g.steps[i].actions; len(a) > 0 && named(&a[0].Operation) != nil {
 			op.Kind = a[0].Kind
 			op.Credit = a[0].Credit
+			if t := a[0].GetTerms().Allowance; t != nil {
+				op.Terms = &format.Terms{Allowance: &format.AllowanceTerms{Name: t.Name}}
+			}
 			break
 		}
 	}
@@ -225,7 +250,8 @@ func (g *generator) resize(s *step) {
 	}
 }
 
-// refundAll removes what could refuse a refund, and then refunds all charges in any order.
+// refundAll removes what could refuse a refund, and then refunds all charges in any order. For law
+// 6 it also reverses all chargebacks.
 func (g *generator) refundAll() {
 	for _, id := range []string{"a", "b"} {
 		g.add(step{actions: []action{
@@ -235,7 +261,8 @@ func (g *generator) refundAll() {
 	}
 	r := g.pair.first
 	for _, i := range g.Perm(len(g.movements)) {
-		if a := g.movements[i]; r.judge.accounts[r.entryOf(&a).CreditSlot].role == debits {
+		a := g.movements[i]
+		if e := r.entryOf(&a); r.judge.accounts[e.CreditSlot].role == debits || g.law == 6 && e.Kind == format.EntryChargeback {
 			a.Operation = format.Operation{ID: g.id(), Kind: format.KindReverse, Terms: &format.Terms{InParts: true}}
 			g.add(step{actions: []action{a}})
 		}

@@ -49,6 +49,9 @@ func (j *Judge) Observe(s *Step) []Violation {
 	for rest := s.Entries; len(rest) > 0; {
 		e, n := whole(rest)
 		j.follow(e)
+		for i := range n {
+			j.followTold(&rest[i])
+		}
 		rest = rest[n:]
 	}
 	for _, a := range j.accounts {
@@ -61,6 +64,7 @@ func (j *Judge) Observe(s *Step) []Violation {
 	for i := range s.Readings {
 		j.judgeReading(s, &s.Readings[i])
 	}
+	j.judgeCapRefusal(s)
 	j.time = s.Time
 	return j.found
 }
@@ -79,11 +83,13 @@ func (j *Judge) Raise() {
 		}
 		a.cash = span{a.plain(), a.plain()}
 		a.oldDebt = a.shortfall()
+		a.paidOut += a.unrefunded // older charges are not followed
 		a.unrefunded = 0
 		a.card.raise()
-		a.allowance.raise()
-		for i := range a.alerts {
-			a.alerts[i].unknown = true
+		a.allowanceNamed("").old = true
+		for _, c := range a.calendar {
+			c.unknown = true
+			c.since = 0
 		}
 	}
 	for _, o := range j.outflows {
@@ -97,15 +103,21 @@ func (j *Judge) report(law int, a *account, rule, format string, args ...any) {
 
 func (j *Judge) judgeReading(s *Step, r *Reading) {
 	a := j.byID[r.ID]
-	if r.Posted != a.posted || r.Held != a.held || r.Granted != a.left {
+	if r.Posted != a.posted || r.Held != a.held || r.Granted+r.Restricted != a.left {
 		j.report(3, a, "a read differs from the entries", "reads posted %d, held %d, granted %d, but its entries give %d, %d, %d",
-			r.Posted, r.Held, r.Granted, a.posted, a.held, a.left)
+			r.Posted, r.Held, r.Granted+r.Restricted, a.posted, a.held, a.left)
 	}
+	if r.Restricted != a.restricted || a.told != a.restricted {
+		j.report(3, a, "restricted credit differs from its grants", "reads %d, is told %d and has %d", r.Restricted, a.told, a.restricted)
+	}
+	j.judgeWaiting(a, s.Time)
 	if a.reading != nil && s.Time == j.time && len(s.Operations) == 1 {
 		j.judgeEdit(a, &s.Operations[0], a.reading, r)
 	}
-	j.judgeAllowance(a, r)
-	j.judgeAlerts(a, r, len(s.Operations) > 1)
+	for name := range a.allowances {
+		j.judgeAllowance(a, name, new(r.Allowance(name)))
+	}
+	j.judgeCaps(a, s, r)
 	j.judgeTopUps(a, r)
 	a.reading = r
 }
@@ -116,6 +128,10 @@ func (j *Judge) judgeRefusals(s *Step) {
 		switch op := &s.Operations[i]; {
 		case res.Code == format.CodeOverflow && isOrdinary(op):
 			j.found = append(j.found, Violation{10, "an ordinary amount overflows", fmt.Sprintf("operation %s is refused", op.ID)})
+		case res.Code == format.CodeInsufficientFunds && op.Kind == format.KindDebit && len(s.Results) == 1:
+			if a := j.spenderOf(op); op.Amount <= a.restrictedFor(op.Code) {
+				j.report(8, a, "restricted credit does not pay for its code", "is refused %d for code %d", op.Amount, op.Code)
+			}
 		case res.Code == format.CodeTooManyGrants && op.Kind == format.KindReverse:
 			if a := j.accounts[op.Original.Debit]; a.openGrants(s.Time) <= format.MaxOpenGrants {
 				j.report(3, a, "ended grants block a refund", "has %d grants that have not ended", a.openGrants(s.Time))

@@ -6,11 +6,11 @@ import "github.com/ballastdb/ballast/fsm/ledger"
 type Reading struct {
 	ledger.Account
 	// Grants are those with money left or held, in the order of spending.
-	Grants []ledger.Grant
-	// Allowance, Policy and the open TopUp are zero if the account has none.
-	Allowance ledger.Allowance
-	Policy    ledger.TopUpPolicy
-	TopUp     ledger.TopUp
+	Grants     []ledger.Grant
+	Allowances []ledger.Allowance
+	// Policy and the open TopUp are zero if the account has none.
+	Policy ledger.TopUpPolicy
+	TopUp  ledger.TopUp
 }
 
 // Read returns the readings of all customers' accounts, in order of opening.
@@ -24,7 +24,7 @@ func Read(s *ledger.State) []Reading {
 		id := []byte(account.ID)
 		r := Reading{Account: account}
 		r.Grants, _ = s.ActiveGrants(id)
-		r.Allowance, _, _ = s.Allowance(id)
+		r.Allowances, _ = s.Allowances(id)
 		r.Policy, _, _ = s.TopUpPolicy(id)
 		r.TopUp, _ = s.TopUp([]byte(r.Policy.Open))
 		readings = append(readings, r)
@@ -41,5 +41,13 @@ func (r *Reading) Plain() int64 {
 	return plain
 }
 
-// HasAllowance reports whether the account has an allowance that is on.
-func (r *Reading) HasAllowance() bool { return r.Allowance.Amount != 0 && !r.Allowance.Off }
+// Allowance returns the allowance with a name. One that does not exist is off.
+func (r *Reading) Allowance(name string) (found ledger.Allowance) {
+	found.Off = true
+	for _, a := range r.Allowances {
+		if a.Name == name {
+			return a
+		}
+	}
+	return found
+}

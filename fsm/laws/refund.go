@@ -60,6 +60,7 @@ func whole(entries []format.Entry) (e *format.Entry, n int) {
 
 // outflow is an entry that took money from an account, and so can be reversed.
 type outflow struct {
+	account  *account
 	isCharge bool
 	// old is set if it is from before the raise.
 	old bool
@@ -68,6 +69,8 @@ type outflow struct {
 	// payers has the most that each kind of money may have paid for it, less what refunds have
 	// returned. The laws do not say which of several debts a payment is for, so it counts for each.
 	payers payers
+	// restricted is what restricted credit has paid of it, and general the rest, less refunds.
+	restricted, general int64
 }
 
 // raise allows any payer for the debt, because older versions did not record who paid it.
@@ -78,14 +81,16 @@ func (o *outflow) raise() {
 	}
 }
 
-// payOut follows a charge, a transfer out, or a credit that is taken back.
+// payOut follows a charge, a transfer out, a payout, or a credit that is taken back.
 func (j *Judge) payOut(c *change) {
 	fromPlain := -c.toPlain
-	o := &outflow{isCharge: c.other.role == debits, debt: min(fromPlain, c.shortfall())}
+	o := &outflow{account: c.account, isCharge: c.other.role == debits, debt: min(fromPlain, c.shortfall())}
 	j.outflows[c.entry.Sequence] = o
 	if c.entry.Kind != format.EntryReversal { // the parts of a reversal are the other account's
 		o.payers = grantParts(c.entry)
+		o.restricted = restrictedPart(c.entry)
 	}
+	o.general = -c.amount - o.restricted
 	o.payers[cash] = fromPlain - o.debt
 	if c.hold != nil {
 		// A transfer may have taken the cash that the hold had set aside. The laws allow either of
@@ -95,10 +100,17 @@ func (j *Judge) payOut(c *change) {
 	if o.debt > 0 {
 		c.owing = append(c.owing, o)
 	}
+	if c.entry.Kind == format.EntryPayout && (c.toPlain != c.amount || c.shortfall() > 0) {
+		j.report(2, c.account, "a payout takes more than free cash", "is paid %d, and has a plain balance of %d", -c.amount, c.plain())
+	}
 	if o.isCharge {
 		c.chargeDebt += o.debt
 		c.unrefunded -= c.amount
 		return
+	}
+	c.paidOut -= c.amount
+	if c.hold != nil { // a chargeback may have found it held
+		c.widenLeeway()
 	}
 	c.otherDebt += o.debt
 	c.cash.add(c.toPlain, c.toPlain)
@@ -111,6 +123,7 @@ func (j *Judge) refund(c *change, eased int64) (paid payers) {
 	for color, n := range o.payers {
 		paid[color] = min(n, eased)
 	}
+	j.judgeRestrictedRefund(c, o)
 	back := grantParts(c.entry)
 	back[cash] = max(0, c.toPlain-min(eased, c.chargeDebt+c.otherDebt))
 	if !o.isCharge { // what a grant paid of it counts as cash

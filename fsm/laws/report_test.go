@@ -78,7 +78,7 @@ func (r *run) checkReports() (found []Violation) {
 		check(row.Free.Moved[sums.TransferredIn] <= row.Free.Moved[sums.TransferredOut], "a transfer gives free credit", id, "all time", row)
 		used := row.All.Moved[sums.Used] - row.All.Moved[sums.Refunded]
 		free := row.Free.Moved[sums.Used] - row.Free.Moved[sums.Refunded]
-		check(free >= 0 && free <= used, "paid or free usage is below 0", id, "all time", row)
+		check(free >= 0 && free <= used+r.judge.byID[id].unexplained(), "paid or free usage is below 0", id, "all time", row)
 	}
 	for month := time.Date(2027, time.January, 1, 0, 0, 0, 0, time.UTC); month.UnixNano() <= r.now; month = month.AddDate(0, 1, 0) {
 		if month.UnixNano() <= r.raisedAt {
@@ -96,5 +96,5 @@ func (r *run) checkReports() (found []Violation) {
 			check(row.Free.Closing >= 0 && row.Free.Moved[sums.PaidIn] == 0, "free credit is paid in or below 0", id, name, row)
 		}
 	}
-	return found
+	return append(found, r.checkRevenue(store)...)
 }

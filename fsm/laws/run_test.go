@@ -117,7 +117,7 @@ func (r *run) tick() {
 func (r *run) do(actions ...action) []format.Result {
 	ops := make([]format.Operation, len(actions))
 	// After an outage, references to the state need a read, which waits for what is due.
-	if r.readings == nil && slices.ContainsFunc(actions, func(a action) bool { return a.nth != 0 || a.TopUp != nil }) {
+	if r.readings == nil && slices.ContainsFunc(actions, func(a action) bool { return a.nth != 0 || a.payment != 0 || a.TopUp != nil }) {
 		r.tick()
 	}
 	for i := range actions {
@@ -172,6 +172,8 @@ func (r *run) resolve(a *action) format.Operation {
 		if topUp, _ := r.state.TopUp(op.TopUp.ID); op.TopUp.Lease != 0 {
 			op.TopUp.Lease = topUp.Lease
 		}
+	case format.KindChargeback:
+		r.resolvePayment(a, &op)
 	case format.KindReverse:
 		if e := r.entryOf(a); e != nil {
 			op.Entry = e.Sequence
@@ -214,6 +216,9 @@ func (r *run) raise() {
 		}
 		if is.Plain() >= was.Plain() {
 			was.Grants = is.Grants // they may have paid debt
+			for n := range min(len(was.Allowances), len(is.Allowances)) {
+				was.Allowances[n].Spent = is.Allowances[n].Spent
+			}
 		}
 		if name, detail := difference(&was, &is, nil); name != "" {
 			r.found = append(r.found, Violation{1, "the raise changes an account", detail})

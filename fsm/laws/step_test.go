@@ -31,6 +31,8 @@ type action struct {
 	account string
 	// nth selects a grant by its place in the order of spending, from 1.
 	nth int
+	// payment selects one of the account's payments, from 1.
+	payment int
 	// of is the id of the operation to reverse. excess means its second entry.
 	of     string
 	excess bool
@@ -90,6 +92,9 @@ func walk(name string, v reflect.Value, visit func(string, reflect.Value)) {
 	case t.Kind() == reflect.Array, t.Kind() == reflect.Slice && t.Elem().Kind() == reflect.Struct:
 		for i := range v.Len() {
 			walk(name, v.Index(i), visit)
+			if v.Index(i).CanUint() && v.Index(i).IsZero() {
+				break // a list of numbers ends at its first 0
+			}
 		}
 	default:
 		visit(name, v)
@@ -103,6 +108,9 @@ func (a *action) String() string {
 	}
 	if a.excess {
 		words = append(words, "(its excess)")
+	}
+	if a.payment != 0 {
+		words = append(words, fmt.Sprintf("(payment %d of %s)", a.payment, a.account))
 	}
 	if a.nth != 0 {
 		words = append(words, fmt.Sprintf("(grant %d of %s)", a.nth, a.account))
@@ -129,9 +137,12 @@ func formatOption(name string, v reflect.Value) string {
 		return "=" + [...]string{"", "succeeded", "declined", "unknown"}[value]
 	}
 	switch name {
-	case "Expires", "From", "EventTime":
+	case "Expires", "From", "EventTime", "Starts":
 		return "=" + formatTime(v.Int())
-	case "Timeout", "Lifetime", "Length", "Window", "BackOff", "KeyLifetime":
+	case "Timeout", "Lifetime", "Length", "Window", "BackOff", "KeyLifetime", "Warn":
+		if v.Int() <= 12 {
+			return fmt.Sprint("=", v.Int(), " months")
+		}
 		return "=" + formatDuration(time.Duration(v.Int()))
 	}
 	return fmt.Sprint("=", v.Interface())
@@ -183,6 +194,9 @@ func describe(r *Reading) string {
 			name = "free " + name
 		}
 		fmt.Fprintf(&b, ", %s has %d", name, g.Left)
+		if g.Waiting != 0 {
+			fmt.Fprintf(&b, " and %d waiting", g.Waiting)
+		}
 		if g.Held != 0 {
 			fmt.Fprintf(&b, " and %d held", g.Held)
 		}

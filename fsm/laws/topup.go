@@ -55,7 +55,7 @@ func (j *Judge) noteRefusedCharges(s *Step) {
 	for i := range s.Operations {
 		op := &s.Operations[i]
 		code := s.Results[i].Code
-		if code == format.CodeApplied || op.Kind == format.KindSetTopUp {
+		if code == format.CodeApplied || op.Kind == format.KindSetTopUp || op.Kind == format.KindPayout {
 			continue
 		}
 		if a := j.spenderOf(op); a != nil {
@@ -102,12 +102,19 @@ func (j *Judge) followCard(c *change) {
 		k.served = !k.edited
 		k.charged = false
 		k.must = false
+	case e.Kind == format.EntryPayout:
+		k.charged = false
+		k.must = false
+	case e.Kind == format.EntryChargeback:
+		k.paused = k.paused || k.policy.On && c.pays
 	case e.Kind == format.EntryReversal && c.amount < 0:
 		k.paused = k.paused || k.policy.On && k.bought[e.Original]
 	case e.Kind == format.EntryGrantRevoked:
 		first := e.More().Grant.First
 		k.paused = k.paused || k.policy.On && k.bought[first]
-		delete(k.bought, first) // money that returns to it later has entries of the same kind
+		if j.grants[first].revoked {
+			delete(k.bought, first) // money that returns to it later has entries of the same kind
+		}
 	case e.Kind == format.EntryGrantExpired:
 		k.may = k.may || k.used
 		k.must = k.must || k.charged
@@ -127,9 +134,9 @@ func (j *Judge) followCard(c *change) {
 // level returns what the account's policy compares with its threshold.
 func (a *account) level() int64 {
 	if a.card.policy.ignoreHolds {
-		return a.posted - a.floor
+		return a.posted - a.restricted - a.restrictedHeld - a.floor
 	}
-	return a.posted - a.held - a.floor
+	return a.posted - a.restricted - a.held - a.floor
 }
 
 func (a *account) isLow() bool { return a.card.policy.On && a.level() < a.card.policy.Threshold }

@@ -61,8 +61,16 @@ type pair struct {
 }
 
 type editKey struct {
-	account string
-	kind    format.Kind
+	account, allowance string
+	kind               format.Kind
+}
+
+func keyOf(a *action) editKey {
+	key := editKey{account: string(a.Credit), kind: a.Kind}
+	if t := a.GetTerms().Allowance; t != nil {
+		key.allowance = t.Name
+	}
+	return key
 }
 
 func newPair(law int, version uint32) *pair {
@@ -75,6 +83,9 @@ func newPair(law int, version uint32) *pair {
 
 // play plays a step in both runs, and returns the results of the first.
 func (p *pair) play(s *step) (results []format.Result) {
+	if p.second != nil && slices.ContainsFunc(s.actions, p.isRememberedLonger) {
+		p.part()
+	}
 	if !s.twin.onlySecond() {
 		results = p.first.play(s)
 	}
@@ -82,15 +93,33 @@ func (p *pair) play(s *step) (results []format.Result) {
 		p.found = nil
 	}
 	for _, a := range s.actions {
-		if applied(results) && named(&a.Operation) != nil && !a.resumesOnly() {
-			p.edits[editKey{string(a.Credit), a.Kind}] = a
+		if applied(results) && named(&a.Operation) != nil && !a.resumesOnly() && a.Kind != format.KindAddExtra {
+			p.edits[keyOf(&a)] = a
 		}
 	}
 	if p.second != nil && (!p.playSecond(s, results) || !p.compare()) {
-		p.found = append(p.found, p.second.found...)
-		p.second = nil
+		p.part()
 	}
 	return results
+}
+
+// part ends the second run.
+func (p *pair) part() {
+	p.found = append(p.found, p.second.found...)
+	p.second = nil
+}
+
+// isRememberedLonger reports whether an action charges back a grant that the first run has
+// forgotten. The second may still know it, because it has charged it back before.
+func (p *pair) isRememberedLonger(a action) bool {
+	payments := p.first.paymentsOf(a.account)
+	if p.law != 4 || a.payment == 0 || a.payment > len(payments) || payments[a.payment-1].More().Grant == nil {
+		return false
+	}
+	id := payments[a.payment-1].More().Grant.ID
+	_, inFirst := p.first.state.Grant(id)
+	_, inSecond := p.second.state.Grant(id)
+	return inSecond && !inFirst
 }
 
 // playSecond plays a step in the second run. It returns false if that was accepted only in part.
@@ -129,9 +158,9 @@ func (r *run) walkTo(end int64) {
 }
 
 func (p *pair) repeat(like action) {
-	a, ok := p.edits[editKey{string(like.Credit), like.Kind}]
+	a, ok := p.edits[keyOf(&like)]
 	// After the last period of an allowance, the same terms ask for a new one.
-	allowance, _, _ := p.second.state.Allowance(like.Credit)
+	allowance, _, _ := p.second.state.Allowance(like.Credit, keyOf(&like).allowance)
 	if !ok || p.second.readings == nil || a.Kind == format.KindSetAllowance && allowance.Off && !a.Terms.Allowance.Off {
 		return
 	}
@@ -141,12 +170,13 @@ func (p *pair) repeat(like action) {
 	}
 	a.Operation = cloneOperation(a.Operation)
 	a.ID = like.ID
-	// Resume and Now are commands, not terms.
+	// Resume, Now and Prorate are commands, not terms.
 	if a.Terms != nil {
 		a.Terms.Resume = false
 	}
 	if a.Kind == format.KindSetAllowance {
 		a.Terms.Allowance.Now = false
+		a.Terms.Allowance.Prorate = false
 	}
 	p.second.do(a)
 }
@@ -196,6 +226,7 @@ func (r *run) debitInSteps(s *step) bool {
 	last.Kind = format.KindCapture
 	last.Debit = nil
 	last.Hold = first.ID
+	last.Code *= uint32(s.part % 2) // a capture without a code has its hold's
 	return applied(r.do(first)) && applied(r.do(last))
 }
 
@@ -222,7 +253,8 @@ func (p *pair) compare() bool {
 			return false
 		}
 		sameTopUps := a.Policy == b.Policy && a.TopUp.Amount == b.TopUp.Amount && a.TopUp.Created == b.TopUp.Created
-		parted = parted || p.law != 7 && (a.Caps != b.Caps || !sameTopUps)
+		sameRolling := reflect.DeepEqual(a.Aspects()["rolling caps"], b.Aspects()["rolling caps"])
+		parted = parted || p.law != 7 && (!sameRolling || !sameTopUps)
 	}
 	return !parted
 }

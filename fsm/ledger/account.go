@@ -115,9 +115,10 @@ func (u *unit) evaluateCloseAccount(r *request) {
 	if t == nil {
 		return
 	}
-	// Grants and a negative plain balance can add up to a posted balance of 0.
+	// Grants and a negative plain balance can add up to a posted balance of 0, and a grant that has
+	// not started is in no balance.
 	switch d := u.walletOf(t); {
-	case t.posted != 0 || t.held != 0 || d != nil && d.plain() != 0 || u.hasOpenHolds(t):
+	case t.posted != 0 || t.held != 0 || d != nil && (d.plain() != 0 || d.waiting() != 0) || u.hasOpenHolds(t):
 		r.refuse(CodeNotEmpty, SideCredit)
 	case u.topUpOpen(t):
 		r.refuse(CodeTopUpOpen, SideCredit)
@@ -125,7 +126,7 @@ func (u *unit) evaluateCloseAccount(r *request) {
 		r.refuse(CodeHasChildren, SideCredit)
 	default:
 		u.dropPolicy(t)
-		u.endAllowance(t)
+		u.endAllowances(t)
 		t.flags |= flagClosed
 		u.acceptChange(r, EntryAccountClosed, t)
 	}

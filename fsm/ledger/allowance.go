@@ -2,17 +2,18 @@ package ledger
 
 import (
 	"cmp"
+	"iter"
 	"time"
 
 	. "github.com/ballastdb/ballast/fsm/format"
 )
 
 // An allowance gives an account a grant for each period of a schedule. The grant ends with its
-// period. Its id is derived from the account and the period's start and end, so no restart, restore
-// or repeated operation grants a period twice.
+// period. Its id is derived from the account, the allowance's name and the period's start and end,
+// so no restart, restore or repeated operation grants a period twice.
 
-// allowance is the part of a wallet's record that holds the allowance. It stays when the allowance
-// is switched off, so that its present period is not granted again.
+// allowance is the part of a record that every allowance has: see allowancetable.go. It stays when
+// the allowance is switched off, so that its present period is not granted again.
 type allowance struct {
 	on, free         bool
 	priority         uint8
@@ -49,19 +50,21 @@ func (u *unit) evaluateSetAllowance(r *request) {
 	if t == nil {
 		return
 	}
-	terms := r.op.GetTerms()
-	if terms.Allowance.Off {
-		u.endAllowance(t)
-		u.acceptChange(r, EntryAllowanceSet, t).extend().Terms = terms
-		return
-	}
-	keeps := u.follows(allowancesKeepTheirPeriod)
-	if keeps {
+	terms, keeps := r.op.GetTerms(), u.follows(allowancesKeepTheirPeriod)
+	name := nameOfAllowance(terms.Allowance.Name)
+	if keeps && !terms.Allowance.Off {
 		u.openWallet(t) // also if it is empty
 	}
 	var replaced calendar
-	if d := u.walletOf(t); d != nil && d.allowance.running(u.now()) {
-		replaced = d.allowance.calendar
+	if d := u.walletOf(t); d != nil {
+		if a := u.findAllowance(d, name); a != nil && a.running(u.now()) {
+			replaced = a.calendar
+			a.on = a.on && !terms.Allowance.Off
+		}
+	}
+	if terms.Allowance.Off {
+		u.acceptChange(r, EntryAllowanceSet, t).extend().Terms = terms
+		return
 	}
 	c, ok := u.state.zones.calendarOf(&terms.Allowance.Schedule, replaced)
 	if !ok {
@@ -71,39 +74,85 @@ func (u *unit) evaluateSetAllowance(r *request) {
 	if !u.prepareForGrants(r, t) {
 		return
 	}
-	d := u.openWallet(t)
-	a := &d.allowance
+	a := u.openAllowance(r, u.openWallet(t), name)
+	if a == nil {
+		return
+	}
+	wasOn := a.on
 	a.takeTerms(terms)
 	isNewPeriod := u.state.setPeriods(a, c)
 	a.on = a.window.n < 0 || a.hasPeriod(a.window.n)
-	if !u.checkAllowance(r, d) {
+	if !u.checkAllowance(r, a) || !u.takePrice(r, a, wasOn) {
 		return
 	}
-
-	set := *terms.Allowance
-	set.Schedule = u.state.zones.scheduleOf(&a.calendar)
-	u.acceptChange(r, EntryAllowanceSet, t).extend().Terms = &Terms{Allowance: &set, Priority: terms.Priority, Free: terms.Free}
-	if !a.hasPeriod(a.window.n) || keeps && !isNewPeriod && !terms.Allowance.Now {
-		return
-	}
-	if a.granted == 0 { // another schedule may have had the same period
-		a.granted = u.grantedIn(d)
-	}
-	switch {
-	case a.granted != 0 && (!terms.Allowance.Now || a.amount <= a.granted):
-	case u.state.isFullOfGrants(d):
-		r.takeBack(CodeTooManyGrants, SideCredit)
-	default:
-		u.grantPeriod(d)
+	u.describeAllowance(u.acceptChange(r, EntryAllowanceSet, t), a)
+	if a.hasPeriod(a.window.n) && (!keeps || isNewPeriod || terms.Allowance.Now || terms.Allowance.Prorate) {
+		u.grantAtOnce(r, a)
 	}
 }
 
-func (a *allowance) takeTerms(terms *Terms) {
+// openAllowance returns the allowance that is to run under a name, and makes one if there is none.
+// It refuses if too many others are running.
+func (u *unit) openAllowance(r *request, d *walletDraft, name allowanceName) *allowanceDraft {
+	others := 0
+	for _, a := range u.allowancesOf(d) {
+		others += int(bit(a.name != name && a.running(u.now())))
+	}
+	if others >= MaxAllowances {
+		r.refuse(CodeTooManyAllowances, SideCredit)
+		return nil
+	}
+	if a := d.allowanceNamed(name); a != nil {
+		return a
+	}
+	return u.newAllowance(d, name)
+}
+
+// takeTerms replaces the terms that cluster version 3 has. Newer ones stay unless they are named,
+// because a program may not know them.
+func (a *allowanceDraft) takeTerms(terms *Terms) {
+	a.edited = true
 	a.amount = terms.Allowance.Amount
 	a.rollover = terms.Allowance.Rollover
 	a.times = terms.Allowance.Times
 	a.priority = terms.Priority
 	a.free = terms.Free
+	if terms.HasOnly {
+		a.only = terms.Only
+	}
+	if terms.Allowance.HasAlerts {
+		a.alerts = terms.Allowance.Alerts
+	}
+}
+
+// describeAllowance records all terms of an allowance in the entry that has set them.
+func (u *unit) describeAllowance(e *entryDraft, a *allowanceDraft) {
+	set, paid := *e.Op.Terms.Allowance, u.priceOfAllowance(a)
+	set.Schedule = u.state.zones.scheduleOf(&a.calendar)
+	set.Alerts = a.alerts
+	set.HasAlerts = a.alerts != Alerts{}
+	e.extend().Terms = &Terms{
+		Allowance: &set, Priority: a.priority, Free: a.free, HasPrice: paid.set, Price: paid.amount, Currency: paid.currency,
+		HasOnly: !a.only.IsAll(), Only: a.only,
+	}
+}
+
+// grantAtOnce does to the present period what new terms ask for.
+func (u *unit) grantAtOnce(r *request, a *allowanceDraft) {
+	if a.granted == 0 { // another schedule may have had the same period
+		a.granted = u.grantedIn(a)
+	}
+	switch terms := r.op.GetTerms(); {
+	case terms.Allowance.Prorate:
+		u.prorate(r, a)
+	case a.granted != 0 && (!terms.Allowance.Now || a.amount <= a.had()):
+	case a.granted != 0 && u.priceOfAllowance(a).set && !terms.HasPrice:
+		r.takeBack(CodePriceNeeded, SideCredit)
+	case u.state.isFullOfGrants(a.wallet):
+		r.takeBack(CodeTooManyGrants, SideCredit)
+	default:
+		u.grantPeriod(a)
+	}
 }
 
 // isFullOfGrants reports whether one more grant of the allowance could leave no room for its
@@ -114,8 +163,8 @@ func (s *State) isFullOfGrants(d *walletDraft) bool {
 }
 
 // checkAllowance refuses new terms that would never grant anything, or too much for the ledger.
-func (u *unit) checkAllowance(r *request, d *walletDraft) bool {
-	switch a, t := &d.allowance, d.owner; {
+func (u *unit) checkAllowance(r *request, a *allowanceDraft) bool {
+	switch d, t := a.wallet, a.wallet.owner; {
 	case !u.follows(acceptedAllowancesGrant):
 		return true
 	case !a.on:
@@ -130,7 +179,7 @@ func (u *unit) checkAllowance(r *request, d *walletDraft) bool {
 
 // setPeriods gives the allowance a calendar and finds the present period in it. It returns false if
 // the allowance stays in its period. If only the zone changes, that applies from the next period.
-func (s *State) setPeriods(a *allowance, c calendar) bool {
+func (s *State) setPeriods(a *allowanceDraft, c calendar) bool {
 	now, z := s.meta.logTime, s.zones.at(&c)
 	wanted := c
 	wanted.anchor = cmp.Or(c.anchor, a.calendar.anchor)
@@ -157,10 +206,12 @@ func (s *State) setPeriods(a *allowance, c calendar) bool {
 }
 
 // enter moves the allowance to a period that has not had its grant.
-func (a *allowance) enter(w window) {
+func (a *allowanceDraft) enter(w window) {
 	a.window = w
 	a.granted = 0
 	a.cut = false
+	a.alerted = 0
+	a.proration = proration{}
 }
 
 // defaultAnchor returns the start of period 0 if the caller gave none. It is not the first of the
@@ -173,14 +224,21 @@ func defaultAnchor(period Period, now int64, z *Zone) int64 {
 	return max(1, today) * secondsPerDay * int64(time.Second)
 }
 
-// grantedIn returns how much the present period has had, by following the ids of its grants.
-func (u *unit) grantedIn(d *walletDraft) (granted int64) {
-	for {
-		g := u.openGrant(d.periodID(granted))
-		if g == nil || g.wallet != d {
-			return granted
-		}
+// grantedIn returns the sum of the present period's grants.
+func (u *unit) grantedIn(a *allowanceDraft) (granted int64) {
+	for g := range u.grantsOfPeriod(a) {
 		granted = saturatingAdd(granted, g.amount)
+	}
+	return granted
+}
+
+// grantsOfPeriod yields the grants that the present period has had, without its rollovers.
+func (u *unit) grantsOfPeriod(a *allowanceDraft) iter.Seq[*grantDraft] {
+	return func(yield func(*grantDraft) bool) {
+		granted := int64(0)
+		for g := u.openGrant(a.periodID(0)); g != nil && g.wallet == a.wallet && yield(g); g = u.openGrant(a.periodID(granted)) {
+			granted = saturatingAdd(granted, g.amount)
+		}
 	}
 }
 
@@ -189,10 +247,14 @@ func (u *unit) grantedIn(d *walletDraft) (granted int64) {
 const offPeriodAccount = 12
 
 // periodID returns the id of the grant that follows an amount that the present period has had.
-func (d *walletDraft) periodID(after int64) []byte {
-	w := &d.allowance.window
-	id := derivedUUID("allowance", d.owner.id, w.start, w.end, after)
-	le.PutUint32(id[offPeriodAccount:], d.account)
+func (a *allowanceDraft) periodID(after int64) []byte { return a.idInPeriod("allowance", after) }
+
+func (a *allowanceDraft) idInPeriod(purpose string, number int64) []byte {
+	if a.place != 0 {
+		purpose += "/" + a.name.String()
+	}
+	id := derivedUUID(purpose, a.wallet.owner.id, a.window.start, a.window.end, number)
+	le.PutUint32(id[offPeriodAccount:], a.wallet.account)
 	return AppendUUID(make([]byte, 0, UUIDTextLen), id)
 }
 
@@ -214,38 +276,79 @@ func (s *State) dueAccountOf(id []byte) (slot uint32, ok bool) {
 	return slot, ok && s.isDue(slot)
 }
 
-// grantPeriod grants what the present period lacks of the allowance's amount. It ignores freezes
-// and MaxOpenGrants, and is cut to fit the ceiling.
-func (u *unit) grantPeriod(d *walletDraft) {
-	a, to := &d.allowance, d.owner
-	id, mv := d.periodID(a.granted), u.fromCredits(to)
-	amount := min(a.amount-a.granted, saturatingSub(never, to.posted), saturatingAdd(mv.from.payer().posted, never))
-	a.cut = false
-	if to.flags&flagCeiling != 0 {
-		room := saturatingSub(to.ceiling, to.posted)
-		a.cut = room < amount && u.follows(acceptedAllowancesGrant)
-		amount = min(amount, room)
-	}
-	// A renewal replaces grants that have ended, so only differences can pile up.
-	if _, open := d.activeGrants(cmp.Or(u.due, u.now())); amount <= 0 || open >= MaxParts-2 {
+// grantPeriod grants what the present period lacks of the allowance's amount.
+func (u *unit) grantPeriod(a *allowanceDraft) {
+	if u.grantToPeriod(a, a.amount-a.had(), u.priceOfGrant(a)) == 0 {
 		return
 	}
-	a.granted += amount
-	e := u.post(u.automatic(id), EntryAllowanceGranted, mv, amount)
-	u.addCredited(e, d, id, grant{amount: amount, expires: a.window.end, origin: OriginAllowance, priority: a.priority, free: a.free})
+	p := &a.proration
+	*p = proration{taken: p.taken, returned: p.returned}
+	if a.cut { // its grants do not say what is in force
+		p.amount = a.amount
+		p.price = u.priceOfAllowance(a).money
+		p.excess = a.had() - a.amount
+	}
 }
+
+// grantToPeriod makes a grant for the present period, and returns its amount. It ignores freezes
+// and MaxOpenGrants, and is cut to fit the ceiling.
+func (u *unit) grantToPeriod(a *allowanceDraft, amount int64, paid optionalPrice) int64 {
+	d, to := a.wallet, a.wallet.owner
+	id, mv := a.periodID(a.granted), u.fromCredits(to)
+	amount = min(amount, mv.rangeRoom())
+	a.cut = amount > max(0, to.ceilingRoom()) && u.follows(acceptedAllowancesGrant)
+	amount = min(amount, to.ceilingRoom())
+	// A renewal replaces grants that have ended, so only differences can pile up.
+	if _, open := d.activeGrants(cmp.Or(u.due, u.now())); amount <= 0 || open >= u.maxParts()-2 {
+		return 0
+	}
+	a.granted += amount
+	a.raised = true
+	terms := a.termsOfGrant(OriginAllowance)
+	terms.amount = amount
+	terms.free = a.free
+	terms.paid = paid
+	u.addCredited(u.post(u.automatic(id), EntryAllowanceGranted, mv, amount), d, id, &terms)
+	return amount
+}
+
+// termsOfGrant returns what all grants of the present period have in common.
+func (a *allowanceDraft) termsOfGrant(origin GrantOrigin) grantTerms {
+	return grantTerms{
+		grant:       grant{expires: a.window.end, origin: origin, priority: a.priority},
+		grantExtras: grantExtras{only: a.only, allowance: a.name},
+	}
+}
+
+// owns reports whether the allowance has made a grant.
+func (a *allowanceDraft) owns(g *grantDraft) bool { return g.isOfAllowance() && g.allowance == a.name }
 
 // beginPeriod moves the allowance on to the period that begins at an instant, or ends it after its
 // last.
-func (s *State) beginPeriod(d *walletDraft, at int64) {
-	a := &d.allowance
+func (s *State) beginPeriod(a *allowanceDraft, at int64) {
 	a.enter(a.calendar.windowAfter(a.window, at, s.zones.at(&a.calendar)))
 	a.on = a.hasPeriod(a.window.n)
 }
 
-// endAllowance switches off the account's allowance, if it has one.
-func (u *unit) endAllowance(t *accountDraft) {
+// endAllowances switches off all allowances of an account.
+func (u *unit) endAllowances(t *accountDraft) {
 	if d := u.walletOf(t); d != nil {
-		d.allowance.on = false
+		for _, a := range u.allowancesOf(d) {
+			a.on = false
+		}
 	}
+}
+
+// nextAllowance returns when an account next gets a grant of an allowance that pays for a code, or
+// 0.
+func (u *unit) nextAllowance(t *accountDraft, code uint32) int64 {
+	next := int64(never)
+	if d := u.walletOf(t); d != nil {
+		for _, a := range u.allowancesOf(d) {
+			if a.hasPeriod(a.window.n+1) && a.only.Covers(code) {
+				next = min(next, a.nextRenewal())
+			}
+		}
+	}
+	return zeroIfNever(next)
 }

@@ -55,3 +55,14 @@ func saturatingAdd(a, b int64) int64 {
 	}
 	return math.MaxInt64
 }
+
+// shareOf returns whole × part / of, rounded down. 0 <= whole, and 0 <= part <= of. It returns 0 if
+// of is 0.
+func shareOf(whole, part, of int64) int64 {
+	if of == 0 {
+		return 0
+	}
+	hi, lo := bits.Mul64(uint64(whole), uint64(part))
+	share, _ := bits.Div64(hi, lo, uint64(of))
+	return int64(share)
+}

@@ -90,6 +90,7 @@ func (s *State) applyUnit(ops []Operation, states []ids.OpState, named []namedAc
 		answer.Review(i, used)
 		if results[i].Code != CodeApplied {
 			answer.Refuse(i)
+			s.reportRefusal(&u.request, out)
 			s.considerRefused(&ops[i], &results[i], out)
 			return
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/bits"
+	"slices"
 
 	. "github.com/ballastdb/ballast/fsm/format"
 )
@@ -20,7 +21,7 @@ func (s *State) CheckBooks() error {
 	sums := make([]sum, s.ledgers.Len())
 	held, err := s.heldByAccount()
 	if err == nil {
-		err = s.checkPins()
+		err = cmp.Or(s.checkPins(), s.checkPrices())
 	}
 	if err != nil {
 		return err
@@ -31,7 +32,8 @@ func (s *State) CheckBooks() error {
 		if uint64(a.ledger) >= uint64(len(sums)) {
 			return fmt.Errorf("%w: account %q is of ledger %d, there are %d", ErrBooks, accountID(rec), a.ledger, len(sums))
 		}
-		if problem := cmp.Or(a.problem(), s.walletProblem(uint32(slot), &a), s.familyProblem(uint32(slot), &a)); problem != "" {
+		problem := cmp.Or(s.accountProblem(uint32(slot), &a), s.walletProblem(uint32(slot), &a), s.familyProblem(uint32(slot), &a))
+		if problem != "" {
 			return fmt.Errorf("%w: account %q: %s", ErrBooks, accountID(rec), problem)
 		}
 		if a.held != held[uint32(slot)] {
@@ -108,18 +110,18 @@ func (s *State) topUpProblem(slot uint32, a *account) string {
 	return ""
 }
 
-// problem returns the rule that the account breaks, or "". An account without a wallet is never
-// below its floor, and none is above its ceiling, because limits can only be set if the balance is
-// within them.
-func (a *account) problem() string {
+// accountProblem returns the rule that the account breaks, or "". An account without a wallet is
+// never below its floor, and none is above its ceiling, because limits can only be set if the
+// balance is within them. Only a chargeback passes the floor, and only a grant's start the ceiling.
+func (s *State) accountProblem(slot uint32, a *account) string {
 	switch {
 	case a.held < 0:
 		return fmt.Sprintf("held is %d, below 0", a.held)
 	case a.floor > 0:
 		return fmt.Sprintf("floor is %d, above 0", a.floor)
-	case a.flags&(flagSystem|flagWallet) == 0 && saturatingSub(a.posted, a.held) < a.floor:
+	case a.flags&(flagSystem|flagWallet) == 0 && a.available() < -s.disputedOf(slot):
 		return fmt.Sprintf("posted %d less held %d is below the floor %d", a.posted, a.held, a.floor)
-	case a.flags&flagCeiling != 0 && a.posted > a.ceiling:
+	case a.flags&flagCeiling != 0 && a.posted > a.ceiling && !s.hasScheduled(slot):
 		return fmt.Sprintf("posted %d is above the ceiling %d", a.posted, a.ceiling)
 	case a.flags&flagClosed != 0 && (a.posted != 0 || a.held != 0):
 		return fmt.Sprintf("it is closed with posted %d and held %d", a.posted, a.held)
@@ -127,6 +129,11 @@ func (a *account) problem() string {
 		return "version is 0"
 	}
 	return ""
+}
+
+func (s *State) hasScheduled(account uint32) bool {
+	v, _, _ := s.wallets.of(account)
+	return v.hasScheduled
 }
 
 // checkPins checks every grant, and that it holds what the pins of open holds say.
@@ -150,25 +157,54 @@ func (s *State) checkPins() error {
 	return nil
 }
 
+// checkPrices checks every price against its grant, and against that grant's disputes.
+func (s *State) checkPrices() error {
+	unpaid := map[uint32]int64{}
+	for slot := range uint32(s.disputes.table.Len()) {
+		v := s.disputes.at(slot)
+		unpaid[v.grant] += v.debt
+	}
+	for slot := range uint32(s.prices.table.Len()) {
+		switch p := s.prices.at(slot); {
+		case p.of == 0:
+		case s.priceProblem(&p) != "":
+			return fmt.Errorf("%w: price %d is %+v: %s", ErrBooks, slot, p, s.priceProblem(&p))
+		case p.of != priceOfAllowance && p.unpaid != unpaid[p.grantSlot+1]:
+			return fmt.Errorf("%w: price %d is %+v, and its disputes leave %d unpaid", ErrBooks, slot, p, unpaid[p.grantSlot+1])
+		}
+	}
+	return nil
+}
+
+// disputedOf returns the most by which chargebacks may have taken an account beyond its limits.
+func (s *State) disputedOf(account uint32) (most int64) {
+	for _, slot := range s.disputes.byAccount[account] {
+		v := s.disputes.at(slot)
+		most = saturatingAdd(most, v.left+v.debt)
+	}
+	return most
+}
+
 // walletProblem returns the rule about grants and debt that the account breaks, or "".
 func (s *State) walletProblem(slot uint32, a *account) string {
-	v, at, ok := s.wallets.of(slot)
-	d := walletDraft{wallet: v, passed: s.meta.logTime, holdDue: v.due}
+	v, _, ok := s.wallets.of(slot)
+	d := &walletDraft{}
 	if ok {
-		for _, g := range s.wallets.lists[at].active {
-			d.grants = append(d.grants, &grantDraft{grant: s.grants.at(g)})
-		}
+		u := &unit{state: s}
+		d = u.openWallet(u.open(slot))
 	}
 	left, held := d.totals()
 	plain := *a
 	plain.posted -= left
-	switch needed := left+held > 0 || v.debtLimit > 0 || v.allowance.on; {
-	case needed != (a.flags&flagWallet != 0):
+	switch {
+	case d.flags() != a.flags&(flagWallet|flagRestricted):
 		return fmt.Sprintf("its wallet is %+v, and its flags are %#x", v, a.flags)
 	case !ok:
-	case left != v.left || s.nextDue(&d) < v.due || held > a.held:
+	case slices.ContainsFunc(d.grants, func(g *grantDraft) bool { return g.restricted == g.only.IsAll() }):
+		return "the flags of one of its grants contradict that grant's codes"
+	case left != v.left || s.nextDue(d) < v.due || held > a.held:
 		return fmt.Sprintf("its wallet is %+v, but its grants have %d left and %d held", v, left, held)
-	case plain.available() < -v.debtLimit:
+	case plain.available() < saturatingSub(-v.debtLimit, s.disputedOf(slot)):
 		return fmt.Sprintf("without its grants %d is available, and its debt limit is %d", plain.available(), v.debtLimit)
 	}
 	return s.debtProblem(slot, a, left)
@@ -191,7 +227,7 @@ func (s *State) debtProblem(slot uint32, a *account, left int64) string {
 	case owed != v.owed || (owed > 0) != (a.flags&flagDebt != 0):
 		return fmt.Sprintf("its debt is %+v, its spans leave %d, and its flags are %#x", v, owed, a.flags)
 	case owed == 0:
-	case left > 0 && !s.isDue(slot), saturatingAdd(saturatingSub(a.posted-left, a.held), owed) > 0:
+	case left > s.storedRestricted(slot, a).left && !s.isDue(slot), saturatingAdd(saturatingSub(a.posted-left, a.held), owed) > 0:
 		return fmt.Sprintf("it owes %d for charges, and has money that is free", owed)
 	}
 	return ""
@@ -206,6 +242,8 @@ func (s *State) familyProblem(slot uint32, a *account) string {
 	switch parent, isChild := s.families.parents[slot]; {
 	case isChild != (a.flags&flagChild != 0) || (len(caps.set()) > 0) != (a.flags&flagCalendarCaps != 0):
 		return fmt.Sprintf("its flags, %#x, contradict its parent or its calendar caps", a.flags)
+	case (len(s.codeCapsOf(slot)) > 0) != (a.flags&flagCodeCaps != 0):
+		return fmt.Sprintf("its flags, %#x, contradict its caps for codes", a.flags)
 	case !isChild:
 	case a.posted != 0 || a.held != 0 || a.floor != 0:
 		return "it has a parent, and money of its own"

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	. "github.com/ballastdb/ballast/fsm/format"
-	"github.com/ballastdb/ballast/fsm/page"
 )
 
 // firstMonday is the anchor of caps without one: Monday, 1 January 2001.
@@ -18,21 +17,27 @@ type calendarCap struct {
 	limit, used int64
 	held        int64  // the part of used that open holds have; derived, see budgetTable
 	since       uint64 // entry that set the cap; what counted from earlier entries gives no room back
-	percent     uint8
-	alerted     bool // this window has had its alert
+	extra       int64  // room beyond the limit in this window
+	alerts      capAlerts
 }
 
-// budget is an account's calendar caps. Those that are set come first. docs/internals/state.md has
-// the layout of its record.
+// budget is an account's calendar caps for all charges, or all its caps for one set of codes.
+// Calendar caps that are set come first. docs/internals/state.md has the layout of its record.
 type budget struct {
 	account uint32
 	caps    [MaxAllCaps]calendarCap
+
+	// These, and the extra room of its caps, are in a second record: see codecaps.go.
+	list    uint32 // slot + 1 of that record; 0: it needs none
+	only    CodeSet
+	rolling []capState
 }
 
 const calendarCapBytes = 64
 
+// decode reads the first record, and reuses the memory of rolling.
 func (v *budget) decode(rec []byte) {
-	*v = budget{account: le.Uint32(rec[8:])}
+	*v = budget{account: le.Uint32(rec[8:]), list: le.Uint32(rec[12:]), rolling: v.rolling[:0]}
 	for i := range v.caps {
 		c, b := &v.caps[i], rec[16+i*calendarCapBytes:][:calendarCapBytes]
 		if b[60] == 0 {
@@ -40,20 +45,23 @@ func (v *budget) decode(rec []byte) {
 		}
 		c.limit, c.used, c.since = i64(b), i64(b[8:]), le.Uint64(b[16:])
 		c.window = window{i64(b[24:]), i64(b[32:]), i64(b[40:])}
-		c.calendar = calendar{anchor: i64(b[48:]), zone: le.Uint32(b[56:]), period: Period(b[60])}
-		c.percent, c.alerted = b[61], b[62] != 0
+		c.calendar = calendar{anchor: i64(b[48:]), zone: uint32(le.Uint16(b[56:])), period: Period(b[60])}
+		c.alerts = capAlerts{levels: [...]uint8{b[61], b[58], b[59], b[63]}, written: b[62]}
 	}
 }
 
 func (v *budget) encode(rec []byte) {
 	le.PutUint32(rec[8:], v.account)
+	le.PutUint32(rec[12:], v.list)
 	for i := range v.caps {
 		c, b := &v.caps[i], rec[16+i*calendarCapBytes:][:calendarCapBytes]
 		for j, n := range [...]int64{c.limit, c.used, int64(c.since), c.window.n, c.window.start, c.window.end, c.calendar.anchor} {
 			putI64(b[8*j:], n)
 		}
-		le.PutUint32(b[56:], c.calendar.zone)
-		b[60], b[61], b[62] = byte(c.calendar.period), c.percent, bit(c.alerted)
+		le.PutUint16(b[56:], uint16(c.calendar.zone))
+		levels := &c.alerts.levels
+		b[61], b[58], b[59], b[63] = levels[0], levels[1], levels[2], levels[3]
+		b[60], b[62] = byte(c.calendar.period), c.alerts.written
 	}
 }
 
@@ -71,8 +79,11 @@ func (v *budget) pass(now int64, zones *zoneTable) {
 	for i := range v.set() {
 		if c := &v.caps[i]; now >= c.window.end && c.window.end != never {
 			c.window = c.calendar.windowAfter(c.window, now, zones.at(&c.calendar))
-			c.used, c.held, c.alerted = 0, 0, false
+			c.used, c.held, c.extra, c.alerts.written = 0, 0, 0, 0
 		}
+	}
+	for i := range v.rolling {
+		v.rolling[i].pass(now)
 	}
 }
 
@@ -90,27 +101,34 @@ func (c *calendarCap) use(zones *zoneTable) CalendarCapUse {
 	if schedule.From == firstMonday {
 		schedule.From = 0
 	}
-	return CalendarCapUse{
-		CalendarCap: CalendarCap{Schedule: schedule, Limit: c.limit, AlertPercent: c.percent}, Used: c.used, Start: c.window.start,
-		End: c.window.end,
+	use := CalendarCapUse{
+		CalendarCap: CalendarCap{Schedule: schedule, Limit: c.limit}, Used: c.used, Start: c.window.start, End: c.window.end, Extra: c.extra,
 	}
+	c.alerts.describe(&use.CalendarCap)
+	return use
+}
+
+// terms returns the codes and the calendar caps, as the entry of the operation that set them
+// records them. It tells whether that operation had Alerts, so that a retry can be made from it.
+func (v *budget) terms(op *Operation, zones *zoneTable) *Terms {
+	terms := &Terms{HasOnly: !v.only.IsAll(), Only: v.only}
+	for n := range v.set() {
+		c := v.caps[n].use(zones).CalendarCap
+		if given := &op.Terms.Caps[n]; given.HasAlerts {
+			c.HasAlerts, c.Alerts = true, given.Alerts
+		}
+		terms.Caps = append(terms.Caps, c)
+	}
+	return terms
 }
 
 // counts reports whether an amount still counts that began to count at a log time, by an entry.
 func (c *calendarCap) counts(at int64, by uint64) bool { return by > c.since && at >= c.window.start }
 
-func (c *calendarCap) room() int64 { return c.limit - c.used }
+// allowed returns the most that may count in the present window.
+func (c *calendarCap) allowed() int64 { return saturatingAdd(c.limit, c.extra) }
 
-// budgetTable is the table of calendar caps. An account gets a record with its first one and keeps
-// it for ever.
-type budgetTable struct {
-	table     *page.Table
-	byAccount map[uint32]uint32 // account's slot -> record's slot
-	// held has calendarCap.held of each record's caps. It follows from the open holds.
-	held [][MaxAllCaps]int64
-}
-
-func (t *budgetTable) forgetDerived() { t.byAccount = map[uint32]uint32{} }
+func (c *calendarCap) room() int64 { return c.allowed() - c.used }
 
 // budgetDraft is the unit's working copy of a budget.
 type budgetDraft struct {
@@ -118,50 +136,55 @@ type budgetDraft struct {
 	slot             uint32
 	created, changed bool
 	owner            *accountDraft
+	// chargedBy is the unit's last operation that its caps have counted, if they are for codes.
+	chargedBy *Operation
 }
 
-// calendarCaps returns an account's calendar caps, in their present windows.
-func (u *unit) calendarCaps(t *accountDraft) []calendarCap {
-	if t.flags&flagCalendarCaps == 0 {
-		return nil
-	}
-	return u.openBudget(t).set()
-}
-
+// openBudget returns an account's budget for all charges, and makes one if it has none.
 func (u *unit) openBudget(t *accountDraft) *budgetDraft {
-	if t.budget != nil {
-		return t.budget
+	if t.budget == nil {
+		slot, exists := u.state.budgets.byAccount[t.slot]
+		t.budget = u.loadBudget(t, slot, exists)
+	}
+	return t.budget
+}
+
+// loadBudget adds a draft to the unit, with its caps in their present windows.
+func (u *unit) loadBudget(t *accountDraft, slot uint32, exists bool) *budgetDraft {
+	d := reuse(&u.budgets)
+	d.slot, d.created, d.changed, d.owner = slot, !exists, false, t
+	d.chargedBy = nil
+	if !exists {
+		d.budget = budget{account: t.slot}
+		return d
 	}
 	table := &u.state.budgets
-	slot, exists := table.byAccount[t.slot]
-	d := reuse(&u.budgets)
-	*d = budgetDraft{budget: budget{account: t.slot}, slot: slot, created: !exists, owner: t}
-	if exists {
-		d.decode(table.table.Get(uint64(slot)))
-		for n, held := range table.held[slot] {
-			d.caps[n].held = held
-		}
-		d.pass(u.now(), &u.state.zones)
+	table.load(slot, &d.budget)
+	for n, held := range table.held[slot] {
+		d.caps[n].held = held
 	}
-	t.budget = d
+	d.pass(u.now(), &u.state.zones)
 	return d
 }
 
-// setCalendarCaps replaces the calendar caps of an account.
+// setCalendarCaps replaces an account's calendar caps for all charges.
 func (u *unit) setCalendarCaps(r *request, t *accountDraft, caps []CalendarCap) bool {
 	if len(caps) == 0 && t.flags&flagCalendarCaps == 0 {
 		return true
 	}
-	d := u.openBudget(t)
+	t.setFlag(flagCalendarCaps, len(caps) > 0)
+	return u.replaceCalendar(r, u.openBudget(t), caps)
+}
+
+// replaceCalendar replaces the calendar caps of a budget.
+func (u *unit) replaceCalendar(r *request, d *budgetDraft, caps []CalendarCap) bool {
 	before := d.budget
 	d.caps = [MaxAllCaps]calendarCap{}
 	d.changed = true
 	for n := range caps {
 		was := calendarCap{calendar: calendar{anchor: firstMonday}}
-		for _, one := range before.set() {
-			if one.calendar.period == caps[n].Period {
-				was = one
-			}
+		if one := before.capFor(caps[n].Period); one != nil {
+			was = *one
 		}
 		c, known := u.state.zones.calendarOf(&caps[n].Schedule, was.calendar)
 		if !known {
@@ -171,14 +194,41 @@ func (u *unit) setCalendarCaps(r *request, t *accountDraft, caps []CalendarCap) 
 		c.anchor = cmp.Or(c.anchor, was.calendar.anchor)
 		now := u.onCalendar(was, c)
 		now.limit = caps[n].Limit
-		now.percent = caps[n].AlertPercent
-		if raised := now.limit > was.limit || now.percent > was.percent; raised && u.follows(alertsCountSpending) {
-			now.alerted = now.alerted && u.state.reachedShare(&now)
-		}
+		now.alerts.setLevels(&caps[n], was.alerts.levels)
+		u.state.renewAlerts(&now, &was)
 		d.caps[n] = now
 	}
-	t.setFlag(flagCalendarCaps, len(caps) > 0)
 	return true
+}
+
+// capFor returns the calendar cap for a period, or nil.
+func (v *budget) capFor(period Period) *calendarCap {
+	for n := range v.set() {
+		if v.caps[n].calendar.period == period {
+			return &v.caps[n]
+		}
+	}
+	return nil
+}
+
+// evaluateAddExtra adds room to the present window of a calendar cap, or takes such room back.
+func (u *unit) evaluateAddExtra(r *request) {
+	t := u.openToChange(r)
+	if t == nil {
+		return
+	}
+	terms := r.op.GetTerms()
+	d := u.budgetOf(t, terms.Only)
+	c := d.capFor(terms.Period)
+	if c == nil {
+		r.refuse(CodeUnknownCap, SideCredit)
+		return
+	}
+	was := *c
+	c.extra = max(0, saturatingAdd(c.extra, r.op.Amount))
+	u.state.renewAlerts(c, &was)
+	d.changed = true
+	u.acceptChange(r, EntryCapExtraAdded, t).describeCap(d).Alert = new(c.use(&u.state.zones))
 }
 
 // onCalendar returns a cap with another calendar. It keeps its count if its present window stays.
@@ -196,34 +246,13 @@ func (u *unit) onCalendar(v calendarCap, c calendar) calendarCap {
 	return v
 }
 
-// calendarTerms returns the calendar caps of an account, as an entry records them.
-func (u *unit) calendarTerms(t *accountDraft) *Terms {
-	terms, caps := &Terms{}, u.calendarCaps(t)
-	for n := range caps {
-		terms.Caps = append(terms.Caps, caps[n].use(&u.state.zones).CalendarCap)
-	}
-	return terms
-}
-
-// countCalendar adds an amount to the calendar caps of an account.
-func (u *unit) countCalendar(t *accountDraft, amount int64) {
-	caps := u.calendarCaps(t)
-	for n := range caps {
-		caps[n].used = saturatingAdd(caps[n].used, amount)
-		t.budget.changed = true
-	}
-}
-
-// uncountCalendar gives room back to the calendar caps of all levels, but only in the window in
-// which the amount counted. at and by are the log time and the entry from which it counted.
-func (u *unit) uncountCalendar(from levels, at int64, by uint64, amount int64) {
-	for _, t := range from {
-		caps := u.calendarCaps(t)
-		for n := range caps {
-			if c := &caps[n]; c.counts(at, by) {
-				c.used -= min(c.used, amount)
-				t.budget.changed = true
-			}
+// uncount gives room back to the calendar caps, but only in the window in which the amount counted.
+// at and by are the log time and the entry from which it counted.
+func (d *budgetDraft) uncount(at int64, by uint64, amount int64) {
+	for n := range d.set() {
+		if c := &d.caps[n]; c.counts(at, by) {
+			c.used -= min(c.used, amount)
+			d.changed = true
 		}
 	}
 }
@@ -232,50 +261,9 @@ func (u *unit) uncountCalendar(from levels, at int64, by uint64, amount int64) {
 // capture's entry since when that amount counts.
 func (u *unit) noteCounted(e *entryDraft, from levels, h *hold) {
 	u.countHeld(from, h, -e.Amount)
-	if from.lowestWith(flagCalendarCaps) >= 0 {
+	if from.lowestWith(flagCalendarCaps|flagCodeCaps) >= 0 {
 		x := e.extend()
 		x.CountedAt = h.created
 		x.CountedBy = h.first
 	}
-}
-
-func (s *State) commitBudgets(u *unit) {
-	t := &s.budgets
-	for _, d := range u.budgets {
-		switch {
-		case d.created:
-			slot, rec := t.table.Append(s.index)
-			d.encode(rec)
-			t.table.End(slot, s.index)
-			d.slot, t.held = uint32(slot), append(t.held[:slot], [MaxAllCaps]int64{})
-			t.byAccount[d.account] = d.slot
-		case d.changed:
-			d.encode(t.table.Begin(uint64(d.slot)))
-			t.table.End(uint64(d.slot), s.index)
-		}
-		for n := range d.caps {
-			t.held[d.slot][n] = d.caps[n].held
-		}
-	}
-}
-
-func (s *State) rebuildBudgets(pause *yielder) error {
-	t := &s.budgets
-	for slot := range t.table.Len() {
-		if err := pause.next(); err != nil {
-			return err
-		}
-		var v budget
-		v.decode(t.table.Get(slot))
-		if _, twice := t.byAccount[v.account]; twice || uint64(v.account) >= s.accounts.Len() {
-			return stateError("budget %d is of account %d, there are %d, and each has one at most", slot, v.account, s.accounts.Len())
-		}
-		for _, c := range v.set() {
-			if !s.zones.holds(&c.calendar) || c.limit < 0 || c.used < 0 {
-				return stateError("budget %d has the cap %+v", slot, c)
-			}
-		}
-		t.byAccount[v.account] = uint32(slot)
-	}
-	return s.rebuildHeld(pause)
 }

@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"cmp"
+	"slices"
 
 	. "github.com/ballastdb/ballast/fsm/format"
 )
@@ -13,8 +14,10 @@ func (u *unit) evaluateCapture(r *request) {
 		return
 	}
 	op, payer := r.op, from.payer()
+	r.code = cmp.Or(op.Code, h.code)
 	mv := movement{from: from, side: SideDebit, grants: len(op.Credit) == 0 || op.GetTerms().SpendGrants}
 	if len(op.Credit) == 0 {
+		mv.charge = r.code
 		mv.to = u.debitsAccount(payer.ledger)
 		r.sides[SideCredit] = mv.to
 	} else if mv.to = u.openNamed(r, SideCredit); mv.to == nil {
@@ -25,7 +28,7 @@ func (u *unit) evaluateCapture(r *request) {
 		excess = amount - h.remaining
 		amount = h.remaining
 	}
-	if !r.checkPayee(mv) || !u.checkMovement(r, mv) || !u.checkCapture(r, mv, h, amount) {
+	if !r.checkPayee(mv) || !u.checkMovement(r, mv) || !u.checkCapture(r, mv, h, amount) || !u.recount(r, from, &h.hold, amount) {
 		return
 	}
 
@@ -39,6 +42,7 @@ func (u *unit) evaluateCapture(r *request) {
 	e := u.post(r, EntryHoldCaptured, mv, amount)
 	e.describeHold(h, released)
 	e.linkLevels(from)
+	u.noteCode(e, r, from)
 	u.noteCounted(e, from, &h.hold)
 	fromPlain := u.capturePins(e, h, payer)
 	if h.state != HoldOpen {
@@ -60,6 +64,8 @@ func (u *unit) checkCapture(r *request, mv movement, h *holdDraft, amount int64)
 	switch {
 	case amount > h.remaining:
 		r.refuseAmount(CodeExceedsHold, SideNone, amount, h.remaining)
+	case mv.charge != h.code && slices.ContainsFunc(u.openPins(h, payer), func(p pin) bool { return p.grant.restricted }):
+		r.refuse(CodeRestrictedCredit, SideNone)
 	case !mv.grants && len(u.openPins(h, payer)) > 0:
 		r.refuse(CodeSpendsGrants, SideNone)
 	default:

@@ -5,6 +5,7 @@ import . "github.com/ballastdb/ballast/fsm/format"
 // finish adds what follows from the unit as a whole. What happened in between does not count.
 func (u *unit) finish() {
 	u.noticeAlerts()
+	u.noticeAllowanceAlerts()
 	u.noticeLows()
 	u.considerTopUps()
 	u.updateWallets()
@@ -32,6 +33,12 @@ func (s *State) commit(u *unit, out *Output) {
 	}
 	if len(u.debts) > 0 {
 		s.commitDebts(u)
+	}
+	if len(u.prices) > 0 {
+		s.commitPrices(u)
+	}
+	if len(u.disputes) > 0 {
+		s.commitDisputes(u)
 	}
 	if len(u.budgets) > 0 {
 		s.commitBudgets(u)

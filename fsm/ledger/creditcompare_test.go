@@ -76,7 +76,7 @@ func (r *creditRun) compareAccount(a *Account, m *customer) {
 	}
 	p := m.plan
 	period, running := p.present(r.now)
-	if got, _, _ := r.s.Allowance([]byte(a.ID)); running && (got.Off || [2]int64{got.Start, got.End} != period) {
+	if got, _, _ := r.s.Allowance([]byte(a.ID), ""); running && (got.Off || [2]int64{got.Start, got.End} != period) {
 		r.fail("the allowance of %s is %+v; the model has %+v in %v", a.ID, got, p.AllowanceTerms, period)
 	}
 }

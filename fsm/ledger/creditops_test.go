@@ -115,6 +115,9 @@ func (r *creditRun) operation() (op Operation, subject string) {
 	default:
 		r.setting(&op)
 	}
+	if r.s.Version() >= Version4 {
+		r.addMoney(&op)
+	}
 	if t.Empty() {
 		op.Terms = nil
 	}
@@ -244,5 +247,28 @@ func (r *creditRun) setting(op *Operation) {
 		op.Credit, t.Parent = []byte(oneOf(r, modelKeys...)), r.spender()
 	case KindCloseAccount:
 		op.Credit = []byte(oneOf(r, "b", "k2", "k3", "k4", "k5"))
+	}
+}
+
+// addMoney turns some operations into those of cluster version 4 about prices and money that goes
+// back.
+func (r *creditRun) addMoney(op *Operation) {
+	switch t := op.Terms; {
+	case r.chance(2):
+	case op.Kind == KindGrant, op.Kind == KindSetAllowance && !t.Allowance.Off:
+		t.Free, t.HasPrice, t.Price, t.Currency = false, true, r.amount(), oneOf(r, "", "", "EUR", "JPY")
+	case op.Kind == KindHold:
+		t.NoGrants = r.chance(2)
+	case op.Kind == KindRevokeGrant:
+		op.Amount = r.amount()
+	case op.Kind == KindUpTo:
+		op.Kind, op.Credit, op.Amount, t.SpendGrants = KindPayout, nil, oneOf(r, 0, op.Amount), false
+	case op.Kind == KindBoundedDebit, op.Kind == KindExtend, op.Kind == KindSetLowBalance, op.Kind == KindCloseAccount:
+		*t = Terms{}
+		*op = Operation{ID: op.ID, Attempt: 1, IssuedAt: op.IssuedAt, Kind: KindChargeback, Amount: oneOf(r, 0, r.amount()), Terms: t}
+		if op.Entry = recent(r, r.payments, 8); op.Entry != 0 {
+			op.Original = OriginalOf(&r.entries[op.Entry-1])
+			op.Facts = &Facts{Source: SourceOf(&r.entries[op.Entry-1])}
+		}
 	}
 }

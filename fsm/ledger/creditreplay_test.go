@@ -90,7 +90,7 @@ func (p *replica) followGrants(e *Entry) error {
 		default:
 			g.Left -= n
 		}
-		badAmount := n == 0 || n < 0 && e.Kind != EntryDebtPaid
+		badAmount := n == 0 && !part.ChargedBack || n < 0 && e.Kind != EntryDebtPaid
 		if badAmount || g.Left != part.Left || g.Held != part.Held || string(g.ID) != string(part.Grant) || g.Free != part.Free {
 			return fmt.Errorf("it has the part %+v, and the entries make the grant %+v", part, *g)
 		}

@@ -74,6 +74,7 @@ type creditRun struct {
 	holds, grants [][]byte
 	schedules     []Schedule // of allowances
 	refundable    []uint64
+	payments      []uint64
 	topUp         string // the open one
 	sent          []sentUnit
 	// export reads the accounts that were pinned when all entries were last written.
@@ -260,6 +261,9 @@ func (r *creditRun) note(e Entry) {
 	if e.Kind.Reversible() {
 		r.refundable = append(r.refundable, e.Sequence)
 	}
+	if e.Kind == EntryCredit || e.Kind == EntryTopUpSucceeded || e.Kind == EntryGrantCreated || e.Kind == EntryAllowanceGranted {
+		r.payments = append(r.payments, e.Sequence)
+	}
 	if e.Kind == EntryTopUpOpened {
 		r.topUp = e.TopUp.ID
 	}
@@ -297,7 +301,7 @@ func (r *creditRun) compareResult(op *Operation, res *Result, want ruling, newes
 	case CodeVelocityExceeded:
 		by := r.s.RefuserOf(res, r.now)
 		if got.roomAt = want.roomAt; newest && want.roomAt >= 0 {
-			got.roomAt = by.RoomAt
+			got.roomAt = by.Cap.RoomAt
 		}
 		if newest && r.m.accounts[by.Account].capRoom(r.now) >= res.Asked {
 			r.fail("%.5s is refused by %s, which has room", op.ID, by.Account)

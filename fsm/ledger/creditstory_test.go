@@ -16,8 +16,11 @@ import (
 //	grant alice 5 expires=14d priority=10 free     also until=TIME
 //	extend-grant g expires=30d; revoke g
 //	allowance alice 20 month from=DATE zone=NAME rollover=40 times=12 now; allowance alice off
+//	revoke g 30; payout alice [85]; chargeback g [50]; chargeback #7
+//	price=80, currency=USD, no-grants              words of grants, allowances, chargebacks, holds
 //	child key team                                 opens an account with a parent
-//	budget key 10/day 200/month zone=NAME from=DATE alert=80
+//	budget key 10/day 200/month zone=NAME from=DATE alert=80 (or alerts=50,80) only=1,2
+//	extra key 5 day                                adds room to a calendar cap
 //	overrun, spend-grants, parts, ignore-holds, debt=50, buys=365d     words of other operations
 //	grants, all-grants, show-allowance, children ACCOUNT; entries FIRST      reads
 //
@@ -39,7 +42,7 @@ func (st *story) creditCommand(words []string) bool {
 			st.printGrants(grants)
 		}
 	case "show-allowance":
-		a, _, _ := st.s.Allowance([]byte(words[1]))
+		a, _, _ := st.s.Allowance([]byte(words[1]), "")
 		st.printf("%d, period %d from %s to %s, renews %t", a.Amount, a.Number, instant(a.Start), instant(a.End), a.Renews)
 	case "children":
 		children, _, _ := st.s.Children([]byte(words[1]), 0, 100)
@@ -77,7 +80,12 @@ func (st *story) creditKind(op *Operation, w []string, opt map[string]string) bo
 	case "extend-grant":
 		op.Kind, t.Grant = KindExtendGrant, []byte(w[1])
 	case "revoke":
-		op.Kind, t.Grant = KindRevokeGrant, []byte(w[1])
+		op.Kind, t.Grant, op.Amount = KindRevokeGrant, st.grantID(w[1]), st.allOrPart(w)
+	case "payout":
+		op.Kind, op.Debit, op.Amount = KindPayout, []byte(w[1]), st.allOrPart(w)
+	case "chargeback":
+		op.Kind, op.Amount = KindChargeback, st.allOrPart(w)
+		st.namePayment(op, t, w[1])
 	case "child":
 		op.Kind, op.Credit, t.Parent = KindCreateAccount, []byte(w[1]), []byte(w[2])
 	case "allowance":
@@ -94,13 +102,42 @@ func (st *story) creditKind(op *Operation, w []string, opt map[string]string) bo
 			limit, period, _ := strings.Cut(word, "/")
 			t.Caps = append(t.Caps, CalendarCap{
 				Schedule: st.schedule(op, period, opt), Limit: st.number(limit), AlertPercent: uint8(st.option(opt, "alert")),
+				HasAlerts: opt["alerts"] != "", Alerts: NewAlerts(numbersOf[uint8](st, opt["alerts"])...),
 			})
 		}
+	case "extra":
+		op.Kind, op.Credit, op.Amount, t.Period = KindAddExtra, []byte(w[1]), st.number(w[2]), periods[w[3]]
 	default:
 		return false
 	}
 	op.Terms = t
 	return true
+}
+
+// allOrPart returns the amount that follows what an operation names, or 0.
+func (st *story) allOrPart(w []string) int64 {
+	if len(w) < 3 {
+		return 0
+	}
+	return st.number(w[2])
+}
+
+// namePayment names a payment by its id, or by #SEQUENCE, and looks it up as a leader does.
+func (st *story) namePayment(op *Operation, t *Terms, name string) {
+	if number, ok := strings.CutPrefix(name, "#"); ok {
+		op.Entry = uint64(st.number(number))
+		if op.Original = st.original(op.Entry); op.Original.Kind != 0 {
+			op.Facts = &Facts{Source: SourceOf(&st.entries()[op.Entry-1])}
+		}
+		return
+	}
+	t.Payment = []byte(name)
+	for _, e := range st.entries() {
+		if Asked(e.Kind) && string(e.OperationID) == name {
+			op.Original, op.Facts = OriginalOf(&e), &Facts{Source: SourceOf(&e), Payment: e.Sequence}
+			return
+		}
+	}
 }
 
 // option returns a number, or 0 if it is not given.
@@ -113,7 +150,9 @@ func (st *story) option(opt map[string]string, name string) int64 {
 
 func (st *story) schedule(op *Operation, period string, opt map[string]string) Schedule {
 	v := Schedule{Period: periods[period], Zone: opt["zone"]}
-	if v.Period == 0 {
+	if months, ok := strings.CutSuffix(period, "months"); ok {
+		v.Period, v.Length = PeriodMonth, st.number(months)
+	} else if v.Period == 0 {
 		v.Period, v.Length = PeriodFixed, st.duration(period)
 	}
 	if from, ok := opt["from"]; ok {
@@ -147,6 +186,7 @@ func (st *story) addTerms(op *Operation, w []string, opt map[string]string) {
 	has := func(word string) bool { return slices.Contains(w, word) }
 	t.Overrun, t.SpendGrants, t.InParts = has("overrun"), has("spend-grants"), has("parts")
 	t.IgnoreHolds, t.Free = has("ignore-holds"), has("free")
+	t.NoGrants = has("no-grants")
 	for name, value := range opt {
 		switch name {
 		case "expires", "buys":
@@ -155,10 +195,17 @@ func (st *story) addTerms(op *Operation, w []string, opt map[string]string) {
 			t.Expires = storyStart + st.duration(value)
 		case "priority":
 			t.Priority = uint8(st.number(value))
+		case "price":
+			t.HasPrice, t.Price = true, st.number(value)
+		case "currency":
+			t.Currency = value
+		case "only":
+			t.HasOnly, t.Only = true, NewCodeSet(numbersOf[uint32](st, value)...)
 		case "debt":
 			t.HasDebtLimit, t.DebtLimit = true, st.number(value)
 		}
 	}
+	st.addPlanTerms(&t, w, opt)
 	if op.Terms = nil; !t.Empty() {
 		op.Terms = &t
 	}
@@ -172,6 +219,16 @@ func instant(at int64) string {
 		return "never"
 	}
 	return time.Unix(0, at).UTC().Format(time.RFC3339)
+}
+
+// grantID returns the id of the grant that a story shows by a word.
+func (st *story) grantID(word string) []byte {
+	for _, e := range st.entries() {
+		if g := e.More().Grant; g != nil && shortID(g.ID) == word {
+			return g.ID
+		}
+	}
+	return []byte(word)
 }
 
 // shortID cuts a derived id, which no story spells out.
@@ -190,7 +247,10 @@ func (st *story) printGrants(grants []Grant) {
 				line += fmt.Sprintf(", %s %d", []string{"held", "spent", "expired", "revoked", "carried"}[i], n)
 			}
 		}
-		st.printf("%s, ends %s", line, instant(g.Expires))
+		if g.Price != 0 {
+			line += strings.TrimRight(fmt.Sprintf(", worth %d of %d %s", g.Deferred, g.Price, g.Currency), " ")
+		}
+		st.printf("%s%s, ends %s", line, formatPlanGrant(&g), instant(g.Expires))
 	}
 }
 
@@ -198,14 +258,21 @@ func formatCredit(a *Account) (s string) {
 	if a.Granted != 0 {
 		s += fmt.Sprintf(" granted %d", a.Granted)
 	}
+	s += ifSet(" restricted ", a.Restricted)
 	if a.DebtLimit != 0 {
 		s += fmt.Sprintf(" debt limit %d", a.DebtLimit)
 	}
 	if a.Parent != "" {
 		s += " parent " + a.Parent
 	}
-	for _, c := range a.CalendarCaps {
-		s += fmt.Sprintf(" cap %d of %d until %s", c.Used, c.Limit, instant(c.End))
+	s += formatCalendarCaps(a.CalendarCaps)
+	for _, list := range a.CodeCaps {
+		s += ";" + forCodes(list.Only) + formatCalendarCaps(list.CalendarCaps)
+		for _, c := range list.Caps {
+			if c.Window != 0 {
+				s += fmt.Sprintf(" rolling cap %d of %d", c.Counted, c.Limit)
+			}
+		}
 	}
 	return s
 }
@@ -217,10 +284,11 @@ func (st *story) refuser(res *Result) string {
 	}
 	r := st.s.RefuserOf(res, st.now)
 	switch {
-	case r.Calendar != nil:
-		return fmt.Sprintf(" by %s, cap %d, room at %s", r.Account, r.Calendar.Limit, instant(r.RoomAt))
-	case r.Rolling != nil:
-		return fmt.Sprintf(" by %s, rolling cap %d, room at %s", r.Account, r.Rolling.Limit, instant(r.RoomAt))
+	case r.Cap == nil:
+	case r.Cap.Window == 0:
+		return fmt.Sprintf(" by %s, cap %d%s, room at %s", r.Account, r.Cap.Limit, forCodes(NewCodeSet(r.Code)), instant(r.Cap.RoomAt))
+	default:
+		return fmt.Sprintf(" by %s, rolling cap %d%s, room at %s", r.Account, r.Cap.Limit, forCodes(NewCodeSet(r.Code)), instant(r.Cap.RoomAt))
 	}
 	return " by " + r.Account
 }
@@ -230,8 +298,10 @@ var entryNames = map[EntryKind]string{
 	EntryHoldCreated: "hold", EntryHoldCaptured: "capture", EntryHoldVoided: "void", EntryHoldExpired: "hold expired",
 	EntryLowBalance: "low", EntryTopUpOpened: "top-up opened", EntryTopUpSucceeded: "top-up succeeded",
 	EntryGrantCreated: "grant", EntryGrantExtended: "extended", EntryGrantRevoked: "revoked", EntryGrantExpired: "expired",
+	EntryGrantScheduled: "scheduled", EntryGrantStarted: "started", EntryGrantEnding: "ending", EntryAllowanceAlert: "alert",
 	EntryAllowanceSet: "allowance set", EntryAllowanceGranted: "allowance", EntryGrantCarried: "carried", EntryCapAlert: "alert",
-	EntryDebtPaid: "debt paid",
+	EntryDebtPaid: "debt paid", EntryPayout: "payout", EntryChargeback: "chargeback",
+	EntryCodeCapsSet: "caps set", EntryCapExtraAdded: "extra", EntryCapRefused: "refusal",
 }
 
 func (st *story) formatEntry(e *Entry) string {
@@ -247,6 +317,17 @@ func (st *story) formatEntry(e *Entry) string {
 	}
 	for _, p := range x.Parts {
 		line += fmt.Sprintf(", %s %d", shortID(p.Grant), p.Amount) + strings.Repeat(" released", int(bit(p.Released)))
+		line += strings.Repeat(" charged back", int(bit(p.ChargedBack))) + formatValue(p.Value)
+	}
+	if g := x.Grant; g != nil && g.Value.Priced {
+		line += fmt.Sprintf(", price %d%s", g.Price, formatValue(g.Value))
+	}
+	if b := x.Chargeback; b != nil {
+		line += fmt.Sprintf(", %d%s of #%d, expired %d worth %d", b.Amount, b.Currency, b.Payment, b.Expired, b.Breakage)
+	}
+	line += formatPlanEntry(e)
+	if x.Disputed != 0 {
+		line += fmt.Sprintf(", disputed %+d", x.Disputed)
 	}
 	for _, l := range x.Levels {
 		line += fmt.Sprintf(", via %s", st.s.idAt(l.Slot))
@@ -254,8 +335,16 @@ func (st *story) formatEntry(e *Entry) string {
 	if x.Alert != nil {
 		line += fmt.Sprintf(", used %d of %d", x.Alert.Used, x.Alert.Limit)
 	}
+	line += formatCapEntry(e)
 	if x.Due != 0 {
 		line += ", due " + instant(x.Due)
 	}
 	return line
+}
+
+func formatValue(v Value) string {
+	if !v.Priced {
+		return ""
+	}
+	return fmt.Sprintf(" (%+d to %d%s)", v.Change, v.After, v.Currency)
 }

@@ -18,7 +18,8 @@ import . "github.com/ballastdb/ballast/fsm/format"
 // grant has paid, or that was refunded before anything paid it. Cash has paid all else before paid.
 //
 // The invariant, after every operation and every instant: if an account owes for charges, its
-// grants have nothing left, and all its cash is set aside by holds. payDebt restores it.
+// grants have nothing left but restricted credit, and all its cash is set aside by holds. payDebt
+// restores it.
 
 // debtOf returns an account's debt, or nil if it owes nothing for charges.
 func (u *unit) debtOf(t *accountDraft) *debtDraft {
@@ -61,19 +62,28 @@ func (u *unit) owe(r *request, e *entryDraft, mv movement, fromPlain int64) bool
 	if fromPlain == 0 || !u.isCharge(mv.to) {
 		return true
 	}
-	plain, held := u.plainBalance(payer)
-	cash := saturatingAdd(plain, fromPlain)
-	backing := min(max(cash, 0), held)
-	d := u.debtOf(payer)
-	if d != nil {
-		cash = saturatingAdd(cash, d.owed)
-		backing = min(d.backing, held)
-	}
+	cash, backing := u.cashBefore(payer, fromPlain)
 	amount := fromPlain - min(fromPlain, max(0, saturatingSub(cash, backing)))
-	if amount == 0 && d == nil {
+	if amount == 0 && u.debtOf(payer) == nil {
 		return true
 	}
-	d = u.openDebt(payer)
+	return u.addDebt(r, e, payer, amount, backing)
+}
+
+// cashBefore returns the cash that an account had before an amount left its plain balance, and how
+// much of that its holds have set aside. The cash is negative if there was other debt.
+func (u *unit) cashBefore(t *accountDraft, fromPlain int64) (cash, backing int64) {
+	plain, held := u.plainBalance(t)
+	cash = saturatingAdd(plain, fromPlain)
+	if d := u.debtOf(t); d != nil {
+		return saturatingAdd(cash, d.owed), min(d.backing, held)
+	}
+	return cash, min(max(cash, 0), held)
+}
+
+// addDebt puts an entry's debt at the end of the account's line. It refuses if that has no room.
+func (u *unit) addDebt(r *request, e *entryDraft, t *accountDraft, amount, backing int64) bool {
+	d := u.openDebt(t)
 	if _, fits := add(d.end, amount); !fits {
 		r.takeBack(CodeOverflow, SideDebit)
 		r.res.Asked = e.Amount
@@ -85,7 +95,7 @@ func (u *unit) owe(r *request, e *entryDraft, mv movement, fromPlain int64) bool
 	x := e.extend()
 	x.Overdraft = amount
 	x.DebtEnd = d.end
-	u.mayPayDebt(payer)
+	u.mayPayDebt(t)
 	return true
 }
 
@@ -98,6 +108,9 @@ func (u *unit) mayPayDebt(t *accountDraft) {
 
 // payDebts pays what it can for the accounts that mayPayDebt has noted.
 func (u *unit) payDebts() {
+	if len(u.prices) > 0 && u.returnedTo != nil {
+		u.collectUnpaid(u.returnedTo)
+	}
 	for _, t := range u.debtors {
 		u.payDebt(t)
 	}
@@ -111,11 +124,11 @@ func (u *unit) payDebt(t *accountDraft) {
 	if d == nil {
 		return
 	}
+	var e *entryDraft
 	if wallet := u.walletOf(t); wallet != nil {
-		var e *entryDraft
 		for _, g := range wallet.grants {
 			n := min(g.left, d.owed)
-			if n == 0 {
+			if n == 0 || g.restricted {
 				continue
 			}
 			if e == nil || e.isFullOfParts() {
@@ -131,6 +144,12 @@ func (u *unit) payDebt(t *accountDraft) {
 	d.backing = min(d.backing, held)
 	free := saturatingSub(saturatingAdd(plain, d.owed), d.backing)
 	u.state.debts.pay(d, min(d.owed, free), nil)
+	if d.disputed > 0 && u.disputedOn(d) != d.disputed {
+		if e == nil {
+			e = u.addDebtEntry(t)
+		}
+		u.noteDisputed(e, d)
+	}
 }
 
 // addDebtEntry begins an entry whose parts move money between grants and the plain balance.
@@ -139,14 +158,17 @@ func (u *unit) addDebtEntry(t *accountDraft) *entryDraft {
 	return u.accept(u.automatic(id), EntryDebtPaid, t)
 }
 
-// payFromNewGrant lets a grant that an entry makes pay all debt, that from charges first. plain is
+// payFromNewGrant lets a grant that an entry fills pay all debt, that from charges first. plain is
 // the plain balance before that entry.
 func (u *unit) payFromNewGrant(e *entryDraft, g *grantDraft, plain int64) {
 	if d := u.debtOf(g.wallet.owner); d != nil {
-		g.spent = min(g.amount, d.owed)
+		g.spent = min(e.Amount, d.owed)
 		u.state.debts.pay(d, g.spent, g)
+		if d.disputed > 0 {
+			u.noteDisputed(e, d)
+		}
 	}
-	if other := min(g.amount-g.spent, saturatingSub(-g.spent, plain)); other > 0 {
+	if other := min(e.Amount-g.spent, saturatingSub(-g.spent, plain)); other > 0 {
 		g.spent += other
 		e.extend().OtherDebt = other
 	}
@@ -187,7 +209,7 @@ func (u *unit) refundDebt(f *refund, d *debtDraft, from, to int64) {
 		return
 	}
 	wallet := u.openWallet(d.owner)
-	opened := wallet.openedBySlot()
+	opened := u.openedBySlot()
 	for from < to {
 		next := u.state.debts.spanAfter(d, from)
 		if n := min(to, next.to) - max(from, next.from); n > 0 {

@@ -22,10 +22,12 @@ type debt struct {
 	// old is the end of the stretch that was owed when the cluster version was raised, less what
 	// has been refunded of it.
 	old int64
+	// disputed is the part of owed that chargebacks made: see noteDisputed.
+	disputed int64
 }
 
 func (v *debt) numbers() [16]*int64 {
-	return [16]*int64{2: &v.owed, 3: &v.backing, 4: &v.paid, 5: &v.end, 6: &v.old}
+	return [16]*int64{2: &v.owed, 3: &v.backing, 4: &v.paid, 5: &v.end, 6: &v.old, 7: &v.disputed}
 }
 
 func (v *debt) decode(rec []byte) {
@@ -191,7 +193,7 @@ func (s *State) rebuildDebts(pause *yielder) error {
 		if _, twice := t.byAccount[v.account]; twice || uint64(v.account) >= s.accounts.Len() {
 			return stateError("debt %d is of account %d, there are %d, and each has one at most", slot, v.account, s.accounts.Len())
 		}
-		if min(v.owed, v.backing, v.paid, v.old) < 0 || v.owed > v.end-v.paid || v.old > v.end {
+		if min(v.owed, v.backing, v.paid, v.old, v.disputed) < 0 || v.disputed > v.owed || v.owed > v.end-v.paid || v.old > v.end {
 			return stateError("debt %d does not add up: %+v", slot, v)
 		}
 		t.byAccount[v.account] = uint32(slot)

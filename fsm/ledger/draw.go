@@ -5,21 +5,42 @@ import . "github.com/ballastdb/ballast/fsm/format"
 // This file decides where the money of a debit or a hold comes from: first from the account's
 // grants in their order (compareGrants), then from the plain balance, then from the overdraft.
 
-// funds returns how much an account can pay. grants says whether its grants may pay.
+// funds returns how much an account can pay without its restricted credit. grants says whether its
+// other grants may pay.
 func (u *unit) funds(t *accountDraft, grants, overrun bool) int64 {
 	d := u.walletOf(t)
 	if d == nil {
 		return t.available()
 	}
-	a := t.account
+	a := *t.general()
 	if !grants {
 		left, _ := d.totals()
-		a.posted -= left
+		a.posted -= left - t.restricted().left
 	}
 	if overrun {
 		return saturatingAdd(a.available(), d.debtLimit)
 	}
 	return a.available()
+}
+
+// fundsFor returns how much the payer has for a movement.
+func (u *unit) fundsFor(mv movement, overrun bool) int64 {
+	payer := mv.from.payer()
+	return payer.withRestricted(u.funds(payer, mv.grants, overrun), mv.charge)
+}
+
+// checkFunds refuses an amount above what the payer has for it.
+func (u *unit) checkFunds(r *request, mv movement, amount int64) bool {
+	funds := u.fundsFor(mv, r.op.GetTerms().Overrun)
+	if amount <= funds {
+		return true
+	}
+	r.refuseAmount(CodeInsufficientFunds, SideDebit, amount, funds)
+	r.res.Level = uint8(len(mv.from) - 1)
+	if mv.grants && u.follows(refusalsNameTheNextAllowance) {
+		r.res.CapTerms.RoomAt = u.nextAllowance(mv.from.payer(), mv.charge)
+	}
+	return false
 }
 
 // draw takes an entry's amount from the payer's grants, as far as they reach and may pay. It
@@ -30,7 +51,7 @@ func (u *unit) draw(e *entryDraft, mv movement) (fromPlain int64) {
 		return amount
 	}
 	for _, g := range d.grants {
-		if n := min(amount, g.left); n > 0 {
+		if n := min(amount, g.left); n > 0 && g.paysFor(mv.charge) {
 			g.left -= n
 			g.spent += n
 			amount -= n
@@ -44,7 +65,25 @@ func (u *unit) draw(e *entryDraft, mv movement) (fromPlain int64) {
 func (e *entryDraft) addPart(g *grantDraft, amount int64, released bool) {
 	g.last = e.sequence
 	x := e.extend()
-	x.Parts = append(x.Parts, Part{Grant: g.id, First: g.first, Free: g.free, Released: released, Amount: amount, Left: g.left, Held: g.held})
+	x.Parts = append(x.Parts, Part{
+		Grant: g.id, First: g.first, Free: g.free, Restricted: g.restricted, Released: released,
+		Amount: amount, Left: g.left, Held: g.held, Waiting: g.waiting,
+	})
+	if g.priced {
+		e.lastPart().Value = g.revalue()
+	}
+	e.noteRestricted(g.wallet.owner)
+}
+
+// lastPart returns the part that addPart has added last.
+func (e *entryDraft) lastPart() *Part { return &e.Extension.Parts[len(e.Extension.Parts)-1] }
+
+// maxParts returns how many grants an entry may name.
+func (u *unit) maxParts() int {
+	if !u.follows(entriesHaveRoomForAllowances) {
+		return MaxActiveGrants + 8
+	}
+	return MaxParts
 }
 
 // isFullOfParts reports whether the entry cannot name another grant.
@@ -65,7 +104,7 @@ func (u *unit) pinGrants(e *entryDraft, h *holdDraft, payer *accountDraft) {
 	}
 	amount, from := h.amount, len(u.pins)
 	for _, g := range d.grants {
-		if n := min(amount, g.left); n > 0 {
+		if n := min(amount, g.left); n > 0 && g.paysFor(h.code) {
 			g.left -= n
 			g.held += n
 			amount -= n

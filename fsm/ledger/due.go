@@ -167,26 +167,42 @@ func (u *unit) passTime(t *accountDraft, until int64) {
 			}
 		}
 		u.payDebt(t) // see traceOldDebts
-		renews := d.allowance.nextRenewal() == at
-		if renews {
-			u.state.beginPeriod(d, at)
-		}
-		u.carryOver(d, at, renews)
-		u.expireGrants(d, at)
-		if renews && d.allowance.on {
-			u.grantPeriod(d)
-		}
+		u.endAndRenew(d, at)
 		d.grants = slices.DeleteFunc(d.grants, func(g *grantDraft) bool { return !g.active() })
 		d.passed = at
 		if len(holds) > 0 {
 			d.holdDue = holds[0].key
-		} else if slices.ContainsFunc(d.grants, func(g *grantDraft) bool { return g.expires <= at }) {
+		} else if slices.ContainsFunc(d.grants, func(g *grantDraft) bool { return g.expires <= at || g.unpaid() > 0 }) {
 			d.holdDue = u.state.nextHoldExpiry(d.account, at)
 		}
 	}
 	u.due = 0
 	u.returnedTo = nil
 	u.debtors = u.debtors[:0]
+}
+
+// endAndRenew does what an instant brings for a wallet's grants and allowances. What ends goes
+// first, so that it leaves room below the ceiling.
+func (u *unit) endAndRenew(d *walletDraft, at int64) {
+	var renews [MaxAllowances + 1]bool
+	allowances := u.allowancesOf(d)
+	for i, a := range allowances {
+		if renews[i] = a.nextRenewal() == at; renews[i] {
+			u.state.beginPeriod(a, at)
+		}
+		u.carryOver(a, at, renews[i])
+	}
+	u.payDebt(d.owner) // a rollover may be general credit that was restricted
+	u.expireGrants(d, at)
+	for i, a := range allowances {
+		if renews[i] && a.on {
+			u.grantPeriod(a)
+		}
+	}
+	u.startGrants(d, at)
+	for _, g := range d.grants {
+		u.warnOfEnd(g, at)
+	}
 }
 
 // nextHoldExpiry returns the first instant after a time at which a hold of the account at slot
@@ -218,7 +234,7 @@ func (s *State) expiredHolds(t *accountDraft, before int64) (holds []heapItem) {
 // settle ends an operation or the expiry of a hold. Money that has become free pays debts. What
 // then remains in a grant that has ended leaves the account.
 func (u *unit) settle() {
-	if len(u.debtors) > 0 {
+	if len(u.debtors) > 0 || len(u.prices) > 0 {
 		u.payDebts()
 	}
 	if d := u.returnedTo; d != nil {
@@ -252,5 +268,5 @@ func (u *unit) emptyGrant(g *grantDraft, id []byte, kind EntryKind, to *accountD
 	amount := min(g.left, saturatingSub(never, to.posted))
 	g.left = 0
 	mv := movement{from: u.levelsOf(g.wallet.owner), to: to, side: SideDebit}
-	u.post(u.automatic(id), kind, mv, amount).describeGrant(g)
+	u.post(u.automatic(id), kind, mv, amount).describeLoss(g)
 }

@@ -1,6 +1,10 @@
 package ledger
 
-import . "github.com/ballastdb/ballast/fsm/format"
+import (
+	"cmp"
+
+	. "github.com/ballastdb/ballast/fsm/format"
+)
 
 // entryDraft is an entry that the unit will write. Only accept, post and addNotice return one. So a
 // rule that adds to an entry, such as draw, cannot run before the entry exists.
@@ -30,6 +34,7 @@ func (u *unit) addEntry(op *Operation, kind EntryKind, t *accountDraft) *entryDr
 	e := reuse(&u.entries)
 	e.Draft = Draft{Op: op, Kind: kind, HasCredit: true, CreditSlot: t.slot, PrevCredit: t.last, CreditPosted: t.posted}
 	e.sequence = u.newestSequence()
+	e.noteRestricted(t)
 	return e
 }
 
@@ -55,7 +60,13 @@ func (t *accountDraft) changedBy(e *entryDraft) {
 // entry is part of the account's statement, and carries the operation of the last change. It does
 // not change the account, so the version stays.
 func (u *unit) addNotice(t *accountDraft, kind EntryKind) *entryDraft {
-	e := u.addEntry(u.entryAt(t.last).Op, kind, t)
+	return u.addNoticeFor(t, kind, nil)
+}
+
+// addNoticeFor does the same for a rule that only some operations of a group concern. The entry
+// carries cause, unless that is nil.
+func (u *unit) addNoticeFor(t *accountDraft, kind EntryKind, cause *Operation) *entryDraft {
+	e := u.addEntry(cmp.Or(cause, u.entryAt(t.last).Op), kind, t)
 	t.last = e.sequence
 	return e
 }

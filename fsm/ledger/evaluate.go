@@ -14,6 +14,10 @@ type request struct {
 	// reported is the account whose available balance the result tells, once the operation has made
 	// all its entries.
 	reported *accountDraft
+	// code is the one by which caps count the operation. A capture without one has its hold's.
+	code uint32
+	// unreported is the cap that has refused the operation, if no entry has told of that yet.
+	unreported *boundCap
 }
 
 // evaluate decides one operation. It returns the slot + 1 of the account that the operation uses on
@@ -21,7 +25,7 @@ type request struct {
 func (u *unit) evaluate(op *Operation, named *namedAccounts, res *Result) (used [3]uint32) {
 	*res = Result{Attempt: op.Attempt}
 	r := &u.request
-	*r = request{op: op, named: named, res: res}
+	*r = request{op: op, named: named, res: res, code: op.Code}
 	kinds[op.Kind](u, r)
 	for side, t := range r.sides {
 		if t != nil {
@@ -38,6 +42,7 @@ func (u *unit) evaluate(op *Operation, named *namedAccounts, res *Result) (used 
 	}
 	if r.reported != nil {
 		res.Available = u.spendable(r.reported)
+		res.Restricted = u.levelsOf(r.reported).payer().restricted().left
 	}
 	return used
 }

@@ -82,7 +82,7 @@ func (l levels) spender() *accountDraft { return l[0] }
 func (l levels) payer() *accountDraft   { return l[len(l)-1] }
 
 // lowestWith returns the lowest level that has one of these flags, or -1.
-func (l levels) lowestWith(flags uint16) int {
+func (l levels) lowestWith(flags uint32) int {
 	for level, t := range l {
 		if t.flags&flags != 0 {
 			return level
@@ -93,7 +93,7 @@ func (l levels) lowestWith(flags uint16) int {
 
 // refusedBy refuses if a level has a flag, and reports whether it did. It names the lowest such
 // level.
-func (r *request) refusedBy(from levels, flag uint16, code Code) bool {
+func (r *request) refusedBy(from levels, flag uint32, code Code) bool {
 	level := from.lowestWith(flag)
 	if level >= 0 {
 		r.refuse(code, SideDebit)
@@ -119,7 +119,7 @@ func (u *unit) spendable(t *accountDraft) int64 {
 		return t.available()
 	}
 	from := u.levelsOf(t)
-	amount := min(from.payer().available(), max(0, u.capRoom(from)))
+	amount := min(from.payer().available(), max(0, u.capRoom(from, 0)))
 	if from.lowestWith(flagFrozen|flagClosed) >= 0 {
 		return min(amount, 0)
 	}

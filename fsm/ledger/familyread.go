@@ -1,6 +1,10 @@
 package ledger
 
-import "slices"
+import (
+	"slices"
+
+	. "github.com/ballastdb/ballast/fsm/format"
+)
 
 // Levels returns an account and its ancestors, the root last. It returns nil if the account does
 // not exist.
@@ -35,28 +39,59 @@ func (s *State) Children(id []byte, from uint32, limit int) (children []Account,
 // Spendable returns what the account could spend now, given its available balance. Unlike that
 // balance, it also takes the account's own caps and freeze into account. For an account with a
 // parent the two are the same.
-func (a *Account) Spendable() int64 { return a.within(a.Available) }
+func (a *Account) Spendable() int64 { return a.within(a.Available, 0) }
 
-// within limits an amount by the account's own caps and freeze.
-func (a *Account) within(amount int64) int64 {
+// SpendableFor returns what a charge with a code could spend now. levels is a result of Levels.
+func (s *State) SpendableFor(levels []Account, code uint32) int64 {
+	root, credit := &levels[len(levels)-1], int64(0)
+	if root.Restricted != 0 {
+		grants, _ := s.ActiveGrants([]byte(root.ID))
+		for i := range grants {
+			if only := &grants[i].Only; !only.IsAll() && only.Covers(code) {
+				credit += grants[i].Left
+			}
+		}
+	}
+	amount := addRestricted(root.Available, credit)
+	for i := range levels {
+		amount = levels[i].within(amount, code)
+	}
+	return amount
+}
+
+// within limits the amount of a charge with a code by the account's own caps and freeze.
+func (a *Account) within(amount int64, code uint32) int64 {
 	if a.Frozen || a.Closed {
 		return min(amount, 0)
 	}
-	for _, c := range a.Caps {
-		if c.Window != 0 {
-			amount = min(amount, max(0, saturatingSub(c.Limit, c.Counted)))
+	amount = min(amount, roomIn(&a.Caps, a.CalendarCaps))
+	for i := range a.CodeCaps {
+		if list := &a.CodeCaps[i]; list.Only.Covers(code) {
+			amount = min(amount, roomIn(&list.Caps, list.CalendarCaps))
 		}
 	}
-	for i := range a.CalendarCaps {
-		amount = min(amount, max(0, a.CalendarCaps[i].Limit-a.CalendarCaps[i].Used))
-	}
 	return amount
+}
+
+// roomIn returns how much a list of caps still allows. That is at least 0.
+func roomIn(rolling *[MaxCaps]CapUse, calendar []CalendarCapUse) int64 {
+	room := int64(never)
+	for _, c := range rolling {
+		if c.Window != 0 {
+			room = min(room, saturatingSub(c.Limit, c.Counted))
+		}
+	}
+	for i := range calendar {
+		c := &calendar[i]
+		room = min(room, saturatingAdd(c.Limit, c.Extra)-c.Used)
+	}
+	return max(0, room)
 }
 
 // inherit completes an account with what follows from its parent. version says whether the rule
 // versionsIncludeAncestors is in force.
 func (a *Account) inherit(parent *Account, version bool) {
-	a.Parent, a.Available = parent.ID, a.within(parent.Spendable())
+	a.Parent, a.Available = parent.ID, a.within(parent.Spendable(), 0)
 	if version {
 		a.Version += parent.Version
 	}

@@ -79,6 +79,6 @@ func (s *State) commitFast(slot uint64, a *account) {
 	putI64(rec[offAccountPosted:], a.posted)
 	le.PutUint64(rec[offAccountVersion:], a.version+1)
 	le.PutUint64(rec[offAccountLast:], s.meta.sequence)
-	le.PutUint16(rec[offAccountFlags:], a.flags)
+	le.PutUint16(rec[offAccountFlags:], uint16(a.flags)) // those above mean rules
 	s.accounts.End(slot, s.index)
 }

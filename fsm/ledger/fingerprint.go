@@ -11,5 +11,8 @@ func (u *unit) addFingerprints(ops []Operation, results []Result, content func(i
 		e := u.entryAt(results[i].Sequence)
 		e.HasFingerprint = true
 		e.Content = content(i)
+		if u.follows(entriesShowTheirGroup) {
+			e.Place = PlaceIn(i, len(ops))
+		}
 	}
 }

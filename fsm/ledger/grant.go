@@ -10,12 +10,19 @@ import (
 
 // A grant is credit with terms: an end, a priority, and whether it was free. This file has the
 // operations that make, extend and revoke one. draw.go says how grants are spent, and due.go how
-// they end.
+// they end. restricted.go and scheduled.go have the terms that few grants have.
 
-// endOfTerms returns the end that an operation asks for.
-func (s *State) endOfTerms(t *Terms) int64 {
+// grantTerms is what a new grant is made with.
+type grantTerms struct {
+	grant
+	grantExtras
+	paid optionalPrice
+}
+
+// endOfTerms returns the end that an operation asks for. A lifetime counts from an instant.
+func endOfTerms(t *Terms, from int64) int64 {
 	if t.Lifetime != 0 {
-		return s.expiry(t.Lifetime)
+		return saturatingAdd(from, t.Lifetime)
 	}
 	return cmp.Or(t.Expires, never)
 }
@@ -26,54 +33,79 @@ func (u *unit) evaluateGrant(r *request) {
 		return
 	}
 	asked, id := r.op.GetTerms(), u.textOf(r.op)
-	terms := grant{amount: r.op.Amount, expires: u.state.endOfTerms(asked), origin: OriginCaller, priority: asked.Priority, free: asked.Free}
+	paid, isExact := u.moneyOf(r, t, asked.Price)
+	terms := grantTerms{
+		grant: grant{
+			amount: r.op.Amount, expires: endOfTerms(asked, cmp.Or(asked.Starts, u.now())), origin: OriginCaller,
+			priority: asked.Priority, free: asked.Free,
+		},
+		grantExtras: grantExtras{only: asked.Only, warn: asked.Warn},
+		paid:        optionalPrice{paid, asked.HasPrice},
+	}
 	d := u.openWallet(t)
 	active, open := d.activeGrants(u.now())
 	switch {
 	case t.flags&flagFrozenCredits != 0:
 		r.refuse(CodeAccountFrozen, SideCredit)
+	case !isExact:
 	case u.grantExists(id):
 		r.refuse(CodeGrantExists, SideCredit)
 	case terms.expires <= u.now():
 		r.refuse(CodeGrantEnded, SideCredit)
 	case open >= MaxOpenGrants || active >= MaxActiveGrants:
 		r.refuse(CodeTooManyGrants, SideCredit)
-	case u.checkLedgerRoom(r, t, terms.amount, 1) && u.prepareForGrants(r, t):
+	case !u.checkLedgerRoom(r, t, max(terms.amount, paid.amount), 1) || !u.prepareForGrants(r, t):
+	case asked.Starts > u.now():
+		terms.starts = asked.Starts
+		u.schedule(r, d, id, &terms)
+	default:
 		if e := u.move(r, EntryGrantCreated, u.fromCredits(t), terms.amount); e != nil {
-			u.addCredited(e, d, id, terms)
+			u.warnOfEnd(u.addCredited(e, d, id, &terms), u.now())
 		}
 	}
 }
 
-// addCredited turns the amount that an entry credited into a grant. The grant first pays the
-// account's debts, so that only the rest can expire.
-func (u *unit) addCredited(e *entryDraft, d *walletDraft, id []byte, terms grant) {
+// addCredited turns the amount that an entry credited into a new grant.
+func (u *unit) addCredited(e *entryDraft, d *walletDraft, id []byte, terms *grantTerms) *grantDraft {
 	plain := saturatingSub(d.plain(), terms.amount)
 	g := u.newGrant(e, d, id, terms)
-	if u.follows(debtsAreTraced) {
-		u.payFromNewGrant(e, g, plain)
-	} else {
-		g.payUntraced(plain)
-	}
-	e.addGrant(g)
+	u.fillGrant(e, g, plain)
+	d.sort()
+	return g
 }
 
-// newGrant begins a grant that an entry makes. addGrant completes it.
-func (u *unit) newGrant(e *entryDraft, d *walletDraft, id []byte, terms grant) *grantDraft {
+// fillGrant puts the amount that an entry credited into an empty grant. That first pays the
+// account's debts, so that only the rest can expire. plain is the plain balance before the entry.
+func (u *unit) fillGrant(e *entryDraft, g *grantDraft, plain int64) {
+	switch {
+	case g.restricted:
+	case u.follows(debtsAreTraced):
+		u.payFromNewGrant(e, g, plain)
+	default:
+		g.payUntraced(plain)
+	}
+	g.left = e.Amount - g.spent
+	e.describeGrant(g)
+}
+
+// newGrant begins a grant that an entry makes. The caller gives it its credit, describes it and
+// sorts the wallet.
+func (u *unit) newGrant(e *entryDraft, d *walletDraft, id []byte, terms *grantTerms) *grantDraft {
 	g := u.addGrantDraft(d)
-	g.grant = terms
+	g.grant = terms.grant
+	g.grantExtras = terms.grantExtras
 	g.id = id
 	g.created = true
 	g.account = d.account
 	g.grant.created = cmp.Or(u.due, u.now())
 	g.first = e.sequence
+	if terms.paid.set {
+		u.addPrice(g, terms.paid.money)
+	}
+	if g.restricted = !g.only.IsAll(); g.restricted {
+		d.owner.flags |= flagRestricted
+	}
 	return g
-}
-
-func (e *entryDraft) addGrant(g *grantDraft) {
-	g.left = g.amount - g.spent
-	e.describeGrant(g)
-	g.wallet.sort()
 }
 
 // describeGrant records the grant, as it is now, in the entry.
@@ -81,9 +113,17 @@ func (e *entryDraft) describeGrant(g *grantDraft) {
 	g.last = e.sequence
 	e.grant = GrantChange{
 		ID: g.id, First: g.first, Origin: g.origin, Priority: g.priority, Free: g.free,
-		Amount: g.amount, Left: g.left, Held: g.held, Expires: zeroIfNever(g.expires),
+		Amount: g.amount, Left: g.left, Held: g.held, Waiting: g.waiting, Expires: zeroIfNever(g.expires),
+	}
+	if g.grantExtras != (grantExtras{}) {
+		e.grant.GrantExtras = g.grantExtras.shown()
+	}
+	if g.priced {
+		e.grant.Price = g.price.shown()
+		e.grant.Value = g.revalue()
 	}
 	e.extend().Grant = &e.grant
+	e.noteRestricted(g.wallet.owner)
 }
 
 func zeroIfNever(at int64) int64 {
@@ -190,10 +230,8 @@ func (u *unit) evaluateExtendGrant(r *request) {
 	if g == nil {
 		return
 	}
-	end := max(g.expires, u.state.endOfTerms(r.op.GetTerms()))
-	// The allowance's next renewal would have replaced the grant, and then adds to it.
-	renewal := g.wallet.allowance.nextRenewal()
-	if g.isOfAllowance() && g.expires <= renewal && end > renewal && u.state.isFullOfGrants(g.wallet) {
+	end := max(g.expires, endOfTerms(r.op.GetTerms(), max(g.starts, u.now())))
+	if g.isOfAllowance() && u.outlastsRenewal(g, end) && u.state.isFullOfGrants(g.wallet) {
 		r.refuse(CodeTooManyGrants, SideNone)
 		return
 	}
@@ -202,36 +240,57 @@ func (u *unit) evaluateExtendGrant(r *request) {
 	u.acceptChange(r, EntryGrantExtended, g.wallet.owner).describeGrant(g)
 }
 
-// evaluateRevokeGrant ends a grant and returns what is left of it to where it came from.
-// That is no spending, so freezes and caps do not apply.
+// outlastsRenewal reports whether its allowance's next renewal would have replaced a grant, and
+// adds to it if it gets a new end.
+func (u *unit) outlastsRenewal(g *grantDraft, end int64) bool {
+	a := u.findAllowance(g.wallet, g.allowance)
+	return a != nil && g.expires <= a.nextRenewal() && end > a.nextRenewal()
+}
+
+// evaluateRevokeGrant returns what is left of a grant to where it came from, and ends the grant.
+// With an amount it returns only that, and the grant goes on. That is no spending, so freezes and
+// caps do not apply. Credit that is still waiting is in no balance, so nothing moves.
 func (u *unit) evaluateRevokeGrant(r *request) {
 	g := u.openGrantToChange(r)
 	if g == nil {
 		return
 	}
-	amount := g.left
-	mv := movement{from: u.levelsOf(g.wallet.owner), to: u.giverOf(g), side: SideDebit}
+	rest := g.left + g.waiting // one of them is 0
+	credit := cmp.Or(r.op.Amount, rest)
+	if credit > rest {
+		r.refuseAmount(CodeExceedsGrant, SideNone, credit, rest)
+		return
+	}
+	amount := min(credit, g.left)
+	mv := movement{from: u.levelsOf(g.wallet.owner), to: u.giverOf(g, amount), side: SideDebit}
 	if _, fits := add(mv.to.posted, amount); !fits {
 		r.refuseAmount(CodeOverflow, SideNone, amount, 0)
 		return
 	}
-	g.left = 0
-	g.revoked += amount
+	g.left -= amount
+	g.waiting -= credit - amount
+	g.revoked += credit
+	if r.op.Amount == 0 {
+		u.endRevoked(g)
+	}
+	u.post(r, EntryGrantRevoked, mv, amount).describeLoss(g)
+	r.tellAmount(amount)
+}
+
+func (u *unit) endRevoked(g *grantDraft) {
 	g.expires = u.now()
 	g.wasRevoked = true
 	if u.follows(revokedStaysRevoked) {
 		g.wallet.holdDue = min(g.wallet.holdDue, u.now()+1) // passTime then finds the instant
 	}
 	g.wallet.sort()
-	u.post(r, EntryGrantRevoked, mv, amount).describeGrant(g)
-	r.tellAmount(amount)
 }
 
-// giverOf opens the account that what is left of a revoked grant returns to. That is the ledger's
+// giverOf opens the account that an amount of a revoked grant returns to. That is the ledger's
 // account of credits, unless a top-up bought the grant from an account that still has room for it.
-func (u *unit) giverOf(g *grantDraft) *accountDraft {
+func (u *unit) giverOf(g *grantDraft, amount int64) *accountDraft {
 	if g.source != 0 {
-		if source := u.open(g.source - 1); source.takesBack(g.left) {
+		if source := u.open(g.source - 1); source.takesBack(amount) {
 			return source
 		}
 	}

@@ -15,8 +15,9 @@ type Grant struct {
 	Origin              GrantOrigin
 	Priority            uint8
 	Free                bool
-	// Amount = Left + Held + Spent + Expired + Revoked + Carried, in minor units.
-	Amount, Left, Held, Spent, Expired, Revoked, Carried int64
+	GrantExtras
+	// Amount = Left + Held + Spent + Expired + Revoked + Carried + Waiting, in minor units.
+	Amount, Left, Held, Spent, Expired, Revoked, Carried, Waiting int64
 	// Created and Expires are in Unix nanoseconds. Expires is 0 if the grant never ends.
 	Created, Expires int64
 	// Ended is set from Expires on. WasRevoked says that a caller ended it.
@@ -24,6 +25,11 @@ type Grant struct {
 	// Sequence numbers of its first and newest entries. Both are 0 for an allowance's grant whose
 	// entry is not written yet.
 	FirstSequence, LastSequence uint64
+	// Price is what the customer paid for it, and Deferred the part of that which is not earned or
+	// lost yet. Both are 0 if it has no price. They are in minor units of Currency, or of the
+	// ledger if that is empty.
+	Price, Deferred int64
+	Currency        string
 }
 
 // grantReader reads the grants of one account.
@@ -50,11 +56,18 @@ func (s *State) readGrants(account uint32) grantReader {
 // at returns the stored grant at slot.
 func (r *grantReader) at(slot uint32) Grant {
 	g := r.s.grants.at(slot)
+	var extras grantExtras
+	r.s.readExtras(slot, &extras)
+	var paid *price
+	if at, ok := r.s.prices.slotOfGrant(slot); ok {
+		paid = new(r.s.prices.at(at))
+	}
 	if i := slices.IndexFunc(r.changed, func(d *grantDraft) bool { return !d.created && d.slot == slot }); i >= 0 {
 		last := g.last
 		g, g.last = r.changed[i].grant, last
+		paid = r.changed[i].paid()
 	}
-	return r.view(&g, r.s.grants.idOf(r.s.grants.table.Get(uint64(slot))))
+	return r.view(&g, &extras, paid, r.s.grants.idOf(r.s.grants.table.Get(uint64(slot))))
 }
 
 // unwritten returns the grants that catching up the account makes, newest first.
@@ -68,19 +81,33 @@ func (r *grantReader) unwritten() (grants []Grant) {
 }
 
 func (r *grantReader) viewUnwritten(d *grantDraft) Grant {
-	g := r.view(&d.grant, d.id)
+	g := r.view(&d.grant, &d.grantExtras, d.paid(), d.id)
 	g.FirstSequence, g.LastSequence = 0, 0
 	return g
 }
 
-func (r *grantReader) view(g *grant, id []byte) Grant {
-	return Grant{
+// paid returns the grant's price, or nil.
+func (g *grantDraft) paid() *price {
+	if !g.priced {
+		return nil
+	}
+	return &g.price.price
+}
+
+func (r *grantReader) view(g *grant, extras *grantExtras, paid *price, id []byte) Grant {
+	v := Grant{
 		ID: string(id), Account: r.account.ID, Ledger: r.account.Ledger, Scale: r.account.Scale,
-		Origin: g.origin, Priority: g.priority, Free: g.free,
+		Origin: g.origin, Priority: g.priority, Free: g.free, GrantExtras: extras.shown(), Waiting: g.waiting,
 		Amount: g.amount, Left: g.left, Held: g.held, Spent: g.spent, Expired: g.expired, Revoked: g.revoked, Carried: g.carried,
 		Created: g.created, Expires: zeroIfNever(g.expires), Ended: g.expires <= r.s.meta.logTime, WasRevoked: g.wasRevoked,
 		FirstSequence: g.first, LastSequence: g.last,
 	}
+	if paid != nil && paid.of != priceAtFace {
+		v.Price = paid.amount
+		v.Deferred = paid.value
+		v.Currency = paid.currency
+	}
+	return v
 }
 
 // Grant returns a grant by id. It returns false if there is none, or if it is empty and ended so
@@ -102,8 +129,8 @@ func (s *State) Grant(id []byte) (Grant, bool) {
 	return Grant{}, false
 }
 
-// ActiveGrants returns the grants of an account that have money left or held, in the order of
-// spending. It returns false if the account does not exist.
+// ActiveGrants returns the grants of an account that have money left, held or waiting, in the order
+// of spending. It returns false if the account does not exist.
 func (s *State) ActiveGrants(account []byte) (grants []Grant, ok bool) {
 	slot, ok := s.find(account)
 	wallet, hasWallet := s.wallets.byAccount[slot]
@@ -160,6 +187,7 @@ type Allowance struct {
 	AllowanceTerms
 	Priority uint8
 	Free     bool
+	Only     CodeSet
 	// Period is the number of the present period, counted from 1, and 0 before the first. Start and
 	// End are its instants in Unix nanoseconds; before the first, End is when that begins. Renews
 	// says whether a grant follows at End.
@@ -169,44 +197,66 @@ type Allowance struct {
 	// CutByCeiling says that the account's ceiling left no room for all of the present period's
 	// grant.
 	CutByCeiling bool
+	// Credit is what the present period has, with what was carried into it. Spent is how much of
+	// that was spent.
+	Credit, Spent int64
+	// Price is what each period costs, or 0. Currency is as in Grant.
+	Price    int64
+	Currency string
 }
 
-// Allowance returns an account's allowance. known is false if the account does not exist, and ok is
-// false if it never had an allowance.
-func (s *State) Allowance(account []byte) (v Allowance, known, ok bool) {
+// Allowances returns the allowances of an account in order of name, also those that have ended. It
+// returns false if the account does not exist.
+func (s *State) Allowances(account []byte) (list []Allowance, known bool) {
 	slot, known := s.find(account)
-	w, _, _ := s.wallets.of(slot)
-	if !known || !w.allowance.exists() {
-		return v, known, false
+	if _, hasWallet := s.wallets.byAccount[slot]; !known || !hasWallet {
+		return nil, known
 	}
-	if s.isDue(slot) {
-		_, t := s.projected(slot, s.meta.logTime)
-		w = t.wallet.wallet
+	u, t := s.projected(slot, s.meta.logTime)
+	for _, a := range u.allowancesOf(t.wallet) {
+		list = append(list, u.viewAllowance(a))
 	}
-	a := &w.allowance
-	v = Allowance{
+	return list, true
+}
+
+// Allowance returns one of an account's allowances. known is false if the account does not exist,
+// and ok is false if it has no such allowance.
+func (s *State) Allowance(account []byte, name string) (v Allowance, known, ok bool) {
+	list, known := s.Allowances(account)
+	if i := slices.IndexFunc(list, func(a Allowance) bool { return a.Name == name }); i >= 0 {
+		return list[i], true, true
+	}
+	return v, known, false
+}
+
+func (u *unit) viewAllowance(a *allowanceDraft) Allowance {
+	paid := u.priceOfAllowance(a)
+	v := Allowance{
 		AllowanceTerms: AllowanceTerms{
-			Off: !a.on, Amount: a.amount, Schedule: s.zones.scheduleOf(&a.calendar), Rollover: a.rollover, Times: a.times,
+			Name: a.name.String(), Off: !a.on, Amount: a.amount, Schedule: u.state.zones.scheduleOf(&a.calendar), Rollover: a.rollover,
+			Times: a.times, Alerts: a.alerts,
 		},
-		Priority: a.priority, Free: a.free, Renews: a.on && a.hasPeriod(a.window.n+1),
+		Priority: a.priority, Free: a.free, Only: a.only, Renews: a.on && a.hasPeriod(a.window.n+1), Price: paid.amount, Currency: paid.currency,
 	}
 	if a.window.n < 0 {
 		v.End = a.window.end
-	} else if a.running(s.meta.logTime) {
+	} else if a.running(u.now()) {
 		v.Number, v.Start, v.End = a.window.n+1, a.window.start, a.window.end
 		v.CutByCeiling = a.cut
+		v.Spent, v.Credit = u.useOfPeriod(a)
 	}
-	return v, true, true
+	return v
 }
 
 // UnwrittenBy returns what the entries that are still to be written for an account add to its
-// posted balance, as far as they count from an instant up to at.
-func (s *State) UnwrittenBy(slot uint32, at int64) int64 {
+// posted balance and to its restricted credit, as far as they count from an instant up to at.
+func (s *State) UnwrittenBy(slot uint32, at int64) (posted, restricted int64) {
 	if !s.isDue(slot) {
-		return 0
+		return 0, 0
 	}
 	_, t := s.projected(slot, min(at, s.meta.logTime))
-	return t.posted - s.storedAccount(slot).posted
+	stored := s.storedAccount(slot)
+	return t.posted - stored.posted, t.restricted().left - s.storedRestricted(slot, &stored).left
 }
 
 // MayBeLate reports whether an account can have entries that count from before their log time.

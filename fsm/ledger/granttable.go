@@ -9,7 +9,7 @@ import (
 
 // grant is a decoded grant record, without its id. At all times
 //
-//	amount = left + held + spent + expired + revoked + carried
+//	amount = left + held + spent + expired + revoked + carried + waiting
 type grant struct {
 	amount  int64
 	left    int64 // can be spent, unless the grant has ended
@@ -18,6 +18,7 @@ type grant struct {
 	expired int64
 	revoked int64
 	carried int64 // moved into the next period's rollover
+	waiting int64 // comes when the grant starts; the record has only a flag for it
 	// paidOff is what a grant from before cluster version 4 paid of a negative plain balance, less
 	// what refunds have returned of it.
 	paidOff int64
@@ -37,6 +38,10 @@ type grant struct {
 	// standIn marks money that a refund gave back to a grant whose record was freed. It is stored
 	// only if it has paid a debt, and then only refunds find it.
 	standIn bool
+	// priced means that the grant has a record in the table of prices: see price.go.
+	priced bool
+	// restricted means that it pays only for some codes: see restricted.go.
+	restricted bool
 	// source is the slot + 1 of the account that a top-up's grant was bought from; 0: the ledger's
 	// account of credits.
 	source uint32
@@ -49,6 +54,9 @@ const (
 	flagGrantKept       = 1 << 2
 	flagGrantSpentFirst = 1 << 3
 	flagGrantStandIn    = 1 << 4
+	flagGrantPriced     = 1 << 5
+	flagGrantRestricted = 1 << 6
+	flagGrantWaiting    = 1 << 7
 )
 
 const (
@@ -78,6 +86,9 @@ func (g *grant) decode(rec []byte) {
 	g.kept = flags&flagGrantKept != 0
 	g.spentFirst = flags&flagGrantSpentFirst != 0
 	g.standIn = flags&flagGrantStandIn != 0
+	g.priced = flags&flagGrantPriced != 0
+	g.restricted = flags&flagGrantRestricted != 0
+	g.waiting = (g.amount - g.revoked) * int64(bit(flags&flagGrantWaiting != 0))
 }
 
 func (g *grant) encode(rec []byte) {
@@ -89,7 +100,8 @@ func (g *grant) encode(rec []byte) {
 	rec[offLifeState], rec[79] = byte(g.origin), g.priority
 	le.PutUint32(rec[offGrantSource:], g.source)
 	rec[offGrantFlags] = flagGrantFree*bit(g.free) | flagGrantRevoked*bit(g.wasRevoked) | flagGrantKept*bit(g.kept) |
-		flagGrantSpentFirst*bit(g.spentFirst) | flagGrantStandIn*bit(g.standIn)
+		flagGrantSpentFirst*bit(g.spentFirst) | flagGrantStandIn*bit(g.standIn) | flagGrantPriced*bit(g.priced) |
+		flagGrantRestricted*bit(g.restricted) | flagGrantWaiting*bit(g.waiting > 0)
 }
 
 func getNumbers(rec []byte, numbers [16]*int64) {
@@ -108,31 +120,33 @@ func putNumbers(rec []byte, numbers [16]*int64) {
 	}
 }
 
-// active reports whether some of the account's posted balance is in the grant.
-func (g *grant) active() bool { return g.left > 0 || g.held > 0 }
+// active reports whether some of the account's posted balance is in the grant, or will be.
+func (g *grant) active() bool { return g.left > 0 || g.held > 0 || g.waiting > 0 }
 
 // isOfAllowance reports whether an allowance has made the grant.
 func (g *grant) isOfAllowance() bool {
 	return g.origin == OriginAllowance || g.origin == OriginRollover
 }
 
-// compareGrants gives the order of spending: the lowest priority number, the earliest end, what was
-// carried over, free before paid, the oldest.
+// compareGrants gives the order of spending: the lowest priority number, restricted credit, the
+// earliest end, what was carried over, free before paid, the oldest.
 func compareGrants(a, b *grant) int {
 	return cmp.Or(
-		cmp.Compare(a.priority, b.priority), cmp.Compare(a.expires, b.expires), cmp.Compare(bit(b.spentFirst), bit(a.spentFirst)),
-		cmp.Compare(bit(b.free), bit(a.free)), cmp.Compare(a.first, b.first),
+		cmp.Compare(a.priority, b.priority), cmp.Compare(bit(b.restricted), bit(a.restricted)), cmp.Compare(a.expires, b.expires),
+		cmp.Compare(bit(b.spentFirst), bit(a.spentFirst)), cmp.Compare(bit(b.free), bit(a.free)), cmp.Compare(a.first, b.first),
 	)
 }
 
 // forgettableAt returns the end of a grant whose record may be freed once that end lies before the
 // horizon, or never. A grant that paid off a debt stays, because a refund of that debt must find
-// it. An allowance's revoked grant outlasts its period, so that the period is not granted again.
+// it. An allowance's revoked grant outlasts its period, so that the period is not granted again. A
+// grant with a price stays as long, because a chargeback may come months after its end. So does one
+// that a top-up bought, which has a source from cluster version 4 on.
 func (g *grant) forgettableAt() int64 {
 	switch {
 	case g.active() || g.kept || g.paidOff > 0:
 		return never
-	case g.wasRevoked && g.origin == OriginAllowance:
+	case g.wasRevoked && g.origin == OriginAllowance, g.priced, g.source != 0:
 		return saturatingAdd(g.expires, MaxFixedPeriod)
 	}
 	return g.expires
@@ -141,7 +155,7 @@ func (g *grant) forgettableAt() int64 {
 // problem returns the rule that the record breaks, or "".
 func (g *grant) problem() string {
 	rest := g.amount
-	for _, n := range [...]int64{g.left, g.held, g.spent, g.expired, g.revoked, g.carried} {
+	for _, n := range [...]int64{g.left, g.held, g.spent, g.expired, g.revoked, g.carried, g.waiting} {
 		if n < 0 || n > rest {
 			return "its parts are more than its amount"
 		}
@@ -199,14 +213,15 @@ func (s *State) commitGrant(g *grantDraft) {
 	case g.created:
 		var rec []byte
 		g.slot, rec = t.next(s.index)
-		g.encode(rec)
+		g.grant.encode(rec)
 		t.putID(rec, g.id, s.index)
 		t.made(g.slot, rec, s.index)
+		s.commitExtras(g)
 		if list := &s.wallets.lists[g.wallet.slot]; !g.standIn {
 			list.all = append(list.all, g.slot)
 		}
 	default:
-		g.encode(t.table.Begin(uint64(g.slot)))
+		g.grant.encode(t.table.Begin(uint64(g.slot)))
 		t.table.End(uint64(g.slot), s.index)
 	}
 	t.forgettable.set(g.slot, g.forgettableAt())
@@ -230,6 +245,8 @@ func (s *State) forgetGrants() {
 		list := &s.wallets.lists[s.wallets.byAccount[t.at(k.slot).account]]
 		at := slices.Index(list.all, k.slot)
 		list.all = slices.Delete(list.all, at, at+1)
+		s.prices.forgetGrant(k.slot, s.index)
+		s.extras.forgetGrant(k.slot, s.index)
 		t.remove(k.slot, s.index)
 	}
 }

@@ -144,7 +144,11 @@ func operationsOfKind() map[Kind][]func(*cluster) Operation {
 	reversalOf := func(op Operation) func(*cluster) Operation {
 		return func(c *cluster) Operation {
 			sequence := c.want(CodeApplied, op).Sequence
-			return Operation{Entry: sequence, Original: OriginalOf(&c.history[sequence-1])}
+			e := &c.history[sequence-1]
+			if op.Kind == KindGrant {
+				return Operation{Entry: sequence, Original: OriginalOf(e), Facts: &Facts{Source: SourceOf(e)}}
+			}
+			return Operation{Entry: sequence, Original: OriginalOf(e)}
 		}
 	}
 	policy := Operation{
@@ -168,10 +172,16 @@ func operationsOfKind() map[Kind][]func(*cluster) Operation {
 	}
 	monthly := &AllowanceTerms{Amount: 20, Schedule: Schedule{Period: PeriodMonth}}
 	return map[Kind][]func(*cluster) Operation{
-		KindGrant:         {just(Operation{Credit: a, Amount: 5, Terms: &Terms{Lifetime: 60 * second, Free: true}})},
-		KindExtendGrant:   {onGrant(Terms{Lifetime: 90 * second})},
-		KindRevokeGrant:   {onGrant(Terms{})},
-		KindSetAllowance:  {just(Operation{Credit: a, Terms: &Terms{Allowance: monthly}})},
+		KindGrant:        {just(Operation{Credit: a, Amount: 5, Terms: &Terms{Lifetime: 60 * second, Free: true}})},
+		KindExtendGrant:  {onGrant(Terms{Lifetime: 90 * second})},
+		KindRevokeGrant:  {onGrant(Terms{})},
+		KindSetAllowance: {just(Operation{Credit: a, Terms: &Terms{Allowance: monthly}})},
+		KindAddExtra: {func(c *cluster) Operation {
+			c.want(CodeApplied, Operation{Kind: KindSetVelocity, Credit: a, Terms: &Terms{Caps: []CalendarCap{{Schedule: monthly.Schedule}}}})
+			return Operation{Credit: a, Amount: 5, Terms: &Terms{Period: PeriodMonth}}
+		}},
+		KindPayout:        {just(Operation{Debit: a}), just(Operation{Debit: a, Amount: 5})},
+		KindChargeback:    {reversalOf(credit("", "a", 7)), reversalOf(Operation{Kind: KindGrant, Credit: a, Amount: 7})},
 		KindCredit:        {just(Operation{Credit: a, Amount: 5})},
 		KindDebit:         {just(Operation{Debit: a, Amount: 5}), just(Operation{Debit: a, Amount: 5, IfVersion: 2})},
 		KindTransfer:      {just(Operation{Debit: a, Credit: b, Amount: 5})},
@@ -207,7 +217,7 @@ func TestHistoryAnswersLikeMemory(t *testing.T) {
 			t.Errorf("kind %d is missing from operationsOfKind", kind)
 		}
 		for i, prepare := range prepares {
-			for version := max(Version2, kind.Since()); version <= Version3; version++ {
+			for version := max(Version2, kind.Since()); version <= max(Version3, kind.Since()); version++ {
 				t.Run(fmt.Sprintf("kind %d example %d version %d", kind, i, version), func(t *testing.T) {
 					c := newCluster(t, version)
 					op := prepare(c)

@@ -9,7 +9,8 @@ import (
 )
 
 // This file makes the answer to an operation from its entry, when the state has forgotten the id.
-// That answer equals the first one, except that Available is the account's current value.
+// That answer equals the first one, except that Available and Restricted are the account's current
+// values.
 
 // LegacyThrough returns the sequence number up to which entries are from before cluster version 3.
 // They have no fingerprint, and do not show whether their operation was in a group.
@@ -41,6 +42,7 @@ func (s *State) setFoundInUnit(unit []Operation, entries []*Entry) {
 		op.Found = &Found{
 			Sequence: e.Sequence, Time: e.Time, Attempt: answer.Attempt,
 			DebitPosted: answer.DebitPosted, CreditPosted: answer.CreditPosted, Available: answer.Available, Amount: answer.Amount,
+			Restricted: answer.Restricted,
 		}
 		switch {
 		case e.Fingerprint != Fingerprint{}:
@@ -81,6 +83,10 @@ func (s *State) answerOf(e *Entry, hasAmount bool) Result {
 	if e.Kind != EntryLedgerCreated {
 		a, _ := s.AccountBySlot(s.accountInAnswer(e))
 		res.Available = a.Available
+		if a.Parent != "" {
+			a, _ = s.AccountBySlot(s.families.rootOf(a.Slot))
+		}
+		res.Restricted = a.Restricted
 	}
 	later := e.More().Later
 	if !hasAmount {

@@ -92,7 +92,7 @@ func (u *unit) evaluateHold(r *request) {
 	case existing != nil:
 		r.refuse(CodeHoldExists, SideNone)
 	case r.refusedBy(from, flagFrozen, CodeAccountFrozen):
-	case !r.checkFunds(from, from.payer().available(), amount):
+	case !u.checkFunds(r, movementToHold(r.op, from), amount):
 	case !u.spend(r, from, amount):
 	case !fits:
 		r.refuseAmount(CodeOverflow, SideDebit, amount, 0)
@@ -101,6 +101,14 @@ func (u *unit) evaluateHold(r *request) {
 	default:
 		u.makeHold(r, from, id)
 	}
+}
+
+// movementToHold returns a movement that may take the same money as a new hold.
+func movementToHold(op *Operation, from levels) movement {
+	if op.GetTerms().NoGrants {
+		return movement{from: from}
+	}
+	return movement{from: from, grants: true, charge: op.Code}
 }
 
 // makeHold sets the operation's amount aside, after it has passed all checks.
@@ -113,12 +121,17 @@ func (u *unit) makeHold(r *request, from levels, id []byte) {
 		amount: op.Amount, remaining: op.Amount, created: u.now(), expires: u.state.expiry(op.Timeout),
 		account: payer.slot, state: HoldOpen, parts: op.Parts,
 	}}
+	if u.follows(holdsKeepTheirCode) {
+		h.code = op.Code
+	}
 	if from.spender() != payer {
 		h.spender = from.spender().slot + 1
 	}
 	e := u.acceptHold(r, EntryHoldCreated, from, h, 0)
 	u.countHeld(from, &h.hold, op.Amount)
-	u.pinGrants(e, h, payer)
+	if !op.GetTerms().NoGrants {
+		u.pinGrants(e, h, payer)
+	}
 	r.res.Amount = op.Amount
 }
 

@@ -16,6 +16,7 @@ const (
 const (
 	offHoldPins    = 84
 	offHoldSpender = 88
+	offHoldCode    = 92
 )
 
 // flagParts marks a hold that may be captured in several parts.
@@ -34,6 +35,7 @@ type hold struct {
 	account   uint32 // slot of the account that pays
 	spender   uint32 // slot + 1 of the account with a parent that made it; 0: none
 	firstPin  uint32 // slot + 1; 0: it holds no grants
+	code      uint32 // the caller's, from cluster version 4 on
 	state     HoldState
 	parts     bool
 }
@@ -52,6 +54,7 @@ func decodeHold(rec []byte) hold {
 		account:   le.Uint32(rec[offAccount:]),
 		spender:   le.Uint32(rec[offHoldSpender:]),
 		firstPin:  le.Uint32(rec[offHoldPins:]),
+		code:      le.Uint32(rec[offHoldCode:]),
 		state:     HoldState(rec[offLifeState]),
 		parts:     rec[77]&flagParts != 0,
 	}
@@ -70,6 +73,7 @@ func (h *hold) encode(rec []byte) {
 	le.PutUint32(rec[offAccount:], h.account)
 	le.PutUint32(rec[offHoldSpender:], h.spender)
 	le.PutUint32(rec[offHoldPins:], h.firstPin)
+	le.PutUint32(rec[offHoldCode:], h.code)
 	rec[offLifeState], rec[77] = byte(h.state), 0
 	if h.parts {
 		rec[77] = flagParts

@@ -30,4 +30,7 @@ var kinds = [256]func(u *unit, r *request){
 	KindExtendGrant:   (*unit).evaluateExtendGrant,
 	KindRevokeGrant:   (*unit).evaluateRevokeGrant,
 	KindSetAllowance:  (*unit).evaluateSetAllowance,
+	KindPayout:        (*unit).evaluatePayout,
+	KindChargeback:    (*unit).evaluateChargeback,
+	KindAddExtra:      (*unit).evaluateAddExtra,
 }

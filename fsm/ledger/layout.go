@@ -36,6 +36,11 @@ const (
 	tableBudgets       = 23 // calendar caps of accounts
 	tableDebts         = 24
 	tableSpans         = 25 // see debt.go
+	tablePrices        = 26
+	tableDisputes      = 27 // see chargeback.go
+	tableExtras        = 28 // see grantextras.go
+	tableAllowances    = 29 // see allowancetable.go
+	tableCapLists      = 30 // see codecaps.go
 	tableHorizons      = 41 // see internal/ids/horizons.go
 	tableClock         = 42 // see testclock.go
 	tableRefused       = 64 // queues 64 to 127 with ids of refused operations, one for each bucket
@@ -43,25 +48,30 @@ const (
 
 // Sizes of records in bytes, including the leading index.
 const (
-	metaBytes     = 128
-	settingsBytes = 64
-	ledgerBytes   = 128
-	accountBytes  = 128
-	holdBytes     = 192
-	velocityBytes = 352
-	reversalBytes = 32
-	lowBytes      = 32
-	topUpBytes    = 240
-	policyBytes   = 512
-	clockBytes    = 48
-	walletBytes   = 112
-	grantBytes    = holdBytes
-	debtBytes     = 56
-	spanBytes     = 32
-	pinBytes      = 24
-	zoneBytes     = offZoneShifts + 8*MaxShifts
-	familyBytes   = 16
-	budgetBytes   = 16 + MaxAllCaps*calendarCapBytes
+	metaBytes      = 128
+	settingsBytes  = 64
+	ledgerBytes    = 128
+	accountBytes   = 128
+	holdBytes      = 192
+	velocityBytes  = 352
+	reversalBytes  = 32
+	lowBytes       = 32
+	topUpBytes     = 240
+	policyBytes    = 512
+	clockBytes     = 48
+	walletBytes    = 112
+	grantBytes     = holdBytes
+	debtBytes      = 64
+	priceBytes     = 80
+	disputeBytes   = 96
+	extrasBytes    = offExtrasOnly + CodeSetBytes
+	allowanceBytes = 208
+	spanBytes      = 32
+	pinBytes       = 24
+	zoneBytes      = offZoneShifts + 8*MaxShifts
+	familyBytes    = 16
+	budgetBytes    = 16 + MaxAllCaps*calendarCapBytes
+	capListBytes   = offListRolling + MaxCaps*capBytes
 )
 
 const (
@@ -143,6 +153,8 @@ const (
 	flagTopUpIgnoresHolds = 1 << 12
 	flagCharged           = 1 << 13 // the account was charged since its last top-up: see topupdue.go
 	flagDebt              = 1 << 14 // the account owes for charges: see debt.go
+	flagRestricted        = 1 << 15 // the account has credit for certain codes: see restricted.go
+	flagCodeCaps          = 1 << 16 // the account has caps for certain codes: see codecaps.go
 )
 
 // Places in an account's record: the fields that movements change, the ledger's slot, and the id.
@@ -165,7 +177,7 @@ type account struct {
 	version uint64 // >= 1
 	last    uint64 // sequence number of the newest entry; 0: none
 	ledger  uint32 // slot
-	flags   uint16
+	flags   uint32 // 24 bits
 }
 
 func decodeAccount(rec []byte) (a account) {
@@ -184,7 +196,7 @@ func (a *account) decode(rec []byte) {
 	a.version = le.Uint64(rec[offAccountVersion:])
 	a.last = le.Uint64(rec[offAccountLast:])
 	a.ledger = le.Uint32(rec[offAccountLedger:])
-	a.flags = le.Uint16(rec[offAccountFlags:])
+	a.flags = le.Uint32(rec[offAccountFlags:]) & (1<<24 - 1)
 }
 
 func (a *account) encode(rec []byte) {
@@ -196,7 +208,8 @@ func (a *account) encode(rec []byte) {
 	le.PutUint64(rec[offAccountVersion:], a.version)
 	le.PutUint64(rec[offAccountLast:], a.last)
 	le.PutUint32(rec[offAccountLedger:], a.ledger)
-	le.PutUint16(rec[offAccountFlags:], a.flags)
+	le.PutUint16(rec[offAccountFlags:], uint16(a.flags))
+	rec[offAccountFlags+2] = byte(a.flags >> 16)
 }
 
 func accountID(rec []byte) []byte { return rec[offAccountID : offAccountID+rec[63] : accountBytes] }
@@ -233,7 +246,7 @@ func (l *ledger) encode(rec []byte) {
 	copy(rec[56:72], l.asset)
 }
 
-func (a *account) setFlag(flag uint16, on bool) {
+func (a *account) setFlag(flag uint32, on bool) {
 	if a.flags &^= flag; on {
 		a.flags |= flag
 	}

@@ -2,7 +2,6 @@ package ledger
 
 import (
 	"math"
-	"time"
 
 	. "github.com/ballastdb/ballast/fsm/format"
 )
@@ -30,11 +29,7 @@ func (u *unit) checkLedgerRoom(r *request, t *accountDraft, amount, times int64)
 
 // periodsAhead returns how many periods the allowance may grant within the longest life of a grant.
 func (a *allowance) periodsAhead() int64 {
-	length := a.calendar.length
-	if a.calendar.period != PeriodFixed {
-		length = averageSeconds[a.calendar.period] * int64(time.Second)
-	}
-	if n := MaxGrantLifetime / length; a.times == 0 || n < int64(a.times) {
+	if n := MaxGrantLifetime / a.calendar.averageLength(); a.times == 0 || n < int64(a.times) {
 		return n
 	}
 	return int64(a.times)

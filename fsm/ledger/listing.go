@@ -17,13 +17,22 @@ type AccountQuery struct {
 	After         string // only ids that sort after it
 	Limit         int    // largest number of accounts, at least 1
 	IncludeSystem bool
+	// If HasBelow is set, only open accounts with money of their own are listed, and only if less
+	// than Below is available.
+	HasBelow bool
+	Below    int64
 }
+
+// maxExamined is how many accounts one call of Accounts looks at. It blocks changes of the state
+// meanwhile.
+const maxExamined = 4096
 
 // afterSystemIDs sorts after the ids of all system accounts, and before all later ids.
 const afterSystemIDs = "@\xff"
 
 // Accounts lists accounts sorted by the bytes of their ids. next is empty at the end of the list;
-// otherwise it is the id of the last account. A call looks only at the accounts that it returns.
+// otherwise it is the id of the last account that it has looked at. With HasBelow there may be more
+// to come, however few it returns.
 // Call PrepareListing until it returns true first; otherwise this call does all of that work.
 func (s *State) Accounts(q AccountQuery) (accounts []Account, next string) {
 	for !s.PrepareListing(q) {
@@ -36,7 +45,8 @@ func (s *State) Accounts(q AccountQuery) (accounts []Account, next string) {
 	if _, known := s.ledgerSlots[q.Ledger]; q.Ledger != "" && !known {
 		return nil, ""
 	}
-	for m := s.merge(runs, q); m.Len() > 0; {
+	var last []byte
+	for m, examined := s.merge(runs, q), 0; m.Len() > 0; {
 		slot := m.cursors[0][0]
 		id := s.idAt(slot)
 		switch {
@@ -45,15 +55,27 @@ func (s *State) Accounts(q AccountQuery) (accounts []Account, next string) {
 		case id[0] == '@' && !q.IncludeSystem:
 			q.After = afterSystemIDs
 			m = s.merge(runs, q)
-		case len(accounts) == q.Limit:
-			return accounts, accounts[len(accounts)-1].ID
+		case len(accounts) == q.Limit, q.HasBelow && examined == maxExamined:
+			return accounts, string(last)
 		default:
-			found, _ := s.AccountBySlot(slot)
-			accounts = append(accounts, found)
+			if found, ok := s.selected(slot, &q); ok {
+				accounts = append(accounts, found)
+			}
+			last = id
+			examined++
 			m.advance()
 		}
 	}
 	return accounts, ""
+}
+
+// selected returns the account at slot, unless the query's amount rules it out.
+func (s *State) selected(slot uint32, q *AccountQuery) (Account, bool) {
+	if q.HasBelow && s.storedAccount(slot).flags&(flagChild|flagClosed|flagSystem) != 0 {
+		return Account{}, false
+	}
+	found, _ := s.AccountBySlot(slot)
+	return found, !q.HasBelow || found.Available < q.Below
 }
 
 // listing holds the order of ids as runs of slots, each sorted by id. Ids never change and accounts

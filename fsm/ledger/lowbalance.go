@@ -33,7 +33,7 @@ var ignoringHolds = Terms{IgnoreHolds: true}
 
 // watched returns the balance that a threshold is compared with. That is the available balance, or
 // if the account has the given flag, what would be available without its holds.
-func (a *account) watched(ignoresHolds uint16) int64 {
+func (a *account) watched(ignoresHolds uint32) int64 {
 	if a.flags&ignoresHolds == 0 {
 		return a.available()
 	}
@@ -116,7 +116,7 @@ func (u *unit) noticeLow(t *accountDraft) {
 		return
 	}
 	if t.low == nil {
-		if before := u.state.storedAccount(t.slot); before.watched(flagLowIgnoresHolds) < threshold {
+		if before := u.state.storedGeneral(t.slot); before.watched(flagLowIgnoresHolds) < threshold {
 			return
 		}
 	}

@@ -18,6 +18,9 @@ type model struct {
 	books                books
 	normal               map[string]modelAnswer    // by id
 	exact                map[[2]string]modelAnswer // by id and payload
+	// capReports is set if the next refusal is its cap's first in a window. The model does not know
+	// which cap refuses, so package laws judges that.
+	capReports bool
 }
 
 type books struct {
@@ -189,6 +192,9 @@ func (m *model) unit(ops []Operation) []Result {
 			about := trial.accountOf(op, results[i])
 			results[i].Account = uint32(slices.Index(m.books.order, about) + 1) // of those that exist after
 			failed := results[i]
+			if m.capReports && failed.Code == CodeVelocityExceeded {
+				m.books.entries++
+			}
 			m.books.refusedCharge(op, failed, about, m.now)
 			clear(results)
 			results[i] = failed

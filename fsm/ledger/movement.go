@@ -16,6 +16,8 @@ type movement struct {
 	// grants says whether the payer's grants may pay. They do not pay for money that stays in the
 	// ledger unless the caller asks for it, because free credit would then lose its end.
 	grants bool
+	// charge is the code of a charge, for which restricted credit may pay. It is 0 for all else.
+	charge uint32
 }
 
 // subject returns the account whose version a condition compares, and whose available balance the
@@ -41,10 +43,10 @@ func (u *unit) evaluateMovement(r *request) {
 // move moves an amount and returns its entry. If a limit of either account does not allow that, it
 // refuses and returns nil.
 func (u *unit) move(r *request, kind EntryKind, mv movement, amount int64) *entryDraft {
-	payer, overrun := mv.from.payer(), r.op.GetTerms().Overrun
+	payer := mv.from.payer()
 	isSpending := kind != EntryReversal || !u.follows(reversalsAreNoSpending)
 	switch {
-	case payer.flags&flagSystem == 0 && !r.checkFunds(mv.from, u.funds(payer, mv.grants, overrun), amount):
+	case payer.flags&flagSystem == 0 && !u.checkFunds(r, mv, amount):
 		return nil
 	case !r.checkCeiling(mv.to, amount):
 		return nil
@@ -55,11 +57,12 @@ func (u *unit) move(r *request, kind EntryKind, mv movement, amount int64) *entr
 	}
 	e := u.post(r, kind, mv, amount)
 	e.linkLevels(mv.from)
+	u.noteCode(e, r, mv.from)
 	fromPlain := u.draw(e, mv)
 	if !u.owe(r, e, mv, fromPlain) {
 		return nil
 	}
-	if overrun {
+	if r.op.GetTerms().Overrun {
 		e.extend().Overrun = true
 	}
 	return e
@@ -77,6 +80,7 @@ func (u *unit) post(r *request, kind EntryKind, mv movement, amount int64) *entr
 	e.DebitSlot = payer.slot
 	e.PrevDebit = payer.last
 	e.DebitPosted = payer.posted
+	e.noteRestricted(payer)
 	payer.changedBy(e)
 
 	r.res.DebitPosted = payer.posted
@@ -113,6 +117,7 @@ func (u *unit) openMovement(r *request) (mv movement, ok bool) {
 	mv.side = SideDebit
 	mv.grants = !isTransfer || r.op.GetTerms().SpendGrants
 	if !isTransfer {
+		mv.charge = r.op.Code
 		mv.to = u.debitsAccount(spender.ledger)
 	}
 	return mv, r.checkPayee(mv) && u.checkMovement(r, mv)
@@ -161,16 +166,6 @@ func (r *request) checkOpen(mv movement) bool {
 	return false
 }
 
-// checkFunds refuses an amount above what the payer has for it.
-func (r *request) checkFunds(from levels, funds, amount int64) bool {
-	if amount <= funds {
-		return true
-	}
-	r.refuseAmount(CodeInsufficientFunds, SideDebit, amount, funds)
-	r.res.Level = uint8(len(from) - 1)
-	return false
-}
-
 // checkCeiling refuses an amount that does not fit below the credited account's ceiling.
 func (r *request) checkCeiling(to *accountDraft, amount int64) bool {
 	if room := to.ceilingRoom(); amount > room {
@@ -186,6 +181,11 @@ func (a *account) ceilingRoom() int64 {
 		return math.MaxInt64
 	}
 	return saturatingSub(a.ceiling, a.posted)
+}
+
+// rangeRoom returns the largest amount that leaves both balances in range.
+func (mv *movement) rangeRoom() int64 {
+	return min(saturatingSub(never, mv.to.posted), saturatingAdd(mv.from.payer().posted, never))
 }
 
 // checkRange refuses an amount that would take the payer's given balance, or the credited one, out

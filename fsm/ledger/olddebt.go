@@ -1,10 +1,6 @@
 package ledger
 
-import (
-	"slices"
-
-	. "github.com/ballastdb/ballast/fsm/format"
-)
+import "slices"
 
 // This file has the rules for debts that were made before cluster version 4. They have no place on
 // the line of debt.go, so a refund has to guess what has paid them.
@@ -68,7 +64,9 @@ func (u *unit) refundUntraced(f *refund, t *accountDraft, entry uint64, amount, 
 // Before cluster version 4, it stops at more than an entry can name.
 func (u *unit) payoffsFor(d *walletDraft, entry uint64) (grants []*grantDraft) {
 	all := u.follows(debtsAreTraced)
-	pays := func(g *grant) bool { return g.paidOff > 0 && g.paidBefore > entry && (all || len(grants) <= MaxParts) }
+	pays := func(g *grant) bool {
+		return g.paidOff > 0 && g.paidBefore > entry && (all || len(grants) <= u.maxParts())
+	}
 	for _, g := range slices.Backward(u.grants) {
 		if g.created && g.wallet == d && pays(&g.grant) {
 			grants = append(grants, g)
@@ -77,7 +75,7 @@ func (u *unit) payoffsFor(d *walletDraft, entry uint64) (grants []*grantDraft) {
 	if d.created {
 		return grants
 	}
-	before, opened := len(d.grants), d.openedBySlot()
+	before, opened := len(d.grants), u.openedBySlot()
 	for _, slot := range slices.Backward(u.state.wallets.lists[d.slot].all) {
 		switch g, stored := opened[slot], u.state.grants.at(slot); {
 		case g == nil && pays(&stored):

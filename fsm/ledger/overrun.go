@@ -6,18 +6,19 @@ import . "github.com/ballastdb/ballast/fsm/format"
 // counts against the caps. It may take the available balance below 0, down to the account's debt
 // limit. Freezes apply. A debit overruns in move; this file has the rest.
 
-// setDebtLimit gives an account the debt limit that the operation has, if any. It refuses if the
-// account owes more than that.
+// setDebtLimit gives an account the debt limit that the operation has, if any. It refuses to
+// lower it below what the account owes.
 func (u *unit) setDebtLimit(r *request, t *accountDraft) bool {
 	terms := r.op.GetTerms()
 	if !terms.HasDebtLimit || terms.DebtLimit == 0 && u.walletOf(t) == nil {
 		return true
 	}
-	if plain := u.funds(t, false, false); plain < -terms.DebtLimit {
+	d := u.openWallet(t)
+	if plain := u.funds(t, false, false); terms.DebtLimit < d.debtLimit && plain < -terms.DebtLimit {
 		r.refuseAmount(CodeInsufficientFunds, SideCredit, -terms.DebtLimit, plain)
 		return false
 	}
-	u.openWallet(t).debtLimit = terms.DebtLimit
+	d.debtLimit = terms.DebtLimit
 	return true
 }
 

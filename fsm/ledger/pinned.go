@@ -15,10 +15,14 @@ type Pinned struct {
 	// The other facts about an account are in separate records, in another order. They are read
 	// first, and kept by the account's slot.
 	sides          []sideView
+	begin          func() // if set, Each calls it before the sides
 	capsOf         map[uint32][MaxCaps]CapUse
 	calendarCapsOf map[uint32][]CalendarCapUse
+	codeCapsOf     map[uint32][]CodeCaps
+	capLists       [][]byte // the records of tableCapLists
 	lowOf          map[uint32]int64
 	walletOf       map[uint32]pinnedWallet
+	restrictedOf   map[uint32]restricted
 	parentOf       map[uint32]uint32
 	// parents has the accounts that have children. A parent is read before its children.
 	parents          map[uint32]*Account
@@ -48,13 +52,19 @@ func (s *State) PinAccounts(lock sync.Locker) *Pinned {
 		ledgers: s.Ledgers(), count: s.accounts.Len(), logTime: s.meta.logTime, inheritsVersions: s.follows(versionsIncludeAncestors),
 		capsOf: map[uint32][MaxCaps]CapUse{}, calendarCapsOf: map[uint32][]CalendarCapUse{}, lowOf: map[uint32]int64{},
 		walletOf: map[uint32]pinnedWallet{}, parentOf: map[uint32]uint32{}, parents: map[uint32]*Account{},
+		codeCapsOf: map[uint32][]CodeCaps{},
 	}
 	p.sides = []sideView{
 		{s.space.ViewOf(lock, tableVelocity), velocityBytes, p.noteCaps},
+		{s.space.ViewOf(lock, tableCapLists), capListBytes, p.noteCapList}, // before the budgets
 		{s.space.ViewOf(lock, tableBudgets), budgetBytes, p.noteCalendarCaps},
 		{s.space.ViewOf(lock, tableLow), lowBytes, p.noteLow},
 		{s.space.ViewOf(lock, tableWallets), walletBytes, p.noteWallet},
 		{s.space.ViewOf(lock, tableFamilies), familyBytes, p.noteParent},
+	}
+	if s.extras.table.Len() > 0 { // otherwise no grant is restricted
+		p.restrictedOf = map[uint32]restricted{}
+		p.sides = append(p.sides, sideView{s.space.ViewOf(lock, tableGrants), grantBytes, p.noteRestricted})
 	}
 	return p
 }
@@ -67,9 +77,18 @@ func (p *Pinned) noteCaps(rec []byte) {
 	}
 }
 
+func (p *Pinned) noteCapList(rec []byte) { p.capLists = append(p.capLists, slices.Clone(rec)) }
+
 func (p *Pinned) noteCalendarCaps(rec []byte) {
 	var v budget
-	if v.decode(rec); len(v.set()) > 0 {
+	if v.decode(rec); v.list != 0 {
+		v.decodeList(p.capLists[v.list-1])
+	}
+	switch {
+	case v.isEmpty():
+	case !v.only.IsAll():
+		p.codeCapsOf[v.account] = v.addTo(p.codeCapsOf[v.account], p.logTime, &p.zones)
+	default:
 		p.calendarCapsOf[v.account] = v.uses(p.logTime, &p.zones)
 	}
 }
@@ -84,6 +103,16 @@ func (p *Pinned) noteWallet(rec []byte) {
 	var v wallet
 	if v.decode(rec); v.left != 0 || v.debtLimit != 0 {
 		p.walletOf[v.account] = pinnedWallet{v.left, v.debtLimit}
+	}
+}
+
+func (p *Pinned) noteRestricted(rec []byte) {
+	if rec[offGrantFlags]&flagGrantRestricted != 0 {
+		var g grant
+		g.decode(rec)
+		credit := p.restrictedOf[g.account]
+		credit.add(&g)
+		p.restrictedOf[g.account] = credit
 	}
 }
 
@@ -117,6 +146,9 @@ func (p *Pinned) Close() {
 // reads a page, it calls may under the lock, and an error from may ends it. yield runs without the
 // lock.
 func (p *Pinned) Each(may func() error, yield func(*Account) error) error {
+	if p.begin != nil {
+		p.begin()
+	}
 	for _, side := range p.sides {
 		err := records(side.View, side.size, may, func(rec []byte) error {
 			side.note(rec)
@@ -168,7 +200,8 @@ func (p *Pinned) read(rec []byte, slot uint32) (Account, error) {
 	l, stored := &p.ledgers[ledger], decodeAccount(rec)
 	a := readAccount(accountID(rec), &stored, slot, l.Name, l.Scale)
 	a.Caps, a.CalendarCaps = p.capsOf[slot], p.calendarCapsOf[slot]
-	a.Granted, a.DebtLimit = p.walletOf[slot].granted, p.walletOf[slot].debtLimit
+	a.CodeCaps = p.codeCapsOf[slot]
+	a.setWallet(&stored, p.walletOf[slot].granted, p.walletOf[slot].debtLimit, p.restrictedOf[slot])
 	a.setLow(&stored, p.lowOf[slot])
 	if parent, isChild := p.parentOf[slot]; isChild {
 		a.inherit(p.parents[parent], p.inheritsVersions)

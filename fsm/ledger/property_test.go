@@ -261,8 +261,9 @@ func (r *run) operation() Operation {
 func (r *run) apply(ops []Operation) {
 	t := r.t
 	r.index++
-	want := r.m.apply(r.now, ops)
 	r.reloaded.Apply(r.index, r.now, ops, &r.out)
+	r.m.capReports = hasKind(r.out.Entries, EntryCapRefused)
+	want := r.m.apply(r.now, ops)
 	r.compare("reloaded", ops, want)
 	r.s.Apply(r.index, r.now, ops, &r.out)
 	r.compare("state", ops, want)
@@ -295,6 +296,11 @@ func (r *run) apply(ops []Operation) {
 	r.compareAccounts()
 	r.compareHolds()
 	r.compareTopUps()
+}
+
+func hasKind(entries []byte, kind EntryKind) bool {
+	e, n, err := DecodeEntry(entries)
+	return err == nil && (e.Kind == kind || hasKind(entries[n:], kind))
 }
 
 func (r *run) tellLow(e *Entry) {

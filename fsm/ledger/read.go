@@ -7,8 +7,8 @@ type Account struct {
 	ID     string
 	Ledger string
 	Scale  uint8 // decimal places of the amounts below
-	// Amounts in minor units. Available is posted - held - floor, limited to the range of int64. A
-	// system account has no limits: its floor is the lowest int64.
+	// Amounts in minor units. Available is posted - held - restricted - floor, limited to the range
+	// of int64. A system account has no limits: its floor is the lowest int64.
 	Posted, Held, Floor, Ceiling, Available int64
 	HasCeiling                              bool
 	Version                                 uint64 // number of changes, those of its ancestors included
@@ -25,15 +25,20 @@ type Account struct {
 	LowIgnoresHolds bool
 	// CalendarCaps are its other caps.
 	CalendarCaps []CalendarCapUse
+	// CodeCaps are its caps for certain codes, in order of their codes.
+	CodeCaps []CodeCaps
 	// Granted is how much of Available is in grants. DebtLimit is how far an overrun may take
 	// Available below 0.
 	Granted, DebtLimit int64
+	// Restricted is what is left of its credit for certain codes.
+	Restricted int64
 	// Parent is the id of its parent, if it has one. Its amounts are then 0, except that Available
 	// is what it could spend now.
 	Parent string
 	// Unwritten is how much of Posted comes from expiries and renewals whose entries are not
-	// written yet, and so lie beyond LastSequence: see due.go.
-	Unwritten int64
+	// written yet, and so lie beyond LastSequence: see due.go. UnwrittenRestricted is the same for
+	// Restricted.
+	Unwritten, UnwrittenRestricted int64
 }
 
 // Account returns an account by id, or false if there is none.
@@ -53,21 +58,26 @@ func (s *State) AccountBySlot(slot uint32) (Account, bool) {
 	rec := s.accounts.Get(uint64(slot))
 	l := decodeLedger(s.ledgers.Get(uint64(le.Uint32(rec[offAccountLedger:]))))
 	a := decodeAccount(rec)
-	written := a.posted
+	credit := s.storedRestricted(slot, &a)
+	written, writtenRestricted := a.posted, credit.left
 	var w wallet
 	if a.flags&flagWallet != 0 {
-		w = s.currentWallet(slot, &a)
+		w = s.currentWallet(slot, &a, &credit)
 	}
 	found := readAccount(accountID(rec), &a, slot, string(l.name), l.scale)
-	found.Granted, found.DebtLimit, found.Unwritten = w.left, w.debtLimit, a.posted-written
+	found.Unwritten, found.UnwrittenRestricted = a.posted-written, credit.left-writtenRestricted
+	found.setWallet(&a, w.left, w.debtLimit, credit)
 	found.Caps = s.capsOf(slot)
 	if a.flags&flagLowBalance != 0 {
 		found.setLow(&a, s.low.threshold(slot))
 	}
 	if a.flags&flagCalendarCaps != 0 {
 		var v budget
-		v.decode(s.budgets.table.Get(uint64(s.budgets.byAccount[slot])))
+		s.budgets.load(s.budgets.byAccount[slot], &v)
 		found.CalendarCaps = v.uses(s.meta.logTime, &s.zones)
+	}
+	if a.flags&flagCodeCaps != 0 {
+		found.CodeCaps = s.codeCapsOf(slot)
 	}
 	if a.flags&flagChild != 0 {
 		parent, _ := s.AccountBySlot(s.families.parents[slot])
@@ -76,9 +86,9 @@ func (s *State) AccountBySlot(slot uint32) (Account, bool) {
 	return found, true
 }
 
-// currentWallet returns an account's wallet at log time. If the account is due, it also brings a up
-// to date, except for its newest entry.
-func (s *State) currentWallet(slot uint32, a *account) wallet {
+// currentWallet returns an account's wallet at log time. If the account is due, it also brings a
+// and its restricted credit up to date, except for its newest entry.
+func (s *State) currentWallet(slot uint32, a *account, credit *restricted) wallet {
 	if !s.isDue(slot) {
 		w, _, _ := s.wallets.of(slot)
 		return w
@@ -87,7 +97,18 @@ func (s *State) currentWallet(slot uint32, a *account) wallet {
 	u.updateWallets()
 	t.last = a.last
 	*a = t.account
+	*credit = t.restricted()
 	return t.wallet.wallet
+}
+
+// setWallet adds what an account's wallet says, and takes the restricted credit out of a. left is
+// what all its grants have left.
+func (v *Account) setWallet(a *account, left, debtLimit int64, credit restricted) {
+	credit.takeFrom(a)
+	v.Available = a.available()
+	v.Granted = left - credit.left
+	v.Restricted = credit.left
+	v.DebtLimit = debtLimit
 }
 
 func (v *Account) setLow(a *account, threshold int64) {

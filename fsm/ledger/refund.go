@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"slices"
 
 	. "github.com/ballastdb/ballast/fsm/format"
@@ -12,10 +13,14 @@ import (
 
 // refund is a reversal whose amount is on its way back.
 type refund struct {
-	// entry names the grants that get money back. It is the reversal's until that is full.
+	// entry names the grants that get money back. It is the reversal's until that is full. If it is
+	// nil, the first such grant begins one.
 	entry  *entryDraft
 	before int64 // what earlier refunds have covered of the parts that follow
 	amount int64 // what is still to do
+	// unrefusable is set if nothing can refuse the refund. It then fills no more grants than an
+	// account may have, and the rest stays plain balance.
+	unrefusable bool
 }
 
 // take returns the share of the refund in the next part that was drawn.
@@ -38,7 +43,9 @@ func (u *unit) sendBack(e *entryDraft, mv movement, before int64) Code {
 	}
 	paid := u.levelsOf(spender)
 	e.linkLevels(paid)
-	u.uncountCalendar(paid, source.CountedAt, source.CountedBy, e.Amount)
+	for _, d := range u.budgetsFor(paid, source.CountedCode) {
+		d.uncount(source.CountedAt, source.CountedBy, e.Amount)
+	}
 
 	f := &refund{entry: e, before: before, amount: e.Amount}
 	if !u.hasHadWallet(mv.to) {
@@ -63,7 +70,7 @@ func (u *unit) sendBack(e *entryDraft, mv movement, before int64) Code {
 		}
 	}
 	_, open := d.activeGrants(u.now())
-	if u.returnedTo != nil && (open > max(openBefore, MaxActiveGrants) || len(f.entry.extend().Parts) > MaxParts) {
+	if u.returnedTo != nil && (open > max(openBefore, MaxActiveGrants) || len(f.entry.extend().Parts) > u.maxParts()) {
 		return CodeTooManyGrants
 	}
 	return CodeApplied
@@ -104,7 +111,8 @@ func (u *unit) grantOfPart(d *walletDraft, p *Part, amount int64) *grantDraft {
 		g = d.grants[i]
 	} else {
 		g = u.addGrantDraft(d)
-		g.grant = grant{first: p.First, free: p.Free, account: d.account, standIn: true}
+		g.grant = grant{first: p.First, free: p.Free, restricted: p.Restricted, account: d.account, standIn: true}
+		d.owner.flags |= flagRestricted * uint32(bit(p.Restricted))
 		g.id = p.Grant
 		g.created = true
 	}
@@ -114,6 +122,7 @@ func (u *unit) grantOfPart(d *walletDraft, p *Part, amount int64) *grantDraft {
 	if g.standIn && traced {
 		g.amount += amount
 		g.origin = originOf(p.Grant, d.account)
+		u.priceStandIn(g, p, amount)
 	}
 	return g
 }
@@ -121,9 +130,22 @@ func (u *unit) grantOfPart(d *walletDraft, p *Part, amount int64) *grantDraft {
 // refundTo gives an amount back to a grant. If the reversal's entry cannot name more grants,
 // entries about debt follow it, whose parts are negative.
 func (u *unit) refundTo(f *refund, g *grantDraft, amount int64) {
+	if at := cmp.Or(u.due, u.now()) - 1; f.unrefusable && !g.active() && g.expires > at {
+		if _, open := g.wallet.activeGrants(at); open >= MaxActiveGrants {
+			return
+		}
+	}
 	g.spent -= amount
+	u.giveBack(f, g, amount)
+}
+
+// giveBack adds an amount to what is left of a grant, and names the grant in the refund's entry.
+func (u *unit) giveBack(f *refund, g *grantDraft, amount int64) {
+	if u.due != 0 && !slices.Contains(g.wallet.grants, g) { // passTime keeps only active ones
+		g.wallet.grants = append(g.wallet.grants, g)
+	}
 	g.left += amount
-	if u.follows(debtsAreTraced) && f.entry.isFullOfParts() {
+	if f.entry == nil || u.follows(debtsAreTraced) && f.entry.isFullOfParts() {
 		f.entry = u.addDebtEntry(g.wallet.owner)
 	}
 	if f.entry.Kind == EntryDebtPaid {

@@ -1,8 +1,13 @@
 package ledger
 
-import . "github.com/ballastdb/ballast/fsm/format"
+import (
+	"slices"
 
-// This file says which cap refused an operation, and when it has room again.
+	. "github.com/ballastdb/ballast/fsm/format"
+)
+
+// This file says which cap refused an operation, and when it has room again. It also writes
+// the entry about a cap's first refusal in a window.
 
 func (c *capState) termsFor(amount int64) CapTerms {
 	return CapTerms{Limit: c.Limit, Window: c.Window, RoomAt: c.roomAt(amount)}
@@ -24,41 +29,104 @@ func roomAtEnd(amount, limit, end int64) int64 {
 // nameCap adds to a refusal the cap that has no room for the amount for the longest time. Once that
 // cap has room, all have, unless more is spent. Of several such caps it takes the one with the
 // least room, and of those the lowest level's.
-func (u *unit) nameCap(res *Result, from levels) {
+func (u *unit) nameCap(r *request, caps []boundCap) {
 	if !u.follows(refusalsNameTheirCap) {
 		return
 	}
+	res := r.res
+	var named *boundCap
 	var longest CapTerms
-	var least int64
-	consider := func(level int, id CapID, room int64, terms CapTerms) {
-		longer := terms.RoomAt > longest.RoomAt || terms.RoomAt == longest.RoomAt && room < least
-		if res.Asked > room && (res.Cap == 0 || longer) {
-			res.Level, res.Cap = uint8(level), id
-			longest, least = terms, room
+	for i := range caps {
+		c := &caps[i]
+		if res.Asked <= c.room() {
+			continue
+		}
+		terms := c.termsFor(r.code, res.Asked)
+		if named == nil || terms.RoomAt > longest.RoomAt || terms.RoomAt == longest.RoomAt && c.room() < named.room() {
+			named, longest = c, terms
 		}
 	}
-	for level, t := range from {
-		for n, c := range u.rollingCaps(t) {
-			consider(level, FirstRollingCap+CapID(n), c.room(), c.termsFor(res.Asked))
-		}
-		for _, c := range u.calendarCaps(t) {
-			consider(level, CapID(c.calendar.period), c.room(), c.termsFor(res.Asked))
-		}
-	}
+	res.Level, res.Cap = named.level, named.id
 	if u.follows(refusalsKeepTheirCap) {
 		res.CapTerms = longest
 	}
+	if u.follows(capsReportRefusals) && !named.hasReported() {
+		r.unreported = named
+	}
 }
+
+func (c *boundCap) termsFor(code uint32, amount int64) (terms CapTerms) {
+	if c.rolling != nil {
+		terms = c.rolling.termsFor(amount)
+	} else {
+		terms = c.calendar.termsFor(amount)
+	}
+	if !c.only().IsAll() {
+		terms.Code = code
+	}
+	return terms
+}
+
+func (c *boundCap) only() *CodeSet {
+	if c.budget == nil {
+		return new(CodeSet)
+	}
+	return &c.budget.only
+}
+
+// hasReported reports whether an entry has told of a refusal in the cap's window.
+func (c *boundCap) hasReported() bool {
+	if c.rolling != nil {
+		return c.rolling.quiet > 0
+	}
+	return c.calendar.alerts.written&refusalWritten != 0
+}
+
+// reportRefusal writes an entry if a request of a dropped unit was a cap's first refusal in its
+// window. The entry has an id of its own, so that no reader takes it for the refused operation's.
+func (s *State) reportRefusal(dropped *request, out *Output) {
+	if dropped.unreported == nil || dropped.res.Code != CodeVelocityExceeded || dropped.unreported.owner.created {
+		return
+	}
+	op, res, code := dropped.op, dropped.res, dropped.code
+	slot, only := dropped.unreported.owner.slot, *dropped.unreported.only()
+	u := s.newUnit()
+	t := u.open(slot)
+	caps := u.capsFor(levels{t}, code)
+	// The refused group may have set the cap itself.
+	i := slices.IndexFunc(caps, func(c boundCap) bool {
+		terms := c.termsFor(code, res.Asked)
+		terms.RoomAt = res.CapTerms.RoomAt
+		return c.id == res.Cap && *c.only() == only && terms == res.CapTerms && !c.hasReported()
+	})
+	if i < 0 {
+		return
+	}
+	c := &caps[i]
+	if c.rolling != nil {
+		c.rolling.quiet = capBuckets
+	} else {
+		c.calendar.alerts.written |= refusalWritten
+	}
+	if c.budget != nil {
+		c.budget.changed = true
+	}
+	notice := u.automatic(capRefusedID).op
+	notice.Code, notice.Reference, notice.Amount = code, u.textOf(op), res.Asked
+	e := u.addEntry(notice, EntryCapRefused, t)
+	t.last = e.sequence
+	e.describeCap(c.budget).Refusing = s.refusingCap(res.Cap, res.CapTerms)
+	s.commit(u, out)
+}
+
+var capRefusedID = []byte("cap-refused")
 
 // Refuser is the level that refused an operation, and its cap if that was the reason.
 type Refuser struct {
 	Account string
-	// At most one of Rolling and Calendar is set. Calendar has the limit, the period and the zone.
-	Rolling  *Cap
-	Calendar *CalendarCap
-	// RoomAt is when the cap has room for the amount again, in Unix nanoseconds, unless more is
-	// spent. 0: the amount is above the limit, so waiting does not help.
-	RoomAt int64
+	Cap     *RefusingCap
+	// Code is that of the charge, if the cap is for certain codes.
+	Code uint32
 }
 
 // RefuserOf explains a refusal that names an account. at is the log time of the refusal.
@@ -72,15 +140,19 @@ func (s *State) RefuserOf(res *Result, at int64) (r Refuser) {
 	if res.Cap != 0 && terms == (CapTerms{}) {
 		terms = s.presentTerms(slot, res, at)
 	}
-	switch {
-	case terms == CapTerms{}:
-	case res.Cap >= FirstRollingCap:
-		r.Rolling = &Cap{Window: terms.Window, Limit: terms.Limit}
-	default:
-		r.Calendar = &CalendarCap{Schedule: s.zones.scheduleOf(&calendar{period: Period(res.Cap), zone: terms.Zone}), Limit: terms.Limit}
+	if res.Cap != 0 && terms != (CapTerms{}) {
+		r.Cap, r.Code = s.refusingCap(res.Cap, terms), terms.Code
 	}
-	r.RoomAt = zeroIfNever(terms.RoomAt)
 	return r
+}
+
+func (s *State) refusingCap(id CapID, terms CapTerms) *RefusingCap {
+	c := &RefusingCap{Limit: terms.Limit, Window: terms.Window, RoomAt: zeroIfNever(terms.RoomAt)}
+	if id < FirstRollingCap {
+		c.Period = Period(id)
+		c.Zone = s.zones.scheduleOf(&calendar{period: c.Period, zone: terms.Zone}).Zone
+	}
+	return c
 }
 
 // presentTerms stands in for the terms that a refusal from before cluster version 4 lacks. It

@@ -74,39 +74,68 @@ func (u *unit) evaluateReverse(r *request) {
 	if !u.checkMovement(r, mv) {
 		return
 	}
-	rest := op.Original.Amount - before
+	if op.Original.Kind == EntryChargeback {
+		u.undoChargeback(r, mv)
+		return
+	}
+	rest := op.Original.Amount - before - u.chargedBack(payer, op.Entry).money
+	if rest == 0 {
+		r.refuse(CodeAlreadyReversed, SideNone)
+		return
+	}
 	amount := cmp.Or(op.Amount, rest)
 	if amount > rest {
 		r.refuseAmount(CodeExceedsEntry, SideNone, amount, rest)
 		return
 	}
+	cash, _ := u.cashBefore(mv.to, 0)
 	e := u.move(r, EntryReversal, mv, amount)
 	if e == nil {
 		return
 	}
-	if code := u.sendBack(e, mv, before); code != CodeApplied {
+	if op.Original.Kind == EntryPayout { // no grant paid it, and no cap counted it
+		e.extend().OfPayout = true
+	} else if code := u.sendBack(e, mv, before); code != CodeApplied {
 		r.takeBack(code, SideCredit)
 		return
 	}
-	u.reversals = append(u.reversals, reversal{of: op.Entry, by: e.sequence, amount: before + amount})
-	r.tellAmount(amount)
+	u.collectReversed(e, mv, cash)
+	u.acceptReversal(r, e, before)
+}
+
+// acceptReversal counts a reversal's entry. before is the sum of the earlier ones.
+func (u *unit) acceptReversal(r *request, e *entryDraft, before int64) {
+	u.reversals = append(u.reversals, reversal{of: r.op.Entry, by: e.sequence, amount: before + e.Amount})
+	r.tellAmount(e.Amount)
 }
 
 // checkOriginal returns why the operation's entry cannot be reversed, or CodeNone. before is the
 // sum of its reversals so far.
 func (u *unit) checkOriginal(op *Operation, before int64) Code {
 	s, of := u.state, &op.Original
-	switch {
-	case op.Entry <= s.meta.beginning.Sequence:
-		return CodeEntryExpired
-	case of.Kind == 0 || op.Entry > s.meta.sequence || uint64(max(of.Debit, of.Credit)) >= s.accounts.Len():
-		return CodeUnknownEntry
-	case !of.Kind.Reversible() || of.Debit == of.Credit || of.Amount <= 0:
+	switch code := s.checkEntry(op.Entry, of); {
+	case code != CodeNone:
+		return code
+	case !of.Kind.Reversible() || of.Debit == of.Credit || of.Amount <= 0 && of.Kind != EntryChargeback:
 		return CodeNotReversible
-	case before >= of.Amount, before > 0 && !op.GetTerms().InParts:
+	case before >= max(1, of.Amount), before > 0 && !op.GetTerms().InParts:
 		return CodeAlreadyReversed
 	case s.reversals.table.Len()+uint64(len(u.reversals)) >= maxReversals:
 		return CodeLimitReached
+	}
+	return CodeNone
+}
+
+// checkEntry returns why an operation cannot use the entry that the leader has looked up, or
+// CodeNone.
+func (s *State) checkEntry(sequence uint64, of *Original) Code {
+	switch {
+	case sequence == 0:
+		return CodeUnknownEntry
+	case sequence <= s.meta.beginning.Sequence:
+		return CodeEntryExpired
+	case of.Kind == 0 || sequence > s.meta.sequence || uint64(max(of.Debit, of.Credit)) >= s.accounts.Len():
+		return CodeUnknownEntry
 	}
 	return CodeNone
 }

@@ -11,7 +11,7 @@ import (
 type calendar struct {
 	period Period
 	zone   uint32 // slot + 1; 0: UTC
-	length int64
+	length int64  // as in Schedule
 	anchor int64
 }
 
@@ -35,7 +35,7 @@ func (c *calendar) boundary(n int64, z *Zone) int64 {
 	case PeriodWeek:
 		local += n * 7 * secondsPerDay
 	case PeriodMonth:
-		local = addMonths(local, n)
+		local = addMonths(local, max(1, c.length)*n)
 	case PeriodYear:
 		local = addMonths(local, 12*n)
 	}
@@ -57,14 +57,18 @@ func addMonths(at, n int64) int64 {
 // averageSeconds is the average length of each calendar period.
 var averageSeconds = [...]int64{PeriodDay: secondsPerDay, PeriodWeek: 7 * secondsPerDay, PeriodMonth: 2_629_746, PeriodYear: 31_556_952}
 
+// averageLength returns the average length of the calendar's periods, in nanoseconds.
+func (c *calendar) averageLength() int64 {
+	if c.period == PeriodFixed {
+		return c.length
+	}
+	return max(1, c.length) * averageSeconds[c.period] * int64(time.Second)
+}
+
 // numberAt returns the number of the period that contains an instant. It is negative before the
 // anchor.
 func (c *calendar) numberAt(at int64, z *Zone) int64 {
-	length := c.length
-	if c.period != PeriodFixed {
-		length = averageSeconds[c.period] * int64(time.Second)
-	}
-	n := (at - c.anchor) / length
+	n := (at - c.anchor) / c.averageLength()
 	for c.boundary(n, z) > at {
 		n--
 	}

@@ -15,24 +15,28 @@ type State struct {
 	ids    *ids.Store
 	tables []table // see declareTables
 
-	metas     *page.Table
-	sets      *page.Table
-	ledgers   *page.Table
-	accounts  *page.Table
-	holds     holdTable
-	velocity  velocityTable
-	reversals reversalTable
-	low       lowBalanceTable
-	topUps    topUpTable
-	policies  policyTable
-	wallets   walletTable
-	grants    grantTable
-	pins      slotTable
-	debts     debtTable
-	zones     zoneTable
-	families  familyTable
-	budgets   budgetTable
-	clock     clockTable
+	metas      *page.Table
+	sets       *page.Table
+	ledgers    *page.Table
+	accounts   *page.Table
+	holds      holdTable
+	velocity   velocityTable
+	reversals  reversalTable
+	low        lowBalanceTable
+	topUps     topUpTable
+	policies   policyTable
+	wallets    walletTable
+	grants     grantTable
+	extras     grantSideTable
+	allowances allowanceTable
+	pins       slotTable
+	debts      debtTable
+	prices     priceTable
+	disputes   disputeTable
+	zones      zoneTable
+	families   familyTable
+	budgets    budgetTable
+	clock      clockTable
 
 	// Decoded copies of records. flush writes them back.
 	meta     meta

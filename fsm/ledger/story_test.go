@@ -202,7 +202,7 @@ func (st *story) command(words []string) {
 	case "restart":
 		st.s = reload(st.t, st.s)
 	default:
-		if st.topUpCommand(words) || st.creditCommand(words) {
+		if st.topUpCommand(words) || st.creditCommand(words) || st.planCommand(words) {
 			return
 		}
 		st.apply([]Operation{st.operation(words)})

@@ -172,6 +172,8 @@ var codeNames = [...]string{
 	"SAME_ACCOUNT", "VERSION_MISMATCH", "VELOCITY_EXCEEDED", "UNKNOWN_ENTRY", "NOT_REVERSIBLE", "ALREADY_REVERSED", "EXCEEDS_ENTRY",
 	"UNKNOWN_TOP_UP", "TOP_UP_ENDED", "TOP_UP_LEASED", "TOP_UP_OPEN", "ENTRY_EXPIRED", "BOUND_EXCEEDED",
 	"UNKNOWN_GRANT", "GRANT_EXISTS", "GRANT_ENDED", "TOO_MANY_GRANTS", "SPENDS_GRANTS", "HAS_PARENT", "HAS_CHILDREN", "TOO_MANY_LEVELS",
+	"EXCEEDS_GRANT", "NOT_A_PAYMENT", "EXCEEDS_PAYMENT", "CURRENCY_MISMATCH", "PRICE_NEEDED",
+	"RESTRICTED_CREDIT", "TOO_MANY_ALLOWANCES", "UNKNOWN_CAP", "TOO_MANY_CAPS",
 }
 
 func formatResult(r *Result) string {
@@ -192,6 +194,7 @@ func formatResult(r *Result) string {
 		r.Code == CodeVelocityExceeded {
 		s += fmt.Sprintf(" asked %d available %d", r.Asked, r.Available)
 	}
+	s += formatPlanResult(r)
 	if r.Code == CodeGroupRefused {
 		s += fmt.Sprintf(" by operation %d", r.FailedMember)
 	}

@@ -22,8 +22,13 @@ func (s subjects) SubjectOf(op *Operation) ids.Subject {
 	case len(op.GetTerms().Grant) > 0:
 		slot, exists := s.grants.find(op.Terms.Grant, 0)
 		return s.subjectIn(s.grants.table, slot, exists)
+	case len(op.GetTerms().Payment) > 0:
+		if slot, exists := s.grants.find(op.Terms.Payment, 0); exists || op.PaymentEntry() == 0 {
+			return s.subjectIn(s.grants.table, slot, exists)
+		}
+		return s.subjectOfEntry(op, op.PaymentEntry())
 	case op.Entry != 0:
-		return s.subjectOfReversal(op)
+		return s.subjectOfEntry(op, op.Entry)
 	case len(op.GetTerms().Parent) > 0:
 		return s.subjectAt(s.find(op.Terms.Parent))
 	case len(op.Ledger) > 0:
@@ -60,12 +65,12 @@ func (s subjects) subjectIn(t *page.Table, slot uint32, exists bool) ids.Subject
 	return ids.Subject{Exists: true, Account: le.Uint32(rec[offAccount:]), ByEntry: true, Order: le.Uint64(rec[offFirst:])}
 }
 
-// subjectOfReversal returns the account that the entry credited or, if that is a system account,
-// the one that it debited.
-func (s subjects) subjectOfReversal(op *Operation) ids.Subject {
-	of := ids.Subject{Account: op.Original.Credit, ByEntry: true, Order: op.Entry}
+// subjectOfEntry returns the account that the operation's Original credited or, if that is a system
+// account, the one that it debited.
+func (s subjects) subjectOfEntry(op *Operation, sequence uint64) ids.Subject {
+	of := ids.Subject{Account: op.Original.Credit, ByEntry: true, Order: sequence}
 	if of.Exists = op.Original.Kind != 0 && uint64(of.Account) < s.accounts.Len(); !of.Exists {
-		if op.Entry <= s.meta.beginning.Sequence { // it has expired, and never comes back
+		if sequence <= s.meta.beginning.Sequence { // it has expired, and never comes back
 			of.Order = s.meta.sequence + 1
 		}
 	} else if s.storedAccount(of.Account).flags&flagSystem != 0 {

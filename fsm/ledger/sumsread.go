@@ -76,3 +76,65 @@ func (s *State) PinFreeCredit(p *Pinned, lock sync.Locker) map[uint32]int64 {
 	}})
 	return free
 }
+
+// Holdings is what the revenue report needs to know of all accounts, besides their balances.
+type Holdings struct {
+	// Granted has, by the account's slot, how much of the posted balance is in grants. AtFace has
+	// what its paid grants are worth in the ledger's asset.
+	Granted, AtFace []int64
+	// Foreign has the values of the grants whose price is in another currency.
+	Foreign []ForeignValue
+	// Disputed has the debts from chargebacks.
+	Disputed map[uint32]int64
+}
+
+// ForeignValue is the deferred value of one grant, in minor units of its currency.
+type ForeignValue struct {
+	Value    int64
+	Account  uint32
+	Currency [currencyBytes]byte
+}
+
+// PinHoldings does the same as PinFreeCredit for the holdings.
+func (s *State) PinHoldings(p *Pinned, lock sync.Locker) *Holdings {
+	h := &Holdings{Disputed: map[uint32]int64{}}
+	p.begin = func() { // without the lock, because these may be large
+		h.Granted = make([]int64, p.count)
+		h.AtFace = make([]int64, p.count)
+	}
+	p.sides = append(p.sides,
+		sideView{s.space.ViewOf(lock, tableGrants), grantBytes, h.noteGrant},
+		sideView{s.space.ViewOf(lock, tablePrices), priceBytes, h.notePrice},
+		sideView{s.space.ViewOf(lock, tableDebts), debtBytes, h.noteDebt},
+	)
+	return h
+}
+
+func (h *Holdings) noteGrant(rec []byte) {
+	var g grant
+	if g.decode(rec); g.origin == 0 {
+		return
+	}
+	h.Granted[g.account] += g.left + g.held
+	if !g.free && !g.priced {
+		h.AtFace[g.account] = saturatingAdd(h.AtFace[g.account], g.left+g.held)
+	}
+}
+
+func (h *Holdings) notePrice(rec []byte) {
+	var p price
+	switch p.decode(rec); {
+	case p.value == 0:
+	case p.currency == "":
+		h.AtFace[p.account] = saturatingAdd(h.AtFace[p.account], p.value)
+	default:
+		h.Foreign = append(h.Foreign, ForeignValue{p.value, p.account, [currencyBytes]byte(rec[offPriceCurrency:])})
+	}
+}
+
+func (h *Holdings) noteDebt(rec []byte) {
+	var v debt
+	if v.decode(rec); v.disputed != 0 {
+		h.Disputed[v.account] = v.disputed
+	}
+}

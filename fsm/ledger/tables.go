@@ -54,12 +54,20 @@ func (s *State) declareTables() *ids.Tables {
 		{id: tablePins, recordBytes: pinBytes, field: &s.pins.table, forget: s.pins.forgetDerived, rebuild: s.rebuildPins},
 		{id: tableDebts, recordBytes: debtBytes, field: &s.debts.table, forget: s.debts.forgetDerived, rebuild: s.rebuildDebts},
 		{id: tableSpans, recordBytes: spanBytes, field: &s.debts.spans},
+		{id: tablePrices, recordBytes: priceBytes, field: &s.prices.table, forget: s.prices.forgetDerived, rebuild: s.rebuildPrices},
+		{id: tableDisputes, recordBytes: disputeBytes, field: &s.disputes.table, forget: s.disputes.forgetDerived, rebuild: s.rebuildDisputes},
+		{id: tableExtras, recordBytes: extrasBytes, field: &s.extras.table, forget: s.extras.forgetDerived, rebuild: s.rebuildExtras},
+		{
+			id: tableAllowances, recordBytes: allowanceBytes, field: &s.allowances.table, forget: s.allowances.forgetDerived,
+			rebuild: s.rebuildAllowances,
+		},
 		{id: tableZones, recordBytes: zoneBytes, field: &s.zones.table, forget: s.zones.forgetDerived, rebuild: s.rebuildZones, early: true},
 		{
 			id: tableFamilies, recordBytes: familyBytes, field: &s.families.table, forget: s.families.forgetDerived, rebuild: s.rebuildFamilies,
 			early: true,
 		},
 		{id: tableBudgets, recordBytes: budgetBytes, field: &s.budgets.table, forget: s.budgets.forgetDerived, rebuild: s.rebuildBudgets},
+		{id: tableCapLists, recordBytes: capListBytes, field: &s.budgets.lists},
 		{id: tableClock, recordBytes: clockBytes, field: &s.clock.table, forget: s.clock.forgetDerived, rebuild: s.rebuildClock},
 	}
 	for _, row := range s.tables {

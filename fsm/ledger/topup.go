@@ -188,7 +188,7 @@ func (u *unit) buyGrant(e *entryDraft, mv movement, d *topUpDraft) {
 		if u.follows(revokedStaysRevoked) {
 			terms.source = mv.from.payer().slot + 1
 		}
-		u.addCredited(e, wallet, AppendUUID(nil, d.id[:]), terms)
+		u.addCredited(e, wallet, AppendUUID(nil, d.id[:]), &grantTerms{grant: terms})
 	}
 }
 

@@ -10,7 +10,8 @@ import (
 //
 // A top-up becomes *due* when a unit leaves the account below its threshold, and the unit spent,
 // tried to spend, or changed the policy. An expiry does the same only if the account was charged
-// since its last top-up. A top-up that is due opens as soon as no Obstacle stands in its way.
+// since its last top-up or payout. A top-up that is due opens as soon as no Obstacle stands in its
+// way.
 
 // topUpNeed says whether an account that is below its threshold gets a top-up. It means nothing
 // while the account is not below. The numbers are stored, so they never change.
@@ -51,7 +52,12 @@ func (u *unit) noteOutflow(op *Operation, kind EntryKind, t *accountDraft) {
 		t.flags |= flagCharged
 	case kind == EntryGrantExpired:
 		t.expired = true
-	case t.flags&flagTopUp != 0 && u.takesBackTopUp(op):
+	case kind == EntryPayout:
+		t.flags &^= flagCharged
+		if t.flags&flagTopUp != 0 {
+			u.openPolicy(t).need = needAfterUse
+		}
+	case t.flags&flagTopUp != 0 && (kind == EntryChargeback || u.takesBackTopUp(op)):
 		u.openPolicy(t).paused = true
 	}
 }
@@ -79,7 +85,7 @@ func (s *State) considerRefused(op *Operation, res *Result, out *Output) {
 func isRefusedCharge(op *Operation, res *Result) bool {
 	switch res.Code {
 	case CodeInsufficientFunds, CodeVelocityExceeded, CodeBoundExceeded, CodeAccountFrozen:
-		return res.Side == SideDebit && op.Kind != KindReverse
+		return res.Side == SideDebit && op.Kind != KindReverse && op.Kind != KindPayout
 	}
 	return false
 }
@@ -120,7 +126,7 @@ func (u *unit) considerTopUp(p *policyDraft) {
 		if frozen || p.paused {
 			u.cancelTopUp(p)
 		}
-	case p.isBelow(&t.account) && !u.state.leavesToTimer(p, frozen):
+	case p.isBelow(t.general()) && !u.state.leavesToTimer(p, frozen):
 		plan := u.planTopUp(t, p)
 		p.look = plan.retry
 		if plan.obstacle == ObstacleNone && !u.state.topUps.full() {
@@ -143,10 +149,10 @@ func (p *topUpPolicy) isBelow(a *account) bool { return a.watched(flagTopUpIgnor
 // updateNeed decides from what the unit did whether a top-up is due.
 func (s *State) updateNeed(t *accountDraft, p *policyDraft) {
 	switch {
-	case !s.follows(onlyUseChargesCards) || !p.isBelow(&t.account):
+	case !s.follows(onlyUseChargesCards) || !p.isBelow(t.general()):
 	case t.used, t.expired && t.flags&flagCharged != 0:
 		p.need = needNow
-	case t.expired && p.need == needMore, !p.isBelow(new(s.storedAccount(t.slot))):
+	case t.expired && p.need == needMore, !p.isBelow(new(s.storedGeneral(t.slot))):
 		p.need = needAfterUse
 	}
 }

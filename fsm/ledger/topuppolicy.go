@@ -23,7 +23,7 @@ type topUpPolicy struct {
 	open       uint32 // slot + 1 of the open top-up; 0: none
 	declines   uint32 // number of consecutive declines
 	on         bool   // the policy is active
-	paused     bool   // a top-up was taken back, and the policy was not resumed since
+	paused     bool   // a payment was taken back, and the policy was not resumed since
 	need       topUpNeed
 	caps       [MaxCaps]capState
 	unit       int64 // every charge is a multiple of it; 0: the currency's usual unit

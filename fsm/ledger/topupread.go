@@ -172,7 +172,7 @@ func (s *State) TopUpPolicy(account []byte) (v TopUpPolicy, known, ok bool) {
 func (s *State) obstacleOf(account uint32) Obstacle {
 	u, t := s.projected(account, s.meta.logTime)
 	p := u.openPolicy(t)
-	if !p.isBelow(&t.account) {
+	if !p.isBelow(t.general()) {
 		return ObstacleNone
 	}
 	s.updateNeed(t, p)

@@ -40,8 +40,11 @@ type unit struct {
 	holds       []*holdDraft
 	wallets     []*walletDraft
 	grants      []*grantDraft
+	allowances  []*allowanceDraft
 	pins        []pin
 	debts       []*debtDraft
+	prices      []*priceDraft
+	disputes    []*disputeDraft
 	velocities  []*velocityDraft
 	budgets     []*budgetDraft
 	lows        []*lowDraft
@@ -51,6 +54,10 @@ type unit struct {
 	automatics  []*automatic
 	texts       []byte  // see textOf
 	request     request // see evaluate
+
+	// The memory of what capsFor and budgetsFor return.
+	boundCaps    []boundCap
+	boundBudgets []*budgetDraft
 }
 
 // accountDraft is the unit's working copy of an account.
@@ -67,8 +74,10 @@ type accountDraft struct {
 	levels   levels
 	wallet   *walletDraft
 	debt     *debtDraft
+	disputes []*disputeDraft
 	velocity *velocityDraft
 	budget   *budgetDraft
+	capLists []capList
 	policy   *policyDraft
 	low      *lowDraft // only if the unit sets the threshold
 }
@@ -99,8 +108,11 @@ func (s *State) newUnit() *unit {
 	u.holds = u.holds[:0]
 	u.wallets = u.wallets[:0]
 	u.grants = u.grants[:0]
+	u.allowances = u.allowances[:0]
 	u.pins = u.pins[:0]
 	u.debts = u.debts[:0]
+	u.prices = u.prices[:0]
+	u.disputes = u.disputes[:0]
 	u.velocities = u.velocities[:0]
 	u.budgets = u.budgets[:0]
 	u.lows = u.lows[:0]
@@ -154,7 +166,9 @@ func (u *unit) open(slot uint32) *accountDraft {
 	}
 	rec := u.state.accounts.Get(uint64(slot))
 	t := u.addAccount(slot, accountID(rec))
-	t.decode(rec)
+	if t.decode(rec); t.flags&flagRestricted != 0 { // its available balance depends on its grants
+		u.openWallet(t)
+	}
 	return t
 }
 
@@ -172,7 +186,7 @@ func (u *unit) nextAccount() uint64 { return u.state.accounts.Len() + uint64(len
 
 func (u *unit) addAccount(slot uint32, id []byte) *accountDraft {
 	t := reuse(&u.accounts)
-	*t = accountDraft{slot: slot, id: id, levels: t.levels[:0]}
+	*t = accountDraft{slot: slot, id: id, levels: t.levels[:0], capLists: t.capLists[:0]}
 	switch n := len(u.accounts); {
 	case n == fewAccounts+1:
 		if u.bySlot == nil {

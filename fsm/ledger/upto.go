@@ -5,15 +5,14 @@ import . "github.com/ballastdb/ballast/fsm/format"
 // evaluateUpTo moves as much as is available, and has room, up to the amount.
 func (u *unit) evaluateUpTo(r *request) {
 	if mv, ok := u.openMovement(r); ok {
-		funds := u.funds(mv.from.payer(), mv.grants, false)
-		u.movePart(r, EntryUpTo, mv, u.partOf(min(r.op.Amount, funds), mv))
+		u.movePart(r, EntryUpTo, mv, u.partOf(r, mv, min(r.op.Amount, u.fundsFor(mv, false))))
 	}
 }
 
 // partOf returns how much of an amount the ceiling and the caps allow. It is at least 1,
 // so that move has something to refuse, and gives the reason.
-func (u *unit) partOf(amount int64, mv movement) int64 {
-	return max(1, min(amount, mv.to.ceilingRoom(), u.capRoom(mv.from)))
+func (u *unit) partOf(r *request, mv movement, amount int64) int64 {
+	return max(1, min(amount, mv.to.ceilingRoom(), u.capRoom(mv.from, r.code)))
 }
 
 // movePart moves an amount that may be less than the operation asks for. The result says how much.

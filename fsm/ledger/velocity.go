@@ -7,19 +7,24 @@ import (
 	"github.com/ballastdb/ballast/fsm/page"
 )
 
-// evaluateSetVelocity replaces all caps of an account, rolling and calendar caps alike.
+// evaluateSetVelocity replaces one list of an account's caps, rolling and calendar caps alike.
 func (u *unit) evaluateSetVelocity(r *request) {
 	t := u.openToChange(r)
-	calendar := r.op.GetTerms().Caps
-	if t == nil || !u.setCalendarCaps(r, t, calendar) {
-		return
-	}
-	if len(calendar) == 0 || r.op.Caps[0].Window != 0 || t.flags&flagVelocity != 0 {
-		u.setVelocity(t, &r.op.Caps)
-	}
-	e := u.acceptChange(r, EntryVelocitySet, t)
-	if len(calendar) > 0 {
-		e.extend().Terms = u.calendarTerms(t)
+	terms := r.op.GetTerms()
+	switch {
+	case t == nil || !u.checkCapCount(r, t):
+	case terms.HasOnly:
+		u.setCodeCaps(r, t)
+	case u.setCalendarCaps(r, t, terms.Caps):
+		if len(terms.Caps) == 0 || r.op.Caps[0].Window != 0 || t.flags&flagVelocity != 0 {
+			v := u.openVelocity(t)
+			v.caps = u.replaceRolling(v.caps[:], &r.op.Caps)
+			t.setFlag(flagVelocity, v.caps[0].Window != 0)
+		}
+		e := u.acceptChange(r, EntryVelocitySet, t)
+		if len(terms.Caps) > 0 {
+			e.extend().Terms = t.budget.terms(r.op, &u.state.zones)
+		}
 	}
 }
 
@@ -38,12 +43,14 @@ type capState struct {
 	newest int64  // number of the newest bucket
 	since  uint64 // entry that set the cap; earlier holds do not count
 	sums   [capBuckets]int64
+	// quiet is how many buckets must pass before a refusal is reported again.
+	quiet uint8
 }
 
 // Layout of a velocity record, which is velocityBytes long:
 //
 //	index 8 | slot of the account 4 | 0, 4 |
-//	two caps: window 8, limit 8, newest 8, since 8, 17 sums of 8
+//	two caps: window 7, quiet 1, limit 8, newest 8, since 8, 17 sums of 8
 const capBytes = 32 + 8*capBuckets
 
 type velocity struct {
@@ -59,24 +66,32 @@ func decodeVelocity(rec []byte) (v velocity) {
 
 func decodeCaps(rec []byte, caps *[MaxCaps]capState) {
 	for i := range caps {
-		c, b := &caps[i], rec[i*capBytes:]
-		c.Window, c.Limit, c.newest, c.since = i64(b), i64(b[8:]), i64(b[16:]), le.Uint64(b[24:])
-		for j := range c.sums {
-			c.sums[j] = i64(b[32+8*j:])
-		}
+		caps[i].decode(rec[i*capBytes:])
+	}
+}
+
+func (c *capState) decode(b []byte) {
+	c.Window, c.quiet = i64(b)&(1<<56-1), b[7]
+	c.Limit, c.newest, c.since = i64(b[8:]), i64(b[16:]), le.Uint64(b[24:])
+	for j := range c.sums {
+		c.sums[j] = i64(b[32+8*j:])
 	}
 }
 
 func encodeCaps(rec []byte, caps *[MaxCaps]capState) {
 	for i := range caps {
-		c, b := &caps[i], rec[i*capBytes:]
-		putI64(b, c.Window)
-		putI64(b[8:], c.Limit)
-		putI64(b[16:], c.newest)
-		le.PutUint64(b[24:], c.since)
-		for j := range c.sums {
-			putI64(b[32+8*j:], c.sums[j])
-		}
+		caps[i].encode(rec[i*capBytes:])
+	}
+}
+
+func (c *capState) encode(b []byte) {
+	putI64(b, c.Window)
+	b[7] = c.quiet
+	putI64(b[8:], c.Limit)
+	putI64(b[16:], c.newest)
+	le.PutUint64(b[24:], c.since)
+	for j := range c.sums {
+		putI64(b[32+8*j:], c.sums[j])
 	}
 }
 
@@ -95,6 +110,7 @@ func (c *capState) pass(now int64) {
 	n := c.number(now)
 	for i := max(c.newest+1, n-bucketsPerWindow); i <= n; i++ {
 		c.sums[i%capBuckets] = 0
+		c.quiet -= min(c.quiet, 1)
 	}
 	c.newest = max(c.newest, n)
 }
@@ -107,9 +123,16 @@ func (c *capState) sum() (sum int64) {
 	return sum
 }
 
-func (c *capState) add(amount int64) {
-	s := &c.sums[c.newest%capBuckets]
+func (c *capState) add(amount int64) { c.addTo(c.newest, amount) }
+
+func (c *capState) addTo(bucket, amount int64) {
+	s := &c.sums[bucket%capBuckets]
 	*s = saturatingAdd(*s, amount)
+}
+
+// counts reports whether an amount still counts that began to count at a log time, by an entry.
+func (c *capState) counts(at int64, by uint64) bool {
+	return by > c.since && c.number(at) >= c.newest-bucketsPerWindow
 }
 
 // roomAt returns from when enough has stopped counting for an amount to fit: 0 if it fits already,
@@ -195,27 +218,26 @@ func (u *unit) newCap(c Cap) capState {
 	return now
 }
 
-// setVelocity replaces the account's caps. If the new caps have one with the same window as an old
-// one, its counting continues. Others start from zero.
-func (u *unit) setVelocity(t *accountDraft, caps *[MaxCaps]Cap) {
-	v := u.openVelocity(t)
-	before := v.caps
-	v.caps = [MaxCaps]capState{}
-	t.flags &^= flagVelocity
+// replaceRolling returns the states of new caps. If one has the same window as an old one, its
+// counting continues. Others start from zero.
+func (u *unit) replaceRolling(before []capState, caps *[MaxCaps]Cap) (after [MaxCaps]capState) {
 	for i, c := range caps {
 		if c.Window == 0 {
 			continue
 		}
-		t.flags |= flagVelocity
-		now := u.newCap(c)
-		for j := range before {
-			if before[j].Window == c.Window {
-				now = before[j]
-				now.Limit = c.Limit
+		after[i] = u.newCap(c)
+		for _, was := range before {
+			if was.Window != c.Window {
+				continue
+			}
+			after[i] = was
+			after[i].Limit = c.Limit
+			if c.Limit > was.Limit {
+				after[i].quiet = 0
 			}
 		}
-		v.caps[i] = now
 	}
+	return after
 }
 
 func (s *State) commitVelocities(u *unit) {
@@ -254,7 +276,7 @@ func (s *State) rebuildVelocity(pause *yielder) error {
 
 func checkCaps(caps *[MaxCaps]capState) error {
 	for i := range caps {
-		if c := &caps[i]; c.Window < 0 || c.newest < 0 {
+		if c := &caps[i]; c.quiet > capBuckets || c.newest < 0 {
 			return fmt.Errorf("a window of %d ns and bucket %d", c.Window, c.newest)
 		}
 	}

@@ -39,6 +39,8 @@ const (
 	reversalsAreNoSpending rule = Version4
 	// refusalsKeepTheirCap: a refusal is remembered with its cap's terms and the time of new room.
 	refusalsKeepTheirCap rule = Version4
+	// capsReportRefusals: a cap's first refusal in a window is an entry.
+	capsReportRefusals rule = Version4
 	// versionsIncludeAncestors: the version of an account with a parent adds those of its
 	// ancestors.
 	versionsIncludeAncestors rule = Version4
@@ -69,7 +71,16 @@ const (
 	// answersHaveTheLastBalance: an answer's posted balance is that after all of the operation's
 	// entries, like its available balance.
 	answersHaveTheLastBalance rule = Version4
+	// refusalsNameTheNextAllowance: a refusal for lack of funds says when more credit comes.
+	refusalsNameTheNextAllowance rule = Version4
+	// entriesHaveRoomForAllowances: an entry can name the grants of several allowances.
+	entriesHaveRoomForAllowances rule = Version4
+	// holdsKeepTheirCode: a hold's record has the code of the operation that made it.
+	holdsKeepTheirCode rule = Version4
 )
+
+// entriesShowTheirGroup: an entry says where its operation stood in an atomic group.
+const entriesShowTheirGroup rule = Version4
 
 // entriesNameTheirCaller: see caller.go.
 const entriesNameTheirCaller rule = Version4

@@ -25,41 +25,64 @@ type wallet struct {
 	// left is the sum of what is left of the account's grants. due is an instant before which the
 	// passing of time does not change the account's money: see nextDue.
 	left, due int64
-	allowance allowance
-}
-
-func (v *wallet) numbers() [16]*int64 {
-	a := &v.allowance
-	return [16]*int64{
-		2: &v.due, 3: &v.left, 4: &v.debtLimit, 5: &a.amount, 6: &a.rollover, 7: &a.granted,
-		8: &a.calendar.length, 9: &a.calendar.anchor, 10: &a.window.n, 11: &a.window.start, 12: &a.window.end,
-	}
+	allowance allowance // the one without a name
+	// hasRecords means that some allowance has a record: see allowancetable.go. hasScheduled means
+	// that it has had a grant that starts later, which no ceiling stops.
+	hasRecords, hasScheduled bool
 }
 
 // Flags of a wallet's record.
 const (
-	flagAllowanceOn   = 1 << 0
-	flagAllowanceFree = 1 << 1
-	flagAllowanceCut  = 1 << 2
+	flagAllowanceOn        = 1 << 0
+	flagAllowanceFree      = 1 << 1
+	flagAllowanceCut       = 1 << 2
+	flagWalletHasRecords   = 1 << 3
+	flagWalletHasScheduled = 1 << 4
 )
 
+const offWalletFlags = 110
+
 func (v *wallet) decode(rec []byte) {
-	a := &v.allowance
-	getNumbers(rec, v.numbers())
-	v.account, a.calendar.zone, a.times = le.Uint32(rec[8:]), le.Uint32(rec[12:]), le.Uint32(rec[104:])
-	a.calendar.period, a.priority = Period(rec[108]), rec[109]
-	a.on, a.free = rec[110]&flagAllowanceOn != 0, rec[110]&flagAllowanceFree != 0
-	a.cut = rec[110]&flagAllowanceCut != 0
+	v.allowance.decode(rec)
+	v.account = le.Uint32(rec[8:])
+	v.due = i64(rec[16:])
+	v.left = i64(rec[24:])
+	v.debtLimit = i64(rec[32:])
+	v.hasRecords = rec[offWalletFlags]&flagWalletHasRecords != 0
+	v.hasScheduled = rec[offWalletFlags]&flagWalletHasScheduled != 0
 }
 
 func (v *wallet) encode(rec []byte) {
-	a := &v.allowance
-	putNumbers(rec, v.numbers())
+	v.allowance.encode(rec)
 	le.PutUint32(rec[8:], v.account)
+	putI64(rec[16:], v.due)
+	putI64(rec[24:], v.left)
+	putI64(rec[32:], v.debtLimit)
+	rec[offWalletFlags] |= flagWalletHasRecords*bit(v.hasRecords) | flagWalletHasScheduled*bit(v.hasScheduled)
+}
+
+func (a *allowance) numbers() [16]*int64 {
+	return [16]*int64{
+		5: &a.amount, 6: &a.rollover, 7: &a.granted,
+		8: &a.calendar.length, 9: &a.calendar.anchor, 10: &a.window.n, 11: &a.window.start, 12: &a.window.end,
+	}
+}
+
+func (a *allowance) decode(rec []byte) {
+	getNumbers(rec, a.numbers())
+	a.calendar.zone, a.times = le.Uint32(rec[12:]), le.Uint32(rec[104:])
+	a.calendar.period, a.priority = Period(rec[108]), rec[109]
+	a.on = rec[offWalletFlags]&flagAllowanceOn != 0
+	a.free = rec[offWalletFlags]&flagAllowanceFree != 0
+	a.cut = rec[offWalletFlags]&flagAllowanceCut != 0
+}
+
+func (a *allowance) encode(rec []byte) {
+	putNumbers(rec, a.numbers())
 	le.PutUint32(rec[12:], a.calendar.zone)
 	le.PutUint32(rec[104:], a.times)
 	rec[108], rec[109] = byte(a.calendar.period), a.priority
-	rec[110] = flagAllowanceOn*bit(a.on) | flagAllowanceFree*bit(a.free) | flagAllowanceCut*bit(a.cut)
+	rec[offWalletFlags] = flagAllowanceOn*bit(a.on) | flagAllowanceFree*bit(a.free) | flagAllowanceCut*bit(a.cut)
 }
 
 // walletTable is the table of wallets with its derived indexes.
@@ -101,11 +124,18 @@ type walletDraft struct {
 	// passed is the instant up to which the account is caught up. None of its holds that has pinned
 	// an ended grant times out before holdDue.
 	passed, holdDue int64
+	// allowances has those with a record, and the one in the wallet once allowancesOf has added it.
+	allowances []*allowanceDraft
+	// toldRestricted is the restricted credit that is left according to the entries so far, and
+	// general the memory of accountDraft.general.
+	toldRestricted int64
+	general        account
 }
 
 // grantDraft is the unit's working copy of a grant.
 type grantDraft struct {
 	grant
+	grantExtras
 	before  grant
 	id      []byte
 	wallet  *walletDraft
@@ -113,6 +143,8 @@ type grantDraft struct {
 	created bool
 	// revokedLate is what came back to the grant in this unit, after it was revoked.
 	revokedLate int64
+	// price is set if priced is.
+	price *priceDraft
 }
 
 // walletOf returns an account's wallet, or nil if nothing in it matters for spending.
@@ -137,7 +169,7 @@ func (u *unit) openWallet(t *accountDraft) *walletDraft {
 	d := reuse(&u.wallets)
 	v, slot, exists := u.state.wallets.of(t.slot)
 	v.account = t.slot
-	*d = walletDraft{wallet: v, before: v, slot: slot, created: !exists, owner: t, grants: d.grants[:0]}
+	*d = walletDraft{wallet: v, before: v, slot: slot, created: !exists, owner: t, grants: d.grants[:0], allowances: d.allowances[:0]}
 	d.passed = u.now()
 	d.holdDue = v.due
 	t.wallet = d
@@ -146,14 +178,25 @@ func (u *unit) openWallet(t *accountDraft) *walletDraft {
 		for _, g := range u.state.wallets.lists[slot].active {
 			u.loadGrant(d, g)
 		}
+		d.toldRestricted = t.restricted().left
+	}
+	if d.hasRecords {
+		u.loadAllowances(d)
 	}
 	return d
 }
 
 func (u *unit) loadGrant(d *walletDraft, slot uint32) *grantDraft {
 	rec, g := u.state.grants.table.Get(uint64(slot)), u.addGrantDraft(d)
-	g.decode(rec)
+	g.grant.decode(rec)
+	u.state.readExtras(slot, &g.grantExtras)
+	if g.restricted {
+		d.owner.flags |= flagRestricted // until updateWallets decides
+	}
 	g.before, g.slot, g.id = g.grant, slot, u.state.grants.idOf(rec)
+	if g.priced {
+		g.price = u.loadPrice(u.state.prices.ofGrant[slot] - 1)
+	}
 	return g
 }
 
@@ -184,11 +227,11 @@ func (u *unit) openGrantAt(d *walletDraft, slot uint32) *grantDraft {
 	return g
 }
 
-// openedBySlot returns all that opened can find. It is for a refund, which may open any number of
-// grants.
-func (d *walletDraft) openedBySlot() map[uint32]*grantDraft {
+// openedBySlot returns the stored grants that the unit has opened, also those that passTime has
+// taken off their wallet's list. It is for a refund, which may open any number of grants.
+func (u *unit) openedBySlot() map[uint32]*grantDraft {
 	opened := map[uint32]*grantDraft{}
-	for _, g := range d.grants {
+	for _, g := range u.grants {
 		if !g.created {
 			opened[g.slot] = g
 		}
@@ -225,12 +268,29 @@ func (d *walletDraft) activeGrants(now int64) (active, open int) {
 	return active, open
 }
 
-// nextDue returns the next instant at which the passing of time may change the account's money.
-// Money that is pinned counts too: it expires when both its grant and its hold have ended.
-func (s *State) nextDue(d *walletDraft) int64 {
+// nextRenewal returns when the first of the wallet's allowances renews, or never.
+func (d *walletDraft) nextRenewal() int64 {
 	due := d.allowance.nextRenewal()
+	for _, a := range d.allowances {
+		due = min(due, a.nextRenewal())
+	}
+	return due
+}
+
+// nextDue returns the next instant at which the passing of time may need an entry for the account.
+// Money that is pinned counts too: it expires when both its grant and its hold have ended, and a
+// chargeback takes it when its hold has.
+func (s *State) nextDue(d *walletDraft) int64 {
+	due := d.nextRenewal()
 	for _, g := range d.grants {
+		if at := g.warnsAt(); at > d.passed && g.active() {
+			due = min(due, at)
+		}
 		switch pinned := g.held > 0 && s.follows(pinnedMoneyExpiresOnTime); {
+		case g.waiting > 0:
+			due = min(due, g.starts)
+		case pinned && g.unpaid() > 0 && g.expires > d.passed:
+			due = min(due, g.expires, d.holdDue)
 		case g.left > 0, pinned && g.expires > d.passed:
 			due = min(due, g.expires)
 		case pinned:
@@ -243,13 +303,24 @@ func (s *State) nextDue(d *walletDraft) int64 {
 // updateWallets brings what follows from the unit's grants up to date, in wallets and accounts.
 func (u *unit) updateWallets() {
 	for _, d := range u.wallets {
-		var held int64
-		d.left, held = d.totals()
+		d.left, _ = d.totals()
 		d.due = u.state.nextDue(d)
-		if d.left == 0 && held == 0 && d.debtLimit == 0 && !d.allowance.on {
-			d.owner.flags &^= flagWallet
+		d.hasRecords = slices.ContainsFunc(d.allowances, (*allowanceDraft).needsRecord)
+		d.owner.flags = d.owner.flags&^(flagWallet|flagRestricted) | d.flags()
+	}
+}
+
+// flags returns the flags of its account that follow from the wallet.
+func (d *walletDraft) flags() (flags uint32) {
+	for _, g := range d.grants {
+		if g.active() {
+			flags |= flagWallet | flagRestricted*uint32(bit(g.restricted))
 		}
 	}
+	if d.debtLimit != 0 || d.allowance.on || slices.ContainsFunc(d.allowances, func(a *allowanceDraft) bool { return a.on }) {
+		flags |= flagWallet
+	}
+	return flags
 }
 
 // commitWallets writes back the unit's wallets and grants, and updates the derived indexes.
@@ -271,6 +342,7 @@ func (s *State) commitWallets(u *unit) {
 			t.due.set(d.slot, d.due)
 		}
 	}
+	s.commitAllowances(u)
 	for _, g := range u.grants {
 		s.commitGrant(g)
 		if g.revokedLate > 0 && g.source != 0 {

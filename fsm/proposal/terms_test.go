@@ -37,6 +37,52 @@ func operationsWithTerms() []format.Operation {
 		{Kind: format.KindReverse, Entry: 8, Facts: &format.Facts{Source: source}},
 		{Kind: format.KindDebit, Debit: alice, Amount: 1, Terms: &format.Terms{Overrun: true}},
 	}
+	return identified(ops)
+}
+
+// operationsWithPlans sets the fields that restricted credit, later starts and several allowances
+// add.
+func operationsWithPlans() []format.Operation {
+	alice, only := []byte("alice"), format.NewCodeSet(7, 300)
+	images := &format.AllowanceTerms{
+		Name: "images", Amount: 20, Schedule: format.Schedule{Period: format.PeriodMonth, Length: 3}, Prorate: true,
+		HasAlerts: true, Alerts: format.NewAlerts(50, 100),
+	}
+	later := &format.Terms{HasOnly: true, Only: only, Starts: sampleTime, Lifetime: 9, Warn: 2}
+	source := &format.Extension{Parts: []format.Part{{Grant: []byte("video"), First: 4, Amount: 3, Restricted: true}}}
+	return identified([]format.Operation{
+		{Kind: format.KindGrant, Credit: alice, Amount: 5, Terms: later},
+		{Kind: format.KindSetAllowance, Credit: alice, Terms: &format.Terms{Allowance: images, HasOnly: true}},
+		{Kind: format.KindReverse, Entry: 8, Facts: &format.Facts{Source: source}},
+		{Kind: format.KindDebit, Debit: alice, Amount: 1, Searched: sampleTime, Found: &format.Found{Sequence: 3, Same: true, Restricted: 20}},
+	})
+}
+
+// operationsWithPayments sets the fields that cluster version 4 adds.
+func operationsWithPayments() []format.Operation {
+	alice, value := []byte("alice"), format.Value{Priced: true, Currency: "JPY", Change: -2, After: 5}
+	source := &format.Extension{
+		Parts:      []format.Part{{Grant: []byte("pack"), First: 4, Amount: 3, Value: value}},
+		Chargeback: &format.Chargeback{Payment: 4, Amount: 9, Currency: "JPY", Expired: 2, Breakage: 1}, CountedCode: 7,
+	}
+	return identified([]format.Operation{
+		{Kind: format.KindGrant, Credit: alice, Amount: 500, Terms: &format.Terms{HasPrice: true, Price: 400, Currency: "JPY"}},
+		{Kind: format.KindRevokeGrant, Amount: 7, Terms: &format.Terms{Grant: []byte("pack")}},
+		{Kind: format.KindHold, Debit: alice, Amount: 1, Timeout: 1, Terms: &format.Terms{NoGrants: true}},
+		{Kind: format.KindPayout, Debit: alice},
+		{
+			Kind: format.KindChargeback, Amount: 9, Terms: &format.Terms{Payment: []byte("pack"), Currency: "JPY"}, Facts: &format.Facts{Payment: 4},
+		},
+		{Kind: format.KindChargeback, Entry: 4, Original: format.Original{Kind: format.EntryCredit, Credit: 2, Amount: 9}},
+		{Kind: format.KindReverse, Entry: 8, Facts: &format.Facts{Source: source}},
+		{Kind: format.KindAddExtra, Credit: alice, Amount: -5, Terms: &format.Terms{Period: format.PeriodDay}},
+		{Kind: format.KindSetVelocity, Credit: alice, Terms: &format.Terms{HasOnly: true, Only: format.NewCodeSet(7), Caps: []format.CalendarCap{
+			{Schedule: format.Schedule{Period: format.PeriodDay}, HasAlerts: true, Alerts: format.NewAlerts(50, 80)},
+		}}},
+	})
+}
+
+func identified(ops []format.Operation) []format.Operation {
 	for i := range ops {
 		ops[i].ID, ops[i].Attempt, ops[i].IssuedAt = []byte{'a' + byte(i)}, 1, sampleTime
 	}
@@ -46,8 +92,8 @@ func operationsWithTerms() []format.Operation {
 // The decoder is used again for operations without terms, which must not inherit any.
 func TestTermsRoundTrip(t *testing.T) {
 	var d Decoder
-	for _, ops := range [][]format.Operation{operationsWithTerms(), sampleOperations()} {
-		p, err := d.Decode(encodeAt(t, 3, ops))
+	for newer, ops := range [][]format.Operation{operationsWithTerms(), operationsWithPayments(), sampleOperations(), operationsWithPlans()} {
+		p, err := d.Decode(encodeAt(t, 3+uint32(newer%2), ops))
 		if err != nil {
 			t.Fatal(err)
 		}

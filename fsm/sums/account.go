@@ -20,15 +20,7 @@ var ErrSystemAccount = errors.New("it is one of the ledger's own accounts")
 func (s *Store) Usage(ctx context.Context, id string, p Period) (_ Head, _ Totals, err error) {
 	v := s.openView(s.machine.OpenReader, walkHolds)
 	defer func() { err = errors.Join(err, v.close()) }()
-	var a account
-	s.machine.ReadIndexed(func(state *ledger.State, index uint64) {
-		if a, err = readAccount(state, id); err == nil {
-			v.see(state, index, a.Ledger)
-		}
-	})
-	if err == nil && a.System {
-		err = ErrSystemAccount
-	}
+	a, err := v.seeCustomer(id)
 	if err != nil {
 		return Head{}, Totals{}, err
 	}
@@ -41,11 +33,25 @@ func (s *Store) Usage(ctx context.Context, id string, p Period) (_ Head, _ Total
 	return v.Head, totals, err
 }
 
+// seeCustomer begins a view with the present state, and returns a customer's account in it.
+func (v *view) seeCustomer(id string) (a account, err error) {
+	v.store.machine.ReadIndexed(func(state *ledger.State, index uint64) {
+		if a, err = readAccount(state, id); err == nil {
+			v.see(state, index, a.Ledger)
+		}
+	})
+	if err == nil && a.System {
+		err = ErrSystemAccount
+	}
+	return a, err
+}
+
 // account is an account with what a walk starts from. Its closing balances are the present ones.
 type account struct {
 	Row
 	slot      uint32
 	newest    uint64 // its newest entry
+	rewound   bool   // it has newer entries, which do not count
 	unwritten []format.Entry
 }
 
@@ -63,6 +69,7 @@ func accountOf(state *ledger.State, found *ledger.Account) account {
 		slot: found.Slot, newest: found.LastSequence, unwritten: state.Unwritten(found.Slot),
 	}
 	a.All.Closing, a.Free.Closing = found.Posted, state.FreeCredit([]byte(found.ID))
+	a.Restricted = found.Restricted
 	return a
 }
 
@@ -88,6 +95,9 @@ func (v *view) walk(a *account, t *tally, breakDown bool) (existed bool, err err
 		w.count(&a.unwritten[i], entryCode{})
 	}
 	summaries := summaryReader{view: v, slot: a.slot}
+	if a.rewound { // a run with its newest entry may have later ones
+		summaries.tried = summaries.firstOf(a.newest)
+	}
 	for next := a.newest; next != 0 && err == nil && t.err == nil; {
 		if next <= v.Beginning.Sequence {
 			err = v.checkKept(&t.period)
@@ -102,7 +112,7 @@ func (v *view) walk(a *account, t *tally, breakDown bool) (existed bool, err err
 	if err != nil {
 		return false, err
 	}
-	t.open(&a.Sums)
+	t.open(&a.Row)
 	return a.System || !w.openedLater || w.moved, t.err
 }
 
@@ -137,6 +147,7 @@ func (w *walker) takeRun(r *run) (next uint64) {
 
 func (w *walker) count(e *format.Entry, code entryCode) {
 	w.postings = w.roles.appendPostings(w.postings[:0], e, w.account.slot, code)
+	w.postings = appendRestricted(w.postings, e, w.account.slot)
 	for i := range w.postings {
 		w.post(&w.postings[i])
 	}
@@ -144,7 +155,14 @@ func (w *walker) count(e *format.Entry, code entryCode) {
 
 func (w *walker) post(p *posting) {
 	t := w.tally
-	w.moved = w.moved || !t.period.endsBy(t.period.timeOf(p.booked, p.event))
+	isLater := t.period.endsBy(t.period.timeOf(p.booked, p.event))
+	if p.restricted != 0 {
+		if isLater {
+			w.account.Restricted -= p.restricted
+		}
+		return
+	}
+	w.moved = w.moved || !isLater
 	if t.post(&w.account.All, &w.account.Free, p) && w.breakDown {
 		t.breakDown(p)
 	}

@@ -9,6 +9,7 @@ import (
 type Column uint8
 
 // The columns of a report. Those before TransferredOut raise the balance, and the others lower it.
+// Callers see PaidOut and ChargedBack as parts of what was revoked. A reversal lowers these two.
 const (
 	PaidIn Column = iota
 	Granted
@@ -18,6 +19,8 @@ const (
 	Used
 	Expired
 	Revoked
+	PaidOut
+	ChargedBack
 	columns
 )
 
@@ -35,10 +38,14 @@ type posting struct {
 	// free is the part of amount that is free credit. It exceeds amount only if paid credit turns
 	// into free credit, or the reverse.
 	amount, free int64
-	code         uint32
-	child        uint32 // slot of the account's child that spent it; 0, a system account's slot: none
-	column       Column
-	unknownCode  bool
+	// restricted is what the entry added to credit for certain codes. Such a posting has only its
+	// times besides: see appendRestricted.
+	restricted  int64
+	code        uint32
+	child       uint32 // slot of the account's child that spent it; 0, a system account's slot: none
+	spender     uint32 // slot of that child, or of the account below it that was charged
+	column      Column
+	unknownCode bool
 }
 
 // role says what an account is for.
@@ -70,7 +77,9 @@ var (
 
 // counts reports whether an entry can have postings.
 func counts(e *format.Entry) bool {
-	return e.Amount != 0 || e.Kind == format.EntryGrantCarried || e.Kind == format.EntryDebtPaid
+	x := e.More()
+	return e.Amount != 0 || e.Kind == format.EntryGrantCarried || e.Kind == format.EntryDebtPaid || x.Chargeback != nil ||
+		x.Grant != nil && x.Grant.Value.Change != 0
 }
 
 // appendPostings appends what an entry means for the account at slot, which is one of its accounts.
@@ -89,15 +98,26 @@ func (r roles) appendPostings(list []posting, e *format.Entry, slot uint32, code
 		}
 	}
 	if depth > 0 && owner == x.Payer {
-		p.child = x.Levels[depth-1].Slot
+		p.child, p.spender = x.Levels[depth-1].Slot, x.Levels[0].Slot
 	}
 	pays := e.HasDebit && e.DebitSlot == owner
 	switch {
 	case r[slot] != customer:
 		p.column = transfer(!pays)
 		return append(list, p)
+	case pays && e.Kind == format.EntryPayout:
+		p.column = PaidOut
+	case pays && e.Kind == format.EntryChargeback && r[e.CreditSlot] == credits:
+		p.column = ChargedBack
 	case pays:
 		p.column, p.free = columnTo[r[e.CreditSlot]], freePaid(e)
+	case x.OfPayout:
+		p.column, p.amount = PaidOut, -e.Amount
+	case x.Chargeback != nil && e.Kind == format.EntryReversal:
+		list = appendFree(list, uncoded, Refunded, freeParts(e)) // free grants had paid its debt
+		if p.column = TransferredIn; r[e.DebitSlot] == credits {
+			p.column, p.amount = ChargedBack, -e.Amount
+		}
 	case e.Kind == format.EntryDebtPaid && freeParts(e) < 0: // the rest of a refund to many grants
 		p.column, p.free = Refunded, -freeParts(e)
 	case e.Kind == format.EntryDebtPaid: // usage counts as whatever finally paid it
@@ -111,13 +131,22 @@ func (r roles) appendPostings(list []posting, e *format.Entry, slot uint32, code
 		list = append(list, p)
 	}
 	if owner != slot { // an account with a parent has no balance, so the money passes through it
-		p.column, p.child, p.unknownCode = transfer(pays), 0, false
+		p.column, p.child, p.spender, p.unknownCode = transfer(pays), 0, 0, false
 		return append(list, p)
 	}
 	if g := x.Grant; !pays && g != nil && g.Free {
 		// A new free grant may have paid for earlier usage, or for money that has left the account.
-		list = appendFree(list, uncoded, Used, g.Amount-g.Left-x.OtherDebt)
+		list = appendFree(list, uncoded, Used, max(0, e.Amount-g.Left)-x.OtherDebt)
 		list = appendFree(list, uncoded, TransferredOut, x.OtherDebt)
+	}
+	return list
+}
+
+// appendRestricted appends a posting if an entry changed the restricted credit of the account at
+// slot. A hold does that too, so it is no part of any column.
+func appendRestricted(list []posting, e *format.Entry, slot uint32) []posting {
+	if change := e.RestrictedOf(slot).Change; change != 0 {
+		return append(list, posting{booked: e.EffectiveTime(), event: e.EventTime, restricted: change})
 	}
 	return list
 }
@@ -143,7 +172,7 @@ func transfer(in bool) Column {
 // isGranting reports whether entries of a kind count as granted. A top-up is paid in, even if it
 // buys a grant.
 func isGranting(k format.EntryKind) bool {
-	return k == format.EntryGrantCreated || k == format.EntryAllowanceGranted || k == format.EntryGrantCarried
+	return k == format.EntryGrantCreated || k == format.EntryGrantStarted || k == format.EntryAllowanceGranted || k == format.EntryGrantCarried
 }
 
 // freePaid returns how much free credit the debited account gave.

@@ -38,6 +38,8 @@ type Row struct {
 	Scale                   uint8
 	System                  bool
 	Sums
+	// Restricted is what is left of credit for certain codes at the close.
+	Restricted int64
 }
 
 // inTotals reports whether the account's money is a customer's, and in no other row.
@@ -71,7 +73,7 @@ func (s *Store) OpenReport(q Query) (r *Report, err error) {
 		err = r.readAll()
 	}
 	if err == nil {
-		err = r.checkHoles()
+		err = r.checkHoles(&q.Period)
 	}
 	if err != nil {
 		return nil, errors.Join(err, r.Close())
@@ -109,7 +111,7 @@ func (r *Report) readAll() error {
 		}
 	})
 	if err == nil && !small {
-		r.pinned, r.free, err = r.store.machine.PinWithFreeCredit(r.query.Preserve, see)
+		r.pinned, r.free, err = fsm.PinWith(r.store.machine, r.query.Preserve, see, (*ledger.State).PinFreeCredit)
 	}
 	if err != nil {
 		return err
@@ -119,11 +121,11 @@ func (r *Report) readAll() error {
 
 // checkHoles fails if this member lacks entries that the period does not exclude. A caller can
 // still ask another member if the report fails before it has begun.
-func (r *Report) checkHoles() error {
+func (v *view) checkHoles(p *Period) error {
 	var after format.Entry
-	for _, hole := range r.store.machine.JournalHoles() {
+	for _, hole := range v.store.machine.JournalHoles() {
 		next := hole.Until.Sequence + 1
-		if next > r.Sequence || r.reader.Read(next, &after) != nil || !r.query.Period.excludesUpTo(after.Time) {
+		if next > v.Sequence || v.reader.Read(next, &after) != nil || !p.excludesUpTo(after.Time) {
 			return &journal.MissingError{Hole: hole}
 		}
 	}

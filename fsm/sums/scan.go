@@ -14,8 +14,9 @@ import (
 // pass adds up some of a report's accounts in one scan of the journal.
 type pass struct {
 	*Report
-	rows    []passRow
-	parents map[uint32]string // by the child's slot
+	rows       []passRow
+	parents    map[uint32]string // by the child's slot
+	restricted map[uint32]int64  // Row.Restricted by the account's slot
 	// places has the place in rows plus 1 for each slot from that of the first row on. 0: none.
 	places []uint32
 	// unopened is the lowest slot that was opened after the period. Slots rise with time.
@@ -34,7 +35,7 @@ type passRow struct {
 // scanAll emits the rows of the pinned accounts.
 func (r *Report) scanAll(emit func(*Row) error) error {
 	q, size := &r.query, min(r.pinned.Count(), uint64(r.store.cfg.PassAccounts))
-	p := pass{Report: r, rows: make([]passRow, 0, size), parents: map[uint32]string{}}
+	p := pass{Report: r, rows: make([]passRow, 0, size), parents: map[uint32]string{}, restricted: map[uint32]int64{}}
 	err := r.pinned.Each(func(a *ledger.Account) error {
 		if !q.selects(a) {
 			return nil
@@ -58,6 +59,9 @@ func (p *pass) add(a *ledger.Account) {
 	row := passRow{all: Columns{Closing: a.Posted}, slot: a.Slot, inTotals: p.query.Totals && !a.System && a.Parent == ""}
 	if free := p.free[a.Slot]; free != 0 {
 		row.free = &Columns{Closing: free}
+	}
+	if a.Restricted != 0 {
+		p.restricted[a.Slot] = a.Restricted
 	}
 	if a.Parent != "" {
 		p.parents[a.Slot] = a.Parent
@@ -93,12 +97,13 @@ func (p *pass) run(emit func(*Row) error) error {
 	}
 	p.rows, p.places = p.rows[:0], p.places[:0]
 	clear(p.parents)
+	clear(p.restricted)
 	return nil
 }
 
 // scan counts all entries that may belong to the period or to a later time.
 func (p *pass) scan() error {
-	first, err := p.firstEntry()
+	first, err := p.firstEntry(&p.query.Period)
 	if err != nil {
 		return err
 	}
@@ -110,6 +115,9 @@ func (p *pass) scan() error {
 		}
 		if err := p.reader.Read(sequence, &e); err != nil {
 			return err
+		}
+		if e.Extension != nil {
+			p.takeBackRestricted(&e)
 		}
 		switch {
 		case counts(&e):
@@ -125,21 +133,31 @@ func (p *pass) scan() error {
 	return p.tally.err
 }
 
-// firstEntry returns the oldest entry that the period does not exclude by its log time. OpenReport
+// takeBackRestricted undoes what an entry after the period did to restricted credit.
+func (p *pass) takeBackRestricted(e *format.Entry) {
+	for _, slot := range [...]uint32{e.DebitSlot, e.CreditSlot} {
+		period, change := &p.query.Period, e.RestrictedOf(slot).Change
+		if change != 0 && p.rowOf(slot) != nil && period.endsBy(period.timeOf(e.EffectiveTime(), e.EventTime)) {
+			p.restricted[slot] -= change
+		}
+	}
+}
+
+// firstEntry returns the oldest entry that the period does not exclude by its log time. checkHoles
 // has checked that no hole lies after it.
-func (p *pass) firstEntry() (first uint64, err error) {
+func (v *view) firstEntry(p *Period) (first uint64, err error) {
 	var e format.Entry
-	oldest := p.Beginning.Sequence + 1
-	skipped := sort.Search(int(p.Sequence+1-oldest), func(i int) bool {
-		failed := p.reader.Read(oldest+uint64(i), &e)
+	oldest := v.Beginning.Sequence + 1
+	skipped := sort.Search(int(v.Sequence+1-oldest), func(i int) bool {
+		failed := v.reader.Read(oldest+uint64(i), &e)
 		if !errors.Is(failed, fsm.ErrMissing) {
 			err = errors.Join(err, failed)
 		}
-		return failed == nil && !p.query.Period.excludesUpTo(e.Time)
+		return failed == nil && !p.excludesUpTo(e.Time)
 	})
 	// The search takes a missing entry for an old one, and a hole may have appeared since.
 	if first = oldest + uint64(skipped); skipped > 0 && err == nil {
-		if err = p.reader.Read(first-1, &e); err == nil && !p.query.Period.excludesUpTo(e.Time) {
+		if err = v.reader.Read(first-1, &e); err == nil && !p.excludesUpTo(e.Time) {
 			err = fsm.ErrChanged
 		}
 	}
@@ -186,10 +204,11 @@ func (p *pass) appendRows(rows []Row, from []passRow) []Row {
 				continue
 			}
 			row.Account, row.Ledger, row.Scale, _ = state.AccountNames(r.slot)
+			row.Restricted = p.restricted[r.slot]
 			if r.free != nil {
 				row.Free = *r.free
 			}
-			p.tally.open(&row.Sums)
+			p.tally.open(&row)
 			rows = append(rows, row)
 		}
 	})

@@ -152,7 +152,7 @@ func (v *view) summarize(first, last uint64) ([]byte, error) {
 			}
 			v.codes.note(e)
 			code, err := v.codes.of(e)
-			r.last, r.postings = e.Sequence, v.roles.appendPostings(r.postings, e, slot, code)
+			r.last, r.postings = e.Sequence, appendRestricted(v.roles.appendPostings(r.postings, e, slot, code), e, slot)
 			return err
 		})
 	}

@@ -20,7 +20,7 @@ import (
 // the account's postings, close together. docs/internals/sums.md has the layout.
 const (
 	summaryMagic   = "BALLASTU"
-	summaryVersion = 1
+	summaryVersion = 3
 	summarySuffix  = ".sums"
 	headerBytes    = 28 // magic 8 | version 4 | runs 4 | link 8 | CRC-32C 4
 	listingBytes   = 16 // slot 4 | offset 4 | length 4 | CRC-32C 4
@@ -42,15 +42,17 @@ type run struct {
 
 // Flags of an encoded posting, above its column.
 const (
-	columnBits = 1<<3 - 1
-	hasEvent   = 1 << (2 + iota)
+	columnBits = 1<<4 - 1
+	hasEvent   = 1 << (3 + iota)
 	hasFree
 	hasCode
 	hasChild
 	isUnknown
+	hasRestricted
+	hasSpender // it is not the child
 )
 
-func flag(set bool, bit byte) byte {
+func flag(set bool, bit uint64) uint64 {
 	if set {
 		return bit
 	}
@@ -63,13 +65,14 @@ func (r *run) encode(b []byte) []byte {
 	before := r.firstTime
 	for i := range r.postings {
 		p := &r.postings[i]
-		b = append(b, byte(p.column)|flag(p.event != 0, hasEvent)|flag(p.free != 0, hasFree)|flag(p.code != 0, hasCode)|
-			flag(p.child != 0, hasChild)|flag(p.unknownCode, isUnknown))
+		b = binary.AppendUvarint(b, uint64(p.column)|flag(p.event != 0, hasEvent)|flag(p.free != 0, hasFree)|flag(p.code != 0, hasCode)|
+			flag(p.child != 0, hasChild)|flag(p.unknownCode, isUnknown)|flag(p.restricted != 0, hasRestricted)|
+			flag(p.spender != p.child, hasSpender))
 		b = binary.AppendVarint(binary.AppendVarint(b, p.booked-before), p.amount)
 		if before = p.booked; p.event != 0 {
 			b = binary.AppendVarint(b, p.event-p.booked)
 		}
-		for _, n := range [...]int64{p.free, int64(p.code), int64(p.child)} {
+		for _, n := range [...]int64{p.free, int64(p.code), int64(p.child), p.restricted, int64(p.spender - p.child)} {
 			if n != 0 {
 				b = binary.AppendVarint(b, n)
 			}
@@ -108,14 +111,18 @@ func (r *run) decode(b []byte) error {
 	n := numbers{rest: b}
 	*r = run{previous: n.unsigned(), last: n.unsigned(), firstTime: n.signedIf(true), postings: r.postings[:0]}
 	for before := r.firstTime; len(n.rest) > 0; {
-		flags := n.rest[0]
-		n.rest = n.rest[1:]
+		flags := n.unsigned()
+		if Column(flags&columnBits) >= columns {
+			return errDamaged
+		}
 		p := posting{column: Column(flags & columnBits), unknownCode: flags&isUnknown != 0, booked: before + n.signedIf(true)}
 		p.amount = n.signedIf(true)
 		if before = p.booked; flags&hasEvent != 0 {
 			p.event = p.booked + n.signedIf(true)
 		}
 		p.free, p.code, p.child = n.signedIf(flags&hasFree != 0), uint32(n.signedIf(flags&hasCode != 0)), uint32(n.signedIf(flags&hasChild != 0))
+		p.restricted = n.signedIf(flags&hasRestricted != 0)
+		p.spender = p.child + uint32(n.signedIf(flags&hasSpender != 0))
 		r.postings = append(r.postings, p)
 	}
 	if n.bad || r.previous >= r.last {
@@ -173,11 +180,16 @@ type summaryReader struct {
 	run   run
 }
 
+// firstOf returns the first entry of the summary that covers an entry.
+func (s *summaryReader) firstOf(sequence uint64) uint64 {
+	size := s.store.cfg.SummaryEntries
+	return (sequence-1)/size*size + 1
+}
+
 // runEndingAt returns the account's run whose newest entry is sequence, if there is one. It is
 // valid until the next call. A summary that cannot be used is removed, and Run writes it again.
 func (s *summaryReader) runEndingAt(sequence uint64) *run {
-	size := s.store.cfg.SummaryEntries
-	first := (sequence-1)/size*size + 1
+	size, first := s.store.cfg.SummaryEntries, s.firstOf(sequence)
 	if first == s.tried || first <= s.Beginning.Sequence || first+size-1 > s.Sequence {
 		return nil
 	}

@@ -32,8 +32,8 @@ func find(file []byte, slot uint32) (*run, error) {
 }
 
 func TestSummaryFormat(t *testing.T) {
-	const golden = "42414c4c4153545501000000020000008877665544332211f470b7fe040000003c000000040000004b686fa509000000400000002900000075ab6916" +
-		"0042d00f0346d00f16c7010a0a6dca01feffffffffffffffff01aef0ffffffffffffff01feffffff1f18830002"
+	const golden = "42414c4c41535455030000000200000088776655443322114bcf0e33040000003c000000040000004b686fa50900000040000000300000000ceeb23e" +
+		"0042d00f0346d00f26c7010a0ad509ca01feffffffffffffffff01aef0ffffffffffffff01feffffff1f18e8ffffff1f83020002"
 	file := encodeSummary(sampleRuns(), sampleLink)
 	if got := hex.EncodeToString(file); got != golden {
 		t.Errorf("the bytes have changed: raise summaryVersion\n%s", got)

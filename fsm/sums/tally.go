@@ -27,7 +27,12 @@ type Columns struct {
 }
 
 // Sums are the columns of all money, and of the part of it that is free credit.
-type Sums struct{ All, Free Columns }
+type Sums struct {
+	All, Free Columns
+	// OpeningOwed and ClosingOwed add up the customers' balances that are below 0, without their
+	// sign. Sums by code, child or day lack them.
+	OpeningOwed, ClosingOwed int64
+}
 
 // Totals are sums with their breakdown.
 type Totals struct {
@@ -67,6 +72,8 @@ type tally struct {
 	period   Period
 	calendar calendar
 	byChild  bool
+	// If spent is set, it gets what each account below has spent, and there are no cells.
+	spent map[uint32]int64
 
 	cells        map[cell]*Sums
 	lastCell     cell
@@ -85,10 +92,17 @@ func newTally(p Period, byChild bool) *tally {
 	return &tally{period: p, calendar: calendar{zone: p.Zone}, byChild: byChild, cells: map[cell]*Sums{}}
 }
 
-// add is the only addition of amounts in a tally.
+// add and subtract are the only arithmetic on amounts in a tally.
 func (t *tally) add(sum *int64, n int64) {
 	before := *sum
 	if *sum += n; (*sum < before) != (n < 0) {
+		t.err = ErrOverflow
+	}
+}
+
+func (t *tally) subtract(sum *int64, n int64) {
+	before := *sum
+	if *sum -= n; (*sum > before) != (n < 0) {
 		t.err = ErrOverflow
 	}
 }
@@ -120,6 +134,10 @@ func (t *tally) breakDown(p *posting) {
 	if t.err != nil {
 		return
 	}
+	if t.spent != nil {
+		t.addSpent(p)
+		return
+	}
 	c := cell{code: p.code}
 	if t.byChild {
 		c.child = p.child
@@ -146,9 +164,14 @@ func sumsIn[K comparable](m map[K]*Sums, key K) *Sums {
 	return s
 }
 
-// open sets the opening balances from the closing ones.
-func (t *tally) open(s *Sums) {
-	s.All.Opening, s.Free.Opening = t.apply(s.All.Closing, &s.All, -1), t.apply(s.Free.Closing, &s.Free, -1)
+// open sets a row's opening balances from the closing ones.
+func (t *tally) open(r *Row) {
+	r.All.Opening, r.Free.Opening = t.apply(r.All.Closing, &r.All, -1), t.apply(r.Free.Closing, &r.Free, -1)
+	t.checkRevoked(&r.All)
+	if !r.System {
+		t.subtract(&r.OpeningOwed, min(0, r.All.Opening))
+		t.subtract(&r.ClosingOwed, min(0, r.All.Closing))
+	}
 }
 
 // apply returns a balance after the movements, or with a sign of -1 before them. Only the result
@@ -171,6 +194,8 @@ func (t *tally) apply(balance int64, c *Columns, sign int64) int64 {
 func (t *tally) merge(sum, s *Sums) {
 	t.mergeColumns(&sum.All, &s.All)
 	t.mergeColumns(&sum.Free, &s.Free)
+	t.add(&sum.OpeningOwed, s.OpeningOwed)
+	t.add(&sum.ClosingOwed, s.ClosingOwed)
 }
 
 func (t *tally) mergeColumns(sum, c *Columns) {
@@ -179,6 +204,13 @@ func (t *tally) mergeColumns(sum, c *Columns) {
 	for column, amount := range c.Moved {
 		t.add(&sum.Moved[column], amount)
 	}
+	t.checkRevoked(sum)
+}
+
+// AllRevoked returns what was revoked, paid out and charged back. The sums that a Store returns
+// are checked, so it fits.
+func (c *Columns) AllRevoked() int64 {
+	return c.Moved[Revoked] + c.Moved[PaidOut] + c.Moved[ChargedBack]
 }
 
 // totals breaks down the sums of the accounts whose postings were counted in cells. name returns
@@ -231,4 +263,11 @@ func (t *tally) byChildren(cells []cell, name func(uint32) string) (children []C
 	}
 	slices.SortFunc(children, func(a, b ChildSums) int { return cmp.Compare(a.Account, b.Account) })
 	return children
+}
+
+// checkRevoked checks that the result of AllRevoked fits.
+func (t *tally) checkRevoked(c *Columns) {
+	all := c.Moved[Revoked]
+	t.add(&all, c.Moved[PaidOut])
+	t.add(&all, c.Moved[ChargedBack])
 }

@@ -11,15 +11,27 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// Refusal names a cap and says when it has room again. limit is the cap's limit as the caller
-// writes amounts.
-func Refusal(c *ballastv1.RefusingCap, limit string) string {
+// Name returns a cap as the command line takes it, with its time zone. limit is the cap's limit as
+// the caller writes amounts.
+func Name(c *ballastv1.RefusingCap, limit string) string {
 	name := limit + "/" + c.GetPeriod()
 	if c.GetPeriod() == "" {
 		name += quantity.Duration(time.Duration(c.GetWindow()))
 	}
 	if c.GetTimezone() != "" {
 		name += " (" + c.GetTimezone() + ")"
+	}
+	return name
+}
+
+// Refusal names a cap and says when it has room again.
+func Refusal(c *ballastv1.RefusingCap, limit string) string { return RefusalFor(c, limit, "this code") }
+
+// RefusalFor is like Refusal, with other words for the code if the cap is for certain codes.
+func RefusalFor(c *ballastv1.RefusingCap, limit, code string) string {
+	name := Name(c, limit)
+	if c.GetCode() != 0 {
+		name += " for " + code
 	}
 	if c.GetRoomAt() == 0 {
 		return fmt.Sprintf("the amount is above the cap of %s, so waiting does not help", name)

@@ -7,24 +7,30 @@ import "time"
 
 // In bytes, unless the comment says otherwise.
 const (
-	ID          = 255    // operation id, hold
-	Account     = 64     // account id
-	Ledger      = 32     // ledger name
-	Asset       = 16     // asset
-	Reference   = 255    // caller's reference
-	Holder      = 64     // name of the worker that leases a top-up
-	Payment     = 64     // payment reference of a top-up
-	Scale       = 18     // decimal places
-	Group       = 1000   // operations in an atomic group
-	Batch       = 8000   // operations in one request
-	Caps        = 2      // rolling caps of an account
-	AllCaps     = 4      // rolling and calendar caps of an account together
-	Levels      = 4      // accounts from a root down to its farthest descendant
-	OpenGrants  = 32     // grants of an account that have money in them
-	MaxPriority = 100    // of a grant; it is spent last
-	ZoneName    = 64     // name of a time zone
-	CodeName    = 64     // name of a code
-	CodeNames   = 10_000 // names of codes in a ledger, former ones included
+	ID            = 255    // operation id, hold
+	Account       = 64     // account id
+	Ledger        = 32     // ledger name
+	Asset         = 16     // asset
+	Reference     = 255    // caller's reference
+	Holder        = 64     // name of the worker that leases a top-up
+	Payment       = 64     // payment reference of a top-up
+	Scale         = 18     // decimal places
+	Group         = 1000   // operations in an atomic group
+	Batch         = 8000   // operations in one request
+	Caps          = 2      // rolling caps of an account, for one set of codes
+	AllCaps       = 4      // rolling and calendar caps together, for one set of codes
+	AccountCaps   = 8      // caps of an account, for all sets of codes
+	Levels        = 4      // accounts from a root down to its farthest descendant
+	OpenGrants    = 32     // grants of an account that have money in them
+	Allowances    = 8      // of an account that are running
+	AllowanceName = 32     // name of an allowance
+	Months        = 12     // in one period of an allowance
+	MaxPriority   = 100    // of a grant; it is spent last
+	ZoneName      = 64     // name of a time zone
+	CodeName      = 64     // name of a code
+	CodeNames     = 10_000 // names of codes in a ledger, former ones included
+	OnlyCodes     = 8      // codes that a grant or a cap is for
+	Alerts        = 4      // alert levels of a cap or an allowance
 )
 
 // Limits of times, in nanoseconds.

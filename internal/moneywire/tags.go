@@ -68,4 +68,5 @@ const (
 	ResultAmount       = 11<<3 | number
 	ResultVersion      = 12<<3 | number
 	ResultAnsweredAt   = 13<<3 | number
+	ResultRestricted   = 15<<3 | number
 )

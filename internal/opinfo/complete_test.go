@@ -44,7 +44,6 @@ var exceptions = map[string]string{
 	"StatementService.FilterStatement " + route:   "its filters are parameters of the route of GetStatement",
 	"BooksService.ExportAccounts " + route:        "an export must go to one chosen member; over HTTP, page through /v1/accounts",
 	"BooksService.ExportEntries " + route:         "an export must go to one chosen member; over HTTP, read /v1/feed",
-	"ReportService.ExportReport " + route:         "a report must go to one chosen member, and may take minutes",
 	"ReportService.ExportBalances " + route:       "an export must go to one chosen member; over HTTP, read one account's past balance",
 	"OperatorService.Status " + route:             "clusters are managed with the command line",
 	"OperatorService.GetSettings " + route:        "clusters are managed with the command line",

@@ -31,14 +31,18 @@ func (n Name) Key() Name {
 }
 
 // NamesIn yields what the single fields of a message name, in the order of the fields. It includes
-// fields that are empty, and does not look into lists or nested messages.
+// fields that are empty, unless another field may take their place. It does not look into lists or
+// nested messages.
 func NamesIn(m protoreflect.Message) iter.Seq[Name] {
 	return func(yield func(Name) bool) {
 		if m == nil {
 			return
 		}
 		for _, f := range compile(m.Descriptor()).byIndex {
-			if f.IsName() && !f.descriptor.IsList() && !yield(NameOf(f.Field, m.Get(f.descriptor))) {
+			if !f.IsName() || f.descriptor.IsList() || f.Has(Either) && !m.Has(f.descriptor) {
+				continue
+			}
+			if !yield(NameOf(f.Field, m.Get(f.descriptor))) {
 				return
 			}
 		}

@@ -11,6 +11,7 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/ballastdb/ballast/internal/limits"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -45,6 +46,8 @@ const (
 	TopUp
 	// Grant is the id of a grant.
 	Grant
+	// Payment is the id of a grant or a top-up, or of the operation that made a credit.
+	Payment
 
 	classBits Field = 1<<8 - 1
 )
@@ -64,6 +67,11 @@ const (
 	Debited
 	// Credited marks an account that can only be on the credited side of an operation.
 	Credited
+	// InCurrency marks money that is in the currency which its message's field `currency` names, if
+	// that is set: see ScaleOf.
+	InCurrency
+	// Either marks names of which an operation gives only one.
+	Either
 )
 
 // Class returns the field's class without its flags.
@@ -116,6 +124,15 @@ func OfRequest(d protoreflect.MessageDescriptor) (Message, bool) {
 // OfField describes a field. In a request, texts and 64-bit numbers are Unclassified unless a table
 // has them, because they could name something. In an answer that holds for signed 64-bit numbers.
 func OfField(fd protoreflect.FieldDescriptor) Field { return compileField(fd).Field }
+
+// ScaleOf returns the scale of a message's field of money, if that differs from the ledger's.
+func ScaleOf(m protoreflect.Message, fd protoreflect.FieldDescriptor) (scale uint32, differs bool) {
+	if !OfField(fd).Has(InCurrency) {
+		return 0, false
+	}
+	decimals, differs := limits.CurrencyDecimals(m.Get(m.Descriptor().Fields().ByName("currency")).String())
+	return uint32(decimals), differs
+}
 
 // Default returns the value of a field that a person left out, if it has one.
 func Default(fd protoreflect.FieldDescriptor) (protoreflect.Value, bool) {

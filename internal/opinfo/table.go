@@ -41,9 +41,12 @@ var kinds = table{
 	"SetLimits": {Result: SettingResult, fields: fields{
 		"account": Account | Required, "floor": Money, "ceiling": Money, "debt_limit": Money,
 	}},
-	"SetFrozen":     {Result: SettingResult, fields: fields{"account": Account | Required, "frozen": Plain | Required}},
-	"CloseAccount":  {Result: SettingResult, fields: fields{"account": Account | Required}},
-	"SetVelocity":   {Result: SettingResult, fields: fields{"account": Account | Required}},
+	"SetFrozen":    {Result: SettingResult, fields: fields{"account": Account | Required, "frozen": Plain | Required}},
+	"CloseAccount": {Result: SettingResult, fields: fields{"account": Account | Required}},
+	"SetVelocity":  {Result: SettingResult, fields: fields{"account": Account | Required, "only": Plain}},
+	"AddExtra": {Result: SettingResult, fields: fields{
+		"account": Account | Required, "period": Plain | Required, "amount": Money | Signed | Required, "only": Plain,
+	}},
 	"SetLowBalance": {Result: SettingResult, fields: fields{"account": Account | Required, "threshold": Money | Required}},
 
 	"Hold": {
@@ -75,11 +78,18 @@ var kinds = table{
 
 	"CreateGrant": {Result: CreditResult, IDNames: Grant, fields: fields{
 		"account": Account | Required, "amount": Money | Required, "expires_in": Duration, "expires_at": Instant,
+		"price": Money | InCurrency, "currency": Plain, "only": Plain, "starts_at": Instant, "warn": Duration,
 	}},
 	"ExtendGrant": {Result: SettingResult, fields: fields{"grant": Grant | Required, "expires_in": Duration, "expires_at": Instant}},
-	"RevokeGrant": {Result: AmountResult, fields: fields{"grant": Grant | Required}},
+	"RevokeGrant": {Result: AmountResult, fields: fields{"grant": Grant | Required, "amount": Money | AllIfMissing}},
 	"SetAllowance": {Result: SettingResult, fields: fields{
 		"account": Account | Required, "amount": Money, "rollover": Money, "every": Plain, "from": Plain, "timezone": Plain,
+		"price": Money | InCurrency, "currency": Plain, "name": Plain, "only": Plain,
+	}},
+
+	"Payout": {Result: AmountResult, fields: fields{"account": Account | Required, "amount": Money}},
+	"Chargeback": {Result: AmountResult, fields: fields{
+		"payment": Payment | Either, "sequence": Entry | Either, "amount": Money | InCurrency | AllIfMissing, "currency": Plain,
 	}},
 }
 
@@ -97,7 +107,7 @@ var requests = table{
 
 	"ListLedgersRequest":  {fields: fields{"name": Plain}}, // the answer leaves out other ledgers
 	"GetAccountsRequest":  {fields: fields{"ids": Account | Required}},
-	"ListAccountsRequest": {Scope: AllUnlessNamed, fields: fields{"prefix": Plain, "ledger": Ledger, "page_token": Plain}},
+	"ListAccountsRequest": {Scope: AllUnlessNamed, fields: fields{"prefix": Plain, "ledger": Ledger, "page_token": Plain, "below": Money}},
 	"GetStatementRequest": {fields: fields{
 		"account": Account | Required, "before_sequence": Plain, "after_sequence": Plain, "from_time": Instant, "until_time": Instant,
 	}},
@@ -115,11 +125,12 @@ var requests = table{
 	"GetHoldRequest":   {fields: fields{"id": Hold | Required}},
 	"ListHoldsRequest": {fields: fields{"account": Account | Required, "page_token": Plain}},
 
-	"GetGrantRequest":     {fields: fields{"id": Grant | Required}},
-	"ListGrantsRequest":   {fields: fields{"account": Account | Required, "page_token": Plain}},
-	"GetAllowanceRequest": {fields: fields{"account": Account | Required}},
-	"GetBudgetRequest":    {fields: fields{"account": Account | Required}},
-	"ListChildrenRequest": {fields: fields{"account": Account | Required, "page_token": Plain}},
+	"GetGrantRequest":       {fields: fields{"id": Grant | Required}},
+	"ListGrantsRequest":     {fields: fields{"account": Account | Required, "page_token": Plain}},
+	"GetAllowanceRequest":   {fields: fields{"account": Account | Required, "name": Plain}},
+	"ListAllowancesRequest": {fields: fields{"account": Account | Required}},
+	"GetBudgetRequest":      {fields: fields{"account": Account | Required, "code": Plain}},
+	"ListChildrenRequest":   {fields: fields{"account": Account | Required, "page_token": Plain}},
 
 	"GetTopUpRequest":       {fields: fields{"id": TopUp | Required}},
 	"GetTopUpPolicyRequest": {fields: fields{"account": Account | Required}},
@@ -137,9 +148,11 @@ var requests = table{
 		"least_index": Plain, "ledger": Ledger, "after_sequence": Plain, "until_sequence": Plain, "caller": Plain,
 	}},
 
-	"Period":              {fields: fields{"from": Instant, "until": Instant, "timezone": Plain, "month": Plain, "day": Plain}},
-	"GetUsageRequest":     {fields: fields{"account": Account | Required}},
-	"ExportReportRequest": {fields: fields{"ledger": Ledger | Required, "accounts": Account, "least_index": Plain}},
+	"Period":               {fields: fields{"from": Instant, "until": Instant, "timezone": Plain, "month": Plain, "day": Plain}},
+	"GetUsageRequest":      {fields: fields{"account": Account | Required}},
+	"ListSpendersRequest":  {fields: fields{"account": Account | Required, "page_token": Plain}},
+	"ExportReportRequest":  {fields: fields{"ledger": Ledger | Required, "accounts": Account, "least_index": Plain}},
+	"ExportRevenueRequest": {fields: fields{"ledger": Ledger | Required, "accounts": Account, "least_index": Plain}},
 	"ExportBalancesRequest": {Scope: AllUnlessNamed, fields: fields{
 		"ledger": Ledger, "until": Instant, "accounts": Account, "least_index": Plain,
 	}},
@@ -163,6 +176,7 @@ var requests = table{
 var answers = map[protoreflect.Name]fields{
 	"Result": {
 		"debit_posted": Money, "credit_posted": Money, "available": Money, "asked": Money, "amount": Money, "answered_at": Instant,
+		"restricted": Money, "next_allowance_at": Instant,
 	},
 	"SubmitResponse":       {"log_time": Instant},
 	"ReadState":            {"log_time": Instant, "age": Duration},
@@ -176,38 +190,53 @@ var answers = map[protoreflect.Name]fields{
 
 	"Account": {
 		"posted": Money, "held": Money, "floor": Money, "ceiling": Money, "available": Money, "low_balance": Money,
-		"granted": Money, "debt_limit": Money,
+		"granted": Money, "debt_limit": Money, "restricted": Money,
 	},
 	"CapUse":                 {"counted": Money},
-	"GetPastBalanceResponse": {"posted": Money},
+	"GetPastBalanceResponse": {"posted": Money, "restricted": Money},
 
 	"Entry": {
 		"log_time": Instant, "event_time": Instant, "amount": Money, "debit_posted": Money, "credit_posted": Money, "asked": Money,
-		"due_time": Instant, "excess": Money,
+		"due_time": Instant, "excess": Money, "disputed": Money, "debit_restricted": Money, "credit_restricted": Money,
 	},
-	"LimitsAfter":     {"floor": Money, "ceiling": Money, "debt_limit": Money},
-	"LowBalanceAfter": {"threshold": Money, "available": Money},
+	"ChargebackRecord": {"amount": Money | InCurrency, "expired": Money, "breakage": Money | InCurrency},
+	"LimitsAfter":      {"floor": Money, "ceiling": Money, "debt_limit": Money},
+	"LowBalanceAfter":  {"threshold": Money, "available": Money},
 
 	"HoldChange": {"remaining": Money, "released": Money, "expires": Instant},
 	"HoldRecord": {"amount": Money, "captured": Money, "remaining": Money, "created": Instant, "expires": Instant, "ended": Instant},
 
-	"GrantPart":   {"amount": Money, "left": Money, "held": Money},
-	"GrantChange": {"amount": Money, "left": Money, "held": Money, "expires_at": Instant},
+	"GrantPart": {"amount": Money, "left": Money, "held": Money, "waiting": Money},
+	"GrantChange": {
+		"amount": Money, "left": Money, "held": Money, "expires_at": Instant, "starts_at": Instant, "waiting": Money, "warn": Duration,
+	},
 	"GrantRecord": {
 		"amount": Money, "left": Money, "held": Money, "spent": Money, "expired": Money, "revoked": Money, "carried": Money,
-		"created": Instant, "expires_at": Instant,
+		"created": Instant, "expires_at": Instant, "price": Money | InCurrency, "deferred": Money | InCurrency,
+		"starts_at": Instant, "waiting": Money, "warn": Duration,
 	},
-	"GetAllowanceResponse": {"started_at": Instant, "ends_at": Instant, "renews_at": Instant},
-	"CalendarCapUse":       {"used": Money, "started_at": Instant, "resets_at": Instant},
+	"GrantValue": {
+		"deferred": Money | InCurrency, "change": Money | InCurrency, "price": Money | InCurrency, "returned": Money | InCurrency,
+	},
+	"GetAllowanceResponse": {"started_at": Instant, "ends_at": Instant, "renews_at": Instant, "credit": Money, "spent": Money},
+	"AllowanceAlert":       {"spent": Money, "credit": Money, "started_at": Instant, "ends_at": Instant},
+	"CalendarCapUse":       {"used": Money, "started_at": Instant, "resets_at": Instant, "extra": Money},
 	"RefusingCap":          {"limit": Money, "window": Duration, "room_at": Instant},
 	"GetBudgetResponse":    {"spendable": Money},
 
 	"ReportHead":     {"log_time": Instant},
+	"Spender":        {"spent": Money},
 	"DaySums":        {"start": Instant},
-	"AccountBalance": {"posted": Money, "free": Money},
+	"AccountBalance": {"posted": Money, "free": Money, "restricted": Money},
 	"Sums": {
 		"opening": Money, "paid_in": Money, "granted": Money, "transferred_in": Money, "transferred_out": Money, "used": Money,
-		"refunded": Money, "expired": Money, "revoked": Money, "closing": Money,
+		"refunded": Money, "expired": Money, "revoked": Money, "closing": Money, "paid_out": Money, "charged_back": Money,
+		"opening_owed": Money, "closing_owed": Money,
+	},
+	"Revenue": {
+		"opening": Money, "sold": Money, "earned": Money, "breakage": Money, "returned": Money, "revoked": Money, "paid_out": Money,
+		"charged_back": Money, "transferred_in": Money, "transferred_out": Money, "added": Money, "closing": Money,
+		"opening_receivable": Money, "closing_receivable": Money, "opening_disputed": Money, "closing_disputed": Money,
 	},
 
 	"TopUpChange": {"amount": Money, "until": Instant},

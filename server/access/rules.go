@@ -58,6 +58,8 @@ func Rules() Table {
 		ballastv1.CreditService_GetBudget_FullMethodName:    reader,
 		ballastv1.CreditService_ListChildren_FullMethodName: reader,
 
+		ballastv1.AllowanceService_ListAllowances_FullMethodName: reader,
+
 		ballastv1.ClockService_GetClock_FullMethodName:     reader,
 		ballastv1.ClockService_AdvanceClock_FullMethodName: operator,
 
@@ -72,6 +74,10 @@ func Rules() Table {
 		ballastv1.ReportService_ExportReport_FullMethodName:   reader,
 		ballastv1.ReportService_ExportBalances_FullMethodName: reader,
 		ballastv1.ReportService_GetUsage_FullMethodName:       reader,
+
+		ballastv1.RevenueService_ExportRevenue_FullMethodName: reader,
+
+		ballastv1.SpenderService_ListSpenders_FullMethodName: reader,
 
 		ballastv1.OperatorService_Status_FullMethodName:              {Least: tlsauth.Reader, Members: true, Archivers: true},
 		ballastv1.OperatorService_GetSettings_FullMethodName:         reader,

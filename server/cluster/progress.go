@@ -31,6 +31,8 @@ type Progress struct {
 	Members []raft.ServerID
 	// Unsearchable is how many entries of its history cannot be searched for operation ids.
 	Unsearchable uint64
+	// MissingEntries is how many older entries of the journal it has still to fetch.
+	MissingEntries uint64
 	// LowDisk: its disk is almost full, or worse.
 	LowDisk bool
 	// MemoryLimit is how much memory it may use in bytes, or 0 if it did not say.
@@ -162,6 +164,7 @@ func (p *StatusPeers) Progress(ctx context.Context, member roster.Member) (Progr
 		ID: raft.ServerID(s.GetId()), Term: s.GetTerm(), LastIndex: s.GetLastLogIndex(), Applied: s.GetAppliedIndex(),
 		LowDisk: s.GetDisk().GetRoom() >= ballastv1.DiskRoom_DISK_ROOM_LOW, MemoryLimit: s.GetMemory().GetLimitBytes(),
 		Version: s.GetVersion(), NewestVersion: s.GetNewestClusterVersion(), Unsearchable: s.GetUnsearchableEntries(),
+		MissingEntries: s.GetJournal().GetMissingEntries(),
 	}
 	for _, m := range s.GetMembers() {
 		progress.Members = append(progress.Members, raft.ServerID(m.GetId()))

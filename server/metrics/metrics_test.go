@@ -143,22 +143,6 @@ func scrape(m *metrics.Metrics) string {
 	return w.Body.String()
 }
 
-// BenchmarkInstruments is what one operation costs at most: each of a bulk's requests and proposals
-// has many.
-func BenchmarkInstruments(b *testing.B) {
-	m := metrics.New()
-	b.Run("answered", func(b *testing.B) {
-		for b.Loop() {
-			m.Answered(3 * time.Millisecond)
-		}
-	})
-	b.Run("call", func(b *testing.B) {
-		for b.Loop() {
-			m.Call("/ballast.v1.MoneyService/Submit", codes.OK, 3*time.Millisecond)
-		}
-	})
-}
-
 func TestResultsAreCounted(t *testing.T) {
 	applied, poor := format.Result{Code: format.CodeApplied}, format.Result{Code: format.CodeInsufficientFunds}
 	m := metrics.New()
@@ -172,22 +156,5 @@ func TestResultsAreCounted(t *testing.T) {
 		if !strings.Contains(text, "\nballast_"+want+"\n") {
 			t.Errorf("%s is missing", want)
 		}
-	}
-}
-
-// BenchmarkDecided counts the results of a full proposal. In the worst case no two neighbours have
-// the same one.
-func BenchmarkDecided(b *testing.B) {
-	for name, kinds := range map[string]int{"alike": 1, "alternating": 2} {
-		b.Run(name, func(b *testing.B) {
-			m, results := metrics.New(), make([]format.Result, 8192)
-			for i := range results {
-				results[i].Code = format.CodeApplied + format.Code(i%kinds)
-			}
-			for b.Loop() {
-				m.Decided(results)
-			}
-			b.ReportMetric(float64(b.Elapsed())/float64(b.N*len(results)), "ns/result")
-		})
 	}
 }

@@ -3,6 +3,7 @@ package money
 import (
 	"fmt"
 	"math"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -33,6 +34,9 @@ var (
 	badPercent  = []any{uint32(101), uint32(256), uint32(math.MaxUint32)}
 	badFrom     = []any{"tomorrow", "2027-02-30", "31.1.2027", "1999-12-31", "2100-01-01", "9999-01-01", "2027-01-01T00:00:00.5Z"}
 	badZone     = append([]any{"Berlin", "Local", "europe/berlin", "Europe//Berlin", "../etc/passwd", "+01:00"}, badText...)
+	badCurrency = append([]any{"usd", "US", "USDT", "$", "ABC"}, badText...)
+	badOnly     = []any{[]string{""}, []string{"0"}, []string{"7", "No Name"}, strings.Fields("1 2 3 4 5 6 7 8 9")}
+	badAlerts   = []any{[]uint32{101}, []uint32{256 + 50}, []uint32{0, 50}, []uint32{1, 2, 3, 4, 5}}
 	// Anything: every value of the field's type is valid.
 	Anything []any
 )
@@ -113,6 +117,19 @@ var badFields = map[string][]any{
 	"SetAllowance.free": Anything, "SetAllowance.now": Anything,
 	"CalendarCap.period": {"", "24h", "Day"}, "CalendarCap.limit": badPart, "CalendarCap.timezone": badZone, "CalendarCap.from": badFrom,
 	"CalendarCap.alert_percent": badPercent,
+
+	"Hold.no_grants": Anything, "RevokeGrant.amount": badAmount,
+	"CreateGrant.price": badAmount, "CreateGrant.currency": badCurrency, "SetAllowance.price": badPart, "SetAllowance.currency": badCurrency,
+	"Payout.account": badAccount, "Payout.amount": badAmount, "Payout.all": {true}, // together with an amount
+	"Chargeback.payment": badID, "Chargeback.sequence": {uint64(0)}, "Chargeback.amount": badPart, "Chargeback.currency": badCurrency,
+
+	"CreateGrant.only": badOnly, "CreateGrant.starts_at": badPart, "CreateGrant.warn": badPart,
+	"SetAllowance.name": append([]any{"Images", "a b", strings.Repeat("x", 33)}, badText...), "SetAllowance.only": badOnly,
+	"SetAllowance.all_codes": {true}, // together with codes
+	"SetAllowance.alerts":    badAlerts, "SetAllowance.prorate": Anything,
+
+	"SetVelocity.only": badOnly, "CalendarCap.alerts": badAlerts,
+	"AddExtra.account": badAccount, "AddExtra.period": {"", "24h", "Day"}, "AddExtra.amount": {int64(0)}, "AddExtra.only": badOnly,
 }
 
 // goodFields has values that make an operation valid if its fields depend on each other, or if a
@@ -128,6 +145,9 @@ var goodFields = map[string]any{
 	"ExtendHold.timeout": int64(time.Hour), "ExtendGrant.expires_in": int64(time.Hour), "CreateAccount.parent": "",
 	"SetAllowance.every": "month", "SetAllowance.from": "2027-01-31", "SetAllowance.timezone": "Europe/Berlin",
 	"CalendarCap.period": "day", "CalendarCap.from": "", "CalendarCap.timezone": "Asia/Tokyo",
+	"CreateGrant.price": int64(4), "CreateGrant.currency": "USD", "SetAllowance.price": int64(4), "SetAllowance.currency": "JPY",
+	"Chargeback.currency": "EUR", "CreateGrant.only": []string{"7"}, "SetAllowance.only": []string{"7"},
+	"SetVelocity.only": []string{"7"}, "AddExtra.period": "day", "AddExtra.only": []string{"7"},
 }
 
 func KeyOf(fd protoreflect.FieldDescriptor) string {
@@ -155,7 +175,20 @@ func fillGood(m protoreflect.Message) {
 		default:
 			continue
 		}
-		m.Set(fd, protoreflect.ValueOf(good))
+		SetField(m, fd, good)
+	}
+}
+
+// SetField gives a field a value, which may be a list.
+func SetField(m protoreflect.Message, fd protoreflect.FieldDescriptor, value any) {
+	if !fd.IsList() {
+		m.Set(fd, protoreflect.ValueOf(value))
+		return
+	}
+	m.Clear(fd)
+	list := reflect.ValueOf(value)
+	for i := range list.Len() {
+		m.Mutable(fd).List().Append(protoreflect.ValueOf(list.Index(i).Interface()))
 	}
 }
 
@@ -178,7 +211,7 @@ func eachOperation(t *testing.T, do func(kind string, o *ballastv1.Operation)) {
 func refusedRequest(operations ...*ballastv1.Operation) *outcome.Failure {
 	latest := time.Unix(1_800_000_000, 0).Add(time.Hour).UnixNano()
 	_, failure := encodeRequest(operations, &admission{
-		version: format.Version3, since: 1, latest: latest, later: func() int64 {
+		version: format.Version4, since: 1, payment: noPayment, latest: latest, later: func() int64 {
 			return latest
 		}, next: func(_ []byte, attempt uint32) uint32 { return attempt },
 		original: func(uint64) (format.Original, *format.Extension, error) {
@@ -186,6 +219,10 @@ func refusedRequest(operations ...*ballastv1.Operation) *outcome.Failure {
 		},
 	})
 	return failure
+}
+
+func noPayment([]byte) (moved format.Original, entry format.Facts, err error) {
+	return moved, entry, nil
 }
 
 // EachField calls do with each field of a message and of the messages in it.
@@ -223,7 +260,7 @@ func TestBadInputOfEveryField(t *testing.T) {
 				o := proto.Clone(good).(*ballastv1.Operation)
 				EachField(o.ProtoReflect(), func(m protoreflect.Message, of protoreflect.FieldDescriptor) {
 					if KeyOf(of) == key {
-						m.Set(of, protoreflect.ValueOf(value))
+						SetField(m, of, value)
 					}
 				})
 				wantNamed(t, fmt.Sprintf("%s: %s %q", kind, key, fmt.Sprint(value)), refusedRequest(o), key)
@@ -327,6 +364,39 @@ func TestNewFieldsWaitForTheClusterVersion(t *testing.T) {
 		}
 		if _, failure = encodeRequest(operations, &admission{latest: math.MaxInt64, version: format.Version3, since: 1}); failure != nil {
 			t.Errorf("%s at cluster version 2: %v", field, failure)
+		}
+	}
+}
+
+func TestPaymentsAndPlansWaitForClusterVersion4(t *testing.T) {
+	for _, c := range []struct {
+		field string
+		kind  any
+	}{
+		{"payout", &ballastv1.Payout{Account: "alice", All: true}},
+		{"chargeback", &ballastv1.Chargeback{Of: &ballastv1.Chargeback_Payment{Payment: "pack"}}},
+		{"price", &ballastv1.CreateGrant{Account: "alice", Amount: 1, Price: new(int64(1))}},
+		{"price", &ballastv1.SetAllowance{Account: "alice", Amount: 1, Every: "day", Price: new(int64(0))}},
+		{"amount", &ballastv1.RevokeGrant{Grant: "pack", Amount: new(int64(1))}},
+		{"no_grants", &ballastv1.Hold{Account: "alice", Amount: 1, Timeout: 1, NoGrants: true}},
+		{"only", &ballastv1.CreateGrant{Account: "alice", Amount: 1, Only: []string{"7"}}},
+		{"starts_at", &ballastv1.CreateGrant{Account: "alice", Amount: 1, StartsAt: 1}},
+		{"warn", &ballastv1.CreateGrant{Account: "alice", Amount: 1, ExpiresIn: 1, Warn: 1}},
+		{"name", &ballastv1.SetAllowance{Account: "alice", Off: true, Name: new("images")}},
+		{"every", &ballastv1.SetAllowance{Account: "alice", Amount: 1, Every: "3months"}},
+		{"prorate", &ballastv1.SetAllowance{Account: "alice", Amount: 1, Every: "day", Prorate: new(true)}},
+		{"alerts", &ballastv1.SetAllowance{Account: "alice", Amount: 1, Every: "day", Alerts: []uint32{0}}},
+		{"only", &ballastv1.SetVelocity{Account: "alice", Only: []string{"7"}}},
+		{"alerts", &ballastv1.SetVelocity{Account: "alice", CalendarCaps: []*ballastv1.CalendarCap{{Period: "day", Alerts: []uint32{0}}}}},
+		{"add_extra", &ballastv1.AddExtra{Account: "alice", Period: "day", Amount: 1}},
+	} {
+		operations := []*ballastv1.Operation{fakes.Op("x", c.kind)}
+		_, failure := encodeRequest(operations, &admission{latest: math.MaxInt64, version: format.Version3, since: 1, payment: noPayment})
+		if failure == nil || !strings.Contains(failure.Message, "operations[0]."+c.field) || !strings.Contains(failure.Message, "version 4") {
+			t.Errorf("%v at cluster version 3: %v", c.kind, failure)
+		}
+		if failure := refusedRequest(operations...); failure != nil {
+			t.Errorf("%v at cluster version 4: %v", c.kind, failure)
 		}
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"reflect"
 	"strings"
 	"testing"
 
@@ -43,8 +42,8 @@ var badReads = map[string][]any{
 	"GetAccountsRequest.consistency": badConsistency,
 
 	"ListAccountsRequest.prefix": {strings.Repeat("x", 65)}, "ListAccountsRequest.ledger": badFilter,
-	"ListAccountsRequest.include_system": money.Anything,
-	"ListAccountsRequest.page_size":      badPageSize, "ListAccountsRequest.page_token": badPageToken,
+	"ListAccountsRequest.include_system": money.Anything, "ListAccountsRequest.below": {int64(5)}, // without a ledger
+	"ListAccountsRequest.page_size": badPageSize, "ListAccountsRequest.page_token": badPageToken,
 	"ListAccountsRequest.consistency": badConsistency,
 
 	"GetStatementRequest.account": badLookup, "GetStatementRequest.before_sequence": money.Anything,
@@ -132,19 +131,6 @@ func methodOf(request proto.Message) (method string, streams bool) {
 	return method, streams
 }
 
-// set gives a field a value, which may be a list.
-func set(m protoreflect.Message, fd protoreflect.FieldDescriptor, value any) {
-	if !fd.IsList() {
-		m.Set(fd, protoreflect.ValueOf(value))
-		return
-	}
-	m.Clear(fd)
-	list := reflect.ValueOf(value)
-	for i := range list.Len() {
-		m.Mutable(fd).List().Append(protoreflect.ValueOf(list.Index(i).Interface()))
-	}
-}
-
 // TestBadInputOfEveryRead: each bad value of each field of each request that reads is refused, and
 // the field is named.
 func TestBadInputOfEveryRead(t *testing.T) {
@@ -169,7 +155,7 @@ func TestBadInputOfEveryRead(t *testing.T) {
 				request := proto.Clone(good)
 				money.EachField(request.ProtoReflect(), func(m protoreflect.Message, of protoreflect.FieldDescriptor) {
 					if money.KeyOf(of) == key {
-						set(m, of, value)
+						money.SetField(m, of, value)
 					}
 				})
 				if err := ask(fakes.Context(t), m.Conn, request); status.Code(err) != codes.InvalidArgument ||

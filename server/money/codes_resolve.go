@@ -3,7 +3,9 @@ package money
 import (
 	"context"
 	"fmt"
+	"iter"
 	"slices"
+	"strconv"
 
 	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/opinfo"
@@ -11,7 +13,43 @@ import (
 	"github.com/ballastdb/ballast/server/outcome"
 )
 
-func hasCodeName(op *ballastv1.Operation) bool { return op.GetCodeName() != "" }
+// codeLists returns an operation's fields "only". Their codes are names or numbers.
+func codeLists(op *ballastv1.Operation) [][]string {
+	switch k := op.GetKind().(type) {
+	case *ballastv1.Operation_CreateGrant:
+		return [][]string{k.CreateGrant.GetOnly()}
+	case *ballastv1.Operation_SetAllowance:
+		return [][]string{k.SetAllowance.GetOnly()}
+	case *ballastv1.Operation_SetVelocity:
+		return [][]string{k.SetVelocity.GetOnly()}
+	case *ballastv1.Operation_AddExtra:
+		return [][]string{k.AddExtra.GetOnly()}
+	}
+	return nil
+}
+
+// codeNames yields the field and the place of each name of a code in an operation.
+func codeNames(op *ballastv1.Operation) iter.Seq2[string, *string] {
+	return func(yield func(string, *string) bool) {
+		if op.GetCodeName() != "" && !yield("code", &op.CodeName) {
+			return
+		}
+		for _, list := range codeLists(op) {
+			for i := range list[:min(len(list), limits.OnlyCodes)] { // a longer one is refused later
+				if limits.CheckCodeName(list[i]) == nil && !yield("only", &list[i]) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func hasCodeName(op *ballastv1.Operation) bool {
+	for range codeNames(op) {
+		return true
+	}
+	return false
+}
 
 // replaceCodeNames checks the names of codes in operations, and replaces them by their numbers.
 func (a *admission) replaceCodeNames(operations []*ballastv1.Operation) *outcome.Failure {
@@ -19,7 +57,7 @@ func (a *admission) replaceCodeNames(operations []*ballastv1.Operation) *outcome
 		return nil
 	}
 	for i, op := range operations {
-		if !hasCodeName(op) {
+		if op.GetCodeName() == "" {
 			continue
 		}
 		if err := limits.CheckCodeName(op.GetCodeName()); err != nil {
@@ -58,11 +96,11 @@ func (m *Service) resolveKnownCodes(ctx context.Context, operations []*ballastv1
 			name, creates = opinfo.Creates(op)
 		}
 		if creates || hasCodeName(op) {
-			ledgerName := m.ledgerOf(op, created)
+			ledgerName := m.ledgerOf(ctx, op, created)
 			if creates {
 				created[name] = ledgerName
 			}
-			if failure := m.resolveCode(ctx, i, op, ledgerName); failure != nil {
+			if failure := m.resolveCodesOf(ctx, i, op, ledgerName); failure != nil {
 				return failure
 			}
 		}
@@ -74,7 +112,7 @@ func (m *Service) resolveKnownCodes(ctx context.Context, operations []*ballastv1
 }
 
 // ledgerOf returns the ledger of an operation, or "" if what it is about does not exist.
-func (m *Service) ledgerOf(op *ballastv1.Operation, created map[opinfo.Name]string) string {
+func (m *Service) ledgerOf(ctx context.Context, op *ballastv1.Operation, created map[opinfo.Name]string) string {
 	for name := range opinfo.Names(op) {
 		switch owner, isNew := created[name.Key()]; {
 		case name.Class() == opinfo.Ledger && name.ID != "":
@@ -83,33 +121,36 @@ func (m *Service) ledgerOf(op *ballastv1.Operation, created map[opinfo.Name]stri
 		case isNew:
 			return owner
 		default:
-			_, owner, _ = ownerOf(m.cfg.Store, name)
+			_, owner, _ = ownerOf(ctx, m.cfg.Store, name)
 			return owner
 		}
 	}
 	return ""
 }
 
-func (m *Service) resolveCode(ctx context.Context, i int, op *ballastv1.Operation, ledgerName string) *outcome.Failure {
-	if !hasCodeName(op) {
-		return nil
-	}
-	field := fmt.Sprintf("operations[%d].code", i)
-	if ledgerName == "" {
-		// A late retry may name a hold that is forgotten, and must get its first answer.
-		e, found, err := m.cfg.Store.Requested(ctx, []byte(op.GetId()))
-		if err != nil {
-			return notSearched(ctx, err)
+func (m *Service) resolveCodesOf(ctx context.Context, i int, op *ballastv1.Operation, ledgerName string) *outcome.Failure {
+	for field, name := range codeNames(op) {
+		field = fmt.Sprintf("operations[%d].%s", i, field)
+		if ledgerName == "" {
+			// A late retry may name a hold that is forgotten, and must get its first answer.
+			e, found, err := m.cfg.Store.Requested(ctx, []byte(op.GetId()))
+			if err != nil {
+				return notSearched(ctx, err)
+			}
+			if !found {
+				return outcome.Invalid("%s: %q cannot be looked up, because the account, hold, grant, top-up or entry that the operation is "+
+					"about does not exist: create that first, or in the same group", field, *name)
+			}
+			ledgerName = ledgerOfEntry(m.cfg.Store, &e)
 		}
-		if !found {
-			return outcome.Invalid("%s: %q cannot be looked up, because the account, hold, grant, top-up or entry that the operation is "+
-				"about does not exist: create that first, or in the same group", field, op.GetCodeName())
+		switch number, failure := m.codeNumber(field, ledgerName, *name); {
+		case failure != nil:
+			return failure
+		case name == &op.CodeName:
+			op.Code, op.CodeName = number, ""
+		default:
+			*name = strconv.FormatUint(uint64(number), 10)
 		}
-		ledgerName = ledgerOfEntry(m.cfg.Store, &e)
 	}
-	number, failure := m.codeNumber(field, ledgerName, op.GetCodeName())
-	if failure == nil {
-		op.Code, op.CodeName = number, ""
-	}
-	return failure
+	return nil
 }

@@ -47,7 +47,9 @@ func fillMovement(p *ballastv1.Operation, o *format.Operation, t *format.Terms) 
 	case format.KindReverse:
 		p.Kind = &ballastv1.Operation_Reverse{Reverse: &ballastv1.Reverse{Sequence: o.Entry, Amount: o.Amount, InParts: t.InParts}}
 	case format.KindHold:
-		p.Kind = &ballastv1.Operation_Hold{Hold: &ballastv1.Hold{Account: debit, Amount: o.Amount, Timeout: o.Timeout, InParts: o.Parts}}
+		p.Kind = &ballastv1.Operation_Hold{Hold: &ballastv1.Hold{
+			Account: debit, Amount: o.Amount, Timeout: o.Timeout, InParts: o.Parts, NoGrants: t.NoGrants,
+		}}
 	case format.KindCapture:
 		p.Kind = &ballastv1.Operation_CaptureHold{CaptureHold: &ballastv1.CaptureHold{
 			Hold: hold, Amount: o.Amount, CreditAccount: credit, Last: o.Last, Overrun: t.Overrun, SpendGrants: t.SpendGrants,
@@ -56,6 +58,14 @@ func fillMovement(p *ballastv1.Operation, o *format.Operation, t *format.Terms) 
 		p.Kind = &ballastv1.Operation_VoidHold{VoidHold: &ballastv1.VoidHold{Hold: hold}}
 	case format.KindExtend:
 		p.Kind = &ballastv1.Operation_ExtendHold{ExtendHold: &ballastv1.ExtendHold{Hold: hold, Timeout: o.Timeout}}
+	case format.KindPayout:
+		p.Kind = &ballastv1.Operation_Payout{Payout: &ballastv1.Payout{Account: debit, Amount: o.Amount, All: o.Amount == 0}}
+	case format.KindChargeback:
+		b := &ballastv1.Chargeback{Of: &ballastv1.Chargeback_Sequence{Sequence: o.Entry}, Amount: o.Amount, Currency: t.Currency}
+		if o.Entry == 0 {
+			b.Of = &ballastv1.Chargeback_Payment{Payment: string(t.Payment)}
+		}
+		p.Kind = &ballastv1.Operation_Chargeback{Chargeback: b}
 	}
 }
 
@@ -81,17 +91,11 @@ func fillAccountChange(p *ballastv1.Operation, o *format.Operation, t *format.Te
 	case format.KindCloseAccount:
 		p.Kind = &ballastv1.Operation_CloseAccount{CloseAccount: &ballastv1.CloseAccount{Account: account}}
 	case format.KindSetVelocity:
-		caps := &ballastv1.SetVelocity{Account: account}
-		for _, c := range o.Caps {
-			if c.Window != 0 {
-				caps.Caps = append(caps.Caps, capProto(c))
-			}
-		}
-		for i := range t.Caps {
-			caps.CalendarCaps = append(caps.CalendarCaps, calendarCapProto(&t.Caps[i]))
-			caps.CalendarCaps[i].From = fromAsSent(&t.Caps[i].Schedule)
-		}
-		p.Kind = &ballastv1.Operation_SetVelocity{SetVelocity: caps}
+		p.Kind = &ballastv1.Operation_SetVelocity{SetVelocity: setVelocityProto(o, t)}
+	case format.KindAddExtra:
+		p.Kind = &ballastv1.Operation_AddExtra{AddExtra: &ballastv1.AddExtra{
+			Account: account, Period: periodNames[t.Period], Amount: o.Amount, Only: codeTexts(&t.Only),
+		}}
 	case format.KindSetLowBalance:
 		p.Kind = &ballastv1.Operation_SetLowBalance{SetLowBalance: &ballastv1.SetLowBalance{
 			Account: account, Threshold: o.Amount, IgnoreHolds: t.IgnoreHolds,
@@ -106,16 +110,22 @@ func fillCredit(p *ballastv1.Operation, o *format.Operation, t *format.Terms) {
 	case format.KindGrant:
 		p.Kind = &ballastv1.Operation_CreateGrant{CreateGrant: &ballastv1.CreateGrant{
 			Account: account, Amount: o.Amount, ExpiresIn: t.Lifetime, ExpiresAt: t.Expires, Priority: new(uint32(t.Priority)), Free: t.Free,
+			Price: limitIf(t.HasPrice, t.Price), Currency: t.Currency, Only: codeTexts(&t.Only), StartsAt: t.Starts, Warn: t.Warn,
 		}}
 	case format.KindExtendGrant:
 		p.Kind = &ballastv1.Operation_ExtendGrant{ExtendGrant: &ballastv1.ExtendGrant{
 			Grant: string(t.Grant), ExpiresIn: t.Lifetime, ExpiresAt: t.Expires,
 		}}
 	case format.KindRevokeGrant:
-		p.Kind = &ballastv1.Operation_RevokeGrant{RevokeGrant: &ballastv1.RevokeGrant{Grant: string(t.Grant)}}
+		p.Kind = &ballastv1.Operation_RevokeGrant{RevokeGrant: &ballastv1.RevokeGrant{Grant: string(t.Grant), Amount: unlessZero(o.Amount)}}
 	case format.KindSetAllowance:
-		allowance := allowanceProto(account, t.Allowance, t.Priority, t.Free)
+		allowance := allowanceProto(account, t)
 		allowance.From = fromAsSent(&t.Allowance.Schedule)
+		allowance.Price = limitIf(t.HasPrice, t.Price)
+		allowance.AllCodes = unlessZero(t.HasOnly && t.Only.IsAll())
+		if t.Allowance.HasAlerts && len(allowance.Alerts) == 0 {
+			allowance.Alerts = []uint32{0}
+		}
 		p.Kind = &ballastv1.Operation_SetAllowance{SetAllowance: allowance}
 	case format.KindSetTopUp:
 		policy := policyProto(&format.TopUpTerms{

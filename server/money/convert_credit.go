@@ -1,7 +1,7 @@
 package money
 
 import (
-	"fmt"
+	"cmp"
 	"math"
 
 	"github.com/ballastdb/ballast/fsm"
@@ -11,7 +11,7 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// This file converts grants, allowances and calendar caps, in both directions.
+// This file converts grants and allowances, in both directions.
 
 // narrow converts to fewer bits. A value that does not fit stays too large for format.Validate.
 func narrow(n uint32) uint8 { return uint8(min(n, math.MaxUint8)) }
@@ -23,80 +23,73 @@ func priorityOf(given *uint32) uint8 {
 	return narrow(*given)
 }
 
-func (r *operationReader) createGrant(g *ballastv1.CreateGrant) {
+func (r *operationReader) createGrant(g *ballastv1.CreateGrant) error {
 	op, t := &r.op, &r.terms
 	op.Kind, op.Credit, op.Amount = format.KindGrant, r.bytes(g.GetAccount()), g.GetAmount()
 	t.Expires, t.Lifetime, t.Free = g.GetExpiresAt(), g.GetExpiresIn(), g.GetFree()
 	if g != nil {
 		t.Priority = priorityOf(g.Priority)
+		t.HasPrice, t.Price, t.Currency = g.Price != nil, g.GetPrice(), g.GetCurrency()
 	}
+	t.Starts, t.Warn = g.GetStartsAt(), g.GetWarn()
+	return r.only(g.GetOnly(), false)
+}
+
+// only converts the codes of a grant, an allowance or caps. all removes those of an allowance.
+func (r *operationReader) only(codes []string, all bool) (err error) {
+	r.terms.HasOnly = all || len(codes) > 0
+	switch {
+	case len(codes) == 0:
+	case all:
+		err = &format.FieldError{Field: "all_codes", Problem: "not together with only"}
+	default:
+		r.terms.Only, err = codeSetOf(codes)
+	}
+	return err
+}
+
+func (r *operationReader) revokeGrant(g *ballastv1.RevokeGrant) error {
+	r.op.Kind, r.terms.Grant, r.op.Amount = format.KindRevokeGrant, r.bytes(g.GetGrant()), g.GetAmount()
+	if g != nil && g.Amount != nil && g.GetAmount() <= 0 { // 0 would end the grant
+		return &format.FieldError{Field: "amount", Problem: "want 1 to 2^63-1 minor units, or none to end the grant"}
+	}
+	return nil
 }
 
 func (r *operationReader) setAllowance(p *ballastv1.SetAllowance) (err error) {
 	a := &format.AllowanceTerms{Off: p.GetOff(), Amount: p.GetAmount(), Rollover: p.GetRollover(), Times: p.GetTimes(), Now: p.GetNow()}
 	r.op.Kind, r.op.Credit = format.KindSetAllowance, r.bytes(p.GetAccount())
 	r.terms.Allowance, r.terms.Free = a, p.GetFree()
-	switch {
-	case p == nil:
+	r.terms.HasPrice, r.terms.Price, r.terms.Currency = p != nil && p.Price != nil, p.GetPrice(), p.GetCurrency()
+	a.Name, a.Prorate, a.HasAlerts = p.GetName(), p.GetProrate(), len(p.GetAlerts()) > 0
+	a.Alerts, err = alertsOf(p.GetAlerts())
+	switch err = cmp.Or(err, r.only(p.GetOnly(), p.GetAllCodes())); {
+	case p == nil || err != nil:
 	case !a.Off:
 		r.terms.Priority = priorityOf(p.Priority)
 		a.Schedule, err = r.schedule("every", p.GetEvery(), p.GetFrom(), p.GetTimezone())
 	case p.GetEvery()+p.GetFrom()+p.GetTimezone() != "" || p.Priority != nil:
-		err = &format.FieldError{Field: "off", Problem: "want no other field but the account"}
+		err = &format.FieldError{Field: "off", Problem: "want no other field but the account and the name"}
 	}
 	return err
 }
 
-func (r *operationReader) calendarCaps(caps []*ballastv1.CalendarCap) error {
-	if len(caps) > format.MaxAllCaps {
-		return &format.FieldError{Field: "calendar_caps", Problem: fmt.Sprintf("want at most %d, found %d", format.MaxAllCaps, len(caps))}
-	}
-	for _, c := range caps {
-		schedule, err := r.schedule("period", c.GetPeriod(), c.GetFrom(), c.GetTimezone())
-		if err != nil {
-			return err
-		}
-		r.terms.Caps = append(r.terms.Caps, format.CalendarCap{
-			Schedule: schedule, Limit: c.GetLimit(), AlertPercent: narrow(c.GetAlertPercent()),
-		})
-	}
-	return nil
-}
-
-func calendarCapProto(c *format.CalendarCap) *ballastv1.CalendarCap {
-	p := &ballastv1.CalendarCap{Limit: c.Limit, Timezone: c.Zone, AlertPercent: uint32(c.AlertPercent)}
-	p.Period, p.From = scheduleTexts(&c.Schedule)
-	return p
-}
-
-func calendarUseProto(u *format.CalendarCapUse) *ballastv1.CalendarCapUse {
-	return &ballastv1.CalendarCapUse{Cap: calendarCapProto(&u.CalendarCap), Used: u.Used, StartedAt: u.Start, ResetsAt: u.End}
-}
-
-// refusingCapProto returns the cap that refused, or nil.
-func refusingCapProto(r *ledger.Refuser) *ballastv1.RefusingCap {
-	switch {
-	case r.Rolling != nil:
-		return &ballastv1.RefusingCap{Limit: r.Rolling.Limit, Window: r.Rolling.Window, RoomAt: r.RoomAt}
-	case r.Calendar != nil:
-		return &ballastv1.RefusingCap{
-			Limit: r.Calendar.Limit, Period: periodNames[r.Calendar.Period], Timezone: r.Calendar.Zone, RoomAt: r.RoomAt,
-		}
-	}
-	return nil
-}
-
-func allowanceProto(account string, a *format.AllowanceTerms, priority uint8, free bool) *ballastv1.SetAllowance {
+// allowanceProto converts the terms of an allowance. Its codes are numbers.
+func allowanceProto(account string, t *format.Terms) *ballastv1.SetAllowance {
+	a := t.Allowance
 	p := &ballastv1.SetAllowance{
-		Account: account, Off: a.Off, Amount: a.Amount, Timezone: a.Zone, Rollover: a.Rollover, Times: a.Times, Free: free, Now: a.Now,
+		Account: account, Off: a.Off, Amount: a.Amount, Timezone: a.Zone, Rollover: a.Rollover, Times: a.Times, Free: t.Free, Now: a.Now,
+		Price: unlessZero(t.Price), Currency: unlessZero(t.Currency),
+		Name: unlessZero(a.Name), Only: codeTexts(&t.Only), Alerts: alertLevels(&a.Alerts), Prorate: unlessZero(a.Prorate),
 	}
 	if a.Period != 0 {
 		p.Every, p.From = scheduleTexts(&a.Schedule)
-		p.Priority = new(uint32(priority))
+		p.Priority = new(uint32(t.Priority))
 	}
 	return p
 }
 
+// grantProto converts a grant. Its codes are numbers.
 func grantProto(g *ledger.Grant) *ballastv1.GrantRecord {
 	state := ballastv1.GrantState_GRANT_STATE_OPEN
 	switch {
@@ -104,15 +97,43 @@ func grantProto(g *ledger.Grant) *ballastv1.GrantRecord {
 		state = ballastv1.GrantState_GRANT_STATE_REVOKED
 	case g.Ended:
 		state = ballastv1.GrantState_GRANT_STATE_EXPIRED
+	case g.Waiting > 0:
+		state = ballastv1.GrantState_GRANT_STATE_SCHEDULED
 	case g.Left == 0 && g.Held == 0:
 		state = ballastv1.GrantState_GRANT_STATE_SPENT
 	}
-	return &ballastv1.GrantRecord{
+	p := &ballastv1.GrantRecord{
 		Id: g.ID, Account: g.Account, Ledger: g.Ledger, Scale: uint32(g.Scale), State: state, Origin: ballastv1.GrantOrigin(g.Origin),
 		Priority: uint32(g.Priority), Free: g.Free, Amount: g.Amount, Left: g.Left, Held: g.Held, Spent: g.Spent, Expired: g.Expired,
 		Revoked: g.Revoked, Carried: g.Carried, Created: g.Created, ExpiresAt: g.Expires,
 		FirstSequence: g.FirstSequence, LastSequence: g.LastSequence,
+		Only: codeTexts(&g.Only), StartsAt: unlessZero(g.Starts), Waiting: unlessZero(g.Waiting), Warn: unlessZero(g.Warn),
+		Allowance: unlessZero(g.Allowance),
 	}
+	if p.Price, p.Currency = unlessZero(g.Price), unlessZero(g.Currency); g.Price != 0 {
+		p.Deferred = &g.Deferred
+	}
+	return p
+}
+
+// namedCodes does the same as codeTexts for a set in an entry, with the names of the codes.
+func namedCodes(e *fsm.StatementEntry, set *format.CodeSet) []string {
+	texts := codeTexts(set)
+	nameCodesBy(func(code uint32) string { return e.OnlyNames[code] }, texts)
+	return texts
+}
+
+func grantChangeProto(e *fsm.StatementEntry, g *format.GrantChange) *ballastv1.GrantChange {
+	p := &ballastv1.GrantChange{
+		Id: string(g.ID), FirstSequence: g.First, Origin: ballastv1.GrantOrigin(g.Origin), Priority: uint32(g.Priority), Free: g.Free,
+		Amount: g.Amount, Left: g.Left, Held: g.Held, ExpiresAt: g.Expires, Value: valueProto(&g.Value, g.Price),
+		Only: namedCodes(e, &g.Only), StartsAt: unlessZero(g.Starts), Waiting: unlessZero(g.Waiting), Warn: unlessZero(g.Warn),
+		Allowance: unlessZero(g.Allowance),
+	}
+	if p.Value != nil {
+		p.Value.Returned = limitIf(g.HasReturned, g.Returned)
+	}
+	return p
 }
 
 // fillExtension adds an entry's extension to the rest of it.
@@ -122,27 +143,28 @@ func fillExtension(p *ballastv1.Entry, e *fsm.StatementEntry) {
 	for _, part := range x.Parts {
 		p.Parts = append(p.Parts, &ballastv1.GrantPart{
 			Grant: string(part.Grant), FirstSequence: part.First, Amount: part.Amount, Released: part.Released, Free: part.Free,
-			Left: part.Left, Held: part.Held,
+			Left: part.Left, Held: part.Held, Value: valueProto(&part.Value, 0), ChargedBack: unlessZero(part.ChargedBack),
+			Restricted: unlessZero(part.Restricted), Waiting: unlessZero(part.Waiting),
 		})
 	}
-	if g := x.Grant; g != nil {
-		p.Grant = &ballastv1.GrantChange{
-			Id: string(g.ID), FirstSequence: g.First, Origin: ballastv1.GrantOrigin(g.Origin), Priority: uint32(g.Priority), Free: g.Free,
-			Amount: g.Amount, Left: g.Left, Held: g.Held, ExpiresAt: g.Expires,
+	if x.Grant != nil {
+		p.Grant = grantChangeProto(e, x.Grant)
+	}
+	p.DebitRestricted, p.CreditRestricted = unlessZero(x.DebitRestricted.After), unlessZero(x.CreditRestricted.After)
+	if a := x.AllowanceAlert; a != nil {
+		p.AllowanceAlert = &ballastv1.AllowanceAlert{
+			Name: a.Name, Percent: uint32(a.Percent), Spent: a.Spent, Credit: a.Credit, StartedAt: a.Start, EndsAt: a.End,
 		}
 	}
-	if x.Alert != nil {
-		p.Alert = calendarUseProto(x.Alert)
-	}
+	p.Chargeback, p.Disputed, p.ReversesPayout = chargebackProto(x.Chargeback), unlessZero(x.Disputed), unlessZero(x.OfPayout)
+	fillCaps(p, e)
 	t := x.Terms
 	if t == nil {
 		return
 	}
-	for i := range t.Caps {
-		p.CalendarCaps = append(p.CalendarCaps, calendarCapProto(&t.Caps[i]))
-	}
 	if t.Allowance != nil {
-		p.Allowance = allowanceProto(e.CreditAccount, t.Allowance, t.Priority, t.Free)
+		p.Allowance = allowanceProto(e.CreditAccount, t)
+		p.Allowance.Only = namedCodes(e, &t.Only)
 	}
 	if p.Limits != nil {
 		p.Limits.DebtLimit, p.Parent = t.DebtLimit, string(t.Parent)

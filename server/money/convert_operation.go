@@ -18,9 +18,10 @@ type operationReader struct {
 	op      format.Operation
 	terms   format.Terms
 	scratch []byte
-	// original and hasZone are those of the admission. zones are those that the request has named
-	// so far.
+	// original, payment and hasZone are those of the admission. zones are those that the request
+	// has named so far.
 	original originalFunc
+	payment  paymentFunc
 	hasZone  func(*format.Zone) bool
 	zones    []*format.Zone
 	// now is the issue time of operations that have none, unless their id contains it. 0: it is
@@ -54,16 +55,25 @@ func (r *operationReader) read(p *ballastv1.Operation) (*format.Operation, error
 	if err := format.Validate(&r.op); err != nil {
 		return nil, err
 	}
-	if r.op.Kind == format.KindReverse {
-		moved, source, err := r.original(r.op.Entry)
-		if err != nil {
-			return nil, err
-		}
-		if r.op.Original = moved; source != nil {
-			r.op.Facts = &format.Facts{Source: source}
-		}
+	if err := r.lookUp(); err != nil {
+		return nil, err
 	}
 	return &r.op, nil
+}
+
+// lookUp adds what the journal has about the entry that the operation names, if it names one.
+func (r *operationReader) lookUp() (err error) {
+	var facts format.Facts
+	switch op := &r.op; {
+	case op.Entry != 0:
+		op.Original, facts.Source, err = r.original(op.Entry)
+	case len(r.terms.Payment) > 0:
+		op.Original, facts, err = r.payment(r.terms.Payment)
+	}
+	if facts.Source != nil || facts.Payment != 0 {
+		r.op.Facts = new(facts)
+	}
+	return err
 }
 
 func (r *operationReader) kind(p *ballastv1.Operation) error {
@@ -100,6 +110,8 @@ func (r *operationReader) kind(p *ballastv1.Operation) error {
 		op.Kind, op.Credit = format.KindCloseAccount, r.bytes(k.CloseAccount.GetAccount())
 	case *ballastv1.Operation_SetVelocity:
 		return r.setVelocity(k.SetVelocity)
+	case *ballastv1.Operation_AddExtra:
+		return r.addExtra(k.AddExtra)
 	case *ballastv1.Operation_SetLowBalance:
 		op.Kind, op.Credit, op.Amount = format.KindSetLowBalance, r.bytes(k.SetLowBalance.GetAccount()), k.SetLowBalance.GetThreshold()
 		t.IgnoreHolds = k.SetLowBalance.GetIgnoreHolds()
@@ -115,6 +127,7 @@ func (r *operationReader) kind(p *ballastv1.Operation) error {
 	case *ballastv1.Operation_Hold:
 		op.Kind, op.Debit, op.Amount = format.KindHold, r.bytes(k.Hold.GetAccount()), k.Hold.GetAmount()
 		op.Timeout, op.Parts = k.Hold.GetTimeout(), k.Hold.GetInParts()
+		t.NoGrants = k.Hold.GetNoGrants()
 	case *ballastv1.Operation_CaptureHold:
 		c := k.CaptureHold
 		op.Kind, op.Hold, op.Amount = format.KindCapture, r.bytes(c.GetHold()), c.GetAmount()
@@ -132,12 +145,18 @@ func (r *operationReader) kind(p *ballastv1.Operation) error {
 	case *ballastv1.Operation_SettleTopUp:
 		return r.settleTopUp(k.SettleTopUp)
 	case *ballastv1.Operation_CreateGrant:
-		r.createGrant(k.CreateGrant)
+		return r.createGrant(k.CreateGrant)
 	case *ballastv1.Operation_ExtendGrant:
 		g := k.ExtendGrant
 		op.Kind, t.Grant, t.Expires, t.Lifetime = format.KindExtendGrant, r.bytes(g.GetGrant()), g.GetExpiresAt(), g.GetExpiresIn()
 	case *ballastv1.Operation_RevokeGrant:
-		op.Kind, t.Grant = format.KindRevokeGrant, r.bytes(k.RevokeGrant.GetGrant())
+		return r.revokeGrant(k.RevokeGrant)
+	case *ballastv1.Operation_Payout:
+		return r.payout(k.Payout)
+	case *ballastv1.Operation_Chargeback:
+		b := k.Chargeback
+		op.Kind, op.Entry, op.Amount = format.KindChargeback, b.GetSequence(), b.GetAmount()
+		t.Payment, t.Currency = r.bytes(b.GetPayment()), b.GetCurrency()
 	case *ballastv1.Operation_SetAllowance:
 		return r.setAllowance(k.SetAllowance)
 	default:
@@ -164,21 +183,6 @@ func (r *operationReader) createLedger(c *ballastv1.CreateLedger) error {
 	op.Kind, op.Ledger, op.Asset = format.KindCreateLedger, r.bytes(c.GetName()), r.bytes(c.GetAsset())
 	op.Scale = uint8(c.GetScale())
 	return nil
-}
-
-func (r *operationReader) setVelocity(v *ballastv1.SetVelocity) error {
-	op := &r.op
-	op.Kind, op.Credit = format.KindSetVelocity, r.bytes(v.GetAccount())
-	if n := len(v.GetCaps()); n > format.MaxCaps {
-		return &format.FieldError{Field: "caps", Problem: fmt.Sprintf("want at most %d, found %d", format.MaxCaps, n)}
-	}
-	for i, c := range v.GetCaps() {
-		if c.GetWindow() == 0 { // it would mean "no cap"
-			return &format.FieldError{Field: "caps", Problem: "want windows of 1 second to 400 days, found 0"}
-		}
-		op.Caps[i] = format.Cap{Window: c.GetWindow(), Limit: c.GetLimit()}
-	}
-	return r.calendarCaps(v.GetCalendarCaps())
 }
 
 func (r *operationReader) setTopUpPolicy(p *ballastv1.SetTopUpPolicy) error {

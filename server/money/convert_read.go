@@ -9,29 +9,24 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
+// accountProto converts an account. The codes of its caps are numbers: see nameCodesOf.
 func accountProto(a *ledger.Account) *ballastv1.Account {
 	p := &ballastv1.Account{
 		Id: a.ID, Ledger: a.Ledger, Scale: uint32(a.Scale), Posted: a.Posted, Held: a.Held, Floor: a.Floor,
 		Available: a.Available, Version: a.Version, Frozen: a.Frozen, FrozenCredits: a.FrozenCredits, Closed: a.Closed,
 		System: a.System, LastSequence: a.LastSequence, LowBalance: a.LowBalance, Low: a.Low,
-		LowIgnoresHolds: a.LowIgnoresHolds, Granted: a.Granted, DebtLimit: a.DebtLimit, Parent: a.Parent,
+		LowIgnoresHolds: a.LowIgnoresHolds, Granted: a.Granted, DebtLimit: a.DebtLimit, Parent: a.Parent, Restricted: unlessZero(a.Restricted),
 	}
 	if a.HasCeiling {
 		p.Ceiling = &a.Ceiling
 	}
-	for _, c := range a.Caps {
-		if c.Window != 0 {
-			p.Caps = append(p.Caps, &ballastv1.CapUse{Cap: capProto(c.Cap), Counted: c.Counted})
-		}
-	}
-	for i := range a.CalendarCaps {
-		p.CalendarCaps = append(p.CalendarCaps, calendarUseProto(&a.CalendarCaps[i]))
+	p.Caps, p.CalendarCaps = capUsesProto(&a.Caps, a.CalendarCaps)
+	for i := range a.CodeCaps {
+		list := &ballastv1.CodeCaps{Only: codeTexts(&a.CodeCaps[i].Only)}
+		list.Caps, list.CalendarCaps = capUsesProto(&a.CodeCaps[i].Caps, a.CodeCaps[i].CalendarCaps)
+		p.CodeCaps = append(p.CodeCaps, list)
 	}
 	return p
-}
-
-func capProto(c format.Cap) *ballastv1.VelocityCap {
-	return &ballastv1.VelocityCap{Window: c.Window, Limit: c.Limit}
 }
 
 func ledgerProto(l *ledger.LedgerInfo) *ballastv1.Ledger {
@@ -45,7 +40,7 @@ func EntryProto(e *fsm.StatementEntry) *ballastv1.Entry {
 		DebitAccount: e.DebitAccount, CreditAccount: e.CreditAccount, Amount: e.Amount, DebitPosted: e.DebitPosted,
 		CreditPosted: e.CreditPosted, EventTime: e.EventTime, Code: e.Code, CodeName: e.CodeName, Reference: string(e.Reference),
 		Asked: e.Asked, ReversedSequence: e.Original, Ledger: e.LedgerName, Scale: uint32(e.LedgerScale), Asset: string(e.Asset),
-		Caller: string(e.Caller),
+		Caller: string(e.Caller), GroupPlace: unlessZero(ballastv1.GroupPlace(e.Fingerprint.Place)),
 	}
 	switch e.Kind {
 	case format.EntryAccountCreated, format.EntryLimitsSet:
@@ -86,7 +81,8 @@ func EntryProto(e *fsm.StatementEntry) *ballastv1.Entry {
 
 func pastBalanceProto(b *fsm.PastBalance, state *ballastv1.ReadState) *ballastv1.GetPastBalanceResponse {
 	return &ballastv1.GetPastBalanceResponse{
-		Posted: b.Posted, Ledger: b.Account.Ledger, Scale: uint32(b.Account.Scale), Sequence: b.Sequence, LastSequence: b.LastSequence,
+		Restricted: unlessZero(b.Restricted),
+		Posted:     b.Posted, Ledger: b.Account.Ledger, Scale: uint32(b.Account.Scale), Sequence: b.Sequence, LastSequence: b.LastSequence,
 		Final: b.Final, State: state,
 	}
 }

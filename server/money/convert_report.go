@@ -70,7 +70,9 @@ func sumsProto(s *sums.Sums) (all, free *ballastv1.Sums) {
 	if s.Free != (sums.Columns{}) {
 		free = columnsProto(&s.Free)
 	}
-	return columnsProto(&s.All), free
+	all = columnsProto(&s.All)
+	all.OpeningOwed, all.ClosingOwed = unlessZero(s.OpeningOwed), unlessZero(s.ClosingOwed)
+	return all, free
 }
 
 func columnsProto(c *sums.Columns) *ballastv1.Sums {
@@ -78,7 +80,8 @@ func columnsProto(c *sums.Columns) *ballastv1.Sums {
 	return &ballastv1.Sums{
 		Opening: c.Opening, PaidIn: m[sums.PaidIn], Granted: m[sums.Granted],
 		TransferredIn: m[sums.TransferredIn], TransferredOut: m[sums.TransferredOut],
-		Used: m[sums.Used], Refunded: m[sums.Refunded], Expired: m[sums.Expired], Revoked: m[sums.Revoked], Closing: c.Closing,
+		Used: m[sums.Used], Refunded: m[sums.Refunded], Expired: m[sums.Expired], Revoked: c.AllRevoked(), Closing: c.Closing,
+		PaidOut: unlessZero(m[sums.PaidOut]), ChargedBack: unlessZero(m[sums.ChargedBack]),
 	}
 }
 

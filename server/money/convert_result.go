@@ -30,7 +30,7 @@ func (n accountNamer) of(i int, r *format.Result, logTime int64) (id string, ref
 		return id, nil
 	}
 	refuser := n.refuser(r, cmp.Or(r.At, logTime))
-	return refuser.Account, refusingCapProto(&refuser)
+	return refuser.Account, refusingCapProto(refuser.Cap, refuser.Code)
 }
 
 // rememberedResult converts a result that the state remembers.
@@ -38,7 +38,7 @@ func rememberedResult(s *ledger.State, r *format.Result) *ballastv1.Result {
 	p := &ballastv1.Result{}
 	if fillResult(p, r); r.Account != 0 {
 		refuser := s.RefuserOf(r, r.At)
-		p.Account, p.Cap = refuser.Account, refusingCapProto(&refuser)
+		p.Account, p.Cap = refuser.Account, refusingCapProto(refuser.Cap, refuser.Code)
 	}
 	return p
 }
@@ -72,4 +72,6 @@ func fillResult(p *ballastv1.Result, r *format.Result) {
 	p.Amount = r.Amount
 	p.Version = r.Version
 	p.AnsweredAt = r.At
+	p.Restricted = unlessZero(r.Restricted)
+	p.NextAllowanceAt = unlessZero(r.NextAllowance())
 }

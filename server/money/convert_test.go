@@ -28,7 +28,11 @@ func setEach(m proto.Message, check func(field string, with proto.Message)) {
 			continue
 		}
 		with := proto.Clone(m)
-		with.ProtoReflect().Set(fd, valueOf(fd))
+		if fd.IsList() {
+			with.ProtoReflect().Mutable(fd).List().Append(valueOf(fd))
+		} else {
+			with.ProtoReflect().Set(fd, valueOf(fd))
+		}
 		check(string(fd.Name()), with)
 	}
 }
@@ -39,7 +43,10 @@ func valueOf(fd protoreflect.FieldDescriptor) protoreflect.Value {
 	case protoreflect.BoolKind:
 		return protoreflect.ValueOfBool(true)
 	case protoreflect.StringKind:
-		if text, ok := map[protoreflect.Name]string{"every": "month", "from": "2027-01-31T06:30", "timezone": "Europe/Berlin"}[fd.Name()]; ok {
+		texts := map[protoreflect.Name]string{
+			"every": "3months", "from": "2027-01-31T06:30", "timezone": "Europe/Berlin", "currency": "JPY", "only": "7", "period": "week",
+		}
+		if text, ok := texts[fd.Name()]; ok {
 			return protoreflect.ValueOfString(text)
 		}
 		return protoreflect.ValueOfString("set-" + strings.ReplaceAll(string(fd.Name()), "_", "-")[:1])
@@ -65,6 +72,7 @@ func valueOf(fd protoreflect.FieldDescriptor) protoreflect.Value {
 func TestOperationConversionIsComplete(t *testing.T) {
 	moved := format.Original{Kind: format.EntryCredit, Credit: 2, Amount: 9}
 	reader := operationReader{original: func(uint64) (format.Original, *format.Extension, error) { return moved, nil, nil }}
+	reader.payment = func([]byte) (format.Original, format.Facts, error) { return moved, format.Facts{Payment: 5}, nil }
 	check := func(name string, p *ballastv1.Operation) {
 		t.Helper()
 		if strings.HasPrefix(name, "create_") && strings.HasSuffix(name, ".if_version") {
@@ -81,13 +89,21 @@ func TestOperationConversionIsComplete(t *testing.T) {
 			p = fakes.Op("id", &ballastv1.SetAllowance{Account: "x", Off: true})
 		case "extend_grant.expires_at":
 			p.GetExtendGrant().ExpiresIn = 0
+		case "create_grant.currency":
+			p.GetCreateGrant().Price = new(int64(3))
+		case "set_allowance.currency":
+			p.GetSetAllowance().Price = new(int64(3))
+		case "create_grant.warn":
+			p.GetCreateGrant().ExpiresIn = 3
+		case "payout.all":
+			p.GetPayout().Amount = 0
 		}
 		o, err := reader.read(p)
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			return
 		}
-		if (o.Kind == format.KindReverse) != (o.Original == moved) {
+		if (o.Kind == format.KindReverse || o.Kind == format.KindChargeback) != (o.Original == moved) {
 			t.Errorf("%s: the original is %+v", name, o.Original)
 		}
 		if got := OperationProto(o); !proto.Equal(got, p) {
@@ -106,8 +122,10 @@ func TestOperationConversionIsComplete(t *testing.T) {
 		"set_velocity": &ballastv1.SetVelocity{Account: "x", Caps: []*ballastv1.VelocityCap{
 			{Window: format.MinCapWindow, Limit: 7}, {Window: format.MaxCapWindow},
 		}, CalendarCaps: []*ballastv1.CalendarCap{
-			{Period: "day", Limit: 3}, {Period: "year", Timezone: "Asia/Tokyo", From: "2027-04-01", AlertPercent: 9},
+			{Period: "day", Limit: 3, Alerts: []uint32{5, 100}},
+			{Period: "year", Timezone: "Asia/Tokyo", From: "2027-04-01", AlertPercent: 9},
 		}},
+		"add_extra":       &ballastv1.AddExtra{Account: "x", Period: "day", Amount: -1},
 		"set_low_balance": &ballastv1.SetLowBalance{Account: "x", Threshold: 1},
 		"transfer_up_to":  &ballastv1.TransferUpTo{DebitAccount: "x", Amount: 1},
 		"bounded_change":  &ballastv1.BoundedChange{Account: "x", Amount: -1},
@@ -126,6 +144,8 @@ func TestOperationConversionIsComplete(t *testing.T) {
 		"extend_grant":  &ballastv1.ExtendGrant{Grant: "x", ExpiresIn: 1},
 		"revoke_grant":  &ballastv1.RevokeGrant{Grant: "x"},
 		"set_allowance": &ballastv1.SetAllowance{Account: "x", Amount: 1, Every: "week", Priority: new(uint32)},
+		"payout":        &ballastv1.Payout{Account: "x", Amount: 1},
+		"chargeback":    &ballastv1.Chargeback{Of: &ballastv1.Chargeback_Payment{Payment: "x"}},
 		"lease_top_up":  &ballastv1.LeaseTopUp{TopUp: "x", Timeout: format.MinLease},
 		"settle_top_up": &ballastv1.SettleTopUp{TopUp: "x", Outcome: ballastv1.TopUpOutcome_TOP_UP_OUTCOME_DECLINED},
 	}
@@ -160,7 +180,11 @@ func fill(v reflect.Value) {
 			fill(f)
 		case reflect.Array:
 			for j := range f.Len() {
-				fill(f.Index(j))
+				if f.Index(j).CanUint() {
+					f.Index(j).SetUint(uint64(j + 1))
+				} else {
+					fill(f.Index(j))
+				}
 			}
 		case reflect.Bool:
 			f.SetBool(true)
@@ -180,6 +204,8 @@ func fill(v reflect.Value) {
 				f.Set(reflect.MakeSlice(f.Type(), 1, 1))
 				fill(f.Index(0))
 			}
+		case reflect.Map:
+			f.Set(reflect.MakeMap(f.Type()))
 		case reflect.Pointer:
 			f.Set(reflect.New(f.Type().Elem()))
 			fill(f.Elem())
@@ -208,13 +234,18 @@ func TestAnswersAreFilledCompletely(t *testing.T) {
 	for entry.Kind = 1; entry.Kind <= format.EntryNewest; entry.Kind++ {
 		proto.Merge(entries, EntryProto(&entry))
 	}
+	entry.Extension.Terms.Allowance = nil // terms without one are about caps
+	proto.Merge(entries, EntryProto(&entry))
 	told := policyResponse(&policy)
 	told.State, told.Policy.Resume = &ballastv1.ReadState{}, true // only entries have resume
 	answer := submitResponse(commit.Applied{Results: []format.Result{result}, LogTime: 1},
 		[]*ballastv1.Operation{fakes.Credit("c", "x", 1)}, slotName)
+	entries.Allowance.AllCodes = new(true)            // only operations have it
+	answer.Results[0].NextAllowanceAt = new(int64(1)) // only one refusal has it
 	for _, m := range []proto.Message{
+		entries.GetAllowanceAlert(),
 		answer, answer.GetResults()[0], accountProto(&account), ledgerProto(&info), entries, entries.GetHold(), entries.GetLimits(),
-		entries.GetFreeze(), entries.GetLowBalance(),
+		entries.GetFreeze(), entries.GetLowBalance(), entries.GetChargeback(), entries.GetGrant().GetValue(),
 		grantProto(&grant), entries.GetGrant(), entries.GetParts()[0], entries.GetAllowance(), entries.GetAlert(), entries.GetAlert().GetCap(),
 		holdProto(&hold), capProto(entry.Caps[0]), entries.GetTopUp(), entries.GetTopUpPolicy(), topUpProto(&topUp), told, told.GetPolicy(),
 	} {

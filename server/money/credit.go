@@ -23,6 +23,7 @@ func (m *Service) GetGrant(ctx context.Context, r *ballastv1.GetGrantRequest) (*
 			response.Grant = grantProto(&g)
 		}
 	})
+	m.nameCodes(response.GetGrant().GetLedger(), response.GetGrant().GetOnly())
 	if err == nil && response.Grant == nil {
 		return nil, outcome.NotFound("id: there is no grant %q, or it ended too long ago: the account's statement has its entries",
 			outcome.Clip(r.GetId()))
@@ -84,6 +85,7 @@ func (m *Service) ListGrants(ctx context.Context, r *ballastv1.ListGrantsRequest
 	response := &ballastv1.ListGrantsResponse{NextPageToken: numberedToken(next), State: state}
 	for i := range grants {
 		response.Grants = append(response.Grants, grantProto(&grants[i]))
+		m.nameCodes(grants[i].Ledger, response.Grants[i].GetOnly())
 	}
 	return answerRead(response, err)
 }
@@ -95,34 +97,66 @@ func (m *Service) GetAllowance(ctx context.Context, r *ballastv1.GetAllowanceReq
 	var has bool
 	state, err := m.readOfAccount(ctx, r.GetAccount(), r.GetConsistency(), func(s *ledger.State, id []byte) (known bool) {
 		account, _ = s.Account(id)
-		a, known, has = s.Allowance(id)
+		a, known, has = s.Allowance(id, r.GetName())
 		return known
 	})
-	if err != nil {
+	switch {
+	case err != nil:
 		return nil, err
+	case !has && r.GetName() != "":
+		return nil, outcome.NotFound("name: %q has no allowance named %q", outcome.Clip(r.GetAccount()), outcome.Clip(r.GetName()))
+	case !has:
+		return nil, outcome.NotFound("account: %q never had an allowance without a name", outcome.Clip(r.GetAccount()))
 	}
-	if !has {
-		return nil, outcome.NotFound("account: %q never had an allowance", outcome.Clip(r.GetAccount()))
+	response := m.allowanceResponse(&account, &a)
+	response.State = state
+	return response, nil
+}
+
+// ListAllowances implements ballastv1.AllowanceServiceServer.
+func (m *Service) ListAllowances(ctx context.Context, r *ballastv1.ListAllowancesRequest) (*ballastv1.ListAllowancesResponse, error) {
+	var list []ledger.Allowance
+	var account ledger.Account
+	state, err := m.readOfAccount(ctx, r.GetAccount(), r.GetConsistency(), func(s *ledger.State, id []byte) (known bool) {
+		account, _ = s.Account(id)
+		list, known = s.Allowances(id)
+		return known
+	})
+	response := &ballastv1.ListAllowancesResponse{State: state}
+	for i := range list {
+		response.Allowances = append(response.Allowances, m.allowanceResponse(&account, &list[i]))
 	}
+	return answerRead(response, err)
+}
+
+func (m *Service) allowanceResponse(account *ledger.Account, a *ledger.Allowance) *ballastv1.GetAllowanceResponse {
+	terms := format.Terms{Allowance: &a.AllowanceTerms, Priority: a.Priority, Free: a.Free, Price: a.Price, Currency: a.Currency, Only: a.Only}
 	response := &ballastv1.GetAllowanceResponse{
-		Allowance: allowanceProto(account.ID, &a.AllowanceTerms, a.Priority, a.Free), Ledger: account.Ledger, Scale: uint32(account.Scale),
-		State: state,
+		Allowance: allowanceProto(account.ID, &terms), Ledger: account.Ledger, Scale: uint32(account.Scale), CutByCeiling: a.CutByCeiling,
+		Credit: unlessZero(a.Credit), Spent: limitIf(a.Credit != 0, a.Spent),
 	}
+	m.nameCodes(account.Ledger, response.GetAllowance().GetOnly())
 	if a.Number > 0 {
 		response.Period, response.StartedAt, response.EndsAt = uint32(a.Number), a.Start, a.End
 	}
-	response.CutByCeiling = a.CutByCeiling
 	if a.Renews {
 		response.RenewsAt = a.End
 	}
-	return response, nil
+	return response
 }
 
 // GetBudget implements ballastv1.CreditServiceServer.
 func (m *Service) GetBudget(ctx context.Context, r *ballastv1.GetBudgetRequest) (*ballastv1.GetBudgetResponse, error) {
+	code, err := m.codeOfAccount(ctx, r)
+	if err != nil {
+		return nil, err
+	}
 	var levels []ledger.Account
+	var spendable int64
 	state, err := m.readOfAccount(ctx, r.GetAccount(), r.GetConsistency(), func(s *ledger.State, id []byte) bool {
-		levels = s.Levels(id)
+		if levels = s.Levels(id); len(levels) > 0 {
+			spendable = s.SpendableFor(levels, code)
+		}
 		return len(levels) > 0
 	})
 	if err != nil {
@@ -132,11 +166,32 @@ func (m *Service) GetBudget(ctx context.Context, r *ballastv1.GetBudgetRequest) 
 	if a.System {
 		return nil, outcome.Invalid("account: want a customer's account, found the system account %q, which has no budget", a.ID)
 	}
-	response := &ballastv1.GetBudgetResponse{Spendable: a.Spendable(), Ledger: a.Ledger, Scale: uint32(a.Scale), State: state}
+	response := &ballastv1.GetBudgetResponse{Spendable: spendable, Ledger: a.Ledger, Scale: uint32(a.Scale), State: state}
 	for i := range levels {
 		response.Levels = append(response.Levels, accountProto(&levels[i]))
 	}
+	nameCodesOf(m.cfg.Store, response.GetLevels())
 	return response, nil
+}
+
+// codeOfAccount returns the code that a request names in its account's ledger, or 0.
+func (m *Service) codeOfAccount(ctx context.Context, r *ballastv1.GetBudgetRequest) (uint32, error) {
+	if r.GetCode() == "" {
+		return 0, nil
+	}
+	var account ledger.Account
+	_, err := m.readOfAccount(ctx, r.GetAccount(), r.GetConsistency(), func(s *ledger.State, id []byte) (known bool) {
+		account, known = s.Account(id)
+		return known
+	})
+	if err != nil {
+		return 0, err
+	}
+	code, failure := m.codeNumber("code", account.Ledger, r.GetCode())
+	if failure != nil {
+		return 0, failure
+	}
+	return code, nil
 }
 
 // ListChildren implements ballastv1.CreditServiceServer.
@@ -155,5 +210,6 @@ func (m *Service) ListChildren(ctx context.Context, r *ballastv1.ListChildrenReq
 	for i := range children {
 		response.Accounts = append(response.Accounts, accountProto(&children[i]))
 	}
+	nameCodesOf(m.cfg.Store, response.GetAccounts())
 	return answerRead(response, err)
 }

@@ -27,6 +27,7 @@ import (
 // BookStore is the source of exports. *fsm.FSM implements it.
 type BookStore interface {
 	commit.AppliedState
+	CodeStore
 	ReadIndexed(read func(state *ledger.State, index uint64))
 	// PinAccounts keeps all accounts as they are now, for reading. It fails once more than most
 	// bytes have changed before they were read.
@@ -116,6 +117,7 @@ func (b *Books) ExportAccounts(
 	flush := func() error {
 		rows := len(piece)
 		defer func() { piece = nil }()
+		nameCodesOf(b.cfg.Store, piece)
 		return d.send(&ballastv1.ExportAccountsResponse{Accounts: piece}, rows)
 	}
 	err = accounts.each(func(a *ledger.Account) error {

@@ -84,6 +84,9 @@ func accountQuery(r *ballastv1.ListAccountsRequest) (ledger.AccountQuery, *outco
 		return query, outcome.Invalid("ledger: want 1 to %d of a-z, 0-9, '-', '_', '.', found %q",
 			format.MaxLedgerLen, outcome.Clip(r.GetLedger()))
 	}
+	if query.HasBelow, query.Below = r.Below != nil, r.GetBelow(); query.HasBelow && query.Ledger == "" {
+		return query, outcome.Invalid("ledger: it is missing: below is an amount of one ledger")
+	}
 	var failure *outcome.Failure
 	if query.Limit, failure = pageSize(r.GetPageSize()); failure != nil {
 		return query, failure
@@ -170,11 +173,13 @@ func (m *Service) readAccounts(
 ) (*ballastv1.ReadState, error) {
 	for {
 		var early bool
+		var accounts []*ballastv1.Account
 		seen, err := m.read(ctx, consistency, func(s *ledger.State) {
-			accounts := fn(s)
+			accounts = fn(s)
 			early = s.HasDue() && slices.ContainsFunc(accounts, (*ballastv1.Account).GetSystem)
 		})
 		if err != nil || !early {
+			nameCodesOf(m.cfg.Store, accounts)
 			return seen, err
 		}
 		if err := m.awaitWritten(ctx, seen.GetLogTime()); err != nil {

@@ -33,9 +33,12 @@ const (
 	reportHeartbeat = 10 * time.Second
 )
 
-// Reports is the report service. Its streams are exports, and usage is an ordinary read.
+// Reports is the services of reports, revenue and spenders. Their streams are exports, and their
+// other calls are ordinary reads.
 type Reports struct {
 	ballastv1.UnimplementedReportServiceServer
+	ballastv1.UnimplementedRevenueServiceServer
+	ballastv1.UnimplementedSpenderServiceServer
 	money *Service
 	books *Books
 	store *sums.Store
@@ -51,39 +54,65 @@ func NewReports(money *Service, books *Books, store *sums.Store) *Reports {
 	}
 }
 
-// GetUsage implements ballastv1.ReportServiceServer.
-func (s *Reports) GetUsage(ctx context.Context, r *ballastv1.GetUsageRequest) (*ballastv1.GetUsageResponse, error) {
+// usageRequest is what the requests that walk one account's entries have in common.
+type usageRequest interface {
+	GetAccount() string
+	GetPeriod() *ballastv1.Period
+	GetConsistency() ballastv1.Consistency
+}
+
+// walk checks a request, and calls do when the state is fresh enough and a place is free. It
+// returns the period as answers show it.
+func (s *Reports) walk(
+	ctx context.Context, r usageRequest, do func(context.Context, sums.Period) (sums.Head, error),
+) (*ballastv1.Period, *ballastv1.ReadState, error) {
 	if failure := checkRead("account", r.GetAccount(), format.MaxAccountLen); failure != nil {
-		return nil, failure
+		return nil, nil, failure
 	}
 	shown, period, failure := checkPeriod(r.GetPeriod())
 	if failure != nil {
-		return nil, failure
+		return nil, nil, failure
 	}
 	ctx, cancel := s.money.withTimeout(ctx, 0)
 	defer cancel()
 	seen, err := s.money.fresh(ctx, r.GetConsistency())
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	release, err := s.usage.Take(ctx, access.Caller(ctx))
 	if err != nil {
-		return nil, outcome.OfContext(err, ballastv1.Outcome_OUTCOME_NOT_DONE)
+		return nil, nil, outcome.OfContext(err, ballastv1.Outcome_OUTCOME_NOT_DONE)
 	}
 	defer release()
-	head, totals, err := s.store.Usage(ctx, r.GetAccount(), period)
+	head, err := do(ctx, period)
 	switch {
 	case errors.Is(err, fsm.ErrUnknownAccount):
-		return nil, outcome.UnknownAccount(r.GetAccount())
+		return nil, nil, outcome.UnknownAccount(r.GetAccount())
 	case errors.Is(err, sums.ErrSystemAccount):
-		return nil, outcome.Invalid("account: %q is one of the ledger's own accounts, and has no usage: ask for a report", r.GetAccount())
+		return nil, nil, outcome.Invalid("account: %q is one of the ledger's own accounts, and has no usage: ask for a report", r.GetAccount())
+	case errors.Is(err, sums.ErrPage):
+		return nil, nil, outcome.Invalid("page_token: %v: begin again with the first page", err)
 	case err != nil:
-		return nil, sumsFailure(ctx, err)
+		return nil, nil, sumsFailure(ctx, err)
 	}
 	if failure := s.money.cfg.Gate.Err(); failure != nil {
-		return nil, s.money.hinted(failure)
+		return nil, nil, s.money.hinted(failure)
 	}
 	seen.Index, seen.LogTime = head.Index, head.LogTime
+	return shown, seen, nil
+}
+
+// GetUsage implements ballastv1.ReportServiceServer.
+func (s *Reports) GetUsage(ctx context.Context, r *ballastv1.GetUsageRequest) (*ballastv1.GetUsageResponse, error) {
+	var head sums.Head
+	var totals sums.Totals
+	shown, seen, err := s.walk(ctx, r, func(ctx context.Context, period sums.Period) (_ sums.Head, err error) {
+		head, totals, err = s.store.Usage(ctx, r.GetAccount(), period)
+		return head, err
+	})
+	if err != nil {
+		return nil, err
+	}
 	name := s.codeNamer(head.Ledger.Name)
 	response := &ballastv1.GetUsageResponse{
 		Head: s.headProto(&head, shown), Account: r.GetAccount(), State: seen, UnknownCodes: totals.UnknownCodes,
@@ -146,7 +175,7 @@ func (s *Reports) ExportBalances(
 		add: func(piece *response, row *sums.Row) bool {
 			piece.Balances = append(piece.Balances, &ballastv1.AccountBalance{
 				Account: row.Account, Ledger: row.Ledger, Scale: uint32(row.Scale), Parent: row.Parent, System: row.System,
-				Posted: row.All.Closing, Free: row.Free.Closing,
+				Posted: row.All.Closing, Free: row.Free.Closing, Restricted: unlessZero(row.Restricted),
 			})
 			return true
 		},
@@ -270,7 +299,7 @@ func reportFailure(ctx context.Context, err error) error {
 }
 
 func sumsFailure(ctx context.Context, err error) *outcome.Failure {
-	if errors.Is(err, sums.ErrOverflow) || errors.Is(err, sums.ErrTooLarge) {
+	if errors.Is(err, sums.ErrOverflow) || errors.Is(err, sums.ErrTooLarge) || errors.Is(err, sums.ErrTooManySpenders) {
 		return outcome.Invalid("period: %v: ask for a shorter period, or for fewer accounts", err)
 	}
 	return journalFailure(ctx, err)

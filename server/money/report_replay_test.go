@@ -257,14 +257,26 @@ func byDay(lines []line, p *ballastv1.Period, zone *time.Location, children bool
 func (r *replay) usage(account string, p *ballastv1.Period, zone *time.Location) *ballastv1.GetUsageResponse {
 	lines := r.linesOf(account)
 	u := &ballastv1.GetUsageResponse{Account: account, Codes: byCode(lines, p), Children: byChild(lines, p), Days: byDay(lines, p, zone, true)}
-	u.Sums, u.Free = addUp(lines, p, true)
+	if u.Sums, u.Free = addUp(lines, p, true); !strings.HasPrefix(account, "@") {
+		addOwed(u.Sums, u.Sums)
+	}
 	return u
+}
+
+// addOwed adds to sums what a customer's account owes, given its own.
+func addOwed(sums, of *ballastv1.Sums) {
+	if of.GetOpening() < 0 {
+		sums.OpeningOwed = new(sums.GetOpeningOwed() - of.GetOpening())
+	}
+	if of.GetClosing() < 0 {
+		sums.ClosingOwed = new(sums.GetClosingOwed() - of.GetClosing())
+	}
 }
 
 // report returns a whole report as one message.
 func (r *replay) report(q *ballastv1.ExportReportRequest, zone *time.Location) *ballastv1.ExportReportResponse {
 	var customers []string
-	whole, p := &ballastv1.ExportReportResponse{}, q.GetPeriod()
+	whole, p, owed := &ballastv1.ExportReportResponse{}, q.GetPeriod(), &ballastv1.Sums{}
 	for _, a := range r.accounts {
 		selected := (q.GetIncludeSystem() || !a.system()) && (q.GetIncludeChildren() || a.parent == "")
 		if len(q.GetAccounts()) > 0 {
@@ -273,12 +285,15 @@ func (r *replay) report(q *ballastv1.ExportReportRequest, zone *time.Location) *
 		if !selected || a.ledger != q.GetLedger() || !r.existed(a, p) {
 			continue
 		}
-		if all, free := addUp(r.linesOf(a.id), p, true); !q.GetTotalsOnly() {
+		all, free := addUp(r.linesOf(a.id), p, true)
+		if !q.GetTotalsOnly() {
 			row := &ballastv1.AccountSums{Account: a.id, Parent: a.parent, System: a.system(), Sums: all, Free: free}
 			whole.Accounts = append(whole.Accounts, row)
 		}
 		if !a.system() && a.parent == "" {
 			customers = append(customers, a.id)
+			addOwed(all, all)
+			addOwed(owed, all)
 		}
 	}
 	lines := r.linesOf(customers...)
@@ -287,6 +302,7 @@ func (r *replay) report(q *ballastv1.ExportReportRequest, zone *time.Location) *
 	if whole.Totals.Sums, whole.Totals.Free = addUp(lines, p, true); q.GetByDay() {
 		whole.Totals.Days = byDay(lines, p, zone, false)
 	}
+	proto.Merge(whole.GetTotals().GetSums(), owed)
 	return whole
 }
 

@@ -27,8 +27,10 @@ import (
 // reporting is a member with a report service whose store a test controls.
 type reporting struct {
 	*servertest.Member
-	store   *sums.Store
-	reports ballastv1.ReportServiceClient
+	store    *sums.Store
+	reports  ballastv1.ReportServiceClient
+	revenue  ballastv1.RevenueServiceClient
+	spenders ballastv1.SpenderServiceClient
 }
 
 func newReporting(t *testing.T, cfg sums.Config) *reporting {
@@ -43,9 +45,14 @@ func reportingOf(t *testing.T, m *servertest.Member, cfg sums.Config) *reporting
 	r := &reporting{Member: m, store: sums.New(cfg)}
 	reads := money.New(money.Config{Raft: m.Raft, Reads: m.OperatorConfig.Reads, Store: m.Fsm, Gate: m.Gate, Logger: logger})
 	books := money.NewBooks(money.BooksConfig{Raft: m.Raft, Store: m.Fsm, Gate: m.Gate, Logger: logger, Member: "a"})
-	r.reports = ballastv1.NewReportServiceClient(servertest.Serve(t, logger, func(s *grpc.Server) {
-		ballastv1.RegisterReportServiceServer(s, money.NewReports(reads, books, r.store))
-	}))
+	conn := servertest.Serve(t, logger, func(s *grpc.Server) {
+		reports := money.NewReports(reads, books, r.store)
+		ballastv1.RegisterReportServiceServer(s, reports)
+		ballastv1.RegisterRevenueServiceServer(s, reports)
+		ballastv1.RegisterSpenderServiceServer(s, reports)
+	})
+	r.reports, r.revenue = ballastv1.NewReportServiceClient(conn), ballastv1.NewRevenueServiceClient(conn)
+	r.spenders = ballastv1.NewSpenderServiceClient(conn)
 	return r
 }
 

@@ -9,6 +9,7 @@ import (
 	_ "time/tzdata" // a leader knows the zones even if its machine has no zone files
 
 	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/quantity"
 )
 
@@ -69,14 +70,16 @@ func shiftsOf(location *time.Location) (shifts []format.Shift) {
 // schedule converts a schedule from the wire. field is the name of the period's field. The zone
 // joins the operation's facts if the state needs it.
 func (r *operationReader) schedule(field, period, from, timezone string) (v format.Schedule, err error) {
-	if v.Period = format.Period(max(0, slices.Index(periodNames[:], period))); v.Period == 0 {
+	if months, ok := limits.ParseMonths(period); ok && field == "every" {
+		v.Period, v.Length = format.PeriodMonth, months
+	} else if v.Period = format.Period(max(0, slices.Index(periodNames[:], period))); v.Period == 0 {
 		if field != "every" {
 			return v, &format.FieldError{Field: field, Problem: "want day, week, month or year"}
 		}
 		length, err := quantity.ParseDuration(period)
 		if v.Period, v.Length = format.PeriodFixed, int64(length); err != nil || v.Length < format.MinFixedPeriod ||
 			v.Length > format.MaxFixedPeriod {
-			return v, &format.FieldError{Field: field, Problem: "want day, week, month, year, or a length from 1h to 400d"}
+			return v, &format.FieldError{Field: field, Problem: "want day, week, month, year, 2months to 12months, or a length from 1h to 400d"}
 		}
 	}
 	rules, ok := loadZone(timezone)
@@ -130,6 +133,9 @@ func scheduleTexts(v *format.Schedule) (period, from string) {
 		return quantity.Duration(time.Duration(v.Length)), t.Format(time.RFC3339Nano)
 	case v.From != 0:
 		from = strings.TrimSuffix(strings.TrimSuffix(t.Format(localLayouts[2]), ":00"), "T00:00")
+	}
+	if v.Length != 0 {
+		return limits.FormatMonths(v.Length), from
 	}
 	return periodNames[v.Period], from
 }

@@ -109,6 +109,7 @@ type Service struct {
 	ballastv1.UnimplementedCodeServiceServer
 	ballastv1.UnimplementedStatementServiceServer
 	ballastv1.UnimplementedCreditServiceServer
+	ballastv1.UnimplementedAllowanceServiceServer
 	cfg Config
 	// watches bounds the number of watches, watchReads how many read at the same time. Together
 	// they use one core at most.
@@ -172,6 +173,7 @@ func (m *Service) admission(ctx context.Context) *admission {
 		since:   m.cfg.Store.RemembersSince(), now: latest - int64(format.MaxIssuedAhead), next: m.nextAttempt,
 		latest: latest, later: m.latestIssueByLog,
 		original:     func(sequence uint64) (format.Original, *format.Extension, error) { return m.original(ctx, sequence) },
+		payment:      func(id []byte) (format.Original, format.Facts, error) { return m.payment(ctx, id) },
 		hasZone:      m.hasZone,
 		resolveCodes: func(operations []*ballastv1.Operation) *outcome.Failure { return m.resolveCodes(ctx, operations) },
 		noGrowth:     m.cfg.Gate.PassGrowth,
@@ -275,5 +277,9 @@ func (m *Service) original(ctx context.Context, sequence uint64) (format.Origina
 	case m.cfg.Store.ClusterVersion() < format.Version3:
 		return format.OriginalOf(&e), nil, nil
 	}
-	return format.OriginalOf(&e), format.SourceOf(&e), nil
+	source := format.SourceOf(&e)
+	if m.cfg.Store.ClusterVersion() < format.Version4 { // older members could not read it
+		source.CountedCode = 0
+	}
+	return format.OriginalOf(&e), source, nil
 }

@@ -36,9 +36,9 @@ func putInPlaceOfRoot(e *ballastv1.Entry, account string) {
 		return
 	}
 	if e.GetDebitAccount() == e.GetPayer() {
-		e.DebitAccount, e.DebitPosted = account, 0
+		e.DebitAccount, e.DebitPosted, e.DebitRestricted = account, 0, nil
 	} else {
-		e.CreditAccount, e.CreditPosted = account, 0
+		e.CreditAccount, e.CreditPosted, e.CreditRestricted = account, 0, nil
 	}
 	e.Payer = account
 }

@@ -46,8 +46,8 @@ func TestTheStatementOfAChildIsRightForEveryRelease(t *testing.T) {
 	m := withRefundedKey(t)
 	m.RaiseVersion(t, format.Version4)
 
-	const ofChild = "[{150 0 @usd/debits} {-400 0 @usd/debits}]"
-	for account, want := range map[string]string{"key": ofChild, "team": ofChild, "alice": "[{150 350 @usd/debits} {-400 200 @usd/debits}]"} {
+	const ofChild, ofRoot = "[{150 0 0 @usd/debits} {-400 0 0 @usd/debits}]", "[{150 350 0 @usd/debits} {-400 200 0 @usd/debits}]"
+	for account, want := range map[string]string{"key": ofChild, "team": ofChild, "alice": ofRoot} {
 		for _, c := range []struct {
 			release  string
 			nameRoot bool

@@ -197,10 +197,13 @@ func (c *ledgerCheck) name(name opinfo.Name) error {
 		}
 		return c.deny("the request names another ledger") // a door may have added the name, so it is not repeated
 	}
-	what, owner, known := ownerOf(c.store, name)
+	mayChange := name.Class() == opinfo.Payment && c.mayBecomeGrant([]byte(name.ID)) // before its owner is read
+	what, owner, known := ownerOf(c.ctx, c.store, name)
 	switch {
 	case what == "":
 		return c.deny("this request cannot be checked")
+	case mayChange && slices.Contains(c.ledgers, owner):
+		return c.deny("%s is a UUID of version 8, so give its sequence number", what)
 	case known:
 	case c.op == nil:
 		c.readsUnknown = true
@@ -226,9 +229,20 @@ func (c *ledgerCheck) name(name opinfo.Name) error {
 	return nil
 }
 
+// mayBecomeGrant reports whether an allowance or a top-up could still make a grant with this id.
+// A chargeback would then take that grant instead of the credit, in whatever ledger it is.
+func (c *ledgerCheck) mayBecomeGrant(id []byte) (may bool) {
+	c.store.ReadIndexed(func(s *ledger.State, _ uint64) {
+		_, isGrant := s.Grant(id)
+		t, _ := s.TopUp(id)
+		may = format.MayBeDerivedID(id) && !isGrant && t.State != ledger.TopUpSucceeded
+	})
+	return may
+}
+
 // ownerOf finds the ledger of a name. what describes the name for the caller. It is empty for a
 // class of names that is not known here.
-func ownerOf(store Store, name opinfo.Name) (what, owner string, known bool) {
+func ownerOf(ctx context.Context, store Store, name opinfo.Name) (what, owner string, known bool) {
 	if name.Class() == opinfo.Entry {
 		what = fmt.Sprintf("entry %d", name.Sequence)
 		e, err := store.Entry(name.Sequence)
@@ -238,6 +252,10 @@ func ownerOf(store Store, name opinfo.Name) (what, owner string, known bool) {
 		return what, ledgerOfEntry(store, &e), true
 	}
 	id, quoted := []byte(name.ID), fmt.Sprintf("%q", outcome.Clip(name.ID))
+	if name.Class() == opinfo.Payment {
+		_, owner, _ = findPayment(ctx, store, id) // if that fails, the payment counts as unknown
+		return "payment " + quoted, owner, owner != ""
+	}
 	store.ReadIndexed(func(s *ledger.State, _ uint64) {
 		switch name.Class() {
 		case opinfo.Account:

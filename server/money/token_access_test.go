@@ -18,6 +18,7 @@ import (
 	"google.golang.org/protobuf/types/descriptorpb"
 	"google.golang.org/protobuf/types/dynamicpb"
 
+	"github.com/ballastdb/ballast/fsm/format"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/money"
 	"github.com/ballastdb/ballast/server/servertest"
@@ -56,6 +57,39 @@ func TestLimitedCallersUseWhatTheirGroupMakes(t *testing.T) {
 		problem := money.Problem([]string{"usd"}, m.Fsm, &ballastv1.SubmitRequest{Operations: c.ops})
 		if (problem == "") != c.may {
 			t.Errorf("%s: %q", what, problem)
+		}
+	}
+}
+
+// The id of an allowance's next grant can be computed, and a credit may have any id. A chargeback
+// of such a credit could pass the check, and then meet another ledger's grant.
+func TestLimitedCallersNameNoCreditByADerivedID(t *testing.T) {
+	m := servertest.New(t, nil)
+	m.RaiseVersion(t, format.Version4)
+	m.Open(t, "alice")
+	const derived = "0e06a7c1-52b4-8f3d-9c21-7d4a02000000"
+	m.Submit(t, "APPLIED APPLIED APPLIED APPLIED APPLIED", fakes.Op("eur", &ballastv1.CreateLedger{Name: "eur", Asset: "EUR", Scale: 2}),
+		fakes.Op("eva", &ballastv1.CreateAccount{Account: "eva", Ledger: "eur"}),
+		fakes.Op("plan", &ballastv1.SetAllowance{Account: "eva", Amount: 5, Every: "day"}),
+		fakes.Credit(derived, "alice", 5), fakes.Credit("payment", "alice", 5))
+	grants, err := ballastv1.NewCreditServiceClient(m.Conn).ListGrants(fakes.Context(t), &ballastv1.ListGrantsRequest{Account: "eva"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	period := grants.GetGrants()[0].GetId()
+
+	for _, c := range []struct{ ledger, payment, want string }{
+		{"usd", "payment", ""},
+		{"eur", period, ""},
+		{"eur", "payment", "another ledger"},
+		{"eur", derived, "another ledger"},
+		{"usd", period, "another ledger"},
+		{"usd", derived, "give its sequence number"},
+	} {
+		op := fakes.Op("dispute", &ballastv1.Chargeback{Of: &ballastv1.Chargeback_Payment{Payment: c.payment}})
+		problem := money.Problem([]string{c.ledger}, m.Fsm, &ballastv1.SubmitRequest{Operations: []*ballastv1.Operation{op}})
+		if (problem == "") != (c.want == "") || !strings.Contains(problem, c.want) {
+			t.Errorf("%+v: %q", c, problem)
 		}
 	}
 }

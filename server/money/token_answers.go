@@ -38,9 +38,11 @@ var answerScopes = map[protoreflect.Name]answerScope{
 	"GetPastBalanceResponse": ofRequest,
 	"GetTopUpPolicyResponse": ofRequest,
 	"GetAllowanceResponse":   ofRequest,
+	"ListAllowancesResponse": ofRequest,
 	"GetBudgetResponse":      ofRequest,
 	"GetUsageResponse":       ofRequest,
 	"ExportReportResponse":   ofRequest,
+	"ExportRevenueResponse":  ofRequest,
 	"ListCodesResponse":      ofRequest,
 	"NameCodeResponse":       ofRequest,
 	"RenameCodeResponse":     ofRequest,
@@ -48,6 +50,7 @@ var answerScopes = map[protoreflect.Name]answerScope{
 	"ListLedgersResponse":     ofParts,
 	"GetAccountsResponse":     ofParts,
 	"ListAccountsResponse":    ofParts,
+	"ListSpendersResponse":    ofParts,
 	"ListChildrenResponse":    ofParts,
 	"GetStatementResponse":    ofParts,
 	"FilterStatementResponse": ofParts,
@@ -131,7 +134,7 @@ func (c *ledgerCheck) ownsPart(m protoreflect.Message, scope answerScope) bool {
 }
 
 func (c *ledgerCheck) owns(name opinfo.Name) bool {
-	_, owner, _ := ownerOf(c.store, name)
+	_, owner, _ := ownerOf(c.ctx, c.store, name)
 	return slices.Contains(c.ledgers, owner)
 }
 

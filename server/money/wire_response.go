@@ -57,8 +57,11 @@ func appendResult(b []byte, r *format.Result, i int, logTime int64, accounts acc
 	b = moneywire.AppendNumber(b, moneywire.ResultAmount, uint64(r.Amount))
 	b = moneywire.AppendNumber(b, moneywire.ResultVersion, r.Version)
 	b = moneywire.AppendNumber(b, moneywire.ResultAnsweredAt, uint64(r.At))
-	if refusing != nil { // its texts were validated, so it always encodes
-		b, _ = proto.MarshalOptions{}.MarshalAppend(b, &ballastv1.Result{Cap: refusing})
+	if next := r.NextAllowance(); refusing != nil || next != 0 { // its texts were validated, so it always encodes
+		rest := &ballastv1.Result{Cap: refusing, Restricted: unlessZero(r.Restricted), NextAllowanceAt: unlessZero(next)}
+		b, _ = proto.MarshalOptions{}.MarshalAppend(b, rest)
+	} else {
+		b = moneywire.AppendNumber(b, moneywire.ResultRestricted, uint64(r.Restricted))
 	}
 	return moneywire.Close(b, start)
 }

@@ -244,8 +244,11 @@ func TestAnswersAreMessages(t *testing.T) {
 				DebitPosted: number.Draw(t, "debit"), CreditPosted: number.Draw(t, "credit"), Available: number.Draw(t, "available"),
 				Asked:  number.Draw(t, "asked"),
 				Amount: number.Draw(t, "amount"), Version: uint64(number.Draw(t, "version")), FailedMember: rapid.Uint32().Draw(t, "failed_member"),
-				Account: rapid.Uint32Range(0, 2).Draw(t, "account"),
+				Account: rapid.Uint32Range(0, 2).Draw(t, "account"), Restricted: number.Draw(t, "restricted"),
 			})
+			if last := &applied.Results[len(applied.Results)-1]; rapid.Bool().Draw(t, "lacks funds") {
+				last.Code, last.CapTerms.RoomAt = format.CodeInsufficientFunds, number.Draw(t, "next allowance")
+			}
 		}
 		tag := rapid.SampledFrom([]uint64{0, 1, 127, 128, math.MaxUint64}).Draw(t, "tag")
 		want, err := proto.Marshal(&ballastv1.SubmitStreamResponse{
@@ -261,12 +264,12 @@ func TestAnswersAreMessages(t *testing.T) {
 }
 
 func slotName(r *format.Result, _ int64) ledger.Refuser {
-	return ledger.Refuser{Account: fmt.Sprint("slot ", r.Account-1), Rolling: &format.Cap{Window: 5, Limit: r.Asked}, RoomAt: 7}
+	return ledger.Refuser{Account: fmt.Sprint("slot ", r.Account-1), Cap: &format.RefusingCap{Window: 5, Limit: r.Asked, RoomAt: 7}, Code: 3}
 }
 
 // TestEveryFieldOfResultsIsWritten: a new field of results cannot be forgotten.
 func TestEveryFieldOfResultsIsWritten(t *testing.T) {
-	if n := (&ballastv1.Result{}).ProtoReflect().Descriptor().Fields().Len(); n != 14 {
+	if n := (&ballastv1.Result{}).ProtoReflect().Descriptor().Fields().Len(); n != 16 {
 		t.Errorf("a result has %d fields: write the new ones in appendResult, read them in the client, and count them here", n)
 	}
 }

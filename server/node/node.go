@@ -175,8 +175,9 @@ type node struct {
 	cut sync.Once
 	// pausing is set when this member stops for a recovery, and its process goes on.
 	pausing atomic.Bool
-	// awaitsCopy is set while a restored or recovered member waits for a second voter.
-	awaitsCopy atomic.Bool
+	// awaitsCopy has the peers that are joining, while a restored or recovered member waits for a
+	// second voter. Otherwise it is nil.
+	awaitsCopy atomic.Pointer[[]string]
 	// failed gets the reasons to stop: a server ended by itself, the member was found corrupt or
 	// refused, or its log must be cut. Its buffer is large enough for all of them.
 	failed chan error

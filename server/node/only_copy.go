@@ -25,12 +25,17 @@ func (n *node) awaitSecondCopy() error {
 	if n.identity.Epoch == 0 || len(n.Config.Peers) < 2 {
 		return nil
 	}
-	n.awaitsCopy.Store(true)
+	n.awaitsCopy.Store(new([]string))
 	n.undo.pushClose("end the wait for a second copy", run(func(ctx context.Context) {
-		defer n.awaitsCopy.Store(false)
+		defer n.awaitsCopy.Store(nil)
 		for seen := time.Now(); time.Since(seen) < joinerSilence && onlyVoter(status.ReadRaft(n.raft, n.id, 0)); {
-			if slices.ContainsFunc(n.Config.Peers, func(address string) bool { return n.joins(ctx, address) }) {
+			joining := slices.DeleteFunc(slices.Clone(n.Config.Peers), func(address string) bool { return !n.joins(ctx, address) })
+			if len(joining) > 0 {
 				seen = time.Now()
+				if before := n.awaitsCopy.Swap(&joining); len(*before) == 0 {
+					n.Logger.Warn("this member has the only copy, and is not ready until a second one votes", "joining", joining,
+						"advice", status.AdviceForJoiners)
+				}
 			}
 			if wait.For(ctx, joinerEvery) != nil {
 				return

@@ -43,8 +43,11 @@ func TestTheOnlyCopyIsNotReadyWhileAPeerJoins(t *testing.T) {
 	defer member.end(t)
 	member.waitServing(t)
 	eventually(t, "the peer is asked again", func() bool { return peer.asked.Load() > 1 })
-	if code, text := visit(t, c.OperatorAddress, "/readyz"); code == http.StatusOK || !strings.Contains(text, "it has the only copy") {
-		t.Errorf("beside a blank peer: %d %s", code, text)
+	code, text := visit(t, c.OperatorAddress, "/readyz")
+	for _, want := range []string{"it has the only copy", c.Peers[1], "systemctl stop ballastd"} {
+		if code == http.StatusOK || !strings.Contains(text, want) {
+			t.Errorf("beside a blank peer: %d %s, want %q", code, text, want)
+		}
 	}
 	stopPeer(server.Stop)
 	waitPage(t, c.OperatorAddress, "/readyz", http.StatusOK)

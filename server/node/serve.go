@@ -113,8 +113,11 @@ func (n *node) registerServices(client, operator *grpc.Server) {
 	n.starting.Register(client, ballastv1.StatementService_ServiceDesc, func() any { return n.money })
 	n.starting.Register(client, ballastv1.EntryService_ServiceDesc, func() any { return n.money })
 	n.starting.Register(client, ballastv1.CreditService_ServiceDesc, func() any { return n.money })
+	n.starting.Register(client, ballastv1.AllowanceService_ServiceDesc, func() any { return n.money })
 	n.starting.Register(client, ballastv1.BooksService_ServiceDesc, func() any { return n.books })
 	n.starting.Register(client, ballastv1.ReportService_ServiceDesc, func() any { return n.reports })
+	n.starting.Register(client, ballastv1.SpenderService_ServiceDesc, func() any { return n.reports })
+	n.starting.Register(client, ballastv1.RevenueService_ServiceDesc, func() any { return n.reports })
 	n.starting.Register(client, ballastv1.OperatorService_ServiceDesc, operators)
 	tokens := func() any { return n.operator.Tokens(n.proposer, n.machine, n.dir.Identity().ClusterID) }
 	n.starting.Register(client, ballastv1.TokenService_ServiceDesc, tokens)

@@ -46,7 +46,10 @@ func (n *node) ownFacts() status.Facts {
 	memory := n.memory.Usage()
 	f.Memory = &memory
 	f.Dispute = n.disputeFacts()
-	f.AwaitsCopy = n.awaitsCopy.Load() && onlyVoter(f.Raft)
+	if joining := n.awaitsCopy.Load(); joining != nil && onlyVoter(f.Raft) {
+		f.AwaitsCopy = true
+		f.Joining = *joining
+	}
 	n.formingFacts(&f)
 	return f
 }

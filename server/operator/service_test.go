@@ -16,8 +16,10 @@ import (
 	"github.com/ballastdb/ballast/fsm/upkeep"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/cluster"
+	"github.com/ballastdb/ballast/server/operator"
 	"github.com/ballastdb/ballast/server/servertest"
 	"github.com/ballastdb/ballast/server/servertest/fakes"
+	"github.com/ballastdb/ballast/server/status"
 )
 
 func TestAddMemberMakesANonVoterAndAnnouncesIt(t *testing.T) {
@@ -186,6 +188,46 @@ func TestRemoveMemberKeepsASafeMajority(t *testing.T) {
 	}
 	if got := m.Changes(); !strings.HasSuffix(got, "remove "+fakes.IDB+" remove "+fakes.IDC+"]") {
 		t.Errorf("changes are %s", got)
+	}
+}
+
+// A new member votes before it has fetched the older history.
+func TestRemoveMemberKeepsTheHistory(t *testing.T) {
+	const silent = -1
+	for name, c := range map[string]struct {
+		missing [3]int // of a, which leads, of b, which is to go, and of c
+		refusal string
+	}{
+		"the leader fetches":    {[3]int{7, 0, 0}, "a lacks 7"},
+		"both others fetch":     {[3]int{7, 0, 9}, "a lacks 7, c lacks 9"},
+		"b itself fetches":      {[3]int{0, 7, 0}, ""},
+		"b has no more":         {[3]int{7, 7, 7}, ""},
+		"b's disk is lost":      {[3]int{7, silent, 9}, ""},
+		"nobody lacks anything": {[3]int{0, 0, 0}, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := servertest.New(t, nil)
+			m.Servers(fakes.Voter(fakes.IDA), fakes.Voter(fakes.IDB), fakes.Voter(fakes.IDC))
+			for id, missing := range map[string]int{fakes.IDB: c.missing[1], fakes.IDC: c.missing[2]} {
+				if missing != silent {
+					m.Peers.Known[id] = func() (cluster.Progress, error) {
+						return cluster.Progress{ID: raft.ServerID(id), Term: 5, LastIndex: 10, Applied: 10, MissingEntries: uint64(missing)}, nil
+					}
+				}
+			}
+			m.OperatorConfig.Facts = func() status.Facts {
+				return status.Facts{Journal: &status.JournalFacts{MissingEntries: uint64(c.missing[0])}}
+			}
+			service := operator.New(m.OperatorConfig)
+			_, err := service.RemoveMember(fakes.Context(t), &ballastv1.RemoveMemberRequest{Name: "b"})
+			if c.refusal != "" {
+				servertest.WantFailure(t, err, codes.FailedPrecondition, c.refusal, "--force removes b")
+				_, err = service.RemoveMember(fakes.Context(t), &ballastv1.RemoveMemberRequest{Name: "b", Force: true})
+			}
+			if err != nil {
+				t.Error(err)
+			}
+		})
 	}
 }
 

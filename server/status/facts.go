@@ -41,8 +41,9 @@ type Facts struct {
 	// Replaced is when this member took the place of one whose volume was lost, or zero.
 	Replaced time.Time
 	// AwaitsCopy means that a restored or recovered member is the only voter, and another one is
-	// joining.
+	// joining. Joining has the addresses of those that have answered.
 	AwaitsCopy bool
+	Joining    []string
 	Dispute    DisputeFacts
 }
 

@@ -2,6 +2,7 @@ package status
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/ballastdb/ballast/internal/diskspace"
@@ -15,6 +16,10 @@ const (
 	// readySilence is how long a follower may have heard nothing from its leader.
 	readySilence = 5 * time.Second
 )
+
+// AdviceForJoiners says what to do if a member with the only copy waits for peers that cannot join.
+const AdviceForJoiners = "if a peer does not join, its log says why; to serve alone, run systemctl stop ballastd on its host " +
+	"(docs/runbooks/blank-member.md)"
 
 // NotReady returns why callers should use other members for now, or nothing if this one is ready. A
 // ready member is in the configuration, knows a leader and has recently heard from it, is caught up
@@ -47,7 +52,10 @@ func NotReady(f *Facts) (reasons []string) {
 		no("it has joined and does not vote yet")
 	}
 	if f.AwaitsCopy {
-		no("it has the only copy of the data, until a second member has joined and votes; to serve alone, stop the peers that are joining")
+		no("it has the only copy of the data, until a second member has joined and votes")
+	}
+	if len(f.Joining) > 0 {
+		no("it waits for %s; %s", strings.Join(f.Joining, " and "), AdviceForJoiners)
 	}
 	if f.Disk != nil && !f.Disk.Writable {
 		no("it cannot write to its disk: %s", f.Disk.Problem)

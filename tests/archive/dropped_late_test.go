@@ -17,10 +17,6 @@ func TestEndedGrantsStillPay(t *testing.T) {
 	const day = 24 * time.Hour
 	start := time.Date(2027, 1, 1, 12, 0, 0, 0, time.UTC)
 	b, target := openBank(t, testcluster.Options{Members: 1, Clock: start}), t.TempDir()
-	advance := func(by time.Duration) {
-		_, err := b.client.AdvanceClock(b.ctx, by)
-		must(t, err)
-	}
 	b.credit(accounts)
 	promotion, hour := client.GrantTerms{Expires: client.Expiry{At: start.Add(time.Hour)}}, client.HoldTerms{Timeout: time.Hour}
 	b.submit(
@@ -47,7 +43,7 @@ func TestEndedGrantsStillPay(t *testing.T) {
 	)
 	b.run(0, archiveLine("run", target))
 	b.restoreAgain(target, "--until-sequence", fmt.Sprint(shared))
-	advance(day)
+	b.advance(day)
 
 	// Each has its cash, less what the grant had not covered, and the new period with its rollover.
 	want := map[string]int64{
@@ -57,11 +53,10 @@ func TestEndedGrantsStillPay(t *testing.T) {
 	for range 2 {
 		rows, _ := b.dropped(1, "apply", target, "--leave-out", "id=job-1")
 		wantRows(t, rows, map[string]string{"ended": "refused"}, true)
-		advance(time.Second)
+		b.advance(time.Second)
 		b.wantBalances(want, &processor{})
 	}
-	_, err := b.client.Submit(b.ctx, good) // the caller's own retry
-	must(t, err)
+	b.submit(good) // the caller's own retry
 	b.wantBalances(want, &processor{})
 }
 

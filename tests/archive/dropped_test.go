@@ -59,7 +59,7 @@ func (b *bank) standing() string {
 	var text strings.Builder
 	for a, err := range b.client.ListAccounts(b.ctx, client.Filter{}) {
 		must(b.t, err)
-		if !strings.HasPrefix(a.GetId(), "@") {
+		if !strings.HasPrefix(a.GetId(), "@") && !strings.HasPrefix(a.GetId(), "restored-numbers-") {
 			fmt.Fprintln(&text, a.GetId(), a.GetPosted(), a.GetHeld(), a.GetFrozen(), a.GetClosed())
 		}
 	}
@@ -69,7 +69,7 @@ func (b *bank) standing() string {
 // everyKind writes a mistake and its reversal, and then good entries that refer to each other.
 func (b *bank) everyKind() {
 	id, hour := client.WithID, client.HoldTerms{Timeout: time.Hour}
-	mistake := b.submit(client.Group(client.NewDebit(account(0), 50, id("job-1")), client.NewCredit(account(1), 50, id("beside-job")))...)
+	mistake := b.submit(client.Group(client.NewDebit(account(0), 50, id("job-1")), client.NewDebit(account(1), 50, id("beside-job")))...)
 	b.submit(client.NewReverse(mistake[0].GetSequence(), 0, id("undo-job")), client.NewReverse(mistake[1].GetSequence(), 0, id("undo-beside")))
 	debit := b.submit(client.NewDebit(account(2), 30, id("debit"), client.WithReference("=order")))[0]
 	b.submit(
@@ -84,12 +84,31 @@ func (b *bank) everyKind() {
 		client.NewSetVelocity(account(6), []client.Cap{{Window: time.Hour, Limit: 5}}, id("caps")),
 		client.NewSetFrozen(account(7), client.FullyFrozen, id("freeze")),
 	)
+	b.payments()
 	// This hold ends by itself, and its money is spent.
 	b.submit(client.NewHold(account(1), 101, client.HoldTerms{Timeout: 50 * time.Millisecond}))
 	b.until("the hold has expired", func(ctx context.Context) error {
 		_, err := b.client.Debit(ctx, account(1), 100, id("after-expiry"), client.WithRetryRefused())
 		return err
 	})
+}
+
+// payments writes prices, payouts and chargebacks, by number and by id.
+func (b *bank) payments() {
+	id := client.WithID
+	paid := b.submit(
+		client.NewCreateAccount("buyer", "usd", client.Limits{}), client.NewCredit("buyer", 80), client.NewCredit("buyer", 30, id("payment")),
+		client.NewCreateGrant("buyer", 100, client.GrantTerms{}, id("pack"), client.WithPrice(800, "JPY")),
+		client.NewCreateGrant("buyer", 50, client.GrantTerms{}, client.WithPrice(40, "")),
+		client.NewDebit("buyer", 30), client.NewRevokePart("pack", 10, id("revoke-part")), client.NewPayout("buyer", 15),
+	)
+	disputed := b.submit(
+		client.NewChargeback(client.Dispute{Sequence: paid[1].GetSequence(), Amount: 20}, id("dispute-1")),
+		client.NewChargeback(client.Dispute{Payment: "payment", Amount: 5}, id("dispute-2")),
+		client.NewChargeback(client.Dispute{Payment: "pack", Amount: 160, Currency: "JPY"}, id("dispute-3")),
+		client.NewChargeback(client.Dispute{Sequence: paid[4].GetSequence()}, id("dispute-4")),
+	)
+	b.submit(client.NewReverse(disputed[3].GetSequence(), 0), client.NewReverse(paid[7].GetSequence(), 5), client.NewPayoutAll("buyer"))
 }
 
 // TestDroppedEntriesComeBack from each source. Without the old log, they are rebuilt from the
@@ -109,7 +128,7 @@ func TestDroppedEntriesComeBack(t *testing.T) {
 			b.everyKind()
 			b.snapshot()
 			b.submit(client.NewCredit(account(0), 3, client.WithID("last")))
-			want := b.standing()
+			want := b.books()
 			leaveOut, code, open := []string{"--leave-out", "id=job-*"}, 0, map[string]string{}
 			switch from {
 			case "archive":
@@ -138,7 +157,9 @@ func TestDroppedEntriesComeBack(t *testing.T) {
 					marks[row.OperationID] = row.Mark
 				}
 			}
-			if fmt.Sprint(marks) != "map[freeze:FREEZE revoke:REVOCATION]" || !strings.Contains(said, "had revoked: revoked") {
+			const wantMarks = "map[dispute-1:REVOCATION dispute-2:REVOCATION dispute-3:REVOCATION dispute-4:REVOCATION freeze:FREEZE " +
+				"revoke:REVOCATION revoke-part:REVOCATION]"
+			if fmt.Sprint(marks) != wantMarks || !strings.Contains(said, "7 revocations") || !strings.Contains(said, "had revoked: revoked") {
 				t.Errorf("marks %v, and says: %s", marks, said)
 			}
 			b.run(0, droppedLine("list", source, "-o", "csv"), "'=order")
@@ -146,8 +167,8 @@ func TestDroppedEntriesComeBack(t *testing.T) {
 
 			rows, said = b.dropped(code, append([]string{"apply", source}, leaveOut...)...)
 			wantRows(t, rows, open, true)
-			if got := b.standing(); got != want {
-				t.Errorf("the accounts are\n%swant\n%s", got, want)
+			if got := b.books(); got != want {
+				t.Errorf("the books are\n%swant\n%s", got, want)
 			}
 			tokens, err := b.client.Operator().Tokens(b.ctx)
 			if err != nil || len(tokens) != 1 || !strings.Contains(said, "ballast token confirm kept") {

@@ -39,7 +39,7 @@ func testChartValues(t *testing.T, r release) {
 		t.Run(name, func(t *testing.T) {
 			want := manifests(t, old, flags)
 			for _, chart := range []string{current, reusing} {
-				got := manifests(t, chart, flags)
+				got := manifests(t, chart, append([]string{releasedDrain}, flags...))
 				for name, manifest := range want {
 					for _, lost := range missing(name, manifest, got[name]) {
 						t.Errorf("%s: %s", chart, lost)
@@ -49,6 +49,10 @@ func testChartValues(t *testing.T, r release) {
 		})
 	}
 }
+
+// releasedDrain is the time that 0.3.0 gave a stopping pod. It is too short, so the default is
+// longer.
+const releasedDrain = "--set=drainSeconds=3"
 
 // manifests returns what a chart makes, by KIND/NAME.
 func manifests(t *testing.T, chart string, flags []string) map[string]object {

@@ -45,6 +45,13 @@ func testOldReadersOfTheFeed(t *testing.T, r release) {
 			must(t, sink(old, halfway, "--create"))
 		}
 	})
+	check := func() {
+		must(t, sink(old, migrated))
+		credittest.CheckBalances(t, c, migrated)
+	}
+	credittest.PlayPayments(t, c, check)
+	credittest.PlayPlans(t, c, check)
+	credittest.PlayCaps(t, c, check)
 	feed, err := run(old, "watch", "--after", "0", "--to-newest", "-o", "json")
 	must(t, err)
 	checkOldWatch(t, c, feed)
@@ -58,7 +65,7 @@ func testOldReadersOfTheFeed(t *testing.T, r release) {
 	must(t, sink(current, fresh, "--create"))
 	for _, connect := range []string{migrated, halfway, empty} {
 		must(t, sink(current, connect, "--batch", "7"))
-		for _, table := range strings.Fields("ledgers accounts holds top_ups entries grants grant_parts allowances calendar_caps") {
+		for _, table := range strings.Fields(sinkTables) {
 			query := "SELECT * FROM ballast." + table
 			credittest.Same(t, table+" in "+connect, credittest.Rows(t, connect, query), credittest.Rows(t, fresh, query))
 		}
@@ -70,6 +77,8 @@ func testOldReadersOfTheFeed(t *testing.T, r release) {
 		t.Errorf("the old sink on migrated tables: %v", err)
 	}
 }
+
+const sinkTables = "ledgers accounts holds top_ups entries grants grant_parts allowances calendar_caps code_caps"
 
 // TestSinkWithoutCallers lets the sink of 0.3.0 write entries of cluster version 4. This build then
 // migrates its tables, which must become equal to new ones.
@@ -87,10 +96,13 @@ func TestSinkWithoutCallers(t *testing.T) {
 	}
 	migrated, fresh := server.Database(t, "migrated"), server.Database(t, "fresh")
 	credittest.Play(t, c, func() {})
+	credittest.PlayPayments(t, c, func() {})
+	credittest.PlayPlans(t, c, func() {})
+	credittest.PlayCaps(t, c, func() {})
 	must(t, sink(old, migrated))
 	must(t, sink(current, migrated))
 	must(t, sink(current, fresh))
-	for _, table := range strings.Fields("position ledgers accounts holds top_ups entries grants grant_parts allowances calendar_caps") {
+	for _, table := range strings.Fields("position " + sinkTables) {
 		query := "SELECT * FROM ballast." + table
 		credittest.Same(t, table, credittest.Rows(t, migrated, query), credittest.Rows(t, fresh, query))
 	}

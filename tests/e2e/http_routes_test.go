@@ -37,6 +37,9 @@ var requests = map[string]string{
 	"POST /v1/debits":                           `{"account": "in-usd", "amount": "1"}`,
 	"POST /v1/transfers":                        `{"debit_account": "in-usd", "credit_account": "to-usd", "amount": "1"}`,
 	"POST /v1/reversals":                        `{"sequence": SEQUENCE}`,
+	"POST /v1/accounts/{account}/caps/extra":    `{"period": "day", "amount": "1"}`,
+	"POST /v1/payouts":                          `{"account": "in-usd", "amount": "1"}`,
+	"POST /v1/chargebacks":                      `{"sequence": SEQUENCE}`,
 	"POST /v1/groups":                           `{"operations": [{"credit": {"account": "in-usd", "amount": "1"}}]}`,
 	"POST /v1/holds":                            `{"account": "in-usd", "amount": "1", "timeout": "1h"}`,
 	"POST /v1/holds/{hold}/capture":             `{"amount": "1"}`,
@@ -51,7 +54,10 @@ var requests = map[string]string{
 }
 
 // hidden are the routes that tell a token of another ledger that there is no such ledger or entry.
-var hidden = map[string]bool{"POST /v1/accounts": true, "POST /v1/reversals": true, "GET /v1/entries/{sequence}": true}
+var hidden = map[string]bool{
+	"POST /v1/accounts": true, "POST /v1/reversals": true, "POST /v1/chargebacks": true, "GET /v1/entries/{sequence}": true,
+	"GET /v1/ledgers/{ledger}/report": true, "GET /v1/ledgers/{ledger}/revenue": true,
+}
 
 // forEveryLedger are the routes that a token of any ledger may read.
 var forEveryLedger = map[string]bool{"GET /v1/ledgers": true, "GET /v1/find": true, "GET /v1/clock": true}

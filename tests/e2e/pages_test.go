@@ -33,9 +33,9 @@ var (
 	codeBlock = regexp.MustCompile("(?ms)^(" + numbersVary + ")?```(\\w*)\n(.*?)^```\n")
 	// shownCommand ends with the first line break outside of single quotes.
 	shownCommand   = regexp.MustCompile(`(?m)^\$ ((?:[^'\n]|'[^']*')+)\n`)
-	fileComment    = regexp.MustCompile(`^(?:#|//) ([\w.]+\.(?:py|mjs|go))\n`)
+	fileComment    = regexp.MustCompile(`^(?:#|//) ([\w.]+\.(?:py|mjs|go|rules))\n`)
 	startsTestTime = regexp.MustCompile(`ballast dev (--temp )?--clock 2027-01-01`)
-	mustSucceed    = regexp.MustCompile(`^(python3|node|go|kill) `)
+	mustSucceed    = regexp.MustCompile(`^(python3|node|go|kill|hledger) `)
 	digits         = regexp.MustCompile(`\d+`)
 )
 

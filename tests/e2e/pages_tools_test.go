@@ -79,7 +79,7 @@ func (p *pageTools) prepare(t *testing.T, dir, text string) []string {
 	must(t, err)
 	env := slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "BALLAST_") })
 	path := p.programs + ":" + os.Getenv("PATH")
-	for _, tool := range []string{"curl", "jq", "redis-cli"} {
+	for _, tool := range []string{"curl", "jq", "redis-cli", "hledger"} {
 		uses(tool)
 	}
 	if uses("go") {

@@ -62,6 +62,10 @@ func limitedCalls(hold, grant, topUp string) map[protoreflect.FullName]limitedCa
 		"ReportService.GetUsage":       {&ballastv1.GetUsageRequest{Account: "in-usd"}, may, not},
 		"ReportService.ExportReport":   {&ballastv1.ExportReportRequest{Ledger: "usd", FromLeader: true}, may, not},
 		"ReportService.ExportBalances": {&ballastv1.ExportBalancesRequest{FromLeader: true}, not, not}, // of all ledgers
+		"RevenueService.ExportRevenue": {&ballastv1.ExportRevenueRequest{Ledger: "usd", FromLeader: true}, may, not},
+		"SpenderService.ListSpenders":  {&ballastv1.ListSpendersRequest{Account: "in-usd"}, may, not},
+
+		"AllowanceService.ListAllowances": {&ballastv1.ListAllowancesRequest{Account: "in-usd"}, may, not},
 
 		"CodeService.NameCode":   {&ballastv1.NameCodeRequest{Ledger: "usd", Code: 7, Name: "seven"}, may, not},
 		"CodeService.RenameCode": {&ballastv1.RenameCodeRequest{Ledger: "usd", Name: "seven", NewName: "sieben"}, may, not},

@@ -67,14 +67,15 @@ func TestSinkOfGrantsAndBudgets(t *testing.T) {
 		running.exit()
 		t.Log(running.err.String())
 	}()
-	credittest.Play(t, c, func() {
+	check := func() {
 		newest := uint64(1)
 		for _, a := range credittest.Accounts(t, c) {
 			newest = max(newest, a.GetLastSequence())
 		}
 		pgtest.Await(t, stepwise, fmt.Sprintf("(SELECT sequence >= %d FROM ballast.position)", newest))
 		credittest.CheckTables(t, c, stepwise)
-	})
+	}
+	credittest.Play(t, c, check)
 	dev.must("sink", "postgres", "--connect", atOnce, "--create", "--once")
 	credittest.Same(t, "grants", credittest.Rows(t, atOnce, "TABLE ballast.grants"), credittest.Rows(t, stepwise, "TABLE ballast.grants"))
 	credittest.CheckTables(t, c, atOnce)
@@ -87,6 +88,12 @@ func TestSinkOfGrantsAndBudgets(t *testing.T) {
 			FROM ballast.grant_parts WHERE grant_sequence = g.created_sequence)`), nil) // bob's grant paid off debt
 	dev.must("reconcile", "--ledger", "usd", "--postgres", atOnce, "--query", "SELECT id, posted FROM ballast.accounts WHERE NOT system")
 	checkDocumentedQueries(t, atOnce)
+
+	credittest.PlayPayments(t, c, check)
+	credittest.PlayPlans(t, c, check)
+	credittest.PlayCaps(t, c, check)
+	dev.must("sink", "postgres", "--connect", atOnce, "--once")
+	credittest.CheckTables(t, c, atOnce)
 }
 
 // checkDocumentedQueries runs the queries of the manual, with the history's name of the team.
@@ -173,4 +180,45 @@ func TestImportOfGrants(t *testing.T) {
 	const reserved = "3F2A1B4C-1111-8222-9333-444455556666,ann,credit,1,never,,\n"
 	dev.says(t, 1, load+"--dry-run "+writeFile(t, header+reserved), "UUID of version 8", "--id-prefix")
 	dev.says(t, 0, "balance ann", "26.00")
+}
+
+func TestImportOfPrices(t *testing.T) {
+	dev, _ := startWithClock(t)
+	dev.must("ledger", "create", "credits", "--asset", "CREDIT", "--scale", "0")
+	const header = "id,account,kind,amount,paid,in,free\n"
+	file := writeFile(t, header+"p1,ann,credit,100,80.00,,\np2,ann,credit,50,4000,jpy,\ng1,ann,credit,5,0,,yes\nc1,ann,credit,7,,,\n")
+	load := "import --ledger credits --create-accounts -o json --free free --price paid --price-currency in "
+	dev.says(t, 2, "import --ledger credits --price-currency-is USD "+file, "belong to --price")
+	load += "--price-currency-is USD "
+	dev.says(t, 0, load+file, `"applied": 4`, `"priced": 2`, "ann gets 100 CREDIT as a paid grant for 80.00 USD")
+	dev.says(t, 0, load+file, `"already_applied": 4`)
+	dev.says(t, 0, "report --ledger credits --month 2027-01 --revenue", "+ sold 7 4000 80.00")
+
+	const malformed = "b1,ann,credit,1,1.00,,yes\nb2,ann,credit,1,0,,\nb3,ann,credit,1,1.005,,\n" +
+		"b4,ann,credit,1,1,coins,\nb5,ann,credit,1,€5,,\n"
+	dev.says(t, 1, load+writeFile(t, header+malformed), "it is free, but has a price", "it must be more than 0",
+		"a code such as USD", "it is not in USD")
+}
+
+// A price cannot be changed later, so the import looks for a sign that it is read wrongly.
+func TestImportChecksTheCurrencyOfPrices(t *testing.T) {
+	dev, _ := startWithClock(t)
+	dev.must("ledger", "create", "dollars", "--asset", "USD", "--scale", "2")
+	dev.must("ledger", "create", "credits", "--asset", "CREDIT", "--scale", "0")
+	const load = "import --kind-is credit --create-accounts --dry-run --ledger "
+
+	file := " " + writeFile(t, "id,account,amount,price,currency,ends\np1,ann,100,75.00,EUR,never\n")
+	dev.says(t, 0, load+"dollars --price price --price-currency currency"+file, "100.00 USD as a paid grant for 75.00 EUR")
+	dev.says(t, 2, load+"dollars --price price"+file, "give --price-currency 'currency'")
+	dev.says(t, 0, load+"dollars --expires ends --accept currency"+file, `warning: column "price"`, "give --price 'price'")
+
+	file = " " + writeFile(t, "id,account,amount,starts,only\np1,ann,100,2028-01-01,7\n")
+	dev.says(t, 0, load+"dollars"+file, "give --starts 'starts'", "give --only 'only'")
+
+	file = " " + writeFile(t, "id,account,amount,paid_eur\np1,ann,100,75\n")
+	dev.says(t, 2, load+"dollars --price paid_eur"+file, "says EUR, but the prices are read as USD", "with --price-currency-is")
+	dev.says(t, 2, load+"dollars --price paid_eur --price-currency-is gbp"+file, "says EUR, but the prices are read as GBP")
+	dev.says(t, 0, load+"dollars --price paid_eur --price-currency-is eur"+file, "for 75.00 EUR")
+	dev.says(t, 2, load+"credits --price paid_eur"+file, "the prices are read as CREDIT, which is no currency")
+	dev.says(t, 0, load+"credits --price paid_eur --price-currency-is CREDIT"+file, "as a paid grant for 75 ")
 }

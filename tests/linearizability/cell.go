@@ -27,6 +27,8 @@ type cell struct {
 	// roots have money of their own. team is a child of the first, and key a child of team.
 	roots     []string
 	team, key string
+	// buyer has only priced grants, credits and debits, and chargebacks that may be reversed.
+	buyer string
 	// boundary is when allowances renew and the caps' day ends.
 	boundary time.Time
 	noTopUps bool
@@ -40,13 +42,21 @@ type cell struct {
 	entries       []uint64
 	topUp         *ballastv1.TopUpRecord
 	versions      map[string]uint64
+	// packs and chargebacks are those of buyer that were acknowledged.
+	packs       []pack
+	chargebacks []uint64
+}
+
+type pack struct {
+	id       string
+	sequence uint64
 }
 
 func newCell(ledger string, number int, boundary time.Time) *cell {
 	name := fmt.Sprintf("%s/c%d", ledger, number)
 	return &cell{
 		ledger: ledger, name: name, number: number, roots: []string{name + "/a0", name + "/a1", name + "/a2"},
-		team: name + "/team", key: name + "/key", boundary: boundary.Truncate(time.Second),
+		team: name + "/team", key: name + "/key", buyer: name + "/buyer", boundary: boundary.Truncate(time.Second),
 		holds: []string{name + "/no hold"}, grants: []string{name + "/no grant"}, versions: map[string]uint64{},
 		topUp: &ballastv1.TopUpRecord{Id: uuid.Max.String()},
 	}
@@ -59,7 +69,8 @@ func (c *cell) opening() (ops []*ballastv1.Operation) {
 	}
 	ops = append(ops,
 		operationOf(&ballastv1.CreateAccount{Account: c.team, Parent: c.roots[0]}),
-		operationOf(&ballastv1.CreateAccount{Account: c.key, Parent: c.team}))
+		operationOf(&ballastv1.CreateAccount{Account: c.key, Parent: c.team}),
+		operationOf(&ballastv1.CreateAccount{Account: c.buyer, Ledger: c.ledger}))
 	identify(ops, c.name, time.Now())
 	return ops
 }
@@ -75,7 +86,7 @@ func (c *cell) ledgerName(n int) string { return fmt.Sprintf("%s.%d.%d", c.ledge
 func (c *cell) accounts() []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return append(slices.Clone(c.roots), c.team, c.key, c.guest())
+	return append(slices.Clone(c.roots), c.team, c.key, c.buyer, c.guest())
 }
 
 // invent makes a new change: one operation, an atomic group, or a transaction with WATCH.
@@ -89,7 +100,8 @@ func (c *cell) invent(r *rand.Rand) *change {
 	}
 	for len(made.ops) < count {
 		op := d.operation()
-		if c.noTopUps && op.GetSetTopUpPolicy() != nil {
+		// A prorated amount depends on the exact time, which no entry tells if a group is refused.
+		if c.noTopUps && op.GetSetTopUpPolicy() != nil || count > 1 && op.GetSetAllowance().GetProrate() {
 			continue
 		}
 		namesAccount := slices.Contains(c.roots, opinfo.IDOf(op, opinfo.Account))
@@ -112,7 +124,9 @@ func (c *cell) invent(r *rand.Rand) *change {
 		case opinfo.Hold:
 			c.holds = append(c.holds, name.ID)
 		case opinfo.Grant:
-			c.grants = append(c.grants, name.ID)
+			if op.GetCreateGrant().GetAccount() != c.buyer {
+				c.grants = append(c.grants, name.ID)
+			}
 		}
 	}
 	return made
@@ -149,7 +163,13 @@ func (c *cell) learn(call *history.Call) {
 	for i, r := range call.Results {
 		op := call.Operations[i]
 		moves := opinfo.Amount(op, r) != 0 && op.GetHold() == nil && op.GetVoidHold() == nil && op.GetExtendHold() == nil
-		if call.Applied() && r.GetSequence() != 0 && moves {
+		switch ofBuyer := opinfo.IDOf(op, opinfo.Account) == c.buyer; {
+		case !call.Applied() || r.GetSequence() == 0:
+		case op.GetChargeback() != nil:
+			c.chargebacks = append(c.chargebacks, r.GetSequence())
+		case ofBuyer && op.GetCreateGrant() != nil:
+			c.packs = append(c.packs, pack{op.GetId(), r.GetSequence()})
+		case moves && !ofBuyer:
 			c.entries = append(c.entries, r.GetSequence())
 		}
 	}

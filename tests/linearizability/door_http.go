@@ -31,7 +31,8 @@ var routes = map[protoreflect.Name]string{
 	"set_top_up_policy": "/accounts/{account}/top-up-policy", "settle_top_up": "/top-ups/{top_up}/settle",
 	"create_ledger": "/ledgers", "create_account": "/accounts", "close_account": "/accounts/{account}/close",
 	"set_limits": "/accounts/{account}/limits", "set_frozen": "/accounts/{account}/frozen", "set_velocity": "/accounts/{account}/caps",
-	"set_low_balance": "/accounts/{account}/low-balance",
+	"set_low_balance": "/accounts/{account}/low-balance", "payout": "/payouts", "chargeback": "/chargebacks",
+	"add_extra": "/accounts/{account}/caps/extra",
 }
 
 // httpDoor is one member's HTTP with JSON.
@@ -134,6 +135,9 @@ func requestOf(ops []*ballastv1.Operation) (path string, body map[string]any) {
 		if op.GetIfVersion() != 0 {
 			body["if_version"] = op.GetIfVersion()
 		}
+		if op.GetCode() != 0 {
+			body["code"] = op.GetCode()
+		}
 		group = append(group, map[protoreflect.Name]any{kind.Name(): body})
 	}
 	if len(ops) > 1 {
@@ -166,7 +170,11 @@ func jsonValue(field protoreflect.FieldDescriptor, v protoreflect.Value) any {
 	case field.IsList():
 		list := []any{}
 		for i := range v.List().Len() {
-			list = append(list, jsonOf(v.List().Get(i).Message()))
+			if element := v.List().Get(i); field.Message() != nil {
+				list = append(list, jsonOf(element.Message()))
+			} else {
+				list = append(list, element.Interface())
+			}
 		}
 		return list
 	case field.Enum() != nil:

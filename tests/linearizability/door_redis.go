@@ -46,14 +46,14 @@ func redisCommand(op *ballastv1.Operation, key string) []any {
 	credit, debit, transfer, hold, capture := op.GetCredit(), op.GetDebit(), op.GetTransfer(), op.GetHold(), op.GetCaptureHold()
 	plainCapture := capture != nil && capture.GetCreditAccount() == "" && !capture.GetLast() && !capture.GetOverrun()
 	switch {
-	case op.GetIfVersion() != 0:
+	case op.GetIfVersion() != 0, op.GetCode() != 0:
 	case credit != nil:
 		return []any{"INCRBY", withID(credit.GetAccount()), credit.GetAmount()}
 	case debit != nil && !debit.GetOverrun():
 		return []any{"DECRBY", withID(debit.GetAccount()), debit.GetAmount()}
 	case transfer != nil && !transfer.GetSpendGrants():
 		return named("BALLAST.TRANSFER", transfer.GetDebitAccount(), transfer.GetCreditAccount(), transfer.GetAmount())
-	case hold != nil && !hold.GetInParts():
+	case hold != nil && !hold.GetNoGrants() && !hold.GetInParts():
 		return append(named("BALLAST.HOLD", hold.GetAccount(), hold.GetAmount()), "EX", hold.GetTimeout()/int64(time.Second))
 	case plainCapture && capture.GetAmount() == 0:
 		return named("BALLAST.CAPTURE", capture.GetHold(), "ALL")

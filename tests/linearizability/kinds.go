@@ -1,6 +1,7 @@
 package linearizability
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 
 	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/tests/linearizability/model"
 )
 
 // kinds says how often each kind of operation is drawn, and with which fields. A new kind needs a
@@ -44,7 +46,7 @@ var kinds = []struct {
 	}},
 
 	{12, func(d *drawer) proto.Message {
-		return &ballastv1.Hold{Account: d.spender(), Amount: d.amount(), Timeout: d.seconds(), InParts: d.chance(30)}
+		return &ballastv1.Hold{Account: d.spender(), Amount: d.amount(), Timeout: d.seconds(), InParts: d.chance(30), NoGrants: d.chance(15)}
 	}},
 	{10, func(d *drawer) proto.Message {
 		amount, to := sometimes(d, 70, d.amount()), sometimes(d, 25, d.payee())
@@ -61,6 +63,14 @@ var kinds = []struct {
 	{9, func(d *drawer) proto.Message {
 		g := &ballastv1.CreateGrant{Account: d.payee(), Amount: 2 * d.amount(), Priority: d.priority(), Free: d.chance(50)}
 		g.ExpiresIn, g.ExpiresAt = d.end()
+		g.Only, g.Warn = sometimes(d, 30, pick(d.Rand, [][]string{{"2"}, {"1", "2"}})), sometimes(d, 30, d.seconds())
+		g.StartsAt = sometimes(d, 25, time.Now().UnixNano()+d.seconds()-int64(2*time.Second))
+		if g.GetExpiresAt() != 0 {
+			g.StartsAt = 0
+		}
+		if !g.GetFree() && d.chance(50) {
+			g.Price, g.Currency = new(d.amount()), sometimes(d, 50, "EUR")
+		}
 		return g
 	}},
 	{3, func(d *drawer) proto.Message {
@@ -68,16 +78,30 @@ var kinds = []struct {
 		g.ExpiresIn, g.ExpiresAt = d.end()
 		return g
 	}},
-	{3, func(d *drawer) proto.Message { return &ballastv1.RevokeGrant{Grant: recent(d, d.grants)} }},
-	{3, func(d *drawer) proto.Message {
-		if d.chance(15) {
-			return &ballastv1.SetAllowance{Account: d.payee(), Off: true}
-		}
-		return &ballastv1.SetAllowance{
-			Account: d.payee(), Amount: 5 * d.amount(), Every: "1h", From: d.periodBefore(time.Hour), Rollover: sometimes(d, 80, d.amount()),
-			Priority: d.priority(), Free: d.chance(50), Now: d.chance(50),
-		}
+	{4, func(d *drawer) proto.Message {
+		return &ballastv1.RevokeGrant{Grant: recent(d, d.grants), Amount: sometimes(d, 40, new(d.amount()))}
 	}},
+	{5, func(d *drawer) proto.Message {
+		name := sometimes(d, 40, new("images"))
+		if d.chance(15) {
+			return &ballastv1.SetAllowance{Account: d.payee(), Name: name, Off: true}
+		}
+		a := &ballastv1.SetAllowance{
+			Account: d.payee(), Amount: 5 * d.amount(), Every: "1h", From: d.periodBefore(time.Hour), Rollover: sometimes(d, 80, d.amount()),
+			Priority: d.priority(), Free: d.chance(50), Name: name, Alerts: sometimes(d, 30, []uint32{20, 80}),
+			Prorate: sometimes(d, 30, new(true)),
+		}
+		if a.Now = a.Prorate == nil && d.chance(60); name != nil {
+			a.Only = []string{"2"}
+		}
+		return a
+	}},
+
+	{4, func(d *drawer) proto.Message {
+		amount := sometimes(d, 80, d.amount())
+		return &ballastv1.Payout{Account: d.payee(), Amount: amount, All: amount == 0}
+	}},
+	{12, (*drawer).ofBuyer},
 
 	{2, func(d *drawer) proto.Message {
 		if d.chance(15) {
@@ -126,17 +150,22 @@ var kinds = []struct {
 		frozen := d.chance(12)
 		return &ballastv1.SetFrozen{Account: d.spender(), Frozen: frozen, CreditsToo: frozen && d.chance(50)}
 	}},
-	{4, func(d *drawer) proto.Message {
+	{6, func(d *drawer) proto.Message {
 		caps := &ballastv1.SetVelocity{Account: d.spender()}
-		if d.chance(25) {
+		if caps.Only = d.cappedCodes(); caps.Only == nil && d.chance(25) {
 			caps.Caps = []*ballastv1.VelocityCap{{Window: int64(24 * time.Hour), Limit: 10 * d.amount()}}
 		}
 		if d.chance(60) {
 			caps.CalendarCaps = []*ballastv1.CalendarCap{
 				{Period: "day", Limit: 15 * d.amount(), From: d.periodBefore(24 * time.Hour), AlertPercent: sometimes(d, 50, uint32(50))},
 			}
+			caps.CalendarCaps[0].Alerts = sometimes(d, 30, []uint32{20, 50, 100})
+			caps.CalendarCaps[0].Limit /= int64(1 + 4*len(caps.Only)) // few charges have the code
 		}
 		return caps
+	}},
+	{3, func(d *drawer) proto.Message {
+		return &ballastv1.AddExtra{Account: d.spender(), Period: "day", Amount: pick(d.Rand, []int64{40, 9, -20}), Only: d.cappedCodes()}
 	}},
 	{2, func(d *drawer) proto.Message {
 		threshold := sometimes(d, 80, d.amount())
@@ -150,6 +179,26 @@ type drawer struct {
 	*rand.Rand
 }
 
+// ofBuyer returns an operation of the account that buys packs and disputes them.
+func (d *drawer) ofBuyer() proto.Message {
+	switch n := d.IntN(100); {
+	case n < 25 || len(d.packs) == 0:
+		return &ballastv1.CreateGrant{Account: d.buyer, Amount: 2 * d.amount(), Price: new(d.amount()), ExpiresIn: d.seconds()}
+	case n < 45:
+		return &ballastv1.Debit{Account: d.buyer, Amount: d.amount()}
+	case n < 55:
+		return &ballastv1.Credit{Account: d.buyer, Amount: d.amount()}
+	case n < 70 && len(d.chargebacks) > 0:
+		return &ballastv1.Reverse{Sequence: recent(d, d.chargebacks)}
+	}
+	pack := recent(d, d.packs)
+	k := &ballastv1.Chargeback{Of: &ballastv1.Chargeback_Payment{Payment: pack.id}, Amount: sometimes(d, 70, 1+d.amount()/3)}
+	if d.chance(50) {
+		k.Of = &ballastv1.Chargeback_Sequence{Sequence: pack.sequence}
+	}
+	return k
+}
+
 // operation returns one that has no id yet.
 func (d *drawer) operation() *ballastv1.Operation {
 	total := 0
@@ -160,7 +209,13 @@ func (d *drawer) operation() *ballastv1.Operation {
 	for n := d.IntN(total); n >= kinds[i].weight; i++ {
 		n -= kinds[i].weight
 	}
-	return operationOf(kinds[i].draw(d))
+	op := operationOf(kinds[i].draw(d))
+	op.Code = sometimes(d, 40, pick(d.Rand, []uint32{model.CappedCode, model.CappedCode, 2}))
+	return op
+}
+
+func (d *drawer) cappedCodes() []string {
+	return sometimes(d, 40, []string{fmt.Sprint(model.CappedCode)})
 }
 
 // operationOf wraps the message of a kind.

@@ -16,7 +16,7 @@ import (
 // A round also fails unless every kind has taken effect in it. This test says so without a cluster.
 func TestLoadHasEveryKind(t *testing.T) {
 	c, r := newCell("usd", 0, time.Now()), rand.New(rand.NewPCG(1, 1))
-	c.entries = []uint64{1}
+	c.entries, c.packs = []uint64{1}, []pack{{"pack", 2}}
 	drawn := map[protoreflect.Name]*ballastv1.Operation{}
 	for range 5000 {
 		for _, op := range c.invent(r).ops {

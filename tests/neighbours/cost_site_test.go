@@ -128,6 +128,7 @@ func (s *site) fill(times int) {
 		openAccount("org", "usd"), client.NewCredit("org", 1e12), newGrant("org"),
 		client.NewCreateChildAccount("mine", "org"), client.NewCreateChildAccount("quiet", "org"), client.NewDebit("quiet", 1), newHold("quiet"),
 		openAccount("eva", "eur"), client.NewSetAllowance("eva", client.Allowance{Amount: 100, Every: client.Month}), newPolicy("eva"),
+		client.NewSetCaps("eva", client.Caps{Calendar: []client.CalendarCap{{Period: client.Day, Limit: 1 << 40}}}),
 		openAccount("neighbour", "chf"), client.NewCredit("neighbour", 1e12),
 	}
 	for i := range times * siteLedgers {

@@ -25,6 +25,7 @@ const (
 const (
 	wholeState = "its job is the whole state or log"
 	oneChange  = "it changes the cluster, and reads no books"
+	allBooks   = "it reads all accounts, and all entries since its period began"
 	testClock  = "only a test cluster has it"
 
 	debit = `{"account": "mine", "amount": "0.01"}`
@@ -39,6 +40,8 @@ var jobs = map[string]job{
 	"GET /v1/ledgers/{ledger}/codes":         {id: "eur"},
 	"POST /v1/ledgers/{ledger}/codes":        {id: "usd", text: `{"code": NUMBER, "name": "NAME"}`},
 	"POST /v1/ledgers/{ledger}/codes/rename": {id: "usd", text: `{"name": "CODE", "new_name": "NAME"}`},
+	"GET /v1/ledgers/{ledger}/report":        {id: "eur", text: "?month=MONTH"},
+	"GET /v1/ledgers/{ledger}/revenue":       {skip: allBooks},
 
 	"POST /v1/accounts":                         {text: `{"account": "NAME", "ledger": "usd"}`, by: operator},
 	"GET /v1/accounts":                          {text: "?ledger=eur"},
@@ -47,6 +50,8 @@ var jobs = map[string]job{
 	"POST /v1/accounts/{account}/limits":        {id: "org", text: `{"floor": "-1"}`},
 	"POST /v1/accounts/{account}/frozen":        {text: `{"frozen": false}`},
 	"POST /v1/accounts/{account}/caps":          {text: `{"caps": []}`},
+	"POST /v1/accounts/{account}/caps/extra":    {id: "eva", text: `{"period": "day", "amount": "1"}`},
+	"GET /v1/accounts/{account}/spenders":       {id: "quiet", text: "?month=MONTH"},
 	"GET /v1/accounts/{account}/budget":         {},
 	"GET /v1/accounts/{account}/children":       {id: "org"},
 	"POST /v1/accounts/{account}/low-balance":   {id: "org", text: `{"threshold": "1"}`},
@@ -60,6 +65,7 @@ var jobs = map[string]job{
 	"GET /v1/accounts/{account}/grants":         {id: "eva", text: "?all=true"},
 	"POST /v1/accounts/{account}/allowance":     {id: "ACCOUNT", text: `{"amount": "1", "every": "month"}`},
 	"GET /v1/accounts/{account}/allowance":      {id: "eva"},
+	"GET /v1/accounts/{account}/allowances":     {id: "eva"},
 	"POST /v1/accounts/{account}/top-up-policy": {id: "ACCOUNT", text: `{"threshold": "1", "amount": "5"}`},
 	"GET /v1/accounts/{account}/top-up-policy":  {id: "eva"},
 
@@ -69,6 +75,8 @@ var jobs = map[string]job{
 	"POST /v1/partial-debits":  {text: `{"debit_account": "mine", "amount": "1"}`},
 	"POST /v1/bounded-changes": {text: `{"account": "org", "amount": "-1", "bound": "0"}`},
 	"POST /v1/reversals":       {text: `{"sequence": ENTRY}`},
+	"POST /v1/payouts":         {text: `{"account": "org", "amount": "0.01"}`},
+	"POST /v1/chargebacks":     {text: `{"payment": "GRANT"}`},
 	"POST /v1/groups":          {text: `{"operations": [{"create_account": {"account": "NAME", "ledger": "usd"}}, {"debit": ` + debit + `}]}`},
 	"POST /v1/batch": {
 		text: `{"requests": [{"path": "/v1/accounts", "key": "ID", "body": {"account": "NAME", "ledger": "usd"}}]}`, by: operator,
@@ -125,11 +133,15 @@ var jobs = map[string]job{
 	"CreditService.GetBudget":    {text: `{"account": "mine"}`},
 	"CreditService.ListChildren": {text: `{"account": "org"}`},
 
+	"AllowanceService.ListAllowances": {text: `{"account": "eva"}`},
+	"SpenderService.ListSpenders":     {text: `{"account": "quiet", ` + month + `}`},
+
 	"BooksService.ExportAccounts":  {text: `{"ledger": "eur"}`},
 	"BooksService.ExportEntries":   {text: `{"ledger": "eur", "untilSequence": 100}`},
 	"ReportService.GetUsage":       {text: `{"account": "quiet", ` + month + `}`},
 	"ReportService.ExportReport":   {text: `{"ledger": "eur", ` + month + `}`},
 	"ReportService.ExportBalances": {text: `{"ledger": "eur"}`},
+	"RevenueService.ExportRevenue": {skip: allBooks},
 
 	"ClockService.GetClock":     {},
 	"ClockService.AdvanceClock": {skip: testClock},

@@ -76,6 +76,12 @@ func TestTheManualPassesMypy(t *testing.T) {
 		must(t, err)
 		write(t, imported, filepath.Base(file), string(code))
 	}
+	for _, name := range []string{"media.py", "test_media.py"} {
+		code, err := os.ReadFile(inRepository(t, "examples/media-python/"+name))
+		must(t, err)
+		write(t, root, name, string(code))
+		files = append(files, name)
+	}
 	write(t, root, "mypy.ini", mypyConfig)
 	sh := newShell(t, "PYTHONPATH="+inRepository(t, "sdk/python/src"), "MYPYPATH="+imported)
 	t.Log(sh.run(root, program, append([]string{"-m", "mypy", "--cache-dir", inRepository(t, ".cache/mypy-manual")}, files...)...))

@@ -14,7 +14,7 @@ func TestPython(t *testing.T) {
 func TestPythonExamples(t *testing.T) {
 	t.Parallel()
 	program := python(t, "httpx", "pytest", "flask", "stripe")
-	folders := []string{"examples/plans-python", "examples/stripe-python"}
+	folders := []string{"examples/media-python", "examples/plans-python", "examples/stripe-python"}
 	dependOn(t, append(folders, "docs/recipes/stripe-python.md")...)
 	sh := newShell(t, "PYTHONPATH="+inRepository(t, "sdk/python/src"))
 	args := []string{"-m", "pytest", "-q", "-p", "no:cacheprovider", "-p", "pytest_ballast"}

@@ -32,6 +32,12 @@ type event struct {
 		Sequence  uint64 `json:"sequence"`
 		Account   string `json:"credit_account"`
 		Reference string `json:"reference"`
+		Amount    string `json:"amount"`
+		Dispute   struct {
+			Payment  uint64 `json:"payment_sequence"`
+			Amount   string `json:"amount"`
+			Currency string `json:"currency"`
+		} `json:"chargeback"`
 	} `json:"data"`
 }
 
@@ -107,6 +113,35 @@ func TestSink(t *testing.T) {
 	b.run("owned", testOwned)
 	b.run("idle", testIdle)
 	b.run("hasty", testHasty)
+	b.run("returned", testReturned)
+}
+
+// A payout, a chargeback and its reversal arrive, and the money of a dispute is in its currency.
+func testReturned(b *bank, name string) {
+	const account = "returned-a"
+	b.open(name, account)
+	b.credit(account)
+	_, pack, err := b.client.CreateGrant(b.ctx(), account, 500, client.GrantTerms{}, client.WithPrice(600, "JPY"))
+	must(b.t, err)
+	_, err = b.client.Payout(b.ctx(), account, 70)
+	must(b.t, err)
+	dispute, err := b.client.Chargeback(b.ctx(), client.Dispute{Sequence: pack.GetSequence(), Amount: 300, Currency: "JPY"})
+	must(b.t, err)
+	won, err := b.client.Reverse(b.ctx(), dispute.GetSequence(), 0)
+	must(b.t, err)
+
+	r := b.receive(acceptAll)
+	b.start(b.hooks, "sink", "webhook", "--name", name, "--ledger", name, "--url", r.url, "--kind=payout,chargeback,reversal", "--after=0")
+	b.awaitEvents(r, won.GetSequence())
+	var got []string
+	for _, e := range r.events() {
+		got = append(got, fmt.Sprintf("%s %s %v", e.Type, e.Data.Amount, e.Data.Dispute))
+	}
+	money := fmt.Sprintf("{%d 300 JPY}", pack.GetSequence())
+	want := []string{"payout 0.70 {0  }", "chargeback 2.50 " + money, "reversal 2.50 " + money}
+	if !slices.Equal(slices.Compact(got), want) {
+		b.t.Errorf("got %q, want %q", got, want)
+	}
 }
 
 // The sink gets SIGKILL before the receiver has an event, before it answers, and after the position

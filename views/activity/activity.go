@@ -62,9 +62,13 @@ func Read(ctx context.Context, c *client.Client, account *ballastv1.Account, r R
 	} else if err != nil {
 		return nil, err
 	}
+	var names client.Codes
 	for _, refusal := range refusals {
+		if names == nil {
+			names = CodesFor(ctx, c, account.GetLedger(), refusal.GetResult().GetCap(), options...)
+		}
 		if r.Until == 0 || refusal.GetTime() < r.Until {
-			all = append(all, ofRefusal(refusal, account.GetScale()))
+			all = append(all, ofRefusal(refusal, account.GetScale(), names))
 		}
 	}
 	slices.SortStableFunc(all, func(x, y *Event) int { return int(min(1, max(-1, y.At-x.At))) })

@@ -22,6 +22,8 @@ type Side struct {
 	Units int64
 	// Posted is the account's balance afterwards. It is always 0 for an account with a parent.
 	Posted int64
+	// Restricted is what was left of its credit for certain codes.
+	Restricted int64
 	// Other is the account at the other end; empty if the entry has none.
 	Other string
 }
@@ -30,7 +32,7 @@ type Side struct {
 func SideOf(e *ballastv1.Entry, account string) Side {
 	if slices.Contains(e.GetSpenders(), account) {
 		side := sideOfPayer(e, e.GetPayer())
-		side.Posted = 0
+		side.Posted, side.Restricted = 0, 0
 		return side
 	}
 	return sideOfPayer(e, account)
@@ -38,9 +40,9 @@ func SideOf(e *ballastv1.Entry, account string) Side {
 
 func sideOfPayer(e *ballastv1.Entry, account string) Side {
 	if e.GetDebitAccount() == account {
-		return Side{Units: -e.GetAmount(), Posted: e.GetDebitPosted(), Other: e.GetCreditAccount()}
+		return Side{Units: -e.GetAmount(), Posted: e.GetDebitPosted(), Restricted: e.GetDebitRestricted(), Other: e.GetCreditAccount()}
 	}
-	return Side{Units: e.GetAmount(), Posted: e.GetCreditPosted(), Other: e.GetDebitAccount()}
+	return Side{Units: e.GetAmount(), Posted: e.GetCreditPosted(), Restricted: e.GetCreditRestricted(), Other: e.GetDebitAccount()}
 }
 
 // Spender returns the account with a parent that spent the money of an entry, or "".
@@ -82,7 +84,7 @@ func HeldBy(e *ballastv1.Entry) int64 {
 
 // reversible reports whether a reversal accepts the entry.
 func reversible(e *ballastv1.Entry) bool {
-	return e.GetAmount() != 0 && e.GetReversedSequence() == 0 && e.GetGrant() == nil
+	return (e.GetAmount() != 0 || e.GetChargeback() != nil) && e.GetReversedSequence() == 0 && e.GetGrant() == nil
 }
 
 // These say what an entry did with its part of a grant.
@@ -93,14 +95,22 @@ const (
 	partRefunded = "refunded"
 	// PartCarried is a part that a rollover took into the next period.
 	PartCarried = "carried"
+	// PartChargedBack is a part that a chargeback took, and PartRestored one that its reversal gave
+	// back.
+	PartChargedBack = "charged_back"
+	PartRestored    = "restored"
 )
 
-// PartEffect returns what an entry did with its part of a grant: spent, held, released, refunded or
-// carried.
+// PartEffect returns what an entry did with its part of a grant: spent, held, released, refunded,
+// carried, charged_back or restored.
 func PartEffect(e *ballastv1.Entry, part *ballastv1.GrantPart) string {
 	switch kind := e.GetKind(); {
 	case part.GetReleased():
 		return partReleased
+	case part.GetChargedBack() && kind == ballastv1.EntryKind_ENTRY_KIND_REVERSAL:
+		return PartRestored
+	case part.GetChargedBack():
+		return PartChargedBack
 	case kind == ballastv1.EntryKind_ENTRY_KIND_HOLD_CREATED:
 		return partHeld
 	case kind == ballastv1.EntryKind_ENTRY_KIND_REVERSAL:
@@ -131,6 +141,10 @@ type Part struct {
 	// Left is what can still be spent of the grant afterwards.
 	Left      string `json:"left"`
 	LeftUnits string `json:"left_units"`
+	// Value is set if the grant has a price.
+	Value *Value `json:"value,omitempty"`
+	// Source is set by AddSources.
+	Source Source `json:"-"`
 }
 
 // PartsOf returns the shares of grants in an entry; nil if it has none.
@@ -139,18 +153,23 @@ func PartsOf(e *ballastv1.Entry) (parts []Part) {
 		parts = append(parts, Part{
 			Grant: p.GetGrant(), Effect: PartEffect(e, p), Free: p.GetFree(),
 			Amount: amount.Format(p.GetAmount(), e.GetScale()), AmountUnits: digits(p.GetAmount()),
-			Left: amount.Format(p.GetLeft(), e.GetScale()), LeftUnits: digits(p.GetLeft()),
+			Left: amount.Format(p.GetLeft(), e.GetScale()), LeftUnits: digits(p.GetLeft()), Value: ValueOf(p.GetValue(), e.GetScale()),
 		})
 	}
 	return parts
 }
 
 // String describes the part for people, such as "3.00 from grant trial".
-func (p Part) String() string { return p.Naming("grant " + ShellWord(p.Grant)) }
+func (p Part) String() string {
+	if p.Source.Allowance != "" {
+		return p.Naming("the " + OriginName(p.Source.Origin) + Named(p.Source.Allowance))
+	}
+	return p.Naming("grant " + ShellWord(p.Grant))
+}
 
 // Naming is like String, with another name for the grant.
 func (p Part) Naming(grant string) string {
-	if p.Effect == partReleased || p.Effect == partRefunded {
+	if p.Effect == partReleased || p.Effect == partRefunded || p.Effect == PartRestored {
 		return p.Amount + " back to " + grant
 	}
 	return p.Amount + " from " + grant

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/client/amount"
-	"github.com/ballastdb/ballast/internal/captext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -136,7 +136,7 @@ func showAccount(account *ballastv1.Account) string {
 
 func digits(units int64) string { return strconv.FormatInt(units, 10) }
 
-func ofRefusal(r *ballastv1.Refusal, scale uint32) *Event {
+func ofRefusal(r *ballastv1.Refusal, scale uint32, names client.Codes) *Event {
 	result := r.GetResult()
 	event := &Event{
 		Time: timeText(r.GetTime()), What: refused, Reason: wanted(r.GetKind()) + ": " + Reason(result.GetCode()),
@@ -149,7 +149,7 @@ func ofRefusal(r *ballastv1.Refusal, scale uint32) *Event {
 			result.GetCode() == ballastv1.ResultCode_RESULT_CODE_BOUND_EXCEEDED
 	}
 	if c := result.GetCap(); c != nil {
-		event.Cap = captext.Refusal(c, amount.Format(c.GetLimit(), scale))
+		event.Cap = CapOfRefusal(c, scale, names)
 	}
 	if r.GetSpender() != "" {
 		event.RefusedBy = result.GetAccount()
@@ -174,7 +174,8 @@ func Reason(code ballastv1.ResultCode) string {
 func ComparesAmounts(code ballastv1.ResultCode) bool {
 	return code == ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS || code == ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED ||
 		code == ballastv1.ResultCode_RESULT_CODE_EXCEEDS_HOLD || code == ballastv1.ResultCode_RESULT_CODE_EXCEEDS_ENTRY ||
-		code == ballastv1.ResultCode_RESULT_CODE_VELOCITY_EXCEEDED || code == ballastv1.ResultCode_RESULT_CODE_BOUND_EXCEEDED
+		code == ballastv1.ResultCode_RESULT_CODE_VELOCITY_EXCEEDED || code == ballastv1.ResultCode_RESULT_CODE_BOUND_EXCEEDED ||
+		code == ballastv1.ResultCode_RESULT_CODE_EXCEEDS_GRANT
 }
 
 // ShellWord quotes a text for a shell, if necessary.

@@ -1,10 +1,12 @@
 package activity
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
 	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -13,10 +15,14 @@ import (
 var kindWords = map[ballastv1.EntryKind]string{
 	ballastv1.EntryKind_ENTRY_KIND_LIMITS_SET:        "floor or ceiling set",
 	ballastv1.EntryKind_ENTRY_KIND_VELOCITY_SET:      "caps set",
+	ballastv1.EntryKind_ENTRY_KIND_CODE_CAPS_SET:     "caps set",
+	ballastv1.EntryKind_ENTRY_KIND_CAP_EXTRA_ADDED:   "extra room",
+	ballastv1.EntryKind_ENTRY_KIND_CAP_REFUSED:       "first refusal by a cap",
 	ballastv1.EntryKind_ENTRY_KIND_LOW_BALANCE_SET:   "low-balance threshold set",
 	ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED:     "grant",
 	ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_GRANTED: "allowance",
 	ballastv1.EntryKind_ENTRY_KIND_GRANT_CARRIED:     "rollover",
+	ballastv1.EntryKind_ENTRY_KIND_GRANT_ENDING:      "grant ends soon",
 }
 
 // KindInWords returns the kind of an entry for people.
@@ -36,6 +42,8 @@ func KindInWords(e *ballastv1.Entry) string {
 		return "account unfrozen"
 	case kind == ballastv1.EntryKind_ENTRY_KIND_LIMITS_SET && e.GetLimits().GetDebtLimit() != 0:
 		return "limits set"
+	case IsRevokedInPart(e):
+		return "part of a grant revoked"
 	case e.GetAllowance().GetOff():
 		return "allowance ended"
 	case e.GetOverrun() && e.GetHold() == nil:
@@ -57,20 +65,39 @@ func detailOf(e *ballastv1.Entry, scale uint32) string {
 	switch kind := e.GetKind(); {
 	case e.GetReversedSequence() != 0:
 		return fmt.Sprintf(" of entry %d", e.GetReversedSequence())
+	case e.GetChargeback() != nil:
+		return ": " + ChargebackInWords(e)
 	case e.GetTopUp().GetAmount() != 0 && e.GetAmount() == 0:
 		return " for " + money(e.GetTopUp().GetAmount())
 	case e.GetExcess() != 0:
 		return ", and " + money(e.GetExcess()) + " above the hold in the next entry"
 	case kind == ballastv1.EntryKind_ENTRY_KIND_DEBT_PAID:
-		return ": " + money(InParts(e))
+		return ": " + money(DebtPaid(e))
 	case kind == ballastv1.EntryKind_ENTRY_KIND_GRANT_CARRIED:
 		return " of " + money(e.GetGrant().GetAmount()) + EndInWords(e.GetGrant())
-	case makesGrant(e), kind == ballastv1.EntryKind_ENTRY_KIND_GRANT_EXTENDED:
+	case kind == ballastv1.EntryKind_ENTRY_KIND_GRANT_SCHEDULED:
+		return ": " + money(e.GetGrant().GetAmount()) + TermsInWords(e.GetGrant(), scale)
+	case kind == ballastv1.EntryKind_ENTRY_KIND_GRANT_ENDING:
+		return ": " + money(e.GetGrant().GetLeft()) + " is left" + EndInWords(e.GetGrant())
+	case makesGrant(e), kind == ballastv1.EntryKind_ENTRY_KIND_GRANT_STARTED:
+		return TermsInWords(e.GetGrant(), scale)
+	case e.GetAllowanceAlert() != nil:
+		return ": " + AllowanceAlertInWords(e.GetAllowanceAlert(), scale)
+	case e.GetAllowance().GetOff():
+		return Named(e.GetAllowance().GetName())
+	case kind == ballastv1.EntryKind_ENTRY_KIND_GRANT_EXTENDED:
 		return EndInWords(e.GetGrant())
-	case e.GetAllowance() != nil && !e.GetAllowance().GetOff():
+	case e.GetAllowance() != nil:
 		return ": " + AllowanceInWords(e.GetAllowance(), scale)
 	case e.GetAlert() != nil:
-		return ": " + money(e.GetAlert().GetUsed()) + " used of " + CapInWords(e.GetAlert().GetCap(), scale)
+		a := e.GetAlert()
+		return fmt.Sprintf(": %s used of %s, alert at %d%%", money(a.GetUsed()), CapOfEntry(e, scale), a.GetCap().GetAlertPercent())
+	case e.GetCap() != nil:
+		return " of " + money(e.GetAsked()) + ": " + CapOfEntry(e, scale) + " until " + timetext.Words(e.GetCap().GetResetsAt())
+	case e.GetRefusingCap() != nil:
+		return ": " + CapOfEntry(e, scale)
+	case kind == ballastv1.EntryKind_ENTRY_KIND_CODE_CAPS_SET:
+		return ": " + cmp.Or(CapsInWords(e, scale), "none") + ForCodes(e.GetOnly())
 	case e.GetParent() != "":
 		return " below " + e.GetParent()
 	case e.GetLimits().GetDebtLimit() != 0:
@@ -95,10 +122,48 @@ func EndInWords(g *ballastv1.GrantChange) string {
 	return " until " + timetext.Words(g.GetExpiresAt())
 }
 
+// TermsInWords returns what follows the amount of a new grant: its price, codes, start and end.
+func TermsInWords(g *ballastv1.GrantChange, scale uint32) string {
+	text := PriceInWords(g, scale) + onlyInWords(g.GetOnly())
+	if g.GetWaiting() != 0 {
+		text += " from " + timetext.Words(g.GetStartsAt())
+	}
+	return text + EndInWords(g)
+}
+
+func onlyInWords(codes []string) string {
+	if len(codes) == 0 {
+		return ""
+	}
+	return " only for " + strings.Join(codes, ",")
+}
+
+// Named returns the name of an allowance in brackets after a space, or nothing if it has none.
+func Named(name string) string { return inBrackets(name) }
+
+// AllowanceAlertInWords describes an alert, such as "16.00 spent of 20.00 (images), 80%".
+func AllowanceAlertInWords(a *ballastv1.AllowanceAlert, scale uint32) string {
+	return fmt.Sprintf("%s spent of %s%s, %d%%", amount.Format(a.GetSpent(), scale), amount.Format(a.GetCredit(), scale),
+		Named(a.GetName()), a.GetPercent())
+}
+
 // AllowanceInWords describes the terms of an allowance, such as "20.00 every month (Europe/Berlin),
 // rollover up to 40.00".
 func AllowanceInWords(a *ballastv1.SetAllowance, scale uint32) string {
-	text := amount.Format(a.GetAmount(), scale) + " every " + a.GetEvery() + inZone(a.GetTimezone())
+	text := amount.Format(a.GetAmount(), scale) + " every " + a.GetEvery() + inBrackets(a.GetTimezone())
+	if a.GetPrice() != 0 {
+		text += " for " + MoneyInWords(a.GetPrice(), a.GetCurrency(), scale)
+	}
+	text += onlyInWords(a.GetOnly())
+	if a.GetName() != "" {
+		text += ", named " + a.GetName()
+	}
+	if a.GetProrate() {
+		text += ", prorated"
+	}
+	if len(a.GetAlerts()) > 0 {
+		text += ", alert at " + limits.FormatAlerts(a.GetAlerts())
+	}
 	if a.GetRollover() != 0 {
 		text += ", rollover up to " + amount.Format(a.GetRollover(), scale)
 	}
@@ -114,12 +179,7 @@ func AllowanceInWords(a *ballastv1.SetAllowance, scale uint32) string {
 	return text
 }
 
-// CapInWords describes a calendar cap, such as "10.00/day (Asia/Tokyo)".
-func CapInWords(c *ballastv1.CalendarCap, scale uint32) string {
-	return amount.Format(c.GetLimit(), scale) + "/" + c.GetPeriod() + inZone(c.GetTimezone())
-}
-
-func inZone(name string) string {
+func inBrackets(name string) string {
 	if name == "" {
 		return ""
 	}
@@ -148,6 +208,8 @@ func wanted(kind ballastv1.EntryKind) string {
 		return "revocation of a grant"
 	case ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_SET:
 		return "allowance"
+	case ballastv1.EntryKind_ENTRY_KIND_CAP_EXTRA_ADDED:
+		return "extra room"
 	}
 	return spelled(kind)
 }

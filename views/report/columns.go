@@ -47,6 +47,42 @@ var Movements = []Column{
 var withBalances = slices.Concat(
 	[]Column{{"opening", Balance, (*ballastv1.Sums).GetOpening}}, Movements, []Column{{"closing", Balance, (*ballastv1.Sums).GetClosing}})
 
+// The columns that say more about others. They have no paid and free part, and no sign.
+var (
+	// ofRevoked are parts of what was revoked.
+	ofRevoked = []Column{{Name: "paid_out", Of: (*ballastv1.Sums).GetPaidOut}, {Name: "charged_back", Of: (*ballastv1.Sums).GetChargedBack}}
+	// withOwed adds how much of the balances is what customers owe.
+	withOwed = slices.Concat(ofRevoked, []Column{
+		{Name: "opening_owed", Of: (*ballastv1.Sums).GetOpeningOwed}, {Name: "closing_owed", Of: (*ballastv1.Sums).GetClosingOwed},
+	})
+)
+
+// Line is a line of a report's totals, for people.
+type Line struct {
+	Label string
+	// Amounts are in minor units: all credit, and then its paid and its free part. A line that
+	// says more about the one above it has only the first.
+	Amounts []int64
+}
+
+// Lines returns totals from top to bottom, with the signs that make them add up. What customers
+// have and what they owe follow the closing balance.
+func Lines(total Row) (lines []Line) {
+	detail := func(label string, amount int64) { lines = append(lines, Line{"  " + label, []int64{amount}}) }
+	for _, c := range Totals.Columns {
+		lines = append(lines, Line{c.Label(), []int64{c.Of(total.All), total.Paid(c), c.Of(total.Free)}})
+		for _, part := range ofRevoked {
+			if amount := part.Of(total.All); c.Name == "revoked" && amount != 0 {
+				detail("of which "+part.Label(), amount)
+			}
+		}
+	}
+	owed := total.All.GetClosingOwed()
+	detail("customers have", total.All.GetClosing()+owed)
+	detail("customers owe", owed)
+	return lines
+}
+
 // Row has the sums of an account, a code, a day or a whole ledger.
 type Row struct {
 	// Keys say what it is about. There is one for each of its table's Keys.
@@ -64,18 +100,20 @@ type Layout struct {
 	Name    string
 	Keys    []string
 	Columns []Column
+	// Details follow the columns in files.
+	Details []Column
 }
 
 // The tables of a report.
 var (
-	Accounts = Layout{"accounts", []string{"account"}, withBalances}
-	Codes    = Layout{"codes", []string{"code", "code_name"}, Movements}
-	Days     = Layout{"days", []string{"date"}, withBalances}
-	Totals   = Layout{"totals", nil, withBalances}
+	Accounts = Layout{"accounts", []string{"account"}, withBalances, withOwed}
+	Codes    = Layout{"codes", []string{"code", "code_name"}, Movements, ofRevoked}
+	Days     = Layout{"days", []string{"date"}, withBalances, ofRevoked}
+	Totals   = Layout{"totals", nil, withBalances, withOwed}
 )
 
-// Header returns the names of the columns in files: the keys, the amounts, and then the amounts
-// again for paid and for free credit.
+// Header returns the names of the columns in files: the keys, the amounts, the amounts again for
+// paid and for free credit, and the details.
 func (l Layout) Header() []string {
 	names := slices.Clone(l.Keys)
 	for _, suffix := range []string{"", "_paid", "_free"} {
@@ -83,23 +121,31 @@ func (l Layout) Header() []string {
 			names = append(names, c.Name+suffix)
 		}
 	}
+	for _, c := range l.Details {
+		names = append(names, c.Name)
+	}
 	return names
 }
 
 // Cells returns a row in the order of Header, with amounts as decimals.
 func (l Layout) Cells(row Row, scale uint32) []string {
 	keys, n := len(l.Keys), len(l.Columns)
-	cells := make([]string, keys+3*n)
+	cells := make([]string, keys+3*n, keys+3*n+len(l.Details))
 	copy(cells, row.Keys)
 	zero := amount.Format(0, scale) // most cells have it
+	format := func(units int64) string {
+		if units == 0 {
+			return zero
+		}
+		return amount.Format(units, scale)
+	}
 	for i, c := range l.Columns {
 		for part, units := range [...]int64{c.Of(row.All), row.Paid(c), c.Of(row.Free)} {
-			text := zero
-			if units != 0 {
-				text = amount.Format(units, scale)
-			}
-			cells[keys+part*n+i] = text
+			cells[keys+part*n+i] = format(units)
 		}
+	}
+	for _, c := range l.Details {
+		cells = append(cells, format(c.Of(row.All)))
 	}
 	return cells
 }

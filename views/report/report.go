@@ -20,6 +20,8 @@ type Report struct {
 	Stream iter.Seq2[*ballastv1.AccountSums, error]
 	// Totals is complete when Stream has ended.
 	Totals *ballastv1.ReportTotals
+	// Revenue gives the workbook its sheet of that name. It may be nil.
+	Revenue *Revenue
 
 	read bool // Stream has been read
 }

@@ -15,16 +15,31 @@ import (
 // Download asks the cluster for a ledger's report and writes its workbook. If the report fails or
 // breaks off, nothing is written.
 func Download(ctx context.Context, c *client.Client, w io.Writer, ledger string, period *ballastv1.Period) error {
+	revenue, err := RevenueSheet(c.ExportRevenue(ctx, "", &ballastv1.ExportRevenueRequest{Ledger: ledger, Period: period}))
+	if err != nil {
+		return err
+	}
 	stream, err := c.ExportReport(ctx, "", &ballastv1.ExportReportRequest{Ledger: ledger, Period: period, ByDay: true})
 	if err != nil {
 		return err
 	}
 	defer stream.Close()
-	return New(stream).WriteWorkbook(w)
+	r := New(stream)
+	r.Revenue = revenue
+	return r.WriteWorkbook(w)
+}
+
+// RevenueSheet returns the revenue for a workbook, given what the cluster has answered. It is nil
+// if the members are too old to have one.
+func RevenueSheet(answer *client.Revenue, err error) (*Revenue, error) {
+	if errors.Is(err, errors.ErrUnsupported) {
+		return nil, nil
+	}
+	return (*Revenue)(answer), err
 }
 
 // WriteWorkbook writes the whole report as an Excel workbook, with the sheets summary, accounts,
-// codes and days. If the report breaks off, nothing is written.
+// codes, days and revenue. If the report breaks off, nothing is written.
 func (r *Report) WriteWorkbook(w io.Writer) error {
 	book, err := workbook.New(w)
 	if err != nil {
@@ -55,7 +70,10 @@ func (r *Report) fill(book *workbook.Writer) error {
 			return err
 		}
 	}
-	return nil
+	if r.Revenue == nil {
+		return nil
+	}
+	return r.Revenue.fill(book)
 }
 
 // workbookCells returns a row whose amounts and code are numbers. Names stay text, also an account
@@ -75,10 +93,12 @@ func (l Layout) workbookCells(row Row, scale uint32) []any {
 
 // summary returns the totals from top to bottom, and below them what the report covers.
 func (r *Report) summary() (rows [][]any) {
-	money := func(units int64) workbook.Number { return workbook.Number(amount.Format(units, r.Head.GetScale())) }
-	total := r.Total()
-	for _, c := range Totals.Columns {
-		rows = append(rows, []any{c.Label(), money(c.Of(total.All)), money(total.Paid(c)), money(c.Of(total.Free))})
+	for _, line := range Lines(r.Total()) {
+		row := []any{line.Label}
+		for _, units := range line.Amounts {
+			row = append(row, workbook.Number(amount.Format(units, r.Head.GetScale())))
+		}
+		rows = append(rows, row)
 	}
 	head := ViewHead(r.Head)
 	rows = append(rows, [][]any{

@@ -35,6 +35,8 @@ const (
 	GrantState_GRANT_STATE_EXPIRED GrantState = 3
 	// A caller ended it.
 	GrantState_GRANT_STATE_REVOKED GrantState = 4
+	// It has not started yet.
+	GrantState_GRANT_STATE_SCHEDULED GrantState = 5
 )
 
 // Enum value maps for GrantState.
@@ -45,6 +47,7 @@ var (
 		2: "GRANT_STATE_SPENT",
 		3: "GRANT_STATE_EXPIRED",
 		4: "GRANT_STATE_REVOKED",
+		5: "GRANT_STATE_SCHEDULED",
 	}
 	GrantState_value = map[string]int32{
 		"GRANT_STATE_UNSPECIFIED": 0,
@@ -52,6 +55,7 @@ var (
 		"GRANT_STATE_SPENT":       2,
 		"GRANT_STATE_EXPIRED":     3,
 		"GRANT_STATE_REVOKED":     4,
+		"GRANT_STATE_SCHEDULED":   5,
 	}
 )
 
@@ -82,7 +86,8 @@ func (GrantState) EnumDescriptor() ([]byte, []int) {
 	return file_ballast_v1_credit_proto_rawDescGZIP(), []int{0}
 }
 
-// GrantRecord is a grant. Its amount is the sum of left, held, spent, expired, revoked and carried.
+// GrantRecord is a grant. Its amount is the sum of left, held, spent, expired, revoked, carried and
+// waiting.
 type GrantRecord struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Its id: that of the operation or the top-up that made it, or one derived from the allowance's
@@ -113,18 +118,34 @@ type GrantRecord struct {
 	Spent int64 `protobuf:"varint,12,opt,name=spent,proto3" json:"spent,omitempty"`
 	// Expired, minor units.
 	Expired int64 `protobuf:"varint,13,opt,name=expired,proto3" json:"expired,omitempty"`
-	// Taken back by a revocation, minor units.
+	// Taken back by revocations and chargebacks, minor units.
 	Revoked int64 `protobuf:"varint,14,opt,name=revoked,proto3" json:"revoked,omitempty"`
 	// Carried into the next period's rollover, minor units.
 	Carried int64 `protobuf:"varint,15,opt,name=carried,proto3" json:"carried,omitempty"`
-	// When it began, Unix nanoseconds.
+	// When it was made, Unix nanoseconds.
 	Created int64 `protobuf:"varint,16,opt,name=created,proto3" json:"created,omitempty"`
 	// When it ends or ended, Unix nanoseconds; 0: never.
 	ExpiresAt int64 `protobuf:"varint,17,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
 	// Sequence number of the entry that made it; 0: an allowance's entry is not written yet.
 	FirstSequence uint64 `protobuf:"varint,18,opt,name=first_sequence,json=firstSequence,proto3" json:"first_sequence,omitempty"`
 	// Sequence number of the newest entry that changed it.
-	LastSequence  uint64 `protobuf:"varint,19,opt,name=last_sequence,json=lastSequence,proto3" json:"last_sequence,omitempty"`
+	LastSequence uint64 `protobuf:"varint,19,opt,name=last_sequence,json=lastSequence,proto3" json:"last_sequence,omitempty"`
+	// What the customer paid for it. Absent: it has no price.
+	Price *int64 `protobuf:"varint,20,opt,name=price,proto3,oneof" json:"price,omitempty"`
+	// The currency of `price` and `deferred`, which have its decimals. Absent: the ledger's asset.
+	Currency *string `protobuf:"bytes,21,opt,name=currency,proto3,oneof" json:"currency,omitempty"`
+	// The share of `price` that is neither earned nor lost yet.
+	Deferred *int64 `protobuf:"varint,22,opt,name=deferred,proto3,oneof" json:"deferred,omitempty"`
+	// The codes that it pays for, each by its name or else its number. Empty: all.
+	Only []string `protobuf:"bytes,23,rep,name=only,proto3" json:"only,omitempty"`
+	// The instant for which it was scheduled, Unix nanoseconds. Absent: it began when it was made.
+	StartsAt *int64 `protobuf:"varint,24,opt,name=starts_at,json=startsAt,proto3,oneof" json:"starts_at,omitempty"`
+	// What it will bring when it starts, minor units. Absent: nothing.
+	Waiting *int64 `protobuf:"varint,25,opt,name=waiting,proto3,oneof" json:"waiting,omitempty"`
+	// Nanoseconds: an entry warns this long before its end. Absent: none does.
+	Warn *int64 `protobuf:"varint,26,opt,name=warn,proto3,oneof" json:"warn,omitempty"`
+	// The name of the allowance that made it, if that has one.
+	Allowance     *string `protobuf:"bytes,27,opt,name=allowance,proto3,oneof" json:"allowance,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -292,6 +313,62 @@ func (x *GrantRecord) GetLastSequence() uint64 {
 	return 0
 }
 
+func (x *GrantRecord) GetPrice() int64 {
+	if x != nil && x.Price != nil {
+		return *x.Price
+	}
+	return 0
+}
+
+func (x *GrantRecord) GetCurrency() string {
+	if x != nil && x.Currency != nil {
+		return *x.Currency
+	}
+	return ""
+}
+
+func (x *GrantRecord) GetDeferred() int64 {
+	if x != nil && x.Deferred != nil {
+		return *x.Deferred
+	}
+	return 0
+}
+
+func (x *GrantRecord) GetOnly() []string {
+	if x != nil {
+		return x.Only
+	}
+	return nil
+}
+
+func (x *GrantRecord) GetStartsAt() int64 {
+	if x != nil && x.StartsAt != nil {
+		return *x.StartsAt
+	}
+	return 0
+}
+
+func (x *GrantRecord) GetWaiting() int64 {
+	if x != nil && x.Waiting != nil {
+		return *x.Waiting
+	}
+	return 0
+}
+
+func (x *GrantRecord) GetWarn() int64 {
+	if x != nil && x.Warn != nil {
+		return *x.Warn
+	}
+	return 0
+}
+
+func (x *GrantRecord) GetAllowance() string {
+	if x != nil && x.Allowance != nil {
+		return *x.Allowance
+	}
+	return ""
+}
+
 // GetGrantRequest names a grant.
 type GetGrantRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -408,7 +485,7 @@ type ListGrantsRequest struct {
 	// The account.
 	Account string `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
 	// Also list grants that are used up or have ended, newest first and in pages. Otherwise the
-	// answer has all grants with money left or held, in the order in which they are spent.
+	// answer has all grants with money left, held or waiting, in the order in which they are spent.
 	All bool `protobuf:"varint,2,opt,name=all,proto3" json:"all,omitempty"`
 	// With `all`: 1 to 1,000; 0: 100. The first page is longer if more grants than that are due to
 	// be made.
@@ -550,13 +627,15 @@ func (x *ListGrantsResponse) GetState() *ReadState {
 	return nil
 }
 
-// GetAllowanceRequest names an account.
+// GetAllowanceRequest names an allowance.
 type GetAllowanceRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The account.
 	Account string `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
 	// How fresh the answer must be.
-	Consistency   Consistency `protobuf:"varint,2,opt,name=consistency,proto3,enum=ballast.v1.Consistency" json:"consistency,omitempty"`
+	Consistency Consistency `protobuf:"varint,2,opt,name=consistency,proto3,enum=ballast.v1.Consistency" json:"consistency,omitempty"`
+	// The allowance's name. Empty: the one without a name.
+	Name          string `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -605,6 +684,13 @@ func (x *GetAllowanceRequest) GetConsistency() Consistency {
 	return Consistency_CONSISTENCY_UNSPECIFIED
 }
 
+func (x *GetAllowanceRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
 // GetAllowanceResponse has an account's allowance.
 type GetAllowanceResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -625,7 +711,11 @@ type GetAllowanceResponse struct {
 	// What the read saw.
 	State *ReadState `protobuf:"bytes,8,opt,name=state,proto3" json:"state,omitempty"`
 	// The account's ceiling left no room for all of the present period's grant.
-	CutByCeiling  bool `protobuf:"varint,9,opt,name=cut_by_ceiling,json=cutByCeiling,proto3" json:"cut_by_ceiling,omitempty"`
+	CutByCeiling bool `protobuf:"varint,9,opt,name=cut_by_ceiling,json=cutByCeiling,proto3" json:"cut_by_ceiling,omitempty"`
+	// The present period's credit with what was carried into it, minor units. Absent: none.
+	Credit *int64 `protobuf:"varint,10,opt,name=credit,proto3,oneof" json:"credit,omitempty"`
+	// What was spent of `credit`, minor units. What is held does not count. Absent with `credit`.
+	Spent         *int64 `protobuf:"varint,11,opt,name=spent,proto3,oneof" json:"spent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -723,10 +813,24 @@ func (x *GetAllowanceResponse) GetCutByCeiling() bool {
 	return false
 }
 
-// GetBudgetRequest names an account.
-type GetBudgetRequest struct {
+func (x *GetAllowanceResponse) GetCredit() int64 {
+	if x != nil && x.Credit != nil {
+		return *x.Credit
+	}
+	return 0
+}
+
+func (x *GetAllowanceResponse) GetSpent() int64 {
+	if x != nil && x.Spent != nil {
+		return *x.Spent
+	}
+	return 0
+}
+
+// ListAllowancesRequest names an account.
+type ListAllowancesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The account, with or without a parent.
+	// The account.
 	Account string `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
 	// How fresh the answer must be.
 	Consistency   Consistency `protobuf:"varint,2,opt,name=consistency,proto3,enum=ballast.v1.Consistency" json:"consistency,omitempty"`
@@ -734,9 +838,122 @@ type GetBudgetRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
+func (x *ListAllowancesRequest) Reset() {
+	*x = ListAllowancesRequest{}
+	mi := &file_ballast_v1_credit_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListAllowancesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListAllowancesRequest) ProtoMessage() {}
+
+func (x *ListAllowancesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ballast_v1_credit_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListAllowancesRequest.ProtoReflect.Descriptor instead.
+func (*ListAllowancesRequest) Descriptor() ([]byte, []int) {
+	return file_ballast_v1_credit_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *ListAllowancesRequest) GetAccount() string {
+	if x != nil {
+		return x.Account
+	}
+	return ""
+}
+
+func (x *ListAllowancesRequest) GetConsistency() Consistency {
+	if x != nil {
+		return x.Consistency
+	}
+	return Consistency_CONSISTENCY_UNSPECIFIED
+}
+
+// ListAllowancesResponse has all allowances of an account.
+type ListAllowancesResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// In order of name, each without `state`. One that has ended stays until a new name needs its
+	// place.
+	Allowances []*GetAllowanceResponse `protobuf:"bytes,1,rep,name=allowances,proto3" json:"allowances,omitempty"`
+	// What the read saw.
+	State         *ReadState `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListAllowancesResponse) Reset() {
+	*x = ListAllowancesResponse{}
+	mi := &file_ballast_v1_credit_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListAllowancesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListAllowancesResponse) ProtoMessage() {}
+
+func (x *ListAllowancesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ballast_v1_credit_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListAllowancesResponse.ProtoReflect.Descriptor instead.
+func (*ListAllowancesResponse) Descriptor() ([]byte, []int) {
+	return file_ballast_v1_credit_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *ListAllowancesResponse) GetAllowances() []*GetAllowanceResponse {
+	if x != nil {
+		return x.Allowances
+	}
+	return nil
+}
+
+func (x *ListAllowancesResponse) GetState() *ReadState {
+	if x != nil {
+		return x.State
+	}
+	return nil
+}
+
+// GetBudgetRequest names an account.
+type GetBudgetRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The account, with or without a parent.
+	Account string `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
+	// How fresh the answer must be.
+	Consistency Consistency `protobuf:"varint,2,opt,name=consistency,proto3,enum=ballast.v1.Consistency" json:"consistency,omitempty"`
+	// A name or a decimal number: answer for a charge with this code. Empty: for one without a code.
+	Code          string `protobuf:"bytes,3,opt,name=code,proto3" json:"code,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
 func (x *GetBudgetRequest) Reset() {
 	*x = GetBudgetRequest{}
-	mi := &file_ballast_v1_credit_proto_msgTypes[7]
+	mi := &file_ballast_v1_credit_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -748,7 +965,7 @@ func (x *GetBudgetRequest) String() string {
 func (*GetBudgetRequest) ProtoMessage() {}
 
 func (x *GetBudgetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_credit_proto_msgTypes[7]
+	mi := &file_ballast_v1_credit_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -761,7 +978,7 @@ func (x *GetBudgetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBudgetRequest.ProtoReflect.Descriptor instead.
 func (*GetBudgetRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_credit_proto_rawDescGZIP(), []int{7}
+	return file_ballast_v1_credit_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *GetBudgetRequest) GetAccount() string {
@@ -778,11 +995,18 @@ func (x *GetBudgetRequest) GetConsistency() Consistency {
 	return Consistency_CONSISTENCY_UNSPECIFIED
 }
 
+func (x *GetBudgetRequest) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
 // GetBudgetResponse says what an account can spend.
 type GetBudgetResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The largest debit that would be accepted now, under the caps and freezes of every level. Minor
-	// units; negative if the root is in debt.
+	// The largest debit with that code that would be accepted now, under the caps and freezes of every
+	// level. Minor units; negative if the root is in debt.
 	Spendable int64 `protobuf:"varint,1,opt,name=spendable,proto3" json:"spendable,omitempty"`
 	// The account's ledger.
 	Ledger string `protobuf:"bytes,2,opt,name=ledger,proto3" json:"ledger,omitempty"`
@@ -798,7 +1022,7 @@ type GetBudgetResponse struct {
 
 func (x *GetBudgetResponse) Reset() {
 	*x = GetBudgetResponse{}
-	mi := &file_ballast_v1_credit_proto_msgTypes[8]
+	mi := &file_ballast_v1_credit_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -810,7 +1034,7 @@ func (x *GetBudgetResponse) String() string {
 func (*GetBudgetResponse) ProtoMessage() {}
 
 func (x *GetBudgetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_credit_proto_msgTypes[8]
+	mi := &file_ballast_v1_credit_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -823,7 +1047,7 @@ func (x *GetBudgetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBudgetResponse.ProtoReflect.Descriptor instead.
 func (*GetBudgetResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_credit_proto_rawDescGZIP(), []int{8}
+	return file_ballast_v1_credit_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GetBudgetResponse) GetSpendable() int64 {
@@ -878,7 +1102,7 @@ type ListChildrenRequest struct {
 
 func (x *ListChildrenRequest) Reset() {
 	*x = ListChildrenRequest{}
-	mi := &file_ballast_v1_credit_proto_msgTypes[9]
+	mi := &file_ballast_v1_credit_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -890,7 +1114,7 @@ func (x *ListChildrenRequest) String() string {
 func (*ListChildrenRequest) ProtoMessage() {}
 
 func (x *ListChildrenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_credit_proto_msgTypes[9]
+	mi := &file_ballast_v1_credit_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -903,7 +1127,7 @@ func (x *ListChildrenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListChildrenRequest.ProtoReflect.Descriptor instead.
 func (*ListChildrenRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_credit_proto_rawDescGZIP(), []int{9}
+	return file_ballast_v1_credit_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ListChildrenRequest) GetAccount() string {
@@ -949,7 +1173,7 @@ type ListChildrenResponse struct {
 
 func (x *ListChildrenResponse) Reset() {
 	*x = ListChildrenResponse{}
-	mi := &file_ballast_v1_credit_proto_msgTypes[10]
+	mi := &file_ballast_v1_credit_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -961,7 +1185,7 @@ func (x *ListChildrenResponse) String() string {
 func (*ListChildrenResponse) ProtoMessage() {}
 
 func (x *ListChildrenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_credit_proto_msgTypes[10]
+	mi := &file_ballast_v1_credit_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -974,7 +1198,7 @@ func (x *ListChildrenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListChildrenResponse.ProtoReflect.Descriptor instead.
 func (*ListChildrenResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_credit_proto_rawDescGZIP(), []int{10}
+	return file_ballast_v1_credit_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ListChildrenResponse) GetAccounts() []*Account {
@@ -1003,7 +1227,7 @@ var File_ballast_v1_credit_proto protoreflect.FileDescriptor
 const file_ballast_v1_credit_proto_rawDesc = "" +
 	"\n" +
 	"\x17ballast/v1/credit.proto\x12\n" +
-	"ballast.v1\x1a\x16ballast/v1/money.proto\x1a\x1aballast/v1/operation.proto\"\x9d\x04\n" +
+	"ballast.v1\x1a\x16ballast/v1/money.proto\x1a\x1aballast/v1/operation.proto\"\xe0\x06\n" +
 	"\vGrantRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aaccount\x18\x02 \x01(\tR\aaccount\x12\x16\n" +
@@ -1025,7 +1249,25 @@ const file_ballast_v1_credit_proto_rawDesc = "" +
 	"\n" +
 	"expires_at\x18\x11 \x01(\x03R\texpiresAt\x12%\n" +
 	"\x0efirst_sequence\x18\x12 \x01(\x04R\rfirstSequence\x12#\n" +
-	"\rlast_sequence\x18\x13 \x01(\x04R\flastSequence\"\\\n" +
+	"\rlast_sequence\x18\x13 \x01(\x04R\flastSequence\x12\x19\n" +
+	"\x05price\x18\x14 \x01(\x03H\x00R\x05price\x88\x01\x01\x12\x1f\n" +
+	"\bcurrency\x18\x15 \x01(\tH\x01R\bcurrency\x88\x01\x01\x12\x1f\n" +
+	"\bdeferred\x18\x16 \x01(\x03H\x02R\bdeferred\x88\x01\x01\x12\x12\n" +
+	"\x04only\x18\x17 \x03(\tR\x04only\x12 \n" +
+	"\tstarts_at\x18\x18 \x01(\x03H\x03R\bstartsAt\x88\x01\x01\x12\x1d\n" +
+	"\awaiting\x18\x19 \x01(\x03H\x04R\awaiting\x88\x01\x01\x12\x17\n" +
+	"\x04warn\x18\x1a \x01(\x03H\x05R\x04warn\x88\x01\x01\x12!\n" +
+	"\tallowance\x18\x1b \x01(\tH\x06R\tallowance\x88\x01\x01B\b\n" +
+	"\x06_priceB\v\n" +
+	"\t_currencyB\v\n" +
+	"\t_deferredB\f\n" +
+	"\n" +
+	"_starts_atB\n" +
+	"\n" +
+	"\b_waitingB\a\n" +
+	"\x05_warnB\f\n" +
+	"\n" +
+	"_allowance\"\\\n" +
 	"\x0fGetGrantRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x129\n" +
 	"\vconsistency\x18\x02 \x01(\x0e2\x17.ballast.v1.ConsistencyR\vconsistency\"n\n" +
@@ -1042,10 +1284,11 @@ const file_ballast_v1_credit_proto_rawDesc = "" +
 	"\x12ListGrantsResponse\x12/\n" +
 	"\x06grants\x18\x01 \x03(\v2\x17.ballast.v1.GrantRecordR\x06grants\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12+\n" +
-	"\x05state\x18\x03 \x01(\v2\x15.ballast.v1.ReadStateR\x05state\"j\n" +
+	"\x05state\x18\x03 \x01(\v2\x15.ballast.v1.ReadStateR\x05state\"~\n" +
 	"\x13GetAllowanceRequest\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x129\n" +
-	"\vconsistency\x18\x02 \x01(\x0e2\x17.ballast.v1.ConsistencyR\vconsistency\"\xbc\x02\n" +
+	"\vconsistency\x18\x02 \x01(\x0e2\x17.ballast.v1.ConsistencyR\vconsistency\x12\x12\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\"\x89\x03\n" +
 	"\x14GetAllowanceResponse\x126\n" +
 	"\tallowance\x18\x01 \x01(\v2\x18.ballast.v1.SetAllowanceR\tallowance\x12\x16\n" +
 	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12\x14\n" +
@@ -1056,10 +1299,24 @@ const file_ballast_v1_credit_proto_rawDesc = "" +
 	"\aends_at\x18\x06 \x01(\x03R\x06endsAt\x12\x1b\n" +
 	"\trenews_at\x18\a \x01(\x03R\brenewsAt\x12+\n" +
 	"\x05state\x18\b \x01(\v2\x15.ballast.v1.ReadStateR\x05state\x12$\n" +
-	"\x0ecut_by_ceiling\x18\t \x01(\bR\fcutByCeiling\"g\n" +
+	"\x0ecut_by_ceiling\x18\t \x01(\bR\fcutByCeiling\x12\x1b\n" +
+	"\x06credit\x18\n" +
+	" \x01(\x03H\x00R\x06credit\x88\x01\x01\x12\x19\n" +
+	"\x05spent\x18\v \x01(\x03H\x01R\x05spent\x88\x01\x01B\t\n" +
+	"\a_creditB\b\n" +
+	"\x06_spent\"l\n" +
+	"\x15ListAllowancesRequest\x12\x18\n" +
+	"\aaccount\x18\x01 \x01(\tR\aaccount\x129\n" +
+	"\vconsistency\x18\x02 \x01(\x0e2\x17.ballast.v1.ConsistencyR\vconsistency\"\x87\x01\n" +
+	"\x16ListAllowancesResponse\x12@\n" +
+	"\n" +
+	"allowances\x18\x01 \x03(\v2 .ballast.v1.GetAllowanceResponseR\n" +
+	"allowances\x12+\n" +
+	"\x05state\x18\x02 \x01(\v2\x15.ballast.v1.ReadStateR\x05state\"{\n" +
 	"\x10GetBudgetRequest\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x129\n" +
-	"\vconsistency\x18\x02 \x01(\x0e2\x17.ballast.v1.ConsistencyR\vconsistency\"\xb9\x01\n" +
+	"\vconsistency\x18\x02 \x01(\x0e2\x17.ballast.v1.ConsistencyR\vconsistency\x12\x12\n" +
+	"\x04code\x18\x03 \x01(\tR\x04code\"\xb9\x01\n" +
 	"\x11GetBudgetResponse\x12\x1c\n" +
 	"\tspendable\x18\x01 \x01(\x03R\tspendable\x12\x16\n" +
 	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12\x14\n" +
@@ -1075,21 +1332,24 @@ const file_ballast_v1_credit_proto_rawDesc = "" +
 	"\x14ListChildrenResponse\x12/\n" +
 	"\baccounts\x18\x01 \x03(\v2\x13.ballast.v1.AccountR\baccounts\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12+\n" +
-	"\x05state\x18\x03 \x01(\v2\x15.ballast.v1.ReadStateR\x05state*\x88\x01\n" +
+	"\x05state\x18\x03 \x01(\v2\x15.ballast.v1.ReadStateR\x05state*\xa3\x01\n" +
 	"\n" +
 	"GrantState\x12\x1b\n" +
 	"\x17GRANT_STATE_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10GRANT_STATE_OPEN\x10\x01\x12\x15\n" +
 	"\x11GRANT_STATE_SPENT\x10\x02\x12\x17\n" +
 	"\x13GRANT_STATE_EXPIRED\x10\x03\x12\x17\n" +
-	"\x13GRANT_STATE_REVOKED\x10\x042\x93\x03\n" +
+	"\x13GRANT_STATE_REVOKED\x10\x04\x12\x19\n" +
+	"\x15GRANT_STATE_SCHEDULED\x10\x052\x93\x03\n" +
 	"\rCreditService\x12E\n" +
 	"\bGetGrant\x12\x1b.ballast.v1.GetGrantRequest\x1a\x1c.ballast.v1.GetGrantResponse\x12K\n" +
 	"\n" +
 	"ListGrants\x12\x1d.ballast.v1.ListGrantsRequest\x1a\x1e.ballast.v1.ListGrantsResponse\x12Q\n" +
 	"\fGetAllowance\x12\x1f.ballast.v1.GetAllowanceRequest\x1a .ballast.v1.GetAllowanceResponse\x12H\n" +
 	"\tGetBudget\x12\x1c.ballast.v1.GetBudgetRequest\x1a\x1d.ballast.v1.GetBudgetResponse\x12Q\n" +
-	"\fListChildren\x12\x1f.ballast.v1.ListChildrenRequest\x1a .ballast.v1.ListChildrenResponseB9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
+	"\fListChildren\x12\x1f.ballast.v1.ListChildrenRequest\x1a .ballast.v1.ListChildrenResponse2k\n" +
+	"\x10AllowanceService\x12W\n" +
+	"\x0eListAllowances\x12!.ballast.v1.ListAllowancesRequest\x1a\".ballast.v1.ListAllowancesResponseB9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
 
 var (
 	file_ballast_v1_credit_proto_rawDescOnce sync.Once
@@ -1104,59 +1364,66 @@ func file_ballast_v1_credit_proto_rawDescGZIP() []byte {
 }
 
 var file_ballast_v1_credit_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_ballast_v1_credit_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_ballast_v1_credit_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_ballast_v1_credit_proto_goTypes = []any{
-	(GrantState)(0),              // 0: ballast.v1.GrantState
-	(*GrantRecord)(nil),          // 1: ballast.v1.GrantRecord
-	(*GetGrantRequest)(nil),      // 2: ballast.v1.GetGrantRequest
-	(*GetGrantResponse)(nil),     // 3: ballast.v1.GetGrantResponse
-	(*ListGrantsRequest)(nil),    // 4: ballast.v1.ListGrantsRequest
-	(*ListGrantsResponse)(nil),   // 5: ballast.v1.ListGrantsResponse
-	(*GetAllowanceRequest)(nil),  // 6: ballast.v1.GetAllowanceRequest
-	(*GetAllowanceResponse)(nil), // 7: ballast.v1.GetAllowanceResponse
-	(*GetBudgetRequest)(nil),     // 8: ballast.v1.GetBudgetRequest
-	(*GetBudgetResponse)(nil),    // 9: ballast.v1.GetBudgetResponse
-	(*ListChildrenRequest)(nil),  // 10: ballast.v1.ListChildrenRequest
-	(*ListChildrenResponse)(nil), // 11: ballast.v1.ListChildrenResponse
-	(GrantOrigin)(0),             // 12: ballast.v1.GrantOrigin
-	(Consistency)(0),             // 13: ballast.v1.Consistency
-	(*ReadState)(nil),            // 14: ballast.v1.ReadState
-	(*SetAllowance)(nil),         // 15: ballast.v1.SetAllowance
-	(*Account)(nil),              // 16: ballast.v1.Account
+	(GrantState)(0),                // 0: ballast.v1.GrantState
+	(*GrantRecord)(nil),            // 1: ballast.v1.GrantRecord
+	(*GetGrantRequest)(nil),        // 2: ballast.v1.GetGrantRequest
+	(*GetGrantResponse)(nil),       // 3: ballast.v1.GetGrantResponse
+	(*ListGrantsRequest)(nil),      // 4: ballast.v1.ListGrantsRequest
+	(*ListGrantsResponse)(nil),     // 5: ballast.v1.ListGrantsResponse
+	(*GetAllowanceRequest)(nil),    // 6: ballast.v1.GetAllowanceRequest
+	(*GetAllowanceResponse)(nil),   // 7: ballast.v1.GetAllowanceResponse
+	(*ListAllowancesRequest)(nil),  // 8: ballast.v1.ListAllowancesRequest
+	(*ListAllowancesResponse)(nil), // 9: ballast.v1.ListAllowancesResponse
+	(*GetBudgetRequest)(nil),       // 10: ballast.v1.GetBudgetRequest
+	(*GetBudgetResponse)(nil),      // 11: ballast.v1.GetBudgetResponse
+	(*ListChildrenRequest)(nil),    // 12: ballast.v1.ListChildrenRequest
+	(*ListChildrenResponse)(nil),   // 13: ballast.v1.ListChildrenResponse
+	(GrantOrigin)(0),               // 14: ballast.v1.GrantOrigin
+	(Consistency)(0),               // 15: ballast.v1.Consistency
+	(*ReadState)(nil),              // 16: ballast.v1.ReadState
+	(*SetAllowance)(nil),           // 17: ballast.v1.SetAllowance
+	(*Account)(nil),                // 18: ballast.v1.Account
 }
 var file_ballast_v1_credit_proto_depIdxs = []int32{
 	0,  // 0: ballast.v1.GrantRecord.state:type_name -> ballast.v1.GrantState
-	12, // 1: ballast.v1.GrantRecord.origin:type_name -> ballast.v1.GrantOrigin
-	13, // 2: ballast.v1.GetGrantRequest.consistency:type_name -> ballast.v1.Consistency
+	14, // 1: ballast.v1.GrantRecord.origin:type_name -> ballast.v1.GrantOrigin
+	15, // 2: ballast.v1.GetGrantRequest.consistency:type_name -> ballast.v1.Consistency
 	1,  // 3: ballast.v1.GetGrantResponse.grant:type_name -> ballast.v1.GrantRecord
-	14, // 4: ballast.v1.GetGrantResponse.state:type_name -> ballast.v1.ReadState
-	13, // 5: ballast.v1.ListGrantsRequest.consistency:type_name -> ballast.v1.Consistency
+	16, // 4: ballast.v1.GetGrantResponse.state:type_name -> ballast.v1.ReadState
+	15, // 5: ballast.v1.ListGrantsRequest.consistency:type_name -> ballast.v1.Consistency
 	1,  // 6: ballast.v1.ListGrantsResponse.grants:type_name -> ballast.v1.GrantRecord
-	14, // 7: ballast.v1.ListGrantsResponse.state:type_name -> ballast.v1.ReadState
-	13, // 8: ballast.v1.GetAllowanceRequest.consistency:type_name -> ballast.v1.Consistency
-	15, // 9: ballast.v1.GetAllowanceResponse.allowance:type_name -> ballast.v1.SetAllowance
-	14, // 10: ballast.v1.GetAllowanceResponse.state:type_name -> ballast.v1.ReadState
-	13, // 11: ballast.v1.GetBudgetRequest.consistency:type_name -> ballast.v1.Consistency
-	16, // 12: ballast.v1.GetBudgetResponse.levels:type_name -> ballast.v1.Account
-	14, // 13: ballast.v1.GetBudgetResponse.state:type_name -> ballast.v1.ReadState
-	13, // 14: ballast.v1.ListChildrenRequest.consistency:type_name -> ballast.v1.Consistency
-	16, // 15: ballast.v1.ListChildrenResponse.accounts:type_name -> ballast.v1.Account
-	14, // 16: ballast.v1.ListChildrenResponse.state:type_name -> ballast.v1.ReadState
-	2,  // 17: ballast.v1.CreditService.GetGrant:input_type -> ballast.v1.GetGrantRequest
-	4,  // 18: ballast.v1.CreditService.ListGrants:input_type -> ballast.v1.ListGrantsRequest
-	6,  // 19: ballast.v1.CreditService.GetAllowance:input_type -> ballast.v1.GetAllowanceRequest
-	8,  // 20: ballast.v1.CreditService.GetBudget:input_type -> ballast.v1.GetBudgetRequest
-	10, // 21: ballast.v1.CreditService.ListChildren:input_type -> ballast.v1.ListChildrenRequest
-	3,  // 22: ballast.v1.CreditService.GetGrant:output_type -> ballast.v1.GetGrantResponse
-	5,  // 23: ballast.v1.CreditService.ListGrants:output_type -> ballast.v1.ListGrantsResponse
-	7,  // 24: ballast.v1.CreditService.GetAllowance:output_type -> ballast.v1.GetAllowanceResponse
-	9,  // 25: ballast.v1.CreditService.GetBudget:output_type -> ballast.v1.GetBudgetResponse
-	11, // 26: ballast.v1.CreditService.ListChildren:output_type -> ballast.v1.ListChildrenResponse
-	22, // [22:27] is the sub-list for method output_type
-	17, // [17:22] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	16, // 7: ballast.v1.ListGrantsResponse.state:type_name -> ballast.v1.ReadState
+	15, // 8: ballast.v1.GetAllowanceRequest.consistency:type_name -> ballast.v1.Consistency
+	17, // 9: ballast.v1.GetAllowanceResponse.allowance:type_name -> ballast.v1.SetAllowance
+	16, // 10: ballast.v1.GetAllowanceResponse.state:type_name -> ballast.v1.ReadState
+	15, // 11: ballast.v1.ListAllowancesRequest.consistency:type_name -> ballast.v1.Consistency
+	7,  // 12: ballast.v1.ListAllowancesResponse.allowances:type_name -> ballast.v1.GetAllowanceResponse
+	16, // 13: ballast.v1.ListAllowancesResponse.state:type_name -> ballast.v1.ReadState
+	15, // 14: ballast.v1.GetBudgetRequest.consistency:type_name -> ballast.v1.Consistency
+	18, // 15: ballast.v1.GetBudgetResponse.levels:type_name -> ballast.v1.Account
+	16, // 16: ballast.v1.GetBudgetResponse.state:type_name -> ballast.v1.ReadState
+	15, // 17: ballast.v1.ListChildrenRequest.consistency:type_name -> ballast.v1.Consistency
+	18, // 18: ballast.v1.ListChildrenResponse.accounts:type_name -> ballast.v1.Account
+	16, // 19: ballast.v1.ListChildrenResponse.state:type_name -> ballast.v1.ReadState
+	2,  // 20: ballast.v1.CreditService.GetGrant:input_type -> ballast.v1.GetGrantRequest
+	4,  // 21: ballast.v1.CreditService.ListGrants:input_type -> ballast.v1.ListGrantsRequest
+	6,  // 22: ballast.v1.CreditService.GetAllowance:input_type -> ballast.v1.GetAllowanceRequest
+	10, // 23: ballast.v1.CreditService.GetBudget:input_type -> ballast.v1.GetBudgetRequest
+	12, // 24: ballast.v1.CreditService.ListChildren:input_type -> ballast.v1.ListChildrenRequest
+	8,  // 25: ballast.v1.AllowanceService.ListAllowances:input_type -> ballast.v1.ListAllowancesRequest
+	3,  // 26: ballast.v1.CreditService.GetGrant:output_type -> ballast.v1.GetGrantResponse
+	5,  // 27: ballast.v1.CreditService.ListGrants:output_type -> ballast.v1.ListGrantsResponse
+	7,  // 28: ballast.v1.CreditService.GetAllowance:output_type -> ballast.v1.GetAllowanceResponse
+	11, // 29: ballast.v1.CreditService.GetBudget:output_type -> ballast.v1.GetBudgetResponse
+	13, // 30: ballast.v1.CreditService.ListChildren:output_type -> ballast.v1.ListChildrenResponse
+	9,  // 31: ballast.v1.AllowanceService.ListAllowances:output_type -> ballast.v1.ListAllowancesResponse
+	26, // [26:32] is the sub-list for method output_type
+	20, // [20:26] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_ballast_v1_credit_proto_init() }
@@ -1166,15 +1433,17 @@ func file_ballast_v1_credit_proto_init() {
 	}
 	file_ballast_v1_money_proto_init()
 	file_ballast_v1_operation_proto_init()
+	file_ballast_v1_credit_proto_msgTypes[0].OneofWrappers = []any{}
+	file_ballast_v1_credit_proto_msgTypes[6].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ballast_v1_credit_proto_rawDesc), len(file_ballast_v1_credit_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   11,
+			NumMessages:   13,
 			NumExtensions: 0,
-			NumServices:   1,
+			NumServices:   2,
 		},
 		GoTypes:           file_ballast_v1_credit_proto_goTypes,
 		DependencyIndexes: file_ballast_v1_credit_proto_depIdxs,

@@ -37,11 +37,12 @@ const (
 // their entries are not written yet.
 type CreditServiceClient interface {
 	// GetGrant reads a grant. It fails with NOT_FOUND if there is none, or if it is empty and ended
-	// before the operation ids that are in memory.
+	// before the operation ids that are in memory. A grant that has a price, or that a top-up has
+	// bought, stays 400 days longer.
 	GetGrant(ctx context.Context, in *GetGrantRequest, opts ...grpc.CallOption) (*GetGrantResponse, error)
 	// ListGrants lists an account's grants. It fails with NOT_FOUND if there is no such account.
 	ListGrants(ctx context.Context, in *ListGrantsRequest, opts ...grpc.CallOption) (*ListGrantsResponse, error)
-	// GetAllowance reads an account's allowance. It fails with NOT_FOUND if the account never had one.
+	// GetAllowance reads one of an account's allowances. It fails with NOT_FOUND if there is none.
 	GetAllowance(ctx context.Context, in *GetAllowanceRequest, opts ...grpc.CallOption) (*GetAllowanceResponse, error)
 	// GetBudget reads what an account can spend now, and the caps of every level.
 	GetBudget(ctx context.Context, in *GetBudgetRequest, opts ...grpc.CallOption) (*GetBudgetResponse, error)
@@ -118,11 +119,12 @@ func (c *creditServiceClient) ListChildren(ctx context.Context, in *ListChildren
 // their entries are not written yet.
 type CreditServiceServer interface {
 	// GetGrant reads a grant. It fails with NOT_FOUND if there is none, or if it is empty and ended
-	// before the operation ids that are in memory.
+	// before the operation ids that are in memory. A grant that has a price, or that a top-up has
+	// bought, stays 400 days longer.
 	GetGrant(context.Context, *GetGrantRequest) (*GetGrantResponse, error)
 	// ListGrants lists an account's grants. It fails with NOT_FOUND if there is no such account.
 	ListGrants(context.Context, *ListGrantsRequest) (*ListGrantsResponse, error)
-	// GetAllowance reads an account's allowance. It fails with NOT_FOUND if the account never had one.
+	// GetAllowance reads one of an account's allowances. It fails with NOT_FOUND if there is none.
 	GetAllowance(context.Context, *GetAllowanceRequest) (*GetAllowanceResponse, error)
 	// GetBudget reads what an account can spend now, and the caps of every level.
 	GetBudget(context.Context, *GetBudgetRequest) (*GetBudgetResponse, error)
@@ -290,6 +292,116 @@ var CreditService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ListChildren",
 			Handler:    _CreditService_ListChildren_Handler,
+		},
+	},
+	Streams:  []grpc.StreamDesc{},
+	Metadata: "ballast/v1/credit.proto",
+}
+
+const (
+	AllowanceService_ListAllowances_FullMethodName = "/ballast.v1.AllowanceService/ListAllowances"
+)
+
+// AllowanceServiceClient is the client API for AllowanceService service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// AllowanceService lists allowances. It reads and fails as CreditService does.
+type AllowanceServiceClient interface {
+	// ListAllowances lists an account's allowances. It fails with NOT_FOUND if there is no such
+	// account.
+	ListAllowances(ctx context.Context, in *ListAllowancesRequest, opts ...grpc.CallOption) (*ListAllowancesResponse, error)
+}
+
+type allowanceServiceClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewAllowanceServiceClient(cc grpc.ClientConnInterface) AllowanceServiceClient {
+	return &allowanceServiceClient{cc}
+}
+
+func (c *allowanceServiceClient) ListAllowances(ctx context.Context, in *ListAllowancesRequest, opts ...grpc.CallOption) (*ListAllowancesResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListAllowancesResponse)
+	err := c.cc.Invoke(ctx, AllowanceService_ListAllowances_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// AllowanceServiceServer is the server API for AllowanceService service.
+// All implementations must embed UnimplementedAllowanceServiceServer
+// for forward compatibility.
+//
+// AllowanceService lists allowances. It reads and fails as CreditService does.
+type AllowanceServiceServer interface {
+	// ListAllowances lists an account's allowances. It fails with NOT_FOUND if there is no such
+	// account.
+	ListAllowances(context.Context, *ListAllowancesRequest) (*ListAllowancesResponse, error)
+	mustEmbedUnimplementedAllowanceServiceServer()
+}
+
+// UnimplementedAllowanceServiceServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedAllowanceServiceServer struct{}
+
+func (UnimplementedAllowanceServiceServer) ListAllowances(context.Context, *ListAllowancesRequest) (*ListAllowancesResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListAllowances not implemented")
+}
+func (UnimplementedAllowanceServiceServer) mustEmbedUnimplementedAllowanceServiceServer() {}
+func (UnimplementedAllowanceServiceServer) testEmbeddedByValue()                          {}
+
+// UnsafeAllowanceServiceServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to AllowanceServiceServer will
+// result in compilation errors.
+type UnsafeAllowanceServiceServer interface {
+	mustEmbedUnimplementedAllowanceServiceServer()
+}
+
+func RegisterAllowanceServiceServer(s grpc.ServiceRegistrar, srv AllowanceServiceServer) {
+	// If the following call panics, it indicates UnimplementedAllowanceServiceServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&AllowanceService_ServiceDesc, srv)
+}
+
+func _AllowanceService_ListAllowances_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListAllowancesRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AllowanceServiceServer).ListAllowances(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: AllowanceService_ListAllowances_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AllowanceServiceServer).ListAllowances(ctx, req.(*ListAllowancesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+// AllowanceService_ServiceDesc is the grpc.ServiceDesc for AllowanceService service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var AllowanceService_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "ballast.v1.AllowanceService",
+	HandlerType: (*AllowanceServiceServer)(nil),
+	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "ListAllowances",
+			Handler:    _AllowanceService_ListAllowances_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

@@ -137,7 +137,7 @@ const (
 	// A grant was given more time.
 	EntryKind_ENTRY_KIND_GRANT_EXTENDED EntryKind = 27
 	// A grant was revoked. The amount, which may be 0, went back to the ledger's system account of
-	// credits.
+	// credits. If only a part was revoked, the grant's end is still to come.
 	EntryKind_ENTRY_KIND_GRANT_REVOKED EntryKind = 28
 	// What was left of an ended grant, or came back to it, went to the system account
 	// `@LEDGER/expired`. This is automatic: the operation id is the grant's.
@@ -154,8 +154,31 @@ const (
 	EntryKind_ENTRY_KIND_CAP_ALERT EntryKind = 33
 	// Money that had become free in grants paid debt from charges: see `parts`. No balance changed.
 	// This is automatic. If a refund returns to more grants than its entry can name, entries of this
-	// kind follow it, with negative parts.
+	// kind follow it, with negative parts. One without parts says that cash paid debt from a
+	// chargeback: see `disputed`.
 	EntryKind_ENTRY_KIND_DEBT_PAID EntryKind = 34
+	// Cash was paid out to the customer. It went to the ledger's system account of credits.
+	EntryKind_ENTRY_KIND_PAYOUT EntryKind = 35
+	// A payment was charged back. The amount, which may be 0, went back to where it came from.
+	EntryKind_ENTRY_KIND_CHARGEBACK EntryKind = 36
+	// A caller made a grant that starts later. No money moved.
+	EntryKind_ENTRY_KIND_GRANT_SCHEDULED EntryKind = 37
+	// Such a grant started. The amount came from the ledger's system account of credits. This is
+	// automatic: the operation id is the grant's.
+	EntryKind_ENTRY_KIND_GRANT_STARTED EntryKind = 38
+	// A grant with `warn` ends soon, and has something left. This is automatic: the operation id is
+	// the grant's.
+	EntryKind_ENTRY_KIND_GRANT_ENDING EntryKind = 39
+	// The spending of an allowance's period reached one of its alerts. This is automatic: the
+	// operation id, code, reference and event time are those of the operation that raised it.
+	EntryKind_ENTRY_KIND_ALLOWANCE_ALERT EntryKind = 40
+	// The list of caps for the codes in `only` was set or removed.
+	EntryKind_ENTRY_KIND_CODE_CAPS_SET EntryKind = 41
+	// A calendar cap got extra room for its present window.
+	EntryKind_ENTRY_KIND_CAP_EXTRA_ADDED EntryKind = 42
+	// A cap has refused for the first time in its window. This is automatic: the operation id is
+	// "cap-refused", and the reference is the id of the refused operation.
+	EntryKind_ENTRY_KIND_CAP_REFUSED EntryKind = 43
 )
 
 // Enum value maps for EntryKind.
@@ -196,6 +219,15 @@ var (
 		32: "ENTRY_KIND_GRANT_CARRIED",
 		33: "ENTRY_KIND_CAP_ALERT",
 		34: "ENTRY_KIND_DEBT_PAID",
+		35: "ENTRY_KIND_PAYOUT",
+		36: "ENTRY_KIND_CHARGEBACK",
+		37: "ENTRY_KIND_GRANT_SCHEDULED",
+		38: "ENTRY_KIND_GRANT_STARTED",
+		39: "ENTRY_KIND_GRANT_ENDING",
+		40: "ENTRY_KIND_ALLOWANCE_ALERT",
+		41: "ENTRY_KIND_CODE_CAPS_SET",
+		42: "ENTRY_KIND_CAP_EXTRA_ADDED",
+		43: "ENTRY_KIND_CAP_REFUSED",
 	}
 	EntryKind_value = map[string]int32{
 		"ENTRY_KIND_UNSPECIFIED":       0,
@@ -233,6 +265,15 @@ var (
 		"ENTRY_KIND_GRANT_CARRIED":     32,
 		"ENTRY_KIND_CAP_ALERT":         33,
 		"ENTRY_KIND_DEBT_PAID":         34,
+		"ENTRY_KIND_PAYOUT":            35,
+		"ENTRY_KIND_CHARGEBACK":        36,
+		"ENTRY_KIND_GRANT_SCHEDULED":   37,
+		"ENTRY_KIND_GRANT_STARTED":     38,
+		"ENTRY_KIND_GRANT_ENDING":      39,
+		"ENTRY_KIND_ALLOWANCE_ALERT":   40,
+		"ENTRY_KIND_CODE_CAPS_SET":     41,
+		"ENTRY_KIND_CAP_EXTRA_ADDED":   42,
+		"ENTRY_KIND_CAP_REFUSED":       43,
 	}
 )
 
@@ -261,6 +302,63 @@ func (x EntryKind) Number() protoreflect.EnumNumber {
 // Deprecated: Use EntryKind.Descriptor instead.
 func (EntryKind) EnumDescriptor() ([]byte, []int) {
 	return file_ballast_v1_money_proto_rawDescGZIP(), []int{1}
+}
+
+// GroupPlace says where an operation stood in its atomic group.
+type GroupPlace int32
+
+const (
+	// Never sent.
+	GroupPlace_GROUP_PLACE_UNSPECIFIED GroupPlace = 0
+	// It began the group.
+	GroupPlace_GROUP_PLACE_FIRST GroupPlace = 1
+	// Others came before and after it.
+	GroupPlace_GROUP_PLACE_MIDDLE GroupPlace = 2
+	// It ended the group.
+	GroupPlace_GROUP_PLACE_LAST GroupPlace = 3
+)
+
+// Enum value maps for GroupPlace.
+var (
+	GroupPlace_name = map[int32]string{
+		0: "GROUP_PLACE_UNSPECIFIED",
+		1: "GROUP_PLACE_FIRST",
+		2: "GROUP_PLACE_MIDDLE",
+		3: "GROUP_PLACE_LAST",
+	}
+	GroupPlace_value = map[string]int32{
+		"GROUP_PLACE_UNSPECIFIED": 0,
+		"GROUP_PLACE_FIRST":       1,
+		"GROUP_PLACE_MIDDLE":      2,
+		"GROUP_PLACE_LAST":        3,
+	}
+)
+
+func (x GroupPlace) Enum() *GroupPlace {
+	p := new(GroupPlace)
+	*p = x
+	return p
+}
+
+func (x GroupPlace) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (GroupPlace) Descriptor() protoreflect.EnumDescriptor {
+	return file_ballast_v1_money_proto_enumTypes[2].Descriptor()
+}
+
+func (GroupPlace) Type() protoreflect.EnumType {
+	return &file_ballast_v1_money_proto_enumTypes[2]
+}
+
+func (x GroupPlace) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use GroupPlace.Descriptor instead.
+func (GroupPlace) EnumDescriptor() ([]byte, []int) {
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{2}
 }
 
 // HoldState says whether a hold is open, or how it ended.
@@ -308,11 +406,11 @@ func (x HoldState) String() string {
 }
 
 func (HoldState) Descriptor() protoreflect.EnumDescriptor {
-	return file_ballast_v1_money_proto_enumTypes[2].Descriptor()
+	return file_ballast_v1_money_proto_enumTypes[3].Descriptor()
 }
 
 func (HoldState) Type() protoreflect.EnumType {
-	return &file_ballast_v1_money_proto_enumTypes[2]
+	return &file_ballast_v1_money_proto_enumTypes[3]
 }
 
 func (x HoldState) Number() protoreflect.EnumNumber {
@@ -321,7 +419,7 @@ func (x HoldState) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use HoldState.Descriptor instead.
 func (HoldState) EnumDescriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{2}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{3}
 }
 
 // TopUpState says whether a top-up is open, or how it ended.
@@ -369,11 +467,11 @@ func (x TopUpState) String() string {
 }
 
 func (TopUpState) Descriptor() protoreflect.EnumDescriptor {
-	return file_ballast_v1_money_proto_enumTypes[3].Descriptor()
+	return file_ballast_v1_money_proto_enumTypes[4].Descriptor()
 }
 
 func (TopUpState) Type() protoreflect.EnumType {
-	return &file_ballast_v1_money_proto_enumTypes[3]
+	return &file_ballast_v1_money_proto_enumTypes[4]
 }
 
 func (x TopUpState) Number() protoreflect.EnumNumber {
@@ -382,7 +480,7 @@ func (x TopUpState) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use TopUpState.Descriptor instead.
 func (TopUpState) EnumDescriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{3}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{4}
 }
 
 // TopUpObstacle is what holds a top-up back. If there are several, the first of these is named.
@@ -442,11 +540,11 @@ func (x TopUpObstacle) String() string {
 }
 
 func (TopUpObstacle) Descriptor() protoreflect.EnumDescriptor {
-	return file_ballast_v1_money_proto_enumTypes[4].Descriptor()
+	return file_ballast_v1_money_proto_enumTypes[5].Descriptor()
 }
 
 func (TopUpObstacle) Type() protoreflect.EnumType {
-	return &file_ballast_v1_money_proto_enumTypes[4]
+	return &file_ballast_v1_money_proto_enumTypes[5]
 }
 
 func (x TopUpObstacle) Number() protoreflect.EnumNumber {
@@ -455,7 +553,7 @@ func (x TopUpObstacle) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use TopUpObstacle.Descriptor instead.
 func (TopUpObstacle) EnumDescriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{4}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{5}
 }
 
 // GrantOrigin says what made a grant.
@@ -503,11 +601,11 @@ func (x GrantOrigin) String() string {
 }
 
 func (GrantOrigin) Descriptor() protoreflect.EnumDescriptor {
-	return file_ballast_v1_money_proto_enumTypes[5].Descriptor()
+	return file_ballast_v1_money_proto_enumTypes[6].Descriptor()
 }
 
 func (GrantOrigin) Type() protoreflect.EnumType {
-	return &file_ballast_v1_money_proto_enumTypes[5]
+	return &file_ballast_v1_money_proto_enumTypes[6]
 }
 
 func (x GrantOrigin) Number() protoreflect.EnumNumber {
@@ -516,7 +614,7 @@ func (x GrantOrigin) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use GrantOrigin.Descriptor instead.
 func (GrantOrigin) EnumDescriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{5}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{6}
 }
 
 // ReadState says what a read saw.
@@ -1001,7 +1099,8 @@ type Account struct {
 	Floor int64 `protobuf:"varint,6,opt,name=floor,proto3" json:"floor,omitempty"`
 	// The highest balance that a credit may leave. Absent: none.
 	Ceiling *int64 `protobuf:"varint,7,opt,name=ceiling,proto3,oneof" json:"ceiling,omitempty"`
-	// posted - held - floor: what a debit may take, minor units, limited to the range of int64.
+	// posted - held - restricted - floor: what any debit may take, minor units, limited to the range
+	// of int64.
 	Available int64 `protobuf:"varint,8,opt,name=available,proto3" json:"available,omitempty"`
 	// Counts the account's changes, from 1. With a parent, from cluster version 4 on, it also counts
 	// those of all ancestors, because `available` depends on them.
@@ -1033,8 +1132,13 @@ type Account struct {
 	CalendarCaps []*CalendarCapUse `protobuf:"bytes,21,rep,name=calendar_caps,json=calendarCaps,proto3" json:"calendar_caps,omitempty"`
 	// `low` compares the threshold with `available` plus `held`.
 	LowIgnoresHolds bool `protobuf:"varint,22,opt,name=low_ignores_holds,json=lowIgnoresHolds,proto3" json:"low_ignores_holds,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// What is left of its credit for certain codes, minor units. It is in `posted`, but not in
+	// `available`. Absent: none.
+	Restricted *int64 `protobuf:"varint,23,opt,name=restricted,proto3,oneof" json:"restricted,omitempty"`
+	// Its caps for certain codes. `available` leaves them out.
+	CodeCaps      []*CodeCaps `protobuf:"bytes,24,rep,name=code_caps,json=codeCaps,proto3" json:"code_caps,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Account) Reset() {
@@ -1221,6 +1325,84 @@ func (x *Account) GetLowIgnoresHolds() bool {
 	return false
 }
 
+func (x *Account) GetRestricted() int64 {
+	if x != nil && x.Restricted != nil {
+		return *x.Restricted
+	}
+	return 0
+}
+
+func (x *Account) GetCodeCaps() []*CodeCaps {
+	if x != nil {
+		return x.CodeCaps
+	}
+	return nil
+}
+
+// CodeCaps is an account's list of caps for a set of codes.
+type CodeCaps struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The codes, each by its name or else its number.
+	Only []string `protobuf:"bytes,1,rep,name=only,proto3" json:"only,omitempty"`
+	// Its rolling caps.
+	Caps []*CapUse `protobuf:"bytes,2,rep,name=caps,proto3" json:"caps,omitempty"`
+	// Its caps by the calendar.
+	CalendarCaps  []*CalendarCapUse `protobuf:"bytes,3,rep,name=calendar_caps,json=calendarCaps,proto3" json:"calendar_caps,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CodeCaps) Reset() {
+	*x = CodeCaps{}
+	mi := &file_ballast_v1_money_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CodeCaps) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CodeCaps) ProtoMessage() {}
+
+func (x *CodeCaps) ProtoReflect() protoreflect.Message {
+	mi := &file_ballast_v1_money_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CodeCaps.ProtoReflect.Descriptor instead.
+func (*CodeCaps) Descriptor() ([]byte, []int) {
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *CodeCaps) GetOnly() []string {
+	if x != nil {
+		return x.Only
+	}
+	return nil
+}
+
+func (x *CodeCaps) GetCaps() []*CapUse {
+	if x != nil {
+		return x.Caps
+	}
+	return nil
+}
+
+func (x *CodeCaps) GetCalendarCaps() []*CalendarCapUse {
+	if x != nil {
+		return x.CalendarCaps
+	}
+	return nil
+}
+
 // CapUse is a velocity cap and how much of it is used.
 type CapUse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1234,7 +1416,7 @@ type CapUse struct {
 
 func (x *CapUse) Reset() {
 	*x = CapUse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[8]
+	mi := &file_ballast_v1_money_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1246,7 +1428,7 @@ func (x *CapUse) String() string {
 func (*CapUse) ProtoMessage() {}
 
 func (x *CapUse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[8]
+	mi := &file_ballast_v1_money_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1259,7 +1441,7 @@ func (x *CapUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CapUse.ProtoReflect.Descriptor instead.
 func (*CapUse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{8}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *CapUse) GetCap() *VelocityCap {
@@ -1289,7 +1471,7 @@ type GetAccountsRequest struct {
 
 func (x *GetAccountsRequest) Reset() {
 	*x = GetAccountsRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[9]
+	mi := &file_ballast_v1_money_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1301,7 +1483,7 @@ func (x *GetAccountsRequest) String() string {
 func (*GetAccountsRequest) ProtoMessage() {}
 
 func (x *GetAccountsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[9]
+	mi := &file_ballast_v1_money_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1314,7 +1496,7 @@ func (x *GetAccountsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAccountsRequest.ProtoReflect.Descriptor instead.
 func (*GetAccountsRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{9}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GetAccountsRequest) GetIds() []string {
@@ -1346,7 +1528,7 @@ type GetAccountsResponse struct {
 
 func (x *GetAccountsResponse) Reset() {
 	*x = GetAccountsResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[10]
+	mi := &file_ballast_v1_money_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1358,7 +1540,7 @@ func (x *GetAccountsResponse) String() string {
 func (*GetAccountsResponse) ProtoMessage() {}
 
 func (x *GetAccountsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[10]
+	mi := &file_ballast_v1_money_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1371,7 +1553,7 @@ func (x *GetAccountsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAccountsResponse.ProtoReflect.Descriptor instead.
 func (*GetAccountsResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{10}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *GetAccountsResponse) GetAccounts() []*Account {
@@ -1409,14 +1591,18 @@ type ListAccountsRequest struct {
 	// From the previous page. Empty: the first.
 	PageToken string `protobuf:"bytes,5,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	// How fresh the answer must be.
-	Consistency   Consistency `protobuf:"varint,6,opt,name=consistency,proto3,enum=ballast.v1.Consistency" json:"consistency,omitempty"`
+	Consistency Consistency `protobuf:"varint,6,opt,name=consistency,proto3,enum=ballast.v1.Consistency" json:"consistency,omitempty"`
+	// Only open accounts without a parent that have less than this `available`, minor units. It needs
+	// `ledger`, and cluster version 4. A page looks at up to 4,096 accounts, so one that is short or
+	// empty may have a next one.
+	Below         *int64 `protobuf:"varint,7,opt,name=below,proto3,oneof" json:"below,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListAccountsRequest) Reset() {
 	*x = ListAccountsRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[11]
+	mi := &file_ballast_v1_money_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1428,7 +1614,7 @@ func (x *ListAccountsRequest) String() string {
 func (*ListAccountsRequest) ProtoMessage() {}
 
 func (x *ListAccountsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[11]
+	mi := &file_ballast_v1_money_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1441,7 +1627,7 @@ func (x *ListAccountsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAccountsRequest.ProtoReflect.Descriptor instead.
 func (*ListAccountsRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{11}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ListAccountsRequest) GetPrefix() string {
@@ -1486,6 +1672,13 @@ func (x *ListAccountsRequest) GetConsistency() Consistency {
 	return Consistency_CONSISTENCY_UNSPECIFIED
 }
 
+func (x *ListAccountsRequest) GetBelow() int64 {
+	if x != nil && x.Below != nil {
+		return *x.Below
+	}
+	return 0
+}
+
 // ListAccountsResponse is one page.
 type ListAccountsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1501,7 +1694,7 @@ type ListAccountsResponse struct {
 
 func (x *ListAccountsResponse) Reset() {
 	*x = ListAccountsResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[12]
+	mi := &file_ballast_v1_money_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1513,7 +1706,7 @@ func (x *ListAccountsResponse) String() string {
 func (*ListAccountsResponse) ProtoMessage() {}
 
 func (x *ListAccountsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[12]
+	mi := &file_ballast_v1_money_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1526,7 +1719,7 @@ func (x *ListAccountsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAccountsResponse.ProtoReflect.Descriptor instead.
 func (*ListAccountsResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{12}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ListAccountsResponse) GetAccounts() []*Account {
@@ -1579,11 +1772,11 @@ type Entry struct {
 	Reference string `protobuf:"bytes,12,opt,name=reference,proto3" json:"reference,omitempty"`
 	// Entries of a hold: the change to the hold.
 	Hold *HoldChange `protobuf:"bytes,13,opt,name=hold,proto3" json:"hold,omitempty"`
-	// Up-to transfers: the requested amount, minor units.
+	// Up-to transfers, extra room, and a cap's refusal: the requested amount, minor units.
 	Asked int64 `protobuf:"varint,14,opt,name=asked,proto3" json:"asked,omitempty"`
 	// Reversals: sequence number of the entry that was reversed.
 	ReversedSequence uint64 `protobuf:"varint,15,opt,name=reversed_sequence,json=reversedSequence,proto3" json:"reversed_sequence,omitempty"`
-	// Velocity caps set: all caps of the account after the change.
+	// Caps set: the rolling caps of that list after the change.
 	Caps []*VelocityCap `protobuf:"bytes,16,rep,name=caps,proto3" json:"caps,omitempty"`
 	// The ledger of its accounts.
 	Ledger string `protobuf:"bytes,17,opt,name=ledger,proto3" json:"ledger,omitempty"`
@@ -1622,9 +1815,9 @@ type Entry struct {
 	Parent string `protobuf:"bytes,39,opt,name=parent,proto3" json:"parent,omitempty"`
 	// Allowance set: the new terms, with `off` if it was ended.
 	Allowance *SetAllowance `protobuf:"bytes,50,opt,name=allowance,proto3" json:"allowance,omitempty"`
-	// Velocity caps set: all calendar caps of the account after the change.
+	// Caps set: the calendar caps of that list after the change.
 	CalendarCaps []*CalendarCap `protobuf:"bytes,51,rep,name=calendar_caps,json=calendarCaps,proto3" json:"calendar_caps,omitempty"`
-	// Cap alert: the cap and its use.
+	// Cap alert: the cap and its use. Its `alert_percent` is the share that was reached.
 	Alert *CalendarCapUse `protobuf:"bytes,52,opt,name=alert,proto3" json:"alert,omitempty"`
 	// The name that `code` has now; empty if it has none. It is looked up when the entry is read, and
 	// is no part of the entry's history.
@@ -1633,14 +1826,39 @@ type Entry struct {
 	// "console:PERSON". Without TLS it is "anonymous". What Ballast does by itself, such as an expiry,
 	// has "system", and what a restore does has "restore". Empty: the entry is older than cluster
 	// version 4. "unknown": its operation was under way while that version was raised.
-	Caller        string `protobuf:"bytes,60,opt,name=caller,proto3" json:"caller,omitempty"`
+	Caller string `protobuf:"bytes,60,opt,name=caller,proto3" json:"caller,omitempty"`
+	// A chargeback, and its reversal: what it took.
+	Chargeback *ChargebackRecord `protobuf:"bytes,61,opt,name=chargeback,proto3" json:"chargeback,omitempty"`
+	// What the entry added to the account's debt from chargebacks, minor units. It is negative if
+	// such debt was paid or cancelled. Absent: nothing.
+	Disputed *int64 `protobuf:"varint,62,opt,name=disputed,proto3,oneof" json:"disputed,omitempty"`
+	// Present and true if this is the reversal of a payout.
+	ReversesPayout *bool `protobuf:"varint,63,opt,name=reverses_payout,json=reversesPayout,proto3,oneof" json:"reverses_payout,omitempty"`
+	// What the debited account has left of credit for certain codes right after. Absent: none.
+	DebitRestricted *int64 `protobuf:"varint,64,opt,name=debit_restricted,json=debitRestricted,proto3,oneof" json:"debit_restricted,omitempty"`
+	// The same for the credited account.
+	CreditRestricted *int64 `protobuf:"varint,65,opt,name=credit_restricted,json=creditRestricted,proto3,oneof" json:"credit_restricted,omitempty"`
+	// Allowance alert: the allowance and its use.
+	AllowanceAlert *AllowanceAlert `protobuf:"bytes,66,opt,name=allowance_alert,json=allowanceAlert,proto3" json:"allowance_alert,omitempty"`
+	// Entries about caps for certain codes: those codes, each by its name or else its number.
+	Only []string `protobuf:"bytes,70,rep,name=only,proto3" json:"only,omitempty"`
+	// The numbers of these codes, which stay the same when a code is renamed.
+	OnlyNumbers []uint32 `protobuf:"varint,71,rep,packed,name=only_numbers,json=onlyNumbers,proto3" json:"only_numbers,omitempty"`
+	// Extra room added: the cap afterwards.
+	Cap *CalendarCapUse `protobuf:"bytes,72,opt,name=cap,proto3" json:"cap,omitempty"`
+	// A cap has refused: that cap.
+	RefusingCap *RefusingCap `protobuf:"bytes,73,opt,name=refusing_cap,json=refusingCap,proto3" json:"refusing_cap,omitempty"`
+	// Where its operation stood in an atomic group. Automatic entries, and the second one of an
+	// overrun, lie between those that have it. Absent: it was in none, or the entry is older than
+	// cluster version 4.
+	GroupPlace    *GroupPlace `protobuf:"varint,74,opt,name=group_place,json=groupPlace,proto3,enum=ballast.v1.GroupPlace,oneof" json:"group_place,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Entry) Reset() {
 	*x = Entry{}
-	mi := &file_ballast_v1_money_proto_msgTypes[13]
+	mi := &file_ballast_v1_money_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1652,7 +1870,7 @@ func (x *Entry) String() string {
 func (*Entry) ProtoMessage() {}
 
 func (x *Entry) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[13]
+	mi := &file_ballast_v1_money_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1665,7 +1883,7 @@ func (x *Entry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Entry.ProtoReflect.Descriptor instead.
 func (*Entry) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{13}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Entry) GetSequence() uint64 {
@@ -1927,6 +2145,256 @@ func (x *Entry) GetCaller() string {
 	return ""
 }
 
+func (x *Entry) GetChargeback() *ChargebackRecord {
+	if x != nil {
+		return x.Chargeback
+	}
+	return nil
+}
+
+func (x *Entry) GetDisputed() int64 {
+	if x != nil && x.Disputed != nil {
+		return *x.Disputed
+	}
+	return 0
+}
+
+func (x *Entry) GetReversesPayout() bool {
+	if x != nil && x.ReversesPayout != nil {
+		return *x.ReversesPayout
+	}
+	return false
+}
+
+func (x *Entry) GetDebitRestricted() int64 {
+	if x != nil && x.DebitRestricted != nil {
+		return *x.DebitRestricted
+	}
+	return 0
+}
+
+func (x *Entry) GetCreditRestricted() int64 {
+	if x != nil && x.CreditRestricted != nil {
+		return *x.CreditRestricted
+	}
+	return 0
+}
+
+func (x *Entry) GetAllowanceAlert() *AllowanceAlert {
+	if x != nil {
+		return x.AllowanceAlert
+	}
+	return nil
+}
+
+func (x *Entry) GetOnly() []string {
+	if x != nil {
+		return x.Only
+	}
+	return nil
+}
+
+func (x *Entry) GetOnlyNumbers() []uint32 {
+	if x != nil {
+		return x.OnlyNumbers
+	}
+	return nil
+}
+
+func (x *Entry) GetCap() *CalendarCapUse {
+	if x != nil {
+		return x.Cap
+	}
+	return nil
+}
+
+func (x *Entry) GetRefusingCap() *RefusingCap {
+	if x != nil {
+		return x.RefusingCap
+	}
+	return nil
+}
+
+func (x *Entry) GetGroupPlace() GroupPlace {
+	if x != nil && x.GroupPlace != nil {
+		return *x.GroupPlace
+	}
+	return GroupPlace_GROUP_PLACE_UNSPECIFIED
+}
+
+// AllowanceAlert says that the spending of an allowance's period has reached a level.
+type AllowanceAlert struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The allowance's name. Empty: the one without a name.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The level, in percent of `credit`.
+	Percent uint32 `protobuf:"varint,2,opt,name=percent,proto3" json:"percent,omitempty"`
+	// What was spent of `credit`, minor units. What is held does not count.
+	Spent int64 `protobuf:"varint,3,opt,name=spent,proto3" json:"spent,omitempty"`
+	// The period's credit with what was carried into it, minor units.
+	Credit int64 `protobuf:"varint,4,opt,name=credit,proto3" json:"credit,omitempty"`
+	// When the period began, Unix nanoseconds.
+	StartedAt int64 `protobuf:"varint,5,opt,name=started_at,json=startedAt,proto3" json:"started_at,omitempty"`
+	// When the period ends, Unix nanoseconds.
+	EndsAt        int64 `protobuf:"varint,6,opt,name=ends_at,json=endsAt,proto3" json:"ends_at,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AllowanceAlert) Reset() {
+	*x = AllowanceAlert{}
+	mi := &file_ballast_v1_money_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AllowanceAlert) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AllowanceAlert) ProtoMessage() {}
+
+func (x *AllowanceAlert) ProtoReflect() protoreflect.Message {
+	mi := &file_ballast_v1_money_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AllowanceAlert.ProtoReflect.Descriptor instead.
+func (*AllowanceAlert) Descriptor() ([]byte, []int) {
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *AllowanceAlert) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *AllowanceAlert) GetPercent() uint32 {
+	if x != nil {
+		return x.Percent
+	}
+	return 0
+}
+
+func (x *AllowanceAlert) GetSpent() int64 {
+	if x != nil {
+		return x.Spent
+	}
+	return 0
+}
+
+func (x *AllowanceAlert) GetCredit() int64 {
+	if x != nil {
+		return x.Credit
+	}
+	return 0
+}
+
+func (x *AllowanceAlert) GetStartedAt() int64 {
+	if x != nil {
+		return x.StartedAt
+	}
+	return 0
+}
+
+func (x *AllowanceAlert) GetEndsAt() int64 {
+	if x != nil {
+		return x.EndsAt
+	}
+	return 0
+}
+
+// ChargebackRecord says what a chargeback took.
+type ChargebackRecord struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Sequence number of the entry of the credit, grant or top-up.
+	PaymentSequence uint64 `protobuf:"varint,1,opt,name=payment_sequence,json=paymentSequence,proto3" json:"payment_sequence,omitempty"`
+	// The money that went back to the customer.
+	Amount int64 `protobuf:"varint,2,opt,name=amount,proto3" json:"amount,omitempty"`
+	// The currency of `amount` and `breakage`, which have its decimals. Empty: the ledger's asset.
+	Currency string `protobuf:"bytes,3,opt,name=currency,proto3" json:"currency,omitempty"`
+	// How much of the credit had expired, minor units. It is not part of the entry's amount.
+	Expired int64 `protobuf:"varint,4,opt,name=expired,proto3" json:"expired,omitempty"`
+	// What that expired credit was worth.
+	Breakage      int64 `protobuf:"varint,5,opt,name=breakage,proto3" json:"breakage,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChargebackRecord) Reset() {
+	*x = ChargebackRecord{}
+	mi := &file_ballast_v1_money_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChargebackRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChargebackRecord) ProtoMessage() {}
+
+func (x *ChargebackRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_ballast_v1_money_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChargebackRecord.ProtoReflect.Descriptor instead.
+func (*ChargebackRecord) Descriptor() ([]byte, []int) {
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *ChargebackRecord) GetPaymentSequence() uint64 {
+	if x != nil {
+		return x.PaymentSequence
+	}
+	return 0
+}
+
+func (x *ChargebackRecord) GetAmount() int64 {
+	if x != nil {
+		return x.Amount
+	}
+	return 0
+}
+
+func (x *ChargebackRecord) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *ChargebackRecord) GetExpired() int64 {
+	if x != nil {
+		return x.Expired
+	}
+	return 0
+}
+
+func (x *ChargebackRecord) GetBreakage() int64 {
+	if x != nil {
+		return x.Breakage
+	}
+	return 0
+}
+
 // LimitsAfter is an account's limits after an entry.
 type LimitsAfter struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1942,7 +2410,7 @@ type LimitsAfter struct {
 
 func (x *LimitsAfter) Reset() {
 	*x = LimitsAfter{}
-	mi := &file_ballast_v1_money_proto_msgTypes[14]
+	mi := &file_ballast_v1_money_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1954,7 +2422,7 @@ func (x *LimitsAfter) String() string {
 func (*LimitsAfter) ProtoMessage() {}
 
 func (x *LimitsAfter) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[14]
+	mi := &file_ballast_v1_money_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1967,7 +2435,7 @@ func (x *LimitsAfter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitsAfter.ProtoReflect.Descriptor instead.
 func (*LimitsAfter) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{14}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *LimitsAfter) GetFloor() int64 {
@@ -2004,7 +2472,7 @@ type FreezeAfter struct {
 
 func (x *FreezeAfter) Reset() {
 	*x = FreezeAfter{}
-	mi := &file_ballast_v1_money_proto_msgTypes[15]
+	mi := &file_ballast_v1_money_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2016,7 +2484,7 @@ func (x *FreezeAfter) String() string {
 func (*FreezeAfter) ProtoMessage() {}
 
 func (x *FreezeAfter) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[15]
+	mi := &file_ballast_v1_money_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2029,7 +2497,7 @@ func (x *FreezeAfter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FreezeAfter.ProtoReflect.Descriptor instead.
 func (*FreezeAfter) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{15}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *FreezeAfter) GetFrozen() bool {
@@ -2061,7 +2529,7 @@ type LowBalanceAfter struct {
 
 func (x *LowBalanceAfter) Reset() {
 	*x = LowBalanceAfter{}
-	mi := &file_ballast_v1_money_proto_msgTypes[16]
+	mi := &file_ballast_v1_money_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2073,7 +2541,7 @@ func (x *LowBalanceAfter) String() string {
 func (*LowBalanceAfter) ProtoMessage() {}
 
 func (x *LowBalanceAfter) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[16]
+	mi := &file_ballast_v1_money_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2086,7 +2554,7 @@ func (x *LowBalanceAfter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LowBalanceAfter.ProtoReflect.Descriptor instead.
 func (*LowBalanceAfter) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{16}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *LowBalanceAfter) GetThreshold() int64 {
@@ -2133,7 +2601,7 @@ type TopUpChange struct {
 
 func (x *TopUpChange) Reset() {
 	*x = TopUpChange{}
-	mi := &file_ballast_v1_money_proto_msgTypes[17]
+	mi := &file_ballast_v1_money_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2145,7 +2613,7 @@ func (x *TopUpChange) String() string {
 func (*TopUpChange) ProtoMessage() {}
 
 func (x *TopUpChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[17]
+	mi := &file_ballast_v1_money_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2158,7 +2626,7 @@ func (x *TopUpChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopUpChange.ProtoReflect.Descriptor instead.
 func (*TopUpChange) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{17}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *TopUpChange) GetId() string {
@@ -2233,7 +2701,7 @@ type HoldChange struct {
 
 func (x *HoldChange) Reset() {
 	*x = HoldChange{}
-	mi := &file_ballast_v1_money_proto_msgTypes[18]
+	mi := &file_ballast_v1_money_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2245,7 +2713,7 @@ func (x *HoldChange) String() string {
 func (*HoldChange) ProtoMessage() {}
 
 func (x *HoldChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[18]
+	mi := &file_ballast_v1_money_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2258,7 +2726,7 @@ func (x *HoldChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldChange.ProtoReflect.Descriptor instead.
 func (*HoldChange) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{18}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *HoldChange) GetId() string {
@@ -2340,7 +2808,7 @@ type GetStatementRequest struct {
 
 func (x *GetStatementRequest) Reset() {
 	*x = GetStatementRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[19]
+	mi := &file_ballast_v1_money_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2352,7 +2820,7 @@ func (x *GetStatementRequest) String() string {
 func (*GetStatementRequest) ProtoMessage() {}
 
 func (x *GetStatementRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[19]
+	mi := &file_ballast_v1_money_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2365,7 +2833,7 @@ func (x *GetStatementRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStatementRequest.ProtoReflect.Descriptor instead.
 func (*GetStatementRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{19}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *GetStatementRequest) GetAccount() string {
@@ -2451,7 +2919,7 @@ type GetStatementResponse struct {
 
 func (x *GetStatementResponse) Reset() {
 	*x = GetStatementResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[20]
+	mi := &file_ballast_v1_money_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2463,7 +2931,7 @@ func (x *GetStatementResponse) String() string {
 func (*GetStatementResponse) ProtoMessage() {}
 
 func (x *GetStatementResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[20]
+	mi := &file_ballast_v1_money_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2476,7 +2944,7 @@ func (x *GetStatementResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStatementResponse.ProtoReflect.Descriptor instead.
 func (*GetStatementResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{20}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *GetStatementResponse) GetEntries() []*Entry {
@@ -2534,7 +3002,7 @@ type GetPastBalanceRequest struct {
 
 func (x *GetPastBalanceRequest) Reset() {
 	*x = GetPastBalanceRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[21]
+	mi := &file_ballast_v1_money_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2546,7 +3014,7 @@ func (x *GetPastBalanceRequest) String() string {
 func (*GetPastBalanceRequest) ProtoMessage() {}
 
 func (x *GetPastBalanceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[21]
+	mi := &file_ballast_v1_money_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2559,7 +3027,7 @@ func (x *GetPastBalanceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPastBalanceRequest.ProtoReflect.Descriptor instead.
 func (*GetPastBalanceRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{21}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *GetPastBalanceRequest) GetAccount() string {
@@ -2637,14 +3105,16 @@ type GetPastBalanceResponse struct {
 	// answer is the balance so far and is not final.
 	Final bool `protobuf:"varint,6,opt,name=final,proto3" json:"final,omitempty"`
 	// What the read saw.
-	State         *ReadState `protobuf:"bytes,7,opt,name=state,proto3" json:"state,omitempty"`
+	State *ReadState `protobuf:"bytes,7,opt,name=state,proto3" json:"state,omitempty"`
+	// What was left of credit for certain codes at that point, minor units. Absent: none.
+	Restricted    *int64 `protobuf:"varint,8,opt,name=restricted,proto3,oneof" json:"restricted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetPastBalanceResponse) Reset() {
 	*x = GetPastBalanceResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[22]
+	mi := &file_ballast_v1_money_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2656,7 +3126,7 @@ func (x *GetPastBalanceResponse) String() string {
 func (*GetPastBalanceResponse) ProtoMessage() {}
 
 func (x *GetPastBalanceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[22]
+	mi := &file_ballast_v1_money_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2669,7 +3139,7 @@ func (x *GetPastBalanceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPastBalanceResponse.ProtoReflect.Descriptor instead.
 func (*GetPastBalanceResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{22}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *GetPastBalanceResponse) GetPosted() int64 {
@@ -2721,6 +3191,13 @@ func (x *GetPastBalanceResponse) GetState() *ReadState {
 	return nil
 }
 
+func (x *GetPastBalanceResponse) GetRestricted() int64 {
+	if x != nil && x.Restricted != nil {
+		return *x.Restricted
+	}
+	return 0
+}
+
 // GetOperationRequest names an operation.
 type GetOperationRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2734,7 +3211,7 @@ type GetOperationRequest struct {
 
 func (x *GetOperationRequest) Reset() {
 	*x = GetOperationRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[23]
+	mi := &file_ballast_v1_money_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2746,7 +3223,7 @@ func (x *GetOperationRequest) String() string {
 func (*GetOperationRequest) ProtoMessage() {}
 
 func (x *GetOperationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[23]
+	mi := &file_ballast_v1_money_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2759,7 +3236,7 @@ func (x *GetOperationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOperationRequest.ProtoReflect.Descriptor instead.
 func (*GetOperationRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{23}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *GetOperationRequest) GetId() string {
@@ -2804,7 +3281,7 @@ type GetOperationResponse struct {
 
 func (x *GetOperationResponse) Reset() {
 	*x = GetOperationResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[24]
+	mi := &file_ballast_v1_money_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2816,7 +3293,7 @@ func (x *GetOperationResponse) String() string {
 func (*GetOperationResponse) ProtoMessage() {}
 
 func (x *GetOperationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[24]
+	mi := &file_ballast_v1_money_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2829,7 +3306,7 @@ func (x *GetOperationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOperationResponse.ProtoReflect.Descriptor instead.
 func (*GetOperationResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{24}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *GetOperationResponse) GetKnown() bool {
@@ -2929,7 +3406,7 @@ type HoldRecord struct {
 
 func (x *HoldRecord) Reset() {
 	*x = HoldRecord{}
-	mi := &file_ballast_v1_money_proto_msgTypes[25]
+	mi := &file_ballast_v1_money_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2941,7 +3418,7 @@ func (x *HoldRecord) String() string {
 func (*HoldRecord) ProtoMessage() {}
 
 func (x *HoldRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[25]
+	mi := &file_ballast_v1_money_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2954,7 +3431,7 @@ func (x *HoldRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldRecord.ProtoReflect.Descriptor instead.
 func (*HoldRecord) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{25}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *HoldRecord) GetId() string {
@@ -3075,7 +3552,7 @@ type GetHoldRequest struct {
 
 func (x *GetHoldRequest) Reset() {
 	*x = GetHoldRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[26]
+	mi := &file_ballast_v1_money_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3087,7 +3564,7 @@ func (x *GetHoldRequest) String() string {
 func (*GetHoldRequest) ProtoMessage() {}
 
 func (x *GetHoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[26]
+	mi := &file_ballast_v1_money_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3100,7 +3577,7 @@ func (x *GetHoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHoldRequest.ProtoReflect.Descriptor instead.
 func (*GetHoldRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{26}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *GetHoldRequest) GetId() string {
@@ -3130,7 +3607,7 @@ type GetHoldResponse struct {
 
 func (x *GetHoldResponse) Reset() {
 	*x = GetHoldResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[27]
+	mi := &file_ballast_v1_money_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3142,7 +3619,7 @@ func (x *GetHoldResponse) String() string {
 func (*GetHoldResponse) ProtoMessage() {}
 
 func (x *GetHoldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[27]
+	mi := &file_ballast_v1_money_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3155,7 +3632,7 @@ func (x *GetHoldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHoldResponse.ProtoReflect.Descriptor instead.
 func (*GetHoldResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{27}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *GetHoldResponse) GetHold() *HoldRecord {
@@ -3189,7 +3666,7 @@ type ListHoldsRequest struct {
 
 func (x *ListHoldsRequest) Reset() {
 	*x = ListHoldsRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[28]
+	mi := &file_ballast_v1_money_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3201,7 +3678,7 @@ func (x *ListHoldsRequest) String() string {
 func (*ListHoldsRequest) ProtoMessage() {}
 
 func (x *ListHoldsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[28]
+	mi := &file_ballast_v1_money_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3214,7 +3691,7 @@ func (x *ListHoldsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHoldsRequest.ProtoReflect.Descriptor instead.
 func (*ListHoldsRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{28}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ListHoldsRequest) GetAccount() string {
@@ -3260,7 +3737,7 @@ type ListHoldsResponse struct {
 
 func (x *ListHoldsResponse) Reset() {
 	*x = ListHoldsResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[29]
+	mi := &file_ballast_v1_money_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3272,7 +3749,7 @@ func (x *ListHoldsResponse) String() string {
 func (*ListHoldsResponse) ProtoMessage() {}
 
 func (x *ListHoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[29]
+	mi := &file_ballast_v1_money_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3285,7 +3762,7 @@ func (x *ListHoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHoldsResponse.ProtoReflect.Descriptor instead.
 func (*ListHoldsResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{29}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ListHoldsResponse) GetHolds() []*HoldRecord {
@@ -3359,7 +3836,7 @@ type TopUpRecord struct {
 
 func (x *TopUpRecord) Reset() {
 	*x = TopUpRecord{}
-	mi := &file_ballast_v1_money_proto_msgTypes[30]
+	mi := &file_ballast_v1_money_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3371,7 +3848,7 @@ func (x *TopUpRecord) String() string {
 func (*TopUpRecord) ProtoMessage() {}
 
 func (x *TopUpRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[30]
+	mi := &file_ballast_v1_money_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3384,7 +3861,7 @@ func (x *TopUpRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopUpRecord.ProtoReflect.Descriptor instead.
 func (*TopUpRecord) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{30}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *TopUpRecord) GetId() string {
@@ -3528,7 +4005,7 @@ type LeaseTopUpsRequest struct {
 
 func (x *LeaseTopUpsRequest) Reset() {
 	*x = LeaseTopUpsRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[31]
+	mi := &file_ballast_v1_money_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3540,7 +4017,7 @@ func (x *LeaseTopUpsRequest) String() string {
 func (*LeaseTopUpsRequest) ProtoMessage() {}
 
 func (x *LeaseTopUpsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[31]
+	mi := &file_ballast_v1_money_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3553,7 +4030,7 @@ func (x *LeaseTopUpsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseTopUpsRequest.ProtoReflect.Descriptor instead.
 func (*LeaseTopUpsRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{31}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *LeaseTopUpsRequest) GetWorker() string {
@@ -3588,7 +4065,7 @@ type LeaseTopUpsResponse struct {
 
 func (x *LeaseTopUpsResponse) Reset() {
 	*x = LeaseTopUpsResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[32]
+	mi := &file_ballast_v1_money_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3600,7 +4077,7 @@ func (x *LeaseTopUpsResponse) String() string {
 func (*LeaseTopUpsResponse) ProtoMessage() {}
 
 func (x *LeaseTopUpsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[32]
+	mi := &file_ballast_v1_money_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3613,7 +4090,7 @@ func (x *LeaseTopUpsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseTopUpsResponse.ProtoReflect.Descriptor instead.
 func (*LeaseTopUpsResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{32}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *LeaseTopUpsResponse) GetTopUps() []*TopUpRecord {
@@ -3636,7 +4113,7 @@ type GetTopUpRequest struct {
 
 func (x *GetTopUpRequest) Reset() {
 	*x = GetTopUpRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[33]
+	mi := &file_ballast_v1_money_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3648,7 +4125,7 @@ func (x *GetTopUpRequest) String() string {
 func (*GetTopUpRequest) ProtoMessage() {}
 
 func (x *GetTopUpRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[33]
+	mi := &file_ballast_v1_money_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3661,7 +4138,7 @@ func (x *GetTopUpRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTopUpRequest.ProtoReflect.Descriptor instead.
 func (*GetTopUpRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{33}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *GetTopUpRequest) GetId() string {
@@ -3691,7 +4168,7 @@ type GetTopUpResponse struct {
 
 func (x *GetTopUpResponse) Reset() {
 	*x = GetTopUpResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[34]
+	mi := &file_ballast_v1_money_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3703,7 +4180,7 @@ func (x *GetTopUpResponse) String() string {
 func (*GetTopUpResponse) ProtoMessage() {}
 
 func (x *GetTopUpResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[34]
+	mi := &file_ballast_v1_money_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3716,7 +4193,7 @@ func (x *GetTopUpResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTopUpResponse.ProtoReflect.Descriptor instead.
 func (*GetTopUpResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{34}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *GetTopUpResponse) GetTopUp() *TopUpRecord {
@@ -3750,7 +4227,7 @@ type ListTopUpsRequest struct {
 
 func (x *ListTopUpsRequest) Reset() {
 	*x = ListTopUpsRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[35]
+	mi := &file_ballast_v1_money_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3762,7 +4239,7 @@ func (x *ListTopUpsRequest) String() string {
 func (*ListTopUpsRequest) ProtoMessage() {}
 
 func (x *ListTopUpsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[35]
+	mi := &file_ballast_v1_money_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3775,7 +4252,7 @@ func (x *ListTopUpsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopUpsRequest.ProtoReflect.Descriptor instead.
 func (*ListTopUpsRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{35}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ListTopUpsRequest) GetIncludeEnded() bool {
@@ -3821,7 +4298,7 @@ type ListTopUpsResponse struct {
 
 func (x *ListTopUpsResponse) Reset() {
 	*x = ListTopUpsResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[36]
+	mi := &file_ballast_v1_money_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3833,7 +4310,7 @@ func (x *ListTopUpsResponse) String() string {
 func (*ListTopUpsResponse) ProtoMessage() {}
 
 func (x *ListTopUpsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[36]
+	mi := &file_ballast_v1_money_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3846,7 +4323,7 @@ func (x *ListTopUpsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopUpsResponse.ProtoReflect.Descriptor instead.
 func (*ListTopUpsResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{36}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ListTopUpsResponse) GetTopUps() []*TopUpRecord {
@@ -3883,7 +4360,7 @@ type GetTopUpPolicyRequest struct {
 
 func (x *GetTopUpPolicyRequest) Reset() {
 	*x = GetTopUpPolicyRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[37]
+	mi := &file_ballast_v1_money_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3895,7 +4372,7 @@ func (x *GetTopUpPolicyRequest) String() string {
 func (*GetTopUpPolicyRequest) ProtoMessage() {}
 
 func (x *GetTopUpPolicyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[37]
+	mi := &file_ballast_v1_money_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3908,7 +4385,7 @@ func (x *GetTopUpPolicyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTopUpPolicyRequest.ProtoReflect.Descriptor instead.
 func (*GetTopUpPolicyRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{37}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *GetTopUpPolicyRequest) GetAccount() string {
@@ -3962,7 +4439,7 @@ type GetTopUpPolicyResponse struct {
 
 func (x *GetTopUpPolicyResponse) Reset() {
 	*x = GetTopUpPolicyResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[38]
+	mi := &file_ballast_v1_money_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3974,7 +4451,7 @@ func (x *GetTopUpPolicyResponse) String() string {
 func (*GetTopUpPolicyResponse) ProtoMessage() {}
 
 func (x *GetTopUpPolicyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[38]
+	mi := &file_ballast_v1_money_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3987,7 +4464,7 @@ func (x *GetTopUpPolicyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTopUpPolicyResponse.ProtoReflect.Descriptor instead.
 func (*GetTopUpPolicyResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{38}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *GetTopUpPolicyResponse) GetPolicy() *SetTopUpPolicy {
@@ -4094,7 +4571,7 @@ type ListLedgersRequest struct {
 
 func (x *ListLedgersRequest) Reset() {
 	*x = ListLedgersRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[39]
+	mi := &file_ballast_v1_money_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4106,7 +4583,7 @@ func (x *ListLedgersRequest) String() string {
 func (*ListLedgersRequest) ProtoMessage() {}
 
 func (x *ListLedgersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[39]
+	mi := &file_ballast_v1_money_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4119,7 +4596,7 @@ func (x *ListLedgersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLedgersRequest.ProtoReflect.Descriptor instead.
 func (*ListLedgersRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{39}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ListLedgersRequest) GetConsistency() Consistency {
@@ -4149,7 +4626,7 @@ type ListLedgersResponse struct {
 
 func (x *ListLedgersResponse) Reset() {
 	*x = ListLedgersResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[40]
+	mi := &file_ballast_v1_money_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4161,7 +4638,7 @@ func (x *ListLedgersResponse) String() string {
 func (*ListLedgersResponse) ProtoMessage() {}
 
 func (x *ListLedgersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[40]
+	mi := &file_ballast_v1_money_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4174,7 +4651,7 @@ func (x *ListLedgersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLedgersResponse.ProtoReflect.Descriptor instead.
 func (*ListLedgersResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{40}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ListLedgersResponse) GetLedgers() []*Ledger {
@@ -4213,7 +4690,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_ballast_v1_money_proto_msgTypes[41]
+	mi := &file_ballast_v1_money_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4225,7 +4702,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[41]
+	mi := &file_ballast_v1_money_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4238,7 +4715,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{41}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *WatchRequest) GetAfterSequence() uint64 {
@@ -4295,7 +4772,7 @@ type WatchFilter struct {
 
 func (x *WatchFilter) Reset() {
 	*x = WatchFilter{}
-	mi := &file_ballast_v1_money_proto_msgTypes[42]
+	mi := &file_ballast_v1_money_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4307,7 +4784,7 @@ func (x *WatchFilter) String() string {
 func (*WatchFilter) ProtoMessage() {}
 
 func (x *WatchFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[42]
+	mi := &file_ballast_v1_money_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4320,7 +4797,7 @@ func (x *WatchFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchFilter.ProtoReflect.Descriptor instead.
 func (*WatchFilter) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{42}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *WatchFilter) GetLedger() string {
@@ -4374,7 +4851,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[43]
+	mi := &file_ballast_v1_money_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4386,7 +4863,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[43]
+	mi := &file_ballast_v1_money_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4399,7 +4876,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{43}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *WatchResponse) GetEntries() []*Entry {
@@ -4454,14 +4931,16 @@ type CalendarCapUse struct {
 	// When the window began, Unix nanoseconds.
 	StartedAt int64 `protobuf:"varint,3,opt,name=started_at,json=startedAt,proto3" json:"started_at,omitempty"`
 	// When the window ends and the count starts again from 0, Unix nanoseconds.
-	ResetsAt      int64 `protobuf:"varint,4,opt,name=resets_at,json=resetsAt,proto3" json:"resets_at,omitempty"`
+	ResetsAt int64 `protobuf:"varint,4,opt,name=resets_at,json=resetsAt,proto3" json:"resets_at,omitempty"`
+	// Room beyond the limit in this window, minor units. Absent: none.
+	Extra         *int64 `protobuf:"varint,5,opt,name=extra,proto3,oneof" json:"extra,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CalendarCapUse) Reset() {
 	*x = CalendarCapUse{}
-	mi := &file_ballast_v1_money_proto_msgTypes[44]
+	mi := &file_ballast_v1_money_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4473,7 +4952,7 @@ func (x *CalendarCapUse) String() string {
 func (*CalendarCapUse) ProtoMessage() {}
 
 func (x *CalendarCapUse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[44]
+	mi := &file_ballast_v1_money_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4486,7 +4965,7 @@ func (x *CalendarCapUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CalendarCapUse.ProtoReflect.Descriptor instead.
 func (*CalendarCapUse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{44}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *CalendarCapUse) GetCap() *CalendarCap {
@@ -4517,6 +4996,13 @@ func (x *CalendarCapUse) GetResetsAt() int64 {
 	return 0
 }
 
+func (x *CalendarCapUse) GetExtra() int64 {
+	if x != nil && x.Extra != nil {
+		return *x.Extra
+	}
+	return 0
+}
+
 // GrantPart is one grant's share in an entry.
 type GrantPart struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4533,14 +5019,23 @@ type GrantPart struct {
 	// What is left of the grant afterwards, minor units.
 	Left int64 `protobuf:"varint,6,opt,name=left,proto3" json:"left,omitempty"`
 	// What holds pin of it afterwards, minor units.
-	Held          int64 `protobuf:"varint,7,opt,name=held,proto3" json:"held,omitempty"`
+	Held int64 `protobuf:"varint,7,opt,name=held,proto3" json:"held,omitempty"`
+	// What the grant is worth. Absent: its face value, or nothing if it is free.
+	Value *GrantValue `protobuf:"bytes,8,opt,name=value,proto3" json:"value,omitempty"`
+	// Present and true if a chargeback took this amount, or its reversal gave it back. It counts as
+	// revoked, and may be 0.
+	ChargedBack *bool `protobuf:"varint,9,opt,name=charged_back,json=chargedBack,proto3,oneof" json:"charged_back,omitempty"`
+	// Present and true if the grant pays only for certain codes.
+	Restricted *bool `protobuf:"varint,10,opt,name=restricted,proto3,oneof" json:"restricted,omitempty"`
+	// What the grant will bring when it starts, minor units. Absent: nothing.
+	Waiting       *int64 `protobuf:"varint,11,opt,name=waiting,proto3,oneof" json:"waiting,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GrantPart) Reset() {
 	*x = GrantPart{}
-	mi := &file_ballast_v1_money_proto_msgTypes[45]
+	mi := &file_ballast_v1_money_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4552,7 +5047,7 @@ func (x *GrantPart) String() string {
 func (*GrantPart) ProtoMessage() {}
 
 func (x *GrantPart) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[45]
+	mi := &file_ballast_v1_money_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4565,7 +5060,7 @@ func (x *GrantPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantPart.ProtoReflect.Descriptor instead.
 func (*GrantPart) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{45}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *GrantPart) GetGrant() string {
@@ -4617,6 +5112,118 @@ func (x *GrantPart) GetHeld() int64 {
 	return 0
 }
 
+func (x *GrantPart) GetValue() *GrantValue {
+	if x != nil {
+		return x.Value
+	}
+	return nil
+}
+
+func (x *GrantPart) GetChargedBack() bool {
+	if x != nil && x.ChargedBack != nil {
+		return *x.ChargedBack
+	}
+	return false
+}
+
+func (x *GrantPart) GetRestricted() bool {
+	if x != nil && x.Restricted != nil {
+		return *x.Restricted
+	}
+	return false
+}
+
+func (x *GrantPart) GetWaiting() int64 {
+	if x != nil && x.Waiting != nil {
+		return *x.Waiting
+	}
+	return 0
+}
+
+// GrantValue is the deferred value of a grant: the share of its price that is neither earned nor
+// lost yet. Grants have it if they have a price, or have had a chargeback.
+type GrantValue struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The currency of the amounts below, which have its decimals. Empty: the ledger's asset.
+	Currency string `protobuf:"bytes,1,opt,name=currency,proto3" json:"currency,omitempty"`
+	// The value afterwards.
+	Deferred int64 `protobuf:"varint,2,opt,name=deferred,proto3" json:"deferred,omitempty"`
+	// What the entry added to it.
+	Change int64 `protobuf:"varint,3,opt,name=change,proto3" json:"change,omitempty"`
+	// In an entry about the grant: what the customer paid for all of it.
+	Price *int64 `protobuf:"varint,4,opt,name=price,proto3,oneof" json:"price,omitempty"`
+	// If a prorated downgrade took the entry's amount: by how much the period's price fell for that.
+	// Absent: revoked credit returns the value that it had.
+	Returned      *int64 `protobuf:"varint,5,opt,name=returned,proto3,oneof" json:"returned,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GrantValue) Reset() {
+	*x = GrantValue{}
+	mi := &file_ballast_v1_money_proto_msgTypes[49]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GrantValue) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GrantValue) ProtoMessage() {}
+
+func (x *GrantValue) ProtoReflect() protoreflect.Message {
+	mi := &file_ballast_v1_money_proto_msgTypes[49]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GrantValue.ProtoReflect.Descriptor instead.
+func (*GrantValue) Descriptor() ([]byte, []int) {
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{49}
+}
+
+func (x *GrantValue) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *GrantValue) GetDeferred() int64 {
+	if x != nil {
+		return x.Deferred
+	}
+	return 0
+}
+
+func (x *GrantValue) GetChange() int64 {
+	if x != nil {
+		return x.Change
+	}
+	return 0
+}
+
+func (x *GrantValue) GetPrice() int64 {
+	if x != nil && x.Price != nil {
+		return *x.Price
+	}
+	return 0
+}
+
+func (x *GrantValue) GetReturned() int64 {
+	if x != nil && x.Returned != nil {
+		return *x.Returned
+	}
+	return 0
+}
+
 // GrantChange is a grant right after an entry about it.
 type GrantChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4638,14 +5245,26 @@ type GrantChange struct {
 	// What holds pin of it, minor units.
 	Held int64 `protobuf:"varint,8,opt,name=held,proto3" json:"held,omitempty"`
 	// When it ends, Unix nanoseconds; 0: never.
-	ExpiresAt     int64 `protobuf:"varint,9,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
+	ExpiresAt int64 `protobuf:"varint,9,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
+	// What it is worth. Absent: its face value, or nothing if it is free.
+	Value *GrantValue `protobuf:"bytes,10,opt,name=value,proto3" json:"value,omitempty"`
+	// The codes that it pays for, each by its name or else its number. Empty: all.
+	Only []string `protobuf:"bytes,11,rep,name=only,proto3" json:"only,omitempty"`
+	// The instant for which it was scheduled, Unix nanoseconds. Absent: it began when it was made.
+	StartsAt *int64 `protobuf:"varint,12,opt,name=starts_at,json=startsAt,proto3,oneof" json:"starts_at,omitempty"`
+	// What it will bring when it starts, minor units. Absent: nothing.
+	Waiting *int64 `protobuf:"varint,13,opt,name=waiting,proto3,oneof" json:"waiting,omitempty"`
+	// Nanoseconds: an entry warns this long before its end. Absent: none does.
+	Warn *int64 `protobuf:"varint,14,opt,name=warn,proto3,oneof" json:"warn,omitempty"`
+	// The name of the allowance that made it, if that has one.
+	Allowance     *string `protobuf:"bytes,15,opt,name=allowance,proto3,oneof" json:"allowance,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GrantChange) Reset() {
 	*x = GrantChange{}
-	mi := &file_ballast_v1_money_proto_msgTypes[46]
+	mi := &file_ballast_v1_money_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4657,7 +5276,7 @@ func (x *GrantChange) String() string {
 func (*GrantChange) ProtoMessage() {}
 
 func (x *GrantChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_money_proto_msgTypes[46]
+	mi := &file_ballast_v1_money_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4670,7 +5289,7 @@ func (x *GrantChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantChange.ProtoReflect.Descriptor instead.
 func (*GrantChange) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_money_proto_rawDescGZIP(), []int{46}
+	return file_ballast_v1_money_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *GrantChange) GetId() string {
@@ -4736,6 +5355,48 @@ func (x *GrantChange) GetExpiresAt() int64 {
 	return 0
 }
 
+func (x *GrantChange) GetValue() *GrantValue {
+	if x != nil {
+		return x.Value
+	}
+	return nil
+}
+
+func (x *GrantChange) GetOnly() []string {
+	if x != nil {
+		return x.Only
+	}
+	return nil
+}
+
+func (x *GrantChange) GetStartsAt() int64 {
+	if x != nil && x.StartsAt != nil {
+		return *x.StartsAt
+	}
+	return 0
+}
+
+func (x *GrantChange) GetWaiting() int64 {
+	if x != nil && x.Waiting != nil {
+		return *x.Waiting
+	}
+	return 0
+}
+
+func (x *GrantChange) GetWarn() int64 {
+	if x != nil && x.Warn != nil {
+		return *x.Warn
+	}
+	return 0
+}
+
+func (x *GrantChange) GetAllowance() string {
+	if x != nil && x.Allowance != nil {
+		return *x.Allowance
+	}
+	return ""
+}
+
 var File_ballast_v1_money_proto protoreflect.FileDescriptor
 
 const file_ballast_v1_money_proto_rawDesc = "" +
@@ -4772,7 +5433,7 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x06Ledger\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05asset\x18\x02 \x01(\tR\x05asset\x12\x14\n" +
-	"\x05scale\x18\x03 \x01(\rR\x05scale\"\x99\x05\n" +
+	"\x05scale\x18\x03 \x01(\rR\x05scale\"\x80\x06\n" +
 	"\aAccount\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12\x14\n" +
@@ -4798,9 +5459,18 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"debt_limit\x18\x13 \x01(\x03R\tdebtLimit\x12\x16\n" +
 	"\x06parent\x18\x14 \x01(\tR\x06parent\x12?\n" +
 	"\rcalendar_caps\x18\x15 \x03(\v2\x1a.ballast.v1.CalendarCapUseR\fcalendarCaps\x12*\n" +
-	"\x11low_ignores_holds\x18\x16 \x01(\bR\x0flowIgnoresHoldsB\n" +
+	"\x11low_ignores_holds\x18\x16 \x01(\bR\x0flowIgnoresHolds\x12#\n" +
 	"\n" +
-	"\b_ceiling\"M\n" +
+	"restricted\x18\x17 \x01(\x03H\x01R\n" +
+	"restricted\x88\x01\x01\x121\n" +
+	"\tcode_caps\x18\x18 \x03(\v2\x14.ballast.v1.CodeCapsR\bcodeCapsB\n" +
+	"\n" +
+	"\b_ceilingB\r\n" +
+	"\v_restricted\"\x87\x01\n" +
+	"\bCodeCaps\x12\x12\n" +
+	"\x04only\x18\x01 \x03(\tR\x04only\x12&\n" +
+	"\x04caps\x18\x02 \x03(\v2\x12.ballast.v1.CapUseR\x04caps\x12?\n" +
+	"\rcalendar_caps\x18\x03 \x03(\v2\x1a.ballast.v1.CalendarCapUseR\fcalendarCaps\"M\n" +
 	"\x06CapUse\x12)\n" +
 	"\x03cap\x18\x01 \x01(\v2\x17.ballast.v1.VelocityCapR\x03cap\x12\x18\n" +
 	"\acounted\x18\x02 \x01(\x03R\acounted\"a\n" +
@@ -4810,7 +5480,7 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x13GetAccountsResponse\x12/\n" +
 	"\baccounts\x18\x01 \x03(\v2\x13.ballast.v1.AccountR\baccounts\x12\x18\n" +
 	"\aunknown\x18\x02 \x03(\tR\aunknown\x12+\n" +
-	"\x05state\x18\x03 \x01(\v2\x15.ballast.v1.ReadStateR\x05state\"\xe3\x01\n" +
+	"\x05state\x18\x03 \x01(\v2\x15.ballast.v1.ReadStateR\x05state\"\x88\x02\n" +
 	"\x13ListAccountsRequest\x12\x16\n" +
 	"\x06prefix\x18\x01 \x01(\tR\x06prefix\x12\x16\n" +
 	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12%\n" +
@@ -4818,12 +5488,13 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\tpage_size\x18\x04 \x01(\rR\bpageSize\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\x05 \x01(\tR\tpageToken\x129\n" +
-	"\vconsistency\x18\x06 \x01(\x0e2\x17.ballast.v1.ConsistencyR\vconsistency\"\x9c\x01\n" +
+	"\vconsistency\x18\x06 \x01(\x0e2\x17.ballast.v1.ConsistencyR\vconsistency\x12\x19\n" +
+	"\x05below\x18\a \x01(\x03H\x00R\x05below\x88\x01\x01B\b\n" +
+	"\x06_below\"\x9c\x01\n" +
 	"\x14ListAccountsResponse\x12/\n" +
 	"\baccounts\x18\x01 \x03(\v2\x13.ballast.v1.AccountR\baccounts\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12+\n" +
-	"\x05state\x18\x03 \x01(\v2\x15.ballast.v1.ReadStateR\x05state\"\xc9\n" +
-	"\n" +
+	"\x05state\x18\x03 \x01(\v2\x15.ballast.v1.ReadStateR\x05state\"\xb8\x0f\n" +
 	"\x05Entry\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x19\n" +
 	"\blog_time\x18\x02 \x01(\x03R\alogTime\x12)\n" +
@@ -4864,7 +5535,40 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\rcalendar_caps\x183 \x03(\v2\x17.ballast.v1.CalendarCapR\fcalendarCaps\x120\n" +
 	"\x05alert\x184 \x01(\v2\x1a.ballast.v1.CalendarCapUseR\x05alert\x12\x1b\n" +
 	"\tcode_name\x185 \x01(\tR\bcodeName\x12\x16\n" +
-	"\x06caller\x18< \x01(\tR\x06caller\"m\n" +
+	"\x06caller\x18< \x01(\tR\x06caller\x12<\n" +
+	"\n" +
+	"chargeback\x18= \x01(\v2\x1c.ballast.v1.ChargebackRecordR\n" +
+	"chargeback\x12\x1f\n" +
+	"\bdisputed\x18> \x01(\x03H\x00R\bdisputed\x88\x01\x01\x12,\n" +
+	"\x0freverses_payout\x18? \x01(\bH\x01R\x0ereversesPayout\x88\x01\x01\x12.\n" +
+	"\x10debit_restricted\x18@ \x01(\x03H\x02R\x0fdebitRestricted\x88\x01\x01\x120\n" +
+	"\x11credit_restricted\x18A \x01(\x03H\x03R\x10creditRestricted\x88\x01\x01\x12C\n" +
+	"\x0fallowance_alert\x18B \x01(\v2\x1a.ballast.v1.AllowanceAlertR\x0eallowanceAlert\x12\x12\n" +
+	"\x04only\x18F \x03(\tR\x04only\x12!\n" +
+	"\fonly_numbers\x18G \x03(\rR\vonlyNumbers\x12,\n" +
+	"\x03cap\x18H \x01(\v2\x1a.ballast.v1.CalendarCapUseR\x03cap\x12:\n" +
+	"\frefusing_cap\x18I \x01(\v2\x17.ballast.v1.RefusingCapR\vrefusingCap\x12<\n" +
+	"\vgroup_place\x18J \x01(\x0e2\x16.ballast.v1.GroupPlaceH\x04R\n" +
+	"groupPlace\x88\x01\x01B\v\n" +
+	"\t_disputedB\x12\n" +
+	"\x10_reverses_payoutB\x13\n" +
+	"\x11_debit_restrictedB\x14\n" +
+	"\x12_credit_restrictedB\x0e\n" +
+	"\f_group_place\"\xa4\x01\n" +
+	"\x0eAllowanceAlert\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
+	"\apercent\x18\x02 \x01(\rR\apercent\x12\x14\n" +
+	"\x05spent\x18\x03 \x01(\x03R\x05spent\x12\x16\n" +
+	"\x06credit\x18\x04 \x01(\x03R\x06credit\x12\x1d\n" +
+	"\n" +
+	"started_at\x18\x05 \x01(\x03R\tstartedAt\x12\x17\n" +
+	"\aends_at\x18\x06 \x01(\x03R\x06endsAt\"\xa7\x01\n" +
+	"\x10ChargebackRecord\x12)\n" +
+	"\x10payment_sequence\x18\x01 \x01(\x04R\x0fpaymentSequence\x12\x16\n" +
+	"\x06amount\x18\x02 \x01(\x03R\x06amount\x12\x1a\n" +
+	"\bcurrency\x18\x03 \x01(\tR\bcurrency\x12\x18\n" +
+	"\aexpired\x18\x04 \x01(\x03R\aexpired\x12\x1a\n" +
+	"\bbreakage\x18\x05 \x01(\x03R\bbreakage\"m\n" +
 	"\vLimitsAfter\x12\x14\n" +
 	"\x05floor\x18\x01 \x01(\x03R\x05floor\x12\x1d\n" +
 	"\aceiling\x18\x02 \x01(\x03H\x00R\aceiling\x88\x01\x01\x12\x1d\n" +
@@ -4919,7 +5623,7 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\bsequence\x18\x02 \x01(\x04H\x00R\bsequence\x12\x14\n" +
 	"\x04time\x18\x03 \x01(\x03H\x00R\x04time\x129\n" +
 	"\vconsistency\x18\x04 \x01(\x0e2\x17.ballast.v1.ConsistencyR\vconsistencyB\x04\n" +
-	"\x02at\"\xe2\x01\n" +
+	"\x02at\"\x96\x02\n" +
 	"\x16GetPastBalanceResponse\x12\x16\n" +
 	"\x06posted\x18\x01 \x01(\x03R\x06posted\x12\x16\n" +
 	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12\x14\n" +
@@ -4927,7 +5631,11 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\bsequence\x18\x04 \x01(\x04R\bsequence\x12#\n" +
 	"\rlast_sequence\x18\x05 \x01(\x04R\flastSequence\x12\x14\n" +
 	"\x05final\x18\x06 \x01(\bR\x05final\x12+\n" +
-	"\x05state\x18\a \x01(\v2\x15.ballast.v1.ReadStateR\x05state\"`\n" +
+	"\x05state\x18\a \x01(\v2\x15.ballast.v1.ReadStateR\x05state\x12#\n" +
+	"\n" +
+	"restricted\x18\b \x01(\x03H\x00R\n" +
+	"restricted\x88\x01\x01B\r\n" +
+	"\v_restricted\"`\n" +
 	"\x13GetOperationRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x129\n" +
 	"\vconsistency\x18\x02 \x01(\x0e2\x17.ballast.v1.ConsistencyR\vconsistency\"\xb3\x02\n" +
@@ -5062,13 +5770,15 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x04link\x18\x03 \x01(\x06R\x04link\x12'\n" +
 	"\x0fnewest_sequence\x18\x04 \x01(\x04R\x0enewestSequence\x12\x14\n" +
 	"\x05index\x18\x05 \x01(\x04R\x05index\x12\x19\n" +
-	"\blog_time\x18\x06 \x01(\x03R\alogTime\"\x8b\x01\n" +
+	"\blog_time\x18\x06 \x01(\x03R\alogTime\"\xb0\x01\n" +
 	"\x0eCalendarCapUse\x12)\n" +
 	"\x03cap\x18\x01 \x01(\v2\x17.ballast.v1.CalendarCapR\x03cap\x12\x12\n" +
 	"\x04used\x18\x02 \x01(\x03R\x04used\x12\x1d\n" +
 	"\n" +
 	"started_at\x18\x03 \x01(\x03R\tstartedAt\x12\x1b\n" +
-	"\tresets_at\x18\x04 \x01(\x03R\bresetsAt\"\xb8\x01\n" +
+	"\tresets_at\x18\x04 \x01(\x03R\bresetsAt\x12\x19\n" +
+	"\x05extra\x18\x05 \x01(\x03H\x00R\x05extra\x88\x01\x01B\b\n" +
+	"\x06_extra\"\xfe\x02\n" +
 	"\tGrantPart\x12\x14\n" +
 	"\x05grant\x18\x01 \x01(\tR\x05grant\x12%\n" +
 	"\x0efirst_sequence\x18\x02 \x01(\x04R\rfirstSequence\x12\x16\n" +
@@ -5076,7 +5786,27 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\breleased\x18\x04 \x01(\bR\breleased\x12\x12\n" +
 	"\x04free\x18\x05 \x01(\bR\x04free\x12\x12\n" +
 	"\x04left\x18\x06 \x01(\x03R\x04left\x12\x12\n" +
-	"\x04held\x18\a \x01(\x03R\x04held\"\x84\x02\n" +
+	"\x04held\x18\a \x01(\x03R\x04held\x12,\n" +
+	"\x05value\x18\b \x01(\v2\x16.ballast.v1.GrantValueR\x05value\x12&\n" +
+	"\fcharged_back\x18\t \x01(\bH\x00R\vchargedBack\x88\x01\x01\x12#\n" +
+	"\n" +
+	"restricted\x18\n" +
+	" \x01(\bH\x01R\n" +
+	"restricted\x88\x01\x01\x12\x1d\n" +
+	"\awaiting\x18\v \x01(\x03H\x02R\awaiting\x88\x01\x01B\x0f\n" +
+	"\r_charged_backB\r\n" +
+	"\v_restrictedB\n" +
+	"\n" +
+	"\b_waiting\"\xaf\x01\n" +
+	"\n" +
+	"GrantValue\x12\x1a\n" +
+	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12\x1a\n" +
+	"\bdeferred\x18\x02 \x01(\x03R\bdeferred\x12\x16\n" +
+	"\x06change\x18\x03 \x01(\x03R\x06change\x12\x19\n" +
+	"\x05price\x18\x04 \x01(\x03H\x00R\x05price\x88\x01\x01\x12\x1f\n" +
+	"\breturned\x18\x05 \x01(\x03H\x01R\breturned\x88\x01\x01B\b\n" +
+	"\x06_priceB\v\n" +
+	"\t_returned\"\xf4\x03\n" +
 	"\vGrantChange\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12%\n" +
 	"\x0efirst_sequence\x18\x02 \x01(\x04R\rfirstSequence\x12/\n" +
@@ -5087,11 +5817,26 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x04left\x18\a \x01(\x03R\x04left\x12\x12\n" +
 	"\x04held\x18\b \x01(\x03R\x04held\x12\x1d\n" +
 	"\n" +
-	"expires_at\x18\t \x01(\x03R\texpiresAt*_\n" +
+	"expires_at\x18\t \x01(\x03R\texpiresAt\x12,\n" +
+	"\x05value\x18\n" +
+	" \x01(\v2\x16.ballast.v1.GrantValueR\x05value\x12\x12\n" +
+	"\x04only\x18\v \x03(\tR\x04only\x12 \n" +
+	"\tstarts_at\x18\f \x01(\x03H\x00R\bstartsAt\x88\x01\x01\x12\x1d\n" +
+	"\awaiting\x18\r \x01(\x03H\x01R\awaiting\x88\x01\x01\x12\x17\n" +
+	"\x04warn\x18\x0e \x01(\x03H\x02R\x04warn\x88\x01\x01\x12!\n" +
+	"\tallowance\x18\x0f \x01(\tH\x03R\tallowance\x88\x01\x01B\f\n" +
+	"\n" +
+	"_starts_atB\n" +
+	"\n" +
+	"\b_waitingB\a\n" +
+	"\x05_warnB\f\n" +
+	"\n" +
+	"_allowance*_\n" +
 	"\vConsistency\x12\x1b\n" +
 	"\x17CONSISTENCY_UNSPECIFIED\x10\x00\x12\x1c\n" +
 	"\x18CONSISTENCY_LINEARIZABLE\x10\x01\x12\x15\n" +
-	"\x11CONSISTENCY_STALE\x10\x02*\x85\b\n" +
+	"\x11CONSISTENCY_STALE\x10\x02*\x8c\n" +
+	"\n" +
 	"\tEntryKind\x12\x1a\n" +
 	"\x16ENTRY_KIND_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11ENTRY_KIND_CREDIT\x10\x01\x12\x14\n" +
@@ -5128,7 +5873,22 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x1cENTRY_KIND_ALLOWANCE_GRANTED\x10\x1f\x12\x1c\n" +
 	"\x18ENTRY_KIND_GRANT_CARRIED\x10 \x12\x18\n" +
 	"\x14ENTRY_KIND_CAP_ALERT\x10!\x12\x18\n" +
-	"\x14ENTRY_KIND_DEBT_PAID\x10\"*\x84\x01\n" +
+	"\x14ENTRY_KIND_DEBT_PAID\x10\"\x12\x15\n" +
+	"\x11ENTRY_KIND_PAYOUT\x10#\x12\x19\n" +
+	"\x15ENTRY_KIND_CHARGEBACK\x10$\x12\x1e\n" +
+	"\x1aENTRY_KIND_GRANT_SCHEDULED\x10%\x12\x1c\n" +
+	"\x18ENTRY_KIND_GRANT_STARTED\x10&\x12\x1b\n" +
+	"\x17ENTRY_KIND_GRANT_ENDING\x10'\x12\x1e\n" +
+	"\x1aENTRY_KIND_ALLOWANCE_ALERT\x10(\x12\x1c\n" +
+	"\x18ENTRY_KIND_CODE_CAPS_SET\x10)\x12\x1e\n" +
+	"\x1aENTRY_KIND_CAP_EXTRA_ADDED\x10*\x12\x1a\n" +
+	"\x16ENTRY_KIND_CAP_REFUSED\x10+*n\n" +
+	"\n" +
+	"GroupPlace\x12\x1b\n" +
+	"\x17GROUP_PLACE_UNSPECIFIED\x10\x00\x12\x15\n" +
+	"\x11GROUP_PLACE_FIRST\x10\x01\x12\x16\n" +
+	"\x12GROUP_PLACE_MIDDLE\x10\x02\x12\x14\n" +
+	"\x10GROUP_PLACE_LAST\x10\x03*\x84\x01\n" +
 	"\tHoldState\x12\x1a\n" +
 	"\x16HOLD_STATE_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fHOLD_STATE_OPEN\x10\x01\x12\x17\n" +
@@ -5187,170 +5947,186 @@ func file_ballast_v1_money_proto_rawDescGZIP() []byte {
 	return file_ballast_v1_money_proto_rawDescData
 }
 
-var file_ballast_v1_money_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_ballast_v1_money_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
+var file_ballast_v1_money_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
+var file_ballast_v1_money_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
 var file_ballast_v1_money_proto_goTypes = []any{
 	(Consistency)(0),               // 0: ballast.v1.Consistency
 	(EntryKind)(0),                 // 1: ballast.v1.EntryKind
-	(HoldState)(0),                 // 2: ballast.v1.HoldState
-	(TopUpState)(0),                // 3: ballast.v1.TopUpState
-	(TopUpObstacle)(0),             // 4: ballast.v1.TopUpObstacle
-	(GrantOrigin)(0),               // 5: ballast.v1.GrantOrigin
-	(*ReadState)(nil),              // 6: ballast.v1.ReadState
-	(*SubmitRequest)(nil),          // 7: ballast.v1.SubmitRequest
-	(*SubmitResponse)(nil),         // 8: ballast.v1.SubmitResponse
-	(*SubmitStreamRequest)(nil),    // 9: ballast.v1.SubmitStreamRequest
-	(*SubmitStreamResponse)(nil),   // 10: ballast.v1.SubmitStreamResponse
-	(*StreamFailure)(nil),          // 11: ballast.v1.StreamFailure
-	(*Ledger)(nil),                 // 12: ballast.v1.Ledger
-	(*Account)(nil),                // 13: ballast.v1.Account
-	(*CapUse)(nil),                 // 14: ballast.v1.CapUse
-	(*GetAccountsRequest)(nil),     // 15: ballast.v1.GetAccountsRequest
-	(*GetAccountsResponse)(nil),    // 16: ballast.v1.GetAccountsResponse
-	(*ListAccountsRequest)(nil),    // 17: ballast.v1.ListAccountsRequest
-	(*ListAccountsResponse)(nil),   // 18: ballast.v1.ListAccountsResponse
-	(*Entry)(nil),                  // 19: ballast.v1.Entry
-	(*LimitsAfter)(nil),            // 20: ballast.v1.LimitsAfter
-	(*FreezeAfter)(nil),            // 21: ballast.v1.FreezeAfter
-	(*LowBalanceAfter)(nil),        // 22: ballast.v1.LowBalanceAfter
-	(*TopUpChange)(nil),            // 23: ballast.v1.TopUpChange
-	(*HoldChange)(nil),             // 24: ballast.v1.HoldChange
-	(*GetStatementRequest)(nil),    // 25: ballast.v1.GetStatementRequest
-	(*GetStatementResponse)(nil),   // 26: ballast.v1.GetStatementResponse
-	(*GetPastBalanceRequest)(nil),  // 27: ballast.v1.GetPastBalanceRequest
-	(*GetPastBalanceResponse)(nil), // 28: ballast.v1.GetPastBalanceResponse
-	(*GetOperationRequest)(nil),    // 29: ballast.v1.GetOperationRequest
-	(*GetOperationResponse)(nil),   // 30: ballast.v1.GetOperationResponse
-	(*HoldRecord)(nil),             // 31: ballast.v1.HoldRecord
-	(*GetHoldRequest)(nil),         // 32: ballast.v1.GetHoldRequest
-	(*GetHoldResponse)(nil),        // 33: ballast.v1.GetHoldResponse
-	(*ListHoldsRequest)(nil),       // 34: ballast.v1.ListHoldsRequest
-	(*ListHoldsResponse)(nil),      // 35: ballast.v1.ListHoldsResponse
-	(*TopUpRecord)(nil),            // 36: ballast.v1.TopUpRecord
-	(*LeaseTopUpsRequest)(nil),     // 37: ballast.v1.LeaseTopUpsRequest
-	(*LeaseTopUpsResponse)(nil),    // 38: ballast.v1.LeaseTopUpsResponse
-	(*GetTopUpRequest)(nil),        // 39: ballast.v1.GetTopUpRequest
-	(*GetTopUpResponse)(nil),       // 40: ballast.v1.GetTopUpResponse
-	(*ListTopUpsRequest)(nil),      // 41: ballast.v1.ListTopUpsRequest
-	(*ListTopUpsResponse)(nil),     // 42: ballast.v1.ListTopUpsResponse
-	(*GetTopUpPolicyRequest)(nil),  // 43: ballast.v1.GetTopUpPolicyRequest
-	(*GetTopUpPolicyResponse)(nil), // 44: ballast.v1.GetTopUpPolicyResponse
-	(*ListLedgersRequest)(nil),     // 45: ballast.v1.ListLedgersRequest
-	(*ListLedgersResponse)(nil),    // 46: ballast.v1.ListLedgersResponse
-	(*WatchRequest)(nil),           // 47: ballast.v1.WatchRequest
-	(*WatchFilter)(nil),            // 48: ballast.v1.WatchFilter
-	(*WatchResponse)(nil),          // 49: ballast.v1.WatchResponse
-	(*CalendarCapUse)(nil),         // 50: ballast.v1.CalendarCapUse
-	(*GrantPart)(nil),              // 51: ballast.v1.GrantPart
-	(*GrantChange)(nil),            // 52: ballast.v1.GrantChange
-	(*Operation)(nil),              // 53: ballast.v1.Operation
-	(*Result)(nil),                 // 54: ballast.v1.Result
-	(*Failure)(nil),                // 55: ballast.v1.Failure
-	(*VelocityCap)(nil),            // 56: ballast.v1.VelocityCap
-	(*SetTopUpPolicy)(nil),         // 57: ballast.v1.SetTopUpPolicy
-	(*SetAllowance)(nil),           // 58: ballast.v1.SetAllowance
-	(*CalendarCap)(nil),            // 59: ballast.v1.CalendarCap
+	(GroupPlace)(0),                // 2: ballast.v1.GroupPlace
+	(HoldState)(0),                 // 3: ballast.v1.HoldState
+	(TopUpState)(0),                // 4: ballast.v1.TopUpState
+	(TopUpObstacle)(0),             // 5: ballast.v1.TopUpObstacle
+	(GrantOrigin)(0),               // 6: ballast.v1.GrantOrigin
+	(*ReadState)(nil),              // 7: ballast.v1.ReadState
+	(*SubmitRequest)(nil),          // 8: ballast.v1.SubmitRequest
+	(*SubmitResponse)(nil),         // 9: ballast.v1.SubmitResponse
+	(*SubmitStreamRequest)(nil),    // 10: ballast.v1.SubmitStreamRequest
+	(*SubmitStreamResponse)(nil),   // 11: ballast.v1.SubmitStreamResponse
+	(*StreamFailure)(nil),          // 12: ballast.v1.StreamFailure
+	(*Ledger)(nil),                 // 13: ballast.v1.Ledger
+	(*Account)(nil),                // 14: ballast.v1.Account
+	(*CodeCaps)(nil),               // 15: ballast.v1.CodeCaps
+	(*CapUse)(nil),                 // 16: ballast.v1.CapUse
+	(*GetAccountsRequest)(nil),     // 17: ballast.v1.GetAccountsRequest
+	(*GetAccountsResponse)(nil),    // 18: ballast.v1.GetAccountsResponse
+	(*ListAccountsRequest)(nil),    // 19: ballast.v1.ListAccountsRequest
+	(*ListAccountsResponse)(nil),   // 20: ballast.v1.ListAccountsResponse
+	(*Entry)(nil),                  // 21: ballast.v1.Entry
+	(*AllowanceAlert)(nil),         // 22: ballast.v1.AllowanceAlert
+	(*ChargebackRecord)(nil),       // 23: ballast.v1.ChargebackRecord
+	(*LimitsAfter)(nil),            // 24: ballast.v1.LimitsAfter
+	(*FreezeAfter)(nil),            // 25: ballast.v1.FreezeAfter
+	(*LowBalanceAfter)(nil),        // 26: ballast.v1.LowBalanceAfter
+	(*TopUpChange)(nil),            // 27: ballast.v1.TopUpChange
+	(*HoldChange)(nil),             // 28: ballast.v1.HoldChange
+	(*GetStatementRequest)(nil),    // 29: ballast.v1.GetStatementRequest
+	(*GetStatementResponse)(nil),   // 30: ballast.v1.GetStatementResponse
+	(*GetPastBalanceRequest)(nil),  // 31: ballast.v1.GetPastBalanceRequest
+	(*GetPastBalanceResponse)(nil), // 32: ballast.v1.GetPastBalanceResponse
+	(*GetOperationRequest)(nil),    // 33: ballast.v1.GetOperationRequest
+	(*GetOperationResponse)(nil),   // 34: ballast.v1.GetOperationResponse
+	(*HoldRecord)(nil),             // 35: ballast.v1.HoldRecord
+	(*GetHoldRequest)(nil),         // 36: ballast.v1.GetHoldRequest
+	(*GetHoldResponse)(nil),        // 37: ballast.v1.GetHoldResponse
+	(*ListHoldsRequest)(nil),       // 38: ballast.v1.ListHoldsRequest
+	(*ListHoldsResponse)(nil),      // 39: ballast.v1.ListHoldsResponse
+	(*TopUpRecord)(nil),            // 40: ballast.v1.TopUpRecord
+	(*LeaseTopUpsRequest)(nil),     // 41: ballast.v1.LeaseTopUpsRequest
+	(*LeaseTopUpsResponse)(nil),    // 42: ballast.v1.LeaseTopUpsResponse
+	(*GetTopUpRequest)(nil),        // 43: ballast.v1.GetTopUpRequest
+	(*GetTopUpResponse)(nil),       // 44: ballast.v1.GetTopUpResponse
+	(*ListTopUpsRequest)(nil),      // 45: ballast.v1.ListTopUpsRequest
+	(*ListTopUpsResponse)(nil),     // 46: ballast.v1.ListTopUpsResponse
+	(*GetTopUpPolicyRequest)(nil),  // 47: ballast.v1.GetTopUpPolicyRequest
+	(*GetTopUpPolicyResponse)(nil), // 48: ballast.v1.GetTopUpPolicyResponse
+	(*ListLedgersRequest)(nil),     // 49: ballast.v1.ListLedgersRequest
+	(*ListLedgersResponse)(nil),    // 50: ballast.v1.ListLedgersResponse
+	(*WatchRequest)(nil),           // 51: ballast.v1.WatchRequest
+	(*WatchFilter)(nil),            // 52: ballast.v1.WatchFilter
+	(*WatchResponse)(nil),          // 53: ballast.v1.WatchResponse
+	(*CalendarCapUse)(nil),         // 54: ballast.v1.CalendarCapUse
+	(*GrantPart)(nil),              // 55: ballast.v1.GrantPart
+	(*GrantValue)(nil),             // 56: ballast.v1.GrantValue
+	(*GrantChange)(nil),            // 57: ballast.v1.GrantChange
+	(*Operation)(nil),              // 58: ballast.v1.Operation
+	(*Result)(nil),                 // 59: ballast.v1.Result
+	(*Failure)(nil),                // 60: ballast.v1.Failure
+	(*VelocityCap)(nil),            // 61: ballast.v1.VelocityCap
+	(*SetTopUpPolicy)(nil),         // 62: ballast.v1.SetTopUpPolicy
+	(*SetAllowance)(nil),           // 63: ballast.v1.SetAllowance
+	(*CalendarCap)(nil),            // 64: ballast.v1.CalendarCap
+	(*RefusingCap)(nil),            // 65: ballast.v1.RefusingCap
 }
 var file_ballast_v1_money_proto_depIdxs = []int32{
-	53, // 0: ballast.v1.SubmitRequest.operations:type_name -> ballast.v1.Operation
-	54, // 1: ballast.v1.SubmitResponse.results:type_name -> ballast.v1.Result
-	53, // 2: ballast.v1.SubmitStreamRequest.operations:type_name -> ballast.v1.Operation
-	8,  // 3: ballast.v1.SubmitStreamResponse.response:type_name -> ballast.v1.SubmitResponse
-	11, // 4: ballast.v1.SubmitStreamResponse.failure:type_name -> ballast.v1.StreamFailure
-	55, // 5: ballast.v1.StreamFailure.failure:type_name -> ballast.v1.Failure
-	14, // 6: ballast.v1.Account.caps:type_name -> ballast.v1.CapUse
-	50, // 7: ballast.v1.Account.calendar_caps:type_name -> ballast.v1.CalendarCapUse
-	56, // 8: ballast.v1.CapUse.cap:type_name -> ballast.v1.VelocityCap
-	0,  // 9: ballast.v1.GetAccountsRequest.consistency:type_name -> ballast.v1.Consistency
-	13, // 10: ballast.v1.GetAccountsResponse.accounts:type_name -> ballast.v1.Account
-	6,  // 11: ballast.v1.GetAccountsResponse.state:type_name -> ballast.v1.ReadState
-	0,  // 12: ballast.v1.ListAccountsRequest.consistency:type_name -> ballast.v1.Consistency
-	13, // 13: ballast.v1.ListAccountsResponse.accounts:type_name -> ballast.v1.Account
-	6,  // 14: ballast.v1.ListAccountsResponse.state:type_name -> ballast.v1.ReadState
-	1,  // 15: ballast.v1.Entry.kind:type_name -> ballast.v1.EntryKind
-	24, // 16: ballast.v1.Entry.hold:type_name -> ballast.v1.HoldChange
-	56, // 17: ballast.v1.Entry.caps:type_name -> ballast.v1.VelocityCap
-	20, // 18: ballast.v1.Entry.limits:type_name -> ballast.v1.LimitsAfter
-	21, // 19: ballast.v1.Entry.freeze:type_name -> ballast.v1.FreezeAfter
-	22, // 20: ballast.v1.Entry.low_balance:type_name -> ballast.v1.LowBalanceAfter
-	23, // 21: ballast.v1.Entry.top_up:type_name -> ballast.v1.TopUpChange
-	57, // 22: ballast.v1.Entry.top_up_policy:type_name -> ballast.v1.SetTopUpPolicy
-	51, // 23: ballast.v1.Entry.parts:type_name -> ballast.v1.GrantPart
-	52, // 24: ballast.v1.Entry.grant:type_name -> ballast.v1.GrantChange
-	58, // 25: ballast.v1.Entry.allowance:type_name -> ballast.v1.SetAllowance
-	59, // 26: ballast.v1.Entry.calendar_caps:type_name -> ballast.v1.CalendarCap
-	50, // 27: ballast.v1.Entry.alert:type_name -> ballast.v1.CalendarCapUse
-	0,  // 28: ballast.v1.GetStatementRequest.consistency:type_name -> ballast.v1.Consistency
-	19, // 29: ballast.v1.GetStatementResponse.entries:type_name -> ballast.v1.Entry
-	6,  // 30: ballast.v1.GetStatementResponse.state:type_name -> ballast.v1.ReadState
-	0,  // 31: ballast.v1.GetPastBalanceRequest.consistency:type_name -> ballast.v1.Consistency
-	6,  // 32: ballast.v1.GetPastBalanceResponse.state:type_name -> ballast.v1.ReadState
-	0,  // 33: ballast.v1.GetOperationRequest.consistency:type_name -> ballast.v1.Consistency
-	54, // 34: ballast.v1.GetOperationResponse.result:type_name -> ballast.v1.Result
-	6,  // 35: ballast.v1.GetOperationResponse.state:type_name -> ballast.v1.ReadState
-	19, // 36: ballast.v1.GetOperationResponse.entry:type_name -> ballast.v1.Entry
-	2,  // 37: ballast.v1.HoldRecord.state:type_name -> ballast.v1.HoldState
-	0,  // 38: ballast.v1.GetHoldRequest.consistency:type_name -> ballast.v1.Consistency
-	31, // 39: ballast.v1.GetHoldResponse.hold:type_name -> ballast.v1.HoldRecord
-	6,  // 40: ballast.v1.GetHoldResponse.state:type_name -> ballast.v1.ReadState
-	0,  // 41: ballast.v1.ListHoldsRequest.consistency:type_name -> ballast.v1.Consistency
-	31, // 42: ballast.v1.ListHoldsResponse.holds:type_name -> ballast.v1.HoldRecord
-	6,  // 43: ballast.v1.ListHoldsResponse.state:type_name -> ballast.v1.ReadState
-	3,  // 44: ballast.v1.TopUpRecord.state:type_name -> ballast.v1.TopUpState
-	36, // 45: ballast.v1.LeaseTopUpsResponse.top_ups:type_name -> ballast.v1.TopUpRecord
-	0,  // 46: ballast.v1.GetTopUpRequest.consistency:type_name -> ballast.v1.Consistency
-	36, // 47: ballast.v1.GetTopUpResponse.top_up:type_name -> ballast.v1.TopUpRecord
-	6,  // 48: ballast.v1.GetTopUpResponse.state:type_name -> ballast.v1.ReadState
-	0,  // 49: ballast.v1.ListTopUpsRequest.consistency:type_name -> ballast.v1.Consistency
-	36, // 50: ballast.v1.ListTopUpsResponse.top_ups:type_name -> ballast.v1.TopUpRecord
-	6,  // 51: ballast.v1.ListTopUpsResponse.state:type_name -> ballast.v1.ReadState
-	0,  // 52: ballast.v1.GetTopUpPolicyRequest.consistency:type_name -> ballast.v1.Consistency
-	57, // 53: ballast.v1.GetTopUpPolicyResponse.policy:type_name -> ballast.v1.SetTopUpPolicy
-	6,  // 54: ballast.v1.GetTopUpPolicyResponse.state:type_name -> ballast.v1.ReadState
-	4,  // 55: ballast.v1.GetTopUpPolicyResponse.held_back:type_name -> ballast.v1.TopUpObstacle
-	0,  // 56: ballast.v1.ListLedgersRequest.consistency:type_name -> ballast.v1.Consistency
-	12, // 57: ballast.v1.ListLedgersResponse.ledgers:type_name -> ballast.v1.Ledger
-	6,  // 58: ballast.v1.ListLedgersResponse.state:type_name -> ballast.v1.ReadState
-	48, // 59: ballast.v1.WatchRequest.filter:type_name -> ballast.v1.WatchFilter
-	1,  // 60: ballast.v1.WatchFilter.kinds:type_name -> ballast.v1.EntryKind
-	19, // 61: ballast.v1.WatchResponse.entries:type_name -> ballast.v1.Entry
-	59, // 62: ballast.v1.CalendarCapUse.cap:type_name -> ballast.v1.CalendarCap
-	5,  // 63: ballast.v1.GrantChange.origin:type_name -> ballast.v1.GrantOrigin
-	7,  // 64: ballast.v1.MoneyService.Submit:input_type -> ballast.v1.SubmitRequest
-	9,  // 65: ballast.v1.MoneyService.SubmitStream:input_type -> ballast.v1.SubmitStreamRequest
-	15, // 66: ballast.v1.MoneyService.GetAccounts:input_type -> ballast.v1.GetAccountsRequest
-	17, // 67: ballast.v1.MoneyService.ListAccounts:input_type -> ballast.v1.ListAccountsRequest
-	25, // 68: ballast.v1.MoneyService.GetStatement:input_type -> ballast.v1.GetStatementRequest
-	27, // 69: ballast.v1.MoneyService.GetPastBalance:input_type -> ballast.v1.GetPastBalanceRequest
-	29, // 70: ballast.v1.MoneyService.GetOperation:input_type -> ballast.v1.GetOperationRequest
-	32, // 71: ballast.v1.MoneyService.GetHold:input_type -> ballast.v1.GetHoldRequest
-	34, // 72: ballast.v1.MoneyService.ListHolds:input_type -> ballast.v1.ListHoldsRequest
-	37, // 73: ballast.v1.MoneyService.LeaseTopUps:input_type -> ballast.v1.LeaseTopUpsRequest
-	39, // 74: ballast.v1.MoneyService.GetTopUp:input_type -> ballast.v1.GetTopUpRequest
-	41, // 75: ballast.v1.MoneyService.ListTopUps:input_type -> ballast.v1.ListTopUpsRequest
-	43, // 76: ballast.v1.MoneyService.GetTopUpPolicy:input_type -> ballast.v1.GetTopUpPolicyRequest
-	45, // 77: ballast.v1.MoneyService.ListLedgers:input_type -> ballast.v1.ListLedgersRequest
-	47, // 78: ballast.v1.MoneyService.Watch:input_type -> ballast.v1.WatchRequest
-	8,  // 79: ballast.v1.MoneyService.Submit:output_type -> ballast.v1.SubmitResponse
-	10, // 80: ballast.v1.MoneyService.SubmitStream:output_type -> ballast.v1.SubmitStreamResponse
-	16, // 81: ballast.v1.MoneyService.GetAccounts:output_type -> ballast.v1.GetAccountsResponse
-	18, // 82: ballast.v1.MoneyService.ListAccounts:output_type -> ballast.v1.ListAccountsResponse
-	26, // 83: ballast.v1.MoneyService.GetStatement:output_type -> ballast.v1.GetStatementResponse
-	28, // 84: ballast.v1.MoneyService.GetPastBalance:output_type -> ballast.v1.GetPastBalanceResponse
-	30, // 85: ballast.v1.MoneyService.GetOperation:output_type -> ballast.v1.GetOperationResponse
-	33, // 86: ballast.v1.MoneyService.GetHold:output_type -> ballast.v1.GetHoldResponse
-	35, // 87: ballast.v1.MoneyService.ListHolds:output_type -> ballast.v1.ListHoldsResponse
-	38, // 88: ballast.v1.MoneyService.LeaseTopUps:output_type -> ballast.v1.LeaseTopUpsResponse
-	40, // 89: ballast.v1.MoneyService.GetTopUp:output_type -> ballast.v1.GetTopUpResponse
-	42, // 90: ballast.v1.MoneyService.ListTopUps:output_type -> ballast.v1.ListTopUpsResponse
-	44, // 91: ballast.v1.MoneyService.GetTopUpPolicy:output_type -> ballast.v1.GetTopUpPolicyResponse
-	46, // 92: ballast.v1.MoneyService.ListLedgers:output_type -> ballast.v1.ListLedgersResponse
-	49, // 93: ballast.v1.MoneyService.Watch:output_type -> ballast.v1.WatchResponse
-	79, // [79:94] is the sub-list for method output_type
-	64, // [64:79] is the sub-list for method input_type
-	64, // [64:64] is the sub-list for extension type_name
-	64, // [64:64] is the sub-list for extension extendee
-	0,  // [0:64] is the sub-list for field type_name
+	58, // 0: ballast.v1.SubmitRequest.operations:type_name -> ballast.v1.Operation
+	59, // 1: ballast.v1.SubmitResponse.results:type_name -> ballast.v1.Result
+	58, // 2: ballast.v1.SubmitStreamRequest.operations:type_name -> ballast.v1.Operation
+	9,  // 3: ballast.v1.SubmitStreamResponse.response:type_name -> ballast.v1.SubmitResponse
+	12, // 4: ballast.v1.SubmitStreamResponse.failure:type_name -> ballast.v1.StreamFailure
+	60, // 5: ballast.v1.StreamFailure.failure:type_name -> ballast.v1.Failure
+	16, // 6: ballast.v1.Account.caps:type_name -> ballast.v1.CapUse
+	54, // 7: ballast.v1.Account.calendar_caps:type_name -> ballast.v1.CalendarCapUse
+	15, // 8: ballast.v1.Account.code_caps:type_name -> ballast.v1.CodeCaps
+	16, // 9: ballast.v1.CodeCaps.caps:type_name -> ballast.v1.CapUse
+	54, // 10: ballast.v1.CodeCaps.calendar_caps:type_name -> ballast.v1.CalendarCapUse
+	61, // 11: ballast.v1.CapUse.cap:type_name -> ballast.v1.VelocityCap
+	0,  // 12: ballast.v1.GetAccountsRequest.consistency:type_name -> ballast.v1.Consistency
+	14, // 13: ballast.v1.GetAccountsResponse.accounts:type_name -> ballast.v1.Account
+	7,  // 14: ballast.v1.GetAccountsResponse.state:type_name -> ballast.v1.ReadState
+	0,  // 15: ballast.v1.ListAccountsRequest.consistency:type_name -> ballast.v1.Consistency
+	14, // 16: ballast.v1.ListAccountsResponse.accounts:type_name -> ballast.v1.Account
+	7,  // 17: ballast.v1.ListAccountsResponse.state:type_name -> ballast.v1.ReadState
+	1,  // 18: ballast.v1.Entry.kind:type_name -> ballast.v1.EntryKind
+	28, // 19: ballast.v1.Entry.hold:type_name -> ballast.v1.HoldChange
+	61, // 20: ballast.v1.Entry.caps:type_name -> ballast.v1.VelocityCap
+	24, // 21: ballast.v1.Entry.limits:type_name -> ballast.v1.LimitsAfter
+	25, // 22: ballast.v1.Entry.freeze:type_name -> ballast.v1.FreezeAfter
+	26, // 23: ballast.v1.Entry.low_balance:type_name -> ballast.v1.LowBalanceAfter
+	27, // 24: ballast.v1.Entry.top_up:type_name -> ballast.v1.TopUpChange
+	62, // 25: ballast.v1.Entry.top_up_policy:type_name -> ballast.v1.SetTopUpPolicy
+	55, // 26: ballast.v1.Entry.parts:type_name -> ballast.v1.GrantPart
+	57, // 27: ballast.v1.Entry.grant:type_name -> ballast.v1.GrantChange
+	63, // 28: ballast.v1.Entry.allowance:type_name -> ballast.v1.SetAllowance
+	64, // 29: ballast.v1.Entry.calendar_caps:type_name -> ballast.v1.CalendarCap
+	54, // 30: ballast.v1.Entry.alert:type_name -> ballast.v1.CalendarCapUse
+	23, // 31: ballast.v1.Entry.chargeback:type_name -> ballast.v1.ChargebackRecord
+	22, // 32: ballast.v1.Entry.allowance_alert:type_name -> ballast.v1.AllowanceAlert
+	54, // 33: ballast.v1.Entry.cap:type_name -> ballast.v1.CalendarCapUse
+	65, // 34: ballast.v1.Entry.refusing_cap:type_name -> ballast.v1.RefusingCap
+	2,  // 35: ballast.v1.Entry.group_place:type_name -> ballast.v1.GroupPlace
+	0,  // 36: ballast.v1.GetStatementRequest.consistency:type_name -> ballast.v1.Consistency
+	21, // 37: ballast.v1.GetStatementResponse.entries:type_name -> ballast.v1.Entry
+	7,  // 38: ballast.v1.GetStatementResponse.state:type_name -> ballast.v1.ReadState
+	0,  // 39: ballast.v1.GetPastBalanceRequest.consistency:type_name -> ballast.v1.Consistency
+	7,  // 40: ballast.v1.GetPastBalanceResponse.state:type_name -> ballast.v1.ReadState
+	0,  // 41: ballast.v1.GetOperationRequest.consistency:type_name -> ballast.v1.Consistency
+	59, // 42: ballast.v1.GetOperationResponse.result:type_name -> ballast.v1.Result
+	7,  // 43: ballast.v1.GetOperationResponse.state:type_name -> ballast.v1.ReadState
+	21, // 44: ballast.v1.GetOperationResponse.entry:type_name -> ballast.v1.Entry
+	3,  // 45: ballast.v1.HoldRecord.state:type_name -> ballast.v1.HoldState
+	0,  // 46: ballast.v1.GetHoldRequest.consistency:type_name -> ballast.v1.Consistency
+	35, // 47: ballast.v1.GetHoldResponse.hold:type_name -> ballast.v1.HoldRecord
+	7,  // 48: ballast.v1.GetHoldResponse.state:type_name -> ballast.v1.ReadState
+	0,  // 49: ballast.v1.ListHoldsRequest.consistency:type_name -> ballast.v1.Consistency
+	35, // 50: ballast.v1.ListHoldsResponse.holds:type_name -> ballast.v1.HoldRecord
+	7,  // 51: ballast.v1.ListHoldsResponse.state:type_name -> ballast.v1.ReadState
+	4,  // 52: ballast.v1.TopUpRecord.state:type_name -> ballast.v1.TopUpState
+	40, // 53: ballast.v1.LeaseTopUpsResponse.top_ups:type_name -> ballast.v1.TopUpRecord
+	0,  // 54: ballast.v1.GetTopUpRequest.consistency:type_name -> ballast.v1.Consistency
+	40, // 55: ballast.v1.GetTopUpResponse.top_up:type_name -> ballast.v1.TopUpRecord
+	7,  // 56: ballast.v1.GetTopUpResponse.state:type_name -> ballast.v1.ReadState
+	0,  // 57: ballast.v1.ListTopUpsRequest.consistency:type_name -> ballast.v1.Consistency
+	40, // 58: ballast.v1.ListTopUpsResponse.top_ups:type_name -> ballast.v1.TopUpRecord
+	7,  // 59: ballast.v1.ListTopUpsResponse.state:type_name -> ballast.v1.ReadState
+	0,  // 60: ballast.v1.GetTopUpPolicyRequest.consistency:type_name -> ballast.v1.Consistency
+	62, // 61: ballast.v1.GetTopUpPolicyResponse.policy:type_name -> ballast.v1.SetTopUpPolicy
+	7,  // 62: ballast.v1.GetTopUpPolicyResponse.state:type_name -> ballast.v1.ReadState
+	5,  // 63: ballast.v1.GetTopUpPolicyResponse.held_back:type_name -> ballast.v1.TopUpObstacle
+	0,  // 64: ballast.v1.ListLedgersRequest.consistency:type_name -> ballast.v1.Consistency
+	13, // 65: ballast.v1.ListLedgersResponse.ledgers:type_name -> ballast.v1.Ledger
+	7,  // 66: ballast.v1.ListLedgersResponse.state:type_name -> ballast.v1.ReadState
+	52, // 67: ballast.v1.WatchRequest.filter:type_name -> ballast.v1.WatchFilter
+	1,  // 68: ballast.v1.WatchFilter.kinds:type_name -> ballast.v1.EntryKind
+	21, // 69: ballast.v1.WatchResponse.entries:type_name -> ballast.v1.Entry
+	64, // 70: ballast.v1.CalendarCapUse.cap:type_name -> ballast.v1.CalendarCap
+	56, // 71: ballast.v1.GrantPart.value:type_name -> ballast.v1.GrantValue
+	6,  // 72: ballast.v1.GrantChange.origin:type_name -> ballast.v1.GrantOrigin
+	56, // 73: ballast.v1.GrantChange.value:type_name -> ballast.v1.GrantValue
+	8,  // 74: ballast.v1.MoneyService.Submit:input_type -> ballast.v1.SubmitRequest
+	10, // 75: ballast.v1.MoneyService.SubmitStream:input_type -> ballast.v1.SubmitStreamRequest
+	17, // 76: ballast.v1.MoneyService.GetAccounts:input_type -> ballast.v1.GetAccountsRequest
+	19, // 77: ballast.v1.MoneyService.ListAccounts:input_type -> ballast.v1.ListAccountsRequest
+	29, // 78: ballast.v1.MoneyService.GetStatement:input_type -> ballast.v1.GetStatementRequest
+	31, // 79: ballast.v1.MoneyService.GetPastBalance:input_type -> ballast.v1.GetPastBalanceRequest
+	33, // 80: ballast.v1.MoneyService.GetOperation:input_type -> ballast.v1.GetOperationRequest
+	36, // 81: ballast.v1.MoneyService.GetHold:input_type -> ballast.v1.GetHoldRequest
+	38, // 82: ballast.v1.MoneyService.ListHolds:input_type -> ballast.v1.ListHoldsRequest
+	41, // 83: ballast.v1.MoneyService.LeaseTopUps:input_type -> ballast.v1.LeaseTopUpsRequest
+	43, // 84: ballast.v1.MoneyService.GetTopUp:input_type -> ballast.v1.GetTopUpRequest
+	45, // 85: ballast.v1.MoneyService.ListTopUps:input_type -> ballast.v1.ListTopUpsRequest
+	47, // 86: ballast.v1.MoneyService.GetTopUpPolicy:input_type -> ballast.v1.GetTopUpPolicyRequest
+	49, // 87: ballast.v1.MoneyService.ListLedgers:input_type -> ballast.v1.ListLedgersRequest
+	51, // 88: ballast.v1.MoneyService.Watch:input_type -> ballast.v1.WatchRequest
+	9,  // 89: ballast.v1.MoneyService.Submit:output_type -> ballast.v1.SubmitResponse
+	11, // 90: ballast.v1.MoneyService.SubmitStream:output_type -> ballast.v1.SubmitStreamResponse
+	18, // 91: ballast.v1.MoneyService.GetAccounts:output_type -> ballast.v1.GetAccountsResponse
+	20, // 92: ballast.v1.MoneyService.ListAccounts:output_type -> ballast.v1.ListAccountsResponse
+	30, // 93: ballast.v1.MoneyService.GetStatement:output_type -> ballast.v1.GetStatementResponse
+	32, // 94: ballast.v1.MoneyService.GetPastBalance:output_type -> ballast.v1.GetPastBalanceResponse
+	34, // 95: ballast.v1.MoneyService.GetOperation:output_type -> ballast.v1.GetOperationResponse
+	37, // 96: ballast.v1.MoneyService.GetHold:output_type -> ballast.v1.GetHoldResponse
+	39, // 97: ballast.v1.MoneyService.ListHolds:output_type -> ballast.v1.ListHoldsResponse
+	42, // 98: ballast.v1.MoneyService.LeaseTopUps:output_type -> ballast.v1.LeaseTopUpsResponse
+	44, // 99: ballast.v1.MoneyService.GetTopUp:output_type -> ballast.v1.GetTopUpResponse
+	46, // 100: ballast.v1.MoneyService.ListTopUps:output_type -> ballast.v1.ListTopUpsResponse
+	48, // 101: ballast.v1.MoneyService.GetTopUpPolicy:output_type -> ballast.v1.GetTopUpPolicyResponse
+	50, // 102: ballast.v1.MoneyService.ListLedgers:output_type -> ballast.v1.ListLedgersResponse
+	53, // 103: ballast.v1.MoneyService.Watch:output_type -> ballast.v1.WatchResponse
+	89, // [89:104] is the sub-list for method output_type
+	74, // [74:89] is the sub-list for method input_type
+	74, // [74:74] is the sub-list for extension type_name
+	74, // [74:74] is the sub-list for extension extendee
+	0,  // [0:74] is the sub-list for field type_name
 }
 
 func init() { file_ballast_v1_money_proto_init() }
@@ -5365,19 +6141,26 @@ func file_ballast_v1_money_proto_init() {
 		(*SubmitStreamResponse_Failure)(nil),
 	}
 	file_ballast_v1_money_proto_msgTypes[7].OneofWrappers = []any{}
+	file_ballast_v1_money_proto_msgTypes[12].OneofWrappers = []any{}
 	file_ballast_v1_money_proto_msgTypes[14].OneofWrappers = []any{}
-	file_ballast_v1_money_proto_msgTypes[21].OneofWrappers = []any{
+	file_ballast_v1_money_proto_msgTypes[17].OneofWrappers = []any{}
+	file_ballast_v1_money_proto_msgTypes[24].OneofWrappers = []any{
 		(*GetPastBalanceRequest_Sequence)(nil),
 		(*GetPastBalanceRequest_Time)(nil),
 	}
-	file_ballast_v1_money_proto_msgTypes[38].OneofWrappers = []any{}
+	file_ballast_v1_money_proto_msgTypes[25].OneofWrappers = []any{}
+	file_ballast_v1_money_proto_msgTypes[41].OneofWrappers = []any{}
+	file_ballast_v1_money_proto_msgTypes[47].OneofWrappers = []any{}
+	file_ballast_v1_money_proto_msgTypes[48].OneofWrappers = []any{}
+	file_ballast_v1_money_proto_msgTypes[49].OneofWrappers = []any{}
+	file_ballast_v1_money_proto_msgTypes[50].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ballast_v1_money_proto_rawDesc), len(file_ballast_v1_money_proto_rawDesc)),
-			NumEnums:      6,
-			NumMessages:   47,
+			NumEnums:      7,
+			NumMessages:   51,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

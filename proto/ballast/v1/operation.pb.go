@@ -124,7 +124,7 @@ const (
 	ResultCode_RESULT_CODE_CEILING_EXCEEDED ResultCode = 16
 	// The balance would leave the range of a signed 64-bit integer.
 	ResultCode_RESULT_CODE_OVERFLOW ResultCode = 17
-	// The account cannot be closed: posted or held is not zero.
+	// The account cannot be closed: posted or held is not zero, or a grant has not started yet.
 	ResultCode_RESULT_CODE_NOT_EMPTY ResultCode = 18
 	// A built-in limit of the store (number of ledgers, accounts, holds or reversals) is reached.
 	ResultCode_RESULT_CODE_LIMIT_REACHED ResultCode = 19
@@ -184,6 +184,26 @@ const (
 	ResultCode_RESULT_CODE_HAS_CHILDREN ResultCode = 45
 	// The parent is on the fourth level already.
 	ResultCode_RESULT_CODE_TOO_MANY_LEVELS ResultCode = 46
+	// The amount to revoke exceeds what is left of the grant.
+	ResultCode_RESULT_CODE_EXCEEDS_GRANT ResultCode = 47
+	// What is to be charged back is no credit, paid grant or top-up.
+	ResultCode_RESULT_CODE_NOT_A_PAYMENT ResultCode = 48
+	// The chargeback exceeds what is left of the payment.
+	ResultCode_RESULT_CODE_EXCEEDS_PAYMENT ResultCode = 49
+	// The chargeback is not in the payment's currency, or the ledger cannot hold an amount in its own
+	// currency exactly.
+	ResultCode_RESULT_CODE_CURRENCY_MISMATCH ResultCode = 50
+	// The allowance has a price, so `now` and `prorate` need one.
+	ResultCode_RESULT_CODE_PRICE_NEEDED ResultCode = 51
+	// The hold has drawn credit for certain codes, and the capture has another code than the hold, or
+	// goes to another account.
+	ResultCode_RESULT_CODE_RESTRICTED_CREDIT ResultCode = 52
+	// The account has 8 other allowances that are running.
+	ResultCode_RESULT_CODE_TOO_MANY_ALLOWANCES ResultCode = 53
+	// The account has no calendar cap for this period and exactly these codes.
+	ResultCode_RESULT_CODE_UNKNOWN_CAP ResultCode = 54
+	// The account would have more than 8 caps in all its lists.
+	ResultCode_RESULT_CODE_TOO_MANY_CAPS ResultCode = 55
 )
 
 // Enum value maps for ResultCode.
@@ -236,55 +256,73 @@ var (
 		44: "RESULT_CODE_HAS_PARENT",
 		45: "RESULT_CODE_HAS_CHILDREN",
 		46: "RESULT_CODE_TOO_MANY_LEVELS",
+		47: "RESULT_CODE_EXCEEDS_GRANT",
+		48: "RESULT_CODE_NOT_A_PAYMENT",
+		49: "RESULT_CODE_EXCEEDS_PAYMENT",
+		50: "RESULT_CODE_CURRENCY_MISMATCH",
+		51: "RESULT_CODE_PRICE_NEEDED",
+		52: "RESULT_CODE_RESTRICTED_CREDIT",
+		53: "RESULT_CODE_TOO_MANY_ALLOWANCES",
+		54: "RESULT_CODE_UNKNOWN_CAP",
+		55: "RESULT_CODE_TOO_MANY_CAPS",
 	}
 	ResultCode_value = map[string]int32{
-		"RESULT_CODE_UNSPECIFIED":        0,
-		"RESULT_CODE_APPLIED":            1,
-		"RESULT_CODE_INVALID":            2,
-		"RESULT_CODE_CONFLICT":           3,
-		"RESULT_CODE_SUPERSEDED":         4,
-		"RESULT_CODE_TOO_OLD":            5,
-		"RESULT_CODE_TOO_EARLY":          6,
-		"RESULT_CODE_GROUP_REFUSED":      7,
-		"RESULT_CODE_UNKNOWN_LEDGER":     8,
-		"RESULT_CODE_UNKNOWN_ACCOUNT":    9,
-		"RESULT_CODE_LEDGER_EXISTS":      10,
-		"RESULT_CODE_ACCOUNT_EXISTS":     11,
-		"RESULT_CODE_LEDGER_MISMATCH":    12,
-		"RESULT_CODE_ACCOUNT_CLOSED":     13,
-		"RESULT_CODE_ACCOUNT_FROZEN":     14,
-		"RESULT_CODE_INSUFFICIENT_FUNDS": 15,
-		"RESULT_CODE_CEILING_EXCEEDED":   16,
-		"RESULT_CODE_OVERFLOW":           17,
-		"RESULT_CODE_NOT_EMPTY":          18,
-		"RESULT_CODE_LIMIT_REACHED":      19,
-		"RESULT_CODE_UNKNOWN_HOLD":       20,
-		"RESULT_CODE_HOLD_EXISTS":        21,
-		"RESULT_CODE_HOLD_CAPTURED":      22,
-		"RESULT_CODE_HOLD_VOIDED":        23,
-		"RESULT_CODE_HOLD_EXPIRED":       24,
-		"RESULT_CODE_EXCEEDS_HOLD":       25,
-		"RESULT_CODE_SAME_ACCOUNT":       26,
-		"RESULT_CODE_VERSION_MISMATCH":   27,
-		"RESULT_CODE_VELOCITY_EXCEEDED":  28,
-		"RESULT_CODE_UNKNOWN_ENTRY":      29,
-		"RESULT_CODE_NOT_REVERSIBLE":     30,
-		"RESULT_CODE_ALREADY_REVERSED":   31,
-		"RESULT_CODE_EXCEEDS_ENTRY":      32,
-		"RESULT_CODE_UNKNOWN_TOP_UP":     33,
-		"RESULT_CODE_TOP_UP_ENDED":       34,
-		"RESULT_CODE_TOP_UP_LEASED":      35,
-		"RESULT_CODE_TOP_UP_OPEN":        36,
-		"RESULT_CODE_ENTRY_EXPIRED":      37,
-		"RESULT_CODE_BOUND_EXCEEDED":     38,
-		"RESULT_CODE_UNKNOWN_GRANT":      39,
-		"RESULT_CODE_GRANT_EXISTS":       40,
-		"RESULT_CODE_GRANT_ENDED":        41,
-		"RESULT_CODE_TOO_MANY_GRANTS":    42,
-		"RESULT_CODE_SPENDS_GRANTS":      43,
-		"RESULT_CODE_HAS_PARENT":         44,
-		"RESULT_CODE_HAS_CHILDREN":       45,
-		"RESULT_CODE_TOO_MANY_LEVELS":    46,
+		"RESULT_CODE_UNSPECIFIED":         0,
+		"RESULT_CODE_APPLIED":             1,
+		"RESULT_CODE_INVALID":             2,
+		"RESULT_CODE_CONFLICT":            3,
+		"RESULT_CODE_SUPERSEDED":          4,
+		"RESULT_CODE_TOO_OLD":             5,
+		"RESULT_CODE_TOO_EARLY":           6,
+		"RESULT_CODE_GROUP_REFUSED":       7,
+		"RESULT_CODE_UNKNOWN_LEDGER":      8,
+		"RESULT_CODE_UNKNOWN_ACCOUNT":     9,
+		"RESULT_CODE_LEDGER_EXISTS":       10,
+		"RESULT_CODE_ACCOUNT_EXISTS":      11,
+		"RESULT_CODE_LEDGER_MISMATCH":     12,
+		"RESULT_CODE_ACCOUNT_CLOSED":      13,
+		"RESULT_CODE_ACCOUNT_FROZEN":      14,
+		"RESULT_CODE_INSUFFICIENT_FUNDS":  15,
+		"RESULT_CODE_CEILING_EXCEEDED":    16,
+		"RESULT_CODE_OVERFLOW":            17,
+		"RESULT_CODE_NOT_EMPTY":           18,
+		"RESULT_CODE_LIMIT_REACHED":       19,
+		"RESULT_CODE_UNKNOWN_HOLD":        20,
+		"RESULT_CODE_HOLD_EXISTS":         21,
+		"RESULT_CODE_HOLD_CAPTURED":       22,
+		"RESULT_CODE_HOLD_VOIDED":         23,
+		"RESULT_CODE_HOLD_EXPIRED":        24,
+		"RESULT_CODE_EXCEEDS_HOLD":        25,
+		"RESULT_CODE_SAME_ACCOUNT":        26,
+		"RESULT_CODE_VERSION_MISMATCH":    27,
+		"RESULT_CODE_VELOCITY_EXCEEDED":   28,
+		"RESULT_CODE_UNKNOWN_ENTRY":       29,
+		"RESULT_CODE_NOT_REVERSIBLE":      30,
+		"RESULT_CODE_ALREADY_REVERSED":    31,
+		"RESULT_CODE_EXCEEDS_ENTRY":       32,
+		"RESULT_CODE_UNKNOWN_TOP_UP":      33,
+		"RESULT_CODE_TOP_UP_ENDED":        34,
+		"RESULT_CODE_TOP_UP_LEASED":       35,
+		"RESULT_CODE_TOP_UP_OPEN":         36,
+		"RESULT_CODE_ENTRY_EXPIRED":       37,
+		"RESULT_CODE_BOUND_EXCEEDED":      38,
+		"RESULT_CODE_UNKNOWN_GRANT":       39,
+		"RESULT_CODE_GRANT_EXISTS":        40,
+		"RESULT_CODE_GRANT_ENDED":         41,
+		"RESULT_CODE_TOO_MANY_GRANTS":     42,
+		"RESULT_CODE_SPENDS_GRANTS":       43,
+		"RESULT_CODE_HAS_PARENT":          44,
+		"RESULT_CODE_HAS_CHILDREN":        45,
+		"RESULT_CODE_TOO_MANY_LEVELS":     46,
+		"RESULT_CODE_EXCEEDS_GRANT":       47,
+		"RESULT_CODE_NOT_A_PAYMENT":       48,
+		"RESULT_CODE_EXCEEDS_PAYMENT":     49,
+		"RESULT_CODE_CURRENCY_MISMATCH":   50,
+		"RESULT_CODE_PRICE_NEEDED":        51,
+		"RESULT_CODE_RESTRICTED_CREDIT":   52,
+		"RESULT_CODE_TOO_MANY_ALLOWANCES": 53,
+		"RESULT_CODE_UNKNOWN_CAP":         54,
+		"RESULT_CODE_TOO_MANY_CAPS":       55,
 	}
 )
 
@@ -344,7 +382,7 @@ type Operation struct {
 	// When the business event happened, Unix nanoseconds. The caller defines its meaning. 0: not
 	// given.
 	EventTime int64 `protobuf:"varint,4,opt,name=event_time,json=eventTime,proto3" json:"event_time,omitempty"`
-	// The caller's own classification of the entry; Ballast stores it and never reads it.
+	// The caller's own classification of the entry. Credit can be restricted to some codes.
 	Code uint32 `protobuf:"varint,5,opt,name=code,proto3" json:"code,omitempty"`
 	// The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without
 	// control characters.
@@ -402,6 +440,9 @@ type Operation struct {
 	//	*Operation_ExtendGrant
 	//	*Operation_RevokeGrant
 	//	*Operation_SetAllowance
+	//	*Operation_Payout
+	//	*Operation_Chargeback
+	//	*Operation_AddExtra
 	Kind          isOperation_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -737,6 +778,33 @@ func (x *Operation) GetSetAllowance() *SetAllowance {
 	return nil
 }
 
+func (x *Operation) GetPayout() *Payout {
+	if x != nil {
+		if x, ok := x.Kind.(*Operation_Payout); ok {
+			return x.Payout
+		}
+	}
+	return nil
+}
+
+func (x *Operation) GetChargeback() *Chargeback {
+	if x != nil {
+		if x, ok := x.Kind.(*Operation_Chargeback); ok {
+			return x.Chargeback
+		}
+	}
+	return nil
+}
+
+func (x *Operation) GetAddExtra() *AddExtra {
+	if x != nil {
+		if x, ok := x.Kind.(*Operation_AddExtra); ok {
+			return x.AddExtra
+		}
+	}
+	return nil
+}
+
 type isOperation_Kind interface {
 	isOperation_Kind()
 }
@@ -853,13 +921,28 @@ type Operation_ExtendGrant struct {
 }
 
 type Operation_RevokeGrant struct {
-	// Ends a grant and takes back what is left of it.
+	// Ends a grant and takes back what is left of it, or takes back a part.
 	RevokeGrant *RevokeGrant `protobuf:"bytes,52,opt,name=revoke_grant,json=revokeGrant,proto3,oneof"`
 }
 
 type Operation_SetAllowance struct {
-	// Sets or ends an account's allowance.
+	// Sets or ends one of an account's allowances.
 	SetAllowance *SetAllowance `protobuf:"bytes,53,opt,name=set_allowance,json=setAllowance,proto3,oneof"`
+}
+
+type Operation_Payout struct {
+	// Returns cash to a customer. This kind and the next need cluster version 4.
+	Payout *Payout `protobuf:"bytes,54,opt,name=payout,proto3,oneof"`
+}
+
+type Operation_Chargeback struct {
+	// Takes back the credit that a disputed payment bought.
+	Chargeback *Chargeback `protobuf:"bytes,55,opt,name=chargeback,proto3,oneof"`
+}
+
+type Operation_AddExtra struct {
+	// Adds room to the present window of a calendar cap. Needs cluster version 4.
+	AddExtra *AddExtra `protobuf:"bytes,56,opt,name=add_extra,json=addExtra,proto3,oneof"`
 }
 
 func (*Operation_Credit) isOperation_Kind() {}
@@ -909,6 +992,12 @@ func (*Operation_ExtendGrant) isOperation_Kind() {}
 func (*Operation_RevokeGrant) isOperation_Kind() {}
 
 func (*Operation_SetAllowance) isOperation_Kind() {}
+
+func (*Operation_Payout) isOperation_Kind() {}
+
+func (*Operation_Chargeback) isOperation_Kind() {}
+
+func (*Operation_AddExtra) isOperation_Kind() {}
 
 // Credit raises the posted balance of an account.
 type Credit struct {
@@ -1461,8 +1550,9 @@ func (x *CloseAccount) GetAccount() string {
 	return ""
 }
 
-// SetVelocity replaces all caps of an account, rolling and calendar caps alike. A cap with
-// unchanged windows keeps its count. A new cap starts counting when it takes effect.
+// SetVelocity replaces a list of an account's caps, rolling and calendar caps alike: the list for
+// all charges, or that for a set of codes. A cap with unchanged windows keeps its count. A new cap
+// starts counting when it takes effect.
 type SetVelocity struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The account to change.
@@ -1471,7 +1561,11 @@ type SetVelocity struct {
 	Caps []*VelocityCap `protobuf:"bytes,2,rep,name=caps,proto3" json:"caps,omitempty"`
 	// Caps by the calendar, at most one for each period, and at most 4 together with `caps`. Needs
 	// cluster version 3.
-	CalendarCaps  []*CalendarCap `protobuf:"bytes,3,rep,name=calendar_caps,json=calendarCaps,proto3" json:"calendar_caps,omitempty"`
+	CalendarCaps []*CalendarCap `protobuf:"bytes,3,rep,name=calendar_caps,json=calendarCaps,proto3" json:"calendar_caps,omitempty"`
+	// Up to 8 codes, each by a name or its number: these caps count and refuse only charges with one
+	// of them. Each set of codes has its own list, and an account has up to 8 caps in all its lists.
+	// Empty: the list for all charges. Needs cluster version 4.
+	Only          []string `protobuf:"bytes,4,rep,name=only,proto3" json:"only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1527,6 +1621,87 @@ func (x *SetVelocity) GetCalendarCaps() []*CalendarCap {
 	return nil
 }
 
+func (x *SetVelocity) GetOnly() []string {
+	if x != nil {
+		return x.Only
+	}
+	return nil
+}
+
+// AddExtra adds room to a calendar cap until its present window ends. The cap's alerts are then
+// shares of its limit plus that room.
+type AddExtra struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The account that has the cap.
+	Account string `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
+	// The cap's period: "day", "week", "month" or "year".
+	Period string `protobuf:"bytes,2,opt,name=period,proto3" json:"period,omitempty"`
+	// Minor units, not 0. A negative amount takes extra room back, as far as there is any.
+	Amount int64 `protobuf:"varint,3,opt,name=amount,proto3" json:"amount,omitempty"`
+	// The codes of the cap's list, each by a name or its number. Empty: the list for all charges.
+	Only          []string `protobuf:"bytes,4,rep,name=only,proto3" json:"only,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AddExtra) Reset() {
+	*x = AddExtra{}
+	mi := &file_ballast_v1_operation_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AddExtra) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AddExtra) ProtoMessage() {}
+
+func (x *AddExtra) ProtoReflect() protoreflect.Message {
+	mi := &file_ballast_v1_operation_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AddExtra.ProtoReflect.Descriptor instead.
+func (*AddExtra) Descriptor() ([]byte, []int) {
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *AddExtra) GetAccount() string {
+	if x != nil {
+		return x.Account
+	}
+	return ""
+}
+
+func (x *AddExtra) GetPeriod() string {
+	if x != nil {
+		return x.Period
+	}
+	return ""
+}
+
+func (x *AddExtra) GetAmount() int64 {
+	if x != nil {
+		return x.Amount
+	}
+	return 0
+}
+
+func (x *AddExtra) GetOnly() []string {
+	if x != nil {
+		return x.Only
+	}
+	return nil
+}
+
 // VelocityCap limits the sum of an account's debits in a sliding window of log time. It counts in
 // 16ths of the window and errs on the safe side: a debit counts for the window and up to a 16th
 // longer. A hold counts from its creation, and its captures do not count again. An amount that a
@@ -1543,7 +1718,7 @@ type VelocityCap struct {
 
 func (x *VelocityCap) Reset() {
 	*x = VelocityCap{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[10]
+	mi := &file_ballast_v1_operation_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1555,7 +1730,7 @@ func (x *VelocityCap) String() string {
 func (*VelocityCap) ProtoMessage() {}
 
 func (x *VelocityCap) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[10]
+	mi := &file_ballast_v1_operation_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1568,7 +1743,7 @@ func (x *VelocityCap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VelocityCap.ProtoReflect.Descriptor instead.
 func (*VelocityCap) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{10}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *VelocityCap) GetWindow() int64 {
@@ -1605,7 +1780,7 @@ type SetLowBalance struct {
 
 func (x *SetLowBalance) Reset() {
 	*x = SetLowBalance{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[11]
+	mi := &file_ballast_v1_operation_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1617,7 +1792,7 @@ func (x *SetLowBalance) String() string {
 func (*SetLowBalance) ProtoMessage() {}
 
 func (x *SetLowBalance) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[11]
+	mi := &file_ballast_v1_operation_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1630,7 +1805,7 @@ func (x *SetLowBalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetLowBalance.ProtoReflect.Descriptor instead.
 func (*SetLowBalance) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{11}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SetLowBalance) GetAccount() string {
@@ -1674,7 +1849,7 @@ type TransferUpTo struct {
 
 func (x *TransferUpTo) Reset() {
 	*x = TransferUpTo{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[12]
+	mi := &file_ballast_v1_operation_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1686,7 +1861,7 @@ func (x *TransferUpTo) String() string {
 func (*TransferUpTo) ProtoMessage() {}
 
 func (x *TransferUpTo) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[12]
+	mi := &file_ballast_v1_operation_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1699,7 +1874,7 @@ func (x *TransferUpTo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferUpTo.ProtoReflect.Descriptor instead.
 func (*TransferUpTo) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{12}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *TransferUpTo) GetDebitAccount() string {
@@ -1751,7 +1926,7 @@ type BoundedChange struct {
 
 func (x *BoundedChange) Reset() {
 	*x = BoundedChange{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[13]
+	mi := &file_ballast_v1_operation_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1763,7 +1938,7 @@ func (x *BoundedChange) String() string {
 func (*BoundedChange) ProtoMessage() {}
 
 func (x *BoundedChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[13]
+	mi := &file_ballast_v1_operation_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1776,7 +1951,7 @@ func (x *BoundedChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BoundedChange.ProtoReflect.Descriptor instead.
 func (*BoundedChange) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{13}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *BoundedChange) GetAccount() string {
@@ -1810,8 +1985,9 @@ func (x *BoundedChange) GetPartial() bool {
 // Reverse moves back what an entry moved: once, or with `in_parts` in several steps. As with any
 // movement, floor, ceiling and caps apply, as do the rules for frozen and closed accounts. Money
 // goes back to the grants that paid, the one drawn last first. Credits, debits, transfers, up-to
-// transfers and captures can be reversed; reversals and grants cannot. The entry must already be
-// acknowledged, so an operation cannot reverse another one in the same request.
+// transfers, captures and payouts can be reversed, and a chargeback as a whole; reversals and
+// grants cannot. The entry must already be acknowledged, so an operation cannot reverse another one
+// in the same request.
 type Reverse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Sequence number of the entry, from 1.
@@ -1828,7 +2004,7 @@ type Reverse struct {
 
 func (x *Reverse) Reset() {
 	*x = Reverse{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[14]
+	mi := &file_ballast_v1_operation_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1840,7 +2016,7 @@ func (x *Reverse) String() string {
 func (*Reverse) ProtoMessage() {}
 
 func (x *Reverse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[14]
+	mi := &file_ballast_v1_operation_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1853,7 +2029,7 @@ func (x *Reverse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reverse.ProtoReflect.Descriptor instead.
 func (*Reverse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{14}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Reverse) GetSequence() uint64 {
@@ -1892,14 +2068,17 @@ type Hold struct {
 	Timeout int64 `protobuf:"varint,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	// It may be captured in several parts. Otherwise the first capture ends it, and what remains is
 	// available again.
-	InParts       bool `protobuf:"varint,4,opt,name=in_parts,json=inParts,proto3" json:"in_parts,omitempty"`
+	InParts bool `protobuf:"varint,4,opt,name=in_parts,json=inParts,proto3" json:"in_parts,omitempty"`
+	// Leave the account's grants alone, as a transfer does. Use it for a hold that will be captured
+	// to another account. Needs cluster version 4.
+	NoGrants      bool `protobuf:"varint,5,opt,name=no_grants,json=noGrants,proto3" json:"no_grants,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[15]
+	mi := &file_ballast_v1_operation_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1911,7 +2090,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[15]
+	mi := &file_ballast_v1_operation_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1924,7 +2103,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{15}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Hold) GetAccount() string {
@@ -1955,6 +2134,13 @@ func (x *Hold) GetInParts() bool {
 	return false
 }
 
+func (x *Hold) GetNoGrants() bool {
+	if x != nil {
+		return x.NoGrants
+	}
+	return false
+}
+
 // CaptureHold debits all or part of the held amount from the hold's account. A frozen account's
 // holds cannot be captured.
 type CaptureHold struct {
@@ -1981,7 +2167,7 @@ type CaptureHold struct {
 
 func (x *CaptureHold) Reset() {
 	*x = CaptureHold{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[16]
+	mi := &file_ballast_v1_operation_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1993,7 +2179,7 @@ func (x *CaptureHold) String() string {
 func (*CaptureHold) ProtoMessage() {}
 
 func (x *CaptureHold) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[16]
+	mi := &file_ballast_v1_operation_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2006,7 +2192,7 @@ func (x *CaptureHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaptureHold.ProtoReflect.Descriptor instead.
 func (*CaptureHold) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{16}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *CaptureHold) GetHold() string {
@@ -2062,7 +2248,7 @@ type VoidHold struct {
 
 func (x *VoidHold) Reset() {
 	*x = VoidHold{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[17]
+	mi := &file_ballast_v1_operation_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2074,7 +2260,7 @@ func (x *VoidHold) String() string {
 func (*VoidHold) ProtoMessage() {}
 
 func (x *VoidHold) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[17]
+	mi := &file_ballast_v1_operation_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2087,7 +2273,7 @@ func (x *VoidHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoidHold.ProtoReflect.Descriptor instead.
 func (*VoidHold) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{17}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *VoidHold) GetHold() string {
@@ -2111,7 +2297,7 @@ type ExtendHold struct {
 
 func (x *ExtendHold) Reset() {
 	*x = ExtendHold{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[18]
+	mi := &file_ballast_v1_operation_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2123,7 +2309,7 @@ func (x *ExtendHold) String() string {
 func (*ExtendHold) ProtoMessage() {}
 
 func (x *ExtendHold) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[18]
+	mi := &file_ballast_v1_operation_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2136,7 +2322,7 @@ func (x *ExtendHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendHold.ProtoReflect.Descriptor instead.
 func (*ExtendHold) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{18}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ExtendHold) GetHold() string {
@@ -2219,7 +2405,7 @@ type SetTopUpPolicy struct {
 
 func (x *SetTopUpPolicy) Reset() {
 	*x = SetTopUpPolicy{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[19]
+	mi := &file_ballast_v1_operation_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2231,7 +2417,7 @@ func (x *SetTopUpPolicy) String() string {
 func (*SetTopUpPolicy) ProtoMessage() {}
 
 func (x *SetTopUpPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[19]
+	mi := &file_ballast_v1_operation_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2244,7 +2430,7 @@ func (x *SetTopUpPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTopUpPolicy.ProtoReflect.Descriptor instead.
 func (*SetTopUpPolicy) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{19}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SetTopUpPolicy) GetAccount() string {
@@ -2366,7 +2552,7 @@ type TopUpCount struct {
 
 func (x *TopUpCount) Reset() {
 	*x = TopUpCount{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[20]
+	mi := &file_ballast_v1_operation_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2378,7 +2564,7 @@ func (x *TopUpCount) String() string {
 func (*TopUpCount) ProtoMessage() {}
 
 func (x *TopUpCount) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[20]
+	mi := &file_ballast_v1_operation_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2391,7 +2577,7 @@ func (x *TopUpCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopUpCount.ProtoReflect.Descriptor instead.
 func (*TopUpCount) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{20}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *TopUpCount) GetWindow() int64 {
@@ -2423,7 +2609,7 @@ type LeaseTopUp struct {
 
 func (x *LeaseTopUp) Reset() {
 	*x = LeaseTopUp{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[21]
+	mi := &file_ballast_v1_operation_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2435,7 +2621,7 @@ func (x *LeaseTopUp) String() string {
 func (*LeaseTopUp) ProtoMessage() {}
 
 func (x *LeaseTopUp) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[21]
+	mi := &file_ballast_v1_operation_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2448,7 +2634,7 @@ func (x *LeaseTopUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseTopUp.ProtoReflect.Descriptor instead.
 func (*LeaseTopUp) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{21}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *LeaseTopUp) GetTopUp() string {
@@ -2484,7 +2670,7 @@ type SettleTopUp struct {
 
 func (x *SettleTopUp) Reset() {
 	*x = SettleTopUp{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[22]
+	mi := &file_ballast_v1_operation_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2496,7 +2682,7 @@ func (x *SettleTopUp) String() string {
 func (*SettleTopUp) ProtoMessage() {}
 
 func (x *SettleTopUp) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[22]
+	mi := &file_ballast_v1_operation_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2509,7 +2695,7 @@ func (x *SettleTopUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleTopUp.ProtoReflect.Descriptor instead.
 func (*SettleTopUp) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{22}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SettleTopUp) GetTopUp() string {
@@ -2551,14 +2737,18 @@ type CalendarCap struct {
 	From string `protobuf:"bytes,4,opt,name=from,proto3" json:"from,omitempty"`
 	// 1 to 100: write an entry when this share of the limit is used, once in each window. 0: no
 	// alert.
-	AlertPercent  uint32 `protobuf:"varint,5,opt,name=alert_percent,json=alertPercent,proto3" json:"alert_percent,omitempty"`
+	AlertPercent uint32 `protobuf:"varint,5,opt,name=alert_percent,json=alertPercent,proto3" json:"alert_percent,omitempty"`
+	// Up to 4 such shares, in place of `alert_percent`, which is then the lowest. [0]: no alert.
+	// Empty: `alert_percent` replaces only that share, and the others stay. Reads have it if there
+	// are such others, and an entry also if its operation had it. Needs cluster version 4.
+	Alerts        []uint32 `protobuf:"varint,6,rep,packed,name=alerts,proto3" json:"alerts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CalendarCap) Reset() {
 	*x = CalendarCap{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[23]
+	mi := &file_ballast_v1_operation_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2570,7 +2760,7 @@ func (x *CalendarCap) String() string {
 func (*CalendarCap) ProtoMessage() {}
 
 func (x *CalendarCap) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[23]
+	mi := &file_ballast_v1_operation_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2583,7 +2773,7 @@ func (x *CalendarCap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CalendarCap.ProtoReflect.Descriptor instead.
 func (*CalendarCap) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{23}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CalendarCap) GetPeriod() string {
@@ -2621,19 +2811,26 @@ func (x *CalendarCap) GetAlertPercent() uint32 {
 	return 0
 }
 
+func (x *CalendarCap) GetAlerts() []uint32 {
+	if x != nil {
+		return x.Alerts
+	}
+	return nil
+}
+
 // CreateGrant credits an account with a grant: credit that can end, and is spent before the plain
 // balance. The grant's id is the operation's. It first pays off a negative plain balance, and only
 // the rest can expire. An account can have 32 grants with money in them.
 //
-// Grants are spent in this order: the lowest priority number, the earliest end, free before paid,
-// the oldest.
+// Grants are spent in this order: the lowest priority number, those with `only`, the earliest end,
+// free before paid, the oldest.
 type CreateGrant struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The account to credit.
 	Account string `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
 	// Minor units, 1 to 2^63-1.
 	Amount int64 `protobuf:"varint,2,opt,name=amount,proto3" json:"amount,omitempty"`
-	// Nanoseconds from when it takes effect until it ends, up to 100 years. Without this and
+	// Nanoseconds from its start until it ends, up to 100 years. Without this and
 	// `expires_at` it never ends.
 	ExpiresIn int64 `protobuf:"varint,3,opt,name=expires_in,json=expiresIn,proto3" json:"expires_in,omitempty"`
 	// When it ends, Unix nanoseconds. From that instant on it cannot be spent. Not together with
@@ -2642,14 +2839,31 @@ type CreateGrant struct {
 	// 0 to 100. Grants with a lower number are spent first. Absent: 50.
 	Priority *uint32 `protobuf:"varint,5,opt,name=priority,proto3,oneof" json:"priority,omitempty"`
 	// The customer did not pay for it.
-	Free          bool `protobuf:"varint,6,opt,name=free,proto3" json:"free,omitempty"`
+	Free bool `protobuf:"varint,6,opt,name=free,proto3" json:"free,omitempty"`
+	// What the customer paid for the whole grant, more than 0. It never changes what can be spent.
+	// Absent: a paid grant counts at face value. Needs cluster version 4.
+	Price *int64 `protobuf:"varint,7,opt,name=price,proto3,oneof" json:"price,omitempty"`
+	// The currency of `price`, as a code of ISO 4217 such as "USD". The price then has that
+	// currency's decimals. Empty: it is in the ledger's asset.
+	Currency string `protobuf:"bytes,8,opt,name=currency,proto3" json:"currency,omitempty"`
+	// Up to 8 codes, each a name or a decimal number: it pays only for charges with one of them. It
+	// then pays no debt, and is in `restricted` instead of `available`. This field and the next two
+	// need cluster version 4.
+	Only []string `protobuf:"bytes,9,rep,name=only,proto3" json:"only,omitempty"`
+	// When it begins, Unix nanoseconds. Until then it is in no balance. The ceiling and the number of
+	// grants are checked when it is made, and nothing refuses its start. 0, or a time that has come:
+	// at once.
+	StartsAt int64 `protobuf:"varint,10,opt,name=starts_at,json=startsAt,proto3" json:"starts_at,omitempty"`
+	// Nanoseconds: write an entry this long before it ends, if something is left then. If it lasts
+	// less than that, the entry is written at its start.
+	Warn          int64 `protobuf:"varint,11,opt,name=warn,proto3" json:"warn,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CreateGrant) Reset() {
 	*x = CreateGrant{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[24]
+	mi := &file_ballast_v1_operation_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2661,7 +2875,7 @@ func (x *CreateGrant) String() string {
 func (*CreateGrant) ProtoMessage() {}
 
 func (x *CreateGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[24]
+	mi := &file_ballast_v1_operation_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2674,7 +2888,7 @@ func (x *CreateGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateGrant.ProtoReflect.Descriptor instead.
 func (*CreateGrant) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{24}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *CreateGrant) GetAccount() string {
@@ -2719,13 +2933,49 @@ func (x *CreateGrant) GetFree() bool {
 	return false
 }
 
+func (x *CreateGrant) GetPrice() int64 {
+	if x != nil && x.Price != nil {
+		return *x.Price
+	}
+	return 0
+}
+
+func (x *CreateGrant) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *CreateGrant) GetOnly() []string {
+	if x != nil {
+		return x.Only
+	}
+	return nil
+}
+
+func (x *CreateGrant) GetStartsAt() int64 {
+	if x != nil {
+		return x.StartsAt
+	}
+	return 0
+}
+
+func (x *CreateGrant) GetWarn() int64 {
+	if x != nil {
+		return x.Warn
+	}
+	return 0
+}
+
 // ExtendGrant moves the end of a grant that has not ended, unless it already ends later. Set one of
 // the two times.
 type ExtendGrant struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The grant: the id of the operation that made it.
 	Grant string `protobuf:"bytes,1,opt,name=grant,proto3" json:"grant,omitempty"`
-	// Nanoseconds from when this operation takes effect, up to 100 years.
+	// Nanoseconds from when this operation takes effect, or from the grant's start if that is later,
+	// up to 100 years.
 	ExpiresIn int64 `protobuf:"varint,2,opt,name=expires_in,json=expiresIn,proto3" json:"expires_in,omitempty"`
 	// The new end, Unix nanoseconds.
 	ExpiresAt     int64 `protobuf:"varint,3,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
@@ -2735,7 +2985,7 @@ type ExtendGrant struct {
 
 func (x *ExtendGrant) Reset() {
 	*x = ExtendGrant{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[25]
+	mi := &file_ballast_v1_operation_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2747,7 +2997,7 @@ func (x *ExtendGrant) String() string {
 func (*ExtendGrant) ProtoMessage() {}
 
 func (x *ExtendGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[25]
+	mi := &file_ballast_v1_operation_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2760,7 +3010,7 @@ func (x *ExtendGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendGrant.ProtoReflect.Descriptor instead.
 func (*ExtendGrant) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{25}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ExtendGrant) GetGrant() string {
@@ -2785,18 +3035,22 @@ func (x *ExtendGrant) GetExpiresAt() int64 {
 }
 
 // RevokeGrant ends a grant, and returns what is neither spent nor held to the ledger's system
-// account of credits. Result.amount says how much that was. It works on a frozen account too.
+// account of credits. Result.amount says how much that was: 0 for a grant that has not started. It
+// works on a frozen account too.
 type RevokeGrant struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The grant.
-	Grant         string `protobuf:"bytes,1,opt,name=grant,proto3" json:"grant,omitempty"`
+	Grant string `protobuf:"bytes,1,opt,name=grant,proto3" json:"grant,omitempty"`
+	// Minor units, at most what is left: take back only this much, and let the grant go on. Absent:
+	// end the grant. Needs cluster version 4.
+	Amount        *int64 `protobuf:"varint,2,opt,name=amount,proto3,oneof" json:"amount,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RevokeGrant) Reset() {
 	*x = RevokeGrant{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[26]
+	mi := &file_ballast_v1_operation_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2808,7 +3062,7 @@ func (x *RevokeGrant) String() string {
 func (*RevokeGrant) ProtoMessage() {}
 
 func (x *RevokeGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[26]
+	mi := &file_ballast_v1_operation_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2821,7 +3075,7 @@ func (x *RevokeGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeGrant.ProtoReflect.Descriptor instead.
 func (*RevokeGrant) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{26}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RevokeGrant) GetGrant() string {
@@ -2831,9 +3085,17 @@ func (x *RevokeGrant) GetGrant() string {
 	return ""
 }
 
+func (x *RevokeGrant) GetAmount() int64 {
+	if x != nil && x.Amount != nil {
+		return *x.Amount
+	}
+	return 0
+}
+
 // SetAllowance gives an account a grant for each period. Each grant ends with its period. The
 // present period is granted at once, earlier ones never, and no period twice. An allowance is cut
-// to fit the ceiling, and ignores freezes. An account has one allowance.
+// to fit the ceiling, and ignores freezes. An account can have 8 allowances, which their names tell
+// apart.
 //
 // If the periods stay the same, the new terms count from the next period. With other periods, the
 // old grant runs out and the present period of the new ones is granted.
@@ -2841,12 +3103,13 @@ type SetAllowance struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The account.
 	Account string `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
-	// Ends the allowance when the present period has run out. No other field except `account` may be
-	// set.
+	// Ends the allowance when the present period has run out. No other field except `account` and
+	// `name` may be set.
 	Off bool `protobuf:"varint,2,opt,name=off,proto3" json:"off,omitempty"`
 	// Minor units for each period, 1 to 2^63-1.
 	Amount int64 `protobuf:"varint,3,opt,name=amount,proto3" json:"amount,omitempty"`
-	// "day", "week", "month", "year", or a fixed length from "1h" to "400d".
+	// "day", "week", "month", "year", or a fixed length from "1h" to "400d". From cluster version 4
+	// on also "2months" to "12months".
 	Every string `protobuf:"bytes,4,opt,name=every,proto3" json:"every,omitempty"`
 	// When the first period begins, by the clocks of the time zone: "2027-01-31" or
 	// "2027-01-31T06:00". Months that begin on the 31st begin on the last day of a shorter month.
@@ -2867,14 +3130,36 @@ type SetAllowance struct {
 	// The customer does not pay for it.
 	Free bool `protobuf:"varint,10,opt,name=free,proto3" json:"free,omitempty"`
 	// If the present period has had less than `amount`, grant the difference at once.
-	Now           bool `protobuf:"varint,11,opt,name=now,proto3" json:"now,omitempty"`
+	Now bool `protobuf:"varint,11,opt,name=now,proto3" json:"now,omitempty"`
+	// What the customer pays for each period. A grant that is made `now` costs what the period lacks
+	// of it. 0 removes the price, and so does `free`. Absent: the allowance keeps its price. Needs
+	// cluster version 4.
+	Price *int64 `protobuf:"varint,12,opt,name=price,proto3,oneof" json:"price,omitempty"`
+	// The currency of `price`, as a code of ISO 4217 such as "USD". The price then has that
+	// currency's decimals. Absent: it is in the ledger's asset.
+	Currency *string `protobuf:"bytes,13,opt,name=currency,proto3,oneof" json:"currency,omitempty"`
+	// Which of the account's allowances: up to 32 of a-z, 0-9, '-', '_', '.'. Absent or empty: the
+	// one without a name. This field and the following ones need cluster version 4.
+	Name *string `protobuf:"bytes,14,opt,name=name,proto3,oneof" json:"name,omitempty"`
+	// Up to 8 codes, each a name or a decimal number: its grants pay only for charges with one of
+	// them. Empty: the allowance keeps its codes.
+	Only []string `protobuf:"bytes,15,rep,name=only,proto3" json:"only,omitempty"`
+	// Removes the codes of `only`, so that its next grants pay for all charges.
+	AllCodes *bool `protobuf:"varint,16,opt,name=all_codes,json=allCodes,proto3,oneof" json:"all_codes,omitempty"`
+	// Up to 4 shares in percent, 1 to 100: write an entry when this much of a period's credit is
+	// spent. A single 0 removes them. Empty: the allowance keeps its alerts.
+	Alerts []uint32 `protobuf:"varint,17,rep,packed,name=alerts,proto3" json:"alerts,omitempty"`
+	// Put `amount` in force for the rest of the present period: grant that share of the difference at
+	// once, or take it from what is left. The period's price changes likewise. Not together with
+	// `now`.
+	Prorate       *bool `protobuf:"varint,18,opt,name=prorate,proto3,oneof" json:"prorate,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SetAllowance) Reset() {
 	*x = SetAllowance{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[27]
+	mi := &file_ballast_v1_operation_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2886,7 +3171,7 @@ func (x *SetAllowance) String() string {
 func (*SetAllowance) ProtoMessage() {}
 
 func (x *SetAllowance) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[27]
+	mi := &file_ballast_v1_operation_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2899,7 +3184,7 @@ func (x *SetAllowance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAllowance.ProtoReflect.Descriptor instead.
 func (*SetAllowance) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{27}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SetAllowance) GetAccount() string {
@@ -2979,6 +3264,234 @@ func (x *SetAllowance) GetNow() bool {
 	return false
 }
 
+func (x *SetAllowance) GetPrice() int64 {
+	if x != nil && x.Price != nil {
+		return *x.Price
+	}
+	return 0
+}
+
+func (x *SetAllowance) GetCurrency() string {
+	if x != nil && x.Currency != nil {
+		return *x.Currency
+	}
+	return ""
+}
+
+func (x *SetAllowance) GetName() string {
+	if x != nil && x.Name != nil {
+		return *x.Name
+	}
+	return ""
+}
+
+func (x *SetAllowance) GetOnly() []string {
+	if x != nil {
+		return x.Only
+	}
+	return nil
+}
+
+func (x *SetAllowance) GetAllCodes() bool {
+	if x != nil && x.AllCodes != nil {
+		return *x.AllCodes
+	}
+	return false
+}
+
+func (x *SetAllowance) GetAlerts() []uint32 {
+	if x != nil {
+		return x.Alerts
+	}
+	return nil
+}
+
+func (x *SetAllowance) GetProrate() bool {
+	if x != nil && x.Prorate != nil {
+		return *x.Prorate
+	}
+	return false
+}
+
+// Payout returns cash to a customer. It takes only plain balance that is not held: no grant, and no
+// overdraft. It is no usage, so caps ignore it and it opens no top-up. Freezes apply. Result.amount
+// says how much it took.
+type Payout struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The account to lower.
+	Account string `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
+	// Minor units, 1 to 2^63-1. Set either this or `all`.
+	Amount int64 `protobuf:"varint,2,opt,name=amount,proto3" json:"amount,omitempty"`
+	// Pay out all that can be paid out. It is refused if that is nothing.
+	All           bool `protobuf:"varint,3,opt,name=all,proto3" json:"all,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Payout) Reset() {
+	*x = Payout{}
+	mi := &file_ballast_v1_operation_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Payout) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Payout) ProtoMessage() {}
+
+func (x *Payout) ProtoReflect() protoreflect.Message {
+	mi := &file_ballast_v1_operation_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Payout.ProtoReflect.Descriptor instead.
+func (*Payout) Descriptor() ([]byte, []int) {
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *Payout) GetAccount() string {
+	if x != nil {
+		return x.Account
+	}
+	return ""
+}
+
+func (x *Payout) GetAmount() int64 {
+	if x != nil {
+		return x.Amount
+	}
+	return 0
+}
+
+func (x *Payout) GetAll() bool {
+	if x != nil {
+		return x.All
+	}
+	return false
+}
+
+// Chargeback takes back the credit that a disputed payment bought. It takes that share of the
+// credit: first what is left or was carried over, then what has expired, then what is held or
+// spent. That last part becomes debt, whatever floors, debt limits and freezes say. It pauses the
+// account's top-up policy. Result.amount says by how much the balance fell. If the dispute is won,
+// reverse the chargeback's entry.
+type Chargeback struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The payment: a credit, a paid grant or a top-up that is already acknowledged. Required.
+	//
+	// Types that are valid to be assigned to Of:
+	//
+	//	*Chargeback_Payment
+	//	*Chargeback_Sequence
+	Of isChargeback_Of `protobuf_oneof:"of"`
+	// The money that went back to the customer, in the currency of the payment. All chargebacks
+	// together stay within the payment, less what was revoked of it. 0: all that is left of it.
+	Amount int64 `protobuf:"varint,3,opt,name=amount,proto3" json:"amount,omitempty"`
+	// The currency of `amount`, as a code of ISO 4217 such as "USD". The amount then has that
+	// currency's decimals. Empty: it is in the ledger's asset.
+	Currency      string `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Chargeback) Reset() {
+	*x = Chargeback{}
+	mi := &file_ballast_v1_operation_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Chargeback) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Chargeback) ProtoMessage() {}
+
+func (x *Chargeback) ProtoReflect() protoreflect.Message {
+	mi := &file_ballast_v1_operation_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Chargeback.ProtoReflect.Descriptor instead.
+func (*Chargeback) Descriptor() ([]byte, []int) {
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *Chargeback) GetOf() isChargeback_Of {
+	if x != nil {
+		return x.Of
+	}
+	return nil
+}
+
+func (x *Chargeback) GetPayment() string {
+	if x != nil {
+		if x, ok := x.Of.(*Chargeback_Payment); ok {
+			return x.Payment
+		}
+	}
+	return ""
+}
+
+func (x *Chargeback) GetSequence() uint64 {
+	if x != nil {
+		if x, ok := x.Of.(*Chargeback_Sequence); ok {
+			return x.Sequence
+		}
+	}
+	return 0
+}
+
+func (x *Chargeback) GetAmount() int64 {
+	if x != nil {
+		return x.Amount
+	}
+	return 0
+}
+
+func (x *Chargeback) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+type isChargeback_Of interface {
+	isChargeback_Of()
+}
+
+type Chargeback_Payment struct {
+	// The id of the grant, of the top-up while that is remembered, or of the operation that made
+	// the credit or settled the top-up.
+	Payment string `protobuf:"bytes,1,opt,name=payment,proto3,oneof"`
+}
+
+type Chargeback_Sequence struct {
+	// Sequence number of the payment's entry, from 1. With an `amount`, it also names a grant that
+	// is forgotten. All of that credit then counts as spent.
+	Sequence uint64 `protobuf:"varint,2,opt,name=sequence,proto3,oneof"`
+}
+
+func (*Chargeback_Payment) isChargeback_Of() {}
+
+func (*Chargeback_Sequence) isChargeback_Of() {}
+
 // Result is the final answer to one attempt of one operation.
 type Result struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3009,7 +3522,7 @@ type Result struct {
 	// INSUFFICIENT_FUNDS: what was available (for SetLimits, the balance minus holds).
 	// CEILING_EXCEEDED: the room left below the ceiling. EXCEEDS_HOLD: what is still held.
 	// VELOCITY_EXCEEDED: the room left by the caps. EXCEEDS_ENTRY: what the entry moved.
-	// BOUND_EXCEEDED: what the bound allows.
+	// BOUND_EXCEEDED: what the bound allows. EXCEEDS_GRANT: what is left of the grant.
 	Available int64 `protobuf:"varint,7,opt,name=available,proto3" json:"available,omitempty"`
 	// Refusals that compare an amount: the requested amount, minor units.
 	Asked int64 `protobuf:"varint,8,opt,name=asked,proto3" json:"asked,omitempty"`
@@ -3021,8 +3534,9 @@ type Result struct {
 	// reason of its own.
 	FailedMember uint32 `protobuf:"varint,10,opt,name=failed_member,json=failedMember,proto3" json:"failed_member,omitempty"`
 	// APPLIED, minor units: the amount that was held, captured, released by a void, or moved by an
-	// up-to transfer, a bounded change, a reversal or a successful top-up. For an extension, the
-	// amount held; for a lease, the amount to charge. Otherwise 0.
+	// up-to transfer, a bounded change, a reversal, a revocation, a payout, a chargeback or a
+	// successful top-up. For an extension, the amount held; for a lease, the amount to charge.
+	// Otherwise 0.
 	Amount int64 `protobuf:"varint,11,opt,name=amount,proto3" json:"amount,omitempty"`
 	// VERSION_MISMATCH: the version that the account has.
 	Version uint64 `protobuf:"varint,12,opt,name=version,proto3" json:"version,omitempty"`
@@ -3030,14 +3544,20 @@ type Result struct {
 	AnsweredAt int64 `protobuf:"varint,13,opt,name=answered_at,json=answeredAt,proto3" json:"answered_at,omitempty"`
 	// VELOCITY_EXCEEDED, from cluster version 3 on: the cap of `account` that is in the way the
 	// longest. Absent if that cap has been removed since.
-	Cap           *RefusingCap `protobuf:"bytes,14,opt,name=cap,proto3" json:"cap,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Cap *RefusingCap `protobuf:"bytes,14,opt,name=cap,proto3" json:"cap,omitempty"`
+	// APPLIED: what is left of credit for certain codes, minor units. It belongs to the same account
+	// as `available`, or to its root, and is as recent as that. Absent: none.
+	Restricted *int64 `protobuf:"varint,15,opt,name=restricted,proto3,oneof" json:"restricted,omitempty"`
+	// INSUFFICIENT_FUNDS, from cluster version 4 on: when an allowance next brings credit that could
+	// pay, Unix nanoseconds. Absent: none will.
+	NextAllowanceAt *int64 `protobuf:"varint,16,opt,name=next_allowance_at,json=nextAllowanceAt,proto3,oneof" json:"next_allowance_at,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[28]
+	mi := &file_ballast_v1_operation_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3049,7 +3569,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[28]
+	mi := &file_ballast_v1_operation_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3062,7 +3582,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{28}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Result) GetCode() ResultCode {
@@ -3163,6 +3683,20 @@ func (x *Result) GetCap() *RefusingCap {
 	return nil
 }
 
+func (x *Result) GetRestricted() int64 {
+	if x != nil && x.Restricted != nil {
+		return *x.Restricted
+	}
+	return 0
+}
+
+func (x *Result) GetNextAllowanceAt() int64 {
+	if x != nil && x.NextAllowanceAt != nil {
+		return *x.NextAllowanceAt
+	}
+	return 0
+}
+
 // RefusingCap is the cap that refused an operation.
 type RefusingCap struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3176,14 +3710,16 @@ type RefusingCap struct {
 	Window int64 `protobuf:"varint,4,opt,name=window,proto3" json:"window,omitempty"`
 	// When there is room for the amount again, Unix nanoseconds, unless more is spent. 0: the amount
 	// is above the limit, so waiting does not help.
-	RoomAt        int64 `protobuf:"varint,5,opt,name=room_at,json=roomAt,proto3" json:"room_at,omitempty"`
+	RoomAt int64 `protobuf:"varint,5,opt,name=room_at,json=roomAt,proto3" json:"room_at,omitempty"`
+	// If the cap is only for certain codes: the number of the one that was refused.
+	Code          *uint32 `protobuf:"varint,6,opt,name=code,proto3,oneof" json:"code,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RefusingCap) Reset() {
 	*x = RefusingCap{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[29]
+	mi := &file_ballast_v1_operation_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3195,7 +3731,7 @@ func (x *RefusingCap) String() string {
 func (*RefusingCap) ProtoMessage() {}
 
 func (x *RefusingCap) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[29]
+	mi := &file_ballast_v1_operation_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3208,7 +3744,7 @@ func (x *RefusingCap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusingCap.ProtoReflect.Descriptor instead.
 func (*RefusingCap) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{29}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RefusingCap) GetLimit() int64 {
@@ -3246,12 +3782,19 @@ func (x *RefusingCap) GetRoomAt() int64 {
 	return 0
 }
 
+func (x *RefusingCap) GetCode() uint32 {
+	if x != nil && x.Code != nil {
+		return *x.Code
+	}
+	return 0
+}
+
 var File_ballast_v1_operation_proto protoreflect.FileDescriptor
 
 const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\n" +
 	"\x1aballast/v1/operation.proto\x12\n" +
-	"ballast.v1\"\xd6\r\n" +
+	"ballast.v1\"\xf3\x0e\n" +
 	"\tOperation\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x1b\n" +
@@ -3296,7 +3839,12 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\fcreate_grant\x182 \x01(\v2\x17.ballast.v1.CreateGrantH\x00R\vcreateGrant\x12<\n" +
 	"\fextend_grant\x183 \x01(\v2\x17.ballast.v1.ExtendGrantH\x00R\vextendGrant\x12<\n" +
 	"\frevoke_grant\x184 \x01(\v2\x17.ballast.v1.RevokeGrantH\x00R\vrevokeGrant\x12?\n" +
-	"\rset_allowance\x185 \x01(\v2\x18.ballast.v1.SetAllowanceH\x00R\fsetAllowanceB\x06\n" +
+	"\rset_allowance\x185 \x01(\v2\x18.ballast.v1.SetAllowanceH\x00R\fsetAllowance\x12,\n" +
+	"\x06payout\x186 \x01(\v2\x12.ballast.v1.PayoutH\x00R\x06payout\x128\n" +
+	"\n" +
+	"chargeback\x187 \x01(\v2\x16.ballast.v1.ChargebackH\x00R\n" +
+	"chargeback\x123\n" +
+	"\tadd_extra\x188 \x01(\v2\x14.ballast.v1.AddExtraH\x00R\baddExtraB\x06\n" +
 	"\x04kind\":\n" +
 	"\x06Credit\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
@@ -3342,11 +3890,17 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\vcredits_too\x18\x03 \x01(\bR\n" +
 	"creditsToo\"(\n" +
 	"\fCloseAccount\x12\x18\n" +
-	"\aaccount\x18\x01 \x01(\tR\aaccount\"\x92\x01\n" +
+	"\aaccount\x18\x01 \x01(\tR\aaccount\"\xa6\x01\n" +
 	"\vSetVelocity\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12+\n" +
 	"\x04caps\x18\x02 \x03(\v2\x17.ballast.v1.VelocityCapR\x04caps\x12<\n" +
-	"\rcalendar_caps\x18\x03 \x03(\v2\x17.ballast.v1.CalendarCapR\fcalendarCaps\";\n" +
+	"\rcalendar_caps\x18\x03 \x03(\v2\x17.ballast.v1.CalendarCapR\fcalendarCaps\x12\x12\n" +
+	"\x04only\x18\x04 \x03(\tR\x04only\"h\n" +
+	"\bAddExtra\x12\x18\n" +
+	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
+	"\x06period\x18\x02 \x01(\tR\x06period\x12\x16\n" +
+	"\x06amount\x18\x03 \x01(\x03R\x06amount\x12\x12\n" +
+	"\x04only\x18\x04 \x03(\tR\x04only\";\n" +
 	"\vVelocityCap\x12\x16\n" +
 	"\x06window\x18\x01 \x01(\x03R\x06window\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\x03R\x05limit\"j\n" +
@@ -3367,12 +3921,13 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\aReverse\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\x03R\x06amount\x12\x19\n" +
-	"\bin_parts\x18\x03 \x01(\bR\ainParts\"m\n" +
+	"\bin_parts\x18\x03 \x01(\bR\ainParts\"\x8a\x01\n" +
 	"\x04Hold\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\x03R\x06amount\x12\x18\n" +
 	"\atimeout\x18\x03 \x01(\x03R\atimeout\x12\x19\n" +
-	"\bin_parts\x18\x04 \x01(\bR\ainParts\"\xb1\x01\n" +
+	"\bin_parts\x18\x04 \x01(\bR\ainParts\x12\x1b\n" +
+	"\tno_grants\x18\x05 \x01(\bR\bnoGrants\"\xb1\x01\n" +
 	"\vCaptureHold\x12\x12\n" +
 	"\x04hold\x18\x01 \x01(\tR\x04hold\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\x03R\x06amount\x12%\n" +
@@ -3415,13 +3970,14 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\vSettleTopUp\x12\x15\n" +
 	"\x06top_up\x18\x01 \x01(\tR\x05topUp\x122\n" +
 	"\aoutcome\x18\x02 \x01(\x0e2\x18.ballast.v1.TopUpOutcomeR\aoutcome\x12\x14\n" +
-	"\x05lease\x18\x03 \x01(\rR\x05lease\"\x90\x01\n" +
+	"\x05lease\x18\x03 \x01(\rR\x05lease\"\xa8\x01\n" +
 	"\vCalendarCap\x12\x16\n" +
 	"\x06period\x18\x01 \x01(\tR\x06period\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\x03R\x05limit\x12\x1a\n" +
 	"\btimezone\x18\x03 \x01(\tR\btimezone\x12\x12\n" +
 	"\x04from\x18\x04 \x01(\tR\x04from\x12#\n" +
-	"\ralert_percent\x18\x05 \x01(\rR\falertPercent\"\xbf\x01\n" +
+	"\ralert_percent\x18\x05 \x01(\rR\falertPercent\x12\x16\n" +
+	"\x06alerts\x18\x06 \x03(\rR\x06alerts\"\xc5\x02\n" +
 	"\vCreateGrant\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\x03R\x06amount\x12\x1d\n" +
@@ -3430,16 +3986,25 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\n" +
 	"expires_at\x18\x04 \x01(\x03R\texpiresAt\x12\x1f\n" +
 	"\bpriority\x18\x05 \x01(\rH\x00R\bpriority\x88\x01\x01\x12\x12\n" +
-	"\x04free\x18\x06 \x01(\bR\x04freeB\v\n" +
-	"\t_priority\"a\n" +
+	"\x04free\x18\x06 \x01(\bR\x04free\x12\x19\n" +
+	"\x05price\x18\a \x01(\x03H\x01R\x05price\x88\x01\x01\x12\x1a\n" +
+	"\bcurrency\x18\b \x01(\tR\bcurrency\x12\x12\n" +
+	"\x04only\x18\t \x03(\tR\x04only\x12\x1b\n" +
+	"\tstarts_at\x18\n" +
+	" \x01(\x03R\bstartsAt\x12\x12\n" +
+	"\x04warn\x18\v \x01(\x03R\x04warnB\v\n" +
+	"\t_priorityB\b\n" +
+	"\x06_price\"a\n" +
 	"\vExtendGrant\x12\x14\n" +
 	"\x05grant\x18\x01 \x01(\tR\x05grant\x12\x1d\n" +
 	"\n" +
 	"expires_in\x18\x02 \x01(\x03R\texpiresIn\x12\x1d\n" +
 	"\n" +
-	"expires_at\x18\x03 \x01(\x03R\texpiresAt\"#\n" +
+	"expires_at\x18\x03 \x01(\x03R\texpiresAt\"K\n" +
 	"\vRevokeGrant\x12\x14\n" +
-	"\x05grant\x18\x01 \x01(\tR\x05grant\"\x9e\x02\n" +
+	"\x05grant\x18\x01 \x01(\tR\x05grant\x12\x1b\n" +
+	"\x06amount\x18\x02 \x01(\x03H\x00R\x06amount\x88\x01\x01B\t\n" +
+	"\a_amount\"\x9a\x04\n" +
 	"\fSetAllowance\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x10\n" +
 	"\x03off\x18\x02 \x01(\bR\x03off\x12\x16\n" +
@@ -3452,8 +4017,33 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\bpriority\x18\t \x01(\rH\x00R\bpriority\x88\x01\x01\x12\x12\n" +
 	"\x04free\x18\n" +
 	" \x01(\bR\x04free\x12\x10\n" +
-	"\x03now\x18\v \x01(\bR\x03nowB\v\n" +
-	"\t_priority\"\xbf\x03\n" +
+	"\x03now\x18\v \x01(\bR\x03now\x12\x19\n" +
+	"\x05price\x18\f \x01(\x03H\x01R\x05price\x88\x01\x01\x12\x1f\n" +
+	"\bcurrency\x18\r \x01(\tH\x02R\bcurrency\x88\x01\x01\x12\x17\n" +
+	"\x04name\x18\x0e \x01(\tH\x03R\x04name\x88\x01\x01\x12\x12\n" +
+	"\x04only\x18\x0f \x03(\tR\x04only\x12 \n" +
+	"\tall_codes\x18\x10 \x01(\bH\x04R\ballCodes\x88\x01\x01\x12\x16\n" +
+	"\x06alerts\x18\x11 \x03(\rR\x06alerts\x12\x1d\n" +
+	"\aprorate\x18\x12 \x01(\bH\x05R\aprorate\x88\x01\x01B\v\n" +
+	"\t_priorityB\b\n" +
+	"\x06_priceB\v\n" +
+	"\t_currencyB\a\n" +
+	"\x05_nameB\f\n" +
+	"\n" +
+	"_all_codesB\n" +
+	"\n" +
+	"\b_prorate\"L\n" +
+	"\x06Payout\x12\x18\n" +
+	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
+	"\x06amount\x18\x02 \x01(\x03R\x06amount\x12\x10\n" +
+	"\x03all\x18\x03 \x01(\bR\x03all\"\x80\x01\n" +
+	"\n" +
+	"Chargeback\x12\x1a\n" +
+	"\apayment\x18\x01 \x01(\tH\x00R\apayment\x12\x1c\n" +
+	"\bsequence\x18\x02 \x01(\x04H\x00R\bsequence\x12\x16\n" +
+	"\x06amount\x18\x03 \x01(\x03R\x06amount\x12\x1a\n" +
+	"\bcurrency\x18\x04 \x01(\tR\bcurrencyB\x04\n" +
+	"\x02of\"\xba\x04\n" +
 	"\x06Result\x12*\n" +
 	"\x04code\x18\x01 \x01(\x0e2\x16.ballast.v1.ResultCodeR\x04code\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x12\x18\n" +
@@ -3470,18 +4060,26 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\aversion\x18\f \x01(\x04R\aversion\x12\x1f\n" +
 	"\vanswered_at\x18\r \x01(\x03R\n" +
 	"answeredAt\x12)\n" +
-	"\x03cap\x18\x0e \x01(\v2\x17.ballast.v1.RefusingCapR\x03cap\"\x88\x01\n" +
+	"\x03cap\x18\x0e \x01(\v2\x17.ballast.v1.RefusingCapR\x03cap\x12#\n" +
+	"\n" +
+	"restricted\x18\x0f \x01(\x03H\x00R\n" +
+	"restricted\x88\x01\x01\x12/\n" +
+	"\x11next_allowance_at\x18\x10 \x01(\x03H\x01R\x0fnextAllowanceAt\x88\x01\x01B\r\n" +
+	"\v_restrictedB\x14\n" +
+	"\x12_next_allowance_at\"\xaa\x01\n" +
 	"\vRefusingCap\x12\x14\n" +
 	"\x05limit\x18\x01 \x01(\x03R\x05limit\x12\x16\n" +
 	"\x06period\x18\x02 \x01(\tR\x06period\x12\x1a\n" +
 	"\btimezone\x18\x03 \x01(\tR\btimezone\x12\x16\n" +
 	"\x06window\x18\x04 \x01(\x03R\x06window\x12\x17\n" +
-	"\aroom_at\x18\x05 \x01(\x03R\x06roomAt*\x85\x01\n" +
+	"\aroom_at\x18\x05 \x01(\x03R\x06roomAt\x12\x17\n" +
+	"\x04code\x18\x06 \x01(\rH\x00R\x04code\x88\x01\x01B\a\n" +
+	"\x05_code*\x85\x01\n" +
 	"\fTopUpOutcome\x12\x1e\n" +
 	"\x1aTOP_UP_OUTCOME_UNSPECIFIED\x10\x00\x12\x1c\n" +
 	"\x18TOP_UP_OUTCOME_SUCCEEDED\x10\x01\x12\x1b\n" +
 	"\x17TOP_UP_OUTCOME_DECLINED\x10\x02\x12\x1a\n" +
-	"\x16TOP_UP_OUTCOME_UNKNOWN\x10\x03*\xa3\v\n" +
+	"\x16TOP_UP_OUTCOME_UNKNOWN\x10\x03*\xc7\r\n" +
 	"\n" +
 	"ResultCode\x12\x1b\n" +
 	"\x17RESULT_CODE_UNSPECIFIED\x10\x00\x12\x17\n" +
@@ -3531,7 +4129,16 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\x19RESULT_CODE_SPENDS_GRANTS\x10+\x12\x1a\n" +
 	"\x16RESULT_CODE_HAS_PARENT\x10,\x12\x1c\n" +
 	"\x18RESULT_CODE_HAS_CHILDREN\x10-\x12\x1f\n" +
-	"\x1bRESULT_CODE_TOO_MANY_LEVELS\x10.B9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
+	"\x1bRESULT_CODE_TOO_MANY_LEVELS\x10.\x12\x1d\n" +
+	"\x19RESULT_CODE_EXCEEDS_GRANT\x10/\x12\x1d\n" +
+	"\x19RESULT_CODE_NOT_A_PAYMENT\x100\x12\x1f\n" +
+	"\x1bRESULT_CODE_EXCEEDS_PAYMENT\x101\x12!\n" +
+	"\x1dRESULT_CODE_CURRENCY_MISMATCH\x102\x12\x1c\n" +
+	"\x18RESULT_CODE_PRICE_NEEDED\x103\x12!\n" +
+	"\x1dRESULT_CODE_RESTRICTED_CREDIT\x104\x12#\n" +
+	"\x1fRESULT_CODE_TOO_MANY_ALLOWANCES\x105\x12\x1b\n" +
+	"\x17RESULT_CODE_UNKNOWN_CAP\x106\x12\x1d\n" +
+	"\x19RESULT_CODE_TOO_MANY_CAPS\x107B9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
 
 var (
 	file_ballast_v1_operation_proto_rawDescOnce sync.Once
@@ -3546,7 +4153,7 @@ func file_ballast_v1_operation_proto_rawDescGZIP() []byte {
 }
 
 var file_ballast_v1_operation_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_ballast_v1_operation_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
+var file_ballast_v1_operation_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
 var file_ballast_v1_operation_proto_goTypes = []any{
 	(TopUpOutcome)(0),      // 0: ballast.v1.TopUpOutcome
 	(ResultCode)(0),        // 1: ballast.v1.ResultCode
@@ -3560,26 +4167,29 @@ var file_ballast_v1_operation_proto_goTypes = []any{
 	(*SetFrozen)(nil),      // 9: ballast.v1.SetFrozen
 	(*CloseAccount)(nil),   // 10: ballast.v1.CloseAccount
 	(*SetVelocity)(nil),    // 11: ballast.v1.SetVelocity
-	(*VelocityCap)(nil),    // 12: ballast.v1.VelocityCap
-	(*SetLowBalance)(nil),  // 13: ballast.v1.SetLowBalance
-	(*TransferUpTo)(nil),   // 14: ballast.v1.TransferUpTo
-	(*BoundedChange)(nil),  // 15: ballast.v1.BoundedChange
-	(*Reverse)(nil),        // 16: ballast.v1.Reverse
-	(*Hold)(nil),           // 17: ballast.v1.Hold
-	(*CaptureHold)(nil),    // 18: ballast.v1.CaptureHold
-	(*VoidHold)(nil),       // 19: ballast.v1.VoidHold
-	(*ExtendHold)(nil),     // 20: ballast.v1.ExtendHold
-	(*SetTopUpPolicy)(nil), // 21: ballast.v1.SetTopUpPolicy
-	(*TopUpCount)(nil),     // 22: ballast.v1.TopUpCount
-	(*LeaseTopUp)(nil),     // 23: ballast.v1.LeaseTopUp
-	(*SettleTopUp)(nil),    // 24: ballast.v1.SettleTopUp
-	(*CalendarCap)(nil),    // 25: ballast.v1.CalendarCap
-	(*CreateGrant)(nil),    // 26: ballast.v1.CreateGrant
-	(*ExtendGrant)(nil),    // 27: ballast.v1.ExtendGrant
-	(*RevokeGrant)(nil),    // 28: ballast.v1.RevokeGrant
-	(*SetAllowance)(nil),   // 29: ballast.v1.SetAllowance
-	(*Result)(nil),         // 30: ballast.v1.Result
-	(*RefusingCap)(nil),    // 31: ballast.v1.RefusingCap
+	(*AddExtra)(nil),       // 12: ballast.v1.AddExtra
+	(*VelocityCap)(nil),    // 13: ballast.v1.VelocityCap
+	(*SetLowBalance)(nil),  // 14: ballast.v1.SetLowBalance
+	(*TransferUpTo)(nil),   // 15: ballast.v1.TransferUpTo
+	(*BoundedChange)(nil),  // 16: ballast.v1.BoundedChange
+	(*Reverse)(nil),        // 17: ballast.v1.Reverse
+	(*Hold)(nil),           // 18: ballast.v1.Hold
+	(*CaptureHold)(nil),    // 19: ballast.v1.CaptureHold
+	(*VoidHold)(nil),       // 20: ballast.v1.VoidHold
+	(*ExtendHold)(nil),     // 21: ballast.v1.ExtendHold
+	(*SetTopUpPolicy)(nil), // 22: ballast.v1.SetTopUpPolicy
+	(*TopUpCount)(nil),     // 23: ballast.v1.TopUpCount
+	(*LeaseTopUp)(nil),     // 24: ballast.v1.LeaseTopUp
+	(*SettleTopUp)(nil),    // 25: ballast.v1.SettleTopUp
+	(*CalendarCap)(nil),    // 26: ballast.v1.CalendarCap
+	(*CreateGrant)(nil),    // 27: ballast.v1.CreateGrant
+	(*ExtendGrant)(nil),    // 28: ballast.v1.ExtendGrant
+	(*RevokeGrant)(nil),    // 29: ballast.v1.RevokeGrant
+	(*SetAllowance)(nil),   // 30: ballast.v1.SetAllowance
+	(*Payout)(nil),         // 31: ballast.v1.Payout
+	(*Chargeback)(nil),     // 32: ballast.v1.Chargeback
+	(*Result)(nil),         // 33: ballast.v1.Result
+	(*RefusingCap)(nil),    // 34: ballast.v1.RefusingCap
 }
 var file_ballast_v1_operation_proto_depIdxs = []int32{
 	3,  // 0: ballast.v1.Operation.credit:type_name -> ballast.v1.Credit
@@ -3591,33 +4201,36 @@ var file_ballast_v1_operation_proto_depIdxs = []int32{
 	9,  // 6: ballast.v1.Operation.set_frozen:type_name -> ballast.v1.SetFrozen
 	10, // 7: ballast.v1.Operation.close_account:type_name -> ballast.v1.CloseAccount
 	11, // 8: ballast.v1.Operation.set_velocity:type_name -> ballast.v1.SetVelocity
-	14, // 9: ballast.v1.Operation.transfer_up_to:type_name -> ballast.v1.TransferUpTo
-	16, // 10: ballast.v1.Operation.reverse:type_name -> ballast.v1.Reverse
-	13, // 11: ballast.v1.Operation.set_low_balance:type_name -> ballast.v1.SetLowBalance
-	15, // 12: ballast.v1.Operation.bounded_change:type_name -> ballast.v1.BoundedChange
-	17, // 13: ballast.v1.Operation.hold:type_name -> ballast.v1.Hold
-	18, // 14: ballast.v1.Operation.capture_hold:type_name -> ballast.v1.CaptureHold
-	19, // 15: ballast.v1.Operation.void_hold:type_name -> ballast.v1.VoidHold
-	20, // 16: ballast.v1.Operation.extend_hold:type_name -> ballast.v1.ExtendHold
-	21, // 17: ballast.v1.Operation.set_top_up_policy:type_name -> ballast.v1.SetTopUpPolicy
-	23, // 18: ballast.v1.Operation.lease_top_up:type_name -> ballast.v1.LeaseTopUp
-	24, // 19: ballast.v1.Operation.settle_top_up:type_name -> ballast.v1.SettleTopUp
-	26, // 20: ballast.v1.Operation.create_grant:type_name -> ballast.v1.CreateGrant
-	27, // 21: ballast.v1.Operation.extend_grant:type_name -> ballast.v1.ExtendGrant
-	28, // 22: ballast.v1.Operation.revoke_grant:type_name -> ballast.v1.RevokeGrant
-	29, // 23: ballast.v1.Operation.set_allowance:type_name -> ballast.v1.SetAllowance
-	12, // 24: ballast.v1.SetVelocity.caps:type_name -> ballast.v1.VelocityCap
-	25, // 25: ballast.v1.SetVelocity.calendar_caps:type_name -> ballast.v1.CalendarCap
-	22, // 26: ballast.v1.SetTopUpPolicy.count_cap:type_name -> ballast.v1.TopUpCount
-	12, // 27: ballast.v1.SetTopUpPolicy.sum_cap:type_name -> ballast.v1.VelocityCap
-	0,  // 28: ballast.v1.SettleTopUp.outcome:type_name -> ballast.v1.TopUpOutcome
-	1,  // 29: ballast.v1.Result.code:type_name -> ballast.v1.ResultCode
-	31, // 30: ballast.v1.Result.cap:type_name -> ballast.v1.RefusingCap
-	31, // [31:31] is the sub-list for method output_type
-	31, // [31:31] is the sub-list for method input_type
-	31, // [31:31] is the sub-list for extension type_name
-	31, // [31:31] is the sub-list for extension extendee
-	0,  // [0:31] is the sub-list for field type_name
+	15, // 9: ballast.v1.Operation.transfer_up_to:type_name -> ballast.v1.TransferUpTo
+	17, // 10: ballast.v1.Operation.reverse:type_name -> ballast.v1.Reverse
+	14, // 11: ballast.v1.Operation.set_low_balance:type_name -> ballast.v1.SetLowBalance
+	16, // 12: ballast.v1.Operation.bounded_change:type_name -> ballast.v1.BoundedChange
+	18, // 13: ballast.v1.Operation.hold:type_name -> ballast.v1.Hold
+	19, // 14: ballast.v1.Operation.capture_hold:type_name -> ballast.v1.CaptureHold
+	20, // 15: ballast.v1.Operation.void_hold:type_name -> ballast.v1.VoidHold
+	21, // 16: ballast.v1.Operation.extend_hold:type_name -> ballast.v1.ExtendHold
+	22, // 17: ballast.v1.Operation.set_top_up_policy:type_name -> ballast.v1.SetTopUpPolicy
+	24, // 18: ballast.v1.Operation.lease_top_up:type_name -> ballast.v1.LeaseTopUp
+	25, // 19: ballast.v1.Operation.settle_top_up:type_name -> ballast.v1.SettleTopUp
+	27, // 20: ballast.v1.Operation.create_grant:type_name -> ballast.v1.CreateGrant
+	28, // 21: ballast.v1.Operation.extend_grant:type_name -> ballast.v1.ExtendGrant
+	29, // 22: ballast.v1.Operation.revoke_grant:type_name -> ballast.v1.RevokeGrant
+	30, // 23: ballast.v1.Operation.set_allowance:type_name -> ballast.v1.SetAllowance
+	31, // 24: ballast.v1.Operation.payout:type_name -> ballast.v1.Payout
+	32, // 25: ballast.v1.Operation.chargeback:type_name -> ballast.v1.Chargeback
+	12, // 26: ballast.v1.Operation.add_extra:type_name -> ballast.v1.AddExtra
+	13, // 27: ballast.v1.SetVelocity.caps:type_name -> ballast.v1.VelocityCap
+	26, // 28: ballast.v1.SetVelocity.calendar_caps:type_name -> ballast.v1.CalendarCap
+	23, // 29: ballast.v1.SetTopUpPolicy.count_cap:type_name -> ballast.v1.TopUpCount
+	13, // 30: ballast.v1.SetTopUpPolicy.sum_cap:type_name -> ballast.v1.VelocityCap
+	0,  // 31: ballast.v1.SettleTopUp.outcome:type_name -> ballast.v1.TopUpOutcome
+	1,  // 32: ballast.v1.Result.code:type_name -> ballast.v1.ResultCode
+	34, // 33: ballast.v1.Result.cap:type_name -> ballast.v1.RefusingCap
+	34, // [34:34] is the sub-list for method output_type
+	34, // [34:34] is the sub-list for method input_type
+	34, // [34:34] is the sub-list for extension type_name
+	34, // [34:34] is the sub-list for extension extendee
+	0,  // [0:34] is the sub-list for field type_name
 }
 
 func init() { file_ballast_v1_operation_proto_init() }
@@ -3650,18 +4263,28 @@ func file_ballast_v1_operation_proto_init() {
 		(*Operation_ExtendGrant)(nil),
 		(*Operation_RevokeGrant)(nil),
 		(*Operation_SetAllowance)(nil),
+		(*Operation_Payout)(nil),
+		(*Operation_Chargeback)(nil),
+		(*Operation_AddExtra)(nil),
 	}
 	file_ballast_v1_operation_proto_msgTypes[5].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[6].OneofWrappers = []any{}
-	file_ballast_v1_operation_proto_msgTypes[24].OneofWrappers = []any{}
+	file_ballast_v1_operation_proto_msgTypes[25].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[27].OneofWrappers = []any{}
+	file_ballast_v1_operation_proto_msgTypes[28].OneofWrappers = []any{}
+	file_ballast_v1_operation_proto_msgTypes[30].OneofWrappers = []any{
+		(*Chargeback_Payment)(nil),
+		(*Chargeback_Sequence)(nil),
+	}
+	file_ballast_v1_operation_proto_msgTypes[31].OneofWrappers = []any{}
+	file_ballast_v1_operation_proto_msgTypes[32].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ballast_v1_operation_proto_rawDesc), len(file_ballast_v1_operation_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   30,
+			NumMessages:   33,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -189,10 +189,19 @@ type Sums struct {
 	Refunded int64 `protobuf:"varint,7,opt,name=refunded,proto3" json:"refunded,omitempty"`
 	// What was left of grants when they ended.
 	Expired int64 `protobuf:"varint,8,opt,name=expired,proto3" json:"expired,omitempty"`
-	// Credit that was taken back: revoked grants, and reversals of credits.
+	// Credit that was taken back: revoked grants, reversals of credits, payouts and chargebacks.
 	Revoked int64 `protobuf:"varint,9,opt,name=revoked,proto3" json:"revoked,omitempty"`
 	// The posted balance at the end of the period.
-	Closing       int64 `protobuf:"varint,10,opt,name=closing,proto3" json:"closing,omitempty"`
+	Closing int64 `protobuf:"varint,10,opt,name=closing,proto3" json:"closing,omitempty"`
+	// How much of `revoked` was paid out, less reversed payouts. Absent: 0.
+	PaidOut *int64 `protobuf:"varint,11,opt,name=paid_out,json=paidOut,proto3,oneof" json:"paid_out,omitempty"`
+	// How much of `revoked` was charged back, less reversed chargebacks. Absent: 0.
+	ChargedBack *int64 `protobuf:"varint,12,opt,name=charged_back,json=chargedBack,proto3,oneof" json:"charged_back,omitempty"`
+	// What customers owed before the period: the sum of their balances below 0, without its sign.
+	// Absent: 0, or these are sums by code, child or day.
+	OpeningOwed *int64 `protobuf:"varint,13,opt,name=opening_owed,json=openingOwed,proto3,oneof" json:"opening_owed,omitempty"`
+	// The same at the end of the period. What customers have is `closing` plus this.
+	ClosingOwed   *int64 `protobuf:"varint,14,opt,name=closing_owed,json=closingOwed,proto3,oneof" json:"closing_owed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -293,6 +302,34 @@ func (x *Sums) GetRevoked() int64 {
 func (x *Sums) GetClosing() int64 {
 	if x != nil {
 		return x.Closing
+	}
+	return 0
+}
+
+func (x *Sums) GetPaidOut() int64 {
+	if x != nil && x.PaidOut != nil {
+		return *x.PaidOut
+	}
+	return 0
+}
+
+func (x *Sums) GetChargedBack() int64 {
+	if x != nil && x.ChargedBack != nil {
+		return *x.ChargedBack
+	}
+	return 0
+}
+
+func (x *Sums) GetOpeningOwed() int64 {
+	if x != nil && x.OpeningOwed != nil {
+		return *x.OpeningOwed
+	}
+	return 0
+}
+
+func (x *Sums) GetClosingOwed() int64 {
+	if x != nil && x.ClosingOwed != nil {
+		return *x.ClosingOwed
 	}
 	return 0
 }
@@ -1222,7 +1259,9 @@ type AccountBalance struct {
 	// Its parent, if it has one. Its balance is then 0.
 	Parent string `protobuf:"bytes,6,opt,name=parent,proto3" json:"parent,omitempty"`
 	// True: one of the ledger's own accounts.
-	System        bool `protobuf:"varint,7,opt,name=system,proto3" json:"system,omitempty"`
+	System bool `protobuf:"varint,7,opt,name=system,proto3" json:"system,omitempty"`
+	// The part of `posted` that was left of credit for certain codes. Absent: none.
+	Restricted    *int64 `protobuf:"varint,8,opt,name=restricted,proto3,oneof" json:"restricted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1304,6 +1343,13 @@ func (x *AccountBalance) GetSystem() bool {
 		return x.System
 	}
 	return false
+}
+
+func (x *AccountBalance) GetRestricted() int64 {
+	if x != nil && x.Restricted != nil {
+		return *x.Restricted
+	}
+	return 0
 }
 
 // GetUsageRequest selects an account and a period.
@@ -1501,7 +1547,7 @@ const file_ballast_v1_report_proto_rawDesc = "" +
 	"\btimezone\x18\x03 \x01(\tR\btimezone\x12%\n" +
 	"\x02by\x18\x04 \x01(\x0e2\x15.ballast.v1.TimeBasisR\x02by\x12\x14\n" +
 	"\x05month\x18\x05 \x01(\tR\x05month\x12\x10\n" +
-	"\x03day\x18\x06 \x01(\tR\x03day\"\xa1\x02\n" +
+	"\x03day\x18\x06 \x01(\tR\x03day\"\xf9\x03\n" +
 	"\x04Sums\x12\x18\n" +
 	"\aopening\x18\x01 \x01(\x03R\aopening\x12\x17\n" +
 	"\apaid_in\x18\x02 \x01(\x03R\x06paidIn\x12\x18\n" +
@@ -1513,7 +1559,15 @@ const file_ballast_v1_report_proto_rawDesc = "" +
 	"\aexpired\x18\b \x01(\x03R\aexpired\x12\x18\n" +
 	"\arevoked\x18\t \x01(\x03R\arevoked\x12\x18\n" +
 	"\aclosing\x18\n" +
-	" \x01(\x03R\aclosing\"\xa3\x01\n" +
+	" \x01(\x03R\aclosing\x12\x1e\n" +
+	"\bpaid_out\x18\v \x01(\x03H\x00R\apaidOut\x88\x01\x01\x12&\n" +
+	"\fcharged_back\x18\f \x01(\x03H\x01R\vchargedBack\x88\x01\x01\x12&\n" +
+	"\fopening_owed\x18\r \x01(\x03H\x02R\vopeningOwed\x88\x01\x01\x12&\n" +
+	"\fclosing_owed\x18\x0e \x01(\x03H\x03R\vclosingOwed\x88\x01\x01B\v\n" +
+	"\t_paid_outB\x0f\n" +
+	"\r_charged_backB\x0f\n" +
+	"\r_opening_owedB\x0f\n" +
+	"\r_closing_owed\"\xa3\x01\n" +
 	"\vAccountSums\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06parent\x18\x02 \x01(\tR\x06parent\x12\x16\n" +
@@ -1592,7 +1646,7 @@ const file_ballast_v1_report_proto_rawDesc = "" +
 	"\x04head\x18\x01 \x01(\v2\x16.ballast.v1.ReportHeadR\x04head\x126\n" +
 	"\bbalances\x18\x02 \x03(\v2\x1a.ballast.v1.AccountBalanceR\bbalances\x12\x17\n" +
 	"\x04rows\x18\x03 \x01(\x04H\x00R\x04rows\x88\x01\x01B\a\n" +
-	"\x05_rows\"\xb4\x01\n" +
+	"\x05_rows\"\xe8\x01\n" +
 	"\x0eAccountBalance\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12\x14\n" +
@@ -1600,7 +1654,11 @@ const file_ballast_v1_report_proto_rawDesc = "" +
 	"\x06posted\x18\x04 \x01(\x03R\x06posted\x12\x12\n" +
 	"\x04free\x18\x05 \x01(\x03R\x04free\x12\x16\n" +
 	"\x06parent\x18\x06 \x01(\tR\x06parent\x12\x16\n" +
-	"\x06system\x18\a \x01(\bR\x06system\"\x92\x01\n" +
+	"\x06system\x18\a \x01(\bR\x06system\x12#\n" +
+	"\n" +
+	"restricted\x18\b \x01(\x03H\x00R\n" +
+	"restricted\x88\x01\x01B\r\n" +
+	"\v_restricted\"\x92\x01\n" +
 	"\x0fGetUsageRequest\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12*\n" +
 	"\x06period\x18\x02 \x01(\v2\x12.ballast.v1.PeriodR\x06period\x129\n" +
@@ -1711,8 +1769,10 @@ func file_ballast_v1_report_proto_init() {
 		return
 	}
 	file_ballast_v1_money_proto_init()
+	file_ballast_v1_report_proto_msgTypes[1].OneofWrappers = []any{}
 	file_ballast_v1_report_proto_msgTypes[9].OneofWrappers = []any{}
 	file_ballast_v1_report_proto_msgTypes[11].OneofWrappers = []any{}
+	file_ballast_v1_report_proto_msgTypes[12].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -21,8 +21,9 @@ export class BallastError extends Error {
     super(details.detail, options);
     Object.defineProperty(this, "name", { value: new.target.name, writable: true, configurable: true });
     this.code = details.code;
-    const { status, operation: id, field, account, asked, available, attempt, cap, oldest_sequence } = details;
-    for (const [name, value] of Object.entries({ status, id, field, account, asked, available, attempt, cap, oldest_sequence })) {
+    const { status, operation: id, field, account, asked, available, attempt, cap, next_allowance_at, oldest_sequence } = details;
+    const told = { status, id, field, account, asked, available, attempt, cap, next_allowance_at, oldest_sequence };
+    for (const [name, value] of Object.entries(told)) {
       if (value !== undefined) Object.assign(this, { [name]: value });
     }
   }
@@ -40,6 +41,8 @@ export class RefusedError extends BallastError {
   declare readonly attempt?: number;
   /** The cap that refused, and when it has room again. */
   declare readonly cap?: RefusingCap;
+  /** If funds were lacking, when an allowance next brings credit that could pay. */
+  declare readonly next_allowance_at?: string;
 }
 
 /** Nothing of this call took effect. An earlier call with the same id may have. */

@@ -30,6 +30,12 @@ export class Call {
     this.#waitMs = Math.min(timeoutMs / 4, firstWaitMs);
   }
 
+  /** Lets one try take all the time. A report may take minutes, and another try would begin it again. */
+  patiently(): this {
+    this.#waitMs = Infinity;
+    return this;
+  }
+
   /**
    * Returns a success or a recorded refusal, and throws for all else.
    *

@@ -37,7 +37,9 @@ export class Transport {
   }
 
   async read<T>(path: string, fields: Fields): Promise<T> {
-    return this.#send(new Call(this.#members, this.#timeoutMs), { path: checkPath(path + encodeQuery(fields)) });
+    const call = new Call(this.#members, this.#timeoutMs);
+    const isReport = /\/ledgers\/[^/]+\/(report|revenue)$/.test(path);
+    return this.#send(isReport ? call.patiently() : call, { path: checkPath(path + encodeQuery(fields)) });
   }
 
   /** Makes a change that is safe to repeat without an id. */

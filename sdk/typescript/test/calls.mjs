@@ -132,6 +132,49 @@ test("the clock for tests ends a grant", async () => {
   assert.equal((await ballast.getPastBalance(account, { time: new Date(expires_at - 1) })).posted, "105.00");
 });
 
+test("a pack is sold, used and disputed, and the cash is paid out", async () => {
+  const account = await funded();
+  const { operation: pack } = await ballast.createGrant(account, "100.00", { price: "8000", currency: "JPY" });
+  await ballast.debit(account, "30.00");
+  await assert.rejects(ballast.revokeGrant(pack, { amount: "70.01" }), library.ExceedsGrantError);
+  assert.equal((await ballast.getGrant(pack)).deferred, "5600");
+  assert.equal((await ballast.chargeback({ payment: pack, amount: "8000", currency: "JPY" })).posted, "70.00");
+  await assert.rejects(ballast.payout(account), InvalidRequestError);
+  assert.equal((await ballast.payout(account, { all: true })).amount, "70.00");
+  const { currencies } = await ballast.getRevenue("usd", { accounts: [account] });
+  assert.deepEqual(
+    currencies.map(({ currency, sold, earned, returned }) => [currency, sold, earned, returned]),
+    [["USD", "100.00", "30.00", "70.00"], ["JPY", "8000", "0", "8000"]],
+  );
+  assert.equal((await ballast.getReport("usd", { accounts: [account] })).accounts[0].sums.charged_back, "100.00");
+});
+
+test("an allowance pays for its code, and then the wallet does", async () => {
+  const account = await funded();
+  await ballast.setAllowance(account, { amount: "20.00", every: "month", name: "images", only: ["31"], alerts: [80] });
+  const { allowances } = await ballast.listAllowances(account);
+  assert.deepEqual(allowances.map(({ allowance, credit }) => [allowance.name, credit]), [["images", "20.00"]]);
+  await assert.rejects(ballast.debit(account, "120.01", { code: 31 }), { next_allowance_at: allowances[0].renews_at });
+  const { posted, available, restricted } = await ballast.debit(account, "15.00", { code: 31 });
+  assert.deepEqual([posted, available, restricted], ["105.00", "100.00", "5.00"]);
+  const { operation: hold } = await ballast.createHold(account, "1.00", { code: 31 });
+  await assert.rejects(ballast.captureHold(hold, { code: 32 }), library.RestrictedCreditError);
+});
+
+test("a cap counts only its codes, and gets extra room", async () => {
+  const account = await funded();
+  const cap = { period: "year", limit: "5.00", alerts: [50, 100] };
+  await ballast.setCaps(account, { only: ["41"], calendar_caps: [cap] });
+  await ballast.debit(account, "6.00");
+  await assert.rejects(ballast.debit(account, "6.00", { code: 41 }), (error) => error.cap.code === 41);
+  await assert.rejects(ballast.addExtra(account, "year", "1.00"), library.UnknownCapError);
+  await ballast.addExtra(account, "year", "1.00", { only: ["41"] });
+  await ballast.debit(account, "6.00", { code: 41 });
+  const [{ only, calendar_caps: [use] }] = (await ballast.getAccount(account)).code_caps;
+  assert.deepEqual([only, use.used, use.extra, use.cap.alerts], [["41"], "6.00", "1.00", [50, 100]]);
+  for await (const spender of ballast.listSpenders(account)) assert.fail(spender.account);
+});
+
 test("codes have names, and usage is summed by them", async () => {
   const account = await funded();
   assert.deepEqual(await ballast.nameCode("usd", 101, "chat"), { code: 101, name: "chat", former_names: [] });

@@ -69,12 +69,14 @@ test("without any doubt, an error says not done", async (t) => {
   assert.ok((await debits(new Ballast({ url: revoked.url }), "a", 3)).every(({ reason }) => reason instanceof AuthenticationError));
   assert.equal(revoked.seen.length, 1);
 
-  const client = new Ballast({ url: await deadUrl(), timeoutMs: 400 });
   const dropping = await proxy(t, (x) => x.dropAnswer());
-  await Promise.all([
-    assert.rejects(client.debit("a", "1"), (error) => error instanceof UnavailableError && /ECONNREFUSED/.test(error.message)),
-    assert.rejects(new Ballast({ url: dropping.url, timeoutMs: 400 }).getAccount("a"), UnavailableError),
-  ]);
+  await assert.rejects(new Ballast({ url: dropping.url, timeoutMs: 400 }).getAccount("a"), UnavailableError);
+
+  // If this process stalls until a try's time is over, fetch does not say whether it had connected.
+  await until(async () => {
+    const error = await new Ballast({ url: await deadUrl(), timeoutMs: 400 }).debit("a", "1").catch((thrown) => thrown);
+    return error instanceof UnavailableError && /ECONNREFUSED/.test(error.message);
+  });
 });
 
 test("a proxy's 503 leaves the outcome unknown, and a member's 429 or 503 does not", async (t) => {

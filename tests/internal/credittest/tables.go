@@ -3,7 +3,6 @@ package credittest
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/client/amount"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/activity"
 )
 
 // Rows returns the sorted rows of a query. Values are separated by spaces, and nulls are empty.
@@ -55,6 +55,14 @@ func Accounts(t testing.TB, c *client.Client) (all []*ballastv1.Account) {
 
 func money(units int64) string { return amount.Format(units, 2) }
 
+// moneyIn returns an empty text for nil.
+func moneyIn(units *int64, currency string) string {
+	if units == nil {
+		return ""
+	}
+	return amount.Format(*units, activity.ScaleOf(currency, 2))
+}
+
 func row(values ...any) string { return strings.TrimSuffix(fmt.Sprintln(values...), "\n") }
 
 // CheckBalances compares posted and held in the schema ballast with the cluster's.
@@ -82,14 +90,19 @@ func CheckTables(t testing.TB, c *client.Client, connect string) {
 		query string
 		want  []string
 	}{
-		{`SELECT id, parent, coalesce(debt_limit, 0.00), system::text, (floor IS NULL)::text, last_sequence
+		{`SELECT id, parent, coalesce(debt_limit, 0.00), system::text, (floor IS NULL)::text, last_sequence, restricted
 			FROM ballast.accounts`, want.accounts},
 		{`SELECT id, account, priority, free::text, amount, remaining, held, spent, expired, revoked, carried, origin,
-			(extract(epoch FROM created) * 1e6)::bigint, coalesce((extract(epoch FROM expires) * 1e6)::bigint, 0), created_sequence, last_sequence
+			(extract(epoch FROM created) * 1e6)::bigint, coalesce((extract(epoch FROM expires) * 1e6)::bigint, 0), created_sequence, last_sequence,
+			price, currency, CASE WHEN price IS NOT NULL THEN deferred END,
+			array_to_string(only_codes, ','), allowance, coalesce((extract(epoch FROM starts) * 1e6)::bigint, 0), coalesce(waiting, 0.00)
 			FROM ballast.grants WHERE remaining + held > 0 OR expires IS NULL OR created_sequence IN (0` + want.remembered + `)`, want.grants},
-		{`SELECT account, off::text, amount, every, starts, timezone, rollover, coalesce(times, 0), free::text
+		{`SELECT account, off::text, amount, every, starts, timezone, rollover, coalesce(times, 0), free::text, price, currency,
+			name, array_to_string(only_codes, ','), coalesce(alerts[1], 0)
 			FROM ballast.allowances`, want.allowances},
-		{"SELECT account, period, amount, starts, timezone, coalesce(alert_percent, 0) FROM ballast.calendar_caps", want.caps},
+		{`SELECT account, period, amount, starts, timezone, coalesce(alert_percent, 0), cardinality(alerts || '{}'), 0 FROM ballast.calendar_caps
+			UNION ALL SELECT account, period, amount, starts, timezone, coalesce(alert_percent, 0), cardinality(alerts || '{}'), cardinality(codes)
+			FROM ballast.code_caps`, want.caps},
 		{"SELECT id, account, spender, remaining FROM ballast.holds WHERE state = 'open'", want.holds},
 		{`SELECT a.id, e.sequence, e.kind, coalesce(e.due_time_ns, 0) FROM ballast.accounts a
 			JOIN ballast.entries e ON a.id IN (e.debit_account, e.credit_account) OR a.id = ANY (e.spenders) WHERE NOT a.system`, want.statements},
@@ -114,10 +127,14 @@ type expected struct {
 func (x *expected) addAccount(a *ballastv1.Account) {
 	id := a.GetId()
 	last := max(a.GetLastSequence(), 1) // the tables count the ledger's creation for both of its accounts
-	x.accounts = append(x.accounts, row(id, a.GetParent(), money(a.GetDebtLimit()), a.GetSystem(), a.GetSystem(), last))
-	for _, use := range a.GetCalendarCaps() {
-		c := use.GetCap()
-		x.caps = append(x.caps, row(id, c.GetPeriod(), money(c.GetLimit()), c.GetFrom(), cmp.Or(c.GetTimezone(), "UTC"), c.GetAlertPercent()))
+	x.accounts = append(x.accounts, row(id, a.GetParent(), money(a.GetDebtLimit()), a.GetSystem(), a.GetSystem(), last,
+		moneyIn(a.Restricted, "")))
+	for _, list := range activity.CapLists(a) {
+		for _, use := range list.GetCalendarCaps() {
+			c := use.GetCap()
+			x.caps = append(x.caps, row(id, c.GetPeriod(), money(c.GetLimit()), c.GetFrom(), cmp.Or(c.GetTimezone(), "UTC"), c.GetAlertPercent(),
+				len(activity.AlertsOf(c)), len(list.GetOnly())))
+		}
 	}
 	if a.GetSystem() {
 		return
@@ -139,20 +156,22 @@ func (x *expected) addMoney(id string) {
 		must(x.t, err)
 		x.remembered += fmt.Sprint(", ", g.GetFirstSequence())
 		origin := strings.ToLower(strings.TrimPrefix(g.GetOrigin().String(), "GRANT_ORIGIN_"))
-		x.grants = append(x.grants, row(g.GetId(), id, g.GetPriority(), g.GetFree(), money(g.GetAmount()), money(g.GetLeft()),
+		x.grants = append(x.grants, row(g.GetId(), id, g.GetPriority(), g.GetFree(), money(g.GetAmount()-g.GetWaiting()), money(g.GetLeft()),
 			money(g.GetHeld()), money(g.GetSpent()), money(g.GetExpired()), money(g.GetRevoked()), money(g.GetCarried()), origin,
-			g.GetCreated()/1000, g.GetExpiresAt()/1000, g.GetFirstSequence(), g.GetLastSequence()))
+			g.GetCreated()/1000, g.GetExpiresAt()/1000, g.GetFirstSequence(), g.GetLastSequence(),
+			moneyIn(g.Price, g.GetCurrency()), g.GetCurrency(), moneyIn(g.Deferred, g.GetCurrency()),
+			strings.Join(g.GetOnly(), ","), g.GetAllowance(), g.GetStartsAt()/1000, money(g.GetWaiting())))
 	}
 	for h, err := range x.c.ListHolds(ctx, id) {
 		must(x.t, err)
 		x.holds = append(x.holds, row(h.GetId(), id, h.GetSpender(), money(h.GetRemaining())))
 	}
-	answer, err := x.c.GetAllowance(ctx, id)
-	if errors.Is(err, client.ErrNoAllowance) {
-		return
-	}
+	all, err := x.c.ListAllowances(ctx, id)
 	must(x.t, err)
-	a := answer.GetAllowance()
-	x.allowances = append(x.allowances, row(id, a.GetOff(), money(a.GetAmount()), a.GetEvery(), a.GetFrom(), cmp.Or(a.GetTimezone(), "UTC"),
-		money(a.GetRollover()), a.GetTimes(), a.GetFree()))
+	for _, answer := range all {
+		a := answer.GetAllowance()
+		x.allowances = append(x.allowances, row(id, a.GetOff(), money(a.GetAmount()), a.GetEvery(), a.GetFrom(), cmp.Or(a.GetTimezone(), "UTC"),
+			money(a.GetRollover()), a.GetTimes(), a.GetFree(), moneyIn(a.Price, a.GetCurrency()), a.GetCurrency(),
+			a.GetName(), strings.Join(a.GetOnly(), ","), cmp.Or(a.GetAlerts()...)))
+	}
 }

@@ -68,10 +68,11 @@ func cellsOf(attempts []*attempt, truth *Truth) map[string]*cell {
 }
 
 // add adds the next entry. An automatic one belongs to the step before it if that has the same log
-// time.
+// time, unless a refusal wrote it.
 func (c *cell) add(e *ballastv1.Entry, a *attempt) {
 	last := c.steps[len(c.steps)-1]
-	if len(last.entries) > 0 && last.entries[0].GetLogTime() == e.GetLogTime() && (a == nil || a == last.attempt) {
+	follows := a == nil && e.GetRefusingCap() == nil || a != nil && a == last.attempt
+	if len(last.entries) > 0 && last.entries[0].GetLogTime() == e.GetLogTime() && follows {
 		last.entries = append(last.entries, e)
 		return
 	}
@@ -210,14 +211,23 @@ func seenAt(door Door, a *ballastv1.Account) *ballastv1.Account {
 	}
 	seen.Parent, seen.Granted, seen.Floor, seen.Ceiling, seen.DebtLimit = a.GetParent(), a.GetGranted(), a.GetFloor(),
 		a.Ceiling, a.GetDebtLimit()
+	seen.Restricted = a.Restricted
 	seen.Frozen, seen.FrozenCredits, seen.Closed, seen.LowBalance = a.GetFrozen(), a.GetFrozenCredits(), a.GetClosed(), a.GetLowBalance()
 	for _, use := range a.GetCaps() {
 		seen.Caps = append(seen.Caps, &ballastv1.CapUse{Cap: &ballastv1.VelocityCap{Limit: use.GetCap().GetLimit()}, Counted: use.GetCounted()})
 	}
-	for _, use := range a.GetCalendarCaps() {
+	seen.CalendarCaps = withoutTerms(a.GetCalendarCaps())
+	for _, list := range a.GetCodeCaps() {
+		seen.CodeCaps = append(seen.CodeCaps, &ballastv1.CodeCaps{Only: list.GetOnly(), CalendarCaps: withoutTerms(list.GetCalendarCaps())})
+	}
+	return seen
+}
+
+func withoutTerms(uses []*ballastv1.CalendarCapUse) (seen []*ballastv1.CalendarCapUse) {
+	for _, use := range uses {
 		use = proto.CloneOf(use)
 		use.Cap = &ballastv1.CalendarCap{Limit: use.GetCap().GetLimit()}
-		seen.CalendarCaps = append(seen.CalendarCaps, use)
+		seen = append(seen, use)
 	}
 	return seen
 }
@@ -234,7 +244,7 @@ var whenForgotten = map[ballastv1.ResultCode]ballastv1.ResultCode{
 // refuses reports whether the model refuses operations in the state after step i, for this reason.
 func (c *cell) refuses(i int, ops []*ballastv1.Operation, got refusal) bool {
 	books := c.steps[i].books
-	return slices.ContainsFunc(books.Instants(c.lastsUntil(i)), func(at int64) bool {
+	return slices.ContainsFunc(books.Instants(c.lastsUntil(i), ops...), func(at int64) bool {
 		b := books.At(at)
 		for place, op := range ops {
 			if answer := b.Apply(op, 0); answer.Code != applied {

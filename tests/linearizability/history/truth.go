@@ -54,9 +54,11 @@ func automatic(e *ballastv1.Entry) bool {
 	case ballastv1.EntryKind_ENTRY_KIND_HOLD_EXPIRED, ballastv1.EntryKind_ENTRY_KIND_LOW_BALANCE, ballastv1.EntryKind_ENTRY_KIND_CAP_ALERT,
 		ballastv1.EntryKind_ENTRY_KIND_TOP_UP_OPENED, ballastv1.EntryKind_ENTRY_KIND_TOP_UP_CANCELLED,
 		ballastv1.EntryKind_ENTRY_KIND_GRANT_EXPIRED, ballastv1.EntryKind_ENTRY_KIND_GRANT_CARRIED,
-		ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_GRANTED, ballastv1.EntryKind_ENTRY_KIND_DEBT_PAID:
+		ballastv1.EntryKind_ENTRY_KIND_GRANT_STARTED, ballastv1.EntryKind_ENTRY_KIND_GRANT_ENDING,
+		ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_ALERT,
+		ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_GRANTED, ballastv1.EntryKind_ENTRY_KIND_DEBT_PAID, ballastv1.EntryKind_ENTRY_KIND_CAP_REFUSED:
 		return true
-	case ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED: // of money that came back to the grant
+	case ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED: // of money that came back to the grant, or by prorating
 		return e.GetCaller() == "system"
 	default:
 		return false
@@ -161,7 +163,11 @@ func (t *Truth) forgotten(a *attempt) string {
 func (t *Truth) books() (violations []Violation) {
 	sums := map[string]int64{}
 	walked := map[string]int64{}
+	disputes := map[string]bool{} // a chargeback ignores the floor
 	for _, e := range t.Entries {
+		if e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_CHARGEBACK {
+			disputes[e.GetDebitAccount()] = true
+		}
 		for _, side := range []struct {
 			account        string
 			change, posted int64
@@ -190,7 +196,7 @@ func (t *Truth) books() (violations []Violation) {
 				Unbalanced, fmt.Sprintf("%s has %d, its entries lead to %d", a.GetId(), a.GetPosted(), posted),
 			})
 		}
-		if a.GetPosted() < a.GetFloor()-a.GetDebtLimit() && !a.GetSystem() {
+		if a.GetPosted() < a.GetFloor()-a.GetDebtLimit() && !a.GetSystem() && !disputes[a.GetId()] {
 			violations = append(violations, Violation{
 				Unbalanced, fmt.Sprintf("%s has %d, below its floor %d", a.GetId(), a.GetPosted(), a.GetFloor()),
 			})

@@ -16,22 +16,13 @@ type account struct {
 	lowBalance            int64
 	frozen, frozenCredits bool
 	closed                bool
-	rolling, daily        spendingCap
-	allowance             allowance
-	policy                *ballastv1.SetTopUpPolicy // nil: none
-	paused                bool                      // the policy is
-	openTopUp             string
+	caps
+	allowances [2]allowance              // the one without a name, and the other
+	policy     *ballastv1.SetTopUpPolicy // nil: none
+	paused     bool                      // the policy is
+	openTopUp  string
 	// version and last follow the entries.
 	version, last uint64
-}
-
-// spendingCap is a cap and what counts against it.
-type spendingCap struct {
-	// since is the serial number at which it was set; 0: there is no cap.
-	since       int
-	limit, used int64
-	// start is when the present window of a daily cap began.
-	start int64
 }
 
 const day = int64(24 * time.Hour)
@@ -40,12 +31,6 @@ const day = int64(24 * time.Hour)
 func periodStart(from string, length, now int64) int64 {
 	anchor, _ := time.Parse("2006-01-02T15:04:05", from) // the load writes it so
 	return now - ((now-anchor.UnixNano())%length+length)%length
-}
-
-// counted says when an amount was counted against caps.
-type counted struct {
-	serial int
-	at     int64
 }
 
 func (b *Books) nextSerial() int {
@@ -75,54 +60,20 @@ func (b *Books) versionOf(id string) (version uint64) {
 	return version
 }
 
-// capRoom returns what the caps of all levels still allow.
-func (b *Books) capRoom(id string) int64 {
-	room := int64(math.MaxInt64)
-	for _, a := range b.levels(id) {
-		for _, c := range []spendingCap{a.rolling, a.daily} {
-			if c.since != 0 {
-				room = min(room, c.limit-c.used)
-			}
-		}
-	}
-	return room
-}
-
-// count counts an amount against the caps of all levels.
-func (b *Books) count(id string, amount int64) counted {
-	for _, a := range b.levels(id) {
-		a.rolling.used += amount
-		a.daily.used += amount
-	}
-	return counted{b.nextSerial(), b.now}
-}
-
-// uncount gives room back to the caps that an amount still counts against.
-func (b *Books) uncount(id string, when counted, amount int64, rollingToo bool) {
-	for _, a := range b.levels(id) {
-		if rollingToo && when.serial > a.rolling.since {
-			a.rolling.used -= amount
-		}
-		if when.serial > a.daily.since && when.at >= a.daily.start {
-			a.daily.used -= amount
-		}
-	}
-}
-
 // Available returns what an account can spend, or 0 if it does not exist.
 func (b *Books) Available(id string) int64 {
 	if b.accounts[id] == nil {
 		return 0
 	}
 	root := b.root(id)
-	available := root.posted - root.held - root.floor
+	available := root.posted - root.held - root.floor - b.restricted(root.id)
 	switch {
 	case root.id == id:
 		return available
 	case b.blocked(id, "") != applied:
 		return min(available, 0)
 	}
-	return min(available, max(0, b.capRoom(id)))
+	return min(available, max(0, b.capRoom(id, 0)))
 }
 
 // Read returns the fields of an account that the model knows, or nil if it does not exist.
@@ -133,21 +84,17 @@ func (b *Books) Read(id string) *ballastv1.Account {
 	}
 	left, _ := b.inGrants(id)
 	read := &ballastv1.Account{
-		Id: id, Parent: a.parent, Posted: a.posted, Held: a.held, Available: b.Available(id), Granted: left,
+		Id: id, Parent: a.parent, Posted: a.posted, Held: a.held, Available: b.Available(id), Granted: left - b.restricted(id),
 		Floor: a.floor, DebtLimit: a.debtLimit, LowBalance: a.lowBalance, Frozen: a.frozen, FrozenCredits: a.frozenCredits, Closed: a.closed,
 		Version: b.versionOf(id), LastSequence: a.last,
+	}
+	if left := b.restricted(id); left != 0 {
+		read.Restricted = &left
 	}
 	if a.ceiling != math.MaxInt64 {
 		read.Ceiling = new(a.ceiling)
 	}
-	if c := a.rolling; c.since != 0 {
-		read.Caps = []*ballastv1.CapUse{{Cap: &ballastv1.VelocityCap{Limit: c.limit}, Counted: c.used}}
-	}
-	if c := a.daily; c.since != 0 {
-		read.CalendarCaps = []*ballastv1.CalendarCapUse{
-			{Cap: &ballastv1.CalendarCap{Limit: c.limit}, Used: c.used, StartedAt: c.start, ResetsAt: c.start + day},
-		}
-	}
+	a.caps.describe(read)
 	return read
 }
 
@@ -239,30 +186,6 @@ func (b *Books) setLowBalance(op *ballastv1.SetLowBalance) Answer {
 	return b.changed(a, ballastv1.EntryKind_ENTRY_KIND_LOW_BALANCE_SET)
 }
 
-// setCaps replaces the caps. One that the account had before keeps its count.
-func (b *Books) setCaps(op *ballastv1.SetVelocity) Answer {
-	a, code := b.toChange(op.GetAccount(), false)
-	if a == nil {
-		return refuse(code)
-	}
-	keep := func(c spendingCap, limit, start int64) spendingCap {
-		if c.since == 0 {
-			c = spendingCap{since: b.nextSerial(), start: start}
-		}
-		c.limit = limit
-		return c
-	}
-	var rolling, daily spendingCap
-	for _, c := range op.GetCaps() {
-		rolling = keep(a.rolling, c.GetLimit(), 0)
-	}
-	for _, c := range op.GetCalendarCaps() {
-		daily = keep(a.daily, c.GetLimit(), periodStart(c.GetFrom(), day, b.now))
-	}
-	a.rolling, a.daily = rolling, daily
-	return b.changed(a, ballastv1.EntryKind_ENTRY_KIND_VELOCITY_SET)
-}
-
 // closeAccount knows no top-ups: the load closes no account that has a policy.
 func (b *Books) closeAccount(op *ballastv1.CloseAccount) Answer {
 	a, code := b.toChange(op.GetAccount(), false)
@@ -281,6 +204,6 @@ func (b *Books) closeAccount(op *ballastv1.CloseAccount) Answer {
 			return refuse(ballastv1.ResultCode_RESULT_CODE_HAS_CHILDREN)
 		}
 	}
-	a.closed, a.allowance.terms = true, nil
+	a.closed, a.allowances = true, [2]allowance{}
 	return b.changed(a, ballastv1.EntryKind_ENTRY_KIND_ACCOUNT_CLOSED)
 }

@@ -2,9 +2,10 @@
 // implementation of the rules in proto/ballast/v1, and shares no code with the store.
 //
 // It covers what the load asks for: one ledger, amounts far from the limits of int64, one rolling
-// cap whose window outlasts a run, one cap by the day in UTC, allowances of a fixed length, and
-// top-ups of a fixed amount. It does not decide when a top-up is opened or cancelled, or when a low
-// balance or a cap's alert is reported. It learns these from their entries: see Books.Follow.
+// cap whose window outlasts a run, caps by the day in UTC (caps.go), allowances of a fixed length,
+// top-ups of a fixed amount, and chargebacks of the grants that payments.go describes. It does not
+// decide when a top-up is opened or cancelled, or when a low balance or a cap's alert or refusal is
+// reported. It learns these from their entries: see Books.Follow.
 package model
 
 import (
@@ -23,8 +24,9 @@ type Books struct {
 	serial   int
 	ledgers  map[string]bool
 	accounts map[string]*account
-	grants   []grant // oldest first
-	debts    []debt  // oldest first
+	grants   []grant   // oldest first
+	debts    []debt    // oldest first
+	disputes []dispute // oldest first
 	holds    map[string]hold
 	topUps   map[string]topUp
 	// movements has the entries that can be reversed, by sequence. They never change, so clones
@@ -62,7 +64,7 @@ func (b *Books) AsRead(now int64) *Books {
 	c.passTime(now)
 	capped.startWindows(c.now)
 	for id, a := range c.accounts {
-		a.rolling, a.daily = capped.accounts[id].rolling, capped.accounts[id].daily
+		a.caps = capped.accounts[id].caps
 	}
 	return c
 }
@@ -71,7 +73,7 @@ func (b *Books) clone() *Books {
 	c := *b
 	c.ledgers, c.holds, c.topUps, c.refunded = maps.Clone(b.ledgers), maps.Clone(b.holds), maps.Clone(b.topUps), maps.Clone(b.refunded)
 	c.grants, c.accounts, c.Postings = slices.Clone(b.grants), map[string]*account{}, Postings{}
-	c.debts = slices.Clone(b.debts)
+	c.debts, c.disputes = slices.Clone(b.debts), slices.Clone(b.disputes)
 	for id, a := range b.accounts {
 		c.accounts[id] = new(*a)
 	}
@@ -125,21 +127,25 @@ func (b *Books) decide(op *ballastv1.Operation, sequence uint64) Answer {
 	case *ballastv1.Operation_Reverse:
 		return b.reverse(k.Reverse)
 	case *ballastv1.Operation_Hold:
-		return b.createHold(op.GetId(), op.GetIfVersion(), k.Hold)
+		return b.createHold(op.GetId(), op.GetIfVersion(), op.GetCode(), k.Hold)
 	case *ballastv1.Operation_CaptureHold:
-		return b.captureHold(k.CaptureHold, sequence)
+		return b.captureHold(k.CaptureHold, op.GetCode(), sequence)
 	case *ballastv1.Operation_VoidHold:
 		return b.voidHold(k.VoidHold)
 	case *ballastv1.Operation_ExtendHold:
 		return b.extendHold(k.ExtendHold)
 	case *ballastv1.Operation_CreateGrant:
-		return b.createGrant(op.GetId(), k.CreateGrant)
+		return b.createGrant(op.GetId(), k.CreateGrant, sequence)
 	case *ballastv1.Operation_ExtendGrant:
 		return b.extendGrant(k.ExtendGrant)
 	case *ballastv1.Operation_RevokeGrant:
 		return b.revokeGrant(k.RevokeGrant)
 	case *ballastv1.Operation_SetAllowance:
 		return b.setAllowance(k.SetAllowance)
+	case *ballastv1.Operation_Payout:
+		return b.payout(k.Payout, sequence)
+	case *ballastv1.Operation_Chargeback:
+		return b.chargeBack(k.Chargeback, sequence)
 	case *ballastv1.Operation_SetTopUpPolicy:
 		return b.setTopUpPolicy(k.SetTopUpPolicy)
 	case *ballastv1.Operation_LeaseTopUp:
@@ -156,6 +162,8 @@ func (b *Books) decide(op *ballastv1.Operation, sequence uint64) Answer {
 		return b.setFrozen(k.SetFrozen)
 	case *ballastv1.Operation_SetVelocity:
 		return b.setCaps(k.SetVelocity)
+	case *ballastv1.Operation_AddExtra:
+		return b.addExtra(k.AddExtra)
 	case *ballastv1.Operation_SetLowBalance:
 		return b.setLowBalance(k.SetLowBalance)
 	case *ballastv1.Operation_CloseAccount:
@@ -210,7 +218,9 @@ func (b *Books) Follow(entries []*ballastv1.Entry) error {
 	written := Postings{}
 	for _, e := range entries {
 		debit, credit := unlessSystem(e.GetDebitAccount()), unlessSystem(e.GetCreditAccount())
-		notice := e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_LOW_BALANCE || e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_CAP_ALERT
+		notice := e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_LOW_BALANCE || e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_CAP_ALERT ||
+			e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_CAP_REFUSED
+		notice = notice || e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_ALERT
 		for _, id := range append([]string{debit, credit}, e.GetSpenders()...) {
 			if a := b.accounts[id]; a != nil {
 				if a.last = e.GetSequence(); !notice {
@@ -219,7 +229,7 @@ func (b *Books) Follow(entries []*ballastv1.Entry) error {
 			}
 		}
 		switch {
-		case notice:
+		case notice, onlyAboutChargebacks(e):
 		case e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_TOP_UP_OPENED, e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_TOP_UP_CANCELLED:
 			if err := b.followTopUp(e); err != nil {
 				return err

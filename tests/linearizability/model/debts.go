@@ -70,7 +70,7 @@ func (b *Books) payOldest(a *account, most int64, payer int) (paid int64) {
 
 // payDebts pays an account's debts with all that is free in its grants, and then with its cash.
 func (b *Books) payDebts(a *account) {
-	for _, p := range b.spendable(a.id) {
+	for _, p := range b.spendable(a.id, 0) {
 		if paid := b.payOldest(a, p.amount, p.grant); paid > 0 {
 			b.grants[p.grant].left -= paid
 			b.Postings.add(ballastv1.EntryKind_ENTRY_KIND_DEBT_PAID, "", a.id, posting{inGrants: paid})

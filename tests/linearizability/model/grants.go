@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"time"
+	"strconv"
 
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -17,10 +17,18 @@ const (
 
 type grant struct {
 	// id is empty unless a caller made the grant.
-	id, account                         string
-	left, held, expires                 int64
-	priority                            uint32
-	free, ofAllowance, carried, revoked bool
+	id, account            string
+	left, held, expires    int64
+	priority               uint32
+	free, carried, revoked bool
+	only                   []string
+	// allowance is the place + 1 of the allowance that made it.
+	allowance int
+	// starts is also set if the grant has started at once.
+	starts, waiting, warn int64
+	// These are for chargebacks. sequence is that of the entry that made it.
+	sequence               uint64
+	amount, price, expired int64
 }
 
 // part is an amount of the grant at a place in Books.grants.
@@ -66,10 +74,32 @@ func (b *Books) plain(a *account) int64 {
 	return a.posted - left - held
 }
 
-// spendable returns what is left of an account's grants, in the order of spending.
-func (b *Books) spendable(id string) (parts []part) {
-	for i, g := range b.grants {
-		if g.account == id && g.left > 0 {
+// restricted returns what is left of an account's credit for certain codes.
+func (b *Books) restricted(id string) int64 {
+	left, _ := b.inGrants(id)
+	return left - sum(b.spendable(id, 0))
+}
+
+// withRestricted adds the restricted credit that may pay for a movement to other funds.
+func (b *Books) withRestricted(funds int64, m *movement) int64 {
+	id := b.root(m.from).id
+	if credit := sum(b.spendable(id, m.chargeCode())) - sum(b.spendable(id, 0)); credit > 0 {
+		return max(0, funds) + credit
+	}
+	return funds
+}
+
+// spendable returns what is left of an account's grants that pay for a code.
+func (b *Books) spendable(id string, code uint32) []part {
+	return b.inOrder(id, func(g *grant) bool {
+		return g.left > 0 && (g.only == nil || slices.Contains(g.only, strconv.Itoa(int(code))))
+	})
+}
+
+// inOrder returns what is left of some of an account's grants, in the order of spending.
+func (b *Books) inOrder(id string, chosen func(*grant) bool) (parts []part) {
+	for i := range b.grants {
+		if g := &b.grants[i]; g.account == id && chosen(g) {
 			parts = append(parts, part{i, g.left})
 		}
 	}
@@ -77,46 +107,80 @@ func (b *Books) spendable(id string) (parts []part) {
 	slices.SortStableFunc(parts, func(p, q part) int {
 		x, y := b.grants[p.grant], b.grants[q.grant]
 		return cmp.Or(
-			cmp.Compare(x.priority, y.priority), cmp.Compare(x.expires, y.expires), later[x.carried]-later[y.carried], later[x.free]-later[y.free],
+			cmp.Compare(x.priority, y.priority), later[x.only != nil]-later[y.only != nil], cmp.Compare(x.expires, y.expires),
+			later[x.carried]-later[y.carried], later[x.free]-later[y.free],
 		)
 	})
 	return parts
 }
 
 // draw takes an amount from an account's grants, as far as they reach.
-func (b *Books) draw(id string, amount int64) []part {
-	parts, _ := split(b.spendable(id), amount)
+func (b *Books) draw(id string, amount int64, code uint32) []part {
+	parts, _ := split(b.spendable(id, code), amount)
 	for _, p := range parts {
 		b.grants[p.grant].left -= p.amount
 	}
 	return parts
 }
 
-// addGrant turns an amount that was just credited into a grant. It first pays the debt from
-// charges, and then what is still below zero.
+// addGrant turns an amount that was just credited into a grant.
 func (b *Books) addGrant(a *account, amount int64, g grant) {
 	g.account = a.id
-	g.left = amount - b.payOldest(a, amount, len(b.grants))
-	g.left = max(0, min(g.left, b.plain(a)))
 	b.grants = append(b.grants, g)
+	b.fill(a, len(b.grants)-1, amount)
 }
 
-func (b *Books) endOf(in, at int64) int64 {
+// fill puts an amount that was just credited into a grant. General credit first pays the debt from
+// charges, and then what is still below zero.
+func (b *Books) fill(a *account, grant int, amount int64) {
+	if b.grants[grant].only == nil {
+		amount -= b.payOldest(a, amount, grant)
+		amount = max(0, min(amount, b.plain(a)))
+	}
+	b.grants[grant].left = amount
+}
+
+// warnsAt returns when an entry warns of the grant's end, or 0.
+func (g *grant) warnsAt() int64 {
+	if g.warn == 0 {
+		return 0
+	}
+	return max(g.expires-g.warn, g.starts)
+}
+
+// startAndWarn starts the grants that are scheduled for an instant, and writes its warnings.
+func (b *Books) startAndWarn(a *account, at int64) {
+	for _, p := range b.inOrder(a.id, func(g *grant) bool { return g.waiting > 0 && g.starts == at }) {
+		g := &b.grants[p.grant]
+		b.post(movement{kind: ballastv1.EntryKind_ENTRY_KIND_GRANT_STARTED, to: a.id, amount: g.waiting}, 0)
+		b.fill(a, p.grant, g.waiting)
+		g.waiting = 0
+	}
+	for range b.inOrder(a.id, func(g *grant) bool { return g.left > 0 && g.warnsAt() == at }) {
+		b.changed(a, ballastv1.EntryKind_ENTRY_KIND_GRANT_ENDING)
+	}
+}
+
+func endOf(in, at, from int64) int64 {
 	if in != 0 {
-		return b.now + in
+		return from + in
 	}
 	return cmp.Or(at, never)
 }
 
 func priorityOf(given *uint32) uint32 { return *cmp.Or(given, new(uint32(defaultPriority))) }
 
-func (b *Books) createGrant(id string, op *ballastv1.CreateGrant) Answer {
+func (b *Books) createGrant(id string, op *ballastv1.CreateGrant, sequence uint64) Answer {
 	a, code := b.toChange(op.GetAccount(), true)
-	g := grant{id: id, expires: b.endOf(op.GetExpiresIn(), op.GetExpiresAt()), priority: priorityOf(op.Priority), free: op.GetFree()}
-	open := 0
+	g := grant{
+		id: id, account: op.GetAccount(), priority: priorityOf(op.Priority), free: op.GetFree(), only: op.GetOnly(), warn: op.GetWarn(),
+		starts: max(b.now, op.GetStartsAt()), expires: endOf(op.GetExpiresIn(), op.GetExpiresAt(), cmp.Or(op.GetStartsAt(), b.now)),
+	}
+	g.sequence, g.amount, g.price = sequence, op.GetAmount(), op.GetPrice()
+	open, room := 0, b.ceilingRoom(g.account)
 	for _, other := range b.grants {
-		if other.account == op.GetAccount() && other.left+other.held > 0 && other.expires > b.now {
-			open++
+		if other.account == op.GetAccount() && other.left+other.held+other.waiting > 0 && other.expires > b.now {
+			open, room = open+1, room-other.waiting
 		}
 	}
 	switch {
@@ -128,9 +192,20 @@ func (b *Books) createGrant(id string, op *ballastv1.CreateGrant) Answer {
 		return refuse(ballastv1.ResultCode_RESULT_CODE_GRANT_ENDED)
 	case open >= maxOpenGrants:
 		return refuse(ballastv1.ResultCode_RESULT_CODE_TOO_MANY_GRANTS)
+	case g.starts > b.now && g.amount > room:
+		return Answer{Code: ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED, Available: room}
+	case g.starts > b.now:
+		g.waiting = g.amount
+		b.grants = append(b.grants, g)
+		answer := b.changed(a, ballastv1.EntryKind_ENTRY_KIND_GRANT_SCHEDULED)
+		answer.Amount = g.amount
+		return answer
 	}
 	answer := b.move(movement{kind: ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED, to: a.id, amount: op.GetAmount()}, 0)
 	b.addGrant(a, op.GetAmount(), g)
+	if g.warnsAt() == b.now && b.grants[len(b.grants)-1].left > 0 {
+		b.changed(a, ballastv1.EntryKind_ENTRY_KIND_GRANT_ENDING)
+	}
 	return answer
 }
 
@@ -153,7 +228,7 @@ func (b *Books) extendGrant(op *ballastv1.ExtendGrant) Answer {
 	if g == nil {
 		return refuse(code)
 	}
-	g.expires = max(g.expires, b.endOf(op.GetExpiresIn(), op.GetExpiresAt()))
+	g.expires = max(g.expires, endOf(op.GetExpiresIn(), op.GetExpiresAt(), max(b.now, g.starts)))
 	return b.changed(b.accounts[g.account], ballastv1.EntryKind_ENTRY_KIND_GRANT_EXTENDED)
 }
 
@@ -162,8 +237,15 @@ func (b *Books) revokeGrant(op *ballastv1.RevokeGrant) Answer {
 	if g == nil {
 		return refuse(code)
 	}
-	m := movement{kind: ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED, from: g.account, amount: g.left}
-	g.left, g.expires, g.revoked = 0, b.now, true
+	credit := cmp.Or(op.GetAmount(), g.left+g.waiting)
+	if credit > g.left+g.waiting {
+		return Answer{Code: ballastv1.ResultCode_RESULT_CODE_EXCEEDS_GRANT, Available: g.left + g.waiting}
+	}
+	m := movement{kind: ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED, from: g.account, amount: min(credit, g.left)}
+	g.waiting -= credit - m.amount
+	if g.left -= m.amount; op.Amount == nil {
+		g.expires, g.revoked = b.now, true
+	}
 	return b.post(m, 0)
 }
 
@@ -177,79 +259,7 @@ func (b *Books) expireGrants(id string, at int64) {
 				m.kind = ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED
 			}
 			b.post(m, 0)
-			g.left = 0
+			g.left, g.expired = 0, g.expired+m.amount
 		}
 	}
-}
-
-type allowance struct {
-	// terms is nil if the allowance is off.
-	terms *ballastv1.SetAllowance
-	// end is that of the newest period, and granted what that period has had.
-	end, granted int64
-}
-
-func (a *allowance) length() int64 {
-	length, _ := time.ParseDuration(a.terms.GetEvery()) // the load writes it so
-	return int64(length)
-}
-
-// setAllowance expects that the periods stay the same.
-func (b *Books) setAllowance(op *ballastv1.SetAllowance) Answer {
-	a, code := b.toChange(op.GetAccount(), true)
-	if a == nil {
-		return refuse(code)
-	}
-	answer, own := b.changed(a, ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_SET), &a.allowance
-	if op.GetOff() {
-		own.terms = nil
-		return answer
-	}
-	running := own.end > b.now && (own.terms != nil || own.granted > 0)
-	if own.terms = op; !running {
-		own.end, own.granted = periodStart(op.GetFrom(), own.length(), b.now)+own.length(), 0
-	}
-	if !running || op.GetNow() && op.GetAmount() > own.granted {
-		b.grantPeriod(a)
-	}
-	return answer
-}
-
-// grantPeriod grants what the present period lacks, cut to fit the ceiling.
-func (b *Books) grantPeriod(a *account) {
-	terms := a.allowance.terms
-	amount := min(terms.GetAmount()-a.allowance.granted, b.ceilingRoom(a.id))
-	if amount > 0 {
-		a.allowance.granted += amount
-		b.post(movement{kind: ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_GRANTED, to: a.id, amount: amount}, 0)
-		b.addGrant(a, amount, grant{expires: a.allowance.end, priority: priorityOf(terms.Priority), free: terms.GetFree(), ofAllowance: true})
-	}
-}
-
-// renew ends the allowance's period, carries its unused rest over, and grants the next one.
-func (b *Books) renew(a *account) {
-	own, at := &a.allowance, a.allowance.end
-	own.end, own.granted = at+own.length(), 0
-	room := own.terms.GetRollover()
-	for _, free := range []bool{false, true} {
-		unused := slices.DeleteFunc(b.spendable(a.id), func(p part) bool {
-			g := &b.grants[p.grant]
-			return !g.ofAllowance || g.expires != at || g.free != free
-		})
-		carried, _ := split(unused, room)
-		if len(carried) == 0 {
-			continue
-		}
-		for _, p := range carried {
-			b.grants[p.grant].left -= p.amount
-		}
-		room -= sum(carried)
-		b.grants = append(b.grants, grant{
-			account: a.id, left: sum(carried), expires: own.end, priority: priorityOf(own.terms.Priority),
-			free: free, ofAllowance: true, carried: true,
-		})
-		b.Postings.add(ballastv1.EntryKind_ENTRY_KIND_GRANT_CARRIED, "", a.id, posting{inGrants: sum(carried)})
-	}
-	b.expireGrants(a.id, at)
-	b.grantPeriod(a)
 }

@@ -11,6 +11,7 @@ type hold struct {
 	spender            string
 	remaining, expires int64
 	inParts            bool
+	code               uint32
 	counted            counted
 	// pins are the parts of grants that it has set aside. Clones of the books share the slice.
 	pins []part
@@ -18,8 +19,8 @@ type hold struct {
 	ended ballastv1.ResultCode
 }
 
-func (b *Books) createHold(id string, ifVersion uint64, op *ballastv1.Hold) Answer {
-	m := movement{from: op.GetAccount(), amount: op.GetAmount(), grants: true}
+func (b *Books) createHold(id string, ifVersion uint64, chargeCode uint32, op *ballastv1.Hold) Answer {
+	m := movement{from: op.GetAccount(), amount: op.GetAmount(), grants: !op.GetNoGrants(), code: chargeCode}
 	if code := b.checkAccounts(&m, ifVersion); code != applied {
 		return refuse(code)
 	}
@@ -29,7 +30,10 @@ func (b *Books) createHold(id string, ifVersion uint64, op *ballastv1.Hold) Answ
 	payer := b.root(m.from)
 	h := hold{
 		spender: m.from, remaining: m.amount, expires: b.now + op.GetTimeout(), inParts: op.GetInParts(),
-		counted: b.count(m.from, m.amount), pins: b.draw(payer.id, m.amount),
+		counted: b.count(&m),
+	}
+	if m.grants {
+		h.code, h.pins = m.code, b.draw(payer.id, m.amount, m.code)
 	}
 	for _, p := range h.pins {
 		b.grants[p.grant].held += p.amount
@@ -84,7 +88,7 @@ func (b *Books) extendHold(op *ballastv1.ExtendHold) Answer {
 	return answer
 }
 
-func (b *Books) captureHold(op *ballastv1.CaptureHold, sequence uint64) Answer {
+func (b *Books) captureHold(op *ballastv1.CaptureHold, chargeCode uint32, sequence uint64) Answer {
 	h, code := b.openHold(op.GetHold())
 	if code != applied {
 		return refuse(code)
@@ -92,17 +96,22 @@ func (b *Books) captureHold(op *ballastv1.CaptureHold, sequence uint64) Answer {
 	asked := cmp.Or(op.GetAmount(), h.remaining)
 	m := movement{
 		kind: ballastv1.EntryKind_ENTRY_KIND_HOLD_CAPTURED, from: h.spender, to: op.GetCreditAccount(), amount: min(asked, h.remaining),
-		grants: op.GetCreditAccount() == "" || op.GetSpendGrants(), counted: h.counted,
+		grants: op.GetCreditAccount() == "" || op.GetSpendGrants(), counted: h.counted, code: cmp.Or(chargeCode, h.counted.code),
 	}
 	switch code := b.checkAccounts(&m, 0); {
 	case code != applied:
 		return refuse(code)
 	case asked > h.remaining && !op.GetOverrun():
 		return Answer{Code: ballastv1.ResultCode_RESULT_CODE_EXCEEDS_HOLD, Available: h.remaining}
+	case m.chargeCode() != h.code && slices.ContainsFunc(h.pins, func(p part) bool { return b.grants[p.grant].only != nil }):
+		return refuse(ballastv1.ResultCode_RESULT_CODE_RESTRICTED_CREDIT)
 	case len(h.pins) > 0 && !m.grants:
 		return refuse(ballastv1.ResultCode_RESULT_CODE_SPENDS_GRANTS)
 	case m.amount > b.ceilingRoom(m.to):
 		return Answer{Code: ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED, Available: b.ceilingRoom(m.to)}
+	}
+	if answer := b.recount(&m, op.GetOverrun()); answer.Code != applied {
+		return answer
 	}
 	m.parts, h.pins = split(h.pins, m.amount)
 	for _, p := range m.parts {
@@ -120,6 +129,7 @@ func (b *Books) captureHold(op *ballastv1.CaptureHold, sequence uint64) Answer {
 	}
 	excess := movement{
 		kind: ballastv1.EntryKind_ENTRY_KIND_DEBIT, from: m.from, to: m.to, amount: asked - m.amount, grants: m.grants, overrun: true,
+		code: m.code,
 	}
 	if m.to != "" {
 		excess.kind = ballastv1.EntryKind_ENTRY_KIND_TRANSFER

@@ -14,6 +14,7 @@ type movement struct {
 	// from is the account that spends. Its root pays.
 	from, to string
 	amount   int64
+	code     uint32
 	// grants says whether grants may pay.
 	grants, overrun bool
 
@@ -37,9 +38,18 @@ func (m *movement) isCharge() bool {
 	}, m.kind)
 }
 
+// chargeCode returns the code for which restricted credit may pay, or 0.
+func (m *movement) chargeCode() uint32 {
+	if m.to != "" || !m.grants {
+		return 0
+	}
+	return m.code
+}
+
 // pay decides credits, debits, transfers and their partial forms.
 func (b *Books) pay(op *ballastv1.Operation, sequence uint64) Answer {
 	m := movementOf(op)
+	m.code = op.GetCode()
 	if code := b.checkAccounts(&m, op.GetIfVersion()); code != applied {
 		return refuse(code)
 	}
@@ -49,7 +59,7 @@ func (b *Books) pay(op *ballastv1.Operation, sequence uint64) Answer {
 	if bounded := op.GetBoundedChange(); bounded != nil {
 		allowed := bounded.GetBound() - b.Available(m.subject())
 		if m.from != "" {
-			allowed = -allowed
+			allowed = b.withRestricted(-allowed, &m)
 		}
 		if bounded.GetPartial() {
 			m.amount = b.partOf(&m, allowed)
@@ -130,12 +140,12 @@ func (b *Books) funds(m *movement) int64 {
 	payer := b.root(m.from)
 	funds := b.Available(payer.id)
 	if left, _ := b.inGrants(payer.id); !m.grants {
-		funds -= left
+		funds -= left - b.restricted(payer.id)
 	}
 	if m.overrun {
 		funds += payer.debtLimit
 	}
-	return funds
+	return b.withRestricted(funds, m)
 }
 
 // ceilingRoom returns what an account can still receive.
@@ -149,12 +159,12 @@ func (b *Books) ceilingRoom(id string) int64 {
 // partOf returns how much of a partial movement fits. It is at least 1, so that there is something
 // to refuse.
 func (b *Books) partOf(m *movement, most int64) int64 {
-	return max(1, min(m.amount, most, b.ceilingRoom(m.to), b.capRoom(m.from)))
+	return max(1, min(m.amount, most, b.ceilingRoom(m.to), b.capRoom(m.from, m.code)))
 }
 
 // checkLimits refuses an amount that the funds, the ceiling or the caps have no room for.
 func (b *Books) checkLimits(m *movement) Answer {
-	switch funds, ceiling, caps := b.funds(m), b.ceilingRoom(m.to), b.capRoom(m.from); {
+	switch funds, ceiling, caps := b.funds(m), b.ceilingRoom(m.to), b.capRoom(m.from, m.code); {
 	case m.amount > funds:
 		return Answer{Code: ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS, Available: funds}
 	case m.amount > ceiling:
@@ -171,10 +181,10 @@ func (b *Books) move(m movement, sequence uint64) Answer {
 		return answer
 	}
 	if m.spends() {
-		m.counted = b.count(m.from, m.amount)
+		m.counted = b.count(&m)
 	}
 	if m.grants {
-		m.parts = b.draw(b.root(m.from).id, m.amount)
+		m.parts = b.draw(b.root(m.from).id, m.amount, m.chargeCode())
 	}
 	return b.post(m, sequence)
 }
@@ -204,6 +214,9 @@ func (b *Books) post(m movement, sequence uint64) Answer {
 
 // reverse expects an entry that was acknowledged, so it knows no UNKNOWN_ENTRY.
 func (b *Books) reverse(op *ballastv1.Reverse) Answer {
+	if i := slices.IndexFunc(b.disputes, func(d dispute) bool { return d.sequence == op.GetSequence() }); i >= 0 {
+		return b.undoChargeback(&b.disputes[i])
+	}
 	original, reversible := b.movements[op.GetSequence()]
 	before := b.refunded[op.GetSequence()]
 	rest := original.amount - before

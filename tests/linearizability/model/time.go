@@ -1,6 +1,10 @@
 package model
 
-import "slices"
+import (
+	"slices"
+
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
 
 // passTime starts the caps' new windows, ends grants and renews allowances, instant by instant.
 // Holds that expire by such an instant give their pins back in time.
@@ -11,10 +15,8 @@ func (b *Books) passTime(now int64) {
 	for _, a := range b.accounts {
 		for at := b.nextDue(a, before); at <= b.now; at = b.nextDue(a, at) {
 			b.expireHolds(a, at)
-			if a.allowance.terms != nil && a.allowance.end == at {
-				b.renew(a)
-			}
-			b.expireGrants(a.id, at)
+			b.endAndRenew(a, at)
+			b.startAndWarn(a, at)
 		}
 	}
 }
@@ -22,22 +24,30 @@ func (b *Books) passTime(now int64) {
 // startWindows moves the daily caps on to the windows that a time lies in.
 func (b *Books) startWindows(now int64) {
 	for _, a := range b.accounts {
-		for a.daily.since != 0 && a.daily.start+day <= now {
-			a.daily.start, a.daily.used = a.daily.start+day, 0
+		for _, c := range []*spendingCap{&a.daily, &a.coded} {
+			for c.since != 0 && c.start+day <= now {
+				c.start, c.used, c.extra = c.start+day, 0, 0
+			}
 		}
 	}
 }
 
-// nextDue returns the first instant after a time at which one of an account's grants ends with
-// money in it, its allowance renews, or a hold may give money back to a grant that has ended.
+// nextDue returns the first instant after a time at which one of an account's grants starts, warns
+// or ends with money in it, an allowance renews, or a hold may give money back to an ended grant.
 func (b *Books) nextDue(a *account, after int64) int64 {
 	due := int64(never)
-	if a.allowance.terms != nil {
-		due = a.allowance.end
+	for _, own := range a.allowances {
+		if own.terms != nil {
+			due = min(due, own.end)
+		}
 	}
 	for i := range b.grants {
 		switch g := &b.grants[i]; {
-		case g.account != a.id || g.left+g.held == 0:
+		case g.account != a.id || g.left+g.held+g.waiting == 0:
+		case g.waiting > 0:
+			due = min(due, g.starts)
+		case g.warnsAt() > after:
+			due = min(due, g.warnsAt())
 		case g.expires > after:
 			due = min(due, g.expires)
 		default:
@@ -48,14 +58,19 @@ func (b *Books) nextDue(a *account, after int64) int64 {
 }
 
 // Instants returns the books' own time, and the later ones up to a limit from which an answer may
-// be different although no entry is written.
-func (b *Books) Instants(until int64) []int64 {
+// be different although no entry is written. That may also depend on what is asked.
+func (b *Books) Instants(until int64, asked ...*ballastv1.Operation) []int64 {
 	var all []int64
+	for _, op := range asked {
+		if g := op.GetCreateGrant(); g.GetStartsAt() != 0 {
+			all = append(all, g.GetStartsAt(), g.GetStartsAt()+g.GetExpiresIn())
+		}
+	}
 	for _, a := range b.accounts {
-		all = append(all, a.daily.start+day, a.allowance.end)
+		all = append(all, a.daily.start+day, a.coded.start+day, a.allowances[0].end, a.allowances[1].end)
 	}
 	for i := range b.grants {
-		all = append(all, b.grants[i].expires)
+		all = append(all, b.grants[i].expires, b.grants[i].starts, b.grants[i].warnsAt())
 	}
 	for _, h := range b.holds {
 		all = append(all, h.expires)

@@ -2,16 +2,18 @@ package archivecmd
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/ballastdb/ballast/archive/dropped"
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/client/topup"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/dropped"
+	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/timetext"
 )
 
@@ -34,6 +36,7 @@ func NewDroppedCommand(a *cli.App, processor ProcessorFlags) *cobra.Command {
 type droppedFlags struct {
 	source   oldSource
 	leaveOut []string
+	checked  uint64
 }
 
 func (f *droppedFlags) register(cmd *cobra.Command) {
@@ -42,7 +45,8 @@ func (f *droppedFlags) register(cmd *cobra.Command) {
 	flags.StringArrayVar(&f.source.identities, "identity", nil, "`file` with secret keys of age; can be repeated")
 	flags.StringVar(&f.source.history, "history", "", "`name` from ballast archive list (default: the newest other)")
 	flags.StringVar(&f.source.until, "until", "", "read an archive only up to this `time`")
-	cli.MarkRare(flags, droppedPage, "until")
+	flags.Uint64Var(&f.checked, "checked", 0, "you have checked the cluster's reversals and chargebacks up to this `entry`")
+	cli.MarkRare(flags, droppedPage, "until", "checked")
 }
 
 func (f *droppedFlags) find(ctx context.Context, a *cli.App, c *client.Client, source string) (*dropped.Loss, error) {
@@ -82,15 +86,16 @@ func newDroppedListCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		write := writeDropped
+		misdirected := loss.Misdirected(f.checked)
 		if sums {
-			write = writeDroppedSums
+			err = writeDroppedSums(a, loss.Items)
+		} else {
+			err = writeDropped(a, slices.Concat(loss.Items, misdirected))
 		}
-		if err := write(a, loss.Items); err != nil {
+		if err != nil {
 			return err
 		}
-		noteLoss(a, loss)
-		return noteTokens(ctx, a, c, loss, false)
+		return summarize(ctx, a, c, loss, misdirected, false)
 	})
 	f.register(cmd)
 	cmd.Flags().BoolVar(&sums, "sums", false, "one row for each account")
@@ -129,14 +134,15 @@ func newDroppedApplyCommand(a *cli.App, processorFlags ProcessorFlags) *cobra.Co
 			a.Note("It stopped before the end. Run the same command again: nothing takes effect twice.")
 			return cli.CodeError{Code: cli.ExitFailed, Err: err}
 		}
-		return reportApplied(ctx, a, c, loss, processor != nil)
+		return reportApplied(ctx, a, c, loss, f.checked, processor != nil)
 	})
 	return cmd
 }
 
-func reportApplied(ctx context.Context, a *cli.App, c *client.Client, loss *dropped.Loss, lookedUp bool) error {
+func reportApplied(ctx context.Context, a *cli.App, c *client.Client, loss *dropped.Loss, checked uint64, lookedUp bool) error {
+	misdirected := loss.Misdirected(checked)
 	var open []*dropped.Item
-	for _, item := range loss.Items {
+	for _, item := range slices.Concat(loss.Items, misdirected) {
 		if item.Status.NeedsOperator() {
 			open = append(open, item)
 		}
@@ -144,8 +150,7 @@ func reportApplied(ctx context.Context, a *cli.App, c *client.Client, loss *drop
 	if err := writeOpen(a, open); err != nil {
 		return err
 	}
-	noteLoss(a, loss)
-	if err := noteTokens(ctx, a, c, loss, true); err != nil {
+	if err := summarize(ctx, a, c, loss, misdirected, true); err != nil {
 		return err
 	}
 	a.Note("If the old cluster ran after %s, callers must send what came later again.", timetext.Format(loss.Old.Time))
@@ -162,11 +167,17 @@ func reportApplied(ctx context.Context, a *cli.App, c *client.Client, loss *drop
 	return nil
 }
 
-// noteTokens says how the tokens differ, and may revoke those that the old history had revoked.
-func noteTokens(ctx context.Context, a *cli.App, c *client.Client, loss *dropped.Loss, revoke bool) error {
+// summarize counts the items and says how the tokens differ. It may revoke those that the old
+// history had revoked.
+func summarize(ctx context.Context, a *cli.App, c *client.Client, loss *dropped.Loss, misdirected []*dropped.Item, revoke bool) error {
 	tokens, err := loss.Tokens(ctx)
 	if err != nil {
 		return cli.OperatorError(err)
+	}
+	noteLoss(a, loss, len(tokens.Revoked))
+	if n := len(misdirected); n > 0 {
+		a.Note("CHECK %s by a number that both histories have. Once the wrong ones are repaired, add --checked %d.",
+			render.Count(n, "reversal or chargeback", "reversals or chargebacks"), misdirected[n-1].NewSequence)
 	}
 	if len(tokens.Revoked) > 0 {
 		a.Note("REVOCATION of tokens that the old history had revoked: %s.", strings.Join(tokens.Revoked, ", "))

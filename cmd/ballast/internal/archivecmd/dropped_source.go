@@ -56,7 +56,8 @@ func (s *oldSource) open(ctx context.Context, a *cli.App, c *client.Client, sour
 	own.Cluster, _ = uuid.Parse(status.GetClusterId()) // zero is the id of no cluster
 	others := slices.DeleteFunc(histories, func(h archive.History) bool { return h == own })
 	if len(others) == 0 {
-		err := errors.New("the archive has only this cluster's own history: restore first, then compare")
+		err := errors.New("the archive has only this cluster's own history. If you have given up a restore or a recovery " +
+			"that the archiver never saw, name its data directory instead. If you have not restored yet, do that first")
 		return cli.CodeError{Code: cli.ExitFailed, Err: err}
 	}
 	old, err := archive.Choose(others, s.history, own.Cluster)

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ballastdb/ballast/archive/dropped"
 	"github.com/ballastdb/ballast/client/amount"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/dropped"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -48,7 +48,8 @@ func markOf(item *dropped.Item) string {
 	switch kind := item.Entry.GetKind(); {
 	case kind == ballastv1.EntryKind_ENTRY_KIND_FROZEN_SET:
 		return markFreeze
-	case kind == ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED && item.Status != dropped.Automatic:
+	case kind == ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED && item.Status != dropped.Automatic,
+		kind == ballastv1.EntryKind_ENTRY_KIND_CHARGEBACK:
 		return markRevocation
 	case item.Entry.GetTopUp() != nil && item.Status != dropped.Automatic:
 		return markTopUp
@@ -174,9 +175,9 @@ func decimal(units *big.Int, scale uint32) string {
 	return new(big.Rat).SetFrac(units, unit).FloatString(int(scale))
 }
 
-// noteLoss counts the items.
-func noteLoss(a *cli.App, loss *dropped.Loss) {
-	statuses, marks := map[dropped.Status]int{}, map[string]int{}
+// noteLoss counts the items. The revocations of tokens have no entries, and count too.
+func noteLoss(a *cli.App, loss *dropped.Loss, revokedTokens int) {
+	statuses, marks := map[dropped.Status]int{}, map[string]int{markRevocation: revokedTokens}
 	for _, item := range loss.Items {
 		statuses[item.Status]++
 		marks[markOf(item)]++
@@ -192,7 +193,7 @@ func noteLoss(a *cli.App, loss *dropped.Loss) {
 		}
 	}
 	if len(counts) > 0 {
-		a.Note("%s. Among them: %s, %s, %s.", strings.Join(counts, ", "), render.Count(marks[markFreeze], "freeze or thaw", "freezes or thaws"),
+		a.Note("%s. Dropped: %s, %s, %s.", strings.Join(counts, ", "), render.Count(marks[markFreeze], "freeze or thaw", "freezes or thaws"),
 			render.Count(marks[markRevocation], "revocation", "revocations"), render.Count(marks[markTopUp], "card payment", "card payments"))
 	}
 }

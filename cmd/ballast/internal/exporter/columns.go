@@ -32,6 +32,7 @@ var accountColumns = []column[*ballastv1.Account]{
 	{"granted", func(a *ballastv1.Account) cell { return limited(a, a.GetGranted()) }},
 	{"debt_limit", func(a *ballastv1.Account) cell { return limited(a, a.GetDebtLimit()) }},
 	{"parent", func(a *ballastv1.Account) cell { return text(a.GetParent()) }},
+	{"restricted", func(a *ballastv1.Account) cell { return limited(a, a.GetRestricted()) }},
 }
 
 // balanceColumns are the columns of past balances; docs/guides/books.md lists them.
@@ -42,6 +43,7 @@ var balanceColumns = []column[*ballastv1.AccountBalance]{
 	{"paid", func(b *ballastv1.AccountBalance) cell { return money(b.GetPosted()-b.GetFree(), b.GetScale()) }},
 	{"free", func(b *ballastv1.AccountBalance) cell { return money(b.GetFree(), b.GetScale()) }},
 	{"parent", func(b *ballastv1.AccountBalance) cell { return text(b.GetParent()) }},
+	{"restricted", func(b *ballastv1.AccountBalance) cell { return money(b.GetRestricted(), b.GetScale()) }},
 }
 
 // entryColumns are the columns of entries; docs/guides/books.md lists them.
@@ -104,16 +106,22 @@ func ceiling(a *ballastv1.Account) cell {
 }
 
 // caps returns the caps on an account's debits in the form of the command line: "100.00/1h0m0s
-// 500.00/day".
+// 500.00/day". A cap for certain codes ends with them: "5.00/day=image,video".
 func caps(a *ballastv1.Account) string {
-	var list []string
-	for _, c := range a.GetCaps() {
-		list = append(list, amount.Format(c.GetCap().GetLimit(), a.GetScale())+"/"+time.Duration(c.GetCap().GetWindow()).String())
+	var all []string
+	for _, list := range activity.CapLists(a) {
+		add := func(limit int64, per string) {
+			text := amount.Format(limit, a.GetScale()) + "/" + per + "=" + strings.Join(list.GetOnly(), ",")
+			all = append(all, strings.TrimSuffix(text, "="))
+		}
+		for _, c := range list.GetCaps() {
+			add(c.GetCap().GetLimit(), time.Duration(c.GetCap().GetWindow()).String())
+		}
+		for _, c := range list.GetCalendarCaps() {
+			add(c.GetCap().GetLimit(), c.GetCap().GetPeriod())
+		}
 	}
-	for _, c := range a.GetCalendarCaps() {
-		list = append(list, amount.Format(c.GetCap().GetLimit(), a.GetScale())+"/"+c.GetCap().GetPeriod())
-	}
-	return strings.Join(list, " ")
+	return strings.Join(all, " ")
 }
 
 // after returns the balance of one side after the entry; empty if the entry lacks that side.

@@ -18,6 +18,9 @@ func Details(e *ballastv1.Entry) (string, error) {
 		TopUp: e.GetTopUp(), TopUpPolicy: e.GetTopUpPolicy(), Parts: e.GetParts(), Grant: e.GetGrant(), Overrun: e.GetOverrun(),
 		Excess: e.GetExcess(), Spenders: e.GetSpenders(), Payer: e.GetPayer(), Parent: e.GetParent(), Allowance: e.GetAllowance(),
 		CalendarCaps: e.GetCalendarCaps(), Alert: e.GetAlert(),
+		Only: e.GetOnly(), OnlyNumbers: e.GetOnlyNumbers(), Cap: e.GetCap(), RefusingCap: e.GetRefusingCap(),
+		Chargeback: e.GetChargeback(), Disputed: e.Disputed, ReversesPayout: e.ReversesPayout,
+		DebitRestricted: e.DebitRestricted, CreditRestricted: e.CreditRestricted, AllowanceAlert: e.GetAllowanceAlert(),
 	}
 	b, err := protojson.MarshalOptions{UseProtoNames: true}.Marshal(rest)
 	var out bytes.Buffer

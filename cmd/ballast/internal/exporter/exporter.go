@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"strconv"
+	"strings"
 
 	"github.com/ballastdb/ballast/internal/csvtext"
 	"github.com/ballastdb/ballast/internal/timetext"
@@ -212,10 +213,14 @@ func (e *Writer[T]) last(what string, head *ballastv1.BooksHead) error {
 	case e.csv == nil:
 		period = fmt.Sprintf(`,"period":{"from":%s,"until":%s,"timezone":%s,"by":%s}`,
 			quote(p.From), quote(p.Until), quote(p.Timezone), quote(p.By))
-	default: // the line must not have as many commas as a row, or readers take it for one
+	default:
 		period = fmt.Sprintf(", from %s until %s by %s", cmp.Or(p.From, "the first entry"), p.Until, p.By)
 	}
-	_, err := fmt.Fprintf(e.out, format, quote(what), e.rows, head.GetIndex(), head.GetSequence(),
+	line := fmt.Sprintf(format, quote(what), e.rows, head.GetIndex(), head.GetSequence(),
 		quote(timetext.Format(head.GetLogTime())), quote(head.GetClusterId()), period)
+	if e.csv != nil && strings.Count(line, ",") == len(e.columns)-1 { // readers would take it for a row
+		line = strings.ReplaceAll(line, ", log time", "; log time")
+	}
+	_, err := e.out.WriteString(line)
 	return err
 }

@@ -47,9 +47,11 @@ func TestAccounts(t *testing.T) {
 		},
 		{Id: "@yen/credits", Ledger: "yen", Posted: math.MinInt64, Floor: math.MinInt64, Available: math.MaxInt64, Version: 1, System: true},
 	}
-	want := `account,ledger,posted,held,floor,ceiling,available,version,last_sequence,flags,low_balance,caps,granted,debt_limit,parent
-"al""ice, 1",usd,-0.05,1.00,-10.00,92233720368547758.07,8.95,7,12,frozen frozen_credits low,9.00,100.00/1h0m0s 500.00/24h0m0s,0.00,0.00,
-@yen/credits,yen,-9223372036854775808,0,,,,1,0,system,,,,,
+	want := `account,ledger,posted,held,floor,ceiling,available,version,last_sequence,flags,` +
+		`low_balance,caps,granted,debt_limit,parent,restricted
+"al""ice, 1",usd,-0.05,1.00,-10.00,92233720368547758.07,8.95,7,12,frozen frozen_credits low,` +
+		`9.00,100.00/1h0m0s 500.00/24h0m0s,0.00,0.00,,0.00
+@yen/credits,yen,-9223372036854775808,0,,,,1,0,system,,,,,,
 # whole: accounts, 2 rows, index 40, sequence 12, log time 2023-11-14T22:13:20Z, cluster c1
 `
 	if got := write(t, Accounts, CSV, "accounts", false, rows...); got != want {
@@ -58,8 +60,8 @@ func TestAccounts(t *testing.T) {
 	if got := write(t, Accounts, CSV, "accounts", true, rows...); got != want[:strings.Index(want, csvtext.LastLine)] {
 		t.Errorf("bare CSV:\n%s", got)
 	}
-	want = `{"account":"al\"ice, 1","ledger":"usd","posted":"-0.05","held":"1.00","floor":"-10.00","ceiling":"92233720368547758.07","available":"8.95","version":7,"last_sequence":12,"flags":"frozen frozen_credits low","low_balance":"9.00","caps":"100.00/1h0m0s 500.00/24h0m0s","granted":"0.00","debt_limit":"0.00","parent":""}
-{"account":"@yen/credits","ledger":"yen","posted":"-9223372036854775808","held":"0","floor":"","ceiling":"","available":"","version":1,"last_sequence":0,"flags":"system","low_balance":"","caps":"","granted":"","debt_limit":"","parent":""}
+	want = `{"account":"al\"ice, 1","ledger":"usd","posted":"-0.05","held":"1.00","floor":"-10.00","ceiling":"92233720368547758.07","available":"8.95","version":7,"last_sequence":12,"flags":"frozen frozen_credits low","low_balance":"9.00","caps":"100.00/1h0m0s 500.00/24h0m0s","granted":"0.00","debt_limit":"0.00","parent":"","restricted":"0.00"}
+{"account":"@yen/credits","ledger":"yen","posted":"-9223372036854775808","held":"0","floor":"","ceiling":"","available":"","version":1,"last_sequence":0,"flags":"system","low_balance":"","caps":"","granted":"","debt_limit":"","parent":"","restricted":""}
 {"whole":true,"export":"accounts","rows":2,"index":40,"sequence":12,"log_time":"2023-11-14T22:13:20Z","cluster":"c1"}
 `
 	if got := write(t, Accounts, NDJSON, "accounts", false, rows...); got != want {

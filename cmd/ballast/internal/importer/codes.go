@@ -3,6 +3,8 @@ package importer
 import (
 	"context"
 	"fmt"
+	"strconv"
+	"strings"
 
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cells"
 	"github.com/ballastdb/ballast/internal/limits"
@@ -21,7 +23,7 @@ type codeReader struct {
 // findCodes reads the names of the ledger's codes, if the mapping has a use for them.
 func (r *run) findCodes(ctx context.Context) error {
 	r.codes = &codeReader{ledger: r.Ledger, numbers: map[string]uint32{}}
-	if r.Code == "" && r.CodeIs == "" {
+	if r.Code == "" && r.CodeIs == "" && r.Only == "" {
 		return nil
 	}
 	var named []*ballastv1.NamedCode
@@ -44,6 +46,25 @@ func (r *run) findCodes(ctx context.Context) error {
 	}
 	r.codes.otherwise = all.code
 	return nil
+}
+
+// readOnly returns the numbers of the codes in a cell such as "image,video", in the same form.
+func (c *codeReader) readOnly(text string) (string, error) {
+	if text == "" {
+		return "", nil
+	}
+	codes, err := limits.ParseOnly(text)
+	if err != nil {
+		return "", fmt.Errorf("only: %w", err)
+	}
+	for i, code := range codes {
+		var one row
+		if err := c.read(code, &one); err != nil {
+			return "", err
+		}
+		codes[i] = strconv.FormatInt(one.code, 10)
+	}
+	return strings.Join(codes, ","), nil
 }
 
 // read sets the code of a row from the text of its cell.

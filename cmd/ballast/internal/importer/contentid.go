@@ -107,7 +107,7 @@ func (l layout) addedSince(tag string) []int {
 func (r *reading) findLayout() layout {
 	inUse := []int{
 		r.account, r.debitAccount, r.kind, r.amount, r.credit, r.debit, r.time, r.timeOfDay, r.reference, r.currency,
-		r.expires, r.free, r.priority,
+		r.expires, r.free, r.priority, r.price, r.priceCurrency, r.only, r.starts,
 	}
 	found := layout{timed: r.time >= 0}
 	for position, name := range r.table.Header() {
@@ -151,6 +151,10 @@ func (r *reading) canonical(row []string, column int) string {
 			return cells.CanonicalNumber(number.Decimal) + " CR"
 		}
 		if err == nil {
+			return cells.CanonicalNumber(number.Decimal)
+		}
+	case column == r.price:
+		if number, err := r.table.Number(text, r.notation); err == nil {
 			return cells.CanonicalNumber(number.Decimal)
 		}
 	case column == r.time:

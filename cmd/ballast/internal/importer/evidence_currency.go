@@ -1,10 +1,12 @@
 package importer
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cells"
 )
 
@@ -40,6 +42,7 @@ type currencyDetector struct {
 func newCurrencyDetector(r *reading) *currencyDetector {
 	d := &currencyDetector{reading: r, column: -1}
 	d.examineUnits()
+	d.examinePrices()
 	if r.currency >= 0 || d.examineAmountNames() { // parseRest checks the column of --currency
 		return d
 	}
@@ -79,6 +82,27 @@ func (d *currencyDetector) examineUnits() {
 	}
 }
 
+// examinePrices finds prices that would be read in the wrong currency.
+func (d *currencyDetector) examinePrices() {
+	if d.price < 0 || d.priceCurrency >= 0 {
+		return
+	}
+	name := d.table.Header()[d.price]
+	named := currenciesIn(name)
+	read := strings.ToUpper(cmp.Or(d.PriceCurrencyIs, d.asset))
+	fits := func(currency string) bool { return cells.Number{Currency: currency}.Fits(read) }
+	found := evidence{topic: aboutCurrency, advice: "Name their currency with --price-currency-is", unless: "they are in " + read}
+	switch _, isMoney := client.CurrencyScale(read); {
+	case !isMoney && d.PriceCurrencyIs == "":
+		found.finding = fmt.Sprintf("the prices are read as %s, which is no currency", d.asset)
+	case len(named) > 0 && !slices.ContainsFunc(named, fits):
+		found.finding = fmt.Sprintf("the name of column %q says %s, but the prices are read as %s", name, named[0], read)
+	default:
+		return
+	}
+	d.found = append(d.found, found)
+}
+
 // examineAmountNames reports whether the name of an amount's column has a currency.
 func (d *currencyDetector) examineAmountNames() (named bool) {
 	for _, column := range []int{d.amount, d.credit, d.debit} {
@@ -114,7 +138,7 @@ func (d *currencyDetector) findColumn() int {
 	best, bestScore := -1, 0
 	for position, name := range header {
 		words := cells.Words(name)
-		if !slices.ContainsFunc(words, currencyWords.Has) {
+		if position == d.priceCurrency || !slices.ContainsFunc(words, currencyWords.Has) {
 			continue
 		}
 		qualifiers := slices.DeleteFunc(words, func(word string) bool { return currencyWords.Has(word) || neutralWords.Has(word) })
@@ -172,6 +196,9 @@ func (d *currencyDetector) evidence() []evidence {
 	if d.ours > 0 {
 		found.advice = "Leave such rows out with --leave-out " + shellQuoted(name+"="+d.others.text) +
 			", and import them into a ledger of their currency"
+	}
+	if d.price >= 0 && d.priceCurrency < 0 {
+		found.advice += ". If it is the currency of the prices, give --price-currency " + shellQuoted(name)
 	}
 	return append(d.found, found)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/render"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/activity"
 )
 
 // grantTerms make a credit a grant.
@@ -21,6 +22,12 @@ type grantTerms struct {
 	free     bool
 	priority int64
 	expires  int64 // Unix nanoseconds; 0: never
+	// price is in minor units of currency, or of the ledger if that is empty. 0: none.
+	price    int64
+	currency string
+	// only has the numbers of the codes that it pays for, with commas between them. Empty: all.
+	only   string
+	starts int64 // Unix nanoseconds; 0: at once
 }
 
 var (
@@ -30,50 +37,80 @@ var (
 )
 
 // readsGrants reports whether rows can become grants.
-func (m Mapping) readsGrants() bool { return m.Expires != "" || m.Free != "" || m.Priority != "" }
+func (m Mapping) readsGrants() bool {
+	return m.Expires != "" || m.Free != "" || m.Priority != "" || m.Price != "" || m.Only != "" || m.Starts != ""
+}
 
-// parseGrant makes a row a grant if it has an end or a priority, or is free. A row that only says
-// "paid" stays a plain credit, because a spreadsheet writes that in place of an empty cell.
+// parseGrant makes a row a grant if it has any of a grant's terms. A row that only says "paid"
+// stays a plain credit, because a spreadsheet writes that in place of an empty cell.
 func (r *reading) parseGrant(row []string, out *row) (err error) {
-	end := cell(row, r.expires)
+	end, start, only := cell(row, r.expires), cell(row, r.starts), cell(row, r.only)
 	free := cells.Whole(strings.ToLower(cell(row, r.free)))
 	priority := cells.Whole(cell(row, r.priority))
 	if free != "" && !saysFree.Has(free) && !saysPaid.Has(free) {
 		return fmt.Errorf("free %.40q: it must be yes or no", free)
 	}
-	if end == "" && priority == "" && !saysFree.Has(free) {
+	price, currency, err := r.parsePrice(row, saysFree.Has(free))
+	if err != nil {
+		return err
+	}
+	if end+start+only+priority == "" && price == 0 && !saysFree.Has(free) {
 		return nil
 	}
 	if !out.credit {
-		return errors.New("it is a debit, but has the terms of a grant: empty the cells of its end, priority and free")
+		return errors.New("it is a debit, but has the terms of a grant: empty the cells of these terms")
 	}
 	if limits.IsReservedGrantID(out.id) {
 		return fmt.Errorf("id %q: a grant's id cannot be a UUID of version 8 (--id-prefix puts a text before each id)", out.id)
 	}
-	out.grantTerms = grantTerms{isGrant: true, free: saysFree.Has(free), priority: limits.DefaultPriority}
+	out.grantTerms = grantTerms{isGrant: true, free: saysFree.Has(free), priority: limits.DefaultPriority, price: price, currency: currency}
 	if priority != "" {
 		if out.priority, err = strconv.ParseInt(priority, 10, 64); err != nil || out.priority < 0 || out.priority > limits.MaxPriority {
 			return fmt.Errorf("priority %.40q: it must be a whole number from 0 to %d", priority, limits.MaxPriority)
 		}
 	}
-	if end == "" || saysNever.Has(strings.ToLower(end)) {
+	if out.only, err = r.codes.readOnly(only); err != nil {
+		return err
+	}
+	if out.starts, err = r.parseInstant(start); err != nil {
+		return fmt.Errorf("start %.80q: %w", start, err)
+	}
+	if saysNever.Has(strings.ToLower(end)) {
 		return nil
 	}
-	at, err := r.dates.Read(end, r.order, r.zone)
-	if err != nil {
+	if out.expires, err = r.parseInstant(end); err != nil {
 		return fmt.Errorf("end %.80q: %w (write never for a grant without an end)", end, err)
 	}
-	if out.expires = at.UnixNano(); out.expires <= 0 {
-		return fmt.Errorf("end %.80q: it must be after 1970 (write never for a grant without an end)", end)
+	if out.expires != 0 && out.expires <= out.starts {
+		return fmt.Errorf("end %.80q: it must be after the start", end)
 	}
 	return nil
 }
 
-func (r *row) createGrant() *ballastv1.CreateGrant {
-	return &ballastv1.CreateGrant{
-		Account: r.account, Amount: r.units, ExpiresAt: r.expires, Free: r.free,
-		Priority: new(uint32(r.priority)),
+// parseInstant returns a cell's time in Unix nanoseconds, or 0 if it is empty.
+func (r *reading) parseInstant(text string) (int64, error) {
+	if text == "" {
+		return 0, nil
 	}
+	at, err := r.dates.Read(text, r.order, r.zone)
+	if err == nil && at.UnixNano() <= 0 {
+		err = errors.New("it must be after 1970")
+	}
+	return at.UnixNano(), err
+}
+
+func (r *row) createGrant() *ballastv1.CreateGrant {
+	g := &ballastv1.CreateGrant{
+		Account: r.account, Amount: r.units, ExpiresAt: r.expires, Free: r.free,
+		Priority: new(uint32(r.priority)), StartsAt: r.starts,
+	}
+	if r.only != "" {
+		g.Only = strings.Split(r.only, ",")
+	}
+	if r.price != 0 {
+		g.Price, g.Currency = new(r.price), r.currency
+	}
+	return g
 }
 
 // kind returns credit, debit or grant.
@@ -85,7 +122,7 @@ func (r *row) kind() string {
 }
 
 // inWords describes the terms as they were understood; empty if there are none.
-func (g grantTerms) inWords(zone *time.Location) string {
+func (g grantTerms) inWords(zone *time.Location, scale uint32) string {
 	if !g.isGrant {
 		return ""
 	}
@@ -93,13 +130,23 @@ func (g grantTerms) inWords(zone *time.Location) string {
 	if g.free {
 		text = " as a free grant"
 	}
+	if g.price != 0 {
+		text += " for " + activity.MoneyInWords(g.price, g.currency, scale)
+	}
 	if g.priority != limits.DefaultPriority {
 		text += fmt.Sprintf(" of priority %d", g.priority)
+	}
+	if g.only != "" {
+		text += " only for the codes " + g.only
+	}
+	instant := func(at int64) string { return time.Unix(0, at).In(zone).Format("2 January 2006, 15:04:05 MST") }
+	if g.starts != 0 {
+		text += " from " + instant(g.starts)
 	}
 	if g.expires == 0 {
 		return text + " without an end"
 	}
-	return text + " until " + time.Unix(0, g.expires).In(zone).Format("2 January 2006, 15:04:05 MST")
+	return text + " until " + instant(g.expires)
 }
 
 // checkGrants stops an import of grants into a cluster that has none, so that it does not end with
@@ -118,6 +165,11 @@ func (r *run) checkGrants(ctx context.Context) error {
 	}
 	if version < grantsVersion {
 		r.plan.stop(fmt.Sprintf("grants need cluster version %d, and this cluster has %d: finish its upgrade first", grantsVersion, version))
+	} else if version < pricesVersion && r.plan.summary.Priced > 0 {
+		r.plan.stop(fmt.Sprintf("prices need cluster version %d, and this cluster has %d: finish its upgrade first", pricesVersion, version))
+	} else if version < plansVersion && r.Only+r.Starts != "" {
+		r.plan.stop(fmt.Sprintf("--only and --starts need cluster version %d, and this cluster has %d: finish its upgrade first",
+			plansVersion, version))
 	}
 	var ended tally
 	err = r.plan.spool.each(false, func(next *row) error {
@@ -133,8 +185,12 @@ func (r *run) checkGrants(ctx context.Context) error {
 	return err
 }
 
-// grantsVersion is the cluster version from which there are grants.
-const grantsVersion = 3
+// These are the cluster versions from which there are grants, prices, and codes and starts.
+const (
+	grantsVersion = 3
+	pricesVersion = 4
+	plansVersion  = 4
+)
 
 var (
 	// A column has the end of a credit if its name has one of endWords, and only endNameWords. So
@@ -165,6 +221,7 @@ func newTermsDetector(r *reading) *termsDetector {
 		_, monthFirst := r.dates.Read(text, cells.MonthFirst, r.zone)
 		return dayFirst == nil || monthFirst == nil
 	}
+	always := func(string) bool { return true }
 	for position, name := range r.table.Header() {
 		words := cells.Words(name)
 		others := slices.DeleteFunc(slices.Clone(words), endWords.Has)
@@ -172,11 +229,17 @@ func newTermsDetector(r *reading) *termsDetector {
 		case slices.Contains(r.inUse, position):
 		case r.expires < 0 && len(others) < len(words) && (len(others) == 0 || endNameWords.HasAll(others)):
 			d.columns = append(d.columns, termsColumn{position: position, flag: "--expires", counts: isDate})
+		case r.starts < 0 && name == "starts":
+			d.columns = append(d.columns, termsColumn{position: position, flag: "--starts", counts: isDate})
+		case r.only < 0 && name == "only":
+			d.columns = append(d.columns, termsColumn{position: position, flag: "--only", counts: always})
 		case !r.readsGrants():
 		case r.free < 0 && (name == "free" || name == "is free"):
 			d.columns = append(d.columns, termsColumn{position: position, flag: "--free", counts: saysFree.Has})
 		case r.priority < 0 && name == "priority":
-			d.columns = append(d.columns, termsColumn{position: position, flag: "--priority", counts: func(string) bool { return true }})
+			d.columns = append(d.columns, termsColumn{position: position, flag: "--priority", counts: always})
+		case r.price < 0 && name == "price":
+			d.columns = append(d.columns, termsColumn{position: position, flag: "--price", counts: always})
 		}
 	}
 	return d
@@ -199,8 +262,9 @@ func (d *termsDetector) evidence() (found []evidence) {
 				finding: fmt.Sprintf("column %q says %.40q on %s, but is not read", name, column.text, column.where()),
 				advice:  fmt.Sprintf("If such credits are grants with these terms, give %s %s", column.flag, shellQuoted(name)),
 				unless:  "the column means something else",
-				// Scripts that import such a file as plain credits must keep working.
-				onlyWarns: !d.readsGrants(),
+				// Scripts that import such a file as plain credits, or without newer terms, must
+				// keep working.
+				onlyWarns: !d.readsGrants() || slices.Contains([]string{"--price", "--starts", "--only"}, column.flag),
 			})
 		}
 	}

@@ -72,6 +72,14 @@ type Mapping struct {
 	Expires  string `toml:"expires,omitempty"`
 	Free     string `toml:"free,omitempty"`
 	Priority string `toml:"priority,omitempty"`
+	// Only is the column of the codes that a grant pays for, and Starts that of its start.
+	Only   string `toml:"only,omitempty"`
+	Starts string `toml:"starts,omitempty"`
+	// Price is the column of what the customer paid for a grant. PriceCurrency is the column of its
+	// currency, and PriceCurrencyIs the currency of the rows that have none there.
+	Price           string `toml:"price,omitempty"`
+	PriceCurrency   string `toml:"price_currency,omitempty"`
+	PriceCurrencyIs string `toml:"price_currency_is,omitempty"`
 	// Currency is a column that must contain the ledger's asset in each row.
 	Currency string `toml:"currency,omitempty"`
 	// LeaveOut lists, by column, the values of rows that are not imported.
@@ -184,6 +192,10 @@ func (m Mapping) columns() (names []string) {
 		add(name != m.Time && name != m.Reference || !slices.Contains(m.Optional, name), name)
 	}
 	add(true, m.Code)
+	add(true, m.Only)
+	add(true, m.Starts)
+	add(true, m.Price)
+	add(true, m.PriceCurrency)
 	for _, name := range m.IDWithout {
 		add(m.IDFromRow, name)
 	}
@@ -224,7 +236,9 @@ func (m Mapping) check() error {
 	case m.Total && m.Expect != "":
 		return &UsageError{Problem: "--total moves one amount for each account, so there is no balance after each row: leave out --expect"}
 	case m.Total && m.readsGrants():
-		return &UsageError{Problem: "--total adds rows up, so they cannot be grants: leave out --expires, --free and --priority"}
+		return &UsageError{Problem: "--total adds rows up, so they cannot be grants: leave out --expires, --free and their other terms"}
+	case m.Price == "" && (m.PriceCurrency != "" || m.PriceCurrencyIs != ""):
+		return &UsageError{Problem: "--price-currency and --price-currency-is belong to --price, the column of the price"}
 	case m.Total && m.Code != "":
 		return &UsageError{Problem: "--total adds rows up, so they cannot keep their codes: give --code-is instead of --code"}
 	case m.TimeOfDay != "" && m.Time == "":

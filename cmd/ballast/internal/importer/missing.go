@@ -44,6 +44,10 @@ func (m Mapping) flagFor(column string) string {
 		{m.Expires, "name the column of the grants' ends with --expires"},
 		{m.Free, "name the column that says which grants are free with --free"},
 		{m.Priority, "name the column of the grants' priorities with --priority"},
+		{m.Only, "name the column of the codes that grants pay for with --only"},
+		{m.Starts, "name the column of the grants' starts with --starts"},
+		{m.Price, "name the column of the grants' prices with --price"},
+		{m.PriceCurrency, "name the column of the prices' currency with --price-currency, or one for the whole file with --price-currency-is"},
 	} {
 		if c.column == column {
 			return c.flag

@@ -28,7 +28,8 @@ type reading struct {
 	// These are the positions of columns; -1 means that a column is not read.
 	id, account, debitAccount, kind, amount, credit, debit int
 	time, timeOfDay, expect, reference, currency           int
-	expires, free, priority, code                          int
+	expires, free, priority, code, price, priceCurrency    int
+	only, starts                                           int
 
 	inUse                            []int // all of the above, and those of leaveOut
 	leaveOut, leaveOutWithoutAccount []leaveOut
@@ -123,6 +124,8 @@ func (r *reading) findColumns(ctx context.Context) error {
 	r.currency = r.currencyOfAmount()
 	r.expires, r.free, r.priority = find(true, r.Expires), find(true, r.Free), find(true, r.Priority)
 	r.code = find(true, r.Code)
+	r.only, r.starts = find(true, r.Only), find(true, r.Starts)
+	r.price, r.priceCurrency = find(true, r.Price), find(true, r.PriceCurrency)
 	r.idWithout = r.positions(append([]string{r.Expect}, r.IDWithout...))
 	if len(r.IDWith) > 0 && find(true, r.IDWith[0]) >= 0 {
 		r.idWith = r.positions(r.IDWith)
@@ -130,7 +133,7 @@ func (r *reading) findColumns(ctx context.Context) error {
 	r.leaveOut, r.leaveOutWithoutAccount = r.rules(r.LeaveOut), r.rules(r.LeaveOutWithoutAccount)
 	r.inUse = []int{
 		r.id, r.account, r.debitAccount, r.kind, r.amount, r.credit, r.debit, r.time, r.timeOfDay, r.expect, r.reference, r.currency,
-		r.expires, r.free, r.priority, r.code,
+		r.expires, r.free, r.priority, r.code, r.price, r.priceCurrency, r.only, r.starts,
 	}
 	for _, rule := range r.leaveOut {
 		r.inUse = append(r.inUse, rule.column)
@@ -181,7 +184,7 @@ func (r *reading) isAmount(column int) bool {
 // decideFormats reads all cells with numbers and dates, if the flags do not say how they are
 // written.
 func (r *reading) decideFormats(ctx context.Context) error {
-	needsOrder := r.order == cells.AnyOrder && (r.time >= 0 || r.expires >= 0)
+	needsOrder := r.order == cells.AnyOrder && (r.time >= 0 || r.expires >= 0 || r.starts >= 0)
 	if r.notation != cells.Undecided && !needsOrder && r.kind < 0 && r.debit < 0 {
 		return nil
 	}
@@ -193,13 +196,13 @@ func (r *reading) decideFormats(ctx context.Context) error {
 		if line.Problem != "" {
 			continue
 		}
-		for _, column := range []int{r.amount, r.credit, r.debit, r.expect} {
+		for _, column := range []int{r.amount, r.credit, r.debit, r.expect, r.price} {
 			if column >= 0 {
 				numbers.See(line.Cells[column], line.Line)
 			}
 		}
 		r.seeDebit(line)
-		for _, column := range []int{r.time, r.expires} {
+		for _, column := range []int{r.time, r.expires, r.starts} {
 			if column >= 0 {
 				r.dates.See(line.Cells[column], line.Line)
 			}

@@ -111,10 +111,10 @@ func (r *row) append(out []byte) []byte {
 		flags |= 8
 	}
 	out = append(out, flags)
-	for _, n := range []int64{int64(r.line), r.units, r.eventTime, r.expect, r.expires, r.priority, r.code} {
+	for _, n := range []int64{int64(r.line), r.units, r.eventTime, r.expect, r.expires, r.priority, r.code, r.price, r.starts} {
 		out = binary.AppendVarint(out, n)
 	}
-	for _, text := range []string{r.id, r.legacyID, r.account, r.reference, r.statuses} {
+	for _, text := range []string{r.id, r.legacyID, r.account, r.reference, r.statuses, r.currency, r.only} {
 		out = append(binary.AppendUvarint(out, uint64(len(text))), text...)
 	}
 	return out
@@ -127,13 +127,13 @@ func (r *row) decode(in []byte) {
 	r.isGrant, r.free = in[0]&4 != 0, in[0]&8 != 0
 	in = in[1:]
 	line := int64(0)
-	for _, n := range []*int64{&line, &r.units, &r.eventTime, &r.expect, &r.expires, &r.priority, &r.code} {
+	for _, n := range []*int64{&line, &r.units, &r.eventTime, &r.expect, &r.expires, &r.priority, &r.code, &r.price, &r.starts} {
 		value, length := binary.Varint(in)
 		*n, in = value, in[length:]
 	}
 	r.line = int(line)
 	text := string(in) // one allocation for all texts
-	for _, t := range []*string{&r.id, &r.legacyID, &r.account, &r.reference, &r.statuses} {
+	for _, t := range []*string{&r.id, &r.legacyID, &r.account, &r.reference, &r.statuses, &r.currency, &r.only} {
 		length, n := binary.Uvarint([]byte(text[:min(len(text), binary.MaxVarintLen64)]))
 		*t, text = text[n:n+int(length)], text[n+int(length):]
 	}

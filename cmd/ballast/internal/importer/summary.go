@@ -46,6 +46,8 @@ type Summary struct {
 	Statuses []*StatusSums `json:"statuses,omitempty"`
 	// Grants is how many of the credits are grants.
 	Grants int64 `json:"grants,omitempty"`
+	// Priced is how many of the grants have a price.
+	Priced int64 `json:"priced,omitempty"`
 	// From and Until are the earliest and the latest event time.
 	From  time.Time `json:"from,omitzero"`
 	Until time.Time `json:"until,omitzero"`
@@ -91,6 +93,9 @@ func (s *Summary) add(next *row) {
 	if next.isGrant {
 		s.Grants++
 	}
+	if next.price != 0 {
+		s.Priced++
+	}
 	if next.units > s.largest {
 		s.largest, s.LargestLine = next.units, next.line
 	}
@@ -135,7 +140,7 @@ func (s *Summary) describe(next *row) string {
 	if next.eventTime != 0 {
 		when = time.Unix(0, next.eventTime).In(s.zone).Format("2 January 2006: ")
 	}
-	what := amount.Format(next.units, s.scale) + " " + s.asset + next.inWords(s.zone)
+	what := amount.Format(next.units, s.scale) + " " + s.asset + next.inWords(s.zone, s.scale)
 	return fmt.Sprintf("%s%s%s %s %s", Place(next.line), when, quoted(next.account), verb, what)
 }
 
@@ -204,6 +209,7 @@ func (s *Summary) Text() string {
 		what  string
 	}{
 		{s.Grants, "with the terms of a grant"},
+		{s.Priced, "with a price"},
 		{s.Bad, "that cannot be imported, skipped in these sums"},
 		{s.Zero, "of 0"},
 		{s.LeftOut, "left out, as --leave-out or the mapping says"},

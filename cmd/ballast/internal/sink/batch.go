@@ -44,15 +44,16 @@ type openedAccount struct {
 // accountChange is what a batch changes in an account. Fields that are not valid, or not set, stay
 // as they are.
 type accountChange struct {
-	id     string
-	scale  uint32
-	posted pgtype.Numeric
-	held   int64 // added
-	limits *ballastv1.LimitsAfter
-	freeze *ballastv1.FreezeAfter
-	low    *ballastv1.LowBalanceAfter
-	closed bool
-	last   uint64
+	id    string
+	scale uint32
+	// restricted counts if posted is valid.
+	posted, restricted pgtype.Numeric
+	held               int64 // added
+	limits             *ballastv1.LimitsAfter
+	freeze             *ballastv1.FreezeAfter
+	low                *ballastv1.LowBalanceAfter
+	closed             bool
+	last               uint64
 }
 
 // holdChange is what a batch changes in a hold.
@@ -109,11 +110,14 @@ func (b *batch) add(e *ballastv1.Entry) error {
 		b.open(e, e.GetCreditAccount())
 	}
 	if account := e.GetDebitAccount(); account != "" {
-		b.change(e, account).posted = numeric(e.GetDebitPosted(), e.GetScale())
+		c := b.change(e, account)
+		c.posted = numeric(e.GetDebitPosted(), e.GetScale())
+		c.restricted = restrictedOrNull(e.GetDebitRestricted(), e)
 	}
 	if account := e.GetCreditAccount(); account != "" {
 		c := b.change(e, account)
 		c.posted = numeric(e.GetCreditPosted(), e.GetScale())
+		c.restricted = restrictedOrNull(e.GetCreditRestricted(), e)
 		c.about(e)
 	}
 	for _, spender := range e.GetSpenders() {
@@ -123,6 +127,7 @@ func (b *batch) add(e *ballastv1.Entry) error {
 		b.hold(e)
 	}
 	b.grants.add(e)
+	b.setGrantExtras(e)
 	b.setTerms(e)
 	if e.GetTopUp() != nil {
 		return b.topUp(e)

@@ -25,8 +25,9 @@ type grantChange struct {
 	// made is the entry that made the grant; nil if that was before the batch.
 	made                      *ballastv1.Entry
 	left, held                int64
-	expired, revoked, carried int64      // added
-	expires                   *time.Time // nil: as it was
+	expired, revoked, carried int64          // added
+	expires                   *time.Time     // nil: as it was
+	deferred                  pgtype.Numeric // not valid: as it was
 }
 
 // add applies what an entry says about grants.
@@ -37,7 +38,11 @@ func (g *grantChanges) add(e *ballastv1.Entry) {
 		if effect == activity.PartCarried {
 			c.carried += part.GetAmount()
 		}
-		g.parts = append(g.parts, []any{bigint(c.last), i + 1, bigint(c.first), effect, numeric(part.GetAmount(), c.scale)})
+		c.revoked += chargedBack(effect, part)
+		c.setValue(part.GetValue())
+		g.parts = append(g.parts, []any{
+			bigint(c.last), i + 1, bigint(c.first), effect, numeric(part.GetAmount(), c.scale), deferredChange(part, c.scale),
+		})
 	}
 	said := e.GetGrant()
 	if said == nil {
@@ -45,6 +50,7 @@ func (g *grantChanges) add(e *ballastv1.Entry) {
 	}
 	c := g.change(e, said.GetFirstSequence())
 	c.left, c.held = said.GetLeft(), said.GetHeld()
+	c.setValue(said.GetValue())
 	switch kind := e.GetKind(); {
 	case kind == ballastv1.EntryKind_ENTRY_KIND_GRANT_EXPIRED:
 		c.expired += e.GetAmount()
@@ -75,24 +81,25 @@ func (d *database) insertGrants(ctx context.Context, tx pgx.Tx, b *batch) error 
 				bigint(c.first), g.GetId(), c.made.GetCreditAccount(), activity.OriginName(g.GetOrigin()), int64(g.GetPriority()), g.GetFree(),
 				numeric(g.GetAmount(), c.scale), numeric(c.left, c.scale), numeric(c.held, c.scale), numeric(c.expired, c.scale),
 				numeric(c.revoked, c.scale), numeric(c.carried, c.scale), instant(activity.EffectiveTime(c.made)), c.expires, bigint(c.last),
+				priceOf(g, c.scale), orNull(g.GetValue().GetCurrency()), c.deferred,
 			})
 		}
 	}
 	return d.copyRows(ctx, tx, "grants", rows, "created_sequence", "id", "account", "origin", "priority", "free",
-		"amount", "remaining", "held", "expired", "revoked", "carried", "created", "expires", "last_sequence")
+		"amount", "remaining", "held", "expired", "revoked", "carried", "created", "expires", "last_sequence", "price", "currency", "deferred")
 }
 
 // updateGrants changes grants that existed before the batch.
 func (d *database) updateGrants(ctx context.Context, tx pgx.Tx, b *batch) error {
 	var first, last []int64
-	var left, held, expired, revoked, carried []pgtype.Numeric
+	var left, held, expired, revoked, carried, deferred []pgtype.Numeric
 	var expires []*time.Time
 	for _, c := range b.grants.list {
 		if c.made == nil {
 			first, last, expires = append(first, bigint(c.first)), append(last, bigint(c.last)), append(expires, c.expires)
 			left, held = append(left, numeric(c.left, c.scale)), append(held, numeric(c.held, c.scale))
 			expired, revoked = append(expired, numeric(c.expired, c.scale)), append(revoked, numeric(c.revoked, c.scale))
-			carried = append(carried, numeric(c.carried, c.scale))
+			carried, deferred = append(carried, numeric(c.carried, c.scale)), append(deferred, c.deferred)
 		}
 	}
 	if len(first) == 0 {
@@ -101,10 +108,11 @@ func (d *database) updateGrants(ctx context.Context, tx pgx.Tx, b *batch) error 
 	tag, err := tx.Exec(ctx, d.in(`
 		UPDATE %s.grants g SET
 			remaining = u.remaining, held = u.held, expired = g.expired + u.expired, revoked = g.revoked + u.revoked,
-			carried = g.carried + u.carried, expires = coalesce(u.expires, g.expires), last_sequence = u.last
-		FROM unnest($1::bigint[], $2::numeric[], $3::numeric[], $4::numeric[], $5::numeric[], $6::numeric[], $7::timestamptz[], $8::bigint[])
-			AS u (first, remaining, held, expired, revoked, carried, expires, last)
-		WHERE g.created_sequence = u.first`), first, left, held, expired, revoked, carried, expires, last)
+			carried = g.carried + u.carried, expires = coalesce(u.expires, g.expires), last_sequence = u.last,
+			deferred = coalesce(u.deferred, g.deferred)
+		FROM unnest($1::bigint[], $2::numeric[], $3::numeric[], $4::numeric[], $5::numeric[], $6::numeric[], $7::timestamptz[], $8::bigint[],
+			$9::numeric[]) AS u (first, remaining, held, expired, revoked, carried, expires, last, deferred)
+		WHERE g.created_sequence = u.first`), first, left, held, expired, revoked, carried, expires, last, deferred)
 	if err != nil {
 		return err
 	}
@@ -112,5 +120,5 @@ func (d *database) updateGrants(ctx context.Context, tx pgx.Tx, b *batch) error 
 }
 
 func (d *database) insertParts(ctx context.Context, tx pgx.Tx, b *batch) error {
-	return d.copyRows(ctx, tx, "grant_parts", b.grants.parts, "sequence", "part", "grant_sequence", "effect", "amount")
+	return d.copyRows(ctx, tx, "grant_parts", b.grants.parts, "sequence", "part", "grant_sequence", "effect", "amount", "deferred_change")
 }

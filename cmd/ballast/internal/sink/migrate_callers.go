@@ -58,11 +58,22 @@ func (s *sink) nextHasCaller(ctx context.Context, after uint64) (bool, error) {
 	return false, ctx.Err()
 }
 
-// completeCaller adds the caller to an entry that an old sink wrote. It also names the kind,
-// because that sink wrote a number for the kinds of cluster version 4.
+// completeCaller adds the caller, prices, plans and caps to an entry that an old sink wrote. It
+// also names the kind, because that sink wrote a number for the kinds of cluster version 4.
 func (b *batch) completeCaller(e *ballastv1.Entry) error {
 	b.named = append(b.named, e)
-	return nil
+	queued := len(b.statements)
+	b.completePrices(e)
+	b.completePlans(e)
+	b.setCaps(e)
+	hasNewFields := e.GetChargeback() != nil || e.GetDisputed() != 0 || e.GetReversesPayout() || e.GetAllowanceAlert() != nil ||
+		e.GetGrant().GetWarn() != 0 || e.GetAlert() != nil || e.GetCap() != nil || e.GetRefusingCap() != nil
+	if len(b.statements) == queued && !hasNewFields {
+		return nil
+	}
+	details, err := exporter.Details(e)
+	b.queue("UPDATE %s.entries SET details = $2 WHERE sequence = $1", bigint(e.GetSequence()), orNull(details))
+	return err
 }
 
 func (d *database) updateCallers(ctx context.Context, tx pgx.Tx, b *batch) error {

@@ -52,9 +52,9 @@ func TestMigrationReadsAgain(t *testing.T) {
 		if err := errors.Join(Create(t.Context(), &c), Run(t.Context(), b, c)); err != nil {
 			t.Fatal(err)
 		}
-		pgtest.Do(t, connect, "SET search_path = "+schema, "DROP TABLE grants, grant_parts, allowances, calendar_caps",
+		pgtest.Do(t, connect, "SET search_path = "+schema, "DROP TABLE grants, grant_parts, allowances, calendar_caps, code_caps",
 			"ALTER TABLE position DROP reread_after, DROP callers_after", "ALTER TABLE entries DROP caller",
-			"ALTER TABLE accounts DROP parent, DROP debt_limit", "ALTER TABLE holds DROP spender",
+			"ALTER TABLE accounts DROP parent, DROP debt_limit, DROP restricted", "ALTER TABLE holds DROP spender",
 			"ALTER TABLE entries DROP due_time, DROP due_time_ns, DROP spenders", "UPDATE position SET schema_version = 2",
 			"UPDATE entries SET kind = "+want.kind+" WHERE sequence = 5")
 		position := uint64(len(b.entries))
@@ -104,7 +104,11 @@ func TestMigrationAddsCallers(t *testing.T) {
 				t.Fatal(err)
 			}
 			pgtest.Do(t, connect, "SET search_path = "+schema, "ALTER TABLE position DROP callers_after", "ALTER TABLE entries DROP caller",
-				"UPDATE position SET schema_version = 3")
+				"ALTER TABLE grants DROP price, DROP currency, DROP deferred", "ALTER TABLE grant_parts DROP deferred_change",
+				"DROP TABLE code_caps", "ALTER TABLE calendar_caps DROP alerts",
+				"ALTER TABLE accounts DROP restricted", "ALTER TABLE grants DROP only_codes, DROP allowance, DROP starts, DROP waiting",
+				"ALTER TABLE allowances DROP name, DROP only_codes, DROP alerts", "ALTER TABLE allowances ADD PRIMARY KEY (account)",
+				"ALTER TABLE allowances DROP price, DROP currency", "UPDATE position SET schema_version = 3")
 			if c.raised == 0 {
 				pgtest.Do(t, connect, "UPDATE "+schema+".entries SET kind = '34' WHERE sequence = 5")
 			}

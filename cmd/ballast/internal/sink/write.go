@@ -94,6 +94,7 @@ func (d *database) updateAccounts(ctx context.Context, tx pgx.Tx, b *batch) erro
 	ids := make([]string, n)
 	last := make([]int64, n)
 	posted := make([]pgtype.Numeric, n)
+	restricted := make([]pgtype.Numeric, n)
 	held := make([]pgtype.Numeric, n)
 	floors := make([]pgtype.Numeric, n)
 	ceilings := make([]pgtype.Numeric, n)
@@ -107,6 +108,7 @@ func (d *database) updateAccounts(ctx context.Context, tx pgx.Tx, b *batch) erro
 		ids[i] = c.id
 		last[i] = int64(c.last)
 		posted[i] = c.posted
+		restricted[i] = c.restricted
 		held[i] = numeric(c.held, c.scale)
 		closed[i] = c.closed
 		if limited[i] = c.limits != nil; limited[i] {
@@ -124,14 +126,15 @@ func (d *database) updateAccounts(ctx context.Context, tx pgx.Tx, b *batch) erro
 	tag, err := tx.Exec(ctx, d.in(`
 		UPDATE %s.accounts a SET
 			posted = coalesce(u.posted, a.posted), held = a.held + u.held,
+			restricted = CASE WHEN u.posted IS NULL THEN a.restricted ELSE u.restricted END,
 			floor = CASE WHEN u.limited THEN u.floor ELSE a.floor END, ceiling = CASE WHEN u.limited THEN u.ceiling ELSE a.ceiling END,
 			low_balance = CASE WHEN u.low_set THEN u.low ELSE a.low_balance END,
 			frozen = coalesce(u.frozen, a.frozen), frozen_credits = coalesce(u.frozen_credits, a.frozen_credits),
 			closed = a.closed OR u.closed, last_sequence = u.last
 		FROM unnest($1::text[], $2::numeric[], $3::numeric[], $4::numeric[], $5::numeric[], $6::numeric[], $7::bool[], $8::bool[],
-			$9::bool[], $10::bool[], $11::bool[], $12::bigint[])
-			AS u (id, posted, held, floor, ceiling, low, limited, low_set, closed, frozen, frozen_credits, last)
-		WHERE a.id = u.id`), ids, posted, held, floors, ceilings, lows, limited, lowSet, closed, frozen, frozenCredits, last)
+			$9::bool[], $10::bool[], $11::bool[], $12::bigint[], $13::numeric[])
+			AS u (id, posted, held, floor, ceiling, low, limited, low_set, closed, frozen, frozen_credits, last, restricted)
+		WHERE a.id = u.id`), ids, posted, held, floors, ceilings, lows, limited, lowSet, closed, frozen, frozenCredits, last, restricted)
 	if err != nil {
 		return err
 	}

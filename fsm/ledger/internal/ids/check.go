@@ -74,8 +74,8 @@ type probe struct {
 	// call returns the hash of the call, which an exact record must match.
 	call func() uint64
 
-	done, normal, exact record // nil: none; normal and exact are refusals
-	normalAt, exactAt   uint64 // their locators
+	done, normal, exact       record // nil: none; normal and exact are refusals
+	doneAt, normalAt, exactAt uint64 // their locators
 }
 
 func (p *probe) sameDone(locator uint64) bool {
@@ -86,7 +86,7 @@ func (p *probe) sameDone(locator uint64) bool {
 	if !r.matches(p.key) || p.s.forgotten(r) {
 		return false
 	}
-	p.done = r
+	p.done, p.doneAt = r, locator
 	return true
 }
 
@@ -128,14 +128,14 @@ func (u *Unit) checkDuplicate(m *OpState, op *format.Operation, res *format.Resu
 		p.exact = nil
 	}
 	if p.exact != nil && m.compareAttempt(op, p.exact, res) {
-		*res = u.withCapTerms(*res, p.exactAt)
+		*res = u.completed(*res, p.exactAt)
 		return
 	}
-	known := p.done
+	known, knownAt := p.done, p.doneAt
 	// A refusal does not show that the id never took effect: before cluster version 2, a forgotten
 	// id could be used again. So history comes first.
 	if known == nil && (op.Found == nil || !u.lookups.on) {
-		known = p.normal
+		known, knownAt = p.normal, p.normalAt
 	}
 	if known == nil {
 		u.checkUnknownID(m, op, res)
@@ -152,7 +152,7 @@ func (u *Unit) checkDuplicate(m *OpState, op *format.Operation, res *format.Resu
 			if m.repeatAnswer(op, known, res); m.verdict == fresh {
 				u.checkNextAttempt(m, op, &p, res)
 			} else {
-				*res = u.withCapTerms(*res, p.normalAt)
+				*res = u.completed(*res, knownAt)
 			}
 		case m.compareAttempt(op, known, res):
 		case known.applied():
@@ -328,9 +328,14 @@ func (u *Unit) checkDuplicates(results []format.Result) {
 	}
 }
 
-// withCapTerms completes the recorded answer of the refusal at a locator.
-func (s *Store) withCapTerms(res format.Result, locator uint64) format.Result {
-	if res.Cap != 0 {
+// completed adds to the answer of the record at a locator what the records behind it have.
+func (s *Store) completed(res format.Result, locator uint64) format.Result {
+	switch {
+	case res.Code == format.CodeApplied:
+		if next := s.done.position(locator) + 1; next < s.done.Tail() && record(s.done.Get(next)).isText() {
+			res.Restricted = i64(s.done.Get(next)[offKey:])
+		}
+	case res.Cap != 0 || res.Code == format.CodeInsufficientFunds:
 		q := &s.refused[locator>>bucketPosBits]
 		_, _, res.CapTerms = cutTexts(q.textsAt(nil, q.position(locator)))
 	}

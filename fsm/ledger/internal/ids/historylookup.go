@@ -107,6 +107,7 @@ func foundResult(op *format.Operation) format.Result {
 	return format.Result{
 		Code: format.CodeApplied, Replayed: true, Attempt: cmp.Or(f.Attempt, op.Attempt), Sequence: f.Sequence, At: f.Time,
 		DebitPosted: f.DebitPosted, CreditPosted: f.CreditPosted, Available: f.Available, Amount: f.Amount,
+		Restricted: f.Restricted,
 	}
 }
 

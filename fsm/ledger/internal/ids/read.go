@@ -32,7 +32,7 @@ func (s *Store) Size() Size {
 // false if the id is not remembered: see SureHorizon for what that means.
 func (s *Store) Answer(id []byte) (format.Result, bool) {
 	if r, locator := s.recordOfID(id); r != nil {
-		return s.withCapTerms(r.result(), locator), true
+		return s.completed(r.result(), locator), true
 	}
 	return format.Result{}, false
 }
@@ -47,7 +47,7 @@ func (s *Store) RefusalOf(id []byte) (inGroup, legacy bool) {
 	return r.inGroup(), s.isLegacy(r)
 }
 
-// recordOfID returns the record of an id's newest answer, or nil. The locator is set for a refusal.
+// recordOfID returns the record of an id's newest answer, or nil, and its locator.
 func (s *Store) recordOfID(id []byte) (r record, locator uint64) {
 	r, locator = s.recordOf(s.keyFor(id))
 	if before := keyOf(id); r == nil && before != s.keyFor(id) { // see findBefore
@@ -60,7 +60,7 @@ func (s *Store) recordOf(k key) (found record, at uint64) {
 	p := probe{s: s, key: &k}
 	s.byKey.Find(k.hash(s.byKey), p.sameDone)
 	if p.done != nil {
-		return p.done, 0
+		return p.done, p.doneAt
 	}
 	// Without a normal record, the newest exact one at least shows that the id was refused.
 	visit := func(locator uint64) bool {

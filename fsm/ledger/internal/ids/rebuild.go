@@ -87,7 +87,7 @@ func (s *Store) rebuildKeys(pause func() error) error {
 		if !r.applied() {
 			return fmt.Errorf("the id at position %d of those that took effect has code %d", pos, r.code())
 		}
-		if s.forgotten(r) {
+		if s.forgotten(r) || r.isText() {
 			continue
 		}
 		s.byKey.Insert(r.hash(s.byKey), s.done.locator(pos))

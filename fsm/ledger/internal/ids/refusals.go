@@ -128,6 +128,9 @@ func (k *key) id() string {
 //
 // Such a record has the refusal's keep time, cell and code. The text is in the places of the key
 // and payload, and in those from offFailed to offHow.
+//
+// One such record follows an operation that took effect if its answer has restricted credit. That
+// is in the place of the key.
 func (r record) isText() bool { return r[offHow] == keyText }
 
 func cutTexts(text []byte) (id, reference []byte, terms format.CapTerms) {

@@ -47,8 +47,16 @@ func (s *Store) rememberDone(m *OpState, kind format.Kind, res *format.Result, k
 	if m.hasPrior {
 		s.overrule(m.hash, m.prior)
 	}
-	at := s.append(&s.done, m, m.payload, kind, res, s.keepUntilMade(&m.key, keep), nil, s.contentFlag())
-	s.byKey.Insert(m.hash, at)
+	keep = s.keepUntilMade(&m.key, keep)
+	s.byKey.Insert(m.hash, s.append(&s.done, m, m.payload, kind, res, keep, nil, s.contentFlag()))
+	if res.Restricted != 0 {
+		pos, r := s.done.Append(s.log.Index)
+		putI64(r[offKey:], res.Restricted)
+		putI64(r[offKeep:], keep)
+		r[offHow] = keyText
+		le.PutUint16(r[offCode:], uint16(res.Code))
+		s.done.End(pos, s.log.Index)
+	}
 }
 
 // placement says where the record of a refusal goes, and which horizon it has. Before cluster
@@ -202,7 +210,7 @@ func (s *Store) trim(q *idQueue, limit uint64, steps int) {
 		}
 		switch {
 		case s.forgotten(r):
-		case r.isText(): // its refusal is gone
+		case r.isText(): // the record that it belongs to is gone
 		case !r.applied() && !s.indexed(r, q.locator(q.Head())): // a later attempt replaced it
 		case s.mustCarry(q, r, over):
 			s.carry(q, r)

@@ -68,11 +68,11 @@ func (u *Unit) Content(i int) uint64 { return u.states[i].payload }
 // Accept records that all operations took effect.
 func (u *Unit) Accept() {
 	u.end()
-	keep := u.keep()
+	keep, tail := u.keep(), u.done.Tail()
 	for i := range u.states {
 		u.rememberDone(&u.states[i], u.ops[i].Kind, &u.results[i], keep)
 	}
-	u.trim(&u.done, u.done.max, dropsPerDone*len(u.states))
+	u.trim(&u.done, u.done.max, dropsPerDone*int(u.done.Tail()-tail))
 }
 
 // Refuse answers the other operations of a unit in which operation i was refused, and makes all

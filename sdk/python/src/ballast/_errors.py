@@ -1,6 +1,7 @@
 """The three ways in which a call fails: it is refused, it is not done, or its outcome is unknown."""
 
 import re
+from datetime import datetime
 from decimal import Decimal
 from typing import Any
 
@@ -67,6 +68,8 @@ class RefusedError(BallastError):
         """The most that would have passed."""
         self.cap: RefusingCap | None = self._problem.cap
         """The cap that refused, and when it has room again."""
+        self.next_allowance_at: datetime | None = self._problem.next_allowance_at
+        """If funds were lacking, when an allowance next brings credit that could pay."""
         self.attempt: int | None = self._problem.attempt
 
 

@@ -7,9 +7,11 @@ from ._client import default
 
 
 __all__ = [
+    "add_extra",
     "advance_clock",
     "bounded_change",
     "capture_hold",
+    "chargeback",
     "close_account",
     "create_account",
     "create_grant",
@@ -32,6 +34,8 @@ __all__ = [
     "get_operation",
     "get_past_balance",
     "get_refusals",
+    "get_report",
+    "get_revenue",
     "get_statement",
     "get_top_up",
     "get_top_up_policy",
@@ -39,14 +43,17 @@ __all__ = [
     "hold",
     "lease_top_ups",
     "list_accounts",
+    "list_allowances",
     "list_children",
     "list_codes",
     "list_grants",
     "list_holds",
     "list_ledgers",
+    "list_spenders",
     "list_top_ups",
     "meter",
     "name_code",
+    "payout",
     "rename_code",
     "reverse",
     "revoke_grant",
@@ -72,6 +79,8 @@ list_ledgers = default.list_ledgers
 list_codes = default.list_codes
 name_code = default.name_code
 rename_code = default.rename_code
+get_report = default.get_report
+get_revenue = default.get_revenue
 create_account = default.create_account
 list_accounts = default.list_accounts
 get_account = default.get_account
@@ -79,6 +88,7 @@ get_accounts = default.get_accounts
 set_limits = default.set_limits
 set_frozen = default.set_frozen
 set_caps = default.set_caps
+add_extra = default.add_extra
 get_budget = default.get_budget
 list_children = default.list_children
 set_low_balance = default.set_low_balance
@@ -86,12 +96,14 @@ close_account = default.close_account
 get_statement = default.get_statement
 get_past_balance = default.get_past_balance
 get_usage = default.get_usage
+list_spenders = default.list_spenders
 get_activity = default.get_activity
 get_refusals = default.get_refusals
 list_holds = default.list_holds
 list_grants = default.list_grants
 set_allowance = default.set_allowance
 get_allowance = default.get_allowance
+list_allowances = default.list_allowances
 set_top_up_policy = default.set_top_up_policy
 get_top_up_policy = default.get_top_up_policy
 credit = default.credit
@@ -100,6 +112,8 @@ transfer = default.transfer
 transfer_up_to = default.transfer_up_to
 bounded_change = default.bounded_change
 reverse = default.reverse
+payout = default.payout
+chargeback = default.chargeback
 submit_group = default.submit_group
 create_hold = default.create_hold
 get_hold = default.get_hold

@@ -20,6 +20,8 @@ LIST_LEDGERS = Route("GET", "/v1/ledgers", types.ListLedgersAnswer, field="ledge
 LIST_CODES = Route("GET", "/v1/ledgers/{ledger}/codes", types.ListCodesAnswer, field="codes")
 NAME_CODE = Route("POST", "/v1/ledgers/{ledger}/codes", types.NameCodeAnswer, field="code")
 RENAME_CODE = Route("POST", "/v1/ledgers/{ledger}/codes/rename", types.RenameCodeAnswer, field="code")
+GET_REPORT = Route("GET", "/v1/ledgers/{ledger}/report", types.ExportReportAnswer)
+GET_REVENUE = Route("GET", "/v1/ledgers/{ledger}/revenue", types.ExportRevenueAnswer)
 CREATE_ACCOUNT = Route("POST", "/v1/accounts", types.AppliedSetting, has_id=True, batched=True)
 LIST_ACCOUNTS = Route("GET", "/v1/accounts", types.ListAccountsAnswer, field="accounts")
 GET_ACCOUNT = Route("GET", "/v1/accounts/{id}", types.Account)
@@ -27,6 +29,7 @@ GET_ACCOUNTS = Route("GET", "/v1/balances", types.GetAccountsAnswer)
 SET_LIMITS = Route("POST", "/v1/accounts/{account}/limits", types.AppliedSetting, has_id=True, batched=True)
 SET_FROZEN = Route("POST", "/v1/accounts/{account}/frozen", types.AppliedSetting, has_id=True, batched=True)
 SET_CAPS = Route("POST", "/v1/accounts/{account}/caps", types.AppliedSetting, has_id=True, batched=True)
+ADD_EXTRA = Route("POST", "/v1/accounts/{account}/caps/extra", types.AppliedSetting, has_id=True, batched=True)
 GET_BUDGET = Route("GET", "/v1/accounts/{account}/budget", types.GetBudgetAnswer)
 LIST_CHILDREN = Route("GET", "/v1/accounts/{account}/children", types.ListChildrenAnswer, field="accounts")
 SET_LOW_BALANCE = Route("POST", "/v1/accounts/{account}/low-balance", types.AppliedSetting, has_id=True, batched=True)
@@ -34,12 +37,14 @@ CLOSE_ACCOUNT = Route("POST", "/v1/accounts/{account}/close", types.AppliedSetti
 GET_STATEMENT = Route("GET", "/v1/accounts/{account}/statement", types.GetStatementAnswer, field="entries")
 GET_PAST_BALANCE = Route("GET", "/v1/accounts/{account}/past-balance", types.GetPastBalanceAnswer)
 GET_USAGE = Route("GET", "/v1/accounts/{account}/usage", types.GetUsageAnswer)
+LIST_SPENDERS = Route("GET", "/v1/accounts/{account}/spenders", types.ListSpendersAnswer, field="spenders")
 GET_ACTIVITY = Route("GET", "/v1/accounts/{account}/activity", types.Activity, field="events")
 GET_REFUSALS = Route("GET", "/v1/accounts/{account}/refusals", types.GetRefusalsAnswer, field="refusals")
 LIST_HOLDS = Route("GET", "/v1/accounts/{account}/holds", types.ListHoldsAnswer, field="holds")
 LIST_GRANTS = Route("GET", "/v1/accounts/{account}/grants", types.ListGrantsAnswer, field="grants")
 SET_ALLOWANCE = Route("POST", "/v1/accounts/{account}/allowance", types.AppliedSetting, has_id=True, batched=True)
 GET_ALLOWANCE = Route("GET", "/v1/accounts/{account}/allowance", types.GetAllowanceAnswer)
+LIST_ALLOWANCES = Route("GET", "/v1/accounts/{account}/allowances", types.ListAllowancesAnswer, field="allowances")
 SET_TOP_UP_POLICY = Route("POST", "/v1/accounts/{account}/top-up-policy", types.AppliedSetting, has_id=True, batched=True)
 GET_TOP_UP_POLICY = Route("GET", "/v1/accounts/{account}/top-up-policy", types.GetTopUpPolicyAnswer)
 CREDIT = Route("POST", "/v1/credits", types.AppliedAmount, has_id=True, batched=True)
@@ -48,6 +53,8 @@ TRANSFER = Route("POST", "/v1/transfers", types.AppliedTransfer, has_id=True, ba
 TRANSFER_UP_TO = Route("POST", "/v1/partial-debits", types.AppliedAmount, has_id=True, batched=True)
 BOUNDED_CHANGE = Route("POST", "/v1/bounded-changes", types.AppliedChange, has_id=True, batched=True)
 REVERSE = Route("POST", "/v1/reversals", types.AppliedChange, has_id=True, batched=True)
+PAYOUT = Route("POST", "/v1/payouts", types.AppliedAmount, has_id=True, batched=True)
+CHARGEBACK = Route("POST", "/v1/chargebacks", types.AppliedSetting, has_id=True, batched=True)
 SUBMIT_GROUP = Route("POST", "/v1/groups", types.AppliedGroup, has_id=True, batched=True)
 CREATE_HOLD = Route("POST", "/v1/holds", types.AppliedAmount, has_id=True, batched=True)
 GET_HOLD = Route("GET", "/v1/holds/{id}", types.GetHoldAnswer, field="hold")
@@ -91,12 +98,20 @@ class Methods(Caller):
         """Changes the name that is shown for a code. The former name keeps working."""
         return self._call(RENAME_CODE, {"ledger": ledger, "name": name, "new_name": new_name, **options})
 
+    def get_report(self, ledger: str, **options: Unpack[params.GetReportOptions]) -> types.ExportReportAnswer:
+        """Adds up a ledger's entries over a period. It has rows only for the accounts that you name."""
+        return self._call(GET_REPORT, {"ledger": ledger, **options})
+
+    def get_revenue(self, ledger: str, **options: Unpack[params.GetRevenueOptions]) -> types.ExportRevenueAnswer:
+        """Adds up what a ledger's customers have paid in a period, and what became of that money."""
+        return self._call(GET_REVENUE, {"ledger": ledger, **options})
+
     def create_account(self, account: str, **options: Unpack[params.CreateAccountOptions]) -> types.AppliedSetting:
         """Opens an account."""
         return self._call(CREATE_ACCOUNT, {"account": account, **options})
 
     def list_accounts(self, **options: Unpack[params.ListAccountsOptions]) -> Pages[types.Account, types.ListAccountsAnswer]:
-        """Lists accounts in order of id, a page at a time."""
+        """Lists accounts in order of id, a page at a time. With below, an empty page may have a next one."""
         return self._pages(LIST_ACCOUNTS, {**options})
 
     def get_account(self, id: str, **options: Unpack[params.GetAccountOptions]) -> types.Account:
@@ -116,8 +131,12 @@ class Methods(Caller):
         return self._call(SET_FROZEN, {"account": account, "frozen": frozen, **options})
 
     def set_caps(self, account: str, **options: Unpack[params.SetCapsOptions]) -> types.AppliedSetting:
-        """Replaces all caps on an account's debits."""
+        """Replaces an account's caps for all charges, or for a set of codes."""
         return self._call(SET_CAPS, {"account": account, **options})
+
+    def add_extra(self, account: str, period: str, amount: Amount, **options: Unpack[params.AddExtraOptions]) -> types.AppliedSetting:
+        """Adds room to a calendar cap until its present window ends."""
+        return self._call(ADD_EXTRA, {"account": account, "period": period, "amount": amount, **options})
 
     def get_budget(self, account: str, **options: Unpack[params.GetBudgetOptions]) -> types.GetBudgetAnswer:
         """Reads what an account can spend now, and the caps of every level."""
@@ -148,6 +167,10 @@ class Methods(Caller):
         """Adds up an account's entries over a period, by day, code and child account."""
         return self._call(GET_USAGE, {"account": account, **options})
 
+    def list_spenders(self, account: str, **options: Unpack[params.ListSpendersOptions]) -> Pages[types.Spender, types.ListSpendersAnswer]:
+        """Lists the accounts at any depth below an account by what they spent, a page at a time."""
+        return self._pages(LIST_SPENDERS, {"account": account, **options})
+
     def get_activity(self, account: str, **options: Unpack[params.GetActivityOptions]) -> Pages[types.Event, types.Activity]:
         """Lists what happened on an account, refusals too, newest first, a page at a time."""
         return self._pages(GET_ACTIVITY, {"account": account, **options})
@@ -165,12 +188,16 @@ class Methods(Caller):
         return self._pages(LIST_GRANTS, {"account": account, **options})
 
     def set_allowance(self, account: str, **options: Unpack[params.SetAllowanceOptions]) -> types.AppliedSetting:
-        """Sets, replaces or ends an account's allowance."""
+        """Sets, replaces or ends an allowance of an account."""
         return self._call(SET_ALLOWANCE, {"account": account, **options})
 
     def get_allowance(self, account: str, **options: Unpack[params.GetAllowanceOptions]) -> types.GetAllowanceAnswer:
-        """Reads an account's allowance and its present period."""
+        """Reads an allowance of an account, and its present period."""
         return self._call(GET_ALLOWANCE, {"account": account, **options})
+
+    def list_allowances(self, account: str, **options: Unpack[params.ListAllowancesOptions]) -> list[types.GetAllowanceAnswer]:
+        """Lists an account's allowances."""
+        return self._call(LIST_ALLOWANCES, {"account": account, **options})
 
     def set_top_up_policy(self, account: str, **options: Unpack[params.SetTopUpPolicyOptions]) -> types.AppliedSetting:
         """Sets or removes an account's top-up policy."""
@@ -203,6 +230,14 @@ class Methods(Caller):
     def reverse(self, sequence: int, **options: Unpack[params.ReverseOptions]) -> types.AppliedChange:
         """Moves back what an entry moved, or a part of it."""
         return self._call(REVERSE, {"sequence": sequence, **options})
+
+    def payout(self, account: str, **options: Unpack[params.PayoutOptions]) -> types.AppliedAmount:
+        """Returns cash to a customer. It takes no grant, no held money and no overdraft."""
+        return self._call(PAYOUT, {"account": account, **options})
+
+    def chargeback(self, **options: Unpack[params.ChargebackOptions]) -> types.AppliedSetting:
+        """Takes back the credit that a disputed payment bought."""
+        return self._call(CHARGEBACK, {**options})
 
     def submit_group(self, operations: Sequence[params.Operation], **options: Unpack[params.SubmitGroupOptions]) -> types.AppliedGroup:
         """Does several operations together: all take effect or none does."""
@@ -241,7 +276,7 @@ class Methods(Caller):
         return self._call(EXTEND_GRANT, {"grant": grant, **options})
 
     def revoke_grant(self, grant: str, **options: Unpack[params.RevokeGrantOptions]) -> types.AppliedSetting:
-        """Ends a grant and takes back what is left of it."""
+        """Ends a grant and takes back what is left, or takes back a part."""
         return self._call(REVOKE_GRANT, {"grant": grant, **options})
 
     def get_operation(self, id: str, **options: Unpack[params.GetOperationOptions]) -> types.GetOperationAnswer:
@@ -306,12 +341,20 @@ class AsyncMethods(AsyncCaller):
         """Changes the name that is shown for a code. The former name keeps working."""
         return await self._call(RENAME_CODE, {"ledger": ledger, "name": name, "new_name": new_name, **options})
 
+    async def get_report(self, ledger: str, **options: Unpack[params.GetReportOptions]) -> types.ExportReportAnswer:
+        """Adds up a ledger's entries over a period. It has rows only for the accounts that you name."""
+        return await self._call(GET_REPORT, {"ledger": ledger, **options})
+
+    async def get_revenue(self, ledger: str, **options: Unpack[params.GetRevenueOptions]) -> types.ExportRevenueAnswer:
+        """Adds up what a ledger's customers have paid in a period, and what became of that money."""
+        return await self._call(GET_REVENUE, {"ledger": ledger, **options})
+
     async def create_account(self, account: str, **options: Unpack[params.CreateAccountOptions]) -> types.AppliedSetting:
         """Opens an account."""
         return await self._call(CREATE_ACCOUNT, {"account": account, **options})
 
     def list_accounts(self, **options: Unpack[params.ListAccountsOptions]) -> AsyncPages[types.Account, types.ListAccountsAnswer]:
-        """Lists accounts in order of id, a page at a time."""
+        """Lists accounts in order of id, a page at a time. With below, an empty page may have a next one."""
         return self._pages(LIST_ACCOUNTS, {**options})
 
     async def get_account(self, id: str, **options: Unpack[params.GetAccountOptions]) -> types.Account:
@@ -331,8 +374,12 @@ class AsyncMethods(AsyncCaller):
         return await self._call(SET_FROZEN, {"account": account, "frozen": frozen, **options})
 
     async def set_caps(self, account: str, **options: Unpack[params.SetCapsOptions]) -> types.AppliedSetting:
-        """Replaces all caps on an account's debits."""
+        """Replaces an account's caps for all charges, or for a set of codes."""
         return await self._call(SET_CAPS, {"account": account, **options})
+
+    async def add_extra(self, account: str, period: str, amount: Amount, **options: Unpack[params.AddExtraOptions]) -> types.AppliedSetting:
+        """Adds room to a calendar cap until its present window ends."""
+        return await self._call(ADD_EXTRA, {"account": account, "period": period, "amount": amount, **options})
 
     async def get_budget(self, account: str, **options: Unpack[params.GetBudgetOptions]) -> types.GetBudgetAnswer:
         """Reads what an account can spend now, and the caps of every level."""
@@ -363,6 +410,10 @@ class AsyncMethods(AsyncCaller):
         """Adds up an account's entries over a period, by day, code and child account."""
         return await self._call(GET_USAGE, {"account": account, **options})
 
+    def list_spenders(self, account: str, **options: Unpack[params.ListSpendersOptions]) -> AsyncPages[types.Spender, types.ListSpendersAnswer]:
+        """Lists the accounts at any depth below an account by what they spent, a page at a time."""
+        return self._pages(LIST_SPENDERS, {"account": account, **options})
+
     def get_activity(self, account: str, **options: Unpack[params.GetActivityOptions]) -> AsyncPages[types.Event, types.Activity]:
         """Lists what happened on an account, refusals too, newest first, a page at a time."""
         return self._pages(GET_ACTIVITY, {"account": account, **options})
@@ -380,12 +431,16 @@ class AsyncMethods(AsyncCaller):
         return self._pages(LIST_GRANTS, {"account": account, **options})
 
     async def set_allowance(self, account: str, **options: Unpack[params.SetAllowanceOptions]) -> types.AppliedSetting:
-        """Sets, replaces or ends an account's allowance."""
+        """Sets, replaces or ends an allowance of an account."""
         return await self._call(SET_ALLOWANCE, {"account": account, **options})
 
     async def get_allowance(self, account: str, **options: Unpack[params.GetAllowanceOptions]) -> types.GetAllowanceAnswer:
-        """Reads an account's allowance and its present period."""
+        """Reads an allowance of an account, and its present period."""
         return await self._call(GET_ALLOWANCE, {"account": account, **options})
+
+    async def list_allowances(self, account: str, **options: Unpack[params.ListAllowancesOptions]) -> list[types.GetAllowanceAnswer]:
+        """Lists an account's allowances."""
+        return await self._call(LIST_ALLOWANCES, {"account": account, **options})
 
     async def set_top_up_policy(self, account: str, **options: Unpack[params.SetTopUpPolicyOptions]) -> types.AppliedSetting:
         """Sets or removes an account's top-up policy."""
@@ -418,6 +473,14 @@ class AsyncMethods(AsyncCaller):
     async def reverse(self, sequence: int, **options: Unpack[params.ReverseOptions]) -> types.AppliedChange:
         """Moves back what an entry moved, or a part of it."""
         return await self._call(REVERSE, {"sequence": sequence, **options})
+
+    async def payout(self, account: str, **options: Unpack[params.PayoutOptions]) -> types.AppliedAmount:
+        """Returns cash to a customer. It takes no grant, no held money and no overdraft."""
+        return await self._call(PAYOUT, {"account": account, **options})
+
+    async def chargeback(self, **options: Unpack[params.ChargebackOptions]) -> types.AppliedSetting:
+        """Takes back the credit that a disputed payment bought."""
+        return await self._call(CHARGEBACK, {**options})
 
     async def submit_group(self, operations: Sequence[params.Operation], **options: Unpack[params.SubmitGroupOptions]) -> types.AppliedGroup:
         """Does several operations together: all take effect or none does."""
@@ -456,7 +519,7 @@ class AsyncMethods(AsyncCaller):
         return await self._call(EXTEND_GRANT, {"grant": grant, **options})
 
     async def revoke_grant(self, grant: str, **options: Unpack[params.RevokeGrantOptions]) -> types.AppliedSetting:
-        """Ends a grant and takes back what is left of it."""
+        """Ends a grant and takes back what is left, or takes back a part."""
         return await self._call(REVOKE_GRANT, {"grant": grant, **options})
 
     async def get_operation(self, id: str, **options: Unpack[params.GetOperationOptions]) -> types.GetOperationAnswer:

@@ -15,9 +15,12 @@ __all__ = [
     "BoundExceededError",
     "CeilingExceededError",
     "ConflictError",
+    "CurrencyMismatchError",
     "EntryExpiredError",
     "ExceedsEntryError",
+    "ExceedsGrantError",
     "ExceedsHoldError",
+    "ExceedsPaymentError",
     "GrantEndedError",
     "GrantExistsError",
     "GroupRefusedError",
@@ -31,12 +34,17 @@ __all__ = [
     "LedgerExistsError",
     "LedgerMismatchError",
     "LimitReachedError",
+    "NotAPaymentError",
     "NotEmptyError",
     "NotReversibleError",
+    "PriceNeededError",
+    "RestrictedCreditError",
     "SameAccountError",
     "SpendsGrantsError",
     "SupersededError",
     "TooEarlyError",
+    "TooManyAllowancesError",
+    "TooManyCapsError",
     "TooManyGrantsError",
     "TooManyLevelsError",
     "TooOldError",
@@ -44,6 +52,7 @@ __all__ = [
     "TopUpLeasedError",
     "TopUpOpenError",
     "UnknownAccountError",
+    "UnknownCapError",
     "UnknownEntryError",
     "UnknownGrantError",
     "UnknownHoldError",
@@ -228,3 +237,39 @@ class HasChildrenError(RefusedError):
 
 class TooManyLevelsError(RefusedError):
     code = "too_many_levels"
+
+
+class ExceedsGrantError(RefusedError):
+    code = "exceeds_grant"
+
+
+class NotAPaymentError(RefusedError):
+    code = "not_a_payment"
+
+
+class ExceedsPaymentError(RefusedError):
+    code = "exceeds_payment"
+
+
+class CurrencyMismatchError(RefusedError):
+    code = "currency_mismatch"
+
+
+class PriceNeededError(RefusedError):
+    code = "price_needed"
+
+
+class RestrictedCreditError(RefusedError):
+    code = "restricted_credit"
+
+
+class TooManyAllowancesError(RefusedError):
+    code = "too_many_allowances"
+
+
+class UnknownCapError(RefusedError):
+    code = "unknown_cap"
+
+
+class TooManyCapsError(RefusedError):
+    code = "too_many_caps"

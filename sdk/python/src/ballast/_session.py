@@ -19,6 +19,8 @@ from ._wire import Fields, Route, is_fragile, read_duration, with_id_in_query
 FIRST_TRY_TIMEOUT = 4.0
 FIRST_PAUSE, LONGEST_PAUSE = 0.02, 1.0
 MAX_ID_BYTES = 255
+# A report may take minutes, and another try would begin it again.
+REPORTS = ("{ledger}/report", "{ledger}/revenue")
 # Another attempt cannot change these refusals.
 PERMANENT = ("invalid", "conflict", "superseded", "too_old")
 
@@ -63,6 +65,8 @@ class Session:
 
     def _request(self, route: Route, fields: Fields, id: str | None = None) -> Request:
         deadline, try_timeout = time.monotonic() + self._timeout, min(FIRST_TRY_TIMEOUT, self._timeout / 4)
+        if route.path.endswith(REPORTS):
+            try_timeout = self._timeout
         return Request(route.method, *route.encode(fields), deadline, try_timeout, id)
 
     async def call(self, route: Route, fields: Fields) -> Any:

@@ -57,6 +57,46 @@ class RenameCodeOptions(TypedDict, total=False):
     """The options of rename_code."""
 
 
+class GetReportOptions(TypedDict, total=False):
+    """The options of get_report."""
+
+    from_: Time
+    """The first instant. If absent: since the first entry."""
+    until: Time
+    """The first instant after the period. If absent: no end."""
+    timezone: str
+    """The IANA time zone in which days begin, such as Europe/Berlin. Empty: UTC."""
+    by: Literal["booking", "event_time"]
+    """Whether entries count by their booking, which is the default, or by the caller's event time."""
+    month: str
+    """A month of the time zone, such as 2026-11, in place of `from` and `until`."""
+    day: str
+    """A day of the time zone, such as 2026-11-30, in place of `from` and `until`."""
+    accounts: Sequence[str]
+    """Only these accounts of the ledger, at most 1,000, each with its row. Empty: all, as totals."""
+    by_day: bool
+    """Also totals by day and code."""
+
+
+class GetRevenueOptions(TypedDict, total=False):
+    """The options of get_revenue."""
+
+    from_: Time
+    """The first instant. If absent: since the first entry."""
+    until: Time
+    """The first instant after the period. If absent: no end."""
+    timezone: str
+    """The IANA time zone in which days begin, such as Europe/Berlin. Empty: UTC."""
+    by: Literal["booking", "event_time"]
+    """Whether entries count by their booking, which is the default, or by the caller's event time."""
+    month: str
+    """A month of the time zone, such as 2026-11, in place of `from` and `until`."""
+    day: str
+    """A day of the time zone, such as 2026-11-30, in place of `from` and `until`."""
+    accounts: Sequence[str]
+    """Only these accounts of the ledger, at most 1,000. Empty: all."""
+
+
 class CreateAccountOptions(TypedDict, total=False):
     """The options of create_account."""
 
@@ -114,6 +154,10 @@ class ListAccountsOptions(TypedDict, total=False):
     """From the previous page. Empty: the first."""
     consistency: Literal["linearizable", "stale"]
     """How fresh the answer must be."""
+    below: Amount
+    """Only open accounts without a parent that have less than this `available`. It needs `ledger`, and cluster version
+    4. A page looks at up to 4,096 accounts, so one that is short or empty may have a next one. A decimal of the ledger,
+    such as "5.00"."""
 
 
 class GetAccountOptions(TypedDict, total=False):
@@ -222,6 +266,10 @@ class SetCapsOptionsCalendarCap(TypedDict, total=False):
     1st, or on 1 January."""
     alert_percent: int
     """1 to 100: write an entry when this share of the limit is used, once in each window. 0: no alert."""
+    alerts: Sequence[int]
+    """Up to 4 such shares, in place of `alert_percent`, which is then the lowest. [0]: no alert. Empty: `alert_percent`
+    replaces only that share, and the others stay. Reads have it if there are such others, and an entry also if its
+    operation had it. Needs cluster version 4."""
 
 
 class SetCapsOptions(TypedDict, total=False):
@@ -232,6 +280,39 @@ class SetCapsOptions(TypedDict, total=False):
     calendar_caps: Sequence[SetCapsOptionsCalendarCap]
     """Caps by the calendar, at most one for each period, and at most 4 together with `caps`. Needs cluster version
     3."""
+    only: Sequence[str]
+    """Up to 8 codes, each by a name or its number: these caps count and refuse only charges with one of them. Each set
+    of codes has its own list, and an account has up to 8 caps in all its lists. Empty: the list for all charges. Needs
+    cluster version 4."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    optimistic: bool
+    """The caller uses optimistic locking: it reads the account again after VERSION_MISMATCH, and keeps this id for all
+    tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
+    VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
+    version 3."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
+
+
+class AddExtraOptions(TypedDict, total=False):
+    """The options of add_extra."""
+
+    only: Sequence[str]
+    """The codes of the cap's list, each by a name or its number. Empty: the list for all charges."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -261,6 +342,8 @@ class GetBudgetOptions(TypedDict, total=False):
 
     consistency: Literal["linearizable", "stale"]
     """How fresh the answer must be."""
+    code: str
+    """A name or a decimal number: answer for a charge with this code. Empty: for one without a code."""
 
 
 class ListChildrenOptions(TypedDict, total=False):
@@ -388,6 +471,29 @@ class GetUsageOptions(TypedDict, total=False):
     """How fresh the answer must be."""
 
 
+class ListSpendersOptions(TypedDict, total=False):
+    """The options of list_spenders."""
+
+    from_: Time
+    """The first instant. If absent: since the first entry."""
+    until: Time
+    """The first instant after the period. If absent: no end."""
+    timezone: str
+    """The IANA time zone in which days begin, such as Europe/Berlin. Empty: UTC."""
+    by: Literal["booking", "event_time"]
+    """Whether entries count by their booking, which is the default, or by the caller's event time."""
+    month: str
+    """A month of the time zone, such as 2026-11, in place of `from` and `until`."""
+    day: str
+    """A day of the time zone, such as 2026-11-30, in place of `from` and `until`."""
+    page_size: int
+    """1 to 1,000; 0: 100."""
+    page_token: str
+    """From the previous page. Empty: the first."""
+    consistency: Literal["linearizable", "stale"]
+    """How fresh the answer must be."""
+
+
 class GetActivityOptions(TypedDict, total=False):
     """The options of get_activity."""
 
@@ -422,7 +528,7 @@ class ListGrantsOptions(TypedDict, total=False):
 
     all: bool
     """Also list grants that are used up or have ended, newest first and in pages. Otherwise the answer has all grants
-    with money left or held, in the order in which they are spent."""
+    with money left, held or waiting, in the order in which they are spent."""
     page_size: int
     """With `all`: 1 to 1,000; 0: 100. The first page is longer if more grants than that are due to be made."""
     page_token: str
@@ -435,11 +541,12 @@ class SetAllowanceOptions(TypedDict, total=False):
     """The options of set_allowance."""
 
     off: bool
-    """Ends the allowance when the present period has run out. No other field except `account` may be set."""
+    """Ends the allowance when the present period has run out. No other field except `account` and `name` may be set."""
     amount: Amount
     """An amount for each period, more than 0. A decimal of the ledger, such as "5.00"."""
     every: str
-    """"day", "week", "month", "year", or a fixed length from "1h" to "400d"."""
+    """"day", "week", "month", "year", or a fixed length from "1h" to "400d". From cluster version 4 on also "2months"
+    to "12months"."""
     from_: str
     """When the first period begins, by the clocks of the time zone: "2027-01-31" or "2027-01-31T06:00". Months that
     begin on the 31st begin on the last day of a shorter month. Empty: at the start of today, or for a fixed length now;
@@ -459,6 +566,27 @@ class SetAllowanceOptions(TypedDict, total=False):
     """The customer does not pay for it."""
     now: bool
     """If the present period has had less than `amount`, grant the difference at once."""
+    price: Amount
+    """What the customer pays for each period. A grant that is made `now` costs what the period lacks of it. 0 removes
+    the price, and so does `free`. Absent: the allowance keeps its price. Needs cluster version 4. A decimal of the
+    ledger, such as "5.00"."""
+    currency: str
+    """The currency of `price`, as a code of ISO 4217 such as "USD". The price then has that currency's decimals.
+    Absent: it is in the ledger's asset."""
+    name: str
+    """Which of the account's allowances: up to 32 of a-z, 0-9, '-', '_', '.'. Absent or empty: the one without a name.
+    This field and the following ones need cluster version 4."""
+    only: Sequence[str]
+    """Up to 8 codes, each a name or a decimal number: its grants pay only for charges with one of them. Empty: the
+    allowance keeps its codes."""
+    all_codes: bool
+    """Removes the codes of `only`, so that its next grants pay for all charges."""
+    alerts: Sequence[int]
+    """Up to 4 shares in percent, 1 to 100: write an entry when this much of a period's credit is spent. A single 0
+    removes them. Empty: the allowance keeps its alerts."""
+    prorate: bool
+    """Put `amount` in force for the rest of the present period: grant that share of the difference at once, or take it
+    from what is left. The period's price changes likewise. Not together with `now`."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -485,6 +613,15 @@ class SetAllowanceOptions(TypedDict, total=False):
 
 class GetAllowanceOptions(TypedDict, total=False):
     """The options of get_allowance."""
+
+    consistency: Literal["linearizable", "stale"]
+    """How fresh the answer must be."""
+    name: str
+    """The allowance's name. Empty: the one without a name."""
+
+
+class ListAllowancesOptions(TypedDict, total=False):
+    """The options of list_allowances."""
 
     consistency: Literal["linearizable", "stale"]
     """How fresh the answer must be."""
@@ -744,6 +881,77 @@ class ReverseOptions(TypedDict, total=False):
     in_parts: bool
     """Accept this refund even if the entry was partly refunded before, as long as all refunds together stay within its
     amount. Needs cluster version 3."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    optimistic: bool
+    """The caller uses optimistic locking: it reads the account again after VERSION_MISMATCH, and keeps this id for all
+    tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
+    VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
+    version 3."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
+
+
+class PayoutOptions(TypedDict, total=False):
+    """The options of payout."""
+
+    amount: Amount
+    """An amount, more than 0. Set either this or `all`. A decimal of the ledger, such as "5.00"."""
+    all: bool
+    """Pay out all that can be paid out. It is refused if that is nothing."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    optimistic: bool
+    """The caller uses optimistic locking: it reads the account again after VERSION_MISMATCH, and keeps this id for all
+    tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
+    VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
+    version 3."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
+
+
+class ChargebackOptions(TypedDict, total=False):
+    """The options of chargeback."""
+
+    payment: str
+    """The id of the grant, of the top-up while that is remembered, or of the operation that made the credit or settled
+    the top-up."""
+    sequence: int
+    """Sequence number of the payment's entry, from 1. With an `amount`, it also names a grant that is forgotten. All of
+    that credit then counts as spent."""
+    amount: Amount
+    """The money that went back to the customer, in the currency of the payment. All chargebacks together stay within
+    the payment, less what was revoked of it. If absent: all that is left of it. A decimal of the ledger, such as
+    "5.00"."""
+    currency: str
+    """The currency of `amount`, as a code of ISO 4217 such as "USD". The amount then has that currency's decimals.
+    Empty: it is in the ledger's asset."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -1041,6 +1249,10 @@ class OperationSetVelocityCalendarCap(TypedDict, total=False):
     1st, or on 1 January."""
     alert_percent: int
     """1 to 100: write an entry when this share of the limit is used, once in each window. 0: no alert."""
+    alerts: Sequence[int]
+    """Up to 4 such shares, in place of `alert_percent`, which is then the lowest. [0]: no alert. Empty: `alert_percent`
+    replaces only that share, and the others stay. Reads have it if there are such others, and an entry also if its
+    operation had it. Needs cluster version 4."""
 
 
 class OperationSetVelocity(TypedDict, total=False):
@@ -1053,6 +1265,10 @@ class OperationSetVelocity(TypedDict, total=False):
     calendar_caps: Sequence[OperationSetVelocityCalendarCap]
     """Caps by the calendar, at most one for each period, and at most 4 together with `caps`. Needs cluster version
     3."""
+    only: Sequence[str]
+    """Up to 8 codes, each by a name or its number: these caps count and refuse only charges with one of them. Each set
+    of codes has its own list, and an account has up to 8 caps in all its lists. Empty: the list for all charges. Needs
+    cluster version 4."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -1212,6 +1428,9 @@ class OperationHold(TypedDict, total=False):
     such as "15m"."""
     in_parts: bool
     """It may be captured in several parts. Otherwise the first capture ends it, and what remains is available again."""
+    no_grants: bool
+    """Leave the account's grants alone, as a transfer does. Use it for a hold that will be captured to another account.
+    Needs cluster version 4."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -1450,14 +1669,29 @@ class OperationCreateGrant(TypedDict, total=False):
     amount: Amount
     """An amount, more than 0. A decimal of the ledger, such as "5.00"."""
     expires_in: Duration
-    """A duration from when it takes effect until it ends, up to 100 years. Without this and `expires_at` it never ends.
-    Text with a unit, such as "15m"."""
+    """A duration from its start until it ends, up to 100 years. Without this and `expires_at` it never ends. Text with
+    a unit, such as "15m"."""
     expires_at: Time
     """When it ends. From that instant on it cannot be spent. Not together with `expires_in`."""
     priority: int
     """0 to 100. Grants with a lower number are spent first. Absent: 50."""
     free: bool
     """The customer did not pay for it."""
+    price: Amount
+    """What the customer paid for the whole grant, more than 0. It never changes what can be spent. Absent: a paid grant
+    counts at face value. Needs cluster version 4. A decimal of the ledger, such as "5.00"."""
+    currency: str
+    """The currency of `price`, as a code of ISO 4217 such as "USD". The price then has that currency's decimals. Empty:
+    it is in the ledger's asset."""
+    only: Sequence[str]
+    """Up to 8 codes, each a name or a decimal number: it pays only for charges with one of them. It then pays no debt,
+    and is in `restricted` instead of `available`. This field and the next two need cluster version 4."""
+    starts_at: Time
+    """When it begins. Until then it is in no balance. The ceiling and the number of grants are checked when it is made,
+    and nothing refuses its start. 0, or a time that has come: at once."""
+    warn: Duration
+    """A duration: write an entry this long before it ends, if something is left then. If it lasts less than that, the
+    entry is written at its start. Text with a unit, such as "15m"."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -1484,7 +1718,8 @@ class OperationExtendGrant(TypedDict, total=False):
     grant: str
     """The grant: the id of the operation that made it."""
     expires_in: Duration
-    """A duration from when this operation takes effect, up to 100 years. Text with a unit, such as "15m"."""
+    """A duration from when this operation takes effect, or from the grant's start if that is later, up to 100 years.
+    Text with a unit, such as "15m"."""
     expires_at: Time
     """The new end."""
     reference: str
@@ -1508,10 +1743,13 @@ class OperationExtendGrant(TypedDict, total=False):
 
 
 class OperationRevokeGrant(TypedDict, total=False):
-    """Ends a grant and takes back what is left of it."""
+    """Ends a grant and takes back what is left of it, or takes back a part."""
 
     grant: str
     """The grant."""
+    amount: Amount
+    """An amount of at most what is left: take back only this much, and let the grant go on. Leave it out to end the
+    grant; null is refused. Needs cluster version 4. A decimal of the ledger, such as "5.00"."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -1533,16 +1771,17 @@ class OperationRevokeGrant(TypedDict, total=False):
 
 
 class OperationSetAllowance(TypedDict, total=False):
-    """Sets or ends an account's allowance."""
+    """Sets or ends one of an account's allowances."""
 
     account: str
     """The account."""
     off: bool
-    """Ends the allowance when the present period has run out. No other field except `account` may be set."""
+    """Ends the allowance when the present period has run out. No other field except `account` and `name` may be set."""
     amount: Amount
     """An amount for each period, more than 0. A decimal of the ledger, such as "5.00"."""
     every: str
-    """"day", "week", "month", "year", or a fixed length from "1h" to "400d"."""
+    """"day", "week", "month", "year", or a fixed length from "1h" to "400d". From cluster version 4 on also "2months"
+    to "12months"."""
     from_: str
     """When the first period begins, by the clocks of the time zone: "2027-01-31" or "2027-01-31T06:00". Months that
     begin on the 31st begin on the last day of a shorter month. Empty: at the start of today, or for a fixed length now;
@@ -1562,6 +1801,124 @@ class OperationSetAllowance(TypedDict, total=False):
     """The customer does not pay for it."""
     now: bool
     """If the present period has had less than `amount`, grant the difference at once."""
+    price: Amount
+    """What the customer pays for each period. A grant that is made `now` costs what the period lacks of it. 0 removes
+    the price, and so does `free`. Absent: the allowance keeps its price. Needs cluster version 4. A decimal of the
+    ledger, such as "5.00"."""
+    currency: str
+    """The currency of `price`, as a code of ISO 4217 such as "USD". The price then has that currency's decimals.
+    Absent: it is in the ledger's asset."""
+    name: str
+    """Which of the account's allowances: up to 32 of a-z, 0-9, '-', '_', '.'. Absent or empty: the one without a name.
+    This field and the following ones need cluster version 4."""
+    only: Sequence[str]
+    """Up to 8 codes, each a name or a decimal number: its grants pay only for charges with one of them. Empty: the
+    allowance keeps its codes."""
+    all_codes: bool
+    """Removes the codes of `only`, so that its next grants pay for all charges."""
+    alerts: Sequence[int]
+    """Up to 4 shares in percent, 1 to 100: write an entry when this much of a period's credit is spent. A single 0
+    removes them. Empty: the allowance keeps its alerts."""
+    prorate: bool
+    """Put `amount` in force for the rest of the present period: grant that share of the difference at once, or take it
+    from what is left. The period's price changes likewise. Not together with `now`."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    optimistic: bool
+    """The caller uses optimistic locking: it reads the account again after VERSION_MISMATCH, and keeps this id for all
+    tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
+    VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
+    version 3."""
+
+
+class OperationPayout(TypedDict, total=False):
+    """Returns cash to a customer. This kind and the next need cluster version 4."""
+
+    account: str
+    """The account to lower."""
+    amount: Amount
+    """An amount, more than 0. Set either this or `all`. A decimal of the ledger, such as "5.00"."""
+    all: bool
+    """Pay out all that can be paid out. It is refused if that is nothing."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    optimistic: bool
+    """The caller uses optimistic locking: it reads the account again after VERSION_MISMATCH, and keeps this id for all
+    tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
+    VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
+    version 3."""
+
+
+class OperationChargeback(TypedDict, total=False):
+    """Takes back the credit that a disputed payment bought."""
+
+    payment: str
+    """The id of the grant, of the top-up while that is remembered, or of the operation that made the credit or settled
+    the top-up."""
+    sequence: int
+    """Sequence number of the payment's entry, from 1. With an `amount`, it also names a grant that is forgotten. All of
+    that credit then counts as spent."""
+    amount: Amount
+    """The money that went back to the customer, in the currency of the payment. All chargebacks together stay within
+    the payment, less what was revoked of it. If absent: all that is left of it. A decimal of the ledger, such as
+    "5.00"."""
+    currency: str
+    """The currency of `amount`, as a code of ISO 4217 such as "USD". The amount then has that currency's decimals.
+    Empty: it is in the ledger's asset."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    optimistic: bool
+    """The caller uses optimistic locking: it reads the account again after VERSION_MISMATCH, and keeps this id for all
+    tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
+    VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
+    version 3."""
+
+
+class OperationAddExtra(TypedDict, total=False):
+    """Adds room to the present window of a calendar cap. Needs cluster version 4."""
+
+    account: str
+    """The account that has the cap."""
+    period: str
+    """The cap's period: "day", "week", "month" or "year"."""
+    amount: Amount
+    """An amount, not 0. A negative amount takes extra room back, as far as there is any. A decimal of the ledger, such
+    as "5.00"."""
+    only: Sequence[str]
+    """The codes of the cap's list, each by a name or its number. Empty: the list for all charges."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -1629,9 +1986,15 @@ class Operation(TypedDict, total=False):
     extend_grant: OperationExtendGrant
     """Gives a grant more time."""
     revoke_grant: OperationRevokeGrant
-    """Ends a grant and takes back what is left of it."""
+    """Ends a grant and takes back what is left of it, or takes back a part."""
     set_allowance: OperationSetAllowance
-    """Sets or ends an account's allowance."""
+    """Sets or ends one of an account's allowances."""
+    payout: OperationPayout
+    """Returns cash to a customer. This kind and the next need cluster version 4."""
+    chargeback: OperationChargeback
+    """Takes back the credit that a disputed payment bought."""
+    add_extra: OperationAddExtra
+    """Adds room to the present window of a calendar cap. Needs cluster version 4."""
 
 
 class SubmitGroupOptions(TypedDict, total=False):
@@ -1651,6 +2014,9 @@ class CreateHoldOptions(TypedDict, total=False):
     such as "15m"."""
     in_parts: bool
     """It may be captured in several parts. Otherwise the first capture ends it, and what remains is available again."""
+    no_grants: bool
+    """Leave the account's grants alone, as a transfer does. Use it for a hold that will be captured to another account.
+    Needs cluster version 4."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -1783,14 +2149,29 @@ class CreateGrantOptions(TypedDict, total=False):
     """The options of create_grant."""
 
     expires_in: Duration
-    """A duration from when it takes effect until it ends, up to 100 years. Without this and `expires_at` it never ends.
-    Text with a unit, such as "15m"."""
+    """A duration from its start until it ends, up to 100 years. Without this and `expires_at` it never ends. Text with
+    a unit, such as "15m"."""
     expires_at: Time
     """When it ends. From that instant on it cannot be spent. Not together with `expires_in`."""
     priority: int
     """0 to 100. Grants with a lower number are spent first. Absent: 50."""
     free: bool
     """The customer did not pay for it."""
+    price: Amount
+    """What the customer paid for the whole grant, more than 0. It never changes what can be spent. Absent: a paid grant
+    counts at face value. Needs cluster version 4. A decimal of the ledger, such as "5.00"."""
+    currency: str
+    """The currency of `price`, as a code of ISO 4217 such as "USD". The price then has that currency's decimals. Empty:
+    it is in the ledger's asset."""
+    only: Sequence[str]
+    """Up to 8 codes, each a name or a decimal number: it pays only for charges with one of them. It then pays no debt,
+    and is in `restricted` instead of `available`. This field and the next two need cluster version 4."""
+    starts_at: Time
+    """When it begins. Until then it is in no balance. The ceiling and the number of grants are checked when it is made,
+    and nothing refuses its start. 0, or a time that has come: at once."""
+    warn: Duration
+    """A duration: write an entry this long before it ends, if something is left then. If it lasts less than that, the
+    entry is written at its start. Text with a unit, such as "15m"."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -1826,7 +2207,8 @@ class ExtendGrantOptions(TypedDict, total=False):
     """The options of extend_grant."""
 
     expires_in: Duration
-    """A duration from when this operation takes effect, up to 100 years. Text with a unit, such as "15m"."""
+    """A duration from when this operation takes effect, or from the grant's start if that is later, up to 100 years.
+    Text with a unit, such as "15m"."""
     expires_at: Time
     """The new end."""
     reference: str
@@ -1856,6 +2238,9 @@ class ExtendGrantOptions(TypedDict, total=False):
 class RevokeGrantOptions(TypedDict, total=False):
     """The options of revoke_grant."""
 
+    amount: Amount
+    """An amount of at most what is left: take back only this much, and let the grant go on. Leave it out to end the
+    grant; null is refused. Needs cluster version 4. A decimal of the ledger, such as "5.00"."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -1999,7 +2384,7 @@ class WatchOptions(TypedDict, total=False):
     """Only entries of this ledger."""
     accounts: Sequence[str]
     """Only entries that name one of these accounts, at most 100. They need not exist yet; system accounts count."""
-    kinds: Sequence[Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid"]]
+    kinds: Sequence[Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused"]]
     """Only entries of these kinds."""
     codes: Sequence[int | str]
     """Only entries with one of these caller-defined codes, at most 100. A capture or a refund without a code counts

@@ -35,6 +35,11 @@ class Applied(Record):
     """What the account had available afterwards. A decimal of the ledger, such as "5.00"."""
     available_units: int | None
     """`available` in minor units: a whole number."""
+    restricted: Decimal | None
+    """What the account had left of credit for certain codes. It is in posted, but not in available. A decimal of the
+    ledger, such as "5.00"."""
+    restricted_units: int | None
+    """`restricted` in minor units: a whole number."""
     credit_posted: Decimal | None
     """For a transfer, the posted balance of the credited account afterwards. A decimal of the ledger, such as
     "5.00"."""
@@ -106,6 +111,278 @@ class RenameCodeAnswer(Record):
     code: NamedCode
 
 
+class Period(Record):
+    """Period is a half-open range of time: `from` belongs to it, and `until` does not."""
+
+    from_: datetime | None
+    """The first instant. If absent: since the first entry."""
+    until: datetime | None
+    """The first instant after the period. If absent: no end."""
+    timezone: str
+    """The IANA time zone in which days begin, such as Europe/Berlin. Empty: UTC."""
+    by: Literal["booking", "event_time"]
+    """Whether entries count by their booking, which is the default, or by the caller's event time."""
+    month: str
+    """A month of the time zone, such as 2026-11, in place of `from` and `until`."""
+    day: str
+    """A day of the time zone, such as 2026-11-30, in place of `from` and `until`."""
+
+
+class ReportHead(Record):
+    """ReportHead says what an answer covers."""
+
+    period: Period
+    sequence: int
+    """Sequence number of the newest entry that was looked at; 0: there is none."""
+    index: int
+    """Log index of that state."""
+    log_time: datetime
+    """Log time of that state."""
+    final: bool
+    """True: later entries cannot change these sums. That is so by booking, once the period has ended."""
+    oldest_sequence: int
+    """Sequence number of the oldest entry that is kept, 1 while none has expired. By event time, expired entries count
+    as before the period."""
+    ledger: str
+    """The ledger. Empty: balances of all ledgers."""
+    asset: str
+    """The ledger's asset."""
+    scale: int
+    """The ledger's number of decimals."""
+    cluster_id: str
+    """UUID of the cluster."""
+    member: str
+    """Name of the member that answered."""
+
+
+class Sums(Record):
+    """Sums are the columns of a report."""
+
+    opening: Decimal
+    """The posted balance before the period. A decimal of the ledger, such as "5.00"."""
+    opening_units: int
+    """`opening` in minor units: a whole number."""
+    paid_in: Decimal
+    """Credits and top-ups. A decimal of the ledger, such as "5.00"."""
+    paid_in_units: int
+    """`paid_in` in minor units: a whole number."""
+    granted: Decimal
+    """Grants and allowances. A decimal of the ledger, such as "5.00"."""
+    granted_units: int
+    """`granted` in minor units: a whole number."""
+    transferred_in: Decimal
+    """Money from other accounts. A decimal of the ledger, such as "5.00"."""
+    transferred_in_units: int
+    """`transferred_in` in minor units: a whole number."""
+    transferred_out: Decimal
+    """Money to other accounts. A decimal of the ledger, such as "5.00"."""
+    transferred_out_units: int
+    """`transferred_out` in minor units: a whole number."""
+    used: Decimal
+    """Debits, captures and overruns. A decimal of the ledger, such as "5.00"."""
+    used_units: int
+    """`used` in minor units: a whole number."""
+    refunded: Decimal
+    """Reversals of debits, captures and overruns. A decimal of the ledger, such as "5.00"."""
+    refunded_units: int
+    """`refunded` in minor units: a whole number."""
+    expired: Decimal
+    """What was left of grants when they ended. A decimal of the ledger, such as "5.00"."""
+    expired_units: int
+    """`expired` in minor units: a whole number."""
+    revoked: Decimal
+    """Credit that was taken back: revoked grants, reversals of credits, payouts and chargebacks. A decimal of the
+    ledger, such as "5.00"."""
+    revoked_units: int
+    """`revoked` in minor units: a whole number."""
+    closing: Decimal
+    """The posted balance at the end of the period. A decimal of the ledger, such as "5.00"."""
+    closing_units: int
+    """`closing` in minor units: a whole number."""
+    paid_out: Decimal | None
+    """How much of `revoked` was paid out, less reversed payouts. Absent: 0. A decimal of the ledger, such as "5.00"."""
+    paid_out_units: int | None
+    """`paid_out` in minor units: a whole number."""
+    charged_back: Decimal | None
+    """How much of `revoked` was charged back, less reversed chargebacks. Absent: 0. A decimal of the ledger, such as
+    "5.00"."""
+    charged_back_units: int | None
+    """`charged_back` in minor units: a whole number."""
+    opening_owed: Decimal | None
+    """What customers owed before the period: the sum of their balances below 0, without its sign. Absent: 0, or these
+    are sums by code, child or day. A decimal of the ledger, such as "5.00"."""
+    opening_owed_units: int | None
+    """`opening_owed` in minor units: a whole number."""
+    closing_owed: Decimal | None
+    """The same at the end of the period. What customers have is `closing` plus this. A decimal of the ledger, such as
+    "5.00"."""
+    closing_owed_units: int | None
+    """`closing_owed` in minor units: a whole number."""
+
+
+class AccountSums(Record):
+    """AccountSums is the row of one account."""
+
+    account: str
+    """Id of the account."""
+    parent: str
+    """Its parent, if it has one. Such an account has no balance: what it and those below it spent came in as a
+    transfer. It is also in the row of its root, so it is not in the totals."""
+    system: bool
+    """True: one of the ledger's own accounts. All its movements are transfers, and it is not in the totals."""
+    sums: Sums
+    free: Sums | None
+
+
+class CodeSums(Record):
+    """CodeSums are the movements with one code."""
+
+    code: int
+    """The code. 0: none."""
+    sums: Sums
+    free: Sums | None
+    code_name: str
+    """The code's name. Empty: it has none."""
+
+
+class ChildSums(Record):
+    """ChildSums are what a child account and the accounts below it spent."""
+
+    account: str
+    """Id of the child account."""
+    sums: Sums
+    free: Sums | None
+    codes: list[CodeSums]
+    """The same by code, in order of code."""
+
+
+class DaySums(Record):
+    """DaySums are the movements of one calendar day."""
+
+    date: str
+    """The date in the period's time zone, such as 2026-11-30."""
+    start: datetime
+    """The day's first instant."""
+    sums: Sums
+    free: Sums | None
+    codes: list[CodeSums]
+    """The movements by code, in order of code."""
+    children: list[ChildSums]
+    """The movements by child account, in order of id. Only GetUsage has them."""
+
+
+class ReportTotals(Record):
+    """ReportTotals are the sums of all customers' accounts in a report."""
+
+    sums: Sums
+    free: Sums | None
+    codes: list[CodeSums]
+    """The movements by code, in order of code."""
+    days: list[DaySums]
+    """The movements by day, oldest first, if `by_day` was set."""
+    accounts: int
+    """Number of accounts in the totals."""
+    unknown_codes: int
+    """Number of captures and reversals that count under no code, because the entry that has their code has expired."""
+
+
+class ExportReportAnswer(Record):
+    """ExportReportResponse is a piece of a report."""
+
+    head: ReportHead
+    accounts: list[AccountSums]
+    """At most 1,000 rows."""
+    totals: ReportTotals
+
+
+class Revenue(Record):
+    """Revenue is the revenue report for one currency."""
+
+    currency: str
+    """A code of ISO 4217, or else the ledger's asset."""
+    scale: int
+    """Scale of the amounts below: decimal places of a minor unit."""
+    units: bool
+    """True: the ledger's asset is no currency, so this row counts credit without a price in units."""
+    opening: Decimal
+    """The deferred value before the period: what customers had paid for the credit that they had. A decimal of the
+    ledger, such as "5.00"."""
+    opening_units: int
+    """`opening` in minor units: a whole number."""
+    sold: Decimal
+    """What customers paid for credits, top-ups, grants and periods of allowances. A decimal of the ledger, such as
+    "5.00"."""
+    sold_units: int
+    """`sold` in minor units: a whole number."""
+    earned: Decimal
+    """The value of what was used, less refunds. Use on credit counts when it happens. A decimal of the ledger, such as
+    "5.00"."""
+    earned_units: int
+    """`earned` in minor units: a whole number."""
+    breakage: Decimal
+    """The value of what expired, less what was charged back of that. A decimal of the ledger, such as "5.00"."""
+    breakage_units: int
+    """`breakage` in minor units: a whole number."""
+    returned: Decimal
+    """The sum of the next three. A decimal of the ledger, such as "5.00"."""
+    returned_units: int
+    """`returned` in minor units: a whole number."""
+    revoked: Decimal
+    """The value of revoked grants, and reversed credits. A decimal of the ledger, such as "5.00"."""
+    revoked_units: int
+    """`revoked` in minor units: a whole number."""
+    paid_out: Decimal
+    """Payouts, less their reversals. A decimal of the ledger, such as "5.00"."""
+    paid_out_units: int
+    """`paid_out` in minor units: a whole number."""
+    charged_back: Decimal
+    """Chargebacks, less their reversals. A decimal of the ledger, such as "5.00"."""
+    charged_back_units: int
+    """`charged_back` in minor units: a whole number."""
+    transferred_in: Decimal
+    """Money from other accounts, at face value. A decimal of the ledger, such as "5.00"."""
+    transferred_in_units: int
+    """`transferred_in` in minor units: a whole number."""
+    transferred_out: Decimal
+    """Money to other accounts, at face value. A decimal of the ledger, such as "5.00"."""
+    transferred_out_units: int
+    """`transferred_out` in minor units: a whole number."""
+    added: Decimal
+    """The value that free or discounted credit gained, because a grant paid for a transfer. A decimal of the ledger,
+    such as "5.00"."""
+    added_units: int
+    """`added` in minor units: a whole number."""
+    closing: Decimal
+    """The deferred value at the end of the period. A decimal of the ledger, such as "5.00"."""
+    closing_units: int
+    """`closing` in minor units: a whole number."""
+    opening_receivable: Decimal
+    """What customers owed before the period, without debt from chargebacks. A decimal of the ledger, such as "5.00"."""
+    opening_receivable_units: int
+    """`opening_receivable` in minor units: a whole number."""
+    closing_receivable: Decimal
+    """The same at the end of the period. A decimal of the ledger, such as "5.00"."""
+    closing_receivable_units: int
+    """`closing_receivable` in minor units: a whole number."""
+    opening_disputed: Decimal
+    """What customers owed for chargebacks before the period. It is earned only when it is paid. A decimal of the
+    ledger, such as "5.00"."""
+    opening_disputed_units: int
+    """`opening_disputed` in minor units: a whole number."""
+    closing_disputed: Decimal
+    """The same at the end of the period. A decimal of the ledger, such as "5.00"."""
+    closing_disputed_units: int
+    """`closing_disputed` in minor units: a whole number."""
+
+
+class ExportRevenueAnswer(Record):
+    """ExportRevenueResponse is a revenue report, or a piece of its stream."""
+
+    head: ReportHead
+    currencies: list[Revenue]
+    """A row for the ledger's asset, then one for each other currency with a figure, in order of code."""
+
+
 class AppliedSetting(Applied):
     """An operation that took effect, with its account's balance."""
 
@@ -159,6 +436,10 @@ class CalendarCap(Record):
     1st, or on 1 January."""
     alert_percent: int
     """1 to 100: write an entry when this share of the limit is used, once in each window. 0: no alert."""
+    alerts: list[int]
+    """Up to 4 such shares, in place of `alert_percent`, which is then the lowest. [0]: no alert. Empty: `alert_percent`
+    replaces only that share, and the others stay. Reads have it if there are such others, and an entry also if its
+    operation had it. Needs cluster version 4."""
 
 
 class CalendarCapUse(Record):
@@ -174,6 +455,21 @@ class CalendarCapUse(Record):
     """When the window began."""
     resets_at: datetime
     """When the window ends and the count starts again from 0."""
+    extra: Decimal | None
+    """Room beyond the limit in this window. Absent: none. A decimal of the ledger, such as "5.00"."""
+    extra_units: int | None
+    """`extra` in minor units: a whole number."""
+
+
+class CodeCaps(Record):
+    """CodeCaps is an account's list of caps for a set of codes."""
+
+    only: list[str]
+    """The codes, each by its name or else its number."""
+    caps: list[CapUse]
+    """Its rolling caps."""
+    calendar_caps: list[CalendarCapUse]
+    """Its caps by the calendar."""
 
 
 class Account(Record):
@@ -202,8 +498,8 @@ class Account(Record):
     ceiling_units: int | None
     """`ceiling` in minor units: a whole number."""
     available: Decimal
-    """posted - held - floor: what a debit may take, limited to the range of int64. A decimal of the ledger, such as
-    "5.00"."""
+    """posted - held - restricted - floor: what any debit may take, limited to the range of int64. A decimal of the
+    ledger, such as "5.00"."""
     available_units: int
     """`available` in minor units: a whole number."""
     version: int
@@ -242,6 +538,13 @@ class Account(Record):
     """Its caps by the calendar."""
     low_ignores_holds: bool
     """`low` compares the threshold with `available` plus `held`."""
+    restricted: Decimal | None
+    """What is left of its credit for certain codes. It is in `posted`, but not in `available`. Absent: none. A decimal
+    of the ledger, such as "5.00"."""
+    restricted_units: int | None
+    """`restricted` in minor units: a whole number."""
+    code_caps: list[CodeCaps]
+    """Its caps for certain codes. `available` leaves them out."""
 
 
 class ListAccountsAnswer(Record):
@@ -268,8 +571,8 @@ class GetBudgetAnswer(Record):
     """GetBudgetResponse says what an account can spend."""
 
     spendable: Decimal
-    """The largest debit that would be accepted now, under the caps and freezes of every level. An amount; negative if
-    the root is in debt. A decimal of the ledger, such as "5.00"."""
+    """The largest debit with that code that would be accepted now, under the caps and freezes of every level. An
+    amount; negative if the root is in debt. A decimal of the ledger, such as "5.00"."""
     spendable_units: int
     """`spendable` in minor units: a whole number."""
     ledger: str
@@ -440,6 +743,30 @@ class SetTopUpPolicy(Record):
     paused. Needs cluster version 4."""
 
 
+class GrantValue(Record):
+    """GrantValue is the deferred value of a grant: the share of its price that is neither earned nor lost yet."""
+
+    currency: str
+    """The currency of the amounts below, which have its decimals. Empty: the ledger's asset."""
+    deferred: Decimal
+    """The value afterwards. A decimal of the ledger, such as "5.00"."""
+    deferred_units: int
+    """`deferred` in minor units: a whole number."""
+    change: Decimal
+    """What the entry added to it. A decimal of the ledger, such as "5.00"."""
+    change_units: int
+    """`change` in minor units: a whole number."""
+    price: Decimal | None
+    """In an entry about the grant: what the customer paid for all of it. A decimal of the ledger, such as "5.00"."""
+    price_units: int | None
+    """`price` in minor units: a whole number."""
+    returned: Decimal | None
+    """If a prorated downgrade took the entry's amount: by how much the period's price fell for that. Absent: revoked
+    credit returns the value that it had. A decimal of the ledger, such as "5.00"."""
+    returned_units: int | None
+    """`returned` in minor units: a whole number."""
+
+
 class GrantPart(Record):
     """GrantPart is one grant's share in an entry."""
 
@@ -463,6 +790,16 @@ class GrantPart(Record):
     """What holds pin of it afterwards. A decimal of the ledger, such as "5.00"."""
     held_units: int
     """`held` in minor units: a whole number."""
+    value: GrantValue | None
+    charged_back: bool | None
+    """Present and true if a chargeback took this amount, or its reversal gave it back. It counts as revoked, and may be
+    0."""
+    restricted: bool | None
+    """Present and true if the grant pays only for certain codes."""
+    waiting: Decimal | None
+    """What the grant will bring when it starts. Absent: nothing. A decimal of the ledger, such as "5.00"."""
+    waiting_units: int | None
+    """`waiting` in minor units: a whole number."""
 
 
 class GrantChange(Record):
@@ -493,6 +830,19 @@ class GrantChange(Record):
     """`held` in minor units: a whole number."""
     expires_at: datetime | None
     """When it ends; if absent: never."""
+    value: GrantValue | None
+    only: list[str]
+    """The codes that it pays for, each by its name or else its number. Empty: all."""
+    starts_at: datetime | None
+    """The instant for which it was scheduled. Absent: it began when it was made."""
+    waiting: Decimal | None
+    """What it will bring when it starts. Absent: nothing. A decimal of the ledger, such as "5.00"."""
+    waiting_units: int | None
+    """`waiting` in minor units: a whole number."""
+    warn: timedelta | None
+    """A duration: an entry warns this long before its end. Absent: none does. Text with a unit, such as "15m"."""
+    allowance: str | None
+    """The name of the allowance that made it, if that has one."""
 
 
 class SetAllowance(Record):
@@ -501,13 +851,14 @@ class SetAllowance(Record):
     account: str
     """The account."""
     off: bool
-    """Ends the allowance when the present period has run out. No other field except `account` may be set."""
+    """Ends the allowance when the present period has run out. No other field except `account` and `name` may be set."""
     amount: Decimal
     """An amount for each period, more than 0. A decimal of the ledger, such as "5.00"."""
     amount_units: int
     """`amount` in minor units: a whole number."""
     every: str
-    """"day", "week", "month", "year", or a fixed length from "1h" to "400d"."""
+    """"day", "week", "month", "year", or a fixed length from "1h" to "400d". From cluster version 4 on also "2months"
+    to "12months"."""
     from_: str
     """When the first period begins, by the clocks of the time zone: "2027-01-31" or "2027-01-31T06:00". Months that
     begin on the 31st begin on the last day of a shorter month. Empty: at the start of today, or for a fixed length now;
@@ -529,6 +880,92 @@ class SetAllowance(Record):
     """The customer does not pay for it."""
     now: bool
     """If the present period has had less than `amount`, grant the difference at once."""
+    price: Decimal | None
+    """What the customer pays for each period. A grant that is made `now` costs what the period lacks of it. 0 removes
+    the price, and so does `free`. Absent: the allowance keeps its price. Needs cluster version 4. A decimal of the
+    ledger, such as "5.00"."""
+    price_units: int | None
+    """`price` in minor units: a whole number."""
+    currency: str | None
+    """The currency of `price`, as a code of ISO 4217 such as "USD". The price then has that currency's decimals.
+    Absent: it is in the ledger's asset."""
+    name: str | None
+    """Which of the account's allowances: up to 32 of a-z, 0-9, '-', '_', '.'. Absent or empty: the one without a name.
+    This field and the following ones need cluster version 4."""
+    only: list[str]
+    """Up to 8 codes, each a name or a decimal number: its grants pay only for charges with one of them. Empty: the
+    allowance keeps its codes."""
+    all_codes: bool | None
+    """Removes the codes of `only`, so that its next grants pay for all charges."""
+    alerts: list[int]
+    """Up to 4 shares in percent, 1 to 100: write an entry when this much of a period's credit is spent. A single 0
+    removes them. Empty: the allowance keeps its alerts."""
+    prorate: bool | None
+    """Put `amount` in force for the rest of the present period: grant that share of the difference at once, or take it
+    from what is left. The period's price changes likewise. Not together with `now`."""
+
+
+class ChargebackRecord(Record):
+    """ChargebackRecord says what a chargeback took."""
+
+    payment_sequence: int
+    """Sequence number of the entry of the credit, grant or top-up."""
+    amount: Decimal
+    """The money that went back to the customer. A decimal of the ledger, such as "5.00"."""
+    amount_units: int
+    """`amount` in minor units: a whole number."""
+    currency: str
+    """The currency of `amount` and `breakage`, which have its decimals. Empty: the ledger's asset."""
+    expired: Decimal
+    """How much of the credit had expired. It is not part of the entry's amount. A decimal of the ledger, such as
+    "5.00"."""
+    expired_units: int
+    """`expired` in minor units: a whole number."""
+    breakage: Decimal
+    """What that expired credit was worth. A decimal of the ledger, such as "5.00"."""
+    breakage_units: int
+    """`breakage` in minor units: a whole number."""
+
+
+class AllowanceAlert(Record):
+    """AllowanceAlert says that the spending of an allowance's period has reached a level."""
+
+    name: str
+    """The allowance's name. Empty: the one without a name."""
+    percent: int
+    """The level, in percent of `credit`."""
+    spent: Decimal
+    """What was spent of `credit`. What is held does not count. A decimal of the ledger, such as "5.00"."""
+    spent_units: int
+    """`spent` in minor units: a whole number."""
+    credit: Decimal
+    """The period's credit with what was carried into it. A decimal of the ledger, such as "5.00"."""
+    credit_units: int
+    """`credit` in minor units: a whole number."""
+    started_at: datetime
+    """When the period began."""
+    ends_at: datetime
+    """When the period ends."""
+
+
+class RefusingCap(Record):
+    """RefusingCap is the cap that refused an operation."""
+
+    limit: Decimal
+    """Its limit. A decimal of the ledger, such as "5.00"."""
+    limit_units: int
+    """`limit` in minor units: a whole number."""
+    period: str
+    """A calendar cap: "day", "week", "month" or "year"."""
+    timezone: str
+    """A calendar cap: its time zone. Empty: UTC."""
+    window: timedelta
+    """A rolling cap: its window. "0s" for a calendar cap. Text with a unit, such as "15m"."""
+    room_at: datetime | None
+    """When there is room for the amount again, unless more is spent. If absent: the amount is above the limit, so
+    waiting does not help."""
+    code: int | None
+    """If the cap is only for certain codes: the number of the one that was refused."""
 
 
 class Entry(Record):
@@ -538,7 +975,7 @@ class Entry(Record):
     """Position in the journal, from 1, without gaps."""
     log_time: datetime
     """Log time."""
-    kind: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid"]
+    kind: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused"]
     """What it records."""
     operation_id: str
     """The operation's id."""
@@ -566,13 +1003,14 @@ class Entry(Record):
     """The caller's reference."""
     hold: HoldChange | None
     asked: Decimal
-    """Up-to transfers: the requested amount. A decimal of the ledger, such as "5.00"."""
+    """Up-to transfers, extra room, and a cap's refusal: the requested amount. A decimal of the ledger, such as
+    "5.00"."""
     asked_units: int
     """`asked` in minor units: a whole number."""
     reversed_sequence: int
     """Reversals: sequence number of the entry that was reversed."""
     caps: list[VelocityCap]
-    """Velocity caps set: all caps of the account after the change."""
+    """Caps set: the rolling caps of that list after the change."""
     ledger: str
     """The ledger of its accounts."""
     scale: int
@@ -607,7 +1045,7 @@ class Entry(Record):
     """Account opened: its parent, if it has one."""
     allowance: SetAllowance | None
     calendar_caps: list[CalendarCap]
-    """Velocity caps set: all calendar caps of the account after the change."""
+    """Caps set: the calendar caps of that list after the change."""
     alert: CalendarCapUse | None
     code_name: str
     """The name that `code` has now; empty if it has none. It is looked up when the entry is read, and is no part of the
@@ -617,6 +1055,33 @@ class Entry(Record):
     TLS it is "anonymous". What Ballast does by itself, such as an expiry, has "system", and what a restore does has
     "restore". Empty: the entry is older than cluster version 4. "unknown": its operation was under way while that
     version was raised."""
+    chargeback: ChargebackRecord | None
+    disputed: Decimal | None
+    """What the entry added to the account's debt from chargebacks. It is negative if such debt was paid or cancelled.
+    Absent: nothing. A decimal of the ledger, such as "5.00"."""
+    disputed_units: int | None
+    """`disputed` in minor units: a whole number."""
+    reverses_payout: bool | None
+    """Present and true if this is the reversal of a payout."""
+    debit_restricted: Decimal | None
+    """What the debited account has left of credit for certain codes right after. Absent: none. A decimal of the ledger,
+    such as "5.00"."""
+    debit_restricted_units: int | None
+    """`debit_restricted` in minor units: a whole number."""
+    credit_restricted: Decimal | None
+    """The same for the credited account. A decimal of the ledger, such as "5.00"."""
+    credit_restricted_units: int | None
+    """`credit_restricted` in minor units: a whole number."""
+    allowance_alert: AllowanceAlert | None
+    only: list[str]
+    """Entries about caps for certain codes: those codes, each by its name or else its number."""
+    only_numbers: list[int]
+    """The numbers of these codes, which stay the same when a code is renamed."""
+    cap: CalendarCapUse | None
+    refusing_cap: RefusingCap | None
+    group_place: Literal["first", "middle", "last"] | None
+    """Where its operation stood in an atomic group. Automatic entries, and the second one of an overrun, lie between
+    those that have it. Absent: it was in none, or the entry is older than cluster version 4."""
 
 
 class GetStatementAnswer(Record):
@@ -652,132 +1117,11 @@ class GetPastBalanceAnswer(Record):
     """True if this answer cannot change. If log time has not passed the requested time yet, the answer is the balance
     so far and is not final."""
     state: ReadState
-
-
-class Period(Record):
-    """Period is a half-open range of time: `from` belongs to it, and `until` does not."""
-
-    from_: datetime | None
-    """The first instant. If absent: since the first entry."""
-    until: datetime | None
-    """The first instant after the period. If absent: no end."""
-    timezone: str
-    """The IANA time zone in which days begin, such as Europe/Berlin. Empty: UTC."""
-    by: Literal["booking", "event_time"]
-    """Whether entries count by their booking, which is the default, or by the caller's event time."""
-    month: str
-    """A month of the time zone, such as 2026-11, in place of `from` and `until`."""
-    day: str
-    """A day of the time zone, such as 2026-11-30, in place of `from` and `until`."""
-
-
-class ReportHead(Record):
-    """ReportHead says what an answer covers."""
-
-    period: Period
-    sequence: int
-    """Sequence number of the newest entry that was looked at; 0: there is none."""
-    index: int
-    """Log index of that state."""
-    log_time: datetime
-    """Log time of that state."""
-    final: bool
-    """True: later entries cannot change these sums. That is so by booking, once the period has ended."""
-    oldest_sequence: int
-    """Sequence number of the oldest entry that is kept, 1 while none has expired. By event time, expired entries count
-    as before the period."""
-    ledger: str
-    """The ledger. Empty: balances of all ledgers."""
-    asset: str
-    """The ledger's asset."""
-    scale: int
-    """The ledger's number of decimals."""
-    cluster_id: str
-    """UUID of the cluster."""
-    member: str
-    """Name of the member that answered."""
-
-
-class Sums(Record):
-    """Sums are the columns of a report."""
-
-    opening: Decimal
-    """The posted balance before the period. A decimal of the ledger, such as "5.00"."""
-    opening_units: int
-    """`opening` in minor units: a whole number."""
-    paid_in: Decimal
-    """Credits and top-ups. A decimal of the ledger, such as "5.00"."""
-    paid_in_units: int
-    """`paid_in` in minor units: a whole number."""
-    granted: Decimal
-    """Grants and allowances. A decimal of the ledger, such as "5.00"."""
-    granted_units: int
-    """`granted` in minor units: a whole number."""
-    transferred_in: Decimal
-    """Money from other accounts. A decimal of the ledger, such as "5.00"."""
-    transferred_in_units: int
-    """`transferred_in` in minor units: a whole number."""
-    transferred_out: Decimal
-    """Money to other accounts. A decimal of the ledger, such as "5.00"."""
-    transferred_out_units: int
-    """`transferred_out` in minor units: a whole number."""
-    used: Decimal
-    """Debits, captures and overruns. A decimal of the ledger, such as "5.00"."""
-    used_units: int
-    """`used` in minor units: a whole number."""
-    refunded: Decimal
-    """Reversals of debits, captures and overruns. A decimal of the ledger, such as "5.00"."""
-    refunded_units: int
-    """`refunded` in minor units: a whole number."""
-    expired: Decimal
-    """What was left of grants when they ended. A decimal of the ledger, such as "5.00"."""
-    expired_units: int
-    """`expired` in minor units: a whole number."""
-    revoked: Decimal
-    """Credit that was taken back: revoked grants, and reversals of credits. A decimal of the ledger, such as "5.00"."""
-    revoked_units: int
-    """`revoked` in minor units: a whole number."""
-    closing: Decimal
-    """The posted balance at the end of the period. A decimal of the ledger, such as "5.00"."""
-    closing_units: int
-    """`closing` in minor units: a whole number."""
-
-
-class CodeSums(Record):
-    """CodeSums are the movements with one code."""
-
-    code: int
-    """The code. 0: none."""
-    sums: Sums
-    free: Sums | None
-    code_name: str
-    """The code's name. Empty: it has none."""
-
-
-class ChildSums(Record):
-    """ChildSums are what a child account and the accounts below it spent."""
-
-    account: str
-    """Id of the child account."""
-    sums: Sums
-    free: Sums | None
-    codes: list[CodeSums]
-    """The same by code, in order of code."""
-
-
-class DaySums(Record):
-    """DaySums are the movements of one calendar day."""
-
-    date: str
-    """The date in the period's time zone, such as 2026-11-30."""
-    start: datetime
-    """The day's first instant."""
-    sums: Sums
-    free: Sums | None
-    codes: list[CodeSums]
-    """The movements by code, in order of code."""
-    children: list[ChildSums]
-    """The movements by child account, in order of id. Only GetUsage has them."""
+    restricted: Decimal | None
+    """What was left of credit for certain codes at that point. Absent: none. A decimal of the ledger, such as
+    "5.00"."""
+    restricted_units: int | None
+    """`restricted` in minor units: a whole number."""
 
 
 class GetUsageAnswer(Record):
@@ -796,6 +1140,34 @@ class GetUsageAnswer(Record):
     """The movements by day, oldest first."""
     unknown_codes: int
     """Number of captures and reversals that count under no code, because the entry that has their code has expired."""
+    state: ReadState
+
+
+class Spender(Record):
+    """Spender is an account with a parent, and what it has spent."""
+
+    account: str
+    """Id of the account."""
+    parent: str
+    """Id of its parent."""
+    ledger: str
+    """The account's ledger."""
+    scale: int
+    """Scale of `spent`: decimal places of a minor unit."""
+    spent: Decimal
+    """Its own charges and transfers, less refunds. What is held does not count, and accounts below it have rows of
+    their own. A decimal of the ledger, such as "5.00"."""
+    spent_units: int
+    """`spent` in minor units: a whole number."""
+
+
+class ListSpendersAnswer(Record):
+    """ListSpendersResponse is a page of spenders."""
+
+    spenders: list[Spender]
+    """The one that spent the most is first. Of equal ones, the oldest is."""
+    next_page_token: str
+    """For the next page. Empty: this was the last."""
     state: ReadState
 
 
@@ -890,28 +1262,10 @@ class Activity(Record):
     """The cluster is being upgraded, and a member cannot list refusals yet."""
 
 
-class RefusingCap(Record):
-    """RefusingCap is the cap that refused an operation."""
-
-    limit: Decimal
-    """Its limit. A decimal of the ledger, such as "5.00"."""
-    limit_units: int
-    """`limit` in minor units: a whole number."""
-    period: str
-    """A calendar cap: "day", "week", "month" or "year"."""
-    timezone: str
-    """A calendar cap: its time zone. Empty: UTC."""
-    window: timedelta
-    """A rolling cap: its window. "0s" for a calendar cap. Text with a unit, such as "15m"."""
-    room_at: datetime | None
-    """When there is room for the amount again, unless more is spent. If absent: the amount is above the limit, so
-    waiting does not help."""
-
-
 class Result(Record):
     """Result is the final answer to one attempt of one operation."""
 
-    code: Literal["applied", "invalid", "conflict", "superseded", "too_old", "too_early", "group_refused", "unknown_ledger", "unknown_account", "ledger_exists", "account_exists", "ledger_mismatch", "account_closed", "account_frozen", "insufficient_funds", "ceiling_exceeded", "overflow", "not_empty", "limit_reached", "unknown_hold", "hold_exists", "hold_captured", "hold_voided", "hold_expired", "exceeds_hold", "same_account", "version_mismatch", "velocity_exceeded", "unknown_entry", "not_reversible", "already_reversed", "exceeds_entry", "unknown_top_up", "top_up_ended", "top_up_leased", "top_up_open", "entry_expired", "bound_exceeded", "unknown_grant", "grant_exists", "grant_ended", "too_many_grants", "spends_grants", "has_parent", "has_children", "too_many_levels"]
+    code: Literal["applied", "invalid", "conflict", "superseded", "too_old", "too_early", "group_refused", "unknown_ledger", "unknown_account", "ledger_exists", "account_exists", "ledger_mismatch", "account_closed", "account_frozen", "insufficient_funds", "ceiling_exceeded", "overflow", "not_empty", "limit_reached", "unknown_hold", "hold_exists", "hold_captured", "hold_voided", "hold_expired", "exceeds_hold", "same_account", "version_mismatch", "velocity_exceeded", "unknown_entry", "not_reversible", "already_reversed", "exceeds_entry", "unknown_top_up", "top_up_ended", "top_up_leased", "top_up_open", "entry_expired", "bound_exceeded", "unknown_grant", "grant_exists", "grant_ended", "too_many_grants", "spends_grants", "has_parent", "has_children", "too_many_levels", "exceeds_grant", "not_a_payment", "exceeds_payment", "currency_mismatch", "price_needed", "restricted_credit", "too_many_allowances", "unknown_cap", "too_many_caps"]
     """The outcome."""
     replayed: bool
     """True if the operation was answered before this request, and this repeats that answer."""
@@ -938,8 +1292,8 @@ class Result(Record):
     that of the debited account for a debit or transfer, the credited one for a credit, the account of a hold or top-up,
     and otherwise the named account. INSUFFICIENT_FUNDS: what was available (for SetLimits, the balance minus holds).
     CEILING_EXCEEDED: the room left below the ceiling. EXCEEDS_HOLD: what is still held. VELOCITY_EXCEEDED: the room
-    left by the caps. EXCEEDS_ENTRY: what the entry moved. BOUND_EXCEEDED: what the bound allows. A decimal of the
-    ledger, such as "5.00"."""
+    left by the caps. EXCEEDS_ENTRY: what the entry moved. BOUND_EXCEEDED: what the bound allows. EXCEEDS_GRANT: what is
+    left of the grant. A decimal of the ledger, such as "5.00"."""
     available_units: int
     """`available` in minor units: a whole number."""
     asked: Decimal | None
@@ -954,8 +1308,8 @@ class Result(Record):
     """GROUP_REFUSED: the position in the group, from 0, of the operation that was refused for a reason of its own."""
     amount: Decimal | None
     """APPLIED: the amount that was held, captured, released by a void, or moved by an up-to transfer, a bounded change,
-    a reversal or a successful top-up. For an extension, the amount held; for a lease, the amount to charge. Otherwise
-    0. A decimal of the ledger, such as "5.00"."""
+    a reversal, a revocation, a payout, a chargeback or a successful top-up. For an extension, the amount held; for a
+    lease, the amount to charge. Otherwise 0. A decimal of the ledger, such as "5.00"."""
     amount_units: int
     """`amount` in minor units: a whole number."""
     version: int
@@ -963,6 +1317,14 @@ class Result(Record):
     answered_at: datetime | None
     """If `replayed`: when the answer was first given, log time."""
     cap: RefusingCap | None
+    restricted: Decimal | None
+    """APPLIED: what is left of credit for certain codes. It belongs to the same account as `available`, or to its root,
+    and is as recent as that. Absent: none. A decimal of the ledger, such as "5.00"."""
+    restricted_units: int | None
+    """`restricted` in minor units: a whole number."""
+    next_allowance_at: datetime | None
+    """INSUFFICIENT_FUNDS, from cluster version 4 on: when an allowance next brings credit that could pay. Absent: none
+    will."""
 
 
 class Refusal(Record):
@@ -972,7 +1334,7 @@ class Refusal(Record):
     """Id of the operation. Empty: it had more than 16 bytes, and was refused before cluster version 2."""
     time: datetime
     """Log time of the refusal."""
-    kind: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid"]
+    kind: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused"]
     """The entry that it would have made."""
     result: Result
     reference: str
@@ -1054,7 +1416,7 @@ class GrantRecord(Record):
     """The account's ledger."""
     scale: int
     """Scale of the amounts below: decimal places of a minor unit."""
-    state: Literal["open", "spent", "expired", "revoked"]
+    state: Literal["open", "spent", "expired", "revoked", "scheduled"]
     """Its state."""
     origin: Literal["caller", "allowance", "rollover", "top_up"]
     """What made it."""
@@ -1085,7 +1447,7 @@ class GrantRecord(Record):
     expired_units: int
     """`expired` in minor units: a whole number."""
     revoked: Decimal
-    """Taken back by a revocation. A decimal of the ledger, such as "5.00"."""
+    """Taken back by revocations and chargebacks. A decimal of the ledger, such as "5.00"."""
     revoked_units: int
     """`revoked` in minor units: a whole number."""
     carried: Decimal
@@ -1093,13 +1455,35 @@ class GrantRecord(Record):
     carried_units: int
     """`carried` in minor units: a whole number."""
     created: datetime
-    """When it began."""
+    """When it was made."""
     expires_at: datetime | None
     """When it ends or ended; if absent: never."""
     first_sequence: int
     """Sequence number of the entry that made it; 0: an allowance's entry is not written yet."""
     last_sequence: int
     """Sequence number of the newest entry that changed it."""
+    price: Decimal | None
+    """What the customer paid for it. Absent: it has no price. A decimal of the ledger, such as "5.00"."""
+    price_units: int | None
+    """`price` in minor units: a whole number."""
+    currency: str | None
+    """The currency of `price` and `deferred`, which have its decimals. Absent: the ledger's asset."""
+    deferred: Decimal | None
+    """The share of `price` that is neither earned nor lost yet. A decimal of the ledger, such as "5.00"."""
+    deferred_units: int | None
+    """`deferred` in minor units: a whole number."""
+    only: list[str]
+    """The codes that it pays for, each by its name or else its number. Empty: all."""
+    starts_at: datetime | None
+    """The instant for which it was scheduled. Absent: it began when it was made."""
+    waiting: Decimal | None
+    """What it will bring when it starts. Absent: nothing. A decimal of the ledger, such as "5.00"."""
+    waiting_units: int | None
+    """`waiting` in minor units: a whole number."""
+    warn: timedelta | None
+    """A duration: an entry warns this long before its end. Absent: none does. Text with a unit, such as "15m"."""
+    allowance: str | None
+    """The name of the allowance that made it, if that has one."""
 
 
 class ListGrantsAnswer(Record):
@@ -1128,9 +1512,27 @@ class GetAllowanceAnswer(Record):
     """When the present period ends; if absent: none is running."""
     renews_at: datetime | None
     """When the next grant is made; if absent: none follows."""
-    state: ReadState
+    state: ReadState | None
     cut_by_ceiling: bool
     """The account's ceiling left no room for all of the present period's grant."""
+    credit: Decimal | None
+    """The present period's credit with what was carried into it. Absent: none. A decimal of the ledger, such as
+    "5.00"."""
+    credit_units: int | None
+    """`credit` in minor units: a whole number."""
+    spent: Decimal | None
+    """What was spent of `credit`. What is held does not count. Absent with `credit`. A decimal of the ledger, such as
+    "5.00"."""
+    spent_units: int | None
+    """`spent` in minor units: a whole number."""
+
+
+class ListAllowancesAnswer(Record):
+    """ListAllowancesResponse has all allowances of an account."""
+
+    allowances: list[GetAllowanceAnswer]
+    """In order of name, each without `state`. One that has ended stays until a new name needs its place."""
+    state: ReadState
 
 
 class GetTopUpPolicyAnswer(Record):
@@ -1411,6 +1813,8 @@ class Problem(Record):
     account: str | None
     """The account that a refusal is about. If an account with a parent spends, the level that refused."""
     cap: RefusingCap | None
+    next_allowance_at: datetime | None
+    """If funds were lacking, when an allowance next brings credit that could pay."""
     asked: Decimal | None
     """The amount that was refused. A decimal of the ledger, such as "5.00"."""
     asked_units: int | None
@@ -1428,7 +1832,7 @@ class Problem(Record):
 class WebhookEvent(Record):
     """What ballast sink webhook sends. Its id is in the header webhook-id."""
 
-    type: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid"]
+    type: Literal["credit", "debit", "transfer", "ledger_created", "account_created", "limits_set", "frozen_set", "account_closed", "hold_created", "hold_captured", "hold_voided", "hold_extended", "hold_expired", "up_to", "reversal", "velocity_set", "low_balance_set", "low_balance", "top_up_policy_set", "top_up_opened", "top_up_leased", "top_up_succeeded", "top_up_declined", "top_up_unknown", "top_up_cancelled", "grant_created", "grant_extended", "grant_revoked", "grant_expired", "allowance_set", "allowance_granted", "grant_carried", "cap_alert", "debt_paid", "payout", "chargeback", "grant_scheduled", "grant_started", "grant_ending", "allowance_alert", "code_caps_set", "cap_extra_added", "cap_refused"]
     """The kind of the entry."""
     timestamp: datetime
     """The log time of the entry."""

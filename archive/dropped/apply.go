@@ -1,0 +1,285 @@
+package dropped
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/client/topup"
+	"github.com/ballastdb/ballast/internal/limits"
+	"github.com/ballastdb/ballast/internal/opid"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/activity"
+)
+
+// batchSize is how many operations go into one request. The largest group fits.
+const batchSize = limits.Group
+
+// applier is the state of one call of Apply.
+type applier struct {
+	*Loss
+	processor topup.Processor
+	// queue waits to be sent. owners has the item of each operation, or nil if its refusal is
+	// harmless.
+	queue  []*ballastv1.Operation
+	owners []*Item
+	// version is the cluster version, or 0 before it is needed.
+	version uint32
+	// replaced has the top-ups whose payments this call has made credits of their own.
+	replaced map[string]bool
+	// spared has what the items that are left out, so far, had taken from each grant.
+	spared map[string]int64
+}
+
+// Apply sends the missing operations in their old order, credits the card payments, and updates the
+// items. processor may be nil; top-ups without a known outcome then need an operator. If Apply
+// fails, call Find and Apply again.
+func (l *Loss) Apply(ctx context.Context, processor topup.Processor) error {
+	a := &applier{Loss: l, processor: processor, replaced: map[string]bool{}, spared: map[string]int64{}}
+	if err := a.useUpNumbers(ctx); err != nil {
+		return err
+	}
+	if err := a.applyMissing(ctx); err != nil {
+		return err
+	}
+	repaid, err := a.repay(ctx)
+	if err != nil {
+		return err
+	}
+	if repaid { // an operation may have been refused for lack of that money
+		for _, item := range l.Items {
+			if item.Status == Refused {
+				item.set(Missing, "")
+			}
+		}
+		if err := a.applyMissing(ctx); err != nil {
+			return err
+		}
+	}
+	if err := a.finishTopUps(ctx); err != nil {
+		return err
+	}
+	if err := a.sync(ctx); err != nil {
+		return err
+	}
+	for _, item := range l.Items {
+		l.compare(item, Applied)
+		l.checkCreditedOnce(item)
+		if item.Status == Refused && mayBeNeedless(item.Entry) {
+			item.set(Automatic, "")
+		}
+	}
+	return nil
+}
+
+// applyMissing sends the missing operations, and reads what has come of them.
+func (a *applier) applyMissing(ctx context.Context) error {
+	clear(a.spared)
+	for _, unit := range units(a.Items) {
+		if err := a.applyUnit(ctx, unit); err != nil {
+			return err
+		}
+	}
+	if err := a.sync(ctx); err != nil {
+		return err
+	}
+	for _, item := range a.Items {
+		a.compare(item, Applied)
+	}
+	return nil
+}
+
+func (a *applier) applyUnit(ctx context.Context, unit []*Item) error {
+	first := unit[0]
+	switch e := first.Entry; {
+	case hasOutcome(e):
+		return a.endTopUp(ctx, first)
+	case first.Status == Automatic:
+		return a.expire(ctx, e)
+	case first.Status == LeftOut:
+		for _, item := range unit {
+			a.spare(item)
+		}
+	}
+	missing := slices.DeleteFunc(slices.Clone(unit), func(item *Item) bool { return item.Status != Missing })
+	ops := make([]*ballastv1.Operation, len(missing))
+	for i, item := range missing {
+		ops[i] = sameEffect(item)
+		ops[i].Linked = i+1 < len(missing)
+		a.refuseIfOutdated(item)
+		if err := a.translate(ctx, item, ops[i]); err != nil {
+			return err
+		}
+	}
+	if i := slices.IndexFunc(missing, func(item *Item) bool { return item.Status == Refused }); i >= 0 {
+		for _, item := range missing {
+			item.set(Refused, "%s", missing[i].Note)
+		}
+		return nil
+	}
+	if err := a.sendWithStandIns(ctx, missing, ops); err != nil {
+		return err
+	}
+	for _, item := range missing {
+		if err := a.stopCharging(ctx, item); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// refuseIfOutdated refuses an item that would undo a newer setting, such as a freeze.
+func (a *applier) refuseIfOutdated(item *Item) {
+	newest := a.live.settings[settingOf(item.Entry)]
+	if newest == nil {
+		return
+	}
+	if old, dropped := a.live.dropped[newest.GetOperationId()]; !dropped || old > item.Entry.GetSequence() {
+		item.set(Refused, "it would undo the newer entry %d: leave it out, and enter it by hand if it should count", newest.GetSequence())
+	}
+}
+
+// sameEffect returns the operation to send for an item. It has the caller's content where it can,
+// so that the caller's own retry gets the answer again. But what the caller was told counts more.
+func sameEffect(item *Item) *ballastv1.Operation {
+	op, moved := proto.CloneOf(item.Operation), item.Entry.GetAmount()
+	op.IfVersion = 0 // versions differ in the new history
+	if upTo := op.GetTransferUpTo(); upTo != nil {
+		upTo.Amount = moved
+	}
+	if change := op.GetBoundedChange(); change.GetAmount() > 0 {
+		change.Amount = moved
+	} else if change != nil {
+		change.Amount = -moved
+	}
+	if payout := op.GetPayout(); payout != nil {
+		payout.Amount, payout.All = moved, false
+	}
+	return op
+}
+
+// translate replaces the old history's numbers and ids in an operation. If it cannot, the item is
+// refused.
+func (a *applier) translate(ctx context.Context, item *Item, op *ballastv1.Operation) error {
+	if revoke := op.GetRevokeGrant(); revoke != nil {
+		revoke.Grant = a.grantID(revoke.GetGrant())
+	}
+	if extend := op.GetExtendGrant(); extend != nil {
+		extend.Grant = a.grantID(extend.GetGrant())
+	}
+	old, verb := op.GetReverse().GetSequence(), "reverses"
+	if op.GetChargeback() != nil {
+		old, verb = item.Entry.GetChargeback().GetPaymentSequence(), "charges back"
+	}
+	if old <= a.Shared {
+		return nil
+	}
+	if e := a.oldEntry(old); e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_GRANTED && op.GetChargeback() != nil {
+		op.GetChargeback().Of = &ballastv1.Chargeback_Payment{Payment: e.GetGrant().GetId()} // a period has the same id again
+		return nil
+	}
+	if a.newSequence(old) == 0 {
+		if err := a.sync(ctx); err != nil {
+			return err
+		}
+	}
+	switch now, b := a.newSequence(old), op.GetChargeback(); {
+	case now == 0:
+		item.set(Refused, "it %s the old entry %d, which the cluster does not have again", verb, old)
+	case b == nil:
+		op.GetReverse().Sequence = now
+	case b.GetSequence() != 0 || isPayment(a.oldEntry(old)): // any other id stays
+		b.Of = &ballastv1.Chargeback_Sequence{Sequence: now}
+	}
+	return nil
+}
+
+// oldEntry returns a dropped entry by its number, or nil.
+func (l *Loss) oldEntry(sequence uint64) *ballastv1.Entry {
+	if sequence <= l.Shared || sequence > l.Shared+uint64(len(l.Items)) {
+		return nil
+	}
+	return l.Items[sequence-l.Shared-1].Entry
+}
+
+// newSequence returns the number that a dropped entry has in the cluster, or 0.
+func (l *Loss) newSequence(sequence uint64) uint64 {
+	old := l.oldEntry(sequence)
+	now := l.live.operations[old.GetOperationId()]
+	switch {
+	case isPayment(old):
+		return l.live.credit(old.GetTopUp().GetId()).GetSequence()
+	case now == nil && isPayment(l.live.topUps[replacedTopUp(old)]):
+		return l.live.topUps[replacedTopUp(old)].GetSequence()
+	case l.oldEntry(sequence-1).GetExcess() > 0 && now.GetExcess() > 0: // the second entry of a capture
+		return now.GetSequence() + 1
+	case kindOf(now) != kindOf(old):
+		return 0
+	}
+	return now.GetSequence()
+}
+
+// expire ends a hold or a grant that had expired at this point of the old history. It would
+// otherwise last longer, because its time counts from the restore or from this command.
+func (a *applier) expire(ctx context.Context, e *ballastv1.Entry) error {
+	var op *ballastv1.Operation
+	switch grant := e.GetGrant(); {
+	case e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_HOLD_EXPIRED:
+		op = client.NewVoidHold(e.GetHold().GetId())
+	case e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_GRANT_EXPIRED &&
+		kindOf(a.oldEntry(grant.GetFirstSequence())) == ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED:
+		op = client.NewRevokeGrant(grant.GetId())
+	default:
+		return nil
+	}
+	op.Id = fmt.Sprintf("%s%d-%d", opid.Expiry, e.GetSequence(), e.GetLogTime())
+	return a.send(ctx, []*Item{nil}, op)
+}
+
+// send queues one operation or group. owners has an item, or nil, for each operation.
+func (a *applier) send(ctx context.Context, owners []*Item, ops ...*ballastv1.Operation) error {
+	if len(a.queue)+len(ops) > batchSize {
+		if err := a.flush(ctx); err != nil {
+			return err
+		}
+	}
+	a.queue = append(a.queue, ops...)
+	a.owners = append(a.owners, owners...)
+	return nil
+}
+
+// flush sends the queue, and notes the refusals.
+func (a *applier) flush(ctx context.Context) error {
+	if len(a.queue) == 0 {
+		return nil
+	}
+	for _, op := range a.queue {
+		op.IssuedAt = a.client.Now().UnixNano()
+		op.RetryRefused = true // an earlier run may have been refused
+	}
+	results, err := a.client.Submit(ctx, a.queue...)
+	if err != nil {
+		return err
+	}
+	for i, result := range results {
+		switch item, code := a.owners[i], result.GetCode(); {
+		case item == nil, code == ballastv1.ResultCode_RESULT_CODE_APPLIED:
+		case item.Status != Refused || code != ballastv1.ResultCode_RESULT_CODE_GROUP_REFUSED: // the cause says more
+			item.set(Refused, "%s", activity.Reason(code))
+		}
+	}
+	a.queue = nil
+	a.owners = nil
+	return nil
+}
+
+// sync sends the queue, and reads what has come of it.
+func (a *applier) sync(ctx context.Context) error {
+	if err := a.flush(ctx); err != nil {
+		return err
+	}
+	return a.live.catchUp(ctx)
+}

@@ -1,0 +1,279 @@
+// Package dropped finds the entries that a restore or a recovery has dropped, and applies them to
+// the cluster again. docs/operating/dropped.md describes it for operators.
+//
+// It keeps no state. The cluster's own entries say what is there already, so every step can be
+// repeated.
+package dropped
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/ballastdb/ballast/archive/oldhistory"
+	"github.com/ballastdb/ballast/client"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/activity"
+)
+
+// Source is an old history.
+type Source interface {
+	Outline(ctx context.Context) (*oldhistory.Outline, error)
+	// Rest returns what follows the entry with a sequence number.
+	Rest(ctx context.Context, after uint64) (*oldhistory.Rest, error)
+}
+
+// Status says what has become of a dropped entry.
+type Status string
+
+// Values of Status.
+const (
+	// Missing: the cluster lacks it, and Apply would send it.
+	Missing Status = "missing"
+	// Present: the cluster had it again before this command. Applied: this command has sent it.
+	Present Status = "present"
+	Applied Status = "applied"
+	LeftOut Status = "left_out"
+	// Automatic: no caller asked for it. The cluster makes such entries when they are due.
+	Automatic Status = "automatic"
+	Refused   Status = "refused"
+	// NotRebuilt: its operation is gone, and the entry does not say enough.
+	NotRebuilt Status = "not_rebuilt"
+	// Check: an operator must look at it, for the reason in its note.
+	Check Status = "check"
+)
+
+// NeedsOperator reports whether the work is not done for an item with this status.
+func (s Status) NeedsOperator() bool { return s == Refused || s == NotRebuilt || s == Check }
+
+// Item is a dropped entry. A payment that only the processor knows has an entry without a sequence
+// number.
+type Item struct {
+	oldhistory.Step
+	Status Status
+	Note   string
+	// NewSequence is the number of its entry in the cluster, or 0.
+	NewSequence uint64
+	// unanswered marks a top-up of which nothing shows that it ever existed.
+	unanswered bool
+}
+
+func (i *Item) set(status Status, note string, args ...any) {
+	i.Status = status
+	i.Note = fmt.Sprintf(note, args...)
+}
+
+// Loss is what an old history has and the cluster has not.
+type Loss struct {
+	// Shared is the last entry that both have. Old is the old history after it.
+	Shared uint64
+	Old    *oldhistory.Rest
+	Items  []*Item
+
+	client *client.Client
+	live   *live
+}
+
+// Find compares a cluster with an old history. It changes nothing.
+func Find(ctx context.Context, c *client.Client, source Source, leaveOut []Pattern) (*Loss, error) {
+	outline, err := source.Outline(ctx)
+	if err != nil {
+		return nil, err
+	}
+	loss := &Loss{client: c}
+	if loss.Shared, err = lastShared(ctx, c, outline); err != nil {
+		return nil, err
+	}
+	if loss.Old, err = source.Rest(ctx, loss.Shared); err != nil {
+		return nil, err
+	}
+	loss.classify()
+	if err := leave(loss.Items, leaveOut); err != nil {
+		return nil, err
+	}
+	loss.live = newLive(c, loss.Shared, loss.Items)
+	if err := loss.live.catchUp(ctx); err != nil {
+		return nil, err
+	}
+	for _, item := range loss.Items {
+		loss.compare(item, Present)
+	}
+	return loss, nil
+}
+
+// entries is what lastShared needs of a client.
+type entries interface {
+	Entry(ctx context.Context, sequence uint64, options ...client.ReadOption) (*ballastv1.Entry, error)
+}
+
+// lastShared returns the last entry that the cluster has in common with an old history.
+func lastShared(ctx context.Context, c entries, old *oldhistory.Outline) (uint64, error) {
+	low, high := old.After, old.After+uint64(len(old.Marks))
+	expired := false // the cluster does not have entry low any more
+	for low < high {
+		middle := high - (high-low)/2
+		e, err := c.Entry(ctx, middle)
+		if err != nil && !errors.Is(err, client.ErrUnknownEntry) && !errors.Is(err, client.ErrExpired) {
+			return 0, err
+		}
+		mark := oldhistory.Mark(e.GetLogTime(), e.GetOperationId(), e.GetAmount(), e.GetDebitPosted(), e.GetCreditPosted())
+		if errors.Is(err, client.ErrExpired) || err == nil && mark == old.Marks[middle-old.After-1] {
+			low = middle
+			expired = err != nil
+		} else {
+			high = middle - 1
+		}
+	}
+	if expired {
+		return 0, fmt.Errorf("the cluster's entries up to %d have expired, and it has no later one of the old history: "+
+			"it cannot be known what is missing, or whether this is its history", low)
+	}
+	if low == old.After && len(old.Marks) > 0 {
+		return 0, fmt.Errorf("the cluster has none of the old history's entries, which begin with number %d: "+
+			"check that the endpoints are those of the restored cluster", old.After+1)
+	}
+	return low, nil
+}
+
+// classify makes the items, and gives each the operation that would bring it back.
+func (l *Loss) classify() {
+	for i, step := range l.Old.Steps {
+		item := &Item{Step: step, Status: Missing}
+		l.Items = append(l.Items, item)
+		switch {
+		case isPayment(step.Entry):
+		case isBookkeeping(step.Entry), !isAsked(step.Entry) || step.Entry.GetTopUp() != nil || i > 0 && l.Old.Steps[i-1].Entry.GetExcess() > 0:
+			item.Status = Automatic
+		case step.Operation != nil:
+		default:
+			if item.Operation = rebuild(step.Entry); item.Operation == nil {
+				item.set(NotRebuilt, "the old log does not have its operation any more: enter it by hand")
+			}
+		}
+	}
+}
+
+func isPayment(e *ballastv1.Entry) bool {
+	return e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_TOP_UP_SUCCEEDED
+}
+
+// kindOf returns an entry's kind. A grant that was scheduled counts as created, because it is
+// created at once if its start has come.
+func kindOf(e *ballastv1.Entry) ballastv1.EntryKind {
+	if e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_GRANT_SCHEDULED {
+		return ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED
+	}
+	return e.GetKind()
+}
+
+// amountOf returns what an entry's operation moved, or will move when its grant starts.
+func amountOf(e *ballastv1.Entry) int64 {
+	if e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_GRANT_SCHEDULED {
+		return e.GetGrant().GetAmount()
+	}
+	return e.GetAmount() + e.GetExcess()
+}
+
+// isAsked reports whether a caller's operation asked for an entry.
+func isAsked(e *ballastv1.Entry) bool {
+	switch e.GetKind() {
+	case ballastv1.EntryKind_ENTRY_KIND_HOLD_EXPIRED, ballastv1.EntryKind_ENTRY_KIND_LOW_BALANCE, ballastv1.EntryKind_ENTRY_KIND_CAP_ALERT,
+		ballastv1.EntryKind_ENTRY_KIND_TOP_UP_OPENED, ballastv1.EntryKind_ENTRY_KIND_TOP_UP_CANCELLED,
+		ballastv1.EntryKind_ENTRY_KIND_GRANT_EXPIRED, ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_GRANTED,
+		ballastv1.EntryKind_ENTRY_KIND_GRANT_CARRIED, ballastv1.EntryKind_ENTRY_KIND_DEBT_PAID,
+		ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_ALERT, ballastv1.EntryKind_ENTRY_KIND_CAP_REFUSED:
+		return false
+	}
+	return e.GetCaller() != "system"
+}
+
+// compare gives an item a status if the cluster has an entry for it.
+func (l *Loss) compare(item *Item, status Status) {
+	old := item.Entry
+	now := l.live.operations[old.GetOperationId()]
+	// An earlier Apply has replaced a top-up, and the cluster has the outcome of that top-up
+	// itself.
+	switch settled := l.live.topUps[replacedTopUp(old)]; {
+	case now != nil:
+	case mayBeNeedless(old):
+		if item.Status == Missing && hasOutcome(settled) {
+			item.Status = Automatic
+		}
+	case isPayment(settled):
+		old = settled
+	}
+	if isPayment(old) {
+		now = l.live.credit(old.GetTopUp().GetId())
+	}
+	if now == nil || item.Status == Automatic {
+		return
+	}
+	item.NewSequence = now.GetSequence()
+	switch moved := amountOf(now); {
+	case targetOf(old) > l.Shared && now.GetKind() == old.GetKind() && item.Status != LeftOut && !l.sameTarget(old, now):
+		l.checkMisdirected(item, now)
+	case item.Status == Check:
+	case item.Status == LeftOut:
+		item.set(Check, "it is to be left out, but the cluster has it again: reverse entry %d", now.GetSequence())
+	case kindOf(now) != kindOf(old) && !isPayment(old):
+		item.set(Check, "entry %d has its id, but is of another kind", now.GetSequence())
+	case !isPayment(old) && !l.sameTarget(old, now):
+		item.set(Check, "entry %d has its id, but is about another account or entry: reverse that by hand, and enter this one", now.GetSequence())
+	case isPayment(now) && isAnotherCharge(old, now):
+		item.set(Check, "the processor has two charges for this top-up, %s and %s, and only the second is credited. If both were paid: %s",
+			old.GetReference(), now.GetReference(), creditByHand(old.GetTopUp().GetId()))
+	case old.GetAllowance().GetProrate() && l.live.prorated[now.GetSequence()] != l.prorated(old):
+		item.set(Check, "entry %d is prorated from its own time, and changed the credit by %s, not by %s: correct the difference by hand",
+			now.GetSequence(), money(l.live.prorated[now.GetSequence()], old), money(l.prorated(old), old))
+	case revokesWaiting(old) && !revokesWaiting(now) && moved != old.GetGrant().GetAmount() && !activity.IsRevokedInPart(old):
+		item.set(Check, "its grant has started meanwhile, and entry %d took back only %s of %s: debit what the grant has paid by hand",
+			now.GetSequence(), money(moved, old), money(old.GetGrant().GetAmount(), old))
+	case moved != amountOf(old) && old.GetKind() != ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED:
+		item.set(Check, "entry %d has its id, but moved %s", now.GetSequence(), money(moved, old))
+	case item.Status != Present:
+		item.Status = status
+	}
+}
+
+// prorated returns the credit that a dropped change of an allowance has granted, or has taken.
+func (l *Loss) prorated(set *ballastv1.Entry) (credit int64) {
+	for n := set.GetSequence() + 1; proratedIn(set, l.oldEntry(n)) != 0; n++ {
+		credit += proratedIn(set, l.oldEntry(n))
+	}
+	return credit
+}
+
+// proratedIn returns what an entry that follows a change of an allowance has granted or taken for
+// it, or 0 if that entry is about something else.
+func proratedIn(set, e *ballastv1.Entry) int64 {
+	switch {
+	case e.GetLogTime() != set.GetLogTime() || activity.AccountOf(e) != activity.AccountOf(set) || isAsked(e):
+	case e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_GRANTED:
+		return e.GetAmount()
+	case e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED:
+		return -e.GetAmount()
+	}
+	return 0
+}
+
+// revokesWaiting reports whether an entry revokes a grant that has not started.
+func revokesWaiting(e *ballastv1.Entry) bool {
+	return e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED && e.GetGrant().GetStartsAt() > e.GetLogTime()
+}
+
+// sameTarget reports whether an entry of the cluster is about the same thing as a dropped one. A
+// caller that sends a reversal again names the old number, which may be another entry's.
+func (l *Loss) sameTarget(old, now *ballastv1.Entry) bool {
+	target := targetOf(old)
+	if target > l.Shared {
+		target = l.newSequence(target)
+	}
+	ofPeriod := l.oldEntry(targetOf(old)).GetKind() == ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_GRANTED // its new number is not known
+	return (target == targetOf(now) || ofPeriod) && activity.AccountOf(old) == activity.AccountOf(now)
+}
+
+// targetOf returns the entry that an entry reverses or charges back, or 0.
+func targetOf(e *ballastv1.Entry) uint64 {
+	return cmp.Or(e.GetReversedSequence(), e.GetChargeback().GetPaymentSequence())
+}

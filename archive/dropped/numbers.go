@@ -1,0 +1,127 @@
+package dropped
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/ballastdb/ballast/archive/oldhistory"
+	"github.com/ballastdb/ballast/client"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/activity"
+)
+
+// Callers keep sequence numbers, to refund or charge back by them later. If the cluster gave a
+// dropped number to another customer's entry, such a call would move that customer's money. Readers
+// of the feed allow no gap, so Apply first uses the numbers up with entries that move nothing.
+// Misdirected covers the numbers that the cluster had given out before that.
+
+// numbersPrefix begins the id of an account that exists only for those entries.
+const numbersPrefix = ownPrefix + "numbers-"
+
+// useUpNumbers writes entries up to the last dropped one that a caller could name.
+func (a *applier) useUpNumbers(ctx context.Context) error {
+	last, at := uint64(0), a.live.at.Sequence
+	for _, step := range a.Old.Steps {
+		if canBeTakenBack(step.Entry) {
+			last = step.Entry.GetSequence()
+		}
+	}
+	if last <= at {
+		return nil
+	}
+	ledgers, err := a.client.Ledgers(ctx)
+	if err != nil || len(ledgers) == 0 {
+		return err
+	}
+	account, outcome := fmt.Sprint(numbersPrefix, at+1), []*Item{{}}
+	err = a.send(ctx, outcome, client.NewCreateAccount(account, ledgers[0].GetName(), client.Limits{}))
+	for sequence := at + 2; sequence < last && err == nil; sequence++ {
+		err = a.send(ctx, outcome, client.NewSetLimits(account, client.Limits{Floor: new(int64(0))}))
+	}
+	if err == nil {
+		err = a.send(ctx, outcome, client.NewCloseAccount(account))
+	}
+	if err == nil {
+		err = a.sync(ctx)
+	}
+	if err == nil && a.live.at.Sequence < last {
+		err = fmt.Errorf("the dropped sequence numbers cannot be used up, so nothing was applied: account %s: %s", account, outcome[0].Note)
+	}
+	return err
+}
+
+// canBeTakenBack reports whether a reversal or a chargeback can name an entry.
+func canBeTakenBack(e *ballastv1.Entry) bool {
+	return slices.Contains([]ballastv1.EntryKind{
+		ballastv1.EntryKind_ENTRY_KIND_CREDIT, ballastv1.EntryKind_ENTRY_KIND_DEBIT, ballastv1.EntryKind_ENTRY_KIND_TRANSFER,
+		ballastv1.EntryKind_ENTRY_KIND_UP_TO, ballastv1.EntryKind_ENTRY_KIND_HOLD_CAPTURED, ballastv1.EntryKind_ENTRY_KIND_TOP_UP_SUCCEEDED,
+		ballastv1.EntryKind_ENTRY_KIND_PAYOUT, ballastv1.EntryKind_ENTRY_KIND_CHARGEBACK, ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED,
+		ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_GRANTED,
+	}, e.GetKind())
+}
+
+// Misdirected returns the cluster's reversals and chargebacks that may have hit another entry than
+// their callers meant, because both histories have its number. It leaves out those up to the entry
+// checked, and those that were undone. The items have the cluster's entries, and the status Check.
+func (l *Loss) Misdirected(checked uint64) (items []*Item) {
+	for _, e := range l.live.takenBack {
+		target := targetOf(e)
+		if e.GetSequence() <= checked || target > l.Shared+uint64(len(l.Old.Steps)) || l.isUndone(e) {
+			continue
+		}
+		meant := l.oldEntry(target)
+		if !canBeTakenBack(meant) || meant.GetLogTime() > e.GetLogTime() || l.newSequence(target) == target {
+			continue
+		}
+		item := &Item{Step: oldhistory.Step{Entry: e}, NewSequence: e.GetSequence()}
+		item.set(Check, "entry %d names the number %d, which was the %s %q of %q in the old history. If its caller meant that: %s",
+			e.GetSequence(), target, activity.KindInWords(meant), meant.GetOperationId(), activity.AccountOf(meant), l.repair(e, target, "AMOUNT"))
+		items = append(items, item)
+	}
+	return items
+}
+
+func undoID(e *ballastv1.Entry) string { return fmt.Sprint(ownPrefix, "undo-", e.GetSequence()) }
+func redoID(e *ballastv1.Entry) string { return fmt.Sprint(ownPrefix, "redo-", e.GetSequence()) }
+
+func (l *Loss) isUndone(e *ballastv1.Entry) bool { return l.live.operations[undoID(e)] != nil }
+
+// repair returns the commands that undo a misdirected entry, and send it for the dropped entry that
+// was meant.
+func (l *Loss) repair(e *ballastv1.Entry, meant uint64, amount string) string {
+	from, to, moved := activity.ShellWord(e.GetCreditAccount()), activity.ShellWord(e.GetDebitAccount()), money(e.GetAmount(), e)
+	verb, undo := "reverse", fmt.Sprintf("transfer %s %s %s", from, to, moved)
+	switch {
+	case e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_CHARGEBACK:
+		verb = "chargeback"
+		undo = fmt.Sprintf("reverse %d --ledger %s", e.GetSequence(), activity.ShellWord(e.GetLedger()))
+	case activity.IsSystem(e.GetDebitAccount()):
+		undo = fmt.Sprintf("debit %s %s", from, moved)
+	case activity.IsSystem(e.GetCreditAccount()):
+		undo = fmt.Sprintf("credit %s %s", to, moved)
+	}
+	undo = fmt.Sprintf("ballast %s --id %s", undo, undoID(e))
+	now := l.newSequence(meant)
+	if now == 0 {
+		return undo + "; the cluster lacks the entry that was meant"
+	}
+	ledger := activity.ShellWord(l.oldEntry(meant).GetLedger())
+	return fmt.Sprintf("%s; ballast %s %d %s --ledger %s --id %s", undo, verb, now, amount, ledger, redoID(e))
+}
+
+// checkMisdirected gives a status to a dropped reversal or chargeback that its caller has sent
+// again with the old number.
+func (l *Loss) checkMisdirected(item *Item, now *ballastv1.Entry) {
+	if again := l.live.operations[redoID(now)]; again != nil && l.isUndone(now) {
+		item.set(Present, "")
+		item.NewSequence = again.GetSequence()
+		return
+	}
+	amount := money(item.Entry.GetAmount(), item.Entry)
+	if item.Entry.GetChargeback() != nil {
+		amount = "AMOUNT" // it is money, perhaps of another currency
+	}
+	item.set(Check, "entry %d has its id, but is about another entry. To repair that: %s",
+		now.GetSequence(), l.repair(now, targetOf(item.Entry), amount))
+}

@@ -1,0 +1,34 @@
+package dropped
+
+import (
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ballastdb/ballast/client"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+func TestAScheduledGrantIsRebuiltFromItsEntry(t *testing.T) {
+	e := &ballastv1.Entry{Kind: ballastv1.EntryKind_ENTRY_KIND_GRANT_SCHEDULED, CreditAccount: "ann", Grant: &ballastv1.GrantChange{
+		Amount: 7, Only: []string{"video"}, StartsAt: new(int64(1000)), ExpiresAt: 2000, Warn: new(int64(5)),
+	}}
+	want := client.NewCreateGrant("ann", 7, client.GrantTerms{Priority: new(uint32), Expires: client.Expiry{At: time.Unix(0, 2000)}},
+		client.WithOnly("video"), client.WithStart(time.Unix(0, 1000)), client.WithWarning(5))
+	if got := rebuild(e); !proto.Equal(got, &ballastv1.Operation{Kind: want.GetKind()}) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+// A newer setting keeps an older one from being applied, but only that of the same allowance.
+func TestEachAllowanceIsASettingOfItsOwn(t *testing.T) {
+	set := func(name string) setting {
+		return settingOf(&ballastv1.Entry{
+			Kind: ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_SET, CreditAccount: "ann", Allowance: &ballastv1.SetAllowance{Name: &name},
+		})
+	}
+	if set("images") == set("") {
+		t.Error("two allowances count as one setting")
+	}
+}

@@ -1,0 +1,126 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/internal/callername"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/activity"
+)
+
+// This file shows what --prorate and --now did to the present period. The answer does not have
+// that, only the entries that follow it.
+
+// periodChange is the credit that was granted or revoked, with its money, in JSON. A downgrade has
+// one for each currency that its grants were paid in.
+type periodChange struct {
+	Granted      string `json:"granted,omitempty"`
+	GrantedUnits string `json:"granted_units,omitempty"`
+	Revoked      string `json:"revoked,omitempty"`
+	RevokedUnits string `json:"revoked_units,omitempty"`
+	Charge       string `json:"charge,omitempty"`
+	ChargeUnits  string `json:"charge_units,omitempty"`
+	Refund       string `json:"refund,omitempty"`
+	RefundUnits  string `json:"refund_units,omitempty"`
+	// Currency is that of Charge and Refund. It is empty for the ledger's asset.
+	Currency string `json:"currency,omitempty"`
+
+	granted, revoked, charge, refund int64
+}
+
+func changesPeriod(op *ballastv1.Operation) bool {
+	return op.GetSetAllowance().GetProrate() || op.GetSetAllowance().GetNow()
+}
+
+// readPeriodChanges adds up what the allowance's entry with a sequence number has caused. It
+// returns an empty list if that is nothing, and nil if the entries cannot be read.
+func readPeriodChanges(ctx context.Context, c *client.Client, sequence uint64, d denomination) []*periodChange {
+	set, err := c.Entry(ctx, sequence)
+	if err != nil {
+		return nil
+	}
+	changes := []*periodChange{}
+	for {
+		sequence++
+		e, err := c.Entry(ctx, sequence)
+		if err != nil && !errors.Is(err, client.ErrUnknownEntry) {
+			return nil
+		}
+		if !isCausedBy(e, set) {
+			return changes
+		}
+		currency := e.GetGrant().GetValue().GetCurrency()
+		i := slices.IndexFunc(changes, func(p *periodChange) bool { return p.Currency == currency })
+		if i < 0 {
+			i = len(changes)
+			changes = append(changes, &periodChange{Currency: currency})
+		}
+		changes[i].add(e, d)
+	}
+}
+
+// isCausedBy reports whether an entry right after that of an allowance belongs to it. A renewal has
+// a later time, and a caller's revocation has that caller.
+func isCausedBy(e, set *ballastv1.Entry) bool {
+	revoked := e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED && e.GetCaller() == callername.System
+	granted := e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_GRANTED
+	return (revoked || granted) && activity.EffectiveTime(e) == set.GetLogTime() && activity.AccountOf(e) == activity.AccountOf(set) &&
+		e.GetGrant().GetAllowance() == set.GetAllowance().GetName()
+}
+
+func (p *periodChange) add(e *ballastv1.Entry, d denomination) {
+	value := e.GetGrant().GetValue()
+	switch {
+	case e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_GRANTED:
+		p.granted += e.GetAmount()
+		p.charge += value.GetPrice()
+	case value != nil && value.Returned != nil:
+		p.revoked += e.GetAmount()
+		p.refund += value.GetReturned()
+	default: // the credit returns the value that it had
+		p.revoked += e.GetAmount()
+		p.refund -= value.GetChange()
+	}
+	p.Granted, p.GrantedUnits = d.unlessZero(p.granted)
+	p.Revoked, p.RevokedUnits = d.unlessZero(p.revoked)
+	d.scale = activity.ScaleOf(p.Currency, d.scale)
+	p.Charge, p.ChargeUnits = d.unlessZero(p.charge)
+	p.Refund, p.RefundUnits = d.unlessZero(p.refund)
+}
+
+func (p *periodChange) inWords() string {
+	text := "It granted " + p.Granted + " for the present period."
+	if p.Revoked != "" {
+		text = "It revoked " + p.Revoked + " of the present period's credit."
+	}
+	money := cmp.Or(p.Charge, p.Refund)
+	if p.Currency != "" {
+		money += " " + p.Currency
+	}
+	switch {
+	case p.Charge != "":
+		text += " The price to charge is " + money + "."
+	case p.Refund != "":
+		text += " The money to refund is " + money + "."
+	}
+	return text
+}
+
+// tellPeriodChanges says what readPeriodChanges has found for an operation.
+func tellPeriodChanges(a *cli.App, op *ballastv1.Operation, changes []*periodChange) {
+	switch {
+	case changes == nil:
+		a.Note("What it did to the present period cannot be read. Run the same command with %s, or see: ballast statement %s",
+			retryFlags(op), cli.ShellWord(subject(op)))
+	case len(changes) == 0:
+		a.Note("It moved no credit, so there is nothing to charge or refund for the present period.")
+	}
+	for _, change := range changes {
+		a.Note("%s", change.inWords())
+	}
+}

@@ -1,0 +1,45 @@
+package importer
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/views/activity"
+)
+
+// parsePrice returns what the customer paid for a row's credit. The price is 0 if the row has none.
+// The currency is empty for the ledger's asset.
+func (r *reading) parsePrice(row []string, free bool) (price int64, currency string, err error) {
+	text := cell(row, r.price)
+	if text == "" {
+		return 0, "", nil
+	}
+	currency = strings.ToUpper(cmp.Or(cell(row, r.priceCurrency), r.PriceCurrencyIs))
+	if _, known := client.CurrencyScale(currency); strings.EqualFold(currency, r.asset) {
+		currency = ""
+	} else if currency != "" && !known {
+		return 0, "", fmt.Errorf("currency %.20q of the price: it must be a code such as USD", currency)
+	}
+	number, err := r.table.Number(text, r.notation)
+	_, ledgerIsMoney := client.CurrencyScale(r.asset)
+	switch {
+	case err != nil:
+		return 0, "", fmt.Errorf("price: %w", err)
+	case isZero(number.Decimal) && free:
+		return 0, "", nil
+	case free:
+		return 0, "", errors.New("it is free, but has a price")
+	case isZero(number.Decimal) || strings.HasPrefix(number.Decimal, "-"):
+		return 0, "", fmt.Errorf("price %.40q: it must be more than 0 (--free names a column for credit that was not paid for)", text)
+	case number.Currency != "" && (currency == "" && !ledgerIsMoney || !number.Fits(cmp.Or(currency, r.asset))):
+		return 0, "", fmt.Errorf("price %.40q: it is not in %s (give --price-currency or --price-currency-is)", text, cmp.Or(currency, r.asset))
+	}
+	if price, err = amount.Parse(number.Decimal, activity.ScaleOf(currency, r.scale)); err != nil {
+		return 0, "", fmt.Errorf("price: %w", err)
+	}
+	return price, currency, nil
+}

@@ -1,0 +1,257 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/internal/render"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/activity"
+)
+
+// This file has prices, and the commands for money that goes back to a customer.
+
+// parseCurrency reads --currency, in any letter case.
+func parseCurrency(text string) (string, error) {
+	currency := strings.ToUpper(text)
+	if _, ok := client.CurrencyScale(currency); !ok && currency != "" {
+		return "", cli.Usagef("--currency %q: write a code of ISO 4217, such as USD", text)
+	}
+	return currency, nil
+}
+
+// parseMoney reads an amount of at least 0 in a currency, or in the ledger's asset if that is
+// empty.
+func (d denomination) parseMoney(what, text, currency string) (int64, error) {
+	d.scale = activity.ScaleOf(currency, d.scale)
+	if _, err := amount.Parse(text, d.scale); errors.Is(err, amount.ErrTooManyDecimals) && currency != "" {
+		return 0, cli.Usagef("%s %s has too many decimals: %s counts in steps of %s and nothing is rounded", what, text, currency, d.format(1))
+	}
+	return d.parseNotNegative(what, text)
+}
+
+// priceFlags say what a customer paid.
+type priceFlags struct{ price, currency string }
+
+func (f *priceFlags) addFlags(flags *pflag.FlagSet, help string) {
+	flags.StringVar(&f.price, "price", "", help)
+	flags.StringVar(&f.currency, "currency", "",
+		"`currency` of --price, such as USD (default: the ledger's asset; an allowance keeps its own)")
+}
+
+// option returns what the flags add to an operation. kept is the currency that applies if they name
+// none.
+func (f *priceFlags) option(flags *pflag.FlagSet, d denomination, kept string) (client.OpOption, error) {
+	if !flags.Changed("price") {
+		if flags.Changed("currency") {
+			return nil, cli.Usagef("--currency needs --price")
+		}
+		return optionIf(false, nil), nil
+	}
+	currency, err := parseCurrency(cli.GivenOr(flags, "currency", f.currency, kept))
+	if err != nil {
+		return nil, err
+	}
+	price, err := d.parseMoney("--price", f.price, currency)
+	if price == 0 {
+		currency = ""
+	}
+	return client.WithPrice(price, currency), err
+}
+
+// priceView is a price in JSON.
+type priceView struct {
+	Price      string `json:"price,omitempty"`
+	PriceUnits string `json:"price_units,omitempty"`
+	// Currency is empty for the ledger's asset.
+	Currency string `json:"currency,omitempty"`
+}
+
+func viewPrice(price int64, currency string, d denomination) (v priceView) {
+	if price != 0 {
+		d.scale = activity.ScaleOf(currency, d.scale)
+		v.Price, v.PriceUnits = d.withUnits(price)
+		v.Currency = currency
+	}
+	return v
+}
+
+// fields returns the price for fieldGrid, or nothing if there is none.
+func (v priceView) fields() []string {
+	if v.Price == "" {
+		return nil
+	}
+	return []string{"price", strings.TrimSpace(v.Price + " " + v.Currency)}
+}
+
+func newPayoutCommand(a *cli.App) *cobra.Command {
+	var flags operationFlags
+	var all bool
+	cmd := &cobra.Command{
+		Use:   "payout ACCOUNT AMOUNT | --all",
+		Short: "Return cash to a customer",
+		Long: "Take cash from an account because you pay it back. Only plain balance that is not held can be paid out: no grant, and " +
+			"no overdraft. It does not count as usage.",
+		Example: "  ballast payout alice 85.00 --reference re_3Nk\n  ballast payout alice --all",
+		Args:    cli.Args("ACCOUNT", "[AMOUNT]"),
+	}
+	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
+		if all == (len(args) > 1) {
+			return cli.Usagef("give either AMOUNT, such as 85.00, or --all")
+		}
+		d, err := ofAccount(ctx, c, args[0])
+		if err != nil {
+			return err
+		}
+		op := client.NewPayoutAll(args[0])
+		if !all {
+			units, err := d.parsePositive("amount", args[1])
+			if err != nil {
+				return err
+			}
+			op = client.NewPayout(args[0], units)
+		}
+		return applyAndSubmit(ctx, a, c, &flags, op, d)
+	})
+	cmd.Flags().BoolVar(&all, "all", false, "pay out all that can be paid out")
+	flags.addFlags(cmd.Flags())
+	return cmd
+}
+
+func newChargebackCommand(a *cli.App) *cobra.Command {
+	var flags operationFlags
+	var ledger, currency string
+	cmd := &cobra.Command{
+		Use:   "chargeback PAYMENT [AMOUNT]",
+		Short: "Take back what a disputed payment bought",
+		Long: "Take back the credit that a disputed payment bought. What is spent of it becomes debt. PAYMENT is the id of a credit, a " +
+			"paid grant or a top-up. With --ledger it is the sequence number of its entry. AMOUNT is the money that went back. If you " +
+			"win the dispute, reverse the chargeback.",
+		Example: "  ballast chargeback pack-1 --id dp_1Nq\n  ballast chargeback 4711 50.00 --ledger usd",
+		Args:    cli.Args("PAYMENT", "[AMOUNT]"),
+	}
+	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
+		p, err := findPayment(ctx, c, args[0], ledger)
+		if err != nil {
+			return err
+		}
+		if err := p.takeAmount(args[1:], currency); err != nil {
+			return err
+		}
+		op := client.NewChargeback(p.Dispute)
+		if err := applyAndSubmit(ctx, a, c, &flags, op, p.denomination); err != nil {
+			return err
+		}
+		tellChargeback(ctx, a, c, op)
+		return nil
+	})
+	cmd.Flags().StringVar(&ledger, "ledger", "", "PAYMENT is the sequence number of an entry of this `ledger`")
+	cmd.Flags().StringVar(&currency, "currency", "", "`currency` of AMOUNT, which must be that of the payment (default: that one)")
+	flags.addFlags(cmd.Flags())
+	return cmd
+}
+
+// payment is what a chargeback names. Until takeAmount, Currency is that of its price.
+type payment struct {
+	client.Dispute
+	denomination
+}
+
+// findPayment reads PAYMENT. A number is an id like any other, unless a ledger is named.
+func findPayment(ctx context.Context, c *client.Client, text, ledger string) (p payment, err error) {
+	sequence, notNumber := strconv.ParseUint(text, 10, 64)
+	if ledger == "" {
+		p.Payment = text
+		found, err := c.FindPayment(ctx, text)
+		if errors.Is(err, client.ErrUnknownEntry) && notNumber == nil {
+			return p, fmt.Errorf("no payment has the id %s: if it is the sequence number of an entry, add --ledger", text)
+		}
+		if errors.Is(err, client.ErrUnknownEntry) {
+			return p, fmt.Errorf("no credit, grant or top-up %q is known. A top-up's id is forgotten after some days: look up its "+
+				"top_up_succeeded entry with ballast find REFERENCE, and run ballast chargeback SEQUENCE AMOUNT --ledger LEDGER", text)
+		}
+		p.Currency, p.denomination = found.Currency, denomination{ledger: found.Ledger, scale: found.Scale}
+		return p, err
+	}
+	if notNumber != nil || sequence == 0 {
+		return p, cli.Usagef("PAYMENT %q: with --ledger it must be a number from 1, as a statement shows it", text)
+	}
+	if p.denomination, err = ofLedger(ctx, c, ledger); err != nil {
+		return p, err
+	}
+	p.Sequence = sequence
+	entry, _ := c.Entry(ctx, sequence) // checkLedgerOf reports a failure
+	p.Currency = entry.GetGrant().GetValue().GetCurrency()
+	return p, checkLedgerOf(ctx, c, sequence, ledger)
+}
+
+// takeAmount reads the optional AMOUNT, and --currency.
+func (p *payment) takeAmount(args []string, currency string) (err error) {
+	if currency != "" || len(args) == 0 {
+		if p.Currency, err = parseCurrency(currency); err != nil || len(args) == 0 {
+			return err
+		}
+	}
+	if p.Amount, err = p.parseMoney("amount", args[0], p.Currency); err == nil && p.Amount == 0 {
+		return cli.Usagef("amount %s must be positive: leave it out to charge back all of the payment", args[0])
+	}
+	return err
+}
+
+// tellChargeback says what a chargeback did besides lowering the balance. If that cannot be read,
+// the chargeback is still fine.
+func tellChargeback(ctx context.Context, a *cli.App, c *client.Client, op *ballastv1.Operation) {
+	if a.Format != render.Table {
+		return
+	}
+	answer, _ := c.Operation(ctx, op.GetId())
+	if e := answer.GetEntry(); e != nil {
+		a.Note("Charged back: %s.", activity.ChargebackInWords(e))
+		a.Note("If you win the dispute: ballast reverse %d --ledger %s", e.GetSequence(), e.GetLedger())
+		tellObstacle(ctx, a, c, e.GetDebitAccount())
+	}
+}
+
+// aboutPayment explains the refusals of prices, payouts and chargebacks, and what to do. It returns
+// "" for the others.
+func aboutPayment(op *ballastv1.Operation, result *ballastv1.Result, d denomination) (text, advice string) {
+	asked, available := d.format(result.GetAsked()), d.format(result.GetAvailable())
+	name := fmt.Sprintf("entry %d", op.GetChargeback().GetSequence())
+	if id := op.GetChargeback().GetPayment(); id != "" {
+		name = strconv.Quote(id)
+	}
+	switch code := result.GetCode(); {
+	case code == ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS && op.GetPayout() != nil:
+		return fmt.Sprintf("account %q: insufficient funds: %s can be paid out, because grants, holds and the overdraft cannot (ledger %s)",
+			subject(op), available, d.ledger), ""
+	case code == ballastv1.ResultCode_RESULT_CODE_EXCEEDS_GRANT:
+		return fmt.Sprintf("grant %q has less left: asked %s, left %s (ledger %s)", grantOf(op), asked, available, d.ledger),
+			"If the customer took back a payment for credit that is spent, use ballast chargeback"
+	case code == ballastv1.ResultCode_RESULT_CODE_PRICE_NEEDED:
+		return "the allowance has a price, so a change of the present period needs one", "Add --price with what the whole period costs"
+	case code == ballastv1.ResultCode_RESULT_CODE_NOT_A_PAYMENT:
+		return name + " is no credit, paid grant or top-up", "To find the payment: ballast statement ACCOUNT"
+	case code == ballastv1.ResultCode_RESULT_CODE_EXCEEDS_PAYMENT:
+		return "that much is not left of " + name + ", after its chargebacks, reversals and revocations",
+			"If something is left, leave out AMOUNT to charge back all of that"
+	case code == ballastv1.ResultCode_RESULT_CODE_CURRENCY_MISMATCH:
+		return "the amount is not in the currency of the payment, or the ledger's scale cannot hold it exactly", "Check --currency"
+	case op.GetChargeback() == nil:
+	case code == ballastv1.ResultCode_RESULT_CODE_UNKNOWN_GRANT:
+		return "the grant of " + name + " ended so long ago that it is forgotten, and with it how much had expired",
+			"To charge it back as if all was spent, give its entry, the amount and a new id: ballast chargeback SEQUENCE AMOUNT --ledger " +
+				d.ledger + ". For the entry, and for what had expired: ballast statement ACCOUNT"
+	case code == ballastv1.ResultCode_RESULT_CODE_UNKNOWN_ENTRY, code == ballastv1.ResultCode_RESULT_CODE_ENTRY_EXPIRED:
+		return "there is no " + name + " in the history that is kept", ""
+	}
+	return "", ""
+}

@@ -1,0 +1,85 @@
+package ledger
+
+import (
+	"slices"
+
+	. "github.com/ballastdb/ballast/fsm/format"
+)
+
+// An allowance's alerts are about how much was spent of its credit for the present period, which
+// includes what was carried into it. What is held does not count. Each level has one entry in a
+// period, and another if more credit has put the account below it.
+
+// noticeAllowanceAlerts adds an entry for each level that the unit has reached.
+func (u *unit) noticeAllowanceAlerts() {
+	for _, a := range u.allowances {
+		if a.alerts == (Alerts{}) || !a.running(u.now()) {
+			continue
+		}
+		cause := u.lastChangeOf(a)
+		if cause == nil && !a.edited {
+			continue
+		}
+		spent, credit := u.useOfPeriod(a)
+		highest := uint8(0)
+		for _, level := range a.alerts.Reached(spent, credit) {
+			if highest = level; level > a.alerted {
+				u.addNoticeFor(a.wallet.owner, EntryAllowanceAlert, cause).extend().AllowanceAlert = &AllowanceAlert{
+					Name: a.name.String(), Percent: level, Spent: spent, Credit: credit, Start: a.window.start, End: a.window.end,
+				}
+			}
+		}
+		if highest > a.alerted || a.raised {
+			a.alerted = highest
+		}
+	}
+}
+
+// lastChangeOf returns the unit's last operation that has changed a grant of the allowance in a way
+// that matters for alerts, or nil.
+func (u *unit) lastChangeOf(a *allowanceDraft) *Operation {
+	last := u.state.meta.sequence
+	for _, g := range u.grants {
+		changed := g.created || g.spent != g.before.spent || g.revoked != g.before.revoked || g.expires != g.before.expires
+		if changed && g.wallet == a.wallet && a.owns(g) {
+			last = max(last, g.last)
+		}
+	}
+	if last == u.state.meta.sequence {
+		return nil
+	}
+	return u.entryAt(last).Op
+}
+
+// isOfPeriod reports whether a grant is a part of the allowance's credit for the present period.
+func (a *allowanceDraft) isOfPeriod(g *grantDraft) bool {
+	return g.account == a.wallet.account && g.expires == a.window.end && g.grant.created >= a.window.start && a.owns(g)
+}
+
+// useOfPeriod returns how much was spent of the present period's credit, and that credit.
+func (u *unit) useOfPeriod(a *allowanceDraft) (spent, credit int64) {
+	count := func(g *grantDraft) {
+		if a.isOfPeriod(g) {
+			spent = saturatingAdd(spent, g.spent)
+			credit = saturatingAdd(credit, g.amount-g.revoked)
+		}
+	}
+	for _, g := range u.grants {
+		count(g)
+	}
+	if a.wallet.created {
+		return spent, credit
+	}
+	for _, slot := range slices.Backward(u.state.wallets.lists[a.wallet.slot].all) { // for those that are used up
+		g := grantDraft{grant: u.state.grants.at(slot)}
+		if g.grant.created < a.window.start {
+			break
+		}
+		isOpened := func(opened *grantDraft) bool { return !opened.created && opened.slot == slot }
+		if g.expires == a.window.end && !slices.ContainsFunc(u.grants, isOpened) {
+			u.state.readExtras(slot, &g.grantExtras)
+			count(&g)
+		}
+	}
+	return spent, credit
+}

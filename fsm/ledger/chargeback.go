@@ -1,0 +1,338 @@
+package ledger
+
+import (
+	"cmp"
+	"slices"
+
+	. "github.com/ballastdb/ballast/fsm/format"
+)
+
+// A chargeback takes back the credit that a disputed payment bought. It takes what is left, then
+// what has expired, and then what is held or spent. That last part becomes debt from charges,
+// whatever floors, debt limits and freezes say. So it lies on the line of debt.go, and is paid and
+// refunded as that of a charge is.
+//
+// A chargeback leaves a *dispute* for each grant that it took from, or one for a credit.
+// chargebackundo.go has what happens to these later.
+
+// payment is what a chargeback is about: a paid grant, or else an entry. That has credited the
+// plain balance, or made a grant that is forgotten.
+type payment struct {
+	account  *accountDraft
+	sequence uint64
+	grant    *grantDraft
+	price    money
+}
+
+func (u *unit) evaluateChargeback(r *request) {
+	p, code := u.openPayment(r.op)
+	r.sides = [3]*accountDraft{SideNone: p.account, SideDebit: p.account}
+	if code != CodeNone {
+		r.refuse(code, SideNone)
+		return
+	}
+	t := p.account
+	if !u.checkVersion(r, t, SideDebit) || r.refusedBy(u.levelsOf(t), flagClosed, CodeAccountClosed) {
+		return
+	}
+	if p.grant != nil {
+		u.chargeBackGrant(r, p)
+	} else {
+		u.chargeBackCredit(r, p)
+	}
+}
+
+// openPayment opens what a chargeback names. It returns the reason to refuse, or CodeNone.
+func (u *unit) openPayment(op *Operation) (p payment, refusal Code) {
+	if id := op.GetTerms().Payment; len(id) > 0 {
+		p.grant = u.openGrant(id)
+	}
+	if p.grant == nil {
+		p.sequence = op.PaymentEntry()
+		if code := u.state.checkEntry(p.sequence, &op.Original); code != CodeNone {
+			return p, code
+		}
+		p.account = u.open(op.Original.Credit)
+		p.price = money{amount: op.Original.Amount}
+		switch kind := op.Original.Kind; {
+		case kind == EntryCredit, kind == EntryTopUpSucceeded:
+			return p, CodeNone
+		case op.GetSource().Grant == nil:
+			return payment{}, CodeNotAPayment
+		}
+		if p.grant = u.grantMadeBy(p.account, p.sequence); p.grant == nil {
+			return p.ofForgottenGrant(op)
+		}
+	}
+	p.account = p.grant.wallet.owner
+	p.sequence = p.grant.first
+	if p.grant.free || p.grant.origin == OriginRollover || p.grant.priced && p.grant.price.amount == 0 {
+		return p, CodeNotAPayment
+	}
+	return p, CodeNone
+}
+
+// ofForgottenGrant takes a payment's price from the entry that made its grant. That does not say
+// what has expired or was revoked, so all counts as spent. A caller accepts that by naming the
+// entry and an amount.
+func (p payment) ofForgottenGrant(op *Operation) (_ payment, refusal Code) {
+	g := op.GetSource().Grant
+	if g.Value.Priced {
+		p.price = money{g.Price, g.Value.Currency}
+	}
+	switch {
+	case g.Free || g.Origin == OriginRollover || p.price.amount == 0:
+		return p, CodeNotAPayment
+	case op.Entry == 0 || op.Amount == 0:
+		return p, CodeUnknownGrant
+	}
+	return p, CodeNone
+}
+
+// grantMadeBy opens the account's grant that an entry made. It returns nil if that is forgotten.
+func (u *unit) grantMadeBy(t *accountDraft, first uint64) *grantDraft {
+	slots := u.state.grantsFrom(t.slot, first)
+	if len(slots) == 0 || u.state.grants.at(slots[0]).first != first {
+		return nil
+	}
+	return u.openGrantAt(u.openWallet(t), slots[0])
+}
+
+// grantsFrom returns the slots of an account's grants that an entry or a later one made, oldest
+// first.
+func (s *State) grantsFrom(account uint32, first uint64) []uint32 {
+	wallet, ok := s.wallets.byAccount[account]
+	if !ok {
+		return nil
+	}
+	all := s.wallets.lists[wallet].all
+	at, _ := slices.BinarySearchFunc(all, first, func(slot uint32, first uint64) int { return cmp.Compare(s.grants.at(slot).first, first) })
+	return all[at:]
+}
+
+// disputedMoney returns a chargeback's amount. rest is what can still be charged back of the
+// payment.
+func (u *unit) disputedMoney(r *request, t *accountDraft, rest money) (amount int64, ok bool) {
+	asked, ok := u.moneyOf(r, t, r.op.Amount)
+	namesMoney := r.op.Amount != 0 || r.op.GetTerms().Currency != ""
+	switch {
+	case !ok:
+	case namesMoney && asked.currency != rest.currency:
+		r.refuse(CodeCurrencyMismatch, SideNone)
+	case rest.amount <= 0 || asked.amount > rest.amount:
+		r.refuse(CodeExceedsPayment, SideNone)
+	default:
+		return cmp.Or(asked.amount, rest.amount), true
+	}
+	return 0, false
+}
+
+// chargeBackCredit takes a credit, or a forgotten grant, back from the plain balance. If it takes
+// cash that a hold has set aside, that hold is on the overdraft until the chargeback is reversed.
+func (u *unit) chargeBackCredit(r *request, p payment) {
+	t, of := p.account, &r.op.Original
+	earlier, reversed := u.chargedBack(t, p.sequence), u.reversed(p.sequence)
+	restOfMoney := p.price.amount - reversed - earlier.money
+	amount, ok := u.disputedMoney(r, t, money{restOfMoney, p.price.currency})
+	if !ok {
+		return
+	}
+	credit := shareOf(of.Amount-reversed-earlier.credit(), amount, restOfMoney)
+	cash, backing := u.cashBefore(t, 0)
+	cash = max(0, cash)
+	v := u.addDispute(t, p.sequence, nil)
+	v.money = amount
+	v.left = min(credit, cash)
+	v.debt = credit - v.left
+	v.backing = max(0, backing-(cash-v.left))
+	to := u.open(of.Debit)
+	if !to.takesBack(credit) {
+		to = u.creditsAccount(t.ledger)
+	}
+	u.postChargeback(r, p, to, backing-v.backing)
+}
+
+// chargeBackGrant takes the share of a grant's credit that the money has bought.
+func (u *unit) chargeBackGrant(r *request, p payment) {
+	t, g := p.account, p.grant
+	u.priceAtFace(g)
+	p.price = g.price.money
+	heirs, revokedThere := u.heirsOf(g)
+	earlier := u.chargedBack(t, g.first)
+	restOfCredit := g.amount - u.revokedByCallers(g) - revokedThere - earlier.credit()
+	restOfMoney := g.price.amount - g.price.revoked - g.price.worth(&g.grant, revokedThere) - earlier.money
+	amount, ok := u.disputedMoney(r, t, money{restOfMoney, g.price.currency})
+	if !ok {
+		return
+	}
+	_, backing := u.cashBefore(t, 0)
+	inHeirs := u.sumTaken(t, func(v *disputeDraft) bool { return v.payment == g.first && !v.isOn(g) })
+	c := claim{unit: u, payment: g, credit: shareOf(max(0, restOfCredit), amount, restOfMoney)}
+	c.carried = max(0, g.carried-revokedThere-inHeirs.credit())
+	c.disputeOn(g).money = amount
+	c.takeFrom(append([]*grantDraft{g}, heirs...))
+
+	moved := int64(0)
+	for _, v := range c.disputes {
+		moved += v.left + v.debt
+	}
+	u.postChargeback(r, p, u.giverOf(g, moved), backing)
+}
+
+// revokedByCallers returns what was revoked of a grant, without what chargebacks took.
+func (u *unit) revokedByCallers(g *grantDraft) int64 {
+	taken := u.takenFrom(g)
+	return g.revoked - taken.left - taken.waiting
+}
+
+// heirsOf opens the rollovers that a grant's credit was carried into, directly or through others,
+// as many as an entry can name. revoked is how much of that credit callers may have revoked there.
+func (u *unit) heirsOf(g *grantDraft) (heirs []*grantDraft, revoked int64) {
+	if g.carried == 0 {
+		return nil, 0
+	}
+	ends := []int64{g.expires}
+	for _, slot := range u.state.grantsFrom(g.account, g.first) {
+		stored := u.state.grants.at(slot)
+		if stored.origin != OriginRollover || stored.free || !slices.Contains(ends, stored.created) || len(heirs) == MaxParts-1 {
+			continue
+		}
+		heir := u.openGrantAt(g.wallet, slot)
+		if heir.currency() != g.currency() || heir.allowance != g.allowance {
+			continue
+		}
+		heirs = append(heirs, heir)
+		revoked += min(g.carried-revoked, u.revokedByCallers(heir))
+		if heir.carried > 0 {
+			ends = append(ends, heir.expires)
+		}
+	}
+	return heirs, revoked
+}
+
+// claim is a chargeback of a grant while it takes its credit.
+type claim struct {
+	*unit
+	payment *grantDraft
+	// credit is what is still to take. At most carried of it may come from the grant's heirs.
+	credit, carried int64
+	disputes        []*disputeDraft
+}
+
+// takeFrom takes the credit from the payment's grant and its heirs. What cannot be found there, as
+// in a rollover that is forgotten, counts as spent.
+func (c *claim) takeFrom(grants []*grantDraft) {
+	if g := c.payment; g.waiting > 0 {
+		n := c.take(g, g.waiting)
+		c.disputeOn(g).waiting = n
+		g.waiting -= n
+		g.revoked += n
+	}
+	for _, g := range grants {
+		if n := c.take(g, g.left); n > 0 {
+			c.disputeOn(g).left = n
+			g.left -= n
+			g.revoked += n
+		}
+	}
+	for _, g := range grants {
+		expired := g.expired - c.takenFrom(g).expired
+		if n := c.take(g, expired); n > 0 {
+			v := c.disputeOn(g)
+			v.expired = n
+			v.breakage = shareOf(g.price.expired, n, expired)
+			g.price.expired -= v.breakage
+		}
+	}
+	for _, g := range grants {
+		c.leaveUnpaid(g, c.take(g, max(0, g.held+g.spent-g.unpaid())))
+	}
+	c.leaveUnpaid(c.payment, c.credit)
+}
+
+// take returns how much the claim takes of an amount that a grant has.
+func (c *claim) take(g *grantDraft, amount int64) int64 {
+	n := min(amount, c.credit)
+	if g != c.payment {
+		n = min(n, c.carried)
+		c.carried -= n
+	}
+	c.credit -= n
+	return n
+}
+
+// leaveUnpaid makes debt of an amount that a grant has spent or holds.
+func (c *claim) leaveUnpaid(g *grantDraft, amount int64) {
+	if amount == 0 {
+		return
+	}
+	c.disputeOn(g).debt += amount
+	g.price.unpaid += amount
+	if g.held > 0 {
+		g.wallet.holdDue = min(g.wallet.holdDue, c.now()+1) // passTime then finds the instant
+	}
+}
+
+// disputeOn returns the claim's dispute on a grant. The first call for a grant must come before the
+// grant changes.
+func (c *claim) disputeOn(g *grantDraft) *disputeDraft {
+	if i := slices.IndexFunc(c.disputes, func(v *disputeDraft) bool { return v.draft == g }); i >= 0 {
+		return c.disputes[i]
+	}
+	c.priceAtFace(g)
+	g.kept = true
+	v := c.addDispute(g.wallet.owner, c.payment.first, g)
+	c.disputes = append(c.disputes, v)
+	return v
+}
+
+// postChargeback writes the entry for the disputes that the operation has added. backing is the
+// cash that the account's holds keep.
+func (u *unit) postChargeback(r *request, p payment, to *accountDraft, backing int64) {
+	t, sequence := p.account, u.newestSequence()+1
+	sum := u.sumTaken(t, func(v *disputeDraft) bool { return v.sequence == sequence })
+	mv := movement{from: u.levelsOf(t), to: to, side: SideDebit}
+	plain, held := u.plainBalance(t)
+	amount := sum.left + sum.debt
+	if !r.checkRange(mv, min(saturatingSub(t.posted, t.held), saturatingSub(plain, held)), amount) {
+		return
+	}
+	e := u.post(r, EntryChargeback, mv, amount)
+	e.extend().Chargeback = &Chargeback{
+		Payment: p.sequence, Amount: sum.money, Currency: p.price.currency, Expired: sum.expired, Breakage: sum.breakage,
+	}
+	r.tellAmount(amount)
+	hasDebt := sum.debt > 0 || u.debtOf(t) != nil
+	if hasDebt && !u.addDebt(r, e, t, sum.debt, backing) {
+		return
+	}
+	from := e.Extension.DebtEnd - sum.debt
+	for _, v := range u.disputesBy(t, sequence) {
+		v.from = from
+		from += v.debt
+		if v.draft != nil {
+			e.addPart(v.draft, v.left, false)
+			e.lastPart().ChargedBack = true
+		}
+	}
+	if hasDebt {
+		u.noteDisputed(e, t.debt)
+	}
+}
+
+// disputedOn returns how much of what an account owes is debt from chargebacks.
+func (u *unit) disputedOn(d *debtDraft) (owed int64) {
+	for _, v := range u.disputesOf(d.owner) {
+		owed += max(0, v.from+v.debt-max(v.from, d.paid))
+	}
+	return owed
+}
+
+// noteDisputed records in an entry how the account's debt from chargebacks has changed. Reports
+// need that, because such debt is earned only when it is paid.
+func (u *unit) noteDisputed(e *entryDraft, d *debtDraft) {
+	if owed := u.disputedOn(d); owed != d.disputed {
+		e.extend().Disputed += owed - d.disputed
+		d.disputed = owed
+	}
+}

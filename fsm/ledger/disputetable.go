@@ -1,0 +1,169 @@
+package ledger
+
+import (
+	"slices"
+
+	"github.com/ballastdb/ballast/fsm/page"
+)
+
+// dispute is the decoded record of what one chargeback took from one grant, or from the plain
+// balance. chargeback.go explains it, and docs/internals/state.md has the table.
+type dispute struct {
+	account uint32
+	grant   uint32 // slot + 1; 0: it is about a credit
+	// sequence is the chargeback's entry, and payment that of the credit, grant or top-up.
+	sequence, payment uint64
+	taken
+}
+
+// taken is what a dispute has taken. The reversal of its chargeback clears it.
+type taken struct {
+	// money is the chargeback's amount. Only its first dispute has it.
+	money int64
+	// left, expired and debt are the credit: what was there or has come back since, what had
+	// expired, and what is spent or held. breakage is what the expired credit was worth.
+	left, expired, debt, breakage int64
+	// waiting is the credit of a grant that had not started.
+	waiting int64
+	// from is where debt begins on the account's line of debts.
+	from int64
+	// backing is the cash that holds had set aside and lost.
+	backing int64
+}
+
+// credit returns all credit that was taken.
+func (v *taken) credit() int64 { return v.left + v.expired + v.debt + v.waiting }
+
+func (v *dispute) numbers() [16]*int64 {
+	return [16]*int64{4: &v.money, 5: &v.left, 6: &v.expired, 7: &v.debt, 8: &v.breakage, 9: &v.from, 10: &v.waiting, 11: &v.backing}
+}
+
+func (v *dispute) decode(rec []byte) {
+	v.account = le.Uint32(rec[8:])
+	v.grant = le.Uint32(rec[12:])
+	v.sequence = le.Uint64(rec[16:])
+	v.payment = le.Uint64(rec[24:])
+	getNumbers(rec, v.numbers())
+}
+
+func (v *dispute) encode(rec []byte) {
+	le.PutUint32(rec[8:], v.account)
+	le.PutUint32(rec[12:], v.grant)
+	le.PutUint64(rec[16:], v.sequence)
+	le.PutUint64(rec[24:], v.payment)
+	putNumbers(rec, v.numbers())
+}
+
+// disputeTable is the table of disputes. Their records are never freed.
+type disputeTable struct {
+	table     *page.Table
+	byAccount map[uint32][]uint32 // account's slot -> slots of its disputes, oldest first
+}
+
+func (t *disputeTable) forgetDerived() { t.byAccount = map[uint32][]uint32{} }
+
+func (t *disputeTable) at(slot uint32) (v dispute) {
+	v.decode(t.table.Get(uint64(slot)))
+	return v
+}
+
+// disputeDraft is the unit's working copy of a dispute.
+type disputeDraft struct {
+	dispute
+	before  dispute
+	slot    uint32 // set unless the dispute is created in this unit
+	created bool
+	draft   *grantDraft // its grant, if it is created in this unit
+}
+
+// isOn reports whether the dispute took from a grant.
+func (v *disputeDraft) isOn(g *grantDraft) bool {
+	return v.draft == g || !g.created && v.grant == g.slot+1
+}
+
+// disputesOf opens all disputes of an account, oldest first.
+func (u *unit) disputesOf(t *accountDraft) []*disputeDraft {
+	if t.disputes == nil {
+		for _, slot := range u.state.disputes.byAccount[t.slot] {
+			stored, v := u.state.disputes.at(slot), reuse(&u.disputes)
+			*v = disputeDraft{dispute: stored, before: stored, slot: slot}
+			t.disputes = append(t.disputes, v)
+		}
+	}
+	return t.disputes
+}
+
+// addDispute adds a dispute of the unit's next entry. g is nil for a credit.
+func (u *unit) addDispute(t *accountDraft, payment uint64, g *grantDraft) *disputeDraft {
+	earlier, v := u.disputesOf(t), reuse(&u.disputes)
+	*v = disputeDraft{dispute: dispute{account: t.slot, sequence: u.newestSequence() + 1, payment: payment}, created: true, draft: g}
+	t.disputes = append(earlier, v)
+	return v
+}
+
+// disputesBy returns the disputes of the chargeback with this entry.
+func (u *unit) disputesBy(t *accountDraft, sequence uint64) []*disputeDraft {
+	return slices.DeleteFunc(slices.Clone(u.disputesOf(t)), func(v *disputeDraft) bool { return v.sequence != sequence })
+}
+
+// sumTaken adds up some of an account's disputes.
+func (u *unit) sumTaken(t *accountDraft, chosen func(*disputeDraft) bool) (sum taken) {
+	for _, v := range u.disputesOf(t) {
+		if chosen(v) {
+			sum.money += v.money
+			sum.left += v.left
+			sum.expired += v.expired
+			sum.debt += v.debt
+			sum.breakage += v.breakage
+			sum.waiting += v.waiting
+		}
+	}
+	return sum
+}
+
+// chargedBack returns what chargebacks have taken of the payment with this entry.
+func (u *unit) chargedBack(t *accountDraft, payment uint64) taken {
+	return u.sumTaken(t, func(v *disputeDraft) bool { return v.payment == payment })
+}
+
+// takenFrom returns what chargebacks have taken from a grant, whichever payment they were about.
+func (u *unit) takenFrom(g *grantDraft) taken {
+	return u.sumTaken(g.wallet.owner, func(v *disputeDraft) bool { return v.isOn(g) })
+}
+
+// commitDisputes writes back the unit's disputes. The grants must have their slots.
+func (s *State) commitDisputes(u *unit) {
+	t := &s.disputes
+	for _, v := range u.disputes {
+		switch {
+		case v.created:
+			if v.draft != nil {
+				v.grant = v.draft.slot + 1
+			}
+			slot, rec := t.table.Append(s.index)
+			v.encode(rec)
+			t.table.End(slot, s.index)
+			t.byAccount[v.account] = append(t.byAccount[v.account], uint32(slot))
+		case v.dispute != v.before:
+			v.encode(t.table.Begin(uint64(v.slot)))
+			t.table.End(uint64(v.slot), s.index)
+		}
+	}
+}
+
+func (s *State) rebuildDisputes(pause *yielder) error {
+	t := &s.disputes
+	for slot := range uint32(t.table.Len()) {
+		if err := pause.next(); err != nil {
+			return err
+		}
+		v := t.at(slot)
+		_, hasPrice := s.prices.slotOfGrant(v.grant - 1)
+		least := min(v.money, v.left, v.expired, v.debt, v.breakage, v.from, v.waiting, v.backing)
+		if uint64(v.account) >= s.accounts.Len() || v.grant != 0 && !hasPrice || least < 0 {
+			return stateError("dispute %d has an amount below 0, or names an account or a grant that does not exist: %+v", slot, v)
+		}
+		t.byAccount[v.account] = append(t.byAccount[v.account], slot)
+	}
+	return nil
+}

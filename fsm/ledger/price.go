@@ -1,0 +1,165 @@
+package ledger
+
+import . "github.com/ballastdb/ballast/fsm/format"
+
+// A price is what the customer paid for a grant. It never changes what can be spent. It gives the
+// grant its *deferred value*:
+//
+//	value = price × (left + held + waiting − unpaid) / amount, rounded down, and at least 0
+//
+// Every entry that names the grant says how its value changed. Revenue is made of these changes
+// (package fsm/sums), so they add up to the price, whatever the rounding.
+
+// optionalPrice is the price of a new grant or of an allowance, if set.
+type optionalPrice struct {
+	money
+	set bool
+}
+
+// addPrice gives a grant a price. Its value is 0 until revalue.
+func (u *unit) addPrice(g *grantDraft, paid money) {
+	g.priced = true
+	g.price = u.newPrice(price{money: paid, account: g.account, of: priceOfGrant})
+	g.price.grant = g
+}
+
+// hasPrice reports whether the grant was made with a price.
+func (g *grantDraft) hasPrice() bool { return g.priced && g.price.of == priceOfGrant }
+
+// currency returns the currency in which the grant was paid.
+func (g *grantDraft) currency() string {
+	if !g.priced {
+		return ""
+	}
+	return g.price.currency
+}
+
+// unpaid returns how much of what the grant has spent or holds was charged back.
+func (g *grantDraft) unpaid() int64 {
+	if g.price == nil {
+		return 0
+	}
+	return g.price.unpaid
+}
+
+// valueOf returns the deferred value of the price's grant.
+func (p *price) valueOf(g *grant) int64 {
+	return p.worth(g, max(0, g.left+g.held+g.waiting-p.unpaid))
+}
+
+// worth returns the value of some credit of the price's grant.
+func (p *price) worth(g *grant, credit int64) int64 {
+	if p.keptCredit > 0 {
+		return shareOf(p.kept, credit, p.keptCredit)
+	}
+	return shareOf(p.amount, credit, g.amount)
+}
+
+// revalue brings the value of a grant with a price up to date, and returns it for an entry.
+func (g *grantDraft) revalue() Value {
+	p, before := g.price, g.price.value
+	p.value = p.valueOf(&g.grant)
+	return Value{Priced: true, Currency: p.currency, Change: p.value - before, After: p.value}
+}
+
+// describeLoss records a grant in an entry that has expired or revoked some of it. A chargeback
+// needs to know what that credit was worth.
+func (e *entryDraft) describeLoss(g *grantDraft) {
+	e.describeGrant(g)
+	switch {
+	case !g.priced:
+	case e.Kind == EntryGrantExpired:
+		g.price.expired -= e.grant.Value.Change
+	default:
+		g.price.revoked -= e.grant.Value.Change
+	}
+}
+
+// priceAtFace gives a grant without a price one that equals its amount. A chargeback keeps its
+// counts beside the price, and credit that is waiting has a value but is in no balance.
+func (u *unit) priceAtFace(g *grantDraft) {
+	if g.priced {
+		return
+	}
+	u.addPrice(g, money{amount: g.amount})
+	g.price.of = priceAtFace
+	g.price.expired = g.expired
+	g.price.revoked = g.revoked
+	g.revalue()
+}
+
+// priceStandIn adds to a stand-in's price what an amount of a refunded part was worth.
+func (u *unit) priceStandIn(g *grantDraft, p *Part, amount int64) {
+	if !p.Value.Priced {
+		return
+	}
+	if !g.priced {
+		u.addPrice(g, money{currency: p.Value.Currency})
+	}
+	g.price.amount = saturatingAdd(g.price.amount, shareOf(max(0, -p.Value.Change), amount, p.Amount))
+}
+
+// priceOfAllowance returns what each period of an allowance costs.
+func (u *unit) priceOfAllowance(a *allowanceDraft) optionalPrice {
+	if a.price == nil {
+		slot, stored := u.state.prices.ofAllowance[allowancePlace{a.wallet.account, uint32(a.place)}]
+		if !stored {
+			return optionalPrice{}
+		}
+		a.price = u.loadPrice(slot)
+	}
+	return optionalPrice{a.price.money, a.price.amount > 0}
+}
+
+// takePrice gives an allowance the operation's price. An operation that names none leaves it, as a
+// program that knows no prices must, unless the allowance was off. A free allowance has none.
+func (u *unit) takePrice(r *request, a *allowanceDraft, wasOn bool) bool {
+	terms := r.op.GetTerms()
+	if wasOn && !terms.HasPrice && !terms.Free {
+		return true
+	}
+	paid, ok := u.moneyOf(r, a.wallet.owner, terms.Price)
+	if !ok || paid != u.priceOfAllowance(a).money && !u.checkLedgerRoom(r, a.wallet.owner, paid.amount, a.periodsAhead()) {
+		return false
+	}
+	u.setPrice(a, paid)
+	return true
+}
+
+func (u *unit) setPrice(a *allowanceDraft, paid money) {
+	if paid == u.priceOfAllowance(a).money {
+		return
+	}
+	if a.price == nil {
+		a.price = u.newPrice(price{account: a.wallet.account, grantSlot: uint32(a.place), of: priceOfAllowance})
+	}
+	a.price.money = paid
+}
+
+// priceOfGrant returns the price of the grant that brings the present period up to the allowance's
+// amount. That is what the period lacks of the allowance's price. If it was paid in another way, it
+// is the new credit's share of that price.
+func (u *unit) priceOfGrant(a *allowanceDraft) optionalPrice {
+	rest := u.priceOfAllowance(a)
+	if !rest.set || a.granted == 0 {
+		return rest
+	}
+	if paid, ok := u.paidForPeriod(a, rest.currency); ok {
+		rest.amount -= min(rest.amount, paid)
+	} else {
+		rest.amount = shareOf(rest.amount, a.amount-a.had(), a.amount)
+	}
+	return rest
+}
+
+// paidForPeriod returns what the present period has cost so far. It returns false if one of its
+// grants has no price in this currency.
+func (u *unit) paidForPeriod(a *allowanceDraft, currency string) (paid int64, ok bool) {
+	for g := range u.grantsOfPeriod(a) {
+		if !g.hasPrice() || g.price.currency != currency {
+			return 0, false
+		}
+		paid = saturatingAdd(paid, g.price.amount)
+	}
+	return max(0, paid-a.proration.returned), true
+}

@@ -1,0 +1,267 @@
+package sums
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/ballastdb/ballast/fsm"
+	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/fsm/ledger"
+)
+
+// Line is a kind of movement in the revenue report.
+type Line uint8
+
+// The lines of the revenue report. Those before LineEarned raise the deferred value less what is
+// receivable, and the others lower it.
+const (
+	LineSold Line = iota
+	LineTransferredIn
+	// LineAdded is the value that credit gained when a grant paid for a transfer at face value.
+	LineAdded
+	LineEarned
+	LineBreakage
+	LineRevoked
+	LinePaidOut
+	LineChargedBack
+	LineTransferredOut
+	lines
+)
+
+// Position is what stands between a business and its customers at an instant.
+type Position struct {
+	// Deferred is what customers have paid for the credit that they still have. Receivable is what
+	// they owe, without Disputed, the debt from chargebacks, which is earned only when it is paid.
+	Deferred, Receivable, Disputed int64
+}
+
+// Revenue is the revenue report for one currency, in its minor units.
+type Revenue struct {
+	// Currency is empty for the ledger's asset.
+	Currency         string
+	Opening, Closing Position
+	Lines            [lines]int64
+}
+
+// RevenueReport adds up what a ledger's customers have paid, as of one state. The caller must close
+// it. It needs 17 bytes for each account and 16 for each grant in a foreign currency, and nothing
+// for each entry.
+type RevenueReport struct {
+	*view
+	period   Period
+	named    map[uint32]bool // nil: all accounts
+	pinned   *fsm.Accounts
+	holdings *ledger.Holdings
+
+	// selected, plain and disputed are by the account's slot. The last two go back in time with
+	// the scan.
+	selected []bool
+	plain    []int64
+	disputed map[uint32]int64
+
+	tally tally
+	// rows begins with the ledger's asset. Until Run ends, Opening has the changes of the period.
+	rows []*Revenue
+	// side is the memory of valueOf.
+	side side
+}
+
+// OpenRevenue begins the revenue report of a ledger, or of some of its accounts. Of the query, it
+// ignores System, Children and Totals. It fails like OpenReport.
+func (s *Store) OpenRevenue(q Query) (r *RevenueReport, err error) {
+	r = &RevenueReport{view: s.openView(s.machine.OpenKeepingReader, 0), period: q.Period, rows: []*Revenue{{}}}
+	var unknown error
+	see := func(state *ledger.State, index uint64) {
+		r.see(state, index, q.Ledger)
+		unknown = r.name(state, q.Accounts)
+	}
+	r.pinned, r.holdings, err = fsm.PinWith(s.machine, q.Preserve, see, (*ledger.State).PinHoldings)
+	if err = cmp.Or(err, unknown); err == nil {
+		err = cmp.Or(r.checkKept(&q.Period), r.checkHoles(&q.Period))
+	}
+	if err != nil {
+		return nil, errors.Join(err, r.Close())
+	}
+	return r, nil
+}
+
+// name restricts the report to some accounts, if there are any.
+func (r *RevenueReport) name(state *ledger.State, accounts []string) error {
+	if len(accounts) > 0 {
+		r.named = map[uint32]bool{}
+	}
+	for _, id := range accounts {
+		a, ok := state.Account([]byte(id))
+		if !ok || a.Ledger != r.Ledger.Name {
+			return fmt.Errorf("%w: %q", fsm.ErrUnknownAccount, id)
+		}
+		r.named[a.Slot] = true
+	}
+	return nil
+}
+
+// Abandon does the same as Report.Abandon.
+func (r *RevenueReport) Abandon(reason error) {
+	if r.pinned != nil {
+		r.pinned.Close(reason)
+	}
+}
+
+// Close ends the report.
+func (r *RevenueReport) Close() error {
+	r.Abandon(nil)
+	return r.close()
+}
+
+// Run returns a row for the ledger's asset, and then one for each other currency that has a figure,
+// in order of code. Call it once. It calls working now and then, and fails like Report.Each.
+func (r *RevenueReport) Run(working func() error) ([]Revenue, error) {
+	r.goOn = func() error { return cmp.Or(r.tally.err, working()) }
+	if err := r.readPresent(); err != nil {
+		return nil, err
+	}
+	if err := r.scanBack(); err != nil {
+		return nil, err
+	}
+	var rows []Revenue
+	for _, row := range r.rows {
+		changes := row.Opening
+		row.Opening = row.Closing
+		r.subtractPosition(&row.Opening, &changes)
+		returned := row.Lines[LineRevoked] // callers show the sum of these three
+		r.tally.add(&returned, row.Lines[LinePaidOut])
+		r.tally.add(&returned, row.Lines[LineChargedBack])
+		if row.Currency == "" || *row != (Revenue{Currency: row.Currency}) {
+			rows = append(rows, *row)
+		}
+	}
+	slices.SortFunc(rows, func(a, b Revenue) int { return cmp.Compare(a.Currency, b.Currency) })
+	return rows, r.tally.err
+}
+
+// readPresent sets the closing positions to the present ones.
+func (r *RevenueReport) readPresent() error {
+	defer r.Abandon(nil)
+	h, now := r.holdings, &r.rows[0].Closing
+	r.selected = make([]bool, r.pinned.Count())
+	err := r.pinned.Each(func(a *ledger.Account) error {
+		if a.Ledger == r.Ledger.Name && !a.System && (r.named == nil || r.named[a.Slot]) {
+			r.selected[a.Slot] = true
+			h.Granted[a.Slot] = a.Posted - h.Granted[a.Slot] // its memory becomes that of plain
+			r.addPosition(now, new(positionOf(h.Granted[a.Slot], h.Disputed[a.Slot])))
+			r.tally.add(&now.Deferred, h.AtFace[a.Slot])
+		}
+		return r.step(1)
+	})
+	if err != nil {
+		return err
+	}
+	for _, g := range h.Foreign {
+		if r.selected[g.Account] {
+			r.tally.add(&r.rowOf(string(g.Currency[:])).Closing.Deferred, g.Value)
+		}
+	}
+	r.plain = h.Granted
+	r.disputed = h.Disputed
+	r.holdings = nil
+	return nil
+}
+
+// positionOf returns the position of a plain balance, of which some is debt from chargebacks.
+func positionOf(plain, disputed int64) Position {
+	undisputed := plain + disputed
+	return Position{Deferred: max(0, undisputed), Receivable: -min(0, undisputed), Disputed: disputed}
+}
+
+// scanBack counts all entries that may belong to the period or to a later time, the newest first.
+// That way it knows each account's plain balance after each entry, which no entry records.
+func (r *RevenueReport) scanBack() error {
+	first, err := r.firstEntry(&r.period)
+	if err != nil {
+		return err
+	}
+	var e format.Entry
+	for sequence := r.Sequence; sequence >= first; sequence-- {
+		if err := cmp.Or(r.step(1), r.reader.Read(sequence, &e)); err != nil {
+			return err
+		}
+		if !counts(&e) {
+			continue
+		}
+		if e.HasDebit && r.selected[e.DebitSlot] {
+			r.count(&e, e.DebitSlot)
+		}
+		if r.selected[e.CreditSlot] {
+			r.count(&e, e.CreditSlot)
+		}
+	}
+	return nil
+}
+
+// count counts what an entry means for one of its accounts, and takes that account back to before
+// the entry.
+func (r *RevenueReport) count(e *format.Entry, slot uint32) {
+	s := r.valueOf(e, slot)
+	disputed := r.disputed[slot]
+	change := positionOf(r.plain[slot], disputed)
+	r.plain[slot] -= s.toPlain
+	if s.disputed != 0 {
+		r.disputed[slot] -= s.disputed
+	}
+	r.subtractPosition(&change, new(positionOf(r.plain[slot], disputed-s.disputed)))
+	r.addPosition(&s.values[0].change, &change)
+
+	at := r.period.timeOf(e.EffectiveTime(), e.EventTime)
+	for i := range s.values {
+		switch v := &s.values[i]; {
+		case r.period.endsBy(at):
+			r.subtractPosition(&r.rowOf(v.currency).Closing, &v.change)
+		case !r.period.beginsAfter(at):
+			r.addToPeriod(r.rowOf(v.currency), v)
+		}
+	}
+}
+
+// addToPeriod adds an entry's value in one currency to its row. What the entry's lines do not
+// explain of the change in position was earned.
+func (r *RevenueReport) addToPeriod(row *Revenue, v *value) {
+	t, earned := &r.tally, &row.Lines[LineEarned]
+	r.addPosition(&row.Opening, &v.change)
+	t.subtract(earned, v.change.Deferred)
+	t.add(earned, v.change.Receivable)
+	for line, amount := range &v.lines {
+		switch {
+		case amount == 0:
+			continue
+		case Line(line) < LineEarned:
+			t.add(earned, amount)
+		default:
+			t.subtract(earned, amount)
+		}
+		t.add(&row.Lines[line], amount)
+	}
+}
+
+func (r *RevenueReport) rowOf(currency string) *Revenue {
+	for _, row := range r.rows {
+		if row.Currency == currency {
+			return row
+		}
+	}
+	r.rows = append(r.rows, &Revenue{Currency: currency})
+	return r.rows[len(r.rows)-1]
+}
+
+func (r *RevenueReport) addPosition(sum, p *Position) {
+	r.tally.add(&sum.Deferred, p.Deferred)
+	r.tally.add(&sum.Receivable, p.Receivable)
+	r.tally.add(&sum.Disputed, p.Disputed)
+}
+
+func (r *RevenueReport) subtractPosition(sum, p *Position) {
+	r.tally.subtract(&sum.Deferred, p.Deferred)
+	r.tally.subtract(&sum.Receivable, p.Receivable)
+	r.tally.subtract(&sum.Disputed, p.Disputed)
+}

@@ -1,0 +1,99 @@
+package sums
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/fsm/ledger"
+)
+
+// MaxSpenders is the most accounts in a ranking.
+const MaxSpenders = 1 << 20
+
+// Errors of Spenders.
+var (
+	// ErrPage: the page does not belong to this account, or this member lacks its entries.
+	ErrPage = errors.New("the page is of another list")
+	// ErrTooManySpenders: the ranking has more than MaxSpenders accounts.
+	ErrTooManySpenders = fmt.Errorf("more than %d accounts have spent", MaxSpenders)
+)
+
+// Spender is an account with a parent, and what it was charged, less refunds.
+type Spender struct {
+	Account, Parent string
+	Spent           int64
+}
+
+// Page is a place in a ranking. All pages of a ranking count the entries up to the same one, so no
+// account is left out or comes twice while money is spent. The zero value is the first page.
+type Page struct {
+	Newest uint64 // an entry of the account above all others
+	Skip   int
+}
+
+// Spenders ranks the accounts at any depth below one by what they spent in a period, the most first
+// and then the oldest. It returns up to limit of them, and the next page or the zero value. Each
+// call walks the account's entries once, as Usage does, and fails for the same reasons.
+func (s *Store) Spenders(ctx context.Context, id string, p Period, page Page, limit int) (_ Head, _ []Spender, next Page, err error) {
+	v := s.openView(s.machine.OpenReader, walkHolds)
+	defer func() { err = errors.Join(err, v.close()) }()
+	a, err := v.seeCustomer(id)
+	if err == nil && page.Newest != 0 {
+		err = v.goBack(&a, page.Newest)
+	}
+	if err != nil {
+		return Head{}, nil, Page{}, err
+	}
+	t := newTally(p, false)
+	t.spent = map[uint32]int64{}
+	v.goOn = ctx.Err
+	if _, err := v.walk(&a, t, true); err != nil {
+		return Head{}, nil, Page{}, err
+	}
+	slots := slices.SortedFunc(maps.Keys(t.spent), func(a, b uint32) int {
+		return cmp.Or(cmp.Compare(t.spent[b], t.spent[a]), cmp.Compare(a, b))
+	})
+	if slots = slots[min(page.Skip, len(slots)):]; len(slots) > limit {
+		slots, next = slots[:limit], Page{a.newest, page.Skip + limit}
+	}
+	spenders := make([]Spender, len(slots))
+	s.machine.Read(func(state *ledger.State) {
+		for i, slot := range slots {
+			found, _ := state.AccountBySlot(slot)
+			spenders[i] = Spender{found.ID, found.Parent, t.spent[slot]}
+		}
+	})
+	return v.Head, spenders, next, nil
+}
+
+// goBack makes a walk begin at an earlier entry of the account.
+func (v *view) goBack(a *account, sequence uint64) error {
+	if sequence > a.newest {
+		return ErrPage
+	}
+	var e format.Entry
+	if err := v.reader.Read(sequence, &e); err != nil {
+		return err
+	}
+	if _, isOwn := e.Previous(a.slot); !isOwn {
+		return ErrPage
+	}
+	a.newest, a.rewound = sequence, sequence < a.newest
+	return nil
+}
+
+func (t *tally) addSpent(p *posting) {
+	if p.spender == 0 {
+		return
+	}
+	spent := t.spent[p.spender]
+	t.subtract(&spent, p.column.change(p.amount))
+	if t.spent[p.spender] = spent; len(t.spent) > MaxSpenders {
+		t.err = ErrTooManySpenders
+	}
+}

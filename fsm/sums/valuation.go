@@ -1,0 +1,229 @@
+package sums
+
+import (
+	"bytes"
+	"math/bits"
+
+	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/internal/opid"
+)
+
+// This file says what an entry is worth for one customer's account, from that entry alone. It names
+// every line but LineEarned, which is what they leave unexplained: see addToPeriod.
+
+// side is what an entry means for one of its accounts.
+type side struct {
+	// toPlain and disputed are what it added to the plain balance, and to the debt from
+	// chargebacks.
+	toPlain, disputed int64
+	// values has one element for each currency, the ledger's asset first.
+	values []value
+}
+
+// value is what an entry means in one currency.
+type value struct {
+	currency string
+	change   Position
+	lines    [lines]int64
+}
+
+func (s *side) in(currency string) *value {
+	for i := range s.values {
+		if s.values[i].currency == currency {
+			return &s.values[i]
+		}
+	}
+	s.values = append(s.values, value{currency: currency})
+	return &s.values[len(s.values)-1]
+}
+
+// valueOf returns what an entry means for the account at slot. The changes in position are only
+// those of its grants. The result is valid until the next call.
+func (r *RevenueReport) valueOf(e *format.Entry, slot uint32) *side {
+	s, pays := &r.side, e.HasDebit && e.DebitSlot == slot
+	*s = side{toPlain: e.ChangeOf(slot), values: append(s.values[:0], value{})}
+	if x := e.Extension; x != nil {
+		if pays == (e.Kind == format.EntryChargeback) {
+			s.disputed = x.Disputed
+		}
+		if pays == partsAreDebited(e) {
+			r.valueParts(s, e)
+		}
+		if x.Grant != nil && pays != fills(e) {
+			r.valueGrant(s, e)
+		}
+	}
+	other := e.DebitSlot
+	if pays {
+		other = e.CreditSlot
+	}
+	switch {
+	case e.Kind == format.EntryGrantCarried: // before cluster version 4, paid credit could turn free
+		s.explainGrants(LineBreakage, -1)
+	case e.Kind == format.EntryGrantScheduled:
+		s.explainGrants(LineSold, 1)
+	case !e.HasDebit, e.Kind == format.EntryGrantStarted:
+	case e.More().Chargeback != nil:
+		s.nameChargeback(e, pays, r.roles[other])
+	case r.roles[other] == customer:
+		s.nameTransfer(e, pays)
+	case r.roles[other] == expired:
+		s.explainGrants(LineBreakage, -1)
+	case r.roles[other] == credits:
+		s.namePayment(e, pays)
+	}
+	return s
+}
+
+// partsAreDebited reports whether an entry's parts are the debited account's.
+func partsAreDebited(e *format.Entry) bool { return e.HasDebit && e.Kind != format.EntryReversal }
+
+// valueParts counts the grants that paid in an entry, or got money back.
+func (r *RevenueReport) valueParts(s *side, e *format.Entry) {
+	for i := range e.Extension.Parts {
+		switch p := &e.Extension.Parts[i]; {
+		case p.Released:
+			r.changeGrant(s, 0, p.Free, &p.Value)
+		case e.Kind == format.EntryReversal:
+			r.changeGrant(s, p.Amount, p.Free, &p.Value)
+		default:
+			r.changeGrant(s, -p.Amount, p.Free, &p.Value)
+		}
+	}
+}
+
+// fills reports whether an entry makes or starts the grant that it is about.
+func fills(e *format.Entry) bool {
+	return e.Extension.Grant.First == e.Sequence || e.Kind == format.EntryGrantStarted
+}
+
+// valueGrant counts the grant that an entry filled, or that it took credit from.
+func (r *RevenueReport) valueGrant(s *side, e *format.Entry) {
+	g, other := e.Extension.Grant, e.Extension.OtherDebt
+	if !fills(e) {
+		r.changeGrant(s, -e.Amount, g.Free, &g.Value)
+		return
+	}
+	r.changeGrant(s, g.Left, g.Free, &g.Value)
+	if other > 0 { // the grant has paid debt that no charge made, so that part is not earned
+		spentValue := -worth(g.Left, g.Free, &g.Value)
+		if e.Kind != format.EntryGrantStarted { // which had its value before
+			spentValue += priceOf(g)
+		}
+		s.in("").lines[LineAdded] += other
+		s.in(g.Value.Currency).lines[LineAdded] -= share(spentValue, other, e.Amount-g.Left)
+	}
+}
+
+// changeGrant counts credit that a grant of the account gained.
+func (r *RevenueReport) changeGrant(s *side, credit int64, free bool, v *format.Value) {
+	s.toPlain -= credit
+	r.tally.add(&s.in(v.Currency).change.Deferred, worth(credit, free, v))
+}
+
+// worth returns the value that a grant gained with some credit.
+func worth(credit int64, free bool, v *format.Value) int64 {
+	switch {
+	case v.Priced:
+		return v.Change
+	case free:
+		return 0
+	}
+	return credit
+}
+
+// priceOf returns what the customer paid for a new grant.
+func priceOf(g *format.GrantChange) int64 {
+	switch {
+	case g.Value.Priced:
+		return g.Price
+	case g.Free:
+		return 0
+	}
+	return g.Amount
+}
+
+// share returns whole × part / of, rounded down. None is below 0, and part is at most of.
+func share(whole, part, of int64) int64 {
+	hi, lo := bits.Mul64(uint64(whole), uint64(part))
+	n, _ := bits.Div64(hi, lo, uint64(of))
+	return int64(n)
+}
+
+// explainGrants puts the value that the grants gained under a line, with a sign.
+func (s *side) explainGrants(line Line, sign int64) {
+	for i := range s.values {
+		s.values[i].lines[line] += sign * s.values[i].change.Deferred
+	}
+}
+
+// namePayment names the lines of an entry between a customer and the ledger's account of credits.
+func (s *side) namePayment(e *format.Entry, pays bool) {
+	switch x := e.More(); {
+	case e.Kind == format.EntryPayout:
+		s.in("").lines[LinePaidOut] = e.Amount
+	case x.OfPayout:
+		s.in("").lines[LinePaidOut] = -e.Amount
+	case x.Grant != nil && isAboutExpiry(e) && pays:
+		s.explainGrants(LineBreakage, -1)
+	case x.Grant != nil && isAboutExpiry(e):
+		s.in(x.Grant.Value.Currency).lines[LineBreakage] = -priceOf(x.Grant)
+	case pays && x.Grant != nil && x.Grant.HasReturned:
+		s.in(x.Grant.Value.Currency).lines[LineRevoked] = x.Grant.Returned
+	case pays && x.Grant != nil:
+		s.explainGrants(LineRevoked, -1)
+	case pays:
+		s.in("").lines[LineRevoked] = e.Amount
+	case x.Grant != nil:
+		s.in(x.Grant.Value.Currency).lines[LineSold] = priceOf(x.Grant)
+	default:
+		s.in("").lines[LineSold] = e.Amount
+	}
+}
+
+// isAboutExpiry reports whether an entry about a grant brings expired credit back after a restore,
+// or takes the place of an expiry. No money comes in or goes back for that.
+func isAboutExpiry(e *format.Entry) bool {
+	return bytes.HasPrefix(e.Extension.Grant.ID, []byte(opid.StandIn)) || bytes.HasPrefix(e.OperationID, []byte(opid.Expiry))
+}
+
+// nameTransfer names the lines of an entry between two customers. It moves face value. So what a
+// grant pays of it gains the difference to that first, and loses it again in a reversal.
+func (s *side) nameTransfer(e *format.Entry, pays bool) {
+	if pays {
+		s.in("").lines[LineTransferredOut] = e.Amount
+	} else {
+		s.in("").lines[LineTransferredIn] = e.Amount
+	}
+	if len(e.More().Parts) > 0 && pays == partsAreDebited(e) {
+		s.explainGrants(LineAdded, 1)
+		s.in("").lines[LineAdded] += s.toPlain - signed(e.Amount, !pays)
+	}
+}
+
+// nameChargeback names the lines of a chargeback or of its reversal. If the credit goes back to the
+// account that paid for a top-up, that much is a transfer.
+func (s *side) nameChargeback(e *format.Entry, pays bool, other role) {
+	if other == customer && pays {
+		s.in("").lines[LineTransferredOut] = e.Amount
+	} else if other == customer {
+		s.in("").lines[LineTransferredIn] = e.Amount
+	}
+	if pays != (e.Kind == format.EntryChargeback) { // this is that other account
+		return
+	}
+	b := e.Extension.Chargeback
+	s.in(b.Currency).lines[LineChargedBack] = signed(b.Amount, pays)
+	s.in(b.Currency).lines[LineBreakage] = signed(b.Breakage, !pays)
+	if other == customer {
+		s.in("").lines[LineChargedBack] -= signed(e.Amount, pays)
+	}
+}
+
+// signed returns an amount, or its negative.
+func signed(amount int64, positive bool) int64 {
+	if positive {
+		return amount
+	}
+	return -amount
+}

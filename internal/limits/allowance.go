@@ -1,0 +1,21 @@
+package limits
+
+import (
+	"strconv"
+	"strings"
+)
+
+// IsAllowanceName reports whether a text can name an allowance: 1 to 32 of a-z, 0-9, '-', '_', '.'.
+func IsAllowanceName(name string) bool {
+	return name != "" && len(name) <= AllowanceName && strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789-_.") == ""
+}
+
+// ParseMonths reads a period of several months, such as "3months". It returns false for any other
+// text, and unless they are 2 to Months.
+func ParseMonths(every string) (months int64, ok bool) {
+	months, _ = strconv.ParseInt(strings.TrimSuffix(every, "months"), 10, 64)
+	return months, months >= 2 && months <= Months && every == FormatMonths(months)
+}
+
+// FormatMonths is the reverse of ParseMonths.
+func FormatMonths(months int64) string { return strconv.FormatInt(months, 10) + "months" }

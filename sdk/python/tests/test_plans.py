@@ -1,0 +1,54 @@
+"""Credit for certain codes, several allowances and later starts, on a real cluster."""
+
+from datetime import timedelta
+from decimal import Decimal
+
+import pytest
+
+import ballast
+from ballast import Ballast
+
+
+def test_an_allowance_pays_for_its_code_and_then_the_wallet(client: Ballast, alice: str) -> None:
+    client.set_allowance(alice, amount="20.00", every="3months", name="images", only=["31"], alerts=[80])
+    [images] = client.list_allowances(alice).allowances
+    assert (images.allowance.name, images.allowance.only, images.credit) == ("images", ["31"], Decimal("20.00"))
+    assert client.get_budget(alice, code="31").spendable == Decimal("30.00")
+
+    with pytest.raises(ballast.InsufficientFundsError) as refused:
+        client.debit(alice, "30.01", code=31)
+    assert refused.value.next_allowance_at == images.renews_at
+    paid = client.debit(alice, "15.00", code=31)
+    assert (paid.posted, paid.available, paid.restricted) == (Decimal("15.00"), Decimal("10.00"), Decimal("5.00"))
+
+    client.set_allowance(alice, amount="10.00", every="3months", name="images", prorate=True)
+    assert client.get_account(alice).restricted is None
+
+
+def test_a_grant_waits_for_its_start(client: Ballast, alice: str) -> None:
+    start = client.get_clock().now + timedelta(days=400)
+    made = client.create_grant(alice, "5.00", starts_at=start, expires_in="30d", warn="7d")
+    grant = client.get_grant(made.operation)
+    assert (made.posted, grant.state, grant.waiting) == (Decimal("10.00"), "scheduled", Decimal("5.00"))
+
+
+def test_a_cap_counts_only_its_codes_and_gets_extra_room(client: Ballast, alice: str) -> None:
+    client.set_caps(alice, only=["41"], calendar_caps=[{"period": "year", "limit": "2.00", "alerts": [50, 100]}])
+    client.debit(alice, "3.00")
+    with pytest.raises(ballast.VelocityExceededError):
+        client.debit(alice, "3.00", code=41)
+    with pytest.raises(ballast.UnknownCapError):
+        client.add_extra(alice, "year", "1.00")
+    client.add_extra(alice, "year", "1.00", only=["41"])
+    client.debit(alice, "3.00", code=41)
+    [use] = client.get_account(alice).code_caps[0].calendar_caps
+    assert (use.used, use.extra, use.cap.alerts) == (Decimal("3.00"), Decimal("1.00"), [50, 100])
+
+
+def test_the_questions_of_a_dashboard(client: Ballast, alice: str) -> None:
+    for key, amount in (f"{alice}-1", "2.00"), (f"{alice}-2", "4.00"):
+        client.create_account(key, parent=alice)
+        client.debit(key, amount)
+    assert [one.account for one in client.list_spenders(alice, page_size=1)] == [f"{alice}-2", f"{alice}-1"]
+    assert [one.id for one in client.list_accounts(ledger="usd", prefix=alice, below="5.00")] == [alice]
+    assert not list(client.list_accounts(ledger="usd", prefix=alice, below="4.00"))

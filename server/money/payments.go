@@ -1,0 +1,88 @@
+package money
+
+import (
+	"context"
+
+	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/fsm/ledger"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// This file has what prices, payouts and chargebacks need of the server.
+
+// paymentFunc returns what the payment with an id moved, and its entry. Both are zero if there is
+// none. An error ends the request.
+type paymentFunc func(id []byte) (moved format.Original, entry format.Facts, err error)
+
+// payment implements paymentFunc. As in original, a payment does not exist only if it is missing
+// after a linearizable read. Errors are *outcome.Failure.
+func (m *Service) payment(ctx context.Context, id []byte) (format.Original, format.Facts, error) {
+	sequence, _, err := findPayment(ctx, m.cfg.Store, id)
+	if sequence == 0 && err == nil {
+		if _, failed := m.cfg.Reads.Wait(ctx); failed != nil {
+			return format.Original{}, format.Facts{}, m.hinted(failed)
+		}
+		sequence, _, err = findPayment(ctx, m.cfg.Store, id)
+	}
+	switch {
+	case err != nil:
+		return format.Original{}, format.Facts{}, notSearched(ctx, err)
+	case sequence == 0:
+		return format.Original{}, format.Facts{}, nil
+	}
+	moved, source, err := m.original(ctx, sequence)
+	return moved, format.Facts{Source: source, Payment: sequence}, err
+}
+
+// findPayment returns the entry and the ledger of a grant, of a top-up that has succeeded, or else
+// of the operation with this id. The ledger is empty if there is none.
+func findPayment(ctx context.Context, store Store, id []byte) (sequence uint64, ledgerName string, err error) {
+	store.ReadIndexed(func(s *ledger.State, _ uint64) {
+		if g, ok := s.Grant(id); ok {
+			sequence, ledgerName = g.FirstSequence, g.Ledger
+		} else if t, ok := s.TopUp(id); ok && t.State == ledger.TopUpSucceeded {
+			sequence, ledgerName = t.LastSequence, t.Ledger
+		}
+	})
+	if ledgerName != "" {
+		return sequence, ledgerName, nil
+	}
+	e, found, err := store.Requested(ctx, id)
+	if !found || err != nil {
+		return 0, "", err
+	}
+	return e.Sequence, ledgerOfEntry(store, &e), nil
+}
+
+func (r *operationReader) payout(p *ballastv1.Payout) error {
+	r.op.Kind, r.op.Debit, r.op.Amount = format.KindPayout, r.bytes(p.GetAccount()), p.GetAmount()
+	if p.GetAmount() < 0 || p.GetAll() == (p.GetAmount() != 0) {
+		return &format.FieldError{Field: "amount", Problem: "want either 1 to 2^63-1 minor units, or all"}
+	}
+	return nil
+}
+
+// unlessZero returns the value of an optional field, which is absent instead of zero.
+func unlessZero[T comparable](value T) *T {
+	var zero T
+	if value == zero {
+		return nil
+	}
+	return new(value)
+}
+
+func valueProto(v *format.Value, price int64) *ballastv1.GrantValue {
+	if !v.Priced {
+		return nil
+	}
+	return &ballastv1.GrantValue{Currency: v.Currency, Deferred: v.After, Change: v.Change, Price: unlessZero(price)}
+}
+
+func chargebackProto(b *format.Chargeback) *ballastv1.ChargebackRecord {
+	if b == nil {
+		return nil
+	}
+	return &ballastv1.ChargebackRecord{
+		PaymentSequence: b.Payment, Amount: b.Amount, Currency: b.Currency, Expired: b.Expired, Breakage: b.Breakage,
+	}
+}

@@ -1,0 +1,81 @@
+package importtest
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/ballastdb/ballast/tests/internal/credittest"
+)
+
+// TestBooksOfPayments reads a history with prices, payouts and chargebacks with each command.
+func TestBooksOfPayments(t *testing.T) {
+	dev, c := startWithClock(t)
+	credittest.Play(t, c, func() {})
+	credittest.PlayPayments(t, c, func() {})
+
+	dev.says(t, 0, "account activity carol --limit 100", "grant 100.00 for 80.00", "80.00 of the payment in entry", "part of a grant revoked")
+	dev.says(t, 0, "statement erin -o csv", ",payout,-7.00,", ",chargeback,-40.00,")
+	dev.says(t, 0, "statement carol -o csv", ",caller,price,charged_back,currency,restricted ", ",80.00,,, ", ",,80.00,, ", ",,-80.00,, ", ",,16.00,, ")
+	dev.says(t, 0, "statement dan", "MONEY", "3000 JPY")
+	dev.says(t, 0, "statement dan -o json", `"price": "3000", "price_units": "3000", "currency": "JPY"`, `"charged_back": "3000"`)
+	if csv := dev.says(t, 0, "statement dan -o csv", ",3000,,JPY", ",,3000,JPY"); strings.Count(csv, "JPY") != 3 {
+		t.Errorf("want money for two periods and a chargeback, and none for the rollover or the expiry: %s", csv)
+	}
+	dev.says(t, 0, "report --month 2027-03 --journal", "usd-2027-03-31-JPY,")
+	dev.says(t, 0, "report dan --month 2027-03 --journal", "usd-2027-03-31-JPY-")
+	dev.says(t, 0, "allowance get dan", "3000 JPY")
+	dev.says(t, 0, "watch --after 0 --to-newest", "CHARGEBACK: 100.00 from carol (now -30.00)", "payout 7.00 from erin")
+	dev.says(t, 0, "watch --after 0 --to-newest -o json", `"effect":"charged_back"`, `"effect":"restored"`, `"reverses_payout":true`,
+		`"currency":"JPY","price":"3000"`)
+	dev.says(t, 0, "export entries -", ",chargeback,", "payment_sequence")
+	dev.says(t, 0, "report carol erin --month 2027-03 -o csv", "paid_out,charged_back,opening_owed,closing_owed")
+	dev.says(t, 0, "report dan --month 2027-03 --revenue -o json", `"currency": "JPY"`, `"sold": "3000"`, `"earned": "600"`)
+	dev.says(t, 0, "report dan --month 2027-04 --journal --currency jpy", "chargebacks,liabilities:deferred revenue,3000,,JPY")
+}
+
+func TestRefusalsOfPayments(t *testing.T) {
+	dev, _ := startWithClock(t)
+	dev.must("ledger", "create", "credits", "--asset", "CREDIT", "--scale", "0")
+	dev.must("account", "create", "ann", "--ledger", "credits", "--floor", "-50")
+	dev.says(t, 2, "grant create ann 100 --currency usd", "--currency needs --price")
+	dev.says(t, 2, "grant create ann 100 --price 8.005 --currency usd", "USD counts in steps of 0.01")
+	dev.says(t, 2, "grant create ann 100 --price 8 --currency coins", "ISO 4217")
+	dev.says(t, 2, "grant create ann 100 --price 0", "--free if the customer paid nothing")
+	dev.says(t, 2, "grant create ann 100 --price 8 --free", "give either --price")
+	dev.says(t, 0, "grant create ann 100 --price 8.00 --currency usd --id pack")
+	dev.says(t, 0, "grant create ann 5 --free --id gift")
+
+	dev.says(t, 2, "payout ann", "either AMOUNT")
+	dev.says(t, 1, "payout ann --all", "0 can be paid out", "use ballast grant revoke")
+	dev.says(t, 1, "account close ann", "revoke its grants, and pay out its cash")
+	dev.says(t, 1, "hold create ann 51 --no-grants", "insufficient funds")
+	dev.says(t, 1, "grant revoke pack 101", "asked 101, left 100")
+	dev.says(t, 1, "chargeback gift", "is no credit, paid grant or top-up")
+	dev.says(t, 1, "chargeback 4", "add --ledger")
+	dev.says(t, 1, "chargeback pack 8.01", "that much is not left", "The payment was 8.00 USD", "ballast statement ann")
+	dev.says(t, 1, "chargeback pack 2.00 --currency eur", "not in the currency of the payment", "The payment was 8.00 USD")
+	dev.says(t, 0, "chargeback 4 2.00 --ledger credits", "25 80", "Charged back: 2.00 USD")
+	dev.says(t, 1, "reverse 6 1 --ledger credits", "no part of entry 6 can be reversed", "only as a whole")
+
+	dev.says(t, 0, "allowance set ann 500 --every month --price 20.00 --currency USD")
+	dev.says(t, 1, "allowance set ann 800 --now", "Add --price")
+	dev.says(t, 0, "allowance set ann 800 --now --price 30.00")
+	dev.says(t, 0, "allowance set ann 800 --rollover 10")
+	dev.says(t, 0, "allowance get ann", "30.00 USD")
+	dev.says(t, 0, "report --month 2027-01 --revenue", "CREDIT (UNITS) USD", "+ sold 0 38.00")
+	dev.says(t, 0, "report --month 2027-01 --journal", "Credit without a price is left out")
+	dev.says(t, 0, "report --month 2027-01 --journal --currency gbp", "has nothing in GBP")
+
+	dev.must("account", "create", "bob", "--ledger", "credits")
+	dev.says(t, 0, "grant create bob 100 --price 8", "The price is 8 CREDIT, which is no currency")
+	dev.says(t, 0, "allowance set bob 10 --every month --free")
+	dev.says(t, 2, "allowance set bob 500 --price 20", "give --free=false")
+	dev.says(t, 0, "allowance set bob 500 --price 20 --free=false", "The price is 20 CREDIT, which is no currency")
+
+	dev.must("credit", "bob", "30", "--id", "cash")
+	dev.says(t, 1, "chargeback cash 31", "The payment was 30 in the asset of ledger credits", "ballast statement bob")
+	for _, replayed := range []string{"false", "true"} {
+		dev.says(t, 0, "chargeback pack --id rest -o json", `"replayed": `+replayed, `"amount": "75"`,
+			`"currency": "USD", "charged_back": "6.00", "charged_back_units": "600"`)
+	}
+}

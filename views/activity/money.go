@@ -1,0 +1,140 @@
+package activity
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/internal/opid"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// This file has the words and the JSON for prices and chargebacks.
+
+// ScaleOf returns the scale of money in a currency. If that is empty, it is the ledger's.
+func ScaleOf(currency string, ledgerScale uint32) uint32 {
+	if scale, ok := client.CurrencyScale(currency); ok {
+		return scale
+	}
+	return ledgerScale
+}
+
+// MoneyInWords returns money for people, such as "80.00 EUR", or "80.00" in the ledger's asset.
+func MoneyInWords(units int64, currency string, ledgerScale uint32) string {
+	text := amount.Format(units, ScaleOf(currency, ledgerScale))
+	if currency == "" {
+		return text
+	}
+	return text + " " + currency
+}
+
+// PriceInWords returns " for" and the price of a grant, or nothing if it has none.
+func PriceInWords(g *ballastv1.GrantChange, scale uint32) string {
+	v := g.GetValue()
+	if v.GetPrice() == 0 {
+		return ""
+	}
+	return " for " + MoneyInWords(v.GetPrice(), v.GetCurrency(), scale)
+}
+
+// SoldFor returns the price of the grant that an entry has sold, or 0 if there is none. A rollover,
+// and a grant that brings expired credit back after a restore, only carry on an earlier price.
+func SoldFor(e *ballastv1.Entry) (price int64, currency string) {
+	g := e.GetGrant()
+	if !makesGrant(e) || e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_GRANT_CARRIED || strings.HasPrefix(g.GetId(), opid.StandIn) {
+		return 0, ""
+	}
+	return g.GetValue().GetPrice(), g.GetValue().GetCurrency()
+}
+
+// ChargebackInWords says how much money went back, and for which payment.
+func ChargebackInWords(e *ballastv1.Entry) string {
+	b := e.GetChargeback()
+	text := fmt.Sprintf("%s of the payment in entry %d", MoneyInWords(b.GetAmount(), b.GetCurrency(), e.GetScale()), b.GetPaymentSequence())
+	if b.GetExpired() != 0 {
+		text += ", of whose credit " + amount.Format(b.GetExpired(), e.GetScale()) + " had expired"
+	}
+	return text
+}
+
+// DebtPaid returns how much debt an entry of the kind debt_paid has paid or cancelled, in minor
+// units. It is negative if the entry only gives money back to grants.
+func DebtPaid(e *ballastv1.Entry) int64 {
+	if parts := e.GetParts(); len(parts) > 0 && parts[0].GetChargedBack() {
+		return parts[0].GetAmount()
+	}
+	if e.GetDisputed() < 0 {
+		return max(InParts(e), -e.GetDisputed())
+	}
+	return InParts(e)
+}
+
+// IsRevokedInPart reports whether an entry took back a part of a grant that goes on.
+func IsRevokedInPart(e *ballastv1.Entry) bool {
+	end := e.GetGrant().GetExpiresAt()
+	return e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED && (end == 0 || end > EffectiveTime(e))
+}
+
+// Value is a grant's deferred value after an entry, in JSON.
+type Value struct {
+	// Currency is empty for the ledger's asset.
+	Currency      string `json:"currency,omitempty"`
+	Price         string `json:"price,omitempty"`
+	PriceUnits    string `json:"price_units,omitempty"`
+	Deferred      string `json:"deferred"`
+	DeferredUnits string `json:"deferred_units"`
+	Change        string `json:"change"`
+	ChangeUnits   string `json:"change_units"`
+	// Returned is by how much a prorated downgrade lowered the period's price.
+	Returned      string `json:"returned,omitempty"`
+	ReturnedUnits string `json:"returned_units,omitempty"`
+}
+
+// ValueOf returns a value for JSON, and nil for nil.
+func ValueOf(v *ballastv1.GrantValue, ledgerScale uint32) *Value {
+	if v == nil {
+		return nil
+	}
+	scale := ScaleOf(v.GetCurrency(), ledgerScale)
+	view := &Value{
+		Currency: v.GetCurrency(), Deferred: amount.Format(v.GetDeferred(), scale), DeferredUnits: digits(v.GetDeferred()),
+		Change: amount.Format(v.GetChange(), scale), ChangeUnits: digits(v.GetChange()),
+	}
+	if v.Price != nil {
+		view.Price, view.PriceUnits = amount.Format(v.GetPrice(), scale), digits(v.GetPrice())
+	}
+	if v.Returned != nil {
+		view.Returned, view.ReturnedUnits = amount.Format(v.GetReturned(), scale), digits(v.GetReturned())
+	}
+	return view
+}
+
+// Chargeback is what a chargeback took, in JSON.
+type Chargeback struct {
+	Payment uint64 `json:"payment_sequence"`
+	// Currency is that of Amount and Breakage. It is empty for the ledger's asset.
+	Currency      string `json:"currency,omitempty"`
+	Amount        string `json:"amount"`
+	AmountUnits   string `json:"amount_units"`
+	Expired       string `json:"expired"`
+	ExpiredUnits  string `json:"expired_units"`
+	Breakage      string `json:"breakage"`
+	BreakageUnits string `json:"breakage_units"`
+}
+
+// ChargebackOf returns what a chargeback took, for it and for its reversal. Otherwise it returns
+// nil.
+func ChargebackOf(e *ballastv1.Entry) *Chargeback {
+	b := e.GetChargeback()
+	if b == nil {
+		return nil
+	}
+	scale := ScaleOf(b.GetCurrency(), e.GetScale())
+	return &Chargeback{
+		Payment: b.GetPaymentSequence(), Currency: b.GetCurrency(),
+		Amount: amount.Format(b.GetAmount(), scale), AmountUnits: digits(b.GetAmount()),
+		Expired: amount.Format(b.GetExpired(), e.GetScale()), ExpiredUnits: digits(b.GetExpired()),
+		Breakage: amount.Format(b.GetBreakage(), scale), BreakageUnits: digits(b.GetBreakage()),
+	}
+}

@@ -1,0 +1,93 @@
+package report
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/internal/period"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// The accounts of a journal. An accounting system maps them to its own when it imports the file.
+const (
+	clearingAccount   = "assets:payments clearing"
+	receivableAccount = "assets:receivable"
+	deferredAccount   = "liabilities:deferred revenue"
+	transfersAccount  = "liabilities:other customers"
+	earnedAccount     = "revenue:earned"
+	breakageAccount   = "revenue:breakage"
+	givenAccount      = "expenses:credit given"
+)
+
+// bookings turns each line of a revenue report into a debit and a credit. Together they take
+// deferredAccount and receivableAccount from their opening to their close.
+var bookings = []struct {
+	description, debit, credit string
+	of                         func(*ballastv1.Revenue) int64
+}{
+	{"credit sold", clearingAccount, deferredAccount, (*ballastv1.Revenue).GetSold},
+	{"credit used", deferredAccount, earnedAccount, (*ballastv1.Revenue).GetEarned},
+	{"credit expired", deferredAccount, breakageAccount, (*ballastv1.Revenue).GetBreakage},
+	{"credit revoked", deferredAccount, clearingAccount, (*ballastv1.Revenue).GetRevoked},
+	{"payouts", deferredAccount, clearingAccount, (*ballastv1.Revenue).GetPaidOut},
+	{"chargebacks", deferredAccount, clearingAccount, (*ballastv1.Revenue).GetChargedBack},
+	{"transfers", transfersAccount, deferredAccount, func(r *ballastv1.Revenue) int64 { return r.GetTransferredIn() - r.GetTransferredOut() }},
+	{"grants spent on transfers", givenAccount, deferredAccount, (*ballastv1.Revenue).GetAdded},
+	{"change in receivable", receivableAccount, deferredAccount, moreReceivable},
+}
+
+// WriteJournal writes the report as debits and credits that balance, in CSV with a row for each.
+// They are dated on the period's last day. It writes only one currency if that is named, and
+// otherwise all but credit that is counted in units. It escapes formulas, unless raw is set.
+// accounts are those that the report is limited to.
+func (r *Revenue) WriteJournal(w io.Writer, currency string, raw bool, accounts ...string) error {
+	p := r.Head.GetPeriod()
+	date := time.Unix(0, cmp.Or(p.GetUntil(), r.Head.GetLogTime()+1)-1).In(ZoneOf(p)).Format(time.DateOnly)
+	var rows [][]string
+	for _, c := range r.Currencies {
+		if currency == "" && !c.GetUnits() || strings.EqualFold(currency, c.GetCurrency()) {
+			journal := fmt.Sprintf("%s-%s-%s%s", r.Head.GetLedger(), date, c.GetCurrency(), r.journalSuffix(accounts))
+			rows = appendBookings(rows, c, journal, date)
+		}
+	}
+	return writeCSV(w, raw, []string{"journal", "date", "description", "account", "debit", "credit", "currency"}, rows)
+}
+
+// journalSuffix tells journals with one date apart, so that an accounting system takes only the
+// same one for a duplicate. It is empty for the usual journal: a final month of all accounts.
+func (r *Revenue) journalSuffix(accounts []string) string {
+	p := r.Head.GetPeriod()
+	span := period.Period{From: time.Unix(0, p.GetFrom()).In(ZoneOf(p)), Until: time.Unix(0, p.GetUntil())}
+	if r.Head.GetFinal() && span.IsMonth() && len(accounts) == 0 {
+		return ""
+	}
+	asOf := r.Head.GetSequence()
+	if r.Head.GetFinal() {
+		asOf = 0
+	}
+	accounts = slices.Compact(slices.Sorted(slices.Values(accounts)))
+	hash := sha256.Sum256(fmt.Appendf(nil, "%d %d %d %t %q", p.GetFrom(), p.GetUntil(), asOf, IsByEventTime(p), accounts))
+	return fmt.Sprintf("-%x", hash[:6])
+}
+
+// appendBookings appends the journal of one currency. A line below 0 changes sides.
+func appendBookings(rows [][]string, r *ballastv1.Revenue, journal, date string) [][]string {
+	for _, b := range bookings {
+		units, debit, credit := b.of(r), b.debit, b.credit
+		if units < 0 {
+			debit, credit = credit, debit
+		}
+		if text := strings.TrimPrefix(amount.Format(units, r.GetScale()), "-"); units != 0 {
+			rows = append(rows,
+				[]string{journal, date, b.description, debit, text, "", r.GetCurrency()},
+				[]string{journal, date, b.description, credit, "", text, r.GetCurrency()})
+		}
+	}
+	return rows
+}

@@ -1,0 +1,50 @@
+package report
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+func TestJournalsOfDifferentThingsHaveDifferentIDs(t *testing.T) {
+	february := time.Date(2027, 2, 1, 0, 0, 0, 0, time.UTC)
+	id := func(days int, final bool, sequence uint64, accounts ...string) string {
+		r := &Revenue{
+			Head: &ballastv1.ReportHead{
+				Ledger: "usd", Final: final, Sequence: sequence,
+				Period: &ballastv1.Period{From: february.AddDate(0, 0, -days).UnixNano(), Until: february.UnixNano()},
+			},
+			Currencies: []*ballastv1.Revenue{{Currency: "USD", Scale: 2, Sold: 8000}},
+		}
+		var out strings.Builder
+		if err := r.WriteJournal(&out, "", false, accounts...); err != nil {
+			t.Fatal(err)
+		}
+		journal, _, _ := strings.Cut(strings.Split(out.String(), "\n")[1], ",")
+		return journal
+	}
+	if got := id(31, true, 7); got != "usd-2027-01-31-USD" {
+		t.Errorf("the month has the id %s", got)
+	}
+	seen := map[string]string{}
+	for what, journal := range map[string]string{
+		"the month":           id(31, true, 7),
+		"its last day":        id(1, true, 7),
+		"its last week":       id(7, true, 7),
+		"the month so far":    id(31, false, 5),
+		"the same a bit late": id(31, false, 6),
+		"one account":         id(31, true, 7, "a"),
+		"another account":     id(31, true, 7, "a b"),
+		"two accounts":        id(31, true, 7, "a", "b"),
+	} {
+		if other, taken := seen[journal]; taken {
+			t.Errorf("%s and %s have the id %s", what, other, journal)
+		}
+		seen[journal] = what
+	}
+	if first, again := id(1, true, 7, "a", "b"), id(1, true, 9, "b", "a", "b"); first != again {
+		t.Errorf("one journal has the ids %s and %s", first, again)
+	}
+}
