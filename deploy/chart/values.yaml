@@ -15,7 +15,7 @@ permit: true
 recovery: false
 
 # How long a pod keeps serving after its deletion, until the Service has stopped sending callers to it.
-drainSeconds: 3
+drainSeconds: 10
 
 image:
   repository: ghcr.io/ballastdb/ballast

@@ -1,7 +1,7 @@
 {{- $name := include "ballast.name" . -}}
 {{- /* During a recovery, the members' pods can read the archive. */ -}}
 {{- $archive := and .Values.recovery .Values.archive.target | empty | ternary dict .Values.archive -}}
-{{- $drain := .Values.drainSeconds | default 3 | int -}}
+{{- $drain := .Values.drainSeconds | default 10 | int -}}
 {{- $identity := dig "verify" "identitySecret" "" $archive -}}
 apiVersion: apps/v1
 kind: StatefulSet

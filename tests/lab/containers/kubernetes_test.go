@@ -11,9 +11,7 @@ import (
 )
 
 const (
-	// The control plane shares its processors with all pods, so the Service may follow them slowly.
-	install = "helm install ballast ./ballast-*.tgz --set drainSeconds=10 "
-
+	install = "helm install ballast ./ballast-*.tgz "
 	service = "ballast.default.svc.cluster.local"
 	members = "ballast-members.default.svc.cluster.local"
 	upgrade = "helm upgrade ballast ./ballast-*.tgz --reuse-values "
@@ -41,8 +39,10 @@ func TestKubernetes(t *testing.T) {
 		return
 	}
 	showOnFailure(t, `kubectl get pods,pvc -o wide; kubectl get events | tail -n 30; tail -n 5 log/* | cut -c 1-300
+		ip neighbour; grep 'dport=7431' /proc/net/nf_conntrack | grep -v 'CLOSE \|TIME_WAIT' # where a failed call went
 		for pod in $(kubectl get pods -o name); do echo $pod; kubectl logs $pod --tail 25 | cut -c 1-400; done`)
 	sh(t, "./node.sh >log/node 2>&1")
+	startPostgres(t)
 
 	sh(t, install+"--wait")
 	awaitVoters(t)
@@ -178,12 +178,17 @@ func reinstall(t *testing.T, c *callers) {
 	c.checkBalance(t)
 }
 
-// options switches on a sink, a worker and the archive, and runs the trial restore.
-func options(t *testing.T, c *callers) {
+// startPostgres starts the sink's database, which all steps from options on need.
+func startPostgres(t *testing.T) {
+	t.Helper()
 	const asNobody = "setpriv --reuid 65534 --regid 65534 --clear-groups $(pg_config --bindir)/"
 	sh(t, "install -d -o 65534 /var/lib/books; "+asNobody+"initdb -D /var/lib/books -U books -E UTF8 --auth trust; "+
 		"echo 'host all all 10.88.0.0/24 trust' >>/var/lib/books/pg_hba.conf")
 	background(t, "postgres", asNobody+"postgres -D /var/lib/books -h 10.88.0.1 -k /var/lib/books")
+}
+
+// options switches on a sink, a worker and the archive, and runs the trial restore.
+func options(t *testing.T, c *callers) {
 	sh(t, `kubectl create -f - <<<'{"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "archive"},
 		"spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}'`)
 	image := sh(t, "kubectl get pod ballast-0 -o jsonpath='{.spec.containers[0].image}'")
@@ -216,12 +221,14 @@ func duringRecovery(t *testing.T, steps func()) {
 	}
 }
 
-// twoVolumesDeleted runs the command that ballast cluster recover prints.
+// twoVolumesDeleted runs the commands that ballast cluster recover prints.
 func twoVolumesDeleted(t *testing.T, c *callers) {
 	sh(t, "kubectl delete pvc data-ballast-{0,1} --wait=false; kubectl delete pod ballast-{0,1}")
 	duringRecovery(t, func() {
 		await(t, "kubectl exec ballast-2 -- ballast cluster recover >advice 2>&1 || grep 'ballast-2 has the newest data' advice")
-		t.Log("\n" + sh(t, "cat advice; grep -q '^archive  *history' advice; grep '^  kubectl exec' advice >next; bash -e next"))
+		t.Log("\n" + sh(t, "cat advice; grep -q '^archive  *history' advice; grep '^  kubectl exec' advice >next; bash -e next | tee done"))
+		awaitVoters(t)
+		t.Log(sh(t, `kubectl exec ballast-2 -- $(grep -o 'ballast dropped apply .* --all' done) 2>&1`))
 	})
 	c.checkBalance(t)
 }
@@ -250,6 +257,8 @@ func restore(t *testing.T, c *callers) {
 	duringRecovery(t, func() {
 		await(t, "kubectl logs ballast-0 | grep 'restore it'")
 		t.Log(sh(t, "kubectl exec ballast-0 -- ballastd restore /archive/ballast"))
+		awaitVoters(t)
+		t.Log(sh(t, ballast+"dropped apply /archive/ballast --all 2>&1"))
 	})
 	c.checkBalance(t)
 }
