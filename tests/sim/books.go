@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/ballastdb/ballast/doors/webhook"
@@ -37,12 +38,18 @@ func (w *world) statement(account string) (entries []*ballastv1.Entry) {
 	return entries
 }
 
+// booked returns the sequence numbers of the observer's payments, by id.
+func (w *world) booked() map[string]uint64 {
+	numbers := map[string]uint64{}
+	for _, e := range w.statement(till) {
+		numbers[e.GetOperationId()] = e.GetSequence()
+	}
+	return numbers
+}
+
 func (w *world) checkPayments() {
 	payments := w.observer.paidSince(time.Time{})
-	booked := map[string]uint64{}
-	for _, e := range w.statement(till) {
-		booked[e.GetOperationId()] = e.GetSequence()
-	}
+	booked := w.booked()
 	for _, p := range payments {
 		if booked[p.id] != p.sequence {
 			w.abort("an acknowledged payment is lost", "%s acknowledged %s as entry %d at %v", p.by, p.id, p.sequence, p.asked.Sub(w.began))
@@ -50,13 +57,13 @@ func (w *world) checkPayments() {
 	}
 }
 
-// checkCards checks that no card was charged twice. Unless an operator has accepted a loss, the
-// customer must also get all that the card has paid.
+// checkCards checks that no card was charged twice, and that the customer got all that the card has
+// paid, even across a disaster.
 func (w *world) checkCards() {
 	w.await("a card and the books differ", repairLimit, func(context.Context) error {
 		var credited int64
 		for _, e := range w.statement(customer) {
-			if e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_TOP_UP_SUCCEEDED {
+			if e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_TOP_UP_SUCCEEDED || strings.HasPrefix(e.GetOperationId(), "restored-") {
 				credited += e.GetAmount()
 			}
 		}
@@ -64,7 +71,7 @@ func (w *world) checkCards() {
 		if twice > 0 {
 			w.abort("a card is charged twice", "for %d top-ups", twice)
 		}
-		if credited > charged[customer] || credited < charged[customer] && w.epoch.Load() == 0 {
+		if credited != charged[customer] {
 			return fmt.Errorf("the card has paid %d, and the account got %d", charged[customer], credited)
 		}
 		return nil

@@ -52,7 +52,8 @@ func (w *world) playDisaster(c chapter) {
 	if slices.Contains(fates, older) {
 		w.copyVolumes()
 	}
-	before := w.observer.look()
+	before := w.observer.lookAtAll()
+	old := archive.History{Cluster: w.clusterID, Epoch: w.epoch.Load()}
 	archived := w.services.archived()
 	time.Sleep(observeEvery / 10) // what a leader has applied reaches its own disk
 	struck := time.Now()
@@ -72,11 +73,12 @@ func (w *world) playDisaster(c chapter) {
 		first = d.recoverSurvivor()
 		kept = before[first].GetJournalLength()
 	} else {
-		first, kept = d.restoreArchive(archived)
+		first, kept = d.restoreArchive(old, archived)
 	}
-	w.say("%s goes on in epoch %d; the operator accepts the loss of all after entry %d", first.name, w.epoch.Load(), kept)
+	w.say("%s goes on in epoch %d; it has %d entries, and the archive %d", first.name, w.epoch.Load(), kept, archived)
 	d.rebuild(first)
-	w.observer.writeOff(func(p payment) bool { return p.epoch != w.epoch.Load() && (p.sequence > kept || p.asked.After(struck)) })
+	w.applyDropped(old)
+	w.observer.settleLoss(struck, kept, archived)
 	resume()
 }
 
@@ -154,15 +156,14 @@ func (d *disaster) recoverSurvivor() *host {
 
 // restoreArchive restores the archive on a host whose volume is lost. It must have at least the
 // entries that the archiver has reported.
-func (d *disaster) restoreArchive(reported uint64) (first *host, entries uint64) {
+func (d *disaster) restoreArchive(old archive.History, reported uint64) (first *host, entries uint64) {
 	d.countFault("restore")
 	members := d.shuffled()
 	first = members[slices.IndexFunc(members, func(h *host) bool { return d.fates[h] == wiped })]
 	first.wipe()
 	options := first.offline()
 	err := within(time.Minute, func(ctx context.Context) error {
-		from := &archive.Archive{Store: d.services.store, History: archive.History{Cluster: d.clusterID, Epoch: d.epoch.Load()}}
-		catalog, err := from.Catalog(ctx)
+		catalog, err := d.services.catalog(ctx, old)
 		if err != nil {
 			return err
 		}
@@ -233,16 +234,20 @@ func (d *disaster) rebuild(first *host) {
 	d.repair()
 }
 
-// endOldHistory checks that two histories do not both take money for long. The operator then wipes
-// all members but those of the new one.
+// endOldHistory checks that soon only the new history takes money. The operator then wipes all
+// members but those of the new one.
 func (d *disaster) endOldHistory(first *host) {
 	time.Sleep(agreeLimit)
 	since := time.Now()
 	time.Sleep(3 * observeEvery)
 	payments := d.observer.paidSince(since)
-	if i := slices.IndexFunc(payments, func(p payment) bool { return p.epoch != payments[0].epoch }); i > 0 {
-		d.abort("two histories take money", "%s in epoch %d, and %s in epoch %d, %v after they could reach each other",
-			payments[0].by, payments[0].epoch, payments[i].by, payments[i].epoch, agreeLimit)
+	for _, p := range payments {
+		if p.epoch != d.epoch.Load() {
+			d.abort("the old history takes money", "%s in epoch %d, %v after it could reach epoch %d", p.by, p.epoch, agreeLimit, d.epoch.Load())
+		}
+	}
+	if len(payments) == 0 {
+		d.abort("the new history takes no money", "%v after the old one has come back", agreeLimit)
 	}
 	v := d.observer.look()
 	var starts []func()

@@ -35,6 +35,7 @@ func (w *world) spare() *host {
 // dismiss notes that a host is to be no member.
 func (h *host) dismiss() {
 	h.wanted.Store(false)
+	h.leaving.Store(true)
 	h.stray.Store(true)
 }
 

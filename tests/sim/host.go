@@ -30,6 +30,8 @@ type host struct {
 
 	// wanted is set while the operator wants it to be a member.
 	wanted atomic.Bool
+	// leaving is set from then until the cluster has removed it.
+	leaving atomic.Bool
 	// stray is set if the cluster may refuse its volume: it was wiped, rolled back or given up.
 	stray atomic.Bool
 
@@ -89,7 +91,7 @@ func (h *host) options(s *sockets) node.Options {
 	if h.w.shape.Peers {
 		var peers []string
 		for _, other := range h.w.hosts {
-			if other == h || other.wanted.Load() {
+			if other == h || other.wanted.Load() || other.leaving.Load() {
 				peers = append(peers, other.address(memberPort))
 			}
 		}
@@ -225,12 +227,17 @@ func (p *process) awaitDisk() {
 	if p.host.slow.Load() > 0 {
 		time.Sleep(between(chance, 20*time.Millisecond, 700*time.Millisecond))
 	}
+	var hung bool
 	for p.host.stuck.Load() > 0 && !isClosed(p.halted) {
+		hung = true
 		p.harmed.Store(true)
 		time.Sleep(20 * time.Millisecond)
 	}
 	if isClosed(p.halted) {
 		<-p.gone
+		if hung && p.failure != nil {
+			select {} // it has ended because this write hangs. raft would panic at the error
+		}
 	}
 }
 

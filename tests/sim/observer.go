@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -85,6 +86,20 @@ func (o *observer) look() view {
 	return v
 }
 
+// lookAtAll looks until every member has answered.
+func (o *observer) lookAtAll() (v view) {
+	o.w.await("a member does not answer", commandLimit, func(context.Context) error {
+		v = o.look()
+		for _, h := range o.w.members() {
+			if v[h] == nil {
+				return errors.New(h.name)
+			}
+		}
+		return nil
+	})
+	return v
+}
+
 // leader returns the member that leads an epoch in the highest term, or nil.
 func (v view) leader(epoch uint64) (leader *host) {
 	for h, s := range v {
@@ -143,13 +158,27 @@ func (o *observer) awaitPayment(limit time.Duration) {
 	})
 }
 
-// writeOff forgets the payments whose loss an operator has accepted.
-func (o *observer) writeOff(lost func(payment) bool) {
+// settleLoss notes what a disaster may have done to the payments of earlier epochs. The data that
+// the operator went on from had the entries up to kept. Those up to archived come back under new
+// numbers. The operator accepts the loss of the others.
+func (o *observer) settleLoss(struck time.Time, kept, archived uint64) {
+	booked := o.w.booked()
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	before := len(o.payments)
-	o.payments = slices.DeleteFunc(o.payments, lost)
-	o.w.count("payments whose loss an operator accepted", before-len(o.payments))
+	var due []payment
+	for _, p := range o.payments {
+		switch early := p.asked.Before(struck); {
+		case p.epoch == o.w.epoch.Load(), early && p.sequence <= kept:
+		case early && p.sequence <= archived:
+			o.w.count("payments applied again", 1)
+			p.sequence = cmp.Or(booked[p.id], p.sequence)
+		default:
+			o.w.count("payments whose loss an operator accepted", 1)
+			continue
+		}
+		due = append(due, p)
+	}
+	o.payments = due
 }
 
 func (o *observer) checkDigests() {

@@ -99,13 +99,16 @@ func (w *world) tendHost(ctx context.Context, h *host, v view, leader *host) err
 	}
 	remove := func() error {
 		w.say("the operator removes %s", h.name)
-		return errors.Join(errBusy, forming.Remove(ctx, w.client.Operator(), h.name, false, forming.Silent))
+		stays := w.members() // a cluster of one is to stay so
+		force := len(stays) == 1 && v[stays[0]].GetJournal().GetMissingEntries() == 0
+		return errors.Join(errBusy, forming.Remove(ctx, w.client.Operator(), h.name, force, forming.Silent))
 	}
 	_, refusal := h.state()
 	status := v[h]
 	joins := leader.hasPeer(h)
 	switch {
 	case !h.wanted.Load() && listed == nil:
+		h.leaving.Store(false)
 		return nil
 	case !h.wanted.Load(), refusal != nil && listed != nil && !joins:
 		return remove()

@@ -20,6 +20,8 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		{"BALLAST_PLANT", "forget-refusals", string(history.RefusedTookEffect)},
 		{"BALLAST_PLANT", "unknown-as-not-done", string(history.NotDoneTookEffect)},
 		{"BALLAST_UNGUARD", "confirmed-members", "a member on untouched data is refused"},
+		{"BALLAST_UNGUARD", "keep-log", "an acknowledged payment is lost"},
+		{"BALLAST_UNGUARD", "superseded", "the old history takes money"},
 	} {
 		t.Run(bug.name, func(t *testing.T) {
 			t.Parallel()

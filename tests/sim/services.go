@@ -124,6 +124,10 @@ func (s *services) archive(ctx context.Context, c *client.Client, logger hclog.L
 // archived returns the newest entry that the archiver has reported as restorable.
 func (s *services) archived() uint64 { return s.archiver.Load().Status().Sequence }
 
+func (s *services) catalog(ctx context.Context, history archive.History) (*archive.Catalog, error) {
+	return (&archive.Archive{Store: s.store, History: history}).Catalog(ctx)
+}
+
 // awaitArchive checks that the archiver catches up.
 func (s *services) awaitArchive() {
 	since := time.Now()
