@@ -68,6 +68,10 @@ bench-peers: build ## Measure beside raft alone, Redis, etcd, PostgreSQL: make b
 bench-catchup: build-bench ## Measure members that catch up: make bench-catchup CASE=storm ACCOUNTS=1000000
 	@exec $(BIN)/ballastbench catchup $(CASE) $(if $(ACCOUNTS),--accounts $(ACCOUNTS)) $(if $(SMOKE),--smoke) $(ARGS)
 
+.PHONY: bench-tails
+bench-tails: build-bench ## Measure the slowest calls under a steady load, beside Redis: make bench-tails ARGS="--rounds 1"
+	@exec $(BIN)/ballastbench tails $(ARGS)
+
 .PHONY: bench-failover
 bench-failover: build-bench ## Measure killed and handed-over leaders: make bench-failover KILLS=50
 	@exec $(BIN)/ballastbench failover $(if $(KILLS),--kills $(KILLS)) $(ARGS)

@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -20,8 +19,6 @@ type catchupOptions struct {
 	dir      string
 	out      string
 	accounts int
-	rate     int
-	duration time.Duration
 	smoke    bool
 	apart    bool
 	enforce  bool
@@ -46,9 +43,6 @@ func catchupCommand(io stdio) *cobra.Command {
 			if o.accounts < 0 || o.accounts > 10_000_000 {
 				return fmt.Errorf("--accounts: %d, expected 0 to 10000000", o.accounts)
 			}
-			if o.rate < 0 || o.duration < 0 || o.duration > catchup.Longest {
-				return fmt.Errorf("--rate %d, --duration %v: expected at least 0, and at most %v", o.rate, o.duration, catchup.Longest)
-			}
 			err := measureCatchup(cmd.Context(), args[0], o, io)
 			if err == nil || errors.Is(err, catchup.ErrUnknownCase) {
 				return err
@@ -61,10 +55,8 @@ func catchupCommand(io stdio) *cobra.Command {
 		"removed afterwards)")
 	f.StringVar(&o.out, "out", ".cache/catchup", "`directory` for the rows and tables")
 	f.IntVar(&o.accounts, "accounts", 0, "accounts in the state (default: as many as the case says)")
-	f.IntVar(&o.rate, "rate", 0, "operations a second of resync (default: 70000)")
-	f.DurationVar(&o.duration, "duration", 0, "time that resync takes with everything made (default: 10m)")
 	f.BoolVar(&o.smoke, "smoke", false, "shorten everything: shows that the harness works, and measures nothing")
-	f.BoolVar(&o.apart, "apart", false, "give members that come in a storm or resync only the processor time that nobody else wants, "+
+	f.BoolVar(&o.apart, "apart", false, "give members that come in a storm only the processor time that nobody else wants, "+
 		"and new ones a disk in memory, as if on machines of their own")
 	f.BoolVar(&o.enforce, "enforce", false, "fail where a bar is missed")
 	f.StringVar(&o.logLevel, "log-level", "", "log `level` of the members (default: info)")
@@ -83,7 +75,7 @@ func measureCatchup(ctx context.Context, name string, o catchupOptions, io stdio
 		return err
 	}
 	report, err := catchup.Run(ctx, name, catchup.Options{
-		Dir: dir, Accounts: o.accounts, Rate: o.rate, Duration: o.duration, Smoke: o.smoke, Apart: o.apart, LogLevel: o.logLevel, Keep: o.keep,
+		Dir: dir, Accounts: o.accounts, Smoke: o.smoke, Apart: o.apart, LogLevel: o.logLevel, Keep: o.keep,
 		Tell: func(line string) { fmt.Fprintln(io.err, line) },
 	})
 	if report == nil {

@@ -55,6 +55,7 @@ func prepaidCommand(io stdio) *cobra.Command {
 func reportsCommand(io stdio) *cobra.Command {
 	var o benchOptions
 	var entries int
+	var priced bool
 	cmd := &cobra.Command{
 		Use:   "reports",
 		Short: "Measure a month's report beside an export of its entries, and the usage of a busy account",
@@ -65,6 +66,9 @@ func reportsCommand(io stdio) *cobra.Command {
 				return errors.New("want at least 1000 for --entries, and at least 1 for --rounds")
 			}
 			err := onPrepaidCluster(cmd.Context(), o, prepaid.ForReports, io, func(c *prepaid.Cluster) error {
+				if priced {
+					return c.Revenue(cmd.Context(), entries/10, entries, o.rounds)
+				}
 				return c.Reports(cmd.Context(), entries/10, entries, o.rounds)
 			})
 			if err != nil {
@@ -77,6 +81,7 @@ func reportsCommand(io stdio) *cobra.Command {
 	f.StringVar(&o.dir, "dir", "", "a `directory` on the disk to measure (default: a temporary one under the working directory)")
 	f.IntVar(&o.rounds, "rounds", 3, "turns that the export and the report have")
 	f.IntVar(&entries, "entries", 10_000_000, "entries of the month. There are a tenth as many accounts, and one has a hundredth of them")
+	f.BoolVar(&priced, "priced", false, "give each account a grant with a price, and measure the revenue report beside the report")
 	return cmd
 }
 

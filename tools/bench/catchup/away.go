@@ -64,7 +64,7 @@ func (r *rig) littleLog(ctx context.Context) error {
 	return r.set(ctx, &ballastv1.Settings{LogRetentionBytes: &retention, LogRetentionTime: durationpb.New(time.Second)})
 }
 
-// beyondLog waits until no present member has log that the absent ones could continue from, or any
+// beyondLog waits until no running member has log that the absent ones could continue from, or any
 // up to index. The existence of a snapshot is not enough, because the log behind it is deleted
 // later.
 func (r *rig) beyondLog(ctx context.Context, index uint64, away ...*testcluster.Member) error {
@@ -79,6 +79,9 @@ func (r *rig) beyondLog(ctx context.Context, index uint64, away ...*testcluster.
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Minute)
 	defer cancel()
 	for _, m := range r.others(away...) {
+		if !m.Running() {
+			continue
+		}
 		err := testcluster.Until(ctx, fmt.Sprintf("%s has no log up to %d", m.Name, has), func(ctx context.Context) error {
 			s, err := m.Status(ctx)
 			if first := s.GetLog().GetFirstIndex(); err == nil && first <= has {

@@ -25,10 +25,8 @@ type Case struct {
 func Cases() []Case {
 	return []Case{
 		{"one-percent", "beyond the log, 1 % of the accounts changed: bytes on the wire", 1_000_000, 5_000, onePercent},
-		{"all-changed", "beyond the log, every account changed: bytes on the wire", 1_000_000, 2_000, allChanged},
 		{"storm", "one voter and three non-voters come back at once under load", 1_000_000, 2_000, storm},
 		{"storm-empty", "four members with empty disks come at once under load", 1_000_000, 2_000, stormEmpty},
-		{"resync", "four non-voters join on empty disks, again and again, under a steady load", 10_000_000, 2_000, resync},
 		{"stall", "elections while the disk of a log stalls at full load", 10_000, 1_000, stall},
 		{"snapshot", "what a snapshot costs writers and the disk", 10_000_000, 5_000, snapshot},
 		{"restart", "seconds to serving and memory for each account after a restart", 10_000_000, 5_000, restart},
@@ -41,16 +39,12 @@ type Options struct {
 	Dir string
 	// Accounts is the number of accounts in the state; 0 means the case's default.
 	Accounts int
-	// Rate is the load of resync in operations per second, and Duration its length; 0 means 70,000
-	// for 10 minutes.
-	Rate     int
-	Duration time.Duration
 	// Smoke shortens all phases. Such a run shows that the harness works, and its figures mean
 	// nothing.
 	Smoke bool
-	// Apart simulates separate machines. The members that catch up in a storm or resync get only
-	// processor time that no other process wants. With up to 2,000,000 accounts, new members also
-	// get a disk in memory.
+	// Apart simulates separate machines. The members that catch up get only processor time that no
+	// other process wants. With up to 2,000,000 accounts, new members of Ballast also get a disk in
+	// memory.
 	Apart bool
 	// Keep keeps the members' directories, including logs.
 	Keep bool
@@ -82,21 +76,25 @@ func Run(ctx context.Context, name string, o Options) (*Report, error) {
 	default:
 		o.Accounts = c.accounts
 	}
-	dir, err := os.MkdirTemp(o.Dir, c.Name+"-")
-	if err != nil {
-		return nil, err
+	r := &rig{Options: o, report: &Report{Case: name, Accounts: o.Accounts, Smoke: o.Smoke}, began: time.Now()}
+	err := r.run(name, func() error { return c.run(ctx, r) })
+	r.report.Took = time.Since(r.began)
+	return r.report, err
+}
+
+// run calls measure with a new directory, and cleans up after it.
+func (r *rig) run(name string, measure func() error) (err error) {
+	if r.dir, err = os.MkdirTemp(r.Dir, name+"-"); err != nil {
+		return err
 	}
-	r := &rig{Options: o, dir: dir, report: &Report{Case: name, Accounts: o.Accounts, Smoke: o.Smoke}, began: time.Now()}
-	err = c.run(ctx, r)
+	err = measure()
 	if err != nil {
 		r.tellLogs()
 	}
 	err = errors.Join(err, r.close())
-	if o.Keep {
-		r.tell("what the members left is in %s", dir)
-	} else {
-		err = errors.Join(err, os.RemoveAll(dir))
+	if r.Keep {
+		r.tell("what the members left is in %s", r.dir)
+		return err
 	}
-	r.report.Took = time.Since(r.began)
-	return r.report, err
+	return errors.Join(err, os.RemoveAll(r.dir))
 }

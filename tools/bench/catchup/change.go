@@ -54,9 +54,14 @@ func (r *rig) creditOnce(ctx context.Context, accounts []int) error {
 	for _, i := range accounts {
 		ops = append(ops, client.NewCredit(workload.AccountID(i), 1))
 	}
+	return applyAll(ctx, r.client, ops)
+}
+
+// applyAll submits operations in one call, and fails if one of them is refused.
+func applyAll(ctx context.Context, c *client.Client, ops []*ballastv1.Operation) error {
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
-	results, err := r.client.Submit(ctx, ops...)
+	results, err := c.Submit(ctx, ops...)
 	if err != nil {
 		return err
 	}

@@ -16,20 +16,14 @@ const (
 	fewIDs = 4 << 20
 )
 
-// onePercent changes one account in a hundred while a voter is away for longer than the log lasts.
+// mostSent is how many times the size of the changed records the traffic may be.
+const mostSent = 1.2
+
+// onePercent cuts one of three voters off and changes one account in a hundred. It goes on with the
+// same accounts until the log is no longer enough for that member. Then it lets the member back and
+// counts the traffic.
 func onePercent(ctx context.Context, r *rig) error {
-	return r.difference(ctx, max(r.Accounts/100, 1), 1.2)
-}
-
-// allChanged changes every account.
-func allChanged(ctx context.Context, r *rig) error {
-	return r.difference(ctx, r.Accounts, 1.1)
-}
-
-// difference cuts one of three voters off and changes accounts. It goes on with the same accounts
-// until the log is no longer enough for that member. Then it lets the member back and counts the
-// traffic, which may be at most most times the size of the changed records.
-func (r *rig) difference(ctx context.Context, accounts int, most float64) error {
+	accounts := max(r.Accounts/100, 1)
 	if err := r.form(ctx, shape{voters: 3}); err != nil {
 		return err
 	}
@@ -77,7 +71,7 @@ func (r *rig) difference(ctx context.Context, accounts int, most float64) error 
 		return err
 	}
 	r.tell("%s is equal after %v: %v", away.Name, took, after.minus(before))
-	return r.reportDifference(away, mark, after.minus(before), accounts, most)
+	return r.reportDifference(away, mark, after.minus(before), accounts)
 }
 
 // idTable reports whether a table of the state holds operation ids.
@@ -86,9 +80,7 @@ func idTable(number string) bool {
 	return err == nil && (n == 16 || n >= 64)
 }
 
-func (r *rig) reportDifference(
-	away *testcluster.Member, mark logMark, c carried, accounts int, most float64,
-) error {
+func (r *rig) reportDifference(away *testcluster.Member, mark logMark, c carried, accounts int) error {
 	times, pages, reused, byTable, err := mark.staged(away)
 	if err != nil {
 		return err
@@ -111,7 +103,7 @@ func (r *rig) reportDifference(
 	r.report.add("asked_and_answered", wire, unitBytes)
 	r.report.add("ids", ids, unitBytes)
 	// Requests for ids count like those for records, because the wire does not distinguish them.
-	r.report.atMost("pages_and_records", (wire-ids)/changed, "times changed", most)
+	r.report.atMost("pages_and_records", (wire-ids)/changed, "times changed", mostSent)
 	r.report.add("items", items, unitBytes)
 	r.report.atMost("manifest", float64(c.install+c.manifests), unitBytes, state*0.005)
 	r.report.atLeast("from_others", float64(c.pagesOthers)/max(wire, 1), "share", 0.5)

@@ -1,6 +1,7 @@
 // Package catchup measures the cost when members of a cluster catch up. It has the cases of `make
 // bench-catchup`. Each runs real ballastd processes on loopback, with a new cluster, load and
-// faults.
+// faults. RunTails, which is `make bench-tails`, uses the same rig to measure the slowest calls
+// beside Redis.
 //
 // A case ends with a Report: rows of figures, some with a bar, and tables. All measurements
 // are made outside the processes. Latency comes from callers through the client library, traffic

@@ -19,17 +19,29 @@ const Longest = 30 * time.Minute
 // loadConfig returns the load of all cases: callers with 50 operations each, spread equally over
 // all accounts.
 func (r *rig) loadConfig(name string) workload.Config {
-	return workload.Config{
-		Name: name, Accounts: r.Accounts, Mix: workload.Mix{Credit: 1, Debit: 1, Transfer: 2},
-		Callers: 32, Operations: 50, Duration: Longest, Seed: uint64(r.clusters),
+	mix := workload.Mix{Credit: 1, Debit: 1, Transfer: 2}
+	if r.load != "" {
+		mix = workload.Mix{Credit: 1}
 	}
+	return workload.Config{
+		Name: name, Accounts: r.Accounts, Mix: mix, Callers: 32, Operations: 50, Duration: Longest, Seed: uint64(r.clusters),
+	}
+}
+
+// target returns the cluster as the target of a load.
+func (r *rig) target() workload.Target {
+	target := workload.NewClientTarget(r.client)
+	if r.load == LoadPrepaid {
+		return &prepaidTarget{Target: target}
+	}
+	return target
 }
 
 // capacity measures how many calls per second the cluster answers at full load.
 func (r *rig) capacity(ctx context.Context) (float64, error) {
 	config := r.loadConfig("capacity")
 	config.Warmup, config.Duration = r.scaled(2*time.Second), max(r.scaled(8*time.Second), time.Second)
-	result, err := workload.Run(ctx, config, workload.NewClientTarget(r.client))
+	result, err := workload.Run(ctx, config, r.target())
 	if err != nil {
 		return 0, err
 	}
@@ -59,7 +71,7 @@ func (r *rig) steady(ctx context.Context, title string, calls float64) *load {
 	}
 	l := &load{timeline: newTimeline(title), stopped: make(chan struct{}), done: make(chan struct{})}
 	l.witness = newWitness(ctx, r.client, r.Accounts)
-	target := workload.NewClientTarget(r.client)
+	target := r.target()
 	go func() {
 		defer close(l.done)
 		l.result, l.err = workload.Observe(ctx, config, target, l.stopped, l.timeline.add)

@@ -30,6 +30,10 @@ func (r *rig) writePastSnapshot(ctx context.Context, m *testcluster.Member) erro
 	l := r.steady(ctx, "writing past the snapshot, full load", 0)
 	r.report.Timelines = append(r.report.Timelines, l.timeline)
 	l.timeline.begin("writing")
+	settings := upkeep.Default()
+	if r.Smoke {
+		settings.SnapshotMinLogBytes = 256 << 10
+	}
 	writing, cancel := context.WithTimeout(ctx, 5*time.Minute)
 	defer cancel()
 	err = testcluster.Until(writing, "the next snapshot would be due", func(ctx context.Context) error {
@@ -37,7 +41,7 @@ func (r *rig) writePastSnapshot(ctx context.Context, m *testcluster.Member) erro
 		// Under this load nearly every page changes, so the next snapshot writes as much as the
 		// last one contains.
 		w := fsm.SnapshotStats{LogBytes: s.GetLog().GetBytes(), SnapshotBytes: s.GetSnapshot().GetBytes()}
-		if err == nil && marks.Due(w, upkeep.Default(), 0) == marks.NotDue {
+		if err == nil && marks.Due(w, settings, 0) == marks.NotDue {
 			err = fmt.Errorf("the log weighs %d bytes, the snapshot %d", w.LogBytes, w.SnapshotBytes)
 		}
 		return err

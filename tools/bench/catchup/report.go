@@ -41,6 +41,16 @@ func (r *Report) add(name string, value float64, unit string) *workload.Row {
 	return &r.Rows[len(r.Rows)-1]
 }
 
+// value returns the figure of a row; 0 if there is none.
+func (r *Report) value(name string) float64 {
+	for _, row := range r.Rows {
+		if row.Name == r.Case+"/"+name {
+			return row.Value
+		}
+	}
+	return 0
+}
+
 // atMost adds a figure that must not exceed bar.
 func (r *Report) atMost(name string, value float64, unit string, bar float64) {
 	row := r.add(name, value, unit)
@@ -106,14 +116,19 @@ func (r *Report) WriteSeconds(w io.Writer) error {
 
 // size returns the number of accounts, and says if the figures mean nothing.
 func (r *Report) size() string {
-	digits := fmt.Sprint(r.Accounts)
+	if r.Smoke {
+		return grouped(r.Accounts) + " accounts (smoke: the figures mean nothing)"
+	}
+	return grouped(r.Accounts) + " accounts"
+}
+
+// grouped formats a number with commas between thousands.
+func grouped(n int) string {
+	digits := fmt.Sprint(n)
 	for i := len(digits) - 3; i > 0; i -= 3 {
 		digits = digits[:i] + "," + digits[i:]
 	}
-	if r.Smoke {
-		return digits + " accounts (smoke: the figures mean nothing)"
-	}
-	return digits + " accounts"
+	return digits
 }
 
 // WriteText writes the report for people.

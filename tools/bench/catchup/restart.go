@@ -25,31 +25,7 @@ func restart(ctx context.Context, r *rig) error {
 		return err
 	}
 	r.report.add("memory_before", float64(full.Resident), unitBytes)
-	if err := r.writePastSnapshot(ctx, m); err != nil {
-		return err
-	}
-	if err := m.Stop(ctx); err != nil {
-		return err
-	}
-	r.report.add("packs", float64(sizeOf(m, "snapshots", ".pack")), unitBytes)
-	r.report.add("log", float64(sizeOf(m, "raft", "")), unitBytes)
-	r.report.add("journal", float64(sizeOf(m, "journal", "")), unitBytes)
-
-	said, began := r.markLogs(), time.Now()
-	if err := m.Start(); err != nil {
-		return err
-	}
-	err = testcluster.Until(ctx, "an account is read", func(ctx context.Context) error {
-		ctx, cancel := context.WithTimeout(ctx, time.Second)
-		defer cancel()
-		_, err := r.client.Account(ctx, workload.AccountID(r.Accounts-1))
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	r.report.add("serving", time.Since(began).Seconds(), unitSeconds)
-	if err := r.startRows(m, said); err != nil {
+	if err := r.restartAlone(ctx, m); err != nil {
 		return err
 	}
 	if err := r.memoryRows(m, "at_once"); err != nil {
@@ -68,6 +44,36 @@ func restart(ctx context.Context, r *rig) error {
 	}
 	r.report.add("capacity", rate*float64(r.loadConfig("").Operations), workload.UnitThroughput)
 	return r.memoryRows(m, "after_load")
+}
+
+// restartAlone restarts the only member of a cluster just before its next snapshot is due, and
+// reports how long it takes until it serves.
+func (r *rig) restartAlone(ctx context.Context, m *testcluster.Member) error {
+	if err := r.writePastSnapshot(ctx, m); err != nil {
+		return err
+	}
+	if err := m.Stop(ctx); err != nil {
+		return err
+	}
+	r.report.add("packs", float64(sizeOf(m, "snapshots", ".pack")), unitBytes)
+	r.report.add("log", float64(sizeOf(m, "raft", "")), unitBytes)
+	r.report.add("journal", float64(sizeOf(m, "journal", "")), unitBytes)
+
+	said, began := r.markLogs(), time.Now()
+	if err := m.Start(); err != nil {
+		return err
+	}
+	err := testcluster.Until(ctx, "an account is read", func(ctx context.Context) error {
+		ctx, cancel := context.WithTimeout(ctx, time.Second)
+		defer cancel()
+		_, err := r.client.Account(ctx, workload.AccountID(r.Accounts-1))
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	r.report.add("serving", time.Since(began).Seconds(), unitSeconds)
+	return r.startRows(m, said)
 }
 
 // memoryRows reports a member's memory.

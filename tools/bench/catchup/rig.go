@@ -1,7 +1,6 @@
 package catchup
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,6 +31,10 @@ type rig struct {
 	dir    string
 	report *Report
 	began  time.Time
+	// program is the members' ballastd; empty means one that is built with faults.
+	program string
+	// load is LoadCredits or LoadPrepaid; empty means a mix of credits, debits and transfers.
+	load string
 
 	clusters int // made so far
 	cluster  *testcluster.Cluster
@@ -44,8 +47,8 @@ type shape struct {
 	voters, nonVoters int
 	// idle members have a data directory and a process, but have not joined.
 	idle int
-	// ids configures how many operation ids members remember; nil means as many as fit idBudget.
-	ids *ballastv1.Settings
+	// allIDs leaves the memory for operation ids at its default, instead of idBudget.
+	allIDs bool
 }
 
 func (r *rig) tell(format string, args ...any) {
@@ -62,16 +65,15 @@ func (r *rig) scaled(d time.Duration) time.Duration {
 	return d
 }
 
-// idBudget applies to all cases except those that count bytes. It is enough for callers that retry
-// for seconds.
+// idBudget limits operation ids, so that most of the state is accounts. It is enough for callers
+// that retry for seconds.
 const idBudget = 64 << 20
 
 // seedAbove is the number of accounts above which they are made on one member, and the others get
 // its snapshot. Two processors would be too slow to make them on six members.
 const seedAbove = 2_000_000
 
-// form replaces the last cluster with a new one, with a client and accounts. Operation ids are
-// limited to idBudget, so that most of the state is accounts.
+// form replaces the last cluster with a new one, with a client and accounts.
 func (r *rig) form(ctx context.Context, s shape) error {
 	if err := r.close(); err != nil {
 		return err
@@ -82,11 +84,11 @@ func (r *rig) form(ctx context.Context, s shape) error {
 	}
 	r.clusters++
 	options := testcluster.Options{
-		Tuned: !r.Smoke, Members: s.voters + s.nonVoters + s.idle, NonVoters: s.nonVoters, Idle: s.idle,
+		Program: r.program, Tuned: !r.Smoke, Members: s.voters + s.nonVoters + s.idle, NonVoters: s.nonVoters, Idle: s.idle,
 		Dir: filepath.Join(r.dir, fmt.Sprintf("cluster-%d", r.clusters)), Config: map[string]string{"log_level": level},
 	}
-	options.Env = childproc.Share(options.Members)
-	seed := r.Accounts > seedAbove && options.Members > 1
+	options.Env = childproc.Share(s.voters + s.nonVoters)
+	seed := r.Accounts > seedAbove && s.voters+s.nonVoters > 1
 	if seed {
 		options.NonVoters, options.Idle = 0, options.Members-1
 	}
@@ -105,19 +107,25 @@ func (r *rig) form(ctx context.Context, s shape) error {
 	if err != nil {
 		return err
 	}
-	if err := r.prepare(ctx, s.ids); err != nil || !seed {
+	if !s.allIDs {
+		if err := r.set(ctx, smallIDs(idBudget)); err != nil {
+			return err
+		}
+	}
+	if err := r.prepare(ctx); err != nil || !seed {
 		return err
 	}
 	return r.sow(ctx, s)
 }
 
 // prepare makes the accounts.
-func (r *rig) prepare(ctx context.Context, ids *ballastv1.Settings) error {
-	if err := r.set(ctx, cmp.Or(ids, smallIDs(idBudget))); err != nil {
-		return err
+func (r *rig) prepare(ctx context.Context) error {
+	prepare := workload.Prepare
+	if r.load == LoadPrepaid {
+		prepare = preparePrepaid
 	}
 	began := time.Now()
-	if err := workload.Prepare(ctx, r.client, r.Accounts); err != nil {
+	if err := prepare(ctx, r.client, r.Accounts); err != nil {
 		return err
 	}
 	took := time.Since(began)

@@ -145,18 +145,7 @@ func (r *rig) snapshotOnce(ctx context.Context) error {
 	if err := r.snapshotsAre(ctx, rare); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, 3*time.Minute)
-	defer cancel()
-	asked, err := r.askSnapshot(ctx)
-	if err != nil {
-		return err
-	}
-	for _, m := range r.cluster.Members {
-		if err := r.hasSnapshot(ctx, m, asked); err != nil {
-			return err
-		}
-	}
-	return nil
+	return r.snapshotNow(ctx)
 }
 
 // askSnapshot asks the leader for a snapshot, and returns an index that it reaches at least. It

@@ -143,6 +143,20 @@ func (r *rig) oneStorm(ctx context.Context, plan stormPlan, like *stormOutcome) 
 // from the others, they do so again.
 func (r *rig) dismiss(ctx context.Context, members ...*testcluster.Member) error {
 	for _, m := range members {
+		if err := r.remove(ctx, m); err != nil {
+			return err
+		}
+		if err := m.Start(); err != nil {
+			return err
+		}
+	}
+	return r.setApart(members...)
+}
+
+// remove removes members from the cluster, kills them and empties their disks.
+func (r *rig) remove(ctx context.Context, members ...*testcluster.Member) error {
+	for _, m := range members {
+		m.ExpectRemoval()
 		if _, err := r.client.Operator().RemoveMember(ctx, m.Name, true); err != nil {
 			return err
 		}
@@ -152,11 +166,8 @@ func (r *rig) dismiss(ctx context.Context, members ...*testcluster.Member) error
 		if err := r.emptyDisk(ctx, m); err != nil {
 			return err
 		}
-		if err := m.Start(); err != nil {
-			return err
-		}
 	}
-	return r.setApart(members...)
+	return nil
 }
 
 // voterBut returns a voter other than the given one.

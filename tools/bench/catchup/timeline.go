@@ -107,7 +107,7 @@ func (t *Timeline) endPhase(now time.Duration) {
 // summary summarises the calls that were meant to start within some whole seconds.
 type summary struct {
 	calls, operations, failed int
-	mean, p50, p99, longest   time.Duration
+	p50, p99, longest         time.Duration
 }
 
 // of summarises a phase. It covers the seconds that are completely in the phase, or for a phase
@@ -157,11 +157,6 @@ func summarise(seconds []second) (s summary) {
 		return s
 	}
 	slices.Sort(took)
-	sum := time.Duration(0)
-	for _, d := range took {
-		sum += d
-	}
-	s.mean = sum / time.Duration(s.calls)
 	s.p50, s.p99, s.longest = quantile(took, 50), quantile(took, 99), took[len(took)-1]
 	return s
 }

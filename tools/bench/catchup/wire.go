@@ -43,8 +43,6 @@ func (c carried) minus(d carried) carried {
 	}
 }
 
-func (c carried) plus(d carried) carried { return c.minus(carried{}.minus(d)) }
-
 // pages returns the pages from all members.
 func (c carried) pages() int64 { return c.pagesLeader + c.pagesOthers }
 

@@ -18,8 +18,6 @@ type Ballast struct {
 	Program string
 	// Port is the first of its ports, see ballast dev.
 	Port int
-	// Small gives it a tenth of the accounts, and the target name ballast-small.
-	Small bool
 
 	cluster *devcluster.Cluster
 	unary   *workload.UnaryTarget
@@ -30,13 +28,8 @@ type Ballast struct {
 	http    *http.Client
 }
 
-// Name returns ballast or ballast-small.
-func (b *Ballast) Name() string {
-	if b.Small {
-		return OursSmall
-	}
-	return Ours
-}
+// Name returns ballast.
+func (*Ballast) Name() string { return Ours }
 
 // Start starts the members and waits for a leader.
 func (b *Ballast) Start(ctx context.Context, env Env) (err error) {
@@ -70,9 +63,6 @@ func (b *Ballast) Settings() []string {
 
 // Prepare makes accounts whose floor is far below zero.
 func (b *Ballast) Prepare(ctx context.Context, accounts int) error {
-	if b.Small {
-		accounts = max(accounts/smallShare, 1)
-	}
 	return workload.Prepare(ctx, b.cluster.Client(), accounts)
 }
 
@@ -114,15 +104,9 @@ func (b *Ballast) PIDs() []int {
 func (b *Ballast) Targets() []Target {
 	promise := "idempotent by operation id; on the disks of two of three"
 	if b.cluster == nil { // only the names are needed
-		if b.Small {
-			return []Target{{Name: OursSmall, Share: smallShare}}
-		}
 		return []Target{{Name: Ours}, {Name: OursUnary}, {Name: OursRedis}, {Name: OursHTTP}}
 	}
 	library := workload.NewClientTarget(b.cluster.Client())
-	if b.Small {
-		return []Target{{Name: OursSmall, Promise: promise, Target: library, Share: smallShare}}
-	}
 	targets := []Target{
 		{Name: Ours, Promise: promise + "; client library", Target: library},
 		{Name: OursUnary, Promise: promise + "; a unary gRPC call each", Target: b.unary},

@@ -83,11 +83,11 @@ func unitOf(figure string) string {
 	return "count"
 }
 
-// Find returns the named cases. Without names, it returns all except those that take long.
+// Find returns the named cases. Without names, it returns all.
 func Find(names []string) ([]Case, error) {
 	var found []Case
 	for _, c := range Cases() {
-		if slices.Contains(names, c.Name()) || len(names) == 0 && !c.long() {
+		if slices.Contains(names, c.Name()) || len(names) == 0 {
 			found = append(found, c)
 		}
 	}
@@ -98,9 +98,6 @@ func Find(names []string) ([]Case, error) {
 	}
 	return found, nil
 }
-
-// long reports whether a case runs only if it is named.
-func (c Case) long() bool { return c.Workload.Accounts > million || c.Workload.Duration > time.Minute }
 
 // scale applies the user's values, if they are not 0.
 func (c Case) scale(accounts int, warmup, duration time.Duration, rounds int) Case {

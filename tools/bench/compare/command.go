@@ -31,9 +31,6 @@ type flags struct {
 	enforce      bool
 }
 
-// smallPort is the distance between the ports of the cluster and those of the small one.
-const smallPort = 100
-
 // Command returns `compare [CASE...]`. A *Failure is an error of the work, and any other error is
 // one of usage.
 func (f Front) Command() *cobra.Command {
@@ -46,7 +43,7 @@ func (f Front) Command() *cobra.Command {
 		Use:   "compare [CASE...]",
 		Short: "Measure Ballast beside raft alone and its peers, in turns",
 		Long: "Starts a cluster of ballastd processes, raft alone and, by make bench-peers, the peers that are installed,\n" +
-			"fills them, and lets them take turns at each case, round after round. Without names all cases run but steady and ten-million.\n\n" +
+			"fills them, and lets them take turns at each case, round after round. Without names all cases run.\n\n" +
 			list.String() +
 			"\nPrints a table; leaves rows.json, table.txt and the latency distributions in the directory that --out names.",
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, args, &o) },
@@ -113,8 +110,7 @@ func (f Front) compare(cmd *cobra.Command, cases []Case, o *flags) (err error) {
 		fmt.Fprintf(f.Err, "%6.1fs  %s\n", time.Since(began).Seconds(), line)
 	}
 	logger := hclog.New(&hclog.LoggerOptions{Level: hclog.Error, Output: f.Err})
-	systems := append([]System{&Ballast{Program: program, Port: o.port}, &Ballast{Program: program, Port: o.port + smallPort, Small: true}},
-		InProcess(logger)...)
+	systems := append([]System{&Ballast{Program: program, Port: o.port}}, InProcess(logger)...)
 	report, err := Run(cmd.Context(), cases, append(systems, f.Peers...), o.options)
 	write := report.WriteText
 	if o.asJSON {

@@ -275,7 +275,7 @@ func TestCases(t *testing.T) {
 	if _, err := Find([]string{"none"}); err == nil {
 		t.Error("an unknown case was found")
 	}
-	if found, err := Find(nil); err != nil || slices.ContainsFunc(found, Case.long) || len(found) == 0 {
+	if found, err := Find(nil); err != nil || len(found) != len(Cases()) {
 		t.Errorf("%d cases by default, %v", len(found), err)
 	}
 }

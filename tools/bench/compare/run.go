@@ -154,7 +154,6 @@ func (b *bench) measure(ctx context.Context, c Case) error {
 			}
 			config := c.Workload
 			config.Seed = uint64(round + 1)
-			config.Accounts = max(config.Accounts/max(target.Share, 1), 2)
 			profiles := ""
 			if i := slices.Index(c.Targets, name); i == 0 && round == c.Rounds-1 {
 				profiles = b.options.Profiles

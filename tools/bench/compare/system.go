@@ -52,8 +52,6 @@ type Target struct {
 	Name string
 	// Promise describes in a few words what a call guarantees.
 	Promise string
-	// Share n limits the target to 1/n of a workload's accounts; 0 means all.
-	Share int
 	workload.Target
 	// Load makes the calls of a workload with another program, in place of Target. It may be nil.
 	Load func(context.Context, workload.Config) (workload.Result, error)

@@ -74,15 +74,8 @@ func (r *Report) WriteText(w io.Writer) error {
 
 func (o *outcome) conditions() string {
 	w := o.c.Workload
-	text := fmt.Sprintf("%d accounts, %d callers, %d a call, %d rounds of %v after %v each", w.Accounts, w.Callers, w.Operations,
+	return fmt.Sprintf("%d accounts, %d callers, %d a call, %d rounds of %v after %v each", w.Accounts, w.Callers, w.Operations,
 		o.c.Rounds, w.Duration, w.Warmup)
-	if w.ZipfS > 0 {
-		text += fmt.Sprintf(", Zipf s %v", w.ZipfS)
-	}
-	if w.Rate > 0 {
-		text += fmt.Sprintf(", open loop of %v calls a second", w.Rate)
-	}
-	return text
 }
 
 func tableHead() []string {

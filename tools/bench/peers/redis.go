@@ -4,23 +4,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strconv"
-	"strings"
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/ballastdb/ballast/admin/workload"
-	"github.com/ballastdb/ballast/internal/childproc"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/tools/bench/compare"
+	"github.com/ballastdb/ballast/tools/bench/redisnode"
 )
 
-// redisPeer is a Redis master with two replicas. Every write is in an AOF that is fsynced before
-// the answer, and the caller waits until one replica has it (WAIT 1). Redis 7.0 counts a replica
-// that has received the write. With the same AOF setting, a replica's fsync comes before its
-// acknowledgement, in the same turn of its event loop.
+// redisPeer is a Redis master with two replicas.
 type redisPeer struct {
 	processes
 	program string
@@ -31,15 +25,12 @@ type redisPeer struct {
 // Name returns the peer's name.
 func (*redisPeer) Name() string { return "redis" }
 
-const (
-	redisConnections = 256
-	waitMillis       = 10_000
-	idSeconds        = 7 * 24 * 3600 // how long an operation id is remembered: Ballast's default
-)
+// idSeconds is how long an operation id is remembered: Ballast's default.
+const idSeconds = 7 * 24 * 3600
 
 // Start starts all three servers and waits until both replicas are in step.
 func (p *redisPeer) Start(ctx context.Context, env compare.Env) (err error) {
-	if p.program, err = find("redis-server"); err != nil {
+	if p.program, err = find(redisnode.Program); err != nil {
 		return err
 	}
 	found, err := ports(members)
@@ -47,46 +38,25 @@ func (p *redisPeer) Start(ctx context.Context, env compare.Env) (err error) {
 		return err
 	}
 	for i, port := range found {
-		dir := filepath.Join(env.Dir, fmt.Sprintf("node-%d", i+1))
-		if err := os.MkdirAll(dir, 0o700); err != nil {
-			return err
-		}
 		master := 0
 		if i > 0 {
 			master = found[0]
 		}
-		config := filepath.Join(dir, "redis.conf")
-		if err := os.WriteFile(config, []byte(redisConfig(dir, port, master)), 0o600); err != nil {
+		spec, err := redisnode.Configure(p.program, filepath.Join(env.Dir, fmt.Sprintf("node-%d", i+1)), port, master)
+		if err != nil {
 			return err
 		}
-		if err := p.start(childproc.Spec{Path: p.program, Args: []string{config}, LogFile: filepath.Join(dir, "log")}); err != nil {
+		if err := p.start(spec); err != nil {
 			return err
 		}
-		p.nodes = append(p.nodes, redis.NewClient(&redis.Options{
-			Addr: fmt.Sprintf("127.0.0.1:%d", port), PoolSize: redisConnections, MaxRetries: -1, ReadTimeout: callTimeout, DisableIdentity: true,
-			ContextTimeoutEnabled: true,
-		}))
+		p.nodes = append(p.nodes, redisnode.NewClient(port))
 	}
-	if err := p.await(ctx, "redis and its replicas", p.settled); err != nil {
+	settled := func(ctx context.Context) error { return redisnode.Settled(ctx, p.nodes) }
+	if err := p.await(ctx, "redis and its replicas", settled); err != nil {
 		return err
 	}
-	p.version = info(ctx, p.nodes[0], "server")["redis_version"]
+	p.version = redisnode.Info(ctx, p.nodes[0], "server")["redis_version"]
 	return nil
-}
-
-func redisConfig(dir string, port, master int) string {
-	lines := []string{
-		"bind 127.0.0.1", fmt.Sprintf("port %d", port), "dir " + dir, "daemonize no",
-		"appendonly yes", "appendfsync always", "no-appendfsync-on-rewrite no", `save ""`,
-		"repl-diskless-sync yes", "repl-diskless-sync-delay 0", "replica-read-only yes",
-		// Otherwise a master would wait for replicas, which end at the same time, and a replica
-		// that writes its first AOF would never end.
-		"shutdown-on-sigterm nosave now force",
-	}
-	if master != 0 {
-		lines = append(lines, fmt.Sprintf("replicaof 127.0.0.1 %d", master))
-	}
-	return strings.Join(lines, "\n") + "\n"
 }
 
 // Settings returns the settings that matter.
@@ -94,7 +64,7 @@ func (p *redisPeer) Settings() []string {
 	return []string{
 		"Redis " + p.version + ", a master and two replicas; reads that must be fresh from the master, stale ones from a replica",
 		`appendonly yes, appendfsync always, save "", repl-diskless-sync-delay 0; all else as by default`,
-		"every call is one pipeline that ends in WAIT 1 10000, which must answer at least 1; up to 256 connections",
+		"every call is one pipeline that ends in WAIT 1, which must answer at least 1; up to 256 connections",
 		"redis-incrby: INCRBY, in MULTI for a transfer; no idempotency, no floor",
 		"redis-script: a Lua script checks id and floor, changes the balances and keeps the answer by id for 7 days",
 	}
@@ -106,61 +76,13 @@ func (p *redisPeer) Verify(ctx context.Context) error {
 	if err := p.alive(); err != nil {
 		return err
 	}
-	for i, node := range p.nodes {
-		fsync, err := node.ConfigGet(ctx, "appendfsync").Result()
-		if err != nil {
-			return err
-		}
-		aof := info(ctx, node, "persistence")
-		if fsync["appendfsync"] != "always" || aof["aof_enabled"] != "1" || aof["aof_last_write_status"] != "ok" {
-			return fmt.Errorf("node %d: appendfsync %q, aof_enabled %q, aof_last_write_status %q; expected always, 1, ok",
-				i+1, fsync["appendfsync"], aof["aof_enabled"], aof["aof_last_write_status"])
-		}
-	}
-	replication := info(ctx, p.nodes[0], "replication")
-	for i := range members - 1 {
-		if line := replication[fmt.Sprintf("slave%d", i)]; !strings.Contains(line, "state=online") {
-			return fmt.Errorf("replica %d of the master is %q, expected one that is online", i, line)
-		}
-	}
-	return nil
-}
-
-// settled is Verify, and also requires that every AOF starts with the whole state. Before that, a
-// replica could not start from its disk, and does not stop gracefully either.
-func (p *redisPeer) settled(ctx context.Context) error {
-	for i, node := range p.nodes {
-		aof := info(ctx, node, "persistence")
-		if aof["aof_rewrite_in_progress"] != "0" || aof["aof_rewrite_scheduled"] != "0" || aof["loading"] != "0" {
-			return fmt.Errorf("node %d is still writing or reading its first AOF", i+1)
-		}
-	}
-	return p.Verify(ctx)
-}
-
-// info returns a section of INFO; empty if it is not available.
-func info(ctx context.Context, node *redis.Client, section string) map[string]string {
-	fields := map[string]string{}
-	text, _ := node.Info(ctx, section).Result()
-	for line := range strings.Lines(text) {
-		if name, value, ok := strings.Cut(strings.TrimSpace(line), ":"); ok {
-			fields[name] = value
-		}
-	}
-	return fields
+	return redisnode.Verify(ctx, p.nodes)
 }
 
 // Prepare gives every account a balance of 0.
 func (p *redisPeer) Prepare(ctx context.Context, accounts int) error {
-	const batch = 1000
-	for first := 0; first < accounts; first += batch {
-		var pairs []any
-		for i := first; i < min(first+batch, accounts); i++ {
-			pairs = append(pairs, workload.AccountID(i), 0)
-		}
-		if err := p.nodes[0].MSet(ctx, pairs...).Err(); err != nil {
-			return err
-		}
+	if err := redisnode.Fill(ctx, p.nodes[0], accounts); err != nil {
+		return err
 	}
 	return p.nodes[0].Wait(ctx, members-1, stopPatience).Err()
 }
@@ -183,21 +105,6 @@ func (p *redisPeer) Stop() error {
 		errs = append(errs, node.Close())
 	}
 	return errors.Join(append(errs, p.stop())...)
-}
-
-// waited runs a pipeline followed by WAIT, and returns an error if no replica has the changes.
-func (p *redisPeer) waited(ctx context.Context, pipe redis.Pipeliner) error {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	wait := pipe.Do(ctx, "WAIT", 1, waitMillis)
-	if _, err := pipe.Exec(ctx); err != nil {
-		return err
-	}
-	replicas, err := wait.Int()
-	if err == nil && replicas < 1 {
-		err = fmt.Errorf("WAIT answers that %d replicas have the write, expected at least 1", replicas)
-	}
-	return err
 }
 
 // redisIncr adds to balances.
@@ -225,7 +132,7 @@ func (t redisIncr) Submit(ctx context.Context, ops []*ballastv1.Operation) (int,
 		}
 		pipe.IncrBy(ctx, account, amount)
 	}
-	return 0, t.p.waited(ctx, pipe)
+	return 0, redisnode.Exec(ctx, pipe)
 }
 
 // Read reads balances, from the master unless stale is set.
@@ -284,7 +191,7 @@ func (t *redisScript) Submit(ctx context.Context, ops []*ballastv1.Operation) (r
 	for i, c := range changes {
 		answers[i] = t.script.EvalSha(ctx, pipe, []string{"id:" + c.id, c.from, c.to}, c.amount, strconv.FormatInt(lowest, 10), idSeconds)
 	}
-	err = t.p.waited(ctx, pipe)
+	err = redisnode.Exec(ctx, pipe)
 	if err != nil && redis.HasErrorPrefix(err, "NOSCRIPT") {
 		if err := t.script.Load(ctx, t.p.nodes[0]).Err(); err != nil {
 			return 0, err

@@ -10,6 +10,7 @@ import (
 	"io"
 	"path/filepath"
 	"sync/atomic"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -46,7 +47,7 @@ func Start(ctx context.Context, dir string, options testcluster.Options, out io.
 		err = c.members.Form(ctx)
 	}
 	if err == nil {
-		c.client, err = client.New(c.members.Endpoints())
+		c.client, err = client.New(c.members.Endpoints(), client.WithTimeout(10*time.Minute)) // a busy machine is no failure
 	}
 	if err == nil {
 		_, err = c.client.CreateLedger(ctx, ledger, "USD", 2)

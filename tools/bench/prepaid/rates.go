@@ -38,8 +38,13 @@ func (c *Cluster) Rates(ctx context.Context, keys, rounds int, turn time.Duratio
 			return err
 		}
 	}
+	onPlans := names("key", len(plain))
+	if err := c.openPlans(ctx, onPlans); err != nil {
+		return err
+	}
 	for _, pair := range []comparison{
 		{"hold and capture with three grants, beside none", workload{granted, c.holdAndCapture}, workload{plain, c.holdAndCapture}},
+		{"hold and capture through a key on a plan, beside plain ones", workload{onPlans, c.holdAndCapture}, workload{plain, c.holdAndCapture}},
 		{"debit through three levels with a cap on each, beside a plain one", workload{few, c.debit}, workload{plain, c.debit}},
 		{"debit in the large organisation, beside one of ten keys", workload{many, c.debit}, workload{few, c.debit}},
 	} {
@@ -76,6 +81,23 @@ func (c *Cluster) openCustomers(ctx context.Context, plain, granted []string) er
 	})
 }
 
+// openPlans gives each key an account of its own, with three allowances and two caps for codes.
+func (c *Cluster) openPlans(ctx context.Context, keys []string) error {
+	return c.load(ctx, len(keys), func(i int) []*ballastv1.Operation {
+		account := keys[i] + "-owner"
+		ops := []*ballastv1.Operation{client.NewCreateAccount(account, ledger, client.Limits{}), client.NewCreateChildAccount(keys[i], account)}
+		for _, code := range []string{"1", "2", "3"} {
+			monthly := client.Allowance{Amount: 1 << 30, Every: client.Month}
+			ops = append(ops, client.NewSetAllowance(account, monthly, client.WithAllowanceName("for-"+code), client.WithOnly(code)))
+		}
+		for _, code := range []string{"1", "2"} {
+			caps := client.Caps{Calendar: []client.CalendarCap{{Period: client.Month, Limit: plenty}}, Only: []string{code}}
+			ops = append(ops, client.NewSetCaps(account, caps))
+		}
+		return ops
+	})
+}
+
 // openOrganisation opens a root, one team and its keys, each with a cap.
 func (c *Cluster) openOrganisation(ctx context.Context, root string, keys []string) error {
 	capped := func(account *ballastv1.CreateAccount) []*ballastv1.Operation {
@@ -103,7 +125,7 @@ func (c *Cluster) debit(ctx context.Context, account string) error {
 func (c *Cluster) holdAndCapture(ctx context.Context, account string) error {
 	id := c.client.NewID()
 	if err := c.submit(ctx, []*ballastv1.Operation{
-		client.NewHold(account, 10, client.HoldTerms{Timeout: time.Hour}, client.WithID(id)),
+		client.NewHold(account, 10, client.HoldTerms{Timeout: time.Hour}, client.WithID(id), client.WithCode(1+rand.Uint32N(2))),
 	}); err != nil {
 		return err
 	}

@@ -41,17 +41,13 @@ func (c *Cluster) Reports(ctx context.Context, accounts, entries, rounds int) er
 	if err != nil {
 		return err
 	}
-	month := &ballastv1.Period{From: reportMonth.UnixNano(), Until: reportMonth.AddDate(0, 1, 0).UnixNano(), Timezone: "UTC"}
-	var used int64
-	for day := 1; day <= reportDays && err == nil; day++ {
-		var today int64
-		if today, err = c.fillDay(ctx, ids, entries/reportDays); err == nil {
-			_, err = c.client.AdvanceClock(ctx, 24*time.Hour)
-		}
-		if used += today; err == nil && (day == reportDays/3 || day == reportDays) {
-			err = c.reportMemory(ctx, month, used)
-		}
-	}
+	month := wholeMonth()
+	used, err := c.fillMonth(ctx, ids, entries, func(used int64) error {
+		return c.memoryOf("a report", func() (*ballastv1.ReportHead, error) {
+			head, _, err := c.report(ctx, month, used)
+			return head, err
+		})
+	})
 	if err == nil {
 		err = c.measureUsage(ctx, month)
 	}
@@ -59,6 +55,25 @@ func (c *Cluster) Reports(ctx context.Context, accounts, entries, rounds int) er
 		return err
 	}
 	return c.compareWithExport(ctx, month, used, rounds)
+}
+
+func wholeMonth() *ballastv1.Period {
+	return &ballastv1.Period{From: reportMonth.UnixNano(), Until: reportMonth.AddDate(0, 1, 0).UnixNano(), Timezone: "UTC"}
+}
+
+// fillMonth writes about so many entries, and returns how much was used. It calls measure after a
+// third of the month, and at its end.
+func (c *Cluster) fillMonth(ctx context.Context, ids []string, entries int, measure func(used int64) error) (used int64, err error) {
+	for day := 1; day <= reportDays && err == nil; day++ {
+		var today int64
+		if today, err = c.fillDay(ctx, ids, entries/reportDays); err == nil {
+			_, err = c.client.AdvanceClock(ctx, 24*time.Hour)
+		}
+		if used += today; err == nil && (day == reportDays/3 || day == reportDays) {
+			err = measure(used)
+		}
+	}
+	return used, err
 }
 
 // fillDay writes about n entries, each of which uses 1 or holds it. A fifth of them are holds, and
@@ -99,14 +114,18 @@ func (c *Cluster) report(ctx context.Context, p *ballastv1.Period, used int64) (
 		return nil, 0, err
 	}
 	rows, err := count(r.Rows())
-	if got := r.Totals.GetSums().GetUsed(); err == nil && (got != used || r.Totals.GetCodes()[0].GetCode() == 0) {
+	if got := r.Totals.GetSums().GetUsed(); err == nil && (got != used || slices.ContainsFunc(r.Totals.GetCodes(), usedWithoutCode)) {
 		err = fmt.Errorf("the report has the totals %v, want %d used, all with a code", r.Totals.GetCodes(), used)
 	}
 	return r.Head, rows, err
 }
 
-// reportMemory prints how far the member's memory rises during a report.
-func (c *Cluster) reportMemory(ctx context.Context, p *ballastv1.Period, used int64) error {
+func usedWithoutCode(c *ballastv1.CodeSums) bool {
+	return c.GetCode() == 0 && c.GetSums().GetUsed() != 0
+}
+
+// memoryOf prints how far the member's memory rises during a report.
+func (c *Cluster) memoryOf(what string, report func() (*ballastv1.ReportHead, error)) error {
 	member := []int{c.members.Members[0].PID()}
 	before, done, peak := procstat.Resident(member), make(chan struct{}), make(chan int64)
 	go func() {
@@ -119,10 +138,9 @@ func (c *Cluster) reportMemory(ctx context.Context, p *ballastv1.Period, used in
 			}
 		}
 	}()
-	head, rows, err := c.report(ctx, p, used)
+	head, err := report()
 	close(done)
-	c.printf("a report of %d accounts and %d entries raises the member's memory by %d MiB, from %d MiB",
-		rows, head.GetSequence(), (<-peak-before)>>20, before>>20)
+	c.printf("%s of %d entries raises the member's memory by %d MiB, from %d MiB", what, head.GetSequence(), (<-peak-before)>>20, before>>20)
 	return err
 }
 
