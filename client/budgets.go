@@ -33,10 +33,13 @@ type CalendarCap struct {
 	// AlertPercent is 1 to 100: an entry is written when this share of the limit is used, once in
 	// each window. 0: no alert.
 	AlertPercent uint32
-	// Alerts are up to 4 such shares, in place of AlertPercent, or a single 0 for no alert. Without
-	// them, AlertPercent replaces only the cap's lowest share. They need cluster version 4.
-	Alerts []uint32
+	// Alerts take the place of AlertPercent. Without them, AlertPercent replaces only the cap's
+	// lowest share. They need cluster version 4. It is a pointer so that caps can be compared.
+	Alerts *Alerts
 }
+
+// Alerts are up to 4 shares of a limit in percent, or a single 0 for no alert.
+type Alerts []uint32
 
 // Caps are a list of an account's caps: at most 4, of which at most 2 are rolling.
 type Caps struct {
@@ -73,9 +76,11 @@ func NewSetCaps(account string, caps Caps, options ...OpOption) *ballastv1.Opera
 	k := op.GetSetVelocity()
 	k.Only = caps.Only
 	for _, c := range caps.Calendar {
-		k.CalendarCaps = append(k.CalendarCaps, &ballastv1.CalendarCap{
-			Period: string(c.Period), Limit: c.Limit, Timezone: c.Timezone, From: c.From, AlertPercent: c.AlertPercent, Alerts: c.Alerts,
-		})
+		one := &ballastv1.CalendarCap{Period: string(c.Period), Limit: c.Limit, Timezone: c.Timezone, From: c.From, AlertPercent: c.AlertPercent}
+		if c.Alerts != nil {
+			one.Alerts = *c.Alerts
+		}
+		k.CalendarCaps = append(k.CalendarCaps, one)
 	}
 	return build(op, options)
 }

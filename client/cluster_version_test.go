@@ -59,7 +59,7 @@ func TestPaymentsDoNotReachAnOlderLeader(t *testing.T) {
 	for field, op := range map[string]*ballastv1.Operation{
 		"add_extra":            client.NewAddExtra("a", client.Extra{Period: client.Day, Amount: 1}),
 		"set_velocity.only":    client.NewSetCaps("a", client.Caps{Only: []string{"7"}}),
-		"calendar_caps.alerts": client.NewSetCaps("a", client.Caps{Calendar: []client.CalendarCap{{Period: client.Day, Alerts: []uint32{5}}}}),
+		"calendar_caps.alerts": client.NewSetCaps("a", client.Caps{Calendar: []client.CalendarCap{{Period: client.Day, Alerts: &client.Alerts{5}}}}),
 		"payout":               client.NewPayoutAll("a"),
 		"chargeback":           client.NewChargeback(client.Dispute{Payment: "g"}),
 		"revoke_grant.amount":  client.NewRevokePart("g", 1),

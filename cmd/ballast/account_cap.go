@@ -207,7 +207,7 @@ func (f *capFlags) calendarCap(
 		}
 	}
 	// The defaults are spelled out, because the cluster would keep what --replace removes.
-	hasSeveral := len(one.Alerts) > 0
+	hasSeveral := one.Alerts != nil
 	if f.replace {
 		one = client.CalendarCap{}
 	}
@@ -222,7 +222,7 @@ func (f *capFlags) calendarCap(
 		return one, cli.Usagef("--alert %q: write up to four whole shares from 1%% to 100%%, such as 50%%,80%%, or 0 for no alert", f.alert)
 	}
 	if one.AlertPercent = levels[0]; hasSeveral || len(levels) > 1 { // a single share needs no cluster version 4
-		one.Alerts = levels
+		one.Alerts = new(client.Alerts(levels))
 	}
 	return one, nil
 }
@@ -242,10 +242,14 @@ func capsOf(list *ballastv1.CodeCaps, first *ballastv1.Entry) (caps client.Caps)
 		caps.Rolling = append(caps.Rolling, client.Cap{Window: time.Duration(c.GetWindow()), Limit: c.GetLimit()})
 	}
 	for _, c := range calendar {
-		caps.Calendar = append(caps.Calendar, client.CalendarCap{
-			Period: client.Period(c.GetPeriod()), Limit: c.GetLimit(), AlertPercent: c.GetAlertPercent(), Alerts: c.GetAlerts(),
+		one := client.CalendarCap{
+			Period: client.Period(c.GetPeriod()), Limit: c.GetLimit(), AlertPercent: c.GetAlertPercent(),
 			Timezone: cmp.Or(c.GetTimezone(), "UTC"), From: cmp.Or(c.GetFrom(), client.DefaultFrom),
-		})
+		}
+		if len(c.GetAlerts()) > 0 {
+			one.Alerts = new(client.Alerts(c.GetAlerts()))
+		}
+		caps.Calendar = append(caps.Calendar, one)
 	}
 	return caps
 }

@@ -72,7 +72,8 @@ func restrictedOrNull(units int64, e *ballastv1.Entry) pgtype.Numeric {
 // terms of an allowance with a name over those of the one without.
 func (b *batch) completePlans(e *ballastv1.Entry) {
 	if e.GetAllowance().GetName() != "" {
-		b.queue("DELETE FROM %s.allowances WHERE account = $1 AND name = '' AND last_sequence = $2", e.GetCreditAccount(), bigint(e.GetSequence()))
+		b.queue("DELETE FROM %s.allowances WHERE account = $1 AND name = '' AND last_sequence = $2",
+			e.GetCreditAccount(), bigint(e.GetSequence()))
 	}
 	b.setAllowances(e)
 	b.setGrantExtras(e)
