@@ -11,7 +11,7 @@ from ballast import Ballast
 
 def test_an_allowance_pays_for_its_code_and_then_the_wallet(client: Ballast, alice: str) -> None:
     client.set_allowance(alice, amount="20.00", every="3months", name="images", only=["31"], alerts=[80])
-    [images] = client.list_allowances(alice).allowances
+    [images] = client.list_allowances(alice)
     assert (images.allowance.name, images.allowance.only, images.credit) == ("images", ["31"], Decimal("20.00"))
     assert client.get_budget(alice, code="31").spendable == Decimal("30.00")
 
@@ -26,7 +26,7 @@ def test_an_allowance_pays_for_its_code_and_then_the_wallet(client: Ballast, ali
 
 
 def test_a_grant_waits_for_its_start(client: Ballast, alice: str) -> None:
-    start = client.get_clock().now + timedelta(days=400)
+    start = client.get_clock().time + timedelta(days=400)
     made = client.create_grant(alice, "5.00", starts_at=start, expires_in="30d", warn="7d")
     grant = client.get_grant(made.operation)
     assert (made.posted, grant.state, grant.waiting) == (Decimal("10.00"), "scheduled", Decimal("5.00"))

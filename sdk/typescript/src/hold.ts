@@ -77,8 +77,9 @@ export class OpenHold implements Hold {
   static #keepExtending(weak: WeakRef<OpenHold>, intervalMs: number): NodeJS.Timeout {
     const timer = setInterval(() => {
       const hold = weak.deref();
-      if (hold) void hold.#extend(); // extensions may overlap, so that one that hangs does not delay the next
-      else clearInterval(timer);
+      if (!hold) return clearInterval(timer);
+      // Extensions may overlap, so that one that hangs does not delay the next. They do not keep the hold either.
+      hold.#routes.extendHold(hold.id, { timeout: hold.#timeout }).catch((error: unknown) => OpenHold.#notExtended(weak, error));
     }, intervalMs);
     return timer.unref();
   }
@@ -92,15 +93,13 @@ export class OpenHold implements Hold {
     this.#timeout = timeout;
   }
 
-  async #extend(): Promise<void> {
-    try {
-      await this.#routes.extendHold(this.id, { timeout: this.#timeout });
-    } catch (error) {
-      await this.#ending; // our own capture may be what ended the hold
-      if (!(error instanceof RefusedError) || this.#ended || this.#inDoubt) return;
-      this.#end();
-      this.#lost.abort(error);
-    }
+  static async #notExtended(weak: WeakRef<OpenHold>, error: unknown): Promise<void> {
+    const hold = weak.deref();
+    if (!hold) return;
+    await hold.#ending; // our own capture may be what ended the hold
+    if (!(error instanceof RefusedError) || hold.#ended || hold.#inDoubt) return;
+    hold.#end();
+    hold.#lost.abort(error);
   }
 
   stopExtending(): void {

@@ -152,7 +152,7 @@ test("a pack is sold, used and disputed, and the cash is paid out", async () => 
 test("an allowance pays for its code, and then the wallet does", async () => {
   const account = await funded();
   await ballast.setAllowance(account, { amount: "20.00", every: "month", name: "images", only: ["31"], alerts: [80] });
-  const { allowances } = await ballast.listAllowances(account);
+  const allowances = await ballast.listAllowances(account);
   assert.deepEqual(allowances.map(({ allowance, credit }) => [allowance.name, credit]), [["images", "20.00"]]);
   await assert.rejects(ballast.debit(account, "120.01", { code: 31 }), { next_allowance_at: allowances[0].renews_at });
   const { posted, available, restricted } = await ballast.debit(account, "15.00", { code: 31 });

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { Ballast, ExceedsHoldError, HoldCapturedError, HoldVoidedError, InsufficientFundsError, UnknownOutcomeError } from "ballastdb";
@@ -104,7 +103,7 @@ test("work that can never end stops extending its hold", async (t) => {
     until(async () => {
       const before = seen.length;
       collect();
-      while (seen.length < before + 5) await sleep(5);
+      await until(() => seen.length >= before + 5);
       return seen.slice(before).every((path) => path === "/v1/holds/working/extend");
     });
   await client.hold(await funded(), "1.00", work, { id: "working", timeout: "150ms" });
