@@ -64,6 +64,9 @@ func add(
 		index, err = o.AddMember(ctx, request)
 		return err
 	})
+	if err != nil && ctx.Err() != nil {
+		return 0, fmt.Errorf("add %s: %w; run this command again, because a member that is half added never gets a vote", self.GetName(), err)
+	}
 	if err != nil {
 		return 0, fmt.Errorf("add %s: %w", self.GetName(), err)
 	}

@@ -123,7 +123,7 @@ func (w *world) tendHost(ctx context.Context, h *host, v view, leader *host) err
 		return fmt.Errorf("it has not joined: %s", status.GetState())
 	case listed.GetId() != status.GetId() && listed != nil:
 		return remove()
-	case listed == nil:
+	case listed == nil, !joins && h != leader && listed.GetOperatorAddress() == "": // a failed addition says to repeat it
 		w.say("the operator adds %s", h.name)
 		_, err := forming.Add(ctx, w.client.Operator(), h.address(operatorPort), false, forming.Silent)
 		return errors.Join(errBusy, err)

@@ -59,7 +59,7 @@ func newMembersAddCommand(a *cli.App) *cobra.Command {
 		Use:   "add HOST:PORT [--non-voter]",
 		Short: "Add a running member",
 		Long: "Add the running member at an operator address. It starts without a vote. Once it has kept up for 5 s, the leader makes" +
-			" it a voter, even if you interrupt this command.",
+			" it a voter. If this command is interrupted or times out, run it again.",
 		Example: "  ballast members add 10.0.0.4:7421",
 		Args:    cli.Args("HOST:PORT"),
 	}
