@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
-	"time"
 
 	"github.com/ballastdb/ballast/fsm/page"
 	"github.com/ballastdb/ballast/internal/vfs"
@@ -41,8 +40,7 @@ type steps struct {
 	piece uint64 // bytes written out before the next piece starts
 	// Bytes between two fsyncs, which limits what the device's own cache holds for the next one.
 	sync uint64
-	free uint64        // bytes of a file that are freed at a time
-	rest time.Duration // pause between two of these
+	free int64 // bytes of a file that are freed at a time
 	// stay is how much of the end of a pack stays in the kernel's page cache. It covers everything
 	// that snapshots usually write, for a restart and for members that catch up. Under lasting load
 	// a snapshot writes gigabytes, and getting new memory for them is slow on some virtual
@@ -51,7 +49,7 @@ type steps struct {
 }
 
 func defaultSteps() steps {
-	return steps{piece: 256 << 10, sync: 32 << 20, free: 16 << 20, rest: 20 * time.Millisecond, stay: 256 << 20}
+	return steps{piece: 256 << 10, sync: 32 << 20, free: vfs.FreeStep, stay: 256 << 20}
 }
 
 func createPack(fsys vfs.FS, path string, number uint64, by steps, pace func(int)) (*packWriter, error) {

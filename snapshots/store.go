@@ -403,3 +403,13 @@ func (s *Store) Close() error {
 	s.poisoned = true
 	return errors.Join(errs...)
 }
+
+// free removes files. If a crash leaves one half removed, no manifest names it, and opening the
+// store removes it.
+func (s *Store) free(paths []string) error {
+	var errs []error
+	for _, path := range paths {
+		errs = append(errs, vfs.Free(s.fs, path, s.steps.free))
+	}
+	return errors.Join(errs...)
+}
