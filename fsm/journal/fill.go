@@ -170,7 +170,20 @@ func (f *Filler) writeSome(entries []byte) (int, error) {
 		return 0, errors.Join(err, f.Discard())
 	}
 	s.take(&grown)
+	if err := f.writeBack(s); err != nil {
+		return 0, errors.Join(err, f.Discard())
+	}
 	return n, nil
+}
+
+// writeBack writes a file's complete pieces to the device, so that its fsync has little left to do.
+func (f *Filler) writeBack(s *segment) error {
+	for piece := f.j.piece; s.written+piece <= headerLen+s.size; s.written += piece {
+		if err := s.file.WriteBack(int64(s.written), int64(piece)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // begin makes the next file.

@@ -2,7 +2,6 @@ package journal
 
 import (
 	"fmt"
-	"math"
 	"os"
 
 	"github.com/ballastdb/ballast/internal/vfs"
@@ -41,7 +40,7 @@ func (j *Journal) writeBackPiece() (more bool, err error) {
 		return false, err
 	}
 	if past != nil {
-		j.forget(past)
+		j.forget(past, from+2*j.piece) // a piece ahead, so that the last one takes the rest
 	}
 	if err := s.file.WriteBack(int64(from), int64(j.piece)); err != nil {
 		return false, j.fail(fmt.Errorf("write the journal back: %w", err))
@@ -50,7 +49,7 @@ func (j *Journal) writeBackPiece() (more bool, err error) {
 }
 
 // nextPiece returns the oldest complete piece, or a nil s if there is none. Sync writes a segment's
-// last bytes. With the first piece of a segment, past is the segment that can leave the page cache.
+// last bytes. past is the segment that can leave the page cache meanwhile.
 func (j *Journal) nextPiece() (s *segment, from uint64, past *segment, err error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -59,7 +58,7 @@ func (j *Journal) nextPiece() (s *segment, from uint64, past *segment, err error
 		if s.file == nil || from+j.piece > headerLen+s.size {
 			continue
 		}
-		if s.written == 0 && i >= keptSegments {
+		if i >= keptSegments {
 			past = j.segments[i-keptSegments]
 		}
 		s.written = from + j.piece
@@ -68,14 +67,15 @@ func (j *Journal) nextPiece() (s *segment, from uint64, past *segment, err error
 	return nil, 0, nil, j.failed
 }
 
-// forget drops a segment from the page cache. It ignores failures: the file may be gone, and some
-// file systems keep everything in memory.
-func (j *Journal) forget(s *segment) {
+// forget drops a segment's bytes before end from the page cache. A whole segment at once would hold
+// up callers. It ignores failures: the file may be gone, and some file systems keep everything in
+// memory.
+func (j *Journal) forget(s *segment, end uint64) {
 	f, err := j.fs.OpenFile(j.path(s.first), os.O_RDONLY, 0)
 	if err != nil {
 		return
 	}
-	vfs.Forget(f, math.MaxInt64)
+	vfs.Forget(f, int64(end))
 	_ = f.Close() // it was only read
 }
 

@@ -110,6 +110,9 @@ func TestOldSegmentsLeaveTheKernelsMemory(t *testing.T) {
 		must(t, j.WriteBack())
 	}
 	for i, s := range j.segments[:len(j.segments)-1] {
+		if i == len(j.segments)-1-keptSegments {
+			continue // it is leaving, piece by piece
+		}
 		resident := cachetest.Pages(t, j.path(s.first))
 		if gone := resident <= 1; gone != (i < len(j.segments)-keptSegments) {
 			t.Errorf("segment %d of %d: %d pages of it are in memory, and one at the end may wait for a sync", i, len(j.segments), resident)

@@ -10,6 +10,7 @@ import (
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
+	"github.com/ballastdb/ballast/internal/pace"
 )
 
 const (
@@ -19,7 +20,9 @@ const (
 	// After each summary Run pauses as long as it took. If the journal grows by busyRate entries a
 	// second or more, it pauses busyPause times as long, so that writes keep the processors.
 	busyRate  = 10_000
-	busyPause = 100
+	busyPause = 25
+	// restEvery is how many entries are read between two looks at the clock.
+	restEvery = 256
 )
 
 var errNoRoom = errors.New("the disk has less than twice disk_low free: free some space")
@@ -165,7 +168,11 @@ func (v *view) summarize(first, last uint64) ([]byte, error) {
 func (v *view) eachOfCustomers(first, last uint64, do func(e *format.Entry, slot uint32) error) (link uint64, err error) {
 	var e format.Entry
 	var slots []uint32
+	var work pace.Slices
 	for sequence := first; sequence <= last; sequence++ {
+		if sequence%restEvery == 0 {
+			work.Rest()
+		}
 		if err := v.reader.Read(sequence, &e); err != nil {
 			return 0, err
 		}

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"runtime"
 	"slices"
+
+	"github.com/ballastdb/ballast/internal/vfs"
 )
 
 // Hit is an entry that may have a key. The caller must read the entry and compare the id or
@@ -180,8 +182,8 @@ func (x *Index) deleteDropped() {
 	x.dead = nil
 	x.mu.Unlock()
 	for _, r := range dead {
-		_ = r.unmap()           // it was only read
-		_ = x.fs.Remove(r.path) // if it stays, the next start finds that it is not needed
+		_ = r.unmap()                            // it was only read
+		_ = vfs.Free(x.fs, r.path, vfs.FreeStep) // if it stays, the next start finds that it is not needed
 	}
 }
 

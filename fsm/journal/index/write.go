@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/ballastdb/ballast/fsm/journal"
+	"github.com/ballastdb/ballast/internal/pace"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
@@ -45,6 +46,9 @@ type stream struct {
 	file vfs.File
 	at   int64
 	b    []byte
+	// durable means that the file will be synced. Each piece then goes to the device at once,
+	// because the raft log's fsyncs would wait for one large write.
+	durable bool
 }
 
 const streamBytes = 128 << 10
@@ -54,6 +58,9 @@ func (s *stream) flush(least int) error {
 		return nil
 	}
 	_, err := s.file.WriteAt(s.b, s.at)
+	if err == nil && s.durable {
+		err = s.file.WriteBack(s.at, int64(len(s.b)))
+	}
 	s.at += int64(len(s.b))
 	s.b = s.b[:0]
 	return err
@@ -71,8 +78,8 @@ func write(
 	r := &run{path: path, seed: seed, from: from, ends: thin(ends), shift: 64 - blocksFor(count)}
 	r.tie()
 	w := &writer{run: r, file: f}
-	w.blocks = stream{file: f, at: headerLen}
-	w.records = stream{file: f, at: int64(headerLen + r.blocks()*blockLen)}
+	w.blocks = stream{file: f, at: headerLen, durable: sync}
+	w.records = stream{file: f, at: int64(headerLen + r.blocks()*blockLen), durable: sync}
 	err = w.write(min(width, 64-r.shift), items)
 	if err == nil {
 		_, err = f.WriteAt(r.encodeHeader(), 0)
@@ -87,7 +94,9 @@ func write(
 }
 
 func (w *writer) write(width uint, items source) (err error) {
+	var work pace.Slices
 	for prefix := range uint64(1) << width {
+		work.Rest()
 		if w.items, err = items(prefix, width, w.items[:0]); err != nil {
 			return err
 		}
