@@ -85,15 +85,21 @@ func (c *Census) Check(answers []Answer) (Verdict, bool) {
 			continue
 		}
 		c.checkedBy[a.ID] = true
-		lost := a.Remembered != nil && c.opening.Contradicts(*a.Remembered)
-		if lost && c.rollback == nil && guard.On("rolled-back") {
+		if a.Remembered != nil && c.lacks(*a.Remembered) && c.rollback == nil && guard.On("rolled-back") {
 			c.rollback = &Verdict{Status: RolledBack, By: []string{Name(a.ID)}, Remembered: *a.Remembered}
+			c.findings.Forgotten = a.Remembered.Token
 		}
 	}
 	if c.rollback == nil {
 		return Verdict{}, false
 	}
 	return *c.rollback, true
+}
+
+// lacks reports whether this disk has lost something that another member remembers. An earlier
+// proof counts only while its witness repeats it, because the witness may have been the older copy.
+func (c *Census) lacks(remembered Progress) bool {
+	return c.opening.Contradicts(remembered) || remembered.Token != 0 && remembered.Token == c.findings.Forgotten
 }
 
 // MayVoteWith reports whether this member may vote for the member with this id, or ask for its

@@ -110,6 +110,26 @@ func TestOnlyALeaderWithoutAPendingChangeConfirms(t *testing.T) {
 	}
 }
 
+// An older disk can receive entries before it meets its witness. It has still forgotten its votes.
+func TestARollbackOutlastsCatchingUp(t *testing.T) {
+	answers := []Answer{remembering(Progress{Boots: 1, Token: 7, Term: 5, Applied: 90})}
+	older := New(Report{ID: idC, Progress: Progress{Boots: 2, Token: 8, Term: 5}, Last: 50}, "c:1", nil)
+	if _, rolledBack := older.Check(answers); !rolledBack {
+		t.Fatal("the older disk is not refused")
+	}
+	caughtUp := New(Report{ID: idC, Progress: Progress{Boots: 2, Token: 9, Term: 5}, Last: 100}, "c:1", nil)
+	caughtUp.Recall(older.Findings())
+	if v := caughtUp.Judge(Log{}, answers); v.Status != RolledBack || caughtUp.MayVoteWith(answers[0].ID) {
+		t.Errorf("at its next start it is %q", v.Status)
+	}
+	// The witness may have been the older copy itself. Without it, the cluster must be able to start.
+	accused := New(caughtUp.Opening(), "c:1", nil)
+	accused.Recall(older.Findings())
+	if v := accused.Judge(Log{}, []Answer{remembering(Progress{Boots: 1, Token: 6, Term: 5, Applied: 90})}); v.Refused() {
+		t.Errorf("without its witness it is %q", v.Status)
+	}
+}
+
 func TestARollbackEndsAllVoting(t *testing.T) {
 	census := c("c:1")
 	census.Check([]Answer{follower(idB, nil), inEpoch(7, follower(idA, nil))})

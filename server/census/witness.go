@@ -19,6 +19,9 @@ type Findings struct {
 	// identify its opening and its term. This member had committed its log up to Index.
 	Leader             string
 	Token, Term, Index uint64
+	// Forgotten is the token of an opening of this member that its disk was shown to lack, or 0.
+	// The disk may have caught up since, and then its numbers would not show that again.
+	Forgotten uint64
 }
 
 // Superseded reports whether the cluster was restored or recovered without this member.
@@ -76,7 +79,7 @@ func (c *Census) Review(members Members, leads bool) {
 }
 
 func (f *Findings) followAgain() {
-	*f = Findings{Epoch: f.Epoch, By: f.By, RolledBack: f.RolledBack}
+	*f = Findings{Epoch: f.Epoch, By: f.By, RolledBack: f.RolledBack, Forgotten: f.Forgotten}
 }
 
 // noteDisk records whether the disk behind a listed member's report is an older copy.

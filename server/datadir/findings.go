@@ -23,6 +23,7 @@ type Findings struct {
 	Token      uint64   `json:"token"`
 	Term       uint64   `json:"term"`
 	Index      uint64   `json:"index"`
+	Forgotten  uint64   `json:"forgotten,omitempty"`
 }
 
 func encodeFindings(f Findings) ([]byte, error) {

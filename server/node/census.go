@@ -206,6 +206,7 @@ func (n *node) takeCensus(ctx context.Context) (_ census.Status, refused bool) {
 		n.noteVerdict(verdict, log, answers)
 		return verdict.Status, false
 	}
+	n.keepFindings()
 	refusal := n.refuse(verdict, report)
 	n.Logger.Error("this member must not take part in the cluster any more; it stops", "reason", refusal)
 	n.gate.MarkCorrupt("stops, because the cluster refuses it (" + string(verdict.Status) + "); its log says what to do; " +
