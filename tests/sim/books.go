@@ -42,6 +42,9 @@ func (w *world) statement(account string) (entries []*ballastv1.Entry) {
 func (w *world) booked() map[string]uint64 {
 	numbers := map[string]uint64{}
 	for _, e := range w.statement(till) {
+		if first, twice := numbers[e.GetOperationId()]; twice {
+			w.abort("a payment is booked twice", "%s, as the entries %d and %d", e.GetOperationId(), first, e.GetSequence())
+		}
 		numbers[e.GetOperationId()] = e.GetSequence()
 	}
 	return numbers
@@ -83,7 +86,7 @@ func (w *world) checkWebhooks() {
 	entries := append(w.statement(till), w.statement(customer)...)
 	w.await("a webhook does not arrive", repairLimit, func(context.Context) error {
 		for _, e := range entries {
-			if _, arrived := w.services.received.Load(webhook.EventID(e)); !arrived {
+			if _, arrived := w.services.received.Load(delivery{webhook.EventID(e), e.GetSequence()}); !arrived {
 				return fmt.Errorf("entry %d is missing", e.GetSequence())
 			}
 		}

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"iter"
@@ -37,7 +38,7 @@ type services struct {
 	cards *topup.Simulated
 	// outage counts the faults during which the store and the receiver of webhooks fail.
 	outage atomic.Int32
-	// received has the ids of the webhooks that have arrived.
+	// received has each delivery that has arrived.
 	received sync.Map
 	archiver atomic.Pointer[archiver.Archiver]
 	// closed is set when the customer has stopped spending.
@@ -188,11 +189,18 @@ func (f shopFeed) Follow(ctx context.Context, after client.Position) iter.Seq2[*
 	return f.Watch(ctx, client.From(after), client.WithFilter(&ballastv1.WatchFilter{Ledger: shop}), client.WithHeartbeat(time.Second))
 }
 
+// delivery is a webhook's id, and the entry that its body names.
+type delivery struct {
+	id       string
+	sequence uint64
+}
+
 // ServeHTTP receives a webhook.
 func (s *services) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if s.outage.Load() > 0 {
+	var body struct{ Data struct{ Sequence uint64 } }
+	if s.outage.Load() > 0 || json.NewDecoder(r.Body).Decode(&body) != nil {
 		w.WriteHeader(http.StatusServiceUnavailable)
-	} else if _, again := s.received.LoadOrStore(r.Header.Get("Webhook-Id"), true); again {
+	} else if _, again := s.received.LoadOrStore(delivery{r.Header.Get("Webhook-Id"), body.Data.Sequence}, true); again {
 		s.w.count("a webhook sent again", 1)
 	}
 }
