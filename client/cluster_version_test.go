@@ -57,15 +57,17 @@ func TestResumeDoesNotReachAnOlderLeader(t *testing.T) {
 func TestPaymentsDoNotReachAnOlderLeader(t *testing.T) {
 	c, _, _ := startTest(t, 1, 1)
 	for field, op := range map[string]*ballastv1.Operation{
-		"add_extra":            client.NewAddExtra("a", client.Extra{Period: client.Day, Amount: 1}),
-		"set_velocity.only":    client.NewSetCaps("a", client.Caps{Only: []string{"7"}}),
-		"calendar_caps.alerts": client.NewSetCaps("a", client.Caps{Calendar: []client.CalendarCap{{Period: client.Day, Alerts: &client.Alerts{5}}}}),
-		"payout":               client.NewPayoutAll("a"),
-		"chargeback":           client.NewChargeback(client.Dispute{Payment: "g"}),
-		"revoke_grant.amount":  client.NewRevokePart("g", 1),
-		"hold.no_grants":       client.NewHold("a", 1, client.HoldTerms{}, client.WithNoGrants()),
-		"create_grant.price":   client.NewCreateGrant("a", 1, client.GrantTerms{}, client.WithPrice(1, "USD")),
-		"set_allowance.price":  client.NewSetAllowance("a", client.Allowance{Amount: 1, Every: client.Month}, client.WithPrice(0, "")),
+		"add_extra":         client.NewAddExtra("a", client.Extra{Period: client.Day, Amount: 1}),
+		"set_velocity.only": client.NewSetCaps("a", client.Caps{Only: []string{"7"}}),
+		"calendar_caps.alerts": client.NewSetCaps("a", client.Caps{
+			Calendar: []client.CalendarCap{{Period: client.Day, Alerts: &client.Alerts{5}}},
+		}),
+		"payout":              client.NewPayoutAll("a"),
+		"chargeback":          client.NewChargeback(client.Dispute{Payment: "g"}),
+		"revoke_grant.amount": client.NewRevokePart("g", 1),
+		"hold.no_grants":      client.NewHold("a", 1, client.HoldTerms{}, client.WithNoGrants()),
+		"create_grant.price":  client.NewCreateGrant("a", 1, client.GrantTerms{}, client.WithPrice(1, "USD")),
+		"set_allowance.price": client.NewSetAllowance("a", client.Allowance{Amount: 1, Every: client.Month}, client.WithPrice(0, "")),
 	} {
 		_, err := c.Submit(t.Context(), op)
 		if !errors.Is(err, client.ErrInvalid) || !strings.Contains(err.Error(), field+": this needs cluster version 4") {

@@ -64,7 +64,8 @@ func (s *State) storedGeneral(slot uint32) account {
 }
 
 // available and watched hide the account's methods, which know no grants.
-func (t *accountDraft) available() int64                  { return t.general().available() }
+func (t *accountDraft) available() int64 { return t.general().available() }
+
 func (t *accountDraft) watched(ignoresHolds uint32) int64 { return t.general().watched(ignoresHolds) }
 
 // paysFor reports whether the grant may pay for a charge with this code. Anything but a charge has

@@ -70,8 +70,10 @@ func TestSpendersAtAnyDepthInStablePages(t *testing.T) {
 		t.Errorf("the summaries were %v, and are %v", written, r.summaries())
 	}
 	for _, bad := range []*ballastv1.ListSpendersRequest{
-		{Account: "k1", PageToken: token}, {Account: "acme", PageToken: "1-2"},
-		{Account: "acme", PageToken: "ffff-2"}, {Account: "acme", PageToken: "x"},
+		{Account: "k1", PageToken: token},
+		{Account: "acme", PageToken: "1-2"},
+		{Account: "acme", PageToken: "ffff-2"},
+		{Account: "acme", PageToken: "x"},
 	} {
 		if _, err := r.spenders.ListSpenders(fakes.Context(t), bad); status.Code(err) != codes.InvalidArgument {
 			t.Errorf("%v: %v", bad, err)

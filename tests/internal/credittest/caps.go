@@ -18,7 +18,9 @@ func PlayCaps(t testing.TB, c *client.Client, check func()) {
 	image, day := []string{"image"}, client.CalendarCap{Period: client.Day, Limit: 500, Alerts: &client.Alerts{50, 100}}
 	h.do(
 		client.NewCreateAccount("ida", "usd", client.Limits{}), client.NewCreateChildAccount("ida-key", "ida"), client.NewCredit("ida", 5000),
-		client.NewSetCaps("ida", client.Caps{Calendar: []client.CalendarCap{{Period: client.Month, Limit: 2000, Alerts: &client.Alerts{20, 80}}}}),
+		client.NewSetCaps("ida", client.Caps{
+			Calendar: []client.CalendarCap{{Period: client.Month, Limit: 2000, Alerts: &client.Alerts{20, 80}}},
+		}),
 		client.NewSetCaps("ida", client.Caps{Only: image, Calendar: []client.CalendarCap{day}}),
 		client.NewSetCaps("ida-key", client.Caps{Only: []string{"22", "23"}, Calendar: []client.CalendarCap{day}}),
 		hold("drawing", "ida-key", 500, client.WithCode(21)), client.NewCaptureHold("drawing", client.Capture{}),
