@@ -19,7 +19,7 @@ var (
 	repeat    = flag.Int("repeat", 1, "how often to play each seed, unless it fails")
 	timelines = flag.String("timelines", "", "`folder` for the timelines of failures (default: print them)")
 	list      = flag.Bool("list", false, "only print the stories")
-	tell      = flag.Bool("tell", false, "show the timelines of stories that pass too")
+	tell      = flag.Bool("tell", false, "keep the timelines of stories that pass too")
 )
 
 // quickSeeds are played by `make test`. Repeat a new one often first: it must not fail by chance.
@@ -29,6 +29,9 @@ func TestStories(t *testing.T) {
 	if isChild() {
 		s := newStory(*firstSeed)
 		inhabit(t, s.seed, s.shape, func(w *world) { w.play(s.chapters) })
+	}
+	if *repeat < 1 {
+		t.Fatalf("-repeat %d would play nothing: expected at least 1", *repeat)
 	}
 	chosen := quickSeeds
 	if *seeds > 0 {
