@@ -122,7 +122,7 @@ func TestARollbackOutlastsCatchingUp(t *testing.T) {
 	if v := caughtUp.Judge(Log{}, answers); v.Status != RolledBack || caughtUp.MayVoteWith(answers[0].ID) {
 		t.Errorf("at its next start it is %q", v.Status)
 	}
-	// The witness may have been the older copy itself. Without it, the cluster must be able to start.
+	// The witness may have been the older copy itself. Without it, the cluster must start.
 	accused := New(caughtUp.Opening(), "c:1", nil)
 	accused.Recall(older.Findings())
 	if v := accused.Judge(Log{}, []Answer{remembering(Progress{Boots: 1, Token: 6, Term: 5, Applied: 90})}); v.Refused() {

@@ -77,7 +77,8 @@ func testTypeScriptPrograms(t *testing.T, r release) {
 		// The released library refused the id ".". It is a valid one, which newer libraries send.
 		command(t, dir, "sed", "-i", `/client.listHolds(".").toArray()/d`, "test/calls.mjs")
 		// Members gain routes, for which the released library has no methods.
-		command(t, dir, "sed", "-i", `s/^test("every route that the member serves/test.skip("every route that the member serves/`, "test/calls.mjs")
+		command(t, dir, "sed", "-i",
+			`s/^test("every route that the member serves/test.skip("every route that the member serves/`, "test/calls.mjs")
 		command(t, dir, "npm", "run", "build")
 		command(t, dir, "node", "node_modules/typescript/bin/tsc")
 		if _, err := try(t.Context(), dir, env, "node", "--test", "test/all.test.mjs"); err != nil {

@@ -34,7 +34,7 @@ func (r *rig) writePastSnapshot(ctx context.Context, m *testcluster.Member) erro
 	if r.Smoke {
 		settings.SnapshotMinLogBytes = 256 << 10
 	}
-	writing, cancel := context.WithTimeout(ctx, 5*time.Minute)
+	writing, cancel := context.WithTimeout(ctx, 15*time.Minute)
 	defer cancel()
 	err = testcluster.Until(writing, "the next snapshot would be due", func(ctx context.Context) error {
 		s, err := m.Status(ctx)

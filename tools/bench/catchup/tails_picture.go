@@ -69,7 +69,7 @@ func (t *Tails) WritePicture(w io.Writer, round int) error {
 		}
 	}
 	fmt.Fprintf(p, `<svg xmlns="http://www.w3.org/2000/svg" width="%d" height="%d" viewBox="0 0 %[1]d %[2]d" `+
-		`font-family="sans-serif" font-size="13">`+"\n<title>p99 of each second</title>\n", pictureWidth, pictureHeight)
+		`font-family="sans-serif" font-size="13">`+"\n<title>p99 of each second, systems in turns</title>\n", pictureWidth, pictureHeight)
 	p.text(plotLeft, 16, "start", grey, fmt.Sprintf("p99 of each second, at %s operations a second", grouped(t.options.Rate)))
 	for power := p.low; power <= p.high; power++ {
 		ms := math.Pow(10, power)

@@ -15,6 +15,8 @@ const (
 	window = 10 * time.Second
 	// slowAbove is how many times the median of its stretch the p99 of a slow second exceeds.
 	slowAbove = 10
+	// keptUp is the share of the wanted rate below which ratios of latencies say nothing.
+	keptUp = 0.95
 )
 
 var titles = map[string]string{SystemBallast: "Ballast", SystemRedis: "Redis"}
@@ -120,10 +122,13 @@ func (r tailsRow) cell(f figures) string {
 	return strings.Join(parts, " and ") + r.unit
 }
 
-// verdict returns the goal, and whether the figures meet it.
-func (r tailsRow) verdict(f figures) string {
+// verdict returns the goal, and whether the figures meet it at the wanted rate.
+func (r tailsRow) verdict(f figures, rate int) string {
 	if f[r.of] == 0 || f[r.to] == 0 {
 		return r.goal
+	}
+	if reached := f["steady rate"]; reached > 0 && reached < keptUp*float64(rate) {
+		return r.goal + ": missed, it falls behind"
 	}
 	ratio := f[r.of] / f[r.to]
 	if ratio > r.bar {
@@ -162,7 +167,7 @@ func (t *Tails) WriteMarkdown(w io.Writer) error {
 			cells = append(cells, row.cell(f))
 		}
 		if strings.Join(cells, "") != "" {
-			table = append(table, slices.Concat([]string{row.label}, cells, []string{row.verdict(ours)}))
+			table = append(table, slices.Concat([]string{row.label}, cells, []string{row.verdict(ours, o.Rate)}))
 		}
 	}
 	var text strings.Builder
