@@ -12,6 +12,7 @@ from ballast import Ballast
 def test_an_allowance_pays_for_its_code_and_then_the_wallet(client: Ballast, alice: str) -> None:
     client.set_allowance(alice, amount="20.00", every="3months", name="images", only=["31"], alerts=[80])
     [images] = client.list_allowances(alice)
+    assert images.allowance is not None
     assert (images.allowance.name, images.allowance.only, images.credit) == ("images", ["31"], Decimal("20.00"))
     assert client.get_budget(alice, code="31").spendable == Decimal("30.00")
 

@@ -151,3 +151,12 @@ func TestPrepaidCallsCaptureEarlierHolds(t *testing.T) {
 		t.Errorf("%d holds and %d captures, want 125 and those of the first 75", len(holds), len(captured))
 	}
 }
+
+func TestFallingBehindMeetsNoGoal(t *testing.T) {
+	tails := threeRounds()
+	tails.options.Rate = 100_000
+	var text strings.Builder
+	if err := tails.WriteMarkdown(&text); err != nil || strings.Contains(text.String(), ": met") {
+		t.Errorf("at 70,000 of 100,000 a second: %v\n%s", err, &text)
+	}
+}
