@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"math"
 	"os"
 	"runtime"
 	"slices"
@@ -14,15 +15,16 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	"github.com/ballastdb/ballast/server/access"
 )
 
 const (
 	// repeats is how many requests one measurement has.
 	repeats = 10
-	// tries is how often a job is measured before it counts as growing. Other work of the member
-	// only adds to a measurement, so the lowest counts.
-	tries = 5
+	// patience is how long a job is measured again before it counts as growing. Work in the
+	// background, such as a summary of the journal, adds to every measurement while it lasts.
+	patience = 20 * time.Second
 )
 
 // cost is what one request takes of its member. Neither figure counts time spent waiting.
@@ -79,18 +81,30 @@ func TestCostFollowsTheJob(t *testing.T) {
 		}
 		smallTime, smallP99 := small.besideAnother(name) // it also fills the caches
 		largeTime, largeP99 := large.besideAnother(name)
-		a, b := small.measure(name), large.measure(name)
-		for try := 1; try < tries && b.grows(a); try++ {
-			again := large.measure(name)
-			b = cost{min(b.bytes, again.bytes), min(b.cpu, again.cpu)}
-		}
-		if b.grows(a) {
-			t.Errorf("%s grows with the cluster: from %d bytes and %s to %d bytes and %s", name, a.bytes, a.cpu, b.bytes, b.cpu)
+		a := small.measure(name)
+		b, err := large.measureUntilNear(name, a)
+		if err != nil {
+			t.Error(err)
 		}
 		fmt.Fprintf(table, "%s\t%d\t%d\t%d\t%d\t%.1f\t%.1f\t%.1f\t%.1f\n", name, a.bytes>>10, b.bytes>>10,
 			a.cpu.Microseconds(), b.cpu.Microseconds(),
 			1000*smallTime.Seconds(), 1000*largeTime.Seconds(), 1000*smallP99.Seconds(), 1000*largeP99.Seconds())
 	}
+}
+
+// measureUntilNear returns a job's lowest cost, as soon as that is near the smaller cluster's.
+func (s *site) measureUntilNear(name string, small cost) (cost, error) {
+	ctx, cancel := context.WithTimeout(s.t.Context(), patience)
+	defer cancel()
+	lowest := cost{math.MaxInt64, math.MaxInt64}
+	err := testcluster.Until(ctx, name+" costs no more in the larger cluster", func(context.Context) error {
+		now := s.measure(name)
+		if lowest = (cost{min(lowest.bytes, now.bytes), min(lowest.cpu, now.cpu)}); lowest.grows(small) {
+			return fmt.Errorf("it grows from %d bytes and %s to %d bytes and %s", small.bytes, small.cpu, lowest.bytes, lowest.cpu)
+		}
+		return nil
+	})
+	return lowest, err
 }
 
 // measure returns the mean cost of a job.
