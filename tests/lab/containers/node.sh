@@ -10,6 +10,9 @@ ip link add k0 address 02:00:00:00:88:01 type bridge
 ip addr add 10.88.0.1/24 dev k0
 ip link set k0 up
 ip route add 10.96.0.0/24 dev k0
+# If a caller's reset crosses a pod's last packet, the kernel tracks the closed connection for 300 s more. The test's caller uses each
+# port again within that time, and would reach the address of a pod that has gone. So forget it before a pod has drained.
+echo 5 >/proc/sys/net/netfilter/nf_conntrack_tcp_timeout_unacknowledged
 echo 'nameserver 10.88.0.1' >resolv.conf
 mount --bind resolv.conf /etc/resolv.conf
 
