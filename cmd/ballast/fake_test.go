@@ -55,6 +55,7 @@ type fakeCluster struct {
 	// allExpired: nothing of the account is left.
 	allExpired bool
 	lags       bool // a watch is told first how it was before the newest entries
+	hangs      bool // a watch is told nothing
 }
 
 func (f *fakeCluster) TakeSnapshot(ctx context.Context, r *ballastv1.TakeSnapshotRequest) (*ballastv1.TakeSnapshotResponse, error) {
@@ -314,6 +315,10 @@ func (f *fakeCluster) Watch(r *ballastv1.WatchRequest, stream grpc.ServerStreami
 	f.mu.Unlock()
 	if fail != nil {
 		return fail
+	}
+	if f.hangs {
+		<-stream.Context().Done()
+		return stream.Context().Err()
 	}
 	if f.lags {
 		if err := stream.Send(&ballastv1.WatchResponse{

@@ -163,6 +163,8 @@ func runWatch(ctx context.Context, a *cli.App, c *client.Client, flags *watchFla
 			return nil
 		case begun.Err() != nil && flags.interrupted != nil:
 			return flags.interrupted
+		case begun.Err() != nil:
+			return cli.CodeError{Code: cli.ExitUnavailable, Err: fmt.Errorf("no member answered within %s", a.Timeout)}
 		case err != nil:
 			return sayOldest(err)
 		}

@@ -207,3 +207,10 @@ func TestWatchIsToldNothing(t *testing.T) {
 		t.Errorf("no member serves it:\n%s", said)
 	}
 }
+
+// The timeout ends before the client has called the member silent.
+func TestWatchOfAMemberThatHangs(t *testing.T) {
+	f, s := start(t)
+	f.hangs = true
+	s.waitsInVain("unavailable: no member answered within", "watch")
+}
