@@ -1,32 +1,23 @@
 package console_test
 
 import (
-	"context"
 	"errors"
-	"fmt"
 	"html"
 	"io"
-	"math/rand/v2"
 	"net/http"
 	"net/http/cookiejar"
 	"net/http/httptest"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/google/uuid"
-	"github.com/hashicorp/go-hclog"
 	"go.uber.org/goleak"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/console"
-	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
-	"github.com/ballastdb/ballast/server/config"
-	"github.com/ballastdb/ballast/server/node"
-	"github.com/ballastdb/ballast/server/offline"
+	"github.com/ballastdb/ballast/tests/testmember"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -42,36 +33,12 @@ type site struct {
 func open(t *testing.T) *site {
 	t.Helper()
 	t.Parallel() // most of a test is the wait for the first election
-	dir, host := filepath.Join(t.TempDir(), "data"), fmt.Sprintf("127.%d.%d.1", 1+rand.IntN(250), rand.IntN(250))
-	_, err := offline.Init(dir, offline.NewMember{ClusterID: uuid.New(), Name: "node-1"}, "wal", hclog.NewNullLogger())
-	must(t, err)
-	loaded, err := config.Load(config.Input{LookupEnv: func(string) (string, bool) { return "", false }, Flags: map[string]string{
-		"data_dir": dir, "client_address": host + ":7401", "member_address": host + ":7411", "operator_address": host + ":7421",
-		"http_address": host + ":7431",
-	}})
-	must(t, err)
-	ctx, stop := context.WithCancel(context.Background())
-	ended := make(chan error, 1)
-	go func() {
-		ended <- node.Run(ctx, node.Options{Config: loaded.Config, Logger: hclog.NewNullLogger(), Fatal: func(err error) { panic(err) }})
-	}()
+	host := testmember.Host()
 	s := &site{t: t, url: "http://" + host + ":7431", browser: &http.Client{Transport: &http.Transport{}, Timeout: 30 * time.Second}}
 	s.browser.Jar, _ = cookiejar.New(nil) // never fails
-	s.client, err = client.New([]string{host + ":7401"})
-	must(t, err)
-	t.Cleanup(func() {
-		s.browser.CloseIdleConnections()
-		must(t, s.client.Close())
-		stop()
-		must(t, <-ended)
-	})
-	for {
-		if err = s.client.Operator().Bootstrap(t.Context(), host+":7421"); err == nil {
-			break
-		}
-		must(t, wait.For(t.Context(), 20*time.Millisecond))
-	}
-	_, err = s.client.CreateLedger(t.Context(), "usd", "USD", 2)
+	s.client = testmember.Start(t, host, map[string]string{"http_address": host + ":7431"})
+	t.Cleanup(s.browser.CloseIdleConnections)
+	_, err := s.client.CreateLedger(t.Context(), "usd", "USD", 2)
 	must(t, err)
 	return s
 }

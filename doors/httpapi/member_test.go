@@ -1,26 +1,17 @@
 package httpapi_test
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net/http"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/google/uuid"
-	"github.com/hashicorp/go-hclog"
 	"go.uber.org/goleak"
 
-	"github.com/ballastdb/ballast/client"
-	"github.com/ballastdb/ballast/internal/wait"
-	"github.com/ballastdb/ballast/server/config"
-	"github.com/ballastdb/ballast/server/node"
-	"github.com/ballastdb/ballast/server/offline"
+	"github.com/ballastdb/ballast/tests/testmember"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -35,34 +26,10 @@ type site struct {
 
 func open(t testing.TB) *site {
 	t.Helper()
-	dir, host := filepath.Join(t.TempDir(), "data"), fmt.Sprintf("127.%d.%d.1", 1+rand.IntN(250), rand.IntN(250))
-	_, err := offline.Init(dir, offline.NewMember{ClusterID: uuid.New(), Name: "node-1"}, "wal", hclog.NewNullLogger())
-	must(t, err)
-	loaded, err := config.Load(config.Input{LookupEnv: func(string) (string, bool) { return "", false }, Flags: map[string]string{
-		"data_dir": dir, "client_address": host + ":7401", "member_address": host + ":7411", "operator_address": host + ":7421",
-		"http_address": host + ":7431",
-	}})
-	must(t, err)
-	ctx, stop := context.WithCancel(context.Background())
-	ended := make(chan error, 1)
-	go func() {
-		ended <- node.Run(ctx, node.Options{Config: loaded.Config, Logger: hclog.NewNullLogger(), Fatal: func(err error) { panic(err) }})
-	}()
+	host := testmember.Host()
+	testmember.Start(t, host, map[string]string{"http_address": host + ":7431"})
 	s := &site{t: t, host: host, url: "http://" + host + ":7431", own: &http.Client{Transport: &http.Transport{}, Timeout: 30 * time.Second}}
-	t.Cleanup(func() {
-		s.own.CloseIdleConnections()
-		stop()
-		must(t, <-ended)
-	})
-	c, err := client.New([]string{host + ":7401"})
-	must(t, err)
-	defer c.Close()
-	for {
-		if err = c.Operator().Bootstrap(t.Context(), host+":7421"); err == nil {
-			break
-		}
-		must(t, wait.For(t.Context(), 20*time.Millisecond))
-	}
+	t.Cleanup(s.own.CloseIdleConnections)
 	s.want(200, "POST", "/v1/ledgers", `{"name": "usd", "asset": "USD", "scale": 2}`)
 	s.want(200, "POST", "/v1/accounts", `{"account": "alice", "ledger": "usd"}`)
 	return s

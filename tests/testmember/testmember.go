@@ -1,0 +1,88 @@
+// Package testmember runs a real cluster of one member inside the process of a test, where the race
+// detector and goleak see it. Package testcluster runs members as processes.
+package testmember
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/wait"
+	"github.com/ballastdb/ballast/server/config"
+	"github.com/ballastdb/ballast/server/node"
+	"github.com/ballastdb/ballast/server/offline"
+)
+
+// Host returns one of millions of loopback addresses. Its last number is higher than that of any
+// member of a testcluster, so the default ports are free.
+func Host() string {
+	return fmt.Sprintf("127.%d.%d.%d", 1+rand.IntN(127), rand.IntN(256), 100+rand.IntN(150))
+}
+
+// Start runs a member on the default ports of host until the test ends, and returns a client of it.
+// settings has further keys of its configuration.
+func Start(t testing.TB, host string, settings map[string]string) *client.Client {
+	t.Helper()
+	options := node.Options{
+		Config: initialise(t, host, settings), Logger: hclog.NewNullLogger(), Fatal: func(err error) { panic(err) },
+		RedisAnswerTime: time.Minute, // a busy machine must not make commands fail
+	}
+	ctx, stop := context.WithCancel(context.Background())
+	running, ended := context.WithCancel(context.Background())
+	go func() {
+		defer ended()
+		if err := node.Run(ctx, options); err != nil {
+			t.Errorf("the member at %s: %v", host, err)
+		}
+	}()
+	t.Cleanup(func() {
+		stop()
+		<-running.Done()
+	})
+	c, err := client.New([]string{options.Config.ClientAddress})
+	must(t, err)
+	t.Cleanup(func() { must(t, c.Close()) })
+	starting, cancel := context.WithTimeout(running, startTimeout)
+	defer cancel()
+	for {
+		if err = c.Operator().Bootstrap(starting, options.Config.OperatorAddress); err == nil {
+			return c
+		}
+		if wait.For(starting, 20*time.Millisecond) != nil {
+			t.Fatalf("the member did not start: %v", err)
+		}
+	}
+}
+
+// startTimeout is long enough for the race detector on a busy machine.
+const startTimeout = 2 * time.Minute
+
+// initialise makes a data directory, and returns the configuration of its member.
+func initialise(t testing.TB, host string, settings map[string]string) config.Config {
+	t.Helper()
+	dir := filepath.Join(t.TempDir(), "data")
+	_, err := offline.Init(dir, offline.NewMember{ClusterID: uuid.New(), Name: "node-1"}, "wal", hclog.NewNullLogger())
+	must(t, err)
+	flags := map[string]string{
+		"data_dir": dir, "client_address": host + ":7401", "member_address": host + ":7411", "operator_address": host + ":7421",
+	}
+	maps.Copy(flags, settings)
+	loaded, err := config.Load(config.Input{LookupEnv: func(string) (string, bool) { return "", false }, Flags: flags})
+	must(t, err)
+	return loaded.Config
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
