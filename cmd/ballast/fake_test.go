@@ -54,8 +54,8 @@ type fakeCluster struct {
 	expired  bool // what a statement needs beyond its entries
 	// allExpired: nothing of the account is left.
 	allExpired bool
-	lags       bool // a watch is told first how it was before the newest entries
-	hangs      bool // a watch is told nothing
+	lags       bool // Watch first sends a heartbeat without the newest entries
+	hangs      bool // Watch sends no response
 }
 
 func (f *fakeCluster) TakeSnapshot(ctx context.Context, r *ballastv1.TakeSnapshotRequest) (*ballastv1.TakeSnapshotResponse, error) {

@@ -208,7 +208,7 @@ func TestWatchIsToldNothing(t *testing.T) {
 	}
 }
 
-// The timeout ends before the client has called the member silent.
+// The command's timeout ends before the client notices that heartbeats are missing.
 func TestWatchOfAMemberThatHangs(t *testing.T) {
 	f, s := start(t)
 	f.hangs = true

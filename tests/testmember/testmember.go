@@ -15,7 +15,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/ballastdb/ballast/client"
-	"github.com/ballastdb/ballast/internal/wait"
+	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	"github.com/ballastdb/ballast/server/config"
 	"github.com/ballastdb/ballast/server/node"
 	"github.com/ballastdb/ballast/server/offline"
@@ -52,14 +52,10 @@ func Start(t testing.TB, host string, settings map[string]string) *client.Client
 	t.Cleanup(func() { must(t, c.Close()) })
 	starting, cancel := context.WithTimeout(running, startTimeout)
 	defer cancel()
-	for {
-		if err = c.Operator().Bootstrap(starting, options.Config.OperatorAddress); err == nil {
-			return c
-		}
-		if wait.For(starting, 20*time.Millisecond) != nil {
-			t.Fatalf("the member did not start: %v", err)
-		}
-	}
+	must(t, testcluster.Until(starting, "the member has formed a cluster", func(ctx context.Context) error {
+		return c.Operator().Bootstrap(ctx, options.Config.OperatorAddress)
+	}))
+	return c
 }
 
 // startTimeout is long enough for the race detector on a busy machine.
