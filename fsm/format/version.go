@@ -8,4 +8,5 @@ const (
 	Version2 = 2
 	Version3 = 3
 	Version4 = 4
+	Version5 = 5
 )

@@ -99,8 +99,10 @@ const (
 	HistoryLookupVersion = format.Version2
 	// Version3 brings grants, budgets, sinks and the test clock.
 	Version3 = format.Version3
-	// Version4 is the newest cluster version.
+	// Version4 brings the laws of credit, prices, and the callers of entries.
 	Version4 = format.Version4
+	// Version5 is the newest cluster version.
+	Version5 = format.Version5
 )
 
 // formatOf returns the format version for a cluster version.
