@@ -4,53 +4,67 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/ballastdb/ballast/fsm"
+	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/server/cluster"
+	"github.com/ballastdb/ballast/server/status"
 	"github.com/ballastdb/ballast/snapshots/repair"
 	"github.com/ballastdb/ballast/transport"
 )
 
+// backfilling gets from other members the history that this one lacks.
+type backfilling struct {
+	*consensus
+
+	backfill *repair.Backfill
+	// searchesFirst is the place in the configuration of the member that last searched its history
+	// for this one.
+	searchesFirst atomic.Int32
+}
+
 // startBackfill fetches missing journal entries from other members, at the lowest priority. It also
 // starts writing appended entries to disk.
-func (n *node) startBackfill() error {
-	n.undo.pushClose("end writing the journal back", run(n.machine.WriteBackJournal))
-	n.undo.pushClose("end removing expired journal entries", run(n.machine.ReclaimJournal))
-	n.backfill = repair.NewBackfill(repair.BackfillConfig{
-		Journal: lowDiskJournal{n.machine, n.roomToTakeIn}, Sources: n.journalSources, Rate: func() uint64 {
-			return n.machine.Upkeep().BackfillRate
+func (bf *backfilling) startBackfill() error {
+	bf.spawn("end writing the journal back", bf.machine.WriteBackJournal)
+	bf.spawn("end removing expired journal entries", bf.machine.ReclaimJournal)
+	bf.backfill = repair.NewBackfill(repair.BackfillConfig{
+		Journal: lowDiskJournal{bf.machine, bf.room.roomToTakeIn}, Sources: bf.journalSources, Rate: func() uint64 {
+			return bf.machine.Upkeep().BackfillRate
 		},
-		Logger: n.Logger.Named("backfill"),
+		Logger: bf.Logger.Named("backfill"),
 	})
-	n.undo.pushClose("end fetching missing journal entries", run(n.backfill.Run))
+	bf.spawn("end fetching missing journal entries", bf.backfill.Run)
 	return nil
 }
 
 // journalSources returns the other members, the leader last.
-func (n *node) journalSources() []repair.Source {
-	future := n.raft.GetConfiguration()
+func (bf *backfilling) journalSources() []repair.Source {
+	future := bf.raft.GetConfiguration()
 	if future.Error() != nil {
 		return nil
 	}
-	_, leader := n.raft.LeaderWithID()
+	_, leader := bf.raft.LeaderWithID()
 	var sources, last []repair.Source
 	for _, m := range future.Configuration().Servers {
 		switch m.ID {
-		case n.id:
+		case bf.id:
 		case leader:
-			last = append(last, n.journalSource(m))
+			last = append(last, bf.journalSource(m))
 		default:
-			sources = append(sources, n.journalSource(m))
+			sources = append(sources, bf.journalSource(m))
 		}
 	}
 	return append(sources, last...)
 }
 
-func (n *node) journalSource(m raft.Server) repair.Source {
+func (bf *backfilling) journalSource(m raft.Server) repair.Source {
 	return repair.Source{Name: string(m.ID), Fetch: func(ctx context.Context, after uint64, maxBytes int) ([]byte, error) {
-		return n.transport.FetchJournal(ctx, m, after, maxBytes)
+		return bf.transport.FetchJournal(ctx, m, after, maxBytes)
 	}}
 }
 
@@ -69,21 +83,36 @@ func (s journalServer) ReadJournal(after uint64, maxBytes int) ([]byte, error) {
 // searchElsewhere asks the other members, one after the other, for the entries of operations with
 // these ids, because this member cannot search all of its history. It begins with the member that
 // answered last, so that a silent one does not delay every write.
-func (n *node) searchElsewhere(ctx context.Context, ids [][]byte, through uint64) ([][]byte, error) {
+func (bf *backfilling) searchElsewhere(ctx context.Context, ids [][]byte, through uint64) ([][]byte, error) {
 	failed := errors.New("no other member could search its history")
-	servers, first := n.servers(), int(n.searchesFirst.Load())
+	servers, first := bf.servers(), int(bf.searchesFirst.Load())
 	for i := range servers {
 		place := (first + i) % len(servers)
 		s := servers[place]
-		if s.ID == n.id {
+		if s.ID == bf.id {
 			continue
 		}
-		entries, err := n.transport.SearchHistory(ctx, s.ID, s.Address, ids, through)
+		entries, err := bf.transport.SearchHistory(ctx, s.ID, s.Address, ids, through)
 		if err == nil {
-			n.searchesFirst.Store(int32(place))
+			bf.searchesFirst.Store(int32(place))
 			return entries, nil
 		}
 		failed = errors.Join(failed, fmt.Errorf("%s: %w", cluster.Name(s.ID), err))
 	}
 	return nil, failed
+}
+
+func (bf *backfilling) journalFacts() *status.JournalFacts {
+	f := &status.JournalFacts{}
+	bf.machine.Read(func(s *ledger.State) {
+		f.Entries, f.Bytes = s.Sequence()-s.Beginning().Sequence, s.JournalBytes()-s.Beginning().Bytes
+	})
+	p := bf.backfill.Progress()
+	f.Holes, f.MissingEntries, f.MissingBytes, f.Filled = p.Holes, p.Entries, p.Bytes, p.Fetched
+	f.Source, _, _ = strings.Cut(p.From, "/")
+	f.Unindexed = bf.machine.Unindexed()
+	if err := bf.machine.IndexErr(); err != nil {
+		f.IndexProblem = err.Error()
+	}
+	return f
 }

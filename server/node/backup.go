@@ -18,12 +18,12 @@ import (
 const backupPiece = 128 << 10
 
 // backups makes backups for operators.
-type backups struct{ n *node }
+type backups struct{ *consensus }
 
 // Backup implements operator.Backups. It uses the pace of all bulk data that this member sends, so
 // it slows down for callers as a transfer to another member does.
 func (b backups) Backup(ctx context.Context, least uint64, start func(index, expected uint64) error, send func(data []byte) error) error {
-	entries := b.n.machine.KeepJournal() // first, because the journal must reach back to the snapshot
+	entries := b.machine.KeepJournal() // first, because the journal must reach back to the snapshot
 	defer entries.Close()
 	source, about, err := b.source(least)
 	if err != nil {
@@ -34,7 +34,7 @@ func (b backups) Backup(ctx context.Context, least uint64, start func(index, exp
 	if err := start(about.Index, about.Bytes()); err != nil {
 		return err
 	}
-	to := bufio.NewWriterSize(pacedWriter{ctx, b.n.transport.Wait, send}, backupPiece)
+	to := bufio.NewWriterSize(pacedWriter{ctx, b.transport.Wait, send}, backupPiece)
 	if err := content.Write(ctx, to, source, about); err != nil {
 		return err
 	}
@@ -43,18 +43,17 @@ func (b backups) Backup(ctx context.Context, least uint64, start func(index, exp
 
 // source returns what this member can back up.
 func (b backups) source(least uint64) (content.Source, backup.About, error) {
-	n := b.n
 	refuse := func(format string, args ...any) (content.Source, backup.About, error) {
 		return content.Source{}, backup.About{}, fmt.Errorf("%w: %w", operator.ErrNoBackup, fmt.Errorf(format, args...))
 	}
-	if err := n.machine.Halted(); err != nil {
+	if err := b.machine.Halted(); err != nil {
 		return refuse("its state cannot be trusted: %w", err)
 	}
-	if holes := n.machine.JournalHoles(); len(holes) > 0 {
+	if holes := b.machine.JournalHoles(); len(holes) > 0 {
 		return refuse("it is still fetching entries %d to %d of its journal from other members",
 			holes[0].After.Sequence+1, holes[0].Until.Sequence)
 	}
-	snapshot, err := n.snapshots.Export()
+	snapshot, err := b.snapshots.Export()
 	if err != nil {
 		return content.Source{}, backup.About{}, err
 	}
@@ -62,7 +61,7 @@ func (b backups) source(least uint64) (content.Source, backup.About, error) {
 		return refuse("%w; ballast snapshot take makes one", content.ErrNothing)
 	}
 	source := content.Source{Snapshot: snapshot}
-	id := n.dir.Identity()
+	id := b.dir.Identity()
 	about, err := source.Describe(backup.About{
 		ClusterID: id.ClusterID.String(), Member: id.Name, Version: version.String(), TakenAt: time.Now().UTC().Truncate(time.Second),
 	})

@@ -13,7 +13,6 @@ import (
 	"github.com/ballastdb/ballast/internal/version"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
-	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/blank"
 	"github.com/ballastdb/ballast/server/config"
 	"github.com/ballastdb/ballast/server/datadir"
@@ -35,11 +34,12 @@ func awaitData(ctx context.Context, options Options) error {
 	if err != nil {
 		return err
 	}
-	n := newNode(options)
+	p := newProcess(options)
 	stage, err := volume.Stage()
 	var refused *datadir.RefusedError
 	if errors.As(err, &refused) && refused.Problem == datadir.Locked { // wait for it as a normal start does
-		if err := errors.Join(n.openDataDir(ctx), n.undo.unwind(ctx)); err != nil {
+		data := storage{process: p}
+		if err := errors.Join(data.openDataDir(ctx), p.undo.unwind(ctx)); err != nil {
 			return err
 		}
 		stage, _ = volume.Stage()
@@ -47,10 +47,10 @@ func awaitData(ctx context.Context, options Options) error {
 	if stage != raftv1.Stage_STAGE_BLANK && stage != raftv1.Stage_STAGE_PREPARED {
 		return nil // a normal start says what is wrong, if anything
 	}
-	err = n.runBlank(ctx, volume)
+	err = newFront(p, nil).runBlank(ctx, volume)
 	stop, cancel := context.WithTimeout(context.Background(), c.ShutdownTimeout)
 	defer cancel()
-	return errors.Join(err, n.undo.unwind(stop))
+	return errors.Join(err, p.undo.unwind(stop))
 }
 
 // ConfiguredMember returns which member the configuration, or else the certificate, says this is.
@@ -74,42 +74,39 @@ func checkConfigured(c config.Config, found datadir.Identity) error {
 		c.DataDir, found.Name, found.ClusterID, cmp.Or(c.Name, found.Name), cmp.Or(c.ClusterID, found.ClusterID))}}
 }
 
-// runBlank answers peers, probes and requests for the status until the volume has data. This node
-// has none of the parts that need a data directory.
-func (n *node) runBlank(ctx context.Context, volume *offline.Volume) (err error) {
+// runBlank answers peers, probes and requests for the status until the volume has data.
+func (fr *front) runBlank(ctx context.Context, volume *offline.Volume) (err error) {
 	identity := volume.Identity()
-	if n.TLS != nil {
-		if err := CheckIdentity(n.TLS, identity); err != nil {
+	if fr.TLS != nil {
+		if err := CheckIdentity(fr.TLS, identity); err != nil {
 			return err
 		}
 	}
-	n.identity, n.id = memberIdentity(identity), serverID(identity)
-	n.security = &security{store: n.TLS, guard: access.NewGuard(n.Logger.Named("access"))}
+	fr.identify(identity)
 	member := blank.New(blank.Config{
-		Self: n.joinRequest(), Peers: n.Config.Peers, Permit: n.Config.Permit, Volume: volume, Network: n.dialer(),
-		Logger: n.Logger.Named("forming"),
+		Self: fr.joinRequest(), Peers: fr.Config.Peers, Permit: fr.Config.Permit, Volume: volume, Network: fr.dialer(),
+		Logger: fr.Logger.Named("forming"),
 	})
-	addresses := n.Config
+	addresses := fr.Config
 	addresses.HTTPAddress, addresses.RedisAddress = "", ""
-	if n.listeners, err = n.Host.listenWhenResolved(ctx, addresses, n.Logger.Named("connections")); err != nil {
+	if err := fr.bindAddresses(ctx, addresses); err != nil {
 		return err
 	}
-	n.undo.pushClose("close the addresses", n.listeners.close)
-	n.answerAsBlank(member)
-	n.Logger.Info("this member has no data: it is blank until it joins or forms its cluster", "id", n.id, "peers", n.Config.Peers)
-	n.Systemd.Ready()
-	n.undo.pushClose("end the reports to the service manager", run(func(ctx context.Context) {
-		n.Systemd.Watch(ctx, func() string { return "blank: " + member.Reason() }, func(context.Context) error { return nil })
-	}))
+	fr.answerAsBlank(member)
+	fr.Logger.Info("this member has no data: it is blank until it joins or forms its cluster", "id", fr.id, "peers", fr.Config.Peers)
+	fr.Systemd.Ready()
+	fr.spawn("end the reports to the service manager", func(ctx context.Context) {
+		fr.Systemd.Watch(ctx, func() string { return "blank: " + member.Reason() }, func(context.Context) error { return nil })
+	})
 
 	done := make(chan struct{})
-	n.undo.pushClose("stop asking the peers", run(func(ctx context.Context) {
+	fr.spawn("stop asking the peers", func(ctx context.Context) {
 		defer close(done)
 		member.Run(ctx)
-	}))
+	})
 	select {
 	case <-done:
-	case err = <-n.failed:
+	case err = <-fr.failed:
 	case <-ctx.Done():
 		err = ctx.Err()
 	}
@@ -118,27 +115,27 @@ func (n *node) runBlank(ctx context.Context, volume *offline.Volume) (err error)
 
 // answerAsBlank serves all three addresses. Callers get the member's status, and a refusal of
 // everything else.
-func (n *node) answerAsBlank(member *blank.Member) {
-	who := status.Identity{Self: n.self(), ClusterID: n.clusterID(), Version: version.String(), PID: os.Getpid()}
-	n.starting = &grpcserver.Starting{Identity: who, Facts: func() status.Facts { return status.BlankFacts(member.Reason()) }}
-	n.health = grpcserver.NewHealth(n.gate, 0)
-	n.metrics.Collect(n.facts)
-	options := grpcserver.Options(grpcserver.Config{Logger: n.Logger.Named("calls"), Fatal: n.Fatal, Observer: n.metrics})
-	options = append(options, n.security.serverOptions()...)
-	options = append(options, grpc.ChainUnaryInterceptor(n.blankStatus(member)))
+func (fr *front) answerAsBlank(member *blank.Member) {
+	who := status.Identity{Self: fr.self(), ClusterID: fr.clusterID(), Version: version.String(), PID: os.Getpid()}
+	fr.starting = &grpcserver.Starting{Identity: who, Facts: func() status.Facts { return status.BlankFacts(member.Reason()) }}
+	fr.metrics.Collect(fr.facts)
+	options := grpcserver.Options(grpcserver.Config{Logger: fr.Logger.Named("calls"), Fatal: fr.Fatal, Observer: fr.metrics})
+	options = append(options, fr.security.serverOptions()...)
+	options = append(options, grpc.ChainUnaryInterceptor(fr.blankStatus(member)))
 	client, operator := grpc.NewServer(options...), grpc.NewServer(options...)
-	n.registerServices(client, operator)
-	peers := grpc.NewServer(n.security.serverOptions()...)
-	raftv1.RegisterFormingServiceServer(peers, blankService{clusterID: n.clusterID(), member: member})
+	new(services).registerServices(fr.starting, client, operator)
+	fr.registerHealth(client, operator)
+	peers := grpc.NewServer(fr.security.serverOptions()...)
+	raftv1.RegisterFormingServiceServer(peers, blankService{clusterID: fr.clusterID(), member: member})
 
-	n.undo.push("stop answering", n.answering.unwind)
-	split := web.Split(n.listeners.operator, n.TLS != nil, n.Logger.Named("operators"))
-	n.answering.pushClose("stop listening to operators", split.Close)
-	n.servePages(split.HTTP())
-	stopOperator := serve(operator, split.GRPC(), n.failed)
-	stopClient := serve(client, n.listeners.client, n.failed)
-	stopPeers := serve(peers, n.listeners.member, n.failed)
-	n.answering.pushClose("stop answering calls", func() error {
+	fr.undo.push("stop answering", fr.answering.unwind)
+	split := web.Split(fr.listeners.operator, fr.TLS != nil, fr.Logger.Named("operators"))
+	fr.answering.pushClose("stop listening to operators", split.Close)
+	fr.servePages(split.HTTP())
+	stopOperator := serve(operator, split.GRPC(), fr.failed)
+	stopClient := serve(client, fr.listeners.client, fr.failed)
+	stopPeers := serve(peers, fr.listeners.member, fr.failed)
+	fr.answering.pushClose("stop answering calls", func() error {
 		stopOperator(operator.Stop)
 		stopClient(client.Stop)
 		stopPeers(peers.Stop)
@@ -148,7 +145,7 @@ func (n *node) answerAsBlank(member *blank.Member) {
 
 // blankStatus answers every request for the status. A member that is starting makes most callers
 // wait, but a blank one may stay blank until an operator has read its status and added it.
-func (n *node) blankStatus(member *blank.Member) grpc.UnaryServerInterceptor {
+func (fr *front) blankStatus(member *blank.Member) grpc.UnaryServerInterceptor {
 	return func(ctx context.Context, request any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
 		if _, ok := request.(*ballastv1.StatusRequest); !ok {
 			return next(ctx, request)

@@ -31,11 +31,14 @@ const (
 	censusSoon = time.Second
 )
 
-// censusState is this member's part in the census.
-type censusState struct {
-	*census.Census
-	// note is what an operator should know about the last verdict, or "".
-	note atomic.Pointer[string]
+// censusTaker is this member's part in the census.
+type censusTaker struct {
+	*consensus
+	proposing *proposing
+
+	rules *census.Census
+	// advice is what an operator should know about the last verdict, or "".
+	advice atomic.Pointer[string]
 	// wake asks for a census now. It has a buffer of one.
 	wake chan struct{}
 	// logAtStart is what the log on disk says about this member, once it has been needed. Only one
@@ -49,96 +52,95 @@ type censusState struct {
 	stored  census.Findings
 
 	mu sync.Mutex
-	// callers has addresses of members that expect another incarnation or epoch of this one.
-	callers []raft.ServerAddress
+	// misaddressed has addresses of members that expect another incarnation or epoch of this one.
+	misaddressed []raft.ServerAddress
 }
 
 // openCensus notes what the disk has before raft runs, and reads the stored reports of the others.
-func (n *node) openCensus() (err error) {
+func (ct *censusTaker) openCensus() (err error) {
 	var token [8]byte
 	if _, err := rand.Read(token[:]); err != nil {
 		return fmt.Errorf("make the token of this start: %w", err)
 	}
-	opening := census.Report{ID: string(n.id), Epoch: n.identity.Epoch}
-	opening.Boots, opening.Token = n.dir.Boots(), binary.LittleEndian.Uint64(token[:])
-	if opening.Last, err = n.log.LastIndex(); err != nil {
+	opening := census.Report{ID: string(ct.id), Epoch: ct.identity.Epoch}
+	opening.Boots, opening.Token = ct.dir.Boots(), binary.LittleEndian.Uint64(token[:])
+	if opening.Last, err = ct.log.LastIndex(); err != nil {
 		return fmt.Errorf("read the raft log: %w", err)
 	}
-	opening.Last = max(opening.Last, n.snapshots.NewestIndex())
-	if opening.Term, err = raftlog.CurrentTerm(n.log); err != nil {
+	opening.Last = max(opening.Last, ct.snapshots.NewestIndex())
+	if opening.Term, err = raftlog.CurrentTerm(ct.log); err != nil {
 		return fmt.Errorf("read the raft term: %w", err)
 	}
-	heard, err := n.dir.Heard()
+	heard, err := ct.dir.Heard()
 	if err != nil {
-		n.Logger.Warn("the stored reports of the other members cannot be read", "error", err)
+		ct.Logger.Warn("the stored reports of the other members cannot be read", "error", err)
 	}
 	saved := map[string]census.Progress{}
 	for _, h := range heard {
 		saved[h.ID] = census.Progress{Boots: h.Boots, Token: h.Token, Term: h.Term, Applied: h.Applied}
 	}
-	found, err := n.dir.Findings()
+	found, err := ct.dir.Findings()
 	if err != nil {
 		return err
 	}
-	n.census = &censusState{
-		Census: census.New(opening, n.Config.MemberAddress, saved), wake: make(chan struct{}, 1),
-		committedAtStart: saved[opening.ID].Applied, stored: census.Findings(found),
-	}
-	n.census.Recall(n.census.stored)
+	ct.rules = census.New(opening, ct.Config.MemberAddress, saved)
+	ct.committedAtStart = saved[opening.ID].Applied
+	ct.stored = census.Findings(found)
+	ct.rules.Recall(ct.stored)
 	return nil
 }
 
 // takeFirstCensus asks the other members before raft runs. Unless their answers refuse this member,
 // it starts.
-func (n *node) takeFirstCensus(ctx context.Context) (err error) {
-	if err := n.openCensus(); err != nil {
+func (ct *censusTaker) takeFirstCensus(ctx context.Context) (err error) {
+	if err := ct.openCensus(); err != nil {
 		return err
 	}
-	members, err := n.callers()
+	members, err := ct.callers()
 	if err != nil {
 		return err
 	}
 	defer func() { err = joinClose(err, members) }()
-	report := n.census.Opening()
-	known := n.knownPeers(n.snapshotConfiguration().Configuration)
-	answers := n.askMembers(ctx, members, report, known)
+	report := ct.rules.Opening()
+	known := ct.knownPeers(ct.snapshotConfiguration().Configuration)
+	answers := ct.askMembers(ctx, members, report, known)
 	log := census.Log{Empty: report.Last == 0}
-	n.supersede(known, log, answers)
-	verdict, err := n.judge(log, answers)
-	if err == nil && n.mustEnd(verdict) {
-		return n.refuse(verdict, report)
+	ct.supersede(known, log, answers)
+	verdict, err := ct.judge(log, answers)
+	if err == nil && ct.mustEnd(verdict) {
+		return ct.refuse(verdict, report)
 	}
 	return err
 }
 
 // judge returns the verdict on this member. It reads the whole log only if the verdict depends on
 // it, and only once, because that can take seconds.
-func (n *node) judge(log census.Log, answers []census.Answer) (census.Verdict, error) {
-	verdict := n.census.Judge(log, answers)
+func (ct *censusTaker) judge(log census.Log, answers []census.Answer) (census.Verdict, error) {
+	verdict := ct.rules.Judge(log, answers)
 	if log.Empty || verdict.Status != census.NotAdded && verdict.Status != census.LeftBehind {
 		return verdict, nil
 	}
-	if n.census.logAtStart == nil {
-		stored, err := n.readCensusLog()
+	if ct.logAtStart == nil {
+		stored, err := ct.readCensusLog()
 		if err != nil {
 			return census.Verdict{Status: census.Unknown}, err
 		}
-		n.census.logAtStart = &stored
+		ct.logAtStart = &stored
 	}
-	log.WasMember = log.WasMember || n.census.logAtStart.WasMember
+	log.WasMember = log.WasMember || ct.logAtStart.WasMember
 	if log.Latest == nil {
-		log.Latest = n.census.logAtStart.Latest
+		log.Latest = ct.logAtStart.Latest
 	}
-	return n.census.Judge(log, answers), nil
+	return ct.rules.Judge(log, answers), nil
 }
 
 // readCensusLog reads the configurations in the latest snapshot and the log.
-func (n *node) readCensusLog() (census.Log, error) {
-	list, err := n.snapshots.List()
+func (ct *censusTaker) readCensusLog() (census.Log, error) {
+	list, err := ct.snapshots.List()
 	if err != nil {
 		return census.Log{}, fmt.Errorf("list the snapshots: %w", err)
 	}
-	all, latest, err := raftlog.ConfigurationsOnDisk(n.log, list)
+	all, latest, err := raftlog.ConfigurationsOnDisk(ct.log, list)
 	if err != nil {
 		return census.Log{}, err
 	}
@@ -150,32 +152,32 @@ func (n *node) readCensusLog() (census.Log, error) {
 	if len(list) > 0 {
 		committed = list[0].Index
 	}
-	return census.Log{Latest: censusMembers(latest.Configuration), WasMember: census.WasMember(string(n.id), configurations, committed)}, nil
+	return census.Log{Latest: censusMembers(latest.Configuration), WasMember: census.WasMember(string(ct.id), configurations, committed)}, nil
 }
 
 // startCensus asks the other members regularly.
-func (n *node) startCensus() error {
-	n.undo.pushClose("end the census", run(n.repeatCensus))
+func (ct *censusTaker) startCensus() error {
+	ct.spawn("end the census", ct.repeatCensus)
 	return nil
 }
 
-func (n *node) repeatCensus(ctx context.Context) {
+func (ct *censusTaker) repeatCensus(ctx context.Context) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
 		select {
 		case <-timer.C:
-		case <-n.census.wake:
+		case <-ct.wake:
 		case <-ctx.Done():
-			n.saveReports()
+			ct.saveReports()
 			return
 		}
-		status, refused := n.takeCensus(ctx)
+		status, refused := ct.takeCensus(ctx)
 		if refused {
 			return
 		}
-		n.saveReports()
-		if _, leader := n.raft.LeaderWithID(); leader != "" && status == census.Listed {
+		ct.saveReports()
+		if _, leader := ct.raft.LeaderWithID(); leader != "" && status == census.Listed {
 			timer.Reset(censusEvery)
 		} else {
 			timer.Reset(censusSoon)
@@ -184,58 +186,58 @@ func (n *node) repeatCensus(ctx context.Context) {
 }
 
 // takeCensus asks once while raft runs, and stops this member if it is refused.
-func (n *node) takeCensus(ctx context.Context) (_ census.Status, refused bool) {
-	latest, err := raftlog.LatestConfiguration(n.raft)
+func (ct *censusTaker) takeCensus(ctx context.Context) (_ census.Status, refused bool) {
+	latest, err := raftlog.LatestConfiguration(ct.raft)
 	if err != nil {
 		return census.Unknown, false
 	}
-	report := n.report()
-	log := census.Log{Empty: report.Last == 0, Latest: censusMembers(latest), WasMember: n.countingFSM.listed.Load()}
+	report := ct.report()
+	log := census.Log{Empty: report.Last == 0, Latest: censusMembers(latest), WasMember: ct.countingFSM.listed.Load()}
 
-	answers := n.askMembers(ctx, n.transport, report, slices.Concat(n.census.calling(), latest.Servers, n.formerPeers()))
+	answers := ct.askMembers(ctx, ct.transport, report, slices.Concat(ct.calling(), latest.Servers, ct.formerPeers()))
 	if ctx.Err() != nil {
 		return census.Unknown, false
 	}
-	n.census.Review(log.Latest, n.leading())
-	n.supersede(latest.Servers, log, answers)
-	verdict, err := n.judge(log, answers)
+	ct.rules.Review(log.Latest, ct.leading())
+	ct.supersede(latest.Servers, log, answers)
+	verdict, err := ct.judge(log, answers)
 	if err != nil {
-		n.Logger.Warn("the census cannot read the log, and tries again", "error", err)
+		ct.Logger.Warn("the census cannot read the log, and tries again", "error", err)
 	}
-	if !n.mustEnd(verdict) {
-		n.noteVerdict(verdict, log, answers)
+	if !ct.mustEnd(verdict) {
+		ct.noteVerdict(verdict, log, answers)
 		return verdict.Status, false
 	}
-	n.keepFindings()
-	refusal := n.refuse(verdict, report)
-	n.Logger.Error("this member must not take part in the cluster any more; it stops", "reason", refusal)
-	n.gate.MarkCorrupt("stops, because the cluster refuses it (" + string(verdict.Status) + "); its log says what to do; " +
+	ct.keepFindings()
+	refusal := ct.refuse(verdict, report)
+	ct.Logger.Error("this member must not take part in the cluster any more; it stops", "reason", refusal)
+	ct.gate.MarkCorrupt("stops, because the cluster refuses it (" + string(verdict.Status) + "); its log says what to do; " +
 		"calls go to the other members")
-	n.failed <- refusal
+	ct.failed <- refusal
 	return verdict.Status, true
 }
 
 // mustEnd reports whether a verdict ends this member. One with peers that has stopped writing keeps
 // running, because in a container only then can an operator set its data aside.
-func (n *node) mustEnd(v census.Verdict) bool {
-	waits := v.Status == census.LeftBehind && len(n.Config.Peers) > 0 && n.census.Findings().Superseded()
+func (ct *censusTaker) mustEnd(v census.Verdict) bool {
+	waits := v.Status == census.LeftBehind && len(ct.Config.Peers) > 0 && ct.rules.Findings().Superseded()
 	return v.Refused() && !waits
 }
 
 // report returns how far this running member has come.
-func (n *node) report() census.Report {
+func (ct *censusTaker) report() census.Report {
 	// In this order, the applied index is never above the end of the log.
-	applied, _ := n.machine.Applied()
-	return n.census.Report(n.raft.CurrentTerm(), applied, n.raft.LastIndex())
+	applied, _ := ct.machine.Applied()
+	return ct.rules.Report(ct.raft.CurrentTerm(), applied, ct.raft.LastIndex())
 }
 
 // formerPeers returns the configured peers of a cluster that was restored or recovered. Members of
 // the old history may run there, and the question tells them of this one.
-func (n *node) formerPeers() (servers []raft.Server) {
-	if n.identity.Epoch == 0 {
+func (ct *censusTaker) formerPeers() (servers []raft.Server) {
+	if ct.identity.Epoch == 0 {
 		return nil
 	}
-	for _, address := range n.Config.Peers {
+	for _, address := range ct.Config.Peers {
 		servers = append(servers, raft.Server{Address: raft.ServerAddress(address)})
 	}
 	return servers
@@ -243,57 +245,56 @@ func (n *node) formerPeers() (servers []raft.Server) {
 
 // beforeVote returns an error unless this member may vote for a peer, or ask for its vote. If the
 // peer has not answered a census since the start, it is asked now.
-func (n *node) beforeVote(ctx context.Context, id raft.ServerID, address raft.ServerAddress) error {
-	if err := n.takesPart(); err != nil {
+func (ct *censusTaker) beforeVote(ctx context.Context, id raft.ServerID, address raft.ServerAddress) error {
+	if err := ct.takesPart(); err != nil {
 		return err
 	}
-	if n.census.MayVoteWith(string(id)) {
+	if ct.rules.MayVoteWith(string(id)) {
 		return nil
 	}
-	answers := askAll(ctx, n.transport, n.census.Opening(), n.identity, []raft.ServerAddress{address})
-	if _, rolledBack := n.census.Check(answers); rolledBack {
-		n.census.soon()
-		return fmt.Errorf("%s does not vote: its disk is an older copy", census.Name(string(n.id)))
+	answers := askAll(ctx, ct.transport, ct.rules.Opening(), ct.identity, []raft.ServerAddress{address})
+	if _, rolledBack := ct.rules.Check(answers); rolledBack {
+		ct.soon()
+		return fmt.Errorf("%s does not vote: its disk is an older copy", census.Name(string(ct.id)))
 	}
-	if !n.census.MayVoteWith(string(id)) {
+	if !ct.rules.MayVoteWith(string(id)) {
 		return fmt.Errorf("%s exchanges no vote with %s yet: that member has not answered its census at %s",
-			census.Name(string(n.id)), census.Name(string(id)), address)
+			census.Name(string(ct.id)), census.Name(string(id)), address)
 	}
 	return nil
 }
 
 // boots returns how often a member's data directory was opened, by its last report.
-func (n *node) boots(id raft.ServerID) uint64 {
-	if id == n.id {
-		return n.dir.Boots()
+func (ct *censusTaker) boots(id raft.ServerID) uint64 {
+	if id == ct.id {
+		return ct.dir.Boots()
 	}
-	return n.census.Boots(string(id))
+	return ct.rules.Boots(string(id))
 }
 
 // noteMisaddressed records the address of a member that expects another incarnation or epoch of
 // this one, and starts a census that asks it.
-func (n *node) noteMisaddressed(_ raft.ServerID, address raft.ServerAddress) {
-	c := n.census
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if !slices.Contains(c.callers, address) && len(c.callers) < maxCensus {
-		c.callers = append(c.callers, address)
-		c.soon()
+func (ct *censusTaker) noteMisaddressed(_ raft.ServerID, address raft.ServerAddress) {
+	ct.mu.Lock()
+	defer ct.mu.Unlock()
+	if !slices.Contains(ct.misaddressed, address) && len(ct.misaddressed) < maxCensus {
+		ct.misaddressed = append(ct.misaddressed, address)
+		ct.soon()
 	}
 }
 
 // soon asks for a census now.
-func (c *censusState) soon() {
+func (ct *censusTaker) soon() {
 	select {
-	case c.wake <- struct{}{}:
+	case ct.wake <- struct{}{}:
 	default:
 	}
 }
 
-func (c *censusState) calling() (servers []raft.Server) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for _, address := range c.callers {
+func (ct *censusTaker) calling() (servers []raft.Server) {
+	ct.mu.Lock()
+	defer ct.mu.Unlock()
+	for _, address := range ct.misaddressed {
 		servers = append(servers, raft.Server{Address: address})
 	}
 	return servers
@@ -301,23 +302,23 @@ func (c *censusState) calling() (servers []raft.Server) {
 
 // saveReports stores the members' reports on disk, for the next start. Its own report tells it then
 // how much of its log is committed.
-func (n *node) saveReports() {
-	latest, err := raftlog.LatestConfiguration(n.raft)
+func (ct *censusTaker) saveReports() {
+	latest, err := raftlog.LatestConfiguration(ct.raft)
 	if err != nil {
 		return
 	}
 	members := censusMembers(latest)
-	n.census.Exchange(n.report())
-	err = n.census.Save(members, func(progress map[string]census.Progress) error {
+	ct.rules.Exchange(ct.report())
+	err = ct.rules.Save(members, func(progress map[string]census.Progress) error {
 		var heard []datadir.Heard
 		for _, m := range members {
 			if p, ok := progress[m.ID]; ok {
 				heard = append(heard, datadir.Heard{ID: m.ID, Boots: p.Boots, Token: p.Token, Term: p.Term, Applied: p.Applied})
 			}
 		}
-		return n.dir.WriteHeard(heard)
+		return ct.dir.WriteHeard(heard)
 	})
 	if err != nil {
-		n.Logger.Warn("the reports of the other members could not be stored", "error", err)
+		ct.Logger.Warn("the reports of the other members could not be stored", "error", err)
 	}
 }

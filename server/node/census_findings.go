@@ -18,47 +18,46 @@ import (
 
 // supersede looks for a later recovery at the addresses of these members and of the configured
 // peers. A member without data has no history to protect.
-func (n *node) supersede(servers []raft.Server, log census.Log, answers []census.Answer) {
+func (ct *censusTaker) supersede(servers []raft.Server, log census.Log, answers []census.Answer) {
 	if log.Empty {
 		return
 	}
-	own := slices.Clone(n.Config.Peers)
+	own := slices.Clone(ct.Config.Peers)
 	for _, s := range servers {
 		own = append(own, string(s.Address))
 	}
-	n.census.Supersede(own, answers)
-	n.keepFindings()
+	ct.rules.Supersede(own, answers)
+	ct.keepFindings()
 }
 
 // keepFindings stops writes if this member is superseded, and logs and stores findings that have
 // changed.
-func (n *node) keepFindings() {
-	c := n.census
-	c.storing.Lock()
-	defer c.storing.Unlock()
-	found := c.Findings()
+func (ct *censusTaker) keepFindings() {
+	ct.storing.Lock()
+	defer ct.storing.Unlock()
+	found := ct.rules.Findings()
 	if found.Superseded() {
-		n.gate.EndWrites("this member " + status.Dispute(n.disputeFacts()))
+		ct.gate.EndWrites("this member " + status.Dispute(ct.disputeFacts()))
 	}
 	if len(found.RolledBack) == 0 {
 		found.RolledBack = nil
 	}
-	if reflect.DeepEqual(found, c.stored) {
+	if reflect.DeepEqual(found, ct.stored) {
 		return
 	}
-	if err := n.dir.WriteFindings(datadir.Findings(found)); err != nil {
-		n.Logger.Error("the proof of a second history could not be stored; do not restart this member", "error", err)
+	if err := ct.dir.WriteFindings(datadir.Findings(found)); err != nil {
+		ct.Logger.Error("the proof of a second history could not be stored; do not restart this member", "error", err)
 		return
 	}
-	c.stored = found
-	if text := status.Dispute(n.disputeFacts()); text != "" {
-		n.Logger.Error("the members of this cluster do not share one history", "found", "this member "+text)
+	ct.stored = found
+	if text := status.Dispute(ct.disputeFacts()); text != "" {
+		ct.Logger.Error("the members of this cluster do not share one history", "found", "this member "+text)
 	}
 }
 
 // disputeFacts returns the findings for the status and the metrics.
-func (n *node) disputeFacts() status.DisputeFacts {
-	found := n.census.Findings()
+func (ct *censusTaker) disputeFacts() status.DisputeFacts {
+	found := ct.rules.Findings()
 	f := status.DisputeFacts{LaterEpoch: found.Epoch, LaterMember: found.By, KeepsLog: found.KeepsLog()}
 	for _, id := range found.Losers() {
 		f.RolledBack = append(f.RolledBack, census.Name(id))
@@ -68,26 +67,26 @@ func (n *node) disputeFacts() status.DisputeFacts {
 
 // takesPart returns an error if this member is superseded. It then neither votes nor follows, so
 // that the old history has no leader, even if other members have not learnt of the later one.
-func (n *node) takesPart() error {
-	if f := n.census.Findings(); f.Superseded() {
-		return fmt.Errorf("%s takes no part: %s has the later recovery epoch %d", census.Name(string(n.id)), f.By, f.Epoch)
+func (ct *censusTaker) takesPart() error {
+	if f := ct.rules.Findings(); f.Superseded() {
+		return fmt.Errorf("%s takes no part: %s has the later recovery epoch %d", census.Name(string(ct.id)), f.By, f.Epoch)
 	}
 	return nil
 }
 
 // beforeOffer returns an error unless this member may take a leader's message.
-func (n *node) beforeOffer(m transport.Offer) error {
-	if err := n.takesPart(); err != nil {
+func (ct *censusTaker) beforeOffer(m transport.Offer) error {
+	if err := ct.takesPart(); err != nil {
 		return err
 	}
 	// In this order, a leader of the current term must have everything that is applied.
-	applied, appliedTerm := n.machine.Applied()
-	if m.Term < n.raft.CurrentTerm() {
+	applied, appliedTerm := ct.machine.Applied()
+	if m.Term < ct.raft.CurrentTerm() {
 		return nil // raft tells it that it is deposed
 	}
 	offer := census.Offer{
 		Leader: openingFromWire(m.Leader, m.Opening), Term: m.Term, Snapshot: m.Snapshot,
-		Index: m.PreviousIndex, Committed: max(applied, n.census.committedAtStart),
+		Index: m.PreviousIndex, Committed: max(applied, ct.committedAtStart),
 	}
 	// If the last entry up to the committed index is the same, so are all before it.
 	term := m.PreviousTerm
@@ -102,27 +101,27 @@ func (n *node) beforeOffer(m transport.Offer) error {
 	case offer.Index == 0:
 	case offer.Index <= applied && term == appliedTerm:
 		offer.Match = census.Same
-	case offer.Index <= offer.Committed || n.census.Findings().KeepsLog():
+	case offer.Index <= offer.Committed || ct.rules.Findings().KeepsLog():
 		var err error
-		if offer.Match, err = n.match(offer.Index, term, offer.Committed); err != nil {
+		if offer.Match, err = ct.match(offer.Index, term, offer.Committed); err != nil {
 			return err
 		}
 	}
-	err := n.census.Admit(offer)
+	err := ct.rules.Admit(offer)
 	if err != nil {
-		n.keepFindings()
+		ct.keepFindings()
 	}
 	return err
 }
 
 // match compares a leader's entry with this member's snapshot and log.
-func (n *node) match(index, term, committed uint64) (census.Match, error) {
-	snapshot, snapshotTerm := n.snapshots.NewestSnapshot()
+func (ct *censusTaker) match(index, term, committed uint64) (census.Match, error) {
+	snapshot, snapshotTerm := ct.snapshots.NewestSnapshot()
 	same := term == snapshotTerm
 	differs := term > snapshotTerm || index == snapshot && !same
 	if index > snapshot {
 		var err error
-		if same, differs, err = n.log.Contains(index, term); err != nil {
+		if same, differs, err = ct.log.Contains(index, term); err != nil {
 			return census.Uncompared, fmt.Errorf("read the raft log: %w", err)
 		}
 	}

@@ -25,10 +25,12 @@ const (
 )
 
 // askMembers asks all servers, and the members that their answers name.
-func (n *node) askMembers(ctx context.Context, through *transport.Transport, report census.Report, servers []raft.Server) []census.Answer {
+func (ct *censusTaker) askMembers(
+	ctx context.Context, through *transport.Transport, report census.Report, servers []raft.Server,
+) []census.Answer {
 	var answers []census.Answer
 	var next []raft.ServerAddress
-	known := map[raft.ServerAddress]bool{raft.ServerAddress(n.Config.MemberAddress): true}
+	known := map[raft.ServerAddress]bool{raft.ServerAddress(ct.Config.MemberAddress): true}
 	learn := func(address raft.ServerAddress) {
 		if !known[address] && len(known) < maxCensus {
 			known[address], next = true, append(next, address)
@@ -38,7 +40,7 @@ func (n *node) askMembers(ctx context.Context, through *transport.Transport, rep
 		learn(s.Address)
 	}
 	for round := 0; round < censusRounds && len(next) > 0; round++ {
-		got := askAll(ctx, through, report, n.identity, next)
+		got := askAll(ctx, through, report, ct.identity, next)
 		answers, next = append(answers, got...), nil
 		for _, a := range got {
 			for _, m := range a.Members {
@@ -76,55 +78,46 @@ func askAll(
 }
 
 // operatorOf returns the operator address of the member at a member address.
-func (n *node) operatorOf(ctx context.Context, member raft.ServerAddress) (string, error) {
-	answer, err := n.transport.Census(ctx, member, reportToWire(n.census.Opening(), n.identity))
+func (ct *censusTaker) operatorOf(ctx context.Context, member raft.ServerAddress) (string, error) {
+	answer, err := ct.transport.Census(ctx, member, reportToWire(ct.rules.Opening(), ct.identity))
 	return answer.GetOperatorAddress(), err
 }
 
 // answerCensus tells another member how this one sees it, and records its report.
-func (n *node) answerCensus(ctx context.Context, request *raftv1.CensusRequest) *raftv1.CensusResponse {
+func (ct *censusTaker) answerCensus(ctx context.Context, request *raftv1.CensusRequest) *raftv1.CensusResponse {
 	report := reportFromWire(request)
-	view := n.censusView()
-	if n.leading() && !view.Latest.Lists(report.ID) {
+	view := ct.censusView()
+	if ct.leading() && !view.Latest.Lists(report.ID) {
 		// This answer can stop the other member, so a quorum must confirm it.
 		ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 		defer cancel()
-		_, err := n.reads.Wait(ctx)
-		view = n.censusView()
+		_, err := ct.proposing.reads.Wait(ctx)
+		view = ct.censusView()
 		view.Leads = err == nil
 	}
-	response := answerToWire(n.census.Answer(report, view))
-	response.OperatorAddress = n.Config.OperatorAddress
+	response := answerToWire(ct.rules.Answer(report, view))
+	response.OperatorAddress = ct.Config.OperatorAddress
 	if request.GetWantsData() {
-		response.Data = n.censusData()
+		response.Data = ct.censusData()
 	}
-	n.keepFindings()
-	if report.Epoch > max(n.identity.Epoch, n.census.Findings().Epoch) {
-		n.census.soon() // the question proves nothing, but an answer from a known address does
+	ct.keepFindings()
+	if report.Epoch > max(ct.identity.Epoch, ct.rules.Findings().Epoch) {
+		ct.soon() // the question proves nothing, but an answer from a known address does
 	}
 	return response
 }
 
 // censusView returns the configurations that this running member knows.
-func (n *node) censusView() census.View {
-	committed := n.snapshotConfiguration()
-	if applied := n.countingFSM.configured.Load(); applied != nil && applied.Index > committed.Index {
+func (ct *censusTaker) censusView() census.View {
+	committed := ct.snapshotConfiguration()
+	if applied := ct.countingFSM.configured.Load(); applied != nil && applied.Index > committed.Index {
 		committed = *applied
 	}
 	view := census.View{Committed: censusConfiguration(committed)}
-	if latest, err := raftlog.LatestConfiguration(n.raft); err == nil {
+	if latest, err := raftlog.LatestConfiguration(ct.raft); err == nil {
 		view.Latest = censusMembers(latest)
 	}
 	return view
-}
-
-// snapshotConfiguration returns the configuration in the latest snapshot. Index 0: there is none.
-func (n *node) snapshotConfiguration() raftlog.Configuration {
-	list, err := n.snapshots.List()
-	if err != nil || len(list) == 0 {
-		return raftlog.Configuration{}
-	}
-	return raftlog.Configuration{Configuration: list[0].Configuration, Index: list[0].ConfigurationIndex}
 }
 
 func censusConfiguration(c raftlog.Configuration) census.Configuration {
@@ -195,4 +188,23 @@ func answerFromWire(r *raftv1.CensusResponse) census.Answer {
 		answer.Remembered = &census.Progress{Boots: p.GetBoots(), Token: p.GetBootToken(), Term: p.GetTerm(), Applied: p.GetAppliedIndex()}
 	}
 	return answer
+}
+
+// censusData describes this running member's data for a recovery.
+func (ct *censusTaker) censusData() *raftv1.CensusData {
+	found := ct.rules.Findings()
+	_, leader := ct.raft.LeaderWithID()
+	data := &raftv1.CensusData{LaterEpoch: found.Epoch, LaterMember: found.By, RolledBack: found.Losers(), HasLeader: leader != ""}
+	data.LastIndex, data.LastTerm = ct.snapshots.NewestSnapshot()
+	var last raft.Log
+	if index := ct.raft.LastIndex(); index >= data.GetLastIndex() && ct.cache.GetLog(index, &last) == nil {
+		data.LastIndex = last.Index
+		data.LastTerm = last.Term
+		if !last.AppendedAt.IsZero() {
+			data.LastTime = last.AppendedAt.UnixNano()
+		}
+	} else if index > data.GetLastIndex() {
+		return nil // its log cannot be read
+	}
+	return data
 }

@@ -9,22 +9,22 @@ import (
 
 // noteVerdict puts into the status what an operator should know about a verdict with which this
 // member keeps running. It logs each new note once.
-func (n *node) noteVerdict(v census.Verdict, log census.Log, answers []census.Answer) {
-	note, level := n.verdictNote(v, log), n.Logger.Warn
+func (ct *censusTaker) noteVerdict(v census.Verdict, log census.Log, answers []census.Answer) {
+	note, level := ct.verdictNote(v, log), ct.Logger.Warn
 	for _, a := range answers {
-		if a.Epoch != n.identity.Epoch && !log.Empty && !n.census.Findings().Superseded() {
-			level = n.Logger.Error
+		if a.Epoch != ct.identity.Epoch && !log.Empty && !ct.rules.Findings().Superseded() {
+			level = ct.Logger.Error
 			note = fmt.Sprintf("%s at %s has recovery epoch %d, this member has %d: the cluster was restored or recovered without "+
-				"one of them (docs/runbooks/two-histories.md)", a.ID, a.Address, a.Epoch, n.identity.Epoch)
+				"one of them (docs/runbooks/two-histories.md)", a.ID, a.Address, a.Epoch, ct.identity.Epoch)
 		}
 	}
-	if before := n.census.note.Swap(&note); note != "" && (before == nil || *before != note) {
+	if before := ct.advice.Swap(&note); note != "" && (before == nil || *before != note) {
 		level("the other members disagree with this member's data directory", "found", note)
 	}
 }
 
 // verdictNote says why a member waits, or returns "" if there is nothing to explain.
-func (n *node) verdictNote(v census.Verdict, log census.Log) string {
+func (ct *censusTaker) verdictNote(v census.Verdict, log census.Log) string {
 	const waits = ", but no leader has confirmed that, so it waits: start the other members, and do not move its data away"
 	by := strings.Join(v.By, ", ")
 	switch {
@@ -34,10 +34,10 @@ func (n *node) verdictNote(v census.Verdict, log census.Log) string {
 		return fmt.Sprintf("it is not in the member list of %s%s", by, waits)
 	case v.Status == census.NotAdded && !log.Empty:
 		return fmt.Sprintf("the leader %s does not list it: stop it if it was removed, or add it: ballast members add %s",
-			by, n.Config.OperatorAddress)
+			by, ct.Config.OperatorAddress)
 	case v.Status == census.Listed && v.Other.ID != "":
 		return fmt.Sprintf("%s lists its member_address %s as that of %s, so the others cannot reach it: correct the address and restart it",
-			by, n.Config.MemberAddress, census.Name(v.Other.ID))
+			by, ct.Config.MemberAddress, census.Name(v.Other.ID))
 	}
 	return ""
 }

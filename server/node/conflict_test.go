@@ -33,8 +33,7 @@ func wiredID(name string) (raft.ServerID, transport.Identity) {
 // startWired starts member b on existing disks. If they are new, it gets a configuration.
 func startWired(t *testing.T, disk *vfs.Mem, dir string, members raft.Configuration, fresh bool) *wired {
 	t.Helper()
-	w := &wired{base: base{disk: disk}, served: make(chan struct{})}
-	w.Logger, w.failed = hclog.NewNullLogger(), make(chan error, 1)
+	w := &wired{base: base{node: newNode(Options{Logger: hclog.NewNullLogger()}), disk: disk}, served: make(chan struct{})}
 	fatal := func(err error) { t.Errorf("fatal: %v", err) }
 	var err error
 	w.log, err = logstore.Open(logstore.Options{Dir: dir, Kind: logstore.Bolt, Logger: w.Logger, Fatal: fatal})
@@ -54,7 +53,8 @@ func startWired(t *testing.T, disk *vfs.Mem, dir string, members raft.Configurat
 	w.transport, err = transport.New(transport.Config{
 		Identity: identity, LocalID: id, LocalAddress: raft.ServerAddress(l.Addr().String()), Logger: w.Logger,
 		CurrentTerm: func() uint64 { return w.raft.CurrentTerm() },
-		Stager:      w.node.snapshots, Judge: w.judgeOffer, Conflict: w.cutLog, BeforeInstall: w.beforeInstall,
+		Stager:      w.node.snapshots,
+		Judge:       w.snapshotting.judgeOffer, Conflict: w.snapshotting.cutLog, BeforeInstall: w.snapshotting.beforeInstall,
 	})
 	must(t, err)
 	c := raft.DefaultConfig()

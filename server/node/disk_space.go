@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -15,7 +16,6 @@ import (
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/internal/wait"
-	"github.com/ballastdb/ballast/server/leader"
 	"github.com/ballastdb/ballast/server/logstore"
 )
 
@@ -25,33 +25,51 @@ const spaceTick = time.Second
 // errNoRoom is why something that can wait is not written.
 var errNoRoom = errors.New("the disk is low")
 
+// room watches the free disk space, and decides what may still be written.
+type room struct {
+	*process
+
+	space     *diskspace.Monitor
+	retention lowDiskRetention // the log's retention, by the settings and the free disk space
+	// fullDiskStarts counts the attempts to start on a full disk.
+	fullDiskStarts atomic.Uint64
+	// stopping is closed by stopWaiting. It ends all waits for room.
+	stopping    chan struct{}
+	stopWaiting func()
+}
+
+func newRoom(p *process) *room {
+	stopping := make(chan struct{})
+	return &room{process: p, stopping: stopping, stopWaiting: sync.OnceFunc(func() { close(stopping) })}
+}
+
 // openSpace frees some of the reserve if the disk is full, so that the start can continue, and then
 // watches the disk space.
-func (n *node) openSpace() error {
-	n.space = diskspace.New(diskspace.Config{
-		FS: vfs.OS{}, Dir: n.dir.Root(), Measure: n.measureDisk, Low: n.Config.DiskLow, Reserve: n.Config.DiskReserve,
-		Logger: n.Logger.Named("disk"),
+func (rm *room) openSpace(dir string) error {
+	rm.space = diskspace.New(diskspace.Config{
+		FS: vfs.OS{}, Dir: dir, Low: rm.Config.DiskLow, Reserve: rm.Config.DiskReserve,
+		Measure: func() (free, size uint64, err error) { return rm.measureDisk(dir) }, Logger: rm.Logger.Named("disk"),
 	})
-	n.space.Start()
-	n.undo.pushClose("end the watch over the disk space", run(n.watchSpace))
+	rm.space.Start()
+	rm.spawn("end the watch over the disk space", rm.watchSpace)
 	return nil
 }
 
 // whenRoom makes the first write of a start. If the disk is completely full, it waits for room,
 // because every later step needs some.
-func (n *node) whenRoom(ctx context.Context, write func() error) error {
+func (rm *room) whenRoom(ctx context.Context, write func() error) error {
 	err := write()
 	if errors.Is(err, unix.ENOSPC) {
-		n.Logger.Error("the disk is full and the reserve is used up: this member waits for room before it starts; "+
-			"docs/runbooks/disk-full.md says how to free space", "data_dir", n.Config.DataDir, "error", err)
+		rm.Logger.Error("the disk is full and the reserve is used up: this member waits for room before it starts; "+
+			"docs/runbooks/disk-full.md says how to free space", "data_dir", rm.Config.DataDir, "error", err)
 	}
 	for ; errors.Is(err, unix.ENOSPC); err = write() {
-		n.fullDiskStarts.Add(1)
+		rm.fullDiskStarts.Add(1)
 		if err := wait.For(ctx, spaceTick); err != nil {
 			return err
 		}
 	}
-	n.fullDiskStarts.Store(0)
+	rm.fullDiskStarts.Store(0)
 	return err
 }
 
@@ -67,13 +85,13 @@ var errStopping = errors.New("the member is stopping, and its disk had no room f
 
 // findRoom is called by a write that found the disk full. It releases some of the reserve or waits
 // a moment. This is needed because a disk can fill up between two checks.
-func (n *node) findRoom(error) error {
-	before := n.space.State().Reserved
-	if n.space.Check().Reserved < before {
+func (rm *room) findRoom(error) error {
+	before := rm.space.State().Reserved
+	if rm.space.Check().Reserved < before {
 		return nil
 	}
 	select {
-	case <-n.stopping:
+	case <-rm.stopping:
 		return errStopping
 	case <-time.After(fullTick):
 		return nil
@@ -82,9 +100,9 @@ func (n *node) findRoom(error) error {
 
 // awaitRoom waits until there is room to apply something. The journal would wait too, but while it
 // holds the state's lock, which would block all reads.
-func (n *node) awaitRoom() {
-	for n.space.State().Level >= diskspace.Tight && n.space.Check().Free < applyRoom {
-		if n.findRoom(errNoRoom) != nil {
+func (rm *room) awaitRoom() {
+	for rm.space.State().Level >= diskspace.Tight && rm.space.Check().Free < applyRoom {
+		if rm.findRoom(errNoRoom) != nil {
 			return
 		}
 	}
@@ -92,29 +110,29 @@ func (n *node) awaitRoom() {
 
 // fatal ends the process after a failed write. If the write was waiting for room when the member
 // was stopped, the stop simply continues: the write was not acknowledged, or it is in the log.
-func (n *node) fatal(err error) {
+func (rm *room) fatal(err error) {
 	if !errors.Is(err, errStopping) {
-		n.Fatal(outdated(err))
+		rm.Fatal(outdated(err))
 	}
 }
 
-func (n *node) measureDisk() (free, size uint64, err error) {
+func (rm *room) measureDisk(dir string) (free, size uint64, err error) {
 	var stat unix.Statfs_t
-	if err := unix.Statfs(n.dir.Root(), &stat); err != nil {
-		return 0, 0, fmt.Errorf("statfs %s: %w", n.dir.Root(), err)
+	if err := unix.Statfs(dir, &stat); err != nil {
+		return 0, 0, fmt.Errorf("statfs %s: %w", dir, err)
 	}
 	free, size = stat.Bavail*uint64(stat.Bsize), stat.Blocks*uint64(stat.Bsize)
-	if n.Host.DiskFree != nil {
-		free = n.Host.DiskFree(free)
+	if rm.Host.DiskFree != nil {
+		free = rm.Host.DiskFree(free)
 	}
 	return free, size, nil
 }
 
-func (n *node) watchSpace(ctx context.Context) {
+func (rm *room) watchSpace(ctx context.Context) {
 	ticker := time.NewTicker(spaceTick)
 	defer ticker.Stop()
 	for {
-		n.retention.setLow(n.space.Check().Level >= diskspace.Low)
+		rm.retention.setLow(rm.space.Check().Level >= diskspace.Low)
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
@@ -123,42 +141,17 @@ func (n *node) watchSpace(ctx context.Context) {
 	}
 }
 
-// startRoom makes a leader watch the voters' disks.
-func (n *node) startRoom() error {
-	room := leader.NewDiskMonitor(leader.DiskMonitorConfig{
-		Raft: n.raft, LocalID: n.id, Roster: n.machine, Peers: n.peers, Gate: n.gate, HandOver: n.toAnyOther, Memory: n.memoryLimiter,
-		Own: func() diskspace.Level { return n.space.State().Level }, Logger: n.Logger.Named("disk"),
-	})
-	n.undo.pushClose("end the watch over the voters' disks", run(room.Run))
-	return nil
-}
-
 // roomToTakeIn returns nil if data from other members may be written.
-func (n *node) roomToTakeIn() error {
-	if s := n.space.State(); s.Level >= diskspace.Low {
+func (rm *room) roomToTakeIn() error {
+	if s := rm.space.State(); s.Level >= diskspace.Low {
 		return fmt.Errorf("%w: %s free, but %s needed: free some space", errNoRoom, render.Bytes(s.Free), render.Bytes(s.Clear()))
 	}
 	return nil
 }
 
-// roomForSnapshot returns nil if this member may write its own snapshot. On a low disk, it may if
-// the snapshot fits, because the log can then be cut.
-func (n *node) roomForSnapshot() error {
-	s := n.space.State()
-	if s.Level <= diskspace.Ample {
-		return nil
-	}
-	weight := n.machine.SnapshotStats().SnapshotBytes
-	if s.Level == diskspace.Low && s.Free >= weight+s.Low/2 {
-		return nil
-	}
-	return fmt.Errorf("%w: %s free, and a snapshot would write about %s: free some space",
-		errNoRoom, render.Bytes(s.Free), render.Bytes(weight))
-}
-
 // roomForLog returns nil if this member accepts entries for its log.
-func (n *node) roomForLog() error {
-	if s := n.space.State(); s.Level >= diskspace.Full {
+func (rm *room) roomForLog() error {
+	if s := rm.space.State(); s.Level >= diskspace.Full {
 		return fmt.Errorf("this member's disk is full, %s free: it accepts no entries until there is room", render.Bytes(s.Free))
 	}
 	return nil
@@ -228,8 +221,8 @@ func (j lowDiskJournal) FillJournal(h journal.Hole) (*journal.Filler, error) {
 }
 
 // spaceNote describes the free disk space if it is too low, otherwise it returns "".
-func (n *node) spaceNote() string {
-	s := n.space.State()
+func (rm *room) spaceNote() string {
+	s := rm.space.State()
 	if s.Level <= diskspace.Ample {
 		return ""
 	}

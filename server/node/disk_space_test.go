@@ -23,38 +23,38 @@ func TestWriteFindsRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk, free := vfs.NewMem(), uint64(1<<30)
 		n := newNode(Options{Logger: hclog.NewNullLogger()})
-		n.space = diskspace.New(diskspace.Config{
+		n.room.space = diskspace.New(diskspace.Config{
 			FS: disk, Dir: "/", Low: 8 << 20, Reserve: 4 << 20, Logger: n.Logger,
 			Measure: func() (uint64, uint64, error) { return free, 1 << 30, nil },
 		})
 		for range 4 {
-			n.space.Check()
+			n.room.space.Check()
 		}
 		began := time.Now()
-		n.awaitRoom()
+		n.room.awaitRoom()
 		free = 0
 		for _, left := range []uint64{3 << 20, 2 << 20, 1 << 20, 0} {
-			if err := n.findRoom(unix.ENOSPC); err != nil || n.space.State().Reserved != left || time.Since(began) > 0 {
-				t.Fatalf("%v; %d are left, want %d, after %v", err, n.space.State().Reserved, left, time.Since(began))
+			if err := n.room.findRoom(unix.ENOSPC); err != nil || n.room.space.State().Reserved != left || time.Since(began) > 0 {
+				t.Fatalf("%v; %d are left, want %d, after %v", err, n.room.space.State().Reserved, left, time.Since(began))
 			}
 		}
-		if err := n.findRoom(unix.ENOSPC); err != nil || time.Since(began) != fullTick {
+		if err := n.room.findRoom(unix.ENOSPC); err != nil || time.Since(began) != fullTick {
 			t.Fatalf("without a reserve: %v after %v", err, time.Since(began))
 		}
 		applying := make(chan struct{})
-		go func() { n.awaitRoom(); close(applying) }()
+		go func() { n.room.awaitRoom(); close(applying) }()
 		synctest.Wait()
 		select {
 		case <-applying:
 			t.Fatal("it applies on a full disk")
 		default:
 		}
-		n.stopWaiting()
+		n.room.stopWaiting()
 		<-applying
-		if err := n.findRoom(unix.ENOSPC); !errors.Is(err, errStopping) {
+		if err := n.room.findRoom(unix.ENOSPC); !errors.Is(err, errStopping) {
 			t.Errorf("it stops: %v", err)
 		}
-		n.fatal(errStopping) // must not call Options.Fatal, which is nil
+		n.room.fatal(errStopping) // must not call Options.Fatal, which is nil
 	})
 }
 
@@ -72,7 +72,7 @@ func TestStartWaitsForRoom(t *testing.T) {
 			}
 			return nil
 		}
-		if err := n.whenRoom(t.Context(), write); err != nil {
+		if err := n.room.whenRoom(t.Context(), write); err != nil {
 			t.Fatal(err)
 		}
 		if text := n.startProgress(); strings.Contains(text, "room") {
@@ -85,7 +85,7 @@ func TestStartWaitsForRoom(t *testing.T) {
 			}
 		}
 		ctx, stop := context.WithCancel(t.Context())
-		if err := n.whenRoom(ctx, func() error { stop(); return full }); !errors.Is(err, context.Canceled) {
+		if err := n.room.whenRoom(ctx, func() error { stop(); return full }); !errors.Is(err, context.Canceled) {
 			t.Errorf("stopped: %v", err)
 		}
 	})

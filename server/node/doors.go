@@ -5,18 +5,52 @@ import (
 	"net"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/test/bufconn"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/doors/redis"
 )
 
 // doorBuffer is how many bytes a door's connection to its own member holds in each direction.
 const doorBuffer = 64 << 10
 
+// doors serves HTTP, the console and the Redis protocol.
+type doors struct {
+	*consensus
+	monitoring *monitoring
+	tokens     *tokenCheck
+	front      *front
+
+	// redis serves the Redis protocol. nil: this member does not serve it.
+	redis *redis.Server
+	// ownDoors takes the connections of the doors to this member's own services.
+	ownDoors *bufconn.Listener
+	// doorConns has their connections to other members.
+	doorConns doorConnections
+}
+
+// openDoors serves the doors that have an address.
+func (ds *doors) openDoors() {
+	if ds.front.listeners.http != nil {
+		ds.serveHTTP(ds.front.listeners.http)
+	}
+	if ds.front.listeners.redis != nil {
+		ds.serveRedis(ds.front.listeners.redis)
+	}
+}
+
+func (ds *doors) avoidHungLeaders() error {
+	if ds.front.listeners.http != nil || ds.front.listeners.redis != nil {
+		ds.spawn("end the watch over leaders", ds.watchLeaders)
+	}
+	return nil
+}
+
 // doorClients returns a function that makes a door's client for a token. These clients share their
 // connections. An empty secret means that there is no TLS.
-func (n *node) doorClients() func(secret string) (*client.Client, error) {
-	shared, err := client.New([]string{n.Config.ClientAddress},
-		client.WithTransportCredentials(n.security.anyPeer()), client.WithDialOptions(grpc.WithContextDialer(n.dialForDoor)))
+func (ds *doors) doorClients() func(secret string) (*client.Client, error) {
+	shared, err := client.New([]string{ds.Config.ClientAddress},
+		client.WithTransportCredentials(ds.security.anyPeer()), client.WithDialOptions(grpc.WithContextDialer(ds.dialForDoor)))
 	return func(secret string) (*client.Client, error) {
 		switch {
 		case err != nil:
@@ -31,9 +65,9 @@ func (n *node) doorClients() func(secret string) (*client.Client, error) {
 // dialForDoor connects a door to a member's client address. The connection to this member is in
 // memory, which saves a request four system calls. It leads to the same gRPC server, so the request
 // passes the same checks.
-func (n *node) dialForDoor(ctx context.Context, address string) (net.Conn, error) {
-	if address == n.Config.ClientAddress {
-		return n.ownDoors.DialContext(ctx)
+func (ds *doors) dialForDoor(ctx context.Context, address string) (net.Conn, error) {
+	if address == ds.Config.ClientAddress {
+		return ds.ownDoors.DialContext(ctx)
 	}
-	return n.doorConns.dial(ctx, n.Host, address)
+	return ds.doorConns.dial(ctx, ds.Host, address)
 }

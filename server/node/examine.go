@@ -30,14 +30,13 @@ import (
 )
 
 // selfExaminer lets the member examine itself.
-type selfExaminer struct{ n *node }
+type selfExaminer struct{ *monitoring }
 
 var _ examine.Self = selfExaminer{}
 
 // Describe implements examine.Self.
 func (l selfExaminer) Describe(answer *ballastv1.ExamineResponse) {
-	n := l.n
-	answer.Name, answer.Started = n.dir.Identity().Name, n.started.UnixNano()
+	answer.Name, answer.Started = l.dir.Identity().Name, l.started.UnixNano()
 	answer.GoVersion, answer.Platform = runtime.Version(), runtime.GOOS+"/"+runtime.GOARCH
 	for _, f := range []struct {
 		name    string
@@ -51,14 +50,14 @@ func (l selfExaminer) Describe(answer *ballastv1.ExamineResponse) {
 	} {
 		answer.Formats = append(answer.Formats, &ballastv1.Format{Name: f.name, Version: f.version})
 	}
-	running, next := n.Values, (*config.Loaded)(nil)
-	if n.Configured != nil {
+	running, next := l.Values, (*config.Loaded)(nil)
+	if l.Configured != nil {
 		var err error
-		if running, next, err = n.Configured(); err != nil {
+		if running, next, err = l.Configured(); err != nil {
 			answer.ConfigurationProblem = shown(err.Error())
 		}
 	}
-	n.machine.Read(func(s *ledger.State) { answer.FullestLedger, answer.FullestLedgerShare = s.FullestLedger() })
+	l.machine.Read(func(s *ledger.State) { answer.FullestLedger, answer.FullestLedgerShare = s.FullestLedger() })
 	l.certificates(answer, next)
 	l.configuration(answer, running, next)
 }
@@ -66,7 +65,7 @@ func (l selfExaminer) Describe(answer *ballastv1.ExamineResponse) {
 // certificates describes the certificates in use, and checks the files of the next start. next is
 // nil if the configuration of that start is unknown.
 func (l selfExaminer) certificates(answer *ballastv1.ExamineResponse, next *config.Loaded) {
-	store := l.n.TLS
+	store := l.TLS
 	if store != nil {
 		answer.Certificates = append(answer.Certificates, certificateProto(store.Identity().URI().String(), store.Certificate(), false))
 		for _, c := range store.Authorities() {
@@ -75,10 +74,10 @@ func (l selfExaminer) certificates(answer *ballastv1.ExamineResponse, next *conf
 	}
 	var err error
 	switch {
-	case next != nil && tlsFiles(next.Config) != tlsFiles(l.n.Config):
+	case next != nil && tlsFiles(next.Config) != tlsFiles(l.Config):
 		var other *tlsauth.Store
 		if other, err = OpenTLS(next.Config); other != nil {
-			err = CheckIdentity(other, l.n.dir.Identity())
+			err = CheckIdentity(other, l.dir.Identity())
 		}
 	case store != nil:
 		answer.CertificatesChanged, err = store.OnDisk()
@@ -101,7 +100,7 @@ func (l selfExaminer) configuration(answer *ballastv1.ExamineResponse, running [
 		pending = config.ByKey(next.Values)
 	}
 	drifted := map[string]string{}
-	for _, d := range l.n.drifted {
+	for _, d := range l.drift.drifted {
 		drifted[d.Key] = d.Was
 	}
 	for _, v := range running {
@@ -121,22 +120,22 @@ func (l selfExaminer) configuration(answer *ballastv1.ExamineResponse, running [
 func shown(value string) string { return string(redact.PrivateKeys([]byte(value))) }
 
 // TryDisk implements examine.Self.
-func (l selfExaminer) TryDisk(ctx context.Context) *ballastv1.DiskTrial { return l.n.disk.Trial(ctx) }
+func (l selfExaminer) TryDisk(ctx context.Context) *ballastv1.DiskTrial { return l.disk.Trial(ctx) }
 
 // Now implements examine.Self.
-func (l selfExaminer) Now() time.Time { return l.n.Host.Clock() }
+func (l selfExaminer) Now() time.Time { return l.Host.Clock() }
 
 // Others implements examine.Self.
 func (l selfExaminer) Others() (list []roster.Member) {
-	configuration, err := raftlog.LatestConfiguration(l.n.raft)
+	configuration, err := raftlog.LatestConfiguration(l.raft)
 	if err != nil {
 		return nil // raft is shut down
 	}
 	for _, s := range configuration.Servers {
-		if s.ID == l.n.id {
+		if s.ID == l.id {
 			continue
 		}
-		m, _ := l.n.machine.Member(string(s.ID))
+		m, _ := l.machine.Member(string(s.ID))
 		m.ID, m.MemberAddress = string(s.ID), string(s.Address)
 		list = append(list, m)
 	}
@@ -148,12 +147,12 @@ func (l selfExaminer) Reach(ctx context.Context, m roster.Member, way ballastv1.
 	address := m.ClientAddress
 	switch way {
 	case ballastv1.Way_WAY_MEMBER:
-		return l.n.transport.Probe(ctx, raft.ServerID(m.ID), raft.ServerAddress(m.MemberAddress))
+		return l.transport.Probe(ctx, raft.ServerID(m.ID), raft.ServerAddress(m.MemberAddress))
 	case ballastv1.Way_WAY_OPERATOR:
 		address = m.OperatorAddress
 	}
 	name, _, _ := strings.Cut(m.ID, "/")
-	options := l.n.Host.dialOptions(grpc.WithTransportCredentials(l.n.security.peer(name)), grpc.WithNoProxy())
+	options := l.Host.dialOptions(grpc.WithTransportCredentials(l.security.peer(name)), grpc.WithNoProxy())
 	conn, err := grpc.NewClient("passthrough:///"+address, options...)
 	if err != nil {
 		return time.Time{}, err
@@ -167,16 +166,16 @@ func (l selfExaminer) Reach(ctx context.Context, m roster.Member, way ballastv1.
 }
 
 // debugParts returns the parts for operator.Config.Debug.
-func (n *node) debugParts(heap bool) []operator.DebugPart {
+func (p *process) debugParts(heap bool) []operator.DebugPart {
 	parts := []operator.DebugPart{
 		{Name: "log.jsonl", Write: func(_ context.Context, w io.Writer) error {
-			if n.RecentLog == nil {
+			if p.RecentLog == nil {
 				return nil
 			}
-			_, err := w.Write(n.RecentLog())
+			_, err := w.Write(p.RecentLog())
 			return err
 		}},
-		{Name: "metrics.txt", Write: func(_ context.Context, w io.Writer) error { return n.metrics.WriteText(w) }},
+		{Name: "metrics.txt", Write: func(_ context.Context, w io.Writer) error { return p.metrics.WriteText(w) }},
 		// Stacks with the number of goroutines at each. A full dump would contain arguments.
 		{Name: "goroutines.txt", Write: func(_ context.Context, w io.Writer) error { return pprof.Lookup("goroutine").WriteTo(w, 1) }},
 	}

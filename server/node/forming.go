@@ -4,20 +4,19 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/google/uuid"
 	"github.com/hashicorp/raft"
-	"google.golang.org/grpc"
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/internal/grpctext"
-	"github.com/ballastdb/ballast/internal/version"
 	"github.com/ballastdb/ballast/internal/wait"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 	"github.com/ballastdb/ballast/server/blank"
 	"github.com/ballastdb/ballast/server/cluster"
-	"github.com/ballastdb/ballast/server/memspace"
+	"github.com/ballastdb/ballast/server/operator"
 	"github.com/ballastdb/ballast/server/outcome"
 	"github.com/ballastdb/ballast/server/raftlog"
 	"github.com/ballastdb/ballast/server/status"
@@ -30,13 +29,22 @@ const (
 	permitEvery = 30 * time.Second
 )
 
+// forming completes a running member's way into its cluster.
+type forming struct {
+	*consensus
+
+	// awaitsCopy has the peers that are joining, while a restored or recovered member waits for a
+	// second voter. Otherwise it is nil.
+	awaitsCopy atomic.Pointer[[]string]
+}
+
 // startForming starts what a running member with peers does by itself.
-func (n *node) startForming() error {
-	if len(n.Config.Peers) > 0 {
-		n.undo.pushClose("stop sending this member's addresses", run(n.introduce))
+func (fo *forming) startForming() error {
+	if len(fo.Config.Peers) > 0 {
+		fo.spawn("stop sending this member's addresses", fo.introduce)
 	}
-	if n.Config.Permit != nil {
-		n.undo.pushClose("end the watch over the permit", run(n.keepPermitSpent))
+	if fo.Config.Permit != nil {
+		fo.spawn("end the watch over the permit", fo.keepPermitSpent)
 	}
 	return nil
 }
@@ -44,29 +52,23 @@ func (n *node) startForming() error {
 // introduce sends this member's addresses to the leader until the roster has them. The first
 // configuration lists voters without their addresses, and a leader may fail between adding a
 // member and recording its addresses.
-func (n *node) introduce(ctx context.Context) {
-	for !n.inRoster() && wait.For(ctx, introduceEvery) == nil {
-		leader, id := n.raft.LeaderWithID()
-		if id == "" || id == n.id || !n.countingFSM.listed.Load() {
+func (fo *forming) introduce(ctx context.Context) {
+	for !fo.inRoster() && wait.For(ctx, introduceEvery) == nil {
+		leader, id := fo.raft.LeaderWithID()
+		if id == "" || id == fo.id || !fo.countingFSM.listed.Load() {
 			continue
 		}
-		if _, err := n.dialer().Join(ctx, string(leader), n.joinRequest()); err != nil {
-			n.Logger.Debug("the leader has not recorded this member's addresses yet", "error", err)
+		if _, err := fo.dialer().Join(ctx, string(leader), fo.joinRequest()); err != nil {
+			fo.Logger.Debug("the leader has not recorded this member's addresses yet", "error", err)
 		}
 	}
 }
 
-// inRoster reports whether this member's state has reached the entry that records the member.
-func (n *node) inRoster() bool {
-	_, ok := n.machine.Member(string(n.id))
-	return ok
-}
-
 // keepPermitSpent spends the permit whenever it finds it valid.
-func (n *node) keepPermitSpent(ctx context.Context) {
-	logger, last := n.Logger.Named("forming"), ""
+func (fo *forming) keepPermitSpent(ctx context.Context) {
+	logger, last := fo.Logger.Named("forming"), ""
 	for {
-		if err := blank.SpendLeftover(ctx, n.Config.Permit, n.joinRequest(), logger); err != nil && ctx.Err() == nil && err.Error() != last {
+		if err := blank.SpendLeftover(ctx, fo.Config.Permit, fo.joinRequest(), logger); err != nil && ctx.Err() == nil && err.Error() != last {
 			last = err.Error()
 			logger.Warn("this member cannot make sure that the permit is spent; a valid one would allow an empty cluster", "error", err)
 		}
@@ -77,35 +79,19 @@ func (n *node) keepPermitSpent(ctx context.Context) {
 }
 
 // formingFacts adds what a member with peers knows about its own way into the cluster.
-func (n *node) formingFacts(f *status.Facts) {
-	if len(n.Config.Peers) == 0 {
+func (fo *forming) formingFacts(f *status.Facts) {
+	if joining := fo.awaitsCopy.Load(); joining != nil && onlyVoter(f.Raft) {
+		f.AwaitsCopy = true
+		f.Joining = *joining
+	}
+	if len(fo.Config.Peers) == 0 {
 		return
 	}
-	self, _ := n.machine.Member(string(n.id))
+	self, _ := fo.machine.Member(string(fo.id))
 	f.AwaitsVote = !f.Raft.Voter && !self.StayNonVoter
 	if self.Replaces != uuid.Nil {
-		f.Replaced = n.dir.Identity().CreatedAt
+		f.Replaced = fo.dir.Identity().CreatedAt
 	}
-}
-
-func (n *node) clusterID() string { return uuid.UUID(n.identity.ClusterID).String() }
-
-// joinRequest describes this member to a leader.
-func (n *node) joinRequest() *raftv1.JoinRequest {
-	self := n.self()
-	return &raftv1.JoinRequest{
-		ClusterId: n.clusterID(), Id: self.ID,
-		MemberAddress: self.MemberAddress, ClientAddress: self.ClientAddress, OperatorAddress: self.OperatorAddress,
-		Version: version.String(), NewestClusterVersion: self.NewestVersion, MemoryLimit: memspace.FindLimit().Bytes,
-	}
-}
-
-func (n *node) dialer() *blank.Dialer {
-	options := append(slices.Clone(n.Host.memberOptions), grpc.WithTransportCredentials(n.security.anyPeer()), grpc.WithNoProxy())
-	if n.Host.dialMember != nil {
-		options = append(options, grpc.WithContextDialer(n.Host.dialMember))
-	}
-	return &blank.Dialer{ClusterID: n.clusterID(), Options: options}
 }
 
 // checkCluster refuses a caller of another cluster. Without TLS, nothing else would.
@@ -120,28 +106,29 @@ func checkCluster(own, callers string) error {
 // because a blank member must learn that they have data.
 type formingService struct {
 	raftv1.UnimplementedFormingServiceServer
-	n *node
+	*consensus
+	operator *operator.Service
 }
 
 // Describe implements raftv1.FormingServiceServer.
 func (s formingService) Describe(_ context.Context, r *raftv1.DescribeRequest) (*raftv1.DescribeResponse, error) {
-	n := s.n
-	if err := checkCluster(n.clusterID(), r.GetClusterId()); err != nil {
+	if err := checkCluster(s.clusterID(), r.GetClusterId()); err != nil {
 		return nil, err
 	}
-	configuration, err := raftlog.LatestConfiguration(n.raft)
+	configuration, err := raftlog.LatestConfiguration(s.raft)
 	if err != nil {
 		return nil, outcome.Stopping()
 	}
-	leader, _ := n.raft.LeaderWithID()
+	leader, _ := s.raft.LeaderWithID()
 	answer := &raftv1.DescribeResponse{
-		Id: string(n.id), MemberAddress: n.Config.MemberAddress, Stage: raftv1.Stage_STAGE_STARTED, NewestClusterVersion: fsm.SupportedVersion,
-		RecoveryEpoch: n.identity.Epoch, LeaderAddress: string(leader),
+		Id: string(s.id), MemberAddress: s.Config.MemberAddress,
+		Stage: raftv1.Stage_STAGE_STARTED, NewestClusterVersion: fsm.SupportedVersion,
+		RecoveryEpoch: s.identity.Epoch, LeaderAddress: string(leader),
 	}
 	for _, server := range configuration.Servers {
 		voter := server.Suffrage == raft.Voter
 		answer.Members = append(answer.Members, &raftv1.DescribedMember{
-			Id: string(server.ID), Voter: voter, StayNonVoter: !voter && cluster.KnownMember(n.machine, server).StayNonVoter,
+			Id: string(server.ID), Voter: voter, StayNonVoter: !voter && cluster.KnownMember(s.machine, server).StayNonVoter,
 		})
 	}
 	return answer, nil
@@ -152,37 +139,37 @@ func (s formingService) Join(ctx context.Context, r *raftv1.JoinRequest) (*raftv
 	if err := s.checkCaller(ctx, r); err != nil {
 		return nil, err
 	}
-	err := s.n.operator.Admit(ctx, r, func(replaced raft.ServerID) func(error) {
+	err := s.operator.Admit(ctx, r, func(replaced raft.ServerID) func(error) {
 		request, _ := json.Marshal(struct { // strings always encode
 			Name     string        `json:"name"`
 			ID       string        `json:"id"`
 			Replaces raft.ServerID `json:"replaces,omitempty"`
 		}{cluster.Name(raft.ServerID(r.GetId())), r.GetId(), replaced})
-		return s.n.recorder().Begin(ctx, raftv1.FormingService_Join_FullMethodName, string(request))
+		return s.recorder().Begin(ctx, raftv1.FormingService_Join_FullMethodName, string(request))
 	})
 	if err != nil {
 		return nil, err
 	}
-	return &raftv1.JoinResponse{RecoveryEpoch: s.n.identity.Epoch}, nil
+	return &raftv1.JoinResponse{RecoveryEpoch: s.identity.Epoch}, nil
 }
 
 // checkCaller returns an error unless the caller is the member that the request describes. A blank
 // one must also be what this leader reaches at that member's address. Otherwise a second process
 // with a copy of the configuration could push out a healthy member.
 func (s formingService) checkCaller(ctx context.Context, r *raftv1.JoinRequest) error {
-	n, name := s.n, cluster.Name(raft.ServerID(r.GetId()))
-	if err := checkCluster(n.clusterID(), r.GetClusterId()); err != nil {
+	name := cluster.Name(raft.ServerID(r.GetId()))
+	if err := checkCluster(s.clusterID(), r.GetClusterId()); err != nil {
 		return err
 	}
-	if certified := n.security.caller(); certified != nil {
+	if certified := s.security.caller(); certified != nil {
 		if caller, err := certified(ctx); err != nil || caller != name {
 			return outcome.Precondition("member %s cannot join with the certificate of %s", outcome.Clip(name), caller)
 		}
 	}
-	if !r.GetBlank() || !slices.Contains(n.Config.Peers, r.GetMemberAddress()) {
+	if !r.GetBlank() || !slices.Contains(s.Config.Peers, r.GetMemberAddress()) {
 		return nil // Admit replaces no member for these, and adds none
 	}
-	found, err := n.dialer().Describe(ctx, r.GetMemberAddress())
+	found, err := s.dialer().Describe(ctx, r.GetMemberAddress())
 	if err != nil {
 		return outcome.Precondition("the leader cannot reach %s at %s: %s", outcome.Clip(name), r.GetMemberAddress(), grpctext.Of(err))
 	}

@@ -25,7 +25,7 @@ const (
 )
 
 // inspector examines this member's disk for operators.
-type inspector struct{ n *node }
+type inspector struct{ *integrity }
 
 // Inspect implements operator.Inspector. Damage that it finds is repaired like damage that the
 // scrub finds.
@@ -36,7 +36,7 @@ func (i inspector) Inspect(ctx context.Context, verify bool, progress func(read,
 			return nil, err
 		}
 	}
-	for _, h := range i.n.machine.JournalHoles() {
+	for _, h := range i.machine.JournalHoles() {
 		found(report, "", fmt.Sprintf("entries %d to %d of the journal are missing", h.After.Sequence+1, h.Until.Sequence), runningRepairsJournal)
 	}
 	return report, nil
@@ -44,11 +44,11 @@ func (i inspector) Inspect(ctx context.Context, verify bool, progress func(read,
 
 // describe returns the report before anything is read.
 func (i inspector) describe() *ballastv1.SnapshotReport {
-	end, beginning := i.n.machine.JournalEnd(), i.n.machine.Beginning()
+	end, beginning := i.machine.JournalEnd(), i.machine.Beginning()
 	report := &ballastv1.SnapshotReport{
-		Member: i.n.dir.Identity().Name, JournalEntries: end.Sequence - beginning.Sequence, JournalBytes: end.Bytes - beginning.Bytes,
+		Member: i.dir.Identity().Name, JournalEntries: end.Sequence - beginning.Sequence, JournalBytes: end.Bytes - beginning.Bytes,
 	}
-	d, ok := i.n.snapshots.Describe()
+	d, ok := i.snapshots.Describe()
 	if !ok {
 		return report
 	}
@@ -70,7 +70,7 @@ func (i inspector) describe() *ballastv1.SnapshotReport {
 // read reads the snapshot and the journal completely, at the pace for bulk data.
 func (i inspector) read(ctx context.Context, report *ballastv1.SnapshotReport, progress func(read, of uint64) error) error {
 	of, read, told := report.GetSnapshot().GetBytes()+report.GetJournalBytes(), uint64(0), uint64(0)
-	for _, part := range []repair.Part{i.n.snapshots.Store.Scrub(), i.n.machine.JournalScrub()} {
+	for _, part := range []repair.Part{i.snapshots.Store.Scrub(), i.machine.JournalScrub()} {
 		for more := true; more; {
 			bytes, goesOn, err := part.Next(ctx)
 			more = goesOn
@@ -80,7 +80,7 @@ func (i inspector) read(ctx context.Context, report *ballastv1.SnapshotReport, p
 			if err != nil {
 				i.damage(report, part.Name(), err)
 			}
-			if err := i.n.transport.Wait(ctx, bytes); err != nil {
+			if err := i.transport.Wait(ctx, bytes); err != nil {
 				return err
 			}
 			if read += uint64(bytes); read-told < inspectReport {
@@ -97,7 +97,7 @@ func (i inspector) read(ctx context.Context, report *ballastv1.SnapshotReport, p
 
 // damage reports damage and starts its repair.
 func (i inspector) damage(report *ballastv1.SnapshotReport, part string, err error) {
-	i.n.foundDamage(part, err)
+	i.foundDamage(part, err)
 	var file *snapshots.DamagedError
 	switch {
 	case errors.As(err, &file) && file.Page != nil:

@@ -11,41 +11,43 @@ import (
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/server/raftlog"
+	"github.com/ballastdb/ballast/server/status"
 )
 
-func (n *node) openLog() (err error) {
-	n.log, err = logstore.Open(logstore.Options{
-		Dir: n.dir.Raft(), Kind: logstore.Kind(n.Config.LogStore), Logger: n.Logger.Named("log"), Fatal: n.fatal, Room: n.findRoom,
-		WriteLimit: n.Config.LogWriteLimit, BeforeWrite: n.Host.BeforeLogWrite,
+func (st *storage) openLog() (err error) {
+	st.log, err = logstore.Open(logstore.Options{
+		Dir: st.dir.Raft(), Kind: logstore.Kind(st.Config.LogStore),
+		Logger: st.Logger.Named("log"), Fatal: st.room.fatal, Room: st.room.findRoom,
+		WriteLimit: st.Config.LogWriteLimit, BeforeWrite: st.Host.BeforeLogWrite,
 	})
 	if err != nil {
-		return refuseKind(n.dir.Root(), err)
+		return refuseKind(st.dir.Root(), err)
 	}
-	n.undo.pushClose("close the raft log", n.log.Close)
-	n.cache = raftlog.NewCache(n.log, raftlog.CacheBytes)
-	n.asyncLog = raftlog.NewAsyncLogStore(n.cache, n.log.StoreLogsBeside)
-	n.undo.pushClose("write the rest of the raft log", n.asyncLog.Close)
-	n.retention.over(n.log)
+	st.undo.pushClose("close the raft log", st.log.Close)
+	st.cache = raftlog.NewCache(st.log, raftlog.CacheBytes)
+	st.asyncLog = raftlog.NewAsyncLogStore(st.cache, st.log.StoreLogsBeside)
+	st.undo.pushClose("write the rest of the raft log", st.asyncLog.Close)
+	st.room.retention.over(st.log)
 	return nil
 }
 
 // attachLog tells the log what is applied and what snapshots contain. Otherwise it would keep
 // nothing for other members.
-func (n *node) attachLog() {
-	n.log.Attach(logstore.Hooks{
+func (st *storage) attachLog() {
+	st.log.Attach(logstore.Hooks{
 		Applied: func() uint64 {
-			index, _ := n.machine.Applied()
+			index, _ := st.machine.Applied()
 			return index
 		},
-		Snapshot: n.snapshots.NewestSnapshot,
+		Snapshot: st.snapshots.NewestSnapshot,
 	})
 }
 
 // startTrimmingLog applies the replicated retention settings to the log as soon as they are known.
-func (n *node) startTrimmingLog() error {
-	n.undo.pushClose("end waiting for the retention settings", run(func(ctx context.Context) {
-		trimLog(ctx, &n.retention, n.machine, n.raft.CurrentTerm)
-	}))
+func (co *consensus) startTrimmingLog() error {
+	co.spawn("end waiting for the retention settings", func(ctx context.Context) {
+		trimLog(ctx, &co.room.retention, co.machine, co.raft.CurrentTerm)
+	})
 	return nil
 }
 
@@ -98,4 +100,34 @@ func refuseKind(dir string, err error) error {
 		Problem: datadir.OtherLog, Dir: dir, Expected: "a raft log of the kind " + string(kind.Wanted) + ", as log_store says",
 		Found: "one of the kind " + strings.Join(found, " and one of the kind "), Remedy: remedy,
 	}
+}
+
+// logWrites returns the number of writes to the log so far and their total time.
+func (st *storage) logWrites() (count uint64, total time.Duration) {
+	w := st.log.Status().Writes
+	return w.Count, w.Total
+}
+
+// pinnedFor bounds how long the log is kept for a member that is brought up to date, in case the
+// pin is never released.
+const pinnedFor = 12 * time.Hour
+
+// pinLog keeps the log from a snapshot's index on until release is called.
+func (st *storage) pinLog(index uint64) (release func()) {
+	return st.log.Pin(index, time.Now().Add(pinnedFor)).Release
+}
+
+func (st *storage) logFacts() *status.LogFacts {
+	now := st.log.Status()
+	f := &status.LogFacts{Kind: string(now.Kind), First: now.First, Last: now.Last, Bytes: now.Bytes, Pins: len(now.Pins)}
+	if !now.Oldest.IsZero() {
+		f.Age = max(time.Since(now.Oldest), 0)
+	}
+	f.Writes = status.Distribution{Count: now.Writes.Count, Sum: now.Writes.Total, Below: map[time.Duration]uint64{}}
+	sum := uint64(0)
+	for i, count := range now.Writes.Buckets[:len(now.Writes.Buckets)-1] { // the last one has no bound
+		sum += count
+		f.Writes.Below[logstore.LatencyBound(i)] = sum
+	}
+	return f
 }

@@ -16,49 +16,58 @@ import (
 	"github.com/ballastdb/ballast/server/memspace"
 )
 
+// memoryWatch keeps garbage and the state within the memory limit.
+type memoryWatch struct {
+	*consensus
+	proposing *proposing
+
+	monitor *memspace.Monitor
+	limiter *leader.Memory
+}
+
 // openMemory keeps garbage within the memory limit. It starts before anything is loaded.
-func (n *node) openMemory() {
-	n.memory = memspace.New(memspace.Config{Limit: memspace.FindLimit, State: n.footprint, Logger: n.Logger.Named("memory")})
-	n.memory.Check()
+func (mw *memoryWatch) openMemory() {
+	mw.monitor = memspace.New(memspace.Config{Limit: memspace.FindLimit, State: mw.footprint, Logger: mw.Logger.Named("memory")})
+	mw.monitor.Check()
 }
 
 // watchMemory watches the memory once the state is loaded.
-func (n *node) watchMemory() error {
-	n.memoryLimiter = n.fitMemory()
-	n.undo.pushClose("end the watch over the memory", run(func(ctx context.Context) {
+func (mw *memoryWatch) watchMemory() error {
+	mw.limiter = mw.fitMemory()
+	mw.spawn("end the watch over the memory", func(ctx context.Context) {
 		ticker := time.NewTicker(spaceTick)
 		defer ticker.Stop()
 		for {
-			n.memory.Check()
+			mw.monitor.Check()
 			select {
 			case <-ticker.C:
 			case <-ctx.Done():
 				return
 			}
 		}
-	}))
+	})
 	return nil
 }
 
-func (n *node) footprint() (s memspace.State) {
-	if n.machine != nil {
-		s.IDs, s.Lasting = n.machine.Footprint()
+func (mw *memoryWatch) footprint() (s memspace.State) {
+	if mw.machine != nil {
+		s.IDs, s.Lasting = mw.machine.Footprint()
 	}
 	return s
 }
 
 // fitMemory makes a leader keep the state small enough for every voter.
-func (n *node) fitMemory() *leader.Memory {
+func (mw *memoryWatch) fitMemory() *leader.Memory {
 	return leader.NewMemory(leader.MemoryConfig{
-		LocalID: n.id, Gate: n.gate, State: n.footprint, Limit: func() uint64 {
-			return n.memory.Usage().Limit.Bytes
-		}, Logger: n.Logger.Named("memory"),
+		LocalID: mw.id, Gate: mw.gate, State: mw.footprint, Limit: func() uint64 {
+			return mw.monitor.Usage().Limit.Bytes
+		}, Logger: mw.Logger.Named("memory"),
 		IDBudget: func() (now, wished uint64) {
-			n.machine.Read(func(s *ledger.State) { now = s.Settings().IDBudgetBytes })
-			return now, requestedIDBudget(now, n.machine.SettingChanges())
+			mw.machine.Read(func(s *ledger.State) { now = s.Settings().IDBudgetBytes })
+			return now, requestedIDBudget(now, mw.machine.SettingChanges())
 		},
 		SetIDBudget: func(ctx context.Context, bytes uint64) error {
-			return n.proposer.Settings(ctx, byMemory, []proposal.Setting{{Number: proposal.SettingIDBudgetBytes, Value: bytes}})
+			return mw.proposing.proposer.Settings(ctx, byMemory, []proposal.Setting{{Number: proposal.SettingIDBudgetBytes, Value: bytes}})
 		},
 	})
 }
@@ -81,8 +90,8 @@ func requestedIDBudget(now uint64, changes []history.Change) uint64 {
 }
 
 // memoryNote describes the memory if it is too small, otherwise it returns "".
-func (n *node) memoryNote() string {
-	r := n.memory.Usage()
+func (mw *memoryWatch) memoryNote() string {
+	r := mw.monitor.Usage()
 	if r.Level <= diskspace.Ample {
 		return ""
 	}
@@ -92,8 +101,8 @@ func (n *node) memoryNote() string {
 
 // fits returns an error if a state with this many pages is certainly too large for this member's
 // memory.
-func (n *node) fits(pages uint64) error {
-	limit := n.memory.Usage().Limit
+func (mw *memoryWatch) fits(pages uint64) error {
+	limit := mw.monitor.Usage().Limit
 	need := memspace.State{Lasting: pages * page.Size}.Needs(limit.Bytes).Start
 	if limit.Bytes == 0 || need <= limit.Bytes {
 		return nil
@@ -110,8 +119,8 @@ func (n *node) fits(pages uint64) error {
 var garbageOfMember = garbage.Budget{Bytes: 256 << 20, Most: 100, Least: 10, Small: 96 << 20}
 
 // startHeap limits garbage until the member stops.
-func (n *node) startHeap() error {
-	n.undo.pushClose("end the watch over the heap", run(garbageOfMember.Keep))
-	n.openMemory()
+func (mw *memoryWatch) startHeap() error {
+	mw.spawn("end the watch over the heap", garbageOfMember.Keep)
+	mw.openMemory()
 	return nil
 }

@@ -1,93 +1,75 @@
 package node
 
 import (
-	"context"
-	"crypto/tls"
-	"errors"
-	"fmt"
-	"net"
-	"net/http"
 	"time"
 
-	"github.com/ballastdb/ballast/internal/pace"
+	"github.com/ballastdb/ballast/fsm/proposal"
+	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/health"
-	"github.com/ballastdb/ballast/server/metrics"
 	"github.com/ballastdb/ballast/server/status"
-	"github.com/ballastdb/ballast/server/web"
 )
+
+// monitoring watches this member, and collects what the parts know for its status.
+type monitoring struct {
+	*consensus
+	drift        *drift
+	proposing    *proposing
+	memory       *memoryWatch
+	leadership   *leadership
+	snapshotting *snapshotting
+	census       *censusTaker
+	integrity    *integrity
+	backfilling  *backfilling
+	forming      *forming
+
+	progress *status.Progress
+	alive    *health.Liveness
+	disk     *health.DiskProbe
+}
 
 // startMonitoring starts the member's monitoring: its lag behind the leader, its liveness, and
 // whether its disk can be written.
-func (n *node) startMonitoring() error {
-	n.disk = health.NewDiskProbe(n.dir.Root())
-	n.undo.pushClose("end the trial writes", run(n.disk.Run))
-	n.progress = status.NewProgress(status.ProgressConfig{
-		Raft: n.raft, LocalID: n.id, Roster: n.machine, Asker: n.peers, Gate: n.gate, Facts: n.ownFacts, LogTime: n.logTime,
-		OperatorAddress: n.operatorOf,
+func (mo *monitoring) startMonitoring() error {
+	mo.disk = health.NewDiskProbe(mo.dir.Root())
+	mo.spawn("end the trial writes", mo.disk.Run)
+	mo.progress = status.NewProgress(status.ProgressConfig{
+		Raft: mo.raft, LocalID: mo.id, Roster: mo.machine, Asker: mo.leadership.peers, Gate: mo.gate, Facts: mo.ownFacts, LogTime: mo.logTime,
+		OperatorAddress: mo.census.operatorOf,
 	})
-	n.undo.pushClose("end the comparison with the leader", run(n.progress.Run))
-	n.alive = health.NewLiveness(&health.Pulse{Raft: n.raft, Batches: n.countingFSM.batches}, n.Logger.Named("pulse"))
-	n.undo.pushClose("end the checks of the member's pulse", run(n.alive.Run))
+	mo.spawn("end the comparison with the leader", mo.progress.Run)
+	mo.alive = health.NewLiveness(&health.Pulse{Raft: mo.raft, Batches: mo.countingFSM.batches}, mo.Logger.Named("pulse"))
+	mo.spawn("end the checks of the member's pulse", mo.alive.Run)
 	return nil
 }
 
-// hangs returns why the process counts as hanging, or nothing. A member that is starting never
-// does, however long it takes.
-func (n *node) hangs() []string {
-	if !n.starting.Ended() {
-		return nil
+// uninformed returns why this member may not know which tokens are valid, or "". Tokens may have
+// been made or revoked in entries that it has not applied.
+func (mo *monitoring) uninformed() string {
+	term, leads := cluster.Leads(mo.raft)
+	applied, _ := mo.machine.Applied()
+	switch {
+	case leads && mo.machine.MarkerTerm() < term:
+		return "was just elected"
+	case leads:
+		return ""
+	case time.Since(mo.raft.LastContact()) > leaderSilence:
+		return "has no contact with a leader"
+	case !mo.progress.Current(applied):
+		return "is catching up with its leader"
 	}
-	return n.alive.Problems()
+	return ""
 }
 
-// servePages serves the HTTP pages at the operator address.
-func (n *node) servePages(on net.Listener) {
-	cfg := web.Config{
-		Metrics: n.metrics.Handler(), Live: n.hangs,
-		Ready: func() []string {
-			f := n.facts()
-			return append(status.NotReady(&f), n.hangs()...)
-		},
-		Notes: func() []string {
-			if note := n.spaceNote(); note != "" {
-				return []string{note}
-			}
-			return nil
-		},
-		Guard: n.security.guard, Logger: n.Logger.Named("pages"),
+// mayHaveVersion reports whether the cluster version may be this one or higher. A member that is
+// starting, joining or catching up does not know the version. It says yes, so that a door passes a
+// request on to the leader and does not refuse it by itself.
+func (mo *monitoring) mayHaveVersion(version uint32) bool {
+	if !mo.starting.Ended() {
+		return true
 	}
-	if n.TLS != nil {
-		cfg.Caller = n.TLS.Caller
-		on = tls.NewListener(on, n.TLS.HTTP())
-	}
-	pages := web.Server(cfg)
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		if err := pages.Serve(on); err != nil && !errors.Is(err, http.ErrServerClosed) {
-			n.failed <- fmt.Errorf("serve pages at %s: %w", on.Addr(), err)
-		}
-	}()
-	n.answering.pushClose("stop answering pages", func() error {
-		ctx, cancel := context.WithTimeout(context.Background(), streamsEnd)
-		defer cancel()
-		if pages.Shutdown(ctx) != nil { // a profile may take longer
-			_ = pages.Close()
-		}
-		<-done
-		return nil
-	})
+	known := func() bool { return mo.machine.ClusterVersion() >= version }
+	return known() || mo.uninformed() != "" || known() // it may have caught up meanwhile
 }
 
-// observer updates the metrics for requests and proposals. It also passes commit latencies to the
-// pace of transfers.
-type observer struct {
-	*metrics.Metrics
-	commits *pace.Tally
-}
-
-// Committed implements commit.Observer.
-func (o observer) Committed(took time.Duration) {
-	o.Metrics.Committed(took)
-	o.commits.Add(took)
-}
+// anyKey reports whether operation ids may lack their time, as from cluster version 2 on.
+func (mo *monitoring) anyKey() bool { return mo.mayHaveVersion(proposal.HistoryLookupVersion) }

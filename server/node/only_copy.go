@@ -21,19 +21,19 @@ const (
 // awaitSecondCopy keeps a restored or recovered member unready while it is the only voter and a
 // peer is joining, so that a load balancer sends no money to a single disk. Without such a peer it
 // becomes ready alone, and stays so: a later peer must not take it away from its callers.
-func (n *node) awaitSecondCopy() error {
-	if n.identity.Epoch == 0 || len(n.Config.Peers) < 2 {
+func (fo *forming) awaitSecondCopy() error {
+	if fo.identity.Epoch == 0 || len(fo.Config.Peers) < 2 {
 		return nil
 	}
-	n.awaitsCopy.Store(new([]string))
-	n.undo.pushClose("end the wait for a second copy", run(func(ctx context.Context) {
-		defer n.awaitsCopy.Store(nil)
-		for seen := time.Now(); time.Since(seen) < joinerSilence && onlyVoter(status.ReadRaft(n.raft, n.id, 0)); {
-			joining := slices.DeleteFunc(slices.Clone(n.Config.Peers), func(address string) bool { return !n.joins(ctx, address) })
+	fo.awaitsCopy.Store(new([]string))
+	fo.spawn("end the wait for a second copy", func(ctx context.Context) {
+		defer fo.awaitsCopy.Store(nil)
+		for seen := time.Now(); time.Since(seen) < joinerSilence && onlyVoter(status.ReadRaft(fo.raft, fo.id, 0)); {
+			joining := slices.DeleteFunc(slices.Clone(fo.Config.Peers), func(address string) bool { return !fo.joins(ctx, address) })
 			if len(joining) > 0 {
 				seen = time.Now()
-				if before := n.awaitsCopy.Swap(&joining); len(*before) == 0 {
-					n.Logger.Warn("this member has the only copy, and is not ready until a second one votes", "joining", joining,
+				if before := fo.awaitsCopy.Swap(&joining); len(*before) == 0 {
+					fo.Logger.Warn("this member has the only copy, and is not ready until a second one votes", "joining", joining,
 						"advice", status.AdviceForJoiners)
 				}
 			}
@@ -41,21 +41,21 @@ func (n *node) awaitSecondCopy() error {
 				return
 			}
 		}
-	}))
+	})
 	return nil
 }
 
 func onlyVoter(f status.RaftFacts) bool { return f.Voter && f.Voters == 1 }
 
 // joins reports whether the peer at an address is on its way to becoming a voter.
-func (n *node) joins(ctx context.Context, address string) bool {
-	if address == n.Config.MemberAddress {
+func (fo *forming) joins(ctx context.Context, address string) bool {
+	if address == fo.Config.MemberAddress {
 		return false
 	}
-	peer, err := n.dialer().Describe(ctx, address)
+	peer, err := fo.dialer().Describe(ctx, address)
 	if err != nil {
 		return false
 	}
-	known, listed := n.machine.Member(peer.GetId())
-	return peer.GetStage() != raftv1.Stage_STAGE_STARTED || peer.GetRecoveryEpoch() == n.identity.Epoch && listed && !known.StayNonVoter
+	known, listed := fo.machine.Member(peer.GetId())
+	return peer.GetStage() != raftv1.Stage_STAGE_STARTED || peer.GetRecoveryEpoch() == fo.identity.Epoch && listed && !known.StayNonVoter
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/internal/wait"
-	"github.com/ballastdb/ballast/server/access"
+	"github.com/ballastdb/ballast/server/census"
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/grpcserver"
 	"github.com/ballastdb/ballast/server/status"
@@ -24,17 +24,16 @@ const pauseEvery = 250 * time.Millisecond
 
 // watchForPause stops this member when a command asks for its data directory. A member that takes
 // part in a working cluster never does.
-func (n *node) watchForPause() error {
-	n.undo.pushClose("end the watch for a recovery", run(func(ctx context.Context) {
+func (co *consensus) watchForPause(findings func() census.Findings) error {
+	co.spawn("end the watch for a recovery", func(ctx context.Context) {
 		for wait.For(ctx, pauseEvery) == nil {
-			_, leader := n.raft.LeaderWithID()
-			if (leader == "" || n.census.Findings().Superseded()) && datadir.PauseWanted(n.Config.DataDir) {
-				n.pausing.Store(true)
-				n.failed <- errPaused
+			_, leader := co.raft.LeaderWithID()
+			if (leader == "" || findings().Superseded()) && datadir.PauseWanted(co.Config.DataDir) {
+				co.failed <- errPaused
 				return
 			}
 		}
-	}))
+	})
 	return nil
 }
 
@@ -42,30 +41,28 @@ func (n *node) watchForPause() error {
 // take longer than they wait.
 func awaitResume(ctx context.Context, options Options) (err error) {
 	options.Logger.Warn("this member is paused for ballast cluster recover, and starts again when that has ended")
-	n := newNode(options)
+	fr := newFront(newProcess(options), nil)
 	defer func() {
-		stop, cancel := context.WithTimeout(context.Background(), n.Config.ShutdownTimeout)
+		stop, cancel := context.WithTimeout(context.Background(), fr.Config.ShutdownTimeout)
 		defer cancel()
-		err = errors.Join(err, n.undo.unwind(stop))
+		err = errors.Join(err, fr.undo.unwind(stop))
 	}()
-	n.security = &security{store: n.TLS, guard: access.NewGuard(n.Logger.Named("access"))}
-	n.starting = &grpcserver.Starting{Facts: func() status.Facts { return status.StartingFacts(false, nil) }}
-	n.metrics.Collect(n.facts)
-	addresses := n.Config
+	fr.starting = &grpcserver.Starting{Facts: func() status.Facts { return status.StartingFacts(false, nil) }}
+	fr.metrics.Collect(fr.facts)
+	addresses := fr.Config
 	addresses.ClientAddress, addresses.MemberAddress = "", ""
 	addresses.HTTPAddress, addresses.RedisAddress = "", ""
-	if n.listeners, err = n.Host.listenWhenResolved(ctx, addresses, n.Logger.Named("connections")); err != nil {
+	if err := fr.bindAddresses(ctx, addresses); err != nil {
 		return err
 	}
-	n.undo.pushClose("close the addresses", n.listeners.close)
-	n.undo.push("stop answering", n.answering.unwind)
-	split := web.Split(n.listeners.operator, n.TLS != nil, n.Logger.Named("operators"))
-	n.answering.pushClose("stop listening to operators", split.Close)
-	n.servePages(split.HTTP())
-	n.undo.pushClose("end the reports to the service manager", run(func(ctx context.Context) {
-		n.Systemd.Watch(ctx, errPaused.Error, func(context.Context) error { return nil })
-	}))
-	for datadir.PauseWanted(n.Config.DataDir) {
+	fr.undo.push("stop answering", fr.answering.unwind)
+	split := web.Split(fr.listeners.operator, fr.TLS != nil, fr.Logger.Named("operators"))
+	fr.answering.pushClose("stop listening to operators", split.Close)
+	fr.servePages(split.HTTP())
+	fr.spawn("end the reports to the service manager", func(ctx context.Context) {
+		fr.Systemd.Watch(ctx, errPaused.Error, func(context.Context) error { return nil })
+	})
+	for datadir.PauseWanted(fr.Config.DataDir) {
 		if wait.For(ctx, pauseEvery) != nil {
 			break
 		}

@@ -63,7 +63,8 @@ func (p *powered) start(t *testing.T, members *raft.Configuration) {
 		Config: config.Config{HeartbeatTimeout: timeout, ElectionTimeout: timeout, ShutdownTimeout: time.Minute}, Logger: hclog.NewNullLogger(),
 		Fatal: fatal,
 	})
-	p.node, n.id, n.space = n, p.serverID(), diskspace.New(diskspace.Config{})
+	p.node, n.id = n, p.serverID()
+	n.room.space = diskspace.New(diskspace.Config{})
 	var err error
 	n.log, err = logstore.OpenInMemory(p.disk, "/log", 64<<10, logstore.Options{
 		Kind: logstore.WAL, Logger: n.Logger, Fatal: fatal, BeforeWrite: func() { time.Sleep(time.Duration(p.slow.Load())) },
@@ -89,7 +90,8 @@ func (p *powered) start(t *testing.T, members *raft.Configuration) {
 		Identity: transport.Identity{ClusterID: [16]byte{7}, Incarnation: [16]byte{p.name[0]}}, LocalID: n.id,
 		LocalAddress: raft.ServerAddress(p.address),
 		Logger:       n.Logger, Stored: n.asyncLog.Stored, CurrentTerm: func() uint64 { return n.raft.CurrentTerm() },
-		Stager: n.snapshots, Pages: n.snapshots, NewestSnapshot: n.snapshots.NewestIndex, Judge: n.judgeOffer, BeforeInstall: n.beforeInstall,
+		Stager: n.snapshots, Pages: n.snapshots, NewestSnapshot: n.snapshots.NewestIndex,
+		Judge: n.snapshotting.judgeOffer, BeforeInstall: n.snapshotting.beforeInstall,
 	})
 	must(t, err)
 	n.undo.pushClose("close the transport", n.transport.Close)

@@ -29,14 +29,13 @@ func (o Options) askForData(ctx context.Context, self datadir.Identity, addresse
 			return nil, err
 		}
 	}
-	n := newNode(o)
-	n.identity, n.id = memberIdentity(self), serverID(self)
-	n.security = &security{store: o.TLS}
-	members, err := n.callers()
+	p := newProcess(o)
+	p.identify(self)
+	members, err := p.callers()
 	if err != nil {
 		return nil, err
 	}
-	question := reportToWire(census.Report{ID: string(n.id), Epoch: n.identity.Epoch, QuestionOnly: true}, n.identity)
+	question := reportToWire(census.Report{ID: string(p.id), Epoch: p.identity.Epoch, QuestionOnly: true}, p.identity)
 	question.WantsData = true
 	found := make([]*offline.Survivor, len(addresses))
 	var all sync.WaitGroup
@@ -71,23 +70,4 @@ func survivorOf(self datadir.Identity, answer *raftv1.CensusResponse) *offline.S
 		s.Members = append(s.Members, server)
 	}
 	return s
-}
-
-// censusData describes this running member's data for a recovery.
-func (n *node) censusData() *raftv1.CensusData {
-	found := n.census.Findings()
-	_, leader := n.raft.LeaderWithID()
-	data := &raftv1.CensusData{LaterEpoch: found.Epoch, LaterMember: found.By, RolledBack: found.Losers(), HasLeader: leader != ""}
-	data.LastIndex, data.LastTerm = n.snapshots.NewestSnapshot()
-	var last raft.Log
-	if index := n.raft.LastIndex(); index >= data.GetLastIndex() && n.cache.GetLog(index, &last) == nil {
-		data.LastIndex = last.Index
-		data.LastTerm = last.Term
-		if !last.AppendedAt.IsZero() {
-			data.LastTime = last.AppendedAt.UnixNano()
-		}
-	} else if index > data.GetLastIndex() {
-		return nil // its log cannot be read
-	}
-	return data
 }

@@ -14,39 +14,40 @@ import (
 )
 
 // leaderName returns the name of the leader that this member knows; empty if none.
-func (n *node) leaderName() string {
-	if !n.starting.Ended() {
+func (ds *doors) leaderName() string {
+	if !ds.starting.Ended() {
 		return ""
 	}
-	_, id := n.raft.LeaderWithID()
+	_, id := ds.raft.LeaderWithID()
 	return cluster.Name(id)
 }
 
 // serveRedis serves the Redis protocol by calls to this member's own client address, which names
 // the leader.
-func (n *node) serveRedis(on net.Listener) {
-	connect := n.doorClients()
+func (ds *doors) serveRedis(on net.Listener) {
+	connect := ds.doorClients()
 	cfg := redis.Config{
-		Address: n.Config.RedisAddress, Logger: n.Logger.Named("redis"), Connect: connect, Ready: n.starting.Ended,
-		AnyKey: n.anyKey, Keys: n.Config.RedisKeys, Plain: redis.PlainWrites(n.Config.RedisPlainWrites), Ledger: n.Config.RedisLedger,
-		TTL: n.Config.RedisTTL, Scripts: n.Config.RedisScripts, AnswerTime: n.RedisAnswerTime,
-		Name: cluster.Name(n.id), Leader: n.leaderName, ConnectAsMember: func() (*client.Client, error) { return connect("") },
-		LeaderIsMaster: n.Config.RedisSentinelMaster == "leader",
+		Address: ds.Config.RedisAddress, Logger: ds.Logger.Named("redis"), Connect: connect, Ready: ds.starting.Ended,
+		AnyKey: ds.monitoring.anyKey, Keys: ds.Config.RedisKeys,
+		Plain: redis.PlainWrites(ds.Config.RedisPlainWrites), Ledger: ds.Config.RedisLedger,
+		TTL: ds.Config.RedisTTL, Scripts: ds.Config.RedisScripts, AnswerTime: ds.RedisAnswerTime,
+		Name: cluster.Name(ds.id), Leader: ds.leaderName, ConnectAsMember: func() (*client.Client, error) { return connect("") },
+		LeaderIsMaster: ds.Config.RedisSentinelMaster == "leader",
 	}
-	if n.TLS != nil {
-		cfg.Check = n.checkToken
-		on = tls.NewListener(on, n.TLS.Open())
+	if ds.TLS != nil {
+		cfg.Check = ds.tokens.checkToken
+		on = tls.NewListener(on, ds.TLS.Open())
 	}
 	server := redis.New(cfg)
-	n.redis = server
+	ds.redis = server
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		if err := server.Serve(on); err != nil {
-			n.failed <- fmt.Errorf("serve Redis clients at %s: %w", on.Addr(), err)
+			ds.failed <- fmt.Errorf("serve Redis clients at %s: %w", on.Addr(), err)
 		}
 	}()
-	n.answering.pushClose("stop answering Redis clients", func() error {
+	ds.front.answering.pushClose("stop answering Redis clients", func() error {
 		ctx, cancel := context.WithTimeout(context.Background(), streamsEnd)
 		defer cancel()
 		err := server.Close(ctx)
@@ -56,11 +57,11 @@ func (n *node) serveRedis(on net.Listener) {
 }
 
 // redisScripts implements operator.Config.RedisScripts.
-func (n *node) redisScripts() (all []*ballastv1.RedisScript) {
-	if n.redis == nil {
+func (ds *doors) redisScripts() (all []*ballastv1.RedisScript) {
+	if ds.redis == nil {
 		return nil
 	}
-	for _, s := range n.redis.SeenScripts() {
+	for _, s := range ds.redis.SeenScripts() {
 		all = append(all, &ballastv1.RedisScript{
 			Sha1: s.SHA1, Text: strings.ToValidUTF8(s.Text, "\uFFFD"), Times: s.Times, LastTime: s.Last.UnixNano(),
 		})

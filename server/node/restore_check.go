@@ -50,13 +50,13 @@ func (o Options) CheckStopped(ctx context.Context, self datadir.Identity, old []
 		}
 		ids[m.MemberAddress] = m.ID
 	}
-	n := newNode(o)
-	n.identity, n.id, n.security = memberIdentity(self), serverID(self), &security{store: o.TLS}
-	members, err := n.callers()
+	p := newProcess(o)
+	p.identify(self)
+	members, err := p.callers()
 	if err != nil {
 		return nil, err
 	}
-	question := reportToWire(census.Report{ID: string(n.id), Epoch: n.identity.Epoch, QuestionOnly: true}, n.identity)
+	question := reportToWire(census.Report{ID: string(p.id), Epoch: p.identity.Epoch, QuestionOnly: true}, p.identity)
 	addresses := slices.Sorted(maps.Keys(ids))
 	running, unknown := make([]string, len(addresses)), make([]string, len(addresses))
 	var all sync.WaitGroup

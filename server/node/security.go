@@ -54,26 +54,24 @@ type security struct {
 }
 
 // secure checks that the certificate is this member's.
-func (n *node) secure() error {
-	logger := n.Logger.Named("access")
-	n.security = &security{store: n.TLS, guard: access.NewGuard(logger)}
+func (p *process) secure(id datadir.Identity, bearer func(secret string) (access.Bearer, error)) error {
 	switch {
-	case n.TLS == nil && n.Config.TLS():
+	case p.TLS == nil && p.Config.TLS():
 		return &config.Error{Problems: []string{"tls_ca is configured, and no certificates were loaded"}}
-	case n.TLS == nil && n.Config.ListenWithoutTLS == "anywhere":
-		n.Logger.Warn("connections are not secured, and listen_without_tls is anywhere: anyone who can reach this member has full access")
+	case p.TLS == nil && p.Config.ListenWithoutTLS == "anywhere":
+		p.Logger.Warn("connections are not secured, and listen_without_tls is anywhere: anyone who can reach this member has full access")
 		return nil
-	case n.TLS == nil:
-		n.Logger.Warn("connections are not secured: without TLS, this member serves only loopback addresses, " +
+	case p.TLS == nil:
+		p.Logger.Warn("connections are not secured: without TLS, this member serves only loopback addresses, " +
 			"and any process on this host has full access")
 		return nil
 	}
-	if err := CheckIdentity(n.TLS, n.dir.Identity()); err != nil {
+	if err := CheckIdentity(p.TLS, id); err != nil {
 		return err
 	}
-	n.security.guard.Bearers(n.bearer)
-	n.undo.pushClose("end the watch over tokens", run(n.security.guard.Run))
-	LogCertificate(n.Logger, n.TLS)
+	p.security.guard.Bearers(bearer)
+	p.spawn("end the watch over tokens", p.security.guard.Run)
+	LogCertificate(p.Logger, p.TLS)
 	return nil
 }
 
@@ -118,8 +116,8 @@ func (s *security) anyPeer() credentials.TransportCredentials { return s.peer(""
 
 // certificateAt returns the certificate that the member at a client address presents to new
 // connections, even if it has expired.
-func (n *node) certificateAt(ctx context.Context, address string) (*ballastv1.Certificate, error) {
-	raw, err := n.Host.dial(ctx, address)
+func (p *process) certificateAt(ctx context.Context, address string) (*ballastv1.Certificate, error) {
+	raw, err := p.Host.dial(ctx, address)
 	if err != nil {
 		return nil, err
 	}
@@ -127,7 +125,7 @@ func (n *node) certificateAt(ctx context.Context, address string) (*ballastv1.Ce
 	if deadline, hasDeadline := ctx.Deadline(); hasDeadline {
 		_ = raw.SetDeadline(deadline) // it is open
 	}
-	secured, info, err := n.security.anyPeer().ClientHandshake(ctx, address, raw)
+	secured, info, err := p.security.anyPeer().ClientHandshake(ctx, address, raw)
 	var ended x509.CertificateInvalidError
 	if errors.As(err, &ended) && ended.Reason == x509.Expired {
 		return certificateProto("", ended.Cert, false), nil

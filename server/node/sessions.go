@@ -25,22 +25,15 @@ const (
 
 var errStarting = errors.New("this member is not ready yet")
 
-// registerSessions serves the session service to other members.
-func (n *node) registerSessions(members *grpc.Server) {
-	raftv1.RegisterSessionServiceServer(members, operator.Sessions{
-		Tokens: n.operator.Tokens(n.proposer, n.machine, n.dir.Identity().ClusterID), Audit: n.recorder().Begin,
-	})
-}
-
 // leaderSessions implements login.Sessions by calls to the leader.
-type leaderSessions struct{ n *node }
+type leaderSessions struct{ *consensus }
 
 // Open also waits until this member knows the token, because the browser asks it next.
 func (s leaderSessions) Open(ctx context.Context, secret, user string, writes bool) error {
 	hash := sha256.Sum256([]byte(secret))
 	return s.call(ctx, func(ctx context.Context, leader raftv1.SessionServiceClient) error {
 		_, err := leader.OpenSession(ctx, &raftv1.OpenSessionRequest{User: user, Writes: writes, Hash: hash[:]})
-		if _, known := s.n.machine.Token(hash); err == nil && !known {
+		if _, known := s.machine.Token(hash); err == nil && !known {
 			return errors.New("this member is behind its leader")
 		}
 		return err
@@ -50,10 +43,10 @@ func (s leaderSessions) Open(ctx context.Context, secret, user string, writes bo
 // End does nothing for the token of a link, which an operator has made.
 func (s leaderSessions) End(ctx context.Context, secret string) error {
 	hash := sha256.Sum256([]byte(secret))
-	if !s.n.starting.Ended() {
+	if !s.starting.Ended() {
 		return errStarting
 	}
-	if token, _ := s.n.machine.Token(hash); !operator.IsSession(token) {
+	if token, _ := s.machine.Token(hash); !operator.IsSession(token) {
 		return nil
 	}
 	return s.call(ctx, func(ctx context.Context, leader raftv1.SessionServiceClient) error {
@@ -80,14 +73,14 @@ func (s leaderSessions) call(ctx context.Context, do func(context.Context, raftv
 }
 
 func (s leaderSessions) try(ctx context.Context, do func(context.Context, raftv1.SessionServiceClient) error) error {
-	if !s.n.starting.Ended() {
+	if !s.starting.Ended() {
 		return errStarting
 	}
-	leader, _ := s.n.raft.LeaderWithID()
+	leader, _ := s.raft.LeaderWithID()
 	if leader == "" {
 		return errors.New("there is no leader")
 	}
-	conn, err := grpc.NewClient("passthrough:///"+string(leader), s.n.dialer().Options...)
+	conn, err := grpc.NewClient("passthrough:///"+string(leader), s.dialer().Options...)
 	if err != nil {
 		return err
 	}

@@ -11,13 +11,13 @@ import (
 
 // judgeOffer compares an offered snapshot with the log and the state. Everything up to the
 // snapshot's index is committed.
-func (n *node) judgeOffer(index, term uint64) (transport.Verdict, error) {
-	held, conflict, err := n.log.Contains(index, term)
+func (sn *snapshotting) judgeOffer(index, term uint64) (transport.Verdict, error) {
+	held, conflict, err := sn.log.Contains(index, term)
 	if err != nil {
 		return transport.Wanted, err
 	}
-	newest, newestTerm := n.snapshots.NewestSnapshot()
-	applied, _ := n.machine.Applied()
+	newest, newestTerm := sn.snapshots.NewestSnapshot()
+	applied, _ := sn.machine.Applied()
 	switch {
 	case held, newest == index && newestTerm == term:
 		return transport.InLog, nil
@@ -32,21 +32,21 @@ func (n *node) judgeOffer(index, term uint64) (transport.Verdict, error) {
 // cutLog stops this member, because its log has a different entry at the index of the leader's
 // snapshot. The entries from there on were never committed, but raft cannot remove them while it
 // runs. They are removed when the log is next opened. Only the first call has an effect.
-func (n *node) cutLog(index, term uint64) {
-	n.cut.Do(func() {
-		if err := n.log.RequestCut(index, term); err != nil {
-			n.Logger.Error("the log conflicts with the leader's snapshot, but this could not be recorded", "index", index, "error", err)
+func (sn *snapshotting) cutLog(index, term uint64) {
+	sn.cut.Do(func() {
+		if err := sn.log.RequestCut(index, term); err != nil {
+			sn.Logger.Error("the log conflicts with the leader's snapshot, but this could not be recorded", "index", index, "error", err)
 			return // a log that cannot be written ends the process anyway
 		}
-		n.failed <- fmt.Errorf("this member's log differs from the cluster's from index %d on, where the leader's snapshot has term %d; "+
+		sn.failed <- fmt.Errorf("this member's log differs from the cluster's from index %d on, where the leader's snapshot has term %d; "+
 			"start it again: it removes the entries that were never committed, and catches up", index, term)
 	})
 }
 
 // noteOutgrown records that a member needs a newer snapshot than this leader has.
-func (n *node) noteOutgrown() {
+func (sn *snapshotting) noteOutgrown() {
 	select {
-	case n.outgrown <- struct{}{}:
+	case sn.outgrown <- struct{}{}:
 	default: // already recorded
 	}
 }
@@ -56,38 +56,29 @@ func (n *node) noteOutgrown() {
 const newerWithin = time.Minute
 
 // startTakingNewer takes a snapshot when a member needs a newer one, even if none is due.
-func (n *node) startTakingNewer() error {
-	n.undo.pushClose("end taking snapshots that others need", run(func(ctx context.Context) {
+func (sn *snapshotting) startTakingNewer() error {
+	sn.spawn("end taking snapshots that others need", func(ctx context.Context) {
 		for {
 			select {
-			case <-n.outgrown:
+			case <-sn.outgrown:
 			case <-ctx.Done():
 				return
 			}
-			n.takeNewer(ctx)
+			sn.takeNewer(ctx)
 		}
-	}))
+	})
 	return nil
 }
 
-func (n *node) takeNewer(ctx context.Context) {
+func (sn *snapshotting) takeNewer(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, newerWithin)
 	defer cancel()
-	index, err := n.cadence.Take(ctx, 0)
+	index, err := sn.cadence.Take(ctx, 0)
 	if err != nil {
-		n.Logger.Warn("a member needs a newer snapshot, but it could not be taken", "error", err)
+		sn.Logger.Warn("a member needs a newer snapshot, but it could not be taken", "error", err)
 		return
 	}
-	n.Logger.Info("took a snapshot, because a member needed a newer one", "index", index)
-}
-
-// pinnedFor bounds how long the log is kept for a member that is brought up to date, in case the
-// pin is never released.
-const pinnedFor = 12 * time.Hour
-
-// pinLog keeps the log from a snapshot's index on until release is called.
-func (n *node) pinLog(index uint64) (release func()) {
-	return n.log.Pin(index, time.Now().Add(pinnedFor)).Release
+	sn.Logger.Info("took a snapshot, because a member needed a newer one", "index", index)
 }
 
 // quietWithin bounds the wait for the state machine before a staged snapshot is installed.
@@ -96,12 +87,12 @@ const quietWithin = 5 * time.Second
 // beforeInstall runs before raft gets a staged snapshot, because raft's main loop then waits for
 // the installation. It stops this member from taking its own snapshots, and waits until the state
 // machine's queue, which goes first, is empty.
-func (n *node) beforeInstall(ctx context.Context) (after func(), err error) {
-	release, err := n.machine.PauseSnapshots(ctx)
+func (sn *snapshotting) beforeInstall(ctx context.Context) (after func(), err error) {
+	release, err := sn.machine.PauseSnapshots(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if err := quiet(ctx, n.queueEmpty); err != nil {
+	if err := quiet(ctx, sn.queueEmpty); err != nil {
 		release()
 		return nil, err
 	}
@@ -109,9 +100,9 @@ func (n *node) beforeInstall(ctx context.Context) (after func(), err error) {
 }
 
 // queueEmpty reports whether the state machine has nothing to do.
-func (n *node) queueEmpty() bool {
+func (sn *snapshotting) queueEmpty() bool {
 	// One batch may have left the queue without having begun, but not more.
-	return n.raft.Stats()["fsm_pending"] == "0" && n.countingFSM.done.Load() == n.countingFSM.begun.Load()
+	return sn.raft.Stats()["fsm_pending"] == "0" && sn.countingFSM.done.Load() == sn.countingFSM.begun.Load()
 }
 
 // quiet waits until the queue is empty.

@@ -49,7 +49,7 @@ func TestOffersAreJudged(t *testing.T) {
 			if c.applied > 0 {
 				f.machine.ApplyBatch(markers(2, c.applied))
 			}
-			found, err := f.judgeOffer(c.index, c.term)
+			found, err := f.snapshotting.judgeOffer(c.index, c.term)
 			if err != nil || found != c.want {
 				t.Errorf("found %v, %v, want %v", found, err, c.want)
 			}
@@ -76,10 +76,10 @@ func TestTheQueueIsWaitedFor(t *testing.T) {
 // TestOutgrownIsHeard: the need for a newer snapshot is recorded once.
 func TestOutgrownIsHeard(t *testing.T) {
 	n := newNode(Options{Logger: hclog.NewNullLogger()})
-	n.noteOutgrown()
-	n.noteOutgrown() // does not wait
+	n.snapshotting.noteOutgrown()
+	n.snapshotting.noteOutgrown() // does not wait
 	select {
-	case <-n.outgrown:
+	case <-n.snapshotting.outgrown:
 	default:
 		t.Error("nobody hears that a newer snapshot is needed")
 	}

@@ -3,36 +3,20 @@ package node
 import (
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
+	"sync"
 	"time"
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/page"
-	"github.com/ballastdb/ballast/internal/guard"
+	"github.com/ballastdb/ballast/internal/diskspace"
 	"github.com/ballastdb/ballast/internal/pace"
-	"github.com/ballastdb/ballast/server/raftlog"
+	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/server/status"
 	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/snapshots/marks"
 )
-
-// guardOwnSnapshot: an own snapshot that ends after a newer install sets raft's last index back.
-const guardOwnSnapshot guard.Name = "own-snapshot-first"
-
-// openSnapshots opens the snapshots, and makes sure that the log continues where the latest one
-// ends. It needs the state machine, which receives the snapshots of other members.
-func (n *node) openSnapshots() error {
-	store, err := snapshots.Open(n.Host.FS, n.dir.Snapshots())
-	if err != nil {
-		return fmt.Errorf("open the snapshots: %w", err)
-	}
-	n.undo.pushClose("close the snapshots", store.Close)
-	n.snapshots = snapshots.NewRaftStore(snapshots.RaftConfig{
-		Store: store, Owner: stateOwner{n.machine}, Admit: n.admitInstall, Damaged: n.foundDamaged,
-		Pace: n.paceSnapshots(), Logger: n.Logger.Named("snapshots"), Fatal: n.Fatal,
-	})
-	n.undo.pushClose("drop the staged snapshot", n.snapshots.Close)
-	n.attachLog()
-	return raftlog.Reconcile(n.log, n.snapshots, n.Logger.Named("log"))
-}
 
 // Rates for writing this member's own snapshots, in bytes per second. Writing starts at the initial
 // rate and gains speed four times a second while callers are not disturbed. It never falls below
@@ -48,62 +32,64 @@ const (
 	snapshotSlack = 100 * time.Millisecond
 )
 
+// snapshotting takes this member's snapshots, and receives those of a leader.
+type snapshotting struct {
+	*consensus
+	proposing *proposing
+	memory    *memoryWatch
+
+	snapshotter  *marks.Snapshotter
+	cadence      *marks.Cadence
+	staging      *staging
+	latencyRatio *pace.LatencyRatio // how much bulk work slows down callers
+	// outgrown signals that a member refused this one's latest snapshot as too old. It has a buffer
+	// of one.
+	outgrown chan struct{}
+	// cut runs once, when the log conflicts with the leader's snapshot.
+	cut sync.Once
+}
+
 // paceSnapshots slows this member's own snapshots down for callers. Waits are short because of the
 // lowest rate, so a writer can check after each wait whether to continue.
-func (n *node) paceSnapshots() func(bytes int) {
-	n.latencyRatio = pace.NewLatencyRatio(n.commits.Read, n.logWrites, func() bool { return n.machine.Snapshotting() || n.transport.Felt() })
+func (sn *snapshotting) paceSnapshots() func(bytes int) {
+	bulk := func() bool { return sn.machine.Snapshotting() || sn.transport.Felt() }
+	sn.latencyRatio = pace.NewLatencyRatio(sn.proposing.commits.Read, sn.logWrites, bulk)
 	p := pace.New(pace.Config{
 		Busy: func() float64 {
-			return n.transport.LatencyRatio()
+			return sn.transport.LatencyRatio()
 		}, Limit: snapshotLimit, Minimum: snapshotLowest, Start: snapshotStart, Step: snapshotStep, Slack: snapshotSlack,
 	})
 	return func(bytes int) { _ = p.Wait(context.Background(), bytes) } // a context that does not end
 }
 
-// startSnapshots takes a snapshot at every mark. It can stop only after raft, which answers it
-// during its shutdown at the latest. A snapshot in progress ends with the state machine.
-func (n *node) startSnapshots() {
-	n.snapshotter = marks.NewSnapshotter(marks.SnapshotterConfig{
-		Machine: n.machine, Store: n.snapshots, Raft: n.raft, Room: n.roomForSnapshot, Logger: n.Logger.Named("snapshots"),
-	})
-	n.undo.pushClose("end taking snapshots", run(n.snapshotter.Run))
-}
-
-// startMarking commits snapshot marks while this member leads.
-func (n *node) startMarking() {
-	n.cadence = marks.NewCadence(marks.CadenceConfig{
-		Leading: func() bool { return n.leading() && n.machine.MarkerTerm() == n.raft.CurrentTerm() },
-		Weight:  n.machine.SnapshotStats, Settings: n.machine.Upkeep, Propose: n.proposer.Mark, Taken: n.snapshotter.Taken,
-		Members: n.snapshotProgress,
-		Logger:  n.Logger.Named("marks"),
-	})
-	n.undo.pushClose("end committing marks", run(n.cadence.Run))
-}
-
-// admitInstall refuses a snapshot from the leader that would remove acknowledged data. It runs in
-// raft's own goroutine, so the log does not change meanwhile. This member's own snapshot counts as
-// in progress until raft has recorded its index. If raft recorded it after a newer one was
-// installed, its last index would go backwards.
-func (n *node) admitInstall(index, term uint64) error {
-	if err := n.beyondLog(index, term); err != nil {
-		return err
-	}
-	if n.machine.Snapshotting() && guard.On(guardOwnSnapshot) {
-		return fmt.Errorf("the snapshot of index %d, term %d is not installed while this member takes its own snapshot", index, term)
-	}
+func (sn *snapshotting) openStaging() error {
+	sn.staging = &staging{Stager: sn.snapshots, room: sn.room.roomToTakeIn, fits: sn.memory.fits, fatal: sn.Fatal}
 	return nil
 }
 
-// beyondLog refuses a snapshot that ends before the log does.
-func (n *node) beyondLog(index, term uint64) error {
-	last, err := n.cache.LastIndex()
-	if err != nil {
-		return fmt.Errorf("read the raft log: %w", err)
-	}
-	if last >= index && guard.On("install-log") {
-		return fmt.Errorf("the snapshot of index %d, term %d is not installed, because the log goes to %d and may have acknowledged entries",
-			index, term, last)
-	}
+func (sn *snapshotting) watchLatencies() error {
+	sn.spawn("end the watch over latencies", sn.latencyRatio.Run)
+	return nil
+}
+
+// startSnapshots takes a snapshot at every mark. It can stop only after raft, which answers it
+// during its shutdown at the latest. A snapshot in progress ends with the state machine.
+func (sn *snapshotting) startSnapshots() {
+	sn.snapshotter = marks.NewSnapshotter(marks.SnapshotterConfig{
+		Machine: sn.machine, Store: sn.snapshots, Raft: sn.raft, Room: sn.roomForSnapshot, Logger: sn.Logger.Named("snapshots"),
+	})
+	sn.spawn("end taking snapshots", sn.snapshotter.Run)
+}
+
+// startMarking commits snapshot marks while this member leads.
+func (sn *snapshotting) startMarking() error {
+	sn.cadence = marks.NewCadence(marks.CadenceConfig{
+		Leading: func() bool { return sn.leading() && sn.machine.MarkerTerm() == sn.raft.CurrentTerm() },
+		Weight:  sn.machine.SnapshotStats, Settings: sn.machine.Upkeep, Propose: sn.proposing.proposer.Mark, Taken: sn.snapshotter.Taken,
+		Members: sn.snapshotProgress,
+		Logger:  sn.Logger.Named("marks"),
+	})
+	sn.spawn("end committing marks", sn.cadence.Run)
 	return nil
 }
 
@@ -117,4 +103,36 @@ func (o stateOwner) Receive(meta []byte, digest page.Digest) (snapshots.Receiver
 		return nil, err
 	}
 	return r, nil
+}
+
+// roomForSnapshot returns nil if this member may write its own snapshot. On a low disk, it may if
+// the snapshot fits, because the log can then be cut.
+func (sn *snapshotting) roomForSnapshot() error {
+	s := sn.room.space.State()
+	if s.Level <= diskspace.Ample {
+		return nil
+	}
+	weight := sn.machine.SnapshotStats().SnapshotBytes
+	if s.Level == diskspace.Low && s.Free >= weight+s.Low/2 {
+		return nil
+	}
+	return fmt.Errorf("%w: %s free, and a snapshot would write about %s: free some space",
+		errNoRoom, render.Bytes(s.Free), render.Bytes(weight))
+}
+
+func (sn *snapshotting) snapshotFacts() *status.SnapshotFacts {
+	st := sn.snapshotter.Status()
+	f := &status.SnapshotFacts{
+		Taken: st.Taken, Skipped: st.Skipped, Failed: st.Failed, Took: st.Took, Written: st.Bytes,
+		Writing: st.Writing, WritingPages: st.Pages, WritingOf: st.OfPages,
+	}
+	d, ok := sn.snapshots.Describe()
+	if !ok {
+		return f
+	}
+	f.Index, f.Term, f.Pages, f.Bytes, f.Packs, f.PackBytes = d.Index, d.Term, d.Pages, d.Bytes, len(d.Packs), d.PackBytes
+	if info, err := os.Stat(filepath.Join(sn.dir.Snapshots(), snapshots.ManifestFile(d.Index, d.Term))); err == nil {
+		f.At = info.ModTime()
+	}
+	return f
 }

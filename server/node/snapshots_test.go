@@ -21,13 +21,13 @@ import (
 
 // base is a member up to and including raft, in memory.
 type base struct {
-	node
+	*node
 	disk *vfs.Mem
 }
 
 func newBase(t *testing.T) *base {
 	t.Helper()
-	f := &base{disk: vfs.NewMem()}
+	f := &base{node: newNode(Options{Logger: hclog.NewNullLogger()}), disk: vfs.NewMem()}
 	must(t, f.disk.Mkdir("/snapshots", 0o700))
 	fatal := func(err error) { t.Errorf("fatal: %v", err) }
 	var err error

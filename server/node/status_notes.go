@@ -8,36 +8,34 @@ import (
 
 // notes returns additions to the status sentence: what an operator should take care of before it
 // causes harm.
-func (n *node) notes() (notes []string) {
-	if len(n.drifted) > 0 {
-		notes = append(notes, "its configuration has changed since its last good run ("+strings.Join(keysOf(n.drifted), ", ")+
+func (mo *monitoring) notes() (notes []string) {
+	if len(mo.drift.drifted) > 0 {
+		notes = append(notes, "its configuration has changed since its last good run ("+strings.Join(keysOf(mo.drift.drifted), ", ")+
 			"): if that was intended, there is nothing to do, and this note ends with its next start; "+
 			"otherwise restore the old values, which ballast cluster doctor shows, and restart it")
 	}
-	if n.space != nil {
-		if note := n.spaceNote(); note != "" {
+	if mo.room.space != nil {
+		if note := mo.room.spaceNote(); note != "" {
 			notes = append(notes, note)
 		}
 	}
-	if note := n.memoryNote(); note != "" {
+	if note := mo.memory.memoryNote(); note != "" {
 		notes = append(notes, note)
 	}
-	if n.census != nil {
-		if note := n.census.note.Load(); note != nil && *note != "" {
-			notes = append(notes, *note)
-		}
+	if note := mo.census.advice.Load(); note != nil && *note != "" {
+		notes = append(notes, *note)
 	}
-	if n.comparer != nil {
-		notes = append(notes, n.comparer.Notes()...)
+	if mo.integrity.comparer != nil {
+		notes = append(notes, mo.integrity.comparer.Notes()...)
 	}
-	if n.snapshotChecker != nil {
-		notes = append(notes, n.snapshotChecker.Notes()...)
+	if mo.integrity.snapshotChecker != nil {
+		notes = append(notes, mo.integrity.snapshotChecker.Notes()...)
 	}
-	if n.TLS == nil {
+	if mo.TLS == nil {
 		return notes
 	}
 	const day, renew = 24 * time.Hour, ": renew it (ballast certs renew)"
-	certificate := n.TLS.Certificate()
+	certificate := mo.TLS.Certificate()
 	switch left := time.Until(certificate.NotAfter); {
 	case !endsSoon(certificate):
 	case left < 0:

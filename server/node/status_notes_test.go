@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+	"github.com/hashicorp/go-hclog"
 
 	"github.com/ballastdb/ballast/internal/pki"
 	"github.com/ballastdb/ballast/internal/tlsauth"
@@ -41,8 +42,9 @@ func TestNotesWarnOfEndingCertificatesAndDrift(t *testing.T) {
 		files := tlsauth.Files{CA: dir + "/ca.crt", Certificate: dir + "/node-1.crt", Key: dir + "/node-1.key"}
 		store, err := tlsauth.Open(files, func() time.Time { return made.Add(time.Hour) }) // when it was in force
 		must(t, err)
-		n := &node{Options: Options{TLS: store, Config: config.Config{}}, drifted: tt.drift}
-		got := strings.Join(n.notes(), "|")
+		n := newNode(Options{TLS: store, Logger: hclog.NewNullLogger()})
+		n.drift.drifted = tt.drift
+		got := strings.Join(n.monitoring.notes(), "|")
 		if (tt.says == "") != (got == "") || !strings.Contains(got, tt.says) {
 			t.Errorf("%v: %q, want %q", tt.life, got, tt.says)
 		}

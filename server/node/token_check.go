@@ -20,24 +20,30 @@ import (
 // have been revoked since then.
 const leaderSilence = time.Second
 
+// tokenCheck checks callers' tokens against this member's state.
+type tokenCheck struct {
+	*consensus
+	monitoring *monitoring
+}
+
 // bearer returns the owner of a token's secret. Its errors never contain the secret.
-func (n *node) bearer(secret string) (access.Bearer, error) {
-	if !n.starting.Ended() {
+func (tc *tokenCheck) bearer(secret string) (access.Bearer, error) {
+	if !tc.starting.Ended() {
 		return access.Bearer{}, outcome.Retryable("this member is not ready yet: ask another one")
 	}
-	if why := n.uninformed(); why != "" {
+	if why := tc.monitoring.uninformed(); why != "" {
 		return access.Bearer{}, outcome.WithLeader(
 			outcome.Retryable("this member %s and cannot check whether the token is still valid: ask another one",
-				why), cluster.LeaderHint(n.raft, n.machine))
+				why), cluster.LeaderHint(tc.raft, tc.machine))
 	}
-	t, known := n.machine.Token(sha256.Sum256([]byte(secret)))
+	t, known := tc.machine.Token(sha256.Sum256([]byte(secret)))
 	switch ends := time.Unix(0, t.Expires); {
 	case !known:
 		return access.Bearer{}, errors.New("unknown token: it was revoked or belongs to another cluster (ballast token list)")
-	case t.Cluster != n.dir.Identity().ClusterID:
+	case t.Cluster != tc.dir.Identity().ClusterID:
 		return access.Bearer{}, fmt.Errorf("the token %s is older than this cluster, which was restored from a backup: "+
 			"an operator must confirm it (ballast token confirm %s)", t.Name, t.Name)
-	case !n.Host.Clock().Before(ends):
+	case !tc.Host.Clock().Before(ends):
 		return access.Bearer{}, fmt.Errorf("the token %s expired on %s: make another one (ballast token create)",
 			t.Name, ends.UTC().Format(time.RFC3339))
 	}
@@ -48,11 +54,11 @@ func (n *node) bearer(secret string) (access.Bearer, error) {
 
 // describeToken returns the name of a secret's token, and whether its role may write. Neither ever
 // changes, so it needs no leader. It does not check whether the token is still valid.
-func (n *node) describeToken(secret string) (name string, writes bool) {
-	if !n.starting.Ended() {
+func (tc *tokenCheck) describeToken(secret string) (name string, writes bool) {
+	if !tc.starting.Ended() {
 		return "", false
 	}
-	t, _ := n.machine.Token(sha256.Sum256([]byte(secret)))
+	t, _ := tc.machine.Token(sha256.Sum256([]byte(secret)))
 	role := tlsauth.Role(t.Role)
 	return t.Name, role == tlsauth.Writer || role == tlsauth.Operator
 }
@@ -62,9 +68,9 @@ const tokenLag = 300 * time.Millisecond
 
 // checkToken returns an error if a secret is certainly refused. If this member cannot tell, it lets
 // the caller in, because the services check the secret for each call, if need be on another member.
-func (n *node) checkToken(ctx context.Context, secret string) error {
+func (tc *tokenCheck) checkToken(ctx context.Context, secret string) error {
 	refusal := func() error {
-		_, err := n.bearer(secret)
+		_, err := tc.bearer(secret)
 		if _, cannotTell := status.FromError(err); cannotTell {
 			return nil
 		}
@@ -74,22 +80,4 @@ func (n *node) checkToken(ctx context.Context, secret string) error {
 		return err
 	}
 	return refusal()
-}
-
-// uninformed returns why this member may not know which tokens are valid, or "". Tokens may have
-// been made or revoked in entries that it has not applied.
-func (n *node) uninformed() string {
-	term, leads := cluster.Leads(n.raft)
-	applied, _ := n.machine.Applied()
-	switch {
-	case leads && n.machine.MarkerTerm() < term:
-		return "was just elected"
-	case leads:
-		return ""
-	case time.Since(n.raft.LastContact()) > leaderSilence:
-		return "has no contact with a leader"
-	case !n.progress.Current(applied):
-		return "is catching up with its leader"
-	}
-	return ""
 }

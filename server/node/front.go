@@ -1,0 +1,135 @@
+package node
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+
+	"github.com/hashicorp/raft"
+	"google.golang.org/grpc"
+
+	"github.com/ballastdb/ballast/server/config"
+	"github.com/ballastdb/ballast/server/grpcserver"
+	"github.com/ballastdb/ballast/server/status"
+	"github.com/ballastdb/ballast/server/web"
+)
+
+// front has a member's open addresses, and the servers for callers and operators. It answers before
+// the other parts have started.
+type front struct {
+	*process
+	monitoring *monitoring // nil in a blank or paused member, whose start never ends
+
+	listeners *listeners
+	health    *grpcserver.Health
+	// answering stops answering callers.
+	answering stack
+}
+
+func newFront(p *process, m *monitoring) *front {
+	return &front{process: p, monitoring: m, answering: stack{logger: p.Logger}}
+}
+
+func (fr *front) bindAddresses(ctx context.Context, addresses config.Config) (err error) {
+	if fr.listeners, err = fr.Host.listenWhenResolved(ctx, addresses, fr.Logger.Named("connections")); err != nil {
+		return err
+	}
+	fr.undo.pushClose("close the addresses", fr.listeners.close)
+	return nil
+}
+
+func (fr *front) registerHealth(client, operator *grpc.Server) {
+	fr.health = grpcserver.NewHealth(fr.gate, 0)
+	fr.health.Register(client)
+	fr.health.Register(operator)
+}
+
+// answer serves clients, operators and this member's own doors.
+func (fr *front) answer(client, operator *grpc.Server, doors net.Listener) {
+	fr.undo.push("stop answering callers", fr.answering.unwind)
+	split := web.Split(fr.listeners.operator, fr.TLS != nil, fr.Logger.Named("operators"))
+	fr.answering.pushClose("stop listening to operators", split.Close)
+	fr.servePages(split.HTTP())
+	stopOperator := serve(operator, split.GRPC(), fr.failed)
+	fr.answering.pushClose("stop answering operators", func() error {
+		stopOperator(func() { stopCalls(operator) })
+		return nil
+	})
+	stopClient, stopDoors := serve(client, fr.listeners.client, fr.failed), serve(client, doors, fr.failed)
+	fr.answering.pushClose("stop answering clients", func() error {
+		stopClient(func() { stopDoors(func() { stopCalls(client) }) })
+		return nil
+	})
+}
+
+// serveCallers lets the services answer. They exist now. They must stop first, because they use
+// parts that were started after the servers.
+func (fr *front) serveCallers(r *raft.Raft) error {
+	fr.starting.End()
+	fr.spawn("end the watch over health", func(ctx context.Context) { fr.health.Run(ctx, r) })
+	fr.undo.push("stop answering callers", fr.answering.unwind)
+	return nil
+}
+
+// facts collects what every part knows about itself, and the lag behind the leader. It waits only
+// for short locks, because every status request and every scrape calls it.
+func (fr *front) facts() status.Facts {
+	if !fr.starting.Ended() {
+		return fr.starting.Facts()
+	}
+	return fr.monitoring.progress.Facts(fr.monitoring.ownFacts())
+}
+
+// hangs returns why the process counts as hanging, or nothing. A member that is starting never
+// does, however long it takes.
+func (fr *front) hangs() []string {
+	if !fr.starting.Ended() {
+		return nil
+	}
+	return fr.monitoring.alive.Problems()
+}
+
+// servePages serves the HTTP pages at the operator address.
+func (fr *front) servePages(on net.Listener) {
+	cfg := web.Config{
+		Metrics: fr.metrics.Handler(), Live: fr.hangs,
+		Ready: func() []string {
+			f := fr.facts()
+			return append(status.NotReady(&f), fr.hangs()...)
+		},
+		Notes: func() []string {
+			if fr.monitoring == nil {
+				return nil
+			}
+			if note := fr.monitoring.room.spaceNote(); note != "" {
+				return []string{note}
+			}
+			return nil
+		},
+		Guard: fr.security.guard, Logger: fr.Logger.Named("pages"),
+	}
+	if fr.TLS != nil {
+		cfg.Caller = fr.TLS.Caller
+		on = tls.NewListener(on, fr.TLS.HTTP())
+	}
+	pages := web.Server(cfg)
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		if err := pages.Serve(on); err != nil && !errors.Is(err, http.ErrServerClosed) {
+			fr.failed <- fmt.Errorf("serve pages at %s: %w", on.Addr(), err)
+		}
+	}()
+	fr.answering.pushClose("stop answering pages", func() error {
+		ctx, cancel := context.WithTimeout(context.Background(), streamsEnd)
+		defer cancel()
+		if pages.Shutdown(ctx) != nil { // a profile may take longer
+			_ = pages.Close()
+		}
+		<-done
+		return nil
+	})
+}

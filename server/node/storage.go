@@ -1,0 +1,168 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/ballastdb/ballast/fsm"
+	"github.com/ballastdb/ballast/fsm/ledger"
+	"github.com/ballastdb/ballast/internal/guard"
+	"github.com/ballastdb/ballast/internal/vfs"
+	"github.com/ballastdb/ballast/server/access"
+	"github.com/ballastdb/ballast/server/audit"
+	"github.com/ballastdb/ballast/server/datadir"
+	"github.com/ballastdb/ballast/server/logstore"
+	"github.com/ballastdb/ballast/server/raftlog"
+	"github.com/ballastdb/ballast/snapshots"
+)
+
+// storage is a member's data directory and what is kept in it.
+type storage struct {
+	*process
+	room *room
+
+	dir       *datadir.Dir
+	audit     *audit.Log
+	log       *logstore.Store
+	cache     *raftlog.Cache
+	asyncLog  *raftlog.AsyncLogStore // the log that raft writes to, in front of cache
+	machine   *fsm.FSM
+	snapshots *snapshots.RaftStore
+	// damaged is the index of the latest snapshot when one was found damaged on disk, or 0.
+	damaged atomic.Uint64
+}
+
+// lockTimeout is how long a start waits for another process to release the data directory.
+const lockTimeout = 10 * time.Second
+
+func (st *storage) openDataDir(ctx context.Context) (err error) {
+	st.dir, err = datadir.InspectWhenFree(ctx, st.Config.DataDir, lockTimeout, func(holder string) {
+		st.Logger.Warn("the data directory is locked; waiting for that process to end", "by", holder, "timeout", lockTimeout)
+	})
+	if err != nil {
+		return err
+	}
+	st.undo.pushClose("release the data directory", st.dir.Close)
+	st.identify(st.dir.Identity())
+	return checkConfigured(st.Config, st.dir.Identity())
+}
+
+func (st *storage) openAudit() (err error) {
+	st.audit, err = audit.Open(vfs.OS{}, st.dir.Audit())
+	return err
+}
+
+// recorder returns the recorder of operators' actions.
+func (st *storage) recorder() *audit.Recorder {
+	return audit.NewRecorder(audit.Config{Log: st.audit, By: access.Caller, Clock: st.Host.Clock, Logger: st.Logger.Named("audit")})
+}
+
+func (st *storage) openStateMachine(
+	awaited func() bool, others func(context.Context, [][]byte, uint64) ([][]byte, error),
+) (err error) {
+	st.machine, err = fsm.Open(fsm.Config{
+		Dir: st.dir.Root(), FS: st.Host.FS, Logger: st.Logger.Named("fsm"), Fatal: st.room.fatal, Room: st.room.findRoom,
+		Awaited: awaited, Others: others,
+	})
+	if err != nil {
+		return err
+	}
+	st.undo.pushClose("close the state machine", st.machine.Close)
+	return nil
+}
+
+// logTime returns the latest log time of the state.
+func (st *storage) logTime() (t int64) {
+	st.machine.Read(func(s *ledger.State) { t = s.LogTime() })
+	return t
+}
+
+// inRoster reports whether this member's state has reached the entry that records the member.
+func (st *storage) inRoster() bool {
+	_, ok := st.machine.Member(string(st.id))
+	return ok
+}
+
+// openSnapshots opens the snapshots, and makes sure that the log continues where the latest one
+// ends. It needs the state machine, which receives the snapshots of other members.
+func (st *storage) openSnapshots(pace func(bytes int)) error {
+	store, err := snapshots.Open(st.Host.FS, st.dir.Snapshots())
+	if err != nil {
+		return fmt.Errorf("open the snapshots: %w", err)
+	}
+	st.undo.pushClose("close the snapshots", store.Close)
+	st.snapshots = snapshots.NewRaftStore(snapshots.RaftConfig{
+		Store: store, Owner: stateOwner{st.machine}, Admit: st.admitInstall, Damaged: st.foundDamaged,
+		Pace: pace, Logger: st.Logger.Named("snapshots"), Fatal: st.Fatal,
+	})
+	st.undo.pushClose("drop the staged snapshot", st.snapshots.Close)
+	st.attachLog()
+	return raftlog.Reconcile(st.log, st.snapshots, st.Logger.Named("log"))
+}
+
+// guardOwnSnapshot: an own snapshot that ends after a newer install sets raft's last index back.
+const guardOwnSnapshot guard.Name = "own-snapshot-first"
+
+// admitInstall refuses a snapshot from the leader that would remove acknowledged data. It runs in
+// raft's own goroutine, so the log does not change meanwhile. This member's own snapshot counts as
+// in progress until raft has recorded its index. If raft recorded it after a newer one was
+// installed, its last index would go backwards.
+func (st *storage) admitInstall(index, term uint64) error {
+	if err := st.beyondLog(index, term); err != nil {
+		return err
+	}
+	if st.machine.Snapshotting() && guard.On(guardOwnSnapshot) {
+		return fmt.Errorf("the snapshot of index %d, term %d is not installed while this member takes its own snapshot", index, term)
+	}
+	return nil
+}
+
+// beyondLog refuses a snapshot that ends before the log does.
+func (st *storage) beyondLog(index, term uint64) error {
+	last, err := st.cache.LastIndex()
+	if err != nil {
+		return fmt.Errorf("read the raft log: %w", err)
+	}
+	if last >= index && guard.On("install-log") {
+		return fmt.Errorf("the snapshot of index %d, term %d is not installed, because the log goes to %d and may have acknowledged entries",
+			index, term, last)
+	}
+	return nil
+}
+
+// foundDamaged records that the latest snapshot is damaged on disk. The next snapshot repairs this.
+func (st *storage) foundDamaged(*snapshots.DamagedError) {
+	st.damaged.Store(st.snapshots.NewestIndex())
+}
+
+// covered returns index and term of the latest snapshot while the log is empty. That is so after
+// the member received a snapshot that is newer than its log.
+func (st *storage) covered() (index, term uint64) {
+	if last, err := st.log.LastIndex(); err != nil || last > 0 {
+		return 0, 0
+	}
+	return st.snapshots.NewestSnapshot()
+}
+
+// configurationIndex returns the log index of the latest configuration that was applied here or
+// came with a snapshot. After a snapshot from another member, the entries before it were never
+// applied here.
+func (st *storage) configurationIndex() uint64 {
+	index := st.machine.SnapshotStats().Configuration
+	list, err := st.snapshots.List()
+	if err == nil && len(list) > 0 {
+		index = max(index, list[0].ConfigurationIndex)
+	}
+	return index
+}
+
+// snapshotConfiguration returns the configuration in the latest snapshot. Index 0: there is none.
+func (st *storage) snapshotConfiguration() raftlog.Configuration {
+	list, err := st.snapshots.List()
+	if err != nil || len(list) == 0 {
+		return raftlog.Configuration{}
+	}
+	return raftlog.Configuration{Configuration: list[0].Configuration, Index: list[0].ConfigurationIndex}
+}

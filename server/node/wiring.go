@@ -1,0 +1,190 @@
+package node
+
+import (
+	"context"
+	"sync/atomic"
+
+	"github.com/hashicorp/raft"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/test/bufconn"
+
+	"github.com/ballastdb/ballast/server/access"
+	"github.com/ballastdb/ballast/server/grpcserver"
+	"github.com/ballastdb/ballast/server/money"
+	"github.com/ballastdb/ballast/transport"
+)
+
+// node wires the parts of one running member. Each part owns its state and its goroutines, and
+// knows only parts above it in this list.
+type node struct {
+	*consensus
+	drift        *drift
+	proposing    *proposing
+	memory       *memoryWatch
+	leadership   *leadership
+	snapshotting *snapshotting
+	census       *censusTaker
+	integrity    *integrity
+	loader       *loader
+	backfilling  *backfilling
+	forming      *forming
+	monitoring   *monitoring
+	tokens       *tokenCheck
+	front        *front
+	doors        *doors
+	services     *services
+
+	// buildStep is the current step of build, from 1.
+	buildStep atomic.Int32
+}
+
+// newNode gives each part the others that it needs. Nothing is open or runs before build.
+func newNode(options Options) *node {
+	p := newProcess(options)
+	st := &storage{process: p, room: newRoom(p)}
+	co := &consensus{storage: st}
+	n := &node{consensus: co}
+	n.drift = &drift{storage: st}
+	n.proposing = &proposing{consensus: co}
+	n.memory = &memoryWatch{consensus: co, proposing: n.proposing}
+	n.leadership = &leadership{consensus: co, proposing: n.proposing, memory: n.memory}
+	n.snapshotting = &snapshotting{consensus: co, proposing: n.proposing, memory: n.memory, outgrown: make(chan struct{}, 1)}
+	n.census = &censusTaker{consensus: co, proposing: n.proposing, wake: make(chan struct{}, 1)}
+	n.integrity = &integrity{consensus: co, leadership: n.leadership, census: n.census}
+	n.loader = &loader{storage: st, memory: n.memory, integrity: n.integrity}
+	n.backfilling = &backfilling{consensus: co}
+	n.forming = &forming{consensus: co}
+	n.monitoring = &monitoring{
+		consensus: co, drift: n.drift, proposing: n.proposing, memory: n.memory, leadership: n.leadership,
+		snapshotting: n.snapshotting, census: n.census, integrity: n.integrity, backfilling: n.backfilling, forming: n.forming,
+	}
+	n.tokens = &tokenCheck{consensus: co, monitoring: n.monitoring}
+	n.front = newFront(p, n.monitoring)
+	n.doors = &doors{
+		consensus: co, monitoring: n.monitoring, tokens: n.tokens, front: n.front, ownDoors: bufconn.Listen(doorBuffer),
+	}
+	n.services = &services{
+		consensus: co, drift: n.drift, proposing: n.proposing, memory: n.memory, leadership: n.leadership,
+		snapshotting: n.snapshotting, census: n.census, integrity: n.integrity, monitoring: n.monitoring, front: n.front, doors: n.doors,
+	}
+	return n
+}
+
+// build starts all parts in order. If it fails, undo has the parts that were started.
+func (n *node) build(ctx context.Context) error {
+	for i, start := range []func() error{
+		n.memory.startHeap,
+		func() error { return n.openDataDir(ctx) },
+		func() error { return n.secure(n.dir.Identity(), n.tokens.bearer) }, // nothing is written before this point
+		func() error { return n.room.openSpace(n.dir.Root()) },
+		func() error { return n.room.whenRoom(ctx, n.dir.Count) },
+		n.openAudit,
+		n.drift.logDrift,
+		func() error { return n.front.bindAddresses(ctx, n.Config) },
+		n.answerCallers,
+		n.openLog,
+		func() error { return n.openStateMachine(n.proposing.awaited, n.backfilling.searchElsewhere) },
+		func() error { return n.loader.loadSnapshot(ctx) },
+		func() error { return n.openSnapshots(n.snapshotting.paceSnapshots()) },
+		func() error { return n.census.takeFirstCensus(ctx) },
+		n.snapshotting.openStaging,
+		n.openTransport,
+		n.snapshotting.watchLatencies,
+		n.startRaft,
+		n.startTrimmingLog,
+		n.proposing.startWriting,
+		n.snapshotting.startMarking,
+		n.proposing.startReading,
+		n.memory.watchMemory,
+		n.leadership.openTransfers,
+		n.services.makeServices,
+		n.services.startReports,
+		n.snapshotting.startTakingNewer,
+		n.integrity.startComparing,
+		n.startNotingPeers,
+		n.leadership.startRoom,
+		n.services.serveMembers,
+		n.census.startCensus,
+		n.forming.startForming,
+		n.forming.awaitSecondCopy,
+		func() error { return n.watchForPause(n.census.rules.Findings) },
+		n.backfilling.startBackfill,
+		n.monitoring.startMonitoring,
+		n.doors.avoidHungLeaders,
+		func() error { return n.front.serveCallers(n.raft) },
+		n.services.watchPulse,
+	} {
+		n.buildStep.Store(int32(i + 1))
+		if err := start(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// startRaft starts raft, and the snapshots, which can stop only after it.
+func (n *node) startRaft() error {
+	if err := n.openRaft(); err != nil {
+		return err
+	}
+	n.snapshotting.startSnapshots()
+	n.machine.Started()
+	n.undo.push("stop raft", func(ctx context.Context) error {
+		if err := n.stopRaft(ctx); err != nil {
+			return err
+		}
+		return n.proposing.endWriting(ctx)
+	})
+	return nil
+}
+
+func (n *node) openTransport() (err error) {
+	n.transport, err = transport.New(transport.Config{
+		Identity: n.identity, LocalID: n.id, LocalAddress: raft.ServerAddress(n.Config.MemberAddress),
+		Logger: n.Logger.Named("transport"),
+		Stager: n.snapshotting.staging, Pages: uncorruptedPages{n.storage}, NewestSnapshot: n.snapshots.NewestIndex,
+		Journal:     journalServer{n.machine},
+		Clock:       n.Host.Clock,
+		Checkpoints: n.integrity.checkpoints, SearchHistory: n.machine.EntriesOf,
+		Census: n.census.answerCensus, BeforeVote: n.census.beforeVote, Misaddressed: n.census.noteMisaddressed,
+		Opening: openingToWire(n.census.rules.Opening()), BeforeOffer: n.census.beforeOffer, BeforePreVote: n.census.takesPart,
+		Covered:     n.covered,
+		Room:        n.room.roomForLog,
+		Stored:      n.asyncLog.Stored,
+		Dial:        n.Host.dialMember,
+		DialOptions: n.Host.memberOptions,
+		Credentials: n.security.peer, Caller: n.security.caller(),
+		Voters: n.voters, Tell: n.snapshotting.followerStatus,
+		Judge: n.snapshotting.judgeOffer, Conflict: n.snapshotting.cutLog, PinLog: n.pinLog, Outgrown: n.snapshotting.noteOutgrown,
+		BeforeInstall: n.snapshotting.beforeInstall, Strain: n.snapshotting.latencyRatio.Busy,
+		// Called only once members are served, which is after raft was started.
+		CurrentTerm: func() uint64 { return n.raft.CurrentTerm() },
+		Silent:      n.silentLeader,
+		Position:    func() transport.Position { return transport.PositionOf(n.raft) },
+		Leading:     func(term uint64) bool { return n.leading() && n.raft.CurrentTerm() == term },
+	})
+	if err != nil {
+		return err
+	}
+	n.undo.pushClose("close the transport", n.transport.Close)
+	n.machine.OnUpkeep(n.setTransfers)
+	return nil
+}
+
+// answerCallers starts answering clients and operators. Until serveCallers, the only answer is how
+// far the start is.
+func (n *node) answerCallers() error {
+	n.starting = &grpcserver.Starting{Identity: n.who(), Facts: n.loader.startingFacts}
+	n.metrics.Collect(n.front.facts)
+	options := grpcserver.Options(grpcserver.Config{Logger: n.Logger.Named("calls"), Fatal: n.Fatal, Observer: n.metrics})
+	options = append(options, money.Codec(), money.LimitUnsent(money.UnsentBytes))
+	options = append(options, n.security.serverOptions()...)
+	options = append(options, n.recorder().ServerOptions()...)
+	options = append(options, money.Limits(access.Ledgers, func() money.Store { return n.machine })...)
+	client, operator := grpc.NewServer(options...), grpc.NewServer(options...)
+	n.services.registerServices(n.starting, client, operator)
+	n.front.registerHealth(client, operator)
+	n.front.answer(client, operator, n.doors.ownDoors)
+	n.doors.openDoors()
+	return nil
+}
