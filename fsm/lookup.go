@@ -7,18 +7,23 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
+	"github.com/ballastdb/ballast/internal/opid"
 )
 
 // Lookup returns entries whose operation id or reference equals text, oldest first, and at most
 // limit of each kind. They are of the named ledgers, or of all if none is named. whole is false if
-// a part of history could not be searched here.
+// a part of history could not be searched here. An id also finds its late charge.
 func (f *FSM) Lookup(ctx context.Context, text []byte, ledgers []string, limit int) (entries []StatementEntry, whole bool, err error) {
 	var newest uint64
 	f.Read(func(s *ledger.State) { newest = s.Sequence() })
 	if err := f.WaitIndexed(ctx, newest); err != nil {
 		return nil, false, err
 	}
-	byID, err := f.FindOperations(ctx, [][]byte{text})
+	ids := [][]byte{text}
+	for _, id := range opid.LateCharges(string(text)) {
+		ids = append(ids, []byte(id))
+	}
+	byID, err := f.FindOperations(ctx, ids)
 	if err != nil {
 		return nil, false, err
 	}

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -13,6 +14,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/opid"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -150,7 +152,7 @@ func markTwice(entries []*Event) {
 	}
 	newest := map[charge]*Event{}
 	for _, e := range slices.Backward(entries) {
-		if e.Reference == "" || e.units == 0 || ofNamedHold(e.Entry) {
+		if e.Reference == "" || e.units == 0 || ofNamedHold(e.Entry) || strings.HasPrefix(e.Entry.GetOperationId(), opid.Meter) {
 			continue
 		}
 		like := charge{e.Reference, e.What, e.units}

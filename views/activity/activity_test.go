@@ -78,3 +78,14 @@ func TestRefundsOfTwoChargesAreNoDuplicates(t *testing.T) {
 		t.Errorf("entry 4 counts as a duplicate of entry %d", all[0].TwiceOf)
 	}
 }
+
+func TestStepsOfAMeterAreNoDuplicates(t *testing.T) {
+	step := func(sequence uint64, id string) *Event {
+		return &Event{What: "debit", Sequence: sequence, Reference: "chat-7", units: -10, Entry: &ballastv1.Entry{OperationId: id}}
+	}
+	all := []*Event{step(2, "meter-b/late"), step(1, "meter-a")}
+	markTwice(all)
+	if all[0].TwiceOf != 0 {
+		t.Errorf("entry 2 counts as a duplicate of entry %d", all[0].TwiceOf)
+	}
+}
