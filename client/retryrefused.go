@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -70,11 +71,6 @@ func wantsNextAttempt(ops []*ballastv1.Operation, results []*ballastv1.Result) b
 		return false
 	}
 	return !slices.ContainsFunc(results, func(r *ballastv1.Result) bool {
-		switch r.GetCode() {
-		case ballastv1.ResultCode_RESULT_CODE_APPLIED, ballastv1.ResultCode_RESULT_CODE_INVALID, ballastv1.ResultCode_RESULT_CODE_CONFLICT,
-			ballastv1.ResultCode_RESULT_CODE_SUPERSEDED, ballastv1.ResultCode_RESULT_CODE_TOO_OLD:
-			return true
-		}
-		return false
+		return opinfo.Applied(r) || opinfo.OfCode(r.GetCode()).OfID
 	})
 }

@@ -12,6 +12,7 @@ type compiled struct {
 	Message
 	isRequest bool
 	byIndex   []compiledField
+	versioned []versionedField
 }
 
 type compiledField struct {
@@ -41,6 +42,7 @@ func compile(d protoreflect.MessageDescriptor) *compiled {
 		}
 		c.byIndex = append(c.byIndex, compiledField{f, fd, protoreflect.ValueOf(c.defaults[fd.Name()])})
 	}
+	c.addVersions(d)
 	allCompiled.Store(d, c)
 	return c
 }

@@ -1,9 +1,9 @@
 // Package opinfo says what the fields of the wire mean, where their protobuf types do not. A string
 // may name an account or be free text, and an int64 may be money, a duration or an instant.
 //
-// The tables are in table.go. The doors, the command line and the check of tokens all read them, so
-// none of these needs a switch on the kind of an operation. A test walks the proto files and fails
-// if a kind or a field is missing here.
+// The tables are in table.go (fields), versions.go, refusals.go and entries.go. The doors, the
+// command line and the check of tokens all read them, so none of these needs a list of its own.
+// Tests walk the proto files and fail if a kind, a field or a result code is missing here.
 package opinfo
 
 import (
@@ -107,6 +107,9 @@ type Message struct {
 	fields fields
 	// defaults are the values of fields that a person may leave out. Members apply no defaults.
 	defaults defaults
+	// field holds a kind in Operation, and since is the cluster version that the kind needs.
+	field protoreflect.FieldDescriptor
+	since uint32
 }
 
 type (
@@ -159,4 +162,14 @@ func kindOf(op *ballastv1.Operation) (protoreflect.Message, Message) {
 	}
 	m := wrapper.Elem().Field(0).Interface().(protoreflect.ProtoMessage).ProtoReflect()
 	return m, compile(m.Descriptor()).Message
+}
+
+// FieldOf returns the message of an operation's kind and its field of a name. The field is nil if
+// there is none.
+func FieldOf(op *ballastv1.Operation, name string) (protoreflect.Message, protoreflect.FieldDescriptor) {
+	m, _ := kindOf(op)
+	if m == nil {
+		return nil, nil
+	}
+	return m, m.Descriptor().Fields().ByName(protoreflect.Name(name))
 }

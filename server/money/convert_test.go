@@ -14,6 +14,7 @@ import (
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/commit"
 	"github.com/ballastdb/ballast/server/servertest/fakes"
@@ -109,6 +110,11 @@ func TestOperationConversionIsComplete(t *testing.T) {
 		if got := OperationProto(o); !proto.Equal(got, p) {
 			t.Errorf("%s: sent %v, the ledger has %v", name, p, got)
 		}
+		o.Optimistic = false // the table leaves it out
+		want, field := o.Since()
+		if got := opinfo.NeedOfOperation(p); max(got.Version, format.Version2) != max(want, format.Version2) {
+			t.Errorf("%s: %s needs cluster version %d, but internal/opinfo/versions.go says %+v", name, field, want, got)
+		}
 	}
 	kinds := (&ballastv1.Operation{}).ProtoReflect().Descriptor().Oneofs().ByName("kind").Fields()
 	valid := map[protoreflect.Name]any{
@@ -166,6 +172,14 @@ func TestOperationConversionIsComplete(t *testing.T) {
 		setEach(kind.(proto.Message), func(field string, with proto.Message) {
 			check(string(name)+"."+field, fakes.Op("id", with))
 		})
+	}
+}
+
+func TestViewsKnowWhichEntriesAreReversible(t *testing.T) {
+	for number, name := range ballastv1.EntryKind_name {
+		if want := format.EntryKind(number).Reversible(); opinfo.OfEntry(ballastv1.EntryKind(number)).Reversible != want {
+			t.Errorf("%s: set Reversible to %v in internal/opinfo/entries.go", name, want)
+		}
 	}
 }
 

@@ -1,0 +1,260 @@
+package opinfo
+
+import (
+	"fmt"
+
+	"github.com/ballastdb/ballast/internal/limits"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+const (
+	neverOpens = "this policy could never open a top-up: its smallest charge is {asked}"
+	seeCaps    = "To see its caps: [get_budget]"
+	seeGrants  = "To see the account's grants: [list_grants]"
+)
+
+var paymentNotKept = variant{when: isKind[ballastv1.Chargeback], cause: "there is no {subject} in the history that is kept"}
+
+// refusals has a row for each result code but APPLIED.
+var refusals = map[ballastv1.ResultCode]Refusal{
+	// Ids and groups.
+	ballastv1.ResultCode_RESULT_CODE_INVALID: {Fault: Malformed, OfID: true, Cause: "a field is out of its documented bounds"},
+	ballastv1.ResultCode_RESULT_CODE_CONFLICT: {
+		Fault: Clashes, OfID: true, Cause: "the id {id} was used before for another operation",
+		Remedy: "A retry needs the same [reference], [code] and [event_time] too. If it is another change, give it another [id]",
+	},
+	ballastv1.ResultCode_RESULT_CODE_SUPERSEDED: {
+		Fault: Clashes, OfID: true, Cause: "operation id {id} is known with an attempt above {attempt}",
+		Remedy: "The newest attempt's answer: [get_operation]",
+	},
+	ballastv1.ResultCode_RESULT_CODE_TOO_OLD: {
+		OfID: true, Cause: "operation id {id} is too old to be tried; what became of earlier calls with it cannot be known any more",
+		Remedy: "Check your books of record before you make this change again",
+	},
+	ballastv1.ResultCode_RESULT_CODE_TOO_EARLY: {
+		Cause: "the operation is stamped more than a minute ahead of the cluster's time: check this machine's clock",
+		Once:  "its time has come",
+	},
+	ballastv1.ResultCode_RESULT_CODE_GROUP_REFUSED: {
+		Cause: "another operation of its group was refused", Once: "the whole group can pass",
+		StaffCause: "One of the refunds was refused, so none was made.",
+	},
+
+	// Ledgers and accounts.
+	ballastv1.ResultCode_RESULT_CODE_UNKNOWN_LEDGER:  {Fault: Missing, Cause: "there is no ledger {ledger}", Once: "it exists"},
+	ballastv1.ResultCode_RESULT_CODE_UNKNOWN_ACCOUNT: {Fault: Missing, Cause: "there is no account {account}", Once: "it exists"},
+	ballastv1.ResultCode_RESULT_CODE_LEDGER_EXISTS:   {Fault: Exists, Cause: "there is a ledger {name} already"},
+	ballastv1.ResultCode_RESULT_CODE_ACCOUNT_EXISTS:  {Fault: Exists, Cause: "there is an account {account} already"},
+	ballastv1.ResultCode_RESULT_CODE_LEDGER_MISMATCH: {
+		Cause: "accounts {subject} and {credit_account} belong to different ledgers",
+		variants: []variant{
+			{when: isKind[ballastv1.CreateAccount], cause: "the parent {parent} does not belong to ledger {ledger}"},
+			{when: isKind[ballastv1.CaptureHold], cause: "hold {hold} and account {credit_account} belong to different ledgers"},
+		},
+	},
+	ballastv1.ResultCode_RESULT_CODE_SAME_ACCOUNT:   {Cause: "account {account} is the one that is debited"},
+	ballastv1.ResultCode_RESULT_CODE_ACCOUNT_CLOSED: {Cause: "account {account} is closed"},
+	ballastv1.ResultCode_RESULT_CODE_ACCOUNT_FROZEN: {Cause: "account {account} is frozen", Once: "it is unfrozen ([set_frozen])"},
+	ballastv1.ResultCode_RESULT_CODE_VERSION_MISMATCH: {
+		Fault: Clashes, Cause: "account {account} has changed: its version is {version}, not {if_version}",
+	},
+	ballastv1.ResultCode_RESULT_CODE_NOT_EMPTY: {
+		Cause:  "account {account} still has money posted or held, or a grant that has not started",
+		Remedy: "End its holds, revoke its grants, and pay out its cash or settle its debt", Once: "it is empty",
+	},
+	ballastv1.ResultCode_RESULT_CODE_LIMIT_REACHED: {Cause: "the store has reached its limit of ledgers, accounts or holds"},
+	ballastv1.ResultCode_RESULT_CODE_HAS_PARENT: {
+		Cause:  "account {account} has a parent, and so no money of its own",
+		Remedy: "Use its root. That is the last level of: [get_budget]",
+	},
+	ballastv1.ResultCode_RESULT_CODE_HAS_CHILDREN: {
+		Cause: "account {account} has children that are open", Once: "they are closed ([list_children])",
+	},
+	ballastv1.ResultCode_RESULT_CODE_TOO_MANY_LEVELS: {
+		Cause:  fmt.Sprintf("account {account} cannot be a parent: there are at most %d levels", limits.Levels),
+		Remedy: "Choose a parent that is higher up",
+	},
+
+	// Amounts and caps.
+	ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS: {
+		Available: "available", Cause: "account {account}: insufficient funds: {amounts}{in_ledger}{other_credit}", Once: "there is money",
+		StaffCause: "The account that received the money does not have that much available.",
+		variants: []variant{
+			{
+				when: isKind[ballastv1.SetLimits], once: "it has that much",
+				cause: "account {account}: insufficient funds: without its grants and what is held it has {available}, and these limits " +
+					"allow no less than {asked}. Grants do not count, because they can end",
+			},
+			{
+				when: isKind[ballastv1.Payout], remedy: "To refund a grant, use [revoke_grant]", once: "there is cash",
+				cause: "account {account}: insufficient funds: {available} can be paid out, because grants, holds and the overdraft " +
+					"cannot{in_ledger}",
+			},
+			{
+				when: sets("overrun"), once: "there is money",
+				cause: "account {account}: insufficient funds: asked {asked}, the most within its debt limit is {available}" +
+					"{in_ledger}{other_credit}",
+			},
+		},
+	},
+	ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED: {
+		Available: "room below the ceiling", Room: true,
+		Cause: "account {account}: ceiling exceeded: {amounts}{in_ledger}", Once: "there is room",
+		StaffCause: "The balance would rise above the account's ceiling.",
+		variants: []variant{
+			{
+				when: isKind[ballastv1.SetLimits], once: "the balance is lower",
+				cause: "account {account}: its balance is above the ceiling asked for, {ceiling}",
+			},
+			{
+				when: isKind[ballastv1.SetTopUpPolicy], remedy: "Charge less, or raise the ceiling",
+				cause: neverOpens + ", and at most {available} fits below the account's ceiling",
+			},
+		},
+	},
+	ballastv1.ResultCode_RESULT_CODE_BOUND_EXCEEDED: {
+		Available: "its bound allows", Room: true, Once: "there is room",
+		Cause: "account {account}: the change would cross [bound] {bound}: asked {asked}, the most that would pass is {passing}{in_ledger}",
+	},
+	ballastv1.ResultCode_RESULT_CODE_VELOCITY_EXCEEDED: {
+		Available: "the caps allow", StaffName: "over budget", Once: "there is room",
+		Cause: "account {account}: its caps allow less at the moment: asked {asked}, room {available}{in_ledger}{cap}",
+		variants: []variant{
+			{when: isKind[ballastv1.SetTopUpPolicy], cause: neverOpens + ", and [sum_cap] allows {available}", remedy: "Raise [sum_cap]"},
+			{when: isAboveCap, once: "the cap is raised"},
+		},
+	},
+	ballastv1.ResultCode_RESULT_CODE_OVERFLOW: {
+		Cause: "account {account}: its balance would leave the range of 64 bits", Once: "there is room",
+		variants: []variant{
+			{
+				when: isKind[ballastv1.SetTopUpPolicy], remedy: "Charge less, or use a ledger with a smaller scale",
+				cause: "top-ups of {asked} could use up the ledger's range of 64 bits: the most is {available}",
+			},
+			{when: namesMost, cause: "account {account}: {asked} could use up the 64 bits of its ledger; give at most {available}"},
+		},
+	},
+	ballastv1.ResultCode_RESULT_CODE_UNKNOWN_CAP: {
+		Fault: Missing, Cause: "account {account} has no cap for a {period}{for_codes}", Remedy: seeCaps, Once: "it has that cap",
+	},
+	ballastv1.ResultCode_RESULT_CODE_TOO_MANY_CAPS: {
+		Cause:  fmt.Sprintf("account {account} would have more than %d caps in all its lists", limits.AccountCaps),
+		Remedy: seeCaps, Once: "it has fewer",
+	},
+
+	// Holds.
+	ballastv1.ResultCode_RESULT_CODE_UNKNOWN_HOLD: {Fault: Missing, Cause: "there is no hold {hold}, or it ended long ago", Once: "it exists"},
+	ballastv1.ResultCode_RESULT_CODE_HOLD_EXISTS:  {Fault: Exists, Cause: "there is a hold {id} already"},
+	ballastv1.ResultCode_RESULT_CODE_HOLD_CAPTURED: {
+		Cause:      "hold {hold} has ended: it was captured",
+		StaffCause: "The hold was captured in the meantime. You can refund the charge instead.",
+	},
+	ballastv1.ResultCode_RESULT_CODE_HOLD_VOIDED: {
+		Cause: "hold {hold} has ended: it was voided", StaffCause: "The hold was released in the meantime.",
+	},
+	ballastv1.ResultCode_RESULT_CODE_HOLD_EXPIRED: {
+		Cause: "hold {hold} has ended: it was left to expire", StaffCause: "The hold has expired, so its money is available again.",
+	},
+	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_HOLD: {
+		Available: "held", Cause: "hold {hold} holds less: {amounts}{in_ledger}", Remedy: "Add [overrun] to capture more than was held",
+	},
+	ballastv1.ResultCode_RESULT_CODE_SPENDS_GRANTS: {
+		Cause:  "hold {hold} is paid from grants, which go to another account only with [spend_grants]",
+		Remedy: "Add [spend_grants], or capture without [credit_account]. Next time, create the hold with [no_grants]",
+	},
+	ballastv1.ResultCode_RESULT_CODE_RESTRICTED_CREDIT: {
+		Cause:  "hold {hold} is paid from credit that is only for charges with its code",
+		Remedy: "Capture it without [code] and [credit_account]",
+	},
+
+	// Refunds and chargebacks.
+	ballastv1.ResultCode_RESULT_CODE_UNKNOWN_ENTRY: {
+		// If an entry with this number appears later, it belongs to another operation.
+		Fault: Missing, Cause: "there is no {subject}",
+		variants: []variant{paymentNotKept},
+	},
+	ballastv1.ResultCode_RESULT_CODE_ENTRY_EXPIRED: {
+		Cause: "{subject} has expired", Remedy: "Check your own books, and then credit, debit or transfer instead",
+		variants: []variant{paymentNotKept},
+	},
+	ballastv1.ResultCode_RESULT_CODE_NOT_REVERSIBLE: {
+		Cause: "{subject} moved nothing that can be moved back", Remedy: "If the entry made a grant, use [revoke_grant]",
+		variants: []variant{
+			{
+				when: sets("amount"), cause: "no part of {subject} can be reversed",
+				remedy: "If the entry made a grant, use [revoke_grant]. A chargeback is reversed only as a whole",
+			},
+		},
+	},
+	ballastv1.ResultCode_RESULT_CODE_ALREADY_REVERSED: {
+		Cause: "{subject} was reversed before", Remedy: "If a part of the entry is left, add [in_parts] to refund it",
+		StaffCause: "This charge was refunded before, whole or in part. Check the customer's page first.",
+		variants:   []variant{{when: sets("in_parts"), remedy: "To give more back: [credit]"}},
+	},
+	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_ENTRY: {
+		Available: "left", Cause: "{subject} has less left to refund: {amounts}{in_ledger}",
+		StaffCause: "Less than that is left to refund. Check the customer's page first.",
+	},
+	ballastv1.ResultCode_RESULT_CODE_NOT_A_PAYMENT: {
+		Cause: "{subject} is no credit, paid grant or top-up", Remedy: "To find the payment: [get_statement]",
+	},
+	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_PAYMENT: {
+		Cause:  "that much is not left of {subject}, after its chargebacks, reversals and revocations",
+		Remedy: "If something is left, leave out [amount] to charge back all of that",
+	},
+	ballastv1.ResultCode_RESULT_CODE_CURRENCY_MISMATCH: {
+		Cause: "the amount is not in the currency of the payment, or the ledger's scale cannot hold it exactly", Remedy: "Check [currency]",
+	},
+
+	// Grants and allowances.
+	ballastv1.ResultCode_RESULT_CODE_UNKNOWN_GRANT: {
+		Fault: Missing, Cause: "there is no grant {grant}, or it ended long ago", Remedy: seeGrants, Once: "it exists",
+		variants: []variant{{
+			when:  isKind[ballastv1.Chargeback],
+			cause: "the grant of {subject} ended so long ago that it is forgotten, and with it how much had expired",
+			remedy: "To charge it back as if all was spent, give its entry, the amount and a new id: [chargeback]. " +
+				"For the entry, and for what had expired: [get_statement]",
+		}},
+	},
+	ballastv1.ResultCode_RESULT_CODE_GRANT_EXISTS: {Fault: Exists, Cause: "there is a grant {id} already"},
+	ballastv1.ResultCode_RESULT_CODE_GRANT_ENDED: {
+		Cause: "grant {grant} has ended: [get_grant] shows how", Remedy: seeGrants,
+		variants: []variant{
+			{when: isKind[ballastv1.CreateGrant], cause: "the end of a new grant must be in the future"},
+			{
+				when: isKind[ballastv1.SetAllowance], remedy: "Give a larger [times], or begin a new schedule with [from]",
+				cause: "the allowance would grant nothing: its {times} periods are over, counted from the first of its schedule",
+			},
+		},
+	},
+	ballastv1.ResultCode_RESULT_CODE_TOO_MANY_GRANTS: {
+		Cause: fmt.Sprintf("account {account} has %d or more grants with money in them", limits.OpenGrants),
+		Once:  "one of them is spent, has expired or is revoked",
+	},
+	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_GRANT: {
+		Available: "left", Cause: "grant {grant} has less left: {amounts}{in_ledger}", Once: "a hold or a refund has given enough back",
+		Remedy: "If the customer took back a payment for credit that is spent, use [chargeback]",
+	},
+	ballastv1.ResultCode_RESULT_CODE_PRICE_NEEDED: {
+		Cause:  "the allowance has a price, so a change of the present period needs one",
+		Remedy: "Add [price] with what the whole period costs",
+	},
+	ballastv1.ResultCode_RESULT_CODE_TOO_MANY_ALLOWANCES: {
+		Cause: fmt.Sprintf("account {account} has %d other allowances", limits.Allowances),
+		Once:  "one of them is off and its period is over",
+	},
+
+	// Top-ups.
+	ballastv1.ResultCode_RESULT_CODE_UNKNOWN_TOP_UP: {
+		Fault: Missing, Cause: "no top-up {top_up} is remembered",
+		variants: []variant{{
+			when: isKind[ballastv1.SetTopUpPolicy], cause: "account {account} has no top-up policy to resume",
+			remedy: "Set one with [threshold] and what to charge",
+		}},
+	},
+	ballastv1.ResultCode_RESULT_CODE_TOP_UP_ENDED:  {Cause: "top-up {top_up} has ended: [get_top_up] shows how"},
+	ballastv1.ResultCode_RESULT_CODE_TOP_UP_LEASED: {Cause: "top-up {top_up} is leased by somebody else", Once: "the lease has ended"},
+	ballastv1.ResultCode_RESULT_CODE_TOP_UP_OPEN: {
+		Cause: "account {account} has an open top-up: a card may have been charged", Once: "it is settled",
+	},
+}

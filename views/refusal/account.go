@@ -1,0 +1,71 @@
+package refusal
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/opinfo"
+	"github.com/ballastdb/ballast/internal/timetext"
+	"github.com/ballastdb/ballast/views/activity"
+)
+
+// Cause returns the cause of Explain, with what only the account can tell. If the account cannot be
+// read, that is left out.
+func (r *Refused) Cause(ctx context.Context, c *client.Client, options ...client.ReadOption) string {
+	pattern := opinfo.OfRefusal(r.Op, r.Result).Cause
+	if strings.Contains(pattern, "{other_credit}") || strings.Contains(pattern, "{cap}") {
+		if account, err := c.Account(ctx, r.Account(), options...); err == nil {
+			r.account = account
+			r.codes = activity.CodesFor(ctx, c, account.GetLedger(), r.Result.GetCap(), options...)
+		}
+	}
+	return r.Explain().Cause
+}
+
+// unusableCredit explains why less was available than the account's balance.
+func (r *Refused) unusableCredit() string {
+	transfer, upTo := r.Op.GetTransfer(), r.Op.GetTransferUpTo()
+	plainOnly := transfer != nil && !transfer.GetSpendGrants() || upTo.GetCreditAccount() != "" && !upTo.GetSpendGrants()
+	switch account := r.account; {
+	case plainOnly && account.GetGranted() > 0:
+		return fmt.Sprintf("; another %s is in grants, which a transfer spends only with %s",
+			r.money(account.GetGranted()), r.spell("spend_grants"))
+	case account.GetRestricted() > 0:
+		return fmt.Sprintf("; %s of its credit pays only for charges with certain codes", r.money(account.GetRestricted()))
+	}
+	return ""
+}
+
+func (r *Refused) nextAllowance() string {
+	if at := r.Result.GetNextAllowanceAt(); at != 0 {
+		return "; the next allowance comes at " + timetext.Words(at)
+	}
+	return ""
+}
+
+// refusingCap names the cap that has refused. A result does not have the cap's extra room, so that
+// is read from the account, unless the refusal is an old one.
+func (r *Refused) refusingCap() string {
+	refusing := r.Result.GetCap()
+	if refusing == nil {
+		return ""
+	}
+	text := "; " + activity.CapOfRefusal(refusing, r.Scale, r.codes)
+	if r.Result.GetReplayed() {
+		return text
+	}
+	code := client.CodeLabel(refusing.GetCode(), r.codes.Name(refusing.GetCode()))
+	for _, list := range activity.CapLists(r.account) {
+		isItsList := slices.Contains(list.GetOnly(), code) || len(list.GetOnly()) == 0 && refusing.GetCode() == 0
+		for _, use := range list.GetCalendarCaps() {
+			hasItsTerms := use.GetCap().GetPeriod() == refusing.GetPeriod() && use.GetCap().GetLimit() == refusing.GetLimit()
+			if isItsList && hasItsTerms && use.GetExtra() > 0 {
+				return text + "; the room includes that cap's extra " + r.money(use.GetExtra())
+			}
+		}
+	}
+	return text
+}
