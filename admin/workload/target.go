@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -35,7 +36,7 @@ func NewClientTarget(c *client.Client) Target { return clientTarget{c} }
 func (t clientTarget) Submit(ctx context.Context, ops []*ballastv1.Operation) (refused int, err error) {
 	results, err := t.c.Submit(ctx, ops...)
 	for _, r := range results {
-		if r.GetCode() != ballastv1.ResultCode_RESULT_CODE_APPLIED {
+		if !opinfo.Applied(r) {
 			refused++
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -71,7 +72,7 @@ func (t *UnaryTarget) Submit(ctx context.Context, ops []*ballastv1.Operation) (r
 		return 0, fmt.Errorf("%d results, expected %d", got, len(ops))
 	}
 	for _, r := range response.GetResults() {
-		if r.GetCode() != ballastv1.ResultCode_RESULT_CODE_APPLIED {
+		if !opinfo.Applied(r) {
 			refused++
 		}
 	}

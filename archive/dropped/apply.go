@@ -11,8 +11,8 @@ import (
 	"github.com/ballastdb/ballast/client/topup"
 	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/opid"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
-	"github.com/ballastdb/ballast/views/activity"
 )
 
 // batchSize is how many operations go into one request. The largest group fits.
@@ -268,7 +268,7 @@ func (a *applier) flush(ctx context.Context) error {
 		switch item, code := a.owners[i], result.GetCode(); {
 		case item == nil, code == ballastv1.ResultCode_RESULT_CODE_APPLIED:
 		case item.Status != Refused || code != ballastv1.ResultCode_RESULT_CODE_GROUP_REFUSED: // the cause says more
-			item.set(Refused, "%s", activity.Reason(code))
+			item.set(Refused, "%s", opinfo.CodeInWords(code))
 		}
 	}
 	a.queue = nil

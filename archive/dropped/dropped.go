@@ -13,6 +13,7 @@ import (
 
 	"github.com/ballastdb/ballast/archive/oldhistory"
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
 )
@@ -177,15 +178,7 @@ func amountOf(e *ballastv1.Entry) int64 {
 
 // isAsked reports whether a caller's operation asked for an entry.
 func isAsked(e *ballastv1.Entry) bool {
-	switch e.GetKind() {
-	case ballastv1.EntryKind_ENTRY_KIND_HOLD_EXPIRED, ballastv1.EntryKind_ENTRY_KIND_LOW_BALANCE, ballastv1.EntryKind_ENTRY_KIND_CAP_ALERT,
-		ballastv1.EntryKind_ENTRY_KIND_TOP_UP_OPENED, ballastv1.EntryKind_ENTRY_KIND_TOP_UP_CANCELLED,
-		ballastv1.EntryKind_ENTRY_KIND_GRANT_EXPIRED, ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_GRANTED,
-		ballastv1.EntryKind_ENTRY_KIND_GRANT_CARRIED, ballastv1.EntryKind_ENTRY_KIND_DEBT_PAID,
-		ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_ALERT, ballastv1.EntryKind_ENTRY_KIND_CAP_REFUSED:
-		return false
-	}
-	return e.GetCaller() != "system"
+	return !opinfo.OfEntry(e.GetKind()).Automatic && e.GetCaller() != "system"
 }
 
 // compare gives an item a status if the cluster has an entry for it.

@@ -11,6 +11,7 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/client/amount"
 	"github.com/ballastdb/ballast/internal/opid"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -117,13 +118,10 @@ func (l *live) see(e *ballastv1.Entry) {
 	l.seeHold(e)
 	l.seeStandIn(e)
 	l.seeProrating(e)
+	if !own && opinfo.OfEntry(e.GetKind()).Setting {
+		l.settings[settingOf(e)] = e
+	}
 	switch e.GetKind() {
-	case ballastv1.EntryKind_ENTRY_KIND_FROZEN_SET, ballastv1.EntryKind_ENTRY_KIND_LIMITS_SET, ballastv1.EntryKind_ENTRY_KIND_VELOCITY_SET,
-		ballastv1.EntryKind_ENTRY_KIND_LOW_BALANCE_SET, ballastv1.EntryKind_ENTRY_KIND_TOP_UP_POLICY_SET,
-		ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_SET, ballastv1.EntryKind_ENTRY_KIND_CODE_CAPS_SET:
-		if !own {
-			l.settings[settingOf(e)] = e
-		}
 	case ballastv1.EntryKind_ENTRY_KIND_GRANT_EXPIRED:
 		grant := e.GetGrant() // a refund to an ended grant expires too
 		l.expired[grant.GetId()] = cmp.Or(l.expired[grant.GetId()], grant.GetExpiresAt(), e.GetLogTime())

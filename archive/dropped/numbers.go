@@ -3,10 +3,10 @@ package dropped
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/ballastdb/ballast/archive/oldhistory"
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
 )
@@ -53,12 +53,8 @@ func (a *applier) useUpNumbers(ctx context.Context) error {
 
 // canBeTakenBack reports whether a reversal or a chargeback can name an entry.
 func canBeTakenBack(e *ballastv1.Entry) bool {
-	return slices.Contains([]ballastv1.EntryKind{
-		ballastv1.EntryKind_ENTRY_KIND_CREDIT, ballastv1.EntryKind_ENTRY_KIND_DEBIT, ballastv1.EntryKind_ENTRY_KIND_TRANSFER,
-		ballastv1.EntryKind_ENTRY_KIND_UP_TO, ballastv1.EntryKind_ENTRY_KIND_HOLD_CAPTURED, ballastv1.EntryKind_ENTRY_KIND_TOP_UP_SUCCEEDED,
-		ballastv1.EntryKind_ENTRY_KIND_PAYOUT, ballastv1.EntryKind_ENTRY_KIND_CHARGEBACK, ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED,
-		ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_GRANTED,
-	}, e.GetKind())
+	kind := opinfo.OfEntry(e.GetKind())
+	return kind.Reversible || kind.Payment
 }
 
 // Misdirected returns the cluster's reversals and chargebacks that may have hit another entry than

@@ -13,6 +13,7 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/opid"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
 )
@@ -46,7 +47,7 @@ func (a *applier) sendWithStandIns(ctx context.Context, items []*Item, ops []*ba
 	if err != nil {
 		return err
 	}
-	if last := answer.GetResult(); answer.GetKnown() && last.GetCode() != ballastv1.ResultCode_RESULT_CODE_APPLIED {
+	if last := answer.GetResult(); answer.GetKnown() && !opinfo.Applied(last) {
 		for _, op := range ops {
 			op.Attempt = last.GetAttempt() + 1
 		}

@@ -14,8 +14,8 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/exporter"
 	"github.com/ballastdb/ballast/internal/callername"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -234,7 +234,7 @@ type foundRefusal struct {
 
 func viewRefusal(r *ballastv1.Refusal) foundRefusal {
 	return foundRefusal{
-		Time: timetext.FormatFixed(r.GetTime()), Account: r.GetResult().GetAccount(), Reason: reasonInWords(r.GetResult().GetCode()),
+		Time: timetext.FormatFixed(r.GetTime()), Account: r.GetResult().GetAccount(), Reason: opinfo.CodeInWords(r.GetResult().GetCode()),
 		Reference: r.GetReference(), Operation: r.GetOperationId(),
 	}
 }
@@ -278,7 +278,7 @@ func newFindCommand(a *cli.App) *cobra.Command {
 			d, account := denomination{ledger: e.GetLedger(), scale: e.GetScale()}, activity.AccountOf(e)
 			leadTo(account)
 			f := foundEntry{
-				e.GetSequence(), timetext.FormatFixed(activity.EffectiveTime(e)), account, exporter.KindName(e.GetKind()),
+				e.GetSequence(), timetext.FormatFixed(activity.EffectiveTime(e)), account, opinfo.KindName(e.GetKind()),
 				d.format(cmp.Or(e.GetAmount(), e.GetHold().GetRemaining())), d.ledger, e.GetReference(), e.GetOperationId(), e.GetCaller(),
 			}
 			found = append(found, f)

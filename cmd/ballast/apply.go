@@ -22,6 +22,7 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/table"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -216,35 +217,36 @@ func applyGroup(ctx context.Context, a *cli.App, c *client.Client, flags *applyF
 		return fmt.Errorf("%w\nnothing was done by this call (group %s)", err, flags.id)
 	}
 	views := make([]appliedView, len(group))
-	failed, code := -1, ballastv1.ResultCode_RESULT_CODE_UNSPECIFIED
+	failed := -1
 	for i, r := range results {
 		views[i] = appliedView{
-			Line: group[i].number, Operation: ops[i].GetId(), IssuedAt: timetext.Format(ops[i].GetIssuedAt()), Result: resultName(r.GetCode()),
+			Line: group[i].number, Operation: ops[i].GetId(), IssuedAt: timetext.Format(ops[i].GetIssuedAt()), Result: opinfo.CodeName(r.GetCode()),
 			Replayed: r.GetReplayed(), Sequence: r.GetSequence(),
 		}
-		switch r.GetCode() {
-		case ballastv1.ResultCode_RESULT_CODE_APPLIED, ballastv1.ResultCode_RESULT_CODE_GROUP_REFUSED:
-		default:
+		if !opinfo.Applied(r) && !opinfo.RefusedWithGroup(r) {
 			views[i].Refusal = client.AsRefusal(ops[i], r).Error()
 			if failed < 0 {
-				failed, code = i, r.GetCode()
+				failed = i
 			}
 		}
 	}
 	if failed >= 0 && a.Format != render.JSON {
-		return refusedGroup(views[failed], code, flags)
+		return refusedGroup(views[failed], opinfo.OfRefusal(ops[failed], results[failed]), flags)
 	}
 	if err := a.Write(groupGrid(views), views); err != nil || failed < 0 {
 		return err
 	}
-	return refusedGroup(views[failed], code, flags)
+	return refusedGroup(views[failed], opinfo.OfRefusal(ops[failed], results[failed]), flags)
 }
 
-func refusedGroup(v appliedView, code ballastv1.ResultCode, flags *applyFlags) error {
+func refusedGroup(v appliedView, why opinfo.Refusal, flags *applyFlags) error {
 	refused := fmt.Sprintf("refused: line %d: %s", v.Line, strings.TrimPrefix(v.Refusal, "refused: "))
-	if code == ballastv1.ResultCode_RESULT_CODE_CONFLICT {
+	if why.OfID && why.Fault != opinfo.Malformed {
 		return fmt.Errorf("%s\nnothing was done by this call, but the group may have taken effect before with other lines; "+
 			"what the id was used for: ballast operation get %s", refused, cli.ShellWord(v.Operation))
+	}
+	if !why.Transient() {
+		return fmt.Errorf("%s\nnothing of the group %s took effect, and that answer is final", refused, flags.id)
 	}
 	return fmt.Errorf("%s\nnothing of the group %s took effect. To try again, run the same command with --id %s --retry-refused",
 		refused, flags.id, cli.ShellWord(flags.id))

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -76,7 +77,7 @@ func TestApply(t *testing.T) {
 func TestConflictOfAGroup(t *testing.T) {
 	view := appliedView{Line: 2, Operation: "rent-1", Refusal: "conflict"}
 	flags := &applyFlags{id: "rent", issuedAt: "2026-03-31T00:00:00Z", attempt: 1}
-	got := refusedGroup(view, ballastv1.ResultCode_RESULT_CODE_CONFLICT, flags).Error()
+	got := refusedGroup(view, opinfo.OfCode(ballastv1.ResultCode_RESULT_CODE_CONFLICT), flags).Error()
 	if strings.Contains(got, "nothing of the group") || strings.Contains(got, "--attempt") ||
 		!strings.Contains(got, "ballast operation get rent-1") {
 		t.Error(got)

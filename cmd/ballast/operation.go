@@ -17,7 +17,6 @@ import (
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
-	"github.com/ballastdb/ballast/views/activity"
 )
 
 // operationFlags are the flags of every command that changes something.
@@ -116,29 +115,10 @@ func submit(ctx context.Context, a *cli.App, c *client.Client, flags *operationF
 	}
 	result := results[0]
 	view := viewOf(op, result, d)
-	if result.GetCode() == ballastv1.ResultCode_RESULT_CODE_APPLIED {
+	if opinfo.Applied(result) {
 		return showApplied(ctx, a, c, op, view, d)
 	}
-	text, way := refusalText(op, result, d), wayOn(op, result, flags.id != "")
-	switch result.GetCode() {
-	case ballastv1.ResultCode_RESULT_CODE_LEDGER_EXISTS:
-		text, way = compareLedgers(ctx, c, op.GetCreateLedger(), text, way)
-	case ballastv1.ResultCode_RESULT_CODE_ACCOUNT_EXISTS:
-		text, way = compareAccounts(ctx, c, op.GetCreateAccount(), text, way)
-	case ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS:
-		text += grantsHint(ctx, c, op, result, d)
-		if at := result.GetNextAllowanceAt(); at != 0 {
-			text += "; the next allowance comes at " + timetext.Words(at)
-		}
-	case ballastv1.ResultCode_RESULT_CODE_VELOCITY_EXCEEDED:
-		text += capHint(ctx, c, result, d)
-	case ballastv1.ResultCode_RESULT_CODE_CONFLICT:
-		text = usedBefore(ctx, c, op.GetId(), result)
-	case ballastv1.ResultCode_RESULT_CODE_TOO_OLD:
-		text, way = explainTooOld(ctx, c, op, text, way)
-	case ballastv1.ResultCode_RESULT_CODE_EXCEEDS_PAYMENT, ballastv1.ResultCode_RESULT_CODE_CURRENCY_MISMATCH:
-		text, way = describePayment(ctx, c, op.GetChargeback(), text, way)
-	}
+	text, way := explainRefusal(ctx, c, op, result, d, flags.id != "")
 	view.Refusal = text
 	if a.Format == render.JSON {
 		if err := a.Write(nil, view); err != nil {
@@ -288,7 +268,7 @@ func viewRefusingCap(c *ballastv1.RefusingCap, d denomination) *refusingCapView 
 func viewOf(op *ballastv1.Operation, result *ballastv1.Result, d denomination) *operationView {
 	v := &operationView{
 		Operation: op.GetId(), Attempt: op.GetAttempt(), IssuedAt: timetext.Format(op.GetIssuedAt()),
-		Result: resultName(result.GetCode()), Replayed: result.GetReplayed(), Sequence: result.GetSequence(), Ledger: d.ledger,
+		Result: opinfo.CodeName(result.GetCode()), Replayed: result.GetReplayed(), Sequence: result.GetSequence(), Ledger: d.ledger,
 	}
 	if result.GetAnsweredAt() != 0 {
 		v.AnsweredAt = timetext.Format(result.GetAnsweredAt())
@@ -296,7 +276,7 @@ func viewOf(op *ballastv1.Operation, result *ballastv1.Result, d denomination) *
 	show := func(units int64, text, digits *string) {
 		*text, *digits = d.format(units), strconv.FormatInt(units, 10)
 	}
-	applied := result.GetCode() == ballastv1.ResultCode_RESULT_CODE_APPLIED
+	applied := opinfo.Applied(result)
 	layout := opinfo.LayoutOf(op)
 	v.Account, v.Hold, v.TopUp, v.Reversed = subject(op), holdOf(op), topUpOf(op), op.GetReverse().GetSequence()
 	v.Payment, v.PaymentSequence = op.GetChargeback().GetPayment(), op.GetChargeback().GetSequence()
@@ -322,27 +302,15 @@ func viewOf(op *ballastv1.Operation, result *ballastv1.Result, d denomination) *
 	case applied && v.Reversed != 0: // the balance of the account that the reversal debited
 		show(result.GetDebitPosted(), &v.Posted, &v.PostedUnits)
 	}
-	if comparesAmounts(result.GetCode()) {
+	if opinfo.OfCode(result.GetCode()).ComparesAmounts() {
 		show(result.GetAsked(), &v.Asked, &v.AskedUnits)
 	}
-	if applied && layout.HasAmount() || comparesAmounts(result.GetCode()) {
+	if applied && layout.HasAmount() || opinfo.OfCode(result.GetCode()).ComparesAmounts() {
 		show(result.GetAvailable(), &v.Available, &v.AvailableUnits)
 		v.Restricted, v.RestrictedUnits = d.unlessZero(result.GetRestricted())
 	}
 	v.NextAllowanceAt = timetext.Format(result.GetNextAllowanceAt())
 	return v
-}
-
-func comparesAmounts(code ballastv1.ResultCode) bool { return activity.ComparesAmounts(code) }
-
-// resultName returns the name of a result code in outputs.
-func resultName(code ballastv1.ResultCode) string {
-	return strings.ToLower(strings.TrimPrefix(code.String(), "RESULT_CODE_"))
-}
-
-// reasonInWords returns a result code's name for people.
-func reasonInWords(code ballastv1.ResultCode) string {
-	return strings.ReplaceAll(resultName(code), "_", " ")
 }
 
 // subjectColumns name the column for what an operation is about.

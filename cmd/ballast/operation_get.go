@@ -10,7 +10,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/exporter"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -84,7 +84,7 @@ func newOperationGetCommand(a *cli.App) *cobra.Command {
 				}
 			}
 		}
-		if view.Known && answer.GetResult().GetCode() != ballastv1.ResultCode_RESULT_CODE_APPLIED {
+		if view.Known && !opinfo.Applied(answer.GetResult()) {
 			view.addRefusal(ctx, c, answer.GetResult(), read.options()...)
 		}
 		if read.stale {
@@ -140,7 +140,7 @@ func viewKnown(id string, answer *ballastv1.GetOperationResponse) *knownView {
 	}
 	result := answer.GetResult()
 	units := func(n int64) string { return strconv.FormatInt(n, 10) }
-	v.Result, v.Attempt, v.Sequence, v.Account = resultName(result.GetCode()), result.GetAttempt(), result.GetSequence(), result.GetAccount()
+	v.Result, v.Attempt, v.Sequence, v.Account = opinfo.CodeName(result.GetCode()), result.GetAttempt(), result.GetSequence(), result.GetAccount()
 	if result.GetAnsweredAt() != 0 {
 		v.AnsweredAt = timetext.Format(result.GetAnsweredAt())
 	}
@@ -154,15 +154,15 @@ func viewKnown(id string, answer *ballastv1.GetOperationResponse) *knownView {
 		}
 		v.denominate(d, result)
 	}
-	v.InGroup = answer.GetInGroup() || result.GetCode() == ballastv1.ResultCode_RESULT_CODE_GROUP_REFUSED
-	if result.GetCode() != ballastv1.ResultCode_RESULT_CODE_APPLIED && !v.InGroup {
+	v.InGroup = answer.GetInGroup() || opinfo.RefusedWithGroup(result)
+	if !opinfo.Applied(result) && !v.InGroup {
 		v.Retry = fmt.Sprintf("--id %s --retry-refused", cli.ShellWord(id))
 	}
 	switch {
-	case result.GetCode() == ballastv1.ResultCode_RESULT_CODE_APPLIED:
+	case opinfo.Applied(result):
 		v.DebitPostedUnits, v.CreditPostedUnits = units(result.GetDebitPosted()), units(result.GetCreditPosted())
 		v.AvailableUnits = units(result.GetAvailable())
-	case comparesAmounts(result.GetCode()):
+	case opinfo.OfCode(result.GetCode()).ComparesAmounts():
 		v.AskedUnits, v.AvailableUnits = units(result.GetAsked()), units(result.GetAvailable())
 	}
 	return v
@@ -171,10 +171,10 @@ func viewKnown(id string, answer *ballastv1.GetOperationResponse) *knownView {
 // denominate adds the amounts as decimals of the account's ledger.
 func (v *knownView) denominate(d denomination, result *ballastv1.Result) {
 	v.Ledger = d.ledger
-	if comparesAmounts(result.GetCode()) {
+	if opinfo.OfCode(result.GetCode()).ComparesAmounts() {
 		v.Asked = d.format(result.GetAsked())
 	}
-	if comparesAmounts(result.GetCode()) || v.Entry != nil {
+	if opinfo.OfCode(result.GetCode()).ComparesAmounts() || v.Entry != nil {
 		v.Available = d.format(result.GetAvailable())
 	}
 }
@@ -197,7 +197,7 @@ func (v *knownView) next(result *ballastv1.Result) string {
 	switch {
 	case v.InGroup:
 		return v.nextForGroup()
-	case result.GetCode() != ballastv1.ResultCode_RESULT_CODE_APPLIED:
+	case !opinfo.Applied(result):
 		way := wayOn(&ballastv1.Operation{Id: v.Operation, Attempt: v.Attempt}, result, true)
 		if v.Reference != "" {
 			return "It had --reference " + cli.ShellWord(v.Reference) + "\n" + way
@@ -233,9 +233,9 @@ func (v *knownView) addRefusal(ctx context.Context, c *client.Client, result *ba
 		own := strings.EqualFold(r.GetOperationId(), v.Operation)
 		switch {
 		case own && r.GetResult().GetCode() == result.GetCode():
-			v.Kind, v.Reference, v.Spender = exporter.KindName(r.GetKind()), r.GetReference(), r.GetSpender()
+			v.Kind, v.Reference, v.Spender = opinfo.KindName(r.GetKind()), r.GetReference(), r.GetSpender()
 			return
-		case result.GetCode() == ballastv1.ResultCode_RESULT_CODE_GROUP_REFUSED && causedRefusalOf(v.Operation, r):
+		case opinfo.RefusedWithGroup(result) && causedRefusalOf(v.Operation, r):
 			v.Cause = new(viewRefusal(r))
 			return
 		}

@@ -220,38 +220,3 @@ func tellChargeback(ctx context.Context, a *cli.App, c *client.Client, op *balla
 		tellObstacle(ctx, a, c, e.GetDebitAccount())
 	}
 }
-
-// aboutPayment explains the refusals of prices, payouts and chargebacks, and what to do. It returns
-// "" for the others.
-func aboutPayment(op *ballastv1.Operation, result *ballastv1.Result, d denomination) (text, advice string) {
-	asked, available := d.format(result.GetAsked()), d.format(result.GetAvailable())
-	name := fmt.Sprintf("entry %d", op.GetChargeback().GetSequence())
-	if id := op.GetChargeback().GetPayment(); id != "" {
-		name = strconv.Quote(id)
-	}
-	switch code := result.GetCode(); {
-	case code == ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS && op.GetPayout() != nil:
-		return fmt.Sprintf("account %q: insufficient funds: %s can be paid out, because grants, holds and the overdraft cannot (ledger %s)",
-			subject(op), available, d.ledger), ""
-	case code == ballastv1.ResultCode_RESULT_CODE_EXCEEDS_GRANT:
-		return fmt.Sprintf("grant %q has less left: asked %s, left %s (ledger %s)", grantOf(op), asked, available, d.ledger),
-			"If the customer took back a payment for credit that is spent, use ballast chargeback"
-	case code == ballastv1.ResultCode_RESULT_CODE_PRICE_NEEDED:
-		return "the allowance has a price, so a change of the present period needs one", "Add --price with what the whole period costs"
-	case code == ballastv1.ResultCode_RESULT_CODE_NOT_A_PAYMENT:
-		return name + " is no credit, paid grant or top-up", "To find the payment: ballast statement ACCOUNT"
-	case code == ballastv1.ResultCode_RESULT_CODE_EXCEEDS_PAYMENT:
-		return "that much is not left of " + name + ", after its chargebacks, reversals and revocations",
-			"If something is left, leave out AMOUNT to charge back all of that"
-	case code == ballastv1.ResultCode_RESULT_CODE_CURRENCY_MISMATCH:
-		return "the amount is not in the currency of the payment, or the ledger's scale cannot hold it exactly", "Check --currency"
-	case op.GetChargeback() == nil:
-	case code == ballastv1.ResultCode_RESULT_CODE_UNKNOWN_GRANT:
-		return "the grant of " + name + " ended so long ago that it is forgotten, and with it how much had expired",
-			"To charge it back as if all was spent, give its entry, the amount and a new id: ballast chargeback SEQUENCE AMOUNT --ledger " +
-				d.ledger + ". For the entry, and for what had expired: ballast statement ACCOUNT"
-	case code == ballastv1.ResultCode_RESULT_CODE_UNKNOWN_ENTRY, code == ballastv1.ResultCode_RESULT_CODE_ENTRY_EXPIRED:
-		return "there is no " + name + " in the history that is kept", ""
-	}
-	return "", ""
-}

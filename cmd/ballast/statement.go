@@ -13,8 +13,8 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/exporter"
 	"github.com/ballastdb/ballast/internal/callername"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -293,7 +293,7 @@ func viewEntry(entry *ballastv1.Entry, account string, d denomination) entryView
 	side := activity.SideOf(entry, account)
 	v := entryView{
 		Sequence: entry.GetSequence(), LogTime: timetext.FormatFixed(entry.GetLogTime()),
-		Kind:   exporter.KindName(entry.GetKind()),
+		Kind:   opinfo.KindName(entry.GetKind()),
 		Amount: d.format(side.Units), AmountUnits: strconv.FormatInt(side.Units, 10),
 		Posted: d.format(side.Posted), PostedUnits: strconv.FormatInt(side.Posted, 10),
 		Counterparty: side.Other, Operation: entry.GetOperationId(),

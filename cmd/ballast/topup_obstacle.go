@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"strconv"
 	"strings"
 
 	"github.com/ballastdb/ballast/client"
@@ -56,26 +55,4 @@ func tellPause(ctx context.Context, a *cli.App, c *client.Client, op *ballastv1.
 	} else if g, _ := c.GetGrant(ctx, grantOf(op)); g.GetOrigin() == ballastv1.GrantOrigin_GRANT_ORIGIN_TOP_UP {
 		tellObstacle(ctx, a, c, g.GetAccount())
 	}
-}
-
-// aboutPolicy explains why a policy was refused, and what to do. It returns "" for a refusal that
-// means the same as for other operations.
-func aboutPolicy(op *ballastv1.Operation, result *ballastv1.Result, d denomination) (text, advice string) {
-	if op.GetSetTopUpPolicy() == nil {
-		return "", ""
-	}
-	never := "this policy could never open a top-up: its smallest charge is " + d.format(result.GetAsked())
-	switch result.GetCode() {
-	case ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED:
-		return never + ", and at most " + d.format(result.GetAvailable()) + " fits below the account's ceiling",
-			"Charge less, or raise the ceiling"
-	case ballastv1.ResultCode_RESULT_CODE_VELOCITY_EXCEEDED:
-		return never + ", and --sum allows " + d.format(result.GetAvailable()), "Raise --sum"
-	case ballastv1.ResultCode_RESULT_CODE_OVERFLOW:
-		return "top-ups of " + d.format(result.GetAsked()) + " could use up the ledger's range of 64 bits: the most is " +
-			d.format(result.GetAvailable()), "Charge less, or use a ledger with a smaller scale"
-	case ballastv1.ResultCode_RESULT_CODE_UNKNOWN_TOP_UP:
-		return "account " + strconv.Quote(subject(op)) + " has no top-up policy to resume", "Set one with --below and --charge or --up-to"
-	}
-	return "", ""
 }

@@ -7,8 +7,8 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/exporter"
 	"github.com/ballastdb/ballast/internal/callername"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
@@ -81,6 +81,16 @@ type feedPolicy struct {
 	IgnoreHolds    bool   `json:"ignore_holds,omitempty"`
 	ExpiresIn      string `json:"expires_in,omitempty"`
 	Resume         bool   `json:"resume,omitempty"`
+
+	CountCap    *feedCount `json:"count_cap,omitempty"`
+	SumCap      *feedCap   `json:"sum_cap,omitempty"`
+	BackOff     string     `json:"back_off,omitempty"`
+	KeyLifetime string     `json:"key_lifetime,omitempty"`
+}
+
+type feedCount struct {
+	Window string `json:"window"`
+	Limit  int64  `json:"limit"`
 }
 
 type feedHold struct {
@@ -127,7 +137,7 @@ func viewFeed(e *ballastv1.Entry) *feedView {
 	d := denomination{ledger: e.GetLedger(), scale: e.GetScale()}
 	amount := func(units int64) (text, digits string) { return d.format(units), strconv.FormatInt(units, 10) }
 	v := &feedView{
-		Sequence: e.GetSequence(), LogTime: timetext.FormatFixed(e.GetLogTime()), Kind: exporter.KindName(e.GetKind()),
+		Sequence: e.GetSequence(), LogTime: timetext.FormatFixed(e.GetLogTime()), Kind: opinfo.KindName(e.GetKind()),
 		Operation: e.GetOperationId(),
 		Ledger:    e.GetLedger(), Scale: e.GetScale(), Asset: e.GetAsset(), DebitAccount: e.GetDebitAccount(),
 		CreditAccount: e.GetCreditAccount(),
@@ -167,9 +177,7 @@ func viewFeed(e *ballastv1.Entry) *feedView {
 	if e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_VELOCITY_SET || e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_CODE_CAPS_SET {
 		caps := []feedCap{}
 		for _, c := range e.GetCaps() {
-			one := feedCap{Window: time.Duration(c.GetWindow()).String()}
-			one.Limit, one.LimitUnits = amount(c.GetLimit())
-			caps = append(caps, one)
+			caps = append(caps, viewFeedCap(c, d))
 		}
 		v.Caps = &caps
 	}
@@ -186,19 +194,37 @@ func viewFeed(e *ballastv1.Entry) *feedView {
 		v.TopUp.Amount, v.TopUp.AmountUnits = amount(u.GetAmount())
 	}
 	if p := e.GetTopUpPolicy(); p != nil {
-		v.Policy = &feedPolicy{Off: p.GetOff(), Source: p.GetSourceAccount(), Payment: p.GetPaymentReference(), IgnoreHolds: p.GetIgnoreHolds()}
-		v.Policy.Resume = p.GetResume()
-		if p.GetExpiresIn() != 0 {
-			v.Policy.ExpiresIn = time.Duration(p.GetExpiresIn()).String()
-		}
-		if !p.GetOff() {
-			v.Policy.Threshold, v.Policy.ThresholdUnits = amount(p.GetThreshold())
-			v.Policy.Amount, v.Policy.AmountUnits = amount(p.GetAmount())
-			v.Policy.Target, v.Policy.TargetUnits = amount(p.GetTarget())
-			if p.GetRoundTo() != 0 {
-				v.Policy.RoundTo, v.Policy.RoundToUnits = amount(p.GetRoundTo())
-			}
-		}
+		v.Policy = viewFeedPolicy(p, d)
+	}
+	return v
+}
+
+func viewFeedCap(c *ballastv1.VelocityCap, d denomination) feedCap {
+	v := feedCap{Window: time.Duration(c.GetWindow()).String()}
+	v.Limit, v.LimitUnits = d.withUnits(c.GetLimit())
+	return v
+}
+
+func viewFeedPolicy(p *ballastv1.SetTopUpPolicy, d denomination) *feedPolicy {
+	v := &feedPolicy{
+		Off: p.GetOff(), Source: p.GetSourceAccount(), Payment: p.GetPaymentReference(), IgnoreHolds: p.GetIgnoreHolds(), Resume: p.GetResume(),
+	}
+	if p.GetExpiresIn() != 0 {
+		v.ExpiresIn = time.Duration(p.GetExpiresIn()).String()
+	}
+	if p.GetOff() {
+		return v
+	}
+	v.Threshold, v.ThresholdUnits = d.withUnits(p.GetThreshold())
+	v.Amount, v.AmountUnits = d.withUnits(p.GetAmount())
+	v.Target, v.TargetUnits = d.withUnits(p.GetTarget())
+	v.RoundTo, v.RoundToUnits = d.unlessZero(p.GetRoundTo())
+	v.BackOff, v.KeyLifetime = time.Duration(p.GetBackOff()).String(), time.Duration(p.GetKeyLifetime()).String()
+	if c := p.GetCountCap(); c != nil {
+		v.CountCap = &feedCount{Window: time.Duration(c.GetWindow()).String(), Limit: c.GetLimit()}
+	}
+	if c := p.GetSumCap(); c != nil {
+		v.SumCap = new(viewFeedCap(c, d))
 	}
 	return v
 }
@@ -284,7 +310,7 @@ func limitsInWords(l *ballastv1.LimitsAfter, d denomination) string {
 // movementInWords describes a movement. If the entry has two sides, it shows both with their new
 // balances.
 func movementInWords(e *ballastv1.Entry, d denomination) string {
-	text := exporter.KindName(e.GetKind())
+	text := opinfo.KindName(e.GetKind())
 	switch {
 	case e.GetReversedSequence() != 0:
 		text += fmt.Sprintf(" of #%d", e.GetReversedSequence())
@@ -324,7 +350,7 @@ func holdInWords(e *ballastv1.Entry, d denomination) string {
 	case ballastv1.EntryKind_ENTRY_KIND_HOLD_EXPIRED:
 		return hold + " of " + account + " expired" + released
 	}
-	return exporter.KindName(e.GetKind()) + ": " + hold + " of " + account
+	return opinfo.KindName(e.GetKind()) + ": " + hold + " of " + account
 }
 
 func topUpInWords(e *ballastv1.Entry, d denomination) string {
@@ -361,5 +387,5 @@ func topUpInWords(e *ballastv1.Entry, d denomination) string {
 	case ballastv1.EntryKind_ENTRY_KIND_TOP_UP_CANCELLED:
 		return topUp + " taken back before it was leased"
 	}
-	return exporter.KindName(e.GetKind()) + ": " + topUp
+	return opinfo.KindName(e.GetKind()) + ": " + topUp
 }

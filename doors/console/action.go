@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"crypto/rand"
 	"errors"
 	"net/http"
@@ -10,8 +11,8 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/callername"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
-	"github.com/ballastdb/ballast/views/activity"
 )
 
 // An action is one operation or group. Its form gets the operation's id before it is shown, and
@@ -172,7 +173,7 @@ func (f *form) conclude(v *pageRequest, result *ballastv1.Result, repeated bool)
 	// A conflict has a sequence number too: the form took effect with other values in another tab.
 	if sequence := result.GetSequence(); sequence != 0 {
 		field := "done"
-		if repeated || result.GetCode() != ballastv1.ResultCode_RESULT_CODE_APPLIED {
+		if repeated || !opinfo.Applied(result) {
 			field = "done-before"
 		}
 		to := address(customerPath, "q", f.Fields.Get("account"), field, strconv.FormatUint(sequence, 10))
@@ -187,25 +188,9 @@ func (f *form) conclude(v *pageRequest, result *ballastv1.Result, repeated bool)
 	}}
 }
 
-const holdCaptured = "The hold was captured in the meantime. You can refund the charge instead."
-
-// refusalsInWords has the refusals whose names do not explain them.
-var refusalsInWords = map[ballastv1.ResultCode]string{
-	ballastv1.ResultCode_RESULT_CODE_ALREADY_REVERSED:   "This charge was refunded before, whole or in part. Check the customer's page first.",
-	ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED:   "The balance would rise above the account's ceiling.",
-	ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS: "The account that received the money does not have that much available.",
-	ballastv1.ResultCode_RESULT_CODE_GROUP_REFUSED:      "One of the refunds was refused, so none was made.",
-	ballastv1.ResultCode_RESULT_CODE_HOLD_CAPTURED:      holdCaptured,
-	ballastv1.ResultCode_RESULT_CODE_HOLD_VOIDED:        "The hold was released in the meantime.",
-	ballastv1.ResultCode_RESULT_CODE_HOLD_EXPIRED:       "The hold has expired, so its money is available again.",
-}
-
 func (f *form) refusalInWords(result *ballastv1.Result) string {
-	if result.GetCode() == ballastv1.ResultCode_RESULT_CODE_EXCEEDS_ENTRY && f.HasAmount {
+	if errors.Is(client.AsRefusal(nil, result), client.ErrExceedsEntry) && f.HasAmount {
 		return "Only " + f.text(result.GetAvailable()) + " of this charge is left to refund."
 	}
-	if words, ok := refusalsInWords[result.GetCode()]; ok {
-		return words
-	}
-	return "The cluster refused it: " + activity.Reason(result.GetCode()) + "."
+	return cmp.Or(opinfo.OfCode(result.GetCode()).StaffCause, "The cluster refused it: "+opinfo.CodeInWords(result.GetCode())+".")
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -73,7 +74,7 @@ func planRelease(v *pageRequest, f *form) ([]*ballastv1.Operation, error) {
 		return nil, err
 	}
 	if state := hold.GetState(); state == ballastv1.HoldState_HOLD_STATE_CAPTURED {
-		f.Obstacle = holdCaptured
+		f.Obstacle = opinfo.OfCode(ballastv1.ResultCode_RESULT_CODE_HOLD_CAPTURED).StaffCause
 	} else if state != ballastv1.HoldState_HOLD_STATE_OPEN {
 		f.Obstacle = "This hold has ended, so it holds nothing."
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
 )
@@ -16,8 +17,7 @@ import (
 // isCharge reports whether an entry took money from an account in a way that can be refunded.
 func isCharge(e *ballastv1.Entry, account string) bool {
 	paid := activity.SideOf(e, account).Units < 0 && !activity.IsSystem(account)
-	wentBack := e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_PAYOUT || e.GetChargeback() != nil
-	return paid && !wentBack && e.GetReversedSequence() == 0 && e.GetGrant() == nil
+	return paid && opinfo.OfEntry(e.GetKind()).Charge && e.GetGrant() == nil
 }
 
 // charge is an entry that can be refunded, with the sum of its refunds so far.

@@ -10,6 +10,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/ballastdb/ballast/internal/callername"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
@@ -77,18 +78,6 @@ func (r *row) Anchor() string {
 	return "entry-" + strconv.FormatUint(r.Sequence, 10)
 }
 
-// kindsInWords has the words of support and finance for the commonest entries.
-var kindsInWords = map[ballastv1.EntryKind]string{
-	ballastv1.EntryKind_ENTRY_KIND_CREDIT:           "Paid in",
-	ballastv1.EntryKind_ENTRY_KIND_TOP_UP_SUCCEEDED: "Top-up",
-	ballastv1.EntryKind_ENTRY_KIND_DEBIT:            "Charge",
-	ballastv1.EntryKind_ENTRY_KIND_HOLD_CAPTURED:    "Charge",
-	ballastv1.EntryKind_ENTRY_KIND_HOLD_CREATED:     "Hold",
-	ballastv1.EntryKind_ENTRY_KIND_HOLD_VOIDED:      "Hold released",
-	ballastv1.EntryKind_ENTRY_KIND_HOLD_EXPIRED:     "Hold expired",
-	ballastv1.EntryKind_ENTRY_KIND_PAYOUT:           "Paid out",
-}
-
 // kindOf names an entry. words are those of the command line, which serve for all other entries.
 func kindOf(e *ballastv1.Entry, words string) string {
 	betweenCustomers := e.GetAmount() != 0 && !activity.IsSystem(e.GetDebitAccount()) && !activity.IsSystem(e.GetCreditAccount())
@@ -102,18 +91,20 @@ func kindOf(e *ballastv1.Entry, words string) string {
 	case e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED && actionID.MatchString(e.GetOperationId()):
 		return "Goodwill credit"
 	}
-	return cmp.Or(kindsInWords[e.GetKind()], capitalized(trimAmounts(words)))
+	return cmp.Or(opinfo.OfEntry(e.GetKind()).Staff, capitalized(trimAmounts(words)))
 }
-
-// refusalWords turns the names of the wire into those of the page.
-var refusalWords = strings.NewReplacer("debit:", "charge:", "velocity exceeded", "over budget")
 
 // Title says what happened.
 func (r *row) Title() string {
-	if r.Refused() {
-		return capitalized(refusalWords.Replace(r.Reason))
+	if !r.Refused() {
+		return kindOf(r.Entry, r.Words())
 	}
-	return kindOf(r.Entry, r.Words())
+	kind, code := opinfo.OfEntry(r.Refusal.GetKind()), r.Refusal.GetResult().GetCode()
+	asked := capitalized(kind.Asked)
+	if kind.Charge {
+		asked = cmp.Or(kind.Staff, asked)
+	}
+	return asked + ": " + cmp.Or(opinfo.OfCode(code).StaffName, opinfo.CodeInWords(code))
 }
 
 // Note returns what else there is to say about an entry.
@@ -217,7 +208,7 @@ func (r *row) Refundable() bool { return r.UndoneBy == 0 && isCharge(r.Entry, r.
 
 // Undone returns the word for an event that was reversed.
 func (r *row) Undone() string {
-	if r.Entry.GetKind() == ballastv1.EntryKind_ENTRY_KIND_PAYOUT || r.Entry.GetChargeback() != nil {
+	if kind := opinfo.OfEntry(r.Entry.GetKind()); !kind.Charge && !kind.Payment {
 		return "reversed"
 	}
 	return "refunded"

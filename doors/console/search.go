@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
 )
@@ -168,4 +169,6 @@ func (*matches) Link(e *ballastv1.Entry) string {
 }
 
 // Reason returns in words why an operation was refused.
-func (*matches) Reason(r *ballastv1.Refusal) string { return activity.Reason(r.GetResult().GetCode()) }
+func (*matches) Reason(r *ballastv1.Refusal) string {
+	return opinfo.CodeInWords(r.GetResult().GetCode())
+}

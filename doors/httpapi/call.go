@@ -211,7 +211,7 @@ func (c *call) operationByID() (any, error) {
 		return nil, err
 	}
 	var scale *uint32
-	if r := answer.GetResult(); r.GetSequence() > 0 && r.GetCode() == ballastv1.ResultCode_RESULT_CODE_APPLIED {
+	if r := answer.GetResult(); r.GetSequence() > 0 && opinfo.Applied(r) {
 		if answer.GetEntry() == nil { // before cluster version 2, or the asked member lacks it
 			answer.Entry, _ = c.client.Entry(c.r.Context(), r.GetSequence(), options...)
 		}

@@ -178,7 +178,12 @@ func testAdvice(s *site) {
 	const partial = `{"debit_account": "advised", "amount": "%d"}`
 	s.want(200, "POST", "/v1/partial-debits", fmt.Sprintf(partial, 1), "Idempotency-Key", "part")
 	s.says(s.want(409, "POST", "/v1/partial-debits", fmt.Sprintf(partial, 2), "Idempotency-Key", "part"), "partial debit of 1.00")
-	s.says(s.want(422, "POST", "/v1/accounts/advised/close", ""), "Move its balance")
+	s.says(s.want(422, "POST", "/v1/accounts/advised/close", ""), "pay out its cash")
+	s.want(200, "POST", "/v1/accounts/advised/limits", `{"ceiling": "110"}`)
+	s.says(s.want(422, "POST", "/v1/credits", `{"account": "advised", "amount": "20"}`), "room below the ceiling 11.00")
+	grant := s.want(200, "POST", "/v1/grants", `{"account": "advised", "amount": "5", "only": ["7"]}`)
+	s.says(s.want(422, "POST", "/v1/debits", `{"account": "advised", "amount": "100"}`), "5.00 of its credit pays only for")
+	s.says(s.want(422, "POST", "/v1/reversals", fmt.Sprintf(`{"sequence": %v}`, grant["sequence"])), "use POST /v1/grants/{grant}/revoke")
 	s.says(s.want(422, "POST", "/v1/bounded-changes", `{"account": "advised", "amount": "1", "bound": "90"}`),
 		"asked 1.00, the most that would pass is 0.00")
 	s.says(s.want(404, "POST", "/v1/holds/sign-up/3/void", ""), "/v1/holds/sign-up%2F3/void")

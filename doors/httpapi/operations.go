@@ -7,18 +7,14 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ballastdb/ballast/client"
-	"github.com/ballastdb/ballast/client/amount"
-	"github.com/ballastdb/ballast/internal/captext"
 	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/opid"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
-	"github.com/ballastdb/ballast/views/activity"
 )
 
 // Headers of changes. Other payment APIs use the first and the last as well. The last one marks an
@@ -184,17 +180,17 @@ func (c *call) submit() ([]*ballastv1.Result, error) {
 func (c *call) outcome(results []*ballastv1.Result) (any, error) {
 	ops, scales := c.ops, c.scalesOfOps
 	if !c.route.isGroup() {
-		if results[0].GetCode() != ballastv1.ResultCode_RESULT_CODE_APPLIED {
+		if !opinfo.Applied(results[0]) {
 			return nil, c.refusal(ops[0], results[0], scales[0])
 		}
 		return applied(ops[0], results[0], scales[0]), nil
 	}
 	answers := make([]object, len(ops))
 	for i, r := range results {
-		switch r.GetCode() {
-		case ballastv1.ResultCode_RESULT_CODE_APPLIED:
+		switch {
+		case opinfo.Applied(r):
 			answers[i] = applied(ops[i], r, scales[i])
-		case ballastv1.ResultCode_RESULT_CODE_GROUP_REFUSED: // another result has the reason
+		case opinfo.RefusedWithGroup(r): // another result has the reason
 		default:
 			p := c.refusal(ops[i], r, scales[i])
 			p.more = append(p.more, property{"field", fmt.Sprintf("operations[%d]", i)})
@@ -235,134 +231,4 @@ func applied(op *ballastv1.Operation, r *ballastv1.Result, scale *uint32) object
 		o.addMoney("credit_posted", r.GetCreditPosted(), scale)
 	}
 	return o
-}
-
-// passes are temporary reasons for a refusal: a new attempt may succeed later.
-var passes = map[ballastv1.ResultCode]bool{
-	ballastv1.ResultCode_RESULT_CODE_UNKNOWN_ACCOUNT: true, ballastv1.ResultCode_RESULT_CODE_UNKNOWN_LEDGER: true,
-	ballastv1.ResultCode_RESULT_CODE_ACCOUNT_FROZEN: true, ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS: true,
-	ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED: true, ballastv1.ResultCode_RESULT_CODE_VELOCITY_EXCEEDED: true,
-	ballastv1.ResultCode_RESULT_CODE_BOUND_EXCEEDED: true, ballastv1.ResultCode_RESULT_CODE_NOT_EMPTY: true,
-	ballastv1.ResultCode_RESULT_CODE_TOP_UP_OPEN: true, ballastv1.ResultCode_RESULT_CODE_TOO_MANY_GRANTS: true,
-	ballastv1.ResultCode_RESULT_CODE_HAS_CHILDREN: true, ballastv1.ResultCode_RESULT_CODE_TOO_MANY_ALLOWANCES: true,
-	ballastv1.ResultCode_RESULT_CODE_TOO_EARLY: true, ballastv1.ResultCode_RESULT_CODE_TOP_UP_LEASED: true,
-}
-
-// leavesGrantsOut reports whether op is a transfer that may spend only the plain balance.
-func leavesGrantsOut(op *ballastv1.Operation) bool {
-	if upTo := op.GetTransferUpTo(); upTo != nil {
-		return upTo.GetCreditAccount() != "" && !upTo.GetSpendGrants()
-	}
-	return op.GetTransfer() != nil && !op.GetTransfer().GetSpendGrants()
-}
-
-// advice explains the refusals whose names do not say what to do.
-var advice = map[ballastv1.ResultCode]string{
-	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_HOLD:      " Add overrun to capture more than was held.",
-	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_ENTRY:     " Only that much of the entry is left to refund. An overrun has a second entry.",
-	ballastv1.ResultCode_RESULT_CODE_ALREADY_REVERSED:  " If a part of the entry is left, add in_parts to refund it.",
-	ballastv1.ResultCode_RESULT_CODE_GRANT_ENDED:       " The grant has ended, or the end that you sent is not in the future.",
-	ballastv1.ResultCode_RESULT_CODE_TOO_MANY_GRANTS:   " One of the account's grants must first be spent, expire or be revoked.",
-	ballastv1.ResultCode_RESULT_CODE_SPENDS_GRANTS:     " The hold is paid from grants. Add spend_grants to move them to another account.",
-	ballastv1.ResultCode_RESULT_CODE_HAS_PARENT:        " An account with a parent has no money of its own. Use its root.",
-	ballastv1.ResultCode_RESULT_CODE_NOT_EMPTY:         " Move its balance elsewhere, end its holds, and revoke its grants first.",
-	ballastv1.ResultCode_RESULT_CODE_HAS_CHILDREN:      " Close the accounts below it first.",
-	ballastv1.ResultCode_RESULT_CODE_TOO_MANY_LEVELS:   " There are at most four levels. Choose a parent that is higher up.",
-	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_GRANT:     " Only that much is left of the grant.",
-	ballastv1.ResultCode_RESULT_CODE_NOT_A_PAYMENT:     " Only a credit, a paid grant or a top-up can be charged back.",
-	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_PAYMENT:   " That much is not left of the payment. Leave out amount to charge back the rest.",
-	ballastv1.ResultCode_RESULT_CODE_CURRENCY_MISMATCH: " Send the payment's currency, and an amount that the ledger can hold exactly.",
-	ballastv1.ResultCode_RESULT_CODE_UNKNOWN_CAP:       " Send the period of one of the account's calendar caps, and all its codes as only.",
-	ballastv1.ResultCode_RESULT_CODE_TOO_MANY_CAPS:     " An account has at most 8 caps in all its lists. Remove one first.",
-	ballastv1.ResultCode_RESULT_CODE_PRICE_NEEDED:      " The allowance has a price. Send what the whole period costs as price.",
-
-	ballastv1.ResultCode_RESULT_CODE_RESTRICTED_CREDIT: " The hold is paid from credit for its code. Capture it with that code or none, " +
-		"and not to another account.",
-	ballastv1.ResultCode_RESULT_CODE_TOO_MANY_ALLOWANCES: " End one of the account's 8 allowances, and wait for the end of its period.",
-}
-
-// adviceFor explains a refusal, also where its code means something else for this kind of
-// operation.
-func adviceFor(op *ballastv1.Operation, code ballastv1.ResultCode) string {
-	lacksFunds, policy := code == ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS, op.GetSetTopUpPolicy() != nil
-	switch {
-	case lacksFunds && leavesGrantsOut(op):
-		return " If the account has grants, they pay for a transfer only with spend_grants."
-	case lacksFunds && op.GetPayout() != nil:
-		return " Grants, held money and the overdraft cannot be paid out."
-	case op.GetChargeback() != nil && code == ballastv1.ResultCode_RESULT_CODE_UNKNOWN_GRANT:
-		return " The grant ended so long ago that it is forgotten, and with it how much had expired. To charge it back as if all was " +
-			"spent, send the sequence of its entry and the amount, with a new key. The account's statement has that entry."
-	case lacksFunds && op.GetSetLimits() != nil:
-		return " The limits must cover what the account owes and holds. Grants do not count for that, because they can end."
-	case op.GetSetAllowance() != nil && code == ballastv1.ResultCode_RESULT_CODE_GRANT_ENDED:
-		return " The allowance would grant nothing: times counts from the first period of its schedule. Send more times, or a new from."
-	case code == ballastv1.ResultCode_RESULT_CODE_OVERFLOW && (policy || op.GetSetAllowance() != nil || op.GetCreateGrant() != nil):
-		return " So much could use up the 64 bits of the ledger's own account. Send a smaller amount."
-	case policy && code == ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED:
-		return " This policy could never open a top-up. Charge less, or raise the account's ceiling."
-	case policy && code == ballastv1.ResultCode_RESULT_CODE_VELOCITY_EXCEEDED:
-		return " This policy could never open a top-up. Raise sum_cap to at least the smallest charge."
-	case policy && code == ballastv1.ResultCode_RESULT_CODE_UNKNOWN_TOP_UP:
-		return " The account has no top-up policy to resume."
-	}
-	return advice[code]
-}
-
-// refusal returns the answer for an operation that was refused.
-func (c *call) refusal(op *ballastv1.Operation, r *ballastv1.Result, scale *uint32) *problem {
-	code := enumText(r.Code.Descriptor(), r.Code.Number())
-	p := &problem{status: refusalStatus(r.GetCode()), code: code, detail: "Refused: " + strings.ReplaceAll(code, "_", " ")}
-	attempt := max(r.GetAttempt(), 1)
-	p.more = object{{"operation", op.GetId()}, {"attempt", attempt}}
-	if r.GetAccount() != "" {
-		p.detail += fmt.Sprintf(", account %q", r.GetAccount())
-		p.more = append(p.more, property{"account", r.GetAccount()})
-	}
-	if r.GetAsked() != 0 && scale != nil {
-		room := "available " + amount.Format(r.GetAvailable(), *scale)
-		if r.GetCode() == ballastv1.ResultCode_RESULT_CODE_BOUND_EXCEEDED { // it is the distance to the bound, not a balance
-			room = "the most that would pass is " + amount.Format(max(r.GetAvailable(), 0), *scale)
-		}
-		p.detail += fmt.Sprintf(", asked %s, %s", amount.Format(r.GetAsked(), *scale), room)
-		p.more.addMoney("asked", r.GetAsked(), scale)
-		p.more.addMoney("available", r.GetAvailable(), scale)
-	}
-	if limit := r.GetCap(); limit != nil && scale != nil {
-		p.detail += ": " + captext.Refusal(limit, amount.Format(limit.GetLimit(), *scale))
-		p.more = append(p.more, property{"cap", (&writer{}).message(limit.ProtoReflect(), scale)})
-	}
-	if r.NextAllowanceAt != nil {
-		at := time.Unix(0, r.GetNextAllowanceAt()).UTC().Format(time.RFC3339Nano)
-		p.detail += ": the next allowance comes at " + at
-		p.more = append(p.more, property{"next_allowance_at", at})
-	}
-	p.detail += "." + adviceFor(op, r.GetCode())
-	switch {
-	case r.GetCode() == ballastv1.ResultCode_RESULT_CODE_CONFLICT:
-		p.detail = "This Idempotency-Key was used for another operation" + c.usedFor(op.GetId()) +
-			". A retry needs the same body, reference and event_time included. Another operation needs another key."
-		p.more = append(p.more, c.config.ask(op.GetId()))
-	case r.GetCode() == ballastv1.ResultCode_RESULT_CODE_TOO_OLD:
-		p.detail += " This request did nothing. Before you use another key, ask about this one: " +
-			"if the answer has history_begins, an earlier request may have taken effect before that time."
-		p.more = append(p.more, c.config.ask(op.GetId()))
-	case c.givenKey != "" && passes[r.GetCode()]:
-		p.detail += fmt.Sprintf(" This answer is final for this attempt. To try again, repeat the request with %s: %d.", attemptHeader, attempt+1)
-	}
-	return p
-}
-
-// usedFor says what took effect under an id, if anything did that the caller may see.
-func (c *call) usedFor(id string) string {
-	known, _ := c.client.Operation(c.r.Context(), id) // the conflict is the answer anyway
-	e := known.GetEntry()
-	if e == nil {
-		return ""
-	}
-	what := activity.KindInWords(e)
-	if e.GetAmount() != 0 {
-		what += " of " + amount.Format(e.GetAmount(), e.GetScale())
-	}
-	return fmt.Sprintf(": %s, account %q, entry %d", what, activity.AccountOf(e), e.GetSequence())
 }

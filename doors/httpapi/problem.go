@@ -12,7 +12,6 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/callers"
-	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 // problem is an error answer: application/problem+json (RFC 9457), with a code for programs.
@@ -153,23 +152,4 @@ func ofStatus(s *client.StatusError) *problem {
 		return &problem{http.StatusTooManyRequests, code, "Nothing was done: repeat the request after a pause. " + s.Message, nil}
 	}
 	return &problem{http.StatusServiceUnavailable, "unavailable", "Nothing was done: repeat the request after a pause. " + s.Message, nil}
-}
-
-// refusalStatus returns the HTTP status of a refusal: 422 unless another one fits better.
-func refusalStatus(code ballastv1.ResultCode) int {
-	switch code {
-	case ballastv1.ResultCode_RESULT_CODE_INVALID:
-		return http.StatusBadRequest
-	case ballastv1.ResultCode_RESULT_CODE_UNKNOWN_ACCOUNT, ballastv1.ResultCode_RESULT_CODE_UNKNOWN_LEDGER,
-		ballastv1.ResultCode_RESULT_CODE_UNKNOWN_HOLD, ballastv1.ResultCode_RESULT_CODE_UNKNOWN_GRANT,
-		ballastv1.ResultCode_RESULT_CODE_UNKNOWN_ENTRY, ballastv1.ResultCode_RESULT_CODE_UNKNOWN_TOP_UP,
-		ballastv1.ResultCode_RESULT_CODE_UNKNOWN_CAP:
-		return http.StatusNotFound
-	case ballastv1.ResultCode_RESULT_CODE_CONFLICT, ballastv1.ResultCode_RESULT_CODE_SUPERSEDED,
-		ballastv1.ResultCode_RESULT_CODE_VERSION_MISMATCH,
-		ballastv1.ResultCode_RESULT_CODE_LEDGER_EXISTS, ballastv1.ResultCode_RESULT_CODE_ACCOUNT_EXISTS,
-		ballastv1.ResultCode_RESULT_CODE_HOLD_EXISTS, ballastv1.ResultCode_RESULT_CODE_GRANT_EXISTS:
-		return http.StatusConflict
-	}
-	return http.StatusUnprocessableEntity
 }

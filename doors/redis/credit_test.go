@@ -31,7 +31,7 @@ func TestAKeyWithAParent(t *testing.T) {
 	c.want("930", "INCRBY balance:alice 0")
 	c.want(`-VELOCITY_EXCEEDED account "key": asked 31, the caps allow 30 (minor units): the cap of 100/year has room again at `,
 		"DECRBY balance:key 31")
-	c.want(`-HAS_PARENT account "key". Nothing moved. It has no money of its own: use its root.`, "INCRBY balance:key 1")
+	c.want(`-HAS_PARENT account "key" has a parent, and so no money of its own. Nothing moved. Use its root.`, "INCRBY balance:key 1")
 }
 
 func TestDebtRefusesDebits(t *testing.T) {

@@ -10,7 +10,9 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/callers"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	refusalview "github.com/ballastdb/ballast/views/refusal"
 )
 
 // errorLine is the complete line of an error reply.
@@ -72,11 +74,6 @@ func isTransient(err error) bool {
 // code. name is the id that the caller gave, if any.
 func refusal(op *ballastv1.Operation, r *ballastv1.Result, name string) string {
 	word := strings.TrimPrefix(r.GetCode().String(), "RESULT_CODE_")
-	why := strings.TrimPrefix(client.AsRefusal(op, r).Error(), "refused: ")
-	if _, details, has := strings.Cut(why, ": "); has { // the part before repeats the word
-		why = details
-	}
-	advice := ""
 	switch r.GetCode() {
 	case ballastv1.ResultCode_RESULT_CODE_CONFLICT:
 		if r.GetSequence() != 0 {
@@ -85,21 +82,19 @@ func refusal(op *ballastv1.Operation, r *ballastv1.Result, name string) string {
 		}
 		return fmt.Sprintf("%s The id %s was refused before, for another change. Nothing moved. Another change needs another id.",
 			word, op.GetId())
-	case ballastv1.ResultCode_RESULT_CODE_TOO_OLD:
-		return fmt.Sprintf("%s The id %s is too old to be tried. Nothing moved now. Check your records for an earlier try "+
-			"before you use another id: its history may have expired.", word, op.GetId())
-	case ballastv1.ResultCode_RESULT_CODE_HAS_PARENT:
-		advice = " It has no money of its own: use its root."
 	case ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS:
 		word = "INSUFFICIENT"
-		fallthrough
-	case ballastv1.ResultCode_RESULT_CODE_UNKNOWN_ACCOUNT, ballastv1.ResultCode_RESULT_CODE_ACCOUNT_FROZEN,
-		ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED, ballastv1.ResultCode_RESULT_CODE_VELOCITY_EXCEEDED,
-		ballastv1.ResultCode_RESULT_CODE_BOUND_EXCEEDED:
-		if name != "" {
-			advice = fmt.Sprintf(" This is final for attempt %d of %s: try again on purpose with attempt %d.",
-				max(op.GetAttempt(), 1), name, max(op.GetAttempt(), 1)+1)
-		}
 	}
-	return fmt.Sprintf("%s %s. Nothing moved.%s", word, why, advice)
+	why := (&refusalview.Refused{Op: op, Result: r}).Explain()
+	if why.ComparesAmounts() { // the library's text has minor units, as the commands do
+		why.Cause = strings.TrimPrefix(client.AsRefusal(op, r).Error(), "refused: "+opinfo.CodeInWords(r.GetCode())+": ")
+	}
+	line := fmt.Sprintf("%s %s. Nothing moved.", word, why.Cause)
+	if why.Remedy != "" {
+		line += " " + why.Remedy + "."
+	}
+	if attempt := max(op.GetAttempt(), 1); why.Transient() && name != "" {
+		line += fmt.Sprintf(" This is final for attempt %d of %s: try again on purpose with attempt %d.", attempt, name, attempt+1)
+	}
+	return line
 }

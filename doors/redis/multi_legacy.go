@@ -11,6 +11,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/opid"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -162,7 +163,7 @@ func (c *session) nextTry(
 }
 
 func tookEffect(known *ballastv1.GetOperationResponse) bool {
-	return known.GetResult().GetCode() == ballastv1.ResultCode_RESULT_CODE_APPLIED
+	return opinfo.Applied(known.GetResult())
 }
 
 // lookUp asks for the outcomes of several operations at the same time.

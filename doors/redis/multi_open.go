@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -73,7 +74,7 @@ func (c *session) openedBy(ctx context.Context, steps []step, at int) (bool, err
 		opened := entry.GetKind() == ballastv1.EntryKind_ENTRY_KIND_ACCOUNT_CREATED && entry.GetCreditAccount() == accountOf(open)
 		// Without its entry, the leader decides: the same group gets the first answer, another one
 		// a CONFLICT.
-		if known.GetResult().GetCode() == ballastv1.ResultCode_RESULT_CODE_APPLIED && (opened || entry == nil) {
+		if opinfo.Applied(known.GetResult()) && (opened || entry == nil) {
 			return true, nil
 		}
 	}

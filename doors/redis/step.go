@@ -10,6 +10,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/moneywire"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -194,9 +195,9 @@ func (c *session) change(ctx context.Context, steps []step) ([]reply, error) {
 func refusedAt(results []*ballastv1.Result) int {
 	at := -1
 	for i, r := range results {
-		switch r.GetCode() {
-		case ballastv1.ResultCode_RESULT_CODE_APPLIED:
-		case ballastv1.ResultCode_RESULT_CODE_GROUP_REFUSED:
+		switch {
+		case opinfo.Applied(r):
+		case opinfo.RefusedWithGroup(r):
 			at = max(at, 0)
 		default:
 			return i

@@ -152,7 +152,7 @@ func (c *ledgerCheck) ownsOutcome(a *ballastv1.GetOperationResponse) bool {
 		return slices.Contains(c.ledgers, a.GetEntry().GetLedger())
 	case r.GetSequence() != 0:
 		return c.owns(opinfo.Name{Field: opinfo.Entry, Sequence: r.GetSequence()})
-	case r.GetCode() == ballastv1.ResultCode_RESULT_CODE_GROUP_REFUSED:
+	case opinfo.RefusedWithGroup(r):
 		c.store.ReadIndexed(func(s *ledger.State, _ uint64) {
 			cause := s.CauseOf([]byte(c.askedID))
 			r = rememberedResult(s, &cause)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/outcome"
@@ -62,7 +63,7 @@ func (m *Service) LeaseTopUps(ctx context.Context, r *ballastv1.LeaseTopUpsReque
 func (m *Service) leased(ids []string, results []*ballastv1.Result) (leased []*ballastv1.TopUpRecord) {
 	m.cfg.Store.ReadIndexed(func(s *ledger.State, _ uint64) {
 		for i, result := range results {
-			if result.GetCode() != ballastv1.ResultCode_RESULT_CODE_APPLIED {
+			if !opinfo.Applied(result) {
 				continue
 			}
 			if t, ok := s.TopUp([]byte(ids[i])); ok && t.LastSequence == result.GetSequence() {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -84,7 +85,7 @@ func HeldBy(e *ballastv1.Entry) int64 {
 
 // reversible reports whether a reversal accepts the entry.
 func reversible(e *ballastv1.Entry) bool {
-	return (e.GetAmount() != 0 || e.GetChargeback() != nil) && e.GetReversedSequence() == 0 && e.GetGrant() == nil
+	return (e.GetAmount() != 0 || e.GetChargeback() != nil) && opinfo.OfEntry(e.GetKind()).Reversible && e.GetGrant() == nil
 }
 
 // These say what an entry did with its part of a grant.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -59,8 +60,9 @@ type Event struct {
 	// Next is the command for the next step.
 	Next string `json:"next"`
 
-	// Entry is nil for a refusal.
-	Entry *ballastv1.Entry `json:"-"`
+	// Either Entry or Refusal is set.
+	Refusal *ballastv1.Refusal `json:"-"`
+	Entry   *ballastv1.Entry   `json:"-"`
 	// Other is the account at the other end of a transfer.
 	Other string `json:"-"`
 	// Detail follows the amount, such as when a grant ends.
@@ -85,7 +87,7 @@ func (e *Event) Words() string { return e.words }
 func ofEntry(e *ballastv1.Entry, account *ballastv1.Account) *Event {
 	side, shown, scale := SideOf(e, account.GetId()), ShownUnits(e, account.GetId()), account.GetScale()
 	event := &Event{
-		What: kindName(e.GetKind()), Sequence: e.GetSequence(), Amount: amount.Format(shown, scale), AmountUnits: digits(shown),
+		What: opinfo.KindName(e.GetKind()), Sequence: e.GetSequence(), Amount: amount.Format(shown, scale), AmountUnits: digits(shown),
 		Reference: e.GetReference(), Operation: e.GetOperationId(), Grant: e.GetGrant().GetId(), Parts: PartsOf(e),
 		Next: nextStep(e, account), Detail: detailOf(e, scale), At: EffectiveTime(e), units: side.Units, words: KindInWords(e),
 		Entry: e, Code: e.GetCode(), CodeName: e.GetCodeName(), Caller: e.GetCaller(),
@@ -139,14 +141,14 @@ func digits(units int64) string { return strconv.FormatInt(units, 10) }
 func ofRefusal(r *ballastv1.Refusal, scale uint32, names client.Codes) *Event {
 	result := r.GetResult()
 	event := &Event{
-		Time: timeText(r.GetTime()), What: refused, Reason: wanted(r.GetKind()) + ": " + Reason(result.GetCode()),
+		Time: timeText(r.GetTime()), What: refused, Refusal: r,
+		Reason: opinfo.OfEntry(r.GetKind()).Asked + ": " + opinfo.CodeInWords(result.GetCode()),
 		Amount: amount.Format(result.GetAsked(), scale), AmountUnits: strconv.FormatInt(result.GetAsked(), 10), Operation: r.GetOperationId(),
 		Reference: r.GetReference(), Next: "ballast balance " + ShellWord(result.GetAccount()), At: r.GetTime(),
 	}
-	if ComparesAmounts(result.GetCode()) {
+	if row := opinfo.OfCode(result.GetCode()); row.ComparesAmounts() {
 		event.Available, event.AvailableUnits = amount.Format(result.GetAvailable(), scale), strconv.FormatInt(result.GetAvailable(), 10)
-		event.Room = result.GetCode() == ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED ||
-			result.GetCode() == ballastv1.ResultCode_RESULT_CODE_BOUND_EXCEEDED
+		event.Room = row.Room
 	}
 	if c := result.GetCap(); c != nil {
 		event.Cap = CapOfRefusal(c, scale, names)
@@ -165,19 +167,6 @@ func AccountOfRefusal(r *ballastv1.Refusal) string {
 	return cmp.Or(r.GetSpender(), r.GetResult().GetAccount())
 }
 
-// Reason returns a result code for people.
-func Reason(code ballastv1.ResultCode) string {
-	return strings.ToLower(strings.ReplaceAll(strings.TrimPrefix(code.String(), "RESULT_CODE_"), "_", " "))
-}
-
-// ComparesAmounts reports whether a refusal says what was asked for and what was available.
-func ComparesAmounts(code ballastv1.ResultCode) bool {
-	return code == ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS || code == ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED ||
-		code == ballastv1.ResultCode_RESULT_CODE_EXCEEDS_HOLD || code == ballastv1.ResultCode_RESULT_CODE_EXCEEDS_ENTRY ||
-		code == ballastv1.ResultCode_RESULT_CODE_VELOCITY_EXCEEDED || code == ballastv1.ResultCode_RESULT_CODE_BOUND_EXCEEDED ||
-		code == ballastv1.ResultCode_RESULT_CODE_EXCEEDS_GRANT
-}
-
 // ShellWord quotes a text for a shell, if necessary.
 func ShellWord(text string) string {
 	const plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.:/@%+,="
@@ -185,10 +174,6 @@ func ShellWord(text string) string {
 		return text
 	}
 	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
-}
-
-func kindName(kind ballastv1.EntryKind) string {
-	return strings.ToLower(strings.TrimPrefix(kind.String(), "ENTRY_KIND_"))
 }
 
 // timeText always has nine decimal places, so that the texts sort like the times.

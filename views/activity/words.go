@@ -7,39 +7,19 @@ import (
 
 	"github.com/ballastdb/ballast/client/amount"
 	"github.com/ballastdb/ballast/internal/limits"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// kindWords has the kinds whose names people would not understand.
-var kindWords = map[ballastv1.EntryKind]string{
-	ballastv1.EntryKind_ENTRY_KIND_LIMITS_SET:        "floor or ceiling set",
-	ballastv1.EntryKind_ENTRY_KIND_VELOCITY_SET:      "caps set",
-	ballastv1.EntryKind_ENTRY_KIND_CODE_CAPS_SET:     "caps set",
-	ballastv1.EntryKind_ENTRY_KIND_CAP_EXTRA_ADDED:   "extra room",
-	ballastv1.EntryKind_ENTRY_KIND_CAP_REFUSED:       "first refusal by a cap",
-	ballastv1.EntryKind_ENTRY_KIND_LOW_BALANCE_SET:   "low-balance threshold set",
-	ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED:     "grant",
-	ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_GRANTED: "allowance",
-	ballastv1.EntryKind_ENTRY_KIND_GRANT_CARRIED:     "rollover",
-	ballastv1.EntryKind_ENTRY_KIND_GRANT_ENDING:      "grant ends soon",
-}
-
 // KindInWords returns the kind of an entry for people.
 func KindInWords(e *ballastv1.Entry) string {
-	words, ok := kindWords[e.GetKind()]
-	if !ok {
-		words = spelled(e.GetKind())
-	}
+	words := opinfo.OfEntry(e.GetKind()).Words
 	switch kind := e.GetKind(); {
-	case kind == ballastv1.EntryKind_ENTRY_KIND_UP_TO && IsSystem(e.GetCreditAccount()): // the money left the ledger
-		return "partial debit"
-	case kind == ballastv1.EntryKind_ENTRY_KIND_UP_TO:
+	case kind == ballastv1.EntryKind_ENTRY_KIND_UP_TO && !IsSystem(e.GetCreditAccount()):
 		return "partial transfer"
 	case kind == ballastv1.EntryKind_ENTRY_KIND_FROZEN_SET && e.GetFreeze().GetFrozen():
 		return "account frozen"
-	case kind == ballastv1.EntryKind_ENTRY_KIND_FROZEN_SET:
-		return "account unfrozen"
 	case kind == ballastv1.EntryKind_ENTRY_KIND_LIMITS_SET && e.GetLimits().GetDebtLimit() != 0:
 		return "limits set"
 	case IsRevokedInPart(e):
@@ -184,32 +164,4 @@ func inBrackets(name string) string {
 		return ""
 	}
 	return " (" + name + ")"
-}
-
-// spelled returns the name of a kind as people write it.
-func spelled(kind ballastv1.EntryKind) string {
-	return strings.NewReplacer("top_up", "top-up", "_", " ").Replace(kindName(kind))
-}
-
-// wanted names what was refused, such as a hold instead of "hold created".
-func wanted(kind ballastv1.EntryKind) string {
-	switch kind {
-	case ballastv1.EntryKind_ENTRY_KIND_HOLD_CREATED:
-		return "hold"
-	case ballastv1.EntryKind_ENTRY_KIND_HOLD_CAPTURED:
-		return "capture of a hold"
-	case ballastv1.EntryKind_ENTRY_KIND_UP_TO:
-		return "partial debit"
-	case ballastv1.EntryKind_ENTRY_KIND_GRANT_CREATED:
-		return "grant"
-	case ballastv1.EntryKind_ENTRY_KIND_GRANT_EXTENDED:
-		return "extension of a grant"
-	case ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED:
-		return "revocation of a grant"
-	case ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_SET:
-		return "allowance"
-	case ballastv1.EntryKind_ENTRY_KIND_CAP_EXTRA_ADDED:
-		return "extra room"
-	}
-	return spelled(kind)
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/ballastdb/ballast/cmd/ballast/internal/exporter"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/period"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -108,7 +108,7 @@ func kindNames() (names []string) {
 	}
 	slices.Sort(numbers)
 	for _, n := range numbers {
-		names = append(names, exporter.KindName(ballastv1.EntryKind(n)))
+		names = append(names, opinfo.KindName(ballastv1.EntryKind(n)))
 	}
 	return names
 }

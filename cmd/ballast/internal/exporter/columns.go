@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
@@ -50,7 +51,7 @@ var balanceColumns = []column[*ballastv1.AccountBalance]{
 var entryColumns = []column[*ballastv1.Entry]{
 	{"sequence", func(e *ballastv1.Entry) cell { return number(e.GetSequence()) }},
 	{"log_time", func(e *ballastv1.Entry) cell { return moment(timetext.FormatFixed(e.GetLogTime())) }},
-	{"kind", func(e *ballastv1.Entry) cell { return text(KindName(e.GetKind())) }},
+	{"kind", func(e *ballastv1.Entry) cell { return text(opinfo.KindName(e.GetKind())) }},
 	{"ledger", func(e *ballastv1.Entry) cell { return text(e.GetLedger()) }},
 	{"debit_account", func(e *ballastv1.Entry) cell { return text(e.GetDebitAccount()) }},
 	{"credit_account", func(e *ballastv1.Entry) cell { return text(e.GetCreditAccount()) }},
@@ -163,9 +164,4 @@ func Flags(a *ballastv1.Account) (set []string) {
 		}
 	}
 	return set
-}
-
-// KindName returns the name of an entry's kind in outputs, such as "hold_captured".
-func KindName(kind ballastv1.EntryKind) string {
-	return strings.ToLower(strings.TrimPrefix(kind.String(), "ENTRY_KIND_"))
 }

@@ -9,6 +9,8 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 
 	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/internal/opinfo"
+	"github.com/ballastdb/ballast/views/refusal"
 )
 
 // Report says what happened to the rows of a file.
@@ -47,6 +49,8 @@ type Report struct {
 	SkippedRows []BadRow `json:"skipped_rows"`
 
 	attempt uint32
+	// transient means that another attempt can help a refused row.
+	transient bool
 }
 
 // RefusedRow is a row that the store refused. Amounts are decimals of the ledger.
@@ -82,18 +86,11 @@ func (r *Report) RetryAdvice() string {
 	if r.RefusedReasons["insufficient_funds"] > 0 {
 		how = " (ballast account set ACCOUNT --floor -100 lets an account go below 0)"
 	}
-	for _, code := range []ballastv1.ResultCode{
-		ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS, ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED,
-		ballastv1.ResultCode_RESULT_CODE_VELOCITY_EXCEEDED, ballastv1.ResultCode_RESULT_CODE_ACCOUNT_FROZEN,
-		ballastv1.ResultCode_RESULT_CODE_UNKNOWN_ACCOUNT, ballastv1.ResultCode_RESULT_CODE_TOO_EARLY,
-		ballastv1.ResultCode_RESULT_CODE_TOO_MANY_GRANTS,
-	} {
-		if r.RefusedReasons[reason(&ballastv1.Result{Code: code})] > 0 {
-			return fmt.Sprintf("correct the cause%s, then run the same command with --attempt %d: only refused rows are tried again",
-				how, r.attempt+1)
-		}
+	if !r.transient {
+		return ""
 	}
-	return ""
+	return fmt.Sprintf("correct the cause%s, then run the same command with --attempt %d: only refused rows are tried again",
+		how, r.attempt+1)
 }
 
 func newReport(r *run) *Report {
@@ -123,7 +120,7 @@ func (r *run) record(batch []row, results []*ballastv1.Result) {
 	defer r.mu.Unlock()
 	for i, result := range results {
 		next := &batch[i]
-		if result.GetCode() != ballastv1.ResultCode_RESULT_CODE_APPLIED {
+		if !opinfo.Applied(result) {
 			r.recordRefusal(next, result)
 			continue
 		}
@@ -183,6 +180,7 @@ func (r *run) recordEarlier(next *row) {
 }
 
 func (r *run) recordRefusal(next *row, result *ballastv1.Result) {
+	r.report.transient = r.report.transient || opinfo.OfCode(result.GetCode()).Transient()
 	r.countRefusal(next, reason(result), r.detail(result))
 }
 
@@ -199,19 +197,14 @@ func (r *run) countRefusal(next *row, reason, detail string) {
 
 // reason returns the name of a result code in reports.
 func reason(result *ballastv1.Result) string {
-	return strings.ToLower(strings.TrimPrefix(result.GetCode().String(), "RESULT_CODE_"))
+	return opinfo.CodeName(result.GetCode())
 }
 
 func (r *run) detail(result *ballastv1.Result) string {
-	switch code := result.GetCode(); code {
-	case ballastv1.ResultCode_RESULT_CODE_INSUFFICIENT_FUNDS:
-		return fmt.Sprintf("asked %s, available %s", amount.Format(result.GetAsked(), r.scale), amount.Format(result.GetAvailable(), r.scale))
-	case ballastv1.ResultCode_RESULT_CODE_CEILING_EXCEEDED:
-		return fmt.Sprintf("asked %s, room below the ceiling %s",
-			amount.Format(result.GetAsked(), r.scale), amount.Format(result.GetAvailable(), r.scale))
-	default:
-		return strings.TrimPrefix(r.advice(code), "; ")
+	if opinfo.OfCode(result.GetCode()).ComparesAmounts() {
+		return (&refusal.Refused{Result: result, Scale: r.scale}).Amounts()
 	}
+	return strings.TrimPrefix(r.advice(result.GetCode()), "; ")
 }
 
 // advice explains what a refusal means in an import, if that is not obvious.

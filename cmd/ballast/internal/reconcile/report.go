@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/ballastdb/ballast/client/amount"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/exporter"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
@@ -159,7 +159,7 @@ func (d *Difference) view(scale uint32) DifferenceView {
 	for _, e := range d.entries {
 		side := activity.SideOf(e.Entry, d.Account)
 		v.Entries = append(v.Entries, EntryView{
-			Sequence: e.GetSequence(), LogTime: timetext.Format(e.GetLogTime()), Kind: exporter.KindName(e.GetKind()),
+			Sequence: e.GetSequence(), LogTime: timetext.Format(e.GetLogTime()), Kind: opinfo.KindName(e.GetKind()),
 			Amount: amount.Format(side.Units, scale), Posted: amount.Format(e.posted, scale), Operation: e.GetOperationId(),
 			EventTime: timetext.Format(e.GetEventTime()), Code: e.GetCode(), Reference: e.GetReference(), DueTime: timetext.Format(e.GetDueTime()),
 		})

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/exporter"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
 )
@@ -217,7 +218,7 @@ func entryRow(e *ballastv1.Entry) ([]any, error) {
 	}
 	scale := e.GetScale()
 	row := []any{
-		int64(e.GetSequence()), time.Unix(0, e.GetLogTime()).UTC(), e.GetLogTime(), exporter.KindName(e.GetKind()), orNull(e.GetLedger()),
+		int64(e.GetSequence()), time.Unix(0, e.GetLogTime()).UTC(), e.GetLogTime(), opinfo.KindName(e.GetKind()), orNull(e.GetLedger()),
 		orNull(e.GetDebitAccount()), orNull(e.GetCreditAccount()), numeric(e.GetAmount(), scale), nil, nil,
 		e.GetOperationId(), nil, nil, int64(e.GetCode()), e.GetReference(), nil, nil, nil, nil, nil, orNull(details),
 		instant(e.GetDueTime()), nil, e.GetSpenders(), orNull(e.GetCaller()),

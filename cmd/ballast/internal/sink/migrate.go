@@ -9,6 +9,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/exporter"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
 )
@@ -163,7 +164,7 @@ func (b *batch) complete(e *ballastv1.Entry) error {
 	sequence := bigint(e.GetSequence())
 	b.queue(`UPDATE %s.entries SET kind = $2, details = $3, due_time = $4, due_time_ns = nullif($5::bigint, 0), spenders = $6
 		WHERE sequence = $1`,
-		sequence, exporter.KindName(e.GetKind()), orNull(details), instant(e.GetDueTime()), e.GetDueTime(), e.GetSpenders())
+		sequence, opinfo.KindName(e.GetKind()), orNull(details), instant(e.GetDueTime()), e.GetDueTime(), e.GetSpenders())
 	if spender := activity.Spender(e); spender != "" {
 		b.queue("UPDATE %s.accounts SET last_sequence = $2 WHERE id = ANY ($1) AND last_sequence < $2", e.GetSpenders(), sequence)
 		b.queue("UPDATE %s.holds SET spender = $2 WHERE created_sequence = $1", sequence, spender)

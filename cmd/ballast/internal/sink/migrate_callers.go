@@ -9,6 +9,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/exporter"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -85,7 +86,7 @@ func (d *database) updateCallers(ctx context.Context, tx pgx.Tx, b *batch) error
 	for i, e := range b.named {
 		sequences[i] = bigint(e.GetSequence())
 		callers[i] = e.GetCaller()
-		kinds[i] = exporter.KindName(e.GetKind())
+		kinds[i] = opinfo.KindName(e.GetKind())
 	}
 	tag, err := tx.Exec(ctx, d.in(`
 		UPDATE %s.entries e SET caller = nullif(u.caller, ''), kind = u.kind

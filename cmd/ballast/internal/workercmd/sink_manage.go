@@ -13,8 +13,8 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/exporter"
 	"github.com/ballastdb/ballast/doors/webhook"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -95,7 +95,7 @@ func viewFailedEvent(ctx context.Context, c *client.Client, f *ballastv1.FailedE
 	case f.GetResend():
 		v.State = "resending"
 	}
-	v.ID, v.Time, v.Kind = webhook.EventID(entry), timetext.Format(entry.GetLogTime()), exporter.KindName(entry.GetKind())
+	v.ID, v.Time, v.Kind = webhook.EventID(entry), timetext.Format(entry.GetLogTime()), opinfo.KindName(entry.GetKind())
 	v.Accounts = webhook.Accounts(entry)
 	return v, nil
 }

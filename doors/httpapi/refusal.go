@@ -1,0 +1,109 @@
+package httpapi
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/internal/opinfo"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/activity"
+	"github.com/ballastdb/ballast/views/refusal"
+)
+
+var statusOfFault = map[opinfo.Fault]int{
+	opinfo.BreaksRule: http.StatusUnprocessableEntity,
+	opinfo.Malformed:  http.StatusBadRequest,
+	opinfo.Missing:    http.StatusNotFound,
+	opinfo.Exists:     http.StatusConflict,
+	opinfo.Clashes:    http.StatusConflict,
+}
+
+// spellings has the names that HTTP writes differently from the wire, in lower case and without
+// underscores. The routes use it, so init adds theirs.
+var spellings = map[string]string{"id": keyHeader}
+
+func init() {
+	for _, r := range routes {
+		spellings[strings.ToLower(r.name)] = r.method + " " + r.path
+	}
+}
+
+func spell(_ *refusal.Refused, name string) string {
+	if word, differs := spellings[strings.ReplaceAll(name, "_", "")]; differs {
+		return word
+	}
+	return name
+}
+
+// detailsTimeout limits the reads for a refusal's details. They are stale, so that a refusal needs no
+// second round of the cluster.
+const detailsTimeout = time.Second
+
+// refusal returns the answer for an operation that was refused.
+func (c *call) refusal(op *ballastv1.Operation, r *ballastv1.Result, scale *uint32) *problem {
+	refused := refusal.Refused{Op: op, Result: r, Spell: spell}
+	if scale != nil {
+		refused.Scale = *scale
+	}
+	why := refused.Explain()
+	ctx, cancel := context.WithTimeout(c.r.Context(), detailsTimeout)
+	defer cancel()
+	cause := refused.Cause(ctx, c.client, client.Stale())
+	p := &problem{statusOfFault[why.Fault], opinfo.CodeName(r.GetCode()), "Refused: " + cause, refusalFields(op, r, scale)}
+	if scale == nil && why.ComparesAmounts() {
+		p.detail += " (minor units)"
+	}
+	if why.OfID && why.Fault != opinfo.Malformed {
+		p.detail += c.usedFor(op.GetId())
+		p.more = append(p.more, c.config.ask(op.GetId()))
+	}
+	p.detail += "."
+	if why.Remedy != "" {
+		p.detail += " " + why.Remedy + "."
+	}
+	if why.Transient() && c.givenKey != "" {
+		p.detail += fmt.Sprintf(" This answer is final for this attempt. Once %s, repeat the request with %s: %d.",
+			why.Once, attemptHeader, max(r.GetAttempt(), 1)+1)
+	} else if why.Transient() {
+		p.detail += " Once " + why.Once + ", repeat the request."
+	}
+	return p
+}
+
+// refusalFields returns what programs read of a refusal.
+func refusalFields(op *ballastv1.Operation, r *ballastv1.Result, scale *uint32) object {
+	o := object{{"operation", op.GetId()}, {"attempt", max(r.GetAttempt(), 1)}}
+	if r.GetAccount() != "" {
+		o = append(o, property{"account", r.GetAccount()})
+	}
+	if r.GetAsked() != 0 && scale != nil {
+		o.addMoney("asked", r.GetAsked(), scale)
+		o.addMoney("available", r.GetAvailable(), scale)
+	}
+	if limit := r.GetCap(); limit != nil && scale != nil {
+		o = append(o, property{"cap", (&writer{}).message(limit.ProtoReflect(), scale)})
+	}
+	if r.NextAllowanceAt != nil {
+		o = append(o, property{"next_allowance_at", time.Unix(0, r.GetNextAllowanceAt()).UTC().Format(time.RFC3339Nano)})
+	}
+	return o
+}
+
+// usedFor says what took effect under an id, if anything did that the caller may see.
+func (c *call) usedFor(id string) string {
+	known, _ := c.client.Operation(c.r.Context(), id) // the conflict is the answer anyway
+	e := known.GetEntry()
+	if e == nil {
+		return ""
+	}
+	what := activity.KindInWords(e)
+	if e.GetAmount() != 0 {
+		what += " of " + amount.Format(e.GetAmount(), e.GetScale())
+	}
+	return fmt.Sprintf(": %s, account %q, entry %d", what, activity.AccountOf(e), e.GetSequence())
+}
