@@ -78,6 +78,9 @@ func (c *Client) BoundedChange(
 
 // Reverse moves back what an entry moved, or amount minor units of it (0: all). An entry can be
 // reversed once, or several times with WithInParts.
+//
+// Deprecated: A computed amount of 0 moves back everything. Use [Client.ReversePart] or
+// [Client.ReverseAll].
 func (c *Client) Reverse(ctx context.Context, sequence uint64, amount int64, options ...OpOption) (*ballastv1.Result, error) {
 	return c.do(ctx, NewReverse(sequence, amount, options...))
 }
@@ -93,6 +96,9 @@ func (c *Client) Hold(
 }
 
 // CaptureHold captures a hold or a part of it. Result.Amount says how much.
+//
+// Deprecated: A computed amount of 0 takes the whole hold. Use [Client.Capture] or
+// [Client.CaptureAll].
 func (c *Client) CaptureHold(ctx context.Context, hold string, capture Capture, options ...OpOption) (*ballastv1.Result, error) {
 	return c.do(ctx, NewCaptureHold(hold, capture, options...))
 }

@@ -13,39 +13,41 @@ import (
 
 // WithOverrun books work that was already delivered. It is for a debit or a capture. The amount may
 // exceed the hold and the caps, and take the available balance down to minus the debt limit.
-func WithOverrun() OpOption { return withField("overrun", true) }
+func WithOverrun() OpOption { return withField("WithOverrun", "overrun", true) }
 
 // WithSpendGrants lets grants pay for money that goes to another account. It is for a transfer, an
 // up-to transfer or a capture.
-func WithSpendGrants() OpOption { return withField("spend_grants", true) }
+func WithSpendGrants() OpOption { return withField("WithSpendGrants", "spend_grants", true) }
 
 // WithInParts lets a reversal refund an entry that was partly refunded before, as long as all
 // refunds together stay within its amount.
-func WithInParts() OpOption { return withField("in_parts", true) }
+func WithInParts() OpOption { return withField("WithInParts", "in_parts", true) }
 
 // WithIgnoreHolds compares a threshold with the available balance plus what is held. It is for a
 // low-balance threshold or a top-up policy.
-func WithIgnoreHolds() OpOption { return withField("ignore_holds", true) }
+func WithIgnoreHolds() OpOption { return withField("WithIgnoreHolds", "ignore_holds", true) }
 
 // WithResume makes SetTopUpPolicy also do what ResumeTopUpPolicy does. It needs cluster version 4.
-func WithResume() OpOption { return withField("resume", true) }
+func WithResume() OpOption { return withField("WithResume", "resume", true) }
 
 // WithDebtLimit sets how far an overrun may take the available balance below 0, in minor units. It
 // is for CreateAccount and SetLimits.
-func WithDebtLimit(limit int64) OpOption { return withField("debt_limit", limit) }
+func WithDebtLimit(limit int64) OpOption { return withField("WithDebtLimit", "debt_limit", limit) }
 
 // WithGrantLifetime makes each top-up of a policy buy a grant that lasts this long: whole seconds,
 // up to 100 years.
-func WithGrantLifetime(d time.Duration) OpOption { return withField("expires_in", int64(d)) }
+func WithGrantLifetime(d time.Duration) OpOption {
+	return withField("WithGrantLifetime", "expires_in", int64(d))
+}
 
-// withField sets a field of the operation's kind. If the kind has no such field, it removes the
-// kind, so that the operation cannot take effect without what the caller asked for.
-func withField(name protoreflect.Name, value any) OpOption {
+// withField sets a field of the operation's kind. If the kind has no such field, it rejects the
+// operation, which must not take effect without what the caller asked for.
+func withField(option string, name protoreflect.Name, value any) OpOption {
 	return func(op *ballastv1.Operation) {
 		m := op.ProtoReflect()
-		kind := m.WhichOneof(m.Descriptor().Oneofs().ByName("kind"))
+		kind := kindOf(op)
 		if kind == nil || kind.Message().Fields().ByName(name) == nil {
-			op.Kind = nil
+			rejectOption(op, option)
 			return
 		}
 		m.Mutable(kind).Message().Set(kind.Message().Fields().ByName(name), protoreflect.ValueOf(value))

@@ -10,8 +10,21 @@ import (
 // OpOption sets a field of an operation.
 type OpOption func(*ballastv1.Operation)
 
-// WithID sets the operation's id, its idempotency key: 1 to 255 bytes, such as an invoice number.
-// However often an operation is submitted, it takes effect once. Default: a new id.
+// ID sets the operation's id, its idempotency key: 1 to 255 bytes, such as an invoice number.
+// However often an operation is submitted, it takes effect once. An empty id is ErrInvalid. Without
+// this option, each call gets a new id.
+func ID(id string) OpOption {
+	return func(op *ballastv1.Operation) {
+		op.Id = id
+		if id == "" {
+			reject(op, "id", "empty, expected 1 to 255 bytes that are the same in every retry")
+		}
+	}
+}
+
+// WithID is ID, but takes an empty id for none.
+//
+// Deprecated: With an empty id, each of your retries takes effect again. Use [ID].
 func WithID(id string) OpOption { return func(op *ballastv1.Operation) { op.Id = id } }
 
 // WithIssuedAt says when the call was made. You need not keep it: the default is the time in the
@@ -187,6 +200,9 @@ func NewBoundedChange(account string, amount int64, bound Bound, options ...OpOp
 
 // NewReverse makes an operation that moves back what an entry moved, or amount minor units of it
 // (0: all).
+//
+// Deprecated: A computed amount of 0 moves back everything. Use [NewReversePart] or
+// [NewReverseAll].
 func NewReverse(sequence uint64, amount int64, options ...OpOption) *ballastv1.Operation {
 	return build(&ballastv1.Operation{Kind: &ballastv1.Operation_Reverse{
 		Reverse: &ballastv1.Reverse{Sequence: sequence, Amount: amount},
@@ -222,6 +238,8 @@ type Capture struct {
 }
 
 // NewCaptureHold makes an operation that captures a hold or a part of it.
+//
+// Deprecated: A computed amount of 0 takes the whole hold. Use [NewCapture] or [NewCaptureAll].
 func NewCaptureHold(hold string, capture Capture, options ...OpOption) *ballastv1.Operation {
 	return build(&ballastv1.Operation{Kind: &ballastv1.Operation_CaptureHold{CaptureHold: &ballastv1.CaptureHold{
 		Hold: hold, Amount: capture.Amount, CreditAccount: capture.To, Last: capture.Last,

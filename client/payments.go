@@ -24,16 +24,16 @@ func CurrencyScale(currency string) (scale uint32, ok bool) {
 // empty. An allowance keeps its price if this option is missing, and a price of 0 removes it.
 func WithPrice(price int64, currency string) OpOption {
 	return func(op *ballastv1.Operation) {
-		withField("price", price)(op)
+		withField("WithPrice", "price", price)(op)
 		if currency != "" {
-			withField("currency", currency)(op)
+			withField("WithPrice", "currency", currency)(op)
 		}
 	}
 }
 
 // WithNoGrants makes a hold leave the account's grants alone, so that it can be captured to another
 // account.
-func WithNoGrants() OpOption { return withField("no_grants", true) }
+func WithNoGrants() OpOption { return withField("WithNoGrants", "no_grants", true) }
 
 // NewRevokePart makes an operation that takes amount minor units back from what is left of a grant.
 // The grant goes on.
@@ -79,9 +79,11 @@ type Dispute struct {
 	// that made a credit or settled a top-up. Sequence is the number of the payment's entry.
 	Payment  string
 	Sequence uint64
-	// Amount is the money that went back. 0: all that is left of the payment. It is in minor units
-	// of Currency, which must be that of the payment. Empty: the ledger's asset.
-	Amount   int64
+	// Amount is the money that went back. 0: all that is left of the payment.
+	//
+	// Deprecated: A computed amount of 0 takes back everything. Use [WithDisputed].
+	Amount int64
+	// Currency is that of the amount, and must be that of the payment. Empty: the ledger's asset.
 	Currency string
 }
 
@@ -99,7 +101,7 @@ func NewChargeback(d Dispute, options ...OpOption) *ballastv1.Operation {
 
 // Chargeback takes back the credit that a disputed payment bought. What is spent of it becomes
 // debt. Result.Amount says by how much the balance fell. If you win the dispute, pass
-// Result.Sequence to Reverse.
+// Result.Sequence to ReverseAll.
 func (c *Client) Chargeback(ctx context.Context, d Dispute, options ...OpOption) (*ballastv1.Result, error) {
 	return c.do(ctx, NewChargeback(d, options...))
 }

@@ -17,7 +17,7 @@ func WithOnly(codes ...string) OpOption {
 		case g != nil:
 			g.Only = codes
 		case a == nil:
-			op.Kind = nil
+			rejectOption(op, "WithOnly")
 		case len(codes) == 0:
 			a.Only, a.AllCodes = nil, new(true)
 		default:
@@ -27,20 +27,24 @@ func WithOnly(codes ...string) OpOption {
 }
 
 // WithStart makes a grant begin at a later time. Its Expiry.In counts from then.
-func WithStart(at time.Time) OpOption { return withField("starts_at", Expiry{At: at}.instant()) }
+func WithStart(at time.Time) OpOption {
+	return withField("WithStart", "starts_at", Expiry{At: at}.instant())
+}
 
 // WithWarning has an entry written this long before a grant ends, if something is left of it.
-func WithWarning(before time.Duration) OpOption { return withField("warn", int64(before)) }
+func WithWarning(before time.Duration) OpOption {
+	return withField("WithWarning", "warn", int64(before))
+}
 
 // WithAllowanceName says which of an account's allowances to set or to end: up to 32 of a-z, 0-9,
 // '-', '_', '.'. An account can have 8.
 func WithAllowanceName(name string) OpOption {
-	return withAllowance(func(a *ballastv1.SetAllowance) { a.Name = &name })
+	return withAllowance("WithAllowanceName", func(a *ballastv1.SetAllowance) { a.Name = &name })
 }
 
 // WithProrate puts an allowance's amount in force for the rest of its present period. That share
 // of the difference is granted at once, or taken from what is left.
-func WithProrate() OpOption { return withField("prorate", true) }
+func WithProrate() OpOption { return withField("WithProrate", "prorate", true) }
 
 // WithAlerts has an entry written when up to 4 shares of an allowance's period are spent, each 1 to
 // 100 percent. Without shares it removes the alerts.
@@ -48,16 +52,16 @@ func WithAlerts(percent ...uint32) OpOption {
 	if len(percent) == 0 {
 		percent = []uint32{0}
 	}
-	return withAllowance(func(a *ballastv1.SetAllowance) { a.Alerts = percent })
+	return withAllowance("WithAlerts", func(a *ballastv1.SetAllowance) { a.Alerts = percent })
 }
 
-// withAllowance changes an allowance. Like withField, it removes any other kind.
-func withAllowance(change func(*ballastv1.SetAllowance)) OpOption {
+// withAllowance changes an allowance. Like withField, it rejects any other kind.
+func withAllowance(option string, change func(*ballastv1.SetAllowance)) OpOption {
 	return func(op *ballastv1.Operation) {
 		if a := op.GetSetAllowance(); a != nil {
 			change(a)
 		} else {
-			op.Kind = nil
+			rejectOption(op, option)
 		}
 	}
 }

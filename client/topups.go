@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"iter"
@@ -8,6 +9,7 @@ import (
 
 	"google.golang.org/grpc/codes"
 
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -27,10 +29,10 @@ type TopUpPolicy struct {
 	MaxCount    int64
 	// SumCap limits the sum of charges in any period. The zero value: no limit.
 	SumCap Cap
-	// BackOff is the pause after a declined charge.
+	// BackOff is the pause after a declined charge. 0: an hour.
 	BackOff time.Duration
 	// KeyLifetime is how long the payment processor recognises an idempotency key. Set it some
-	// minutes lower than the processor promises.
+	// minutes lower than the processor promises. 0: 23 hours.
 	KeyLifetime time.Duration
 	// RoundTo makes every charge a multiple of this many minor units. 0: the currency's usual unit,
 	// such as a cent. Other values need cluster version 2.
@@ -41,6 +43,8 @@ type TopUpPolicy struct {
 
 // NewSetTopUpPolicy makes an operation that sets or replaces an account's top-up policy.
 func NewSetTopUpPolicy(account string, p TopUpPolicy, options ...OpOption) *ballastv1.Operation {
+	p.BackOff = cmp.Or(p.BackOff, opinfo.DefaultBackOff)
+	p.KeyLifetime = cmp.Or(p.KeyLifetime, opinfo.DefaultKeyLifetime)
 	k := &ballastv1.SetTopUpPolicy{
 		Account: account, Threshold: p.Threshold, Amount: p.Amount, Target: p.Target, SourceAccount: p.Source,
 		BackOff: int64(p.BackOff), KeyLifetime: int64(p.KeyLifetime), RoundTo: p.RoundTo, PaymentReference: p.Payment,

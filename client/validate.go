@@ -227,7 +227,7 @@ func validate(op *ballastv1.Operation) error {
 	case *ballastv1.Operation_SetAllowance:
 		return validateAllowance(kind.SetAllowance)
 	}
-	return invalidf("kind", "not set, expected an operation such as credit or debit, and only options that fit it")
+	return first(rejection(op), invalidf("kind", "not set, expected an operation such as credit or debit"))
 }
 
 func validateTransfer(k *ballastv1.Transfer) error {
