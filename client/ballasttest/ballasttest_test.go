@@ -1,0 +1,65 @@
+package ballasttest
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"runtime"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/ballastdb/ballast/internal/testing/testbuild"
+)
+
+func TestTheClockOutlivesTheLeader(t *testing.T) {
+	t.Setenv("PATH", testbuild.Programs(t, "ballast", "ballastd"))
+	t.Setenv("BALLAST_CA", "of-another-cluster.crt")
+	var dir string
+	t.Run("a test", func(t *testing.T) {
+		start := time.Date(2031, 5, 6, 7, 0, 0, 0, time.UTC)
+		cluster := Start(t, WithNodes(3), WithClock(start))
+		dir = cluster.dir
+		cluster.Advance(time.Hour)
+		before, err := cluster.Client.Operator().LeaderStatus(t.Context())
+		cluster.check("read the term", err)
+		cluster.KillLeader()
+		if now := cluster.Advance(time.Hour); !now.Equal(start.Add(2 * time.Hour)) {
+			t.Errorf("it is %s", now)
+		}
+		after, err := cluster.Client.Operator().LeaderStatus(t.Context())
+		if err != nil || after.GetTerm() <= before.GetTerm() {
+			t.Errorf("term %d after %d: %v", after.GetTerm(), before.GetTerm(), err)
+		}
+	})
+	if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("the data is still there: %v", err)
+	}
+}
+
+// failing keeps the message that would fail a test.
+type failing struct {
+	testing.TB
+	message string
+}
+
+func (f *failing) Fatalf(format string, args ...any) {
+	f.message = fmt.Sprintf(format, args...)
+	runtime.Goexit()
+}
+
+func TestAFailedStartSaysWhy(t *testing.T) {
+	for want, options := range map[string][]Option{
+		"Install Ballast": {WithPrograms(t.TempDir())},
+		"2000":            {WithPrograms(testbuild.Programs(t, "ballast", "ballastd")), WithClock(time.Unix(1, 0))},
+	} {
+		test := &failing{TB: t}
+		var running sync.WaitGroup
+		running.Go(func() { Start(test, options...) })
+		running.Wait()
+		if !strings.Contains(test.message, want) {
+			t.Errorf("%q lacks %q", test.message, want)
+		}
+	}
+}
