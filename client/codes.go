@@ -57,7 +57,7 @@ func checkCodeName(op *ballastv1.Operation) error {
 // Errors: ErrUnknownLedger, ErrCodeTaken, and ErrInvalid, also before cluster version 3.
 func (c *Client) NameCode(ctx context.Context, ledger string, code uint32, name string) (*ballastv1.NamedCode, error) {
 	var answer *ballastv1.NameCodeResponse
-	err := c.repeat(ctx, func(ctx context.Context, l *link) (err error) {
+	err := c.repeatInHook(ctx, "NameCode", func(ctx context.Context, l *link) (err error) {
 		answer, err = ballastv1.NewCodeServiceClient(l.conn).NameCode(ctx, &ballastv1.NameCodeRequest{Ledger: ledger, Code: code, Name: name})
 		return err
 	})
@@ -69,7 +69,7 @@ func (c *Client) NameCode(ctx context.Context, ledger string, code uint32, name 
 func (c *Client) RenameCode(ctx context.Context, ledger, name, newName string) (*ballastv1.NamedCode, error) {
 	request := &ballastv1.RenameCodeRequest{Ledger: ledger, Name: name, NewName: newName}
 	var answer *ballastv1.RenameCodeResponse
-	err := c.repeat(ctx, func(ctx context.Context, l *link) (err error) {
+	err := c.repeatInHook(ctx, "RenameCode", func(ctx context.Context, l *link) (err error) {
 		answer, err = ballastv1.NewCodeServiceClient(l.conn).RenameCode(ctx, request)
 		return err
 	})

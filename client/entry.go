@@ -19,11 +19,8 @@ func (c *Client) Entry(ctx context.Context, sequence uint64, options ...ReadOpti
 	}
 	r := newRead(options)
 	request := &ballastv1.GetEntryRequest{Sequence: sequence, Consistency: r.consistency}
-	var answer *ballastv1.GetEntryResponse
-	err := c.read(ctx, r.stale(), func(ctx context.Context, l *link) (err error) {
-		answer, err = ballastv1.NewEntryServiceClient(l.conn).GetEntry(ctx, request)
-		return err
-	})
+	answer := &ballastv1.GetEntryResponse{}
+	err := c.Read(ctx, ballastv1.EntryService_GetEntry_FullMethodName, request, answer)
 	switch {
 	case hasCode(err, codes.Unimplemented):
 		return c.entryFromFeed(ctx, sequence)

@@ -38,7 +38,6 @@ type link struct {
 	money    ballastv1.MoneyServiceClient
 	operator ballastv1.OperatorServiceClient
 	books    ballastv1.BooksServiceClient
-	support  ballastv1.SupportServiceClient
 	lane     *lane
 	reads    *readLane // linearizable reads
 	stale    *readLane
@@ -101,7 +100,7 @@ func (p *links) get(endpoint string) (*link, error) {
 	l := &link{
 		endpoint: endpoint, conn: conn, cancel: cancel,
 		money: ballastv1.NewMoneyServiceClient(conn), operator: ballastv1.NewOperatorServiceClient(conn),
-		books: ballastv1.NewBooksServiceClient(conn), support: ballastv1.NewSupportServiceClient(conn),
+		books: ballastv1.NewBooksServiceClient(conn),
 	}
 	l.lane = newLane(endpoint, l.openStream(), p.clock, p.config.logger)
 	l.reads = newReadLane(ctx, conn, ballastv1.Consistency_CONSISTENCY_LINEARIZABLE)

@@ -2,6 +2,7 @@ package client
 
 import (
 	"fmt"
+	"log/slog"
 	"net"
 	"slices"
 	"strings"
@@ -10,6 +11,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
+
+	"github.com/ballastdb/ballast/client/internal/logging"
 )
 
 // Defaults and bounds of a Client.
@@ -30,6 +33,7 @@ type Option func(*config)
 type config struct {
 	timeout     time.Duration
 	logger      hclog.Logger
+	hook        Hook
 	dialOptions []grpc.DialOption
 	caller      credentials.PerRPCCredentials // sent with each call, or nil
 	now         func() time.Time
@@ -40,8 +44,11 @@ type config struct {
 // WithTimeout bounds calls whose context has no deadline. Default: DefaultTimeout.
 func WithTimeout(d time.Duration) Option { return func(c *config) { c.timeout = d } }
 
-// WithLogger gives the client a logger. Default: none. The client logs at debug level only, because
-// its errors contain everything that matters.
+// WithSlog sets the client's logger. Default: slog.Default. The client logs warnings and errors
+// about holds and charges that it handles in the background, and all else at debug level.
+func WithSlog(l *slog.Logger) Option { return WithLogger(logging.To(l)) }
+
+// WithLogger is WithSlog for go-hclog.
 func WithLogger(l hclog.Logger) Option { return func(c *config) { c.logger = l } }
 
 // WithTransportCredentials secures the connections. By default they are not secured, which members
@@ -68,7 +75,7 @@ func newConfig(options []Option) (*config, error) {
 		return nil, c.err
 	}
 	if c.logger == nil {
-		c.logger = hclog.NewNullLogger()
+		c.logger = logging.To(nil)
 	}
 	if c.timeout <= 0 {
 		return nil, fmt.Errorf("%w: timeout %v, expected more than 0", ErrInvalid, c.timeout)

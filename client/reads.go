@@ -75,7 +75,13 @@ func (c *Client) Accounts(ctx context.Context, ids []string, options ...ReadOpti
 			return nil, checkText(fmt.Sprintf("ids[%d]", i), id, limits.Account)
 		}
 	}
-	r := newRead(options)
+	if c.config.hook != nil {
+		return c.accountsInHook(ctx, ids, newRead(options))
+	}
+	return c.accounts(ctx, ids, newRead(options))
+}
+
+func (c *Client) accounts(ctx context.Context, ids []string, r *readConfig) (*ballastv1.GetAccountsResponse, error) {
 	var answer *ballastv1.GetAccountsResponse
 	err := c.readBy(ctx, r.stale(), func(ctx context.Context, l *link, within time.Duration) (err error) {
 		answer, err = l.readLane(r.stale()).accounts(ctx, ids, within)
@@ -112,14 +118,8 @@ func (c *Client) ListAccounts(ctx context.Context, filter Filter, options ...Rea
 			PageSize: r.pageSize, Consistency: r.consistency,
 		}
 		return func() ([]*ballastv1.Account, bool, error) {
-			if err := c.checkVersionOfRead(ctx, request); err != nil {
-				return nil, false, err
-			}
-			var page *ballastv1.ListAccountsResponse
-			err := c.read(ctx, r.stale(), func(ctx context.Context, l *link) (err error) {
-				page, err = l.money.ListAccounts(ctx, request)
-				return err
-			})
+			page := &ballastv1.ListAccountsResponse{}
+			err := c.Read(ctx, ballastv1.MoneyService_ListAccounts_FullMethodName, request, page)
 			if err != nil {
 				return nil, false, err
 			}
@@ -170,11 +170,8 @@ func (c *Client) pastBalance(
 ) (*ballastv1.GetPastBalanceResponse, error) {
 	r := newRead(options)
 	request.Consistency = r.consistency
-	var answer *ballastv1.GetPastBalanceResponse
-	err := c.read(ctx, r.stale(), func(ctx context.Context, l *link) (err error) {
-		answer, err = l.money.GetPastBalance(ctx, request)
-		return err
-	})
+	answer := &ballastv1.GetPastBalanceResponse{}
+	err := c.Read(ctx, ballastv1.MoneyService_GetPastBalance_FullMethodName, request, answer)
 	if hasCode(err, codes.NotFound) {
 		err = fmt.Errorf("%w: %q", ErrUnknownAccount, request.GetAccount())
 	}
@@ -236,11 +233,8 @@ func listed[T any](begin func() nextPage[T]) iter.Seq2[T, error] {
 func (c *Client) Operation(ctx context.Context, id string, options ...ReadOption) (*ballastv1.GetOperationResponse, error) {
 	r := newRead(options)
 	request := &ballastv1.GetOperationRequest{Id: id, Consistency: r.consistency}
-	var answer *ballastv1.GetOperationResponse
-	err := c.read(ctx, r.stale(), func(ctx context.Context, l *link) (err error) {
-		answer, err = l.money.GetOperation(ctx, request)
-		return err
-	})
+	answer := &ballastv1.GetOperationResponse{}
+	err := c.Read(ctx, ballastv1.MoneyService_GetOperation_FullMethodName, request, answer)
 	if err != nil {
 		return nil, err
 	}
@@ -253,11 +247,8 @@ func (c *Client) Operation(ctx context.Context, id string, options ...ReadOption
 func (c *Client) GetHold(ctx context.Context, id string, options ...ReadOption) (*ballastv1.HoldRecord, error) {
 	r := newRead(options)
 	request := &ballastv1.GetHoldRequest{Id: id, Consistency: r.consistency}
-	var answer *ballastv1.GetHoldResponse
-	err := c.read(ctx, r.stale(), func(ctx context.Context, l *link) (err error) {
-		answer, err = l.money.GetHold(ctx, request)
-		return err
-	})
+	answer := &ballastv1.GetHoldResponse{}
+	err := c.Read(ctx, ballastv1.MoneyService_GetHold_FullMethodName, request, answer)
 	if hasCode(err, codes.NotFound) {
 		err = fmt.Errorf("%w: %q", ErrUnknownHold, id)
 	}
@@ -276,11 +267,8 @@ func (c *Client) ListHolds(ctx context.Context, account string, options ...ReadO
 	return listed(func() nextPage[*ballastv1.HoldRecord] {
 		request := &ballastv1.ListHoldsRequest{Account: account, PageSize: r.pageSize, Consistency: r.consistency}
 		return func() ([]*ballastv1.HoldRecord, bool, error) {
-			var page *ballastv1.ListHoldsResponse
-			err := c.read(ctx, r.stale(), func(ctx context.Context, l *link) (err error) {
-				page, err = l.money.ListHolds(ctx, request)
-				return err
-			})
+			page := &ballastv1.ListHoldsResponse{}
+			err := c.Read(ctx, ballastv1.MoneyService_ListHolds_FullMethodName, request, page)
 			if hasCode(err, codes.NotFound) {
 				err = fmt.Errorf("%w: %q", ErrUnknownAccount, account)
 			}
@@ -322,11 +310,8 @@ func (c *Client) CommittedIndex(ctx context.Context) (index uint64, err error) {
 func (c *Client) listLedgers(ctx context.Context, name string, options []ReadOption) ([]*ballastv1.Ledger, error) {
 	r := newRead(options)
 	request := &ballastv1.ListLedgersRequest{Name: name, Consistency: r.consistency}
-	var answer *ballastv1.ListLedgersResponse
-	err := c.read(ctx, r.stale(), func(ctx context.Context, l *link) (err error) {
-		answer, err = l.money.ListLedgers(ctx, request)
-		return err
-	})
+	answer := &ballastv1.ListLedgersResponse{}
+	err := c.Read(ctx, ballastv1.MoneyService_ListLedgers_FullMethodName, request, answer)
 	if err != nil {
 		return nil, err
 	}

@@ -130,5 +130,5 @@ func (c *Client) Read(ctx context.Context, method string, request, answer proto.
 	}
 	from, ok := request.(interface{ GetConsistency() ballastv1.Consistency })
 	stale := ok && from.GetConsistency() == ballastv1.Consistency_CONSISTENCY_STALE
-	return c.read(ctx, stale, func(ctx context.Context, l *link) error { return l.conn.Invoke(ctx, method, request, answer) })
+	return c.readInHook(ctx, stale, method, request, answer)
 }

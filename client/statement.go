@@ -67,17 +67,16 @@ func (c *Client) StatementPage(
 		Account: account, AfterSequence: of.After, BeforeSequence: of.Before, FromTime: nanoseconds(of.From), UntilTime: nanoseconds(of.Until),
 		Forward: of.Forward, PageSize: r.pageSize, Consistency: r.consistency, NameRoot: true,
 	}
-	var page *ballastv1.GetStatementResponse
-	err := c.read(ctx, r.stale(), func(ctx context.Context, l *link) (err error) {
-		if of.Code == "" && of.Reference == "" {
-			page, err = l.money.GetStatement(ctx, request)
-			return err
-		}
+	page := &ballastv1.GetStatementResponse{}
+	var err error
+	if of.Code == "" && of.Reference == "" {
+		err = c.Read(ctx, ballastv1.MoneyService_GetStatement_FullMethodName, request, page)
+	} else {
 		filter := &ballastv1.FilterStatementRequest{Statement: request, Code: of.Code, Reference: of.Reference}
-		answer, err := ballastv1.NewStatementServiceClient(l.conn).FilterStatement(ctx, filter)
+		answer := &ballastv1.FilterStatementResponse{}
+		err = c.readInHook(ctx, r.stale(), ballastv1.StatementService_FilterStatement_FullMethodName, filter, answer)
 		page = answer.GetPage()
-		return err
-	})
+	}
 	switch {
 	case hasCode(err, codes.NotFound):
 		return nil, fmt.Errorf("%w: %q", ErrUnknownAccount, account)

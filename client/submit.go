@@ -29,6 +29,14 @@ func (c *Client) Submit(ctx context.Context, ops ...*ballastv1.Operation) ([]*ba
 	if err := c.prepare(ops); err != nil {
 		return nil, err
 	}
+	if c.config.hook != nil {
+		return c.submitInHook(ctx, slices.Clone(ops)) // with a copy, ops can stay on the caller's stack
+	}
+	return c.submitPrepared(ctx, ops)
+}
+
+// submitPrepared is Submit for operations that are complete and valid.
+func (c *Client) submitPrepared(ctx context.Context, ops []*ballastv1.Operation) ([]*ballastv1.Result, error) {
 	if err := c.checkClusterVersion(ctx, ops); err != nil {
 		return nil, err
 	}

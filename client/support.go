@@ -14,11 +14,8 @@ import (
 func (c *Client) Refusals(ctx context.Context, account string, options ...ReadOption) ([]*ballastv1.Refusal, error) {
 	r := newRead(options)
 	request := &ballastv1.GetRefusalsRequest{Account: account, Consistency: r.consistency}
-	var answer *ballastv1.GetRefusalsResponse
-	err := c.read(ctx, r.stale(), func(ctx context.Context, l *link) (err error) {
-		answer, err = l.support.GetRefusals(ctx, request)
-		return err
-	})
+	answer := &ballastv1.GetRefusalsResponse{}
+	err := c.Read(ctx, ballastv1.SupportService_GetRefusals_FullMethodName, request, answer)
 	if hasCode(err, codes.NotFound) {
 		err = fmt.Errorf("%w: %q", ErrUnknownAccount, account)
 	}
@@ -41,11 +38,8 @@ type Found struct {
 func (c *Client) Find(ctx context.Context, text string, options ...ReadOption) (*Found, error) {
 	r := newRead(options)
 	request := &ballastv1.FindEntriesRequest{Text: text, Consistency: r.consistency}
-	var answer *ballastv1.FindEntriesResponse
-	err := c.read(ctx, r.stale(), func(ctx context.Context, l *link) (err error) {
-		answer, err = l.support.FindEntries(ctx, request)
-		return err
-	})
+	answer := &ballastv1.FindEntriesResponse{}
+	err := c.Read(ctx, ballastv1.SupportService_FindEntries_FullMethodName, request, answer)
 	if err != nil {
 		return nil, err
 	}

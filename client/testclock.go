@@ -66,7 +66,7 @@ func (c *Client) SubmitAdvance(ctx context.Context, request *ballastv1.AdvanceCl
 	}
 	var answer *ballastv1.AdvanceClockResponse
 	maybe := false
-	err := c.repeat(ctx, func(ctx context.Context, l *link) (err error) {
+	err := c.repeatInHook(ctx, "AdvanceClock", func(ctx context.Context, l *link) (err error) {
 		if answer, err = ballastv1.NewClockServiceClient(l.conn).AdvanceClock(ctx, request); err != nil {
 			maybe = maybe || failureOf("", err).maybe
 		}

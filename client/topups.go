@@ -123,11 +123,8 @@ func (c *Client) SettleTopUp(ctx context.Context, id string, s Settlement, optio
 // Package topup has a worker that does all of this.
 func (c *Client) LeaseTopUps(ctx context.Context, worker string, limit uint32, lease time.Duration) ([]*ballastv1.TopUpRecord, error) {
 	request := &ballastv1.LeaseTopUpsRequest{Worker: worker, Limit: limit, Timeout: int64(lease)}
-	var answer *ballastv1.LeaseTopUpsResponse
-	err := c.read(ctx, false, func(ctx context.Context, l *link) (err error) {
-		answer, err = l.money.LeaseTopUps(ctx, request)
-		return err
-	})
+	answer := &ballastv1.LeaseTopUpsResponse{}
+	err := c.Read(ctx, ballastv1.MoneyService_LeaseTopUps_FullMethodName, request, answer)
 	if err != nil {
 		return nil, err
 	}
@@ -139,11 +136,8 @@ func (c *Client) LeaseTopUps(ctx context.Context, worker string, limit uint32, l
 func (c *Client) GetTopUp(ctx context.Context, id string, options ...ReadOption) (*ballastv1.TopUpRecord, error) {
 	r := newRead(options)
 	request := &ballastv1.GetTopUpRequest{Id: id, Consistency: r.consistency}
-	var answer *ballastv1.GetTopUpResponse
-	err := c.read(ctx, r.stale(), func(ctx context.Context, l *link) (err error) {
-		answer, err = l.money.GetTopUp(ctx, request)
-		return err
-	})
+	answer := &ballastv1.GetTopUpResponse{}
+	err := c.Read(ctx, ballastv1.MoneyService_GetTopUp_FullMethodName, request, answer)
 	if hasCode(err, codes.NotFound) {
 		err = fmt.Errorf("%w: %q", ErrUnknownTopUp, id)
 	}
@@ -162,11 +156,8 @@ func (c *Client) ListTopUps(ctx context.Context, ended bool, options ...ReadOpti
 	return listed(func() nextPage[*ballastv1.TopUpRecord] {
 		request := &ballastv1.ListTopUpsRequest{IncludeEnded: ended, PageSize: r.pageSize, Consistency: r.consistency}
 		return func() ([]*ballastv1.TopUpRecord, bool, error) {
-			var page *ballastv1.ListTopUpsResponse
-			err := c.read(ctx, r.stale(), func(ctx context.Context, l *link) (err error) {
-				page, err = l.money.ListTopUps(ctx, request)
-				return err
-			})
+			page := &ballastv1.ListTopUpsResponse{}
+			err := c.Read(ctx, ballastv1.MoneyService_ListTopUps_FullMethodName, request, page)
 			if err != nil {
 				return nil, false, err
 			}
@@ -182,11 +173,8 @@ func (c *Client) ListTopUps(ctx context.Context, ended bool, options ...ReadOpti
 func (c *Client) GetTopUpPolicy(ctx context.Context, account string, options ...ReadOption) (*ballastv1.GetTopUpPolicyResponse, error) {
 	r := newRead(options)
 	request := &ballastv1.GetTopUpPolicyRequest{Account: account, Consistency: r.consistency}
-	var answer *ballastv1.GetTopUpPolicyResponse
-	err := c.read(ctx, r.stale(), func(ctx context.Context, l *link) (err error) {
-		answer, err = l.money.GetTopUpPolicy(ctx, request)
-		return err
-	})
+	answer := &ballastv1.GetTopUpPolicyResponse{}
+	err := c.Read(ctx, ballastv1.MoneyService_GetTopUpPolicy_FullMethodName, request, answer)
 	if hasCode(err, codes.NotFound) {
 		err = fmt.Errorf("%w: %q", ErrNoTopUpPolicy, account)
 	}

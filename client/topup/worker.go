@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"strings"
 	"sync"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/client/internal/logging"
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -41,8 +43,9 @@ type Config struct {
 	Concurrency int
 	// Poll is how long the worker waits if no top-up was due or leasing failed. Default 1 second.
 	Poll time.Duration
-	// Logger is optional.
+	// Logger and Slog are optional. If both are set, Slog is used.
 	Logger hclog.Logger
+	Slog   *slog.Logger
 }
 
 // settleTime is the minimum time allowed for settling, even while the worker is stopping, so that
@@ -71,6 +74,9 @@ func New(cfg Config) (*Worker, error) {
 	defaultTo(&cfg.Lease, 50*time.Second)
 	defaultTo(&cfg.Concurrency, 8)
 	defaultTo(&cfg.Poll, time.Second)
+	if cfg.Slog != nil {
+		cfg.Logger = logging.To(cfg.Slog)
+	}
 	if cfg.Logger == nil {
 		cfg.Logger = hclog.NewNullLogger()
 	}
