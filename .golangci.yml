@@ -70,7 +70,7 @@ linters:
       # The doors pass on what the wire means by 0 or no id, and tests cover the released forms. Examples must not use them.
       - linters: [staticcheck]
         path-except: ^examples/
-        text: is deprecated. (A computed amount of 0|With an empty id)
+        text: is deprecated. (A computed amount of 0|With an empty id|Work that costs more)
       # Members of older versions read these fields; the transport carries all that raft has.
       - linters: [staticcheck]
         path: transport/

@@ -19,6 +19,7 @@ type Client struct {
 	links     *links
 	clock     *logClock
 	pending   *semaphore.Weighted
+	charges   *chargeQueue
 	closing   context.Context
 	close     context.CancelFunc
 	// clusterVersion is a cluster version that a leader has reported, or 0.
@@ -37,14 +38,19 @@ func New(endpoints []string, options ...Option) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return newClient(cfg, distinct, newConnections(cfg)), nil
+	c := newClient(cfg, distinct, newConnections(cfg))
+	if err := c.charges.useDir(); err != nil {
+		return nil, errors.Join(err, c.Close())
+	}
+	return c, nil
 }
 
 // As returns a client that calls with other credentials, usually a Token, in place of those of
 // WithToken. It is for a program that serves many callers, each with its own token: all clients
 // made from c share at most 64 connections to each member. Close each of them; the others go on.
 //
-// Credentials in WithDialOptions belong to the connections, and are sent for every caller.
+// Credentials in WithDialOptions belong to the connections, and are sent for every caller. The new
+// client keeps its charges in memory: in a directory, they would be sent with other credentials.
 func (c *Client) As(caller credentials.PerRPCCredentials) *Client {
 	cfg := *c.config
 	cfg.caller = caller
@@ -54,16 +60,22 @@ func (c *Client) As(caller credentials.PerRPCCredentials) *Client {
 func newClient(cfg *config, endpoints []string, pool *connections) *Client {
 	clock := &logClock{local: cfg.now}
 	closing, cancel := context.WithCancel(context.Background())
-	return &Client{
+	c := &Client{
 		config: cfg, directory: newDirectory(endpoints), links: newLinks(cfg, pool, clock), clock: clock,
 		pending: semaphore.NewWeighted(pendingBytes), closing: closing, close: cancel,
 	}
+	c.charges = newChargeQueue(c)
+	return c
 }
 
 // Close ends the connections and waits until all goroutines of the client have stopped. Calls in
 // progress fail with ErrClosed as the cause. Their outcome is unknown if they were sent, otherwise
 // they were not done.
+//
+// Before that, it charges what open meters have counted, and tries pending charges once more. If one
+// stays pending and is not in a directory, it is reported as uncharged: see WithOnUncharged.
 func (c *Client) Close() error {
+	c.charges.close()
 	c.close()
 	c.links.close()
 	return nil

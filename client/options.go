@@ -34,6 +34,7 @@ type config struct {
 	timeout     time.Duration
 	logger      hclog.Logger
 	hook        Hook
+	charges     chargeConfig
 	dialOptions []grpc.DialOption
 	caller      credentials.PerRPCCredentials // sent with each call, or nil
 	now         func() time.Time
@@ -67,7 +68,7 @@ func WithDialOptions(options ...grpc.DialOption) Option {
 func WithClock(now func() time.Time) Option { return func(c *config) { c.now = now } }
 
 func newConfig(options []Option) (*config, error) {
-	c := &config{timeout: DefaultTimeout, now: time.Now}
+	c := &config{timeout: DefaultTimeout, now: time.Now, charges: chargeConfig{maxPending: DefaultMaxPending}}
 	for _, option := range options {
 		option(c)
 	}

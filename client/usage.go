@@ -17,37 +17,41 @@ const settleTimeout = time.Minute
 //
 // If less than most is available, the work does not run, and the error is ErrInsufficientFunds. If
 // the work returns an error, nothing is charged, and ChargeUsage returns that error. Finished work
-// is charged even if ctx has ended meanwhile. If no member answers, ChargeUsage keeps trying for a
-// minute.
+// is charged even if ctx has ended meanwhile. If no member answers for a minute, the error is
+// ErrUnknownOutcome, and the client keeps sending the charge.
 //
 // With WithOverrun, most is only an estimate: a higher cost is booked down to the account's debt
 // limit. Beyond that limit the error is ErrInsufficientFunds, and nothing is charged.
 //
-// After 15 minutes the hold expires, and the error is ErrHoldExpired. For work that takes longer or
-// ends in another process, use Hold and CaptureHold. Both entries get the options' reference, code
-// and event time. A second call with the same id charges nothing.
+// Both entries get the options' reference, code and event time. With the id of a call that has
+// ended, the work does not run: see OpenHold.
+//
+// Deprecated: Work that costs more than is allowed is not charged at all. Use [Client.OpenHold].
 func (c *Client) ChargeUsage(
 	ctx context.Context, account string, most int64, work func() (cost int64, err error), options ...OpOption,
 ) (err error) {
-	hold := NewHold(account, most, HoldTerms{}, options...)
-	overrun := NewDebit(account, most, options...).GetDebit().GetOverrun()
-	if overrun { // the option is for the capture, and has left the hold without a kind
-		hold.Kind = NewHold(account, most, HoldTerms{}).Kind
-		if err := c.checkClusterVersion(ctx, []*ballastv1.Operation{NewCaptureHold("", Capture{}, WithOverrun())}); err != nil {
+	op := NewHold(account, most, HoldTerms{}, options...)
+	debit := NewDebit(account, most, options...)
+	overrun := debit.GetDebit().GetOverrun()
+	if overrun { // the option is for the capture, and does not fit the hold
+		op = debit
+		op.Kind = NewHold(account, most, HoldTerms{}).Kind
+		if err := c.checkClusterVersion(ctx, []*ballastv1.Operation{NewCaptureAll("", WithOverrun())}); err != nil {
 			return err // before the work runs
 		}
 	}
-	if _, err := c.do(ctx, hold); err != nil {
+	kept, err := c.openHold(ctx, op)
+	if err != nil {
 		return err
 	}
-	end, timeout := NewVoidHold(hold.GetId()), c.config.timeout
+	kept.record.Whole = true
+	var delivered int64
 	defer func() { // also if the work panics
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
-		defer cancel()
-		end.Reference, end.Code, end.CodeName, end.EventTime = hold.GetReference(), hold.GetCode(), hold.GetCodeName(), hold.GetEventTime()
-		if _, failed := c.do(ctx, end); err == nil {
-			err = failed
+		charge := kept.end(ctx, delivered, settleTimeout)
+		if charge.Pending {
+			charge.Err = partlyAnswered([]*ballastv1.Operation{op}, charge.Err)
 		}
+		err = first(err, charge.Err)
 	}()
 	cost, err := work()
 	switch {
@@ -55,9 +59,7 @@ func (c *Client) ChargeUsage(
 		return err
 	case cost < 0 || cost > most && !overrun:
 		return invalidf("cost", "%d, expected 0 to %d: nothing was charged", cost, most)
-	case cost > 0:
-		end, timeout = NewCaptureHold(hold.GetId(), Capture{Amount: cost}), settleTimeout
-		end.GetCaptureHold().Overrun = overrun
 	}
+	delivered = cost
 	return nil
 }

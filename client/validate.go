@@ -60,6 +60,10 @@ func (c *Client) prepare(ops []*ballastv1.Operation) error {
 	return checkDistinct(ops)
 }
 
+func (c *Client) prepareOne(op *ballastv1.Operation) error {
+	return c.prepare([]*ballastv1.Operation{op})
+}
+
 func atPosition(err error, i, n int) error {
 	var invalid *InvalidError
 	if n > 1 && errors.As(err, &invalid) {

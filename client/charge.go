@@ -1,0 +1,123 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+)
+
+// DefaultMaxPending is how many charges may wait to be sent before new work is turned away.
+const DefaultMaxPending = 10_000
+
+// ErrQueueFull: too many charges wait to be sent, so no new work starts. See WithMaxPending. It
+// comes with ErrNotDone and ErrUnavailable.
+var ErrQueueFull = errors.New("too many charges are pending")
+
+// Charge says what became of the cost of delivered work. If Err is nil, all of it is booked.
+type Charge struct {
+	// ID is the id of the hold, or that of Client.Charge.
+	ID        string
+	Account   string
+	Reference string
+	// Amount is the cost, in minor units.
+	Amount int64
+	// Pending is true if the cluster has not answered. The client sends the charge again by itself.
+	Pending bool
+	// Uncharged is the part of Amount that the cluster has refused, usually because of the debt
+	// limit. If Pending is true too, the client was closed first, and the charge may be booked.
+	Uncharged int64
+	// Err says why the charge is pending, or why something is uncharged.
+	Err error
+}
+
+// Charge books the cost of work that was delivered without a hold, in minor units. It is an
+// overrun: it passes caps, and takes the account down to its debt limit. A cost of 0 sends nothing.
+// The options may set the id, the reference, the code and the event time.
+//
+// It waits for the client's timeout, even if ctx has ended. An outage or a refusal is not an error:
+// the Charge reports it. Errors: ErrInvalid, ErrQueueFull, ErrClosed. The cost is then not kept.
+func (c *Client) Charge(ctx context.Context, account string, cost int64, options ...OpOption) (Charge, error) {
+	op := NewDebit(account, 1, options...)
+	if err := first(checkCost(cost), c.prepareOne(op)); err != nil {
+		return Charge{}, err
+	}
+	if op.GetIfVersion() != 0 || op.GetAttempt() != 0 || op.GetRetryRefused() {
+		return Charge{}, invalidf("options", "a charge has no version and no attempts: use Debit with WithOverrun")
+	}
+	record := newRecord(op, account, holdNone)
+	record.Amount = cost
+	if cost == 0 {
+		return record.charge(), nil
+	}
+	if err := c.charges.checkOpen(); err != nil {
+		return Charge{}, err
+	}
+	return c.charges.firstTry(c.charges.add(ctx, record), c.config.timeout), nil
+}
+
+func checkCost(cost int64) error {
+	if cost < 0 {
+		return invalidf("cost", "%d, expected at least 0", cost)
+	}
+	return nil
+}
+
+// ChargeStats has the numbers of a client's charges, for your metrics.
+type ChargeStats struct {
+	// Pending is how many charges wait for the cluster's answer.
+	Pending int
+	// Oldest is for how long the oldest of them has waited.
+	Oldest time.Duration
+	// Uncharged counts the charges of which something was not booked, since New.
+	Uncharged uint64
+}
+
+// ChargeStats returns the present numbers. It does not call the cluster.
+func (c *Client) ChargeStats() ChargeStats { return c.charges.stats() }
+
+// chargeConfig is the part of a client's configuration that is about charges.
+type chargeConfig struct {
+	dir         string
+	maxPending  int
+	onUncharged func(Charge)
+	billLater   func(account string) int64 // nil: new work is refused in an outage
+}
+
+// WithChargesDir keeps each charge in a file until the cluster has answered, so that it outlives
+// the process. Go programs that use the same cluster can share the directory, and then send each
+// other's charges. New creates it with mode 0700. Default: charges are kept in memory.
+func WithChargesDir(dir string) Option {
+	return func(c *config) {
+		c.charges.dir = dir
+		if dir == "" {
+			c.err = first(c.err, fmt.Errorf("%w: the directory for charges is empty, expected a path", ErrInvalid))
+		}
+	}
+}
+
+// WithMaxPending sets how many charges may be pending before new work fails with ErrQueueFull, at
+// least 1. The charges of running work are always kept. Default: DefaultMaxPending.
+func WithMaxPending(n int) Option {
+	return func(c *config) {
+		c.charges.maxPending = n
+		if n < 1 {
+			c.err = first(c.err, fmt.Errorf("%w: %d pending charges, expected at least 1", ErrInvalid, n))
+		}
+	}
+}
+
+// WithOnUncharged calls fn for each charge of which something could not be booked. Such charges are
+// also logged and counted. Several goroutines may call fn at once. It must not close the client, or
+// call the meter that made the charge.
+func WithOnUncharged(fn func(Charge)) Option { return func(c *config) { c.charges.onUncharged = fn } }
+
+// WithBillLater lets holds and meters start work while the cluster does not answer, for up to limit
+// minor units for each account, in this client. The work is charged as an overrun when the cluster
+// is back. Default: in an outage, new work fails with ErrUnavailable.
+func WithBillLater(limit int64) Option { return WithBillLaterFunc(func(string) int64 { return limit }) }
+
+// WithBillLaterFunc is WithBillLater with a limit that depends on the account. 0 allows nothing.
+func WithBillLaterFunc(limit func(account string) int64) Option {
+	return func(c *config) { c.charges.billLater = limit }
+}

@@ -1,0 +1,311 @@
+package client
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/ballastdb/ballast/internal/wait"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+const (
+	// resendPause is the time between two rounds through the pending charges.
+	resendPause = time.Second
+	// resendAtOnce is how many charges a round has in flight.
+	resendAtOnce = 256
+)
+
+// chargeQueue keeps each charge from before its first try until the cluster has answered. It owns
+// the goroutine that sends them again, and those of open holds.
+type chargeQueue struct {
+	chargeConfig
+	client   *Client
+	files    *chargeFiles // nil without a directory
+	stopping context.Context
+	stop     context.CancelFunc
+	running  sync.WaitGroup
+	started  sync.Once
+	close    func()
+
+	mu        sync.Mutex
+	pending   map[string]*pendingCharge
+	closed    bool // the last round is over
+	uncharged uint64
+	// unsecured has for each account what no hold covers: pending charges, and running work.
+	unsecured map[string]int64
+	// outageAt is when the last hold or charge ended, if the cluster did not answer it. Else it is zero.
+	outageAt time.Time
+}
+
+type pendingCharge struct {
+	chargeRecord
+	ctx    context.Context // has the caller's values, and never ends
+	since  time.Time
+	onDisk bool
+	// tried is false until the caller's own try has ended.
+	tried atomic.Bool
+	// finished lets only one of several tries report the outcome.
+	finished sync.Once
+	// turnedAway is the outcome of a charge that did not enter the queue.
+	turnedAway *Charge
+}
+
+func newChargeQueue(c *Client) *chargeQueue {
+	q := &chargeQueue{chargeConfig: c.config.charges, client: c, pending: map[string]*pendingCharge{}, unsecured: map[string]int64{}}
+	q.stopping, q.stop = context.WithCancel(context.Background())
+	q.close = sync.OnceFunc(q.drain)
+	return q
+}
+
+// useDir starts to keep charges in the directory, and to send those that other processes left.
+func (q *chargeQueue) useDir() (err error) {
+	if q.dir == "" {
+		return nil
+	}
+	if q.files, err = openChargeFiles(q.dir, q.client.config.logger); err != nil {
+		return fmt.Errorf("the directory for charges cannot be used: %w", err)
+	}
+	q.adopt()
+	q.start()
+	q.background(func() {
+		for wait.For(q.stopping, adoptAfter) == nil {
+			q.adopt()
+		}
+	})
+	return nil
+}
+
+// background runs fn in a goroutine that Close waits for. It returns false if Close has begun.
+func (q *chargeQueue) background(fn func()) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.stopping.Err() != nil {
+		return false
+	}
+	q.running.Go(fn)
+	return true
+}
+
+// start starts the rounds. Most clients never need them.
+func (q *chargeQueue) start() {
+	q.started.Do(func() {
+		q.background(func() {
+			for wait.For(q.stopping, resendPause) == nil {
+				q.round(q.stopping, q.list(func(p *pendingCharge) bool { return p.tried.Load() }))
+			}
+		})
+	})
+}
+
+// checkOpen returns an error if no new work may start.
+func (q *chargeQueue) checkOpen() error {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	switch {
+	case q.stopping.Err() != nil:
+		return &NotDoneError{Cause: ErrClosed}
+	case len(q.pending) >= q.maxPending:
+		return &NotDoneError{Cause: fmt.Errorf("%w: %w (%d): try again when the cluster answers", ErrUnavailable, ErrQueueFull, len(q.pending))}
+	}
+	return nil
+}
+
+func (q *chargeQueue) find(id string) *pendingCharge {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.pending[id]
+}
+
+func (q *chargeQueue) list(wanted func(*pendingCharge) bool) (charges []*pendingCharge) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for _, p := range q.pending {
+		if wanted(p) {
+			charges = append(charges, p)
+		}
+	}
+	return charges
+}
+
+// add keeps a charge. If the same one is pending already, it returns that.
+func (q *chargeQueue) add(ctx context.Context, record chargeRecord) *pendingCharge {
+	p := &pendingCharge{chargeRecord: record, ctx: context.WithoutCancel(ctx), since: time.Now()}
+	p.onDisk = q.files != nil && q.find(p.ID) == nil && q.files.write(record)
+	switch kept := q.insert(p); {
+	case kept == nil:
+		p.turnedAway = new(q.abandon(p))
+	case kept.Account != p.Account || kept.Amount != p.Amount:
+		charge := p.charge()
+		charge.Uncharged, charge.Err = p.Amount, &RefusedError{ID: p.ID, Code: ballastv1.ResultCode_RESULT_CODE_CONFLICT}
+		q.report(charge)
+		p.turnedAway = &charge
+	default:
+		return kept
+	}
+	return p
+}
+
+// insert returns the charge that the queue then has under the id, or nil if the queue is closed.
+func (q *chargeQueue) insert(p *pendingCharge) *pendingCharge {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.closed {
+		return nil
+	}
+	if q.pending[p.ID] == nil {
+		q.pending[p.ID] = p
+		if p.Hold != holdMade {
+			q.addUnsecured(p.Account, p.Amount)
+		}
+	}
+	return q.pending[p.ID]
+}
+
+func (q *chargeQueue) remove(p *pendingCharge) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.pending[p.ID] != p {
+		return
+	}
+	delete(q.pending, p.ID)
+	if p.Hold != holdMade {
+		q.addUnsecured(p.Account, -p.Amount)
+	}
+}
+
+// adopt takes over the charges that have been in the directory for a while.
+func (q *chargeQueue) adopt() {
+	known := map[string]bool{}
+	for _, p := range q.list(anyCharge) {
+		known[q.files.path(p.ID, pendingEnding)] = true
+	}
+	for record, since := range q.files.scan(known) {
+		if q.checkOpen() != nil {
+			return
+		}
+		p := &pendingCharge{chargeRecord: record, ctx: context.Background(), since: since, onDisk: true}
+		p.tried.Store(true)
+		q.insert(p)
+	}
+}
+
+func anyCharge(*pendingCharge) bool { return true }
+
+// firstTry sends a charge while its caller waits.
+func (q *chargeQueue) firstTry(p *pendingCharge, timeout time.Duration) Charge {
+	if p.turnedAway != nil {
+		return *p.turnedAway
+	}
+	q.start()
+	defer p.tried.Store(true)
+	charge := p.charge()
+	charge.Pending, charge.Err = true, errOutage
+	if timeout := q.waitFor(timeout); timeout > 0 {
+		charge = q.try(q.stopping, p, timeout)
+	}
+	if charge.Pending && q.stopping.Err() == nil { // otherwise the last round follows
+		q.client.config.logger.Warn("a charge is pending, and will be sent again",
+			"id", p.ID, "account", p.Account, "amount", p.Amount, "error", charge.Err)
+	}
+	return charge
+}
+
+// try sends a charge until the timeout, or until ctx ends.
+func (q *chargeQueue) try(ctx context.Context, p *pendingCharge, timeout time.Duration) Charge {
+	call, cancel := context.WithTimeout(p.ctx, timeout)
+	defer cancel()
+	defer context.AfterFunc(ctx, cancel)()
+	charge := q.client.settle(call, p.chargeRecord)
+	q.observe(charge.Err)
+	if !charge.Pending {
+		p.finished.Do(func() { q.finish(p, charge) })
+	}
+	return charge
+}
+
+// finish forgets a charge that the cluster has answered.
+func (q *chargeQueue) finish(p *pendingCharge, charge Charge) {
+	defer q.remove(p)
+	if charge.Uncharged > 0 && (q.files == nil || q.files.claimReport(p.chargeRecord, charge)) {
+		q.report(charge)
+	}
+	if q.files != nil {
+		q.files.remove(p.ID)
+	}
+}
+
+// round tries one charge, and then the others, until one meets an outage.
+func (q *chargeQueue) round(ctx context.Context, charges []*pendingCharge) {
+	timeout := q.client.config.timeout
+	if len(charges) == 0 || isOutage(q.try(ctx, charges[0], timeout).Err) {
+		return
+	}
+	var tries errgroup.Group
+	var down atomic.Bool
+	tries.SetLimit(resendAtOnce)
+	for _, p := range charges[1:] {
+		tries.Go(func() error {
+			if !down.Load() && ctx.Err() == nil && isOutage(q.try(ctx, p, timeout).Err) {
+				down.Store(true)
+			}
+			return nil
+		})
+	}
+	_ = tries.Wait() // none returns an error
+}
+
+// drain ends the meters' steps, makes a last round, and reports what would be lost.
+func (q *chargeQueue) drain() {
+	q.mu.Lock()
+	q.stop()
+	q.mu.Unlock()
+	q.running.Wait()
+	q.round(context.Background(), q.list(anyCharge))
+	q.mu.Lock()
+	q.closed = true
+	q.mu.Unlock()
+	for _, p := range q.list(anyCharge) {
+		p.finished.Do(func() { q.abandon(p) })
+	}
+}
+
+// abandon gives up a charge because the client is closed.
+func (q *chargeQueue) abandon(p *pendingCharge) Charge {
+	charge := p.charge()
+	charge.Pending, charge.Err = true, &UnknownOutcomeError{IDs: []string{p.ID}, Cause: ErrClosed}
+	if p.onDisk {
+		q.client.config.logger.Warn("a charge is left in its directory for another process",
+			"id", p.ID, "account", p.Account, "amount", p.Amount)
+		return charge
+	}
+	charge.Uncharged = p.Amount
+	q.report(charge)
+	q.remove(p)
+	return charge
+}
+
+func (q *chargeQueue) report(charge Charge) {
+	q.mu.Lock()
+	q.uncharged++
+	q.mu.Unlock()
+	q.client.config.logger.Error("delivered work was not charged in full", "id", charge.ID, "account", charge.Account,
+		"reference", charge.Reference, "amount", charge.Amount, "uncharged", charge.Uncharged, "error", charge.Err)
+	if q.onUncharged != nil {
+		q.onUncharged(charge)
+	}
+}
+
+func (q *chargeQueue) stats() ChargeStats {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	stats := ChargeStats{Pending: len(q.pending), Uncharged: q.uncharged}
+	for _, p := range q.pending {
+		stats.Oldest = max(stats.Oldest, time.Since(p.since))
+	}
+	return stats
+}

@@ -1,0 +1,271 @@
+package client_test
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/ballastdb/ballast/client"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+func TestDeliveredWorkIsChargedOnce(t *testing.T) {
+	cluster := startReal(t)
+	for name, test := range map[string]func(*customer){
+		"a cost of 0 is free":                       zeroCost,
+		"a repeated job does not run unpaid":        repeatedJob,
+		"the debt limit covers a part":              aboveTheDebtLimit,
+		"ChargeUsage books all or nothing":          usageIsWhole,
+		"a hold is extended":                        extendedHold,
+		"a hold expires in an outage":               expiredInAnOutage,
+		"workers share a directory":                 sharedDirectory,
+		"a full queue turns new work away":          fullQueue,
+		"work is billed later up to a limit":        billedLater,
+		"a hold of unknown outcome is charged once": unknownHolds,
+		"a meter spends the last money":             meterRunsOut,
+		"a meter that is left open charges":         meterLeftOpen,
+		"a meter stops in an outage":                meterInAnOutage,
+		"a meter does not run into a cap":           meterUnderACap,
+		"a cap of 0 lets running work pay":          suspended,
+	} {
+		t.Run(name, func(t *testing.T) { test(newCustomer(t, cluster)) })
+	}
+}
+
+func zeroCost(u *customer) {
+	c := u.connect()
+	hold := u.hold(c, 80)
+	_, err := hold.Charge(u.Context(), -1)
+	wantErr(u.T, err, client.ErrInvalid)
+	u.charge(hold, 0)
+	_, err = hold.Charge(u.Context(), 5)
+	wantErr(u.T, err, client.ErrInvalid)
+	_, err = c.Charge(u.Context(), u.account, 0)
+	wantErr(u.T, err, nil)
+	u.hold(c, 80).Close()
+	wantErr(u.T, u.meter(c, 80).Close(), nil)
+	u.settles(c, 0, 0)
+}
+
+func repeatedJob(u *customer) {
+	c, busy := u.connect(), errors.New("the carrier is busy")
+	run := func(job string, failure error) error {
+		return c.ChargeUsage(u.Context(), u.account, 10, func() (int64, error) { return 7, failure }, u.id(job))
+	}
+	wantErr(u.T, run("failed", busy), busy)
+	wantErr(u.T, run("done", nil), nil)
+	ranAgain := errors.New("the work ran again")
+	wantErr(u.T, run("failed", ranAgain), client.ErrHoldVoided)
+	wantErr(u.T, run("done", ranAgain), client.ErrHoldCaptured)
+	u.settles(c, 7, 0)
+}
+
+func aboveTheDebtLimit(u *customer) {
+	c := u.cluster.Client // it has no hook that would hide the end of the caller's context
+	charge := u.charge(u.hold(c, 10, u.id(strings.Repeat("x", 219))), 170)
+	wantErr(u.T, charge.Err, client.ErrInsufficientFunds)
+	if charge.Uncharged != 20 || c.ChargeStats().Uncharged != 1 {
+		u.Errorf("%+v, %+v", charge, c.ChargeStats())
+	}
+	_, err := c.OpenMeter(u.Context(), u.account, 1)
+	wantErr(u.T, err, client.ErrInsufficientFunds)
+	u.settles(c, 150, 0)
+}
+
+func usageIsWhole(u *customer) {
+	c := u.connect()
+	err := c.ChargeUsage(u.Context(), u.account, 10, func() (int64, error) { return 170, nil }, client.WithOverrun())
+	wantErr(u.T, err, client.ErrInsufficientFunds)
+	u.settles(c, 0, 170)
+}
+
+func extendedHold(u *customer) {
+	c := u.connect()
+	hold := u.hold(c, 10, client.WithHoldTimeout(time.Second))
+	end := u.cluster.Advance(time.Second / 2).Add(time.Second)
+	u.until("the hold is extended", func(ctx context.Context) error {
+		record, err := c.GetHold(ctx, hold.ID())
+		if record.GetExpires() != end.UnixNano() {
+			return errors.Join(errors.New(record.String()), err)
+		}
+		return nil
+	})
+	u.charge(hold, 4)
+	u.settles(c, 4, 0)
+}
+
+func expiredInAnOutage(u *customer) {
+	c := u.connect()
+	hold := u.hold(c, 10, u.id("sms"), client.WithCode(7))
+	u.setDown(true)
+	if charge := u.charge(hold, 8); !charge.Pending || c.ChargeStats().Oldest <= 0 {
+		u.Errorf("%+v, %+v", charge, c.ChargeStats())
+	}
+	_, err := c.OpenHold(u.Context(), u.account, 10)
+	wantErr(u.T, err, client.ErrUnavailable)
+	_, err = c.OpenHold(u.Context(), u.account, 10, u.id("sms"))
+	wantErr(u.T, err, client.ErrHoldCaptured)
+	u.cluster.Advance(time.Hour)
+	u.setDown(false)
+	u.settles(c, 8, 0)
+	late, err := c.Operation(u.Context(), hold.ID()+"/late")
+	if err != nil || late.GetEntry().GetReference() != hold.ID() || late.GetEntry().GetCode() != 7 {
+		u.Errorf("%v: %v", late, err)
+	}
+}
+
+func sharedDirectory(u *customer) {
+	dir := filepath.Join(u.TempDir(), "charges")
+	dead := u.connect(client.WithChargesDir(dir))
+	hold := u.hold(dead, 10)
+	u.setDown(true)
+	u.charge(hold, 170)
+	wantErr(u.T, dead.Close(), nil)
+	damaged := filepath.Join(dir, "damaged.gocharge")
+	wantErr(u.T, os.WriteFile(damaged, []byte("{"), 0o600), nil)
+	files, err := filepath.Glob(filepath.Join(dir, "*"))
+	wantErr(u.T, err, nil)
+	for _, file := range files {
+		wantErr(u.T, os.Chtimes(file, time.Time{}, time.Now().Add(-time.Minute)), nil)
+	}
+	workers := []*client.Client{u.connect(client.WithChargesDir(dir)), u.connect(client.WithChargesDir(dir))}
+	u.setDown(false)
+	for _, c := range workers {
+		u.settles(c, 150, 20)
+	}
+	if files, err = filepath.Glob(filepath.Join(dir, "*.gocharge")); len(files) != 1 || files[0] != damaged {
+		u.Errorf("left are %q: %v", files, err)
+	}
+	if _, err := client.New([]string{u.cluster.Endpoints}, client.WithChargesDir(damaged)); err == nil {
+		u.Error("a file was accepted as the directory")
+	}
+}
+
+func fullQueue(u *customer) {
+	c := u.connect(client.WithMaxPending(1))
+	holds := []*client.OpenHold{u.hold(c, 10), u.hold(c, 10), u.hold(c, 10)}
+	u.setDown(true)
+	u.charge(holds[0], 1)
+	u.charge(holds[1], 2)
+	_, err := c.Charge(u.Context(), u.account, 8)
+	wantErr(u.T, err, client.ErrQueueFull)
+	wantErr(u.T, c.Close(), nil)
+	u.charge(holds[2], 4)
+	u.cluster.Advance(time.Hour)
+	u.settles(c, 0, 1+2+4)
+}
+
+func billedLater(u *customer) {
+	c := u.connect(client.WithBillLater(30))
+	_, err := c.OpenHold(u.Context(), "nobody", 1)
+	wantErr(u.T, err, client.ErrUnknownAccount)
+	u.setDown(true)
+	hold := u.hold(c, 20)
+	_, err = c.OpenHold(u.Context(), u.account, 11)
+	wantErr(u.T, err, client.ErrUnavailable)
+	u.charge(hold, 5)
+	meter := u.meter(c, 10)
+	for range 25 {
+		wantErr(u.T, meter.Add(u.Context(), 1), nil)
+	}
+	wantErr(u.T, meter.Add(u.Context(), 1), client.ErrUnavailable)
+	wantErr(u.T, meter.Close(), nil)
+	u.setDown(false)
+	u.settles(c, 30, 0)
+}
+
+// unknownHolds starts work in an outage, under the ids of holds that the cluster has seen.
+func unknownHolds(u *customer) {
+	c := u.connect(client.WithBillLater(1000))
+	_, err := c.Submit(u.Context(), client.NewHold(u.account, 10, client.HoldTerms{}, u.id("open")),
+		client.NewHold(u.account, 500, client.HoldTerms{}, u.id("refused")))
+	wantErr(u.T, err, nil)
+	u.hold(c, 10, u.id("voided")).Close()
+	u.setDown(true)
+	for job, cost := range map[string]int64{"open": 1, "refused": 2, "voided": 4, "lost": 8} {
+		u.charge(u.hold(c, 10, u.id(job)), cost)
+	}
+	u.setDown(false)
+	u.settles(c, 15, 0)
+}
+
+func meterRunsOut(u *customer) {
+	c := u.connect()
+	meter := u.meter(c, 30)
+	var delivered atomic.Int64
+	var streams sync.WaitGroup
+	for range 4 {
+		streams.Go(func() {
+			for meter.Add(u.Context(), 2) == nil {
+				delivered.Add(2)
+			}
+		})
+	}
+	streams.Wait()
+	wantErr(u.T, meter.AddOverrun(u.Context(), 40), nil)
+	wantErr(u.T, meter.Close(), nil)
+	wantErr(u.T, meter.Add(u.Context(), 1), client.ErrInvalid)
+	wantErr(u.T, meter.AddOverrun(u.Context(), 15), client.ErrInsufficientFunds)
+	if delivered.Load() != 100 || meter.Total() != 155 {
+		u.Errorf("delivered %d, counted %d", delivered.Load(), meter.Total())
+	}
+	u.settles(c, 150, 5)
+}
+
+func meterLeftOpen(u *customer) {
+	c := u.connect()
+	wantErr(u.T, u.meter(c, 30, client.WithHoldTimeout(100*time.Millisecond)).Add(u.Context(), 3), nil)
+	u.settles(c, 3, 0)
+	closing := u.cluster.Connect()
+	wantErr(u.T, u.meter(closing, 30).Add(u.Context(), 4), nil)
+	wantErr(u.T, closing.Close(), nil)
+	u.settles(closing, 7, 0)
+}
+
+func meterInAnOutage(u *customer) {
+	c := u.connect()
+	stopped, ended := u.meter(c, 10), u.meter(c, 10)
+	u.setDown(true)
+	wantErr(u.T, stopped.Add(u.Context(), 10), nil)
+	wantErr(u.T, stopped.Add(u.Context(), 1), client.ErrUnavailable)
+	wantErr(u.T, errors.Join(ended.AddOverrun(u.Context(), 120), ended.Close(), stopped.Close()), nil)
+	u.setDown(false)
+	u.settles(c, 130, 0)
+}
+
+func (u *customer) setCap(limit int64) {
+	caps := client.Caps{Calendar: []client.CalendarCap{{Period: client.Day, Limit: limit}}}
+	_, err := u.cluster.Client.SetCaps(u.Context(), u.account, caps)
+	wantErr(u.T, err, nil)
+}
+
+func meterUnderACap(u *customer) {
+	c := u.connect()
+	u.setCap(15)
+	meter := u.meter(c, 10)
+	for range 15 {
+		wantErr(u.T, meter.Add(u.Context(), 1), nil)
+	}
+	for entry, err := range c.Statement(u.Context(), u.account, 0) {
+		if err != nil || entry.GetKind() == ballastv1.EntryKind_ENTRY_KIND_CAP_REFUSED {
+			u.Errorf("%v: %v", entry, err)
+		}
+	}
+	wantErr(u.T, meter.Add(u.Context(), 1), client.ErrVelocityExceeded)
+	u.settles(c, 15, 0)
+}
+
+func suspended(u *customer) {
+	c := u.connect()
+	meter := u.meter(c, 10)
+	u.setCap(0)
+	wantErr(u.T, meter.Add(u.Context(), 10), nil)
+	wantErr(u.T, meter.Add(u.Context(), 1), client.ErrVelocityExceeded)
+	u.settles(c, 10, 0)
+}
