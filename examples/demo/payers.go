@@ -52,7 +52,7 @@ func startPayers(ctx context.Context, c *client.Client) *payers {
 func (p *payers) pay(ctx context.Context, c *client.Client, i int, units int64, twice bool) error {
 	id, began := client.NewID(), time.Now()
 	for {
-		result, err := c.Debit(ctx, account(i), units, client.WithID(id))
+		result, err := c.Debit(ctx, account(i), units, client.ID(id))
 		switch {
 		case err != nil && ctx.Err() == nil && (errors.Is(err, client.ErrUnknownOutcome) || errors.Is(err, client.ErrNotDone)):
 			continue

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/ballastdb/ballast/client"
@@ -31,9 +30,10 @@ type billing struct{ money *client.Client }
 // is no second trial.
 func (b billing) signUp(ctx context.Context, customer string) error {
 	terms := client.GrantTerms{Expires: client.Expiry{In: 14 * day}, Free: true}
-	return b.together(ctx,
-		client.NewCreateAccount(customer, "usd", client.Limits{}, client.WithDebtLimit(debtLimit), client.WithID("sign-up/"+customer)),
-		client.NewCreateGrant(customer, trial, terms, client.WithID("trial/"+customer)))
+	_, err := b.money.Atomic(ctx,
+		client.NewCreateAccount(customer, "usd", client.Limits{}, client.WithDebtLimit(debtLimit), client.ID("sign-up/"+customer)),
+		client.NewCreateGrant(customer, trial, terms, client.ID("trial/"+customer)))
+	return err
 }
 
 // subscribe starts the plan. Its months begin on today's date.
@@ -51,7 +51,7 @@ func (b billing) cancel(ctx context.Context, customer string) error {
 // addPack grants a pack once for each payment.
 func (b billing) addPack(ctx context.Context, customer, payment string) error {
 	terms := client.GrantTerms{Expires: client.Expiry{In: 365 * day}}
-	_, _, err := b.money.CreateGrant(ctx, customer, pack, terms, client.WithID("pack/"+payment))
+	_, _, err := b.money.CreateGrant(ctx, customer, pack, terms, client.ID("pack/"+payment))
 	return err
 }
 
@@ -61,34 +61,28 @@ func keyAccount(customer, key string) string { return customer + "/" + key }
 func (b billing) addKey(ctx context.Context, customer, key, timezone string) error {
 	account := keyAccount(customer, key)
 	caps := client.Caps{Calendar: []client.CalendarCap{{Period: client.Day, Limit: dailyBudget, Timezone: timezone}}}
-	return b.together(ctx,
-		client.NewCreateChildAccount(account, customer, client.WithID("key/"+account), client.WithRetryRefused()),
-		client.NewSetCaps(account, caps, client.WithID("budget/"+account)))
+	_, err := b.money.Atomic(ctx,
+		client.NewCreateChildAccount(account, customer, client.ID("key/"+account), client.WithRetryRefused()),
+		client.NewSetCaps(account, caps, client.ID("budget/"+account)))
+	return err
 }
 
 // meter holds the estimate, does the work, and books what it really cost. A request with the same
-// id is charged once. If it has none, it counts as new.
+// id runs once. If it has none, it counts as new.
 func (b billing) meter(ctx context.Context, account, request string, work func() (cost int64, err error)) (int64, error) {
 	if request == "" {
 		request = b.money.NewID()
 	}
-	id := account + "/" + request
-	hold, _, err := b.money.Hold(ctx, account, estimate, client.HoldTerms{}, client.WithID("hold/"+id), client.WithRetryRefused())
+	hold, err := b.money.OpenHold(ctx, account, estimate, client.ID("hold/"+account+"/"+request), client.WithRetryRefused())
 	if err != nil {
 		return 0, err
 	}
+	defer hold.Close()
 	cost, err := work()
-	// Finished work is booked even if our caller has left.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
-	defer cancel()
 	if err != nil {
-		return 0, err // the hold stays for a retry, or expires
+		return 0, err
 	}
-	if cost == 0 { // a capture of 0 would take the whole hold
-		_, err = b.money.VoidHold(ctx, hold, client.WithID("end/"+id))
-	} else {
-		_, err = b.money.CaptureHold(ctx, hold, client.Capture{Amount: cost}, client.WithOverrun(), client.WithID("end/"+id))
-	}
+	_, err = hold.Charge(ctx, cost)
 	return cost, err
 }
 
@@ -115,15 +109,4 @@ func (b billing) credit(ctx context.Context, customer string) ([]pot, error) {
 		pots = append(pots, pot{kind, grant.GetLeft(), time.Unix(0, grant.GetExpiresAt()).UTC()})
 	}
 	return pots, nil
-}
-
-// together applies all operations, or none. It returns the reason if they are refused.
-func (b billing) together(ctx context.Context, ops ...*ballastv1.Operation) error {
-	results, err := b.money.Submit(ctx, client.Group(ops...)...)
-	for i, result := range results {
-		if err = client.AsRefusal(ops[i], result); err != nil && !errors.Is(err, client.ErrGroupRefused) {
-			break
-		}
-	}
-	return err
 }

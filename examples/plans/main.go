@@ -90,6 +90,8 @@ func explain(w http.ResponseWriter, err error) {
 		http.Error(w, "Your credit is used up. Choose a plan or buy a pack.", http.StatusPaymentRequired)
 	case errors.Is(err, client.ErrUnknownAccount):
 		http.Error(w, "There is no such customer or key.", http.StatusNotFound)
+	case errors.Is(err, client.ErrHoldCaptured), errors.Is(err, client.ErrHoldVoided), errors.Is(err, client.ErrHoldExpired):
+		http.Error(w, "This request has ended. Use a new Idempotency-Key.", http.StatusConflict)
 	case refused != nil, errors.Is(err, client.ErrInvalid):
 		http.Error(w, err.Error(), http.StatusBadRequest)
 	default:

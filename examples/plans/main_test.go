@@ -72,7 +72,7 @@ func TestAYearOfACustomer(t *testing.T) {
 	p.put("/keys/ci?timezone=Asia/Tokyo")
 	p.put("/keys/web")
 	p.count(http.StatusOK, "ci", "1", 30)
-	p.count(http.StatusOK, "ci", "1", 30) // a retry
+	p.count(http.StatusConflict, "ci", "1", 30) // it would run unpaid
 	p.count(http.StatusOK, "ci", "2", 0)
 	p.count(http.StatusOK, "ci", "3", 170) // above the estimate
 	p.has("trial 300 until 2027-01-15")
