@@ -154,9 +154,13 @@ test-containers: ## The chart on a real kubelet, and the Compose file under podm
 # ---- checks ----
 
 .PHONY: lint
-lint: $(TOOLBIN)/golangci-lint deadcode ## Linters (.golangci.yml says why each), and the check for dead code
+lint: $(TOOLBIN)/golangci-lint deadcode style ## Linters (.golangci.yml says why each), and the checks for dead code and style
 	GOFLAGS="$(SHARED_GOFLAGS)" $(TOOLBIN)/golangci-lint run ./...
 	cd tools/bench && GOFLAGS="$(SHARED_GOFLAGS)" ../../$(TOOLBIN)/golangci-lint run ./...
+
+.PHONY: style
+style: ## Fail for packed statements and dot imports in lines that are newer than 0.4.0
+	@$(GO) run ./tools/stylecheck 86921c26
 
 .PHONY: deadcode
 deadcode: $(TOOLBIN)/deadcode ## Fail for functions that no program calls, even if tests do
