@@ -99,7 +99,7 @@ test-all: ## Also the race detector, long cluster tests, other languages, databa
 
 .PHONY: test-bench
 test-bench: ## Tests of the benchmarks and of what Ballast is measured beside; skips what is not installed
-	cd tools/bench && $(GO) test -timeout 10m ./...
+	cd tools/bench && $(GO) test -timeout 10m ./... $(ARGS)
 
 .PHONY: guards
 guards: ## Turn off each workaround for a fault of a library, and expect its test to fail
@@ -165,6 +165,10 @@ style: ## Fail for packed statements and dot imports in lines that are newer tha
 .PHONY: deadcode
 deadcode: $(TOOLBIN)/deadcode ## Fail for functions that no program calls, even if tests do
 	@GO=$(GO) tools/deadcode/check.sh $(TOOLBIN)/deadcode
+
+.PHONY: vulncheck
+vulncheck: ## Fail if the code reaches a known vulnerability of Go or a library; needs the network
+	$(GO) run golang.org/x/vuln/cmd/govulncheck@latest ./...
 
 .PHONY: fmt
 fmt: $(TOOLBIN)/golangci-lint ## Format as the linters want it

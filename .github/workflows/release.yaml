@@ -27,7 +27,8 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version-file: go.mod
+          go-version: "1.26" # go.mod names its first release, which lacks the security patches
+          check-latest: true
           cache: false
       - uses: actions/setup-python@v6
         with:

@@ -1,0 +1,43 @@
+# The searches that take too long for every change, and the check for new advisories.
+name: Nightly
+
+on:
+  schedule:
+    - cron: "23 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  search:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    strategy:
+      fail-fast: false
+      matrix:
+        make:
+          - simulate SEED=${{ github.run_number }}0000 SEEDS=2000 # new seeds in each run
+          - simulate-planted
+          - nemesis-planted
+          - fuzz FUZZTIME=60s
+          - vulncheck
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+          check-latest: true
+      - run: make ${{ matrix.make }}
+      - name: Keep the timelines and inputs that failed
+        if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: failures-${{ strategy.job-index }}
+          include-hidden-files: true
+          if-no-files-found: ignore
+          path: |
+            .cache/sim
+            **/testdata/fuzz
