@@ -16,14 +16,12 @@ import (
 var (
 	firstSeed = flag.Uint64("seed", 1, "the first seed")
 	seeds     = flag.Uint64("seeds", 0, "how many seeds to play; 0: a few chosen ones")
+	ci        = flag.Bool("ci", false, "play the seeds that CI adds to those of make test")
 	repeat    = flag.Int("repeat", 1, "how often to play each seed, unless it fails")
 	timelines = flag.String("timelines", "", "`folder` for the timelines of failures (default: print them)")
 	list      = flag.Bool("list", false, "only print the stories")
 	tell      = flag.Bool("tell", false, "keep the timelines of stories that pass too")
 )
-
-// quickSeeds are played by `make test`. Repeat a new one often first: it must not fail by chance.
-var quickSeeds = []uint64{10, 14}
 
 func TestStories(t *testing.T) {
 	if isChild() {
@@ -34,7 +32,9 @@ func TestStories(t *testing.T) {
 		t.Fatalf("-repeat %d would play nothing: expected at least 1", *repeat)
 	}
 	chosen := quickSeeds
-	if *seeds > 0 {
+	if *ci {
+		chosen = ciSeeds
+	} else if *seeds > 0 {
 		chosen = nil
 		for i := range *seeds {
 			chosen = append(chosen, *firstSeed+i)
@@ -53,6 +53,11 @@ func TestStories(t *testing.T) {
 			t.Parallel()
 			for try := 0; try < *repeat && !t.Failed(); try++ {
 				o := playSeed(t, seed)
+				for _, name := range faultsOf(newStory(seed)) {
+					if len(o.Broken) == 0 && o.Counts["fault: "+name] == 0 {
+						o.Broken = []string{"a fault of the story was not played: " + name}
+					}
+				}
 				sum.add(o)
 				judge(t, newStory(seed).String(), o)
 			}
