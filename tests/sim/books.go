@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ballastdb/ballast/client/topup"
 	"github.com/ballastdb/ballast/doors/webhook"
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/laws"
@@ -16,9 +17,10 @@ import (
 
 // checkBooks checks the promises that span the whole story. The cluster must be whole.
 func (w *world) checkBooks() {
-	w.services.closed.Store(true)
+	if w.shape.Cards {
+		w.checkCards()
+	}
 	w.checkPayments()
-	w.checkCards()
 	w.checkWebhooks()
 	w.observer.checkDigests()
 	w.checkLaws()
@@ -52,6 +54,7 @@ func (w *world) booked() map[string]uint64 {
 
 func (w *world) checkPayments() {
 	payments := w.observer.paidSince(time.Time{})
+	w.judged("payments checked", len(payments))
 	booked := w.booked()
 	for _, p := range payments {
 		if booked[p.id] != p.sequence {
@@ -63,6 +66,8 @@ func (w *world) checkPayments() {
 // checkCards checks that no card was charged twice, and that the customer got all that the card has
 // paid, even across a disaster.
 func (w *world) checkCards() {
+	w.awaitCards()
+	w.services.closed.Store(true)
 	w.await("a card and the books differ", repairLimit, func(context.Context) error {
 		var credited int64
 		for _, e := range w.statement(customer) {
@@ -79,7 +84,22 @@ func (w *world) checkCards() {
 		}
 		return nil
 	})
-	w.count("cards charged", len(w.services.cards.Made()))
+}
+
+// awaitCards lets the customer spend until the card has been both charged and declined.
+func (w *world) awaitCards() {
+	w.await("the card is not both charged and declined", 5*repairLimit, func(context.Context) error {
+		seen := map[topup.Status]int{}
+		for _, outcome := range w.services.cards.Made() {
+			seen[outcome.Status]++
+		}
+		if seen[topup.Succeeded] == 0 || seen[topup.Declined] == 0 {
+			return fmt.Errorf("the outcomes are %v", seen)
+		}
+		w.count("cards charged", seen[topup.Succeeded])
+		w.count("cards declined", seen[topup.Declined])
+		return nil
+	})
 }
 
 func (w *world) checkWebhooks() {
@@ -92,14 +112,14 @@ func (w *world) checkWebhooks() {
 		}
 		return nil
 	})
-	w.count("webhooks received", len(entries))
+	w.judged("webhooks received", len(entries))
 }
 
 // checkLaws has a member's journal judged by the laws of credit, one log time after the other.
 func (w *world) checkLaws() {
 	var judge laws.Judge
 	entries := w.journal(w.members()[0])
-	w.count("entries judged by the laws", len(entries))
+	w.judged("entries judged by the laws", len(entries))
 	for len(entries) > 0 {
 		n := 1
 		for n < len(entries) && entries[n].Time == entries[0].Time {

@@ -71,7 +71,11 @@ func (w *world) playDisaster(c chapter) {
 	var kept uint64
 	if slices.ContainsFunc(fates, fate.intact) {
 		first = d.recoverSurvivor()
-		kept = before[first].GetJournalLength()
+		for h, f := range d.fates { // of all, so that a wrong choice of the survivor shows
+			if f.intact() {
+				kept = max(kept, before[h].GetJournalLength())
+			}
+		}
 	} else {
 		first, kept = d.restoreArchive(old, archived)
 	}
@@ -193,12 +197,12 @@ func (d *disaster) rebuild(first *host) {
 	for _, h := range d.members() {
 		if d.fates[h] == away {
 			old = append(old, h)
-			h.stray.Store(true)
+			h.stray.Store(&whenGivenUp)
 		} else if h != first {
 			d.renew(h)
 		}
 	}
-	first.stray.Store(false)
+	first.stray.Store(nil)
 	d.forked.Store(len(old) > len(d.fates)/2)
 	d.up[first]()
 	d.observer.awaitPayment(serveLimit)
@@ -239,7 +243,7 @@ func (d *disaster) rebuild(first *host) {
 func (d *disaster) endOldHistory(first *host) {
 	time.Sleep(agreeLimit)
 	since := time.Now()
-	time.Sleep(3 * observeEvery)
+	time.Sleep(agreeLimit) // long enough for restarts and elections of the old one
 	payments := d.observer.paidSince(since)
 	for _, p := range payments {
 		if p.epoch != d.epoch.Load() {

@@ -36,7 +36,7 @@ func (w *world) spare() *host {
 func (h *host) dismiss() {
 	h.wanted.Store(false)
 	h.leaving.Store(true)
-	h.stray.Store(true)
+	h.stray.Store(&whenGivenUp)
 }
 
 func (b *blow) add() {
@@ -72,7 +72,9 @@ func (b *blow) wipe() {
 // wipe empties the volume of a host that is down. Only a member with peers starts on it.
 func (h *host) wipe() {
 	h.mount(h.w.newPath())
-	h.stray.Store(!h.w.shape.Peers)
+	if !h.w.shape.Peers {
+		h.stray.Store(&whenWiped)
+	}
 }
 
 func (b *blow) rollBack() {
@@ -84,7 +86,7 @@ func (b *blow) rollBack() {
 // rollBack gives a host that is down the copy from copyVolumes.
 func (h *host) rollBack() {
 	h.mount(h.w.copies[h])
-	h.stray.Store(true)
+	h.stray.Store(&whenRolledBack)
 }
 
 // copyVolumes takes a snapshot of each member's volume, and lets the cluster move on from it.

@@ -32,8 +32,9 @@ type host struct {
 	wanted atomic.Bool
 	// leaving is set from then until the cluster has removed it.
 	leaving atomic.Bool
-	// stray is set if the cluster may refuse its volume: it was wiped, rolled back or given up.
-	stray atomic.Bool
+	// stray is set if the cluster may refuse its volume: it was wiped, rolled back or given up. It
+	// has the refusals that would be right.
+	stray atomic.Pointer[[]datadir.Problem]
 
 	// The faults of the machine. The numbers count the faults that are active.
 	clockError                  atomic.Int64
@@ -67,8 +68,8 @@ type process struct {
 	sockets *sockets
 	disk    *disk
 	stop    context.CancelFunc
-	// harmed is set once its disk has hung or failed, so that it may end by itself.
-	harmed atomic.Bool
+	// hung and failed are set once its disk has done so. It may then end for that reason.
+	hung, failed atomic.Bool
 
 	halting sync.Once
 	// halted is closed when it has lost its sockets. image and failure are set by then.
@@ -215,7 +216,7 @@ func (p *process) diskFault(vfs.Op) vfs.Fault {
 	if p.host.erroring.Load() == 0 {
 		return vfs.None
 	}
-	p.harmed.Store(true)
+	p.failed.Store(true)
 	return vfs.Fail
 }
 
@@ -230,7 +231,7 @@ func (p *process) awaitDisk() {
 	var hung bool
 	for p.host.stuck.Load() > 0 && !isClosed(p.halted) {
 		hung = true
-		p.harmed.Store(true)
+		p.hung.Store(true)
 		time.Sleep(20 * time.Millisecond)
 	}
 	if isClosed(p.halted) {
@@ -275,29 +276,6 @@ func (p *process) run(ctx context.Context, options node.Options) {
 	p.stop()
 	<-returned
 	_ = os.RemoveAll(p.disk.root) // what is left goes with the story's folder
-}
-
-// judgeEnd checks that a member which ended by itself had a reason. It returns its refusal, if any.
-func (p *process) judgeEnd() error {
-	h := p.host
-	if p.failure == nil {
-		h.w.say("%s has ended", h.name)
-		return nil
-	}
-	h.w.say("%s has ended by itself: %v", h.name, p.failure)
-	if refused, is := errors.AsType[*datadir.RefusedError](p.failure); is {
-		h.w.count("refused: "+string(refused.Problem), 1)
-		if !h.stray.Load() && !h.w.forked.Load() {
-			h.w.broken("a member on untouched data is refused", "%s: %v", h.name, refused)
-		}
-		return refused
-	}
-	if p.harmed.Load() {
-		h.w.count("a member ended because of its disk", 1)
-	} else if !h.w.forked.Load() {
-		h.w.broken("a member ended without a fault", "%s: %v", h.name, p.failure)
-	}
-	return nil
 }
 
 func isClosed(c <-chan struct{}) bool {

@@ -181,7 +181,16 @@ func (o *observer) settleLoss(struck time.Time, kept, archived uint64) {
 	o.payments = due
 }
 
+// checkDigests waits until two members, if there are two, have reported a digest for the same index.
 func (o *observer) checkDigests() {
+	o.w.await("there are no digests to compare", repairLimit, func(context.Context) error {
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		if len(o.w.members()) > 1 && o.digests[o.w.epoch.Load()].Compared(2) == 0 {
+			return errors.New("no two members have a checkpoint in common")
+		}
+		return nil
+	})
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, epoch := range slices.Sorted(maps.Keys(o.digests)) {

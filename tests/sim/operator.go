@@ -62,7 +62,7 @@ func (w *world) renew(h *host) {
 		must(offline.Init(volume, member, w.shape.LogStore, w.logger(h.name, nil)))
 	}
 	h.mount(volume)
-	h.stray.Store(false)
+	h.stray.Store(nil)
 }
 
 // repair does what the runbooks say until the cluster is whole.
@@ -117,7 +117,7 @@ func (w *world) tendHost(ctx context.Context, h *host, v view, leader *host) err
 		return errBusy
 	case status == nil:
 		return errors.New("it does not answer")
-	case h.stray.Load():
+	case h.stray.Load() != nil:
 		return errors.New("it runs on a volume that the cluster must refuse")
 	case listed.GetId() != status.GetId() && joins:
 		return fmt.Errorf("it has not joined: %s", status.GetState())

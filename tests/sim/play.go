@@ -103,7 +103,7 @@ func (w *world) checkHistory(load *linearizability.Load, recorder *history.Recor
 	for _, n := range verdict.FromHistory {
 		w.count("an answer from history", n)
 	}
-	w.count("calls checked", len(recorder.Calls()))
+	w.judged("calls checked", len(recorder.Calls()))
 	for _, call := range recorder.Calls() {
 		if call.Outcome == history.Unknown {
 			w.count("an unknown outcome", 1)

@@ -67,7 +67,7 @@ func (w *world) openShop() {
 	folder := must(os.MkdirTemp(w.dir, "archive-"))
 	s := &services{w: w, store: must(store.Open(folder, noEnvironment)), cards: topup.NewSimulated(topup.SimulatedConfig{
 		Seed: w.seed, LostPercent: 10, LatePercent: 10, LateBy: time.Second, AnswerLostPercent: 10, DuplicatePercent: 10,
-		KeyLifetime: time.Hour, Pause: 300 * time.Millisecond,
+		DeclinePercent: 25, KeyLifetime: time.Hour, Pause: 300 * time.Millisecond,
 	})}
 	w.services = s
 	receiver := &http.Server{Handler: s, ReadHeaderTimeout: time.Minute}

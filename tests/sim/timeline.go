@@ -69,6 +69,14 @@ func (t *timeline) count(what string, n int) {
 	t.result.Counts[what] += n
 }
 
+// judged counts what a check has looked at. A check that had nothing to look at has not passed.
+func (t *timeline) judged(what string, n int) {
+	t.count(what, n)
+	if n == 0 {
+		t.broken("a check had nothing to judge", "no %s", what)
+	}
+}
+
 // countFault counts a fault that begins.
 func (t *timeline) countFault(name string) {
 	t.mu.Lock()

@@ -45,7 +45,7 @@ type world struct {
 	// epoch is the recovery epoch that the operator has chosen.
 	epoch atomic.Uint64
 	// forked is set while a majority may run on older volumes, or beside a later epoch. Then any
-	// member may stop, and digests may differ.
+	// member may be left behind, and digests may differ.
 	forked atomic.Bool
 	// wrongClock is set while one clock is wrong. Ballast does not promise to survive two.
 	wrongClock atomic.Bool
