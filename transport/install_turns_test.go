@@ -170,13 +170,18 @@ func TestRatesThatAreRefused(t *testing.T) {
 	}
 }
 
-// TestPacedTransfer: it arrives complete.
+// TestPacedTransfer: it arrives complete, and no faster than the rate allows.
 func TestPacedTransfer(t *testing.T) {
-	snapshot := randomBytes(3 * chunkBytes)
-	a, b := startMember(t, "a", func(c *Config) { c.TransferRate = 16 << 20 }), startMember(t, "b", nil)
+	const rate = 4 * chunkBytes
+	snapshot := randomBytes(rate + 2*chunkBytes) // the first chunk does not wait, and the pace has some slack
+	a, b := startMember(t, "a", func(c *Config) { c.TransferRate = rate }), startMember(t, "b", nil)
 	b.answerAll(t, restoring(t, snapshot))
+	start := time.Now()
 	if err := a.InstallSnapshot(b.id, b.address, installOf(a, 3, len(snapshot)), &raft.InstallSnapshotResponse{},
 		bytes.NewReader(snapshot)); err != nil {
 		t.Error(err)
+	}
+	if took := time.Since(start); took < time.Second {
+		t.Errorf("%d bytes took %v at %d bytes a second", len(snapshot), took, rate)
 	}
 }
