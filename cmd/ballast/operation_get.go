@@ -113,6 +113,9 @@ func newOperationGetCommand(a *cli.App) *cobra.Command {
 	return cmd
 }
 
+// searchesHistory is the cluster version from which an id is looked up in history.
+const searchesHistory = 2
+
 func notKnown(id string, answer *ballastv1.GetOperationResponse) error {
 	issued, carried := client.IssuedAt(id)
 	switch {
@@ -123,6 +126,9 @@ func notKnown(id string, answer *ballastv1.GetOperationResponse) error {
 			"so whether it took effect before then cannot be known any more", id, timetext.Words(answer.GetHistoryBegins()))
 	case answer.GetHorizon() <= 0 || carried && issued >= answer.GetHorizon():
 		return fmt.Errorf("operation %q is not known: it has had no effect so far; to settle it, run it again with the same id", id)
+	case answer.GetClusterVersion() < searchesHistory:
+		return fmt.Errorf("operation %q is not known, but it may have taken effect: ids from before %s may be forgotten. "+
+			"Look for it in the account's statement before you run it again", id, timetext.Words(answer.GetHorizon()))
 	}
 	return fmt.Errorf("operation %q is not known: it has had no effect, or it was refused before %s", id, timetext.Words(answer.GetHorizon()))
 }

@@ -112,7 +112,6 @@ func tryAgain(op *ballastv1.Operation, ownID bool) string {
 // effect. Otherwise it returns text and way.
 func explainTooOld(ctx context.Context, c *client.Client, op *ballastv1.Operation, text, way string) (string, string) {
 	known, err := c.Operation(ctx, op.GetId())
-	const searchesHistory = 2 // the cluster version
 	if err != nil || known.GetClusterVersion() < searchesHistory || known.GetKnown() || mayBeInExpiredHistory(known, op.GetIssuedAt()) {
 		return text, way
 	}
