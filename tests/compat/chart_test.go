@@ -31,15 +31,22 @@ func testChartValues(t *testing.T, r release) {
 
 	fixed := "--set=image.tag=pinned,clusterId=a06b047e-e715-4736-8d0a-66ed92a35889"
 	all := "--values=" + r.file(t, "values.yaml")
-	for name, flags := range map[string][]string{
+	cases := map[string][]string{
 		"defaults":     {fixed},
 		"every value":  {all},
 		"cert-manager": {all, "--set=tls.certManager.enabled=true,tls.certManager.issuerRef.name=ca"},
-	} {
+	}
+	var changedDefaults []string
+	if r == v030 {
+		changedDefaults = []string{releasedDrain}
+	} else {
+		cases["recovery"] = []string{all, "--set=recovery=true"}
+	}
+	for name, flags := range cases {
 		t.Run(name, func(t *testing.T) {
 			want := manifests(t, old, flags)
 			for _, chart := range []string{current, reusing} {
-				got := manifests(t, chart, append([]string{releasedDrain}, flags...))
+				got := manifests(t, chart, slices.Concat(changedDefaults, flags))
 				for name, manifest := range want {
 					for _, lost := range missing(name, manifest, got[name]) {
 						t.Errorf("%s: %s", chart, lost)

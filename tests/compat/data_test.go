@@ -181,7 +181,7 @@ func (b book) checkBoth(accounts string) {
 	b.repeatRedis()
 	want := b.released(accounts)
 	for _, account := range want["accounts"].([]any) {
-		if account := account.(object); account["parent"] != nil {
+		if account := account.(object); account["parent"] != nil && b.release.clusterVersion < 4 {
 			delete(account, "version") // from cluster version 4 on, it adds those of the ancestors
 		}
 	}

@@ -72,6 +72,10 @@ func testOldReadersOfTheFeed(t *testing.T, r release) {
 		credittest.Same(t, "position", credittest.Rows(t, connect, "SELECT schema_version, reread_after, callers_after FROM ballast.position"),
 			[]string{"4  "})
 	}
+	if r == v040 { // its tables are the current ones
+		must(t, sink(old, migrated))
+		return
+	}
 	refusal := map[release]string{v020: "expected 2", v030: "expected 3"}[r] + ", schema ballast has 4"
 	if err := sink(old, migrated); err == nil || !strings.Contains(err.Error(), refusal) {
 		t.Errorf("the old sink on migrated tables: %v", err)

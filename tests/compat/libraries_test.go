@@ -74,8 +74,9 @@ func testTypeScriptPrograms(t *testing.T, r release) {
 	eachLibrary(t, r, library, func(t *testing.T, root string, env []string) {
 		dir := filepath.Join(root, "sdk/typescript")
 		must(t, os.Symlink(modules, filepath.Join(dir, "node_modules")))
-		// The released library refused the id ".". It is a valid one, which newer libraries send.
-		command(t, dir, "sed", "-i", `/client.listHolds(".").toArray()/d`, "test/calls.mjs")
+		if r == v030 { // It refused the id ".". That is a valid one, which newer libraries send.
+			command(t, dir, "sed", "-i", `/client.listHolds(".").toArray()/d`, "test/calls.mjs")
+		}
 		// Members gain routes, for which the released library has no methods.
 		command(t, dir, "sed", "-i",
 			`s/^test("every route that the member serves/test.skip("every route that the member serves/`, "test/calls.mjs")

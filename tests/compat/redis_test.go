@@ -38,7 +38,11 @@ func dialRedis(t *testing.T, address string) *resptest.Conn {
 // TestRedisCommands plays a session with every command of the release, every rule for keys, and
 // every kind of declared script. It plays it with the releases too, which proves its answers.
 func TestRedisCommands(t *testing.T) {
-	for name, p := range map[string]programs{v020.commit: v020.programs(t), v030.commit: v030.programs(t), "this tree": newPrograms(t)} {
+	all := map[string]programs{"this tree": newPrograms(t)}
+	for _, r := range releases[1:] { // 0.1.0 has no such door
+		all[r.commit] = r.programs(t)
+	}
+	for name, p := range all {
 		t.Run(name, func(t *testing.T) {
 			m := testcluster.Start(t, testcluster.Options{Members: 1, Program: p.ballastd(), Redis: true, Config: map[string]string{
 				"redis_keys": "balance:{account}, user:{account} quota, wallet:{account} as decimals", "redis_ledger": "usd",
