@@ -15,6 +15,8 @@ from ._wire import Fields
 
 # httpx gets slow if many requests wait in its pool, so they wait here.
 MAX_REQUESTS = 32
+# A member is left once cancelled requests have waited so many seconds in all, with no answer between them.
+MAX_SILENCE = 1.0
 OUR_STATUSES = (400, 401, 403, 404, 405, 409, 410, 413, 422, 429, 500, 501, 503, 504)
 
 
@@ -93,6 +95,7 @@ class Members:
 
     def __init__(self, urls: Sequence[str], token: str | None, ca: str | None) -> None:
         self._urls = deque(urls)
+        self._silence = 0.0
         self._slots = asyncio.Semaphore(MAX_REQUESTS)
         headers = {"Content-Type": "application/json", "User-Agent": "ballast-python"}
         if token:
@@ -112,6 +115,14 @@ class Members:
         """Moves on to the next member, unless another call has done so."""
         if member == self.current:
             self._urls.rotate(-1)
+            self._silence = 0.0
+
+    def _note_silence(self, member: str, seconds: float) -> None:
+        """Counts a wait that its caller gave up. With a short deadline, no try ever reaches its own timeout."""
+        if member == self.current:
+            self._silence += seconds
+            if self._silence >= MAX_SILENCE:
+                self.leave(member)
 
     async def send(self, request: Request) -> Reply:
         headers = {}
@@ -123,14 +134,19 @@ class Members:
             member, timeout = self.current, min(request.try_timeout, request.deadline - time.monotonic())
             if timeout <= 0 or self.http.is_closed:
                 return not_sent("The request was not sent.")
+            begun = time.monotonic()
             try:
                 # httpx limits each read, so an answer that trickles would never time out.
                 with anyio.fail_after(request.deadline - time.monotonic() + 1):
                     response = await self.http.request(
                         request.method, member + request.path, content=request.body, headers=headers, timeout=timeout
                     )
+            except asyncio.CancelledError:
+                self._note_silence(member, time.monotonic() - begun)
+                raise
             except Exception as error:  # httpx lets some errors of TLS and of anyio through
                 return reply_of_error(error, member)
+        self._silence = 0.0
         reply = reply_of_response(response, member)
         if request.id and reply.status == 200 and not reply.body.keys() & {"operation", "replayed"}:
             return no_answer(f"{member} sent an answer that does not name the change.", member)
