@@ -118,7 +118,7 @@ class Method:
         required = [p["name"] for p in parameters if p.get("required") and p["in"] != "header"]
         required += body.get("required", [])
 
-        self.route = [json.dumps(verb.upper()), json.dumps(path)]
+        self.route = [json.dumps(self.name), json.dumps(verb.upper()), json.dumps(path)]
         self.read_answer(operation["responses"]["200"]["content"], fields)
         self.positional = {
             field: qualified(requests.hint(fields.pop(field), pascal(field)), requests, "params") for field in required
@@ -209,7 +209,7 @@ def files() -> dict[str, str]:
     for name, schema in SCHEMAS.items():
         if not name.startswith("Batch"):
             answers.hint(schema, name)
-    names = ["hold", "meter", *(m.name for m in methods)]
+    names = ["hold", "meter", "charge", "charge_stats", *(m.name for m in methods)]
     imports = {
         "collections.abc": "AsyncIterator Iterator Sequence",
         "datetime": "datetime timedelta",

@@ -2,13 +2,30 @@
 
 import asyncio
 import json
+import os
 import sys
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from typing import Any
 
 import ballast
 
-client = ballast.AsyncBallast(timeout=float(sys.argv[1]))
+traced: list[ballast.CallInfo] = []
+uncharged: list[ballast.Charge] = []
+jobs: dict[str, Any] = {}
+
+
+def trace(call: ballast.CallInfo) -> nullcontext[None]:
+    traced.append(call)
+    return nullcontext()
+
+
+client = ballast.AsyncBallast(
+    timeout=float(sys.argv[1]),
+    bill_later=os.environ.get("DRIVER_BILL_LATER"),
+    max_pending=int(os.environ.get("DRIVER_MAX_PENDING", 10_000)),
+    on_uncharged=uncharged.append,
+    around_call=trace,
+)
 OUTCOMES = {ballast.RefusedError: "refused", ballast.NotDoneError: "not_done", ballast.UnknownOutcomeError: "unknown"}
 
 
@@ -16,8 +33,32 @@ class WorkError(Exception):
     pass
 
 
-async def make(call: str, account: str, **given: Any) -> dict[str, Any]:
+def told(charge: ballast.Charge) -> dict[str, Any]:
+    return {"pending": charge.pending, "uncharged": f"{charge.uncharged:.2f}"}
+
+
+async def make(call: str, account: str, job: str = "", **given: Any) -> dict[str, Any]:
     match call:
+        case "meter":
+            jobs[job] = await client.meter(account, given.pop("amount"), **given)
+        case "add":
+            await jobs[job].add(given.pop("amount"), **given)
+        case "close":
+            await jobs[job].close()
+        case "begin":
+            jobs[job] = await client.hold(account, **given).__aenter__()
+        case "finish":
+            charge = await jobs[job].charge(given["amount"])
+            await jobs.pop(job).__aexit__()
+            return told(charge)
+        case "charge":
+            return told(await client.charge(account, given.pop("amount"), **given))
+        case "stats":
+            return {
+                "queued": client.charge_stats().pending,
+                "uncharged": f"{sum(charge.uncharged for charge in uncharged if charge.account == account):.2f}",
+                "traced": sum(seen.account == account for seen in traced),
+            }
         case "debit" | "credit":
             applied = await getattr(client, call)(account, **given)
             return {"id": applied.operation, "available": applied.available}
@@ -29,7 +70,6 @@ async def make(call: str, account: str, **given: Any) -> dict[str, Any]:
                     if "capture" not in given:
                         raise WorkError
                     return {"id": (await hold.capture(given["capture"], reference=given["reference"])).operation}
-            return {}
         case "balance":
             return {"available": (await client.get_account(account)).available}
         case "statement":
@@ -40,7 +80,9 @@ async def make(call: str, account: str, **given: Any) -> dict[str, Any]:
                 sequences.append(entry.sequence)
                 if entry.reference == given["until"]:
                     return {"sequences": sequences}
-    raise ValueError(call)
+        case _:
+            raise ValueError(call)
+    return {}
 
 
 async def answer(n: int, **given: Any) -> None:

@@ -158,7 +158,7 @@ def test_a_step_that_expires_before_its_answer_comes_is_held_again(proxy: Proxy,
         request.forward()
         client.advance_clock(by="2m")
 
-    proxy.script = [answer_too_late]
+    proxy.script = [lambda budget: budget.forward(), answer_too_late]
     with Ballast(proxy.url).meter(alice, "1.00") as meter:
         meter.add("0.40")
     assert books(client, alice) == ("9.60", "0.00")

@@ -7,10 +7,9 @@ from collections.abc import AsyncIterator, Iterator, Sequence
 from contextlib import suppress
 from typing import Any
 
-from . import _background
 from ._loop import change, run
 from ._pages import AsyncPages, Pages
-from ._session import Session, Settings, checked_id
+from ._session import AroundCall, Session, Settings, checked_id
 from ._wire import Fields, Route
 
 DEV_CLUSTER = "http://127.0.0.1:7431,http://127.0.0.1:7432,http://127.0.0.1:7433"
@@ -33,14 +32,8 @@ class Client:
         token: str | None = None,
         ca: str | os.PathLike[str] | None = None,
         timeout: float = 30,
+        around_call: AroundCall | None = None,
     ) -> None:
-        """Makes a client. It connects at its first call.
-
-        url: the members' HTTP addresses, as a list or with commas. Default: BALLAST_URL, or those of `ballast dev`.
-        token: for a cluster with TLS. Default: BALLAST_TOKEN.
-        ca: the file with the CA certificate that signed the members' certificates. Default: BALLAST_CA.
-        timeout: for how many seconds a call retries.
-        """
         url = os.environ.get("BALLAST_URL", DEV_CLUSTER) if url is None else url
         urls = [one.strip().rstrip("/") for one in (url.split(",") if isinstance(url, str) else url)]
         if not urls or not all(one.startswith(("http://", "https://")) for one in urls):
@@ -53,7 +46,7 @@ class Client:
         ca = os.environ.get("BALLAST_CA", "") if ca is None else ca
         if ca and not os.path.isfile(ca):
             raise FileNotFoundError(f"The CA certificate {ca} does not exist.")
-        self._settings = Settings(urls, token, os.fspath(ca) or None, timeout)
+        self._settings = Settings(urls, token, os.fspath(ca) or None, timeout, around_call)
         self._sessions: dict[asyncio.AbstractEventLoop, Session] = {}
         weakref.finalize(self, _close_later, self._sessions).atexit = False  # type: ignore[misc]
 
@@ -68,7 +61,6 @@ class Client:
         return self._sessions[loop]
 
     async def _close(self) -> None:
-        await _background.finish(self._answer)
         if session := self._sessions.pop(asyncio.get_running_loop(), None):
             await session.close()
 

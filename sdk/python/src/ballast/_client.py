@@ -3,41 +3,125 @@
 from __future__ import annotations
 
 import functools
+import inspect
 import os
+from collections.abc import Callable, Sequence
+from decimal import Decimal
 from typing import TYPE_CHECKING
 
+from . import _background
+from ._caller import Client
+from ._charge import Bill, Charge, ChargeOptions
 from ._hold import AsyncHold, Hold
-from ._loop import run
+from ._loop import run, run_or_send
 from ._meter import AsyncMeter, Meter, MeterOptions
 from ._methods import AsyncMethods, Methods
 from ._open_hold import OpenHold
-from ._session import Session
-from ._wire import Amount
+from ._outage import BillLater
+from ._queue import ChargeStats, Queue, QueueSettings
+from ._session import AroundCall, Session, checked_id
+from ._wire import Amount, as_sent, read_amount, to_text
 from .params import CreateHoldOptions
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
 
 
-class Ballast(Methods):
+class _Charging(Client):
+    """A client with its queue of charges."""
+
+    def __init__(
+        self,
+        url: str | Sequence[str] | None = None,
+        *,
+        token: str | None = None,
+        ca: str | os.PathLike[str] | None = None,
+        timeout: float = 30,
+        around_call: AroundCall | None = None,
+        charges_dir: str | os.PathLike[str] | None = None,
+        max_pending: int = 10_000,
+        on_uncharged: Callable[[Charge], object] | None = None,
+        bill_later: BillLater | None = None,
+    ) -> None:
+        """Makes a client. It connects at its first call.
+
+        url: the members' HTTP addresses, as a list or with commas. Default: BALLAST_URL, or those of `ballast dev`.
+        token: for a cluster with TLS. Default: BALLAST_TOKEN.
+        ca: the file with the CA certificate that signed the members' certificates. Default: BALLAST_CA.
+        timeout: for how many seconds a call retries.
+        around_call: returns a context manager, such as a span, in which a call runs with all its retries.
+        charges_dir: where pending charges outlive the process. Workers can share it. Default: BALLAST_CHARGES_DIR.
+        max_pending: with so many pending charges, new work is refused.
+        on_uncharged: is called for delivered work that will not be booked. It must not block.
+        bill_later: how much each account gets during an outage, or a function of the account. Default: nothing.
+        """
+        super().__init__(url, token=token, ca=ca, timeout=timeout, around_call=around_call)
+        if max_pending < 1:
+            raise ValueError(f"max_pending must be at least 1, but is {max_pending}.")
+        if inspect.iscoroutinefunction(on_uncharged) or inspect.iscoroutinefunction(bill_later):
+            raise TypeError("on_uncharged and bill_later are not awaited. Pass an ordinary function.")
+        directory = os.environ.get("BALLAST_CHARGES_DIR") if charges_dir is None else charges_dir
+        self._queue_settings = QueueSettings(directory, max_pending, on_uncharged, bill_later)
+        self._queues: dict[int, Queue] = {}
+        if directory or bill_later is not None:
+            self._queue()  # it checks both, and sends what earlier workers have left
+
+    def charge_stats(self) -> ChargeStats:
+        """Returns how many charges are pending or were given up. It makes no call."""
+        return self._queue().stats()
+
+    def _queue(self) -> Queue:
+        """Returns the queue of this process. A forked child leaves its parent's charges alone."""
+        process = os.getpid()
+        return self._queues.get(process) or self._queues.setdefault(process, Queue(self._answer, self._queue_settings))
+
+    async def _charge(self, bill: Bill) -> Charge:
+        if not Decimal(bill.amount):
+            return bill.outcome()
+        self._queue().admit()
+        return await self._queue().charge(bill)
+
+    async def _close(self) -> None:
+        await _background.finish(self._answer)
+        if queue := self._queues.get(os.getpid()):
+            await queue.close()
+        await super()._close()
+
+
+def _bill(account: str, cost: Amount, options: ChargeOptions) -> Bill:
+    if unknown := options.keys() - ChargeOptions.__annotations__.keys():
+        raise TypeError(f"A charge has no option {min(unknown)}. It has: id, reference, code.")
+    details = as_sent({name: value for name, value in options.items() if name != "id"})
+    return Bill(checked_id(options.get("id")), to_text(account), to_text(read_amount(cost)), "none", details, {})
+
+
+class Ballast(_Charging, Methods):
     """A client whose calls block. Make one and share it: it is safe in threads and after a fork."""
 
     def hold(self, account: str, amount: Amount, **options: Unpack[CreateHoldOptions]) -> Hold:
-        """Holds the amount while a `with` block runs. Unless the block captures it, it is released at the end.
+        """Holds the amount while a `with` block runs. Unless the block charges it, it is released at the end.
 
         The hold is extended as long as the block runs. If this process dies, it expires after `timeout` (1m).
         """
-        return Hold(OpenHold(self._answer, {"account": account, "amount": amount, **options}))
+        return Hold(OpenHold(self._queue(), {"account": account, "amount": amount, **options}))
 
     def meter(self, account: str, step: Amount, **options: Unpack[MeterOptions]) -> Meter:
         """Starts to charge for a stream or a job. It holds `step` at once, and again whenever that is used up.
 
         If less is available, it holds that. If nothing is, it raises a RefusedError.
         """
-        return Meter(AsyncMeter(self._answer, account, step, options))
+        return Meter(AsyncMeter(self._queue(), account, step, options))
+
+    def charge(self, account: str, cost: Amount, **options: Unpack[ChargeOptions]) -> Charge:
+        """Charges for work that was delivered without a hold. See AsyncHold.charge.
+
+        If `max_pending` charges are pending, it raises an UnavailableError, and the charge is not kept.
+        """
+        bill = _bill(account, cost, options)
+        return run_or_send(self._charge(bill), bill.id) or bill.outcome(pending=True)
 
     def close(self) -> None:
-        """Charges open meters, waits for the ends of holds, and closes the connections.
+        """Charges open meters, waits for the ends of holds, retries pending charges, and closes the connections.
 
         Other calls that still run fail, and a later call connects again.
         """
@@ -50,19 +134,23 @@ class Ballast(Methods):
         self.close()
 
 
-class AsyncBallast(AsyncMethods):
+class AsyncBallast(_Charging, AsyncMethods):
     """A client for asyncio. Make one and share it, so that concurrent changes share requests."""
 
     def hold(self, account: str, amount: Amount, **options: Unpack[CreateHoldOptions]) -> AsyncHold:
         """Holds the amount while an `async with` block runs. See Ballast.hold."""
-        return AsyncHold(OpenHold(self._answer, {"account": account, "amount": amount, **options}))
+        return AsyncHold(OpenHold(self._queue(), {"account": account, "amount": amount, **options}))
 
     async def meter(self, account: str, step: Amount, **options: Unpack[MeterOptions]) -> AsyncMeter:
         """Starts to charge for a stream or a job. See Ballast.meter."""
-        return await AsyncMeter(self._answer, account, step, options)._hold()
+        return await AsyncMeter(self._queue(), account, step, options)._hold()
+
+    async def charge(self, account: str, cost: Amount, **options: Unpack[ChargeOptions]) -> Charge:
+        """Charges for work that was delivered without a hold. See Ballast.charge."""
+        return await self._charge(_bill(account, cost, options))
 
     async def close(self) -> None:
-        """Charges open meters, waits for the ends of holds, and closes the connections.
+        """Charges open meters, waits for the ends of holds, retries pending charges, and closes the connections.
 
         Other calls that still run fail, and a later call connects again.
         """
@@ -82,12 +170,18 @@ class _Default(Ballast):
         pass
 
     def _session(self) -> Session:
-        return _client_for(*map(os.environ.get, ("BALLAST_URL", "BALLAST_TOKEN", "BALLAST_CA")))._session()
+        return self._client()._session()
+
+    def _queue(self) -> Queue:
+        return self._client()._queue()
+
+    def _client(self) -> Ballast:
+        return _client_for(*map(os.environ.get, ("BALLAST_URL", "BALLAST_TOKEN", "BALLAST_CA", "BALLAST_CHARGES_DIR")))
 
 
 @functools.lru_cache(maxsize=1)
-def _client_for(url: str | None, token: str | None, ca: str | None) -> Ballast:
-    return Ballast(url, token=token, ca=ca)
+def _client_for(url: str | None, token: str | None, ca: str | None, charges_dir: str | None) -> Ballast:
+    return Ballast(url, token=token, ca=ca, charges_dir=charges_dir)
 
 
 default = _Default()

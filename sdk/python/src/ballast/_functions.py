@@ -11,6 +11,8 @@ __all__ = [
     "advance_clock",
     "bounded_change",
     "capture_hold",
+    "charge",
+    "charge_stats",
     "chargeback",
     "close_account",
     "create_account",
@@ -74,6 +76,8 @@ __all__ = [
 
 hold = default.hold
 meter = default.meter
+charge = default.charge
+charge_stats = default.charge_stats
 create_ledger = default.create_ledger
 list_ledgers = default.list_ledgers
 list_codes = default.list_codes

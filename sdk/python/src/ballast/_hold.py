@@ -7,18 +7,21 @@ import os
 import sys
 from collections.abc import Callable, Coroutine
 from types import EllipsisType
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from . import _loop
 from ._background import result_of
+from ._charge import Charge
 from ._open_hold import OpenHold
 from ._session import checked_id
-from ._wire import Amount, Fields
+from ._wire import Amount, Fields, read_amount
 from .params import CaptureHoldOptions
 from .types import AppliedAmount
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
+
+T = TypeVar("T")
 
 
 class _Block:
@@ -34,7 +37,7 @@ class _Block:
         # A block can end without its exit: a task is dropped, or Ctrl-C interrupts the exit itself.
         self._hold.is_abandoned = True
 
-    async def _end(self, start: Callable[[], asyncio.Task[AppliedAmount]]) -> AppliedAmount:
+    async def _end(self, start: Callable[[], asyncio.Task[T]]) -> T:
         return await result_of(start(), f"The end of the hold {self.id}")
 
 
@@ -47,6 +50,15 @@ class AsyncHold(_Block):
 
     async def __aexit__(self, *_: object) -> None:
         await self._hold.leave()
+
+    def charge(self, cost: Amount) -> Coroutine[Any, Any, Charge]:
+        """Charges for work that is delivered, even above the hold, and releases the rest. A cost of zero is free.
+
+        It does not raise for an outage or a refusal. A charge without an answer is kept and sent again. What the debt
+        limit does not cover is logged, and passed to `on_uncharged`. The result says which happened.
+        """
+        amount = read_amount(cost)
+        return self._end_now(lambda: self._hold.charge(amount))
 
     def capture(
         self, amount: Amount | EllipsisType = ..., /, **options: Unpack[CaptureHoldOptions]
@@ -62,7 +74,7 @@ class AsyncHold(_Block):
         """Releases the money. The end of the block does that too, unless the hold was captured."""
         return self._end_now(self._hold.void)
 
-    def _end_now(self, start: Callable[[], asyncio.Task[AppliedAmount]]) -> Coroutine[Any, Any, AppliedAmount]:
+    def _end_now(self, start: Callable[[], asyncio.Task[T]]) -> Coroutine[Any, Any, T]:
         """Starts before the result is awaited, because a task can be cancelled before it has begun."""
         try:
             asyncio.get_running_loop()
@@ -89,6 +101,12 @@ class Hold(_Block):
             _loop.send(self._hold.leave(), f"The end of the hold {self.id}")
         else:
             _loop.run(self._hold.leave(), self.id, changes=True)
+
+    def charge(self, cost: Amount) -> Charge:
+        """Charges for work that is delivered, even above the hold, and releases the rest. See AsyncHold.charge."""
+        amount = read_amount(cost)
+        charge = _loop.run_or_send(self._end(lambda: self._hold.charge(amount)), self.id)
+        return charge or self._hold.bill(amount).outcome(pending=True)
 
     def capture(self, amount: Amount | EllipsisType = ..., /, **options: Unpack[CaptureHoldOptions]) -> AppliedAmount:
         """Debits the amount, or all that is held, and releases the rest. See AsyncHold.capture."""

@@ -113,7 +113,7 @@ def in_finalizer() -> bool:
     return _caller.start is _collector.start or _own_thread() is not None
 
 
-def _submit(coroutine: Coroutine[Any, Any, T], beside: _LoopThread | None = None) -> "Future[T]":
+def submit(coroutine: Coroutine[Any, Any, T], beside: _LoopThread | None = None) -> "Future[T]":
     try:
         if sys.is_finalizing():  # the background thread has stopped
             raise RuntimeError("Python is shutting down, so the call was not sent.")
@@ -145,7 +145,7 @@ def run(coroutine: Coroutine[Any, Any, T], id: str | None = None, changes: bool 
     if _caller.sent and not in_finalizer():
         earlier, _caller.sent = _caller.sent, None
         wait([earlier], HEAD_START)
-    future = _submit(coroutine, _own_thread())
+    future = submit(coroutine, _own_thread())
     try:
         return _result(future, id, changes)
     finally:
@@ -161,7 +161,7 @@ def send(coroutine: Coroutine[Any, Any, T], what: str) -> "Future[T]":
         task.add_done_callback(lambda _: _background.log_failure(what, task.exception()))
         return await task
 
-    future = _caller.sent = _submit(keep_running())
+    future = _caller.sent = submit(keep_running())
     return future
 
 
@@ -170,6 +170,14 @@ def change(coroutine: Coroutine[Any, Any, R], answer: type[R], id: str, keeps: b
     if in_finalizer():
         return answer(_LateFields(send(coroutine, f"The change {id}"), id))
     return run(coroutine, id, changes=True, keeps=keeps)
+
+
+def run_or_send(coroutine: Coroutine[Any, Any, T], id: str | None = None) -> T | None:
+    """Makes a charge, even if the caller is interrupted. In a finalizer it returns None at once."""
+    if in_finalizer():
+        send(coroutine, "A charge")
+        return None
+    return run(coroutine, id, changes=True, keeps=True)
 
 
 class _LateFields(Mapping[str, Any]):
@@ -197,6 +205,7 @@ def _finish() -> None:
     if (os.getpid(), None) in _threads:
         with suppress(UnavailableError):
             run(_background.finish())
+            run(_background.finish())  # the charges that failed just now
 
 
 def _finish_with_worker(_: object = None) -> None:

@@ -4,22 +4,22 @@ from __future__ import annotations
 
 import asyncio
 import os
-import re
 import sys
 from contextlib import suppress
-from decimal import Context, Decimal
+from decimal import Decimal
 from typing import TypedDict
 
 from . import _background, _loop
-from ._background import log
+from ._charge import Bill, Charge
 from ._errors import BallastError, RefusedError
-from ._methods import DEBIT
-from ._open_hold import Call, OpenHold, checked_timeout
+from ._methods import GET_BUDGET
+from ._open_hold import OpenHold, checked_timeout
+from ._outage import is_outage
+from ._queue import Queue
 from ._refusals import HoldExpiredError
 from ._session import new_id
-from ._wire import Amount, Duration, Fields, to_text
+from ._wire import EXACT, Amount, Duration, Fields, as_sent, read_amount, to_text
 
-_EXACT = Context(prec=80)  # the caller's context may round
 _ZERO = Decimal(0)
 
 
@@ -34,30 +34,25 @@ class MeterOptions(TypedDict, total=False):
     """After this time without a cost, the meter charges and releases its hold. Default: "1m"."""
 
 
-def _decimal(amount: Amount) -> Decimal:
-    if not re.fullmatch(r"\d{1,30}(\.\d{1,40})?", text := to_text(amount), re.ASCII):
-        raise ValueError(f'Expected an amount of 0 or more, such as "0.05", but got {amount!r}.')
-    return Decimal(text)
+def _step_id() -> str:
+    """By the prefix, an account's activity knows that equal steps are no duplicates."""
+    return f"meter-{new_id()}"
 
 
 class _Step:
     """One hold of a meter. It does not refer to the meter, and charges even if that is dropped."""
 
-    def __init__(self, call: Call, hold: OpenHold, held: Decimal, details: Fields, account: str, idle: float) -> None:
-        self._call, self._hold, self._details, self._account, self._idle = call, hold, details, account, idle
-        self.held, self._used = held, _ZERO
-        self._debit_id: str | None = None
-        self.is_settled = False
-        """Another try would change nothing."""
+    def __init__(self, queue: Queue, hold: OpenHold, idle: float) -> None:
+        self._hold, self._idle, self._used = hold, idle, _ZERO
         self.loop = asyncio.get_running_loop()
         self._ended = asyncio.Event()
         self._timer = self.loop.call_later(idle, self.end)
-        self._charging = _background.start(call, self._charge_at_end(), on_cancel=self.end)
+        self._charging = _background.start(queue.call, self._charge_at_end(), on_cancel=self.end)
 
-    def count(self, cost: Decimal) -> bool:
-        """Counts the cost if the hold has room for it."""
-        used = _EXACT.add(self._used, cost)
-        if self._ended.is_set() or used > self.held:
+    def count(self, cost: Decimal, overrun: bool = False) -> bool:
+        """Counts the cost if the step is open, and has room for it or may be overrun."""
+        used = EXACT.add(self._used, cost)
+        if self._ended.is_set() or (used > self._hold.amount and not overrun):
             return False
         self._used = used
         self._timer.cancel()
@@ -68,39 +63,17 @@ class _Step:
         self._timer.cancel()
         self._ended.set()
 
-    def charge(self) -> asyncio.Task[BallastError | None]:
-        """Ends the step, and returns the task that charges it. If an earlier one has failed, it tries again."""
+    def charge(self) -> asyncio.Task[Charge]:
+        """Ends the step, and returns the task that charges it. If an earlier one got no answer, it tries again."""
         self.end()
-        if self._charging.done() and not self.is_settled:
-            self._charging = _background.start(self._call, self._charge_at_end())
+        if self._charging.done() and self._charging.result().pending:
+            self._charging = self._hold.charge(self._used)
         return self._charging
 
-    async def _charge_at_end(self) -> BallastError | None:
+    async def _charge_at_end(self) -> Charge:
         await self._ended.wait()
-        try:
-            if self._used:
-                await self._capture()
-        except BallastError as error:
-            about = self._used, self._account, self._hold.id
-            log.warning("A meter could not charge %s to %s for the hold %s: %s", *about, error)
-            if isinstance(error, RefusedError):
-                await self._hold.leave()
-                self.is_settled = True
-            return error
-        finally:
-            self._hold.stop_extending()
-        await self._hold.leave()
-        self.is_settled = True
-        return None
-
-    async def _capture(self) -> None:
-        fields = self._details | {"amount": self._used}
-        if self._debit_id is None:
-            with suppress(HoldExpiredError):
-                await self._hold.capture(fields)
-                return
-            self._debit_id = new_id()
-        await self._call(DEBIT, fields | {"account": self._account, "overrun": True, "id": self._debit_id})
+        self._hold.stop_extending()
+        return await self._hold.charge(self._used)
 
 
 class AsyncMeter:
@@ -109,38 +82,47 @@ class AsyncMeter:
     total: Decimal = _ZERO
     """The sum of the costs that were added."""
     _step: _Step | None = None
+    _unit: Decimal | None = None
+    """An amount with the ledger's decimal places, once the cluster has answered."""
+    _may_have_caps = True
 
-    def __init__(self, call: Call, account: str, step: Amount, options: MeterOptions) -> None:
+    def __init__(self, queue: Queue, account: str, step: Amount, options: MeterOptions) -> None:
         if unknown := options.keys() - MeterOptions.__annotations__.keys():
             raise TypeError(f"A meter has no option {min(unknown)}. It has: reference, code, timeout.")
-        self._call, self._account, self._step_amount = call, account, _decimal(step)
+        self._queue, self._account, self._step_amount = queue, account, read_amount(step)
         self._details: Fields = dict(options)
         self._timeout = self._details.pop("timeout", None)
         self._idle = checked_timeout(self._timeout)
         self._adding = asyncio.Lock()
         self._is_closed = False
 
-    async def add(self, cost: Amount) -> None:
+    async def add(self, cost: Amount, *, overrun: bool = False) -> None:
         """Counts a cost. Call it before you deliver what it pays for: if it raises, the cost is not charged.
 
         It raises a RefusedError, such as InsufficientFundsError, when the money has run out.
+
+        With `overrun`, the cost is for work that is already delivered, such as the usage in a model's last chunk. It
+        is always counted, and booked down to the debt limit. A RefusedError then says that a part stays uncharged.
         """
-        amount = _decimal(cost)
+        amount = read_amount(cost)
+        if self._unit is not None and EXACT.quantize(amount, self._unit) != amount:
+            raise ValueError(f"The cost {cost} has more decimal places than the ledger. Round it first.")
+        if overrun:
+            return await self._add_delivered(amount)
         async with self._adding:
             self._check_open()
-            if _EXACT.quantize(amount, self._unit) != amount:
-                raise ValueError(f"The cost {cost} has more decimal places than the ledger. Round it first.")
             while amount and not (self._step and self._step.count(amount)):
                 await self._charge()
                 await self._hold(at_least=amount)
-            self.total = _EXACT.add(self.total, amount)
+            self.total = EXACT.add(self.total, amount)
 
     async def close(self) -> None:
-        """Charges what was added, and releases the rest. If it fails without a refusal, you can call it again."""
+        """Charges what was added, and releases the rest. During an outage the client keeps the charge."""
         self._is_closed = True
-        if self._step:
-            await _background.outlast(charging := self._step.charge())
-            self._note(charging.result())
+        if step := self._step:
+            await _background.outlast(charging := step.charge())
+            if (error := self._note(step, charging.result()).error) and not is_outage(error):
+                raise error
 
     async def __aenter__(self) -> AsyncMeter:
         return self
@@ -161,24 +143,58 @@ class AsyncMeter:
         if self._is_closed:
             raise RuntimeError("The meter is closed. Make a new one.")
 
-    async def _charge(self) -> None:
-        if self._step:
-            self._note(await _background.result_of(self._step.charge(), "A meter's charge"))
+    async def _add_delivered(self, amount: Decimal) -> None:
+        """Counts the cost before it waits for anything, because the caller may be cancelled there."""
+        self.total, step = EXACT.add(self.total, amount), self._step
+        if not amount or (step and step.count(amount)):
+            return
+        if step and step.count(amount, overrun=True):
+            charge = await self._end(step)
+        else:
+            bill = Bill(_step_id(), self._account, to_text(amount), "none", as_sent(self._details), {})
+            charge = await self._queue.charge(bill)
+        if charge.error and not charge.pending:
+            raise charge.error
 
-    def _note(self, failure: BallastError | None) -> None:
-        if self._step and self._step.is_settled:
+    async def _charge(self) -> None:
+        """Ends the open step, and raises unless the work may go on."""
+        error = (await self._end(self._step)).error if self._step else None
+        if error and not (is_outage(error) and self._queue.outage.bills_later):
+            raise error
+
+    async def _end(self, step: _Step) -> Charge:
+        return self._note(step, await _background.result_of(step.charge(), "A meter's charge"))
+
+    def _note(self, step: _Step, charge: Charge) -> Charge:
+        """Forgets the step, unless its charge was turned away, as with a wrong token. The next call repeats that."""
+        if self._step is step and (not charge.pending or is_outage(charge.error)):
             self._step = None
-        if failure:
-            raise failure
+        return charge
+
+    async def _room_below_caps(self) -> Decimal | None:
+        """Asks before a hold, because a hold that a cap refuses would tell its owner that work was refused."""
+        try:
+            budget = await self._queue.call(GET_BUDGET, {"account": self._account, "code": self._details.get("code")})
+        except BallastError as error:
+            if is_outage(error):
+                raise
+            self._may_have_caps = False
+            return None  # if something is wrong, the hold will say so
+        self._may_have_caps = any(level.caps or level.calendar_caps or level.code_caps for level in budget.levels)
+        return Decimal(budget.spendable)
 
     async def _hold(self, at_least: Decimal = _ZERO) -> AsyncMeter:
         """Holds the next step, or what is left of the money if that is enough."""
+        self._queue.admit()
         amount, has_expired = max(self._step_amount, at_least), False
+        room = await self._queue.outage.ask(self._room_below_caps, lambda: True) if self._may_have_caps else None
+        if room and at_least <= room < amount:
+            amount = room
         while True:
-            fields = self._details | {"account": self._account, "amount": amount, "timeout": self._timeout}
-            hold = OpenHold(self._call, fields, of_block=False)  # a step ends by itself when it is idle
+            fields = {"id": _step_id(), "account": self._account, "amount": amount, "timeout": self._timeout}
+            hold = OpenHold(self._queue, self._details | fields, at_least)
             try:
-                held = (await hold.open()).amount
+                await hold.open()
                 break
             except HoldExpiredError:  # its answer took longer than its timeout, which says nothing about the money
                 if has_expired:
@@ -188,8 +204,9 @@ class AsyncMeter:
                 if not (refusal.available and at_least <= refusal.available < amount):
                     raise
                 amount = refusal.available
-        self._unit = held  # it has the ledger's decimal places
-        self._step = _Step(self._call, hold, held, self._details, self._account, self._idle)
+        if hold.state == "made":
+            self._unit = hold.amount
+        self._step = _Step(self._queue, hold, self._idle)
         if self._is_closed:  # by another task, meanwhile
             await self._charge()
             self._check_open()
@@ -207,17 +224,17 @@ class Meter:
         """The sum of the costs that were added."""
         return self._meter.total
 
-    def add(self, cost: Amount) -> None:
+    def add(self, cost: Amount, *, overrun: bool = False) -> None:
         """Counts a cost. Call it before you deliver what it pays for. See AsyncMeter.add."""
         if os.getpid() != self._process:
             raise RuntimeError("The meter belongs to the process before the fork. Make a new one.")
-        if _loop.in_finalizer():
-            _loop.send(self._meter.add(cost), f"A meter's cost of {cost}")
+        if overrun or _loop.in_finalizer():
+            _loop.run_or_send(self._meter.add(cost, overrun=overrun))
         else:
             _loop.run(self._meter.add(cost))
 
     def close(self) -> None:
-        """Charges what was added, and releases the rest. If it fails without a refusal, you can call it again."""
+        """Charges what was added, and releases the rest. During an outage the client keeps the charge."""
         self.__exit__()
 
     def __enter__(self) -> Meter:

@@ -4,19 +4,19 @@ import asyncio
 import gc
 import re
 import time
-from collections.abc import Awaitable, Callable
-from typing import Any
+from dataclasses import replace
+from decimal import Decimal
 
 from . import _background
 from ._background import log
+from ._charge import Bill, Charge, HoldState, derived_id
 from ._errors import BallastError, RefusedError, UnknownOutcomeError, unknown_outcome
 from ._methods import CAPTURE_HOLD, CREATE_HOLD, EXTEND_HOLD, VOID_HOLD
+from ._outage import is_outage
+from ._queue import Kept, Queue
 from ._session import checked_id
-from ._wire import Duration, Fields, Route, read_duration, to_text
+from ._wire import Duration, Fields, Route, as_sent, read_amount, read_duration, to_text
 from .types import AppliedAmount
-
-Call = Callable[[Route, Fields], Awaitable[Any]]
-"""A client's way to make calls. It also stands for the client as the owner of background tasks."""
 
 FINALIZER_SECONDS = 1.0
 """The time that the collector gets for the finalizers that it has found."""
@@ -27,6 +27,11 @@ def checked_timeout(timeout: Duration | None) -> float:
     if seconds <= 0:
         raise ValueError(f"The hold's timeout must be more than 0, but is {timeout}.")
     return seconds
+
+
+def _still_pending(id: str) -> UnknownOutcomeError:
+    detail = "The capture has no answer yet. The client keeps it and sends it again, so do not charge in another way."
+    return UnknownOutcomeError({"code": "outcome_unknown", "detail": detail}, id)
 
 
 _last_collection = 0.0
@@ -43,40 +48,58 @@ def _collect_abandoned_blocks(seconds_apart: float) -> None:
 class OpenHold:
     """Extends a hold until it ends. Its captures and voids run in order, in tasks that cannot be cancelled."""
 
-    def __init__(self, call: Call, fields: Fields, of_block: bool = True) -> None:
+    def __init__(self, queue: Queue, fields: Fields, least: Decimal | None = None) -> None:
+        """`least` is given for a meter's step: during an outage, it can do with that much."""
         if fields.get("in_parts"):
             raise ValueError("A block captures its hold once. For several captures, use create_hold and capture_hold.")
         self.id = checked_id(fields.get("id"))
         self.is_abandoned = False
         """Nothing will leave the block. Any thread may set this."""
-        self._of_block = of_block
-        self._has_callers_id = fields.get("id") is not None
+        self.amount = Decimal(0)
+        """What is held, or lent during an outage."""
+        self.state: HoldState = "none"
+        self._queue, self._least, self._of_block = queue, least, least is None
+        self._account = to_text(fields["account"])
+        self._details = as_sent({name: fields[name] for name in ("reference", "code") if fields.get(name)})
+        self._kept: Kept | None = None
+        self._has_callers_id = self._of_block and fields.get("id") is not None
         self._interval = checked_timeout(fields.get("timeout")) / 3
         self._timeout = read_duration(fields.get("timeout") or "1m")
-        self._call, self._fields = call, fields | {"id": self.id, "timeout": self._timeout}
+        self._call, self._fields = queue.call, fields | {"id": self.id, "timeout": self._timeout}
         self._extender: asyncio.Task[None] | None = None
         self._ended = False
         self._ending = asyncio.Lock()
         self.unknown_capture: str | None = None
         """The id of a capture that may yet take effect."""
 
-    async def open(self) -> AppliedAmount:
+    async def open(self) -> None:
+        self._queue.admit(self.id)
         self.is_abandoned = False
         if self._has_callers_id:  # the caller may come back for the hold, or another worker may share it
-            applied = await self._create()
+            await self._create()
         else:
             creating = _background.start(self._call, self._create())
             try:
-                applied = await _background.result_of(creating, f"The hold {self.id}")
+                await _background.result_of(creating, f"The hold {self.id}")
             except asyncio.CancelledError:
                 self.is_abandoned = True
                 if creating.done() and not creating.exception():
                     await self.leave()
                 raise
         self._extender = asyncio.create_task(self._keep_extending())
-        return applied
 
-    async def _create(self) -> AppliedAmount:
+    async def _create(self) -> None:
+        await self._queue.outage.ask(self._hold, self._borrow)
+        if self.is_abandoned and not self._has_callers_id:
+            await self._void_or_let_expire()
+
+    def _borrow(self) -> bool:
+        most = read_amount(self._fields["amount"])
+        if lent := self._queue.outage.lend(self._account, self.id, most if self._least is None else self._least, most):
+            self.state, self.amount = "maybe", lent
+        return bool(lent)
+
+    async def _hold(self) -> None:
         applied: AppliedAmount = await self._call(CREATE_HOLD, dict(self._fields))
         if applied.replayed:
             try:
@@ -85,9 +108,7 @@ class OpenHold:
                 raise
             except BallastError as error:  # it speaks only of the extension, and the hold was made
                 raise unknown_outcome(error, self.id) from error
-        if self.is_abandoned and not self._has_callers_id:
-            await self._void_or_let_expire()
-        return applied
+        self.state, self.amount = "made", applied.amount
 
     async def leave(self) -> None:
         """Waits for the captures that were called, and voids the hold if it is still open."""
@@ -95,29 +116,79 @@ class OpenHold:
         if not self._ended:
             await _background.outlast(_background.start(self._call, self._void_or_let_expire()))
 
+    def bill(self, cost: Decimal) -> Bill:
+        capture = self._details | {"id": derived_id(self.id, "/charge"), "amount": to_text(cost)}
+        if cost > self.amount or self.state != "made":  # only then, because it needs cluster version 3
+            capture["overrun"] = True
+        return Bill(self.id, self._account, to_text(cost), self.state, self._details, capture)
+
+    def charge(self, cost: Decimal) -> asyncio.Task[Charge]:
+        return _background.start(self._call, self._charge(cost))
+
     def capture(self, fields: Fields) -> asyncio.Task[AppliedAmount]:
         return _background.start(self._call, self._capture(fields))
 
     def void(self) -> asyncio.Task[AppliedAmount]:
         return _background.start(self._call, self._void())
 
+    async def _charge(self, cost: Decimal) -> Charge:
+        if not cost:
+            await self._void_or_let_expire()
+            return self.bill(cost).outcome()
+        async with self._ending:
+            return await self._queue.send(self._hand_over(self.bill(cost)))
+
+    def _hand_over(self, bill: Bill) -> Kept:
+        """Leaves the end of the hold to the queue."""
+        if self._kept and self._kept.charge.amount != Decimal(bill.amount):
+            raise ValueError(f"The hold {self.id} is charged with {self._kept.bill.amount}. It takes no other cost.")
+        self.stop_extending()
+        self._ended, self._kept = True, self._kept or self._queue.keep(bill)
+        return self._kept
+
     async def _capture(self, fields: Fields) -> AppliedAmount:
         if "amount" in fields and re.fullmatch(r"0+(\.0*)?", to_text(fields["amount"])):
             return await self._void()
         async with self._ending:
-            id = self.unknown_capture or checked_id(fields.get("id"))
-            try:
-                return await self._end(CAPTURE_HOLD, fields | {"id": id})
-            except UnknownOutcomeError:
-                self.unknown_capture = id
-                raise
-            except BallastError as error:
-                is_recorded = isinstance(error, RefusedError) and error.attempt is not None
-                if self.unknown_capture and not is_recorded:  # the error speaks only of this call
-                    raise unknown_outcome(error) from error
-                if error.code != "conflict":
-                    self.unknown_capture = None
-                raise
+            fields = fields | {"id": self.unknown_capture or checked_id(fields.get("id"))}
+            if fields.get("credit_account"):  # no debit can stand in for it
+                return await self._send_capture(fields)
+            if not self._kept and self.state != "maybe":
+                try:
+                    return await self._send_capture(fields)
+                except BallastError as error:
+                    if not fields.get("overrun") or not (is_outage(error) or error.code == "hold_expired"):
+                        raise
+                    if is_outage(error):
+                        await self._queue.defer(self._keep_capture(fields))
+                        raise _still_pending(fields["id"]) from error
+            charge = await self._queue.send(kept := self._keep_capture(fields))
+            if kept.applied:
+                return kept.applied
+            raise charge.error if charge.error and not charge.pending else _still_pending(fields["id"])
+
+    def _keep_capture(self, fields: Fields) -> Kept:
+        self.unknown_capture, capture = fields["id"], as_sent(fields)
+        own = {name: capture[name] for name in ("reference", "code", "event_time") if capture.get(name)}
+        details = {"reference": fields["id"]} | self._details | own
+        bill = self.bill(read_amount(fields.get("amount", self.amount)))
+        return self._hand_over(replace(bill, details=details, capture=capture))
+
+    async def _send_capture(self, fields: Fields) -> AppliedAmount:
+        try:
+            return await self._end(CAPTURE_HOLD, fields)
+        except UnknownOutcomeError:
+            self.unknown_capture = fields["id"]
+            raise
+        except BallastError as error:
+            is_recorded = isinstance(error, RefusedError) and error.attempt is not None
+            if self.unknown_capture and not is_recorded:  # the error speaks only of this call
+                raise unknown_outcome(error) from error
+            if error.code != "conflict":
+                self.unknown_capture = None
+            if self.state == "voided":  # the caller may be a callback whose errors are discarded
+                log.warning("The hold %s was voided before its capture, so nothing is charged. Use charge.", self.id)
+            raise
 
     async def _void(self) -> AppliedAmount:
         async with self._ending:
@@ -127,8 +198,12 @@ class OpenHold:
         try:
             async with self._ending:
                 # A void could overtake a capture whose outcome is unknown, and the work would be free.
-                if not self._ended and not self.unknown_capture:
-                    await self._end(VOID_HOLD, {})
+                if self._ended or self.unknown_capture:
+                    return
+                if self.state == "maybe":
+                    self._mark_ended()
+                else:
+                    await self._queue.outage.ask(lambda: self._end(VOID_HOLD, {}), lambda: True)
         except RefusedError:
             pass  # it has ended already
         except BallastError as error:
@@ -136,9 +211,16 @@ class OpenHold:
 
     async def _end(self, route: Route, fields: Fields) -> AppliedAmount:
         applied: AppliedAmount = await self._call(route, fields | {"hold": self.id})
+        self._mark_ended()
+        if route is VOID_HOLD:
+            self.state = "voided"
+        return applied
+
+    def _mark_ended(self) -> None:
         self._ended = True
         self.stop_extending()
-        return applied
+        if self.state == "maybe":
+            self._queue.outage.release(self._account, self.id)
 
     def stop_extending(self) -> None:
         if self._extender:
@@ -167,7 +249,8 @@ class OpenHold:
 
     async def _extend_or_warn(self) -> None:
         try:
-            await self._extend()
+            if self.state == "made":
+                await self._extend()
         except RefusedError:
             self.stop_extending()  # the hold has ended, and a capture will say how
         except BallastError as error:

@@ -5,7 +5,7 @@ import os
 import random
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
-from contextlib import aclosing
+from contextlib import AbstractContextManager, aclosing
 from dataclasses import dataclass, field, replace
 from typing import Any
 
@@ -26,11 +26,27 @@ PERMANENT = ("invalid", "conflict", "superseded", "too_old")
 
 
 @dataclass(frozen=True)
+class CallInfo:
+    """What `around_call` is told about a call."""
+
+    name: str
+    """The method, such as "debit" or "get_account"."""
+    id: str | None
+    """The id of the change, if it has one."""
+    account: str | None
+    """The account that the call names. Of a transfer, the debited one."""
+
+
+AroundCall = Callable[[CallInfo], AbstractContextManager[object]]
+
+
+@dataclass(frozen=True)
 class Settings:
     urls: Sequence[str]
     token: str | None = field(repr=False)
     ca: str | None
     timeout: float
+    around_call: AroundCall | None
 
 
 def new_id() -> str:
@@ -56,7 +72,7 @@ class Session:
     """A client's state in one event loop."""
 
     def __init__(self, settings: Settings) -> None:
-        self._timeout = settings.timeout
+        self._timeout, self._around_call = settings.timeout, settings.around_call
         self._members = Members(settings.urls, settings.token, settings.ca)
         self._batcher = Batcher(self._members)
 
@@ -72,6 +88,18 @@ class Session:
     async def call(self, route: Route, fields: Fields) -> Any:
         """Returns the route's answer, or raises a BallastError."""
         id = checked_id(fields.pop("id", None)) if route.has_id else None
+        if not self._around_call:
+            return await self._call(route, fields, id)
+        account = fields["id"] if route.name == "get_account" else fields.get("account", fields.get("debit_account"))
+        with self._around_call(CallInfo(route.name, id, account)):
+            try:
+                return await self._call(route, fields, id)
+            except BaseException as error:
+                failure = error
+                raise
+        raise failure  # a hook that swallows an error must not make the call look done
+
+    async def _call(self, route: Route, fields: Fields, id: str | None) -> Any:
         retry_refused = route.batched and fields.pop("retry_refused", False)
         request = self._request(route, fields, id)
         send = self._batcher.send if route.batched else self._send_singly

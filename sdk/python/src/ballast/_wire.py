@@ -7,7 +7,7 @@ import typing
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from datetime import date, datetime, timedelta
-from decimal import Decimal
+from decimal import Context, Decimal
 from types import UnionType
 from typing import TYPE_CHECKING, Any
 from urllib.parse import quote, urlencode
@@ -22,6 +22,8 @@ Time = datetime | str
 Fields = dict[str, Any]
 
 MAX_URL_BYTES = 16 * 1024
+EXACT = Context(prec=80)
+"""For arithmetic with amounts, because the caller's context may round."""
 
 
 class Record:
@@ -113,6 +115,12 @@ def to_text(value: object) -> str:
     raise TypeError(f"Ballast takes no value of type {type(value).__name__} here.")
 
 
+def read_amount(amount: object) -> Decimal:
+    if not re.fullmatch(r"\d{1,30}(\.\d{1,40})?", text := to_text(amount), re.ASCII):
+        raise ValueError(f'Expected an amount of 0 or more, such as "0.05", but got {amount!r}.')
+    return Decimal(text)
+
+
 def _plain(value: object) -> object:
     # None is sent as null. If it were left out, a capture of None would take the whole hold.
     if value is None or isinstance(value, str | int):
@@ -125,6 +133,11 @@ def _plain(value: object) -> object:
 
 
 to_json = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode
+
+
+def as_sent(fields: Fields) -> Fields:
+    """Returns the fields as a member would read them. It raises now for those that could not be sent later."""
+    return dict(json.loads(to_json(_plain(fields)).encode()))
 
 
 # The id has one of the characters / \ ? # % ; or a space, or it is "." or "..".
@@ -165,6 +178,7 @@ def _query(fields: Fields) -> str:
 class Route:
     """One kind of request. `field` names the part of the answer that the caller wants."""
 
+    name: str
     method: str
     path: str
     answer: type[Record]

@@ -45,7 +45,7 @@ class Cluster:
         ready = json.loads(line)
         self.url = ",".join(f"http://{member['http_address']}" for member in ready["members"])
         self.endpoints = ready["endpoints"]
-        self.client = Ballast(self.url, token="", ca="")
+        self.client = Ballast(self.url, token="", ca="", charges_dir="")
         self._dir = Path(ready["dir"])
 
     def kill_leader(self) -> None:

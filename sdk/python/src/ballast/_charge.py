@@ -1,0 +1,95 @@
+"""A charge for delivered work, and the operations that book it.
+
+Each operation and its id follow from the bill and from answers that the cluster has recorded. So any number of workers
+can book the same bill at once, and the money moves once.
+"""
+
+import hashlib
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass
+from decimal import Decimal
+from typing import Any, Literal, TypedDict
+
+from ._errors import BallastError, RefusedError
+from ._methods import CAPTURE_HOLD, DEBIT, GET_OPERATION
+from ._session import MAX_ID_BYTES
+from ._wire import Fields, Route
+from .types import AppliedAmount
+
+Call = Callable[[Route, Fields], Awaitable[Any]]
+"""A client's way to make calls. It also stands for the client as the owner of background tasks."""
+
+HoldState = Literal["made", "maybe", "voided", "none"]
+"""What is known of the hold with a bill's id. Work that began during an outage "maybe" has one."""
+
+
+class ChargeOptions(TypedDict, total=False):
+    """The options of charge."""
+
+    id: str
+    """Names the charge, which takes effect once. Default: a new UUIDv7."""
+    reference: str
+    """Your own text, such as the id of the request."""
+    code: int | str
+    """Your own classification of the entry: a number, or a name that it has in the ledger."""
+
+
+@dataclass(frozen=True)
+class Charge:
+    """What became of the cost of delivered work."""
+
+    id: str
+    account: str
+    amount: Decimal
+    reference: str | None = None
+    pending: bool = False
+    """The cluster has not answered yet. The client keeps the charge, and sends it again."""
+    uncharged: Decimal = Decimal(0)
+    """The part of the amount that will not be booked."""
+    error: BallastError | None = None
+    """Why it is pending, or why something is uncharged."""
+
+
+@dataclass(frozen=True)
+class Bill:
+    """All that is needed to book a charge. It is stored as JSON, which the library for TypeScript reads too."""
+
+    id: str
+    account: str
+    amount: str
+    hold: HoldState
+    details: Fields
+    """The reference and the code of a debit."""
+    capture: Fields
+    """The fields of the capture, with its id and its amount."""
+
+    def outcome(self, **how: Any) -> Charge:
+        return Charge(self.id, self.account, Decimal(self.amount), self.details.get("reference"), **how)
+
+
+def derived_id(id: str, suffix: str) -> str:
+    fits = len((id + suffix).encode()) <= MAX_ID_BYTES
+    return (id if fits else hashlib.sha256(id.encode()).hexdigest()) + suffix
+
+
+async def book(call: Call, bill: Bill) -> tuple[AppliedAmount, RefusedError | None]:
+    """Books as much as the debt limit covers. If that is only a part, it also returns the refusal of the whole."""
+    debit = bill.details | {"account": bill.account, "amount": bill.amount, "overrun": True, "id": bill.id}
+    late = {"reference": bill.id} | debit | {"id": derived_id(bill.id, "/late")}
+    capture = bill.capture | {"hold": bill.id}
+    fields = {"made": capture, "voided": late}.get(bill.hold, debit)
+    parts, shortage = ["/part1", "/part2", "/part3"], None
+    while True:
+        try:
+            return await call(CAPTURE_HOLD if "hold" in fields else DEBIT, dict(fields)), shortage
+        except RefusedError as refusal:
+            if refusal.code == "conflict" and fields is debit and bill.hold == "maybe":
+                first = await call(GET_OPERATION, {"id": bill.id})
+                fields = capture if first.result and first.result.code == "applied" else late
+            elif refusal.code == "hold_expired" or (refusal.code == "hold_voided" and bill.hold == "maybe"):
+                fields, shortage = late, None
+            elif refusal.code == "insufficient_funds" and parts and (refusal.available or 0) > 0:
+                fields = fields | {"amount": refusal.available, "id": derived_id(bill.id, parts.pop(0))}
+                shortage = shortage or refusal
+            else:
+                raise

@@ -1,0 +1,90 @@
+"""Keeps bills in files, so that they outlive their process. Workers share a directory without locks."""
+
+import hashlib
+import json
+import os
+import tempfile
+import time
+import typing
+from collections.abc import Iterable
+from dataclasses import asdict
+from pathlib import Path
+
+from ._background import log
+from ._charge import Bill, Charge, HoldState
+from ._session import checked_id
+from ._wire import Fields, read_amount, to_json, to_text
+
+VERSION = 1
+ADOPT_AFTER = 5.0
+"""For so many seconds, a bill is left to the worker that wrote it."""
+
+
+class Directory:
+    def __init__(self, path: str | os.PathLike[str]) -> None:
+        self._path = Path(path).absolute()
+        self._path.mkdir(mode=0o700, parents=True, exist_ok=True)
+        tempfile.TemporaryFile(dir=self._path).close()  # fail now, and not during an outage
+        self._unreadable: set[Path] = set()
+
+    def save(self, bill: Bill) -> bool:
+        """Returns False if a bill with this id is there already."""
+        return self._create(self._file(bill.id), asdict(bill))
+
+    def settle(self, bill: Bill, charge: Charge) -> bool:
+        """Removes a bill. It notes first what is uncharged, and returns False if another worker has done that."""
+        file, is_first = self._file(bill.id), True
+        if charge.error:
+            loss = {"uncharged": to_text(charge.uncharged), "reason": charge.error.code}
+            is_first = self._create(file.with_suffix(".uncharged"), asdict(bill) | loss)
+        file.unlink(missing_ok=True)
+        return is_first
+
+    def left_over(self, known_ids: Iterable[str], most: int) -> list[tuple[Bill, float]]:
+        """Returns bills that their workers have not settled, each with the time at which it was written."""
+        found: list[tuple[Bill, float]] = []
+        for file in set(self._path.glob("*.charge")) - set(map(self._file, known_ids)):
+            if len(found) >= most:
+                break
+            try:
+                if abs(time.time() - (written := file.stat().st_mtime)) >= ADOPT_AFTER:
+                    found.append((self._read(file), written))
+            except FileNotFoundError:
+                pass  # another worker has settled it
+            except (OSError, ValueError, TypeError) as error:
+                if file not in self._unreadable:
+                    log.error("The charge in %s cannot be read, and is not sent. Check the file: %s", file, error)
+                self._unreadable.add(file)
+        return found
+
+    def _file(self, id: str) -> Path:
+        return self._path / f"{hashlib.sha256(id.encode()).hexdigest()[:32]}.charge"
+
+    def _read(self, file: Path) -> Bill:
+        fields = dict(json.loads(file.read_bytes()))
+        if fields.pop("version", None) != VERSION:
+            raise ValueError(f"it does not have version {VERSION}")
+        bill = Bill(**fields)
+        has_types = [type(part) for part in (bill.account, bill.details, bill.capture)] == [str, dict, dict]
+        if not (has_types and bill.hold in typing.get_args(HoldState) and read_amount(bill.amount)):
+            raise ValueError("a field is wrong")
+        if file != self._file(checked_id(bill.id)):
+            raise ValueError("its name does not belong to its id")
+        return bill
+
+    def _create(self, file: Path, fields: Fields) -> bool:
+        with tempfile.NamedTemporaryFile(dir=self._path, suffix=".tmp") as draft:
+            draft.write(to_json({"version": VERSION} | fields).encode() + b"\n")
+            draft.flush()
+            os.fsync(draft.fileno())
+            try:
+                os.link(draft.name, file)
+            except FileExistsError:
+                return False
+        if os.name == "posix":  # Windows cannot open a directory
+            directory = os.open(self._path, os.O_RDONLY)
+            try:
+                os.fsync(directory)
+            finally:
+                os.close(directory)
+        return True

@@ -1,0 +1,231 @@
+"""Keeps each charge until the cluster has answered it.
+
+The first try runs in the caller's event loop. Later ones run in the library's thread, because that loop may end.
+"""
+
+import asyncio
+import contextvars
+import os
+import random
+import time
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+from decimal import Decimal
+from typing import TypeVar
+
+from . import _background, _loop
+from ._background import log
+from ._charge import Bill, Call, Charge, book
+from ._directory import ADOPT_AFTER, Directory
+from ._errors import BallastError, InvalidRequestError, NotFoundError, RefusedError, UnavailableError
+from ._methods import VOID_HOLD
+from ._outage import PATIENCE, BillLater, Outage, is_outage
+from ._refusals import HoldCapturedError
+from ._wire import EXACT
+from .types import AppliedAmount
+
+T = TypeVar("T")
+
+PAUSE = 1.0
+AT_ONCE = 256
+
+
+@dataclass(frozen=True)
+class QueueSettings:
+    directory: str | os.PathLike[str] | None
+    max_pending: int
+    on_uncharged: Callable[[Charge], object] | None
+    bill_later: BillLater | None
+
+
+@dataclass(frozen=True)
+class ChargeStats:
+    """The state of a client's charges, for your metrics."""
+
+    pending: int
+    """How many charges the cluster has not answered yet."""
+    oldest_seconds: float
+    """The age of the oldest of them, or 0."""
+    uncharged: int
+    """How many charges were reported as uncharged since the client was made."""
+
+
+@dataclass
+class Kept:
+    """A bill in the queue, and what has become of it so far."""
+
+    bill: Bill
+    charge: Charge
+    since: float = field(default_factory=time.time)
+    applied: AppliedAmount | None = None
+    is_saved: bool = False
+    is_deferred: bool = False
+    """Its caller has gone on, so the queue sends it."""
+
+
+class Queue:
+    """The charges of one client in one process."""
+
+    def __init__(self, call: Call, settings: QueueSettings) -> None:
+        self.call, self._settings = call, settings
+        self._kept: dict[str, Kept] = {}
+        self.outage = Outage(settings.bill_later, lambda: bool(self._kept))
+        self._directory = Directory(settings.directory) if settings.directory else None
+        self._uncharged = 0
+        self._sender: asyncio.Task[None] | None = None
+        self._was_woken = False
+        if self._directory:
+            self._wake()
+
+    def stats(self) -> ChargeStats:
+        times, now = [kept.since for kept in self._kept.copy().values()], time.time()
+        return ChargeStats(len(times), now - min([now, *times]), self._uncharged)
+
+    def admit(self, hold: str | None = None) -> None:
+        """Refuses new work if the queue is full, so that no charge has to be dropped. It also refuses finished work."""
+        if hold in self._kept:
+            detail = f"The work with the id {hold} is done, and its charge is pending. Do not run it again."
+            raise HoldCapturedError({"code": "hold_captured", "detail": detail}, hold)
+        if len(self._kept) >= self._settings.max_pending:
+            detail = f"Not done: {len(self._kept)} charges are pending. Try again later, or raise max_pending."
+            raise UnavailableError({"code": "queue_full", "detail": detail})
+
+    def keep(self, bill: Bill) -> Kept:
+        """Adds a bill, unless one with its id is there. The caller must send or defer it."""
+        silence = UnavailableError({"code": "unavailable", "detail": "The cluster has not answered yet."}, bill.id)
+        kept = self._kept.setdefault(bill.id, Kept(bill, bill.outcome(pending=True, error=silence)))
+        if kept.bill is bill and bill.hold != "made":
+            self.outage.owe(bill.account, bill.id, Decimal(bill.amount))
+        return kept
+
+    async def charge(self, bill: Bill) -> Charge:
+        """Keeps and sends a bill, even if the caller is cancelled."""
+        sending = _background.start(self.call, self.send(self.keep(bill)))
+        return await _background.result_of(sending, f"The charge {bill.id}")
+
+    async def send(self, kept: Kept) -> Charge:
+        """Makes one try, and leaves further ones to the queue. Run it in a background task."""
+        if self._is_kept(kept) and not self.outage.is_on:
+            await self._save(kept)
+            trying = _background.start(self.call, self._try(kept))
+            await asyncio.wait([trying], timeout=PATIENCE if self.outage.bills_later else None)
+            if not trying.done():
+                self.outage.note(is_away=True)
+        await self.defer(kept)
+        return kept.charge
+
+    async def defer(self, kept: Kept) -> None:
+        if self._is_kept(kept) and not kept.is_deferred:
+            await self._save(kept)
+            kept.is_deferred = True
+            about = kept.bill.amount, kept.bill.account, kept.bill.id, kept.charge.error
+            log.warning("Ballast could not charge %s to %s yet. The charge %s is kept, and sent again: %s", *about)
+            self._wake()
+
+    async def close(self) -> None:
+        """Makes a last try, and reports what is left only in memory."""
+        if self._was_woken:
+            await asyncio.wrap_future(_loop.submit(_background.finish(self)))
+
+    def _is_kept(self, kept: Kept) -> bool:
+        return self._kept.get(kept.bill.id) is kept
+
+    def _remove(self, kept: Kept) -> bool:
+        """Returns False if another try was faster."""
+        if was_kept := self._is_kept(kept) and self._kept.pop(kept.bill.id, None) is kept:
+            self.outage.release(kept.bill.account, kept.bill.id)
+        return was_kept
+
+    async def _try(self, kept: Kept) -> None:
+        bill, amount = kept.bill, kept.charge.amount
+        try:
+            kept.applied, shortage = await book(self.call, bill)
+            charge = bill.outcome(uncharged=EXACT.subtract(amount, kept.applied.amount), error=shortage)
+        except (RefusedError, InvalidRequestError, NotFoundError) as error:
+            charge = bill.outcome(uncharged=amount, error=error)
+            if bill.hold == "made":
+                with suppress(Exception):  # it has ended, or will expire
+                    await self.call(VOID_HOLD, {"hold": bill.id})
+        except BallastError as error:
+            charge = bill.outcome(pending=True, error=error)
+        except Exception as error:  # of the caller's hook
+            charge = bill.outcome(pending=True, error=BallastError({"code": "internal", "detail": repr(error)}))
+        self.outage.note(is_outage(charge.error))
+        if kept.charge.pending:
+            kept.charge = charge
+        if not charge.pending and self._remove(kept):
+            is_first = await self._on_disk(lambda directory: directory.settle(bill, charge))
+            if charge.uncharged and is_first is not False:
+                self._report(charge)
+
+    def _report(self, charge: Charge) -> None:
+        self._uncharged += 1
+        # A refusal's words advise another attempt, which would book a second time what the debt limit has covered.
+        reason = charge.error.code if isinstance(charge.error, RefusedError) else charge.error
+        about = charge.uncharged, charge.account, charge.id, reason
+        log.error("Ballast could not charge %s to %s, and has given up the charge %s: %s", *about)
+        try:
+            if self._settings.on_uncharged:
+                self._settings.on_uncharged(charge)
+        except Exception:
+            log.exception("on_uncharged failed for the charge %s.", charge.id)
+
+    async def _save(self, kept: Kept) -> None:
+        if not kept.is_saved:
+            kept.is_saved = await self._on_disk(lambda directory: directory.save(kept.bill)) is not None
+
+    async def _on_disk(self, work: Callable[[Directory], T]) -> T | None:
+        """Returns None if there is no directory, or if it fails."""
+        if not self._directory:
+            return None
+        try:
+            try:
+                return await asyncio.to_thread(work, self._directory)
+            except RuntimeError:  # Python starts no threads while it shuts down
+                return work(self._directory)
+        except OSError as error:
+            log.error("The directory for charges failed, so a crash can lose charges. Check its disk: %s", error)
+            return None
+
+    def _wake(self) -> None:
+        async def start() -> None:
+            if not self._sender or self._sender.done():
+                closing = asyncio.get_running_loop().create_future()
+                self._sender = _background.start(self, self._keep_sending(closing), on_cancel=closing.cancel)
+
+        self._was_woken = True
+        contextvars.Context().run(_loop.submit, start())  # its calls belong to no caller's trace
+
+    def _deferred(self) -> list[Kept]:
+        return [kept for kept in self._kept.copy().values() if kept.is_deferred]
+
+    async def _keep_sending(self, closing: asyncio.Future[None]) -> None:
+        next_scan = 0.0
+        while self._directory or self._deferred():
+            if time.monotonic() >= next_scan:
+                await self._adopt()
+                next_scan = time.monotonic() + ADOPT_AFTER
+            await asyncio.wait([closing], timeout=PAUSE)
+            await self._send_deferred()
+            if closing.done():
+                break
+        for kept in self._deferred():
+            if self._remove(kept) and not kept.is_saved:
+                self._report(replace(kept.charge, uncharged=kept.charge.amount))
+
+    async def _adopt(self) -> None:
+        known, room = list(self._kept), self._settings.max_pending - len(self._kept)
+        for bill, written in await self._on_disk(lambda directory: directory.left_over(known, room)) or []:
+            kept = self.keep(bill)
+            kept.since, kept.is_saved, kept.is_deferred = written, True, True
+
+    async def _send_deferred(self) -> None:
+        """Begins with one charge, and stops if the cluster is away. Chance picks it, so that none blocks the rest."""
+        tried: set[str] = set()
+        while rest := [kept for kept in self._deferred() if kept.bill.id not in tried]:
+            some = rest[:AT_ONCE] if tried else [random.choice(rest)]
+            tried.update(kept.bill.id for kept in some)
+            await asyncio.gather(*map(self._try, some))
+            if all(is_outage(kept.charge.error) for kept in some):
+                return

@@ -1,0 +1,128 @@
+"""What only Python does with charges. The stories in tests/sdk have what all libraries do."""
+
+import asyncio
+import json
+import os
+import shutil
+import socket
+import subprocess
+import sys
+from contextlib import suppress
+from decimal import Decimal
+from pathlib import Path
+
+import pytest
+from conftest import Proxy, problem, until
+
+import ballast
+from ballast import AsyncBallast, Ballast
+from ballast.testing import Cluster
+
+
+def fail_with(proxy: Proxy, status: int, code: str) -> None:
+    proxy.then = lambda _: problem(status, code)
+
+
+def recover(proxy: Proxy) -> None:
+    proxy.then = lambda request: request.forward()
+
+
+def test_a_capture_with_overrun_outlasts_an_outage_and_its_hold(proxy: Proxy, client: Ballast, alice: str) -> None:
+    through = Ballast(proxy.url, timeout=5)
+    with pytest.raises(ballast.UnknownOutcomeError), through.hold(alice, "1.00", code=5) as hold:
+        fail_with(proxy, 503, "unavailable")
+        hold.capture("1.20", overrun=True, id=alice)
+    client.advance_clock(by="2m")
+    recover(proxy)
+    until(lambda: through.charge_stats().pending == 0)
+    assert hold.capture("1.20", overrun=True).available == client.get_account(alice).posted == Decimal("8.80")
+    assert [(entry.kind, entry.code) for entry in client.find(alice).entries] == [("debit", 5)]
+
+
+def test_only_a_capture_with_overrun_replaces_an_expired_hold(client: Ballast, alice: str) -> None:
+    with client.hold(alice, "1.00") as hold:
+        client.advance_clock(by="2m")
+        with pytest.raises(ballast.HoldExpiredError):
+            hold.capture("0.40")
+        assert hold.capture("0.40", overrun=True).posted == Decimal("9.60")
+
+
+def test_a_charge_after_its_block_is_booked_once(client: Ballast, alice: str) -> None:
+    with client.hold(alice, "1.00") as hold:
+        pass
+    assert hold.charge("0.40") == hold.charge("0.4")
+    with pytest.raises(ValueError, match="no other cost"):
+        hold.charge("0.50")
+    assert client.get_account(alice).posted == Decimal("9.60")
+
+
+def test_a_charge_outlives_its_event_loop(proxy: Proxy, client: Ballast, alice: str) -> None:
+    fail_with(proxy, 401, "unauthenticated")
+    assert asyncio.run(AsyncBallast(proxy.url).charge(alice, "0.40")).pending
+    recover(proxy)
+    until(lambda: client.get_account(alice).posted == Decimal("9.60"))
+
+
+def test_a_program_that_ends_reports_what_it_loses(proxy: Proxy) -> None:
+    fail_with(proxy, 401, "unauthenticated")
+    program = "import ballast; ballast.charge('alice', '0.40', id='sms')"
+    environment = os.environ | {"BALLAST_URL": proxy.url, "PYTHONPATH": str(Path(__file__).parent.parent / "src")}
+    ended = subprocess.run([sys.executable, "-c", program], env=environment, capture_output=True, text=True, check=True)
+    assert "0.40 to alice, and has given up the charge sms" in ended.stderr
+
+
+def test_a_charge_that_its_directory_lacks_is_reported_at_the_end(proxy: Proxy, tmp_path: Path) -> None:
+    lost: list[ballast.Charge] = []
+    fail_with(proxy, 401, "unauthenticated")
+    with Ballast(proxy.url, charges_dir=tmp_path / "charges", on_uncharged=lost.append) as through:
+        shutil.rmtree(tmp_path / "charges")
+        through.charge("alice", "0.40")
+        assert through.charge_stats().oldest_seconds > 0
+    assert [(charge.pending, charge.uncharged) for charge in lost] == [(True, Decimal("0.40"))]
+
+
+def test_workers_report_a_loss_once_and_leave_damaged_files(
+    proxy: Proxy, cluster: Cluster, alice: str, tmp_path: Path, caplog: pytest.LogCaptureFixture
+) -> None:
+    lost: list[ballast.Charge] = []
+    fail_with(proxy, 401, "unauthenticated")
+    with Ballast(proxy.url, charges_dir=tmp_path, on_uncharged=lost.append) as first:
+        first.charge(alice, "12.00")
+    [whole] = (file.read_text() for file in tmp_path.iterdir())
+    damaged = [whole[:end] for end in range(0, len(whole) - 1, 9)] + ["[]", "7", "null", whole]
+    damaged += [json.dumps(json.loads(whole) | {name: [1]}) for name in json.loads(whole)]
+    for n, text in enumerate(damaged):
+        (tmp_path / f"{n}.charge").write_text(text)
+    for file in tmp_path.iterdir():
+        os.utime(file, (0, 0))
+    for worker in [Ballast(cluster.url, charges_dir=tmp_path, on_uncharged=lost.append) for _ in range(3)]:
+        worker.close()
+    assert [charge.uncharged for charge in lost] == [Decimal(2)]
+    assert cluster.client.get_account(alice).posted == 0
+    assert [json.loads(file.read_text())["uncharged"] for file in tmp_path.glob("*.uncharged")] == ["2.00"]
+    assert caplog.text.count("cannot be read") == 3 * len(damaged) == 3 * len(list(tmp_path.glob("*.charge")))
+
+
+def test_only_an_outage_lets_trusted_customers_pay_later(proxy: Proxy) -> None:
+    with Ballast(proxy.url, bill_later="1.00") as through, pytest.raises(ballast.AuthenticationError):
+        fail_with(proxy, 401, "unauthenticated")
+        through.meter("trusted", "0.10")
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        url = f"http://127.0.0.1:{closed.getsockname()[1]}"
+        away = Ballast(url, timeout=0.2, bill_later=lambda account: "1.00" if account == "trusted" else "0")
+        away.meter("trusted", "0.10").close()
+        with pytest.raises(ballast.UnavailableError):
+            away.meter("new", "0.10")
+
+
+def test_reads_with_short_deadlines_leave_a_silent_member(cluster: Cluster, alice: str) -> None:
+    async def read(url: str) -> Decimal | None:
+        async with AsyncBallast([url, cluster.url]) as client:
+            for _ in range(100):
+                with suppress(asyncio.TimeoutError):
+                    return (await asyncio.wait_for(client.get_account(alice), 0.3)).posted
+        return None
+
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        assert asyncio.run(read(f"http://127.0.0.1:{silent.getsockname()[1]}")) == 10
