@@ -45,7 +45,7 @@ function objectOf(fields, inRequest, orElse = "") {
 }
 
 /** Returns the result type of a route, and the expression that calls it. */
-function callOf(route, method, path, input) {
+function callOf(route, method, about, path, input) {
   const answer = nameOf(Object.values(route.responses["200"].content)[0].schema);
   const fields = fieldsOf(schemas[answer]).filter(({ name }) => name !== "state");
   if (route.responses["200"].content["application/x-ndjson"]) {
@@ -54,11 +54,11 @@ function callOf(route, method, path, input) {
   if (fields.some(({ name }) => name === "next_page_token" || name === "next_before_sequence")) {
     const list = fields.find(({ schema }) => schema.type === "array");
     const result = `Pages<types.${nameOf(list.schema.items)}, types.${answer}>`;
-    return [result, `new Pages((query) => this.#transport.read(${path}, query), ${input}, "${list.name}")`];
+    return [result, `new Pages((query) => this.#transport.read(${about}, ${path}, query), ${input}, "${list.name}")`];
   }
-  let call = `${method === "get" ? "read" : "post"}<types.${answer}>(${path}, ${input})`;
-  if (takes(route, "Idempotency-Key")) call = `change<types.${answer}>(${path}, ${input})`;
-  if (takes(route, "Idempotency-Attempt")) call = `change<types.${answer}>(${path}, ${input}, "${route.operationId}")`;
+  let call = `${method === "get" ? "read" : "post"}<types.${answer}>(${about}, ${path}, ${input})`;
+  if (takes(route, "Idempotency-Key")) call = `change<types.${answer}>(${about}, ${path}, ${input})`;
+  if (takes(route, "Idempotency-Attempt")) call = `change<types.${answer}>(${about}, ${path}, ${input}, "${route.operationId}")`;
   const [only] = fields;
   const wrapped = fields.length === 1 && (only.schema.$ref ? only.schema : only.schema.items);
   if (!wrapped?.$ref) return [`Promise<types.${answer}>`, `this.#transport.${call}`];
@@ -88,7 +88,10 @@ function methodOf(template, method, route) {
   const positional = [...parameters("path"), ...required].map(({ name, schema }) => `${camel(name)}: ${typeOf(schema, true)}`);
   const path = `\`${template.replace(/\{(\w+)\}/g, (_, name) => `\${pathSegment(${camel(name)})}`)}\``;
   const input = `{ ${["...optionsObject(options)", ...required.map(({ name }) => `${name}: ${camel(name)}`)].join(", ")} }`;
-  const [result, call] = callOf(route, method, path, input);
+  const namesAccount = ({ name }) => name === "account" || name === "debit_account" || route.operationId === "getAccount";
+  const account = [...parameters("path"), ...required].find(namesAccount);
+  const about = `{ name: "${route.operationId}"${account ? `, account: ${camel(account.name)}` : ""} }`;
+  const [result, call] = callOf(route, method, about, path, input);
   const signature = `${route.operationId}(${[...positional, `options?: ${options}`].join(", ")}): ${result}`;
   return {
     options: `export type ${options} = ${type};\n`,

@@ -1,47 +1,55 @@
-import { optionsObject } from "./encode.js";
+import { readAmount } from "./amount.js";
+import { type Bill, type Charge, type ChargeOptions, outcome } from "./charge.js";
+import { checkId, newId, optionsObject } from "./encode.js";
 import { Routes } from "./generated/routes.js";
 import { type Hold, type HoldOptions, withHold } from "./hold.js";
 import { Members } from "./members.js";
 import { type Meter, type MeterOptions, OpenMeter } from "./meter.js";
-import { Transport } from "./transport.js";
+import { type ChargeStats, Queue, type QueueOptions } from "./queue.js";
+import { type AroundCall, Transport } from "./transport.js";
 
-export interface BallastOptions {
+export interface BallastOptions extends QueueOptions {
   /** The HTTP addresses of the members: a list, or text with commas. Default: BALLAST_URL, or else those of `ballast dev`. */
   url?: string | readonly string[];
   /** The token for a cluster with TLS. Default: BALLAST_TOKEN. */
   token?: string;
   /** How long a call may take with all its retries. Default: 30,000. */
   timeoutMs?: number;
+  /** Runs around each call, in the context of its caller. Use it for traces. */
+  aroundCall?: AroundCall;
 }
 
+const optionNames = ["url", "token", "timeoutMs", "aroundCall", "chargesDir", "maxPending", "onUncharged", "billLater"];
 const devUrl = "http://127.0.0.1:7431,http://127.0.0.1:7432,http://127.0.0.1:7433";
 const longestTimerMs = 2 ** 31 - 1;
 
 /** A client of one cluster. Make one and share it: its concurrent changes share requests. */
 export class Ballast extends Routes {
-  constructor(options?: BallastOptions) {
-    const { url = process.env.BALLAST_URL || devUrl, token = process.env.BALLAST_TOKEN, timeoutMs = 30_000, ...unknown } =
-      optionsObject(options) ?? {};
-    const [misspelt] = Object.keys(unknown);
-    if (misspelt) throw new TypeError(`There is no option ${misspelt}. There are: url, token, timeoutMs.`);
+  readonly #queue: Queue;
+
+  constructor(options: BallastOptions = {}) {
+    const misspelt = Object.keys(optionsObject(options)!).find((name) => !optionNames.includes(name));
+    if (misspelt) throw new TypeError(`There is no option ${misspelt}. There are: ${optionNames.join(", ")}.`);
+    const { url = process.env.BALLAST_URL || devUrl, token = process.env.BALLAST_TOKEN, timeoutMs = 30_000, aroundCall } = options;
     if (!(Number.isFinite(timeoutMs) && timeoutMs >= 1 && timeoutMs <= longestTimerMs)) {
       throw new TypeError(`timeoutMs: expected milliseconds from 1 to ${longestTimerMs}, found ${timeoutMs}.`);
     }
-    super(new Transport(new Members(url, token), timeoutMs));
+    super(new Transport(new Members(url, token), timeoutMs, aroundCall));
+    this.#queue = new Queue(this, options);
   }
 
   /**
    * Sets an amount aside, runs `work`, and returns its result. The hold is extended while the work
-   * runs. It is voided if the work throws, or ends without a capture.
+   * runs. It is voided if the work throws, or ends without a charge or a capture.
    *
    * @example
    * await ballast.hold("alice", "1.00", async (hold) => {
    *   const cost = await work();
-   *   await hold.capture(cost);
+   *   await hold.charge(cost);
    * });
    */
   hold<T>(account: string, amount: string, work: (hold: Hold) => T | Promise<T>, options?: HoldOptions): Promise<T> {
-    return withHold(this, account, amount, work, options);
+    return withHold(this.#queue, account, amount, work, options);
   }
 
   /**
@@ -56,6 +64,30 @@ export class Ballast extends Routes {
    * }
    */
   meter(account: string, step: string, options?: MeterOptions): Promise<Meter> {
-    return OpenMeter.open(this, account, step, options);
+    return OpenMeter.open(this.#queue, account, step, options);
+  }
+
+  /**
+   * Charges for work that was delivered without a hold. See {@link Hold.charge}. If `maxPending`
+   * charges are pending, it throws an UnavailableError, and the charge is not kept.
+   */
+  async charge(account: string, cost: string, options?: ChargeOptions): Promise<Charge> {
+    const { id = newId(), reference, code, ...unknown } = optionsObject(options) ?? {};
+    const [misspelt] = Object.keys(unknown);
+    if (misspelt) throw new TypeError(`A charge has no option ${misspelt}. It has: id, reference, code.`);
+    const bill: Bill = { id: checkId(id), account, amount: cost, hold: "none", details: { reference, code }, capture: {} };
+    if (readAmount(cost) === 0n) return outcome(bill);
+    this.#queue.admit();
+    return this.#queue.send(this.#queue.keep(bill));
+  }
+
+  /** Returns how many charges are pending or were given up. It makes no call. */
+  chargeStats(): ChargeStats {
+    return this.#queue.stats();
+  }
+
+  /** Charges open meters, and tries pending charges once more. Await it before `process.exit`. */
+  close(): Promise<void> {
+    return this.#queue.close();
   }
 }

@@ -4,7 +4,7 @@ import { randomUUID } from "node:crypto";
 
 export type Fields = Record<string, unknown>;
 
-const maxIdBytes = 255;
+export const maxIdBytes = 255;
 const maxPathBytes = 16 * 1024;
 
 let millisecond = 0;

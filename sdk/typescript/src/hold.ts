@@ -1,9 +1,15 @@
 import { clearInterval, setInterval } from "node:timers";
-import { newId, optionsObject, parseDuration } from "./encode.js";
+import { placesOf, readAmount, writeAmount } from "./amount.js";
+import { type Bill, type Charge, derivedId, outcome } from "./charge.js";
+import { checkId, newId, optionsObject, parseDuration } from "./encode.js";
 import { NotDoneError, RefusedError, UnknownOutcomeError } from "./errors.js";
+import { HoldExpiredError } from "./generated/refusals.js";
 import type { CaptureHoldOptions, CreateHoldOptions, Routes } from "./generated/routes.js";
 import type { AppliedAmount } from "./generated/types.js";
+import { isOutage } from "./outage.js";
+import type { Kept, Queue } from "./queue.js";
 import { unknownOutcome } from "./retry.js";
+import { warn } from "./warn.js";
 
 export type HoldOptions = Omit<CreateHoldOptions, "in_parts" | "timeout"> & {
   /** How long the amount stays held if your process dies, such as "30s". Default: "1m". */
@@ -17,6 +23,14 @@ export interface Hold {
   readonly id: string;
   /** Aborts if the hold turns out to have expired, or somebody else has ended it. */
   readonly signal: AbortSignal;
+  /**
+   * Charges for work that is delivered, even above the hold, and releases the rest. A cost of zero is free.
+   *
+   * It does not throw for an outage or a refusal. A charge without an answer is kept and sent again.
+   * What the debt limit does not cover is a warning, and is passed to `onUncharged`. The result says
+   * which happened.
+   */
+  charge(cost: string): Promise<Charge>;
   /** Debits the whole amount. */
   capture(): Promise<AppliedAmount>;
   /** Debits this amount, and releases the rest. An amount of zero voids the hold. */
@@ -29,14 +43,14 @@ const longestIntervalMs = 3_600_000;
 
 /** Runs `work` with a hold. See Ballast.hold. */
 export async function withHold<T>(
-  routes: Routes,
+  queue: Queue,
   account: string,
   amount: string,
   work: (hold: Hold) => T | Promise<T>,
   options?: HoldOptions,
 ): Promise<T> {
   if (typeof work !== "function") throw new TypeError("hold takes a function as its third argument. Without one, use createHold.");
-  const [hold] = await OpenHold.open(routes, account, amount, options);
+  const hold = await OpenHold.open(queue, account, amount, options);
   try {
     return await work(hold);
   } finally {
@@ -46,31 +60,60 @@ export async function withHold<T>(
 
 /** A hold that is extended until it ends, or until nothing refers to it. */
 export class OpenHold implements Hold {
+  readonly id: string;
+  /** What is held, or lent during an outage. */
+  amount = 0n;
+  /** The ledger's decimal places, if the cluster has answered. */
+  scale: number | undefined;
+  readonly #queue: Queue;
   readonly #routes: Routes;
+  readonly #account: string;
+  readonly #details: Bill["details"];
   readonly #timeout: string;
   readonly #lost = new AbortController();
   readonly signal: AbortSignal = this.#lost.signal;
   #timer: NodeJS.Timeout | undefined;
+  #state: Bill["hold"] = "maybe";
+  #kept: Kept | undefined;
   #ended = false;
   /** The capture or void that runs. They run one after the other, even if nobody awaits them. */
   #ending: Promise<unknown> = Promise.resolve();
   /** The error of a capture that may yet take effect. */
   #inDoubt: UnknownOutcomeError | undefined;
 
-  /** Returns a new hold, and the amount that it holds. */
-  static async open(routes: Routes, account: string, amount: string, options?: HoldOptions): Promise<[OpenHold, string]> {
-    const { timeout = "1m", in_parts }: CreateHoldOptions = optionsObject(options) ?? {};
-    if (in_parts) throw new TypeError("hold captures once. For several captures, use createHold and captureHold.");
-    const intervalMs = Math.min(parseDuration("timeout", timeout) / 3, longestIntervalMs);
-    const { operation: id, replayed, amount: held } = await routes.createHold(account, amount, { ...options, timeout });
+  /** Returns a new hold. `least` is given for a meter's step: during an outage, it can do with that much. */
+  static async open(queue: Queue, account: string, amount: string, options?: HoldOptions, least?: bigint): Promise<OpenHold> {
+    const hold = new OpenHold(queue, account, optionsObject(options) ?? {});
+    const intervalMs = Math.min(parseDuration("timeout", hold.#timeout) / 3, longestIntervalMs);
+    queue.admit(hold.id);
+    const held = await queue.outage.ask(
+      () => hold.#create(amount, options),
+      () => hold.#borrow(readAmount(amount), least),
+    );
+    if (held !== undefined) {
+      hold.#state = "made";
+      hold.amount = readAmount(held);
+      hold.scale = placesOf(held);
+      hold.#timer = OpenHold.#keepExtending(new WeakRef(hold), intervalMs);
+    }
+    return hold;
+  }
+
+  /** Returns the amount that is held. */
+  async #create(amount: string, options?: HoldOptions): Promise<string> {
+    const [id, timeout] = [this.id, this.#timeout];
+    const { replayed, amount: held } = await this.#routes.createHold(this.#account, amount, { ...options, id, timeout });
     try {
-      if (replayed) await routes.extendHold(id, { timeout }); // it may have ended since, and then the work must not begin
+      if (replayed) await this.#routes.extendHold(id, { timeout }); // it may have ended since, and then the work must not begin
     } catch (error) {
       throw error instanceof RefusedError ? error : unknownOutcome(id, error); // it speaks only of the extension
     }
-    const hold = new OpenHold(routes, id, timeout);
-    hold.#timer = OpenHold.#keepExtending(new WeakRef(hold), intervalMs);
-    return [hold, held];
+    return held;
+  }
+
+  #borrow(most: bigint, least = most): boolean {
+    this.amount = this.#queue.outage.lend(this.#account, this.id, least, most);
+    return this.amount > 0n;
   }
 
   /** The timer does not keep the hold, so work that waits for something that can never happen lets it expire. */
@@ -84,12 +127,13 @@ export class OpenHold implements Hold {
     return timer.unref();
   }
 
-  private constructor(
-    routes: Routes,
-    readonly id: string,
-    timeout: string,
-  ) {
-    this.#routes = routes;
+  private constructor(queue: Queue, account: string, { id = newId(), timeout = "1m", reference, code, in_parts }: CreateHoldOptions) {
+    if (in_parts) throw new TypeError("hold captures once. For several captures, use createHold and captureHold.");
+    this.id = checkId(id);
+    this.#queue = queue;
+    this.#routes = queue.routes;
+    this.#account = account;
+    this.#details = { reference, code };
     this.#timeout = timeout;
   }
 
@@ -102,8 +146,10 @@ export class OpenHold implements Hold {
     hold.#lost.abort(error);
   }
 
-  stopExtending(): void {
-    clearInterval(this.#timer);
+  async charge(cost: string): Promise<Charge> {
+    if (readAmount(cost) > 0n) return this.#endWith(() => this.#queue.send(this.#handOver(this.#bill(cost))));
+    await this.finish();
+    return outcome(this.#bill(cost));
   }
 
   async capture(...given: [] | [amount: string, options?: CaptureOptions]): Promise<AppliedAmount> {
@@ -114,7 +160,12 @@ export class OpenHold implements Hold {
   }
 
   async void(): Promise<AppliedAmount> {
-    return this.#endWith(() => this.#routes.voidHold(this.id));
+    return this.#endWith(async () => {
+      const applied = await this.#routes.voidHold(this.id);
+      this.#end();
+      this.#state = "voided";
+      return applied;
+    });
   }
 
   /** Voids the hold unless it has ended or may be captured. If that fails, the hold expires. */
@@ -122,12 +173,54 @@ export class OpenHold implements Hold {
     await this.#ending;
     const isOpen = !this.#ended && !this.#inDoubt;
     this.#end();
-    if (isOpen) await this.void().catch(() => {});
+    if (isOpen && this.#state === "made") await this.#queue.outage.ask(() => this.void()).catch(() => {});
   }
 
-  async #capture(options: CaptureHoldOptions): Promise<AppliedAmount> {
+  #bill(amount: string): Bill {
+    const overrun = readAmount(amount) > this.amount || this.#state !== "made" || undefined; // it needs cluster version 3
+    const capture = { ...this.#details, id: derivedId(this.id, "/charge"), amount, overrun };
+    return { id: this.id, account: this.#account, amount, hold: this.#state, details: this.#details, capture };
+  }
+
+  /** Leaves the end of the hold to the queue. */
+  #handOver(bill: Bill): Kept {
+    if (this.#kept && readAmount(this.#kept.bill.amount) !== readAmount(bill.amount)) {
+      throw new TypeError(`The hold ${this.id} is charged with ${this.#kept.bill.amount}. It takes no other cost.`);
+    }
+    this.#kept ??= this.#queue.keep(bill);
+    this.#end();
+    return this.#kept;
+  }
+
+  async #capture(given: CaptureHoldOptions): Promise<AppliedAmount> {
+    const options = { ...given, id: this.#inDoubt?.id ?? given.id ?? newId() };
+    if (options.credit_account) return this.#sendCapture(options); // no debit can stand in for it
     try {
-      return await this.#routes.captureHold(this.id, { ...options, id: this.#inDoubt?.id ?? options.id ?? newId() });
+      if (!this.#kept && this.#state !== "maybe") return await this.#sendCapture(options);
+    } catch (error) {
+      if (!options.overrun || !(isOutage(error) || error instanceof HoldExpiredError)) throw error;
+      if (isOutage(error)) {
+        await this.#queue.defer(this.#keepCapture(options));
+        throw stillPending(options.id, error);
+      }
+    }
+    const kept = this.#keepCapture(options);
+    const { pending, error } = await this.#queue.send(kept);
+    if (kept.applied) return kept.applied;
+    throw pending ? stillPending(kept.bill.capture.id, error) : error!;
+  }
+
+  #keepCapture(capture: CaptureHoldOptions): Kept {
+    const { reference = this.#details.reference ?? capture.id, code = this.#details.code, event_time } = capture;
+    const bill = this.#bill("amount" in capture ? capture.amount! : writeAmount(this.amount));
+    return this.#handOver({ ...bill, details: { reference, code, event_time }, capture });
+  }
+
+  async #sendCapture(options: CaptureHoldOptions): Promise<AppliedAmount> {
+    // The caller may be a callback whose errors are discarded.
+    if (this.#state === "voided") warn(`The hold ${this.id} was voided before its capture, so nothing is charged. Use charge.`);
+    try {
+      return await this.#routes.captureHold(this.id, options);
     } catch (error) {
       if (error instanceof UnknownOutcomeError) this.#inDoubt = error;
       const isRecorded = error instanceof RefusedError && error.attempt !== undefined;
@@ -137,7 +230,7 @@ export class OpenHold implements Hold {
     }
   }
 
-  #endWith(change: () => Promise<AppliedAmount>): Promise<AppliedAmount> {
+  #endWith<T>(change: () => Promise<T>): Promise<T> {
     const done = this.#ending.then(change).then((applied) => {
       this.#end();
       return applied;
@@ -148,6 +241,12 @@ export class OpenHold implements Hold {
 
   #end(): void {
     this.#ended = true;
-    this.stopExtending();
+    clearInterval(this.#timer);
+    if (this.#state === "maybe" && !this.#kept) this.#queue.outage.release(this.#account, this.id);
   }
+}
+
+function stillPending(id: string | undefined, cause: unknown): UnknownOutcomeError {
+  const detail = "The capture has no answer yet. The client keeps it and sends it again, so do not charge in another way.";
+  return new UnknownOutcomeError({ code: "outcome_unknown", detail, operation: id }, { cause });
 }

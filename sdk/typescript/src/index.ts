@@ -1,3 +1,4 @@
+export type { Charge, ChargeOptions } from "./charge.js";
 export { Ballast, type BallastOptions } from "./client.js";
 export { newId } from "./encode.js";
 export * from "./errors.js";
@@ -7,6 +8,7 @@ export type * from "./generated/types.js";
 export type { CaptureOptions, Hold, HoldOptions } from "./hold.js";
 export type { Meter, MeterOptions } from "./meter.js";
 export type { Pages } from "./pages.js";
+export type { ChargeStats } from "./queue.js";
 export { type ChargeOutcome, type LookupOutcome, type Processor, type TopUpHandler, topUpHandler } from "./topups.js";
-export type { ChangeOptions } from "./transport.js";
+export type { AroundCall, CallInfo, ChangeOptions } from "./transport.js";
 export { type RawBody, type RequestHeaders, type Secrets, verifyWebhook, type WebhookEvent } from "./webhooks.js";

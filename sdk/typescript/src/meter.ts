@@ -1,11 +1,16 @@
 // Charges for a stream as it goes: it holds a step, counts costs against it, captures them, and
 // holds the next.
 import { clearTimeout, setTimeout } from "node:timers";
+import { placesOf, readAmount, readRoom, writeAmount } from "./amount.js";
+import type { Bill, Charge } from "./charge.js";
 import { newId, optionsObject, parseDuration } from "./encode.js";
 import { RefusedError } from "./errors.js";
 import { HoldExpiredError } from "./generated/refusals.js";
-import type { CreateHoldOptions, Routes } from "./generated/routes.js";
+import type { CreateHoldOptions } from "./generated/routes.js";
 import { OpenHold } from "./hold.js";
+import { isOutage } from "./outage.js";
+import type { Queue } from "./queue.js";
+import { warn } from "./warn.js";
 
 export type MeterOptions = Pick<CreateHoldOptions, "reference" | "code"> & {
   /** After this time without a cost, the meter charges and releases its hold. Default: "1m". */
@@ -16,37 +21,45 @@ export type MeterOptions = Pick<CreateHoldOptions, "reference" | "code"> & {
 export interface Meter {
   /** The sum of the costs that were added. */
   readonly total: string;
+  /** Aborts when `add` fails. Pass it to your model, so that the work stops even if a framework discards the error. */
+  readonly signal: AbortSignal;
   /**
    * Counts a cost. Await it before you deliver what it pays for: if it throws, the cost is not
    * charged. It throws a RefusedError, such as InsufficientFundsError, when the money has run out.
+   *
+   * With `overrun`, the cost is for work that is already delivered, such as the usage in a model's
+   * last chunk. It is always counted, and booked down to the debt limit. A RefusedError then says
+   * that a part stays uncharged.
    */
-  add(cost: string): Promise<void>;
-  /** Charges what was added, and releases the rest. If it fails without a refusal, you can call it again. */
+  add(cost: string, options?: { overrun?: boolean }): Promise<void>;
+  /** Charges what was added, and releases the rest. During an outage the client keeps the charge. */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
 
-/** One hold of a meter. Its amounts are minor units. */
+/** One hold of a meter. */
 interface Step {
   hold: OpenHold;
-  held: bigint;
   used: bigint;
   /** Its charge has begun, so `used` must not change. */
   ended: boolean;
-  /** The id of the debit that replaces the capture of a hold that has expired. */
-  debitId?: string;
 }
 
 const longestTimerMs = 2 ** 31 - 1;
 
 export class OpenMeter implements Meter {
-  readonly #routes: Routes;
+  readonly #stopped = new AbortController();
+  readonly signal: AbortSignal = this.#stopped.signal;
+  readonly #queue: Queue;
   readonly #account: string;
-  readonly #stepAmount: string;
+  readonly #stepAmount: bigint;
   readonly #details: Omit<MeterOptions, "timeout">;
   readonly #timeout: string;
   readonly #idleMs: number;
-  #scale = 0;
+  /** The ledger's decimal places, once the cluster has answered. */
+  #scale: number | undefined;
+  #mayHaveCaps = true;
+  #failures = 0;
   #total = 0n;
   #step: Step | undefined;
   /** It keeps the process alive until the step is charged. */
@@ -57,47 +70,47 @@ export class OpenMeter implements Meter {
   /** The call that runs. They run one after the other, even if nobody awaits them. */
   #running: Promise<unknown> = Promise.resolve();
 
-  static async open(routes: Routes, account: string, step: string, options?: MeterOptions): Promise<Meter> {
-    const meter = new OpenMeter(routes, account, step, options);
-    await meter.#hold(step, 0n);
+  static async open(queue: Queue, account: string, step: string, options?: MeterOptions): Promise<Meter> {
+    const meter = new OpenMeter(queue, account, step, options);
+    await meter.#nextStep(0n);
     return meter;
   }
 
-  private constructor(routes: Routes, account: string, step: string, options?: MeterOptions) {
+  private constructor(queue: Queue, account: string, step: string, options?: MeterOptions) {
     const { timeout = "1m", reference, code, ...unknown } = optionsObject(options) ?? {};
     const [misspelt] = Object.keys(unknown);
     if (misspelt) throw new TypeError(`A meter has no option ${misspelt}. It has: reference, code, timeout.`);
-    this.#routes = routes;
+    this.#queue = queue;
     this.#account = account;
-    this.#stepAmount = step;
+    this.#stepAmount = readAmount(step);
     this.#details = { reference, code };
     this.#timeout = timeout;
     this.#idleMs = Math.min(parseDuration("timeout", timeout), longestTimerMs);
   }
 
   get total(): string {
-    return this.#text(this.#total);
+    return writeAmount(this.#total, this.#scale);
   }
 
-  async add(cost: string): Promise<void> {
-    if (this.#closed) throw new TypeError("The meter is closed. Make a new one.");
-    const units = this.#units(cost);
-    if (units === 0n) return;
-    await this.#inTurn(async () => {
-      let step = this.#step;
-      if (!step || step.ended || step.used + units > step.held) {
-        await this.#charge();
-        step = await this.#hold(units > this.#units(this.#stepAmount) ? cost : this.#stepAmount, units);
+  async add(cost: string, options?: { overrun?: boolean }): Promise<void> {
+    try {
+      const { overrun } = optionsObject(options) ?? {};
+      if (this.#closed && !overrun) throw new TypeError("The meter is closed. Make a new one.");
+      const amount = readAmount(cost);
+      if (placesOf(writeAmount(amount)) > (this.#scale ?? Infinity)) {
+        throw new TypeError(`The cost ${cost} has more decimal places than the ledger. Round it first.`);
       }
-      step.used += units;
-      this.#total += units;
-      this.#idle?.refresh();
-    });
+      if (amount > 0n) await this.#inTurn(() => (overrun ? this.#addDelivered(amount) : this.#addAhead(amount)));
+    } catch (error) {
+      if (++this.#failures === 2) warn(`Work for ${this.#account} goes on unpaid. Stop it when add throws, or by meter.signal: ${String(error)}`);
+      this.#stopped.abort(error);
+      throw error;
+    }
   }
 
   close(): Promise<void> {
     this.#closed = true;
-    return this.#inTurn(() => this.#charge());
+    return this.#inTurn(() => this.#charge(isOutage));
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -110,81 +123,100 @@ export class OpenMeter implements Meter {
     return done;
   }
 
-  /** Holds an amount, or what is left of the money if that is at least `least`. */
-  async #hold(amount: string, least: bigint, hasExpired = false): Promise<Step> {
+  async #addAhead(amount: bigint): Promise<void> {
+    let step = this.#step;
+    if (!step || step.ended || step.used + amount > step.hold.amount) {
+      await this.#charge((error) => isOutage(error) && this.#queue.outage.billsLater);
+      step = await this.#nextStep(amount);
+    }
+    this.#count(step, amount);
+  }
+
+  async #addDelivered(amount: bigint): Promise<void> {
+    const step = this.#step;
+    let charge: Charge | undefined;
+    if (step && !step.ended) {
+      this.#count(step, amount);
+      if (step.used > step.hold.amount) charge = await this.#end(step);
+    } else {
+      this.#total += amount;
+      const cost = writeAmount(amount, this.#scale);
+      const bill: Bill = { id: stepId(), account: this.#account, amount: cost, hold: "none", details: this.#details, capture: {} };
+      charge = await this.#queue.send(this.#queue.keep(bill));
+    }
+    if (charge?.error && !charge.pending) throw charge.error;
+  }
+
+  #count(step: Step, amount: bigint): void {
+    step.used += amount;
+    this.#total += amount;
+    this.#idle?.refresh();
+  }
+
+  async #nextStep(least: bigint): Promise<Step> {
+    this.#queue.admit();
+    const amount = least > this.#stepAmount ? least : this.#stepAmount;
+    const room = this.#mayHaveCaps ? await this.#queue.outage.ask(() => this.#roomBelowCaps()) : undefined;
+    const hold = await this.#hold(room && least <= room && room < amount ? room : amount, least);
+    this.#scale ??= hold.scale;
+    this.#idle = setTimeout(() => void this.#chargeUnasked(), this.#idleMs);
+    this.#queue.openSteps.add(this.#chargeUnasked);
+    return (this.#step = { hold, used: 0n, ended: false });
+  }
+
+  /** Asks before a hold, because a hold that a cap refuses would tell its owner that work was refused. */
+  async #roomBelowCaps(): Promise<bigint | undefined> {
     try {
-      const [hold, held] = await OpenHold.open(this.#routes, this.#account, amount, { ...this.#details, timeout: this.#timeout });
-      this.#scale = held.split(".")[1]?.length ?? 0;
-      this.#idle = setTimeout(() => void this.#inTurn(() => this.#chargeWhenIdle()), this.#idleMs);
-      return (this.#step = { hold, held: digits(held), used: 0n, ended: false });
+      const { levels, spendable } = await this.#queue.routes.getBudget(this.#account, { code: this.#details.code?.toString() });
+      this.#mayHaveCaps = levels.some((level) => [level.caps, level.calendar_caps, level.code_caps].some((caps) => caps?.length));
+      return readRoom(spendable);
+    } catch (error) {
+      if (isOutage(error)) throw error;
+      this.#mayHaveCaps = false;
+      return undefined; // if something is wrong, the hold will say so
+    }
+  }
+
+  /** Holds an amount, or what is left of the money if that is at least `least`. */
+  async #hold(amount: bigint, least: bigint, hasExpired = false): Promise<OpenHold> {
+    try {
+      const options = { ...this.#details, id: stepId(), timeout: this.#timeout };
+      return await OpenHold.open(this.#queue, this.#account, writeAmount(amount), options, least);
     } catch (error) {
       // Its answer took longer than its timeout, which says nothing about the money.
       if (error instanceof HoldExpiredError && !hasExpired) return this.#hold(amount, least, true);
-      if (!(error instanceof RefusedError) || error.available === undefined || error.asked === undefined) throw error;
-      const left = digits(error.available);
-      if (left <= 0n || left < least || left >= digits(error.asked)) throw error;
-      return this.#hold(error.available, least, hasExpired);
+      const left = error instanceof RefusedError ? readRoom(error.available) : 0n;
+      if (left === 0n || left < least || left >= amount) throw error;
+      return this.#hold(left, least, hasExpired);
     }
   }
 
-  async #chargeWhenIdle(): Promise<void> {
-    await this.#charge().catch((error: unknown) => {
-      if (error instanceof RefusedError) this.#refusal = error;
+  /** Charges when the meter is idle, or its client is closed. */
+  readonly #chargeUnasked = (): Promise<void> =>
+    this.#inTurn(async () => {
+      const charge = this.#step && (await this.#end(this.#step));
+      if (charge?.error instanceof RefusedError) this.#refusal = charge.error;
     });
+
+  /** Ends the open step, and throws its error unless the caller can go on with that. */
+  async #charge(canGoOn: (error: Error) => boolean): Promise<void> {
+    const error = this.#refusal ?? (this.#step && (await this.#end(this.#step)).error);
+    this.#refusal = undefined;
+    if (error && !canGoOn(error)) throw error;
   }
 
-  /** Ends the step. Unless Ballast refuses, a step that could not be charged stays for another try. */
-  async #charge(): Promise<void> {
-    const [step, refusal] = [this.#step, this.#refusal];
-    this.#refusal = undefined;
-    if (refusal) throw refusal;
-    if (!step) return;
+  /** Charges and forgets the step, unless its charge is turned away, as with a wrong token. The next call repeats that. */
+  async #end(step: Step): Promise<Charge> {
     clearTimeout(this.#idle);
     step.ended = true;
-    try {
-      if (step.used > 0n) await this.#capture(step);
-    } catch (error) {
-      const what = `${this.#text(step.used)} to ${this.#account} for the hold ${step.hold.id}`;
-      process.emitWarning(`A meter could not charge ${what}: ${String(error)}`, "BallastWarning");
-      step.hold.stopExtending();
-      if (error instanceof RefusedError) await this.#drop(step);
-      throw error;
-    }
-    await this.#drop(step);
-  }
-
-  async #drop(step: Step): Promise<void> {
-    this.#step = undefined;
-    await step.hold.finish();
-  }
-
-  async #capture(step: Step): Promise<unknown> {
-    const amount = this.#text(step.used);
-    try {
-      if (step.debitId === undefined) return await step.hold.capture(amount, this.#details);
-    } catch (error) {
-      if (!(error instanceof HoldExpiredError)) throw error;
-      step.debitId = newId();
-    }
-    return this.#routes.debit(this.#account, amount, { ...this.#details, overrun: true, id: step.debitId });
-  }
-
-  #units(amount: string): bigint {
-    const [, whole, fraction = ""] = (typeof amount === "string" && /^(\d+)(?:\.(\d+))?$/.exec(amount)) || [];
-    if (!whole) throw new TypeError(`Expected an amount of 0 or more as text, such as "0.05", found ${String(amount)}.`);
-    if (/[1-9]/.test(fraction.slice(this.#scale))) {
-      throw new TypeError(`The cost ${amount} has more decimal places than the ledger. Round it first.`);
-    }
-    return BigInt(whole + fraction.slice(0, this.#scale).padEnd(this.#scale, "0"));
-  }
-
-  #text(units: bigint): string {
-    const text = String(units).padStart(this.#scale + 1, "0");
-    return this.#scale === 0 ? text : `${text.slice(0, -this.#scale)}.${text.slice(-this.#scale)}`;
+    const charge = await step.hold.charge(writeAmount(step.used, this.#scale));
+    this.#queue.openSteps.delete(this.#chargeUnasked);
+    if (!charge.pending || isOutage(charge.error)) this.#step = undefined;
+    return charge;
   }
 }
 
-/** Returns the minor units of an amount in an answer, which has all decimal places of its ledger. */
-function digits(amount: string): bigint {
-  return BigInt(amount.replace(".", ""));
+/** By the prefix, an account's activity knows that equal steps are no duplicates. */
+function stepId(): string {
+  return `meter-${newId()}`;
 }

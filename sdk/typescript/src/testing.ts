@@ -67,7 +67,7 @@ export async function startCluster({ clock = "2027-01-01", nodes = 1, program = 
     process.kill(pid, "SIGKILL");
     return pid;
   };
-  return { ballast: new Ballast({ url, token: "" }), url, endpoints, killLeader, stop, [Symbol.asyncDispose]: stop };
+  return { ballast: new Ballast({ url, token: "", chargesDir: "" }), url, endpoints, killLeader, stop, [Symbol.asyncDispose]: stop };
 }
 
 /** Waits until the cluster has a leader, and returns its name. */

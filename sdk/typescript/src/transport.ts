@@ -22,41 +22,68 @@ export interface Abortable {
   signal?: AbortSignal;
 }
 
+/** What `aroundCall` is told about a call. */
+export interface CallInfo {
+  /** The method, such as "debit" or "getAccount". */
+  name: string;
+  /** The id of the change, if it has one. */
+  id?: string;
+  /** The account that the call names. Of a transfer, the debited one. */
+  account?: string;
+}
+
+/** Runs around a call with all its retries. It must call `next`, and cannot change the call's result. */
+export type AroundCall = (call: CallInfo, next: () => Promise<unknown>) => Promise<unknown>;
+
 /** Another attempt cannot change these refusals. */
 const final = new Set(["invalid", "conflict", "superseded", "too_old"]);
 
 export class Transport {
   readonly #members: Members;
   readonly #timeoutMs: number;
+  readonly #aroundCall: AroundCall | undefined;
   /** Each kind has its own batches: a cluster that is low on memory delays holds, but not debits. */
   readonly #batchers = new Map<string, Batcher>();
 
-  constructor(members: Members, timeoutMs: number) {
+  constructor(members: Members, timeoutMs: number, aroundCall?: AroundCall) {
     this.#members = members;
     this.#timeoutMs = timeoutMs;
+    this.#aroundCall = aroundCall;
   }
 
-  async read<T>(path: string, fields: Fields): Promise<T> {
+  async read<T>(about: CallInfo, path: string, fields: Fields): Promise<T> {
     const call = new Call(this.#members, this.#timeoutMs);
     const isReport = /\/ledgers\/[^/]+\/(report|revenue)$/.test(path);
-    return this.#send(isReport ? call.patiently() : call, { path: checkPath(path + encodeQuery(fields)) });
+    const request = { path: checkPath(path + encodeQuery(fields)) };
+    return this.#around(about, () => this.#send(isReport ? call.patiently() : call, request));
   }
 
   /** Makes a change that is safe to repeat without an id. */
-  async post<T>(path: string, fields: Fields): Promise<T> {
-    return this.#send(new Call(this.#members, this.#timeoutMs, {}), { path: checkPath(path), body: encodeBody(fields) });
+  async post<T>(about: CallInfo, path: string, fields: Fields): Promise<T> {
+    const request = { path: checkPath(path), body: encodeBody(fields) };
+    return this.#around(about, () => this.#send(new Call(this.#members, this.#timeoutMs, {}), request));
   }
 
   /** Makes a change with an id. If it is an operation, it shares requests with those of its `kind`. */
-  async change<T>(path: string, { id: given, retry_refused, ...fields }: ChangeOptions & Fields, kind?: string): Promise<T> {
-    const id = given === undefined ? newId() : checkId(given);
+  async change<T>(about: CallInfo, path: string, options: ChangeOptions & Fields, kind?: string): Promise<T> {
+    const { id: given, retry_refused, ...fields } = options;
+    const id = (about.id = given === undefined ? newId() : checkId(given));
     const request: Request = { path: checkPath(path), key: id, body: encodeBody(fields) };
     const call = new Call(this.#members, this.#timeoutMs, { id });
-    if (kind === undefined) return this.#send(call, request);
+    return this.#around(about, () => (kind === undefined ? this.#send(call, request) : this.#sendBatched(call, request, kind, retry_refused)));
+  }
 
+  #around<T>(about: CallInfo, run: () => Promise<T>): Promise<T> {
+    if (!this.#aroundCall) return run();
+    let running: Promise<T> | undefined;
+    const next = () => (running ??= run());
+    return Promise.resolve(this.#aroundCall(about, next)).then(next); // a hook that swallows an error must not make the call look done
+  }
+
+  async #sendBatched<T>(call: Call, request: Request, kind: string, retryRefused = false): Promise<T> {
     const batcher = this.#batcherFor(kind);
     let answer = await call.run((waitMs, leftMs) => batcher.send(request, waitMs, leftMs));
-    if (retry_refused && answer.status !== 200 && answer.replayed && !final.has(problemOf(answer).code)) {
+    if (retryRefused && answer.status !== 200 && answer.replayed && !final.has(problemOf(answer).code)) {
       // With "next" in place of the number, a late copy of the request would make yet another attempt.
       const next = { ...request, attempt: problemOf(answer).attempt! + 1 };
       answer = await call.run((waitMs, leftMs) => batcher.send(next, waitMs, leftMs));

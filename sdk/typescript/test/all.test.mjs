@@ -2,11 +2,13 @@
 import { after } from "node:test";
 import { cluster } from "./support.mjs";
 import "./calls.mjs";
+import "./charges.mjs";
 import "./everyday.mjs";
 import "./faults.mjs";
 import "./holds.mjs";
 import "./meters.mjs";
 import "./webhooks.mjs";
 import "./topups.mjs";
+import "./tracing.mjs";
 
 after(cluster.stop);

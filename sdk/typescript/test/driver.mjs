@@ -3,7 +3,18 @@ import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Ballast, NotDoneError, RefusedError, UnknownOutcomeError } from "ballastdb";
 
-const ballast = new Ballast({ timeoutMs: 1000 * Number(process.argv[2]) });
+const [traced, uncharged, jobs] = [[], [], new Map()];
+const ballast = new Ballast({
+  timeoutMs: 1000 * Number(process.argv[2]),
+  billLater: process.env.DRIVER_BILL_LATER,
+  maxPending: Number(process.env.DRIVER_MAX_PENDING ?? 10_000),
+  onUncharged: (charge) => uncharged.push(charge),
+  aroundCall(call, next) {
+    traced.push(call);
+    return next();
+  },
+});
+const told = ({ pending, uncharged }) => ({ pending, uncharged });
 const failedWork = new Error("the work failed");
 
 const change = (kind) => async ({ account, amount, id, reference, retry_refused }) => {
@@ -26,6 +37,30 @@ const calls = {
     } catch (error) {
       if (error !== failedWork) throw error;
     }
+  },
+  async meter({ job, account, amount, reference, timeout }) {
+    jobs.set(job, await ballast.meter(account, amount, { reference, timeout }));
+  },
+  add: async ({ job, amount, overrun }) => jobs.get(job).add(amount, { overrun }),
+  close: async ({ job }) => jobs.get(job).close(),
+  begin: ({ job, account, amount, id, reference, timeout }) =>
+    new Promise((begun, failed) => {
+      const work = async (hold) => {
+        begun();
+        return hold.charge(await new Promise((end) => jobs.set(job, { end, block })));
+      };
+      const block = ballast.hold(account, amount, work, { id, reference, timeout });
+      block.catch(failed);
+    }),
+  async finish({ job, amount }) {
+    jobs.get(job).end(amount);
+    return told(await jobs.get(job).block);
+  },
+  charge: async ({ account, amount, id }) => told(await ballast.charge(account, amount, { id })),
+  async stats({ account }) {
+    const own = (list) => list.filter((item) => item.account === account);
+    const sum = own(uncharged).reduce((sum, charge) => sum + Number(charge.uncharged), 0);
+    return { queued: ballast.chargeStats().pending, uncharged: sum.toFixed(2), traced: own(traced).length };
   },
   async balance({ account }) {
     return { available: (await ballast.getAccount(account)).available };

@@ -101,7 +101,7 @@ test("a meter debits what was delivered if its hold has expired", async () => {
 test("a step that expires before its answer comes is held again", async (t) => {
   const account = await funded();
   const { url } = await proxy(t, async (x) => {
-    if (x.number > 1) return x.pass();
+    if (x.number !== 2) return x.pass(); // the first request reads the budget
     await x.forward();
     await ballast.advanceClock({ by: "2m" });
     x.outgoing.destroy();

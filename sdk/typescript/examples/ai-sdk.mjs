@@ -1,0 +1,27 @@
+import { openai } from "@ai-sdk/openai";
+import { streamText } from "ai";
+import { Ballast } from "ballastdb";
+
+const ballast = new Ballast();
+const costOf = (/** @type {number} */ tokens) => ((Math.max(tokens, 0) * 15) / 1e6).toFixed(6);
+
+/** @type {(customer: string, prompt: string, readerLeft: AbortSignal) => Promise<Response>} */
+export async function answer(customer, prompt, readerLeft) {
+  const meter = await ballast.meter(customer, "0.10");
+  let counted = 0;
+  return streamText({
+    model: openai.chat("gpt-5"),
+    prompt,
+    abortSignal: AbortSignal.any([meter.signal, readerLeft]),
+    experimental_transform: () =>
+      new TransformStream({
+        async transform(part, stream) {
+          if (part.type === "text-delta" && part.text) await meter.add(costOf(1)).then(() => counted++);
+          stream.enqueue(part);
+        },
+      }),
+    onFinish: ({ totalUsage: { totalTokens = 0 } }) => meter.add(costOf(totalTokens - counted), { overrun: true }).finally(() => meter.close()),
+    onAbort: () => meter.close(),
+    onError: () => meter.close(),
+  }).toTextStreamResponse();
+}

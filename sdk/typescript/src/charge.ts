@@ -1,0 +1,89 @@
+// A charge for delivered work, and the operations that book it.
+//
+// Each operation and its id follow from the bill and from answers that the cluster has recorded. So
+// any number of workers can book the same bill at once, and the money moves once.
+import { createHash } from "node:crypto";
+import { placesOf, readRoom, writeAmount } from "./amount.js";
+import { maxIdBytes } from "./encode.js";
+import { type BallastError, RefusedError } from "./errors.js";
+import type { CaptureHoldOptions, DebitOptions, Routes } from "./generated/routes.js";
+import type { AppliedAmount } from "./generated/types.js";
+
+export type ChargeOptions = Pick<DebitOptions, "id" | "reference" | "code">;
+
+/** What became of the cost of delivered work. */
+export interface Charge {
+  readonly id: string;
+  readonly account: string;
+  readonly amount: string;
+  readonly reference?: string;
+  /** The cluster has not answered yet. The client keeps the charge, and sends it again. */
+  readonly pending: boolean;
+  /** The part of the amount that will not be booked, such as "0.00". */
+  readonly uncharged: string;
+  /** Why it is pending, or why something is uncharged. Without it, all is booked. */
+  readonly error?: BallastError;
+}
+
+export const holdStates = ["made", "maybe", "voided", "none"] as const;
+
+/** All that is needed to book a charge. It is stored as JSON, which the library for Python reads too. */
+export interface Bill {
+  id: string;
+  account: string;
+  amount: string;
+  /** What is known of the hold with this id. Work that began during an outage "maybe" has one. */
+  hold: (typeof holdStates)[number];
+  /** The fields of a debit. */
+  details: Pick<DebitOptions, "reference" | "code" | "event_time">;
+  /** The fields of the capture, with its id and its amount. */
+  capture: CaptureHoldOptions;
+}
+
+export function outcome({ id, account, amount, details: { reference } }: Bill, how?: Partial<Charge>): Charge {
+  return { id, account, amount, reference, pending: false, uncharged: writeAmount(0n, placesOf(amount)), ...how };
+}
+
+export function hashOf(id: string): string {
+  return createHash("sha256").update(id).digest("hex");
+}
+
+export function derivedId(id: string, suffix: string): string {
+  return (Buffer.byteLength(id + suffix) <= maxIdBytes ? id : hashOf(id)) + suffix;
+}
+
+/** Books as much as the debt limit covers. If that is only a part, it also returns the refusal of the whole. */
+export async function book(routes: Routes, bill: Bill): Promise<[AppliedAmount, RefusedError | undefined]> {
+  type Part = { id: string; amount: string };
+  const debitWith = (options: DebitOptions) => (part?: Part) =>
+    routes.debit(bill.account, part?.amount ?? bill.amount, { ...bill.details, ...options, ...part, overrun: true });
+  const debit = debitWith({ id: bill.id });
+  const late = debitWith({ id: derivedId(bill.id, "/late"), reference: bill.details.reference ?? bill.id });
+  const capture = (part?: Part) => routes.captureHold(bill.id, { ...bill.capture, ...part });
+
+  let send = { made: capture, voided: late, maybe: debit, none: debit }[bill.hold];
+  let part: Part | undefined;
+  let shortage: RefusedError | undefined;
+  for (const parts = ["/part1", "/part2", "/part3"]; ; ) {
+    try {
+      return [await send(part), shortage];
+    } catch (error) {
+      if (!(error instanceof RefusedError)) throw error;
+      if (error.code === "conflict" && send === debit && !part && bill.hold === "maybe") {
+        send = (await wasRefused(routes, bill.id)) ? late : capture;
+      } else if (error.code === "hold_expired" || (error.code === "hold_voided" && bill.hold === "maybe")) {
+        send = late;
+        part = shortage = undefined;
+      } else if (error.code === "insufficient_funds" && parts.length > 0 && readRoom(error.available) > 0n) {
+        part = { id: derivedId(bill.id, parts.shift()!), amount: error.available! };
+        shortage ??= error;
+      } else {
+        throw error;
+      }
+    }
+  }
+}
+
+async function wasRefused(routes: Routes, id: string): Promise<boolean> {
+  return (await routes.getOperation(id)).result?.code !== "applied";
+}

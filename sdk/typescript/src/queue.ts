@@ -1,0 +1,260 @@
+// Keeps each charge until the cluster has answered it.
+import { AsyncResource } from "node:async_hooks";
+import { performance } from "node:perf_hooks";
+import { setTimeout as sleep } from "node:timers/promises";
+import { placesOf, readAmount, writeAmount } from "./amount.js";
+import { type Bill, book, type Charge, outcome } from "./charge.js";
+import { adoptAfterMs, Directory } from "./directory.js";
+import { encodeBody } from "./encode.js";
+import { BallastError, InvalidRequestError, NotFoundError, RefusedError, UnavailableError } from "./errors.js";
+import { HoldCapturedError } from "./generated/refusals.js";
+import type { Routes } from "./generated/routes.js";
+import type { AppliedAmount } from "./generated/types.js";
+import { type BillLater, isOutage, Outage } from "./outage.js";
+import { warn } from "./warn.js";
+
+export interface QueueOptions {
+  /** Where pending charges outlive the process. Workers can share it. Default: BALLAST_CHARGES_DIR. */
+  chargesDir?: string;
+  /** With so many pending charges, new work is refused. Default: 10,000. */
+  maxPending?: number;
+  /** Is called for delivered work that will not be booked. */
+  onUncharged?: (charge: Charge) => unknown;
+  /** How much each account gets during an outage, or a function of the account. Default: nothing. */
+  billLater?: BillLater;
+}
+
+/** The state of a client's charges, for your metrics. */
+export interface ChargeStats {
+  /** How many charges the cluster has not answered yet. */
+  pending: number;
+  /** The age of the oldest of them, or 0. */
+  oldestSeconds: number;
+  /** How many charges were reported as uncharged since the client was made. */
+  uncharged: number;
+}
+
+/** A bill in the queue, and what has become of it so far. */
+export interface Kept {
+  readonly bill: Bill;
+  charge: Charge;
+  since: number;
+  applied?: AppliedAmount;
+  isSaved?: boolean;
+  /** Its caller has gone on, so the queue sends it. */
+  isDeferred?: boolean;
+}
+
+const pauseMs = 1000;
+const atOnce = 256;
+
+/** Calls in the background belong to no caller's trace. */
+const background = new AsyncResource("BallastQueue");
+
+/** The charges of one client. */
+export class Queue {
+  /** The queues that have charges, which the end of the process must not drop silently. */
+  static readonly #busy = new Set<Queue>();
+  static #watchesExit = false;
+
+  readonly outage: Outage;
+  /** Each charges the open step of a meter. */
+  readonly openSteps = new Set<() => Promise<void>>();
+  readonly #kept = new Map<string, Kept>();
+  readonly #firstTries = new Set<Promise<Charge>>();
+  readonly #directory: Directory | undefined;
+  readonly #maxPending: number;
+  readonly #onUncharged: QueueOptions["onUncharged"];
+  #uncharged = 0;
+  #sender: { closing: AbortController; done: Promise<void> } | undefined;
+
+  constructor(
+    readonly routes: Routes,
+    { chargesDir = process.env.BALLAST_CHARGES_DIR, maxPending = 10_000, onUncharged, billLater }: QueueOptions,
+  ) {
+    if (!(maxPending >= 1)) throw new TypeError(`maxPending: expected at least 1, found ${maxPending}.`);
+    this.#maxPending = maxPending;
+    this.#onUncharged = onUncharged;
+    this.outage = new Outage(billLater, () => this.#kept.size > 0);
+    this.#directory = chargesDir ? new Directory(chargesDir) : undefined;
+    if (this.#directory) this.#wake();
+  }
+
+  stats(): ChargeStats {
+    const now = Date.now();
+    const oldest = [...this.#kept.values()].reduce((oldest, { since }) => Math.min(oldest, since), now);
+    return { pending: this.#kept.size, oldestSeconds: (now - oldest) / 1000, uncharged: this.#uncharged };
+  }
+
+  /** Refuses new work if the queue is full, so that no charge has to be dropped. It also refuses a hold whose work is done. */
+  admit(hold?: string): void {
+    if (hold !== undefined && this.#kept.has(hold)) {
+      const detail = `The work with the id ${hold} is done, and its charge is pending. Do not run it again.`;
+      throw new HoldCapturedError({ code: "hold_captured", detail, operation: hold });
+    }
+    if (this.#kept.size >= this.#maxPending) {
+      const detail = `Not done: ${this.#kept.size} charges are pending. Try again later, or raise maxPending.`;
+      throw new UnavailableError({ code: "queue_full", detail });
+    }
+  }
+
+  /** Adds a bill, unless one with its id is there. The caller must send or defer it. */
+  keep(bill: Bill): Kept {
+    let kept = this.#kept.get(bill.id);
+    if (kept) return kept;
+    encodeBody({ ...bill }); // it throws now for what could not be sent later
+    const error = new UnavailableError({ code: "unavailable", detail: "The cluster has not answered yet.", operation: bill.id });
+    kept = { bill, charge: outcome(bill, { pending: true, error }), since: Date.now() };
+    this.#kept.set(bill.id, kept);
+    if (bill.hold !== "made") this.outage.owe(bill.account, bill.id, readAmount(bill.amount));
+    Queue.#watchExit(this);
+    return kept;
+  }
+
+  /** Makes one try, and leaves further ones to the queue. */
+  send(kept: Kept): Promise<Charge> {
+    const sending = this.#send(kept).finally(() => this.#firstTries.delete(sending));
+    this.#firstTries.add(sending);
+    return sending;
+  }
+
+  async defer(kept: Kept): Promise<void> {
+    if (!this.#isKept(kept) || kept.isDeferred) return;
+    await this.#save(kept);
+    kept.isDeferred = true;
+    const { amount, account, id, error } = kept.charge;
+    warn(`Ballast could not charge ${amount} to ${account} yet. The charge ${id} is kept, and sent again: ${String(error)}`);
+    this.#wake();
+  }
+
+  /** Charges open meters, makes a last try, and reports what is left only in memory. */
+  async close(): Promise<void> {
+    await Promise.all([...this.openSteps].map((charge) => charge()));
+    await Promise.all(this.#firstTries);
+    this.#sender?.closing.abort();
+    await this.#sender?.done;
+  }
+
+  static #watchExit(queue: Queue): void {
+    Queue.#busy.add(queue);
+    if (Queue.#watchesExit) return;
+    Queue.#watchesExit = true;
+    process.on("beforeExit", () => Queue.#busy.forEach((busy) => void busy.close()));
+    // Node emits no more warnings at this point.
+    process.on("exit", () => Queue.#busy.forEach((busy) => busy.#giveUp([...busy.#kept.values()], console.error)));
+  }
+
+  async #send(kept: Kept): Promise<Charge> {
+    if (this.#isKept(kept)) {
+      await this.#save(kept);
+      await this.outage.ask(() => this.#try(kept)).catch(() => {}); // the charge has the error
+      await this.defer(kept);
+    }
+    return kept.charge;
+  }
+
+  #isKept(kept: Kept): boolean {
+    return this.#kept.get(kept.bill.id) === kept;
+  }
+
+  /** Returns false if another try was faster. */
+  #remove(kept: Kept): boolean {
+    if (!this.#isKept(kept)) return false;
+    this.#kept.delete(kept.bill.id);
+    this.outage.release(kept.bill.account, kept.bill.id);
+    if (this.#kept.size === 0) Queue.#busy.delete(this);
+    return true;
+  }
+
+  /** Throws if the charge stays pending. */
+  async #try(kept: Kept): Promise<void> {
+    const charge = await this.#book(kept);
+    this.outage.note(isOutage(charge.error));
+    if (kept.charge.pending) kept.charge = charge;
+    if (charge.pending) throw charge.error!;
+    if (!this.#remove(kept)) return;
+    const isFirst = await this.#directory?.settle(kept.bill, charge).catch(warnOfDisk);
+    if (charge.error && isFirst !== false) void this.#report(charge);
+  }
+
+  async #book(kept: Kept): Promise<Charge> {
+    const { bill } = kept;
+    try {
+      const [applied, error] = await book(this.routes, bill);
+      kept.applied = applied;
+      return outcome(bill, { uncharged: writeAmount(readAmount(bill.amount) - readAmount(applied.amount), placesOf(applied.amount)), error });
+    } catch (thrown) {
+      const error = thrown instanceof BallastError ? thrown : new BallastError({ code: "internal", detail: String(thrown) }); // of a hook
+      const isFinal = [RefusedError, InvalidRequestError, NotFoundError].some((kind) => error instanceof kind);
+      if (!isFinal) return outcome(bill, { pending: true, error });
+      if (bill.hold === "made") await this.routes.voidHold(bill.id).catch(() => {}); // it has ended, or will expire
+      return outcome(bill, { uncharged: bill.amount, error });
+    }
+  }
+
+  async #report(charge: Charge, log = warn): Promise<void> {
+    this.#uncharged++;
+    // A refusal's words advise another attempt, which would book a second time what the debt limit has covered.
+    const reason = charge.error instanceof RefusedError ? charge.error.code : String(charge.error);
+    log(`Ballast could not charge ${charge.uncharged} to ${charge.account}, and has given up the charge ${charge.id}: ${reason}`);
+    try {
+      await this.#onUncharged?.(charge);
+    } catch (error) {
+      log(`onUncharged failed for the charge ${charge.id}: ${String(error)}`);
+    }
+  }
+
+  #giveUp(all: Kept[], log = warn): void {
+    for (const kept of all) {
+      if (this.#remove(kept) && !kept.isSaved) void this.#report({ ...kept.charge, uncharged: kept.bill.amount }, log);
+    }
+  }
+
+  async #save(kept: Kept): Promise<void> {
+    kept.isSaved ||= (await this.#directory?.save(kept.bill).catch(warnOfDisk)) !== undefined;
+  }
+
+  #wake(): void {
+    if (this.#sender) return;
+    const closing = new AbortController();
+    this.#sender = { closing, done: background.runInAsyncScope(() => this.#keepSending(closing.signal)) };
+  }
+
+  #deferred(): Kept[] {
+    return [...this.#kept.values()].filter(({ isDeferred }) => isDeferred);
+  }
+
+  async #keepSending(closing: AbortSignal): Promise<void> {
+    let nextScan = 0;
+    do {
+      if (performance.now() >= nextScan) {
+        await this.#adopt();
+        nextScan = performance.now() + adoptAfterMs;
+      }
+      await sleep(pauseMs, undefined, { signal: closing, ref: false }).catch(() => {});
+      await this.#sendDeferred();
+    } while (!closing.aborted && (this.#directory || this.#deferred().length > 0));
+    this.#sender = undefined;
+    this.#giveUp(this.#deferred());
+  }
+
+  async #adopt(): Promise<void> {
+    const found = await this.#directory?.leftOver([...this.#kept.keys()], this.#maxPending - this.#kept.size).catch(warnOfDisk);
+    for (const [bill, since] of found ?? []) Object.assign(this.keep(bill), { since, isSaved: true, isDeferred: true });
+  }
+
+  /** Begins with one charge, and stops if the cluster is away. Chance picks it, so that none blocks the rest. */
+  async #sendDeferred(): Promise<void> {
+    for (const tried = new Set<Kept>(); ; ) {
+      const rest = this.#deferred().filter((kept) => !tried.has(kept));
+      const some = tried.size > 0 ? rest.slice(0, atOnce) : rest.splice(Math.floor(Math.random() * rest.length), 1);
+      for (const kept of some) tried.add(kept);
+      await Promise.allSettled(some.map((kept) => this.#try(kept)));
+      if (some.every(({ charge }) => isOutage(charge.error))) return;
+    }
+  }
+}
+
+function warnOfDisk(error: unknown): undefined {
+  warn(`The directory for charges failed, so a crash can lose charges. Check its disk: ${String(error)}`);
+}

@@ -1,0 +1,4 @@
+/** Tells the developer of something that no error reaches, or whose error a framework may discard. */
+export function warn(message: string): void {
+  process.emitWarning(message, "BallastWarning");
+}

@@ -1,0 +1,103 @@
+// What only TypeScript does with charges. The stories in tests/sdk have what all libraries do.
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { promisify } from "node:util";
+import { Ballast, HoldExpiredError, HoldVoidedError, InsufficientFundsError, UnknownOutcomeError } from "ballastdb";
+import { available, ballast, cluster, deadUrl, funded, proxy, until } from "./support.mjs";
+
+const turningAway = async (t) => (await proxy(t, (x) => x.problem(401, "unauthenticated"))).url;
+
+/** Returns a function that counts the warnings with some words. */
+function warnings(t) {
+  const { mock } = t.mock.method(process, "emitWarning", () => {});
+  return (words) => mock.calls.filter((call) => call.arguments[0].includes(words)).length;
+}
+
+test("a refusal that a framework discards aborts the signal, and is a warning", async (t) => {
+  const [count, meter] = [warnings(t), await ballast.meter(await funded(), "1.00")];
+  await meter.add("101").catch(() => {});
+  assert.ok(meter.signal.reason instanceof InsufficientFundsError);
+  assert.equal(count("goes on unpaid"), 0);
+  for (let i = 0; i < 3; i++) await meter.add("101").catch(() => {});
+  assert.equal(count("goes on unpaid"), 1);
+});
+
+test("after its block, a capture is a warning, and a charge is booked once", async (t) => {
+  const [count, account] = [warnings(t), await funded()];
+  const hold = await ballast.hold(account, "1.00", (hold) => hold);
+  await assert.rejects(hold.capture("0.40"), HoldVoidedError);
+  assert.equal(count("voided before its capture"), 1);
+  assert.deepEqual(await hold.charge("0.40"), await hold.charge("0.4"));
+  await assert.rejects(hold.charge("0.50"), /no other cost/);
+  assert.equal(await available(account), "99.60");
+});
+
+test("a capture with overrun outlasts an outage and its hold", async (t) => {
+  let isAway = false;
+  const { url } = await proxy(t, (x) => (isAway ? x.problem(503, "unavailable") : x.pass()));
+  const [client, account] = [new Ballast({ url, timeoutMs: 5000 }), await funded()];
+  const work = (hold) => {
+    isAway = true;
+    return hold.capture("1.20", { overrun: true, id: "kept" });
+  };
+  await assert.rejects(client.hold(account, "1.00", work, { code: 5 }), UnknownOutcomeError);
+  await ballast.advanceClock({ by: "2m" });
+  isAway = false;
+  await until(() => client.chargeStats().pending === 0);
+  assert.deepEqual((await ballast.find("kept")).entries.map(({ amount, code }) => [amount, code]), [["1.20", 5]]);
+});
+
+test("only a capture with overrun replaces an expired hold", async () => {
+  await ballast.hold(await funded(), "1.00", async (hold) => {
+    await ballast.advanceClock({ by: "2m" });
+    await assert.rejects(hold.capture("0.40"), HoldExpiredError);
+    assert.equal((await hold.capture("0.40", { overrun: true })).posted, "99.60");
+  });
+});
+
+test("closing the client charges its meters", async () => {
+  const [client, account] = [new Ballast({ url: cluster.url }), await funded()];
+  await (await client.meter(account, "1.00")).add("0.40");
+  await client.close();
+  assert.equal(await available(account), "99.60");
+});
+
+test("a program that ends reports what it loses", async (t) => {
+  const options = { env: { ...process.env, BALLAST_URL: await turningAway(t) }, cwd: new URL("..", import.meta.url) };
+  for (const end of ["{}", "process.exit()"]) {
+    const program = `new (require(".").Ballast)().charge("alice", "0.40", { id: "sms" }).then(() => ${end})`;
+    const { stderr } = await promisify(execFile)(process.execPath, ["-e", program], options);
+    assert.match(stderr, /0.40 to alice, and has given up the charge sms/);
+  }
+});
+
+test("workers report a loss once, and leave damaged files", async (t) => {
+  const [count, account, lost] = [warnings(t), await funded(), []];
+  const chargesDir = mkdtempSync(join(tmpdir(), "charges-"));
+  t.after(() => rmSync(chargesDir, { recursive: true }));
+  const files = (ending) => readdirSync(chargesDir).filter((name) => name.endsWith(ending)).map((name) => join(chargesDir, name));
+  const worker = (url) => new Ballast({ url, chargesDir, onUncharged: ({ uncharged }) => lost.push(uncharged) });
+  const first = worker(await turningAway(t));
+  await first.charge(account, "102.00");
+  await first.close();
+  const whole = readFileSync(files(".charge")[0], "utf8");
+  const withWrong = (name) => JSON.stringify({ ...JSON.parse(whole), [name]: 7 });
+  const damaged = ["", "[]", "null", whole.slice(0, 30), whole, ...Object.keys(JSON.parse(whole)).map(withWrong)];
+  damaged.forEach((text, n) => writeFileSync(join(chargesDir, `${n}.charge`), text));
+  for (const file of files("")) utimesSync(file, 0, 0);
+  await Promise.all([1, 2, 3].map(() => worker(cluster.url).close()));
+  assert.deepEqual([lost, await available(account), files(".uncharged").length], [["2.00"], "0.00", 1]);
+  assert.deepEqual([count("cannot be read"), files(".charge").length], [3 * damaged.length, damaged.length]);
+});
+
+test("only an outage lets trusted customers pay later", async (t) => {
+  const billLater = (account) => (account === "trusted" ? "1.00" : "0");
+  await assert.rejects(new Ballast({ url: await turningAway(t), billLater }).meter("trusted", "0.10"), { name: "AuthenticationError" });
+  const away = new Ballast({ url: await deadUrl(), timeoutMs: 200, billLater });
+  await (await away.meter("trusted", "0.10")).close();
+  await assert.rejects(away.meter("new", "0.10"), { name: /Unavailable|UnknownOutcome/ });
+});
