@@ -23,11 +23,7 @@ type framework struct {
 
 var frameworks = []framework{
 	{"FastAPI", []string{"/answer", "/blocking"}, func(t *testing.T, address string) []string {
-		_, port, _ := strings.Cut(address, ":")
-		return []string{
-			python(t, "httpx", "fastapi", "uvicorn"), "-m", "uvicorn", "counted_fastapi:app", "--port", port, "--workers", "2",
-			"--log-level", "warning", "--timeout-worker-healthcheck", "40",
-		}
+		return uvicorn(python(t, "httpx", "fastapi", "uvicorn"), "counted_fastapi:app", address)
 	}},
 	{"Django", []string{"/answer"}, func(t *testing.T, address string) []string {
 		return []string{
@@ -35,12 +31,22 @@ var frameworks = []framework{
 			"--threads", "8", "--preload", "--log-level", "warning", "--timeout", "120", "--graceful-timeout", "120", "--no-control-socket",
 		}
 	}},
+	{"Django-ASGI", []string{"/answer"}, func(t *testing.T, address string) []string {
+		return uvicorn(python(t, "httpx", "django", "uvicorn"), "counted_django_asgi:app", address)
+	}},
 	{"Express", []string{"/answer"}, func(t *testing.T, _ string) []string {
 		if _, err := os.Stat(filepath.Join(typeScript(t), "node_modules/express")); err != nil {
 			t.Skip("This needs: npm ci --prefix sdk/typescript")
 		}
 		return []string{"node", inRepository(t, "tests/sdk/testdata/counted_express.mjs")}
 	}},
+}
+
+func uvicorn(python, app, address string) []string {
+	_, port, _ := strings.Cut(address, ":")
+	return []string{
+		python, "-m", "uvicorn", app, "--port", port, "--workers", "2", "--log-level", "warning", "--timeout-worker-healthcheck", "40",
+	}
 }
 
 // app is a running framework.

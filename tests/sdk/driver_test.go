@@ -6,6 +6,8 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -14,13 +16,29 @@ import (
 // library is one language's driver: a small program that makes calls with the library, and has no
 // retries or rules of its own.
 //
-// A driver gets the client's timeout in seconds as its argument, and all else from the environment.
+// A driver gets the client's timeout in seconds as its argument, and all else from the environment:
+// the library's own variables, BALLAST_CHARGES_DIR, DRIVER_BILL_LATER and DRIVER_MAX_PENDING.
 // It makes one client. It reads one call a line, starts each at once, and writes one answer a line
 // when a call ends. It exits at the end of its input.
 type library struct {
 	name    string
 	command []string
 	env     []string
+}
+
+// libraries returns the libraries whose tools are installed.
+func libraries(t *testing.T) (all []library) {
+	t.Run("Python is installed", func(t *testing.T) {
+		command := []string{python(t, "httpx"), inRepository(t, "sdk/python/tests/driver.py")}
+		all = append(all, library{"python", command, []string{"PYTHONPATH=" + inRepository(t, "sdk/python/src")}})
+	})
+	t.Run("TypeScript is installed", func(t *testing.T) {
+		all = append(all, library{"typescript", []string{"node", filepath.Join(typeScript(t), "test/driver.mjs")}, nil})
+	})
+	if len(all) == 0 {
+		t.Skip("The tools of no library are installed.")
+	}
+	return all
 }
 
 // call is a line of a driver's input.
@@ -33,6 +51,12 @@ type call struct {
 	//   - balance: answers with Available.
 	//   - statement: answers with the Sequences of all pages.
 	//   - watch: answers with the Sequences of the account's feed, up to the reference Until.
+	//   - meter, add, close: opens the meter Job with the step Amount, adds the cost Amount, perhaps
+	//     as an Overrun, and closes it.
+	//   - begin, finish: holds Amount under ID for the block Job, and charges Amount and leaves it.
+	//   - charge: charges Amount under ID. Like finish, it answers with Pending and Uncharged.
+	//   - stats: answers with the client's Queued charges, with the sum that was reported as
+	//     Uncharged for the account, and with the calls for the account that the hook has Traced.
 	Call      string `json:"call"`
 	Account   string `json:"account"`
 	Amount    string `json:"amount,omitempty"`
@@ -42,6 +66,8 @@ type call struct {
 	Capture   string `json:"capture,omitempty"`
 	PageSize  int    `json:"page_size,omitempty"`
 	Until     string `json:"until,omitempty"`
+	Job       string `json:"job,omitempty"`
+	Overrun   bool   `json:"overrun,omitempty"`
 }
 
 // Outcomes of a call. The driver takes them from the class of the error alone.
@@ -50,6 +76,7 @@ const (
 	refused = "refused"
 	notDone = "not_done"
 	unknown = "unknown"
+	pending = "pending"
 )
 
 // answer is a line of a driver's output.
@@ -61,11 +88,30 @@ type answer struct {
 	ID               string
 	Asked, Available string
 	Sequences        []uint64
+	Pending          bool
+	Uncharged        string
+	Queued, Traced   int
+}
+
+// is returns an error unless the call has ended in one of these ways. A charge that is done ends as
+// "pending" or as "0.50 uncharged", if that is so.
+func (a answer) is(wanted ...string) error {
+	how := a.Outcome
+	if a.Pending {
+		how = pending
+	} else if a.Uncharged != "" && a.Uncharged != "0.00" {
+		how = a.Uncharged + " uncharged"
+	}
+	if !slices.Contains(wanted, how) {
+		return fmt.Errorf("got %+v, want %q", a, wanted)
+	}
+	return nil
 }
 
 // driver is a running driver.
 type driver struct {
 	mu      sync.Mutex
+	process *os.Process
 	input   io.Writer
 	calls   int
 	waiting map[int]chan answer
@@ -83,13 +129,20 @@ func (l library) start(t *testing.T, timeout time.Duration, env ...string) *driv
 	output, err := command.StdoutPipe()
 	must(t, err)
 	must(t, command.Start())
-	d := &driver{input: input, waiting: map[int]chan answer{}, ended: make(chan struct{})}
+	d := &driver{process: command.Process, input: input, waiting: map[int]chan answer{}, ended: make(chan struct{})}
 	go d.read(output)
 	t.Cleanup(func() {
 		<-d.ended
 		_ = command.Wait() // the test's context has killed it
 	})
 	return d
+}
+
+// kill ends the driver with SIGKILL.
+func (d *driver) kill(t *testing.T) {
+	t.Helper()
+	must(t, d.process.Kill())
+	<-d.ended
 }
 
 func (d *driver) read(output io.Reader) {

@@ -52,18 +52,20 @@ func saveExamples(t *testing.T, root string, extensions map[string]string) (file
 }
 
 // mypyConfig has no loose setting for the examples. It names the packages that have no types, or
-// that the reader generates.
+// that the reader generates, and one whose types take too long to read.
 const mypyConfig = `
 [mypy]
 strict = true
 explicit_package_bases = true
 [mypy-django.*,grpc.*,ballast.v1.*]
 ignore_missing_imports = true
+[mypy-openai.*]
+follow_imports = skip
 `
 
 func TestTheManualPassesMypy(t *testing.T) {
 	t.Parallel()
-	program, root := python(t, "httpx", "mypy", "pytest", "flask", "stripe", "fastapi"), t.TempDir()
+	program, root := python(t, "httpx", "mypy", "pytest", "flask", "stripe", "fastapi", "openai", "opentelemetry"), t.TempDir()
 	files := saveExamples(t, root, map[string]string{"python": ".py"})
 	// mypy takes all files at once only if their modules have different names. So it finds a page's
 	// other examples in a folder of their own.

@@ -1,6 +1,7 @@
 package sdk
 
 import (
+	"flag"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -79,25 +80,38 @@ func TestTheWheelWorksOutsideTheCheckout(t *testing.T) {
 
 func TestPipInstallsFromGit(t *testing.T) {
 	t.Parallel()
-	program, repository := python(t, "httpx", "pytest", "pip", "hatchling"), t.TempDir()
+	program := python(t, "httpx", "pytest", "pip", "hatchling")
+	installAndUse(t, program, "ballastdb @ "+gitURL(t, "sdk/python")+"#subdirectory=sdk/python")
+}
+
+var fromGit = flag.Bool("npm-git", false, "let npm build the package from a git URL, for which it installs the build tools")
+
+// gitURL returns the URL of a repository with these paths.
+func gitURL(t *testing.T, paths ...string) string {
+	repository := t.TempDir()
 	if _, err := exec.LookPath("git"); err != nil {
 		t.Skip("This needs git.")
 	}
 	// A repository of its own has the changes that are not committed yet.
 	sh, tree := newShell(t), "--work-tree="+inRepository(t, ".")
 	sh.run(repository, "git", "init")
-	sh.run(repository, "git", tree, "add", "sdk/python")
+	sh.run(repository, "git", append([]string{tree, "add"}, paths...)...)
 	sh.run(repository, "git", "-c", "user.name=test", "-c", "user.email=test@example.com", "commit", "--no-gpg-sign", "-m", "test")
-	installAndUse(t, program, "ballastdb @ git+file://"+repository+"#subdirectory=sdk/python")
+	return "git+file://" + repository
 }
 
 func TestTheTarballWorksOutsideTheCheckout(t *testing.T) {
 	t.Parallel()
 	library, project := typeScript(t), t.TempDir()
 	sh := newShell(t)
-	sh.run(library, "npm", "pack", "--ignore-scripts", "--pack-destination", project) // it is built already
 	write(t, project, "package.json", "{}")
-	sh.run(project, "npm", "install", "--offline", "--no-audit", "--no-fund", onlyFile(t, project, "ballastdb-*.tgz"))
+	if *fromGit {
+		url := gitURL(t, "sdk/typescript", "docs/openapi.json", "LICENSE")
+		sh.run(project, "npm", "install", "--prefer-offline", "--no-audit", url+"#path:sdk/typescript")
+	} else {
+		sh.run(library, "npm", "pack", "--ignore-scripts", "--pack-destination", project) // it is built already
+		sh.run(project, "npm", "install", "--offline", "--no-audit", "--no-fund", onlyFile(t, project, "ballastdb-*.tgz"))
+	}
 	write(t, project, "pay.mjs", usersNodeProgram)
 	if available := sh.run(project, "node", "pay.mjs"); available != "4.60" {
 		t.Errorf("alice has %s, want 4.60", available)

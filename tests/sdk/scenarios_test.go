@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"path/filepath"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -17,17 +16,7 @@ import (
 // which an error said that it was refused or not done.
 func TestScenarios(t *testing.T) {
 	t.Parallel()
-	var libraries []library
-	t.Run("Python is installed", func(t *testing.T) {
-		command := []string{python(t, "httpx"), inRepository(t, "sdk/python/tests/driver.py")}
-		libraries = append(libraries, library{"python", command, []string{"PYTHONPATH=" + inRepository(t, "sdk/python/src")}})
-	})
-	t.Run("TypeScript is installed", func(t *testing.T) {
-		libraries = append(libraries, library{"typescript", []string{"node", filepath.Join(typeScript(t), "test/driver.mjs")}, nil})
-	})
-	if len(libraries) == 0 {
-		t.Skip("The tools of neither library are installed.")
-	}
+	all := libraries(t)
 	b := openBank(t)
 	for _, test := range []struct {
 		name string
@@ -37,13 +26,14 @@ func TestScenarios(t *testing.T) {
 		{"a proxy drops answers", dropSomeAnswers},
 		{"a proxy drops all answers", dropAllAnswers},
 		{"a member hangs", hangMember},
+		{"the leader is silent, and reads are short", silenceLeader},
 		{"a token is revoked", revokeToken},
 		{"nginx decodes paths", decodePaths},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			s := &scenario{t: t, bank: b}
 			_, urls := b.leader(t)
-			for _, l := range libraries {
+			for _, l := range all {
 				c := b.newCustomer(t, l)
 				s.customers, s.direct = append(s.customers, c), append(s.direct, c.connect(urls, b.token, patience))
 			}
@@ -152,6 +142,26 @@ func hangMember(s *scenario) {
 	leader, _ := s.bank.leader(s.t)
 	s.outlast(s.direct, func() { must(s.t, leader.Pause()) })
 	must(s.t, leader.Resume())
+}
+
+// silenceLeader stops the member that the libraries call, while they only read, and give each read
+// less time than a member waits for its leader.
+func silenceLeader(s *scenario) {
+	leader, urls := s.bank.leader(s.t)
+	drivers := s.connect(func() string { return urls }, s.bank.token, time.Second)
+	read := func() {
+		for i, c := range s.customers {
+			begun := time.Now()
+			must(s.t, until(s.t, c.library.name+" reads", func(context.Context) error {
+				return drivers[i].do(call{Call: "balance", Account: c.account}).is(done)
+			}))
+			s.t.Logf("%s has an answer after %v", c.library.name, time.Since(begun))
+		}
+	}
+	read()
+	must(s.t, leader.Pause())
+	defer func() { must(s.t, leader.Resume()) }()
+	read()
 }
 
 func dropSomeAnswers(s *scenario) {

@@ -217,6 +217,7 @@ func TestTheManualShowsTheAppsThatAreTested(t *testing.T) {
 	must(t, err)
 	for _, file := range []string{
 		"examples/streams-python/fastapi_app.py", "examples/streams-python/django_views.py", "sdk/typescript/examples/express.mjs",
+		"examples/streams-python/openai_stream.py", "sdk/typescript/examples/ai-sdk.mjs",
 	} {
 		code, err := os.ReadFile(inRepository(t, file))
 		if must(t, err); !strings.Contains(string(page), string(code)) {

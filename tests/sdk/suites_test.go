@@ -7,7 +7,8 @@ import (
 
 func TestPython(t *testing.T) {
 	t.Parallel()
-	program := python(t, "httpx", "pytest")
+	program := python(t, "httpx", "pytest", "opentelemetry")
+	dependOn(t, "docs/recipes/tracing.md")
 	t.Log(newShell(t).run(inRepository(t, "sdk/python"), program, "-m", "pytest", "-q", "-p", "no:cacheprovider"))
 }
 
@@ -24,6 +25,7 @@ func TestPythonExamples(t *testing.T) {
 func TestTypeScript(t *testing.T) {
 	t.Parallel()
 	folder := typeScript(t)
+	dependOn(t, "docs/recipes/tracing.md")
 	files, err := filepath.Glob(filepath.Join(folder, "test/*.test.mjs"))
 	if must(t, err); len(files) == 0 {
 		t.Fatal("the library has no tests")

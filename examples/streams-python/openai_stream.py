@@ -1,0 +1,26 @@
+from collections.abc import Iterator
+from decimal import Decimal
+
+import ballast
+from openai import OpenAI
+
+PRICE = Decimal("0.000015")  # for one token
+openai = OpenAI()
+
+
+def answer(customer: str, prompt: str) -> Iterator[str]:
+    with (
+        ballast.meter(customer, "0.10") as meter,
+        openai.chat.completions.create(
+            model="gpt-5",
+            messages=[{"role": "user", "content": prompt}],
+            stream=True,
+            stream_options={"include_usage": True},
+        ) as stream,
+    ):
+        for chunk in stream:
+            if chunk.choices and (text := chunk.choices[0].delta.content):
+                meter.add(PRICE)  # a chunk has at least one token
+                yield text
+            if chunk.usage:
+                meter.add(max(chunk.usage.total_tokens * PRICE - meter.total, Decimal(0)), overrun=True)

@@ -1,0 +1,182 @@
+package sdk
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/testing/testcluster"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// chargeTimeout is enough for a call on a busy machine. During the outage, calls wait that long.
+const chargeTimeout = 10 * time.Second
+
+// story is a scenario about charges. Its customer has 1.00, and a debt limit of 0.50.
+type story struct {
+	name string
+	// env, or a directory, gives the story a worker of its own.
+	env       []string
+	directory bool
+	// The parts run before, during and after an outage of the whole cluster.
+	before, during, after func(*play)
+	// posted is the balance at the end, and uncharged is what the library has reported by then.
+	posted, uncharged string
+}
+
+// TestCharges plays all stories with all libraries at once, so that they share one outage.
+func TestCharges(t *testing.T) {
+	t.Parallel()
+	all := libraries(t)
+	s := openShop(t, testcluster.Options{Members: 1, Clock: time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)})
+	var plays []*play
+	for _, l := range all {
+		shared := l.start(t, chargeTimeout, s.env...)
+		for i, story := range stories {
+			p := &play{story: story, shop: s, title: l.name + "/" + story.name, account: fmt.Sprint(l.name, "-", i), worker: shared}
+			env := slices.Concat(s.env, story.env)
+			if story.directory {
+				env = append(env, "BALLAST_CHARGES_DIR="+t.TempDir())
+			}
+			p.start = func() *driver { return l.start(t, chargeTimeout, env...) }
+			if len(env) > len(s.env) {
+				p.worker = p.start()
+			}
+			p.worker.awaitEmptyQueue(t) // it has started
+			s.open(t, p.account, "usd", 1_00, 50)
+			plays = append(plays, p)
+		}
+	}
+	together(t, "before", plays, func(p *play) func(*play) { return p.before })
+	_, err := s.operator.AdvanceClock(t.Context(), 2*time.Hour)
+	must(t, err)
+	s.killAll(t)
+	together(t, "during", plays, func(p *play) func(*play) { return p.during })
+	must(t, s.cluster.StartAll())
+	_, err = s.operator.Account(t.Context(), plays[0].account)
+	must(t, err)
+	together(t, "after", plays, func(*play) func(*play) { return (*play).end })
+}
+
+// together runs one part of all plays. Parallel subtests would take turns, and each wait for its timeout.
+func together(t *testing.T, when string, plays []*play, partOf func(*play) func(*play)) {
+	var running sync.WaitGroup
+	for _, p := range plays {
+		if part := partOf(p); part != nil && !p.failed {
+			running.Go(func() {
+				p.failed = !t.Run(p.title+"/"+when, func(t *testing.T) {
+					p.t = t
+					part(p)
+				})
+			})
+		}
+	}
+	running.Wait()
+}
+
+// play is a story with one library.
+type play struct {
+	story
+	t              *testing.T
+	shop           *shop
+	title, account string
+	worker         *driver
+	start          func() *driver
+	failed         bool
+}
+
+func (p *play) end() {
+	p.worker.awaitEmptyQueue(p.t)
+	if p.after != nil {
+		p.after(p)
+	}
+	p.shop.awaitBalance(p.t, p.account, p.posted)
+	want := done
+	if p.uncharged != "" {
+		want = p.uncharged + " uncharged"
+	}
+	must(p.t, until(p.t, "the loss is reported", func(context.Context) error { return p.stats().is(want) }))
+}
+
+// id makes a name unique in the cluster.
+func (p *play) id(name string) string { return p.account + "-" + name }
+
+func (p *play) expect(c call, outcomes ...string) {
+	p.t.Helper()
+	c.Account, c.Job = p.account, p.id(c.Job)
+	must(p.t, p.worker.do(c).is(outcomes...))
+}
+
+func (p *play) meter(step, timeout string, outcomes ...string) {
+	p.t.Helper()
+	p.expect(call{Call: "meter", Amount: step, Timeout: timeout, Reference: p.id("stream")}, outcomes...)
+}
+
+func (p *play) add(cost string, outcomes ...string) {
+	p.t.Helper()
+	p.expect(call{Call: "add", Amount: cost}, outcomes...)
+}
+
+func (p *play) overrun(cost, outcome string) {
+	p.t.Helper()
+	p.expect(call{Call: "add", Amount: cost, Overrun: true}, outcome)
+}
+
+func (p *play) close() {
+	p.t.Helper()
+	p.expect(call{Call: "close"}, done)
+}
+
+func (p *play) begin(job, most, timeout string, outcomes ...string) {
+	p.t.Helper()
+	p.expect(call{Call: "begin", Job: job, ID: p.id(job), Amount: most, Timeout: timeout, Reference: "a job"}, outcomes...)
+}
+
+func (p *play) finish(job, cost, outcome string) {
+	p.t.Helper()
+	p.expect(call{Call: "finish", Job: job, Amount: cost}, outcome)
+}
+
+func (p *play) charge(job, cost, outcome string) {
+	p.t.Helper()
+	p.expect(call{Call: "charge", ID: p.id(job), Amount: cost}, outcome)
+}
+
+func (p *play) stats() answer { return p.worker.do(call{Call: "stats", Account: p.account}) }
+
+// operate checks a change that the operator has made.
+func (p *play) operate(_ *ballastv1.Result, err error) {
+	p.t.Helper()
+	must(p.t, err)
+}
+
+func (p *play) equal(what string, got, want int) {
+	p.t.Helper()
+	if got != want {
+		p.t.Errorf("%s: got %d, want %d", what, got, want)
+	}
+}
+
+// found returns the cents that a search for the caller's id shows as charged.
+func (p *play) found(name string) (cents int) {
+	found, err := p.shop.operator.Find(p.t.Context(), p.id(name))
+	must(p.t, err)
+	for _, entry := range found.Entries {
+		cents += int(entry.GetAmount())
+	}
+	return cents
+}
+
+func (p *play) entries(kind ballastv1.EntryKind) (n int) {
+	for entry, err := range p.shop.operator.History(p.t.Context(), p.account, client.Stretch{}) {
+		must(p.t, err)
+		if entry.GetKind() == kind {
+			n++
+		}
+	}
+	return n
+}

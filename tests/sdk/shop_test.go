@@ -1,0 +1,78 @@
+package sdk
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/internal/testing/testcluster"
+)
+
+// shop is a cluster without TLS that a test can take down as a whole, and its operator.
+type shop struct {
+	cluster  *testcluster.Cluster
+	operator *client.Client
+	// env leads a program to the cluster.
+	env []string
+}
+
+func openShop(t *testing.T, options testcluster.Options) *shop {
+	options.HTTP = true
+	s := &shop{cluster: testcluster.Start(t, options)}
+	var urls []string
+	for _, m := range s.cluster.Members {
+		urls = append(urls, "http://"+m.HTTPAddress)
+	}
+	s.env = []string{"BALLAST_URL=" + strings.Join(urls, ","), "BALLAST_ENDPOINTS=" + strings.Join(s.cluster.Endpoints(), ",")}
+	var err error
+	s.operator, err = client.New(s.cluster.Endpoints(), client.WithTimeout(patience))
+	must(t, err)
+	t.Cleanup(func() { must(t, s.operator.Close()) })
+	must(t, until(t, "the cluster version is raised", func(ctx context.Context) error {
+		_, _, err := s.operator.Operator().RaiseClusterVersion(ctx, 0)
+		return err
+	}))
+	_, err = s.operator.CreateLedger(t.Context(), "usd", "USD", 2)
+	must(t, err)
+	return s
+}
+
+func (s *shop) open(t *testing.T, account, ledger string, balance, debtLimit int64) {
+	_, err := s.operator.CreateAccount(t.Context(), account, ledger, client.Limits{}, client.WithDebtLimit(debtLimit))
+	must(t, err)
+	_, err = s.operator.Credit(t.Context(), account, balance)
+	must(t, err)
+}
+
+func (s *shop) killAll(t *testing.T) {
+	for _, m := range s.cluster.Members {
+		must(t, m.Kill())
+	}
+}
+
+// awaitBalance waits until the account has this balance, and nothing is held.
+func (s *shop) awaitBalance(t *testing.T, account, posted string) {
+	t.Helper()
+	must(t, until(t, "the balance is "+posted, func(ctx context.Context) error {
+		found, err := s.operator.Account(ctx, account)
+		if err == nil && (amount.Format(found.GetPosted(), found.GetScale()) != posted || found.GetHeld() != 0) {
+			return fmt.Errorf("%d are posted, and %d held", found.GetPosted(), found.GetHeld())
+		}
+		return err
+	}))
+}
+
+// awaitEmptyQueue waits until the driver has no pending charge.
+func (d *driver) awaitEmptyQueue(t *testing.T) {
+	t.Helper()
+	must(t, until(t, "no charge is pending", func(context.Context) error {
+		a := d.do(call{Call: "stats"})
+		if a.Queued > 0 {
+			return fmt.Errorf("%d are", a.Queued)
+		}
+		return a.is(done)
+	}))
+}

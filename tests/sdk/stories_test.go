@@ -1,0 +1,205 @@
+package sdk
+
+import (
+	"strings"
+	"time"
+
+	"github.com/ballastdb/ballast/client"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/activity"
+)
+
+// A hold with one of these timeouts expires in the outage, or outlasts it.
+const (
+	expires = "1h"
+	lasts   = "24h"
+)
+
+// longestName returns a name whose id has no room for a suffix.
+func (p *play) longestName() string { return strings.Repeat("n", 255-len(p.id(""))) }
+
+// stories is the one list of what every library must do about charges.
+var stories = []story{
+	{
+		name: "a meter's steps are no duplicates", posted: "0.65",
+		before: func(p *play) {
+			p.meter("0.10", lasts, done)
+			for range 7 {
+				p.add("0.05", done)
+			}
+			p.close()
+			p.equal("captures", p.entries(ballastv1.EntryKind_ENTRY_KIND_HOLD_CAPTURED), 4)
+			account, err := p.shop.operator.Account(p.t.Context(), p.account)
+			must(p.t, err)
+			page, err := activity.Read(p.t.Context(), p.shop.operator, account, activity.Range{Limit: 50})
+			must(p.t, err)
+			for _, event := range page.Events {
+				p.equal("the entry that it repeats", int(event.TwiceOf), 0)
+			}
+		},
+	},
+	{
+		name: "a final cost above the balance", posted: "-0.25",
+		before: func(p *play) {
+			p.meter("0.10", lasts, done)
+			p.add("0.05", done)
+			p.overrun("1.20", done)
+			p.add("0.01", refused)
+			p.meter("0.10", lasts, refused)
+		},
+	},
+	{
+		name: "a final cost above the debt limit", posted: "-0.50", uncharged: "0.55",
+		before: func(p *play) {
+			p.meter("0.10", lasts, done)
+			p.add("0.05", done)
+			p.overrun("2.00", refused)
+			p.meter("0.10", lasts, refused)
+		},
+	},
+	{
+		name: "a final cost after the end", posted: "0.70",
+		before: func(p *play) {
+			p.meter("0.10", lasts, done)
+			p.close()
+			p.overrun("0.30", done)
+		},
+	},
+	{
+		name: "a cap reports only a real refusal", posted: "0.75",
+		before: func(p *play) {
+			p.operate(p.shop.operator.SetVelocity(p.t.Context(), p.account, []client.Cap{{Limit: 25, Window: 24 * time.Hour}}))
+			p.meter("0.20", lasts, done)
+			for range 5 {
+				p.add("0.05", done)
+			}
+			p.equal("reports while the stream runs", p.entries(ballastv1.EntryKind_ENTRY_KIND_CAP_REFUSED), 0)
+			p.add("0.05", refused)
+			p.equal("reports at its end", p.entries(ballastv1.EntryKind_ENTRY_KIND_CAP_REFUSED), 1)
+		},
+	},
+	{
+		name: "a cost of 0 is free, and a job runs once", posted: "0.40",
+		before: func(p *play) {
+			p.begin("free", "0.50", lasts, done)
+			p.finish("free", "0.00", done)
+			p.charge("nothing", "0.00", done)
+			p.begin("job", "0.50", lasts, done)
+			p.finish("job", "0.60", done)
+			p.begin("job", "0.50", lasts, refused)
+		},
+	},
+	{
+		name: "a charge is traced, and booked once", posted: "0.80",
+		before: func(p *play) {
+			p.charge("sms", "0.20", done)
+			p.charge("sms", "0.20", done)
+			p.equal("traced calls", p.stats().Traced, 2)
+		},
+	},
+	{
+		name: "a frozen account", posted: "1.00", uncharged: "0.30",
+		before: func(p *play) {
+			p.begin("job", "0.50", lasts, done)
+			p.operate(p.shop.operator.SetFrozen(p.t.Context(), p.account, client.DebitsFrozen))
+			p.finish("job", "0.30", "0.30 uncharged")
+		},
+	},
+	{
+		name: "an outage refuses new work", posted: "1.00",
+		during: func(p *play) { p.meter("0.10", lasts, notDone) },
+	},
+	{
+		name: "a stream ends during an outage", posted: "0.60",
+		before: func(p *play) {
+			p.meter("0.50", lasts, done)
+			p.add("0.40", done)
+		},
+		during: (*play).close,
+		after:  func(p *play) { p.equal("captures", p.entries(ballastv1.EntryKind_ENTRY_KIND_HOLD_CAPTURED), 1) },
+	},
+	{
+		name: "an outage stops a stream, whose hold expires", posted: "0.60",
+		before: func(p *play) { p.meter("0.50", expires, done) },
+		during: func(p *play) {
+			p.add("0.40", done)
+			p.add("0.40", notDone, unknown)
+		},
+		after: func(p *play) { p.equal("found by the reference", p.found("stream"), 40) },
+	},
+	{
+		name: "the caller's id finds a late charge", posted: "0.70",
+		before: func(p *play) { p.begin("job", "0.50", expires, done) },
+		during: func(p *play) {
+			p.finish("job", "0.30", pending)
+			p.begin("job", "0.50", expires, refused)
+		},
+		after: func(p *play) { p.equal("found", p.found("job"), 30) },
+	},
+	{
+		name: "a late charge with a long id is above the debt limit", posted: "-0.50", uncharged: "0.50",
+		before: func(p *play) { p.begin(p.longestName(), "0.50", expires, done) },
+		during: func(p *play) { p.finish(p.longestName(), "2.00", pending) },
+		after:  func(p *play) { p.equal("found", p.found(p.longestName()), 1_50) },
+	},
+	{
+		name: "a full queue refuses only new work", env: []string{"DRIVER_MAX_PENDING=1", "DRIVER_BILL_LATER=5.00"}, posted: "0.70",
+		during: func(p *play) {
+			p.begin("running", "0.50", lasts, done)
+			p.charge("first", "0.10", pending)
+			p.charge("second", "0.10", notDone)
+			p.begin("new", "0.10", lasts, notDone)
+			p.finish("running", "0.20", pending)
+			p.equal("pending charges", p.stats().Queued, 2)
+		},
+	},
+	{
+		name: "two workers take over from a killed one", directory: true, posted: "0.70",
+		before: func(p *play) { p.begin("job", "0.50", expires, done) },
+		during: func(p *play) {
+			p.finish("job", "0.30", pending)
+			p.worker.kill(p.t)
+			p.start()
+			p.worker = p.start()
+		},
+	},
+	{
+		name: "work is billed later up to a limit", env: []string{"DRIVER_BILL_LATER=0.50"}, posted: "0.50",
+		during: func(p *play) {
+			p.begin("free", "0.50", lasts, done)
+			p.finish("free", "0.00", done)
+			p.begin("job", "0.40", lasts, done)
+			p.finish("job", "0.20", pending)
+			p.meter("0.20", lasts, done)
+			for range 3 {
+				p.add("0.10", done)
+			}
+			p.add("0.10", notDone)
+		},
+		after: func(p *play) {
+			p.equal("found", p.found("job"), 20)
+			p.begin("job", "0.40", lasts, refused)
+			p.begin("dear", "0.51", lasts, refused)
+		},
+	},
+	{
+		name: "work is billed later although its hold had arrived", env: []string{"DRIVER_BILL_LATER=9.00"}, posted: "0.73", uncharged: "0.16",
+		before: func(p *play) {
+			for _, job := range []string{"open", "voided", "paid"} {
+				p.begin(job, "0.20", lasts, done)
+			}
+			p.begin("expired", "0.20", expires, done)
+			p.begin("refused", "9.99", lasts, refused)
+			p.finish("voided", "0.00", done)
+			p.finish("paid", "0.12", done)
+			p.worker.kill(p.t)
+			p.worker = p.start()
+		},
+		during: func(p *play) {
+			for job, cost := range map[string]string{"open": "0.01", "voided": "0.02", "expired": "0.04", "refused": "0.08", "paid": "0.16"} {
+				p.begin(job, "0.20", lasts, done)
+				p.finish(job, cost, pending)
+			}
+		},
+	},
+}
