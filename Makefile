@@ -214,6 +214,21 @@ lint-sdk: $(NODE_MODULES) ## ruff and mypy, eslint and tsc
 	cd sdk/python && $(PYTHON) -m mypy
 	npm run --silent --prefix sdk/typescript lint
 
+# ---- the manual ----
+
+tools/site/node_modules/.package-lock.json: tools/site/package-lock.json
+	npm ci --prefix tools/site
+
+.PHONY: docs
+docs: tools/site/node_modules/.package-lock.json ## The manual as a site with search, in dist/site; needs npm
+	npm run --silent --prefix tools/site build
+	@echo 'To read it: npm run --prefix tools/site preview'
+
+.PHONY: lint-docs
+lint-docs: tools/site/node_modules/.package-lock.json $(NODE_MODULES) ## eslint and tsc for the site's configuration, with the library's tools
+	sdk/typescript/node_modules/.bin/tsc --project tools/site
+	sdk/typescript/node_modules/.bin/eslint --config sdk/typescript/eslint.config.mjs tools/site/.vitepress/config.ts
+
 # ---- packages ----
 
 VERSION   ?= 0.5.0
