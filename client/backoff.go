@@ -56,7 +56,14 @@ func sleep(ctx, closing context.Context, d time.Duration, deadline time.Time) bo
 const (
 	shortestTry = time.Second
 	longestTry  = 3 * time.Second
+	// longestChange is for a change of the cluster, which gets no second try after a timeout. It is
+	// longer than a leader tries to hand over.
+	longestChange = 7 * time.Second
 )
+
+// longestUnanswered is how long calls may wait for a member in vain, all together, before the next
+// one starts with another member. If that was wrong, it costs one hint.
+const longestUnanswered = 250 * time.Millisecond
 
 // tryTimeout returns how long one try may take: half of the remaining time, within bounds. If a
 // member went silent, there is still time to ask another one. The lower bound gives a busy member a

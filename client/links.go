@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -42,6 +43,8 @@ type link struct {
 	reads    *readLane // linearizable reads
 	stale    *readLane
 	cancel   context.CancelFunc
+	// unanswered is how long reads have waited in vain since the last answer, in nanoseconds.
+	unanswered atomic.Int64
 }
 
 // links has one link for each address in use, and owns the goroutines of their lanes.

@@ -44,7 +44,8 @@ func (c *Client) readBy(ctx context.Context, stale bool, ask attempt) error {
 // change asks the leader to change the cluster itself. Such a change has no id, so it is tried
 // again only if the last try certainly did nothing.
 func (c *Client) change(ctx context.Context, ask callFunc) error {
-	return c.ask(ctx, c.directory.leader, ask.withTimeout(), tryTimeout, func(f *failure) bool {
+	try := func(left time.Duration) time.Duration { return min(left, longestChange) }
+	return c.ask(ctx, c.directory.leader, ask.withTimeout(), try, func(f *failure) bool {
 		if f.code == codes.FailedPrecondition {
 			return f.notLeader() // otherwise the change itself is impossible
 		}
@@ -108,10 +109,19 @@ func (c *Client) askOne(ctx context.Context, endpoint string, ask attempt, withi
 	if err != nil {
 		return failureHere(endpoint, err)
 	}
-	if err := ask(ctx, l, within); err != nil {
-		return failureOf(endpoint, err)
+	began := time.Now()
+	err = ask(ctx, l, within)
+	if err == nil {
+		l.unanswered.Store(0)
+		return nil
 	}
-	return nil
+	f := failureOf(endpoint, err)
+	// A call with a short deadline ends with its first try, so it must move on for the next call.
+	gaveUp := f.code == codes.DeadlineExceeded || f.code == codes.Canceled
+	if gaveUp && time.Duration(l.unanswered.Add(int64(time.Since(began)))) >= longestUnanswered {
+		c.directory.leave(endpoint)
+	}
+	return f
 }
 
 // hasCode reports whether err is a member's answer with this code.
