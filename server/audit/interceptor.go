@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/access"
 )
 
@@ -82,13 +83,17 @@ func (r *Recorder) Begin(ctx context.Context, call, request string) (ended func(
 	e := Entry{
 		ID: uuid.NewString(), Time: r.cfg.Clock().UTC(), By: r.cfg.By(ctx), From: host(ctx), Call: call, Request: request, Outcome: begun,
 	}
-	r.write(e)
+	write := r.write
+	if call == ballastv1.OperatorService_TransferLeadership_FullMethodName {
+		write = r.writeBehind()
+	}
+	write(e)
 	return func(err error) {
 		e.Outcome, e.TookMS = status.Code(err).String(), float64(time.Since(at).Microseconds())/1000
 		if err != nil {
 			e.Error = status.Convert(err).Message()
 		}
-		r.write(e)
+		write(e)
 		r.cfg.Logger.Info("an operator's call", "by", e.By, "from", e.From, "call", e.Call, "request", clip(e.Request),
 			"outcome", e.Outcome, "error", clip(e.Error))
 	}
@@ -100,6 +105,30 @@ func (r *Recorder) write(e Entry) {
 	if err := r.cfg.Log.Append(e); err != nil {
 		r.cfg.Logger.Error("an operator's call is not in the audit log",
 			"by", e.By, "from", e.From, "call", e.Call, "outcome", e.Outcome, "error", err)
+	}
+}
+
+// diskWait is how long a transfer of leadership waits for each of its lines.
+const diskWait = 250 * time.Millisecond
+
+// writeBehind returns a write for the remedy of a slow disk. It waits for diskWait at most. The lines
+// then reach the disk later, in their order.
+func (r *Recorder) writeBehind() func(Entry) {
+	var last chan struct{}
+	return func(e Entry) {
+		previous, written := last, make(chan struct{})
+		last = written
+		r.cfg.Log.behind.Go(func() {
+			defer close(written)
+			if previous != nil {
+				<-previous
+			}
+			r.write(e)
+		})
+		select {
+		case <-written:
+		case <-time.After(diskWait):
+		}
 	}
 }
 

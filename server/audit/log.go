@@ -62,6 +62,8 @@ type Entry struct {
 type Log struct {
 	fs  vfs.FS
 	dir string
+	// behind counts the lines that no call waits for.
+	behind sync.WaitGroup
 
 	mu   sync.Mutex
 	torn bool // the last write failed
@@ -76,6 +78,12 @@ func Open(fsys vfs.FS, dir string) (*Log, error) {
 		return nil, fmt.Errorf("audit log: %w", err)
 	}
 	return &Log{fs: fsys, dir: dir}, nil
+}
+
+// Close waits for the lines that are still being written.
+func (l *Log) Close() error {
+	l.behind.Wait()
+	return nil
 }
 
 func (l *Log) path(age int) string {

@@ -51,7 +51,11 @@ func (st *storage) openDataDir(ctx context.Context) (err error) {
 
 func (st *storage) openAudit() (err error) {
 	st.audit, err = audit.Open(vfs.OS{}, st.dir.Audit())
-	return err
+	if err != nil {
+		return err
+	}
+	st.undo.pushClose("close the audit log", st.audit.Close)
+	return nil
 }
 
 // recorder returns the recorder of operators' actions.
