@@ -23,11 +23,8 @@ const (
 // calls it.
 func (d *DiskProbe) burst() (took []time.Duration) {
 	for begun := time.Now(); len(took) < burstWrites && time.Since(begun) < burstLimit; {
-		d.try()
-		d.mu.Lock()
-		last, problem := d.took, d.problem
-		d.mu.Unlock()
-		if problem != "" {
+		last, ok := d.try()
+		if !ok {
 			return took
 		}
 		took = append(took, last)
@@ -50,21 +47,11 @@ func (d *DiskProbe) Trial(ctx context.Context) *ballastv1.DiskTrial {
 	t := &ballastv1.DiskTrial{Writes: uint32(len(took)), Problem: d.Facts().Problem}
 	if len(took) == 0 {
 		if t.Problem == "" {
-			t.Problem = fmt.Sprintf("a trial write has been hanging for %s", d.waiting().Round(100*time.Millisecond))
+			t.Problem = fmt.Sprintf("a trial write has been hanging for %s", d.Writes().Running.Round(100*time.Millisecond))
 		}
 		return t
 	}
 	slices.Sort(took)
 	t.Median, t.Slowest = durationpb.New(took[len(took)/2]), durationpb.New(took[len(took)-1])
 	return t
-}
-
-// waiting returns how long the current write has taken so far, or 0.
-func (d *DiskProbe) waiting() time.Duration {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.begun.IsZero() {
-		return 0
-	}
-	return time.Since(d.begun)
 }

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ballastdb/ballast/internal/stopwatch"
 	"github.com/ballastdb/ballast/server/status"
 )
 
@@ -25,23 +26,27 @@ const (
 
 // DiskProbe checks whether the data directory can be written.
 type DiskProbe struct {
+	// BeforeWrite is called before each trial write, and may wait. Set it before Run. May be nil.
+	BeforeWrite func()
+
 	dir   string
 	tick  time.Duration
 	limit time.Duration
 	// asked takes requests for some trial writes now. The channel for the answer must have a
 	// buffer.
 	asked chan chan<- []time.Duration
+	// soon takes a request for one trial write.
+	soon   chan struct{}
+	writes stopwatch.Watch
 
 	mu      sync.Mutex
-	begun   time.Time // start of the current write; zero: there is none
-	took    time.Duration
 	problem string
 	tried   bool
 }
 
 // NewDiskProbe returns a probe for a directory. It writes nothing until Run.
 func NewDiskProbe(dir string) *DiskProbe {
-	return &DiskProbe{dir: dir, tick: diskTick, limit: diskLimit, asked: make(chan chan<- []time.Duration)}
+	return &DiskProbe{dir: dir, tick: diskTick, limit: diskLimit, asked: make(chan chan<- []time.Duration), soon: make(chan struct{})}
 }
 
 // Run makes trial writes until ctx ends. A write that hangs in the kernel blocks only this
@@ -55,6 +60,8 @@ func (d *DiskProbe) Run(ctx context.Context) {
 		select {
 		case <-ticker.C:
 			d.try()
+		case <-d.soon:
+			d.try()
 		case answer := <-d.asked:
 			answer <- d.burst()
 		case <-ctx.Done():
@@ -63,22 +70,30 @@ func (d *DiskProbe) Run(ctx context.Context) {
 	}
 }
 
-func (d *DiskProbe) try() {
-	begun := time.Now()
-	d.note(func() { d.begun = begun })
-	err := writeProbe(filepath.Join(d.dir, probeName))
-	d.note(func() {
-		d.begun, d.took, d.problem, d.tried = time.Time{}, time.Since(begun), "", true
-		if err != nil {
-			d.problem = err.Error()
-		}
-	})
+// TrySoon starts a trial write, unless one is running. It does not wait.
+func (d *DiskProbe) TrySoon() {
+	select {
+	case d.soon <- struct{}{}:
+	default:
+	}
 }
 
-func (d *DiskProbe) note(change func()) {
+// Writes returns the times of the last trial write and the current one.
+func (d *DiskProbe) Writes() stopwatch.Reading { return d.writes.Read() }
+
+func (d *DiskProbe) try() (took time.Duration, ok bool) {
+	d.writes.Start()
+	if d.BeforeWrite != nil {
+		d.BeforeWrite()
+	}
+	err := writeProbe(filepath.Join(d.dir, probeName))
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	change()
+	d.problem, d.tried = "", true
+	if err != nil {
+		d.problem = err.Error()
+	}
+	return d.writes.Stop(), err == nil
 }
 
 func writeProbe(path string) error {
@@ -98,9 +113,10 @@ func (d *DiskProbe) Facts() *status.DiskFacts {
 	f := &status.DiskFacts{}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	f.Took, f.Problem = d.took, d.problem
-	if under := time.Since(d.begun); !d.begun.IsZero() && under > d.limit {
-		f.Problem = fmt.Sprintf("a trial write has been hanging for %s", under.Round(time.Second))
+	writes := d.Writes()
+	f.Took, f.Problem = writes.Last, d.problem
+	if writes.Running > d.limit {
+		f.Problem = fmt.Sprintf("a trial write has been hanging for %s", writes.Running.Round(time.Second))
 	}
 	f.Writable = d.tried && f.Problem == ""
 	if !d.tried && f.Problem == "" {

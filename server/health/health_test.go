@@ -24,7 +24,8 @@ func TestDiskProbeTellsWhatIsWrong(t *testing.T) {
 	if f := d.Facts(); !f.Writable || f.Problem != "" {
 		t.Errorf("a good disk: %+v", f)
 	}
-	d.begun, d.limit = time.Now().Add(-time.Minute), time.Second // a write that hangs
+	d.limit = 0
+	d.writes.Start() // a write that hangs
 	if f := d.Facts(); f.Writable || !strings.Contains(f.Problem, "hanging") {
 		t.Errorf("a hung disk: %+v", f)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/ballastdb/ballast/internal/guard"
+	"github.com/ballastdb/ballast/internal/stopwatch"
 	"github.com/ballastdb/ballast/internal/wait"
 )
 
@@ -38,6 +39,7 @@ type disk struct {
 	hung   bool        // Fatal was called
 
 	latency latencies
+	writes  stopwatch.Watch
 }
 
 func (d *disk) init(options Options) {
@@ -74,7 +76,7 @@ func (d *disk) writeAlone(what string, do func() error) (first bool, err error) 
 	if d.failed != nil {
 		return false, fmt.Errorf("%s: %w: %w", what, ErrFailed, d.failed)
 	}
-	began := time.Now()
+	d.writes.Start()
 	d.begin(what)
 	d.beforeWrite()
 	err = d.withRoom(do)
@@ -82,7 +84,7 @@ func (d *disk) writeAlone(what string, do func() error) (first bool, err error) 
 		// Fatal was called already. What such a disk has written is not used.
 		err = errHung
 	}
-	d.latency.add(time.Since(began))
+	d.latency.add(d.writes.Stop())
 	if errors.Is(err, errHung) {
 		d.failed = fmt.Errorf("%s: %w", what, err)
 		return false, d.failed
@@ -93,6 +95,9 @@ func (d *disk) writeAlone(what string, do func() error) (first bool, err error) 
 	}
 	return false, nil
 }
+
+// Writes returns the times of the last write and the current one. It does not wait for the disk.
+func (s *Store) Writes() stopwatch.Reading { return s.disk.writes.Read() }
 
 func (d *disk) begin(what string) {
 	if d.alarm == nil {
