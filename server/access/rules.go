@@ -122,6 +122,8 @@ func Rules() Table {
 		raftv1.RaftService_Census_FullMethodName:                member,
 		raftv1.RaftService_SearchHistory_FullMethodName:         member,
 
+		raftv1.FitnessService_CheckFitness_FullMethodName: member,
+
 		raftv1.FormingService_Describe_FullMethodName: member,
 		raftv1.FormingService_Join_FullMethodName:     member,
 

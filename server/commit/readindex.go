@@ -112,6 +112,16 @@ func (r *ReadIndex) Wait(ctx context.Context) (uint64, error) {
 	}
 }
 
+// WaitFor waits until the state includes all commands of this member's log up to index. It asks no
+// other member.
+func (r *ReadIndex) WaitFor(ctx context.Context, index uint64) error {
+	index, err := r.visible(index)
+	if err != nil {
+		return err
+	}
+	return r.applied(ctx, index)
+}
+
 // applied waits until the state includes index.
 func (r *ReadIndex) applied(ctx context.Context, index uint64) error {
 	if !guard.On("read-applied") && r.cfg.Raft.AppliedIndex() >= index {

@@ -803,7 +803,11 @@ type StatusResponse struct {
 	// Names of the members that it knows to have lost entries, as on an older copy of a disk.
 	RolledBackMembers []string `protobuf:"bytes,49,rep,name=rolled_back_members,json=rolledBackMembers,proto3" json:"rolled_back_members,omitempty"`
 	// It has refused a leader that lost committed entries. Its disk may have their only copy.
-	KeepsLog      bool `protobuf:"varint,50,opt,name=keeps_log,json=keepsLog,proto3" json:"keeps_log,omitempty"`
+	KeepsLog bool `protobuf:"varint,50,opt,name=keeps_log,json=keepsLog,proto3" json:"keeps_log,omitempty"`
+	// Why a write would not pass now, in words; empty: it would. Only a leader says this.
+	WriteProblem string `protobuf:"bytes,51,opt,name=write_problem,json=writeProblem,proto3" json:"write_problem,omitempty"`
+	// The voters that a majority finds unable to serve callers, as far as this member knows.
+	Unwell        []*UnwellMember `protobuf:"bytes,52,rep,name=unwell,proto3" json:"unwell,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1181,6 +1185,75 @@ func (x *StatusResponse) GetKeepsLog() bool {
 	return false
 }
 
+func (x *StatusResponse) GetWriteProblem() string {
+	if x != nil {
+		return x.WriteProblem
+	}
+	return ""
+}
+
+func (x *StatusResponse) GetUnwell() []*UnwellMember {
+	if x != nil {
+		return x.Unwell
+	}
+	return nil
+}
+
+// UnwellMember is a voter that leads only if no other can.
+type UnwellMember struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Its name.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The cause in one word: "unreachable", "disk", "answers" or "work".
+	Cause         string `protobuf:"bytes,2,opt,name=cause,proto3" json:"cause,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnwellMember) Reset() {
+	*x = UnwellMember{}
+	mi := &file_ballast_v1_operator_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnwellMember) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnwellMember) ProtoMessage() {}
+
+func (x *UnwellMember) ProtoReflect() protoreflect.Message {
+	mi := &file_ballast_v1_operator_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnwellMember.ProtoReflect.Descriptor instead.
+func (*UnwellMember) Descriptor() ([]byte, []int) {
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *UnwellMember) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *UnwellMember) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
 // Lag is how far a member is behind its leader.
 type Lag struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1196,7 +1269,7 @@ type Lag struct {
 
 func (x *Lag) Reset() {
 	*x = Lag{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[4]
+	mi := &file_ballast_v1_operator_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1208,7 +1281,7 @@ func (x *Lag) String() string {
 func (*Lag) ProtoMessage() {}
 
 func (x *Lag) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[4]
+	mi := &file_ballast_v1_operator_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1221,7 +1294,7 @@ func (x *Lag) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lag.ProtoReflect.Descriptor instead.
 func (*Lag) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{4}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Lag) GetEntries() uint64 {
@@ -1260,7 +1333,7 @@ type CatchUp struct {
 
 func (x *CatchUp) Reset() {
 	*x = CatchUp{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[5]
+	mi := &file_ballast_v1_operator_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1272,7 +1345,7 @@ func (x *CatchUp) String() string {
 func (*CatchUp) ProtoMessage() {}
 
 func (x *CatchUp) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[5]
+	mi := &file_ballast_v1_operator_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1285,7 +1358,7 @@ func (x *CatchUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CatchUp.ProtoReflect.Descriptor instead.
 func (*CatchUp) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{5}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *CatchUp) GetEntriesPerSecond() float64 {
@@ -1338,7 +1411,7 @@ type Pages struct {
 
 func (x *Pages) Reset() {
 	*x = Pages{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[6]
+	mi := &file_ballast_v1_operator_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1350,7 +1423,7 @@ func (x *Pages) String() string {
 func (*Pages) ProtoMessage() {}
 
 func (x *Pages) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[6]
+	mi := &file_ballast_v1_operator_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1363,7 +1436,7 @@ func (x *Pages) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pages.ProtoReflect.Descriptor instead.
 func (*Pages) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{6}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Pages) GetSnapshotIndex() uint64 {
@@ -1458,7 +1531,7 @@ type LogStatus struct {
 
 func (x *LogStatus) Reset() {
 	*x = LogStatus{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[7]
+	mi := &file_ballast_v1_operator_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1470,7 +1543,7 @@ func (x *LogStatus) String() string {
 func (*LogStatus) ProtoMessage() {}
 
 func (x *LogStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[7]
+	mi := &file_ballast_v1_operator_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1483,7 +1556,7 @@ func (x *LogStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogStatus.ProtoReflect.Descriptor instead.
 func (*LogStatus) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{7}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *LogStatus) GetFirstIndex() uint64 {
@@ -1551,7 +1624,7 @@ type SnapshotStatus struct {
 
 func (x *SnapshotStatus) Reset() {
 	*x = SnapshotStatus{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[8]
+	mi := &file_ballast_v1_operator_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1563,7 +1636,7 @@ func (x *SnapshotStatus) String() string {
 func (*SnapshotStatus) ProtoMessage() {}
 
 func (x *SnapshotStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[8]
+	mi := &file_ballast_v1_operator_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1576,7 +1649,7 @@ func (x *SnapshotStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotStatus.ProtoReflect.Descriptor instead.
 func (*SnapshotStatus) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{8}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SnapshotStatus) GetIndex() uint64 {
@@ -1654,7 +1727,7 @@ type JournalStatus struct {
 
 func (x *JournalStatus) Reset() {
 	*x = JournalStatus{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[9]
+	mi := &file_ballast_v1_operator_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1666,7 +1739,7 @@ func (x *JournalStatus) String() string {
 func (*JournalStatus) ProtoMessage() {}
 
 func (x *JournalStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[9]
+	mi := &file_ballast_v1_operator_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1679,7 +1752,7 @@ func (x *JournalStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalStatus.ProtoReflect.Descriptor instead.
 func (*JournalStatus) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{9}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *JournalStatus) GetHoles() uint32 {
@@ -1753,7 +1826,7 @@ type SnapshotWriting struct {
 
 func (x *SnapshotWriting) Reset() {
 	*x = SnapshotWriting{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[10]
+	mi := &file_ballast_v1_operator_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1765,7 +1838,7 @@ func (x *SnapshotWriting) String() string {
 func (*SnapshotWriting) ProtoMessage() {}
 
 func (x *SnapshotWriting) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[10]
+	mi := &file_ballast_v1_operator_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1778,7 +1851,7 @@ func (x *SnapshotWriting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotWriting.ProtoReflect.Descriptor instead.
 func (*SnapshotWriting) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{10}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SnapshotWriting) GetIndex() uint64 {
@@ -1817,7 +1890,7 @@ type SnapshotTransfer struct {
 
 func (x *SnapshotTransfer) Reset() {
 	*x = SnapshotTransfer{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[11]
+	mi := &file_ballast_v1_operator_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1829,7 +1902,7 @@ func (x *SnapshotTransfer) String() string {
 func (*SnapshotTransfer) ProtoMessage() {}
 
 func (x *SnapshotTransfer) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[11]
+	mi := &file_ballast_v1_operator_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1842,7 +1915,7 @@ func (x *SnapshotTransfer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotTransfer.ProtoReflect.Descriptor instead.
 func (*SnapshotTransfer) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{11}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SnapshotTransfer) GetTo() string {
@@ -1885,7 +1958,7 @@ type ScrubStatus struct {
 
 func (x *ScrubStatus) Reset() {
 	*x = ScrubStatus{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[12]
+	mi := &file_ballast_v1_operator_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1897,7 +1970,7 @@ func (x *ScrubStatus) String() string {
 func (*ScrubStatus) ProtoMessage() {}
 
 func (x *ScrubStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[12]
+	mi := &file_ballast_v1_operator_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1910,7 +1983,7 @@ func (x *ScrubStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScrubStatus.ProtoReflect.Descriptor instead.
 func (*ScrubStatus) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{12}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ScrubStatus) GetPart() string {
@@ -1971,7 +2044,7 @@ type DiskStatus struct {
 
 func (x *DiskStatus) Reset() {
 	*x = DiskStatus{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[13]
+	mi := &file_ballast_v1_operator_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1983,7 +2056,7 @@ func (x *DiskStatus) String() string {
 func (*DiskStatus) ProtoMessage() {}
 
 func (x *DiskStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[13]
+	mi := &file_ballast_v1_operator_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1996,7 +2069,7 @@ func (x *DiskStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskStatus.ProtoReflect.Descriptor instead.
 func (*DiskStatus) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{13}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DiskStatus) GetFreeBytes() uint64 {
@@ -2071,7 +2144,7 @@ type MemoryStatus struct {
 
 func (x *MemoryStatus) Reset() {
 	*x = MemoryStatus{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[14]
+	mi := &file_ballast_v1_operator_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2083,7 +2156,7 @@ func (x *MemoryStatus) String() string {
 func (*MemoryStatus) ProtoMessage() {}
 
 func (x *MemoryStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[14]
+	mi := &file_ballast_v1_operator_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2096,7 +2169,7 @@ func (x *MemoryStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemoryStatus.ProtoReflect.Descriptor instead.
 func (*MemoryStatus) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{14}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *MemoryStatus) GetLimitBytes() uint64 {
@@ -2170,7 +2243,7 @@ type ClockStatus struct {
 
 func (x *ClockStatus) Reset() {
 	*x = ClockStatus{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[15]
+	mi := &file_ballast_v1_operator_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2182,7 +2255,7 @@ func (x *ClockStatus) String() string {
 func (*ClockStatus) ProtoMessage() {}
 
 func (x *ClockStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[15]
+	mi := &file_ballast_v1_operator_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2195,7 +2268,7 @@ func (x *ClockStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClockStatus.ProtoReflect.Descriptor instead.
 func (*ClockStatus) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{15}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ClockStatus) GetOwn() int64 {
@@ -2246,7 +2319,7 @@ type MemberClock struct {
 
 func (x *MemberClock) Reset() {
 	*x = MemberClock{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[16]
+	mi := &file_ballast_v1_operator_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2258,7 +2331,7 @@ func (x *MemberClock) String() string {
 func (*MemberClock) ProtoMessage() {}
 
 func (x *MemberClock) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[16]
+	mi := &file_ballast_v1_operator_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2271,7 +2344,7 @@ func (x *MemberClock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberClock.ProtoReflect.Descriptor instead.
 func (*MemberClock) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{16}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *MemberClock) GetName() string {
@@ -2302,7 +2375,7 @@ type MendClockRequest struct {
 
 func (x *MendClockRequest) Reset() {
 	*x = MendClockRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[17]
+	mi := &file_ballast_v1_operator_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2314,7 +2387,7 @@ func (x *MendClockRequest) String() string {
 func (*MendClockRequest) ProtoMessage() {}
 
 func (x *MendClockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[17]
+	mi := &file_ballast_v1_operator_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2327,7 +2400,7 @@ func (x *MendClockRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MendClockRequest.ProtoReflect.Descriptor instead.
 func (*MendClockRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{17}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *MendClockRequest) GetForward() *durationpb.Duration {
@@ -2348,7 +2421,7 @@ type MendClockResponse struct {
 
 func (x *MendClockResponse) Reset() {
 	*x = MendClockResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[18]
+	mi := &file_ballast_v1_operator_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2360,7 +2433,7 @@ func (x *MendClockResponse) String() string {
 func (*MendClockResponse) ProtoMessage() {}
 
 func (x *MendClockResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[18]
+	mi := &file_ballast_v1_operator_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2373,7 +2446,7 @@ func (x *MendClockResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MendClockResponse.ProtoReflect.Descriptor instead.
 func (*MendClockResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{18}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *MendClockResponse) GetForward() *durationpb.Duration {
@@ -2394,7 +2467,7 @@ type GetAuditRequest struct {
 
 func (x *GetAuditRequest) Reset() {
 	*x = GetAuditRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[19]
+	mi := &file_ballast_v1_operator_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2406,7 +2479,7 @@ func (x *GetAuditRequest) String() string {
 func (*GetAuditRequest) ProtoMessage() {}
 
 func (x *GetAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[19]
+	mi := &file_ballast_v1_operator_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2419,7 +2492,7 @@ func (x *GetAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAuditRequest.ProtoReflect.Descriptor instead.
 func (*GetAuditRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{19}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *GetAuditRequest) GetLimit() uint32 {
@@ -2440,7 +2513,7 @@ type GetAuditResponse struct {
 
 func (x *GetAuditResponse) Reset() {
 	*x = GetAuditResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[20]
+	mi := &file_ballast_v1_operator_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2452,7 +2525,7 @@ func (x *GetAuditResponse) String() string {
 func (*GetAuditResponse) ProtoMessage() {}
 
 func (x *GetAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[20]
+	mi := &file_ballast_v1_operator_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2465,7 +2538,7 @@ func (x *GetAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAuditResponse.ProtoReflect.Descriptor instead.
 func (*GetAuditResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{20}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *GetAuditResponse) GetEntries() []*AuditEntry {
@@ -2500,7 +2573,7 @@ type AuditEntry struct {
 
 func (x *AuditEntry) Reset() {
 	*x = AuditEntry{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[21]
+	mi := &file_ballast_v1_operator_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2512,7 +2585,7 @@ func (x *AuditEntry) String() string {
 func (*AuditEntry) ProtoMessage() {}
 
 func (x *AuditEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[21]
+	mi := &file_ballast_v1_operator_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2525,7 +2598,7 @@ func (x *AuditEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEntry.ProtoReflect.Descriptor instead.
 func (*AuditEntry) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{21}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *AuditEntry) GetTime() int64 {
@@ -2596,7 +2669,7 @@ type BootstrapRequest struct {
 
 func (x *BootstrapRequest) Reset() {
 	*x = BootstrapRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[22]
+	mi := &file_ballast_v1_operator_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2608,7 +2681,7 @@ func (x *BootstrapRequest) String() string {
 func (*BootstrapRequest) ProtoMessage() {}
 
 func (x *BootstrapRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[22]
+	mi := &file_ballast_v1_operator_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2621,7 +2694,7 @@ func (x *BootstrapRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapRequest.ProtoReflect.Descriptor instead.
 func (*BootstrapRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{22}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *BootstrapRequest) GetTestClock() int64 {
@@ -2640,7 +2713,7 @@ type BootstrapResponse struct {
 
 func (x *BootstrapResponse) Reset() {
 	*x = BootstrapResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[23]
+	mi := &file_ballast_v1_operator_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2652,7 +2725,7 @@ func (x *BootstrapResponse) String() string {
 func (*BootstrapResponse) ProtoMessage() {}
 
 func (x *BootstrapResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[23]
+	mi := &file_ballast_v1_operator_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2665,7 +2738,7 @@ func (x *BootstrapResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapResponse.ProtoReflect.Descriptor instead.
 func (*BootstrapResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{23}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{24}
 }
 
 // AddMemberRequest names a running member that waits to join.
@@ -2696,7 +2769,7 @@ type AddMemberRequest struct {
 
 func (x *AddMemberRequest) Reset() {
 	*x = AddMemberRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[24]
+	mi := &file_ballast_v1_operator_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2708,7 +2781,7 @@ func (x *AddMemberRequest) String() string {
 func (*AddMemberRequest) ProtoMessage() {}
 
 func (x *AddMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[24]
+	mi := &file_ballast_v1_operator_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2721,7 +2794,7 @@ func (x *AddMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddMemberRequest.ProtoReflect.Descriptor instead.
 func (*AddMemberRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{24}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *AddMemberRequest) GetId() string {
@@ -2791,7 +2864,7 @@ type AddMemberResponse struct {
 
 func (x *AddMemberResponse) Reset() {
 	*x = AddMemberResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[25]
+	mi := &file_ballast_v1_operator_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2803,7 +2876,7 @@ func (x *AddMemberResponse) String() string {
 func (*AddMemberResponse) ProtoMessage() {}
 
 func (x *AddMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[25]
+	mi := &file_ballast_v1_operator_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2816,7 +2889,7 @@ func (x *AddMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddMemberResponse.ProtoReflect.Descriptor instead.
 func (*AddMemberResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{25}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *AddMemberResponse) GetIndex() uint64 {
@@ -2840,7 +2913,7 @@ type PromoteMemberRequest struct {
 
 func (x *PromoteMemberRequest) Reset() {
 	*x = PromoteMemberRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[26]
+	mi := &file_ballast_v1_operator_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2852,7 +2925,7 @@ func (x *PromoteMemberRequest) String() string {
 func (*PromoteMemberRequest) ProtoMessage() {}
 
 func (x *PromoteMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[26]
+	mi := &file_ballast_v1_operator_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2865,7 +2938,7 @@ func (x *PromoteMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromoteMemberRequest.ProtoReflect.Descriptor instead.
 func (*PromoteMemberRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{26}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *PromoteMemberRequest) GetName() string {
@@ -2893,7 +2966,7 @@ type PromoteMemberResponse struct {
 
 func (x *PromoteMemberResponse) Reset() {
 	*x = PromoteMemberResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[27]
+	mi := &file_ballast_v1_operator_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2905,7 +2978,7 @@ func (x *PromoteMemberResponse) String() string {
 func (*PromoteMemberResponse) ProtoMessage() {}
 
 func (x *PromoteMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[27]
+	mi := &file_ballast_v1_operator_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2918,7 +2991,7 @@ func (x *PromoteMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromoteMemberResponse.ProtoReflect.Descriptor instead.
 func (*PromoteMemberResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{27}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *PromoteMemberResponse) GetIndex() uint64 {
@@ -2941,7 +3014,7 @@ type RemoveMemberRequest struct {
 
 func (x *RemoveMemberRequest) Reset() {
 	*x = RemoveMemberRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[28]
+	mi := &file_ballast_v1_operator_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2953,7 +3026,7 @@ func (x *RemoveMemberRequest) String() string {
 func (*RemoveMemberRequest) ProtoMessage() {}
 
 func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[28]
+	mi := &file_ballast_v1_operator_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2966,7 +3039,7 @@ func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMemberRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{28}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RemoveMemberRequest) GetName() string {
@@ -2994,7 +3067,7 @@ type RemoveMemberResponse struct {
 
 func (x *RemoveMemberResponse) Reset() {
 	*x = RemoveMemberResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[29]
+	mi := &file_ballast_v1_operator_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3006,7 +3079,7 @@ func (x *RemoveMemberResponse) String() string {
 func (*RemoveMemberResponse) ProtoMessage() {}
 
 func (x *RemoveMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[29]
+	mi := &file_ballast_v1_operator_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3019,7 +3092,7 @@ func (x *RemoveMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberResponse.ProtoReflect.Descriptor instead.
 func (*RemoveMemberResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{29}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RemoveMemberResponse) GetIndex() uint64 {
@@ -3040,7 +3113,7 @@ type RaiseClusterVersionRequest struct {
 
 func (x *RaiseClusterVersionRequest) Reset() {
 	*x = RaiseClusterVersionRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[30]
+	mi := &file_ballast_v1_operator_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3052,7 +3125,7 @@ func (x *RaiseClusterVersionRequest) String() string {
 func (*RaiseClusterVersionRequest) ProtoMessage() {}
 
 func (x *RaiseClusterVersionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[30]
+	mi := &file_ballast_v1_operator_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3065,7 +3138,7 @@ func (x *RaiseClusterVersionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseClusterVersionRequest.ProtoReflect.Descriptor instead.
 func (*RaiseClusterVersionRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{30}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RaiseClusterVersionRequest) GetVersion() uint32 {
@@ -3088,7 +3161,7 @@ type RaiseClusterVersionResponse struct {
 
 func (x *RaiseClusterVersionResponse) Reset() {
 	*x = RaiseClusterVersionResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[31]
+	mi := &file_ballast_v1_operator_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3100,7 +3173,7 @@ func (x *RaiseClusterVersionResponse) String() string {
 func (*RaiseClusterVersionResponse) ProtoMessage() {}
 
 func (x *RaiseClusterVersionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[31]
+	mi := &file_ballast_v1_operator_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3113,7 +3186,7 @@ func (x *RaiseClusterVersionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseClusterVersionResponse.ProtoReflect.Descriptor instead.
 func (*RaiseClusterVersionResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{31}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RaiseClusterVersionResponse) GetBefore() uint32 {
@@ -3141,7 +3214,7 @@ type TransferLeadershipRequest struct {
 
 func (x *TransferLeadershipRequest) Reset() {
 	*x = TransferLeadershipRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[32]
+	mi := &file_ballast_v1_operator_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3153,7 +3226,7 @@ func (x *TransferLeadershipRequest) String() string {
 func (*TransferLeadershipRequest) ProtoMessage() {}
 
 func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[32]
+	mi := &file_ballast_v1_operator_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3166,7 +3239,7 @@ func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{32}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *TransferLeadershipRequest) GetName() string {
@@ -3187,7 +3260,7 @@ type TransferLeadershipResponse struct {
 
 func (x *TransferLeadershipResponse) Reset() {
 	*x = TransferLeadershipResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[33]
+	mi := &file_ballast_v1_operator_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3199,7 +3272,7 @@ func (x *TransferLeadershipResponse) String() string {
 func (*TransferLeadershipResponse) ProtoMessage() {}
 
 func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[33]
+	mi := &file_ballast_v1_operator_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3212,7 +3285,7 @@ func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipResponse.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{33}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *TransferLeadershipResponse) GetName() string {
@@ -3271,13 +3344,16 @@ type Settings struct {
 	// Minimum time to keep entries, 1 minute to 36,525 days; 0, the default: no entry expires because
 	// of its age.
 	JournalRetentionTime *durationpb.Duration `protobuf:"bytes,14,opt,name=journal_retention_time,json=journalRetentionTime,proto3" json:"journal_retention_time,omitempty"`
-	unknownFields        protoimpl.UnknownFields
-	sizeCache            protoimpl.SizeCache
+	// Name of the voter that leads whenever it is well and has caught up; empty, the default: any.
+	// It needs cluster version 5.
+	PreferredLeader *string `protobuf:"bytes,15,opt,name=preferred_leader,json=preferredLeader,proto3,oneof" json:"preferred_leader,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Settings) Reset() {
 	*x = Settings{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[34]
+	mi := &file_ballast_v1_operator_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3289,7 +3365,7 @@ func (x *Settings) String() string {
 func (*Settings) ProtoMessage() {}
 
 func (x *Settings) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[34]
+	mi := &file_ballast_v1_operator_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3302,7 +3378,7 @@ func (x *Settings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settings.ProtoReflect.Descriptor instead.
 func (*Settings) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{34}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Settings) GetIdWindow() *durationpb.Duration {
@@ -3403,6 +3479,13 @@ func (x *Settings) GetJournalRetentionTime() *durationpb.Duration {
 	return nil
 }
 
+func (x *Settings) GetPreferredLeader() string {
+	if x != nil && x.PreferredLeader != nil {
+		return *x.PreferredLeader
+	}
+	return ""
+}
+
 // TakeSnapshotRequest asks for a snapshot.
 type TakeSnapshotRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3418,7 +3501,7 @@ type TakeSnapshotRequest struct {
 
 func (x *TakeSnapshotRequest) Reset() {
 	*x = TakeSnapshotRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[35]
+	mi := &file_ballast_v1_operator_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3430,7 +3513,7 @@ func (x *TakeSnapshotRequest) String() string {
 func (*TakeSnapshotRequest) ProtoMessage() {}
 
 func (x *TakeSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[35]
+	mi := &file_ballast_v1_operator_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3443,7 +3526,7 @@ func (x *TakeSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*TakeSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{35}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *TakeSnapshotRequest) GetNotBefore() uint64 {
@@ -3471,7 +3554,7 @@ type TakeSnapshotResponse struct {
 
 func (x *TakeSnapshotResponse) Reset() {
 	*x = TakeSnapshotResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[36]
+	mi := &file_ballast_v1_operator_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3483,7 +3566,7 @@ func (x *TakeSnapshotResponse) String() string {
 func (*TakeSnapshotResponse) ProtoMessage() {}
 
 func (x *TakeSnapshotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[36]
+	mi := &file_ballast_v1_operator_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3496,7 +3579,7 @@ func (x *TakeSnapshotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeSnapshotResponse.ProtoReflect.Descriptor instead.
 func (*TakeSnapshotResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{36}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *TakeSnapshotResponse) GetIndex() uint64 {
@@ -3517,7 +3600,7 @@ type InspectSnapshotRequest struct {
 
 func (x *InspectSnapshotRequest) Reset() {
 	*x = InspectSnapshotRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[37]
+	mi := &file_ballast_v1_operator_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3529,7 +3612,7 @@ func (x *InspectSnapshotRequest) String() string {
 func (*InspectSnapshotRequest) ProtoMessage() {}
 
 func (x *InspectSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[37]
+	mi := &file_ballast_v1_operator_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3542,7 +3625,7 @@ func (x *InspectSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*InspectSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{37}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *InspectSnapshotRequest) GetVerify() bool {
@@ -3567,7 +3650,7 @@ type InspectSnapshotResponse struct {
 
 func (x *InspectSnapshotResponse) Reset() {
 	*x = InspectSnapshotResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[38]
+	mi := &file_ballast_v1_operator_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3579,7 +3662,7 @@ func (x *InspectSnapshotResponse) String() string {
 func (*InspectSnapshotResponse) ProtoMessage() {}
 
 func (x *InspectSnapshotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[38]
+	mi := &file_ballast_v1_operator_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3592,7 +3675,7 @@ func (x *InspectSnapshotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectSnapshotResponse.ProtoReflect.Descriptor instead.
 func (*InspectSnapshotResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{38}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *InspectSnapshotResponse) GetReadBytes() uint64 {
@@ -3641,7 +3724,7 @@ type SnapshotReport struct {
 
 func (x *SnapshotReport) Reset() {
 	*x = SnapshotReport{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[39]
+	mi := &file_ballast_v1_operator_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3653,7 +3736,7 @@ func (x *SnapshotReport) String() string {
 func (*SnapshotReport) ProtoMessage() {}
 
 func (x *SnapshotReport) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[39]
+	mi := &file_ballast_v1_operator_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3666,7 +3749,7 @@ func (x *SnapshotReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotReport.ProtoReflect.Descriptor instead.
 func (*SnapshotReport) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{39}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *SnapshotReport) GetMember() string {
@@ -3744,7 +3827,7 @@ type SnapshotTable struct {
 
 func (x *SnapshotTable) Reset() {
 	*x = SnapshotTable{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[40]
+	mi := &file_ballast_v1_operator_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3756,7 +3839,7 @@ func (x *SnapshotTable) String() string {
 func (*SnapshotTable) ProtoMessage() {}
 
 func (x *SnapshotTable) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[40]
+	mi := &file_ballast_v1_operator_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3769,7 +3852,7 @@ func (x *SnapshotTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotTable.ProtoReflect.Descriptor instead.
 func (*SnapshotTable) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{40}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *SnapshotTable) GetTable() uint32 {
@@ -3824,7 +3907,7 @@ type SnapshotPack struct {
 
 func (x *SnapshotPack) Reset() {
 	*x = SnapshotPack{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[41]
+	mi := &file_ballast_v1_operator_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3836,7 +3919,7 @@ func (x *SnapshotPack) String() string {
 func (*SnapshotPack) ProtoMessage() {}
 
 func (x *SnapshotPack) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[41]
+	mi := &file_ballast_v1_operator_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3849,7 +3932,7 @@ func (x *SnapshotPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotPack.ProtoReflect.Descriptor instead.
 func (*SnapshotPack) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{41}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *SnapshotPack) GetPack() uint64 {
@@ -3895,7 +3978,7 @@ type SnapshotFinding struct {
 
 func (x *SnapshotFinding) Reset() {
 	*x = SnapshotFinding{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[42]
+	mi := &file_ballast_v1_operator_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3907,7 +3990,7 @@ func (x *SnapshotFinding) String() string {
 func (*SnapshotFinding) ProtoMessage() {}
 
 func (x *SnapshotFinding) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[42]
+	mi := &file_ballast_v1_operator_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3920,7 +4003,7 @@ func (x *SnapshotFinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotFinding.ProtoReflect.Descriptor instead.
 func (*SnapshotFinding) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{42}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SnapshotFinding) GetFile() string {
@@ -3957,7 +4040,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[43]
+	mi := &file_ballast_v1_operator_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3969,7 +4052,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[43]
+	mi := &file_ballast_v1_operator_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3982,7 +4065,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{43}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *BackupRequest) GetLeastIndex() uint64 {
@@ -4014,7 +4097,7 @@ type BackupResponse struct {
 
 func (x *BackupResponse) Reset() {
 	*x = BackupResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[44]
+	mi := &file_ballast_v1_operator_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4026,7 +4109,7 @@ func (x *BackupResponse) String() string {
 func (*BackupResponse) ProtoMessage() {}
 
 func (x *BackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[44]
+	mi := &file_ballast_v1_operator_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4039,7 +4122,7 @@ func (x *BackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupResponse.ProtoReflect.Descriptor instead.
 func (*BackupResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{44}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *BackupResponse) GetIndex() uint64 {
@@ -4072,7 +4155,7 @@ type GetSettingsRequest struct {
 
 func (x *GetSettingsRequest) Reset() {
 	*x = GetSettingsRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[45]
+	mi := &file_ballast_v1_operator_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4084,7 +4167,7 @@ func (x *GetSettingsRequest) String() string {
 func (*GetSettingsRequest) ProtoMessage() {}
 
 func (x *GetSettingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[45]
+	mi := &file_ballast_v1_operator_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4097,7 +4180,7 @@ func (x *GetSettingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSettingsRequest.ProtoReflect.Descriptor instead.
 func (*GetSettingsRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{45}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{46}
 }
 
 // GetSettingsResponse has every field.
@@ -4111,7 +4194,7 @@ type GetSettingsResponse struct {
 
 func (x *GetSettingsResponse) Reset() {
 	*x = GetSettingsResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[46]
+	mi := &file_ballast_v1_operator_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4123,7 +4206,7 @@ func (x *GetSettingsResponse) String() string {
 func (*GetSettingsResponse) ProtoMessage() {}
 
 func (x *GetSettingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[46]
+	mi := &file_ballast_v1_operator_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4136,7 +4219,7 @@ func (x *GetSettingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSettingsResponse.ProtoReflect.Descriptor instead.
 func (*GetSettingsResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{46}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *GetSettingsResponse) GetSettings() *Settings {
@@ -4157,7 +4240,7 @@ type SetSettingsRequest struct {
 
 func (x *SetSettingsRequest) Reset() {
 	*x = SetSettingsRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[47]
+	mi := &file_ballast_v1_operator_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4169,7 +4252,7 @@ func (x *SetSettingsRequest) String() string {
 func (*SetSettingsRequest) ProtoMessage() {}
 
 func (x *SetSettingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[47]
+	mi := &file_ballast_v1_operator_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4182,7 +4265,7 @@ func (x *SetSettingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetSettingsRequest.ProtoReflect.Descriptor instead.
 func (*SetSettingsRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{47}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *SetSettingsRequest) GetSettings() *Settings {
@@ -4203,7 +4286,7 @@ type SetSettingsResponse struct {
 
 func (x *SetSettingsResponse) Reset() {
 	*x = SetSettingsResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[48]
+	mi := &file_ballast_v1_operator_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4215,7 +4298,7 @@ func (x *SetSettingsResponse) String() string {
 func (*SetSettingsResponse) ProtoMessage() {}
 
 func (x *SetSettingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[48]
+	mi := &file_ballast_v1_operator_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4228,7 +4311,7 @@ func (x *SetSettingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetSettingsResponse.ProtoReflect.Descriptor instead.
 func (*SetSettingsResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{48}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *SetSettingsResponse) GetSettings() *Settings {
@@ -4247,7 +4330,7 @@ type GetSettingsHistoryRequest struct {
 
 func (x *GetSettingsHistoryRequest) Reset() {
 	*x = GetSettingsHistoryRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[49]
+	mi := &file_ballast_v1_operator_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4259,7 +4342,7 @@ func (x *GetSettingsHistoryRequest) String() string {
 func (*GetSettingsHistoryRequest) ProtoMessage() {}
 
 func (x *GetSettingsHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[49]
+	mi := &file_ballast_v1_operator_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4272,7 +4355,7 @@ func (x *GetSettingsHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSettingsHistoryRequest.ProtoReflect.Descriptor instead.
 func (*GetSettingsHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{49}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{50}
 }
 
 // GetSettingsHistoryResponse lists them.
@@ -4286,7 +4369,7 @@ type GetSettingsHistoryResponse struct {
 
 func (x *GetSettingsHistoryResponse) Reset() {
 	*x = GetSettingsHistoryResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[50]
+	mi := &file_ballast_v1_operator_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4298,7 +4381,7 @@ func (x *GetSettingsHistoryResponse) String() string {
 func (*GetSettingsHistoryResponse) ProtoMessage() {}
 
 func (x *GetSettingsHistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[50]
+	mi := &file_ballast_v1_operator_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4311,7 +4394,7 @@ func (x *GetSettingsHistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSettingsHistoryResponse.ProtoReflect.Descriptor instead.
 func (*GetSettingsHistoryResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{50}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *GetSettingsHistoryResponse) GetChanges() []*SettingChange {
@@ -4342,7 +4425,7 @@ type SettingChange struct {
 
 func (x *SettingChange) Reset() {
 	*x = SettingChange{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[51]
+	mi := &file_ballast_v1_operator_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4354,7 +4437,7 @@ func (x *SettingChange) String() string {
 func (*SettingChange) ProtoMessage() {}
 
 func (x *SettingChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[51]
+	mi := &file_ballast_v1_operator_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4367,7 +4450,7 @@ func (x *SettingChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettingChange.ProtoReflect.Descriptor instead.
 func (*SettingChange) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{51}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *SettingChange) GetIndex() uint64 {
@@ -4421,7 +4504,7 @@ type ExamineRequest struct {
 
 func (x *ExamineRequest) Reset() {
 	*x = ExamineRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[52]
+	mi := &file_ballast_v1_operator_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4433,7 +4516,7 @@ func (x *ExamineRequest) String() string {
 func (*ExamineRequest) ProtoMessage() {}
 
 func (x *ExamineRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[52]
+	mi := &file_ballast_v1_operator_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4446,7 +4529,7 @@ func (x *ExamineRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExamineRequest.ProtoReflect.Descriptor instead.
 func (*ExamineRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{52}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{53}
 }
 
 // ExamineResponse has the results.
@@ -4489,7 +4572,7 @@ type ExamineResponse struct {
 
 func (x *ExamineResponse) Reset() {
 	*x = ExamineResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[53]
+	mi := &file_ballast_v1_operator_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4501,7 +4584,7 @@ func (x *ExamineResponse) String() string {
 func (*ExamineResponse) ProtoMessage() {}
 
 func (x *ExamineResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[53]
+	mi := &file_ballast_v1_operator_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4514,7 +4597,7 @@ func (x *ExamineResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExamineResponse.ProtoReflect.Descriptor instead.
 func (*ExamineResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{53}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ExamineResponse) GetName() string {
@@ -4639,7 +4722,7 @@ type DiskTrial struct {
 
 func (x *DiskTrial) Reset() {
 	*x = DiskTrial{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[54]
+	mi := &file_ballast_v1_operator_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4651,7 +4734,7 @@ func (x *DiskTrial) String() string {
 func (*DiskTrial) ProtoMessage() {}
 
 func (x *DiskTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[54]
+	mi := &file_ballast_v1_operator_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4664,7 +4747,7 @@ func (x *DiskTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskTrial.ProtoReflect.Descriptor instead.
 func (*DiskTrial) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{54}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *DiskTrial) GetWrites() uint32 {
@@ -4714,7 +4797,7 @@ type Certificate struct {
 
 func (x *Certificate) Reset() {
 	*x = Certificate{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[55]
+	mi := &file_ballast_v1_operator_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4726,7 +4809,7 @@ func (x *Certificate) String() string {
 func (*Certificate) ProtoMessage() {}
 
 func (x *Certificate) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[55]
+	mi := &file_ballast_v1_operator_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4739,7 +4822,7 @@ func (x *Certificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Certificate.ProtoReflect.Descriptor instead.
 func (*Certificate) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{55}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Certificate) GetIdentity() string {
@@ -4800,7 +4883,7 @@ type ConfigurationValue struct {
 
 func (x *ConfigurationValue) Reset() {
 	*x = ConfigurationValue{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[56]
+	mi := &file_ballast_v1_operator_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4812,7 +4895,7 @@ func (x *ConfigurationValue) String() string {
 func (*ConfigurationValue) ProtoMessage() {}
 
 func (x *ConfigurationValue) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[56]
+	mi := &file_ballast_v1_operator_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4825,7 +4908,7 @@ func (x *ConfigurationValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigurationValue.ProtoReflect.Descriptor instead.
 func (*ConfigurationValue) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{56}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ConfigurationValue) GetKey() string {
@@ -4899,7 +4982,7 @@ type Reach struct {
 
 func (x *Reach) Reset() {
 	*x = Reach{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[57]
+	mi := &file_ballast_v1_operator_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4911,7 +4994,7 @@ func (x *Reach) String() string {
 func (*Reach) ProtoMessage() {}
 
 func (x *Reach) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[57]
+	mi := &file_ballast_v1_operator_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4924,7 +5007,7 @@ func (x *Reach) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reach.ProtoReflect.Descriptor instead.
 func (*Reach) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{57}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Reach) GetName() string {
@@ -4982,7 +5065,7 @@ type Format struct {
 
 func (x *Format) Reset() {
 	*x = Format{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[58]
+	mi := &file_ballast_v1_operator_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4994,7 +5077,7 @@ func (x *Format) String() string {
 func (*Format) ProtoMessage() {}
 
 func (x *Format) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[58]
+	mi := &file_ballast_v1_operator_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5007,7 +5090,7 @@ func (x *Format) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Format.ProtoReflect.Descriptor instead.
 func (*Format) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{58}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Format) GetName() string {
@@ -5035,7 +5118,7 @@ type CollectDebugRequest struct {
 
 func (x *CollectDebugRequest) Reset() {
 	*x = CollectDebugRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[59]
+	mi := &file_ballast_v1_operator_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5047,7 +5130,7 @@ func (x *CollectDebugRequest) String() string {
 func (*CollectDebugRequest) ProtoMessage() {}
 
 func (x *CollectDebugRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[59]
+	mi := &file_ballast_v1_operator_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5060,7 +5143,7 @@ func (x *CollectDebugRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CollectDebugRequest.ProtoReflect.Descriptor instead.
 func (*CollectDebugRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{59}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *CollectDebugRequest) GetHeap() bool {
@@ -5085,7 +5168,7 @@ type CollectDebugResponse struct {
 
 func (x *CollectDebugResponse) Reset() {
 	*x = CollectDebugResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[60]
+	mi := &file_ballast_v1_operator_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5097,7 +5180,7 @@ func (x *CollectDebugResponse) String() string {
 func (*CollectDebugResponse) ProtoMessage() {}
 
 func (x *CollectDebugResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[60]
+	mi := &file_ballast_v1_operator_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5110,7 +5193,7 @@ func (x *CollectDebugResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CollectDebugResponse.ProtoReflect.Descriptor instead.
 func (*CollectDebugResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{60}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *CollectDebugResponse) GetName() string {
@@ -5143,7 +5226,7 @@ type GetRedisScriptsRequest struct {
 
 func (x *GetRedisScriptsRequest) Reset() {
 	*x = GetRedisScriptsRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[61]
+	mi := &file_ballast_v1_operator_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5155,7 +5238,7 @@ func (x *GetRedisScriptsRequest) String() string {
 func (*GetRedisScriptsRequest) ProtoMessage() {}
 
 func (x *GetRedisScriptsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[61]
+	mi := &file_ballast_v1_operator_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5168,7 +5251,7 @@ func (x *GetRedisScriptsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRedisScriptsRequest.ProtoReflect.Descriptor instead.
 func (*GetRedisScriptsRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{61}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{62}
 }
 
 // GetRedisScriptsResponse lists them.
@@ -5182,7 +5265,7 @@ type GetRedisScriptsResponse struct {
 
 func (x *GetRedisScriptsResponse) Reset() {
 	*x = GetRedisScriptsResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[62]
+	mi := &file_ballast_v1_operator_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5194,7 +5277,7 @@ func (x *GetRedisScriptsResponse) String() string {
 func (*GetRedisScriptsResponse) ProtoMessage() {}
 
 func (x *GetRedisScriptsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[62]
+	mi := &file_ballast_v1_operator_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5207,7 +5290,7 @@ func (x *GetRedisScriptsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRedisScriptsResponse.ProtoReflect.Descriptor instead.
 func (*GetRedisScriptsResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{62}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *GetRedisScriptsResponse) GetScripts() []*RedisScript {
@@ -5234,7 +5317,7 @@ type RedisScript struct {
 
 func (x *RedisScript) Reset() {
 	*x = RedisScript{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[63]
+	mi := &file_ballast_v1_operator_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5246,7 +5329,7 @@ func (x *RedisScript) String() string {
 func (*RedisScript) ProtoMessage() {}
 
 func (x *RedisScript) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[63]
+	mi := &file_ballast_v1_operator_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5259,7 +5342,7 @@ func (x *RedisScript) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedisScript.ProtoReflect.Descriptor instead.
 func (*RedisScript) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{63}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *RedisScript) GetSha1() string {
@@ -5313,7 +5396,7 @@ const file_ballast_v1_operator_proto_rawDesc = "" +
 	"\x05boots\x18\b \x01(\x04R\x05boots\x124\n" +
 	"\x16newest_cluster_version\x18\t \x01(\rR\x14newestClusterVersion\x12\x1a\n" +
 	"\breplaces\x18\n" +
-	" \x01(\tR\breplaces\"\x81\x10\n" +
+	" \x01(\tR\breplaces\"\xd8\x10\n" +
 	"\x0eStatusResponse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1d\n" +
 	"\n" +
@@ -5367,7 +5450,12 @@ const file_ballast_v1_operator_proto_rawDesc = "" +
 	"\rredis_address\x18/ \x01(\tR\fredisAddress\x120\n" +
 	"\x14later_recovery_epoch\x180 \x01(\x04R\x12laterRecoveryEpoch\x12.\n" +
 	"\x13rolled_back_members\x181 \x03(\tR\x11rolledBackMembers\x12\x1b\n" +
-	"\tkeeps_log\x182 \x01(\bR\bkeepsLog\"d\n" +
+	"\tkeeps_log\x182 \x01(\bR\bkeepsLog\x12#\n" +
+	"\rwrite_problem\x183 \x01(\tR\fwriteProblem\x120\n" +
+	"\x06unwell\x184 \x03(\v2\x18.ballast.v1.UnwellMemberR\x06unwell\"8\n" +
+	"\fUnwellMember\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
+	"\x05cause\x18\x02 \x01(\tR\x05cause\"d\n" +
 	"\x03Lag\x12\x18\n" +
 	"\aentries\x18\x01 \x01(\x04R\aentries\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x04R\x05bytes\x12-\n" +
@@ -5515,7 +5603,7 @@ const file_ballast_v1_operator_proto_rawDesc = "" +
 	"\x19TransferLeadershipRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"0\n" +
 	"\x1aTransferLeadershipResponse\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"\xfd\a\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"\xc2\b\n" +
 	"\bSettings\x126\n" +
 	"\tid_window\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\bidWindow\x12+\n" +
 	"\x0fid_budget_bytes\x18\x02 \x01(\x04H\x00R\ridBudgetBytes\x88\x01\x01\x127\n" +
@@ -5532,7 +5620,8 @@ const file_ballast_v1_operator_proto_rawDesc = "" +
 	"\rbackfill_rate\x18\f \x01(\x04H\tR\fbackfillRate\x88\x01\x01\x12;\n" +
 	"\x17journal_retention_bytes\x18\r \x01(\x04H\n" +
 	"R\x15journalRetentionBytes\x88\x01\x01\x12O\n" +
-	"\x16journal_retention_time\x18\x0e \x01(\v2\x19.google.protobuf.DurationR\x14journalRetentionTimeB\x12\n" +
+	"\x16journal_retention_time\x18\x0e \x01(\v2\x19.google.protobuf.DurationR\x14journalRetentionTime\x12.\n" +
+	"\x10preferred_leader\x18\x0f \x01(\tH\vR\x0fpreferredLeader\x88\x01\x01B\x12\n" +
 	"\x10_id_budget_bytesB\x18\n" +
 	"\x16_refused_share_percentB\x16\n" +
 	"\x14_checkpoint_intervalB\x16\n" +
@@ -5543,7 +5632,8 @@ const file_ballast_v1_operator_proto_rawDesc = "" +
 	"\x0e_max_transfersB\x10\n" +
 	"\x0e_transfer_rateB\x10\n" +
 	"\x0e_backfill_rateB\x1a\n" +
-	"\x18_journal_retention_bytes\"M\n" +
+	"\x18_journal_retention_bytesB\x13\n" +
+	"\x11_preferred_leader\"M\n" +
 	"\x13TakeSnapshotRequest\x12\x1d\n" +
 	"\n" +
 	"not_before\x18\x01 \x01(\x04R\tnotBefore\x12\x17\n" +
@@ -5754,7 +5844,7 @@ func file_ballast_v1_operator_proto_rawDescGZIP() []byte {
 }
 
 var file_ballast_v1_operator_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_ballast_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 64)
+var file_ballast_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 65)
 var file_ballast_v1_operator_proto_goTypes = []any{
 	(Role)(0),                           // 0: ballast.v1.Role
 	(RaftState)(0),                      // 1: ballast.v1.RaftState
@@ -5767,169 +5857,171 @@ var file_ballast_v1_operator_proto_goTypes = []any{
 	(*Checkpoint)(nil),                  // 8: ballast.v1.Checkpoint
 	(*Member)(nil),                      // 9: ballast.v1.Member
 	(*StatusResponse)(nil),              // 10: ballast.v1.StatusResponse
-	(*Lag)(nil),                         // 11: ballast.v1.Lag
-	(*CatchUp)(nil),                     // 12: ballast.v1.CatchUp
-	(*Pages)(nil),                       // 13: ballast.v1.Pages
-	(*LogStatus)(nil),                   // 14: ballast.v1.LogStatus
-	(*SnapshotStatus)(nil),              // 15: ballast.v1.SnapshotStatus
-	(*JournalStatus)(nil),               // 16: ballast.v1.JournalStatus
-	(*SnapshotWriting)(nil),             // 17: ballast.v1.SnapshotWriting
-	(*SnapshotTransfer)(nil),            // 18: ballast.v1.SnapshotTransfer
-	(*ScrubStatus)(nil),                 // 19: ballast.v1.ScrubStatus
-	(*DiskStatus)(nil),                  // 20: ballast.v1.DiskStatus
-	(*MemoryStatus)(nil),                // 21: ballast.v1.MemoryStatus
-	(*ClockStatus)(nil),                 // 22: ballast.v1.ClockStatus
-	(*MemberClock)(nil),                 // 23: ballast.v1.MemberClock
-	(*MendClockRequest)(nil),            // 24: ballast.v1.MendClockRequest
-	(*MendClockResponse)(nil),           // 25: ballast.v1.MendClockResponse
-	(*GetAuditRequest)(nil),             // 26: ballast.v1.GetAuditRequest
-	(*GetAuditResponse)(nil),            // 27: ballast.v1.GetAuditResponse
-	(*AuditEntry)(nil),                  // 28: ballast.v1.AuditEntry
-	(*BootstrapRequest)(nil),            // 29: ballast.v1.BootstrapRequest
-	(*BootstrapResponse)(nil),           // 30: ballast.v1.BootstrapResponse
-	(*AddMemberRequest)(nil),            // 31: ballast.v1.AddMemberRequest
-	(*AddMemberResponse)(nil),           // 32: ballast.v1.AddMemberResponse
-	(*PromoteMemberRequest)(nil),        // 33: ballast.v1.PromoteMemberRequest
-	(*PromoteMemberResponse)(nil),       // 34: ballast.v1.PromoteMemberResponse
-	(*RemoveMemberRequest)(nil),         // 35: ballast.v1.RemoveMemberRequest
-	(*RemoveMemberResponse)(nil),        // 36: ballast.v1.RemoveMemberResponse
-	(*RaiseClusterVersionRequest)(nil),  // 37: ballast.v1.RaiseClusterVersionRequest
-	(*RaiseClusterVersionResponse)(nil), // 38: ballast.v1.RaiseClusterVersionResponse
-	(*TransferLeadershipRequest)(nil),   // 39: ballast.v1.TransferLeadershipRequest
-	(*TransferLeadershipResponse)(nil),  // 40: ballast.v1.TransferLeadershipResponse
-	(*Settings)(nil),                    // 41: ballast.v1.Settings
-	(*TakeSnapshotRequest)(nil),         // 42: ballast.v1.TakeSnapshotRequest
-	(*TakeSnapshotResponse)(nil),        // 43: ballast.v1.TakeSnapshotResponse
-	(*InspectSnapshotRequest)(nil),      // 44: ballast.v1.InspectSnapshotRequest
-	(*InspectSnapshotResponse)(nil),     // 45: ballast.v1.InspectSnapshotResponse
-	(*SnapshotReport)(nil),              // 46: ballast.v1.SnapshotReport
-	(*SnapshotTable)(nil),               // 47: ballast.v1.SnapshotTable
-	(*SnapshotPack)(nil),                // 48: ballast.v1.SnapshotPack
-	(*SnapshotFinding)(nil),             // 49: ballast.v1.SnapshotFinding
-	(*BackupRequest)(nil),               // 50: ballast.v1.BackupRequest
-	(*BackupResponse)(nil),              // 51: ballast.v1.BackupResponse
-	(*GetSettingsRequest)(nil),          // 52: ballast.v1.GetSettingsRequest
-	(*GetSettingsResponse)(nil),         // 53: ballast.v1.GetSettingsResponse
-	(*SetSettingsRequest)(nil),          // 54: ballast.v1.SetSettingsRequest
-	(*SetSettingsResponse)(nil),         // 55: ballast.v1.SetSettingsResponse
-	(*GetSettingsHistoryRequest)(nil),   // 56: ballast.v1.GetSettingsHistoryRequest
-	(*GetSettingsHistoryResponse)(nil),  // 57: ballast.v1.GetSettingsHistoryResponse
-	(*SettingChange)(nil),               // 58: ballast.v1.SettingChange
-	(*ExamineRequest)(nil),              // 59: ballast.v1.ExamineRequest
-	(*ExamineResponse)(nil),             // 60: ballast.v1.ExamineResponse
-	(*DiskTrial)(nil),                   // 61: ballast.v1.DiskTrial
-	(*Certificate)(nil),                 // 62: ballast.v1.Certificate
-	(*ConfigurationValue)(nil),          // 63: ballast.v1.ConfigurationValue
-	(*Reach)(nil),                       // 64: ballast.v1.Reach
-	(*Format)(nil),                      // 65: ballast.v1.Format
-	(*CollectDebugRequest)(nil),         // 66: ballast.v1.CollectDebugRequest
-	(*CollectDebugResponse)(nil),        // 67: ballast.v1.CollectDebugResponse
-	(*GetRedisScriptsRequest)(nil),      // 68: ballast.v1.GetRedisScriptsRequest
-	(*GetRedisScriptsResponse)(nil),     // 69: ballast.v1.GetRedisScriptsResponse
-	(*RedisScript)(nil),                 // 70: ballast.v1.RedisScript
-	(*durationpb.Duration)(nil),         // 71: google.protobuf.Duration
+	(*UnwellMember)(nil),                // 11: ballast.v1.UnwellMember
+	(*Lag)(nil),                         // 12: ballast.v1.Lag
+	(*CatchUp)(nil),                     // 13: ballast.v1.CatchUp
+	(*Pages)(nil),                       // 14: ballast.v1.Pages
+	(*LogStatus)(nil),                   // 15: ballast.v1.LogStatus
+	(*SnapshotStatus)(nil),              // 16: ballast.v1.SnapshotStatus
+	(*JournalStatus)(nil),               // 17: ballast.v1.JournalStatus
+	(*SnapshotWriting)(nil),             // 18: ballast.v1.SnapshotWriting
+	(*SnapshotTransfer)(nil),            // 19: ballast.v1.SnapshotTransfer
+	(*ScrubStatus)(nil),                 // 20: ballast.v1.ScrubStatus
+	(*DiskStatus)(nil),                  // 21: ballast.v1.DiskStatus
+	(*MemoryStatus)(nil),                // 22: ballast.v1.MemoryStatus
+	(*ClockStatus)(nil),                 // 23: ballast.v1.ClockStatus
+	(*MemberClock)(nil),                 // 24: ballast.v1.MemberClock
+	(*MendClockRequest)(nil),            // 25: ballast.v1.MendClockRequest
+	(*MendClockResponse)(nil),           // 26: ballast.v1.MendClockResponse
+	(*GetAuditRequest)(nil),             // 27: ballast.v1.GetAuditRequest
+	(*GetAuditResponse)(nil),            // 28: ballast.v1.GetAuditResponse
+	(*AuditEntry)(nil),                  // 29: ballast.v1.AuditEntry
+	(*BootstrapRequest)(nil),            // 30: ballast.v1.BootstrapRequest
+	(*BootstrapResponse)(nil),           // 31: ballast.v1.BootstrapResponse
+	(*AddMemberRequest)(nil),            // 32: ballast.v1.AddMemberRequest
+	(*AddMemberResponse)(nil),           // 33: ballast.v1.AddMemberResponse
+	(*PromoteMemberRequest)(nil),        // 34: ballast.v1.PromoteMemberRequest
+	(*PromoteMemberResponse)(nil),       // 35: ballast.v1.PromoteMemberResponse
+	(*RemoveMemberRequest)(nil),         // 36: ballast.v1.RemoveMemberRequest
+	(*RemoveMemberResponse)(nil),        // 37: ballast.v1.RemoveMemberResponse
+	(*RaiseClusterVersionRequest)(nil),  // 38: ballast.v1.RaiseClusterVersionRequest
+	(*RaiseClusterVersionResponse)(nil), // 39: ballast.v1.RaiseClusterVersionResponse
+	(*TransferLeadershipRequest)(nil),   // 40: ballast.v1.TransferLeadershipRequest
+	(*TransferLeadershipResponse)(nil),  // 41: ballast.v1.TransferLeadershipResponse
+	(*Settings)(nil),                    // 42: ballast.v1.Settings
+	(*TakeSnapshotRequest)(nil),         // 43: ballast.v1.TakeSnapshotRequest
+	(*TakeSnapshotResponse)(nil),        // 44: ballast.v1.TakeSnapshotResponse
+	(*InspectSnapshotRequest)(nil),      // 45: ballast.v1.InspectSnapshotRequest
+	(*InspectSnapshotResponse)(nil),     // 46: ballast.v1.InspectSnapshotResponse
+	(*SnapshotReport)(nil),              // 47: ballast.v1.SnapshotReport
+	(*SnapshotTable)(nil),               // 48: ballast.v1.SnapshotTable
+	(*SnapshotPack)(nil),                // 49: ballast.v1.SnapshotPack
+	(*SnapshotFinding)(nil),             // 50: ballast.v1.SnapshotFinding
+	(*BackupRequest)(nil),               // 51: ballast.v1.BackupRequest
+	(*BackupResponse)(nil),              // 52: ballast.v1.BackupResponse
+	(*GetSettingsRequest)(nil),          // 53: ballast.v1.GetSettingsRequest
+	(*GetSettingsResponse)(nil),         // 54: ballast.v1.GetSettingsResponse
+	(*SetSettingsRequest)(nil),          // 55: ballast.v1.SetSettingsRequest
+	(*SetSettingsResponse)(nil),         // 56: ballast.v1.SetSettingsResponse
+	(*GetSettingsHistoryRequest)(nil),   // 57: ballast.v1.GetSettingsHistoryRequest
+	(*GetSettingsHistoryResponse)(nil),  // 58: ballast.v1.GetSettingsHistoryResponse
+	(*SettingChange)(nil),               // 59: ballast.v1.SettingChange
+	(*ExamineRequest)(nil),              // 60: ballast.v1.ExamineRequest
+	(*ExamineResponse)(nil),             // 61: ballast.v1.ExamineResponse
+	(*DiskTrial)(nil),                   // 62: ballast.v1.DiskTrial
+	(*Certificate)(nil),                 // 63: ballast.v1.Certificate
+	(*ConfigurationValue)(nil),          // 64: ballast.v1.ConfigurationValue
+	(*Reach)(nil),                       // 65: ballast.v1.Reach
+	(*Format)(nil),                      // 66: ballast.v1.Format
+	(*CollectDebugRequest)(nil),         // 67: ballast.v1.CollectDebugRequest
+	(*CollectDebugResponse)(nil),        // 68: ballast.v1.CollectDebugResponse
+	(*GetRedisScriptsRequest)(nil),      // 69: ballast.v1.GetRedisScriptsRequest
+	(*GetRedisScriptsResponse)(nil),     // 70: ballast.v1.GetRedisScriptsResponse
+	(*RedisScript)(nil),                 // 71: ballast.v1.RedisScript
+	(*durationpb.Duration)(nil),         // 72: google.protobuf.Duration
 }
 var file_ballast_v1_operator_proto_depIdxs = []int32{
 	0,  // 0: ballast.v1.Member.role:type_name -> ballast.v1.Role
 	1,  // 1: ballast.v1.StatusResponse.raft_state:type_name -> ballast.v1.RaftState
-	71, // 2: ballast.v1.StatusResponse.last_contact:type_name -> google.protobuf.Duration
+	72, // 2: ballast.v1.StatusResponse.last_contact:type_name -> google.protobuf.Duration
 	8,  // 3: ballast.v1.StatusResponse.checkpoints:type_name -> ballast.v1.Checkpoint
 	9,  // 4: ballast.v1.StatusResponse.members:type_name -> ballast.v1.Member
-	71, // 5: ballast.v1.StatusResponse.effective_window:type_name -> google.protobuf.Duration
+	72, // 5: ballast.v1.StatusResponse.effective_window:type_name -> google.protobuf.Duration
 	2,  // 6: ballast.v1.StatusResponse.phase:type_name -> ballast.v1.Phase
-	11, // 7: ballast.v1.StatusResponse.lag:type_name -> ballast.v1.Lag
-	12, // 8: ballast.v1.StatusResponse.catch_up:type_name -> ballast.v1.CatchUp
-	14, // 9: ballast.v1.StatusResponse.log:type_name -> ballast.v1.LogStatus
-	15, // 10: ballast.v1.StatusResponse.snapshot:type_name -> ballast.v1.SnapshotStatus
-	16, // 11: ballast.v1.StatusResponse.journal:type_name -> ballast.v1.JournalStatus
+	12, // 7: ballast.v1.StatusResponse.lag:type_name -> ballast.v1.Lag
+	13, // 8: ballast.v1.StatusResponse.catch_up:type_name -> ballast.v1.CatchUp
+	15, // 9: ballast.v1.StatusResponse.log:type_name -> ballast.v1.LogStatus
+	16, // 10: ballast.v1.StatusResponse.snapshot:type_name -> ballast.v1.SnapshotStatus
+	17, // 11: ballast.v1.StatusResponse.journal:type_name -> ballast.v1.JournalStatus
 	3,  // 12: ballast.v1.StatusResponse.digest_verdict:type_name -> ballast.v1.DigestVerdict
-	18, // 13: ballast.v1.StatusResponse.transfers:type_name -> ballast.v1.SnapshotTransfer
-	19, // 14: ballast.v1.StatusResponse.scrubs:type_name -> ballast.v1.ScrubStatus
-	20, // 15: ballast.v1.StatusResponse.disk:type_name -> ballast.v1.DiskStatus
-	17, // 16: ballast.v1.StatusResponse.snapshot_writing:type_name -> ballast.v1.SnapshotWriting
-	22, // 17: ballast.v1.StatusResponse.clock:type_name -> ballast.v1.ClockStatus
-	21, // 18: ballast.v1.StatusResponse.memory:type_name -> ballast.v1.MemoryStatus
-	71, // 19: ballast.v1.Lag.time:type_name -> google.protobuf.Duration
-	71, // 20: ballast.v1.CatchUp.left:type_name -> google.protobuf.Duration
-	13, // 21: ballast.v1.CatchUp.pages:type_name -> ballast.v1.Pages
-	71, // 22: ballast.v1.LogStatus.age:type_name -> google.protobuf.Duration
-	71, // 23: ballast.v1.SnapshotStatus.age:type_name -> google.protobuf.Duration
-	71, // 24: ballast.v1.JournalStatus.left:type_name -> google.protobuf.Duration
-	13, // 25: ballast.v1.SnapshotTransfer.pages:type_name -> ballast.v1.Pages
-	71, // 26: ballast.v1.ScrubStatus.since_last:type_name -> google.protobuf.Duration
-	4,  // 27: ballast.v1.DiskStatus.room:type_name -> ballast.v1.DiskRoom
-	5,  // 28: ballast.v1.MemoryStatus.room:type_name -> ballast.v1.MemoryRoom
-	23, // 29: ballast.v1.ClockStatus.members:type_name -> ballast.v1.MemberClock
-	71, // 30: ballast.v1.MemberClock.offset:type_name -> google.protobuf.Duration
-	71, // 31: ballast.v1.MendClockRequest.forward:type_name -> google.protobuf.Duration
-	71, // 32: ballast.v1.MendClockResponse.forward:type_name -> google.protobuf.Duration
-	28, // 33: ballast.v1.GetAuditResponse.entries:type_name -> ballast.v1.AuditEntry
-	71, // 34: ballast.v1.AuditEntry.took:type_name -> google.protobuf.Duration
-	71, // 35: ballast.v1.Settings.id_window:type_name -> google.protobuf.Duration
-	71, // 36: ballast.v1.Settings.log_retention_time:type_name -> google.protobuf.Duration
-	71, // 37: ballast.v1.Settings.journal_retention_time:type_name -> google.protobuf.Duration
-	46, // 38: ballast.v1.InspectSnapshotResponse.report:type_name -> ballast.v1.SnapshotReport
-	15, // 39: ballast.v1.SnapshotReport.snapshot:type_name -> ballast.v1.SnapshotStatus
-	47, // 40: ballast.v1.SnapshotReport.tables:type_name -> ballast.v1.SnapshotTable
-	48, // 41: ballast.v1.SnapshotReport.packs:type_name -> ballast.v1.SnapshotPack
-	49, // 42: ballast.v1.SnapshotReport.findings:type_name -> ballast.v1.SnapshotFinding
-	41, // 43: ballast.v1.GetSettingsResponse.settings:type_name -> ballast.v1.Settings
-	41, // 44: ballast.v1.SetSettingsRequest.settings:type_name -> ballast.v1.Settings
-	41, // 45: ballast.v1.SetSettingsResponse.settings:type_name -> ballast.v1.Settings
-	58, // 46: ballast.v1.GetSettingsHistoryResponse.changes:type_name -> ballast.v1.SettingChange
-	71, // 47: ballast.v1.ExamineResponse.age:type_name -> google.protobuf.Duration
-	61, // 48: ballast.v1.ExamineResponse.disk:type_name -> ballast.v1.DiskTrial
-	62, // 49: ballast.v1.ExamineResponse.certificates:type_name -> ballast.v1.Certificate
-	63, // 50: ballast.v1.ExamineResponse.configuration:type_name -> ballast.v1.ConfigurationValue
-	64, // 51: ballast.v1.ExamineResponse.reaches:type_name -> ballast.v1.Reach
-	65, // 52: ballast.v1.ExamineResponse.formats:type_name -> ballast.v1.Format
-	71, // 53: ballast.v1.DiskTrial.median:type_name -> google.protobuf.Duration
-	71, // 54: ballast.v1.DiskTrial.slowest:type_name -> google.protobuf.Duration
-	6,  // 55: ballast.v1.Reach.way:type_name -> ballast.v1.Way
-	71, // 56: ballast.v1.Reach.took:type_name -> google.protobuf.Duration
-	71, // 57: ballast.v1.Reach.clock_ahead:type_name -> google.protobuf.Duration
-	70, // 58: ballast.v1.GetRedisScriptsResponse.scripts:type_name -> ballast.v1.RedisScript
-	7,  // 59: ballast.v1.OperatorService.Status:input_type -> ballast.v1.StatusRequest
-	29, // 60: ballast.v1.OperatorService.Bootstrap:input_type -> ballast.v1.BootstrapRequest
-	31, // 61: ballast.v1.OperatorService.AddMember:input_type -> ballast.v1.AddMemberRequest
-	33, // 62: ballast.v1.OperatorService.PromoteMember:input_type -> ballast.v1.PromoteMemberRequest
-	35, // 63: ballast.v1.OperatorService.RemoveMember:input_type -> ballast.v1.RemoveMemberRequest
-	37, // 64: ballast.v1.OperatorService.RaiseClusterVersion:input_type -> ballast.v1.RaiseClusterVersionRequest
-	39, // 65: ballast.v1.OperatorService.TransferLeadership:input_type -> ballast.v1.TransferLeadershipRequest
-	52, // 66: ballast.v1.OperatorService.GetSettings:input_type -> ballast.v1.GetSettingsRequest
-	54, // 67: ballast.v1.OperatorService.SetSettings:input_type -> ballast.v1.SetSettingsRequest
-	56, // 68: ballast.v1.OperatorService.GetSettingsHistory:input_type -> ballast.v1.GetSettingsHistoryRequest
-	42, // 69: ballast.v1.OperatorService.TakeSnapshot:input_type -> ballast.v1.TakeSnapshotRequest
-	44, // 70: ballast.v1.OperatorService.InspectSnapshot:input_type -> ballast.v1.InspectSnapshotRequest
-	24, // 71: ballast.v1.OperatorService.MendClock:input_type -> ballast.v1.MendClockRequest
-	26, // 72: ballast.v1.OperatorService.GetAudit:input_type -> ballast.v1.GetAuditRequest
-	50, // 73: ballast.v1.OperatorService.Backup:input_type -> ballast.v1.BackupRequest
-	59, // 74: ballast.v1.OperatorService.Examine:input_type -> ballast.v1.ExamineRequest
-	66, // 75: ballast.v1.OperatorService.CollectDebug:input_type -> ballast.v1.CollectDebugRequest
-	68, // 76: ballast.v1.OperatorService.GetRedisScripts:input_type -> ballast.v1.GetRedisScriptsRequest
-	10, // 77: ballast.v1.OperatorService.Status:output_type -> ballast.v1.StatusResponse
-	30, // 78: ballast.v1.OperatorService.Bootstrap:output_type -> ballast.v1.BootstrapResponse
-	32, // 79: ballast.v1.OperatorService.AddMember:output_type -> ballast.v1.AddMemberResponse
-	34, // 80: ballast.v1.OperatorService.PromoteMember:output_type -> ballast.v1.PromoteMemberResponse
-	36, // 81: ballast.v1.OperatorService.RemoveMember:output_type -> ballast.v1.RemoveMemberResponse
-	38, // 82: ballast.v1.OperatorService.RaiseClusterVersion:output_type -> ballast.v1.RaiseClusterVersionResponse
-	40, // 83: ballast.v1.OperatorService.TransferLeadership:output_type -> ballast.v1.TransferLeadershipResponse
-	53, // 84: ballast.v1.OperatorService.GetSettings:output_type -> ballast.v1.GetSettingsResponse
-	55, // 85: ballast.v1.OperatorService.SetSettings:output_type -> ballast.v1.SetSettingsResponse
-	57, // 86: ballast.v1.OperatorService.GetSettingsHistory:output_type -> ballast.v1.GetSettingsHistoryResponse
-	43, // 87: ballast.v1.OperatorService.TakeSnapshot:output_type -> ballast.v1.TakeSnapshotResponse
-	45, // 88: ballast.v1.OperatorService.InspectSnapshot:output_type -> ballast.v1.InspectSnapshotResponse
-	25, // 89: ballast.v1.OperatorService.MendClock:output_type -> ballast.v1.MendClockResponse
-	27, // 90: ballast.v1.OperatorService.GetAudit:output_type -> ballast.v1.GetAuditResponse
-	51, // 91: ballast.v1.OperatorService.Backup:output_type -> ballast.v1.BackupResponse
-	60, // 92: ballast.v1.OperatorService.Examine:output_type -> ballast.v1.ExamineResponse
-	67, // 93: ballast.v1.OperatorService.CollectDebug:output_type -> ballast.v1.CollectDebugResponse
-	69, // 94: ballast.v1.OperatorService.GetRedisScripts:output_type -> ballast.v1.GetRedisScriptsResponse
-	77, // [77:95] is the sub-list for method output_type
-	59, // [59:77] is the sub-list for method input_type
-	59, // [59:59] is the sub-list for extension type_name
-	59, // [59:59] is the sub-list for extension extendee
-	0,  // [0:59] is the sub-list for field type_name
+	19, // 13: ballast.v1.StatusResponse.transfers:type_name -> ballast.v1.SnapshotTransfer
+	20, // 14: ballast.v1.StatusResponse.scrubs:type_name -> ballast.v1.ScrubStatus
+	21, // 15: ballast.v1.StatusResponse.disk:type_name -> ballast.v1.DiskStatus
+	18, // 16: ballast.v1.StatusResponse.snapshot_writing:type_name -> ballast.v1.SnapshotWriting
+	23, // 17: ballast.v1.StatusResponse.clock:type_name -> ballast.v1.ClockStatus
+	22, // 18: ballast.v1.StatusResponse.memory:type_name -> ballast.v1.MemoryStatus
+	11, // 19: ballast.v1.StatusResponse.unwell:type_name -> ballast.v1.UnwellMember
+	72, // 20: ballast.v1.Lag.time:type_name -> google.protobuf.Duration
+	72, // 21: ballast.v1.CatchUp.left:type_name -> google.protobuf.Duration
+	14, // 22: ballast.v1.CatchUp.pages:type_name -> ballast.v1.Pages
+	72, // 23: ballast.v1.LogStatus.age:type_name -> google.protobuf.Duration
+	72, // 24: ballast.v1.SnapshotStatus.age:type_name -> google.protobuf.Duration
+	72, // 25: ballast.v1.JournalStatus.left:type_name -> google.protobuf.Duration
+	14, // 26: ballast.v1.SnapshotTransfer.pages:type_name -> ballast.v1.Pages
+	72, // 27: ballast.v1.ScrubStatus.since_last:type_name -> google.protobuf.Duration
+	4,  // 28: ballast.v1.DiskStatus.room:type_name -> ballast.v1.DiskRoom
+	5,  // 29: ballast.v1.MemoryStatus.room:type_name -> ballast.v1.MemoryRoom
+	24, // 30: ballast.v1.ClockStatus.members:type_name -> ballast.v1.MemberClock
+	72, // 31: ballast.v1.MemberClock.offset:type_name -> google.protobuf.Duration
+	72, // 32: ballast.v1.MendClockRequest.forward:type_name -> google.protobuf.Duration
+	72, // 33: ballast.v1.MendClockResponse.forward:type_name -> google.protobuf.Duration
+	29, // 34: ballast.v1.GetAuditResponse.entries:type_name -> ballast.v1.AuditEntry
+	72, // 35: ballast.v1.AuditEntry.took:type_name -> google.protobuf.Duration
+	72, // 36: ballast.v1.Settings.id_window:type_name -> google.protobuf.Duration
+	72, // 37: ballast.v1.Settings.log_retention_time:type_name -> google.protobuf.Duration
+	72, // 38: ballast.v1.Settings.journal_retention_time:type_name -> google.protobuf.Duration
+	47, // 39: ballast.v1.InspectSnapshotResponse.report:type_name -> ballast.v1.SnapshotReport
+	16, // 40: ballast.v1.SnapshotReport.snapshot:type_name -> ballast.v1.SnapshotStatus
+	48, // 41: ballast.v1.SnapshotReport.tables:type_name -> ballast.v1.SnapshotTable
+	49, // 42: ballast.v1.SnapshotReport.packs:type_name -> ballast.v1.SnapshotPack
+	50, // 43: ballast.v1.SnapshotReport.findings:type_name -> ballast.v1.SnapshotFinding
+	42, // 44: ballast.v1.GetSettingsResponse.settings:type_name -> ballast.v1.Settings
+	42, // 45: ballast.v1.SetSettingsRequest.settings:type_name -> ballast.v1.Settings
+	42, // 46: ballast.v1.SetSettingsResponse.settings:type_name -> ballast.v1.Settings
+	59, // 47: ballast.v1.GetSettingsHistoryResponse.changes:type_name -> ballast.v1.SettingChange
+	72, // 48: ballast.v1.ExamineResponse.age:type_name -> google.protobuf.Duration
+	62, // 49: ballast.v1.ExamineResponse.disk:type_name -> ballast.v1.DiskTrial
+	63, // 50: ballast.v1.ExamineResponse.certificates:type_name -> ballast.v1.Certificate
+	64, // 51: ballast.v1.ExamineResponse.configuration:type_name -> ballast.v1.ConfigurationValue
+	65, // 52: ballast.v1.ExamineResponse.reaches:type_name -> ballast.v1.Reach
+	66, // 53: ballast.v1.ExamineResponse.formats:type_name -> ballast.v1.Format
+	72, // 54: ballast.v1.DiskTrial.median:type_name -> google.protobuf.Duration
+	72, // 55: ballast.v1.DiskTrial.slowest:type_name -> google.protobuf.Duration
+	6,  // 56: ballast.v1.Reach.way:type_name -> ballast.v1.Way
+	72, // 57: ballast.v1.Reach.took:type_name -> google.protobuf.Duration
+	72, // 58: ballast.v1.Reach.clock_ahead:type_name -> google.protobuf.Duration
+	71, // 59: ballast.v1.GetRedisScriptsResponse.scripts:type_name -> ballast.v1.RedisScript
+	7,  // 60: ballast.v1.OperatorService.Status:input_type -> ballast.v1.StatusRequest
+	30, // 61: ballast.v1.OperatorService.Bootstrap:input_type -> ballast.v1.BootstrapRequest
+	32, // 62: ballast.v1.OperatorService.AddMember:input_type -> ballast.v1.AddMemberRequest
+	34, // 63: ballast.v1.OperatorService.PromoteMember:input_type -> ballast.v1.PromoteMemberRequest
+	36, // 64: ballast.v1.OperatorService.RemoveMember:input_type -> ballast.v1.RemoveMemberRequest
+	38, // 65: ballast.v1.OperatorService.RaiseClusterVersion:input_type -> ballast.v1.RaiseClusterVersionRequest
+	40, // 66: ballast.v1.OperatorService.TransferLeadership:input_type -> ballast.v1.TransferLeadershipRequest
+	53, // 67: ballast.v1.OperatorService.GetSettings:input_type -> ballast.v1.GetSettingsRequest
+	55, // 68: ballast.v1.OperatorService.SetSettings:input_type -> ballast.v1.SetSettingsRequest
+	57, // 69: ballast.v1.OperatorService.GetSettingsHistory:input_type -> ballast.v1.GetSettingsHistoryRequest
+	43, // 70: ballast.v1.OperatorService.TakeSnapshot:input_type -> ballast.v1.TakeSnapshotRequest
+	45, // 71: ballast.v1.OperatorService.InspectSnapshot:input_type -> ballast.v1.InspectSnapshotRequest
+	25, // 72: ballast.v1.OperatorService.MendClock:input_type -> ballast.v1.MendClockRequest
+	27, // 73: ballast.v1.OperatorService.GetAudit:input_type -> ballast.v1.GetAuditRequest
+	51, // 74: ballast.v1.OperatorService.Backup:input_type -> ballast.v1.BackupRequest
+	60, // 75: ballast.v1.OperatorService.Examine:input_type -> ballast.v1.ExamineRequest
+	67, // 76: ballast.v1.OperatorService.CollectDebug:input_type -> ballast.v1.CollectDebugRequest
+	69, // 77: ballast.v1.OperatorService.GetRedisScripts:input_type -> ballast.v1.GetRedisScriptsRequest
+	10, // 78: ballast.v1.OperatorService.Status:output_type -> ballast.v1.StatusResponse
+	31, // 79: ballast.v1.OperatorService.Bootstrap:output_type -> ballast.v1.BootstrapResponse
+	33, // 80: ballast.v1.OperatorService.AddMember:output_type -> ballast.v1.AddMemberResponse
+	35, // 81: ballast.v1.OperatorService.PromoteMember:output_type -> ballast.v1.PromoteMemberResponse
+	37, // 82: ballast.v1.OperatorService.RemoveMember:output_type -> ballast.v1.RemoveMemberResponse
+	39, // 83: ballast.v1.OperatorService.RaiseClusterVersion:output_type -> ballast.v1.RaiseClusterVersionResponse
+	41, // 84: ballast.v1.OperatorService.TransferLeadership:output_type -> ballast.v1.TransferLeadershipResponse
+	54, // 85: ballast.v1.OperatorService.GetSettings:output_type -> ballast.v1.GetSettingsResponse
+	56, // 86: ballast.v1.OperatorService.SetSettings:output_type -> ballast.v1.SetSettingsResponse
+	58, // 87: ballast.v1.OperatorService.GetSettingsHistory:output_type -> ballast.v1.GetSettingsHistoryResponse
+	44, // 88: ballast.v1.OperatorService.TakeSnapshot:output_type -> ballast.v1.TakeSnapshotResponse
+	46, // 89: ballast.v1.OperatorService.InspectSnapshot:output_type -> ballast.v1.InspectSnapshotResponse
+	26, // 90: ballast.v1.OperatorService.MendClock:output_type -> ballast.v1.MendClockResponse
+	28, // 91: ballast.v1.OperatorService.GetAudit:output_type -> ballast.v1.GetAuditResponse
+	52, // 92: ballast.v1.OperatorService.Backup:output_type -> ballast.v1.BackupResponse
+	61, // 93: ballast.v1.OperatorService.Examine:output_type -> ballast.v1.ExamineResponse
+	68, // 94: ballast.v1.OperatorService.CollectDebug:output_type -> ballast.v1.CollectDebugResponse
+	70, // 95: ballast.v1.OperatorService.GetRedisScripts:output_type -> ballast.v1.GetRedisScriptsResponse
+	78, // [78:96] is the sub-list for method output_type
+	60, // [60:78] is the sub-list for method input_type
+	60, // [60:60] is the sub-list for extension type_name
+	60, // [60:60] is the sub-list for extension extendee
+	0,  // [0:60] is the sub-list for field type_name
 }
 
 func init() { file_ballast_v1_operator_proto_init() }
@@ -5937,14 +6029,14 @@ func file_ballast_v1_operator_proto_init() {
 	if File_ballast_v1_operator_proto != nil {
 		return
 	}
-	file_ballast_v1_operator_proto_msgTypes[34].OneofWrappers = []any{}
+	file_ballast_v1_operator_proto_msgTypes[35].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ballast_v1_operator_proto_rawDesc), len(file_ballast_v1_operator_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   64,
+			NumMessages:   65,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -920,9 +920,11 @@ func (x *RequestPreVoteResponse) GetGranted() bool {
 
 // TimeoutNowRequest is raft.TimeoutNowRequest.
 type TimeoutNowRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Envelope      *Envelope              `protobuf:"bytes,1,opt,name=envelope,proto3" json:"envelope,omitempty"`
-	Header        *Header                `protobuf:"bytes,2,opt,name=header,proto3" json:"header,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Envelope *Envelope              `protobuf:"bytes,1,opt,name=envelope,proto3" json:"envelope,omitempty"`
+	Header   *Header                `protobuf:"bytes,2,opt,name=header,proto3" json:"header,omitempty"`
+	// An operator has asked for this transfer, so the preferred leader must not undo it.
+	ByOperator    bool `protobuf:"varint,3,opt,name=by_operator,json=byOperator,proto3" json:"by_operator,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -969,6 +971,13 @@ func (x *TimeoutNowRequest) GetHeader() *Header {
 		return x.Header
 	}
 	return nil
+}
+
+func (x *TimeoutNowRequest) GetByOperator() bool {
+	if x != nil {
+		return x.ByOperator
+	}
+	return false
 }
 
 // TimeoutNowResponse is raft.TimeoutNowResponse.
@@ -2854,10 +2863,12 @@ const file_raft_v1_raft_proto_rawDesc = "" +
 	"\x16RequestPreVoteResponse\x12'\n" +
 	"\x06header\x18\x01 \x01(\v2\x0f.raft.v1.HeaderR\x06header\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x18\n" +
-	"\agranted\x18\x03 \x01(\bR\agranted\"k\n" +
+	"\agranted\x18\x03 \x01(\bR\agranted\"\x8c\x01\n" +
 	"\x11TimeoutNowRequest\x12-\n" +
 	"\benvelope\x18\x01 \x01(\v2\x11.raft.v1.EnvelopeR\benvelope\x12'\n" +
-	"\x06header\x18\x02 \x01(\v2\x0f.raft.v1.HeaderR\x06header\"=\n" +
+	"\x06header\x18\x02 \x01(\v2\x0f.raft.v1.HeaderR\x06header\x12\x1f\n" +
+	"\vby_operator\x18\x03 \x01(\bR\n" +
+	"byOperator\"=\n" +
 	"\x12TimeoutNowResponse\x12'\n" +
 	"\x06header\x18\x01 \x01(\v2\x0f.raft.v1.HeaderR\x06header\"\xbf\x01\n" +
 	"\x16InstallSnapshotRequest\x126\n" +

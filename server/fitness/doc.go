@@ -1,0 +1,11 @@
+// Package fitness finds members through which work does not get done, whatever the cause.
+//
+//	trial.go     each member times a dry run of a write, again and again
+//	monitor.go   it asks every voter for these times, at the address that callers use
+//	judge.go     it complains about a voter that stays much slower than a majority
+//	verdict.go   a voter is unwell if a majority complains
+//
+// The transport drops the appends of an unwell leader, and an unwell candidate's requests for
+// pre-votes. To raft that is a loss of messages, so a wrong verdict can cost an election but no
+// data. The unwell member itself has to do nothing. docs/internals/transport.md has the rules.
+package fitness

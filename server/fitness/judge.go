@@ -1,0 +1,256 @@
+package fitness
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/ballastdb/ballast/internal/unwell"
+	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
+)
+
+// These times are counted in rounds, which take 250 ms by default. So a member that was paused does
+// not hold the pause against the others.
+const (
+	// patience is by how many the failed checks must outnumber the passed ones for a complaint.
+	patience = 8
+	// reportLife is how long a report counts while the next one is awaited.
+	reportLife = 4
+	// loadLimit is the longest delay that load may explain.
+	loadLimit = 20
+	// settling is how long a successor must be fast to prove that load was not the cause. Without
+	// that proof, load explains its delays for probation.
+	settling, probation = 20, 2400
+	// leaderless is how long a majority may fail to elect one of its own. Then any voter may lead,
+	// for the time of amnesty.
+	leaderless, amnesty = 20, 240
+)
+
+const (
+	// slowFactor is how many times slower than a majority a voter may be. A leader's write can wait
+	// for several syncs and round trips, where a follower's check has one of each.
+	slowFactor = 4
+	// distanceDrift lets a longer route become the usual one, by 1 ms in 10 s.
+	distanceDrift = 10_000
+)
+
+// sample is what one round knows about a member.
+type sample struct {
+	// report is its last answer; nil if the last check brought none.
+	report *raftv1.CheckFitnessResponse
+	// failed means that the last check got no answer.
+	failed bool
+	// roundTrip is the time of the last check, or of the current one once that is longer.
+	roundTrip time.Duration
+}
+
+// unknown reports whether the member cannot be judged: it is of an older release, or its address is
+// not known.
+func (s sample) unknown() bool { return s.report == nil && !s.failed }
+
+// cost is about how long a caller would wait for this member.
+func (s sample) cost() time.Duration {
+	return s.roundTrip + time.Duration(max(s.report.GetWork(), s.report.GetDisk()))
+}
+
+// fault returns why the cost is above a limit, or "".
+func (s sample) fault(limit time.Duration) unwell.Cause {
+	switch {
+	case s.failed:
+		return unwell.Unreachable
+	case s.cost() <= limit:
+		return ""
+	case time.Duration(s.report.GetDisk()) > limit:
+		return unwell.Disk
+	case s.roundTrip > time.Duration(s.report.GetWork()):
+		return unwell.Answers
+	}
+	return unwell.Work
+}
+
+// record is what a judge remembers about a member.
+type record struct {
+	sample
+	// costs has those of the last rounds.
+	costs [patience]time.Duration
+	// distance is its shortest round trip. Being far away is no fault.
+	distance time.Duration
+	strikes  int
+	// complaint is set when strikes reaches patience, until it is 0 again.
+	complaint unwell.Cause
+}
+
+func (r *record) peak() time.Duration { return slices.Max(r.costs[:]) }
+
+// count notes a check that has failed for a cause, or has passed if the cause is empty.
+func (r *record) count(cause unwell.Cause) {
+	switch {
+	case cause != "":
+		r.strikes = min(r.strikes+1, patience)
+		if r.strikes == patience {
+			r.complaint = cause
+		}
+	case r.strikes <= 1, r.complaint == unwell.Unreachable:
+		r.acquit()
+	default:
+		r.strikes--
+	}
+}
+
+func (r *record) acquit() { r.strikes, r.complaint = 0, "" }
+
+// reign is a leader in its term.
+type reign struct {
+	leader raft.ServerID
+	term   uint64
+}
+
+// observation is the input of one round.
+type observation struct {
+	// reign is zero if no leader is known.
+	reign
+	own   sample
+	votes bool
+	// others has the other voters.
+	others map[raft.ServerID]sample
+}
+
+// judge turns observations into complaints and verdicts. It uses no clock and no network.
+type judge struct {
+	self   raft.ServerID
+	period time.Duration
+
+	round  int
+	votes  bool
+	own    record
+	others map[raft.ServerID]*record
+	// reign is the last one that was known.
+	reign reign
+	// fast counts the rounds since the leader was last slow. vacant counts those in which a voter was
+	// unwell and there was no leader.
+	fast, vacant int
+	// probationEnds and amnestyEnds are rounds.
+	probationEnds, amnestyEnds int
+}
+
+// grace is the delay that is never a fault: 100 ms by default.
+func (j *judge) grace() time.Duration { return j.period * 2 / 5 }
+
+func (j *judge) majority() int {
+	voters := len(j.others)
+	if j.votes {
+		voters++
+	}
+	return voters/2 + 1
+}
+
+// answers reports whether a member's report is current.
+func (j *judge) answers(r *record) bool { return r.report != nil && r.roundTrip < reportLife*j.period }
+
+// observe plays one round.
+func (j *judge) observe(o observation) {
+	j.round++
+	j.remember(o)
+	for id, r := range j.others {
+		j.check(id, r)
+	}
+	j.vacant++
+	if o.leader != "" || len(j.verdict().Unwell) == 0 {
+		j.vacant = 0
+	}
+	if j.vacant >= leaderless {
+		j.amnestyEnds = j.round + amnesty
+	}
+}
+
+func (j *judge) remember(o observation) {
+	j.votes = o.votes
+	j.note(&j.own, o.own)
+	others := make(map[raft.ServerID]*record, len(o.others))
+	for id, s := range o.others {
+		r := j.others[id]
+		if r == nil {
+			r = &record{}
+		}
+		j.note(r, s)
+		others[id] = r
+	}
+	j.others = others
+	if o.leader != "" && o.reign != j.reign {
+		j.succeed(o.reign)
+	}
+}
+
+func (j *judge) note(r *record, s sample) {
+	r.sample = s
+	r.costs[j.round%patience] = s.cost()
+	if s.report != nil {
+		r.distance = min(s.roundTrip, cmp.Or(r.distance, s.roundTrip)+j.period/distanceDrift)
+	}
+}
+
+// succeed begins a reign. A leader is judged only by what happens in its own term.
+func (j *judge) succeed(next reign) {
+	if former := j.others[j.reign.leader]; former != nil && (former.complaint == unwell.Work || former.complaint == unwell.Answers) {
+		j.probationEnds = j.round + probation
+	}
+	j.reign, j.fast = next, 0
+	if leader := j.others[next.leader]; leader != nil {
+		leader.acquit()
+	}
+}
+
+// check compares one voter with a majority of the others.
+func (j *judge) check(id raft.ServerID, r *record) {
+	usual, ok := j.usualWithout(id)
+	if !ok || r.unknown() {
+		r.acquit()
+		return
+	}
+	cause := r.fault(j.grace() + slowFactor*max(usual, r.distance))
+	loaded := r.report.GetBusy()
+	if id == j.reign.leader {
+		loaded = j.onProbation(cause != "") || loaded
+	}
+	if loaded && cause != unwell.Disk && j.answers(r) && r.cost() < loadLimit*j.period {
+		cause = ""
+	}
+	if cause == unwell.Answers && !j.answers(r) {
+		cause = unwell.Unreachable
+	}
+	r.count(cause)
+}
+
+// onProbation reports whether the slowness of the former leader has moved on with leadership. Then
+// the cause is the load, and another change would not help.
+func (j *judge) onProbation(slow bool) bool {
+	j.fast++
+	if slow {
+		j.fast = 0
+	}
+	if j.fast >= settling {
+		j.probationEnds = 0
+	}
+	return j.round < j.probationEnds
+}
+
+// usualWithout returns the highest recent cost in the fastest majority without a voter, and of this
+// member. It returns false if no such majority answers.
+func (j *judge) usualWithout(suspect raft.ServerID) (time.Duration, bool) {
+	var peaks []time.Duration
+	if j.votes {
+		peaks = append(peaks, j.own.peak())
+	}
+	for id, r := range j.others {
+		if id != suspect && j.answers(r) {
+			peaks = append(peaks, r.peak())
+		}
+	}
+	if len(peaks) < j.majority() {
+		return 0, false
+	}
+	slices.Sort(peaks)
+	return max(peaks[j.majority()-1], j.own.peak()), true
+}

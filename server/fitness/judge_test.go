@@ -1,0 +1,130 @@
+package fitness
+
+import (
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/ballastdb/ballast/internal/unwell"
+)
+
+const ms = time.Millisecond
+
+// condition is how a member looks to the others.
+type condition struct {
+	work, disk, roundTrip time.Duration
+	busy, silent, older   bool
+}
+
+type conditions map[raft.ServerID]condition
+
+// court has the judges of three voters, which hear each other's complaints.
+type court struct {
+	judges []*judge
+	reign
+}
+
+// newCourt returns a court in which a leads, after some rounds under these conditions.
+func newCourt(usual conditions) *court {
+	c := &court{reign: reign{"a", 1}}
+	for _, id := range []raft.ServerID{"a", "b", "c"} {
+		c.judges = append(c.judges, &judge{self: id, period: shortestPeriod})
+	}
+	c.play(patience, usual)
+	return c
+}
+
+// play returns the verdict of c after some rounds.
+func (c *court) play(rounds int, now conditions) *Verdict {
+	for range rounds {
+		for _, j := range c.judges {
+			o := observation{reign: c.reign, votes: true, others: map[raft.ServerID]sample{}}
+			for _, other := range c.judges {
+				is := now[other.self]
+				report := other.opinion()
+				report.Work, report.Disk = int64(is.work), int64(is.disk)
+				report.Busy = is.busy
+				switch {
+				case other == j:
+					o.own.report = report
+				case is.silent, is.older:
+					o.others[other.self] = sample{failed: is.silent}
+				default:
+					o.others[other.self] = sample{report: report, roundTrip: ms + is.roundTrip + now[j.self].roundTrip}
+				}
+			}
+			j.observe(o)
+		}
+	}
+	return c.judges[2].verdict()
+}
+
+func TestWhichLeaderIsDeposed(t *testing.T) {
+	slowDisk := condition{disk: 3000 * ms}
+	for name, test := range map[string]struct {
+		usual, now conditions
+		want       unwell.Cause
+	}{
+		"slow disk":              {now: conditions{"a": slowDisk}, want: unwell.Disk},
+		"slow disk under load":   {now: conditions{"a": {disk: 300 * ms, busy: true}}, want: unwell.Disk},
+		"silent":                 {now: conditions{"a": {silent: true}}, want: unwell.Unreachable},
+		"starved":                {now: conditions{"a": {work: 280 * ms}}, want: unwell.Work},
+		"spins":                  {now: conditions{"a": {work: time.Minute, busy: true}}, want: unwell.Work},
+		"bad link":               {now: conditions{"a": {roundTrip: 200 * ms}}, want: unwell.Answers},
+		"a little slower":        {now: conditions{"a": {disk: 80 * ms}}},
+		"overloaded":             {now: conditions{"a": {work: 2000 * ms, roundTrip: 500 * ms, busy: true}}},
+		"all slow":               {now: conditions{"a": {disk: 3000 * ms, work: 9000 * ms}, "b": slowDisk, "c": slowDisk}},
+		"a follower is slow too": {now: conditions{"a": slowDisk, "b": slowDisk}},
+		"a follower is down":     {now: conditions{"a": slowDisk, "b": {silent: true}}},
+		"a follower's bad link":  {now: conditions{"c": {roundTrip: 500 * ms}}},
+		"older release":          {now: conditions{"a": {older: true}}},
+		"far away":               {usual: conditions{"a": {roundTrip: 150 * ms}}, now: conditions{"a": {roundTrip: 150 * ms, work: 300 * ms}}},
+	} {
+		c := newCourt(test.usual)
+		if c.play(patience-1, test.now).Bars("a") {
+			t.Errorf("%s: deposed without patience", name)
+		}
+		if v := c.play(100, test.now); v.Unwell["a"] != test.want || v.Deposes("a", 1) != (test.want != "") || v.Deposes("a", 2) {
+			t.Errorf("%s: the verdict is %+v, want %q", name, v, test.want)
+		}
+	}
+}
+
+func TestShortStallsDoNotAddUp(t *testing.T) {
+	c := newCourt(nil)
+	for range 100 {
+		if c.play(patience-2, conditions{"a": {disk: time.Second}}).Bars("a") {
+			t.Fatal("deposed")
+		}
+		c.play(patience, nil)
+	}
+}
+
+func TestSlownessThatFollowsTheLeadCostsOneChange(t *testing.T) {
+	c, loaded := newCourt(nil), condition{work: time.Second}
+	if !c.play(patience+1, conditions{"a": loaded}).Deposes("a", 1) {
+		t.Fatal("the first leader stays")
+	}
+	c.reign = reign{"b", 2}
+	if v := c.play(probation-1, conditions{"b": loaded}); v.Bars("b") || v.Bars("a") {
+		t.Fatalf("under the same load: %+v", v)
+	}
+	c.play(settling, nil)
+	if !c.play(patience+1, conditions{"b": loaded}).Deposes("b", 2) {
+		t.Error("a fault after a good time is excused")
+	}
+}
+
+func TestAnUnwellMemberMayLeadIfNoOtherDoes(t *testing.T) {
+	c, sick := newCourt(nil), conditions{"a": {disk: time.Second}}
+	c.play(patience+1, sick)
+	c.reign = reign{}
+	if !c.play(leaderless-1, sick).Bars("a") || c.play(1, sick).Bars("a") {
+		t.Fatal("the bar does not end with the time for an election")
+	}
+	c.reign = reign{"a", 2}
+	if c.play(amnesty-1, sick).Deposes("a", 2) || !c.play(1, sick).Deposes("a", 2) {
+		t.Error("the others do not try again at the end of the amnesty")
+	}
+}

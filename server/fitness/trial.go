@@ -1,0 +1,106 @@
+package fitness
+
+import (
+	"context"
+	"runtime"
+	"syscall"
+	"time"
+
+	"github.com/ballastdb/ballast/internal/wait"
+	"github.com/ballastdb/ballast/server/cluster"
+)
+
+const (
+	// trialRetry is the pause before a step of a dry run is tried again.
+	trialRetry = 10 * time.Millisecond
+	// busyShare is the share of its processors above which a process counts as busy. One that is
+	// starved, or waits for something, gets less.
+	busyShare = 0.125
+)
+
+// runTrials times one dry run in each round. If one hangs, its time grows.
+func (m *Monitor) runTrials(ctx context.Context, member Member) {
+	for round := 0; wait.For(ctx, m.period) == nil; round++ {
+		m.trial(ctx, member)
+		if round%reportLife == 0 && member.Ready() {
+			m.unready.Store(0)
+		}
+	}
+}
+
+// trial repeats a dry run until it passes, or the member's role changes.
+func (m *Monitor) trial(ctx context.Context, member Member) {
+	m.work.Start()
+	defer m.work.Stop()
+	term, leads := cluster.Leads(member.Raft)
+	last := member.Raft.CommitIndex()
+	if leads {
+		last = member.Raft.LastIndex()
+	}
+	for m.dryRun(ctx, member, leads, last) != nil && wait.For(ctx, trialRetry) == nil {
+		if now, still := cluster.Leads(member.Raft); now != term || still != leads {
+			return
+		}
+	}
+}
+
+// dryRun waits for all that a write after the entry last would wait for, but adds nothing to the
+// log. A follower waits only for its own part, so that a slow leader does not make it look slow.
+func (m *Monitor) dryRun(ctx context.Context, member Member, leads bool, last uint64) error {
+	// Any answer shows that raft's main loop runs. There is no timeout, because the question cannot
+	// be withdrawn.
+	if err, answered := cluster.Await(ctx, member.Raft.VerifyLeader()); !answered {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, patience*m.period)
+	defer cancel()
+	member.Roster.Member(string(m.judge.self)) // waits for the lock of the state
+	if !leads {
+		return member.Reads.WaitFor(ctx, last)
+	}
+	if _, err := member.Reads.Wait(ctx); err != nil {
+		return err
+	}
+	for member.Queued() && member.Raft.LastIndex() == last {
+		if err := wait.For(ctx, trialRetry); err != nil {
+			return err
+		}
+	}
+	return member.Reads.WaitFor(ctx, last)
+}
+
+// diskTime returns how long a write to the disk takes. While the log is idle, trial writes tell.
+func (m *Monitor) diskTime(member Member) (took time.Duration, idle bool) {
+	log, probe := member.LogWrites(), member.Disk.Writes()
+	switch {
+	case log.Running > 0, time.Since(log.Ended) < m.period:
+		return log.Longest(), false
+	case log.Ended.After(probe.Ended):
+		return max(log.Last, probe.Running), true
+	}
+	return probe.Longest(), true
+}
+
+// ProcessorTime returns how much processor time this process has used.
+func ProcessorTime() time.Duration {
+	var usage syscall.Rusage
+	if syscall.Getrusage(syscall.RUSAGE_SELF, &usage) != nil {
+		return 0
+	}
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
+}
+
+// loadMeter finds out whether the process is busy.
+type loadMeter struct {
+	at   time.Time
+	used time.Duration
+	busy bool
+}
+
+// note takes the processor time so far. It decides anew once in each window.
+func (l *loadMeter) note(used, window time.Duration) {
+	if passed := time.Since(l.at); passed >= window {
+		share := (used - l.used).Seconds() / passed.Seconds() / float64(runtime.GOMAXPROCS(0))
+		*l = loadMeter{at: time.Now(), used: used, busy: share >= busyShare}
+	}
+}

@@ -1,0 +1,104 @@
+package fitness
+
+import (
+	"slices"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/ballastdb/ballast/internal/unwell"
+	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
+	"github.com/ballastdb/ballast/server/cluster"
+)
+
+// Verdict is what a member concludes from its own checks and the others' reports. It never changes.
+type Verdict struct {
+	// Unwell has the voters that a majority complains about. This member may be one of them.
+	Unwell map[raft.ServerID]unwell.Cause
+	// CutOff means that this member gets no answer at its leader's client address, but from others.
+	CutOff bool
+	// NoOtherReady means that no other voter is ready for callers.
+	NoOtherReady bool
+
+	slowDisks []string
+	passing   []raft.ServerID
+	reign     reign
+	amnesty   bool
+}
+
+// Deposes reports whether a leader must be replaced.
+func (v *Verdict) Deposes(leader raft.ServerID, term uint64) bool {
+	return v.reign == reign{leader, term} && v.Bars(leader)
+}
+
+// Bars reports whether a member must not be elected.
+func (v *Verdict) Bars(id raft.ServerID) bool { return v.Unwell[id] != "" && !v.amnesty }
+
+// Passes reports whether another voter answers this member's checks, without a recent fault.
+func (v *Verdict) Passes(id raft.ServerID) bool { return slices.Contains(v.passing, id) }
+
+// opinion returns this member's complaints, as a part of its report.
+func (j *judge) opinion() *raftv1.CheckFitnessResponse {
+	report := &raftv1.CheckFitnessResponse{
+		Id: string(j.self), Leader: string(j.reign.leader), Term: j.reign.term, Complaints: map[string]string{},
+	}
+	for id, r := range j.others {
+		if r.complaint != "" {
+			report.Complaints[string(id)] = string(r.complaint)
+		}
+	}
+	return report
+}
+
+// verdict counts the complaints of the voters that answer.
+func (j *judge) verdict() *Verdict {
+	v := &Verdict{Unwell: map[raft.ServerID]unwell.Cause{}, NoOtherReady: true, reign: j.reign, amnesty: j.round < j.amnestyEnds}
+	v.slowDisks = j.disksAbove(stalled / slowFactor)
+	var reports []*raftv1.CheckFitnessResponse
+	if j.votes {
+		reports = append(reports, j.opinion())
+	}
+	for id, r := range j.others {
+		if r.report.GetReady() || r.unknown() {
+			v.NoOtherReady = false
+		}
+		if id == j.reign.leader {
+			v.CutOff = r.complaint == unwell.Unreachable
+		}
+		if j.answers(r) {
+			reports = append(reports, r.report)
+		}
+		if j.answers(r) && r.strikes == 0 {
+			v.passing = append(v.passing, id)
+		}
+	}
+	causes := map[raft.ServerID][]unwell.Cause{}
+	for _, report := range reports {
+		sameReign := j.reign == reign{raft.ServerID(report.GetLeader()), report.GetTerm()}
+		for accused, cause := range report.GetComplaints() {
+			if id := raft.ServerID(accused); sameReign || id != j.reign.leader {
+				causes[id] = append(causes[id], unwell.Cause(cause))
+			}
+		}
+	}
+	for id, list := range causes {
+		if len(list) >= j.majority() {
+			v.Unwell[id] = slices.Min(list) // any would do, but all members should name the same
+		}
+	}
+	return v
+}
+
+// disksAbove returns the names of the members whose disks take longer than a limit, in order.
+func (j *judge) disksAbove(limit time.Duration) (names []string) {
+	if time.Duration(j.own.report.GetDisk()) > limit {
+		names = append(names, cluster.Name(j.self))
+	}
+	for id, r := range j.others {
+		if time.Duration(r.report.GetDisk()) > limit {
+			names = append(names, cluster.Name(id))
+		}
+	}
+	slices.Sort(names)
+	return names
+}
