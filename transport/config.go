@@ -67,6 +67,11 @@ type Config struct {
 	// Position returns where raft stands on this member: see PositionOf. It must not wait. Default:
 	// no leader is known, so there are no early elections.
 	Position func() Position
+	// Fitness knows the members that must not lead. Default: all may.
+	Fitness Fitness
+	// Writing reports whether a write of the raft log is under way. It must not wait. nil: heartbeats
+	// wait for every write.
+	Writing func() bool
 	// Voters returns the voters of the latest configuration, including this member if it votes.
 	// They are brought up to date first. It must not wait. Default: none.
 	Voters func() []raft.ServerID
@@ -310,6 +315,9 @@ func (c *Config) hooks() {
 	}
 	if c.Position == nil {
 		c.Position = func() Position { return Position{} }
+	}
+	if c.Fitness == nil {
+		c.Fitness = allFit{}
 	}
 	if c.Voters == nil {
 		c.Voters = func() []raft.ServerID { return nil }

@@ -58,7 +58,7 @@ type failover struct {
 	pipelines atomic.Int32               // of appends to this member, open at present
 }
 
-// deadLeader is a leader whose address has refused a connection.
+// deadLeader is a leader whose address has refused a connection, or that is deposed.
 type deadLeader struct {
 	raft.Server
 	term    uint64
@@ -91,19 +91,38 @@ func (t *Transport) pipelineBroke() {
 // against every early election. After a granted pre-vote there must be no check, because this
 // member would then stand against that candidate.
 func (t *Transport) refusedPreVote() {
-	if t.failover.pipelines.Load() == 0 && t.failover.running.TryLock() {
-		defer t.failover.running.Unlock()
-		t.checkLeader()
+	if t.failover.pipelines.Load() == 0 {
+		t.checkLeaderSoon()
 	}
 }
 
-// checkLeader holds an early election if the leader is dead. The caller has locked running.
-func (t *Transport) checkLeader() {
-	at := t.config.Position()
-	if at.Leader.ID == "" || at.Leader.ID == t.config.LocalID || !t.refusesConnections(at.Leader.Address) {
+// checkLeaderSoon starts a check of the leader, unless one is under way. It does not wait.
+func (t *Transport) checkLeaderSoon() {
+	if !t.enter() {
 		return
 	}
-	t.config.Logger.Info("the leader's address refuses connections: its process seems to have ended", "leader", at.Leader.ID)
+	go func() {
+		defer t.running.Done()
+		if t.failover.running.TryLock() {
+			defer t.failover.running.Unlock()
+			t.checkLeader()
+		}
+	}()
+}
+
+// checkLeader holds an early election if the leader is dead or deposed. The caller has locked
+// running.
+func (t *Transport) checkLeader() {
+	at := t.config.Position()
+	if at.Leader.ID == "" || at.Leader.ID == t.config.LocalID {
+		return
+	}
+	if !t.config.Fitness.Deposes(at.Leader.ID, at.Term) {
+		if !t.refusesConnections(at.Leader.Address) {
+			return
+		}
+		t.config.Logger.Info("the leader's address refuses connections: its process seems to have ended", "leader", at.Leader.ID)
+	}
 	dead := &deadLeader{Server: at.Leader, term: at.Term, refused: time.Now(), over: make(chan struct{})}
 	t.failover.current.Store(dead)
 	defer close(dead.over)

@@ -143,6 +143,9 @@ func (s *service) AppendEntries(ctx context.Context, m *raftv1.AppendEntriesRequ
 	if err := s.admit(ctx, m.GetEnvelope(), m.GetHeader()); err != nil {
 		return nil, err
 	}
+	if err := s.transport.admitLeader(m); err != nil {
+		return nil, err
+	}
 	s.transport.heard.note(m, time.Now())
 	if len(m.GetEntries()) > 0 {
 		if err := s.transport.config.Room(); err != nil {
@@ -160,7 +163,7 @@ func (s *service) AppendEntries(ctx context.Context, m *raftv1.AppendEntriesRequ
 	if index, term := s.transport.config.Covered(); index > 0 {
 		skipCovered(r, index, term)
 	}
-	answer, err := exchange(ctx, s.transport, r, appendAnswerToWire)
+	answer, err := s.transport.answerAppend(ctx, r)
 	if err == nil {
 		told := s.transport.config.Tell()
 		answer.SettledMark, answer.DamagedSnapshot = told.Settled, told.Damaged
@@ -190,6 +193,9 @@ func (s *service) RequestPreVote(ctx context.Context, m *raftv1.RequestPreVoteRe
 		return nil, refuse(err)
 	}
 	r := preVoteFromWire(m)
+	if s.transport.config.Fitness.Bars(raft.ServerID(r.ID)) {
+		return nil, raftError(errUnwell)
+	}
 	silent := s.silent()
 	if silent == "" && s.transport.outranks(r) {
 		return preVoteAnswerToWire(&raft.RequestPreVoteResponse{RPCHeader: s.transport.raftHeader(), Term: r.Term}), nil
@@ -198,11 +204,8 @@ func (s *service) RequestPreVote(ctx context.Context, m *raftv1.RequestPreVoteRe
 		r.Addr = []byte(leader)
 	}
 	answer, err := exchange(ctx, s.transport, r, preVoteAnswerToWire)
-	if err == nil && !answer.GetGranted() && s.transport.enter() {
-		go func() {
-			defer s.transport.running.Done()
-			s.transport.refusedPreVote()
-		}()
+	if err == nil && !answer.GetGranted() {
+		s.transport.refusedPreVote()
 	}
 	return answer, err
 }
@@ -211,6 +214,9 @@ func (s *service) RequestPreVote(ctx context.Context, m *raftv1.RequestPreVoteRe
 func (s *service) TimeoutNow(ctx context.Context, m *raftv1.TimeoutNowRequest) (*raftv1.TimeoutNowResponse, error) {
 	if err := s.admit(ctx, m.GetEnvelope(), m.GetHeader()); err != nil {
 		return nil, err
+	}
+	if m.GetByOperator() {
+		s.transport.succession.chosenTerm.Store(s.transport.config.CurrentTerm() + 1)
 	}
 	return exchange(ctx, s.transport, timeoutNowFromWire(m), timeoutNowAnswerToWire)
 }

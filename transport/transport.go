@@ -38,6 +38,7 @@ type Transport struct {
 	journalPace *pace.Pace      // of the journal's part
 	heard       reportedLatency // from the leader
 	failover    failover
+	succession  succession
 
 	// calls ends with StopCalls. That ends every call in progress, and every handler that still
 	// waits for raft to take its message.
@@ -320,6 +321,7 @@ func (t *Transport) TimeoutNow(
 		return err
 	}
 	m := timeoutNowToWire(p.envelope(), args)
+	m.ByOperator = t.succession.byOperator.Load()
 	return finish(resp, timeoutNowAnswerFromWire)(call(p, p.control, "transfer of leadership", t.config.Timeouts.Vote,
 		raftv1.RaftServiceClient.TimeoutNow, m))
 }
