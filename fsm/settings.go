@@ -67,6 +67,8 @@ func valueOf(number proposal.SettingNumber, books format.Settings, care upkeep.S
 		return care.JournalRetentionBytes
 	case proposal.SettingJournalRetentionTime:
 		return uint64(care.JournalRetentionTime)
+	case proposal.SettingPreferredLeader:
+		return uint64(care.PreferredLeader)
 	}
 	return 0
 }
@@ -117,6 +119,8 @@ func setUpkeep(s *upkeep.Settings, c proposal.Setting) {
 		s.JournalRetentionBytes = c.Value
 	case proposal.SettingJournalRetentionTime:
 		s.JournalRetentionTime = c.Duration()
+	case proposal.SettingPreferredLeader:
+		s.PreferredLeader = upkeep.MemberKey(c.Value)
 	}
 }
 

@@ -170,7 +170,7 @@ func (d *Decoder) decodeSettings(p *Proposal, count uint32, r *reader) error {
 		if r.err != nil {
 			return corrupt("settings: %v", r.err)
 		}
-		known := settingTypeOf(number)
+		known := settingTypeOf(number, p.ClusterVersion)
 		if known == 0 {
 			return fmt.Errorf("%w: setting number %d of type %d", ErrNewerVersion, number, kind)
 		}

@@ -156,7 +156,7 @@ func EncodeSettings(now int64, clusterVersion uint32, by string, settings []Sett
 	b := begin(nil, KindSettings, clusterVersion)
 	last := SettingNumber(0)
 	for _, s := range settings {
-		kind := settingTypeOf(s.Number)
+		kind := settingTypeOf(s.Number, clusterVersion)
 		if kind == 0 || s.Number <= last {
 			return nil, fmt.Errorf("setting number %d after %d: want known numbers, rising", s.Number, last)
 		}

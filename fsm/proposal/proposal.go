@@ -220,10 +220,11 @@ const (
 	SettingBackfillRate          SettingNumber = 12 // number, bytes per second
 	SettingJournalRetentionBytes SettingNumber = 13 // number
 	SettingJournalRetentionTime  SettingNumber = 14 // duration
+	SettingPreferredLeader       SettingNumber = 15 // number, an upkeep.MemberKey; from Version5 on
 )
 
 // lastSetting is the highest number that this version knows.
-const lastSetting = SettingJournalRetentionTime
+const lastSetting = SettingPreferredLeader
 
 // settingType says how a setting's value is written, so that a dump is readable without knowing the
 // setting.
@@ -234,10 +235,10 @@ const (
 	typeDuration settingType = 2
 )
 
-// settingTypeOf returns the type of a setting, or 0 if this version does not know the number.
-func settingTypeOf(n SettingNumber) settingType {
+// settingTypeOf returns the type of a setting, or 0 if a cluster version does not have it.
+func settingTypeOf(n SettingNumber, clusterVersion uint32) settingType {
 	switch {
-	case n == 0 || n > lastSetting:
+	case n == 0 || n > lastSetting, n == SettingPreferredLeader && clusterVersion < Version5:
 		return 0
 	case n == SettingIDWindow || n == SettingLogRetentionTime || n == SettingJournalRetentionTime:
 		return typeDuration

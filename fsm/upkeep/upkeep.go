@@ -3,12 +3,14 @@
 //
 //	record | index 8 | log retention bytes 8 | log pin bytes 8 | snapshot min, max log bytes 8, 8 |
 //	       | transfer rate 8 | backfill rate 8 | log retention time in ns 8 | max transfers 4 |
-//	       | zero 4 | journal retention bytes 8 | journal retention time in ns 8 | zero 32 |
+//	       | zero 4 | journal retention bytes 8 | journal retention time in ns 8 |
+//	       | preferred leader 8 | zero 24 |
 //
 // Until a setting is changed there is no record, and the program's defaults apply.
 package upkeep
 
 import (
+	"crypto/sha256"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -42,6 +44,20 @@ type Settings struct {
 	// Entries within the id window never expire. 0: no limit of this kind.
 	JournalRetentionBytes uint64
 	JournalRetentionTime  time.Duration
+	// PreferredLeader leads whenever it can. 0: no member is preferred.
+	PreferredLeader MemberKey
+}
+
+// MemberKey stands for a member's name, because a setting and its history have 8 bytes for a value.
+type MemberKey uint64
+
+// KeyOf returns the first 8 bytes of a name's SHA-256, or 0 for no name.
+func KeyOf(name string) MemberKey {
+	if name == "" {
+		return 0
+	}
+	sum := sha256.Sum256([]byte(name))
+	return MemberKey(binary.LittleEndian.Uint64(sum[:]))
 }
 
 // Limits for settings.
@@ -188,6 +204,7 @@ const (
 	offTime      = offSizes + 6*8
 	offTransfers = offTime + 8
 	offHistory   = offTransfers + 8 // bytes, time
+	offPreferred = offHistory + 16
 )
 
 func encode(rec []byte, s Settings) {
@@ -198,6 +215,7 @@ func encode(rec []byte, s Settings) {
 	binary.LittleEndian.PutUint32(rec[offTransfers:], s.MaxTransfers)
 	binary.LittleEndian.PutUint64(rec[offHistory:], s.JournalRetentionBytes)
 	binary.LittleEndian.PutUint64(rec[offHistory+8:], uint64(s.JournalRetentionTime))
+	binary.LittleEndian.PutUint64(rec[offPreferred:], uint64(s.PreferredLeader))
 }
 
 func decode(rec []byte) (s Settings) {
@@ -208,5 +226,6 @@ func decode(rec []byte) (s Settings) {
 	s.MaxTransfers = binary.LittleEndian.Uint32(rec[offTransfers:])
 	s.JournalRetentionBytes = binary.LittleEndian.Uint64(rec[offHistory:])
 	s.JournalRetentionTime = time.Duration(binary.LittleEndian.Uint64(rec[offHistory+8:]))
+	s.PreferredLeader = MemberKey(binary.LittleEndian.Uint64(rec[offPreferred:]))
 	return s
 }

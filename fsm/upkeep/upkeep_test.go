@@ -14,7 +14,7 @@ func sample() Settings {
 	return Settings{
 		LogRetentionBytes: 0x100001, LogRetentionTime: 90 * time.Minute, LogPinBytes: 0x100002, SnapshotMinLogBytes: 0x100003,
 		SnapshotMaxLogBytes: 0x100004, TransferRate: 0x100005, BackfillRate: 0x100006, MaxTransfers: 7, JournalRetentionBytes: 0x100008,
-		JournalRetentionTime: time.Hour,
+		JournalRetentionTime: time.Hour, PreferredLeader: KeyOf("node-2"),
 	}
 }
 
@@ -33,7 +33,7 @@ func TestRecord(t *testing.T) {
 	table.Put(7, sample())
 	want, err := hex.DecodeString("0600000000000000" + "0100100000000000" + "0200100000000000" + "0300100000000000" + "0400100000000000" +
 		"0500100000000000" + "0600100000000000" + "00f01449e9040000" + "0700000000000000" +
-		"0800100000000000" + "00a0b83046030000")
+		"0800100000000000" + "00a0b83046030000" + "1779f59f4df251f6")
 	if err != nil {
 		t.Fatal(err)
 	}

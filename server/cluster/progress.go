@@ -35,6 +35,10 @@ type Progress struct {
 	MissingEntries uint64
 	// LowDisk: its disk is almost full, or worse.
 	LowDisk bool
+	// Leads and Campaigns are its state in raft. Serving: it has caught up and has the whole history.
+	Leads, Campaigns, Serving bool
+	// Unwell: it knows that a majority finds it unable to serve callers.
+	Unwell bool
 	// MemoryLimit is how much memory it may use in bytes, or 0 if it did not say.
 	MemoryLimit uint64
 }
@@ -166,6 +170,10 @@ func (p *StatusPeers) Progress(ctx context.Context, member roster.Member) (Progr
 		Version: s.GetVersion(), NewestVersion: s.GetNewestClusterVersion(), Unsearchable: s.GetUnsearchableEntries(),
 		MissingEntries: s.GetJournal().GetMissingEntries(),
 	}
+	progress.Leads = s.GetRaftState() == ballastv1.RaftState_RAFT_STATE_LEADER
+	progress.Campaigns = s.GetRaftState() == ballastv1.RaftState_RAFT_STATE_CANDIDATE
+	progress.Serving = s.GetPhase() == ballastv1.Phase_PHASE_SERVING
+	progress.Unwell = slices.ContainsFunc(s.GetUnwell(), func(m *ballastv1.UnwellMember) bool { return m.GetName() == s.GetName() })
 	for _, m := range s.GetMembers() {
 		progress.Members = append(progress.Members, raft.ServerID(m.GetId()))
 	}

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/ballastdb/ballast/fsm/upkeep"
 )
 
 // Raft is the part of the raft library that the server uses. *raft.Raft implements it.
@@ -83,6 +85,16 @@ func Latest(r Raft) (raft.Configuration, uint64, error) {
 func Find(configuration raft.Configuration, name string) (raft.Server, bool) {
 	for _, s := range configuration.Servers {
 		if Name(s.ID) == name {
+			return s, true
+		}
+	}
+	return raft.Server{}, false
+}
+
+// FindKey returns the member that a setting names.
+func FindKey(configuration raft.Configuration, key upkeep.MemberKey) (raft.Server, bool) {
+	for _, s := range configuration.Servers {
+		if upkeep.KeyOf(Name(s.ID)) == key {
 			return s, true
 		}
 	}

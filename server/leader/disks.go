@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -109,7 +110,8 @@ func (r *DiskMonitor) check(ctx context.Context) {
 		r.cfg.Gate.AllowForRoom()
 		r.say("", func() { r.cfg.Logger.Info("there is enough disk space again, and writes are accepted") })
 	}
-	if v.own >= diskspace.Low && v.roomy > 0 {
+	canLead := func(a cluster.Answer) bool { return a.Err == nil && !a.Progress.LowDisk && !a.Progress.Unwell }
+	if v.own >= diskspace.Low && slices.ContainsFunc(v.answers, canLead) {
 		r.handOver(ctx)
 	}
 }

@@ -6,6 +6,7 @@
 //	                      moves log time forward for an operator
 //	promotion.go          makes non-voters that keep up voters
 //	handover.go           hands leadership to another member
+//	preference.go         hands over to the preferred leader
 //	disks.go              hands over if its disk is low, and refuses writes if no majority has room
 //	snapshot_checker.go   hands over if it cannot read its snapshot
 //

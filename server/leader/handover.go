@@ -22,6 +22,15 @@ type Pauser interface {
 	Idle(ctx context.Context) error
 }
 
+// Succession reaches the next leader. *transport.Transport implements it.
+type Succession interface {
+	ByOperator(is bool)
+	Appoint(voter raft.Server) error
+}
+
+// diskWait is how long a transfer waits for this member's own disk.
+const diskWait = 500 * time.Millisecond
+
 // TransfersConfig configures Transfers. Zero times mean the defaults.
 type TransfersConfig struct {
 	Raft    cluster.Raft
@@ -30,6 +39,10 @@ type TransfersConfig struct {
 	Peers   cluster.Peers
 	Pauser  Pauser
 	Logger  hclog.Logger
+	// Stored waits until this member's disk has its log up to index, or ctx ends. It and Succession may
+	// both be nil: then a transfer waits for the disk.
+	Stored     func(ctx context.Context, index uint64) error
+	Succession Succession
 	// Timeout bounds a transfer. Default 5 s.
 	Timeout time.Duration
 	// Rest is the pause after a failed transfer, because raft may still be busy with it. Default 2
@@ -40,6 +53,9 @@ type TransfersConfig struct {
 // Transfers hands leadership over. It makes one transfer at a time, only to a voter that has the
 // whole log, and only while nothing new is proposed. In raft v1.7.3, a second transfer to a busy
 // peer leaves the leader refusing all writes (#696).
+//
+// Raft's transfer waits for the leader's disk. If that is slow, the voter is appointed without raft,
+// and callers retry the writes that were in flight.
 type Transfers struct {
 	cfg  TransfersConfig
 	busy sync.Mutex
@@ -58,6 +74,15 @@ func NewTransfers(cfg TransfersConfig) *Transfers {
 // To hands leadership to the named voter, or to the most up-to-date one if name is empty. It
 // returns the voter's name once this member no longer leads. Errors are *outcome.Failure.
 func (t *Transfers) To(ctx context.Context, name string) (string, error) {
+	return t.transfer(ctx, name, false)
+}
+
+// ForOperator is To for an operator. The preferred leader does not undo such a transfer.
+func (t *Transfers) ForOperator(ctx context.Context, name string) (string, error) {
+	return t.transfer(ctx, name, true)
+}
+
+func (t *Transfers) transfer(ctx context.Context, name string, byOperator bool) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, t.cfg.Timeout)
 	defer cancel()
 	if _, ok := cluster.Leads(t.cfg.Raft); !ok {
@@ -74,14 +99,23 @@ func (t *Transfers) To(ctx context.Context, name string) (string, error) {
 	if failure != nil {
 		return "", failure
 	}
-	if guard.On("hand-over") {
-		release, failure := t.prepare(ctx, target)
-		if failure != nil {
-			return "", failure
-		}
-		defer release()
+	if t.cfg.Succession != nil {
+		t.cfg.Succession.ByOperator(byOperator)
 	}
-	if err := t.hand(ctx, target); err != nil {
+	hand := t.hand
+	if guard.On("hand-over") {
+		if err := cluster.CaughtUp(ctx, t.cfg.Raft, t.cfg.Peers, cluster.KnownMember(t.cfg.Roster, target)); err != nil {
+			return "", outcome.Precondition("not caught up: %v", err)
+		}
+		resume := t.cfg.Pauser.Pause()
+		defer resume()
+		if t.diskIsSlow(ctx) {
+			hand = t.appoint
+		} else if err := t.quiet(ctx, target); err != nil {
+			return "", outcome.Retryable("leadership was not handed over: %v", err)
+		}
+	}
+	if err := hand(ctx, target); err != nil {
 		t.failedAt = time.Now()
 		return "", outcome.Retryable("leadership was not handed over to %s: %v", cluster.Name(target.ID), err)
 	}
@@ -110,7 +144,8 @@ func (t *Transfers) pick(ctx context.Context, name string) (raft.Server, *outcom
 	return t.furthest(ctx, configuration)
 }
 
-// furthest finds the other voter with the longest log. It prefers voters whose disk has room.
+// furthest finds the other voter with the longest log. It prefers voters that are well, and then
+// those whose disk has room.
 func (t *Transfers) furthest(ctx context.Context, configuration raft.Configuration) (raft.Server, *outcome.Failure) {
 	var best raft.Server
 	var chosen cluster.Progress
@@ -131,24 +166,20 @@ func (t *Transfers) furthest(ctx context.Context, configuration raft.Configurati
 
 // better reports whether a voter with progress p is a better leader than one with other.
 func better(p, other cluster.Progress) bool {
+	if p.Unwell != other.Unwell {
+		return other.Unwell
+	}
 	if p.LowDisk != other.LowDisk {
 		return other.LowDisk
 	}
 	return p.LastIndex > other.LastIndex
 }
 
-// prepare leaves raft nothing to do but notify the target. The target is caught up, nothing new is
-// proposed until release, and everything proposed before is in its log.
-func (t *Transfers) prepare(ctx context.Context, target raft.Server) (release func(), failure *outcome.Failure) {
-	if err := cluster.CaughtUp(ctx, t.cfg.Raft, t.cfg.Peers, cluster.KnownMember(t.cfg.Roster, target)); err != nil {
-		return nil, outcome.Precondition("not caught up: %v", err)
-	}
-	release = t.cfg.Pauser.Pause()
-	if err := t.quiet(ctx, target); err != nil {
-		release()
-		return nil, outcome.Retryable("leadership was not handed over: %v", err)
-	}
-	return release, nil
+// diskIsSlow reports whether this member's disk still lacks a part of its log after diskWait.
+func (t *Transfers) diskIsSlow(ctx context.Context) bool {
+	brief, cancel := context.WithTimeout(ctx, diskWait)
+	defer cancel()
+	return t.cfg.Stored != nil && t.cfg.Stored(brief, t.cfg.Raft.LastIndex()) != nil && ctx.Err() == nil
 }
 
 // quiet waits until nothing is in flight and the target has the whole log.
@@ -172,19 +203,48 @@ func (t *Transfers) quiet(ctx context.Context, target raft.Server) error {
 	}
 }
 
-// hand asks raft for the transfer and waits until this member no longer leads.
+// hand asks raft for the transfer and waits for the next leader.
 func (t *Transfers) hand(ctx context.Context, target raft.Server) error {
-	err, done := cluster.Await(ctx, t.cfg.Raft.LeadershipTransferToServer(target.ID, target.Address))
-	if err != nil {
+	err, _ := cluster.Await(ctx, t.cfg.Raft.LeadershipTransferToServer(target.ID, target.Address))
+	if _, leads := cluster.Leads(t.cfg.Raft); err != nil && leads {
+		// Raft gives up after an election timeout, but an election on slow disks goes on.
+		if p := t.progress(ctx, target); !p.Campaigns && !p.Leads {
+			return err
+		}
+	}
+	return t.awaitSuccessor(ctx, target)
+}
+
+// appoint makes the transfer without raft and waits for the next leader.
+func (t *Transfers) appoint(ctx context.Context, target raft.Server) error {
+	if err := t.cfg.Succession.Appoint(target); err != nil {
 		return err
 	}
-	for done {
-		if _, id := t.cfg.Raft.LeaderWithID(); id != t.cfg.LocalID && id != "" {
+	return t.awaitSuccessor(ctx, target)
+}
+
+// awaitSuccessor waits until another member leads. Raft learns that only when this member's disk has
+// the new term, so the target is asked if that takes long.
+func (t *Transfers) awaitSuccessor(ctx context.Context, target raft.Server) error {
+	began := time.Now()
+	for {
+		_, id := t.cfg.Raft.LeaderWithID()
+		if id != t.cfg.LocalID && id != "" || time.Since(began) > diskWait && t.progress(ctx, target).Leads {
 			return nil
 		}
 		if err := wait.For(ctx, 10*time.Millisecond); err != nil {
 			return fmt.Errorf("no new leader was elected: %w", err)
 		}
 	}
-	return nil
+}
+
+// progress returns that of a voter, or zero if it does not answer.
+func (t *Transfers) progress(ctx context.Context, voter raft.Server) cluster.Progress {
+	ctx, cancel := context.WithTimeout(ctx, cluster.AskTimeout)
+	defer cancel()
+	p, err := t.cfg.Peers.Progress(ctx, cluster.KnownMember(t.cfg.Roster, voter))
+	if err != nil {
+		return cluster.Progress{}
+	}
+	return p
 }

@@ -81,6 +81,8 @@ type Config struct {
 	// Unfit returns an error if a member with this much memory must not join, or must not vote.
 	// *leader.Memory implements it. May be nil.
 	Unfit func(memory uint64, votes bool) error
+	// Preferred is called when an operator has set the preferred leader. May be nil.
+	Preferred func()
 	// Notes returns more clauses for the sentence in the status. May be nil.
 	Notes func() []string
 	// Facts returns what this member knows about itself, including its lag. nil: the status shows
@@ -206,7 +208,7 @@ func (o *Service) TransferLeadership(
 	if _, ok := cluster.Leads(o.cfg.Raft); !ok {
 		return nil, outcome.WithLeader(outcome.NotLeader(nil), o.leader)
 	}
-	name, err := o.cfg.Transfers.To(ctx, r.GetName())
+	name, err := o.cfg.Transfers.ForOperator(ctx, r.GetName())
 	if err != nil {
 		return nil, err
 	}

@@ -56,11 +56,23 @@ func (o *Service) SetSettings(
 	if err := wanted.validate(); err != nil {
 		return nil, err
 	}
+	prefers := r.GetSettings() != nil && r.GetSettings().PreferredLeader != nil
+	// A program that sends back all that it has read must work at every cluster version.
+	if prefers && (len(list) == 0 || r.GetSettings().GetPreferredLeader() != wanted.preferredLeader) {
+		setting, err := o.preferredLeader(c.configuration, r.GetSettings().GetPreferredLeader())
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, setting)
+	}
 	if len(list) == 0 {
 		return nil, outcome.Invalid("settings: want at least one, found none")
 	}
 	if err := o.cfg.Commands.Settings(c.ctx, access.Caller(ctx), list); err != nil {
 		return nil, outcome.WithLeader(err, o.leader)
+	}
+	if prefers && o.cfg.Preferred != nil {
+		o.cfg.Preferred()
 	}
 	return &ballastv1.SetSettingsResponse{Settings: o.settings().proto()}, nil
 }
@@ -69,11 +81,14 @@ func (o *Service) SetSettings(
 type settings struct {
 	books  format.Settings
 	upkeep upkeep.Settings
+	// preferredLeader is the name for the key in upkeep.
+	preferredLeader string
 }
 
 func (o *Service) settings() (s settings) {
 	o.cfg.Store.ReadIndexed(func(state *ledger.State, _ uint64) { s.books = state.Settings() })
 	s.upkeep = o.cfg.Store.Upkeep()
+	s.preferredLeader = o.nameOf(s.upkeep.PreferredLeader)
 	return s
 }
 
@@ -159,5 +174,6 @@ func (s settings) proto() *ballastv1.Settings {
 		SnapshotMaxLogBytes: &s.upkeep.SnapshotMaxLogBytes, MaxTransfers: &s.upkeep.MaxTransfers,
 		TransferRate: &s.upkeep.TransferRate, BackfillRate: &s.upkeep.BackfillRate,
 		JournalRetentionBytes: &s.upkeep.JournalRetentionBytes, JournalRetentionTime: durationpb.New(s.upkeep.JournalRetentionTime),
+		PreferredLeader: &s.preferredLeader,
 	}
 }

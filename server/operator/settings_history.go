@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/fsm/proposal"
+	"github.com/ballastdb/ballast/fsm/upkeep"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/outcome"
@@ -28,7 +29,7 @@ func (o *Service) GetSettingsHistory(
 		number := proposal.SettingNumber(c.Setting)
 		answer.Changes = append(answer.Changes, &ballastv1.SettingChange{
 			Index: c.Index, Time: c.Time, Name: settingName(number), By: c.By,
-			Before: settingText(number, c.Before), After: settingText(number, c.After),
+			Before: o.settingText(number, c.Before), After: o.settingText(number, c.After),
 		})
 	}
 	return answer, nil
@@ -44,6 +45,7 @@ func settingName(number proposal.SettingNumber) string {
 		proposal.SettingSnapshotMaxLogBytes: "snapshot_max_log_bytes", proposal.SettingMaxTransfers: "max_transfers",
 		proposal.SettingTransferRate: "transfer_rate", proposal.SettingBackfillRate: "backfill_rate",
 		proposal.SettingJournalRetentionBytes: "journal_retention_bytes", proposal.SettingJournalRetentionTime: "journal_retention_time",
+		proposal.SettingPreferredLeader: "preferred_leader",
 	}
 	if name, ok := names[number]; ok {
 		return name
@@ -52,10 +54,12 @@ func settingName(number proposal.SettingNumber) string {
 }
 
 // settingText formats a value as `ballast settings set` accepts it.
-func settingText(number proposal.SettingNumber, value uint64) string {
+func (o *Service) settingText(number proposal.SettingNumber, value uint64) string {
 	switch number {
 	case proposal.SettingIDWindow, proposal.SettingLogRetentionTime, proposal.SettingJournalRetentionTime:
 		return time.Duration(value).String()
+	case proposal.SettingPreferredLeader:
+		return o.nameOf(upkeep.MemberKey(value))
 	}
 	return strconv.FormatUint(value, 10)
 }

@@ -2,6 +2,7 @@ package clustercmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -47,6 +48,15 @@ func allSettings() []setting {
 		sizeSetting("backfill_rate", perSecond, func(s *all) **uint64 { return &s.BackfillRate }),
 		sizeSetting("journal_retention_bytes", "bytes; 0: no limit", func(s *all) **uint64 { return &s.JournalRetentionBytes }),
 		durationSetting("journal_retention_time", "duration; 0: no limit", func(s *all) **durationpb.Duration { return &s.JournalRetentionTime }),
+		{
+			name: "preferred_leader", unit: "a voter's name; empty: any",
+			get:      (*all).GetPreferredLeader,
+			readable: func(plain string) string { return plain },
+			set: func(s *all, name string) error {
+				s.PreferredLeader = &name
+				return nil
+			},
+		},
 	}
 }
 
@@ -228,12 +238,15 @@ func newSettingsSetCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if !forget && (wanted.JournalRetentionTime != nil || wanted.JournalRetentionBytes != nil) {
+		if wanted.JournalRetentionTime != nil || wanted.JournalRetentionBytes != nil || wanted.PreferredLeader != nil {
 			now, err := c.Operator().Settings(ctx)
 			if err != nil {
 				return cli.OperatorError(err)
 			}
-			if forgets(now, wanted) {
+			if wanted.PreferredLeader != nil && now.PreferredLeader == nil { // that leader would ignore it
+				return errors.New("the leader's release has no preferred_leader. Nothing was changed. Upgrade first: ballast cluster upgrade")
+			}
+			if !forget && forgets(now, wanted) {
 				return cli.Usagef("this lets old entries be deleted for good, on every member: statements, feeds and reversals could not use them " +
 					"any more. Nothing was changed. Export them first (ballast export entries), then repeat this with --forget")
 			}
