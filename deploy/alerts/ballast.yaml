@@ -39,6 +39,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} ends and is started again and again"
           runbook: docs/runbooks/bad-configuration.md#what-it-looks-like
+      - alert: BallastWritesBlocked
+        expr: ballast_writes_blocked{job="ballast"} == 1
+        for: 30s
+        labels: {severity: page}
+        annotations:
+          summary: "writes do not pass at the leader, {{ $labels.instance }}; ballast status names the cause"
+          runbook: docs/runbooks/slow-member.md#what-it-looks-like
+      - alert: BallastMemberUnwell
+        expr: max by (job, member, cause) (max_over_time(ballast_member_unwell{job="ballast"}[1m])) == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.member }} cannot serve callers, and must not lead; cause: {{ $labels.cause }}"
+          runbook: docs/runbooks/slow-member.md#what-it-looks-like
       - alert: BallastLagging
         expr: ballast_lag_seconds{job="ballast"} > 60
         for: 10m

@@ -13,6 +13,8 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/internal/unwell"
+	"github.com/ballastdb/ballast/server/fitness"
 	"github.com/ballastdb/ballast/server/leader"
 	"github.com/ballastdb/ballast/server/memspace"
 	"github.com/ballastdb/ballast/server/metrics"
@@ -50,6 +52,7 @@ func everything() status.Facts {
 			State: raft.Leader, Term: 3, LeaderKnown: true, Commit: 9, Last: 9, Applied: 8, Voters: 3, Member: true,
 		},
 		CertificateEnds: time.Now().Add(time.Hour),
+		Fitness:         fitness.Verdict{Unwell: map[raft.ServerID]unwell.Cause{"b/1": unwell.Disk}},
 		Replaced:        time.Now(),
 		Progress:        status.ProgressFacts{Phase: status.PhaseServing, Known: true, LagEntries: 1},
 		Log:             &status.LogFacts{First: 1, Last: 9, Bytes: 900, Age: time.Minute},

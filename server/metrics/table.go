@@ -16,6 +16,7 @@ func table() []scrapedMetric {
 		raftTable(), queueTable(), certificateTable(), logTable(), snapshotTable(), catchUpTable(), integrityTable(), memoryTable(),
 		formingTable(),
 		disputeTable(),
+		fitnessTable(),
 	} {
 		rows = append(rows, part...)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/internal/vfs"
+	"github.com/ballastdb/ballast/server/fitness"
 )
 
 // Host is the machine that a member runs on. The zero value is the real one. The simulator passes
@@ -25,8 +26,10 @@ type Host struct {
 	FS vfs.FS
 	// DiskFree changes the free space that the member sees, in bytes.
 	DiskFree func(free uint64) uint64
-	// BeforeLogWrite is called before each write of the raft log, and may wait.
+	// BeforeLogWrite is called before each write of the raft log and each trial write, and may wait.
 	BeforeLogWrite func()
+	// ProcessorTime returns how much processor time the member has used.
+	ProcessorTime func() time.Duration
 	// FirstVersion is the cluster version that a new cluster gets. 0: the newest.
 	FirstVersion uint32
 
@@ -41,6 +44,9 @@ type Host struct {
 func (h Host) complete() Host {
 	if h.Clock == nil {
 		h.Clock = time.Now
+	}
+	if h.ProcessorTime == nil {
+		h.ProcessorTime = fitness.ProcessorTime
 	}
 	if h.FS == nil {
 		h.FS = vfs.OS{}

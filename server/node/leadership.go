@@ -3,11 +3,15 @@ package node
 import (
 	"context"
 
+	"github.com/hashicorp/raft"
 	"google.golang.org/grpc"
 
 	"github.com/ballastdb/ballast/internal/diskspace"
+	"github.com/ballastdb/ballast/internal/version"
 	"github.com/ballastdb/ballast/server/cluster"
+	"github.com/ballastdb/ballast/server/fitness"
 	"github.com/ballastdb/ballast/server/leader"
+	"github.com/ballastdb/ballast/server/status"
 )
 
 // leadership hands the lead to another member.
@@ -16,8 +20,16 @@ type leadership struct {
 	proposing *proposing
 	memory    *memoryWatch
 
-	peers     *cluster.StatusPeers
-	transfers *leader.Transfers
+	peers      *cluster.StatusPeers
+	transfers  *leader.Transfers
+	preference *leader.Preference
+	// fitness exists before the transport, which asks it. It runs as a part of the monitoring.
+	fitness *fitness.Monitor
+}
+
+func (ls *leadership) openFitness() error {
+	ls.fitness = fitness.New(ls.id, ls.Config.HeartbeatTimeout, ls.Logger.Named("fitness"))
+	return nil
 }
 
 func (ls *leadership) openTransfers() error {
@@ -28,9 +40,34 @@ func (ls *leadership) openTransfers() error {
 	})
 	ls.transfers = leader.NewTransfers(leader.TransfersConfig{
 		Raft: ls.raft, LocalID: ls.id, Roster: ls.machine, Peers: ls.peers,
-		Pauser: ls.proposing.coalescer, Logger: ls.Logger.Named("transfer"),
+		Pauser: ls.proposing.coalescer, Stored: ls.asyncLog.Stored, Succession: ls.transport, Logger: ls.Logger.Named("transfer"),
 	})
+	ls.preference = leader.NewPreference(leader.PreferenceConfig{
+		Raft: ls.raft, LocalID: ls.id, Roster: ls.machine, Peers: ls.peers, Settings: ls.machine.Upkeep, Version: version.String(),
+		Chosen: ls.transport.Chosen, Passes: func(id raft.ServerID) bool { return ls.fitness.Verdict().Passes(id) },
+		Transfer: ls.transfers.To, Logger: ls.Logger.Named("transfer"),
+	})
+	ls.spawn("end the watch over the preferred leader", ls.preference.Run)
 	return nil
+}
+
+// notes returns additions to the status sentence.
+func (ls *leadership) notes() []string {
+	if _, leader := ls.raft.LeaderWithID(); leader != "" && ls.fitness.Verdict().CutOff {
+		return []string{status.CutOff}
+	}
+	return ls.preference.Notes()
+}
+
+// writeProblem returns why a write would not pass, if this member leads. Otherwise it returns "".
+func (ls *leadership) writeProblem() string {
+	if !ls.leading() {
+		return ""
+	}
+	if refusal := ls.gate.PassWrite(); refusal != nil {
+		return refusal.Message
+	}
+	return ls.fitness.Stall()
 }
 
 // startRoom makes a leader watch the voters' disks.

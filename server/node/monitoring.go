@@ -1,10 +1,14 @@
 package node
 
 import (
+	"context"
 	"time"
+
+	"google.golang.org/grpc"
 
 	"github.com/ballastdb/ballast/fsm/proposal"
 	"github.com/ballastdb/ballast/server/cluster"
+	"github.com/ballastdb/ballast/server/fitness"
 	"github.com/ballastdb/ballast/server/health"
 	"github.com/ballastdb/ballast/server/status"
 )
@@ -31,6 +35,7 @@ type monitoring struct {
 // whether its disk can be written.
 func (mo *monitoring) startMonitoring() error {
 	mo.disk = health.NewDiskProbe(mo.dir.Root())
+	mo.disk.BeforeWrite = mo.Host.BeforeLogWrite
 	mo.spawn("end the trial writes", mo.disk.Run)
 	mo.progress = status.NewProgress(status.ProgressConfig{
 		Raft: mo.raft, LocalID: mo.id, Roster: mo.machine, Asker: mo.leadership.peers, Gate: mo.gate, Facts: mo.ownFacts, LogTime: mo.logTime,
@@ -39,6 +44,26 @@ func (mo *monitoring) startMonitoring() error {
 	mo.spawn("end the comparison with the leader", mo.progress.Run)
 	mo.alive = health.NewLiveness(&health.Pulse{Raft: mo.raft, Batches: mo.countingFSM.batches}, mo.Logger.Named("pulse"))
 	mo.spawn("end the checks of the member's pulse", mo.alive.Run)
+	return nil
+}
+
+// startFitness starts the checks whether work gets done through this member and the other voters.
+func (mo *monitoring) startFitness() error {
+	member := fitness.Member{
+		Raft: mo.raft, Roster: mo.machine, Reads: mo.proposing.reads, Disk: mo.disk, LogWrites: mo.log.Writes,
+		ProcessorTime: mo.Host.ProcessorTime,
+		DialOptions:   mo.Host.dialOptions(grpc.WithTransportCredentials(mo.security.anyPeer())),
+		Queued: func() bool {
+			operations, _, _ := mo.proposing.coalescer.Load()
+			return operations > 0
+		},
+		Ready: func() bool {
+			f := mo.progress.Facts(mo.ownFacts())
+			f.Fitness.NoOtherReady = false
+			return len(status.NotReady(&f)) == 0
+		},
+	}
+	mo.spawn("end the checks of fitness", func(ctx context.Context) { mo.leadership.fitness.Run(ctx, member) })
 	return nil
 }
 

@@ -72,7 +72,7 @@ func (sv *services) makeServices() error {
 		Steady: sv.promotion.Steady, Unfit: sv.memory.limiter.Unfit,
 		ConfigurationIndex: sv.configurationIndex, Audit: sv.audit.Newest, Clock: sv.proposing.clock,
 		Examine: examine.New(selfExaminer{sv.monitoring}).Examine, Debug: sv.debugParts, RedisScripts: sv.doors.redisScripts,
-		ConfiguredPeers: sv.Config.Peers,
+		ConfiguredPeers: sv.Config.Peers, Preferred: sv.leadership.preference.Release,
 	})
 	sv.spawn("end the watch over non-voters", sv.promotion.Run)
 	sv.spawn("end the watch over the roster", sv.operator.KeepRoster)
@@ -102,6 +102,7 @@ func (sv *services) registerServices(starting *grpcserver.Starting, client, oper
 	starting.Register(client, ballastv1.ClockService_ServiceDesc, func() any { return sv.operator.ClockService(sv.proposing.proposer) })
 	sinks := sync.OnceValue(func() any { return sv.operator.Sinks(sv.proposing.proposer, sv.machine) })
 	starting.Register(client, ballastv1.SinkService_ServiceDesc, sinks)
+	starting.Register(client, raftv1.FitnessService_ServiceDesc, func() any { return sv.leadership.fitness })
 	starting.Register(client, ballastv1.ArchiveService_ServiceDesc, sv.archival)
 	starting.Register(operator, ballastv1.ArchiveService_ServiceDesc, sv.archival)
 }

@@ -31,6 +31,9 @@ func (mo *monitoring) notes() (notes []string) {
 	if mo.integrity.snapshotChecker != nil {
 		notes = append(notes, mo.integrity.snapshotChecker.Notes()...)
 	}
+	if mo.leadership.preference != nil {
+		notes = append(notes, mo.leadership.notes()...)
+	}
 	if mo.TLS == nil {
 		return notes
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ballastdb/ballast/internal/diskspace"
 	"github.com/ballastdb/ballast/server/cluster"
+	"github.com/ballastdb/ballast/server/fitness"
 	"github.com/ballastdb/ballast/server/leader"
 	"github.com/ballastdb/ballast/server/memspace"
 )
@@ -45,6 +46,10 @@ type Facts struct {
 	AwaitsCopy bool
 	Joining    []string
 	Dispute    DisputeFacts
+	// Fitness says which members can serve callers.
+	Fitness fitness.Verdict
+	// WriteProblem is why a write would not pass, on a leader. Otherwise it is empty.
+	WriteProblem string
 }
 
 // SentFacts has the bytes of pages with records, of manifests, and of the journal.

@@ -167,9 +167,17 @@ func (s *Progress) askLeader(ctx context.Context) *ballastv1.StatusResponse {
 	if id == "" || id == s.cfg.LocalID {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, cluster.AskTimeout)
-	defer cancel()
-	answer, err := s.cfg.Asker.Status(ctx, s.whereIs(ctx, cluster.KnownMember(s.cfg.Roster, raft.Server{ID: id, Address: address})))
+	leader := cluster.KnownMember(s.cfg.Roster, raft.Server{ID: id, Address: address})
+	ask := func() (*ballastv1.StatusResponse, error) {
+		ctx, cancel := context.WithTimeout(ctx, cluster.AskTimeout)
+		defer cancel()
+		return s.cfg.Asker.Status(ctx, s.whereIs(ctx, leader))
+	}
+	answer, err := ask()
+	if err != nil && leader.ClientAddress != "" { // one closed port must not leave all followers unready
+		leader.OperatorAddress = leader.ClientAddress
+		answer, err = ask()
+	}
 	if err != nil || answer.GetId() != string(id) || answer.GetRaftState() != ballastv1.RaftState_RAFT_STATE_LEADER {
 		return nil
 	}

@@ -21,9 +21,13 @@ const (
 const AdviceForJoiners = "if a peer does not join, its log says why; to serve alone, run systemctl stop ballastd on its host " +
 	"(docs/runbooks/blank-member.md)"
 
+// CutOff describes a member whose doors cannot pass calls on.
+const CutOff = "it gets no answer at its leader's client address, so it cannot pass calls on: check the network and the firewall"
+
 // NotReady returns why callers should use other members for now, or nothing if this one is ready. A
 // ready member is in the configuration, knows a leader and has recently heard from it, is caught up
-// within readyLag, and can write to its disk.
+// within readyLag, and can write to its disk. If no other voter is ready, its disk does not count,
+// because it still answers reads.
 func NotReady(f *Facts) (reasons []string) {
 	if f.Progress.Phase.BeforeRaft() {
 		return []string{"it " + Sentence(f)}
@@ -56,6 +60,12 @@ func NotReady(f *Facts) (reasons []string) {
 	}
 	if len(f.Joining) > 0 {
 		no("it waits for %s; %s", strings.Join(f.Joining, " and "), AdviceForJoiners)
+	}
+	if f.Fitness.NoOtherReady && len(reasons) == 0 {
+		return nil
+	}
+	if f.Fitness.CutOff && f.Raft.LeaderKnown {
+		no("%s", CutOff)
 	}
 	if f.Disk != nil && !f.Disk.Writable {
 		no("it cannot write to its disk: %s", f.Disk.Problem)

@@ -2,6 +2,8 @@ package status
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -11,6 +13,7 @@ import (
 	"github.com/ballastdb/ballast/internal/diskspace"
 	"github.com/ballastdb/ballast/internal/render"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/leader"
 )
 
@@ -20,6 +23,10 @@ func Show(s *ballastv1.StatusResponse, f *Facts) {
 	s.LaterRecoveryEpoch = f.Dispute.LaterEpoch
 	s.RolledBackMembers = f.Dispute.RolledBack
 	s.KeepsLog = f.Dispute.KeepsLog
+	s.WriteProblem = f.WriteProblem
+	for _, id := range slices.Sorted(maps.Keys(f.Fitness.Unwell)) {
+		s.Unwell = append(s.Unwell, &ballastv1.UnwellMember{Name: cluster.Name(id), Cause: string(f.Fitness.Unwell[id])})
+	}
 	if f.Progress.Known {
 		s.Lag = &ballastv1.Lag{Entries: f.Progress.LagEntries, Bytes: f.Progress.LagBytes, Time: durationpb.New(f.Progress.Lag)}
 	}

@@ -126,7 +126,9 @@ func checkExpression(expr string) error {
 		}
 	}
 	rest = duration.ReplaceAllString(grouping.ReplaceAllString(rest, ""), "")
-	functions := []string{"sum", "max", "min", "count", "rate", "increase", "changes", "histogram_quantile", "time", "and", "or", "unless"}
+	functions := []string{
+		"sum", "max", "min", "count", "rate", "increase", "changes", "max_over_time", "histogram_quantile", "time", "and", "or", "unless",
+	}
 	metric := false
 	for _, name := range word.FindAllString(rest, -1) {
 		metric = metric || slices.Contains(names, name)

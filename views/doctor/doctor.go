@@ -102,7 +102,7 @@ func Judge(e *Evidence) []Finding {
 	c := &diagnosis{Evidence: e}
 	for _, check := range []func(*diagnosis){
 		checkRejections, checkDisputes, checkAnswers, checkQuorum, checkReplacements, checkHistories, checkHealth, checkClocks, checkDisks,
-		checkMemory, checkCertificates, checkWays, checkConfiguration, checkVersions, checkSinks, checkArchivers, checkLedgers,
+		checkMemory, checkCertificates, checkWays, checkConfiguration, checkVersions, checkSinks, checkArchivers, checkLedgers, checkFitness,
 	} {
 		check(c)
 		if c.over {

@@ -132,6 +132,15 @@ func stories() []story {
 				m.Listed, m.Voter = false, false
 			}
 		}, nil},
+		{"leader-silent", Critical, "node-1", "the others follow it", func(e *Evidence, m []*Member) {
+			silence(e, "node-1")
+			e.Leader = ""
+			m[1].Status.Leader, m[1].Status.Term = "node-1", 2
+		}, []string{"member-silent", "no-spare"}},
+		{"writes-blocked", Critical, "node-1", "no room", func(_ *Evidence, m []*Member) { m[0].Status.WriteProblem = "no room" }, nil},
+		{"unwell", Warning, "node-2", "its disk is slow", func(_ *Evidence, m []*Member) {
+			m[0].Status.Unwell = []*ballastv1.UnwellMember{{Name: "node-2", Cause: "disk"}}
+		}, nil},
 		{"member-silent", Warning, "node-3", "connection refused", func(e *Evidence, _ []*Member) { silence(e, "node-3") }, []string{"no-spare"}},
 		{"member-silent", Warning, "node-3", "node-1, node-2 can reach it, so the problem is the connection from this machine", func(_ *Evidence,
 			m []*Member,

@@ -141,7 +141,7 @@ func checkQuorum(c *diagnosis) {
 			DoNot: "do not run ballast cluster recover while a majority may still start: acknowledged writes that only the others have " +
 				"would be lost",
 		})
-	case c.Leader == "":
+	case c.Leader == "" && SilentLeader(c.statuses()) == "":
 		c.add(Finding{
 			Check: "no-leader", Severity: Critical, Page: pageLeader,
 			What: fmt.Sprintf("%d of %d voters answer, but there is no leader", answer, all),

@@ -24,7 +24,7 @@ func NewStatusCommand(a *cli.App) *cobra.Command {
 		Use:   "status [--watch]",
 		Short: "Show members, the leader and problems",
 		Long: "Show every member, which one leads, how far each is behind, and problems with their solutions. Exits with 3 if " +
-			"there is no leader or no majority, and with 1 if the members' states or histories differ.",
+			"no leader takes writes at present, and with 1 if the members' states or histories differ.",
 		Example: "  ballast status\n  ballast status --watch\n  ballast status -o json | jq '.members[].lag_entries'",
 		Args:    cli.Args(),
 	}
@@ -82,6 +82,8 @@ func showStatus(ctx context.Context, a *cli.App, c *client.Client) error {
 		return cli.CodeError{Code: cli.ExitFailed}
 	case view.DigestsEqual != nil && !*view.DigestsEqual:
 		return errors.New("the members' states differ")
+	case view.WriteProblem != "":
+		return cli.CodeError{Code: cli.ExitUnavailable}
 	}
 	return nil
 }

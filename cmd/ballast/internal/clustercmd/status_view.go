@@ -83,6 +83,8 @@ type statusView struct {
 	Members         []*memberView `json:"members"`
 	// TestClock is the time of the cluster's test clock; absent if it follows real time.
 	TestClock string `json:"test_clock,omitempty"`
+	// WriteProblem is why the leader would not let a write pass; absent if it would.
+	WriteProblem string `json:"write_problem,omitempty"`
 	// Problems are in words; empty if there are none.
 	Problems []string `json:"problems"`
 
@@ -216,6 +218,7 @@ func (v *statusView) findLeader() {
 	}
 	if leader != nil && v.hasMajority() {
 		leader.Role, v.Leader, v.Term = "leader", leader.Name, leader.Term
+		v.WriteProblem = leader.status.GetWriteProblem()
 	}
 }
 
@@ -320,8 +323,12 @@ func (v *statusView) findProblems(answered bool) {
 		add("No majority: %d of %d voters answer, %d are needed. Changes wait until more are back. Reads need --stale.",
 			v.ReachableVoters, v.Voters, v.Voters/2+1)
 		add("If their disks are lost for good, follow docs/runbooks/quorum-lost.md.")
-	case v.Leader == "":
+	case v.Leader == "" && doctor.SilentLeader(v.statuses()) == "":
 		add("No leader: the members are choosing one. That takes about a second; ask again.")
+	default:
+		for _, f := range doctor.Fitness(v.Leader, v.statuses()) {
+			add("%s: %s. What to do: %s", f.Member, f.What, f.Do)
+		}
 	}
 	if v.DigestsEqual != nil && !*v.DigestsEqual {
 		add("The members' states differ at log index %d. Find out which one is wrong before you restart or remove anything.", v.DigestIndex)
@@ -334,6 +341,16 @@ func (v *statusView) findProblems(answered bool) {
 			add("%s", doctor.Stranger(m.status))
 		}
 	}
+}
+
+// statuses returns the answers of the listed members.
+func (v *statusView) statuses() (list []*ballastv1.StatusResponse) {
+	for _, m := range v.Members {
+		if m.status != nil && m.Role != "unknown" {
+			list = append(list, m.status)
+		}
+	}
+	return list
 }
 
 // firstOperatorAddress returns an address at which a cluster could be bootstrapped.
