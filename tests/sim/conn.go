@@ -36,7 +36,7 @@ func (s *sockets) newConn(address netip.AddrPort) *conn {
 
 // next returns when the next packet arrives, or zero if none is on its way.
 func (c *conn) next() time.Time {
-	if len(c.inbox) == 0 || c.owner.isCut(c.peer.owner.ip, c.owner.ip) {
+	if len(c.inbox) == 0 || c.owner.isCut(c.peer.owner.ip, c.owner.ip, c.address.Port()) {
 		return time.Time{}
 	}
 	return c.inbox[0].arrives

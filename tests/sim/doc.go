@@ -3,7 +3,7 @@
 // Ballast's promises. docs/internals/testing.md says how to use it, and what it cannot see.
 //
 //	story.go                        draws a story from a seed; play.go plays it
-//	faults.go events.go disaster.go what can happen
+//	faults.go events.go disaster.go what can happen; endless.go has what does not heal
 //	network.go host.go disk.go      what replaces the real world
 //	operator.go                     follows the runbooks
 //	observer.go services.go books.go  check the promises

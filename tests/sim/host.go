@@ -37,7 +37,7 @@ type host struct {
 	stray atomic.Pointer[[]datadir.Problem]
 
 	// The faults of the machine. The numbers count the faults that are active.
-	clockError                  atomic.Int64
+	clockError, syncTime        atomic.Int64
 	slow, stuck, full, erroring atomic.Int32
 
 	mu sync.Mutex
@@ -137,6 +137,7 @@ func (h *host) start() {
 	options.Host.FS = p.disk
 	options.Host.Clock = h.now
 	options.Host.DiskFree = h.diskFree
+	options.Host.ProcessorTime = func() time.Duration { return 0 } // work takes no virtual time
 	options.Host.BeforeLogWrite = p.awaitDisk
 	options.Host.FirstVersion = h.w.shape.FirstVersion
 	p.config = options.Config
@@ -224,7 +225,7 @@ func (p *process) diskFault(vfs.Op) vfs.Fault {
 // write misses the volume.
 func (p *process) awaitDisk() {
 	chance := rand.New(rand.NewPCG(p.host.w.chance(), 0))
-	time.Sleep(between(chance, 100*time.Microsecond, 2*time.Millisecond))
+	time.Sleep(between(chance, 100*time.Microsecond, 2*time.Millisecond) + time.Duration(p.host.syncTime.Load()))
 	if p.host.slow.Load() > 0 {
 		time.Sleep(between(chance, 20*time.Millisecond, 700*time.Millisecond))
 	}

@@ -34,8 +34,9 @@ type network struct {
 // rule disturbs the packets from some IP addresses to others. An empty list means all.
 type rule struct {
 	from, to []string
-	// cut holds them back until the rule ends.
+	// cut holds them back until the rule ends. If there are ports, it holds only those to these ports.
 	cut   bool
+	ports []uint16
 	delay time.Duration
 	// loss is the chance that a packet must be sent again, each time.
 	loss float64
@@ -86,8 +87,10 @@ func (n *network) reset(ip string) {
 	}
 }
 
-func (n *network) isCut(from, to string) bool {
-	return slices.ContainsFunc(n.rules, func(r *rule) bool { return r.cut && r.matches(from, to) })
+func (n *network) isCut(from, to string, port uint16) bool {
+	return slices.ContainsFunc(n.rules, func(r *rule) bool {
+		return r.cut && r.matches(from, to) && (r.ports == nil || slices.Contains(r.ports, port))
+	})
 }
 
 // delay draws the time that one packet takes.
@@ -151,7 +154,7 @@ func (s *sockets) dialTCP(ctx context.Context, _, address string) (net.Conn, err
 func (s *sockets) dial(ctx context.Context, address string) (net.Conn, error) {
 	to, err := netip.ParseAddrPort(address)
 	if err == nil {
-		err = s.handshake(ctx, to.Addr().String())
+		err = s.handshake(ctx, to.Addr().String(), to.Port())
 	}
 	if err != nil {
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: err}
@@ -172,10 +175,10 @@ func (s *sockets) dial(ctx context.Context, address string) (net.Conn, error) {
 }
 
 // handshake waits until packets pass in both directions, and then for one round trip.
-func (s *sockets) handshake(ctx context.Context, ip string) error {
+func (s *sockets) handshake(ctx context.Context, ip string, port uint16) error {
 	for {
 		s.mu.Lock()
-		cut := s.isCut(s.ip, ip) || s.isCut(ip, s.ip)
+		cut := s.isCut(s.ip, ip, port) || s.isCut(ip, s.ip, 0)
 		roundTrip := s.delay(s.ip, ip) + s.delay(ip, s.ip)
 		s.mu.Unlock()
 		if !cut {

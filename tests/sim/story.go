@@ -94,6 +94,9 @@ func newStory(seed uint64) story {
 			count += (members+1)/2 + 2 // those that it hits at least, the recovery, and a kill
 		}
 	}
+	if members >= 3 {
+		s.chapters = append(s.chapters, drawEndless(r, members))
+	}
 	return s
 }
 
