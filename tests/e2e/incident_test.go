@@ -16,13 +16,16 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/client/topup"
+	"github.com/ballastdb/ballast/internal/faults"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 // TestIncident replays the failure that Ballast is built against (docs/architecture.md): a network
-// drop cuts off all replicas at once, and the loaded leader is killed and started with a wrong
-// configuration. Meanwhile programs charge for usage as they did in Redis, and a payment processor
+// drop cuts off all replicas at once, the loaded leader becomes slow, and a leader is killed and
+// started with a wrong configuration.
+//
+// Meanwhile programs charge for usage as they did in Redis, and a payment processor
 // that loses requests and answers charges cards. go test -v tells the story as it happens.
 func TestIncident(t *testing.T) {
 	s := newStorm(t)
@@ -39,6 +42,17 @@ func TestIncident(t *testing.T) {
 	s.tell("No balance could be read or written, and no card was charged. All replicas are back at once.")
 	must(t, s.cluster.Heal())
 	s.waitSucceeded(s.succeeded() + 3)
+
+	slow := s.leader()
+	s.tell("The loaded leader, %s, becomes slow: each write to its disk takes 3 s.", slow.Name)
+	must(t, slow.SetFaults(faults.Faults{LogStall: 3 * time.Second}))
+	s.waitReplaced(slow)
+	s.waitSucceeded(s.succeeded() + 3)
+	if !slow.Running() {
+		t.Fatal("the slow member has ended")
+	}
+	s.tell("The others have elected %s, and charges go on. No member was restarted.", s.leader().Name)
+	must(t, s.cluster.Heal())
 
 	leader := s.killAtCharge()
 	s.tell("A card was charged, and before that could be written down the loaded leader, %s, was killed.", leader.Name)

@@ -88,6 +88,7 @@ func TestDisksThatFillUp(t *testing.T) {
 		return nil
 	}))
 	b.check()
+	b.waitSays(3, "it leads, but writes are refused, because the disk of", "status")
 	if _, text, err := get(b.ctx(), second, "/readyz"); err != nil || !strings.Contains(text, "its disk is low") {
 		t.Errorf("%v, %q", err, text)
 	}
