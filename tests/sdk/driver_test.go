@@ -35,10 +35,7 @@ func libraries(t *testing.T) (all []library) {
 	t.Run("TypeScript is installed", func(t *testing.T) {
 		all = append(all, library{"typescript", []string{"node", filepath.Join(typeScript(t), "test/driver.mjs")}, nil})
 	})
-	if len(all) == 0 {
-		t.Skip("The tools of no library are installed.")
-	}
-	return all
+	return append(all, goLibrary(t))
 }
 
 // call is a line of a driver's input.

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// TestScenarios runs each scenario with both libraries at once, on one cluster. After each, the
+// TestScenarios runs each scenario with all libraries at once, on one cluster. After each, the
 // books must agree with what the libraries said: nothing has moved twice, and nothing has moved of
 // which an error said that it was refused or not done.
 func TestScenarios(t *testing.T) {
@@ -21,21 +21,29 @@ func TestScenarios(t *testing.T) {
 	for _, test := range []struct {
 		name string
 		run  func(*scenario)
+		// inHTTP: the fault is that of an HTTP proxy.
+		inHTTP bool
 	}{
-		{"the leader is killed", killLeader},
-		{"a proxy drops answers", dropSomeAnswers},
-		{"a proxy drops all answers", dropAllAnswers},
-		{"a member hangs", hangMember},
-		{"the leader is silent, and reads are short", silenceLeader},
-		{"a token is revoked", revokeToken},
-		{"nginx decodes paths", decodePaths},
+		{"the leader is killed", killLeader, false},
+		{"a proxy drops answers", dropSomeAnswers, true},
+		{"a proxy drops all answers", dropAllAnswers, true},
+		{"a member hangs", hangMember, false},
+		{"the leader is silent, and reads are short", silenceLeader, false},
+		{"a token is revoked", revokeToken, true},
+		{"nginx decodes paths", decodePaths, true},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			s := &scenario{t: t, bank: b}
 			_, urls := b.leader(t)
 			for _, l := range all {
+				if test.inHTTP && !l.speaksHTTP() {
+					continue
+				}
 				c := b.newCustomer(t, l)
 				s.customers, s.direct = append(s.customers, c), append(s.direct, c.connect(urls, b.token, patience))
+			}
+			if len(s.customers) == 0 {
+				t.Skip("The tools of no library that speaks HTTP are installed.")
 			}
 			test.run(s)
 			must(t, b.awaitStatus(t, b.token, http.StatusOK))

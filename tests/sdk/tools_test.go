@@ -1,5 +1,5 @@
 // Package sdk tests the libraries for Python and TypeScript. It runs the same scenarios with faults
-// through both, runs each library's own tests, and installs their packages.
+// through both and the Go client, runs each library's own tests, and installs their packages.
 package sdk
 
 import (
