@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ballastdb/ballast/cmd/ballastd/internal/logqueue"
 	"github.com/ballastdb/ballast/cmd/internal/manpages"
 	"github.com/ballastdb/ballast/internal/version"
 	"github.com/ballastdb/ballast/server/config"
@@ -67,15 +68,17 @@ func run(ctx context.Context, args []string, io stdio) int {
 	root.SetOut(io.out)
 	root.SetErr(io.err)
 	root.CompletionOptions.HiddenDefaultCmd = true
-	root.AddCommand(initCommand(io), runCommand(io), configCommand(io), convertLogCommand(io), recoverCommand(io),
+	log := logqueue.New(io.err)
+	defer log.Flush()
+	root.AddCommand(initCommand(io), runCommand(io, log), configCommand(io), convertLogCommand(io), recoverCommand(io),
 		snapshotCommand(io), restoreCommand(io), backupCommand(io), archiveCommand(io), historyCommand(io),
 		versionCommand(io), manpages.Command(failed))
 
-	err := root.ExecuteContext(ctx)
+	cmd, err := root.ExecuteContextC(ctx)
 	if err == nil {
 		return exitDone
 	}
-	fmt.Fprintf(io.err, "ballastd: %v\n", err)
+	fmt.Fprintf(cmd.ErrOrStderr(), "ballastd: %v\n", err)
 	return exitCode(err)
 }
 

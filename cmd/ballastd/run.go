@@ -2,18 +2,21 @@ package main
 
 import (
 	"os"
+	"os/signal"
 	"slices"
+	"syscall"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
 
+	"github.com/ballastdb/ballast/cmd/ballastd/internal/logqueue"
 	"github.com/ballastdb/ballast/cmd/ballastd/internal/recentlog"
 	"github.com/ballastdb/ballast/server/config"
 	"github.com/ballastdb/ballast/server/node"
 	"github.com/ballastdb/ballast/server/systemd"
 )
 
-func runCommand(io stdio) *cobra.Command {
+func runCommand(io stdio, log *logqueue.Queue) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run [--config FILE] [--data-dir D]",
 		Short: "Run a member until SIGTERM or SIGINT",
@@ -23,6 +26,8 @@ func runCommand(io stdio) *cobra.Command {
 	}
 	load := configFlags(cmd, io)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		signal.Ignore(syscall.SIGPIPE) // or the member would end with the reader of its log
+		cmd.SetErr(log)
 		loaded, err := load()
 		if err != nil {
 			return err
@@ -32,7 +37,7 @@ func runCommand(io stdio) *cobra.Command {
 			return err
 		}
 		recent := recentlog.New(recentLogBytes)
-		logger := newLogger(loaded.Config, io, recent)
+		logger := newLogger(loaded.Config, log, recent)
 		for _, v := range loaded.Values {
 			logger.Debug("configured", "key", v.Key, "value", v.Text, "origin", v.Origin)
 		}
@@ -42,7 +47,7 @@ func runCommand(io stdio) *cobra.Command {
 		defer r.watchCertificates(cmd.Context())()
 		err = node.Run(cmd.Context(), node.Options{
 			Config: loaded.Config, Values: loaded.Values, Configured: r.configured,
-			TLS: certificates, Logger: logger, RecentLog: recent.Lines,
+			TLS: certificates, Logger: logger, RecentLog: recent.Lines, DroppedLines: log.Dropped,
 			Systemd: systemd.FromEnvironment(logger.Named("systemd")),
 			Fatal: func(err error) {
 				code := exitCode(failed(err))
@@ -51,6 +56,7 @@ func runCommand(io stdio) *cobra.Command {
 				} else {
 					logger.Error("fatal: this process ends now; starting it again is safe", "error", err)
 				}
+				log.Flush()
 				os.Exit(code)
 			},
 		})
@@ -81,14 +87,17 @@ func logUnknownVariables(logger hclog.Logger, environment []string) {
 const recentLogBytes = 1 << 20
 
 // newLogger logs as configured. It also keeps lines of level info and above in memory.
-func newLogger(c config.Config, io stdio, recent *recentlog.Ring) hclog.Logger {
+func newLogger(c config.Config, log *logqueue.Queue, recent *recentlog.Ring) hclog.Logger {
 	logger := hclog.NewInterceptLogger(&hclog.LoggerOptions{
 		Name:       "ballastd",
 		Level:      hclog.LevelFromString(c.LogLevel),
-		Output:     io.err,
+		Output:     log,
 		JSONFormat: c.LogFormat == "json",
 	})
 	// No lower level, because debug lines about single calls may name accounts.
 	logger.RegisterSink(recent.Sink(hclog.Info))
+	log.OnGap(func(lines uint64) {
+		logger.Error("log lines were dropped, because standard error did not take them: check what reads it", "lines", lines)
+	})
 	return logger
 }

@@ -14,7 +14,7 @@ func table() []scrapedMetric {
 	var rows []scrapedMetric
 	for _, part := range [][]scrapedMetric{
 		raftTable(), queueTable(), certificateTable(), logTable(), snapshotTable(), catchUpTable(), integrityTable(), memoryTable(),
-		formingTable(),
+		formingTable(), outputTable(),
 		disputeTable(),
 		fitnessTable(),
 	} {

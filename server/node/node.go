@@ -34,6 +34,8 @@ type Options struct {
 	Configured func() (running []config.Value, next *config.Loaded, refused error)
 	// RecentLog returns the latest lines of the log, at all levels. nil: none are kept.
 	RecentLog func() []byte
+	// DroppedLines returns how many lines Logger could not write. May be nil.
+	DroppedLines func() uint64
 	// Logger is used by all parts.
 	Logger hclog.Logger
 	// Systemd gets the member's status. May be nil.

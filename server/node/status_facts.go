@@ -21,6 +21,9 @@ func (mo *monitoring) ownFacts() status.Facts {
 		c := mo.TLS.Certificate()
 		f.CertificateEnds, f.CertificateLife = c.NotAfter, c.NotAfter.Sub(c.NotBefore)
 	}
+	if mo.DroppedLines != nil {
+		f.DroppedLines = mo.DroppedLines()
+	}
 	f.Log = mo.logFacts()
 	f.Install = mo.snapshotting.staging.facts()
 	f.Transfers = mo.transferFacts()

@@ -39,6 +39,8 @@ type Facts struct {
 	Blank string
 	// AwaitsVote means that the member has joined by itself and does not vote yet.
 	AwaitsVote bool
+	// DroppedLines counts the log lines that standard error did not take.
+	DroppedLines uint64
 	// Replaced is when this member took the place of one whose volume was lost, or zero.
 	Replaced time.Time
 	// AwaitsCopy means that a restored or recovered member is the only voter, and another one is
