@@ -71,10 +71,11 @@ func (h Host) dial(ctx context.Context, address string) (net.Conn, error) {
 	return (&net.Dialer{}).DialContext(ctx, "tcp", address)
 }
 
-// dialOptions returns the options with this host's Dial. On the real host gRPC dials by itself.
+// dialOptions returns the options with this host's Dial. On the real host gRPC dials by itself,
+// and never through a proxy of the environment.
 func (h Host) dialOptions(options ...grpc.DialOption) []grpc.DialOption {
 	if h.Dial != nil {
 		options = append(options, grpc.WithContextDialer(h.Dial))
 	}
-	return options
+	return append(options, grpc.WithNoProxy())
 }
