@@ -352,3 +352,17 @@ func checkStrangers(t *testing.T, a, b *bank) {
 		}
 	}
 }
+
+func TestBackupEndsAtItsTimeout(t *testing.T) {
+	b := openBank(t, testcluster.Options{Members: 1})
+	program := ballastProgram(t)
+	must(t, b.cluster.Member(1).Pause())
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute) // half of the wait without the flag
+	defer cancel()
+	file := filepath.Join(t.TempDir(), "bank.backup")
+	cmd := exec.CommandContext(ctx, program, "backup", file, "--timeout", "200ms", "--endpoints", b.cluster.Endpoints()[0])
+	out, err := cmd.CombinedOutput()
+	if err == nil || ctx.Err() != nil || !bytes.Contains(out, []byte("a snapshot is taken")) {
+		t.Errorf("%v: %s", err, out)
+	}
+}

@@ -34,6 +34,9 @@ func NewBackupCommand(a *cli.App) *cobra.Command {
 		if args[0] == "-" && cli.IsTerminal(a.Out) {
 			return cli.Usagef("-: a backup is not text: redirect standard output to a file or another program")
 		}
+		if !cmd.Flags().Changed("timeout") {
+			a.Timeout = backupWait
+		}
 		to, err := a.WholeTarget(args[0], force)
 		if err != nil {
 			return err
@@ -108,7 +111,7 @@ func copyBackup(a *cli.App, b *client.Backup, to *cli.WholeFile) (*backupView, e
 
 // openBackup finds a member that can send the backup, and requests it.
 func openBackup(ctx context.Context, a *cli.App, c *client.Client, from string, newest bool) (*client.Backup, string, error) {
-	wait, cancel := context.WithTimeout(ctx, max(a.Timeout, backupWait))
+	wait, cancel := context.WithTimeout(ctx, a.Timeout)
 	defer cancel()
 	least := uint64(0)
 	if !newest {
@@ -139,7 +142,7 @@ func openBackup(ctx context.Context, a *cli.App, c *client.Client, from string, 
 	}
 }
 
-// backupWait is the least time to wait until a member has a snapshot.
+// backupWait is how long to wait until a member has a snapshot, unless --timeout is given.
 const backupWait = 2 * time.Minute
 
 // sayWaiting is how often the command says what it waits for.
