@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/ballastdb/ballast/internal/guard"
 )
 
 // AsyncLogStore lets a leader's disk write a proposal at the same time as the followers' disks, not
@@ -203,6 +205,17 @@ func (l *AsyncLogStore) Stable(store raft.StableStore) raft.StableStore { return
 type stable struct {
 	raft.StableStore
 	log *AsyncLogStore
+}
+
+// Get implements raft.StableStore. It hides for whom this member has voted. Raft remembers only the
+// candidate's address, and would vote again in that term for a member that has moved there. No
+// candidate asks twice in one term, so none needs a vote repeated.
+func (w stable) Get(key []byte) ([]byte, error) {
+	value, err := w.StableStore.Get(key)
+	if value != nil && string(key) == "LastVoteCand" && guard.On("vote-once") {
+		return []byte("a candidate"), err
+	}
+	return value, err
 }
 
 // Set implements raft.StableStore.
