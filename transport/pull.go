@@ -55,15 +55,11 @@ func decodeConfiguration(r *raft.InstallSnapshotRequest) (configuration raft.Con
 }
 
 // sourcesOf returns the members from which pages can be pulled, the leader last. A snapshot's
-// configuration lacks a leader that joined after it was taken.
+// configuration is no guide to the leader, which may have joined or moved after it was taken.
 func sourcesOf(c raft.Configuration, local raft.ServerID, leader pull.Source) []pull.Source {
 	var others []pull.Source
 	for _, server := range c.Servers {
-		switch server.ID {
-		case local:
-		case leader.ID:
-			leader.Address = server.Address
-		default:
+		if server.ID != local && server.ID != leader.ID {
 			others = append(others, pull.Source{ID: server.ID, Address: server.Address})
 		}
 	}

@@ -280,3 +280,12 @@ func FuzzConfiguration(f *testing.F) {
 		}
 	})
 }
+
+// A snapshot may be older than the leader's address.
+func TestPagesComeFromTheLeadersPresentAddress(t *testing.T) {
+	leader := pull.Source{ID: "b", Address: "new:1", Leader: true}
+	old := raft.Configuration{Servers: []raft.Server{{ID: "a", Address: "a:1"}, {ID: "b", Address: "old:1"}}}
+	if sources := sourcesOf(old, "a", leader); len(sources) != 1 || sources[0] != leader {
+		t.Errorf("the sources are %v", sources)
+	}
+}

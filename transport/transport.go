@@ -6,6 +6,7 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -55,6 +56,8 @@ type Transport struct {
 
 	mu    sync.Mutex
 	peers map[peerKey]*peer
+	// moved has the addresses at which members were found, instead of those in its keys.
+	moved map[peerKey]raft.ServerAddress
 	// heartbeat is used only if its guard is off.
 	heartbeat func(raft.RPC)
 }
@@ -82,6 +85,7 @@ func New(config Config) (*Transport, error) {
 		// is withdrawn with its call.
 		consumer: make(chan raft.RPC),
 		peers:    map[peerKey]*peer{},
+		moved:    map[peerKey]raft.ServerAddress{},
 		serving:  newServingSlots(),
 	}
 	slowest := float64(config.slowest(config.MaxTransfers))
@@ -187,6 +191,7 @@ func (t *Transport) peer(id raft.ServerID, address raft.ServerAddress) (*peer, e
 	if t.calls.Err() != nil {
 		return nil, raft.ErrTransportShutdown
 	}
+	address = cmp.Or(t.moved[peerKey{id, address}], address)
 	key := peerKey{id, address}
 	if p := t.peers[key]; p != nil {
 		return p, nil
@@ -287,7 +292,7 @@ func (t *Transport) RequestVote(
 	if err != nil {
 		return err
 	}
-	if err := t.config.BeforeVote(t.calls, id, address); err != nil {
+	if err := t.config.BeforeVote(t.calls, id, p.address); err != nil {
 		return err
 	}
 	m := voteToWire(p.envelope(), args)

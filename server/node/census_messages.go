@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -81,6 +82,15 @@ func askAll(
 func (ct *censusTaker) operatorOf(ctx context.Context, member raft.ServerAddress) (string, error) {
 	answer, err := ct.transport.Census(ctx, member, reportToWire(ct.rules.Opening(), ct.identity))
 	return answer.GetOperatorAddress(), err
+}
+
+// listedElsewhere reports whether another member lists this one at an address that it does
+// not have. This member's log lacks that entry if it moved back before the entry reached it.
+func (ct *censusTaker) listedElsewhere(ctx context.Context, member raft.ServerAddress) bool {
+	answer, err := ct.transport.Census(ctx, member, reportToWire(ct.rules.Opening(), ct.identity))
+	return err == nil && slices.ContainsFunc(answerFromWire(answer).Members, func(m census.Member) bool {
+		return m.ID == string(ct.id) && m.Address != ct.Config.MemberAddress
+	})
 }
 
 // answerCensus tells another member how this one sees it, and records its report.

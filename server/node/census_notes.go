@@ -36,7 +36,7 @@ func (ct *censusTaker) verdictNote(v census.Verdict, log census.Log) string {
 		return fmt.Sprintf("the leader %s does not list it: stop it if it was removed, or add it: ballast members add %s",
 			by, ct.Config.OperatorAddress)
 	case v.Status == census.Listed && v.Other.ID != "":
-		return fmt.Sprintf("%s lists its member_address %s as that of %s, so the others cannot reach it: correct the address and restart it",
+		return fmt.Sprintf("%s lists its member_address %s as that of %s: unless both have moved, correct the address and restart it",
 			by, ct.Config.MemberAddress, census.Name(v.Other.ID))
 	}
 	return ""

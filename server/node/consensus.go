@@ -62,6 +62,9 @@ func (co *consensus) leading() bool { return co.raft.State() == raft.Leader }
 
 // servers returns the members of raft's latest configuration. Before raft runs, there are none.
 func (co *consensus) servers() []raft.Server {
+	if co.raft == nil {
+		return nil
+	}
 	future := co.raft.GetConfiguration()
 	if future.Error() != nil {
 		return nil

@@ -144,7 +144,8 @@ func (s formingService) Join(ctx context.Context, r *raftv1.JoinRequest) (*raftv
 			Name     string        `json:"name"`
 			ID       string        `json:"id"`
 			Replaces raft.ServerID `json:"replaces,omitempty"`
-		}{cluster.Name(raft.ServerID(r.GetId())), r.GetId(), replaced})
+			Address  string        `json:"member_address"`
+		}{cluster.Name(raft.ServerID(r.GetId())), r.GetId(), replaced, r.GetMemberAddress()})
 		return s.recorder().Begin(ctx, raftv1.FormingService_Join_FullMethodName, string(request))
 	})
 	if err != nil {
@@ -153,9 +154,9 @@ func (s formingService) Join(ctx context.Context, r *raftv1.JoinRequest) (*raftv
 	return &raftv1.JoinResponse{RecoveryEpoch: s.identity.Epoch}, nil
 }
 
-// checkCaller returns an error unless the caller is the member that the request describes. A blank
-// one must also be what this leader reaches at that member's address. Otherwise a second process
-// with a copy of the configuration could push out a healthy member.
+// checkCaller returns an error unless the caller is the member that the request describes. One that
+// is blank or has moved must also be what this leader reaches at its address. Otherwise a second
+// process with a copy of the configuration or of the disk could push out a healthy member.
 func (s formingService) checkCaller(ctx context.Context, r *raftv1.JoinRequest) error {
 	name := cluster.Name(raft.ServerID(r.GetId()))
 	if err := checkCluster(s.clusterID(), r.GetClusterId()); err != nil {
@@ -166,8 +167,18 @@ func (s formingService) checkCaller(ctx context.Context, r *raftv1.JoinRequest) 
 			return outcome.Precondition("member %s cannot join with the certificate of %s", outcome.Clip(name), caller)
 		}
 	}
-	if !r.GetBlank() || !slices.Contains(s.Config.Peers, r.GetMemberAddress()) {
-		return nil // Admit replaces no member for these, and adds none
+	listed := addressIn(s.servers(), raft.ServerID(r.GetId()))
+	moves := !r.GetBlank() && listed != "" && listed != r.GetMemberAddress()
+	joins := r.GetBlank() && slices.Contains(s.Config.Peers, r.GetMemberAddress())
+	if !moves && !joins {
+		return nil // Admit leaves raft's configuration as it is
+	}
+	if moves {
+		// If the old address leads to the caller too, the answer has the new one.
+		old, err := s.dialer().Describe(ctx, listed)
+		if err == nil && old.GetId() == r.GetId() && old.GetMemberAddress() != r.GetMemberAddress() {
+			return outcome.Precondition("%s also runs at %s, on a copy of its data: stop one of the two", name, listed)
+		}
 	}
 	found, err := s.dialer().Describe(ctx, r.GetMemberAddress())
 	if err != nil {

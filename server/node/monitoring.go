@@ -25,6 +25,7 @@ type monitoring struct {
 	integrity    *integrity
 	backfilling  *backfilling
 	forming      *forming
+	addresses    *addresses
 
 	progress *status.Progress
 	alive    *health.Liveness

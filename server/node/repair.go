@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/fsm"
+	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/server/status"
 	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/snapshots/pull"
@@ -134,8 +135,16 @@ func (ld *loader) repairSnapshot(ctx context.Context) (err error) {
 	if err != nil {
 		return fmt.Errorf("read the raft log: %w", err)
 	}
+	peers := ld.knownPeers(store.Configuration())
+	endSearch := run(func(ctx context.Context) { // the others may have moved
+		for wait.For(ctx, addressesEvery) == nil {
+			found, _ := ld.search(ctx, peers)
+			members.Redirect(peers, found)
+		}
+	})
+	defer func() { err = errors.Join(err, endSearch()) }()
 	offer, err := repair.Snapshot(ctx, repair.SnapshotConfig{
-		Peers: ld.knownPeers(store.Configuration()), Members: members, Least: max(store.Least(), max(first, 1)-1),
+		Peers: peers, Members: members, Least: max(store.Least(), max(first, 1)-1),
 		Logger: ld.Logger.Named("repair"),
 		Install: func(ctx context.Context, manifest []byte, from pull.Puller, progress func(pull.Progress)) error {
 			offer, err := snapshots.ReadOffer(manifest)

@@ -9,7 +9,9 @@ import (
 // notes returns additions to the status sentence: what an operator should take care of before it
 // causes harm.
 func (mo *monitoring) notes() (notes []string) {
-	if len(mo.drift.drifted) > 0 {
+	if note := mo.addresses.note(); note != "" {
+		notes = append(notes, note)
+	} else if len(mo.drift.drifted) > 0 {
 		notes = append(notes, "its configuration has changed since its last good run ("+strings.Join(keysOf(mo.drift.drifted), ", ")+
 			"): if that was intended, there is nothing to do, and this note ends with its next start; "+
 			"otherwise restore the old values, which ballast cluster doctor shows, and restart it")

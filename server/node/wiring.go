@@ -28,6 +28,7 @@ type node struct {
 	loader       *loader
 	backfilling  *backfilling
 	forming      *forming
+	addresses    *addresses
 	monitoring   *monitoring
 	tokens       *tokenCheck
 	front        *front
@@ -54,8 +55,9 @@ func newNode(options Options) *node {
 	n.loader = &loader{storage: st, memory: n.memory, integrity: n.integrity}
 	n.backfilling = &backfilling{consensus: co}
 	n.forming = &forming{consensus: co}
+	n.addresses = &addresses{consensus: co, census: n.census}
 	n.monitoring = &monitoring{
-		consensus: co, drift: n.drift, proposing: n.proposing, memory: n.memory, leadership: n.leadership,
+		consensus: co, drift: n.drift, proposing: n.proposing, memory: n.memory, leadership: n.leadership, addresses: n.addresses,
 		snapshotting: n.snapshotting, census: n.census, integrity: n.integrity, backfilling: n.backfilling, forming: n.forming,
 	}
 	n.tokens = &tokenCheck{consensus: co, monitoring: n.monitoring}
@@ -107,6 +109,7 @@ func (n *node) build(ctx context.Context) error {
 		n.services.serveMembers,
 		n.census.startCensus,
 		n.forming.startForming,
+		n.addresses.start,
 		n.forming.awaitSecondCopy,
 		func() error { return n.watchForPause(n.census.rules.Findings) },
 		n.backfilling.startBackfill,

@@ -20,8 +20,8 @@ import (
 // because a waiting member repeats it several times a second.
 type AuditAdmission func(replaced raft.ServerID) (ended func(error))
 
-// Admit lists a member at its own request (raft.v1.FormingService/Join). The caller has checked
-// that this member answers at its member address.
+// Admit lists a member at its own request (raft.v1.FormingService/Join), or records its new
+// addresses. The caller has checked that this member answers at its member address.
 func (o *Service) Admit(ctx context.Context, r *raftv1.JoinRequest, audit AuditAdmission) (err error) {
 	if _, failure := checkMember(&ballastv1.AddMemberRequest{
 		Id: r.GetId(), MemberAddress: r.GetMemberAddress(), ClientAddress: r.GetClientAddress(), OperatorAddress: r.GetOperatorAddress(),
@@ -40,6 +40,9 @@ func (o *Service) Admit(ctx context.Context, r *raftv1.JoinRequest, audit AuditA
 	listed, found := cluster.Find(c.configuration, cluster.Name(raft.ServerID(r.GetId())))
 	member := o.candidate(r, listed)
 	if string(listed.ID) == member.ID {
+		if !r.GetBlank() && string(listed.Address) != member.MemberAddress {
+			return o.move(c, listed, member, audit)
+		}
 		return o.announce(c, member)
 	}
 	if failure := o.mayAdmit(c, r, member, listed); failure != nil {

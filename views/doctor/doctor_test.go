@@ -345,6 +345,11 @@ func stories() []story {
 			v := m[1].Examination.GetConfiguration()[1]
 			v.Drifted, v.LastGood = true, "debug"
 		}, nil},
+		{"moved", Warning, "node-2", "lists it at old:7411", func(_ *Evidence, m []*Member) {
+			s := m[1].Status
+			s.MemberAddress = "new:7411"
+			s.Members = []*ballastv1.Member{{Id: s.GetId(), MemberAddress: "old:7411"}}
+		}, nil},
 		{"configuration-refused", Warning, "node-2", "unknown key", func(_ *Evidence, m []*Member) {
 			m[1].Examination.ConfigurationProblem = "unknown key"
 		}, nil},

@@ -323,6 +323,8 @@ func (v *statusView) findProblems(answered bool) {
 		add("No majority: %d of %d voters answer, %d are needed. Changes wait until more are back. Reads need --stale.",
 			v.ReachableVoters, v.Voters, v.Voters/2+1)
 		add("If their disks are lost for good, follow docs/runbooks/quorum-lost.md.")
+	case v.Leader == "" && slices.ContainsFunc(v.Members, func(m *memberView) bool { return doctor.OldAddress(m.status) != "" }):
+		add("No leader: members have new addresses, and look for each other at their peers. See docs/runbooks/addresses.md.")
 	case v.Leader == "" && doctor.SilentLeader(v.statuses()) == "":
 		add("No leader: the members are choosing one. That takes about a second; ask again.")
 	default:

@@ -1,0 +1,28 @@
+package transport
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/hashicorp/raft"
+)
+
+// Redirect sends the messages for listed members to the addresses at which they were found. This
+// lets members that have moved elect the leader that can correct the list. A member that was not
+// found keeps its redirection while its listed address stays the same. Redirect reports whether any
+// is in force.
+//
+// A wrong address does no harm, because each message names the member that may take it.
+func (t *Transport) Redirect(listed []raft.Server, found map[raft.ServerID]raft.ServerAddress) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, s := range listed {
+		if address, ok := found[s.ID]; ok {
+			t.moved[peerKey{s.ID, s.Address}] = address
+		}
+	}
+	maps.DeleteFunc(t.moved, func(from peerKey, to raft.ServerAddress) bool {
+		return from.address == to || !slices.ContainsFunc(listed, func(s raft.Server) bool { return from == peerKey{s.ID, s.Address} })
+	})
+	return len(t.moved) > 0
+}
