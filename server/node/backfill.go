@@ -108,7 +108,10 @@ func (bf *backfilling) journalFacts() *status.JournalFacts {
 		f.Entries, f.Bytes = s.Sequence()-s.Beginning().Sequence, s.JournalBytes()-s.Beginning().Bytes
 	})
 	p := bf.backfill.Progress()
-	f.Holes, f.MissingEntries, f.MissingBytes, f.Filled = p.Holes, p.Entries, p.Bytes, p.Fetched
+	f.Holes = p.Holes
+	f.MissingEntries = p.Entries
+	f.MissingBytes = p.Bytes
+	f.Filled = p.Fetched
 	f.Source, _, _ = strings.Cut(p.From, "/")
 	f.Unindexed = bf.machine.Unindexed()
 	if err := bf.machine.IndexErr(); err != nil {

@@ -42,7 +42,10 @@ func TestWriteFindsRoom(t *testing.T) {
 			t.Fatalf("without a reserve: %v after %v", err, time.Since(began))
 		}
 		applying := make(chan struct{})
-		go func() { n.room.awaitRoom(); close(applying) }()
+		go func() {
+			n.room.awaitRoom()
+			close(applying)
+		}()
 		synctest.Wait()
 		select {
 		case <-applying:
@@ -85,7 +88,11 @@ func TestStartWaitsForRoom(t *testing.T) {
 			}
 		}
 		ctx, stop := context.WithCancel(t.Context())
-		if err := n.room.whenRoom(ctx, func() error { stop(); return full }); !errors.Is(err, context.Canceled) {
+		stopAndFail := func() error {
+			stop()
+			return full
+		}
+		if err := n.room.whenRoom(ctx, stopAndFail); !errors.Is(err, context.Canceled) {
 			t.Errorf("stopped: %v", err)
 		}
 	})

@@ -22,7 +22,9 @@ func (sn *snapshotting) followerStatus() transport.FollowerStatus {
 // leaves out members that do not answer or whose log ends before the mark, because they will not
 // have this snapshot soon.
 func (sn *snapshotting) snapshotProgress(mark uint64) marks.Members {
-	servers, term, now := sn.servers(), sn.raft.CurrentTerm(), time.Now()
+	servers := sn.servers()
+	term := sn.raft.CurrentTerm()
+	now := time.Now()
 	own := sn.followerStatus()
 	found := marks.Members{Damaged: own.Damaged}
 	voters, settled, writing := 0, 0, 0

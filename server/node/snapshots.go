@@ -130,7 +130,12 @@ func (sn *snapshotting) snapshotFacts() *status.SnapshotFacts {
 	if !ok {
 		return f
 	}
-	f.Index, f.Term, f.Pages, f.Bytes, f.Packs, f.PackBytes = d.Index, d.Term, d.Pages, d.Bytes, len(d.Packs), d.PackBytes
+	f.Index = d.Index
+	f.Term = d.Term
+	f.Pages = d.Pages
+	f.Bytes = d.Bytes
+	f.Packs = len(d.Packs)
+	f.PackBytes = d.PackBytes
 	if info, err := os.Stat(filepath.Join(sn.dir.Snapshots(), snapshots.ManifestFile(d.Index, d.Term))); err == nil {
 		f.At = info.ModTime()
 	}
