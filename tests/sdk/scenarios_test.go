@@ -28,7 +28,7 @@ func TestScenarios(t *testing.T) {
 		{"a proxy drops answers", dropSomeAnswers, true},
 		{"a proxy drops all answers", dropAllAnswers, true},
 		{"a member hangs", hangMember, false},
-		{"the leader is silent, and reads are short", silenceLeader, false},
+		{"the leader is silent", silenceLeader, false},
 		{"a token is revoked", revokeToken, true},
 		{"nginx decodes paths", decodePaths, true},
 	} {
