@@ -23,7 +23,7 @@ const (
 	unchargedEnding = ".uncharged"
 	tempEnding      = ".gotemp"
 	fileVersion     = 1
-	// adoptAfter is how long a file is left to the process that wrote it, and the time between scans.
+	// adoptAfter is how long a file is left to its writer, and the time between scans.
 	adoptAfter = 5 * time.Second
 	// tempLifetime is the age at which a temporary file must be that of a dead process.
 	tempLifetime = time.Hour

@@ -38,7 +38,7 @@ type chargeQueue struct {
 	uncharged uint64
 	// unsecured has for each account what no hold covers: pending charges, and running work.
 	unsecured map[string]int64
-	// outageAt is when the last hold or charge ended, if the cluster did not answer it. Else it is zero.
+	// outageAt is when the last hold or charge ended without an answer. Zero: it had one.
 	outageAt time.Time
 }
 

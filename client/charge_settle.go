@@ -67,13 +67,13 @@ func (r chargeRecord) capture(amount int64) *ballastv1.Operation {
 	return NewCapture(r.ID, amount, r.details)
 }
 
-// settlement is one run through the operations that can book a charge. Each has a fixed id, and is
+// settlement runs through the operations that can book a charge. Each has a fixed id, and is
 // sent only after the one before it was refused for good. So any number of runs, also at the same
 // time, get the same answers, and at most one operation moves money.
 type settlement struct {
 	client *Client
 	record chargeRecord
-	// partIDs are left for lower amounts. One is not enough: other charges may take the money first.
+	// partIDs are left for lower amounts. One is too few: other charges may come first.
 	partIDs []string
 	// booked is what has moved. shortfall is the refusal that made it less than the amount.
 	booked    int64

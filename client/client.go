@@ -72,8 +72,8 @@ func newClient(cfg *config, endpoints []string, pool *connections) *Client {
 // progress fail with ErrClosed as the cause. Their outcome is unknown if they were sent, otherwise
 // they were not done.
 //
-// Before that, it charges what open meters have counted, and tries pending charges once more. If one
-// stays pending and is not in a directory, it is reported as uncharged: see WithOnUncharged.
+// Before that, it charges what open meters have counted, and tries pending charges once more. If
+// one stays pending and is not in a directory, it is reported as uncharged: see WithOnUncharged.
 func (c *Client) Close() error {
 	c.charges.close()
 	c.close()

@@ -16,9 +16,9 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// Meter charges for a stream or a call as it goes. It holds a step, counts costs against it, charges
-// them, and holds the next. If the process dies, the open step is lost. It is safe for concurrent
-// use.
+// Meter charges for a stream or a call as it goes. It holds a step, counts costs against it,
+// charges them, and holds the next. If the process dies, the open step is lost. It is safe for
+// concurrent use.
 type Meter struct {
 	client   *Client
 	template *ballastv1.Operation // the hold of a whole step
@@ -86,8 +86,8 @@ func (m *Meter) mayGoOn(last Charge, cost int64) bool {
 }
 
 // AddOverrun counts the cost of something that is already delivered, such as the usage that a model
-// reports in its last chunk. It is charged down to the debt limit, also after Close or in an outage.
-// If a part stays uncharged, the error is the refusal.
+// reports in its last chunk. It is charged down to the debt limit, also after Close or in an
+// outage. If a part stays uncharged, the error is the refusal.
 func (m *Meter) AddOverrun(ctx context.Context, cost int64) error {
 	m.mu.Lock()
 	if err := m.check(cost); err != nil || cost == 0 {

@@ -86,7 +86,8 @@ func TestStateMachineHasNoClockAndNoGoroutine(t *testing.T) {
 
 func TestNoGlobalLoggersAndNoExitOutsideMain(t *testing.T) {
 	eachFile(t, load(t), false, func(p goPackage, fset *token.FileSet, file *ast.File) {
-		if importName(file, "log", "log") != "" || importName(file, "log/slog", "slog") != "" {
+		// The client runs in its callers' programs, and logs where those do.
+		if importName(file, "log", "log") != "" || importName(file, "log/slog", "slog") != "" && !p.under("client") {
 			t.Errorf("%s: logs with the standard library: loggers are hclog's, and injected", fset.Position(file.Package))
 		}
 		hclog := importName(file, "github.com/hashicorp/go-hclog", "hclog")

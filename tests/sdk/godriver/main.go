@@ -6,7 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"log"
+	"fmt"
 	"os"
 	"strconv"
 	"sync"
@@ -33,7 +33,6 @@ func main() {
 	d := &driver{uncharged: map[string]int64{}, traced: map[string]int64{}}
 	d.client = must(client.New([]string{os.Getenv("BALLAST_ENDPOINTS")}, d.options()...))
 	defer d.client.Close()
-	output := log.New(os.Stdout, "", 0)
 	var calls sync.WaitGroup
 	defer calls.Wait()
 	for input := json.NewDecoder(os.Stdin); ; {
@@ -46,7 +45,7 @@ func main() {
 			if err := d.do(context.Background(), c, a); err != nil {
 				a.fail(err)
 			}
-			output.Printf("%s", must(json.Marshal(a)))
+			must(fmt.Printf("%s\n", must(json.Marshal(a)))) // a file takes one write at a time
 		})
 	}
 }
@@ -104,7 +103,7 @@ func text(units int64) string { return amount.Format(units, scale) }
 
 func must[T any](value T, err error) T {
 	if err != nil {
-		log.Fatal(err)
+		panic(err)
 	}
 	return value
 }
