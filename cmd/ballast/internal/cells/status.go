@@ -43,6 +43,15 @@ var (
 	questions = map[string]WordSet{
 		"refunded": yes, "disabled": yes, "deactivated": yes, "captured": no, "charged": no, "enabled": no, "active": no,
 	}
+	// A column such as "Disabled At" has the date of one of these events. A subscription that was
+	// cancelled has still been paid for, so some only cause a warning.
+	events = map[string]Meaning{
+		"disabled": Unpaid, "deactivated": Unpaid, "deactivation": Unpaid, "revoked": Unpaid, "voided": Unpaid, "blocked": Unpaid,
+		"gesperrt": Unpaid, "deaktiviert": Unpaid, "storniert": Unclear, "cancelled": Unclear, "canceled": Unclear, "cancellation": Unclear,
+		"refunded": Unclear, "reversed": Unclear, "deleted": Unclear, "failed": Unclear, "suspended": Unclear, "frozen": Unclear,
+	}
+	eventNameWords = SetOf("at, on, since, date, time, timestamp, utc, card, am")
+
 	yes = SetOf("yes, y, true, t, 1, ja, wahr")
 	no  = SetOf("no, n, false, f, 0, nein, falsch")
 )
@@ -53,9 +62,17 @@ func StatusColumn(name string) (meaning func(cell string) Meaning, mixed bool) {
 	words := Words(name)
 	others := slices.DeleteFunc(slices.Clone(words), statusWords.Has)
 	question := strings.TrimSuffix(strings.TrimPrefix(strings.TrimPrefix(strings.Join(words, " "), "is "), "amount "), " amount")
+	event := events[strings.Join(slices.DeleteFunc(slices.Clone(words), eventNameWords.Has), " ")]
 	switch isStatus := len(others) < len(words) && (len(others) == 0 || statusNameWords.HasAll(others)); {
 	case isStatus && !slices.Contains(words, "info"):
 		return statusMeaning, false
+	case event != Paid:
+		return func(cell string) Meaning {
+			if IsDate(cell) {
+				return event
+			}
+			return answerMeaning(question, strings.ToLower(cell))
+		}, true
 	case isStatus, slices.Contains(words, "date"): // some banks write "Pending" in place of a date
 		return unpaidIf(unpaid.Has), true
 	case slices.Contains(words, "status"): // of something else, such as an order

@@ -43,8 +43,9 @@ type detector interface {
 }
 
 func newDetectors(r *reading, summary *Summary) []detector {
+	amounts := newCurrencyDetector(r)
 	return []detector{
-		newCurrencyDetector(r), newKindDetector(r), &markDetector{reading: r}, newStatusDetector(r, summary),
+		amounts, newPriceDetector(amounts), newKindDetector(r), &markDetector{reading: r}, newStatusDetector(r, summary),
 		&balanceDetector{reading: r}, newFeeDetector(r), newTermsDetector(r),
 	}
 }

@@ -1,12 +1,10 @@
 package importer
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cells"
 )
 
@@ -42,12 +40,12 @@ type currencyDetector struct {
 func newCurrencyDetector(r *reading) *currencyDetector {
 	d := &currencyDetector{reading: r, column: -1}
 	d.examineUnits()
-	d.examinePrices()
 	if r.currency >= 0 || d.examineAmountNames() { // parseRest checks the column of --currency
 		return d
 	}
-	if d.column = d.findColumn(); d.column < 0 {
-		d.examineTitles()
+	d.column = d.findColumn(max(d.amount, d.credit, d.debit))
+	if line, code := d.titleOtherThan(d.asset); code != "" && d.column < 0 {
+		d.found = append(d.found, d.contradiction(fmt.Sprintf("line %d says that the currency is %s", line, code)))
 	}
 	return d
 }
@@ -69,11 +67,10 @@ func (d *currencyDetector) contradiction(finding string) evidence {
 func (d *currencyDetector) examineUnits() {
 	for _, column := range []int{d.amount, d.credit, d.debit} {
 		name := cell(d.table.Header(), column)
-		words := cells.Words(name)
-		if at := slices.IndexFunc(words, minorUnits.Has); at >= 0 && d.scale > 0 && cells.Currency(d.asset) != "" {
+		if unit := minorUnitIn(name); unit != "" && d.scale > 0 && cells.Currency(d.asset) != "" {
 			d.found = append(d.found, evidence{
 				topic:   aboutCurrency,
-				finding: fmt.Sprintf("the name of column %q says %s, but 100 is read as 100 %s", name, words[at], d.asset),
+				finding: fmt.Sprintf("the name of column %q says %s, but 100 is read as 100 %s", name, unit, d.asset),
 				advice:  "Convert the amounts to " + d.asset,
 				unless:  "they are in " + d.asset,
 			})
@@ -82,25 +79,10 @@ func (d *currencyDetector) examineUnits() {
 	}
 }
 
-// examinePrices finds prices that would be read in the wrong currency.
-func (d *currencyDetector) examinePrices() {
-	if d.price < 0 || d.priceCurrency >= 0 {
-		return
-	}
-	name := d.table.Header()[d.price]
-	named := currenciesIn(name)
-	read := strings.ToUpper(cmp.Or(d.PriceCurrencyIs, d.asset))
-	fits := func(currency string) bool { return cells.Number{Currency: currency}.Fits(read) }
-	found := evidence{topic: aboutCurrency, advice: "Name their currency with --price-currency-is", unless: "they are in " + read}
-	switch _, isMoney := client.CurrencyScale(read); {
-	case !isMoney && d.PriceCurrencyIs == "":
-		found.finding = fmt.Sprintf("the prices are read as %s, which is no currency", d.asset)
-	case len(named) > 0 && !slices.ContainsFunc(named, fits):
-		found.finding = fmt.Sprintf("the name of column %q says %s, but the prices are read as %s", name, named[0], read)
-	default:
-		return
-	}
-	d.found = append(d.found, found)
+// minorUnitIn returns the word for minor units in the name of a column, or "".
+func minorUnitIn(name string) string {
+	words := cells.Words(name)
+	return cell(words, slices.IndexFunc(words, minorUnits.Has))
 }
 
 // examineAmountNames reports whether the name of an amount's column has a currency.
@@ -128,12 +110,12 @@ func currenciesIn(name string) (found []string) {
 	return found
 }
 
-// findColumn returns the column with the currency of the amounts; -1 if there is none. "Settlement
-// currency" belongs to "Settlement amount" only. Among equally good names, the nearest wins.
-func (d *currencyDetector) findColumn() int {
+// findColumn returns the column with the currency of a column of numbers; -1 if there is none.
+// "Settlement currency" belongs to "Settlement amount" only. Among equally good names, the nearest
+// wins.
+func (d *currencyDetector) findColumn(amount int, otherNames ...string) int {
 	header := d.table.Header()
-	amount := max(d.amount, d.credit, d.debit)
-	amountWords := cells.Words(header[amount])
+	amountWords := append(cells.Words(header[amount]), otherNames...)
 	isForeign := func(column int) bool { return slices.ContainsFunc(cells.Words(cell(header, column)), foreignWords.Has) }
 	best, bestScore := -1, 0
 	for position, name := range header {
@@ -163,18 +145,24 @@ func (d *currencyDetector) holdsDates(column int) bool {
 	return phrase(header[column]) == "valuta" && slices.ContainsFunc(header, german)
 }
 
-// examineTitles looks above the header for a line such as "Currency: USD".
-func (d *currencyDetector) examineTitles() {
+// titleOtherThan looks above the header for a line such as "Currency: USD" that names another one.
+func (d *currencyDetector) titleOtherThan(currency string) (line int, code string) {
 	for _, title := range d.table.Titles() {
 		words := slices.DeleteFunc(cells.Words(strings.Join(title.Cells, " ")), neutralWords.Has)
 		if len(words) != 2 || !currencyWords.Has(words[0]) {
 			continue
 		}
-		if code := cells.Currency(words[1]); !d.fits(code) {
-			d.found = append(d.found, d.contradiction(fmt.Sprintf("line %d says that the currency is %s", title.Line, code)))
-			return
+		if named := (cells.Number{Currency: cells.Currency(words[1])}); !named.Fits(currency) {
+			return title.Line, named.Currency
 		}
 	}
+	return 0, ""
+}
+
+// namesOtherCurrency reports whether a cell names a currency, and another one than this.
+func namesOtherCurrency(text, currency string) bool {
+	named := cells.Number{Currency: cells.Currency(text)}
+	return !named.Fits(currency) || coins.Has(strings.ToLower(text)) && cells.Currency(currency) != ""
 }
 
 func (d *currencyDetector) see(row []string, parsed *row) {
@@ -182,7 +170,7 @@ func (d *currencyDetector) see(row []string, parsed *row) {
 	case text == "":
 	case strings.EqualFold(text, d.asset):
 		d.ours++
-	case !d.fits(cells.Currency(text)), coins.Has(strings.ToLower(text)) && cells.Currency(d.asset) != "":
+	case namesOtherCurrency(text, d.asset):
 		d.others.add(parsed, text)
 	}
 }

@@ -42,7 +42,7 @@ func newStatusDetector(r *reading, summary *Summary) *statusDetector {
 	d := &statusDetector{settled: map[string]int{}}
 	for position, name := range r.table.Header() {
 		meaning, mixed := cells.StatusColumn(name)
-		if meaning != nil && position != r.kind && position != r.time && !r.isAmount(position) {
+		if meaning != nil && position != r.kind && position != r.time && position != r.expires && !r.isAmount(position) {
 			sums := &StatusSums{Column: name, mixed: mixed}
 			summary.Statuses = append(summary.Statuses, sums)
 			d.columns = append(d.columns, &statusColumn{StatusSums: sums, position: position, meaning: meaning, reversals: map[string]int{}})
@@ -58,6 +58,9 @@ func (d *statusDetector) see(row []string, parsed *row) {
 		text := cell(row, column.position)
 		meaning := column.see(text, parsed)
 		settled = settled && meaning != cells.Unpaid
+		if column.mixed && meaning != cells.Paid && cells.IsDate(text) {
+			text = anyDate
+		}
 		statuses[i] = column.place(text, meaning == cells.Paid)
 	}
 	parsed.statuses = string(statuses)
@@ -76,9 +79,12 @@ func (c *statusColumn) see(text string, parsed *row) cells.Meaning {
 		return meaning
 	}
 	c.rows[meaning].add(parsed, text)
+	if cells.IsDate(text) {
+		text = anyDate
+	}
 	known := slices.ContainsFunc(c.values[meaning], func(value string) bool { return strings.EqualFold(value, text) })
 	if !known && len(c.values[meaning]) < shownWarnings {
-		c.values[meaning] = append(c.values[meaning], c.last)
+		c.values[meaning] = append(c.values[meaning], strings.Clone(text))
 	}
 	if takenBack.Has(phrase(text)) {
 		reversal := *parsed
@@ -124,9 +130,13 @@ func (c *statusColumn) evidence(meaning cells.Meaning, remark string) evidence {
 			flags += " --leave-out " + shellQuoted(c.Column+"="+value)
 		}
 	}
+	says := strings.Join(values, ", ")
+	if slices.Contains(values, anyDate) {
+		says = c.rows[meaning].text
+	}
 	return evidence{
 		topic:     aboutStatus,
-		finding:   fmt.Sprintf("column %q says %.40q on %s%s", c.Column, strings.Join(values, ", "), c.rows[meaning].where(), remark),
+		finding:   fmt.Sprintf("column %q says %.40q on %s%s", c.Column, says, c.rows[meaning].where(), remark),
 		advice:    "If such rows moved no money, leave them out with " + strings.TrimSpace(flags),
 		unless:    "they did, or if another row takes the money back",
 		onlyWarns: meaning == cells.Unclear,

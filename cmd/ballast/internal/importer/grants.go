@@ -75,7 +75,7 @@ func (r *reading) parseGrant(row []string, out *row) (err error) {
 	if out.starts, err = r.parseInstant(start); err != nil {
 		return fmt.Errorf("start %.80q: %w", start, err)
 	}
-	if saysNever.Has(strings.ToLower(end)) {
+	if saysNever.Has(strings.ToLower(end)) || cells.EndOfTime(end) {
 		return nil
 	}
 	if out.expires, err = r.parseInstant(end); err != nil {
@@ -92,7 +92,7 @@ func (r *reading) parseInstant(text string) (int64, error) {
 	if text == "" {
 		return 0, nil
 	}
-	at, err := r.dates.Read(text, r.order, r.zone)
+	at, err := r.dates.ReadNamed(text, r.order, r.zone)
 	if err == nil && at.UnixNano() <= 0 {
 		err = errors.New("it must be after 1970")
 	}
@@ -155,11 +155,7 @@ func (r *run) checkGrants(ctx context.Context) error {
 	if r.plan.summary.Grants == 0 {
 		return nil
 	}
-	var version uint32
-	err := r.retry(ctx, func(ctx context.Context) (err error) {
-		version, err = r.store.ClusterVersion(ctx)
-		return err
-	})
+	version, err := r.clusterVersion(ctx)
 	if err != nil {
 		return err
 	}
@@ -185,6 +181,15 @@ func (r *run) checkGrants(ctx context.Context) error {
 	return err
 }
 
+func (r *run) clusterVersion(ctx context.Context) (uint32, error) {
+	var version uint32
+	err := r.retry(ctx, func(ctx context.Context) (err error) {
+		version, err = r.store.ClusterVersion(ctx)
+		return err
+	})
+	return version, err
+}
+
 // These are the cluster versions from which there are grants, prices, and codes and starts.
 const (
 	grantsVersion = 3
@@ -197,6 +202,8 @@ var (
 	// "Valid until" does, and "Card expiry" does not.
 	endWords     = cells.SetOf("expires, expire, expiry, expiration, valid, gültig, ablaufdatum, verfallsdatum")
 	endNameWords = cells.SetOf("at, on, until, to, through, bis, date, time, utc, credit, credits, grant")
+	startNames   = cells.SetOf(`starts, starts at, starts on, valid from, valid since, active from, usable from, available from,
+		effective from, not before, activation date, activates at, gültig ab, gültig von`)
 )
 
 // termsDetector finds columns that the mapping does not use, and that give credits the terms of
@@ -217,8 +224,8 @@ type termsColumn struct {
 func newTermsDetector(r *reading) *termsDetector {
 	d := &termsDetector{reading: r}
 	isDate := func(text string) bool {
-		_, dayFirst := r.dates.Read(text, cells.DayFirst, r.zone)
-		_, monthFirst := r.dates.Read(text, cells.MonthFirst, r.zone)
+		_, dayFirst := r.dates.ReadNamed(text, cells.DayFirst, r.zone)
+		_, monthFirst := r.dates.ReadNamed(text, cells.MonthFirst, r.zone)
 		return dayFirst == nil || monthFirst == nil
 	}
 	always := func(string) bool { return true }
@@ -229,7 +236,7 @@ func newTermsDetector(r *reading) *termsDetector {
 		case slices.Contains(r.inUse, position):
 		case r.expires < 0 && len(others) < len(words) && (len(others) == 0 || endNameWords.HasAll(others)):
 			d.columns = append(d.columns, termsColumn{position: position, flag: "--expires", counts: isDate})
-		case r.starts < 0 && name == "starts":
+		case r.starts < 0 && startNames.Has(name):
 			d.columns = append(d.columns, termsColumn{position: position, flag: "--starts", counts: isDate})
 		case r.only < 0 && name == "only":
 			d.columns = append(d.columns, termsColumn{position: position, flag: "--only", counts: always})

@@ -29,6 +29,7 @@ type row struct {
 	reference string
 	code      int64 // 0 to 2^32-1
 	credit    bool
+	overrun   bool // a debit that leaves a debt
 	units     int64
 	eventTime int64 // Unix nanoseconds; 0: not given
 	expect    int64
@@ -97,16 +98,22 @@ func (r *reading) checkRow(line table.Row) error {
 		return errors.New("it looks like a total, but is not the sum of the rows above (--leave-out COLUMN=VALUE leaves it out; " +
 			"if it is a movement, give it an id or a time)")
 	}
-	return errors.Join(r.table.CheckSplit(line, r.amount), r.table.CheckSplit(line, r.credit), r.table.CheckSplit(line, r.debit))
+	return errors.Join(r.table.CheckSplit(line, r.amount), r.table.CheckSplit(line, r.credit), r.table.CheckSplit(line, r.debit),
+		r.table.CheckSplit(line, r.price))
 }
 
 func (r *reading) leftOut(row []string) bool { return matches(r.leaveOut, row) }
+
+// anyDate is the value of a rule that matches all dates.
+const anyDate = "any-date"
 
 // matches reports whether one of the rules names a value of the row.
 func matches(rules []leaveOut, row []string) bool {
 	return slices.ContainsFunc(rules, func(l leaveOut) bool {
 		text := cell(row, l.column)
-		return slices.ContainsFunc(l.values, func(value string) bool { return strings.EqualFold(value, text) })
+		return slices.ContainsFunc(l.values, func(value string) bool {
+			return strings.EqualFold(value, text) || value == anyDate && cells.IsDate(text)
+		})
 	})
 }
 
@@ -331,7 +338,7 @@ func (r *reading) parseRest(row []string, out *row) error {
 	}
 	if text := cell(row, r.time); text != "" {
 		text = r.dates.Join(text, cell(row, r.timeOfDay))
-		at, err := r.dates.Read(text, r.order, r.zone)
+		at, err := r.dates.ReadNamed(text, r.order, r.zone)
 		if err != nil {
 			return fmt.Errorf("time %.80q: %w", text, err)
 		}

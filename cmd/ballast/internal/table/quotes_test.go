@@ -42,3 +42,17 @@ func FuzzPaddingFilter(f *testing.F) {
 		}
 	})
 }
+
+// FuzzStrayQuotes checks that a line that is valid CSV gets the same cells from both readers.
+func FuzzStrayQuotes(f *testing.F) {
+	f.Add(`a,"b,""c""",,""`)
+	f.Add(`"Desk" <201>,5" disk,"""`)
+	f.Fuzz(func(t *testing.T, line string) {
+		want, err := strictCSV(strings.NewReader(line), ',').Read()
+		row := Row{notCSV: line}
+		(&Table{delimiter: ',', header: want}).readStrayQuotes(&row)
+		if err == nil && !strings.ContainsAny(line, "\r\n") && (len(row.stray) > 0 || !reflect.DeepEqual(row.Cells, want)) {
+			t.Errorf("%+v, want %q", row, want)
+		}
+	})
+}

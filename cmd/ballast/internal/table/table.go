@@ -59,6 +59,9 @@ type Row struct {
 	long       bool // it had more cells than the header, but those were empty
 	inWorkbook bool
 	typed      []typedCell
+	notCSV     string // its text, if that is one line with misplaced quotes
+	stray      []int  // the columns that have those quotes
+	unended    bool   // no line end follows it
 }
 
 // Table is an open input. Call Close at the end.
@@ -73,6 +76,9 @@ type Table struct {
 	headerLine int
 	titles     []Row // above the header
 	blank      int
+	// These describe the last pass too: its last row, and how many rows an export has lost.
+	last Row
+	lost int
 }
 
 // Open opens a file, or standard input if the name is "-", and recognises its form. To do so, it
@@ -211,6 +217,7 @@ func (t *Table) Form() string {
 func (t *Table) Rows(ctx context.Context) iter.Seq2[Row, error] {
 	return func(yield func(Row, error) bool) {
 		t.blank = 0
+		rows := 0
 		for row, err := range t.records(ctx) {
 			switch {
 			case err == nil && row.Line <= t.headerLine:
@@ -218,17 +225,44 @@ func (t *Table) Rows(ctx context.Context) iter.Seq2[Row, error] {
 			case err == nil && row.Problem == "" && isBlank(row.Cells) && len(row.typed) == 0:
 				t.blank++
 				continue
+			case row.notCSV != "":
+				t.readStrayQuotes(&row)
 			case err == nil && row.Problem == "":
 				t.fit(&row)
 				if row.Problem != "" && len(row.Cells) > 0 && strings.HasPrefix(row.Cells[0], csvtext.LastLine) {
+					t.lost = exportedRows(row) - rows
 					continue
 				}
 			}
+			rows++
+			t.last = row
 			if !yield(row, err) || err != nil {
 				return
 			}
 		}
 	}
+}
+
+// exportedRows returns the number of rows that the last line of an export names, or 0.
+func exportedRows(last Row) (rows int) {
+	for _, cell := range last.Cells {
+		if _, err := fmt.Sscanf(cell, " %d rows", &rows); err == nil {
+			return rows
+		}
+	}
+	return 0
+}
+
+// Incomplete returns why the input may be only a part of a file, or "". Call it after Rows, with
+// the columns in which a shorter number would go unnoticed.
+func (t *Table) Incomplete(numbers ...int) string {
+	switch end := len(t.header) - 1; {
+	case t.lost > 0:
+		return fmt.Sprintf("this export lacks %d of the rows that its last line counts", t.lost)
+	case t.last.unended && slices.Contains(numbers, end):
+		return fmt.Sprintf("line %d has no line end. Check that the file is not cut off in column %q", t.last.Line, t.header[end])
+	}
+	return ""
 }
 
 // fit gives a row as many cells as the header has. Extra cells at the end are dropped if they are
@@ -260,13 +294,15 @@ func (t *Table) records(ctx context.Context) iter.Seq2[Row, error] {
 			return
 		}
 		limit := &rowLimiter{source: bufio.NewReaderSize(text, 64<<10)}
-		reader := newCSV(limit, t.delimiter)
+		recorded := &recorder{source: unpadded(limit, t.delimiter)}
+		reader := strictCSV(recorded, t.delimiter)
 		line := 0
 		for {
 			limit.next()
 			cells, err := reader.Read()
 			var syntax *csv.ParseError
-			row := Row{Cells: cells}
+			raw := recorded.upTo(reader.InputOffset())
+			row := Row{Cells: cells, unended: len(raw) > 0 && raw[len(raw)-1] >= ' ' && raw[len(raw)-1] != '"'}
 			switch {
 			case errors.Is(err, io.EOF):
 				return
@@ -275,6 +311,9 @@ func (t *Table) records(ctx context.Context) iter.Seq2[Row, error] {
 				return
 			case errors.As(err, &syntax):
 				row.Line, row.Problem = syntax.StartLine, fmt.Sprintf("is not CSV: %v", syntax.Err)
+				if syntax.StartLine == syntax.Line {
+					row.notCSV = string(raw)
+				}
 			case err != nil:
 				yield(Row{}, err)
 				return
@@ -293,9 +332,17 @@ func (t *Table) records(ctx context.Context) iter.Seq2[Row, error] {
 }
 
 func newCSV(in io.Reader, delimiter rune) *csv.Reader {
-	if delimiter < utf8.RuneSelf {
-		in = &paddingFilter{source: in, delimiter: byte(delimiter)}
+	return strictCSV(unpadded(in, delimiter), delimiter)
+}
+
+func unpadded(in io.Reader, delimiter rune) io.Reader {
+	if delimiter >= utf8.RuneSelf {
+		return in
 	}
+	return &paddingFilter{source: in, delimiter: byte(delimiter)}
+}
+
+func strictCSV(in io.Reader, delimiter rune) *csv.Reader {
 	r := csv.NewReader(in)
 	r.Comma, r.FieldsPerRecord, r.ReuseRecord = delimiter, -1, true
 	return r
