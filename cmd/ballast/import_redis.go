@@ -18,7 +18,8 @@ const importRedisHelp = `Import the balances that programs keep in a Redis, from
 serving: it is read a small page at a time, and never changed.
 
 Accounts that do not exist are opened. Run the command again at any time: equal balances stay as they are, and the others
-are listed. --update changes them, too, except where money has moved here since.
+are listed. --update changes them, too, except where money has moved here since; --overwrite changes even those.
+A balance below the floor becomes a debt of that account alone.
 
 A summary comes first; --dry-run ends there. Exits 0 if all accounts have the balance, 1 if some differ or could not be read.`
 
@@ -64,7 +65,8 @@ func newImportRedisCommand(a *cli.App) *cobra.Command {
 	flags.StringVar(&options.Ledger, "ledger", "", "the `ledger` that the accounts belong to")
 	flags.BoolVar(&options.DryRun, "dry-run", false, "show what would be done and send nothing")
 	flags.BoolVar(&options.Update, "update", false, "also change balances that an earlier import made")
-	flags.StringVar(&options.Floor, "floor", "", "lowest `balance` of accounts that are opened, such as -100.00 (default 0)")
+	flags.BoolVar(&options.Overwrite, "overwrite", false, "also change balances on which money has moved here")
+	flags.StringVar(&options.Floor, "floor", "", "an overdraft for every account that is opened, a `balance` such as -100.00")
 	flags.BoolVar(&options.SkipBad, "skip-bad", false,
 		"leave out values that are no amounts instead of stopping before anything is sent; the exit code is 1 then")
 	flags.StringVar(&report, "report", "", "write a report to this `file`, JSON")

@@ -68,6 +68,9 @@ func newReconcileCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return notCompared(err)
 		}
+		if r.redisBook != nil {
+			r.warnings = append(r.warnings, r.redisBook.Warnings()...)
+		}
 		return printComparison(a, result.View(), &r)
 	})
 	flags := cmd.Flags()

@@ -20,6 +20,8 @@ import (
 type Balances interface {
 	// Form describes them in a few words.
 	Form() string
+	// Warnings returns what a user should check. Call it after Rows.
+	Warnings() []string
 	// Rows yields each account once, and ends after the first error.
 	Rows(ctx context.Context) iter.Seq2[reconcile.Row, error]
 }
@@ -56,7 +58,10 @@ func (r *run) checkBalances(ctx context.Context) (err error) {
 		return err
 	}
 	r.plan.summary.Form = r.Balances.Form()
-	return nil
+	for _, warning := range r.Balances.Warnings() {
+		r.plan.summary.warn("%s", warning)
+	}
+	return r.checkDebts(ctx)
 }
 
 func (r *run) readBalances(ctx context.Context, p *plan) error {
@@ -71,7 +76,9 @@ func (r *run) readBalances(ctx context.Context, p *plan) error {
 			r.Progress.Note(fmt.Sprintf("%d balances read", p.summary.Rows))
 		}
 		next := balance{Row: row}
-		if problem := r.readBalance(&next); problem != "" {
+		var problem string
+		next.units, problem = ReadBalance(row, r.scale)
+		if problem != "" {
 			p.leaveOut(row.Place + ": " + problem)
 			continue
 		}
@@ -85,19 +92,19 @@ func (r *run) readBalances(ctx context.Context, p *plan) error {
 	return r.planPage(ctx, p, page)
 }
 
-// readBalance parses one row, and returns what is wrong with it.
-func (r *run) readBalance(b *balance) string {
-	if b.Problem != "" {
-		return b.Problem
+// ReadBalance returns the balance of a row in minor units, or what is wrong with the row.
+func ReadBalance(row reconcile.Row, scale uint32) (units int64, problem string) {
+	if row.Problem != "" {
+		return 0, row.Problem
 	}
-	if problem := accountProblem(b.Account); problem != "" {
-		return fmt.Sprintf("account %.80q: %s", b.Account, problem)
+	if problem := accountProblem(row.Account); problem != "" {
+		return 0, fmt.Sprintf("account %.80q: %s", row.Account, problem)
 	}
-	var err error
-	if b.units, err = amount.Parse(b.Balance, r.scale); err != nil {
-		return err.Error()
+	units, err := amount.Parse(row.Balance, scale)
+	if err != nil {
+		return 0, err.Error()
 	}
-	return ""
+	return units, ""
 }
 
 // open adds an account that has to be opened.
@@ -161,7 +168,7 @@ func (r *run) checkHistories(ctx context.Context, page []balance) error {
 		switch {
 		case b.ours.GetVersion() <= 1:
 			b.moved = never // it was just opened, or will be
-		case b.ours.GetPosted() != b.units && (r.Update || b.ours.GetPosted() == 0):
+		case b.ours.GetPosted() != b.units && (r.Update || r.Overwrite || b.ours.GetPosted() == 0):
 			group.Go(func() (err error) {
 				b.moved, err = r.lastMovement(ctx, b.Account)
 				return err
@@ -210,10 +217,6 @@ func (r *run) planBalance(p *plan, b *balance) error {
 	case b.ours != nil && b.ours.GetLedger() != r.Ledger:
 		p.leaveOut(fmt.Sprintf("%s: account %q belongs to ledger %q, not %q", b.Place, b.Account, b.ours.GetLedger(), r.Ledger))
 		return nil
-	case b.ours == nil && b.units < r.floor:
-		p.leaveOut(fmt.Sprintf("%s: %s is below the floor %s of accounts that are opened; --floor lowers it",
-			b.Place, amount.Format(b.units, r.scale), amount.Format(r.floor, r.scale)))
-		return nil
 	case b.ours != nil && missing == 0:
 		p.summary.Agree++
 		return nil
@@ -222,7 +225,10 @@ func (r *run) planBalance(p *plan, b *balance) error {
 		return nil
 	case b.moved == never:
 		version = max(version, 1) // the version of an account that was only opened
-	case b.moved != imported || !r.Update:
+	case b.moved == imported && (r.Update || r.Overwrite):
+	case r.Overwrite:
+		p.summary.Overwritten++
+	default:
 		p.differ(r, b)
 		return nil
 	}
@@ -238,9 +244,17 @@ func (r *run) planBalance(p *plan, b *balance) error {
 	}
 	r.newest = max(r.newest, b.ours.GetLastSequence())
 	p.rows++
+	floor := r.floor
+	if b.ours != nil {
+		floor = b.ours.GetFloor()
+	}
+	overrun := missing < 0 && b.units < floor
+	if overrun && p.planDebt(b, floor-b.units, version) {
+		version++
+	}
 	next := &row{
 		id: shortID(fmt.Sprintf("%s%s:%d", balanceID, b.Account, version), balanceID), account: b.Account,
-		credit: missing > 0, units: max(missing, -missing), expect: b.units, hasExpect: true,
+		credit: missing > 0, units: max(missing, -missing), expect: b.units, hasExpect: true, overrun: overrun,
 	}
 	return p.spool.add(next)
 }
@@ -253,6 +267,9 @@ func (p *plan) differ(r *run, b *balance) {
 	}
 	if p.summary.Differ++; len(p.summary.Kept) < shownRows {
 		p.summary.Kept = append(p.summary.Kept, fmt.Sprintf("%s %s (expected %s)", quoted(d.Account), d.Balance, d.Expected))
+	}
+	if b.moved == used {
+		p.summary.warn("money has moved here on accounts that differ. Once you have checked them, --overwrite changes them too")
 	}
 	if len(p.differing) < maxListed {
 		p.differing = append(p.differing, d)

@@ -20,6 +20,8 @@ type elsewhere map[string]string
 
 func (e elsewhere) Form() string { return "another system" }
 
+func (e elsewhere) Warnings() []string { return nil }
+
 func (e elsewhere) Rows(context.Context) iter.Seq2[reconcile.Row, error] {
 	return func(yield func(reconcile.Row, error) bool) {
 		for _, account := range slices.Sorted(maps.Keys(e)) {
@@ -144,7 +146,7 @@ func TestBalancesAndFaults(t *testing.T) {
 func TestBadBalances(t *testing.T) {
 	store := newFakeStore()
 	store.accounts["yen"] = &ballastv1.Account{Id: "yen", Ledger: "jpy", Version: 1}
-	there := elsewhere{"a": "1.00", "broke": "-1.00", "text": "abc", "fine": "1.001", "yen": "5", "@x": "1"}
+	there := elsewhere{"a": "1.00", "comma": "1,00", "text": "abc", "fine": "1.001", "yen": "5", "@x": "1"}
 	report, err := importBalances(t, store, there, nil)
 	var bad *BadRowsError
 	if !errors.As(err, &bad) || bad.Count != 5 || len(store.order) != 0 || report.Skipped != 5 || report.NotSent != 1 {
@@ -152,7 +154,7 @@ func TestBadBalances(t *testing.T) {
 	}
 	for _, want := range []string{
 		"\n  key text: not a decimal number", "key fine: too many decimals", `key yen: account "yen" belongs to ledger "jpy"`,
-		"key broke: -1.00 is below the floor 0.00", "key @x: account",
+		"key comma: ", "key @x: account",
 	} {
 		if !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: want %q", err, want)

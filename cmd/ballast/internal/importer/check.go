@@ -64,8 +64,9 @@ type plan struct {
 
 	// differing lists up to maxListed accounts whose balance differs from the other system's, and
 	// which the import leaves as they are.
-	differing []DifferingRow
-	stops     []string // why nothing may be sent until the user has decided
+	differing  []DifferingRow
+	debtLimits []*ballastv1.Operation // to send before the rows
+	stops      []string               // why nothing may be sent until the user has decided
 }
 
 // newPlan returns a plan without rows. Call close at the end.
@@ -161,6 +162,9 @@ func (p *plan) read(ctx context.Context, t *table.Table, reader *reading) error 
 		}
 	}
 	p.summary.Blank = t.Blank()
+	if doubt := t.Incomplete(reader.amount, reader.credit, reader.debit, reader.price); doubt != "" {
+		p.summary.warn("%s", doubt)
+	}
 	p.reportEvidence(detectors, reader.Accept)
 	if err := sums.rows(reader, func(next *row, err error) error { return p.addRow(next, next.line, err) }); err != nil {
 		return err

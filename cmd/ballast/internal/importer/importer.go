@@ -75,9 +75,10 @@ type Options struct {
 	File  string
 	Stdin io.Reader
 	// Balances, if set, replaces the file, whose name is then only shown to people. Update also
-	// changes balances that an earlier import made. All others are never changed.
-	Balances Balances
-	Update   bool
+	// changes balances that an earlier import made. Overwrite changes all others too.
+	Balances  Balances
+	Update    bool
+	Overwrite bool
 	// StateFile holds the stamp of the file's operations. If it is empty, the name is File +
 	// ".import", or for Stdin a name derived from its content.
 	StateFile string
@@ -186,6 +187,7 @@ func Run(ctx context.Context, store Store, options Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
+	started := o.Clock()
 	var in *table.Table
 	if o.Balances == nil {
 		if in, err = table.Open(ctx, o.File, o.Stdin, o.Mapping.Options); err != nil {
@@ -206,8 +208,10 @@ func Run(ctx context.Context, store Store, options Options) (*Report, error) {
 	if err != nil || o.DryRun {
 		return r.report, explainInterrupt(ctx, err)
 	}
-	started := o.Clock()
 	err = r.createAccounts(ctx)
+	if err == nil {
+		err = r.setDebtLimits(ctx)
+	}
 	if err == nil {
 		err = r.send(ctx)
 	}

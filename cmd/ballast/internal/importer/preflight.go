@@ -50,7 +50,7 @@ func (r *run) checkFloors() error {
 		}
 		balance += next.signedUnits()
 		balances[next.account] = balance
-		if balance < r.floor {
+		if balance < r.floor && !next.overrun {
 			if len(short) == 0 {
 				first = *next
 				first.expect = balance

@@ -114,7 +114,7 @@ func (r *run) operation(next *row) *ballastv1.Operation {
 	case next.credit:
 		op.Kind = &ballastv1.Operation_Credit{Credit: &ballastv1.Credit{Account: next.account, Amount: next.units}}
 	default:
-		op.Kind = &ballastv1.Operation_Debit{Debit: &ballastv1.Debit{Account: next.account, Amount: next.units}}
+		op.Kind = &ballastv1.Operation_Debit{Debit: &ballastv1.Debit{Account: next.account, Amount: next.units, Overrun: next.overrun}}
 	}
 	return op
 }

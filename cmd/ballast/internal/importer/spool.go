@@ -110,6 +110,9 @@ func (r *row) append(out []byte) []byte {
 	if r.free {
 		flags |= 8
 	}
+	if r.overrun {
+		flags |= 16
+	}
 	out = append(out, flags)
 	for _, n := range []int64{int64(r.line), r.units, r.eventTime, r.expect, r.expires, r.priority, r.code, r.price, r.starts} {
 		out = binary.AppendVarint(out, n)
@@ -125,6 +128,7 @@ func (r *row) append(out []byte) []byte {
 func (r *row) decode(in []byte) {
 	r.credit, r.hasExpect = in[0]&1 != 0, in[0]&2 != 0
 	r.isGrant, r.free = in[0]&4 != 0, in[0]&8 != 0
+	r.overrun = in[0]&16 != 0
 	in = in[1:]
 	line := int64(0)
 	for _, n := range []*int64{&line, &r.units, &r.eventTime, &r.expect, &r.expires, &r.priority, &r.code, &r.price, &r.starts} {

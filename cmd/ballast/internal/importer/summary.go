@@ -65,6 +65,10 @@ type Summary struct {
 	Agree  int64    `json:"agree,omitempty"`
 	Differ int64    `json:"differ,omitempty"`
 	Kept   []string `json:"kept,omitempty"`
+	// Overwritten is how many accounts get the other system's balance although money has moved here.
+	Overwritten int64 `json:"overwritten,omitempty"`
+	// Debts is how many accounts go below their floor.
+	Debts int64 `json:"debts,omitempty"`
 	// Warnings are what the user should check before the file is sent.
 	Warnings []string `json:"warnings"`
 
@@ -210,6 +214,8 @@ func (s *Summary) Text() string {
 	}{
 		{s.Grants, "with the terms of a grant"},
 		{s.Priced, "with a price"},
+		{s.Debts, "with a debt"},
+		{s.Overwritten, "overwriting what has moved here"},
 		{s.Bad, "that cannot be imported, skipped in these sums"},
 		{s.Zero, "of 0"},
 		{s.LeftOut, "left out, as --leave-out or the mapping says"},

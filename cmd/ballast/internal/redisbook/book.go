@@ -9,6 +9,7 @@ import (
 	"hash/maphash"
 	"iter"
 	"math/big"
+	"slices"
 	"strings"
 
 	"github.com/ballastdb/ballast/client/amount"
@@ -36,9 +37,18 @@ type Book struct {
 	// leaves them.
 	Round bool
 
+	findings
+}
+
+// findings describe the last reading.
+type findings struct {
 	form           string
-	found          int // balances
-	withoutBalance int // keys without a balance
+	warnings       []string
+	expiring       int // keys
+	firstExpiring  string
+	inHashes       bool // a balance is a field
+	found          int  // balances
+	withoutBalance int  // keys without a balance
 	rounded        int
 	// whole is the first whole number except 0. decimal means that other numbers have a decimal
 	// point.
@@ -92,6 +102,28 @@ func (b *Book) Form() string {
 	return text
 }
 
+// Warnings implements importer.Balances.
+func (b *Book) Warnings() []string {
+	warnings := slices.Clone(b.warnings)
+	if b.found == 0 {
+		warnings = append(warnings, "no key has a balance. Check the pattern and the database, and that this Redis has not lost its data")
+	}
+	if b.expiring > 0 {
+		warnings = append(warnings, fmt.Sprintf("%s in Redis, such as %q. A balance in Ballast never expires; a grant does",
+			render.Count(b.expiring, "key expires", "keys expire"), b.firstExpiring))
+	}
+	return warnings
+}
+
+func (f *findings) warn(text string) { f.warnings = append(f.warnings, text) }
+
+func (f *findings) noteExpiry(key string) {
+	if f.expiring == 0 {
+		f.firstExpiring = key
+	}
+	f.expiring++
+}
+
 // Sequence implements reconcile.Theirs.
 func (b *Book) Sequence() uint64 { return 0 }
 
@@ -101,7 +133,7 @@ var errStopped = errors.New("enough")
 // Rows implements reconcile.Theirs.
 func (b *Book) Rows(ctx context.Context) iter.Seq2[reconcile.Row, error] {
 	return func(yield func(reconcile.Row, error) bool) {
-		b.found, b.withoutBalance, b.rounded, b.whole, b.decimal = 0, 0, 0, "", false
+		b.findings = findings{}
 		seen := newSeen()
 		take := func(v value) error {
 			row, again := b.row(v, seen)
@@ -109,6 +141,7 @@ func (b *Book) Rows(ctx context.Context) iter.Seq2[reconcile.Row, error] {
 				return nil
 			}
 			b.found++
+			b.inHashes = b.inHashes || v.field != ""
 			if !yield(row, nil) {
 				return errStopped
 			}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"strings"
 	"time"
 
 	"github.com/gomodule/redigo/redis"
@@ -26,6 +25,7 @@ type command struct {
 type connection struct {
 	server *Server
 	conn   redis.Conn // nil until the first round trip, and after a failed one
+	info   Info       // empty if the server refuses INFO
 }
 
 func (c *connection) close() {
@@ -72,72 +72,65 @@ func (c *connection) try(ctx context.Context, commands []command) ([]any, error)
 }
 
 func (c *connection) open(ctx context.Context) (err error) {
-	s := c.server
-	network := "tcp"
-	if s.scheme == "unix" {
-		network = "unix"
-	}
-	c.conn, err = redis.DialContext(ctx, network, s.address,
-		redis.DialUseTLS(s.scheme == "rediss"), redis.DialTLSSkipVerify(s.skipVerify), redis.DialTLSHandshakeTimeout(s.timeout),
-		redis.DialConnectTimeout(s.timeout), redis.DialReadTimeout(s.timeout), redis.DialWriteTimeout(s.timeout))
+	c.conn, err = c.server.Dial(ctx)
 	if err != nil {
 		return err
-	}
-	if err := c.logIn(ctx); err != nil {
-		return err
-	}
-	if s.database > 0 {
-		if _, err := redis.DoContext(c.conn, ctx, "SELECT", s.database); err != nil {
-			return err
-		}
-	}
-	if s.clientName != "" {
-		if _, err := redis.DoContext(c.conn, ctx, "CLIENT", "SETNAME", s.clientName); err != nil {
-			return err
-		}
 	}
 	return c.identify(ctx)
 }
 
+// Dial connects, logs in and selects the database.
+func (s *Server) Dial(ctx context.Context) (redis.Conn, error) {
+	network := "tcp"
+	if s.scheme == "unix" {
+		network = "unix"
+	}
+	conn, err := redis.DialContext(ctx, network, s.address,
+		redis.DialUseTLS(s.scheme == "rediss"), redis.DialTLSSkipVerify(s.skipVerify), redis.DialTLSHandshakeTimeout(s.timeout),
+		redis.DialConnectTimeout(s.timeout), redis.DialReadTimeout(s.timeout), redis.DialWriteTimeout(s.timeout))
+	if err != nil {
+		return nil, err
+	}
+	err = s.logIn(ctx, conn)
+	if err == nil && s.database > 0 {
+		_, err = redis.DoContext(conn, ctx, "SELECT", s.database)
+	}
+	if err == nil && s.clientName != "" {
+		_, err = redis.DoContext(conn, ctx, "CLIENT", "SETNAME", s.clientName)
+	}
+	if err != nil {
+		_ = conn.Close() // the first error says more
+		return nil, err
+	}
+	return conn, nil
+}
+
 // logIn names a user, because then a server that needs no password accepts any. Proxies, and
 // servers before Redis 6, have no users.
-func (c *connection) logIn(ctx context.Context) error {
-	s := c.server
+func (s *Server) logIn(ctx context.Context, conn redis.Conn) error {
 	if s.password == "" {
 		return nil
 	}
-	_, err := redis.DoContext(c.conn, ctx, "AUTH", cmp.Or(s.user, "default"), s.password)
+	_, err := redis.DoContext(conn, ctx, "AUTH", cmp.Or(s.user, "default"), s.password)
 	if isServerError(err) && s.user == "" {
-		_, err = redis.DoContext(c.conn, ctx, "AUTH", s.password)
+		_, err = redis.DoContext(conn, ctx, "AUTH", s.password)
 	}
 	return err
 }
 
-// identify checks which server answers.
+// identify checks which server answers, and that its balances are current.
 func (c *connection) identify(ctx context.Context) error {
-	text, err := redis.String(redis.DoContext(c.conn, ctx, "INFO", "server"))
-	if isServerError(err) {
+	info, err := ReadInfo(ctx, c.conn)
+	switch {
+	case isServerError(err):
 		return nil // the user may lack this permission
-	}
-	if err != nil {
+	case err != nil:
 		return err
-	}
-	info := map[string]string{}
-	for line := range strings.Lines(text) {
-		name, value, _ := strings.Cut(strings.TrimSpace(line), ":")
-		info[name] = value
-	}
-	s := c.server
-	if s.run != "" && s.run != info["run_id"] {
+	case c.info != nil && c.info["run_id"] != info["run_id"]:
 		return errRestarted
 	}
-	s.run = info["run_id"]
-	s.product = "Redis " + info["redis_version"]
-	if version, is := info["valkey_version"]; is { // its redis_version is always 7.2.4
-		s.product = "Valkey " + version
-	}
-	s.cluster = info["redis_mode"] == "cluster" || info["server_mode"] == "cluster" // the second is Valkey's name
-	return nil
+	c.info = info
+	return info.CheckSource()
 }
 
 // isServerError reports whether an error is the server's own answer.

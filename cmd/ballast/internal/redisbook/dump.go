@@ -1,7 +1,7 @@
 package redisbook
 
 import (
-	"bufio"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -36,16 +36,24 @@ func (b *Book) readDump(ctx context.Context, take func(value) error) error {
 	written := time.Time{} // unknown: treat no key as expired
 	elsewhere := map[int]int{}
 	var stopped error
-	in := bufio.NewReaderSize(file, 1<<20) // the decoder adds no buffer of its own to this one
+	in := newDumpFilter(file, func(key string) bool {
+		place, _ := b.Rules.Find(key)
+		return place != keys.Nowhere
+	})
 	cluster := false
 	visit := func(object model.RedisObject) bool {
-		cluster = skipSlotInfo(in) || cluster
 		if aux, ok := object.(*model.AuxObject); ok {
 			cluster = cluster || aux.Key == "slot-info" // as Valkey 8 writes it
 			if seconds, err := strconv.ParseInt(aux.Value, 10, 64); aux.Key == "ctime" && err == nil {
 				written = time.Unix(seconds, 0)
 			}
-			return true
+			if (aux.Key == "aof-base" || aux.Key == "aof-preamble") && aux.Value == "1" {
+				stopped = fmt.Errorf("%s: %w", b.Dump, errBaseOfLog)
+			}
+			return stopped == nil
+		}
+		if hash, isHash := object.(*model.HashObject); isHash {
+			dropExpiredFields(hash, written)
 		}
 		if until := object.GetExpiration(); until != nil && until.Before(written) {
 			return true
@@ -57,12 +65,18 @@ func (b *Book) readDump(ctx context.Context, take func(value) error) error {
 	if stopped != nil {
 		return stopped
 	}
+	if err == nil && !errors.Is(in.err, io.EOF) { // the decoder takes some errors for the end
+		err = cmp.Or(in.err, errDamaged)
+	}
 	if err != nil {
 		return fmt.Errorf("%s: this dump of version %s cannot be read: %w; load it into a Redis server and read that instead",
 			b.Dump, version, err)
 	}
 	b.form = "Redis dump of version " + version
-	if cluster {
+	if !written.IsZero() && time.Since(written) > oldDump {
+		b.warn("the dump was written on " + written.UTC().Format("2 January 2006 at 15:04 MST") + ", and lacks all later changes")
+	}
+	if cluster || in.cluster {
 		b.form += clusterWarning
 	}
 	for _, database := range slices.Sorted(maps.Keys(elsewhere)) {
@@ -72,57 +86,43 @@ func (b *Book) readDump(ctx context.Context, take func(value) error) error {
 	return nil
 }
 
-// slotInfo begins the record that a node of a cluster writes before the keys of each slot. Three
-// lengths follow: the slot, its keys, and those of them that expire.
-const slotInfo = 244
+// oldDump is the age from which a dump causes a warning.
+const oldDump = time.Hour
 
-// skipSlotInfo discards such records if they come next, and reports whether there was one. The
-// decoder refuses them in a dump of Redis. It calls back after every record that they can follow,
-// which is where they are taken out of its way.
-func skipSlotInfo(in *bufio.Reader) (skipped bool) {
-	const longest = 1 + 3*9
-	for {
-		next, _ := in.Peek(longest) // fewer at the end of the file
-		if len(next) == 0 || next[0] != slotInfo {
-			return skipped
+var errBaseOfLog = errors.New("it is only the start of an append-only file, and lacks all later changes. " +
+	"Load the whole file or folder into a server, and read that")
+
+// dropExpiredFields removes the fields of a hash that had expired when the dump was written.
+func dropExpiredFields(hash *model.HashObject, written time.Time) {
+	for field, until := range hash.FieldExpirations {
+		if until > 0 && until < written.UnixMilli() {
+			delete(hash.Hash, field)
 		}
-		end := 1
-		for range 3 {
-			if end >= len(next) || lengthSize(next[end]) == 0 {
-				return skipped // it is damaged, and the decoder reports that
-			}
-			end += lengthSize(next[end])
-		}
-		_, _ = in.Discard(end) // if the file ends here, the decoder reports that
-		skipped = true
 	}
 }
 
-// lengthSize returns how many bytes a length has that begins with this byte; 0 if none begins so.
-func lengthSize(first byte) int {
-	switch {
-	case first < 0x40:
-		return 1
-	case first < 0x80:
-		return 2
-	case first == 0x80:
-		return 5
-	case first == 0x81:
-		return 9
+// expires reports whether a key, or one of its balances, has an expiry.
+func (b *Book) expires(object model.RedisObject) bool {
+	if hash, isHash := object.(*model.HashObject); isHash {
+		for field, until := range hash.FieldExpirations {
+			if _, named := b.Rules.Field(hash.Key, field); named && until > 0 {
+				return true
+			}
+		}
 	}
-	return 0
+	return object.GetExpiration() != nil
 }
 
 // object passes on the balances of one key.
 func (b *Book) object(object model.RedisObject, elsewhere map[int]int, take func(value) error) error {
 	key := object.GetKey()
 	place, field := b.Rules.Find(key)
-	if place == keys.Nowhere {
-		return nil
-	}
 	if object.GetDBIndex() != b.Database {
 		elsewhere[object.GetDBIndex()]++
 		return nil
+	}
+	if b.expires(object) {
+		b.noteExpiry(key)
 	}
 	hash, isHash := object.(*model.HashObject)
 	text, isString := object.(*model.StringObject)

@@ -1,7 +1,6 @@
 package redisbook
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,18 +19,29 @@ const pageKeys = 250
 // next.
 func (b *Book) readServer(ctx context.Context, take func(value) error) error {
 	s := b.Server
-	s.run = ""
 	c := &connection{server: s}
 	defer c.close()
 	var page []string
 	for cursor, more := firstCursor, true; ; more = cursor != firstCursor {
 		reads, commands := b.planReads(page)
+		firstExpiry := len(commands)
+		if len(c.info) == 0 || count(c.info.part(fmt.Sprint("db", s.database), "expires")) > 0 {
+			for _, r := range reads {
+				commands = append(commands, command{"PTTL", []any{r.key}})
+			}
+		}
+		expiries := len(commands) - firstExpiry
 		if more {
 			commands = append(commands, command{"SCAN", []any{cursor, "MATCH", b.Rules.Glob(), "COUNT", pageKeys}})
 		}
 		replies, err := c.roundTrip(ctx, commands...)
 		if err != nil {
 			return s.explain(err)
+		}
+		for i, reply := range replies[firstExpiry:][:expiries] {
+			if left, isNumber := reply.(int64); isNumber && left >= 0 {
+				b.noteExpiry(reads[i].key)
+			}
 		}
 		for _, r := range reads {
 			if r.all {
@@ -44,8 +54,7 @@ func (b *Book) readServer(ctx context.Context, take func(value) error) error {
 			}
 		}
 		if !more {
-			b.form = s.form()
-			return nil
+			return b.describeServer(ctx, c)
 		}
 		if cursor, page, err = scanned(replies[len(replies)-1]); err != nil {
 			return s.explain(err)
@@ -67,13 +76,29 @@ func scanned(reply any) (cursor string, page []string, err error) {
 
 const clusterWarning = " (a node of a cluster, with its own keys only: read each primary)"
 
-// form describes the server that answered.
-func (s *Server) form() string {
-	text := cmp.Or(s.product, "Redis")
-	if s.cluster {
-		text += clusterWarning
+// describeServer checks that the server was a good source to the end, and describes it.
+func (b *Book) describeServer(ctx context.Context, c *connection) error {
+	if err := c.identify(ctx); err != nil {
+		return b.Server.explain(err)
 	}
-	return text
+	b.form = c.info.Product()
+	if c.info.Mode() == "cluster" {
+		b.form += clusterWarning
+	}
+	if primary := c.info.Primary(); primary != "" {
+		b.form += ", a replica of " + primary
+	}
+	if len(c.info) == 0 {
+		b.warn("the server refuses INFO. Check that it is neither a replica without its primary, nor one node of a cluster")
+	}
+	database := fmt.Sprint("db", b.Server.database)
+	if b.inHashes && count(c.info.part(database, "subexpiry"))+count(c.info.part(database, "keys_with_volatile_items")) > 0 {
+		b.warn("some hashes have fields that expire. If those are balances, they will not expire in Ballast")
+	}
+	if evicted := count(c.info["evicted_keys"]); evicted > 0 {
+		b.warn(fmt.Sprintf("the server has evicted keys for lack of memory (%d), so balances may be missing", evicted))
+	}
+	return nil
 }
 
 // explain says what to do about an error.

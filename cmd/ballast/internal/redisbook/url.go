@@ -21,10 +21,6 @@ type Server struct {
 	skipVerify      bool
 	retries         int // of a round trip whose connection failed
 	timeout         time.Duration
-
-	// run is the id of the server's process. product is its name and version.
-	run, product string
-	cluster      bool
 }
 
 // ErrURL means that a text is not the address of a Redis. The error never contains the text, which
@@ -51,8 +47,11 @@ func ParseServer(text, password, fallback string, timeout time.Duration) (*Serve
 	}
 	inURL, _ := u.User.Password()
 	s := &Server{scheme: u.Scheme, user: u.User.Username(), password: cmp.Or(password, inURL, fallback), timeout: timeout}
+	s.scheme = strings.Replace(s.scheme, "valkey", "redis", 1)
 	switch {
-	case u.Scheme == "redis", u.Scheme == "rediss":
+	case strings.Contains(s.scheme, "sentinel"):
+		return nil, errors.New("a Sentinel has no balances. Give the primary's address, such as redis://host:6379")
+	case s.scheme == "redis", s.scheme == "rediss":
 		s.address = net.JoinHostPort(cmp.Or(u.Hostname(), "localhost"), cmp.Or(u.Port(), "6379"))
 		s.database, err = strconv.Atoi(cmp.Or(strings.Trim(u.Path, "/"), "0"))
 	case u.Scheme == "unix" && strings.TrimSpace(u.Path) != "":

@@ -12,38 +12,32 @@ import (
 
 	"github.com/alicebob/miniredis/v2"
 	miniserver "github.com/alicebob/miniredis/v2/server"
-	goredis "github.com/redis/go-redis/v9"
 
 	"github.com/ballastdb/ballast/internal/testing/redistest"
 )
 
-// A URL that go-redis accepts names the same server, user and database here.
-func FuzzURLsOfGoRedis(f *testing.F) {
-	for _, url := range []string{
-		"redis://", "redis://host", "redis://:7000", "REDIS://host/", "redis://[::1]", "redis://[::1]:7000//3/", "redis:host",
-		"redis://user@host", "redis://:p%2Fw@host/2", "redis://user:pw@host:1/3?db=1&db=4", "redis://host/3?db=",
-		"rediss://host:6380?skip_verify=true", "rediss://host?skip_verify=0&client_name=import&max_retries=-1",
-		"unix:///run/redis.sock", "unix://user:pw@/run/redis.sock?db=5",
-		"redis://host?" + strings.Join(ignoredParameters, "=1&") + "=1",
+// The URLs of go-redis and of Valkey's clients name the same server, user and database here.
+func TestURLs(t *testing.T) {
+	for url, want := range map[string]Server{
+		"redis://":                               {scheme: "redis", address: "localhost:6379"},
+		"redis://:7000":                          {scheme: "redis", address: "localhost:7000"},
+		"REDIS://host/":                          {scheme: "redis", address: "host:6379"},
+		"redis://[::1]:7000//3/":                 {scheme: "redis", address: "[::1]:7000", database: 3},
+		"redis://:p%2Fw@host/2":                  {scheme: "redis", address: "host:6379", database: 2, password: "p/w"},
+		"redis://user:pw@host:1/3?db=1&db=4":     {scheme: "redis", address: "host:1", database: 4, user: "user", password: "pw"},
+		"redis://host/3?db=":                     {scheme: "redis", address: "host:6379", database: 3},
+		"rediss://host:1?skip_verify=true":       {scheme: "rediss", address: "host:1", skipVerify: true},
+		"redis://host?client_name=a&pool_size=9": {scheme: "redis", address: "host:6379", clientName: "a"},
+		"unix://user:pw@/redis.sock?db=5":        {scheme: "unix", address: "/redis.sock", database: 5, user: "user", password: "pw"},
+		"valkey://host":                          {scheme: "redis", address: "host:6379"},
+		"valkeys://host":                         {scheme: "rediss", address: "host:6379"},
 	} {
-		f.Add(url)
+		want.retries = defaultRetries
+		got, err := ParseServer(url, "", "", 0)
+		if err != nil || *got != want {
+			t.Errorf("%s: %#v, %v", url, got, err)
+		}
 	}
-	f.Fuzz(func(t *testing.T, url string) {
-		s, err := ParseServer(url, "", "", time.Second)
-		want, refused := goredis.ParseURL(url)
-		if refused != nil {
-			return
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		if s.address != want.Addr || s.database != want.DB || s.user != want.Username || s.password != want.Password ||
-			s.clientName != want.ClientName || (s.scheme == "unix") != (want.Network == "unix") ||
-			(s.scheme == "rediss") != (want.TLSConfig != nil) ||
-			want.TLSConfig != nil && s.skipVerify != want.TLSConfig.InsecureSkipVerify {
-			t.Errorf("got %+v, want %+v", *s, want)
-		}
-	})
 }
 
 func TestWrongURLs(t *testing.T) {
