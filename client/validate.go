@@ -170,12 +170,18 @@ func validate(op *ballastv1.Operation) error {
 	case *ballastv1.Operation_CreateLedger:
 		return validateCreateLedger(kind.CreateLedger)
 	case *ballastv1.Operation_CreateAccount:
+		if k := kind.CreateAccount; op.GetReference() == limits.StandbyReference && k.GetAccount() == limits.StandbyAccount(k.GetLedger()) {
+			return checkLedger("create_account.ledger", k.GetLedger())
+		}
 		return validateCreateAccount(kind.CreateAccount)
 	case *ballastv1.Operation_SetLimits:
 		return validateSetLimits(kind.SetLimits)
 	case *ballastv1.Operation_SetFrozen:
 		if kind.SetFrozen.GetCreditsToo() && !kind.SetFrozen.GetFrozen() {
 			return invalidf("set_frozen.credits_too", "true while thawing, expected only together with frozen")
+		}
+		if ledger := limits.StandbyLedger(kind.SetFrozen.GetAccount()); ledger != "" {
+			return checkLedger("set_frozen.account", ledger)
 		}
 		return checkAccount("set_frozen.account", kind.SetFrozen.GetAccount())
 	case *ballastv1.Operation_CloseAccount:

@@ -24,7 +24,7 @@ func validateCreateLedger(op *Operation) *FieldError {
 
 func validateCreateAccount(op *Operation) *FieldError {
 	switch {
-	case !isAccount(op.Credit):
+	case !isAccount(op.Credit) && !op.opensStandby():
 		return errAccount
 	case len(op.GetTerms().Parent) > 0:
 		return validateCreateChild(op)
@@ -93,7 +93,7 @@ func validateDebtLimit(t *Terms) *FieldError {
 
 func validateSetFrozen(op *Operation) *FieldError {
 	switch {
-	case !isAccount(op.Credit):
+	case !isAccount(op.Credit) && !op.NamesStandby():
 		return errAccount
 	case op.FrozenCredits && !op.Frozen:
 		return errCredits

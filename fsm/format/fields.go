@@ -120,6 +120,9 @@ func (t *Terms) fields() fieldSet {
 // Since returns the lowest cluster version at which the operation may be proposed, and the field,
 // as ballast.v1 calls it, that needs this version.
 func (op *Operation) Since() (version uint32, field string) {
+	if op.NamesStandby() {
+		return Version5, "account"
+	}
 	if field := op.needsVersion4(); field != "" {
 		return Version4, field
 	}

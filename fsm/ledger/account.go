@@ -32,7 +32,9 @@ func (u *unit) evaluateCreateAccount(r *request) {
 		a.ceiling = op.Ceiling
 		a.flags = flagCeiling
 	}
+	a.setFlag(flagSystem, op.NamesStandby())
 	t := u.create(a, op.Credit)
+	t.standby = op.NamesStandby()
 	t.parent = parent
 	u.setDebtLimit(r, t) // a new account owes nothing
 	u.describeLimits(u.acceptChange(r, EntryAccountCreated, t), t)

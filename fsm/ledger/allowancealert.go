@@ -13,7 +13,7 @@ import (
 // noticeAllowanceAlerts adds an entry for each level that the unit has reached.
 func (u *unit) noticeAllowanceAlerts() {
 	for _, a := range u.allowances {
-		if a.alerts == (Alerts{}) || !a.running(u.now()) {
+		if a.alerts == (Alerts{}) || !a.running(u.now()) || u.state.onStandby(a.wallet.owner) {
 			continue
 		}
 		cause := u.lastChangeOf(a)

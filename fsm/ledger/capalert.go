@@ -83,7 +83,7 @@ func (u *unit) countHeld(from levels, h *hold, amount int64) {
 // balance, it is part of the account's statement and leaves the version alone.
 func (u *unit) noticeAlerts() {
 	for _, d := range u.budgets {
-		for n := 0; n < len(d.set()) && u.hasChanged(d.owner); n++ {
+		for n := 0; n < len(d.set()) && u.hasChanged(d.owner) && !u.state.onStandby(d.owner); n++ {
 			c := &d.caps[n]
 			for _, level := range u.state.newLevels(c) {
 				c.alerts.mark(level)

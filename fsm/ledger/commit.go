@@ -98,6 +98,9 @@ func (s *State) commitAccount(t *accountDraft) {
 	if t.flags&flagChild != 0 {
 		s.commitChild(t)
 	}
+	if t.standby {
+		s.commitStandby(t)
+	}
 }
 
 // appendEntry encodes a draft as the journal's next entry.

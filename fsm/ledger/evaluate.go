@@ -26,7 +26,9 @@ func (u *unit) evaluate(op *Operation, named *namedAccounts, res *Result) (used 
 	*res = Result{Attempt: op.Attempt}
 	r := &u.request
 	*r = request{op: op, named: named, res: res, code: op.Code}
+	before := len(u.entries)
 	kinds[op.Kind](u, r)
+	u.checkStandby(r, u.entries[before:])
 	for side, t := range r.sides {
 		if t != nil {
 			used[side] = t.slot + 1

@@ -102,7 +102,7 @@ func (u *unit) thresholdOf(t *accountDraft) int64 {
 // noticeLows checks every account that the unit has changed.
 func (u *unit) noticeLows() {
 	for _, t := range u.accounts {
-		if t.flags&flagLowBalance != 0 && u.hasChanged(t) {
+		if t.flags&flagLowBalance != 0 && u.hasChanged(t) && !u.state.onStandby(t) {
 			u.noticeLow(t)
 		}
 	}

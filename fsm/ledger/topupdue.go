@@ -150,6 +150,8 @@ func (p *topUpPolicy) isBelow(a *account) bool { return a.watched(flagTopUpIgnor
 func (s *State) updateNeed(t *accountDraft, p *policyDraft) {
 	switch {
 	case !s.follows(onlyUseChargesCards) || !p.isBelow(t.general()):
+	case s.onStandby(t):
+		p.need = needAfterUse
 	case t.used, t.expired && t.flags&flagCharged != 0:
 		p.need = needNow
 	case t.expired && p.need == needMore, !p.isBelow(new(s.storedGeneral(t.slot))):

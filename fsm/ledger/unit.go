@@ -66,6 +66,7 @@ type accountDraft struct {
 	id      []byte // aliases the record, or the operation that creates the account
 	slot    uint32
 	created bool
+	standby bool // it is created as its ledger's standby account
 	// used and expired say that the unit may have made a top-up due: see topupdue.go.
 	used, expired bool
 

@@ -56,6 +56,7 @@ const (
 	credits
 	debits
 	expired
+	standby
 )
 
 // roles has the roles of system accounts by their slots.
@@ -65,6 +66,9 @@ func (r roles) add(s *ledger.State, l *ledger.LedgerInfo) {
 	r[l.CreditsSlot], r[l.DebitsSlot] = credits, debits
 	if slot, ok := s.ExpiredSlot(l.Name); ok {
 		r[slot] = expired
+	}
+	if slot, ok := s.StandbySlot(l.Name); ok {
+		r[slot] = standby
 	}
 }
 
