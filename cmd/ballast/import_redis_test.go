@@ -10,7 +10,7 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// TestRedisMovesOver tells the move as docs/guides/redis-move.md does: a look, an import while
+// TestRedisMovesOver tells the move without a mover: a look, an import while
 // Redis serves, the rest when its writers have stopped, and a comparison. A balance that was used
 // here is never put back.
 func TestRedisMovesOver(t *testing.T) {

@@ -17,6 +17,7 @@ import (
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/reconcile"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/redisbook"
+	"github.com/ballastdb/ballast/cmd/ballast/internal/rediscmd"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -41,7 +42,7 @@ type reconcileFlags struct {
 	file      reconcile.File
 	decimal   string
 	postgres  reconcile.Postgres
-	redis     redisFlags
+	redis     rediscmd.BookFlags
 	redisBook *redisbook.Book
 	// warnings say why our balances of the period may still change.
 	warnings []string
@@ -79,7 +80,7 @@ func newReconcileCommand(a *cli.App) *cobra.Command {
 	flags.StringVar(&r.file.Balance, "balance", "balance", "`column` of the balance, a decimal")
 	flags.StringVar(&r.postgres.Connect, "postgres", "", "`connection` to a PostgreSQL database; keep passwords in PGPASSFILE")
 	flags.StringVar(&r.postgres.Query, "query", "", "`SQL` that returns two columns, accounts and balances")
-	r.redis.addFlags(flags, "redis")
+	r.redis.AddFlags(flags, "redis")
 	flags.StringVar(&r.postgres.AsOf, "position", "",
 		"`SQL` that returns the sequence number of the last entry that the other system has seen")
 	flags.Var(cli.NotEmpty(&r.when.at), "at",
@@ -141,7 +142,7 @@ func (r *reconcileFlags) theirs(a *cli.App, args []string) (reconcile.Theirs, er
 	case r.options.Limit < 0 || r.options.Entries < 0 || r.options.Depth < 0:
 		return nil,
 			cli.Usagef("--limit %d, --entries %d, --depth %d: they must be 0 or more", r.options.Limit, r.options.Entries, r.options.Depth)
-	case len(slices.DeleteFunc([]bool{len(args) == 1, r.postgres.Connect != "", r.redis.given()},
+	case len(slices.DeleteFunc([]bool{len(args) == 1, r.postgres.Connect != "", r.redis.Given()},
 		func(given bool) bool { return !given })) != 1:
 		return nil, cli.Usagef("give exactly one of these: a file, --postgres, --redis or --rdb")
 	case (r.postgres.Connect != "") != (r.postgres.Query != "") || r.postgres.AsOf != "" && r.postgres.Connect == "":
@@ -159,9 +160,9 @@ func (r *reconcileFlags) theirs(a *cli.App, args []string) (reconcile.Theirs, er
 		r.postgres.Note = func(text string) { a.Note("%s", text) }
 		return &r.postgres, nil
 	}
-	if r.redis.given() {
+	if r.redis.Given() {
 		var err error
-		r.redisBook, err = r.redis.book(a)
+		r.redisBook, err = r.redis.Book(a)
 		return r.redisBook, err
 	}
 	r.file.Name, r.file.Stdin, r.file.AsOf = args[0], a.In, r.options.Sequence

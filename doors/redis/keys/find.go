@@ -1,6 +1,9 @@
 package keys
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Place is where a Redis key stores balances.
 type Place int
@@ -31,6 +34,53 @@ func (r Rules) Find(key string) (place Place, field string) {
 		}
 	}
 	return Nowhere, ""
+}
+
+// Location is where a balance can be stored.
+type Location struct {
+	// Field is empty for a string.
+	Key, Field string
+	// Decimals is as in Name.
+	Decimals bool
+}
+
+// Locations returns where an account's balance would be found, in the order of the rules. It leaves
+// out a place that an earlier rule reads in another way.
+func (r Rules) Locations(id string) (found []Location) {
+	for _, rule := range r {
+		key, field := rule.key.fill(id), rule.field.fill(id)
+		name, _ := r.Account(key)
+		if rule.hash {
+			name, _ = r.Field(key, field)
+		}
+		place, only := r.Find(key)
+		isRead := place == Fields && rule.hash || place != Fields && only == field
+		if at := (Location{key, field, name.Decimals}); isRead && name.Account == id && !slices.Contains(found, at) {
+			found = append(found, at)
+		}
+	}
+	return found
+}
+
+func (p pattern) fill(id string) string {
+	if !p.names {
+		return p.before
+	}
+	return p.before + id + p.after
+}
+
+// Prefixes returns texts with one of which every key of the rules begins. None begins with another.
+func (r Rules) Prefixes() (prefixes []string) {
+	var all []string
+	for _, rule := range r {
+		all = append(all, rule.key.before)
+	}
+	for _, prefix := range slices.Sorted(slices.Values(all)) {
+		if len(prefixes) == 0 || !strings.HasPrefix(prefix, prefixes[len(prefixes)-1]) {
+			prefixes = append(prefixes, prefix)
+		}
+	}
+	return prefixes
 }
 
 // Glob returns a pattern for SCAN that matches every key of the rules.

@@ -1,6 +1,9 @@
 package keys
 
-import "testing"
+import (
+	"slices"
+	"testing"
+)
 
 func TestFind(t *testing.T) {
 	rules, err := Parse("balance:{account}, user:{account} quota, balances {account}")
@@ -57,5 +60,20 @@ func TestGlobs(t *testing.T) {
 		if got.Account != c.account {
 			t.Errorf("%s %s: %s names %q", c.glob, c.field, c.key, got.Account)
 		}
+	}
+}
+
+func TestLocationsAndPrefixes(t *testing.T) {
+	rules, err := Parse("b:vip:{account} as decimals, b:{account}, u:{account} quota, u:{account} unread, all {account}")
+	if err != nil {
+		t.Fatal(err)
+	}
+	// b:vip:7 is the balance of 7, not of vip:7.
+	want := []Location{{"b:vip:vip:7", "", true}, {"u:vip:7", "quota", false}, {"all", "vip:7", false}}
+	if got := rules.Locations("vip:7"); !slices.Equal(got, want) {
+		t.Errorf("%v, want %v", got, want)
+	}
+	if got := rules.Prefixes(); !slices.Equal(got, []string{"all", "b:", "u:"}) {
+		t.Errorf("%q", got)
 	}
 }

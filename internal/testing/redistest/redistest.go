@@ -3,6 +3,7 @@
 package redistest
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -28,9 +29,10 @@ type Server struct {
 }
 
 // Start starts a server with additional settings, or skips the test and says why.
+// BALLAST_TEST_REDIS names another program than redis-server.
 func Start(t *testing.T, settings ...string) *Server {
 	t.Helper()
-	program, err := exec.LookPath("redis-server")
+	program, err := exec.LookPath(cmp.Or(os.Getenv("BALLAST_TEST_REDIS"), "redis-server"))
 	if err != nil {
 		t.Skip("no Redis server is installed here (Debian: apt-get install redis-server)")
 	}
@@ -39,14 +41,24 @@ func Start(t *testing.T, settings ...string) *Server {
 		t.Fatal(err)
 	}
 	s := &Server{Dir: t.TempDir(), Address: fmt.Sprintf("127.0.0.1:%d", port)}
+	config := filepath.Join(s.Dir, "redis.conf")
+	if err := os.WriteFile(config, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
 	s.spec = childproc.Spec{
 		Path: program, Dir: s.Dir, LogFile: filepath.Join(s.Dir, "log"),
-		Args: append([]string{"--bind", "127.0.0.1", "--port", fmt.Sprint(port), "--dir", s.Dir, "--save", "", "--appendonly", "no"},
+		Args: append([]string{config, "--bind", "127.0.0.1", "--port", fmt.Sprint(port), "--dir", s.Dir, "--save", "", "--appendonly", "no"},
 			settings...),
 	}
 	s.start(t)
 	t.Cleanup(func() { s.process.Stop(patience) })
 	return s
+}
+
+// Kill ends the server as kill -9 does.
+func (s *Server) Kill() {
+	s.process.Kill()
+	<-s.process.Exited()
 }
 
 // Restart stops the server and starts it again with the data that SAVE wrote.

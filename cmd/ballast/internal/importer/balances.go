@@ -49,6 +49,12 @@ const (
 // it without getting the answer.
 const balanceID = "import-balance:"
 
+// BringsBalance reports whether an import of balances made an entry.
+func BringsBalance(e *ballastv1.Entry) bool { return strings.HasPrefix(e.GetOperationId(), balanceID) }
+
+// IsAccount reports whether an import takes a text as the id of an account.
+func IsAccount(id string) bool { return accountProblem(id) == "" }
+
 // checkBalances reads all balances, and plans the movements.
 func (r *run) checkBalances(ctx context.Context) (err error) {
 	if r.plan, err = newPlan(r.seed, newSummary(r, "", time.UTC)); err != nil {
@@ -194,7 +200,7 @@ func (r *run) lastMovement(ctx context.Context, account string) (moved, error) {
 			whole = e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_ACCOUNT_CREATED
 			switch {
 			case e.GetAmount() == 0: // a setting
-			case strings.HasPrefix(e.GetOperationId(), balanceID):
+			case BringsBalance(e):
 				return imported, nil
 			default:
 				return used, nil

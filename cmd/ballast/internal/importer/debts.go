@@ -22,7 +22,7 @@ func (p *plan) planDebt(b *balance, debt int64, version uint64) bool {
 		return false
 	}
 	id := shortID(fmt.Sprintf("import-debt:%s:%d:%d", b.Account, version, debt), "import-debt:")
-	p.debtLimits = append(p.debtLimits, client.NewSetLimits(b.Account, client.Limits{}, client.WithDebtLimit(debt), client.WithID(id)))
+	p.debtLimits = append(p.debtLimits, client.NewSetLimits(b.Account, client.Limits{}, client.WithDebtLimit(debt), client.ID(id)))
 	return true
 }
 

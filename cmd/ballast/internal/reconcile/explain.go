@@ -74,9 +74,9 @@ func hasBalance(e *ballastv1.Entry, account string) bool {
 	return e.GetDebitAccount() == account || e.GetCreditAccount() == account
 }
 
-// moved returns how much an entry moved from one account to another; 0 if it concerns a single
+// Moved returns how much an entry moved from one account to another; 0 if it concerns a single
 // account.
-func moved(e *ballastv1.Entry) int64 {
+func Moved(e *ballastv1.Entry) int64 {
 	if e.GetDebitAccount() == "" || e.GetCreditAccount() == "" {
 		return 0
 	}

@@ -236,11 +236,11 @@ func balancesBefore(e *ballastv1.Entry) iter.Seq2[string, balance] {
 	return func(yield func(string, balance) bool) {
 		// A new account has no balance before this entry.
 		opened := e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_ACCOUNT_CREATED
-		if a := e.GetDebitAccount(); a != "" && !yield(a, balance{units: e.GetDebitPosted() + moved(e)}) {
+		if a := e.GetDebitAccount(); a != "" && !yield(a, balance{units: e.GetDebitPosted() + Moved(e)}) {
 			return
 		}
 		if a := e.GetCreditAccount(); a != "" {
-			yield(a, balance{units: e.GetCreditPosted() - moved(e), absent: opened})
+			yield(a, balance{units: e.GetCreditPosted() - Moved(e), absent: opened})
 		}
 	}
 }

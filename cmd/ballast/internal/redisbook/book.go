@@ -44,6 +44,7 @@ type Book struct {
 type findings struct {
 	form           string
 	warnings       []string
+	shared         []string
 	expiring       int // keys
 	firstExpiring  string
 	inHashes       bool // a balance is a field
@@ -180,9 +181,13 @@ func (b *Book) row(v value, seen *seen) (row reconcile.Row, again bool) {
 	}
 	row.Balance, row.Problem = v.text, v.problem
 	if row.Problem == "" {
-		row.Balance, row.Problem = b.decimals(v.text, row.Place, b.Unit == Minor || b.Unit == ByRule && !name.Decimals)
+		row.Balance, row.Problem = b.decimals(v.text, row.Place, b.isMinor(name.Decimals))
 	}
 	return row, false
+}
+
+func (b *Book) isMinor(asDecimals bool) bool {
+	return b.Unit == Minor || b.Unit == ByRule && !asDecimals
 }
 
 // decimals converts a number to a decimal of the ledger.

@@ -37,7 +37,7 @@ func (b *Book) readDump(ctx context.Context, take func(value) error) error {
 	elsewhere := map[int]int{}
 	var stopped error
 	in := newDumpFilter(file, func(key string) bool {
-		place, _ := b.Rules.Find(key)
+		place, _ := b.Find(key)
 		return place != keys.Nowhere
 	})
 	cluster := false
@@ -116,7 +116,7 @@ func (b *Book) expires(object model.RedisObject) bool {
 // object passes on the balances of one key.
 func (b *Book) object(object model.RedisObject, elsewhere map[int]int, take func(value) error) error {
 	key := object.GetKey()
-	place, field := b.Rules.Find(key)
+	place, field := b.Find(key)
 	if object.GetDBIndex() != b.Database {
 		elsewhere[object.GetDBIndex()]++
 		return nil

@@ -33,8 +33,8 @@ func (i Info) part(field, name string) string {
 	return value
 }
 
-// Product returns the server's name and version.
-func (i Info) Product() string {
+// product returns the server's name and version.
+func (i Info) product() string {
 	if version, is := i["valkey_version"]; is { // its redis_version is always 7.2.4
 		return "Valkey " + version
 	}
@@ -64,8 +64,8 @@ func (i Info) Replicas() (addresses []string) {
 	return addresses
 }
 
-// Keys returns the number of keys in all databases.
-func (i Info) Keys() (n int) {
+// keys returns the number of keys in all databases.
+func (i Info) keys() (n int) {
 	for field := range i {
 		if strings.HasPrefix(field, "db") {
 			n += count(i.part(field, "keys"))

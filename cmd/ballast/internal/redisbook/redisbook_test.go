@@ -260,7 +260,7 @@ func TestDumps(t *testing.T) {
 		"a few bytes":   {func(d []byte) []byte { return d[:12] }, "cut off"},
 		"empty":         {func([]byte) []byte { return nil }, "no dump (RDB)"},
 		"a text":        {func([]byte) []byte { return []byte("id,balance\na,1.50\n") }, "no dump (RDB)"},
-		"too new":       {func(d []byte) []byte { copy(d[5:], "0015"); return unsummed(d) }, "dump of version 15 cannot be read"},
+		"too new":       {func(d []byte) []byte { return unsummed(append([]byte("REDIS0015"), d[9:]...)) }, "version 15 cannot be read"},
 		"Valkey 81":     {func(d []byte) []byte { copy(d, "VALKEY081"); return unsummed(d) }, "dump of version 81 of Valkey cannot be read"},
 		"no sum":        {unsummed, ""},
 	} {

@@ -36,7 +36,7 @@ func (b *Book) readServer(ctx context.Context, take func(value) error) error {
 		}
 		replies, err := c.roundTrip(ctx, commands...)
 		if err != nil {
-			return s.explain(err)
+			return s.Explain(err)
 		}
 		for i, reply := range replies[firstExpiry:][:expiries] {
 			if left, isNumber := reply.(int64); isNumber && left >= 0 {
@@ -50,14 +50,14 @@ func (b *Book) readServer(ctx context.Context, take func(value) error) error {
 				err = b.takeReply(r.value, replies[r.reply], take)
 			}
 			if err != nil {
-				return s.explain(err)
+				return s.Explain(err)
 			}
 		}
 		if !more {
 			return b.describeServer(ctx, c)
 		}
 		if cursor, page, err = scanned(replies[len(replies)-1]); err != nil {
-			return s.explain(err)
+			return s.Explain(err)
 		}
 	}
 }
@@ -79,9 +79,9 @@ const clusterWarning = " (a node of a cluster, with its own keys only: read each
 // describeServer checks that the server was a good source to the end, and describes it.
 func (b *Book) describeServer(ctx context.Context, c *connection) error {
 	if err := c.identify(ctx); err != nil {
-		return b.Server.explain(err)
+		return b.Server.Explain(err)
 	}
-	b.form = c.info.Product()
+	b.form = c.info.product()
 	if c.info.Mode() == "cluster" {
 		b.form += clusterWarning
 	}
@@ -101,8 +101,8 @@ func (b *Book) describeServer(ctx context.Context, c *connection) error {
 	return nil
 }
 
-// explain says what to do about an error.
-func (s *Server) explain(err error) error {
+// Explain says what to do about an error.
+func (s *Server) Explain(err error) error {
 	switch text := err.Error(); {
 	case errors.Is(err, errStopped), errors.Is(err, context.Canceled):
 		return err
@@ -122,22 +122,28 @@ type read struct {
 // planReads returns the reads of a page, and their commands.
 func (b *Book) planReads(page []string) (reads []read, commands []command) {
 	for _, key := range page {
-		place, field := b.Rules.Find(key)
+		place, field := b.Find(key)
 		r := read{value: value{key: key, field: field}, reply: len(commands)}
 		switch place {
-		case keys.String:
-			// A long value is not a balance, and is not sent completely.
-			commands = append(commands, command{"GETRANGE", []any{key, 0, maxValue}})
-		case keys.Field:
-			commands = append(commands, command{"HGET", []any{key, field}})
+		case keys.String, keys.Field:
+			commands = append(commands, readCommand(key, field))
 		case keys.Fields:
 			r.all = true
+			b.shared = append(b.shared, key)
 		default:
 			continue
 		}
 		reads = append(reads, r)
 	}
 	return reads, commands
+}
+
+// readCommand reads a field of a hash or, if field is empty, a string.
+func readCommand(key, field string) command {
+	if field != "" {
+		return command{"HGET", []any{key, field}}
+	}
+	return command{"GETRANGE", []any{key, 0, maxValue}} // a long value is not a balance, and is not sent completely
 }
 
 // takeReply passes on the balance of one read.

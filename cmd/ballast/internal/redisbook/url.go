@@ -97,3 +97,16 @@ func (s *Server) String() string {
 	}
 	return fmt.Sprintf("%s://%s/%d", s.scheme, s.address, s.database)
 }
+
+// Address returns the host and port, or the path of a socket.
+func (s *Server) Address() string { return s.address }
+
+// At returns the server at an address, with the same login and database.
+func (s *Server) At(address string) *Server {
+	other := *s
+	other.address = address
+	if s.scheme == "unix" && address != s.address {
+		other.scheme = "redis"
+	}
+	return &other
+}

@@ -1,5 +1,5 @@
-// Package rediscmd has the commands of ballast redis, which draft and check declarations of
-// scripts.
+// Package rediscmd has the commands of ballast redis, which move balances, and draft and check
+// declarations of scripts.
 package rediscmd
 
 import (
@@ -35,7 +35,7 @@ type redisScriptView struct {
 
 // NewRedisCommand returns "ballast redis" with its verbs.
 func NewRedisCommand(a *cli.App) *cobra.Command {
-	return cli.Noun("redis", "Move programs from Redis to Ballast", newRedisScriptsCommand(a))
+	return cli.Noun("redis", "Move programs from Redis to Ballast", newMoveCommand(a), newRedisScriptsCommand(a))
 }
 
 func newRedisScriptsCommand(a *cli.App) *cobra.Command {

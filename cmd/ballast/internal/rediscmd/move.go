@@ -1,0 +1,255 @@
+package rediscmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/cmd/ballast/internal/redismove"
+	"github.com/ballastdb/ballast/internal/quantity"
+	"github.com/ballastdb/ballast/internal/render"
+)
+
+// standbyVersion is the cluster version from which a ledger can be on standby.
+const standbyVersion = 5
+
+func newMoveCommand(a *cli.App) *cobra.Command {
+	return cli.Noun("move", "Move the balances of a running Redis here, or back",
+		newRunCommand(a), newStatusCommand(a), newRehearseCommand(a), newAcceptCommand(a), newSwitchCommand(a), newBackCommand(a))
+}
+
+func addDirFlag(cmd *cobra.Command, dir *string) {
+	cmd.Flags().StringVar(dir, "dir", "redis-move", "the mover's `folder`")
+}
+
+// addAcceptFlag adds --accept, which takes only the given words.
+func addAcceptFlag(cmd *cobra.Command, accepted *[]string, risks []string) {
+	cmd.Flags().StringSliceVar(accepted, "accept", nil, "go on despite these `checks`: "+strings.Join(risks, ", "))
+	cmd.PreRunE = func(*cobra.Command, []string) error {
+		for _, word := range *accepted {
+			if !slices.Contains(risks, word) {
+				return cli.Usagef("--accept %s: expected %s", word, strings.Join(risks, " or "))
+			}
+		}
+		return nil
+	}
+}
+
+func newRunCommand(a *cli.App) *cobra.Command {
+	var from BookFlags
+	var o redismove.Options
+	cmd := &cobra.Command{
+		Use:   "run",
+		Short: "Copy the balances, and follow their changes",
+		Long: "Run the mover. It copies the balances into a ledger, follows their changes, and does what the other commands of\n" +
+			"ballast redis move ask. Until the switch, the ledger takes no other money. You can stop the mover at any time, and\n" +
+			"start it again with the same command.",
+		Example: "  ballast redis move run --connect redis://old --match 'balance:*' --ledger usd",
+		Args:    cli.Args(),
+	}
+	cmd.RunE = a.Connected(func(ctx context.Context, c *client.Client, _ []string) (err error) {
+		if o.Ledger == "" || !from.Given() {
+			return cli.Usagef("give --connect with the URL of the Redis, and --ledger with the ledger for its balances")
+		}
+		o.Book, err = from.Book(a)
+		if err != nil {
+			return err
+		}
+		ledger, err := c.Ledger(ctx, o.Ledger)
+		if err != nil {
+			return err
+		}
+		version, err := cli.VersionInForce(ctx, c)
+		if err != nil {
+			return err
+		}
+		if version < standbyVersion {
+			return fmt.Errorf("the move needs cluster version %d, and this cluster has %d: finish its upgrade first", standbyVersion, version)
+		}
+		o.Book.Scale = ledger.GetScale()
+		o.Timeout, o.Note = a.Timeout, a.Note
+		o.Denied, o.Describe = cli.RoleRefused, cli.InWords
+		return redismove.Run(ctx, c, o)
+	})
+	flags := cmd.Flags()
+	from.addServerFlags(flags, "connect")
+	flags.StringVar(&o.Ledger, "ledger", "", "the `ledger` for the balances")
+	flags.BoolVar(&o.NoFence, "no-fence", false, "never make Redis refuse writes; you stop its writers")
+	flags.BoolVar(&o.SkipBad, "skip-bad", false, "ignore keys that have no amount and no account")
+	flags.BoolVar(&o.MissingAsZero, "missing-as-zero", false, "take a key that was deleted for a balance of 0")
+	addDirFlag(cmd, &o.Dir)
+	addAcceptFlag(cmd, &o.Accept, redismove.StartRisks)
+	cli.MarkRare(flags, "docs/guides/redis-move.md", "accept", "keys", "major-units", "minor-units", "missing-as-zero", "round", "skip-bad")
+	return cmd
+}
+
+// asking makes a command send a request to the mover, and show its answer.
+func asking(a *cli.App, cmd *cobra.Command, request func(args []string) redismove.Request) *cobra.Command {
+	var dir string
+	addDirFlag(cmd, &dir)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		r := request(args)
+		answer, err := redismove.Ask(cmd.Context(), dir, r, a.Timeout)
+		if errors.Is(err, redismove.ErrNoMover) {
+			return cli.CodeError{Code: cli.ExitUnavailable, Err: err}
+		}
+		if err != nil {
+			return cli.CodeError{Code: cli.ExitUnknown, Err: err}
+		}
+		if err := showAnswer(a, r, answer); err != nil {
+			return err
+		}
+		return outcomeOf(r, answer)
+	}
+	return cmd
+}
+
+// stepUnless returns the request for a step, or for another one if a flag is set.
+func stepUnless(step redismove.Step, flag *bool, other redismove.Step) func([]string) redismove.Request {
+	return func([]string) redismove.Request {
+		if *flag {
+			return redismove.Request{Step: other}
+		}
+		return redismove.Request{Step: step}
+	}
+}
+
+func newStatusCommand(a *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:     "status",
+		Short:   "Show who serves, the lag and the differences",
+		Long:    "Show which side serves, the progress, the lag and all differences. Exits 5 if accounts differ, and 3 if the mover waits.",
+		Example: "  ballast redis move status --wait",
+		Args:    cli.Args(),
+	}
+	wait := cmd.Flags().Bool("wait", false, "first wait until everything is compared")
+	return asking(a, cmd, stepUnless(redismove.Show, wait, redismove.Wait))
+}
+
+func newRehearseCommand(a *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "rehearse",
+		Short: "Let Ballast take test charges while Redis serves",
+		Long: "Let the ledger take charges while Redis serves. They open no top-ups and send no alerts. Each charged account is a\n" +
+			"difference, until you accept that Redis's balance overwrites it.",
+		Example: "  ballast redis move rehearse\n  ballast redis move rehearse --end",
+		Args:    cli.Args(),
+	}
+	end := cmd.Flags().Bool("end", false, "refuse charges again")
+	return asking(a, cmd, stepUnless(redismove.Rehearse, end, redismove.EndRehearsal))
+}
+
+func newAcceptCommand(a *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "accept CODE",
+		Short: "Overwrite the differences that you have seen",
+		Long: "Let the side that serves overwrite the differences that were listed with this code. An account that was charged\n" +
+			"again since then stays a difference.",
+		Example: "  ballast redis move accept 5d41402a",
+		Args:    cli.Args("CODE"),
+	}
+	return asking(a, cmd, func(args []string) redismove.Request { return redismove.Request{Step: redismove.Accept, Code: args[0]} })
+}
+
+func newSwitchCommand(a *cli.App) *cobra.Command {
+	return handingOver(a, redismove.Switch, redismove.SwitchRisks, &cobra.Command{
+		Use:   "switch",
+		Short: "Stop Redis's writes, and let Ballast serve",
+		Long: "Make Redis and its replicas refuse writes, bring over the last changes, compare them, and say \"go\". Ballast then\n" +
+			"serves. If anything fails before that, Redis serves again.",
+		Example: "  ballast redis move switch --dry-run\n  ballast redis move switch",
+	})
+}
+
+func newBackCommand(a *cli.App) *cobra.Command {
+	return handingOver(a, redismove.Back, redismove.BackRisks, &cobra.Command{
+		Use:   "back",
+		Short: "Stop Ballast's writes, and let Redis serve",
+		Long: "Write the balances to Redis while Ballast serves. Then stop the ledger's writes, bring over the last changes, and\n" +
+			"let Redis serve. The mover follows Redis again, so you can switch again.",
+		Example: "  ballast redis move back --dry-run\n  ballast redis move back",
+	})
+}
+
+func handingOver(a *cli.App, step redismove.Step, risks []string, cmd *cobra.Command) *cobra.Command {
+	r := redismove.Request{Step: step}
+	cmd.Args = cli.Args()
+	cmd.Flags().BoolVar(&r.DryRun, "dry-run", false, "only check that nothing is in the way")
+	quantity.DurationVar(cmd.Flags(), &r.MaxStop, "max-stop", 10*time.Second, "give up if writes have stopped for so long")
+	addAcceptFlag(cmd, &r.Accept, risks)
+	return asking(a, cmd, func([]string) redismove.Request { return r })
+}
+
+func showAnswer(a *cli.App, r redismove.Request, answer *redismove.Answer) error {
+	grid := gridOf(answer)
+	if a.Format != render.Table {
+		return a.Write(grid, answer)
+	}
+	if len(grid.Rows) > 0 {
+		if err := a.Write(grid, answer); err != nil {
+			return err
+		}
+	}
+	cli.Sayf(a.Out, 2, "%s", headline(r, answer))
+	if answer.Code != "" {
+		a.Note("To keep the balances of the side that serves: ballast redis move accept %s", answer.Code)
+	}
+	if r.Step == redismove.Show || r.Step == redismove.Wait {
+		for _, warning := range answer.Warnings {
+			a.Note("warning: %s", warning)
+		}
+	}
+	return nil
+}
+
+func gridOf(answer *redismove.Answer) *render.Grid {
+	if len(answer.Differences) == 0 && len(answer.Terms) > 0 {
+		g := &render.Grid{Columns: []render.Column{{Name: "account"}, {Name: "terms"}}}
+		for _, t := range answer.Terms {
+			g.Add(t.Account, t.Terms)
+		}
+		return g
+	}
+	g := &render.Grid{Columns: []render.Column{
+		{Name: "account"}, {Name: "kind"}, {Name: "redis", Right: true}, {Name: "ballast", Right: true}, {Name: "detail"},
+	}}
+	for _, d := range answer.Differences {
+		g.Add(d.Account, string(d.Kind), d.Redis, d.Ballast, d.Detail)
+	}
+	return g
+}
+
+func headline(r redismove.Request, answer *redismove.Answer) string {
+	word := map[redismove.Step]string{redismove.Switch: "go", redismove.Back: "back"}[r.Step]
+	switch {
+	case word == "", answer.Error != "":
+		return answer.String()
+	case r.DryRun:
+		return answer.Serving() + ". Nothing is in the way."
+	case answer.StoppedSeconds == 0:
+		return fmt.Sprintf("%s: %s already.", word, answer.Serving())
+	}
+	return fmt.Sprintf("%s: %s. Writes stopped for %.2f s.", word, answer.Serving(), answer.StoppedSeconds)
+}
+
+func outcomeOf(r redismove.Request, answer *redismove.Answer) error {
+	onlyShows := r.Step == redismove.Show || r.Step == redismove.Wait
+	switch {
+	case answer.Unknown:
+		return cli.CodeError{Code: cli.ExitUnknown, Err: errors.New(answer.Error + ". Run this command again to learn the outcome")}
+	case onlyShows && answer.Trouble != "":
+		return cli.CodeError{Code: cli.ExitUnavailable}
+	case answer.Error != "":
+		return errors.New(answer.Error)
+	case onlyShows && answer.Differ > 0:
+		return cli.CodeError{Code: cli.ExitDiffers}
+	}
+	return nil
+}

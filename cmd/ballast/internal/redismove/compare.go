@@ -1,0 +1,235 @@
+package redismove
+
+import (
+	"context"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/cmd/ballast/internal/importer"
+	"github.com/ballastdb/ballast/cmd/ballast/internal/redisbook"
+	"github.com/ballastdb/ballast/internal/limits"
+	"github.com/ballastdb/ballast/internal/opinfo"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+var asCopy = client.WithReference(limits.StandbyReference)
+
+// pair is an account on both sides.
+type pair struct {
+	theirs redisbook.Balance
+	ours   *ballastv1.Account // nil: it does not exist
+}
+
+// compare reads accounts on both sides. It corrects the side that does not serve, or shows why it
+// may not.
+func (m *mover) compare(ctx context.Context, accounts []string) error {
+	pairs, err := m.readPairs(ctx, accounts)
+	if err != nil {
+		return err
+	}
+	var copies []pair
+	var writes []write
+	for _, p := range pairs {
+		d := m.difference(p)
+		m.board.setAccount(p.theirs.Account, d, m.termsOf(p.ours))
+		differs := p.theirs.Units != p.ours.GetPosted()
+		switch {
+		case d.Kind != "", p.theirs.Problem != "", m.phase == Switched, m.isElsewhere(p.ours):
+		case m.phase.copiesFromRedis() && (differs || p.ours == nil && p.theirs.Exists):
+			copies = append(copies, p)
+		case m.phase.copiesFromRedis():
+			delete(m.accepted, p.theirs.Account)
+		case differs, !p.theirs.Exists && p.theirs.Key != "" && hasBalance(p.ours):
+			writes = append(writes, write{p.theirs.Key, p.theirs.Field, p.theirs.Format(p.ours.GetPosted())})
+		}
+	}
+	if len(writes) > 0 {
+		return m.writeBehindFence(ctx, writes)
+	}
+	return m.copyBalances(ctx, copies)
+}
+
+func hasBalance(a *ballastv1.Account) bool { return a != nil && a.GetParent() == "" && !a.GetClosed() }
+
+func (m *mover) isElsewhere(a *ballastv1.Account) bool { return a != nil && a.GetLedger() != m.Ledger }
+
+// readPairs reads both sides, and waits until the feed has shown how Ballast's came about.
+func (m *mover) readPairs(ctx context.Context, accounts []string) ([]pair, error) {
+	theirs, err := m.Book.Lookup(ctx, m.conn, accounts)
+	if err != nil {
+		return nil, err
+	}
+	marker, err := readMarker(ctx, m.conn, m.servers.markerKey) // afterwards, so that it vouches for them
+	if err == nil && m.phase.copiesFromRedis() {
+		err = m.servers.checkMarker(marker)
+	}
+	if err != nil {
+		return nil, err
+	}
+	ours, err := m.readAccounts(ctx, slices.DeleteFunc(slices.Clone(accounts), func(id string) bool { return !importer.IsAccount(id) }))
+	if err != nil {
+		return nil, err
+	}
+	pairs := make([]pair, len(accounts))
+	newest := uint64(0)
+	for i, account := range accounts {
+		pairs[i] = pair{theirs[i], ours[account]}
+		newest = max(newest, ours[account].GetLastSequence())
+	}
+	return pairs, m.feed.awaitEntry(ctx, newest)
+}
+
+func (m *mover) readAccounts(ctx context.Context, ids []string) (map[string]*ballastv1.Account, error) {
+	found := make(map[string]*ballastv1.Account, len(ids))
+	if len(ids) == 0 {
+		return found, nil
+	}
+	return found, m.retry(ctx, func() error {
+		answer, err := m.client.Accounts(ctx, ids)
+		for _, a := range answer.GetAccounts() {
+			found[a.GetId()] = a
+		}
+		return err
+	})
+}
+
+// difference returns what an operator has to decide about an account. Its kind is empty if nothing.
+func (m *mover) difference(p pair) Difference {
+	theirs, posted := p.theirs, p.ours.GetPosted()
+	agreed := posted
+	movement, moved := m.feed.moved(theirs.Account)
+	if moved {
+		agreed = movement.Before
+	}
+	var d Difference
+	switch {
+	case theirs.Problem != "" && m.SkipBad && p.ours == nil, m.isElsewhere(p.ours) && !theirs.Exists:
+	case theirs.Problem != "":
+		return m.describe(p, Unreadable, theirs.Problem)
+	case m.isElsewhere(p.ours):
+		return m.describe(p, Refused, "the account belongs to ledger "+p.ours.GetLedger())
+	case m.phase.copiesFromRedis() && moved:
+		d = m.describe(p, Charged, "moved by "+m.format(posted-agreed)+" in Ballast")
+		d.last = movement.Last
+		return d
+	case m.phase.copiesFromRedis() && !theirs.Exists && posted != 0 && !m.MissingAsZero:
+		d = m.describe(p, Missing, "Redis has no key for it")
+	case m.phase.copiesFromRedis() && !fitsOneOperation(posted, theirs.Units):
+		return m.describe(p, Refused, "it differs by more than one operation moves")
+	case !m.phase.copiesFromRedis() && theirs.Key == "" && posted != 0:
+		return m.describe(p, Refused, "no rule has a key for it")
+	case m.phase == Switched && theirs.Units != agreed:
+		d = m.describe(p, Written, "it had "+m.format(agreed)+" at the switch")
+	}
+	if seen, accepted := m.accepted[theirs.Account]; accepted && seen.Redis == d.Redis {
+		return Difference{}
+	}
+	return d
+}
+
+func fitsOneOperation(from, to int64) bool {
+	return to-from != math.MinInt64 && (to-from > 0) == (to > from)
+}
+
+func (m *mover) describe(p pair, kind Kind, detail string) Difference {
+	d := Difference{Account: p.theirs.Account, Kind: kind, Detail: detail}
+	if p.ours != nil {
+		d.Ballast = amount.Format(p.ours.GetPosted(), p.ours.GetScale())
+	}
+	if p.theirs.Exists && p.theirs.Problem == "" {
+		d.Redis = m.format(p.theirs.Units)
+	}
+	return d
+}
+
+func (m *mover) format(units int64) string { return amount.Format(units, m.Book.Scale) }
+
+// termsOf names what an account has beyond a number, or returns "".
+func (m *mover) termsOf(a *ballastv1.Account) string {
+	var terms []string
+	if a.GetHeld() != 0 {
+		terms = append(terms, m.format(a.GetHeld())+" in open holds")
+	}
+	if granted := a.GetGranted() + a.GetRestricted(); granted != 0 {
+		terms = append(terms, m.format(granted)+" in grants")
+	}
+	if a.GetParent() != "" {
+		terms = append(terms, "the parent "+a.GetParent())
+	}
+	if a.GetFrozen() {
+		terms = append(terms, "a freeze")
+	}
+	if hasCaps(a) {
+		terms = append(terms, "caps")
+	}
+	return strings.Join(terms, ", ")
+}
+
+func hasCaps(a *ballastv1.Account) bool {
+	return len(a.GetCaps())+len(a.GetCalendarCaps())+len(a.GetCodeCaps()) > 0
+}
+
+// copyBalances gives accounts the balances that they have in Redis.
+func (m *mover) copyBalances(ctx context.Context, pairs []pair) error {
+	if len(pairs) == 0 {
+		return nil
+	}
+	var ops []*ballastv1.Operation
+	var owners []*pair
+	for i := range pairs {
+		for _, op := range m.operationsFor(pairs[i]) {
+			ops, owners = append(ops, op), append(owners, &pairs[i])
+		}
+	}
+	results, err := m.submit(ctx, ops...)
+	for i, result := range results {
+		switch p := owners[i]; result.GetCode() {
+		case ballastv1.ResultCode_RESULT_CODE_APPLIED, ballastv1.ResultCode_RESULT_CODE_GROUP_REFUSED:
+		case ballastv1.ResultCode_RESULT_CODE_VERSION_MISMATCH, ballastv1.ResultCode_RESULT_CODE_ACCOUNT_EXISTS:
+			m.changed.add(p.theirs.Account)
+		default:
+			reason := opinfo.CodeName(result.GetCode())
+			m.board.setAccount(p.theirs.Account, m.describe(*p, Refused, "Ballast answers "+reason), m.termsOf(p.ours))
+		}
+	}
+	return err
+}
+
+// operationsFor returns the group that copies one balance, unless the account has changed since it
+// was read. Redis has allowed the spending already, so it overruns caps and the floor.
+func (m *mover) operationsFor(p pair) []*ballastv1.Operation {
+	account, missing := p.theirs.Account, p.theirs.Units-p.ours.GetPosted()
+	var ops []*ballastv1.Operation
+	if p.ours == nil {
+		ops = append(ops, client.NewCreateAccount(account, m.Ledger, client.Limits{}, asCopy))
+	}
+	owes := p.theirs.Units < p.ours.GetFloor()
+	if debt := p.ours.GetFloor() - p.theirs.Units; owes && debt > p.ours.GetDebtLimit() {
+		ops = append(ops, client.NewSetLimits(account, client.Limits{}, client.WithDebtLimit(debt), asCopy))
+	}
+	switch {
+	case missing > 0:
+		ops = append(ops, client.NewCredit(account, missing, asCopy))
+	case missing < 0:
+		debit := client.NewDebit(account, -missing, asCopy)
+		debit.GetDebit().Overrun = owes || hasCaps(p.ours)
+		ops = append(ops, debit)
+	}
+	ops[0].IfVersion = p.ours.GetVersion()
+	return client.Group(ops...)
+}
+
+// submit sends operations until they are answered.
+func (m *mover) submit(ctx context.Context, ops ...*ballastv1.Operation) (results []*ballastv1.Result, err error) {
+	err = m.retry(ctx, func() (err error) {
+		results, err = m.client.Submit(ctx, ops...)
+		return err
+	})
+	for _, result := range results {
+		m.newest = max(m.newest, result.GetSequence())
+	}
+	return results, err
+}

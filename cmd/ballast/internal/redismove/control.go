@@ -1,0 +1,190 @@
+package redismove
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// Step is what an operator asks of a mover.
+type Step string
+
+// Steps. All but Show first wait until the mover has compared everything.
+const (
+	Show         Step = "show"
+	Wait         Step = "wait"
+	Rehearse     Step = "rehearse"
+	EndRehearsal Step = "end-rehearsal"
+	Accept       Step = "accept"
+	Switch       Step = "switch"
+	Back         Step = "back"
+)
+
+// Request asks for a step.
+type Request struct {
+	Step Step
+	// Code names the differences for Accept.
+	Code string
+	// The rest is for Switch and Back. They give up if writes have stopped for MaxStop.
+	Accept  []string
+	DryRun  bool
+	MaxStop time.Duration
+}
+
+// Answer is the state after a step.
+type Answer struct {
+	Status
+	Differences []Difference `json:"differences"`
+	// Code accepts those differences that can be accepted.
+	Code string `json:"code,omitempty"`
+	// Terms are listed for Back.
+	Terms []Terms `json:"terms,omitempty"`
+	// StoppedSeconds is for how long neither side took writes in this step.
+	StoppedSeconds float64 `json:"stopped_seconds,omitempty"`
+	// Error says why the step was not taken. Unknown means that it may yet be.
+	Error   string `json:"error,omitempty"`
+	Unknown bool   `json:"unknown,omitempty"`
+}
+
+// request is a Request on its way through the main loop.
+type request struct {
+	Request
+	gone    chan struct{} // closed when the operator no longer waits
+	done    chan error
+	stopped time.Duration
+}
+
+func (r *request) checkWanted(context.Context) error {
+	select {
+	case <-r.gone:
+		return refusef("the command was interrupted")
+	default:
+		return nil
+	}
+}
+
+func socketIn(dir string) string { return filepath.Join(dir, "socket") }
+
+// listen locks the folder, and opens its socket for this user.
+func listen(ctx context.Context, dir string) (listener net.Listener, unlock func(), err error) {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return nil, nil, err
+	}
+	folder, err := os.Open(dir)
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := unix.Flock(int(folder.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
+		return nil, nil, errors.Join(fmt.Errorf("a mover already runs in %s. For another ledger, give another --dir", dir), folder.Close())
+	}
+	_ = os.Remove(socketIn(dir)) // of a mover that was killed; if it stays, Listen fails
+	listener, err = new(net.ListenConfig).Listen(ctx, "unix", socketIn(dir))
+	if err != nil {
+		return nil, nil, errors.Join(fmt.Errorf("%w (--dir may have up to 100 bytes)", err), folder.Close())
+	}
+	unlock = func() { _ = errors.Join(listener.Close(), folder.Close()) } // neither has data to lose
+	if err := os.Chmod(socketIn(dir), 0o600); err != nil {
+		unlock()
+		return nil, nil, err
+	}
+	return listener, unlock, nil
+}
+
+// serve answers one request on each connection.
+func (m *mover) serve(ctx context.Context, listener net.Listener) error {
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer closeWith(ctx, listener)()
+	for {
+		conn, err := listener.Accept()
+		if err != nil {
+			return err
+		}
+		running.Go(func() {
+			defer closeWith(ctx, conn)()
+			r := &request{gone: make(chan struct{}), done: make(chan error, 1)}
+			if json.NewDecoder(conn).Decode(&r.Request) != nil {
+				return
+			}
+			running.Go(func() {
+				_, _ = io.Copy(io.Discard, conn) // it ends with the connection
+				close(r.gone)
+			})
+			_ = json.NewEncoder(conn).Encode(m.answer(r)) // the operator may have gone
+		})
+	}
+}
+
+// closeWith closes c when ctx ends, or when the result is called.
+func closeWith(ctx context.Context, c io.Closer) func() {
+	closeNow := func() { _ = c.Close() } // its reader sees that
+	stop := context.AfterFunc(ctx, closeNow)
+	return func() {
+		stop()
+		closeNow()
+	}
+}
+
+// answer hands a request to the main loop, and waits for as long as that makes progress.
+func (m *mover) answer(r *request) *Answer {
+	queue, started := m.requests, time.Now()
+	for queue == nil || !m.board.status().hasDone(r.Step) {
+		select {
+		case queue <- r:
+			queue = nil
+		case err := <-r.done:
+			if errors.Is(err, errAskAgain) {
+				queue = m.requests
+				continue
+			}
+			a := m.board.show(r.Step == Back)
+			a.StoppedSeconds = r.stopped.Seconds()
+			if err != nil {
+				a.Error, a.Unknown = err.Error(), errors.Is(err, context.Canceled)
+			}
+			return a
+		case <-r.gone:
+			return &Answer{Error: "the mover has ended", Unknown: true}
+		case <-time.After(passEvery):
+			if time.Since(started) > m.Timeout+r.MaxStop && m.board.troubledFor(m.Timeout) {
+				a := m.board.show(false)
+				a.Error, a.Unknown = "the mover cannot go on", queue == nil
+				return a
+			}
+		}
+	}
+	return m.board.show(r.Step == Back)
+}
+
+// Errors of Ask. After ErrNoAnswer, the step may have been taken.
+var (
+	ErrNoMover  = errors.New("no mover runs")
+	ErrNoAnswer = errors.New("the mover did not answer. Check that it runs, then run this command again")
+)
+
+// Ask sends a request to the mover in a folder. It waits up to timeout for the mover to start.
+func Ask(ctx context.Context, dir string, r Request, timeout time.Duration) (*Answer, error) {
+	dial := func() (net.Conn, error) { return new(net.Dialer).DialContext(ctx, "unix", socketIn(dir)) }
+	conn, err := dial()
+	for started := time.Now(); err != nil && time.Since(started) < timeout && sleep(ctx, passEvery) == nil; {
+		conn, err = dial()
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%w in %s. Start it with ballast redis move run, or give its --dir: %w", ErrNoMover, dir, err)
+	}
+	defer closeWith(ctx, conn)()
+	var a Answer
+	if errors.Join(json.NewEncoder(conn).Encode(r), json.NewDecoder(conn).Decode(&a)) != nil {
+		return nil, ErrNoAnswer
+	}
+	return &a, nil
+}

@@ -1,0 +1,242 @@
+package redismove
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/gomodule/redigo/redis"
+
+	"github.com/ballastdb/ballast/internal/render"
+)
+
+const (
+	// quietTime is for how long no balance may change before a switch without the fence.
+	quietTime = time.Second
+	// replicaWait is how long going back waits for replicas. One that takes longer keeps the fence.
+	replicaWait = 500 * time.Millisecond
+)
+
+// refusalError says why a step was not taken. The session goes on.
+type refusalError struct{ error }
+
+func refusef(format string, args ...any) error { return refusalError{fmt.Errorf(format, args...)} }
+
+// errAskAgain hands a request on to the next session.
+var errAskAgain = errors.New("the step has not begun")
+
+// takeRequest does an operator's step, if one comes before the next pass is due.
+func (m *mover) takeRequest(ctx context.Context) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(passEvery):
+		return nil
+	case r := <-m.requests:
+		m.changed.add(m.board.differing()...) // the cause of a refusal may have gone
+		if err := inOrder(ctx, m.guard, m.awaitAcknowledged, m.catchUp); err != nil {
+			r.done <- errAskAgain
+			return err
+		}
+		err := m.step(ctx, r)
+		r.done <- err
+		if errors.As(err, new(refusalError)) {
+			return nil
+		}
+		return err
+	}
+}
+
+// awaitAcknowledged waits until the feed has everything that an operator may have done before.
+func (m *mover) awaitAcknowledged(ctx context.Context) error {
+	return m.retry(ctx, func() error {
+		index, err := m.client.CommittedIndex(ctx)
+		if err != nil {
+			return err
+		}
+		return m.feed.awaitIndex(ctx, index)
+	})
+}
+
+func (m *mover) step(ctx context.Context, r *request) error {
+	switch {
+	case r.Step == Wait, m.board.status().hasDone(r.Step):
+		return nil
+	case r.Step == Accept:
+		return m.accept(ctx, r.Code)
+	case r.Step == Back && m.phase.ballastServes():
+		return m.goBack(ctx, r)
+	case !m.phase.copiesFromRedis():
+		return refusef("a rehearsal is possible only while Redis serves")
+	case r.Step == Switch:
+		return m.switchOver(ctx, r)
+	case r.DryRun:
+		return nil
+	case r.Step == Rehearse:
+		return m.record(ctx, Rehearsing)
+	case r.Step == EndRehearsal, r.Step == Back:
+		return m.record(ctx, Following)
+	}
+	return refusef("this mover does not know the step %q", r.Step)
+}
+
+// accept lets the side that serves overwrite the differences that were shown with a code.
+func (m *mover) accept(ctx context.Context, code string) error {
+	seen := m.board.takeShown(code)
+	if len(seen) == 0 {
+		return refusef("the code %q is not that of a recent list. Check the differences again: ballast redis move status", code)
+	}
+	for _, d := range seen {
+		m.accepted[d.Account] = d
+		m.changed.add(d.Account)
+	}
+	if err := m.feed.forget(seen); err != nil {
+		return err
+	}
+	m.board.note("An operator has accepted %s.", render.Count(len(seen), "difference", "differences"))
+	return m.catchUp(ctx)
+}
+
+func (m *mover) checkAgreed(context.Context) error {
+	if n := m.board.status().Differ; n > 0 {
+		return refusef("%s", render.Count(n, "account differs", "accounts differ"))
+	}
+	return nil
+}
+
+// checkPrimary checks that no replica was promoted meanwhile. Writes are stopped, so it does not
+// wait for servers that were silent before.
+func (m *mover) checkPrimary(ctx context.Context) error {
+	m.servers.survey(ctx, m.servers.ours)
+	return m.servers.choosePrimary(m.run)
+}
+
+// duringStop runs the steps during which neither side serves.
+func (r *request) duringStop(ctx context.Context, steps ...func(context.Context) error) error {
+	limited, cancel := context.WithTimeout(ctx, r.MaxStop)
+	defer cancel()
+	started := time.Now()
+	err := inOrder(limited, steps...)
+	if err != nil && time.Since(started) >= r.MaxStop && !errors.As(err, new(fatalError)) {
+		return fmt.Errorf("writes would have stopped for more than %s (--max-stop)", r.MaxStop)
+	}
+	return err
+}
+
+// switchOver hands the balances to Ballast. If it fails before it has sent "go", Redis serves again.
+func (m *mover) switchOver(ctx context.Context, r *request) error {
+	checkRisks := func(ctx context.Context) error { return m.checkRisks(ctx, r.Accept) }
+	if err := inOrder(ctx, m.checkAgreed, checkRisks); err != nil || r.DryRun {
+		return err
+	}
+	// The record ends a rehearsal, and proves that Ballast takes writes from this mover.
+	if err := m.record(ctx, Following); err != nil {
+		return err
+	}
+	if err := inOrder(ctx, m.catchUp, m.checkAgreed, r.checkWanted); err != nil {
+		return err
+	}
+	stop, checkStopped := m.fenceAll, m.checkFenced
+	if m.NoFence {
+		stop, checkStopped = m.quietness()
+	}
+	started := time.Now()
+	err := r.duringStop(ctx, stop, m.settle, m.checkPrimary, checkStopped, m.checkAgreed)
+	if err != nil {
+		return cmp.Or(m.serveFromRedis(context.WithoutCancel(ctx)), err)
+	}
+	if err := m.record(ctx, Switched); err != nil {
+		return err
+	}
+	r.stopped = time.Since(started)
+	return nil
+}
+
+// fenceAll begins with the replicas, so that none can be promoted past the fence.
+func (m *mover) fenceAll(ctx context.Context) error {
+	s := m.servers
+	err := m.raiseFence(ctx, where(s.ours, func(n *node) bool { return n != s.primary })...)
+	if err == nil {
+		err = m.raiseFence(ctx, s.primary)
+	}
+	m.board.setServers(s)
+	return err
+}
+
+func (m *mover) checkFenced(context.Context) error {
+	for _, n := range m.servers.ours {
+		if !m.servers.isFenced(n) {
+			return refusef("%s has appeared or was changed during the switch. Try again", n.server.Address())
+		}
+	}
+	return m.servers.checkMarker(m.servers.primary.marker)
+}
+
+// quietness returns the steps that stand in for the fence: they check that no balance changes.
+func (m *mover) quietness() (await, check func(context.Context) error) {
+	before := m.tracker.reports.Load()
+	check = func(ctx context.Context) error {
+		err := m.tracker.flush(ctx)
+		if err == nil && m.tracker.reports.Load() != before {
+			return refusef("balances still change in Redis. Stop all writers first; CLIENT LIST shows who is connected")
+		}
+		return err
+	}
+	return func(ctx context.Context) error { return errors.Join(sleep(ctx, quietTime), check(ctx)) }, check
+}
+
+// serveFromRedis lifts the fence without asking Ballast, which may be why the switch has failed.
+func (m *mover) serveFromRedis(ctx context.Context) error {
+	if m.feed.recordedAfter(m.recorded) {
+		return errTakenOver
+	}
+	m.servers.survey(ctx, m.servers.all)
+	return m.liftFence(ctx)
+}
+
+// goBack hands the balances to Redis. If it fails before it has recorded that, Ballast serves again.
+func (m *mover) goBack(ctx context.Context, r *request) error {
+	checkTerms := func(context.Context) error {
+		if m.board.status().WithTerms > 0 && !slices.Contains(r.Accept, riskTerms) {
+			return refusef("these accounts have terms that Redis cannot hold: held and granted money would be plain balance there. "+
+				"End them first, or give --accept %s", riskTerms)
+		}
+		return nil
+	}
+	if err := inOrder(ctx, m.checkAgreed, checkTerms); err != nil || r.DryRun {
+		return err
+	}
+	record := func(phase Phase) func(context.Context) error {
+		return func(ctx context.Context) error { return m.record(ctx, phase) }
+	}
+	err := inOrder(ctx, m.replicate, record(Returning), m.markAll, m.catchUp, m.checkAgreed, checkTerms, r.checkWanted)
+	if err != nil {
+		return err
+	}
+	started := time.Now()
+	if err := m.record(ctx, Stopped); err != nil {
+		return err
+	}
+	err = r.duringStop(ctx, m.settle, m.replicate, m.checkPrimary, m.checkAgreed, checkTerms)
+	if err != nil {
+		return cmp.Or(m.record(ctx, Returning), err)
+	}
+	err = inOrder(ctx, record(Following), m.liftFence)
+	r.stopped = time.Since(started)
+	return err
+}
+
+// replicate proves that the mover can write to Redis, and gives the replicas time to catch up.
+func (m *mover) replicate(ctx context.Context) error {
+	if err := m.writeBehindFence(ctx, nil); err != nil {
+		return err
+	}
+	_, err := redis.DoContext(m.conn, ctx, "WAIT", len(m.servers.primary.info.Replicas()), replicaWait.Milliseconds())
+	if err != nil && !errors.As(err, new(redis.Error)) {
+		return err
+	}
+	return m.servers.save()
+}

@@ -1,0 +1,272 @@
+package importtest
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/gomodule/redigo/redis"
+
+	"github.com/ballastdb/ballast/client"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+var (
+	moveBalances = flag.Int("move-balances", 2000, "how many balances TestMoveThereBackAndThere moves")
+	moveRate     = flag.Int("move-rate", 200, "its changes a second")
+	moveStop     = flag.Duration("move-stop", 0, "for how long its writes may stop; 0: any time")
+
+	consoleBlock = regexp.MustCompile("(?ms)^```console\n(.*?)^```")
+	shownCode    = regexp.MustCompile(`accept [0-9a-f]{8}`)
+	varying      = regexp.MustCompile(`accept [0-9a-f]{8}|\d+ balances|[\d.]+ s\b`)
+)
+
+// The test types the guide while programs change the balances. It kills the mover during the first
+// copy, and Ballast's leader after the first switch.
+func TestMoveThereBackAndThere(t *testing.T) {
+	c := startDev(t)
+	m := newMove(t, c, 2)
+	w := startWriters(m)
+	ours := strings.NewReplacer("old:6379", m.primary.Address, "-h old", "-u redis://"+m.primary.Address)
+	code, handovers := "", 0
+	for _, shown := range strings.Split(m.guide(consoleBlock), "$ ")[1:] {
+		line, want, _ := strings.Cut(ours.Replace(shown), "\n")
+		if command, inBackground := strings.CutSuffix(line, " &"); inBackground {
+			m.command = command
+			m.startMover()
+			c.waitForEntries(uint64(*moveBalances / 2))
+			m.startMover()
+			continue
+		}
+		w.takeLongestStop()
+		started := time.Now()
+		got, exit := m.typed(shownCode.ReplaceAllString(line, code))
+		t.Logf("$ %s (%.1f s)\n%s", line, time.Since(started).Seconds(), got)
+		if exit != 0 || varying.ReplaceAllString(strings.TrimSpace(got), "") != varying.ReplaceAllString(strings.TrimSpace(want), "") {
+			t.Fatalf("exit %d, and the guide shows\n%s", exit, want)
+		}
+		code = shownCode.FindString(got)
+		if !strings.Contains(got, "Writes stopped") {
+			continue
+		}
+		w.checkHandover(strings.HasPrefix(got, "go:"))
+		handovers++
+		if handovers == 1 {
+			c.killLeader()
+			w.awaitChanges()
+		}
+	}
+	if handovers != 3 {
+		t.Errorf("the guide has %d handovers", handovers)
+	}
+	m.has("alice", 2000)
+	m.says("redis move status --wait", 0, "0 differences")
+}
+
+// guide returns what the first group of a pattern matches in the guide.
+func (m *move) guide(pattern *regexp.Regexp) (text string) {
+	page, err := os.ReadFile("../../docs/guides/redis-move.md")
+	m.check(err)
+	for _, match := range pattern.FindAllSubmatch(page, -1) {
+		text += string(match[1])
+	}
+	return text
+}
+
+// writers change balances, and keep their own records. No one tells them of a handover: a writer
+// that is refused tries the other side. So if both sides took money, the records would show it.
+type writers struct {
+	*move
+	accounts []string
+	pause    sync.RWMutex
+
+	mu      sync.Mutex
+	records map[string]int64
+	changes int
+	last    time.Time
+	longest time.Duration
+}
+
+const (
+	writerCount = 4
+	writeEvery  = 20 * time.Millisecond
+)
+
+type balanceChange struct {
+	account string
+	units   int64
+}
+
+func startWriters(m *move) *writers {
+	w := &writers{move: m, records: map[string]int64{"alice": 2000, "debtor": -35}, last: time.Now()}
+	m.primary.Do(m.t, "MSET balance:alice 2000 balance:debtor -35")
+	for i := range *moveBalances - len(w.records) {
+		w.accounts = append(w.accounts, fmt.Sprint("customer-", i))
+		w.records[w.accounts[i]] = 1_000_000 + int64(i)
+	}
+	for page := range slices.Chunk(w.accounts, 10_000) {
+		command := []byte("MSET")
+		for _, account := range page {
+			command = fmt.Appendf(command, " balance:%s %d", account, w.records[account])
+		}
+		m.primary.Do(m.t, string(command))
+	}
+	var running sync.WaitGroup
+	m.t.Cleanup(running.Wait)
+	for seed := range uint64(writerCount) {
+		running.Go(func() {
+			if err := w.write(m.t.Context(), rand.New(rand.NewPCG(seed, 0))); m.t.Context().Err() == nil {
+				m.t.Errorf("a writer: %v", err)
+			}
+		})
+	}
+	return w
+}
+
+// write makes changes at its share of the rate. After a delay, it makes up for at most a second.
+func (w *writers) write(ctx context.Context, random *rand.Rand) error {
+	conn, err := redis.DialContext(ctx, "tcp", w.primary.Address)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	inBallast, last := false, time.Now()
+	for err == nil {
+		time.Sleep(writeEvery)
+		changes := make([]balanceChange, 1+int(min(1, time.Since(last).Seconds())*float64(*moveRate)/writerCount))
+		last = time.Now()
+		for i := range changes {
+			changes[i] = balanceChange{w.accounts[random.IntN(len(w.accounts))], 2*random.Int64N(100) - 121}
+		}
+		var refused bool
+		w.pause.RLock()
+		if inBallast {
+			refused, err = w.toBallast(ctx, changes)
+		} else {
+			refused, err = w.toRedis(ctx, conn, changes)
+		}
+		w.pause.RUnlock()
+		inBallast = inBallast != refused
+	}
+	return err
+}
+
+func (w *writers) toRedis(ctx context.Context, conn redis.Conn, changes []balanceChange) (refused bool, err error) {
+	for _, c := range changes {
+		if err := conn.Send("INCRBY", "balance:"+c.account, c.units); err != nil {
+			return false, err
+		}
+	}
+	replies, err := redis.Values(redis.DoContext(conn, ctx, ""))
+	for i, reply := range replies {
+		switch failure, failed := reply.(redis.Error); {
+		case !failed:
+			w.record(changes[i])
+		case strings.HasPrefix(failure.Error(), "NOREPLICAS"):
+			refused = true
+		default:
+			return false, failure
+		}
+	}
+	return refused, err
+}
+
+func (w *writers) toBallast(ctx context.Context, changes []balanceChange) (refused bool, err error) {
+	ops := make([]*ballastv1.Operation, len(changes))
+	for i, c := range changes {
+		ops[i] = client.NewCredit(c.account, c.units)
+		if c.units < 0 {
+			ops[i] = client.NewDebit(c.account, -c.units)
+		}
+	}
+	results, err := w.client.Submit(ctx, ops...)
+	for i, result := range results {
+		switch result.GetCode() {
+		case ballastv1.ResultCode_RESULT_CODE_APPLIED:
+			w.record(changes[i])
+		case ballastv1.ResultCode_RESULT_CODE_ACCOUNT_FROZEN:
+			refused = true
+		default:
+			return false, client.AsRefusal(ops[i], result)
+		}
+	}
+	return refused, err
+}
+
+func (w *writers) record(c balanceChange) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.records[c.account] += c.units
+	w.changes++
+	w.longest, w.last = max(w.longest, time.Since(w.last)), time.Now()
+}
+
+// takeLongestStop returns the longest time without a change since the last call.
+func (w *writers) takeLongestStop() time.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	longest := w.longest
+	w.longest = 0
+	return longest
+}
+
+// awaitChanges waits for the changes of one second, and returns their real rate.
+func (w *writers) awaitChanges() float64 {
+	count := func() int {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		return w.changes
+	}
+	before, started := count(), time.Now()
+	w.until("changes", func() bool { return count() >= before+*moveRate })
+	return float64(count()-before) / time.Since(started).Seconds()
+}
+
+// checkHandover checks for how long writes have stopped, and all balances of the side that serves.
+func (w *writers) checkHandover(toBallast bool) {
+	rate := w.awaitChanges()
+	stop := w.takeLongestStop()
+	if *moveStop > 0 && stop >= *moveStop {
+		w.t.Errorf("writes stopped for %s", stop)
+	}
+	w.checkBalances(toBallast)
+	w.t.Logf("the writers saw a stop of %.2f s, then %.0f changes a second; all %d balances equal their records",
+		stop.Seconds(), rate, *moveBalances)
+	w.awaitChanges()
+}
+
+func (w *writers) checkBalances(inBallast bool) {
+	w.pause.Lock()
+	defer w.pause.Unlock()
+	conn, err := redis.DialContext(w.t.Context(), "tcp", w.primary.Address)
+	w.check(err)
+	defer conn.Close()
+	for page := range slices.Chunk(append([]string{"alice", "debtor"}, w.accounts...), 1000) {
+		var keys redis.Args
+		var got, want []int64
+		for _, account := range page {
+			keys, want = keys.Add("balance:"+account), append(want, w.records[account])
+		}
+		if inBallast {
+			answer, err := w.client.Accounts(w.t.Context(), page)
+			w.check(err)
+			for _, a := range answer.GetAccounts() {
+				got = append(got, a.GetPosted())
+			}
+		} else {
+			got, err = redis.Int64s(conn.Do("MGET", keys...))
+			w.check(err)
+		}
+		if !slices.Equal(got, want) {
+			w.t.Fatalf("the balances from %s on are\n%v, and the writers have\n%v", page[0], got, want)
+		}
+	}
+}
