@@ -54,7 +54,13 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 	},
 	ballastv1.ResultCode_RESULT_CODE_SAME_ACCOUNT:   {Cause: "account {account} is the one that is debited"},
 	ballastv1.ResultCode_RESULT_CODE_ACCOUNT_CLOSED: {Cause: "account {account} is closed"},
-	ballastv1.ResultCode_RESULT_CODE_ACCOUNT_FROZEN: {Cause: "account {account} is frozen", Once: "it is unfrozen ([set_frozen])"},
+	ballastv1.ResultCode_RESULT_CODE_ACCOUNT_FROZEN: {
+		Cause: "account {account} is frozen", Once: "it is unfrozen ([set_frozen])",
+		variants: []variant{
+			{when: isLateCopy, cause: "the reference " + limits.StandbyReference + " is only for copies into a ledger on standby"},
+			{when: byStandby, cause: "the ledger is on standby ({account}): another system has its balances", once: "the move has switched"},
+		},
+	},
 	ballastv1.ResultCode_RESULT_CODE_VERSION_MISMATCH: {
 		Fault: Clashes, Cause: "account {account} has changed: its version is {version}, not {if_version}",
 	},
@@ -257,4 +263,12 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 	ballastv1.ResultCode_RESULT_CODE_TOP_UP_OPEN: {
 		Cause: "account {account} has an open top-up: a card may have been charged", Once: "it is settled",
 	},
+}
+
+func byStandby(_ *ballastv1.Operation, r *ballastv1.Result) bool {
+	return limits.StandbyLedger(r.GetAccount()) != ""
+}
+
+func isLateCopy(op *ballastv1.Operation, r *ballastv1.Result) bool {
+	return byStandby(op, r) && op.GetReference() == limits.StandbyReference
 }
