@@ -8,9 +8,9 @@ import (
 )
 
 var (
-	// rfc2822 matches a date with the name of its day, and maybe a comment: "Sat, 14 Mar ... (CET)".
+	// rfc2822 matches a date with its weekday, and maybe a comment: "Sat, 14 Mar ... (CET)".
 	rfc2822 = regexp.MustCompile(`(?i)^(?:mon|tue|wed|thu|fri|sat|sun), *(\d[^(]*?)(?: *\(.*\))?$`)
-	// lastDay is 31 December 9999 as a spreadsheet's day number, and in Unix seconds or milliseconds.
+	// lastDay is 31 December 9999 as a spreadsheet's day number, and in Unix time.
 	lastDay = regexp.MustCompile(`^(2958465([.,]\d+)?|253402\d{6}(\d{3})?)$`)
 )
 

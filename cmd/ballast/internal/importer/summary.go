@@ -65,7 +65,7 @@ type Summary struct {
 	Agree  int64    `json:"agree,omitempty"`
 	Differ int64    `json:"differ,omitempty"`
 	Kept   []string `json:"kept,omitempty"`
-	// Overwritten is how many accounts get the other system's balance although money has moved here.
+	// Overwritten is how many accounts get another balance although money has moved here.
 	Overwritten int64 `json:"overwritten,omitempty"`
 	// Debts is how many accounts go below their floor.
 	Debts int64 `json:"debts,omitempty"`

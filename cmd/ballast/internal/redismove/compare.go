@@ -5,6 +5,9 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/client/amount"
@@ -46,10 +49,21 @@ func (m *mover) compare(ctx context.Context, accounts []string) error {
 			writes = append(writes, write{p.theirs.Key, p.theirs.Field, p.theirs.Format(p.ours.GetPosted())})
 		}
 	}
-	if len(writes) > 0 {
-		return m.writeBehindFence(ctx, writes)
+	for some := range slices.Chunk(writes, 4*perCall) {
+		if err := m.writeBehindFence(ctx, some); err != nil {
+			return err
+		}
 	}
-	return m.copyBalances(ctx, copies)
+	return inParallel(copies, func(some []pair) error { return m.copyBalances(ctx, some) })
+}
+
+// inParallel makes one call for each perCall items.
+func inParallel[T any](items []T, call func([]T) error) error {
+	var group errgroup.Group
+	for some := range slices.Chunk(items, perCall) {
+		group.Go(func() error { return call(some) })
+	}
+	return group.Wait()
 }
 
 func hasBalance(a *ballastv1.Account) bool { return a != nil && a.GetParent() == "" && !a.GetClosed() }
@@ -84,15 +98,17 @@ func (m *mover) readPairs(ctx context.Context, accounts []string) ([]pair, error
 
 func (m *mover) readAccounts(ctx context.Context, ids []string) (map[string]*ballastv1.Account, error) {
 	found := make(map[string]*ballastv1.Account, len(ids))
-	if len(ids) == 0 {
-		return found, nil
-	}
-	return found, m.retry(ctx, func() error {
-		answer, err := m.client.Accounts(ctx, ids)
-		for _, a := range answer.GetAccounts() {
-			found[a.GetId()] = a
-		}
-		return err
+	var mu sync.Mutex
+	return found, inParallel(ids, func(some []string) error {
+		return m.retry(ctx, func() error {
+			answer, err := m.client.Accounts(ctx, some)
+			mu.Lock()
+			defer mu.Unlock()
+			for _, a := range answer.GetAccounts() {
+				found[a.GetId()] = a
+			}
+			return err
+		})
 	})
 }
 
@@ -174,9 +190,6 @@ func hasCaps(a *ballastv1.Account) bool {
 
 // copyBalances gives accounts the balances that they have in Redis.
 func (m *mover) copyBalances(ctx context.Context, pairs []pair) error {
-	if len(pairs) == 0 {
-		return nil
-	}
 	var ops []*ballastv1.Operation
 	var owners []*pair
 	for i := range pairs {
@@ -228,6 +241,8 @@ func (m *mover) submit(ctx context.Context, ops ...*ballastv1.Operation) (result
 		results, err = m.client.Submit(ctx, ops...)
 		return err
 	})
+	m.submitted.Lock()
+	defer m.submitted.Unlock()
 	for _, result := range results {
 		m.newest = max(m.newest, result.GetSequence())
 	}

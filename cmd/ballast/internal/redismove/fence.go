@@ -13,7 +13,7 @@ import (
 // The fence makes a primary answer every write with NOREPLICAS, by demanding more replicas than it
 // can have. Replicas get it too, where it takes effect when they are promoted.
 //
-// The number has the ledger's fenceID in its thousands, and the operator's own setting below. So any
+// The number has the ledger's fenceID in its thousands, and the operator's setting below. So any
 // mover of that ledger can lift it, and no mover of another ledger does.
 const (
 	fenceSetting = "min-replicas-to-write"

@@ -34,7 +34,7 @@ type Options struct {
 	Dir string
 	// NoFence leaves it to the operator to stop Redis's writers.
 	NoFence bool
-	// SkipBad ignores keys that have no amount. MissingAsZero takes a deleted key for a balance of 0.
+	// SkipBad ignores keys that have no amount. MissingAsZero takes a deleted key for 0.
 	SkipBad, MissingAsZero bool
 	// Accept has those of StartRisks that the operator accepts.
 	Accept []string
@@ -82,13 +82,14 @@ type mover struct {
 	requests chan *request
 	changed  nameSet // accounts to compare
 
-	phase    Phase
-	version  uint64 // of the standby account
-	recorded uint64 // sequence number of the phase's entry
-	newest   uint64 // sequence number of the mover's newest entry
-	servers  *servers
-	guarded  time.Time
-	accepted map[string]Difference
+	phase     Phase
+	version   uint64     // of the standby account
+	recorded  uint64     // sequence number of the phase's entry
+	newest    uint64     // sequence number of the mover's newest entry
+	submitted sync.Mutex // guards newest while calls overlap
+	servers   *servers
+	guarded   time.Time
+	accepted  map[string]Difference
 
 	// These last for one session.
 	conn    redis.Conn

@@ -12,8 +12,13 @@ import (
 	"github.com/ballastdb/ballast/doors/redis/keys"
 )
 
-// batchAccounts is how many accounts are compared at a time. One read of Ballast takes no more.
-const batchAccounts = 1000
+const (
+	// perCall is how many accounts one call reads or writes. A read of Ballast takes no more.
+	perCall = 1000
+	// batchAccounts is how many accounts are compared at a time. Their calls to Ballast overlap, so
+	// that the mover keeps up even if a round trip is slow.
+	batchAccounts = 16 * perCall
+)
 
 // markAll has the next pass compare every account of both sides.
 func (m *mover) markAll(ctx context.Context) error {
@@ -38,7 +43,7 @@ func (m *mover) markAll(ctx context.Context) error {
 	m.changed.add(m.board.differing()...)
 	m.board.update(func(s *Status) { s.Balances = balances })
 	return m.retry(ctx, func() error {
-		for a, err := range m.client.ListAccounts(ctx, client.Filter{Ledger: m.Ledger}, client.WithPageSize(batchAccounts)) {
+		for a, err := range m.client.ListAccounts(ctx, client.Filter{Ledger: m.Ledger}, client.WithPageSize(perCall)) {
 			if err != nil {
 				return err
 			}
@@ -113,7 +118,7 @@ func (m *mover) pass(ctx context.Context) error {
 func (m *mover) catchUp(ctx context.Context) error {
 	for earlier, last := math.MaxInt, math.MaxInt; ; {
 		n, err := m.compareChanged(ctx, m.guardIfDue)
-		if err != nil || n <= batchAccounts || n >= earlier {
+		if err != nil || n <= perCall || n >= earlier {
 			return err
 		}
 		earlier, last = last, n

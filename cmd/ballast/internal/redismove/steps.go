@@ -126,7 +126,7 @@ func (r *request) duringStop(ctx context.Context, steps ...func(context.Context)
 	return err
 }
 
-// switchOver hands the balances to Ballast. If it fails before it has sent "go", Redis serves again.
+// switchOver hands the balances to Ballast. If it fails before it sends "go", Redis serves again.
 func (m *mover) switchOver(ctx context.Context, r *request) error {
 	checkRisks := func(ctx context.Context) error { return m.checkRisks(ctx, r.Accept) }
 	if err := inOrder(ctx, m.checkAgreed, checkRisks); err != nil || r.DryRun {
@@ -197,7 +197,7 @@ func (m *mover) serveFromRedis(ctx context.Context) error {
 	return m.liftFence(ctx)
 }
 
-// goBack hands the balances to Redis. If it fails before it has recorded that, Ballast serves again.
+// goBack hands the balances to Redis. If it fails before it records that, Ballast serves again.
 func (m *mover) goBack(ctx context.Context, r *request) error {
 	checkTerms := func(context.Context) error {
 		if m.board.status().WithTerms > 0 && !slices.Contains(r.Accept, riskTerms) {
