@@ -54,7 +54,8 @@ func run(ctx context.Context, args []string, io stdio) int {
 		},
 	}
 	options.flags(cmd)
-	cmd.AddCommand(catchupCommand(io), compareCommand(io), failoverCommand(io), kindsCommand(io), prepaidCommand(io), reportsCommand(io),
+	cmd.AddCommand(catchupCommand(io), compareCommand(io), failoverCommand(io),
+		sickLeaderCommand(io), kindsCommand(io), prepaidCommand(io), reportsCommand(io),
 		tailsCommand(io))
 	cmd.SetArgs(args)
 	cmd.SetOut(io.out)

@@ -16,4 +16,6 @@
 //     its machine vanishes. What counts is the number of elections.
 //
 // No call may fail, and at the end every account must have what was acknowledged.
+//
+// RunSick measures faults that never end, each on a new cluster, and beside etcd.
 package failover

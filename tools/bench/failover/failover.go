@@ -232,7 +232,7 @@ func (r *rig) settle(ctx context.Context, report *Report) (err error) {
 	if last != nil {
 		r.tell("%d writes failed, one with: %v", report.Failed, last)
 	}
-	if report.Balance, err = r.probe.balance(ctx); err != nil {
+	if report.Balance, err = balance(ctx, r.client); err != nil {
 		return err
 	}
 	return r.cluster.WaitEqual(ctx)

@@ -29,13 +29,14 @@ func (w *write) took() time.Duration { return w.ended.Sub(w.began) }
 
 // probe starts writes until it is closed.
 type probe struct {
-	client *client.Client
-	stop   context.CancelFunc
-	ended  sync.WaitGroup
+	send  func(ctx context.Context, i int) error
+	stop  context.CancelFunc
+	ended sync.WaitGroup
 
 	mu      sync.Mutex
-	writes  []write // that have ended
-	skipped int     // not started, because too many were waiting
+	starts  []time.Time // of all writes, in order
+	writes  []write     // that have ended
+	skipped int         // not started, because too many were waiting
 	changed chan struct{}
 }
 
@@ -49,10 +50,18 @@ func startProbe(ctx context.Context, c *client.Client) (*probe, error) {
 			return nil, err
 		}
 	}
+	return startWrites(ctx, func(ctx context.Context, i int) error {
+		_, err := c.Credit(ctx, accountOf(i), 1)
+		return err
+	}), nil
+}
+
+// startWrites starts calling send, with the number of each write.
+func startWrites(ctx context.Context, send func(ctx context.Context, i int) error) *probe {
 	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
-	p := &probe{client: c, stop: stop, changed: make(chan struct{})}
+	p := &probe{send: send, stop: stop, changed: make(chan struct{})}
 	p.ended.Go(func() { p.run(ctx) })
-	return p, nil
+	return p
 }
 
 func (p *probe) run(ctx context.Context) {
@@ -75,12 +84,20 @@ func (p *probe) run(ctx context.Context) {
 		}
 		p.ended.Go(func() {
 			defer func() { <-room }()
-			w := write{began: time.Now()}
-			_, w.err = p.client.Credit(context.WithoutCancel(ctx), accountOf(i), 1)
+			w := p.begin()
+			w.err = p.send(context.WithoutCancel(ctx), i)
 			w.ended = time.Now()
 			p.note(w)
 		})
 	}
+}
+
+func (p *probe) begin() write {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	w := write{began: time.Now()}
+	p.starts = append(p.starts, w.began)
+	return w
 }
 
 func (p *probe) note(w write) {
@@ -143,9 +160,9 @@ func (p *probe) outcome() (done, failed int, last error) {
 }
 
 // balance returns the sum of all accounts.
-func (p *probe) balance(ctx context.Context) (sum int64, err error) {
+func balance(ctx context.Context, c *client.Client) (sum int64, err error) {
 	for i := range accounts {
-		a, err := p.client.Account(ctx, accountOf(i))
+		a, err := c.Account(ctx, accountOf(i))
 		if err != nil {
 			return 0, err
 		}
