@@ -155,7 +155,7 @@ test-containers: ## The chart on a real kubelet, and the Compose file under podm
 
 .PHONY: lint
 lint: $(TOOLBIN)/golangci-lint deadcode style ## Linters (.golangci.yml says why each), and the checks for dead code and style
-	GOFLAGS="$(SHARED_GOFLAGS)" $(TOOLBIN)/golangci-lint run ./...
+	GOFLAGS="$(SHARED_GOFLAGS)" $(TOOLBIN)/golangci-lint run ./... ./tests/... ./examples/redis/...
 	cd tools/bench && GOFLAGS="$(SHARED_GOFLAGS)" ../../$(TOOLBIN)/golangci-lint run ./...
 
 .PHONY: style
@@ -172,7 +172,7 @@ vulncheck: ## Fail if the code reaches a known vulnerability of Go or a library;
 
 .PHONY: fmt
 fmt: $(TOOLBIN)/golangci-lint ## Format as the linters want it
-	$(TOOLBIN)/golangci-lint fmt ./...
+	$(TOOLBIN)/golangci-lint fmt ./... ./tests/... ./examples/redis/...
 	cd tools/bench && ../../$(TOOLBIN)/golangci-lint fmt ./...
 
 .PHONY: proto
@@ -254,6 +254,8 @@ chart: ## The Helm chart in dist/
 
 .PHONY: proto-tools
 proto-tools: $(TOOLBIN)/buf $(TOOLBIN)/protoc-gen-go $(TOOLBIN)/protoc-gen-go-grpc
+
+$(TOOLBIN)/%: export GOWORK := off
 
 $(TOOLBIN)/golangci-lint: tools/lint/go.mod
 	$(GO) build -modfile=tools/lint/go.mod -o $@ github.com/golangci/golangci-lint/v2/cmd/golangci-lint

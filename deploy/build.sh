@@ -13,5 +13,5 @@ cd "$(dirname "$0")/.."
 	exit 2
 }
 package=github.com/ballastdb/ballast/internal/version
-CGO_ENABLED=0 GOOS=linux GOARCH=$arch "${GO:-go}" build -trimpath -pgo="${PGO:-cmd/ballastd/load.pgo}" \
+GOWORK=off CGO_ENABLED=0 GOOS=linux GOARCH=$arch "${GO:-go}" build -trimpath -pgo="${PGO:-cmd/ballastd/load.pgo}" \
 	-ldflags "-s -w -X $package.number=$version -X $package.commit=$(deploy/commit.sh)" -o "$out/" ./cmd/ballast ./cmd/ballastd

@@ -17,7 +17,7 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/console"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
-	"github.com/ballastdb/ballast/tests/testmember"
+	"github.com/ballastdb/ballast/server/node/testmember"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -11,7 +11,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/ballastdb/ballast/tests/testmember"
+	"github.com/ballastdb/ballast/server/node/testmember"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/testing/resptest"
-	"github.com/ballastdb/ballast/tests/testmember"
+	"github.com/ballastdb/ballast/server/node/testmember"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

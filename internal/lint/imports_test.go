@@ -187,8 +187,8 @@ var rules = []rule{
 	},
 	{folder: "internal/guard", onlyStdlib: true, why: "asked from everywhere"},
 	{
-		folder: "", except: []string{"tests", "internal/testing", "cmd", "tools", "server/servertest"},
-		direct: true, folders: []string{"internal/testing", "tests", "cmd", "server/servertest"},
+		folder: "", except: []string{"tests", "internal/testing", "cmd", "tools", "server/servertest", "server/node/testmember"},
+		direct: true, folders: []string{"internal/testing", "tests", "cmd", "server/servertest", "server/node/testmember"},
 		why: "what ships does not depend on what tests it",
 	},
 }

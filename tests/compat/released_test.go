@@ -139,7 +139,7 @@ func command(t *testing.T, dir, name string, args ...string) string {
 func try(ctx context.Context, dir string, env []string, name string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Dir = dir
-	cmd.Env = append(cmd.Environ(), env...)
+	cmd.Env = append(append(cmd.Environ(), "GOWORK=off"), env...) // a release's source is below our go.work
 	out, err := cmd.Output()
 	if err != nil {
 		said := ""

@@ -60,7 +60,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	flags.StringVar(&o.benchtime, "benchtime", "100ms", "of one turn, as in go test -benchtime")
 	flags.IntVar(&o.rounds, "rounds", 8, "rounds; benchstat needs about 6 to be sure of anything")
 	flags.Float64Var(&o.threshold, "threshold", 5, "per cent that a figure may get worse where benchstat is sure of it")
-	benchstat := flags.String("benchstat", "go tool -modfile=tools/versions/go.mod benchstat", "command that runs benchstat")
+	benchstat := flags.String("benchstat", "env GOWORK=off go tool -modfile=tools/versions/go.mod benchstat", "command that runs benchstat")
 	if err := flags.Parse(args); err != nil {
 		return 2
 	}

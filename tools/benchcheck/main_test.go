@@ -64,6 +64,7 @@ func TestPlantedSlowdownIsCaught(t *testing.T) {
 	if _, err := exec.LookPath("git"); err != nil {
 		t.Skip("benchcheck checks out the base commit with git: install git to run this test")
 	}
+	t.Setenv("GOWORK", "off")
 	benchstat := filepath.Join(t.TempDir(), "benchstat")
 	if output, err := exec.CommandContext(t.Context(), "go", "build", "-modfile=../versions/go.mod", "-o", benchstat,
 		"golang.org/x/perf/cmd/benchstat").CombinedOutput(); err != nil {

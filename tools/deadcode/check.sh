@@ -10,7 +10,7 @@ exempt=(
 	# The released API.
 	'^client/'
 	# Packages for tests.
-	'^tests/' '^internal/testing/' '^server/servertest/' '^fsm/laws/'
+	'^tests/' '^internal/testing/' '^server/servertest/' '^server/node/testmember/' '^fsm/laws/'
 	# The disk in memory on which tests cut the power, and a log on it.
 	'^internal/vfs/(mem|memfile|powercut|seeds)\.go:' '^server/logstore/memory\.go:'
 	# Lists by which other packages' tests find what a generator, the alerts or the manual lack.
@@ -20,12 +20,12 @@ exempt=(
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 
-# The benchmarks are a module of their own, so a workspace joins both.
+# The benchmarks are a module of their own, so this workspace adds them.
 export GOWORK=$scratch/go.work
-"${GO:-go}" work init "$PWD" "$PWD/tools/bench"
+"${GO:-go}" work init "$PWD" "$PWD/tests" "$PWD/examples/redis" "$PWD/tools/bench"
 
 # Nearly all that deadcode allocates stays in use, so collecting garbage often only costs time.
-GOGC=400 "$1" -tags faults -filter '^github.com/ballastdb/ballast' ./... ./tools/bench/... >"$scratch/found"
+GOGC=400 "$1" -tags faults -filter '^github.com/ballastdb/ballast' work >"$scratch/found"
 
 if grep -vE -f <(printf '%s\n' "${exempt[@]}") "$scratch/found"; then
 	echo "No program calls these functions. Delete them, and point their tests at what the product calls." >&2

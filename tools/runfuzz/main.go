@@ -69,7 +69,7 @@ type fuzzer struct{ pkg, name string }
 func discover(ctx context.Context) ([]fuzzer, error) {
 	out, err := exec.CommandContext(ctx, "go", "list", "-f",
 		"{{$p := .}}{{range .TestGoFiles}}{{$p.ImportPath}} {{$p.Dir}}/{{.}}\n{{end}}"+
-			"{{range .XTestGoFiles}}{{$p.ImportPath}} {{$p.Dir}}/{{.}}\n{{end}}", "./...").Output()
+			"{{range .XTestGoFiles}}{{$p.ImportPath}} {{$p.Dir}}/{{.}}\n{{end}}", "work").Output()
 	if err != nil {
 		return nil, fmt.Errorf("go list: %w", err)
 	}

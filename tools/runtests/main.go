@@ -44,7 +44,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	}
 	patterns := flags.Args()
 	if len(patterns) == 0 {
-		patterns = []string{"./..."}
+		patterns = []string{"work"} // all modules of go.work
 	}
 	packages, err := list(ctx, patterns)
 	helpers, errOfHelpers := list(ctx, []string{testHelpers})

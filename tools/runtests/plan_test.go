@@ -78,7 +78,7 @@ func TestPlan(t *testing.T) {
 }
 
 func TestEveryTestOfTheModuleRuns(t *testing.T) {
-	packages, err := list(t.Context(), []string{"../../..."})
+	packages, err := list(t.Context(), []string{"work"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/redis/go-redis/v9"
+	"github.com/gomodule/redigo/redis"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/testing/redistest"
@@ -54,9 +54,10 @@ func TestDraftsServeAsRedisDoes(t *testing.T) {
 	_, err = direct.CreateLedger(t.Context(), "usd", "USD", 2)
 	must(t, err)
 
-	var servers [2]*redis.Client
+	var servers [2]redis.Conn
 	for i, address := range []string{realRedis.Address, cluster.Member(1).RedisAddress} {
-		servers[i] = redis.NewClient(&redis.Options{Addr: address, Protocol: 2, ReadTimeout: -1})
+		servers[i], err = redis.DialContext(t.Context(), "tcp", address)
+		must(t, err)
 		defer servers[i].Close()
 	}
 	compare := func(words string, before ...any) {
@@ -65,8 +66,8 @@ func TestDraftsServeAsRedisDoes(t *testing.T) {
 		}
 		var answers [2]string
 		for i, server := range servers {
-			value, err := server.Do(t.Context(), before...).Result()
-			answers[i] = rounded(fmt.Sprintf("%#v, %v", value, err))
+			value, err := server.Do(before[0].(string), before[1:]...)
+			answers[i] = rounded(fmt.Sprintf("%T %#v, %v", value, readable(value), err))
 		}
 		if answers[0] != answers[1] {
 			t.Errorf("%.40q: Redis answers %s, and the member %s", before, answers[0], answers[1])
@@ -83,6 +84,19 @@ func TestDraftsServeAsRedisDoes(t *testing.T) {
 	for _, read := range []string{"MGET b:1 cash:7", "HMGET bank 2 3 4 5", "HGET wallet:6 cents"} {
 		compare(read)
 	}
+}
+
+// readable turns the bytes of an answer into text.
+func readable(answer any) any {
+	switch answer := answer.(type) {
+	case []byte:
+		return string(answer)
+	case []any:
+		for i := range answer {
+			answer[i] = readable(answer[i])
+		}
+	}
+	return answer
 }
 
 // rounded writes the decimals in a text with two places. Redis adds them in floating point.
