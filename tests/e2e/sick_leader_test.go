@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -163,4 +164,33 @@ func overload(ctx context.Context, c *client.Client, batch int, done, failed *at
 			failed.Add(1)
 		}
 	}
+}
+
+// The leader runs for a few milliseconds at a time, often enough for raft's heartbeats.
+func TestAStarvedLeaderGivesWay(t *testing.T) {
+	b := openBank(t, testcluster.Options{})
+	starved := b.leader()
+	pid := starved.PID()
+	ctx, end := context.WithCancel(t.Context())
+	var starving sync.WaitGroup
+	defer starving.Wait()
+	defer end()
+	starving.Go(func() {
+		for wait.For(ctx, 5*time.Millisecond) == nil && syscall.Kill(pid, syscall.SIGSTOP) == nil {
+			time.Sleep(280 * time.Millisecond)
+			if err := syscall.Kill(pid, syscall.SIGCONT); err != nil {
+				t.Error(err)
+			}
+		}
+	})
+	began := time.Now()
+	must(t, testcluster.Until(b.ctx(), "another member leads", func(context.Context) error {
+		b.credit(1)
+		if b.leader() == starved {
+			return errors.New("it still leads")
+		}
+		return nil
+	}))
+	t.Logf("it gave way after %v", time.Since(began))
+	b.check()
 }
