@@ -84,6 +84,13 @@ type record struct {
 
 func (r *record) peak() time.Duration { return slices.Max(r.costs[:]) }
 
+func (r *record) mean() (mean time.Duration) {
+	for _, cost := range r.costs {
+		mean += cost / patience
+	}
+	return mean
+}
+
 // count notes a check that has failed for a cause, or has passed if the cause is empty.
 func (r *record) count(cause unwell.Cause) {
 	switch {
@@ -128,8 +135,8 @@ type judge struct {
 	others map[raft.ServerID]*record
 	// reign is the last one that was known.
 	reign reign
-	// fast counts the rounds since the leader was last slow. vacant counts those in which a voter was
-	// unwell and there was no leader.
+	// fast counts the rounds since the leader was last slow. vacant counts those in which a voter
+	// was unwell and there was no leader.
 	fast, vacant int
 	// probationEnds and amnestyEnds are rounds.
 	probationEnds, amnestyEnds int
@@ -152,6 +159,9 @@ func (j *judge) answers(r *record) bool { return r.report != nil && r.roundTrip 
 // observe plays one round.
 func (j *judge) observe(o observation) {
 	j.round++
+	if o.leader != "" && o.reign != j.reign {
+		j.succeed(o.reign)
+	}
 	j.remember(o)
 	for id, r := range j.others {
 		j.check(id, r)
@@ -178,9 +188,6 @@ func (j *judge) remember(o observation) {
 		others[id] = r
 	}
 	j.others = others
-	if o.leader != "" && o.reign != j.reign {
-		j.succeed(o.reign)
-	}
 }
 
 func (j *judge) note(r *record, s sample) {
@@ -193,12 +200,17 @@ func (j *judge) note(r *record, s sample) {
 
 // succeed begins a reign. A leader is judged only by what happens in its own term.
 func (j *judge) succeed(next reign) {
-	if former := j.others[j.reign.leader]; former != nil && (former.complaint == unwell.Work || former.complaint == unwell.Answers) {
+	former, leader := j.others[j.reign.leader], j.others[next.leader]
+	j.reign, j.fast = next, 0
+	if former != nil && (former.complaint == unwell.Work || former.complaint == unwell.Answers) {
 		j.probationEnds = j.round + probation
 	}
-	j.reign, j.fast = next, 0
-	if leader := j.others[next.leader]; leader != nil {
-		leader.acquit()
+	if leader == nil {
+		return
+	}
+	leader.acquit()
+	if leader.mean() > j.grace()+leader.distance+j.own.peak() { // it was slow without the load too
+		j.probationEnds = 0
 	}
 }
 
@@ -212,7 +224,9 @@ func (j *judge) check(id raft.ServerID, r *record) {
 	cause := r.fault(j.grace() + slowFactor*max(usual, r.distance))
 	loaded := r.report.GetBusy()
 	if id == j.reign.leader {
-		loaded = j.onProbation(cause != "") || loaded
+		j.settle(cause != "")
+		// If slowness has moved on with the lead, its cause is load, and no change would help.
+		loaded = loaded || j.round < j.probationEnds
 	}
 	if loaded && cause != unwell.Disk && j.answers(r) && r.cost() < loadLimit*j.period {
 		cause = ""
@@ -223,17 +237,15 @@ func (j *judge) check(id raft.ServerID, r *record) {
 	r.count(cause)
 }
 
-// onProbation reports whether the slowness of the former leader has moved on with leadership. Then
-// the cause is the load, and another change would not help.
-func (j *judge) onProbation(slow bool) bool {
+// settle ends probation and amnesty once the leader has been fast for long enough.
+func (j *judge) settle(slow bool) {
 	j.fast++
 	if slow {
 		j.fast = 0
 	}
 	if j.fast >= settling {
-		j.probationEnds = 0
+		j.probationEnds, j.amnestyEnds = 0, 0
 	}
-	return j.round < j.probationEnds
 }
 
 // usualWithout returns the highest recent cost in the fastest majority without a voter, and of this

@@ -62,6 +62,7 @@ func (c *court) play(rounds int, now conditions) *Verdict {
 
 func TestWhichLeaderIsDeposed(t *testing.T) {
 	slowDisk := condition{disk: 3000 * ms}
+	far := conditions{"a": {roundTrip: 150 * ms, work: 300 * ms}}
 	for name, test := range map[string]struct {
 		usual, now conditions
 		want       unwell.Cause
@@ -79,7 +80,7 @@ func TestWhichLeaderIsDeposed(t *testing.T) {
 		"a follower is down":     {now: conditions{"a": slowDisk, "b": {silent: true}}},
 		"a follower's bad link":  {now: conditions{"c": {roundTrip: 500 * ms}}},
 		"older release":          {now: conditions{"a": {older: true}}},
-		"far away":               {usual: conditions{"a": {roundTrip: 150 * ms}}, now: conditions{"a": {roundTrip: 150 * ms, work: 300 * ms}}},
+		"far away":               {usual: far, now: far},
 	} {
 		c := newCourt(test.usual)
 		if c.play(patience-1, test.now).Bars("a") {
@@ -126,5 +127,27 @@ func TestAnUnwellMemberMayLeadIfNoOtherDoes(t *testing.T) {
 	c.reign = reign{"a", 2}
 	if c.play(amnesty-1, sick).Deposes("a", 2) || !c.play(1, sick).Deposes("a", 2) {
 		t.Error("the others do not try again at the end of the amnesty")
+	}
+}
+
+func TestASuccessorThatWasSlowBeforeIsNotExcused(t *testing.T) {
+	c, badLink := newCourt(nil), condition{roundTrip: 200 * ms}
+	if !c.play(2*patience, conditions{"a": {work: 4 * time.Second}, "b": badLink}).Deposes("a", 1) {
+		t.Fatal("the first leader stays")
+	}
+	c.reign = reign{"b", 2}
+	if !c.play(3*patience, conditions{"b": badLink}).Deposes("b", 2) {
+		t.Error("its own fault is taken for load")
+	}
+}
+
+func TestAGoodLeaderEndsTheAmnesty(t *testing.T) {
+	c := newCourt(nil)
+	c.reign = reign{}
+	c.play(2*leaderless, conditions{"a": {silent: true}})
+	c.reign = reign{"b", 2}
+	c.play(settling, nil)
+	if !c.play(patience+1, conditions{"b": {disk: time.Second}}).Deposes("b", 2) {
+		t.Error("the next fault is excused")
 	}
 }
