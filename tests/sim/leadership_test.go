@@ -38,7 +38,11 @@ func TestASickLeaderGivesWay(t *testing.T) {
 				sick := w.leader()
 				cure := s.begin(sick)
 				defer cure()
-				w.demandService(6 * time.Second)
+				limit := 5 * time.Second
+				if s.name == "lossy link" { // chance lets some checks pass
+					limit = recoveryLimit
+				}
+				w.demandService(limit)
 				w.want(w.leader() != sick, "%s still leads", sick.name)
 			})
 		})
@@ -130,7 +134,8 @@ func TestATransferDoesNotWaitForTheLeadersDisk(t *testing.T) {
 			}
 			began := time.Now()
 			w.transfer(next.name)
-			w.want(time.Since(began) < 1500*time.Millisecond && w.leader() == next, "after %v, %s leads", time.Since(began), w.leader().name)
+			took := time.Since(began)
+			w.want(took < 1500*time.Millisecond && w.leader() == next, "after %v, %s leads", took, w.leader().name)
 			cure()
 			time.Sleep(8 * time.Second)
 		}
