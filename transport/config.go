@@ -69,8 +69,8 @@ type Config struct {
 	Position func() Position
 	// Fitness knows the members that must not lead. Default: all may.
 	Fitness Fitness
-	// Writing reports whether a write of the raft log is under way. It must not wait. nil: heartbeats
-	// wait for every write.
+	// Writing reports whether a write of the raft log is under way. It must not wait. nil:
+	// heartbeats wait for every write.
 	Writing func() bool
 	// Voters returns the voters of the latest configuration, including this member if it votes.
 	// They are brought up to date first. It must not wait. Default: none.

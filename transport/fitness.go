@@ -40,9 +40,9 @@ func (t *Transport) admitLeader(m *raftv1.AppendEntriesRequest) error {
 // heartbeatWait is how long a heartbeat waits for a raft that is writing its log.
 const heartbeatWait = 100 * time.Millisecond
 
-// answerAppend returns raft's answer to an append. While raft waits for its disk, a heartbeat of the
-// current term is answered in its place. That changes no state here, and the leader uses the answer
-// only to decide whether to step down.
+// answerAppend returns raft's answer to an append. While raft waits for its disk, a heartbeat of
+// the current term is answered in its place. That changes no state here, and the leader uses the
+// answer only to decide whether to step down.
 func (t *Transport) answerAppend(ctx context.Context, r *raft.AppendEntriesRequest) (*raftv1.AppendEntriesResponse, error) {
 	for t.config.Writing != nil && isHeartbeat(r) && r.Term == t.config.CurrentTerm() {
 		brief, cancel := context.WithTimeout(ctx, heartbeatWait)

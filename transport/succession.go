@@ -18,8 +18,8 @@ func (t *Transport) ByOperator(is bool) { t.succession.byOperator.Store(is) }
 // Chosen reports whether an operator has asked this member to lead in a term.
 func (t *Transport) Chosen(term uint64) bool { return t.succession.chosenTerm.Load() == term }
 
-// Appoint makes a voter start an election at once. Unlike raft's transfer, it does not wait for this
-// member's log.
+// Appoint makes a voter start an election at once. Unlike raft's transfer, it does not wait for
+// this member's log.
 func (t *Transport) Appoint(voter raft.Server) error {
 	return t.TimeoutNow(voter.ID, voter.Address, &raft.TimeoutNowRequest{RPCHeader: t.raftHeader()}, &raft.TimeoutNowResponse{})
 }

@@ -15,7 +15,8 @@ type Watch struct {
 
 // Reading is what a Watch shows.
 type Reading struct {
-	// Last is how long the last finished run took, and Ended is when it ended. Zero: there was none.
+	// Last is how long the last finished run took, and Ended is when it ended. Zero: there was
+	// none.
 	Last  time.Duration
 	Ended time.Time
 	// Running is how long the current run has taken so far, or 0.

@@ -111,8 +111,8 @@ func (r *Recorder) write(e Entry) {
 // diskWait is how long a transfer of leadership waits for each of its lines.
 const diskWait = 250 * time.Millisecond
 
-// writeBehind returns a write for the remedy of a slow disk. It waits for diskWait at most. The lines
-// then reach the disk later, in their order.
+// writeBehind returns a write for the remedy of a slow disk. It waits for diskWait at most. The
+// lines then reach the disk later, in their order.
 func (r *Recorder) writeBehind() func(Entry) {
 	var last chan struct{}
 	return func(e Entry) {

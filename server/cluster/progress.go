@@ -35,7 +35,8 @@ type Progress struct {
 	MissingEntries uint64
 	// LowDisk: its disk is almost full, or worse.
 	LowDisk bool
-	// Leads and Campaigns are its state in raft. Serving: it has caught up and has the whole history.
+	// Leads and Campaigns are its state in raft. Serving: it has caught up and has the whole
+	// history.
 	Leads, Campaigns, Serving bool
 	// Unwell: it knows that a majority finds it unable to serve callers.
 	Unwell bool

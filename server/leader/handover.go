@@ -39,8 +39,8 @@ type TransfersConfig struct {
 	Peers   cluster.Peers
 	Pauser  Pauser
 	Logger  hclog.Logger
-	// Stored waits until this member's disk has its log up to index, or ctx ends. It and Succession may
-	// both be nil: then a transfer waits for the disk.
+	// Stored waits until this member's disk has its log up to index, or ctx ends. It and Succession
+	// may both be nil: then a transfer waits for the disk.
 	Stored     func(ctx context.Context, index uint64) error
 	Succession Succession
 	// Timeout bounds a transfer. Default 5 s.
@@ -54,8 +54,8 @@ type TransfersConfig struct {
 // whole log, and only while nothing new is proposed. In raft v1.7.3, a second transfer to a busy
 // peer leaves the leader refusing all writes (#696).
 //
-// Raft's transfer waits for the leader's disk. If that is slow, the voter is appointed without raft,
-// and callers retry the writes that were in flight.
+// Raft's transfer waits for the leader's disk. If that is slow, the voter is appointed without
+// raft, and callers retry the writes that were in flight.
 type Transfers struct {
 	cfg  TransfersConfig
 	busy sync.Mutex
@@ -223,8 +223,8 @@ func (t *Transfers) appoint(ctx context.Context, target raft.Server) error {
 	return t.awaitSuccessor(ctx, target)
 }
 
-// awaitSuccessor waits until another member leads. Raft learns that only when this member's disk has
-// the new term, so the target is asked if that takes long.
+// awaitSuccessor waits until another member leads. Raft learns that only when this member's disk
+// has the new term, so the target is asked if that takes long.
 func (t *Transfers) awaitSuccessor(ctx context.Context, target raft.Server) error {
 	began := time.Now()
 	for {

@@ -18,8 +18,8 @@ const (
 	preferencePeriod = time.Second
 	// steadyChecks is how many checks in a row the preferred leader must pass.
 	steadyChecks = 5
-	// The rest between two transfers doubles from firstRest to longestRest, because a fault may show
-	// only while the member leads. It begins again after twice the longest.
+	// The rest between two transfers doubles from firstRest to longestRest, because a fault may
+	// show only while the member leads. It begins again after twice the longest.
 	firstRest, longestRest = 10 * time.Second, 10 * time.Minute
 )
 

@@ -26,7 +26,8 @@ type Host struct {
 	FS vfs.FS
 	// DiskFree changes the free space that the member sees, in bytes.
 	DiskFree func(free uint64) uint64
-	// BeforeLogWrite is called before each write of the raft log and each trial write, and may wait.
+	// BeforeLogWrite is called before each write of the raft log and each trial write, and may
+	// wait.
 	BeforeLogWrite func()
 	// ProcessorTime returns how much processor time the member has used.
 	ProcessorTime func() time.Duration

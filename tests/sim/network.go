@@ -34,7 +34,8 @@ type network struct {
 // rule disturbs the packets from some IP addresses to others. An empty list means all.
 type rule struct {
 	from, to []string
-	// cut holds them back until the rule ends. If there are ports, it holds only those to these ports.
+	// cut holds them back until the rule ends. If there are ports, it holds only those to these
+	// ports.
 	cut   bool
 	ports []uint16
 	delay time.Duration

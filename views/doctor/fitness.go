@@ -42,8 +42,8 @@ func excused(s *ballastv1.StatusResponse, cause unwell.Cause) bool {
 	return cause != unwell.Disk && s.GetCatchUp() != nil
 }
 
-// SilentLeader returns the leader that the members in the newest term follow, if it has not answered
-// itself. Otherwise it returns "".
+// SilentLeader returns the leader that the members in the newest term follow, if it has not
+// answered itself. Otherwise it returns "".
 func SilentLeader(statuses []*ballastv1.StatusResponse) string {
 	var newest *ballastv1.StatusResponse
 	for _, s := range statuses {
