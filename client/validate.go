@@ -230,6 +230,8 @@ func validate(op *ballastv1.Operation) error {
 		return validateExtendGrant(kind.ExtendGrant)
 	case *ballastv1.Operation_RevokeGrant:
 		return validateRevokeGrant(kind.RevokeGrant)
+	case *ballastv1.Operation_Refund:
+		return validateRefund(kind.Refund)
 	case *ballastv1.Operation_Payout:
 		return validatePayout(kind.Payout)
 	case *ballastv1.Operation_Chargeback:

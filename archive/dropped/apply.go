@@ -174,6 +174,9 @@ func (a *applier) translate(ctx context.Context, item *Item, op *ballastv1.Opera
 	if op.GetChargeback() != nil {
 		old, verb = item.Entry.GetChargeback().GetPaymentSequence(), "charges back"
 	}
+	if op.GetRefund() != nil {
+		old = item.Entry.GetReversedSequence()
+	}
 	if old <= a.Shared {
 		return nil
 	}
@@ -189,6 +192,7 @@ func (a *applier) translate(ctx context.Context, item *Item, op *ballastv1.Opera
 	switch now, b := a.newSequence(old), op.GetChargeback(); {
 	case now == 0:
 		item.set(Refused, "it %s the old entry %d, which the cluster does not have again", verb, old)
+	case op.GetRefund() != nil: // the id stays, and its charge is there again
 	case b == nil:
 		op.GetReverse().Sequence = now
 	case b.GetSequence() != 0 || isPayment(a.oldEntry(old)): // any other id stays

@@ -58,6 +58,9 @@ type Item struct {
 	NewSequence uint64
 	// unanswered marks a top-up of which nothing shows that it ever existed.
 	unanswered bool
+
+	// endsRefund marks the second of a refund's two reversals, which has no id of its own.
+	endsRefund bool
 }
 
 func (i *Item) set(status Status, note string, args ...any) {
@@ -139,11 +142,22 @@ func lastShared(ctx context.Context, c entries, old *oldhistory.Outline) (uint64
 
 // classify makes the items, and gives each the operation that would bring it back.
 func (l *Loss) classify() {
+	var reversal oldhistory.Step // the latest one
 	for i, step := range l.Old.Steps {
 		item := &Item{Step: step, Status: Missing}
 		l.Items = append(l.Items, item)
+		if step.Entry.GetReversedSequence() != 0 {
+			item.endsRefund = reversal.Entry != nil && step.Entry.GetOperationId() == reversal.Entry.GetOperationId()
+			if !item.endsRefund {
+				reversal = step
+			}
+		}
 		switch {
 		case isPayment(step.Entry):
+		case item.endsRefund && reversal.Operation != nil:
+			item.Status = Automatic
+		case item.endsRefund:
+			item.set(NotRebuilt, "it is the second entry of a refund that the old log does not have any more: enter it by hand")
 		case isBookkeeping(step.Entry), !isAsked(step.Entry) || step.Entry.GetTopUp() != nil || i > 0 && l.Old.Steps[i-1].Entry.GetExcess() > 0:
 			item.Status = Automatic
 		case step.Operation != nil:
@@ -199,7 +213,7 @@ func (l *Loss) compare(item *Item, status Status) {
 	if isPayment(old) {
 		now = l.live.credit(old.GetTopUp().GetId())
 	}
-	if now == nil || item.Status == Automatic {
+	if now == nil || item.Status == Automatic || item.endsRefund {
 		return
 	}
 	item.NewSequence = now.GetSequence()

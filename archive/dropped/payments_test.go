@@ -57,3 +57,16 @@ func TestAPayoutOfAllTakesWhatItTookBefore(t *testing.T) {
 		t.Errorf("got %v", op)
 	}
 }
+
+func TestARefundWithTwoEntriesIsSentOnce(t *testing.T) {
+	reversal := func(of uint64) *ballastv1.Entry {
+		return &ballastv1.Entry{Kind: ballastv1.EntryKind_ENTRY_KIND_REVERSAL, OperationId: "back", ReversedSequence: of, Amount: 1}
+	}
+	for logged, want := range map[*ballastv1.Operation]Status{client.NewRefund("call"): Automatic, nil: NotRebuilt} {
+		l := &Loss{Old: &oldhistory.Rest{Steps: []oldhistory.Step{{Entry: reversal(6), Operation: logged}, {Entry: reversal(5)}}}}
+		l.classify()
+		if l.Items[0].Status != Missing || l.Items[1].Status != want {
+			t.Errorf("with %v in the log: %v and %v", logged, l.Items[0].Status, l.Items[1].Status)
+		}
+	}
+}

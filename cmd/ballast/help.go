@@ -75,7 +75,7 @@ var rareCommands = []string{
 	"ballast operation", "ballast watch", "ballast settings", "ballast apply", "ballast reconcile", "ballast sink", "ballast leader",
 	"ballast code", "ballast snapshot", "ballast certs", "ballast token", "ballast clock", "ballast audit", "ballast redis",
 	"ballast archive", "ballast backup", "ballast debug", "ballast bench", "ballast completion", "ballast usage", "ballast members",
-	"ballast dropped",
+	"ballast dropped", "ballast reverse",
 	"ballast payout", "ballast chargeback", "ballast export",
 }
 
@@ -145,7 +145,7 @@ func fill(text string) string {
 
 // aliases are other names that people try for a command, and names from earlier versions. The help
 // shows one name for each.
-var aliases = map[string][]string{"list": {"ls"}, "get": {"show"}, "reverse": {"refund"}, "unfreeze": {"thaw"}}
+var aliases = map[string][]string{"list": {"ls"}, "get": {"show"}, "unfreeze": {"thaw"}}
 
 // shortcuts returns hidden commands for what people type first, such as "ballast show alice".
 func shortcuts(a *cli.App) []*cobra.Command {

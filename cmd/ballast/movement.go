@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
@@ -185,9 +186,7 @@ func newTakeCommand(a *cli.App) *cobra.Command {
 }
 
 func newReverseCommand(a *cli.App) *cobra.Command {
-	var flags operationFlags
-	var ledger string
-	var inParts bool
+	var flags reverseFlags
 	cmd := &cobra.Command{
 		Use:   "reverse SEQUENCE [AMOUNT] --ledger LEDGER",
 		Short: "Undo an entry, fully or in part",
@@ -197,38 +196,53 @@ func newReverseCommand(a *cli.App) *cobra.Command {
 		Args:    cli.Args("SEQUENCE", "[AMOUNT]"),
 	}
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
-		sequence, err := strconv.ParseUint(args[0], 10, 64)
-		if err != nil || sequence == 0 {
-			return cli.Usagef("SEQUENCE %q: it must be a number from 1, as a statement shows it", args[0])
-		}
-		if ledger == "" {
-			return cli.Usagef("--ledger is missing: with it, a mistyped number cannot undo an entry of another ledger")
-		}
-		d, err := ofLedger(ctx, c, ledger)
-		if err != nil {
-			return err
-		}
-		if err := checkLedgerOf(ctx, c, sequence, ledger); err != nil {
-			return err
-		}
-		part := int64(0)
-		if len(args) > 1 {
-			if part, err = d.parsePositive("amount", args[1]); err != nil {
-				return err
-			}
-		}
-		op := client.NewReverse(sequence, part, optionIf(inParts, client.WithInParts()))
-		if err := applyAndSubmit(ctx, a, c, &flags, op, d); err != nil {
-			return err
-		}
-		tellUnrefunded(ctx, a, c, op, d)
-		tellPause(ctx, a, c, op)
-		return nil
+		return flags.reverse(ctx, a, c, args)
 	})
-	cmd.Flags().StringVar(&ledger, "ledger", "", "`ledger` of the entry (required)")
-	cmd.Flags().BoolVar(&inParts, "in-parts", false, "accept it after earlier refunds, as long as all together stay within the entry")
 	flags.addFlags(cmd.Flags())
 	return cmd
+}
+
+type reverseFlags struct {
+	operationFlags
+	ledger  string
+	inParts bool
+}
+
+func (f *reverseFlags) addFlags(flags *pflag.FlagSet) {
+	flags.StringVar(&f.ledger, "ledger", "", "`ledger` of the entry (required)")
+	flags.BoolVar(&f.inParts, "in-parts", false, "accept it after earlier refunds, as long as all together stay within the entry")
+	f.operationFlags.addFlags(flags)
+}
+
+func (f *reverseFlags) reverse(ctx context.Context, a *cli.App, c *client.Client, args []string) error {
+	sequence, err := strconv.ParseUint(args[0], 10, 64)
+	if err != nil || sequence == 0 {
+		return cli.Usagef("SEQUENCE %q: it must be a number from 1, as a statement shows it. For the id of a charge, "+
+			"use ballast refund without --ledger", args[0])
+	}
+	if f.ledger == "" {
+		return cli.Usagef("--ledger is missing: with it, a mistyped number cannot undo an entry of another ledger")
+	}
+	d, err := ofLedger(ctx, c, f.ledger)
+	if err != nil {
+		return err
+	}
+	if err := checkLedgerOf(ctx, c, sequence, f.ledger); err != nil {
+		return err
+	}
+	part := int64(0)
+	if len(args) > 1 {
+		if part, err = d.parsePositive("amount", args[1]); err != nil {
+			return err
+		}
+	}
+	op := client.NewReverse(sequence, part, optionIf(f.inParts, client.WithInParts()))
+	if err := applyAndSubmit(ctx, a, c, &f.operationFlags, op, d); err != nil {
+		return err
+	}
+	tellUnrefunded(ctx, a, c, op, d)
+	tellPause(ctx, a, c, op)
+	return nil
 }
 
 // checkLedgerOf refuses an entry of another ledger than the named one. Either the number is

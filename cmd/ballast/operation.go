@@ -207,6 +207,7 @@ type operationView struct {
 	Account           string `json:"account,omitempty"`
 	Hold              string `json:"hold,omitempty"`
 	Grant             string `json:"grant,omitempty"`
+	Charge            string `json:"charge,omitempty"`
 	Reversed          uint64 `json:"reversed,omitempty"`
 	TopUp             string `json:"top_up,omitempty"`
 	Payment           string `json:"payment,omitempty"`
@@ -280,6 +281,7 @@ func viewOf(op *ballastv1.Operation, result *ballastv1.Result, d denomination) *
 	layout := opinfo.LayoutOf(op)
 	v.Account, v.Hold, v.TopUp, v.Reversed = subject(op), holdOf(op), topUpOf(op), op.GetReverse().GetSequence()
 	v.Payment, v.PaymentSequence = op.GetChargeback().GetPayment(), op.GetChargeback().GetSequence()
+	v.Charge = op.GetRefund().GetCharge()
 	v.Grant, v.Cap = grantOf(op), viewRefusingCap(result.GetCap(), d)
 	if result.GetAccount() != v.Account {
 		v.RefusedBy = result.GetAccount()
@@ -316,7 +318,7 @@ func viewOf(op *ballastv1.Operation, result *ballastv1.Result, d denomination) *
 // subjectColumns name the column for what an operation is about.
 var subjectColumns = map[opinfo.Field]string{
 	opinfo.Ledger: "ledger", opinfo.Account: "account", opinfo.Hold: "hold", opinfo.TopUp: "top_up", opinfo.Grant: "grant",
-	opinfo.Payment: "payment", opinfo.Entry: "payment",
+	opinfo.Payment: "payment", opinfo.Entry: "payment", opinfo.Charge: "charge",
 }
 
 // grid shows an operation that took effect.

@@ -46,6 +46,8 @@ type knownView struct {
 	Cap     string `json:"cap,omitempty"`
 	// Excess is what a capture took above its hold. It is in the entry after Entry.
 	Excess string `json:"excess,omitempty"`
+	// Refunded is the sum of a refund with two entries, of which Entry is the first.
+	Refunded string `json:"refunded,omitempty"`
 	// InGroup means that it was refused in a group. Cause is the operation of that group that was
 	// refused for a reason of its own, if that is another one.
 	InGroup bool          `json:"in_group,omitempty"`
@@ -146,7 +148,8 @@ func viewKnown(id string, answer *ballastv1.GetOperationResponse) *knownView {
 	}
 	result := answer.GetResult()
 	units := func(n int64) string { return strconv.FormatInt(n, 10) }
-	v.Result, v.Attempt, v.Sequence, v.Account = opinfo.CodeName(result.GetCode()), result.GetAttempt(), result.GetSequence(), result.GetAccount()
+	v.Result, v.Attempt = opinfo.CodeName(result.GetCode()), result.GetAttempt()
+	v.Sequence, v.Account = result.GetSequence(), result.GetAccount()
 	if result.GetAnsweredAt() != 0 {
 		v.AnsweredAt = timetext.Format(result.GetAnsweredAt())
 	}
@@ -155,6 +158,9 @@ func viewKnown(id string, answer *ballastv1.GetOperationResponse) *knownView {
 		v.Did, v.Account = didInWords(e), activity.AccountOf(e)
 		entry := viewEntry(e, v.Account, d)
 		v.Entry = &entry
+		if e.GetReversedSequence() != 0 && result.GetAmount() > e.GetAmount() {
+			v.Refunded = d.format(result.GetAmount())
+		}
 		if e.GetExcess() != 0 {
 			v.Excess = d.format(e.GetExcess())
 		}
@@ -187,6 +193,9 @@ func (v *knownView) denominate(d denomination, result *ballastv1.Result) {
 
 // explain says what the table has no room for.
 func (v *knownView) explain(a *cli.App) {
+	if v.Refunded != "" {
+		a.Note("It refunded %s in all: the overrun in this entry, and the capture in a later one.", v.Refunded)
+	}
 	if v.Excess != "" {
 		a.Note("It also took %s above the hold, in entry %d.", v.Excess, v.Sequence+1)
 	}

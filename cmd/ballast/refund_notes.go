@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
@@ -18,7 +19,7 @@ func tellUnrefunded(ctx context.Context, a *cli.App, c *client.Client, op *balla
 	}
 	answer, _ := c.Operation(ctx, op.GetId())
 	var ended int64
-	for _, part := range answer.GetEntry().GetParts() {
+	for _, part := range refundedParts(ctx, c, answer) {
 		if hasEnded(ctx, c, part.GetGrant()) {
 			ended += part.GetAmount()
 		}
@@ -26,9 +27,36 @@ func tellUnrefunded(ctx context.Context, a *cli.App, c *client.Client, op *balla
 	if ended > 0 {
 		a.Note("%s went back to grants that have ended, and cannot be spent. To give it anyway: ballast grant create", d.format(ended))
 	}
-	if charge, _ := c.Entry(ctx, op.GetReverse().GetSequence()); charge.GetExcess() != 0 {
-		a.Note("The capture took another %s above its hold. Entry %d has that, and is refunded by itself.",
-			d.format(charge.GetExcess()), charge.GetSequence()+1)
+	if op.GetReverse() != nil {
+		tellOverrun(ctx, a, c, op.GetReverse().GetSequence(), d)
+	}
+}
+
+// refundedParts returns the grants' shares in a refund. Automatic entries may lie between its two
+// reversals.
+func refundedParts(ctx context.Context, c *client.Client, refund *ballastv1.GetOperationResponse) []*ballastv1.GrantPart {
+	first := refund.GetEntry()
+	for e := first; e != nil && refund.GetResult().GetAmount() > first.GetAmount(); {
+		e, _ = c.Entry(ctx, e.GetSequence()+1)
+		if e.GetReversedSequence() != 0 {
+			return slices.Concat(first.GetParts(), e.GetParts())
+		}
+	}
+	return first.GetParts()
+}
+
+// tellOverrun says how much of a capture's overrun is left after the capture was reversed.
+func tellOverrun(ctx context.Context, a *cli.App, c *client.Client, sequence uint64, d denomination) {
+	capture, _ := c.Entry(ctx, sequence)
+	if capture.GetExcess() == 0 {
+		return
+	}
+	var overrun ballastv1.GetEntryResponse
+	err := c.Read(ctx, ballastv1.EntryService_GetEntry_FullMethodName, &ballastv1.GetEntryRequest{Sequence: sequence + 1}, &overrun)
+	if left := capture.GetExcess() - overrun.GetReversed(); err == nil && left > 0 {
+		a.Note("The capture took more than its hold, and of that %s is not refunded yet. "+
+			"To refund it: ballast reverse %d --ledger %s --in-parts",
+			d.format(left), sequence+1, d.ledger)
 	}
 }
 

@@ -46,7 +46,7 @@ func (c *call) storedID(key string) (string, error) {
 	return bare, nil
 }
 
-var namedByOperation = []opinfo.Field{opinfo.OperationID, opinfo.Hold, opinfo.Grant, opinfo.Payment}
+var namedByOperation = []opinfo.Field{opinfo.OperationID, opinfo.Hold, opinfo.Grant, opinfo.Payment, opinfo.Charge}
 
 // unquoteIDs applies storedID to the fields of a message that have the id of an operation. A hold
 // or a grant has the id of the operation that made it.

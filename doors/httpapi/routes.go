@@ -75,6 +75,7 @@ var routes = []route{
 	change("/v1/transfers", "transfer", "transfer", "Moves an amount between two accounts of a ledger."),
 	change("/v1/partial-debits", "transfer_up_to", "transferUpTo", "Debits or transfers what is available, up to an amount."),
 	change("/v1/bounded-changes", "bounded_change", "boundedChange", "Raises or lowers a balance, but not beyond a bound."),
+	change("/v1/refunds", "refund", "refund", "Gives back a charge, or a part of it, by the id that you gave it or its hold."),
 	change("/v1/reversals", "reverse", "reverse", "Moves back what an entry moved, or a part of it."),
 	change("/v1/payouts", "payout", "payout", "Returns cash to a customer. It takes no grant, no held money and no overdraft."),
 	change("/v1/chargebacks", "chargeback", "chargeback", "Takes back the credit that a disputed payment bought."),

@@ -10,6 +10,7 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/activity"
 )
 
 // scaleOfOperation returns the scale of an operation's ledger. It remembers the scale of what the
@@ -62,6 +63,8 @@ func (c *call) scaleOfNames(names iter.Seq[opinfo.Name]) (*uint32, error) {
 			return c.scaleOfTopUp(name.ID)
 		case opinfo.Entry:
 			return c.scaleOfEntry(name.Sequence)
+		case opinfo.Charge:
+			return c.scaleOfCharge(name.ID)
 		case opinfo.Payment:
 			return c.scaleOfPayment(name.ID)
 		}
@@ -160,6 +163,20 @@ func (c *call) scaleOfEntry(sequence uint64) (*uint32, error) {
 		return nil, err
 	}
 	return &entry.Scale, nil
+}
+
+func (c *call) scaleOfCharge(id string) (*uint32, error) {
+	if id == "" {
+		return nil, invalid("charge", "it is empty")
+	}
+	e, err := activity.EntryOfCharge(c.r.Context(), c.client, id)
+	if err != nil {
+		return nil, err
+	}
+	if e == nil {
+		return nil, notFound("unknown_entry", fmt.Sprintf("Nothing was charged under the id %q. Nothing was done.", id))
+	}
+	return &e.Scale, nil
 }
 
 func (c *call) scaleOfPayment(id string) (*uint32, error) {

@@ -81,6 +81,9 @@ var commands = map[string]command{
 	"BALLAST.CAPTURE": {
 		3, -1, "hold units|ALL id [ATTEMPT n]", withID(argumentForm{names: 1, holds: true, amount: true}, capture), nil, false, true,
 	},
+	"BALLAST.REFUND": {
+		3, -1, "charge units|ALL id [ATTEMPT n]", withID(argumentForm{names: 1, holds: true, amount: true}, refund), nil, false, true,
+	},
 	"BALLAST.VOID":    {2, -1, "hold id [ATTEMPT n]", withID(argumentForm{names: 1, holds: true}, void), nil, false, true},
 	"BALLAST.OUTCOME": {1, 1, "id", nil, outcome, false, false},
 
@@ -110,6 +113,13 @@ func transfer(names []string, units int64, _ terms) *ballastv1.Operation {
 
 func hold(names []string, units int64, t terms) *ballastv1.Operation {
 	return client.NewHold(names[0], units, client.HoldTerms{Timeout: t.timeout})
+}
+
+func refund(names []string, units int64, _ terms) *ballastv1.Operation {
+	if units == 0 { // ALL
+		return client.NewRefund(names[0])
+	}
+	return client.NewRefundPart(names[0], units)
 }
 
 func capture(names []string, units int64, _ terms) *ballastv1.Operation {

@@ -68,7 +68,7 @@ func (c *session) checkSharedMoney(read []string, ops []*ballastv1.Operation) er
 // changesWithoutResult reports whether an operation may change an account without returning what is
 // available afterwards.
 func changesWithoutResult(op *ballastv1.Operation, account string) bool {
-	return op.GetCaptureHold() != nil || op.GetVoidHold() != nil || op.GetTransfer().GetCreditAccount() == account
+	return op.GetCaptureHold() != nil || op.GetVoidHold() != nil || op.GetRefund() != nil || op.GetTransfer().GetCreditAccount() == account
 }
 
 // availableAfter returns what is available on an account after the first done operations of a

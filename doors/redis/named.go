@@ -14,7 +14,7 @@ import (
 // amount.
 type argumentForm struct {
 	names  int
-	holds  bool // the names are holds, not keys
+	holds  bool // the names are holds or charges, not keys
 	amount bool
 }
 
@@ -36,7 +36,7 @@ func withID(f argumentForm, build func(names []string, units int64, t terms) *ba
 			}
 			names[i] = to.Account
 		}
-		n := int64(0) // the whole hold
+		n := int64(0) // all of it
 		if f.amount {
 			if !f.holds || !strings.EqualFold(rest[0], "ALL") {
 				var err error

@@ -127,8 +127,12 @@ func testHolds(c *talk) {
 	c.want("750", "BALLAST.VOID h-2 h-2-done")
 	c.want("650", "BALLAST.HOLD balance:holder 100 h-3")
 	c.want("650", "BALLAST.CAPTURE h-3 ALL h-3-done")
+	c.want("680", "BALLAST.REFUND h-3 30 back-1")
+	c.want("680", "BALLAST.REFUND h-3 30 back-1")
+	c.want("750", "BALLAST.REFUND h-3-done ALL back-2")
+	c.want("-ALREADY_REVERSED nothing is left", "BALLAST.REFUND h-3 1 back-3")
 	c.want("OK", "SET balance:heir 0 NX")
-	c.want("600", "BALLAST.TRANSFER balance:holder balance:heir 50 h-4")
+	c.want("700", "BALLAST.TRANSFER balance:holder balance:heir 50 h-4")
 	c.want("50", "GET balance:heir")
 }
 

@@ -20,7 +20,8 @@ type Extension struct {
 	// balance.
 	Later int64
 	// Overrun marks a debit that was allowed to overrun. Excess is set on a capture above its hold:
-	// it is the amount of the next entry, which books the rest.
+	// it is the amount of the next entry, which books the rest. On the first of a refund's two
+	// reversals, it is the amount of the second.
 	Overrun bool
 	Excess  int64
 

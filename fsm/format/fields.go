@@ -126,7 +126,7 @@ func (op *Operation) Since() (version uint32, field string) {
 	if field := op.needsVersion4(); field != "" {
 		return Version4, field
 	}
-	if !op.simple && op.Optimistic {
+	if !op.simple && op.Optimistic && op.Kind.Since() <= Version3 {
 		return Version3, "optimistic"
 	}
 	if since := op.Kind.Since(); since > Version1 {

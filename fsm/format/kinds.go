@@ -34,6 +34,7 @@ const (
 	KindPayout        Kind = 46
 	KindChargeback    Kind = 47
 	KindAddExtra      Kind = 48
+	KindRefund        Kind = 49
 )
 
 // maxKinds limits the numbers of kinds, because the record of an operation id has six bits for one.
@@ -84,6 +85,10 @@ var kinds = [256]kindInfo{
 	KindReverse: {
 		since: Version1, entry: EntryReversal, validate: validateReverse, resultHasAmount: true,
 		fields: fieldEntry | fieldAmount | fieldInParts | fieldIfVersion,
+	},
+	KindRefund: {
+		since: Version5, entry: EntryReversal, validate: validateRefund, resultHasAmount: true,
+		fields: fieldPayment | fieldEntry | fieldAmount | fieldIfVersion,
 	},
 	KindCreateLedger: {
 		since: Version1, entry: EntryLedgerCreated, validate: validateCreateLedger,

@@ -51,7 +51,7 @@ type Terms struct {
 	// that currency's minor units. Empty: the ledger's asset, in the ledger's minor units.
 	Currency string
 	// Payment is the id of the credit, grant or top-up to charge back, unless the operation's Entry
-	// names it (KindChargeback).
+	// names it (KindChargeback). For KindRefund it is the id of the charge.
 	Payment []byte
 	// Only is the codes that credit pays for (KindGrant, KindSetAllowance), or that a list of caps
 	// counts (KindSetVelocity, KindAddExtra). It counts only if HasOnly is set. Without that an
@@ -150,9 +150,11 @@ type Facts struct {
 	Zones []Zone
 	// Source describes the entry that the operation reverses or charges back: see SourceOf.
 	Source *Extension
-	// Payment is the entry that a chargeback's Terms.Payment names, or 0 if the journal has none.
+	// Payment is the entry that the operation's Terms.Payment names, or 0 if the journal has none.
 	// The operation's Original says what it moved.
 	Payment uint64
+	// Overrun is set if a refund names a capture above its hold. It needs cluster version 5.
+	Overrun *Overrun
 }
 
 // AppendTerms appends the operation's Terms and Facts in the form that proposals carry.
@@ -186,11 +188,16 @@ func (op *Operation) codeTerms(c *coder) {
 		f.Zones[i].code(c)
 	}
 	hasSource, hasPayment := f.Source != nil, f.Payment != 0
-	if c.flags(&hasSource, &hasPayment); present(c, hasSource, &f.Source) {
+	hasOverrun := f.Overrun != nil
+	c.flags(&hasSource, &hasPayment, &hasOverrun)
+	if present(c, hasSource, &f.Source) {
 		f.Source.code(c)
 	}
 	if hasPayment {
 		codeUint(c, &f.Payment)
 		c.require(f.Payment != 0)
+	}
+	if present(c, hasOverrun, &f.Overrun) {
+		f.Overrun.code(c)
 	}
 }

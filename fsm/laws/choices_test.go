@@ -26,6 +26,7 @@ var choices = []choice{
 	{format.KindTransfer, "transfer", 3, func(g *generator, a *action) bool { return g.spend(a) && g.payee(a) }},
 	{format.KindUpTo, "debit up to", 2, func(g *generator, a *action) bool { return g.spend(a) && (g.oneIn(2) || g.payee(a)) }},
 	{format.KindReverse, "reverse", 6, (*generator).reverse},
+	{format.KindRefund, "refund", 3, (*generator).refund},
 	{format.KindHold, "hold", 6, (*generator).hold},
 	{format.KindCapture, "capture", 5, (*generator).capture},
 	{format.KindVoid, "void", 2, (*generator).openHold},
@@ -174,6 +175,17 @@ func (g *generator) reverse(a *action) bool {
 	a.Terms.InParts = g.uses("refunds in parts")
 	a.Amount = orZero(g, "refunds in parts", 1+g.Int64N(max(1, g.pair.first.entryOf(a).Amount)))
 	return true
+}
+
+// refund names a charge by its id.
+func (g *generator) refund(a *action) bool {
+	r := g.pair.first
+	if r.state.Version() < format.Version5 || !g.reverse(a) {
+		return false
+	}
+	a.excess = false
+	a.Terms = &format.Terms{Payment: []byte(a.of)}
+	return r.entryOf(a).Kind.IsCharge()
 }
 
 func (g *generator) hold(a *action) bool {

@@ -132,7 +132,7 @@ func (j *Judge) judgeRefusals(s *Step) {
 			if a := j.spenderOf(op); op.Amount <= a.restrictedFor(op.Code) {
 				j.report(8, a, "restricted credit does not pay for its code", "is refused %d for code %d", op.Amount, op.Code)
 			}
-		case res.Code == format.CodeTooManyGrants && op.Kind == format.KindReverse:
+		case res.Code == format.CodeTooManyGrants && op.Kind.Entry() == format.EntryReversal:
 			if a := j.accounts[op.Original.Debit]; a.openGrants(s.Time) <= format.MaxOpenGrants {
 				j.report(3, a, "ended grants block a refund", "has %d grants that have not ended", a.openGrants(s.Time))
 			}

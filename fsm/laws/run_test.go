@@ -174,6 +174,14 @@ func (r *run) resolve(a *action) format.Operation {
 		}
 	case format.KindChargeback:
 		r.resolvePayment(a, &op)
+	case format.KindRefund:
+		if e := r.entryOf(a); e != nil {
+			op.Original = format.OriginalOf(e)
+			op.Facts = &format.Facts{Source: sourceOf(e), Payment: e.Sequence}
+			if excess := e.More().Excess; excess > 0 {
+				op.Facts.Overrun = &format.Overrun{Amount: excess, Source: *sourceOf(&r.entries[e.Sequence])}
+			}
+		}
 	case format.KindReverse:
 		if e := r.entryOf(a); e != nil {
 			op.Entry = e.Sequence

@@ -182,6 +182,7 @@ func operationsOfKind() map[Kind][]func(*cluster) Operation {
 		}},
 		KindPayout:        {just(Operation{Debit: a}), just(Operation{Debit: a, Amount: 5})},
 		KindChargeback:    {reversalOf(credit("", "a", 7)), reversalOf(Operation{Kind: KindGrant, Credit: a, Amount: 7})},
+		KindRefund:        {refundOfOverrun(0), refundOfOverrun(2), refundOfOverrun(9)},
 		KindCredit:        {just(Operation{Credit: a, Amount: 5})},
 		KindDebit:         {just(Operation{Debit: a, Amount: 5}), just(Operation{Debit: a, Amount: 5, IfVersion: 2})},
 		KindTransfer:      {just(Operation{Debit: a, Credit: b, Amount: 5})},
@@ -229,6 +230,17 @@ func TestHistoryAnswersLikeMemory(t *testing.T) {
 				})
 			}
 		}
+	}
+}
+
+// refundOfOverrun prepares the refund of a capture of 12, which is 7 above its hold.
+func refundOfOverrun(amount int64) func(*cluster) Operation {
+	return func(c *cluster) Operation {
+		hold := []byte("h")
+		c.want(CodeApplied, Operation{ID: hold, Kind: KindHold, Debit: []byte("a"), Amount: 5, Timeout: 60 * second})
+		n := c.want(CodeApplied, Operation{Kind: KindCapture, Hold: hold, Amount: 12, Terms: &Terms{Overrun: true}}).Sequence
+		facts := &Facts{Payment: n, Source: SourceOf(&c.history[n-1]), Overrun: OverrunOf(&c.history[n])}
+		return Operation{Amount: amount, Terms: &Terms{Payment: hold}, Original: OriginalOf(&c.history[n-1]), Facts: facts}
 	}
 }
 

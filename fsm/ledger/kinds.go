@@ -12,6 +12,7 @@ var kinds = [256]func(u *unit, r *request){
 	KindBoundedCredit: (*unit).evaluateBounded,
 	KindBoundedDebit:  (*unit).evaluateBounded,
 	KindReverse:       (*unit).evaluateReverse,
+	KindRefund:        (*unit).evaluateRefund,
 	KindCreateLedger:  (*unit).evaluateCreateLedger,
 	KindCreateAccount: (*unit).evaluateCreateAccount,
 	KindSetLimits:     (*unit).evaluateSetLimits,

@@ -85,7 +85,7 @@ func (s *State) considerRefused(op *Operation, res *Result, out *Output) {
 func isRefusedCharge(op *Operation, res *Result) bool {
 	switch res.Code {
 	case CodeInsufficientFunds, CodeVelocityExceeded, CodeBoundExceeded, CodeAccountFrozen:
-		return res.Side == SideDebit && op.Kind != KindReverse && op.Kind != KindPayout
+		return res.Side == SideDebit && op.Kind.Entry() != EntryReversal && op.Kind != KindPayout
 	}
 	return false
 }

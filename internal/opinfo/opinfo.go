@@ -48,6 +48,8 @@ const (
 	Grant
 	// Payment is the id of a grant or a top-up, or of the operation that made a credit.
 	Payment
+	// Charge is the id of a debit, a transfer or a capture, or of its hold.
+	Charge
 
 	classBits Field = 1<<8 - 1
 )

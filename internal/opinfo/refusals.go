@@ -177,7 +177,10 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 	ballastv1.ResultCode_RESULT_CODE_UNKNOWN_ENTRY: {
 		// If an entry with this number appears later, it belongs to another operation.
 		Fault: Missing, Cause: "there is no {subject}",
-		variants: []variant{paymentNotKept},
+		variants: []variant{
+			paymentNotKept,
+			{when: isKind[ballastv1.Refund], cause: "nothing was charged under the id {charge}", once: "the charge is booked"},
+		},
 	},
 	ballastv1.ResultCode_RESULT_CODE_ENTRY_EXPIRED: {
 		Cause: "{subject} has expired", Remedy: "Check your own books, and then credit, debit or transfer instead",
@@ -187,6 +190,10 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 		Cause: "{subject} moved nothing that can be moved back", Remedy: "If the entry made a grant, use [revoke_grant]",
 		variants: []variant{
 			{
+				when: isKind[ballastv1.Refund], remedy: "Name the id of a capture: [get_statement] shows them",
+				cause: "hold {charge} may have several captures, or its capture is too far back to be found",
+			},
+			{
 				when: sets("amount"), cause: "no part of {subject} can be reversed",
 				remedy: "If the entry made a grant, use [revoke_grant]. A chargeback is reversed only as a whole",
 			},
@@ -195,7 +202,10 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 	ballastv1.ResultCode_RESULT_CODE_ALREADY_REVERSED: {
 		Cause: "{subject} was reversed before", Remedy: "If a part of the entry is left, add [in_parts] to refund it",
 		StaffCause: "This charge was refunded before, whole or in part. Check the customer's page first.",
-		variants:   []variant{{when: sets("in_parts"), remedy: "To give more back: [credit]"}},
+		variants: []variant{
+			{when: sets("in_parts"), remedy: "To give more back: [credit]"},
+			{when: isKind[ballastv1.Refund], cause: "nothing is left to refund of {charge}", remedy: "To give more back: [credit]"},
+		},
 	},
 	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_ENTRY: {
 		Available: "left", Cause: "{subject} has less left to refund: {amounts}{in_ledger}",

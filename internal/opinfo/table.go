@@ -30,6 +30,7 @@ var kinds = table{
 		"account": Account | Required, "amount": Money | Signed | Required, "bound": Money | Required,
 	}},
 	"Reverse": {Result: AmountOnlyResult, fields: fields{"sequence": Entry | Required, "amount": Money | AllIfMissing}},
+	"Refund":  {Result: AmountOnlyResult, fields: fields{"charge": Charge | Required, "amount": Money | AllIfMissing}},
 
 	"CreateLedger": {Result: EmptyResult, Scope: AllLedgers, fields: fields{
 		"name": Ledger | Created | Required, "asset": Plain | Required, "scale": Plain | Required,

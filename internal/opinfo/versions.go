@@ -15,7 +15,7 @@ import (
 var since = map[protoreflect.Name]map[protoreflect.Name]uint32{
 	"Operation": {
 		"code_name": 3, "create_grant": 3, "extend_grant": 3, "revoke_grant": 3, "set_allowance": 3,
-		"add_extra": 4, "payout": 4, "chargeback": 4,
+		"add_extra": 4, "payout": 4, "chargeback": 4, "refund": 5,
 	},
 	"Debit":          {"overrun": 3},
 	"Transfer":       {"spend_grants": 3},

@@ -121,6 +121,7 @@ var badFields = map[string][]any{
 	"Hold.no_grants": Anything, "RevokeGrant.amount": badAmount,
 	"CreateGrant.price": badAmount, "CreateGrant.currency": badCurrency, "SetAllowance.price": badPart, "SetAllowance.currency": badCurrency,
 	"Payout.account": badAccount, "Payout.amount": badAmount, "Payout.all": {true}, // together with an amount
+	"Refund.charge": badID, "Refund.amount": badAmount,
 	"Chargeback.payment": badID, "Chargeback.sequence": {uint64(0)}, "Chargeback.amount": badPart, "Chargeback.currency": badCurrency,
 
 	"CreateGrant.only": badOnly, "CreateGrant.starts_at": badPart, "CreateGrant.warn": badPart,
@@ -211,7 +212,8 @@ func eachOperation(t *testing.T, do func(kind string, o *ballastv1.Operation)) {
 func refusedRequest(operations ...*ballastv1.Operation) *outcome.Failure {
 	latest := time.Unix(1_800_000_000, 0).Add(time.Hour).UnixNano()
 	_, failure := encodeRequest(operations, &admission{
-		version: format.Version4, since: 1, payment: noPayment, latest: latest, later: func() int64 {
+		version: format.Version5, since: 1, payment: noPayment, charge: noPayment,
+		latest: latest, later: func() int64 {
 			return latest
 		}, next: func(_ []byte, attempt uint32) uint32 { return attempt },
 		original: func(uint64) (format.Original, *format.Extension, error) {

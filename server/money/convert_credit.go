@@ -140,6 +140,9 @@ func grantChangeProto(e *fsm.StatementEntry, g *format.GrantChange) *ballastv1.G
 func fillExtension(p *ballastv1.Entry, e *fsm.StatementEntry) {
 	x := e.Extension
 	p.DueTime, p.Overrun, p.Excess, p.Spenders, p.Payer = x.Due, x.Overrun, x.Excess, e.Spenders, e.PayerAccount
+	if e.Kind == format.EntryReversal { // on the wire, only a capture has an excess
+		p.Excess = 0
+	}
 	for _, part := range x.Parts {
 		p.Parts = append(p.Parts, &ballastv1.GrantPart{
 			Grant: string(part.Grant), FirstSequence: part.First, Amount: part.Amount, Released: part.Released, Free: part.Free,

@@ -18,10 +18,11 @@ type operationReader struct {
 	op      format.Operation
 	terms   format.Terms
 	scratch []byte
-	// original, payment and hasZone are those of the admission. zones are those that the request
-	// has named so far.
+	// original, payment, charge and hasZone are those of the admission. zones are those that the
+	// request has named so far.
 	original originalFunc
 	payment  paymentFunc
+	charge   paymentFunc
 	hasZone  func(*format.Zone) bool
 	zones    []*format.Zone
 	// now is the issue time of operations that have none, unless their id contains it. 0: it is
@@ -67,6 +68,8 @@ func (r *operationReader) lookUp() (err error) {
 	switch op := &r.op; {
 	case op.Entry != 0:
 		op.Original, facts.Source, err = r.original(op.Entry)
+	case op.Kind == format.KindRefund:
+		op.Original, facts, err = r.charge(r.terms.Payment)
 	case len(r.terms.Payment) > 0:
 		op.Original, facts, err = r.payment(r.terms.Payment)
 	}
@@ -151,6 +154,8 @@ func (r *operationReader) kind(p *ballastv1.Operation) error {
 		op.Kind, t.Grant, t.Expires, t.Lifetime = format.KindExtendGrant, r.bytes(g.GetGrant()), g.GetExpiresAt(), g.GetExpiresIn()
 	case *ballastv1.Operation_RevokeGrant:
 		return r.revokeGrant(k.RevokeGrant)
+	case *ballastv1.Operation_Refund:
+		return r.refund(k.Refund)
 	case *ballastv1.Operation_Payout:
 		return r.payout(k.Payout)
 	case *ballastv1.Operation_Chargeback:

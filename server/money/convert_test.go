@@ -74,6 +74,7 @@ func TestOperationConversionIsComplete(t *testing.T) {
 	moved := format.Original{Kind: format.EntryCredit, Credit: 2, Amount: 9}
 	reader := operationReader{original: func(uint64) (format.Original, *format.Extension, error) { return moved, nil, nil }}
 	reader.payment = func([]byte) (format.Original, format.Facts, error) { return moved, format.Facts{Payment: 5}, nil }
+	reader.charge = reader.payment
 	check := func(name string, p *ballastv1.Operation) {
 		t.Helper()
 		if strings.HasPrefix(name, "create_") && strings.HasSuffix(name, ".if_version") {
@@ -104,7 +105,7 @@ func TestOperationConversionIsComplete(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 			return
 		}
-		if (o.Kind == format.KindReverse || o.Kind == format.KindChargeback) != (o.Original == moved) {
+		if (o.Kind.Entry() == format.EntryReversal || o.Kind == format.KindChargeback) != (o.Original == moved) {
 			t.Errorf("%s: the original is %+v", name, o.Original)
 		}
 		if got := OperationProto(o); !proto.Equal(got, p) {
@@ -136,6 +137,7 @@ func TestOperationConversionIsComplete(t *testing.T) {
 		"transfer_up_to":  &ballastv1.TransferUpTo{DebitAccount: "x", Amount: 1},
 		"bounded_change":  &ballastv1.BoundedChange{Account: "x", Amount: -1},
 		"reverse":         &ballastv1.Reverse{Sequence: 5},
+		"refund":          &ballastv1.Refund{Charge: "x"},
 		"hold":            &ballastv1.Hold{Account: "x", Amount: 1, Timeout: 1},
 		"capture_hold":    &ballastv1.CaptureHold{Hold: "x"},
 		"void_hold":       &ballastv1.VoidHold{Hold: "x"},

@@ -22,7 +22,8 @@ func TestOnlyGrowthIsRefused(t *testing.T) {
 			l.Threshold = 5 // 0 takes it away
 		}
 		now := admission{
-			latest: math.MaxInt64, version: format.Version4, since: 1, payment: noPayment, noGrowth: func() *outcome.Failure { return low },
+			latest: math.MaxInt64, version: format.Version5, since: 1, payment: noPayment, charge: noPayment,
+			noGrowth:   func() *outcome.Failure { return low },
 			tookEffect: func([]byte) bool { return false },
 			original: func(uint64) (format.Original, *format.Extension, error) {
 				return format.Original{Kind: format.EntryCredit, Amount: 5}, nil, nil

@@ -36,8 +36,8 @@ type admission struct {
 	later  func() int64
 	// original returns what an entry moved that is to be reversed. Its errors are *outcome.Failure.
 	original originalFunc
-	// payment does the same for a payment that is to be charged back.
-	payment paymentFunc
+	// payment does the same for a payment that is to be charged back, and charge for a refund.
+	payment, charge paymentFunc
 	// hasZone reports whether the state has these rules for a time zone. nil: it has none.
 	hasZone func(*format.Zone) bool
 	// resolveCodes replaces the names of codes by their numbers.
@@ -61,7 +61,7 @@ func encodeRequest(operations []*ballastv1.Operation, a *admission) ([]byte, *ou
 	if failure := a.replaceCodeNames(operations); failure != nil {
 		return nil, failure
 	}
-	reader, latest := operationReader{original: a.original, payment: a.payment, hasZone: a.hasZone}, a.latest
+	reader, latest := operationReader{original: a.original, payment: a.payment, charge: a.charge, hasZone: a.hasZone}, a.latest
 	if a.since != 0 {
 		reader.now = a.now
 	}

@@ -174,6 +174,7 @@ func (m *Service) admission(ctx context.Context) *admission {
 		latest: latest, later: m.latestIssueByLog,
 		original:     func(sequence uint64) (format.Original, *format.Extension, error) { return m.original(ctx, sequence) },
 		payment:      func(id []byte) (format.Original, format.Facts, error) { return m.payment(ctx, id) },
+		charge:       func(id []byte) (format.Original, format.Facts, error) { return m.charge(ctx, id) },
 		hasZone:      m.hasZone,
 		resolveCodes: func(operations []*ballastv1.Operation) *outcome.Failure { return m.resolveCodes(ctx, operations) },
 		noGrowth:     m.cfg.Gate.PassGrowth,

@@ -252,6 +252,12 @@ func ownerOf(ctx context.Context, store Store, name opinfo.Name) (what, owner st
 		return what, ledgerOfEntry(store, &e), true
 	}
 	id, quoted := []byte(name.ID), fmt.Sprintf("%q", outcome.Clip(name.ID))
+	if name.Class() == opinfo.Charge {
+		if e, _ := entryUnder(ctx, store, name.ID); e != nil { // if that fails, the charge counts as unknown
+			owner = ledgerOfEntry(store, e)
+		}
+		return "charge " + quoted, owner, owner != ""
+	}
 	if name.Class() == opinfo.Payment {
 		_, owner, _ = findPayment(ctx, store, id) // if that fails, the payment counts as unknown
 		return "payment " + quoted, owner, owner != ""

@@ -39,6 +39,7 @@ var requests = map[string]string{
 	"POST /v1/reversals":                        `{"sequence": SEQUENCE}`,
 	"POST /v1/accounts/{account}/caps/extra":    `{"period": "day", "amount": "1"}`,
 	"POST /v1/payouts":                          `{"account": "in-usd", "amount": "1"}`,
+	"POST /v1/refunds":                          `{"charge": "CHARGE"}`,
 	"POST /v1/chargebacks":                      `{"sequence": SEQUENCE}`,
 	"POST /v1/groups":                           `{"operations": [{"credit": {"account": "in-usd", "amount": "1"}}]}`,
 	"POST /v1/holds":                            `{"account": "in-usd", "amount": "1", "timeout": "1h"}`,
@@ -138,6 +139,7 @@ func TestEveryRouteByToken(t *testing.T) {
 				about = fmt.Sprint(moved["sequence"])
 			}
 			url := inBraces.ReplaceAllLiteralString(path, about)
+			body = strings.ReplaceAll(body, "CHARGE", hold)
 			body = strings.ReplaceAll(body, "SEQUENCE", fmt.Sprint(moved["sequence"]))
 			if method == "get" {
 				url, body = url+body, ""

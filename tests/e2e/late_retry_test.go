@@ -41,6 +41,12 @@ func TestLateRetries(t *testing.T) {
 	says("refused before", "debit in-usd 5 --id invoice --reference order-7")
 	says("applied", "credit in-usd 100")
 	says("applied", "debit in-usd 5 --id invoice --reference order-7 --retry-refused")
+	says("applied", "credit in-eur 20")
+	for _, call := range []string{"call-1", "call-2"} {
+		says("applied", "hold create in-eur 1 --id "+call)
+		says("applied", "hold capture "+call+" 7 --overrun")
+	}
+	says("7.00", "refund call-1 --id back")
 	says("ride", "hold create in-usd 10 --id ride")
 	says("applied", "hold capture ride 4 --id fare")
 
@@ -58,6 +64,8 @@ func TestLateRetries(t *testing.T) {
 		}
 		return nil
 	}))
+	says("7.00", "refund call-1 --id back")
+	says("20.00", "refund call-2")
 
 	says("debit of 5.00 from in-usd", "debit in-usd 6 --id invoice")
 	says("-5.00", "operation get invoice")

@@ -40,8 +40,10 @@ type cell struct {
 	// movements that were acknowledged. The newest is last.
 	holds, grants []string
 	entries       []uint64
-	topUp         *ballastv1.TopUpRecord
-	versions      map[string]uint64
+	// charges has the ids of charges that took effect.
+	charges  []string
+	topUp    *ballastv1.TopUpRecord
+	versions map[string]uint64
 	// packs and chargebacks are those of buyer that were acknowledged.
 	packs       []pack
 	chargebacks []uint64
@@ -171,6 +173,9 @@ func (c *cell) learn(call *history.Call) {
 			c.packs = append(c.packs, pack{op.GetId(), r.GetSequence()})
 		case moves && !ofBuyer:
 			c.entries = append(c.entries, r.GetSequence())
+			if op.GetDebit() != nil || op.GetTransfer() != nil || op.GetCaptureHold() != nil {
+				c.charges = append(c.charges, op.GetId())
+			}
 		}
 	}
 }

@@ -24,7 +24,7 @@ import (
 // and takes no id.
 var routes = map[protoreflect.Name]string{
 	"credit": "/credits", "debit": "/debits", "transfer": "/transfers", "transfer_up_to": "/partial-debits",
-	"bounded_change": "/bounded-changes", "reverse": "/reversals",
+	"bounded_change": "/bounded-changes", "reverse": "/reversals", "refund": "/refunds",
 	"hold": "/holds", "capture_hold": "/holds/{hold}/capture", "void_hold": "/holds/{hold}/void", "extend_hold": "/holds/{hold}/extend",
 	"create_grant": "/grants", "extend_grant": "/grants/{grant}/extend", "revoke_grant": "/grants/{grant}/revoke",
 	"set_allowance":     "/accounts/{account}/allowance",

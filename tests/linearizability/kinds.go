@@ -38,6 +38,12 @@ var kinds = []struct {
 		}
 		return &ballastv1.BoundedChange{Account: d.spender(), Amount: -d.amount(), Bound: d.amount(), Partial: d.chance(50)}
 	}},
+	{5, func(d *drawer) proto.Message {
+		if len(d.charges) == 0 {
+			return &ballastv1.Debit{Account: d.spender(), Amount: d.amount()}
+		}
+		return &ballastv1.Refund{Charge: recent(d, d.charges), Amount: sometimes(d, 60, new(1+d.amount()/2))}
+	}},
 	{9, func(d *drawer) proto.Message {
 		if len(d.entries) == 0 {
 			return &ballastv1.Debit{Account: d.spender(), Amount: d.amount()}

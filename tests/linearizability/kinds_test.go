@@ -17,6 +17,7 @@ import (
 func TestLoadHasEveryKind(t *testing.T) {
 	c, r := newCell("usd", 0, time.Now()), rand.New(rand.NewPCG(1, 1))
 	c.entries, c.packs = []uint64{1}, []pack{{"pack", 2}}
+	c.charges = []string{"charge"}
 	drawn := map[protoreflect.Name]*ballastv1.Operation{}
 	for range 5000 {
 		for _, op := range c.invent(r).ops {

@@ -173,6 +173,8 @@ func (s *site) fresh(word string, n int) []string {
 			ops = append(ops, newHold("mine", client.WithID(name)))
 		case "GRANT":
 			ops = append(ops, openAccount(name, "usd"), newGrant(name, client.WithID(name)))
+		case "CHARGE":
+			ops = append(ops, client.NewDebit("mine", 1, client.WithID(name)))
 		case "ENTRY":
 			ops = append(ops, client.NewDebit("mine", 1))
 		case "DUE", "TOPUP": // a top-up that is due, and one that is leased
@@ -197,7 +199,7 @@ func (s *site) fresh(word string, n int) []string {
 }
 
 var (
-	words    = regexp.MustCompile(`\b(NAME|NUMBER|MONTH|ID|CODE|ACCOUNT|KEY|HOLD|GRANT|ENTRY|DUE|TOPUP)\b`)
+	words    = regexp.MustCompile(`\b(NAME|NUMBER|MONTH|ID|CODE|ACCOUNT|KEY|HOLD|GRANT|ENTRY|CHARGE|DUE|TOPUP)\b`)
 	inBraces = regexp.MustCompile(`\{\w+\}`)
 )
 

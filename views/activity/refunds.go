@@ -8,6 +8,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/internal/opid"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -109,4 +110,15 @@ func (e *Event) RefundInWords() string {
 		return "undone " + by
 	}
 	return e.Refunded + " of it refunded " + by
+}
+
+// EntryOfCharge returns an entry that shows the ledger of the charge which a refund names, or nil if
+// nothing took effect under that id. The cluster decides whether it can be refunded.
+func EntryOfCharge(ctx context.Context, c *client.Client, id string) (*ballastv1.Entry, error) {
+	for _, candidate := range append([]string{id}, opid.LateCharges(id)...) {
+		if known, err := c.Operation(ctx, candidate); err != nil || known.GetEntry() != nil {
+			return known.GetEntry(), err
+		}
+	}
+	return nil, nil
 }

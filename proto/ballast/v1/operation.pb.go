@@ -443,6 +443,7 @@ type Operation struct {
 	//	*Operation_Payout
 	//	*Operation_Chargeback
 	//	*Operation_AddExtra
+	//	*Operation_Refund
 	Kind          isOperation_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -805,6 +806,15 @@ func (x *Operation) GetAddExtra() *AddExtra {
 	return nil
 }
 
+func (x *Operation) GetRefund() *Refund {
+	if x != nil {
+		if x, ok := x.Kind.(*Operation_Refund); ok {
+			return x.Refund
+		}
+	}
+	return nil
+}
+
 type isOperation_Kind interface {
 	isOperation_Kind()
 }
@@ -945,6 +955,11 @@ type Operation_AddExtra struct {
 	AddExtra *AddExtra `protobuf:"bytes,56,opt,name=add_extra,json=addExtra,proto3,oneof"`
 }
 
+type Operation_Refund struct {
+	// Gives back a charge that is named by its id. Needs cluster version 5.
+	Refund *Refund `protobuf:"bytes,57,opt,name=refund,proto3,oneof"`
+}
+
 func (*Operation_Credit) isOperation_Kind() {}
 
 func (*Operation_Debit) isOperation_Kind() {}
@@ -998,6 +1013,8 @@ func (*Operation_Payout) isOperation_Kind() {}
 func (*Operation_Chargeback) isOperation_Kind() {}
 
 func (*Operation_AddExtra) isOperation_Kind() {}
+
+func (*Operation_Refund) isOperation_Kind() {}
 
 // Credit raises the posted balance of an account.
 type Credit struct {
@@ -2053,6 +2070,64 @@ func (x *Reverse) GetInParts() bool {
 	return false
 }
 
+// Refund gives back a charge, or a part of it, by the rules of a reversal. A charge may have several
+// refunds, as long as their sum stays within its amount. A capture and its overrun count as one
+// charge. The overrun goes back first, and each of the two gets its own entry of the kind reversal.
+// The charge must already be acknowledged.
+type Refund struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The id of the debit, transfer or capture, or of a hold that was not made `in_parts`.
+	Charge string `protobuf:"bytes,1,opt,name=charge,proto3" json:"charge,omitempty"`
+	// Minor units, at least 1. Absent: all that is not refunded yet.
+	Amount        *int64 `protobuf:"varint,2,opt,name=amount,proto3,oneof" json:"amount,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Refund) Reset() {
+	*x = Refund{}
+	mi := &file_ballast_v1_operation_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Refund) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Refund) ProtoMessage() {}
+
+func (x *Refund) ProtoReflect() protoreflect.Message {
+	mi := &file_ballast_v1_operation_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Refund.ProtoReflect.Descriptor instead.
+func (*Refund) Descriptor() ([]byte, []int) {
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *Refund) GetCharge() string {
+	if x != nil {
+		return x.Charge
+	}
+	return ""
+}
+
+func (x *Refund) GetAmount() int64 {
+	if x != nil && x.Amount != nil {
+		return *x.Amount
+	}
+	return 0
+}
+
 // Hold sets aside an amount in an account: it lowers `available`, but not `posted`. Its id is the
 // operation's id. It ends exactly once: it is captured, is voided, or expires automatically by log
 // time. It is refused if a debit of the amount would be. An open hold is always remembered. An
@@ -2078,7 +2153,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[16]
+	mi := &file_ballast_v1_operation_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2090,7 +2165,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[16]
+	mi := &file_ballast_v1_operation_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2103,7 +2178,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{16}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Hold) GetAccount() string {
@@ -2167,7 +2242,7 @@ type CaptureHold struct {
 
 func (x *CaptureHold) Reset() {
 	*x = CaptureHold{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[17]
+	mi := &file_ballast_v1_operation_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2179,7 +2254,7 @@ func (x *CaptureHold) String() string {
 func (*CaptureHold) ProtoMessage() {}
 
 func (x *CaptureHold) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[17]
+	mi := &file_ballast_v1_operation_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2192,7 +2267,7 @@ func (x *CaptureHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaptureHold.ProtoReflect.Descriptor instead.
 func (*CaptureHold) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{17}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CaptureHold) GetHold() string {
@@ -2248,7 +2323,7 @@ type VoidHold struct {
 
 func (x *VoidHold) Reset() {
 	*x = VoidHold{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[18]
+	mi := &file_ballast_v1_operation_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2260,7 +2335,7 @@ func (x *VoidHold) String() string {
 func (*VoidHold) ProtoMessage() {}
 
 func (x *VoidHold) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[18]
+	mi := &file_ballast_v1_operation_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2273,7 +2348,7 @@ func (x *VoidHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoidHold.ProtoReflect.Descriptor instead.
 func (*VoidHold) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{18}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *VoidHold) GetHold() string {
@@ -2297,7 +2372,7 @@ type ExtendHold struct {
 
 func (x *ExtendHold) Reset() {
 	*x = ExtendHold{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[19]
+	mi := &file_ballast_v1_operation_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2309,7 +2384,7 @@ func (x *ExtendHold) String() string {
 func (*ExtendHold) ProtoMessage() {}
 
 func (x *ExtendHold) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[19]
+	mi := &file_ballast_v1_operation_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2322,7 +2397,7 @@ func (x *ExtendHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendHold.ProtoReflect.Descriptor instead.
 func (*ExtendHold) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{19}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ExtendHold) GetHold() string {
@@ -2405,7 +2480,7 @@ type SetTopUpPolicy struct {
 
 func (x *SetTopUpPolicy) Reset() {
 	*x = SetTopUpPolicy{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[20]
+	mi := &file_ballast_v1_operation_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2417,7 +2492,7 @@ func (x *SetTopUpPolicy) String() string {
 func (*SetTopUpPolicy) ProtoMessage() {}
 
 func (x *SetTopUpPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[20]
+	mi := &file_ballast_v1_operation_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2430,7 +2505,7 @@ func (x *SetTopUpPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTopUpPolicy.ProtoReflect.Descriptor instead.
 func (*SetTopUpPolicy) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{20}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SetTopUpPolicy) GetAccount() string {
@@ -2552,7 +2627,7 @@ type TopUpCount struct {
 
 func (x *TopUpCount) Reset() {
 	*x = TopUpCount{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[21]
+	mi := &file_ballast_v1_operation_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2564,7 +2639,7 @@ func (x *TopUpCount) String() string {
 func (*TopUpCount) ProtoMessage() {}
 
 func (x *TopUpCount) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[21]
+	mi := &file_ballast_v1_operation_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2577,7 +2652,7 @@ func (x *TopUpCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopUpCount.ProtoReflect.Descriptor instead.
 func (*TopUpCount) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{21}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *TopUpCount) GetWindow() int64 {
@@ -2609,7 +2684,7 @@ type LeaseTopUp struct {
 
 func (x *LeaseTopUp) Reset() {
 	*x = LeaseTopUp{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[22]
+	mi := &file_ballast_v1_operation_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2621,7 +2696,7 @@ func (x *LeaseTopUp) String() string {
 func (*LeaseTopUp) ProtoMessage() {}
 
 func (x *LeaseTopUp) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[22]
+	mi := &file_ballast_v1_operation_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2634,7 +2709,7 @@ func (x *LeaseTopUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseTopUp.ProtoReflect.Descriptor instead.
 func (*LeaseTopUp) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{22}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *LeaseTopUp) GetTopUp() string {
@@ -2670,7 +2745,7 @@ type SettleTopUp struct {
 
 func (x *SettleTopUp) Reset() {
 	*x = SettleTopUp{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[23]
+	mi := &file_ballast_v1_operation_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2682,7 +2757,7 @@ func (x *SettleTopUp) String() string {
 func (*SettleTopUp) ProtoMessage() {}
 
 func (x *SettleTopUp) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[23]
+	mi := &file_ballast_v1_operation_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2695,7 +2770,7 @@ func (x *SettleTopUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleTopUp.ProtoReflect.Descriptor instead.
 func (*SettleTopUp) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{23}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SettleTopUp) GetTopUp() string {
@@ -2748,7 +2823,7 @@ type CalendarCap struct {
 
 func (x *CalendarCap) Reset() {
 	*x = CalendarCap{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[24]
+	mi := &file_ballast_v1_operation_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2760,7 +2835,7 @@ func (x *CalendarCap) String() string {
 func (*CalendarCap) ProtoMessage() {}
 
 func (x *CalendarCap) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[24]
+	mi := &file_ballast_v1_operation_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2773,7 +2848,7 @@ func (x *CalendarCap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CalendarCap.ProtoReflect.Descriptor instead.
 func (*CalendarCap) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{24}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *CalendarCap) GetPeriod() string {
@@ -2863,7 +2938,7 @@ type CreateGrant struct {
 
 func (x *CreateGrant) Reset() {
 	*x = CreateGrant{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[25]
+	mi := &file_ballast_v1_operation_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2875,7 +2950,7 @@ func (x *CreateGrant) String() string {
 func (*CreateGrant) ProtoMessage() {}
 
 func (x *CreateGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[25]
+	mi := &file_ballast_v1_operation_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2888,7 +2963,7 @@ func (x *CreateGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateGrant.ProtoReflect.Descriptor instead.
 func (*CreateGrant) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{25}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *CreateGrant) GetAccount() string {
@@ -2985,7 +3060,7 @@ type ExtendGrant struct {
 
 func (x *ExtendGrant) Reset() {
 	*x = ExtendGrant{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[26]
+	mi := &file_ballast_v1_operation_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2997,7 +3072,7 @@ func (x *ExtendGrant) String() string {
 func (*ExtendGrant) ProtoMessage() {}
 
 func (x *ExtendGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[26]
+	mi := &file_ballast_v1_operation_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3010,7 +3085,7 @@ func (x *ExtendGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendGrant.ProtoReflect.Descriptor instead.
 func (*ExtendGrant) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{26}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ExtendGrant) GetGrant() string {
@@ -3050,7 +3125,7 @@ type RevokeGrant struct {
 
 func (x *RevokeGrant) Reset() {
 	*x = RevokeGrant{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[27]
+	mi := &file_ballast_v1_operation_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3062,7 +3137,7 @@ func (x *RevokeGrant) String() string {
 func (*RevokeGrant) ProtoMessage() {}
 
 func (x *RevokeGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[27]
+	mi := &file_ballast_v1_operation_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3075,7 +3150,7 @@ func (x *RevokeGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeGrant.ProtoReflect.Descriptor instead.
 func (*RevokeGrant) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{27}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RevokeGrant) GetGrant() string {
@@ -3159,7 +3234,7 @@ type SetAllowance struct {
 
 func (x *SetAllowance) Reset() {
 	*x = SetAllowance{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[28]
+	mi := &file_ballast_v1_operation_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3171,7 +3246,7 @@ func (x *SetAllowance) String() string {
 func (*SetAllowance) ProtoMessage() {}
 
 func (x *SetAllowance) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[28]
+	mi := &file_ballast_v1_operation_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3184,7 +3259,7 @@ func (x *SetAllowance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAllowance.ProtoReflect.Descriptor instead.
 func (*SetAllowance) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{28}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *SetAllowance) GetAccount() string {
@@ -3330,7 +3405,7 @@ type Payout struct {
 
 func (x *Payout) Reset() {
 	*x = Payout{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[29]
+	mi := &file_ballast_v1_operation_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3342,7 +3417,7 @@ func (x *Payout) String() string {
 func (*Payout) ProtoMessage() {}
 
 func (x *Payout) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[29]
+	mi := &file_ballast_v1_operation_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3355,7 +3430,7 @@ func (x *Payout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Payout.ProtoReflect.Descriptor instead.
 func (*Payout) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{29}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Payout) GetAccount() string {
@@ -3405,7 +3480,7 @@ type Chargeback struct {
 
 func (x *Chargeback) Reset() {
 	*x = Chargeback{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[30]
+	mi := &file_ballast_v1_operation_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3417,7 +3492,7 @@ func (x *Chargeback) String() string {
 func (*Chargeback) ProtoMessage() {}
 
 func (x *Chargeback) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[30]
+	mi := &file_ballast_v1_operation_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3430,7 +3505,7 @@ func (x *Chargeback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Chargeback.ProtoReflect.Descriptor instead.
 func (*Chargeback) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{30}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Chargeback) GetOf() isChargeback_Of {
@@ -3557,7 +3632,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[31]
+	mi := &file_ballast_v1_operation_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3569,7 +3644,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[31]
+	mi := &file_ballast_v1_operation_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3582,7 +3657,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{31}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Result) GetCode() ResultCode {
@@ -3719,7 +3794,7 @@ type RefusingCap struct {
 
 func (x *RefusingCap) Reset() {
 	*x = RefusingCap{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[32]
+	mi := &file_ballast_v1_operation_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3731,7 +3806,7 @@ func (x *RefusingCap) String() string {
 func (*RefusingCap) ProtoMessage() {}
 
 func (x *RefusingCap) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[32]
+	mi := &file_ballast_v1_operation_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3744,7 +3819,7 @@ func (x *RefusingCap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusingCap.ProtoReflect.Descriptor instead.
 func (*RefusingCap) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{32}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *RefusingCap) GetLimit() int64 {
@@ -3794,7 +3869,7 @@ var File_ballast_v1_operation_proto protoreflect.FileDescriptor
 const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\n" +
 	"\x1aballast/v1/operation.proto\x12\n" +
-	"ballast.v1\"\xf3\x0e\n" +
+	"ballast.v1\"\xa1\x0f\n" +
 	"\tOperation\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x1b\n" +
@@ -3844,7 +3919,8 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\n" +
 	"chargeback\x187 \x01(\v2\x16.ballast.v1.ChargebackH\x00R\n" +
 	"chargeback\x123\n" +
-	"\tadd_extra\x188 \x01(\v2\x14.ballast.v1.AddExtraH\x00R\baddExtraB\x06\n" +
+	"\tadd_extra\x188 \x01(\v2\x14.ballast.v1.AddExtraH\x00R\baddExtra\x12,\n" +
+	"\x06refund\x189 \x01(\v2\x12.ballast.v1.RefundH\x00R\x06refundB\x06\n" +
 	"\x04kind\":\n" +
 	"\x06Credit\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
@@ -3921,7 +3997,11 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\aReverse\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\x03R\x06amount\x12\x19\n" +
-	"\bin_parts\x18\x03 \x01(\bR\ainParts\"\x8a\x01\n" +
+	"\bin_parts\x18\x03 \x01(\bR\ainParts\"H\n" +
+	"\x06Refund\x12\x16\n" +
+	"\x06charge\x18\x01 \x01(\tR\x06charge\x12\x1b\n" +
+	"\x06amount\x18\x02 \x01(\x03H\x00R\x06amount\x88\x01\x01B\t\n" +
+	"\a_amount\"\x8a\x01\n" +
 	"\x04Hold\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\x03R\x06amount\x12\x18\n" +
@@ -4153,7 +4233,7 @@ func file_ballast_v1_operation_proto_rawDescGZIP() []byte {
 }
 
 var file_ballast_v1_operation_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_ballast_v1_operation_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
+var file_ballast_v1_operation_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
 var file_ballast_v1_operation_proto_goTypes = []any{
 	(TopUpOutcome)(0),      // 0: ballast.v1.TopUpOutcome
 	(ResultCode)(0),        // 1: ballast.v1.ResultCode
@@ -4173,23 +4253,24 @@ var file_ballast_v1_operation_proto_goTypes = []any{
 	(*TransferUpTo)(nil),   // 15: ballast.v1.TransferUpTo
 	(*BoundedChange)(nil),  // 16: ballast.v1.BoundedChange
 	(*Reverse)(nil),        // 17: ballast.v1.Reverse
-	(*Hold)(nil),           // 18: ballast.v1.Hold
-	(*CaptureHold)(nil),    // 19: ballast.v1.CaptureHold
-	(*VoidHold)(nil),       // 20: ballast.v1.VoidHold
-	(*ExtendHold)(nil),     // 21: ballast.v1.ExtendHold
-	(*SetTopUpPolicy)(nil), // 22: ballast.v1.SetTopUpPolicy
-	(*TopUpCount)(nil),     // 23: ballast.v1.TopUpCount
-	(*LeaseTopUp)(nil),     // 24: ballast.v1.LeaseTopUp
-	(*SettleTopUp)(nil),    // 25: ballast.v1.SettleTopUp
-	(*CalendarCap)(nil),    // 26: ballast.v1.CalendarCap
-	(*CreateGrant)(nil),    // 27: ballast.v1.CreateGrant
-	(*ExtendGrant)(nil),    // 28: ballast.v1.ExtendGrant
-	(*RevokeGrant)(nil),    // 29: ballast.v1.RevokeGrant
-	(*SetAllowance)(nil),   // 30: ballast.v1.SetAllowance
-	(*Payout)(nil),         // 31: ballast.v1.Payout
-	(*Chargeback)(nil),     // 32: ballast.v1.Chargeback
-	(*Result)(nil),         // 33: ballast.v1.Result
-	(*RefusingCap)(nil),    // 34: ballast.v1.RefusingCap
+	(*Refund)(nil),         // 18: ballast.v1.Refund
+	(*Hold)(nil),           // 19: ballast.v1.Hold
+	(*CaptureHold)(nil),    // 20: ballast.v1.CaptureHold
+	(*VoidHold)(nil),       // 21: ballast.v1.VoidHold
+	(*ExtendHold)(nil),     // 22: ballast.v1.ExtendHold
+	(*SetTopUpPolicy)(nil), // 23: ballast.v1.SetTopUpPolicy
+	(*TopUpCount)(nil),     // 24: ballast.v1.TopUpCount
+	(*LeaseTopUp)(nil),     // 25: ballast.v1.LeaseTopUp
+	(*SettleTopUp)(nil),    // 26: ballast.v1.SettleTopUp
+	(*CalendarCap)(nil),    // 27: ballast.v1.CalendarCap
+	(*CreateGrant)(nil),    // 28: ballast.v1.CreateGrant
+	(*ExtendGrant)(nil),    // 29: ballast.v1.ExtendGrant
+	(*RevokeGrant)(nil),    // 30: ballast.v1.RevokeGrant
+	(*SetAllowance)(nil),   // 31: ballast.v1.SetAllowance
+	(*Payout)(nil),         // 32: ballast.v1.Payout
+	(*Chargeback)(nil),     // 33: ballast.v1.Chargeback
+	(*Result)(nil),         // 34: ballast.v1.Result
+	(*RefusingCap)(nil),    // 35: ballast.v1.RefusingCap
 }
 var file_ballast_v1_operation_proto_depIdxs = []int32{
 	3,  // 0: ballast.v1.Operation.credit:type_name -> ballast.v1.Credit
@@ -4205,32 +4286,33 @@ var file_ballast_v1_operation_proto_depIdxs = []int32{
 	17, // 10: ballast.v1.Operation.reverse:type_name -> ballast.v1.Reverse
 	14, // 11: ballast.v1.Operation.set_low_balance:type_name -> ballast.v1.SetLowBalance
 	16, // 12: ballast.v1.Operation.bounded_change:type_name -> ballast.v1.BoundedChange
-	18, // 13: ballast.v1.Operation.hold:type_name -> ballast.v1.Hold
-	19, // 14: ballast.v1.Operation.capture_hold:type_name -> ballast.v1.CaptureHold
-	20, // 15: ballast.v1.Operation.void_hold:type_name -> ballast.v1.VoidHold
-	21, // 16: ballast.v1.Operation.extend_hold:type_name -> ballast.v1.ExtendHold
-	22, // 17: ballast.v1.Operation.set_top_up_policy:type_name -> ballast.v1.SetTopUpPolicy
-	24, // 18: ballast.v1.Operation.lease_top_up:type_name -> ballast.v1.LeaseTopUp
-	25, // 19: ballast.v1.Operation.settle_top_up:type_name -> ballast.v1.SettleTopUp
-	27, // 20: ballast.v1.Operation.create_grant:type_name -> ballast.v1.CreateGrant
-	28, // 21: ballast.v1.Operation.extend_grant:type_name -> ballast.v1.ExtendGrant
-	29, // 22: ballast.v1.Operation.revoke_grant:type_name -> ballast.v1.RevokeGrant
-	30, // 23: ballast.v1.Operation.set_allowance:type_name -> ballast.v1.SetAllowance
-	31, // 24: ballast.v1.Operation.payout:type_name -> ballast.v1.Payout
-	32, // 25: ballast.v1.Operation.chargeback:type_name -> ballast.v1.Chargeback
+	19, // 13: ballast.v1.Operation.hold:type_name -> ballast.v1.Hold
+	20, // 14: ballast.v1.Operation.capture_hold:type_name -> ballast.v1.CaptureHold
+	21, // 15: ballast.v1.Operation.void_hold:type_name -> ballast.v1.VoidHold
+	22, // 16: ballast.v1.Operation.extend_hold:type_name -> ballast.v1.ExtendHold
+	23, // 17: ballast.v1.Operation.set_top_up_policy:type_name -> ballast.v1.SetTopUpPolicy
+	25, // 18: ballast.v1.Operation.lease_top_up:type_name -> ballast.v1.LeaseTopUp
+	26, // 19: ballast.v1.Operation.settle_top_up:type_name -> ballast.v1.SettleTopUp
+	28, // 20: ballast.v1.Operation.create_grant:type_name -> ballast.v1.CreateGrant
+	29, // 21: ballast.v1.Operation.extend_grant:type_name -> ballast.v1.ExtendGrant
+	30, // 22: ballast.v1.Operation.revoke_grant:type_name -> ballast.v1.RevokeGrant
+	31, // 23: ballast.v1.Operation.set_allowance:type_name -> ballast.v1.SetAllowance
+	32, // 24: ballast.v1.Operation.payout:type_name -> ballast.v1.Payout
+	33, // 25: ballast.v1.Operation.chargeback:type_name -> ballast.v1.Chargeback
 	12, // 26: ballast.v1.Operation.add_extra:type_name -> ballast.v1.AddExtra
-	13, // 27: ballast.v1.SetVelocity.caps:type_name -> ballast.v1.VelocityCap
-	26, // 28: ballast.v1.SetVelocity.calendar_caps:type_name -> ballast.v1.CalendarCap
-	23, // 29: ballast.v1.SetTopUpPolicy.count_cap:type_name -> ballast.v1.TopUpCount
-	13, // 30: ballast.v1.SetTopUpPolicy.sum_cap:type_name -> ballast.v1.VelocityCap
-	0,  // 31: ballast.v1.SettleTopUp.outcome:type_name -> ballast.v1.TopUpOutcome
-	1,  // 32: ballast.v1.Result.code:type_name -> ballast.v1.ResultCode
-	34, // 33: ballast.v1.Result.cap:type_name -> ballast.v1.RefusingCap
-	34, // [34:34] is the sub-list for method output_type
-	34, // [34:34] is the sub-list for method input_type
-	34, // [34:34] is the sub-list for extension type_name
-	34, // [34:34] is the sub-list for extension extendee
-	0,  // [0:34] is the sub-list for field type_name
+	18, // 27: ballast.v1.Operation.refund:type_name -> ballast.v1.Refund
+	13, // 28: ballast.v1.SetVelocity.caps:type_name -> ballast.v1.VelocityCap
+	27, // 29: ballast.v1.SetVelocity.calendar_caps:type_name -> ballast.v1.CalendarCap
+	24, // 30: ballast.v1.SetTopUpPolicy.count_cap:type_name -> ballast.v1.TopUpCount
+	13, // 31: ballast.v1.SetTopUpPolicy.sum_cap:type_name -> ballast.v1.VelocityCap
+	0,  // 32: ballast.v1.SettleTopUp.outcome:type_name -> ballast.v1.TopUpOutcome
+	1,  // 33: ballast.v1.Result.code:type_name -> ballast.v1.ResultCode
+	35, // 34: ballast.v1.Result.cap:type_name -> ballast.v1.RefusingCap
+	35, // [35:35] is the sub-list for method output_type
+	35, // [35:35] is the sub-list for method input_type
+	35, // [35:35] is the sub-list for extension type_name
+	35, // [35:35] is the sub-list for extension extendee
+	0,  // [0:35] is the sub-list for field type_name
 }
 
 func init() { file_ballast_v1_operation_proto_init() }
@@ -4266,25 +4348,27 @@ func file_ballast_v1_operation_proto_init() {
 		(*Operation_Payout)(nil),
 		(*Operation_Chargeback)(nil),
 		(*Operation_AddExtra)(nil),
+		(*Operation_Refund)(nil),
 	}
 	file_ballast_v1_operation_proto_msgTypes[5].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[6].OneofWrappers = []any{}
-	file_ballast_v1_operation_proto_msgTypes[25].OneofWrappers = []any{}
-	file_ballast_v1_operation_proto_msgTypes[27].OneofWrappers = []any{}
+	file_ballast_v1_operation_proto_msgTypes[16].OneofWrappers = []any{}
+	file_ballast_v1_operation_proto_msgTypes[26].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[28].OneofWrappers = []any{}
-	file_ballast_v1_operation_proto_msgTypes[30].OneofWrappers = []any{
+	file_ballast_v1_operation_proto_msgTypes[29].OneofWrappers = []any{}
+	file_ballast_v1_operation_proto_msgTypes[31].OneofWrappers = []any{
 		(*Chargeback_Payment)(nil),
 		(*Chargeback_Sequence)(nil),
 	}
-	file_ballast_v1_operation_proto_msgTypes[31].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[32].OneofWrappers = []any{}
+	file_ballast_v1_operation_proto_msgTypes[33].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ballast_v1_operation_proto_rawDesc), len(file_ballast_v1_operation_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   33,
+			NumMessages:   34,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

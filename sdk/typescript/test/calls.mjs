@@ -40,6 +40,8 @@ test("an id names the same change alone and in a batch", async () => {
   assert.equal((await ballast.getHold(id)).amount, "5.00");
   await Promise.all([ballast.captureHold(id, { amount: "2.00" }), assert.rejects(ballast.captureHold("none"), library.UnknownHoldError)]);
   assert.equal(await available(account), "97.00");
+  assert.equal((await ballast.refund(id, { amount: "0.50" })).available, "97.50");
+  assert.equal((await ballast.refund(id)).amount, "1.50");
   await assert.rejects(ballast.debit(account, "1.00", { id }), ConflictError);
 });
 

@@ -107,7 +107,7 @@ func (t *Truth) settle(attempts []*attempt) []Violation {
 }
 
 // entriesByID checks that each entry belongs to an operation of the history, and each operation to
-// one entry. A capture above its hold has a second entry, which is left out.
+// one entry. A capture above its hold has a second entry, and so may its refund. That is left out.
 func (t *Truth) entriesByID(attempts []*attempt) (map[string]*ballastv1.Entry, []Violation) {
 	asked := map[string]bool{}
 	for _, a := range attempts {
@@ -120,6 +120,7 @@ func (t *Truth) entriesByID(attempts []*attempt) (map[string]*ballastv1.Entry, [
 	for _, e := range t.cellEntries() {
 		switch first := entries[e.GetOperationId()]; {
 		case automatic(e), first.GetExcess() != 0 && e.GetSequence() == first.GetSequence()+1:
+		case e.GetReversedSequence() != 0 && e.GetReversedSequence()+1 == first.GetReversedSequence() && e.GetLogTime() == first.GetLogTime():
 		case first != nil:
 			violations = append(violations, Violation{AppliedTwice, fmt.Sprintf("%s has %v and %v", e.GetOperationId(), first, e)})
 		case !asked[e.GetOperationId()]:

@@ -33,6 +33,8 @@ type Books struct {
 	// share the map.
 	movements map[uint64]movement
 	refunded  map[uint64]int64
+	// charges has the entries of each operation, newest first. Clones share it too.
+	charges map[string][]uint64
 	// Postings is what was booked since the books were made or cloned.
 	Postings Postings
 }
@@ -41,7 +43,7 @@ type Books struct {
 func New(ledger string) *Books {
 	return &Books{
 		ledgers: map[string]bool{ledger: true}, accounts: map[string]*account{}, holds: map[string]hold{}, topUps: map[string]topUp{},
-		movements: map[uint64]movement{}, refunded: map[uint64]int64{}, Postings: Postings{},
+		movements: map[uint64]movement{}, refunded: map[uint64]int64{}, charges: map[string][]uint64{}, Postings: Postings{},
 	}
 }
 
@@ -105,16 +107,21 @@ func refuse(code ballastv1.ResultCode) Answer { return Answer{Code: code} }
 func (b *Books) Apply(op *ballastv1.Operation, sequence uint64) Answer {
 	answer := b.decide(op, sequence)
 	if answer.Code == applied {
-		for _, a := range b.accounts {
-			b.payDebts(a)
-		}
-		b.expireGrants("", b.now) // what a hold or a refund gave back to a grant that has ended
+		b.settle()
+		b.noteCharge(op, sequence)
 		if op.GetCaptureHold() != nil || op.GetVoidHold() != nil || op.GetSetAllowance() != nil {
 			answer.Posted = b.root(answer.Account).posted
 		}
 		answer.Available = b.Available(answer.Account)
 	}
 	return answer
+}
+
+func (b *Books) settle() {
+	for _, a := range b.accounts {
+		b.payDebts(a)
+	}
+	b.expireGrants("", b.now) // what a hold or a refund gave back to a grant that has ended
 }
 
 // decide answers a kind that it does not know with RESULT_CODE_UNSPECIFIED, which no answer of the
@@ -124,6 +131,8 @@ func (b *Books) decide(op *ballastv1.Operation, sequence uint64) Answer {
 	case *ballastv1.Operation_Credit, *ballastv1.Operation_Debit, *ballastv1.Operation_Transfer,
 		*ballastv1.Operation_TransferUpTo, *ballastv1.Operation_BoundedChange:
 		return b.pay(op, sequence)
+	case *ballastv1.Operation_Refund:
+		return b.refundByID(k.Refund)
 	case *ballastv1.Operation_Reverse:
 		return b.reverse(k.Reverse)
 	case *ballastv1.Operation_Hold:

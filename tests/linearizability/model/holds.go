@@ -134,7 +134,10 @@ func (b *Books) captureHold(op *ballastv1.CaptureHold, chargeCode uint32, sequen
 	if m.to != "" {
 		excess.kind = ballastv1.EntryKind_ENTRY_KIND_TRANSFER
 	}
-	answer = b.move(excess, 0)
+	if sequence != 0 {
+		sequence++
+	}
+	answer = b.move(excess, sequence)
 	answer.Amount, answer.Available = asked, answer.Available+m.amount // a refusal counts what was held, too
 	return answer
 }

@@ -22,6 +22,8 @@ func primary(op *format.Operation) []byte {
 		return op.Credit
 	case len(op.Hold) > 0:
 		return op.Hold
+	case op.Kind == format.KindRefund:
+		return op.GetTerms().Payment
 	case op.TopUp != nil:
 		return op.TopUp.ID
 	case len(op.GetTerms().Grant) > 0:

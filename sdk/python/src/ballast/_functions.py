@@ -56,6 +56,7 @@ __all__ = [
     "meter",
     "name_code",
     "payout",
+    "refund",
     "rename_code",
     "reverse",
     "revoke_grant",
@@ -115,6 +116,7 @@ debit = default.debit
 transfer = default.transfer
 transfer_up_to = default.transfer_up_to
 bounded_change = default.bounded_change
+refund = default.refund
 reverse = default.reverse
 payout = default.payout
 chargeback = default.chargeback

@@ -52,6 +52,7 @@ DEBIT = Route("debit", "POST", "/v1/debits", types.AppliedAmount, has_id=True, b
 TRANSFER = Route("transfer", "POST", "/v1/transfers", types.AppliedTransfer, has_id=True, batched=True)
 TRANSFER_UP_TO = Route("transfer_up_to", "POST", "/v1/partial-debits", types.AppliedAmount, has_id=True, batched=True)
 BOUNDED_CHANGE = Route("bounded_change", "POST", "/v1/bounded-changes", types.AppliedChange, has_id=True, batched=True)
+REFUND = Route("refund", "POST", "/v1/refunds", types.AppliedChange, has_id=True, batched=True)
 REVERSE = Route("reverse", "POST", "/v1/reversals", types.AppliedChange, has_id=True, batched=True)
 PAYOUT = Route("payout", "POST", "/v1/payouts", types.AppliedAmount, has_id=True, batched=True)
 CHARGEBACK = Route("chargeback", "POST", "/v1/chargebacks", types.AppliedSetting, has_id=True, batched=True)
@@ -226,6 +227,10 @@ class Methods(Caller):
     def bounded_change(self, account: str, amount: Amount, bound: Amount, **options: Unpack[params.BoundedChangeOptions]) -> types.AppliedChange:
         """Raises or lowers a balance, but not beyond a bound."""
         return self._call(BOUNDED_CHANGE, {"account": account, "amount": amount, "bound": bound, **options})
+
+    def refund(self, charge: str, **options: Unpack[params.RefundOptions]) -> types.AppliedChange:
+        """Gives back a charge, or a part of it, by the id that you gave it or its hold."""
+        return self._call(REFUND, {"charge": charge, **options})
 
     def reverse(self, sequence: int, **options: Unpack[params.ReverseOptions]) -> types.AppliedChange:
         """Moves back what an entry moved, or a part of it."""
@@ -469,6 +474,10 @@ class AsyncMethods(AsyncCaller):
     async def bounded_change(self, account: str, amount: Amount, bound: Amount, **options: Unpack[params.BoundedChangeOptions]) -> types.AppliedChange:
         """Raises or lowers a balance, but not beyond a bound."""
         return await self._call(BOUNDED_CHANGE, {"account": account, "amount": amount, "bound": bound, **options})
+
+    async def refund(self, charge: str, **options: Unpack[params.RefundOptions]) -> types.AppliedChange:
+        """Gives back a charge, or a part of it, by the id that you gave it or its hold."""
+        return await self._call(REFUND, {"charge": charge, **options})
 
     async def reverse(self, sequence: int, **options: Unpack[params.ReverseOptions]) -> types.AppliedChange:
         """Moves back what an entry moved, or a part of it."""

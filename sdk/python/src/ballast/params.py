@@ -872,6 +872,35 @@ class BoundedChangeOptions(TypedDict, total=False):
     """If this id was refused before, make another attempt."""
 
 
+class RefundOptions(TypedDict, total=False):
+    """The options of refund."""
+
+    amount: Amount
+    """An amount, at least 1. Absent: all that is not refunded yet. A decimal of the ledger, such as "5.00"."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    optimistic: bool
+    """The caller uses optimistic locking: it reads the account again after VERSION_MISMATCH, and keeps this id for all
+    tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
+    VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
+    version 3."""
+    id: str
+    """Names the change, which takes effect once. Default: a new UUIDv7."""
+    retry_refused: bool
+    """If this id was refused before, make another attempt."""
+
+
 class ReverseOptions(TypedDict, total=False):
     """The options of reverse."""
 
@@ -1939,6 +1968,33 @@ class OperationAddExtra(TypedDict, total=False):
     version 3."""
 
 
+class OperationRefund(TypedDict, total=False):
+    """Gives back a charge that is named by its id. Needs cluster version 5."""
+
+    charge: str
+    """The id of the debit, transfer or capture, or of a hold that was not made `in_parts`."""
+    amount: Amount
+    """An amount, at least 1. Absent: all that is not refunded yet. A decimal of the ledger, such as "5.00"."""
+    reference: str
+    """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
+    characters."""
+    code: int | str
+    """The caller's own classification of the entry: a number, or a name that it has in the ledger."""
+    event_time: Time
+    """When the business event happened. The caller defines its meaning. If absent: not given."""
+    if_version: int
+    """Apply the operation only if the account still has this version; 0: any version. A debit, transfer or up-to
+    transfer checks the debited account, a credit the credited one, and an operation on a hold the hold's account. A
+    reversal checks the account that it debits, or the other one if that is a system account. Other operations check the
+    account that they name. Changes by earlier operations of the same group count. Not allowed when creating a ledger or
+    an account."""
+    optimistic: bool
+    """The caller uses optimistic locking: it reads the account again after VERSION_MISMATCH, and keeps this id for all
+    tries. `if_version` is then not part of the content, so a try after one that took effect gets the first answer.
+    VERSION_MISMATCH and ACCOUNT_EXISTS do not use up the id. Set it on every operation of a group. Needs cluster
+    version 3."""
+
+
 class Operation(TypedDict, total=False):
     """One operation, under the name of its kind."""
 
@@ -1995,6 +2051,8 @@ class Operation(TypedDict, total=False):
     """Takes back the credit that a disputed payment bought."""
     add_extra: OperationAddExtra
     """Adds room to the present window of a calendar cap. Needs cluster version 4."""
+    refund: OperationRefund
+    """Gives back a charge that is named by its id. Needs cluster version 5."""
 
 
 class SubmitGroupOptions(TypedDict, total=False):

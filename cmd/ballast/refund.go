@@ -1,0 +1,59 @@
+package main
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/views/activity"
+)
+
+func newRefundCommand(a *cli.App) *cobra.Command {
+	var flags reverseFlags
+	cmd := &cobra.Command{
+		Use:   "refund CHARGE [AMOUNT]",
+		Short: "Give back a charge, fully or in part",
+		Long: "Give back all that is left of a charge, or AMOUNT of it. CHARGE is the id that you gave the debit, the transfer, the capture " +
+			"or its hold. A capture comes back with its overrun. With --ledger, this is ballast reverse, and takes a sequence number.",
+		Example: "  ballast refund order-17 12.00 --id return-1",
+		Args:    cli.Args("CHARGE", "[AMOUNT]"),
+	}
+	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
+		if cmd.Flags().Changed("ledger") {
+			return flags.reverse(ctx, a, c, args)
+		}
+		d, err := ofCharge(ctx, c, args[0])
+		if d, err = flags.ofRepeat(ctx, c, d, err); err != nil {
+			return err
+		}
+		op := client.NewRefund(args[0])
+		if len(args) > 1 {
+			units, err := d.parsePositive("amount", args[1])
+			if err != nil {
+				return err
+			}
+			op = client.NewRefundPart(args[0], units)
+		}
+		if err := applyAndSubmit(ctx, a, c, &flags.operationFlags, op, d); err != nil {
+			return err
+		}
+		tellUnrefunded(ctx, a, c, op, d)
+		return nil
+	})
+	flags.addFlags(cmd.Flags())
+	cmd.Flags().Lookup("ledger").Hidden = true
+	cmd.Flags().Lookup("in-parts").Hidden = true
+	return cmd
+}
+
+func ofCharge(ctx context.Context, c *client.Client, id string) (denomination, error) {
+	e, err := activity.EntryOfCharge(ctx, c, id)
+	if e == nil && err == nil {
+		err = fmt.Errorf("nothing was charged under the id %q. To look for a reference: ballast find %s. "+
+			"For the number of an entry, use ballast reverse", id, cli.ShellWord(id))
+	}
+	return denomination{ledger: e.GetLedger(), scale: e.GetScale()}, err
+}

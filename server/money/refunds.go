@@ -1,0 +1,142 @@
+package money
+
+import (
+	"context"
+	"slices"
+
+	"github.com/ballastdb/ballast/fsm"
+	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/fsm/ledger"
+	"github.com/ballastdb/ballast/internal/opid"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/access"
+)
+
+// The end of a forgotten hold is searched for in so many pages of its account's statement.
+const (
+	holdSearchPages = 100
+	holdSearchPage  = 100
+)
+
+func (r *operationReader) refund(p *ballastv1.Refund) error {
+	r.op.Kind, r.op.Amount = format.KindRefund, p.GetAmount()
+	r.terms.Payment = r.bytes(p.GetCharge())
+	if p != nil && p.Amount != nil && p.GetAmount() <= 0 { // 0 would refund all
+		return &format.FieldError{Field: "amount", Problem: "want 1 to 2^63-1 minor units, or none to refund all that is left"}
+	}
+	return nil
+}
+
+// charge implements paymentFunc for a refund. A charge does not exist only if it is missing after
+// a linearizable read. Errors are *outcome.Failure.
+func (m *Service) charge(ctx context.Context, id []byte) (format.Original, format.Facts, error) {
+	store := m.cfg.Store
+	e, err := findCharge(ctx, store, string(id))
+	if e == nil && err == nil {
+		if _, failed := m.cfg.Reads.Wait(ctx); failed != nil {
+			return format.Original{}, format.Facts{}, m.hinted(failed)
+		}
+		e, err = findCharge(ctx, store, string(id))
+	}
+	if err != nil {
+		return format.Original{}, format.Facts{}, notSearched(ctx, err)
+	}
+	// The id may lead to another entry than when the caller's token was checked.
+	if ledgers := access.Ledgers(ctx); e == nil || len(ledgers) > 0 && !slices.Contains(ledgers, ledgerOfEntry(store, e)) {
+		return format.Original{}, format.Facts{}, nil
+	}
+	facts := format.Facts{Source: format.SourceOf(e), Payment: e.Sequence}
+	if e.More().Excess > 0 {
+		overrun, err := store.Entry(e.Sequence + 1)
+		if err != nil {
+			return format.Original{}, format.Facts{}, journalFailure(ctx, err)
+		}
+		facts.Overrun = format.OverrunOf(&overrun)
+	}
+	return format.OriginalOf(e), facts, nil
+}
+
+// findCharge returns the entry of the charge that an id names, or nil. For a hold that does not lead
+// to one capture it returns the hold's own entry, which the state refuses as not reversible.
+func findCharge(ctx context.Context, store Store, id string) (*format.Entry, error) {
+	e, err := entryUnder(ctx, store, id)
+	switch {
+	case e == nil || e.Kind.IsCharge():
+		return e, err
+	case e.Kind != format.EntryHoldCreated:
+		return nil, nil
+	case e.InParts:
+		return e, nil
+	}
+	end, err := endOfHold(ctx, store, e)
+	switch {
+	case end == nil || end == e || end.Kind == format.EntryHoldCaptured:
+		return end, err
+	case end.Kind != format.EntryHoldExpired:
+		return nil, nil
+	}
+	late, err := lateCharge(ctx, store, id)
+	if late == nil || late.DebitSlot != e.CreditSlot {
+		return nil, err
+	}
+	return late, nil
+}
+
+// entryUnder returns the entry of the operation with an id, or else its late charge, or nil.
+func entryUnder(ctx context.Context, store Store, id string) (*format.Entry, error) {
+	e, found, err := store.Requested(ctx, []byte(id))
+	switch {
+	case err != nil:
+		return nil, err
+	case found:
+		return &e, nil
+	}
+	return lateCharge(ctx, store, id)
+}
+
+// lateCharge returns the overrun that a library has booked in place of a refused charge, or nil. A
+// library books at most one, so if there are more, these ids are the caller's own.
+func lateCharge(ctx context.Context, store Store, id string) (late *format.Entry, _ error) {
+	for _, derived := range opid.LateCharges(id) {
+		e, found, err := store.Requested(ctx, []byte(derived))
+		if err != nil || found && (late != nil || !e.More().Overrun) {
+			return nil, err
+		}
+		if found {
+			late = &e
+		}
+	}
+	return late, nil
+}
+
+// endOfHold returns the last entry of the hold that an entry has made, or nil if the hold is open.
+// If that is too far away to be found, it returns made.
+func endOfHold(ctx context.Context, store Store, made *format.Entry) (*format.Entry, error) {
+	var hold ledger.Hold
+	var account string
+	store.ReadIndexed(func(s *ledger.State, _ uint64) {
+		hold, _ = s.Hold(made.OperationID)
+		account, _, _, _ = s.AccountNames(made.CreditSlot)
+	})
+	if hold.FirstSequence == made.Sequence {
+		last, err := store.Entry(hold.LastSequence)
+		if err != nil || !last.Ended {
+			return nil, err
+		}
+		return &last, nil
+	}
+	query := fsm.StatementQuery{Account: []byte(account), After: made.Sequence, Forward: true, Limit: holdSearchPage}
+	for pages := 0; pages < holdSearchPages && query.After != 0; pages++ {
+		page, err := store.Statement(ctx, query)
+		if err != nil {
+			return nil, err
+		}
+		for i := range page.Entries {
+			if e := &page.Entries[i].Entry; e.Ended && format.SameOperationID(e.Hold, made.OperationID) {
+				return e, nil
+			}
+		}
+		query.After = page.Next
+	}
+	return made, nil
+}

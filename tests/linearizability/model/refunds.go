@@ -1,0 +1,45 @@
+package model
+
+import (
+	"cmp"
+
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+func (b *Books) noteCharge(op *ballastv1.Operation, sequence uint64) {
+	switch m, moved := b.movements[sequence]; {
+	case moved && op.GetCaptureHold().GetAmount() > m.amount:
+		b.charges[op.GetId()] = []uint64{sequence + 1, sequence}
+	case moved:
+		b.charges[op.GetId()] = []uint64{sequence}
+	}
+}
+
+// refundByID expects the id of a charge that was acknowledged, and not that of its hold.
+func (b *Books) refundByID(op *ballastv1.Refund) Answer {
+	rest := func(entry uint64) int64 { return b.movements[entry].amount - b.refunded[entry] }
+	var left, done int64
+	for _, entry := range b.charges[op.GetCharge()] {
+		left += rest(entry)
+	}
+	asked := cmp.Or(op.GetAmount(), left)
+	answer := refuse(ballastv1.ResultCode_RESULT_CODE_ALREADY_REVERSED)
+	for _, entry := range b.charges[op.GetCharge()] {
+		share := min(asked-done, rest(entry))
+		if share == 0 {
+			continue
+		}
+		if done+share == left { // the last entry also gets what is too much
+			share = asked - done
+		}
+		answer = b.reverse(&ballastv1.Reverse{Sequence: entry, Amount: share, InParts: true})
+		if answer.Code != applied {
+			answer.Available += done
+			return answer
+		}
+		b.settle()
+		done += share
+	}
+	answer.Amount = done
+	return answer
+}
