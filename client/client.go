@@ -102,6 +102,8 @@ func (c *Client) react(f *failure, way *retryState) time.Duration {
 		return 0 // the same member, in a request of its own
 	case f.code == codes.ResourceExhausted:
 		return way.pause(f.retryAfter) // this member leads but is busy
+	case f.notLeader() && c.links.beginDetour(f.endpoint, f.leader):
+		return way.pause(0) // the same member, which passes it on
 	case f.leader != "" && c.directory.follow(f.endpoint, f.leader):
 		if way.isNewHint(f.endpoint, f.leader) {
 			return 0

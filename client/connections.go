@@ -7,6 +7,9 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/metadata"
+
+	"github.com/ballastdb/ballast/internal/moneywire"
 )
 
 // maxConnections is how many connections to one member a client and those made from it by As have
@@ -81,8 +84,9 @@ func (p *connections) remove(c *connection) {
 // ends the calls when the link is closed, although the connection may stay open for others.
 type callerConn struct {
 	*connection
-	caller credentials.PerRPCCredentials // nil: the connection identifies the caller
-	link   context.Context
+	caller  credentials.PerRPCCredentials // nil: the connection identifies the caller
+	link    context.Context
+	forward string // the value of moneywire.ForwardHeader
 }
 
 // Invoke implements grpc.ClientConnInterface.
@@ -105,7 +109,7 @@ func (c callerConn) NewStream(
 }
 
 func (c callerConn) whileLinked(ctx context.Context) (_ context.Context, end func()) {
-	ctx, cancel := context.WithCancel(ctx)
+	ctx, cancel := context.WithCancel(metadata.AppendToOutgoingContext(ctx, moneywire.ForwardHeader, c.forward))
 	stop := context.AfterFunc(c.link, cancel)
 	return ctx, func() {
 		stop()

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"sync/atomic"
@@ -13,6 +14,7 @@ import (
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/status"
 
+	"github.com/ballastdb/ballast/internal/moneywire"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -34,7 +36,7 @@ const (
 
 // link is the connection to one member, with its lanes.
 type link struct {
-	endpoint string
+	route
 	conn     callerConn
 	money    ballastv1.MoneyServiceClient
 	operator ballastv1.OperatorServiceClient
@@ -47,20 +49,22 @@ type link struct {
 	unanswered atomic.Int64
 }
 
-// links has one link for each address in use, and owns the goroutines of their lanes.
+// links has one link for each route in use, and owns the goroutines of their lanes.
 type links struct {
 	pool   *connections
 	clock  *logClock
 	config *config
 
-	wg     sync.WaitGroup
-	mu     sync.Mutex
-	closed bool
-	byAddr map[string]*link
+	wg      sync.WaitGroup
+	mu      sync.Mutex
+	closed  bool
+	byRoute map[route]*link
+	// detours has the leader that is reached through an endpoint.
+	detours map[string]string
 }
 
 func newLinks(cfg *config, pool *connections, clock *logClock) *links {
-	return &links{pool: pool, clock: clock, config: cfg, byAddr: make(map[string]*link)}
+	return &links{pool: pool, clock: clock, config: cfg, byRoute: map[route]*link{}, detours: map[string]string{}}
 }
 
 func newConnections(cfg *config) *connections {
@@ -91,7 +95,8 @@ func (p *links) get(endpoint string) (*link, error) {
 	if p.closed {
 		return nil, ErrClosed
 	}
-	if l := p.byAddr[endpoint]; l != nil {
+	way := p.routeTo(endpoint)
+	if l := p.byRoute[way]; l != nil {
 		return l, nil
 	}
 	shared, err := p.pool.acquire(endpoint)
@@ -99,16 +104,16 @@ func (p *links) get(endpoint string) (*link, error) {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	conn := callerConn{connection: shared, caller: p.config.caller, link: ctx}
+	conn := callerConn{connection: shared, caller: p.config.caller, link: ctx, forward: cmp.Or(way.leader, moneywire.ForwardNever)}
 	l := &link{
-		endpoint: endpoint, conn: conn, cancel: cancel,
+		route: way, conn: conn, cancel: cancel,
 		money: ballastv1.NewMoneyServiceClient(conn), operator: ballastv1.NewOperatorServiceClient(conn),
 		books: ballastv1.NewBooksServiceClient(conn),
 	}
 	l.lane = newLane(endpoint, l.openStream(), p.clock, p.config.logger)
 	l.reads = newReadLane(ctx, conn, ballastv1.Consistency_CONSISTENCY_LINEARIZABLE)
 	l.stale = newReadLane(ctx, conn, ballastv1.Consistency_CONSISTENCY_STALE)
-	p.byAddr[endpoint] = l
+	p.byRoute[way] = l
 	p.wg.Add(1)
 	go func() {
 		defer p.wg.Done()
@@ -153,8 +158,8 @@ func (s rawStream) Recv() (response, error) {
 func (p *links) drop(l *link) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.byAddr[l.endpoint] == l {
-		delete(p.byAddr, l.endpoint)
+	if p.byRoute[l.route] == l {
+		delete(p.byRoute, l.route)
 		p.pool.retire(l.conn.connection)
 		l.cancel()
 	}
@@ -164,10 +169,10 @@ func (p *links) drop(l *link) {
 func (p *links) close() {
 	p.mu.Lock()
 	p.closed = true
-	for _, l := range p.byAddr {
+	for _, l := range p.byRoute {
 		l.cancel()
 	}
-	clear(p.byAddr)
+	clear(p.byRoute)
 	p.mu.Unlock()
 	p.wg.Wait()
 }

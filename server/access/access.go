@@ -124,6 +124,13 @@ func (g *Guard) check() grpc.ServerOption {
 			caller, refused = of.Identity, nil
 			ctx = g.calls.admit(ctx, secret, of)
 		}
+		if named := info.Header.Get(callerHeader); len(named) > 0 && refused == nil {
+			var err error
+			if caller, err = g.table.realCaller(info.FullMethodName, caller, named[0]); err != nil {
+				return ctx, err
+			}
+			ctx = tlsauth.As(ctx, caller)
+		}
 		err := g.table.Check(info.FullMethodName, caller, refused)
 		if err == nil || refused != nil { // refusals at the handshake are logged there
 			return ctx, err

@@ -186,6 +186,7 @@ func (n *node) answerCallers() error {
 	options := grpcserver.Options(grpcserver.Config{Logger: n.Logger.Named("calls"), Fatal: n.Fatal, Observer: n.metrics})
 	options = append(options, money.Codec(), money.LimitUnsent(money.UnsentBytes))
 	options = append(options, n.security.serverOptions()...)
+	options = append(options, n.startForwarding()...)
 	options = append(options, n.recorder().ServerOptions()...)
 	options = append(options, money.Limits(access.Ledgers, func() money.Store { return n.machine })...)
 	client, operator := grpc.NewServer(options...), grpc.NewServer(options...)

@@ -13,8 +13,10 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/metadata"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/moneywire"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/tests/linearizability/history"
 )
@@ -130,6 +132,7 @@ func (o *observer) pay(h *host, epoch uint64) {
 	defer cancel()
 	p := payment{id: must(uuid.NewV7()).String(), by: h.name, epoch: epoch, asked: time.Now()}
 	op := client.NewCredit(till, 1, client.WithID(p.id), client.WithAttempt(1), client.WithIssuedAt(p.asked))
+	ctx = metadata.AppendToOutgoingContext(ctx, moneywire.ForwardHeader, moneywire.ForwardNever) // it asks what this member does
 	answer, err := ballastv1.NewMoneyServiceClient(o.conns[h]).Submit(ctx, &ballastv1.SubmitRequest{Operations: []*ballastv1.Operation{op}})
 	if err != nil || answer.GetResults()[0].GetCode() != ballastv1.ResultCode_RESULT_CODE_APPLIED {
 		return

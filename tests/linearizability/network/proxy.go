@@ -8,8 +8,11 @@ import (
 	"time"
 
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/moneywire"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -40,7 +43,7 @@ func (p *proxy) Submit(ctx context.Context, request *ballastv1.SubmitRequest) (*
 	ops := request.GetOperations()
 	f := p.before(ctx, ops)
 	response, err := pass(ctx, p, request, func(ctx context.Context, r *ballastv1.SubmitRequest) (*ballastv1.SubmitResponse, error) {
-		return p.member.money.Submit(ctx, r)
+		return p.member.money.Submit(p.withWish(ctx), r)
 	})
 	p.after(f, ops, response.GetResults())
 	return response, err
@@ -78,7 +81,7 @@ func (p *proxy) after(f fate, ops []*ballastv1.Operation, results []*ballastv1.R
 func (p *proxy) SubmitStream(client ballastv1.MoneyService_SubmitStreamServer) error {
 	ctx, cancel := context.WithCancel(client.Context())
 	defer cancel()
-	upstream, err := p.member.money.SubmitStream(ctx)
+	upstream, err := p.member.money.SubmitStream(p.withWish(ctx))
 	if err != nil {
 		return err
 	}
@@ -159,27 +162,36 @@ func (s *stream) passAnswers(ctx context.Context) error {
 // GetAccounts passes a read on.
 func (p *proxy) GetAccounts(ctx context.Context, r *ballastv1.GetAccountsRequest) (*ballastv1.GetAccountsResponse, error) {
 	return pass(ctx, p, r, func(ctx context.Context, r *ballastv1.GetAccountsRequest) (*ballastv1.GetAccountsResponse, error) {
-		return p.member.money.GetAccounts(ctx, r)
+		return p.member.money.GetAccounts(p.withWish(ctx), r)
 	})
 }
 
 // ListAccounts passes a read on.
 func (p *proxy) ListAccounts(ctx context.Context, r *ballastv1.ListAccountsRequest) (*ballastv1.ListAccountsResponse, error) {
 	return pass(ctx, p, r, func(ctx context.Context, r *ballastv1.ListAccountsRequest) (*ballastv1.ListAccountsResponse, error) {
-		return p.member.money.ListAccounts(ctx, r)
+		return p.member.money.ListAccounts(p.withWish(ctx), r)
 	})
 }
 
 // GetStatement passes a read on.
 func (p *proxy) GetStatement(ctx context.Context, r *ballastv1.GetStatementRequest) (*ballastv1.GetStatementResponse, error) {
 	return pass(ctx, p, r, func(ctx context.Context, r *ballastv1.GetStatementRequest) (*ballastv1.GetStatementResponse, error) {
-		return p.member.money.GetStatement(ctx, r)
+		return p.member.money.GetStatement(p.withWish(ctx), r)
 	})
 }
 
 // GetOperation passes a read on.
 func (p *proxy) GetOperation(ctx context.Context, r *ballastv1.GetOperationRequest) (*ballastv1.GetOperationResponse, error) {
 	return pass(ctx, p, r, func(ctx context.Context, r *ballastv1.GetOperationRequest) (*ballastv1.GetOperationResponse, error) {
-		return p.member.money.GetOperation(ctx, r)
+		return p.member.money.GetOperation(p.withWish(ctx), r)
 	})
+}
+
+// withWish keeps the member from passing a call on to the leader. The last member does pass them on,
+// so that a history has calls of both ways.
+func (p *proxy) withWish(ctx context.Context) context.Context {
+	if members := p.network.members; p.member == members[len(members)-1] {
+		return ctx
+	}
+	return metadata.AppendToOutgoingContext(ctx, moneywire.ForwardHeader, moneywire.ForwardNever)
 }

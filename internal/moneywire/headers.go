@@ -1,0 +1,8 @@
+package moneywire
+
+// ForwardHeader limits when a member passes a call on to the leader. Its value is a client address,
+// and the call is passed on only if the leader has that address. ForwardNever matches none.
+const (
+	ForwardHeader = "ballast-forward"
+	ForwardNever  = "never"
+)

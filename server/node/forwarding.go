@@ -1,0 +1,26 @@
+package node
+
+import (
+	"google.golang.org/grpc"
+
+	"github.com/ballastdb/ballast/fsm/format"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/cluster"
+	"github.com/ballastdb/ballast/server/forward"
+)
+
+// startForwarding returns the options with which a server passes calls on to the leader.
+func (co *consensus) startForwarding() []grpc.ServerOption {
+	f := forward.New(co.otherLeader, co.Host.dialOptions(grpc.WithTransportCredentials(co.security.anyPeer()))...)
+	co.spawn("end the calls that were passed on", f.Run)
+	return f.ServerOptions()
+}
+
+// otherLeader returns the leader if calls may be passed on to it, and otherwise nil. An older one
+// would take this member for the caller.
+func (co *consensus) otherLeader() *ballastv1.LeaderHint {
+	if !co.starting.Ended() || co.gate.Pass() != nil || co.leading() || co.machine.ClusterVersion() < format.Version5 {
+		return nil
+	}
+	return cluster.LeaderHint(co.raft, co.machine)()
+}
