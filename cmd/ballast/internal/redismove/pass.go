@@ -113,16 +113,20 @@ func (m *mover) pass(ctx context.Context) error {
 	return err
 }
 
-// catchUp makes passes while one side serves, until they are small or get no smaller. The pass
-// after a large one reads its copies back, so it is compared with the one before.
+// catchUp makes passes while one side serves, until they are small or get no smaller. A single pass
+// does not show that: the one after a large pass reads its copies back.
 func (m *mover) catchUp(ctx context.Context) error {
-	for earlier, last := math.MaxInt, math.MaxInt; ; {
+	const patience = 4
+	for smallest, tries := math.MaxInt, 0; tries < patience; tries++ {
 		n, err := m.compareChanged(ctx, m.guardIfDue)
-		if err != nil || n <= perCall || n >= earlier {
+		if err != nil || n <= perCall {
 			return err
 		}
-		earlier, last = last, n
+		if n < smallest {
+			smallest, tries = n, 0
+		}
 	}
+	return nil
 }
 
 // settle makes passes while neither side serves, until nothing has changed. Each account has then

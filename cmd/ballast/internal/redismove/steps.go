@@ -107,6 +107,17 @@ func (m *mover) checkAgreed(context.Context) error {
 	return nil
 }
 
+// checkLag returns a step that refuses a stop which would be given up anyway. The stop takes about
+// as long as the last pass. A lag below a second says too little.
+func (m *mover) checkLag(r *request) func(context.Context) error {
+	return func(context.Context) error {
+		if lag := m.board.status().LagSeconds; lag > max(r.MaxStop.Seconds(), 1) {
+			return refusef("the mover lags by %.1f s, which is more than --max-stop. Try again when fewer balances change", lag)
+		}
+		return nil
+	}
+}
+
 // checkPrimary checks that no replica was promoted meanwhile. Writes are stopped, so it does not
 // wait for servers that were silent before.
 func (m *mover) checkPrimary(ctx context.Context) error {
@@ -136,7 +147,7 @@ func (m *mover) switchOver(ctx context.Context, r *request) error {
 	if err := m.record(ctx, Following); err != nil {
 		return err
 	}
-	if err := inOrder(ctx, m.catchUp, m.checkAgreed, r.checkWanted); err != nil {
+	if err := inOrder(ctx, m.catchUp, m.checkAgreed, m.checkLag(r), r.checkWanted); err != nil {
 		return err
 	}
 	stop, checkStopped := m.fenceAll, m.checkFenced
@@ -212,7 +223,7 @@ func (m *mover) goBack(ctx context.Context, r *request) error {
 	record := func(phase Phase) func(context.Context) error {
 		return func(ctx context.Context) error { return m.record(ctx, phase) }
 	}
-	err := inOrder(ctx, m.replicate, record(Returning), m.markAll, m.catchUp, m.checkAgreed, checkTerms, r.checkWanted)
+	err := inOrder(ctx, m.replicate, record(Returning), m.markAll, m.catchUp, m.checkAgreed, checkTerms, m.checkLag(r), r.checkWanted)
 	if err != nil {
 		return err
 	}
