@@ -98,7 +98,7 @@ func asking(a *cli.App, cmd *cobra.Command, request func(args []string) redismov
 		r := request(args)
 		answer, err := redismove.Ask(cmd.Context(), dir, r, a.Timeout)
 		if errors.Is(err, redismove.ErrNoMover) {
-			return cli.CodeError{Code: cli.ExitUnavailable, Err: err}
+			return err
 		}
 		if err != nil {
 			return cli.CodeError{Code: cli.ExitUnknown, Err: err}

@@ -32,7 +32,7 @@ type Status struct {
 	WithTerms int `json:"with_terms"`
 	// Trouble says what the mover waits for; empty if it works.
 	Trouble  string   `json:"trouble"`
-	Warnings []string `json:"warnings"`
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // Serving says which side takes money.
