@@ -191,6 +191,17 @@ func (f *capFlags) read(
 	return caps, nil
 }
 
+// hasCounted reports whether one of an account's caps for a period has counted something.
+func hasCounted(account *ballastv1.Account, period client.Period) bool {
+	uses := account.GetCalendarCaps()
+	for _, list := range account.GetCodeCaps() {
+		uses = slices.Concat(uses, list.GetCalendarCaps())
+	}
+	return slices.ContainsFunc(uses, func(u *ballastv1.CalendarCapUse) bool {
+		return u.GetCap().GetPeriod() == string(period) && u.GetUsed() > 0
+	})
+}
+
 // calendarCap returns the terms of the cap for a period: those of the flags, or else those that the
 // list's cap for that period has. A cap for a new period gets the zone of the others.
 func (f *capFlags) calendarCap(
@@ -208,7 +219,10 @@ func (f *capFlags) calendarCap(
 	}
 	// The defaults are spelled out, because the cluster would keep what --replace removes.
 	hasSeveral := one.Alerts != nil
-	if f.replace {
+	switch {
+	case f.replace && one.Period == period && hasCounted(account, period): // another window would give it fresh room
+		one = client.CalendarCap{Timezone: one.Timezone, From: one.From}
+	case f.replace:
 		one = client.CalendarCap{}
 	}
 	one.Period = period
