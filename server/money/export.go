@@ -133,7 +133,7 @@ func (b *Books) ExportAccounts(
 		err = flush()
 	}
 	return b.finish(ctx, "accounts", head.GetIndex(), d.rows, err, func() error {
-		return d.send(&ballastv1.ExportAccountsResponse{Rows: &d.rows}, 0)
+		return d.sendLast(&ballastv1.ExportAccountsResponse{Rows: &d.rows})
 	})
 }
 
@@ -242,7 +242,7 @@ func (b *Books) ExportEntries(
 		}
 	}
 	return b.finish(ctx, "entries", head.GetIndex(), d.rows, err, func() error {
-		return d.send(&ballastv1.ExportEntriesResponse{Rows: &d.rows}, 0)
+		return d.sendLast(&ballastv1.ExportEntriesResponse{Rows: &d.rows})
 	})
 }
 

@@ -98,6 +98,13 @@ func (d *delivery[T]) send(piece *T, rows int) error {
 	return d.goOn()
 }
 
+// sendLast sends the piece that ends the export. It releases the place first, because the caller
+// may ask for the next export as soon as it has that piece.
+func (d *delivery[T]) sendLast(piece *T) error {
+	d.release()
+	return d.send(piece, 0)
+}
+
 // end releases the place.
 func (d *delivery[T]) end() {
 	d.cancel()
