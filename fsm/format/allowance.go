@@ -16,8 +16,8 @@ const (
 
 // AllowanceTerms is what a caller sets of an allowance, beside those Terms that grants have too.
 type AllowanceTerms struct {
-	// Off ends the allowance when the present period has run out. No other field but Name is set
-	// then.
+	// Off ends the allowance when the present period has run out. No other field but Name and
+	// Prorate is set then.
 	Off bool
 	// Amount is granted in each period, in minor units.
 	Amount int64
@@ -90,7 +90,7 @@ func (v *AllowanceAlert) code(c *coder) {
 var (
 	errAllowanceName   = &FieldError{"name", "want up to 32 of a-z, 0-9, '-', '_', '.'"}
 	errRollover        = &FieldError{"rollover", "want at least 0 minor units"}
-	errOff             = &FieldError{"off", "want no other field but the account and the name"}
+	errOff             = &FieldError{"off", "want no other field but the account, the name and prorate"}
 	errProrate         = &FieldError{"prorate", "not together with now"}
 	errAllowanceAlerts = &FieldError{"alerts", "want up to 4 shares from 1 to 100 percent"}
 )
@@ -104,7 +104,8 @@ func validateSetAllowance(op *Operation) *FieldError {
 		return errAmount
 	case a.Name != "" && !limits.IsAllowanceName(a.Name):
 		return errAllowanceName
-	case a.Off && (*a != AllowanceTerms{Off: true, Name: a.Name} || t.fields()&(fieldGrantOrder|fieldPrice|fieldCurrency|fieldOnly) != 0):
+	case a.Off && *a != AllowanceTerms{Off: true, Name: a.Name, Prorate: a.Prorate},
+		a.Off && t.fields()&(fieldGrantOrder|fieldPrice|fieldCurrency|fieldOnly) != 0:
 		return errOff
 	case a.Off:
 		return nil

@@ -61,6 +61,8 @@ type Extension struct {
 	Refusing *RefusingCap
 	// AllowanceAlert is set on an EntryAllowanceAlert.
 	AllowanceAlert *AllowanceAlert
+	// Effect is set on an EntryAllowanceSet, and on a revocation with a refund.
+	Effect *Effect
 }
 
 // Restricted is what an account has left of credit for certain codes after an entry, and what that
@@ -96,13 +98,18 @@ type GrantChange struct {
 	Waiting            int64 // comes when the grant starts
 	Expires            int64 // Unix nanoseconds; 0: never
 	GrantExtras
-	// Price is in the currency of Value. It is 0 if the grant has none.
+	// Price is in the currency of Value. It is 0 if the grant has none. If the entry adds to an
+	// earlier grant, it is the price of that addition.
 	Price int64
 	Value Value
-	// Returned is the money that a downgrade gave back for the entry's amount. Unless HasReturned
-	// is set, revoked credit returns the value that it had.
+	// Returned is the money that went back in a revocation. Unless HasReturned is set,
+	// revoked credit returns the value that it had.
 	HasReturned bool
 	Returned    int64
+	// Refunded means that a caller has named that money. Forfeited is what the entry then adds to
+	// breakage.
+	Refunded  bool
+	Forfeited int64
 }
 
 // Level is an account below the root that an entry concerns.
@@ -127,6 +134,11 @@ func (e *Entry) More() *Extension {
 		return &noExtension
 	}
 	return e.Extension
+}
+
+// AddsToGrant reports whether a change of plan has added credit or money to an earlier grant.
+func (e *Entry) AddsToGrant() bool {
+	return e.Kind == EntryAllowanceGranted && e.More().Grant.First != e.Sequence
 }
 
 // EffectiveTime returns the instant from which the entry counts, in Unix nanoseconds.
@@ -184,9 +196,10 @@ func (x *Extension) code(c *coder) {
 	hasChargeback, hasDisputed := x.Chargeback != nil, x.Disputed != 0
 	hasRestricted, hasAllowanceAlert := x.hasRestricted(), x.AllowanceAlert != nil
 	hasCountedCode, hasExtra, hasRefusing := x.CountedCode != 0, hasAlert && x.Alert.Extra != 0, x.Refusing != nil
+	hasEffect := x.Effect != nil
 	c.flags(&hasParts, &hasLevels, &hasDue, &hasGrant, &hasOverdraft, &hasCounted, &x.Overrun, &hasExcess, &hasTerms, &hasAlert,
 		&hasDebtEnd, &hasOtherDebt, &hasLater, &hasChargeback, &x.OfPayout, &hasDisputed, &hasRestricted, &hasAllowanceAlert,
-		&hasCountedCode, &hasExtra, &hasRefusing)
+		&hasCountedCode, &hasExtra, &hasRefusing, &hasEffect)
 	if hasParts {
 		length(c, &x.Parts, MaxParts)
 		for i := range x.Parts {
@@ -242,6 +255,9 @@ func (x *Extension) code(c *coder) {
 	if present(c, hasRefusing, &x.Refusing) {
 		x.Refusing.code(c)
 	}
+	if present(c, hasEffect, &x.Effect) {
+		x.Effect.code(c)
+	}
 	// A flag that announces an empty field would give the same value a second encoding.
 	c.require(hasParts == (len(x.Parts) > 0) && hasLevels == (len(x.Levels) > 0) && hasCounted == (x.CountedBy != 0))
 }
@@ -264,7 +280,7 @@ func (p *Part) code(c *coder) {
 
 func (g *GrantChange) code(c *coder) {
 	hasWaiting, hasExtras := g.Waiting != 0, g.GrantExtras != GrantExtras{}
-	c.flags(&g.Free, &g.Value.Priced, &hasWaiting, &hasExtras, &g.HasReturned)
+	c.flags(&g.Free, &g.Value.Priced, &hasWaiting, &hasExtras, &g.HasReturned, &g.Refunded)
 	c.bytes(&g.ID)
 	codeUint(c, &g.First)
 	codeUint(c, &g.Origin)
@@ -280,6 +296,9 @@ func (g *GrantChange) code(c *coder) {
 	}
 	if g.HasReturned {
 		c.ints(&g.Returned)
+	}
+	if g.Refunded {
+		c.ints(&g.Forfeited)
 	}
 }
 

@@ -43,6 +43,7 @@ const (
 	fieldStarts
 	fieldWarn
 	fieldPeriod
+	fieldRefund // with HasRefund
 )
 
 // termNames has the names in ballast.v1 of the fields that cluster version 3 added to older kinds.
@@ -114,7 +115,8 @@ func (t *Terms) fields() fieldSet {
 		fieldOnly.only(t.HasOnly || !t.Only.IsAll()) |
 		fieldStarts.only(t.Starts != 0) |
 		fieldWarn.only(t.Warn != 0) |
-		fieldPeriod.only(t.Period != 0)
+		fieldPeriod.only(t.Period != 0) |
+		fieldRefund.only(t.HasRefund || t.Refund != 0)
 }
 
 // Since returns the lowest cluster version at which the operation may be proposed, and the field,
@@ -122,6 +124,9 @@ func (t *Terms) fields() fieldSet {
 func (op *Operation) Since() (version uint32, field string) {
 	if op.NamesStandby() {
 		return Version5, "account"
+	}
+	if field := op.GetTerms().needsVersion5(); field != "" {
+		return Version5, field
 	}
 	if field := op.needsVersion4(); field != "" {
 		return Version4, field
@@ -178,6 +183,17 @@ func (op *Operation) needsVersion4() string {
 		return "alerts"
 	case t.Allowance != nil:
 		return t.Allowance.needsVersion4()
+	}
+	return ""
+}
+
+// needsVersion5 returns the field that needs cluster version 5, or "".
+func (t *Terms) needsVersion5() string {
+	switch {
+	case t.HasRefund:
+		return "refund"
+	case t.Allowance != nil && t.Allowance.Off && t.Allowance.Prorate:
+		return "prorate"
 	}
 	return ""
 }

@@ -60,6 +60,9 @@ var (
 	errNoEnd    = &FieldError{"expires_in", "want the new end: expires_in or expires_at"}
 	errPriority = &FieldError{"priority", "want 0 to 100"}
 
+	errGrantRefund = &FieldError{"refund", "want at least 0 minor units, and not together with amount: a refund ends the grant"}
+	errNoRefund    = &FieldError{"currency", "only together with a refund"}
+
 	errDerivedID = &FieldError{"id", "want no UUID of version 8: those name the grants of allowances and top-ups"}
 )
 
@@ -90,7 +93,14 @@ func validateCreditTerms(t *Terms) *FieldError {
 }
 
 func validateRevokeGrant(op *Operation) *FieldError {
-	return cmp.Or(validateGrantID(op), validateAllOrPart(op))
+	t := op.GetTerms()
+	switch {
+	case t.Refund < 0, t.Refund > 0 && !t.HasRefund, t.HasRefund && op.Amount != 0:
+		return errGrantRefund
+	case t.Currency != "" && !t.HasRefund:
+		return errNoRefund
+	}
+	return cmp.Or(validateGrantID(op), validateAllOrPart(op), validateCurrency(t))
 }
 
 // validateNewGrantID keeps callers from taking an id that derivedUUID may return later. Such ids

@@ -165,7 +165,7 @@ var kinds = [256]kindInfo{
 	},
 	KindRevokeGrant: {
 		since: Version3, entry: EntryGrantRevoked, validate: validateRevokeGrant, resultHasAmount: true,
-		fields: fieldGrant | fieldAmount | fieldIfVersion,
+		fields: fieldGrant | fieldAmount | fieldRefund | fieldCurrency | fieldIfVersion,
 	},
 	KindSetAllowance: {
 		since: Version3, entry: EntryAllowanceSet, validate: validateSetAllowance,

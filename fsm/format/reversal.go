@@ -53,7 +53,7 @@ func SourceOf(e *Entry) *Extension {
 	if x.CountedBy != 0 {
 		source.CountedAt, source.CountedBy = x.CountedAt, x.CountedBy
 	}
-	if g := x.Grant; g != nil && g.First == e.Sequence {
+	if g := x.Grant; g != nil && (g.First == e.Sequence || e.AddsToGrant()) {
 		source.Grant = new(*g)
 		source.Grant.ID = slices.Clone(g.ID)
 	}

@@ -63,6 +63,11 @@ type Terms struct {
 	Starts, Warn int64
 	// Period names a calendar cap in the list for Only (KindAddExtra).
 	Period Period
+
+	// Refund is the money that goes back, in Currency. It counts only if HasRefund is set, and
+	// needs cluster version 5 (KindRevokeGrant).
+	HasRefund bool
+	Refund    int64
 }
 
 var noTerms Terms
@@ -82,7 +87,8 @@ func (t *Terms) code(c *coder) {
 	hasStart, hasWarning := t.Starts != 0, t.Warn != 0
 	hasAlerts, hasPeriod := haveAlerts(t.Caps), t.Period != 0
 	c.flags(&t.Overrun, &t.SpendGrants, &t.InParts, &t.IgnoreHolds, &t.Free, &t.HasDebtLimit, &hasGrant, &hasAllowance, &hasParent, &hasCaps,
-		&t.Resume, &t.NoGrants, &t.HasPrice, &hasCurrency, &hasPayment, &t.HasOnly, &hasStart, &hasWarning, &hasAlerts, &hasPeriod)
+		&t.Resume, &t.NoGrants, &t.HasPrice, &hasCurrency, &hasPayment, &t.HasOnly, &hasStart, &hasWarning, &hasAlerts, &hasPeriod,
+		&t.HasRefund)
 	if t.HasDebtLimit {
 		c.ints(&t.DebtLimit)
 	}
@@ -128,6 +134,9 @@ func (t *Terms) code(c *coder) {
 	if hasPeriod {
 		codeUint(c, &t.Period)
 		c.require(t.Period != 0)
+	}
+	if t.HasRefund {
+		c.ints(&t.Refund)
 	}
 }
 

@@ -70,8 +70,9 @@ type grant struct {
 	returned         int64 // when money last came back to it
 	format.GrantExtras
 	waiting  int64
-	refilled bool  // money came back to it, so it may have been empty when its warning was due
-	warnedOf int64 // the end that its last warning was about
+	period   *period // of an allowance's own grant
+	refilled bool    // money came back to it, so it may have been empty when its warning was due
+	warnedOf int64   // the end that its last warning was about
 }
 
 func (g *grant) set(left, held, waiting, at int64) {
@@ -206,6 +207,7 @@ func (j *Judge) followGrants(e *format.Entry) {
 		g := j.grants[p.First]
 		j.judgeColor(g, p.Free)
 		g.refilled = g.refilled || p.Left > g.left
+		g.followUse(e, &p)
 		g.set(p.Left, p.Held, p.Waiting, at)
 	}
 	c := x.Grant
@@ -226,7 +228,7 @@ func (j *Judge) followGrants(e *format.Entry) {
 	case format.EntryGrantExtended:
 		g.expires = c.Expires
 	case format.EntryGrantRevoked:
-		if c.Expires == 0 || c.Expires > at { // only a part
+		if c.Expires == 0 || c.Expires > at || string(e.Caller) == "system" { // only a part
 			break
 		}
 		if !g.revoked {
@@ -236,9 +238,9 @@ func (j *Judge) followGrants(e *format.Entry) {
 	}
 }
 
-// newGrant returns the grant that the entry gave the account or started, or nil.
+// newGrant returns the grant that the entry gave the account, started or added to, or nil.
 func (j *Judge) newGrant(c *change) *grant {
-	if c.entry.Kind == format.EntryGrantStarted {
+	if c.entry.Kind == format.EntryGrantStarted || c.entry.AddsToGrant() {
 		return j.grants[c.entry.More().Grant.First]
 	}
 	if g := j.grants[c.entry.Sequence]; g != nil && g.account == c.account {

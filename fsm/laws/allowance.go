@@ -12,18 +12,17 @@ type allowance struct {
 	// terms are the last that were set, with Off if the allowance was ended since.
 	terms format.AllowanceTerms
 	// periods are those that had a grant and may not be over, oldest first.
-	periods []period
+	periods []*period
 	// edited is set from a change of the terms to the next reading.
 	edited bool
 	// old is set while the present period is from before the raise.
 	old bool
 	// promised is the lowest amount in force since the newest period got its first grant.
 	promised int64
-	// prorated is when it was last prorated, and prorating the newest entry of that operation.
-	prorated  int64
-	prorating uint64
-	lapses    []lapse
-	levels    levels
+	// prorated is when it was last prorated.
+	prorated int64
+	lapses   []lapse
+	levels   levels
 }
 
 func (a *account) allowanceNamed(name string) *allowance {
@@ -41,7 +40,7 @@ func (a *account) allowanceNamed(name string) *allowance {
 type period struct {
 	schedule     format.Schedule
 	end, granted int64
-	// taken is what prorating has taken back.
+	// taken is what prorating has taken back, and the credit of payments that went back.
 	taken int64
 	// most is the highest amount that the period was promised, and what prorating may round up.
 	most int64
@@ -50,7 +49,7 @@ type period struct {
 // present returns the period of the allowance's present terms that ends at an instant, or nil.
 func (a *allowance) present(end int64) *period {
 	for i := range a.periods {
-		if p := &a.periods[i]; p.end == end && p.schedule == a.terms.Schedule {
+		if p := a.periods[i]; p.end == end && p.schedule == a.terms.Schedule {
 			return p
 		}
 	}
@@ -65,6 +64,16 @@ func (a *allowance) grantedUntil(end int64) (granted int64) {
 		}
 	}
 	return granted
+}
+
+// takenUntil returns what was taken back of periods that end at an instant.
+func (a *allowance) takenUntil(end int64) (taken int64) {
+	for _, p := range a.periods {
+		if p.end == end {
+			taken += p.taken
+		}
+	}
+	return taken
 }
 
 // lapse is unused credit of an allowance that expired under terms with a rollover.
@@ -83,10 +92,14 @@ func (j *Judge) followAllowance(c *change) {
 	case format.EntryAllowanceAlert:
 		j.followAllowanceAlert(c.account, x.AllowanceAlert)
 	case format.EntryGrantRevoked:
-		a := c.allowanceNamed(x.Grant.Allowance)
-		if p := a.present(x.Grant.Expires); p != nil && c.entry.Sequence == a.prorating+1 {
-			a.prorating++
-			p.taken += c.entry.Amount
+		j.followTakenBack(c, j.grants[x.Grant.First])
+	case format.EntryChargeback:
+		for _, p := range x.Parts {
+			j.followTakenBack(c, j.grants[p.First])
+		}
+	case format.EntryDebtPaid:
+		if collects(c.entry) {
+			c.allowanceNamed(j.grants[x.Parts[0].First].Allowance).levels.shrunk = true
 		}
 	case format.EntryGrantExpired:
 		g := j.grants[x.Grant.First]
@@ -99,6 +112,21 @@ func (j *Judge) followAllowance(c *change) {
 		}
 	}
 	c.hadCeiling = c.hadCeiling || c.hasCeiling
+}
+
+// followTakenBack follows a revocation or a chargeback. Law 13 says when its credit can be bought
+// again.
+func (j *Judge) followTakenBack(c *change, g *grant) {
+	if g.origin != format.OriginAllowance && g.origin != format.OriginRollover {
+		return
+	}
+	g.account.allowanceNamed(g.Allowance).levels.shrunk = true
+	if e := c.entry; g.period != nil && (e.Kind == format.EntryChargeback || e.More().Grant.Value.Priced || string(e.Caller) == "system") {
+		g.period.taken += e.Amount
+		if g.revoked {
+			g.period.taken += g.held
+		}
+	}
 }
 
 func (a *allowance) followEdit(e *format.Entry) {
@@ -117,7 +145,7 @@ func (a *allowance) followEdit(e *format.Entry) {
 	a.terms = *t
 	a.promised = min(a.promised, t.Amount)
 	if t.Prorate {
-		a.prorated, a.prorating = e.Time, e.Sequence
+		a.prorated = e.Time
 		for i := range a.periods {
 			a.periods[i].most = max(a.periods[i].most, t.Amount) + 1
 		}
@@ -132,15 +160,17 @@ func (j *Judge) followPeriod(c *change, g *grant) {
 	}
 	p := a.present(g.expires)
 	if p == nil {
-		a.periods = append(a.periods, period{schedule: a.terms.Schedule, end: g.expires, most: a.terms.Amount})
-		p = &a.periods[len(a.periods)-1]
+		p = &period{schedule: a.terms.Schedule, end: g.expires, most: a.terms.Amount}
+		a.periods = append(a.periods, p)
 		a.old = false
 		a.promised = a.terms.Amount
 	}
-	if a.terms.Now {
+	g.period = p
+	if a.terms.Now || p.taken > 0 {
 		p.most = max(p.most, a.terms.Amount)
 	}
-	if p.granted += g.amount; p.granted-p.taken > p.most {
+	p.granted += c.entry.Amount
+	if p.granted-p.taken > p.most {
 		j.report(7, c.account, "a period is granted twice", "has got %d for a period of %d", p.granted, p.most)
 	}
 }

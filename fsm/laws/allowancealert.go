@@ -12,12 +12,25 @@ type levels struct {
 	start, end int64
 	// highest is the highest level that was written, and last the same since credit was added.
 	highest, last uint8
+	// shrunk means that credit was taken back since the last use. That fires no alert (law 13).
+	shrunk bool
+}
+
+// followUse notes what a part of an entry means for the alerts of the grant's allowance.
+func (g *grant) followUse(e *format.Entry, p *format.Part) {
+	switch a := g.account.allowances[g.Allowance]; {
+	case a == nil || g.origin != format.OriginAllowance && g.origin != format.OriginRollover:
+	case e.Kind == format.EntryReversal && p.ChargedBack:
+		a.levels.last = 0
+	case e.Kind == format.EntryDebit:
+		a.levels.shrunk = false
+	}
 }
 
 func (j *Judge) followAllowanceAlert(a *account, alert *format.AllowanceAlert) {
 	w := a.allowanceNamed(alert.Name)
 	if w.levels.start != alert.Start || w.levels.end != alert.End {
-		w.levels = levels{start: alert.Start, end: alert.End}
+		w.levels = levels{start: alert.Start, end: alert.End, shrunk: w.levels.shrunk}
 	}
 	switch {
 	case alert.Spent > alert.Credit || !isReached(alert.Percent, alert.Spent, alert.Credit):
@@ -35,6 +48,9 @@ func isReached(percent uint8, spent, credit int64) bool {
 
 func (j *Judge) judgeAllowanceAlerts(a *account, r *ledger.Allowance) {
 	written := a.allowanceNamed(r.Name).levels
+	if written.shrunk {
+		return
+	}
 	if written.start != r.Start || written.end != r.End {
 		written = levels{}
 	}

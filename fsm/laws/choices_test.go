@@ -271,7 +271,7 @@ func (g *generator) allowance(a *action) bool {
 	name := g.allowanceName()
 	was, _, has := g.pair.first.state.Allowance(a.Credit, name)
 	if has && !was.Off && g.oneIn(4) {
-		a.Terms.Allowance = &format.AllowanceTerms{Off: true, Name: name}
+		a.Terms.Allowance = &format.AllowanceTerms{Off: true, Name: name, Prorate: g.hasBills() && g.uses("prorating")}
 		return true
 	}
 	period := pick(g, format.PeriodDay, format.PeriodWeek, format.PeriodMonth, format.PeriodMonth, format.PeriodYear, format.PeriodFixed)

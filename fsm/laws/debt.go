@@ -62,7 +62,7 @@ func (j *Judge) judgeMoney(c *change) {
 	case collects(e):
 		paid = payers{eased, eased, eased}
 	case e.More().Chargeback != nil && c.amount == 0: // the other side of one that moves nothing
-	case g != nil && c.amount > 0:
+	case g != nil && (c.amount > 0 || e.Kind == format.EntryAllowanceGranted):
 		paid[colorOf(g.free)] = c.toPlain
 		j.payByNewGrant(c)
 	case c.other == nil || c.other.role == expired || e.Kind == format.EntryGrantRevoked && c.amount <= 0:

@@ -109,7 +109,10 @@ func (j *Judge) judgeAllowanceEdit(a *account, t *format.AllowanceTerms, before,
 	is := after.Allowance(t.Name)
 	// With Now, a period can get more, but never more than the amount in all.
 	most := int64(0)
-	if t.Now || t.Prorate {
+	switch taken := a.allowanceNamed(t.Name).takenUntil(is.End); {
+	case t.Prorate: // it may buy the share of an earlier plan again
+		most = t.Amount + taken
+	case t.Now, was.Off && taken > 0:
 		most = t.Amount
 	}
 	if was.Number > 0 && is.Start == was.Start && is.End == was.End && after.Posted-before.Posted > most {

@@ -6,6 +6,8 @@ import "github.com/ballastdb/ballast/fsm/format"
 
 func (g *generator) isNewest() bool { return g.pair.first.state.Version() >= format.Version4 }
 
+func (g *generator) hasBills() bool { return g.pair.first.state.Version() >= format.Version5 }
+
 func (g *generator) price(a *action, price int64) {
 	if !g.isNewest() || a.Terms.Free || !g.uses("prices") {
 		return
@@ -20,6 +22,12 @@ func (g *generator) price(a *action, price int64) {
 func (g *generator) revoke(a *action) bool {
 	if g.isNewest() {
 		a.Amount = orZero(g, "revoking parts", 1+g.Int64N(8))
+	}
+	if g.hasBills() && g.uses("refunds of grants") {
+		a.Amount = 0
+		a.Terms.HasRefund = true
+		a.Terms.Refund = g.Int64N(10)
+		a.Terms.Currency = orZero(g, "currencies", pick(g, "EUR", "USD"))
 	}
 	return g.someGrant(a)
 }
@@ -64,7 +72,7 @@ func (r *run) paymentsOf(id string) (payments []*format.Entry) {
 // resolvePayment looks up a chargeback's payment, as a leader does.
 func (r *run) resolvePayment(a *action, op *format.Operation) {
 	payments := r.paymentsOf(a.account)
-	if a.payment > len(payments) {
+	if a.payment == 0 || a.payment > len(payments) {
 		return
 	}
 	e := payments[a.payment-1]

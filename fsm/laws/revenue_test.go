@@ -50,7 +50,7 @@ type lot struct {
 	account               uint32
 	currency              string
 	price, amount, credit int64
-	// disputed is set once a chargeback has named it. Its value is then what the entries say.
+	// disputed is set once a chargeback or a refund has named it. Its value is then what the entries say.
 	disputed bool
 	value    int64
 	// kept and keptCredit are the price and the amount, less what was revoked up to its last
@@ -90,7 +90,19 @@ func (r *run) replayRevenue(p sums.Period, accounts ...string) (revenue, []strin
 	b.notePosition(func(row *sums.Revenue) *sums.Position { return &row.Opening })
 	follow(p.From, p.Until)
 	b.notePosition(func(row *sums.Revenue) *sums.Position { return &row.Closing })
-	return b.rows, b.problems
+	rows := b.rows
+	for i := range r.entries {
+		if e := &r.entries[i]; e.EffectiveTime() == p.Until {
+			b.rows = revenue{}
+			b.follow(e)
+			for currency, later := range b.rows {
+				if e.Kind == format.EntryGrantExpired && e.More().Due != 0 {
+					rows.change(currency, func(row *sums.Revenue) { row.Ending += later.Lines[sums.LineBreakage] })
+				}
+			}
+		}
+	}
+	return rows, b.problems
 }
 
 func (b *books) covers(slot uint32) bool {
@@ -115,7 +127,7 @@ func (b *books) notePosition(of func(*sums.Revenue) *sums.Position) {
 
 // set gives a grant its credit after an entry, and returns the credit and the value that it lost.
 func (b *books) set(e *format.Entry, l *lot, credit, waiting int64, said format.Value) (lostCredit, lostValue int64) {
-	value := l.price * (credit + waiting) / l.amount
+	value := l.price * (credit + waiting) / max(1, l.amount)
 	if l.keptCredit > 0 {
 		value = l.kept * (credit + waiting) / l.keptCredit
 	}
@@ -159,6 +171,9 @@ func (b *books) followSide(e *format.Entry, slot uint32, other role) {
 	if g := x.Grant; g != nil && g.First == e.Sequence && slot == e.CreditSlot {
 		b.followNewGrant(e, other)
 		return
+	} else if e.AddsToGrant() {
+		b.followAddition(e, b.lots[g.First])
+		return
 	} else if e.Kind == format.EntryGrantStarted {
 		b.lots[g.First].credit = e.Amount
 		b.payFromNewGrant(e, b.lots[g.First])
@@ -190,13 +205,39 @@ func (b *books) followSide(e *format.Entry, slot uint32, other role) {
 	}
 }
 
+// followAddition follows a change of plan that adds credit or money to a grant.
+func (b *books) followAddition(e *format.Entry, l *lot) {
+	g := e.More().Grant
+	price := g.Price
+	if !g.Value.Priced && !g.Free {
+		price = e.Amount
+	}
+	l.price += price
+	l.value += price
+	l.amount += e.Amount
+	l.kept = max(0, l.price-l.returned)
+	l.keptCredit = l.amount - l.revoked
+	_, earned := b.set(e, l, g.Left+g.Held, 0, g.Value)
+	b.rows.add(l.currency, sums.LineSold, price)
+	b.rows.add(l.currency, sums.LineEarned, earned)
+}
+
 // followLoss follows an entry about a grant, and returns the money that has expired or gone back.
 func (b *books) followLoss(e *format.Entry, l *lot) int64 {
 	g, revokes := e.More().Grant, e.Kind == format.EntryGrantRevoked
 	if revokes {
 		l.revoked += e.Amount
 	}
-	if g.HasReturned {
+	if g.Returned < 0 { // a part of another grant's price has moved here
+		l.price -= g.Returned
+		l.returned -= g.Returned
+		l.lines -= g.Returned
+	}
+	l.disputed = l.disputed || g.Refunded
+	b.rows.add(l.currency, sums.LineBreakage, g.Forfeited)
+	b.rows.add(l.currency, sums.LineEarned, -g.Forfeited)
+	// A revocation that is limited to what is left of the payment keeps the rate.
+	if g.HasReturned && !g.Refunded && string(e.Caller) == "system" && g.Origin == format.OriginAllowance {
 		l.kept = max(0, l.price-l.returned-g.Returned)
 		l.keptCredit = l.amount - l.revoked
 	}
@@ -326,7 +367,8 @@ func (r *run) isAllUndone() bool {
 	open := map[uint64]bool{}
 	for i := range r.entries {
 		switch e := &r.entries[i]; {
-		case e.More().OtherDebt > 0, r.raisedAt != 0, e.More().Grant != nil && e.More().Grant.HasReturned:
+		case e.More().OtherDebt > 0, r.raisedAt != 0, e.AddsToGrant(), e.More().Grant != nil && e.More().Grant.Amount == 0,
+			e.More().Grant != nil && e.More().Grant.HasReturned:
 			return false
 		case e.HasDebit && len(e.More().Parts) > 0 && r.judge.accounts[e.CreditSlot].role == customer && e.Kind != format.EntryReversal:
 			return false

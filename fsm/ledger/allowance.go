@@ -2,7 +2,6 @@ package ledger
 
 import (
 	"cmp"
-	"iter"
 	"time"
 
 	. "github.com/ballastdb/ballast/fsm/format"
@@ -50,45 +49,89 @@ func (u *unit) evaluateSetAllowance(r *request) {
 	if t == nil {
 		return
 	}
-	terms, keeps := r.op.GetTerms(), u.follows(allowancesKeepTheirPeriod)
-	name := nameOfAllowance(terms.Allowance.Name)
-	if keeps && !terms.Allowance.Off {
+	terms := r.op.GetTerms().Allowance
+	if u.follows(allowancesKeepTheirPeriod) && (!terms.Off || terms.Prorate && u.hasHadWallet(t)) {
 		u.openWallet(t) // also if it is empty
 	}
-	var replaced calendar
+	var a *allowanceDraft
 	if d := u.walletOf(t); d != nil {
-		if a := u.findAllowance(d, name); a != nil && a.running(u.now()) {
-			replaced = a.calendar
-			a.on = a.on && !terms.Allowance.Off
-		}
+		a = u.findAllowance(d, nameOfAllowance(terms.Name))
 	}
-	if terms.Allowance.Off {
-		u.acceptChange(r, EntryAllowanceSet, t).extend().Terms = terms
+	was := u.stateOf(a)
+	if terms.Off {
+		u.endAllowance(r, t, a)
+	} else {
+		a = u.setAllowance(r, t, &was)
+	}
+	if r.res.Code == CodeApplied && u.follows(entriesTellTheirEffect) {
+		effect := u.effectFrom(r.res.Sequence)
+		effect.Unchanged = u.newestSequence() == r.res.Sequence && u.stateOf(a) == was
+		u.entryAt(r.res.Sequence).extend().Effect = effect
+	}
+}
+
+// allowanceState is a copy of all that is stored of an allowance.
+type allowanceState struct {
+	allowance
+	allowanceExtras
+	price optionalPrice
+}
+
+// stateOf returns the zero value if a is nil.
+func (u *unit) stateOf(a *allowanceDraft) allowanceState {
+	if a == nil {
+		return allowanceState{}
+	}
+	return allowanceState{*a.allowance, a.allowanceExtras, u.priceOfAllowance(a)}
+}
+
+// endAllowance switches an allowance off. a is nil if there is none.
+func (u *unit) endAllowance(r *request, t *accountDraft, a *allowanceDraft) {
+	u.acceptChange(r, EntryAllowanceSet, t).extend().Terms = r.op.Terms
+	if a == nil || !a.running(u.now()) {
 		return
+	}
+	a.on = false
+	if r.op.Terms.Allowance.Prorate {
+		u.endPlan(a.period(), a.proration, u.now())
+	}
+}
+
+// setAllowance gives an allowance the operation's terms, and returns it.
+func (u *unit) setAllowance(r *request, t *accountDraft, was *allowanceState) *allowanceDraft {
+	terms := r.op.GetTerms()
+	var replaced calendar
+	if was.running(u.now()) {
+		replaced = was.calendar
 	}
 	c, ok := u.state.zones.calendarOf(&terms.Allowance.Schedule, replaced)
 	if !ok {
 		r.refuse(CodeLimitReached, SideNone)
-		return
+		return nil
 	}
 	if !u.prepareForGrants(r, t) {
-		return
+		return nil
 	}
-	a := u.openAllowance(r, u.openWallet(t), name)
+	a := u.openAllowance(r, u.openWallet(t), nameOfAllowance(terms.Allowance.Name))
 	if a == nil {
-		return
+		return nil
 	}
-	wasOn := a.on
 	a.takeTerms(terms)
 	isNewPeriod := u.state.setPeriods(a, c)
 	a.on = a.window.n < 0 || a.hasPeriod(a.window.n)
-	if !u.checkAllowance(r, a) || !u.takePrice(r, a, wasOn) {
-		return
+	a.edited = a.edited || isNewPeriod || a.alerts != was.alerts || !u.follows(onlyUseAlerts)
+	if !u.checkAllowance(r, a) || !u.takePrice(r, a, was.on) {
+		return nil
 	}
 	u.describeAllowance(u.acceptChange(r, EntryAllowanceSet, t), a)
-	if a.hasPeriod(a.window.n) && (!keeps || isNewPeriod || terms.Allowance.Now || terms.Allowance.Prorate) {
+	switch {
+	case u.follows(periodsHaveBills):
+		u.changePlan(r, a, was, isNewPeriod)
+	case !a.hasPeriod(a.window.n):
+	case isNewPeriod || terms.Allowance.Now || terms.Allowance.Prorate || !u.follows(allowancesKeepTheirPeriod):
 		u.grantAtOnce(r, a)
 	}
+	return a
 }
 
 // openAllowance returns the allowance that is to run under a name, and makes one if there is none.
@@ -111,7 +154,6 @@ func (u *unit) openAllowance(r *request, d *walletDraft, name allowanceName) *al
 // takeTerms replaces the terms that cluster version 3 has. Newer ones stay unless they are named,
 // because a program may not know them.
 func (a *allowanceDraft) takeTerms(terms *Terms) {
-	a.edited = true
 	a.amount = terms.Allowance.Amount
 	a.rollover = terms.Allowance.Rollover
 	a.times = terms.Allowance.Times
@@ -134,24 +176,6 @@ func (u *unit) describeAllowance(e *entryDraft, a *allowanceDraft) {
 	e.extend().Terms = &Terms{
 		Allowance: &set, Priority: a.priority, Free: a.free, HasPrice: paid.set, Price: paid.amount, Currency: paid.currency,
 		HasOnly: !a.only.IsAll(), Only: a.only,
-	}
-}
-
-// grantAtOnce does to the present period what new terms ask for.
-func (u *unit) grantAtOnce(r *request, a *allowanceDraft) {
-	if a.granted == 0 { // another schedule may have had the same period
-		a.granted = u.grantedIn(a)
-	}
-	switch terms := r.op.GetTerms(); {
-	case terms.Allowance.Prorate:
-		u.prorate(r, a)
-	case a.granted != 0 && (!terms.Allowance.Now || a.amount <= a.had()):
-	case a.granted != 0 && u.priceOfAllowance(a).set && !terms.HasPrice:
-		r.takeBack(CodePriceNeeded, SideCredit)
-	case u.state.isFullOfGrants(a.wallet):
-		r.takeBack(CodeTooManyGrants, SideCredit)
-	default:
-		u.grantPeriod(a)
 	}
 }
 
@@ -224,38 +248,18 @@ func defaultAnchor(period Period, now int64, z *Zone) int64 {
 	return max(1, today) * secondsPerDay * int64(time.Second)
 }
 
-// grantedIn returns the sum of the present period's grants.
-func (u *unit) grantedIn(a *allowanceDraft) (granted int64) {
-	for g := range u.grantsOfPeriod(a) {
-		granted = saturatingAdd(granted, g.amount)
-	}
-	return granted
-}
-
-// grantsOfPeriod yields the grants that the present period has had, without its rollovers.
-func (u *unit) grantsOfPeriod(a *allowanceDraft) iter.Seq[*grantDraft] {
-	return func(yield func(*grantDraft) bool) {
-		granted := int64(0)
-		for g := u.openGrant(a.periodID(0)); g != nil && g.wallet == a.wallet && yield(g); g = u.openGrant(a.periodID(granted)) {
-			granted = saturatingAdd(granted, g.amount)
-		}
-	}
-}
-
 // offPeriodAccount is the place of the account's slot in the id of a period's grant. A read shows
 // such a grant before it is stored, and the slot is the only way from its id to the account.
 const offPeriodAccount = 12
 
 // periodID returns the id of the grant that follows an amount that the present period has had.
-func (a *allowanceDraft) periodID(after int64) []byte { return a.idInPeriod("allowance", after) }
+func (a *allowanceDraft) periodID(after int64) []byte {
+	return a.period().grantID(purposeCredit, after)
+}
 
-func (a *allowanceDraft) idInPeriod(purpose string, number int64) []byte {
-	if a.place != 0 {
-		purpose += "/" + a.name.String()
-	}
-	id := derivedUUID(purpose, a.wallet.owner.id, a.window.start, a.window.end, number)
-	le.PutUint32(id[offPeriodAccount:], a.wallet.account)
-	return AppendUUID(make([]byte, 0, UUIDTextLen), id)
+// period returns the key of the present period.
+func (a *allowanceDraft) period() periodKey {
+	return periodKey{a.wallet, a.name, a.window.start, a.window.end}
 }
 
 // originOf returns what has made a grant of the account at slot, as far as its id tells.
@@ -293,23 +297,39 @@ func (u *unit) grantPeriod(a *allowanceDraft) {
 // grantToPeriod makes a grant for the present period, and returns its amount. It ignores freezes
 // and MaxOpenGrants, and is cut to fit the ceiling.
 func (u *unit) grantToPeriod(a *allowanceDraft, amount int64, paid optionalPrice) int64 {
-	d, to := a.wallet, a.wallet.owner
-	id, mv := a.periodID(a.granted), u.fromCredits(to)
-	amount = min(amount, mv.rangeRoom())
-	a.cut = amount > max(0, to.ceilingRoom()) && u.follows(acceptedAllowancesGrant)
-	amount = min(amount, to.ceilingRoom())
+	amount = u.fitToCeiling(a, amount)
 	// A renewal replaces grants that have ended, so only differences can pile up.
-	if _, open := d.activeGrants(cmp.Or(u.due, u.now())); amount <= 0 || open >= u.maxParts()-2 {
+	if _, open := a.wallet.activeGrants(cmp.Or(u.due, u.now())); amount <= 0 || open >= u.maxParts()-2 {
 		return 0
 	}
-	a.granted += amount
-	a.raised = true
+	u.addPeriodGrant(a, a.periodID(a.granted), amount, paid)
+	return amount
+}
+
+// fitToCeiling returns how much of an amount the allowance can grant, and notes if that is less.
+func (u *unit) fitToCeiling(a *allowanceDraft, amount int64) int64 {
+	to := a.wallet.owner
+	mv := u.fromCredits(to)
+	amount = min(amount, mv.rangeRoom())
+	a.cut = amount > max(0, to.ceilingRoom()) && u.follows(acceptedAllowancesGrant)
+	return max(0, min(amount, to.ceilingRoom()))
+}
+
+func (u *unit) addPeriodGrant(a *allowanceDraft, id []byte, amount int64, paid optionalPrice) *grantDraft {
 	terms := a.termsOfGrant(OriginAllowance)
 	terms.amount = amount
-	terms.free = a.free
+	terms.free = a.free && !paid.set
 	terms.paid = paid
-	u.addCredited(u.post(u.automatic(id), EntryAllowanceGranted, mv, amount), d, id, &terms)
-	return amount
+	return u.addCredited(u.postToPeriod(a, id, amount), a.wallet, id, &terms)
+}
+
+// postToPeriod credits an amount for the present period. The caller puts it into a grant.
+func (u *unit) postToPeriod(a *allowanceDraft, id []byte, amount int64) *entryDraft {
+	a.granted += amount
+	a.raised = true
+	r := u.automatic(id)
+	r.op.Caller = a.editor
+	return u.post(r, EntryAllowanceGranted, u.fromCredits(a.wallet.owner), amount)
 }
 
 // termsOfGrant returns what all grants of the present period have in common.

@@ -36,12 +36,20 @@ func (u *unit) noticeAllowanceAlerts() {
 }
 
 // lastChangeOf returns the unit's last operation that has changed a grant of the allowance in a way
-// that matters for alerts, or nil.
+// that matters for alerts, or nil. It notes if the reversal of a chargeback has brought credit.
 func (u *unit) lastChangeOf(a *allowanceDraft) *Operation {
 	last := u.state.meta.sequence
 	for _, g := range u.grants {
 		changed := g.created || g.spent != g.before.spent || g.revoked != g.before.revoked || g.expires != g.before.expires
-		if changed && g.wallet == a.wallet && a.owns(g) {
+		if g.wallet != a.wallet || !a.owns(g) {
+			continue
+		}
+		if u.follows(onlyUseAlerts) {
+			restored := g.revoked < g.before.revoked
+			a.raised = a.raised || restored
+			changed = g.created || g.spent > g.before.spent || g.expires > g.before.expires || restored
+		}
+		if changed {
 			last = max(last, g.last)
 		}
 	}

@@ -91,8 +91,11 @@ type allowanceDraft struct {
 	wallet *walletDraft
 	// price is set once priceOfAllowance has opened it.
 	price *priceDraft
-	// edited means that the unit has set its terms, and raised that its period got more credit.
+	// edited means that the unit has set terms that matter for alerts, and raised that its period
+	// got more credit.
 	edited, raised bool
+	// editor is the caller whose operation changes its plan, or nil.
+	editor []byte
 }
 
 func (u *unit) addAllowanceDraft(d *walletDraft) *allowanceDraft {

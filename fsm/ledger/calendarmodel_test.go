@@ -82,8 +82,8 @@ func settled(v Schedule) Schedule {
 	return v
 }
 
-// plan is an allowance.
-type plan struct {
+// modelPlan is an allowance.
+type modelPlan struct {
 	AllowanceTerms
 	priority uint8
 	free     bool
@@ -93,7 +93,7 @@ type plan struct {
 }
 
 // present returns the start and end of the period, if the allowance grants it.
-func (p *plan) present(now int64) (period [2]int64, ok bool) {
+func (p *modelPlan) present(now int64) (period [2]int64, ok bool) {
 	if p.Off || p.Period == 0 {
 		return period, false
 	}
@@ -106,7 +106,7 @@ func (p *plan) present(now int64) (period [2]int64, ok bool) {
 
 // running reports whether the allowance waits for its first period, or is in one that it grants or
 // has granted.
-func (p *plan) running(now int64) bool {
+func (p *modelPlan) running(now int64) bool {
 	if p.Period == 0 {
 		return false
 	}

@@ -20,7 +20,7 @@ func (s *State) callerOf(op *Operation) []byte {
 	switch {
 	case !s.follows(entriesNameTheirCaller):
 		return nil
-	case op.Kind == 0: // see unit.automatic
+	case op.Kind == 0 && len(op.Caller) == 0: // see unit.automatic
 		return systemCaller
 	case len(op.Caller) == 0:
 		return unknownCaller

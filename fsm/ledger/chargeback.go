@@ -60,7 +60,7 @@ func (u *unit) openPayment(op *Operation) (p payment, refusal Code) {
 		case op.GetSource().Grant == nil:
 			return payment{}, CodeNotAPayment
 		}
-		if p.grant = u.grantMadeBy(p.account, p.sequence); p.grant == nil {
+		if p.grant = u.grantMadeBy(p.account, op.GetSource().Grant.First); p.grant == nil {
 			return p.ofForgottenGrant(op)
 		}
 	}
@@ -77,9 +77,7 @@ func (u *unit) openPayment(op *Operation) (p payment, refusal Code) {
 // entry and an amount.
 func (p payment) ofForgottenGrant(op *Operation) (_ payment, refusal Code) {
 	g := op.GetSource().Grant
-	if g.Value.Priced {
-		p.price = money{g.Price, g.Value.Currency}
-	}
+	p.price = priceOfEntry(op)
 	switch {
 	case g.Free || g.Origin == OriginRollover || p.price.amount == 0:
 		return p, CodeNotAPayment
@@ -87,6 +85,14 @@ func (p payment) ofForgottenGrant(op *Operation) (_ payment, refusal Code) {
 		return p, CodeUnknownGrant
 	}
 	return p, CodeNone
+}
+
+// priceOfEntry returns what was paid in the entry of a grant that a chargeback names.
+func priceOfEntry(op *Operation) money {
+	if g := op.GetSource().Grant; g.Value.Priced {
+		return money{g.Price, g.Value.Currency}
+	}
+	return money{amount: op.Original.Amount}
 }
 
 // grantMadeBy opens the account's grant that an entry made. It returns nil if that is forgotten.
@@ -157,21 +163,15 @@ func (u *unit) chargeBackGrant(r *request, p payment) {
 	t, g := p.account, p.grant
 	u.priceAtFace(g)
 	p.price = g.price.money
-	heirs, revokedThere := u.heirsOf(g)
-	earlier := u.chargedBack(t, g.first)
-	restOfCredit := g.amount - u.revokedByCallers(g) - revokedThere - earlier.credit()
-	restOfMoney := g.price.amount - g.price.revoked - g.price.worth(&g.grant, revokedThere) - earlier.money
-	amount, ok := u.disputedMoney(r, t, money{restOfMoney, g.price.currency})
-	if !ok {
+	_, backing := u.cashBefore(t, 0)
+	c := &claim{unit: u, payment: g}
+	take := c.takeFor
+	if !u.follows(rolloversArePools) {
+		take = c.takeByGuess
+	}
+	if !take(r) {
 		return
 	}
-	_, backing := u.cashBefore(t, 0)
-	inHeirs := u.sumTaken(t, func(v *disputeDraft) bool { return v.payment == g.first && !v.isOn(g) })
-	c := claim{unit: u, payment: g, credit: shareOf(max(0, restOfCredit), amount, restOfMoney)}
-	c.carried = max(0, g.carried-revokedThere-inHeirs.credit())
-	c.disputeOn(g).money = amount
-	c.takeFrom(append([]*grantDraft{g}, heirs...))
-
 	moved := int64(0)
 	for _, v := range c.disputes {
 		moved += v.left + v.debt
@@ -185,31 +185,6 @@ func (u *unit) revokedByCallers(g *grantDraft) int64 {
 	return g.revoked - taken.left - taken.waiting
 }
 
-// heirsOf opens the rollovers that a grant's credit was carried into, directly or through others,
-// as many as an entry can name. revoked is how much of that credit callers may have revoked there.
-func (u *unit) heirsOf(g *grantDraft) (heirs []*grantDraft, revoked int64) {
-	if g.carried == 0 {
-		return nil, 0
-	}
-	ends := []int64{g.expires}
-	for _, slot := range u.state.grantsFrom(g.account, g.first) {
-		stored := u.state.grants.at(slot)
-		if stored.origin != OriginRollover || stored.free || !slices.Contains(ends, stored.created) || len(heirs) == MaxParts-1 {
-			continue
-		}
-		heir := u.openGrantAt(g.wallet, slot)
-		if heir.currency() != g.currency() || heir.allowance != g.allowance {
-			continue
-		}
-		heirs = append(heirs, heir)
-		revoked += min(g.carried-revoked, u.revokedByCallers(heir))
-		if heir.carried > 0 {
-			ends = append(ends, heir.expires)
-		}
-	}
-	return heirs, revoked
-}
-
 // claim is a chargeback of a grant while it takes its credit.
 type claim struct {
 	*unit
@@ -219,10 +194,36 @@ type claim struct {
 	disputes        []*disputeDraft
 }
 
-// takeFrom takes the credit from the payment's grant and its heirs. What cannot be found there, as
-// in a rollover that is forgotten, counts as spent.
+// takeFor takes the credit that a chargeback's money has bought. What the pool does not have any
+// more has gone back already, so it is not owed.
+func (c *claim) takeFor(r *request) bool {
+	g, t := c.payment, c.payment.wallet.owner
+	most, rest, breakage := c.returnable(g), c.restOfPrice(g), g.price.expired
+	if added := r.op.GetSource().Grant; added != nil && r.op.Entry > g.first { // the entry has added to the grant
+		most = min(most, priceOfEntry(r.op).amount)
+	}
+	amount, ok := c.disputedMoney(r, t, money{most, g.price.currency})
+	if !ok {
+		return false
+	}
+	earlier := c.chargedBack(t, g.first)
+	c.credit = shareOf(max(0, g.amount-c.revokedByCallers(g)-g.returns.fromPool-earlier.credit()), amount, rest)
+	c.carried = c.creditInPool(g)
+	heirs, others := c.rolloversOf(g)
+	v := c.disputeOn(g)
+	v.money = amount
+	c.takeFrom(append([]*grantDraft{g}, heirs...))
+	c.takeFrom(others)
+	if g.returns.refunded { // what was forfeited has no credit to go by
+		v.breakage = min(amount, breakage)
+		g.price.expired = breakage - v.breakage
+	}
+	return true
+}
+
+// takeFrom takes as much of the credit as it finds in some grants.
 func (c *claim) takeFrom(grants []*grantDraft) {
-	if g := c.payment; g.waiting > 0 {
+	if g := c.payment; g.waiting > 0 && c.credit > 0 {
 		n := c.take(g, g.waiting)
 		c.disputeOn(g).waiting = n
 		g.waiting -= n
@@ -245,9 +246,8 @@ func (c *claim) takeFrom(grants []*grantDraft) {
 		}
 	}
 	for _, g := range grants {
-		c.leaveUnpaid(g, c.take(g, max(0, g.held+g.spent-g.unpaid())))
+		c.leaveUnpaid(g, c.take(g, max(0, g.held+g.spent-g.unpaid()-g.returns.claimed)))
 	}
-	c.leaveUnpaid(c.payment, c.credit)
 }
 
 // take returns how much the claim takes of an amount that a grant has.
@@ -268,9 +268,7 @@ func (c *claim) leaveUnpaid(g *grantDraft, amount int64) {
 	}
 	c.disputeOn(g).debt += amount
 	g.price.unpaid += amount
-	if g.held > 0 {
-		g.wallet.holdDue = min(g.wallet.holdDue, c.now()+1) // passTime then finds the instant
-	}
+	c.awaitRelease(g)
 }
 
 // disputeOn returns the claim's dispute on a grant. The first call for a grant must come before the

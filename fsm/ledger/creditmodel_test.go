@@ -28,7 +28,7 @@ type customer struct {
 	frozen, frozenCredits, closed bool
 	grants                        []Grant  // oldest first
 	paidOff                       []payoff // one for each grant
-	plan                          plan
+	plan                          modelPlan
 	rolling                       modelAccount
 	calendar                      []modelBudget
 	alerts                        int

@@ -24,11 +24,11 @@ func TestCreditAgainstModel(t *testing.T) { runCredit(t, true, false, Version3) 
 
 // TestCreditWithHugeAmountsInBulk does the same with amounts near 2^63, for which there is no
 // model. The books, the entries and the twin must still agree.
-func TestCreditWithHugeAmountsInBulk(t *testing.T) { runCredit(t, false, true, Version4) }
+func TestCreditWithHugeAmountsInBulk(t *testing.T) { runCredit(t, false, true, Version5) }
 
 // TestCreditAcrossTheRaiseInBulk does the same with small amounts, so that there are many debts.
 // The laws of version 4 are judged in package laws.
-func TestCreditAcrossTheRaiseInBulk(t *testing.T) { runCredit(t, false, false, Version4) }
+func TestCreditAcrossTheRaiseInBulk(t *testing.T) { runCredit(t, false, false, Version5) }
 
 // runCredit begins at version 3, and raises it to the newest at a step that the seed chooses.
 func runCredit(t *testing.T, withModel, huge bool, newest uint32) {

@@ -56,3 +56,11 @@ func (u *unit) moneyOf(r *request, t *accountDraft, amount int64) (m money, ok b
 	}
 	return money{amount: amount / per * times}, true
 }
+
+// wholeCoins rounds money down to what can be charged or refunded in the ledger of an account.
+func (u *unit) wholeCoins(t *accountDraft, m money) int64 {
+	if m.currency != "" {
+		return m.amount
+	}
+	return m.amount - m.amount%u.ledgerAt(t.ledger).coin()
+}

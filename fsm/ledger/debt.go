@@ -106,7 +106,8 @@ func (u *unit) mayPayDebt(t *accountDraft) {
 	}
 }
 
-// payDebts pays what it can for the accounts that mayPayDebt has noted.
+// payDebts pays what it can for the accounts that mayPayDebt has noted. Credit that has come back
+// goes to chargebacks before that, and to refunds and downgrades after it.
 func (u *unit) payDebts() {
 	if len(u.prices) > 0 && u.returnedTo != nil {
 		u.collectUnpaid(u.returnedTo)
@@ -115,6 +116,10 @@ func (u *unit) payDebts() {
 		u.payDebt(t)
 	}
 	u.debtors = u.debtors[:0]
+	if d := u.returnedTo; d != nil {
+		u.collectClaimed(d)
+		u.collectExcess(d)
+	}
 }
 
 // payDebt pays an account's debt from charges with all money that is free. Grants pay first, as

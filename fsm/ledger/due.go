@@ -172,7 +172,7 @@ func (u *unit) passTime(t *accountDraft, until int64) {
 		d.passed = at
 		if len(holds) > 0 {
 			d.holdDue = holds[0].key
-		} else if slices.ContainsFunc(d.grants, func(g *grantDraft) bool { return g.expires <= at || g.unpaid() > 0 }) {
+		} else if slices.ContainsFunc(d.grants, func(g *grantDraft) bool { return g.expires <= at || g.isClaimed() }) {
 			d.holdDue = u.state.nextHoldExpiry(d.account, at)
 		}
 	}
@@ -234,7 +234,7 @@ func (s *State) expiredHolds(t *accountDraft, before int64) (holds []heapItem) {
 // settle ends an operation or the expiry of a hold. Money that has become free pays debts. What
 // then remains in a grant that has ended leaves the account.
 func (u *unit) settle() {
-	if len(u.debtors) > 0 || len(u.prices) > 0 {
+	if len(u.debtors) > 0 || u.returnedTo != nil {
 		u.payDebts()
 	}
 	if d := u.returnedTo; d != nil {
@@ -254,19 +254,19 @@ func (u *unit) expireGrants(d *walletDraft, at int64) {
 			g.revoked += g.left
 			g.revokedLate += g.left
 			id := derivedID("revoked", g.id, int64(u.newestSequence()))
-			u.emptyGrant(g, id, EntryGrantRevoked, u.creditsAccount(d.owner.ledger))
+			u.describeRevoked(u.emptyGrant(g, id, EntryGrantRevoked, u.creditsAccount(d.owner.ledger)), g)
 		default:
 			g.expired += g.left
-			u.emptyGrant(g, g.id, EntryGrantExpired, u.expiredAccount(d.owner.ledger))
+			u.emptyGrant(g, g.id, EntryGrantExpired, u.expiredAccount(d.owner.ledger)).describeLoss(g)
 		}
 	}
 }
 
 // emptyGrant moves what is left of a grant to a system account. Once that account has 2^63 minor
 // units, more cannot be booked and stays with the customer.
-func (u *unit) emptyGrant(g *grantDraft, id []byte, kind EntryKind, to *accountDraft) {
+func (u *unit) emptyGrant(g *grantDraft, id []byte, kind EntryKind, to *accountDraft) *entryDraft {
 	amount := min(g.left, saturatingSub(never, to.posted))
 	g.left = 0
 	mv := movement{from: u.levelsOf(g.wallet.owner), to: to, side: SideDebit}
-	u.post(u.automatic(id), kind, mv, amount).describeLoss(g)
+	return u.post(u.automatic(id), kind, mv, amount)
 }

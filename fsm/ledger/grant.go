@@ -44,6 +44,9 @@ func (u *unit) evaluateGrant(r *request) {
 	}
 	d := u.openWallet(t)
 	active, open := d.activeGrants(u.now())
+	if u.follows(periodsHaveBills) {
+		open -= d.supplements(u.now())
+	}
 	switch {
 	case t.flags&flagFrozenCredits != 0:
 		r.refuse(CodeAccountFrozen, SideCredit)
@@ -213,7 +216,7 @@ func (u *unit) openGrantToChange(r *request) *grantDraft {
 	r.sides[SideNone] = t
 	r.sides[SideDebit] = t
 	switch {
-	case g.expires <= u.now():
+	case g.expires <= u.now() && !r.op.GetTerms().HasRefund:
 		r.refuse(CodeGrantEnded, SideNone)
 	case !u.checkVersion(r, t, SideDebit):
 	case t.flags&flagClosed != 0:
@@ -255,6 +258,10 @@ func (u *unit) evaluateRevokeGrant(r *request) {
 	if g == nil {
 		return
 	}
+	if r.op.GetTerms().HasRefund {
+		u.refundGrant(r, g)
+		return
+	}
 	rest := g.left + g.waiting // one of them is 0
 	credit := cmp.Or(r.op.Amount, rest)
 	if credit > rest {
@@ -273,12 +280,12 @@ func (u *unit) evaluateRevokeGrant(r *request) {
 	if r.op.Amount == 0 {
 		u.endRevoked(g)
 	}
-	u.post(r, EntryGrantRevoked, mv, amount).describeLoss(g)
+	u.describeRevoked(u.post(r, EntryGrantRevoked, mv, amount), g)
 	r.tellAmount(amount)
 }
 
 func (u *unit) endRevoked(g *grantDraft) {
-	g.expires = u.now()
+	g.expires = min(g.expires, u.now())
 	g.wasRevoked = true
 	if u.follows(revokedStaysRevoked) {
 		g.wallet.holdDue = min(g.wallet.holdDue, u.now()+1) // passTime then finds the instant

@@ -29,6 +29,7 @@ type Grant struct {
 	// lost yet. Both are 0 if it has no price. They are in minor units of Currency, or of the
 	// ledger if that is empty.
 	Price, Deferred int64
+	HasPrice        bool
 	Currency        string
 }
 
@@ -103,6 +104,7 @@ func (r *grantReader) view(g *grant, extras *grantExtras, paid *price, id []byte
 		FirstSequence: g.first, LastSequence: g.last,
 	}
 	if paid != nil && paid.of != priceAtFace {
+		v.HasPrice = true
 		v.Price = paid.amount
 		v.Deferred = paid.value
 		v.Currency = paid.currency

@@ -162,7 +162,7 @@ func (g *grant) problem() string {
 		rest -= n
 	}
 	switch {
-	case rest != 0 || g.amount <= 0:
+	case rest != 0 || g.amount == 0 && !g.priced:
 		return "its parts do not add up to its amount"
 	case g.paidOff < 0 || g.paidOff > g.spent:
 		return "it has paid off more than it has spent"
@@ -247,6 +247,8 @@ func (s *State) forgetGrants() {
 		list.all = slices.Delete(list.all, at, at+1)
 		s.prices.forgetGrant(k.slot, s.index)
 		s.extras.forgetGrant(k.slot, s.index)
+		s.bills.forgetGrant(k.slot, s.index)
+		s.returns.forgetGrant(k.slot, s.index)
 		t.remove(k.slot, s.index)
 	}
 }

@@ -43,6 +43,8 @@ const (
 	tableCapLists      = 30 // see codecaps.go
 	tableHorizons      = 41 // see internal/ids/horizons.go
 	tableClock         = 42 // see testclock.go
+	tableBills         = 43 // see bill.go
+	tableReturns       = 44 // see returns.go
 	tableRefused       = 64 // queues 64 to 127 with ids of refused operations, one for each bucket
 )
 
@@ -66,6 +68,8 @@ const (
 	disputeBytes   = 96
 	extrasBytes    = offExtrasOnly + CodeSetBytes
 	allowanceBytes = 208
+	billBytes      = 424
+	returnsBytes   = 80
 	spanBytes      = 32
 	pinBytes       = 24
 	zoneBytes      = offZoneShifts + 8*MaxShifts

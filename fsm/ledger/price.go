@@ -42,10 +42,13 @@ func (g *grantDraft) unpaid() int64 {
 	return g.price.unpaid
 }
 
-// valueOf returns the deferred value of the price's grant.
-func (p *price) valueOf(g *grant) int64 {
-	return p.worth(g, max(0, g.left+g.held+g.waiting-p.unpaid))
+// valueOf returns the deferred value of the price's grant. ahead is as in returns.
+func (p *price) valueOf(g *grant, ahead int64) int64 {
+	return max(0, p.worth(g, max(0, g.left+g.held+g.waiting-p.unpaid))-ahead)
 }
+
+// value returns the deferred value that a priced grant has by its present credit.
+func (g *grantDraft) value() int64 { return g.price.valueOf(&g.grant, g.returns.ahead) }
 
 // worth returns the value of some credit of the price's grant.
 func (p *price) worth(g *grant, credit int64) int64 {
@@ -58,7 +61,7 @@ func (p *price) worth(g *grant, credit int64) int64 {
 // revalue brings the value of a grant with a price up to date, and returns it for an entry.
 func (g *grantDraft) revalue() Value {
 	p, before := g.price, g.price.value
-	p.value = p.valueOf(&g.grant)
+	p.value = g.value()
 	return Value{Priced: true, Currency: p.currency, Change: p.value - before, After: p.value}
 }
 
@@ -108,7 +111,18 @@ func (u *unit) priceOfAllowance(a *allowanceDraft) optionalPrice {
 		}
 		a.price = u.loadPrice(slot)
 	}
-	return optionalPrice{a.price.money, a.price.amount > 0}
+	if a.price.amount == 0 {
+		return optionalPrice{}
+	}
+	return optionalPrice{a.price.money, true}
+}
+
+// storedPrice returns an allowance's price. One that is free still has its currency.
+func (u *unit) storedPrice(a *allowanceDraft) money {
+	if !u.priceOfAllowance(a).set && a.price == nil {
+		return money{}
+	}
+	return a.price.money
 }
 
 // takePrice gives an allowance the operation's price. An operation that names none leaves it, as a
@@ -122,12 +136,20 @@ func (u *unit) takePrice(r *request, a *allowanceDraft, wasOn bool) bool {
 	if !ok || paid != u.priceOfAllowance(a).money && !u.checkLedgerRoom(r, a.wallet.owner, paid.amount, a.periodsAhead()) {
 		return false
 	}
+	switch currency := u.storedPrice(a).currency; {
+	case terms.Currency != "" || !u.follows(currenciesAreNamed):
+	case paid.amount > 0 && currency != "": // its minor units may be those of either
+		r.refuse(CodeCurrencyMismatch, SideCredit)
+		return false
+	case terms.Free:
+		paid.currency = currency
+	}
 	u.setPrice(a, paid)
 	return true
 }
 
 func (u *unit) setPrice(a *allowanceDraft, paid money) {
-	if paid == u.priceOfAllowance(a).money {
+	if paid == u.storedPrice(a) {
 		return
 	}
 	if a.price == nil {

@@ -47,7 +47,7 @@ func (u *unit) carryPriced(a *allowanceDraft, at, room, number int64) (carried i
 			break
 		}
 		currency := d.grants[i].price.currency
-		carried += u.makeRollover(a, at, room-carried, a.idInPeriod("rollover "+currency, number), func(g *grantDraft) bool {
+		carried += u.makeRollover(a, at, room-carried, a.period().grantID("rollover "+currency, number), func(g *grantDraft) bool {
 			return g.hasPrice() && !g.wasRevoked && g.price.currency == currency
 		})
 	}

@@ -28,6 +28,8 @@ type State struct {
 	wallets    walletTable
 	grants     grantTable
 	extras     grantSideTable
+	bills      grantSideTable
+	returns    grantSideTable
 	allowances allowanceTable
 	pins       slotTable
 	debts      debtTable

@@ -56,7 +56,7 @@ func (s *State) declareTables() *ids.Tables {
 		{id: tableSpans, recordBytes: spanBytes, field: &s.debts.spans},
 		{id: tablePrices, recordBytes: priceBytes, field: &s.prices.table, forget: s.prices.forgetDerived, rebuild: s.rebuildPrices},
 		{id: tableDisputes, recordBytes: disputeBytes, field: &s.disputes.table, forget: s.disputes.forgetDerived, rebuild: s.rebuildDisputes},
-		{id: tableExtras, recordBytes: extrasBytes, field: &s.extras.table, forget: s.extras.forgetDerived, rebuild: s.rebuildExtras},
+		{id: tableExtras, recordBytes: extrasBytes, field: &s.extras.table, forget: s.extras.forgetDerived, rebuild: s.linker(&s.extras)},
 		{
 			id: tableAllowances, recordBytes: allowanceBytes, field: &s.allowances.table, forget: s.allowances.forgetDerived,
 			rebuild: s.rebuildAllowances,
@@ -69,6 +69,11 @@ func (s *State) declareTables() *ids.Tables {
 		{id: tableBudgets, recordBytes: budgetBytes, field: &s.budgets.table, forget: s.budgets.forgetDerived, rebuild: s.rebuildBudgets},
 		{id: tableCapLists, recordBytes: capListBytes, field: &s.budgets.lists},
 		{id: tableClock, recordBytes: clockBytes, field: &s.clock.table, forget: s.clock.forgetDerived, rebuild: s.rebuildClock},
+		{id: tableBills, recordBytes: billBytes, field: &s.bills.table, forget: s.bills.forgetDerived, rebuild: s.linker(&s.bills)},
+		{
+			id: tableReturns, recordBytes: returnsBytes, field: &s.returns.table, forget: s.returns.forgetDerived, rebuild: s.linker(&s.returns),
+			early: true,
+		},
 	}
 	for _, row := range s.tables {
 		*row.field = s.space.Table(row.id, row.recordBytes)

@@ -85,6 +85,23 @@ const entriesShowTheirGroup rule = Version4
 // entriesNameTheirCaller: see caller.go.
 const entriesNameTheirCaller rule = Version4
 
+// What version 5 decides differently about plans and payments.
+const (
+	// periodsHaveBills: a change of plan books the difference to the period's totals, and does not
+	// use up the limit of grants. oldprorate.go has the older rules.
+	periodsHaveBills rule = Version5
+	// currenciesAreNamed: an allowance refuses a price without a currency if it has another one.
+	currenciesAreNamed rule = Version5
+	// returnsAreMoney: a revocation returns whole coins, and no more than is left of the payment.
+	returnsAreMoney rule = Version5
+	// rolloversArePools: see pool.go.
+	rolloversArePools rule = Version5
+	// onlyUseAlerts: credit that is taken back fires no alert of an allowance.
+	onlyUseAlerts rule = Version5
+	// entriesTellTheirEffect: see format.Effect.
+	entriesTellTheirEffect rule = Version5
+)
+
 // follows reports whether a rule is in force.
 func (s *State) follows(r rule) bool { return s.meta.version >= uint32(r) }
 

@@ -144,7 +144,10 @@ type grantDraft struct {
 	// revokedLate is what came back to the grant in this unit, after it was revoked.
 	revokedLate int64
 	// price is set if priced is.
-	price *priceDraft
+	price   *priceDraft
+	returns returns
+	// bill is that of its period, if it is the first grant and the unit has opened that.
+	bill *bill
 }
 
 // walletOf returns an account's wallet, or nil if nothing in it matters for spending.
@@ -190,6 +193,7 @@ func (u *unit) loadGrant(d *walletDraft, slot uint32) *grantDraft {
 	rec, g := u.state.grants.table.Get(uint64(slot)), u.addGrantDraft(d)
 	g.grant.decode(rec)
 	u.state.readExtras(slot, &g.grantExtras)
+	g.returns = u.state.returnsOf(slot)
 	if g.restricted {
 		d.owner.flags |= flagRestricted // until updateWallets decides
 	}
@@ -289,7 +293,7 @@ func (s *State) nextDue(d *walletDraft) int64 {
 		switch pinned := g.held > 0 && s.follows(pinnedMoneyExpiresOnTime); {
 		case g.waiting > 0:
 			due = min(due, g.starts)
-		case pinned && g.unpaid() > 0 && g.expires > d.passed:
+		case pinned && g.isClaimed() && g.expires > d.passed:
 			due = min(due, g.expires, d.holdDue)
 		case g.left > 0, pinned && g.expires > d.passed:
 			due = min(due, g.expires)
@@ -345,6 +349,7 @@ func (s *State) commitWallets(u *unit) {
 	s.commitAllowances(u)
 	for _, g := range u.grants {
 		s.commitGrant(g)
+		s.commitReturns(g)
 		if g.revokedLate > 0 && g.source != 0 {
 			s.repayments = append(s.repayments, repayment{source: g.source - 1, amount: g.revokedLate})
 		}

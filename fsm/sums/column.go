@@ -83,7 +83,7 @@ var (
 func counts(e *format.Entry) bool {
 	x := e.More()
 	return e.Amount != 0 || e.Kind == format.EntryGrantCarried || e.Kind == format.EntryDebtPaid || x.Chargeback != nil ||
-		x.Grant != nil && x.Grant.Value.Change != 0
+		x.Grant != nil && (x.Grant.Value.Change != 0 || x.Grant.HasReturned || e.Kind == format.EntryAllowanceGranted)
 }
 
 // appendPostings appends what an entry means for the account at slot, which is one of its accounts.

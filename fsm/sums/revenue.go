@@ -11,6 +11,9 @@ import (
 	"github.com/ballastdb/ballast/fsm/ledger"
 )
 
+// ErrNoRevenue means that a revenue report names an account whose figures would always be 0.
+var ErrNoRevenue = errors.New("has no revenue of its own")
+
 // Line is a kind of movement in the revenue report.
 type Line uint8
 
@@ -43,6 +46,8 @@ type Revenue struct {
 	Currency         string
 	Opening, Closing Position
 	Lines            [lines]int64
+	// Ending is the part of the closing value that expired at the instant of the close.
+	Ending int64
 }
 
 // RevenueReport adds up what a ledger's customers have paid, as of one state. The caller must close
@@ -96,6 +101,9 @@ func (r *RevenueReport) name(state *ledger.State, accounts []string) error {
 		a, ok := state.Account([]byte(id))
 		if !ok || a.Ledger != r.Ledger.Name {
 			return fmt.Errorf("%w: %q", fsm.ErrUnknownAccount, id)
+		}
+		if a.System || a.Parent != "" {
+			return fmt.Errorf("%q %w", id, ErrNoRevenue)
 		}
 		r.named[a.Slot] = true
 	}
@@ -218,6 +226,9 @@ func (r *RevenueReport) count(e *format.Entry, slot uint32) {
 		switch v := &s.values[i]; {
 		case r.period.endsBy(at):
 			r.subtractPosition(&r.rowOf(v.currency).Closing, &v.change)
+			if e.Kind == format.EntryGrantExpired && e.More().Due == r.period.Until {
+				r.tally.add(&r.rowOf(v.currency).Ending, v.lines[LineBreakage])
+			}
 		case !r.period.beginsAfter(at):
 			r.addToPeriod(r.rowOf(v.currency), v)
 		}

@@ -92,23 +92,23 @@ func (r *RevenueReport) valueParts(s *side, e *format.Entry) {
 	}
 }
 
-// fills reports whether an entry makes or starts the grant that it is about.
+// fills reports whether an entry makes, starts or adds to the grant that it is about.
 func fills(e *format.Entry) bool {
-	return e.Extension.Grant.First == e.Sequence || e.Kind == format.EntryGrantStarted
+	return e.Extension.Grant.First == e.Sequence || e.Kind == format.EntryGrantStarted || e.AddsToGrant()
 }
 
 // valueGrant counts the grant that an entry filled, or that it took credit from.
 func (r *RevenueReport) valueGrant(s *side, e *format.Entry) {
 	g, other := e.Extension.Grant, e.Extension.OtherDebt
-	if !fills(e) {
-		r.changeGrant(s, -e.Amount, g.Free, &g.Value)
+	if e.AddsToGrant() || !fills(e) {
+		r.changeGrant(s, signed(e.Amount, fills(e)), g.Free, &g.Value)
 		return
 	}
 	r.changeGrant(s, g.Left, g.Free, &g.Value)
 	if other > 0 { // the grant has paid debt that no charge made, so that part is not earned
 		spentValue := -worth(g.Left, g.Free, &g.Value)
 		if e.Kind != format.EntryGrantStarted { // which had its value before
-			spentValue += priceOf(g)
+			spentValue += priceOf(e)
 		}
 		s.in("").lines[LineAdded] += other
 		s.in(g.Value.Currency).lines[LineAdded] -= share(spentValue, other, e.Amount-g.Left)
@@ -132,13 +132,16 @@ func worth(credit int64, free bool, v *format.Value) int64 {
 	return credit
 }
 
-// priceOf returns what the customer paid for a new grant.
-func priceOf(g *format.GrantChange) int64 {
+// priceOf returns what the customer paid for the credit of an entry that fills a grant.
+func priceOf(e *format.Entry) int64 {
+	g := e.Extension.Grant
 	switch {
 	case g.Value.Priced:
 		return g.Price
 	case g.Free:
 		return 0
+	case e.AddsToGrant():
+		return e.Amount
 	}
 	return g.Amount
 }
@@ -167,15 +170,16 @@ func (s *side) namePayment(e *format.Entry, pays bool) {
 	case x.Grant != nil && isAboutExpiry(e) && pays:
 		s.explainGrants(LineBreakage, -1)
 	case x.Grant != nil && isAboutExpiry(e):
-		s.in(x.Grant.Value.Currency).lines[LineBreakage] = -priceOf(x.Grant)
+		s.in(x.Grant.Value.Currency).lines[LineBreakage] = -priceOf(e)
 	case pays && x.Grant != nil && x.Grant.HasReturned:
 		s.in(x.Grant.Value.Currency).lines[LineRevoked] = x.Grant.Returned
+		s.in(x.Grant.Value.Currency).lines[LineBreakage] = x.Grant.Forfeited
 	case pays && x.Grant != nil:
 		s.explainGrants(LineRevoked, -1)
 	case pays:
 		s.in("").lines[LineRevoked] = e.Amount
 	case x.Grant != nil:
-		s.in(x.Grant.Value.Currency).lines[LineSold] = priceOf(x.Grant)
+		s.in(x.Grant.Value.Currency).lines[LineSold] = priceOf(e)
 	default:
 		s.in("").lines[LineSold] = e.Amount
 	}

@@ -8,17 +8,31 @@ import (
 )
 
 // An account has at most one allowance with a name. The periods and the codes of an allowance never
-// change, and it has no price.
+// change, and it has no price. No period has so many changes that they add to a grant.
 
 type allowance struct {
 	// terms is nil if the allowance is off.
 	terms *ballastv1.SetAllowance
-	// end is that of the newest period. granted is what that period has had, and taken what
-	// prorating took back.
-	end, granted, taken int64
-	// inForce is the amount that was prorated last, or 0. excess is what the period has had beyond
-	// its share.
-	inForce, excess int64
+	// end is that of the newest period, and bill the place + 1 of its bill once it has a grant.
+	end  int64
+	bill int
+}
+
+// bill is what a period should grant, and what it has.
+type bill struct {
+	// amount and free are the plan in force.
+	amount         int64
+	free, prorated bool
+	// total is the sum of each plan's amount times its nanoseconds.
+	total, length, had int64
+}
+
+func (v *bill) excess() int64 { return v.had - v.total/v.length }
+
+func (v *bill) switchTo(amount int64, free bool, rest int64) {
+	v.total += (amount - v.amount) * rest
+	v.amount, v.free = amount, free
+	v.prorated = true
 }
 
 func (a *allowance) length() int64 {
@@ -33,51 +47,75 @@ func (b *Books) setAllowance(op *ballastv1.SetAllowance) Answer {
 	}
 	place := min(1, len(op.GetName()))
 	answer, own := b.changed(a, ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_SET), &a.allowances[place]
+	wasOn := own.terms != nil
+	running := own.end > b.now && (wasOn || own.bill != 0)
 	if op.GetOff() {
 		own.terms = nil
+		if op.GetProrate() && running && own.bill != 0 {
+			b.bills[own.bill-1].switchTo(0, true, own.end-b.now)
+		}
 		return answer
 	}
-	running := own.end > b.now && (own.terms != nil || own.granted > 0)
-	if own.terms = op; !running {
+	own.terms = op
+	if !running {
 		*own = allowance{terms: op, end: periodStart(op.GetFrom(), own.length(), b.now) + own.length()}
 	}
 	switch {
 	case op.GetProrate():
 		b.prorate(a, place)
-	case !running || op.GetNow():
+	case op.GetNow() || !wasOn && b.billOf(own).had == 0:
 		b.fillPeriod(a, place)
 	}
 	return answer
 }
 
+// billOf returns a copy of the present period's bill.
+func (b *Books) billOf(own *allowance) bill {
+	if own.bill == 0 {
+		return bill{length: own.length()}
+	}
+	return b.bills[own.bill-1]
+}
+
 // fillPeriod grants what the present period lacks of the amount, which is then in force.
 func (b *Books) fillPeriod(a *account, place int) {
 	own := &a.allowances[place]
-	lacks := own.terms.GetAmount() - own.granted + own.taken
-	if granted := b.grantPeriod(a, place, lacks); granted > 0 {
-		own.inForce, own.excess = own.terms.GetAmount(), granted-lacks
-	}
+	v := b.billOf(own)
+	v.amount, v.free = own.terms.GetAmount(), own.terms.GetFree()
+	v.total = v.amount * v.length
+	b.grantPeriod(a, place, v)
 }
 
-// prorate grants or takes the share of the new amount's difference for the rest of the period.
+// prorate puts the new amount in force for the rest of the period. takeExcess does a downgrade.
 func (b *Books) prorate(a *account, place int) {
 	own := &a.allowances[place]
-	if own.inForce == 0 {
-		own.inForce = own.granted - own.taken
-	}
-	share := (own.terms.GetAmount() - own.inForce) * (own.end - b.now) / own.length()
-	own.inForce = own.terms.GetAmount()
-	own.excess -= share
-	if share > 0 {
-		own.excess += b.grantPeriod(a, place, min(share, -own.excess))
+	v := b.billOf(own)
+	if v.amount == own.terms.GetAmount() && (v.free == own.terms.GetFree() || !v.prorated) {
 		return
 	}
-	wanted := min(-share, own.excess)
+	v.switchTo(own.terms.GetAmount(), own.terms.GetFree(), own.end-b.now)
+	if own.bill != 0 {
+		b.bills[own.bill-1] = v
+	}
+	b.grantPeriod(a, place, v)
+}
+
+// excessOf returns how much more credit than its bill the period of a grant has.
+func (b *Books) excessOf(g *grant) int64 {
+	if g.bill == 0 {
+		return 0
+	}
+	return b.bills[g.bill-1].excess()
+}
+
+// takeExcess takes that credit from an account's grants, as far as they have it left.
+func (b *Books) takeExcess(a *account) {
 	for i := range slices.Backward(b.grants) {
 		g := &b.grants[i]
-		if n := min(wanted, g.left); n > 0 && g.account == a.id && g.allowance == place+1 && !g.carried {
+		if n := min(b.excessOf(g), g.left); n > 0 && g.account == a.id {
 			b.post(movement{kind: ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED, from: a.id, amount: n}, 0)
-			g.left, wanted, own.taken, own.excess = g.left-n, wanted-n, own.taken+n, own.excess-n
+			g.left -= n
+			b.bills[g.bill-1].had -= n
 		}
 	}
 }
@@ -91,15 +129,23 @@ func (a *account) grantOf(place int) grant {
 	}
 }
 
-// grantPeriod grants an amount, cut to fit the ceiling, and returns what it has granted.
-func (b *Books) grantPeriod(a *account, place int, amount int64) int64 {
-	if amount = min(amount, b.ceilingRoom(a.id)); amount <= 0 {
-		return 0
+// grantPeriod grants what a bill lacks, cut to fit the ceiling. If that is anything, it becomes the
+// present period's bill.
+func (b *Books) grantPeriod(a *account, place int, v bill) {
+	own, amount := &a.allowances[place], min(-v.excess(), b.ceilingRoom(a.id))
+	if amount <= 0 {
+		return
 	}
-	a.allowances[place].granted += amount
+	if own.bill == 0 {
+		b.bills = append(b.bills, v)
+		own.bill = len(b.bills)
+	}
+	v.had += amount
+	b.bills[own.bill-1] = v
 	b.post(movement{kind: ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_GRANTED, to: a.id, amount: amount}, 0)
-	b.addGrant(a, amount, a.grantOf(place))
-	return amount
+	g := a.grantOf(place)
+	g.bill = own.bill
+	b.addGrant(a, amount, g)
 }
 
 // endAndRenew carries the unused rest of the periods that end at an instant over, ends grants, and

@@ -27,6 +27,7 @@ type Books struct {
 	grants   []grant   // oldest first
 	debts    []debt    // oldest first
 	disputes []dispute // oldest first
+	bills    []bill
 	holds    map[string]hold
 	topUps   map[string]topUp
 	// movements has the entries that can be reversed, by sequence. They never change, so clones
@@ -76,6 +77,7 @@ func (b *Books) clone() *Books {
 	c.ledgers, c.holds, c.topUps, c.refunded = maps.Clone(b.ledgers), maps.Clone(b.holds), maps.Clone(b.topUps), maps.Clone(b.refunded)
 	c.grants, c.accounts, c.Postings = slices.Clone(b.grants), map[string]*account{}, Postings{}
 	c.debts, c.disputes = slices.Clone(b.debts), slices.Clone(b.disputes)
+	c.bills = slices.Clone(b.bills)
 	for id, a := range b.accounts {
 		c.accounts[id] = new(*a)
 	}
@@ -120,6 +122,7 @@ func (b *Books) Apply(op *ballastv1.Operation, sequence uint64) Answer {
 func (b *Books) settle() {
 	for _, a := range b.accounts {
 		b.payDebts(a)
+		b.takeExcess(a)
 	}
 	b.expireGrants("", b.now) // what a hold or a refund gave back to a grant that has ended
 }

@@ -22,8 +22,8 @@ type grant struct {
 	priority               uint32
 	free, carried, revoked bool
 	only                   []string
-	// allowance is the place + 1 of the allowance that made it.
-	allowance int
+	// allowance is the place + 1 of the allowance that made it, and bill that of its period's bill.
+	allowance, bill int
 	// starts is also set if the grant has started at once.
 	starts, waiting, warn int64
 	// These are for chargebacks. sequence is that of the entry that made it.
@@ -178,8 +178,10 @@ func (b *Books) createGrant(id string, op *ballastv1.CreateGrant, sequence uint6
 	}
 	g.sequence, g.amount, g.price = sequence, op.GetAmount(), op.GetPrice()
 	open, room := 0, b.ceilingRoom(g.account)
+	billed := map[int]bool{} // the grants of a period count as one
 	for _, other := range b.grants {
-		if other.account == op.GetAccount() && other.left+other.held+other.waiting > 0 && other.expires > b.now {
+		if other.account == op.GetAccount() && other.left+other.held+other.waiting > 0 && other.expires > b.now && !billed[other.bill] {
+			billed[other.bill] = other.bill != 0
 			open, room = open+1, room-other.waiting
 		}
 	}

@@ -162,6 +162,7 @@ func (b *Books) expireHolds(payer *account, by int64) {
 			b.Postings.add(ballastv1.EntryKind_ENTRY_KIND_HOLD_EXPIRED, "", payer.id, posting{released: released})
 			if i+1 == len(ids) || b.holds[ids[i+1]].expires > at {
 				b.payDebts(payer)
+				b.takeExcess(payer)
 			}
 		}
 	}

@@ -48,6 +48,8 @@ func (b *Books) nextDue(a *account, after int64) int64 {
 			due = min(due, g.starts)
 		case g.warnsAt() > after:
 			due = min(due, g.warnsAt())
+		case g.expires > after && g.held > 0 && b.excessOf(g) > 0:
+			due = min(due, g.expires, b.holds[b.openHolds(a)[0]].expires)
 		case g.expires > after:
 			due = min(due, g.expires)
 		default:

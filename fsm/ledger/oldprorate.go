@@ -1,14 +1,14 @@
 package ledger
 
 import (
+	"iter"
 	"slices"
 
 	. "github.com/ballastdb/ballast/fsm/format"
 )
 
-// To *prorate* is to change an allowance's amount for the rest of its period. The difference to the
-// amount in force is granted, or taken from what is left, in proportion to the time that remains.
-// The period's price changes in the same way.
+// This file has how plans change before cluster version 5: step by step, and money only with
+// credit. planchange.go has the present rules.
 
 // proration is what prorating has done to the present period.
 type proration struct {
@@ -133,4 +133,59 @@ func (e *entryDraft) describeRefund(g *grantDraft, amount int64) int64 {
 	e.grant.HasReturned = true
 	e.grant.Returned = amount
 	return amount
+}
+
+// grantAtOnce does to the present period what new terms ask for.
+func (u *unit) grantAtOnce(r *request, a *allowanceDraft) {
+	if a.granted == 0 { // another schedule may have had the same period
+		a.granted = u.grantedIn(a)
+	}
+	switch terms := r.op.GetTerms(); {
+	case terms.Allowance.Prorate:
+		u.prorate(r, a)
+	case a.granted != 0 && (!terms.Allowance.Now || a.amount <= a.had()):
+	case a.granted != 0 && u.priceOfAllowance(a).set && !terms.HasPrice:
+		r.takeBack(CodePriceNeeded, SideCredit)
+	case u.state.isFullOfGrants(a.wallet):
+		r.takeBack(CodeTooManyGrants, SideCredit)
+	default:
+		u.grantPeriod(a)
+	}
+}
+
+// grantedIn returns the sum of the present period's grants.
+func (u *unit) grantedIn(a *allowanceDraft) (granted int64) {
+	for g := range u.grantsOfPeriod(a) {
+		granted = saturatingAdd(granted, g.amount)
+	}
+	return granted
+}
+
+// grantsOfPeriod yields the grants that the present period has had, without its rollovers.
+func (u *unit) grantsOfPeriod(a *allowanceDraft) iter.Seq[*grantDraft] {
+	return func(yield func(*grantDraft) bool) {
+		granted := int64(0)
+		for g := u.openGrant(a.periodID(0)); g != nil && g.wallet == a.wallet && yield(g); g = u.openGrant(a.periodID(granted)) {
+			granted = saturatingAdd(granted, g.amount)
+		}
+	}
+}
+
+// adoptProration makes the bill of a period that the older rules have changed. The period is
+// charged nothing for its past, and keeps paying for what it has kept.
+func (p *period) adoptProration(old proration) {
+	for _, g := range slices.Backward(p.grants) {
+		g.returns.taken = min(old.taken, p.u.revokedByCallers(g))
+		old.taken -= g.returns.taken
+		if g.hasPrice() && g.returns.taken > 0 {
+			g.returns.money = min(old.returned, g.price.revoked)
+			old.returned -= g.returns.money
+		}
+	}
+	p.billAsBooked(p.grants)
+	p.noteUse()
+	p.credit.whole -= old.excess
+	if cost := p.costIn(old.price.currency); cost != nil && old.excess > 0 {
+		cost.whole -= max(0, old.overpaid)
+	}
 }

@@ -1,0 +1,61 @@
+package format
+
+import "slices"
+
+// MaxPeriodCurrencies is how many currencies the plans of one period can have.
+const MaxPeriodCurrencies = 4
+
+// Effect is the sum of an operation's entries. Its own entry records it, so that a repeated answer
+// can tell it too. It needs cluster version 5.
+type Effect struct {
+	// Unchanged means that the operation found everything as it asked for.
+	Unchanged bool
+	// Credit is what the account got, in minor units. It is negative if credit was taken.
+	Credit int64
+	// Charges has the money to charge in each currency. A refund is negative, and none is 0.
+	Charges []Money
+}
+
+// Money is an amount in minor units of a currency, or of the ledger if Currency is empty.
+type Money struct {
+	Amount   int64
+	Currency string
+}
+
+// Add adds an entry, if it grants credit of an allowance or revokes credit. g is its grant.
+func (v *Effect) Add(kind EntryKind, amount int64, g *GrantChange) {
+	switch kind {
+	case EntryAllowanceGranted:
+		v.Credit += amount
+		v.charge(g.Price, g.Value.Currency)
+	case EntryGrantRevoked:
+		v.Credit -= amount
+		if g.HasReturned {
+			v.charge(-g.Returned, g.Value.Currency)
+		} else if g.Price != 0 {
+			v.charge(g.Value.Change, g.Value.Currency)
+		}
+	}
+}
+
+func (v *Effect) charge(amount int64, currency string) {
+	i := slices.IndexFunc(v.Charges, func(m Money) bool { return m.Currency == currency })
+	if i < 0 {
+		i = len(v.Charges)
+		v.Charges = append(v.Charges, Money{Currency: currency})
+	}
+	v.Charges[i].Amount += amount
+	if v.Charges[i].Amount == 0 {
+		v.Charges = slices.Delete(v.Charges, i, i+1)
+	}
+}
+
+func (v *Effect) code(c *coder) {
+	c.flags(&v.Unchanged)
+	c.ints(&v.Credit)
+	length(c, &v.Charges, 2*MaxParts)
+	for i := range v.Charges {
+		c.ints(&v.Charges[i].Amount)
+		c.text(&v.Charges[i].Currency)
+	}
+}

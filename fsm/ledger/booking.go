@@ -1,0 +1,210 @@
+package ledger
+
+import (
+	"slices"
+
+	"github.com/ballastdb/ballast/fsm/format"
+)
+
+// This file books the difference between a period's bill and what its grants have had. Money lies
+// on grants that have credit, wherever that is possible, because it is earned as they are spent.
+
+// maxSupplements is how many grants changes of plan add to a period, and keep open in an account.
+// Further changes add to the newest grant.
+const maxSupplements = 16
+
+// supplements returns how many open grants changes of plan have added to their periods' first.
+func (d *walletDraft) supplements(now int64) (n int) {
+	counts := func(g *grantDraft) bool { return g.origin == format.OriginAllowance && g.active() && g.expires > now }
+	for i, g := range d.grants {
+		isSibling := func(other *grantDraft) bool {
+			return counts(other) && other.allowance == g.allowance && other.expires == g.expires
+		}
+		n += int(bit(counts(g) && slices.ContainsFunc(d.grants[:i], isSibling)))
+	}
+	return n
+}
+
+func (p *period) coins(m money) int64 { return p.u.wholeCoins(p.wallet.owner, m) }
+
+// due returns what is still to charge in a currency. It is negative for a refund.
+func (p *period) due(currency string) int64 {
+	if p.plan.unpriced {
+		return 0
+	}
+	return p.coins(money{p.owed(currency), currency}) - p.coins(money{paidFor(p.standing, currency), currency})
+}
+
+// book books the whole difference.
+func (c *planChange) book() {
+	currency := c.next.price.currency
+	emptied := c.takeBack(c.had() - c.credit.whole)
+	needsCarrier := c.due(currency) > 0 || paidFor(emptied, currency) > 0
+	if c.next.price.amount > 0 && needsCarrier && c.had() >= c.credit.whole && c.carrier(currency) == nil {
+		// The credit that stays is free, or in another currency. The new plan's share replaces it.
+		emptied = append(emptied, c.takeBack(shareOf(c.next.amount, c.end-c.since, c.end-c.start))...)
+	}
+	price := c.next.price
+	if price.amount > 0 {
+		price.amount = max(0, c.due(currency))
+	}
+	if c.sell(max(0, c.credit.whole-c.had()), price) {
+		for _, other := range c.currencies() { // what earlier plans still cost
+			c.charge(money{max(0, c.due(other)), other})
+		}
+	}
+	c.movePrices(emptied)
+	if c.next.unpriced {
+		c.costAsBooked(c.standing)
+	}
+	c.keepBill()
+}
+
+// currencies returns those in which the period may cost something. Some may come twice.
+func (b *bill) currencies() (list []string) {
+	for _, v := range b.costs {
+		list = append(list, v.currency)
+	}
+	for _, v := range b.uses {
+		list = append(list, v.cost.currency)
+	}
+	return list
+}
+
+// takeBack takes up to an amount of credit, and returns the money that the period has cost too
+// much, both from the newest grants first. Its result has the grants that it left without credit.
+func (p *period) takeBack(credit int64) (emptied []*grantDraft) {
+	for _, g := range slices.Backward(p.standing) {
+		n := max(0, min(credit, g.takeable()))
+		credit -= n
+		g.returns.taken += n
+		switch {
+		case g.hasPrice() && !g.returns.refunded && !p.plan.unpriced:
+			rest := p.coins(money{p.u.restOfPrice(g), g.currency()})
+			if refund := max(0, min(-p.due(g.currency()), rest)); n > 0 || refund > 0 {
+				p.returnMoney(g, n, refund)
+			}
+		case n > 0:
+			e := p.u.revokeAutomatically(g, n)
+			p.u.describeRevoked(e, g)
+			g.returns.money += e.returned()
+		}
+		if n > 0 && g.revoked == g.amount {
+			emptied = append(emptied, g)
+		}
+	}
+	return emptied
+}
+
+// returnMoney takes credit from a grant and returns money for it. Either may be 0.
+func (p *period) returnMoney(g *grantDraft, credit, amount int64) {
+	e := p.u.revokeAutomatically(g, credit)
+	g.price.revoked += amount
+	g.returns.money += amount
+	p.u.spreadPrice(g)
+	e.describeReturn(g, amount)
+}
+
+// spreadPrice makes what is left of a grant's price the value of what is left of its amount.
+func (u *unit) spreadPrice(g *grantDraft) {
+	g.price.kept = max(0, g.price.amount-g.price.revoked)
+	g.price.keptCredit = g.amount - u.revokedByCallers(g)
+}
+
+// movePrices moves what is left of the prices of emptied grants to grants that have credit.
+// Otherwise that money would count as earned.
+func (p *period) movePrices(emptied []*grantDraft) {
+	for _, g := range emptied {
+		to := p.carrier(g.currency())
+		if to == nil || !g.hasPrice() || p.u.restOfPrice(g) == 0 {
+			continue
+		}
+		amount := p.u.restOfPrice(g)
+		p.returnMoney(g, 0, amount)
+		to.price.amount = saturatingAdd(to.price.amount, amount)
+		p.u.spreadPrice(to)
+		p.u.revokeAutomatically(to, 0).describeReturn(to, -amount)
+	}
+}
+
+// carrier returns the newest grant with credit whose price can rise in a currency, or nil.
+func (p *period) carrier(currency string) *grantDraft {
+	for _, g := range slices.Backward(p.standing) {
+		if g.hasPriceIn(currency) && g.amount > g.revoked && p.canGrow(g) {
+			return g
+		}
+	}
+	return nil
+}
+
+func (p *period) canGrow(g *grantDraft) bool { return !g.wasRevoked && p.u.takenFrom(g) == taken{} }
+
+// sell grants credit at a price. Either may be 0. It returns false if it has refused, or if the
+// ceiling leaves no room for any of the credit: then there is no sale.
+func (c *planChange) sell(credit int64, price money) bool {
+	if credit == 0 {
+		c.charge(price)
+		return true
+	}
+	if credit = c.u.fitToCeiling(c.a, credit); credit == 0 {
+		return false
+	}
+	g := c.grantToGrow()
+	switch {
+	case (g == nil || !g.active()) && !c.checkRoomForGrant():
+		return false
+	case g != nil:
+		c.grow(g, credit, price.amount)
+	default:
+		c.add(c.u.addPeriodGrant(c.a, c.a.periodID(c.a.granted), credit, optionalPrice{price, c.next.price.amount > 0}))
+	}
+	return true
+}
+
+// charge books money without credit. If no grant can carry it, it gets one with an amount of 0.
+func (c *planChange) charge(price money) {
+	switch g := c.carrier(price.currency); {
+	case price.amount == 0:
+	case g != nil:
+		c.grow(g, 0, price.amount)
+	default:
+		c.add(c.u.addPeriodGrant(c.a, c.grantID(purposePrice, c.empty), 0, optionalPrice{price, true}))
+		c.empty++
+	}
+}
+
+func (p *period) add(g *grantDraft) {
+	p.grants = append(p.grants, g)
+	p.standing = append(p.standing, g)
+}
+
+// grantToGrow returns the grant that takes new credit, or nil if that gets a grant of its own. Only
+// the newest can, because the ids of later ones would depend on its amount.
+func (c *planChange) grantToGrow() *grantDraft {
+	if len(c.grants) == 0 || len(c.grants) <= maxSupplements && c.wallet.supplements(c.u.now()) < maxSupplements {
+		return nil
+	}
+	g, a := c.grants[len(c.grants)-1], c.a
+	samePrice := g.hasPriceIn(c.next.price.currency)
+	if c.next.price.amount == 0 {
+		samePrice = !g.priced
+	}
+	sameTerms := g.free == a.free && g.priority == a.priority && g.only == a.only && g.expires == c.end
+	if samePrice && sameTerms && g.amount > 0 && c.canGrow(g) && slices.Contains(c.standing, g) {
+		return g
+	}
+	return nil
+}
+
+// grow adds credit and its price to a grant.
+func (c *planChange) grow(g *grantDraft, credit, price int64) {
+	e := c.u.postToPeriod(c.a, derivedID("added", g.id, int64(c.u.newestSequence())), credit)
+	g.amount += credit
+	g.left += credit
+	if g.priced {
+		g.price.amount = saturatingAdd(g.price.amount, price)
+		c.u.spreadPrice(g)
+	}
+	e.describeGrant(g)
+	e.grant.Price = price
+}
