@@ -13,10 +13,13 @@
 //  8. What is accepted happens.
 //  9. Only use charges a card.
 //  10. No account can stop its ledger.
+//  11. A period costs what its plans cost, by whatever way the customer came there.
+//  12. Money is not credit.
+//  13. What was taken back was not used.
 //
 // A Judge follows one history, whoever made it. Laws 4 and 5, and a part of law 7, compare two
-// histories, so they are in the tests. These generate histories, and shrink one that fails to a few
-// steps. For a longer run, with other seeds:
+// histories, and laws 11 to 13 need a price list, so they are in the tests. These generate
+// histories, and shrink one that fails to a few steps. For a longer run, with other seeds:
 //
 //	go test ./fsm/laws -laws.times 15 -laws.seed 7
 package laws

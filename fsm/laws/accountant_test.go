@@ -1,0 +1,315 @@
+package laws
+
+import (
+	"fmt"
+	"math/big"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/fsm/ledger"
+	"github.com/ballastdb/ballast/fsm/sums"
+)
+
+// This file has laws 11 to 13. It works from the price list and the calendar, with fractions.
+
+func TestLawsOfPlansInBulk(t *testing.T) {
+	told := map[string]bool{}
+	for law := 11; law <= 13; law++ {
+		for n := range histories / 2 * *times {
+			l := generateLife(law, newest, *seed, n)
+			if found := l.play(); len(found) > 0 && !told[found[0].Rule] {
+				told[found[0].Rule] = true
+				l = l.shrink(found[0].Rule)
+				t.Errorf("life %d of law %d breaks %s\n%s", n, law, l.play()[0], l)
+			}
+		}
+	}
+}
+
+// Cluster version 4 keeps deciding as it was released, so it shows that the checks can fail.
+func TestChecksFindTheFaultsOfVersion4InBulk(t *testing.T) {
+	for law, rules := range map[int][]string{
+		11: {"a period costs something else than its plans", "a period grants something else than its plans", "a tour changes something"},
+		12: {"money has parts of a coin", "a currency changes unnamed"},
+		13: {"taking back fires an alert", "an unpaid period cannot be bought again"},
+	} {
+		for n := uint64(0); len(rules) > 0; n++ {
+			if n == 3000 {
+				t.Fatalf("no life breaks %q", rules)
+			}
+			l := generateLife(law, format.Version4, 1, n)
+			for _, v := range l.play() {
+				if i := slices.Index(rules, v.Rule); i >= 0 {
+					rules = slices.Delete(rules, i, i+1)
+					if *tellFaults {
+						t.Logf("law %d: %s:\n%s", law, v.Rule, l.shrink(v.Rule))
+					}
+				}
+			}
+		}
+	}
+}
+
+// Version 4 may have charged too little. Neither the raise nor a later change makes up for that.
+func TestAPeriodIsChargedNothingForItsPastInBulk(t *testing.T) {
+	for n := range histories / 3 * *times {
+		l := generateLife(11, format.Version4, *seed, n)
+		s := l.live()
+		from := len(s.entries)
+		s.call(call{version: newest})
+		s.change(s.plan)
+		if moved := booked(s.entries[from:]); moved != (totals{}) {
+			t.Fatalf("the same plan moves %v after:\n%s", moved, l)
+		}
+		s.happen(event{tours, int64(n)})
+		if moved := booked(s.entries[from:]); slices.Max(moved.money[:]) > 0 {
+			t.Fatalf("tour %d moves %v after:\n%s", n, moved, l)
+		}
+		must(s.state.CheckBooks())
+	}
+}
+
+// The first payment lies more rollovers back than an entry can name.
+func TestUnusedCreditIsFoundAfterManyPeriods(t *testing.T) {
+	for version, wantDebt := range map[uint32]bool{format.Version4: true, newest: false} {
+		s := life{law: 13, version: version, scale: 2, rollover: 1e6}.live()
+		daily := s.termsOf(offer{100, 2000, "USD"}, false)
+		daily.Allowance.Length = int64(day)
+		s.setAllowance(daily)
+		first := s.grants()[0]
+		s.wait(120 * day)
+		from := len(s.entries)
+		s.send(format.Operation{Kind: format.KindChargeback, Terms: &format.Terms{Payment: []byte(first.ID)}})
+		if e := &s.entries[from]; e.Amount != first.Amount || (e.More().Overdraft > 0) != wantDebt {
+			t.Errorf("version %d takes %d, of which %d is debt", version, e.Amount, e.More().Overdraft)
+		}
+	}
+}
+
+var currencies = [...]string{"", "EUR", "JPY"}
+
+// totals are credit, and money in each of the currencies.
+type totals struct {
+	credit int64
+	money  [len(currencies)]int64
+}
+
+// stay is a plan from an instant until the next stay.
+type stay struct {
+	offer
+	from int64
+}
+
+// purchase is the credit up to upTo that was spent or held under a plan, and the period's totals
+// at that time.
+type purchase struct {
+	upTo  int64
+	plan  offer
+	under totals
+}
+
+// accountant follows the first period, for law 11.
+type accountant struct {
+	stays     []stay
+	purchases []purchase
+}
+
+func (o offer) column() int {
+	return slices.Index(currencies[:], strings.TrimPrefix(o.currency, "USD"))
+}
+
+func (s *subscriber) check(ok bool, law int, rule, text string, args ...any) {
+	if !ok {
+		s.found = append(s.found, Violation{law, rule, fmt.Sprintf(text, args...)})
+	}
+}
+
+// moneyOf returns what an entry has sold, or less than 0 what went back, and for which grant.
+func moneyOf(e *format.Entry) (amount int64, currency string, grant uint64) {
+	switch g, back := e.More().Grant, e.More().Chargeback; {
+	case e.Kind == format.EntryChargeback:
+		return -back.Amount, back.Currency, back.Payment
+	case e.Kind == format.EntryAllowanceGranted:
+		return g.Price, g.Value.Currency, g.First
+	case e.Kind != format.EntryGrantRevoked:
+		return 0, "", 0
+	case g.HasReturned:
+		return -g.Returned, g.Value.Currency, g.First
+	default:
+		return g.Value.Change, g.Value.Currency, g.First
+	}
+}
+
+func moneyByGrant(entries []format.Entry) map[uint64]int64 {
+	paid := map[uint64]int64{}
+	for i := range entries {
+		amount, _, grant := moneyOf(&entries[i])
+		paid[grant] += amount
+	}
+	return paid
+}
+
+// booked returns what entries have granted and sold, less what they have revoked and returned.
+func booked(entries []format.Entry) (t totals) {
+	for i := range entries {
+		e := &entries[i]
+		amount, currency, _ := moneyOf(e)
+		t.money[slices.Index(currencies[:], currency)] += amount
+		t.credit += e.Amount * map[format.EntryKind]int64{format.EntryAllowanceGranted: 1, format.EntryGrantRevoked: -1}[e.Kind]
+	}
+	return t
+}
+
+// byPlans returns each plan's amount and price times its share of the period, rounded down.
+func (s *subscriber) byPlans() (t totals) {
+	sum := func(of func(offer) int64) int64 {
+		total, until := new(big.Int), start+int64(periodLength)
+		for _, v := range slices.Backward(s.stays) {
+			total.Add(total, new(big.Int).Mul(big.NewInt(of(v.offer)), big.NewInt(until-v.from)))
+			until = v.from
+		}
+		return total.Div(total, big.NewInt(int64(periodLength))).Int64()
+	}
+	t.credit = sum(func(o offer) int64 { return o.credit * s.unit })
+	for i, currency := range currencies {
+		t.money[i] = sum(func(o offer) int64 {
+			if o.column() != i {
+				return 0
+			}
+			return o.price * s.coin(currency)
+		})
+	}
+	return t
+}
+
+func (s *subscriber) spentOrHeld() (used int64) {
+	for _, g := range s.grants() {
+		used += g.Spent + g.Held
+	}
+	return used
+}
+
+// notePurchases is called before the plan changes, and after a release.
+func (s *subscriber) notePurchases() {
+	used := s.spentOrHeld()
+	next := purchase{used, s.plan, s.byPlans()}
+	for i, p := range s.purchases {
+		if p.upTo >= used || i == len(s.purchases)-1 && p.plan == next.plan && p.under == next.under {
+			s.purchases = s.purchases[:i+1]
+			s.purchases[i].upTo = used
+			return
+		}
+	}
+	s.purchases = append(s.purchases, next)
+}
+
+func (s *subscriber) checkPeriod() {
+	plans, got := s.byPlans(), booked(s.entries)
+	used := s.spentOrHeld()
+	s.check(got.credit == max(plans.credit, used), 11, "a period grants something else than its plans", "%v, want %v", got, plans)
+	want, from := plans.money, plans.credit
+	for _, p := range s.purchases {
+		if upTo, i := min(p.upTo, used), p.plan.column(); upTo > from {
+			want[i] += max(0, p.under.money[i]-plans.money[i]) * (upTo - from) / max(1, p.under.credit-plans.credit)
+			from = upTo
+		}
+	}
+	for i, currency := range currencies {
+		want[i] -= want[i] % s.coin(currency)
+		isForgiven := s.plan.credit == 0 && used > plans.credit && got.money[i] < want[i] // ending a plan never charges
+		s.check(got.money[i] == want[i] || isForgiven, 11, "a period costs something else than its plans", "%v, want %v", got.money, want)
+	}
+}
+
+// checkAnswer compares an operation's entries with the effect that its answer tells.
+func (s *subscriber) checkAnswer(entries []format.Entry) {
+	for i := range entries {
+		effect := entries[i].More().Effect
+		if effect == nil {
+			s.check(entries[i].Kind != format.EntryAllowanceSet, 12, "an answer lacks the money", "entry %d", entries[i].Sequence)
+			continue
+		}
+		told := totals{credit: effect.Credit}
+		for _, m := range effect.Charges {
+			told.money[slices.Index(currencies[:], m.Currency)] = m.Amount
+		}
+		s.check(told == booked(entries), 12, "an answer differs from its entries", "%v, want %v", told, booked(entries))
+	}
+}
+
+func (s *subscriber) checkEvent(e event, entries []format.Entry) {
+	moved := booked(entries)
+	allowance, _, _ := s.state.Allowance(customerID, "")
+	switch e.deed {
+	case tours:
+		s.check(s.law != 11 || moved == totals{}, 11, "a tour changes something", "%v", moved)
+	case cancels:
+		s.check(moved.credit <= 0 && slices.Max(moved.money[:]) <= 0, 11, "ending a plan grants or charges", "%v", moved)
+	case repeats:
+		s.check(moved == totals{}, 13, "the same terms buy something", "%v", moved)
+	case forgets:
+		s.check(s.plan.price == 0 || allowance.Currency == currencies[s.plan.column()], 12, "a currency changes unnamed", "%+v", allowance)
+	case resubscribes:
+		s.checkBoughtAgain(&allowance)
+	case disputesAll, disputesPart, failsToPay, forfeits, revokes:
+		has := func(kind format.EntryKind) bool {
+			return slices.ContainsFunc(entries, func(e format.Entry) bool { return e.Kind == kind })
+		}
+		s.check(!has(format.EntryAllowanceAlert) || has(format.EntryDebtPaid), 13, "taking back fires an alert", "")
+	}
+	if s.law == 11 {
+		s.checkPeriod()
+	}
+	for i := range entries {
+		amount, currency, _ := moneyOf(&entries[i])
+		s.check(amount%s.coin(currency) == 0, 12, "money has parts of a coin", "%d in entry %d", amount, entries[i].Sequence)
+		debt := entries[i].More().Overdraft
+		s.check(debt == 0 || s.used && entries[i].Kind == format.EntryChargeback, 13, "a customer owes without use", "%d", debt)
+	}
+	all, paid := booked(s.entries), moneyByGrant(s.entries)
+	s.check(slices.Min(all.money[:]) >= 0, 13, "more goes back than was paid", "%v", all)
+	for _, g := range s.grants() {
+		s.check(paid[g.FirstSequence] >= 0 || g.Origin == format.OriginRollover, 13, "a payment returns more than its price", "%+v", g)
+	}
+}
+
+// checkBoughtAgain checks that a customer who has subscribed anew has paid for the period, or has
+// credit of it.
+func (s *subscriber) checkBoughtAgain(a *ledger.Allowance) {
+	paid := moneyByGrant(s.entries)
+	stands := func(g ledger.Grant) bool {
+		return g.Origin == format.OriginAllowance && g.Created >= a.Start && (paid[g.FirstSequence] > 0 || g.Price == 0 || g.Revoked < g.Amount)
+	}
+	isDisputed := slices.ContainsFunc(s.events, func(e event) bool { return e.deed == disputesAll || e.deed == failsToPay })
+	isRevoked := slices.ContainsFunc(s.events, func(e event) bool { return e.deed == revokes }) // that does not come back
+	if s.plan.price > 0 && isDisputed && !isRevoked {
+		s.check(slices.ContainsFunc(s.grants(), stands), 13, "an unpaid period cannot be bought again", "%+v", s.grants())
+	}
+}
+
+// checkReport compares the revenue report with the entries' money, and computes what was earned:
+// the share of each payment whose credit was spent.
+func (s *subscriber) checkReport() {
+	machine := s.replay()
+	defer func() { must(machine.Close()) }()
+	store := sums.New(sums.Config{Machine: machine, Dir: "/nowhere", Logger: hclog.NewNullLogger()})
+	report, paid := revenueOf(store, sums.Period{}), moneyByGrant(s.entries)
+	earned := map[string]int64{}
+	for _, g := range s.grants() {
+		price := paid[g.FirstSequence]
+		earned[g.Currency] += price - price*(g.Left+g.Held)/max(1, g.Spent+g.Left+g.Held)
+	}
+	for i, currency := range currencies {
+		lines := report[currency].Lines
+		kept := lines[sums.LineSold] - lines[sums.LineRevoked] - lines[sums.LineChargedBack]
+		s.check(kept == booked(s.entries).money[i], 12, "the report differs from the entries", "%+v", report)
+		s.check(lines[sums.LineBreakage] >= 0, 13, "breakage is below 0", "%+v", report)
+		if s.law == 11 {
+			s.check(lines[sums.LineEarned] == earned[currency], 12, "earned is not the spent share", "%+v, want %v", report, earned)
+		}
+	}
+}
