@@ -75,7 +75,8 @@ func (c *Client) SetAllowance(ctx context.Context, account string, a Allowance, 
 	return c.do(ctx, NewSetAllowance(account, a, options...))
 }
 
-// EndAllowance ends an account's allowance. The present period runs out.
+// EndAllowance ends an account's allowance. The present period runs out, or with WithProrate its
+// rest is taken back. Result.Effect has the money to refund, or says that nothing ended.
 func (c *Client) EndAllowance(ctx context.Context, account string, options ...OpOption) (*ballastv1.Result, error) {
 	return c.do(ctx, NewEndAllowance(account, options...))
 }

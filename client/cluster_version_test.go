@@ -146,7 +146,7 @@ func TestInvalidTermsOfCredit(t *testing.T) {
 
 		"costs nothing is free":  client.NewCreateGrant("a", 1, client.GrantTerms{}, client.WithPrice(0, "")),
 		"together with free":     client.NewCreateGrant("a", 1, client.GrantTerms{Free: true}, client.WithPrice(1, "")),
-		"a code of ISO 4217":     client.NewCreateGrant("a", 1, client.GrantTerms{}, client.WithPrice(1, "usd")),
+		"a code of ISO 4217":     client.NewCreateGrant("a", 1, client.GrantTerms{}, client.WithPrice(1, "dollar")),
 		"revoke_grant.amount: 0": client.NewRevokePart("g", 0),
 		"minor units, or all":    client.NewPayout("a", 0),
 		"either the id of a":     client.NewChargeback(client.Dispute{Payment: "g", Sequence: 1}),

@@ -31,6 +31,18 @@ func WithPrice(price int64, currency string) OpOption {
 	}
 }
 
+// WithRefund says how much money goes back when a grant is revoked, from 0 to what is left of its
+// price. Money and currency are as in WithPrice. The grant may be spent or have ended, and no debt
+// arises. It needs cluster version 5.
+func WithRefund(money int64, currency string) OpOption {
+	return func(op *ballastv1.Operation) {
+		withField("WithRefund", "refund", money)(op)
+		if currency != "" {
+			withField("WithRefund", "currency", currency)(op)
+		}
+	}
+}
+
 // WithNoGrants makes a hold leave the account's grants alone, so that it can be captured to another
 // account.
 func WithNoGrants() OpOption { return withField("WithNoGrants", "no_grants", true) }

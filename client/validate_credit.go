@@ -81,8 +81,8 @@ func validateAllowance(k *ballastv1.SetAllowance) error {
 	switch {
 	case k.GetName() != "" && !limits.IsAllowanceName(k.GetName()):
 		return invalidf("set_allowance.name", "%.40q, expected up to %d of a-z, 0-9, '-', '_', '.'", k.GetName(), limits.AllowanceName)
-	case k.GetOff() && !proto.Equal(k, &ballastv1.SetAllowance{Account: k.GetAccount(), Name: k.Name, Off: true}):
-		return invalidf("set_allowance.off", "together with other fields, expected only the account and the name")
+	case k.GetOff() && !proto.Equal(k, &ballastv1.SetAllowance{Account: k.GetAccount(), Name: k.Name, Off: true, Prorate: k.Prorate}):
+		return invalidf("set_allowance.off", "together with other fields, expected only the account, the name and prorate")
 	case k.GetOff():
 		return nil
 	case k.GetProrate() && k.GetNow():

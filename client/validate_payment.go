@@ -1,6 +1,8 @@
 package client
 
 import (
+	"strings"
+
 	"github.com/ballastdb/ballast/internal/limits"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -19,17 +21,24 @@ func checkPrice(kind string, price *int64, least int64, currency string, free bo
 }
 
 func checkCurrency(field, currency string) error {
-	if currency != "" && !limits.IsCurrency(currency) {
-		return invalidf(field, "%.40q, expected a code of ISO 4217 in upper case, such as USD", currency)
+	if currency != "" && !limits.IsCurrency(strings.ToUpper(currency)) {
+		return invalidf(field, "%.40q, expected a code of ISO 4217, such as USD", currency)
 	}
 	return nil
 }
 
 func validateRevokeGrant(k *ballastv1.RevokeGrant) error {
-	if err := checkText("revoke_grant.grant", k.GetGrant(), limits.ID); err != nil || k.Amount == nil {
+	switch err := checkText("revoke_grant.grant", k.GetGrant(), limits.ID); {
+	case err != nil:
 		return err
+	case k.Refund == nil && k.GetCurrency() != "":
+		return invalidf("revoke_grant.currency", "without a refund, expected both or neither")
+	case k.Refund != nil && k.Amount != nil:
+		return invalidf("revoke_grant.refund", "together with an amount, expected one of them: a refund ends the grant")
+	case k.Amount != nil:
+		return checkAmount("revoke_grant.amount", k.GetAmount())
 	}
-	return checkAmount("revoke_grant.amount", k.GetAmount())
+	return first(checkThreshold("revoke_grant.refund", k.GetRefund()), checkCurrency("revoke_grant.currency", k.GetCurrency()))
 }
 
 func validatePayout(k *ballastv1.Payout) error {

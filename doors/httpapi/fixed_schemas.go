@@ -67,6 +67,7 @@ var appliedProperties = object{
 	unitsOf("restricted"),
 	{"credit_posted", decimal("For a transfer, the posted balance of the credited account afterwards.")},
 	unitsOf("credit_posted"),
+	{"effect", reference("Effect")},
 }
 
 // fixedSchemas are the schemas of other answers that are not wire messages.

@@ -230,5 +230,8 @@ func applied(op *ballastv1.Operation, r *ballastv1.Result, scale *uint32) object
 	if layout == opinfo.TransferResult {
 		o.addMoney("credit_posted", r.GetCreditPosted(), scale)
 	}
+	if effect := r.GetEffect(); effect != nil {
+		o = append(o, property{"effect", new(writer).message(effect.ProtoReflect(), scale)})
+	}
 	return o
 }

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/quantity"
 )
@@ -104,7 +105,7 @@ func (t target) complete(given []rawProperty, path string) error {
 		case !required && !hasDefault, isGiven(given, string(fd.Name())):
 		case required:
 			return invalid(join(path, string(fd.Name())), "it is missing")
-		case t.setsTerms():
+		case t.setsTerms(given):
 			t.message.Set(fd, preset)
 		}
 	}
@@ -117,12 +118,12 @@ func isGiven(given []rawProperty, name string) bool {
 
 // setsTerms reports whether the message has terms to complete. It has none if it removes a setting,
 // or only resumes a policy.
-func (t target) setsTerms() bool {
+func (t target) setsTerms(given []rawProperty) bool {
 	has := func(name protoreflect.Name) bool {
 		fd := t.message.Descriptor().Fields().ByName(name)
 		return fd != nil && t.message.Has(fd)
 	}
-	return !has("off") && (!has("resume") || has("threshold"))
+	return !has("off") && (!has("resume") || isGiven(given, "threshold")) // amounts are set later
 }
 
 // target is a message and the fields that callers may set in it.
@@ -174,6 +175,9 @@ func (r *reader) field(m protoreflect.Message, fd protoreflect.FieldDescriptor, 
 		if opinfo.OfField(fd).Has(opinfo.AllIfMissing) {
 			return invalid(path, "found null: send an amount such as \"5.00\", or leave the field out to move all of it")
 		}
+		if fd.FullName() == "ballast.v1.RevokeGrant.refund" {
+			return invalid(path, "found null: send the money that goes back, or leave the field out to return the credit's value")
+		}
 		return nil
 	}
 	if oneof := fd.ContainingOneof(); oneof != nil && m.WhichOneof(oneof) != nil {
@@ -217,6 +221,10 @@ func (r *reader) field(m protoreflect.Message, fd protoreflect.FieldDescriptor, 
 			return invalid(path, "expected a decimal as text, such as \"5.00\", found %.40s: a JSON number may be rounded on its way", value)
 		}
 		r.amounts = append(r.amounts, waiting{m, fd, path, text})
+		return nil
+	}
+	if code, isText := unquote(value); isText && fd.Name() == "currency" && limits.IsCurrency(strings.ToUpper(code)) {
+		m.Set(fd, protoreflect.ValueOfString(strings.ToUpper(code))) // its amount has that currency's decimals
 		return nil
 	}
 	if fd == codeField {

@@ -213,13 +213,26 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 	},
 	ballastv1.ResultCode_RESULT_CODE_NOT_A_PAYMENT: {
 		Cause: "{subject} is no credit, paid grant or top-up", Remedy: "To find the payment: [get_statement]",
+		variants: []variant{{
+			when: isKind[ballastv1.RevokeGrant], cause: "grant {grant} is free, or another account has paid for it", remedy: "Leave out [refund]",
+		}},
 	},
 	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_PAYMENT: {
 		Cause:  "that much is not left of {subject}, after its chargebacks, reversals and revocations",
 		Remedy: "If something is left, leave out [amount] to charge back all of that",
+		variants: []variant{{
+			when: isKind[ballastv1.RevokeGrant], cause: "that much is not left of the price of grant {grant}",
+			remedy: "Give a smaller [refund]. To see what went back of it: [get_statement]",
+		}},
 	},
 	ballastv1.ResultCode_RESULT_CODE_CURRENCY_MISMATCH: {
 		Cause: "the amount is not in the currency of the payment, or the ledger's scale cannot hold it exactly", Remedy: "Check [currency]",
+		variants: []variant{{
+			when: isKind[ballastv1.SetAllowance],
+			cause: "the price names no currency although the allowance has one, is in a fifth currency for one period, " +
+				"or does not fit the ledger's scale",
+			remedy: "Give [currency] with [price]",
+		}},
 	},
 
 	// Grants and allowances.

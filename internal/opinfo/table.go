@@ -82,7 +82,9 @@ var kinds = table{
 		"price": Money | InCurrency, "currency": Plain, "only": Plain, "starts_at": Instant, "warn": Duration,
 	}},
 	"ExtendGrant": {Result: SettingResult, fields: fields{"grant": Grant | Required, "expires_in": Duration, "expires_at": Instant}},
-	"RevokeGrant": {Result: AmountResult, fields: fields{"grant": Grant | Required, "amount": Money | AllIfMissing}},
+	"RevokeGrant": {Result: AmountResult, fields: fields{
+		"grant": Grant | Required, "amount": Money | AllIfMissing, "refund": Money | InCurrency, "currency": Plain,
+	}},
 	"SetAllowance": {Result: SettingResult, fields: fields{
 		"account": Account | Required, "amount": Money, "rollover": Money, "every": Plain, "from": Plain, "timezone": Plain,
 		"price": Money | InCurrency, "currency": Plain, "name": Plain, "only": Plain,
@@ -179,6 +181,8 @@ var answers = map[protoreflect.Name]fields{
 		"debit_posted": Money, "credit_posted": Money, "available": Money, "asked": Money, "amount": Money, "answered_at": Instant,
 		"restricted": Money, "next_allowance_at": Instant,
 	},
+	"Effect":               {"room": Money},
+	"CreditChange":         {"granted": Money, "revoked": Money, "charge": Money | InCurrency, "refund": Money | InCurrency},
 	"SubmitResponse":       {"log_time": Instant},
 	"ReadState":            {"log_time": Instant, "age": Duration},
 	"GetOperationResponse": {"horizon": Instant, "history_begins": Instant},
@@ -218,6 +222,7 @@ var answers = map[protoreflect.Name]fields{
 	},
 	"GrantValue": {
 		"deferred": Money | InCurrency, "change": Money | InCurrency, "price": Money | InCurrency, "returned": Money | InCurrency,
+		"forfeited": Money | InCurrency,
 	},
 	"GetAllowanceResponse": {"started_at": Instant, "ends_at": Instant, "renews_at": Instant, "credit": Money, "spent": Money},
 	"AllowanceAlert":       {"spent": Money, "credit": Money, "started_at": Instant, "ends_at": Instant},
@@ -238,6 +243,7 @@ var answers = map[protoreflect.Name]fields{
 		"opening": Money, "sold": Money, "earned": Money, "breakage": Money, "returned": Money, "revoked": Money, "paid_out": Money,
 		"charged_back": Money, "transferred_in": Money, "transferred_out": Money, "added": Money, "closing": Money,
 		"opening_receivable": Money, "closing_receivable": Money, "opening_disputed": Money, "closing_disputed": Money,
+		"closing_ending": Money,
 	},
 
 	"TopUpChange": {"amount": Money, "until": Instant},

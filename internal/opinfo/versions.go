@@ -30,7 +30,7 @@ var since = map[protoreflect.Name]map[protoreflect.Name]uint32{
 	"SetLowBalance":  {"ignore_holds": 3},
 	"SetTopUpPolicy": {"ignore_holds": 3, "expires_in": 3, "resume": 4},
 	"CreateGrant":    {"price": 4, "only": 4, "starts_at": 4, "warn": 4},
-	"RevokeGrant":    {"amount": 4},
+	"RevokeGrant":    {"amount": 4, "refund": 5},
 	"SetAllowance":   {"price": 4, "name": 4, "only": 4, "all_codes": 4, "alerts": 4, "prorate": 4},
 
 	"ListAccountsRequest": {"below": 4},
@@ -64,6 +64,9 @@ func NeedOfOperation(op *ballastv1.Operation) Need {
 	if allowance := op.GetSetAllowance(); allowance != nil {
 		if _, isMonths := limits.ParseMonths(allowance.GetEvery()); isMonths { // a new value of an old field
 			need.raise(row.field, Need{4, "every"})
+		}
+		if allowance.GetOff() && allowance.GetProrate() {
+			need.raise(row.field, Need{5, "prorate"})
 		}
 	}
 	return need

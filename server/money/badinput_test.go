@@ -34,7 +34,7 @@ var (
 	badPercent  = []any{uint32(101), uint32(256), uint32(math.MaxUint32)}
 	badFrom     = []any{"tomorrow", "2027-02-30", "31.1.2027", "1999-12-31", "2100-01-01", "9999-01-01", "2027-01-01T00:00:00.5Z"}
 	badZone     = append([]any{"Berlin", "Local", "europe/berlin", "Europe//Berlin", "../etc/passwd", "+01:00"}, badText...)
-	badCurrency = append([]any{"usd", "US", "USDT", "$", "ABC"}, badText...)
+	badCurrency = append([]any{"US", "USDT", "$", "ABC"}, badText...)
 	badOnly     = []any{[]string{""}, []string{"0"}, []string{"7", "No Name"}, strings.Fields("1 2 3 4 5 6 7 8 9")}
 	badAlerts   = []any{[]uint32{101}, []uint32{256 + 50}, []uint32{0, 50}, []uint32{1, 2, 3, 4, 5}}
 	// Anything: every value of the field's type is valid.
@@ -118,7 +118,7 @@ var badFields = map[string][]any{
 	"CalendarCap.period": {"", "24h", "Day"}, "CalendarCap.limit": badPart, "CalendarCap.timezone": badZone, "CalendarCap.from": badFrom,
 	"CalendarCap.alert_percent": badPercent,
 
-	"Hold.no_grants": Anything, "RevokeGrant.amount": badAmount,
+	"Hold.no_grants": Anything, "RevokeGrant.amount": badAmount, "RevokeGrant.refund": badPart, "RevokeGrant.currency": badCurrency,
 	"CreateGrant.price": badAmount, "CreateGrant.currency": badCurrency, "SetAllowance.price": badPart, "SetAllowance.currency": badCurrency,
 	"Payout.account": badAccount, "Payout.amount": badAmount, "Payout.all": {true}, // together with an amount
 	"Refund.charge": badID, "Refund.amount": badAmount,
@@ -148,7 +148,7 @@ var goodFields = map[string]any{
 	"CalendarCap.period": "day", "CalendarCap.from": "", "CalendarCap.timezone": "Asia/Tokyo",
 	"CreateGrant.price": int64(4), "CreateGrant.currency": "USD", "SetAllowance.price": int64(4), "SetAllowance.currency": "JPY",
 	"Chargeback.currency": "EUR", "CreateGrant.only": []string{"7"}, "SetAllowance.only": []string{"7"},
-	"SetVelocity.only": []string{"7"}, "AddExtra.period": "day", "AddExtra.only": []string{"7"},
+	"SetVelocity.only": []string{"7"}, "AddExtra.period": "day", "AddExtra.only": []string{"7"}, "RevokeGrant.currency": "",
 }
 
 func KeyOf(fd protoreflect.FieldDescriptor) string {

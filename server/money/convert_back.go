@@ -119,7 +119,9 @@ func fillCredit(p *ballastv1.Operation, o *format.Operation, t *format.Terms) {
 			Grant: string(t.Grant), ExpiresIn: t.Lifetime, ExpiresAt: t.Expires,
 		}}
 	case format.KindRevokeGrant:
-		p.Kind = &ballastv1.Operation_RevokeGrant{RevokeGrant: &ballastv1.RevokeGrant{Grant: string(t.Grant), Amount: unlessZero(o.Amount)}}
+		p.Kind = &ballastv1.Operation_RevokeGrant{RevokeGrant: &ballastv1.RevokeGrant{
+			Grant: string(t.Grant), Amount: unlessZero(o.Amount), Refund: limitIf(t.HasRefund, t.Refund), Currency: unlessZero(t.Currency),
+		}}
 	case format.KindSetAllowance:
 		allowance := allowanceProto(account, t)
 		allowance.From = fromAsSent(&t.Allowance.Schedule)

@@ -3,6 +3,7 @@ package money
 import (
 	"cmp"
 	"math"
+	"strings"
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
@@ -29,11 +30,15 @@ func (r *operationReader) createGrant(g *ballastv1.CreateGrant) error {
 	t.Expires, t.Lifetime, t.Free = g.GetExpiresAt(), g.GetExpiresIn(), g.GetFree()
 	if g != nil {
 		t.Priority = priorityOf(g.Priority)
-		t.HasPrice, t.Price, t.Currency = g.Price != nil, g.GetPrice(), g.GetCurrency()
+		t.HasPrice, t.Price = g.Price != nil, g.GetPrice()
+		r.currency(g.GetCurrency())
 	}
 	t.Starts, t.Warn = g.GetStartsAt(), g.GetWarn()
 	return r.only(g.GetOnly(), false)
 }
+
+// currency takes a code in any letter case, because processors write theirs in lower case.
+func (r *operationReader) currency(code string) { r.terms.Currency = strings.ToUpper(code) }
 
 // only converts the codes of a grant, an allowance or caps. all removes those of an allowance.
 func (r *operationReader) only(codes []string, all bool) (err error) {
@@ -50,6 +55,8 @@ func (r *operationReader) only(codes []string, all bool) (err error) {
 
 func (r *operationReader) revokeGrant(g *ballastv1.RevokeGrant) error {
 	r.op.Kind, r.terms.Grant, r.op.Amount = format.KindRevokeGrant, r.bytes(g.GetGrant()), g.GetAmount()
+	r.terms.HasRefund, r.terms.Refund = g != nil && g.Refund != nil, g.GetRefund()
+	r.currency(g.GetCurrency())
 	if g != nil && g.Amount != nil && g.GetAmount() <= 0 { // 0 would end the grant
 		return &format.FieldError{Field: "amount", Problem: "want 1 to 2^63-1 minor units, or none to end the grant"}
 	}
@@ -60,7 +67,8 @@ func (r *operationReader) setAllowance(p *ballastv1.SetAllowance) (err error) {
 	a := &format.AllowanceTerms{Off: p.GetOff(), Amount: p.GetAmount(), Rollover: p.GetRollover(), Times: p.GetTimes(), Now: p.GetNow()}
 	r.op.Kind, r.op.Credit = format.KindSetAllowance, r.bytes(p.GetAccount())
 	r.terms.Allowance, r.terms.Free = a, p.GetFree()
-	r.terms.HasPrice, r.terms.Price, r.terms.Currency = p != nil && p.Price != nil, p.GetPrice(), p.GetCurrency()
+	r.terms.HasPrice, r.terms.Price = p != nil && p.Price != nil, p.GetPrice()
+	r.currency(p.GetCurrency())
 	a.Name, a.Prorate, a.HasAlerts = p.GetName(), p.GetProrate(), len(p.GetAlerts()) > 0
 	a.Alerts, err = alertsOf(p.GetAlerts())
 	switch err = cmp.Or(err, r.only(p.GetOnly(), p.GetAllCodes())); {
@@ -69,7 +77,7 @@ func (r *operationReader) setAllowance(p *ballastv1.SetAllowance) (err error) {
 		r.terms.Priority = priorityOf(p.Priority)
 		a.Schedule, err = r.schedule("every", p.GetEvery(), p.GetFrom(), p.GetTimezone())
 	case p.GetEvery()+p.GetFrom()+p.GetTimezone() != "" || p.Priority != nil:
-		err = &format.FieldError{Field: "off", Problem: "want no other field but the account and the name"}
+		err = &format.FieldError{Field: "off", Problem: "want no other field but the account, the name and prorate"}
 	}
 	return err
 }
@@ -110,7 +118,8 @@ func grantProto(g *ledger.Grant) *ballastv1.GrantRecord {
 		Only: codeTexts(&g.Only), StartsAt: unlessZero(g.Starts), Waiting: unlessZero(g.Waiting), Warn: unlessZero(g.Warn),
 		Allowance: unlessZero(g.Allowance),
 	}
-	if p.Price, p.Currency = unlessZero(g.Price), unlessZero(g.Currency); g.Price != 0 {
+	if g.HasPrice {
+		p.Price, p.Currency = &g.Price, unlessZero(g.Currency)
 		p.Deferred = &g.Deferred
 	}
 	return p
@@ -132,6 +141,10 @@ func grantChangeProto(e *fsm.StatementEntry, g *format.GrantChange) *ballastv1.G
 	}
 	if p.Value != nil {
 		p.Value.Returned = limitIf(g.HasReturned, g.Returned)
+		p.Value.Forfeited = limitIf(g.Refunded, g.Forfeited)
+		if e.Kind == format.EntryAllowanceGranted { // an upgrade may cost 0
+			p.Value.Price = new(g.Price)
+		}
 	}
 	return p
 }

@@ -161,7 +161,8 @@ func (r *operationReader) kind(p *ballastv1.Operation) error {
 	case *ballastv1.Operation_Chargeback:
 		b := k.Chargeback
 		op.Kind, op.Entry, op.Amount = format.KindChargeback, b.GetSequence(), b.GetAmount()
-		t.Payment, t.Currency = r.bytes(b.GetPayment()), b.GetCurrency()
+		t.Payment = r.bytes(b.GetPayment())
+		r.currency(b.GetCurrency())
 	case *ballastv1.Operation_SetAllowance:
 		return r.setAllowance(k.SetAllowance)
 	default:

@@ -95,6 +95,8 @@ func TestOperationConversionIsComplete(t *testing.T) {
 			p.GetCreateGrant().Price = new(int64(3))
 		case "set_allowance.currency":
 			p.GetSetAllowance().Price = new(int64(3))
+		case "revoke_grant.currency":
+			p.GetRevokeGrant().Refund = new(int64(3))
 		case "create_grant.warn":
 			p.GetCreateGrant().ExpiresIn = 3
 		case "payout.all":

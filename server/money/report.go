@@ -227,7 +227,7 @@ func streamReport[T any](s *Reports, stream grpc.ServerStreamingServer[T], r rep
 	if err == nil && q.Totals {
 		err = reportFailure(ctx, sendTotals(d, report, pieces.totals))
 	}
-	return b.finish(ctx, "report", report.Index, d.rows, err, func() error { return d.send(pieces.last(&d.rows), 0) })
+	return b.finish(ctx, "report", report.Index, d.rows, err, func() error { return d.sendLast(pieces.last(&d.rows)) })
 }
 
 func checkNamed(accounts []string) *outcome.Failure {
@@ -292,6 +292,8 @@ func reportFailure(ctx context.Context, err error) error {
 	switch {
 	case errors.Is(err, fsm.ErrUnknownAccount):
 		return outcome.NotFound("accounts: %v", err)
+	case errors.Is(err, sums.ErrNoRevenue):
+		return outcome.Invalid("accounts: %v: name only customers' accounts without a parent", err)
 	case errors.Is(err, fsm.ErrExpired), errors.Is(err, sums.ErrOverflow), errors.Is(err, sums.ErrTooLarge):
 		return sumsFailure(ctx, err)
 	}

@@ -52,7 +52,7 @@ func (s *Reports) ExportRevenue(
 		err = d.send(&ballastv1.ExportRevenueResponse{Currencies: currencies}, 0)
 	}
 	last := &ballastv1.ExportRevenueResponse{Rows: new(uint64(len(currencies)))}
-	return b.finish(ctx, "revenue", report.Index, last.GetRows(), reportFailure(ctx, err), func() error { return d.send(last, 0) })
+	return b.finish(ctx, "revenue", report.Index, last.GetRows(), reportFailure(ctx, err), func() error { return d.sendLast(last) })
 }
 
 // runRevenue adds up a report, and shows the caller now and then that it still runs.
@@ -78,7 +78,7 @@ func revenueProto(r *sums.Revenue, l *ledger.LedgerInfo) *ballastv1.Revenue {
 		Closing: r.Closing.Deferred, ClosingReceivable: r.Closing.Receivable, ClosingDisputed: r.Closing.Disputed,
 		Sold: m[sums.LineSold], Earned: m[sums.LineEarned], Breakage: m[sums.LineBreakage], Added: m[sums.LineAdded],
 		Revoked: m[sums.LineRevoked], PaidOut: m[sums.LinePaidOut], ChargedBack: m[sums.LineChargedBack],
-		TransferredIn: m[sums.LineTransferredIn], TransferredOut: m[sums.LineTransferredOut],
+		TransferredIn: m[sums.LineTransferredIn], TransferredOut: m[sums.LineTransferredOut], ClosingEnding: unlessZero(r.Ending),
 	}
 	p.Returned = p.GetRevoked() + p.GetPaidOut() + p.GetChargedBack()
 	switch decimals, isForeign := limits.CurrencyDecimals(r.Currency); {

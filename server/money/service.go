@@ -162,7 +162,7 @@ func (m *Service) submit(ctx context.Context, operations []*ballastv1.Operation)
 	if failure != nil {
 		return nil, failure
 	}
-	return submitResponse(applied, operations, m.refuserOf), nil
+	return m.withEffects(submitResponse(applied, operations, m.refuserOf), operations), nil
 }
 
 // admission returns what a request is checked against at present.

@@ -100,10 +100,23 @@ func (s *submitStream) begin(request *streamRequest) error {
 		if applied, failure := s.money.settle(queued); failure != nil {
 			_ = s.refuse(tag, failure)
 		} else {
-			_ = s.reply(tag, appliedAnswer(tag, applied, accountNamer{operations.account, s.money.refuserOf}))
+			_ = s.answer(tag, applied, operations)
 		}
 	})
 	return nil
+}
+
+// answer sends the results of a request.
+func (s *submitStream) answer(tag uint64, applied commit.Applied, operations *wireOperations) error {
+	m, decoded := s.money, operations.withEffects
+	if decoded == nil {
+		return s.reply(tag, appliedAnswer(tag, applied, accountNamer{operations.account, m.refuserOf}))
+	}
+	answer, err := responseAnswer(tag, m.withEffects(submitResponse(applied, decoded, m.refuserOf), decoded))
+	if err != nil {
+		return err
+	}
+	return s.reply(tag, answer)
 }
 
 // admit checks operations and queues them. err: they cannot be decoded.

@@ -2,6 +2,7 @@ package money
 
 import (
 	"errors"
+	"slices"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -77,6 +78,8 @@ type streamRequest struct {
 type wireOperations struct {
 	data  []byte // the frame
 	spans []span // where the operations are in data
+	// withEffects has all operations decoded, if the answer to one of them has an effect.
+	withEffects []*ballastv1.Operation
 }
 
 // span is a part of a frame. A frame has at most 2 MiB.
@@ -141,6 +144,9 @@ func (w *wireOperations) encode(a *admission) (encoded []byte, failure *outcome.
 	operations, err := w.decode()
 	if err != nil {
 		return nil, nil, err
+	}
+	if slices.ContainsFunc(operations, hasEffect) {
+		w.withEffects = operations
 	}
 	encoded, failure = encodeRequest(operations, a)
 	return encoded, failure, nil

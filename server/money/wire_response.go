@@ -72,3 +72,8 @@ func failedAnswer(tag uint64, failure *outcome.Failure) (streamAnswer, error) {
 		Tag: tag, Outcome: &ballastv1.SubmitStreamResponse_Failure{Failure: failure.Stream()},
 	})
 }
+
+// responseAnswer does the same as appliedAnswer with the generated code.
+func responseAnswer(tag uint64, response *ballastv1.SubmitResponse) (streamAnswer, error) {
+	return proto.Marshal(&ballastv1.SubmitStreamResponse{Tag: tag, Outcome: &ballastv1.SubmitStreamResponse_Response{Response: response}})
+}

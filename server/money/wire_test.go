@@ -269,7 +269,7 @@ func slotName(r *format.Result, _ int64) ledger.Refuser {
 
 // TestEveryFieldOfResultsIsWritten: a new field of results cannot be forgotten.
 func TestEveryFieldOfResultsIsWritten(t *testing.T) {
-	if n := (&ballastv1.Result{}).ProtoReflect().Descriptor().Fields().Len(); n != 16 {
+	if n := (&ballastv1.Result{}).ProtoReflect().Descriptor().Fields().Len(); n != 17 { // responseAnswer writes the effect
 		t.Errorf("a result has %d fields: write the new ones in appendResult, read them in the client, and count them here", n)
 	}
 }

@@ -90,7 +90,7 @@ var kinds = []struct {
 	{5, func(d *drawer) proto.Message {
 		name := sometimes(d, 40, new("images"))
 		if d.chance(15) {
-			return &ballastv1.SetAllowance{Account: d.payee(), Name: name, Off: true}
+			return &ballastv1.SetAllowance{Account: d.payee(), Name: name, Off: true, Prorate: sometimes(d, 40, new(true))}
 		}
 		a := &ballastv1.SetAllowance{
 			Account: d.payee(), Amount: 5 * d.amount(), Every: "1h", From: d.periodBefore(time.Hour), Rollover: sometimes(d, 80, d.amount()),

@@ -42,7 +42,8 @@ func PriceInWords(g *ballastv1.GrantChange, scale uint32) string {
 // and a grant that brings expired credit back after a restore, only carry on an earlier price.
 func SoldFor(e *ballastv1.Entry) (price int64, currency string) {
 	g := e.GetGrant()
-	if !makesGrant(e) || e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_GRANT_CARRIED || strings.HasPrefix(g.GetId(), opid.StandIn) {
+	sells := makesGrant(e) || e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_GRANTED
+	if !sells || e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_GRANT_CARRIED || strings.HasPrefix(g.GetId(), opid.StandIn) {
 		return 0, ""
 	}
 	return g.GetValue().GetPrice(), g.GetValue().GetCurrency()
@@ -86,9 +87,11 @@ type Value struct {
 	DeferredUnits string `json:"deferred_units"`
 	Change        string `json:"change"`
 	ChangeUnits   string `json:"change_units"`
-	// Returned is by how much a prorated downgrade lowered the period's price.
-	Returned      string `json:"returned,omitempty"`
-	ReturnedUnits string `json:"returned_units,omitempty"`
+	// Returned is the money that a revocation gave back, and Forfeited what it added to breakage.
+	Returned       string `json:"returned,omitempty"`
+	ReturnedUnits  string `json:"returned_units,omitempty"`
+	Forfeited      string `json:"forfeited,omitempty"`
+	ForfeitedUnits string `json:"forfeited_units,omitempty"`
 }
 
 // ValueOf returns a value for JSON, and nil for nil.
@@ -106,6 +109,9 @@ func ValueOf(v *ballastv1.GrantValue, ledgerScale uint32) *Value {
 	}
 	if v.Returned != nil {
 		view.Returned, view.ReturnedUnits = amount.Format(v.GetReturned(), scale), digits(v.GetReturned())
+	}
+	if v.Forfeited != nil {
+		view.Forfeited, view.ForfeitedUnits = amount.Format(v.GetForfeited(), scale), digits(v.GetForfeited())
 	}
 	return view
 }

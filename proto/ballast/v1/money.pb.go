@@ -5150,11 +5150,14 @@ type GrantValue struct {
 	Deferred int64 `protobuf:"varint,2,opt,name=deferred,proto3" json:"deferred,omitempty"`
 	// What the entry added to it.
 	Change int64 `protobuf:"varint,3,opt,name=change,proto3" json:"change,omitempty"`
-	// In an entry about the grant: what the customer paid for all of it.
+	// In an entry about the grant: what the customer paid for all of it. If an allowance adds to an
+	// earlier grant: what that addition costs.
 	Price *int64 `protobuf:"varint,4,opt,name=price,proto3,oneof" json:"price,omitempty"`
-	// If a prorated downgrade took the entry's amount: by how much the period's price fell for that.
-	// Absent: revoked credit returns the value that it had.
-	Returned      *int64 `protobuf:"varint,5,opt,name=returned,proto3,oneof" json:"returned,omitempty"`
+	// In a revocation: the money that goes back. It is below 0 if a change of plan moves that much of
+	// another grant's price to this one. Absent: revoked credit returns the value that it had.
+	Returned *int64 `protobuf:"varint,5,opt,name=returned,proto3,oneof" json:"returned,omitempty"`
+	// If the grant was revoked with a `refund`: what the entry adds to breakage. It may be below 0.
+	Forfeited     *int64 `protobuf:"varint,6,opt,name=forfeited,proto3,oneof" json:"forfeited,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5220,6 +5223,13 @@ func (x *GrantValue) GetPrice() int64 {
 func (x *GrantValue) GetReturned() int64 {
 	if x != nil && x.Returned != nil {
 		return *x.Returned
+	}
+	return 0
+}
+
+func (x *GrantValue) GetForfeited() int64 {
+	if x != nil && x.Forfeited != nil {
+		return *x.Forfeited
 	}
 	return 0
 }
@@ -5797,16 +5807,19 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\r_charged_backB\r\n" +
 	"\v_restrictedB\n" +
 	"\n" +
-	"\b_waiting\"\xaf\x01\n" +
+	"\b_waiting\"\xe0\x01\n" +
 	"\n" +
 	"GrantValue\x12\x1a\n" +
 	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12\x1a\n" +
 	"\bdeferred\x18\x02 \x01(\x03R\bdeferred\x12\x16\n" +
 	"\x06change\x18\x03 \x01(\x03R\x06change\x12\x19\n" +
 	"\x05price\x18\x04 \x01(\x03H\x00R\x05price\x88\x01\x01\x12\x1f\n" +
-	"\breturned\x18\x05 \x01(\x03H\x01R\breturned\x88\x01\x01B\b\n" +
+	"\breturned\x18\x05 \x01(\x03H\x01R\breturned\x88\x01\x01\x12!\n" +
+	"\tforfeited\x18\x06 \x01(\x03H\x02R\tforfeited\x88\x01\x01B\b\n" +
 	"\x06_priceB\v\n" +
-	"\t_returned\"\xf4\x03\n" +
+	"\t_returnedB\f\n" +
+	"\n" +
+	"_forfeited\"\xf4\x03\n" +
 	"\vGrantChange\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12%\n" +
 	"\x0efirst_sequence\x18\x02 \x01(\x04R\rfirstSequence\x12/\n" +

@@ -3118,7 +3118,14 @@ type RevokeGrant struct {
 	Grant string `protobuf:"bytes,1,opt,name=grant,proto3" json:"grant,omitempty"`
 	// Minor units, at most what is left: take back only this much, and let the grant go on. Absent:
 	// end the grant. Needs cluster version 4.
-	Amount        *int64 `protobuf:"varint,2,opt,name=amount,proto3,oneof" json:"amount,omitempty"`
+	Amount *int64 `protobuf:"varint,2,opt,name=amount,proto3,oneof" json:"amount,omitempty"`
+	// The money that goes back, from 0 to what is left of the grant's price. The grant may be spent
+	// or have ended, and what it has put into a rollover is taken too. This makes no debt. Absent: the
+	// value of the credit goes back. Not together with `amount`. Needs cluster version 5.
+	Refund *int64 `protobuf:"varint,3,opt,name=refund,proto3,oneof" json:"refund,omitempty"`
+	// The currency of `refund`, which must be that of the price. The refund then has that currency's
+	// decimals. Absent: it is in the ledger's asset.
+	Currency      *string `protobuf:"bytes,4,opt,name=currency,proto3,oneof" json:"currency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3167,6 +3174,20 @@ func (x *RevokeGrant) GetAmount() int64 {
 	return 0
 }
 
+func (x *RevokeGrant) GetRefund() int64 {
+	if x != nil && x.Refund != nil {
+		return *x.Refund
+	}
+	return 0
+}
+
+func (x *RevokeGrant) GetCurrency() string {
+	if x != nil && x.Currency != nil {
+		return *x.Currency
+	}
+	return ""
+}
+
 // SetAllowance gives an account a grant for each period. Each grant ends with its period. The
 // present period is granted at once, earlier ones never, and no period twice. An allowance is cut
 // to fit the ceiling, and ignores freezes. An account can have 8 allowances, which their names tell
@@ -3178,8 +3199,8 @@ type SetAllowance struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The account.
 	Account string `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
-	// Ends the allowance when the present period has run out. No other field except `account` and
-	// `name` may be set.
+	// Ends the allowance when the present period has run out, or at once with `prorate`, which then
+	// needs cluster version 5. No other field except `account` and `name` may be set.
 	Off bool `protobuf:"varint,2,opt,name=off,proto3" json:"off,omitempty"`
 	// Minor units for each period, 1 to 2^63-1.
 	Amount int64 `protobuf:"varint,3,opt,name=amount,proto3" json:"amount,omitempty"`
@@ -3207,11 +3228,12 @@ type SetAllowance struct {
 	// If the present period has had less than `amount`, grant the difference at once.
 	Now bool `protobuf:"varint,11,opt,name=now,proto3" json:"now,omitempty"`
 	// What the customer pays for each period. A grant that is made `now` costs what the period lacks
-	// of it. 0 removes the price, and so does `free`. Absent: the allowance keeps its price. Needs
-	// cluster version 4.
+	// of it. 0 removes the price, so that the credit counts at face value. For periods that cost
+	// nothing, set `free`. Absent: the allowance keeps its price. Needs cluster version 4.
 	Price *int64 `protobuf:"varint,12,opt,name=price,proto3,oneof" json:"price,omitempty"`
 	// The currency of `price`, as a code of ISO 4217 such as "USD". The price then has that
-	// currency's decimals. Absent: it is in the ledger's asset.
+	// currency's decimals. Absent: it is in the ledger's asset, and is refused if the allowance has
+	// another currency.
 	Currency *string `protobuf:"bytes,13,opt,name=currency,proto3,oneof" json:"currency,omitempty"`
 	// Which of the account's allowances: up to 32 of a-z, 0-9, '-', '_', '.'. Absent or empty: the
 	// one without a name. This field and the following ones need cluster version 4.
@@ -3224,9 +3246,9 @@ type SetAllowance struct {
 	// Up to 4 shares in percent, 1 to 100: write an entry when this much of a period's credit is
 	// spent. A single 0 removes them. Empty: the allowance keeps its alerts.
 	Alerts []uint32 `protobuf:"varint,17,rep,packed,name=alerts,proto3" json:"alerts,omitempty"`
-	// Put `amount` in force for the rest of the present period: grant that share of the difference at
-	// once, or take it from what is left. The period's price changes likewise. Not together with
-	// `now`.
+	// Put `amount` and `price` in force for the rest of the present period, and book the difference
+	// at once. With other periods, the old plan ends so. The answer's `effect` has the money to charge
+	// or refund. Not together with `now`.
 	Prorate       *bool `protobuf:"varint,18,opt,name=prorate,proto3,oneof" json:"prorate,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3626,8 +3648,11 @@ type Result struct {
 	// INSUFFICIENT_FUNDS, from cluster version 4 on: when an allowance next brings credit that could
 	// pay, Unix nanoseconds. Absent: none will.
 	NextAllowanceAt *int64 `protobuf:"varint,16,opt,name=next_allowance_at,json=nextAllowanceAt,proto3,oneof" json:"next_allowance_at,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// APPLIED: what an allowance's terms, a revocation, a chargeback or extra room did. Absent for
+	// other operations, for allowances before cluster version 5, and if the entry has expired.
+	Effect        *Effect `protobuf:"bytes,20,opt,name=effect,proto3" json:"effect,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Result) Reset() {
@@ -3772,6 +3797,159 @@ func (x *Result) GetNextAllowanceAt() int64 {
 	return 0
 }
 
+func (x *Result) GetEffect() *Effect {
+	if x != nil {
+		return x.Effect
+	}
+	return nil
+}
+
+// Effect says what an operation did, beyond the balances.
+type Effect struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The credit and the money that moved, one for each currency. The first has the credit.
+	Changes []*CreditChange `protobuf:"bytes,1,rep,name=changes,proto3" json:"changes,omitempty"`
+	// The allowance had these terms already, or there was none to end.
+	Unchanged bool `protobuf:"varint,2,opt,name=unchanged,proto3" json:"unchanged,omitempty"`
+	// After extra room: what the cap still allows in its present window, minor units.
+	Room          *int64 `protobuf:"varint,3,opt,name=room,proto3,oneof" json:"room,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Effect) Reset() {
+	*x = Effect{}
+	mi := &file_ballast_v1_operation_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Effect) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Effect) ProtoMessage() {}
+
+func (x *Effect) ProtoReflect() protoreflect.Message {
+	mi := &file_ballast_v1_operation_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Effect.ProtoReflect.Descriptor instead.
+func (*Effect) Descriptor() ([]byte, []int) {
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *Effect) GetChanges() []*CreditChange {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
+func (x *Effect) GetUnchanged() bool {
+	if x != nil {
+		return x.Unchanged
+	}
+	return false
+}
+
+func (x *Effect) GetRoom() int64 {
+	if x != nil && x.Room != nil {
+		return *x.Room
+	}
+	return 0
+}
+
+// CreditChange is credit that an account got or lost, and the money for the caller to move.
+type CreditChange struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Credit that was granted, minor units. Absent: none.
+	Granted *int64 `protobuf:"varint,1,opt,name=granted,proto3,oneof" json:"granted,omitempty"`
+	// Credit that was taken back, minor units. Absent: none.
+	Revoked *int64 `protobuf:"varint,2,opt,name=revoked,proto3,oneof" json:"revoked,omitempty"`
+	// The money to charge. Absent: none, or the credit has no price.
+	Charge *int64 `protobuf:"varint,3,opt,name=charge,proto3,oneof" json:"charge,omitempty"`
+	// The money that goes back. Absent: none, or the credit has no price.
+	Refund *int64 `protobuf:"varint,4,opt,name=refund,proto3,oneof" json:"refund,omitempty"`
+	// The currency of `charge` and `refund`, which have its decimals. Absent: the ledger's asset.
+	Currency      *string `protobuf:"bytes,5,opt,name=currency,proto3,oneof" json:"currency,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CreditChange) Reset() {
+	*x = CreditChange{}
+	mi := &file_ballast_v1_operation_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CreditChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CreditChange) ProtoMessage() {}
+
+func (x *CreditChange) ProtoReflect() protoreflect.Message {
+	mi := &file_ballast_v1_operation_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CreditChange.ProtoReflect.Descriptor instead.
+func (*CreditChange) Descriptor() ([]byte, []int) {
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *CreditChange) GetGranted() int64 {
+	if x != nil && x.Granted != nil {
+		return *x.Granted
+	}
+	return 0
+}
+
+func (x *CreditChange) GetRevoked() int64 {
+	if x != nil && x.Revoked != nil {
+		return *x.Revoked
+	}
+	return 0
+}
+
+func (x *CreditChange) GetCharge() int64 {
+	if x != nil && x.Charge != nil {
+		return *x.Charge
+	}
+	return 0
+}
+
+func (x *CreditChange) GetRefund() int64 {
+	if x != nil && x.Refund != nil {
+		return *x.Refund
+	}
+	return 0
+}
+
+func (x *CreditChange) GetCurrency() string {
+	if x != nil && x.Currency != nil {
+		return *x.Currency
+	}
+	return ""
+}
+
 // RefusingCap is the cap that refused an operation.
 type RefusingCap struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3794,7 +3972,7 @@ type RefusingCap struct {
 
 func (x *RefusingCap) Reset() {
 	*x = RefusingCap{}
-	mi := &file_ballast_v1_operation_proto_msgTypes[33]
+	mi := &file_ballast_v1_operation_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3806,7 +3984,7 @@ func (x *RefusingCap) String() string {
 func (*RefusingCap) ProtoMessage() {}
 
 func (x *RefusingCap) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operation_proto_msgTypes[33]
+	mi := &file_ballast_v1_operation_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3819,7 +3997,7 @@ func (x *RefusingCap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusingCap.ProtoReflect.Descriptor instead.
 func (*RefusingCap) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{33}
+	return file_ballast_v1_operation_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RefusingCap) GetLimit() int64 {
@@ -4080,11 +4258,15 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\n" +
 	"expires_in\x18\x02 \x01(\x03R\texpiresIn\x12\x1d\n" +
 	"\n" +
-	"expires_at\x18\x03 \x01(\x03R\texpiresAt\"K\n" +
+	"expires_at\x18\x03 \x01(\x03R\texpiresAt\"\xa1\x01\n" +
 	"\vRevokeGrant\x12\x14\n" +
 	"\x05grant\x18\x01 \x01(\tR\x05grant\x12\x1b\n" +
-	"\x06amount\x18\x02 \x01(\x03H\x00R\x06amount\x88\x01\x01B\t\n" +
-	"\a_amount\"\x9a\x04\n" +
+	"\x06amount\x18\x02 \x01(\x03H\x00R\x06amount\x88\x01\x01\x12\x1b\n" +
+	"\x06refund\x18\x03 \x01(\x03H\x01R\x06refund\x88\x01\x01\x12\x1f\n" +
+	"\bcurrency\x18\x04 \x01(\tH\x02R\bcurrency\x88\x01\x01B\t\n" +
+	"\a_amountB\t\n" +
+	"\a_refundB\v\n" +
+	"\t_currency\"\x9a\x04\n" +
 	"\fSetAllowance\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x10\n" +
 	"\x03off\x18\x02 \x01(\bR\x03off\x12\x16\n" +
@@ -4123,7 +4305,7 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\bsequence\x18\x02 \x01(\x04H\x00R\bsequence\x12\x16\n" +
 	"\x06amount\x18\x03 \x01(\x03R\x06amount\x12\x1a\n" +
 	"\bcurrency\x18\x04 \x01(\tR\bcurrencyB\x04\n" +
-	"\x02of\"\xba\x04\n" +
+	"\x02of\"\xe6\x04\n" +
 	"\x06Result\x12*\n" +
 	"\x04code\x18\x01 \x01(\x0e2\x16.ballast.v1.ResultCodeR\x04code\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x12\x18\n" +
@@ -4144,9 +4326,28 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\n" +
 	"restricted\x18\x0f \x01(\x03H\x00R\n" +
 	"restricted\x88\x01\x01\x12/\n" +
-	"\x11next_allowance_at\x18\x10 \x01(\x03H\x01R\x0fnextAllowanceAt\x88\x01\x01B\r\n" +
+	"\x11next_allowance_at\x18\x10 \x01(\x03H\x01R\x0fnextAllowanceAt\x88\x01\x01\x12*\n" +
+	"\x06effect\x18\x14 \x01(\v2\x12.ballast.v1.EffectR\x06effectB\r\n" +
 	"\v_restrictedB\x14\n" +
-	"\x12_next_allowance_at\"\xaa\x01\n" +
+	"\x12_next_allowance_at\"|\n" +
+	"\x06Effect\x122\n" +
+	"\achanges\x18\x01 \x03(\v2\x18.ballast.v1.CreditChangeR\achanges\x12\x1c\n" +
+	"\tunchanged\x18\x02 \x01(\bR\tunchanged\x12\x17\n" +
+	"\x04room\x18\x03 \x01(\x03H\x00R\x04room\x88\x01\x01B\a\n" +
+	"\x05_room\"\xe2\x01\n" +
+	"\fCreditChange\x12\x1d\n" +
+	"\agranted\x18\x01 \x01(\x03H\x00R\agranted\x88\x01\x01\x12\x1d\n" +
+	"\arevoked\x18\x02 \x01(\x03H\x01R\arevoked\x88\x01\x01\x12\x1b\n" +
+	"\x06charge\x18\x03 \x01(\x03H\x02R\x06charge\x88\x01\x01\x12\x1b\n" +
+	"\x06refund\x18\x04 \x01(\x03H\x03R\x06refund\x88\x01\x01\x12\x1f\n" +
+	"\bcurrency\x18\x05 \x01(\tH\x04R\bcurrency\x88\x01\x01B\n" +
+	"\n" +
+	"\b_grantedB\n" +
+	"\n" +
+	"\b_revokedB\t\n" +
+	"\a_chargeB\t\n" +
+	"\a_refundB\v\n" +
+	"\t_currency\"\xaa\x01\n" +
 	"\vRefusingCap\x12\x14\n" +
 	"\x05limit\x18\x01 \x01(\x03R\x05limit\x12\x16\n" +
 	"\x06period\x18\x02 \x01(\tR\x06period\x12\x1a\n" +
@@ -4233,7 +4434,7 @@ func file_ballast_v1_operation_proto_rawDescGZIP() []byte {
 }
 
 var file_ballast_v1_operation_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_ballast_v1_operation_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
+var file_ballast_v1_operation_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
 var file_ballast_v1_operation_proto_goTypes = []any{
 	(TopUpOutcome)(0),      // 0: ballast.v1.TopUpOutcome
 	(ResultCode)(0),        // 1: ballast.v1.ResultCode
@@ -4270,7 +4471,9 @@ var file_ballast_v1_operation_proto_goTypes = []any{
 	(*Payout)(nil),         // 32: ballast.v1.Payout
 	(*Chargeback)(nil),     // 33: ballast.v1.Chargeback
 	(*Result)(nil),         // 34: ballast.v1.Result
-	(*RefusingCap)(nil),    // 35: ballast.v1.RefusingCap
+	(*Effect)(nil),         // 35: ballast.v1.Effect
+	(*CreditChange)(nil),   // 36: ballast.v1.CreditChange
+	(*RefusingCap)(nil),    // 37: ballast.v1.RefusingCap
 }
 var file_ballast_v1_operation_proto_depIdxs = []int32{
 	3,  // 0: ballast.v1.Operation.credit:type_name -> ballast.v1.Credit
@@ -4307,12 +4510,14 @@ var file_ballast_v1_operation_proto_depIdxs = []int32{
 	13, // 31: ballast.v1.SetTopUpPolicy.sum_cap:type_name -> ballast.v1.VelocityCap
 	0,  // 32: ballast.v1.SettleTopUp.outcome:type_name -> ballast.v1.TopUpOutcome
 	1,  // 33: ballast.v1.Result.code:type_name -> ballast.v1.ResultCode
-	35, // 34: ballast.v1.Result.cap:type_name -> ballast.v1.RefusingCap
-	35, // [35:35] is the sub-list for method output_type
-	35, // [35:35] is the sub-list for method input_type
-	35, // [35:35] is the sub-list for extension type_name
-	35, // [35:35] is the sub-list for extension extendee
-	0,  // [0:35] is the sub-list for field type_name
+	37, // 34: ballast.v1.Result.cap:type_name -> ballast.v1.RefusingCap
+	35, // 35: ballast.v1.Result.effect:type_name -> ballast.v1.Effect
+	36, // 36: ballast.v1.Effect.changes:type_name -> ballast.v1.CreditChange
+	37, // [37:37] is the sub-list for method output_type
+	37, // [37:37] is the sub-list for method input_type
+	37, // [37:37] is the sub-list for extension type_name
+	37, // [37:37] is the sub-list for extension extendee
+	0,  // [0:37] is the sub-list for field type_name
 }
 
 func init() { file_ballast_v1_operation_proto_init() }
@@ -4362,13 +4567,15 @@ func file_ballast_v1_operation_proto_init() {
 	}
 	file_ballast_v1_operation_proto_msgTypes[32].OneofWrappers = []any{}
 	file_ballast_v1_operation_proto_msgTypes[33].OneofWrappers = []any{}
+	file_ballast_v1_operation_proto_msgTypes[34].OneofWrappers = []any{}
+	file_ballast_v1_operation_proto_msgTypes[35].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ballast_v1_operation_proto_rawDesc), len(file_ballast_v1_operation_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   34,
+			NumMessages:   36,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -64,8 +64,11 @@ type Revenue struct {
 	OpeningDisputed int64 `protobuf:"varint,18,opt,name=opening_disputed,json=openingDisputed,proto3" json:"opening_disputed,omitempty"`
 	// The same at the end of the period.
 	ClosingDisputed int64 `protobuf:"varint,19,opt,name=closing_disputed,json=closingDisputed,proto3" json:"closing_disputed,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The part of `closing` that expired at the instant at which the period ended. It is breakage of
+	// the next period. Absent: none, or the period is not over.
+	ClosingEnding *int64 `protobuf:"varint,20,opt,name=closing_ending,json=closingEnding,proto3,oneof" json:"closing_ending,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Revenue) Reset() {
@@ -231,6 +234,13 @@ func (x *Revenue) GetClosingDisputed() int64 {
 	return 0
 }
 
+func (x *Revenue) GetClosingEnding() int64 {
+	if x != nil && x.ClosingEnding != nil {
+		return *x.ClosingEnding
+	}
+	return 0
+}
+
 // ExportRevenueRequest selects a ledger and a period.
 type ExportRevenueRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -383,7 +393,7 @@ var File_ballast_v1_revenue_proto protoreflect.FileDescriptor
 const file_ballast_v1_revenue_proto_rawDesc = "" +
 	"\n" +
 	"\x18ballast/v1/revenue.proto\x12\n" +
-	"ballast.v1\x1a\x17ballast/v1/report.proto\"\xdb\x04\n" +
+	"ballast.v1\x1a\x17ballast/v1/report.proto\"\x9a\x05\n" +
 	"\aRevenue\x12\x1a\n" +
 	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12\x14\n" +
 	"\x05scale\x18\x02 \x01(\rR\x05scale\x12\x14\n" +
@@ -404,7 +414,9 @@ const file_ballast_v1_revenue_proto_rawDesc = "" +
 	"\x12opening_receivable\x18\x10 \x01(\x03R\x11openingReceivable\x12-\n" +
 	"\x12closing_receivable\x18\x11 \x01(\x03R\x11closingReceivable\x12)\n" +
 	"\x10opening_disputed\x18\x12 \x01(\x03R\x0fopeningDisputed\x12)\n" +
-	"\x10closing_disputed\x18\x13 \x01(\x03R\x0fclosingDisputed\"\xb8\x01\n" +
+	"\x10closing_disputed\x18\x13 \x01(\x03R\x0fclosingDisputed\x12*\n" +
+	"\x0eclosing_ending\x18\x14 \x01(\x03H\x00R\rclosingEnding\x88\x01\x01B\x11\n" +
+	"\x0f_closing_ending\"\xb8\x01\n" +
 	"\x14ExportRevenueRequest\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12*\n" +
 	"\x06period\x18\x02 \x01(\v2\x12.ballast.v1.PeriodR\x06period\x12\x1a\n" +
@@ -462,6 +474,7 @@ func file_ballast_v1_revenue_proto_init() {
 		return
 	}
 	file_ballast_v1_report_proto_init()
+	file_ballast_v1_revenue_proto_msgTypes[0].OneofWrappers = []any{}
 	file_ballast_v1_revenue_proto_msgTypes[2].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

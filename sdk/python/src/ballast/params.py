@@ -541,7 +541,8 @@ class SetAllowanceOptions(TypedDict, total=False):
     """The options of set_allowance."""
 
     off: bool
-    """Ends the allowance when the present period has run out. No other field except `account` and `name` may be set."""
+    """Ends the allowance when the present period has run out, or at once with `prorate`, which then needs cluster
+    version 5. No other field except `account` and `name` may be set."""
     amount: Amount
     """An amount for each period, more than 0. A decimal of the ledger, such as "5.00"."""
     every: str
@@ -568,11 +569,11 @@ class SetAllowanceOptions(TypedDict, total=False):
     """If the present period has had less than `amount`, grant the difference at once."""
     price: Amount
     """What the customer pays for each period. A grant that is made `now` costs what the period lacks of it. 0 removes
-    the price, and so does `free`. Absent: the allowance keeps its price. Needs cluster version 4. A decimal of the
-    ledger, such as "5.00"."""
+    the price, so that the credit counts at face value. For periods that cost nothing, set `free`. Absent: the allowance
+    keeps its price. Needs cluster version 4. A decimal of the ledger, such as "5.00"."""
     currency: str
     """The currency of `price`, as a code of ISO 4217 such as "USD". The price then has that currency's decimals.
-    Absent: it is in the ledger's asset."""
+    Absent: it is in the ledger's asset, and is refused if the allowance has another currency."""
     name: str
     """Which of the account's allowances: up to 32 of a-z, 0-9, '-', '_', '.'. Absent or empty: the one without a name.
     This field and the following ones need cluster version 4."""
@@ -585,8 +586,8 @@ class SetAllowanceOptions(TypedDict, total=False):
     """Up to 4 shares in percent, 1 to 100: write an entry when this much of a period's credit is spent. A single 0
     removes them. Empty: the allowance keeps its alerts."""
     prorate: bool
-    """Put `amount` in force for the rest of the present period: grant that share of the difference at once, or take it
-    from what is left. The period's price changes likewise. Not together with `now`."""
+    """Put `amount` and `price` in force for the rest of the present period, and book the difference at once. With other
+    periods, the old plan ends so. The answer's `effect` has the money to charge or refund. Not together with `now`."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -1779,6 +1780,13 @@ class OperationRevokeGrant(TypedDict, total=False):
     amount: Amount
     """An amount of at most what is left: take back only this much, and let the grant go on. Leave it out to end the
     grant; null is refused. Needs cluster version 4. A decimal of the ledger, such as "5.00"."""
+    refund: Amount
+    """The money that goes back, from 0 to what is left of the grant's price. The grant may be spent or have ended, and
+    what it has put into a rollover is taken too. This makes no debt. Absent: the value of the credit goes back. Not
+    together with `amount`. Needs cluster version 5. A decimal of the ledger, such as "5.00"."""
+    currency: str
+    """The currency of `refund`, which must be that of the price. The refund then has that currency's decimals. Absent:
+    it is in the ledger's asset."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -1805,7 +1813,8 @@ class OperationSetAllowance(TypedDict, total=False):
     account: str
     """The account."""
     off: bool
-    """Ends the allowance when the present period has run out. No other field except `account` and `name` may be set."""
+    """Ends the allowance when the present period has run out, or at once with `prorate`, which then needs cluster
+    version 5. No other field except `account` and `name` may be set."""
     amount: Amount
     """An amount for each period, more than 0. A decimal of the ledger, such as "5.00"."""
     every: str
@@ -1832,11 +1841,11 @@ class OperationSetAllowance(TypedDict, total=False):
     """If the present period has had less than `amount`, grant the difference at once."""
     price: Amount
     """What the customer pays for each period. A grant that is made `now` costs what the period lacks of it. 0 removes
-    the price, and so does `free`. Absent: the allowance keeps its price. Needs cluster version 4. A decimal of the
-    ledger, such as "5.00"."""
+    the price, so that the credit counts at face value. For periods that cost nothing, set `free`. Absent: the allowance
+    keeps its price. Needs cluster version 4. A decimal of the ledger, such as "5.00"."""
     currency: str
     """The currency of `price`, as a code of ISO 4217 such as "USD". The price then has that currency's decimals.
-    Absent: it is in the ledger's asset."""
+    Absent: it is in the ledger's asset, and is refused if the allowance has another currency."""
     name: str
     """Which of the account's allowances: up to 32 of a-z, 0-9, '-', '_', '.'. Absent or empty: the one without a name.
     This field and the following ones need cluster version 4."""
@@ -1849,8 +1858,8 @@ class OperationSetAllowance(TypedDict, total=False):
     """Up to 4 shares in percent, 1 to 100: write an entry when this much of a period's credit is spent. A single 0
     removes them. Empty: the allowance keeps its alerts."""
     prorate: bool
-    """Put `amount` in force for the rest of the present period: grant that share of the difference at once, or take it
-    from what is left. The period's price changes likewise. Not together with `now`."""
+    """Put `amount` and `price` in force for the rest of the present period, and book the difference at once. With other
+    periods, the old plan ends so. The answer's `effect` has the money to charge or refund. Not together with `now`."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -2299,6 +2308,13 @@ class RevokeGrantOptions(TypedDict, total=False):
     amount: Amount
     """An amount of at most what is left: take back only this much, and let the grant go on. Leave it out to end the
     grant; null is refused. Needs cluster version 4. A decimal of the ledger, such as "5.00"."""
+    refund: Amount
+    """The money that goes back, from 0 to what is left of the grant's price. The grant may be spent or have ended, and
+    what it has put into a rollover is taken too. This makes no debt. Absent: the value of the credit goes back. Not
+    together with `amount`. Needs cluster version 5. A decimal of the ledger, such as "5.00"."""
+    currency: str
+    """The currency of `refund`, which must be that of the price. The refund then has that currency's decimals. Absent:
+    it is in the ledger's asset."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""

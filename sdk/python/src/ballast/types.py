@@ -9,6 +9,42 @@ from typing import Literal
 from ._wire import Record
 
 
+class CreditChange(Record):
+    """CreditChange is credit that an account got or lost, and the money for the caller to move."""
+
+    granted: Decimal | None
+    """Credit that was granted. Absent: none. A decimal of the ledger, such as "5.00"."""
+    granted_units: int | None
+    """`granted` in minor units: a whole number."""
+    revoked: Decimal | None
+    """Credit that was taken back. Absent: none. A decimal of the ledger, such as "5.00"."""
+    revoked_units: int | None
+    """`revoked` in minor units: a whole number."""
+    charge: Decimal | None
+    """The money to charge. Absent: none, or the credit has no price. A decimal of the ledger, such as "5.00"."""
+    charge_units: int | None
+    """`charge` in minor units: a whole number."""
+    refund: Decimal | None
+    """The money that goes back. Absent: none, or the credit has no price. A decimal of the ledger, such as "5.00"."""
+    refund_units: int | None
+    """`refund` in minor units: a whole number."""
+    currency: str | None
+    """The currency of `charge` and `refund`, which have its decimals. Absent: the ledger's asset."""
+
+
+class Effect(Record):
+    """Effect says what an operation did, beyond the balances."""
+
+    changes: list[CreditChange]
+    """The credit and the money that moved, one for each currency. The first has the credit."""
+    unchanged: bool
+    """The allowance had these terms already, or there was none to end."""
+    room: Decimal | None
+    """After extra room: what the cap still allows in its present window. A decimal of the ledger, such as "5.00"."""
+    room_units: int | None
+    """`room` in minor units: a whole number."""
+
+
 class Applied(Record):
     """An operation that took effect."""
 
@@ -45,6 +81,7 @@ class Applied(Record):
     "5.00"."""
     credit_posted_units: int | None
     """`credit_posted` in minor units: a whole number."""
+    effect: Effect | None
 
 
 class Ledger(Record):
@@ -373,6 +410,11 @@ class Revenue(Record):
     """The same at the end of the period. A decimal of the ledger, such as "5.00"."""
     closing_disputed_units: int
     """`closing_disputed` in minor units: a whole number."""
+    closing_ending: Decimal | None
+    """The part of `closing` that expired at the instant at which the period ended. It is breakage of the next period.
+    Absent: none, or the period is not over. A decimal of the ledger, such as "5.00"."""
+    closing_ending_units: int | None
+    """`closing_ending` in minor units: a whole number."""
 
 
 class ExportRevenueAnswer(Record):
@@ -757,14 +799,20 @@ class GrantValue(Record):
     change_units: int
     """`change` in minor units: a whole number."""
     price: Decimal | None
-    """In an entry about the grant: what the customer paid for all of it. A decimal of the ledger, such as "5.00"."""
+    """In an entry about the grant: what the customer paid for all of it. If an allowance adds to an earlier grant: what
+    that addition costs. A decimal of the ledger, such as "5.00"."""
     price_units: int | None
     """`price` in minor units: a whole number."""
     returned: Decimal | None
-    """If a prorated downgrade took the entry's amount: by how much the period's price fell for that. Absent: revoked
-    credit returns the value that it had. A decimal of the ledger, such as "5.00"."""
+    """In a revocation: the money that goes back. It is below 0 if a change of plan moves that much of another grant's
+    price to this one. Absent: revoked credit returns the value that it had. A decimal of the ledger, such as "5.00"."""
     returned_units: int | None
     """`returned` in minor units: a whole number."""
+    forfeited: Decimal | None
+    """If the grant was revoked with a `refund`: what the entry adds to breakage. It may be below 0. A decimal of the
+    ledger, such as "5.00"."""
+    forfeited_units: int | None
+    """`forfeited` in minor units: a whole number."""
 
 
 class GrantPart(Record):
@@ -851,7 +899,8 @@ class SetAllowance(Record):
     account: str
     """The account."""
     off: bool
-    """Ends the allowance when the present period has run out. No other field except `account` and `name` may be set."""
+    """Ends the allowance when the present period has run out, or at once with `prorate`, which then needs cluster
+    version 5. No other field except `account` and `name` may be set."""
     amount: Decimal
     """An amount for each period, more than 0. A decimal of the ledger, such as "5.00"."""
     amount_units: int
@@ -882,13 +931,13 @@ class SetAllowance(Record):
     """If the present period has had less than `amount`, grant the difference at once."""
     price: Decimal | None
     """What the customer pays for each period. A grant that is made `now` costs what the period lacks of it. 0 removes
-    the price, and so does `free`. Absent: the allowance keeps its price. Needs cluster version 4. A decimal of the
-    ledger, such as "5.00"."""
+    the price, so that the credit counts at face value. For periods that cost nothing, set `free`. Absent: the allowance
+    keeps its price. Needs cluster version 4. A decimal of the ledger, such as "5.00"."""
     price_units: int | None
     """`price` in minor units: a whole number."""
     currency: str | None
     """The currency of `price`, as a code of ISO 4217 such as "USD". The price then has that currency's decimals.
-    Absent: it is in the ledger's asset."""
+    Absent: it is in the ledger's asset, and is refused if the allowance has another currency."""
     name: str | None
     """Which of the account's allowances: up to 32 of a-z, 0-9, '-', '_', '.'. Absent or empty: the one without a name.
     This field and the following ones need cluster version 4."""
@@ -901,8 +950,8 @@ class SetAllowance(Record):
     """Up to 4 shares in percent, 1 to 100: write an entry when this much of a period's credit is spent. A single 0
     removes them. Empty: the allowance keeps its alerts."""
     prorate: bool | None
-    """Put `amount` in force for the rest of the present period: grant that share of the difference at once, or take it
-    from what is left. The period's price changes likewise. Not together with `now`."""
+    """Put `amount` and `price` in force for the rest of the present period, and book the difference at once. With other
+    periods, the old plan ends so. The answer's `effect` has the money to charge or refund. Not together with `now`."""
 
 
 class ChargebackRecord(Record):
@@ -1325,6 +1374,7 @@ class Result(Record):
     next_allowance_at: datetime | None
     """INSUFFICIENT_FUNDS, from cluster version 4 on: when an allowance next brings credit that could pay. Absent: none
     will."""
+    effect: Effect | None
 
 
 class Refusal(Record):

@@ -1,0 +1,67 @@
+package money
+
+import (
+	"math"
+
+	"github.com/ballastdb/ballast/fsm/format"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// The memory of ids has no room for what an operation did. So an answer takes that from the
+// operation's entry, the first time and on each repeat.
+
+// hasEffect reports whether the answers to a kind of operation have an effect.
+func hasEffect(op *ballastv1.Operation) bool {
+	return op.GetSetAllowance() != nil || op.GetRevokeGrant() != nil || op.GetChargeback() != nil || op.GetAddExtra() != nil
+}
+
+// withEffects adds the effects to the results of operations.
+func (m *Service) withEffects(response *ballastv1.SubmitResponse, operations []*ballastv1.Operation) *ballastv1.SubmitResponse {
+	for i, result := range response.GetResults() {
+		if !hasEffect(operations[i]) || result.GetCode() != ballastv1.ResultCode_RESULT_CODE_APPLIED {
+			continue
+		}
+		e, err := m.cfg.Store.NamedEntry(result.GetSequence())
+		if err == nil { // it may have expired, and the operation has taken effect all the same
+			result.Effect = effectOf(&e.Entry)
+		}
+	}
+	return response
+}
+
+// effectOf returns what the operation of an entry did, or nil if the entry does not tell.
+func effectOf(e *format.Entry) *ballastv1.Effect {
+	switch x := e.More(); {
+	case x.Effect != nil:
+		return effectProto(x.Effect)
+	case e.Kind == format.EntryGrantRevoked:
+		var effect format.Effect
+		effect.Add(e.Kind, e.Amount, x.Grant)
+		return effectProto(&effect)
+	case e.Kind == format.EntryChargeback:
+		back := format.Money{Amount: -x.Chargeback.Amount, Currency: x.Chargeback.Currency}
+		return effectProto(&format.Effect{Credit: -e.Amount, Charges: []format.Money{back}})
+	case e.Kind == format.EntryCapExtraAdded:
+		limit := x.Alert.Limit + min(x.Alert.Extra, math.MaxInt64-x.Alert.Limit)
+		return &ballastv1.Effect{Room: new(max(0, limit-x.Alert.Used))}
+	}
+	return nil
+}
+
+func effectProto(v *format.Effect) *ballastv1.Effect {
+	p := &ballastv1.Effect{Unchanged: v.Unchanged}
+	for _, m := range v.Charges {
+		p.Changes = append(p.Changes, &ballastv1.CreditChange{
+			Charge: unlessZero(max(0, m.Amount)), Refund: unlessZero(max(0, -m.Amount)), Currency: unlessZero(m.Currency),
+		})
+	}
+	if v.Credit == 0 {
+		return p
+	}
+	if len(p.Changes) == 0 {
+		p.Changes = []*ballastv1.CreditChange{{}}
+	}
+	p.Changes[0].Granted = unlessZero(max(0, v.Credit))
+	p.Changes[0].Revoked = unlessZero(max(0, -v.Credit))
+	return p
+}
