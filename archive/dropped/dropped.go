@@ -230,9 +230,9 @@ func (l *Loss) compare(item *Item, status Status) {
 	case isPayment(now) && isAnotherCharge(old, now):
 		item.set(Check, "the processor has two charges for this top-up, %s and %s, and only the second is credited. If both were paid: %s",
 			old.GetReference(), now.GetReference(), creditByHand(old.GetTopUp().GetId()))
-	case old.GetAllowance().GetProrate() && l.live.prorated[now.GetSequence()] != l.prorated(old):
+	case old.GetAllowance().GetProrate() && l.live.prorated[now.GetSequence()].String() != l.prorated(old).String():
 		item.set(Check, "entry %d is prorated from its own time, and changed the credit by %s, not by %s: correct the difference by hand",
-			now.GetSequence(), money(l.live.prorated[now.GetSequence()], old), money(l.prorated(old), old))
+			now.GetSequence(), l.live.prorated[now.GetSequence()], l.prorated(old))
 	case revokesWaiting(old) && !revokesWaiting(now) && moved != old.GetGrant().GetAmount() && !activity.IsRevokedInPart(old):
 		item.set(Check, "its grant has started meanwhile, and entry %d took back only %s of %s: debit what the grant has paid by hand",
 			now.GetSequence(), money(moved, old), money(old.GetGrant().GetAmount(), old))
@@ -241,27 +241,6 @@ func (l *Loss) compare(item *Item, status Status) {
 	case item.Status != Present:
 		item.Status = status
 	}
-}
-
-// prorated returns the credit that a dropped change of an allowance has granted, or has taken.
-func (l *Loss) prorated(set *ballastv1.Entry) (credit int64) {
-	for n := set.GetSequence() + 1; proratedIn(set, l.oldEntry(n)) != 0; n++ {
-		credit += proratedIn(set, l.oldEntry(n))
-	}
-	return credit
-}
-
-// proratedIn returns what an entry that follows a change of an allowance has granted or taken for
-// it, or 0 if that entry is about something else.
-func proratedIn(set, e *ballastv1.Entry) int64 {
-	switch {
-	case e.GetLogTime() != set.GetLogTime() || activity.AccountOf(e) != activity.AccountOf(set) || isAsked(e):
-	case e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_GRANTED:
-		return e.GetAmount()
-	case e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED:
-		return -e.GetAmount()
-	}
-	return 0
 }
 
 // revokesWaiting reports whether an entry revokes a grant that has not started.

@@ -48,10 +48,10 @@ type live struct {
 	// takenBack has the callers' new reversals and chargebacks of entries after shared.
 	takenBack []*ballastv1.Entry
 	shared    uint64
-	// prorated has the credit that each change of an allowance has moved. prorating is such a
+	// prorated has what each change of an allowance has moved. prorating is such a
 	// change while its entries are read.
-	prorated  map[uint64]int64
-	prorating *ballastv1.Entry
+	prorated  map[uint64]*proration
+	prorating *proration
 	// time is the log time of the newest entry.
 	time int64
 }
@@ -72,7 +72,7 @@ func newLive(c *client.Client, after uint64, items []*Item) *live {
 		client: c, at: client.Position{Sequence: after}, operations: map[string]*ballastv1.Entry{}, topUps: map[string]*ballastv1.Entry{},
 		dropped: map[string]uint64{}, settings: map[setting]*ballastv1.Entry{}, expired: map[string]int64{}, carried: map[string]int64{},
 		stoodIn: map[string]int64{}, openStandIns: map[string]bool{}, captures: map[string][]*ballastv1.Entry{}, endedHolds: map[string]bool{},
-		refunded: map[uint64]int64{}, prorated: map[uint64]int64{}, shared: after,
+		refunded: map[uint64]int64{}, prorated: map[uint64]*proration{}, shared: after,
 	}
 	for _, item := range slices.Backward(items) {
 		l.dropped[item.Entry.GetOperationId()] = item.Entry.GetSequence()
@@ -146,11 +146,11 @@ func (l *live) seeHold(e *ballastv1.Entry) {
 }
 
 func (l *live) seeProrating(e *ballastv1.Entry) {
-	switch credit := proratedIn(l.prorating, e); {
-	case credit != 0:
-		l.prorated[l.prorating.GetSequence()] += credit
+	switch {
+	case l.prorating != nil && l.prorating.add(e):
 	case e.GetAllowance().GetProrate():
-		l.prorating = e
+		l.prorating = newProration(e)
+		l.prorated[e.GetSequence()] = l.prorating
 	default:
 		l.prorating = nil
 	}

@@ -21,6 +21,9 @@ func TestPaymentsAreRebuiltFromTheirEntries(t *testing.T) {
 		client.NewRevokePart("pack", 7): {Kind: revoked, Grant: pack},
 		client.NewRevokeGrant("pack"):   {Kind: revoked, Grant: &ballastv1.GrantChange{Id: "pack", ExpiresAt: now}},
 		client.NewPayout("ann", 7):      {Kind: ballastv1.EntryKind_ENTRY_KIND_PAYOUT, DebitAccount: "ann"},
+		client.NewRevokeGrant("pack", client.WithRefund(0, "JPY")): {Kind: revoked, Grant: &ballastv1.GrantChange{
+			Id: "pack", ExpiresAt: now, Value: &ballastv1.GrantValue{Currency: "JPY", Returned: new(int64), Forfeited: new(int64(5))},
+		}},
 		client.NewChargeback(client.Dispute{Sequence: 3, Amount: 400, Currency: "JPY"}): {
 			Kind:       ballastv1.EntryKind_ENTRY_KIND_CHARGEBACK,
 			Chargeback: &ballastv1.ChargebackRecord{PaymentSequence: 3, Amount: 400, Currency: "JPY"},

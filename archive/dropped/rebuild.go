@@ -65,6 +65,12 @@ func rebuildCredit(op *ballastv1.Operation, e *ballastv1.Entry) bool {
 		}}
 	case ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED:
 		revoke := &ballastv1.RevokeGrant{Grant: grant.GetId()}
+		if value := grant.GetValue(); value != nil && value.Forfeited != nil {
+			revoke.Refund = value.Returned
+			if value.GetCurrency() != "" {
+				revoke.Currency = new(value.GetCurrency())
+			}
+		}
 		if activity.IsRevokedInPart(e) {
 			if e.GetAmount() == 0 { // the grant had not started, and the entry has only what remains of it
 				return false

@@ -92,6 +92,7 @@ func TestSinkOfGrantsAndBudgets(t *testing.T) {
 	credittest.PlayPayments(t, c, check)
 	credittest.PlayPlans(t, c, check)
 	credittest.PlayCaps(t, c, check)
+	credittest.PlayChanges(t, c, check)
 	dev.must("sink", "postgres", "--connect", atOnce, "--once")
 	credittest.CheckTables(t, c, atOnce)
 }

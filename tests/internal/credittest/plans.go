@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/client"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 // PlayPlans goes on after PlayPayments, until 20 June 2027, with credit for certain codes, several
@@ -49,4 +50,32 @@ func PlayPlans(t testing.TB, c *client.Client, check func()) {
 	h.do(client.NewSetAllowance("fay", monthly(5100), images(3050, client.WithProrate())...))
 	h.advanceTo(date(time.June, 20))
 	h.do(client.NewEndAllowance("fay", client.WithAllowanceName("images")))
+}
+
+// PlayChanges goes on after PlayPlans. It needs cluster version 5.
+//
+// joy leaves a free plan that she has used up, adds more seats than get a grant each, pays more for
+// less, and cancels. Her pack is refunded in part.
+func PlayChanges(t testing.TB, c *client.Client, check func()) {
+	t.Helper()
+	h := history{t, c, check}
+	change := func(amount, price int64) *ballastv1.Operation {
+		terms := client.Allowance{Amount: amount, Every: client.Month}
+		return client.NewSetAllowance("joy", terms, client.WithPrice(price, "JPY"), client.WithProrate())
+	}
+	h.do(
+		client.NewCreateAccount("joy", "usd", client.Limits{}),
+		client.NewSetAllowance("joy", client.Allowance{Amount: 500, Every: client.Month, Free: true}),
+		client.NewDebit("joy", 500), change(400, 100),
+	)
+	var seats []*ballastv1.Operation
+	for n := range int64(20) {
+		seats = append(seats, change(1000*(n+1), 200*(n+1)))
+	}
+	h.do(seats...)
+	h.do(change(30000, 5000))
+	h.do(change(2000, 5500))
+	h.do(client.NewEndAllowance("joy", client.WithProrate()))
+	h.do(client.NewCreateGrant("joy", 1000, client.GrantTerms{}, client.WithID("by-days"), client.WithPrice(800, "")))
+	h.do(client.NewDebit("joy", 300), client.NewRevokeGrant("by-days", client.WithRefund(100, "")))
 }
