@@ -22,6 +22,7 @@ const (
 	customerPath = Path
 	booksPath    = Path + "books"
 	workbookPath = Path + "books.xlsx"
+	roundedPath  = Path + "journal-rounded.csv"
 	journalPath  = Path + "journal.csv"
 	clusterPath  = Path + "cluster"
 )
@@ -84,6 +85,7 @@ func New(cfg Config) http.Handler {
 	mux.HandleFunc("GET "+customerPath+"{$}", c.serve(answerTime, (*pageRequest).search))
 	mux.HandleFunc("GET "+booksPath, c.serve(reportTime, (*pageRequest).books))
 	mux.HandleFunc("GET "+journalPath, c.serve(reportTime, (*pageRequest).journal))
+	mux.HandleFunc("GET "+roundedPath, c.serve(reportTime, (*pageRequest).roundedJournal))
 	mux.HandleFunc("GET "+workbookPath, c.serve(reportTime, (*pageRequest).workbook))
 	mux.HandleFunc("GET "+clusterPath, c.serve(answerTime, (*pageRequest).cluster))
 	for _, a := range actions {

@@ -73,13 +73,19 @@ func (v *pageRequest) readRevenue(page *books) (*revenue, error) {
 }
 
 // journal sends the file of ballast report --journal.
-func (v *pageRequest) journal() error {
+func (v *pageRequest) journal() error { return v.sendJournal((*report.Revenue).WriteJournal) }
+
+func (v *pageRequest) roundedJournal() error {
+	return v.sendJournal((*report.Revenue).WriteRoundedJournal)
+}
+
+func (v *pageRequest) sendJournal(write func(*report.Revenue, io.Writer, string, bool, ...string) error) error {
 	return v.sendFile("journal", "-journal.csv", "text/csv; charset=utf-8", func(page *books, to io.Writer) error {
 		r, err := v.askRevenue(page)
 		if err != nil {
 			return err
 		}
-		return r.WriteJournal(to, "", false)
+		return write(r, to, "", false)
 	})
 }
 
@@ -91,6 +97,9 @@ func (b *books) RevenueAddress() string { return b.addressOf(revenueView, booksP
 
 // Journal returns the address of the journal.
 func (b *books) Journal() string { return b.address(journalPath, b.At()) }
+
+// RoundedJournal returns the address of the journal in whole cents.
+func (b *books) RoundedJournal() string { return b.address(roundedPath, b.At()) }
 
 // Final reports whether the figures of the page are fixed for good.
 func (b *books) Final() bool {

@@ -5,11 +5,13 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/period"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -47,16 +49,59 @@ var bookings = []struct {
 // otherwise all but credit that is counted in units. It escapes formulas, unless raw is set.
 // accounts are those that the report is limited to.
 func (r *Revenue) WriteJournal(w io.Writer, currency string, raw bool, accounts ...string) error {
+	return writeCSV(w, raw, journalColumns, r.journal(currency, accounts, false))
+}
+
+// WriteRoundedJournal does the same as WriteJournal in whole minor units of each currency, and with
+// ids of 21 characters, which is the most that QuickBooks takes.
+func (r *Revenue) WriteRoundedJournal(w io.Writer, currency string, raw bool, accounts ...string) error {
+	return writeCSV(w, raw, journalColumns, r.journal(currency, accounts, true))
+}
+
+var journalColumns = []string{"journal", "date", "description", "account", "debit", "credit", "currency"}
+
+func (r *Revenue) journal(currency string, accounts []string, rounded bool) (rows [][]string) {
 	p := r.Head.GetPeriod()
 	date := time.Unix(0, cmp.Or(p.GetUntil(), r.Head.GetLogTime()+1)-1).In(ZoneOf(p)).Format(time.DateOnly)
-	var rows [][]string
 	for _, c := range r.Currencies {
 		if currency == "" && !c.GetUnits() || strings.EqualFold(currency, c.GetCurrency()) {
 			journal := fmt.Sprintf("%s-%s-%s%s", r.Head.GetLedger(), date, c.GetCurrency(), r.journalSuffix(accounts))
+			if rounded {
+				hash := sha256.Sum256([]byte(journal))
+				journal = fmt.Sprintf("%s-%x", strings.ReplaceAll(date, "-", ""), hash[:6])
+				c = inWholeCoins(c)
+			}
 			rows = appendBookings(rows, c, journal, date)
 		}
 	}
-	return writeCSV(w, raw, []string{"journal", "date", "description", "account", "debit", "credit", "currency"}, rows)
+	return rows
+}
+
+// inWholeCoins rounds a report to its currency's decimals. What was earned takes the difference. So
+// each journal leads from the rounded opening to the rounded close, and no error adds up over time.
+func inWholeCoins(r *ballastv1.Revenue) *ballastv1.Revenue {
+	decimals, isCurrency := limits.CurrencyDecimals(r.GetCurrency())
+	if !isCurrency || r.GetScale() <= uint32(decimals) {
+		return r
+	}
+	coin := int64(math.Pow10(int(r.GetScale()) - int(decimals)))
+	round := func(units int64) int64 { return units/coin + units%coin*2/coin }
+	v := &ballastv1.Revenue{
+		Currency: r.GetCurrency(), Scale: uint32(decimals), Sold: round(r.GetSold()), Breakage: round(r.GetBreakage()),
+		Revoked: round(r.GetRevoked()), PaidOut: round(r.GetPaidOut()), ChargedBack: round(r.GetChargedBack()),
+		TransferredIn: round(r.GetTransferredIn() - r.GetTransferredOut()), Added: round(r.GetAdded()),
+		OpeningReceivable: round(r.GetOpeningReceivable()), ClosingReceivable: round(r.GetClosingReceivable()),
+	}
+	earned := round(r.GetOpening()) - round(r.GetClosing())
+	for _, b := range bookings {
+		if b.credit == deferredAccount {
+			earned += b.of(v)
+		} else {
+			earned -= b.of(v)
+		}
+	}
+	v.Earned = earned
+	return v
 }
 
 // journalSuffix tells journals with one date apart, so that an accounting system takes only the

@@ -1,10 +1,12 @@
 package report
 
 import (
+	"math/rand/v2"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/ballastdb/ballast/client/amount"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -46,5 +48,38 @@ func TestJournalsOfDifferentThingsHaveDifferentIDs(t *testing.T) {
 	}
 	if first, again := id(1, true, 7, "a", "b"), id(1, true, 9, "b", "a", "b"); first != again {
 		t.Errorf("one journal has the ids %s and %s", first, again)
+	}
+}
+
+func TestRoundedJournalsBalanceOverTheMonths(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	ids := map[string]bool{}
+	var closing, booked int64
+	for month := range 60 {
+		from := time.Date(2027, time.Month(1+month), 1, 0, 0, 0, 0, time.UTC)
+		c := &ballastv1.Revenue{
+			Currency: "USD", Scale: 6, Opening: closing, Sold: 9e6 + random.Int64N(1e6), Earned: random.Int64N(8e6),
+			Breakage: random.Int64N(1e5) - 5e4,
+		}
+		closing += c.GetSold() - c.GetEarned() - c.GetBreakage()
+		c.Closing = closing
+		p := &ballastv1.Period{From: from.UnixNano(), Until: from.AddDate(0, 1, 0).UnixNano()}
+		r := &Revenue{Head: &ballastv1.ReportHead{Ledger: "a-rather-long-name", Final: true, Period: p}, Currencies: []*ballastv1.Revenue{c}}
+		for _, row := range r.journal("", nil, true) {
+			cents, err := amount.Parse(row[4]+row[5], 2)
+			if err != nil || len(row[0]) > 21 {
+				t.Fatalf("%q: %v", row, err)
+			}
+			ids[row[0]] = true
+			if row[4] != "" {
+				cents = -cents
+			}
+			if row[3] == deferredAccount {
+				booked += cents
+			}
+		}
+		if want := (closing + 5000) / 10_000; booked != want || len(ids) != month+1 {
+			t.Fatalf("after month %d: %d ids, and %d cents are deferred, want %d", month+1, len(ids), booked, want)
+		}
 	}
 }

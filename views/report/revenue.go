@@ -41,10 +41,12 @@ var revenueLines = []revenueLine{
 	{"added", "+ added by spending grants", (*ballastv1.Revenue).GetAdded, true},
 	{"", "+ change in receivable", moreReceivable, true},
 	{"closing", "deferred at close", (*ballastv1.Revenue).GetClosing, false},
+	{"", "  of which ends with the period", (*ballastv1.Revenue).GetClosingEnding, true},
 	{"opening_receivable", "", (*ballastv1.Revenue).GetOpeningReceivable, false},
 	{"closing_receivable", "receivable at close", (*ballastv1.Revenue).GetClosingReceivable, false},
 	{"opening_disputed", "", (*ballastv1.Revenue).GetOpeningDisputed, false},
 	{"closing_disputed", "owed for chargebacks", (*ballastv1.Revenue).GetClosingDisputed, true},
+	{"closing_ending", "", (*ballastv1.Revenue).GetClosingEnding, false},
 }
 
 func moreReceivable(r *ballastv1.Revenue) int64 {
