@@ -43,11 +43,11 @@ func (f *allowanceFlags) addFlags(flags *pflag.FlagSet) {
 	f.paid.addFlags(flags, "`amount` that the customer pays for each period; 0 removes it")
 	flags.BoolVar(&f.now, "now", false, "grant the difference to a higher amount at once")
 	f.allowanceExtraFlags.addFlags(flags)
-	flags.BoolVar(&f.off, "off", false, "end the allowance; the present period runs out")
+	flags.BoolVar(&f.off, "off", false, "end it after this period, or with --prorate now")
 }
 
 var allowanceTermFlags = []string{
-	"every", "from", "timezone", "rollover", "times", "priority", "free", "now", "price", "currency", "only", "all-codes", "alert", "prorate",
+	"every", "from", "timezone", "rollover", "times", "priority", "free", "now", "price", "currency", "only", "all-codes", "alert",
 }
 
 // keptTerms returns the terms that stay unless the user gives others. If the allowance is off, its
@@ -84,9 +84,11 @@ func (f *allowanceFlags) terms(flags *pflag.FlagSet, present *ballastv1.SetAllow
 
 // zoneStartsSchedule reports whether another zone would make an allowance's periods count from
 // today, as it does before cluster version 4.
-func zoneStartsSchedule(ctx context.Context, c *client.Client) bool {
+func zoneStartsSchedule(ctx context.Context, c *client.Client) bool { return isBelowVersion(ctx, c, 4) }
+
+func isBelowVersion(ctx context.Context, c *client.Client, version uint32) bool {
 	answer, _ := c.Operation(ctx, c.NewID()) // every role may ask this, and any id will do
-	return answer.GetClusterVersion() < 4
+	return answer.GetClusterVersion() < version
 }
 
 func changesOnlyZone(present *ballastv1.SetAllowance, t client.Allowance) bool {
@@ -111,7 +113,7 @@ func newAllowanceSetCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		noAmount := onOrOff(args[1:], allowance.off, "AMOUNT", "20.00")
-		if noAmount != nil && !slices.ContainsFunc(allowanceTermFlags, cmd.Flags().Changed) {
+		if noAmount != nil && (allowance.off || !allowance.prorate && !slices.ContainsFunc(allowanceTermFlags, cmd.Flags().Changed)) {
 			return noAmount
 		}
 		d, err := ofAccount(ctx, c, args[0])
@@ -129,7 +131,7 @@ func newAllowanceSetCommand(a *cli.App) *cobra.Command {
 		case err != nil && allowance.off && allowance.name != "" && !flags.isRepeat(ctx, c):
 			return noAllowance(ctx, c, args[0], allowance.name)
 		case allowance.off:
-			return endAllowance(ctx, a, c, &flags, client.NewEndAllowance(args[0], options...), d)
+			return endAllowance(ctx, a, c, &flags, client.NewEndAllowance(args[0], options...), present, d)
 		}
 		repeated := flags.firstEntry(ctx, c).GetAllowance()
 		old := cmp.Or(repeated, keptTerms(present))
@@ -164,6 +166,9 @@ func newAllowanceSetCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		warnOfPriceInUnits(ctx, a, c, op.GetSetAllowance(), d)
+		if cmd.Flags().Changed("price") && op.GetSetAllowance().GetPrice() == 0 && !terms.Free {
+			a.Note("Without a price, the credit counts as sold at face value. --free makes periods free, until you give --free=false.")
+		}
 		if a.Format != render.Table {
 			return nil
 		}
@@ -178,7 +183,7 @@ func newAllowanceSetCommand(a *cli.App) *cobra.Command {
 				a.Note("This is a new allowance without a name, beside: %s. To change one of those, give --name.", others)
 			}
 		}
-		tellPeriod(ctx, a, c, args[0], allowance.name, present)
+		tellPeriod(ctx, a, c, op.GetSetAllowance(), present)
 		return nil
 	})
 	allowance.addFlags(cmd.Flags())
@@ -196,9 +201,15 @@ func noPeriod(ctx context.Context, c *client.Client, account, name string) error
 	return cli.Usagef("--every is missing, such as --every month")
 }
 
-func endAllowance(ctx context.Context, a *cli.App, c *client.Client, flags *operationFlags, op *ballastv1.Operation, d denomination) error {
+func endAllowance(
+	ctx context.Context, a *cli.App, c *client.Client, flags *operationFlags, op *ballastv1.Operation,
+	before *ballastv1.GetAllowanceResponse, d denomination,
+) error {
 	if err := applyAndSubmit(ctx, a, c, flags, op, d); err != nil || a.Format != render.Table {
 		return err
+	}
+	if before.GetAllowance().GetPrice() > 0 && before.GetCredit() > 0 && !changesPeriod(op) {
+		a.Note("The present period stays sold. To take back its rest, add --prorate. If it was not paid: ballast grant revoke --refund")
 	}
 	if others := otherAllowances(ctx, c, subject(op), op.GetSetAllowance().GetName()); others != "" {
 		a.Note("These allowances go on: %s. --name chooses the one to end.", others)

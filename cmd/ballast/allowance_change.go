@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
@@ -13,8 +14,8 @@ import (
 	"github.com/ballastdb/ballast/views/activity"
 )
 
-// This file shows what --prorate and --now did to the present period. The answer does not have
-// that, only the entries that follow it.
+// This file shows the credit and the money that an operation moved. Before cluster version 5 the
+// answer about an allowance does not have that, only the entries that follow it.
 
 // periodChange is the credit that was granted or revoked, with its money, in JSON. A downgrade has
 // one for each currency that its grants were paid in.
@@ -86,6 +87,23 @@ func (p *periodChange) add(e *ballastv1.Entry, d denomination) {
 		p.revoked += e.GetAmount()
 		p.refund -= value.GetChange()
 	}
+	p.format(d)
+}
+
+// viewChanges converts the changes of an answer's effect. It never returns nil.
+func viewChanges(effect *ballastv1.Effect, d denomination) []*periodChange {
+	changes := []*periodChange{}
+	for _, c := range effect.GetChanges() {
+		p := &periodChange{
+			Currency: c.GetCurrency(), granted: c.GetGranted(), revoked: c.GetRevoked(), charge: c.GetCharge(), refund: c.GetRefund(),
+		}
+		p.format(d)
+		changes = append(changes, p)
+	}
+	return changes
+}
+
+func (p *periodChange) format(d denomination) {
 	p.Granted, p.GrantedUnits = d.unlessZero(p.granted)
 	p.Revoked, p.RevokedUnits = d.unlessZero(p.revoked)
 	d.scale = activity.ScaleOf(p.Currency, d.scale)
@@ -94,24 +112,52 @@ func (p *periodChange) add(e *ballastv1.Entry, d denomination) {
 }
 
 func (p *periodChange) inWords() string {
-	text := "It granted " + p.Granted + " for the present period."
-	if p.Revoked != "" {
-		text = "It revoked " + p.Revoked + " of the present period's credit."
+	text := ""
+	switch {
+	case p.Granted != "":
+		text = "It granted " + p.Granted + " for the present period. "
+	case p.Revoked != "":
+		text = "It revoked " + p.Revoked + " of the present period's credit. "
 	}
+	return strings.TrimSpace(text + p.moneyInWords())
+}
+
+func (p *periodChange) moneyInWords() string {
 	money := cmp.Or(p.Charge, p.Refund)
 	if p.Currency != "" {
 		money += " " + p.Currency
 	}
 	switch {
 	case p.Charge != "":
-		text += " The price to charge is " + money + "."
+		return "The price to charge is " + money + "."
 	case p.Refund != "":
-		text += " The money to refund is " + money + "."
+		return "The money to refund is " + money + "."
 	}
-	return text
+	return ""
 }
 
-// tellPeriodChanges says what readPeriodChanges has found for an operation.
+// tellEffect says what an operation did, as far as its row does not show that.
+func tellEffect(a *cli.App, op *ballastv1.Operation, view *operationView) {
+	switch {
+	case view.Unchanged && op.GetSetAllowance().GetOff():
+		a.Note("Nothing ended: the account has no such allowance that is on.")
+	case changesPeriod(op):
+		tellPeriodChanges(a, op, view.Changes)
+	case view.Unchanged:
+		a.Note("Nothing changed: the allowance has these terms already.")
+	case op.GetSetAllowance() != nil && len(view.Changes) > 0 && view.Changes[0].Charge != "":
+		a.Note("%s", view.Changes[0].moneyInWords())
+	case op.GetRevokeGrant() != nil && len(view.Changes) > 0:
+		change := view.Changes[0]
+		if change.Revoked != "" && change.Revoked != view.Amount {
+			a.Note("With its share of the rollover, it revoked %s.", change.Revoked)
+		}
+		if change.Refund != "" {
+			a.Note("%s", change.moneyInWords())
+		}
+	}
+}
+
 func tellPeriodChanges(a *cli.App, op *ballastv1.Operation, changes []*periodChange) {
 	switch {
 	case changes == nil:

@@ -28,18 +28,18 @@ func otherAllowances(ctx context.Context, c *client.Client, account, name string
 
 // tellPeriod says where the present period differs from what the user may expect, and when the
 // next one begins. before is the allowance as it was, or nil.
-func tellPeriod(ctx context.Context, a *cli.App, c *client.Client, account, name string, before *ballastv1.GetAllowanceResponse) {
-	r, err := c.GetNamedAllowance(ctx, account, name)
+func tellPeriod(ctx context.Context, a *cli.App, c *client.Client, set *ballastv1.SetAllowance, before *ballastv1.GetAllowanceResponse) {
+	r, err := c.GetNamedAllowance(ctx, set.GetAccount(), set.GetName())
 	if err != nil {
 		return
 	}
-	if before.GetCredit() > 0 && hasOtherSchedule(before, r) {
+	if before.GetCredit() > 0 && hasOtherSchedule(before, r) && (!set.GetProrate() || isBelowVersion(ctx, c, 5)) {
 		a.Note("This is another schedule. The old period keeps its grant until %s, and none of its price is returned. "+
 			"To take that grant back: ballast grant revoke", timetext.Words(before.GetEndsAt()))
 	}
 	if r.GetPeriod() > 0 && r.GetCredit() <= r.GetSpent() && wasRevoked(ctx, c, r) {
 		a.Note("The present period has no credit left: its grant was revoked, and is not given again. " +
-			"To give credit for the rest of it: ballast grant create")
+			"If its whole price went back, --off and these terms buy it again. Otherwise: ballast grant create")
 	}
 	if r.GetCutByCeiling() {
 		a.Note("The account's ceiling has cut this period's grant. Once there is room, --now grants the rest.")

@@ -164,12 +164,13 @@ func newGrantExtendCommand(a *cli.App) *cobra.Command {
 
 func newGrantRevokeCommand(a *cli.App) *cobra.Command {
 	var flags operationFlags
+	var refund string
 	cmd := &cobra.Command{
 		Use:   "revoke GRANT [AMOUNT]",
 		Short: "End a grant and take back what is left",
 		Long: "End a grant and take back what is neither spent nor held. With AMOUNT, take back only that much, and let the grant go on. " +
-			"The account's other money stays.",
-		Example: "  ballast grant revoke trial-alice\n  ballast grant revoke pack-1 30.00",
+			"The account's other money stays. With --refund you say what goes back, also for a grant that is spent or has ended.",
+		Example: "  ballast grant revoke trial-alice\n  ballast grant revoke pack-1 30.00\n  ballast grant revoke pack-1 --refund 10.00",
 		Args:    cli.Args("GRANT", "[AMOUNT]"),
 	}
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
@@ -177,13 +178,9 @@ func newGrantRevokeCommand(a *cli.App) *cobra.Command {
 		if d, err = flags.ofRepeat(ctx, c, d, err); err != nil {
 			return err
 		}
-		op := client.NewRevokeGrant(args[0])
-		if len(args) > 1 {
-			units, err := d.parsePositive("amount", args[1])
-			if err != nil {
-				return err
-			}
-			op = client.NewRevokePart(args[0], units)
+		op, err := revocation(ctx, c, args, refund, d)
+		if err != nil {
+			return err
 		}
 		if err := applyAndSubmit(ctx, a, c, &flags, op, d); err != nil {
 			return err
@@ -192,8 +189,28 @@ func newGrantRevokeCommand(a *cli.App) *cobra.Command {
 		tellPause(ctx, a, c, op)
 		return nil
 	})
+	cmd.Flags().Var(cli.NotEmpty(&refund), "refund", "`money` that goes back, in the price's currency; may be 0")
 	flags.addFlags(cmd.Flags())
 	return cmd
+}
+
+// revocation returns the operation for GRANT [AMOUNT] and --refund.
+func revocation(ctx context.Context, c *client.Client, args []string, refund string, d denomination) (*ballastv1.Operation, error) {
+	switch {
+	case len(args) > 1 && refund != "":
+		return nil, cli.Usagef("Nothing was changed. --refund ends the whole grant, so leave out AMOUNT.")
+	case len(args) > 1:
+		units, err := d.parsePositive("amount", args[1])
+		return client.NewRevokePart(args[0], units), err
+	case refund == "":
+		return client.NewRevokeGrant(args[0]), nil
+	}
+	g, err := c.GetGrant(ctx, args[0])
+	if err != nil {
+		return nil, grantError(err, args[0])
+	}
+	money, err := d.parseMoney("--refund", refund, g.GetCurrency())
+	return client.NewRevokeGrant(args[0], client.WithRefund(money, g.GetCurrency())), err
 }
 
 // tellWaiting explains a revocation that moved nothing because its grant had not started. If that
@@ -321,7 +338,8 @@ func viewGrant(g *ballastv1.GrantRecord) *grantView {
 	v.Expired, v.ExpiredUnits = d.withUnits(g.GetExpired())
 	v.Revoked, v.RevokedUnits = d.withUnits(g.GetRevoked())
 	v.Carried, v.CarriedUnits = d.withUnits(g.GetCarried())
-	if v.priceView = viewPrice(g.GetPrice(), g.GetCurrency(), d); g.Deferred != nil {
+	if g.Deferred != nil {
+		v.priceView = viewAnyPrice(g.GetPrice(), g.GetCurrency(), d)
 		d.scale = activity.ScaleOf(g.GetCurrency(), d.scale)
 		v.Deferred, v.DeferredUnits = d.withUnits(g.GetDeferred())
 	}

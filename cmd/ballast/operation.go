@@ -134,14 +134,14 @@ func showApplied(ctx context.Context, a *cli.App, c *client.Client, op *ballastv
 	case op.GetChargeback() != nil && a.Format == render.JSON:
 		entry, _ := c.Entry(ctx, view.Sequence) // the chargeback is fine without it
 		view.paidView = viewPaid(entry, d)
-	case changesPeriod(op):
+	case changesPeriod(op) && view.Changes == nil:
 		view.Changes = readPeriodChanges(ctx, c, view.Sequence, d)
 	}
 	if err := a.Write(view.grid(op), view); err != nil {
 		return err
 	}
-	if changesPeriod(op) && a.Format != render.JSON {
-		tellPeriodChanges(a, op, view.Changes)
+	if a.Format != render.JSON {
+		tellEffect(a, op, view)
 	}
 	return nil
 }
@@ -233,8 +233,11 @@ type operationView struct {
 	// Revoked is the part taken from a grant that has not started. Amount is then 0.
 	Revoked      string `json:"revoked,omitempty"`
 	RevokedUnits string `json:"revoked_units,omitempty"`
-	// Changes is what --prorate or --now did to the present period; absent if that is not known.
-	Changes []*periodChange `json:"changes,omitzero"`
+	// Changes, Unchanged and Room are the answer's effect; absent if it has none.
+	Changes   []*periodChange `json:"changes,omitzero"`
+	Unchanged bool            `json:"unchanged,omitempty"`
+	Room      string          `json:"room,omitempty"`
+	RoomUnits string          `json:"room_units,omitempty"`
 
 	// RefusedBy is the account that a refusal is about, if that is not Account. If an account with
 	// a parent spends, it is the level that refused. Cap is the cap that refused.
@@ -310,6 +313,11 @@ func viewOf(op *ballastv1.Operation, result *ballastv1.Result, d denomination) *
 	if applied && layout.HasAmount() || opinfo.OfCode(result.GetCode()).ComparesAmounts() {
 		show(result.GetAvailable(), &v.Available, &v.AvailableUnits)
 		v.Restricted, v.RestrictedUnits = d.unlessZero(result.GetRestricted())
+	}
+	if effect := result.GetEffect(); effect != nil && effect.Room != nil {
+		show(effect.GetRoom(), &v.Room, &v.RoomUnits)
+	} else if effect != nil {
+		v.Changes, v.Unchanged = viewChanges(effect, d), effect.GetUnchanged()
 	}
 	v.NextAllowanceAt = timetext.Format(result.GetNextAllowanceAt())
 	return v

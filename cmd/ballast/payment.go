@@ -76,12 +76,18 @@ type priceView struct {
 	Currency string `json:"currency,omitempty"`
 }
 
-func viewPrice(price int64, currency string, d denomination) (v priceView) {
-	if price != 0 {
-		d.scale = activity.ScaleOf(currency, d.scale)
-		v.Price, v.PriceUnits = d.withUnits(price)
-		v.Currency = currency
+// viewPrice takes 0 for no price.
+func viewPrice(price int64, currency string, d denomination) priceView {
+	if price == 0 {
+		return priceView{}
 	}
+	return viewAnyPrice(price, currency, d)
+}
+
+func viewAnyPrice(price int64, currency string, d denomination) (v priceView) {
+	d.scale = activity.ScaleOf(currency, d.scale)
+	v.Price, v.PriceUnits = d.withUnits(price)
+	v.Currency = currency
 	return v
 }
 

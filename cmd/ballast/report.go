@@ -28,8 +28,8 @@ type reportFlags struct {
 	ledger string
 	per    string
 
-	revenue, journal bool
-	currency         string
+	revenue, journal, rounded bool
+	currency                  string
 }
 
 // reportTables are the values of --per.
@@ -79,6 +79,7 @@ func newReportCommand(a *cli.App) *cobra.Command {
 	flags.StringVar(&f.per, "per", "", "a row for each `account`, code or day")
 	flags.BoolVar(&f.revenue, "revenue", false, "add up what was paid: sold, earned, breakage, returned")
 	flags.BoolVar(&f.journal, "journal", false, "write the revenue as debits and credits, in CSV")
+	flags.BoolVar(&f.rounded, "rounded", false, "with --journal: in whole cents, and with short ids")
 	flags.StringVar(&f.currency, "currency", "", "with --journal: only this `currency`")
 	flags.StringVar(&f.source.from, "member", "", "`member` to read from; may be the leader (default: a follower)")
 	flags.BoolVar(&f.source.stale, "stale", false, "accept data that may be out of date; works without a majority")
@@ -103,6 +104,8 @@ func (f *reportFlags) request(
 		return nil, cli.Usagef("The revenue has a row for each currency. Leave out --per.")
 	case f.journal && everything:
 		return nil, cli.Usagef("--journal writes CSV. Leave out -o %s.", a.Format)
+	case f.rounded && !f.journal:
+		return nil, cli.Usagef("--rounded needs --journal.")
 	case f.currency != "" && !f.journal:
 		return nil, cli.Usagef("--currency needs --journal.")
 	case everything && f.per != "":

@@ -60,6 +60,9 @@ func (f *reportFlags) writeJournal(a *cli.App, r *report.Revenue, accounts []str
 	if f.currency != "" && !slices.ContainsFunc(r.Currencies, named) {
 		a.Note("The journal is empty, because the revenue report has nothing in %s.", strings.ToUpper(f.currency))
 	}
+	if f.rounded {
+		return r.WriteRoundedJournal(a.Out, f.currency, a.Raw, accounts...)
+	}
 	return r.WriteJournal(a.Out, f.currency, a.Raw, accounts...)
 }
 

@@ -9,7 +9,7 @@ import (
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 )
 
-// The commands for a whole plan say what a billing team must know, although the answers lack it.
+// The commands for a whole plan say what a billing team must know.
 func TestCommandsExplainAPlan(t *testing.T) {
 	b := openBank(t, testcluster.Options{Members: 1, Clock: time.Date(2027, 4, 16, 0, 0, 0, 0, time.UTC)}) // half of April is left
 	program := ballastProgram(t)
@@ -84,22 +84,24 @@ func TestCommandsExplainAPlan(t *testing.T) {
 	run("allowance set bob 100.00 --price 80.00" + images)
 	const upgrade = "allowance set bob 400.00 --price 200.00 --name images --prorate --id up"
 	run(upgrade, "It granted 150.00 for the present period. The price to charge is 60.00.")
-	run("allowance set bob 400.00 --price 300.00 --name images --prorate --id same", "nothing to charge or refund")
-	run("allowance set bob 20.00 --price 20.00 --name images --prorate", "It revoked 190.00", "The money to refund is 90.00.")
+	run("allowance set bob 400.00 --price 300.00 --name images --prorate --id same", "The price to charge is 50.00.", "!It granted")
+	run("allowance set bob 20.00 --price 20.00 --name images --prorate", "It revoked 190.00", "The money to refund is 140.00.")
 	run("statement bob -o json", `"price": "-`)
 	run(upgrade+" -o json", `"granted": "150.00"`, `"charge": "60.00"`, "!refund", "!It granted")
 	run("allowance set cy 10.00 --price 1000 --currency JPY" + images)
 	run("allowance set cy 30.00 --price 2500 --name images --now", "It granted 20.00", "charge is 1500 JPY.")
 	run("allowance set cy 20.00 --price 1500 --name images --prorate -o json", `"revoked": "5.00"`, `"refund": "500"`, `"currency": "JPY"`)
 	run("allowance set cy 240.00 --price 9000 --name images --every year --prorate",
-		"another schedule. The old period keeps its grant until 2027-05-01", "It granted 240.00")
+		"!keeps its grant", "It granted 230.00", "charge is 8250 JPY")
 
-	// A caller's revocation that follows a change is no part of it, and the grant stays revoked.
+	// A caller's revocation that follows a change is no part of it, and only a new subscription buys
+	// the period again.
 	run("allowance set dan 20.00 --price 10.00" + images)
 	const again = "allowance set dan 20.00 --price 10.00 --name images --now"
 	run(again+" --id again", "nothing to charge", "!was revoked")
 	run("grant revoke "+grantOf("dan"), "!had not started")
 	run(again+" --id again -o json", `"changes": []`)
-	run("allowance set dan --off --name images", "!go on")
 	run(again, "nothing to charge", "its grant was revoked, and is not given again")
+	run("allowance set dan --off --name images", "!go on")
+	run(again, "It granted 20.00", "charge is 10.00")
 }
