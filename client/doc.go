@@ -1,18 +1,60 @@
-// Package client talks to a Ballast cluster.
+// Package client talks to a Ballast cluster. Most programs need these ten calls. The examples leave
+// out the checks of err, and their amounts are cents.
 //
-//	c, err := client.New([]string{os.Getenv("BALLAST_ENDPOINTS")})
-//	...
-//	defer c.Close()
-//	result, err := c.Debit(ctx, "alice", 500)
-//	if errors.Is(err, client.ErrInsufficientFunds) {
-//		...
+// [New] connects. One client is enough for a process. It finds the leader, and retries until the
+// context's deadline, or for 5 s.
+//
+//	money, err := client.New([]string{os.Getenv("BALLAST_ENDPOINTS")})
+//	defer money.Close()
+//
+// [Client.CreateAccount] opens an account in a ledger.
+//
+//	_, err := money.CreateAccount(ctx, "alice", "usd", client.Limits{})
+//
+// [Client.Credit] adds money. With your own [ID], a call takes effect once, however often you
+// repeat it.
+//
+//	_, err := money.Credit(ctx, "alice", 10_00, client.ID("payment-1"))
+//
+// [Client.Debit] takes money, or fails with ErrInsufficientFunds.
+//
+//	_, err := money.Debit(ctx, "alice", 2_50, client.ID("order-1"))
+//
+// [Client.OpenHold] sets money aside while work runs. Then you charge what it has cost.
+//
+//	hold, err := money.OpenHold(ctx, "alice", 1_00, client.ID("sms-1"))
+//	defer hold.Close()
+//	_, err = hold.Charge(ctx, sendSMS())
+//
+// [Client.OpenMeter] charges for a call or a stream as it goes, until the money runs out.
+//
+//	meter, err := money.OpenMeter(ctx, "alice", 60, client.WithReference("call-1"))
+//	defer meter.Close()
+//	for connected() && meter.Add(ctx, 2) == nil {
+//		talkForASecond()
 //	}
 //
-// A Client is safe for concurrent use; one is enough for a process. It finds the leader, follows it
-// when it changes, and retries until the context's deadline, or for 5 s if there is none. If the
-// cost of work is known only afterwards, ChargeUsage sets money aside first; examples/prepaid is a
-// service that uses it.
+// [Client.Refund] returns a charge, which it finds by your id.
 //
+//	_, err := money.Refund(ctx, "sms-1", client.ID("refund-1"))
+//
+// [Client.Atomic] applies several operations, or none.
+//
+//	_, err := money.Atomic(ctx,
+//		client.NewDebit("alice", 2_00), client.NewTransfer("alice", "fees", 10))
+//
+// [Client.Account] reads a balance.
+//
+//	account, err := money.Account(ctx, "alice")
+//	fmt.Println(amount.Format(account.GetAvailable(), 2))
+//
+// [Client.Statement] lists an account's entries, newest first.
+//
+//	for entry, err := range money.Statement(ctx, "alice", 0) {
+//		fmt.Println(entry.GetKind(), entry.GetAmount())
+//	}
+//
+// examples/telephony is a whole service. Package ballasttest starts a cluster for your tests.
 // CreateGrant, SetAllowance, CreateChildAccount and SetCaps are for credit that expires, monthly
 // plans, and keys with budgets. examples/plans is a service that uses them.
 //
@@ -31,7 +73,7 @@
 // # Ids
 //
 // Every operation has an id, its idempotency key: a number of your own, such as "invoice-17", or
-// one that NewID makes. If you retry an operation, give the same id to every try with WithID. It
+// one that NewID makes. If you retry an operation, give the same id to every try with ID. It
 // takes effect at most once.
 //
 // # Reads

@@ -60,7 +60,7 @@ func ExampleClient_Credit_retry() {
 
 	id := c.NewID()
 	for range 2 {
-		result, err := c.Credit(context.Background(), "alice", 500, client.WithID(id))
+		result, err := c.Credit(context.Background(), "alice", 500, client.ID(id))
 		switch {
 		case errors.Is(err, client.ErrUnknownOutcome):
 			// Try again, with the same id.
@@ -73,32 +73,4 @@ func ExampleClient_Credit_retry() {
 	// Output:
 	// applied before: false balance: 500
 	// applied before: true balance: 500
-}
-
-// A call costs at most 5.00. This is set aside before the call, and the actual cost is debited
-// afterwards.
-func ExampleClient_ChargeUsage() {
-	store, members, stop := startFake(1)
-	defer stop()
-	store.balances["alice"] = 8_00
-	c, err := client.New([]string{members[0].address})
-	if err != nil {
-		log.Fatal(err)
-	}
-	defer c.Close()
-
-	for range 2 {
-		err := c.ChargeUsage(context.Background(), "alice", 5_00, func() (cost int64, err error) {
-			fmt.Println("ring, ring")
-			return 3_20, nil
-		})
-		if errors.Is(err, client.ErrInsufficientFunds) {
-			fmt.Println("Please top up.")
-		} else if err != nil {
-			log.Fatal(err)
-		}
-	}
-	// Output:
-	// ring, ring
-	// Please top up.
 }
