@@ -118,6 +118,9 @@ func expiredInAnOutage(u *customer) {
 	if err != nil || late.GetEntry().GetReference() != hold.ID() || late.GetEntry().GetCode() != 7 {
 		u.Errorf("%v: %v", late, err)
 	}
+	_, err = c.Refund(u.Context(), hold.ID())
+	wantErr(u.T, err, nil)
+	u.settles(c, 0, 0)
 }
 
 func sharedDirectory(u *customer) {
