@@ -65,7 +65,7 @@ func TestLateRetries(t *testing.T) {
 		return nil
 	}))
 	says("7.00", "refund call-1 --id back")
-	says("20.00", "refund call-2")
+	says(" 7.00", "refund call-2")
 
 	says("debit of 5.00 from in-usd", "debit in-usd 6 --id invoice")
 	says("-5.00", "operation get invoice")

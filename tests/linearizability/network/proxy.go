@@ -11,7 +11,6 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
-	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/moneywire"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
