@@ -11,14 +11,14 @@ import (
 // transfer, the capture or its hold. A capture comes back with its overrun, and Result.Amount is
 // their sum. It needs cluster version 5.
 //
-// It fails with ErrUnknownEntry if nothing was charged under that id, and with ErrAlreadyReversed if
-// nothing is left. For a hold with InParts, name one of its captures.
+// It fails with ErrUnknownEntry if nothing was charged under that id, and with ErrAlreadyReversed
+// if nothing is left. For a hold with InParts, name one of its captures.
 func (c *Client) Refund(ctx context.Context, charge string, options ...OpOption) (*ballastv1.Result, error) {
 	return c.do(ctx, NewRefund(charge, options...))
 }
 
-// RefundPart is like Refund for amount minor units, at least 1. A charge can have many such refunds,
-// so give each its own id. It fails with ErrExceedsEntry if less is left.
+// RefundPart is like Refund for amount minor units, at least 1. A charge can have many such
+// refunds, so give each its own id. It fails with ErrExceedsEntry if less is left.
 func (c *Client) RefundPart(ctx context.Context, charge string, amount int64, options ...OpOption) (*ballastv1.Result, error) {
 	return c.do(ctx, NewRefundPart(charge, amount, options...))
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/ballastdb/ballast/views/refusal"
 )
 
-// explainRefusal says why an operation was refused, and what to do. ownID means that the caller gave
-// the operation's id.
+// explainRefusal says why an operation was refused, and what to do. ownID means that the caller
+// gave the operation's id.
 func explainRefusal(
 	ctx context.Context, c *client.Client, op *ballastv1.Operation, result *ballastv1.Result, d denomination, ownID bool,
 ) (text, way string) {

@@ -40,8 +40,8 @@ func spell(_ *refusal.Refused, name string) string {
 	return name
 }
 
-// detailsTimeout limits the reads for a refusal's details. They are stale, so that a refusal needs no
-// second round of the cluster.
+// detailsTimeout limits the reads for a refusal's details. They are stale, so that a refusal needs
+// no second round of the cluster.
 const detailsTimeout = time.Second
 
 // refusal returns the answer for an operation that was refused.

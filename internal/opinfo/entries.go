@@ -11,7 +11,8 @@ import (
 type EntryKind struct {
 	// Words names the entry for people. If a row has none, the kind's name serves.
 	Words string
-	// Asked names the operation that makes such an entry. If a row has none, the kind's name serves.
+	// Asked names the operation that makes such an entry. If a row has none, the kind's name
+	// serves.
 	Asked string
 	// Staff is the console's word, if support staff need another one.
 	Staff string

@@ -25,8 +25,8 @@ func (t Table) MayForward(method string) bool {
 	return found && !rule.Copies && strings.HasPrefix(method, "/ballast.v1.")
 }
 
-// OnBehalf returns the headers with which a member passes a call on. A token goes along as it is, so
-// that the leader checks it itself.
+// OnBehalf returns the headers with which a member passes a call on. A token goes along as it is,
+// so that the leader checks it itself.
 func OnBehalf(ctx context.Context) metadata.MD {
 	header, _ := metadata.FromIncomingContext(ctx)
 	if secret := secretOf(header); secret != "" {

@@ -56,8 +56,8 @@ func (m *Service) charge(ctx context.Context, id []byte) (format.Original, forma
 	return format.OriginalOf(e), facts, nil
 }
 
-// findCharge returns the entry of the charge that an id names, or nil. For a hold that does not lead
-// to one capture it returns the hold's own entry, which the state refuses as not reversible.
+// findCharge returns the entry of the charge that an id names, or nil. For a hold that does not
+// lead to one capture it returns the hold's own entry, which the state refuses as not reversible.
 func findCharge(ctx context.Context, store Store, id string) (*format.Entry, error) {
 	e, err := entryUnder(ctx, store, id)
 	switch {

@@ -112,8 +112,8 @@ func (e *Event) RefundInWords() string {
 	return e.Refunded + " of it refunded " + by
 }
 
-// EntryOfCharge returns an entry that shows the ledger of the charge which a refund names, or nil if
-// nothing took effect under that id. The cluster decides whether it can be refunded.
+// EntryOfCharge returns an entry that shows the ledger of the charge which a refund names, or nil
+// if nothing took effect under that id. The cluster decides whether it can be refunded.
 func EntryOfCharge(ctx context.Context, c *client.Client, id string) (*ballastv1.Entry, error) {
 	for _, candidate := range append([]string{id}, opid.LateCharges(id)...) {
 		if known, err := c.Operation(ctx, candidate); err != nil || known.GetEntry() != nil {

@@ -186,8 +186,8 @@ func (p *proxy) GetOperation(ctx context.Context, r *ballastv1.GetOperationReque
 	})
 }
 
-// withWish keeps the member from passing a call on to the leader. The last member does pass them on,
-// so that a history has calls of both ways.
+// withWish keeps the member from passing a call on to the leader. The last member does pass them
+// on, so that a history has calls of both ways.
 func (p *proxy) withWish(ctx context.Context) context.Context {
 	if members := p.network.members; p.member == members[len(members)-1] {
 		return ctx
