@@ -159,6 +159,9 @@ func (f *policyFlags) read(d denomination) (client.TopUpPolicy, error) {
 	if f.below == "" || (f.charge == "") == (f.upTo == "") {
 		return p, cli.Usagef("a policy needs --below, and either --charge or --up-to")
 	}
+	if p.BackOff == 0 || p.KeyLifetime == 0 { // the client would take 0 for the default
+		return p, cli.Usagef("--back-off and --key-lifetime must be more than 0")
+	}
 	for _, one := range []struct {
 		flag, text string
 		to         *int64
