@@ -69,10 +69,11 @@ type grant struct {
 	created, expires int64
 	returned         int64 // when money last came back to it
 	format.GrantExtras
-	waiting  int64
-	period   *period // of an allowance's own grant
-	refilled bool    // money came back to it, so it may have been empty when its warning was due
-	warnedOf int64   // the end that its last warning was about
+	waiting   int64
+	period    *period // of an allowance's own grant
+	withdrawn int64   // what callers revoked of that, while no money went back
+	refilled  bool    // money came back to it, so it may have been empty when its warning was due
+	warnedOf  int64   // the end that its last warning was about
 }
 
 func (g *grant) set(left, held, waiting, at int64) {

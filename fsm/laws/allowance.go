@@ -121,11 +121,19 @@ func (j *Judge) followTakenBack(c *change, g *grant) {
 		return
 	}
 	g.account.allowanceNamed(g.Allowance).levels.shrunk = true
-	if e := c.entry; g.period != nil && (e.Kind == format.EntryChargeback || e.More().Grant.Value.Priced || string(e.Caller) == "system") {
-		g.period.taken += e.Amount
+	e := c.entry
+	switch {
+	case g.period == nil:
+	case e.Kind == format.EntryChargeback || e.More().Grant.Value.Priced:
+		g.period.taken += e.Amount + g.withdrawn
+		g.withdrawn = 0
 		if g.revoked {
 			g.period.taken += g.held
 		}
+	case string(e.Caller) == "system":
+		g.period.taken += e.Amount
+	default:
+		g.withdrawn += e.Amount
 	}
 }
 

@@ -160,8 +160,9 @@ func (r *run) walkTo(end int64) {
 func (p *pair) repeat(like action) {
 	a, ok := p.edits[keyOf(&like)]
 	// After the last period of an allowance, the same terms ask for a new one.
-	allowance, _, _ := p.second.state.Allowance(like.Credit, keyOf(&like).allowance)
-	if !ok || p.second.readings == nil || a.Kind == format.KindSetAllowance && allowance.Off && !a.Terms.Allowance.Off {
+	allowance, _, exists := p.second.state.Allowance(like.Credit, keyOf(&like).allowance)
+	hasEnded := allowance.Off || !exists // another name may have taken its place
+	if !ok || p.second.readings == nil || a.Kind == format.KindSetAllowance && hasEnded && !a.Terms.Allowance.Off {
 		return
 	}
 	// A top-up that the older rules could not open is still due, and opens with any operation.
