@@ -197,8 +197,6 @@ func (st *story) addTerms(op *Operation, w []string, opt map[string]string) {
 			t.Priority = uint8(st.number(value))
 		case "price":
 			t.HasPrice, t.Price = true, st.number(value)
-		case "refund":
-			t.HasRefund, t.Refund = true, st.number(value)
 		case "currency":
 			t.Currency = value
 		case "only":
