@@ -106,8 +106,8 @@ func TestTheTarballWorksOutsideTheCheckout(t *testing.T) {
 	sh := newShell(t)
 	write(t, project, "package.json", "{}")
 	if *fromGit {
-		url := gitURL(t, "sdk/typescript", "docs/openapi.json", "LICENSE")
-		sh.run(project, "npm", "install", "--prefer-offline", "--no-audit", url+"#path:sdk/typescript")
+		url := gitURL(t, "sdk/typescript", "docs/openapi.json", "package.json", ".gitignore")
+		sh.run(project, "npm", "install", "--prefer-offline", "--no-audit", url)
 	} else {
 		sh.run(library, "npm", "pack", "--ignore-scripts", "--pack-destination", project) // it is built already
 		sh.run(project, "npm", "install", "--offline", "--no-audit", "--no-fund", onlyFile(t, project, "ballastdb-*.tgz"))
