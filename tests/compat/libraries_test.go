@@ -33,8 +33,9 @@ func eachLibrary(t *testing.T, r release, files []string, test func(t *testing.T
 
 // notPrograms are released tests that say nothing about a user's program.
 var notPrograms = []string{
-	"test_generated_code_is_current",             // compares the library with its own generator
-	"test_each_route_of_the_member_has_a_method", // members gain routes
+	"test_generated_code_is_current",                // compares the library with its own generator
+	"test_each_route_of_the_member_has_a_method",    // members gain routes
+	"test_errors_name_arguments_instead_of_headers", // compares the words of a conflict
 }
 
 // TestPythonPrograms runs the released tests and examples of the library for Python. They are
