@@ -21,8 +21,8 @@ func OfCharge(id, suffix string) string {
 }
 
 // LateCharges returns the ids under which a library books a charge whose first operation was
-// refused: all of it after its hold has expired, and then the tries for the part that the debt limit
-// covers. At most one of them takes effect.
+// refused: all of it after its hold has expired, and then the tries for the part that the debt
+// limit covers. At most one of them takes effect.
 func LateCharges(id string) []string {
 	return []string{OfCharge(id, "/late"), OfCharge(id, "/part1"), OfCharge(id, "/part2"), OfCharge(id, "/part3")}
 }

@@ -62,7 +62,8 @@ func TestCharges(t *testing.T) {
 	together(t, "after", plays, func(*play) func(*play) { return (*play).end })
 }
 
-// together runs one part of all plays. Parallel subtests would take turns, and each wait for its timeout.
+// together runs one part of all plays. Parallel subtests would take turns, and each wait for its
+// timeout.
 func together(t *testing.T, when string, plays []*play, partOf func(*play) func(*play)) {
 	var running sync.WaitGroup
 	for _, p := range plays {

@@ -50,7 +50,7 @@ type call struct {
 	//   - watch: answers with the Sequences of the account's feed, up to the reference Until.
 	//   - meter, add, close: opens the meter Job with the step Amount, adds the cost Amount, perhaps
 	//     as an Overrun, and closes it.
-	//   - begin, finish: holds Amount under ID for the block Job, and charges Amount and leaves it.
+	//   - begin, finish: holds Amount under ID for the block Job, and ends it with a charge.
 	//   - charge: charges Amount under ID. Like finish, it answers with Pending and Uncharged.
 	//   - stats: answers with the client's Queued charges, with the sum that was reported as
 	//     Uncharged for the account, and with the calls for the account that the hook has Traced.

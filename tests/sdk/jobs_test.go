@@ -64,9 +64,9 @@ func eachJob(jobs []*job, work func(*job)) {
 	running.Wait()
 }
 
-// TestJobs runs jobs in three workers that share a directory and bill later. All members are killed,
-// and then a worker. The books must equal what was delivered, but for the step that the killed
-// worker had under way in each of its jobs.
+// TestJobs runs jobs in three workers that share a directory and bill later. All members are
+// killed, and then a worker. The books must equal what was delivered, but for the step that the
+// killed worker had under way in each of its jobs.
 func TestJobs(t *testing.T) {
 	t.Parallel()
 	for _, l := range libraries(t) {

@@ -13,8 +13,8 @@ import (
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 )
 
-// serveModel answers as OpenAI's chat completions do: 20 words, and then, if it was asked for, a usage
-// of 20,000 tokens. With the prompt "fail", the stream ends with an error after five words.
+// serveModel answers as OpenAI's chat completions do: 20 words, and then, if it was asked for, a
+// usage of 20,000 tokens. With the prompt "fail", the stream ends with an error after five words.
 func serveModel(w http.ResponseWriter, r *http.Request) {
 	var asked struct {
 		Messages []struct{ Content string }
