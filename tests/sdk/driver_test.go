@@ -48,7 +48,7 @@ type call struct {
 	//   - balance: answers with Available.
 	//   - statement: answers with the Sequences of all pages.
 	//   - watch: answers with the Sequences of the account's feed, up to the reference Until.
-	//   - meter, add, close: opens the meter Job with the step Amount, adds the cost Amount, perhaps
+	//   - meter, add, close: opens the meter Job with the step Amount, adds Amount, perhaps
 	//     as an Overrun, and closes it.
 	//   - begin, finish: holds Amount under ID for the block Job, and ends it with a charge.
 	//   - charge: charges Amount under ID. Like finish, it answers with Pending and Uncharged.
