@@ -210,6 +210,7 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_ENTRY: {
 		Available: "left", Cause: "{subject} has less left to refund: {amounts}{in_ledger}",
 		StaffCause: "Less than that is left to refund. Check the customer's page first.",
+		variants:   []variant{{when: isKind[ballastv1.Reverse], remedy: "A capture above its hold has the rest in a second entry"}},
 	},
 	ballastv1.ResultCode_RESULT_CODE_NOT_A_PAYMENT: {
 		Cause: "{subject} is no credit, paid grant or top-up", Remedy: "To find the payment: [get_statement]",
