@@ -219,8 +219,8 @@ func (f *capFlags) calendarCap(
 	}
 	// The defaults are spelled out, because the cluster would keep what --replace removes.
 	hasSeveral := one.Alerts != nil
-	switch {
-	case f.replace && one.Period == period && hasCounted(account, period): // another window would give it fresh room
+	switch namesWindow := flags.Changed("timezone") || flags.Changed("from"); {
+	case f.replace && !namesWindow && one.Period == period && hasCounted(account, period): // another window would give it fresh room
 		one = client.CalendarCap{Timezone: one.Timezone, From: one.From}
 	case f.replace:
 		one = client.CalendarCap{}
