@@ -260,6 +260,7 @@ func TestAnswersAreFilledCompletely(t *testing.T) {
 		[]*ballastv1.Operation{fakes.Credit("c", "x", 1)}, slotName)
 	entries.Allowance.AllCodes = new(true)            // only operations have it
 	answer.Results[0].NextAllowanceAt = new(int64(1)) // only one refusal has it
+	answer.Results[0].Effect = effectOf(&entry.Entry)
 	for _, m := range []proto.Message{
 		entries.GetAllowanceAlert(),
 		answer, answer.GetResults()[0], accountProto(&account), ledgerProto(&info), entries, entries.GetHold(), entries.GetLimits(),
