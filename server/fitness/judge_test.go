@@ -151,3 +151,10 @@ func TestAGoodLeaderEndsTheAmnesty(t *testing.T) {
 		t.Error("the next fault is excused")
 	}
 }
+
+func TestBeingCutOffEndsWithTheLeader(t *testing.T) {
+	v := newCourt(nil).play(patience, conditions{"a": {silent: true}})
+	if !v.Under("a").CutOff || v.Under("b").CutOff || v.Under("").CutOff {
+		t.Errorf("the verdict is %+v", v)
+	}
+}

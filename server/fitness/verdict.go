@@ -26,6 +26,13 @@ type Verdict struct {
 	amnesty   bool
 }
 
+// Under returns a copy for the present leader, which may have been elected since the last round.
+func (v *Verdict) Under(leader raft.ServerID) Verdict {
+	now := *v
+	now.CutOff = v.CutOff && leader == v.reign.leader
+	return now
+}
+
 // Deposes reports whether a leader must be replaced.
 func (v *Verdict) Deposes(leader raft.ServerID, term uint64) bool {
 	return v.reign == reign{leader, term} && v.Bars(leader)

@@ -51,9 +51,14 @@ func (ls *leadership) openTransfers() error {
 	return nil
 }
 
+func (ls *leadership) verdict() fitness.Verdict {
+	_, id := ls.raft.LeaderWithID()
+	return ls.fitness.Verdict().Under(id)
+}
+
 // notes returns additions to the status sentence.
 func (ls *leadership) notes() []string {
-	if _, leader := ls.raft.LeaderWithID(); leader != "" && ls.fitness.Verdict().CutOff {
+	if ls.verdict().CutOff {
 		return []string{status.CutOff}
 	}
 	return ls.preference.Notes()

@@ -34,7 +34,7 @@ func (mo *monitoring) ownFacts() status.Facts {
 	memory := mo.memory.monitor.Usage()
 	f.Memory = &memory
 	f.Dispute = mo.census.disputeFacts()
-	f.Fitness = *mo.leadership.fitness.Verdict()
+	f.Fitness = mo.leadership.verdict()
 	f.WriteProblem = mo.leadership.writeProblem()
 	mo.forming.formingFacts(&f)
 	return f

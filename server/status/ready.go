@@ -64,7 +64,7 @@ func NotReady(f *Facts) (reasons []string) {
 	if f.Fitness.NoOtherReady && len(reasons) == 0 {
 		return nil
 	}
-	if f.Fitness.CutOff && f.Raft.LeaderKnown {
+	if f.Fitness.CutOff {
 		no("%s", CutOff)
 	}
 	if f.Disk != nil && !f.Disk.Writable {
