@@ -58,6 +58,7 @@ type Monitor struct {
 	logger hclog.Logger
 
 	work    stopwatch.Watch
+	late    atomic.Int64 // the longest wait for a processor in the last round
 	unready atomic.Int64 // rounds since the member was last found ready
 	report  atomic.Pointer[raftv1.CheckFitnessResponse]
 	verdict atomic.Pointer[Verdict]
@@ -95,7 +96,7 @@ func (m *Monitor) Bars(id raft.ServerID) bool { return m.Verdict().Bars(id) }
 // CheckFitness implements raftv1.FitnessServiceServer.
 func (m *Monitor) CheckFitness(context.Context, *raftv1.CheckFitnessRequest) (*raftv1.CheckFitnessResponse, error) {
 	report := proto.CloneOf(m.report.Load())
-	report.Work = int64(m.work.Read().Longest()) // the rounds may hang too
+	report.Work = int64(m.workTime()) // the rounds may hang too
 	return report, nil
 }
 
@@ -130,7 +131,7 @@ func (m *Monitor) Run(ctx context.Context, member Member) {
 func (m *Monitor) round(ctx context.Context, member Member) {
 	o := m.observeOthers(ctx, member)
 	disk, idle := m.diskTime(member)
-	o.own.report = &raftv1.CheckFitnessResponse{Work: int64(m.work.Read().Longest()), Disk: int64(disk)}
+	o.own.report = &raftv1.CheckFitnessResponse{Work: int64(m.workTime()), Disk: int64(disk)}
 	m.judge.observe(o)
 	// If one disk is slow, all are measured again: it may have recovered, or all may be slow.
 	if idle && len(m.judge.disksAbove(m.judge.grace()/2)) > 0 {

@@ -13,6 +13,8 @@ import (
 const (
 	// trialRetry is the pause before a step of a dry run is tried again.
 	trialRetry = 10 * time.Millisecond
+	// naps is into how many parts the time between two dry runs is cut.
+	naps = 5
 	// busyShare is the share of its processors above which a process counts as busy. One that is
 	// starved, or waits for something, gets less.
 	busyShare = 0.125
@@ -20,12 +22,32 @@ const (
 
 // runTrials times one dry run in each round. If one hangs, its time grows.
 func (m *Monitor) runTrials(ctx context.Context, member Member) {
-	for round := 0; wait.For(ctx, m.period) == nil; round++ {
+	for round := 0; m.rest(ctx) == nil; round++ {
 		m.trial(ctx, member)
 		if round%reportLife == 0 && member.Ready() {
 			m.unready.Store(0)
 		}
 	}
+}
+
+// rest waits for one round, and notes how late it woke up. A throttled process runs in bursts, and
+// a dry run or a check that falls into one looks fast.
+func (m *Monitor) rest(ctx context.Context) error {
+	var late time.Duration
+	for end := time.Now().Add(m.period); time.Now().Before(end); {
+		due := time.Now().Add(m.period / naps)
+		if err := wait.For(ctx, m.period/naps); err != nil {
+			return err
+		}
+		late = max(late, time.Since(due))
+	}
+	m.late.Store(int64(late))
+	return nil
+}
+
+// workTime returns how long a dry run takes, or the wait for a processor if that is longer.
+func (m *Monitor) workTime() time.Duration {
+	return max(m.work.Read().Longest(), time.Duration(m.late.Load()))
 }
 
 // trial repeats a dry run until it passes, or the member's role changes.

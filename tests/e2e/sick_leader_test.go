@@ -166,7 +166,7 @@ func overload(ctx context.Context, c *client.Client, batch int, done, failed *at
 	}
 }
 
-// The leader runs for a few milliseconds at a time, often enough for raft's heartbeats.
+// The leader runs for a tenth of the time, often enough for raft's heartbeats.
 func TestAStarvedLeaderGivesWay(t *testing.T) {
 	b := openBank(t, testcluster.Options{})
 	starved := b.leader()
@@ -176,8 +176,8 @@ func TestAStarvedLeaderGivesWay(t *testing.T) {
 	defer starving.Wait()
 	defer end()
 	starving.Go(func() {
-		for wait.For(ctx, 5*time.Millisecond) == nil && syscall.Kill(pid, syscall.SIGSTOP) == nil {
-			time.Sleep(280 * time.Millisecond)
+		for wait.For(ctx, 30*time.Millisecond) == nil && syscall.Kill(pid, syscall.SIGSTOP) == nil {
+			time.Sleep(270 * time.Millisecond)
 			if err := syscall.Kill(pid, syscall.SIGCONT); err != nil {
 				t.Error(err)
 			}
