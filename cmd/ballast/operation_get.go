@@ -248,7 +248,9 @@ func (v *knownView) addRefusal(ctx context.Context, c *client.Client, result *ba
 		own := strings.EqualFold(r.GetOperationId(), v.Operation)
 		switch {
 		case own && r.GetResult().GetCode() == result.GetCode():
-			v.Kind, v.Reference, v.Spender = opinfo.KindName(r.GetKind()), r.GetReference(), r.GetSpender()
+			v.Kind = opinfo.KindName(r.GetKind())
+			v.Reference = r.GetReference()
+			v.Spender = r.GetSpender()
 			return
 		case opinfo.RefusedWithGroup(result) && causedRefusalOf(v.Operation, r):
 			v.Cause = new(viewRefusal(r))

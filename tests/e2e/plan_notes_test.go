@@ -94,8 +94,8 @@ func TestCommandsExplainAPlan(t *testing.T) {
 	run("allowance set cy 240.00 --price 9000 --name images --every year --prorate",
 		"!keeps its grant", "It granted 230.00", "charge is 8250 JPY")
 
-	// A caller's revocation that follows a change is no part of it, and only a new subscription buys
-	// the period again.
+	// A caller's revocation that follows a change is no part of it, and only a new subscription
+	// buys the period again.
 	run("allowance set dan 20.00 --price 10.00" + images)
 	const again = "allowance set dan 20.00 --price 10.00 --name images --now"
 	run(again+" --id again", "nothing to charge", "!was revoked")

@@ -184,7 +184,7 @@ func (o *observer) settleLoss(struck time.Time, kept, archived uint64) {
 	o.payments = due
 }
 
-// checkDigests waits until two members, if there are two, have reported a digest for the same index.
+// checkDigests first waits until two members, if there are two, have a digest of the same index.
 func (o *observer) checkDigests() {
 	o.w.await("there are no digests to compare", repairLimit, func(context.Context) error {
 		o.mu.Lock()

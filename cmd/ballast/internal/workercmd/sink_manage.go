@@ -95,7 +95,9 @@ func viewFailedEvent(ctx context.Context, c *client.Client, f *ballastv1.FailedE
 	case f.GetResend():
 		v.State = "resending"
 	}
-	v.ID, v.Time, v.Kind = webhook.EventID(entry), timetext.Format(entry.GetLogTime()), opinfo.KindName(entry.GetKind())
+	v.ID = webhook.EventID(entry)
+	v.Time = timetext.Format(entry.GetLogTime())
+	v.Kind = opinfo.KindName(entry.GetKind())
 	v.Accounts = webhook.Accounts(entry)
 	return v, nil
 }
