@@ -120,6 +120,8 @@ type observation struct {
 	reign
 	own   sample
 	votes bool
+	// hinders means that a leader which needs this member for a majority has to wait.
+	hinders bool
 	// others has the other voters.
 	others map[raft.ServerID]sample
 }
@@ -129,10 +131,11 @@ type judge struct {
 	self   raft.ServerID
 	period time.Duration
 
-	round  int
-	votes  bool
-	own    record
-	others map[raft.ServerID]*record
+	round   int
+	votes   bool
+	hinders bool
+	own     record
+	others  map[raft.ServerID]*record
 	// reign is the last one that was known.
 	reign reign
 	// fast counts the rounds since the leader was last slow. vacant counts those in which a voter
@@ -176,7 +179,7 @@ func (j *judge) observe(o observation) {
 }
 
 func (j *judge) remember(o observation) {
-	j.votes = o.votes
+	j.votes, j.hinders = o.votes, o.hinders
 	j.note(&j.own, o.own)
 	others := make(map[raft.ServerID]*record, len(o.others))
 	for id, s := range o.others {
@@ -227,6 +230,9 @@ func (j *judge) check(id raft.ServerID, r *record) {
 		j.settle(cause != "")
 		// If slowness has moved on with the lead, its cause is load, and no change would help.
 		loaded = loaded || j.round < j.probationEnds
+		if j.hinders && cause == unwell.Work {
+			cause = "" // a successor would wait too, and could not even answer reads
+		}
 	}
 	if loaded && cause != unwell.Disk && j.answers(r) && r.cost() < loadLimit*j.period {
 		cause = ""

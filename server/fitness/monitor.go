@@ -42,8 +42,9 @@ type Member struct {
 	LogWrites func() stopwatch.Reading
 	// Queued reports whether operations wait to be proposed.
 	Queued func() bool
-	// Ready reports whether the member would be ready for callers even if others were.
-	Ready func() bool
+	// Standing reports whether the member would be ready for callers even if others were, and
+	// whether it hinders a leader: it takes no new entries, because it lacks room or older ones.
+	Standing func() (ready, hinders bool)
 	// ProcessorTime returns how much processor time the member has used.
 	ProcessorTime func() time.Duration
 	// DialOptions are for connections to the other members' client addresses.
@@ -60,6 +61,7 @@ type Monitor struct {
 	work    stopwatch.Watch
 	late    atomic.Int64 // the longest wait for a processor in the last round
 	unready atomic.Int64 // rounds since the member was last found ready
+	hinders atomic.Bool
 	report  atomic.Pointer[raftv1.CheckFitnessResponse]
 	verdict atomic.Pointer[Verdict]
 
@@ -132,6 +134,7 @@ func (m *Monitor) round(ctx context.Context, member Member) {
 	o := m.observeOthers(ctx, member)
 	disk, idle := m.diskTime(member)
 	o.own.report = &raftv1.CheckFitnessResponse{Work: int64(m.workTime()), Disk: int64(disk)}
+	o.hinders = m.hinders.Load()
 	m.judge.observe(o)
 	// If one disk is slow, all are measured again: it may have recovered, or all may be slow.
 	if idle && len(m.judge.disksAbove(m.judge.grace()/2)) > 0 {

@@ -24,7 +24,12 @@ const (
 func (m *Monitor) runTrials(ctx context.Context, member Member) {
 	for round := 0; m.rest(ctx) == nil; round++ {
 		m.trial(ctx, member)
-		if round%reportLife == 0 && member.Ready() {
+		if round%reportLife != 0 {
+			continue
+		}
+		ready, hinders := member.Standing()
+		m.hinders.Store(hinders)
+		if ready {
 			m.unready.Store(0)
 		}
 	}

@@ -58,10 +58,10 @@ func (mo *monitoring) startFitness() error {
 			operations, _, _ := mo.proposing.coalescer.Load()
 			return operations > 0
 		},
-		Ready: func() bool {
+		Standing: func() (ready, hinders bool) {
 			f := mo.progress.Facts(mo.ownFacts())
 			f.Fitness.NoOtherReady = false
-			return len(status.NotReady(&f)) == 0
+			return len(status.NotReady(&f)) == 0, f.Install != nil || f.Progress.CatchesUp() || mo.room.roomForLog() != nil
 		},
 	}
 	mo.spawn("end the checks of fitness", func(ctx context.Context) { mo.leadership.fitness.Run(ctx, member) })

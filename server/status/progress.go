@@ -51,6 +51,9 @@ type ProgressFacts struct {
 // Behind reports whether a member lacks more than what is always in transit to a caught-up member.
 func (s ProgressFacts) Behind() bool { return s.Known && s.LagEntries > cluster.MaxLag }
 
+// CatchesUp reports whether a member is behind and applies entries, or waits for its turn.
+func (s ProgressFacts) CatchesUp() bool { return s.Waiting || s.Behind() && s.EntriesRate > 0 }
+
 // Asker asks a member for its status. *cluster.StatusPeers implements it.
 type Asker interface {
 	Status(ctx context.Context, member roster.Member) (*ballastv1.StatusResponse, error)

@@ -122,6 +122,29 @@ func TestFullDisksBlockWritesAndLeaveMembersReady(t *testing.T) {
 	})
 }
 
+// A successor could not commit its first entry, so it would answer no read.
+func TestFollowersWithFullDisksKeepTheirLeader(t *testing.T) {
+	scene(t, three, func(w *world) {
+		leader := w.leader()
+		w.keepsLeader(func() {
+			// The leader cannot ask for their disks, so it proposes an entry that they refuse.
+			blind := rule{from: []string{leader.ip}, to: ipsOf(w.followers()), ports: []uint16{operatorPort}, cut: true}
+			mend := w.network.impose(blind)
+			for _, h := range w.followers() {
+				h.full.Add(1)
+				defer h.full.Add(-1)
+			}
+			time.Sleep(4 * time.Second)
+			mend()
+			time.Sleep(15 * time.Second)
+			_, err := w.client.Account(context.Background(), till)
+			w.want(err == nil, "a read failed: %v", err)
+			s := w.status(leader)
+			w.want(s.GetCommitIndex() < s.GetLog().GetLastIndex(), "no entry waits for the followers")
+		})
+	})
+}
+
 func TestATransferDoesNotWaitForTheLeadersDisk(t *testing.T) {
 	scene(t, three, func(w *world) {
 		for _, writing := range []bool{true, false} {
