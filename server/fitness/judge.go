@@ -32,6 +32,9 @@ const (
 	// slowFactor is how many times slower than a majority a voter may be. A leader's write can wait
 	// for several syncs and round trips, where a follower's check has one of each.
 	slowFactor = 4
+	// futileChanges is how many leaders in a row are deposed before the next gets an amnesty. The
+	// fault then comes with the lead, whatever it is.
+	futileChanges = 3
 	// distanceDrift lets a longer route become the usual one, by 1 ms in 10 s.
 	distanceDrift = 10_000
 )
@@ -78,6 +81,8 @@ type record struct {
 	// distance is its shortest round trip. Being far away is no fault.
 	distance time.Duration
 	strikes  int
+	// away counts the rounds in a row without an answer.
+	away int
 	// complaint is set when strikes reaches patience, until it is 0 again.
 	complaint unwell.Cause
 }
@@ -104,6 +109,17 @@ func (r *record) count(cause unwell.Cause) {
 	default:
 		r.strikes--
 	}
+}
+
+// returns notes a check, and reports whether it brought the first answer after a long time.
+func (r *record) returns(cause unwell.Cause) bool {
+	if cause == unwell.Unreachable {
+		r.away++
+		return false
+	}
+	long := r.away >= patience
+	r.away = 0
+	return long
 }
 
 func (r *record) acquit() { r.strikes, r.complaint = 0, "" }
@@ -141,6 +157,9 @@ type judge struct {
 	// fast counts the rounds since the leader was last slow. vacant counts those in which a voter
 	// was unwell and there was no leader.
 	fast, vacant int
+	// deposed is the last reign that was deposed. changes counts those since a leader has settled.
+	deposed reign
+	changes int
 	// probationEnds and amnestyEnds are rounds.
 	probationEnds, amnestyEnds int
 }
@@ -169,8 +188,16 @@ func (j *judge) observe(o observation) {
 	for id, r := range j.others {
 		j.check(id, r)
 	}
+	if o.leader == j.self {
+		j.settle(j.own.cost() > j.grace())
+	}
+	v := j.verdict()
+	if v.deposed && j.deposed != j.reign {
+		j.deposed = j.reign
+		j.changes++
+	}
 	j.vacant++
-	if o.leader != "" || len(j.verdict().Unwell) == 0 {
+	if o.leader != "" || len(v.Unwell) == 0 {
 		j.vacant = 0
 	}
 	if j.vacant >= leaderless {
@@ -211,6 +238,9 @@ func (j *judge) succeed(next reign) {
 	if leader == nil {
 		return
 	}
+	if j.changes >= futileChanges && leader != former && leader.complaint == "" {
+		j.amnestyEnds = j.round + amnesty
+	}
 	leader.acquit()
 	if leader.mean() > j.grace()+leader.distance+j.own.peak() { // it was slow without the load too
 		j.probationEnds = 0
@@ -240,6 +270,9 @@ func (j *judge) check(id raft.ServerID, r *record) {
 	if cause == unwell.Answers && !j.answers(r) {
 		cause = unwell.Unreachable
 	}
+	if r.returns(cause) && id != j.reign.leader {
+		r.acquit() // its first answers after a start or a pause are often slow
+	}
 	r.count(cause)
 }
 
@@ -251,6 +284,7 @@ func (j *judge) settle(slow bool) {
 	}
 	if j.fast >= settling {
 		j.probationEnds, j.amnestyEnds = 0, 0
+		j.changes = 0
 	}
 }
 

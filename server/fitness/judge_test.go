@@ -158,3 +158,40 @@ func TestBeingCutOffEndsWithTheLeader(t *testing.T) {
 		t.Errorf("the verdict is %+v", v)
 	}
 }
+
+// If each refused the leader after its own amnesty, two members could take turns for ever.
+func TestNoMemberRefusesALeaderAlone(t *testing.T) {
+	c, sick := newCourt(nil), conditions{"a": {disk: time.Second}}
+	c.judges[1].amnestyEnds = amnesty
+	if v := c.play(2*patience, sick); v.Deposes("a", 1) || v.Unwell["a"] != unwell.Disk {
+		t.Errorf("during the amnesty of the other follower: %+v", v)
+	}
+	if !c.play(amnesty, sick).Deposes("a", 1) {
+		t.Error("the leader stays after the amnesty")
+	}
+}
+
+func TestAnyFaultThatFollowsTheLeadCostsOneChangeAMinute(t *testing.T) {
+	for _, fault := range []condition{{disk: 300 * ms}, {silent: true}, {work: 6 * time.Second, busy: true}} {
+		c := newCourt(nil)
+		for range 10 * amnesty {
+			if c.play(1, conditions{c.leader: fault}).Deposes(c.leader, c.term) {
+				c.reign = reign{c.judges[c.term%2].self, c.term + 1}
+			}
+		}
+		if c.term < 10 || c.term > 14 {
+			t.Errorf("%+v: %d terms in ten minutes", fault, c.term)
+		}
+	}
+}
+
+func TestAMemberThatComesBackIsJudgedWithPatience(t *testing.T) {
+	c, cold := newCourt(nil), conditions{"b": {work: 200 * ms}}
+	c.play(2*patience, conditions{"b": {silent: true}})
+	if v := c.play(patience-1, cold); v.Bars("b") {
+		t.Errorf("after its first answers: %+v", v)
+	}
+	if !c.play(1, cold).Bars("b") {
+		t.Error("it may lead although it stays slow")
+	}
+}

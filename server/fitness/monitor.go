@@ -205,6 +205,6 @@ func (m *Monitor) logChanges(before, now *Verdict) {
 		}
 	}
 	if now.amnesty && !before.amnesty {
-		m.logger.Warn("the members that are well have elected no leader: any voter may lead", "for", amnesty*m.period)
+		m.logger.Warn("elections have brought no leader that is well: any voter may lead", "for", amnesty*m.period)
 	}
 }

@@ -18,6 +18,9 @@ const (
 	// busyShare is the share of its processors above which a process counts as busy. One that is
 	// starved, or waits for something, gets less.
 	busyShare = 0.125
+	// usableProcessors is the most that count. One goroutine applies all writes, so an overloaded
+	// member leaves most of a large host idle.
+	usableProcessors = 8
 )
 
 // runTrials times one dry run in each round. If one hangs, its time grows.
@@ -127,7 +130,7 @@ type loadMeter struct {
 // note takes the processor time so far. It decides anew once in each window.
 func (l *loadMeter) note(used, window time.Duration) {
 	if passed := time.Since(l.at); passed >= window {
-		share := (used - l.used).Seconds() / passed.Seconds() / float64(runtime.GOMAXPROCS(0))
+		share := (used - l.used).Seconds() / passed.Seconds() / float64(min(runtime.GOMAXPROCS(0), usableProcessors))
 		*l = loadMeter{at: time.Now(), used: used, busy: share >= busyShare}
 	}
 }

@@ -2,6 +2,7 @@ package fitness
 
 import (
 	"context"
+	"runtime"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -52,4 +53,15 @@ func TestAPartThatHangsShowsInTheReport(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestALeaderOnALargeHostCanBeBusy(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(64))
+	synctest.Test(t, func(t *testing.T) {
+		meter := loadMeter{at: time.Now().Add(-time.Second)}
+		meter.note(2*time.Second, time.Second)
+		if !meter.busy {
+			t.Error("two whole processors are no load")
+		}
+	})
 }

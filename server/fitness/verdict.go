@@ -24,6 +24,8 @@ type Verdict struct {
 	passing   []raft.ServerID
 	reign     reign
 	amnesty   bool
+	// deposed means that a majority is willing to refuse the leader.
+	deposed bool
 }
 
 // Under returns a copy for the present leader, which may have been elected since the last round.
@@ -35,7 +37,7 @@ func (v *Verdict) Under(leader raft.ServerID) Verdict {
 
 // Deposes reports whether a leader must be replaced.
 func (v *Verdict) Deposes(leader raft.ServerID, term uint64) bool {
-	return v.reign == reign{leader, term} && v.Bars(leader)
+	return v.reign == reign{leader, term} && v.deposed && !v.amnesty
 }
 
 // Bars reports whether a member must not be elected.
@@ -44,10 +46,14 @@ func (v *Verdict) Bars(id raft.ServerID) bool { return v.Unwell[id] != "" && !v.
 // Passes reports whether another voter answers this member's checks, without a recent fault.
 func (v *Verdict) Passes(id raft.ServerID) bool { return slices.Contains(v.passing, id) }
 
-// opinion returns this member's complaints, as a part of its report.
+// opinion returns this member's complaints, as a part of its report. During an amnesty it names no
+// term, so that no other member counts on it to depose the leader.
 func (j *judge) opinion() *raftv1.CheckFitnessResponse {
 	report := &raftv1.CheckFitnessResponse{
 		Id: string(j.self), Leader: string(j.reign.leader), Term: j.reign.term, Complaints: map[string]string{},
+	}
+	if j.round < j.amnestyEnds {
+		report.Term = 0
 	}
 	for id, r := range j.others {
 		if r.complaint != "" {
@@ -79,21 +85,32 @@ func (j *judge) verdict() *Verdict {
 			v.passing = append(v.passing, id)
 		}
 	}
+	v.count(reports, j.majority())
+	return v
+}
+
+// count finds the members that a majority complains about.
+func (v *Verdict) count(reports []*raftv1.CheckFitnessResponse, majority int) {
+	against := 0
 	causes := map[raft.ServerID][]unwell.Cause{}
 	for _, report := range reports {
-		sameReign := j.reign == reign{raft.ServerID(report.GetLeader()), report.GetTerm()}
+		theirs := reign{raft.ServerID(report.GetLeader()), report.GetTerm()}
+		if theirs == v.reign && report.GetComplaints()[report.GetLeader()] != "" {
+			against++
+		}
+		sameReign := theirs == v.reign || theirs == reign{leader: v.reign.leader}
 		for accused, cause := range report.GetComplaints() {
-			if id := raft.ServerID(accused); sameReign || id != j.reign.leader {
+			if id := raft.ServerID(accused); sameReign || id != v.reign.leader {
 				causes[id] = append(causes[id], unwell.Cause(cause))
 			}
 		}
 	}
 	for id, list := range causes {
-		if len(list) >= j.majority() {
+		if len(list) >= majority {
 			v.Unwell[id] = slices.Min(list) // any would do, but all members should name the same
 		}
 	}
-	return v
+	v.deposed = against >= majority
 }
 
 // disksAbove returns the names of the members whose disks take longer than a limit, in order.
