@@ -147,6 +147,10 @@ func stories() []story {
 		) {
 			m[2].Status, m[2].Err, m[2].Examination = nil, "no answer", nil
 		}, []string{"no-spare"}},
+		{"member-silent", Warning, "node-3", "it runs, but the other members get no answer at its client", func(_ *Evidence, m []*Member) {
+			m[2].Status, m[2].Examination = nil, nil
+			m[0].Status.Unwell = []*ballastv1.UnwellMember{{Name: "node-3", Cause: "unreachable"}}
+		}, []string{"no-spare"}},
 		{"not-a-member", Note, "node-4", "is not a member", func(e *Evidence, _ []*Member) {
 			stranger := wellMember("node-4")
 			stranger.Listed, stranger.Voter = false, false

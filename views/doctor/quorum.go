@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/ballastdb/ballast/internal/unwell"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -108,7 +109,12 @@ func (c *diagnosis) silent(m *Member) {
 		DoNot: "do not wipe its data directory, and do not remove it before its replacement has joined, " +
 			"unless the replacement gets the same name",
 	}
-	if reached := c.reachedBy(m.Name); len(reached) > 0 {
+	reached := c.reachedBy(m.Name)
+	switch {
+	case len(reached) > 0 && causeOf(m.Name, c.statuses()) == unwell.Unreachable:
+		f.What += "; it runs, but " + unwell.Unreachable.Text() + " either"
+		f.Do = "check the firewall in front of " + m.Name + ", its client address, and whether its process hangs"
+	case len(reached) > 0:
 		f.What += "; " + strings.Join(reached, ", ") + " can reach it, so the problem is the connection from this machine"
 		f.Do = "check the network and the firewall between this machine and " + m.Name + ", and its client address"
 		f.DoNot = "do not restart it"
