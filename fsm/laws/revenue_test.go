@@ -50,7 +50,7 @@ type lot struct {
 	account               uint32
 	currency              string
 	price, amount, credit int64
-	// disputed is set once a chargeback or a refund has named it. Its value is then what the entries say.
+	// disputed is set once a chargeback or a refund has named it. The entries then say its value.
 	disputed bool
 	value    int64
 	// kept and keptCredit are the price and the amount, less what was revoked up to its last

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"math"
 	"slices"
 
 	"github.com/ballastdb/ballast/fsm/format"
@@ -146,11 +147,15 @@ func (c *planChange) sell(credit int64, price money) bool {
 		c.charge(price)
 		return true
 	}
-	if credit = c.u.fitToCeiling(c.a, credit); credit == 0 {
+	credit = c.u.fitToCeiling(c.a, credit)
+	if credit == 0 {
 		return false
 	}
 	g := c.grantToGrow()
 	switch {
+	case credit > math.MaxInt64-c.a.granted: // that sum includes what downgrades took back
+		c.r.takeBack(format.CodeOverflow, format.SideCredit)
+		return false
 	case (g == nil || !g.active()) && !c.checkRoomForGrant():
 		return false
 	case g != nil:

@@ -60,7 +60,8 @@ func (u *unit) openPayment(op *Operation) (p payment, refusal Code) {
 		case op.GetSource().Grant == nil:
 			return payment{}, CodeNotAPayment
 		}
-		if p.grant = u.grantMadeBy(p.account, op.GetSource().Grant.First); p.grant == nil {
+		p.grant = u.grantMadeBy(p.account, op.GetSource().Grant.First)
+		if p.grant == nil {
 			return p.ofForgottenGrant(op)
 		}
 	}
@@ -198,7 +199,8 @@ type claim struct {
 // more has gone back already, so it is not owed.
 func (c *claim) takeFor(r *request) bool {
 	g, t := c.payment, c.payment.wallet.owner
-	most, rest, breakage := c.returnable(g), c.restOfPrice(g), g.price.expired
+	most, rest := c.returnable(g), c.restOfPrice(g)
+	breakage := g.price.expired
 	if added := r.op.GetSource().Grant; added != nil && r.op.Entry > g.first { // the entry has added to the grant
 		most = min(most, priceOfEntry(r.op).amount)
 	}

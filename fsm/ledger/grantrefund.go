@@ -74,8 +74,8 @@ func (u *unit) checkGrantRefund(r *request, g *grantDraft) (amount int64, ok boo
 	return 0, false
 }
 
-// poolShare is the money that a grant had in rollovers: the value that was taken from them, and the
-// values that are held or have expired in each.
+// poolShare is the money that a grant had in rollovers: what it paid for the credit that was taken,
+// and the values that are held or have expired in each.
 type poolShare struct {
 	value         int64
 	held, expired []pin
@@ -97,7 +97,12 @@ func (u *unit) takeShareOfPool(r *request, g *grantDraft) (share poolShare) {
 	for _, heir := range heirs {
 		if n := take(heir, heir.left); n > 0 {
 			g.returns.fromPool += n
-			share.value -= u.revokeFor(r, heir, n).grant.Value.Change
+			value := g.price.worth(&g.grant, n)
+			if len(heirs) == 1 { // no earlier rollover has spent or lost any of that credit
+				u.repriceWithout(heir, n, value)
+			}
+			share.value += value
+			u.revokeFor(r, heir, n)
 		}
 	}
 	for _, heir := range heirs {
@@ -116,13 +121,20 @@ func (u *unit) takeShareOfPool(r *request, g *grantDraft) (share poolShare) {
 	return share
 }
 
+// repriceWithout values a rollover as if some credit and its value had never been carried into it.
+// The caller then revokes that credit.
+func (u *unit) repriceWithout(heir *grantDraft, credit, value int64) {
+	all := heir.amount - u.revokedByCallers(heir)
+	heir.price.kept = max(0, heir.price.worth(&heir.grant, all)-value)
+	heir.price.keptCredit = all - credit
+}
+
 // revokeFor takes credit from a rollover for a refund, whose own entry has the money.
-func (u *unit) revokeFor(r *request, heir *grantDraft, credit int64) *entryDraft {
+func (u *unit) revokeFor(r *request, heir *grantDraft, credit int64) {
 	e := u.revokeAutomatically(heir, credit)
 	e.Op.EventTime = r.op.EventTime
 	e.describeReturn(heir, 0)
 	e.grant.Refunded = true
-	return e
 }
 
 // collectClaimed takes what refunds found held in rollovers, and what has come back since.

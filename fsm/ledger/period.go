@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/ballastdb/ballast/fsm/format"
@@ -65,7 +66,8 @@ func (u *unit) openPeriod(k periodKey) *period {
 func (p *period) addGrant(id []byte) bool {
 	g := p.u.createdGrant(id)
 	if slot, ok := p.u.state.grants.find(id, 0); ok && p.u.state.grants.at(slot).account == p.wallet.account {
-		if g = p.u.openedBySlot()[slot]; g == nil {
+		g = p.u.openedBySlot()[slot]
+		if g == nil {
 			g = p.u.openGrantAt(p.wallet, slot)
 		}
 	}
@@ -131,6 +133,19 @@ func paidFor(grants []*grantDraft, currency string) (paid int64) {
 		}
 	}
 	return paid
+}
+
+// maxSumOfPrices leaves room in 64 bits for one more change of plan: see ledgerShares.
+const maxSumOfPrices = math.MaxInt64 / 4
+
+// sumOfPrices returns all that the period has sold in any currency, even if it went back.
+func (p *period) sumOfPrices() (sum int64) {
+	for _, g := range p.grants {
+		if g.hasPrice() {
+			sum = saturatingAdd(sum, g.price.amount)
+		}
+	}
+	return sum
 }
 
 // arePaidIn reports whether all that grants have cost is known in a currency.

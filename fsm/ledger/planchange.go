@@ -29,6 +29,8 @@ func (u *unit) changePlan(r *request, a *allowanceDraft, was *allowanceState, is
 	c.wasFree = was.free
 	a.granted = c.granted // another schedule may have had the same period
 	switch {
+	case c.sumOfPrices() > maxSumOfPrices:
+		r.takeBack(format.CodeOverflow, format.SideCredit)
 	case terms.Prorate:
 		c.prorate()
 	case len(c.grants) > 0:
