@@ -52,6 +52,7 @@ func testOldReadersOfTheFeed(t *testing.T, r release) {
 	credittest.PlayPayments(t, c, check)
 	credittest.PlayPlans(t, c, check)
 	credittest.PlayCaps(t, c, check)
+	credittest.PlayChanges(t, c, check)
 	feed, err := run(old, "watch", "--after", "0", "--to-newest", "-o", "json")
 	must(t, err)
 	checkOldWatch(t, c, feed)
@@ -69,14 +70,10 @@ func testOldReadersOfTheFeed(t *testing.T, r release) {
 			query := "SELECT * FROM ballast." + table
 			credittest.Same(t, table+" in "+connect, credittest.Rows(t, connect, query), credittest.Rows(t, fresh, query))
 		}
-		credittest.Same(t, "position", credittest.Rows(t, connect, "SELECT schema_version, reread_after, callers_after FROM ballast.position"),
-			[]string{"4  "})
+		const progress = "SELECT schema_version, reread_after, callers_after, additions_after FROM ballast.position"
+		credittest.Same(t, "position", credittest.Rows(t, connect, progress), []string{"5   "})
 	}
-	if r == v040 { // its tables are the current ones
-		must(t, sink(old, migrated))
-		return
-	}
-	refusal := map[release]string{v020: "expected 2", v030: "expected 3"}[r] + ", schema ballast has 4"
+	refusal := map[release]string{v020: "expected 2", v030: "expected 3", v040: "expected 4"}[r] + ", schema ballast has 5"
 	if err := sink(old, migrated); err == nil || !strings.Contains(err.Error(), refusal) {
 		t.Errorf("the old sink on migrated tables: %v", err)
 	}
@@ -111,7 +108,7 @@ func TestSinkWithoutCallers(t *testing.T) {
 		credittest.Same(t, table, credittest.Rows(t, migrated, query), credittest.Rows(t, fresh, query))
 	}
 	credittest.Same(t, "callers", credittest.Rows(t, migrated, "SELECT DISTINCT caller FROM ballast.entries"), []string{"anonymous", "system"})
-	if err := sink(old, migrated); err == nil || !strings.Contains(err.Error(), "expected 3, schema ballast has 4") {
+	if err := sink(old, migrated); err == nil || !strings.Contains(err.Error(), "expected 3, schema ballast has 5") {
 		t.Errorf("the old sink on migrated tables: %v", err)
 	}
 }

@@ -129,6 +129,7 @@ func (b *batch) add(e *ballastv1.Entry) error {
 	}
 	b.grants.add(e)
 	b.setGrantExtras(e)
+	b.addToGrant(e)
 	b.setTerms(e)
 	if e.GetTopUp() != nil {
 		return b.topUp(e)

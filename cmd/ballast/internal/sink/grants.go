@@ -25,9 +25,7 @@ type grantChange struct {
 	// made is the entry that made the grant; nil if that was before the batch.
 	made                      *ballastv1.Entry
 	left, held                int64
-	expired, revoked, carried int64 // added
-	credit, price             int64 // added by changes of plan
-	currency                  string
+	expired, revoked, carried int64          // added
 	expires                   *time.Time     // nil: as it was
 	deferred                  pgtype.Numeric // not valid: as it was
 }
@@ -59,14 +57,9 @@ func (g *grantChanges) add(e *ballastv1.Entry) {
 		return // if the cluster has forgotten the grant, the entry lacks its terms
 	case kind == ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED:
 		c.revoked += e.GetAmount()
-		c.price += max(0, -said.GetValue().GetReturned())
 	case c.first == e.GetSequence():
 		c.made = e
-	case kind == ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_GRANTED:
-		c.credit += e.GetAmount()
-		c.price += said.GetValue().GetPrice()
 	}
-	c.currency = said.GetValue().GetCurrency()
 	c.expires = instant(said.GetExpiresAt())
 }
 
@@ -86,9 +79,9 @@ func (d *database) insertGrants(ctx context.Context, tx pgx.Tx, b *batch) error 
 		if g := c.made.GetGrant(); g != nil {
 			rows = append(rows, []any{
 				bigint(c.first), g.GetId(), c.made.GetCreditAccount(), activity.OriginName(g.GetOrigin()), int64(g.GetPriority()), g.GetFree(),
-				numeric(g.GetAmount()+c.credit, c.scale), numeric(c.left, c.scale), numeric(c.held, c.scale), numeric(c.expired, c.scale),
+				numeric(g.GetAmount(), c.scale), numeric(c.left, c.scale), numeric(c.held, c.scale), numeric(c.expired, c.scale),
 				numeric(c.revoked, c.scale), numeric(c.carried, c.scale), instant(activity.EffectiveTime(c.made)), c.expires, bigint(c.last),
-				priceOf(g, c.price, c.scale), orNull(g.GetValue().GetCurrency()), c.deferred,
+				priceOf(g, c.scale), orNull(g.GetValue().GetCurrency()), c.deferred,
 			})
 		}
 	}
@@ -99,7 +92,7 @@ func (d *database) insertGrants(ctx context.Context, tx pgx.Tx, b *batch) error 
 // updateGrants changes grants that existed before the batch.
 func (d *database) updateGrants(ctx context.Context, tx pgx.Tx, b *batch) error {
 	var first, last []int64
-	var left, held, expired, revoked, carried, deferred, credit, price []pgtype.Numeric
+	var left, held, expired, revoked, carried, deferred []pgtype.Numeric
 	var expires []*time.Time
 	for _, c := range b.grants.list {
 		if c.made == nil {
@@ -107,7 +100,6 @@ func (d *database) updateGrants(ctx context.Context, tx pgx.Tx, b *batch) error 
 			left, held = append(left, numeric(c.left, c.scale)), append(held, numeric(c.held, c.scale))
 			expired, revoked = append(expired, numeric(c.expired, c.scale)), append(revoked, numeric(c.revoked, c.scale))
 			carried, deferred = append(carried, numeric(c.carried, c.scale)), append(deferred, c.deferred)
-			credit, price = append(credit, numeric(c.credit, c.scale)), append(price, moneyOrNull(c.price != 0, c.price, c.currency, c.scale))
 		}
 	}
 	if len(first) == 0 {
@@ -117,12 +109,10 @@ func (d *database) updateGrants(ctx context.Context, tx pgx.Tx, b *batch) error 
 		UPDATE %s.grants g SET
 			remaining = u.remaining, held = u.held, expired = g.expired + u.expired, revoked = g.revoked + u.revoked,
 			carried = g.carried + u.carried, expires = coalesce(u.expires, g.expires), last_sequence = u.last,
-			deferred = coalesce(u.deferred, g.deferred), amount = g.amount + u.credit,
-			price = coalesce(g.price + u.price, g.price, u.price)
+			deferred = coalesce(u.deferred, g.deferred)
 		FROM unnest($1::bigint[], $2::numeric[], $3::numeric[], $4::numeric[], $5::numeric[], $6::numeric[], $7::timestamptz[], $8::bigint[],
-			$9::numeric[], $10::numeric[], $11::numeric[])
-			AS u (first, remaining, held, expired, revoked, carried, expires, last, deferred, credit, price)
-		WHERE g.created_sequence = u.first`), first, left, held, expired, revoked, carried, expires, last, deferred, credit, price)
+			$9::numeric[]) AS u (first, remaining, held, expired, revoked, carried, expires, last, deferred)
+		WHERE g.created_sequence = u.first`), first, left, held, expired, revoked, carried, expires, last, deferred)
 	if err != nil {
 		return err
 	}

@@ -36,13 +36,14 @@ type pass struct {
 }
 
 var (
-	creditPass = pass{version: 3, ddl: ddl3, column: "reread_after", complete: (*batch).complete}
-	callerPass = pass{version: 4, ddl: ddl4, column: "callers_after", complete: (*batch).completeCaller}
+	creditPass   = pass{version: 3, ddl: ddl3, column: "reread_after", complete: (*batch).complete}
+	callerPass   = pass{version: 4, ddl: ddl4, column: "callers_after", complete: (*batch).completeCaller}
+	additionPass = pass{version: 5, ddl: ddl5, column: "additions_after", complete: (*batch).completeAdditions}
 )
 
 // migrate does the first step, for tables of an older version.
 func (d *database) migrate(ctx context.Context, tx pgx.Tx, c *Config, from int) error {
-	passes := []pass{creditPass, callerPass}[from-oldestSchemaVersion:]
+	passes := []pass{creditPass, callerPass, additionPass}[from-oldestSchemaVersion:]
 	for _, p := range passes {
 		_, err := tx.Exec(ctx, inSchema(p.ddl, d.schema))
 		if isCode(err, notPermitted) {

@@ -53,7 +53,7 @@ func TestMigrationReadsAgain(t *testing.T) {
 			t.Fatal(err)
 		}
 		pgtest.Do(t, connect, "SET search_path = "+schema, "DROP TABLE grants, grant_parts, allowances, calendar_caps, code_caps",
-			"ALTER TABLE position DROP reread_after, DROP callers_after", "ALTER TABLE entries DROP caller",
+			"ALTER TABLE position DROP reread_after, DROP callers_after, DROP additions_after", "ALTER TABLE entries DROP caller",
 			"ALTER TABLE accounts DROP parent, DROP debt_limit, DROP restricted", "ALTER TABLE holds DROP spender",
 			"ALTER TABLE entries DROP due_time, DROP due_time_ns, DROP spenders", "UPDATE position SET schema_version = 2",
 			"UPDATE entries SET kind = "+want.kind+" WHERE sequence = 5")
@@ -103,7 +103,8 @@ func TestMigrationAddsCallers(t *testing.T) {
 			if err := errors.Join(Create(t.Context(), &config), Run(t.Context(), b, config)); err != nil {
 				t.Fatal(err)
 			}
-			pgtest.Do(t, connect, "SET search_path = "+schema, "ALTER TABLE position DROP callers_after", "ALTER TABLE entries DROP caller",
+			pgtest.Do(t, connect, "SET search_path = "+schema, "ALTER TABLE position DROP callers_after, DROP additions_after",
+				"ALTER TABLE entries DROP caller",
 				"ALTER TABLE grants DROP price, DROP currency, DROP deferred", "ALTER TABLE grant_parts DROP deferred_change",
 				"DROP TABLE code_caps", "ALTER TABLE calendar_caps DROP alerts",
 				"ALTER TABLE accounts DROP restricted", "ALTER TABLE grants DROP only_codes, DROP allowance, DROP starts, DROP waiting",
@@ -130,9 +131,35 @@ func TestMigrationAddsCallers(t *testing.T) {
 				t.Errorf("%d parts of the feed were read, although no entry of the tables has a caller", b.told)
 			}
 			b.withoutCallers(oldest-1).check(t, connect, schema)
-			if got := rows(t, connect, "SELECT concat(schema_version, callers_after) FROM "+schema+".position"); got[0] != "4" {
-				t.Errorf("the version and the progress are %q, want 4 and none", got)
+			if got := rows(t, connect, "SELECT concat(schema_version, callers_after) FROM "+schema+".position"); got[0] != "5" {
+				t.Errorf("the version and the progress are %q, want 5 and none", got)
 			}
 		})
+	}
+}
+
+// TestMigrationBeginsAtTheFirstAddition checks which entries are read. tests/compat has what comes
+// of them, with the real sink of 0.4.0.
+func TestMigrationBeginsAtTheFirstAddition(t *testing.T) {
+	connect := pgtest.Start(t).Database(t, "books")
+	for schema, want := range map[string]struct {
+		oldest uint64
+		starts []uint64
+	}{
+		"kept":        {1, []uint64{9}},
+		"expired":     {20, []uint64{9, 19}},
+		"all_expired": {math.MaxInt, []uint64{9}},
+	} {
+		c, b := configOf(connect, schema), newBook(1).grow(50)
+		if err := errors.Join(Create(t.Context(), &c), Run(t.Context(), b, c)); err != nil {
+			t.Fatal(err)
+		}
+		pgtest.Do(t, connect, "SET search_path = "+schema, "ALTER TABLE position DROP additions_after", "UPDATE position SET schema_version = 4",
+			`UPDATE entries SET kind = 'allowance_granted', details = '{"grant": {"first_sequence": "5"}}' WHERE sequence IN (5, 10)`)
+		position := uint64(len(b.entries))
+		feed := &expiredBook{book: b.grow(20), oldest: min(want.oldest, position+1)}
+		if err := Run(t.Context(), feed, c); err != nil || !slices.Equal(feed.starts, append(want.starts, position)) {
+			t.Errorf("%s: watches start after %v, want %v and %d: %v", schema, feed.starts, want.starts, position, err)
+		}
 	}
 }

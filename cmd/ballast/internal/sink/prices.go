@@ -14,9 +14,9 @@ func moneyOrNull(is bool, units int64, currency string, ledgerScale uint32) pgty
 	return orNone(is, units, activity.ScaleOf(currency, ledgerScale))
 }
 
-func priceOf(g *ballastv1.GrantChange, added int64, scale uint32) pgtype.Numeric {
+func priceOf(g *ballastv1.GrantChange, scale uint32) pgtype.Numeric {
 	v := g.GetValue()
-	return moneyOrNull(v != nil && v.Price != nil, v.GetPrice()+added, v.GetCurrency(), scale)
+	return moneyOrNull(v != nil && v.Price != nil, v.GetPrice(), v.GetCurrency(), scale)
 }
 
 func deferredOf(v *ballastv1.GrantValue, scale uint32) pgtype.Numeric {
@@ -58,7 +58,7 @@ func (b *batch) completePrices(e *ballastv1.Entry) {
 	}
 	if g := e.GetGrant(); g.GetValue() != nil {
 		b.queue("UPDATE %s.grants SET price = coalesce(price, $2), currency = $3, deferred = $4 WHERE created_sequence = $1",
-			bigint(g.GetFirstSequence()), priceOf(g, 0, scale), orNull(g.GetValue().GetCurrency()), deferredOf(g.GetValue(), scale))
+			bigint(g.GetFirstSequence()), priceOf(g, scale), orNull(g.GetValue().GetCurrency()), deferredOf(g.GetValue(), scale))
 	}
 }
 

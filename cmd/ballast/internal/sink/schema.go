@@ -10,7 +10,7 @@ import (
 )
 
 // SchemaVersion is the version of the tables that this program writes.
-const SchemaVersion = 4
+const SchemaVersion = 5
 
 // DefaultSchema is the default name of the schema with the tables.
 const DefaultSchema = "ballast"
@@ -23,6 +23,8 @@ var (
 	ddl3 string
 	//go:embed schema4.sql
 	ddl4 string
+	//go:embed schema5.sql
+	ddl5 string
 )
 
 // schemaName matches names that are safe to put into statements.
@@ -39,7 +41,7 @@ func CheckSchema(name string) error {
 
 // DDL returns the statements that make the tables in a schema of this name. CheckSchema must have
 // accepted the name.
-func DDL(name string) string { return inSchema(ddl2+ddl3+ddl4, name) }
+func DDL(name string) string { return inSchema(ddl2+ddl3+ddl4+ddl5, name) }
 
 func inSchema(ddl, name string) string {
 	made := strings.ReplaceAll(ddl, "ballast.", quoted(name)+".")

@@ -169,6 +169,9 @@ func (s *sink) session(ctx context.Context) (wrote bool, err error) {
 	if err := s.rereadCallers(ctx, d); err != nil {
 		return false, err
 	}
+	if err := s.rereadAdditions(ctx, d); err != nil {
+		return false, err
+	}
 	begun := d.at.Sequence
 	err = s.follow(ctx, d)
 	return d.at.Sequence > begun, err
