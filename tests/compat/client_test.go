@@ -3,6 +3,7 @@
 package compat
 
 import (
+	"bytes"
 	"encoding/json"
 	"os"
 	"path/filepath"
@@ -32,7 +33,7 @@ func testReleasedTestsOfTheClient(t *testing.T, r release) {
 			text, err := os.ReadFile(file)
 			must(t, err)
 			if external.Match(text) {
-				replaced[filepath.Join(here, filepath.Base(file))] = file
+				replaced[filepath.Join(here, filepath.Base(file))] = withoutLowerCaseCurrency(t, text)
 			}
 		}
 	}
@@ -41,4 +42,13 @@ func testReleasedTestsOfTheClient(t *testing.T, r release) {
 	must(t, err)
 	must(t, os.WriteFile(overlay, text, 0o600))
 	command(t, "../..", "go", "test", "-count=1", "-vet=off", "-overlay", overlay, "./client", "./client/topup")
+}
+
+// withoutLowerCaseCurrency returns the path of a copy of a released test. 0.4.0 has "usd" as its
+// example of a wrong currency. That is accepted now, so the copy has one that is still wrong.
+func withoutLowerCaseCurrency(t *testing.T, text []byte) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "released_test.go")
+	must(t, os.WriteFile(path, bytes.Replace(text, []byte(`WithPrice(1, "usd")`), []byte(`WithPrice(1, "dollar")`), 1), 0o600))
+	return path
 }
