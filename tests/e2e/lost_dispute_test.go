@@ -1,0 +1,38 @@
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+)
+
+// If a part of a payment was refunded, Stripe reinstates that part even after a lost dispute. The
+// customer then has all the money, so the recipe's handler must leave no credit.
+func TestALostDisputeReturnsNoCredit(t *testing.T) {
+	python := pythonWith(t, "httpx")
+	e := startEditor(t)
+	page, err := os.ReadFile(repository + "/docs/recipes/stripe-dispute.md")
+	must(t, err)
+	_, handler, _ := strings.Cut(string(page), "```python\n")
+	handler, _, _ = strings.Cut(handler, "```")
+	send := func(payment, funds, status string) {
+		cmd := exec.CommandContext(t.Context(), python, "-B", "-c", handler)
+		cmd.Env = append(cmd.Environ(), "PYTHONPATH="+repository+"/sdk/python/src", "BALLAST_URL="+e.dev.HTTP)
+		cmd.Stdin = strings.NewReader(fmt.Sprintf(`{"type": "charge.dispute.funds_%s", "data": {"object":
+			{"id": "dp_%s", "payment_intent": %q, "amount": 8000, "currency": "usd", "status": %q}}}`, funds, payment, payment, status))
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Fatalf("funds_%s of %s: %v\n%s", funds, payment, err, out)
+		}
+	}
+	for _, payment := range []string{"pi_goodwill", "pi_revoked"} {
+		e.command("grant", "create", "ann", "100", "--price", "80", "--id", payment)
+		if payment == "pi_revoked" {
+			e.command("grant", "revoke", payment, "10")
+		}
+		send(payment, "withdrawn", "needs_response")
+		send(payment, "reinstated", "lost")
+		e.says("balance ann", "ann 0.00 0.00")
+	}
+}
