@@ -103,6 +103,9 @@ func (g *Guard) ServerOptions() []grpc.ServerOption {
 	return []grpc.ServerOption{
 		g.check(),
 		grpc.ChainUnaryInterceptor(func(ctx context.Context, request any, _ *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
+			if err := checkForwarded(ctx, request); err != nil {
+				return nil, err
+			}
 			answer, err := handle(ctx, request)
 			return answer, instead(ctx, err)
 		}),

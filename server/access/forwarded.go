@@ -25,6 +25,21 @@ func (t Table) MayForward(method string) bool {
 	return found && !rule.Copies && strings.HasPrefix(method, "/ballast.v1.")
 }
 
+// MakesOperator reports whether a request creates an operator's token. A member may not send it in
+// a caller's name, because that token could do all that MayForward excludes.
+func MakesOperator(request any) bool {
+	token, _ := request.(*ballastv1.CreateTokenRequest)
+	return token.GetRole() == tlsauth.Operator.String()
+}
+
+// checkForwarded refuses a request that a member may not send in a caller's name.
+func checkForwarded(ctx context.Context, request any) error {
+	if MakesOperator(request) && len(metadata.ValueFromIncomingContext(ctx, callerHeader)) > 0 {
+		return refusal(codes.PermissionDenied, "a member cannot create an operator's token in a caller's name: ask the leader yourself")
+	}
+	return nil
+}
+
 // OnBehalf returns the headers with which a member passes a call on. A token goes along as it is,
 // so that the leader checks it itself.
 func OnBehalf(ctx context.Context) metadata.MD {

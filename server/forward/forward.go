@@ -45,7 +45,7 @@ func (f *Forwarder) ServerOptions() []grpc.ServerOption {
 // unary lets this member try first, because it answers stale reads itself.
 func (f *Forwarder) unary(ctx context.Context, request any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
 	answer, err := handle(ctx, request)
-	if err == nil || !isForLeader(err) || !f.rules.MayForward(info.FullMethod) {
+	if err == nil || !isForLeader(err) || !f.rules.MayForward(info.FullMethod) || access.MakesOperator(request) {
 		return answer, err
 	}
 	leader := wishOf(ctx).allowed(f.leader())

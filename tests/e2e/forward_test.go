@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"context"
+	"crypto/sha256"
 	"crypto/tls"
 	"errors"
 	"io"
@@ -11,6 +12,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -33,7 +35,7 @@ type forwarding struct {
 func TestGRPCAtAFollower(t *testing.T) {
 	t.Parallel()
 	f := forwarding{web: openWeb(t)}
-	for _, step := range []func(context.Context){f.checkCallers, f.checkStream, f.checkLibrary, f.checkHangingLeader} {
+	for _, step := range []func(context.Context){f.checkCallers, f.checkNewTokens, f.checkStream, f.checkLibrary, f.checkHangingLeader} {
 		ctx, cancel := context.WithTimeout(t.Context(), patience)
 		defer cancel()
 		must(t, f.cluster.WaitEqual(ctx))
@@ -49,8 +51,12 @@ func TestGRPCAtAFollower(t *testing.T) {
 func (f *forwarding) stock(role tlsauth.Role, options ...grpc.DialOption) *grpc.ClientConn {
 	config := f.http.Transport.(*http.Transport).TLSClientConfig.Clone()
 	if role != tlsauth.NoRole {
-		files, err := f.cluster.Issue(role, "shop")
-		must(f.t, err)
+		files := f.leader.TLS
+		if role != tlsauth.Member {
+			var err error
+			files, err = f.cluster.Issue(role, "shop")
+			must(f.t, err)
+		}
 		pair, err := tls.LoadX509KeyPair(files.Certificate, files.Key)
 		must(f.t, err)
 		config.Certificates = []tls.Certificate{pair}
@@ -97,6 +103,22 @@ func (f *forwarding) checkCallers(ctx context.Context) {
 	want("a call like that of the library up to 0.4.0", err, codes.FailedPrecondition)
 	_, err = ballastv1.NewOperatorServiceClient(f.stock(tlsauth.Operator)).TakeSnapshot(ctx, &ballastv1.TakeSnapshotRequest{})
 	want("a change of the cluster", err, codes.FailedPrecondition)
+}
+
+// checkNewTokens checks that a member cannot get an operator's rights by way of a token.
+func (f *forwarding) checkNewTokens(ctx context.Context) {
+	create := func(ctx context.Context, sender tlsauth.Role, role string, want codes.Code) {
+		name := sender.String() + "-" + role
+		hash := sha256.Sum256([]byte(name))
+		request := &ballastv1.CreateTokenRequest{Name: name, Role: role, Hash: hash[:], Expires: time.Now().Add(time.Hour).UnixNano()}
+		_, err := ballastv1.NewTokenServiceClient(f.stock(sender)).CreateToken(ctx, request)
+		if status.Code(err) != want {
+			f.t.Errorf("a token for a %s, asked for by a %s: got %v, want %v", role, sender, err, want)
+		}
+	}
+	create(ctx, tlsauth.Operator, "writer", codes.OK)
+	create(ctx, tlsauth.Operator, "operator", codes.FailedPrecondition)
+	create(metadata.AppendToOutgoingContext(ctx, "ballast-caller", "operator ann"), tlsauth.Member, "operator", codes.PermissionDenied)
 }
 
 // checkStream checks that requests which do not wait for each other keep their order.
