@@ -69,17 +69,17 @@ func findCharge(ctx context.Context, store Store, id string) (*format.Entry, err
 		return e, nil
 	}
 	end, err := endOfHold(ctx, store, e)
-	switch {
-	case end == nil || end == e || end.Kind == format.EntryHoldCaptured:
+	if end == nil || end.Kind == format.EntryHoldCaptured {
 		return end, err
-	case end.Kind != format.EntryHoldExpired:
-		return nil, nil
 	}
 	late, err := lateCharge(ctx, store, id)
-	if late == nil || late.DebitSlot != e.CreditSlot {
-		return nil, err
+	switch {
+	case late != nil && late.DebitSlot == e.CreditSlot:
+		return late, nil
+	case end == e && err == nil:
+		return e, nil
 	}
-	return late, nil
+	return nil, err
 }
 
 // entryUnder returns the entry of the operation with an id, or else its late charge, or nil.
