@@ -53,7 +53,7 @@ func (c *Client) Charge(ctx context.Context, account string, cost int64, options
 	if err := c.charges.checkOpen(); err != nil {
 		return Charge{}, err
 	}
-	return c.charges.firstTry(c.charges.add(ctx, record), c.config.timeout), nil
+	return c.charges.firstTry(c.charges.add(ctx, record)), nil
 }
 
 func checkCost(cost int64) error {

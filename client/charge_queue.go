@@ -197,7 +197,7 @@ func (q *chargeQueue) adopt() {
 func anyCharge(*pendingCharge) bool { return true }
 
 // firstTry sends a charge while its caller waits.
-func (q *chargeQueue) firstTry(p *pendingCharge, timeout time.Duration) Charge {
+func (q *chargeQueue) firstTry(p *pendingCharge) Charge {
 	if p.turnedAway != nil {
 		return *p.turnedAway
 	}
@@ -205,7 +205,7 @@ func (q *chargeQueue) firstTry(p *pendingCharge, timeout time.Duration) Charge {
 	defer p.tried.Store(true)
 	charge := p.charge()
 	charge.Pending, charge.Err = true, errOutage
-	if timeout := q.waitFor(timeout); timeout > 0 {
+	if timeout := q.waitFor(q.client.config.timeout); timeout > 0 {
 		charge = q.try(q.stopping, p, timeout)
 	}
 	if charge.Pending && q.stopping.Err() == nil { // otherwise the last round follows

@@ -28,10 +28,11 @@ type chargeRecord struct {
 	CodeName  string    `json:"code_name,omitempty"`
 	EventTime int64     `json:"event_time,omitempty"`
 	Hold      holdState `json:"hold"`
-	// Held is the amount of a hold that was made.
+	// Held is the amount of the hold. It is set in an outage too, so that a repeated job sends the
+	// same capture as its first run.
 	Held int64 `json:"held,omitempty"`
 	// Whole books all of the amount or nothing.
-	Whole bool `json:"whole,omitempty"`
+	Whole bool `json:"-"`
 }
 
 func newRecord(op *ballastv1.Operation, account string, hold holdState) chargeRecord {

@@ -22,6 +22,7 @@ func TestDeliveredWorkIsChargedOnce(t *testing.T) {
 		"a repeated job does not run unpaid":        repeatedJob,
 		"the debt limit covers a part":              aboveTheDebtLimit,
 		"ChargeUsage books all or nothing":          usageIsWhole,
+		"ChargeUsage sends nothing after its error": usageIsNotKept,
 		"a hold is extended":                        extendedHold,
 		"a hold expires in an outage":               expiredInAnOutage,
 		"workers share a directory":                 sharedDirectory,
@@ -82,7 +83,24 @@ func usageIsWhole(u *customer) {
 	c := u.connect()
 	err := c.ChargeUsage(u.Context(), u.account, 10, func() (int64, error) { return 170, nil }, client.WithOverrun())
 	wantErr(u.T, err, client.ErrInsufficientFunds)
-	u.settles(c, 0, 170)
+	u.settles(c, 0, 0)
+}
+
+func usageIsNotKept(u *customer) {
+	c := u.connect()
+	err := c.ChargeUsage(u.Context(), u.account, 10, func() (int64, error) {
+		u.setDown(true)
+		return 7, nil
+	})
+	if err == nil {
+		u.Fatal("it was charged without a network")
+	}
+	u.cluster.Advance(time.Hour)
+	u.setDown(false)
+	_, err = u.cluster.Client.Debit(u.Context(), u.account, 7, client.WithOverrun())
+	wantErr(u.T, err, nil)
+	wantErr(u.T, c.Close(), nil)
+	u.settles(c, 7, 0)
 }
 
 func extendedHold(u *customer) {
@@ -196,6 +214,11 @@ func unknownHolds(u *customer) {
 	}
 	u.setDown(false)
 	u.settles(c, 15, 0)
+	for _, job := range []string{"open", "refused", "voided", "lost"} {
+		_, err = c.Refund(u.Context(), u.account+job)
+		wantErr(u.T, err, nil)
+	}
+	u.settles(c, 0, 0)
 }
 
 func meterRunsOut(u *customer) {

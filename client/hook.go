@@ -33,7 +33,7 @@ type Call struct {
 type Hook func(ctx context.Context, call Call, next func(context.Context) error) error
 
 // WithHook runs hook around each call, for traces and metrics. gRPC's interceptors cannot do that,
-// because concurrent calls share a request. docs/recipes/tracing.md connects it to OpenTelemetry.
+// because concurrent calls share a request. docs/guides/go.md connects it to OpenTelemetry.
 func WithHook(hook Hook) Option { return func(c *config) { c.hook = hook } }
 
 var errNotCalled = errors.New("the hook did not call next")

@@ -62,12 +62,13 @@ func (c *Client) openHold(ctx context.Context, op *ballastv1.Operation) (*keptHo
 func (c *Client) keep(ctx context.Context, op *ballastv1.Operation, reserved int64) *keptHold {
 	terms := op.GetHold()
 	h := &keptHold{client: c, ctx: context.WithoutCancel(ctx), record: newRecord(op, terms.GetAccount(), holdMade)}
+	h.record.Held = terms.GetAmount()
 	if reserved > 0 {
 		h.record.Hold, h.amount = holdMaybe, reserved
 		h.release = sync.OnceFunc(func() { c.charges.release(terms.GetAccount(), reserved) })
 		return h
 	}
-	h.record.Held, h.amount = terms.GetAmount(), terms.GetAmount()
+	h.amount = terms.GetAmount()
 	ctx, h.release = context.WithCancel(h.ctx)
 	c.charges.background(func() {
 		defer context.AfterFunc(c.charges.stopping, h.release)()
@@ -92,8 +93,8 @@ func (c *Client) keepExtending(ctx context.Context, hold string, timeout time.Du
 	}
 }
 
-// end charges a cost, and waits up to timeout for the answer. A cost of 0 voids the hold.
-func (h *keptHold) end(ctx context.Context, cost int64, timeout time.Duration) Charge {
+// end charges a cost, and waits for the answer. A cost of 0 voids the hold.
+func (h *keptHold) end(ctx context.Context, cost int64) Charge {
 	record := h.record
 	record.Amount = cost
 	if cost == 0 {
@@ -102,7 +103,7 @@ func (h *keptHold) end(ctx context.Context, cost int64, timeout time.Duration) C
 	}
 	pending := h.client.charges.add(ctx, record)
 	h.release()
-	return h.client.charges.firstTry(pending, timeout)
+	return h.client.charges.firstTry(pending)
 }
 
 func (h *keptHold) void(ctx context.Context) {

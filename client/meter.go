@@ -109,7 +109,7 @@ func (m *Meter) AddOverrun(ctx context.Context, cost int64) error {
 	case !open:
 		record := newRecord(m.newHold(cost), m.template.GetHold().GetAccount(), holdNone)
 		record.Amount = cost
-		charge = q.firstTry(q.add(ctx, record), m.client.config.timeout)
+		charge = q.firstTry(q.add(ctx, record))
 	case !fits:
 		charge = m.finish(step)
 	}
@@ -204,7 +204,7 @@ func (m *Meter) nextStep(ctx context.Context, cost int64) error {
 		m.mu.Lock()
 		step.ended = true
 		m.mu.Unlock()
-		return hold.end(hold.ctx, step.used, m.client.config.timeout)
+		return hold.end(hold.ctx, step.used)
 	})
 	watch := func() {
 		select {

@@ -20,7 +20,9 @@ type OpenHold struct {
 // is delivered. The charge gets the reference, the code and the event time of the options.
 //
 // With the ID of a hold that has ended, the error is ErrHoldCaptured, ErrHoldVoided or
-// ErrHoldExpired, so a repeated job never runs unpaid. To try failed work again, use a new id.
+// ErrHoldExpired, and with that of work that was billed later it is ErrConflict. So a repeated job
+// never runs unpaid. To try failed work again, use a new id. Work whose hold has expired may have
+// been delivered and charged: Find shows that.
 //
 // For work that ends in another process, use Hold and Capture.
 func (c *Client) OpenHold(ctx context.Context, account string, estimate int64, options ...OpOption) (*OpenHold, error) {
@@ -64,7 +66,7 @@ func (h *OpenHold) Charge(ctx context.Context, cost int64) (Charge, error) {
 		return Charge{}, invalidf("hold", "%q was charged or closed before: for another cost, use Client.Charge", h.ID())
 	}
 	defer runtime.KeepAlive(h)
-	return h.kept.end(ctx, cost, h.kept.client.config.timeout), nil
+	return h.kept.end(ctx, cost), nil
 }
 
 // Close releases the money, unless Charge was called. If the cluster does not answer, the hold

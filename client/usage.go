@@ -17,8 +17,8 @@ const settleTimeout = time.Minute
 //
 // If less than most is available, the work does not run, and the error is ErrInsufficientFunds. If
 // the work returns an error, nothing is charged, and ChargeUsage returns that error. Finished work
-// is charged even if ctx has ended meanwhile. If no member answers for a minute, the error is
-// ErrUnknownOutcome, and the client keeps sending the charge.
+// is charged even if ctx has ended meanwhile. If no member answers, ChargeUsage keeps trying for a
+// minute. It sends nothing after it has returned, and never bills later.
 //
 // With WithOverrun, most is only an estimate: a higher cost is booked down to the account's debt
 // limit. Beyond that limit the error is ErrInsufficientFunds, and nothing is charged.
@@ -40,19 +40,12 @@ func (c *Client) ChargeUsage(
 			return err // before the work runs
 		}
 	}
-	kept, err := c.openHold(ctx, op)
-	if err != nil {
+	if err := c.createHold(ctx, op); err != nil {
 		return err
 	}
-	kept.record.Whole = true
+	kept := c.keep(ctx, op, 0)
 	var delivered int64
-	defer func() { // also if the work panics
-		charge := kept.end(ctx, delivered, settleTimeout)
-		if charge.Pending {
-			charge.Err = partlyAnswered([]*ballastv1.Operation{op}, charge.Err)
-		}
-		err = first(err, charge.Err)
-	}()
+	defer func() { err = first(err, kept.endWhole(delivered)) }() // also if the work panics
 	cost, err := work()
 	switch {
 	case err != nil:
@@ -62,4 +55,19 @@ func (c *Client) ChargeUsage(
 	}
 	delivered = cost
 	return nil
+}
+
+// endWhole charges all of a cost or nothing. It does not use the queue, because after an error the
+// caller may charge in another way.
+func (h *keptHold) endWhole(cost int64) error {
+	h.release()
+	if cost == 0 {
+		_, err := h.client.VoidHold(h.ctx, h.record.ID, h.record.details)
+		return err
+	}
+	ctx, cancel := context.WithTimeout(h.ctx, settleTimeout)
+	defer cancel()
+	record := h.record
+	record.Amount, record.Whole = cost, true
+	return h.client.settle(ctx, record).Err
 }
