@@ -48,7 +48,7 @@ def count(name, key):
     id = f"count/{name}/{key}/{request.headers.get('Idempotency-Key') or uuid4()}"
     with ballast.hold(f"{name}/{key}", "0.50", id=id, retry_refused=True) as hold:
         words = min(len(request.stream.read(1 << 20).split()), 500)
-        hold.capture(words * Decimal("0.01"), overrun=True)
+        hold.charge(words * Decimal("0.01"))
     return {"words": words}
 
 

@@ -154,6 +154,25 @@ var stories = []story{
 		},
 	},
 	{
+		name: "a pending id is used for another cost", env: []string{"DRIVER_BILL_LATER=5.00"}, posted: "0.90", uncharged: "0.20",
+		during: func(p *play) {
+			p.charge("sms", "0.10", pending)
+			p.charge("sms", "0.10", pending)
+			p.charge("sms", "0.20", "0.20 uncharged")
+		},
+	},
+	{
+		name: "a paid job that runs again in an outage is no loss", env: []string{"DRIVER_BILL_LATER=5.00"}, posted: "0.70",
+		before: func(p *play) {
+			p.begin("job", "0.50", lasts, done)
+			p.finish("job", "0.30", done)
+		},
+		during: func(p *play) {
+			p.begin("job", "0.50", lasts, done)
+			p.finish("job", "0.30", pending)
+		},
+	},
+	{
 		name: "two workers take over from a killed one", directory: true, posted: "0.70",
 		before: func(p *play) { p.begin("job", "0.50", expires, done) },
 		during: func(p *play) {

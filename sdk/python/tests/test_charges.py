@@ -27,24 +27,24 @@ def recover(proxy: Proxy) -> None:
     proxy.then = lambda request: request.forward()
 
 
-def test_a_capture_with_overrun_outlasts_an_outage_and_its_hold(proxy: Proxy, client: Ballast, alice: str) -> None:
-    through = Ballast(proxy.url, timeout=5)
-    with pytest.raises(ballast.UnknownOutcomeError), through.hold(alice, "1.00", code=5) as hold:
+def test_a_capture_that_has_failed_is_left_to_its_caller(proxy: Proxy, client: Ballast, alice: str) -> None:
+    with Ballast(proxy.url, timeout=5) as through, through.hold(alice, "1.00") as hold:
         fail_with(proxy, 503, "unavailable")
-        hold.capture("1.20", overrun=True, id=alice)
-    client.advance_clock(by="2m")
-    recover(proxy)
-    until(lambda: through.charge_stats().pending == 0)
-    assert hold.capture("1.20", overrun=True).available == client.get_account(alice).posted == Decimal("8.80")
-    assert [(entry.kind, entry.code) for entry in client.find(alice).entries] == [("debit", 5)]
+        with pytest.raises(ballast.BallastError):
+            hold.capture("1.20", overrun=True)
+        client.advance_clock(by="2m")
+        recover(proxy)
+        client.debit(alice, "1.20", overrun=True)
+    assert client.get_account(alice).posted == Decimal("8.80")
 
 
-def test_only_a_capture_with_overrun_replaces_an_expired_hold(client: Ballast, alice: str) -> None:
+def test_only_a_charge_replaces_an_expired_hold(client: Ballast, alice: str) -> None:
     with client.hold(alice, "1.00") as hold:
         client.advance_clock(by="2m")
         with pytest.raises(ballast.HoldExpiredError):
-            hold.capture("0.40")
-        assert hold.capture("0.40", overrun=True).posted == Decimal("9.60")
+            hold.capture("0.40", overrun=True)
+        hold.charge("0.40")
+    assert client.get_account(alice).posted == Decimal("9.60")
 
 
 def test_a_charge_after_its_block_is_booked_once(client: Ballast, alice: str) -> None:

@@ -3,10 +3,8 @@ import { placesOf, readAmount, writeAmount } from "./amount.js";
 import { type Bill, type Charge, derivedId, outcome } from "./charge.js";
 import { checkId, newId, optionsObject, parseDuration } from "./encode.js";
 import { NotDoneError, RefusedError, UnknownOutcomeError } from "./errors.js";
-import { HoldExpiredError } from "./generated/refusals.js";
 import type { CaptureHoldOptions, CreateHoldOptions, Routes } from "./generated/routes.js";
 import type { AppliedAmount } from "./generated/types.js";
-import { isOutage } from "./outage.js";
 import type { Kept, Queue } from "./queue.js";
 import { unknownOutcome } from "./retry.js";
 import { warn } from "./warn.js";
@@ -177,7 +175,7 @@ export class OpenHold implements Hold {
   }
 
   #bill(amount: string): Bill {
-    const overrun = readAmount(amount) > this.amount || this.#state !== "made" || undefined; // it needs cluster version 3
+    const overrun = readAmount(amount) > this.amount || undefined; // it needs cluster version 3
     const capture = { ...this.#details, id: derivedId(this.id, "/charge"), amount, overrun };
     return { id: this.id, account: this.#account, amount, hold: this.#state, details: this.#details, capture };
   }
@@ -194,16 +192,9 @@ export class OpenHold implements Hold {
 
   async #capture(given: CaptureHoldOptions): Promise<AppliedAmount> {
     const options = { ...given, id: this.#inDoubt?.id ?? given.id ?? newId() };
-    if (options.credit_account) return this.#sendCapture(options); // no debit can stand in for it
-    try {
-      if (!this.#kept && this.#state !== "maybe") return await this.#sendCapture(options);
-    } catch (error) {
-      if (!options.overrun || !(isOutage(error) || error instanceof HoldExpiredError)) throw error;
-      if (isOutage(error)) {
-        await this.#queue.defer(this.#keepCapture(options));
-        throw stillPending(options.id, error);
-      }
-    }
+    // After an error the caller may charge in another way, so a capture is kept only if it has no
+    // hold to end.
+    if (options.credit_account || (!this.#kept && this.#state !== "maybe")) return this.#sendCapture(options);
     const kept = this.#keepCapture(options);
     const { pending, error } = await this.#queue.send(kept);
     if (kept.applied) return kept.applied;

@@ -7,7 +7,7 @@ import { type Bill, book, type Charge, outcome } from "./charge.js";
 import { adoptAfterMs, Directory } from "./directory.js";
 import { encodeBody } from "./encode.js";
 import { BallastError, InvalidRequestError, NotFoundError, RefusedError, UnavailableError } from "./errors.js";
-import { HoldCapturedError } from "./generated/refusals.js";
+import { ConflictError, HoldCapturedError } from "./generated/refusals.js";
 import type { Routes } from "./generated/routes.js";
 import type { AppliedAmount } from "./generated/types.js";
 import { type BillLater, isOutage, Outage } from "./outage.js";
@@ -98,10 +98,13 @@ export class Queue {
     }
   }
 
-  /** Adds a bill, unless one with its id is there. The caller must send or defer it. */
+  /** Adds a bill, unless one with its id is there. The caller must send it. */
   keep(bill: Bill): Kept {
     let kept = this.#kept.get(bill.id);
-    if (kept) return kept;
+    if (kept) {
+      const isSame = kept.bill.account === bill.account && readAmount(kept.bill.amount) === readAmount(bill.amount);
+      return isSame ? kept : this.#refuseAsConflict(bill);
+    }
     encodeBody({ ...bill }); // it throws now for what could not be sent later
     const error = new UnavailableError({ code: "unavailable", detail: "The cluster has not answered yet.", operation: bill.id });
     kept = { bill, charge: outcome(bill, { pending: true, error }), since: Date.now() };
@@ -118,7 +121,7 @@ export class Queue {
     return sending;
   }
 
-  async defer(kept: Kept): Promise<void> {
+  async #defer(kept: Kept): Promise<void> {
     if (!this.#isKept(kept) || kept.isDeferred) return;
     await this.#save(kept);
     kept.isDeferred = true;
@@ -148,9 +151,16 @@ export class Queue {
     if (this.#isKept(kept)) {
       await this.#save(kept);
       await this.outage.ask(() => this.#try(kept)).catch(() => {}); // the charge has the error
-      await this.defer(kept);
+      await this.#defer(kept);
     }
     return kept.charge;
+  }
+
+  #refuseAsConflict(bill: Bill): Kept {
+    const detail = `Another charge with the id ${bill.id} is pending. Give each piece of work its own id.`;
+    const charge = outcome(bill, { uncharged: bill.amount, error: new ConflictError({ code: "conflict", detail, operation: bill.id }) });
+    void this.#report(charge);
+    return { bill, charge, since: Date.now() };
   }
 
   #isKept(kept: Kept): boolean {

@@ -6,8 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
-import { Ballast, HoldExpiredError, HoldVoidedError, InsufficientFundsError, UnknownOutcomeError } from "ballastdb";
-import { available, ballast, cluster, deadUrl, funded, proxy, until } from "./support.mjs";
+import { Ballast, HoldExpiredError, HoldVoidedError, InsufficientFundsError } from "ballastdb";
+import { available, ballast, cluster, deadUrl, funded, proxy } from "./support.mjs";
 
 const turningAway = async (t) => (await proxy(t, (x) => x.problem(401, "unauthenticated"))).url;
 
@@ -36,27 +36,29 @@ test("after its block, a capture is a warning, and a charge is booked once", asy
   assert.equal(await available(account), "99.60");
 });
 
-test("a capture with overrun outlasts an outage and its hold", async (t) => {
+test("a capture that has failed is left to its caller", async (t) => {
   let isAway = false;
   const { url } = await proxy(t, (x) => (isAway ? x.problem(503, "unavailable") : x.pass()));
   const [client, account] = [new Ballast({ url, timeoutMs: 5000 }), await funded()];
-  const work = (hold) => {
+  await client.hold(account, "1.00", async (hold) => {
     isAway = true;
-    return hold.capture("1.20", { overrun: true, id: "kept" });
-  };
-  await assert.rejects(client.hold(account, "1.00", work, { code: 5 }), UnknownOutcomeError);
-  await ballast.advanceClock({ by: "2m" });
-  isAway = false;
-  await until(() => client.chargeStats().pending === 0);
-  assert.deepEqual((await ballast.find("kept")).entries.map(({ amount, code }) => [amount, code]), [["1.20", 5]]);
+    await assert.rejects(hold.capture("1.20", { overrun: true }));
+    await ballast.advanceClock({ by: "2m" });
+    isAway = false;
+    await ballast.debit(account, "1.20", { overrun: true });
+  });
+  await client.close();
+  assert.equal(await available(account), "98.80");
 });
 
-test("only a capture with overrun replaces an expired hold", async () => {
-  await ballast.hold(await funded(), "1.00", async (hold) => {
+test("only a charge replaces an expired hold", async () => {
+  const account = await funded();
+  await ballast.hold(account, "1.00", async (hold) => {
     await ballast.advanceClock({ by: "2m" });
-    await assert.rejects(hold.capture("0.40"), HoldExpiredError);
-    assert.equal((await hold.capture("0.40", { overrun: true })).posted, "99.60");
+    await assert.rejects(hold.capture("0.40", { overrun: true }), HoldExpiredError);
+    await hold.charge("0.40");
   });
+  assert.equal(await available(account), "99.60");
 });
 
 test("closing the client charges its meters", async () => {

@@ -12,7 +12,6 @@ from ._background import log
 from ._charge import Bill, Charge, HoldState, derived_id
 from ._errors import BallastError, RefusedError, UnknownOutcomeError, unknown_outcome
 from ._methods import CAPTURE_HOLD, CREATE_HOLD, EXTEND_HOLD, VOID_HOLD
-from ._outage import is_outage
 from ._queue import Kept, Queue
 from ._session import checked_id
 from ._wire import Duration, Fields, Route, as_sent, read_amount, read_duration, to_text
@@ -118,7 +117,7 @@ class OpenHold:
 
     def bill(self, cost: Decimal) -> Bill:
         capture = self._details | {"id": derived_id(self.id, "/charge"), "amount": to_text(cost)}
-        if cost > self.amount or self.state != "made":  # only then, because it needs cluster version 3
+        if cost > self.amount:  # only then, because it needs cluster version 3
             capture["overrun"] = True
         return Bill(self.id, self._account, to_text(cost), self.state, self._details, capture)
 
@@ -151,17 +150,9 @@ class OpenHold:
             return await self._void()
         async with self._ending:
             fields = fields | {"id": self.unknown_capture or checked_id(fields.get("id"))}
-            if fields.get("credit_account"):  # no debit can stand in for it
+            # After an error the caller may charge in another way, so a capture is kept only if it has no hold to end.
+            if fields.get("credit_account") or (not self._kept and self.state != "maybe"):
                 return await self._send_capture(fields)
-            if not self._kept and self.state != "maybe":
-                try:
-                    return await self._send_capture(fields)
-                except BallastError as error:
-                    if not fields.get("overrun") or not (is_outage(error) or error.code == "hold_expired"):
-                        raise
-                    if is_outage(error):
-                        await self._queue.defer(self._keep_capture(fields))
-                        raise _still_pending(fields["id"]) from error
             charge = await self._queue.send(kept := self._keep_capture(fields))
             if kept.applied:
                 return kept.applied

@@ -21,7 +21,7 @@ from ._directory import ADOPT_AFTER, Directory
 from ._errors import BallastError, InvalidRequestError, NotFoundError, RefusedError, UnavailableError
 from ._methods import VOID_HOLD
 from ._outage import PATIENCE, BillLater, Outage, is_outage
-from ._refusals import HoldCapturedError
+from ._refusals import ConflictError, HoldCapturedError
 from ._wire import EXACT
 from .types import AppliedAmount
 
@@ -92,10 +92,15 @@ class Queue:
             raise UnavailableError({"code": "queue_full", "detail": detail})
 
     def keep(self, bill: Bill) -> Kept:
-        """Adds a bill, unless one with its id is there. The caller must send or defer it."""
+        """Adds a bill, unless one with its id is there. The caller must send it."""
         silence = UnavailableError({"code": "unavailable", "detail": "The cluster has not answered yet."}, bill.id)
         kept = self._kept.setdefault(bill.id, Kept(bill, bill.outcome(pending=True, error=silence)))
-        if kept.bill is bill and bill.hold != "made":
+        if (kept.bill.account, kept.charge.amount) != (bill.account, Decimal(bill.amount)):
+            detail = f"Another charge with the id {bill.id} is pending. Give each piece of work its own id."
+            conflict = ConflictError({"code": "conflict", "detail": detail}, bill.id)
+            kept = Kept(bill, bill.outcome(uncharged=Decimal(bill.amount), error=conflict))
+            self._report(kept.charge)
+        elif kept.bill is bill and bill.hold != "made":
             self.outage.owe(bill.account, bill.id, Decimal(bill.amount))
         return kept
 
@@ -112,10 +117,10 @@ class Queue:
             await asyncio.wait([trying], timeout=PATIENCE if self.outage.bills_later else None)
             if not trying.done():
                 self.outage.note(is_away=True)
-        await self.defer(kept)
+        await self._defer(kept)
         return kept.charge
 
-    async def defer(self, kept: Kept) -> None:
+    async def _defer(self, kept: Kept) -> None:
         if self._is_kept(kept) and not kept.is_deferred:
             await self._save(kept)
             kept.is_deferred = True
