@@ -99,7 +99,8 @@ func (s *servers) at(address string) (n *node, isNew bool) {
 }
 
 // survey asks servers and their neighbours. A server is ours if it has the marker, was the primary,
-// or replicates with one that is ours. Any other may have got an old address by chance.
+// or is a replica of one that is ours. Any other may have got an old address by chance, or have
+// been given a replica that was left over. Only at the start does a replica vouch for its primary.
 func (s *servers) survey(ctx context.Context, nodes []*node) {
 	s.ours = nil
 	for _, n := range nodes {
@@ -118,7 +119,9 @@ func (s *servers) survey(ctx context.Context, nodes []*node) {
 			if isNew {
 				n.ask(ctx, s.markerKey)
 			}
-			s.adopt(n)
+			if address != info.Primary() || n.marker > 0 || s.trusted && s.primary == nil {
+				s.adopt(n)
+			}
 		}
 	}
 }
