@@ -33,8 +33,7 @@ func (m *mover) compare(ctx context.Context, accounts []string) error {
 	if err != nil {
 		return err
 	}
-	var copies []pair
-	var writes []write
+	var copies, returns []pair
 	for _, p := range pairs {
 		d := m.difference(p)
 		m.board.setAccount(p.theirs.Account, d, m.termsOf(p.ours))
@@ -46,15 +45,39 @@ func (m *mover) compare(ctx context.Context, accounts []string) error {
 		case m.phase.copiesFromRedis():
 			delete(m.accepted, p.theirs.Account)
 		case differs, !p.theirs.Exists && p.theirs.Key != "" && hasBalance(p.ours):
-			writes = append(writes, write{p.theirs.Key, p.theirs.Field, p.theirs.Format(p.ours.GetPosted())})
+			returns = append(returns, p)
+		default:
+			m.noteReturned(p)
 		}
 	}
-	for some := range slices.Chunk(writes, 4*perCall) {
-		if err := m.writeBehindFence(ctx, some); err != nil {
+	for some := range slices.Chunk(returns, 4*perCall) {
+		if err := m.returnBalances(ctx, some); err != nil {
 			return err
 		}
 	}
 	return inParallel(copies, func(some []pair) error { return m.copyBalances(ctx, some) })
+}
+
+// returnBalances gives keys the balances that they have in Ballast.
+func (m *mover) returnBalances(ctx context.Context, pairs []pair) error {
+	writes := make([]write, len(pairs))
+	for i, p := range pairs {
+		writes[i] = write{p.theirs.Key, p.theirs.Field, p.theirs.Format(p.ours.GetPosted())}
+		delete(m.returned, p.theirs.Account)
+	}
+	if err := m.writeBehindFence(ctx, writes); err != nil {
+		m.unsure = true
+		return err
+	}
+	for _, p := range pairs {
+		m.noteReturned(p)
+	}
+	return nil
+}
+
+func (m *mover) noteReturned(p pair) {
+	m.returned[p.theirs.Account] = p.ours.GetPosted()
+	delete(m.accepted, p.theirs.Account)
 }
 
 // inParallel makes one call for each perCall items.
@@ -120,6 +143,7 @@ func (m *mover) difference(p pair) Difference {
 	if moved {
 		agreed = movement.Before
 	}
+	left, returned := m.returned[theirs.Account]
 	var d Difference
 	switch {
 	case theirs.Problem != "" && m.SkipBad && p.ours == nil, m.isElsewhere(p.ours) && !theirs.Exists:
@@ -137,7 +161,12 @@ func (m *mover) difference(p pair) Difference {
 		return m.describe(p, Refused, "it differs by more than one operation moves")
 	case !m.phase.copiesFromRedis() && theirs.Key == "" && posted != 0:
 		return m.describe(p, Refused, "no rule has a key for it")
-	case m.phase == Switched && theirs.Units != agreed:
+	case m.phase == Switched && !theirs.Exists && agreed != 0:
+		d = m.describe(p, Written, "its key is gone; it had "+m.format(agreed)+" at the switch")
+	case m.phase.copiesFromRedis(), !theirs.Exists, m.unsure && moved && !returned:
+	case returned && theirs.Units != left:
+		d = m.describe(p, Written, "the mover had left "+m.format(left)+" there")
+	case !returned && theirs.Units != agreed:
 		d = m.describe(p, Written, "it had "+m.format(agreed)+" at the switch")
 	}
 	if seen, accepted := m.accepted[theirs.Account]; accepted && seen.Redis == d.Redis {

@@ -90,6 +90,10 @@ type mover struct {
 	servers   *servers
 	guarded   time.Time
 	accepted  map[string]Difference
+	// returned has the balances that going back has left in Redis. If unsure is set, it may have
+	// written to other accounts too.
+	returned map[string]int64
+	unsure   bool
 
 	// These last for one session.
 	conn    redis.Conn
@@ -113,6 +117,7 @@ func Run(ctx context.Context, c *client.Client, o Options) error {
 	}
 	defer unlock()
 	m := &mover{Options: o, client: c, board: newBoard(o), requests: make(chan *request), accepted: map[string]Difference{}}
+	m.returned = map[string]int64{}
 	m.feed, err = openFeed(o, &m.changed)
 	if err != nil {
 		return err

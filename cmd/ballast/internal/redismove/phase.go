@@ -67,6 +67,7 @@ func (m *mover) takeOver(ctx context.Context) error {
 		case phase == Stopped: // Redis may lack the last changes, and comparing everything takes long
 			phase = Returning
 		}
+		m.unsure = phase == Returning
 		if err := m.record(ctx, phase); !errors.Is(err, errTakenOver) {
 			return err
 		}
@@ -120,6 +121,8 @@ func (m *mover) record(ctx context.Context, phase Phase) error {
 	}
 	if phase.copiesFromRedis() != m.phase.copiesFromRedis() {
 		clear(m.accepted)
+		clear(m.returned)
+		m.unsure = false
 	}
 	m.version++
 	m.phase, m.recorded = phase, results[0].GetSequence()
