@@ -53,6 +53,7 @@ const (
 	riskUsed      = "used"
 	riskSource    = "source"
 	riskHistory   = "history"
+	riskKeys      = "keys"
 	riskOtherKeys = "other-keys"
 	riskReplicas  = "replicas"
 	riskScripts   = "scripts"
@@ -61,7 +62,7 @@ const (
 
 // The values of Options.Accept, and those of Request.Accept for Switch and for Back.
 var (
-	StartRisks  = []string{riskUsed, riskSource, riskHistory}
+	StartRisks  = []string{riskUsed, riskSource, riskHistory, riskKeys}
 	SwitchRisks = []string{riskOtherKeys, riskReplicas, riskScripts}
 	BackRisks   = []string{riskTerms}
 )
@@ -139,7 +140,7 @@ func (m *mover) work(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	m.servers, err = openServers(m.Options, m.phase == notBegun || slices.Contains(m.Accept, riskSource))
+	m.servers, err = openServers(m.Options, m.phase != notBegun)
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package redismove
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,6 +38,7 @@ type serverNotes struct {
 	Primary   string
 	Addresses []string
 	Marker    int64
+	Keys      string // the rules and the unit
 }
 
 // markerSlack is by how much a marker may be behind, in seconds. A failover may lose that much.
@@ -53,17 +55,24 @@ type node struct {
 	config  map[string]string // empty if the server refuses CONFIG
 }
 
-func openServers(o Options, trusted bool) (*servers, error) {
+func openServers(o Options, begun bool) (*servers, error) {
+	trusted := !begun || slices.Contains(o.Accept, riskSource)
 	s := &servers{
 		path: filepath.Join(o.Dir, "redis.json"), markerKey: redisbook.MarkerPrefix + o.Ledger, fenceID: fenceID(o.Ledger),
 		first: o.Book.Server, trusted: trusted,
 	}
 	err := load(s.path, &s.notes)
+	keys := fmt.Sprint(o.Book.Rules, cmp.Or(o.Book.Unit, redisbook.Major))
+	if begun && cmp.Or(s.notes.Keys, keys) != keys && !slices.Contains(o.Accept, riskKeys) {
+		return nil, fmt.Errorf("this move began with other flags for keys or units, and these may change all balances. "+
+			"Give the same flags as before, or --accept %s", riskKeys)
+	}
 	if trusted {
 		s.notes = serverNotes{Connect: s.first.String(), Primary: s.first.Address()}
 	} else if s.notes.Connect != s.first.String() {
 		s.notes.Connect, s.notes.Primary = s.first.String(), ""
 	}
+	s.notes.Keys = keys
 	for _, address := range append([]string{s.first.Address()}, s.notes.Addresses...) {
 		s.at(address)
 	}
