@@ -29,6 +29,12 @@ func TestMove(t *testing.T) {
 		"forms":     {0, moveEveryFormBack},
 		"hosted":    {0, moveWithoutFence},
 		"imported":  {0, moveByImport},
+		"leftovers": {0, moveWithLeftovers},
+		"unit":      {0, moveWithAnotherUnit},
+		"debts":     {0, moveWithPassingDebts},
+		"writer":    {0, moveWithWriterOnTheWayBack},
+		"reused":    {1, moveWithReusedReplica},
+		"card":      {0, moveBackWithOpenTopUp},
 	} {
 		t.Run(ledger, func(t *testing.T) {
 			t.Parallel()
@@ -76,6 +82,7 @@ func moveAfterRehearsal(m *move) {
 	m.has("ann", 1700)
 	m.says("redis move accept "+seen, 0, "0 differences")
 	m.has("ann", 1900)
+	m.says("redis move rehearse --end", 0)
 
 	m.primary.Do(m.t, "SET b:ann 12,50", "SET b:@x 1")
 	m.says("redis move switch", 1, "ann unreadable", "@x unreadable")

@@ -4,7 +4,6 @@ import (
 	"context"
 	"math"
 	"slices"
-	"strings"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
@@ -192,31 +191,6 @@ func (m *mover) describe(p pair, kind Kind, detail string) Difference {
 
 func (m *mover) format(units int64) string { return amount.Format(units, m.Book.Scale) }
 
-// termsOf names what an account has beyond a number, or returns "".
-func (m *mover) termsOf(a *ballastv1.Account) string {
-	var terms []string
-	if a.GetHeld() != 0 {
-		terms = append(terms, m.format(a.GetHeld())+" in open holds")
-	}
-	if granted := a.GetGranted() + a.GetRestricted(); granted != 0 {
-		terms = append(terms, m.format(granted)+" in grants")
-	}
-	if a.GetParent() != "" {
-		terms = append(terms, "the parent "+a.GetParent())
-	}
-	if a.GetFrozen() {
-		terms = append(terms, "a freeze")
-	}
-	if hasCaps(a) {
-		terms = append(terms, "caps")
-	}
-	return strings.Join(terms, ", ")
-}
-
-func hasCaps(a *ballastv1.Account) bool {
-	return len(a.GetCaps())+len(a.GetCalendarCaps())+len(a.GetCodeCaps()) > 0
-}
-
 // copyBalances gives accounts the balances that they have in Redis.
 func (m *mover) copyBalances(ctx context.Context, pairs []pair) error {
 	var ops []*ballastv1.Operation
@@ -234,6 +208,9 @@ func (m *mover) copyBalances(ctx context.Context, pairs []pair) error {
 			m.changed.add(p.theirs.Account)
 		default:
 			reason := opinfo.CodeName(result.GetCode())
+			if terms := m.termsOf(p.ours); terms != "" {
+				reason += "; it has " + terms
+			}
 			m.board.setAccount(p.theirs.Account, m.describe(*p, Refused, "Ballast answers "+reason), m.termsOf(p.ours))
 		}
 	}
@@ -260,8 +237,20 @@ func (m *mover) operationsFor(p pair) []*ballastv1.Operation {
 		debit.GetDebit().Overrun = owes || hasCaps(p.ours)
 		ops = append(ops, debit)
 	}
+	if limit := m.debtLimitAfter(p); limit < p.ours.GetDebtLimit() {
+		ops = append(ops, client.NewSetLimits(account, client.Limits{}, client.WithDebtLimit(limit), asCopy))
+	}
 	ops[0].IfVersion = p.ours.GetVersion()
 	return client.Group(ops...)
+}
+
+// debtLimitAfter lets a limit that the mover has raised for a debt fall with that debt.
+func (m *mover) debtLimitAfter(p pair) int64 {
+	limit, floor := p.ours.GetDebtLimit(), p.ours.GetFloor()
+	if limit == 0 || limit != floor-p.ours.GetPosted() || holdsOrGrants(p.ours) {
+		return limit
+	}
+	return max(m.feed.ownDebtLimit(p.theirs.Account), floor-min(floor, p.theirs.Units))
 }
 
 // submit sends operations until they are answered.

@@ -41,6 +41,12 @@ type feedNotes struct {
 	Phase    Phase
 	PhaseAt  uint64
 	Moved    map[string]movement
+	// DebtLimits has those that others than the mover have set.
+	DebtLimits map[string]int64
+	// TopUps has the accounts with an open one.
+	TopUps map[string]bool
+	// Rehearsed has the accounts that got a hold, a grant or (if true) an allowance in a rehearsal.
+	Rehearsed map[string]bool
 }
 
 // movement is what has moved on an account since both sides agreed.
@@ -52,7 +58,10 @@ type movement struct {
 func openFeed(o Options, changed *nameSet) (*feed, error) {
 	f := &feed{
 		path: filepath.Join(o.Dir, "feed.json"), changed: changed, advanced: make(chan struct{}),
-		notes: feedNotes{Ledger: o.Ledger, Moved: map[string]movement{}},
+		notes: feedNotes{
+			Ledger: o.Ledger, Moved: map[string]movement{},
+			DebtLimits: map[string]int64{}, TopUps: map[string]bool{}, Rehearsed: map[string]bool{},
+		},
 	}
 	err := load(f.path, &f.notes)
 	if err == nil && f.notes.Ledger != o.Ledger {
@@ -116,6 +125,7 @@ func (f *feed) see(e *ballastv1.Entry, account string, before int64) {
 		return
 	}
 	f.changed.add(account)
+	f.notes.seeTerms(e, account)
 	switch {
 	case reconcile.Moved(e) == 0:
 	case e.GetReference() == limits.StandbyReference, importer.BringsBalance(e) && f.notes.Phase == notBegun:
@@ -138,6 +148,7 @@ func (f *feed) seePhase(e *ballastv1.Entry) {
 	}
 	if n.Phase == Following && phase == Switched || n.Phase == Stopped && phase == Following {
 		maps.DeleteFunc(n.Moved, func(_ string, m movement) bool { return m.Last < n.PhaseAt })
+		clear(n.Rehearsed)
 	}
 	n.Phase, n.PhaseAt = phase, e.GetSequence()
 }
@@ -216,7 +227,7 @@ func (f *feed) forget(seen []Difference) error {
 func (f *feed) saveIfDue() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.unsaved <= 2*len(f.notes.Moved) {
+	if f.unsaved <= 2*(len(f.notes.Moved)+len(f.notes.DebtLimits)+len(f.notes.Rehearsed)) {
 		return nil
 	}
 	f.unsaved = 0

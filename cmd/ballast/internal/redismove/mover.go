@@ -57,13 +57,14 @@ const (
 	riskOtherKeys = "other-keys"
 	riskReplicas  = "replicas"
 	riskScripts   = "scripts"
+	riskRehearsal = "rehearsal"
 	riskTerms     = "terms"
 )
 
 // The values of Options.Accept, and those of Request.Accept for Switch and for Back.
 var (
 	StartRisks  = []string{riskUsed, riskSource, riskHistory, riskKeys}
-	SwitchRisks = []string{riskOtherKeys, riskReplicas, riskScripts}
+	SwitchRisks = []string{riskOtherKeys, riskReplicas, riskScripts, riskRehearsal}
 	BackRisks   = []string{riskTerms}
 )
 

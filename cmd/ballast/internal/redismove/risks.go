@@ -26,6 +26,9 @@ func (m *mover) warn(ctx context.Context) error {
 }
 
 func (m *mover) checkRisks(ctx context.Context, accepted []string) error {
+	if err := m.checkRehearsal(ctx, accepted); err != nil {
+		return err
+	}
 	obstacles, err := m.obstacles(ctx, accepted)
 	if err == nil && len(obstacles) > 0 {
 		return refusef("%s", strings.Join(obstacles, ".\nAlso, "))

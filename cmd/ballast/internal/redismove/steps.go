@@ -143,7 +143,7 @@ func (m *mover) switchOver(ctx context.Context, r *request) error {
 	if err := inOrder(ctx, m.checkAgreed, checkRisks); err != nil || r.DryRun {
 		return err
 	}
-	// The record ends a rehearsal, and proves that Ballast takes writes from this mover.
+	// The record proves that Ballast takes writes from this mover.
 	if err := m.record(ctx, Following); err != nil {
 		return err
 	}

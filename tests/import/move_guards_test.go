@@ -1,0 +1,110 @@
+package importtest
+
+import (
+	"strings"
+	"time"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/testing/redistest"
+)
+
+func moveWithLeftovers(m *move) {
+	m.primary.Do(m.t, "MSET b:lea 2000 b:leo 2000 b:liz 2000")
+	m.follow()
+	m.says("redis move rehearse", 0)
+	m.says("redis move switch", 1, "rehearse --end")
+	m.says("hold create lea 5.00 --id tried", 0)
+	m.says("allowance set leo 5.00 --every month", 0)
+	m.says("grant create liz 5.00", 0)
+	m.primary.Do(m.t, "INCRBY b:liz 500") // a payment, which would end with the grant
+	m.says("redis move rehearse --end", 0)
+	m.says("redis move accept "+m.code(), 0, " 0 differences")
+	m.follow()
+	m.says("redis move switch", 1, "3 accounts", `"lea" (5.00 in open holds)`, `"leo" (an allowance)`, `"liz" (5.00 in grants)`)
+
+	m.primary.Do(m.t, "SET b:lea 100")
+	m.says("redis move status --wait", 5, "insufficient_funds; it has 5.00 in open holds")
+	m.says("hold void tried", 0)
+	m.says("redis move switch --dry-run", 1, "2 accounts")
+	m.says("redis move switch --accept rehearsal", 0, "go:")
+	m.says("redis move back --accept terms", 0, "back:")
+	m.says("redis move switch", 0, "go:")
+}
+
+func moveWithAnotherUnit(m *move) {
+	const asDecimals = "--keys 'b:{account} as decimals'"
+	m.primary.Do(m.t, "SET b:una 20")
+	m.follow()
+	m.startMover(asDecimals)
+	m.ends("--accept keys")
+	m.has("una", 20)
+	m.follow(asDecimals, "--accept keys")
+	m.has("una", 2000)
+	m.follow(asDecimals)
+}
+
+// Many programs take first, and give back if the balance is then below 0.
+func moveWithPassingDebts(m *move) {
+	m.primary.Do(m.t, "MSET b:dan 100 b:dee 100 b:dot 100")
+	m.follow()
+	_, err := m.client.SetLimits(m.t.Context(), "dot", client.Limits{}, client.WithDebtLimit(500))
+	m.check(err)
+	m.primary.Do(m.t, "MSET b:dan -9000 b:dee -9000 b:dot -9000")
+	m.agrees()
+	m.primary.Do(m.t, "MSET b:dan 100 b:dee -35 b:dot 100")
+	m.agrees()
+	for id, want := range map[string]int64{"dan": 0, "dee": 35, "dot": 500} {
+		a, err := m.client.Account(m.t.Context(), id)
+		if err != nil || a.GetDebtLimit() != want {
+			m.t.Errorf("%s has the debt limit %d, want %d: %v", id, a.GetDebtLimit(), want, err)
+		}
+	}
+}
+
+// After going back was given up, Ballast serves, and the mover still writes to Redis.
+func moveWithWriterOnTheWayBack(m *move) {
+	m.primary.Do(m.t, "MSET b:walt 2000 b:wes 2000 b:will 2000")
+	m.follow("--no-fence")
+	m.says("redis move switch", 0, "go:")
+	m.primary.Do(m.t, "DEL b:will")
+	m.says("redis move status --wait", 5, "its key is gone")
+	m.says("redis move accept "+m.code(), 0)
+	m.says("debit walt 1.00", 0)
+	m.says("redis move back --max-stop 1ns", 1, "Ballast serves")
+	m.agrees()
+	m.primary.Do(m.t, "INCRBY b:walt 500", "INCRBY b:wes 500")
+	m.says("redis move back", 1, "walt written 24.00 19.00", "wes written 25.00 20.00")
+	m.primary.Do(m.t, "CLIENT KILL TYPE pubsub")
+	m.says("redis move back", 1, "2 accounts differ")
+	m.says("credit walt 5.00", 0)
+	m.says("redis move accept "+m.code(), 0, " 0 differences")
+	m.says("redis move back", 0, "back:")
+	m.answers("MGET b:walt b:wes b:will", "[2400 2000 2000]")
+}
+
+// A replica keeps the mover's key until its new primary has sent its data.
+func moveWithReusedReplica(m *move) {
+	m.primary.Do(m.t, "SET b:rae 2000")
+	m.follow()
+	m.says("redis move switch", 0, "go:")
+	other := redistest.Start(m.t, "--repl-diskless-sync-delay", "1000")
+	m.replicas[0].Do(m.t, "REPLICAOF "+strings.Replace(other.Address, ":", " ", 1))
+	m.agrees()
+	if got := m.ask(other, "SET session 1"); got != "OK" {
+		m.t.Errorf("a Redis that has no part in the move answers %s", got)
+	}
+}
+
+func moveBackWithOpenTopUp(m *move) {
+	m.primary.Do(m.t, "SET b:tom 2000")
+	m.follow()
+	policy := client.TopUpPolicy{Threshold: 1000, Amount: 500, BackOff: time.Hour, KeyLifetime: time.Hour}
+	_, err := m.client.SetTopUpPolicy(m.t.Context(), "tom", policy)
+	m.check(err)
+	m.says("redis move switch", 0, "go:")
+	m.says("debit tom 11.00", 0)
+	m.says("redis move back", 1, "tom an open top-up")
+	_, err = m.client.RemoveTopUpPolicy(m.t.Context(), "tom")
+	m.check(err)
+	m.says("redis move back", 0, "back:")
+}
