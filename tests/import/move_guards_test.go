@@ -88,6 +88,7 @@ func moveWithReusedReplica(m *move) {
 	m.follow()
 	m.says("redis move switch", 0, "go:")
 	other := redistest.Start(m.t, "--repl-diskless-sync-delay", "1000")
+	defer other.Kill() // a shutdown would wait for the replica
 	m.replicas[0].Do(m.t, "REPLICAOF "+strings.Replace(other.Address, ":", " ", 1))
 	m.agrees()
 	if got := m.ask(other, "SET session 1"); got != "OK" {
