@@ -92,7 +92,7 @@ func checkVersions(c *diagnosis) {
 			Do:    "finish the upgrade: ballast cluster upgrade --to VERSION continues where it stopped",
 			DoNot: "do not raise the cluster version before that, and do not leave the cluster like this for long",
 		})
-	case lowest > version && version > 0:
+	case lowest > version && version > 0 && c.Leader != "": // else the log may be unapplied
 		c.add(Finding{
 			Check: "version-behind", Severity: Note, What: fmt.Sprintf("the cluster version is %d, and all members support %d", version, lowest),
 			Do:    "ballast cluster raise-version, once the new program has proved itself",

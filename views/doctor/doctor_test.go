@@ -354,6 +354,20 @@ func stories() []story {
 			s.MemberAddress = "new:7411"
 			s.Members = []*ballastv1.Member{{Id: s.GetId(), MemberAddress: "old:7411"}}
 		}, nil},
+		{"moved", Critical, "node-2", "lists it at old:7411", func(e *Evidence, m []*Member) {
+			e.Leader = ""
+			s := m[1].Status
+			s.MemberAddress = "new:7411"
+			s.Members = []*ballastv1.Member{{Id: s.GetId(), MemberAddress: "old:7411"}}
+			lose(m[0], "node-2", ballastv1.Way_WAY_MEMBER)
+			for _, each := range m {
+				each.Status.ClusterVersion, each.Status.NewestClusterVersion = 1, 5
+			}
+		}, []string{"no-leader"}},
+		{"unwell", Warning, "node-3", "its disk is slow", func(_ *Evidence, m []*Member) {
+			m[0].Status.Unwell = []*ballastv1.UnwellMember{{Name: "node-3", Cause: "disk"}}
+			m[2].Status.Phase = ballastv1.Phase_PHASE_NO_LEADER
+		}, nil},
 		{"configuration-refused", Warning, "node-2", "unknown key", func(_ *Evidence, m []*Member) {
 			m[1].Examination.ConfigurationProblem = "unknown key"
 		}, nil},

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/internal/unwell"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -53,7 +54,8 @@ func (c *diagnosis) phase(m *Member) {
 			Do:    "keep every member's log and data, stop all members, and check each disk: ballastd snapshot verify",
 			DoNot: "do not remove members until one state has the majority: that could make a wrong state win",
 		})
-	case s.GetPhase() == ballastv1.Phase_PHASE_NO_LEADER && c.Leader != "" && !Halted(s):
+	case s.GetPhase() == ballastv1.Phase_PHASE_NO_LEADER && c.Leader != "" && !Halted(s) &&
+		causeOf(m.Name, c.statuses()) != unwell.Disk:
 		c.add(Finding{
 			Check: "follows-nobody", Severity: Warning, Member: m.Name, Page: pageLeader,
 			What: fmt.Sprintf("it does not hear from the leader, %s: it %s", c.Leader, s.GetState()),

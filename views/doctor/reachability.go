@@ -57,6 +57,9 @@ func (c *diagnosis) way(from *Member, to string) {
 		}
 	}
 	other := c.named(to)
+	if other != nil && OldAddress(other.Status) != "" {
+		return // checkAddresses reports it
+	}
 	downOrStarting := other != nil && (other.Status == nil || Starts(other.Status))
 	if len(lost) > 0 && downOrStarting && len(c.reachedBy(to)) == 0 {
 		return
