@@ -123,7 +123,7 @@ func (s *scenario) outlast(drivers []*driver, fault func()) {
 			s.t.Fatalf("%s: the last debit: %+v", c.library.name, last)
 		}
 		sequences, _ := c.books()
-		statement := drivers[i].do(call{Call: "statement", Account: c.account, PageSize: len(sequences) / 3})
+		statement := drivers[i].do(call{Call: "statement", Account: c.account, PageSize: min(len(sequences)/3, 1000)})
 		slices.Reverse(statement.Sequences)
 		for name, a := range map[string]answer{"feed": <-feeds[i], "statement": statement} {
 			if !slices.Equal(a.Sequences, sequences) {
