@@ -20,8 +20,17 @@ type offer struct {
 
 // priceList has free plans, volume discounts and other currencies. No two plans have one amount.
 var priceList = []offer{
-	{10, 0, ""}, {500, 0, ""}, {100, 2000, "USD"}, {300, 4500, "USD"}, {400, 5000, "USD"}, {900, 9000, "USD"}, {1000, 8000, "USD"},
-	{77, 999, "USD"}, {200, 3000, "EUR"}, {700, 2500, "EUR"}, {600, 7001, "JPY"},
+	{10, 0, ""},
+	{500, 0, ""},
+	{100, 2000, "USD"},
+	{300, 4500, "USD"},
+	{400, 5000, "USD"},
+	{900, 9000, "USD"},
+	{1000, 8000, "USD"},
+	{77, 999, "USD"},
+	{200, 3000, "EUR"},
+	{700, 2500, "EUR"},
+	{600, 7001, "JPY"},
 }
 
 const periodLength = 30 * day

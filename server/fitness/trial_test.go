@@ -40,6 +40,7 @@ func TestAPartThatHangsShowsInTheReport(t *testing.T) {
 	for _, part := range []string{"raft", "reads", "apply", "lock", "queue"} {
 		synctest.Test(t, func(t *testing.T) {
 			freed, free := context.WithCancel(t.Context())
+			defer free()
 			s := stuckMember{fakes.NewRaft(), part, freed}
 			m := New("a", 0, hclog.NewNullLogger())
 			go m.runTrials(t.Context(), Member{Raft: s, Roster: s, Reads: s, Queued: s.queued, Standing: func() (bool, bool) { return true, false }})

@@ -107,7 +107,7 @@ func TestShortReadsLeaveASilentLeader(t *testing.T) {
 // machine for itself: go test ./tests/e2e -v -run UnderOverload -overload 10m -timeout 20m
 func TestLeadershipStaysUnderOverload(t *testing.T) {
 	if *overloadTime == 0 {
-		t.Skip("it runs only with -overload")
+		t.Skip("it needs the whole machine: add -overload 10m")
 	}
 	b := newBank(t, testcluster.Options{Config: map[string]string{"log_level": "info"}})
 	b.set(&ballastv1.Settings{ // bounds memory and disk
