@@ -82,6 +82,33 @@ func moveWithWriterOnTheWayBack(m *move) {
 	m.answers("MGET b:walt b:wes b:will", "[2400 2000 2000]")
 }
 
+// A new mover does not know what the old one wrote. So a program's change may hide even behind the
+// balance of the switch (uli), or behind that in Ballast (uma).
+func moveKilledWithWriterOnTheWayBack(m *move) {
+	m.primary.Do(m.t, "MSET b:udo 2000 b:uli 2000 b:uma 2000 b:uri 2000 b:ute 2000")
+	m.follow("--no-fence")
+	m.says("redis move switch", 0, "go:")
+	for _, account := range []string{"udo", "uli", "uri"} {
+		m.says("debit "+account+" 1.00", 0)
+	}
+	m.says("redis move back --max-stop 1ns", 1, "Ballast serves")
+	m.agrees()
+	m.killMover()
+	m.says("debit uma 1.00", 0)
+	m.says("account create unborn --ledger unsure", 0)
+	m.says("credit unborn 3.00", 0)
+	m.primary.Do(m.t, "INCRBY b:udo 500", "INCRBY b:uli 100", "DECRBY b:uma 100", "DEL b:uri")
+	m.startMover("--no-fence")
+	m.says("redis move back", 1, "4 accounts differ",
+		"udo written 24.00 19.00", "uli written 20.00 19.00", "uma written 19.00 19.00", "uri written")
+	m.answers("MGET b:udo b:uli", "[2400 2000]")
+	m.says("credit udo 5.00", 0)
+	m.says("redis move accept "+m.code(), 0, " 0 differences")
+	m.says("debit udo 1.00", 0)
+	m.says("redis move back", 0, "back:")
+	m.answers("MGET b:udo b:uli b:uma b:uri b:ute b:unborn", "[2300 1900 1900 1900 2000 300]")
+}
+
 // A replica keeps the mover's key until its new primary has sent its data.
 func moveWithReusedReplica(m *move) {
 	m.primary.Do(m.t, "SET b:rae 2000")

@@ -33,6 +33,7 @@ func TestMove(t *testing.T) {
 		"unit":      {0, moveWithAnotherUnit},
 		"debts":     {0, moveWithPassingDebts},
 		"writer":    {0, moveWithWriterOnTheWayBack},
+		"unsure":    {0, moveKilledWithWriterOnTheWayBack},
 		"reused":    {1, moveWithReusedReplica},
 		"card":      {0, moveBackWithOpenTopUp},
 	} {

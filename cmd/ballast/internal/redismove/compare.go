@@ -143,6 +143,7 @@ func (m *mover) difference(p pair) Difference {
 		agreed = movement.Before
 	}
 	left, returned := m.returned[theirs.Account]
+	unknown := m.unsure && moved && !returned // what a mover has left in Redis
 	var d Difference
 	switch {
 	case theirs.Problem != "" && m.SkipBad && p.ours == nil, m.isElsewhere(p.ours) && !theirs.Exists:
@@ -162,7 +163,9 @@ func (m *mover) difference(p pair) Difference {
 		return m.describe(p, Refused, "no rule has a key for it")
 	case m.phase == Switched && !theirs.Exists && agreed != 0:
 		d = m.describe(p, Written, "its key is gone; it had "+m.format(agreed)+" at the switch")
-	case m.phase.copiesFromRedis(), !theirs.Exists, m.unsure && moved && !returned:
+	case unknown && m.NoFence && (theirs.Exists || agreed != 0):
+		d = m.describe(p, Written, "perhaps only by the mover, which was interrupted; it had "+m.format(agreed)+" at the switch")
+	case m.phase.copiesFromRedis(), !theirs.Exists, unknown:
 	case returned && theirs.Units != left:
 		d = m.describe(p, Written, "the mover had left "+m.format(left)+" there")
 	case !returned && theirs.Units != agreed:
