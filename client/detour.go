@@ -5,7 +5,7 @@ import "google.golang.org/grpc/connectivity"
 // Behind a balancer, the leader's own address may be out of reach. The client then takes a detour:
 // it asks the member that named this leader to pass its calls on. gRPC keeps trying the leader's
 // address meanwhile, and the detour ends when that answers. If another member comes to lead, the
-// client is told so, and tries that one's address first.
+// client learns that, and tries that one's address first.
 
 // route is what a link leads to.
 type route struct {

@@ -1,7 +1,7 @@
 // Package forward passes gRPC calls on to the leader, so that a client without our library works at
 // any member. The leader checks the real caller's rights, and records that caller's name.
 //
-// A call makes at most one such hop, and is never repeated here. Our Go library is told where the
+// A call makes at most one such hop, and is never repeated here. Our Go library learns where the
 // leader is instead, unless it says that it cannot reach it.
 package forward
 
