@@ -752,6 +752,9 @@ type StatusResponse struct {
 	OperatorAddress string `protobuf:"bytes,24,opt,name=operator_address,json=operatorAddress,proto3" json:"operator_address,omitempty"`
 	// What the member is doing.
 	Phase Phase `protobuf:"varint,25,opt,name=phase,proto3,enum=ballast.v1.Phase" json:"phase,omitempty"`
+	// It is ready for callers, as its /readyz says while another member is ready too. Absent while it
+	// starts, and in releases up to 0.4.0.
+	Ready *bool `protobuf:"varint,60,opt,name=ready,proto3,oneof" json:"ready,omitempty"`
 	// How far it is behind its leader; absent: unknown, because it has not heard lately how far the
 	// leader is.
 	Lag *Lag `protobuf:"bytes,26,opt,name=lag,proto3" json:"lag,omitempty"`
@@ -1015,6 +1018,13 @@ func (x *StatusResponse) GetPhase() Phase {
 		return x.Phase
 	}
 	return Phase_PHASE_UNSPECIFIED
+}
+
+func (x *StatusResponse) GetReady() bool {
+	if x != nil && x.Ready != nil {
+		return *x.Ready
+	}
+	return false
 }
 
 func (x *StatusResponse) GetLag() *Lag {
@@ -1701,11 +1711,69 @@ func (x *SnapshotStatus) GetPackBytes() uint64 {
 	return 0
 }
 
+// EntryRange is a range of entries of the journal.
+type EntryRange struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Sequence number of its first entry.
+	First uint64 `protobuf:"varint,1,opt,name=first,proto3" json:"first,omitempty"`
+	// Sequence number of its last entry.
+	Last          uint64 `protobuf:"varint,2,opt,name=last,proto3" json:"last,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EntryRange) Reset() {
+	*x = EntryRange{}
+	mi := &file_ballast_v1_operator_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EntryRange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EntryRange) ProtoMessage() {}
+
+func (x *EntryRange) ProtoReflect() protoreflect.Message {
+	mi := &file_ballast_v1_operator_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EntryRange.ProtoReflect.Descriptor instead.
+func (*EntryRange) Descriptor() ([]byte, []int) {
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *EntryRange) GetFirst() uint64 {
+	if x != nil {
+		return x.First
+	}
+	return 0
+}
+
+func (x *EntryRange) GetLast() uint64 {
+	if x != nil {
+		return x.Last
+	}
+	return 0
+}
+
 // JournalStatus describes a member's journal.
 type JournalStatus struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Number of missing ranges, which are fetched from other members. 0: the journal is complete.
 	Holes uint32 `protobuf:"varint,1,opt,name=holes,proto3" json:"holes,omitempty"`
+	// These ranges, oldest first. A range counts until all of it has arrived and is verified.
+	// Releases up to 0.4.0 leave them out.
+	Missing []*EntryRange `protobuf:"bytes,12,rep,name=missing,proto3" json:"missing,omitempty"`
 	// Number of missing entries.
 	MissingEntries uint64 `protobuf:"varint,2,opt,name=missing_entries,json=missingEntries,proto3" json:"missing_entries,omitempty"`
 	// Bytes of the missing entries.
@@ -1727,7 +1795,7 @@ type JournalStatus struct {
 
 func (x *JournalStatus) Reset() {
 	*x = JournalStatus{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[10]
+	mi := &file_ballast_v1_operator_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1739,7 +1807,7 @@ func (x *JournalStatus) String() string {
 func (*JournalStatus) ProtoMessage() {}
 
 func (x *JournalStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[10]
+	mi := &file_ballast_v1_operator_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1752,7 +1820,7 @@ func (x *JournalStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalStatus.ProtoReflect.Descriptor instead.
 func (*JournalStatus) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{10}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *JournalStatus) GetHoles() uint32 {
@@ -1760,6 +1828,13 @@ func (x *JournalStatus) GetHoles() uint32 {
 		return x.Holes
 	}
 	return 0
+}
+
+func (x *JournalStatus) GetMissing() []*EntryRange {
+	if x != nil {
+		return x.Missing
+	}
+	return nil
 }
 
 func (x *JournalStatus) GetMissingEntries() uint64 {
@@ -1826,7 +1901,7 @@ type SnapshotWriting struct {
 
 func (x *SnapshotWriting) Reset() {
 	*x = SnapshotWriting{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[11]
+	mi := &file_ballast_v1_operator_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1838,7 +1913,7 @@ func (x *SnapshotWriting) String() string {
 func (*SnapshotWriting) ProtoMessage() {}
 
 func (x *SnapshotWriting) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[11]
+	mi := &file_ballast_v1_operator_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1851,7 +1926,7 @@ func (x *SnapshotWriting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotWriting.ProtoReflect.Descriptor instead.
 func (*SnapshotWriting) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{11}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SnapshotWriting) GetIndex() uint64 {
@@ -1890,7 +1965,7 @@ type SnapshotTransfer struct {
 
 func (x *SnapshotTransfer) Reset() {
 	*x = SnapshotTransfer{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[12]
+	mi := &file_ballast_v1_operator_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1902,7 +1977,7 @@ func (x *SnapshotTransfer) String() string {
 func (*SnapshotTransfer) ProtoMessage() {}
 
 func (x *SnapshotTransfer) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[12]
+	mi := &file_ballast_v1_operator_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1915,7 +1990,7 @@ func (x *SnapshotTransfer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotTransfer.ProtoReflect.Descriptor instead.
 func (*SnapshotTransfer) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{12}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SnapshotTransfer) GetTo() string {
@@ -1958,7 +2033,7 @@ type ScrubStatus struct {
 
 func (x *ScrubStatus) Reset() {
 	*x = ScrubStatus{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[13]
+	mi := &file_ballast_v1_operator_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1970,7 +2045,7 @@ func (x *ScrubStatus) String() string {
 func (*ScrubStatus) ProtoMessage() {}
 
 func (x *ScrubStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[13]
+	mi := &file_ballast_v1_operator_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1983,7 +2058,7 @@ func (x *ScrubStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScrubStatus.ProtoReflect.Descriptor instead.
 func (*ScrubStatus) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{13}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ScrubStatus) GetPart() string {
@@ -2044,7 +2119,7 @@ type DiskStatus struct {
 
 func (x *DiskStatus) Reset() {
 	*x = DiskStatus{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[14]
+	mi := &file_ballast_v1_operator_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2056,7 +2131,7 @@ func (x *DiskStatus) String() string {
 func (*DiskStatus) ProtoMessage() {}
 
 func (x *DiskStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[14]
+	mi := &file_ballast_v1_operator_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2069,7 +2144,7 @@ func (x *DiskStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskStatus.ProtoReflect.Descriptor instead.
 func (*DiskStatus) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{14}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *DiskStatus) GetFreeBytes() uint64 {
@@ -2144,7 +2219,7 @@ type MemoryStatus struct {
 
 func (x *MemoryStatus) Reset() {
 	*x = MemoryStatus{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[15]
+	mi := &file_ballast_v1_operator_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2156,7 +2231,7 @@ func (x *MemoryStatus) String() string {
 func (*MemoryStatus) ProtoMessage() {}
 
 func (x *MemoryStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[15]
+	mi := &file_ballast_v1_operator_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2169,7 +2244,7 @@ func (x *MemoryStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemoryStatus.ProtoReflect.Descriptor instead.
 func (*MemoryStatus) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{15}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *MemoryStatus) GetLimitBytes() uint64 {
@@ -2243,7 +2318,7 @@ type ClockStatus struct {
 
 func (x *ClockStatus) Reset() {
 	*x = ClockStatus{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[16]
+	mi := &file_ballast_v1_operator_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2255,7 +2330,7 @@ func (x *ClockStatus) String() string {
 func (*ClockStatus) ProtoMessage() {}
 
 func (x *ClockStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[16]
+	mi := &file_ballast_v1_operator_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2268,7 +2343,7 @@ func (x *ClockStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClockStatus.ProtoReflect.Descriptor instead.
 func (*ClockStatus) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{16}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ClockStatus) GetOwn() int64 {
@@ -2319,7 +2394,7 @@ type MemberClock struct {
 
 func (x *MemberClock) Reset() {
 	*x = MemberClock{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[17]
+	mi := &file_ballast_v1_operator_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2331,7 +2406,7 @@ func (x *MemberClock) String() string {
 func (*MemberClock) ProtoMessage() {}
 
 func (x *MemberClock) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[17]
+	mi := &file_ballast_v1_operator_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2344,7 +2419,7 @@ func (x *MemberClock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberClock.ProtoReflect.Descriptor instead.
 func (*MemberClock) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{17}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *MemberClock) GetName() string {
@@ -2375,7 +2450,7 @@ type MendClockRequest struct {
 
 func (x *MendClockRequest) Reset() {
 	*x = MendClockRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[18]
+	mi := &file_ballast_v1_operator_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2387,7 +2462,7 @@ func (x *MendClockRequest) String() string {
 func (*MendClockRequest) ProtoMessage() {}
 
 func (x *MendClockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[18]
+	mi := &file_ballast_v1_operator_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2400,7 +2475,7 @@ func (x *MendClockRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MendClockRequest.ProtoReflect.Descriptor instead.
 func (*MendClockRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{18}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *MendClockRequest) GetForward() *durationpb.Duration {
@@ -2421,7 +2496,7 @@ type MendClockResponse struct {
 
 func (x *MendClockResponse) Reset() {
 	*x = MendClockResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[19]
+	mi := &file_ballast_v1_operator_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2433,7 +2508,7 @@ func (x *MendClockResponse) String() string {
 func (*MendClockResponse) ProtoMessage() {}
 
 func (x *MendClockResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[19]
+	mi := &file_ballast_v1_operator_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2446,7 +2521,7 @@ func (x *MendClockResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MendClockResponse.ProtoReflect.Descriptor instead.
 func (*MendClockResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{19}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *MendClockResponse) GetForward() *durationpb.Duration {
@@ -2467,7 +2542,7 @@ type GetAuditRequest struct {
 
 func (x *GetAuditRequest) Reset() {
 	*x = GetAuditRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[20]
+	mi := &file_ballast_v1_operator_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2479,7 +2554,7 @@ func (x *GetAuditRequest) String() string {
 func (*GetAuditRequest) ProtoMessage() {}
 
 func (x *GetAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[20]
+	mi := &file_ballast_v1_operator_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2492,7 +2567,7 @@ func (x *GetAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAuditRequest.ProtoReflect.Descriptor instead.
 func (*GetAuditRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{20}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *GetAuditRequest) GetLimit() uint32 {
@@ -2513,7 +2588,7 @@ type GetAuditResponse struct {
 
 func (x *GetAuditResponse) Reset() {
 	*x = GetAuditResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[21]
+	mi := &file_ballast_v1_operator_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2525,7 +2600,7 @@ func (x *GetAuditResponse) String() string {
 func (*GetAuditResponse) ProtoMessage() {}
 
 func (x *GetAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[21]
+	mi := &file_ballast_v1_operator_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2538,7 +2613,7 @@ func (x *GetAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAuditResponse.ProtoReflect.Descriptor instead.
 func (*GetAuditResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{21}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *GetAuditResponse) GetEntries() []*AuditEntry {
@@ -2573,7 +2648,7 @@ type AuditEntry struct {
 
 func (x *AuditEntry) Reset() {
 	*x = AuditEntry{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[22]
+	mi := &file_ballast_v1_operator_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2585,7 +2660,7 @@ func (x *AuditEntry) String() string {
 func (*AuditEntry) ProtoMessage() {}
 
 func (x *AuditEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[22]
+	mi := &file_ballast_v1_operator_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2598,7 +2673,7 @@ func (x *AuditEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEntry.ProtoReflect.Descriptor instead.
 func (*AuditEntry) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{22}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *AuditEntry) GetTime() int64 {
@@ -2669,7 +2744,7 @@ type BootstrapRequest struct {
 
 func (x *BootstrapRequest) Reset() {
 	*x = BootstrapRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[23]
+	mi := &file_ballast_v1_operator_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2681,7 +2756,7 @@ func (x *BootstrapRequest) String() string {
 func (*BootstrapRequest) ProtoMessage() {}
 
 func (x *BootstrapRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[23]
+	mi := &file_ballast_v1_operator_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2694,7 +2769,7 @@ func (x *BootstrapRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapRequest.ProtoReflect.Descriptor instead.
 func (*BootstrapRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{23}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *BootstrapRequest) GetTestClock() int64 {
@@ -2713,7 +2788,7 @@ type BootstrapResponse struct {
 
 func (x *BootstrapResponse) Reset() {
 	*x = BootstrapResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[24]
+	mi := &file_ballast_v1_operator_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2725,7 +2800,7 @@ func (x *BootstrapResponse) String() string {
 func (*BootstrapResponse) ProtoMessage() {}
 
 func (x *BootstrapResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[24]
+	mi := &file_ballast_v1_operator_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2738,7 +2813,7 @@ func (x *BootstrapResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapResponse.ProtoReflect.Descriptor instead.
 func (*BootstrapResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{24}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{25}
 }
 
 // AddMemberRequest names a running member that waits to join.
@@ -2769,7 +2844,7 @@ type AddMemberRequest struct {
 
 func (x *AddMemberRequest) Reset() {
 	*x = AddMemberRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[25]
+	mi := &file_ballast_v1_operator_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2781,7 +2856,7 @@ func (x *AddMemberRequest) String() string {
 func (*AddMemberRequest) ProtoMessage() {}
 
 func (x *AddMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[25]
+	mi := &file_ballast_v1_operator_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2794,7 +2869,7 @@ func (x *AddMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddMemberRequest.ProtoReflect.Descriptor instead.
 func (*AddMemberRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{25}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *AddMemberRequest) GetId() string {
@@ -2864,7 +2939,7 @@ type AddMemberResponse struct {
 
 func (x *AddMemberResponse) Reset() {
 	*x = AddMemberResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[26]
+	mi := &file_ballast_v1_operator_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2876,7 +2951,7 @@ func (x *AddMemberResponse) String() string {
 func (*AddMemberResponse) ProtoMessage() {}
 
 func (x *AddMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[26]
+	mi := &file_ballast_v1_operator_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2889,7 +2964,7 @@ func (x *AddMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddMemberResponse.ProtoReflect.Descriptor instead.
 func (*AddMemberResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{26}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *AddMemberResponse) GetIndex() uint64 {
@@ -2913,7 +2988,7 @@ type PromoteMemberRequest struct {
 
 func (x *PromoteMemberRequest) Reset() {
 	*x = PromoteMemberRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[27]
+	mi := &file_ballast_v1_operator_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2925,7 +3000,7 @@ func (x *PromoteMemberRequest) String() string {
 func (*PromoteMemberRequest) ProtoMessage() {}
 
 func (x *PromoteMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[27]
+	mi := &file_ballast_v1_operator_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2938,7 +3013,7 @@ func (x *PromoteMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromoteMemberRequest.ProtoReflect.Descriptor instead.
 func (*PromoteMemberRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{27}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *PromoteMemberRequest) GetName() string {
@@ -2966,7 +3041,7 @@ type PromoteMemberResponse struct {
 
 func (x *PromoteMemberResponse) Reset() {
 	*x = PromoteMemberResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[28]
+	mi := &file_ballast_v1_operator_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2978,7 +3053,7 @@ func (x *PromoteMemberResponse) String() string {
 func (*PromoteMemberResponse) ProtoMessage() {}
 
 func (x *PromoteMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[28]
+	mi := &file_ballast_v1_operator_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2991,7 +3066,7 @@ func (x *PromoteMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromoteMemberResponse.ProtoReflect.Descriptor instead.
 func (*PromoteMemberResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{28}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *PromoteMemberResponse) GetIndex() uint64 {
@@ -3014,7 +3089,7 @@ type RemoveMemberRequest struct {
 
 func (x *RemoveMemberRequest) Reset() {
 	*x = RemoveMemberRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[29]
+	mi := &file_ballast_v1_operator_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3026,7 +3101,7 @@ func (x *RemoveMemberRequest) String() string {
 func (*RemoveMemberRequest) ProtoMessage() {}
 
 func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[29]
+	mi := &file_ballast_v1_operator_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3039,7 +3114,7 @@ func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMemberRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{29}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RemoveMemberRequest) GetName() string {
@@ -3067,7 +3142,7 @@ type RemoveMemberResponse struct {
 
 func (x *RemoveMemberResponse) Reset() {
 	*x = RemoveMemberResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[30]
+	mi := &file_ballast_v1_operator_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3079,7 +3154,7 @@ func (x *RemoveMemberResponse) String() string {
 func (*RemoveMemberResponse) ProtoMessage() {}
 
 func (x *RemoveMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[30]
+	mi := &file_ballast_v1_operator_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3092,7 +3167,7 @@ func (x *RemoveMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberResponse.ProtoReflect.Descriptor instead.
 func (*RemoveMemberResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{30}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RemoveMemberResponse) GetIndex() uint64 {
@@ -3113,7 +3188,7 @@ type RaiseClusterVersionRequest struct {
 
 func (x *RaiseClusterVersionRequest) Reset() {
 	*x = RaiseClusterVersionRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[31]
+	mi := &file_ballast_v1_operator_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3125,7 +3200,7 @@ func (x *RaiseClusterVersionRequest) String() string {
 func (*RaiseClusterVersionRequest) ProtoMessage() {}
 
 func (x *RaiseClusterVersionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[31]
+	mi := &file_ballast_v1_operator_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3138,7 +3213,7 @@ func (x *RaiseClusterVersionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseClusterVersionRequest.ProtoReflect.Descriptor instead.
 func (*RaiseClusterVersionRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{31}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RaiseClusterVersionRequest) GetVersion() uint32 {
@@ -3161,7 +3236,7 @@ type RaiseClusterVersionResponse struct {
 
 func (x *RaiseClusterVersionResponse) Reset() {
 	*x = RaiseClusterVersionResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[32]
+	mi := &file_ballast_v1_operator_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3173,7 +3248,7 @@ func (x *RaiseClusterVersionResponse) String() string {
 func (*RaiseClusterVersionResponse) ProtoMessage() {}
 
 func (x *RaiseClusterVersionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[32]
+	mi := &file_ballast_v1_operator_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3186,7 +3261,7 @@ func (x *RaiseClusterVersionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseClusterVersionResponse.ProtoReflect.Descriptor instead.
 func (*RaiseClusterVersionResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{32}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *RaiseClusterVersionResponse) GetBefore() uint32 {
@@ -3214,7 +3289,7 @@ type TransferLeadershipRequest struct {
 
 func (x *TransferLeadershipRequest) Reset() {
 	*x = TransferLeadershipRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[33]
+	mi := &file_ballast_v1_operator_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3226,7 +3301,7 @@ func (x *TransferLeadershipRequest) String() string {
 func (*TransferLeadershipRequest) ProtoMessage() {}
 
 func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[33]
+	mi := &file_ballast_v1_operator_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3239,7 +3314,7 @@ func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{33}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *TransferLeadershipRequest) GetName() string {
@@ -3260,7 +3335,7 @@ type TransferLeadershipResponse struct {
 
 func (x *TransferLeadershipResponse) Reset() {
 	*x = TransferLeadershipResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[34]
+	mi := &file_ballast_v1_operator_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3272,7 +3347,7 @@ func (x *TransferLeadershipResponse) String() string {
 func (*TransferLeadershipResponse) ProtoMessage() {}
 
 func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[34]
+	mi := &file_ballast_v1_operator_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3285,7 +3360,7 @@ func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipResponse.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{34}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *TransferLeadershipResponse) GetName() string {
@@ -3353,7 +3428,7 @@ type Settings struct {
 
 func (x *Settings) Reset() {
 	*x = Settings{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[35]
+	mi := &file_ballast_v1_operator_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3365,7 +3440,7 @@ func (x *Settings) String() string {
 func (*Settings) ProtoMessage() {}
 
 func (x *Settings) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[35]
+	mi := &file_ballast_v1_operator_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3378,7 +3453,7 @@ func (x *Settings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settings.ProtoReflect.Descriptor instead.
 func (*Settings) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{35}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Settings) GetIdWindow() *durationpb.Duration {
@@ -3501,7 +3576,7 @@ type TakeSnapshotRequest struct {
 
 func (x *TakeSnapshotRequest) Reset() {
 	*x = TakeSnapshotRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[36]
+	mi := &file_ballast_v1_operator_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3513,7 +3588,7 @@ func (x *TakeSnapshotRequest) String() string {
 func (*TakeSnapshotRequest) ProtoMessage() {}
 
 func (x *TakeSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[36]
+	mi := &file_ballast_v1_operator_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3526,7 +3601,7 @@ func (x *TakeSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*TakeSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{36}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *TakeSnapshotRequest) GetNotBefore() uint64 {
@@ -3554,7 +3629,7 @@ type TakeSnapshotResponse struct {
 
 func (x *TakeSnapshotResponse) Reset() {
 	*x = TakeSnapshotResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[37]
+	mi := &file_ballast_v1_operator_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3566,7 +3641,7 @@ func (x *TakeSnapshotResponse) String() string {
 func (*TakeSnapshotResponse) ProtoMessage() {}
 
 func (x *TakeSnapshotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[37]
+	mi := &file_ballast_v1_operator_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3579,7 +3654,7 @@ func (x *TakeSnapshotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeSnapshotResponse.ProtoReflect.Descriptor instead.
 func (*TakeSnapshotResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{37}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *TakeSnapshotResponse) GetIndex() uint64 {
@@ -3600,7 +3675,7 @@ type InspectSnapshotRequest struct {
 
 func (x *InspectSnapshotRequest) Reset() {
 	*x = InspectSnapshotRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[38]
+	mi := &file_ballast_v1_operator_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3612,7 +3687,7 @@ func (x *InspectSnapshotRequest) String() string {
 func (*InspectSnapshotRequest) ProtoMessage() {}
 
 func (x *InspectSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[38]
+	mi := &file_ballast_v1_operator_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3625,7 +3700,7 @@ func (x *InspectSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*InspectSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{38}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *InspectSnapshotRequest) GetVerify() bool {
@@ -3650,7 +3725,7 @@ type InspectSnapshotResponse struct {
 
 func (x *InspectSnapshotResponse) Reset() {
 	*x = InspectSnapshotResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[39]
+	mi := &file_ballast_v1_operator_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3662,7 +3737,7 @@ func (x *InspectSnapshotResponse) String() string {
 func (*InspectSnapshotResponse) ProtoMessage() {}
 
 func (x *InspectSnapshotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[39]
+	mi := &file_ballast_v1_operator_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3675,7 +3750,7 @@ func (x *InspectSnapshotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectSnapshotResponse.ProtoReflect.Descriptor instead.
 func (*InspectSnapshotResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{39}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *InspectSnapshotResponse) GetReadBytes() uint64 {
@@ -3724,7 +3799,7 @@ type SnapshotReport struct {
 
 func (x *SnapshotReport) Reset() {
 	*x = SnapshotReport{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[40]
+	mi := &file_ballast_v1_operator_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3736,7 +3811,7 @@ func (x *SnapshotReport) String() string {
 func (*SnapshotReport) ProtoMessage() {}
 
 func (x *SnapshotReport) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[40]
+	mi := &file_ballast_v1_operator_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3749,7 +3824,7 @@ func (x *SnapshotReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotReport.ProtoReflect.Descriptor instead.
 func (*SnapshotReport) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{40}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *SnapshotReport) GetMember() string {
@@ -3827,7 +3902,7 @@ type SnapshotTable struct {
 
 func (x *SnapshotTable) Reset() {
 	*x = SnapshotTable{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[41]
+	mi := &file_ballast_v1_operator_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3839,7 +3914,7 @@ func (x *SnapshotTable) String() string {
 func (*SnapshotTable) ProtoMessage() {}
 
 func (x *SnapshotTable) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[41]
+	mi := &file_ballast_v1_operator_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3852,7 +3927,7 @@ func (x *SnapshotTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotTable.ProtoReflect.Descriptor instead.
 func (*SnapshotTable) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{41}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *SnapshotTable) GetTable() uint32 {
@@ -3907,7 +3982,7 @@ type SnapshotPack struct {
 
 func (x *SnapshotPack) Reset() {
 	*x = SnapshotPack{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[42]
+	mi := &file_ballast_v1_operator_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3919,7 +3994,7 @@ func (x *SnapshotPack) String() string {
 func (*SnapshotPack) ProtoMessage() {}
 
 func (x *SnapshotPack) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[42]
+	mi := &file_ballast_v1_operator_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3932,7 +4007,7 @@ func (x *SnapshotPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotPack.ProtoReflect.Descriptor instead.
 func (*SnapshotPack) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{42}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SnapshotPack) GetPack() uint64 {
@@ -3978,7 +4053,7 @@ type SnapshotFinding struct {
 
 func (x *SnapshotFinding) Reset() {
 	*x = SnapshotFinding{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[43]
+	mi := &file_ballast_v1_operator_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3990,7 +4065,7 @@ func (x *SnapshotFinding) String() string {
 func (*SnapshotFinding) ProtoMessage() {}
 
 func (x *SnapshotFinding) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[43]
+	mi := &file_ballast_v1_operator_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4003,7 +4078,7 @@ func (x *SnapshotFinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotFinding.ProtoReflect.Descriptor instead.
 func (*SnapshotFinding) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{43}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *SnapshotFinding) GetFile() string {
@@ -4040,7 +4115,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[44]
+	mi := &file_ballast_v1_operator_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4052,7 +4127,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[44]
+	mi := &file_ballast_v1_operator_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4065,7 +4140,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{44}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *BackupRequest) GetLeastIndex() uint64 {
@@ -4097,7 +4172,7 @@ type BackupResponse struct {
 
 func (x *BackupResponse) Reset() {
 	*x = BackupResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[45]
+	mi := &file_ballast_v1_operator_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4109,7 +4184,7 @@ func (x *BackupResponse) String() string {
 func (*BackupResponse) ProtoMessage() {}
 
 func (x *BackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[45]
+	mi := &file_ballast_v1_operator_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4122,7 +4197,7 @@ func (x *BackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupResponse.ProtoReflect.Descriptor instead.
 func (*BackupResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{45}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *BackupResponse) GetIndex() uint64 {
@@ -4155,7 +4230,7 @@ type GetSettingsRequest struct {
 
 func (x *GetSettingsRequest) Reset() {
 	*x = GetSettingsRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[46]
+	mi := &file_ballast_v1_operator_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4167,7 +4242,7 @@ func (x *GetSettingsRequest) String() string {
 func (*GetSettingsRequest) ProtoMessage() {}
 
 func (x *GetSettingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[46]
+	mi := &file_ballast_v1_operator_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4180,7 +4255,7 @@ func (x *GetSettingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSettingsRequest.ProtoReflect.Descriptor instead.
 func (*GetSettingsRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{46}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{47}
 }
 
 // GetSettingsResponse has every field.
@@ -4194,7 +4269,7 @@ type GetSettingsResponse struct {
 
 func (x *GetSettingsResponse) Reset() {
 	*x = GetSettingsResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[47]
+	mi := &file_ballast_v1_operator_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4206,7 +4281,7 @@ func (x *GetSettingsResponse) String() string {
 func (*GetSettingsResponse) ProtoMessage() {}
 
 func (x *GetSettingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[47]
+	mi := &file_ballast_v1_operator_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4219,7 +4294,7 @@ func (x *GetSettingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSettingsResponse.ProtoReflect.Descriptor instead.
 func (*GetSettingsResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{47}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *GetSettingsResponse) GetSettings() *Settings {
@@ -4240,7 +4315,7 @@ type SetSettingsRequest struct {
 
 func (x *SetSettingsRequest) Reset() {
 	*x = SetSettingsRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[48]
+	mi := &file_ballast_v1_operator_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4252,7 +4327,7 @@ func (x *SetSettingsRequest) String() string {
 func (*SetSettingsRequest) ProtoMessage() {}
 
 func (x *SetSettingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[48]
+	mi := &file_ballast_v1_operator_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4265,7 +4340,7 @@ func (x *SetSettingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetSettingsRequest.ProtoReflect.Descriptor instead.
 func (*SetSettingsRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{48}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *SetSettingsRequest) GetSettings() *Settings {
@@ -4286,7 +4361,7 @@ type SetSettingsResponse struct {
 
 func (x *SetSettingsResponse) Reset() {
 	*x = SetSettingsResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[49]
+	mi := &file_ballast_v1_operator_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4298,7 +4373,7 @@ func (x *SetSettingsResponse) String() string {
 func (*SetSettingsResponse) ProtoMessage() {}
 
 func (x *SetSettingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[49]
+	mi := &file_ballast_v1_operator_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4311,7 +4386,7 @@ func (x *SetSettingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetSettingsResponse.ProtoReflect.Descriptor instead.
 func (*SetSettingsResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{49}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *SetSettingsResponse) GetSettings() *Settings {
@@ -4330,7 +4405,7 @@ type GetSettingsHistoryRequest struct {
 
 func (x *GetSettingsHistoryRequest) Reset() {
 	*x = GetSettingsHistoryRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[50]
+	mi := &file_ballast_v1_operator_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4342,7 +4417,7 @@ func (x *GetSettingsHistoryRequest) String() string {
 func (*GetSettingsHistoryRequest) ProtoMessage() {}
 
 func (x *GetSettingsHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[50]
+	mi := &file_ballast_v1_operator_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4355,7 +4430,7 @@ func (x *GetSettingsHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSettingsHistoryRequest.ProtoReflect.Descriptor instead.
 func (*GetSettingsHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{50}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{51}
 }
 
 // GetSettingsHistoryResponse lists them.
@@ -4369,7 +4444,7 @@ type GetSettingsHistoryResponse struct {
 
 func (x *GetSettingsHistoryResponse) Reset() {
 	*x = GetSettingsHistoryResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[51]
+	mi := &file_ballast_v1_operator_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4381,7 +4456,7 @@ func (x *GetSettingsHistoryResponse) String() string {
 func (*GetSettingsHistoryResponse) ProtoMessage() {}
 
 func (x *GetSettingsHistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[51]
+	mi := &file_ballast_v1_operator_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4394,7 +4469,7 @@ func (x *GetSettingsHistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSettingsHistoryResponse.ProtoReflect.Descriptor instead.
 func (*GetSettingsHistoryResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{51}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *GetSettingsHistoryResponse) GetChanges() []*SettingChange {
@@ -4425,7 +4500,7 @@ type SettingChange struct {
 
 func (x *SettingChange) Reset() {
 	*x = SettingChange{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[52]
+	mi := &file_ballast_v1_operator_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4437,7 +4512,7 @@ func (x *SettingChange) String() string {
 func (*SettingChange) ProtoMessage() {}
 
 func (x *SettingChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[52]
+	mi := &file_ballast_v1_operator_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4450,7 +4525,7 @@ func (x *SettingChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettingChange.ProtoReflect.Descriptor instead.
 func (*SettingChange) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{52}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *SettingChange) GetIndex() uint64 {
@@ -4504,7 +4579,7 @@ type ExamineRequest struct {
 
 func (x *ExamineRequest) Reset() {
 	*x = ExamineRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[53]
+	mi := &file_ballast_v1_operator_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4516,7 +4591,7 @@ func (x *ExamineRequest) String() string {
 func (*ExamineRequest) ProtoMessage() {}
 
 func (x *ExamineRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[53]
+	mi := &file_ballast_v1_operator_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4529,7 +4604,7 @@ func (x *ExamineRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExamineRequest.ProtoReflect.Descriptor instead.
 func (*ExamineRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{53}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{54}
 }
 
 // ExamineResponse has the results.
@@ -4572,7 +4647,7 @@ type ExamineResponse struct {
 
 func (x *ExamineResponse) Reset() {
 	*x = ExamineResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[54]
+	mi := &file_ballast_v1_operator_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4584,7 +4659,7 @@ func (x *ExamineResponse) String() string {
 func (*ExamineResponse) ProtoMessage() {}
 
 func (x *ExamineResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[54]
+	mi := &file_ballast_v1_operator_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4597,7 +4672,7 @@ func (x *ExamineResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExamineResponse.ProtoReflect.Descriptor instead.
 func (*ExamineResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{54}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ExamineResponse) GetName() string {
@@ -4722,7 +4797,7 @@ type DiskTrial struct {
 
 func (x *DiskTrial) Reset() {
 	*x = DiskTrial{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[55]
+	mi := &file_ballast_v1_operator_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4734,7 +4809,7 @@ func (x *DiskTrial) String() string {
 func (*DiskTrial) ProtoMessage() {}
 
 func (x *DiskTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[55]
+	mi := &file_ballast_v1_operator_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4747,7 +4822,7 @@ func (x *DiskTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskTrial.ProtoReflect.Descriptor instead.
 func (*DiskTrial) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{55}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *DiskTrial) GetWrites() uint32 {
@@ -4797,7 +4872,7 @@ type Certificate struct {
 
 func (x *Certificate) Reset() {
 	*x = Certificate{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[56]
+	mi := &file_ballast_v1_operator_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4809,7 +4884,7 @@ func (x *Certificate) String() string {
 func (*Certificate) ProtoMessage() {}
 
 func (x *Certificate) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[56]
+	mi := &file_ballast_v1_operator_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4822,7 +4897,7 @@ func (x *Certificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Certificate.ProtoReflect.Descriptor instead.
 func (*Certificate) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{56}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Certificate) GetIdentity() string {
@@ -4883,7 +4958,7 @@ type ConfigurationValue struct {
 
 func (x *ConfigurationValue) Reset() {
 	*x = ConfigurationValue{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[57]
+	mi := &file_ballast_v1_operator_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4895,7 +4970,7 @@ func (x *ConfigurationValue) String() string {
 func (*ConfigurationValue) ProtoMessage() {}
 
 func (x *ConfigurationValue) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[57]
+	mi := &file_ballast_v1_operator_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4908,7 +4983,7 @@ func (x *ConfigurationValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigurationValue.ProtoReflect.Descriptor instead.
 func (*ConfigurationValue) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{57}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ConfigurationValue) GetKey() string {
@@ -4982,7 +5057,7 @@ type Reach struct {
 
 func (x *Reach) Reset() {
 	*x = Reach{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[58]
+	mi := &file_ballast_v1_operator_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4994,7 +5069,7 @@ func (x *Reach) String() string {
 func (*Reach) ProtoMessage() {}
 
 func (x *Reach) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[58]
+	mi := &file_ballast_v1_operator_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5007,7 +5082,7 @@ func (x *Reach) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reach.ProtoReflect.Descriptor instead.
 func (*Reach) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{58}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Reach) GetName() string {
@@ -5065,7 +5140,7 @@ type Format struct {
 
 func (x *Format) Reset() {
 	*x = Format{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[59]
+	mi := &file_ballast_v1_operator_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5077,7 +5152,7 @@ func (x *Format) String() string {
 func (*Format) ProtoMessage() {}
 
 func (x *Format) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[59]
+	mi := &file_ballast_v1_operator_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5090,7 +5165,7 @@ func (x *Format) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Format.ProtoReflect.Descriptor instead.
 func (*Format) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{59}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Format) GetName() string {
@@ -5118,7 +5193,7 @@ type CollectDebugRequest struct {
 
 func (x *CollectDebugRequest) Reset() {
 	*x = CollectDebugRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[60]
+	mi := &file_ballast_v1_operator_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5130,7 +5205,7 @@ func (x *CollectDebugRequest) String() string {
 func (*CollectDebugRequest) ProtoMessage() {}
 
 func (x *CollectDebugRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[60]
+	mi := &file_ballast_v1_operator_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5143,7 +5218,7 @@ func (x *CollectDebugRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CollectDebugRequest.ProtoReflect.Descriptor instead.
 func (*CollectDebugRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{60}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *CollectDebugRequest) GetHeap() bool {
@@ -5168,7 +5243,7 @@ type CollectDebugResponse struct {
 
 func (x *CollectDebugResponse) Reset() {
 	*x = CollectDebugResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[61]
+	mi := &file_ballast_v1_operator_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5180,7 +5255,7 @@ func (x *CollectDebugResponse) String() string {
 func (*CollectDebugResponse) ProtoMessage() {}
 
 func (x *CollectDebugResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[61]
+	mi := &file_ballast_v1_operator_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5193,7 +5268,7 @@ func (x *CollectDebugResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CollectDebugResponse.ProtoReflect.Descriptor instead.
 func (*CollectDebugResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{61}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *CollectDebugResponse) GetName() string {
@@ -5226,7 +5301,7 @@ type GetRedisScriptsRequest struct {
 
 func (x *GetRedisScriptsRequest) Reset() {
 	*x = GetRedisScriptsRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[62]
+	mi := &file_ballast_v1_operator_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5238,7 +5313,7 @@ func (x *GetRedisScriptsRequest) String() string {
 func (*GetRedisScriptsRequest) ProtoMessage() {}
 
 func (x *GetRedisScriptsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[62]
+	mi := &file_ballast_v1_operator_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5251,7 +5326,7 @@ func (x *GetRedisScriptsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRedisScriptsRequest.ProtoReflect.Descriptor instead.
 func (*GetRedisScriptsRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{62}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{63}
 }
 
 // GetRedisScriptsResponse lists them.
@@ -5265,7 +5340,7 @@ type GetRedisScriptsResponse struct {
 
 func (x *GetRedisScriptsResponse) Reset() {
 	*x = GetRedisScriptsResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[63]
+	mi := &file_ballast_v1_operator_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5277,7 +5352,7 @@ func (x *GetRedisScriptsResponse) String() string {
 func (*GetRedisScriptsResponse) ProtoMessage() {}
 
 func (x *GetRedisScriptsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[63]
+	mi := &file_ballast_v1_operator_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5290,7 +5365,7 @@ func (x *GetRedisScriptsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRedisScriptsResponse.ProtoReflect.Descriptor instead.
 func (*GetRedisScriptsResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{63}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *GetRedisScriptsResponse) GetScripts() []*RedisScript {
@@ -5317,7 +5392,7 @@ type RedisScript struct {
 
 func (x *RedisScript) Reset() {
 	*x = RedisScript{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[64]
+	mi := &file_ballast_v1_operator_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5329,7 +5404,7 @@ func (x *RedisScript) String() string {
 func (*RedisScript) ProtoMessage() {}
 
 func (x *RedisScript) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[64]
+	mi := &file_ballast_v1_operator_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5342,7 +5417,7 @@ func (x *RedisScript) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedisScript.ProtoReflect.Descriptor instead.
 func (*RedisScript) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{64}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *RedisScript) GetSha1() string {
@@ -5396,7 +5471,7 @@ const file_ballast_v1_operator_proto_rawDesc = "" +
 	"\x05boots\x18\b \x01(\x04R\x05boots\x124\n" +
 	"\x16newest_cluster_version\x18\t \x01(\rR\x14newestClusterVersion\x12\x1a\n" +
 	"\breplaces\x18\n" +
-	" \x01(\tR\breplaces\"\xd8\x10\n" +
+	" \x01(\tR\breplaces\"\xfd\x10\n" +
 	"\x0eStatusResponse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1d\n" +
 	"\n" +
@@ -5425,7 +5500,8 @@ const file_ballast_v1_operator_proto_rawDesc = "" +
 	"\x0emember_address\x18\x16 \x01(\tR\rmemberAddress\x12%\n" +
 	"\x0eclient_address\x18\x17 \x01(\tR\rclientAddress\x12)\n" +
 	"\x10operator_address\x18\x18 \x01(\tR\x0foperatorAddress\x12'\n" +
-	"\x05phase\x18\x19 \x01(\x0e2\x11.ballast.v1.PhaseR\x05phase\x12!\n" +
+	"\x05phase\x18\x19 \x01(\x0e2\x11.ballast.v1.PhaseR\x05phase\x12\x19\n" +
+	"\x05ready\x18< \x01(\bH\x00R\x05ready\x88\x01\x01\x12!\n" +
 	"\x03lag\x18\x1a \x01(\v2\x0f.ballast.v1.LagR\x03lag\x12.\n" +
 	"\bcatch_up\x18\x1b \x01(\v2\x13.ballast.v1.CatchUpR\acatchUp\x12'\n" +
 	"\x03log\x18\x1c \x01(\v2\x15.ballast.v1.LogStatusR\x03log\x126\n" +
@@ -5452,7 +5528,8 @@ const file_ballast_v1_operator_proto_rawDesc = "" +
 	"\x13rolled_back_members\x181 \x03(\tR\x11rolledBackMembers\x12\x1b\n" +
 	"\tkeeps_log\x182 \x01(\bR\bkeepsLog\x12#\n" +
 	"\rwrite_problem\x183 \x01(\tR\fwriteProblem\x120\n" +
-	"\x06unwell\x184 \x03(\v2\x18.ballast.v1.UnwellMemberR\x06unwell\"8\n" +
+	"\x06unwell\x184 \x03(\v2\x18.ballast.v1.UnwellMemberR\x06unwellB\b\n" +
+	"\x06_ready\"8\n" +
 	"\fUnwellMember\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05cause\x18\x02 \x01(\tR\x05cause\"d\n" +
@@ -5493,9 +5570,14 @@ const file_ballast_v1_operator_proto_rawDesc = "" +
 	"\x05bytes\x18\x05 \x01(\x04R\x05bytes\x12\x14\n" +
 	"\x05packs\x18\x06 \x01(\rR\x05packs\x12\x1d\n" +
 	"\n" +
-	"pack_bytes\x18\a \x01(\x04R\tpackBytes\"\xb6\x02\n" +
+	"pack_bytes\x18\a \x01(\x04R\tpackBytes\"6\n" +
+	"\n" +
+	"EntryRange\x12\x14\n" +
+	"\x05first\x18\x01 \x01(\x04R\x05first\x12\x12\n" +
+	"\x04last\x18\x02 \x01(\x04R\x04last\"\xe8\x02\n" +
 	"\rJournalStatus\x12\x14\n" +
-	"\x05holes\x18\x01 \x01(\rR\x05holes\x12'\n" +
+	"\x05holes\x18\x01 \x01(\rR\x05holes\x120\n" +
+	"\amissing\x18\f \x03(\v2\x16.ballast.v1.EntryRangeR\amissing\x12'\n" +
 	"\x0fmissing_entries\x18\x02 \x01(\x04R\x0emissingEntries\x12#\n" +
 	"\rmissing_bytes\x18\x03 \x01(\x04R\fmissingBytes\x12\x16\n" +
 	"\x06source\x18\x04 \x01(\tR\x06source\x12(\n" +
@@ -5844,7 +5926,7 @@ func file_ballast_v1_operator_proto_rawDescGZIP() []byte {
 }
 
 var file_ballast_v1_operator_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_ballast_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 65)
+var file_ballast_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
 var file_ballast_v1_operator_proto_goTypes = []any{
 	(Role)(0),                           // 0: ballast.v1.Role
 	(RaftState)(0),                      // 1: ballast.v1.RaftState
@@ -5863,165 +5945,167 @@ var file_ballast_v1_operator_proto_goTypes = []any{
 	(*Pages)(nil),                       // 14: ballast.v1.Pages
 	(*LogStatus)(nil),                   // 15: ballast.v1.LogStatus
 	(*SnapshotStatus)(nil),              // 16: ballast.v1.SnapshotStatus
-	(*JournalStatus)(nil),               // 17: ballast.v1.JournalStatus
-	(*SnapshotWriting)(nil),             // 18: ballast.v1.SnapshotWriting
-	(*SnapshotTransfer)(nil),            // 19: ballast.v1.SnapshotTransfer
-	(*ScrubStatus)(nil),                 // 20: ballast.v1.ScrubStatus
-	(*DiskStatus)(nil),                  // 21: ballast.v1.DiskStatus
-	(*MemoryStatus)(nil),                // 22: ballast.v1.MemoryStatus
-	(*ClockStatus)(nil),                 // 23: ballast.v1.ClockStatus
-	(*MemberClock)(nil),                 // 24: ballast.v1.MemberClock
-	(*MendClockRequest)(nil),            // 25: ballast.v1.MendClockRequest
-	(*MendClockResponse)(nil),           // 26: ballast.v1.MendClockResponse
-	(*GetAuditRequest)(nil),             // 27: ballast.v1.GetAuditRequest
-	(*GetAuditResponse)(nil),            // 28: ballast.v1.GetAuditResponse
-	(*AuditEntry)(nil),                  // 29: ballast.v1.AuditEntry
-	(*BootstrapRequest)(nil),            // 30: ballast.v1.BootstrapRequest
-	(*BootstrapResponse)(nil),           // 31: ballast.v1.BootstrapResponse
-	(*AddMemberRequest)(nil),            // 32: ballast.v1.AddMemberRequest
-	(*AddMemberResponse)(nil),           // 33: ballast.v1.AddMemberResponse
-	(*PromoteMemberRequest)(nil),        // 34: ballast.v1.PromoteMemberRequest
-	(*PromoteMemberResponse)(nil),       // 35: ballast.v1.PromoteMemberResponse
-	(*RemoveMemberRequest)(nil),         // 36: ballast.v1.RemoveMemberRequest
-	(*RemoveMemberResponse)(nil),        // 37: ballast.v1.RemoveMemberResponse
-	(*RaiseClusterVersionRequest)(nil),  // 38: ballast.v1.RaiseClusterVersionRequest
-	(*RaiseClusterVersionResponse)(nil), // 39: ballast.v1.RaiseClusterVersionResponse
-	(*TransferLeadershipRequest)(nil),   // 40: ballast.v1.TransferLeadershipRequest
-	(*TransferLeadershipResponse)(nil),  // 41: ballast.v1.TransferLeadershipResponse
-	(*Settings)(nil),                    // 42: ballast.v1.Settings
-	(*TakeSnapshotRequest)(nil),         // 43: ballast.v1.TakeSnapshotRequest
-	(*TakeSnapshotResponse)(nil),        // 44: ballast.v1.TakeSnapshotResponse
-	(*InspectSnapshotRequest)(nil),      // 45: ballast.v1.InspectSnapshotRequest
-	(*InspectSnapshotResponse)(nil),     // 46: ballast.v1.InspectSnapshotResponse
-	(*SnapshotReport)(nil),              // 47: ballast.v1.SnapshotReport
-	(*SnapshotTable)(nil),               // 48: ballast.v1.SnapshotTable
-	(*SnapshotPack)(nil),                // 49: ballast.v1.SnapshotPack
-	(*SnapshotFinding)(nil),             // 50: ballast.v1.SnapshotFinding
-	(*BackupRequest)(nil),               // 51: ballast.v1.BackupRequest
-	(*BackupResponse)(nil),              // 52: ballast.v1.BackupResponse
-	(*GetSettingsRequest)(nil),          // 53: ballast.v1.GetSettingsRequest
-	(*GetSettingsResponse)(nil),         // 54: ballast.v1.GetSettingsResponse
-	(*SetSettingsRequest)(nil),          // 55: ballast.v1.SetSettingsRequest
-	(*SetSettingsResponse)(nil),         // 56: ballast.v1.SetSettingsResponse
-	(*GetSettingsHistoryRequest)(nil),   // 57: ballast.v1.GetSettingsHistoryRequest
-	(*GetSettingsHistoryResponse)(nil),  // 58: ballast.v1.GetSettingsHistoryResponse
-	(*SettingChange)(nil),               // 59: ballast.v1.SettingChange
-	(*ExamineRequest)(nil),              // 60: ballast.v1.ExamineRequest
-	(*ExamineResponse)(nil),             // 61: ballast.v1.ExamineResponse
-	(*DiskTrial)(nil),                   // 62: ballast.v1.DiskTrial
-	(*Certificate)(nil),                 // 63: ballast.v1.Certificate
-	(*ConfigurationValue)(nil),          // 64: ballast.v1.ConfigurationValue
-	(*Reach)(nil),                       // 65: ballast.v1.Reach
-	(*Format)(nil),                      // 66: ballast.v1.Format
-	(*CollectDebugRequest)(nil),         // 67: ballast.v1.CollectDebugRequest
-	(*CollectDebugResponse)(nil),        // 68: ballast.v1.CollectDebugResponse
-	(*GetRedisScriptsRequest)(nil),      // 69: ballast.v1.GetRedisScriptsRequest
-	(*GetRedisScriptsResponse)(nil),     // 70: ballast.v1.GetRedisScriptsResponse
-	(*RedisScript)(nil),                 // 71: ballast.v1.RedisScript
-	(*durationpb.Duration)(nil),         // 72: google.protobuf.Duration
+	(*EntryRange)(nil),                  // 17: ballast.v1.EntryRange
+	(*JournalStatus)(nil),               // 18: ballast.v1.JournalStatus
+	(*SnapshotWriting)(nil),             // 19: ballast.v1.SnapshotWriting
+	(*SnapshotTransfer)(nil),            // 20: ballast.v1.SnapshotTransfer
+	(*ScrubStatus)(nil),                 // 21: ballast.v1.ScrubStatus
+	(*DiskStatus)(nil),                  // 22: ballast.v1.DiskStatus
+	(*MemoryStatus)(nil),                // 23: ballast.v1.MemoryStatus
+	(*ClockStatus)(nil),                 // 24: ballast.v1.ClockStatus
+	(*MemberClock)(nil),                 // 25: ballast.v1.MemberClock
+	(*MendClockRequest)(nil),            // 26: ballast.v1.MendClockRequest
+	(*MendClockResponse)(nil),           // 27: ballast.v1.MendClockResponse
+	(*GetAuditRequest)(nil),             // 28: ballast.v1.GetAuditRequest
+	(*GetAuditResponse)(nil),            // 29: ballast.v1.GetAuditResponse
+	(*AuditEntry)(nil),                  // 30: ballast.v1.AuditEntry
+	(*BootstrapRequest)(nil),            // 31: ballast.v1.BootstrapRequest
+	(*BootstrapResponse)(nil),           // 32: ballast.v1.BootstrapResponse
+	(*AddMemberRequest)(nil),            // 33: ballast.v1.AddMemberRequest
+	(*AddMemberResponse)(nil),           // 34: ballast.v1.AddMemberResponse
+	(*PromoteMemberRequest)(nil),        // 35: ballast.v1.PromoteMemberRequest
+	(*PromoteMemberResponse)(nil),       // 36: ballast.v1.PromoteMemberResponse
+	(*RemoveMemberRequest)(nil),         // 37: ballast.v1.RemoveMemberRequest
+	(*RemoveMemberResponse)(nil),        // 38: ballast.v1.RemoveMemberResponse
+	(*RaiseClusterVersionRequest)(nil),  // 39: ballast.v1.RaiseClusterVersionRequest
+	(*RaiseClusterVersionResponse)(nil), // 40: ballast.v1.RaiseClusterVersionResponse
+	(*TransferLeadershipRequest)(nil),   // 41: ballast.v1.TransferLeadershipRequest
+	(*TransferLeadershipResponse)(nil),  // 42: ballast.v1.TransferLeadershipResponse
+	(*Settings)(nil),                    // 43: ballast.v1.Settings
+	(*TakeSnapshotRequest)(nil),         // 44: ballast.v1.TakeSnapshotRequest
+	(*TakeSnapshotResponse)(nil),        // 45: ballast.v1.TakeSnapshotResponse
+	(*InspectSnapshotRequest)(nil),      // 46: ballast.v1.InspectSnapshotRequest
+	(*InspectSnapshotResponse)(nil),     // 47: ballast.v1.InspectSnapshotResponse
+	(*SnapshotReport)(nil),              // 48: ballast.v1.SnapshotReport
+	(*SnapshotTable)(nil),               // 49: ballast.v1.SnapshotTable
+	(*SnapshotPack)(nil),                // 50: ballast.v1.SnapshotPack
+	(*SnapshotFinding)(nil),             // 51: ballast.v1.SnapshotFinding
+	(*BackupRequest)(nil),               // 52: ballast.v1.BackupRequest
+	(*BackupResponse)(nil),              // 53: ballast.v1.BackupResponse
+	(*GetSettingsRequest)(nil),          // 54: ballast.v1.GetSettingsRequest
+	(*GetSettingsResponse)(nil),         // 55: ballast.v1.GetSettingsResponse
+	(*SetSettingsRequest)(nil),          // 56: ballast.v1.SetSettingsRequest
+	(*SetSettingsResponse)(nil),         // 57: ballast.v1.SetSettingsResponse
+	(*GetSettingsHistoryRequest)(nil),   // 58: ballast.v1.GetSettingsHistoryRequest
+	(*GetSettingsHistoryResponse)(nil),  // 59: ballast.v1.GetSettingsHistoryResponse
+	(*SettingChange)(nil),               // 60: ballast.v1.SettingChange
+	(*ExamineRequest)(nil),              // 61: ballast.v1.ExamineRequest
+	(*ExamineResponse)(nil),             // 62: ballast.v1.ExamineResponse
+	(*DiskTrial)(nil),                   // 63: ballast.v1.DiskTrial
+	(*Certificate)(nil),                 // 64: ballast.v1.Certificate
+	(*ConfigurationValue)(nil),          // 65: ballast.v1.ConfigurationValue
+	(*Reach)(nil),                       // 66: ballast.v1.Reach
+	(*Format)(nil),                      // 67: ballast.v1.Format
+	(*CollectDebugRequest)(nil),         // 68: ballast.v1.CollectDebugRequest
+	(*CollectDebugResponse)(nil),        // 69: ballast.v1.CollectDebugResponse
+	(*GetRedisScriptsRequest)(nil),      // 70: ballast.v1.GetRedisScriptsRequest
+	(*GetRedisScriptsResponse)(nil),     // 71: ballast.v1.GetRedisScriptsResponse
+	(*RedisScript)(nil),                 // 72: ballast.v1.RedisScript
+	(*durationpb.Duration)(nil),         // 73: google.protobuf.Duration
 }
 var file_ballast_v1_operator_proto_depIdxs = []int32{
 	0,  // 0: ballast.v1.Member.role:type_name -> ballast.v1.Role
 	1,  // 1: ballast.v1.StatusResponse.raft_state:type_name -> ballast.v1.RaftState
-	72, // 2: ballast.v1.StatusResponse.last_contact:type_name -> google.protobuf.Duration
+	73, // 2: ballast.v1.StatusResponse.last_contact:type_name -> google.protobuf.Duration
 	8,  // 3: ballast.v1.StatusResponse.checkpoints:type_name -> ballast.v1.Checkpoint
 	9,  // 4: ballast.v1.StatusResponse.members:type_name -> ballast.v1.Member
-	72, // 5: ballast.v1.StatusResponse.effective_window:type_name -> google.protobuf.Duration
+	73, // 5: ballast.v1.StatusResponse.effective_window:type_name -> google.protobuf.Duration
 	2,  // 6: ballast.v1.StatusResponse.phase:type_name -> ballast.v1.Phase
 	12, // 7: ballast.v1.StatusResponse.lag:type_name -> ballast.v1.Lag
 	13, // 8: ballast.v1.StatusResponse.catch_up:type_name -> ballast.v1.CatchUp
 	15, // 9: ballast.v1.StatusResponse.log:type_name -> ballast.v1.LogStatus
 	16, // 10: ballast.v1.StatusResponse.snapshot:type_name -> ballast.v1.SnapshotStatus
-	17, // 11: ballast.v1.StatusResponse.journal:type_name -> ballast.v1.JournalStatus
+	18, // 11: ballast.v1.StatusResponse.journal:type_name -> ballast.v1.JournalStatus
 	3,  // 12: ballast.v1.StatusResponse.digest_verdict:type_name -> ballast.v1.DigestVerdict
-	19, // 13: ballast.v1.StatusResponse.transfers:type_name -> ballast.v1.SnapshotTransfer
-	20, // 14: ballast.v1.StatusResponse.scrubs:type_name -> ballast.v1.ScrubStatus
-	21, // 15: ballast.v1.StatusResponse.disk:type_name -> ballast.v1.DiskStatus
-	18, // 16: ballast.v1.StatusResponse.snapshot_writing:type_name -> ballast.v1.SnapshotWriting
-	23, // 17: ballast.v1.StatusResponse.clock:type_name -> ballast.v1.ClockStatus
-	22, // 18: ballast.v1.StatusResponse.memory:type_name -> ballast.v1.MemoryStatus
+	20, // 13: ballast.v1.StatusResponse.transfers:type_name -> ballast.v1.SnapshotTransfer
+	21, // 14: ballast.v1.StatusResponse.scrubs:type_name -> ballast.v1.ScrubStatus
+	22, // 15: ballast.v1.StatusResponse.disk:type_name -> ballast.v1.DiskStatus
+	19, // 16: ballast.v1.StatusResponse.snapshot_writing:type_name -> ballast.v1.SnapshotWriting
+	24, // 17: ballast.v1.StatusResponse.clock:type_name -> ballast.v1.ClockStatus
+	23, // 18: ballast.v1.StatusResponse.memory:type_name -> ballast.v1.MemoryStatus
 	11, // 19: ballast.v1.StatusResponse.unwell:type_name -> ballast.v1.UnwellMember
-	72, // 20: ballast.v1.Lag.time:type_name -> google.protobuf.Duration
-	72, // 21: ballast.v1.CatchUp.left:type_name -> google.protobuf.Duration
+	73, // 20: ballast.v1.Lag.time:type_name -> google.protobuf.Duration
+	73, // 21: ballast.v1.CatchUp.left:type_name -> google.protobuf.Duration
 	14, // 22: ballast.v1.CatchUp.pages:type_name -> ballast.v1.Pages
-	72, // 23: ballast.v1.LogStatus.age:type_name -> google.protobuf.Duration
-	72, // 24: ballast.v1.SnapshotStatus.age:type_name -> google.protobuf.Duration
-	72, // 25: ballast.v1.JournalStatus.left:type_name -> google.protobuf.Duration
-	14, // 26: ballast.v1.SnapshotTransfer.pages:type_name -> ballast.v1.Pages
-	72, // 27: ballast.v1.ScrubStatus.since_last:type_name -> google.protobuf.Duration
-	4,  // 28: ballast.v1.DiskStatus.room:type_name -> ballast.v1.DiskRoom
-	5,  // 29: ballast.v1.MemoryStatus.room:type_name -> ballast.v1.MemoryRoom
-	24, // 30: ballast.v1.ClockStatus.members:type_name -> ballast.v1.MemberClock
-	72, // 31: ballast.v1.MemberClock.offset:type_name -> google.protobuf.Duration
-	72, // 32: ballast.v1.MendClockRequest.forward:type_name -> google.protobuf.Duration
-	72, // 33: ballast.v1.MendClockResponse.forward:type_name -> google.protobuf.Duration
-	29, // 34: ballast.v1.GetAuditResponse.entries:type_name -> ballast.v1.AuditEntry
-	72, // 35: ballast.v1.AuditEntry.took:type_name -> google.protobuf.Duration
-	72, // 36: ballast.v1.Settings.id_window:type_name -> google.protobuf.Duration
-	72, // 37: ballast.v1.Settings.log_retention_time:type_name -> google.protobuf.Duration
-	72, // 38: ballast.v1.Settings.journal_retention_time:type_name -> google.protobuf.Duration
-	47, // 39: ballast.v1.InspectSnapshotResponse.report:type_name -> ballast.v1.SnapshotReport
-	16, // 40: ballast.v1.SnapshotReport.snapshot:type_name -> ballast.v1.SnapshotStatus
-	48, // 41: ballast.v1.SnapshotReport.tables:type_name -> ballast.v1.SnapshotTable
-	49, // 42: ballast.v1.SnapshotReport.packs:type_name -> ballast.v1.SnapshotPack
-	50, // 43: ballast.v1.SnapshotReport.findings:type_name -> ballast.v1.SnapshotFinding
-	42, // 44: ballast.v1.GetSettingsResponse.settings:type_name -> ballast.v1.Settings
-	42, // 45: ballast.v1.SetSettingsRequest.settings:type_name -> ballast.v1.Settings
-	42, // 46: ballast.v1.SetSettingsResponse.settings:type_name -> ballast.v1.Settings
-	59, // 47: ballast.v1.GetSettingsHistoryResponse.changes:type_name -> ballast.v1.SettingChange
-	72, // 48: ballast.v1.ExamineResponse.age:type_name -> google.protobuf.Duration
-	62, // 49: ballast.v1.ExamineResponse.disk:type_name -> ballast.v1.DiskTrial
-	63, // 50: ballast.v1.ExamineResponse.certificates:type_name -> ballast.v1.Certificate
-	64, // 51: ballast.v1.ExamineResponse.configuration:type_name -> ballast.v1.ConfigurationValue
-	65, // 52: ballast.v1.ExamineResponse.reaches:type_name -> ballast.v1.Reach
-	66, // 53: ballast.v1.ExamineResponse.formats:type_name -> ballast.v1.Format
-	72, // 54: ballast.v1.DiskTrial.median:type_name -> google.protobuf.Duration
-	72, // 55: ballast.v1.DiskTrial.slowest:type_name -> google.protobuf.Duration
-	6,  // 56: ballast.v1.Reach.way:type_name -> ballast.v1.Way
-	72, // 57: ballast.v1.Reach.took:type_name -> google.protobuf.Duration
-	72, // 58: ballast.v1.Reach.clock_ahead:type_name -> google.protobuf.Duration
-	71, // 59: ballast.v1.GetRedisScriptsResponse.scripts:type_name -> ballast.v1.RedisScript
-	7,  // 60: ballast.v1.OperatorService.Status:input_type -> ballast.v1.StatusRequest
-	30, // 61: ballast.v1.OperatorService.Bootstrap:input_type -> ballast.v1.BootstrapRequest
-	32, // 62: ballast.v1.OperatorService.AddMember:input_type -> ballast.v1.AddMemberRequest
-	34, // 63: ballast.v1.OperatorService.PromoteMember:input_type -> ballast.v1.PromoteMemberRequest
-	36, // 64: ballast.v1.OperatorService.RemoveMember:input_type -> ballast.v1.RemoveMemberRequest
-	38, // 65: ballast.v1.OperatorService.RaiseClusterVersion:input_type -> ballast.v1.RaiseClusterVersionRequest
-	40, // 66: ballast.v1.OperatorService.TransferLeadership:input_type -> ballast.v1.TransferLeadershipRequest
-	53, // 67: ballast.v1.OperatorService.GetSettings:input_type -> ballast.v1.GetSettingsRequest
-	55, // 68: ballast.v1.OperatorService.SetSettings:input_type -> ballast.v1.SetSettingsRequest
-	57, // 69: ballast.v1.OperatorService.GetSettingsHistory:input_type -> ballast.v1.GetSettingsHistoryRequest
-	43, // 70: ballast.v1.OperatorService.TakeSnapshot:input_type -> ballast.v1.TakeSnapshotRequest
-	45, // 71: ballast.v1.OperatorService.InspectSnapshot:input_type -> ballast.v1.InspectSnapshotRequest
-	25, // 72: ballast.v1.OperatorService.MendClock:input_type -> ballast.v1.MendClockRequest
-	27, // 73: ballast.v1.OperatorService.GetAudit:input_type -> ballast.v1.GetAuditRequest
-	51, // 74: ballast.v1.OperatorService.Backup:input_type -> ballast.v1.BackupRequest
-	60, // 75: ballast.v1.OperatorService.Examine:input_type -> ballast.v1.ExamineRequest
-	67, // 76: ballast.v1.OperatorService.CollectDebug:input_type -> ballast.v1.CollectDebugRequest
-	69, // 77: ballast.v1.OperatorService.GetRedisScripts:input_type -> ballast.v1.GetRedisScriptsRequest
-	10, // 78: ballast.v1.OperatorService.Status:output_type -> ballast.v1.StatusResponse
-	31, // 79: ballast.v1.OperatorService.Bootstrap:output_type -> ballast.v1.BootstrapResponse
-	33, // 80: ballast.v1.OperatorService.AddMember:output_type -> ballast.v1.AddMemberResponse
-	35, // 81: ballast.v1.OperatorService.PromoteMember:output_type -> ballast.v1.PromoteMemberResponse
-	37, // 82: ballast.v1.OperatorService.RemoveMember:output_type -> ballast.v1.RemoveMemberResponse
-	39, // 83: ballast.v1.OperatorService.RaiseClusterVersion:output_type -> ballast.v1.RaiseClusterVersionResponse
-	41, // 84: ballast.v1.OperatorService.TransferLeadership:output_type -> ballast.v1.TransferLeadershipResponse
-	54, // 85: ballast.v1.OperatorService.GetSettings:output_type -> ballast.v1.GetSettingsResponse
-	56, // 86: ballast.v1.OperatorService.SetSettings:output_type -> ballast.v1.SetSettingsResponse
-	58, // 87: ballast.v1.OperatorService.GetSettingsHistory:output_type -> ballast.v1.GetSettingsHistoryResponse
-	44, // 88: ballast.v1.OperatorService.TakeSnapshot:output_type -> ballast.v1.TakeSnapshotResponse
-	46, // 89: ballast.v1.OperatorService.InspectSnapshot:output_type -> ballast.v1.InspectSnapshotResponse
-	26, // 90: ballast.v1.OperatorService.MendClock:output_type -> ballast.v1.MendClockResponse
-	28, // 91: ballast.v1.OperatorService.GetAudit:output_type -> ballast.v1.GetAuditResponse
-	52, // 92: ballast.v1.OperatorService.Backup:output_type -> ballast.v1.BackupResponse
-	61, // 93: ballast.v1.OperatorService.Examine:output_type -> ballast.v1.ExamineResponse
-	68, // 94: ballast.v1.OperatorService.CollectDebug:output_type -> ballast.v1.CollectDebugResponse
-	70, // 95: ballast.v1.OperatorService.GetRedisScripts:output_type -> ballast.v1.GetRedisScriptsResponse
-	78, // [78:96] is the sub-list for method output_type
-	60, // [60:78] is the sub-list for method input_type
-	60, // [60:60] is the sub-list for extension type_name
-	60, // [60:60] is the sub-list for extension extendee
-	0,  // [0:60] is the sub-list for field type_name
+	73, // 23: ballast.v1.LogStatus.age:type_name -> google.protobuf.Duration
+	73, // 24: ballast.v1.SnapshotStatus.age:type_name -> google.protobuf.Duration
+	17, // 25: ballast.v1.JournalStatus.missing:type_name -> ballast.v1.EntryRange
+	73, // 26: ballast.v1.JournalStatus.left:type_name -> google.protobuf.Duration
+	14, // 27: ballast.v1.SnapshotTransfer.pages:type_name -> ballast.v1.Pages
+	73, // 28: ballast.v1.ScrubStatus.since_last:type_name -> google.protobuf.Duration
+	4,  // 29: ballast.v1.DiskStatus.room:type_name -> ballast.v1.DiskRoom
+	5,  // 30: ballast.v1.MemoryStatus.room:type_name -> ballast.v1.MemoryRoom
+	25, // 31: ballast.v1.ClockStatus.members:type_name -> ballast.v1.MemberClock
+	73, // 32: ballast.v1.MemberClock.offset:type_name -> google.protobuf.Duration
+	73, // 33: ballast.v1.MendClockRequest.forward:type_name -> google.protobuf.Duration
+	73, // 34: ballast.v1.MendClockResponse.forward:type_name -> google.protobuf.Duration
+	30, // 35: ballast.v1.GetAuditResponse.entries:type_name -> ballast.v1.AuditEntry
+	73, // 36: ballast.v1.AuditEntry.took:type_name -> google.protobuf.Duration
+	73, // 37: ballast.v1.Settings.id_window:type_name -> google.protobuf.Duration
+	73, // 38: ballast.v1.Settings.log_retention_time:type_name -> google.protobuf.Duration
+	73, // 39: ballast.v1.Settings.journal_retention_time:type_name -> google.protobuf.Duration
+	48, // 40: ballast.v1.InspectSnapshotResponse.report:type_name -> ballast.v1.SnapshotReport
+	16, // 41: ballast.v1.SnapshotReport.snapshot:type_name -> ballast.v1.SnapshotStatus
+	49, // 42: ballast.v1.SnapshotReport.tables:type_name -> ballast.v1.SnapshotTable
+	50, // 43: ballast.v1.SnapshotReport.packs:type_name -> ballast.v1.SnapshotPack
+	51, // 44: ballast.v1.SnapshotReport.findings:type_name -> ballast.v1.SnapshotFinding
+	43, // 45: ballast.v1.GetSettingsResponse.settings:type_name -> ballast.v1.Settings
+	43, // 46: ballast.v1.SetSettingsRequest.settings:type_name -> ballast.v1.Settings
+	43, // 47: ballast.v1.SetSettingsResponse.settings:type_name -> ballast.v1.Settings
+	60, // 48: ballast.v1.GetSettingsHistoryResponse.changes:type_name -> ballast.v1.SettingChange
+	73, // 49: ballast.v1.ExamineResponse.age:type_name -> google.protobuf.Duration
+	63, // 50: ballast.v1.ExamineResponse.disk:type_name -> ballast.v1.DiskTrial
+	64, // 51: ballast.v1.ExamineResponse.certificates:type_name -> ballast.v1.Certificate
+	65, // 52: ballast.v1.ExamineResponse.configuration:type_name -> ballast.v1.ConfigurationValue
+	66, // 53: ballast.v1.ExamineResponse.reaches:type_name -> ballast.v1.Reach
+	67, // 54: ballast.v1.ExamineResponse.formats:type_name -> ballast.v1.Format
+	73, // 55: ballast.v1.DiskTrial.median:type_name -> google.protobuf.Duration
+	73, // 56: ballast.v1.DiskTrial.slowest:type_name -> google.protobuf.Duration
+	6,  // 57: ballast.v1.Reach.way:type_name -> ballast.v1.Way
+	73, // 58: ballast.v1.Reach.took:type_name -> google.protobuf.Duration
+	73, // 59: ballast.v1.Reach.clock_ahead:type_name -> google.protobuf.Duration
+	72, // 60: ballast.v1.GetRedisScriptsResponse.scripts:type_name -> ballast.v1.RedisScript
+	7,  // 61: ballast.v1.OperatorService.Status:input_type -> ballast.v1.StatusRequest
+	31, // 62: ballast.v1.OperatorService.Bootstrap:input_type -> ballast.v1.BootstrapRequest
+	33, // 63: ballast.v1.OperatorService.AddMember:input_type -> ballast.v1.AddMemberRequest
+	35, // 64: ballast.v1.OperatorService.PromoteMember:input_type -> ballast.v1.PromoteMemberRequest
+	37, // 65: ballast.v1.OperatorService.RemoveMember:input_type -> ballast.v1.RemoveMemberRequest
+	39, // 66: ballast.v1.OperatorService.RaiseClusterVersion:input_type -> ballast.v1.RaiseClusterVersionRequest
+	41, // 67: ballast.v1.OperatorService.TransferLeadership:input_type -> ballast.v1.TransferLeadershipRequest
+	54, // 68: ballast.v1.OperatorService.GetSettings:input_type -> ballast.v1.GetSettingsRequest
+	56, // 69: ballast.v1.OperatorService.SetSettings:input_type -> ballast.v1.SetSettingsRequest
+	58, // 70: ballast.v1.OperatorService.GetSettingsHistory:input_type -> ballast.v1.GetSettingsHistoryRequest
+	44, // 71: ballast.v1.OperatorService.TakeSnapshot:input_type -> ballast.v1.TakeSnapshotRequest
+	46, // 72: ballast.v1.OperatorService.InspectSnapshot:input_type -> ballast.v1.InspectSnapshotRequest
+	26, // 73: ballast.v1.OperatorService.MendClock:input_type -> ballast.v1.MendClockRequest
+	28, // 74: ballast.v1.OperatorService.GetAudit:input_type -> ballast.v1.GetAuditRequest
+	52, // 75: ballast.v1.OperatorService.Backup:input_type -> ballast.v1.BackupRequest
+	61, // 76: ballast.v1.OperatorService.Examine:input_type -> ballast.v1.ExamineRequest
+	68, // 77: ballast.v1.OperatorService.CollectDebug:input_type -> ballast.v1.CollectDebugRequest
+	70, // 78: ballast.v1.OperatorService.GetRedisScripts:input_type -> ballast.v1.GetRedisScriptsRequest
+	10, // 79: ballast.v1.OperatorService.Status:output_type -> ballast.v1.StatusResponse
+	32, // 80: ballast.v1.OperatorService.Bootstrap:output_type -> ballast.v1.BootstrapResponse
+	34, // 81: ballast.v1.OperatorService.AddMember:output_type -> ballast.v1.AddMemberResponse
+	36, // 82: ballast.v1.OperatorService.PromoteMember:output_type -> ballast.v1.PromoteMemberResponse
+	38, // 83: ballast.v1.OperatorService.RemoveMember:output_type -> ballast.v1.RemoveMemberResponse
+	40, // 84: ballast.v1.OperatorService.RaiseClusterVersion:output_type -> ballast.v1.RaiseClusterVersionResponse
+	42, // 85: ballast.v1.OperatorService.TransferLeadership:output_type -> ballast.v1.TransferLeadershipResponse
+	55, // 86: ballast.v1.OperatorService.GetSettings:output_type -> ballast.v1.GetSettingsResponse
+	57, // 87: ballast.v1.OperatorService.SetSettings:output_type -> ballast.v1.SetSettingsResponse
+	59, // 88: ballast.v1.OperatorService.GetSettingsHistory:output_type -> ballast.v1.GetSettingsHistoryResponse
+	45, // 89: ballast.v1.OperatorService.TakeSnapshot:output_type -> ballast.v1.TakeSnapshotResponse
+	47, // 90: ballast.v1.OperatorService.InspectSnapshot:output_type -> ballast.v1.InspectSnapshotResponse
+	27, // 91: ballast.v1.OperatorService.MendClock:output_type -> ballast.v1.MendClockResponse
+	29, // 92: ballast.v1.OperatorService.GetAudit:output_type -> ballast.v1.GetAuditResponse
+	53, // 93: ballast.v1.OperatorService.Backup:output_type -> ballast.v1.BackupResponse
+	62, // 94: ballast.v1.OperatorService.Examine:output_type -> ballast.v1.ExamineResponse
+	69, // 95: ballast.v1.OperatorService.CollectDebug:output_type -> ballast.v1.CollectDebugResponse
+	71, // 96: ballast.v1.OperatorService.GetRedisScripts:output_type -> ballast.v1.GetRedisScriptsResponse
+	79, // [79:97] is the sub-list for method output_type
+	61, // [61:79] is the sub-list for method input_type
+	61, // [61:61] is the sub-list for extension type_name
+	61, // [61:61] is the sub-list for extension extendee
+	0,  // [0:61] is the sub-list for field type_name
 }
 
 func init() { file_ballast_v1_operator_proto_init() }
@@ -6029,14 +6113,15 @@ func file_ballast_v1_operator_proto_init() {
 	if File_ballast_v1_operator_proto != nil {
 		return
 	}
-	file_ballast_v1_operator_proto_msgTypes[35].OneofWrappers = []any{}
+	file_ballast_v1_operator_proto_msgTypes[3].OneofWrappers = []any{}
+	file_ballast_v1_operator_proto_msgTypes[36].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ballast_v1_operator_proto_rawDesc), len(file_ballast_v1_operator_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   65,
+			NumMessages:   66,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

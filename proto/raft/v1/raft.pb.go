@@ -2571,7 +2571,9 @@ type CensusData struct {
 	// Server ids of the members that it knows to have lost entries.
 	RolledBack []string `protobuf:"bytes,6,rep,name=rolled_back,json=rolledBack,proto3" json:"rolled_back,omitempty"`
 	// It leads, or follows a leader.
-	HasLeader     bool `protobuf:"varint,7,opt,name=has_leader,json=hasLeader,proto3" json:"has_leader,omitempty"`
+	HasLeader bool `protobuf:"varint,7,opt,name=has_leader,json=hasLeader,proto3" json:"has_leader,omitempty"`
+	// The history that it has. Releases up to 0.4.0 leave it out.
+	History       *CensusHistory `protobuf:"bytes,8,opt,name=history,proto3" json:"history,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2655,6 +2657,130 @@ func (x *CensusData) GetHasLeader() bool {
 	return false
 }
 
+func (x *CensusData) GetHistory() *CensusHistory {
+	if x != nil {
+		return x.History
+	}
+	return nil
+}
+
+// CensusHistory says which entries a member's journal has, by their sequence numbers.
+type CensusHistory struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The newest entry that has expired.
+	Expired uint64 `protobuf:"varint,1,opt,name=expired,proto3" json:"expired,omitempty"`
+	// The newest entry.
+	End uint64 `protobuf:"varint,2,opt,name=end,proto3" json:"end,omitempty"`
+	// The missing ranges, oldest first.
+	Holes         []*CensusHole `protobuf:"bytes,3,rep,name=holes,proto3" json:"holes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CensusHistory) Reset() {
+	*x = CensusHistory{}
+	mi := &file_raft_v1_raft_proto_msgTypes[36]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CensusHistory) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CensusHistory) ProtoMessage() {}
+
+func (x *CensusHistory) ProtoReflect() protoreflect.Message {
+	mi := &file_raft_v1_raft_proto_msgTypes[36]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CensusHistory.ProtoReflect.Descriptor instead.
+func (*CensusHistory) Descriptor() ([]byte, []int) {
+	return file_raft_v1_raft_proto_rawDescGZIP(), []int{36}
+}
+
+func (x *CensusHistory) GetExpired() uint64 {
+	if x != nil {
+		return x.Expired
+	}
+	return 0
+}
+
+func (x *CensusHistory) GetEnd() uint64 {
+	if x != nil {
+		return x.End
+	}
+	return 0
+}
+
+func (x *CensusHistory) GetHoles() []*CensusHole {
+	if x != nil {
+		return x.Holes
+	}
+	return nil
+}
+
+// CensusHole is a missing range of entries, with both ends.
+type CensusHole struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	First         uint64                 `protobuf:"varint,1,opt,name=first,proto3" json:"first,omitempty"`
+	Last          uint64                 `protobuf:"varint,2,opt,name=last,proto3" json:"last,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CensusHole) Reset() {
+	*x = CensusHole{}
+	mi := &file_raft_v1_raft_proto_msgTypes[37]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CensusHole) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CensusHole) ProtoMessage() {}
+
+func (x *CensusHole) ProtoReflect() protoreflect.Message {
+	mi := &file_raft_v1_raft_proto_msgTypes[37]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CensusHole.ProtoReflect.Descriptor instead.
+func (*CensusHole) Descriptor() ([]byte, []int) {
+	return file_raft_v1_raft_proto_rawDescGZIP(), []int{37}
+}
+
+func (x *CensusHole) GetFirst() uint64 {
+	if x != nil {
+		return x.First
+	}
+	return 0
+}
+
+func (x *CensusHole) GetLast() uint64 {
+	if x != nil {
+		return x.Last
+	}
+	return 0
+}
+
 // CensusMember is one member of a configuration.
 type CensusMember struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2667,7 +2793,7 @@ type CensusMember struct {
 
 func (x *CensusMember) Reset() {
 	*x = CensusMember{}
-	mi := &file_raft_v1_raft_proto_msgTypes[36]
+	mi := &file_raft_v1_raft_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2679,7 +2805,7 @@ func (x *CensusMember) String() string {
 func (*CensusMember) ProtoMessage() {}
 
 func (x *CensusMember) ProtoReflect() protoreflect.Message {
-	mi := &file_raft_v1_raft_proto_msgTypes[36]
+	mi := &file_raft_v1_raft_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2692,7 +2818,7 @@ func (x *CensusMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CensusMember.ProtoReflect.Descriptor instead.
 func (*CensusMember) Descriptor() ([]byte, []int) {
-	return file_raft_v1_raft_proto_rawDescGZIP(), []int{36}
+	return file_raft_v1_raft_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *CensusMember) GetId() []byte {
@@ -2730,7 +2856,7 @@ type CensusMemory struct {
 
 func (x *CensusMemory) Reset() {
 	*x = CensusMemory{}
-	mi := &file_raft_v1_raft_proto_msgTypes[37]
+	mi := &file_raft_v1_raft_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2742,7 +2868,7 @@ func (x *CensusMemory) String() string {
 func (*CensusMemory) ProtoMessage() {}
 
 func (x *CensusMemory) ProtoReflect() protoreflect.Message {
-	mi := &file_raft_v1_raft_proto_msgTypes[37]
+	mi := &file_raft_v1_raft_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2755,7 +2881,7 @@ func (x *CensusMemory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CensusMemory.ProtoReflect.Descriptor instead.
 func (*CensusMemory) Descriptor() ([]byte, []int) {
-	return file_raft_v1_raft_proto_rawDescGZIP(), []int{37}
+	return file_raft_v1_raft_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *CensusMemory) GetBoots() uint64 {
@@ -2985,7 +3111,7 @@ const file_raft_v1_raft_proto_rawDesc = "" +
 	"remembered\x12)\n" +
 	"\x10operator_address\x18\a \x01(\tR\x0foperatorAddress\x12\x1c\n" +
 	"\tconfirmed\x18\b \x01(\bR\tconfirmed\x12'\n" +
-	"\x04data\x18\t \x01(\v2\x13.raft.v1.CensusDataR\x04data\"\xe9\x01\n" +
+	"\x04data\x18\t \x01(\v2\x13.raft.v1.CensusDataR\x04data\"\x9b\x02\n" +
 	"\n" +
 	"CensusData\x12\x1d\n" +
 	"\n" +
@@ -2998,7 +3124,16 @@ const file_raft_v1_raft_proto_rawDesc = "" +
 	"\vrolled_back\x18\x06 \x03(\tR\n" +
 	"rolledBack\x12\x1d\n" +
 	"\n" +
-	"has_leader\x18\a \x01(\bR\thasLeader\"N\n" +
+	"has_leader\x18\a \x01(\bR\thasLeader\x120\n" +
+	"\ahistory\x18\b \x01(\v2\x16.raft.v1.CensusHistoryR\ahistory\"f\n" +
+	"\rCensusHistory\x12\x18\n" +
+	"\aexpired\x18\x01 \x01(\x04R\aexpired\x12\x10\n" +
+	"\x03end\x18\x02 \x01(\x04R\x03end\x12)\n" +
+	"\x05holes\x18\x03 \x03(\v2\x13.raft.v1.CensusHoleR\x05holes\"6\n" +
+	"\n" +
+	"CensusHole\x12\x14\n" +
+	"\x05first\x18\x01 \x01(\x04R\x05first\x12\x12\n" +
+	"\x04last\x18\x02 \x01(\x04R\x04last\"N\n" +
 	"\fCensusMember\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\fR\aaddress\x12\x14\n" +
@@ -3038,7 +3173,7 @@ func file_raft_v1_raft_proto_rawDescGZIP() []byte {
 	return file_raft_v1_raft_proto_rawDescData
 }
 
-var file_raft_v1_raft_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
+var file_raft_v1_raft_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
 var file_raft_v1_raft_proto_goTypes = []any{
 	(*Envelope)(nil),                      // 0: raft.v1.Envelope
 	(*Opening)(nil),                       // 1: raft.v1.Opening
@@ -3076,9 +3211,11 @@ var file_raft_v1_raft_proto_goTypes = []any{
 	(*CensusRequest)(nil),                 // 33: raft.v1.CensusRequest
 	(*CensusResponse)(nil),                // 34: raft.v1.CensusResponse
 	(*CensusData)(nil),                    // 35: raft.v1.CensusData
-	(*CensusMember)(nil),                  // 36: raft.v1.CensusMember
-	(*CensusMemory)(nil),                  // 37: raft.v1.CensusMemory
-	nil,                                   // 38: raft.v1.InstallSnapshotProgress.BytesByTableEntry
+	(*CensusHistory)(nil),                 // 36: raft.v1.CensusHistory
+	(*CensusHole)(nil),                    // 37: raft.v1.CensusHole
+	(*CensusMember)(nil),                  // 38: raft.v1.CensusMember
+	(*CensusMemory)(nil),                  // 39: raft.v1.CensusMemory
+	nil,                                   // 40: raft.v1.InstallSnapshotProgress.BytesByTableEntry
 }
 var file_raft_v1_raft_proto_depIdxs = []int32{
 	1,  // 0: raft.v1.Envelope.opening:type_name -> raft.v1.Opening
@@ -3103,7 +3240,7 @@ var file_raft_v1_raft_proto_depIdxs = []int32{
 	2,  // 19: raft.v1.InstallSnapshotHeader.header:type_name -> raft.v1.Header
 	18, // 20: raft.v1.InstallSnapshotResponse.progress:type_name -> raft.v1.InstallSnapshotProgress
 	19, // 21: raft.v1.InstallSnapshotResponse.answer:type_name -> raft.v1.InstallSnapshotAnswer
-	38, // 22: raft.v1.InstallSnapshotProgress.bytes_by_table:type_name -> raft.v1.InstallSnapshotProgress.BytesByTableEntry
+	40, // 22: raft.v1.InstallSnapshotProgress.bytes_by_table:type_name -> raft.v1.InstallSnapshotProgress.BytesByTableEntry
 	2,  // 23: raft.v1.InstallSnapshotAnswer.header:type_name -> raft.v1.Header
 	0,  // 24: raft.v1.FetchPagesRequest.envelope:type_name -> raft.v1.Envelope
 	2,  // 25: raft.v1.FetchPagesRequest.header:type_name -> raft.v1.Header
@@ -3116,40 +3253,42 @@ var file_raft_v1_raft_proto_depIdxs = []int32{
 	30, // 32: raft.v1.CheckpointsResponse.checkpoints:type_name -> raft.v1.Checkpoint
 	0,  // 33: raft.v1.SearchHistoryRequest.envelope:type_name -> raft.v1.Envelope
 	1,  // 34: raft.v1.CensusRequest.opening:type_name -> raft.v1.Opening
-	36, // 35: raft.v1.CensusResponse.members:type_name -> raft.v1.CensusMember
-	37, // 36: raft.v1.CensusResponse.remembered:type_name -> raft.v1.CensusMemory
+	38, // 35: raft.v1.CensusResponse.members:type_name -> raft.v1.CensusMember
+	39, // 36: raft.v1.CensusResponse.remembered:type_name -> raft.v1.CensusMemory
 	35, // 37: raft.v1.CensusResponse.data:type_name -> raft.v1.CensusData
-	4,  // 38: raft.v1.RaftService.AppendEntries:input_type -> raft.v1.AppendEntriesRequest
-	6,  // 39: raft.v1.RaftService.AppendEntriesPipeline:input_type -> raft.v1.AppendEntriesPipelineRequest
-	8,  // 40: raft.v1.RaftService.RequestVote:input_type -> raft.v1.RequestVoteRequest
-	10, // 41: raft.v1.RaftService.RequestPreVote:input_type -> raft.v1.RequestPreVoteRequest
-	12, // 42: raft.v1.RaftService.TimeoutNow:input_type -> raft.v1.TimeoutNowRequest
-	14, // 43: raft.v1.RaftService.InstallSnapshot:input_type -> raft.v1.InstallSnapshotRequest
-	20, // 44: raft.v1.RaftService.FetchPages:input_type -> raft.v1.FetchPagesRequest
-	22, // 45: raft.v1.RaftService.FetchManifest:input_type -> raft.v1.FetchManifestRequest
-	24, // 46: raft.v1.RaftService.FetchJournal:input_type -> raft.v1.FetchJournalRequest
-	26, // 47: raft.v1.RaftService.ConfirmTerm:input_type -> raft.v1.ConfirmTermRequest
-	28, // 48: raft.v1.RaftService.Checkpoints:input_type -> raft.v1.CheckpointsRequest
-	31, // 49: raft.v1.RaftService.SearchHistory:input_type -> raft.v1.SearchHistoryRequest
-	33, // 50: raft.v1.RaftService.Census:input_type -> raft.v1.CensusRequest
-	5,  // 51: raft.v1.RaftService.AppendEntries:output_type -> raft.v1.AppendEntriesResponse
-	7,  // 52: raft.v1.RaftService.AppendEntriesPipeline:output_type -> raft.v1.AppendEntriesPipelineResponse
-	9,  // 53: raft.v1.RaftService.RequestVote:output_type -> raft.v1.RequestVoteResponse
-	11, // 54: raft.v1.RaftService.RequestPreVote:output_type -> raft.v1.RequestPreVoteResponse
-	13, // 55: raft.v1.RaftService.TimeoutNow:output_type -> raft.v1.TimeoutNowResponse
-	17, // 56: raft.v1.RaftService.InstallSnapshot:output_type -> raft.v1.InstallSnapshotResponse
-	21, // 57: raft.v1.RaftService.FetchPages:output_type -> raft.v1.FetchPagesResponse
-	23, // 58: raft.v1.RaftService.FetchManifest:output_type -> raft.v1.FetchManifestResponse
-	25, // 59: raft.v1.RaftService.FetchJournal:output_type -> raft.v1.FetchJournalResponse
-	27, // 60: raft.v1.RaftService.ConfirmTerm:output_type -> raft.v1.ConfirmTermResponse
-	29, // 61: raft.v1.RaftService.Checkpoints:output_type -> raft.v1.CheckpointsResponse
-	32, // 62: raft.v1.RaftService.SearchHistory:output_type -> raft.v1.SearchHistoryResponse
-	34, // 63: raft.v1.RaftService.Census:output_type -> raft.v1.CensusResponse
-	51, // [51:64] is the sub-list for method output_type
-	38, // [38:51] is the sub-list for method input_type
-	38, // [38:38] is the sub-list for extension type_name
-	38, // [38:38] is the sub-list for extension extendee
-	0,  // [0:38] is the sub-list for field type_name
+	36, // 38: raft.v1.CensusData.history:type_name -> raft.v1.CensusHistory
+	37, // 39: raft.v1.CensusHistory.holes:type_name -> raft.v1.CensusHole
+	4,  // 40: raft.v1.RaftService.AppendEntries:input_type -> raft.v1.AppendEntriesRequest
+	6,  // 41: raft.v1.RaftService.AppendEntriesPipeline:input_type -> raft.v1.AppendEntriesPipelineRequest
+	8,  // 42: raft.v1.RaftService.RequestVote:input_type -> raft.v1.RequestVoteRequest
+	10, // 43: raft.v1.RaftService.RequestPreVote:input_type -> raft.v1.RequestPreVoteRequest
+	12, // 44: raft.v1.RaftService.TimeoutNow:input_type -> raft.v1.TimeoutNowRequest
+	14, // 45: raft.v1.RaftService.InstallSnapshot:input_type -> raft.v1.InstallSnapshotRequest
+	20, // 46: raft.v1.RaftService.FetchPages:input_type -> raft.v1.FetchPagesRequest
+	22, // 47: raft.v1.RaftService.FetchManifest:input_type -> raft.v1.FetchManifestRequest
+	24, // 48: raft.v1.RaftService.FetchJournal:input_type -> raft.v1.FetchJournalRequest
+	26, // 49: raft.v1.RaftService.ConfirmTerm:input_type -> raft.v1.ConfirmTermRequest
+	28, // 50: raft.v1.RaftService.Checkpoints:input_type -> raft.v1.CheckpointsRequest
+	31, // 51: raft.v1.RaftService.SearchHistory:input_type -> raft.v1.SearchHistoryRequest
+	33, // 52: raft.v1.RaftService.Census:input_type -> raft.v1.CensusRequest
+	5,  // 53: raft.v1.RaftService.AppendEntries:output_type -> raft.v1.AppendEntriesResponse
+	7,  // 54: raft.v1.RaftService.AppendEntriesPipeline:output_type -> raft.v1.AppendEntriesPipelineResponse
+	9,  // 55: raft.v1.RaftService.RequestVote:output_type -> raft.v1.RequestVoteResponse
+	11, // 56: raft.v1.RaftService.RequestPreVote:output_type -> raft.v1.RequestPreVoteResponse
+	13, // 57: raft.v1.RaftService.TimeoutNow:output_type -> raft.v1.TimeoutNowResponse
+	17, // 58: raft.v1.RaftService.InstallSnapshot:output_type -> raft.v1.InstallSnapshotResponse
+	21, // 59: raft.v1.RaftService.FetchPages:output_type -> raft.v1.FetchPagesResponse
+	23, // 60: raft.v1.RaftService.FetchManifest:output_type -> raft.v1.FetchManifestResponse
+	25, // 61: raft.v1.RaftService.FetchJournal:output_type -> raft.v1.FetchJournalResponse
+	27, // 62: raft.v1.RaftService.ConfirmTerm:output_type -> raft.v1.ConfirmTermResponse
+	29, // 63: raft.v1.RaftService.Checkpoints:output_type -> raft.v1.CheckpointsResponse
+	32, // 64: raft.v1.RaftService.SearchHistory:output_type -> raft.v1.SearchHistoryResponse
+	34, // 65: raft.v1.RaftService.Census:output_type -> raft.v1.CensusResponse
+	53, // [53:66] is the sub-list for method output_type
+	40, // [40:53] is the sub-list for method input_type
+	40, // [40:40] is the sub-list for extension type_name
+	40, // [40:40] is the sub-list for extension extendee
+	0,  // [0:40] is the sub-list for field type_name
 }
 
 func init() { file_raft_v1_raft_proto_init() }
@@ -3173,7 +3312,7 @@ func file_raft_v1_raft_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raft_v1_raft_proto_rawDesc), len(file_raft_v1_raft_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   39,
+			NumMessages:   41,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
