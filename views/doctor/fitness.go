@@ -57,6 +57,11 @@ func SilentLeader(statuses []*ballastv1.StatusResponse) string {
 	return newest.GetLeader()
 }
 
+// Unreachable reports whether a majority gets no answer at the named member's client address.
+func Unreachable(name string, statuses []*ballastv1.StatusResponse) bool {
+	return causeOf(name, statuses) == unwell.Unreachable
+}
+
 // causeOf returns why any member reports the named one as unwell, or "".
 func causeOf(name string, statuses []*ballastv1.StatusResponse) unwell.Cause {
 	for _, s := range statuses {

@@ -111,7 +111,7 @@ func (c *diagnosis) silent(m *Member) {
 	}
 	reached := c.reachedBy(m.Name)
 	switch {
-	case len(reached) > 0 && causeOf(m.Name, c.statuses()) == unwell.Unreachable:
+	case len(reached) > 0 && Unreachable(m.Name, c.statuses()):
 		f.What += "; it runs, but " + unwell.Unreachable.Text() + " either"
 		f.Do = "check the firewall in front of " + m.Name + ", its client address, and whether its process hangs"
 	case len(reached) > 0:

@@ -107,6 +107,18 @@ func TestStatusComparesWhoHasADigest(t *testing.T) {
 	}
 }
 
+func TestStatusNamesAClientAddressThatNobodyReaches(t *testing.T) {
+	answers := answersOf(testMember{name: "a", state: leads}, testMember{name: "b", state: follows}, testMember{name: "c", silent: true})
+	const want = "a firewall closes c:1"
+	if got := viewStatus(answers).problems(); strings.Contains(got, want) {
+		t.Errorf("only this machine gets no answer, but the problems are:\n%s", got)
+	}
+	answers[0].Status.Unwell = []*ballastv1.UnwellMember{{Name: "c", Cause: "unreachable"}}
+	if got := viewStatus(answers).problems(); !strings.Contains(got, want) {
+		t.Errorf("problems lack %q:\n%s", want, got)
+	}
+}
+
 func TestStatusWithoutAMajority(t *testing.T) {
 	// It still believes that it leads.
 	v := viewStatus(answersOf(

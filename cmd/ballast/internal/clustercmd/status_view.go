@@ -315,6 +315,11 @@ func (v *statusView) findProblems(answered bool) {
 	if silent := v.silent(); silent != "" {
 		add("No answer from %s. Starting a member again is always safe. Never empty its data directory.", silent)
 	}
+	for _, m := range v.Members {
+		if !m.Reachable && doctor.Unreachable(m.Name, v.statuses()) {
+			add("%s does not answer the other members either: it is down, it hangs, or a firewall closes %s.", m.Name, m.ClientAddress)
+		}
+	}
 	if starting := v.starting(); starting != "" {
 		add("Still starting: %s. Let it continue, do not restart it.", starting)
 	}
