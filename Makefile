@@ -141,7 +141,7 @@ nemesis-planted: ## Plant each known bug and expect the nemesis to catch it
 
 .PHONY: compat
 compat: $(TOOLBIN)/apidiff $(TOOLBIN)/buf ## Check what docs/compatibility.md promises: API, wire, commands, stored data, rolling upgrade
-	$(GO) test -count=1 -timeout 40m -tags compat ./tests/compat $(ARGS)
+	$(GO) test -count=1 -timeout 40m -parallel 3 -tags compat ./tests/compat $(ARGS)
 
 .PHONY: test-lab
 test-lab: $(TOOLBIN)/nfpm ## Three hosts with systemd, from the package (root): make test-lab RUN=TestUpgrade

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -48,8 +49,20 @@ func eachRelease(t *testing.T, test func(t *testing.T, r release)) {
 // eachReleaseFrom runs a subtest for the first release that has a feature, and for each later one.
 func eachReleaseFrom(t *testing.T, first release, test func(t *testing.T, r release)) {
 	t.Helper()
+	parallel(t)
 	for _, r := range releases[slices.Index(releases, first):] {
-		t.Run(r.commit, func(t *testing.T) { test(t, r) })
+		t.Run(r.commit, func(t *testing.T) {
+			parallel(t)
+			test(t, r)
+		})
+	}
+}
+
+// parallel lets a test run beside others, unless it records: that changes the environment.
+func parallel(t *testing.T) {
+	t.Helper()
+	if !*record {
+		t.Parallel()
 	}
 }
 
@@ -72,6 +85,9 @@ func (r release) read(t *testing.T, name string) string {
 // cache keeps what is built of released commits between runs.
 const cache = "../../.cache/compat"
 
+// These let one test at a time fill the cache.
+var unpacking, building sync.Mutex
+
 // patience bounds every wait for something that will happen.
 const patience = 2 * time.Minute
 
@@ -84,6 +100,8 @@ func (p programs) ballastd() string { return filepath.Join(string(p), "ballastd"
 // source returns the folder with the release's source.
 func (r release) source(t *testing.T) string {
 	t.Helper()
+	unpacking.Lock()
+	defer unpacking.Unlock()
 	dir, err := filepath.Abs(filepath.Join(cache, r.commit))
 	must(t, err)
 	source := filepath.Join(dir, "source")
@@ -102,6 +120,8 @@ func (r release) source(t *testing.T) string {
 // programs returns the release's programs, which are built once.
 func (r release) programs(t *testing.T) programs {
 	t.Helper()
+	building.Lock()
+	defer building.Unlock()
 	source := r.source(t)
 	built := programs(filepath.Join(source, "..", "bin"))
 	if _, err := os.Stat(string(built)); err == nil {
