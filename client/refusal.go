@@ -89,6 +89,10 @@ var (
 	ErrUnknownCap = reason(ballastv1.ResultCode_RESULT_CODE_UNKNOWN_CAP)
 	// ErrTooManyCaps: the account would have more than 8 caps in all its lists.
 	ErrTooManyCaps = reason(ballastv1.ResultCode_RESULT_CODE_TOO_MANY_CAPS)
+	// ErrDailyLimitExceeded: a person in the console would give more today than the ledger allows.
+	ErrDailyLimitExceeded = reason(ballastv1.ResultCode_RESULT_CODE_DAILY_LIMIT_EXCEEDED)
+	// ErrHoldReserved: a charger named a hold that a writer has made with WithNoGrants.
+	ErrHoldReserved = reason(ballastv1.ResultCode_RESULT_CODE_HOLD_RESERVED)
 
 	// ErrNotAPayment: what was to be charged back is no credit, paid grant or top-up.
 	ErrNotAPayment = reason(ballastv1.ResultCode_RESULT_CODE_NOT_A_PAYMENT)

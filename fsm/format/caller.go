@@ -21,3 +21,16 @@ func (e *Entry) cutCaller(b []byte) ([]byte, error) {
 	e.Caller = b[start:end:end]
 	return b[:start], nil
 }
+
+// PersonPrefix starts the caller of a person who is signed in to the console.
+const PersonPrefix = "console:"
+
+// DailyLimit is the most that each person may give as goodwill and refunds on one day in UTC.
+type DailyLimit struct {
+	Ledger string
+	// Amount is in minor units, or NoDailyLimit.
+	Amount int64
+}
+
+// NoDailyLimit is the Amount of a ledger without a limit.
+const NoDailyLimit = -1

@@ -164,7 +164,13 @@ type Facts struct {
 	Payment uint64
 	// Overrun is set if a refund names a capture above its hold. It needs cluster version 5.
 	Overrun *Overrun
+	// ByCharger says that the caller may only charge. It matters only for reserved holds, and needs
+	// cluster version 5.
+	ByCharger bool
 }
+
+// ByCharger returns Facts.ByCharger.
+func (op *Operation) ByCharger() bool { return op.Facts != nil && op.Facts.ByCharger }
 
 // AppendTerms appends the operation's Terms and Facts in the form that proposals carry.
 func AppendTerms(dst []byte, op *Operation) []byte {
@@ -198,7 +204,7 @@ func (op *Operation) codeTerms(c *coder) {
 	}
 	hasSource, hasPayment := f.Source != nil, f.Payment != 0
 	hasOverrun := f.Overrun != nil
-	c.flags(&hasSource, &hasPayment, &hasOverrun)
+	c.flags(&hasSource, &hasPayment, &hasOverrun, &f.ByCharger)
 	if present(c, hasSource, &f.Source) {
 		f.Source.code(c)
 	}

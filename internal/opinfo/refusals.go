@@ -147,8 +147,16 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 		Cause:  fmt.Sprintf("account {account} would have more than %d caps in all its lists", limits.AccountCaps),
 		Remedy: seeCaps, Once: "it has fewer",
 	},
+	ballastv1.ResultCode_RESULT_CODE_DAILY_LIMIT_EXCEEDED: {
+		Available: "left", Room: true, Cause: "this is above your daily limit for goodwill and refunds: {amounts}{in_ledger}",
+		Once:       "the next day has begun in UTC, or an operator has raised the limit",
+		StaffCause: "This is above your daily limit for goodwill and refunds. Ask a colleague, or wait until midnight UTC.",
+	},
 
 	// Holds.
+	ballastv1.ResultCode_RESULT_CODE_HOLD_RESERVED: {
+		Cause: "hold {hold} is reserved for a transfer or a payout, so a charger cannot change it", Once: "a writer sends it",
+	},
 	ballastv1.ResultCode_RESULT_CODE_UNKNOWN_HOLD: {Fault: Missing, Cause: "there is no hold {hold}, or it ended long ago", Once: "it exists"},
 	ballastv1.ResultCode_RESULT_CODE_HOLD_EXISTS:  {Fault: Exists, Cause: "there is a hold {id} already"},
 	ballastv1.ResultCode_RESULT_CODE_HOLD_CAPTURED: {

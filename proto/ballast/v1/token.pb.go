@@ -26,7 +26,7 @@ type Token struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// 1 to 63 characters from a-z, 0-9, '-', '_' and '.'. It appears in logs.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// reader, writer or operator.
+	// reader, charger, writer or operator.
 	Role string `protobuf:"bytes,2,opt,name=role,proto3" json:"role,omitempty"`
 	// At most 8 ledgers that it is limited to. Empty: all.
 	Ledgers []string `protobuf:"bytes,3,rep,name=ledgers,proto3" json:"ledgers,omitempty"`
@@ -127,7 +127,7 @@ type CreateTokenRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Its name, unique among tokens.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// reader, writer or operator. An operator's token cannot be limited to ledgers.
+	// reader, charger, writer or operator. An operator's token cannot be limited to ledgers.
 	Role string `protobuf:"bytes,2,opt,name=role,proto3" json:"role,omitempty"`
 	// At most 8 ledgers that it is limited to. Empty: all.
 	Ledgers []string `protobuf:"bytes,3,rep,name=ledgers,proto3" json:"ledgers,omitempty"`

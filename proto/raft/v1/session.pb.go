@@ -21,6 +21,98 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// TakeLinkRequest names a link.
+type TakeLinkRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The code in the link.
+	Code          string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TakeLinkRequest) Reset() {
+	*x = TakeLinkRequest{}
+	mi := &file_raft_v1_session_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TakeLinkRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TakeLinkRequest) ProtoMessage() {}
+
+func (x *TakeLinkRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raft_v1_session_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TakeLinkRequest.ProtoReflect.Descriptor instead.
+func (*TakeLinkRequest) Descriptor() ([]byte, []int) {
+	return file_raft_v1_session_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *TakeLinkRequest) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+// TakeLinkResponse has what the link stood for.
+type TakeLinkResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The value of the session's cookie. Empty: the link is unknown, used or too old.
+	Token         string `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TakeLinkResponse) Reset() {
+	*x = TakeLinkResponse{}
+	mi := &file_raft_v1_session_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TakeLinkResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TakeLinkResponse) ProtoMessage() {}
+
+func (x *TakeLinkResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_raft_v1_session_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TakeLinkResponse.ProtoReflect.Descriptor instead.
+func (*TakeLinkResponse) Descriptor() ([]byte, []int) {
+	return file_raft_v1_session_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *TakeLinkResponse) GetToken() string {
+	if x != nil {
+		return x.Token
+	}
+	return ""
+}
+
 // OpenSessionRequest describes a session.
 type OpenSessionRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -36,7 +128,7 @@ type OpenSessionRequest struct {
 
 func (x *OpenSessionRequest) Reset() {
 	*x = OpenSessionRequest{}
-	mi := &file_raft_v1_session_proto_msgTypes[0]
+	mi := &file_raft_v1_session_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -48,7 +140,7 @@ func (x *OpenSessionRequest) String() string {
 func (*OpenSessionRequest) ProtoMessage() {}
 
 func (x *OpenSessionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raft_v1_session_proto_msgTypes[0]
+	mi := &file_raft_v1_session_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -61,7 +153,7 @@ func (x *OpenSessionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenSessionRequest.ProtoReflect.Descriptor instead.
 func (*OpenSessionRequest) Descriptor() ([]byte, []int) {
-	return file_raft_v1_session_proto_rawDescGZIP(), []int{0}
+	return file_raft_v1_session_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *OpenSessionRequest) GetUser() string {
@@ -94,7 +186,7 @@ type OpenSessionResponse struct {
 
 func (x *OpenSessionResponse) Reset() {
 	*x = OpenSessionResponse{}
-	mi := &file_raft_v1_session_proto_msgTypes[1]
+	mi := &file_raft_v1_session_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -106,7 +198,7 @@ func (x *OpenSessionResponse) String() string {
 func (*OpenSessionResponse) ProtoMessage() {}
 
 func (x *OpenSessionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raft_v1_session_proto_msgTypes[1]
+	mi := &file_raft_v1_session_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -119,7 +211,7 @@ func (x *OpenSessionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenSessionResponse.ProtoReflect.Descriptor instead.
 func (*OpenSessionResponse) Descriptor() ([]byte, []int) {
-	return file_raft_v1_session_proto_rawDescGZIP(), []int{1}
+	return file_raft_v1_session_proto_rawDescGZIP(), []int{3}
 }
 
 // EndSessionRequest names a session.
@@ -133,7 +225,7 @@ type EndSessionRequest struct {
 
 func (x *EndSessionRequest) Reset() {
 	*x = EndSessionRequest{}
-	mi := &file_raft_v1_session_proto_msgTypes[2]
+	mi := &file_raft_v1_session_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -145,7 +237,7 @@ func (x *EndSessionRequest) String() string {
 func (*EndSessionRequest) ProtoMessage() {}
 
 func (x *EndSessionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raft_v1_session_proto_msgTypes[2]
+	mi := &file_raft_v1_session_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -158,7 +250,7 @@ func (x *EndSessionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSessionRequest.ProtoReflect.Descriptor instead.
 func (*EndSessionRequest) Descriptor() ([]byte, []int) {
-	return file_raft_v1_session_proto_rawDescGZIP(), []int{2}
+	return file_raft_v1_session_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *EndSessionRequest) GetHash() []byte {
@@ -177,7 +269,7 @@ type EndSessionResponse struct {
 
 func (x *EndSessionResponse) Reset() {
 	*x = EndSessionResponse{}
-	mi := &file_raft_v1_session_proto_msgTypes[3]
+	mi := &file_raft_v1_session_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -189,7 +281,7 @@ func (x *EndSessionResponse) String() string {
 func (*EndSessionResponse) ProtoMessage() {}
 
 func (x *EndSessionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raft_v1_session_proto_msgTypes[3]
+	mi := &file_raft_v1_session_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -202,14 +294,18 @@ func (x *EndSessionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSessionResponse.ProtoReflect.Descriptor instead.
 func (*EndSessionResponse) Descriptor() ([]byte, []int) {
-	return file_raft_v1_session_proto_rawDescGZIP(), []int{3}
+	return file_raft_v1_session_proto_rawDescGZIP(), []int{5}
 }
 
 var File_raft_v1_session_proto protoreflect.FileDescriptor
 
 const file_raft_v1_session_proto_rawDesc = "" +
 	"\n" +
-	"\x15raft/v1/session.proto\x12\araft.v1\"T\n" +
+	"\x15raft/v1/session.proto\x12\araft.v1\"%\n" +
+	"\x0fTakeLinkRequest\x12\x12\n" +
+	"\x04code\x18\x01 \x01(\tR\x04code\"(\n" +
+	"\x10TakeLinkResponse\x12\x14\n" +
+	"\x05token\x18\x01 \x01(\tR\x05token\"T\n" +
 	"\x12OpenSessionRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x16\n" +
 	"\x06writes\x18\x02 \x01(\bR\x06writes\x12\x12\n" +
@@ -221,7 +317,9 @@ const file_raft_v1_session_proto_rawDesc = "" +
 	"\x0eSessionService\x12H\n" +
 	"\vOpenSession\x12\x1b.raft.v1.OpenSessionRequest\x1a\x1c.raft.v1.OpenSessionResponse\x12E\n" +
 	"\n" +
-	"EndSession\x12\x1a.raft.v1.EndSessionRequest\x1a\x1b.raft.v1.EndSessionResponseB3Z1github.com/ballastdb/ballast/proto/raft/v1;raftv1b\x06proto3"
+	"EndSession\x12\x1a.raft.v1.EndSessionRequest\x1a\x1b.raft.v1.EndSessionResponse2N\n" +
+	"\vLinkService\x12?\n" +
+	"\bTakeLink\x12\x18.raft.v1.TakeLinkRequest\x1a\x19.raft.v1.TakeLinkResponseB3Z1github.com/ballastdb/ballast/proto/raft/v1;raftv1b\x06proto3"
 
 var (
 	file_raft_v1_session_proto_rawDescOnce sync.Once
@@ -235,20 +333,24 @@ func file_raft_v1_session_proto_rawDescGZIP() []byte {
 	return file_raft_v1_session_proto_rawDescData
 }
 
-var file_raft_v1_session_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
+var file_raft_v1_session_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_raft_v1_session_proto_goTypes = []any{
-	(*OpenSessionRequest)(nil),  // 0: raft.v1.OpenSessionRequest
-	(*OpenSessionResponse)(nil), // 1: raft.v1.OpenSessionResponse
-	(*EndSessionRequest)(nil),   // 2: raft.v1.EndSessionRequest
-	(*EndSessionResponse)(nil),  // 3: raft.v1.EndSessionResponse
+	(*TakeLinkRequest)(nil),     // 0: raft.v1.TakeLinkRequest
+	(*TakeLinkResponse)(nil),    // 1: raft.v1.TakeLinkResponse
+	(*OpenSessionRequest)(nil),  // 2: raft.v1.OpenSessionRequest
+	(*OpenSessionResponse)(nil), // 3: raft.v1.OpenSessionResponse
+	(*EndSessionRequest)(nil),   // 4: raft.v1.EndSessionRequest
+	(*EndSessionResponse)(nil),  // 5: raft.v1.EndSessionResponse
 }
 var file_raft_v1_session_proto_depIdxs = []int32{
-	0, // 0: raft.v1.SessionService.OpenSession:input_type -> raft.v1.OpenSessionRequest
-	2, // 1: raft.v1.SessionService.EndSession:input_type -> raft.v1.EndSessionRequest
-	1, // 2: raft.v1.SessionService.OpenSession:output_type -> raft.v1.OpenSessionResponse
-	3, // 3: raft.v1.SessionService.EndSession:output_type -> raft.v1.EndSessionResponse
-	2, // [2:4] is the sub-list for method output_type
-	0, // [0:2] is the sub-list for method input_type
+	2, // 0: raft.v1.SessionService.OpenSession:input_type -> raft.v1.OpenSessionRequest
+	4, // 1: raft.v1.SessionService.EndSession:input_type -> raft.v1.EndSessionRequest
+	0, // 2: raft.v1.LinkService.TakeLink:input_type -> raft.v1.TakeLinkRequest
+	3, // 3: raft.v1.SessionService.OpenSession:output_type -> raft.v1.OpenSessionResponse
+	5, // 4: raft.v1.SessionService.EndSession:output_type -> raft.v1.EndSessionResponse
+	1, // 5: raft.v1.LinkService.TakeLink:output_type -> raft.v1.TakeLinkResponse
+	3, // [3:6] is the sub-list for method output_type
+	0, // [0:3] is the sub-list for method input_type
 	0, // [0:0] is the sub-list for extension type_name
 	0, // [0:0] is the sub-list for extension extendee
 	0, // [0:0] is the sub-list for field type_name
@@ -265,9 +367,9 @@ func file_raft_v1_session_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raft_v1_session_proto_rawDesc), len(file_raft_v1_session_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   4,
+			NumMessages:   6,
 			NumExtensions: 0,
-			NumServices:   1,
+			NumServices:   2,
 		},
 		GoTypes:           file_raft_v1_session_proto_goTypes,
 		DependencyIndexes: file_raft_v1_session_proto_depIdxs,

@@ -34,7 +34,7 @@ type SessionServiceClient interface {
 	// OpenSession makes a token that lasts 8 hours. It first removes sessions that have expired, and
 	// the person's oldest one if the person has 8.
 	OpenSession(ctx context.Context, in *OpenSessionRequest, opts ...grpc.CallOption) (*OpenSessionResponse, error)
-	// EndSession removes a token that OpenSession has made. It leaves any other token alone.
+	// EndSession removes the token of a console session. It leaves any other token alone.
 	EndSession(ctx context.Context, in *EndSessionRequest, opts ...grpc.CallOption) (*EndSessionResponse, error)
 }
 
@@ -77,7 +77,7 @@ type SessionServiceServer interface {
 	// OpenSession makes a token that lasts 8 hours. It first removes sessions that have expired, and
 	// the person's oldest one if the person has 8.
 	OpenSession(context.Context, *OpenSessionRequest) (*OpenSessionResponse, error)
-	// EndSession removes a token that OpenSession has made. It leaves any other token alone.
+	// EndSession removes the token of a console session. It leaves any other token alone.
 	EndSession(context.Context, *EndSessionRequest) (*EndSessionResponse, error)
 	mustEmbedUnimplementedSessionServiceServer()
 }
@@ -166,6 +166,116 @@ var SessionService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "EndSession",
 			Handler:    _SessionService_EndSession_Handler,
+		},
+	},
+	Streams:  []grpc.StreamDesc{},
+	Metadata: "raft/v1/session.proto",
+}
+
+const (
+	LinkService_TakeLink_FullMethodName = "/raft.v1.LinkService/TakeLink"
+)
+
+// LinkServiceClient is the client API for LinkService service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// LinkService lets a browser open a sign-in link at another member than the one that made it.
+// Every member serves it on its member address.
+type LinkServiceClient interface {
+	// TakeLink uses up a link of this member.
+	TakeLink(ctx context.Context, in *TakeLinkRequest, opts ...grpc.CallOption) (*TakeLinkResponse, error)
+}
+
+type linkServiceClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewLinkServiceClient(cc grpc.ClientConnInterface) LinkServiceClient {
+	return &linkServiceClient{cc}
+}
+
+func (c *linkServiceClient) TakeLink(ctx context.Context, in *TakeLinkRequest, opts ...grpc.CallOption) (*TakeLinkResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(TakeLinkResponse)
+	err := c.cc.Invoke(ctx, LinkService_TakeLink_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// LinkServiceServer is the server API for LinkService service.
+// All implementations must embed UnimplementedLinkServiceServer
+// for forward compatibility.
+//
+// LinkService lets a browser open a sign-in link at another member than the one that made it.
+// Every member serves it on its member address.
+type LinkServiceServer interface {
+	// TakeLink uses up a link of this member.
+	TakeLink(context.Context, *TakeLinkRequest) (*TakeLinkResponse, error)
+	mustEmbedUnimplementedLinkServiceServer()
+}
+
+// UnimplementedLinkServiceServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedLinkServiceServer struct{}
+
+func (UnimplementedLinkServiceServer) TakeLink(context.Context, *TakeLinkRequest) (*TakeLinkResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method TakeLink not implemented")
+}
+func (UnimplementedLinkServiceServer) mustEmbedUnimplementedLinkServiceServer() {}
+func (UnimplementedLinkServiceServer) testEmbeddedByValue()                     {}
+
+// UnsafeLinkServiceServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to LinkServiceServer will
+// result in compilation errors.
+type UnsafeLinkServiceServer interface {
+	mustEmbedUnimplementedLinkServiceServer()
+}
+
+func RegisterLinkServiceServer(s grpc.ServiceRegistrar, srv LinkServiceServer) {
+	// If the following call panics, it indicates UnimplementedLinkServiceServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&LinkService_ServiceDesc, srv)
+}
+
+func _LinkService_TakeLink_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(TakeLinkRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(LinkServiceServer).TakeLink(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: LinkService_TakeLink_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(LinkServiceServer).TakeLink(ctx, req.(*TakeLinkRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+// LinkService_ServiceDesc is the grpc.ServiceDesc for LinkService service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var LinkService_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "raft.v1.LinkService",
+	HandlerType: (*LinkServiceServer)(nil),
+	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "TakeLink",
+			Handler:    _LinkService_TakeLink_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},
