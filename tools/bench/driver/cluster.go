@@ -1,0 +1,259 @@
+package driver
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/childproc"
+	"github.com/ballastdb/ballast/internal/testing/testcluster"
+	"github.com/ballastdb/ballast/internal/wait"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// Patience limits each wait for a server. Only one that is stuck takes this long.
+const Patience = 20 * time.Minute
+
+// Member is a member of a Cluster.
+type Member = testcluster.Member
+
+// Shape describes a cluster.
+type Shape struct {
+	// Voters and NonVoters form it. Spares are more members, which do not run yet.
+	Voters, NonVoters, Spares int
+	// Sharing is how many members share the processors. Default: the voters and non-voters.
+	Sharing int
+	// Faults says that the benchmark injects faults, and Doors that it uses HTTP or Redis clients.
+	Faults, Doors bool
+	// Clock starts a test clock at this time.
+	Clock time.Time
+	// Timeout limits a call. Default: Patience, so that slow answers are measured and do not fail.
+	Timeout time.Duration
+}
+
+// Cluster is a cluster of ballastd processes with default settings, and its client.
+type Cluster struct {
+	*testcluster.Cluster
+	Client *client.Client
+
+	timeout time.Duration
+}
+
+// StartCluster forms a cluster. It ends with the run or turn.
+func (r *Run) StartCluster(ctx context.Context, p Program, s Shape) (*Cluster, error) {
+	ctx, cancel := context.WithTimeout(ctx, Patience)
+	defer cancel()
+	path, err := p.locate(s.Faults)
+	if err != nil {
+		return nil, err
+	}
+	dir, err := r.NewFolder("ballast-")
+	if err != nil {
+		return nil, err
+	}
+	joined := s.Voters + s.NonVoters
+	c := &Cluster{timeout: cmp.Or(s.Timeout, Patience)}
+	c.Cluster, err = testcluster.New(ctx, testcluster.Options{
+		Dir: dir, Program: path, Tuned: !r.Smoke, Members: joined + s.Spares, NonVoters: s.NonVoters, Idle: s.Spares,
+		HTTP: s.Doors, Redis: s.Doors, Clock: s.Clock,
+		Config: map[string]string{"log_level": "info"}, Env: childproc.Share(cmp.Or(s.Sharing, joined)),
+	})
+	if err != nil {
+		return nil, err
+	}
+	r.Cleanup(func() error { return errors.Join(c.disconnect(), c.Close()) })
+	for _, m := range c.Members[:joined] {
+		if err := m.Start(); err != nil {
+			return nil, err
+		}
+	}
+	if err := c.Form(ctx); err != nil {
+		return nil, err
+	}
+	return c, c.Connect(c.Members[:s.Voters]...)
+}
+
+// Connect replaces Client with one that knows only these members.
+func (c *Cluster) Connect(members ...*Member) (err error) {
+	if err := c.disconnect(); err != nil {
+		return err
+	}
+	var endpoints []string
+	for _, m := range members {
+		endpoints = append(endpoints, m.ClientAddress)
+	}
+	c.Client, err = client.New(endpoints, client.WithTimeout(c.timeout))
+	return err
+}
+
+func (c *Cluster) disconnect() error {
+	if c.Client == nil {
+		return nil
+	}
+	return c.Client.Close()
+}
+
+// Others returns all members but the given ones.
+func (c *Cluster) Others(not ...*Member) []*Member {
+	return slices.DeleteFunc(slices.Clone(c.Members), func(m *Member) bool { return slices.Contains(not, m) })
+}
+
+// Running returns the members that run.
+func (c *Cluster) Running() []*Member {
+	return slices.DeleteFunc(slices.Clone(c.Members), func(m *Member) bool { return !m.Running() })
+}
+
+// PIDs returns the process ids of the members that run.
+func (c *Cluster) PIDs() (pids []int) {
+	for _, m := range c.Running() {
+		pids = append(pids, m.PID())
+	}
+	return pids
+}
+
+// Leader waits for a leader, and returns it with its status.
+func (c *Cluster) Leader(ctx context.Context) (*Member, *ballastv1.StatusResponse, error) {
+	ctx, cancel := context.WithTimeout(ctx, Patience)
+	defer cancel()
+	leader, err := c.WaitLeader(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	status, err := leader.Status(ctx)
+	return leader, status, err
+}
+
+// Set changes replicated settings.
+func (c *Cluster) Set(ctx context.Context, changes ...*ballastv1.Settings) error {
+	for _, change := range changes {
+		if _, err := c.Client.Operator().SetSettings(ctx, change); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// FewIDs limits the memory for operation ids to 64 MiB, so that most of a large state is accounts.
+func FewIDs() *ballastv1.Settings {
+	return &ballastv1.Settings{IdWindow: durationpb.New(time.Minute), IdBudgetBytes: new(uint64(64 << 20))}
+}
+
+// NoSnapshots makes members take a snapshot only when they are asked to.
+func NoSnapshots() *ballastv1.Settings {
+	return &ballastv1.Settings{SnapshotMinLogBytes: new(uint64(1 << 39)), SnapshotMaxLogBytes: new(uint64(1 << 40))}
+}
+
+// Add starts members that have empty disks, and joins them as non-voters.
+func (c *Cluster) Add(ctx context.Context, members ...*Member) error {
+	ctx, cancel := context.WithTimeout(ctx, Patience)
+	defer cancel()
+	for _, m := range members {
+		if err := m.Start(); err != nil {
+			return err
+		}
+		if err := c.Join(ctx, m, false); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Remove removes those of the members that run, kills them and empties their disks.
+func (c *Cluster) Remove(ctx context.Context, members ...*Member) error {
+	for _, m := range members {
+		if !m.Running() {
+			continue
+		}
+		m.ExpectRemoval()
+		if _, err := c.Client.Operator().RemoveMember(ctx, m.Name, true); err != nil {
+			return err
+		}
+		if err := errors.Join(m.Kill(), m.Wipe(ctx)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Await waits until the status of each member meets a condition.
+func Await(ctx context.Context, what string, holds func(*ballastv1.StatusResponse) bool, members ...*Member) error {
+	const look = 100 * time.Millisecond // more questions would show in a member's processor time
+	ctx, cancel := context.WithTimeout(ctx, Patience)
+	defer cancel()
+	for _, m := range members {
+		for {
+			status, err := m.Status(ctx)
+			if err == nil && holds(status) {
+				break
+			}
+			if !m.Running() {
+				return fmt.Errorf("%s has ended before it %s", m.Name, what)
+			}
+			if ended := wait.For(ctx, look); ended != nil {
+				return fmt.Errorf("waited in vain until %s %s: %w", m.Name, what, errors.Join(ended, err))
+			}
+		}
+	}
+	return nil
+}
+
+// CaughtUp waits until the members have applied all that is committed at the time of the call.
+func (c *Cluster) CaughtUp(ctx context.Context, members ...*Member) error {
+	_, now, err := c.Leader(ctx)
+	if err != nil {
+		return err
+	}
+	return Await(ctx, "has caught up", func(s *ballastv1.StatusResponse) bool { return s.AppliedIndex >= now.CommitIndex }, members...)
+}
+
+// Equal waits until all members that run have the same state, and fails if their digests differ.
+func (c *Cluster) Equal(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, Patience)
+	defer cancel()
+	return c.WaitEqual(ctx)
+}
+
+// Snapshot asks for a snapshot, and waits until the members have it.
+func (c *Cluster) Snapshot(ctx context.Context, members ...*Member) error {
+	ctx, cancel := context.WithTimeout(ctx, Patience)
+	defer cancel()
+	leader, now, err := c.Leader(ctx)
+	if err != nil {
+		return err
+	}
+	if _, err := leader.Operator().TakeSnapshot(ctx, &ballastv1.TakeSnapshotRequest{}); err != nil {
+		return err
+	}
+	taken := func(s *ballastv1.StatusResponse) bool { return s.GetSnapshot().GetIndex() >= now.CommitIndex }
+	return Await(ctx, "has the snapshot", taken, members...)
+}
+
+// TrimLog makes the members delete their log up to their newest snapshot, once. Whoever is further
+// behind has to fetch that snapshot.
+func (c *Cluster) TrimLog(ctx context.Context, members ...*Member) error {
+	before, err := c.Client.Operator().Settings(ctx)
+	if err != nil {
+		return err
+	}
+	_, now, err := c.Leader(ctx)
+	if err != nil {
+		return err
+	}
+	little := &ballastv1.Settings{LogRetentionBytes: new(uint64(1 << 20)), LogRetentionTime: durationpb.New(time.Second)}
+	if err := c.Set(ctx, little); err != nil {
+		return err
+	}
+	trimmed := func(s *ballastv1.StatusResponse) bool {
+		return s.GetLog().GetFirstIndex() >= now.GetSnapshot().GetIndex()
+	}
+	if err := Await(ctx, "has trimmed its log", trimmed, members...); err != nil {
+		return err
+	}
+	return c.Set(ctx, &ballastv1.Settings{LogRetentionBytes: before.LogRetentionBytes, LogRetentionTime: before.LogRetentionTime})
+}
