@@ -57,20 +57,16 @@ build-bench: build
 
 .PHONY: bench
 bench: build-bench ## Measure throughput and latency beside raft alone, and what applying each kind of operation costs
-	@exec $(BIN)/ballastbench $(ARGS)
+	@$(BIN)/ballastbench compare lone callers256 bulk --accounts 10000 --beside raft $(ARGS)
+	@$(BIN)/ballastbench kinds
 
 .PHONY: bench-peers
-bench-peers: build ## Measure beside raft alone, Redis, etcd, PostgreSQL: make bench-peers CASE="lone callers256" ARGS="--duration 20s"
-	@cd tools/bench && $(GO) build -trimpath -o ../../$(TOOLBIN)/peers ./peers
-	@exec $(TOOLBIN)/peers --ballastd $(BIN)/ballastd $(CASE) $(ARGS)
-
-.PHONY: bench-catchup
-bench-catchup: build-bench ## Measure members that catch up: make bench-catchup CASE=storm ACCOUNTS=1000000
-	@exec $(BIN)/ballastbench catchup $(CASE) $(if $(ACCOUNTS),--accounts $(ACCOUNTS)) $(if $(SMOKE),--smoke) $(ARGS)
+bench-peers: build-bench ## Measure beside raft alone, Redis and PostgreSQL: make bench-peers CASE="lone callers256" ARGS="--duration 20s"
+	@exec $(BIN)/ballastbench compare --beside raft,redis,postgres,empty-handler $(CASE) $(ARGS)
 
 .PHONY: bench-tails
-bench-tails: build-bench ## Measure the slowest calls under a steady load, beside Redis: make bench-tails ARGS="--rounds 1"
-	@exec $(BIN)/ballastbench tails $(ARGS)
+bench-tails: build-bench ## Measure the slowest calls under a steady load, beside Redis: make bench-tails ARGS="--rate half"
+	@exec $(BIN)/ballastbench tails --beside redis $(ARGS)
 
 .PHONY: bench-failover
 bench-failover: build-bench ## Measure killed and handed-over leaders: make bench-failover KILLS=50
@@ -84,8 +80,8 @@ bench-check: ## Compare the working tree's speed with a commit, fail where it is
 profile: build-bench ## Profile ballastd under load anew, for the compiler: 4 minutes, on a machine with nothing else to do
 	@rm -rf .cache/profiles
 	$(BIN)/ballastbench compare bulk callers256 unary256 lone reads unary-reads redis50 redis-pipe http \
-		--without raft,raft+ledger,empty-handler --rounds 1 --profiles .cache/profiles
-	$(GO) tool pprof -proto -output $(PROFILE) .cache/profiles/*-server.pprof
+		--rounds 1 --warmup 2s --duration 10s --profile --out .cache/profiles
+	$(GO) tool pprof -proto -output $(PROFILE) .cache/profiles/*.pprof
 
 # ---- tests ----
 

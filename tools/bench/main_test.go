@@ -2,71 +2,96 @@ package main
 
 import (
 	"bytes"
-	"encoding/json"
+	"encoding/xml"
+	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
-	"time"
-
-	"github.com/ballastdb/ballast/admin/workload"
 )
 
-func TestUsage(t *testing.T) {
-	for _, args := range [][]string{{"--rounds", "0"}, {"--duration", "-1s"}, {"--warmup", "-1s"}, {"extra"}, {"--unknown"}} {
-		var out, errs bytes.Buffer
-		if code := run(t.Context(), args, stdio{&out, &errs}); code != exitUsage || out.Len() > 0 || errs.Len() == 0 {
-			t.Errorf("%v: exit code %d, stdout %q, stderr %q", args, code, &out, &errs)
-		}
-	}
-}
-
-func TestMissingDaemonIsAFailureThatSaysWhatToDo(t *testing.T) {
-	var out, errs bytes.Buffer
-	args := []string{"--dir", t.TempDir(), "--ballastd", filepath.Join(t.TempDir(), "none")}
-	if code := run(t.Context(), args, stdio{&out, &errs}); code != exitFailed || !strings.Contains(errs.String(), "none") {
-		t.Errorf("exit code %d, stderr %q", code, &errs)
-	}
-}
-
-// Every workload has its rows for both targets and their ratio, also as JSON.
-func TestReport(t *testing.T) {
-	targets := []target{{label: "ballast"}, {label: "raft alone", prefix: "raft/"}}
-	var results []workload.Result
-	for _, config := range workload.Standard(0, time.Second) {
-		for i := range targets {
-			results = append(results, fakeResult(t, config, int64(100*(i+1))))
-		}
-	}
-	var out bytes.Buffer
-	if err := report(benchOptions{json: true}, targets, results, nil, stdio{&out, os.Stderr}); err != nil {
-		t.Fatal(err)
-	}
-	var rows []workload.Row
-	if err := json.Unmarshal(out.Bytes(), &rows); err != nil {
-		t.Fatal(err)
-	}
-	got := make(map[string]float64)
-	for _, row := range rows {
-		got[row.Name] = row.Value
-	}
-	for name, want := range map[string]float64{
-		"lone/throughput": 100, "raft/lone/throughput": 200, "lone/of_raft": 0.5, "bulk/of_raft": 0.5, "callers64/max": 0,
-	} {
-		if value, ok := got[name]; !ok || value != want {
-			t.Errorf("%s: %v, %v; want %v", name, value, ok, want)
-		}
-	}
-	results[0].Failed, results[0].LastFailure = 1, os.ErrDeadlineExceeded
-	if err := report(benchOptions{}, targets, results, nil, stdio{&out, os.Stderr}); err == nil {
-		t.Error("failed calls were not reported")
-	}
-}
-
-// fakeResult is a result of n operations in a second.
-func fakeResult(t *testing.T, config workload.Config, n int64) workload.Result {
+// run runs ballastbench, and returns its report and the folder of its results.
+func run(t *testing.T, args ...string) (report, results string, err error) {
 	t.Helper()
-	result := workload.NewResult(config)
-	result.Operations, result.Elapsed = n, time.Second
-	return result
+	var out strings.Builder
+	results = t.TempDir()
+	cmd := command()
+	cmd.SetArgs(append(args, "--dir", t.TempDir(), "--out", results))
+	cmd.SetOut(&out)
+	cmd.SetErr(t.Output())
+	err = cmd.ExecuteContext(t.Context())
+	return out.String(), results, err
+}
+
+// smoke runs a benchmark at its smallest, on a ballastd that is built from this tree. The report
+// must have each wanted text, in which # is a number above 0.
+func smoke(t *testing.T, args string, want ...string) (results string) {
+	t.Helper()
+	report, results, err := run(t, strings.Fields(args+" --smoke --rounds 1")...)
+	if errors.Is(err, exec.ErrNotFound) {
+		t.Skip(err)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, text := range want {
+		pattern := strings.ReplaceAll(regexp.QuoteMeta(text), "#", `[0.]*[1-9][\d.,]*`)
+		if !regexp.MustCompile(pattern).MatchString(report) {
+			t.Errorf("want %q in\n%s", text, report)
+		}
+	}
+	return results
+}
+
+func TestSmoke(t *testing.T) {
+	for _, c := range [][]string{
+		{
+			"compare lone unary-reads redis-pipe http --accounts 100 --warmup 0s --duration 200ms --beside raft,redis,empty-handler",
+			"| ballast | redis-incrby | redis-script | raft |", "| p99, ms | # | # | # | # |", "| ballast-http | empty-handler |",
+		},
+		{"failover --kills 1 --transfers 1", "next write: median, ms | # |", "could not begin | 0 |", "applied twice | 0 |"},
+		{"kinds", "| reversal | # |", "| one transfer, ns | # |"},
+		{"prepaid --duration 100ms --keys 100", "| in the large organisation | in one of ten keys |"},
+		{"reports --entries 3000", "| the report | an export |", "then: median, ms | # |"},
+		{"reports --entries 3000 --priced", "| the revenue report, divided by that |  | # |"},
+		{"stall --lengths 100ms", "of a leader, for 100ms: the longest call, ms | # |"},
+		{"storm --accounts 100 --empty", "all have caught up after, s | # |"},
+		{"tails --accounts 100 --prepaid --rate half --steady 1s --resync 0s", "three replicas: p99, ms | # |"},
+	} {
+		t.Run(strings.Fields(c[0])[0], func(t *testing.T) { smoke(t, c[0], c[1:]...) })
+	}
+}
+
+func TestTailsLeaveAPictureAndATrace(t *testing.T) {
+	results := smoke(t, "tails --accounts 200 --stripe-ids --rate 1000 --steady 2s --resync 1s --trace 1s --beside redis",
+		"resyncs finished in 1 s | # | # |")
+	var svg struct {
+		Curves []struct {
+			Points string `xml:"points,attr"`
+		} `xml:"polyline"`
+	}
+	picture, err := os.ReadFile(filepath.Join(results, "rate-1000-round-1.svg"))
+	if err != nil || xml.Unmarshal(picture, &svg) != nil || len(svg.Curves) != 4 || svg.Curves[0].Points == "" {
+		t.Errorf("want a curve for each subject and phase: %v\n%s", err, picture)
+	}
+	if trace, err := os.ReadFile(filepath.Join(results, "ballast.trace")); err != nil || !bytes.HasPrefix(trace, []byte("go 1.")) {
+		t.Errorf("there is no execution trace: %v", err)
+	}
+}
+
+func TestWrongFlagsAreNamed(t *testing.T) {
+	for _, line := range []string{
+		"kinds --rounds 0", "tails --rate 0", "tails --rate most", "tails --beside etcd", "tails --steady -1s",
+		"tails --prepaid --beside redis", "failover --kills -1",
+		"compare --duration 0s", "compare --beside etcd", "compare unknown", "storm --ballastd ./none",
+		"storm --ballastd go --ballastd go",
+	} {
+		args := strings.Fields(line)
+		report, _, err := run(t, args...)
+		if err == nil || report != "" || !strings.Contains(err.Error(), strings.TrimLeft(args[1], "-")) {
+			t.Errorf("%s: %v\n%s", line, err, report)
+		}
+	}
 }

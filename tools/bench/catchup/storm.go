@@ -1,279 +1,158 @@
+// Package catchup measures what callers notice when members fall behind, and when they catch up.
 package catchup
 
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
-	"github.com/ballastdb/ballast/internal/testing/testcluster"
+	"github.com/spf13/cobra"
+
+	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/wait"
+	"github.com/ballastdb/ballast/tools/bench/driver"
 )
 
-// Lengths of the parts of a storm.
-const (
-	stormBefore = 20 * time.Second
-	stormAway   = 15 * time.Second // at least
-	stormAfter  = 15 * time.Second
-	stormBack   = 4 * time.Minute // at most, for every 4,000,000 accounts
-)
-
-// memoryAllowance is how much more memory a leader may use than in the control run.
-const memoryAllowance = 64 << 20
-
-// storm keeps the leader and one voter running. One voter and three non-voters are cut off, and
-// return at the same time.
-func storm(ctx context.Context, r *rig) error {
-	return r.storms(ctx, stormPlan{shape: shape{voters: 3, nonVoters: 3}})
+// storm lets four of six members catch up at once, at half load. The leader and one voter stay.
+type storm struct {
+	accounts int
+	// empty means that the four come with empty disks. Otherwise they were cut off.
+	empty bool
 }
 
-// stormEmpty is a storm in which four non-voters lose their disks. The leader and one voter stay,
-// and four new members join at the same time.
-func stormEmpty(ctx context.Context, r *rig) error {
-	return r.storms(ctx, stormPlan{shape: shape{voters: 2, nonVoters: 4}, fresh: true})
+// stormRun is one run of a storm, on a cluster of its own.
+type stormRun struct {
+	storm
+	*driver.Cluster
+	// like is set in a control run, which has the same rate and times, but in which nobody returns.
+	like       *stormRun
+	stay, come []*driver.Member
+
+	rate       float64
+	away, back time.Duration
+	returned   time.Time
 }
 
-// stormPlan is one storm.
-type stormPlan struct {
-	shape shape
-	// fresh means that new members join instead of those that were cut off.
-	fresh bool
-}
-
-// stormOutcome is the result of one run of a plan.
-type stormOutcome struct {
-	timeline *Timeline
-	rate     float64
-	away     time.Duration // how long they were away
-	back     time.Duration // how long they took to catch up
-	memory   int64         // the leader's maximum during that time
-	carried  map[string]carried
-}
-
-// storms runs the plan, then a control run in which no member returns, and compares both.
-func (r *rig) storms(ctx context.Context, plan stormPlan) error {
-	real, err := r.oneStorm(ctx, plan, nil)
-	if real.timeline != nil {
-		r.report.Timelines = append(r.report.Timelines, real.timeline)
-	}
-	if err != nil {
-		return err
-	}
-	control, err := r.oneStorm(ctx, plan, &real)
-	if err != nil {
-		return fmt.Errorf("control run: %w", err)
-	}
-	r.report.Timelines = append(r.report.Timelines, control.timeline)
-	r.report.add("rate", real.rate*float64(r.loadConfig("").Operations), "ops/s")
-	r.report.add("caught_up", real.back.Seconds(), unitSeconds)
-	r.latencies(real.timeline, "back")
-	r.report.add("away/p99", milliseconds(real.timeline.of("away").p99), "ms")
-	controlled := control.timeline.of("back")
-	r.report.add("control/p99", milliseconds(controlled.p99), "ms")
-	r.report.add("control/max", milliseconds(controlled.longest), "ms")
-	r.report.add("leader_memory", float64(real.memory), unitBytes)
-	r.report.add("control/leader_memory", float64(control.memory), unitBytes)
-	r.report.atMost("leader_memory_more", float64(real.memory-control.memory), unitBytes, memoryAllowance)
-	r.reportCarried(real.carried)
-	r.report.holds("same_digest", true) // otherwise the run has ended with an error
-	return nil
-}
-
-func (r *rig) reportCarried(all map[string]carried) {
-	var sum carried
-	for name, c := range all {
-		r.report.note("to %s: %v", name, c)
-		sum.pagesLeader += c.pagesLeader
-		sum.pagesOthers += c.pagesOthers
-		sum.install += c.install
-		sum.manifests += c.manifests
-		sum.journal += c.journal
-	}
-	r.report.add("pages_from_leader", float64(sum.pagesLeader), unitBytes)
-	r.report.add("pages_from_others", float64(sum.pagesOthers), unitBytes)
-	r.report.add("manifests", float64(sum.install+sum.manifests), unitBytes)
-	r.report.add("journal", float64(sum.journal), unitBytes)
-	r.report.holds("beyond_the_log", sum.pages()+sum.install > 0)
-}
-
-// oneStorm runs the plan. If like is another run's outcome, this is the control run: the same load
-// for the same time, and no member returns.
-func (r *rig) oneStorm(ctx context.Context, plan stormPlan, like *stormOutcome) (out stormOutcome, err error) {
-	if err := r.form(ctx, plan.shape); err != nil {
-		return out, err
-	}
-	if err := r.littleLog(ctx); err != nil {
-		return out, err
-	}
-	// Measure it in both runs, so that both have the same history.
-	if out.rate, err = r.capacity(ctx); err != nil {
-		return out, err
-	}
-	out.rate /= 2
-	title := "storm"
-	if like != nil {
-		out.rate, title = like.rate, "control"
-	}
-	leader, err := r.leader(ctx)
-	if err != nil {
-		return out, err
-	}
-	stays := []*testcluster.Member{leader, r.voterBut(leader, plan.shape)}
-	comers := r.others(stays...)
-
-	if err := r.setApart(comers...); err != nil {
-		return out, err
-	}
-
-	l := r.steady(ctx, title, out.rate)
-	out.timeline = l.timeline
-	err = r.phases(ctx, plan, l.timeline, leader, comers, like, &out)
-	if err := errors.Join(err, l.stop(ctx)); err != nil {
-		return out, err
-	}
-	if like != nil {
-		return out, nil
-	}
-	took, err := r.equal(ctx, 2*time.Minute)
-	r.tell("all are equal %v after the end of the load", took)
-	return out, err
-}
-
-// dismiss removes members from the cluster and restarts them with empty disks. If they ran apart
-// from the others, they do so again.
-func (r *rig) dismiss(ctx context.Context, members ...*testcluster.Member) error {
-	for _, m := range members {
-		if err := r.remove(ctx, m); err != nil {
+// Storm returns the benchmark of four members that catch up at once.
+func Storm() *cobra.Command {
+	var s storm
+	cmd := &cobra.Command{Use: "storm", Short: "Measure callers while four of six members return from beyond the log"}
+	cmd.Flags().IntVar(&s.accounts, "accounts", 1_000_000, "accounts in the state")
+	cmd.Flags().BoolVar(&s.empty, "empty", false, "the four come with empty disks")
+	return driver.Command(cmd, 1, func(ctx context.Context, r *driver.Run, _ []string) error {
+		accounts := driver.Accounts{Count: s.accounts}
+		if err := accounts.Check(); err != nil {
 			return err
 		}
-		if err := m.Start(); err != nil {
+		return r.Alternate(ctx, accounts.String()+", half load", r.EachProgram(s.measure)...)
+	})
+}
+
+func (s storm) measure(ctx context.Context, t *driver.Turn, p driver.Program) error {
+	first := &stormRun{storm: s}
+	for _, run := range []*stormRun{first, {storm: s, like: first}} {
+		if err := run.form(ctx, t, p); err != nil {
 			return err
 		}
-	}
-	return r.setApart(members...)
-}
-
-// remove removes members from the cluster, kills them and empties their disks.
-func (r *rig) remove(ctx context.Context, members ...*testcluster.Member) error {
-	for _, m := range members {
-		m.ExpectRemoval()
-		if _, err := r.client.Operator().RemoveMember(ctx, m.Name, true); err != nil {
+		if err := run.underLoad(ctx, t); err != nil {
 			return err
 		}
-		if err := m.Kill(); err != nil {
-			return err
-		}
-		if err := r.emptyDisk(ctx, m); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// voterBut returns a voter other than the given one.
-func (r *rig) voterBut(m *testcluster.Member, s shape) *testcluster.Member {
-	for _, other := range r.cluster.Members[:s.voters] {
-		if other != m {
-			return other
-		}
-	}
-	return nil
-}
-
-// phases runs the phases of a storm under load: before, away, back, after.
-func (r *rig) phases(
-	ctx context.Context, plan stormPlan, t *Timeline, leader *testcluster.Member, comers []*testcluster.Member, like, out *stormOutcome,
-) error {
-	t.begin("before")
-	if err := wait.For(ctx, r.scaled(stormBefore)); err != nil {
-		return err
-	}
-	began := time.Now()
-	t.begin("away")
-	leave := r.cut
-	if plan.fresh {
-		leave = func(members ...*testcluster.Member) error { return r.dismiss(ctx, members...) }
-	}
-	if err := leave(comers...); err != nil {
-		return err
-	}
-	if err := r.leaveBehind(ctx, comers, began, like); err != nil {
-		return err
-	}
-	out.away = time.Since(began)
-	before, err := r.carriedToEach(comers, leader)
-	if err != nil {
-		return err
-	}
-	t.begin("back")
-	memory := watchMemory(leader.PID())
-	if like == nil {
-		out.back, err = r.letBack(ctx, plan, comers)
-	} else {
-		err = wait.For(ctx, like.back)
-	}
-	out.memory = memory.stop()
-	if err != nil {
-		return err
-	}
-	r.tell("leader's memory at most %d MiB", out.memory>>20)
-	if out.carried, err = r.carriedToEach(comers, leader); err != nil {
-		return err
-	}
-	for name, c := range out.carried {
-		out.carried[name] = c.minus(before[name])
-		if like == nil {
-			r.tell("to %s: %v", name, out.carried[name])
-		}
-	}
-	t.begin("after")
-	return wait.For(ctx, r.scaled(stormAfter))
-}
-
-// leaveBehind makes the cluster take a snapshot, so that the log is not enough for the absent
-// members. In a control run, it waits as long as that took in the other run.
-func (r *rig) leaveBehind(ctx context.Context, away []*testcluster.Member, began time.Time, like *stormOutcome) error {
-	if err := wait.For(ctx, r.scaled(stormAway)); err != nil {
-		return err
-	}
-	index, err := r.askSnapshot(ctx)
-	if err != nil {
-		return err
-	}
-	if like == nil {
-		return r.beyondLog(ctx, index, away...)
-	}
-	return wait.For(ctx, max(like.away-time.Since(began), 0))
-}
-
-func (r *rig) carriedToEach(members []*testcluster.Member, leader *testcluster.Member) (map[string]carried, error) {
-	all := map[string]carried{}
-	for _, m := range members {
-		c, err := r.carriedTo(m, leader)
-		if err != nil {
-			return nil, err
-		}
-		all[m.Name] = c
-	}
-	return all, nil
-}
-
-// letBack lets all members return, or join, at the same time. It waits until each has what was
-// committed at that moment.
-func (r *rig) letBack(ctx context.Context, plan stormPlan, comers []*testcluster.Member) (time.Duration, error) {
-	began := time.Now()
-	if plan.fresh {
-		for _, m := range comers {
-			if err := r.cluster.Join(ctx, m, false); err != nil {
-				return 0, err
+		for _, m := range run.Running() {
+			if err := m.Kill(); err != nil {
+				return err
 			}
 		}
-	} else if err := r.heal(); err != nil {
-		return 0, err
 	}
-	r.tell("%d members are let back at once", len(comers))
-	_, err := r.applied(ctx, stormBack*time.Duration(1+r.Accounts/4_000_000), comers...)
-	took := time.Since(began)
-	r.tell("all had caught up after %v", took)
-	return took, err
+	return nil
+}
+
+func (s *stormRun) form(ctx context.Context, t *driver.Turn, p driver.Program) (err error) {
+	shape := driver.Shape{Voters: 3, NonVoters: 3, Faults: true, Timeout: client.DefaultTimeout}
+	if s.empty {
+		shape = driver.Shape{Voters: 2, NonVoters: 4, Timeout: client.DefaultTimeout}
+	}
+	if s.Cluster, err = start(ctx, t, p, shape, s.accounts); err != nil {
+		return err
+	}
+	// The control run measures it too, so that both have the same history.
+	full, err := t.Capacity(ctx, s.accounts, driver.Mixed, s.Target())
+	if err != nil {
+		return err
+	}
+	s.rate = full / 2
+	if s.like != nil {
+		s.rate = s.like.rate
+	}
+	leader, _, err := s.Leader(ctx)
+	s.stay = []*driver.Member{leader, s.Others(leader)[0]}
+	s.come = s.Others(s.stay...)
+	return err
+}
+
+func (s *stormRun) underLoad(ctx context.Context, t *driver.Turn) error {
+	config := driver.Calls(s.accounts, driver.Mixed, s.rate)
+	config.Callers = min(256, 1+int(config.Rate)) // enough to keep the rate while calls are slow
+	load := t.StartLoad(ctx, config, s.Target())
+	err := witnessed(ctx, s.Cluster, func() error {
+		if err := s.leave(ctx, t); err != nil {
+			return err
+		}
+		return errors.Join(s.comeBack(ctx), wait.For(ctx, t.Scaled(15*time.Second)))
+	})
+	result, stopped := load.Stop()
+	if err := errors.Join(err, stopped); err != nil {
+		return err
+	}
+	p99 := load.Between(load.Second(s.returned), load.Second(s.returned.Add(s.back))).P99
+	if s.like != nil {
+		t.Add("p99 in a run without them, ms", p99)
+		return nil
+	}
+	fromLeader, fromOthers, err := driver.Fetched(s.returned, s.come...)
+	t.Add("all have caught up after, s", s.back.Seconds())
+	t.Add("operations a second", result.Throughput())
+	t.Add("calls that failed", float64(result.Failed))
+	t.Add("pages sent by followers, MB", fromOthers/driver.MB)
+	t.Add("pages sent by the leader, MB", fromLeader/driver.MB)
+	t.Add("p99 while they catch up, ms", p99)
+	return errors.Join(err, s.Equal(ctx))
+}
+
+// leave takes the four away, until the log is no longer enough for them.
+func (s *stormRun) leave(ctx context.Context, t *driver.Turn) error {
+	err := wait.For(ctx, t.Scaled(20*time.Second))
+	began := time.Now()
+	for _, m := range s.come {
+		if s.empty {
+			err = errors.Join(err, s.Remove(ctx, m))
+		} else {
+			err = errors.Join(err, s.Isolate(m))
+		}
+	}
+	if err := errors.Join(err, wait.For(ctx, t.Scaled(15*time.Second)), s.Snapshot(ctx, s.stay...)); err != nil {
+		return err
+	}
+	err = s.TrimLog(ctx, s.stay...)
+	s.away = time.Since(began)
+	if err != nil || s.like == nil {
+		return err
+	}
+	return wait.For(ctx, s.like.away-s.away)
+}
+
+func (s *stormRun) comeBack(ctx context.Context) (err error) {
+	s.returned = time.Now()
+	defer func() { s.back = time.Since(s.returned) }()
+	switch {
+	case s.like != nil:
+		return wait.For(ctx, s.like.back)
+	case s.empty:
+		err = s.Add(ctx, s.come...)
+	default:
+		err = s.Heal()
+	}
+	if err != nil {
+		return err
+	}
+	return s.CaughtUp(ctx, s.come...)
 }

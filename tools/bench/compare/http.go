@@ -5,10 +5,7 @@ import (
 	_ "embed"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
-	"net"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,16 +14,16 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/admin/workload"
+	"github.com/ballastdb/ballast/tools/bench/driver"
 )
 
 //go:embed wrk.lua
 var wrkScript []byte
 
-// wrkLoad returns a Target's Load that has wrk send credits to an address. dir gets wrk's script.
-// wrk counts in whole seconds, so times are rounded up.
-func wrkLoad(dir, address string) func(context.Context, workload.Config) (workload.Result, error) {
-	return func(ctx context.Context, config workload.Config) (workload.Result, error) {
-		script := filepath.Join(dir, "wrk.lua")
+// wrk sends credits to an address. It counts in whole seconds, so times are rounded up.
+func wrk(address string) caller {
+	return func(ctx context.Context, t *driver.Turn, config workload.Config) (workload.Result, error) {
+		script := filepath.Join(t.Dir, "wrk.lua")
 		if err := os.WriteFile(script, wrkScript, 0o600); err != nil {
 			return workload.Result{}, err
 		}
@@ -67,56 +64,4 @@ func readWrk(config workload.Config, out string) (workload.Result, error) {
 		_ = r.Latency.RecordValues(latency, max(r.Calls/1000, 1)) // wrk's timeout is within the histogram's range
 	}
 	return r, nil
-}
-
-func hasWrk() bool {
-	_, err := exec.LookPath("wrk")
-	return err == nil
-}
-
-// emptyHandler is a net/http server that reads each request and answers 200 without a body.
-type emptyHandler struct {
-	inProcess
-	server  *http.Server
-	address string
-	served  chan error
-}
-
-func (e *emptyHandler) Name() string { return EmptyHTTP }
-
-func (e *emptyHandler) Start(ctx context.Context, env Env) error {
-	if !hasWrk() {
-		return fmt.Errorf("%w: no wrk on PATH", ErrMissing)
-	}
-	on, err := (&net.ListenConfig{}).Listen(ctx, "tcp", "127.0.0.1:0")
-	if err != nil {
-		return err
-	}
-	e.env, e.address, e.served = env, on.Addr().String(), make(chan error, 1)
-	e.server = &http.Server{ // without time limits, it does the least
-		Handler: http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { _, _ = io.Copy(io.Discard, r.Body) }),
-	}
-	go func() { e.served <- e.server.Serve(on) }()
-	return nil
-}
-
-func (e *emptyHandler) Settings() []string {
-	return []string{"Go's net/http in the benchmark's process, with all processors; wrk with one thread"}
-}
-
-func (e *emptyHandler) Prepare(context.Context, int) error { return nil }
-
-func (e *emptyHandler) Targets() []Target {
-	return []Target{{Name: EmptyHTTP, Promise: "nothing", Load: wrkLoad(e.env.Dir, e.address)}}
-}
-
-func (e *emptyHandler) Stop() error {
-	if e.server == nil {
-		return nil
-	}
-	err := e.server.Close()
-	if served := <-e.served; !errors.Is(served, http.ErrServerClosed) {
-		return errors.Join(err, served)
-	}
-	return err
 }

@@ -17,5 +17,5 @@
 //
 // No call may fail, and at the end every account must have what was acknowledged.
 //
-// RunSick measures faults that never end, each on a new cluster, and beside etcd.
+// SickLeader measures faults that never end, each on a new cluster, and beside etcd.
 package failover

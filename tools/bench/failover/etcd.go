@@ -13,29 +13,37 @@ import (
 
 	"github.com/ballastdb/ballast/internal/childproc"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
+	"github.com/ballastdb/ballast/tools/bench/driver"
 )
 
 // etcd is three members of etcd with its defaults. Writes go only to the two healthy ones, so its
 // figures include no time for a client to leave the sick one.
 type etcd struct {
 	program string
-	members []*childproc.Process
 	client  http.Client
-	probe   *probe
 }
 
-func (e *etcd) admit(ctx context.Context, dir string) (int, *probe, error) {
+func (e *etcd) admit(ctx context.Context, t *driver.Turn) (int, *probe, error) {
 	e.client = http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{MaxIdleConnsPerHost: maxUnderWay}}
 	base, err := childproc.FreePorts(6)
 	if err != nil {
 		return 0, nil, err
 	}
 	url := func(i int) string { return fmt.Sprintf("http://127.0.0.1:%d", base+i) }
+	var members []*childproc.Process
+	t.Cleanup(func() error {
+		for _, m := range members {
+			m.Kill()
+			<-m.Exited()
+		}
+		e.client.CloseIdleConnections()
+		return nil
+	})
 	for i, name := range []string{"a", "b", "c"} {
 		member, err := childproc.Start(childproc.Spec{
-			Path: e.program, Env: append(os.Environ(), childproc.Share(3)...), LogFile: filepath.Join(dir, name+".log"),
+			Path: e.program, Env: append(os.Environ(), childproc.Share(3)...), LogFile: filepath.Join(t.Dir, name+".log"),
 			Args: []string{
-				"--name", name, "--data-dir", filepath.Join(dir, name), "--listen-client-urls", url(i), "--advertise-client-urls", url(i),
+				"--name", name, "--data-dir", filepath.Join(t.Dir, name), "--listen-client-urls", url(i), "--advertise-client-urls", url(i),
 				"--listen-peer-urls", url(3 + i), "--initial-advertise-peer-urls", url(3 + i),
 				"--initial-cluster", fmt.Sprintf("a=%s,b=%s,c=%s", url(3), url(4), url(5)),
 			},
@@ -43,13 +51,13 @@ func (e *etcd) admit(ctx context.Context, dir string) (int, *probe, error) {
 		if err != nil {
 			return 0, nil, err
 		}
-		e.members = append(e.members, member)
+		members = append(members, member)
 	}
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	leader := -1
 	err = testcluster.Until(ctx, "etcd has a leader", func(ctx context.Context) error {
-		for i := range e.members {
+		for i := range members {
 			status, err := e.call(ctx, url(i)+"/v3/maintenance/status", "{}")
 			if err != nil {
 				return err
@@ -66,11 +74,11 @@ func (e *etcd) admit(ctx context.Context, dir string) (int, *probe, error) {
 	if err != nil {
 		return 0, nil, err
 	}
-	e.probe = startWrites(ctx, func(ctx context.Context, i int) error {
+	writes := startWrites(ctx, t, func(ctx context.Context, i int) error {
 		_, err := e.call(ctx, url((leader+1+i%2)%3)+"/v3/kv/put", `{"key":"YQ==","value":"MQ=="}`)
 		return err
 	})
-	return e.members[leader].PID(), e.probe, nil
+	return members[leader].PID(), writes, nil
 }
 
 type etcdAnswer struct {
@@ -95,16 +103,4 @@ func (e *etcd) call(ctx context.Context, url, body string) (answer etcdAnswer, e
 	}
 	err = json.NewDecoder(response.Body).Decode(&answer)
 	return answer, err
-}
-
-func (e *etcd) close() error {
-	for _, m := range e.members {
-		m.Kill()
-		<-m.Exited()
-	}
-	if e.probe != nil {
-		e.probe.close()
-	}
-	e.client.CloseIdleConnections()
-	return nil
 }

@@ -1,20 +1,21 @@
 package failover
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"path/filepath"
+	"math"
+	"slices"
 	"time"
 
+	"github.com/spf13/cobra"
+
+	"github.com/ballastdb/ballast/admin/workload"
 	"github.com/ballastdb/ballast/client"
-	"github.com/ballastdb/ballast/internal/childproc"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
-	"github.com/ballastdb/ballast/server/config"
+	"github.com/ballastdb/ballast/tools/bench/driver"
 )
 
 const (
@@ -29,112 +30,80 @@ const (
 	patience = time.Minute
 )
 
-// Options configure a measurement.
-type Options struct {
-	// Dir holds the cluster. Nothing in it is removed.
-	Dir string
-	// Kills is how many leaders are killed, and Transfers how often leadership is transferred.
-	Kills, Transfers int
-	// Faults is how often each of the other faults happens, to count the elections that it causes.
-	Faults int
-	// Program is another ballastd, built with the tag "faults". Empty: that of the working tree.
-	Program string
-	// Config has more keys for the members' configuration.
-	Config map[string]string
-	// Tell, if set, gets progress messages, one line at a time.
-	Tell func(string)
-}
+// counts says how often each change happens.
+type counts struct{ kills, transfers, faults int }
 
-// rig is one running measurement.
-type rig struct {
-	Options
-	cluster *testcluster.Cluster
-	client  *client.Client
-	probe   *probe
-	began   time.Time
-}
-
-func (r *rig) tell(format string, args ...any) {
-	if r.Tell != nil {
-		r.Tell(fmt.Sprintf("%6.1fs  ", time.Since(r.began).Seconds()) + fmt.Sprintf(format, args...))
-	}
-}
-
-// Run measures. If it fails halfway, it reports what it has.
-func Run(ctx context.Context, o Options) (report *Report, err error) {
-	r := &rig{Options: o, began: time.Now()}
-	defer func() { err = errors.Join(err, r.close()) }()
-	if err := r.form(ctx); err != nil {
-		return nil, err
-	}
-	report = &Report{Elections: map[string]uint64{}}
-	if report.ElectionTimeout, err = time.ParseDuration(cmp.Or(o.Config["election_timeout"], config.Default("election_timeout"))); err != nil {
-		return nil, err
-	}
-	for i := range o.Kills {
-		took, err := r.kill(ctx)
-		if err != nil {
-			return report, fmt.Errorf("kill %d: %w", i+1, err)
+// Command returns the benchmark of changes of the leader.
+func Command() *cobra.Command {
+	var n counts
+	cmd := &cobra.Command{Use: "failover", Short: "Measure what callers notice when the leader is killed or hands over"}
+	cmd.Flags().IntVar(&n.kills, "kills", 50, "how often the leader is killed")
+	cmd.Flags().IntVar(&n.transfers, "transfers", 5, "how often leadership is handed over")
+	cmd.Flags().IntVar(&n.faults, "faults", 0, "how often each of seven other faults happens, to count the elections that it causes")
+	return driver.Command(cmd, 1, func(ctx context.Context, r *driver.Run, _ []string) error {
+		if min(n.kills, n.transfers, n.faults) < 0 {
+			return errors.New("--kills, --transfers and --faults: want at least 0")
 		}
-		report.Kills = append(report.Kills, took)
-		r.tell("kill %d of %d: writes again after %d ms", i+1, o.Kills, took.Milliseconds())
-	}
-	for i := range o.Transfers {
-		h, err := r.transfer(ctx)
-		if err != nil {
-			return report, fmt.Errorf("transfer %d: %w", i+1, err)
-		}
-		report.Handovers = append(report.Handovers, h)
-		r.tell("transfer %d of %d: took %d ms; slowest write %d ms, before %d ms", i+1, o.Transfers, h.Took.Milliseconds(),
-			h.Slowest.Milliseconds(), h.Before.Milliseconds())
-	}
-	for _, f := range otherFaults() {
-		for i := range o.Faults {
-			count, err := r.elections(ctx, f)
-			if err != nil {
-				return report, fmt.Errorf("%s %d: %w", f.name, i+1, err)
-			}
-			report.Elections[f.name] += count
-			r.tell("%s %d of %d: %d elections", f.name, i+1, o.Faults, count)
-		}
-	}
-	return report, r.settle(ctx, report)
-}
-
-func (r *rig) form(ctx context.Context) (err error) {
-	keys := map[string]string{"log_level": "info"}
-	maps.Copy(keys, r.Config)
-	r.cluster, err = testcluster.New(ctx, testcluster.Options{
-		Dir: filepath.Join(r.Dir, "cluster"), Program: r.Program, Config: keys, Env: childproc.Share(3),
+		return r.Alternate(ctx, "the leader changes", r.EachProgram(n.measure)...)
 	})
+}
+
+func (n counts) measure(ctx context.Context, t *driver.Turn, p driver.Program) error {
+	r, err := start(ctx, t, p, n.faults > 0)
 	if err != nil {
 		return err
 	}
-	if err := r.cluster.StartAll(); err != nil {
+	if err := timeEach(ctx, t, "from a kill to the next write", n.kills, r.kill); err != nil {
 		return err
 	}
-	if err := r.cluster.Form(ctx); err != nil {
+	if err := timeEach(ctx, t, "added to the slowest write by a transfer", n.transfers, r.transfer); err != nil {
 		return err
 	}
-	if r.client, err = client.New(r.cluster.Endpoints()); err != nil {
-		return err
+	for _, f := range otherFaults() {
+		for range n.faults {
+			count, err := r.elections(ctx, f)
+			if err != nil {
+				return fmt.Errorf("%s: %w", f.name, err)
+			}
+			t.Add("elections for each "+f.name, float64(count))
+		}
 	}
-	r.probe, err = startProbe(ctx, r.client)
-	return err
+	return r.settle(ctx, t)
 }
 
-func (r *rig) close() error {
-	var errs []error
-	if r.probe != nil {
-		r.probe.close()
+// timeEach makes a change n times, and adds the median and the longest of its times.
+func timeEach(ctx context.Context, t *driver.Turn, what string, n int, change func(context.Context) (time.Duration, error)) (err error) {
+	times := make([]time.Duration, n)
+	for i := range times {
+		if times[i], err = change(ctx); err != nil {
+			return fmt.Errorf("%s: %w", what, err)
+		}
+		t.Tell("%s, %d of %d: %d ms", what, i+1, n, times[i].Milliseconds())
 	}
-	if r.client != nil {
-		errs = append(errs, r.client.Close())
+	if n > 0 {
+		t.Add(what+": median, ms", driver.Milliseconds(driver.Median(times)))
+		t.Add(fmt.Sprintf("%s: the most of %d, ms", what, n), driver.Milliseconds(slices.Max(times)))
 	}
-	if r.cluster != nil {
-		errs = append(errs, r.cluster.Close())
+	return nil
+}
+
+// rig is a cluster with running writes.
+type rig struct {
+	cluster *driver.Cluster
+	probe   *probe
+}
+
+func start(ctx context.Context, t *driver.Turn, p driver.Program, withFaults bool) (*rig, error) {
+	c, err := t.StartCluster(ctx, p, driver.Shape{Voters: 3, Faults: withFaults, Timeout: client.DefaultTimeout})
+	if err != nil {
+		return nil, err
 	}
-	return errors.Join(errs...)
+	if err := c.Open(ctx, driver.Accounts{Count: accounts}); err != nil {
+		return nil, err
+	}
+	return &rig{c, startWrites(ctx, t, func(ctx context.Context, i int) error {
+		return c.Apply(ctx, client.NewCredit(workload.AccountID(i%accounts), 1))
+	})}, nil
 }
 
 // whole waits until all members have followed one leader, without lag, for a while.
@@ -187,53 +156,47 @@ func (r *rig) kill(ctx context.Context) (time.Duration, error) {
 	return acknowledged.Sub(signalled), errors.Join(err, <-again)
 }
 
-// Handover is one transfer of leadership.
-type Handover struct {
-	// Took is how long the transfer took. Slowest is the slowest write around it, and Before the
-	// slowest in the same time before.
-	Took, Slowest, Before time.Duration
-}
-
-// transfer transfers leadership and returns what writes noticed.
-func (r *rig) transfer(ctx context.Context) (h Handover, err error) {
+// transfer transfers leadership and returns how much slower the slowest write was than in the
+// same time before.
+func (r *rig) transfer(ctx context.Context) (time.Duration, error) {
 	if _, err := r.whole(ctx); err != nil {
-		return h, err
+		return 0, err
 	}
 	quiet := time.Now()
 	if err := wait.For(ctx, window); err != nil {
-		return h, err
+		return 0, err
 	}
 	begin := time.Now()
-	if _, err := r.client.Operator().TransferLeadership(ctx, ""); err != nil {
-		return h, err
+	if _, err := r.cluster.Client.Operator().TransferLeadership(ctx, ""); err != nil {
+		return 0, err
 	}
-	h.Took = time.Since(begin)
 	if err := wait.For(ctx, time.Until(begin.Add(window))); err != nil {
-		return h, err
+		return 0, err
 	}
 	end := time.Now()
 	// After that, earlier writes have ended, or are slower than all others.
 	if _, err := r.probe.firstAfter(ctx, end); err != nil {
-		return h, err
+		return 0, err
 	}
-	h.Before, h.Slowest = r.probe.slowest(quiet, begin), r.probe.slowest(begin, end)
-	return h, nil
+	return r.probe.slowest(begin, end) - r.probe.slowest(quiet, begin), nil
 }
 
 // settle ends the writes and compares the balances with what was acknowledged.
-func (r *rig) settle(ctx context.Context, report *Report) (err error) {
+func (r *rig) settle(ctx context.Context, t *driver.Turn) error {
 	if _, err := r.whole(ctx); err != nil {
 		return err
 	}
 	r.probe.close()
-	var last error
-	report.Done, report.Failed, last = r.probe.outcome()
-	report.Skipped = r.probe.skipped
+	done, failed, last := r.probe.outcome()
 	if last != nil {
-		r.tell("%d writes failed, one with: %v", report.Failed, last)
+		t.Tell("%d writes failed, one with: %v", failed, last)
 	}
-	if report.Balance, err = balance(ctx, r.client); err != nil {
+	booked, err := balance(ctx, r.cluster.Client)
+	if err != nil {
 		return err
 	}
-	return r.cluster.WaitEqual(ctx)
+	t.Add("writes", float64(done))
+	t.Add("writes that failed or could not begin", float64(failed+r.probe.skipped))
+	t.Add("writes that were lost or applied twice", math.Abs(float64(booked)-float64(done)))
+	return r.cluster.Equal(ctx)
 }

@@ -57,17 +57,10 @@ func (r *rig) elections(ctx context.Context, f fault) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	var followers []*testcluster.Member
-	for _, m := range r.cluster.Members {
-		if m != leader {
-			followers = append(followers, m)
-		}
-	}
+	followers := r.cluster.Others(leader)
 	end := time.Now().Add(faultTime)
 	err = errors.Join(f.inject(ctx, r, leader, followers[0], followers[1]), wait.For(ctx, time.Until(end)))
-	for _, m := range r.cluster.Members {
-		err = errors.Join(err, m.SetFaults(faults.Faults{}))
-	}
+	err = errors.Join(err, r.cluster.Heal())
 	_, after, failed := r.term(ctx)
 	return after - before, errors.Join(err, failed)
 }

@@ -6,7 +6,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ballastdb/ballast/admin/workload"
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/tools/bench/driver"
 )
 
 const (
@@ -16,8 +18,6 @@ const (
 	maxUnderWay = 4096
 	accounts    = 4
 )
-
-func accountOf(i int) string { return fmt.Sprintf("probe-%d", i%accounts) }
 
 // write is one credit from the view of its caller.
 type write struct {
@@ -40,27 +40,15 @@ type probe struct {
 	changed chan struct{}
 }
 
-// startProbe makes the accounts and starts the writes.
-func startProbe(ctx context.Context, c *client.Client) (*probe, error) {
-	if _, err := c.CreateLedger(ctx, "usd", "USD", 2); err != nil {
-		return nil, err
-	}
-	for i := range accounts {
-		if _, err := c.CreateAccount(ctx, accountOf(i), "usd", client.Limits{}); err != nil {
-			return nil, err
-		}
-	}
-	return startWrites(ctx, func(ctx context.Context, i int) error {
-		_, err := c.Credit(ctx, accountOf(i), 1)
-		return err
-	}), nil
-}
-
-// startWrites starts calling send, with the number of each write.
-func startWrites(ctx context.Context, send func(ctx context.Context, i int) error) *probe {
+// startWrites starts calling send, with the number of each write, until the turn ends.
+func startWrites(ctx context.Context, t *driver.Turn, send func(ctx context.Context, i int) error) *probe {
 	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
 	p := &probe{send: send, stop: stop, changed: make(chan struct{})}
 	p.ended.Go(func() { p.run(ctx) })
+	t.Cleanup(func() error {
+		p.close()
+		return nil
+	})
 	return p
 }
 
@@ -162,7 +150,7 @@ func (p *probe) outcome() (done, failed int, last error) {
 // balance returns the sum of all accounts.
 func balance(ctx context.Context, c *client.Client) (sum int64, err error) {
 	for i := range accounts {
-		a, err := c.Account(ctx, accountOf(i))
+		a, err := c.Account(ctx, workload.AccountID(i))
 		if err != nil {
 			return 0, err
 		}

@@ -4,13 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
-	"github.com/ballastdb/ballast/admin/workload"
+	"github.com/spf13/cobra"
+
 	"github.com/ballastdb/ballast/internal/wait"
+	"github.com/ballastdb/ballast/tools/bench/driver"
 )
 
 // Writes take their usual time again once usualPercent of those that begin within a window do. That
@@ -20,104 +21,83 @@ const (
 	usualSlack   = 20 * time.Millisecond
 )
 
-// SickOptions configure a measurement of leaders that stay sick.
-type SickOptions struct {
-	// Dir holds the clusters. Nothing in it is removed.
-	Dir string
-	// Program is another ballastd. Empty: that of the working tree.
-	Program string
-	// Etcd is the path of etcd. Empty: it is left out.
-	Etcd string
-	// Faults has names from Sicknesses. Empty: all.
-	Faults []string
-	// Limit is how long a cluster may take to recover.
-	Limit time.Duration
-	// Tell gets progress messages, one line at a time.
-	Tell func(string)
-}
+// patient starts three members. It returns its leader's process id, and the running writes.
+type patient func(context.Context, *driver.Turn) (leader int, p *probe, err error)
 
-// patient is a new cluster of three members.
-type patient interface {
-	// admit starts it in a directory. It returns its leader's process id, and the running writes.
-	admit(ctx context.Context, dir string) (leader int, p *probe, err error)
-	close() error
-}
-
-// RunSick gives each fault to the leader of a new cluster, and measures the time until writes take
-// their usual time again. It must run in a new network namespace. If it fails halfway, it returns
-// the rows that it has.
-func RunSick(ctx context.Context, o SickOptions) (rows []workload.Row, err error) {
-	if err := ownNetwork(ctx); err != nil {
-		return nil, err
-	}
+// SickLeader returns the benchmark of leaders that stay sick.
+func SickLeader() *cobra.Command {
+	cmd := &cobra.Command{Use: "sick-leader [FAULT...]", Short: "Measure how long a sick leader slows writes down", Args: cobra.OnlyValidArgs}
 	for _, s := range sicknesses() {
-		if len(o.Faults) > 0 && !slices.Contains(o.Faults, s.name) {
-			continue
+		cmd.ValidArgs = append(cmd.ValidArgs, s.name)
+	}
+	cmd.Long = "Gives a leader a fault that never ends, and measures the time until writes take their usual time again.\n" +
+		"Start it with unshare -rn. It needs strace, nft, ip and ss.\n\nFaults: " + strings.Join(cmd.ValidArgs, ", ")
+	other := &etcd{}
+	cmd.Flags().StringVar(&other.program, "etcd", "", "the `path` of etcd, to measure it too")
+	limit := cmd.Flags().Duration("limit", 12*time.Second, "how long a cluster may take to recover")
+	return driver.Command(cmd, 1, func(ctx context.Context, r *driver.Run, names []string) (err error) {
+		if err := ownNetwork(ctx); err != nil {
+			return err
 		}
-		row, err := o.measure(ctx, s, "ballast", &rig{Options: Options{Program: o.Program}})
+		for _, s := range sicknesses() {
+			if len(names) > 0 && !slices.Contains(names, s.name) {
+				continue
+			}
+			subjects := r.EachProgram(func(ctx context.Context, t *driver.Turn, p driver.Program) error {
+				return s.measure(ctx, t, ballast(p), *limit)
+			})
+			if other.program != "" {
+				measure := func(ctx context.Context, t *driver.Turn) error { return s.measure(ctx, t, other.admit, *limit) }
+				subjects = append(subjects, driver.Subject{Name: "etcd", Measure: measure})
+			}
+			err = errors.Join(err, r.Alternate(ctx, s.name, subjects...))
+		}
+		return err
+	})
+}
+
+func ballast(p driver.Program) patient {
+	return func(ctx context.Context, t *driver.Turn) (int, *probe, error) {
+		r, err := start(ctx, t, p, false)
 		if err != nil {
-			return rows, err
+			return 0, nil, err
 		}
-		bar := float64(s.goal.Milliseconds())
-		met := row.Unit == workload.UnitLatency && row.Value <= bar
-		row.Bar, row.Met = &bar, &met
-		rows = append(rows, row)
-		if o.Etcd == "" {
-			continue
+		leader, err := r.whole(ctx)
+		if err != nil {
+			return 0, nil, err
 		}
-		if row, err = o.measure(ctx, s, "etcd", &etcd{program: o.Etcd}); err != nil {
-			return rows, err
-		}
-		rows = append(rows, row)
+		return leader.PID(), r.probe, nil
 	}
-	return rows, nil
 }
 
-func (r *rig) admit(ctx context.Context, dir string) (int, *probe, error) {
-	r.Dir = dir
-	if err := r.form(ctx); err != nil {
-		return 0, nil, err
-	}
-	leader, err := r.whole(ctx)
-	if err != nil {
-		return 0, nil, err
-	}
-	return leader.PID(), r.probe, nil
-}
-
-// measure returns the row of one fault in one system.
-func (o SickOptions) measure(ctx context.Context, s sickness, system string, cluster patient) (row workload.Row, err error) {
-	name := "sick/" + s.name + "/" + system
-	dir := filepath.Join(o.Dir, name)
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return row, err
-	}
-	defer func() { err = errors.Join(err, cluster.close()) }()
-	leader, p, err := cluster.admit(ctx, dir)
-	if err = errors.Join(err, wait.For(ctx, rest)); err != nil {
-		return row, fmt.Errorf("%s: %w", name, err)
+// measure gives the fault to the leader of a new cluster.
+func (s sickness) measure(ctx context.Context, t *driver.Turn, admit patient, limit time.Duration) error {
+	leader, p, err := admit(ctx, t)
+	if err := errors.Join(err, wait.For(ctx, rest)); err != nil {
+		return err
 	}
 	usual, err := p.usual()
 	if err != nil {
-		return row, fmt.Errorf("%s: %w", name, err)
+		return err
 	}
-	o.Tell(fmt.Sprintf("%s: a write of up to %d ms counts as usual", name, usual.Milliseconds()))
-	cure, err := s.begin(ctx, leader, dir)
+	t.Tell("a write of up to %d ms counts as usual", usual.Milliseconds())
+	cure, err := s.begin(ctx, leader, t.Dir)
 	if err != nil {
-		return row, fmt.Errorf("%s: %w", name, err)
+		return err
 	}
-	defer func() { err = errors.Join(err, cure()) }()
-	for began := time.Now(); time.Since(began) < o.Limit+window; {
+	t.Cleanup(cure)
+	took := limit
+	for began := time.Now(); time.Since(began) < limit+window; {
 		if err := wait.For(ctx, 200*time.Millisecond); err != nil {
-			return row, err
+			return err
 		}
 		if again, ok := p.usualAgain(began, usual); ok {
-			return latency(name, again.Sub(began)), nil
+			took = again.Sub(began)
+			break
 		}
 	}
-	row = latency(name, o.Limit)
-	row.Unit += " or more"
-	return row, nil
+	t.Add(fmt.Sprintf("writes take their usual time after, s (%g: not by then)", limit.Seconds()), took.Seconds())
+	return nil
 }
 
 // usual returns how long a write may take, by those so far.

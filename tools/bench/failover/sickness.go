@@ -16,12 +16,12 @@ import (
 	"github.com/ballastdb/ballast/internal/childproc"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	"github.com/ballastdb/ballast/internal/wait"
+	"github.com/ballastdb/ballast/tools/bench/driver"
 )
 
 // sickness is a lasting fault. It comes from outside the process, so every system gets the same.
 type sickness struct {
 	name  string
-	goal  time.Duration
 	begin infection
 }
 
@@ -29,24 +29,15 @@ type sickness struct {
 type infection func(ctx context.Context, pid int, dir string) (cure func() error, err error)
 
 func sicknesses() []sickness {
-	const goal = 5 * time.Second // or three slow syncs, if that is longer
 	const lose = " @sick numgen random mod 100 < 30 drop"
 	return []sickness{
-		{"sync_300ms", goal, slowSyncs(300 * time.Millisecond)},
-		{"sync_3s", 9 * time.Second, slowSyncs(3 * time.Second)},
-		{"starved", goal, stops(270*time.Millisecond, 30*time.Millisecond)},
-		{"frozen", goal, stops(time.Hour, 0)},
-		{"deaf", goal, firewall("--listening", "ip daddr . tcp dport @sick drop")},
-		{"lossy", goal, firewall("--all", "ip daddr . tcp dport"+lose+"; ip saddr . tcp sport"+lose)},
+		{"sync_300ms", slowSyncs(300 * time.Millisecond)},
+		{"sync_3s", slowSyncs(3 * time.Second)},
+		{"starved", stops(270*time.Millisecond, 30*time.Millisecond)},
+		{"frozen", stops(time.Hour, 0)},
+		{"deaf", firewall("--listening", "ip daddr . tcp dport @sick drop")},
+		{"lossy", firewall("--all", "ip daddr . tcp dport"+lose+"; ip saddr . tcp sport"+lose)},
 	}
-}
-
-// Sicknesses returns the names of the faults of RunSick.
-func Sicknesses() (names []string) {
-	for _, s := range sicknesses() {
-		names = append(names, s.name)
-	}
-	return names
 }
 
 // slowSyncs delays every sync with strace, which slows the other system calls a little, too.
@@ -83,7 +74,7 @@ func slowSyncs(delay time.Duration) infection {
 // stops lets a process stand and run in turns, as a limit on its processor time does.
 func stops(stands, runs time.Duration) infection {
 	return func(ctx context.Context, pid int, _ string) (func() error, error) {
-		return repeat(ctx, runs, func(ctx context.Context) error {
+		return driver.Repeat(ctx, runs, func(ctx context.Context) error {
 			err := syscall.Kill(pid, syscall.SIGSTOP)
 			_ = wait.For(ctx, stands) // the cure ends it early
 			return errors.Join(err, syscall.Kill(pid, syscall.SIGCONT))
@@ -118,25 +109,8 @@ func firewall(sockets, rules string) infection {
 		if err = errors.Join(err, collect(ctx)); err != nil {
 			return nil, err
 		}
-		end := repeat(ctx, 250*time.Millisecond, collect)
+		end := driver.Repeat(ctx, 250*time.Millisecond, collect)
 		return func() error { return errors.Join(end(), nft("delete table ip bench")) }, nil
-	}
-}
-
-// repeat calls step with pauses until it fails or end is called, which returns its error.
-func repeat(ctx context.Context, pause time.Duration, step func(context.Context) error) (end func() error) {
-	ctx, cancel := context.WithCancel(ctx)
-	result := make(chan error, 1)
-	go func() {
-		err := step(ctx)
-		for err == nil && wait.For(ctx, pause) == nil && ctx.Err() == nil {
-			err = step(ctx)
-		}
-		result <- err
-	}()
-	return func() error {
-		cancel()
-		return <-result
 	}
 }
 

@@ -2,95 +2,92 @@ package kinds
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"runtime"
-	"slices"
 	"time"
 
+	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
 
 	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/tools/bench/driver"
 )
-
-// Bar is the highest cost of a kind, in plain transfers.
-const Bar = 3
-
-// Accounts is the usual number of accounts for Measure, a multiple of 500.
-const Accounts = 10_000
 
 // batch is how many operations are applied at a time, like in a proposal.
 const batch = 500
 
-// Cost is the cost of one kind.
-type Cost struct {
-	Kind string
-	// Each is the CPU time of one operation: the median of all rounds.
-	Each time.Duration
-	// OfTransfer is the same in plain transfers, which were measured in turns with it.
-	OfTransfer float64
+// Command returns the benchmark of the kinds of operations.
+func Command() *cobra.Command {
+	cmd := &cobra.Command{Use: "kinds", Short: "Measure what applying each kind of operation costs, in this program and on one core"}
+	return driver.Command(cmd, 1, func(ctx context.Context, r *driver.Run, _ []string) error {
+		if cmd.Flags().Changed("ballastd") {
+			return errors.New("--ballastd has no effect: this measures the ledger that is built into ballastbench")
+		}
+		return r.Alternate(ctx, "takes as long as this many transfers", driver.Subject{Name: "ballast", Measure: measureAll})
+	})
 }
 
-// Measure applies every kind, in turns with plain transfers, 500 operations at a time, for the
-// given number of rounds.
-func Measure(ctx context.Context, accounts, rounds int) ([]Cost, error) {
+func measureAll(ctx context.Context, t *driver.Turn) error {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	var costs []Cost
-	for _, c := range cases() {
-		cost, err := measure(ctx, c, accounts, rounds)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", c.kind, err)
-		}
-		costs = append(costs, cost)
+	accounts, batches := 20*batch, 41
+	if t.Smoke {
+		accounts, batches = batch, 2
 	}
-	return costs, nil
+	var transfers []time.Duration
+	for _, c := range cases() {
+		cost, transfer, err := measure(ctx, c, accounts, batches)
+		if err != nil {
+			return fmt.Errorf("%s: %w", c.kind, err)
+		}
+		t.Add(c.kind, float64(cost)/float64(transfer))
+		transfers = append(transfers, transfer)
+	}
+	t.Add("one transfer, ns", float64(driver.Median(transfers))/batch)
+	return nil
 }
 
-func measure(ctx context.Context, c kindCase, accounts, rounds int) (Cost, error) {
+// measure returns the median times of a batch of a kind, and of the plain transfers between them.
+func measure(ctx context.Context, c kindCase, accounts, rounds int) (time.Duration, time.Duration, error) {
 	other, err := openBank(kindCase{}, accounts) // its accounts get only plain transfers
 	if err != nil {
-		return Cost{}, err
+		return 0, 0, err
 	}
 	b, err := openBank(c, accounts)
 	if err != nil {
-		return Cost{}, err
+		return 0, 0, err
 	}
 	var plain, each []time.Duration
 	for round := range rounds {
 		if err := ctx.Err(); err != nil {
-			return Cost{}, err
+			return 0, 0, err
 		}
 		transfers := other.transfers()
 		took, err := timed(func() error { return other.apply(transfers) })
 		if err != nil {
-			return Cost{}, err
+			return 0, 0, err
 		}
 		var before []format.Operation
 		if c.before != nil {
 			before = c.before(b)
 		}
 		if err := b.apply(before); err != nil {
-			return Cost{}, err
+			return 0, 0, err
 		}
 		ops := c.ops(b, before)
 		cost, err := timed(func() error { return b.apply(ops) })
 		if err != nil {
-			return Cost{}, err
+			return 0, 0, err
 		}
 		if round > 0 { // the first round allocates what the others reuse
 			plain, each = append(plain, took), append(each, cost)
 		}
 	}
 	if err := b.state.CheckBooks(); err != nil {
-		return Cost{}, err
+		return 0, 0, err
 	}
-	p, e := median(plain), median(each)
-	return Cost{Kind: c.kind, Each: e / batch, OfTransfer: float64(e) / float64(p)}, nil
-}
-
-func median(d []time.Duration) time.Duration {
-	slices.Sort(d)
-	return d[len(d)/2]
+	return driver.Median(each), driver.Median(plain), nil
 }
 
 // timed returns the CPU time that this thread spends in do. So other load on the machine has little

@@ -1,4 +1,4 @@
-package main
+package peers
 
 import (
 	"context"
@@ -17,77 +17,91 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/ballastdb/ballast/admin/workload"
+	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/childproc"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
-	"github.com/ballastdb/ballast/tools/bench/compare"
+	"github.com/ballastdb/ballast/tools/bench/driver"
 )
 
-// postgresPeer is a PostgreSQL primary with two standbys. Before a commit is answered, one standby
+// Postgres is a PostgreSQL primary with two standbys. Before a commit is answered, one standby
 // must have it on its disk (synchronous_standby_names ANY 1).
-type postgresPeer struct {
-	processes
+type Postgres struct {
+	*processes
 	bin, version string
 	credential   *syscall.Credential // nil: the same user as this process
 	password     string
-	ports        []int
-	connections  int // of each pool; 0: postgresConnections
+	connections  int // of each pool
 	primary      *pgxpool.Pool
 	standby      *pgxpool.Pool
 }
-
-// Name returns the peer's name.
-func (*postgresPeer) Name() string { return "postgres" }
 
 // postgresConnections is less than the number of callers, who share them in a pool. With one server
 // process for each of 256 callers, the processors would be busy with switching. And 64 simultaneous
 // commits already share their fsyncs.
 const postgresConnections = 64
 
-// Start makes and starts a primary and two standbys, and waits until both replicate.
-func (p *postgresPeer) Start(ctx context.Context, env compare.Env) (err error) {
-	postgres, err := find("postgres", "/usr/lib/postgresql/*/bin/postgres")
-	if err != nil {
-		return err
+// StartPostgres starts three servers with so many accounts. They end with the run or turn.
+func StartPostgres(ctx context.Context, r *driver.Run, accounts int) (_ *Postgres, err error) {
+	p := &Postgres{password: rand.Text(), connections: postgresConnections}
+	if r.Smoke {
+		p.connections = 4
+	}
+	if p.bin, err = postgresPrograms(); err != nil {
+		return nil, err
+	}
+	if p.processes, err = newProcesses(r, "postgres-", members); err != nil {
+		return nil, err
+	}
+	if err := p.form(ctx, r); err != nil {
+		return nil, err
+	}
+	r.Tell("PostgreSQL %s runs with %s", p.version, strings.Join(p.settings(), ", "))
+	return p, p.fill(ctx, accounts)
+}
+
+// postgresPrograms returns the folder of postgres: of that on PATH, or of Debian's newest.
+func postgresPrograms() (string, error) {
+	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/postgres") // the pattern is well-formed
+	if path, err := exec.LookPath("postgres"); err == nil {
+		found = append(found, path)
+	}
+	if len(found) == 0 {
+		return "", fmt.Errorf("install PostgreSQL: postgres: %w", exec.ErrNotFound)
 	}
 	// Its other programs are beside the real file, not beside a link to it.
-	if postgres, err = filepath.EvalSymlinks(postgres); err != nil {
+	path, err := filepath.EvalSymlinks(found[len(found)-1])
+	return filepath.Dir(path), err
+}
+
+// form makes and starts a primary and two standbys, and waits until both replicate.
+func (p *Postgres) form(ctx context.Context, r *driver.Run) (err error) {
+	if err := p.chooseUser(); err != nil {
 		return err
 	}
-	p.bin = filepath.Dir(postgres)
-	if err := p.chooseUser(env.Dir); err != nil {
+	if err := p.makePrimary(ctx); err != nil {
 		return err
 	}
-	if p.connections == 0 {
-		p.connections = postgresConnections
-	}
-	p.password = rand.Text()
-	if p.ports, err = ports(members); err != nil {
+	if err := p.run(0); err != nil {
 		return err
 	}
-	if err := p.makePrimary(ctx, env.Dir); err != nil {
+	if p.primary, err = p.pool(ctx, r, 0); err != nil {
 		return err
 	}
-	if err := p.run(env.Dir, 0); err != nil {
-		return err
-	}
-	if p.primary, err = p.pool(ctx, 0); err != nil {
-		return err
-	}
-	if err := p.await(ctx, "the primary", p.primary.Ping); err != nil {
+	if err := p.await(ctx, "the primary answers", p.primary.Ping); err != nil {
 		return err
 	}
 	for i := 1; i < members; i++ {
-		if err := p.makeStandby(ctx, env.Dir, i); err != nil {
+		if err := p.makeStandby(ctx, i); err != nil {
 			return err
 		}
-		if err := p.run(env.Dir, i); err != nil {
+		if err := p.run(i); err != nil {
 			return err
 		}
 	}
-	if p.standby, err = p.pool(ctx, 1); err != nil {
+	if p.standby, err = p.pool(ctx, r, 1); err != nil {
 		return err
 	}
-	if err := p.await(ctx, "the standby", p.standby.Ping); err != nil {
+	if err := p.await(ctx, "the standby answers", p.standby.Ping); err != nil {
 		return err
 	}
 	if err := p.primary.QueryRow(ctx, "SHOW server_version").Scan(&p.version); err != nil {
@@ -101,19 +115,19 @@ func (p *postgresPeer) Start(ctx context.Context, env compare.Env) (err error) {
 			return err
 		}
 	}
-	return p.await(ctx, "synchronous standbys", p.Verify)
+	return p.await(ctx, "the standbys are synchronous", p.Verify)
 }
 
 // chooseUser makes the servers run as another user if this process runs as root, because they
 // refuse to run as root.
-func (p *postgresPeer) chooseUser(dir string) error {
+func (p *Postgres) chooseUser() error {
 	if os.Getuid() != 0 {
 		return nil
 	}
 	who, err := user.Lookup("postgres")
 	if err != nil {
 		if who, err = user.Lookup("nobody"); err != nil {
-			return fmt.Errorf("%w: PostgreSQL does not run as root, and there is neither a user postgres nor nobody: %w", compare.ErrMissing, err)
+			return fmt.Errorf("there is neither a user postgres nor nobody, and PostgreSQL does not run as root: %w", err)
 		}
 	}
 	uid, err := strconv.ParseUint(who.Uid, 10, 32)
@@ -125,15 +139,13 @@ func (p *postgresPeer) chooseUser(dir string) error {
 		return err
 	}
 	p.credential = &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}
-	return os.Chown(dir, int(uid), int(gid))
+	return os.Chown(p.dir, int(uid), int(gid))
 }
 
-func node(dir string, i int) string { return filepath.Join(dir, fmt.Sprintf("node-%d", i+1)) }
-
 // tool runs one of PostgreSQL's programs and waits for it.
-func (p *postgresPeer) tool(ctx context.Context, dir, name string, args ...string) error {
+func (p *Postgres) tool(ctx context.Context, name string, args ...string) error {
 	cmd := exec.CommandContext(ctx, filepath.Join(p.bin, name), args...)
-	cmd.Dir = dir
+	cmd.Dir = p.dir
 	cmd.Env = []string{"PATH=" + p.bin + ":/usr/bin:/bin", "PGPASSWORD=" + p.password, "LC_ALL=C"}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: p.credential, Pdeathsig: syscall.SIGKILL}
 	output, err := cmd.CombinedOutput()
@@ -143,8 +155,8 @@ func (p *postgresPeer) tool(ctx context.Context, dir, name string, args ...strin
 	return nil
 }
 
-func (p *postgresPeer) makePrimary(ctx context.Context, dir string) error {
-	secret := filepath.Join(dir, "password")
+func (p *Postgres) makePrimary(ctx context.Context) error {
+	secret := filepath.Join(p.dir, "password")
 	if err := os.WriteFile(secret, []byte(p.password), 0o600); err != nil {
 		return err
 	}
@@ -153,70 +165,66 @@ func (p *postgresPeer) makePrimary(ctx context.Context, dir string) error {
 			return err
 		}
 	}
-	err := p.tool(ctx, dir, "initdb", "-D", node(dir, 0), "-U", "bench", "-A", "scram-sha-256", "--pwfile", secret,
+	err := p.tool(ctx, "initdb", "-D", p.Folder(0), "-U", "bench", "-A", "scram-sha-256", "--pwfile", secret,
 		"-E", "UTF8", "--locale", "C")
 	if err != nil {
-		return fmt.Errorf("can %s reach %s? %w", p.who(), dir, err)
+		return fmt.Errorf("can %s reach %s? %w", p.who(), p.dir, err)
 	}
 	return os.Remove(secret)
 }
 
-func (p *postgresPeer) who() string {
+func (p *Postgres) who() string {
 	if p.credential == nil {
 		return "this user"
 	}
 	return fmt.Sprintf("user %d", p.credential.Uid)
 }
 
-func (p *postgresPeer) makeStandby(ctx context.Context, dir string, i int) error {
-	source := fmt.Sprintf("host=127.0.0.1 port=%d user=bench password=%s application_name=node-%d", p.ports[0], p.password, i+1)
-	return p.tool(ctx, dir, "pg_basebackup", "-D", node(dir, i), "-R", "-c", "fast", "-X", "stream", "-d", source)
+func (p *Postgres) makeStandby(ctx context.Context, i int) error {
+	source := fmt.Sprintf("host=127.0.0.1 port=%d user=bench password=%s application_name=node-%d", p.port, p.password, i+1)
+	return p.tool(ctx, "pg_basebackup", "-D", p.Folder(i), "-R", "-c", "fast", "-X", "stream", "-d", source)
 }
 
 // settings returns the settings of all three that are not the default.
-func (p *postgresPeer) settings() []string {
+func (p *Postgres) settings() []string {
 	return []string{
 		"fsync=on", "synchronous_commit=on", "full_page_writes=on", "max_connections=300", "max_wal_senders=8",
 		"shared_buffers=1GB", "max_wal_size=8GB", "hot_standby=on", "password_encryption=scram-sha-256",
 	}
 }
 
-func (p *postgresPeer) run(dir string, i int) error {
-	args := []string{"-D", node(dir, i), "-p", strconv.Itoa(p.ports[i]), "-c", "listen_addresses=127.0.0.1", "-c", "unix_socket_directories="}
+func (p *Postgres) run(i int) error {
+	args := []string{"-D", p.Folder(i), "-p", strconv.Itoa(p.port + i), "-c", "listen_addresses=127.0.0.1", "-c", "unix_socket_directories="}
 	for _, setting := range p.settings() {
 		args = append(args, "-c", setting)
 	}
-	return p.start(childproc.Spec{
-		Path: filepath.Join(p.bin, "postgres"), Args: args, Dir: dir, Env: []string{"LC_ALL=C"}, Credential: p.credential,
+	return p.start(i, childproc.Spec{
+		Path: filepath.Join(p.bin, "postgres"), Args: args, Dir: p.dir, Env: []string{"LC_ALL=C"}, Credential: p.credential,
 		// Fast shutdown, which does not wait for connections.
-		LogFile: node(dir, i) + ".log", StopSignal: syscall.SIGINT,
+		StopSignal: syscall.SIGINT,
 	})
 }
 
-func (p *postgresPeer) pool(ctx context.Context, i int) (*pgxpool.Pool, error) {
+func (p *Postgres) pool(ctx context.Context, r *driver.Run, i int) (*pgxpool.Pool, error) {
 	config, err := pgxpool.ParseConfig(fmt.Sprintf("host=127.0.0.1 port=%d user=bench password=%s dbname=postgres sslmode=disable "+
 		"pool_max_conns=%d",
-		p.ports[i], p.password, p.connections))
+		p.port+i, p.password, p.connections))
 	if err != nil {
 		return nil, err
 	}
-	return pgxpool.NewWithConfig(ctx, config)
-}
-
-// Settings returns the settings that matter.
-func (p *postgresPeer) Settings() []string {
-	return []string{
-		"PostgreSQL " + p.version + ", a primary and two standbys, synchronous_standby_names ANY 1 of them; " + strconv.Itoa(p.connections) +
-			" connections",
-		strings.Join(p.settings(), ", ") + "; all else as by default",
-		"a call is one function in one round trip: the id is inserted (or its answer returned), the rows are locked in order, " +
-			"the floor checked, both rows updated",
-		"a call of many operations is one transaction; reads that must be fresh from the primary, stale ones from a standby",
+	pool, err := pgxpool.NewWithConfig(ctx, config)
+	if err != nil {
+		return nil, err
 	}
+	r.Cleanup(func() error {
+		pool.Close()
+		return nil
+	})
+	return pool, nil
 }
 
 // Verify requires durable settings, and two standbys that replicate and count for the quorum.
-func (p *postgresPeer) Verify(ctx context.Context) error {
+func (p *Postgres) Verify(ctx context.Context) error {
 	if err := p.alive(); err != nil {
 		return err
 	}
@@ -284,8 +292,8 @@ BEGIN
 END $$;
 `
 
-// Prepare makes the tables and the accounts.
-func (p *postgresPeer) Prepare(ctx context.Context, accounts int) error {
+// fill makes the tables and the accounts.
+func (p *Postgres) fill(ctx context.Context, accounts int) error {
 	if _, err := p.primary.Exec(ctx, schema); err != nil {
 		return err
 	}
@@ -309,8 +317,8 @@ func (p *postgresPeer) Prepare(ctx context.Context, accounts int) error {
 
 // connectAll opens all connections of a pool and uses each of them. So before the measurement, each
 // has a server process that knows the tables and has compiled the function.
-func (p *postgresPeer) connectAll(ctx context.Context, pool *pgxpool.Pool, warm string) error {
-	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+func (p *Postgres) connectAll(ctx context.Context, pool *pgxpool.Pool, warm string) error {
+	ctx, cancel := context.WithTimeout(ctx, driver.Patience)
 	defer cancel()
 	for range p.connections {
 		c, err := pool.Acquire(ctx)
@@ -325,59 +333,39 @@ func (p *postgresPeer) connectAll(ctx context.Context, pool *pgxpool.Pool, warm 
 	return nil
 }
 
-// Targets returns the usual transaction.
-func (p *postgresPeer) Targets() []compare.Target {
-	return []compare.Target{{
-		Name: compare.Postgres, Promise: "idempotent, with a floor; on the primary's disk and a standby's", Target: postgresTarget{p},
-	}}
-}
-
-// Stop ends the processes.
-func (p *postgresPeer) Stop() error {
-	var errs []error
-	for _, pool := range []*pgxpool.Pool{p.primary, p.standby} {
-		if pool != nil {
-			pool.Close()
-		}
-	}
-	return errors.Join(append(errs, p.stop())...)
-}
-
-type postgresTarget struct{ p *postgresPeer }
-
 // Submit makes the changes in one transaction.
-func (t postgresTarget) Submit(ctx context.Context, ops []*ballastv1.Operation) (refused int, err error) {
+func (p *Postgres) Submit(ctx context.Context, ops []*ballastv1.Operation) (refused int, err error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	changes, err := changesOf(ops)
-	if err != nil {
-		return 0, err
-	}
-	if len(changes) == 1 {
-		c := changes[0]
+	if len(ops) == 1 {
+		c := changeOf(ops[0])
 		var done bool
-		err := t.p.primary.QueryRow(ctx, "SELECT apply_change($1, $2, $3, $4)", c.id, c.from, c.to, c.amount).Scan(&done)
+		err := p.primary.QueryRow(ctx, "SELECT apply_change($1, $2, $3, $4)", client.NewID(), c.from, c.to, c.amount).Scan(&done)
 		if !done {
 			refused = 1
 		}
 		return refused, err
 	}
-	ids, from, to, amounts := make([]string, len(changes)), make([]string, len(changes)), make([]string, len(changes)), make([]int64,
-		len(changes))
-	for i, c := range changes {
-		ids[i], from[i], to[i], amounts[i] = c.id, c.from, c.to, c.amount
+	var ids, from, to []string
+	var amounts []int64
+	for _, op := range ops {
+		c := changeOf(op)
+		ids = append(ids, client.NewID())
+		from = append(from, c.from)
+		to = append(to, c.to)
+		amounts = append(amounts, c.amount)
 	}
-	err = t.p.primary.QueryRow(ctx, "SELECT apply_changes($1, $2, $3, $4)", ids, from, to, amounts).Scan(&refused)
+	err = p.primary.QueryRow(ctx, "SELECT apply_changes($1, $2, $3, $4)", ids, from, to, amounts).Scan(&refused)
 	return refused, err
 }
 
 // Read reads balances in one query, from the primary unless stale is set.
-func (t postgresTarget) Read(ctx context.Context, accounts []string, stale bool) error {
+func (p *Postgres) Read(ctx context.Context, accounts []string, stale bool) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	pool := t.p.primary
+	pool := p.primary
 	if stale {
-		pool = t.p.standby
+		pool = p.standby
 	}
 	if len(accounts) == 1 {
 		var balance int64

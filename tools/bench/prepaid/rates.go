@@ -2,73 +2,77 @@ package prepaid
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
-	"slices"
-	"sync/atomic"
 	"time"
 
-	"golang.org/x/sync/errgroup"
+	"github.com/spf13/cobra"
 
+	"github.com/ballastdb/ballast/admin/workload"
 	"github.com/ballastdb/ballast/client"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/tools/bench/driver"
 )
 
-// workload is one thing that callers do again and again, each time on a random one of its accounts.
-type workload struct {
-	accounts []string
-	do       func(ctx context.Context, account string) error
+// rates has the flags of the benchmark of rates.
+type rates struct {
+	keys     int
+	duration time.Duration
 }
 
-// comparison is a workload and the one that it is measured against.
-type comparison struct {
-	name       string
-	with, base workload
+// Rates returns the benchmark of grants and budgets.
+func Rates() *cobra.Command {
+	var b rates
+	cmd := &cobra.Command{Use: "prepaid", Short: "Measure 256 callers with grants and budgets, beside plain accounts"}
+	cmd.Flags().IntVar(&b.keys, "keys", 100_000, "keys of the large organisation. There are a tenth as many customers of each kind")
+	cmd.Flags().DurationVar(&b.duration, "duration", 2*time.Second, "time of each turn")
+	return driver.Command(cmd, 4, func(ctx context.Context, r *driver.Run, _ []string) error {
+		err := errors.Join(driver.AtLeast("keys", b.keys, 10), driver.AtLeast("duration", b.duration, time.Millisecond))
+		for i := 0; err == nil && i < len(r.Programs); i++ {
+			err = b.measure(ctx, r, r.Programs[i])
+		}
+		return err
+	})
 }
 
-// Rates prints the ratios of pairs of workloads. They take turns, and each ratio is the median of
-// the rounds. keys is the size of the large organisation.
-func (c *Cluster) Rates(ctx context.Context, keys, rounds int, turn time.Duration) error {
-	plain, granted := names("plain", 10_000), names("granted", 10_000)
-	few, many := names("few", 10), names("many", keys)
-	if err := c.openCustomers(ctx, plain, granted); err != nil {
+func (b rates) measure(ctx context.Context, r *driver.Run, p driver.Program) error {
+	c, err := start(ctx, r, p, driver.Shape{Voters: 3})
+	if err != nil {
 		return err
 	}
-	for organisation, keys := range map[string][]string{"small": few, "large": many} {
-		if err := c.openOrganisation(ctx, organisation, keys); err != nil {
-			return err
-		}
-	}
+	plain, granted := names("plain", b.keys/10), names("granted", b.keys/10)
+	few, many := names("few", 10), names("many", b.keys)
 	onPlans := names("key", len(plain))
-	if err := c.openPlans(ctx, onPlans); err != nil {
+	err = errors.Join(c.openCustomers(ctx, plain, granted), c.openPlans(ctx, onPlans),
+		c.openOrganisation(ctx, "small", few), c.openOrganisation(ctx, "large", many))
+	if err != nil {
 		return err
 	}
-	for _, pair := range []comparison{
-		{"hold and capture with three grants, beside none", workload{granted, c.holdAndCapture}, workload{plain, c.holdAndCapture}},
-		{"hold and capture through a key on a plan, beside plain ones", workload{onPlans, c.holdAndCapture}, workload{plain, c.holdAndCapture}},
-		{"debit through three levels with a cap on each, beside a plain one", workload{few, c.debit}, workload{plain, c.debit}},
-		{"debit in the large organisation, beside one of ten keys", workload{many, c.debit}, workload{few, c.debit}},
-	} {
-		var ratios, bases []float64
-		for range rounds {
-			base, err := pair.base.rate(ctx, turn)
-			if err != nil {
-				return err
-			}
-			with, err := pair.with.rate(ctx, turn)
-			if err != nil {
-				return err
-			}
-			ratios, bases = append(ratios, with/base), append(bases, base)
-		}
-		slices.Sort(ratios)
-		slices.Sort(bases)
-		c.printf("%s: %.2f (%.2f to %.2f) of %.0f a second", pair.name, ratios[rounds/2], ratios[0], ratios[rounds-1], bases[rounds/2])
-	}
-	return nil
+	holds, debits := p.Name+": a hold and its capture", p.Name+": a debit"
+	plainHolds := b.subject("plain", plain, c.holdAndCapture)
+	return errors.Join(
+		r.Alternate(ctx, holds, b.subject("with three grants", granted, c.holdAndCapture), plainHolds),
+		r.Alternate(ctx, holds, b.subject("through a key on a plan", onPlans, c.holdAndCapture), plainHolds),
+		r.Alternate(ctx, debits, b.subject("through three levels with caps", few, c.debit), b.subject("plain", plain, c.debit)),
+		r.Alternate(ctx, debits, b.subject("in the large organisation", many, c.debit), b.subject("in one of ten keys", few, c.debit)),
+	)
 }
 
-func (c *Cluster) openCustomers(ctx context.Context, plain, granted []string) error {
-	return c.load(ctx, len(plain), func(i int) []*ballastv1.Operation {
+// subject lets callers do one thing again and again, each time on a random one of the accounts.
+func (b rates) subject(name string, accounts []string, do func(ctx context.Context, account string) error) driver.Subject {
+	config := workload.Config{Name: name, Accounts: 1, Mix: driver.Credits, Callers: 256, Operations: 1, Duration: b.duration}
+	target := driver.TargetFunc(func(ctx context.Context, _ []*ballastv1.Operation) (int, error) {
+		return 0, do(ctx, accounts[rand.IntN(len(accounts))])
+	})
+	return driver.Subject{Name: name, Measure: func(ctx context.Context, t *driver.Turn) error {
+		result, err := driver.Flawless(workload.Run(ctx, config, target))
+		t.Add("a second", result.Throughput())
+		return err
+	}}
+}
+
+func (c *cluster) openCustomers(ctx context.Context, plain, granted []string) error {
+	return c.Bulk(ctx, len(plain), func(i int) []*ballastv1.Operation {
 		ops := []*ballastv1.Operation{
 			client.NewCreateAccount(plain[i], ledger, client.Limits{}), client.NewCredit(plain[i], plenty),
 			client.NewCreateAccount(granted[i], ledger, client.Limits{}),
@@ -82,8 +86,8 @@ func (c *Cluster) openCustomers(ctx context.Context, plain, granted []string) er
 }
 
 // openPlans gives each key an account of its own, with three allowances and two caps for codes.
-func (c *Cluster) openPlans(ctx context.Context, keys []string) error {
-	return c.load(ctx, len(keys), func(i int) []*ballastv1.Operation {
+func (c *cluster) openPlans(ctx context.Context, keys []string) error {
+	return c.Bulk(ctx, len(keys), func(i int) []*ballastv1.Operation {
 		account := keys[i] + "-owner"
 		ops := []*ballastv1.Operation{client.NewCreateAccount(account, ledger, client.Limits{}), client.NewCreateChildAccount(keys[i], account)}
 		for _, code := range []string{"1", "2", "3"} {
@@ -99,7 +103,7 @@ func (c *Cluster) openPlans(ctx context.Context, keys []string) error {
 }
 
 // openOrganisation opens a root, one team and its keys, each with a cap.
-func (c *Cluster) openOrganisation(ctx context.Context, root string, keys []string) error {
+func (c *cluster) openOrganisation(ctx context.Context, root string, keys []string) error {
 	capped := func(account *ballastv1.CreateAccount) []*ballastv1.Operation {
 		daily := &ballastv1.CalendarCap{Period: "day", Limit: plenty, Timezone: "Europe/Berlin"}
 		caps := &ballastv1.SetVelocity{Account: account.GetAccount(), CalendarCaps: []*ballastv1.CalendarCap{daily}}
@@ -109,45 +113,25 @@ func (c *Cluster) openOrganisation(ctx context.Context, root string, keys []stri
 	}
 	team := root + "-team"
 	ops := append(capped(&ballastv1.CreateAccount{Account: root, Ledger: ledger}), client.NewCredit(root, plenty))
-	if err := c.submit(ctx, append(ops, capped(&ballastv1.CreateAccount{Account: team, Parent: root})...)); err != nil {
+	if err := c.Apply(ctx, append(ops, capped(&ballastv1.CreateAccount{Account: team, Parent: root})...)...); err != nil {
 		return err
 	}
-	return c.load(ctx, len(keys), func(i int) []*ballastv1.Operation {
+	return c.Bulk(ctx, len(keys), func(i int) []*ballastv1.Operation {
 		return capped(&ballastv1.CreateAccount{Account: keys[i], Parent: team})
 	})
 }
 
-func (c *Cluster) debit(ctx context.Context, account string) error {
-	_, err := c.client.Debit(ctx, account, 1)
+func (c *cluster) debit(ctx context.Context, account string) error {
+	_, err := c.Client.Debit(ctx, account, 1)
 	return err
 }
 
-func (c *Cluster) holdAndCapture(ctx context.Context, account string) error {
-	id := c.client.NewID()
-	if err := c.submit(ctx, []*ballastv1.Operation{
-		client.NewHold(account, 10, client.HoldTerms{Timeout: time.Hour}, client.WithID(id), client.WithCode(1+rand.Uint32N(2))),
-	}); err != nil {
+func (c *cluster) holdAndCapture(ctx context.Context, account string) error {
+	id := c.Client.NewID()
+	hold := client.NewHold(account, 10, client.HoldTerms{Timeout: time.Hour}, client.WithID(id), client.WithCode(1+rand.Uint32N(2)))
+	if err := c.Apply(ctx, hold); err != nil {
 		return err
 	}
-	_, err := c.client.CaptureHold(ctx, id, client.Capture{Amount: 7})
+	_, err := c.Client.CaptureHold(ctx, id, client.Capture{Amount: 7})
 	return err
-}
-
-// rate returns how often a second all callers together get the workload done.
-func (w workload) rate(ctx context.Context, turn time.Duration) (float64, error) {
-	var done atomic.Int64
-	began := time.Now()
-	group, ctx := errgroup.WithContext(ctx)
-	for range callers {
-		group.Go(func() error {
-			for ; time.Since(began) < turn; done.Add(1) {
-				if err := w.do(ctx, w.accounts[rand.IntN(len(w.accounts))]); err != nil {
-					return err
-				}
-			}
-			return nil
-		})
-	}
-	err := group.Wait()
-	return float64(done.Load()) / time.Since(began).Seconds(), err
 }

@@ -6,21 +6,16 @@ import (
 	"fmt"
 	"iter"
 	"math/rand/v2"
-	"path/filepath"
 	"slices"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/testing/procstat"
-	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/tools/bench/driver"
 )
-
-// reportMonth begins the month that Reports fills.
-var reportMonth = time.Date(2026, time.November, 1, 0, 0, 0, 0, time.UTC)
-
-// ForReports describes the cluster that Reports needs. One member serves a report by itself.
-var ForReports = testcluster.Options{Members: 1, Clock: reportMonth}
 
 const (
 	reportDays = 30
@@ -28,57 +23,96 @@ const (
 	busy = "customer-0"
 	// summaryEntries is how many entries a member puts into one summary file.
 	summaryEntries = 1 << 16
+	// A grant with a price has pack units, each of which cost yenPerUnit.
+	pack       = 1 << 24
+	yenPerUnit = 3
 )
 
-// Reports fills a month with entries, and compares its report with an export of them. It also
-// measures the usage of an account that has a hundredth of them, and the memory of a report after a
-// third of the month and at its end.
-func (c *Cluster) Reports(ctx context.Context, accounts, entries, rounds int) error {
-	ids := names("customer", accounts)
-	err := c.load(ctx, accounts, func(i int) []*ballastv1.Operation {
-		return []*ballastv1.Operation{client.NewCreateAccount(ids[i], ledger, client.Limits{Floor: new(int64(-plenty))})}
-	})
-	if err != nil {
-		return err
-	}
-	month := wholeMonth()
-	used, err := c.fillMonth(ctx, ids, entries, func(used int64) error {
-		return c.memoryOf("a report", func() (*ballastv1.ReportHead, error) {
-			head, _, err := c.report(ctx, month, used)
-			return head, err
-		})
-	})
-	if err == nil {
-		err = c.measureUsage(ctx, month)
-	}
-	if err != nil {
-		return err
-	}
-	return c.compareWithExport(ctx, month, used, rounds)
+// month is one member with a month of entries.
+type month struct {
+	*cluster
+	entries int
+	priced  bool
+
+	period *ballastv1.Period
+	// used is how much its entries have used so far.
+	used int64
 }
 
-func wholeMonth() *ballastv1.Period {
-	return &ballastv1.Period{From: reportMonth.UnixNano(), Until: reportMonth.AddDate(0, 1, 0).UnixNano(), Timezone: "UTC"}
+// Reports returns the benchmark of reports and usage.
+func Reports() *cobra.Command {
+	var flags month
+	cmd := &cobra.Command{Use: "reports", Short: "Measure a month's report beside an export of its entries, and the usage of a busy account"}
+	cmd.Flags().IntVar(&flags.entries, "entries", 10_000_000, "of the month. There are a tenth as many accounts, and one has a hundredth")
+	cmd.Flags().BoolVar(&flags.priced, "priced", false, "give each account a grant with a price, and measure the revenue report")
+	return driver.Command(cmd, 2, func(ctx context.Context, r *driver.Run, _ []string) error {
+		if err := driver.AtLeast("entries", flags.entries, 1000); err != nil {
+			return err
+		}
+		// Each program fills its month once. The rounds are those of the reports.
+		once := *r
+		once.Rounds = 1
+		return once.Alternate(ctx, "a month", r.EachProgram(func(ctx context.Context, t *driver.Turn, p driver.Program) error {
+			m := flags
+			t.Rounds = r.Rounds
+			return m.measure(ctx, t, p)
+		})...)
+	})
 }
 
-// fillMonth writes about so many entries, and returns how much was used. It calls measure after a
-// third of the month, and at its end.
-func (c *Cluster) fillMonth(ctx context.Context, ids []string, entries int, measure func(used int64) error) (used int64, err error) {
+func (m *month) measure(ctx context.Context, t *driver.Turn, p driver.Program) (err error) {
+	first := time.Date(2026, time.November, 1, 0, 0, 0, 0, time.UTC)
+	m.period = &ballastv1.Period{From: first.UnixNano(), Until: first.AddDate(0, 1, 0).UnixNano(), Timezone: "UTC"}
+	if m.cluster, err = start(ctx, &t.Run, p, driver.Shape{Voters: 1, Clock: first}); err != nil {
+		return err
+	}
+	if err := m.fill(ctx, t); err != nil {
+		return err
+	}
+	if m.priced {
+		return t.Alternate(ctx, p.Name, m.timed("the revenue report", m.revenue), m.timed("the report", m.report))
+	}
+	if err := m.usage(ctx, t); err != nil {
+		return err
+	}
+	return t.Alternate(ctx, p.Name, m.timed("the report", m.report), m.timed("an export", m.export))
+}
+
+func (m *month) timed(name string, read func(context.Context) error) driver.Subject {
+	return driver.Subject{Name: name, Measure: func(ctx context.Context, t *driver.Turn) error {
+		cost, err := driver.CostOf(m.PIDs(), func() error { return read(ctx) })
+		t.AddCost("the whole month", cost)
+		return err
+	}}
+}
+
+// fill also measures the memory of a report after a third of the month, and at its end.
+func (m *month) fill(ctx context.Context, t *driver.Turn) error {
+	ids := names("customer", m.entries/10)
+	err := m.Bulk(ctx, len(ids), func(i int) []*ballastv1.Operation {
+		if !m.priced {
+			return []*ballastv1.Operation{client.NewCreateAccount(ids[i], ledger, client.Limits{Floor: new(int64(-plenty))})}
+		}
+		return []*ballastv1.Operation{
+			client.NewCreateAccount(ids[i], ledger, client.Limits{}),
+			client.NewCreateGrant(ids[i], pack, client.GrantTerms{}, client.WithPrice(pack*yenPerUnit, "JPY")),
+		}
+	})
 	for day := 1; day <= reportDays && err == nil; day++ {
-		var today int64
-		if today, err = c.fillDay(ctx, ids, entries/reportDays); err == nil {
-			_, err = c.client.AdvanceClock(ctx, 24*time.Hour)
+		if err := m.fillDay(ctx, ids, m.entries/reportDays); err != nil {
+			return err
 		}
-		if used += today; err == nil && (day == reportDays/3 || day == reportDays) {
-			err = measure(used)
+		_, err = m.Client.AdvanceClock(ctx, 24*time.Hour)
+		if err == nil && (day == reportDays/3 || day == reportDays) {
+			err = m.memory(ctx, t, day)
 		}
 	}
-	return used, err
+	return err
 }
 
 // fillDay writes about n entries, each of which uses 1 or holds it. A fifth of them are holds, and
-// a fifth their captures, which have no code. It returns how much was used.
-func (c *Cluster) fillDay(ctx context.Context, ids []string, n int) (used int64, err error) {
+// a fifth their captures, which have no code.
+func (m *month) fillDay(ctx context.Context, ids []string, n int) error {
 	const entriesInStep, usedInStep = 5, 4
 	pick := func() string {
 		if rand.IntN(100) == 0 {
@@ -88,7 +122,8 @@ func (c *Cluster) fillDay(ctx context.Context, ids []string, n int) (used int64,
 	}
 	code := func() client.OpOption { return client.WithCode(1 + rand.Uint32N(8)) }
 	steps := (n + entriesInStep - 1) / entriesInStep
-	return int64(steps) * usedInStep, c.load(ctx, steps, func(int) []*ballastv1.Operation {
+	m.used += int64(steps) * usedInStep
+	return m.Bulk(ctx, steps, func(int) []*ballastv1.Operation {
 		hold := client.NewID()
 		return []*ballastv1.Operation{
 			client.NewHold(pick(), 1, client.HoldTerms{}, code(), client.WithID(hold)),
@@ -98,116 +133,90 @@ func (c *Cluster) fillDay(ctx context.Context, ids []string, n int) (used int64,
 	})
 }
 
-func count[T any](rows iter.Seq2[T, error]) (n int, err error) {
-	for _, err := range rows {
-		if n++; err != nil {
-			return n, err
-		}
+// memory measures how far the member's memory rises during a report.
+func (m *month) memory(ctx context.Context, t *driver.Turn, day int) error {
+	read := m.report
+	if m.priced {
+		read = m.revenue
 	}
-	return n, nil
+	member := m.PIDs()
+	before := procstat.Resident(member)
+	most := before
+	end := driver.Repeat(ctx, 10*time.Millisecond, func(context.Context) error {
+		most = max(most, procstat.Resident(member))
+		return nil
+	})
+	err := errors.Join(read(ctx), end())
+	t.Add(fmt.Sprintf("memory that the report takes after %d days, MiB", day), float64(most-before)/(1<<20))
+	return err
 }
 
-// report reads a whole report, checks its total, and returns its head and the number of its rows.
-func (c *Cluster) report(ctx context.Context, p *ballastv1.Period, used int64) (*ballastv1.ReportHead, int, error) {
-	r, err := c.client.ExportReport(ctx, "", &ballastv1.ExportReportRequest{Ledger: ledger, Period: p, ByDay: true})
+func drain[T any](rows iter.Seq2[T, error]) error {
+	for _, err := range rows {
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// report reads a whole report, and checks its totals.
+func (m *month) report(ctx context.Context) error {
+	r, err := m.Client.ExportReport(ctx, "", &ballastv1.ExportReportRequest{Ledger: ledger, Period: m.period, ByDay: true})
 	if err != nil {
-		return nil, 0, err
+		return err
 	}
-	rows, err := count(r.Rows())
-	if got := r.Totals.GetSums().GetUsed(); err == nil && (got != used || slices.ContainsFunc(r.Totals.GetCodes(), usedWithoutCode)) {
-		err = fmt.Errorf("the report has the totals %v, want %d used, all with a code", r.Totals.GetCodes(), used)
+	err = drain(r.Rows())
+	if err == nil && (r.Totals.GetSums().GetUsed() != m.used || slices.ContainsFunc(r.Totals.GetCodes(), usedWithoutCode)) {
+		err = fmt.Errorf("the report has the totals %v, want %d used, all with a code", r.Totals.GetCodes(), m.used)
 	}
-	return r.Head, rows, err
+	return err
 }
 
 func usedWithoutCode(c *ballastv1.CodeSums) bool {
 	return c.GetCode() == 0 && c.GetSums().GetUsed() != 0
 }
 
-// memoryOf prints how far the member's memory rises during a report.
-func (c *Cluster) memoryOf(what string, report func() (*ballastv1.ReportHead, error)) error {
-	member := []int{c.members.Members[0].PID()}
-	before, done, peak := procstat.Resident(member), make(chan struct{}), make(chan int64)
-	go func() {
-		for most := before; ; most = max(most, procstat.Resident(member)) {
-			select {
-			case <-done:
-				peak <- most
-				return
-			case <-time.After(10 * time.Millisecond):
-			}
-		}
-	}()
-	head, err := report()
-	close(done)
-	c.printf("%s of %d entries raises the member's memory by %d MiB, from %d MiB", what, head.GetSequence(), (<-peak-before)>>20, before>>20)
-	return err
-}
-
-func median(times []time.Duration) time.Duration {
-	return slices.Sorted(slices.Values(times))[len(times)/2]
-}
-
-func timed(times *[]time.Duration, do func() error) error {
-	began := time.Now()
-	err := do()
-	*times = append(*times, time.Since(began))
-	return err
-}
-
-// measureUsage measures right after the load, and when the member has written all its summaries.
-func (c *Cluster) measureUsage(ctx context.Context, p *ballastv1.Period) error {
-	var times []time.Duration
-	var answer *ballastv1.GetUsageResponse
-	usage := func() (err error) {
-		answer, err = c.client.Usage(ctx, busy, p)
-		return err
-	}
-	if err := timed(&times, usage); err != nil {
-		return err
-	}
-	began := time.Now()
-	err := testcluster.Until(ctx, "the summaries are written", func(context.Context) error {
-		files, _ := filepath.Glob(filepath.Join(c.members.Members[0].DataDir(), "derived", "sums", "*.sums"))
-		if want := int(answer.GetHead().GetSequence() / summaryEntries); len(files) < want {
-			return fmt.Errorf("there are %d of %d", len(files), want)
-		}
-		return nil
-	})
-	waited := time.Since(began)
-	for range 11 {
-		err = errors.Join(err, timed(&times, usage))
-	}
+func (m *month) revenue(ctx context.Context) error {
+	r, err := m.Client.ExportRevenue(ctx, "", &ballastv1.ExportRevenueRequest{Ledger: ledger, Period: m.period})
 	if err != nil {
 		return err
 	}
-	account, err := c.client.Account(ctx, busy)
-	c.printf("usage of an account with %d entries: %v right after the load; %.0f s later, with all summaries, %v at first, median %v",
-		account.GetVersion(), times[0].Round(time.Millisecond), waited.Seconds(),
-		times[1].Round(100*time.Microsecond), median(times[1:]).Round(100*time.Microsecond))
-	return err
+	if yen := r.Currencies[len(r.Currencies)-1]; yen.GetEarned() != m.used*yenPerUnit || yen.GetOpening() != 0 {
+		return fmt.Errorf("the revenue is %v, want %d earned", yen, m.used*yenPerUnit)
+	}
+	return nil
 }
 
-func (c *Cluster) compareWithExport(ctx context.Context, p *ballastv1.Period, used int64, rounds int) (err error) {
-	var exports, reports []time.Duration
-	var rows, entries int
-	export := func() error {
-		books, err := c.client.ExportEntries(ctx, c.members.Endpoints()[0], &ballastv1.ExportEntriesRequest{Ledger: ledger})
-		if err == nil {
-			entries, err = count(books.Rows())
-		}
+func (m *month) export(ctx context.Context) error {
+	books, err := m.Client.ExportEntries(ctx, m.Endpoints()[0], &ballastv1.ExportEntriesRequest{Ledger: ledger})
+	if err != nil {
 		return err
 	}
-	report := func() (err error) {
-		_, rows, err = c.report(ctx, p, used)
+	return drain(books.Rows())
+}
+
+// usage measures right after the load, and when the member has written all its summaries.
+func (m *month) usage(ctx context.Context, t *driver.Turn) error {
+	var answer *ballastv1.GetUsageResponse
+	ask := func(int) (err error) {
+		answer, err = m.Client.Usage(ctx, busy, m.period)
 		return err
 	}
-	for range rounds {
-		if err := errors.Join(timed(&exports, export), timed(&reports, report)); err != nil {
-			return err
-		}
+	took, err := driver.MedianTime(1, ask)
+	if err != nil {
+		return err
 	}
-	e, r := median(exports).Seconds(), median(reports).Seconds()
-	c.printf("export of %d entries: %.2f s; report of %d accounts: %.2f s, %.2f times the export", entries, e, rows, r, r/e)
-	return nil
+	t.Add("usage of the busy account right after the load, ms", took)
+	began := time.Now()
+	err = driver.Await(ctx, "has written its summaries", func(*ballastv1.StatusResponse) bool {
+		return len(driver.FilesIn(m.Member(1).DataDir(), "derived", "sums")) >= int(answer.GetHead().GetSequence()/summaryEntries)
+	}, m.Members...)
+	if err != nil {
+		return err
+	}
+	t.Add("its summaries are written after, s", time.Since(began).Seconds())
+	took, err = driver.MedianTime(11, ask)
+	t.Add("usage of the busy account then: median, ms", took)
+	return err
 }

@@ -2,13 +2,9 @@
 // library over its own TCP transport on loopback. They use our log store, with every write on disk,
 // and a state machine that only counts. There is no accounting, no gRPC and no client connection.
 //
-// The second form, OpenLedger, replaces the counter with the real state machine and the server's
-// own packing: raft and the ledger in one process. The difference to Ballast is gRPC and the cost
-// of callers.
-//
-// Both have an advantage over a cluster of processes: the members share one process, so nothing is
-// scheduled or copied between three processes. The gap between their speed and Ballast's is the
-// cost of everything above raft.
+// It has an advantage over a cluster of processes: the members share one process, so nothing is
+// scheduled or copied between three. The gap between its speed and Ballast's is the cost of
+// everything above raft.
 package raftalone
 
 import (
@@ -23,7 +19,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/server/logstore"
 )
 
@@ -55,7 +50,7 @@ type member struct {
 // Open starts the members with directories below dir, and waits until there is a leader.
 func Open(ctx context.Context, dir string, kind logstore.Kind, logger hclog.Logger) (*Cluster, error) {
 	f := &Cluster{}
-	leader, err := f.start(ctx, dir, kind, logger, func(string) (raft.FSM, error) { return &counter{}, nil })
+	leader, err := f.start(ctx, dir, kind, logger)
 	if err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
@@ -67,15 +62,12 @@ func Open(ctx context.Context, dir string, kind logstore.Kind, logger hclog.Logg
 	return f, nil
 }
 
-// start starts the members, each with a state machine in its directory, and waits until there is a
-// leader. If it fails, Close cleans up.
-func (f *Cluster) start(
-	ctx context.Context, dir string, kind logstore.Kind, logger hclog.Logger, machine func(dir string) (raft.FSM, error),
-) (*raft.Raft, error) {
+// start starts the members, and waits until there is a leader. If it fails, Close cleans up.
+func (f *Cluster) start(ctx context.Context, dir string, kind logstore.Kind, logger hclog.Logger) (*raft.Raft, error) {
 	var servers []raft.Server
 	for i := range members {
 		id := raft.ServerID(fmt.Sprintf("raft-%d", i+1))
-		m, err := openMember(id, filepath.Join(dir, string(id)), kind, logger.Named(string(id)), machine)
+		m, err := openMember(id, filepath.Join(dir, string(id)), kind, logger.Named(string(id)))
 		if err != nil {
 			return nil, err
 		}
@@ -88,17 +80,12 @@ func (f *Cluster) start(
 	return f.awaitLeader(ctx)
 }
 
-func openMember(
-	id raft.ServerID, dir string, kind logstore.Kind, logger hclog.Logger, machine func(dir string) (raft.FSM, error),
-) (*member, error) {
+func openMember(id raft.ServerID, dir string, kind logstore.Kind, logger hclog.Logger) (*member, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
-	m := &member{}
+	m := &member{machine: &counter{}}
 	var err error
-	if m.machine, err = machine(dir); err != nil {
-		return nil, err
-	}
 	m.transport, err = raft.NewTCPTransportWithLogger("127.0.0.1:0", nil, members, 10*time.Second, logger)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("listen for %s: %w", id, err), m.close())
@@ -170,9 +157,6 @@ func (f *Cluster) Close() error {
 func (m *member) close() error {
 	var errs []error
 	if m.raft != nil {
-		if machine, ok := m.machine.(*fsm.FSM); ok {
-			machine.BeginShutdown()
-		}
 		errs = append(errs, m.raft.Shutdown().Error())
 	}
 	if m.transport != nil {
@@ -181,9 +165,6 @@ func (m *member) close() error {
 	}
 	if m.store != nil {
 		errs = append(errs, m.store.Close())
-	}
-	if machine, ok := m.machine.(*fsm.FSM); ok {
-		errs = append(errs, machine.Close())
 	}
 	return errors.Join(errs...)
 }

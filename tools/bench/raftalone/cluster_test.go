@@ -4,12 +4,10 @@ import (
 	"slices"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"go.uber.org/goleak"
 
-	"github.com/ballastdb/ballast/admin/workload"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/logstore"
 )
@@ -39,34 +37,6 @@ func TestClusterAppliesWhatItAnswers(t *testing.T) {
 	}
 	if want := callers * calls * operations * OperationBytes; leader.machine.(*counter).bytes != want {
 		t.Errorf("the leader applied %d bytes, want %d", leader.machine.(*counter).bytes, want)
-	}
-}
-
-// The second form does what it is asked for: money moves and nothing is refused.
-func TestLedgerClusterKeepsBooks(t *testing.T) {
-	defer goleak.VerifyNone(t)
-	l, err := OpenLedger(t.Context(), t.TempDir(), logstore.Bolt, hclog.NewNullLogger())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() {
-		if err := l.Close(); err != nil {
-			t.Error(err)
-		}
-	}()
-	if err := l.Prepare(t.Context(), 10); err != nil {
-		t.Fatal(err)
-	}
-	config := workload.Config{
-		Name: "test", Accounts: 10, Mix: workload.Mix{Credit: 1, Debit: 1, Transfer: 2}, Callers: 4, Operations: 3,
-		Duration: 200 * time.Millisecond,
-	}
-	result, err := workload.Run(t.Context(), config, l)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if result.Operations == 0 || result.Refused > 0 || result.Failed > 0 {
-		t.Errorf("%d operations, %d refused, %d calls failed: %v", result.Operations, result.Refused, result.Failed, result.LastFailure)
 	}
 }
 

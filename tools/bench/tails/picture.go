@@ -1,10 +1,13 @@
-package catchup
+package tails
 
 import (
 	"fmt"
-	"io"
+	"html"
 	"math"
+	"slices"
 	"strings"
+
+	"github.com/ballastdb/ballast/tools/bench/driver"
 )
 
 // The picture's size, and the edges of the plot in it.
@@ -21,10 +24,7 @@ const (
 // The picture has no background, so its colours have contrast with both white and black.
 const grey = "#768390"
 
-var (
-	colours     = map[string]string{SystemBallast: "#2f81f7", SystemRedis: "#d9730d"}
-	phaseTitles = map[string]string{PhaseSteady: "three replicas", PhaseResync: "four replicas resynchronise"}
-)
+var colours = []string{"#2f81f7", "#d9730d", "#2da44e"}
 
 // picture draws one round.
 type picture struct {
@@ -41,36 +41,30 @@ func (p *picture) text(x, y float64, anchor, colour, text string) {
 	fmt.Fprintf(p, `<text x="%.0f" y="%.0f" text-anchor="%s" fill="%s">%s</text>`+"\n", x, y, anchor, colour, text)
 }
 
-// p99s returns the p99 of each second in milliseconds; 0 if no call was due in it.
+// p99s returns the p99 of each second in milliseconds; NaN if no call was due in it.
 func (s *stretch) p99s() []float64 {
 	all := make([]float64, s.seconds())
 	for i := range all {
-		all[i] = milliseconds(s.second(i).p99)
+		all[i] = s.load.Between(i, i).P99
 	}
 	return all
 }
 
-// WritePicture draws the p99 of each second of a round as SVG, with the phases side by side.
-func (t *Tails) WritePicture(w io.Writer, round int) error {
+// drawing returns the p99 of each second as SVG, with the phases side by side.
+func drawing(stretches []*stretch) string {
 	p := &picture{high: 1}
-	byPhase := map[string]map[string]*stretch{}
+	var subjects []string
 	seconds := map[string]int{}
-	for _, turn := range t.turns {
-		if turn.round != round {
-			continue
-		}
-		for _, s := range turn.stretches {
-			if byPhase[s.phase] == nil {
-				byPhase[s.phase] = map[string]*stretch{}
-			}
-			byPhase[s.phase][turn.system] = s
-			seconds[s.phase] = s.seconds()
-			p.fit(s.p99s())
-		}
+	for _, s := range stretches {
+		subjects = append(subjects, s.turn.Subject)
+		seconds[s.phase] = s.seconds()
+		p.fit(s.p99s())
 	}
+	subjects = slices.Compact(subjects)
+	colour := func(subject string) string { return colours[slices.Index(subjects, subject)%len(colours)] }
 	fmt.Fprintf(p, `<svg xmlns="http://www.w3.org/2000/svg" width="%d" height="%d" viewBox="0 0 %[1]d %[2]d" `+
 		`font-family="sans-serif" font-size="13">`+"\n<title>p99 of each second, systems in turns</title>\n", pictureWidth, pictureHeight)
-	p.text(plotLeft, 16, "start", grey, fmt.Sprintf("p99 of each second, at %s operations a second", grouped(t.options.Rate)))
+	p.text(plotLeft, 16, "start", grey, fmt.Sprintf("p99 of each second, at %s operations a second", driver.Number(stretches[0].rate)))
 	for power := p.low; power <= p.high; power++ {
 		ms := math.Pow(10, power)
 		label := fmt.Sprintf("%g ms", ms)
@@ -80,31 +74,26 @@ func (t *Tails) WritePicture(w io.Writer, round int) error {
 		p.text(plotLeft-8, p.y(ms)+4, "end", grey, label)
 	}
 	left := plotLeft
-	perSecond := (plotRight - plotLeft - phaseGap*float64(len(seconds)-1)) / float64(seconds[PhaseSteady]+seconds[PhaseResync])
-	for _, phase := range []string{PhaseSteady, PhaseResync} {
+	perSecond := (plotRight - plotLeft - phaseGap*float64(len(seconds)-1)) / float64(seconds[steady]+seconds[resync])
+	for _, phase := range []string{steady, resync} {
 		if seconds[phase] == 0 {
 			continue
 		}
 		p.frame(phase, left, perSecond, seconds[phase])
-		for _, system := range []string{SystemRedis, SystemBallast} {
-			if s := byPhase[phase][system]; s != nil {
-				p.curve(s, colours[system], left, perSecond)
+		for _, s := range slices.Backward(stretches) {
+			if s.phase == phase {
+				p.curve(s, colour(s.turn.Subject), left, perSecond)
 			}
 		}
 		left += perSecond*float64(seconds[phase]) + phaseGap
 	}
 	right := plotRight
-	for _, system := range []string{SystemRedis, SystemBallast} {
-		if byPhase[PhaseSteady][system] != nil || byPhase[PhaseResync][system] != nil {
-			p.text(right, 16, "end", colours[system], "— "+titles[system])
-			right -= 76
-		}
+	for _, subject := range slices.Backward(subjects) {
+		p.text(right, 16, "end", colour(subject), "— "+html.EscapeString(subject))
+		right -= 76
 	}
-	if byPhase[PhaseSteady][SystemBallast] != nil || byPhase[PhaseResync][SystemBallast] != nil {
-		p.text(right, 16, "end", colours[SystemBallast], "▬ a snapshot is written")
-	}
-	_, err := io.WriteString(w, p.String()+"</svg>\n")
-	return err
+	p.text(right, 16, "end", grey, "▬ a snapshot is written")
+	return p.String() + "</svg>\n"
 }
 
 // fit widens the scale so that it has all values.
@@ -120,7 +109,7 @@ func (p *picture) fit(values []float64) {
 // frame draws the title, the grid and the times of a phase.
 func (p *picture) frame(phase string, left, perSecond float64, seconds int) {
 	width := perSecond * float64(seconds)
-	p.text(left+width/2, plotTop-10, "middle", grey, phaseTitles[phase])
+	p.text(left+width/2, plotTop-10, "middle", grey, phase)
 	for power := p.low; power <= p.high; power++ {
 		fmt.Fprintf(p, `<path d="M%.0f %.1fh%.0f" stroke="%s" stroke-opacity=".35"/>`+"\n", left, p.y(math.Pow(10, power)), width, grey)
 	}
@@ -143,7 +132,7 @@ func (p *picture) curve(s *stretch, colour string, left, perSecond float64) {
 		if ms > 0 {
 			fmt.Fprintf(&points, "%.1f,%.1f ", x+perSecond/2, p.y(ms))
 		}
-		if s.snapshots != nil && s.snapshots[i] > 0 {
+		if s.snapshots[i] {
 			fmt.Fprintf(&marks, "M%.1f %.0fh%.1f", x, plotBottom+10, perSecond)
 		}
 	}

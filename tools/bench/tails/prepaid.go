@@ -1,4 +1,4 @@
-package catchup
+package tails
 
 import (
 	"context"
@@ -7,34 +7,26 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/ballastdb/ballast/admin/workload"
 	"github.com/ballastdb/ballast/client"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/tools/bench/driver"
 )
 
-// preparePrepaid makes the accounts of a workload as keys. Each belongs to a customer of its own,
+// openPrepaid makes the accounts of a workload as keys. Each belongs to a customer of its own,
 // whose only money is a grant.
-func preparePrepaid(ctx context.Context, c *client.Client, keys int) error {
-	const keysInCall = 1000
-	if err := workload.Prepare(ctx, c, 0); err != nil {
+func openPrepaid(ctx context.Context, c *driver.Cluster, keys driver.Accounts) error {
+	if err := c.Open(ctx, driver.Accounts{}); err != nil {
 		return err
 	}
 	terms := client.GrantTerms{Expires: client.Expiry{In: 30 * 24 * time.Hour}}
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(changeCalls)
-	for first := 0; first < keys && ctx.Err() == nil; first += keysInCall {
-		var ops []*ballastv1.Operation
-		for i := first; i < min(first+keysInCall, keys); i++ {
-			key := workload.AccountID(i)
-			customer := "c" + key
-			ops = append(ops, client.NewCreateAccount(customer, workload.Ledger, client.Limits{}),
-				client.NewCreateGrant(customer, 1<<40, terms), client.NewCreateChildAccount(key, customer))
+	return c.Bulk(ctx, keys.Count, func(i int) []*ballastv1.Operation {
+		customer := "c" + keys.ID(i)
+		return []*ballastv1.Operation{
+			client.NewCreateAccount(customer, workload.Ledger, client.Limits{}),
+			client.NewCreateGrant(customer, driver.Plenty, terms), client.NewCreateChildAccount(keys.ID(i), customer),
 		}
-		group.Go(func() error { return applyAll(ctx, c, ops) })
-	}
-	return group.Wait()
+	})
 }
 
 // prepaidTarget replaces the credits of a call. One half holds money through their accounts, and

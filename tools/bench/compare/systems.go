@@ -1,0 +1,121 @@
+package compare
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/ballastdb/ballast/admin/workload"
+	"github.com/ballastdb/ballast/server/config"
+	"github.com/ballastdb/ballast/server/logstore"
+	"github.com/ballastdb/ballast/tools/bench/driver"
+	"github.com/ballastdb/ballast/tools/bench/peers"
+	"github.com/ballastdb/ballast/tools/bench/raftalone"
+)
+
+// system is a running store with its accounts.
+type system struct {
+	ways map[string]caller
+	// pids are its processes. There are none if it runs in this one.
+	pids []int
+	// verify returns an error if its promise does not hold at present.
+	verify func(context.Context) error
+	// Only Ballast has a program's name and a leader.
+	program string
+	leader  *driver.Member
+}
+
+// caller makes the calls of a workload.
+type caller func(context.Context, *driver.Turn, workload.Config) (workload.Result, error)
+
+func calling(target workload.Target) caller {
+	return func(ctx context.Context, _ *driver.Turn, config workload.Config) (workload.Result, error) {
+		return workload.Run(ctx, config, target)
+	}
+}
+
+// starter starts a system, which ends with the run.
+type starter func(context.Context, *driver.Run, driver.Accounts) (*system, error)
+
+var others = map[string]starter{raftAlone: startRaft, redisServer: startRedis, postgres: startPostgres, emptyHandler: startEmptyHandler}
+
+func ballast(p driver.Program) starter {
+	return func(ctx context.Context, r *driver.Run, accounts driver.Accounts) (*system, error) {
+		c, err := r.StartCluster(ctx, p, driver.Shape{Voters: 3, Doors: true})
+		if err != nil {
+			return nil, err
+		}
+		if err := c.Open(ctx, accounts); err != nil {
+			return nil, err
+		}
+		leader, _, err := c.Leader(ctx)
+		if err != nil {
+			return nil, err
+		}
+		unary, err := workload.NewUnaryTarget(leader.ClientAddress)
+		if err != nil {
+			return nil, err
+		}
+		commands := newRedisTarget(leader.RedisAddress)
+		r.Cleanup(unary.Close)
+		r.Cleanup(commands.Close)
+		verify := func(ctx context.Context) error {
+			now, _, err := c.Leader(ctx)
+			if err == nil && (now != leader || len(c.Running()) != 3) {
+				err = fmt.Errorf("%s leads %d members: want 3, led by %s as at the start", now.Name, len(c.Running()), leader.Name)
+			}
+			return err
+		}
+		return &system{program: p.Name, leader: leader, pids: c.PIDs(), verify: verify, ways: map[string]caller{
+			viaLibrary: calling(c.Target()), viaUnary: calling(unary), viaRedis: calling(commands), viaHTTP: wrk(leader.HTTPAddress),
+		}}, nil
+	}
+}
+
+func startRedis(ctx context.Context, r *driver.Run, accounts driver.Accounts) (*system, error) {
+	p, err := peers.StartRedis(ctx, r, 3, accounts)
+	if err != nil {
+		return nil, err
+	}
+	ways := map[string]caller{redisIncr: calling(p), redisScript: calling(driver.TargetFunc(p.SubmitScript))}
+	return &system{pids: p.PIDs(), verify: p.Verify, ways: ways}, nil
+}
+
+func startPostgres(ctx context.Context, r *driver.Run, accounts driver.Accounts) (*system, error) {
+	p, err := peers.StartPostgres(ctx, r, accounts.Count)
+	if err != nil {
+		return nil, err
+	}
+	return &system{pids: p.PIDs(), verify: p.Verify, ways: map[string]caller{postgres: calling(p)}}, nil
+}
+
+func inProcess(name string, calls caller) *system {
+	return &system{verify: func(context.Context) error { return nil }, ways: map[string]caller{name: calls}}
+}
+
+func startRaft(ctx context.Context, r *driver.Run, _ driver.Accounts) (*system, error) {
+	c, err := raftalone.Open(ctx, r.Dir, logstore.Kind(config.Default("log_store")), hclog.NewNullLogger())
+	if err != nil {
+		return nil, err
+	}
+	r.Cleanup(c.Close)
+	return inProcess(raftAlone, calling(c)), nil
+}
+
+// startEmptyHandler starts a net/http server that reads each request and answers 200.
+func startEmptyHandler(ctx context.Context, r *driver.Run, _ driver.Accounts) (*system, error) {
+	on, err := (&net.ListenConfig{}).Listen(ctx, "tcp", "127.0.0.1:0")
+	if err != nil {
+		return nil, err
+	}
+	server := &http.Server{ // without time limits, it does the least
+		Handler: http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { _, _ = io.Copy(io.Discard, r.Body) }),
+	}
+	go func() { _ = server.Serve(on) }() // if it ends early, the calls fail
+	r.Cleanup(server.Close)
+	return inProcess(emptyHandler, wrk(on.Addr().String())), nil
+}
