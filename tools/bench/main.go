@@ -15,6 +15,7 @@ import (
 	"github.com/ballastdb/ballast/tools/bench/failover"
 	"github.com/ballastdb/ballast/tools/bench/kinds"
 	"github.com/ballastdb/ballast/tools/bench/prepaid"
+	"github.com/ballastdb/ballast/tools/bench/storage"
 	"github.com/ballastdb/ballast/tools/bench/tails"
 )
 
@@ -42,6 +43,9 @@ func command() *cobra.Command {
 		kinds.Command(),
 		prepaid.Rates(),
 		prepaid.Reports(),
+		storage.History(),
+		storage.Memory(),
+		storage.Snapshots(),
 		tails.Command(),
 	)
 	return cmd

@@ -52,10 +52,16 @@ func TestSmoke(t *testing.T) {
 			"| ballast | redis-incrby | redis-script | raft |", "| p99, ms | # | # | # | # |", "| ballast-http | empty-handler |",
 		},
 		{"failover --kills 1 --transfers 1", "next write: median, ms | # |", "could not begin | 0 |", "applied twice | 0 |"},
+		{"history --debits 30000 --accounts 1000 --stripe-ids", "bytes a debit | # |", "on that page | # |", "old id: median, ms | # |"},
 		{"kinds", "| reversal | # |", "| one transfer, ns | # |"},
+		{"memory --accounts 100", "bytes an account | # |"},
 		{"prepaid --duration 100ms --keys 100", "| in the large organisation | in one of ten keys |"},
 		{"reports --entries 3000", "| the report | an export |", "then: median, ms | # |"},
 		{"reports --entries 3000 --priced", "| the revenue report, divided by that |  | # |"},
+		{
+			"snapshots --accounts 2000 --stripe-ids --beside redis",
+			"snapshot: fetched, MB | # | # |", "accounts: fetched, MB | # |", "bytes a change | # |", "times the loading | # |",
+		},
 		{"stall --lengths 100ms", "of a leader, for 100ms: the longest call, ms | # |"},
 		{"storm --accounts 100 --empty", "all have caught up after, s | # |"},
 		{"tails --accounts 100 --prepaid --rate half --steady 1s --resync 0s", "three replicas: p99, ms | # |"},
@@ -84,7 +90,7 @@ func TestTailsLeaveAPictureAndATrace(t *testing.T) {
 func TestWrongFlagsAreNamed(t *testing.T) {
 	for _, line := range []string{
 		"kinds --rounds 0", "tails --rate 0", "tails --rate most", "tails --beside etcd", "tails --steady -1s",
-		"tails --prepaid --beside redis", "failover --kills -1",
+		"tails --prepaid --beside redis", "snapshots --accounts 0", "history --debits 5", "failover --kills -1",
 		"compare --duration 0s", "compare --beside etcd", "compare unknown", "storm --ballastd ./none",
 		"storm --ballastd go --ballastd go",
 	} {
