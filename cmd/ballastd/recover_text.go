@@ -60,7 +60,7 @@ func (t *recoveryText) sayMembers() {
 	t.say("data directory  %s", t.Dir)
 	t.say("newest change   %s", t.position(t.Survivor))
 	for _, f := range t.Missing {
-		t.say("journal         %s: statements that reach back to it will be refused; balances and ids are right", f.What)
+		t.say("journal         %s", f.What)
 	}
 	for _, s := range t.Compared {
 		where := "running"
@@ -86,6 +86,9 @@ func (t *recoveryText) position(s *offline.Survivor) string {
 	}
 	if epoch := s.Identity.RecoveryEpoch; epoch != t.Identity.RecoveryEpoch {
 		text += fmt.Sprintf(", in the later recovery epoch %d", epoch)
+	}
+	if s.History.Lacks() > 0 {
+		text += fmt.Sprintf("; it lacks %s of the history", s.History.Missing)
 	}
 	if w := t.Witness(s); w != nil {
 		text += fmt.Sprintf("; %s has proof that it has lost acknowledged entries", w.Identity.Name)
@@ -124,7 +127,7 @@ func (t *recoveryText) finding() string {
 		return fmt.Sprintf("This disk is an older copy. First, on the host of %s:\n  %s", witness, t.commands.look(witness, t.target))
 	}
 	return fmt.Sprintf("%s has the newest data that was seen.\n"+
-		"If a majority can still start on its latest data, start it: that loses nothing.", name)
+		"If a majority can still start on its latest data, start it: %s.", name, t.LossOfStart())
 }
 
 // sayDropped says how to get back what the chosen history lacks.
@@ -143,6 +146,7 @@ func (t *recoveryText) offerRecovery() {
 			t.say("                That includes what %s has acknowledged since it came back on an older disk.", s.Identity.Name)
 		}
 	}
+	t.sayLostHistory()
 	t.say("What appears:   changes up to index %d whose callers were told nothing take effect; a retry with the same id finds them.", t.Index)
 	t.say("Members:        given up, and refused from then on: %s.", t.Lost())
 	t.say("Kept:           what this directory holds now, in %s/before-recovery-EPOCH.", t.Dir)
@@ -159,6 +163,7 @@ func (t *recoveryText) offerSetAside() {
 		t.say("Let %s join the other history as a new member.", name)
 		t.say("What is lost:   the changes that only this history has; they stay in this directory.")
 	}
+	t.sayNeededHistory()
 	t.say("Kept:           this directory, as %s.old-TIME.", t.Dir)
 	t.say("  %s", t.commands.confirm(name, t.Phrase(offline.SetAside)))
 	if a != nil {
@@ -177,6 +182,9 @@ func (t *recoveryText) archiveToRestore() *offline.Archived {
 func (t *recoveryText) offerGiveUp() {
 	t.say("Give up that restore or recovery, and write to this history again. Do so on each member that has stopped writing.")
 	t.say("What is lost:   every change that was acknowledged in recovery epoch %d; keep the data of its members.", t.LaterEpoch)
+	if t.History.Lacks() > 0 {
+		t.say("Also lost:      %s of the history, unless another old member has them.", t.History.Missing)
+	}
 	t.say("  %s", t.commands.confirm(t.Identity.Name, t.Phrase(offline.GiveUp)))
 }
 
@@ -199,6 +207,7 @@ func (t *recoveryText) outcome(done offline.Done) string {
 		t.say("recovered %s as the only member of cluster %s, recovery epoch %d; what was there is in %s",
 			name, t.Identity.ClusterID, done.Epoch, done.Kept)
 		t.say("1. %s", start)
+		t.sayFill()
 		t.sayAfterRecovery(done)
 	case offline.SetAside:
 		t.say("the data of %s is now in %s", name, done.Kept)

@@ -79,7 +79,8 @@ func giveUp(dir string) string {
 		name = id.Name
 	}
 	return fmt.Sprintf("give the member up: ballast members remove %s; %s && %s; start it; "+
-		"ballast members add %s; never copy files into it", name, moveAway(dir), initCommand(dir), operatorAddress)
+		"ballast members add %s; never copy files into it; keep the old data until it has the history",
+		name, moveAway(dir), initCommand(dir), operatorAddress)
 }
 
 func moveAway(dir string) string { return fmt.Sprintf("mv %s %s.old", dir, dir) }

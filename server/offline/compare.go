@@ -236,9 +236,14 @@ type NewerError struct{ Newer, Own *Survivor }
 
 // Error implements error.
 func (e *NewerError) Error() string {
-	return fmt.Sprintf("%s goes to index %d of term %d, and %s only to index %d of term %d: recover that member instead, "+
-		"which has everything that this one has",
-		e.Newer.Identity.Name, e.Newer.Index, e.Newer.Term, e.Own.Identity.Name, e.Own.Index, e.Own.Term)
+	rest := "which has everything that this one has"
+	if e.Own.History.CanFill(e.Newer.History) {
+		rest = fmt.Sprintf("but keep this disk for ballast history fill: that member lacks %s of the history", e.Newer.History.Missing)
+	} else if e.Newer.History.End == 0 && e.Newer.Running {
+		rest = "but keep this disk: that member does not say whether it has the whole history"
+	}
+	return fmt.Sprintf("%s goes to index %d of term %d, and %s only to index %d of term %d: recover that member instead, %s",
+		e.Newer.Identity.Name, e.Newer.Index, e.Newer.Term, e.Own.Identity.Name, e.Own.Index, e.Own.Term, rest)
 }
 
 // checkLost returns an error if the cluster has a majority, or may get one beside a recovered
@@ -262,12 +267,12 @@ func (r *Recovery) checkLost() error {
 			return fmt.Errorf("%s has lost acknowledged entries, and is running: stop it, keep its data, and run this command again", name)
 		case s.Untold:
 			return fmt.Errorf("%s answers, so it is not lost, and its release does not say what data it has; if a majority can run, "+
-				"start it (nothing is lost); if not, stop %[1]s, and compare its disk with this one (--compare)", name)
+				"start it (%s); if not, stop %[1]s, and compare its disk with this one (--compare)", name, r.LossOfStart())
 		case s.HasLeader, present > voters/2 && r.Running:
 			return fmt.Errorf("%s answers, and a majority of the voters is running: there is nothing to recover; see ballast status", name)
 		case present > voters/2:
-			return fmt.Errorf("%s answers, so the majority is not lost: start %s (nothing is lost); if it cannot run, stop %[1]s, "+
-				"and compare its disk with this one (--compare)", name, r.Identity.Name)
+			return fmt.Errorf("%s answers, so the majority is not lost: start %s (%s); if it cannot run, stop %[1]s, "+
+				"and compare its disk with this one (--compare)", name, r.Identity.Name, r.LossOfStart())
 		}
 	}
 	return nil

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/journal"
+	"github.com/ballastdb/ballast/internal/copies"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/snapshots"
@@ -75,7 +76,8 @@ const (
 	repairJournal = "systemctl start ballastd, while the other members run: the member sets the damaged file aside and fetches these " +
 		"entries from them; until then, it refuses statements that need them; balances are correct"
 	keepJournal = "systemctl start ballastd: no other member is known that could have these entries, " +
-		"so statements that need them are refused; balances are correct"
+		"so statements that need them are refused; balances are correct; they are lost unless an archive or a backup has them, " +
+		"and writes with callers' own ids can fail (" + copies.Runbook + ")"
 	repairTorn = "nothing: a crash left an incomplete end of the file, which the member writes again from its log when it starts"
 )
 

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"github.com/ballastdb/ballast/internal/copies"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/server/census"
 	"github.com/ballastdb/ballast/server/datadir"
@@ -37,10 +38,11 @@ type Survivor struct {
 	Members []raft.Server
 	// CurrentTerm is the latest term that it has seen.
 	CurrentTerm uint64
-	// Damage is the damage in the latest snapshot, which makes the state unusable. Missing is the
-	// damage in the journal: statements that need those entries are refused, but balances and ids
-	// are correct.
+	// Damage is the damage in the latest snapshot, which makes the state unusable.
+	// Missing is the damage in the journal.
 	Damage, Missing []Finding
+	// History says which entries of the journal it has. It is zero if its release does not say.
+	History copies.Holding
 	// Condemned is not nil if its state was found wrong.
 	Condemned *datadir.Corruption
 	// LaterEpoch is a later recovery epoch that it has met on LaterMember. 0: none.
@@ -74,7 +76,7 @@ func Survey(dir string, logger hclog.Logger) (s *Survivor, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
-	s = &Survivor{Dir: d.Root(), Identity: d.Identity()}
+	s = &Survivor{Dir: d.Root(), Identity: d.Identity(), History: look.holding()}
 	for i, f := range look.Findings() { // those of the snapshot come first
 		if i < len(look.Snapshots.Damage) {
 			s.Damage = append(s.Damage, f)
