@@ -53,6 +53,20 @@ groups:
         annotations:
           summary: "{{ $labels.member }} cannot serve callers, and must not lead; cause: {{ $labels.cause }}"
           runbook: docs/runbooks/slow-member.md#what-it-looks-like
+      - alert: BallastHistoryCopies
+        expr: max by (job) (ballast_history_copies{job="ballast"}) < max by (job) (ballast_members{job="ballast", role="voter"})
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "a part of the history has fewer copies ({{ $value }}) than there are voters; replace no other disk"
+          runbook: docs/runbooks/history-missing.md#what-it-looks-like
+      - alert: BallastHistoryAtRisk
+        expr: max by (job) (ballast_history_copies{job="ballast"}) < clamp_max(max by (job) (ballast_members{job="ballast", role="voter"}), 2)
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "a part of the history has one copy or none ({{ $value }}); keep every disk"
+          runbook: docs/runbooks/history-missing.md#what-it-looks-like
       - alert: BallastLagging
         expr: ballast_lag_seconds{job="ballast"} > 60
         for: 10m

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc/backoff"
 
 	"github.com/ballastdb/ballast/fsm/roster"
+	"github.com/ballastdb/ballast/internal/copies"
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/outcome"
@@ -31,8 +32,8 @@ type Progress struct {
 	Members []raft.ServerID
 	// Unsearchable is how many entries of its history cannot be searched for operation ids.
 	Unsearchable uint64
-	// MissingEntries is how many older entries of the journal it has still to fetch.
-	MissingEntries uint64
+	// History says which entries of the journal it has.
+	History copies.Holding
 	// LowDisk: its disk is almost full, or worse.
 	LowDisk bool
 	// Leads and Campaigns are its state in raft. Serving: it has caught up and has the whole
@@ -169,7 +170,7 @@ func (p *StatusPeers) Progress(ctx context.Context, member roster.Member) (Progr
 		ID: raft.ServerID(s.GetId()), Term: s.GetTerm(), LastIndex: s.GetLastLogIndex(), Applied: s.GetAppliedIndex(),
 		LowDisk: s.GetDisk().GetRoom() >= ballastv1.DiskRoom_DISK_ROOM_LOW, MemoryLimit: s.GetMemory().GetLimitBytes(),
 		Version: s.GetVersion(), NewestVersion: s.GetNewestClusterVersion(), Unsearchable: s.GetUnsearchableEntries(),
-		MissingEntries: s.GetJournal().GetMissingEntries(),
+		History: copies.Of(s),
 	}
 	progress.Leads = s.GetRaftState() == ballastv1.RaftState_RAFT_STATE_LEADER
 	progress.Campaigns = s.GetRaftState() == ballastv1.RaftState_RAFT_STATE_CANDIDATE

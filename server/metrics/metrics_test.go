@@ -59,6 +59,7 @@ func everything() status.Facts {
 		Snapshots:       &status.SnapshotFacts{Index: 7, At: time.Now()},
 		Install:         &status.InstallFacts{PagesTotal: 10, PagesDone: 4, BytesLeader: 5, BytesOthers: 6},
 		Transfers:       []status.TransferFacts{{To: "b"}, {To: "c", Waiting: true}},
+		History:         status.HistoryFacts{Counted: true, Copies: 3},
 		Journal:         &status.JournalFacts{Entries: 4, Bytes: 400},
 		Verdict:         &leader.Verdict{Judgement: leader.Agreed, Index: 5},
 		Scrub:           []status.ScrubFacts{{Part: "memory", Last: time.Now()}},

@@ -15,6 +15,7 @@ func table() []scrapedMetric {
 	for _, part := range [][]scrapedMetric{
 		raftTable(), queueTable(), certificateTable(), logTable(), snapshotTable(), catchUpTable(), integrityTable(), memoryTable(),
 		formingTable(), outputTable(),
+		copiesTable(),
 		disputeTable(),
 		fitnessTable(),
 	} {

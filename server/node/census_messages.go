@@ -205,6 +205,7 @@ func (ct *censusTaker) censusData() *raftv1.CensusData {
 	found := ct.rules.Findings()
 	_, leader := ct.raft.LeaderWithID()
 	data := &raftv1.CensusData{LaterEpoch: found.Epoch, LaterMember: found.By, RolledBack: found.Losers(), HasLeader: leader != ""}
+	data.History = historyToWire(ct.holding())
 	data.LastIndex, data.LastTerm = ct.snapshots.NewestSnapshot()
 	var last raft.Log
 	if index := ct.raft.LastIndex(); index >= data.GetLastIndex() && ct.cache.GetLog(index, &last) == nil {

@@ -43,6 +43,7 @@ func (mo *monitoring) startMonitoring() error {
 		OperatorAddress: mo.census.operatorOf,
 	})
 	mo.spawn("end the comparison with the leader", mo.progress.Run)
+	mo.spawn("end counting the copies of the history", mo.progress.CountCopies)
 	mo.alive = health.NewLiveness(&health.Pulse{Raft: mo.raft, Batches: mo.countingFSM.batches}, mo.Logger.Named("pulse"))
 	mo.spawn("end the checks of the member's pulse", mo.alive.Run)
 	return nil
@@ -60,8 +61,7 @@ func (mo *monitoring) startFitness() error {
 		},
 		Standing: func() (ready, hinders bool) {
 			f := mo.progress.Facts(mo.ownFacts())
-			f.Fitness.NoOtherReady = false
-			return len(status.NotReady(&f)) == 0, f.Install != nil || f.Progress.CatchesUp() || mo.room.roomForLog() != nil
+			return status.Ready(f), f.Install != nil || f.Progress.CatchesUp() || mo.room.roomForLog() != nil
 		},
 	}
 	mo.spawn("end the checks of fitness", func(ctx context.Context) { mo.leadership.fitness.Run(ctx, member) })

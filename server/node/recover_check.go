@@ -57,6 +57,7 @@ func survivorOf(self datadir.Identity, answer *raftv1.CensusResponse) *offline.S
 		Identity: datadir.Identity{ClusterID: self.ClusterID, RecoveryEpoch: answer.GetRecoveryEpoch()},
 		Running:  true, HasLeader: data.GetHasLeader(), Untold: data == nil, Index: data.GetLastIndex(), Term: data.GetLastTerm(),
 		LaterEpoch: data.GetLaterEpoch(), LaterMember: data.GetLaterMember(), RolledBack: data.GetRolledBack(),
+		History: historyFromWire(data.GetHistory()),
 	}
 	s.Identity.Name, s.Identity.Incarnation, _ = transport.ParseServerID(raft.ServerID(answer.GetId())) // a member has a valid id
 	if data.GetLastTime() != 0 {

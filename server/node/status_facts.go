@@ -31,6 +31,7 @@ func (mo *monitoring) ownFacts() status.Facts {
 	f.Scrub = mo.integrity.scrubFacts()
 	f.Snapshots = mo.snapshotting.snapshotFacts()
 	f.Journal = mo.backfilling.journalFacts()
+	mo.placeHoles(f.Journal)
 	memory := mo.memory.monitor.Usage()
 	f.Memory = &memory
 	f.Dispute = mo.census.disputeFacts()

@@ -3,7 +3,6 @@ package operator
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -297,40 +296,6 @@ func (o *Service) leavesAlone(c change, id raft.ServerID) *outcome.Failure {
 	}
 	return outcome.Precondition("%s alone would remain to vote, and acknowledged writes would be on one disk: "+
 		"add another member first (ballast members add); --force removes %s anyway", cluster.Name(remain[0]), cluster.Name(id))
-}
-
-// keepsHistory refuses to remove a member that has older entries of the journal which a majority of
-// the remaining voters has not fetched yet. A member that does not answer cannot give them either.
-func (o *Service) keepsHistory(c change, id raft.ServerID) *outcome.Failure {
-	missing := map[raft.ServerID]uint64{o.localID(): 0}
-	if journal := o.facts().Journal; journal != nil {
-		missing[o.localID()] = journal.MissingEntries
-	}
-	for _, a := range cluster.AskOthers(c.ctx, o.cfg.Peers, o.cfg.Store, c.configuration, o.localID()) {
-		if a.Err == nil {
-			missing[a.Server.ID] = a.Progress.MissingEntries
-		}
-	}
-	if _, answers := missing[id]; !answers {
-		return nil
-	}
-	var voters int
-	var lacking []string
-	for _, s := range c.configuration.Servers {
-		if s.Suffrage != raft.Voter || s.ID == id {
-			continue
-		}
-		voters++
-		if missing[s.ID] > missing[id] {
-			lacking = append(lacking, fmt.Sprintf("%s lacks %d", cluster.Name(s.ID), missing[s.ID]))
-		}
-	}
-	if len(lacking) == 0 || voters-len(lacking) > voters/2 {
-		return nil
-	}
-	return outcome.Precondition("%s has older entries of the history that others are still fetching: %s; "+
-		"repeat the command when ballast status shows that they are done (the setting backfill_rate limits their speed); "+
-		"--force removes %s anyway, and may lose those entries", cluster.Name(id), strings.Join(lacking, ", "), cluster.Name(id))
 }
 
 // replaces reports whether a member was added to replace another one.

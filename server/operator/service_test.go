@@ -14,6 +14,7 @@ import (
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/upkeep"
+	"github.com/ballastdb/ballast/internal/copies"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/operator"
@@ -194,16 +195,23 @@ func TestRemoveMemberKeepsASafeMajority(t *testing.T) {
 // A new member votes before it has fetched the older history.
 func TestRemoveMemberKeepsTheHistory(t *testing.T) {
 	const silent = -1
+	first := func(n int) copies.Ranges {
+		if n == 0 {
+			return nil
+		}
+		return copies.Ranges{{First: 1, Last: uint64(n)}}
+	}
 	for name, c := range map[string]struct {
 		missing [3]int // of a, which leads, of b, which is to go, and of c
 		refusal string
 	}{
-		"the leader fetches":    {[3]int{7, 0, 0}, "a lacks 7"},
-		"both others fetch":     {[3]int{7, 0, 9}, "a lacks 7, c lacks 9"},
-		"b itself fetches":      {[3]int{0, 7, 0}, ""},
-		"b has no more":         {[3]int{7, 7, 7}, ""},
-		"b's disk is lost":      {[3]int{7, silent, 9}, ""},
-		"nobody lacks anything": {[3]int{0, 0, 0}, ""},
+		"the leader fetches":       {[3]int{7, 0, 0}, "a lacks 7"},
+		"both others fetch":        {[3]int{7, 0, 9}, "a lacks 7, c lacks 9"},
+		"b itself fetches":         {[3]int{0, 7, 0}, ""},
+		"b has no more":            {[3]int{7, 7, 7}, ""},
+		"b's disk is lost":         {[3]int{7, silent, 0}, ""},
+		"b may have the only copy": {[3]int{7, silent, 9}, "no member that answers has entries 1 to 7"},
+		"nobody lacks anything":    {[3]int{0, 0, 0}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := servertest.New(t, nil)
@@ -211,12 +219,13 @@ func TestRemoveMemberKeepsTheHistory(t *testing.T) {
 			for id, missing := range map[string]int{fakes.IDB: c.missing[1], fakes.IDC: c.missing[2]} {
 				if missing != silent {
 					m.Peers.Known[id] = func() (cluster.Progress, error) {
-						return cluster.Progress{ID: raft.ServerID(id), Term: 5, LastIndex: 10, Applied: 10, MissingEntries: uint64(missing)}, nil
+						history := copies.Holding{End: 20, Missing: first(missing)}
+						return cluster.Progress{ID: raft.ServerID(id), Term: 5, LastIndex: 10, Applied: 10, History: history}, nil
 					}
 				}
 			}
 			m.OperatorConfig.Facts = func() status.Facts {
-				return status.Facts{Journal: &status.JournalFacts{MissingEntries: uint64(c.missing[0])}}
+				return status.Facts{Journal: &status.JournalFacts{Entries: 20, Missing: first(c.missing[0])}}
 			}
 			service := operator.New(m.OperatorConfig)
 			_, err := service.RemoveMember(fakes.Context(t), &ballastv1.RemoveMemberRequest{Name: "b"})

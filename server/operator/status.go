@@ -98,11 +98,15 @@ func (o *Service) sentence(s *ballastv1.StatusResponse, f *status.Facts) string 
 		return fmt.Sprintf("leads %d members in term %d%s", len(s.Members), s.Term, behind)
 	case s.Leader != "":
 		return fmt.Sprintf("follows %s in term %d%s", s.Leader, s.Term, behind)
-	case s.LastContact != nil:
-		return fmt.Sprintf("has no leader, heard from one %s ago: needs a majority of the voters running; nothing is lost, do not wipe data",
-			s.LastContact.AsDuration().Round(time.Millisecond))
 	}
-	return "has no leader and has heard from none since it started: needs a majority of the voters running; nothing is lost, do not wipe data"
+	advice := "needs a majority of the voters running; nothing is lost, do not wipe data"
+	if missing := f.Holding().Missing; len(missing) > 0 {
+		advice = fmt.Sprintf("needs a majority of the voters running; it lacks %s of the history, do not wipe any member's data", missing)
+	}
+	if s.LastContact != nil {
+		return fmt.Sprintf("has no leader, heard from one %s ago: %s", s.LastContact.AsDuration().Round(time.Millisecond), advice)
+	}
+	return "has no leader and has heard from none since it started: " + advice
 }
 
 func raftState(s raft.RaftState) ballastv1.RaftState {

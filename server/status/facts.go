@@ -5,6 +5,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/ballastdb/ballast/internal/copies"
 	"github.com/ballastdb/ballast/internal/diskspace"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/fitness"
@@ -30,6 +31,7 @@ type Facts struct {
 	// Sent is what this member has sent to members that catch up since its process started.
 	Sent    SentFacts
 	Journal *JournalFacts
+	History HistoryFacts
 	// Verdict is the result of the latest comparison of digests.
 	Verdict *leader.Verdict
 	Scrub   []ScrubFacts
@@ -163,6 +165,10 @@ type TransferFacts struct {
 type JournalFacts struct {
 	// Entries and Bytes measure the journal up to its end, including holes.
 	Entries, Bytes uint64
+	// Expired is the newest entry that the retention has removed.
+	Expired uint64
+	// Missing says where the holes are.
+	Missing copies.Ranges
 	// Holes are missing ranges, with MissingEntries and MissingBytes in total.
 	Holes                        int
 	MissingEntries, MissingBytes uint64

@@ -81,7 +81,7 @@ type ProgressConfig struct {
 
 // Progress compares a member with its leader. It asks the leader, because a follower's raft knows
 // the commit index only up to the end of its own log. A member that is far behind would otherwise
-// seem caught up.
+// seem caught up. It also compares the member's history with that of all others.
 type Progress struct {
 	cfg ProgressConfig
 
@@ -95,6 +95,7 @@ type Progress struct {
 	applied meter
 	bytes   meter
 	journal meter
+	holders holders
 }
 
 // leaderView is the leader's last report.
@@ -170,18 +171,26 @@ func (s *Progress) askLeader(ctx context.Context) *ballastv1.StatusResponse {
 	if id == "" || id == s.cfg.LocalID {
 		return nil
 	}
-	leader := cluster.KnownMember(s.cfg.Roster, raft.Server{ID: id, Address: address})
-	ask := func() (*ballastv1.StatusResponse, error) {
+	answer := s.ask(ctx, s.whereIs(ctx, cluster.KnownMember(s.cfg.Roster, raft.Server{ID: id, Address: address})))
+	if answer.GetRaftState() != ballastv1.RaftState_RAFT_STATE_LEADER {
+		return nil
+	}
+	return answer
+}
+
+// ask returns a member's status, or nil if it does not answer.
+func (s *Progress) ask(ctx context.Context, m roster.Member) *ballastv1.StatusResponse {
+	try := func() (*ballastv1.StatusResponse, error) {
 		ctx, cancel := context.WithTimeout(ctx, cluster.AskTimeout)
 		defer cancel()
-		return s.cfg.Asker.Status(ctx, s.whereIs(ctx, leader))
+		return s.cfg.Asker.Status(ctx, m)
 	}
-	answer, err := ask()
-	if err != nil && leader.ClientAddress != "" { // one closed port must not leave all followers unready
-		leader.OperatorAddress = leader.ClientAddress
-		answer, err = ask()
+	answer, err := try()
+	if err != nil && m.ClientAddress != "" { // one closed port must not leave all followers unready
+		m.OperatorAddress = m.ClientAddress
+		answer, err = try()
 	}
-	if err != nil || answer.GetId() != string(id) || answer.GetRaftState() != ballastv1.RaftState_RAFT_STATE_LEADER {
+	if err != nil || answer.GetId() != m.ID {
 		return nil
 	}
 	return answer
@@ -199,6 +208,8 @@ func (s *Progress) whereIs(ctx context.Context, m roster.Member) roster.Member {
 	if found := s.found.Load(); found != nil && found.ID == m.ID && found.MemberAddress == m.MemberAddress {
 		return *found
 	}
+	ctx, cancel := context.WithTimeout(ctx, cluster.AskTimeout)
+	defer cancel()
 	if address, err := s.cfg.OperatorAddress(ctx, raft.ServerAddress(m.MemberAddress)); err == nil && address != "" {
 		m.OperatorAddress = address
 		s.found.Store(&m)
@@ -229,7 +240,7 @@ func (s *Progress) Current(applied uint64) bool {
 	return s.reached && lag <= cluster.MaxLag && s.cfg.Now().Sub(s.toldAt) < progressStale
 }
 
-// Facts adds the comparison with the leader to f.
+// Facts adds the comparisons with the leader and the others to f.
 func (s *Progress) Facts(f Facts) Facts {
 	logTime := s.cfg.LogTime()
 	s.mu.Lock()
@@ -255,6 +266,7 @@ func (s *Progress) Facts(f Facts) Facts {
 	st.Waiting = fresh && s.leader.waiting
 	st.Phase = phase(&f, s.cfg.Gate)
 	st.Left = s.left(&f, now)
+	f.History = s.historyFacts(now, f.Holding())
 	return f
 }
 

@@ -5,7 +5,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ballastdb/ballast/internal/copies"
 	"github.com/ballastdb/ballast/internal/diskspace"
+	"github.com/ballastdb/ballast/internal/guard"
 	"github.com/ballastdb/ballast/server/cluster"
 )
 
@@ -24,10 +26,16 @@ const AdviceForJoiners = "if a peer does not join, its log says why; to serve al
 // CutOff describes a member whose doors cannot pass calls on.
 const CutOff = "it gets no answer at its leader's client address, so it cannot pass calls on: check the network and the firewall"
 
+// Ready reports whether a member would be ready for callers even if others were.
+func Ready(f Facts) bool {
+	f.Fitness.NoOtherReady = false
+	return len(NotReady(&f)) == 0
+}
+
 // NotReady returns why callers should use other members for now, or nothing if this one is ready. A
 // ready member is in the configuration, knows a leader and has recently heard from it, is caught up
-// within readyLag, and can write to its disk. If no other voter is ready, its disk does not count,
-// because it still answers reads.
+// within readyLag, lacks no history that a ready member has, and can write to its disk. If no other
+// voter is ready, its disk does not count, because it still answers reads.
 func NotReady(f *Facts) (reasons []string) {
 	if f.Progress.Phase.BeforeRaft() {
 		return []string{"it " + Sentence(f)}
@@ -54,6 +62,9 @@ func NotReady(f *Facts) (reasons []string) {
 	}
 	if f.AwaitsVote { // a rolling restart must not take the next voter away yet
 		no("it has joined and does not vote yet")
+	}
+	if f.History.Holder != "" && guard.On("await-history") { // nor the next disk
+		no("it %s; keep the disk of %s until that is done", copies.Progress(journalProto(f)), f.History.Holder)
 	}
 	if f.AwaitsCopy {
 		no("it has the only copy of the data, until a second member has joined and votes")

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/ballastdb/ballast/fsm/page"
+	"github.com/ballastdb/ballast/internal/copies"
 	"github.com/ballastdb/ballast/internal/diskspace"
 	"github.com/ballastdb/ballast/internal/render"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -47,14 +48,9 @@ func Show(s *ballastv1.StatusResponse, f *Facts) {
 	if n := f.Snapshots; n != nil && n.Writing > 0 {
 		s.SnapshotWriting = &ballastv1.SnapshotWriting{Index: n.Writing, Pages: n.WritingPages, OfPages: n.WritingOf}
 	}
-	if j := f.Journal; j != nil {
-		s.Journal = &ballastv1.JournalStatus{
-			Holes: uint32(j.Holes), MissingEntries: j.MissingEntries, MissingBytes: j.MissingBytes, Source: j.Source,
-			UnindexedEntries: j.Unindexed, IndexProblem: j.IndexProblem,
-		}
-		if f.Progress.Phase == PhaseJournal {
-			s.Journal.BytesPerSecond, s.Journal.Left = f.Progress.JournalRate, known(f.Progress.Left)
-		}
+	if f.Journal != nil {
+		s.Journal = journalProto(f)
+		s.Ready = new(Ready(*f))
 	}
 	if v := f.Verdict; v != nil {
 		s.DigestVerdict, s.DigestVerdictText = verdictProto(v.Judgement), v.String()
@@ -195,6 +191,10 @@ func Sentence(f *Facts) string {
 		return fmt.Sprintf("is catching up from the log: %d entries behind, about %s and %s of log time%s; let it continue",
 			st.LagEntries, render.Bytes(st.LagBytes), st.Lag.Round(time.Millisecond), left)
 	case PhaseJournal:
+		if f.History.Counted && f.History.Copies == 0 && f.Journal.Source == "" {
+			return fmt.Sprintf("lacks %s of the history, and no member that answers has them all; balances are complete (%s)",
+				f.Journal.Missing, copies.Runbook)
+		}
 		from := "the other members"
 		if f.Journal.Source != "" {
 			from = f.Journal.Source

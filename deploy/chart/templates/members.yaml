@@ -11,7 +11,7 @@ spec:
   replicas: {{ .Values.members }}
   # No member is ready without a majority, so they must not wait for each other to start.
   podManagementPolicy: Parallel
-  # A member on a new volume gets its vote 5 s after it has caught up.
+  # A member on a new volume is ready when it votes and has the history. Rollouts and the disruption budget wait for that.
   minReadySeconds: 10
   # Without a partition, a deleted pod may come back with the old settings, which blocks a repair while no pod is ready.
   updateStrategy: {type: RollingUpdate, rollingUpdate: {partition: 0}}
@@ -91,7 +91,7 @@ spec:
             {{- if .Values.redis.enabled }}
             - {name: redis, containerPort: 7441}
             {{- end }}
-          # A member that is blank, catching up or without a majority is live. Restarting it would not help.
+          # A member that is blank, catching up, copying history or without a majority is live. Restarting it would not help.
           livenessProbe:
             httpGet: {scheme: HTTPS, port: operator, path: /livez}
             periodSeconds: 10
