@@ -165,9 +165,9 @@ func Bootstrap(ctx context.Context, operator Operator, node string) error {
 	return nil
 }
 
-// Join adds the member at an operator address to the cluster, and waits until it has caught up.
-// With vote, it also becomes a voter. After a failure at any point, call Join again. It returns the
-// member's name.
+// Join adds the member at an operator address to the cluster, and waits until it has caught up and
+// has the history. With vote, it also becomes a voter. After a failure at any point, call Join
+// again. It returns the member's name.
 func Join(ctx context.Context, operator Operator, node string, vote bool, say ProgressFunc) (name string, err error) {
 	self, err := Await(ctx, operator, node, say)
 	if err != nil {
@@ -184,7 +184,7 @@ func Join(ctx context.Context, operator Operator, node string, vote bool, say Pr
 		return "", fmt.Errorf("%s was added and is not caught up yet: %w", self.GetName(), err)
 	}
 	if !vote {
-		return self.GetName(), nil
+		return self.GetName(), awaitHistory(ctx, operator, node, say)
 	}
 	// Only the leader knows whether a member has caught up, and refuses until then.
 	err = retry(ctx, notYet, func() error {
@@ -202,7 +202,7 @@ func Join(ctx context.Context, operator Operator, node string, vote bool, say Pr
 	}); err != nil {
 		return "", fmt.Errorf("%s was promoted and has not heard of it yet: %w", self.GetName(), err)
 	}
-	return self.GetName(), nil
+	return self.GetName(), awaitHistory(ctx, operator, node, say)
 }
 
 // roleOf returns the answering member's role, as it sees it itself.

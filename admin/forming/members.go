@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/copies"
 	"github.com/ballastdb/ballast/internal/grpctext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -25,14 +26,17 @@ type Membership interface {
 
 // Add adds the member at an operator address and waits for it. If it stays a non-voter, Add waits
 // until it has caught up. Otherwise it waits until the leader has promoted it, which happens by
-// itself after the member has kept up for a while. After an interruption at any point, call Add
-// again. It returns the member's name.
+// itself after the member has kept up for a while. Then it waits for the history. After an
+// interruption at any point, call Add again. It returns the member's name.
 func Add(ctx context.Context, o Membership, node string, stay bool, say ProgressFunc) (string, error) {
 	self, err := Await(ctx, o, node, say)
 	if err != nil {
 		return "", err
 	}
-	return self.GetName(), addAndWait(ctx, o, node, self, stay, "", say)
+	if err := addAndWait(ctx, o, node, self, stay, "", say); err != nil {
+		return self.GetName(), err
+	}
+	return self.GetName(), awaitHistory(ctx, o, node, say)
 }
 
 // addAndWait adds the member at an operator address, and waits until it has its role.
@@ -96,7 +100,7 @@ func awaitRole(ctx context.Context, o Membership, node, name string, stay bool, 
 	wanted := func(s *ballastv1.StatusResponse) bool {
 		say(progressOf(s, stay))
 		if stay {
-			return roleOf(s) != ballastv1.Role_ROLE_UNSPECIFIED && s.GetAppliedIndex() >= index && s.GetPhase() == ballastv1.Phase_PHASE_SERVING
+			return roleOf(s) != ballastv1.Role_ROLE_UNSPECIFIED && s.GetAppliedIndex() >= index && copies.Of(s).Current
 		}
 		return roleOf(s) == ballastv1.Role_ROLE_VOTER
 	}

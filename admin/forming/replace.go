@@ -15,8 +15,8 @@ import (
 const swapTimeout = 30 * time.Second
 
 // Replace replaces the member old with the one at an operator address. It adds the new member, and
-// removes the old one when the new one votes. If the new one has the old one's name or one of its
-// addresses, both cannot be listed together, and the old one is removed first.
+// removes the old one when the new one votes and has its history. If the new one has the old one's
+// name or one of its addresses, both cannot be listed together, and the old one is removed first.
 //
 // After an interruption at any point, the same command continues, because the cluster records which
 // member the new one replaces. If the member at the address is already a permanent member and this
@@ -39,7 +39,10 @@ func Replace(ctx context.Context, o Membership, old, node string, force bool, sa
 		return "", err
 	}
 	r := replacement{Membership: o, old: old, node: node, self: self, force: force, say: say}
-	return self.GetName(), r.run(ctx, members)
+	if err := r.run(ctx, members); err != nil {
+		return self.GetName(), err
+	}
+	return self.GetName(), awaitHistory(ctx, o, node, say)
 }
 
 // replacement is one running replacement.
@@ -80,6 +83,9 @@ func (r *replacement) run(ctx context.Context, members []*ballastv1.Member) erro
 	}
 	if err := addAndWait(ctx, r, r.node, r.self, stay, incarnation(gone), r.say); err != nil {
 		return err
+	}
+	if err := awaitHistoryOf(ctx, r, r.node, gone, r.say); err != nil {
+		return fmt.Errorf("%s is not out yet, repeat the command to go on: %w", r.old, err)
 	}
 	if err := r.takeOut(ctx, gone); err != nil {
 		return fmt.Errorf("%s is in, %s is not out yet, repeat the command to go on: %w", r.self.GetName(), r.old, err)

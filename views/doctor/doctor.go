@@ -103,7 +103,7 @@ func Judge(e *Evidence) []Finding {
 	for _, check := range []func(*diagnosis){
 		checkRejections, checkDisputes, checkAnswers, checkQuorum, checkReplacements, checkHistories, checkHealth, checkClocks, checkDisks,
 		checkMemory, checkCertificates, checkWays, checkConfiguration, checkVersions, checkSinks, checkArchivers, checkLedgers, checkFitness,
-		checkAddresses,
+		checkAddresses, checkCopies,
 	} {
 		check(c)
 		if c.over {

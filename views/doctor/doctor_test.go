@@ -137,6 +137,9 @@ func stories() []story {
 			e.Leader = ""
 			m[1].Status.Leader, m[1].Status.Term = "node-1", 2
 		}, []string{"member-silent", "no-spare"}},
+		{"history-copies", Warning, "", "only 2 copies: node-1 lacks 50 entries", lackHistory(1), nil},
+		{"history-copies", Critical, "", "only 1 copy", lackHistory(2), nil},
+		{"history-lost", Critical, "", "entries 1 to 50", lackHistory(3), nil},
 		{"writes-blocked", Critical, "node-1", "no room", func(_ *Evidence, m []*Member) { m[0].Status.WriteProblem = "no room" }, nil},
 		{"unwell", Warning, "node-2", "its disk is slow", func(_ *Evidence, m []*Member) {
 			m[0].Status.Unwell = []*ballastv1.UnwellMember{{Name: "node-2", Cause: "disk"}}
@@ -420,6 +423,16 @@ func ends(m *Member, certificate int, left time.Duration) {
 func TestNothingIsWrong(t *testing.T) {
 	if found := Judge(well()); len(found) > 0 || Worst(found) != 0 {
 		t.Errorf("found %+v", found)
+	}
+}
+
+// lackHistory gives so many members the same hole.
+func lackHistory(n int) func(*Evidence, []*Member) {
+	return func(_ *Evidence, members []*Member) {
+		for _, m := range members[:n] {
+			m.Status.Phase = ballastv1.Phase_PHASE_BACKFILLING_JOURNAL
+			m.Status.Journal = &ballastv1.JournalStatus{Holes: 1, MissingEntries: 50, Missing: []*ballastv1.EntryRange{{First: 1, Last: 50}}}
+		}
 	}
 }
 

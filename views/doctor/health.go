@@ -63,7 +63,6 @@ func (c *diagnosis) phase(m *Member) {
 		})
 	case slices.Contains([]ballastv1.Phase{
 		ballastv1.Phase_PHASE_CATCHING_UP_FROM_LOG, ballastv1.Phase_PHASE_CATCHING_UP_FROM_PAGES, ballastv1.Phase_PHASE_WAITING_FOR_TURN,
-		ballastv1.Phase_PHASE_BACKFILLING_JOURNAL,
 	}, s.GetPhase()):
 		c.add(Finding{
 			Check: "catching-up", Severity: Note, Member: m.Name, Page: pageSlow, What: "it " + s.GetState(),

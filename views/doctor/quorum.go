@@ -41,9 +41,10 @@ func checkAnswers(c *diagnosis) {
 		c.over = true
 		c.add(Finding{
 			Check: "nobody-answers", Severity: Critical, Page: pageQuorum,
-			What:  "no member answers" + reasons(c.Members),
-			Do:    "check the addresses and certificates that you gave, then start the members: systemctl start ballastd on each host",
-			DoNot: "do not wipe or recover anything: once a majority runs again, everything that was acknowledged is there",
+			What: "no member answers" + reasons(c.Members),
+			Do:   "check the addresses and certificates that you gave, then start the members: systemctl start ballastd on each host",
+			DoNot: "do not wipe or recover anything: once a majority runs again, all balances are there, " +
+				"but the history may need every disk",
 		})
 		return
 	case all == 0 && slices.ContainsFunc(c.Members, func(m *Member) bool { return Starts(m.Status) }):

@@ -29,7 +29,7 @@ const (
 	mappedRoot = 100_000
 	// threeVotersServe completes a command line of ballast that succeeds if the cluster is whole.
 	threeVotersServe = `status -o json |
-		jq -e '.members | all(.phase == "serving") and (map(.role) | sort) == ["leader", "voter", "voter"]'`
+		jq -e '.history_copies == 3 and (.members | all(.phase == "serving") and (map(.role) | sort) == ["leader", "voter", "voter"])'`
 	// patience limits each wait.
 	patience = 5 * time.Minute
 )

@@ -59,7 +59,7 @@ func newMembersAddCommand(a *cli.App) *cobra.Command {
 		Use:   "add HOST:PORT [--non-voter]",
 		Short: "Add a running member",
 		Long: "Add the running member at an operator address. It starts without a vote. Once it has kept up for 5 s, the leader makes" +
-			" it a voter. If this command is interrupted or times out, run it again.",
+			" it a voter. This command then waits until it has the history. If it is interrupted or times out, run it again.",
 		Example: "  ballast members add 10.0.0.4:7421",
 		Args:    cli.Args("HOST:PORT"),
 	}
@@ -196,7 +196,7 @@ func newMembersRemoveCommand(a *cli.App) *cobra.Command {
 		Use:   "remove MEMBER [--force]",
 		Short: "Remove a member for good",
 		Long: "Remove a member for good. If it leads, it hands over first. Refused if the remaining voters could not form a majority," +
-			" or if only one would remain: add a member first, or use --force.",
+			" if only one would remain, or if they lack history that it may have. --force removes it anyway.",
 		Example: "  ballast members remove node-2",
 		Args:    cli.Args("MEMBER"),
 	}
@@ -215,8 +215,8 @@ func newMembersReplaceCommand(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "replace OLD HOST:PORT [--force]",
 		Short: "Replace a member with a new one",
-		Long: "Replace OLD with the running member at an operator address. The new one is added and catches up, then OLD is removed. If" +
-			" you interrupt it, repeat the command.",
+		Long: "Replace OLD with the running member at an operator address. The new one is added and copies the history, then OLD is" +
+			" removed. If you interrupt it, or it times out, repeat the command.",
 		Example: "  ballast members replace node-2 10.0.0.4:7421",
 		Args:    cli.Args("OLD", "HOST:PORT"),
 	}

@@ -24,7 +24,8 @@ func NewStatusCommand(a *cli.App) *cobra.Command {
 		Use:   "status [--watch]",
 		Short: "Show members, the leader and problems",
 		Long: "Show every member, which one leads, how far each is behind, and problems with their solutions. Exits with 3 if " +
-			"no leader takes writes at present, and with 1 if the members' states or histories differ.",
+			"no leader takes writes at present, and with 1 if the members' states or histories differ, or if no member that answers " +
+			"has a part of the history.",
 		Example: "  ballast status\n  ballast status --watch\n  ballast status -o json | jq '.members[].lag_entries'",
 		Args:    cli.Args(),
 	}
@@ -84,6 +85,8 @@ func showStatus(ctx context.Context, a *cli.App, c *client.Client) error {
 		return errors.New("the members' states differ")
 	case view.WriteProblem != "":
 		return cli.CodeError{Code: cli.ExitUnavailable}
+	case view.historyLost():
+		return cli.CodeError{Code: cli.ExitFailed}
 	}
 	return nil
 }
@@ -106,6 +109,9 @@ func (v *statusView) summary(a *cli.App) {
 		}
 		cli.Sayf(a.Out, 2, "%s leads in term %d; %d of %d voters answer\noperation ids stay in memory for %s; cluster version %d",
 			v.Leader, v.Term, v.ReachableVoters, v.Voters, window, v.ClusterVersion)
+	}
+	if v.HistoryCopies != nil {
+		cli.Sayf(a.Out, 2, "copies of the history: %d", *v.HistoryCopies)
 	}
 	if v.TestClock != "" {
 		cli.Sayf(a.Out, 2, "this cluster is for tests: its clock stands at %s until you run ballast clock advance", v.TestClock)

@@ -238,6 +238,7 @@ func TestStatusOfMembersThatComeBack(t *testing.T) {
 	d.Journal = &ballastv1.JournalStatus{
 		Holes: 1, MissingEntries: 70, MissingBytes: 9000, Source: "b", BytesPerSecond: 3000, Left: durationpb.New(3 * time.Second),
 	}
+	d.Journal.Missing = []*ballastv1.EntryRange{{First: 1, Last: 70}}
 	d.Disk = &ballastv1.DiskStatus{FreeBytes: 1, SizeBytes: 100, Problem: "no space left on device"}
 	d.Scrubs = []*ballastv1.ScrubStatus{{Part: "packs", Passes: 2, Damaged: 1}}
 	v := viewStatus(answers)

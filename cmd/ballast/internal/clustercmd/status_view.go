@@ -75,6 +75,7 @@ type statusView struct {
 	EffectiveIDWindowSeconds float64 `json:"effective_id_window_seconds"`
 	Horizon                  string  `json:"horizon"`
 	JournalLength            uint64  `json:"journal_length"`
+	copiesView
 	// OldestEntry is the first entry that has not expired. OldestEntryTime is set only if others
 	// have expired.
 	OldestEntry     uint64        `json:"oldest_entry"`
@@ -107,6 +108,7 @@ func viewStatus(answers []client.MemberStatus) *statusView {
 	v.compareDigests()
 	v.needsTLS = slices.ContainsFunc(answers, func(a client.MemberStatus) bool { return cli.NeedsTLS(a.Err) })
 	v.findProblems(newest != nil)
+	v.countCopies()
 	for _, a := range answers {
 		if a.Err == nil {
 			continue

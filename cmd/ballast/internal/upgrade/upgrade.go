@@ -3,7 +3,7 @@
 // continues when the cluster is healthy again. It reads the state from the members each time, so an
 // upgrade can be interrupted anywhere and started again.
 //
-//  1. Wait until all members answer, follow one leader, have caught up and have equal states.
+//  1. Wait until all members answer, follow one leader, and have equal states and the same history.
 //  2. Choose the next follower with the old version. If only the leader is left, it first hands
 //     leadership over.
 //  3. Say what to run on that member's host, wait until it answers with the new version, and start

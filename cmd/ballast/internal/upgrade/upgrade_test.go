@@ -122,11 +122,28 @@ func TestUpgrade(t *testing.T) {
 	}
 }
 
+// lackHistory gives a member a hole, as 0.4.0 reports it.
+func lackHistory(m *ballastv1.StatusResponse) {
+	m.Phase = ballastv1.Phase_PHASE_BACKFILLING_JOURNAL
+	m.Journal = &ballastv1.JournalStatus{Holes: 1, MissingEntries: 50}
+}
+
+func TestHistoryThatNoMemberHasDoesNotStopAnUpgrade(t *testing.T) {
+	c := newFake()
+	for _, m := range c.members {
+		lackHistory(m)
+	}
+	if _, _, err := run(t, c, nil); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // While anything is wrong with another member nobody is told to take one down.
 func TestNothingGoesDownWhileSomethingIsWrong(t *testing.T) {
 	for name, wrong := range map[string]func(*fakeCluster){
 		"another is down":    func(c *fakeCluster) { c.named("node-4").Version, c.down["node-4"] = "0.2.0", 1<<30 },
 		"another catches up": func(c *fakeCluster) { c.named("node-4").Phase = ballastv1.Phase_PHASE_CATCHING_UP_FROM_LOG },
+		"another copies":     func(c *fakeCluster) { lackHistory(c.named("node-4")) },
 		"no leader":          func(c *fakeCluster) { c.leader = "" },
 		"another was outvoted": func(c *fakeCluster) {
 			c.named("node-4").DigestVerdict = ballastv1.DigestVerdict_DIGEST_VERDICT_OUTVOTED

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/copies"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -97,7 +98,7 @@ func (v *view) blocker(apart *member) *string {
 		if m == apart && m.status == nil {
 			continue
 		}
-		if why := m.healthProblem(); why != "" {
+		if why := cmp.Or(m.healthProblem(), v.historyProblem(m)); why != "" {
 			text = m.name + " " + why
 		}
 	}
@@ -106,6 +107,15 @@ func (v *view) blocker(apart *member) *string {
 	}
 	text = "waiting: " + text
 	return &text
+}
+
+// historyProblem says what a member has still to copy from the others; empty if that is nothing. A
+// hole that no member can fill does not hold the upgrade up.
+func (v *view) historyProblem(m *member) string {
+	if slices.ContainsFunc(v.members, func(other *member) bool { return copies.Of(other.status).CanFill(copies.Of(m.status)) }) {
+		return copies.Progress(m.status.GetJournal())
+	}
+	return ""
 }
 
 // healthProblem says why a member could not replace another one; empty if it could.
