@@ -190,7 +190,7 @@ func (s *state) command(index, term uint64, p *proposal.Proposal, out *ledger.Ou
 		s.setCluster(index, s.version(), max(term, s.markerTerm()))
 	case proposal.KindAnnounce:
 		return s.members.Put(index, roster.Member(p.Member))
-	case proposal.KindAddToken, proposal.KindConfirmToken, proposal.KindRemoveToken:
+	case proposal.KindAddToken, proposal.KindConfirmToken, proposal.KindRemoveToken, proposal.KindRenewToken:
 		return s.changeTokens(index, p)
 	case proposal.KindSaveSink:
 		return s.sinks.Save(index, p.Sink)

@@ -10,6 +10,8 @@ func (s *state) changeTokens(index uint64, p *proposal.Proposal) error {
 	switch p.Kind {
 	case proposal.KindConfirmToken:
 		return s.tokens.Confirm(index, p.Token.Name, p.Token.Cluster)
+	case proposal.KindRenewToken:
+		return s.tokens.Renew(index, p.Token, p.OldExpires)
 	case proposal.KindRemoveToken:
 		return s.tokens.Remove(index, p.Token.Name)
 	}
@@ -31,7 +33,14 @@ func (f *FSM) Tokens() []tokens.Token {
 	return f.state.tokens.All()
 }
 
-// TokenCount returns how many tokens there are.
+// TokenSecrets returns all tokens, and the secrets that they have replaced.
+func (f *FSM) TokenSecrets() []tokens.Token {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	return f.state.tokens.Secrets()
+}
+
+// TokenCount returns how many tokens and replaced secrets there are.
 func (f *FSM) TokenCount() int {
 	f.mu.RLock()
 	defer f.mu.RUnlock()

@@ -101,6 +101,12 @@ func (d *Decoder) decodeBody(p *Proposal, count uint32, r *reader) error {
 		if r.err == nil && p.Kind == KindAddToken && p.Token.Validate() != nil {
 			return corrupt("%v: %v", p.Kind, p.Token.Validate())
 		}
+	case KindRenewToken:
+		p.Token = r.token(KindAddToken)
+		p.OldExpires = int64(r.fixed64("end of the old secrets"))
+		if p.Token.Validate() != nil {
+			r.fail("token")
+		}
 	case KindNameCode:
 		p.CodeName = r.codeName()
 	case KindSurvey:

@@ -70,6 +70,8 @@ func (k Kind) String() string {
 		return "confirm-token"
 	case KindRemoveToken:
 		return "remove-token"
+	case KindRenewToken:
+		return "renew-token"
 	case KindNameCode:
 		return "name-code"
 	case KindSurvey:
@@ -178,6 +180,8 @@ type Proposal struct {
 	// Token of KindAddToken. KindRemoveToken sets only its name, and KindConfirmToken its name and
 	// cluster.
 	Token tokens.Token
+	// OldExpires is when the secrets that Token replaces end at the latest (KindRenewToken).
+	OldExpires int64
 	// Sink of KindSaveSink. KindDeleteSink sets only its name.
 	Sink *sinks.Sink
 }

@@ -139,6 +139,7 @@ func samples(t *testing.T) map[string][]byte {
 	}
 	return map[string][]byte{
 		"add-token":             must(EncodeAddToken(sampleTime, 1, token)),
+		"renew-token-5":         must(EncodeRenewToken(sampleTime, Version5, token, sampleTime+1)),
 		"confirm-token":         must(EncodeConfirmToken(sampleTime, 1, token.Name, token.Cluster)),
 		"remove-token":          must(EncodeRemoveToken(sampleTime, 1, token.Name)),
 		"operations":            encodeOperations(t, sampleOperations()),
@@ -211,6 +212,8 @@ func encodeAgain(t interface{ Fatal(...any) }, p Proposal) []byte {
 		return EncodeExpire(p.Time, p.ClusterVersion, p.Beginning)
 	case KindAddToken:
 		return must(EncodeAddToken(p.Time, p.ClusterVersion, p.Token))
+	case KindRenewToken:
+		return must(EncodeRenewToken(p.Time, p.ClusterVersion, p.Token, p.OldExpires))
 	case KindConfirmToken:
 		return must(EncodeConfirmToken(p.Time, p.ClusterVersion, p.Token.Name, p.Token.Cluster))
 	case KindRemoveToken:

@@ -15,6 +15,8 @@ const (
 	KindConfirmToken Kind = 12
 	// KindRemoveToken removes a token.
 	KindRemoveToken Kind = 13
+	// KindRenewToken gives a token a new secret. It needs Version5.
+	KindRenewToken Kind = 25
 )
 
 // TokensVersion is the first cluster version with tokens.
@@ -25,14 +27,26 @@ func EncodeAddToken(now int64, clusterVersion uint32, t tokens.Token) ([]byte, e
 	if err := t.Validate(); err != nil {
 		return nil, err
 	}
-	b := begin(nil, KindAddToken, clusterVersion)
+	return finish(appendToken(begin(nil, KindAddToken, clusterVersion), t), now, 1), nil
+}
+
+// EncodeRenewToken encodes a command that replaces a token. Its old secrets end by oldExpires.
+func EncodeRenewToken(now int64, clusterVersion uint32, t tokens.Token, oldExpires int64) ([]byte, error) {
+	if err := t.Validate(); err != nil {
+		return nil, err
+	}
+	b := appendToken(begin(nil, KindRenewToken, clusterVersion), t)
+	return finish(binary.LittleEndian.AppendUint64(b, uint64(oldExpires)), now, 1), nil
+}
+
+func appendToken(b []byte, t tokens.Token) []byte {
 	b = append(append(append(b, t.Role), t.Hash[:]...), t.Cluster[:]...)
 	b = binary.LittleEndian.AppendUint64(b, uint64(t.Created))
 	b = binary.LittleEndian.AppendUint64(b, uint64(t.Expires))
 	for _, s := range []string{t.Name, t.By, t.Ledgers} {
 		b = appendLong(b, s)
 	}
-	return finish(b, now, 1), nil
+	return b
 }
 
 // EncodeConfirmToken encodes a command that activates a token in a cluster.

@@ -2,17 +2,20 @@
 // replicated state, which has only a hash of each secret.
 //
 //	record | index 8 | hash 32 | cluster 16 | created 8 | expires 8 | role 1 | lengths 1, 1 |
-//	       | zero 1 | ledgers length 2 | zero 2 | name 64 | by 80 | ledgers 264 | zero 24 |
+//	       | replaced 1 | ledgers length 2 | zero 2 | name 64 | by 80 | ledgers 264 | zero 24 |
 //
 // The two lengths are those of the name and of by, which names the token's creator. The ledgers are
 // one text, separated by spaces. A free record has an empty name. The lowest free record is reused
 // first, so that every member has the same pages.
+//
+// A token that was renewed also has a record for each old secret, which is marked as replaced.
 package tokens
 
 import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/ballastdb/ballast/fsm/page"
@@ -33,16 +36,17 @@ const (
 const (
 	RecordBytes = 512
 
-	offHash    = 8
-	offCluster = offHash + 32
-	offCreated = offCluster + 16
-	offExpires = offCreated + 8
-	offRole    = offExpires + 8
-	offLengths = offRole + 1
-	offLedgers = offRole + 4 // length
-	offName    = offRole + 8
-	offBy      = offName + 64
-	offText    = offBy + MaxBy // text of the ledgers
+	offHash     = 8
+	offCluster  = offHash + 32
+	offCreated  = offCluster + 16
+	offExpires  = offCreated + 8
+	offRole     = offExpires + 8
+	offLengths  = offRole + 1
+	offReplaced = offRole + 3
+	offLedgers  = offRole + 4 // length
+	offName     = offRole + 8
+	offBy       = offName + 64
+	offText     = offBy + MaxBy // text of the ledgers
 )
 
 // Errors.
@@ -73,6 +77,8 @@ type Token struct {
 	Created, Expires int64
 	// By is the name of the token's creator.
 	By string
+	// Replaced means that the token has a newer secret than this one.
+	Replaced bool
 }
 
 // Validate checks the limits. Its error wraps ErrInvalid.
@@ -126,31 +132,62 @@ func (t *Table) Add(index uint64, token Token, limit int) error {
 	return nil
 }
 
-// Confirm makes a token valid in a cluster.
-func (t *Table) Confirm(index uint64, name string, cluster [16]byte) error {
-	slot, found := t.find(name)
-	if !found || name == "" {
-		return fmt.Errorf("%w: %q", ErrUnknown, name)
+// Renew replaces the token of the same name. Its old secrets stay valid until they expire, but no
+// longer than oldExpires. Those that have expired are removed.
+func (t *Table) Renew(index uint64, token Token, oldExpires int64) error {
+	if err := token.Validate(); err != nil {
+		return err
 	}
-	copy(t.table.Begin(slot)[offCluster:], cluster[:])
-	t.table.End(slot, index)
-	return nil
+	if t.Count() >= MaxTokens {
+		return fmt.Errorf("%w: %d", ErrFull, MaxTokens)
+	}
+	err := t.change(index, token.Name, func(rec []byte) {
+		expires := min(decode(rec).Expires, oldExpires)
+		binary.LittleEndian.PutUint64(rec[offExpires:], uint64(expires))
+		rec[offReplaced] = 1
+		if expires <= token.Created {
+			clear(rec[offHash:])
+		}
+	})
+	if err != nil {
+		return err
+	}
+	t.indexHashes()
+	return t.Add(index, token, MaxTokens)
 }
 
-// Remove frees a token's record.
+// Confirm makes a token valid in a cluster.
+func (t *Table) Confirm(index uint64, name string, cluster [16]byte) error {
+	return t.change(index, name, func(rec []byte) { copy(rec[offCluster:], cluster[:]) })
+}
+
+// Remove frees a token's records.
 func (t *Table) Remove(index uint64, name string) error {
-	slot, found := t.find(name)
-	if !found || name == "" {
+	defer t.indexHashes() // another token may have the same hash
+	return t.change(index, name, func(rec []byte) { clear(rec[offHash:]) })
+}
+
+// change edits the record of each secret of a token.
+func (t *Table) change(index uint64, name string, edit func(rec []byte)) error {
+	if _, found := t.ByName(name); !found {
 		return fmt.Errorf("%w: %q", ErrUnknown, name)
 	}
-	clear(t.table.Begin(slot)[offHash:])
-	t.table.End(slot, index)
-	t.indexHashes() // another token may have the same hash
+	for slot := range t.table.Len() {
+		if hasName(t.table.Get(slot), name) {
+			edit(t.table.Begin(slot))
+			t.table.End(slot, index)
+		}
+	}
 	return nil
 }
 
 // All returns all tokens, in order of their records.
-func (t *Table) All() (all []Token) {
+func (t *Table) All() []Token {
+	return slices.DeleteFunc(t.Secrets(), func(token Token) bool { return token.Replaced })
+}
+
+// Secrets is All with the replaced secrets.
+func (t *Table) Secrets() (all []Token) {
 	for slot := range t.table.Len() {
 		if rec := t.table.Get(slot); rec[offLengths] > 0 {
 			all = append(all, decode(rec))
@@ -159,7 +196,7 @@ func (t *Table) All() (all []Token) {
 	return all
 }
 
-// Count returns how many tokens there are.
+// Count returns how many secrets there are.
 func (t *Table) Count() (n int) {
 	for slot := range t.table.Len() {
 		if t.table.Get(slot)[offLengths] > 0 {
@@ -226,12 +263,14 @@ func (t *Table) indexHash(slot uint64) {
 func (t *Table) find(name string) (uint64, bool) {
 	for slot := range t.table.Len() {
 		rec := t.table.Get(slot)
-		if string(rec[offName:offName+int(rec[offLengths])]) == name {
+		if hasName(rec, name) && rec[offReplaced] == 0 {
 			return slot, true
 		}
 	}
 	return 0, false
 }
+
+func hasName(rec []byte, name string) bool { return string(rec[offName:][:rec[offLengths]]) == name }
 
 func encode(rec []byte, t Token) {
 	copy(rec[offHash:], t.Hash[:])
@@ -247,7 +286,7 @@ func encode(rec []byte, t Token) {
 
 func decode(rec []byte) Token {
 	return Token{
-		Name: string(rec[offName : offName+int(rec[offLengths])]), Role: rec[offRole],
+		Name: string(rec[offName : offName+int(rec[offLengths])]), Role: rec[offRole], Replaced: rec[offReplaced] != 0,
 		By:      string(rec[offBy : offBy+int(rec[offLengths+1])]),
 		Ledgers: string(rec[offText : offText+int(binary.LittleEndian.Uint16(rec[offLedgers:]))]),
 		Hash:    [32]byte(rec[offHash:]), Cluster: [16]byte(rec[offCluster:]),

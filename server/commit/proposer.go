@@ -143,6 +143,15 @@ func (p *Proposer) AddToken(ctx context.Context, t tokens.Token) error {
 	return err
 }
 
+// RenewToken gives a token a new secret. Its old ones end by oldExpires, in Unix nanoseconds.
+func (p *Proposer) RenewToken(ctx context.Context, t tokens.Token, oldExpires int64) error {
+	_, err := p.propose(ctx, func(now int64, version uint32) ([]byte, error) {
+		t.Created = now
+		return proposal.EncodeRenewToken(now, version, t, oldExpires)
+	})
+	return err
+}
+
 // ConfirmToken makes a token valid in a cluster.
 func (p *Proposer) ConfirmToken(ctx context.Context, name string, cluster [16]byte) error {
 	_, err := p.propose(ctx, func(now int64, version uint32) ([]byte, error) {
