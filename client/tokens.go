@@ -13,6 +13,7 @@ import (
 
 	"google.golang.org/grpc/credentials"
 
+	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -63,10 +64,7 @@ type TokenTerms struct {
 // CreateToken makes a token. The secret is made here, and the cluster does not keep it: store it
 // safely.
 func (o *Operator) CreateToken(ctx context.Context, terms TokenTerms) (Token, *ballastv1.Token, error) {
-	random := make([]byte, 32)
-	_, _ = rand.Read(random) // never fails
-	secret := Token("ballast_" + base64.RawURLEncoding.EncodeToString(random))
-	hash := sha256.Sum256([]byte(secret))
+	secret, hash := newSecret()
 	var answer *ballastv1.CreateTokenResponse
 	err := o.c.change(ctx, func(ctx context.Context, l *link) (err error) {
 		answer, err = ballastv1.NewTokenServiceClient(l.conn).CreateToken(ctx, &ballastv1.CreateTokenRequest{
@@ -77,6 +75,46 @@ func (o *Operator) CreateToken(ctx context.Context, terms TokenTerms) (Token, *b
 	if err != nil {
 		return "", nil, err
 	}
+	return secret, answer.GetToken(), nil
+}
+
+func newSecret() (Token, [sha256.Size]byte) {
+	random := make([]byte, 32)
+	_, _ = rand.Read(random) // never fails
+	secret := Token("ballast_" + base64.RawURLEncoding.EncodeToString(random))
+	return secret, sha256.Sum256([]byte(secret))
+}
+
+// TokenRenewal describes a new secret for a token.
+type TokenRenewal struct {
+	// Name is the token's name.
+	Name string
+	// Expires is when the new secret expires.
+	Expires time.Time
+	// OldExpires is when the old secrets expire at the latest. Zero: when they would have anyway.
+	OldExpires time.Time
+}
+
+// tokenSpread is how long a follower may refuse a secret that the leader already has.
+const tokenSpread = time.Second
+
+// RenewToken gives a token a new secret, and then waits a second so that all members accept it. The
+// old secrets stay valid until they expire. It needs cluster version 5.
+func (o *Operator) RenewToken(ctx context.Context, terms TokenRenewal) (Token, *ballastv1.Token, error) {
+	secret, hash := newSecret()
+	request := &ballastv1.RenewTokenRequest{Name: terms.Name, Expires: terms.Expires.UnixNano(), Hash: hash[:]}
+	if !terms.OldExpires.IsZero() {
+		request.OldExpires = terms.OldExpires.UnixNano()
+	}
+	var answer *ballastv1.RenewTokenResponse
+	err := o.c.repeat(ctx, func(ctx context.Context, l *link) (err error) {
+		answer, err = ballastv1.NewTokenRenewalServiceClient(l.conn).RenewToken(ctx, request)
+		return err
+	})
+	if err != nil {
+		return "", nil, err
+	}
+	_ = wait.For(ctx, tokenSpread) // the secret must not be lost if ctx ends
 	return secret, answer.GetToken(), nil
 }
 

@@ -48,6 +48,8 @@ var exceptions = map[string]string{
 	"OperatorService.Status " + route:             "clusters are managed with the command line",
 	"OperatorService.GetSettings " + route:        "clusters are managed with the command line",
 	"OperatorService.GetSettingsHistory " + route: "clusters are managed with the command line",
+	"WorkerService.ListWorkers " + route:          "workers are run and managed with the command line",
+	"WorkerService.ReportWorker " + route:         "workers are run and managed with the command line",
 	"SinkService.ListSinks " + route:              "sinks are run and managed with the command line",
 	"SinkService.SaveSink " + route:               "sinks are run and managed with the command line",
 }

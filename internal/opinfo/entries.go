@@ -2,6 +2,8 @@ package opinfo
 
 import (
 	"cmp"
+	"errors"
+	"fmt"
 	"strings"
 
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -95,4 +97,19 @@ func OfEntry(kind ballastv1.EntryKind) EntryKind {
 // KindName returns the name of a kind of entry in outputs, such as "hold_captured".
 func KindName(kind ballastv1.EntryKind) string {
 	return strings.ToLower(strings.TrimPrefix(kind.String(), "ENTRY_KIND_"))
+}
+
+// ErrNewerKind means that a newer program has made an entry.
+var ErrNewerKind = errors.New("this program is older than the cluster")
+
+// CheckKinds returns ErrNewerKind if this program does not know the kind of an entry. A sink must
+// stop there: it handles each entry once, so a guess would stay wrong.
+func CheckKinds(entries ...*ballastv1.Entry) error {
+	for _, e := range entries {
+		if _, known := ballastv1.EntryKind_name[int32(e.GetKind())]; !known {
+			return fmt.Errorf("%w, and does not know the kind of entry %d. Upgrade it and start it again: nothing is lost",
+				ErrNewerKind, e.GetSequence())
+		}
+	}
+	return nil
 }

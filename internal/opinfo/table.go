@@ -170,6 +170,12 @@ var requests = table{
 	}},
 	"FailedEvent": {fields: fields{"sequence": Plain}},
 
+	"ListWorkersRequest":  {Scope: AllLedgers},
+	"ReportWorkerRequest": {Scope: AllLedgers, fields: fields{"kind": Plain, "name": Plain}},
+	"WorkerProcess": {fields: fields{
+		"id": Plain, "host": Plain, "version": Plain, "lag_entries": Plain, "problem": Plain, "certificate_ends": Instant,
+	}},
+
 	"StatusRequest":             {},
 	"GetSettingsRequest":        {},
 	"GetSettingsHistoryRequest": {},

@@ -110,7 +110,7 @@ func (g *Guard) ServerOptions() []grpc.ServerOption {
 			return answer, instead(ctx, err)
 		}),
 		grpc.ChainStreamInterceptor(func(service any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, handle grpc.StreamHandler) error {
-			return instead(stream.Context(), handle(service, stream))
+			return instead(stream.Context(), handle(service, watchUse(stream)))
 		}),
 	}
 }
@@ -121,6 +121,7 @@ func (g *Guard) check() grpc.ServerOption {
 		secret := secretOf(info.Header)
 		if secret != "" && g.calls.tokens != nil && tlsauth.Secured(ctx) {
 			of, err := g.calls.tokens(secret)
+			of.NoteUse()
 			if err != nil {
 				return ctx, refusedToken(err)
 			}

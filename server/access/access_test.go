@@ -80,7 +80,7 @@ func documented(t *testing.T) map[string]map[string]bool {
 		}
 		for name := range strings.SplitSeq(row[2], ", ") {
 			rows["/"+row[1]+"/"+name] = may
-			may["archiver"] = may["archiver"] || name == "Status" || row[3] == "anybody"
+			may["archiver"] = may["archiver"] || name == "Status" || name == "ReportWorker" || row[3] == "anybody"
 		}
 	}
 	return rows

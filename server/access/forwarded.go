@@ -22,6 +22,9 @@ func (t Table) MayForward(method string) bool {
 	if strings.HasPrefix(method, "/"+ballastv1.OperatorService_ServiceDesc.ServiceName+"/") {
 		return rule.Least == tlsauth.Reader
 	}
+	if method == ballastv1.TokenRenewalService_RenewToken_FullMethodName { // it may be an operator's
+		return false
+	}
 	return found && !rule.Copies && strings.HasPrefix(method, "/ballast.v1.")
 }
 

@@ -68,6 +68,10 @@ func Rules() Table {
 		ballastv1.SinkService_ListSinks_FullMethodName:  reader,
 		ballastv1.SinkService_DeleteSink_FullMethodName: operator,
 
+		// The service requires the role that the worker's kind needs.
+		ballastv1.WorkerService_ReportWorker_FullMethodName: {Least: tlsauth.Reader, Archivers: true},
+		ballastv1.WorkerService_ListWorkers_FullMethodName:  reader,
+
 		ballastv1.BooksService_ExportAccounts_FullMethodName: reader,
 		ballastv1.BooksService_ExportEntries_FullMethodName:  reader,
 
@@ -107,6 +111,8 @@ func Rules() Table {
 		ballastv1.TokenService_ConfirmToken_FullMethodName: operator,
 		ballastv1.TokenService_RevokeToken_FullMethodName:  operator,
 		ballastv1.TokenService_ListTokens_FullMethodName:   look,
+
+		ballastv1.TokenRenewalService_RenewToken_FullMethodName: operator,
 
 		raftv1.RaftService_AppendEntries_FullMethodName:         member,
 		raftv1.RaftService_AppendEntriesPipeline_FullMethodName: member,

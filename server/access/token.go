@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -21,6 +22,8 @@ const TokenName = "token:"
 type Bearer struct {
 	tlsauth.Identity
 	Ledgers []string
+	// Used, if set, is called when the caller uses the secret, even if that is refused.
+	Used func()
 }
 
 // Tokens returns the owner of a secret, or an error if it is refused. The error may be a gRPC
@@ -39,6 +42,7 @@ type activeCalls struct {
 type bearerCall struct {
 	secret string
 	end    context.CancelCauseFunc
+	used   atomic.Bool // since the last check
 }
 
 // recheck is how often the tokens of current calls are checked.
@@ -89,11 +93,15 @@ func (b *activeCalls) endRevoked() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	refused := map[string]error{}
+	owners := map[string]Bearer{}
 	for call := range b.calls {
 		err, known := refused[call.secret]
 		if !known {
-			_, err = b.tokens(call.secret)
+			owners[call.secret], err = b.tokens(call.secret)
 			refused[call.secret] = err
+		}
+		if call.used.Swap(false) {
+			owners[call.secret].NoteUse()
 		}
 		if err != nil {
 			call.end(revokedError{refusedToken(err)})
@@ -131,7 +139,8 @@ func (b *activeCalls) admit(ctx context.Context, secret string, of Bearer) conte
 	if len(of.Ledgers) > 0 {
 		ctx = context.WithValue(ctx, ledgersKey{}, of.Ledgers)
 	}
-	call := &bearerCall{secret, end}
+	call := &bearerCall{secret: secret, end: end}
+	ctx = context.WithValue(ctx, bearerCallKey{}, call)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.calls == nil {

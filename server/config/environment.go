@@ -16,7 +16,7 @@ const variablePrefix = "BALLAST_"
 // commandLineVariables are read by the command ballast and by the libraries, which often share a
 // member's environment.
 var commandLineVariables = []string{
-	"BALLAST_ENDPOINTS", "BALLAST_URL", "BALLAST_CA", "BALLAST_CERT", "BALLAST_KEY", "BALLAST_TOKEN", ArchiveVariable,
+	"BALLAST_ENDPOINTS", "BALLAST_URL", "BALLAST_CA", "BALLAST_CERT", "BALLAST_KEY", "BALLAST_TOKEN", "BALLAST_TOKEN_FILE", ArchiveVariable,
 }
 
 // ArchiveVariable names the archive that ballast cluster recover looks at.

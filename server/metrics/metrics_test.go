@@ -14,6 +14,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/internal/unwell"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/fitness"
 	"github.com/ballastdb/ballast/server/leader"
 	"github.com/ballastdb/ballast/server/memspace"
@@ -51,6 +52,8 @@ func everything() status.Facts {
 		Raft: status.RaftFacts{
 			State: raft.Leader, Term: 3, LeaderKnown: true, Commit: 9, Last: 9, Applied: 8, Voters: 3, Member: true,
 		},
+		Workers:         func() []*ballastv1.Worker { return []*ballastv1.Worker{{Kind: "topup", Name: "all"}} },
+		EndingTokens:    func() map[string]int64 { return map[string]int64{"shop": 1} },
 		CertificateEnds: time.Now().Add(time.Hour),
 		Fitness:         fitness.Verdict{Unwell: map[raft.ServerID]unwell.Cause{"b/1": unwell.Disk}},
 		Replaced:        time.Now(),

@@ -14,6 +14,7 @@ func table() []scrapedMetric {
 	var rows []scrapedMetric
 	for _, part := range [][]scrapedMetric{
 		raftTable(), queueTable(), certificateTable(), logTable(), snapshotTable(), catchUpTable(), integrityTable(), memoryTable(),
+		callerTable(),
 		formingTable(), outputTable(),
 		copiesTable(),
 		disputeTable(),

@@ -10,7 +10,9 @@ import (
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/fitness"
 	"github.com/ballastdb/ballast/server/health"
+	"github.com/ballastdb/ballast/server/operator"
 	"github.com/ballastdb/ballast/server/status"
+	"github.com/ballastdb/ballast/server/tokenwatch"
 )
 
 // monitoring watches this member, and collects what the parts know for its status.
@@ -30,6 +32,8 @@ type monitoring struct {
 	progress *status.Progress
 	alive    *health.Liveness
 	disk     *health.DiskProbe
+	workers  *operator.Workers
+	tokens   tokenwatch.Watch
 }
 
 // startMonitoring starts the member's monitoring: its lag behind the leader, its liveness, and
@@ -66,6 +70,10 @@ func (mo *monitoring) startFitness() error {
 	}
 	mo.spawn("end the checks of fitness", func(ctx context.Context) { mo.leadership.fitness.Run(ctx, member) })
 	return nil
+}
+
+func (mo *monitoring) endingTokens() map[string]int64 {
+	return mo.tokens.Ending(mo.machine.TokenSecrets(), mo.Host.Clock())
 }
 
 // uninformed returns why this member may not know which tokens are valid, or "". Tokens may have

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"sync"
 
 	"google.golang.org/grpc"
 
@@ -38,6 +37,7 @@ type services struct {
 	books     *money.Books
 	reports   *money.Reports
 	operator  *operator.Service
+	sinks     *operator.Sinks
 	promotion *leader.Promotion
 }
 
@@ -74,6 +74,9 @@ func (sv *services) makeServices() error {
 		Examine: examine.New(selfExaminer{sv.monitoring}).Examine, Debug: sv.debugParts, RedisScripts: sv.doors.redisScripts,
 		ConfiguredPeers: sv.Config.Peers, Preferred: sv.leadership.preference.Release,
 	})
+	sv.sinks = sv.operator.Sinks(sv.proposing.proposer, sv.machine)
+	sv.monitoring.workers = sv.sinks.Workers()
+	sv.spawn("end the watch over workers", sv.monitoring.workers.Run)
 	sv.spawn("end the watch over non-voters", sv.promotion.Run)
 	sv.spawn("end the watch over the roster", sv.operator.KeepRoster)
 	return nil
@@ -95,13 +98,19 @@ func (sv *services) registerServices(starting *grpcserver.Starting, client, oper
 	starting.Register(client, ballastv1.SpenderService_ServiceDesc, func() any { return sv.reports })
 	starting.Register(client, ballastv1.RevenueService_ServiceDesc, func() any { return sv.reports })
 	starting.Register(client, ballastv1.OperatorService_ServiceDesc, operators)
-	tokens := func() any { return sv.operator.Tokens(sv.proposing.proposer, sv.machine, sv.dir.Identity().ClusterID) }
+	tokens := func() any {
+		service := sv.operator.Tokens(sv.proposing.proposer, sv.machine, sv.dir.Identity().ClusterID)
+		service.Ending = sv.monitoring.endingTokens
+		return service
+	}
+	starting.Register(client, ballastv1.TokenRenewalService_ServiceDesc, tokens)
+	starting.Register(operator, ballastv1.TokenRenewalService_ServiceDesc, tokens)
 	starting.Register(client, ballastv1.TokenService_ServiceDesc, tokens)
 	starting.Register(operator, ballastv1.TokenService_ServiceDesc, tokens)
 	starting.Register(operator, ballastv1.OperatorService_ServiceDesc, operators)
 	starting.Register(client, ballastv1.ClockService_ServiceDesc, func() any { return sv.operator.ClockService(sv.proposing.proposer) })
-	sinks := sync.OnceValue(func() any { return sv.operator.Sinks(sv.proposing.proposer, sv.machine) })
-	starting.Register(client, ballastv1.SinkService_ServiceDesc, sinks)
+	starting.Register(client, ballastv1.SinkService_ServiceDesc, func() any { return sv.sinks })
+	starting.Register(client, ballastv1.WorkerService_ServiceDesc, func() any { return sv.monitoring.workers })
 	starting.Register(client, raftv1.FitnessService_ServiceDesc, func() any { return sv.leadership.fitness })
 	starting.Register(client, ballastv1.ArchiveService_ServiceDesc, sv.archival)
 	starting.Register(operator, ballastv1.ArchiveService_ServiceDesc, sv.archival)

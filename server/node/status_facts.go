@@ -21,6 +21,7 @@ func (mo *monitoring) ownFacts() status.Facts {
 		c := mo.TLS.Certificate()
 		f.CertificateEnds, f.CertificateLife = c.NotAfter, c.NotAfter.Sub(c.NotBefore)
 	}
+	f.Workers, f.EndingTokens = mo.workers.Known, mo.endingTokens
 	if mo.DroppedLines != nil {
 		f.DroppedLines = mo.DroppedLines()
 	}

@@ -37,6 +37,7 @@ func (tc *tokenCheck) bearer(secret string) (access.Bearer, error) {
 				why), cluster.LeaderHint(tc.raft, tc.machine))
 	}
 	t, known := tc.machine.Token(sha256.Sum256([]byte(secret)))
+	used := tc.monitoring.tokens.Recorder(&t, tc.Host.Clock())
 	switch ends := time.Unix(0, t.Expires); {
 	case !known:
 		return access.Bearer{}, errors.New("unknown token: it was revoked or belongs to another cluster (ballast token list)")
@@ -44,11 +45,12 @@ func (tc *tokenCheck) bearer(secret string) (access.Bearer, error) {
 		return access.Bearer{}, fmt.Errorf("the token %s is older than this cluster, which was restored from a backup: "+
 			"an operator must confirm it (ballast token confirm %s)", t.Name, t.Name)
 	case !tc.Host.Clock().Before(ends):
-		return access.Bearer{}, fmt.Errorf("the token %s expired on %s: make another one (ballast token create)",
+		return access.Bearer{Used: used}, fmt.Errorf("the token %s expired on %s: get a new secret (ballast token renew)",
 			t.Name, ends.UTC().Format(time.RFC3339))
 	}
 	return access.Bearer{
 		Identity: tlsauth.Identity{Cluster: t.Cluster, Role: tlsauth.Role(t.Role), Name: access.TokenName + t.Name}, Ledgers: t.Limits(),
+		Used: used,
 	}, nil
 }
 
@@ -70,7 +72,8 @@ const tokenLag = 300 * time.Millisecond
 // the caller in, because the services check the secret for each call, if need be on another member.
 func (tc *tokenCheck) checkToken(ctx context.Context, secret string) error {
 	refusal := func() error {
-		_, err := tc.bearer(secret)
+		of, err := tc.bearer(secret)
+		of.NoteUse()
 		if _, cannotTell := status.FromError(err); cannotTell {
 			return nil
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/sinks"
 	"github.com/ballastdb/ballast/internal/tlsauth"
 	"github.com/ballastdb/ballast/internal/wait"
+	"github.com/ballastdb/ballast/internal/workerkind"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/outcome"
 )
@@ -52,6 +53,9 @@ type Sinks struct {
 type recentSaves struct {
 	renewals  uint32
 	writtenAt time.Time
+	// savedAt is the time of the last save of either sort, and holderReports what that save said.
+	savedAt       time.Time
+	holderReports bool
 }
 
 // Sinks returns the sink service of the cluster.
@@ -78,7 +82,7 @@ func (s *Sinks) ListSinks(ctx context.Context, r *ballastv1.ListSinksRequest) (*
 	}
 	answer := &ballastv1.ListSinksResponse{}
 	for _, found := range s.store.Sinks() {
-		if r.GetName() == "" || r.GetName() == found.Name {
+		if workerOf(found.Name).Kind == workerkind.Webhook && (r.GetName() == "" || r.GetName() == found.Name) {
 			answer.Sinks = append(answer.Sinks, s.sinkProto(&found))
 		}
 	}
@@ -133,6 +137,7 @@ func (s *Sinks) save(ctx context.Context, r *ballastv1.SaveSinkRequest, wanted s
 		return false, 0, err
 	}
 	recent := s.recentOf(wanted.Name)
+	recent.savedAt, recent.holderReports = time.Now(), r.GetHolderReports()
 	if reflect.DeepEqual(stored, wanted) {
 		recent.renewals++
 		s.recent.Store(wanted.Name, recent)

@@ -22,6 +22,7 @@ import (
 // TokenCommands are the replicated changes of tokens. *commit.Proposer implements them.
 type TokenCommands interface {
 	AddToken(ctx context.Context, t tokens.Token) error
+	RenewToken(ctx context.Context, t tokens.Token, oldExpires int64) error
 	ConfirmToken(ctx context.Context, name string, cluster [16]byte) error
 	RemoveToken(ctx context.Context, name string) error
 }
@@ -36,6 +37,10 @@ type TokenStore interface {
 // Tokens is the token service. Like the operator service, it makes one change at a time.
 type Tokens struct {
 	ballastv1.UnimplementedTokenServiceServer
+	ballastv1.UnimplementedTokenRenewalServiceServer
+	// Ending, if set, returns the tokens that end soon: see tokenwatch.Watch.Ending.
+	Ending func() map[string]int64
+
 	operator *Service
 	commands TokenCommands
 	store    TokenStore
@@ -62,13 +67,10 @@ func (t *Tokens) CreateToken(ctx context.Context, r *ballastv1.CreateTokenReques
 	if err := tlsauth.CheckName(r.GetName()); err != nil {
 		return nil, outcome.Invalid("name: %v", err)
 	}
-	ends := time.Unix(0, r.GetExpires())
-	switch {
-	case len(r.GetHash()) != len(tokens.Token{}.Hash):
-		return nil, outcome.Invalid("hash: want 32 bytes, found %d", len(r.GetHash()))
-	case !ends.After(time.Now()) || ends.After(time.Now().Add(longestToken)):
-		return nil, outcome.Invalid("expires: want a time within 10 years, found %s", ends.UTC().Format(time.RFC3339))
-	case len(r.GetLedgers()) > maxTokenLedgers || role == tlsauth.Operator && len(r.GetLedgers()) > 0:
+	if err := checkSecret(r.GetHash(), r.GetExpires()); err != nil {
+		return nil, err
+	}
+	if len(r.GetLedgers()) > maxTokenLedgers || role == tlsauth.Operator && len(r.GetLedgers()) > 0 {
 		return nil, outcome.Invalid("ledgers: want at most %d, and none for an operator, found %d", maxTokenLedgers, len(r.GetLedgers()))
 	}
 	for _, ledger := range r.GetLedgers() {
@@ -94,6 +96,17 @@ func (t *Tokens) CreateToken(ctx context.Context, r *ballastv1.CreateTokenReques
 	}
 	made, _ = t.store.TokenNamed(made.Name)
 	return &ballastv1.CreateTokenResponse{Token: t.proto(made)}, nil
+}
+
+func checkSecret(hash []byte, expires int64) error {
+	ends := time.Unix(0, expires)
+	switch {
+	case len(hash) != len(tokens.Token{}.Hash):
+		return outcome.Invalid("hash: want 32 bytes, found %d", len(hash))
+	case !ends.After(time.Now()) || ends.After(time.Now().Add(longestToken)):
+		return outcome.Invalid("expires: want a time within 10 years, found %s", ends.UTC().Format(time.RFC3339))
+	}
+	return nil
 }
 
 // ConfirmToken implements ballastv1.TokenServiceServer.
@@ -131,8 +144,14 @@ func (t *Tokens) ListTokens(ctx context.Context, _ *ballastv1.ListTokensRequest)
 	if err := t.operator.readHere(ctx); err != nil {
 		return nil, err
 	}
+	var ending map[string]int64
+	if t.Ending != nil {
+		ending = t.Ending()
+	}
 	for _, found := range t.store.Tokens() {
-		answer.Tokens = append(answer.Tokens, t.proto(found))
+		token := t.proto(found)
+		token.EndsSoon = ending[found.Name]
+		answer.Tokens = append(answer.Tokens, token)
 	}
 	slices.SortFunc(answer.Tokens, func(a, b *ballastv1.Token) int { return cmp.Compare(a.GetName(), b.GetName()) })
 	return answer, nil

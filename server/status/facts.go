@@ -7,6 +7,7 @@ import (
 
 	"github.com/ballastdb/ballast/internal/copies"
 	"github.com/ballastdb/ballast/internal/diskspace"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/fitness"
 	"github.com/ballastdb/ballast/server/leader"
@@ -19,6 +20,10 @@ import (
 type Facts struct {
 	Raft RaftFacts
 	Load LoadFacts
+	// Workers and EndingTokens are functions, because only metrics need them. They are nil while
+	// the member starts. Tokens end at Unix nanoseconds.
+	Workers      func() []*ballastv1.Worker
+	EndingTokens func() map[string]int64
 	// CertificateEnds is when this member's certificate expires, or zero if it has none.
 	CertificateEnds time.Time
 	// CertificateLife is how long that certificate is valid in all.

@@ -83,6 +83,9 @@ func limitedCalls(hold, grant, topUp string) map[protoreflect.FullName]limitedCa
 		"SinkService.ListSinks": {&ballastv1.ListSinksRequest{}, not, not}, // a position counts the entries of all ledgers
 		"SinkService.SaveSink":  {&ballastv1.SaveSinkRequest{Sink: &ballastv1.Sink{Name: "mail"}}, not, not},
 
+		"WorkerService.ListWorkers":  {&ballastv1.ListWorkersRequest{}, not, not},
+		"WorkerService.ReportWorker": {&ballastv1.ReportWorkerRequest{Kind: "postgres", Name: "books"}, not, not},
+
 		// About no ledger.
 		"ClockService.GetClock":              {&ballastv1.GetClockRequest{}, may, may},
 		"OperatorService.Status":             {&ballastv1.StatusRequest{}, may, may},

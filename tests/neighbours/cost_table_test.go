@@ -154,6 +154,10 @@ var jobs = map[string]job{
 	"TokenService.ConfirmToken": {skip: oneChange},
 	"TokenService.RevokeToken":  {skip: oneChange},
 
+	"TokenRenewalService.RenewToken": {skip: oneChange},
+	"WorkerService.ReportWorker":     {skip: oneChange},
+	"WorkerService.ListWorkers":      {by: operator},
+
 	"OperatorService.Status":              {},
 	"OperatorService.GetSettings":         {},
 	"OperatorService.GetSettingsHistory":  {},

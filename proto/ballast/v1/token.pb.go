@@ -38,7 +38,10 @@ type Token struct {
 	By string `protobuf:"bytes,6,opt,name=by,proto3" json:"by,omitempty"`
 	// It waits for ConfirmToken, because it was made before the cluster was restored from a backup.
 	// Until then it is refused.
-	Unconfirmed   bool `protobuf:"varint,7,opt,name=unconfirmed,proto3" json:"unconfirmed,omitempty"`
+	Unconfirmed bool `protobuf:"varint,7,opt,name=unconfirmed,proto3" json:"unconfirmed,omitempty"`
+	// When its callers are refused, Unix nanoseconds, if that is soon. Otherwise 0. If it differs
+	// from expires, a caller still sends an old secret to this member. Only ListTokens sets it.
+	EndsSoon      int64 `protobuf:"varint,12,opt,name=ends_soon,json=endsSoon,proto3" json:"ends_soon,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -120,6 +123,13 @@ func (x *Token) GetUnconfirmed() bool {
 		return x.Unconfirmed
 	}
 	return false
+}
+
+func (x *Token) GetEndsSoon() int64 {
+	if x != nil {
+		return x.EndsSoon
+	}
+	return 0
 }
 
 // CreateTokenRequest says what a token is for.
@@ -508,12 +518,131 @@ func (x *ListTokensResponse) GetTokens() []*Token {
 	return nil
 }
 
+// RenewTokenRequest gives a token a new secret.
+type RenewTokenRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The token's name.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// When the new secret expires, Unix nanoseconds.
+	Expires int64 `protobuf:"varint,2,opt,name=expires,proto3" json:"expires,omitempty"`
+	// SHA-256 of the new secret, 32 bytes.
+	Hash []byte `protobuf:"bytes,3,opt,name=hash,proto3" json:"hash,omitempty"`
+	// When its old secrets expire at the latest, Unix nanoseconds. 0: when they would have anyway.
+	OldExpires    int64 `protobuf:"varint,4,opt,name=old_expires,json=oldExpires,proto3" json:"old_expires,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RenewTokenRequest) Reset() {
+	*x = RenewTokenRequest{}
+	mi := &file_ballast_v1_token_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RenewTokenRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RenewTokenRequest) ProtoMessage() {}
+
+func (x *RenewTokenRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ballast_v1_token_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RenewTokenRequest.ProtoReflect.Descriptor instead.
+func (*RenewTokenRequest) Descriptor() ([]byte, []int) {
+	return file_ballast_v1_token_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *RenewTokenRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *RenewTokenRequest) GetExpires() int64 {
+	if x != nil {
+		return x.Expires
+	}
+	return 0
+}
+
+func (x *RenewTokenRequest) GetHash() []byte {
+	if x != nil {
+		return x.Hash
+	}
+	return nil
+}
+
+func (x *RenewTokenRequest) GetOldExpires() int64 {
+	if x != nil {
+		return x.OldExpires
+	}
+	return 0
+}
+
+// RenewTokenResponse answers a RenewTokenRequest.
+type RenewTokenResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The token.
+	Token         *Token `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RenewTokenResponse) Reset() {
+	*x = RenewTokenResponse{}
+	mi := &file_ballast_v1_token_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RenewTokenResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RenewTokenResponse) ProtoMessage() {}
+
+func (x *RenewTokenResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ballast_v1_token_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RenewTokenResponse.ProtoReflect.Descriptor instead.
+func (*RenewTokenResponse) Descriptor() ([]byte, []int) {
+	return file_ballast_v1_token_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *RenewTokenResponse) GetToken() *Token {
+	if x != nil {
+		return x.Token
+	}
+	return nil
+}
+
 var File_ballast_v1_token_proto protoreflect.FileDescriptor
 
 const file_ballast_v1_token_proto_rawDesc = "" +
 	"\n" +
 	"\x16ballast/v1/token.proto\x12\n" +
-	"ballast.v1\"\xaf\x01\n" +
+	"ballast.v1\"\xcc\x01\n" +
 	"\x05Token\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x18\n" +
@@ -521,7 +650,8 @@ const file_ballast_v1_token_proto_rawDesc = "" +
 	"\acreated\x18\x04 \x01(\x03R\acreated\x12\x18\n" +
 	"\aexpires\x18\x05 \x01(\x03R\aexpires\x12\x0e\n" +
 	"\x02by\x18\x06 \x01(\tR\x02by\x12 \n" +
-	"\vunconfirmed\x18\a \x01(\bR\vunconfirmed\"\x84\x01\n" +
+	"\vunconfirmed\x18\a \x01(\bR\vunconfirmed\x12\x1b\n" +
+	"\tends_soon\x18\f \x01(\x03R\bendsSoon\"\x84\x01\n" +
 	"\x12CreateTokenRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x18\n" +
@@ -539,13 +669,24 @@ const file_ballast_v1_token_proto_rawDesc = "" +
 	"\x13RevokeTokenResponse\"\x13\n" +
 	"\x11ListTokensRequest\"?\n" +
 	"\x12ListTokensResponse\x12)\n" +
-	"\x06tokens\x18\x01 \x03(\v2\x11.ballast.v1.TokenR\x06tokens2\xce\x02\n" +
+	"\x06tokens\x18\x01 \x03(\v2\x11.ballast.v1.TokenR\x06tokens\"v\n" +
+	"\x11RenewTokenRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
+	"\aexpires\x18\x02 \x01(\x03R\aexpires\x12\x12\n" +
+	"\x04hash\x18\x03 \x01(\fR\x04hash\x12\x1f\n" +
+	"\vold_expires\x18\x04 \x01(\x03R\n" +
+	"oldExpires\"=\n" +
+	"\x12RenewTokenResponse\x12'\n" +
+	"\x05token\x18\x01 \x01(\v2\x11.ballast.v1.TokenR\x05token2\xce\x02\n" +
 	"\fTokenService\x12N\n" +
 	"\vCreateToken\x12\x1e.ballast.v1.CreateTokenRequest\x1a\x1f.ballast.v1.CreateTokenResponse\x12Q\n" +
 	"\fConfirmToken\x12\x1f.ballast.v1.ConfirmTokenRequest\x1a .ballast.v1.ConfirmTokenResponse\x12N\n" +
 	"\vRevokeToken\x12\x1e.ballast.v1.RevokeTokenRequest\x1a\x1f.ballast.v1.RevokeTokenResponse\x12K\n" +
 	"\n" +
-	"ListTokens\x12\x1d.ballast.v1.ListTokensRequest\x1a\x1e.ballast.v1.ListTokensResponseB9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
+	"ListTokens\x12\x1d.ballast.v1.ListTokensRequest\x1a\x1e.ballast.v1.ListTokensResponse2b\n" +
+	"\x13TokenRenewalService\x12K\n" +
+	"\n" +
+	"RenewToken\x12\x1d.ballast.v1.RenewTokenRequest\x1a\x1e.ballast.v1.RenewTokenResponseB9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
 
 var (
 	file_ballast_v1_token_proto_rawDescOnce sync.Once
@@ -559,7 +700,7 @@ func file_ballast_v1_token_proto_rawDescGZIP() []byte {
 	return file_ballast_v1_token_proto_rawDescData
 }
 
-var file_ballast_v1_token_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_ballast_v1_token_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_ballast_v1_token_proto_goTypes = []any{
 	(*Token)(nil),                // 0: ballast.v1.Token
 	(*CreateTokenRequest)(nil),   // 1: ballast.v1.CreateTokenRequest
@@ -570,24 +711,29 @@ var file_ballast_v1_token_proto_goTypes = []any{
 	(*RevokeTokenResponse)(nil),  // 6: ballast.v1.RevokeTokenResponse
 	(*ListTokensRequest)(nil),    // 7: ballast.v1.ListTokensRequest
 	(*ListTokensResponse)(nil),   // 8: ballast.v1.ListTokensResponse
+	(*RenewTokenRequest)(nil),    // 9: ballast.v1.RenewTokenRequest
+	(*RenewTokenResponse)(nil),   // 10: ballast.v1.RenewTokenResponse
 }
 var file_ballast_v1_token_proto_depIdxs = []int32{
-	0, // 0: ballast.v1.CreateTokenResponse.token:type_name -> ballast.v1.Token
-	0, // 1: ballast.v1.ConfirmTokenResponse.token:type_name -> ballast.v1.Token
-	0, // 2: ballast.v1.ListTokensResponse.tokens:type_name -> ballast.v1.Token
-	1, // 3: ballast.v1.TokenService.CreateToken:input_type -> ballast.v1.CreateTokenRequest
-	3, // 4: ballast.v1.TokenService.ConfirmToken:input_type -> ballast.v1.ConfirmTokenRequest
-	5, // 5: ballast.v1.TokenService.RevokeToken:input_type -> ballast.v1.RevokeTokenRequest
-	7, // 6: ballast.v1.TokenService.ListTokens:input_type -> ballast.v1.ListTokensRequest
-	2, // 7: ballast.v1.TokenService.CreateToken:output_type -> ballast.v1.CreateTokenResponse
-	4, // 8: ballast.v1.TokenService.ConfirmToken:output_type -> ballast.v1.ConfirmTokenResponse
-	6, // 9: ballast.v1.TokenService.RevokeToken:output_type -> ballast.v1.RevokeTokenResponse
-	8, // 10: ballast.v1.TokenService.ListTokens:output_type -> ballast.v1.ListTokensResponse
-	7, // [7:11] is the sub-list for method output_type
-	3, // [3:7] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	0,  // 0: ballast.v1.CreateTokenResponse.token:type_name -> ballast.v1.Token
+	0,  // 1: ballast.v1.ConfirmTokenResponse.token:type_name -> ballast.v1.Token
+	0,  // 2: ballast.v1.ListTokensResponse.tokens:type_name -> ballast.v1.Token
+	0,  // 3: ballast.v1.RenewTokenResponse.token:type_name -> ballast.v1.Token
+	1,  // 4: ballast.v1.TokenService.CreateToken:input_type -> ballast.v1.CreateTokenRequest
+	3,  // 5: ballast.v1.TokenService.ConfirmToken:input_type -> ballast.v1.ConfirmTokenRequest
+	5,  // 6: ballast.v1.TokenService.RevokeToken:input_type -> ballast.v1.RevokeTokenRequest
+	7,  // 7: ballast.v1.TokenService.ListTokens:input_type -> ballast.v1.ListTokensRequest
+	9,  // 8: ballast.v1.TokenRenewalService.RenewToken:input_type -> ballast.v1.RenewTokenRequest
+	2,  // 9: ballast.v1.TokenService.CreateToken:output_type -> ballast.v1.CreateTokenResponse
+	4,  // 10: ballast.v1.TokenService.ConfirmToken:output_type -> ballast.v1.ConfirmTokenResponse
+	6,  // 11: ballast.v1.TokenService.RevokeToken:output_type -> ballast.v1.RevokeTokenResponse
+	8,  // 12: ballast.v1.TokenService.ListTokens:output_type -> ballast.v1.ListTokensResponse
+	10, // 13: ballast.v1.TokenRenewalService.RenewToken:output_type -> ballast.v1.RenewTokenResponse
+	9,  // [9:14] is the sub-list for method output_type
+	4,  // [4:9] is the sub-list for method input_type
+	4,  // [4:4] is the sub-list for extension type_name
+	4,  // [4:4] is the sub-list for extension extendee
+	0,  // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_ballast_v1_token_proto_init() }
@@ -601,9 +747,9 @@ func file_ballast_v1_token_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ballast_v1_token_proto_rawDesc), len(file_ballast_v1_token_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   11,
 			NumExtensions: 0,
-			NumServices:   1,
+			NumServices:   2,
 		},
 		GoTypes:           file_ballast_v1_token_proto_goTypes,
 		DependencyIndexes: file_ballast_v1_token_proto_depIdxs,

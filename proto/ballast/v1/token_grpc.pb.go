@@ -253,3 +253,115 @@ var TokenService_ServiceDesc = grpc.ServiceDesc{
 	Streams:  []grpc.StreamDesc{},
 	Metadata: "ballast/v1/token.proto",
 }
+
+const (
+	TokenRenewalService_RenewToken_FullMethodName = "/ballast.v1.TokenRenewalService/RenewToken"
+)
+
+// TokenRenewalServiceClient is the client API for TokenRenewalService service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// TokenRenewalService replaces the secrets of tokens. It needs cluster version 5. Only the leader
+// answers.
+type TokenRenewalServiceClient interface {
+	// RenewToken gives a token a new secret. Its old secrets stay valid until they expire. The same
+	// request may be sent again. NOT_FOUND: no such token.
+	RenewToken(ctx context.Context, in *RenewTokenRequest, opts ...grpc.CallOption) (*RenewTokenResponse, error)
+}
+
+type tokenRenewalServiceClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewTokenRenewalServiceClient(cc grpc.ClientConnInterface) TokenRenewalServiceClient {
+	return &tokenRenewalServiceClient{cc}
+}
+
+func (c *tokenRenewalServiceClient) RenewToken(ctx context.Context, in *RenewTokenRequest, opts ...grpc.CallOption) (*RenewTokenResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(RenewTokenResponse)
+	err := c.cc.Invoke(ctx, TokenRenewalService_RenewToken_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// TokenRenewalServiceServer is the server API for TokenRenewalService service.
+// All implementations must embed UnimplementedTokenRenewalServiceServer
+// for forward compatibility.
+//
+// TokenRenewalService replaces the secrets of tokens. It needs cluster version 5. Only the leader
+// answers.
+type TokenRenewalServiceServer interface {
+	// RenewToken gives a token a new secret. Its old secrets stay valid until they expire. The same
+	// request may be sent again. NOT_FOUND: no such token.
+	RenewToken(context.Context, *RenewTokenRequest) (*RenewTokenResponse, error)
+	mustEmbedUnimplementedTokenRenewalServiceServer()
+}
+
+// UnimplementedTokenRenewalServiceServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedTokenRenewalServiceServer struct{}
+
+func (UnimplementedTokenRenewalServiceServer) RenewToken(context.Context, *RenewTokenRequest) (*RenewTokenResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method RenewToken not implemented")
+}
+func (UnimplementedTokenRenewalServiceServer) mustEmbedUnimplementedTokenRenewalServiceServer() {}
+func (UnimplementedTokenRenewalServiceServer) testEmbeddedByValue()                             {}
+
+// UnsafeTokenRenewalServiceServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to TokenRenewalServiceServer will
+// result in compilation errors.
+type UnsafeTokenRenewalServiceServer interface {
+	mustEmbedUnimplementedTokenRenewalServiceServer()
+}
+
+func RegisterTokenRenewalServiceServer(s grpc.ServiceRegistrar, srv TokenRenewalServiceServer) {
+	// If the following call panics, it indicates UnimplementedTokenRenewalServiceServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&TokenRenewalService_ServiceDesc, srv)
+}
+
+func _TokenRenewalService_RenewToken_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RenewTokenRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(TokenRenewalServiceServer).RenewToken(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: TokenRenewalService_RenewToken_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(TokenRenewalServiceServer).RenewToken(ctx, req.(*RenewTokenRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+// TokenRenewalService_ServiceDesc is the grpc.ServiceDesc for TokenRenewalService service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var TokenRenewalService_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "ballast.v1.TokenRenewalService",
+	HandlerType: (*TokenRenewalServiceServer)(nil),
+	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "RenewToken",
+			Handler:    _TokenRenewalService_RenewToken_Handler,
+		},
+	},
+	Streams:  []grpc.StreamDesc{},
+	Metadata: "ballast/v1/token.proto",
+}

@@ -1,0 +1,48 @@
+package metrics
+
+import (
+	"time"
+
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/status"
+)
+
+// callerTable is about the programs that call the cluster: workers, and those with tokens.
+func callerTable() []scrapedMetric {
+	type process = *ballastv1.WorkerProcess
+	worker := func(name, help string, add func(sofar float64, p process) float64) scrapedMetric {
+		return gauge(name, help, func(f *status.Facts, tell emitFunc) {
+			if f.Workers == nil {
+				return
+			}
+			for _, w := range f.Workers() {
+				value := 0.0
+				for _, p := range w.GetProcesses() {
+					value = add(value, p)
+				}
+				tell(value, w.GetKind(), w.GetName())
+			}
+		}, "kind", "worker")
+	}
+	return []scrapedMetric{
+		worker("ballast_workers_running", "Processes of each worker. Only on the leader.",
+			func(n float64, _ process) float64 { return n + 1 }),
+		worker("ballast_workers_active", "Running processes that do not stand by.",
+			func(n float64, p process) float64 { return n + flag(!p.GetStandby()) }),
+		worker("ballast_workers_failing", "Running processes that report a problem.",
+			func(n float64, p process) float64 { return n + flag(p.GetProblem() != "") }),
+		worker("ballast_workers_certificates_ending", "Running processes whose certificate ends soon.",
+			func(n float64, p process) float64 { return n + flag(p.GetCertificateEnds() != 0) }),
+		worker("ballast_workers_lag_seconds", "The highest lag of a worker's processes.",
+			func(most float64, p process) float64 { return max(most, float64(p.GetLagSeconds())) }),
+		gauge("ballast_token_left_seconds", "Seconds until a token's callers are refused. Only for tokens that end soon.",
+			func(f *status.Facts, tell emitFunc) {
+				if f.EndingTokens == nil {
+					return
+				}
+				for name, ends := range f.EndingTokens() {
+					tell(time.Until(time.Unix(0, ends)).Seconds(), name)
+				}
+			}, "token"),
+	}
+}

@@ -1,0 +1,49 @@
+package operator
+
+import (
+	"cmp"
+	"context"
+	"math"
+
+	"github.com/ballastdb/ballast/fsm/proposal"
+	"github.com/ballastdb/ballast/fsm/tokens"
+	"github.com/ballastdb/ballast/internal/callername"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/access"
+	"github.com/ballastdb/ballast/server/outcome"
+)
+
+// RenewToken implements ballastv1.TokenRenewalServiceServer.
+func (t *Tokens) RenewToken(ctx context.Context, r *ballastv1.RenewTokenRequest) (*ballastv1.RenewTokenResponse, error) {
+	if err := checkSecret(r.GetHash(), r.GetExpires()); err != nil {
+		return nil, err
+	}
+	by := access.Caller(ctx)
+	err := t.change(ctx, func(ctx context.Context) error {
+		if v := t.operator.cfg.Store.ClusterVersion(); v < proposal.Version5 {
+			return outcome.Precondition("renewing a token needs cluster version %d, but the cluster has version %d: "+
+				"finish the upgrade, or create a token with another name", proposal.Version5, v)
+		}
+		token, exists := t.store.TokenNamed(r.GetName())
+		switch {
+		case !exists:
+			return outcome.NotFound("there is no token %q", outcome.Clip(r.GetName()))
+		case callername.UserOfToken(token.Name) != token.Name:
+			return outcome.Invalid("%s is a session of the console, which cannot be renewed: sign in again", token.Name)
+		case token.Hash == [32]byte(r.GetHash()): // a retry
+			return nil
+		case t.store.TokenCount() >= tokens.MaxTokens:
+			return outcome.Precondition("the cluster has %d secrets, which is its limit: revoke a token first", tokens.MaxTokens)
+		}
+		token.Hash = [32]byte(r.GetHash())
+		token.Expires = r.GetExpires()
+		token.Cluster = t.cluster
+		token.By = by
+		return t.commands.RenewToken(ctx, token, cmp.Or(r.GetOldExpires(), math.MaxInt64))
+	})
+	if err != nil {
+		return nil, err
+	}
+	renewed, _ := t.store.TokenNamed(r.GetName())
+	return &ballastv1.RenewTokenResponse{Token: t.proto(renewed)}, nil
+}

@@ -1,0 +1,181 @@
+package operator
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"google.golang.org/grpc/codes"
+
+	"github.com/ballastdb/ballast/fsm/proposal"
+	"github.com/ballastdb/ballast/fsm/sinks"
+	"github.com/ballastdb/ballast/internal/tlsauth"
+	"github.com/ballastdb/ballast/internal/wait"
+	"github.com/ballastdb/ballast/internal/workerkind"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/access"
+	"github.com/ballastdb/ballast/server/cluster"
+	"github.com/ballastdb/ballast/server/outcome"
+	"github.com/ballastdb/ballast/server/workers"
+)
+
+// Workers is the worker service. The table of sinks says which workers are expected, so that a
+// worker is also missed after all members have restarted. A webhook sink has its record there
+// anyway. Any other worker gets an empty one named KIND/NAME, which no sink can be.
+type Workers struct {
+	ballastv1.UnimplementedWorkerServiceServer
+	sinks    *Sinks
+	registry workers.Registry
+}
+
+// Workers returns the worker service of the cluster. Its Run must be running.
+func (s *Sinks) Workers() *Workers { return &Workers{sinks: s} }
+
+// workerOf returns the worker that a record of the table of sinks stands for.
+func workerOf(record string) workers.ID {
+	if kind, name, found := strings.Cut(record, "/"); found {
+		return workers.ID{Kind: kind, Name: name}
+	}
+	return workers.ID{Kind: workerkind.Webhook, Name: record}
+}
+
+// Run notes when this member begins to lead, even if no process reports, until ctx ends.
+func (w *Workers) Run(ctx context.Context) {
+	for wait.For(ctx, workerkind.Interval) == nil {
+		w.leads()
+	}
+}
+
+func (w *Workers) leads() bool {
+	term, leads := cluster.Leads(w.sinks.operator.cfg.Raft)
+	if leads {
+		w.registry.Lead(term)
+	}
+	return leads
+}
+
+// confirmLeader returns an error unless a majority follows this member.
+func (w *Workers) confirmLeader(ctx context.Context) error {
+	o := w.sinks.operator
+	ctx, cancel := context.WithTimeout(ctx, o.cfg.Timeout)
+	defer cancel()
+	if failure := o.cfg.Gate.Pass(); failure != nil {
+		return outcome.WithLeader(failure, o.leader)
+	}
+	if _, err := o.cfg.Reads.Wait(ctx); err != nil {
+		return outcome.WithLeader(err, o.leader)
+	}
+	if !w.leads() {
+		return outcome.Retryable("the leader has changed: try again")
+	}
+	return nil
+}
+
+// ReportWorker implements ballastv1.WorkerServiceServer.
+func (w *Workers) ReportWorker(ctx context.Context, r *ballastv1.ReportWorkerRequest) (*ballastv1.ReportWorkerResponse, error) {
+	if err := checkReport(ctx, r); err != nil {
+		return nil, err
+	}
+	if err := w.confirmLeader(ctx); err != nil {
+		return nil, err
+	}
+	standby, err := w.registry.Report(access.Caller(ctx), r)
+	if err != nil {
+		return nil, outcome.Precondition("%v", err)
+	}
+	cfg := &w.sinks.operator.cfg
+	if err := w.remember(ctx, r); err != nil { // the next report tries again
+		cfg.Logger.Debug("a worker is not remembered yet", "kind", r.GetKind(), "name", r.GetName(), "error", err)
+	}
+	return &ballastv1.ReportWorkerResponse{Standby: standby, NewestSequence: cfg.Store.Head().Sequence}, nil
+}
+
+func checkReport(ctx context.Context, r *ballastv1.ReportWorkerRequest) error {
+	kind, known := workerkind.Kinds[r.GetKind()]
+	if !known {
+		return outcome.Invalid("kind: this member knows no worker %q", outcome.Clip(r.GetKind()))
+	}
+	if caller, anonymous := tlsauth.FromContext(ctx); anonymous == nil && !caller.Role.Includes(kind.Role) {
+		return outcome.NotDone(codes.PermissionDenied, fmt.Sprintf("a worker of the kind %s needs the role %s", r.GetKind(), kind.Role))
+	}
+	if most := workerkind.MaxName(r.GetKind()); r.GetName() == "" || len(r.GetName()) > most {
+		return outcome.Invalid("name: want 1 to %d bytes, found %d", most, len(r.GetName()))
+	}
+	p := r.GetProcess()
+	if p.GetId() == "" {
+		return outcome.Invalid("process: want one with an id")
+	}
+	for _, text := range []string{r.GetName(), p.GetId(), p.GetHost(), p.GetVersion(), p.GetProblem()} {
+		if len(text) > workerkind.MaxText || strings.ContainsFunc(text, unicode.IsControl) {
+			return outcome.Invalid("want texts of at most %d bytes without control characters, found %q", workerkind.MaxText, outcome.Clip(text))
+		}
+	}
+	return nil
+}
+
+// remember gives a worker its record, unless it has one.
+func (w *Workers) remember(ctx context.Context, r *ballastv1.ReportWorkerRequest) error {
+	s := w.sinks
+	record := &sinks.Sink{Name: r.GetKind() + "/" + r.GetName()}
+	_, exists := s.store.SinkNamed(record.Name)
+	if exists || r.GetStopped() || r.GetKind() == workerkind.Webhook || s.operator.cfg.Store.ClusterVersion() < proposal.Version5 {
+		return nil
+	}
+	return s.change(ctx, func(ctx context.Context) error {
+		if _, exists := s.store.SinkNamed(record.Name); exists {
+			return nil
+		}
+		if err := s.authorize(ctx, &sinks.Sink{}, record); err != nil {
+			return err
+		}
+		return s.commands.SaveSink(ctx, record)
+	})
+}
+
+// ListWorkers implements ballastv1.WorkerServiceServer.
+func (w *Workers) ListWorkers(ctx context.Context, _ *ballastv1.ListWorkersRequest) (*ballastv1.ListWorkersResponse, error) {
+	if err := w.confirmLeader(ctx); err != nil {
+		return nil, err
+	}
+	return w.list(), nil
+}
+
+// Known returns the workers if this member leads, and otherwise none.
+func (w *Workers) Known() []*ballastv1.Worker {
+	if !w.leads() {
+		return nil
+	}
+	return w.list().GetWorkers()
+}
+
+func (w *Workers) list() *ballastv1.ListWorkersResponse {
+	var expected []workers.ID
+	for _, record := range w.sinks.store.Sinks() {
+		expected = append(expected, workerOf(record.Name))
+	}
+	list := w.registry.List(expected)
+	for _, worker := range list.GetWorkers() {
+		if worker.GetKind() == workerkind.Webhook {
+			w.addOldSink(worker)
+		}
+	}
+	return list
+}
+
+// addOldSink adds the process that renews the lease of a webhook sink, if it is too old to report.
+func (w *Workers) addOldSink(worker *ballastv1.Worker) {
+	record, _ := w.sinks.store.SinkNamed(worker.GetName())
+	recent := w.sinks.recentOf(record.Name)
+	if record.Holder == "" || recent.holderReports || time.Since(recent.savedAt) >= time.Duration(record.Lease) {
+		return
+	}
+	if slices.ContainsFunc(worker.GetProcesses(), func(p *ballastv1.WorkerProcess) bool { return !p.GetStandby() }) {
+		return
+	}
+	host, _, _ := strings.Cut(record.Holder, "/")
+	newest := w.sinks.operator.cfg.Store.Head().Sequence
+	worker.Processes = append(worker.Processes, &ballastv1.WorkerProcess{Host: host, LagEntries: newest - min(newest, record.Position)})
+}
