@@ -65,6 +65,9 @@ func newClient(cfg *config, endpoints []string, pool *connections) *Client {
 		pending: semaphore.NewWeighted(pendingBytes), closing: closing, close: cancel,
 	}
 	c.charges = newChargeQueue(c)
+	if file, is := cfg.caller.(*tokenFile); is {
+		c.links.wg.Go(func() { file.follow(closing, cfg.logger) })
+	}
 	return c
 }
 

@@ -101,6 +101,9 @@ func (c callerConn) NewStream(
 	ctx context.Context, d *grpc.StreamDesc, method string, options ...grpc.CallOption,
 ) (grpc.ClientStream, error) {
 	ctx, end := c.whileLinked(ctx)
+	if file, is := c.caller.(*tokenFile); is {
+		end = file.endWithToken(method, end)
+	}
 	stream, err := c.connection.NewStream(ctx, d, method, append(c.identified(options), grpc.OnFinish(func(error) { end() }))...)
 	if err != nil {
 		end()

@@ -80,7 +80,7 @@ func (a *App) CheckFlags() (err error) {
 	if a.Timeout <= 0 {
 		return Usagef("--timeout %s: it must be positive, such as 5s", a.Timeout)
 	}
-	if tokenFromEnvironment() != "" {
+	if tokenFromEnvironment() != "" || os.Getenv(tokenFileVariable) != "" {
 		return nil // credentials checks the files, for the commands that connect
 	}
 	if given := []string{a.CA, a.Cert, a.key}; slices.Contains(given, "") && strings.Join(given, "") != "" {
@@ -162,6 +162,9 @@ func (a *App) Write(grid *render.Grid, value any) error {
 // Note tells the user something that is not part of the output.
 func (a *App) Note(format string, args ...any) { Sayf(a.Err, 2, format, args...) }
 
+// tokenFileVariable names a file with the caller's token, which is read again while a command runs.
+const tokenFileVariable = "BALLAST_TOKEN_FILE"
+
 // tokenFromEnvironment returns the caller's token, if any. It has no flag, because other users can
 // read the arguments of a process.
 func tokenFromEnvironment() client.Token {
@@ -170,15 +173,24 @@ func tokenFromEnvironment() client.Token {
 
 // credentials returns the options that identify the caller: a certificate, a token or nothing.
 func (a *App) credentials() ([]client.Option, error) {
+	file := os.Getenv(tokenFileVariable)
+	variable := "BALLAST_TOKEN"
+	if file != "" {
+		variable = tokenFileVariable
+	}
 	switch token := tokenFromEnvironment(); {
-	case token == "" && a.CA == "":
+	case token != "" && file != "":
+		return nil, Usagef("Both BALLAST_TOKEN and BALLAST_TOKEN_FILE are set. Unset one of them.")
+	case token == "" && file == "" && a.CA == "":
 		return nil, nil
-	case token == "":
+	case token == "" && file == "":
 		return []client.Option{client.WithTLS(a.CA, a.Cert, a.key)}, nil
 	case a.Cert != "" || a.key != "": // choosing one could give more rights than the caller meant
-		return nil, Usagef("Use a token or a certificate, not both.\nUnset BALLAST_TOKEN, or BALLAST_CERT and BALLAST_KEY (--cert, --key).")
+		return nil, Usagef("Use a token or a certificate, not both.\nUnset %s, or BALLAST_CERT and BALLAST_KEY (--cert, --key).", variable)
 	case a.CA == "":
-		return nil, Usagef("A token is sent only over TLS. Set BALLAST_CA, or unset BALLAST_TOKEN.")
+		return nil, Usagef("A token is sent only over TLS. Set BALLAST_CA, or unset %s.", variable)
+	case file != "":
+		return []client.Option{client.WithTokenFile(a.CA, file)}, nil
 	case strings.ContainsFunc(string(token), func(r rune) bool { return r <= ' ' || r > '~' }):
 		return nil, Usagef("BALLAST_TOKEN is not a token: it has spaces or special characters.")
 	default:

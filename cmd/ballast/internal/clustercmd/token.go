@@ -58,7 +58,7 @@ func unknownLedgers(ctx context.Context, c *client.Client, names []string) []str
 // NewTokenCommand returns "ballast token" with its verbs.
 func NewTokenCommand(a *cli.App) *cobra.Command {
 	return cli.Noun("token", "Give access to people and programs without a certificate", newTokenCreateCommand(a), newTokenListCommand(a),
-		newTokenRevokeCommand(a), newTokenConfirmCommand(a))
+		newTokenRenewCommand(a), newTokenRevokeCommand(a), newTokenConfirmCommand(a))
 }
 
 func newTokenCreateCommand(a *cli.App) *cobra.Command {
@@ -93,21 +93,25 @@ func newTokenCreateCommand(a *cli.App) *cobra.Command {
 		for _, name := range unknownLedgers(ctx, c, ledgers) {
 			a.Note("There is no ledger %s yet: this token can do nothing with it until there is.", name)
 		}
-		view := viewToken(made)
-		view.Token = string(secret)
-		if a.Format == render.Table {
-			fmt.Fprintln(a.Out, view.Token)
-			a.Note("Keep it now: it is not shown again. %s expires at %s.", view.Name, timetext.Words(made.GetExpires()))
-			return nil
-		}
-		g := &render.Grid{Columns: []render.Column{{Name: "name"}, {Name: "token"}, {Name: "expires"}}}
-		g.Add(view.Name, view.Token, view.Expires)
-		return a.Write(g, view)
+		return writeSecret(a, secret, made)
 	})
 	cmd.Flags().StringVar(&role, "role", "reader", "what it may do, a `role`: reader, writer or operator")
 	cmd.Flags().StringSliceVar(&ledgers, "ledger", nil, "limit it to this `ledger`; can be repeated")
 	cmd.Flags().IntVar(&days, "days", 90, "how many days it is valid")
 	return cmd
+}
+
+func writeSecret(a *cli.App, secret client.Token, made *ballastv1.Token) error {
+	view := viewToken(made)
+	view.Token = string(secret)
+	if a.Format == render.Table {
+		fmt.Fprintln(a.Out, view.Token)
+		a.Note("Keep it now: it is not shown again. %s expires at %s.", view.Name, timetext.Words(made.GetExpires()))
+		return nil
+	}
+	g := &render.Grid{Columns: []render.Column{{Name: "name"}, {Name: "token"}, {Name: "expires"}}}
+	g.Add(view.Name, view.Token, view.Expires)
+	return a.Write(g, view)
 }
 
 func newTokenListCommand(a *cli.App) *cobra.Command {
