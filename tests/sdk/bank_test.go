@@ -125,10 +125,11 @@ func (b *bank) newCustomer(t *testing.T, l library) *customer {
 	return c
 }
 
-func (c *customer) connect(url, token string, timeout time.Duration) *driver {
+func (c *customer) connect(url, token string, timeout time.Duration, env ...string) *driver {
 	ca := c.bank.cluster.Member(1).TLS.CA
-	return c.library.start(c.t, timeout, "BALLAST_URL="+url, "BALLAST_TOKEN="+token, "BALLAST_CA="+ca, "NODE_EXTRA_CA_CERTS="+ca,
+	env = append(env, "BALLAST_URL="+url, "BALLAST_TOKEN="+token, "BALLAST_CA="+ca, "NODE_EXTRA_CA_CERTS="+ca,
 		"BALLAST_ENDPOINTS="+strings.Join(c.bank.cluster.Endpoints(), ","))
+	return c.library.start(c.t, timeout, env...)
 }
 
 var (

@@ -30,6 +30,7 @@ func TestScenarios(t *testing.T) {
 		{"a member hangs", hangMember, false},
 		{"the leader is silent", silenceLeader, false},
 		{"a token is revoked", revokeToken, true},
+		{"a token is renewed", renewToken, false},
 		{"nginx decodes paths", decodePaths, true},
 	} {
 		t.Run(test.name, func(t *testing.T) {

@@ -27,6 +27,7 @@ def ballast_cluster(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPa
     with Cluster(**marker.kwargs if marker else {}) as cluster:
         monkeypatch.setenv("BALLAST_URL", cluster.url)
         monkeypatch.setenv("BALLAST_ENDPOINTS", cluster.endpoints)
-        for name in ("BALLAST_TOKEN", "BALLAST_CA", "BALLAST_CERT", "BALLAST_KEY", "BALLAST_CHARGES_DIR"):
+        credentials = ("BALLAST_TOKEN", "BALLAST_TOKEN_FILE", "BALLAST_CA", "BALLAST_CERT", "BALLAST_KEY")
+        for name in (*credentials, "BALLAST_CHARGES_DIR"):
             monkeypatch.delenv(name, raising=False)
         yield cluster

@@ -6,6 +6,7 @@ import { type Hold, type HoldOptions, withHold } from "./hold.js";
 import { Members } from "./members.js";
 import { type Meter, type MeterOptions, OpenMeter } from "./meter.js";
 import { type ChargeStats, Queue, type QueueOptions } from "./queue.js";
+import { tokenOf } from "./token.js";
 import { type AroundCall, Transport } from "./transport.js";
 
 export interface BallastOptions extends QueueOptions {
@@ -13,13 +14,15 @@ export interface BallastOptions extends QueueOptions {
   url?: string | readonly string[];
   /** The token for a cluster with TLS. Default: BALLAST_TOKEN. */
   token?: string;
+  /** A file with the token, which may be replaced at any time. Default: BALLAST_TOKEN_FILE. */
+  tokenFile?: string;
   /** How long a call may take with all its retries. Default: 30,000. */
   timeoutMs?: number;
   /** Runs around each call, in the context of its caller. Use it for traces. */
   aroundCall?: AroundCall;
 }
 
-const optionNames = ["url", "token", "timeoutMs", "aroundCall", "chargesDir", "maxPending", "onUncharged", "billLater"];
+const optionNames = ["url", "token", "tokenFile", "timeoutMs", "aroundCall", "chargesDir", "maxPending", "onUncharged", "billLater"];
 const devUrl = "http://127.0.0.1:7431,http://127.0.0.1:7432,http://127.0.0.1:7433";
 const longestTimerMs = 2 ** 31 - 1;
 
@@ -30,11 +33,11 @@ export class Ballast extends Routes {
   constructor(options: BallastOptions = {}) {
     const misspelt = Object.keys(optionsObject(options)!).find((name) => !optionNames.includes(name));
     if (misspelt) throw new TypeError(`There is no option ${misspelt}. There are: ${optionNames.join(", ")}.`);
-    const { url = process.env.BALLAST_URL || devUrl, token = process.env.BALLAST_TOKEN, timeoutMs = 30_000, aroundCall } = options;
+    const { url = process.env.BALLAST_URL || devUrl, token, tokenFile, timeoutMs = 30_000, aroundCall } = options;
     if (!(Number.isFinite(timeoutMs) && timeoutMs >= 1 && timeoutMs <= longestTimerMs)) {
       throw new TypeError(`timeoutMs: expected milliseconds from 1 to ${longestTimerMs}, found ${timeoutMs}.`);
     }
-    super(new Transport(new Members(url, token), timeoutMs, aroundCall));
+    super(new Transport(new Members(url, tokenOf(token, tokenFile)), timeoutMs, aroundCall));
     this.#queue = new Queue(this, options);
   }
 

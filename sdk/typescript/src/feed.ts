@@ -22,6 +22,7 @@ export async function* watch(
   signal?.addEventListener("abort", disconnect);
   try {
     while (!signal?.aborted) {
+      const token = members.token();
       const request = { path: checkPath(path + encodeQuery(query)) };
       const connect = (waitMs: number) => members.send(request, waitMs, begin, (connection = new AbortController()));
       const answer = await new Call(members, timeoutMs).run(connect, signal);
@@ -29,6 +30,7 @@ export async function* watch(
       for (let part: WatchAnswer | void = first; part && !signal?.aborted; ) {
         query = { ...query, after_sequence: part.sequence, after_link: part.link, from_now: undefined };
         yield part;
+        if (token !== members.token()) break; // the old secret must go out of use
         const silence = setTimeout(disconnect, silenceMs); // the caller's own time does not count
         part = await rest.next().then(({ value }) => value, ignore);
         clearTimeout(silence);

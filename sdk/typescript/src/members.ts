@@ -1,6 +1,7 @@
 // Sends one request to one member, and says what is known afterwards.
 import { clearTimeout, setTimeout } from "node:timers";
 import type { Problem } from "./generated/types.js";
+import type { Token } from "./token.js";
 
 /** How one try ended: with Ballast's own answer, or without one. */
 export type Reply = Answer | NoAnswer;
@@ -41,15 +42,13 @@ export function problemOf(answer: Answer): Problem {
 /** The members of a cluster. All calls use the same one, until it fails. */
 export class Members {
   readonly #urls: readonly string[];
-  readonly #headers: Record<string, string>;
+  readonly token: Token;
   #index = 0;
 
-  constructor(urls: string | readonly string[], token: string | undefined) {
+  constructor(urls: string | readonly string[], token: Token) {
     this.#urls = (typeof urls === "string" ? urls.split(",") : urls).map(checkUrl);
     if (this.#urls.length === 0) throw new TypeError("url: the list is empty.");
-    token = token?.trim();
-    if (token && !/^[!-~]+$/.test(token)) throw new TypeError("token: it has a space or a character that no token has.");
-    this.#headers = token ? { Authorization: `Bearer ${token}` } : {};
+    this.token = token;
   }
 
   get current(): string {
@@ -93,7 +92,8 @@ export class Members {
   }
 
   #headersOf({ body, key, attempt }: Request): Record<string, string> {
-    const headers = { ...this.#headers };
+    const token = this.token();
+    const headers: Record<string, string> = token ? { Authorization: `Bearer ${token}` } : {};
     if (body !== undefined) headers["Content-Type"] = "application/json";
     if (key !== undefined) headers["Idempotency-Key"] = Buffer.from(key).toString("latin1"); // fetch sends a byte for each character
     if (attempt !== undefined) headers["Idempotency-Attempt"] = String(attempt);

@@ -62,6 +62,7 @@ func (d *driver) options() []client.Option {
 	ca := os.Getenv("BALLAST_CA")
 	for variable, option := range map[string]func(value string) client.Option{
 		"BALLAST_TOKEN":       func(token string) client.Option { return client.WithToken(ca, client.Token(token)) },
+		"BALLAST_TOKEN_FILE":  func(file string) client.Option { return client.WithTokenFile(ca, file) },
 		"BALLAST_CHARGES_DIR": client.WithChargesDir,
 		"DRIVER_BILL_LATER":   func(limit string) client.Option { return client.WithBillLater(units(limit)) },
 		"DRIVER_MAX_PENDING":  func(n string) client.Option { return client.WithMaxPending(must(strconv.Atoi(n))) },

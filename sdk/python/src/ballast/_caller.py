@@ -10,6 +10,7 @@ from typing import Any
 from ._loop import change, run
 from ._pages import AsyncPages, Pages
 from ._session import AroundCall, Session, Settings, checked_id
+from ._token import Token
 from ._wire import Fields, Route
 
 DEV_CLUSTER = "http://127.0.0.1:7431,http://127.0.0.1:7432,http://127.0.0.1:7433"
@@ -30,6 +31,7 @@ class Client:
         url: str | Sequence[str] | None = None,
         *,
         token: str | None = None,
+        token_file: str | os.PathLike[str] | None = None,
         ca: str | os.PathLike[str] | None = None,
         timeout: float = 30,
         around_call: AroundCall | None = None,
@@ -38,15 +40,12 @@ class Client:
         urls = [one.strip().rstrip("/") for one in (url.split(",") if isinstance(url, str) else url)]
         if not urls or not all(one.startswith(("http://", "https://")) for one in urls):
             raise ValueError(f"Expected the members' HTTP addresses, such as https://bank-1:7431, but got {url!r}.")
-        token = (os.environ.get("BALLAST_TOKEN", "") if token is None else token).strip()
-        if not (token.isascii() and token.isprintable()):
-            raise ValueError("The token has characters that no token has. Copy it again.")
         if not timeout > 0:
             raise ValueError(f"The timeout must be more than 0 seconds, but is {timeout}.")
         ca = os.environ.get("BALLAST_CA", "") if ca is None else ca
         if ca and not os.path.isfile(ca):
             raise FileNotFoundError(f"The CA certificate {ca} does not exist.")
-        self._settings = Settings(urls, token, os.fspath(ca) or None, timeout, around_call)
+        self._settings = Settings(urls, Token(token, token_file), os.fspath(ca) or None, timeout, around_call)
         self._sessions: dict[asyncio.AbstractEventLoop, Session] = {}
         weakref.finalize(self, _close_later, self._sessions).atexit = False  # type: ignore[misc]
 

@@ -35,6 +35,7 @@ class _Charging(Client):
         url: str | Sequence[str] | None = None,
         *,
         token: str | None = None,
+        token_file: str | os.PathLike[str] | None = None,
         ca: str | os.PathLike[str] | None = None,
         timeout: float = 30,
         around_call: AroundCall | None = None,
@@ -47,6 +48,7 @@ class _Charging(Client):
 
         url: the members' HTTP addresses, as a list or with commas. Default: BALLAST_URL, or those of `ballast dev`.
         token: for a cluster with TLS. Default: BALLAST_TOKEN.
+        token_file: a file with the token, which may be replaced at any time. Default: BALLAST_TOKEN_FILE.
         ca: the file with the CA certificate that signed the members' certificates. Default: BALLAST_CA.
         timeout: for how many seconds a call retries.
         around_call: returns a context manager, such as a span, in which a call runs with all its retries.
@@ -55,7 +57,7 @@ class _Charging(Client):
         on_uncharged: is called for delivered work that will not be booked. It must not block.
         bill_later: how much each account gets during an outage, or a function of the account. Default: nothing.
         """
-        super().__init__(url, token=token, ca=ca, timeout=timeout, around_call=around_call)
+        super().__init__(url, token=token, token_file=token_file, ca=ca, timeout=timeout, around_call=around_call)
         if max_pending < 1:
             raise ValueError(f"max_pending must be at least 1, but is {max_pending}.")
         if inspect.iscoroutinefunction(on_uncharged) or inspect.iscoroutinefunction(bill_later):
@@ -176,12 +178,14 @@ class _Default(Ballast):
         return self._client()._queue()
 
     def _client(self) -> Ballast:
-        return _client_for(*map(os.environ.get, ("BALLAST_URL", "BALLAST_TOKEN", "BALLAST_CA", "BALLAST_CHARGES_DIR")))
+        names = ("BALLAST_URL", "BALLAST_TOKEN", "BALLAST_TOKEN_FILE", "BALLAST_CA", "BALLAST_CHARGES_DIR")
+        return _client_for(*map(os.environ.get, names))
 
 
 @functools.lru_cache(maxsize=1)
-def _client_for(url: str | None, token: str | None, ca: str | None, charges_dir: str | None) -> Ballast:
-    return Ballast(url, token=token, ca=ca, charges_dir=charges_dir)
+def _client_for(*_environment: str | None) -> Ballast:
+    """Returns the same client until the environment changes."""
+    return Ballast()
 
 
 default = _Default()

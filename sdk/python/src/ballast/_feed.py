@@ -18,8 +18,9 @@ class Feed:
         await self.aclose()
         http, self._member = self._members.http, self._members.current
         timeout = httpx.Timeout(request.try_timeout, read=request.try_timeout + self._heartbeat)
+        self._headers = self._members.token.headers()
         try:
-            sent = http.build_request("GET", self._member + request.path, timeout=timeout)
+            sent = http.build_request("GET", self._member + request.path, headers=self._headers, timeout=timeout)
             self._response = await http.send(sent, stream=True)
             if self._response.status_code != 200:
                 await self._response.aread()
@@ -30,6 +31,8 @@ class Feed:
         return await self.receive()
 
     async def receive(self) -> Reply:
+        if self._headers != self._members.token.headers():
+            return no_answer("The token was replaced.", self._member)
         try:
             return Reply(200, json.loads(await anext(self._lines)), member=self._member)
         except StopAsyncIteration:

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 import anyio
 import httpx
 
+from ._token import Token
 from ._wire import Fields
 
 # httpx gets slow if many requests wait in its pool, so they wait here.
@@ -93,13 +94,12 @@ def _is_our_problem(response: httpx.Response, body: Fields) -> bool:
 class Members:
     """The connections to a cluster. All requests go to one member, until a try fails there."""
 
-    def __init__(self, urls: Sequence[str], token: str | None, ca: str | None) -> None:
+    def __init__(self, urls: Sequence[str], token: Token, ca: str | None) -> None:
         self._urls = deque(urls)
         self._silence = 0.0
         self._slots = asyncio.Semaphore(MAX_REQUESTS)
         headers = {"Content-Type": "application/json", "User-Agent": "ballast-python"}
-        if token:
-            headers["Authorization"] = f"Bearer {token}"
+        self.token = token
         self.http = httpx.AsyncClient(
             headers=headers,
             verify=ssl.create_default_context(cafile=ca),
@@ -125,7 +125,7 @@ class Members:
                 self.leave(member)
 
     async def send(self, request: Request) -> Reply:
-        headers = {}
+        headers = self.token.headers()
         if request.id is not None:
             headers[b"Idempotency-Key"] = request.id.encode()
         if request.attempt > 1:

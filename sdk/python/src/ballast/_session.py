@@ -13,6 +13,7 @@ from ._batch import Batcher
 from ._errors import UnavailableError, error_of, unknown_outcome
 from ._feed import Feed
 from ._members import Members, Reply, Request
+from ._token import Token
 from ._wire import Fields, Route, is_fragile, read_duration, with_id_in_query
 
 # If the leader hangs, another member waits up to 3 s for it before it asks the new one.
@@ -43,7 +44,7 @@ AroundCall = Callable[[CallInfo], AbstractContextManager[object]]
 @dataclass(frozen=True)
 class Settings:
     urls: Sequence[str]
-    token: str | None = field(repr=False)
+    token: Token = field(repr=False)
     ca: str | None
     timeout: float
     around_call: AroundCall | None

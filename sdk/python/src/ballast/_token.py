@@ -1,0 +1,37 @@
+"""A client's token, which may be in a file that is replaced while the client runs."""
+
+import os
+import re
+import time
+from contextlib import suppress
+from pathlib import Path
+
+READ_EVERY = 1.0
+
+
+class Token:
+    def __init__(self, secret: str | None, file: str | os.PathLike[str] | None) -> None:
+        if secret is None and file is None:
+            secret, file = os.environ.get("BALLAST_TOKEN"), os.environ.get("BALLAST_TOKEN_FILE")
+        if secret and file:
+            raise ValueError("Give a token or a token file, not both. Check BALLAST_TOKEN and BALLAST_TOKEN_FILE.")
+        self._file = Path(file).absolute() if file else None
+        self._secret = _read(self._file) if self._file else (secret or "").strip()
+        self._read_at = time.monotonic()
+        if not (self._secret.isascii() and self._secret.isprintable()):
+            raise ValueError("The token has characters that no token has. Copy it again.")
+
+    def headers(self) -> dict[bytes, bytes]:
+        """Returns the header for a request. While the file is missing or empty, it has the last secret."""
+        if self._file and time.monotonic() - self._read_at >= READ_EVERY:
+            with suppress(OSError, ValueError):
+                self._secret = _read(self._file)
+            self._read_at = time.monotonic()
+        return {b"Authorization": f"Bearer {self._secret}".encode()} if self._secret else {}
+
+
+def _read(file: Path) -> str:
+    secret = file.read_bytes().strip()
+    if not re.fullmatch(b"[!-~]+", secret):
+        raise ValueError(f"{file} must contain a token and nothing else.")
+    return secret.decode()
