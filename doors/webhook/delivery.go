@@ -12,6 +12,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/limits"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -76,7 +77,7 @@ func (d *delivery) run(ctx context.Context) error {
 	end(d.loop(leased, expiry))
 	d.workers.Wait()
 	err := context.Cause(leased)
-	if ctx.Err() != nil || errors.Is(err, client.ErrExpired) {
+	if ctx.Err() != nil || errors.Is(err, client.ErrExpired) || errors.Is(err, opinfo.ErrNewerKind) {
 		d.release(ctx)
 	}
 	return err
@@ -110,6 +111,9 @@ func (d *delivery) loop(ctx context.Context, expiry *time.Timer) error {
 		}
 		select {
 		case part := <-more:
+			if err := opinfo.CheckKinds(part.GetEntries()...); err != nil {
+				return err
+			}
 			d.enqueue(part)
 		case err := <-d.watch.failure:
 			return err
@@ -220,7 +224,9 @@ func (d *delivery) save(ctx context.Context, holder string) error {
 			wanted.Failed = replaceFailed(wanted.Failed, sequence, event)
 		}
 		asked := time.Now()
-		answer, err := d.cluster.SaveSink(ctx, &ballastv1.SaveSinkRequest{Sink: wanted, ReadSequence: d.read.Sequence, ReadLink: d.read.Link})
+		answer, err := d.cluster.SaveSink(ctx, &ballastv1.SaveSinkRequest{
+			Sink: wanted, ReadSequence: d.read.Sequence, ReadLink: d.read.Link, HolderReports: true,
+		})
 		stored := answer.GetSink()
 		switch {
 		case err != nil:
@@ -265,6 +271,9 @@ func (d *delivery) queueResends(ctx context.Context) error {
 		case err != nil:
 			return err
 		default:
+			if err := opinfo.CheckKinds(entry); err != nil {
+				return err
+			}
 			d.resending[sequence] = true
 			d.queue.add(entry, true, time.Now())
 		}

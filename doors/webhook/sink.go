@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -138,7 +139,7 @@ func (s *sink) acquire(ctx context.Context) (*delivery, error) {
 		if holder == "" || holder == s.holder || time.Since(since) >= time.Duration(record.GetLease()) {
 			record.Holder, record.Lease = s.holder, int64(s.Lease)
 			asked := time.Now()
-			saved, err := s.cluster.SaveSink(ctx, &ballastv1.SaveSinkRequest{Sink: record})
+			saved, err := s.cluster.SaveSink(ctx, &ballastv1.SaveSinkRequest{Sink: record, HolderReports: true})
 			if err != nil {
 				return nil, err
 			}
@@ -201,7 +202,7 @@ func (s *sink) explainExpired(err error) error {
 func isPermanent(err error) bool {
 	status, is := errors.AsType[*client.StatusError](err)
 	if !is {
-		return errors.Is(err, errDeleted) || errors.Is(err, client.ErrInvalid)
+		return errors.Is(err, errDeleted) || errors.Is(err, client.ErrInvalid) || errors.Is(err, opinfo.ErrNewerKind)
 	}
 	switch status.Code {
 	case codes.InvalidArgument, codes.PermissionDenied, codes.Unauthenticated, codes.Unimplemented:
