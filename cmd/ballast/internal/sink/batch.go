@@ -96,6 +96,9 @@ func (b *batch) full(e *ballastv1.Entry) bool {
 
 // add adds the next entry.
 func (b *batch) add(e *ballastv1.Entry) error {
+	if err := opinfo.CheckKinds(e); err != nil {
+		return err
+	}
 	row, err := entryRow(e)
 	if err != nil {
 		return err

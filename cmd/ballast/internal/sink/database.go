@@ -13,6 +13,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/postgres"
+	"github.com/ballastdb/ballast/internal/opinfo"
 )
 
 // These errors need a person.
@@ -194,7 +195,7 @@ func Create(ctx context.Context, c *Config) error {
 	switch {
 	case postgres.WithoutTransactions(err):
 		err = ErrPoolMode
-	case isCode(err, duplicateSchema):
+	case isCode(err, duplicateSchema, uniqueViolation): // the latter if two sinks create it at once
 		err = fmt.Errorf("%w: schema %s: leave --create out to go on with it, or choose another schema", ErrExists, c.Schema)
 	}
 	return errors.Join(err, d.close(c.Timeout))
@@ -209,6 +210,7 @@ const (
 	undefinedColumn = "42703"
 	undefinedSchema = "3F000"
 	duplicateSchema = "42P06"
+	uniqueViolation = "23505"
 	notPermitted    = "42501"
 )
 
@@ -227,7 +229,7 @@ func passing(err error) bool {
 	default: // a standby, or a transaction that the server's own time limits ended
 		return slices.Contains([]string{"25006", "25P03", "25P04"}, code)
 	}
-	for _, lasting := range []error{ErrNoSchema, ErrOtherVersion, ErrOtherCluster, ErrEncoding, ErrPoolMode, ErrRows} {
+	for _, lasting := range []error{ErrNoSchema, ErrOtherVersion, ErrOtherCluster, ErrEncoding, ErrPoolMode, ErrRows, opinfo.ErrNewerKind} {
 		if errors.Is(err, lasting) {
 			return false
 		}

@@ -60,7 +60,7 @@ func (d *database) lock(ctx context.Context, c *Config, sinkID int64) error {
 			known, err = h, d.meet(ctx, c, h)
 		}
 		if err == nil {
-			err = wait.For(ctx, 100*time.Millisecond)
+			err = wait.For(ctx, 250*time.Millisecond)
 		}
 		if known != nil && ctx.Err() != nil {
 			return known.inTheWay(d.schema)
@@ -94,7 +94,8 @@ func (d *database) holder(ctx context.Context, key, sinkID int64) (*holder, erro
 func (d *database) meet(ctx context.Context, c *Config, h *holder) error {
 	if !h.own {
 		c.Logger.Info("another sink writes these tables, or the session of one that was cut off has not ended yet; waiting for it",
-			"schema", d.schema, "server_pid", h.pid, "at_most", 2*c.Timeout)
+			"schema", d.schema, "server_pid", h.pid)
+		c.Standby(true)
 		return nil
 	}
 	c.Logger.Info("an earlier session of this sink still holds the lock; asking the server to end it", "schema", d.schema, "server_pid", h.pid)
@@ -109,5 +110,5 @@ func (h *holder) inTheWay(schema string) error {
 	if h.own {
 		return fmt.Errorf("%w: wait, or end it with SELECT pg_terminate_backend(%d)", errStale, h.pid)
 	}
-	return fmt.Errorf("%w: schema %s; one is enough, and two would only wait for each other", ErrOtherSink, schema)
+	return fmt.Errorf("%w: schema %s; one is enough, and without --once this one would stand by", ErrOtherSink, schema)
 }

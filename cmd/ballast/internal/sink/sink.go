@@ -56,6 +56,8 @@ type Config struct {
 	// the newest entry.
 	Failed func(error)
 	Newest func(uint64)
+	// Standby, if set, is told whether the sink waits for another one that writes the tables.
+	Standby func(bool)
 }
 
 // Pauses between sessions while the database is unavailable.
@@ -85,6 +87,9 @@ func Run(ctx context.Context, feed Feed, c Config) error {
 	if c.Newest == nil {
 		c.Newest = func(uint64) {}
 	}
+	if c.Standby == nil {
+		c.Standby = func(bool) {}
+	}
 	if c.Progress == nil {
 		c.Progress = func(uint64, uint64) {}
 	}
@@ -95,6 +100,8 @@ func Run(ctx context.Context, feed Feed, c Config) error {
 		switch {
 		case err == nil || ctx.Err() != nil:
 			return nil
+		case errors.Is(err, ErrOtherSink) && !c.Once:
+			continue // the session has waited, and a new one notices if the server was replaced
 		case !passing(err) || s.refused || !s.opened && isPermanent(err, c.Once):
 			return err
 		}
@@ -162,6 +169,7 @@ func (s *sink) session(ctx context.Context) (wrote bool, err error) {
 		return false, err
 	}
 	s.opened = true
+	s.config.Standby(false)
 	defer func() { _ = d.close(s.config.Timeout) }() // everything was committed, or must not be
 	if err := s.reread(ctx, d); err != nil {
 		return false, err

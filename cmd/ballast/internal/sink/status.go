@@ -26,6 +26,8 @@ type Status struct {
 	Waiting     bool      `json:"waiting"`
 	LastError   string    `json:"last_error"`
 	LastErrorAt time.Time `json:"last_error_at,omitzero"`
+	// Standby means that another process does the work.
+	Standby bool `json:"standby"`
 	// Webhook is set only for a webhook sink.
 	Webhook *WebhookStatus `json:"webhook,omitempty"`
 }
@@ -66,6 +68,9 @@ func (s *StatusHandler) Watch(c *Config) {
 			status.Waiting, status.LastError, status.LastErrorAt = true, err.Error(), time.Now().UTC()
 		})
 	}
+	c.Standby = func(standby bool) {
+		s.change(func(status *Status) { status.Standby, status.Waiting = standby, status.Waiting && !standby })
+	}
 	c.Newest = func(newest uint64) {
 		s.change(func(status *Status) { status.Newest, status.At = newest, time.Now().UTC() })
 	}
@@ -102,12 +107,12 @@ func (s *StatusHandler) Serve(listener net.Listener) error {
 	gauge("last_error_timestamp_seconds", "Unix time of the last error; 0 if there was none.", func(s Status) float64 {
 		return seconds(s.LastErrorAt)
 	})
+	gauge("standby", "1 while another process does the work, otherwise 0.", func(s Status) float64 { return oneIf(s.Standby) })
 	if s.Status().Webhook != nil {
 		counter := func(name, help string, value func(*WebhookStatus) uint64) {
 			registry.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{Namespace: "ballast", Subsystem: "sink", Name: name, Help: help},
 				func() float64 { return float64(value(s.Status().Webhook)) }))
 		}
-		gauge("standby", "1 while another process holds the lease, otherwise 0.", func(s Status) float64 { return oneIf(s.Webhook.Standby) })
 		gauge("pending_events", "Events that are read and not delivered yet.", func(s Status) float64 { return float64(s.Webhook.Pending) })
 		gauge("failed_events", "Events that were given up.", func(s Status) float64 { return float64(s.Webhook.Failed) })
 		counter("delivered_total", "Requests that the receiver accepted.", func(w *WebhookStatus) uint64 { return w.Delivered })
