@@ -33,6 +33,8 @@ type Status struct {
 	Errors        uint64 `json:"errors"`
 	// Failing says what fails at present, or is empty.
 	Failing string `json:"failing"`
+	// Standby means that another archiver does the work, so the rest is out of date.
+	Standby bool `json:"standby"`
 }
 
 // task is one of the two things that an archiver does at the same time.
@@ -62,6 +64,9 @@ func (m *monitor) change(do func(*Status)) {
 	defer m.mu.Unlock()
 	do(&m.status)
 }
+
+// SetStandby says whether another archiver does the work.
+func (m *monitor) SetStandby(standby bool) { m.change(func(s *Status) { s.Standby = standby }) }
 
 func (m *monitor) uploaded(bytes int) {
 	m.change(func(s *Status) { s.UploadedBytes += uint64(bytes) })
@@ -126,6 +131,10 @@ var metrics = []metric{
 	{
 		name: "failing", help: "1 while an upload or the retention fails, otherwise 0.",
 		value: func(s Status) float64 { return flag(s.Failing != "") },
+	},
+	{
+		name: "standby", help: "1 while another archiver does the work, otherwise 0.",
+		value: func(s Status) float64 { return flag(s.Standby) },
 	},
 	{
 		name: "uploaded_bytes_total", help: "Bytes written to the store.", counter: true,

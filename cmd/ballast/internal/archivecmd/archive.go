@@ -2,6 +2,7 @@
 package archivecmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,9 +22,11 @@ import (
 	"github.com/ballastdb/ballast/archive/store"
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/cmd/ballast/internal/presence"
 	"github.com/ballastdb/ballast/internal/quantity"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/timetext"
+	"github.com/ballastdb/ballast/internal/workerkind"
 )
 
 const (
@@ -42,7 +45,7 @@ func newArchiveRunCommand(a *cli.App) *cobra.Command {
 	var config archiver.Config
 	var recipients []string
 	var status string
-	var once bool
+	var once, standby bool
 	var keep time.Duration
 	cmd := &cobra.Command{
 		Use:   "run TARGET",
@@ -66,12 +69,20 @@ func newArchiveRunCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		config.Client, config.Logger = c, hclog.New(&hclog.LoggerOptions{Name: "archive", Output: a.Err})
-		return runArchiver(ctx, a, archiver.New(config), status, once)
+		copier := archiver.New(config)
+		run := copier.Once
+		if !once {
+			worker := archiveWorker(copier, args[0], standby)
+			worker.Certificate, worker.Logger = a.Cert, config.Logger
+			run = func(ctx context.Context) error { return presence.Run(ctx, c, worker) }
+		}
+		return runArchiver(ctx, a, copier, status, run)
 	})
 	flags := cmd.Flags()
 	quantity.DurationVar(flags, &keep, "keep", 0, "how far back moments stay restorable; 0: for ever (default: as last given)")
 	flags.StringSliceVar(&recipients, "encrypt-to", nil, "encrypt for this public `key` of age; can be repeated")
 	flags.StringVar(&status, "status-address", "", "answer /status and /metrics at this `host:port`")
+	flags.BoolVar(&standby, "standby", false, "wait while another archiver copies to TARGET")
 	flags.BoolVar(&once, "once", false, "stop when the archive is up to date")
 	quantity.DurationVar(flags, &config.Interval, "interval", archiver.DefaultInterval, "time between two uploads of the log")
 	quantity.DurationVar(flags, &config.BaseInterval, "base-interval", archiver.DefaultBaseInterval, "least time between two bases")
@@ -87,7 +98,29 @@ func openArchive(target string) (store.Store, error) {
 	return s, nil
 }
 
-func runArchiver(ctx context.Context, a *cli.App, copier *archiver.Archiver, statusAddress string, once bool) error {
+// workerName returns the name of the workers for a target.
+func workerName(target string) string {
+	name, _, _ := strings.Cut(target, "?credentials=")
+	return cmp.Or(strings.TrimRight(name, "/"), target)
+}
+
+func archiveWorker(copier *archiver.Archiver, target string, standby bool) presence.Worker {
+	copier.SetStandby(standby)
+	return presence.Worker{
+		Kind: workerkind.Archiver, Name: workerName(target), TakesTurns: standby,
+		State: func() presence.State {
+			s := copier.Status()
+			return presence.State{Position: &s.Sequence, Lag: time.Duration(s.LagSeconds * float64(time.Second)), Problem: s.Failing}
+		},
+		Work: func(ctx context.Context) error {
+			copier.SetStandby(false)
+			defer copier.SetStandby(standby)
+			return copier.Run(ctx)
+		},
+	}
+}
+
+func runArchiver(ctx context.Context, a *cli.App, copier *archiver.Archiver, statusAddress string, run func(context.Context) error) error {
 	if statusAddress != "" {
 		listener, err := net.Listen("tcp", statusAddress)
 		if err != nil {
@@ -99,14 +132,13 @@ func runArchiver(ctx context.Context, a *cli.App, copier *archiver.Archiver, sta
 		defer serving.Wait()
 		defer server.Close()
 	}
-	run := copier.Run
-	if once {
-		run = copier.Once
-	}
 	if err := run(ctx); err != nil {
 		return cli.CodeError{Code: cli.ExitFailed, Err: err}
 	}
 	status := copier.Status()
+	if status.Standby && status.Complete.IsZero() {
+		return nil
+	}
 	a.Note("uploaded %s; the archive has everything up to entry %d", render.Bytes(status.UploadedBytes), status.Sequence)
 	return nil
 }
@@ -231,6 +263,8 @@ func newArchiveVerifyCommand(a *cli.App) *cobra.Command {
 		Args:    cli.Args("TARGET"),
 	}
 	flags := cmd.Flags()
+	var every time.Duration
+	quantity.DurationVar(flags, &every, "every", 0, "keep running as a worker, and try this often")
 	flags.Bool("all", false, "also read every object that older moments need")
 	flags.StringArray("identity", nil, "`file` with secret keys of age; can be repeated")
 	flags.String("until", "", "try this `time` instead; without a zone it is UTC")
@@ -244,12 +278,18 @@ func newArchiveVerifyCommand(a *cli.App) *cobra.Command {
 				values = list.GetSlice()
 			}
 			for _, value := range values {
-				if f.Changed {
+				if f.Changed && f.Name != "every" {
 					forwarded = append(forwarded, "--"+f.Name+"="+value)
 				}
 			}
 		})
-		return a.RunDaemon(cmd.Context(), forwarded...)
+		if !flags.Changed("every") {
+			return a.RunDaemon(cmd.Context(), forwarded...)
+		}
+		if flags.Changed("until") || flags.Changed("until-sequence") {
+			return cli.Usagef("--every tries the newest moment: leave out --until and --until-sequence")
+		}
+		return runTrials(cmd.Context(), a, args[0], every, forwarded)
 	}
 	return cmd
 }

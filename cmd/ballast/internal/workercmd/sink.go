@@ -3,6 +3,7 @@
 package workercmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,7 +18,10 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/cmd/ballast/internal/postgres"
+	"github.com/ballastdb/ballast/cmd/ballast/internal/presence"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/sink"
+	"github.com/ballastdb/ballast/internal/workerkind"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -25,7 +29,7 @@ const sinkHelp = `Keep tables in a PostgreSQL database (15 or newer) up to date:
 tables also store how far they are, so each entry takes effect there exactly once, even after a crash: just run
 the same command again. It runs until you stop it (Ctrl-C, SIGTERM) or, with --once, until the tables are up to
 date. If the database is down, it waits; if a member fails, it continues with another one. It exits with 1 if a
-problem needs your attention.
+problem needs your attention. A second sink stands by.
 
 --create first creates the tables, in a schema that must not exist yet. --create-if-missing accepts one that exists.
 --print-schema prints the statements
@@ -104,9 +108,9 @@ func runSink(ctx context.Context, a *cli.App, c *client.Client, config sink.Conf
 			told, begun = time.Now(), true
 		}
 	}
+	var handler sink.StatusHandler
+	handler.Watch(&config)
 	if status != "" {
-		var handler sink.StatusHandler
-		handler.Watch(&config)
 		done, err := serveStatus(&handler, status)
 		if err != nil {
 			return err
@@ -121,7 +125,7 @@ func runSink(ctx context.Context, a *cli.App, c *client.Client, config sink.Conf
 			return cli.CodeError{Code: cli.ExitFailed, Err: err}
 		}
 	}
-	if err := sink.Run(ctx, from, *withTimeout(config)); err != nil {
+	if err := writeTables(ctx, a, from, withTimeout(config), &handler); err != nil {
 		if errors.Is(err, client.ErrUnavailable) && !errors.Is(err, sink.ErrOtherCluster) {
 			return cli.CodeError{Code: cli.ExitUnavailable, Err: err}
 		}
@@ -133,6 +137,23 @@ func runSink(ctx context.Context, a *cli.App, c *client.Client, config sink.Conf
 	}
 	a.Note("the tables show everything up to entry %d", at)
 	return nil
+}
+
+// writeTables runs a sink. Unless it is to end soon, it reports to the leader as DATABASE.SCHEMA.
+func writeTables(ctx context.Context, a *cli.App, from feed, config *sink.Config, handler *sink.StatusHandler) error {
+	work := func(ctx context.Context) error { return sink.Run(ctx, from, *config) }
+	if config.Once {
+		return work(ctx)
+	}
+	server, err := postgres.Config(config.Connect)
+	if err != nil {
+		return err
+	}
+	return presence.Run(ctx, from.c, presence.Worker{
+		Kind: workerkind.Postgres, Name: cmp.Or(server.Database, server.User) + "." + config.Schema, Logger: config.Logger, Work: work,
+		Certificate: a.Cert,
+		State:       func() presence.State { return sinkState(handler.Status()) },
+	})
 }
 
 // positionInterval is how often a running sink reports its position.

@@ -12,9 +12,11 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/cmd/ballast/internal/presence"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/sink"
 	"github.com/ballastdb/ballast/doors/webhook"
 	"github.com/ballastdb/ballast/internal/quantity"
+	"github.com/ballastdb/ballast/internal/workerkind"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -61,7 +63,7 @@ func newSinkWebhookCommand(a *cli.App) *cobra.Command {
 		}
 		defer f.config.Endpoint.Close()
 		return a.Connected(func(ctx context.Context, c *client.Client, _ []string) error {
-			return runWebhookSink(ctx, filteredFeed{c, filter}, f.config, f.status)
+			return runWebhookSink(ctx, a, filteredFeed{c, filter}, f.config, f.status)
 		})(cmd, args)
 	}
 	flags := cmd.Flags()
@@ -104,7 +106,7 @@ func (f *webhookFlags) filter() (filter *ballastv1.WatchFilter, err error) {
 	return filter, err
 }
 
-func runWebhookSink(ctx context.Context, cluster filteredFeed, config webhook.Config, statusAddress string) error {
+func runWebhookSink(ctx context.Context, a *cli.App, cluster filteredFeed, config webhook.Config, statusAddress string) error {
 	if err := cluster.checkLedger(ctx); err != nil {
 		return err
 	}
@@ -112,6 +114,7 @@ func runWebhookSink(ctx context.Context, cluster filteredFeed, config webhook.Co
 	config.Report = func(s webhook.Status) {
 		handler.Set(sink.Status{
 			Position: s.Position, Newest: s.Newest, At: s.Heard, Waiting: s.Waiting, LastError: s.LastError, LastErrorAt: s.LastErrorAt,
+			Standby: s.Standby,
 			Webhook: &sink.WebhookStatus{
 				Name: config.Name, Standby: s.Standby, Pending: s.Pending, Failed: s.Failed, Delivered: s.Delivered, Errors: s.Errors,
 			},
@@ -125,7 +128,12 @@ func runWebhookSink(ctx context.Context, cluster filteredFeed, config webhook.Co
 		}
 		defer done()
 	}
-	return sinkError(webhook.Run(ctx, cluster, config))
+	return presence.Run(ctx, cluster, presence.Worker{
+		Kind: workerkind.Webhook, Name: config.Name, Logger: config.Logger,
+		Certificate: a.Cert,
+		State:       func() presence.State { return sinkState(handler.Status()) },
+		Work:        func(ctx context.Context) error { return sinkError(webhook.Run(ctx, cluster, config)) },
+	})
 }
 
 // filteredFeed adapts the client library to a webhook sink.

@@ -15,9 +15,11 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/client/topup"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/cmd/ballast/internal/presence"
 	"github.com/ballastdb/ballast/doors/webhook"
 	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/quantity"
+	"github.com/ballastdb/ballast/internal/workerkind"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -51,7 +53,7 @@ func NewTopUpWorkerCommand(a *cli.App) *cobra.Command {
 		}
 		config.Processor = webhook.Processor{Endpoint: endpoint, Logger: config.Logger}
 		return a.Connected(func(ctx context.Context, c *client.Client, _ []string) error {
-			return runWorker(ctx, c, config, statusAddress)
+			return runWorker(ctx, a, c, config, statusAddress)
 		})(cmd, args)
 	}
 	flags := cmd.Flags()
@@ -72,7 +74,7 @@ func checkLease(lease time.Duration) error {
 }
 
 // runWorker works until ctx ends, or until the cluster refuses this caller.
-func runWorker(ctx context.Context, c *client.Client, config topup.Config, statusAddress string) error {
+func runWorker(ctx context.Context, a *cli.App, c *client.Client, config topup.Config, statusAddress string) error {
 	if _, err := c.CommittedIndex(ctx); err != nil { // so that a wrong address or certificate shows at the start
 		return err
 	}
@@ -91,11 +93,18 @@ func runWorker(ctx context.Context, c *client.Client, config topup.Config, statu
 		defer done()
 	}
 	config.Logger.Info("waiting for top-ups", "worker", config.Name)
-	worker.Run(working)
-	if ctx.Err() != nil {
-		return nil
-	}
-	return context.Cause(working)
+	return presence.Run(working, c, presence.Worker{
+		Kind: workerkind.TopUp, Name: "all", Logger: config.Logger,
+		Certificate: a.Cert,
+		State:       func() presence.State { return topUpState(worker.Stats()) },
+		Work: func(working context.Context) error {
+			worker.Run(working)
+			if ctx.Err() != nil {
+				return nil
+			}
+			return context.Cause(working)
+		},
+	})
 }
 
 // workerStore stops a worker that may not lease. It would otherwise look healthy and charge nobody.

@@ -1,0 +1,129 @@
+package archivecmd
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/ballastdb/ballast/archive"
+	"github.com/ballastdb/ballast/archive/store"
+	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/cmd/ballast/internal/presence"
+	"github.com/ballastdb/ballast/internal/wait"
+	"github.com/ballastdb/ballast/internal/workerkind"
+)
+
+// Pauses after a trial has failed. The first is short, because a new archive has no base yet.
+const (
+	firstTrialPause = 5 * time.Second
+	maxTrialPause   = time.Hour
+)
+
+// trials makes a trial restore whenever the newest good one is too old. The archive records them,
+// so a restart or a takeover neither repeats nor skips one.
+type trials struct {
+	every    time.Duration
+	recorded func(context.Context) (time.Time, error)
+	try      func(context.Context) error
+	logger   hclog.Logger
+
+	mu      sync.Mutex
+	good    time.Time
+	problem string
+}
+
+// runTrials runs ballastd with the arguments verify at an interval, until ctx ends.
+func runTrials(ctx context.Context, a *cli.App, target string, every time.Duration, verify []string) error {
+	if every < time.Second {
+		return cli.Usagef("--every %s: it must be at least 1s, such as 24h", every)
+	}
+	s, err := openArchive(target)
+	if err != nil {
+		return err
+	}
+	c, err := a.Connect()
+	if err != nil {
+		return err
+	}
+	t := &trials{
+		every: every, logger: hclog.New(&hclog.LoggerOptions{Name: "verify", Output: a.Err}),
+		recorded: func(ctx context.Context) (time.Time, error) { return newestTrial(ctx, s) },
+		try:      func(ctx context.Context) error { return a.RunDaemon(ctx, verify...) },
+	}
+	return presence.Run(ctx, c, presence.Worker{
+		Kind: workerkind.TrialRestore, Name: workerName(target), TakesTurns: true, State: t.state, Work: t.run, Logger: t.logger,
+		Certificate: a.Cert,
+	})
+}
+
+// newestTrial returns the time of the newest good trial in a store, or zero.
+func newestTrial(ctx context.Context, s store.Store) (newest time.Time, err error) {
+	histories, err := archive.Histories(ctx, s)
+	if err != nil {
+		return newest, err
+	}
+	for _, history := range histories {
+		at, err := (&archive.Archive{Store: s, History: history}).Verified(ctx)
+		if err != nil {
+			return newest, err
+		}
+		if at.After(newest) {
+			newest = at
+		}
+	}
+	return newest, nil
+}
+
+func (t *trials) run(ctx context.Context) error {
+	retry := firstTrialPause
+	for {
+		good, err := t.tryIfDue(ctx)
+		if ctx.Err() != nil {
+			return nil
+		}
+		pause := time.Until(good.Add(t.every))
+		problem := ""
+		if err == nil {
+			retry = firstTrialPause
+		} else {
+			pause = retry
+			retry = min(2*retry, maxTrialPause)
+			problem = "the last trial restore failed: see its log"
+			t.logger.Error("the trial restore failed, and is tried again", "error", err)
+		}
+		t.mu.Lock()
+		t.good, t.problem = good, problem
+		t.mu.Unlock()
+		if wait.For(ctx, min(pause, t.every)) != nil {
+			return nil
+		}
+	}
+}
+
+// tryIfDue returns the time of the newest good trial, also with an error.
+func (t *trials) tryIfDue(ctx context.Context) (time.Time, error) {
+	// A trial that hangs must not keep all later ones from starting.
+	ctx, cancel := context.WithTimeout(ctx, max(t.every, maxTrialPause))
+	defer cancel()
+	good, err := t.recorded(ctx)
+	if err != nil || time.Since(good).Abs() < t.every { // a wrong clock may have recorded it
+		return good, err
+	}
+	if err := t.try(ctx); err != nil {
+		return good, fmt.Errorf("ballastd archive verify did not succeed. %w", err)
+	}
+	return time.Now(), nil
+}
+
+func (t *trials) state() presence.State {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	state := presence.State{Problem: t.problem}
+	if !t.good.IsZero() {
+		state.Lag = time.Since(t.good)
+	}
+	return state
+}

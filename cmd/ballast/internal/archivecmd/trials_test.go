@@ -1,0 +1,38 @@
+package archivecmd
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+)
+
+func TestTrialsContinueTheArchivesSchedule(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		begun := time.Now()
+		recorded := begun.Add(-20 * time.Hour)
+		var tried []string
+		worker := &trials{every: 24 * time.Hour, logger: hclog.NewNullLogger()}
+		worker.recorded = func(context.Context) (time.Time, error) { return recorded, nil }
+		worker.try = func(context.Context) error {
+			tried = append(tried, time.Since(begun).String())
+			if failed := worker.state().Problem != ""; failed != (len(tried) == 2 || len(tried) == 3) {
+				t.Errorf("before trial %d: %+v", len(tried), worker.state())
+			}
+			if len(tried) < 3 {
+				return errors.New("damaged")
+			}
+			recorded = time.Now()
+			return nil
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Hour)
+		defer cancel()
+		if err := worker.run(ctx); err != nil || !slices.Equal(tried, []string{"4h0m0s", "4h0m5s", "4h0m15s", "28h0m15s"}) {
+			t.Errorf("trials after %v: %v", tried, err)
+		}
+	})
+}

@@ -1,0 +1,29 @@
+package presence
+
+import (
+	"time"
+
+	"github.com/ballastdb/ballast/internal/pki"
+)
+
+// certificateNotice is how long before its end a certificate is reported, but only in the last
+// eighth of its life. The alert for members has the same limits.
+const certificateNotice = 14 * 24 * time.Hour
+
+// endsSoon returns when the certificate in a file ends, in Unix nanoseconds, if that is soon.
+// Otherwise it returns 0, also without a readable certificate.
+func endsSoon(file string) int64 {
+	text, err := pki.ReadFile(file)
+	if err != nil {
+		return 0
+	}
+	list, err := pki.ParseCertificates(text)
+	if err != nil || len(list) == 0 {
+		return 0
+	}
+	own := list[0]
+	if time.Until(own.NotAfter) >= min(certificateNotice, own.NotAfter.Sub(own.NotBefore)/8) {
+		return 0
+	}
+	return own.NotAfter.UnixNano()
+}
