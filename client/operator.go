@@ -58,6 +58,11 @@ func (o *Operator) StatusOfAll(ctx context.Context) []MemberStatus {
 	firstCtx, cancelFirst := context.WithTimeout(ctx, remaining(ctx)/2)
 	defer cancelFirst()
 	asked := o.statusOf(firstCtx, o.c.directory.all())
+	for _, m := range asked {
+		if m.Status == nil { // the next call need not wait for it again
+			o.c.directory.leave(m.Endpoint)
+		}
+	}
 	return append(asked, o.statusOf(ctx, unasked(asked))...)
 }
 

@@ -168,6 +168,50 @@ groups:
         annotations:
           summary: "the certificate of {{ $labels.instance }} ends soon"
           runbook: docs/runbooks/certificate-ending.md#what-it-looks-like
+      - alert: BallastTokenEnding
+        expr: min by (job, token) (ballast_token_left_seconds{job="ballast"}) < 14 * 24 * 3600
+        for: 20m
+        labels: {severity: ticket}
+        annotations:
+          summary: "callers with the token {{ $labels.token }} will soon be refused"
+          runbook: docs/runbooks/certificate-ending.md#what-it-looks-like
+      - alert: BallastWorkerCertificateEnding
+        expr: max by (job, kind, worker) (ballast_workers_certificates_ending{job="ballast"}) > 0
+        for: 0m
+        labels: {severity: ticket}
+        annotations:
+          summary: "the certificate of the worker {{ $labels.kind }} {{ $labels.worker }} ends soon"
+          runbook: docs/runbooks/certificate-ending.md#what-it-looks-like
+      - alert: BallastWorkerDown
+        expr: max by (job, kind, worker) (ballast_workers_active{job="ballast"}) == 0
+        for: 3m
+        labels: {severity: page}
+        annotations:
+          summary: "the worker {{ $labels.kind }} {{ $labels.worker }} has no active process"
+          runbook: docs/runbooks/worker-down.md#what-it-looks-like
+      - alert: BallastWorkerBehind
+        expr: max by (job, kind, worker) (ballast_workers_lag_seconds{job="ballast", kind!="trial-restore"}) > 300
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "the worker {{ $labels.kind }} {{ $labels.worker }} is {{ $value }} s behind"
+          runbook: docs/runbooks/worker-down.md#what-it-looks-like
+      - alert: BallastWorkerFailing
+        expr: max by (job, kind, worker) (ballast_workers_failing{job="ballast"}) > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "the worker {{ $labels.kind }} {{ $labels.worker }} keeps failing; ballast status says why"
+          runbook: docs/runbooks/worker-down.md#what-it-looks-like
+      - alert: BallastWorkerAlone
+        expr: >-
+          max by (job, kind, worker) (ballast_workers_running{job="ballast"}) == 1
+          and max by (job, kind, worker) (quantile_over_time(0.5, ballast_workers_running{job="ballast"}[7d])) > 1
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "the worker {{ $labels.kind }} {{ $labels.worker }} has lost its standby"
+          runbook: docs/runbooks/worker-down.md#what-it-looks-like
       - alert: BallastBlank
         expr: ballast_phase{job="ballast", phase="blank"} == 1
         for: 2m
@@ -193,7 +237,7 @@ groups:
           summary: no archiver answers; new writes are in no archive
           runbook: docs/runbooks/archive-behind.md#what-it-looks-like
       - alert: BallastArchiveBehind
-        expr: ballast_archive_lag_seconds{job="ballast-archive"} > 60
+        expr: ballast_archive_lag_seconds{job="ballast-archive"} > 60 unless ballast_archive_standby{job="ballast-archive"} == 1
         for: 5m
         labels: {severity: page}
         annotations:
@@ -214,7 +258,9 @@ groups:
           summary: "the archive of {{ $labels.instance }} has got a gap, in which no moment can be restored"
           runbook: docs/runbooks/archive-behind.md#what-it-looks-like
       - alert: BallastArchiveUnverified
-        expr: time() - ballast_archive_verified_timestamp_seconds{job="ballast-archive"} > 26 * 3600
+        expr: >-
+          time() - ballast_archive_verified_timestamp_seconds{job="ballast-archive"} > 26 * 3600
+          unless ballast_archive_standby{job="ballast-archive"} == 1
         for: 1440m
         labels: {severity: ticket}
         annotations:

@@ -153,3 +153,8 @@ func TestCertificateAlertGoesByAShareOfTheLife(t *testing.T) {
 	_, err := tool(t, "package prometheus", "promtool", "test", "rules", "testdata/certificate_alert.yaml")
 	must(t, err)
 }
+
+func TestAlertsOfWorkersAndTokens(t *testing.T) {
+	_, err := tool(t, "package prometheus", "promtool", "test", "rules", "testdata/worker_alerts.yaml")
+	must(t, err)
+}

@@ -128,6 +128,7 @@ func checkExpression(expr string) error {
 	rest = duration.ReplaceAllString(grouping.ReplaceAllString(rest, ""), "")
 	functions := []string{
 		"sum", "max", "min", "count", "rate", "increase", "changes", "max_over_time", "histogram_quantile", "time", "and", "or", "unless",
+		"quantile_over_time",
 	}
 	metric := false
 	for _, name := range word.FindAllString(rest, -1) {

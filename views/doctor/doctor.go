@@ -93,6 +93,7 @@ type Evidence struct {
 	// Sinks and Archivers are those that the caller named.
 	Sinks     []Sink
 	Archivers []Archiver
+	Callers   Callers
 	// NeedsTLS means that a member requires certificates, and the caller had none.
 	NeedsTLS bool
 }
@@ -103,7 +104,7 @@ func Judge(e *Evidence) []Finding {
 	for _, check := range []func(*diagnosis){
 		checkRejections, checkDisputes, checkAnswers, checkQuorum, checkReplacements, checkHistories, checkHealth, checkClocks, checkDisks,
 		checkMemory, checkCertificates, checkWays, checkConfiguration, checkVersions, checkSinks, checkArchivers, checkLedgers, checkFitness,
-		checkAddresses, checkCopies,
+		checkAddresses, checkCopies, checkCallers,
 	} {
 		check(c)
 		if c.over {

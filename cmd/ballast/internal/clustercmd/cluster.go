@@ -48,7 +48,7 @@ func findLeader(ctx context.Context, c *client.Client) error {
 func NewClusterCommand(a *cli.App) *cobra.Command {
 	return cli.Noun("cluster", "Plan, form, check, upgrade and recover a cluster",
 		newClusterPlanCommand(a), newClusterBootstrapCommand(a), NewDoctorCommand(a),
-		newClusterUpgradeCommand(a), newClusterRaiseVersionCommand(a), newClusterRecoverCommand(a),
+		newClusterUpgradeCommand(a), newClusterRaiseVersionCommand(a), newClusterRecoverCommand(a), newClusterForgetWorkerCommand(a),
 		cli.Hidden(newClusterJoinCommand(a)), cli.Hidden(NewStatusCommand(a)))
 }
 
@@ -254,8 +254,8 @@ func newClusterUpgradeCommand(a *cli.App) *cobra.Command {
 		Use:   "upgrade --to VERSION",
 		Short: "Guide an upgrade, one member at a time",
 		Long: "Guide an upgrade. It says what to run on which host, waits until that member is back and the cluster is healthy, and " +
-			"continues with the next. The leader comes last. At the end it raises the cluster version, after which the old program no" +
-			" longer starts. You can interrupt it and repeat the command.",
+			"continues with the next. The leader comes last, then the workers. At the end it raises the cluster version, after " +
+			"which the old program no longer starts. You can interrupt it and repeat the command.",
 		Example: "  ballast cluster upgrade --to 0.2.0",
 		Args:    cli.Args(),
 	}
@@ -277,6 +277,7 @@ func newClusterUpgradeCommand(a *cli.App) *cobra.Command {
 	flags := cmd.Flags()
 	flags.StringVar(&o.To, "to", "", "`version` of the new package")
 	flags.StringVar(&o.Command, "command", "", "`command` to show for each host (default: dpkg and a restart)")
+	flags.BoolVar(&o.SkipWorkers, "skip-workers", false, "do not wait until the workers have the version")
 	flags.BoolVar(&o.KeepClusterVersion, "keep-cluster-version", false, "do not raise the cluster version, so that you can go back")
 	return cmd
 }

@@ -142,6 +142,7 @@ func evidenceOf(ctx context.Context, a *cli.App, c *client.Client, view *statusV
 		At: time.Now(), Leader: view.Leader, Own: own, NeedsTLS: view.needsTLS,
 		DigestsDiffer: view.DigestsEqual != nil && !*view.DigestsEqual, DigestIndex: view.DigestIndex,
 	}
+	e.Callers = askAboutCallers(ctx, c, view)
 	refused := make([]error, len(view.Members))
 	var all sync.WaitGroup
 	for i, m := range view.Members {

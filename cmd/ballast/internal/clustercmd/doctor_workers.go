@@ -17,6 +17,9 @@ import (
 func archiverStatuses(ctx context.Context, addresses []string) (archivers []doctor.Archiver) {
 	for _, address := range addresses {
 		status, err := statusAt[archiver.Status](ctx, address)
+		if status.Standby {
+			continue
+		}
 		found := doctor.Archiver{
 			Address: address, Lag: time.Duration(status.LagSeconds * float64(time.Second)), Failing: status.Failing,
 			Verified: status.Verified, Gap: status.Gap, Unconditional: status.Unconditional,
@@ -38,6 +41,8 @@ func sinkStatuses(ctx context.Context, addresses []string) (sinks []doctor.Sink)
 		found := doctor.Sink{Address: address}
 		if status, err := statusAt[sink.Status](ctx, address); err != nil {
 			found.Err = err.Error()
+		} else if status.Standby && status.Webhook == nil {
+			continue // it does not read the position
 		} else {
 			found.Behind, found.Heard, found.Waiting, found.LastError = status.Behind(), status.At, status.Waiting, status.LastError
 			if w := status.Webhook; w != nil {

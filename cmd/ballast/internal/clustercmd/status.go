@@ -67,11 +67,15 @@ func statusOnce(a *cli.App, cmd *cobra.Command, args []string) error {
 
 func showStatus(ctx context.Context, a *cli.App, c *client.Client) error {
 	view := viewStatus(c.Operator().StatusOfAll(ctx))
+	view.addCallers(askAboutCallers(ctx, c, view))
 	if err := a.Write(view.grid(), view); err != nil {
 		return err
 	}
 	if a.Format == render.Table {
 		view.summary(a)
+		if err := view.writeWorkers(a); err != nil {
+			return err
+		}
 	}
 	for _, problem := range view.Problems {
 		a.Note("%s", cli.Paint(a.Err, doctor.Warning, problem))

@@ -82,6 +82,8 @@ type statusView struct {
 	OldestEntryTime string        `json:"oldest_entry_time,omitempty"`
 	ClusterVersion  uint32        `json:"cluster_version"`
 	Members         []*memberView `json:"members"`
+	// Workers is absent if there are none, or if the leader did not list them.
+	Workers []workerView `json:"workers,omitempty"`
 	// TestClock is the time of the cluster's test clock; absent if it follows real time.
 	TestClock string `json:"test_clock,omitempty"`
 	// WriteProblem is why the leader would not let a write pass; absent if it would.

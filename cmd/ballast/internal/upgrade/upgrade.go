@@ -8,7 +8,8 @@
 //     leadership over.
 //  3. Say what to run on that member's host, wait until it answers with the new version, and start
 //     again.
-//  4. When no member is left, raise the cluster version as far as every member's program supports.
+//  4. When no member is left, do the same for each process of a worker.
+//  5. Raise the cluster version as far as every member's program supports.
 package upgrade
 
 import (
@@ -29,6 +30,8 @@ import (
 type Cluster interface {
 	// StatusOfAll asks every member.
 	StatusOfAll(ctx context.Context) []client.MemberStatus
+	// Workers lists the workers with their processes.
+	Workers(ctx context.Context) (*ballastv1.ListWorkersResponse, error)
 	// TransferLeadership hands leadership over to the named member, or to the most suitable one if
 	// name is empty.
 	TransferLeadership(ctx context.Context, name string) (string, error)
@@ -47,6 +50,8 @@ type Options struct {
 	// KeepClusterVersion leaves the cluster version unchanged, so that the old program can still be
 	// restored.
 	KeepClusterVersion bool
+	// SkipWorkers leaves the workers out.
+	SkipWorkers bool
 	// Say shows the user what to do and what the upgrade waits for. It is called often, mostly with
 	// the same text as before.
 	Say func(text string)
@@ -72,6 +77,9 @@ func Run(ctx context.Context, c Cluster, o Options) (Result, error) {
 	w := &rollout{Options: o, cluster: c}
 	for {
 		next, err := w.step(ctx)
+		if err == nil && next == nil && !o.SkipWorkers {
+			next, err = w.workerStep(ctx)
+		}
 		if err != nil {
 			return Result{}, err
 		}
@@ -88,8 +96,9 @@ func Run(ctx context.Context, c Cluster, o Options) (Result, error) {
 // rollout is one running upgrade.
 type rollout struct {
 	Options
-	cluster Cluster
-	told    string // the member that the last instruction was about
+	cluster    Cluster
+	told       string // the member that the last instruction was about
+	toldWorker string // the same for workers
 }
 
 // step checks the cluster and does the next step, if that is possible from here. It returns what

@@ -23,8 +23,9 @@ type fakeCluster struct {
 	// down counts, by name, the looks at which a member does not answer yet.
 	down map[string]int
 	// refuse is what the raise answers.
-	refuse error
-	log    []string
+	refuse  error
+	log     []string
+	workers []*ballastv1.ListWorkersResponse
 }
 
 func newFake() *fakeCluster {

@@ -1,0 +1,139 @@
+package clustercmd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/internal/workerkind"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/doctor"
+)
+
+// workerView is a worker's process in JSON, or a worker that has none.
+type workerView struct {
+	Kind string `json:"kind"`
+	Name string `json:"name"`
+	Host string `json:"host"`
+	// State is active or standby. Without a process it is missing, or unknown if the leader is new.
+	State   string `json:"state"`
+	Version string `json:"version"`
+	// LagEntries and LagSeconds are null unless it is active.
+	LagEntries *uint64 `json:"lag_entries"`
+	LagSeconds *uint64 `json:"lag_seconds"`
+	Problem    string  `json:"problem"`
+}
+
+// callersTimeout limits the questions about workers and tokens.
+const callersTimeout = 2 * time.Second
+
+// askAboutCallers asks the leader for workers and tokens. What an older leader does not know, or
+// this caller may not see, is left out.
+func askAboutCallers(ctx context.Context, c *client.Client, v *statusView) (callers doctor.Callers) {
+	at := slices.IndexFunc(v.Members, func(m *memberView) bool { return m.Name == v.Leader && m.Reachable })
+	if at < 0 {
+		return callers
+	}
+	callers.LeaderVersion = v.Members[at].Version
+	// A member that is down may have used up the command's time.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), callersTimeout)
+	defer cancel()
+	var both sync.WaitGroup
+	both.Go(func() { callers.Workers, _ = c.Operator().Workers(ctx) })
+	both.Go(func() { callers.Tokens, _ = c.Operator().Tokens(ctx) })
+	both.Wait()
+	return callers
+}
+
+// addCallers adds the workers, and the problems of workers and tokens.
+func (v *statusView) addCallers(callers doctor.Callers) {
+	for _, w := range callers.Workers.GetWorkers() {
+		if len(w.GetProcesses()) == 0 {
+			none := workerView{Kind: w.GetKind(), Name: w.GetName(), State: "missing"}
+			if callers.Workers.GetIncomplete() {
+				none.State = "unknown"
+			}
+			v.Workers = append(v.Workers, none)
+		}
+		for _, p := range w.GetProcesses() {
+			v.Workers = append(v.Workers, viewProcess(w, p))
+		}
+	}
+	for _, f := range callers.Findings(time.Now()) {
+		v.Problems = append(v.Problems, f.What+": "+f.Do)
+	}
+}
+
+func viewProcess(w *ballastv1.Worker, p *ballastv1.WorkerProcess) workerView {
+	v := workerView{
+		Kind: w.GetKind(), Name: w.GetName(), Host: p.GetHost(), State: "standby", Version: doctor.WorkerVersion(p), Problem: p.GetProblem(),
+	}
+	if !p.GetStandby() {
+		v.State = "active"
+		v.LagEntries = new(p.GetLagEntries())
+		v.LagSeconds = new(uint64(p.GetLagSeconds()))
+	}
+	return v
+}
+
+// writeWorkers writes the table of workers, if there are any.
+func (v *statusView) writeWorkers(a *cli.App) error {
+	if len(v.Workers) == 0 {
+		return nil
+	}
+	g := &render.Grid{Columns: []render.Column{
+		{Name: "worker"},
+		{Name: "host"},
+		{Name: "state"},
+		{Name: "version"},
+		{Name: "lag_entries", Right: true, Drop: 1},
+		{Name: "lag_seconds", Right: true, Show: render.SecondsCell},
+	}}
+	for _, w := range v.Workers {
+		g.Add(w.Kind+" "+w.Name, w.Host, w.State, w.Version, cli.Number(w.LagEntries), cli.Number(w.LagSeconds))
+	}
+	fmt.Fprintln(a.Out)
+	return a.Write(g, nil)
+}
+
+func newClusterForgetWorkerCommand(a *cli.App) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:     "forget-worker KIND NAME",
+		Short:   "Stop expecting a worker that you have retired",
+		Long:    "Remove a stopped worker from ballast status and the alerts. If it is started again, it comes back by itself.",
+		Example: "  ballast cluster forget-worker postgres billing.ballast",
+		Args:    cli.Args("KIND", "NAME"),
+	}
+	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
+		kind, name := args[0], args[1]
+		if kind == workerkind.Webhook {
+			return cli.Usagef("A webhook sink has a position, which would be lost. To delete both, run: ballast sink delete %s", name)
+		}
+		list, err := c.Operator().Workers(ctx)
+		if err != nil {
+			return cli.OperatorError(err)
+		}
+		at := slices.IndexFunc(list.GetWorkers(), func(w *ballastv1.Worker) bool { return w.GetKind() == kind && w.GetName() == name })
+		if at < 0 {
+			return fmt.Errorf("there is no worker %q: ballast status shows them", strings.Join(args, " "))
+		}
+		if running := list.GetWorkers()[at].GetProcesses(); len(running) > 0 {
+			return fmt.Errorf("it still runs on %s: stop it first", running[0].GetHost())
+		}
+		if err := c.Operator().DeleteSink(ctx, kind+"/"+name); err != nil {
+			return cli.OperatorError(err)
+		}
+		g := &render.Grid{Columns: []render.Column{{Name: "kind"}, {Name: "name"}, {Name: "state"}}}
+		g.Add(kind, name, "forgotten")
+		return a.Write(g, map[string]string{"kind": kind, "name": name, "state": "forgotten"})
+	})
+	return cmd
+}

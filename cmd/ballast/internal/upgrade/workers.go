@@ -1,0 +1,49 @@
+package upgrade
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"google.golang.org/grpc/codes"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/workerkind"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/doctor"
+)
+
+// workerStep is step for the workers. They come before the cluster version, which may bring kinds
+// of entries that an old worker does not know.
+func (w *rollout) workerStep(ctx context.Context) (wait *string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	list, err := w.cluster.Workers(ctx)
+	status, said := errors.AsType[*client.StatusError](err)
+	switch {
+	case said && status.Code == codes.Unimplemented: // the upgrade is to a version without reports
+		return nil, nil
+	case final(err):
+		return nil, fmt.Errorf("the workers could not be listed: %w", err)
+	case err != nil:
+		return new(fmt.Sprintf("the workers could not be listed yet: %v", err)), nil
+	}
+	for _, worker := range list.GetWorkers() {
+		at := slices.IndexFunc(worker.GetProcesses(), func(p *ballastv1.WorkerProcess) bool { return !is(p.GetVersion(), w.To) })
+		name := worker.GetKind() + " " + worker.GetName()
+		if at >= 0 {
+			old := worker.GetProcesses()[at]
+			w.toldWorker = name
+			return new(fmt.Sprintf("the worker %s still runs %s; on %s, install %s and run: systemctl restart %s",
+				name, doctor.WorkerVersion(old), old.GetHost(), w.To, workerkind.Kinds[worker.GetKind()].Unit)), nil
+		}
+		if name == w.toldWorker && len(worker.GetProcesses()) == 0 {
+			return new(fmt.Sprintf("waiting until the worker %s reports version %s", name, w.To)), nil
+		}
+	}
+	if list.GetIncomplete() && len(list.GetWorkers()) > 0 {
+		return new("waiting until the new leader has heard from all workers"), nil
+	}
+	return nil, nil
+}
