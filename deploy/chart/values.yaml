@@ -100,6 +100,7 @@ archive:
   enabled: false
   target: "" # s3://BUCKET/PREFIX
   secret: "" # a Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and, if needed, AWS_ENDPOINT_URL
+  serviceAccountName: "" # an existing account with a cloud role, for a target that ends with ?credentials=role
   args: [] # more flags of `ballast archive run`, such as [--keep=14d, --encrypt-to=age1...]. Without --keep it keeps everything
   volumes: [] # also of the trial restore
   volumeMounts: []
@@ -107,6 +108,7 @@ archive:
     enabled: true # a trial restore, with the resources of a member
     schedule: "17 3 * * *"
     deadlineSeconds: 72000 # a trial fails after 20 hours, so that the next one can start
+    serviceAccountName: "" # default: that of the archiver
     identitySecret: "" # if the archive is encrypted: a Secret with the key `identity`
 
 # Sinks by name: with `connect` for PostgreSQL, with `url` for webhooks.

@@ -22,6 +22,9 @@ spec:
     spec:
       {{- include "ballast.pod" $root | nindent 6 }}
       automountServiceAccountToken: false
+      {{- with $spec.serviceAccountName }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
       containers:
         - name: {{ $component }}
           image: {{ $spec.image | default (include "ballast.image" $root) | quote }}

@@ -3,7 +3,7 @@
 {{- $target := required "archive.target is missing: s3://BUCKET/PREFIX" $archive.target -}}
 {{- $envFrom := $archive.secret | empty | ternary list (list (dict "secretRef" (dict "name" $archive.secret))) -}}
 {{- $spec := dict "command" (list "ballast" "archive" "run" $target "--status-address=:9187") "envFrom" $envFrom "status" true -}}
-{{- include "ballast.client" (list . "archive" (merge $spec (pick $archive "args" "volumes" "volumeMounts"))) -}}
+{{- include "ballast.client" (list . "archive" (merge $spec (pick $archive "args" "serviceAccountName" "volumes" "volumeMounts"))) -}}
 {{- if $archive.verify.enabled }}
 {{- if and (contains "--encrypt-to" (join " " $archive.args)) (not $archive.verify.identitySecret) }}
 {{- fail "the trial restore cannot read an encrypted archive: set archive.verify.identitySecret, or set archive.verify.enabled to false and run it elsewhere" }}
@@ -27,6 +27,9 @@ spec:
         spec:
           {{- include "ballast.pod" . | nindent 10 }}
           automountServiceAccountToken: false
+          {{- with $archive.verify.serviceAccountName | default $archive.serviceAccountName }}
+          serviceAccountName: {{ quote . }}
+          {{- end }}
           restartPolicy: Never
           {{- with .Values.tolerations }}
           tolerations: {{- toYaml . | nindent 12 }}
