@@ -3,7 +3,7 @@
 #   deploy/image.sh VERSION ARCH...        ARCH: amd64, arm64
 # It writes ballast_VERSION_image_ARCH.tar for `docker load` or `podman load`, and ballast_VERSION_image.oci.tar with all
 # architectures for a registry.
-# Environment: DIST, where they go (dist/); IMAGE, the name; CA_FILES, the public certificate authorities; that of build.sh.
+# Environment: DIST, where they go (dist/); IMAGE, the name; CA_FILES, the public certificate authorities; that of build.sh and zones.sh.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -32,6 +32,8 @@ compgen -G "$ca_files" | LC_ALL=C sort | xargs -d '\n' awk 1 >"$root/etc/ssl/cer
 echo 'ballast:x:65532:65532:Ballast:/var/lib/ballast:/sbin/nologin' >"$root/etc/passwd"
 echo 'ballast:x:65532:' >"$root/etc/group"
 install -m 0644 LICENSE "$root/usr/share/doc/ballast/"
+deploy/licenses.sh >"$root/usr/share/doc/ballast/THIRD-PARTY"
+deploy/zones.sh "$root/usr/share/zoneinfo"
 
 buildah manifest create all >/dev/null
 for arch; do

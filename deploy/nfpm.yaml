@@ -17,6 +17,7 @@ description: |
 homepage: https://github.com/ballastdb/ballast
 license: Apache-2.0
 umask: 0o022
+recommends: [tzdata]
 # The unit reloads with /bin/kill, and systemd's tools make the account and its directories.
 overrides:
   deb:
@@ -49,6 +50,7 @@ contents:
   - {src: deploy/grafana/ballast.json, dst: /usr/share/ballast/grafana/ballast.json, file_info: {mode: 0644}}
   - {src: docs, dst: /usr/share/doc/ballast, type: tree}
   - {src: "copyright", dst: /usr/share/doc/ballast/copyright, file_info: {mode: 0644}}
+  - {src: "THIRD-PARTY", dst: /usr/share/doc/ballast/THIRD-PARTY, file_info: {mode: 0644}}
   - {src: "changelog.gz", dst: /usr/share/doc/ballast/changelog.gz, file_info: {mode: 0644}}
   - {src: "CHANGELOG.md.gz", dst: /usr/share/doc/ballast/CHANGELOG.md.gz, file_info: {mode: 0644}}
   - {src: deploy/lintian-overrides, dst: /usr/share/lintian/overrides/ballast, file_info: {mode: 0644}, packager: deb}

@@ -39,6 +39,8 @@ common() { # what is the same for all architectures: pages, completions, documen
 	"$host/ballast" completion bash >"$stage/completions/ballast.bash"
 	"$host/ballast" completion zsh >"$stage/completions/_ballast"
 	"$host/ballast" completion fish >"$stage/completions/ballast.fish"
+	deploy/licenses.sh >"$stage/THIRD-PARTY"
+	install -m 0644 LICENSE "$stage/"
 	gzip -9nc CHANGELOG.md >"$stage/CHANGELOG.md.gz"
 	printf 'ballast (%s) stable; urgency=medium\n\n  * What changed is in CHANGELOG.md.gz beside this file.\n\n -- Ballast <ballast@ballastdb.example>  %s\n' \
 		"$version" "$(date -u -R -d "@$SOURCE_DATE_EPOCH")" | gzip -9n >"$stage/changelog.gz"
@@ -57,7 +59,7 @@ for arch in "${arches[@]}"; do
 	done
 	if $release; then
 		tar --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -C "$stage" -czf "$dist/ballast_${version}_linux_$arch.tar.gz" \
-			bin man completions copyright
+			bin man completions copyright LICENSE THIRD-PARTY
 	fi
 done
 if $release; then
