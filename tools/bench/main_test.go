@@ -54,7 +54,7 @@ func TestSmoke(t *testing.T) {
 		{"failover --kills 1 --transfers 1", "next write: median, ms | # |", "could not begin | 0 |", "applied twice | 0 |"},
 		{"history --debits 30000 --accounts 1000 --stripe-ids", "bytes a debit | # |", "on that page | # |", "old id: median, ms | # |"},
 		{"kinds", "| reversal | # |", "| one transfer, ns | # |"},
-		{"memory --accounts 100", "bytes an account | # |"},
+		{"memory --accounts 100 --grants", "bytes an account | # |"},
 		{"prepaid --duration 100ms --keys 100", "| in the large organisation | in one of ten keys |"},
 		{"reports --entries 3000", "| the report | an export |", "then: median, ms | # |"},
 		{"reports --entries 3000 --priced", "| the revenue report, divided by that |  | # |"},

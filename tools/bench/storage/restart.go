@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/testing/procstat"
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -18,8 +19,15 @@ func Memory() *cobra.Command {
 	accounts := driver.Accounts{Count: 10_000_000}
 	cmd := &cobra.Command{Use: "memory", Short: "Measure a member's memory after its slowest restart, with 64 MiB of operation ids"}
 	accounts.Flags(cmd)
+	grants := cmd.Flags().Bool("grants", false, "give each account a grant")
 	measure := func(ctx context.Context, t *driver.Turn, p driver.Program) error {
 		s, err := startSingle(ctx, t, p, accounts, driver.FewIDs())
+		if err == nil && *grants {
+			terms := client.GrantTerms{Expires: client.Expiry{In: 30 * 24 * time.Hour}}
+			err = s.Bulk(ctx, accounts.Count, func(i int) []*ballastv1.Operation {
+				return []*ballastv1.Operation{client.NewCreateGrant(accounts.ID(i), 1000, terms)}
+			})
+		}
 		if err != nil {
 			return err
 		}
