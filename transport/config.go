@@ -110,8 +110,6 @@ type Config struct {
 	// member. Above 1.5, transfers to members that catch up slow down, here and on the followers.
 	// Default: 1.
 	Strain func() float64
-	// DialOptions are added last, so they override the transport's own.
-	DialOptions []grpc.DialOption
 	// Census answers a member that asks how this one sees it. nil: such questions are refused.
 	Census func(ctx context.Context, report *raftv1.CensusRequest) *raftv1.CensusResponse
 	// BeforeVote is called before this member asks a peer for its vote, and before it considers a

@@ -45,7 +45,7 @@ func newLink(c *Config, name, address string) (*link, error) {
 	if c.Credentials != nil {
 		secure = c.Credentials(name)
 	}
-	options := append([]grpc.DialOption{
+	options := []grpc.DialOption{
 		grpc.WithTransportCredentials(secure),
 		grpc.WithContextDialer(dial),
 		grpc.WithConnectParams(grpc.ConnectParams{
@@ -61,7 +61,7 @@ func newLink(c *Config, name, address string) (*link, error) {
 		// Raft itself repeats what must be repeated.
 		grpc.WithDisableRetry(),
 		grpc.WithDisableServiceConfig(),
-	}, c.DialOptions...)
+	}
 	connection, err := grpc.NewClient("passthrough:///"+address, options...)
 	if err != nil {
 		return nil, err

@@ -37,9 +37,6 @@ type Config struct {
 	Clock time.Time
 	// Restart restarts members that die.
 	Restart bool
-	// LogStore is the kind of the members' raft logs; empty means the default. It must be the one
-	// with which the cluster was made.
-	LogStore string
 	// ListenHost is where the members listen for callers; empty means loopback. They have no TLS,
 	// and advertise loopback in any case.
 	ListenHost string
@@ -170,9 +167,6 @@ func (c *Cluster) prepare(ctx context.Context, m *Member, config Config) error {
 			"in its place. To begin anew with an empty cluster, remove %s", m.Name, err, filepath.Dir(m.Dir))
 	case !c.record.initialised(m.Name):
 		args := []string{"init", "--data-dir", m.DataDir(), "--cluster-id", c.record.ClusterID.String(), "--name", m.Name}
-		if config.LogStore != "" {
-			args = append(args, "--log-store", config.LogStore)
-		}
 		command := exec.CommandContext(ctx, config.Program, args...)
 		command.Env = memberEnvironment(os.Environ())
 		// An earlier run may have been interrupted after the initialisation and before it was
@@ -203,12 +197,11 @@ func (m *Member) writeConfig(config Config) error {
 		HTTPAddress     string `toml:"http_address"`
 		RedisAddress    string `toml:"redis_address"`
 		LogFormat       string `toml:"log_format"`
-		LogStore        string `toml:"log_store,omitempty"`
 		ListenHost      string `toml:"listen_host,omitempty"`
 		WithoutTLS      string `toml:"listen_without_tls,omitempty"`
 	}{
 		m.DataDir(), m.ClientAddress, m.MemberAddress, m.OperatorAddress, m.HTTPAddress, m.RedisAddress,
-		"text", config.LogStore, config.ListenHost, withoutTLS,
+		"text", config.ListenHost, withoutTLS,
 	})
 	if err != nil {
 		return err
@@ -317,10 +310,6 @@ func (c *Cluster) Endpoints() []string {
 	}
 	return endpoints
 }
-
-// PIDs returns the members' process ids in no particular order. A member that is down keeps its
-// last one.
-func (c *Cluster) PIDs() []int { return c.watch.processes() }
 
 // Leader returns the name of the member that led when the cluster had started.
 func (c *Cluster) Leader() string { return c.leader }

@@ -2,9 +2,7 @@ package devcluster
 
 import (
 	"fmt"
-	"maps"
 	"os"
-	"slices"
 	"sync"
 	"time"
 
@@ -38,14 +36,12 @@ type supervisor struct {
 	early    error // the first member that ended before the cluster was formed
 	earlyHit chan struct{}
 	formed   bool
-	pids     map[string]int // by member; one that has ended keeps its last
 }
 
 func newSupervisor(program string, restart bool, tell func(string)) *supervisor {
 	return &supervisor{
 		program: program, restart: restart, notify: tell,
 		stopping: make(chan struct{}), down: make(chan struct{}), earlyHit: make(chan struct{}),
-		pids: make(map[string]int),
 	}
 }
 
@@ -73,9 +69,6 @@ func (s *supervisor) startMember(m *Member) (*childproc.Process, error) {
 	if err != nil {
 		return nil, fmt.Errorf("start %s: %w", m.Name, err)
 	}
-	s.mu.Lock()
-	s.pids[m.Name] = p.PID()
-	s.mu.Unlock()
 	if err := os.WriteFile(m.pidFile(), fmt.Appendln(nil, p.PID()), 0o600); err != nil {
 		s.notify(fmt.Sprintf("%s runs as process %d, but that could not be noted: %v", m.Name, p.PID(), err))
 	}
@@ -145,13 +138,6 @@ func (s *supervisor) duringForming(m *Member, p *childproc.Process) bool {
 		close(s.earlyHit)
 	}
 	return true
-}
-
-// processes returns the id of each member's newest process.
-func (s *supervisor) processes() []int {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return slices.Collect(maps.Values(s.pids))
 }
 
 // setFormed marks the cluster as formed. From then on, a member that ends is restarted.

@@ -95,8 +95,8 @@ func (c *Config) Validate() error {
 	return nil
 }
 
-// Standard returns the workloads of `ballast bench` and `make bench`: a single caller, 64 callers
-// with one operation each, and a bulk stream.
+// Standard returns the workloads of `ballast bench`: a single caller, 64 callers with one operation
+// each, and a bulk stream.
 func Standard(warmup, duration time.Duration) []Config {
 	base := Config{
 		Accounts: 10_000, Mix: Mix{Credit: 1, Debit: 1, Transfer: 2}, Operations: 1,

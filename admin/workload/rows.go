@@ -14,23 +14,18 @@ type Row struct {
 	Name string `json:"name"`
 	// Value is the figure, in Unit.
 	Value float64 `json:"value"`
-	// Unit is "ops/s", "ms", "ns", "calls", "transfers" or "ratio".
+	// Unit is "ops/s", "ms" or "calls".
 	Unit string `json:"unit"`
-	// Bar is the limit for the value: a lower one for throughput and ratios, an upper one for all
-	// others. null means none.
+	// Bar and Met are always null. They stay because `ballast bench --json` has them.
 	Bar *float64 `json:"bar"`
-	// Met reports whether the value meets its bar. It is null without a bar.
-	Met *bool `json:"met"`
+	Met *bool    `json:"met"`
 }
 
 // Units of rows.
 const (
 	UnitThroughput = "ops/s"
 	UnitLatency    = "ms"
-	UnitNanos      = "ns"
 	UnitCalls      = "calls"
-	UnitRatio      = "ratio"
-	UnitTransfers  = "transfers" // the cost of something, in plain transfers
 )
 
 // Rows returns the figures of a result. prefix distinguishes targets ("" or "floor/").
@@ -46,30 +41,6 @@ func (r *Result) Rows(prefix string) []Row {
 }
 
 func milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
-
-// ApplyBars sets the bars of rows by name, and reports whether all rows with a bar meet it. A bar
-// without a row is an error, because a renamed row must not silently lose its bar.
-func ApplyBars(rows []Row, bars map[string]float64) (allMet bool, err error) {
-	allMet = true
-	found := 0
-	for i := range rows {
-		bar, ok := bars[rows[i].Name]
-		if !ok {
-			continue
-		}
-		found++
-		met := rows[i].Value <= bar
-		if rows[i].Unit == UnitThroughput || rows[i].Unit == UnitRatio {
-			met = rows[i].Value >= bar
-		}
-		rows[i].Bar, rows[i].Met = &bar, &met
-		allMet = allMet && met
-	}
-	if found != len(bars) {
-		return false, fmt.Errorf("%d bars, only %d of them name a row", len(bars), found)
-	}
-	return allMet, nil
-}
 
 // WriteJSON writes rows as a JSON array.
 func WriteJSON(w io.Writer, rows []Row) error {

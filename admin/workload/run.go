@@ -14,7 +14,7 @@ import (
 	"github.com/ballastdb/ballast/internal/wait"
 )
 
-// Result is the result of one or more runs of a workload.
+// Result is the result of a run of a workload.
 type Result struct {
 	// Config is the workload.
 	Config Config
@@ -34,7 +34,7 @@ type Result struct {
 	Longest time.Duration
 }
 
-// NewResult returns an empty result, into which others can be merged.
+// NewResult returns an empty result.
 func NewResult(config Config) Result { return Result{Config: config, Latency: newHistogram()} }
 
 // Throughput returns the operations per second.
@@ -43,20 +43,6 @@ func (r *Result) Throughput() float64 { return float64(r.Operations) / r.Elapsed
 // Quantile returns a quantile of the latency of calls, from 0 to 100, to three digits.
 func (r *Result) Quantile(q float64) time.Duration {
 	return min(time.Duration(r.Latency.ValueAtQuantile(q))*time.Microsecond, r.Longest)
-}
-
-// Merge adds another run of the same workload.
-func (r *Result) Merge(other Result) {
-	r.Calls += other.Calls
-	r.Operations += other.Operations
-	r.Refused += other.Refused
-	r.Failed += other.Failed
-	if other.LastFailure != nil {
-		r.LastFailure = other.LastFailure
-	}
-	r.Elapsed += other.Elapsed
-	r.Latency.Merge(other.Latency)
-	r.Longest = max(r.Longest, other.Longest)
 }
 
 // Call is one call of a run, from the view of its caller.

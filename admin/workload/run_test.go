@@ -258,21 +258,6 @@ func TestGeneratorKeepsToTheConfig(t *testing.T) {
 	})
 }
 
-func TestBars(t *testing.T) {
-	rows := []Row{
-		{Name: "a/throughput", Value: 100, Unit: UnitThroughput},
-		{Name: "a/p99", Value: 5, Unit: UnitLatency},
-		{Name: "a/max", Value: 9, Unit: UnitLatency},
-	}
-	allMet, err := ApplyBars(rows, map[string]float64{"a/throughput": 101, "a/p99": 5})
-	if err != nil || allMet || *rows[0].Met || !*rows[1].Met || rows[2].Bar != nil {
-		t.Errorf("got %v, %v, rows %+v", allMet, err, rows)
-	}
-	if _, err := ApplyBars(rows, map[string]float64{"renamed/p99": 5}); err == nil {
-		t.Error("a bar of no row was accepted")
-	}
-}
-
 func TestValidateNamesTheField(t *testing.T) {
 	for field, spoil := range map[string]func(*Config){
 		"name":       func(c *Config) { c.Name = "" },

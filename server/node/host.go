@@ -34,9 +34,8 @@ type Host struct {
 	// FirstVersion is the cluster version that a new cluster gets. 0: the newest.
 	FirstVersion uint32
 
-	// dialMember is Dial for member addresses, and memberOptions are added for their connections.
-	dialMember    func(ctx context.Context, address string) (net.Conn, error)
-	memberOptions []grpc.DialOption
+	// dialMember is Dial for member addresses.
+	dialMember func(ctx context.Context, address string) (net.Conn, error)
 	// damage damages the state in memory until ctx ends. nil: no damage.
 	damage func(ctx context.Context, machine *fsm.FSM)
 }

@@ -8,15 +8,13 @@ import (
 	"strconv"
 
 	"github.com/hashicorp/go-hclog"
-	"google.golang.org/grpc"
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/internal/faults"
 )
 
 // withFaults injects the faults listed in the file that BALLAST_TEST_FAULTS names. Changes to the
-// file take effect at once. It counts the traffic to other members in the file that
-// BALLAST_TEST_TRAFFIC names.
+// file take effect at once.
 func (h Host) withFaults(logger hclog.Logger) Host {
 	injector := faults.NewInjector(os.Getenv(faults.EnvFile))
 	logger.Warn("this build can inject faults and is for tests only", "file", os.Getenv(faults.EnvFile))
@@ -25,9 +23,6 @@ func (h Host) withFaults(logger hclog.Logger) Host {
 	h.BeforeLogWrite = injector.BeforeLogWrite
 	h.dialMember = injector.Dial
 	h.damage = func(ctx context.Context, machine *fsm.FSM) { injector.Damage(ctx, machine.Damage) }
-	if file := os.Getenv(faults.EnvTraffic); file != "" {
-		h.memberOptions = append(h.memberOptions, grpc.WithStatsHandler(faults.NewMeter(file)))
-	}
 	if version, err := strconv.ParseUint(os.Getenv(faults.EnvVersion), 10, 32); err == nil {
 		h.FirstVersion = uint32(version)
 	}

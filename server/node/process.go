@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"os"
-	"slices"
 	"sync"
 	"time"
 
@@ -117,7 +116,7 @@ func (p *process) joinRequest() *raftv1.JoinRequest {
 }
 
 func (p *process) dialer() *blank.Dialer {
-	options := append(slices.Clone(p.Host.memberOptions), grpc.WithTransportCredentials(p.security.anyPeer()), grpc.WithNoProxy())
+	options := []grpc.DialOption{grpc.WithTransportCredentials(p.security.anyPeer()), grpc.WithNoProxy()}
 	if p.Host.dialMember != nil {
 		options = append(options, grpc.WithContextDialer(p.Host.dialMember))
 	}
@@ -129,7 +128,7 @@ func (p *process) callers() (*transport.Transport, error) {
 	return transport.New(transport.Config{
 		Identity: p.identity, LocalID: p.id, LocalAddress: raft.ServerAddress(p.Config.MemberAddress),
 		Logger: p.Logger.Named("transport"), Stager: refusingStager{}, CurrentTerm: func() uint64 { return 0 },
-		Dial: p.Host.dialMember, DialOptions: p.Host.memberOptions, Credentials: p.security.peer,
+		Dial: p.Host.dialMember, Credentials: p.security.peer,
 	})
 }
 

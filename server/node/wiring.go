@@ -159,7 +159,6 @@ func (n *node) openTransport() (err error) {
 		Writing:     func() bool { return n.log.Writes().Running > 0 },
 		Stored:      n.asyncLog.Stored,
 		Dial:        n.Host.dialMember,
-		DialOptions: n.Host.memberOptions,
 		Credentials: n.security.peer, Caller: n.security.caller(),
 		Voters: n.voters, Tell: n.snapshotting.followerStatus,
 		Judge: n.snapshotting.judgeOffer, Conflict: n.snapshotting.cutLog, PinLog: n.pinLog, Outgrown: n.snapshotting.noteOutgrown,

@@ -4,7 +4,6 @@ package procstat
 import (
 	"fmt"
 	"slices"
-	"syscall"
 	"time"
 
 	"github.com/prometheus/procfs"
@@ -19,13 +18,6 @@ type Usage struct {
 // clockTick is the unit of CPU times in /proc: USER_HZ, which is 100 on every Linux that Go runs
 // on.
 const clockTick = 10 * time.Millisecond
-
-// Own returns the usage of this process.
-func Own() Usage {
-	var r syscall.Rusage
-	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &r) // cannot fail for this process
-	return Usage{CPU: time.Duration(r.Utime.Nano() + r.Stime.Nano())}
-}
 
 // Of adds up the usage of processes and their descendants, including those that have ended and were
 // waited for. If one of roots has ended, it returns an error.
@@ -48,9 +40,6 @@ func Of(roots []int) (Usage, error) {
 
 // Minus returns the usage since v.
 func (u Usage) Minus(v Usage) Usage { return Usage{u.CPU - v.CPU} }
-
-// Plus returns the sum of both.
-func (u Usage) Plus(v Usage) Usage { return Usage{u.CPU + v.CPU} }
 
 // Resident returns the anonymous memory, in bytes, of the largest root with its descendants; 0 if
 // none runs.

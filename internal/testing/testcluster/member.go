@@ -46,9 +46,8 @@ func (m *Member) DataDir() string { return filepath.Join(m.Dir, "data") }
 // LogPath is the file to which every run of the process appends its output.
 func (m *Member) LogPath() string { return filepath.Join(m.Dir, "ballastd.log") }
 
-func (m *Member) configPath() string  { return filepath.Join(m.Dir, "ballastd.toml") }
-func (m *Member) faultsPath() string  { return filepath.Join(m.Dir, "faults.json") }
-func (m *Member) trafficPath() string { return filepath.Join(m.Dir, "traffic.json") }
+func (m *Member) configPath() string { return filepath.Join(m.Dir, "ballastd.toml") }
+func (m *Member) faultsPath() string { return filepath.Join(m.Dir, "faults.json") }
 
 // init makes the member's directories, configuration and data directory.
 func (m *Member) init(ctx context.Context) error {
@@ -105,17 +104,6 @@ func (m *Member) WipeTo(ctx context.Context, epoch string) error {
 	return m.wipe(ctx, "--recovery-epoch", epoch)
 }
 
-// WipeOnto is Wipe for a member whose new disk is at dir, an empty directory.
-func (m *Member) WipeOnto(ctx context.Context, dir string) error {
-	if err := m.loseData(); err != nil {
-		return err
-	}
-	if err := os.Symlink(dir, m.DataDir()); err != nil {
-		return err
-	}
-	return m.initData(ctx)
-}
-
 func (m *Member) wipe(ctx context.Context, more ...string) error {
 	if err := m.loseData(); err != nil {
 		return err
@@ -127,7 +115,7 @@ func (m *Member) loseData() error {
 	if m.Running() {
 		return fmt.Errorf("%s runs", m.Name)
 	}
-	return errors.Join(os.RemoveAll(m.DataDir()), os.RemoveAll(m.trafficPath()))
+	return os.RemoveAll(m.DataDir())
 }
 
 // Program gives the member another build of ballastd, used from its next start: with these build
@@ -171,7 +159,7 @@ func (m *Member) Start() error {
 		return err
 	}
 	env := append([]string{
-		faults.EnvFile + "=" + m.faultsPath(), faults.EnvTraffic + "=" + m.trafficPath(), "GORACE=halt_on_error=1",
+		faults.EnvFile + "=" + m.faultsPath(), "GORACE=halt_on_error=1",
 	}, m.cluster.options.Env...)
 	p, err := startProcess(m.LogPath(), cmp.Or(m.binary, m.cluster.binary), []string{"run", "--config", m.configPath()}, env)
 	if err != nil {
@@ -288,11 +276,6 @@ func (m *Member) SetFaults(f faults.Faults) error {
 
 // Faults returns the faults of the last SetFaults.
 func (m *Member) Faults() faults.Faults { return m.faults }
-
-// Traffic returns what the member has sent and received in its own calls to other members since its
-// last start. If it has made none since, the values are from the run before on the same disk. They
-// lag by at most the time between two heartbeats.
-func (m *Member) Traffic() (faults.Traffic, error) { return faults.ReadTraffic(m.trafficPath()) }
 
 // Operator returns a client for the member's operator service.
 func (m *Member) Operator() ballastv1.OperatorServiceClient {
