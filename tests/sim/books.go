@@ -20,6 +20,7 @@ func (w *world) checkBooks() {
 	if w.shape.Cards {
 		w.checkCards()
 	}
+	w.checkEntries()
 	w.checkPayments()
 	w.checkWebhooks()
 	w.observer.checkDigests()

@@ -24,6 +24,8 @@ type disk struct {
 	root string
 	// inject decides the fate of each call.
 	inject func(vfs.Op) vfs.Fault
+	// beforeCopy is called before a file for missing history is created. It may wait.
+	beforeCopy func() error
 
 	load sync.Once
 	mem  atomic.Pointer[vfs.Mem]
@@ -44,6 +46,11 @@ func (d *disk) loaded() *vfs.Mem {
 }
 
 func (d *disk) OpenFile(name string, flag int, perm fs.FileMode) (vfs.File, error) {
+	if filepath.Ext(name) == ".fill" && flag&os.O_CREATE != 0 {
+		if err := d.beforeCopy(); err != nil {
+			return nil, err
+		}
+	}
 	return d.loaded().OpenFile(name, flag, perm)
 }
 

@@ -130,7 +130,7 @@ func (h *host) start() {
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	p := &process{host: h, sockets: h.w.network.socketsAt(h.ip), stop: stop, halted: make(chan struct{}), gone: make(chan struct{})}
-	p.disk = &disk{root: h.volume, inject: p.diskFault}
+	p.disk = &disk{root: h.volume, inject: p.diskFault, beforeCopy: h.w.copyDelay(ctx)}
 	options := h.options(p.sockets)
 	options.Logger = h.w.logger(h.name, p.halted)
 	options.Fatal = func(err error) { p.halt(powerCut, err) }

@@ -21,6 +21,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		{"BALLAST_PLANT", "unknown-as-not-done", string(history.NotDoneTookEffect)},
 		{"BALLAST_UNGUARD", "confirmed-members", "a member on untouched data is refused"},
 		{"BALLAST_UNGUARD", "keep-log", "an acknowledged payment is lost"},
+		{"BALLAST_UNGUARD", "await-history", "an acknowledged entry cannot be read"},
 		{"BALLAST_UNGUARD", "superseded", "the old history takes money"},
 	} {
 		t.Run(bug.name, func(t *testing.T) {

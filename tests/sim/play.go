@@ -54,6 +54,9 @@ func (w *world) playSteps(steps []step) {
 	}
 	all.Wait()
 	w.observer.awaitPayment(serveLimit)
+	if (chapter{steps: steps}).has(replaceDisks) { // repair would wait in vain, and hide the cause
+		w.checkEntries()
+	}
 	w.repair()
 }
 

@@ -70,12 +70,6 @@ func (w *world) credit() {
 	w.want(err == nil, "a credit failed: %v", err)
 }
 
-// get returns the answer to an HTTP request. The caller closes its body.
-func (w *world) get(ctx context.Context, address, path string) (*http.Response, error) {
-	transport := &http.Transport{DialContext: w.network.socketsAt(operatorIP).dialTCP, DisableKeepAlives: true}
-	return transport.RoundTrip(must(http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+path, http.NoBody)))
-}
-
 // awaitPage waits until a page at the operator address has this status and text.
 func (w *world) awaitPage(h *host, path string, code int, says string) {
 	w.await(h.name+path+" does not say "+says, 10*time.Second, func(ctx context.Context) error {

@@ -66,6 +66,9 @@ func newStory(seed uint64) story {
 		Distance: pick(r, 0, 0, 0, between(r, time.Millisecond, 40*time.Millisecond).Round(time.Millisecond)),
 		Small:    r.IntN(3) > 0, Cards: r.IntN(2) == 0, FirstVersion: pick[uint32](r, 0, 0, 0, 0, 0, fsm.SupportedVersion-1),
 	}}
+	// Where an operator would replace one disk, automation replaces all. That matters only in a
+	// small shape, whose history outgrows the log.
+	automated := s.shape.Small && rand.New(rand.NewPCG(seed, 6)).IntN(2) == 0
 	members := s.shape.Members
 	for count := 0; count < leastFaults; {
 		events := []*fault{nil, nil}
@@ -76,6 +79,9 @@ func newStory(seed uint64) story {
 			events = append(events, &removeMember, &wipeVolume, &rollBack)
 		}
 		event := pick(r, events...)
+		if (event == &wipeVolume || event == &replaceMember) && members >= 3 && automated {
+			event = &replaceDisks
+		}
 		if count == 0 && s.shape.FirstVersion != 0 {
 			event = &raiseVersion
 		}

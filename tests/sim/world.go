@@ -49,6 +49,8 @@ type world struct {
 	forked atomic.Bool
 	// wrongClock is set while one clock is wrong. Ballast does not promise to survive two.
 	wrongClock atomic.Bool
+	// copyTime is how long a member needs for missing history, beyond the real work.
+	copyTime atomic.Int64
 
 	randMu sync.Mutex
 	rand   *rand.Rand
