@@ -98,7 +98,7 @@ func (h Holding) CanFill(other Holding) bool {
 type Tally struct {
 	// Least is the number of copies of the entry that has the fewest.
 	Least int
-	// Lost has the entries without a copy. It is empty if a member does not say where its holes are.
+	// Lost has the entries without a copy. It is empty if the place of a hole is not known.
 	Lost Ranges
 }
 

@@ -25,8 +25,8 @@ const (
 
 // HistoryFacts compare this member's history with that of the others.
 type HistoryFacts struct {
-	// Counted means that the others have been asked. Copies is then the least number of copies of an
-	// entry, on this member and those that answered.
+	// Counted means that the others have been asked. Copies is then the least number of copies of
+	// an entry, on this member and those that answered.
 	Counted bool
 	Copies  int
 	// Holder names a ready member with entries that this one lacks, or is empty.

@@ -127,6 +127,7 @@ func checkExpression(expr string) error {
 	}
 	rest = duration.ReplaceAllString(grouping.ReplaceAllString(rest, ""), "")
 	functions := []string{
+		"clamp_max",
 		"sum", "max", "min", "count", "rate", "increase", "changes", "max_over_time", "histogram_quantile", "time", "and", "or", "unless",
 		"quantile_over_time",
 	}
