@@ -115,7 +115,7 @@ func (f *failure) final() bool {
 		codes.OutOfRange:
 		return true
 	}
-	return false
+	return f.reason == ballastv1.Reason_REASON_WORKERS_WAIT
 }
 
 // preferredError chooses the failure to report. A member's own report says more than a later

@@ -10,6 +10,8 @@
 // new one is to replace, so that an interrupted replacement can be finished. Flag bit 0 means that
 // the member stays a non-voter.
 //
+// Some records are no members, but the Precautions of a restore.
+//
 // A free record has an empty id. The lowest free record is reused first, so that every member has
 // the same pages.
 package roster
@@ -141,7 +143,7 @@ func (r *Roster) Member(id string) (Member, bool) {
 func (r *Roster) Members() []Member {
 	var all []Member
 	for slot := range r.table.Len() {
-		if m := decode(r.table.Get(slot)); m.ID != "" {
+		if m := decode(r.table.Get(slot)); m.ID != "" && !isPrecaution(r.table.Get(slot)) {
 			all = append(all, m)
 		}
 	}

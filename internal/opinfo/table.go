@@ -29,7 +29,7 @@ var kinds = table{
 	"BoundedChange": {Result: AmountOnlyResult, fields: fields{
 		"account": Account | Required, "amount": Money | Signed | Required, "bound": Money | Required,
 	}},
-	"Reverse": {Result: AmountOnlyResult, fields: fields{"sequence": Entry | Required, "amount": Money | AllIfMissing}},
+	"Reverse": {Result: AmountOnlyResult, fields: fields{"sequence": Entry | Required, "amount": Money | AllIfMissing, "made_by": Plain}},
 	"Refund":  {Result: AmountOnlyResult, fields: fields{"charge": Charge | Required, "amount": Money | AllIfMissing}},
 
 	"CreateLedger": {Result: EmptyResult, Scope: AllLedgers, fields: fields{
@@ -93,6 +93,7 @@ var kinds = table{
 	"Payout": {Result: AmountResult, fields: fields{"account": Account | Required, "amount": Money}},
 	"Chargeback": {Result: AmountResult, fields: fields{
 		"payment": Payment | Either, "sequence": Entry | Either, "amount": Money | InCurrency | AllIfMissing, "currency": Plain,
+		"made_by": Plain,
 	}},
 }
 

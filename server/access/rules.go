@@ -60,6 +60,10 @@ func Rules() Table {
 
 		ballastv1.AllowanceService_ListAllowances_FullMethodName: reader,
 
+		ballastv1.RestoreService_GetPrecautions_FullMethodName: look,
+		ballastv1.RestoreService_AllowWorkers_FullMethodName:   operator,
+		ballastv1.RestoreService_SetLostNumbers_FullMethodName: operator,
+
 		ballastv1.ClockService_GetClock_FullMethodName:     reader,
 		ballastv1.ClockService_AdvanceClock_FullMethodName: operator,
 

@@ -17,7 +17,7 @@ func table() []scrapedMetric {
 		callerTable(),
 		formingTable(), outputTable(),
 		copiesTable(),
-		disputeTable(),
+		disputeTable(), restoreTable(),
 		fitnessTable(),
 	} {
 		rows = append(rows, part...)

@@ -102,6 +102,7 @@ var badFields = map[string][]any{
 	"ExtendHold.hold":   badID, "ExtendHold.timeout": badTimeout,
 
 	"Debit.overrun": Anything, "CaptureHold.overrun": Anything, "Reverse.in_parts": Anything,
+	"Reverse.made_by": Anything, "Chargeback.made_by": Anything,
 	"Transfer.spend_grants": Anything, "TransferUpTo.spend_grants": Anything, "CaptureHold.spend_grants": Anything,
 	"SetLowBalance.ignore_holds": Anything, "SetTopUpPolicy.ignore_holds": Anything, "SetTopUpPolicy.resume": Anything,
 	"SetTopUpPolicy.expires_in": append([]any{int64(1)}, badLifetime...),
@@ -216,7 +217,7 @@ func refusedRequest(operations ...*ballastv1.Operation) *outcome.Failure {
 		latest: latest, later: func() int64 {
 			return latest
 		}, next: func(_ []byte, attempt uint32) uint32 { return attempt },
-		original: func(uint64) (format.Original, *format.Extension, error) {
+		original: func(uint64, string) (format.Original, *format.Extension, error) {
 			return format.Original{Kind: format.EntryCredit, Amount: 5}, nil, nil
 		},
 	})

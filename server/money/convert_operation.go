@@ -10,7 +10,7 @@ import (
 
 // originalFunc returns what an entry moved, or the zero value if there is no such entry. From
 // cluster version 3 on it also returns who paid. An error ends the request.
-type originalFunc func(sequence uint64) (moved format.Original, source *format.Extension, err error)
+type originalFunc func(sequence uint64, madeBy string) (moved format.Original, source *format.Extension, err error)
 
 // operationReader converts operations from the wire to the ledger's form. The returned operation is
 // valid until the next call, so that a batch needs no allocation for each.
@@ -56,20 +56,22 @@ func (r *operationReader) read(p *ballastv1.Operation) (*format.Operation, error
 	if err := format.Validate(&r.op); err != nil {
 		return nil, err
 	}
-	if err := r.lookUp(); err != nil {
+	if err := r.lookUp(p); err != nil {
 		return nil, err
 	}
 	return &r.op, nil
 }
 
 // lookUp adds what the journal has about the entry that the operation names, if it names one.
-func (r *operationReader) lookUp() (err error) {
+func (r *operationReader) lookUp(p *ballastv1.Operation) (err error) {
 	var facts format.Facts
 	switch op := &r.op; {
 	case op.Entry != 0:
-		op.Original, facts.Source, err = r.original(op.Entry)
+		op.Original, facts.Source, err = r.original(op.Entry, madeBy(p))
 	case op.Kind == format.KindRefund:
 		op.Original, facts, err = r.charge(r.terms.Payment)
+	case p.GetChargeback().GetMadeBy() != "":
+		return &format.FieldError{Field: "made_by", Problem: "want it only with a sequence number"}
 	case len(r.terms.Payment) > 0:
 		op.Original, facts, err = r.payment(r.terms.Payment)
 	}

@@ -72,7 +72,7 @@ func valueOf(fd protoreflect.FieldDescriptor) protoreflect.Value {
 // what was sent.
 func TestOperationConversionIsComplete(t *testing.T) {
 	moved := format.Original{Kind: format.EntryCredit, Credit: 2, Amount: 9}
-	reader := operationReader{original: func(uint64) (format.Original, *format.Extension, error) { return moved, nil, nil }}
+	reader := operationReader{original: func(uint64, string) (format.Original, *format.Extension, error) { return moved, nil, nil }}
 	reader.payment = func([]byte) (format.Original, format.Facts, error) { return moved, format.Facts{Payment: 5}, nil }
 	reader.charge = reader.payment
 	check := func(name string, p *ballastv1.Operation) {

@@ -25,7 +25,7 @@ func TestOnlyGrowthIsRefused(t *testing.T) {
 			latest: math.MaxInt64, version: format.Version5, since: 1, payment: noPayment, charge: noPayment,
 			noGrowth:   func() *outcome.Failure { return low },
 			tookEffect: func([]byte) bool { return false },
-			original: func(uint64) (format.Original, *format.Extension, error) {
+			original: func(uint64, string) (format.Original, *format.Extension, error) {
 				return format.Original{Kind: format.EntryCredit, Amount: 5}, nil, nil
 			},
 		}

@@ -30,7 +30,7 @@ func (m *Service) payment(ctx context.Context, id []byte) (format.Original, form
 	case sequence == 0:
 		return format.Original{}, format.Facts{}, nil
 	}
-	moved, source, err := m.original(ctx, sequence)
+	moved, source, err := m.original(ctx, sequence, func(*format.Entry) bool { return true })
 	return moved, format.Facts{Source: source, Payment: sequence}, err
 }
 

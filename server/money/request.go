@@ -46,6 +46,8 @@ type admission struct {
 	noGrowth func() *outcome.Failure
 	// tookEffect reports whether an id is known to have taken effect.
 	tookEffect func(id []byte) bool
+	// store has the precautions of a restore. nil: there are none.
+	store Store
 }
 
 // encodeRequest checks the operations of one request and encodes them for a proposal. A failure
@@ -78,6 +80,9 @@ func encodeRequest(operations []*ballastv1.Operation, a *admission) ([]byte, *ou
 			return nil, failure
 		}
 		if failure := a.notYet(i, p, op); failure != nil {
+			return nil, failure
+		}
+		if failure := a.mayLease(i, p); failure != nil {
 			return nil, failure
 		}
 		if p.GetRetryRefused() {

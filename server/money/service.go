@@ -12,6 +12,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/codenames"
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
+	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/internal/fair"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/access"
@@ -57,6 +58,8 @@ type Store interface {
 	OpenFeed() *fsm.Feed
 	// OpenReader reads entries in any order.
 	OpenReader() *fsm.Reader
+	// Precautions returns what restores and recoveries have left to enforce.
+	Precautions() roster.Precautions
 }
 
 var _ Store = (*fsm.FSM)(nil)
@@ -171,8 +174,10 @@ func (m *Service) admission(ctx context.Context) *admission {
 	return &admission{
 		version: m.cfg.Store.ClusterVersion(), // first: if it is raised meanwhile, since is the newer of the two
 		since:   m.cfg.Store.RemembersSince(), now: latest - int64(format.MaxIssuedAhead), next: m.nextAttempt,
-		latest: latest, later: m.latestIssueByLog,
-		original:     func(sequence uint64) (format.Original, *format.Extension, error) { return m.original(ctx, sequence) },
+		latest: latest, later: m.latestIssueByLog, store: m.cfg.Store,
+		original: func(sequence uint64, madeBy string) (format.Original, *format.Extension, error) {
+			return m.original(ctx, sequence, func(e *format.Entry) bool { return m.isMeant(e, madeBy) })
+		},
 		payment:      func(id []byte) (format.Original, format.Facts, error) { return m.payment(ctx, id) },
 		charge:       func(id []byte) (format.Original, format.Facts, error) { return m.charge(ctx, id) },
 		hasZone:      m.hasZone,
@@ -260,9 +265,11 @@ func (m *Service) hinted(err error) *outcome.Failure { return outcome.WithLeader
 //
 // If this member does not have the entry yet, the entry may still have been acknowledged. Only if
 // it is missing after a linearizable read does it not exist. Then original returns the zero value,
-// and the state refuses the reversal, as it does if the entry has expired. Errors are
-// *outcome.Failure.
-func (m *Service) original(ctx context.Context, sequence uint64) (format.Original, *format.Extension, error) {
+// and the state refuses the reversal, as it does if the entry has expired or is not the one that
+// is meant. Errors are *outcome.Failure.
+func (m *Service) original(
+	ctx context.Context, sequence uint64, isMeant func(*format.Entry) bool,
+) (format.Original, *format.Extension, error) {
 	e, err := m.cfg.Store.Entry(sequence)
 	if errors.Is(err, fsm.ErrUnknownEntry) {
 		if _, failed := m.cfg.Reads.Wait(ctx); failed != nil {
@@ -275,6 +282,8 @@ func (m *Service) original(ctx context.Context, sequence uint64) (format.Origina
 		return format.Original{}, nil, nil
 	case err != nil:
 		return format.Original{}, nil, journalFailure(ctx, err)
+	case !isMeant(&e):
+		return format.Original{}, nil, nil
 	case m.cfg.Store.ClusterVersion() < format.Version3:
 		return format.OriginalOf(&e), nil, nil
 	}

@@ -41,6 +41,14 @@ func (m *Service) LeaseTopUps(ctx context.Context, r *ballastv1.LeaseTopUpsReque
 	now := m.cfg.Coalescer.Stamp()
 	var due []string
 	m.cfg.Store.ReadIndexed(func(s *ledger.State, _ uint64) { due = s.DueTopUps(max(now, s.LogTime()), int(r.GetLimit())) })
+	if len(due) > 0 { // only a leader that is ready knows the precautions for certain
+		if failure := m.mayWrite(ctx); failure != nil {
+			return nil, failure
+		}
+	}
+	if m.cfg.Store.Precautions().WorkersWait {
+		return nil, outcome.WorkersWait()
+	}
 	if len(due) == 0 {
 		return &ballastv1.LeaseTopUpsResponse{}, nil
 	}

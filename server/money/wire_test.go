@@ -27,7 +27,7 @@ const wireLatest = int64(1) << 61
 func wireAdmission() *admission {
 	return &admission{
 		latest: wireLatest, later: func() int64 { return wireLatest },
-		original: func(sequence uint64) (format.Original, *format.Extension, error) {
+		original: func(sequence uint64, _ string) (format.Original, *format.Extension, error) {
 			if sequence > 1 {
 				return format.Original{}, nil, outcome.Invalid("no entry %d", sequence)
 			}

@@ -98,6 +98,9 @@ func (sv *services) registerServices(starting *grpcserver.Starting, client, oper
 	starting.Register(client, ballastv1.SpenderService_ServiceDesc, func() any { return sv.reports })
 	starting.Register(client, ballastv1.RevenueService_ServiceDesc, func() any { return sv.reports })
 	starting.Register(client, ballastv1.OperatorService_ServiceDesc, operators)
+	restores := func() any { return sv.operator.RestoreService() }
+	starting.Register(client, ballastv1.RestoreService_ServiceDesc, restores)
+	starting.Register(operator, ballastv1.RestoreService_ServiceDesc, restores)
 	tokens := func() any {
 		service := sv.operator.Tokens(sv.proposing.proposer, sv.machine, sv.dir.Identity().ClusterID)
 		service.Ending = sv.monitoring.endingTokens

@@ -35,6 +35,7 @@ func (mo *monitoring) ownFacts() status.Facts {
 	mo.placeHoles(f.Journal)
 	memory := mo.memory.monitor.Usage()
 	f.Memory = &memory
+	f.Precautions = mo.machine.Precautions()
 	f.Dispute = mo.census.disputeFacts()
 	f.Fitness = mo.leadership.verdict()
 	f.WriteProblem = mo.leadership.writeProblem()

@@ -5,6 +5,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/internal/copies"
 	"github.com/ballastdb/ballast/internal/diskspace"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -55,6 +56,8 @@ type Facts struct {
 	AwaitsCopy bool
 	Joining    []string
 	Dispute    DisputeFacts
+	// Precautions are those of restores and recoveries.
+	Precautions roster.Precautions
 	// Fitness says which members can serve callers.
 	Fitness fitness.Verdict
 	// WriteProblem is why a write would not pass, on a leader. Otherwise it is empty.

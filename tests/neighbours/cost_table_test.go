@@ -144,6 +144,10 @@ var jobs = map[string]job{
 	"ReportService.ExportBalances": {text: `{"ledger": "eur"}`},
 	"RevenueService.ExportRevenue": {skip: allBooks},
 
+	"RestoreService.GetPrecautions": {by: operator},
+	"RestoreService.AllowWorkers":   {skip: oneChange},
+	"RestoreService.SetLostNumbers": {skip: oneChange},
+
 	"ClockService.GetClock":     {},
 	"ClockService.AdvanceClock": {skip: testClock},
 	"SinkService.ListSinks":     {by: operator},

@@ -104,20 +104,23 @@ const (
 	Reason_REASON_UNKNOWN_CODE Reason = 7
 	// The account that a read is about does not exist. Members before 0.4.0 do not send it.
 	Reason_REASON_UNKNOWN_ACCOUNT Reason = 8
+	// The cluster was restored under another id, and no operator has allowed top-ups and webhooks yet.
+	Reason_REASON_WORKERS_WAIT Reason = 12
 )
 
 // Enum value maps for Reason.
 var (
 	Reason_name = map[int32]string{
-		0: "REASON_UNSPECIFIED",
-		1: "REASON_DISK_LOW",
-		2: "REASON_OTHER_HISTORY",
-		3: "REASON_NOT_LEADER",
-		4: "REASON_HISTORY_EXPIRED",
-		5: "REASON_MEMBER_LEADS",
-		6: "REASON_MEMORY_LOW",
-		7: "REASON_UNKNOWN_CODE",
-		8: "REASON_UNKNOWN_ACCOUNT",
+		0:  "REASON_UNSPECIFIED",
+		1:  "REASON_DISK_LOW",
+		2:  "REASON_OTHER_HISTORY",
+		3:  "REASON_NOT_LEADER",
+		4:  "REASON_HISTORY_EXPIRED",
+		5:  "REASON_MEMBER_LEADS",
+		6:  "REASON_MEMORY_LOW",
+		7:  "REASON_UNKNOWN_CODE",
+		8:  "REASON_UNKNOWN_ACCOUNT",
+		12: "REASON_WORKERS_WAIT",
 	}
 	Reason_value = map[string]int32{
 		"REASON_UNSPECIFIED":     0,
@@ -129,6 +132,7 @@ var (
 		"REASON_MEMORY_LOW":      6,
 		"REASON_UNKNOWN_CODE":    7,
 		"REASON_UNKNOWN_ACCOUNT": 8,
+		"REASON_WORKERS_WAIT":    12,
 	}
 )
 
@@ -328,7 +332,7 @@ const file_ballast_v1_failure_proto_rawDesc = "" +
 	"\aOutcome\x12\x17\n" +
 	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10OUTCOME_NOT_DONE\x10\x01\x12\x13\n" +
-	"\x0fOUTCOME_UNKNOWN\x10\x02*\xe7\x01\n" +
+	"\x0fOUTCOME_UNKNOWN\x10\x02*\x80\x02\n" +
 	"\x06Reason\x12\x16\n" +
 	"\x12REASON_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fREASON_DISK_LOW\x10\x01\x12\x18\n" +
@@ -338,7 +342,8 @@ const file_ballast_v1_failure_proto_rawDesc = "" +
 	"\x13REASON_MEMBER_LEADS\x10\x05\x12\x15\n" +
 	"\x11REASON_MEMORY_LOW\x10\x06\x12\x17\n" +
 	"\x13REASON_UNKNOWN_CODE\x10\a\x12\x1a\n" +
-	"\x16REASON_UNKNOWN_ACCOUNT\x10\bB9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
+	"\x16REASON_UNKNOWN_ACCOUNT\x10\b\x12\x17\n" +
+	"\x13REASON_WORKERS_WAIT\x10\fB9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
 
 var (
 	file_ballast_v1_failure_proto_rawDescOnce sync.Once

@@ -2022,7 +2022,10 @@ type Reverse struct {
 	Amount int64 `protobuf:"varint,2,opt,name=amount,proto3" json:"amount,omitempty"`
 	// Accept this refund even if the entry was partly refunded before, as long as all refunds
 	// together stay within its amount. Needs cluster version 3.
-	InParts       bool `protobuf:"varint,3,opt,name=in_parts,json=inParts,proto3" json:"in_parts,omitempty"`
+	InParts bool `protobuf:"varint,3,opt,name=in_parts,json=inParts,proto3" json:"in_parts,omitempty"`
+	// The id of the operation that made the entry. If another one did, the entry counts as unknown.
+	// After a restore, it is required for the numbers that the lost history may have had too.
+	MadeBy        string `protobuf:"bytes,4,opt,name=made_by,json=madeBy,proto3" json:"made_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2076,6 +2079,13 @@ func (x *Reverse) GetInParts() bool {
 		return x.InParts
 	}
 	return false
+}
+
+func (x *Reverse) GetMadeBy() string {
+	if x != nil {
+		return x.MadeBy
+	}
+	return ""
 }
 
 // Refund gives back a charge, or a part of it, by the rules of a reversal. A charge may have several
@@ -3503,7 +3513,9 @@ type Chargeback struct {
 	Amount int64 `protobuf:"varint,3,opt,name=amount,proto3" json:"amount,omitempty"`
 	// The currency of `amount`, as a code of ISO 4217 such as "USD". The amount then has that
 	// currency's decimals. Empty: it is in the ledger's asset.
-	Currency      string `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
+	Currency string `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
+	// With `sequence`: the id of the operation that made the entry, as for a reversal.
+	MadeBy        string `protobuf:"bytes,5,opt,name=made_by,json=madeBy,proto3" json:"made_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3573,6 +3585,13 @@ func (x *Chargeback) GetAmount() int64 {
 func (x *Chargeback) GetCurrency() string {
 	if x != nil {
 		return x.Currency
+	}
+	return ""
+}
+
+func (x *Chargeback) GetMadeBy() string {
+	if x != nil {
+		return x.MadeBy
 	}
 	return ""
 }
@@ -4179,11 +4198,12 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\x03R\x06amount\x12\x14\n" +
 	"\x05bound\x18\x03 \x01(\x03R\x05bound\x12\x18\n" +
-	"\apartial\x18\x04 \x01(\bR\apartial\"X\n" +
+	"\apartial\x18\x04 \x01(\bR\apartial\"q\n" +
 	"\aReverse\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\x03R\x06amount\x12\x19\n" +
-	"\bin_parts\x18\x03 \x01(\bR\ainParts\"H\n" +
+	"\bin_parts\x18\x03 \x01(\bR\ainParts\x12\x17\n" +
+	"\amade_by\x18\x04 \x01(\tR\x06madeBy\"H\n" +
 	"\x06Refund\x12\x16\n" +
 	"\x06charge\x18\x01 \x01(\tR\x06charge\x12\x1b\n" +
 	"\x06amount\x18\x02 \x01(\x03H\x00R\x06amount\x88\x01\x01B\t\n" +
@@ -4306,13 +4326,14 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\x06Payout\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\x03R\x06amount\x12\x10\n" +
-	"\x03all\x18\x03 \x01(\bR\x03all\"\x80\x01\n" +
+	"\x03all\x18\x03 \x01(\bR\x03all\"\x99\x01\n" +
 	"\n" +
 	"Chargeback\x12\x1a\n" +
 	"\apayment\x18\x01 \x01(\tH\x00R\apayment\x12\x1c\n" +
 	"\bsequence\x18\x02 \x01(\x04H\x00R\bsequence\x12\x16\n" +
 	"\x06amount\x18\x03 \x01(\x03R\x06amount\x12\x1a\n" +
-	"\bcurrency\x18\x04 \x01(\tR\bcurrencyB\x04\n" +
+	"\bcurrency\x18\x04 \x01(\tR\bcurrency\x12\x17\n" +
+	"\amade_by\x18\x05 \x01(\tR\x06madeByB\x04\n" +
 	"\x02of\"\xe6\x04\n" +
 	"\x06Result\x12*\n" +
 	"\x04code\x18\x01 \x01(\x0e2\x16.ballast.v1.ResultCodeR\x04code\x12\x1a\n" +

@@ -911,6 +911,9 @@ class ReverseOptions(TypedDict, total=False):
     in_parts: bool
     """Accept this refund even if the entry was partly refunded before, as long as all refunds together stay within its
     amount. Needs cluster version 3."""
+    made_by: str
+    """The id of the operation that made the entry. If another one did, the entry counts as unknown. After a restore, it
+    is required for the numbers that the lost history may have had too."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -982,6 +985,8 @@ class ChargebackOptions(TypedDict, total=False):
     currency: str
     """The currency of `amount`, as a code of ISO 4217 such as "USD". The amount then has that currency's decimals.
     Empty: it is in the ledger's asset."""
+    made_by: str
+    """With `sequence`: the id of the operation that made the entry, as for a reversal."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -1362,6 +1367,9 @@ class OperationReverse(TypedDict, total=False):
     in_parts: bool
     """Accept this refund even if the entry was partly refunded before, as long as all refunds together stay within its
     amount. Needs cluster version 3."""
+    made_by: str
+    """The id of the operation that made the entry. If another one did, the entry counts as unknown. After a restore, it
+    is required for the numbers that the lost history may have had too."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -1925,6 +1933,8 @@ class OperationChargeback(TypedDict, total=False):
     currency: str
     """The currency of `amount`, as a code of ISO 4217 such as "USD". The amount then has that currency's decimals.
     Empty: it is in the ledger's asset."""
+    made_by: str
+    """With `sequence`: the id of the operation that made the entry, as for a reversal."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""

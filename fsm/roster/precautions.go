@@ -1,0 +1,102 @@
+package roster
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+)
+
+// A restore must take its precautions at the cluster version of its backup, so it cannot add a
+// table or a command. The roster is the one table of texts that every version can write. A
+// precaution is a record with an id that no member can have, and with its value in place of the
+// client address. It stays a non-voter, because leaders of 0.4.0 then keep it.
+const (
+	precautionPrefix = "restore: "
+	originID         = precautionPrefix + "origin"
+	lostNumbersID    = precautionPrefix + "numbers after %d"
+	lostNumbersValue = "to %d since %d"
+	// nowhere is its member address, which the format requires.
+	nowhere = "127.0.0.1:0"
+
+	// WorkersWaitID is the id of the record that holds workers back until it is removed.
+	WorkersWaitID = precautionPrefix + "workers wait"
+)
+
+// Precautions is what restores and recoveries have left for leaders to enforce. No decision of the
+// state machine depends on it.
+type Precautions struct {
+	// Origin names the history that the cluster was last restored or recovered from, as an archive
+	// does. After a restore from a backup it is only a cluster id.
+	Origin string
+	// WorkersWait means that the cluster may be a copy, which must do nothing outside.
+	WorkersWait bool
+	// Lost is in order of After.
+	Lost []LostNumbers
+}
+
+// NoEnd is LostNumbers.Highest until an operator gives it.
+const NoEnd = math.MaxUint64
+
+// LostNumbers are the sequence numbers above After and up to Highest, which callers may have got
+// from a lost history. GuardedSince was the newest entry when they were recorded.
+type LostNumbers struct{ After, Highest, GuardedSince uint64 }
+
+// LostAfter returns the lost numbers of a history that begins after an entry.
+func LostAfter(sequence uint64) LostNumbers {
+	return LostNumbers{After: sequence, Highest: NoEnd, GuardedSince: sequence}
+}
+
+// IsLost reports whether a caller may have got this number for another entry.
+func (p Precautions) IsLost(sequence uint64) bool {
+	return slices.ContainsFunc(p.Lost, func(n LostNumbers) bool { return n.After < sequence && sequence <= n.Highest })
+}
+
+// Record returns the record that stores the numbers. It replaces one with the same After.
+func (n LostNumbers) Record() Member {
+	return precaution(fmt.Sprintf(lostNumbersID, n.After), fmt.Sprintf(lostNumbersValue, n.Highest, n.GuardedSince))
+}
+
+// Records returns the records that add these precautions to a roster's.
+func (p Precautions) Records() []Member {
+	records := []Member{precaution(originID, p.Origin)}
+	if p.WorkersWait {
+		records = append(records, precaution(WorkersWaitID, ""))
+	}
+	for _, n := range p.Lost {
+		records = append(records, n.Record())
+	}
+	return records
+}
+
+func precaution(id, value string) Member {
+	return Member{ID: id, MemberAddress: nowhere, ClientAddress: value, StayNonVoter: true}
+}
+
+func isPrecaution(rec []byte) bool {
+	return string(rec[offID:offID+len(precautionPrefix)]) == precautionPrefix
+}
+
+// Precautions returns the roster's precautions. It skips those that it does not know.
+func (r *Roster) Precautions() (p Precautions) {
+	for slot := range r.table.Len() {
+		rec := r.table.Get(slot)
+		if !isPrecaution(rec) {
+			continue
+		}
+		switch m := decode(rec); m.ID {
+		case originID:
+			p.Origin = m.ClientAddress
+		case WorkersWaitID:
+			p.WorkersWait = true
+		default:
+			var n LostNumbers
+			_, err := fmt.Sscanf(m.ID+" "+m.ClientAddress, lostNumbersID+" "+lostNumbersValue, &n.After, &n.Highest, &n.GuardedSince)
+			if err == nil {
+				p.Lost = append(p.Lost, n)
+			}
+		}
+	}
+	slices.SortFunc(p.Lost, func(a, b LostNumbers) int { return cmp.Compare(a.After, b.After) })
+	return p
+}
