@@ -202,14 +202,17 @@ func newReverseCommand(a *cli.App) *cobra.Command {
 	return cmd
 }
 
+const madeByHelp = "refuse unless the operation with this `id` made the entry"
+
 type reverseFlags struct {
 	operationFlags
-	ledger  string
-	inParts bool
+	ledger, madeBy string
+	inParts        bool
 }
 
 func (f *reverseFlags) addFlags(flags *pflag.FlagSet) {
 	flags.StringVar(&f.ledger, "ledger", "", "`ledger` of the entry (required)")
+	flags.StringVar(&f.madeBy, "made-by", "", madeByHelp)
 	flags.BoolVar(&f.inParts, "in-parts", false, "accept it after earlier refunds, as long as all together stay within the entry")
 	f.operationFlags.addFlags(flags)
 }
@@ -236,7 +239,7 @@ func (f *reverseFlags) reverse(ctx context.Context, a *cli.App, c *client.Client
 			return err
 		}
 	}
-	op := client.NewReverse(sequence, part, optionIf(f.inParts, client.WithInParts()))
+	op := client.NewReverse(sequence, part, optionIf(f.inParts, client.WithInParts()), client.WithMadeBy(f.madeBy))
 	if err := applyAndSubmit(ctx, a, c, &f.operationFlags, op, d); err != nil {
 		return err
 	}

@@ -135,7 +135,7 @@ func newPayoutCommand(a *cli.App) *cobra.Command {
 
 func newChargebackCommand(a *cli.App) *cobra.Command {
 	var flags operationFlags
-	var ledger, currency string
+	var ledger, currency, madeBy string
 	cmd := &cobra.Command{
 		Use:   "chargeback PAYMENT [AMOUNT]",
 		Short: "Take back what a disputed payment bought",
@@ -153,13 +153,14 @@ func newChargebackCommand(a *cli.App) *cobra.Command {
 		if err := p.takeAmount(args[1:], currency); err != nil {
 			return err
 		}
-		op := client.NewChargeback(p.Dispute)
+		op := client.NewChargeback(p.Dispute, client.WithMadeBy(madeBy))
 		if err := applyAndSubmit(ctx, a, c, &flags, op, p.denomination); err != nil {
 			return err
 		}
 		tellChargeback(ctx, a, c, op)
 		return nil
 	})
+	cmd.Flags().StringVar(&madeBy, "made-by", "", madeByHelp)
 	cmd.Flags().StringVar(&ledger, "ledger", "", "PAYMENT is the sequence number of an entry of this `ledger`")
 	cmd.Flags().StringVar(&currency, "currency", "", "`currency` of AMOUNT, which must be that of the payment (default: that one)")
 	flags.addFlags(cmd.Flags())

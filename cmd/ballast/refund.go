@@ -46,6 +46,7 @@ func newRefundCommand(a *cli.App) *cobra.Command {
 	flags.addFlags(cmd.Flags())
 	cmd.Flags().Lookup("ledger").Hidden = true
 	cmd.Flags().Lookup("in-parts").Hidden = true
+	cmd.Flags().Lookup("made-by").Hidden = true
 	return cmd
 }
 

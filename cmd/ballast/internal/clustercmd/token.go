@@ -162,13 +162,45 @@ func newTokenRevokeCommand(a *cli.App) *cobra.Command {
 }
 
 func newTokenConfirmCommand(a *cli.App) *cobra.Command {
-	return tokenCommand(a, &cobra.Command{
-		Use:     "confirm NAME",
-		Short:   "Accept a token again after the cluster was restored from a backup",
-		Example: "  ballast token confirm shop",
+	cmd := tokenCommand(a, &cobra.Command{
+		Use:     "confirm [NAME]",
+		Short:   "Accept a token again after a restore, or allow the workers",
+		Example: "  ballast token confirm shop\n  ballast token confirm --allow-workers",
 	}, "in force", func(ctx context.Context, c *client.Client, name string) error {
 		return c.Operator().ConfirmToken(ctx, name)
 	})
+	allow := cmd.Flags().Bool("allow-workers", false, "let a cluster with a new id charge cards and send webhooks")
+	confirm := cmd.RunE
+	cmd.Args = cli.Args("[NAME]")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) == 0 && !*allow {
+			return cli.Usagef("NAME is missing: give the name of a token, --allow-workers, or both")
+		}
+		if len(args) > 0 {
+			if err := confirm(cmd, args); err != nil {
+				return err
+			}
+		}
+		return a.WithTimeout(func(ctx context.Context, c *client.Client, _ []string) error {
+			return confirmWorkers(ctx, a, c, *allow)
+		})(cmd, args)
+	}
+	return cmd
+}
+
+// confirmWorkers allows the workers of a restored cluster, or says that they still wait.
+func confirmWorkers(ctx context.Context, a *cli.App, c *client.Client, allow bool) error {
+	if !allow {
+		if precautions, err := c.Operator().Precautions(ctx); err == nil && precautions.GetWorkersWait() {
+			a.Note("Top-ups and webhooks still wait. If this cluster may charge cards and send events, add --allow-workers.")
+		}
+		return nil
+	}
+	if err := c.Operator().AllowWorkers(ctx); err != nil {
+		return cli.OperatorError(err)
+	}
+	a.Note("Top-ups and webhooks are allowed.")
+	return nil
 }
 
 // tokenCommand completes a command that changes one token.
