@@ -81,7 +81,7 @@ func Choose(all []History, name string, preferred uuid.UUID) (History, error) {
 
 // CheckLatest returns an error if another history of the catalog's cluster ends later. That happens
 // if a restore was given up and the old data was started again: the highest epoch then lacks all
-// that followed.
+// that followed. It also fails if another one still ran when this one began, as beside a drill.
 func (c *Catalog) CheckLatest(ctx context.Context, all []History) error {
 	for _, h := range all {
 		if h.Cluster != c.History.Cluster || h == c.History {
@@ -93,6 +93,9 @@ func (c *Catalog) CheckLatest(ctx context.Context, all []History) error {
 		}
 		if end := other.Newest(); end.Time > c.Newest().Time {
 			return fmt.Errorf("the history %s began last, but %s goes on to a later time, %v: %s", c.History, h, end, chooseHistory)
+		}
+		if outlasts(other.Newest(), c) {
+			return fmt.Errorf("the history %s began while %s still ran, so it may be a drill's: %s", c.History, h, chooseHistory)
 		}
 	}
 	return nil

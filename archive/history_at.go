@@ -38,6 +38,8 @@ func (c *Catalog) At(ctx context.Context, all []History, at time.Time) (*Catalog
 		switch ran := next.ranBy(until, end); {
 		case ran && !ended:
 			return nil, fmt.Errorf("the histories %s and %s both ran at that time: %s", chosen.History, h, chooseHistory)
+		case ran && outlasts(end, next):
+			return nil, fmt.Errorf("the history %s began while %s still ran, so it may be a drill's: %s", h, chosen.History, chooseHistory)
 		case ran, ended && next.beginsWith(end):
 			chosen = next
 		case ended && until.Compare(next.Newest()) >= 0:
