@@ -266,6 +266,9 @@ func (a *applier) flush(ctx context.Context) error {
 	for _, op := range a.queue {
 		op.IssuedAt = a.client.Now().UnixNano()
 		op.RetryRefused = true // an earlier run may have been refused
+		if err := a.addMadeBy(ctx, op); err != nil {
+			return err
+		}
 	}
 	results, err := a.client.Submit(ctx, a.queue...)
 	if err != nil {
@@ -274,6 +277,9 @@ func (a *applier) flush(ctx context.Context) error {
 	for i, result := range results {
 		switch item, code := a.owners[i], result.GetCode(); {
 		case item == nil, code == ballastv1.ResultCode_RESULT_CODE_APPLIED:
+		case code == ballastv1.ResultCode_RESULT_CODE_CONFLICT && targetOf(item.Entry) > a.Shared:
+			item.set(Refused, "its id was refused with the old number, and that entry is now %d: unless its caller has repeated it "+
+				"under another id, enter it by hand. Then leave it out", a.newSequence(targetOf(item.Entry)))
 		case item.Status != Refused || code != ballastv1.ResultCode_RESULT_CODE_GROUP_REFUSED: // the cause says more
 			item.set(Refused, "%s", opinfo.CodeInWords(code))
 		}

@@ -1,8 +1,7 @@
 // Package dropped finds the entries that a restore or a recovery has dropped, and applies them to
 // the cluster again. docs/operating/dropped.md describes it for operators.
 //
-// It keeps no state. The cluster's own entries say what is there already, so every step can be
-// repeated.
+// The cluster's own entries say what is there already, so every step can be repeated.
 package dropped
 
 import (
@@ -10,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/ballastdb/ballast/archive/oldhistory"
 	"github.com/ballastdb/ballast/client"
@@ -74,6 +74,12 @@ type Loss struct {
 	Shared uint64
 	Old    *oldhistory.Rest
 	Items  []*Item
+	// Precautions are the cluster's.
+	Precautions *ballastv1.GetPrecautionsResponse
+	// Patience is how long Apply repeats failed look-ups while none succeeds. LookedUp means that it
+	// has got an answer to each.
+	Patience time.Duration
+	LookedUp bool
 
 	client *client.Client
 	live   *live
@@ -86,6 +92,9 @@ func Find(ctx context.Context, c *client.Client, source Source, leaveOut []Patte
 		return nil, err
 	}
 	loss := &Loss{client: c}
+	if loss.Precautions, err = c.Operator().Precautions(ctx); err != nil {
+		return nil, err
+	}
 	if loss.Shared, err = lastShared(ctx, c, outline); err != nil {
 		return nil, err
 	}

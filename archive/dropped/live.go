@@ -36,6 +36,8 @@ type live struct {
 	// expired has the end of each grant that has lost money then, and carried what each has rolled
 	// over.
 	expired, carried map[string]int64
+	// lapses has those grants by account.
+	lapses map[string][]Lapse
 	// stoodIn has what stand-ins have paid, by standInsOf. openStandIns has those that have not
 	// ended.
 	stoodIn      map[string]int64
@@ -72,7 +74,7 @@ func newLive(c *client.Client, after uint64, items []*Item) *live {
 		client: c, at: client.Position{Sequence: after}, operations: map[string]*ballastv1.Entry{}, topUps: map[string]*ballastv1.Entry{},
 		dropped: map[string]uint64{}, settings: map[setting]*ballastv1.Entry{}, expired: map[string]int64{}, carried: map[string]int64{},
 		stoodIn: map[string]int64{}, openStandIns: map[string]bool{}, captures: map[string][]*ballastv1.Entry{}, endedHolds: map[string]bool{},
-		refunded: map[uint64]int64{}, prorated: map[uint64]*proration{}, shared: after,
+		refunded: map[uint64]int64{}, prorated: map[uint64]*proration{}, shared: after, lapses: map[string][]Lapse{},
 	}
 	for _, item := range slices.Backward(items) {
 		l.dropped[item.Entry.GetOperationId()] = item.Entry.GetSequence()
@@ -116,6 +118,7 @@ func (l *live) see(e *ballastv1.Entry) {
 	}
 	l.time = e.GetLogTime()
 	l.seeHold(e)
+	l.seeLapse(e, dropped || own)
 	l.seeStandIn(e)
 	l.seeProrating(e)
 	if !own && opinfo.OfEntry(e.GetKind()).Setting {

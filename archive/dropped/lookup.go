@@ -1,13 +1,14 @@
 package dropped
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
 	"unicode"
-
-	"golang.org/x/sync/errgroup"
 
 	"github.com/ballastdb/ballast/archive/oldhistory"
 	"github.com/ballastdb/ballast/client/topup"
@@ -37,17 +38,17 @@ func (a *applier) finishTopUps(ctx context.Context) error {
 		currencies[l.GetName()] = l.GetAsset()
 	}
 	found := make([][]*Item, len(a.Old.Cards))
-	var lookups errgroup.Group
-	lookups.SetLimit(lookupsAtOnce)
-	for i, card := range a.Old.Cards {
-		lookups.Go(func() error {
-			found[i] = a.lookUp(ctx, card, currencies[card.Ledger])
-			return ctx.Err()
-		})
-	}
-	if err := lookups.Wait(); err != nil {
+	failures := make([]error, len(a.Old.Cards))
+	untried, err := inRounds(ctx, len(found), a.Patience, func(i int) bool {
+		card := a.Old.Cards[i]
+		found[i], failures[i] = a.lookUp(ctx, card, currencies[card.Ledger])
+		return failures[i] == nil
+	})
+	if err != nil {
 		return err
 	}
+	failure := cmp.Or(failures...)
+	a.LookedUp = failure == nil && untried == 0
 	for _, item := range slices.Concat(found...) {
 		a.Items = append(a.Items, item)
 		a.compare(item, Present)
@@ -61,11 +62,15 @@ func (a *applier) finishTopUps(ctx context.Context) error {
 			return err
 		}
 	}
+	if untried > 0 {
+		return errors.Join(fmt.Errorf("the processor does not answer, so %d accounts were not looked up: %w", untried, failure), a.flush(ctx))
+	}
 	return nil
 }
 
-// lookUp asks the processor for an account's charges, up to the first that it does not have.
-func (a *applier) lookUp(ctx context.Context, card oldhistory.Card, currency string) (items []*Item) {
+// lookUp asks the processor for an account's charges, up to the first that it does not have. If it
+// fails, the last item says so too.
+func (a *applier) lookUp(ctx context.Context, card oldhistory.Card, currency string) (items []*Item, _ error) {
 	for i, charge := range card.Charges {
 		if a.processor == nil && !charge.Open {
 			break
@@ -78,7 +83,7 @@ func (a *applier) lookUp(ctx context.Context, card oldhistory.Card, currency str
 		byHand := creditByHand(charge.ID)
 		if a.processor == nil {
 			item.set(Check, "this top-up was open, and may have been paid: add --processor. Or look it up, and if it was paid: %s", byHand)
-			return append(items, item)
+			return append(items, item), nil
 		}
 		limited, cancel := context.WithTimeout(ctx, lookupTimeout)
 		outcome, err := a.processor.Lookup(limited, topup.Charge{
@@ -90,9 +95,9 @@ func (a *applier) lookUp(ctx context.Context, card oldhistory.Card, currency str
 		case err != nil:
 			item.unanswered = !charge.Open
 			item.set(Check, "the processor did not answer, so run this command again: %v", err)
-			return append(items, item)
+			return append(items, item), err
 		case outcome.Status == topup.Declined && outcome.Reference == "":
-			return items
+			return items, nil
 		case outcome.Status == topup.Declined:
 			e.Kind = ballastv1.EntryKind_ENTRY_KIND_TOP_UP_DECLINED
 			item.Status = Automatic
@@ -114,5 +119,5 @@ func (a *applier) lookUp(ctx context.Context, card oldhistory.Card, currency str
 		}
 		items = append(items, item)
 	}
-	return items
+	return items, nil
 }

@@ -1,8 +1,11 @@
 package dropped
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/ballastdb/ballast/archive/oldhistory"
 	"github.com/ballastdb/ballast/client"
@@ -11,10 +14,11 @@ import (
 	"github.com/ballastdb/ballast/views/activity"
 )
 
-// Callers keep sequence numbers, to refund or charge back by them later. If the cluster gave a
-// dropped number to another customer's entry, such a call would move that customer's money. Readers
-// of the feed allow no gap, so Apply first uses the numbers up with entries that move nothing.
-// Misdirected covers the numbers that the cluster had given out before that.
+// Callers keep sequence numbers, to refund or charge back by them later. So a restored cluster
+// refuses a number that the lost history may have had, unless the call names its operation too.
+// Callers are spared that if new entries get higher numbers. Readers of the feed allow no gap, so
+// the lost numbers are used up with entries that move nothing. Misdirected covers the time in which
+// the cluster did not know of them, as when a history is given up.
 
 // numbersPrefix begins the id of an account that exists only for those entries.
 const numbersPrefix = ownPrefix + "numbers-"
@@ -27,28 +31,58 @@ func (a *applier) useUpNumbers(ctx context.Context) error {
 			last = step.Entry.GetSequence()
 		}
 	}
-	if last <= at {
+	if err := UseUpNumbers(ctx, a.client, at, last); err != nil {
+		return err
+	}
+	return a.live.catchUp(ctx)
+}
+
+// UseUpNumbers writes entries that move nothing, from the cluster's newest entry up to last.
+func UseUpNumbers(ctx context.Context, c *client.Client, newest, last uint64) error {
+	if last <= newest {
 		return nil
 	}
-	ledgers, err := a.client.Ledgers(ctx)
+	ledgers, err := c.Ledgers(ctx)
 	if err != nil || len(ledgers) == 0 {
 		return err
 	}
-	account, outcome := fmt.Sprint(numbersPrefix, at+1), []*Item{{}}
+	a := &applier{Loss: &Loss{client: c}}
+	account, outcome := fmt.Sprint(numbersPrefix, newest+1), []*Item{{}}
 	err = a.send(ctx, outcome, client.NewCreateAccount(account, ledgers[0].GetName(), client.Limits{}))
-	for sequence := at + 2; sequence < last && err == nil; sequence++ {
+	for sequence := newest + 2; sequence < last && err == nil && outcome[0].Status != Refused; sequence++ {
 		err = a.send(ctx, outcome, client.NewSetLimits(account, client.Limits{Floor: new(int64(0))}))
 	}
 	if err == nil {
 		err = a.send(ctx, outcome, client.NewCloseAccount(account))
 	}
 	if err == nil {
-		err = a.sync(ctx)
+		err = a.flush(ctx)
 	}
-	if err == nil && a.live.at.Sequence < last {
-		err = fmt.Errorf("the dropped sequence numbers cannot be used up, so nothing was applied: account %s: %s", account, outcome[0].Note)
+	if err == nil && outcome[0].Status == Refused {
+		err = fmt.Errorf("the dropped sequence numbers cannot be used up: account %s: %s", account, outcome[0].Note)
 	}
 	return err
+}
+
+// addMadeBy tells the cluster that the number in a reversal or a chargeback is one of its own.
+func (a *applier) addMadeBy(ctx context.Context, op *ballastv1.Operation) error {
+	sequence := cmp.Or(op.GetReverse().GetSequence(), op.GetChargeback().GetSequence())
+	if sequence == 0 {
+		return nil
+	}
+	e, err := a.client.Entry(ctx, sequence)
+	if errors.Is(err, client.ErrExpired) { // the refusal says so
+		return nil
+	}
+	client.WithMadeBy(e.GetOperationId())(op)
+	return err
+}
+
+// wasGuarded reports whether the cluster made sure that an entry took back what its caller meant.
+func (l *Loss) wasGuarded(e *ballastv1.Entry) bool {
+	return slices.ContainsFunc(l.Precautions.GetLostNumbers(), func(n *ballastv1.LostNumbers) bool {
+		return n.GetAfter() < targetOf(e) && targetOf(e) <= n.GetHighest() && n.GetGuardedSince() < e.GetSequence()
+	})
 }
 
 // canBeTakenBack reports whether a reversal or a chargeback can name an entry.
@@ -63,7 +97,7 @@ func canBeTakenBack(e *ballastv1.Entry) bool {
 func (l *Loss) Misdirected(checked uint64) (items []*Item) {
 	for _, e := range l.live.takenBack {
 		target := targetOf(e)
-		if e.GetSequence() <= checked || target > l.Shared+uint64(len(l.Old.Steps)) || l.isUndone(e) {
+		if e.GetSequence() <= checked || target > l.Shared+uint64(len(l.Old.Steps)) || l.isUndone(e) || l.wasGuarded(e) {
 			continue
 		}
 		meant := l.oldEntry(target)
@@ -91,7 +125,7 @@ func (l *Loss) repair(e *ballastv1.Entry, meant uint64, amount string) string {
 	switch {
 	case e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_CHARGEBACK:
 		verb = "chargeback"
-		undo = fmt.Sprintf("reverse %d --ledger %s", e.GetSequence(), activity.ShellWord(e.GetLedger()))
+		undo = fmt.Sprintf("reverse %d %s", e.GetSequence(), flagsFor(e))
 	case activity.IsSystem(e.GetDebitAccount()):
 		undo = fmt.Sprintf("debit %s %s", from, moved)
 	case activity.IsSystem(e.GetCreditAccount()):
@@ -102,8 +136,16 @@ func (l *Loss) repair(e *ballastv1.Entry, meant uint64, amount string) string {
 	if now == 0 {
 		return undo + "; the cluster lacks the entry that was meant"
 	}
-	ledger := activity.ShellWord(l.oldEntry(meant).GetLedger())
-	return fmt.Sprintf("%s; ballast %s %d %s --ledger %s --id %s", undo, verb, now, amount, ledger, redoID(e))
+	again := l.live.operations[l.oldEntry(meant).GetOperationId()]
+	if again == nil { // a card payment
+		again = cmp.Or(l.live.credit(l.oldEntry(meant).GetTopUp().GetId()), l.live.topUps[replacedTopUp(l.oldEntry(meant))])
+	}
+	return fmt.Sprintf("%s; ballast %s %d %s %s --id %s", undo, verb, now, amount, flagsFor(again), redoID(e))
+}
+
+// flagsFor returns the flags that go with the number of one of the cluster's entries.
+func flagsFor(e *ballastv1.Entry) string {
+	return fmt.Sprintf("--ledger %s --made-by %s", activity.ShellWord(e.GetLedger()), activity.ShellWord(e.GetOperationId()))
 }
 
 // checkMisdirected gives a status to a dropped reversal or chargeback that its caller has sent

@@ -29,7 +29,7 @@ type ProcessorFlags func(flags *pflag.FlagSet, help string) (open func(hclog.Log
 // NewDroppedCommand returns "ballast dropped" with its verbs.
 func NewDroppedCommand(a *cli.App, processor ProcessorFlags) *cobra.Command {
 	return cli.Noun("dropped", "List what a restore has dropped, and apply it again",
-		newDroppedListCommand(a), newDroppedApplyCommand(a, processor))
+		newDroppedListCommand(a), newDroppedNumbersCommand(a), newDroppedApplyCommand(a, processor))
 }
 
 // droppedFlags are the flags of both verbs.
@@ -43,7 +43,7 @@ func (f *droppedFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringArrayVar(&f.leaveOut, "leave-out", nil, "`pattern` of the mistake, such as id=job-*; can be repeated")
 	flags.StringArrayVar(&f.source.identities, "identity", nil, "`file` with secret keys of age; can be repeated")
-	flags.StringVar(&f.source.history, "history", "", "`name` from ballast archive list (default: the newest other)")
+	flags.StringVar(&f.source.history, "history", "", "`name` from ballast archive list (default: the restored one)")
 	flags.StringVar(&f.source.until, "until", "", "read an archive only up to this `time`")
 	flags.Uint64Var(&f.checked, "checked", 0, "you have checked the cluster's reversals and chargebacks up to this `entry`")
 	cli.MarkRare(flags, droppedPage, "until", "checked")
@@ -73,7 +73,7 @@ func (f *droppedFlags) find(ctx context.Context, a *cli.App, c *client.Client, s
 
 func newDroppedListCommand(a *cli.App) *cobra.Command {
 	var f droppedFlags
-	var sums bool
+	var sums, expired bool
 	cmd := &cobra.Command{
 		Use:     "list SOURCE",
 		Short:   "List the dropped entries of each account",
@@ -87,9 +87,12 @@ func newDroppedListCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		misdirected := loss.Misdirected(f.checked)
-		if sums {
+		switch {
+		case expired:
+			return writeLapses(a, loss.Lapses())
+		case sums:
 			err = writeDroppedSums(a, loss.Items)
-		} else {
+		default:
 			err = writeDropped(a, slices.Concat(loss.Items, misdirected))
 		}
 		if err != nil {
@@ -99,12 +102,15 @@ func newDroppedListCommand(a *cli.App) *cobra.Command {
 	})
 	f.register(cmd)
 	cmd.Flags().BoolVar(&sums, "sums", false, "one row for each account")
+	cmd.Flags().BoolVar(&expired, "expired", false, "list the grants that have expired since its end instead")
+	cmd.MarkFlagsMutuallyExclusive("sums", "expired")
 	return cmd
 }
 
 func newDroppedApplyCommand(a *cli.App, processorFlags ProcessorFlags) *cobra.Command {
 	var f droppedFlags
 	var all bool
+	var lookups lookupFlags
 	cmd := &cobra.Command{
 		Use:   "apply SOURCE",
 		Short: "Apply them again, without the mistake",
@@ -116,10 +122,14 @@ func newDroppedApplyCommand(a *cli.App, processorFlags ProcessorFlags) *cobra.Co
 	f.register(cmd)
 	cmd.Flags().BoolVar(&all, "all", false, "leave nothing out")
 	openProcessor := processorFlags(cmd.Flags(), "look charges up at the top-up worker's `URL`")
-	cli.MarkRare(cmd.Flags(), droppedPage, "secret-file", "allow-http")
+	lookups.register(cmd.Flags())
+	cli.MarkRare(cmd.Flags(), droppedPage, "secret-file", "allow-http", "lookup-rate", "lookup-patience")
 	cmd.RunE = a.Connected(func(ctx context.Context, c *client.Client, args []string) error {
 		if all == (len(f.leaveOut) > 0) {
 			return cli.Usagef("Give either --leave-out with the mistake, such as --leave-out 'id=job-*', or --all if there was none.")
+		}
+		if err := lookups.check(); err != nil {
+			return err
 		}
 		processor, done, err := openProcessor(hclog.New(&hclog.LoggerOptions{Name: "lookup", Output: a.Err}))
 		if err != nil {
@@ -130,7 +140,7 @@ func newDroppedApplyCommand(a *cli.App, processorFlags ProcessorFlags) *cobra.Co
 		if err != nil {
 			return err
 		}
-		if err := loss.Apply(ctx, processor); err != nil {
+		if err := lookups.apply(ctx, a, c, loss, processor); err != nil {
 			a.Note("It stopped before the end. Run the same command again: nothing takes effect twice.")
 			return cli.CodeError{Code: cli.ExitFailed, Err: err}
 		}
@@ -153,9 +163,11 @@ func reportApplied(ctx context.Context, a *cli.App, c *client.Client, loss *drop
 	if err := summarize(ctx, a, c, loss, misdirected, true); err != nil {
 		return err
 	}
-	a.Note("If the old cluster ran after %s, callers must send what came later again.", timetext.Format(loss.Old.Time))
+	a.Note("If the old cluster ran after %s, callers must send what came later again. Afterwards, check ballast dropped list SOURCE --expired.",
+		timetext.Format(loss.Old.Time))
 	switch {
 	case len(loss.Old.Cards) == 0:
+	case lookedUp && !loss.LookedUp:
 	case lookedUp:
 		a.Note("The next top-ups of each policy were looked up. Those of a policy that was set or changed after that time cannot be found here.")
 	default:
@@ -175,6 +187,8 @@ func summarize(ctx context.Context, a *cli.App, c *client.Client, loss *dropped.
 		return cli.OperatorError(err)
 	}
 	noteLoss(a, loss, len(tokens.Revoked))
+	noteLapses(a, loss.Lapses())
+	notePrecautions(a, loss)
 	if n := len(misdirected); n > 0 {
 		a.Note("CHECK %s by a number that both histories have. Once the wrong ones are repaired, add --checked %d.",
 			render.Count(n, "reversal or chargeback", "reversals or chargebacks"), misdirected[n-1].NewSequence)

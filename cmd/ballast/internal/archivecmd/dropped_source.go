@@ -27,8 +27,8 @@ type oldSource struct {
 	args []string
 }
 
-// open decides what ballastd is to read. Of an archive, that is the newest history that is not the
-// cluster's own.
+// open decides what ballastd is to read. Of an archive, that is the history that the cluster was
+// restored or recovered from.
 func (s *oldSource) open(ctx context.Context, a *cli.App, c *client.Client, source string) error {
 	s.args = []string{"old-history", source}
 	if info, err := os.Stat(source); err == nil && !info.IsDir() {
@@ -48,25 +48,30 @@ func (s *oldSource) open(ctx context.Context, a *cli.App, c *client.Client, sour
 	if len(histories) == 0 {
 		return nil
 	}
-	status, err := c.Operator().LeaderStatus(ctx)
+	own, err := ownHistory(ctx, c)
 	if err != nil {
-		return cli.OperatorError(err)
+		return err
 	}
-	own := archive.History{Epoch: status.GetRecoveryEpoch()}
-	own.Cluster, _ = uuid.Parse(status.GetClusterId()) // zero is the id of no cluster
 	others := slices.DeleteFunc(histories, func(h archive.History) bool { return h == own })
 	if len(others) == 0 {
 		err := errors.New("the archive has only this cluster's own history. If you have given up a restore or a recovery " +
 			"that the archiver never saw, name its data directory instead. If you have not restored yet, do that first")
 		return cli.CodeError{Code: cli.ExitFailed, Err: err}
 	}
-	old, err := archive.Choose(others, s.history, own.Cluster)
+	precautions, err := c.Operator().Precautions(ctx)
+	if err != nil {
+		return cli.OperatorError(err)
+	}
+	old, err := archive.ChooseOrigin(others, own, precautions.GetOrigin())
+	if s.history != "" {
+		old, err = archive.Choose(others, s.history, own.Cluster)
+	}
 	if err != nil {
 		return cli.Usagef("%v", err)
 	}
 	if len(others) > 1 && s.history == "" {
-		a.Note("Reading history %s, the newest of %d old ones. If you restored more than once, repeat this with --history for each.",
-			old, len(others))
+		a.Note("Reading history %s, which this cluster continues. If another of the %d old ones served your callers after it, "+
+			"repeat this with its --history. Never apply a drill's.", old, len(others))
 	}
 	s.args = append(s.args, "--history", old.String())
 	for _, file := range s.identities {
@@ -76,6 +81,16 @@ func (s *oldSource) open(ctx context.Context, a *cli.App, c *client.Client, sour
 		s.args = append(s.args, "--until", s.until)
 	}
 	return nil
+}
+
+// ownHistory returns the history that a cluster writes.
+func ownHistory(ctx context.Context, c *client.Client) (archive.History, error) {
+	status, err := c.Operator().LeaderStatus(ctx)
+	if err != nil {
+		return archive.History{}, cli.OperatorError(err)
+	}
+	cluster, err := uuid.Parse(status.GetClusterId())
+	return archive.History{Cluster: cluster, Epoch: status.GetRecoveryEpoch()}, err
 }
 
 // Outline implements dropped.Source.
