@@ -32,6 +32,10 @@ import (
 // defaultHoldGrace leaves time to finish the restore, and for callers to send their captures again.
 const defaultHoldGrace = 24 * time.Hour
 
+// highestHelp explains the argument of ballast dropped numbers.
+const highestHelp = "HIGHEST is at least the last sequence number that a caller got. Until you give it, " +
+	"new entries cannot be reversed by their number alone."
+
 // restoreFlags are the flags of ballastd restore.
 type restoreFlags struct {
 	file, dir, cluster, name, logStore, memberAddress string
@@ -198,6 +202,7 @@ func restoredText(r *offline.Restored, o offline.RestoreOptions, until archive.U
 	}
 	say("Later entries are dropped, also freezes and paid top-ups. Start this member. Then, before callers and workers use it, run:")
 	say("  ballast dropped list %s", source)
+	say("  ballast dropped numbers HIGHEST")
 	if until == (archive.Until{}) {
 		say("  ballast dropped apply %s --all --processor URL", source)
 	} else { // an earlier moment is chosen to drop a mistake, which --all would repeat
@@ -205,5 +210,10 @@ func restoredText(r *offline.Restored, o offline.RestoreOptions, until archive.U
 		say("MISTAKE selects the entries that must not come back, such as 'id=job-*'.")
 	}
 	say("URL is that of your top-up workers. If you have none, give no --processor.")
+	say(highestHelp)
+	if r.WorkersWait {
+		say("This cluster may be a copy, so it charges no card and sends no webhook. If it replaces production, end with:")
+		say("  ballast token confirm --allow-workers")
+	}
 	return b.String()
 }

@@ -151,6 +151,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has stopped writing: its cluster was restored or recovered without it"
           runbook: docs/runbooks/two-histories.md#what-it-looks-like
+      - alert: BallastWorkersWait
+        expr: ballast_workers_waiting{job="ballast"} == 1
+        for: 15m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} was restored under another id: top-ups and webhooks wait until an operator allows them"
+          runbook: docs/runbooks/restore-from-backup.md#before-callers-come-back
+      - alert: BallastLostNumbers
+        expr: ballast_lost_numbers_unknown{job="ballast"} == 1
+        for: 15m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} refuses to reverse new entries by their number alone: run ballast dropped numbers"
+          runbook: docs/runbooks/restore-from-backup.md#before-callers-come-back
       - alert: BallastRolledBack
         expr: ballast_rolled_back_members{job="ballast"} > 0
         for: 0m

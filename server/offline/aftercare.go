@@ -11,6 +11,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/fsm/proposal"
+	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/internal/callername"
 	"github.com/ballastdb/ballast/server/datadir"
 )
@@ -26,6 +27,8 @@ type Aftercare struct {
 	Expiring   []ledger.Hold
 	// TokensOff is the number of tokens that wait for an operator's confirmation.
 	TokensOff int
+	// WorkersWait means that top-ups and webhooks wait for that too.
+	WorkersWait bool
 }
 
 // extendsPerEntry is how many holds one log entry extends. With the longest ids it has 300 KiB.
@@ -33,7 +36,9 @@ const extendsPerEntry = 1000
 
 // plan returns the first entries of the new log. It applies them to the state, to report what they
 // really do.
-func (a *Aftercare) plan(state *fsm.Copy, self datadir.Identity, o RestoreOptions, now time.Time) (entries []*raft.Log, err error) {
+func (a *Aftercare) plan(
+	state *fsm.Copy, from source, self datadir.Identity, o RestoreOptions, now time.Time,
+) (entries []*raft.Log, err error) {
 	// The commands have the old log time. At a later one, the holds would have expired.
 	then, version := state.Point(), state.ClusterVersion()
 	resumes := now.UnixNano()
@@ -61,18 +66,37 @@ func (a *Aftercare) plan(state *fsm.Copy, self datadir.Identity, o RestoreOption
 			commands = append(commands, off)
 		}
 	}
-	for i, command := range commands {
+	precautions, err := takePrecautions(from.origin, then.Journal.Sequence, from.cluster != self.ClusterID)
+	if err != nil {
+		return nil, err
+	}
+	for i, command := range slices.Concat(commands, precautions) {
 		entry := &raft.Log{Index: then.Index + 1 + uint64(i), Term: then.Term, Type: raft.LogCommand, Data: command, AppendedAt: now}
 		if _, err := state.Apply(entry, fsm.AllOperations); err != nil {
 			return nil, err
 		}
 		entries = append(entries, entry)
 	}
+	a.WorkersWait = state.Precautions().WorkersWait
 	a.Expiring = state.HoldsDueBefore(resumes)
 	if len(due) > 0 {
 		a.Extended = len(due) - len(state.HoldsDueBefore(a.HoldsUntil.UnixNano()))
 	}
 	return entries, nil
+}
+
+// takePrecautions returns the first commands of a history that leaves its origin after an entry.
+// They fit every cluster version, and do not move log time.
+func takePrecautions(origin string, after uint64, mayBeCopy bool) (commands [][]byte, _ error) {
+	precautions := roster.Precautions{Origin: origin, WorkersWait: mayBeCopy, Lost: []roster.LostNumbers{roster.LostAfter(after)}}
+	for _, record := range precautions.Records() {
+		command, err := proposal.EncodeAnnounce(0, fsm.FirstVersion, proposal.Member(record))
+		if err != nil {
+			return nil, err
+		}
+		commands = append(commands, command)
+	}
+	return commands, nil
 }
 
 // extendHolds returns the commands that extend holds to a time, as far as a timeout can reach.

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"github.com/ballastdb/ballast/archive"
 	"github.com/ballastdb/ballast/archive/store"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/server/datadir"
@@ -183,7 +184,7 @@ func (r *Recovery) cut(step string, after bool) error {
 
 // append appends a configuration with only the survivor, after everything in its log. Raft uses the
 // latest configuration in its log, committed or not. So the survivor elects itself and commits the
-// rest of the log.
+// rest of the log. The precautions go first, so that it never leads without them.
 func (r *Recovery) append(d *datadir.Dir) (err error) {
 	log, err := openStopped(d, r.options.Logger)
 	if err != nil {
@@ -210,10 +211,19 @@ func (r *Recovery) append(d *datadir.Dir) (err error) {
 			alone.Servers = append(alone.Servers, m)
 		}
 	}
-	return log.StoreLog(&raft.Log{
-		Index: now.Index + 1, Term: max(now.CurrentTerm, now.Term), Type: raft.LogConfiguration,
-		Data: raft.EncodeConfiguration(alone), AppendedAt: time.Now(),
-	})
+	origin := archive.History{Cluster: r.Identity.ClusterID, Epoch: r.Identity.RecoveryEpoch}
+	commands, err := takePrecautions(origin.String(), r.applied, false)
+	if err != nil {
+		return err
+	}
+	var entries []*raft.Log
+	for i, data := range append(commands, raft.EncodeConfiguration(alone)) {
+		entries = append(entries, &raft.Log{
+			Index: now.Index + 1 + uint64(i), Term: max(now.CurrentTerm, now.Term), Type: raft.LogCommand, Data: data, AppendedAt: time.Now(),
+		})
+	}
+	entries[len(commands)].Type = raft.LogConfiguration
+	return log.StoreLogs(entries)
 }
 
 // Lost names the members that are given up.

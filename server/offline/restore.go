@@ -69,6 +69,8 @@ type source struct {
 	// restored cluster's name.
 	cluster uuid.UUID
 	epoch   uint64
+	// origin is the new cluster's roster.Precautions.Origin.
+	origin string
 	// fill makes the snapshot and the journal durable, and returns their verified state.
 	fill func(content.Place) (*fsm.Copy, error)
 }
@@ -83,13 +85,14 @@ func RestoreBackup(ctx context.Context, from io.Reader, o RestoreOptions) (*Rest
 		return nil, err
 	}
 	cluster, _ := uuid.Parse(r.About().ClusterID) // zero is the id of no cluster
-	return o.restore(ctx, source{kind: "backup", cluster: cluster, fill: func(place content.Place) (*fsm.Copy, error) {
+	fill := func(place content.Place) (*fsm.Copy, error) {
 		summary, err := content.Restore(r, place, o.Progress)
 		if err != nil {
 			return nil, err
 		}
 		return summary.State, nil
-	}})
+	}
+	return o.restore(ctx, source{kind: "backup", cluster: cluster, origin: cluster.String(), fill: fill})
 }
 
 func (o RestoreOptions) restore(ctx context.Context, from source) (*Restored, error) {
@@ -128,7 +131,7 @@ func (o RestoreOptions) restore(ctx context.Context, from source) (*Restored, er
 		}
 		_, r.Accounts = state.Counts()
 		r.Point, r.Entries = state.Point(), state.Journal().Sequence-state.Begin().Sequence
-		first, err := r.Aftercare.plan(state, r.Identity, o, time.Now())
+		first, err := r.Aftercare.plan(state, from, r.Identity, o, time.Now())
 		if err != nil {
 			return err
 		}

@@ -27,7 +27,7 @@ func RestoreArchive(ctx context.Context, catalog *archive.Catalog, until archive
 	if err != nil {
 		return nil, err
 	}
-	from := source{kind: "archive", cluster: catalog.History.Cluster}
+	from := source{kind: "archive", cluster: catalog.History.Cluster, origin: catalog.History.String()}
 	for _, h := range histories {
 		if h.Cluster == o.ClusterID {
 			from.epoch = max(from.epoch, h.Epoch)

@@ -51,6 +51,8 @@ type Survivor struct {
 	// RolledBack has the server ids of the members that it knows to have lost entries.
 	RolledBack []string
 
+	// applied is the newest entry of its journal or snapshot. Any later history has that one too.
+	applied uint64
 	// heard has the newest index that each member told it to have applied, by server id.
 	heard map[string]uint64
 }
@@ -101,6 +103,7 @@ func Survey(dir string, logger hclog.Logger) (s *Survivor, err error) {
 	}
 	defer func() { err = errors.Join(err, store.Close()) }()
 	s.At = look.At
+	s.applied = max(look.Journal.End.Sequence, look.Needed.Sequence)
 	return s, s.read(log, snapshots.NewRaftStore(snapshots.RaftConfig{Store: store}))
 }
 

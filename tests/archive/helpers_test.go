@@ -174,7 +174,10 @@ func (b *bank) run(code int, line []string, says ...string) string {
 func (b *bank) background(cmd *exec.Cmd) (kill func()) {
 	b.t.Helper()
 	var said bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &said, &said
+	cmd.Stdout = &said
+	if cmd.Stderr == nil {
+		cmd.Stderr = &said
+	}
 	must(b.t, cmd.Start())
 	kill = sync.OnceFunc(func() { _, _ = cmd.Process.Kill(), cmd.Wait() })
 	b.t.Cleanup(func() {

@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/csv"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -14,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/childproc"
 	"github.com/ballastdb/ballast/internal/faults"
 	"github.com/ballastdb/ballast/internal/testing/netns"
@@ -98,6 +100,34 @@ func testBackup(t *testing.T, r release) {
 	} else {
 		b.checkBackup()
 	}
+	must(t, m.Kill())
+	must(t, m.SetFaults(faults.Faults{})) // new operations have the present time
+	must(t, m.Start())
+	b.await()
+	b.checkPrecautions()
+}
+
+// checkPrecautions checks that a restore takes them at the cluster version of its backup.
+func (b book) checkPrecautions() {
+	t, ctx := b.t, b.t.Context()
+	c, err := client.New([]string{b.endpoints})
+	must(t, err)
+	defer func() { must(t, c.Close()) }()
+	if _, err := c.LeaseTopUps(ctx, "worker", 1, time.Minute); err == nil || !strings.Contains(err.Error(), "--allow-workers") {
+		t.Errorf("a worker gets %v", err)
+	}
+	b.run("token", "confirm", "--allow-workers")
+	_, err = c.LeaseTopUps(ctx, "worker", 1, time.Minute)
+	must(t, err)
+	id := c.NewID()
+	made, err := c.Submit(ctx, client.NewCreateLedger("after", "USD", 2), client.NewCreateAccount("after", "after", client.Limits{}),
+		client.NewCredit("after", 1, client.WithID(id)))
+	must(t, err)
+	if _, err := c.ReverseAll(ctx, made[2].GetSequence()); !errors.Is(err, client.ErrUnknownEntry) {
+		t.Errorf("a number that the lost history may have had gives %v", err)
+	}
+	_, err = c.ReverseAll(ctx, made[2].GetSequence(), client.WithMadeBy(id))
+	must(t, err)
 }
 
 // book compares a cluster with the files of testdata, which the released command line wrote.

@@ -163,6 +163,7 @@ func TestTestClockIsRestoredFromABackup(t *testing.T) {
 	must(t, os.RemoveAll(to.Member(1).DataDir()))
 	must(t, to.Member(1).Restore(b.ctx(), file))
 	b = formRestored(t, to)
+	must(t, b.client.Operator().AllowWorkers(b.ctx()))
 	b.clockShows(start.Add(time.Hour - 1))
 	for _, over := range []bool{false, true} {
 		got, err := b.client.GetHold(b.ctx(), hold)
