@@ -76,8 +76,8 @@ type Loss struct {
 	Items  []*Item
 	// Precautions are the cluster's.
 	Precautions *ballastv1.GetPrecautionsResponse
-	// Patience is how long Apply repeats failed look-ups while none succeeds. LookedUp means that it
-	// has got an answer to each.
+	// Patience is how long Apply repeats failed look-ups while none succeeds. LookedUp means that
+	// it has got an answer to each.
 	Patience time.Duration
 	LookedUp bool
 

@@ -102,7 +102,7 @@ var badFields = map[string][]any{
 	"ExtendHold.hold":   badID, "ExtendHold.timeout": badTimeout,
 
 	"Debit.overrun": Anything, "CaptureHold.overrun": Anything, "Reverse.in_parts": Anything,
-	"Reverse.made_by": Anything, "Chargeback.made_by": Anything,
+	"Reverse.made_by": Anything, "Chargeback.made_by": {"beside a payment's id"},
 	"Transfer.spend_grants": Anything, "TransferUpTo.spend_grants": Anything, "CaptureHold.spend_grants": Anything,
 	"SetLowBalance.ignore_holds": Anything, "SetTopUpPolicy.ignore_holds": Anything, "SetTopUpPolicy.resume": Anything,
 	"SetTopUpPolicy.expires_in": append([]any{int64(1)}, badLifetime...),
@@ -150,6 +150,7 @@ var goodFields = map[string]any{
 	"CreateGrant.price": int64(4), "CreateGrant.currency": "USD", "SetAllowance.price": int64(4), "SetAllowance.currency": "JPY",
 	"Chargeback.currency": "EUR", "CreateGrant.only": []string{"7"}, "SetAllowance.only": []string{"7"},
 	"SetVelocity.only": []string{"7"}, "AddExtra.period": "day", "AddExtra.only": []string{"7"}, "RevokeGrant.currency": "",
+	"Chargeback.made_by": "",
 }
 
 func KeyOf(fd protoreflect.FieldDescriptor) string {

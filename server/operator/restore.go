@@ -22,7 +22,9 @@ type RestoreService struct {
 func (o *Service) RestoreService() *RestoreService { return &RestoreService{operator: o} }
 
 // GetPrecautions implements ballastv1.RestoreServiceServer.
-func (s *RestoreService) GetPrecautions(ctx context.Context, _ *ballastv1.GetPrecautionsRequest) (*ballastv1.GetPrecautionsResponse, error) {
+func (s *RestoreService) GetPrecautions(
+	ctx context.Context, _ *ballastv1.GetPrecautionsRequest,
+) (*ballastv1.GetPrecautionsResponse, error) {
 	if err := s.operator.readHere(ctx); err != nil {
 		return nil, err
 	}
@@ -51,7 +53,9 @@ func (s *RestoreService) AllowWorkers(ctx context.Context, _ *ballastv1.AllowWor
 }
 
 // SetLostNumbers implements ballastv1.RestoreServiceServer.
-func (s *RestoreService) SetLostNumbers(ctx context.Context, r *ballastv1.SetLostNumbersRequest) (*ballastv1.SetLostNumbersResponse, error) {
+func (s *RestoreService) SetLostNumbers(
+	ctx context.Context, r *ballastv1.SetLostNumbersRequest,
+) (*ballastv1.SetLostNumbersResponse, error) {
 	o := s.operator
 	c, failure := o.change(ctx)
 	if failure != nil {

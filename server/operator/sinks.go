@@ -130,7 +130,7 @@ func (s *Sinks) save(ctx context.Context, r *ballastv1.SaveSinkRequest, wanted s
 	if err := s.authorize(ctx, &stored, &wanted); err != nil {
 		return false, 0, err
 	}
-	if wanted.Holder != "" && sinkName.MatchString(wanted.Name) && s.operator.cfg.Store.Precautions().WorkersWait {
+	if wanted.Holder != "" && s.operator.cfg.Store.Precautions().WorkersWait {
 		return false, 0, outcome.WorkersWait()
 	}
 	if exists && (stored.Revision != wanted.Revision || s.renewal(wanted.Name) != r.GetSink().GetRenewal()) {

@@ -41,7 +41,7 @@ func TestAKeptNumberMovesNoMoney(t *testing.T) {
 	}
 }
 
-// TestMisdirectedEntriesAreNamed with their repair, if an operator has said that no number was lost.
+// TestMisdirectedEntriesAreNamed with their repair, if an operator gave too low a number.
 func TestMisdirectedEntriesAreNamed(t *testing.T) {
 	b, target, id := alone(t), t.TempDir(), client.WithID
 	shared := b.credit(accounts)

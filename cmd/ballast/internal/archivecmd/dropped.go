@@ -163,7 +163,7 @@ func reportApplied(ctx context.Context, a *cli.App, c *client.Client, loss *drop
 	if err := summarize(ctx, a, c, loss, misdirected, true); err != nil {
 		return err
 	}
-	a.Note("If the old cluster ran after %s, callers must send what came later again. Afterwards, check ballast dropped list SOURCE --expired.",
+	a.Note("If the old cluster ran after %s, callers must send what came later again. Then check ballast dropped list SOURCE --expired.",
 		timetext.Format(loss.Old.Time))
 	switch {
 	case len(loss.Old.Cards) == 0:
