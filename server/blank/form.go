@@ -128,6 +128,9 @@ func (m *Member) checkPermit(ctx context.Context, mine permit.Record) error {
 		return errors.New("all peers are blank, and no permit is configured. " + advice)
 	}
 	spent, err := m.cfg.Permit.Read(ctx)
+	if errors.Is(err, permit.ErrNotGranted) {
+		return errors.New("all peers are blank. If this cluster existed, restore it. If it is new, run ballast cluster form")
+	}
 	if err != nil {
 		return fmt.Errorf("all peers are blank, and %w. %s", err, advice)
 	}

@@ -54,7 +54,7 @@ func Keys() []Key {
 		{"peers", "", "member addresses of all members, with commas; with them, a member without data joins or forms", optional(setPeers)},
 		{"cluster_id", "", "UUID of the cluster, for peers; none: as in the certificate", optional(setClusterID)},
 		{"name", "", "this member's name, for peers; none: as in the certificate", optional(setName)},
-		{"permit", "", "file:/PATH or configmap:NAME that allows forming the cluster once; none: it is never formed", optional(setPermit)},
+		{"permit", "", "file:/PATH, configmap:NAME or operator: allows forming the cluster once; none: never formed", optional(setPermit)},
 		{
 			"http_address", "", "host:port that answers HTTP with JSON; none: HTTP is not answered",
 			optional(address(func(c *Config) *string { return &c.HTTPAddress })),

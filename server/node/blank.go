@@ -121,7 +121,7 @@ func (fr *front) answerAsBlank(member *blank.Member) {
 	fr.metrics.Collect(fr.facts)
 	options := grpcserver.Options(grpcserver.Config{Logger: fr.Logger.Named("calls"), Fatal: fr.Fatal, Observer: fr.metrics})
 	options = append(options, fr.security.serverOptions()...)
-	options = append(options, grpc.ChainUnaryInterceptor(fr.blankStatus(member)))
+	options = append(options, grpc.ChainUnaryInterceptor(fr.blankStatus(member), fr.grantPermit))
 	client, operator := grpc.NewServer(options...), grpc.NewServer(options...)
 	new(services).registerServices(fr.starting, client, operator)
 	fr.registerHealth(client, operator)
@@ -156,6 +156,16 @@ func (fr *front) blankStatus(member *blank.Member) grpc.UnaryServerInterceptor {
 		}
 		return answer, err
 	}
+}
+
+// grantPermit takes an operator's Bootstrap as the permit, if the configuration says so. The member
+// then forms the cluster only if all peers are blank, as with any permit.
+func (fr *front) grantPermit(ctx context.Context, request any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
+	if _, ok := request.(*ballastv1.BootstrapRequest); !ok || fr.Config.Permit == nil || !fr.Config.Permit.Grant() {
+		return next(ctx, request)
+	}
+	fr.Logger.Info("an operator has allowed this member to form the cluster")
+	return &ballastv1.BootstrapResponse{}, nil
 }
 
 // blankService is the forming service of a blank member.

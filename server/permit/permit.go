@@ -4,6 +4,8 @@
 // A permit is a file or a Kubernetes ConfigMap that exists and is empty. Spending it writes a
 // Record into it, once. A permit that is missing, unreadable or not empty never allows forming, and
 // making it again (touch, helm upgrade) does not empty it.
+//
+// With the permit "operator", ballast cluster form keeps that fact, away from the hosts.
 package permit
 
 import (
@@ -49,15 +51,17 @@ type Permit struct {
 	store    store
 }
 
-// Parse returns the permit at "file:/PATH" or "configmap:NAME". It does not look at it.
+// Parse returns the permit at "file:/PATH", "configmap:NAME" or "operator". It does not look at it.
 func Parse(location string) (*Permit, error) {
 	switch kind, name, _ := strings.Cut(location, ":"); {
 	case kind == "file" && filepath.IsAbs(name):
 		return &Permit{location, file(filepath.Clean(name))}, nil
 	case kind == "configmap" && objectName.MatchString(name):
 		return &Permit{location, &configMap{name: name, connect: kube.InCluster}}, nil
+	case location == "operator":
+		return &Permit{location, &granted{}}, nil
 	}
-	return nil, errors.New("expected file:/PATH with an absolute path, or configmap:NAME")
+	return nil, errors.New("expected file:/PATH with an absolute path, or configmap:NAME, or operator")
 }
 
 // String returns the permit's location.

@@ -1,0 +1,43 @@
+package permit
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"sync"
+)
+
+// ErrNotGranted is the ErrMissing of the permit "operator".
+var ErrNotGranted = fmt.Errorf("%w until ballast cluster form grants it", ErrMissing)
+
+// granted is a permit in memory. It is missing after every start, until an operator grants it.
+type granted struct {
+	mu      sync.Mutex
+	exists  bool
+	content string
+}
+
+// Grant makes the permit "operator" exist; a spent one stays spent. It returns false for all other
+// permits.
+func (p *Permit) Grant() bool {
+	g, ok := p.store.(*granted)
+	if !ok {
+		return false
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.exists = true
+	return true
+}
+
+func (g *granted) read(ctx context.Context) (string, error) { return g.writeIfEmpty(ctx, "") }
+
+func (g *granted) writeIfEmpty(_ context.Context, content string) (string, error) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if !g.exists {
+		return "", ErrNotGranted
+	}
+	g.content = cmp.Or(g.content, content)
+	return g.content, nil
+}
