@@ -32,10 +32,8 @@ contents:
   - {src: "bin/ballast", dst: /usr/bin/ballast, file_info: {mode: 0755}}
   - {src: deploy/ballastd.service, dst: /lib/systemd/system/ballastd.service, file_info: {mode: 0644}, packager: deb}
   - {src: deploy/ballastd.service, dst: /usr/lib/systemd/system/ballastd.service, file_info: {mode: 0644}, packager: rpm}
-  - {src: deploy/ballast-archive.service, dst: /lib/systemd/system/ballast-archive.service, file_info: {mode: 0644}, packager: deb}
-  - {src: deploy/ballast-archive.service, dst: /usr/lib/systemd/system/ballast-archive.service, file_info: {mode: 0644}, packager: rpm}
-  - {src: deploy/ballast-archive-verify.service, dst: /lib/systemd/system/ballast-archive-verify.service, file_info: {mode: 0644}, packager: deb}
-  - {src: deploy/ballast-archive-verify.service, dst: /usr/lib/systemd/system/ballast-archive-verify.service, file_info: {mode: 0644}, packager: rpm}
+  - {src: "deploy/ballast-*.service", dst: /lib/systemd/system/, file_info: {mode: 0644}, packager: deb}
+  - {src: "deploy/ballast-*.service", dst: /usr/lib/systemd/system/, file_info: {mode: 0644}, packager: rpm}
   - {src: deploy/ballast-archive-verify.timer, dst: /lib/systemd/system/ballast-archive-verify.timer, file_info: {mode: 0644}, packager: deb}
   - {src: deploy/ballast-archive-verify.timer, dst: /usr/lib/systemd/system/ballast-archive-verify.timer, file_info: {mode: 0644}, packager: rpm}
   - {src: deploy/ballast.sysusers, dst: /usr/lib/sysusers.d/ballast.conf, file_info: {mode: 0644}}

@@ -7,7 +7,7 @@ if [ -d /run/systemd/system ]; then
 fi
 case "${1:-}" in
 purge | 0)
-	for dir in /var/lib/ballast /etc/ballast/tls; do
+	for dir in /var/lib/ballast /etc/ballast/tls /etc/ballast-*; do
 		if [ -d "$dir" ] && [ -n "$(ls -A "$dir" 2>/dev/null)" ]; then
 			echo "ballast: $dir is kept; if this member is out of its cluster for good: rm -r $dir"
 		fi

@@ -7,6 +7,7 @@ remove | 0)
 	if [ -d /run/systemd/system ]; then
 		systemctl disable --now ballastd.service >/dev/null 2>&1 || true
 		systemctl disable --now ballast-archive.service ballast-archive-verify.timer >/dev/null 2>&1 || true
+		systemctl disable --now ballast-trial-restore ballast-webhook ballast-topup ballast-postgres >/dev/null 2>&1 || true
 	fi
 	;;
 esac

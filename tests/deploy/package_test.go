@@ -43,7 +43,7 @@ func TestRedHatPackage(t *testing.T) {
 	files := strings.Fields(query("--list"))
 	for _, want := range []string{
 		"/usr/bin/ballastd", "/usr/bin/ballast", "/usr/lib/systemd/system/ballastd.service", "/usr/lib/sysusers.d/ballast.conf",
-		"/usr/lib/tmpfiles.d/ballast.conf",
+		"/usr/lib/tmpfiles.d/ballast.conf", "/usr/lib/systemd/system/ballast-webhook.service",
 		"/usr/share/man/man1/ballastd.1.gz", "/usr/share/man/man1/ballast.1.gz", "/usr/share/bash-completion/completions/ballast",
 	} {
 		if !slices.Contains(files, want) {
