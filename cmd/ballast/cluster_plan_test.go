@@ -1,6 +1,7 @@
 package main
 
 import (
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -30,5 +31,20 @@ func TestPlanPutsASharedHostIntoEveryCertificate(t *testing.T) {
 	}
 	if r := s.run(plan...); r.code == cli.ExitDone || !strings.Contains(r.err, "shared hosts") {
 		t.Errorf("the same plan without the shared host: exit %d, %s", r.code, r.err)
+	}
+}
+
+func TestPlanChecksTheWorkersFlags(t *testing.T) {
+	dir := t.TempDir()
+	file := filepath.Join(dir, "workers.toml")
+	for flags, want := range map[string]int{
+		"--kind all": cli.ExitDone, "--kinds all": cli.ExitUsage, "--lease soon": cli.ExitUsage, "all": cli.ExitUsage,
+	} {
+		if err := os.WriteFile(file, []byte(`webhook = {target = "https://shop.example", flags = "`+flags+`"}`), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if r := offline(t).run("cluster", "plan", "--name", "n", "--hosts", "a,b,c", "--workers", file, "--out", dir); r.code != want {
+			t.Errorf("%s: exit %d, %s", flags, r.code, r.err)
+		}
 	}
 }

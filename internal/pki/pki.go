@@ -155,3 +155,9 @@ func Hosts(c *x509.Certificate) []string {
 	}
 	return hosts
 }
+
+// Due reports whether less than a third of a certificate's life is left, and a new one from this
+// authority would last longer.
+func Due(c, authority *x509.Certificate, now time.Time) bool {
+	return c.NotAfter.Sub(now) < c.NotAfter.Sub(c.NotBefore)/3 && c.NotAfter.Before(authority.NotAfter)
+}

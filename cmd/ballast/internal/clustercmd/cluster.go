@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"os"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -17,7 +16,6 @@ import (
 	"github.com/ballastdb/ballast/admin/forming"
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/clusterplan"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/upgrade"
 	"github.com/ballastdb/ballast/internal/render"
 )
@@ -47,7 +45,7 @@ func findLeader(ctx context.Context, c *client.Client) error {
 // NewClusterCommand returns "ballast cluster" with its verbs.
 func NewClusterCommand(a *cli.App) *cobra.Command {
 	return cli.Noun("cluster", "Plan, form, check, upgrade and recover a cluster",
-		newClusterPlanCommand(a), newClusterBootstrapCommand(a), NewDoctorCommand(a),
+		newClusterPlanCommand(a), newClusterInstallCommand(a), newClusterFormCommand(a), newClusterBootstrapCommand(a), NewDoctorCommand(a),
 		newClusterUpgradeCommand(a), newClusterRaiseVersionCommand(a), newClusterRecoverCommand(a), newClusterForgetWorkerCommand(a),
 		cli.Hidden(newClusterJoinCommand(a)), cli.Hidden(NewStatusCommand(a)))
 }
@@ -110,49 +108,6 @@ func newClusterJoinCommand(a *cli.App) *cobra.Command {
 	})
 	cmd.Flags().StringVar(&node, "node", "", "operator `address` of the member")
 	cmd.Flags().BoolVar(&nonVoter, "non-voter", false, "keep it a non-voter: it has all data but no vote")
-	return cmd
-}
-
-func newClusterPlanCommand(a *cli.App) *cobra.Command {
-	var o clusterplan.Options
-	var hosts string
-	cmd := &cobra.Command{
-		Use:   "plan --name NAME --hosts A,B,C --out DIR",
-		Short: "Prepare configuration and certificates for new hosts",
-		Long: "Write a folder for each host of a new cluster, with its configuration, certificate, key and the commands to run, and " +
-			"one for you, the operator. Keep DIR/authority away from the hosts: it can issue any certificate. You can repeat the " +
-			"command: it adds what is missing and changes nothing else.",
-		Example: "  ballast cluster plan --name bank --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --out plan",
-		Args:    cli.Args(),
-	}
-	cmd.RunE = func(*cobra.Command, []string) error {
-		if o.Name == "" || hosts == "" || o.Out == "" {
-			return cli.Usagef("--name, --hosts and --out are needed: the cluster's name, the hosts' addresses, the plan's directory")
-		}
-		for host := range strings.SplitSeq(hosts, ",") {
-			o.Hosts = append(o.Hosts, strings.TrimSpace(host))
-		}
-		plan, err := clusterplan.Write(o)
-		if err != nil {
-			return err
-		}
-		a.Note("%s/authority makes certificates of every role: keep it off the hosts. Begin with the README.md of each host's folder, "+
-			"then that of %s/operator", o.Out, o.Out)
-		if len(plan.Hosts) == 2 {
-			a.Note("two members survive no failure, because both are needed; three survive one failure")
-		}
-		g := &render.Grid{Columns: []render.Column{{Name: "folder"}, {Name: "host"}}}
-		for i, host := range plan.Hosts {
-			g.Add(fmt.Sprintf("%s/%s-%d", o.Out, plan.Name, i+1), host)
-		}
-		return a.Write(g, plan)
-	}
-	flags := cmd.Flags()
-	flags.StringVar(&o.Name, "name", "", "`name` of the cluster; members are called NAME-1, NAME-2 and so on")
-	flags.StringVar(&hosts, "hosts", "", "`addresses` of the hosts, separated by commas")
-	flags.StringArrayVar(&o.SharedHosts, "shared-host", nil, "`host` name of all members; can be repeated")
-	flags.StringVar(&o.Out, "out", "", "`directory` to write to")
-	flags.BoolVar(&o.InPlace, "in-place", false, "run the members in these folders, to try it on one machine")
 	return cmd
 }
 

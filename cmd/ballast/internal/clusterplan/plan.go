@@ -1,24 +1,22 @@
-// Package clusterplan writes the files for the hosts of a new cluster. Each host gets a folder with
-// its configuration, its certificates and the commands in order. The certificate authority and the
-// operator get a folder each, too.
+// Package clusterplan writes the files for the hosts of a cluster, and forms that cluster once.
 //
 //	OUT/plan.json     what was planned: the cluster's UUID, its name, the hosts
+//	OUT/formed.json   that the cluster was formed
 //	OUT/authority/    ca.crt, ca.key: whoever has the key can make certificates of every role
-//	OUT/operator/     ca.crt, operator.crt, operator.key, README.md: how to form the cluster
-//	OUT/NAME-I/       ballastd.toml, ca.crt, member.crt, member.key, README.md
+//	OUT/operator/     ca.crt, operator.crt, operator.key, env
+//	OUT/secrets/      the workers' settings, and the secrets with which they sign
+//	OUT/NAME-I/       ballastd.toml, ca.crt, member.crt, member.key, host.json, install.sh, workers/
 //
-// A second run with the same name and hosts adds missing files and changes no existing ones. With
-// another name or other hosts it is refused. Configurations and READMEs are renamed into place. If
-// an interruption left a key without its certificate, the next run refuses it and names the file.
+// A second run adds missing files, renews old certificates, and follows changes of the workers. It
+// never replaces a key, a signing secret or a member's configuration. Hosts can be added at the end
+// of the list. If an interruption left a key without its certificate, the next run names the file.
 package clusterplan
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"net"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -26,7 +24,6 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/ballastdb/ballast/internal/durable"
 	"github.com/ballastdb/ballast/internal/pki"
 	"github.com/ballastdb/ballast/internal/tlsauth"
 )
@@ -52,40 +49,82 @@ type Options struct {
 	// InPlace runs the members in their folders below Out, without the package. Use it to try a
 	// plan on one machine.
 	InPlace bool
+	// Workers replace the plan's workers. nil: those stay as they are.
+	Workers Workers
+	// Now is the time for which certificates are made.
+	Now time.Time
 }
 
-// Plan is written once and then kept.
+// Plan says which cluster runs on which hosts.
 type Plan struct {
 	ClusterID   uuid.UUID `json:"cluster_id"`
 	Name        string    `json:"name"`
 	Hosts       []string  `json:"hosts"`
 	InPlace     bool      `json:"in_place"`
 	SharedHosts []string  `json:"shared_hosts,omitempty"`
+	// PlannedAt is the time of the first run. Zero: unknown.
+	PlannedAt time.Time `json:"planned_at,omitzero"`
 }
 
-// Write writes the plan, or its missing files, and returns it.
-func Write(o Options) (Plan, error) {
+// Result is what a run has planned.
+type Result struct {
+	Plan
+	// Folders has one for each host.
+	Folders []Folder `json:"folders"`
+	// Changed says that the run has written or removed a file.
+	Changed bool `json:"changed"`
+}
+
+const planFile = "plan.json"
+
+// writer is one run.
+type writer struct {
+	Result
+	out string
+	now time.Time
+}
+
+// Write writes the plan, or brings it up to date.
+func Write(o Options) (Result, error) {
 	if err := o.check(); err != nil {
-		return Plan{}, err
+		return Result{}, err
 	}
 	out, err := filepath.Abs(o.Out)
 	if err != nil {
-		return Plan{}, err
+		return Result{}, err
 	}
-	p, err := o.keep(out)
-	if err != nil {
-		return Plan{}, err
+	w := &writer{out: out, now: o.Now}
+	if w.Plan, err = o.plan(); err != nil {
+		return Result{}, err
 	}
-	authority, err := p.authority(filepath.Join(out, "authority"))
-	if err != nil {
-		return p, err
+	if err := w.putJSON(planFile, w.Plan); err != nil {
+		return Result{}, err
 	}
-	for i := range p.Hosts {
-		if err := p.member(out, i, authority); err != nil {
-			return p, err
+	if err := w.createAuthority(); err != nil {
+		return Result{}, err
+	}
+	if err := w.operator(); err != nil {
+		return Result{}, err
+	}
+	if o.Workers != nil {
+		if err := w.putJSON(workersFile, o.Workers); err != nil {
+			return Result{}, err
 		}
 	}
-	return p, p.operator(out, authority)
+	err = w.folders()
+	return w.Result, err
+}
+
+// Read returns the plan in a directory.
+func Read(dir string) (p Plan, err error) {
+	path := filepath.Join(dir, planFile)
+	if err := readJSON(path, &p); err != nil {
+		return p, err
+	}
+	if p.ClusterID == uuid.Nil || len(p.Hosts) == 0 {
+		return p, fmt.Errorf("%s names no cluster or no hosts: put back the file that ballast cluster plan wrote", path)
+	}
+	return p, nil
 }
 
 func (o Options) check() error {
@@ -116,119 +155,70 @@ func (o Options) check() error {
 	if len(o.Hosts) == 0 || len(o.Hosts) > 9 {
 		return fmt.Errorf("hosts: want 1 to 9, 3 to survive the loss of one, found %d", len(o.Hosts))
 	}
+	if o.InPlace && len(o.Workers) > 0 {
+		return errors.New("workers need systemd, so they cannot be planned with --in-place")
+	}
 	return nil
 }
 
-// keep stores the plan, or reads the one from an earlier run, which must be the same.
-func (o Options) keep(out string) (Plan, error) {
-	path := filepath.Join(out, "plan.json")
-	data, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		p := Plan{uuid.New(), o.Name, o.Hosts, o.InPlace, o.SharedHosts}
-		if data, err = json.MarshalIndent(p, "", "  "); err != nil {
-			return p, err
-		}
-		return p, errors.Join(os.MkdirAll(out, 0o700), missing(path, string(data)+"\n", 0o600))
-	}
-	if err != nil {
-		return Plan{}, err
-	}
-	var p Plan
-	if err := json.Unmarshal(data, &p); err != nil {
-		return p, fmt.Errorf("%s: %w", path, err)
-	}
-	if p.Name != o.Name || !slices.Equal(p.Hosts, o.Hosts) || p.InPlace != o.InPlace {
-		return p, fmt.Errorf("%s: it is the plan of %s on %q, wanted one of %s on %q: name another directory; a member for a running "+
-			"cluster gets its certificate from ballast certs issue", path, p.Name, p.Hosts, o.Name, o.Hosts)
-	}
-	if !slices.Equal(p.SharedHosts, o.SharedHosts) {
+// plan returns a new plan, or that of an earlier run, which must be for the same cluster.
+func (o Options) plan() (Plan, error) {
+	p, err := Read(o.Out)
+	path := filepath.Join(o.Out, planFile)
+	switch {
+	case errors.Is(err, fs.ErrNotExist) && exists(filepath.Join(o.Out, operatorFolder, "operator.crt")):
+		return p, fmt.Errorf("%s is missing, but its certificates are there: put it back, or name another directory", path)
+	case errors.Is(err, fs.ErrNotExist):
+		return Plan{uuid.New(), o.Name, o.Hosts, o.InPlace, o.SharedHosts, o.Now.UTC().Truncate(time.Second)}, nil
+	case err != nil:
+		return p, err
+	case p.Name != o.Name || !slices.Equal(p.Hosts, o.Hosts[:min(len(p.Hosts), len(o.Hosts))]) || p.InPlace != o.InPlace:
+		return p, fmt.Errorf("%s: it is the plan of %s on %q, wanted one of %s on %q: name another directory, or keep these hosts and "+
+			"add new ones at the end", path, p.Name, p.Hosts, o.Name, o.Hosts)
+	case !slices.Equal(p.SharedHosts, o.SharedHosts):
 		return p, fmt.Errorf("%s: the plan has the shared hosts %q, not %q: name another directory, or issue new certificates with "+
 			"ballast certs issue", path, p.SharedHosts, o.SharedHosts)
 	}
+	p.Hosts = o.Hosts
 	return p, nil
 }
 
-func (p Plan) authority(dir string) (*pki.Authority, error) {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, err
+// addresses returns one port of all members, separated by commas.
+func (p Plan) addresses(port string) string {
+	var all []string
+	for _, host := range p.Hosts {
+		all = append(all, net.JoinHostPort(host, port))
 	}
-	if err := missing(filepath.Join(dir, "README.md"), authorityReadme, 0o600); err != nil {
-		return nil, err
-	}
-	certificate, key := pki.Paths(dir, "ca")
-	if _, err := os.Stat(key); err == nil {
-		pair, err := pki.Read(certificate, key)
-		if err != nil {
-			return nil, err
-		}
-		return pki.LoadAuthority(pair)
-	}
-	a, err := pki.NewAuthority(p.ClusterID, pki.DefaultAuthorityLife, time.Now())
-	if err != nil {
-		return nil, err
-	}
-	return a, pki.Write(dir, "ca", a.Pair())
+	return strings.Join(all, ",")
 }
 
-// issue makes a certificate, unless it exists.
-func issue(a *pki.Authority, dir, file string, r pki.Request) error {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+func (w *writer) member(f Folder) error {
+	if err := w.certify(f.Name, "member", tlsauth.Member, f.Name, append([]string{f.Host}, w.SharedHosts...)); err != nil {
 		return err
 	}
-	if err := missing(filepath.Join(dir, "ca.crt"), string(a.Pair().Certificate), 0o644); err != nil {
-		return err
-	}
-	certificate, _ := pki.Paths(dir, file)
-	if _, err := os.Stat(certificate); err == nil {
-		return nil
-	}
-	pair, err := a.Issue(r, time.Now())
-	if err != nil {
-		return err
-	}
-	return pki.Write(dir, file, pair)
-}
-
-func (p Plan) member(out string, i int, a *pki.Authority) error {
-	name, host := fmt.Sprintf("%s-%d", p.Name, i+1), p.Hosts[i]
-	dir := filepath.Join(out, name)
-	err := issue(a, dir, "member", pki.Request{
-		Identity: tlsauth.Identity{Cluster: p.ClusterID, Role: tlsauth.Member, Name: name},
-		Hosts:    append([]string{host}, p.SharedHosts...), Life: pki.DefaultLife,
-	})
-	if err != nil {
-		return fmt.Errorf("the certificate of %s: %w", name, err)
-	}
-	at := func(port string) string { return net.JoinHostPort(host, port) }
+	at := func(port string) string { return net.JoinHostPort(f.Host, port) }
 	data, tls := "/var/lib/ballast/data", "/etc/ballast/tls"
-	if p.InPlace {
-		data, tls = filepath.Join(dir, "data"), dir
+	readme := fmt.Sprintf(memberReadme, f.Name, f.Host, w.ClusterID)
+	if w.InPlace {
+		data, tls = w.path(f.Name, "data"), w.path(f.Name)
+		readme = fmt.Sprintf(memberReadmeInPlace, f.Name, f.Host, w.ClusterID, f.Name)
 	}
-	configuration := fmt.Sprintf(memberConfiguration, name, data, at(clientPort), at(memberPort), at(operatorPort),
+	configuration := fmt.Sprintf(memberConfiguration, f.Name, data, at(clientPort), at(memberPort), at(operatorPort),
 		at(httpPort), tls, tls, tls)
-	readme := fmt.Sprintf(memberReadme, name, host, p.ClusterID, name)
-	if p.InPlace {
-		readme = fmt.Sprintf(memberReadmeInPlace, name, host, p.ClusterID, name)
-	}
-	return errors.Join(missing(filepath.Join(dir, "ballastd.toml"), configuration, 0o644),
-		missing(filepath.Join(dir, "README.md"), readme, 0o644))
+	return errors.Join(w.putOnce(filepath.Join(f.Name, "ballastd.toml"), configuration, 0o644),
+		w.putOnce(filepath.Join(f.Name, "README.md"), readme, 0o644))
 }
 
-func (p Plan) operator(out string, a *pki.Authority) error {
-	dir := filepath.Join(out, "operator")
-	err := issue(a, dir, "operator", pki.Request{
-		Identity: tlsauth.Identity{Cluster: p.ClusterID, Role: tlsauth.Operator, Name: "operator"}, Life: pki.DefaultLife,
-	})
-	if err != nil {
-		return fmt.Errorf("the operator's certificate: %w", err)
-	}
-	return missing(filepath.Join(dir, "README.md"), p.operatorReadme(), 0o600)
-}
+const operatorFolder = "operator"
 
-// missing writes a file, unless it exists.
-func missing(path, text string, mode fs.FileMode) error {
-	if _, err := os.Lstat(path); err == nil {
-		return nil
+func (w *writer) operator() error {
+	if err := w.certify(operatorFolder, "operator", tlsauth.Operator, "operator", nil); err != nil {
+		return err
 	}
-	return durable.WriteFile(path, []byte(text), mode)
+	readme := filepath.Join(operatorFolder, "README.md")
+	if w.InPlace {
+		return w.putOnce(readme, w.operatorReadmeInPlace(), 0o600)
+	}
+	env := fmt.Sprintf(operatorEnvironment, quote(w.addresses(clientPort)), quote(w.path(operatorFolder)))
+	return errors.Join(w.putOnce(readme, fmt.Sprintf(operatorReadme, w.Name), 0o600), w.put(filepath.Join(operatorFolder, "env"), env, 0o600))
 }

@@ -6,10 +6,11 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 )
 
 func plan(out string, hosts ...string) Options {
-	return Options{Name: "bank", Hosts: hosts, Out: out}
+	return Options{Name: "bank", Hosts: hosts, Out: out, Now: time.Now()}
 }
 
 // A host that cannot be one is refused before anything is written: what is written down once is

@@ -25,20 +25,46 @@ tls_key          = "%s/member.key"
 
 const memberReadme = `# %s, on host %s
 
-Copy this folder to the host, and to no other. As root, in it, with the package installed:
+It belongs to cluster %s. Copy this folder to that host, and to no other. There, as root:
 
 ~~~sh
-install -m 0644 ballastd.toml /etc/ballast/ballastd.toml
-install -m 0644 ca.crt member.crt /etc/ballast/tls/
-install -m 0640 -g ballast member.key /etc/ballast/tls/
-runuser -u ballast -- ballastd config check --config /etc/ballast/ballastd.toml
-runuser -u ballast -- ballastd init --config /etc/ballast/ballastd.toml --cluster-id %s --name %s
-systemctl enable --now ballastd
-rm member.key
+sh install.sh PACKAGE
 ~~~
 
-It waits then, until the cluster is formed: operator/README.md. Run init once in this member's life: where its data are
-lost, remove the member from the cluster first.
+The member then waits until the cluster is formed: see operator/README.md. You can repeat the command, or delete the copy.
+`
+
+const installScript = `#!/bin/sh
+# Sets this host up: sh install.sh [PACKAGE]. It installs the .deb or .rpm only if the host has none,
+# so that a repeat never changes a member's version.
+set -eu
+if [ ! -x /usr/bin/ballast ]; then
+	case "$#:${1:-}" in
+	1:*.deb) dpkg -i "$1" ;;
+	1:*.rpm) rpm -i "$1" ;;
+	*) echo "Ballast is not installed. Name one package, a .deb or an .rpm: sh $0 PACKAGE" >&2 && exit 2 ;;
+	esac
+fi
+exec /usr/bin/ballast cluster install "$(dirname "$0")"
+`
+
+const operatorEnvironment = `export BALLAST_ENDPOINTS=%s
+export BALLAST_CA=%[2]s/ca.crt
+export BALLAST_CERT=%[2]s/operator.crt
+export BALLAST_KEY=%[2]s/operator.key
+`
+
+const operatorReadme = `# Forming the cluster %s
+
+When install.sh has run on every host, in this folder:
+
+~~~sh
+ballast cluster form ..
+. ./env
+ballast status
+~~~
+
+Whoever has operator.key may do anything with the cluster.
 `
 
 const memberReadmeInPlace = `# %s, at %s
@@ -54,11 +80,10 @@ ballastd run --config ballastd.toml 2> ballastd.log &
 It waits then, until the cluster is formed: operator/README.md.
 `
 
-// operatorReadme has the commands that form the cluster, in order.
-func (p Plan) operatorReadme() string {
-	var endpoints, joins []string
+// operatorReadmeInPlace has the commands that form the cluster, in order.
+func (p Plan) operatorReadmeInPlace() string {
+	var joins []string
 	for i, host := range p.Hosts {
-		endpoints = append(endpoints, net.JoinHostPort(host, clientPort))
 		if i > 0 {
 			joins = append(joins, "ballast members add "+net.JoinHostPort(host, operatorPort)+"\n")
 		}
@@ -75,5 +100,5 @@ ballast cluster bootstrap --node %s
 ~~~
 
 Whoever has operator.key may do anything with the cluster.
-`, p.Name, strings.Join(endpoints, ","), net.JoinHostPort(p.Hosts[0], operatorPort), strings.Join(joins, ""))
+`, p.Name, p.addresses(clientPort), net.JoinHostPort(p.Hosts[0], operatorPort), strings.Join(joins, ""))
 }

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/ballastdb/ballast/internal/tlsauth"
 	"github.com/ballastdb/ballast/server/config"
@@ -20,7 +21,7 @@ func must(t *testing.T, err error) {
 }
 
 func three(out string) Options {
-	return Options{Name: "acme", Hosts: []string{"10.0.0.1", "node-2.example", "fd00::3"}, Out: out}
+	return Options{Name: "acme", Hosts: []string{"10.0.0.1", "node-2.example", "fd00::3"}, Out: out, Now: time.Now()}
 }
 
 // hashes are the hashes of all files below a directory, and their modes.

@@ -126,7 +126,7 @@ func (c Certificate) apply(ctx context.Context, authority *pki.Authority, now ti
 	if err := old.CheckSignatureFrom(authority.Certificate()); err != nil {
 		return fmt.Errorf("its certificate is from another authority; delete it to get a new one: %w", err)
 	}
-	if c.describes(old) && !due(old, authority, now) {
+	if c.describes(old) && !pki.Due(old, authority.Certificate(), now) {
 		return nil
 	}
 	renewed, err := authority.Reissue(c.Request, files[keyFile], now)
@@ -159,10 +159,4 @@ func (c Certificate) describes(old *x509.Certificate) bool {
 	identity, err := tlsauth.FromCertificate(old)
 	lacksHost := slices.ContainsFunc(c.Hosts, func(host string) bool { return old.VerifyHostname(host) != nil })
 	return err == nil && identity == c.Identity && !lacksHost
-}
-
-// due reports whether less than a third of a certificate's life is left, and a new one would last
-// longer.
-func due(c *x509.Certificate, authority *pki.Authority, now time.Time) bool {
-	return c.NotAfter.Sub(now) < c.NotAfter.Sub(c.NotBefore)/3 && c.NotAfter.Before(authority.Certificate().NotAfter)
 }

@@ -1,0 +1,102 @@
+package clusterplan
+
+import (
+	"crypto/x509"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"github.com/ballastdb/ballast/internal/pki"
+	"github.com/ballastdb/ballast/internal/tlsauth"
+)
+
+const authorityFolder = "authority"
+
+// createAuthority makes the certificate authority of a new plan. Later it may be kept offline, and
+// a second one would issue certificates that no member trusts.
+func (w *writer) createAuthority() error {
+	present := exists(w.path(authorityFolder, "ca.key"))
+	if !present && (exists(w.path(operatorFolder, "ca.crt")) || exists(w.path(w.Name+"-1", "ca.crt"))) {
+		return nil
+	}
+	if err := w.putOnce(filepath.Join(authorityFolder, "README.md"), authorityReadme, 0o600); err != nil || present {
+		return err
+	}
+	a, err := pki.NewAuthority(w.ClusterID, pki.DefaultAuthorityLife, w.now)
+	if err != nil {
+		return err
+	}
+	return pki.Write(w.path(authorityFolder), "ca", a.Pair())
+}
+
+// signer returns the certificate authority, which is needed for the file at path.
+func (w *writer) signer(path string) (*pki.Authority, error) {
+	pair, err := pki.Read(pki.Paths(w.path(authorityFolder), "ca"))
+	if err != nil {
+		return nil, fmt.Errorf("%s must be made or renewed: put the folder authority back into the plan: %w", path, err)
+	}
+	return pki.LoadAuthority(pair)
+}
+
+// certify makes sure that a folder has ca.crt, FILE.key and a FILE.crt that is not about to end.
+func (w *writer) certify(folder, file string, role tlsauth.Role, name string, hosts []string) error {
+	certificate, key := pki.Paths(w.path(folder), file)
+	trusted := filepath.Join(folder, "ca.crt")
+	if exists(certificate) && exists(w.path(trusted)) {
+		return w.renew(w.path(trusted), certificate, key)
+	}
+	a, err := w.signer(certificate)
+	if err != nil {
+		return err
+	}
+	if err := w.putOnce(trusted, string(a.Pair().Certificate), 0o644); err != nil || exists(certificate) {
+		return err
+	}
+	identity := tlsauth.Identity{Cluster: w.ClusterID, Role: role, Name: name}
+	pair, err := a.Issue(pki.Request{Identity: identity, Hosts: hosts, Life: pki.DefaultLife}, w.now)
+	if err != nil {
+		return fmt.Errorf("%s: %w", certificate, err)
+	}
+	w.Changed = true
+	return pki.Write(w.path(folder), file, pair)
+}
+
+// renew renews a certificate that is due, with its old key.
+func (w *writer) renew(trusted, certificate, key string) error {
+	authorities, err := readCertificates(trusted)
+	if err != nil {
+		return err
+	}
+	old, err := readCertificates(certificate)
+	if err != nil || !slices.ContainsFunc(authorities, func(a *x509.Certificate) bool { return pki.Due(old[0], a, w.now) }) {
+		return err
+	}
+	a, err := w.signer(certificate)
+	if err != nil {
+		return err
+	}
+	if err := old[0].CheckSignatureFrom(a.Certificate()); err != nil {
+		return fmt.Errorf("%s ends soon, and is from another authority than the plan's: renew it there: %w", certificate, err)
+	}
+	pair, err := pki.Read(certificate, key)
+	if err != nil {
+		return err
+	}
+	if pair, err = a.Renew(pair, pki.DefaultLife, w.now); err != nil {
+		return fmt.Errorf("%s: %w", certificate, err)
+	}
+	w.Changed = true
+	return pki.Replace(certificate, pair)
+}
+
+func readCertificates(path string) ([]*x509.Certificate, error) {
+	text, err := pki.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	list, err := pki.ParseCertificates(text)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return list, nil
+}

@@ -1,0 +1,183 @@
+package clusterplan
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/pki"
+	"github.com/ballastdb/ballast/internal/wait"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+const (
+	pollEvery  = 250 * time.Millisecond
+	askTimeout = 5 * time.Second
+	// quietFor is how long a wait is not reported. The members' reasons while they form a cluster
+	// would only alarm.
+	quietFor = 5 * time.Second
+)
+
+// Former forms the cluster of a plan.
+type Former struct {
+	// Dir is the plan's directory.
+	Dir string
+	// NewOn is the UTC date on which an operator confirmed that the cluster is new. It counts
+	// only on that day, so it does no harm if it stays in a script.
+	NewOn string
+	Now   time.Time
+	// Say reports what Form waits for, often with the same text.
+	Say func(text string)
+
+	plan    Plan
+	workers Workers
+	client  *client.Client
+}
+
+// Cluster is a cluster that runs as planned.
+type Cluster struct {
+	ID     string `json:"cluster_id"`
+	Leader string `json:"leader"`
+	// Changed says that this run has formed it.
+	Changed bool `json:"changed"`
+}
+
+// Form forms the cluster unless it exists, and waits until its members vote and its workers run.
+// It refuses if the cluster may have existed and lost its data.
+func (f *Former) Form(ctx context.Context) (cluster Cluster, err error) {
+	if err := f.open(); err != nil {
+		return cluster, err
+	}
+	defer func() { err = errors.Join(err, f.client.Close()) }()
+	cluster.ID = f.plan.ClusterID.String()
+	if cluster.Changed, err = f.permit(ctx); err != nil {
+		return cluster, err
+	}
+	err = f.await(ctx, func() (err error) {
+		cluster.Leader, err = leaderOfAll(f.client.Operator().StatusOfAll(ctx))
+		return err
+	})
+	if err != nil {
+		return cluster, err
+	}
+	if err := f.record(nil); err != nil {
+		return cluster, err
+	}
+	return cluster, f.await(ctx, func() error { return f.checkWorkers(ctx) })
+}
+
+func (f *Former) open() (err error) {
+	if f.plan, err = Read(f.Dir); err != nil {
+		return fmt.Errorf("expected the directory that ballast cluster plan wrote: %w", err)
+	}
+	if f.workers, err = plannedWorkers(f.Dir); err != nil {
+		return err
+	}
+	dir := filepath.Join(f.Dir, operatorFolder)
+	certificate, key := pki.Paths(dir, "operator")
+	f.client, err = client.New([]string{f.plan.addresses(clientPort)},
+		client.WithTLS(filepath.Join(dir, "ca.crt"), certificate, key), client.WithTimeout(askTimeout))
+	return err
+}
+
+// permit lets the first member form the cluster, unless there is one. It records that before, so
+// that no crash can leave a cluster without a record.
+func (f *Former) permit(ctx context.Context) (granted bool, err error) {
+	var founders []string
+	err = f.await(ctx, func() (err error) {
+		founders, err = blankMembers(f.client.Operator().StatusOfAll(ctx))
+		return err
+	})
+	if err != nil {
+		return false, err
+	}
+	if founders == nil {
+		return false, f.record(nil)
+	}
+	if err := f.checkFirstDay(ctx, founders); err != nil {
+		return false, fmt.Errorf("nothing was formed: %w", err)
+	}
+	if err := f.record(founders); err != nil {
+		return false, err
+	}
+	first := net.JoinHostPort(f.plan.Hosts[0], operatorPort)
+	if err := f.client.Operator().Bootstrap(ctx, first); err != nil {
+		return false, fmt.Errorf("%s did not confirm that it forms the cluster; repeat this command: %w", first, err)
+	}
+	return true, nil
+}
+
+// await repeats a check until it passes.
+func (f *Former) await(ctx context.Context, check func() error) error {
+	var reason error
+	began := time.Now()
+	for {
+		err := check()
+		if err == nil {
+			return nil
+		}
+		if reason == nil || ctx.Err() == nil {
+			reason = err
+		}
+		if time.Since(began) > quietFor {
+			f.Say("waiting: " + reason.Error())
+		}
+		if wait.For(ctx, pollEvery) != nil {
+			return fmt.Errorf("stopped waiting; you can repeat this command: %w", reason)
+		}
+	}
+}
+
+func isBlank(a client.MemberStatus) bool { return a.Status.GetPhase() == ballastv1.Phase_PHASE_BLANK }
+
+// blankMembers returns the sorted server ids if all members are blank, and nil if the cluster
+// exists. It returns an error while neither is known.
+func blankMembers(answers []client.MemberStatus) (ids []string, err error) {
+	if slices.ContainsFunc(answers, func(a client.MemberStatus) bool { return len(a.Status.GetMembers()) > 0 }) {
+		return nil, nil
+	}
+	for _, a := range answers {
+		switch {
+		case a.Status == nil:
+			return nil, fmt.Errorf("%s does not answer, and may have the cluster's data: %w", a.Endpoint, a.Err)
+		case !isBlank(a):
+			return nil, fmt.Errorf("%s is starting, or was not set up by ballast cluster install: it %s", a.Status.GetName(), a.Status.GetState())
+		}
+		ids = append(ids, a.Status.GetId())
+	}
+	slices.Sort(ids)
+	return ids, nil
+}
+
+// leaderOfAll returns the leader's name once all of its members follow it and have their votes. A
+// silent host that is no member does not count, because a plan keeps hosts that were replaced.
+func leaderOfAll(answers []client.MemberStatus) (string, error) {
+	var leader *ballastv1.StatusResponse
+	follows := map[string]string{}
+	for _, a := range answers {
+		if isBlank(a) {
+			return "", fmt.Errorf("%s %s", a.Status.GetName(), a.Status.GetState())
+		}
+		if a.Status.GetRaftState() == ballastv1.RaftState_RAFT_STATE_LEADER {
+			leader = a.Status
+		}
+		follows[a.Status.GetId()] = a.Status.GetLeader()
+	}
+	if leader == nil {
+		return "", errors.New("there is no leader")
+	}
+	for _, m := range leader.GetMembers() {
+		switch {
+		case follows[m.GetId()] != leader.GetName() || m.GetClientAddress() == "":
+			return "", fmt.Errorf("%s does not follow the leader", m.GetName())
+		case m.GetRole() != ballastv1.Role_ROLE_VOTER && !m.GetStayNonVoter():
+			return "", fmt.Errorf("%s is catching up, and has no vote yet", m.GetName())
+		}
+	}
+	return leader.GetName(), nil
+}

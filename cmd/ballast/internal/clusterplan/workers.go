@@ -1,0 +1,231 @@
+package clusterplan
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/BurntSushi/toml"
+
+	"github.com/ballastdb/ballast/doors/webhook"
+	"github.com/ballastdb/ballast/internal/pki"
+	"github.com/ballastdb/ballast/internal/tlsauth"
+)
+
+// Names of the two workers that use the archive.
+const (
+	Archive      = "archive"
+	TrialRestore = "trial-restore"
+)
+
+// kind is a kind of worker. Its name is that of its section and its certificate. With "ballast-"
+// before it, it is that of its unit and its user.
+type kind struct {
+	name string
+	// reported is the kind in ballast status.
+	reported string
+	role     tlsauth.Role
+	// command is what its unit runs, and flags come before the operator's own.
+	command, flags string
+	// signs says that it needs a signing secret.
+	signs bool
+	check func(Worker) error
+}
+
+var kinds = []kind{
+	{Archive, "archiver", tlsauth.Archiver, "archive run", "--standby", false, checkStore},
+	{TrialRestore, "trial-restore", tlsauth.Archiver, "archive verify", "--every 24h", false, checkStore},
+	{"webhook", "webhook", tlsauth.Reader, "sink webhook", "--name webhook --secret-file secret", true, checkURL},
+	{"topup", "topup", tlsauth.Writer, "topup worker", "--secret-file secret", true, checkURL},
+	{"postgres", "postgres", tlsauth.Reader, "sink postgres", "--create-if-missing", false, checkDatabase},
+}
+
+// kindIndex returns a worker's place in kinds, or -1.
+func kindIndex(name string) int {
+	return slices.IndexFunc(kinds, func(k kind) bool { return k.name == name })
+}
+
+// Worker has an operator's settings for one worker.
+type Worker struct {
+	// Target is a store, a URL or a connection string.
+	Target string `json:"target" toml:"target"`
+	// Flags are further flags of its command, separated by spaces.
+	Flags string `json:"flags,omitempty" toml:"flags"`
+	// Env has its environment, which may be secret.
+	Env map[string]string `json:"env,omitempty" toml:"env"`
+	// Hosts are where it runs. Empty: on two of the members' hosts.
+	Hosts []string `json:"hosts,omitempty" toml:"hosts"`
+	// Paths name files for its working directory, and Files has their contents by base name.
+	Paths []string          `json:"-" toml:"files"`
+	Files map[string][]byte `json:"files,omitempty" toml:"-"`
+}
+
+// Workers has the settings by the workers' names.
+type Workers map[string]Worker
+
+// workersFile keeps the settings for runs that name none.
+const workersFile = "secrets/workers.json"
+
+func plannedWorkers(dir string) (workers Workers, err error) {
+	if err := readJSON(filepath.Join(dir, workersFile), &workers); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	return workers, nil
+}
+
+// ReadWorkers reads and checks a TOML file with a section for each worker. checkFlags returns an
+// error unless a command of ballast takes these flags.
+func ReadWorkers(path string, checkFlags func(command, flags []string) error) (Workers, error) {
+	workers := Workers{}
+	meta, err := toml.DecodeFile(path, &workers)
+	if syntax, ok := errors.AsType[toml.ParseError](err); ok { // its text may quote a secret
+		return nil, fmt.Errorf("line %d is not valid TOML: write key = \"value\", and each key once", syntax.Position.Line)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if unknown := meta.Undecoded(); len(unknown) > 0 {
+		return nil, fmt.Errorf("unknown key %s: expected target, flags, env, files or hosts", unknown[0])
+	}
+	for name := range workers {
+		if kindIndex(name) < 0 {
+			return nil, fmt.Errorf("unknown section [%s]: expected archive, trial-restore, webhook, topup or postgres", name)
+		}
+	}
+	if err := workers.addTrial(); err != nil {
+		return nil, err
+	}
+	for _, k := range kinds {
+		w, planned := workers[k.name]
+		if !planned {
+			continue
+		}
+		err := errors.Join(w.check(k), checkFlags(strings.Fields(k.command), strings.Fields(w.Flags)), w.readFiles(filepath.Dir(path)))
+		if err != nil {
+			return nil, fmt.Errorf("[%s]: %w", k.name, err)
+		}
+		workers[k.name] = w
+	}
+	return workers, nil
+}
+
+// addTrial gives an archive its trial restore, which reaches the store as the archiver does unless
+// its own section says otherwise.
+func (all Workers) addTrial() error {
+	archive, planned := all[Archive]
+	if !planned {
+		return nil
+	}
+	trial := all[TrialRestore]
+	if strings.Contains(archive.Flags, "--encrypt-to") && !strings.Contains(trial.Flags, "--identity") {
+		return errors.New(`the archive is encrypted, so [trial-restore] needs files = ["KEYFILE"] and flags = "--identity KEYFILE"`)
+	}
+	if trial.Target == "" {
+		trial.Target = archive.Target
+	}
+	env := map[string]string{}
+	maps.Copy(env, archive.Env)
+	maps.Copy(env, trial.Env)
+	trial.Env = env
+	trial.Paths = slices.Compact(slices.Sorted(slices.Values(slices.Concat(archive.Paths, trial.Paths))))
+	all[TrialRestore] = trial
+	return nil
+}
+
+var (
+	variableName = regexp.MustCompile(`^[A-Za-z_]\w*$`)
+	folderPath   = regexp.MustCompile(`^(/[\w.@+-]+)+/?$`)
+	password     = regexp.MustCompile(`password\s*=|://[^/@]*:[^/]*@`)
+)
+
+func (w *Worker) check(k kind) error {
+	if w.Target == "" || strings.ContainsFunc(w.Target, unicode.IsControl) {
+		return errors.New("target is missing, or has a control character")
+	}
+	if strings.ContainsAny(w.Flags, `"'\`) {
+		return errors.New("flags are separated by spaces, and cannot have quotes or backslashes")
+	}
+	for name, value := range w.Env {
+		if !variableName.MatchString(name) || name == "TARGET" || name == "RUN_FLAGS" || strings.HasPrefix(name, "BALLAST_") {
+			return fmt.Errorf("env: %q is not a variable's name, or is reserved for the plan", name)
+		}
+		if value == "" || strings.ContainsFunc(value, unicode.IsControl) {
+			return fmt.Errorf("env: %s is empty, or has a control character", name)
+		}
+	}
+	for i, host := range w.Hosts {
+		if err := pki.CheckHost(host); err != nil {
+			return fmt.Errorf("hosts: %w", err)
+		}
+		if slices.Contains(w.Hosts[:i], host) {
+			return fmt.Errorf("hosts: %s is named twice, but a standby needs another host", host)
+		}
+	}
+	return k.check(*w)
+}
+
+func checkStore(w Worker) error {
+	switch {
+	case folderPath.MatchString(w.Target):
+		return nil
+	case !strings.HasPrefix(w.Target, "s3://"):
+		return errors.New("target: expected s3://BUCKET/PREFIX, or the absolute path of a shared folder, without spaces")
+	case !w.usesRole() && (w.Env["AWS_ACCESS_KEY_ID"] == "" || w.Env["AWS_SECRET_ACCESS_KEY"] == ""):
+		return errors.New("set env.AWS_ACCESS_KEY_ID and env.AWS_SECRET_ACCESS_KEY, or end the target with ?credentials=role")
+	}
+	return nil
+}
+
+func (w *Worker) usesRole() bool { return strings.HasSuffix(w.Target, "?credentials=role") }
+
+func checkURL(w Worker) error {
+	if _, err := webhook.NewEndpoint(w.Target, nil, strings.Contains(w.Flags, "--allow-http")); err != nil {
+		return fmt.Errorf("target: %w", err)
+	}
+	return nil
+}
+
+func checkDatabase(w Worker) error {
+	if password.MatchString(w.Target) {
+		return errors.New("target has a password, which every user of a host could read: put it into env.PGPASSWORD")
+	}
+	return nil
+}
+
+// readFiles reads the worker's files. Relative paths start at dir.
+func (w *Worker) readFiles(dir string) error {
+	w.Files = map[string][]byte{}
+	for _, path := range w.Paths {
+		name := filepath.Base(path)
+		if w.Files[name] != nil || name == secretFile || name == EnvironmentFile || slices.Contains(certificateFiles, name) {
+			return fmt.Errorf("files: the name %s is taken: rename that file", name)
+		}
+		if !filepath.IsAbs(path) {
+			path = filepath.Join(dir, path)
+		}
+		content, err := pki.ReadFile(path)
+		if err != nil {
+			return fmt.Errorf("files: %w", err)
+		}
+		w.Files[name] = content
+	}
+	return nil
+}
+
+// hostsOf returns the hosts of a worker: none if it is not planned. By default, the workers are
+// spread over the first three members' hosts, so that a further host moves none of them.
+func (all Workers) hostsOf(name string, members []string) []string {
+	w, planned := all[name]
+	if !planned || len(w.Hosts) > 0 {
+		return w.Hosts
+	}
+	i := kindIndex(name)
+	n := min(len(members), 3)
+	return slices.Compact([]string{members[i%n], members[(i+1)%n]})
+}

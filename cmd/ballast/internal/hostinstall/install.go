@@ -1,0 +1,203 @@
+// Package hostinstall makes a host with systemd run what its folder of a plan describes.
+//
+// It can be repeated and interrupted. It never creates or deletes a member's data, and never
+// restarts a running member, because it may be running on all hosts at once.
+package hostinstall
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/ballastdb/ballast/cmd/ballast/internal/clusterplan"
+	"github.com/ballastdb/ballast/internal/durable"
+)
+
+// System is what an installation needs of a host, beside its files. Local implements it.
+type System interface {
+	// Run runs a program, and returns its output without the last newline.
+	Run(ctx context.Context, command ...string) (string, error)
+	// Owner returns the ids for a file of root with this group.
+	Owner(group string) (uid, gid int, err error)
+	// CheckAddress returns an error unless host is an address or a name of this machine.
+	CheckAddress(ctx context.Context, host string) error
+}
+
+// Step says what was done with a unit.
+type Step struct {
+	Unit string `json:"unit"`
+	// Action is unchanged, started, restarted, reloaded, repaired or removed.
+	Action string `json:"action"`
+}
+
+// Actions that callers tell apart.
+const (
+	Unchanged = "unchanged"
+	Reloaded  = "reloaded"
+)
+
+// installation is one run.
+type installation struct {
+	system System
+	root   string
+	state  state
+}
+
+// Install installs the folder dir on the host whose file system begins at root.
+func Install(ctx context.Context, system System, root, dir string) ([]Step, error) {
+	folder, err := clusterplan.ReadFolder(dir)
+	if err != nil {
+		return nil, err
+	}
+	units, err := readUnits(dir, folder)
+	if err != nil {
+		return nil, err
+	}
+	in := &installation{system: system, root: root}
+	if err := in.check(ctx, folder, units); err != nil {
+		return nil, fmt.Errorf("nothing was changed: %w", err)
+	}
+	steps := []Step{}
+	for _, u := range units {
+		action, err := in.install(ctx, u)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", u.name, err)
+		}
+		steps = append(steps, Step{u.name, action})
+	}
+	for _, name := range slices.Sorted(maps.Keys(in.state.Units)) {
+		if name == memberUnit || slices.ContainsFunc(units, func(u unit) bool { return u.name == name }) {
+			continue
+		}
+		if err := in.remove(ctx, name); err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
+		}
+		steps = append(steps, Step{name, "removed"})
+	}
+	return steps, nil
+}
+
+func (in *installation) at(path string) string { return filepath.Join(in.root, path) }
+
+// install writes a unit's files, and makes it run with them, now and after a boot.
+func (in *installation) install(ctx context.Context, u unit) (action string, err error) {
+	repaired, err := in.writeAll(ctx, u)
+	if err != nil {
+		return "", err
+	}
+	enabled, err := in.property(ctx, u, "UnitFileState")
+	if err != nil {
+		return "", err
+	}
+	active, err := in.property(ctx, u, "ActiveState")
+	if err != nil {
+		return "", err
+	}
+	record := in.state.unit(u.name)
+	verb := "start"
+	switch {
+	case active == "inactive" || active == "failed":
+		action = "started"
+	case record.Loaded != u.digest() && u.name == memberUnit:
+		verb, action = "reload", Reloaded
+	case record.Loaded != u.digest():
+		verb, action = "restart", "restarted"
+	case repaired || enabled != "enabled":
+		action = "repaired"
+	default:
+		return Unchanged, nil
+	}
+	for _, verb := range []string{"enable", verb} { // enable also makes systemd read the unit again
+		if _, err := in.system.Run(ctx, "systemctl", verb, u.name); err != nil {
+			return "", err
+		}
+	}
+	record.Loaded = u.digest()
+	return action, in.save()
+}
+
+func (in *installation) property(ctx context.Context, u unit, name string) (string, error) {
+	return in.system.Run(ctx, "systemctl", "show", u.name, "--value", "--property", name)
+}
+
+// remove stops a worker that the plan has taken off this host, and deletes its credentials.
+func (in *installation) remove(ctx context.Context, name string) error {
+	if _, err := in.system.Run(ctx, "systemctl", "disable", "--now", name); err != nil {
+		return err
+	}
+	if err := in.deleteOthers(unit{name: name}); err != nil {
+		return err
+	}
+	delete(in.state.Units, name)
+	return in.save()
+}
+
+// deleteOthers deletes the files that were installed for a unit, and that it does not need.
+func (in *installation) deleteOthers(u unit) error {
+	installed := in.state.unit(u.name).Files
+	for path := range installed {
+		if slices.ContainsFunc(u.files, func(f file) bool { return f.path == path }) {
+			continue
+		}
+		if err := os.Remove(in.at(path)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		delete(installed, path)
+	}
+	return nil
+}
+
+// writeAll makes a unit's files as they must be, and reports whether any was not.
+func (in *installation) writeAll(ctx context.Context, u unit) (changed bool, err error) {
+	if u.dir != "" {
+		if err := os.MkdirAll(in.at(u.dir), 0o750); err != nil {
+			return false, err
+		}
+		if changed, err = in.protect(in.at(u.dir), u.name, 0o750); err != nil {
+			return false, err
+		}
+	}
+	installed := in.state.unit(u.name).Files
+	for _, f := range u.files {
+		written, err := in.write(ctx, f)
+		if err != nil {
+			return false, err
+		}
+		changed = changed || written
+		if installed[f.path] != digest(f.content) {
+			installed[f.path] = digest(f.content)
+			if err := in.save(); err != nil {
+				return false, err
+			}
+		}
+	}
+	return changed, in.deleteOthers(u)
+}
+
+// write replaces a file in one step, if it differs. A member must accept a configuration first.
+func (in *installation) write(ctx context.Context, f file) (changed bool, err error) {
+	path := in.at(f.path)
+	if old, err := os.ReadFile(path); err == nil && slices.Equal(old, f.content) {
+		return in.protect(path, f.group, f.mode)
+	}
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return false, err
+	}
+	next := path + ".next"
+	if err := durable.WriteFile(next, f.content, 0o600); err != nil {
+		return false, err
+	}
+	_, err = in.protect(next, f.group, f.mode)
+	if err == nil && f.path == memberConfig {
+		_, err = in.system.Run(ctx, "runuser", "-u", memberUser, "--", "/usr/bin/ballastd", "config", "check", "--config", next)
+	}
+	if err != nil {
+		return false, errors.Join(err, os.Remove(next))
+	}
+	return true, durable.Rename(next, path)
+}

@@ -1,0 +1,122 @@
+package hostinstall
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ballastdb/ballast/cmd/ballast/internal/clusterplan"
+)
+
+// host is a System with files in a directory. tests/lab has real ones.
+type host struct {
+	t          *testing.T
+	root, plan string
+	active     map[string]string
+	// failing is a word of the commands that fail.
+	failing string
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// newHost returns a host on which a member and a webhook sink were installed.
+func newHost(t *testing.T) *host {
+	t.Helper()
+	h := &host{t: t, root: t.TempDir(), plan: t.TempDir(), active: map[string]string{}}
+	example, err := os.ReadFile("../../../../deploy/ballastd.toml")
+	must(t, err)
+	must(t, os.MkdirAll(filepath.Join(h.root, "etc/ballast"), 0o750))
+	must(t, os.WriteFile(h.root+memberConfig, example, 0o600))
+	h.replan(clusterplan.Workers{"webhook": {Target: "https://a.example"}})
+	h.install("n-1", "[{ballastd started} {ballast-webhook started}]")
+	return h
+}
+
+func (h *host) Run(_ context.Context, command ...string) (string, error) {
+	switch {
+	case slices.Contains(command, h.failing):
+		return "", errors.New(h.failing + " failed")
+	case slices.Contains(command, "UnitFileState"):
+		return "enabled", nil
+	case command[1] == "start":
+		h.active[command[2]] = "active"
+	case command[1] == "disable":
+		delete(h.active, command[3])
+	}
+	return cmp.Or(h.active[command[2]], "inactive"), nil
+}
+
+func (*host) Owner(string) (uid, gid int, err error) { return os.Getuid(), os.Getgid(), nil }
+
+func (*host) CheckAddress(context.Context, string) error { return nil }
+
+func (h *host) replan(workers clusterplan.Workers) {
+	h.t.Helper()
+	_, err := clusterplan.Write(clusterplan.Options{Name: "n", Hosts: []string{"a", "b"}, Out: h.plan, Workers: workers, Now: time.Now()})
+	must(h.t, err)
+}
+
+// install wants a text in the steps or in the error.
+func (h *host) install(folder, want string) {
+	h.t.Helper()
+	if got := fmt.Sprint(Install(h.t.Context(), h, h.root, filepath.Join(h.plan, folder))); !strings.Contains(got, want) {
+		h.t.Fatalf("got %s, want %s", got, want)
+	}
+}
+
+func TestARepeatDoesOnlyWhatIsMissing(t *testing.T) {
+	h := newHost(t)
+	h.install("n-1", "[{ballastd unchanged} {ballast-webhook unchanged}]")
+	secret := filepath.Join(h.root, "etc/ballast-webhook/secret")
+	must(t, os.Chmod(secret, 0o644))
+	h.install("n-1", "[{ballastd unchanged} {ballast-webhook repaired}]")
+
+	h.replan(clusterplan.Workers{"webhook": {Target: "https://b.example"}})
+	h.failing = "restart"
+	h.install("n-1", "restart failed")
+	h.failing = ""
+	h.install("n-1", "[{ballastd unchanged} {ballast-webhook restarted}]")
+
+	h.replan(clusterplan.Workers{})
+	h.install("n-1", "[{ballastd unchanged} {ballast-webhook removed}]")
+	if _, err := os.Stat(secret); err == nil || len(h.active) != 1 {
+		t.Errorf("the removed worker has its secret, or runs: %v", h.active)
+	}
+	h.install("n-1", "[{ballastd unchanged}]")
+}
+
+func TestAMemberGetsOnlyAConfigurationThatItAccepts(t *testing.T) {
+	h := newHost(t)
+	must(t, os.WriteFile(filepath.Join(h.plan, "n-1/ballastd.toml"), []byte("edited = 1\n"), 0o600))
+	h.failing = "check"
+	h.install("n-1", "check failed")
+	if found, err := os.ReadFile(h.root + memberConfig); err != nil || strings.Contains(string(found), "edited") {
+		t.Errorf("the host has %s, %v", found, err)
+	}
+	h.failing = ""
+	h.install("n-1", "{ballastd reloaded}")
+}
+
+func TestWhatIsNotFromThePlanIsKept(t *testing.T) {
+	h := newHost(t)
+	h.install("n-2", "this host is n-1")
+	must(t, os.WriteFile(h.root+memberConfig, []byte(`data_dir = "/mnt/data"`), 0o600))
+	h.install("n-1", "ballastd.toml was written on this host")
+	h.plan = t.TempDir()
+	h.replan(nil)
+	h.install("n-1", "use the plan that set it up")
+	must(t, os.Remove(h.root+stateFile))
+	h.install("n-1", "ca.crt was written on this host")
+}

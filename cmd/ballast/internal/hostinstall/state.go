@@ -1,0 +1,121 @@
+package hostinstall
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+
+	"github.com/BurntSushi/toml"
+	"github.com/google/uuid"
+
+	"github.com/ballastdb/ballast/cmd/ballast/internal/clusterplan"
+	"github.com/ballastdb/ballast/internal/durable"
+)
+
+const stateFile = "/etc/ballast/installed.json"
+
+// state is what earlier runs have installed.
+type state struct {
+	ClusterID uuid.UUID             `json:"cluster_id"`
+	Name      string                `json:"name"`
+	Units     map[string]*unitState `json:"units"`
+}
+
+type unitState struct {
+	// Files has a digest for each path, which shows an edit on the host.
+	Files map[string]string `json:"files"`
+	// Loaded is the digest of the files that the service has read. It is written last, so that the
+	// run after an interruption does the missing restart.
+	Loaded string `json:"loaded"`
+}
+
+func (s *state) unit(name string) *unitState {
+	if s.Units[name] == nil {
+		s.Units[name] = &unitState{Files: map[string]string{}}
+	}
+	return s.Units[name]
+}
+
+func (in *installation) save() error {
+	data, err := json.MarshalIndent(in.state, "", "  ")
+	if err != nil {
+		return err
+	}
+	return durable.WriteFile(in.at(stateFile), data, 0o600)
+}
+
+func (in *installation) load(folder clusterplan.Folder) error {
+	in.state = state{ClusterID: folder.ClusterID, Name: folder.Name, Units: map[string]*unitState{}}
+	data, err := os.ReadFile(in.at(stateFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(data, &in.state)
+}
+
+// check loads the state, and returns an error unless the folder can be installed without loss.
+func (in *installation) check(ctx context.Context, folder clusterplan.Folder, units []unit) error {
+	if err := in.system.CheckAddress(ctx, folder.Host); err != nil {
+		return fmt.Errorf("the folder %s is for the host %s, which this is not: %w", folder.Name, folder.Host, err)
+	}
+	if err := in.load(folder); err != nil {
+		return fmt.Errorf("%s: %w", stateFile, err)
+	}
+	if in.state.ClusterID != folder.ClusterID || in.state.Name != folder.Name && in.state.Units[memberUnit] != nil {
+		return fmt.Errorf("this host is %s of cluster %s, but the folder is for %s of cluster %s: use the plan that set it up",
+			in.state.Name, in.state.ClusterID, folder.Name, folder.ClusterID)
+	}
+	in.state.Name = folder.Name
+	for _, u := range units {
+		for _, f := range u.files {
+			if _, _, err := in.system.Owner(f.group); err != nil {
+				return fmt.Errorf("install the package of this version first: %w", err)
+			}
+			if err := in.checkReplaceable(f, in.state.unit(u.name)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// checkReplaceable refuses to overwrite what an operator has written on the host: it may name
+// another data directory, or be another cluster's key.
+func (in *installation) checkReplaceable(f file, record *unitState) error {
+	found, err := os.ReadFile(in.at(f.path))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if f.path == memberConfig && in.lacks(memberData) && !isConfigured(found) {
+		record.Files[f.path] = digest(found)
+	}
+	if slices.Equal(found, f.content) || digest(found) == record.Files[f.path] {
+		return nil
+	}
+	if planned, err := os.ReadFile(f.source); err == nil && slices.Equal(found, planned) { // it was copied by hand
+		return nil
+	}
+	return fmt.Errorf("%s was written on this host, and differs from the plan: put what you need of it into the plan, "+
+		"then move it away", f.path)
+}
+
+// isConfigured tells a member's configuration from the example in the package.
+func isConfigured(content []byte) bool {
+	var keys map[string]any
+	return toml.Unmarshal(content, &keys) != nil || keys["data_dir"] != memberData || keys["tls_key"] != nil
+}
+
+func (in *installation) lacks(path string) bool {
+	_, err := os.Lstat(in.at(path))
+	return errors.Is(err, fs.ErrNotExist)
+}

@@ -1,0 +1,129 @@
+package hostinstall
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/BurntSushi/toml"
+
+	"github.com/ballastdb/ballast/cmd/ballast/internal/clusterplan"
+)
+
+const (
+	memberUnit        = "ballastd"
+	memberUser        = "ballast"
+	memberConfig      = "/etc/ballast/ballastd.toml"
+	memberCertificate = "/etc/ballast/tls/member.crt"
+	memberData        = "/var/lib/ballast/data"
+)
+
+// file is a file that the host must have. It belongs to root, so that no service can change it.
+type file struct {
+	path, group string
+	mode        fs.FileMode
+	// source is its origin in the folder, if it has one.
+	source  string
+	content []byte
+}
+
+// unit is a service with its files.
+type unit struct {
+	name string
+	// dir is the directory that only this service may read. Empty: the package makes it.
+	dir   string
+	files []file
+}
+
+func digest(content []byte) string { return fmt.Sprintf("%x", sha256.Sum256(content)) }
+
+func (u unit) digest() string {
+	var all []byte
+	for _, f := range u.files {
+		all = fmt.Appendln(all, f.path, digest(f.content))
+	}
+	return digest(all)
+}
+
+// readUnits returns all that a folder asks for.
+func readUnits(dir string, folder clusterplan.Folder) (units []unit, err error) {
+	if folder.Peers != "" {
+		units = append(units, member(dir))
+	}
+	for _, w := range folder.Workers {
+		units = append(units, worker(filepath.Join(dir, "workers", w.Name), w))
+	}
+	for _, u := range units {
+		for i := range u.files {
+			if err := u.files[i].read(folder); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return units, nil
+}
+
+func (f *file) read(folder clusterplan.Folder) (err error) {
+	if f.source == "" {
+		return nil
+	}
+	if f.content, err = os.ReadFile(f.source); err != nil {
+		return fmt.Errorf("the folder is not complete, so copy it again: %w", err)
+	}
+	if f.path != memberConfig {
+		return nil
+	}
+	// The plan's own file has no peers, so that it also serves ballastd init and a bootstrap.
+	var keys map[string]any
+	if err := toml.Unmarshal(f.content, &keys); err != nil {
+		return fmt.Errorf("%s: %w", f.source, err)
+	}
+	if keys["peers"] == nil {
+		f.content = fmt.Appendf(nil, "peers  = %q\npermit = \"operator\"\n\n%s", folder.Peers, f.content)
+	}
+	return nil
+}
+
+func member(from string) unit {
+	u := unit{name: memberUnit}
+	for _, path := range []string{"/etc/ballast/tls/ca.crt", "/etc/ballast/tls/member.key", memberCertificate, memberConfig} {
+		u.files = append(u.files, file{path: path, group: memberUser, mode: 0o640, source: filepath.Join(from, filepath.Base(path))})
+	}
+	return u
+}
+
+func worker(from string, w clusterplan.PlacedWorker) unit {
+	name := "ballast-" + w.Name
+	u := unit{name: name, dir: "/etc/" + name}
+	for _, base := range w.Files {
+		u.files = append(u.files, file{path: filepath.Join(u.dir, base), group: name, mode: 0o640, source: filepath.Join(from, base)})
+	}
+	u.files = append(u.files, file{
+		path: "/etc/ballast/" + w.Name + ".env", group: "root", mode: 0o600, source: filepath.Join(from, clusterplan.EnvironmentFile),
+	})
+	if settings := overrides(w); settings != "" {
+		u.files = append(u.files, file{
+			path: "/etc/systemd/system/" + name + ".service.d/10-plan.conf", group: "root", mode: 0o644,
+			content: []byte("# Written by ballast cluster install.\n[Service]\n" + settings),
+		})
+	}
+	return u
+}
+
+// overrides returns the settings in which a worker differs from the package's unit.
+func overrides(w clusterplan.PlacedWorker) (settings string) {
+	switch {
+	case w.Name == clusterplan.Archive:
+		// Set-ups by hand rely on the unit's user, which is the member's. StateDirectory must be
+		// reset, or systemd would give the member's data to the new user.
+		settings = "StateDirectory=\nUser=ballast-archive\nGroup=ballast-archive\nWorkingDirectory=/etc/ballast-archive\n"
+	case w.Writes != "": // only the folder's owner can record a trial in it
+		settings = "User=ballast-archive\n"
+	}
+	if w.Writes != "" {
+		settings += "ReadWritePaths=" + w.Writes + "\n"
+	}
+	return settings
+}
