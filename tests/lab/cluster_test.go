@@ -86,7 +86,8 @@ func (l *lab) tell(h *host) {
 		l.t.Logf("%s is off; its console ends\n%s", h.name, h.console())
 		return
 	}
-	out, _ := h.run(ctx, "systemctl --no-pager status ballastd || true; journalctl --no-pager -n 40 -u ballastd || true")
+	out, _ := h.run(ctx, "systemctl --no-pager status ballastd || true; journalctl --no-pager -n 40 -u ballastd || true; "+
+		"journalctl --no-pager -n 40 -u 'ballast-*' || true")
 	l.t.Logf("%s:\n%s", h.name, out)
 }
 

@@ -31,8 +31,8 @@ path=${address#*:}
 cp "${@:1:$#-1}" "$LAB_ROOTS/${address%%:*}$path"
 `
 
-// follow runs every block of docs/operating/deployment.md in order, as it stands, on the hosts that
-// it names: three empty hosts become a cluster.
+// follow runs the blocks of docs/operating/deployment.md in order, as they stand, on the hosts that
+// they name: three empty hosts become a cluster. It leaves out the workers of the first block.
 func (l *lab) follow() {
 	l.t.Helper()
 	l.install()
@@ -44,7 +44,8 @@ func (l *lab) install() {
 	l.t.Helper()
 	l.furnish()
 	blocks := l.page()
-	l.carryOut(blocks[:len(blocks)-1])
+	l.work("install -m 0600 /dev/null workers.toml")
+	l.carryOut(blocks[1 : len(blocks)-1])
 }
 
 // form is the last block of the page: the members become a cluster.

@@ -51,12 +51,12 @@ func TestAllLosePower(t *testing.T) {
 	again.ended.Wait()
 }
 
-// TestWipedDiskIsReplaced: a host comes back with an empty disk. Its member does not start on it,
-// nor does anything make data for it: the operator removes the old member, makes a data directory,
-// and puts the new one in its place. It catches up and votes.
+// TestWipedDiskIsReplaced: a host without peers comes back with an empty disk. Its member does not
+// start on it, nor does anything make data for it: the operator removes the old member, makes a
+// data directory, and puts the new one in its place. It catches up and votes.
 func TestWipedDiskIsReplaced(t *testing.T) {
 	l := open(t)
-	l.follow()
+	l.byHand()
 	c := l.connect()
 	l.prepareAccounts(c)
 	load := l.start(c)

@@ -31,7 +31,7 @@ func TestUnitSaysHowItIs(t *testing.T) {
 	l.install()
 	for _, h := range l.hosts {
 		l.says(h, "systemctl is-active ballastd || true", "active\n")
-		l.says(h, statusText, "belongs to no cluster yet: add it to yours, or bootstrap one if you have none")
+		l.says(h, statusText, "If it is new, run ballast cluster form")
 	}
 	l.form()
 	c := l.connect()

@@ -1,5 +1,5 @@
 // Package pgtest runs a real PostgreSQL server for a test. It has its own data and a socket in its
-// own directory, which is the only way to reach it. It ends with the test.
+// own directory. It ends with the test.
 package pgtest
 
 import (
@@ -26,6 +26,7 @@ const patience = 2 * time.Minute
 // Server is a running server.
 type Server struct {
 	bin, dir   string
+	address    string              // empty: it has only its socket
 	credential *syscall.Credential // nil: the same user as this process
 	process    *childproc.Process
 }
@@ -75,7 +76,8 @@ func (s *Server) Up(t *testing.T) {
 	s.process, err = childproc.Start(childproc.Spec{
 		Path: filepath.Join(s.bin, "postgres"), Dir: s.dir, Env: []string{"LC_ALL=C"}, Credential: s.credential,
 		Args: []string{
-			"-D", s.data(), "-k", s.dir, "-c", "listen_addresses=", "-c", "fsync=off", "-c", "shared_buffers=16MB", "-c", "timezone=UTC",
+			"-D", s.data(), "-k", s.dir, "-c", "listen_addresses=" + s.address,
+			"-c", "fsync=off", "-c", "shared_buffers=16MB", "-c", "timezone=UTC",
 		},
 		// Fast shutdown, which does not wait for connections.
 		LogFile: filepath.Join(s.dir, "log"), StopSignal: syscall.SIGINT,

@@ -1,0 +1,149 @@
+//go:build lab
+
+package lab
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"crypto/tls"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/ballastdb/ballast/internal/pki"
+	"github.com/ballastdb/ballast/internal/testing/pgtest"
+	"github.com/ballastdb/ballast/internal/testing/s3test"
+	"github.com/ballastdb/ballast/internal/tlsauth"
+)
+
+// company is what the guide's reader has already, at the gateway's address: an S3 store,
+// PostgreSQL, and a service that takes webhooks and charges cards.
+type company struct {
+	l        *lab
+	database string
+	store    *s3test.Server
+
+	mu      sync.Mutex
+	events  map[uint64]string // the kinds of entries, by sequence number
+	repeats int
+	charges map[string]bool // by the top-up's id
+}
+
+func (l *lab) openCompany() *company {
+	t := l.t
+	t.Helper()
+	co := &company{l: l, store: s3test.Start(t), events: map[uint64]string{}, charges: map[string]bool{}}
+	const password = "a \"b\" $c \\d `e` %f #g" // all that a shell or systemd might take for syntax
+	server := pgtest.Start(t)
+	server.Listen(t, gateway)
+	pgtest.Do(t, server.Connect("postgres"), "CREATE ROLE ballast LOGIN PASSWORD '"+password+"'", "CREATE DATABASE billing OWNER ballast")
+	co.database = server.Connect("billing")
+	t.Setenv("DB_PASSWORD", password)
+	for ours, theirs := range map[string]string{"S3_KEY": "AWS_ACCESS_KEY_ID", "S3_SECRET": "AWS_SECRET_ACCESS_KEY"} {
+		value, _ := co.store.LookupEnv(theirs)
+		t.Setenv(ours, value)
+	}
+	endpoint, _ := co.store.LookupEnv("AWS_ENDPOINT_URL")
+	store, err := url.Parse(endpoint)
+	must(t, err)
+	certificate := l.trustedCertificate()
+	for port, handler := range map[string]http.Handler{"443": co, "9000": httputil.NewSingleHostReverseProxy(store)} {
+		listener, err := net.Listen("tcp", net.JoinHostPort(gateway, port))
+		must(t, err)
+		s := &httptest.Server{Listener: listener, Config: &http.Server{Handler: handler, ReadTimeout: time.Minute}}
+		s.TLS = &tls.Config{Certificates: []tls.Certificate{certificate}}
+		s.StartTLS()
+		t.Cleanup(s.Close)
+		t.Cleanup(s.CloseClientConnections)
+	}
+	return co
+}
+
+// trustedCertificate returns one for the gateway, from an authority that all machines trust.
+func (l *lab) trustedCertificate() tls.Certificate {
+	l.t.Helper()
+	id := tlsauth.Identity{Cluster: uuid.New(), Role: tlsauth.Member, Name: "company"}
+	authority, err := pki.NewAuthority(id.Cluster, pki.DefaultLife, time.Now())
+	must(l.t, err)
+	pair, err := authority.Issue(pki.Request{Identity: id, Hosts: []string{gateway}, Life: pki.DefaultLife}, time.Now())
+	must(l.t, err)
+	for _, h := range l.hosts {
+		l.on(h, "mkdir -p /etc/ssl/certs; echo '%s' > /etc/ssl/certs/company.pem", authority.Pair().Certificate)
+	}
+	l.t.Setenv("SSL_CERT_FILE", filepath.Join(l.hosts[0].root, "etc/ssl/certs/company.pem"))
+	certificate, err := tls.X509KeyPair(pair.Certificate, pair.Key)
+	must(l.t, err)
+	return certificate
+}
+
+// ServeHTTP is the company's service.
+func (co *company) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	body, err := io.ReadAll(r.Body)
+	if err != nil { // the sender has lost its power
+		w.WriteHeader(http.StatusBadRequest)
+		return
+	}
+	var request struct {
+		Type string `json:"type"`
+		Data struct {
+			ID       string `json:"id"`
+			Sequence uint64 `json:"sequence"`
+		} `json:"data"`
+	}
+	if err := json.Unmarshal(body, &request); err != nil || !co.signed(r, body) {
+		co.l.t.Errorf("%s got a request that is malformed, or not signed with the plan's secret: %s", r.URL.Path, body)
+		return
+	}
+	co.mu.Lock()
+	defer co.mu.Unlock()
+	switch r.URL.Path {
+	case "/events":
+		if co.events[request.Data.Sequence] != "" {
+			co.repeats++
+		}
+		co.events[request.Data.Sequence] = request.Type
+		return
+	case "/pay/charge":
+		co.charges[request.Data.ID] = true
+	}
+	status := "not_found"
+	if co.charges[request.Data.ID] {
+		status = "succeeded"
+	}
+	_, _ = fmt.Fprintf(w, `{"id": %q, "status": %q}`, request.Data.ID, status) // a worker asks again
+}
+
+func (co *company) signed(r *http.Request, body []byte) bool {
+	worker := "topup"
+	if r.URL.Path == "/events" {
+		worker = "webhook"
+	}
+	secret, err := os.ReadFile(filepath.Join(co.l.workstation, "plan/secrets", worker))
+	if err != nil {
+		return false
+	}
+	key, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(string(secret), "whsec_"))
+	mac := hmac.New(sha256.New, key)
+	mac.Write(fmt.Appendf(nil, "%s.%s.%s", r.Header.Get("Webhook-Id"), r.Header.Get("Webhook-Timestamp"), body))
+	return err == nil && r.Header.Get("Webhook-Signature") == "v1,"+base64.StdEncoding.EncodeToString(mac.Sum(nil))
+}
+
+// charged returns how many top-ups were paid.
+func (co *company) charged() int {
+	co.mu.Lock()
+	defer co.mu.Unlock()
+	return len(co.charges)
+}
