@@ -74,6 +74,24 @@ scp -r plan/node-1 root@10.77.0.1:`)
 	load.end(false)
 }
 
+// TestFurtherHostReplacesAMember follows "Add or replace a host".
+func TestFurtherHostReplacesAMember(t *testing.T) {
+	l := open(t)
+	l.furnish()
+	l.work(strings.Replace(planCommand, ",10.77.0.3", "", 1))
+	for _, h := range l.hosts[:2] {
+		l.work("scp -r ballast_*.deb plan/" + h.name + " root@" + h.address + ":")
+		l.on(h, installCommand)
+	}
+	l.form()
+	l.work(": > workers.toml")
+	l.carryOut(l.page()[1:3])
+	l.work(l.ballast("members replace node-2 10.77.0.3:7421"))
+	must(t, l.hosts[1].powerOff())
+	l.form()
+	l.leader(l.connect(), l.but(l.hosts[1])...)
+}
+
 // repeat runs the three commands again. Each must say that it has changed nothing.
 func (l *lab) repeat() {
 	l.t.Helper()
