@@ -147,7 +147,7 @@ func newClusterInstallCommand(a *cli.App) *cobra.Command {
 			g.Add(step.Unit, step.Action)
 			view.Changed = view.Changed || step.Action != hostinstall.Unchanged
 			if step.Action == hostinstall.Reloaded {
-				a.Note("if ballast status says that keys wait for a restart, run systemctl restart ballastd, one host at a time")
+				a.Note("if ballast cluster doctor asks for a restart, run systemctl restart ballastd, one host at a time")
 			}
 		}
 		return a.Write(g, view)

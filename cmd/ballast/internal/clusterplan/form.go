@@ -154,13 +154,13 @@ func blankMembers(answers []client.MemberStatus) (ids []string, err error) {
 	return ids, nil
 }
 
-// leaderOfAll returns the leader's name once all of its members follow it and have their votes. A
+// leaderOfAll returns the leader's name once all of its members follow it, vote and are ready. A
 // silent host that is no member does not count, because a plan keeps hosts that were replaced.
 func leaderOfAll(answers []client.MemberStatus) (string, error) {
 	var leader *ballastv1.StatusResponse
 	follows := map[string]string{}
 	for _, a := range answers {
-		if isBlank(a) {
+		if isBlank(a) || a.Status != nil && a.Status.Ready != nil && !a.Status.GetReady() {
 			return "", fmt.Errorf("%s %s", a.Status.GetName(), a.Status.GetState())
 		}
 		if a.Status.GetRaftState() == ballastv1.RaftState_RAFT_STATE_LEADER {
