@@ -33,7 +33,8 @@ func (p *period) due(currency string) int64 {
 	if p.plan.unpriced {
 		return 0
 	}
-	return p.coins(money{p.owed(currency), currency}) - p.coins(money{paidFor(p.standing, currency), currency})
+	owed := saturatingAdd(p.owed(currency), p.settled(currency))
+	return p.coins(money{owed, currency}) - p.coins(money{paidFor(p.standing, currency), currency})
 }
 
 // book books the whole difference.

@@ -119,7 +119,37 @@ func (p *period) takeable() (credit int64) {
 	return credit
 }
 
-func (p *period) noteUse() { p.setUse(p.had() - p.takeable()) }
+// withdrawn returns the credit that revocations and chargebacks have taken from a grant. While its
+// payment stands, that counts as granted, but not as used.
+func (g *grantDraft) withdrawn() int64 { return g.revoked - g.returns.taken + g.unpaid() }
+
+func (p *period) withdrawn() (credit int64) {
+	for _, g := range p.standing {
+		credit += g.withdrawn()
+	}
+	return credit
+}
+
+func (p *period) used() int64 { return p.had() - p.takeable() - p.withdrawn() }
+
+func (p *period) noteUse() { p.setUse(p.used()) }
+
+// settled returns the money of withdrawn credit beyond the period's total. A downgrade finds that
+// credit gone and its money settled, so it neither refunds it nor charges for it.
+func (p *period) settled(currency string) (amount int64) {
+	for _, g := range p.standing {
+		switch {
+		case !g.hasPriceIn(currency):
+		case g.returns.refunded:
+			amount += g.worthOf(g.withdrawn())
+		default:
+			amount += max(0, g.price.amount-g.returns.money-p.u.restOfPrice(g))
+		}
+	}
+	withdrawn := p.withdrawn()
+	beyond := min(withdrawn, p.used()+withdrawn-p.credit.whole)
+	return shareOf(amount, max(0, beyond), withdrawn)
+}
 
 func (g *grantDraft) hasPriceIn(currency string) bool {
 	return g.hasPrice() && g.price.currency == currency

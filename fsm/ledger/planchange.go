@@ -80,9 +80,15 @@ func (p *period) switchAt(at int64, next plan) bool {
 	return p.switchTo(next, p.end-p.since, p.end-p.start)
 }
 
-// takeExcess books the difference to the bill, as far as that takes credit or returns money.
+// takeExcess books the difference to the bill, as far as that takes credit or returns money. If
+// that returns the last of a payment, the period is worked out again without it.
 func (p *period) takeExcess() {
-	p.movePrices(p.takeBack(p.had() - p.credit.whole))
+	for before := -1; before != len(p.standing); {
+		before = len(p.standing)
+		p.movePrices(p.takeBack(p.had() - p.credit.whole))
+		p.standing = slices.DeleteFunc(p.standing, p.u.hasGoneBack)
+		p.noteUse()
+	}
 	p.keepBill()
 }
 

@@ -58,6 +58,14 @@ func (p *price) worth(g *grant, credit int64) int64 {
 	return shareOf(p.amount, credit, g.amount)
 }
 
+// worthOf is worth for any of a grant's credit, also for what left it before its rate changed.
+func (g *grantDraft) worthOf(credit int64) int64 {
+	if credit > g.price.keptCredit {
+		return shareOf(g.price.amount, credit, g.amount)
+	}
+	return g.price.worth(&g.grant, credit)
+}
+
 // revalue brings the value of a grant with a price up to date, and returns it for an entry.
 func (g *grantDraft) revalue() Value {
 	p, before := g.price, g.price.value
