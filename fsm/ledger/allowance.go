@@ -59,7 +59,7 @@ func (u *unit) evaluateSetAllowance(r *request) {
 	}
 	was := u.stateOf(a)
 	if terms.Off {
-		u.endAllowance(r, t, a)
+		u.endAllowance(r, t, a, &was)
 	} else {
 		a = u.setAllowance(r, t, &was)
 	}
@@ -86,14 +86,16 @@ func (u *unit) stateOf(a *allowanceDraft) allowanceState {
 }
 
 // endAllowance switches an allowance off. a is nil if there is none.
-func (u *unit) endAllowance(r *request, t *accountDraft, a *allowanceDraft) {
+func (u *unit) endAllowance(r *request, t *accountDraft, a *allowanceDraft, was *allowanceState) {
 	u.acceptChange(r, EntryAllowanceSet, t).extend().Terms = r.op.Terms
-	if a == nil || !a.running(u.now()) {
+	if a == nil {
 		return
 	}
-	a.on = false
+	if a.running(u.now()) {
+		a.on = false
+	}
 	if r.op.Terms.Allowance.Prorate {
-		u.endPlan(a.period(), a.proration, u.now())
+		u.cancelPlan(a, was)
 	}
 }
 

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"math/bits"
 	"slices"
 
@@ -24,6 +25,10 @@ type bill struct {
 	plan     plan
 	since    int64
 	prorated bool
+	// awaitsSchedule means that its allowance has left it for a schedule that starts later. If that
+	// has put since in the future, ending is the plan until then.
+	awaitsSchedule bool
+	ending         plan
 
 	credit total
 	costs  [format.MaxPeriodCurrencies]cost
@@ -50,7 +55,7 @@ type use struct {
 const maxUses = 8
 
 func (b *bill) code(c *fieldCoder) {
-	c.flags(&b.plan.unpriced, &b.prorated)
+	c.flags(&b.plan.unpriced, &b.prorated, &b.awaitsSchedule, &b.ending.unpriced)
 	c.ints(&b.plan.amount, &b.since, &b.credit.whole, &b.credit.part)
 	c.money(&b.plan.price)
 	for i := range b.costs {
@@ -65,6 +70,8 @@ func (b *bill) code(c *fieldCoder) {
 		c.money(&uses[i].cost)
 	}
 	b.uses = slices.DeleteFunc(uses, func(v use) bool { return v.upTo == 0 })
+	c.ints(&b.ending.amount)
+	c.money(&b.ending.price)
 }
 
 // add adds amount × rest / length. The amount may be negative, and 0 <= rest <= length.
@@ -129,7 +136,7 @@ func (b *bill) switchTo(next plan, rest, length int64) bool {
 // under the present totals.
 func (b *bill) setUse(used int64) {
 	i := slices.IndexFunc(b.uses, func(v use) bool { return v.upTo >= used })
-	switch currency := b.plan.price.currency; {
+	switch currency := cmp.Or(b.plan, b.ending).price.currency; {
 	case used == 0:
 		b.uses = nil
 	case i >= 0:

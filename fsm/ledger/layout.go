@@ -68,7 +68,7 @@ const (
 	disputeBytes   = 96
 	extrasBytes    = offExtrasOnly + CodeSetBytes
 	allowanceBytes = 208
-	billBytes      = 424
+	billBytes      = 448
 	returnsBytes   = 80
 	spanBytes      = 32
 	pinBytes       = 24

@@ -236,14 +236,15 @@ func (p *period) costAsBooked(grants []*grantDraft) {
 }
 
 // keepBill stores the bill. If the period has more credit than that says, or some is held, its
-// grants remember it, so that collectExcess learns of what comes back to them.
+// grants remember it, so that collectExcess learns of what comes back to them. So they do
+// for periodsInForce.
 func (p *period) keepBill() {
 	if len(p.grants) == 0 {
 		return
 	}
 	p.grants[0].bill = p.bill
 	hasExcess := p.had() > p.credit.whole
-	isOpen := hasExcess || slices.ContainsFunc(p.grants, func(g *grantDraft) bool { return g.held > 0 })
+	isOpen := hasExcess || p.awaitsSchedule || slices.ContainsFunc(p.grants, func(g *grantDraft) bool { return g.held > 0 })
 	for _, g := range p.grants {
 		g.returns.start, g.returns.end = 0, 0
 		if isOpen {

@@ -19,7 +19,7 @@ func (u *unit) planOf(a *allowanceDraft) plan {
 func (u *unit) changePlan(r *request, a *allowanceDraft, was *allowanceState, isNewPeriod bool) {
 	terms := r.op.Terms.Allowance
 	a.editor = u.state.callerOf(r.op)
-	if terms.Prorate && !u.endOldSchedule(r, a, was) {
+	if isNewPeriod && !u.leaveSchedule(r, a, was) {
 		return
 	}
 	if !a.hasPeriod(a.window.n) || was.on && !isNewPeriod && !terms.Now && !terms.Prorate {
@@ -40,23 +40,6 @@ func (u *unit) changePlan(r *request, a *allowanceDraft, was *allowanceState, is
 	}
 }
 
-// endOldSchedule ends the plan of the period that an allowance has left, when the new one begins.
-func (u *unit) endOldSchedule(r *request, a *allowanceDraft, was *allowanceState) bool {
-	old := periodKey{a.wallet, a.name, was.window.start, was.window.end}
-	if !was.running(u.now()) || was.window.n < 0 || old == a.period() {
-		return true
-	}
-	if a.amount != was.amount && !u.checkPriceIsNamed(r, a) {
-		return false
-	}
-	at := u.now()
-	if a.window.n < 0 {
-		at = a.window.end
-	}
-	u.endPlan(old, was.proration, at)
-	return true
-}
-
 // checkPriceIsNamed refuses to sell another amount for a price that was only kept.
 func (u *unit) checkPriceIsNamed(r *request, a *allowanceDraft) bool {
 	if u.priceOfAllowance(a).set && !r.op.Terms.HasPrice {
@@ -64,20 +47,6 @@ func (u *unit) checkPriceIsNamed(r *request, a *allowanceDraft) bool {
 		return false
 	}
 	return true
-}
-
-// endPlan changes a period to the plan of nothing from an instant on. It never grants or charges.
-func (u *unit) endPlan(k periodKey, old proration, at int64) {
-	if p := u.openPeriod(k); len(p.grants) > 0 && at < p.end {
-		p.openBill(old)
-		p.switchAt(at, plan{})
-		p.takeExcess()
-	}
-}
-
-func (p *period) switchAt(at int64, next plan) bool {
-	p.since = max(p.since, at)
-	return p.switchTo(next, p.end-p.since, p.end-p.start)
 }
 
 // takeExcess books the difference to the bill, as far as that takes credit or returns money. If
@@ -169,6 +138,7 @@ func (c *planChange) fill() {
 	}
 	if c.sell(lacks, price) {
 		c.plan = c.next
+		c.ending = plan{}
 		c.since = 0
 		c.credit = total{whole: c.next.amount}
 		c.costAsBooked(c.standing)
