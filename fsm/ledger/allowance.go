@@ -304,7 +304,7 @@ func (u *unit) grantToPeriod(a *allowanceDraft, amount int64, paid optionalPrice
 	if _, open := a.wallet.activeGrants(cmp.Or(u.due, u.now())); amount <= 0 || open >= u.maxParts()-2 {
 		return 0
 	}
-	u.addPeriodGrant(a, a.periodID(a.granted), amount, paid)
+	u.addPeriodGrant(a, a.periodID(a.granted), amount, paid, 0)
 	return amount
 }
 
@@ -317,11 +317,12 @@ func (u *unit) fitToCeiling(a *allowanceDraft, amount int64) int64 {
 	return max(0, min(amount, to.ceilingRoom()))
 }
 
-func (u *unit) addPeriodGrant(a *allowanceDraft, id []byte, amount int64, paid optionalPrice) *grantDraft {
+func (u *unit) addPeriodGrant(a *allowanceDraft, id []byte, amount int64, paid optionalPrice, covered int64) *grantDraft {
 	terms := a.termsOfGrant(OriginAllowance)
 	terms.amount = amount
 	terms.free = a.free && !paid.set
 	terms.paid = paid
+	terms.covered = covered
 	return u.addCredited(u.postToPeriod(a, id, amount), a.wallet, id, &terms)
 }
 

@@ -107,10 +107,11 @@ func (p *period) returnMoney(g *grantDraft, credit, amount int64) {
 	e.describeReturn(g, amount)
 }
 
-// spreadPrice makes what is left of a grant's price the value of what is left of its amount.
+// spreadPrice makes what is left of a grant's price the value of what is left of its amount,
+// and of the credit that it covers.
 func (u *unit) spreadPrice(g *grantDraft) {
 	g.price.kept = max(0, g.price.amount-g.price.revoked)
-	g.price.keptCredit = g.amount - u.revokedByCallers(g)
+	g.price.keptCredit = g.amount - u.revokedByCallers(g) + g.returns.covered
 }
 
 // movePrices moves what is left of the prices of emptied grants to grants that have credit.
@@ -124,6 +125,8 @@ func (p *period) movePrices(emptied []*grantDraft) {
 		amount := p.u.restOfPrice(g)
 		p.returnMoney(g, 0, amount)
 		to.price.amount = saturatingAdd(to.price.amount, amount)
+		to.returns.covered += g.returns.covered
+		g.returns.covered = 0
 		p.u.spreadPrice(to)
 		p.u.revokeAutomatically(to, 0).describeReturn(to, -amount)
 	}
@@ -162,7 +165,7 @@ func (c *planChange) sell(credit int64, price money) bool {
 	case g != nil:
 		c.grow(g, credit, price.amount)
 	default:
-		c.add(c.u.addPeriodGrant(c.a, c.a.periodID(c.a.granted), credit, optionalPrice{price, c.next.price.amount > 0}))
+		c.add(c.a.periodID(c.a.granted), credit, optionalPrice{price, c.next.price.amount > 0})
 	}
 	return true
 }
@@ -174,14 +177,23 @@ func (c *planChange) charge(price money) {
 	case g != nil:
 		c.grow(g, 0, price.amount)
 	default:
-		c.add(c.u.addPeriodGrant(c.a, c.grantID(purposePrice, c.empty), 0, optionalPrice{price, true}))
+		c.add(c.grantID(purposePrice, c.empty), 0, optionalPrice{price, true})
 		c.empty++
 	}
 }
 
-func (p *period) add(g *grantDraft) {
-	p.grants = append(p.grants, g)
-	p.standing = append(p.standing, g)
+func (c *planChange) add(id []byte, credit int64, paid optionalPrice) {
+	g := c.u.addPeriodGrant(c.a, id, credit, paid, c.coveredBy(paid.amount))
+	c.grants = append(c.grants, g)
+	c.standing = append(c.standing, g)
+}
+
+// coveredBy returns the spent credit that a sale buys again. That share of its price is earned.
+func (c *planChange) coveredBy(price int64) int64 {
+	if price == 0 {
+		return 0
+	}
+	return c.uncovered()
 }
 
 // grantToGrow returns the grant that takes new credit, or nil if that gets a grant of its own. Only
@@ -209,6 +221,7 @@ func (c *planChange) grow(g *grantDraft, credit, price int64) {
 	g.left += credit
 	if g.priced {
 		g.price.amount = saturatingAdd(g.price.amount, price)
+		g.returns.covered += c.coveredBy(price)
 		c.u.spreadPrice(g)
 	}
 	e.describeGrant(g)

@@ -17,6 +17,8 @@ type grantTerms struct {
 	grant
 	grantExtras
 	paid optionalPrice
+	// covered is as in returns.
+	covered int64
 }
 
 // endOfTerms returns the end that an operation asks for. A lifetime counts from an instant.
@@ -104,6 +106,10 @@ func (u *unit) newGrant(e *entryDraft, d *walletDraft, id []byte, terms *grantTe
 	g.first = e.sequence
 	if terms.paid.set {
 		u.addPrice(g, terms.paid.money)
+	}
+	if terms.covered > 0 {
+		g.returns.covered = terms.covered
+		u.spreadPrice(g)
 	}
 	if g.restricted = !g.only.IsAll(); g.restricted {
 		d.owner.flags |= flagRestricted

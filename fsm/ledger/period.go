@@ -109,6 +109,15 @@ func (p *period) had() (credit int64) {
 	return credit
 }
 
+// uncovered returns the credit that counts as granted, although no payment stands for it.
+func (p *period) uncovered() int64 {
+	credit := p.had()
+	for _, g := range p.standing {
+		credit -= g.amount - g.returns.taken + g.returns.covered
+	}
+	return max(0, credit)
+}
+
 // takeable returns the credit that a change of plan can take from a grant.
 func (g *grantDraft) takeable() int64 { return g.left * int64(bit(!g.wasRevoked)) }
 

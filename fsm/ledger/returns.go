@@ -22,11 +22,13 @@ type returns struct {
 	claimed int64
 	// ahead is money that has gone back for held or spent credit. It is no part of the value.
 	ahead int64
+	// covered is spent credit of payments that went back, which this grant has bought again.
+	covered int64
 }
 
 func (v *returns) code(c *fieldCoder) {
 	c.flags(&v.refunded, &v.hasExcess)
-	c.ints(&v.taken, &v.money, &v.start, &v.end, &v.fromPool, &v.claimed, &v.ahead)
+	c.ints(&v.taken, &v.money, &v.start, &v.end, &v.fromPool, &v.claimed, &v.ahead, &v.covered)
 }
 
 // returnsOf returns the returns of the grant at a slot.
