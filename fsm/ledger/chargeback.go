@@ -210,17 +210,33 @@ func (c *claim) takeFor(r *request) bool {
 	}
 	earlier := c.chargedBack(t, g.first)
 	c.credit = shareOf(max(0, g.amount-c.revokedByCallers(g)-g.returns.fromPool-earlier.credit()), amount, rest)
-	c.carried = c.creditInPool(g)
-	heirs, others := c.rolloversOf(g)
+	inPool := c.creditInPool(g)
+	c.carried = inPool
+	pool := c.beginWithdrawal(g)
 	v := c.disputeOn(g)
 	v.money = amount
-	c.takeFrom(append([]*grantDraft{g}, heirs...))
-	c.takeFrom(others)
+	c.takeFrom(append([]*grantDraft{g}, pool.heirs...))
+	c.takeFrom(pool.others)
+	pool.settle(min(amount, g.worthOf(inPool-max(0, c.carried-c.credit))))
+	c.noteLosses(pool)
 	if g.returns.refunded { // what was forfeited has no credit to go by
 		v.breakage = min(amount, breakage)
 		g.price.expired = breakage - v.breakage
 	}
 	return true
+}
+
+// noteLosses records in the disputes what each rollover has lost, for the entry and its reversal.
+func (c *claim) noteLosses(pool *withdrawal) {
+	for i, g := range pool.all {
+		lost := pool.lossOf(i)
+		if lost == (stake{}) && !slices.ContainsFunc(c.disputes, func(v *disputeDraft) bool { return v.draft == g }) {
+			continue
+		}
+		v := c.disputeOn(g)
+		v.breakage = lost.expired
+		v.repriced = lost.paid - v.atFirstRate(g)
+	}
 }
 
 // takeFrom takes as much of the credit as it finds in some grants.
@@ -239,7 +255,7 @@ func (c *claim) takeFrom(grants []*grantDraft) {
 		}
 	}
 	for _, g := range grants {
-		expired := g.expired - c.takenFrom(g).expired
+		expired := c.expiredCredit(g)
 		if n := c.take(g, expired); n > 0 {
 			v := c.disputeOn(g)
 			v.expired = n

@@ -29,7 +29,7 @@ func (u *unit) undoChargeback(r *request, mv movement) {
 	if e == nil {
 		return
 	}
-	e.extend().Chargeback = op.GetSource().Chargeback
+	e.extend().Chargeback = new(*op.GetSource().Chargeback)
 	if code := u.restore(&refund{entry: e}, t, disputes); code != CodeApplied {
 		r.takeBack(code, SideCredit)
 		return
@@ -73,7 +73,7 @@ func (u *unit) restore(f *refund, t *accountDraft, disputes []*disputeDraft) Cod
 		if g := u.grantOf(v, t); g != nil {
 			g.revoked -= v.left + v.waiting
 			g.waiting += v.waiting
-			g.price.expired += v.breakage
+			e.Extension.Chargeback.Breakage += v.restoreStake(g) - v.breakage
 			g.price.unpaid -= v.debt
 			u.giveBack(f, g, v.left)
 			e.lastPart().ChargedBack = true

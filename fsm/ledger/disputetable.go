@@ -29,13 +29,20 @@ type taken struct {
 	from int64
 	// backing is the cash that holds had set aside and lost.
 	backing int64
+	// repriced is the money that a rollover's paid credit lost beyond atFirstRate. Like a
+	// rollover's breakage, it may be negative.
+	repriced int64
 }
 
 // credit returns all credit that was taken.
 func (v *taken) credit() int64 { return v.left + v.expired + v.debt + v.waiting }
 
 func (v *dispute) numbers() [16]*int64 {
-	return [16]*int64{4: &v.money, 5: &v.left, 6: &v.expired, 7: &v.debt, 8: &v.breakage, 9: &v.from, 10: &v.waiting, 11: &v.backing}
+	numbers := [16]*int64{4: &v.money, 5: &v.left, 6: &v.expired, 7: &v.debt, 8: &v.breakage, 9: &v.from, 10: &v.waiting, 11: &v.backing}
+	if v.grant != 0 {
+		numbers[11] = &v.repriced
+	}
+	return numbers
 }
 
 func (v *dispute) decode(rec []byte) {
@@ -159,7 +166,7 @@ func (s *State) rebuildDisputes(pause *yielder) error {
 		}
 		v := t.at(slot)
 		_, hasPrice := s.prices.slotOfGrant(v.grant - 1)
-		least := min(v.money, v.left, v.expired, v.debt, v.breakage, v.from, v.waiting, v.backing)
+		least := min(v.money, v.left, v.expired, v.debt, v.from, v.waiting, v.backing)
 		if uint64(v.account) >= s.accounts.Len() || v.grant != 0 && !hasPrice || least < 0 {
 			return stateError("dispute %d has an amount below 0, or names an account or a grant that does not exist: %+v", slot, v)
 		}

@@ -1,10 +1,6 @@
 package ledger
 
-import (
-	"slices"
-
-	"github.com/ballastdb/ballast/fsm/format"
-)
+import "github.com/ballastdb/ballast/fsm/format"
 
 // A revocation with a refund ends a grant, and the caller says how much money goes back. That money
 // comes off the grant's deferred value, then off its breakage, then off what it has earned. Value
@@ -16,7 +12,8 @@ func (u *unit) refundGrant(r *request, g *grantDraft) {
 		return
 	}
 	t, first := g.wallet.owner, u.newestSequence()+1
-	share := u.takeShareOfPool(r, g)
+	pool, breakage := u.beginWithdrawal(g), g.price.expired
+	share := u.takeShareOfPool(r, g, pool)
 	credit, before := g.left, g.price.value
 	g.revoked += g.left + g.waiting
 	g.left, g.waiting = 0, 0
@@ -24,32 +21,22 @@ func (u *unit) refundGrant(r *request, g *grantDraft) {
 	g.price.revoked += amount
 	u.endRevoked(g)
 
-	taken := saturatingAdd(before-g.value(), share.value)
-	forfeited, rest := max(0, taken-amount), max(0, amount-taken)
-	g.price.expired += forfeited
+	taken := saturatingAdd(before-g.value(), share.paid)
+	g.price.expired += share.expired + max(0, taken-amount)
+	rest := max(0, amount-taken)
 	cover := func(most int64) int64 {
 		n := min(rest, most)
 		rest -= n
 		return n
 	}
 	g.returns.ahead += cover(g.value())
-	for _, held := range share.held {
-		if n := cover(held.amount); n > 0 {
-			held.grant.returns.ahead += n
-			u.revokeFor(r, held.grant, 0)
-		}
-	}
-	for _, lost := range slices.Insert(share.expired, 0, pin{g, g.price.expired}) {
-		n := cover(lost.amount)
-		lost.grant.price.expired -= n
-		forfeited -= n
-	}
+	g.price.expired -= cover(g.price.expired)
 	g.returns.ahead += rest
 
 	e := u.post(r, format.EntryGrantRevoked, movement{from: u.levelsOf(t), to: u.creditsAccount(t.ledger), side: format.SideDebit}, credit)
 	e.describeReturn(g, amount)
 	e.grant.Refunded = true
-	e.grant.Forfeited = forfeited
+	e.grant.Forfeited = g.price.expired - breakage - pool.loss().expired
 	e.extend().Effect = u.effectFrom(first)
 	r.tellAmount(credit)
 }
@@ -74,75 +61,76 @@ func (u *unit) checkGrantRefund(r *request, g *grantDraft) (amount int64, ok boo
 	return 0, false
 }
 
-// poolShare is the money that a grant had in rollovers: what it paid for the credit that was taken,
-// and the values that are held or have expired in each.
-type poolShare struct {
-	value         int64
-	held, expired []pin
-}
-
-// takeShareOfPool takes what a grant has put into its allowance's rollover, as far as that is left,
-// and claims what is held of it.
-func (u *unit) takeShareOfPool(r *request, g *grantDraft) (share poolShare) {
-	heirs, _ := u.rolloversOf(g)
+// takeShareOfPool takes what a grant has put into its allowance's rollover, unless that is spent.
+// It returns the money that the pool has lost for the credit that was left or held, and for the
+// rest.
+func (u *unit) takeShareOfPool(r *request, g *grantDraft, pool *withdrawal) stake {
 	credit := u.creditInPool(g)
-	take := func(heir *grantDraft, most int64) int64 {
+	take := func(from *grantDraft, most int64) int64 {
 		n := max(0, min(credit, most))
 		if n > 0 {
-			u.priceAtFace(heir)
+			u.priceAtFace(from)
 		}
 		credit -= n
 		return n
 	}
-	for _, heir := range heirs {
-		if n := take(heir, heir.left); n > 0 {
-			g.returns.fromPool += n
-			value := g.price.worth(&g.grant, n)
-			if len(heirs) == 1 { // no earlier rollover has spent or lost any of that credit
-				u.repriceWithout(heir, n, value)
+	var claimed, lapsed int64
+	claim := func(from *grantDraft, most int64) {
+		n := take(from, most)
+		from.returns.claimed += n
+		claimed += n
+	}
+	for _, rollovers := range [][]*grantDraft{pool.heirs, pool.others} {
+		for _, v := range rollovers {
+			claim(v, v.left)
+		}
+		for _, v := range rollovers {
+			claim(v, v.paidCredit()-v.spent)
+		}
+		for _, v := range rollovers {
+			expired := u.expiredCredit(v)
+			if n := take(v, expired); n > 0 {
+				v.price.expired -= shareOf(v.price.expired, n, expired)
+				v.returns.lapsed += n
+				lapsed += n
 			}
-			share.value += value
-			u.revokeFor(r, heir, n)
+		}
+		for _, v := range rollovers {
+			credit -= min(credit, v.paidCredit())
 		}
 	}
-	for _, heir := range heirs {
-		if n := take(heir, heir.held-heir.unpaid()-heir.returns.claimed); n > 0 {
-			g.returns.fromPool += n
-			heir.returns.claimed += n
-			u.awaitRelease(heir)
-			share.held = append(share.held, pin{heir, min(heir.value(), heir.price.worth(&heir.grant, n))})
+	found := claimed + lapsed + credit // the last was revoked from the pool, and may have left money
+	g.returns.fromPool += found
+	pool.settle(g.worthOf(found))
+	for _, v := range pool.all {
+		if v.priced && (v.value() != v.price.value || min(v.left, v.returns.claimed) > 0) {
+			u.revokeClaimed(v).Op.EventTime = r.op.EventTime
+		}
+		if v.returns.claimed > 0 {
+			u.awaitRelease(v)
 		}
 	}
-	for _, heir := range heirs {
-		if n := take(heir, heir.expired); n > 0 {
-			share.expired = append(share.expired, pin{heir, min(heir.price.expired, heir.price.worth(&heir.grant, n))})
-		}
-	}
-	return share
+	lost := max(0, pool.loss().sum())
+	paid := shareOf(lost, claimed, found)
+	return stake{paid, lost - paid}
 }
 
-// repriceWithout values a rollover as if some credit and its value had never been carried into it.
-// The caller then revokes that credit.
-func (u *unit) repriceWithout(heir *grantDraft, credit, value int64) {
-	all := heir.amount - u.revokedByCallers(heir)
-	heir.price.kept = max(0, heir.price.worth(&heir.grant, all)-value)
-	heir.price.keptCredit = all - credit
-}
-
-// revokeFor takes credit from a rollover for a refund, whose own entry has the money.
-func (u *unit) revokeFor(r *request, heir *grantDraft, credit int64) {
-	e := u.revokeAutomatically(heir, credit)
-	e.Op.EventTime = r.op.EventTime
-	e.describeReturn(heir, 0)
+// revokeClaimed takes what refunds claim of a rollover, as far as that is left. The refund's own
+// entry has the money.
+func (u *unit) revokeClaimed(g *grantDraft) *entryDraft {
+	credit := min(g.left, g.returns.claimed)
+	g.returns.claimed -= credit
+	e := u.revokeAutomatically(g, credit)
+	e.describeReturn(g, 0)
 	e.grant.Refunded = true
+	return e
 }
 
 // collectClaimed takes what refunds found held in rollovers, and what has come back since.
 func (u *unit) collectClaimed(d *walletDraft) {
 	for _, g := range d.grants {
-		if n := min(g.left, g.returns.claimed); n > 0 {
-			g.returns.claimed -= n
-			u.revokeAutomatically(g, n).describeForfeit(g)
+		if min(g.left, g.returns.claimed) > 0 {
+			u.revokeClaimed(g)
 		}
 	}
 }
@@ -150,7 +138,7 @@ func (u *unit) collectClaimed(d *walletDraft) {
 // describeForfeit records a grant in an entry that takes credit whose money a refund has settled.
 func (e *entryDraft) describeForfeit(g *grantDraft) {
 	remains := g.left + g.held
-	worth := g.price.worth(&g.grant, remains+e.Amount) - g.price.worth(&g.grant, remains)
+	worth := max(0, g.worthOf(remains+e.Amount)-g.worthOf(remains))
 	g.returns.ahead -= min(g.returns.ahead, worth)
 	e.describeReturn(g, 0)
 	e.grant.Refunded = true

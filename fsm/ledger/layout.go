@@ -69,7 +69,7 @@ const (
 	extrasBytes    = offExtrasOnly + CodeSetBytes
 	allowanceBytes = 208
 	billBytes      = 448
-	returnsBytes   = 88
+	returnsBytes   = 96
 	spanBytes      = 32
 	pinBytes       = 24
 	zoneBytes      = offZoneShifts + 8*MaxShifts

@@ -85,7 +85,7 @@ func (u *unit) rolloversOf(g *grantDraft) (heirs, others []*grantDraft) {
 		if ends[v.grant.created] && v.carried > 0 {
 			ends[v.expires] = true
 		}
-		if v.carried+v.revoked < v.amount {
+		if v.carried+v.revoked < v.amount || v.priced && v.price.expired > 0 {
 			list = append(list, v)
 		}
 	}

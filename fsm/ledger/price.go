@@ -42,13 +42,13 @@ func (g *grantDraft) unpaid() int64 {
 	return g.price.unpaid
 }
 
-// valueOf returns the deferred value of the price's grant. ahead is as in returns.
-func (p *price) valueOf(g *grant, ahead int64) int64 {
-	return max(0, p.worth(g, max(0, g.left+g.held+g.waiting-p.unpaid))-ahead)
+// valueOf returns the deferred value of the price's grant.
+func (p *price) valueOf(g *grant, v *returns) int64 {
+	return max(0, p.worth(g, max(0, g.left+g.held+g.waiting-p.unpaid-v.claimed))-v.ahead)
 }
 
 // value returns the deferred value that a priced grant has by its present credit.
-func (g *grantDraft) value() int64 { return g.price.valueOf(&g.grant, g.returns.ahead) }
+func (g *grantDraft) value() int64 { return g.price.valueOf(&g.grant, &g.returns) }
 
 // worth returns the value of some credit of the price's grant.
 func (p *price) worth(g *grant, credit int64) int64 {

@@ -188,7 +188,7 @@ func (s *State) priceProblem(p *price) string {
 	switch g := s.grants.at(p.grantSlot); {
 	case !g.priced || g.account != p.account || g.problem() != "":
 		return "it does not fit its grant"
-	case p.value != p.valueOf(&g, s.returnsOf(p.grantSlot).ahead):
+	case p.value != p.valueOf(&g, new(s.returnsOf(p.grantSlot))):
 		return "its value is not its grant's share"
 	case p.unpaid > 0 && g.left > 0:
 		return "its grant has credit left that was charged back"

@@ -18,8 +18,9 @@ type returns struct {
 	// from rollovers.
 	refunded bool
 	fromPool int64
-	// claimed is the credit of a rollover that such refunds found held.
-	claimed int64
+	// claimed is the credit of a rollover that such refunds found held, and lapsed what they found
+	// expired. Neither has a value any more.
+	claimed, lapsed int64
 	// ahead is money that has gone back for held or spent credit. It is no part of the value.
 	ahead int64
 	// covered is spent credit of payments that went back, which this grant has bought again.
@@ -28,7 +29,7 @@ type returns struct {
 
 func (v *returns) code(c *fieldCoder) {
 	c.flags(&v.refunded, &v.hasExcess)
-	c.ints(&v.taken, &v.money, &v.start, &v.end, &v.fromPool, &v.claimed, &v.ahead, &v.covered)
+	c.ints(&v.taken, &v.money, &v.start, &v.end, &v.fromPool, &v.claimed, &v.ahead, &v.covered, &v.lapsed)
 }
 
 // returnsOf returns the returns of the grant at a slot.
