@@ -13,12 +13,12 @@ func (u *unit) refundGrant(r *request, g *grantDraft) {
 	}
 	t, first := g.wallet.owner, u.newestSequence()+1
 	pool, breakage := u.beginWithdrawal(g), g.price.expired
+	g.price.revoked += amount
 	share := u.takeShareOfPool(r, g, pool)
 	credit, before := g.left, g.price.value
 	g.revoked += g.left + g.waiting
 	g.left, g.waiting = 0, 0
 	g.returns.refunded = true
-	g.price.revoked += amount
 	u.endRevoked(g)
 
 	taken := saturatingAdd(before-g.value(), share.paid)
@@ -61,47 +61,61 @@ func (u *unit) checkGrantRefund(r *request, g *grantDraft) (amount int64, ok boo
 	return 0, false
 }
 
-// takeShareOfPool takes what a grant has put into its allowance's rollover, unless that is spent.
-// It returns the money that the pool has lost for the credit that was left or held, and for the
-// rest.
-func (u *unit) takeShareOfPool(r *request, g *grantDraft, pool *withdrawal) stake {
-	credit := u.creditInPool(g)
+// poolCredit is the credit that a refund has found in a pool. What is held counts as left. What was
+// revoked from the pool counts as expired, because it may have left breakage.
+type poolCredit struct{ left, expired, spent int64 }
+
+// claimCredit finds what a grant has put into its pool. Spent credit stays there until the whole
+// price has gone back, because a chargeback makes debt of it.
+func (w *withdrawal) claimCredit(g *grantDraft) (found poolCredit) {
+	credit := w.u.creditInPool(g)
 	take := func(from *grantDraft, most int64) int64 {
 		n := max(0, min(credit, most))
 		if n > 0 {
-			u.priceAtFace(from)
+			w.u.priceAtFace(from)
 		}
 		credit -= n
 		return n
 	}
-	var claimed, lapsed int64
-	claim := func(from *grantDraft, most int64) {
+	claim := func(from *grantDraft, most int64) int64 {
 		n := take(from, most)
 		from.returns.claimed += n
-		claimed += n
+		return n
 	}
-	for _, rollovers := range [][]*grantDraft{pool.heirs, pool.others} {
+	for _, rollovers := range [][]*grantDraft{w.heirs, w.others} {
 		for _, v := range rollovers {
-			claim(v, v.left)
+			found.left += claim(v, v.left)
 		}
 		for _, v := range rollovers {
-			claim(v, v.paidCredit()-v.spent)
+			found.left += claim(v, v.paidCredit()-v.spent)
 		}
 		for _, v := range rollovers {
-			expired := u.expiredCredit(v)
+			expired := w.u.expiredCredit(v)
 			if n := take(v, expired); n > 0 {
 				v.price.expired -= shareOf(v.price.expired, n, expired)
 				v.returns.lapsed += n
-				lapsed += n
+				found.expired += n
 			}
 		}
 		for _, v := range rollovers {
-			credit -= min(credit, v.paidCredit())
+			if w.u.restOfPrice(g) == 0 {
+				found.spent += claim(v, v.paidCredit())
+			} else {
+				credit -= min(credit, v.paidCredit())
+			}
 		}
 	}
-	found := claimed + lapsed + credit // the last was revoked from the pool, and may have left money
-	g.returns.fromPool += found
-	pool.settle(g.worthOf(found))
+	found.expired += credit
+	return found
+}
+
+// takeShareOfPool takes what a grant has put into its allowance's rollover. It returns the money of
+// the credit that was left there, and of what had expired.
+func (u *unit) takeShareOfPool(r *request, g *grantDraft, pool *withdrawal) stake {
+	found := pool.claimCredit(g)
+	credit := found.left + found.expired + found.spent
+	g.returns.fromPool += credit
+	pool.settle(g.worthOf(credit))
 	for _, v := range pool.all {
 		if v.priced && (v.value() != v.price.value || min(v.left, v.returns.claimed) > 0) {
 			u.revokeClaimed(v).Op.EventTime = r.op.EventTime
@@ -111,8 +125,8 @@ func (u *unit) takeShareOfPool(r *request, g *grantDraft, pool *withdrawal) stak
 		}
 	}
 	lost := max(0, pool.loss().sum())
-	paid := shareOf(lost, claimed, found)
-	return stake{paid, lost - paid}
+	paid := shareOf(lost, found.left, credit)
+	return stake{paid, shareOf(lost, found.left+found.expired, credit) - paid}
 }
 
 // revokeClaimed takes what refunds claim of a rollover, as far as that is left. The refund's own
@@ -126,7 +140,7 @@ func (u *unit) revokeClaimed(g *grantDraft) *entryDraft {
 	return e
 }
 
-// collectClaimed takes what refunds found held in rollovers, and what has come back since.
+// collectClaimed takes what refunds found held or spent in rollovers, when it comes back.
 func (u *unit) collectClaimed(d *walletDraft) {
 	for _, g := range d.grants {
 		if min(g.left, g.returns.claimed) > 0 {

@@ -18,8 +18,8 @@ type returns struct {
 	// from rollovers.
 	refunded bool
 	fromPool int64
-	// claimed is the credit of a rollover that such refunds found held, and lapsed what they found
-	// expired. Neither has a value any more.
+	// claimed is the credit of a rollover that such refunds found held or spent, and lapsed what
+	// they found expired. Neither has a value any more.
 	claimed, lapsed int64
 	// ahead is money that has gone back for held or spent credit. It is no part of the value.
 	ahead int64
