@@ -29,6 +29,9 @@ type bill struct {
 	// has put since in the future, ending is the plan until then.
 	awaitsSchedule bool
 	ending         plan
+	// hasOldExcess means that a downgrade before cluster version 5 has billed withdrawn credit as
+	// used. That stays so, because a period is charged nothing for its past.
+	hasOldExcess bool
 
 	credit total
 	costs  [format.MaxPeriodCurrencies]cost
@@ -55,7 +58,7 @@ type use struct {
 const maxUses = 8
 
 func (b *bill) code(c *fieldCoder) {
-	c.flags(&b.plan.unpriced, &b.prorated, &b.awaitsSchedule, &b.ending.unpriced)
+	c.flags(&b.plan.unpriced, &b.prorated, &b.awaitsSchedule, &b.ending.unpriced, &b.hasOldExcess)
 	c.ints(&b.plan.amount, &b.since, &b.credit.whole, &b.credit.part)
 	c.money(&b.plan.price)
 	for i := range b.costs {

@@ -33,8 +33,7 @@ func (p *period) due(currency string) int64 {
 	if p.plan.unpriced {
 		return 0
 	}
-	owed := saturatingAdd(p.owed(currency), p.settled(currency))
-	return p.coins(money{owed, currency}) - p.coins(money{paidFor(p.standing, currency), currency})
+	return p.coins(money{p.price(currency), currency}) - p.coins(money{paidFor(p.standing, currency), currency})
 }
 
 // book books the whole difference.
@@ -79,7 +78,6 @@ func (p *period) takeBack(credit int64) (emptied []*grantDraft) {
 	for _, g := range slices.Backward(p.standing) {
 		n := max(0, min(credit, g.takeable()))
 		credit -= n
-		g.returns.taken += n
 		switch {
 		case g.hasPrice() && !g.returns.refunded && !p.plan.unpriced:
 			rest := p.coins(money{p.u.restOfPrice(g), g.currency()})
@@ -91,6 +89,7 @@ func (p *period) takeBack(credit int64) (emptied []*grantDraft) {
 			p.u.describeRevoked(e, g)
 			g.returns.money += e.returned()
 		}
+		g.returns.taken += n
 		if n > 0 && g.revoked == g.amount {
 			emptied = append(emptied, g)
 		}

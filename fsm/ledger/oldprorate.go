@@ -182,6 +182,7 @@ func (p *period) adoptProration(old proration) {
 			old.returned -= g.returns.money
 		}
 	}
+	p.hasOldExcess = old.excess > 0 && p.withdrawn() > 0
 	p.billAsBooked(p.grants)
 	p.noteUse()
 	p.credit.whole -= old.excess

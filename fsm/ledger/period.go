@@ -128,11 +128,14 @@ func (p *period) takeable() (credit int64) {
 	return credit
 }
 
-// withdrawn returns the credit that revocations and chargebacks have taken from a grant. While its
+// withdrawn returns the unspent credit that revocations and chargebacks have taken. While its
 // payment stands, that counts as granted, but not as used.
-func (g *grantDraft) withdrawn() int64 { return g.revoked - g.returns.taken + g.unpaid() }
+func (g *grantDraft) withdrawn() int64 { return g.revoked - g.returns.taken }
 
 func (p *period) withdrawn() (credit int64) {
+	if p.hasOldExcess {
+		return 0
+	}
 	for _, g := range p.standing {
 		credit += g.withdrawn()
 	}
@@ -143,21 +146,30 @@ func (p *period) used() int64 { return p.had() - p.takeable() - p.withdrawn() }
 
 func (p *period) noteUse() { p.setUse(p.used()) }
 
-// settled returns the money of withdrawn credit beyond the period's total. A downgrade finds that
-// credit gone and its money settled, so it neither refunds it nor charges for it.
-func (p *period) settled(currency string) (amount int64) {
+// price returns what the period's standing grants should cost. If a downgrade finds credit
+// withdrawn, the customer has only what was used, and pays for that as if the downgrade had come
+// first. The money of the withdrawn credit is settled, and does not go back twice.
+func (p *period) price(currency string) int64 {
+	owed, used := p.owed(currency), p.used()
+	if p.withdrawn() == 0 || used+p.withdrawn() <= p.credit.whole {
+		return owed
+	}
+	sum := shareOf(owed, used, max(used, p.credit.whole))
 	for _, g := range p.standing {
-		switch {
-		case !g.hasPriceIn(currency):
-		case g.returns.refunded:
-			amount += g.worthOf(g.withdrawn())
-		default:
-			amount += max(0, g.price.amount-g.returns.money-p.u.restOfPrice(g))
+		if g.hasPriceIn(currency) {
+			sum = saturatingAdd(sum, p.settled(g))
 		}
 	}
-	withdrawn := p.withdrawn()
-	beyond := min(withdrawn, p.used()+withdrawn-p.credit.whole)
-	return shareOf(amount, max(0, beyond), withdrawn)
+	return max(owed, sum)
+}
+
+// settled returns the money that has gone back or was forfeited for a grant's withdrawn credit.
+func (p *period) settled(g *grantDraft) int64 {
+	if g.returns.refunded {
+		return g.worthOf(g.withdrawn())
+	}
+	returned := max(0, g.price.amount-g.returns.money-p.u.restOfPrice(g))
+	return shareOf(returned, g.withdrawn(), g.withdrawn()+g.unpaid())
 }
 
 func (g *grantDraft) hasPriceIn(currency string) bool {
