@@ -133,6 +133,8 @@ func moneyOf(e *format.Entry) (amount int64, currency string, grant uint64) {
 	switch g, back := e.More().Grant, e.More().Chargeback; {
 	case e.Kind == format.EntryChargeback:
 		return -back.Amount, back.Currency, back.Payment
+	case back != nil: // its reversal
+		return back.Amount, back.Currency, back.Payment
 	case e.Kind == format.EntryAllowanceGranted:
 		return g.Price, g.Value.Currency, g.First
 	case e.Kind != format.EntryGrantRevoked:
@@ -294,10 +296,7 @@ func (s *subscriber) checkBoughtAgain(a *ledger.Allowance) {
 // checkReport compares the revenue report with the entries' money, and computes what was earned:
 // the share of each payment whose credit was spent.
 func (s *subscriber) checkReport() {
-	machine := s.replay()
-	defer func() { must(machine.Close()) }()
-	store := sums.New(sums.Config{Machine: machine, Dir: "/nowhere", Logger: hclog.NewNullLogger()})
-	report, paid := revenueOf(store, sums.Period{}), moneyByGrant(s.entries)
+	report, paid := s.report(), moneyByGrant(s.entries)
 	earned := map[string]int64{}
 	for _, g := range s.grants() {
 		price := paid[g.FirstSequence]
@@ -312,4 +311,11 @@ func (s *subscriber) checkReport() {
 			s.check(lines[sums.LineEarned] == earned[currency], 12, "earned is not the spent share", "%+v, want %v", report, earned)
 		}
 	}
+}
+
+// report returns the revenue of all time.
+func (s *subscriber) report() revenue {
+	machine := s.replay()
+	defer func() { must(machine.Close()) }()
+	return revenueOf(sums.New(sums.Config{Machine: machine, Dir: "/nowhere", Logger: hclog.NewNullLogger()}), sums.Period{})
 }

@@ -4,8 +4,6 @@ import (
 	"math"
 	"testing"
 
-	"github.com/hashicorp/go-hclog"
-
 	"github.com/ballastdb/ballast/fsm/sums"
 )
 
@@ -45,18 +43,22 @@ func TestToursOfHugePlansDoNotOverflow(t *testing.T) {
 }
 
 // Two months cost 10.00 and 30.00, and lie in one rollover. The third is free.
-func TestARefundTakesItsOwnPriceFromTheRollover(t *testing.T) {
+func TestAPaymentTakesItsOwnPriceFromTheRollover(t *testing.T) {
 	for name, c := range map[string]struct {
 		events           []event // payments count from the newest
 		earned, breakage int64
 	}{
-		"the cheap month":  {events: []event{{failsToPay, 1}}},
-		"the dear month":   {events: []event{{failsToPay, 0}}},
-		"both":             {events: []event{{failsToPay, 1}, {failsToPay, 0}}},
-		"a forfeit":        {events: []event{{forfeits, 0}}, breakage: 2900},
-		"used before":      {events: []event{{spends, 50}, {failsToPay, 1}}, earned: 1500},
-		"used afterwards":  {events: []event{{failsToPay, 1}, {spends, 50}}, earned: 1500},
-		"used a month ago": {events: []event{{spends, 99}, {renews, 0}, {failsToPay, 1}}, earned: 2980},
+		"the cheap month":   {events: []event{{failsToPay, 1}}},
+		"the dear month":    {events: []event{{failsToPay, 0}}},
+		"both":              {events: []event{{failsToPay, 1}, {failsToPay, 0}}},
+		"a forfeit":         {events: []event{{forfeits, 0}}, breakage: 2900},
+		"used before":       {events: []event{{spends, 50}, {failsToPay, 1}}, earned: 1500},
+		"used afterwards":   {events: []event{{failsToPay, 1}, {spends, 50}}, earned: 1500},
+		"used a month ago":  {events: []event{{spends, 99}, {renews, 0}, {failsToPay, 1}}, earned: 2970},
+		"held":              {events: []event{{holds, 200}, {failsToPay, 1}, {voids, 0}, {spends, 50}}, earned: 1500},
+		"expired":           {events: []event{{cancels, 0}, {renews, 0}, {failsToPay, 0}}, breakage: 1000},
+		"disputed":          {events: []event{{disputesAll, 0}, {spends, 50}}, earned: 500},
+		"expired, disputed": {events: []event{{cancels, 0}, {renews, 0}, {disputesAll, 1}}, breakage: 3000},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := life{law: 13, version: newest, scale: 2, rollover: 1000}.live()
@@ -68,13 +70,11 @@ func TestARefundTakesItsOwnPriceFromTheRollover(t *testing.T) {
 			for _, e := range c.events {
 				s.happen(e)
 			}
-			machine := s.replay()
-			defer func() { must(machine.Close()) }()
-			store := sums.New(sums.Config{Machine: machine, Dir: t.TempDir(), Logger: hclog.NewNullLogger()})
-			lines := revenueOf(store, sums.Period{})[""].Lines
-			if lines[sums.LineRevoked] == 0 || lines[sums.LineEarned] != c.earned || lines[sums.LineBreakage] != c.breakage {
+			lines := s.report()[""].Lines
+			returned := lines[sums.LineRevoked] + lines[sums.LineChargedBack]
+			if returned == 0 || lines[sums.LineEarned] != c.earned || lines[sums.LineBreakage] != c.breakage {
 				t.Errorf("returned %d, earned %d, breakage %d; want earned %d, breakage %d",
-					lines[sums.LineRevoked], lines[sums.LineEarned], lines[sums.LineBreakage], c.earned, c.breakage)
+					returned, lines[sums.LineEarned], lines[sums.LineBreakage], c.earned, c.breakage)
 			}
 			must(s.state.CheckBooks())
 		})

@@ -50,9 +50,13 @@ type lot struct {
 	account               uint32
 	currency              string
 	price, amount, credit int64
+	origin                format.GrantOrigin
+	allowance             string
 	// disputed is set once a chargeback or a refund has named it. The entries then say its value.
 	disputed bool
-	value    int64
+	// withdrawn is set once a caller has revoked from it.
+	withdrawn bool
+	value     int64
 	// kept and keptCredit are the price and the amount, less what was revoked up to its last
 	// downgrade. returned and revoked are the money and the credit of all revocations.
 	kept, keptCredit, returned, revoked int64
@@ -131,7 +135,7 @@ func (b *books) set(e *format.Entry, l *lot, credit, waiting int64, said format.
 	if l.keptCredit > 0 {
 		value = l.kept * (credit + waiting) / l.keptCredit
 	}
-	if l.disputed && said.After <= value {
+	if l.disputed && said.After <= value || said.Priced && said.After != value && b.isRevalued(l, said.After < value) {
 		value = said.After
 	}
 	if said.Priced && (said.After != value || said.Currency != l.currency) {
@@ -144,6 +148,21 @@ func (b *books) set(e *format.Entry, l *lot, credit, waiting int64, said format.
 		b.problems = append(b.problems, fmt.Sprintf("after entry %d, the lines of %+v do not add up to its price", e.Sequence, *l))
 	}
 	return lostCredit, lostValue
+}
+
+// isRevalued reports whether a payment of a grant's allowance has gone back. A rollover then has
+// another rate, and a grant that buys the period again a lower one. returned_test.go checks these.
+func (b *books) isRevalued(l *lot, isLower bool) bool {
+	for _, other := range b.lots {
+		ofPlan := other.origin == format.OriginAllowance || other.origin == format.OriginRollover
+		switch {
+		case !ofPlan || other.account != l.account || other.allowance != l.allowance:
+		case l.origin == format.OriginRollover && other.disputed,
+			l.origin == format.OriginAllowance && isLower && other != l && (other.disputed || other.withdrawn):
+			return true
+		}
+	}
+	return false
 }
 
 func (b *books) follow(e *format.Entry) {
@@ -234,6 +253,7 @@ func (b *books) followLoss(e *format.Entry, l *lot) int64 {
 		l.lines -= g.Returned
 	}
 	l.disputed = l.disputed || g.Refunded
+	l.withdrawn = l.withdrawn || revokes && string(e.Caller) != "system"
 	b.rows.add(l.currency, sums.LineBreakage, g.Forfeited)
 	b.rows.add(l.currency, sums.LineEarned, -g.Forfeited)
 	// A revocation that is limited to what is left of the payment keeps the rate.
@@ -285,6 +305,8 @@ func (b *books) followNewGrant(e *format.Entry, other role) {
 		l.price = g.Amount
 	}
 	l.value = l.price
+	l.origin = g.Origin
+	l.allowance = g.Allowance
 	b.lots[g.First] = l
 	switch {
 	case e.Kind == format.EntryGrantCarried:

@@ -41,6 +41,7 @@ const (
 	changes      deed = "change to"
 	tours        deed = "change and come back from"
 	cancels      deed = "off, prorated"
+	postpones    deed = "a later schedule, and before it starts cancel or change:"
 	resubscribes deed = "off, and on again"
 	repeats      deed = "the same terms again"
 	forgets      deed = "a new price without a currency"
@@ -90,6 +91,9 @@ func generateLife(law int, version uint32, seed, n uint64) life {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, n<<8|uint64(law)))}
 	l := life{law: law, version: version, scale: pick[uint8](g, 2, 6), events: []event{{changes, g.Int64N(330)}}}
 	deeds := []deed{changes, changes, tours, cancels, waits, waits, repeats}
+	if version >= format.Version5 {
+		deeds = append(deeds, postpones)
+	}
 	if law != 11 {
 		l.rollover = pick[int64](g, 0, 150, 5000)
 		deeds = append(deeds, renews, renews, resubscribes, forgets, disputesAll, disputesPart, failsToPay, forfeits, revokes)
@@ -181,10 +185,42 @@ func (s *subscriber) change(to offer) {
 	}
 	if s.setAllowance(s.termsOf(to, true)) {
 		s.plan = to
-		s.stays = append(s.stays, stay{to, s.now})
+		s.stayFrom(s.now, to)
 	} else {
 		s.check(s.version < format.Version5, 11, "a change of plan is refused", "to %v", to)
 	}
+}
+
+// stayFrom notes a plan from an instant on, in place of what was to come later.
+func (s *subscriber) stayFrom(at int64, o offer) {
+	s.stays = slices.DeleteFunc(s.stays, func(v stay) bool { return v.from > at })
+	s.stays = append(s.stays, stay{o, at})
+}
+
+// postpone orders other schedules that start later, in this period or after it. Before they do, the
+// subscriber cancels or returns to the old schedule.
+func (s *subscriber) postpone(e event) {
+	g := &generator{Rand: rand.New(rand.NewPCG(uint64(e.n), 0))}
+	rest := s.restOfPeriod()
+	for _, quarters := range g.Perm(5)[:1+g.IntN(2)] {
+		later := s.termsOf(e.offer(), !g.oneIn(4))
+		later.Allowance.From = s.now + int64(rest)*int64(1+quarters)/4
+		later.Allowance.Length *= 12
+		s.notePurchases()
+		s.check(s.setAllowance(later), 11, "a change of plan is refused", "%+v", later.Allowance)
+		if later.Allowance.Prorate && quarters < 3 {
+			s.stayFrom(later.Allowance.From, offer{})
+		}
+	}
+	s.wait(rest / 8)
+	if s.used {
+		s.use(event{spends, e.n / 4})
+	}
+	if g.oneIn(4) {
+		s.setAllowance(s.termsOf(offer{}, false))
+	}
+	s.notePurchases()
+	s.change(pick(g, offer{}, e.offer()))
 }
 
 func (s *subscriber) happen(e event) {
@@ -198,6 +234,11 @@ func (s *subscriber) happen(e event) {
 		}
 	case cancels:
 		s.change(offer{})
+		from := len(s.entries)
+		s.change(offer{})
+		s.check(booked(s.entries[from:]) == totals{}, 11, "a second cancellation moves something", "%v", booked(s.entries[from:]))
+	case postpones:
+		s.postpone(e)
 	case repeats:
 		s.setAllowance(s.termsOf(plan, false))
 	case resubscribes:
