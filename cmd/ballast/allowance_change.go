@@ -145,8 +145,12 @@ func tellEffect(a *cli.App, op *ballastv1.Operation, view *operationView) {
 		tellPeriodChanges(a, op, view.Changes)
 	case view.Unchanged:
 		a.Note("Nothing changed: the allowance has these terms already.")
-	case op.GetSetAllowance() != nil && len(view.Changes) > 0 && view.Changes[0].Charge != "":
-		a.Note("%s", view.Changes[0].moneyInWords())
+	case op.GetSetAllowance() != nil && len(view.Changes) > 0:
+		if change := view.Changes[0]; change.granted != op.GetSetAllowance().GetAmount() {
+			a.Note("%s", change.inWords())
+		} else if change.Charge != "" {
+			a.Note("%s", change.moneyInWords())
+		}
 	case op.GetRevokeGrant() != nil && len(view.Changes) > 0:
 		change := view.Changes[0]
 		if change.Revoked != "" && change.Revoked != view.Amount {

@@ -23,3 +23,13 @@ func TestAnOmittedTimezoneAfterOff(t *testing.T) {
 	s.has(s.want(200, "POST", path, `{"amount": "20.00", "every": "year"}`), "available=20.00")
 	s.has(s.want(200, "POST", path, `{"amount": "20.00", "every": "year", "timezone": "Asia/Tokyo"}`), "available=20.00")
 }
+
+func TestAPriceWithoutACurrencyIsToldThatOfItsPlan(t *testing.T) {
+	s := open(t)
+	const path, plan = "/v1/accounts/alice/allowance", `{"name": "pro", "amount": "20.00", "every": "year", `
+	for _, before := range []string{plan + `"price": "3000", "currency": "JPY"}`, `{"name": "pro", "off": true}`} {
+		s.want(200, "POST", path, before)
+		s.has(s.want(422, "POST", path, plan+`"price": "4000"}`),
+			"detail=Refused: the price names no currency, and the allowance is paid in JPY. Give currency with price.")
+	}
+}

@@ -241,12 +241,13 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 	},
 	ballastv1.ResultCode_RESULT_CODE_CURRENCY_MISMATCH: {
 		Cause: "the amount is not in the currency of the payment, or the ledger's scale cannot hold it exactly", Remedy: "Check [currency]",
-		variants: []variant{{
-			when: isKind[ballastv1.SetAllowance],
-			cause: "the price names no currency although the allowance has one, is in a fifth currency for one period, " +
-				"or does not fit the ledger's scale",
-			remedy: "Give [currency] with [price]",
-		}},
+		variants: []variant{
+			{
+				when: isPlanWithoutCurrency, remedy: "Give [currency] with [price]",
+				cause: "the price names no currency, and the allowance is paid in {plan_currency}",
+			},
+			{when: isKind[ballastv1.SetAllowance], cause: "the price is in a fifth currency for one period, or does not fit the ledger's scale"},
+		},
 	},
 
 	// Grants and allowances.
@@ -300,6 +301,10 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 	ballastv1.ResultCode_RESULT_CODE_TOP_UP_OPEN: {
 		Cause: "account {account} has an open top-up: a card may have been charged", Once: "it is settled",
 	},
+}
+
+func isPlanWithoutCurrency(op *ballastv1.Operation, _ *ballastv1.Result) bool {
+	return op.GetSetAllowance() != nil && op.GetSetAllowance().GetCurrency() == ""
 }
 
 func byStandby(_ *ballastv1.Operation, r *ballastv1.Result) bool {

@@ -40,7 +40,7 @@ func TestCommandsExplainAPlan(t *testing.T) {
 	run("ledger create plans --asset USD --scale 2")
 	run("code name 1 image --ledger plans")
 	run("code name 2 video --ledger plans")
-	for _, account := range []string{"acme", "bob", "cy", "dan"} {
+	for _, account := range []string{"acme", "bob", "cy", "dan", "eve"} {
 		run("account create " + account + " --ledger plans")
 	}
 
@@ -104,4 +104,12 @@ func TestCommandsExplainAPlan(t *testing.T) {
 	run(again, "nothing to charge", "its grant was revoked, and is not given again")
 	run("allowance set dan --off --name images", "!go on")
 	run(again, "It granted 20.00", "charge is 10.00")
+
+	// What was spent of an unpaid period counts as granted.
+	const plan = "allowance set eve 100.00 --price 90.00 --every month"
+	run(plan)
+	run("debit eve 30.00")
+	run("allowance set eve --off")
+	run("grant revoke --refund 90.00 " + grantOf("eve"))
+	run(plan, "It granted 70.00 for the present period. The price to charge is 90.00.")
 }

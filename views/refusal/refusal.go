@@ -28,9 +28,10 @@ type Refused struct {
 	// "spend_grants". If it is nil, sentences that need such a word are left out of the remedy.
 	Spell func(r *Refused, name string) string
 
-	// account and codes are what Cause has read.
-	account *ballastv1.Account
-	codes   client.Codes
+	// account, codes and planCurrency are what Cause has read.
+	account      *ballastv1.Account
+	codes        client.Codes
+	planCurrency string
 }
 
 // Explain returns the refusal's row, with its cause and its advice filled in. None of these ends
@@ -113,6 +114,8 @@ func (r *Refused) value(name string) string {
 		return activity.ForCodes(r.Op.GetAddExtra().GetOnly())
 	case "other_credit":
 		return r.unusableCredit() + r.nextAllowance()
+	case "plan_currency":
+		return cmp.Or(r.planCurrency, "a currency of its own")
 	case "cap":
 		return r.refusingCap()
 	}
