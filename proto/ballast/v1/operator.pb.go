@@ -2113,8 +2113,13 @@ type DiskStatus struct {
 	ReserveBytes uint64 `protobuf:"varint,6,opt,name=reserve_bytes,json=reserveBytes,proto3" json:"reserve_bytes,omitempty"`
 	// Intended size of the reserve file in bytes.
 	ReserveWantedBytes uint64 `protobuf:"varint,7,opt,name=reserve_wanted_bytes,json=reserveWantedBytes,proto3" json:"reserve_wanted_bytes,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// Bytes by which the history and its indexes grow in a day, before any of it expires.
+	GrowthBytesPerDay uint64 `protobuf:"varint,8,opt,name=growth_bytes_per_day,json=growthBytesPerDay,proto3" json:"growth_bytes_per_day,omitempty"`
+	// Time until that growth makes the level low; absent: not within ten years, or a retention ends
+	// the growth before.
+	TimeLeft      *durationpb.Duration `protobuf:"bytes,9,opt,name=time_left,json=timeLeft,proto3" json:"time_left,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DiskStatus) Reset() {
@@ -2194,6 +2199,20 @@ func (x *DiskStatus) GetReserveWantedBytes() uint64 {
 		return x.ReserveWantedBytes
 	}
 	return 0
+}
+
+func (x *DiskStatus) GetGrowthBytesPerDay() uint64 {
+	if x != nil {
+		return x.GrowthBytesPerDay
+	}
+	return 0
+}
+
+func (x *DiskStatus) GetTimeLeft() *durationpb.Duration {
+	if x != nil {
+		return x.TimeLeft
+	}
+	return nil
 }
 
 // MemoryStatus is a member's memory, which holds the whole state.
@@ -5599,7 +5618,7 @@ const file_ballast_v1_operator_proto_rawDesc = "" +
 	"\x06passes\x18\x03 \x01(\x04R\x06passes\x128\n" +
 	"\n" +
 	"since_last\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\tsinceLast\x12\x18\n" +
-	"\adamaged\x18\x05 \x01(\x04R\adamaged\"\x82\x02\n" +
+	"\adamaged\x18\x05 \x01(\x04R\adamaged\"\xeb\x02\n" +
 	"\n" +
 	"DiskStatus\x12\x1d\n" +
 	"\n" +
@@ -5610,7 +5629,9 @@ const file_ballast_v1_operator_proto_rawDesc = "" +
 	"\x04room\x18\x04 \x01(\x0e2\x14.ballast.v1.DiskRoomR\x04room\x12\x1b\n" +
 	"\tlow_bytes\x18\x05 \x01(\x04R\blowBytes\x12#\n" +
 	"\rreserve_bytes\x18\x06 \x01(\x04R\freserveBytes\x120\n" +
-	"\x14reserve_wanted_bytes\x18\a \x01(\x04R\x12reserveWantedBytes\"\x80\x02\n" +
+	"\x14reserve_wanted_bytes\x18\a \x01(\x04R\x12reserveWantedBytes\x12/\n" +
+	"\x14growth_bytes_per_day\x18\b \x01(\x04R\x11growthBytesPerDay\x126\n" +
+	"\ttime_left\x18\t \x01(\v2\x19.google.protobuf.DurationR\btimeLeft\"\x80\x02\n" +
 	"\fMemoryStatus\x12\x1f\n" +
 	"\vlimit_bytes\x18\x01 \x01(\x04R\n" +
 	"limitBytes\x12\x1d\n" +
@@ -6034,78 +6055,79 @@ var file_ballast_v1_operator_proto_depIdxs = []int32{
 	14, // 27: ballast.v1.SnapshotTransfer.pages:type_name -> ballast.v1.Pages
 	73, // 28: ballast.v1.ScrubStatus.since_last:type_name -> google.protobuf.Duration
 	4,  // 29: ballast.v1.DiskStatus.room:type_name -> ballast.v1.DiskRoom
-	5,  // 30: ballast.v1.MemoryStatus.room:type_name -> ballast.v1.MemoryRoom
-	25, // 31: ballast.v1.ClockStatus.members:type_name -> ballast.v1.MemberClock
-	73, // 32: ballast.v1.MemberClock.offset:type_name -> google.protobuf.Duration
-	73, // 33: ballast.v1.MendClockRequest.forward:type_name -> google.protobuf.Duration
-	73, // 34: ballast.v1.MendClockResponse.forward:type_name -> google.protobuf.Duration
-	30, // 35: ballast.v1.GetAuditResponse.entries:type_name -> ballast.v1.AuditEntry
-	73, // 36: ballast.v1.AuditEntry.took:type_name -> google.protobuf.Duration
-	73, // 37: ballast.v1.Settings.id_window:type_name -> google.protobuf.Duration
-	73, // 38: ballast.v1.Settings.log_retention_time:type_name -> google.protobuf.Duration
-	73, // 39: ballast.v1.Settings.journal_retention_time:type_name -> google.protobuf.Duration
-	48, // 40: ballast.v1.InspectSnapshotResponse.report:type_name -> ballast.v1.SnapshotReport
-	16, // 41: ballast.v1.SnapshotReport.snapshot:type_name -> ballast.v1.SnapshotStatus
-	49, // 42: ballast.v1.SnapshotReport.tables:type_name -> ballast.v1.SnapshotTable
-	50, // 43: ballast.v1.SnapshotReport.packs:type_name -> ballast.v1.SnapshotPack
-	51, // 44: ballast.v1.SnapshotReport.findings:type_name -> ballast.v1.SnapshotFinding
-	43, // 45: ballast.v1.GetSettingsResponse.settings:type_name -> ballast.v1.Settings
-	43, // 46: ballast.v1.SetSettingsRequest.settings:type_name -> ballast.v1.Settings
-	43, // 47: ballast.v1.SetSettingsResponse.settings:type_name -> ballast.v1.Settings
-	60, // 48: ballast.v1.GetSettingsHistoryResponse.changes:type_name -> ballast.v1.SettingChange
-	73, // 49: ballast.v1.ExamineResponse.age:type_name -> google.protobuf.Duration
-	63, // 50: ballast.v1.ExamineResponse.disk:type_name -> ballast.v1.DiskTrial
-	64, // 51: ballast.v1.ExamineResponse.certificates:type_name -> ballast.v1.Certificate
-	65, // 52: ballast.v1.ExamineResponse.configuration:type_name -> ballast.v1.ConfigurationValue
-	66, // 53: ballast.v1.ExamineResponse.reaches:type_name -> ballast.v1.Reach
-	67, // 54: ballast.v1.ExamineResponse.formats:type_name -> ballast.v1.Format
-	73, // 55: ballast.v1.DiskTrial.median:type_name -> google.protobuf.Duration
-	73, // 56: ballast.v1.DiskTrial.slowest:type_name -> google.protobuf.Duration
-	6,  // 57: ballast.v1.Reach.way:type_name -> ballast.v1.Way
-	73, // 58: ballast.v1.Reach.took:type_name -> google.protobuf.Duration
-	73, // 59: ballast.v1.Reach.clock_ahead:type_name -> google.protobuf.Duration
-	72, // 60: ballast.v1.GetRedisScriptsResponse.scripts:type_name -> ballast.v1.RedisScript
-	7,  // 61: ballast.v1.OperatorService.Status:input_type -> ballast.v1.StatusRequest
-	31, // 62: ballast.v1.OperatorService.Bootstrap:input_type -> ballast.v1.BootstrapRequest
-	33, // 63: ballast.v1.OperatorService.AddMember:input_type -> ballast.v1.AddMemberRequest
-	35, // 64: ballast.v1.OperatorService.PromoteMember:input_type -> ballast.v1.PromoteMemberRequest
-	37, // 65: ballast.v1.OperatorService.RemoveMember:input_type -> ballast.v1.RemoveMemberRequest
-	39, // 66: ballast.v1.OperatorService.RaiseClusterVersion:input_type -> ballast.v1.RaiseClusterVersionRequest
-	41, // 67: ballast.v1.OperatorService.TransferLeadership:input_type -> ballast.v1.TransferLeadershipRequest
-	54, // 68: ballast.v1.OperatorService.GetSettings:input_type -> ballast.v1.GetSettingsRequest
-	56, // 69: ballast.v1.OperatorService.SetSettings:input_type -> ballast.v1.SetSettingsRequest
-	58, // 70: ballast.v1.OperatorService.GetSettingsHistory:input_type -> ballast.v1.GetSettingsHistoryRequest
-	44, // 71: ballast.v1.OperatorService.TakeSnapshot:input_type -> ballast.v1.TakeSnapshotRequest
-	46, // 72: ballast.v1.OperatorService.InspectSnapshot:input_type -> ballast.v1.InspectSnapshotRequest
-	26, // 73: ballast.v1.OperatorService.MendClock:input_type -> ballast.v1.MendClockRequest
-	28, // 74: ballast.v1.OperatorService.GetAudit:input_type -> ballast.v1.GetAuditRequest
-	52, // 75: ballast.v1.OperatorService.Backup:input_type -> ballast.v1.BackupRequest
-	61, // 76: ballast.v1.OperatorService.Examine:input_type -> ballast.v1.ExamineRequest
-	68, // 77: ballast.v1.OperatorService.CollectDebug:input_type -> ballast.v1.CollectDebugRequest
-	70, // 78: ballast.v1.OperatorService.GetRedisScripts:input_type -> ballast.v1.GetRedisScriptsRequest
-	10, // 79: ballast.v1.OperatorService.Status:output_type -> ballast.v1.StatusResponse
-	32, // 80: ballast.v1.OperatorService.Bootstrap:output_type -> ballast.v1.BootstrapResponse
-	34, // 81: ballast.v1.OperatorService.AddMember:output_type -> ballast.v1.AddMemberResponse
-	36, // 82: ballast.v1.OperatorService.PromoteMember:output_type -> ballast.v1.PromoteMemberResponse
-	38, // 83: ballast.v1.OperatorService.RemoveMember:output_type -> ballast.v1.RemoveMemberResponse
-	40, // 84: ballast.v1.OperatorService.RaiseClusterVersion:output_type -> ballast.v1.RaiseClusterVersionResponse
-	42, // 85: ballast.v1.OperatorService.TransferLeadership:output_type -> ballast.v1.TransferLeadershipResponse
-	55, // 86: ballast.v1.OperatorService.GetSettings:output_type -> ballast.v1.GetSettingsResponse
-	57, // 87: ballast.v1.OperatorService.SetSettings:output_type -> ballast.v1.SetSettingsResponse
-	59, // 88: ballast.v1.OperatorService.GetSettingsHistory:output_type -> ballast.v1.GetSettingsHistoryResponse
-	45, // 89: ballast.v1.OperatorService.TakeSnapshot:output_type -> ballast.v1.TakeSnapshotResponse
-	47, // 90: ballast.v1.OperatorService.InspectSnapshot:output_type -> ballast.v1.InspectSnapshotResponse
-	27, // 91: ballast.v1.OperatorService.MendClock:output_type -> ballast.v1.MendClockResponse
-	29, // 92: ballast.v1.OperatorService.GetAudit:output_type -> ballast.v1.GetAuditResponse
-	53, // 93: ballast.v1.OperatorService.Backup:output_type -> ballast.v1.BackupResponse
-	62, // 94: ballast.v1.OperatorService.Examine:output_type -> ballast.v1.ExamineResponse
-	69, // 95: ballast.v1.OperatorService.CollectDebug:output_type -> ballast.v1.CollectDebugResponse
-	71, // 96: ballast.v1.OperatorService.GetRedisScripts:output_type -> ballast.v1.GetRedisScriptsResponse
-	79, // [79:97] is the sub-list for method output_type
-	61, // [61:79] is the sub-list for method input_type
-	61, // [61:61] is the sub-list for extension type_name
-	61, // [61:61] is the sub-list for extension extendee
-	0,  // [0:61] is the sub-list for field type_name
+	73, // 30: ballast.v1.DiskStatus.time_left:type_name -> google.protobuf.Duration
+	5,  // 31: ballast.v1.MemoryStatus.room:type_name -> ballast.v1.MemoryRoom
+	25, // 32: ballast.v1.ClockStatus.members:type_name -> ballast.v1.MemberClock
+	73, // 33: ballast.v1.MemberClock.offset:type_name -> google.protobuf.Duration
+	73, // 34: ballast.v1.MendClockRequest.forward:type_name -> google.protobuf.Duration
+	73, // 35: ballast.v1.MendClockResponse.forward:type_name -> google.protobuf.Duration
+	30, // 36: ballast.v1.GetAuditResponse.entries:type_name -> ballast.v1.AuditEntry
+	73, // 37: ballast.v1.AuditEntry.took:type_name -> google.protobuf.Duration
+	73, // 38: ballast.v1.Settings.id_window:type_name -> google.protobuf.Duration
+	73, // 39: ballast.v1.Settings.log_retention_time:type_name -> google.protobuf.Duration
+	73, // 40: ballast.v1.Settings.journal_retention_time:type_name -> google.protobuf.Duration
+	48, // 41: ballast.v1.InspectSnapshotResponse.report:type_name -> ballast.v1.SnapshotReport
+	16, // 42: ballast.v1.SnapshotReport.snapshot:type_name -> ballast.v1.SnapshotStatus
+	49, // 43: ballast.v1.SnapshotReport.tables:type_name -> ballast.v1.SnapshotTable
+	50, // 44: ballast.v1.SnapshotReport.packs:type_name -> ballast.v1.SnapshotPack
+	51, // 45: ballast.v1.SnapshotReport.findings:type_name -> ballast.v1.SnapshotFinding
+	43, // 46: ballast.v1.GetSettingsResponse.settings:type_name -> ballast.v1.Settings
+	43, // 47: ballast.v1.SetSettingsRequest.settings:type_name -> ballast.v1.Settings
+	43, // 48: ballast.v1.SetSettingsResponse.settings:type_name -> ballast.v1.Settings
+	60, // 49: ballast.v1.GetSettingsHistoryResponse.changes:type_name -> ballast.v1.SettingChange
+	73, // 50: ballast.v1.ExamineResponse.age:type_name -> google.protobuf.Duration
+	63, // 51: ballast.v1.ExamineResponse.disk:type_name -> ballast.v1.DiskTrial
+	64, // 52: ballast.v1.ExamineResponse.certificates:type_name -> ballast.v1.Certificate
+	65, // 53: ballast.v1.ExamineResponse.configuration:type_name -> ballast.v1.ConfigurationValue
+	66, // 54: ballast.v1.ExamineResponse.reaches:type_name -> ballast.v1.Reach
+	67, // 55: ballast.v1.ExamineResponse.formats:type_name -> ballast.v1.Format
+	73, // 56: ballast.v1.DiskTrial.median:type_name -> google.protobuf.Duration
+	73, // 57: ballast.v1.DiskTrial.slowest:type_name -> google.protobuf.Duration
+	6,  // 58: ballast.v1.Reach.way:type_name -> ballast.v1.Way
+	73, // 59: ballast.v1.Reach.took:type_name -> google.protobuf.Duration
+	73, // 60: ballast.v1.Reach.clock_ahead:type_name -> google.protobuf.Duration
+	72, // 61: ballast.v1.GetRedisScriptsResponse.scripts:type_name -> ballast.v1.RedisScript
+	7,  // 62: ballast.v1.OperatorService.Status:input_type -> ballast.v1.StatusRequest
+	31, // 63: ballast.v1.OperatorService.Bootstrap:input_type -> ballast.v1.BootstrapRequest
+	33, // 64: ballast.v1.OperatorService.AddMember:input_type -> ballast.v1.AddMemberRequest
+	35, // 65: ballast.v1.OperatorService.PromoteMember:input_type -> ballast.v1.PromoteMemberRequest
+	37, // 66: ballast.v1.OperatorService.RemoveMember:input_type -> ballast.v1.RemoveMemberRequest
+	39, // 67: ballast.v1.OperatorService.RaiseClusterVersion:input_type -> ballast.v1.RaiseClusterVersionRequest
+	41, // 68: ballast.v1.OperatorService.TransferLeadership:input_type -> ballast.v1.TransferLeadershipRequest
+	54, // 69: ballast.v1.OperatorService.GetSettings:input_type -> ballast.v1.GetSettingsRequest
+	56, // 70: ballast.v1.OperatorService.SetSettings:input_type -> ballast.v1.SetSettingsRequest
+	58, // 71: ballast.v1.OperatorService.GetSettingsHistory:input_type -> ballast.v1.GetSettingsHistoryRequest
+	44, // 72: ballast.v1.OperatorService.TakeSnapshot:input_type -> ballast.v1.TakeSnapshotRequest
+	46, // 73: ballast.v1.OperatorService.InspectSnapshot:input_type -> ballast.v1.InspectSnapshotRequest
+	26, // 74: ballast.v1.OperatorService.MendClock:input_type -> ballast.v1.MendClockRequest
+	28, // 75: ballast.v1.OperatorService.GetAudit:input_type -> ballast.v1.GetAuditRequest
+	52, // 76: ballast.v1.OperatorService.Backup:input_type -> ballast.v1.BackupRequest
+	61, // 77: ballast.v1.OperatorService.Examine:input_type -> ballast.v1.ExamineRequest
+	68, // 78: ballast.v1.OperatorService.CollectDebug:input_type -> ballast.v1.CollectDebugRequest
+	70, // 79: ballast.v1.OperatorService.GetRedisScripts:input_type -> ballast.v1.GetRedisScriptsRequest
+	10, // 80: ballast.v1.OperatorService.Status:output_type -> ballast.v1.StatusResponse
+	32, // 81: ballast.v1.OperatorService.Bootstrap:output_type -> ballast.v1.BootstrapResponse
+	34, // 82: ballast.v1.OperatorService.AddMember:output_type -> ballast.v1.AddMemberResponse
+	36, // 83: ballast.v1.OperatorService.PromoteMember:output_type -> ballast.v1.PromoteMemberResponse
+	38, // 84: ballast.v1.OperatorService.RemoveMember:output_type -> ballast.v1.RemoveMemberResponse
+	40, // 85: ballast.v1.OperatorService.RaiseClusterVersion:output_type -> ballast.v1.RaiseClusterVersionResponse
+	42, // 86: ballast.v1.OperatorService.TransferLeadership:output_type -> ballast.v1.TransferLeadershipResponse
+	55, // 87: ballast.v1.OperatorService.GetSettings:output_type -> ballast.v1.GetSettingsResponse
+	57, // 88: ballast.v1.OperatorService.SetSettings:output_type -> ballast.v1.SetSettingsResponse
+	59, // 89: ballast.v1.OperatorService.GetSettingsHistory:output_type -> ballast.v1.GetSettingsHistoryResponse
+	45, // 90: ballast.v1.OperatorService.TakeSnapshot:output_type -> ballast.v1.TakeSnapshotResponse
+	47, // 91: ballast.v1.OperatorService.InspectSnapshot:output_type -> ballast.v1.InspectSnapshotResponse
+	27, // 92: ballast.v1.OperatorService.MendClock:output_type -> ballast.v1.MendClockResponse
+	29, // 93: ballast.v1.OperatorService.GetAudit:output_type -> ballast.v1.GetAuditResponse
+	53, // 94: ballast.v1.OperatorService.Backup:output_type -> ballast.v1.BackupResponse
+	62, // 95: ballast.v1.OperatorService.Examine:output_type -> ballast.v1.ExamineResponse
+	69, // 96: ballast.v1.OperatorService.CollectDebug:output_type -> ballast.v1.CollectDebugResponse
+	71, // 97: ballast.v1.OperatorService.GetRedisScripts:output_type -> ballast.v1.GetRedisScriptsResponse
+	80, // [80:98] is the sub-list for method output_type
+	62, // [62:80] is the sub-list for method input_type
+	62, // [62:62] is the sub-list for extension type_name
+	62, // [62:62] is the sub-list for extension extendee
+	0,  // [0:62] is the sub-list for field type_name
 }
 
 func init() { file_ballast_v1_operator_proto_init() }

@@ -445,8 +445,10 @@ type AppendEntriesResponse struct {
 	SettledMark uint64 `protobuf:"varint,6,opt,name=settled_mark,json=settledMark,proto3" json:"settled_mark,omitempty"`
 	// Index of its newest snapshot if that is damaged on disk; otherwise 0.
 	DamagedSnapshot uint64 `protobuf:"varint,7,opt,name=damaged_snapshot,json=damagedSnapshot,proto3" json:"damaged_snapshot,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// It is sending its journal to another member, so fast that callers may notice.
+	SendsJournal  bool `protobuf:"varint,12,opt,name=sends_journal,json=sendsJournal,proto3" json:"sends_journal,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AppendEntriesResponse) Reset() {
@@ -526,6 +528,13 @@ func (x *AppendEntriesResponse) GetDamagedSnapshot() uint64 {
 		return x.DamagedSnapshot
 	}
 	return 0
+}
+
+func (x *AppendEntriesResponse) GetSendsJournal() bool {
+	if x != nil {
+		return x.SendsJournal
+	}
+	return false
 }
 
 // AppendEntriesPipelineRequest is one request of a pipeline.
@@ -1837,7 +1846,8 @@ type FetchJournalRequest struct {
 	Envelope      *Envelope              `protobuf:"bytes,1,opt,name=envelope,proto3" json:"envelope,omitempty"`
 	Header        *Header                `protobuf:"bytes,2,opt,name=header,proto3" json:"header,omitempty"`
 	AfterSequence uint64                 `protobuf:"varint,3,opt,name=after_sequence,json=afterSequence,proto3" json:"after_sequence,omitempty"`
-	// Size limit of the answer, up to 512 KiB. The first entry is sent even if it is larger.
+	// Size limit of all answers together. The receiver may send less. The first entry is sent even if
+	// it is larger.
 	MaxBytes      uint64 `protobuf:"varint,4,opt,name=max_bytes,json=maxBytes,proto3" json:"max_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2954,7 +2964,7 @@ const file_raft_v1_raft_proto_rawDesc = "" +
 	"\rprev_log_term\x18\x06 \x01(\x04R\vprevLogTerm\x12(\n" +
 	"\aentries\x18\a \x03(\v2\x0e.raft.v1.EntryR\aentries\x12.\n" +
 	"\x13leader_commit_index\x18\b \x01(\x04R\x11leaderCommitIndex\x12#\n" +
-	"\rcommit_strain\x18\t \x01(\rR\fcommitStrain\"\x81\x02\n" +
+	"\rcommit_strain\x18\t \x01(\rR\fcommitStrain\"\xa6\x02\n" +
 	"\x15AppendEntriesResponse\x12'\n" +
 	"\x06header\x18\x01 \x01(\v2\x0f.raft.v1.HeaderR\x06header\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x19\n" +
@@ -2962,7 +2972,8 @@ const file_raft_v1_raft_proto_rawDesc = "" +
 	"\asuccess\x18\x04 \x01(\bR\asuccess\x12(\n" +
 	"\x10no_retry_backoff\x18\x05 \x01(\bR\x0enoRetryBackoff\x12!\n" +
 	"\fsettled_mark\x18\x06 \x01(\x04R\vsettledMark\x12)\n" +
-	"\x10damaged_snapshot\x18\a \x01(\x04R\x0fdamagedSnapshot\"W\n" +
+	"\x10damaged_snapshot\x18\a \x01(\x04R\x0fdamagedSnapshot\x12#\n" +
+	"\rsends_journal\x18\f \x01(\bR\fsendsJournal\"W\n" +
 	"\x1cAppendEntriesPipelineRequest\x127\n" +
 	"\arequest\x18\x01 \x01(\v2\x1d.raft.v1.AppendEntriesRequestR\arequest\"[\n" +
 	"\x1dAppendEntriesPipelineResponse\x12:\n" +
