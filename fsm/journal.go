@@ -76,3 +76,17 @@ func (f *FSM) ReadJournal(after uint64, maxBytes int) ([]byte, error) {
 	}
 	return entries, err
 }
+
+// SendJournal passes entries on for another member: see journal.Journal.Send. It fails like
+// ReadJournal.
+func (f *FSM) SendJournal(after uint64, maxBytes int, send func(entries []byte) error) error {
+	err := f.hasStarted()
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrMissing, err)
+	}
+	err = f.journal.Send(after, maxBytes, send)
+	if errors.Is(err, journal.ErrNotFound) {
+		err = fmt.Errorf("%w: %w", ErrUnknownEntry, err)
+	}
+	return err
+}

@@ -129,6 +129,14 @@ func (s *state) markerTerm() uint64 {
 	return binary.LittleEndian.Uint64(s.cluster.Get(0)[offMarkerTerm:])
 }
 
+// setVersion records a cluster version, and the defaults that come with it.
+func (s *state) setVersion(index uint64, version uint32) {
+	if s.version() < proposal.Version5 && version >= proposal.Version5 {
+		s.upkeep.LiftBackfillRate(index)
+	}
+	s.setCluster(index, version, s.markerTerm())
+}
+
 func (s *state) setCluster(index uint64, version uint32, markerTerm uint64) {
 	var rec []byte
 	if s.cluster.Len() == 0 {
@@ -207,7 +215,7 @@ func (s *state) command(index, term uint64, p *proposal.Proposal, out *ledger.Ou
 		if p.Version > s.version() && s.books.HasDue() {
 			return ErrEntriesDue
 		}
-		s.setCluster(index, p.Version, s.markerTerm())
+		s.setVersion(index, p.Version)
 		s.books.RaiseVersion(index, p.Time, p.Version)
 	}
 	return nil

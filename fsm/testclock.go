@@ -19,7 +19,7 @@ func (s *state) startTestClock(index uint64, p *proposal.Proposal) error {
 		return ErrNotNew
 	}
 	s.books.StartTestClock(index, p.Time, p.Version)
-	s.setCluster(index, p.Version, s.markerTerm())
+	s.setVersion(index, p.Version)
 	return nil
 }
 

@@ -55,7 +55,7 @@ func TestMessagesComeFromWhoProvedTheName(t *testing.T) {
 			return err
 		},
 		"journal": func() error {
-			_, err := a.FetchJournal(t.Context(), serverOf(b), 0, 1)
+			_, err := journalOf(t, a, serverOf(b), 0, 1)
 			return err
 		},
 		"snapshot": func() error {

@@ -47,32 +47,24 @@ func (t *Transport) FetchManifest(ctx context.Context, m raft.Server) ([]byte, e
 	return manifest, err
 }
 
-// maxJournalBytes bounds one answer of FetchJournal.
-const maxJournalBytes = 512 << 10
+// maxJournalBytes bounds what one call of FetchJournal gets, so that it soon frees its slot.
+const maxJournalBytes = 32 << 20
 
-// FetchJournal fetches whole entries of a member's journal after sequence number after: up to
-// maxBytes (at most 512 KiB), but at least one entry. An empty answer is the end of its journal.
-// ErrNotHere: it does not have the next entry. ErrUnreachable, ErrBusy: ask another member, or try
-// again later.
-func (t *Transport) FetchJournal(ctx context.Context, m raft.Server, after uint64, maxBytes int) ([]byte, error) {
+// FetchJournal fetches whole entries of a member's journal after sequence number after, and passes
+// them to got piece by piece: up to maxBytes (at most 32 MiB), but at least one entry. At the end
+// of its journal there are none. ErrNotHere: it does not have the next entry. ErrUnreachable,
+// ErrBusy: ask another member, or try again later.
+func (t *Transport) FetchJournal(ctx context.Context, m raft.Server, after uint64, maxBytes int, got func(entries []byte) error) error {
 	p, err := t.peer(m.ID, m.Address)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	request := &raftv1.FetchJournalRequest{
 		Envelope: p.envelope(), Header: t.header(), AfterSequence: after, MaxBytes: uint64(max(maxBytes, 0)),
 	}
-	var entries []byte
-	err = fetch(ctx, p, "journal", func(ctx context.Context) (grpc.ServerStreamingClient[raftv1.FetchJournalResponse], error) {
+	return fetch(ctx, p, "journal", func(ctx context.Context) (grpc.ServerStreamingClient[raftv1.FetchJournalResponse], error) {
 		return p.installs.client.FetchJournal(ctx, request)
-	}, func(answer *raftv1.FetchJournalResponse) error {
-		if len(entries)+len(answer.GetEntries()) > t.config.MaxMessageBytes {
-			return fmt.Errorf("expected up to %d bytes, found more", maxJournalBytes)
-		}
-		entries = append(entries, answer.GetEntries()...)
-		return nil
-	})
-	return entries, err
+	}, func(answer *raftv1.FetchJournalResponse) error { return got(answer.GetEntries()) })
 }
 
 // FetchPages fetches pages of the snapshot with this index and term from a member, like

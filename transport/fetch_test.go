@@ -58,16 +58,24 @@ func (s *shelf) Manifest() ([]byte, error) { return s.manifest, nil }
 // shortJournal has 1000 entries of one byte each, but lacks those from 500 to 599.
 type shortJournal struct{}
 
-func (shortJournal) ReadJournal(after uint64, maxBytes int) ([]byte, error) {
-	next := after + 1
-	switch {
-	case next >= 500 && next < 600:
-		return nil, fmt.Errorf("entries 500 to 599: %w", ErrNotHere)
-	case next > 1000:
-		return nil, nil
+func (shortJournal) SendJournal(after uint64, maxBytes int, send func([]byte) error) (err error) {
+	for next := after + 1; next <= min(after+uint64(max(maxBytes, 1)), 1000) && err == nil; next++ {
+		if next >= 500 && next < 600 {
+			return fmt.Errorf("entries 500 to 599: %w", ErrNotHere)
+		}
+		err = send([]byte{'e'})
 	}
-	n := min(uint64(max(maxBytes, 1)), 1001-next)
-	return bytes.Repeat([]byte{'e'}, int(n)), nil
+	return err
+}
+
+// journalOf returns all that one call fetches.
+func journalOf(t *testing.T, to *member, from raft.Server, after uint64, maxBytes int) (all []byte, err error) {
+	t.Helper()
+	err = to.FetchJournal(t.Context(), from, after, maxBytes, func(entries []byte) error {
+		all = append(all, entries...)
+		return nil
+	})
+	return all, err
 }
 
 // serverOf returns m as in a configuration.
@@ -124,12 +132,14 @@ func TestFetch(t *testing.T) {
 	}
 
 	for after, want := range map[uint64]int{0: 10, 990: 10, 995: 5, 1000: 0} {
-		if entries, err := a.FetchJournal(t.Context(), serverOf(b), after, 10); err != nil || len(entries) != want {
+		entries, err := journalOf(t, a, serverOf(b), after, 10)
+		if err != nil || len(entries) != want {
 			t.Errorf("after %d came %d entries, %v; want %d", after, len(entries), err, want)
 		}
 	}
-	if _, err := a.FetchJournal(t.Context(), serverOf(b), 520, 10); !errors.Is(err, ErrNotHere) {
-		t.Errorf("journal from a hole: %v", err)
+	_, missing := journalOf(t, a, serverOf(b), 520, 10)
+	if !errors.Is(missing, ErrNotHere) {
+		t.Errorf("journal from a hole: %v", missing)
 	}
 }
 

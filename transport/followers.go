@@ -41,6 +41,8 @@ func (f Follower) Follows(term, index uint64, now time.Time) bool {
 type followers struct {
 	mu  sync.Mutex
 	all map[raft.ServerID]Follower
+	// sentJournal is when a member last said that it sends its journal fast.
+	sentJournal time.Time
 }
 
 // note records a successful answer to one of this member's appends.
@@ -63,6 +65,17 @@ func (f *followers) note(id raft.ServerID, r *raft.AppendEntriesRequest, m *raft
 	one.Heard = now
 	one.FollowerStatus = FollowerStatus{Settled: m.GetSettledMark(), Damaged: m.GetDamagedSnapshot()}
 	f.all[id] = one
+	if m.GetSendsJournal() {
+		f.sentJournal = now
+	}
+}
+
+// sendJournal reports whether a member is sending its journal so fast that callers may notice. A
+// leader that did not know would soon take the slower commits for usual.
+func (f *followers) sendJournal(now time.Time) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return now.Sub(f.sentJournal) < pulledSince
 }
 
 func (f *followers) get(id raft.ServerID) Follower {

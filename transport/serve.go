@@ -78,6 +78,10 @@ func serve[A any](
 	t := s.transport
 	request, is := r.(interface{ GetUrgent() bool })
 	urgent := is && request.GetUrgent()
+	pace := t.pace
+	if _, is := r.(*raftv1.FetchJournalRequest); is {
+		pace = t.journalPace
+	}
 	if !t.enter() {
 		return stopping()
 	}
@@ -99,7 +103,8 @@ func serve[A any](
 		defer release()
 		done <- work(ctx, func(answer *A, bytes int) error {
 			if !urgent {
-				if err := t.pace.Wait(ctx, bytes); err != nil {
+				err := pace.Wait(ctx, bytes)
+				if err != nil {
 					return err
 				}
 			}
@@ -187,17 +192,12 @@ func (s *service) FetchManifest(r *raftv1.FetchManifestRequest, stream raftv1.Ra
 // FetchJournal implements raftv1.RaftServiceServer.
 func (s *service) FetchJournal(r *raftv1.FetchJournalRequest, stream raftv1.RaftService_FetchJournalServer) error {
 	t := s.transport
-	return serve(s, r, stream, &t.sent.journal, func(ctx context.Context, send func(*raftv1.FetchJournalResponse, int) error) error {
+	return serve(s, r, stream, &t.sent.journal, func(_ context.Context, send func(*raftv1.FetchJournalResponse, int) error) error {
 		if t.config.Journal == nil {
 			return servesNone("journal")
 		}
-		entries, err := t.config.Journal.ReadJournal(r.GetAfterSequence(), int(min(r.GetMaxBytes(), maxJournalBytes)))
-		if err != nil || len(entries) == 0 {
-			return err
-		}
-		if err := t.journalPace.Wait(ctx, len(entries)); err != nil {
-			return err
-		}
-		return send(&raftv1.FetchJournalResponse{Entries: entries}, len(entries))
+		return t.config.Journal.SendJournal(r.GetAfterSequence(), int(min(r.GetMaxBytes(), maxJournalBytes)), func(entries []byte) error {
+			return send(&raftv1.FetchJournalResponse{Entries: entries}, len(entries))
+		})
 	})
 }

@@ -167,6 +167,7 @@ func (s *service) AppendEntries(ctx context.Context, m *raftv1.AppendEntriesRequ
 	if err == nil {
 		told := s.transport.config.Tell()
 		answer.SettledMark, answer.DamagedSnapshot = told.Settled, told.Damaged
+		answer.SendsJournal = s.transport.journalPace.Felt(0)
 	}
 	return answer, err
 }

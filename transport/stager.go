@@ -51,8 +51,8 @@ type Pages interface {
 
 // Journal serves this member's journal to other members.
 type Journal interface {
-	// ReadJournal returns whole entries after sequence number after: up to maxBytes, but at least
-	// one. An empty result is the end of the journal. ErrNotHere: the next entry is missing here,
-	// but later ones exist.
-	ReadJournal(after uint64, maxBytes int) ([]byte, error)
+	// SendJournal passes on whole entries after sequence number after, in pieces of at most 512 KiB
+	// that send may keep: up to maxBytes, but at least one entry. At the end of the journal it
+	// passes none. ErrNotHere: the next entry is missing here, but later ones exist.
+	SendJournal(after uint64, maxBytes int, send func(entries []byte) error) error
 }

@@ -117,11 +117,18 @@ const (
 	// rate, the transfer is not the cause. Slowing it further would leave the cluster one member
 	// short for an hour, while its log grows.
 	paceShare = 0.25
+	// journalLowest is the rate in bytes per second that copying the journal always gets, because
+	// the history is one copy short meanwhile. journalStart is its initial rate.
+	journalLowest = 8 << 20
+	journalStart  = 32 << 20
 )
 
 // Felt reports whether transfers to members that catch up may slow down callers. It counts what
 // this member sends and, on a leader, what it knows of the others.
-func (t *Transport) Felt() bool { return t.pace.Felt(t.transfers.pulled(time.Now())) }
+func (t *Transport) Felt() bool {
+	now := time.Now()
+	return t.pace.Felt(t.transfers.pulled(now)) || t.journalPace.Felt(0) || t.followers.sendJournal(now)
+}
 
 // Transfers returns the snapshots that this member is sending, in order of receiver. Do not change
 // Progress.ByTable.

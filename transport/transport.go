@@ -35,8 +35,8 @@ type Transport struct {
 	followers   followers       // what the others' answers say
 	sent        sent            // bytes of snapshots and journal sent so far
 	serving     servingSlots    // of pages and journal, for others
-	pace        *pace.Pace      // of all transfers to members that catch up
-	journalPace *pace.Pace      // of the journal's part
+	pace        *pace.Pace      // of all bulk data but the journal
+	journalPace *pace.Pace      // of the journal, for members that lack it
 	heard       reportedLatency // from the leader
 	failover    failover
 	succession  succession
@@ -93,8 +93,7 @@ func New(config Config) (*Transport, error) {
 		Busy: t.LatencyRatio, Limit: float64(config.TransferRate), Minimum: slowest, Share: paceShare,
 		Start: paceStart, Growth: paceGrowth,
 	})
-	// A member that lacks old journal entries works normally, so there is no hurry.
-	t.journalPace = pace.New(pace.Config{Busy: t.LatencyRatio, Minimum: slowest, Growth: paceGrowth})
+	t.journalPace = pace.New(pace.Config{Busy: t.LatencyRatio, Minimum: journalLowest, Start: journalStart, Growth: paceGrowth})
 	t.turns.most = config.MaxTransfers
 	t.calls, t.stopCalls = context.WithCancel(context.Background())
 	t.open, t.stopOpen = context.WithCancel(context.Background())
@@ -126,7 +125,7 @@ func (t *Transport) SetMaxTransfers(most int) error {
 	return nil
 }
 
-// SetTransferRate limits all snapshots, pages and journal entries that this member sends, together,
+// SetTransferRate limits all snapshots and pages that this member sends, together,
 // in bytes per second. 0: no limit.
 func (t *Transport) SetTransferRate(rate int) error {
 	if err := t.config.checkPace(1, rate); err != nil {
@@ -137,7 +136,7 @@ func (t *Transport) SetTransferRate(rate int) error {
 }
 
 // SetJournalRate limits the journal entries that this member sends to others that lack them, in
-// bytes per second. The transfer rate applies as well. 0: no separate limit.
+// bytes per second. 0: no limit.
 func (t *Transport) SetJournalRate(rate int) error {
 	if err := t.config.checkPace(1, rate); err != nil {
 		return err

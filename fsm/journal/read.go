@@ -17,6 +17,7 @@ type Cursor struct {
 	j     *Journal
 	file  vfs.File
 	first uint64 // first entry of the open file
+	until uint64 // its last entry
 	cuts  uint64 // the journal's cuts when the file was opened
 	keeps bool   // see KeepingCursor
 
@@ -99,10 +100,22 @@ type block struct {
 }
 
 // block reads the block that contains an entry.
-func (c *Cursor) block(sequence uint64) (block, error) {
+func (c *Cursor) block(sequence uint64) (block, error) { return c.blocks(sequence, 0) }
+
+// blocks reads the block that contains an entry, and in the same read the next ones of its segment,
+// up to about this many bytes and never twice as many.
+func (c *Cursor) blocks(sequence, about uint64) (block, error) {
 	b, offset, err := c.locate(sequence)
 	if err != nil {
 		return block{}, err
+	}
+	if n := about / max(b.to.Bytes-b.from.Bytes, 1); n > 1 {
+		cuts := c.cuts
+		last, _, err := c.locate(min(b.from.Sequence+n*indexInterval, c.until))
+		if err != nil || c.cuts != cuts || last.to.Bytes-b.from.Bytes >= 2*about {
+			return c.block(sequence)
+		}
+		b.to = last.to
 	}
 	end := offset + int64(b.to.Bytes-b.from.Bytes)
 	if b.data, err = c.readBlock(offset, end); err != nil && !errors.Is(err, io.EOF) {
@@ -173,6 +186,7 @@ func (c *Cursor) open(sequence uint64) (s segment, b block, err error) {
 		}
 		c.file, c.first, c.cuts = f, s.first, j.cuts
 	}
+	c.until = s.until().Sequence
 	if s.points != nil {
 		b, err = s.block(sequence)
 	}

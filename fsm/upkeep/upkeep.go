@@ -183,6 +183,16 @@ func (t *Table) Put(index uint64, s Settings) {
 	t.table.End(0, index)
 }
 
+// LiftBackfillRate raises BackfillRate to MaxRate, unless an operator has chosen another one than
+// Default's. Default itself cannot change, because members write it into the record.
+func (t *Table) LiftBackfillRate(index uint64) {
+	s := t.Settings()
+	if s.BackfillRate == Default().BackfillRate {
+		s.BackfillRate = MaxRate
+		t.Put(index, s)
+	}
+}
+
 // Check returns an error if the loaded record does not contain valid settings.
 func (t *Table) Check() error {
 	if n := t.table.Len(); n > 1 {

@@ -33,7 +33,7 @@ func (bf *backfilling) startBackfill() error {
 	bf.spawn("end writing the journal back", bf.machine.WriteBackJournal)
 	bf.spawn("end removing expired journal entries", bf.machine.ReclaimJournal)
 	bf.backfill = repair.NewBackfill(repair.BackfillConfig{
-		Journal: lowDiskJournal{bf.machine, bf.room.roomToTakeIn}, Sources: bf.journalSources, Rate: func() uint64 {
+		Journal: bf.machine, Room: bf.room.roomToTakeIn, Sources: bf.journalSources, Rate: func() uint64 {
 			return bf.machine.Upkeep().BackfillRate
 		},
 		Logger: bf.Logger.Named("backfill"),
@@ -63,21 +63,21 @@ func (bf *backfilling) journalSources() []repair.Source {
 }
 
 func (bf *backfilling) journalSource(m raft.Server) repair.Source {
-	return repair.Source{Name: string(m.ID), Fetch: func(ctx context.Context, after uint64, maxBytes int) ([]byte, error) {
-		return bf.transport.FetchJournal(ctx, m, after, maxBytes)
+	return repair.Source{Name: string(m.ID), Fetch: func(ctx context.Context, after uint64, maxBytes int, got func([]byte) error) error {
+		return bf.transport.FetchJournal(ctx, m, after, maxBytes, got)
 	}}
 }
 
 // journalServer serves the journal to other members.
 type journalServer struct{ machine *fsm.FSM }
 
-// ReadJournal implements transport.Journal.
-func (s journalServer) ReadJournal(after uint64, maxBytes int) ([]byte, error) {
-	entries, err := s.machine.ReadJournal(after, maxBytes)
+// SendJournal implements transport.Journal.
+func (s journalServer) SendJournal(after uint64, maxBytes int, send func([]byte) error) error {
+	err := s.machine.SendJournal(after, maxBytes, send)
 	if errors.Is(err, fsm.ErrMissing) || errors.Is(err, fsm.ErrExpired) || errors.Is(err, fsm.ErrUnknownEntry) {
 		err = fmt.Errorf("%w: %w", transport.ErrNotHere, err)
 	}
-	return entries, err
+	return err
 }
 
 // searchElsewhere asks the other members, one after the other, for the entries of operations with

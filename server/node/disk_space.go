@@ -10,8 +10,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/ballastdb/ballast/fsm"
-	"github.com/ballastdb/ballast/fsm/journal"
 	"github.com/ballastdb/ballast/internal/diskspace"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/vfs"
@@ -204,20 +202,6 @@ func (t *lowDiskRetention) set() {
 	default:
 		t.log.SetRetention(t.wanted)
 	}
-}
-
-// lowDiskJournal lets missing journal entries be filled in only while the disk has room.
-type lowDiskJournal struct {
-	*fsm.FSM
-	room func() error
-}
-
-// FillJournal implements repair.Journal.
-func (j lowDiskJournal) FillJournal(h journal.Hole) (*journal.Filler, error) {
-	if err := j.room(); err != nil {
-		return nil, err
-	}
-	return j.FSM.FillJournal(h)
 }
 
 // spaceNote describes the free disk space if it is too low, otherwise it returns "".

@@ -16,11 +16,11 @@ import (
 
 const (
 	// fetchBytes is how much one Fetch requests.
-	fetchBytes = 256 << 10
+	fetchBytes = 32 << 20
 	// defaultRetry and maxRetry are the first and the longest pause after a round that did not fill
 	// a hole.
 	defaultRetry = time.Second
-	maxRetry     = time.Minute
+	maxRetry     = 10 * time.Second
 )
 
 // Journal is a journal with holes. *fsm.FSM implements it.
@@ -39,9 +39,10 @@ type Journal interface {
 type Source struct {
 	// Name is the member's name for messages.
 	Name string
-	// Fetch returns whole entries from after+1 on: at most maxBytes, but at least one. At the end
-	// of its journal it returns none. It must return within a limited time.
-	Fetch func(ctx context.Context, after uint64, maxBytes int) ([]byte, error)
+	// Fetch passes whole entries from after+1 on to got, in pieces: at most maxBytes, but at least
+	// one entry. At the end of its journal it passes none. It must fail if nothing arrives within a
+	// limited time, and with an error that wraps that of got.
+	Fetch func(ctx context.Context, after uint64, maxBytes int, got func(entries []byte) error) error
 }
 
 // BackfillConfig configures a Backfill.
@@ -52,7 +53,9 @@ type BackfillConfig struct {
 	Sources func() []Source
 	// Rate returns the limit for fetching in bytes per second. 0: no limit. nil: no limit.
 	Rate func() uint64
-	// Retry is the first pause after no member had the missing entries. It doubles up to a minute.
+	// Room returns an error while the disk has no room for more entries. May be nil.
+	Room func() error
+	// Retry is the first pause after no member had the missing entries. It doubles up to 10 s.
 	// Default 1 s.
 	Retry  time.Duration
 	Logger hclog.Logger
@@ -105,6 +108,9 @@ func NewBackfill(c BackfillConfig) *Backfill {
 	if c.Rate == nil {
 		c.Rate = func() uint64 { return 0 }
 	}
+	if c.Room == nil {
+		c.Room = func() error { return nil }
+	}
 	c.Retry = cmp.Or(c.Retry, defaultRetry)
 	return &Backfill{cfg: c, wrongHashes: map[string]int{}}
 }
@@ -128,7 +134,7 @@ func (b *Backfill) Run(ctx context.Context) {
 			}
 			continue
 		}
-		err := b.fill(ctx, holes[len(holes)-1])
+		err := b.fill(ctx, b.choose(ctx, holes))
 		b.report(err)
 		if err == nil {
 			pause = b.cfg.Retry
@@ -139,6 +145,32 @@ func (b *Backfill) Run(ctx context.Context) {
 		}
 		pause = min(2*pause, max(maxRetry, b.cfg.Retry))
 	}
+}
+
+// choose returns the newest hole whose next entry a member has, or else the oldest. So a hole that
+// cannot be filled does not hold up the others.
+func (b *Backfill) choose(ctx context.Context, holes []journal.Hole) journal.Hole {
+	for _, h := range slices.Backward(holes[1:]) {
+		at := h.After
+		if b.filler != nil && b.filler.Hole() == h {
+			at = b.filler.At()
+		}
+		if b.available(ctx, at.Sequence) {
+			return h
+		}
+	}
+	return holes[0]
+}
+
+// available reports whether a member gives the entry after this one.
+func (b *Backfill) available(ctx context.Context, after uint64) bool {
+	return slices.ContainsFunc(b.sources(), func(s Source) (has bool) {
+		err := s.Fetch(ctx, after, 1, func([]byte) error {
+			has = true
+			return nil
+		})
+		return has && err == nil
+	})
 }
 
 // wait returns false if ctx has ended. A new hole ends the wait early.
@@ -175,6 +207,10 @@ func (a *attempt) contradicted(at journal.Position) (n int) {
 // fill tries one source after the other to fill a hole. If that fails, the next attempt continues
 // with what has been fetched.
 func (b *Backfill) fill(ctx context.Context, hole journal.Hole) error {
+	err := b.cfg.Room()
+	if err != nil {
+		return err
+	}
 	f, err := b.open(hole)
 	if errors.Is(err, journal.ErrReplaced) {
 		return nil // the journal has changed meanwhile
@@ -255,33 +291,38 @@ func (b *Backfill) fillFrom(ctx context.Context, f *journal.Filler, sources []So
 func (b *Backfill) ask(ctx context.Context, s Source, f *journal.Filler, a *attempt) (done bool, err error) {
 	a.asked++
 	b.from(s.Name)
-	until, from := f.Hole().Until.Sequence, f.At().Sequence
-	for f.At().Sequence < until {
-		if err := b.pace(ctx); err != nil {
-			return false, err
-		}
+	until := f.Hole().Until
+	for f.At().Sequence < until.Sequence {
 		at := f.At()
-		entries, err := s.Fetch(ctx, at.Sequence, int(min(fetchBytes, f.Hole().Until.Bytes-at.Bytes)))
-		if err == nil && len(entries) == 0 {
+		err := s.Fetch(ctx, at.Sequence, int(min(fetchBytes, until.Bytes-at.Bytes)), func(entries []byte) error {
+			err := b.write(s, f, entries, a)
+			if err != nil {
+				return err
+			}
+			if !slices.Contains(a.gave, s.Name) {
+				a.gave = append(a.gave, s.Name)
+			}
+			return b.pace(ctx)
+		})
+		if err == nil && f.At() == at {
 			err = fmt.Errorf("its journal ends at entry %d", at.Sequence)
 		}
 		if err != nil {
 			return false, err
 		}
-		if err := b.write(s, f, entries, a); err != nil {
-			return false, err
-		}
-		if f.At().Sequence > from && !slices.Contains(a.gave, s.Name) {
-			a.gave = append(a.gave, s.Name)
-		}
 	}
-	return true, f.Commit()
+	err = f.Commit()
+	return err == nil, err
 }
 
 // write stores a source's entries. If they do not fit, it records that against the source.
 func (b *Backfill) write(s Source, f *journal.Filler, entries []byte, a *attempt) error {
+	err := b.cfg.Room()
+	if err != nil {
+		return err
+	}
 	at := f.At()
-	err := f.Write(entries)
+	err = f.Write(entries)
 	b.count(f.At(), len(entries))
 	switch {
 	case errors.Is(err, journal.ErrForeign):
@@ -340,7 +381,7 @@ func (b *Backfill) sources() []Source {
 // pace waits until the rate allows the next fetch.
 func (b *Backfill) pace(ctx context.Context) error {
 	wait := time.Until(b.free)
-	if wait <= 0 {
+	if wait < time.Millisecond { // a timer would take longer, and the debt is kept
 		return ctx.Err()
 	}
 	timer := time.NewTimer(wait)

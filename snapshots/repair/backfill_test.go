@@ -68,15 +68,15 @@ func newHistory(n int, name string) *history {
 
 // source serves a history until entry upTo; 0: all of it.
 func (h *history) source(name string, upTo uint64) Source {
-	return Source{Name: name, Fetch: func(_ context.Context, after uint64, maxBytes int) ([]byte, error) {
+	return Source{Name: name, Fetch: func(_ context.Context, after uint64, maxBytes int, got func([]byte) error) error {
 		if upTo > 0 && after >= upTo {
-			return nil, errors.New("not here")
+			return errors.New("not here")
 		}
 		until := after + 1
 		for until+1 < uint64(len(h.ends)) && h.ends[until+1].Bytes-h.ends[after].Bytes <= uint64(min(maxBytes, 500)) {
 			until++
 		}
-		return h.bytes[h.ends[after].Bytes:h.ends[until].Bytes], nil
+		return got(h.bytes[h.ends[after].Bytes:h.ends[until].Bytes])
 	}}
 }
 
@@ -162,8 +162,8 @@ func TestBackfillFromWhoeverHasIt(t *testing.T) {
 	// A history that parts from the right one within the hole and chains all the way.
 	liar := newHistory(total, "entry")
 	liar.fork(150, "lie")
-	gone := Source{Name: "gone", Fetch: func(context.Context, uint64, int) ([]byte, error) { return nil, errors.New("not reached") }}
-	empty := Source{Name: "empty", Fetch: func(context.Context, uint64, int) ([]byte, error) { return nil, nil }}
+	gone := Source{Name: "gone", Fetch: func(context.Context, uint64, int, func([]byte) error) error { return errors.New("not reached") }}
+	empty := Source{Name: "empty", Fetch: func(context.Context, uint64, int, func([]byte) error) error { return nil }}
 	for name, sources := range map[string][]Source{
 		"alone":                  {h.source("a", 0)},
 		"one is gone":            {gone, empty, h.source("a", 0)},
@@ -208,13 +208,13 @@ func TestBackfillReplacesAnotherHistory(t *testing.T) {
 	reached, asked := false, 0
 	second := h.source("b", 0)
 	fetch := second.Fetch
-	second.Fetch = func(ctx context.Context, after uint64, maxBytes int) ([]byte, error) {
+	second.Fetch = func(ctx context.Context, after uint64, maxBytes int, got func([]byte) error) error {
 		mu.Lock()
 		defer mu.Unlock()
 		if asked++; !reached {
-			return nil, errors.New("not reached")
+			return errors.New("not reached")
 		}
-		return fetch(ctx, after, maxBytes)
+		return fetch(ctx, after, maxBytes, got)
 	}
 	start(t, s, 0, h.source("a", 0), second)
 	until(t, "a second attempt", func() bool {
@@ -239,13 +239,13 @@ func TestBackfillTellsItsProgress(t *testing.T) {
 	hung := make(chan struct{})
 	source := h.source("a", 200)
 	fetch := source.Fetch
-	source.Fetch = func(ctx context.Context, after uint64, maxBytes int) ([]byte, error) {
+	source.Fetch = func(ctx context.Context, after uint64, maxBytes int, got func([]byte) error) error {
 		if after >= 200 {
 			close(hung)
 			<-ctx.Done()
-			return nil, ctx.Err()
+			return ctx.Err()
 		}
-		return fetch(ctx, after, maxBytes)
+		return fetch(ctx, after, maxBytes, got)
 	}
 	started := time.Now()
 	b := start(t, s, 10_000, source)
@@ -268,4 +268,31 @@ func TestBackfillTellsItsProblem(t *testing.T) {
 	until(t, "a problem", func() bool { return b.Progress().Problem != nil })
 	alone := start(t, holed(t, h, h), 0)
 	until(t, "a problem", func() bool { return alone.Progress().Problem != nil })
+}
+
+func TestALostHoleDoesNotHoldUpOlderOnes(t *testing.T) {
+	h := newHistory(total+50, "entry")
+	s := holed(t, h, h)
+	must(t, s.Append(h.bytes[h.ends[total].Bytes:h.ends[total+1].Bytes], [][2]uint64{h.ends[total+1].Hash}))
+	must(t, s.Place(h.ends[total+50]))
+	start(t, s, 0, h.source("a", total))
+	until(t, "the older hole's entries", func() bool { return len(s.Holes()) == 1 })
+}
+
+func TestBackfillStopsWhenTheDiskGetsLow(t *testing.T) {
+	h := newHistory(total, "entry")
+	s := holed(t, h, h)
+	low := errors.New("the disk is low")
+	var b *Backfill
+	b = NewBackfill(BackfillConfig{Journal: s, Sources: func() []Source { return []Source{h.source("a", 0)} }, Room: func() error {
+		if b.Progress().Fetched > 0 {
+			return low
+		}
+		return nil
+	}})
+	err := b.fill(t.Context(), s.Holes()[0])
+	must(t, b.close())
+	if !errors.Is(err, low) || len(s.Holes()) != 1 {
+		t.Errorf("it ends with %v and the holes %v", err, s.Holes())
+	}
 }

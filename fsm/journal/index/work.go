@@ -135,12 +135,18 @@ func (x *Index) missing() (gap Range, ok bool) {
 	return gap, false
 }
 
+// readBytes is how much of the journal is read at once.
+const readBytes = 128 << 10
+
 // read indexes the beginning of a gap.
 func (x *Index) read(ctx context.Context, gap Range) (err error) {
 	t, n, c := x.newTail(gap.After), 0, x.journal.Cursor()
 	defer func() { err = errors.Join(err, c.Close()) }()
 	for full := false; t.until < gap.Until && !full && ctx.Err() == nil; {
-		entries, _, err := c.Next(t.until)
+		entries, err := c.Following(t.until, readBytes)
+		if err == nil && len(entries) == 0 {
+			err = journal.ErrReplaced
+		}
 		if err != nil && t.until == gap.After {
 			return fmt.Errorf("read entry %d: %w", t.until+1, err)
 		}
