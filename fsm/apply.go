@@ -120,6 +120,7 @@ func (f *FSM) command(log *raft.Log, p *proposal.Proposal) (*Response, error) {
 		}
 	}
 	if p.Kind == proposal.KindExpire && refused == nil {
+		f.since.ExpiredBytes += p.Beginning.Bytes - f.journal.Beginning().Bytes
 		f.journal.Expire(f.state.beginning())
 	}
 	f.publish(f.state)

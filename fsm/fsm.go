@@ -100,11 +100,13 @@ type FSM struct {
 	configuration []byte
 	pinned        *Mark         // nil: none
 	settled       atomic.Uint64 // index of a mark: see Settled
-	last          *Mark         // newest released mark; nil: none
-	skipped       uint64        // number of marks at which nothing was pinned
-	pauses        int           // number of reasons not to take snapshots
-	idle          chan struct{} // closed when nothing is pinned; nil: no caller waits
-	stopped       error         // why nothing more is applied or snapshotted
+	// snapshotSequence is the newest entry of the newest snapshot on the disk.
+	snapshotSequence atomic.Uint64
+	last             *Mark         // newest released mark; nil: none
+	skipped          uint64        // number of marks at which nothing was pinned
+	pauses           int           // number of reasons not to take snapshots
+	idle             chan struct{} // closed when nothing is pinned; nil: no caller waits
+	stopped          error         // why nothing more is applied or snapshotted
 }
 
 var _ raft.BatchingFSM = (*FSM)(nil)

@@ -25,8 +25,9 @@ func (f *FSM) Beginning() journal.Beginning {
 
 // Expirable returns how far the current settings allow cutting the journal: to the last beginning
 // of a segment before which everything may go. It returns false if nothing may. It reads one entry
-// for each such segment.
-func (f *FSM) Expirable() (to format.Beginning, ok bool, err error) {
+// for each such segment. now is the cluster's time in Unix nanoseconds: log time stands still while
+// writes are refused.
+func (f *FSM) Expirable(now int64) (to format.Beginning, ok bool, err error) {
 	care := f.Upkeep()
 	if care.JournalRetentionBytes == 0 && care.JournalRetentionTime == 0 || f.hasStarted() != nil {
 		return to, false, nil
@@ -34,8 +35,8 @@ func (f *FSM) Expirable() (to format.Beginning, ok bool, err error) {
 	if f.TestTime() != 0 { // with a test clock, the id window never ends
 		return to, false, nil
 	}
-	var now, youngest int64
-	f.Read(func(s *ledger.State) { now, youngest = s.LogTime(), s.LogTime()-int64(s.Settings().IDWindow) })
+	var youngest int64
+	f.Read(func(s *ledger.State) { youngest = now - int64(s.Settings().IDWindow) })
 	end, c := f.journal.End(), f.journal.Cursor()
 	defer func() { err = errors.Join(err, c.Close()) }()
 	for _, at := range f.journal.Begins() {
@@ -51,6 +52,20 @@ func (f *FSM) Expirable() (to format.Beginning, ok bool, err error) {
 		to, ok = format.Beginning{Sequence: at.Sequence, Bytes: at.Bytes, Hash: page.Digest(at.Hash), Time: oldest.Time}, true
 	}
 	return to, ok, nil
+}
+
+// snapshotKept notes that a snapshot is on the disk, so that no start needs what it calls expired.
+func (f *FSM) snapshotKept(h *snapshotHeader) {
+	f.snapshotSequence.Store(h.journal.Sequence)
+	f.journal.Reclaim(h.beginning.Sequence)
+}
+
+// ReclaimEarly lets the files of expired entries go before a snapshot has the new beginning. It is
+// for a disk that may have no room for a snapshot. Until the next one, a start has a hole until the
+// log is applied again, and the snapshot is of no use for a backup. Entries after the snapshot
+// stay, because a start would write them again.
+func (f *FSM) ReclaimEarly() {
+	f.journal.Reclaim(min(f.journal.Beginning().Sequence, f.snapshotSequence.Load()))
 }
 
 // reclaimPause is the pause between removing two files. A file system may take tens of milliseconds

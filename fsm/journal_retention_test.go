@@ -148,7 +148,7 @@ func TestExpirable(t *testing.T) {
 		f.state.upkeep.Put(f.index, care)
 	}
 	expirable := func() (format.Beginning, bool) {
-		to, ok, err := f.Expirable()
+		to, ok, err := f.Expirable(s.now)
 		must(t, err)
 		return to, ok
 	}
@@ -159,9 +159,7 @@ func TestExpirable(t *testing.T) {
 	if to, ok := expirable(); ok {
 		t.Errorf("within the id window: %+v", to)
 	}
-	s.now += int64(8 * 24 * time.Hour)
-	s.command(proposal.EncodeTick(s.now, 1))
-	f.Apply(s.logs[len(s.logs)-1])
+	s.now += int64(8 * 24 * time.Hour) // nothing is written meanwhile
 	begins := f.journal.Begins()
 	newest := begins[len(begins)-1]
 	if to, ok := expirable(); !ok || to.Sequence != newest.Sequence || journal.Hash(to.Hash) != newest.Hash || to.Bytes != newest.Bytes {
@@ -187,4 +185,34 @@ func (s *script) after(t testing.TB, f *FSM, sequence uint64) *raft.Log {
 	t.Helper()
 	s.expire(t, f, sequence)
 	return s.logs[len(s.logs)-1]
+}
+
+func TestFilesGoEarlyWithoutHarmToAStart(t *testing.T) {
+	s, disk := newScript(1).grow(200), newDurableDisk(t)
+	d, err := openDurable(t, disk)
+	must(t, err)
+	d.ApplyBatch(s.logs)
+	must(t, d.take())
+	taken := len(s.logs)
+	d.ApplyBatch(s.grow(200).logs[taken:])
+	s.now += int64(8 * 24 * time.Hour)
+	d.Apply(s.after(t, d.FSM, d.Head().Sequence-1))
+	if got := d.SnapshotStats().ExpiredBytes; got == 0 || got != d.Beginning().Bytes {
+		t.Errorf("%d bytes count as expired, want %d", got, d.Beginning().Bytes)
+	}
+	d.ReclaimEarly()
+	for more := true; more; {
+		more, err = d.journal.RemoveSpare()
+		must(t, err)
+	}
+	must(t, disk.SyncDir("/journal"))
+	again, err := openDurable(t, disk.Crash(3))
+	must(t, err)
+	if len(again.JournalHoles()) == 0 {
+		t.Error("no file was removed")
+	}
+	again.ApplyBatch(s.logs[taken:])
+	if len(again.JournalHoles()) > 0 || again.JournalEnd() != d.JournalEnd() {
+		t.Errorf("after the log, the journal ends at %+v with the holes %+v", again.JournalEnd(), again.JournalHoles())
+	}
 }

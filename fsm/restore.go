@@ -149,7 +149,7 @@ func (f *FSM) swap(next *state, header *snapshotHeader, received bool) error {
 	f.since = SnapshotStats{Mark: header.index, Configuration: f.since.Configuration}
 	f.settle()
 	f.mu.Unlock()
-	f.journal.Reclaim(header.beginning.Sequence) // the snapshot is on disk
+	f.snapshotKept(header)
 	f.applied.publish(header.index, header.term)
 	f.notifyUpkeepWatchers()
 	return nil

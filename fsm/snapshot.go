@@ -62,7 +62,7 @@ func (o offer) Persist(sink raft.SnapshotSink) error {
 	}
 	err := marks.Publish(o.header.index, o.header.term)
 	if err == nil {
-		o.f.journal.Reclaim(o.header.beginning.Sequence)
+		o.f.snapshotKept(&o.header)
 	}
 	return err
 }

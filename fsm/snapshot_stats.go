@@ -17,6 +17,8 @@ type SnapshotStats struct {
 	LogBytes, Entries uint64
 	// SnapshotBytes is roughly what a snapshot would write: the pages that changed since Mark.
 	SnapshotBytes uint64
+	// ExpiredBytes is how much history has expired since Mark. A snapshot frees its files.
+	ExpiredBytes uint64
 	// Busy means that a mark is pinned here, so another one would be skipped.
 	Busy bool
 	// Skipped counts the marks, since the process started, at which no snapshot was taken.

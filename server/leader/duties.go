@@ -70,7 +70,7 @@ type TermLoopConfig struct {
 	// false. May be nil.
 	NextDue func() (at int64, ok bool)
 	// Expirable returns how far the journal may be cut now, or false. May be nil.
-	Expirable func() (to format.Beginning, ok bool, err error)
+	Expirable func(now int64) (to format.Beginning, ok bool, err error)
 	// Survey is a step of fsm.Survey. May be nil.
 	Survey func() (early []int64, done bool, err error)
 	Logger hclog.Logger
@@ -197,7 +197,7 @@ func (l *TermLoop) cutHistory(ctx context.Context, now time.Time) {
 		return
 	}
 	l.cutChecked = now
-	to, ok, err := l.cfg.Expirable()
+	to, ok, err := l.cfg.Expirable(l.cfg.Clock.Now().UnixNano())
 	if ok {
 		err = errors.Join(err, l.cfg.Duties.Expire(ctx, to))
 	}

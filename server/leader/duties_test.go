@@ -180,7 +180,7 @@ func TestLeaderCutsHistory(t *testing.T) {
 		Announced:     func(string) (roster.Member, bool) { return self, true },
 		Applied:       func() (uint64, uint64) { return 1, 5 },
 		Covered:       func() bool { return true },
-		Expirable: func() (format.Beginning, bool, error) {
+		Expirable: func(int64) (format.Beginning, bool, error) {
 			beginning++
 			return format.Beginning{Sequence: beginning}, beginning > 1, nil
 		},

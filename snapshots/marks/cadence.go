@@ -26,6 +26,7 @@ const (
 	Weight Reason = "the log weighs what a snapshot writes"
 	MaxLog Reason = "the log reached its bound"
 	Damage Reason = "a member's newest snapshot is damaged"
+	Expiry Reason = "a snapshot frees more history than it writes"
 )
 
 // Members is what the leader knows about all members' snapshots.
@@ -49,6 +50,8 @@ func Due(w fsm.SnapshotStats, s upkeep.Settings, damaged uint64) Reason {
 		return MaxLog
 	case w.LogBytes >= s.SnapshotMinLogBytes && w.LogBytes*writeFactor >= w.SnapshotBytes:
 		return Weight
+	case w.ExpiredBytes > w.SnapshotBytes:
+		return Expiry
 	}
 	return NotDue
 }

@@ -28,6 +28,8 @@ func TestDue(t *testing.T) {
 		"much log":                      {fsm.SnapshotStats{LogBytes: 9999, SnapshotBytes: 1 << 30}, NotDue, 0},
 		"too much log":                  {fsm.SnapshotStats{LogBytes: 10_000, SnapshotBytes: 1 << 30}, MaxLog, 0},
 		"a new configuration":           {fsm.SnapshotStats{Mark: 9, Configuration: 10}, NotDue, 0},
+		"history has expired":           {fsm.SnapshotStats{ExpiredBytes: 2000, SnapshotBytes: 1000}, Expiry, 0},
+		"less than it would write":      {fsm.SnapshotStats{ExpiredBytes: 2000, SnapshotBytes: 3000}, NotDue, 0},
 		"while one is written":          {fsm.SnapshotStats{Mark: 9, LogBytes: 10_000, Busy: true}, NotDue, 0},
 		"a snapshot is damaged":         {fsm.SnapshotStats{Mark: 9}, Damage, 9},
 		"one before the newest mark is": {fsm.SnapshotStats{Mark: 9}, NotDue, 8},
