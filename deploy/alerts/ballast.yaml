@@ -102,6 +102,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} found damage on its disk or in memory: {{ $labels.part }}"
           runbook: docs/runbooks/disk-replaced.md#what-it-looks-like
+      - alert: BallastDiskFillsUp
+        expr: ballast_disk_left_seconds{job="ballast"} < 30 * 86400
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "history will fill the disk of {{ $labels.instance }} in {{ $value | humanizeDuration }}"
+          runbook: docs/runbooks/disk-full.md#what-it-looks-like
       - alert: BallastDiskLow
         expr: ballast_disk_free_bytes{job="ballast"} / ballast_disk_size_bytes{job="ballast"} < 0.2
         for: 5m

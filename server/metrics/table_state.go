@@ -1,6 +1,8 @@
 package metrics
 
 import (
+	"math"
+
 	"github.com/ballastdb/ballast/internal/diskspace"
 	"github.com/ballastdb/ballast/server/leader"
 	"github.com/ballastdb/ballast/server/status"
@@ -115,6 +117,13 @@ func integrityTable() []scrapedMetric {
 				}
 			}
 		}, "part"),
+		gauge("ballast_disk_left_seconds", "Seconds until the growth of history makes the disk low. +Inf: not within ten years.",
+			disk(func(d *status.DiskFacts) float64 {
+				if !d.Growth.Fills {
+					return math.Inf(1)
+				}
+				return d.Growth.Left.Seconds()
+			})),
 		gauge("ballast_disk_free_bytes", "Free space in bytes on the file system of the data directory.",
 			disk(func(d *status.DiskFacts) float64 { return float64(d.Free) })),
 		gauge("ballast_disk_size_bytes", "Size in bytes of the file system of the data directory.",

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/ledger"
+	"github.com/ballastdb/ballast/internal/diskspace"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/status"
 	"github.com/ballastdb/ballast/snapshots/repair"
@@ -22,6 +23,7 @@ type backfilling struct {
 	*consensus
 
 	backfill *repair.Backfill
+	growth   atomic.Pointer[diskspace.Growth] // nil: not measured yet
 	// searchesFirst is the place in the configuration of the member that last searched its history
 	// for this one.
 	searchesFirst atomic.Int32
@@ -40,6 +42,7 @@ func (bf *backfilling) startBackfill() error {
 		Logger: bf.Logger.Named("backfill"),
 	})
 	bf.spawn("end fetching missing journal entries", bf.backfill.Run)
+	bf.spawn("end measuring the growth of history", bf.watchGrowth)
 	return nil
 }
 

@@ -1,10 +1,13 @@
 package node
 
 import (
+	"cmp"
 	"context"
+	"time"
 
 	"github.com/ballastdb/ballast/internal/diskspace"
 	"github.com/ballastdb/ballast/internal/wait"
+	"github.com/ballastdb/ballast/server/status"
 )
 
 // reclaimWhenLow removes expired history at once while the disk is low, until ctx ends.
@@ -14,4 +17,36 @@ func (bf *backfilling) reclaimWhenLow(ctx context.Context) {
 			bf.machine.ReclaimEarly()
 		}
 	}
+}
+
+// growthTick is how often the growth of history is measured.
+const growthTick = 10 * time.Second
+
+// watchGrowth measures the growth of history until ctx ends. If entries cannot be read, the last
+// result stays.
+func (bf *backfilling) watchGrowth(ctx context.Context) {
+	for wait.For(ctx, growthTick) == nil {
+		growth, err := bf.machine.JournalGrowth(ctx, cmp.Or(bf.machine.TestTime(), time.Now().UnixNano()))
+		if err == nil {
+			bf.growth.Store(&growth)
+		}
+	}
+}
+
+// growthFacts returns when history will have filled the disk.
+func (bf *backfilling) growthFacts() (f status.GrowthFacts) {
+	if growth := bf.growth.Load(); growth != nil {
+		f.PerDay = uint64(growth.PerDay)
+		f.Left, f.Fills = growth.Left(bf.room.space.State(), bf.backfill.Progress().Bytes)
+	}
+	return f
+}
+
+// growthNotes announces a disk that is not low yet, but will be soon.
+func (bf *backfilling) growthNotes() []string {
+	f := bf.growthFacts()
+	if !f.Fills || f.Left > diskspace.Notice || bf.room.space.State().Level >= diskspace.Low {
+		return nil
+	}
+	return []string{diskspace.Forecast(f.Left, f.PerDay) + ": enlarge the disk, or set a retention (docs/runbooks/disk-full.md)"}
 }

@@ -21,6 +21,7 @@ func (mo *monitoring) notes() (notes []string) {
 			notes = append(notes, note)
 		}
 	}
+	notes = append(notes, mo.backfilling.growthNotes()...)
 	if note := mo.memory.memoryNote(); note != "" {
 		notes = append(notes, note)
 	}

@@ -219,6 +219,17 @@ type DiskFacts struct {
 	Low  uint64
 	// Reserved is the size of the reserve file in bytes, out of ReserveWanted.
 	Reserved, ReserveWanted uint64
+	// Growth says when history will have filled the disk.
+	Growth GrowthFacts
+}
+
+// GrowthFacts describe how history fills a disk.
+type GrowthFacts struct {
+	// PerDay is the growth in bytes.
+	PerDay uint64
+	// Fills means that the disk will be low after Left.
+	Fills bool
+	Left  time.Duration
 }
 
 // ReadRaft returns raft's numbers, with the state machine's applied index.

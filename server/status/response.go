@@ -66,7 +66,10 @@ func Show(s *ballastv1.StatusResponse, f *Facts) {
 	if d := f.Disk; d != nil {
 		s.Disk = &ballastv1.DiskStatus{
 			FreeBytes: d.Free, SizeBytes: d.Size, Problem: d.Problem, Room: roomProto(d.Room), LowBytes: d.Low, ReserveBytes: d.Reserved,
-			ReserveWantedBytes: d.ReserveWanted,
+			ReserveWantedBytes: d.ReserveWanted, GrowthBytesPerDay: d.Growth.PerDay,
+		}
+		if d.Growth.Fills {
+			s.Disk.TimeLeft = durationpb.New(d.Growth.Left)
 		}
 	}
 	if m := f.Memory; m != nil {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ballastdb/ballast/internal/diskspace"
 	"github.com/ballastdb/ballast/internal/render"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -85,8 +86,22 @@ func (c *diagnosis) room(m *Member, disk *ballastv1.DiskStatus) {
 	case ballastv1.DiskRoom_DISK_ROOM_FULL:
 		f.What = "its disk is full: it accepts no log entries"
 	default:
+		c.growth(m, disk)
 		return
 	}
 	f.What += fmt.Sprintf("; %s free of %s", render.Bytes(disk.GetFreeBytes()), render.Bytes(disk.GetSizeBytes()))
 	c.add(f)
+}
+
+func (c *diagnosis) growth(m *Member, disk *ballastv1.DiskStatus) {
+	left := disk.GetTimeLeft()
+	if left == nil || left.AsDuration() > diskspace.Notice {
+		return
+	}
+	c.add(Finding{
+		Check: "disk-fills-up", Severity: Warning, Member: m.Name, Page: pageFull,
+		What:  diskspace.Forecast(left.AsDuration(), disk.GetGrowthBytesPerDay()),
+		Do:    "enlarge the disk, or let old entries expire (docs/operating/retention.md)",
+		DoNot: "do not wait until it is low: all members' disks grow alike, so writes stop then",
+	})
 }

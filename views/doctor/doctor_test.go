@@ -295,6 +295,10 @@ func stories() []story {
 		{"disk-slow", Warning, "node-2", "took 40ms or longer, the slowest 90ms", func(_ *Evidence, m []*Member) { writes(m[1], 40, 90) }, nil},
 		{"disk-slow", Critical, "node-2", "took 300ms or longer", func(_ *Evidence, m []*Member) { writes(m[1], 300, 900) }, nil},
 		{"disk-slow", Note, "node-2", "compared with 1ms on the others", func(_ *Evidence, m []*Member) { writes(m[1], 6, 9) }, nil},
+		{"disk-fills-up", Warning, "node-2", "in 20 days", func(_ *Evidence, m []*Member) {
+			m[1].Status.Disk.TimeLeft = durationpb.New(20 * 24 * time.Hour)
+			m[2].Status.Disk.TimeLeft = durationpb.New(40 * 24 * time.Hour)
+		}, nil},
 		{"disk-low", Warning, "node-2", "10.0 MiB free", func(_ *Evidence, m []*Member) { room(m[1], ballastv1.DiskRoom_DISK_ROOM_LOW) }, nil},
 		{"disk-low", Critical, "node-2", "nearly full", func(_ *Evidence, m []*Member) { room(m[1], ballastv1.DiskRoom_DISK_ROOM_TIGHT) }, nil},
 		{"disk-low", Critical, "node-2", "accepts no log entries", func(_ *Evidence, m []*Member) {

@@ -115,6 +115,9 @@ type diskView struct {
 	LowBytes           uint64 `json:"low_bytes"`
 	ReserveBytes       uint64 `json:"reserve_bytes"`
 	ReserveWantedBytes uint64 `json:"reserve_wanted_bytes"`
+	GrowthBytesPerDay  uint64 `json:"growth_bytes_per_day"`
+	// LeftSeconds is the time until the disk is low, or null if history does not fill it.
+	LeftSeconds *float64 `json:"left_seconds"`
 }
 
 // low says that a disk has too little free space; empty if it has enough.
@@ -161,7 +164,7 @@ func viewDetail(s *ballastv1.StatusResponse) memberDetail {
 	if k := s.GetDisk(); k != nil {
 		d.Disk = &diskView{
 			k.GetFreeBytes(), k.GetSizeBytes(), k.GetProblem(), words(k.GetRoom().String(), "DISK_ROOM_"), k.GetLowBytes(),
-			k.GetReserveBytes(), k.GetReserveWantedBytes(),
+			k.GetReserveBytes(), k.GetReserveWantedBytes(), k.GetGrowthBytesPerDay(), secondsOf(k.GetTimeLeft()),
 		}
 	}
 	d.Memory = viewMemory(s.GetMemory())
