@@ -119,7 +119,7 @@ func (f *FSM) command(log *raft.Log, p *proposal.Proposal) (*Response, error) {
 			return nil, err
 		}
 	}
-	if p.Kind == proposal.KindExpire && refused == nil {
+	if (p.Kind == proposal.KindExpire || p.Kind == proposal.KindAcceptLoss) && refused == nil {
 		f.since.ExpiredBytes += p.Beginning.Bytes - f.journal.Beginning().Bytes
 		f.journal.Expire(f.state.beginning())
 	}

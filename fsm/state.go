@@ -187,6 +187,8 @@ func (s *state) command(index, term uint64, p *proposal.Proposal, out *ledger.Ou
 		return nil
 	case proposal.KindExpire:
 		return s.books.Expire(index, p.Time, p.Beginning)
+	case proposal.KindAcceptLoss:
+		return s.books.AcceptLoss(index, p.Time, p.Beginning)
 	case proposal.KindStartClock:
 		return s.startTestClock(index, p)
 	case proposal.KindAdvanceClock:

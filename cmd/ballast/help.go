@@ -75,7 +75,7 @@ var rareCommands = []string{
 	"ballast operation", "ballast watch", "ballast settings", "ballast apply", "ballast reconcile", "ballast sink", "ballast leader",
 	"ballast code", "ballast snapshot", "ballast certs", "ballast token", "ballast clock", "ballast audit", "ballast redis",
 	"ballast archive", "ballast backup", "ballast debug", "ballast bench", "ballast completion", "ballast usage", "ballast members",
-	"ballast dropped", "ballast reverse",
+	"ballast dropped", "ballast history", "ballast reverse",
 	"ballast payout", "ballast chargeback", "ballast export",
 }
 

@@ -100,6 +100,7 @@ func newRoot(a *cli.App) *cobra.Command {
 		clustercmd.NewSnapshotCommand(a),
 		archivecmd.NewArchiveCommand(a),
 		archivecmd.NewBackupCommand(a),
+		archivecmd.NewHistoryCommand(a),
 		archivecmd.NewDroppedCommand(a, workercmd.OptionalProcessor),
 		certscmd.NewCertsCommand(a),
 		clustercmd.NewTokenCommand(a),

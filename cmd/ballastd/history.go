@@ -16,8 +16,13 @@ import (
 func historyCommand(io stdio) *cobra.Command {
 	var source archiveFlags
 	var after uint64
+	var entries bool
 	cmd := &cobra.Command{Use: "old-history SOURCE", Hidden: true, Args: cobra.ExactArgs(1)}
 	write := func(ctx context.Context, history offline.History) error {
+		if entries {
+			_, err := history.Replay(ctx, &pieceWriter{out: io.out})
+			return err
+		}
 		if !cmd.Flags().Changed("after") {
 			outline, err := offline.OutlineOf(ctx, history)
 			if err != nil {
@@ -56,5 +61,6 @@ func historyCommand(io stdio) *cobra.Command {
 	}
 	source.register(cmd.Flags())
 	cmd.Flags().Uint64Var(&after, "after", 0, "write the entries after this `number`, and not the outline")
+	cmd.Flags().BoolVar(&entries, "entries", false, "write all entries for ballast history fill")
 	return cmd
 }

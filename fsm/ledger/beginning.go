@@ -46,6 +46,20 @@ func (s *State) Expire(index uint64, now int64, to Beginning) error {
 	return err
 }
 
+// AcceptLoss raises the journal's beginning past entries that no member has. Unlike with Expire,
+// they may be within the id window, and may be all entries. It fails with ErrExpire if the new
+// beginning is not within the journal.
+func (s *State) AcceptLoss(index uint64, now int64, to Beginning) error {
+	s.begin(index, now)
+	defer s.flush()
+	from := &s.meta.beginning
+	if to.Sequence <= from.Sequence || to.Bytes <= from.Bytes || !s.meta.withinJournal(&to) {
+		return fmt.Errorf("%w: entry %d is not among the entries %d to %d", ErrExpire, to.Sequence, from.Sequence+1, s.meta.sequence)
+	}
+	*from = to
+	return nil
+}
+
 func (s *State) mayExpire(to *Beginning) error {
 	from, youngest := &s.meta.beginning, s.ids.WindowStart()
 	switch {
@@ -60,11 +74,15 @@ func (s *State) mayExpire(to *Beginning) error {
 	return nil
 }
 
-// checkBeginning rejects a beginning that Expire could not have set.
+func (m *meta) withinJournal(f *Beginning) bool {
+	atEnd := f.Sequence == m.sequence && f.Bytes == m.bytes
+	return f.Sequence > 0 && f.Time <= m.logTime && (atEnd || f.Sequence < m.sequence && f.Bytes < m.bytes)
+}
+
+// checkBeginning rejects a beginning that neither Expire nor AcceptLoss could have set.
 func (m *meta) checkBeginning() error {
 	f := &m.beginning
-	withinJournal := f.Sequence > 0 && f.Sequence < m.sequence && f.Bytes < m.bytes && f.Time <= m.logTime
-	if *f != (Beginning{}) && !withinJournal {
+	if *f != (Beginning{}) && !m.withinJournal(f) {
 		return stateError("the journal begins behind entry %d, byte %d, and goes to entry %d, byte %d", f.Sequence, f.Bytes, m.sequence, m.bytes)
 	}
 	return nil

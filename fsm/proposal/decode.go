@@ -91,7 +91,7 @@ func (d *Decoder) decodeBody(p *Proposal, count uint32, r *reader) error {
 		}
 	case KindForget:
 		p.Member.ID = r.long("member id", 1, MaxMemberID)
-	case KindExpire:
+	case KindExpire, KindAcceptLoss:
 		p.Beginning = format.Beginning{
 			Sequence: r.fixed64("sequence"), Bytes: r.fixed64("bytes"), Hash: page.Digest{r.fixed64("hash"), r.fixed64("hash")},
 			Time: int64(r.fixed64("time")),

@@ -122,7 +122,16 @@ func EncodeTick(now int64, clusterVersion uint32) []byte {
 
 // EncodeExpire encodes a command that moves the beginning of the journal.
 func EncodeExpire(now int64, clusterVersion uint32, to format.Beginning) []byte {
-	b := begin(make([]byte, 0, Overhead+40), KindExpire, clusterVersion)
+	return encodeBeginning(KindExpire, now, clusterVersion, to)
+}
+
+// EncodeAcceptLoss encodes a command that moves the beginning of the journal past lost entries.
+func EncodeAcceptLoss(now int64, clusterVersion uint32, to format.Beginning) []byte {
+	return encodeBeginning(KindAcceptLoss, now, clusterVersion, to)
+}
+
+func encodeBeginning(kind Kind, now int64, clusterVersion uint32, to format.Beginning) []byte {
+	b := begin(make([]byte, 0, Overhead+40), kind, clusterVersion)
 	for _, v := range []uint64{to.Sequence, to.Bytes, to.Hash[0], to.Hash[1], uint64(to.Time)} {
 		b = binary.LittleEndian.AppendUint64(b, v)
 	}

@@ -39,6 +39,9 @@ const (
 	KindExpire Kind = 10
 	// KindSurvey notes the early ids from before HistoryLookupVersion: see ledger.State.Surveyed.
 	KindSurvey Kind = 14
+	// KindAcceptLoss moves the beginning of the journal past lost entries, however young they are.
+	// It needs Version5.
+	KindAcceptLoss Kind = 26
 )
 
 // String returns the kind's name as used in docs/internals/proposal.md.
@@ -64,6 +67,8 @@ func (k Kind) String() string {
 		return "tick"
 	case KindExpire:
 		return "expire"
+	case KindAcceptLoss:
+		return "accept-loss"
 	case KindAddToken:
 		return "add-token"
 	case KindConfirmToken:
@@ -173,7 +178,7 @@ type Proposal struct {
 	CodeName codenames.Change
 	// Advance of KindAdvanceClock.
 	Advance format.ClockAdvance
-	// Beginning is the new beginning of the journal (KindExpire).
+	// Beginning is the new beginning of the journal (KindExpire, KindAcceptLoss).
 	Beginning format.Beginning
 	// Early has the times of early ids, in Unix nanoseconds (KindSurvey).
 	Early []int64

@@ -163,6 +163,9 @@ func samples(t *testing.T) map[string][]byte {
 		"advance-clock-3": EncodeAdvanceClock(sampleTime, 3, format.ClockAdvance{ID: [16]byte{1, 15: 16}, By: 2, To: 3}),
 		"name-code-3":     must(EncodeNameCode(sampleTime, 3, codenames.Change{Ledger: "usd", Code: 101, Name: "gpt-4", Rename: true})),
 		"survey-2":        EncodeSurvey(sampleTime, 2, []int64{sampleTime + 1, 2 * sampleTime}),
+		"accept-loss-5": EncodeAcceptLoss(sampleTime, 5, format.Beginning{
+			Sequence: 221004, Bytes: 24310440, Hash: page.Digest{1, 2}, Time: sampleTime - 3,
+		}),
 		"expire": EncodeExpire(sampleTime, 1, format.Beginning{
 			Sequence: 731204, Bytes: 67108800, Hash: page.Digest{1, 2}, Time: sampleTime - 3,
 		}),
@@ -208,6 +211,8 @@ func encodeAgain(t interface{ Fatal(...any) }, p Proposal) []byte {
 		return must(EncodeNameCode(p.Time, p.ClusterVersion, p.CodeName))
 	case KindSurvey:
 		return EncodeSurvey(p.Time, p.ClusterVersion, p.Early)
+	case KindAcceptLoss:
+		return EncodeAcceptLoss(p.Time, p.ClusterVersion, p.Beginning)
 	case KindExpire:
 		return EncodeExpire(p.Time, p.ClusterVersion, p.Beginning)
 	case KindAddToken:

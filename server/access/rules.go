@@ -108,6 +108,11 @@ func Rules() Table {
 		// Scripts are programs' own text.
 		ballastv1.OperatorService_GetRedisScripts_FullMethodName: look,
 
+		ballastv1.HistoryService_ListHistoryHoles_FullMethodName:  {Least: tlsauth.Operator, Looks: true, Members: true},
+		ballastv1.HistoryService_GetHistoryLoss_FullMethodName:    look,
+		ballastv1.HistoryService_FillHistory_FullMethodName:       operator,
+		ballastv1.HistoryService_AcceptHistoryLoss_FullMethodName: operator,
+
 		ballastv1.ArchiveService_ReadLog_FullMethodName:      archiver,
 		ballastv1.ArchiveService_ReadSnapshot_FullMethodName: archiver,
 

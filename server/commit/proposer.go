@@ -78,6 +78,14 @@ func (p *Proposer) Expire(ctx context.Context, to format.Beginning) error {
 	return err
 }
 
+// AcceptLoss moves the beginning of the journal past entries that no member has.
+func (p *Proposer) AcceptLoss(ctx context.Context, to format.Beginning) error {
+	_, err := p.propose(ctx, func(now int64, version uint32) ([]byte, error) {
+		return proposal.EncodeAcceptLoss(now, version, to), nil
+	})
+	return err
+}
+
 // Mark makes every member take a snapshot of its state at the returned index.
 func (p *Proposer) Mark(ctx context.Context) (index uint64, err error) {
 	return p.propose(ctx, func(now int64, version uint32) ([]byte, error) {

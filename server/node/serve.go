@@ -29,6 +29,7 @@ type services struct {
 	snapshotting *snapshotting
 	census       *censusTaker
 	integrity    *integrity
+	backfilling  *backfilling
 	monitoring   *monitoring
 	front        *front
 	doors        *doors
@@ -115,6 +116,8 @@ func (sv *services) registerServices(starting *grpcserver.Starting, client, oper
 	starting.Register(client, ballastv1.SinkService_ServiceDesc, func() any { return sv.sinks })
 	starting.Register(client, ballastv1.WorkerService_ServiceDesc, func() any { return sv.monitoring.workers })
 	starting.Register(client, raftv1.FitnessService_ServiceDesc, func() any { return sv.leadership.fitness })
+	starting.Register(client, ballastv1.HistoryService_ServiceDesc, sv.historyService)
+	starting.Register(operator, ballastv1.HistoryService_ServiceDesc, sv.historyService)
 	starting.Register(client, ballastv1.ArchiveService_ServiceDesc, sv.archival)
 	starting.Register(operator, ballastv1.ArchiveService_ServiceDesc, sv.archival)
 }
@@ -125,6 +128,14 @@ func (sv *services) startReports() error {
 	sv.reports = money.NewReports(sv.money, sv.books, store)
 	sv.spawn("stop writing summaries", store.Run)
 	return nil
+}
+
+// historyService returns the service that fills holes from outside, or gives them up.
+func (sv *services) historyService() any {
+	return sv.operator.HistoryService(operator.HistoryConfig{
+		Machine: sv.machine, Import: sv.backfilling.backfill.Import, Holes: sv.leadership.peers.Holes,
+		AcceptLoss: sv.proposing.proposer.AcceptLoss,
+	})
 }
 
 // archival returns the service from which archivers copy.

@@ -68,6 +68,7 @@ func newNode(options Options) *node {
 	n.services = &services{
 		consensus: co, drift: n.drift, proposing: n.proposing, memory: n.memory, leadership: n.leadership,
 		snapshotting: n.snapshotting, census: n.census, integrity: n.integrity, monitoring: n.monitoring, front: n.front, doors: n.doors,
+		backfilling: n.backfilling,
 	}
 	return n
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -61,36 +62,16 @@ type BackfillConfig struct {
 	Logger hclog.Logger
 }
 
-// Progress describes the work of a Backfill.
-type Progress struct {
-	// Holes is the number of holes. Entries and Bytes are still missing in them.
-	Holes   int
-	Entries uint64
-	Bytes   uint64
-	// From is the member that entries are being fetched from, or empty.
-	From string
-	// Fetched is how many bytes of the current hole were fetched since Since.
-	Fetched uint64
-	Since   time.Time
-	// Problem is why nothing is being fetched until the next attempt, or nil.
-	Problem error
-}
-
-// Rate returns the average rate for the current hole in bytes per second, including pauses. It
-// returns 0 if nothing is being fetched.
-func (p Progress) Rate(now time.Time) float64 {
-	if p.From == "" || !now.After(p.Since) {
-		return 0
-	}
-	return float64(p.Fetched) / now.Sub(p.Since).Seconds()
-}
-
 // Backfill fills the holes of a journal from other members, the newest hole first. All other work
 // has priority. Run is its only goroutine.
 type Backfill struct {
 	cfg BackfillConfig
 
-	// Used only by Run's goroutine.
+	// importing makes Run give way to an Import.
+	importing atomic.Bool
+
+	// working is held by Run during an attempt, and by Import. It guards the next three fields.
+	working     sync.Mutex
 	filler      *journal.Filler // for the last hole that was tried; nil: none is kept
 	free        time.Time       // when the rate allows the next fetch
 	wrongHashes map[string]int  // how often a source's entries led to a wrong hash
@@ -118,6 +99,8 @@ func NewBackfill(c BackfillConfig) *Backfill {
 // Run fills holes until ctx ends. If there are none, it waits for new ones.
 func (b *Backfill) Run(ctx context.Context) {
 	defer func() {
+		b.working.Lock()
+		defer b.working.Unlock()
 		if err := b.close(); err != nil {
 			b.cfg.Logger.Error("what was filled in of the journal could not be closed", "error", err)
 		}
@@ -134,8 +117,10 @@ func (b *Backfill) Run(ctx context.Context) {
 			}
 			continue
 		}
+		b.working.Lock()
 		err := b.fill(ctx, b.choose(ctx, holes))
 		b.report(err)
+		b.working.Unlock()
 		if err == nil {
 			pause = b.cfg.Retry
 			continue
@@ -231,6 +216,8 @@ func (b *Backfill) fill(ctx context.Context, hole journal.Hole) error {
 
 // abandon drops the entries fetched for a hole that no longer exists because all of it has expired.
 func (b *Backfill) abandon() {
+	b.working.Lock()
+	defer b.working.Unlock()
 	if b.filler == nil {
 		return
 	}
@@ -278,7 +265,7 @@ func (b *Backfill) fillFrom(ctx context.Context, f *journal.Filler, sources []So
 				"bytes", hole.Bytes())
 			return nil
 		}
-		if errors.Is(err, journal.ErrReplaced) {
+		if errors.Is(err, journal.ErrReplaced) || errors.Is(err, ErrImporting) {
 			return err
 		}
 		a.problems = append(a.problems, fmt.Errorf("%s: %w", s.Name, err))
@@ -301,6 +288,9 @@ func (b *Backfill) ask(ctx context.Context, s Source, f *journal.Filler, a *atte
 			}
 			if !slices.Contains(a.gave, s.Name) {
 				a.gave = append(a.gave, s.Name)
+			}
+			if b.importing.Load() {
+				return ErrImporting
 			}
 			return b.pace(ctx)
 		})
@@ -376,77 +366,4 @@ func (b *Backfill) sources() []Source {
 	list := slices.Clone(b.cfg.Sources())
 	slices.SortStableFunc(list, func(x, y Source) int { return cmp.Compare(b.wrongHashes[x.Name], b.wrongHashes[y.Name]) })
 	return list
-}
-
-// pace waits until the rate allows the next fetch.
-func (b *Backfill) pace(ctx context.Context) error {
-	wait := time.Until(b.free)
-	if wait < time.Millisecond { // a timer would take longer, and the debt is kept
-		return ctx.Err()
-	}
-	timer := time.NewTimer(wait)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-timer.C:
-		return nil
-	}
-}
-
-// Progress returns the current progress.
-func (b *Backfill) Progress() Progress {
-	holes := b.cfg.Journal.JournalHoles()
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	p := b.progress
-	p.Holes = len(holes)
-	for _, h := range holes {
-		at := h.After
-		if h.After.Sequence <= b.filled.Sequence && b.filled.Sequence <= h.Until.Sequence {
-			at = b.filled
-		}
-		p.Entries += h.Until.Sequence - at.Sequence
-		p.Bytes += h.Until.Bytes - at.Bytes
-	}
-	if p.Holes == 0 {
-		p = Progress{}
-	}
-	return p
-}
-
-func (b *Backfill) begin(f *journal.Filler) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.progress, b.filled = Progress{Since: time.Now()}, f.At()
-}
-
-func (b *Backfill) from(name string) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.progress.From = name
-}
-
-// count records fetched bytes, and computes when the rate allows the next fetch.
-func (b *Backfill) count(at journal.Position, bytes int) {
-	if rate := b.cfg.Rate(); rate > 0 {
-		if now := time.Now(); b.free.Before(now) {
-			b.free = now
-		}
-		b.free = b.free.Add(time.Duration(float64(bytes) / float64(rate) * float64(time.Second)))
-	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.filled = at
-	b.progress.Fetched += uint64(bytes)
-}
-
-// report records how an attempt ended.
-func (b *Backfill) report(err error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.progress.From, b.progress.Problem = "", err
-	if err != nil && !errors.Is(err, context.Canceled) {
-		b.cfg.Logger.Warn("entries of the journal are still missing; another attempt follows", "error", err)
-	}
 }

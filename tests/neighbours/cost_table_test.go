@@ -180,6 +180,10 @@ var jobs = map[string]job{
 	"OperatorService.Backup":              {skip: wholeState},
 	"OperatorService.Examine":             {skip: wholeState},
 	"OperatorService.CollectDebug":        {skip: wholeState},
+	"HistoryService.ListHistoryHoles":     {by: operator},
+	"HistoryService.GetHistoryLoss":       {skip: oneChange},
+	"HistoryService.AcceptHistoryLoss":    {skip: oneChange},
+	"HistoryService.FillHistory":          {skip: wholeState},
 	"ArchiveService.ReadLog":              {skip: wholeState},
 	"ArchiveService.ReadSnapshot":         {skip: wholeState},
 }

@@ -1,0 +1,186 @@
+package archivecmd
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/encoding/protodelim"
+
+	"github.com/ballastdb/ballast/archive"
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/internal/render"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// fillProgress is the time between two progress lines.
+const fillProgress = 5 * time.Second
+
+func newHistoryFillCommand(a *cli.App) *cobra.Command {
+	var source oldSource
+	cmd := &cobra.Command{
+		Use:   "fill SOURCE",
+		Short: "Fill in missing entries from an archive or a backup",
+		Long: "Send the running members the entries that they lack. They take only those that fit their own history's hash. SOURCE is " +
+			"an archive, a backup file or a stopped member's data directory. It needs ballastd and as much memory as a member.",
+		Example: "  ballast history fill s3://backups/bank\n  ballast history fill bank.backup",
+		Args:    cli.Args("SOURCE"),
+	}
+	cmd.Flags().StringArrayVar(&source.identities, "identity", nil, "`file` with secret keys of age; can be repeated")
+	cmd.Flags().StringVar(&source.history, "history", "", "`name` from ballast archive list, if it has several")
+	cmd.Flags().StringVar(&source.until, "until", "", "read an archive only up to this `time`")
+	cmd.RunE = a.Connected(func(ctx context.Context, c *client.Client, args []string) error {
+		err := source.openEntries(ctx, args[0])
+		if err != nil {
+			return cli.CodeError{Code: cli.ExitFailed, Err: err}
+		}
+		members, err := membersWithHoles(ctx, a, c)
+		if err == nil && len(members) > 0 {
+			err = fillMembers(ctx, a, &source, members)
+		}
+		if err != nil {
+			return cli.CodeError{Code: cli.ExitFailed, Err: err}
+		}
+		loss, err := showLoss(ctx, a, c)
+		if err != nil || len(loss.GetLost()) == 0 {
+			return err
+		}
+		return cli.CodeError{Code: cli.ExitFailed, Err: errors.New("these entries are still lost: a source must have all of a range. " +
+			"Try another one, or see ballast history accept-loss")}
+	})
+	return cmd
+}
+
+// openEntries makes ballastd write the entries of a source.
+func (s *oldSource) openEntries(ctx context.Context, source string) error {
+	s.args = []string{"old-history", source, "--entries"}
+	info, err := os.Stat(source)
+	remote := strings.Contains(source, "://")
+	if !remote && (err != nil || !info.IsDir()) {
+		return err
+	}
+	objects, err := openArchive(source)
+	if err != nil {
+		return err
+	}
+	histories, err := archive.Histories(ctx, objects)
+	switch {
+	case err != nil, len(histories) == 0 && !remote:
+		return err
+	case len(histories) == 0:
+		return archive.ErrEmpty
+	case s.history == "" && len(histories) > 1:
+		return fmt.Errorf("the archive has several histories: choose one of %v with --history", histories)
+	case s.history == "":
+		s.history = histories[0].String()
+	}
+	s.args = append(s.args, "--history", s.history)
+	for _, file := range s.identities {
+		s.args = append(s.args, "--identity", file)
+	}
+	if s.until != "" {
+		s.args = append(s.args, "--until", s.until)
+	}
+	return nil
+}
+
+// holedMember is a member that lacks entries.
+type holedMember struct {
+	name    string
+	service ballastv1.HistoryServiceClient
+	holes   []*ballastv1.HistoryHole
+	// stream is opened with the first piece: the member stops copying from others meanwhile.
+	stream ballastv1.HistoryService_FillHistoryClient
+	sent   uint64
+	err    error
+}
+
+// membersWithHoles leaves out members that do not answer. They copy from the others later.
+func membersWithHoles(ctx context.Context, a *cli.App, c *client.Client) (members []*holedMember, _ error) {
+	for _, m := range c.Operator().StatusOfAll(ctx) {
+		name := m.Status.GetName()
+		if m.Status.GetJournal().GetHoles() == 0 || slices.ContainsFunc(members, func(h *holedMember) bool { return h.name == name }) {
+			continue
+		}
+		service, err := c.Operator().History(m.Endpoint)
+		if err != nil {
+			return nil, err
+		}
+		asking, cancel := context.WithTimeout(ctx, a.Timeout)
+		answer, err := service.ListHistoryHoles(asking, &ballastv1.ListHistoryHolesRequest{})
+		cancel()
+		if err != nil {
+			a.Note("%s is left out: %s", name, status.Convert(err).Message())
+		} else if len(answer.GetHoles()) > 0 {
+			members = append(members, &holedMember{name: name, service: service, holes: answer.GetHoles()})
+		}
+	}
+	return members, nil
+}
+
+// offer sends a piece if the member lacks some of it, and reports whether it wants later ones.
+func (m *holedMember) offer(ctx context.Context, piece *ballastv1.FillHistoryRequest) bool {
+	size := uint64(len(piece.GetEntries()))
+	end := piece.GetStartBytes() + size
+	lacks := slices.ContainsFunc(m.holes, func(h *ballastv1.HistoryHole) bool {
+		return h.GetStartBytes() < end && piece.GetStartBytes() < h.GetEndBytes()
+	})
+	if lacks && m.err == nil && m.stream == nil {
+		m.stream, m.err = m.service.FillHistory(ctx)
+	}
+	if lacks && m.err == nil {
+		m.err = m.stream.Send(piece)
+		m.sent += size
+	}
+	return m.err == nil && end < m.holes[len(m.holes)-1].GetEndBytes()
+}
+
+// fillMembers reads the source once, as far as any member needs it.
+func fillMembers(ctx context.Context, a *cli.App, source *oldSource, members []*holedMember) error {
+	reading, stop := context.WithCancel(ctx)
+	defer stop()
+	wanted := true
+	failure := source.read(reading, func(r io.Reader) error {
+		pieces, noted := bufio.NewReader(r), time.Now()
+		for wanted {
+			piece := &ballastv1.FillHistoryRequest{}
+			err := protodelim.UnmarshalFrom(pieces, piece)
+			if err != nil {
+				return err
+			}
+			wanted = false
+			for _, m := range members {
+				wanted = m.offer(ctx, piece) || wanted
+			}
+			if time.Since(noted) > fillProgress {
+				a.Note("at %s of the history", render.Bytes(piece.GetStartBytes()))
+				noted = time.Now()
+			}
+		}
+		stop()
+		return nil
+	})
+	if !wanted || errors.Is(failure, io.EOF) {
+		failure = nil
+	}
+	for _, m := range members {
+		if m.stream != nil {
+			_, m.err = m.stream.CloseAndRecv() // it also says why a Send failed
+		}
+		if m.err != nil {
+			failure = errors.Join(failure, fmt.Errorf("%s: %s", m.name, status.Convert(m.err).Message()))
+			continue
+		}
+		a.Note("Sent %s to %s.", render.Bytes(m.sent), m.name)
+	}
+	return failure
+}

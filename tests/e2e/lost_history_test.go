@@ -1,0 +1,143 @@
+package e2e
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/testing/testcluster"
+)
+
+// operatorOf returns a function that runs a command line, and checks its exit code and its words.
+func operatorOf(b *bank) func(code int, line string, says ...string) {
+	program := ballastProgram(b.t)
+	must(b.t, os.Link(b.cluster.Program(), filepath.Join(filepath.Dir(program), "ballastd")))
+	return func(code int, line string, says ...string) {
+		b.t.Helper()
+		wantBallast(b, program, code, strings.Fields(line+" --timeout 1m"), says...)
+	}
+}
+
+// snapshotOfAll waits until every member has a snapshot of all entries.
+func (b *bank) snapshotOfAll() {
+	b.t.Helper()
+	b.checkEqual()
+	mark := b.takeSnapshot()
+	for _, m := range b.cluster.Members {
+		must(b.t, testcluster.Until(b.ctx(), "a snapshot", func(context.Context) error { return hasSnapshot(m, mark) }))
+	}
+}
+
+// loseSegments restarts all members, each with only so many of its oldest segments.
+func (b *bank) loseSegments(kept ...int) {
+	b.t.Helper()
+	for _, m := range b.cluster.Members {
+		if m.Running() {
+			must(b.t, m.Kill())
+		}
+	}
+	for i, m := range b.cluster.Members {
+		segments, err := filepath.Glob(filepath.Join(m.DataDir(), "journal", "*.journal"))
+		must(b.t, err)
+		for _, path := range segments[kept[i]:] {
+			must(b.t, os.Remove(path))
+		}
+	}
+	must(b.t, b.cluster.StartAll())
+	b.checkEqual()
+}
+
+func TestLostHistoryIsFilledFromOutside(t *testing.T) {
+	b := openBank(t, testcluster.Options{})
+	run, dir := operatorOf(b), t.TempDir()
+	must(t, os.Mkdir(dir+"/archive", 0o700))
+	b.creditOnce("invoice-1")
+	b.snapshotOfAll()
+	run(0, "backup "+dir+"/early")
+	run(0, "archive run --once "+dir+"/archive")
+	b.bulk(8, 1000) // several pieces, which the archive has only in its log
+	run(0, "archive run --once "+dir+"/archive")
+	b.snapshotOfAll()
+	run(0, "backup "+dir+"/backup")
+	want := wholeStatement(b.ctx(), t, b.leader())
+	must(t, b.cluster.StopAll(b.ctx()))
+	must(t, os.CopyFS(dir+"/disk", os.DirFS(b.cluster.Member(1).DataDir())))
+	must(t, os.Chmod(dir+"/disk", 0o700))
+	for _, source := range []string{"backup", "archive", "disk"} {
+		b.loseSegments(0, 0, 0)
+		run(1, "history fill "+dir+"/early", "still lost", "8006")
+		run(0, "history fill "+dir+"/"+source, "No history is lost")
+		for _, m := range b.cluster.Members {
+			if !slices.Equal(wholeStatement(b.ctx(), t, m), want) {
+				t.Fatalf("filled from the %s, %s has another statement", source, m.Name)
+			}
+		}
+	}
+	b.creditOnce("invoice-2")
+	run(1, "history accept-loss --through 8006", "no history is lost")
+	b.check()
+}
+
+func TestWritesGoOnAfterAnAcceptedLoss(t *testing.T) {
+	b := openBank(t, testcluster.Options{})
+	run, dir := operatorOf(b), t.TempDir()
+	must(t, os.Mkdir(dir+"/archive", 0o700))
+	b.creditOnce("invoice-1")
+	b.snapshotOfAll()
+	b.loseSegments(0, 0, 0)
+	ctx, cancel := context.WithTimeout(b.ctx(), time.Second)
+	defer cancel()
+	_, err := b.client.Credit(ctx, "account-0", 5, client.WithID("invoice-2"))
+	if err == nil {
+		t.Fatal("an id was taken for new without the history")
+	}
+	away := b.followers()[0]
+	must(t, away.Kill())
+	run(1, "history accept-loss --through 6", away.Name+" does not say what it has")
+	must(t, away.Start())
+	b.waitSays(1, "moves its money again", "history", "accept-loss")
+	run(1, "history accept-loss --through 5", "the last lost entry is 6")
+	run(0, "history accept-loss --through 6", "The loss is accepted")
+	run(0, "history accept-loss --through 6")
+
+	// No entry is left. Everything that reads the history must do with that.
+	b.snapshotOfAll()
+	for _, line := range []string{
+		"backup DIR/backup", "backup verify DIR/backup", "archive run --once DIR/archive", "archive verify DIR/archive",
+		"statement account-0", "export entries -", "history accept-loss",
+	} {
+		run(0, strings.ReplaceAll(line, "DIR", dir))
+	}
+	b.loseSegments(1, 1, 0)
+	_, err = b.client.Credit(b.ctx(), "account-0", 5, client.WithID("invoice-1")) // it is still remembered
+	must(t, err)
+	b.creditOnce("invoice-2")
+	b.checkEqual()
+	b.check()
+}
+
+func TestOlderEntriesAreNotGivenUpUnasked(t *testing.T) {
+	b := openBank(t, testcluster.Options{})
+	run := operatorOf(b)
+	b.checkEqual()
+	path := filepath.Join(b.cluster.Member(2).DataDir(), "journal", fmt.Sprintf("%020d.journal", 1))
+	older, err := os.Stat(path)
+	must(t, err)
+	b.credit(3)
+	b.snapshotOfAll()
+	must(t, b.cluster.StopAll(b.ctx()))
+	must(t, os.Truncate(path, older.Size()))
+	b.loseSegments(0, 1, 0)
+	b.waitSays(1, "5 older entries", "history", "accept-loss")
+	run(1, "history accept-loss --through 8", "--forget-older")
+	run(0, "export entries - --until 5 --from node-2", "account-3")
+	run(0, "history accept-loss --through 8 --forget-older")
+	b.creditOnce("invoice-1")
+	b.check()
+}
