@@ -15,6 +15,7 @@ import (
 	"github.com/ballastdb/ballast/tools/bench/failover"
 	"github.com/ballastdb/ballast/tools/bench/kinds"
 	"github.com/ballastdb/ballast/tools/bench/prepaid"
+	"github.com/ballastdb/ballast/tools/bench/refill"
 	"github.com/ballastdb/ballast/tools/bench/storage"
 	"github.com/ballastdb/ballast/tools/bench/tails"
 )
@@ -45,6 +46,7 @@ func command() *cobra.Command {
 		prepaid.Reports(),
 		storage.History(),
 		storage.Memory(),
+		refill.Command(),
 		storage.Snapshots(),
 		tails.Command(),
 	)

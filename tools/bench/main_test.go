@@ -58,6 +58,7 @@ func TestSmoke(t *testing.T) {
 		{"prepaid --duration 100ms --keys 100", "| in the large organisation | in one of ten keys |"},
 		{"reports --entries 3000", "| the report | an export |", "then: median, ms | # |"},
 		{"reports --entries 3000 --priced", "| the revenue report, divided by that |  | # |"},
+		{"refill --entries 20000", "times cp and sync | # |", "p99 without, ms | # |"},
 		{
 			"snapshots --accounts 2000 --stripe-ids --beside redis",
 			"snapshot: fetched, MB | # | # |", "accounts: fetched, MB | # |", "bytes a change | # |", "times the loading | # |",
