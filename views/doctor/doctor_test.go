@@ -450,7 +450,7 @@ func only(err error, refused bool) func(*Evidence, []*Member) {
 // Each thing that can be wrong is found as itself, with nothing besides but what the row names, and
 // with what to do and what not to.
 func TestFindings(t *testing.T) {
-	for _, s := range stories() {
+	for _, s := range append(stories(), callerStories()...) {
 		t.Run(fmt.Sprint(s.check, " ", s.severity, " ", s.member), func(t *testing.T) {
 			e := well()
 			s.spoil(e, e.Members)
@@ -498,7 +498,7 @@ func TestChecksAreDocumented(t *testing.T) {
 	for _, row := range documented.FindAllStringSubmatch(string(text), -1) {
 		inDocument = append(inDocument, row[1])
 	}
-	for _, s := range stories() {
+	for _, s := range append(stories(), callerStories()...) {
 		if !slices.Contains(inStories, s.check) {
 			inStories = append(inStories, s.check)
 		}

@@ -1,0 +1,34 @@
+package doctor
+
+import (
+	"time"
+
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+func callerStories() []story {
+	type process = ballastv1.WorkerProcess
+	worker := func(processes ...*process) func(*Evidence, []*Member) {
+		return func(e *Evidence, _ []*Member) {
+			daily := &ballastv1.Worker{Kind: "trial-restore", Processes: []*process{{Version: "0.5.0", LagSeconds: 80_000}}}
+			books := &ballastv1.Worker{Kind: "postgres", Name: "books", Processes: processes}
+			e.Callers = Callers{LeaderVersion: "0.5.0+abc", Workers: &ballastv1.ListWorkersResponse{Workers: []*ballastv1.Worker{daily, books}}}
+		}
+	}
+	in := func(d time.Duration) int64 { return at.Add(d).UnixNano() }
+	token := func(expires, ends time.Duration) func(*Evidence, []*Member) {
+		return func(e *Evidence, _ []*Member) {
+			e.Callers.Tokens = []*ballastv1.Token{{Name: "fresh", Expires: in(90 * day)}, {Name: "shop", Expires: in(expires), EndsSoon: in(ends)}}
+		}
+	}
+	return []story{
+		{"worker-down", Warning, "", "postgres books has no active process", worker(), nil},
+		{"worker-down", Warning, "", "has no active process", worker(&process{Version: "0.5.0", Standby: true}), nil},
+		{"worker-behind", Warning, "", "10m0s behind", worker(&process{Version: "0.5.0", LagSeconds: 600}), nil},
+		{"worker-behind", Warning, "", "no route", worker(&process{Version: "0.5.0", Problem: "no route"}), nil},
+		{"worker-version", Warning, "", "runs 0.4.0 or older", worker(&process{}), nil},
+		{"worker-certificate-ending", Warning, "", "in 3 days", worker(&process{Version: "0.5.0", CertificateEnds: in(3 * day)}), nil},
+		{"token-ending", Warning, "", "the token shop expires in 9 days", token(9*day, 9*day), nil},
+		{"token-ending", Critical, "", "an old secret of the token shop", token(90*day, time.Hour), nil},
+	}
+}
