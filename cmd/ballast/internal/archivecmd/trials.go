@@ -1,7 +1,9 @@
 package archivecmd
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 	"time"
@@ -16,11 +18,15 @@ import (
 	"github.com/ballastdb/ballast/internal/workerkind"
 )
 
-// Pauses after a trial has failed. The first is short, because a new archive has no base yet.
+// Pauses after a trial has failed.
 const (
 	firstTrialPause = 5 * time.Second
 	maxTrialPause   = time.Hour
 )
+
+// firstBaseTime is how long an empty archive may wait for its first base. After that it is a
+// problem, because the target may be wrong.
+const firstBaseTime = time.Hour
 
 // trials makes a trial restore whenever the newest good one is too old. The archive records them,
 // so a restart or a takeover neither repeats nor skips one.
@@ -59,7 +65,8 @@ func runTrials(ctx context.Context, a *cli.App, target string, every time.Durati
 	})
 }
 
-// newestTrial returns the time of the newest good trial in a store, or zero.
+// newestTrial returns the time of the newest good trial in a store, or zero. It returns
+// archive.ErrEmpty if there was never anything to try.
 func newestTrial(ctx context.Context, s store.Store) (newest time.Time, err error) {
 	histories, err := archive.Histories(ctx, s)
 	if err != nil {
@@ -74,11 +81,18 @@ func newestTrial(ctx context.Context, s store.Store) (newest time.Time, err erro
 			newest = at
 		}
 	}
+	if newest.IsZero() {
+		windows, _, err := listArchive(ctx, s)
+		if len(windows) == 0 {
+			return newest, cmp.Or(err, archive.ErrEmpty)
+		}
+	}
 	return newest, nil
 }
 
 func (t *trials) run(ctx context.Context) error {
 	retry := firstTrialPause
+	begun := time.Now()
 	for {
 		good, err := t.tryIfDue(ctx)
 		if ctx.Err() != nil {
@@ -86,9 +100,12 @@ func (t *trials) run(ctx context.Context) error {
 		}
 		pause := time.Until(good.Add(t.every))
 		problem := ""
-		if err == nil {
+		switch {
+		case err == nil:
 			retry = firstTrialPause
-		} else {
+		case errors.Is(err, archive.ErrEmpty) && time.Since(begun) < firstBaseTime:
+			pause = firstTrialPause
+		default:
 			pause = retry
 			retry = min(2*retry, maxTrialPause)
 			problem = "the last trial restore failed: see its log"

@@ -36,3 +36,23 @@ func TestTrialsContinueTheArchivesSchedule(t *testing.T) {
 		}
 	})
 }
+
+func TestAnEmptyArchiveIsNoProblemAtFirst(t *testing.T) {
+	empty, err := openArchive(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	synctest.Test(t, func(t *testing.T) {
+		worker := &trials{every: 24 * time.Hour, logger: hclog.NewNullLogger()}
+		worker.recorded = func(ctx context.Context) (time.Time, error) { return newestTrial(ctx, empty) }
+		worker.try = func(context.Context) error { return errors.New("there is nothing to restore") }
+		for _, runs := range []time.Duration{time.Minute, 2 * firstBaseTime} {
+			ctx, cancel := context.WithTimeout(t.Context(), runs)
+			err := worker.run(ctx)
+			cancel()
+			if problem := worker.state().Problem; err != nil || (problem != "") != (runs > firstBaseTime) {
+				t.Errorf("after %v: %q, %v", runs, problem, err)
+			}
+		}
+	})
+}
