@@ -210,6 +210,8 @@ func (s *state) command(index, term uint64, p *proposal.Proposal, out *ledger.Ou
 		return s.members.Remove(index, p.Member.ID)
 	case proposal.KindNameCode:
 		return s.codeNames.Apply(index, p.CodeName)
+	case proposal.KindDailyLimit:
+		return s.books.SetDailyLimit(index, p.DailyLimit)
 	case proposal.KindRaiseVersion:
 		if v := s.version(); p.Version < v {
 			return fmt.Errorf("%w: it is %d, wanted %d", ErrVersion, v, p.Version)

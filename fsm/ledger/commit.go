@@ -52,6 +52,9 @@ func (s *State) commit(u *unit, out *Output) {
 	if len(u.reversals) > 0 {
 		s.commitReversals(u)
 	}
+	if len(u.dailySums) > 0 {
+		s.commitDailySums(u)
+	}
 	if len(u.lows) > 0 {
 		s.commitLows(u)
 	}

@@ -29,6 +29,7 @@ func (u *unit) evaluate(op *Operation, named *namedAccounts, res *Result) (used 
 	before := len(u.entries)
 	kinds[op.Kind](u, r)
 	u.checkStandby(r, u.entries[before:])
+	u.checkDailyLimit(r)
 	for side, t := range r.sides {
 		if t != nil {
 			used[side] = t.slot + 1

@@ -120,6 +120,7 @@ func (u *unit) makeHold(r *request, from levels, id []byte) {
 	*h = holdDraft{created: true, id: id, hold: hold{
 		amount: op.Amount, remaining: op.Amount, created: u.now(), expires: u.state.expiry(op.Timeout),
 		account: payer.slot, state: HoldOpen, parts: op.Parts,
+		reserved: op.GetTerms().NoGrants && !op.ByCharger() && u.follows(holdsCanBeReserved),
 	}}
 	if u.follows(holdsKeepTheirCode) {
 		h.code = op.Code
@@ -159,7 +160,7 @@ func (u *unit) acceptHold(r *request, kind EntryKind, from levels, h *holdDraft,
 }
 
 // openToSettle opens the hold that an operation names, and the levels of the account that made it.
-// It refuses and returns nil if the hold is unknown or has ended.
+// It refuses and returns nil if the hold is unknown, has ended, or is not for this caller.
 func (u *unit) openToSettle(r *request) (*holdDraft, levels) {
 	h := u.openHold(r.op.Hold)
 	if h == nil {
@@ -171,6 +172,10 @@ func (u *unit) openToSettle(r *request) (*holdDraft, levels) {
 	r.sides[SideDebit] = from.spender()
 	if code := u.state.endOf(&h.hold); code != CodeNone {
 		r.refuse(code, SideNone)
+		return nil, nil
+	}
+	if h.reserved && r.op.ByCharger() {
+		r.refuse(CodeHoldReserved, SideNone)
 		return nil, nil
 	}
 	return h, from

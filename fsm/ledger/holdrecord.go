@@ -22,6 +22,10 @@ const (
 // flagParts marks a hold that may be captured in several parts.
 const flagParts = 1 << 0
 
+// flagReserved marks a hold that a writer has made with NoGrants, so for a transfer or a payout.
+// The other side may have its money already, so a charger must not release it.
+const flagReserved = 1 << 1
+
 // hold is a decoded hold record, without its id.
 type hold struct {
 	amount    int64  // amount at creation
@@ -38,6 +42,7 @@ type hold struct {
 	code      uint32 // the caller's, from cluster version 4 on
 	state     HoldState
 	parts     bool
+	reserved  bool
 }
 
 func decodeHold(rec []byte) hold {
@@ -57,6 +62,7 @@ func decodeHold(rec []byte) hold {
 		code:      le.Uint32(rec[offHoldCode:]),
 		state:     HoldState(rec[offLifeState]),
 		parts:     rec[77]&flagParts != 0,
+		reserved:  rec[77]&flagReserved != 0,
 	}
 }
 
@@ -77,6 +83,9 @@ func (h *hold) encode(rec []byte) {
 	rec[offLifeState], rec[77] = byte(h.state), 0
 	if h.parts {
 		rec[77] = flagParts
+	}
+	if h.reserved {
+		rec[77] |= flagReserved
 	}
 }
 

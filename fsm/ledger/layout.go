@@ -45,6 +45,7 @@ const (
 	tableClock         = 42 // see testclock.go
 	tableBills         = 43 // see bill.go
 	tableReturns       = 44 // see returns.go
+	tableDailySums     = 50 // see dailylimit.go
 	tableRefused       = 64 // queues 64 to 127 with ids of refused operations, one for each bucket
 )
 

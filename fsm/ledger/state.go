@@ -35,6 +35,7 @@ type State struct {
 	debts      debtTable
 	prices     priceTable
 	disputes   disputeTable
+	dailySums  *page.Table
 	zones      zoneTable
 	families   familyTable
 	budgets    budgetTable

@@ -74,6 +74,7 @@ func (s *State) declareTables() *ids.Tables {
 			id: tableReturns, recordBytes: returnsBytes, field: &s.returns.table, forget: s.returns.forgetDerived, rebuild: s.linker(&s.returns),
 			early: true,
 		},
+		{id: tableDailySums, recordBytes: dailySumBytes, field: &s.dailySums},
 	}
 	for _, row := range s.tables {
 		*row.field = s.space.Table(row.id, row.recordBytes)

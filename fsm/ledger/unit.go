@@ -49,6 +49,7 @@ type unit struct {
 	budgets     []*budgetDraft
 	lows        []*lowDraft
 	reversals   []reversal
+	dailySums   []*dailySum
 	topUps      []*topUpDraft
 	policies    []*policyDraft
 	automatics  []*automatic
@@ -118,6 +119,7 @@ func (s *State) newUnit() *unit {
 	u.budgets = u.budgets[:0]
 	u.lows = u.lows[:0]
 	u.reversals = u.reversals[:0]
+	u.dailySums = u.dailySums[:0]
 	u.topUps = u.topUps[:0]
 	u.policies = u.policies[:0]
 	u.automatics = u.automatics[:0]

@@ -85,6 +85,9 @@ const entriesShowTheirGroup rule = Version4
 // entriesNameTheirCaller: see caller.go.
 const entriesNameTheirCaller rule = Version4
 
+// holdsCanBeReserved: see flagReserved.
+const holdsCanBeReserved rule = Version5
+
 // What version 5 decides differently about plans and payments.
 const (
 	// periodsHaveBills: a change of plan books the difference to the period's totals, and does not

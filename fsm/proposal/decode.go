@@ -114,6 +114,8 @@ func (d *Decoder) decodeBody(p *Proposal, count uint32, r *reader) error {
 		for range want {
 			p.Early = append(p.Early, int64(r.fixed64("time")))
 		}
+	case KindDailyLimit:
+		p.DailyLimit = r.dailyLimit()
 	case KindAdvanceClock:
 		p.Advance = r.clockAdvance()
 	case KindSaveSink, KindDeleteSink:

@@ -79,6 +79,8 @@ func (k Kind) String() string {
 		return "renew-token"
 	case KindNameCode:
 		return "name-code"
+	case KindDailyLimit:
+		return "daily-limit"
 	case KindSurvey:
 		return "survey"
 	case KindStartClock:
@@ -176,6 +178,8 @@ type Proposal struct {
 	Version uint32
 	// CodeName of KindNameCode.
 	CodeName codenames.Change
+	// DailyLimit of KindDailyLimit.
+	DailyLimit format.DailyLimit
 	// Advance of KindAdvanceClock.
 	Advance format.ClockAdvance
 	// Beginning is the new beginning of the journal (KindExpire, KindAcceptLoss).

@@ -162,6 +162,7 @@ func samples(t *testing.T) map[string][]byte {
 		"start-clock":     EncodeStartClock(sampleTime, 1, 3),
 		"advance-clock-3": EncodeAdvanceClock(sampleTime, 3, format.ClockAdvance{ID: [16]byte{1, 15: 16}, By: 2, To: 3}),
 		"name-code-3":     must(EncodeNameCode(sampleTime, 3, codenames.Change{Ledger: "usd", Code: 101, Name: "gpt-4", Rename: true})),
+		"daily-limit-5":   EncodeDailyLimit(sampleTime, 5, format.DailyLimit{Ledger: "usd", Amount: 500}),
 		"survey-2":        EncodeSurvey(sampleTime, 2, []int64{sampleTime + 1, 2 * sampleTime}),
 		"accept-loss-5": EncodeAcceptLoss(sampleTime, 5, format.Beginning{
 			Sequence: 221004, Bytes: 24310440, Hash: page.Digest{1, 2}, Time: sampleTime - 3,
@@ -209,6 +210,8 @@ func encodeAgain(t interface{ Fatal(...any) }, p Proposal) []byte {
 		return EncodeTick(p.Time, p.ClusterVersion)
 	case KindNameCode:
 		return must(EncodeNameCode(p.Time, p.ClusterVersion, p.CodeName))
+	case KindDailyLimit:
+		return EncodeDailyLimit(p.Time, p.ClusterVersion, p.DailyLimit)
 	case KindSurvey:
 		return EncodeSurvey(p.Time, p.ClusterVersion, p.Early)
 	case KindAcceptLoss:

@@ -64,7 +64,7 @@ var (
 // Token is one token.
 type Token struct {
 	Name string
-	// Role is the number of a tlsauth.Role: 1 reader, 2 writer, 3 operator.
+	// Role is the number of a tlsauth.Role: 1 reader, 2 writer, 3 operator, 6 charger.
 	Role uint8
 	// Ledgers are the only ledgers that the token may use, separated by spaces. Empty: all ledgers.
 	Ledgers string
@@ -86,8 +86,8 @@ func (t Token) Validate() error {
 	switch {
 	case t.Name == "" || len(t.Name) > MaxName:
 		return fmt.Errorf("%w: a name of %d bytes, want 1 to %d", ErrInvalid, len(t.Name), MaxName)
-	case t.Role < 1 || t.Role > 3:
-		return fmt.Errorf("%w: role %d, want 1 to 3", ErrInvalid, t.Role)
+	case t.Role < 1 || t.Role > 3 && t.Role != 6:
+		return fmt.Errorf("%w: role %d, want 1 to 3, or 6", ErrInvalid, t.Role)
 	case len(t.By) > MaxBy || len(t.Ledgers) > MaxLedgers:
 		return fmt.Errorf("%w: ledgers of %d bytes and a maker of %d, want at most %d and %d",
 			ErrInvalid, len(t.Ledgers), len(t.By), MaxLedgers, MaxBy)
