@@ -53,7 +53,7 @@ func WithToken(ca string, token Token) Option {
 type TokenTerms struct {
 	// Name identifies the token for people and in logs.
 	Name string
-	// Role is reader, writer or operator.
+	// Role is reader, charger, writer or operator.
 	Role string
 	// Ledgers restrict the token, at most 8. If there are none, it is valid for all ledgers.
 	Ledgers []string

@@ -62,7 +62,7 @@ tls:
 
 # Certificates for your callers, as NAME: ROLE. Each goes to the Secret FULLNAME-NAME-tls.
 clients: {}
-#  shop: writer
+#  shop: charger
 
 # Mounts an operator's certificate into the members' pods, so that `kubectl exec POD -- ballast ...` works.
 operatorInPods: true

@@ -5,7 +5,7 @@
 // The identity is in the certificate, as its only URI with the scheme "ballast":
 //
 //	ballast://<cluster UUID>/member/<name>
-//	ballast://<cluster UUID>/<reader|writer|operator|archiver>/<name>
+//	ballast://<cluster UUID>/<reader|charger|writer|operator|archiver>/<name>
 //
 // Which role may make which call is decided in server/access. docs/operating/security.md is the
 // guide for operators.
@@ -35,6 +35,8 @@ type Identity struct {
 	Role Role
 	// Name is the name of the member or client: see CheckName.
 	Name string
+	// Session means that the caller has the token of a console session. No certificate has that.
+	Session bool
 }
 
 // URI returns the identity in the form that certificates contain.

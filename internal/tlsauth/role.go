@@ -3,7 +3,7 @@ package tlsauth
 import "fmt"
 
 // Role is what the owner of a certificate may do. Writer includes Reader, and Operator includes
-// both, and Archiver. Member is separate: members talk to each other and are not clients.
+// both, and Archiver. Member and Charger include no other role.
 type Role int
 
 // Roles.
@@ -20,6 +20,8 @@ const (
 	Member
 	// Archiver copies the cluster's data to an archive, and can do nothing else.
 	Archiver
+	// Charger reads balances, and makes and refunds charges. server/access lists what that takes.
+	Charger
 )
 
 // String returns the role's name in certificates.
@@ -35,18 +37,20 @@ func (r Role) String() string {
 		return "member"
 	case Archiver:
 		return "archiver"
+	case Charger:
+		return "charger"
 	}
 	return "nobody"
 }
 
 // ParseRole parses a role's name.
 func ParseRole(name string) (Role, error) {
-	for _, r := range []Role{Reader, Writer, Operator, Member, Archiver} {
+	for _, r := range []Role{Reader, Writer, Operator, Member, Archiver, Charger} {
 		if r.String() == name {
 			return r, nil
 		}
 	}
-	return NoRole, fmt.Errorf("expected a role: reader, writer, operator, archiver or member; found %.40q", name)
+	return NoRole, fmt.Errorf("expected a role: reader, charger, writer, operator, archiver or member; found %.40q", name)
 }
 
 // Includes reports whether this role may do everything that the role least may do.
@@ -54,7 +58,7 @@ func (r Role) Includes(least Role) bool {
 	switch {
 	case least == Archiver:
 		return r == Archiver || r == Operator
-	case r == Member || least == Member || r == Archiver:
+	case r == Member || least == Member || r == Archiver || r == Charger:
 		return r == least
 	}
 	return least != NoRole && r >= least

@@ -1,6 +1,7 @@
 // Package access decides which callers may make which call. It has one table with a rule for every
-// call that a member answers, and a check that gRPC runs before it reads a message. Whether a token
-// may use the ledgers that a message concerns is checked afterwards, by money.Limits.
+// call that a member answers, and a check that gRPC runs before it reads a message. A second table
+// has the kinds of operations that chargers and staff may submit. Whether a token may use the
+// ledgers that a message concerns is checked by money.Limits.
 package access
 
 import (
@@ -30,6 +31,10 @@ type Rule struct {
 	Members bool
 	// Archivers are allowed as well, because they must find a follower.
 	Archivers bool
+	// Chargers are allowed as well.
+	Chargers bool
+	// Console: the console makes this call. The token of a session may make no other.
+	Console bool
 	// Looks: the call needs an operator but changes nothing, so it is not audited.
 	Looks bool
 	// Copies: the call streams the log or the state to an archiver, which repeats it all the time.
@@ -46,7 +51,8 @@ func (r Rule) Audited() bool { return r.Least == tlsauth.Operator && !r.Looks }
 func (r Rule) Allows(role tlsauth.Role) bool {
 	asMember := r.Members && role == tlsauth.Member
 	asArchiver := r.Archivers && role == tlsauth.Archiver
-	return r.Public || role.Includes(r.Least) || asMember || asArchiver
+	asCharger := r.Chargers && role == tlsauth.Charger
+	return r.Public || role.Includes(r.Least) || asMember || asArchiver || asCharger
 }
 
 // Table maps a call's full gRPC name to its rule. It has every call that a member answers.
@@ -67,6 +73,8 @@ func (t Table) Check(method string, caller tlsauth.Identity, refused error) erro
 			whose = fmt.Sprintf("the token %s has the role %s: use another token", name, caller.Role)
 		}
 		return refusal(codes.PermissionDenied, fmt.Sprintf("%s needs the role %s, and %s", method, rule.Least, whose))
+	case caller.Session && !rule.Console && !rule.Public:
+		return refusal(codes.PermissionDenied, method+" is not for the token of a console session: use another token (ballast token create)")
 	}
 	return nil
 }

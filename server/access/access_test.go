@@ -54,7 +54,7 @@ func TestTableHasEveryCall(t *testing.T) {
 	}
 }
 
-var documentedRow = regexp.MustCompile("(?m)^\\| `([\\w.]+)` \\| ([\\w, ]+) \\| ([a-z]+) \\| (yes|no) \\|$")
+var documentedRow = regexp.MustCompile("(?m)^\\| `([\\w.]+)` \\| ([\\w, ]+) \\| ([a-z, ]+) \\| (yes|no) \\|$")
 
 // documented returns the rules in docs/operating/security.md.
 func documented(t *testing.T) map[string]map[string]bool {
@@ -64,9 +64,10 @@ func documented(t *testing.T) map[string]map[string]bool {
 		t.Fatal(err)
 	}
 	includes := map[string][]string{
-		"anybody": {"reader", "writer", "operator"},
+		"anybody": {"charger", "reader", "writer", "operator"},
 		"reader":  {"reader", "writer", "operator"}, "writer": {"writer", "operator"}, "operator": {"operator"}, "member": nil,
-		"archiver": {"archiver", "operator"},
+		"archiver":        {"archiver", "operator"},
+		"reader, charger": {"charger", "reader", "writer", "operator"}, "writer, charger": {"charger", "writer", "operator"},
 	}
 	rows := map[string]map[string]bool{}
 	for _, row := range documentedRow.FindAllStringSubmatch(string(document), -1) {
@@ -91,7 +92,7 @@ func TestWhoMayCallWhat(t *testing.T) {
 	c := newCluster(t)
 	address := c.serve()
 	rows := documented(t)
-	for _, role := range []tlsauth.Role{tlsauth.Reader, tlsauth.Writer, tlsauth.Operator, tlsauth.Member, tlsauth.Archiver} {
+	for _, role := range []tlsauth.Role{tlsauth.Reader, tlsauth.Writer, tlsauth.Operator, tlsauth.Member, tlsauth.Archiver, tlsauth.Charger} {
 		conn := c.connect(address, role)
 		for _, method := range described() {
 			t.Run(role.String()+method, func(t *testing.T) {

@@ -16,55 +16,63 @@ func Rules() Table {
 		reader   = Rule{Least: tlsauth.Reader}
 		writer   = Rule{Least: tlsauth.Writer}
 		operator = Rule{Least: tlsauth.Operator}
+		// submit: operations.go says which operations chargers and staff may send.
+		submit = Rule{Least: tlsauth.Writer, Chargers: true, Console: true}
+		// Reads that chargers need, that the console needs, and that both need.
+		charger = Rule{Least: tlsauth.Reader, Chargers: true}
+		console = Rule{Least: tlsauth.Reader, Console: true}
+		lookup  = Rule{Least: tlsauth.Reader, Chargers: true, Console: true}
+		// status: every client finds the members by it.
+		status = Rule{Least: tlsauth.Reader, Members: true, Archivers: true, Chargers: true, Console: true}
 		// look: operators only, because the answer reveals much or is costly. It changes nothing.
 		look = Rule{Least: tlsauth.Operator, Looks: true}
 		// member: other members only. No client speaks raft, whatever its role.
 		member = Rule{Least: tlsauth.Member}
 		// anyone: clients of every role, and members, which ask each other for their status.
-		anyone   = Rule{Least: tlsauth.Reader, Members: true}
+		anyone   = Rule{Least: tlsauth.Reader, Members: true, Chargers: true, Console: true}
 		archiver = Rule{Least: tlsauth.Archiver, Copies: true}
 	)
 	return Table{
-		ballastv1.MoneyService_Submit_FullMethodName:         writer,
-		ballastv1.MoneyService_SubmitStream_FullMethodName:   writer,
-		ballastv1.MoneyService_GetAccounts_FullMethodName:    reader,
-		ballastv1.MoneyService_ListAccounts_FullMethodName:   reader,
-		ballastv1.MoneyService_GetStatement_FullMethodName:   reader,
-		ballastv1.MoneyService_GetOperation_FullMethodName:   reader,
-		ballastv1.MoneyService_ListLedgers_FullMethodName:    reader,
-		ballastv1.MoneyService_GetHold_FullMethodName:        reader,
-		ballastv1.MoneyService_ListHolds_FullMethodName:      reader,
+		ballastv1.MoneyService_Submit_FullMethodName:         submit,
+		ballastv1.MoneyService_SubmitStream_FullMethodName:   submit,
+		ballastv1.MoneyService_GetAccounts_FullMethodName:    lookup,
+		ballastv1.MoneyService_ListAccounts_FullMethodName:   lookup,
+		ballastv1.MoneyService_GetStatement_FullMethodName:   lookup,
+		ballastv1.MoneyService_GetOperation_FullMethodName:   lookup,
+		ballastv1.MoneyService_ListLedgers_FullMethodName:    lookup,
+		ballastv1.MoneyService_GetHold_FullMethodName:        lookup,
+		ballastv1.MoneyService_ListHolds_FullMethodName:      lookup,
 		ballastv1.MoneyService_LeaseTopUps_FullMethodName:    writer,
 		ballastv1.MoneyService_GetTopUp_FullMethodName:       reader,
 		ballastv1.MoneyService_ListTopUps_FullMethodName:     reader,
 		ballastv1.MoneyService_GetTopUpPolicy_FullMethodName: reader,
 		ballastv1.MoneyService_Watch_FullMethodName:          reader,
-		ballastv1.MoneyService_GetPastBalance_FullMethodName: reader,
+		ballastv1.MoneyService_GetPastBalance_FullMethodName: charger,
 
-		ballastv1.SupportService_GetRefusals_FullMethodName: reader,
-		ballastv1.SupportService_FindEntries_FullMethodName: reader,
+		ballastv1.SupportService_GetRefusals_FullMethodName: lookup,
+		ballastv1.SupportService_FindEntries_FullMethodName: console,
 
-		ballastv1.EntryService_GetEntry_FullMethodName: reader,
+		ballastv1.EntryService_GetEntry_FullMethodName: lookup,
 
-		ballastv1.StatementService_FilterStatement_FullMethodName: reader,
+		ballastv1.StatementService_FilterStatement_FullMethodName: lookup,
 
 		ballastv1.CodeService_NameCode_FullMethodName:   writer,
 		ballastv1.CodeService_RenameCode_FullMethodName: writer,
-		ballastv1.CodeService_ListCodes_FullMethodName:  reader,
+		ballastv1.CodeService_ListCodes_FullMethodName:  lookup,
 
-		ballastv1.CreditService_GetGrant_FullMethodName:     reader,
-		ballastv1.CreditService_ListGrants_FullMethodName:   reader,
-		ballastv1.CreditService_GetAllowance_FullMethodName: reader,
-		ballastv1.CreditService_GetBudget_FullMethodName:    reader,
-		ballastv1.CreditService_ListChildren_FullMethodName: reader,
+		ballastv1.CreditService_GetGrant_FullMethodName:     lookup,
+		ballastv1.CreditService_ListGrants_FullMethodName:   lookup,
+		ballastv1.CreditService_GetAllowance_FullMethodName: lookup,
+		ballastv1.CreditService_GetBudget_FullMethodName:    lookup,
+		ballastv1.CreditService_ListChildren_FullMethodName: lookup,
 
-		ballastv1.AllowanceService_ListAllowances_FullMethodName: reader,
+		ballastv1.AllowanceService_ListAllowances_FullMethodName: lookup,
 
 		ballastv1.RestoreService_GetPrecautions_FullMethodName: look,
 		ballastv1.RestoreService_AllowWorkers_FullMethodName:   operator,
 		ballastv1.RestoreService_SetLostNumbers_FullMethodName: operator,
 
-		ballastv1.ClockService_GetClock_FullMethodName:     reader,
+		ballastv1.ClockService_GetClock_FullMethodName:     lookup,
 		ballastv1.ClockService_AdvanceClock_FullMethodName: operator,
 
 		// The service lets a reader save only the sinks that it owns.
@@ -76,18 +84,18 @@ func Rules() Table {
 		ballastv1.WorkerService_ReportWorker_FullMethodName: {Least: tlsauth.Reader, Archivers: true},
 		ballastv1.WorkerService_ListWorkers_FullMethodName:  reader,
 
-		ballastv1.BooksService_ExportAccounts_FullMethodName: reader,
+		ballastv1.BooksService_ExportAccounts_FullMethodName: console,
 		ballastv1.BooksService_ExportEntries_FullMethodName:  reader,
 
-		ballastv1.ReportService_ExportReport_FullMethodName:   reader,
+		ballastv1.ReportService_ExportReport_FullMethodName:   console,
 		ballastv1.ReportService_ExportBalances_FullMethodName: reader,
-		ballastv1.ReportService_GetUsage_FullMethodName:       reader,
+		ballastv1.ReportService_GetUsage_FullMethodName:       lookup,
 
-		ballastv1.RevenueService_ExportRevenue_FullMethodName: reader,
+		ballastv1.RevenueService_ExportRevenue_FullMethodName: console,
 
-		ballastv1.SpenderService_ListSpenders_FullMethodName: reader,
+		ballastv1.SpenderService_ListSpenders_FullMethodName: lookup,
 
-		ballastv1.OperatorService_Status_FullMethodName:              {Least: tlsauth.Reader, Members: true, Archivers: true},
+		ballastv1.OperatorService_Status_FullMethodName:              status,
 		ballastv1.OperatorService_GetSettings_FullMethodName:         reader,
 		ballastv1.OperatorService_GetSettingsHistory_FullMethodName:  reader,
 		ballastv1.OperatorService_SetSettings_FullMethodName:         operator,
@@ -112,6 +120,9 @@ func Rules() Table {
 		ballastv1.HistoryService_GetHistoryLoss_FullMethodName:    look,
 		ballastv1.HistoryService_FillHistory_FullMethodName:       operator,
 		ballastv1.HistoryService_AcceptHistoryLoss_FullMethodName: operator,
+
+		ballastv1.StaffService_SetDailyLimit_FullMethodName: operator,
+		ballastv1.StaffService_GetDailyLimit_FullMethodName: look,
 
 		ballastv1.ArchiveService_ReadLog_FullMethodName:      archiver,
 		ballastv1.ArchiveService_ReadSnapshot_FullMethodName: archiver,
@@ -145,11 +156,13 @@ func Rules() Table {
 		raftv1.SessionService_OpenSession_FullMethodName: member,
 		raftv1.SessionService_EndSession_FullMethodName:  member,
 
+		raftv1.LinkService_TakeLink_FullMethodName: member,
+
 		grpc_health_v1.Health_Check_FullMethodName: {Public: true}, // load balancers and kubelets have no certificate
 		grpc_health_v1.Health_List_FullMethodName:  anyone,
 		grpc_health_v1.Health_Watch_FullMethodName: anyone,
 
-		reflectionv1.ServerReflection_ServerReflectionInfo_FullMethodName:      reader,
-		reflectionv1alpha.ServerReflection_ServerReflectionInfo_FullMethodName: reader,
+		reflectionv1.ServerReflection_ServerReflectionInfo_FullMethodName:      charger,
+		reflectionv1alpha.ServerReflection_ServerReflectionInfo_FullMethodName: charger,
 	}
 }

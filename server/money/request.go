@@ -12,6 +12,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/proposal"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/outcome"
 )
 
@@ -22,6 +23,9 @@ const maxRequestBytes = proposal.MaxRequestBytes
 type admission struct {
 	// version is the cluster version.
 	version uint32
+	// scope is what the caller may submit.
+	scope access.Scope
+	books access.Books
 	// since is the time from which ids need no search of history, or 0 if the cluster version does
 	// not search it. search is set when an operation needs a search.
 	since  int64
@@ -75,6 +79,9 @@ func encodeRequest(operations []*ballastv1.Operation, a *admission) ([]byte, *ou
 				return nil, failure
 			}
 			return nil, invalidOperation(i, p, err)
+		}
+		if failure := a.checkScope(i, op); failure != nil {
+			return nil, failure
 		}
 		if failure := a.noRoom(op); failure != nil {
 			return nil, failure

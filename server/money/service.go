@@ -174,7 +174,7 @@ func (m *Service) admission(ctx context.Context) *admission {
 	return &admission{
 		version: m.cfg.Store.ClusterVersion(), // first: if it is raised meanwhile, since is the newer of the two
 		since:   m.cfg.Store.RemembersSince(), now: latest - int64(format.MaxIssuedAhead), next: m.nextAttempt,
-		latest: latest, later: m.latestIssueByLog, store: m.cfg.Store,
+		latest: latest, later: m.latestIssueByLog, store: m.cfg.Store, scope: access.ScopeOf(ctx), books: m,
 		original: func(sequence uint64, madeBy string) (format.Original, *format.Extension, error) {
 			return m.original(ctx, sequence, func(e *format.Entry) bool { return m.isMeant(e, madeBy) })
 		},

@@ -16,6 +16,9 @@ func (w *wireOperations) encodeSimple(a *admission) (encoded []byte, ok bool) {
 		if !readSimple(w.at(i), &op) || format.Validate(&op) != nil || op.IssuedAt > a.latest || !a.fits(&op) || !ids.Add(op.ID) {
 			return nil, false
 		}
+		if !a.scope.Allows(&op, a.books) {
+			return nil, false
+		}
 		if group++; group > format.MaxGroup {
 			return nil, false
 		}

@@ -31,6 +31,7 @@ type TokenCommands interface {
 type TokenStore interface {
 	Tokens() []tokens.Token
 	TokenCount() int
+	Token(hash [32]byte) (tokens.Token, bool)
 	TokenNamed(name string) (tokens.Token, bool)
 }
 
@@ -62,7 +63,7 @@ const maxTokenLedgers = 8
 func (t *Tokens) CreateToken(ctx context.Context, r *ballastv1.CreateTokenRequest) (*ballastv1.CreateTokenResponse, error) {
 	role, err := tlsauth.ParseRole(r.GetRole())
 	if err != nil || role == tlsauth.Member || role == tlsauth.Archiver {
-		return nil, outcome.Invalid("role: want reader, writer or operator, found %q", outcome.Clip(r.GetRole()))
+		return nil, outcome.Invalid("role: want reader, charger, writer or operator, found %q", outcome.Clip(r.GetRole()))
 	}
 	if err := tlsauth.CheckName(r.GetName()); err != nil {
 		return nil, outcome.Invalid("name: %v", err)
@@ -83,6 +84,9 @@ func (t *Tokens) CreateToken(ctx context.Context, r *ballastv1.CreateTokenReques
 		Expires: r.GetExpires(), By: access.Caller(ctx),
 	}
 	err = t.change(ctx, func(ctx context.Context) error {
+		if err := t.operator.requireVersion("a charger's token", proposal.Version5); err != nil && role == tlsauth.Charger {
+			return err
+		}
 		if _, exists := t.store.TokenNamed(made.Name); exists {
 			return outcome.NotDone(codes.AlreadyExists, "there already is a token "+made.Name+": revoke it first, or choose another name")
 		}

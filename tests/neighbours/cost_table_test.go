@@ -148,6 +148,9 @@ var jobs = map[string]job{
 	"RestoreService.AllowWorkers":   {skip: oneChange},
 	"RestoreService.SetLostNumbers": {skip: oneChange},
 
+	"StaffService.GetDailyLimit": {skip: "it reads one record"},
+	"StaffService.SetDailyLimit": {skip: oneChange},
+
 	"ClockService.GetClock":     {},
 	"ClockService.AdvanceClock": {skip: testClock},
 	"SinkService.ListSinks":     {by: operator},

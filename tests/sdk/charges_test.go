@@ -28,11 +28,12 @@ type story struct {
 	posted, uncharged string
 }
 
-// TestCharges plays all stories with all libraries at once, so that they share one outage.
+// TestCharges plays all stories with all libraries at once, so that they share one outage. They have
+// the role charger.
 func TestCharges(t *testing.T) {
 	t.Parallel()
 	all := libraries(t)
-	s := openShop(t, testcluster.Options{Members: 1, Clock: time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)})
+	s := openShop(t, testcluster.Options{Members: 1, TLS: true, Clock: time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)})
 	var plays []*play
 	for _, l := range all {
 		shared := l.start(t, chargeTimeout, s.env...)

@@ -5,30 +5,38 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/client/amount"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
+	"github.com/ballastdb/ballast/internal/tlsauth"
 )
 
-// shop is a cluster without TLS that a test can take down as a whole, and its operator.
+// shop is a cluster that a test can take down as a whole, and its operator.
 type shop struct {
 	cluster  *testcluster.Cluster
 	operator *client.Client
-	// env leads a program to the cluster.
+	// env leads a program to the cluster. With TLS it has a charger's token.
 	env []string
 }
 
 func openShop(t *testing.T, options testcluster.Options) *shop {
 	options.HTTP = true
 	s := &shop{cluster: testcluster.Start(t, options)}
+	scheme, connect := "http://", []client.Option{client.WithTimeout(patience)}
+	if options.TLS {
+		files, err := s.cluster.Issue(tlsauth.Operator, "operator")
+		must(t, err)
+		scheme, connect = "https://", append(connect, client.WithTLS(files.CA, files.Certificate, files.Key))
+	}
 	var urls []string
 	for _, m := range s.cluster.Members {
-		urls = append(urls, "http://"+m.HTTPAddress)
+		urls = append(urls, scheme+m.HTTPAddress)
 	}
 	s.env = []string{"BALLAST_URL=" + strings.Join(urls, ","), "BALLAST_ENDPOINTS=" + strings.Join(s.cluster.Endpoints(), ",")}
 	var err error
-	s.operator, err = client.New(s.cluster.Endpoints(), client.WithTimeout(patience))
+	s.operator, err = client.New(s.cluster.Endpoints(), connect...)
 	must(t, err)
 	t.Cleanup(func() { must(t, s.operator.Close()) })
 	must(t, until(t, "the cluster version is raised", func(ctx context.Context) error {
@@ -37,6 +45,13 @@ func openShop(t *testing.T, options testcluster.Options) *shop {
 	}))
 	_, err = s.operator.CreateLedger(t.Context(), "usd", "USD", 2)
 	must(t, err)
+	if options.TLS {
+		terms := client.TokenTerms{Name: "shop", Role: "charger", Expires: time.Now().Add(time.Hour)}
+		token, _, err := s.operator.Operator().CreateToken(t.Context(), terms)
+		must(t, err)
+		ca := s.cluster.Member(1).TLS.CA
+		s.env = append(s.env, "BALLAST_TOKEN="+string(token), "BALLAST_CA="+ca, "NODE_EXTRA_CA_CERTS="+ca)
+	}
 	return s
 }
 

@@ -219,7 +219,7 @@ func newCertsIssueCommand(a *cli.App) *cobra.Command {
 	flags.StringVar(&f.member, "member", "", "`name` of the member")
 	flags.StringArrayVar(&f.hosts, "host", nil, "`host` name or IP address of the member; can be repeated")
 	flags.StringVar(&f.client, "client", "", "`name` of the client, for logs")
-	flags.StringVar(&f.role, "role", "", "`role` of the client: reader, writer, operator or archiver")
+	flags.StringVar(&f.role, "role", "", "`role` of the client: reader, charger, writer, operator or archiver")
 	flags.IntVar(&f.life, "days", int(pki.DefaultLife/day), "how many days it is valid")
 	return cmd
 }
@@ -247,7 +247,7 @@ func (f issueFlags) request() (r pki.Request, err error) {
 	if f.client != "" {
 		role, err := tlsauth.ParseRole(f.role)
 		if err != nil || role == tlsauth.Member {
-			return r, cli.Usagef("--role %q: expected reader, writer, operator or archiver", f.role)
+			return r, cli.Usagef("--role %q: expected reader, charger, writer, operator or archiver", f.role)
 		}
 		r.Identity = tlsauth.Identity{Role: role, Name: f.client}
 	}

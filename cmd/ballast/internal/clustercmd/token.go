@@ -95,7 +95,7 @@ func newTokenCreateCommand(a *cli.App) *cobra.Command {
 		}
 		return writeSecret(a, secret, made)
 	})
-	cmd.Flags().StringVar(&role, "role", "reader", "what it may do, a `role`: reader, writer or operator")
+	cmd.Flags().StringVar(&role, "role", "reader", "what it may do, a `role`: reader, charger, writer or operator")
 	cmd.Flags().StringSliceVar(&ledgers, "ledger", nil, "limit it to this `ledger`; can be repeated")
 	cmd.Flags().IntVar(&days, "days", 90, "how many days it is valid")
 	return cmd

@@ -1,0 +1,111 @@
+package access
+
+import (
+	"context"
+
+	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/internal/tlsauth"
+)
+
+// Scope is the set of operations that a caller may submit.
+type Scope uint8
+
+// Scopes.
+const (
+	// Everything is for writers and operators, and for every caller of a cluster without TLS.
+	Everything Scope = iota
+	// Charges is for the role charger.
+	Charges
+	// Actions is for the token of a console session.
+	Actions
+)
+
+// Books tells what the rules need to know beside the operation.
+type Books interface {
+	// IsCustomer reports whether the account at a slot is no system account.
+	IsCustomer(slot uint32) bool
+}
+
+type condition func(*format.Operation, Books) bool
+
+// operations decides for every door. A kind that has no condition for a scope is denied to it.
+var operations = [256][Actions + 1]condition{
+	format.KindDebit:        {Charges: always},
+	format.KindBoundedDebit: {Charges: always},
+	format.KindUpTo:         {Charges: paysNoCustomer},
+	format.KindHold:         {Charges: always},
+	format.KindExtend:       {Charges: always},
+	format.KindCapture:      {Charges: paysNoCustomer},
+	format.KindVoid:         {Charges: always, Actions: always},
+	format.KindRefund:       {Charges: refundsCharge},
+	format.KindReverse:      {Charges: refundsCharge, Actions: refundsCustomer},
+	format.KindGrant:        {Actions: isGoodwill},
+	format.KindSetFrozen:    {Actions: freezesCharges},
+}
+
+func always(*format.Operation, Books) bool { return true }
+
+func paysNoCustomer(op *format.Operation, _ Books) bool { return len(op.Credit) == 0 }
+
+// refundsCharge excludes what another customer has received.
+func refundsCharge(op *format.Operation, books Books) bool {
+	return foundNoMovement(op) || op.Original.Kind.IsCharge() && !books.IsCustomer(op.Original.Credit)
+}
+
+// refundsCustomer holds for all that a customer has paid, also to another one.
+func refundsCustomer(op *format.Operation, books Books) bool {
+	paid := op.Original.Kind.IsCharge() || op.Original.Kind == format.EntryTopUpSucceeded
+	return foundNoMovement(op) || paid && books.IsCustomer(op.Original.Debit)
+}
+
+// foundNoMovement holds if the state can only refuse a refund, or repeat its first answer. That
+// tells the caller more than a denial.
+func foundNoMovement(op *format.Operation) bool {
+	return op.Original.Kind == 0 || op.Original.Kind == format.EntryHoldCreated
+}
+
+func isGoodwill(op *format.Operation, _ Books) bool {
+	others := *op.GetTerms()
+	others.Free = false
+	others.Lifetime = 0
+	others.Priority = 0
+	return op.GetTerms().Free && others.Empty()
+}
+
+func freezesCharges(op *format.Operation, _ Books) bool {
+	return !op.FrozenCredits && !op.NamesStandby()
+}
+
+// ScopeOf returns the scope of a caller whom Rules allow to submit.
+func ScopeOf(ctx context.Context) Scope {
+	caller, err := tlsauth.FromContext(ctx)
+	switch {
+	case err != nil:
+		return Everything
+	case caller.Role == tlsauth.Charger:
+		return Charges
+	case caller.Session:
+		return Actions
+	}
+	return Everything
+}
+
+// Allows reports whether an operation is in the scope. The entry that it reverses must have been
+// looked up. A copy would pass a ledger's standby, so only writers may send one.
+func (s Scope) Allows(op *format.Operation, books Books) bool {
+	if s == Everything {
+		return true
+	}
+	holds := operations[op.Kind][s]
+	return holds != nil && holds(op, books) && !op.IsCopy()
+}
+
+// Denial tells a caller why an operation is not allowed, and what to do.
+func (s Scope) Denial() string {
+	if s == Actions {
+		return "a console session may only refund a charge, give goodwill credit, release a hold, and freeze or unfreeze an account: " +
+			"use a token with the role writer (ballast token create)"
+	}
+	return "this needs the role writer. A charger may only debit, hold, capture, void and refund charges, " +
+		"and moves no money between customers: use another token or certificate"
+}
