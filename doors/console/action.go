@@ -192,5 +192,8 @@ func (f *form) refusalInWords(result *ballastv1.Result) string {
 	if errors.Is(client.AsRefusal(nil, result), client.ErrExceedsEntry) && f.HasAmount {
 		return "Only " + f.text(result.GetAvailable()) + " of this charge is left to refund."
 	}
+	if errors.Is(client.AsRefusal(nil, result), client.ErrDailyLimitExceeded) && f.HasAmount {
+		return opinfo.OfCode(result.GetCode()).StaffCause + " You can give " + f.text(result.GetAvailable()) + " more today."
+	}
 	return cmp.Or(opinfo.OfCode(result.GetCode()).StaffCause, "The cluster refused it: "+opinfo.CodeInWords(result.GetCode())+".")
 }

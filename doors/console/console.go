@@ -47,6 +47,13 @@ type Config struct {
 	Describe func(token string) (name string, writes bool)
 	// Login is the company's login. It is nil if people sign in only by links.
 	Login Login
+	// EndSession revokes a token if it is that of a session. It is nil without TLS.
+	EndSession func(ctx context.Context, token string) error
+	// Member is this member's name, and Links has the links that it has made.
+	Member string
+	Links  *Links
+	// TakeLink calls Links.Take at another member.
+	TakeLink func(ctx context.Context, member, code string) (token string, err error)
 	// Clock returns the current time, which decides when links expire.
 	Clock func() time.Time
 	// Certificate returns what the member at a client address presents. It is nil without TLS.
@@ -55,7 +62,6 @@ type Config struct {
 
 type console struct {
 	Config
-	links        links
 	certificates certificates
 }
 
@@ -78,9 +84,7 @@ var templates = func() map[string]*template.Template {
 // New returns the handler for everything below Path. The server must refuse POST requests from
 // other origins, as that of httpapi does.
 func New(cfg Config) http.Handler {
-	c := &console{
-		Config: cfg, links: links{clock: cfg.Clock, open: map[string]link{}}, certificates: certificates{known: map[string]seen{}},
-	}
+	c := &console{Config: cfg, certificates: certificates{known: map[string]seen{}}}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET "+customerPath+"{$}", c.serve(answerTime, (*pageRequest).search))
 	mux.HandleFunc("GET "+booksPath, c.serve(reportTime, (*pageRequest).books))

@@ -14,11 +14,11 @@ const (
 	linksPerCaller = 16
 )
 
-// links holds the unused sign-in links. They are only in memory, so a restart ends them.
-type links struct {
-	clock func() time.Time
-	mu    sync.Mutex
-	open  map[string]link // by code
+// Links holds a member's unused sign-in links. They are only in memory, so a restart ends them.
+// The zero value is empty.
+type Links struct {
+	mu   sync.Mutex
+	open map[string]link // by code
 }
 
 type link struct {
@@ -28,10 +28,13 @@ type link struct {
 }
 
 // add makes a code for a token. The code is empty if too many of the caller's links are unused.
-func (l *links) add(caller, token string) string {
+func (l *Links) add(caller, token string, now time.Time) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	now, unused := l.clock(), 0
+	if l.open == nil {
+		l.open = map[string]link{}
+	}
+	unused := 0
 	for code, waits := range l.open {
 		if now.After(waits.ends) {
 			delete(l.open, code)
@@ -47,13 +50,13 @@ func (l *links) add(caller, token string) string {
 	return code
 }
 
-// take returns the token for a code, and removes the code. The token is empty if there is none.
-func (l *links) take(code string) string {
+// Take returns the token for a code, and removes the code. The token is empty if there is none.
+func (l *Links) Take(code string, now time.Time) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	waits := l.open[code]
 	delete(l.open, code)
-	if l.clock().After(waits.ends) {
+	if now.After(waits.ends) {
 		return ""
 	}
 	return waits.token

@@ -8,32 +8,32 @@ import (
 
 func TestLinksEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := links{clock: time.Now, open: map[string]link{}}
-		early, late := l.add("ann", "token"), l.add("ann", "token")
+		var l Links
+		early, late := l.add("ann", "token", time.Now()), l.add("ann", "token", time.Now())
 		time.Sleep(linkTime - time.Second)
-		if l.take(early) != "token" || l.take(early) != "" {
+		if l.Take(early, time.Now()) != "token" || l.Take(early, time.Now()) != "" {
 			t.Error("a link does not work exactly once")
 		}
 		time.Sleep(2 * time.Second)
-		if l.take(late) != "" {
+		if l.Take(late, time.Now()) != "" {
 			t.Error("a link works after its end")
 		}
 	})
 }
 
 func TestOneCallerCannotUseUpTheLinks(t *testing.T) {
-	l := links{clock: time.Now, open: map[string]link{}}
-	first := l.add("tenant", "a")
+	var l Links
+	first := l.add("tenant", "a", time.Now())
 	for range 2000 {
-		l.add("tenant", "a")
+		l.add("tenant", "a", time.Now())
 	}
 	if len(l.open) != linksPerCaller {
 		t.Errorf("one caller has %d links", len(l.open))
 	}
-	if l.take(l.add("operator", "b")) != "b" {
+	if l.Take(l.add("operator", "b", time.Now()), time.Now()) != "b" {
 		t.Error("another caller gets no link")
 	}
-	if l.take(first) != "a" || l.add("tenant", "a") == "" {
+	if l.Take(first, time.Now()) != "a" || l.add("tenant", "a", time.Now()) == "" {
 		t.Error("a link that was opened still counts")
 	}
 }

@@ -28,10 +28,9 @@ type Login interface {
 	// Begin returns the page on which the person signs in.
 	Begin(ctx context.Context, back, secret string) (page string, err error)
 	// Finish returns the token of a new session, given the query with which the browser came back.
-	// If the person may not sign in, the error is a callername.SignInError.
+	// If the person may not sign in, the error is a callername.SignInError. A
+	// callername.SignInAgainError continues the sign-in with the same secret.
 	Finish(ctx context.Context, back, secret string, answer url.Values) (token string, err error)
-	// End revokes a token if Finish has made it.
-	End(ctx context.Context, token string) error
 }
 
 // loginStep returns a handler that explains the error of a step. back has the host that the browser
@@ -44,7 +43,10 @@ func (c *console) loginStep(step func(w http.ResponseWriter, r *http.Request, ba
 		defer cancel()
 		err := step(w, r.WithContext(ctx), "https://"+r.Host+callbackPath)
 		var refused callername.SignInError
+		var again callername.SignInAgainError
 		switch {
+		case errors.As(err, &again):
+			http.Redirect(w, r, again.Page, http.StatusSeeOther)
 		case errors.As(err, &refused):
 			c.notice(w, http.StatusForbidden, notice{Title: "You are not signed in", Text: refused.Error(), Login: true})
 		case err != nil:

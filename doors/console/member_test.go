@@ -48,6 +48,7 @@ func open(t *testing.T) *site {
 func (s *site) signedIn() *site {
 	server := httptest.NewTLSServer(console.New(console.Config{
 		Clock:    time.Now,
+		Links:    &console.Links{},
 		Client:   func(string) (*client.Client, func(), error) { return s.client, func() {}, nil },
 		Describe: func(string) (string, bool) { return "console-abcdefgh.ann", false },
 		Caller: func(r *http.Request) (string, error) {

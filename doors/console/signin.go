@@ -1,10 +1,12 @@
 package console
 
 import (
+	"context"
 	"encoding/json"
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/ballastdb/ballast/internal/callername"
@@ -16,6 +18,8 @@ const (
 	wantedTime   = time.Hour
 	// maxWanted is the longest address that is kept, in bytes. Browsers refuse long cookies.
 	maxWanted = 2000
+	// afterMember ends the first part of a link's code: the name of the member that has the link.
+	afterMember = "~"
 )
 
 // readingPaths are the pages to which the console leads a browser by itself. No form is among them.
@@ -89,14 +93,14 @@ func (c *console) makeLink(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "Without TLS a reader does not sign in: open "+Path, http.StatusConflict)
 		return
 	}
-	code := c.links.add(caller, token)
+	code := c.Links.add(caller, token, c.Clock())
 	if code == "" {
 		http.Error(w, "Too many of your links wait to be opened. Open one, or try again in 10 minutes.", http.StatusTooManyRequests)
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
 	// The caller may have left.
-	_ = json.NewEncoder(w).Encode(map[string]string{"path": Path + "enter?code=" + url.QueryEscape(code)})
+	_ = json.NewEncoder(w).Encode(map[string]string{"path": Path + "enter?code=" + url.QueryEscape(c.Member+afterMember+code)})
 }
 
 // enter opens a sign-in link.
@@ -104,7 +108,14 @@ func (c *console) enter(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodGet { // programs that check links in mails send HEAD
 		return
 	}
-	token := c.links.take(r.FormValue("code"))
+	token, err := c.takeLink(r.Context(), r.FormValue("code"))
+	if err != nil {
+		c.notice(w, http.StatusServiceUnavailable, notice{
+			Title: "The member that made this link does not answer",
+			Text:  "Reload the page in a moment, or ask an operator for a new link.", Command: "ballast console", Login: true,
+		})
+		return
+	}
 	if token == "" || !c.accepts(r, token) {
 		c.notice(w, http.StatusGone, notice{
 			Title: "This link has ended", Text: "A link works once, within 10 minutes. Ask an operator for a new one, or run this command:",
@@ -114,6 +125,15 @@ func (c *console) enter(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	c.startSession(w, r, token)
+}
+
+// takeLink uses up a link at the member that made it. A balancer may have chosen another one.
+func (c *console) takeLink(ctx context.Context, whole string) (token string, _ error) {
+	member, code, named := strings.Cut(whole, afterMember)
+	if !named || member == c.Member {
+		return c.Links.Take(code, c.Clock()), nil
+	}
+	return c.TakeLink(ctx, member, code)
 }
 
 // startSession answers with a page that leads on, and not with a redirect. Browsers send a strict
@@ -127,19 +147,18 @@ func (c *console) startSession(w http.ResponseWriter, r *http.Request, token str
 	})
 }
 
-// leave ends the browser's session. A token from the company's login is revoked. That of a link
-// stays valid until it expires or an operator revokes it.
+// leave ends the browser's session, and revokes its token.
 func (c *console) leave(w http.ResponseWriter, r *http.Request) {
 	http.SetCookie(w, c.sessionCookie(""))
-	if c.Login == nil {
-		c.notice(w, http.StatusOK, notice{Title: "You are signed out", Text: "To sign in again, open a new link.", Command: "ballast console"})
-		return
+	page := notice{Title: "You are signed out", Text: "To sign in again, open a new link.", Command: "ballast console", Login: true}
+	if c.Login != nil {
+		page.Text = "You may still be signed in at your company's login. On a shared computer, sign out there too."
+		page.Command = ""
 	}
-	text := "You may still be signed in at your company's login. On a shared computer, sign out there too."
-	if cookie, err := r.Cookie(tokenCookie); err == nil {
-		if err := c.Login.End(r.Context(), cookie.Value); err != nil {
-			text += " The session's token could not be revoked, and expires within 8 hours. Details: " + err.Error()
+	if cookie, err := r.Cookie(tokenCookie); err == nil && c.EndSession != nil {
+		if err := c.EndSession(r.Context(), cookie.Value); err != nil {
+			page.Text += " The session's token could not be revoked, and expires within 8 hours. Details: " + err.Error()
 		}
 	}
-	c.notice(w, http.StatusOK, notice{Title: "You are signed out", Text: text, Login: true})
+	c.notice(w, http.StatusOK, page)
 }

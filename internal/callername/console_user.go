@@ -24,9 +24,14 @@ type SignInError string
 
 func (e SignInError) Error() string { return string(e) }
 
+// SignInAgainError says that the browser must go to this page of the company's login once more.
+type SignInAgainError struct{ Page string }
+
+func (SignInAgainError) Error() string { return "the sign-in must be repeated" }
+
 var (
 	userName  = regexp.MustCompile(`^[a-z0-9._-]{1,40}$`)
-	tokenName = regexp.MustCompile(`^console-[a-z0-9]{8}\.(.+)$`)
+	tokenName = regexp.MustCompile(`^console-[a-z0-9]{8}(?:\.(.+))?$`)
 	notInName = regexp.MustCompile(`[^a-z0-9._@+-]`)
 )
 
@@ -66,9 +71,12 @@ func NewSessionToken(user string) string {
 	return name + "." + user
 }
 
+// LooksLikeSession reports whether NewSessionToken could have returned a token's name.
+func LooksLikeSession(token string) bool { return tokenName.MatchString(token) }
+
 // UserOfToken returns the user of a token. If its name has none, that name stands for the user.
 func UserOfToken(token string) string {
-	if match := tokenName.FindStringSubmatch(token); match != nil {
+	if match := tokenName.FindStringSubmatch(token); match != nil && match[1] != "" {
 		return match[1]
 	}
 	return token

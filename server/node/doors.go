@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc/test/bufconn"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/doors/console"
 	"github.com/ballastdb/ballast/doors/redis"
 )
 
@@ -27,6 +28,8 @@ type doors struct {
 	ownDoors *bufconn.Listener
 	// doorConns has their connections to other members.
 	doorConns doorConnections
+	// links are the console's sign-in links, which other members ask for too.
+	links console.Links
 }
 
 // openDoors serves the doors that have an address.

@@ -26,9 +26,13 @@ func (ds *doors) serveHTTP(on net.Listener) {
 		on = tls.NewListener(on, ds.TLS.Open())
 	}
 	server := httpapi.New(cfg)
-	pages := console.Config{Client: server.Client, Caller: cfg.Caller, Clock: ds.Host.Clock}
+	pages := console.Config{
+		Client: server.Client, Caller: cfg.Caller, Clock: ds.Host.Clock,
+		Member: ds.dir.Identity().Name, Links: &ds.links, TakeLink: ds.takeLink,
+	}
 	if ds.TLS != nil {
 		pages.Certificate, pages.Describe = ds.certificateAt, ds.tokens.describeToken
+		pages.EndSession = leaderSessions{ds.consensus}.End
 	}
 	if ds.Config.Login.Issuer != "" {
 		pages.Login = login.New(login.Config(ds.Config.Login), leaderSessions{ds.consensus}, ds.Logger.Named("login"))

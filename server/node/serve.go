@@ -113,6 +113,7 @@ func (sv *services) registerServices(starting *grpcserver.Starting, client, oper
 	starting.Register(operator, ballastv1.TokenService_ServiceDesc, tokens)
 	starting.Register(operator, ballastv1.OperatorService_ServiceDesc, operators)
 	starting.Register(client, ballastv1.ClockService_ServiceDesc, func() any { return sv.operator.ClockService(sv.proposing.proposer) })
+	starting.Register(client, ballastv1.StaffService_ServiceDesc, sv.staff)
 	starting.Register(client, ballastv1.SinkService_ServiceDesc, func() any { return sv.sinks })
 	starting.Register(client, ballastv1.WorkerService_ServiceDesc, func() any { return sv.monitoring.workers })
 	starting.Register(client, raftv1.FitnessService_ServiceDesc, func() any { return sv.leadership.fitness })
@@ -163,8 +164,13 @@ func (sv *services) serveMembers() error {
 	return nil
 }
 
-// registerSessions serves the session service to other members.
+func (sv *services) staff() any {
+	return operator.Staff{Operator: sv.operator, Propose: sv.proposing.proposer.SetDailyLimit}
+}
+
+// registerSessions serves the console's sessions and links to other members.
 func (sv *services) registerSessions(members *grpc.Server) {
+	raftv1.RegisterLinkServiceServer(members, linkService{doors: sv.doors})
 	raftv1.RegisterSessionServiceServer(members, operator.Sessions{
 		Tokens: sv.operator.Tokens(sv.proposing.proposer, sv.machine, sv.dir.Identity().ClusterID), Audit: sv.recorder().Begin,
 	})

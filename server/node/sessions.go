@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/hashicorp/raft"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -25,7 +26,7 @@ const (
 
 var errStarting = errors.New("this member is not ready yet")
 
-// leaderSessions implements login.Sessions by calls to the leader.
+// leaderSessions opens and ends the console's sessions by calls to the leader.
 type leaderSessions struct{ *consensus }
 
 // Open also waits until this member knows the token, because the browser asks it next.
@@ -40,13 +41,14 @@ func (s leaderSessions) Open(ctx context.Context, secret, user string, writes bo
 	})
 }
 
-// End does nothing for the token of a link, which an operator has made.
+// End leaves a program's token alone. If this member does not know the token, it may be behind, so
+// the leader decides.
 func (s leaderSessions) End(ctx context.Context, secret string) error {
 	hash := sha256.Sum256([]byte(secret))
 	if !s.starting.Ended() {
 		return errStarting
 	}
-	if token, _ := s.machine.Token(hash); !operator.IsSession(token) {
+	if token, known := s.machine.Token(hash); known && !operator.IsSession(token) {
 		return nil
 	}
 	return s.call(ctx, func(ctx context.Context, leader raftv1.SessionServiceClient) error {
@@ -80,12 +82,19 @@ func (s leaderSessions) try(ctx context.Context, do func(context.Context, raftv1
 	if leader == "" {
 		return errors.New("there is no leader")
 	}
-	conn, err := grpc.NewClient("passthrough:///"+string(leader), s.dialer().Options...)
+	return s.callMember(ctx, leader, func(ctx context.Context, conn *grpc.ClientConn) error {
+		return do(ctx, raftv1.NewSessionServiceClient(conn))
+	})
+}
+
+// callMember makes one call at a member address, within sessionTry.
+func (co *consensus) callMember(ctx context.Context, at raft.ServerAddress, do func(context.Context, *grpc.ClientConn) error) error {
+	conn, err := grpc.NewClient("passthrough:///"+string(at), co.dialer().Options...)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
 	ctx, cancel := context.WithTimeout(ctx, sessionTry)
 	defer cancel()
-	return do(ctx, raftv1.NewSessionServiceClient(conn))
+	return do(ctx, conn)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/cluster"
+	"github.com/ballastdb/ballast/server/operator"
 	"github.com/ballastdb/ballast/server/outcome"
 )
 
@@ -49,8 +50,10 @@ func (tc *tokenCheck) bearer(secret string) (access.Bearer, error) {
 			t.Name, ends.UTC().Format(time.RFC3339))
 	}
 	return access.Bearer{
-		Identity: tlsauth.Identity{Cluster: t.Cluster, Role: tlsauth.Role(t.Role), Name: access.TokenName + t.Name}, Ledgers: t.Limits(),
-		Used: used,
+		Identity: tlsauth.Identity{
+			Cluster: t.Cluster, Role: tlsauth.Role(t.Role), Name: access.TokenName + t.Name, Session: operator.IsSession(t),
+		},
+		Ledgers: t.Limits(), Used: used,
 	}, nil
 }
 

@@ -1,9 +1,9 @@
 package operator
 
 import (
-	"bytes"
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"slices"
 	"strings"
@@ -29,8 +29,15 @@ const (
 	byLogin = "login at "
 )
 
-// IsSession reports whether a token was made for a person who signed in with the company's login.
-func IsSession(t tokens.Token) bool { return strings.HasPrefix(t.By, byLogin) }
+// IsSession reports whether a token is that of a browser, from the company's login or a link. A
+// program's token may have a name such as console-frontend too, but it lasts a day or longer.
+func IsSession(t tokens.Token) bool {
+	if !callername.LooksLikeSession(t.Name) || tlsauth.Role(t.Role) == tlsauth.Operator {
+		return false
+	}
+	isBrief := time.Duration(t.Expires-t.Created) < 2*callername.SessionTime
+	return isBrief || callername.UserOfToken(t.Name) != t.Name
+}
 
 // Sessions is the session service. It trusts its callers, which are members.
 type Sessions struct {
@@ -111,15 +118,15 @@ func (s Sessions) EndSession(ctx context.Context, r *raftv1.EndSessionRequest) (
 	return &raftv1.EndSessionResponse{}, err
 }
 
+// all returns the sessions from the company's login.
 func (s Sessions) all() []tokens.Token {
-	return slices.DeleteFunc(s.Tokens.store.Tokens(), func(t tokens.Token) bool { return !IsSession(t) })
+	return slices.DeleteFunc(s.Tokens.store.Tokens(), func(t tokens.Token) bool { return !strings.HasPrefix(t.By, byLogin) })
 }
 
 func (s Sessions) find(hash []byte) (tokens.Token, bool) {
-	for _, t := range s.all() {
-		if bytes.Equal(t.Hash[:], hash) {
-			return t, true
-		}
+	if len(hash) != sha256.Size {
+		return tokens.Token{}, false
 	}
-	return tokens.Token{}, false
+	t, exists := s.Tokens.store.Token([sha256.Size]byte(hash))
+	return t, exists && IsSession(t)
 }

@@ -38,7 +38,7 @@ type consoleView struct {
 }
 
 // consoleFlags say whom a link is for.
-type consoleFlags struct{ role, user string }
+type consoleFlags struct{ role, user, site string }
 
 func (f *consoleFlags) writes() bool { return f.role == "writer" }
 
@@ -46,6 +46,12 @@ func (f *consoleFlags) writes() bool { return f.role == "writer" }
 func (f *consoleFlags) check() error {
 	if f.role != "reader" && !f.writes() {
 		return cli.Usagef("--role is reader or writer, not %q", f.role)
+	}
+	if f.site != "" {
+		site, err := url.Parse(f.site)
+		if err != nil || !slices.Contains([]string{"https://" + site.Host, "http://" + site.Host}, strings.TrimSuffix(f.site, "/")) {
+			return cli.Usagef("--url %q: expected an address without a path, such as https://console.example.com", f.site)
+		}
 	}
 	if f.user == "" && !f.writes() {
 		return nil
@@ -76,6 +82,7 @@ func NewConsoleCommand(a *cli.App) *cobra.Command {
 	}
 	cmd.Flags().StringVar(&flags.role, "role", "reader", "what the browser may do: reader or writer")
 	cmd.Flags().StringVar(&flags.user, "user", "", "the `name` under which actions are recorded; default: your login name")
+	cmd.Flags().StringVar(&flags.site, "url", "", "the `address` of a load balancer, for the link; default: that of a member")
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, _ []string) error {
 		if err := flags.check(); err != nil {
 			return err
@@ -87,6 +94,10 @@ func NewConsoleCommand(a *cli.App) *cobra.Command {
 		view, err := consoleLink(ctx, a, c, host, flags)
 		if err != nil {
 			return err
+		}
+		if flags.site != "" {
+			_, path, _ := strings.Cut(view.Link, "://"+host)
+			view.Link = strings.TrimSuffix(flags.site, "/") + path
 		}
 		if a.Format == render.Table {
 			fmt.Fprintln(a.Out, view.Link)

@@ -1,0 +1,39 @@
+package node
+
+import (
+	"context"
+
+	"google.golang.org/grpc"
+
+	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
+	"github.com/ballastdb/ballast/server/cluster"
+)
+
+// linkService gives this member's sign-in links to the member at which a browser opens them.
+type linkService struct {
+	raftv1.UnimplementedLinkServiceServer
+	doors *doors
+}
+
+// TakeLink implements raftv1.LinkServiceServer.
+func (s linkService) TakeLink(_ context.Context, r *raftv1.TakeLinkRequest) (*raftv1.TakeLinkResponse, error) {
+	return &raftv1.TakeLinkResponse{Token: s.doors.links.Take(r.GetCode(), s.doors.Host.Clock())}, nil
+}
+
+// takeLink uses up another member's link. The token is empty if there is no such member or link.
+func (ds *doors) takeLink(ctx context.Context, member, code string) (token string, _ error) {
+	if !ds.starting.Ended() {
+		return "", errStarting
+	}
+	configuration, _, err := cluster.Latest(ds.raft)
+	maker, found := cluster.Find(configuration, member)
+	if !found {
+		return "", err
+	}
+	err = ds.callMember(ctx, maker.Address, func(ctx context.Context, conn *grpc.ClientConn) error {
+		answer, err := raftv1.NewLinkServiceClient(conn).TakeLink(ctx, &raftv1.TakeLinkRequest{Code: code})
+		token = answer.GetToken()
+		return err
+	})
+	return token, err
+}
