@@ -32,6 +32,13 @@ import (
 // providerTime limits one request to the provider.
 const providerTime = 10 * time.Second
 
+// The state tells the tries of a sign-in apart. Keycloak offers the scopes of all its clients, and
+// refuses those of another one. So a second try leaves out the scope groups.
+const (
+	firstTry      = "state"
+	withoutGroups = "state without groups"
+)
+
 // Config has the keys oidc_* of a member's configuration. config.Login describes the fields.
 type Config struct {
 	Issuer                     string
@@ -43,10 +50,9 @@ type Config struct {
 	ReaderGroups, WriterGroups []string
 }
 
-// Sessions makes and removes the tokens of sessions.
+// Sessions makes the tokens of sessions.
 type Sessions interface {
 	Open(ctx context.Context, secret, user string, writes bool) error
-	End(ctx context.Context, secret string) error
 }
 
 // Login implements console.Login. Its errors are meant for the browser, so what the provider has
@@ -72,20 +78,34 @@ func New(cfg Config, sessions Sessions, logger hclog.Logger) *Login {
 // Begin returns the provider's page for a browser that keeps this secret. The provider sends the
 // browser back to the address back.
 func (l *Login) Begin(ctx context.Context, back, secret string) (string, error) {
+	return l.page(ctx, back, secret, firstTry)
+}
+
+func (l *Login) page(ctx context.Context, back, secret, try string) (string, error) {
 	_, flow, err := l.flow(ctx, back)
 	if err != nil {
 		return "", l.failed(err)
 	}
-	return flow.AuthCodeURL(derive("state", secret),
+	if try == withoutGroups {
+		flow.Scopes = slices.DeleteFunc(flow.Scopes, func(scope string) bool { return scope == "groups" })
+	}
+	return flow.AuthCodeURL(derive(try, secret),
 		oidc.Nonce(derive("nonce", secret)), oauth2.S256ChallengeOption(derive("verifier", secret))), nil
 }
 
 // Finish verifies the query with which the browser came back, and returns the token of a new
 // session. If the person may not sign in, the error is a callername.SignInError.
 func (l *Login) Finish(ctx context.Context, back, secret string, answer url.Values) (string, error) {
+	isFirst := answer.Get("state") == derive(firstTry, secret)
 	switch {
-	case secret == "" || answer.Get("state") != derive("state", secret):
+	case secret == "" || !isFirst && answer.Get("state") != derive(withoutGroups, secret):
 		return "", callername.SignInError("This sign-in has ended, or it was begun in another tab or browser.")
+	case answer.Get("error") == "invalid_scope" && isFirst && l.cfg.Scopes == nil:
+		page, err := l.page(ctx, back, secret, withoutGroups)
+		if err != nil {
+			return "", err
+		}
+		return "", callername.SignInAgainError{Page: page}
 	case answer.Has("error"):
 		return "", callername.SignInError(fmt.Sprintf("Your company's login answered: %.60s. %.200s",
 			answer.Get("error"), answer.Get("error_description")))
@@ -129,12 +149,15 @@ func (l *Login) exchange(ctx context.Context, back, secret, code string) (claims
 	// Many providers keep the ID token small.
 	info, err := provider.UserInfo(ctx, oauth2.StaticTokenSource(granted))
 	if err != nil {
-		return nil, fmt.Errorf("read the user's info: %w", err)
+		return nil, fmt.Errorf("read the user's info, because the ID token lacks the name, the groups or email_verified: %w", err)
 	}
 	if info.Subject != id.Subject {
 		return nil, errors.New("the user's info is about another person than the ID token")
 	}
-	return said, errors.Join(info.Claims(&said), id.Claims(&said)) // what is signed wins
+	more := claims{}
+	err = info.Claims(&more)
+	said.add(more)
+	return said, err
 }
 
 // flow returns the provider, and how to talk to it.

@@ -36,6 +36,7 @@ type provider struct {
 	*httptest.Server
 	signer   *ecdsa.PrivateKey
 	id, info claims
+	scopes   []string   // that it offers
 	asked    url.Values // the query of the page to which the browser was sent
 	down     atomic.Bool
 	opened   []string // sessions
@@ -95,7 +96,7 @@ func (p *provider) answer(r *http.Request) claims {
 	}
 	return claims{
 		"issuer": p.URL, "authorization_endpoint": p.URL + "/page", "token_endpoint": p.URL + "/token", "jwks_uri": p.URL + "/keys",
-		"userinfo_endpoint": p.URL + "/info", "id_token_signing_alg_values_supported": []string{oidc.ES256},
+		"userinfo_endpoint": p.URL + "/info", "id_token_signing_alg_values_supported": []string{oidc.ES256}, "scopes_supported": p.scopes,
 	}
 }
 
@@ -104,8 +105,6 @@ func (p *provider) Open(_ context.Context, _, user string, writes bool) error {
 	return nil
 }
 
-func (p *provider) End(context.Context, string) error { return nil }
-
 // begin returns the query with which the browser comes back.
 func (p *provider) begin(t *testing.T, l *Login) url.Values {
 	t.Helper()
@@ -113,6 +112,12 @@ func (p *provider) begin(t *testing.T, l *Login) url.Values {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return p.visit(t, page)
+}
+
+func (p *provider) visit(t *testing.T, page string) url.Values {
+	t.Helper()
+	var err error
 	_, query, _ := strings.Cut(page, "?")
 	if p.asked, err = url.ParseQuery(query); err != nil {
 		t.Fatal(err)
@@ -133,6 +138,8 @@ func TestWhoGetsASession(t *testing.T) {
 		"no groups":                {id: claims{"groups": nil}, want: "oidc_groups_claim"},
 		"no name":                  {id: claims{"email": nil}, want: "oidc_name_claim"},
 		"an unverified address":    {id: claims{"email_verified": false}, want: "not verified"},
+		"unverified in the info":   {info: claims{"email_verified": false}, want: "not verified"},
+		"unverified as text":       {id: claims{"groups": nil, "email_verified": true}, info: claims{"email_verified": "false"}, want: "not verified"},
 		"groups in the info":       {id: claims{"groups": nil}, info: claims{"groups": []string{"support"}, "email": "b@example.com"}, want: writer},
 		"the info of another":      {id: claims{"groups": nil}, info: claims{"groups": []string{"support"}, "sub": "8"}, want: failed},
 		"for another client":       {id: claims{"aud": "wiki"}, want: failed},
