@@ -77,7 +77,7 @@ func newRoot(a *cli.App) *cobra.Command {
 			newAccountActivityCommand(a), newAccountBudgetCommand(a), newAccountChildrenCommand(a), newAccountSpendersCommand(a),
 			newAccountSetCommand(a), newAccountCapCommand(a), newAccountLowCommand(a), newAccountFreezeCommand(a), newAccountUnfreezeCommand(a),
 			newAccountCloseCommand(a)),
-		cli.Noun("ledger", "Create and list ledgers", newLedgerCreateCommand(a), newLedgerListCommand(a)),
+		cli.Noun("ledger", "Create and list ledgers", newLedgerCreateCommand(a), newLedgerListCommand(a), clustercmd.NewDailyLimitCommand(a)),
 		cli.Noun("topup", "Charge customers before their balance runs out", newTopUpPolicyCommand(a), newTopUpListCommand(a),
 			newTopUpGetCommand(a),
 			workercmd.NewTopUpWorkerCommand(a), newTopUpLeaseCommand(a), newTopUpSettleCommand(a)),
