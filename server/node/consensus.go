@@ -23,6 +23,8 @@ type consensus struct {
 	transport   *transport.Transport
 	countingFSM *countingFSM // the state machine, as raft uses it
 	raft        *raft.Raft
+	// sessionCalls has a value for each callMember that runs.
+	sessionCalls chan struct{}
 }
 
 func (co *consensus) openRaft() (err error) {

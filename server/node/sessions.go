@@ -22,6 +22,8 @@ const (
 	// wait for one member, which may hang.
 	sessionTime, sessionTry = 10 * time.Second, 3 * time.Second
 	sessionPause            = 50 * time.Millisecond
+	// maxSessionCalls keeps strangers' browsers from using up the connections of a member port.
+	maxSessionCalls = 8
 )
 
 var errStarting = errors.New("this member is not ready yet")
@@ -89,12 +91,18 @@ func (s leaderSessions) try(ctx context.Context, do func(context.Context, raftv1
 
 // callMember makes one call at a member address, within sessionTry.
 func (co *consensus) callMember(ctx context.Context, at raft.ServerAddress, do func(context.Context, *grpc.ClientConn) error) error {
+	ctx, cancel := context.WithTimeout(ctx, sessionTry)
+	defer cancel()
+	select {
+	case co.sessionCalls <- struct{}{}:
+		defer func() { <-co.sessionCalls }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 	conn, err := grpc.NewClient("passthrough:///"+string(at), co.dialer().Options...)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	ctx, cancel := context.WithTimeout(ctx, sessionTry)
-	defer cancel()
 	return do(ctx, conn)
 }

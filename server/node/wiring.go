@@ -43,7 +43,7 @@ type node struct {
 func newNode(options Options) *node {
 	p := newProcess(options)
 	st := &storage{process: p, room: newRoom(p)}
-	co := &consensus{storage: st}
+	co := &consensus{storage: st, sessionCalls: make(chan struct{}, maxSessionCalls)}
 	n := &node{consensus: co}
 	n.drift = &drift{storage: st}
 	n.proposing = &proposing{consensus: co}
