@@ -100,6 +100,7 @@ func (s *scopes) prepare() {
 	must(s.t, s.cluster.WaitEqual(s.ctx))
 	leader, err := s.cluster.WaitLeader(s.ctx)
 	must(s.t, err)
+	s.leader = leader
 	s.follower = s.cluster.Member(leader.Number%3 + 1)
 }
 

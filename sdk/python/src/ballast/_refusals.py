@@ -16,6 +16,7 @@ __all__ = [
     "CeilingExceededError",
     "ConflictError",
     "CurrencyMismatchError",
+    "DailyLimitExceededError",
     "EntryExpiredError",
     "ExceedsEntryError",
     "ExceedsGrantError",
@@ -29,6 +30,7 @@ __all__ = [
     "HoldCapturedError",
     "HoldExistsError",
     "HoldExpiredError",
+    "HoldReservedError",
     "HoldVoidedError",
     "InsufficientFundsError",
     "LedgerExistsError",
@@ -273,3 +275,11 @@ class UnknownCapError(RefusedError):
 
 class TooManyCapsError(RefusedError):
     code = "too_many_caps"
+
+
+class DailyLimitExceededError(RefusedError):
+    code = "daily_limit_exceeded"
+
+
+class HoldReservedError(RefusedError):
+    code = "hold_reserved"
