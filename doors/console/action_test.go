@@ -178,6 +178,7 @@ func TestUnansweredActionIsOfferedAgain(t *testing.T) {
 	var through atomic.Pointer[client.Client]
 	through.Store(s.client)
 	server := httptest.NewServer(console.New(console.Config{
+		Links: &console.Links{},
 		Clock: time.Now, Client: func(string) (*client.Client, func(), error) { return through.Load(), func() {}, nil },
 	}))
 	defer server.Close()

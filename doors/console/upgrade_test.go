@@ -59,6 +59,7 @@ func (s *site) failCalls(fail func(method string) error) {
 	through, err := client.New([]string{listener.Addr().String()})
 	must(s.t, err)
 	server := httptest.NewServer(console.New(console.Config{
+		Links: &console.Links{},
 		Clock: time.Now, Client: func(string) (*client.Client, func(), error) { return through, func() {}, nil },
 	}))
 	s.url = server.URL

@@ -28,8 +28,8 @@ type story struct {
 	posted, uncharged string
 }
 
-// TestCharges plays all stories with all libraries at once, so that they share one outage. They have
-// the role charger.
+// TestCharges plays all stories with all libraries at once, so that they share one outage. They
+// have the role charger.
 func TestCharges(t *testing.T) {
 	t.Parallel()
 	all := libraries(t)
