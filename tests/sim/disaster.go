@@ -81,6 +81,7 @@ func (w *world) playDisaster(c chapter) {
 	}
 	w.say("%s goes on in epoch %d; it has %d entries, and the archive %d", first.name, w.epoch.Load(), kept, archived)
 	d.rebuild(first)
+	w.setLostNumbers(max(kept, archived))
 	w.applyDropped(old)
 	w.observer.settleLoss(struck, kept, archived)
 	resume()
