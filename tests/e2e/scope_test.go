@@ -48,10 +48,12 @@ func TestScopesAtEveryDoor(t *testing.T) {
 			t.Errorf("scopeCases has no %s", kinds.Get(i).Name())
 		}
 	}
+	s := &scopes{}
+	s.web = openWebOn(t, testcluster.Start(t, testcluster.Options{TLS: true, HTTP: true, Redis: true}))
+	program := ballastProgram(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 5*patience)
 	defer cancel()
-	s := &scopes{ctx: ctx}
-	s.web = openWebOn(t, testcluster.Start(t, testcluster.Options{TLS: true, HTTP: true, Redis: true}))
+	s.ctx = ctx
 	gateway := s.token(ctx, "gateway", "charger")
 	tenant := s.token(ctx, "tenant", "charger", "units")
 	session := s.token(ctx, callername.NewSessionToken("anna"), "writer")
@@ -64,7 +66,7 @@ func TestScopesAtEveryDoor(t *testing.T) {
 	})
 	s.tryAll("a session", staff, s.doorsOf(session))
 	s.checkReservedHolds(certified)
-	s.checkCommands()
+	s.checkCommands(program)
 
 	_, err := certified.Debit(ctx, "ann", 1, client.WithReference(limits.StandbyReference))
 	wantRefused(t, err, codes.PermissionDenied, "role writer")
@@ -291,10 +293,10 @@ func (s *scopes) checkReservedHolds(charger *client.Client) {
 }
 
 // checkCommands checks that a charger may read what the command line reads for a charge.
-func (s *scopes) checkCommands() {
+func (s *scopes) checkCommands(program string) {
 	files, err := s.cluster.Issue(tlsauth.Charger, "till")
 	must(s.t, err)
-	line := &secured{t: s.t, cluster: s.cluster, program: ballastProgram(s.t), files: files}
+	line := &secured{t: s.t, cluster: s.cluster, program: program, files: files}
 	for command, may := range map[string]bool{
 		"balance ann": true, "debit ann 1": true, "hold create ann 1": true, "hold capture held 1": true, "refund charged 1": true,
 		"credit ann 1": false, "payout ann 1": false,

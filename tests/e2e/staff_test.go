@@ -34,13 +34,14 @@ const (
 
 func TestStaffBehindABalancer(t *testing.T) {
 	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), 5*patience)
-	defer cancel()
 	noon := time.Date(2027, 1, 1, 12, 0, 0, 0, time.UTC)
-	o := &office{ctx: ctx, web: openWebOn(t, testcluster.Start(t, testcluster.Options{TLS: true, HTTP: true, Clock: noon}))}
+	o := &office{web: openWebOn(t, testcluster.Start(t, testcluster.Options{TLS: true, HTTP: true, Clock: noon}))}
 	files, err := o.cluster.Issue(tlsauth.Operator, "operator")
 	must(t, err)
 	o.line = &secured{t: t, cluster: o.cluster, program: ballastProgram(t), files: files}
+	ctx, cancel := context.WithTimeout(t.Context(), 5*patience)
+	defer cancel()
+	o.ctx = ctx
 	var sessions []string
 	for _, m := range o.cluster.Members {
 		sessions = append(sessions, o.signIn("anna", m))
