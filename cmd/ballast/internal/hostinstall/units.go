@@ -13,11 +13,10 @@ import (
 )
 
 const (
-	memberUnit        = "ballastd"
-	memberUser        = "ballast"
-	memberConfig      = "/etc/ballast/ballastd.toml"
-	memberCertificate = "/etc/ballast/tls/member.crt"
-	memberData        = "/var/lib/ballast/data"
+	memberUnit   = "ballastd"
+	memberUser   = "ballast"
+	memberConfig = "/etc/ballast/ballastd.toml"
+	memberData   = "/var/lib/ballast/data"
 )
 
 // file is a file that the host must have. It belongs to root, so that no service can change it.
@@ -88,8 +87,12 @@ func (f *file) read(folder clusterplan.Folder) (err error) {
 
 func member(from string) unit {
 	u := unit{name: memberUnit}
-	for _, path := range []string{"/etc/ballast/tls/ca.crt", "/etc/ballast/tls/member.key", memberCertificate, memberConfig} {
-		u.files = append(u.files, file{path: path, group: memberUser, mode: 0o640, source: filepath.Join(from, filepath.Base(path))})
+	for _, path := range []string{"/etc/ballast/tls/ca.crt", "/etc/ballast/tls/member.key", "/etc/ballast/tls/member.crt", memberConfig} {
+		f := file{path: path, group: memberUser, mode: 0o644, source: filepath.Join(from, filepath.Base(path))}
+		if filepath.Ext(path) == ".key" {
+			f.mode = 0o640
+		}
+		u.files = append(u.files, f)
 	}
 	return u
 }
