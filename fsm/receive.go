@@ -141,18 +141,14 @@ func (r *Receiver) Page(p page.Page) error {
 
 // Commit reads and verifies the whole state, and syncs the part of the journal that is here. After
 // that, the caller may make the snapshot durable, and Restore finds both. It calls alive from time
-// to time, whose error ends the work.
+// to time, in one goroutine at a time. Its error ends the work.
 func (r *Receiver) Commit(alive func() error) error {
 	f := r.f
 	f.mu.RLock()
 	err := r.usable()
 	if err == nil {
-		err = r.next.complete(&r.header, func() error {
-			f.mu.RUnlock()
-			err := alive()
-			f.mu.RLock()
-			return errors.Join(err, r.usable())
-		})
+		c := crew{size: f.crewSize(), alive: alive, access: f.mu.RLocker(), usable: r.usable}
+		err = r.next.complete(&r.header, c.do)
 	}
 	f.mu.RUnlock()
 	if err == nil {

@@ -96,8 +96,8 @@ func (f *FSM) nextState(source PageSource, header *snapshotHeader) (next *state,
 
 // complete derives what is not stored in pages, after all pages were loaded, and checks that they
 // are the state that the header names.
-func (s *state) complete(header *snapshotHeader, yield page.YieldFunc) error {
-	if err := s.space().Loaded(yield); errors.Is(err, page.ErrLoad) {
+func (s *state) complete(header *snapshotHeader, crew page.Crew) error {
+	if err := s.space().Loaded(crew); errors.Is(err, page.ErrLoad) {
 		return fmt.Errorf("%w: %w", ErrCorruptSnapshot, err)
 	} else if err != nil {
 		return err
@@ -105,7 +105,7 @@ func (s *state) complete(header *snapshotHeader, yield page.YieldFunc) error {
 	if got := s.space().Digest(); got != header.digest { // just computed from the pages
 		return corruptSnapshot("the digest of its pages is %v, it says %v", got, header.digest)
 	}
-	if err := s.rebuild(yield); err != nil {
+	if err := s.rebuild(crew); err != nil {
 		return err
 	}
 	return s.is(header)

@@ -81,7 +81,7 @@ func (s *state) space() *page.Space { return s.books.Space() }
 
 // rebuild derives what is not stored in pages, after they were loaded, and checks that they are a
 // valid state.
-func (s *state) rebuild(yield page.YieldFunc) error {
+func (s *state) rebuild(crew page.Crew) error {
 	if n := s.cluster.Len(); n > clusterRecords {
 		return fmt.Errorf("%d cluster records, want at most %d", n, clusterRecords)
 	}
@@ -104,7 +104,7 @@ func (s *state) rebuild(yield page.YieldFunc) error {
 	if err := s.codeNames.Rebuild(); err != nil {
 		return err
 	}
-	if err := s.books.Rebuild(yield); err != nil {
+	if err := s.books.Rebuild(crew); err != nil {
 		return err
 	}
 	if v := s.books.Version(); v != s.version() {

@@ -193,6 +193,7 @@ func (s *State) commitChild(t *accountDraft) {
 
 func (s *State) rebuildFamilies(pause *yielder) error {
 	t := &s.families
+	t.parents = make(map[uint32]uint32, t.table.Len())
 	for slot := range t.table.Len() {
 		if err := pause.next(); err != nil {
 			return err

@@ -124,7 +124,7 @@ func (c *cluster) forget() {
 	c.now += 1e6
 	marks := c.s.ids.Flush()
 	marks.Horizon = c.now
-	if err := c.s.ids.Rebuild(c.s.log(), c.s.settings, marks, func() error { return nil }); err != nil {
+	if err := c.s.ids.Rebuild(c.s.log(), c.s.settings, marks, nil); err != nil {
 		c.Fatal(err)
 	}
 }

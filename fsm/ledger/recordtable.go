@@ -147,9 +147,14 @@ func (b *recordTable) scan(pause *yielder, check func(slot uint32, rec []byte) e
 		if err := check(uint32(slot), rec); err != nil {
 			return err
 		}
-		b.byID.Insert(b.hash(b.idOf(rec)), slot)
 	}
-	return nil
+	return b.byID.Build(page.Alone(pause.yield), b.table.Len(), func(slot uint64) (hash, locator uint64, err error) {
+		rec := b.table.Get(slot)
+		if rec[offLifeState] == 0 {
+			return 0, page.NoLocator, nil
+		}
+		return b.hash(b.idOf(rec)), slot, nil
+	})
 }
 
 // rebuild does the same as scan for holds or top-ups, and returns the open ones in order of

@@ -133,10 +133,9 @@ func (s *State) SetSettings(index uint64, now int64, v Settings) error {
 	return err
 }
 
-// Rebuild derives everything that is not stored in pages, after pages were loaded. It calls
-// yield, unless that is nil, every yieldRecords records: see page.YieldFunc. An error is
-// yield's or wraps ErrState.
-func (s *State) Rebuild(yield page.YieldFunc) error {
+// Rebuild derives everything that is not stored in pages, after pages were loaded. An error is the
+// crew's or wraps ErrState.
+func (s *State) Rebuild(crew page.Crew) error {
 	s.forgetDerived()
 	if err := s.checkLengths(); err != nil {
 		return err
@@ -159,12 +158,11 @@ func (s *State) Rebuild(yield page.YieldFunc) error {
 		return stateError("settings: %v", err)
 	}
 	s.settings = v
-	pause := yielder{yield: yield}
-	if err := s.rebuildTables(&pause); err != nil {
+	if err := s.rebuildTables(crew); err != nil {
 		return err
 	}
-	err := s.ids.Rebuild(s.log(), v, decodeMarks(s.metas.Get(0)), pause.next)
-	if err != nil && pause.err == nil {
+	err := s.ids.Rebuild(s.log(), v, decodeMarks(s.metas.Get(0)), crew)
+	if errors.Is(err, ids.ErrRecords) {
 		return stateError("%v", err)
 	}
 	return err
@@ -177,15 +175,14 @@ const yieldRecords = 512
 type yielder struct {
 	yield page.YieldFunc
 	n     int
-	err   error // the newest result of yield
 }
 
 func (p *yielder) next() error {
-	if p.n++; p.n%yieldRecords != 0 || p.yield == nil {
+	p.n++
+	if p.n%yieldRecords != 0 {
 		return nil
 	}
-	p.err = p.yield()
-	return p.err
+	return p.yield()
 }
 
 func stateError(format string, args ...any) error {
@@ -207,50 +204,20 @@ func (s *State) rebuildLedgers(*yielder) error {
 	return nil
 }
 
-// rebuildAhead is how many accounts are read before the first of them is indexed, so that the waits
-// for memory overlap. With millions of accounts these waits take most of the time.
-const rebuildAhead = 64
-
-func (s *State) rebuildAccounts(pause *yielder) error {
-	n := s.accounts.Len()
-	s.byID = page.NewSizedIndex(n)
-	var hashes [rebuildAhead]uint64
-	for first := uint64(0); first < n; first += rebuildAhead {
-		group := hashes[:min(rebuildAhead, n-first)]
-		loaded := uint64(0)
-		for i := range group {
-			if err := pause.next(); err != nil {
-				return err
-			}
-			id, err := s.rebuildAccount(first + uint64(i))
-			if err != nil {
-				return err
-			}
-			group[i] = s.byID.Hash(id)
-			loaded ^= s.byID.Home(group[i]).Load()
-		}
-		s.ahead.loaded = loaded
-		for i, hash := range group {
-			s.byID.Insert(hash, first+uint64(i))
-		}
-	}
-	return nil
-}
-
 func (s *State) rebuildHolds(pause *yielder) error {
 	return s.holds.rebuild(s.accounts.Len(), s.pins.table.Len(), pause)
 }
 
-// rebuildAccount checks an account's record and returns its id.
-func (s *State) rebuildAccount(slot uint64) ([]byte, error) {
+// accountKey is a page.KeyFunc that also checks the account's record.
+func (s *State) accountKey(slot uint64) (hash, locator uint64, err error) {
 	rec := s.accounts.Get(slot)
 	if rec[63] == 0 || rec[63] > MaxAccountLen {
-		return nil, stateError("account %d has an id of %d bytes", slot, rec[63])
+		return 0, 0, stateError("account %d has an id of %d bytes", slot, rec[63])
 	}
 	if l := le.Uint32(rec[56:]); uint64(l) >= s.ledgers.Len() {
-		return nil, stateError("account %q is of ledger %d, there are %d", accountID(rec), l, s.ledgers.Len())
+		return 0, 0, stateError("account %q is of ledger %d, there are %d", accountID(rec), l, s.ledgers.Len())
 	}
-	return accountID(rec), nil
+	return s.byID.Hash(accountID(rec)), slot, nil
 }
 
 // LogTime returns the newest time in the log, in Unix nanoseconds, or 0 for an empty state.

@@ -2,12 +2,14 @@ package ledger
 
 import (
 	"bufio"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -277,6 +279,17 @@ func pagesOf(t testing.TB, s *State) (pages []page.Page) {
 	return pages
 }
 
+// allAtOnce is a page.Crew that shows the race detector a table in the wrong stage.
+func allAtOnce(n int, job page.Job) error {
+	errs := make([]error, n)
+	var parts sync.WaitGroup
+	for i := range n {
+		parts.Go(func() { errs[i] = job(i, func() error { return nil }) })
+	}
+	parts.Wait()
+	return errors.Join(errs...)
+}
+
 // reload moves the pages to a new State.
 func reload(t testing.TB, s *State) *State {
 	t.Helper()
@@ -289,7 +302,7 @@ func reload(t testing.TB, s *State) *State {
 	if err := fresh.Space().Loaded(nil); err != nil {
 		t.Fatal(err)
 	}
-	if err := fresh.Rebuild(nil); err != nil {
+	if err := fresh.Rebuild(allAtOnce); err != nil {
 		t.Fatal(err)
 	}
 	if fresh.Space().Digest() != s.Space().Digest() {

@@ -16,8 +16,9 @@ type table struct {
 	// belong together have these functions in one row. Both may be nil.
 	forget  func()
 	rebuild func(*yielder) error
-	// early tables are rebuilt before the others, which need their indexes.
-	early bool
+	// stage is above that of every table whose indexes or checks rebuild relies on. Tables of one
+	// stage are rebuilt at the same time. Accounts and zones come before all stages.
+	stage int
 }
 
 func (t *table) pages() *page.Table { return *t.field }
@@ -29,51 +30,48 @@ func (s *State) declareTables() *ids.Tables {
 	s.tables = []table{
 		{id: tableMeta, recordBytes: metaBytes, field: &s.metas, fixed: 1},
 		{id: tableSettings, recordBytes: settingsBytes, field: &s.sets, fixed: 1},
-		{id: tableLedgers, recordBytes: ledgerBytes, field: &s.ledgers, forget: s.forgetLedgers, rebuild: s.rebuildLedgers, early: true},
-		{id: tableAccounts, recordBytes: accountBytes, field: &s.accounts, forget: s.forgetAccounts, rebuild: s.rebuildAccounts, early: true},
+		{id: tableLedgers, recordBytes: ledgerBytes, field: &s.ledgers, forget: s.forgetLedgers, rebuild: s.rebuildLedgers},
+		{id: tableAccounts, recordBytes: accountBytes, field: &s.accounts, forget: s.forgetAccounts},
 		{id: tableQueues, recordBytes: ids.QueueBytes, field: &t.Queues, fixed: ids.Queues},
 		{id: tableCells, recordBytes: ids.CellBytes, field: &t.Cells, fixed: ids.Cells},
-		{id: tableHolds, recordBytes: holdBytes, field: &s.holds.table, forget: s.forgetHolds, rebuild: s.rebuildHolds},
+		{id: tableHolds, recordBytes: holdBytes, field: &s.holds.table, forget: s.forgetHolds, rebuild: s.rebuildHolds, stage: 1},
 		{id: tableRests, recordBytes: restBytes, field: &s.holds.rests.table},
 		{id: tableVelocity, recordBytes: velocityBytes, field: &s.velocity.table, forget: s.velocity.forgetDerived, rebuild: s.rebuildVelocity},
 		{
 			id: tableReversal, recordBytes: reversalBytes, field: &s.reversals.table, forget: s.reversals.forgetDerived, rebuild: s.rebuildReversals,
 		},
 		{id: tableLow, recordBytes: lowBytes, field: &s.low.table, forget: s.low.forgetDerived, rebuild: s.rebuildLows},
-		{id: tableTopUps, recordBytes: topUpBytes, field: &s.topUps.table, forget: s.topUps.forgetDerived, rebuild: s.rebuildTopUps},
-		{
-			id: tablePolicies, recordBytes: policyBytes, field: &s.policies.table, forget: s.policies.forgetDerived, rebuild: s.rebuildPolicies,
-			early: true,
-		},
+		{id: tableTopUps, recordBytes: topUpBytes, field: &s.topUps.table, forget: s.topUps.forgetDerived, rebuild: s.rebuildTopUps, stage: 1},
+		{id: tablePolicies, recordBytes: policyBytes, field: &s.policies.table, forget: s.policies.forgetDerived, rebuild: s.rebuildPolicies},
 		{id: tableHistoryLookup, recordBytes: ids.LookupBytes, field: &t.Lookup},
 		{id: tableEarly, recordBytes: ids.CellBytes, field: &t.Early},
 		{id: tableHorizons, recordBytes: ids.HorizonBytes, field: &t.Horizons},
 		{id: tableWallets, recordBytes: walletBytes, field: &s.wallets.table, forget: s.wallets.forgetDerived, rebuild: s.rebuildWallets},
-		{id: tableGrants, recordBytes: grantBytes, field: &s.grants.table, forget: s.grants.forgetDerived, rebuild: s.rebuildGrants},
+		{id: tableGrants, recordBytes: grantBytes, field: &s.grants.table, forget: s.grants.forgetDerived, rebuild: s.rebuildGrants, stage: 1},
 		{id: tableGrantRests, recordBytes: restBytes, field: &s.grants.rests.table},
 		{id: tablePins, recordBytes: pinBytes, field: &s.pins.table, forget: s.pins.forgetDerived, rebuild: s.rebuildPins},
 		{id: tableDebts, recordBytes: debtBytes, field: &s.debts.table, forget: s.debts.forgetDerived, rebuild: s.rebuildDebts},
 		{id: tableSpans, recordBytes: spanBytes, field: &s.debts.spans},
-		{id: tablePrices, recordBytes: priceBytes, field: &s.prices.table, forget: s.prices.forgetDerived, rebuild: s.rebuildPrices},
-		{id: tableDisputes, recordBytes: disputeBytes, field: &s.disputes.table, forget: s.disputes.forgetDerived, rebuild: s.rebuildDisputes},
+		{id: tablePrices, recordBytes: priceBytes, field: &s.prices.table, forget: s.prices.forgetDerived, rebuild: s.rebuildPrices, stage: 1},
+		{
+			id: tableDisputes, recordBytes: disputeBytes, field: &s.disputes.table, forget: s.disputes.forgetDerived,
+			rebuild: s.rebuildDisputes, stage: 2,
+		},
 		{id: tableExtras, recordBytes: extrasBytes, field: &s.extras.table, forget: s.extras.forgetDerived, rebuild: s.linker(&s.extras)},
 		{
 			id: tableAllowances, recordBytes: allowanceBytes, field: &s.allowances.table, forget: s.allowances.forgetDerived,
-			rebuild: s.rebuildAllowances,
+			rebuild: s.rebuildAllowances, stage: 2,
 		},
-		{id: tableZones, recordBytes: zoneBytes, field: &s.zones.table, forget: s.zones.forgetDerived, rebuild: s.rebuildZones, early: true},
+		{id: tableZones, recordBytes: zoneBytes, field: &s.zones.table, forget: s.zones.forgetDerived},
+		{id: tableFamilies, recordBytes: familyBytes, field: &s.families.table, forget: s.families.forgetDerived, rebuild: s.rebuildFamilies},
 		{
-			id: tableFamilies, recordBytes: familyBytes, field: &s.families.table, forget: s.families.forgetDerived, rebuild: s.rebuildFamilies,
-			early: true,
+			id: tableBudgets, recordBytes: budgetBytes, field: &s.budgets.table, forget: s.budgets.forgetDerived,
+			rebuild: s.rebuildBudgets, stage: 2,
 		},
-		{id: tableBudgets, recordBytes: budgetBytes, field: &s.budgets.table, forget: s.budgets.forgetDerived, rebuild: s.rebuildBudgets},
 		{id: tableCapLists, recordBytes: capListBytes, field: &s.budgets.lists},
 		{id: tableClock, recordBytes: clockBytes, field: &s.clock.table, forget: s.clock.forgetDerived, rebuild: s.rebuildClock},
 		{id: tableBills, recordBytes: billBytes, field: &s.bills.table, forget: s.bills.forgetDerived, rebuild: s.linker(&s.bills)},
-		{
-			id: tableReturns, recordBytes: returnsBytes, field: &s.returns.table, forget: s.returns.forgetDerived, rebuild: s.linker(&s.returns),
-			early: true,
-		},
+		{id: tableReturns, recordBytes: returnsBytes, field: &s.returns.table, forget: s.returns.forgetDerived, rebuild: s.linker(&s.returns)},
 		{id: tableDailySums, recordBytes: dailySumBytes, field: &s.dailySums},
 	}
 	for _, row := range s.tables {
@@ -121,15 +119,23 @@ func (s *State) checkLengths() error {
 	return nil
 }
 
-func (s *State) rebuildTables(pause *yielder) error {
-	for _, early := range []bool{true, false} {
-		for _, t := range s.tables {
-			if t.rebuild == nil || t.early != early {
-				continue
-			}
-			if err := t.rebuild(pause); err != nil {
-				return err
-			}
+func (s *State) rebuildTables(crew page.Crew) error {
+	if err := s.byID.Build(crew, s.accounts.Len(), s.accountKey); err != nil {
+		return err
+	}
+	if err := s.rebuildZones(); err != nil {
+		return err
+	}
+	var stages [3][]table
+	for _, t := range s.tables {
+		if t.rebuild != nil {
+			stages[t.stage] = append(stages[t.stage], t)
+		}
+	}
+	for _, tables := range stages {
+		err := crew.Do(len(tables), func(i int, yield page.YieldFunc) error { return tables[i].rebuild(&yielder{yield: yield}) })
+		if err != nil {
+			return err
 		}
 	}
 	return nil

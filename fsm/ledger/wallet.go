@@ -368,6 +368,7 @@ func (s *State) commitWallets(u *unit) {
 func (s *State) rebuildWallets(pause *yielder) error {
 	t := &s.wallets
 	t.lists = make([]grantLists, t.table.Len())
+	t.byAccount = make(map[uint32]uint32, t.table.Len())
 	for slot := range uint32(t.table.Len()) {
 		if err := pause.next(); err != nil {
 			return err

@@ -125,7 +125,7 @@ func decodeZone(rec []byte) *Zone {
 	return z
 }
 
-func (s *State) rebuildZones(*yielder) error {
+func (s *State) rebuildZones() error {
 	t := &s.zones
 	for slot := range t.table.Len() {
 		z := decodeZone(t.table.Get(slot))

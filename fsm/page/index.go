@@ -1,7 +1,6 @@
 package page
 
 import (
-	"fmt"
 	"hash/maphash"
 
 	"github.com/ballastdb/ballast/internal/prefault"
@@ -68,27 +67,10 @@ func NewIndex() *Index {
 	return &Index{seed: maphash.MakeSeed(), dir: []segment{{entries: make([]uint64, segmentMin)}}}
 }
 
-// NewSizedIndex returns an empty index with room for about n entries, so that hardly any entry
-// moves while it fills.
-func NewSizedIndex(n uint64) *Index {
-	x := NewIndex()
-	for n>>x.depth > segmentMax*2/3 && x.depth < maxDepth {
-		x.depth++
-	}
-	places := uint64(1) << x.depth
-	x.dir = make([]segment, places)
-	size := min(segmentMax, roomFor(n/places))
-	for i := range x.dir {
-		x.dir[i] = segment{entries: make([]uint64, size), depth: uint32(x.depth)}
-		prefault.Ahead(x.dir[i].entries)
-	}
-	return x
-}
-
-// Alike returns an empty index with room for about n entries and the same hash seed. A key that is
-// looked up in both needs to be hashed only once.
-func (x *Index) Alike(n uint64) *Index {
-	y := NewSizedIndex(n)
+// Alike returns an empty index with the same hash seed. A key that is looked up in both needs to be
+// hashed only once.
+func (x *Index) Alike() *Index {
+	y := NewIndex()
 	y.seed = x.seed
 	return y
 }
@@ -204,16 +186,21 @@ func (x *Index) Beyond(hash uint64) *Line {
 
 // Insert adds an entry. Its key must not be in the index yet.
 func (x *Index) Insert(hash, locator uint64) {
-	if locator > MaxLocator {
-		panic(fmt.Sprintf("page: locator %d, at most %d", locator, uint64(MaxLocator)))
-	}
+	e := entryOf(hash, locator)
 	s := &x.dir[x.first(hash)]
 	for int(s.used)*5 >= len(s.entries)*4 {
 		x.grow(x.first(hash))
 		s = &x.dir[x.first(hash)]
 	}
-	s.insert(tagOf(hash) | (locator + 1))
+	s.insert(e)
 	x.count++
+}
+
+func entryOf(hash, locator uint64) uint64 {
+	if locator > MaxLocator {
+		panic("page: a locator above MaxLocator")
+	}
+	return tagOf(hash) | (locator + 1)
 }
 
 func (s *segment) insert(e uint64) {
@@ -396,7 +383,7 @@ func split(old segment) (low, high segment) {
 // six times; at four sevenths, three to four times.
 func roomFor[T uint32 | uint64 | int](n T) T { return (n*7/4 + lineLen) / lineLen * lineLen }
 
-// resized returns a new segment with the given entries, of which used are not free.
+// resized returns a new segment with those of the entries that are not free, sized for used.
 func resized(entries []uint64, depth uint32, used int) segment {
 	f := newFilling(depth, used)
 	for _, e := range entries {

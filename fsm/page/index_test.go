@@ -9,7 +9,7 @@ import (
 // TestIndexAgainstMap drives an index and a map alike, with hashes that collide on purpose.
 func TestIndexAgainstMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		x, want := NewSizedIndex(rapid.SampledFrom([]uint64{0, 1, 100, 5000}).Draw(t, "size")), map[uint64]uint64{} // key -> locator
+		x, want := emptied(t, rapid.SampledFrom([]uint64{0, 1, 100, 5000}).Draw(t, "size")), map[uint64]uint64{} // key -> locator
 		keep := rapid.SampledFrom([]uint64{0xf, 0xfff, ^uint64(0)}).Draw(t, "spread")
 		hash := func(key uint64) uint64 { return avalanche(key) & (keep<<34 | keep<<60 | 0x3ff<<34) }
 		keys := map[uint64]uint64{} // locator -> key
@@ -57,7 +57,7 @@ func TestIndexAgainstMap(t *testing.T) {
 func TestFreePlacesHaveNoTag(t *testing.T) {
 	for bit := range 64 {
 		for _, hash := range []uint64{0, 1 << bit, ^uint64(0) << bit, ^uint64(0) >> bit} {
-			x := NewSizedIndex(100)
+			x := emptied(t, 100)
 			if at, ok := x.Find(hash, func(uint64) bool { return true }); ok {
 				t.Errorf("hash %016x: an empty index finds locator %d", hash, at)
 			}
@@ -137,23 +137,6 @@ func letGo(t *testing.T, hash func(uint64) uint64) {
 	}
 	if x.Len() > live*8/5 || x.Bytes() > live*16 {
 		t.Errorf("%d entries in %d bytes, for %d that are there", x.Len(), x.Bytes(), live)
-	}
-}
-
-// TestSizedIndexDoesNotGrow fills one with what it was made for.
-func TestSizedIndexDoesNotGrow(t *testing.T) {
-	for _, n := range []uint64{0, 7, 1000, 1366, 50_000, 300_000} {
-		x := NewSizedIndex(n)
-		before := x.Bytes()
-		for i := range n {
-			x.Insert(avalanche(i), i)
-		}
-		if after := x.Bytes(); after > before+before/50 {
-			t.Errorf("%d entries: %d bytes before, %d after", n, before, after)
-		}
-		if perEntry := float64(before) / float64(max(n, 16)); perEntry > 15 {
-			t.Errorf("%d entries: %.1f bytes each", n, perEntry)
-		}
 	}
 }
 

@@ -37,22 +37,21 @@ func (s *Space) Load(p Page) error {
 // Loaded completes a series of Load, or of Put and Share. It finds the live records of every table
 // and computes the digest from them. A queue that was empty has no pages and stays at position 0:
 // see Queue.Reset.
-func (s *Space) Loaded(yield YieldFunc) error {
-	for _, st := range s.stores {
-		if err := st.bound(yield); err != nil {
-			return err
-		}
-	}
+func (s *Space) Loaded(crew Crew) error {
 	s.mustBeWhole("Loaded")
 	s.digest = Digest{}
 	for _, st := range s.stores {
-		for i := range st.pages {
-			if err := yield.every(i); err != nil {
-				return err
-			}
-			sum := st.recompute(st.base + uint64(i))
-			st.pages[i].sum = sum
-			s.digest.add(sum[0], sum[1])
+		if len(st.pages) == 0 {
+			continue
+		}
+		if err := st.bound(); err != nil {
+			return err
+		}
+		if err := crew.Do((len(st.pages)+jobPages-1)/jobPages, st.verify); err != nil {
+			return err
+		}
+		for _, p := range st.pages {
+			s.digest.add(p.sum[0], p.sum[1])
 		}
 	}
 	return nil
@@ -60,10 +59,7 @@ func (s *Space) Loaded(yield YieldFunc) error {
 
 // bound finds head and tail. Live records have an index, and everything before and after them is
 // zero.
-func (st *store) bound(yield YieldFunc) error {
-	if len(st.pages) == 0 {
-		return nil
-	}
+func (st *store) bound() error {
 	for i := range st.pages {
 		if st.pages[i].start == nil {
 			return fmt.Errorf("%w: page %d of table %d is missing", ErrLoad, st.base+uint64(i), st.id)
@@ -81,14 +77,20 @@ func (st *store) bound(yield YieldFunc) error {
 	if st.tail <= last-st.perPage || st.head >= first+st.perPage {
 		return fmt.Errorf("%w: the first or last page of table %d holds no record", ErrLoad, st.id)
 	}
-	for i, p := range st.pages {
-		if err := yield.every(i); err != nil {
-			return err
-		}
-		number := st.base + uint64(i)
+	return nil
+}
+
+// jobPages is the number of pages in one part of verify.
+const jobPages = 64
+
+// verify is a Job that computes the digests of pages, and checks the indexes of their records.
+func (st *store) verify(part int, _ YieldFunc) error {
+	for i := part * jobPages; i < min((part+1)*jobPages, len(st.pages)); i++ {
+		p, number := &st.pages[i], st.base+uint64(i)
+		p.sum = st.recompute(number)
 		for pos := number * st.perPage; pos < (number+1)*st.perPage; pos++ {
 			live := pos >= st.head && pos < st.tail
-			if at := index(pos); live != (at != 0) || at > p.index {
+			if at := le.Uint64(st.at(pos)); live != (at != 0) || at > p.index {
 				return fmt.Errorf("%w: position %d of table %d has index %d on a page of index %d", ErrLoad, pos, st.id, at, p.index)
 			}
 		}

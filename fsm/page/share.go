@@ -4,22 +4,6 @@ import (
 	"fmt"
 )
 
-// yieldPages is the number of pages read between two calls of a YieldFunc.
-const yieldPages = 32
-
-// YieldFunc is called between pieces of long work on pages that another space shares. It may
-// release a lock and take it again, so that changes of the other space need not wait for all the
-// work. Its error ends the work. nil: no pauses.
-type YieldFunc func() error
-
-// every calls b for one page in yieldPages.
-func (b YieldFunc) every(page int) error {
-	if b == nil || page%yieldPages != 0 {
-		return nil
-	}
-	return b()
-}
-
 // Reserve makes room for count pages of an empty table, starting with page number first. Put and
 // Share then fill them in any order, and Loaded completes them. recordSize must be the table's, or
 // 0 if unknown. The caller must limit count.

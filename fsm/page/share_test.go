@@ -68,7 +68,10 @@ func TestSharedSpace(t *testing.T) {
 			}
 		}
 		calls := 0
-		check(t, next.space.Loaded(func() error { calls++; return nil }))
+		check(t, next.space.Loaded(Alone(func() error {
+			calls++
+			return nil
+		})))
 		check(t, next.space.SharedWith(old.space))
 		if next.space.Digest() != now.Digest() || len(later) > 0 && calls == 0 {
 			t.Fatalf("the digest is %v, want %v; %d pauses", next.space.Digest(), now.Digest(), calls)

@@ -114,15 +114,15 @@ func (t *horizonTable) put(sc scope, horizon int64, count, index uint64) {
 	t.table.End(slot, index)
 }
 
-func (s *Store) rebuildHorizons(pause func() error) error {
+func (s *Store) rebuildHorizons(yield page.YieldFunc) error {
 	t := &s.horizons
 	for slot := range t.table.Len() {
-		if err := pause(); err != nil {
+		if err := yieldAt(slot, yield); err != nil {
 			return err
 		}
 		sc := scope(le.Uint64(t.table.Get(slot)[8:]))
 		if _, twice := t.slots[sc]; twice {
-			return fmt.Errorf("horizon %d is the second one of scope %#x", slot, uint64(sc))
+			return fmt.Errorf("%w: horizon %d is the second one of scope %#x", ErrRecords, slot, uint64(sc))
 		}
 		t.slots[sc] = slot
 	}

@@ -2,6 +2,7 @@ package ids
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 
 	"github.com/ballastdb/ballast/fsm/format"
@@ -15,8 +16,10 @@ func (s *Store) Reset() {
 	s.lookups = historyLookup{}
 	s.configure(format.DefaultSettings())
 	s.horizons.slots = map[scope]uint64{}
-	s.indexDone(page.NewIndex())
-	s.byRefusedKey = s.byKey.Alike(0)
+	s.byKey = page.NewIndex()
+	s.byKey.LetGo(s.done.live)
+	s.done.index = s.byKey
+	s.byRefusedKey = s.byKey.Alike()
 	s.byCall = callIndex{}
 	s.done.ahead = 0
 	for b := range s.refused {
@@ -25,20 +28,38 @@ func (s *Store) Reset() {
 	}
 }
 
-// Rebuild derives the indexes after the tables were loaded. It calls pause for each record, and
-// returns its error, or one that says what is wrong with the records.
-func (s *Store) Rebuild(log Log, v format.Settings, marks Marks, pause func() error) error {
+// ErrRecords means that the loaded records contradict each other.
+var ErrRecords = errors.New("the memory of ids is invalid")
+
+// yieldRecords is the number of records read between two calls of a page.YieldFunc.
+const yieldRecords = 512
+
+func yieldAt(pos uint64, yield page.YieldFunc) error {
+	if pos%yieldRecords != 0 {
+		return nil
+	}
+	return yield()
+}
+
+// Rebuild derives the indexes after the tables were loaded. An error is the crew's or wraps
+// ErrRecords.
+func (s *Store) Rebuild(log Log, v format.Settings, marks Marks, crew page.Crew) error {
 	s.Reset()
 	s.log = log
 	s.marks = marks
 	s.configure(v)
 	if err := cmp.Or(s.rebuildLookups(), s.rebuildQueues()); err != nil {
+		return fmt.Errorf("%w: %w", ErrRecords, err)
+	}
+	if err := s.byKey.Build(crew, s.done.Len(), s.doneKey); err != nil {
 		return err
 	}
-	if err := s.rebuildHorizons(pause); err != nil {
-		return err
-	}
-	return s.rebuildKeys(pause)
+	return crew.Do(1, func(_ int, yield page.YieldFunc) error {
+		if err := s.rebuildHorizons(yield); err != nil {
+			return err
+		}
+		return s.rebuildRefusals(yield)
+	})
 }
 
 func (s *Store) rebuildQueues() error {
@@ -58,41 +79,37 @@ func (s *Store) rebuildQueues() error {
 	return nil
 }
 
-// rebuildKeys indexes the records that are not forgotten: the newest normal record of each id, and
-// the newest exact record of each payload. Before cluster version 2, records with the same id and
-// payload are in one queue, in order, and only the last of them can have taken effect. From then
-// on, a record that was replaced is marked as overruled.
-func (s *Store) rebuildKeys(pause func() error) error {
+// doneKey is the page.KeyFunc of the operations that took effect.
+func (s *Store) doneKey(i uint64) (hash, locator uint64, err error) {
+	pos := s.done.Head() + i
+	r := record(s.done.Get(pos))
+	switch {
+	case !r.applied():
+		return 0, 0, fmt.Errorf("%w: the id at position %d of those that took effect has code %d", ErrRecords, pos, r.code())
+	case s.forgotten(r) || r.isText():
+		return 0, page.NoLocator, nil
+	}
+	return r.hash(s.byKey), s.done.locator(pos), nil
+}
+
+// rebuildRefusals indexes the refusals that are not forgotten: the newest normal record of each id
+// that has not taken effect, and the newest exact record of each payload. Before cluster version 2,
+// records with the same id and payload are in one queue, in order, and only the last of them can
+// have taken effect. From then on, a record that was replaced is marked as overruled.
+func (s *Store) rebuildRefusals(yield page.YieldFunc) error {
 	for b := range s.refused {
 		q := &s.refused[b]
 		for pos := q.Head(); pos < q.Tail(); pos++ {
-			if err := pause(); err != nil {
+			if err := yieldAt(pos, yield); err != nil {
 				return err
 			}
 			r := record(q.Get(pos))
 			if r.applied() || r.cell() >= Cells || BucketOf(r.cell()) != b {
-				return fmt.Errorf("the id at position %d of bucket %d has code %d and cell %d", pos, b, r.code(), r.cell())
+				return fmt.Errorf("%w: the id at position %d of bucket %d has code %d and cell %d", ErrRecords, pos, b, r.code(), r.cell())
 			}
 			if !s.forgotten(r) && !r.isText() && !r.overruled() {
 				s.rebuildRefused(r, q.locator(pos))
 			}
-		}
-	}
-	s.indexDone(s.byRefusedKey.Alike(s.done.Len()))
-	for pos := s.done.Head(); pos < s.done.Tail(); pos++ {
-		if err := pause(); err != nil {
-			return err
-		}
-		r := record(s.done.Get(pos))
-		if !r.applied() {
-			return fmt.Errorf("the id at position %d of those that took effect has code %d", pos, r.code())
-		}
-		if s.forgotten(r) || r.isText() {
-			continue
-		}
-		s.byKey.Insert(r.hash(s.byKey), s.done.locator(pos))
-		if p, hash := s.probeRecord(r); p.normal != nil {
-			s.byRefusedKey.Delete(hash, p.normalAt)
 		}
 	}
 	return nil
@@ -100,19 +117,16 @@ func (s *Store) rebuildKeys(pause func() error) error {
 
 func (s *Store) rebuildRefused(r record, at uint64) {
 	p, hash := s.probeRecord(r)
+	_, done := s.byKey.Find(hash, p.sameDone)
 	switch {
+	case !r.exact() && done:
+		return
 	case r.exact() && p.exact != nil:
 		s.unindexRefusal(p.exact, hash, p.exactAt)
 	case !r.exact() && p.normal != nil:
 		s.unindexRefusal(p.normal, hash, p.normalAt)
 	}
 	s.indexRefusal(r, hash, at)
-}
-
-// indexDone makes x the index of operations that took effect.
-func (s *Store) indexDone(x *page.Index) {
-	x.LetGo(s.done.live)
-	s.byKey, s.done.index = x, x
 }
 
 func (s *Store) probeRecord(r record) (p probe, hash uint64) { return s.probeKey(r.key(), r.payload) }

@@ -116,7 +116,7 @@ func TestRepeatsOfOneIDAreFoundAtOnce(t *testing.T) {
 				t.Fatalf("the refusal of call %d was not found: %+v", i, res)
 			}
 		}
-		if err := s.Rebuild(s.log, format.DefaultSettings(), s.Flush(), func() error { return nil }); err != nil {
+		if err := s.Rebuild(s.log, format.DefaultSettings(), s.Flush(), nil); err != nil {
 			t.Fatal(err)
 		}
 		s.SetLimits(Limits{Done: 100, Bucket: minBucketRecords})
@@ -152,7 +152,7 @@ func TestLargestBudgetFitsTheLocatorsAndSurvivesARebuild(t *testing.T) {
 		t.Errorf("the limits are %+v", want)
 	}
 	s := newStore()
-	err := s.Rebuild(s.log, largest, s.Flush(), func() error { return nil })
+	err := s.Rebuild(s.log, largest, s.Flush(), nil)
 	if got := (Limits{s.done.max, s.refused[0].max}); err != nil || got != want {
 		t.Errorf("after a rebuild: %+v, %v", got, err)
 	}
