@@ -29,7 +29,7 @@ func (s *State) applyFast(op *Operation, id *ids.OpState, m *namedAccounts, res 
 	if op.Kind == KindDebit && left < d.held { // it makes a debt
 		return false
 	}
-	if s.standbyRefuses(op, d.ledger) {
+	if s.anyStandby && s.standbyRefuses(op, d.ledger) {
 		return false
 	}
 	var e Draft // set field by field, as explained below

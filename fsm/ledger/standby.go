@@ -37,6 +37,7 @@ func (s *State) StandbySlot(ledger string) (uint32, bool) {
 func (s *State) commitStandby(t *accountDraft) {
 	le.PutUint32(s.ledgers.Begin(uint64(t.ledger))[offLedgerStandby:], t.slot)
 	s.ledgers.End(uint64(t.ledger), s.index)
+	s.anyStandby = true
 }
 
 // onStandby reports whether an account's ledger opens no top-ups and sends no alerts.

@@ -50,6 +50,7 @@ type State struct {
 	ledgerSlots   map[string]uint32
 	listing       *listing
 	ledgerListing *listing
+	anyStandby    bool // a ledger has a standby account; otherwise applyFast need not look
 
 	index      uint64 // log index of the current call
 	ahead      ahead
@@ -200,6 +201,7 @@ func (s *State) rebuildLedgers(*yielder) error {
 			return stateError("ledger %q has system accounts %d and %d, there are %d accounts", l.name, l.credits, l.debits, s.accounts.Len())
 		}
 		s.ledgerSlots[string(l.name)] = uint32(slot)
+		s.anyStandby = s.anyStandby || s.standbySlot(uint32(slot)) != 0
 	}
 	return nil
 }

@@ -93,7 +93,7 @@ func (s *State) forgetDerived() {
 	}
 }
 
-func (s *State) forgetLedgers() { s.ledgerSlots = map[string]uint32{} }
+func (s *State) forgetLedgers() { s.ledgerSlots, s.anyStandby = map[string]uint32{}, false }
 
 func (s *State) forgetAccounts() {
 	s.byID = page.NewIndex()
