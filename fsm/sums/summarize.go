@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/ballastdb/ballast/fsm"
@@ -136,13 +137,18 @@ func (s *Store) write(first uint64) error {
 
 // summarize returns the summary of the entries from first to last.
 func (v *view) summarize(first, last uint64) ([]byte, error) {
-	entries, runs := map[uint32]int{}, map[uint32]*run{}
+	slots := make([]uint32, 0, last-first+1) // a map of counts would leave much more garbage
 	link, err := v.eachOfCustomers(first, last, func(_ *format.Entry, slot uint32) error {
-		if entries[slot]++; entries[slot] == v.store.cfg.MinRun {
-			runs[slot] = &run{}
-		}
+		slots = append(slots, slot)
 		return nil
 	})
+	slices.Sort(slots)
+	runs := map[uint32]*run{}
+	for i, least := 0, v.store.cfg.MinRun; i+least <= len(slots); i++ {
+		if slots[i] == slots[i+least-1] && (i == 0 || slots[i] != slots[i-1]) {
+			runs[slots[i]] = &run{}
+		}
+	}
 	if err == nil && len(runs) > 0 {
 		_, err = v.eachOfCustomers(first, last, func(e *format.Entry, slot uint32) error {
 			r := runs[slot]
