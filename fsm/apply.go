@@ -3,6 +3,8 @@ package fsm
 import (
 	"bytes"
 	"fmt"
+	"sync"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 
@@ -21,6 +23,20 @@ type Response struct {
 	// Err is set if a command other than operations was refused, or if this process did not apply
 	// the proposal (ErrShuttingDown).
 	Err error
+
+	released atomic.Int64
+}
+
+// releasedResults has the *[]format.Result of responses that were released. Results would otherwise
+// be the largest part of a leader's garbage.
+var releasedResults sync.Pool
+
+// Release says that n more of the results, at least one, will not be used again. After the last of
+// them, a later proposal may overwrite all. Calling it is optional.
+func (r *Response) Release(n int) {
+	if r.released.Add(int64(n)) == int64(len(r.Results)) {
+		releasedResults.Put(&r.Results)
+	}
 }
 
 // Apply implements raft.FSM. Raft itself calls ApplyBatch.
@@ -112,6 +128,10 @@ func (f *FSM) command(log *raft.Log, p *proposal.Proposal) (*Response, error) {
 	f.out.Results, f.out.Entries, f.out.Hashes = nil, f.out.Entries[:0], f.out.Hashes[:0]
 	if !awaited {
 		f.out.Results = f.unheard
+	} else if p.Kind == proposal.KindOperations {
+		if spare, ok := releasedResults.Get().(*[]format.Result); ok {
+			f.out.Results = *spare
+		}
 	}
 	refused := f.state.apply(log.Index, log.Term, p, &f.out)
 	if len(f.out.Hashes) > 0 {

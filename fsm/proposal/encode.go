@@ -46,6 +46,7 @@ type Builder struct {
 	clusterVersion uint32
 	buf            []byte
 	count          int
+	expected       int // see Expect
 
 	caller     string // see SetCaller
 	runCaller  string // of the last run in buf
@@ -63,6 +64,9 @@ func (b *Builder) Len() int {
 	return len(b.buf) + crcLen
 }
 
+// Expect announces more bytes before the first Add, so that the proposal is allocated only once.
+func (b *Builder) Expect(bytes int) { b.expected += bytes }
+
 // Add copies n operations of one request, encoded by AppendOperation one after the other. They stay
 // together. It fails with ErrTooLarge, and changes nothing, if the proposal would exceed
 // HardMaxBytes or format.MaxBatch.
@@ -79,7 +83,8 @@ func (b *Builder) Add(encoded []byte, n int) error {
 			ErrTooLarge, n, len(encoded), b.count, have, format.MaxBatch, HardMaxBytes)
 	}
 	if b.buf == nil {
-		b.buf = begin(make([]byte, 0, Overhead+size), KindOperations, b.clusterVersion)
+		b.buf = begin(make([]byte, 0, Overhead+max(size, b.expected+RunOverhead)), KindOperations, b.clusterVersion)
+		b.expected = 0
 	}
 	b.extendRun(n)
 	b.buf = append(b.buf, encoded...)

@@ -258,7 +258,8 @@ func (c *Coalescer) distribute(p proposed, now time.Time) {
 	rest := applied.Results
 	for _, r := range p.requests {
 		c.cfg.Observer.Answered(now.Sub(r.admitted))
-		r.reply(answer{applied: Applied{Results: rest[:r.Count:r.Count], LogTime: applied.LogTime}})
+		applied.Results, applied.count = rest[:r.Count:r.Count], r.Count
+		r.reply(answer{applied: applied})
 		rest = rest[r.Count:]
 	}
 }

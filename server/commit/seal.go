@@ -29,6 +29,9 @@ func (p *Part) size() int {
 func SealOperations(clusterVersion func() uint32) func(now int64, parts []Part) ([]byte, error) {
 	return func(now int64, parts []Part) ([]byte, error) {
 		builder := proposal.NewBuilder(clusterVersion())
+		for i := range parts {
+			builder.Expect(parts[i].size())
+		}
 		for _, p := range parts {
 			builder.SetCaller(p.Caller)
 			if err := builder.Add(p.Encoded, p.Count); err != nil {
@@ -45,7 +48,7 @@ func OpenResponse(response any) (Applied, error) {
 	if !ok {
 		return Applied{}, fmt.Errorf("the state machine returned a %T, expected a %T", response, r)
 	}
-	return Applied{Results: r.Results, LogTime: r.LogTime}, r.Err
+	return Applied{Results: r.Results, LogTime: r.LogTime, response: r}, r.Err
 }
 
 // Applied is the result of an applied request.
@@ -54,4 +57,17 @@ type Applied struct {
 	Results []format.Result
 	// LogTime is the log time at which the request was applied, Unix nanoseconds.
 	LogTime int64
+
+	// The request has count of the results of response, which may be nil.
+	response *fsm.Response
+	count    int
+}
+
+// Release lets a later proposal use the memory of the results. It is optional. Do not use or
+// release a copy of a afterwards.
+func (a *Applied) Release() {
+	if a.response != nil && a.count > 0 {
+		a.response.Release(a.count)
+	}
+	*a = Applied{}
 }

@@ -165,6 +165,7 @@ func (m *Service) submit(ctx context.Context, operations []*ballastv1.Operation)
 	if failure != nil {
 		return nil, failure
 	}
+	defer applied.Release()
 	return m.withEffects(submitResponse(applied, operations, m.refuserOf), operations), nil
 }
 

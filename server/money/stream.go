@@ -55,6 +55,7 @@ func (m *Service) SubmitStream(
 		if err != nil {
 			return undecodable(err)
 		}
+		request.operations.borrowed.frame = frame.buffer
 		if frame.refused != nil {
 			if err := s.refuse(request.tag, frame.refused); err != nil {
 				return err
@@ -106,17 +107,24 @@ func (s *submitStream) begin(request *streamRequest) error {
 	return nil
 }
 
-// answer sends the results of a request.
+// answer sends the results of a request. It frees the request's memory first, because sending may
+// wait for the caller.
 func (s *submitStream) answer(tag uint64, applied commit.Applied, operations *wireOperations) error {
-	m, decoded := s.money, operations.withEffects
-	if decoded == nil {
-		return s.reply(tag, appliedAnswer(tag, applied, accountNamer{operations.account, m.refuserOf}))
-	}
-	answer, err := responseAnswer(tag, m.withEffects(submitResponse(applied, decoded, m.refuserOf), decoded))
+	answer, err := s.encodeAnswer(tag, applied, operations)
+	applied.Release()
+	operations.borrowed.giveBack()
 	if err != nil {
 		return err
 	}
 	return s.reply(tag, answer)
+}
+
+func (s *submitStream) encodeAnswer(tag uint64, applied commit.Applied, operations *wireOperations) (streamAnswer, error) {
+	m, decoded := s.money, operations.withEffects
+	if decoded == nil {
+		return appliedAnswer(tag, applied, accountNamer{operations.account, m.refuserOf}), nil
+	}
+	return responseAnswer(tag, m.withEffects(submitResponse(applied, decoded, m.refuserOf), decoded))
 }
 
 // admit checks operations and queues them. err: they cannot be decoded.

@@ -9,7 +9,8 @@ import (
 // transfers. If ok is false, use encode: the request may still be valid.
 func (w *wireOperations) encodeSimple(a *admission) (encoded []byte, ok bool) {
 	ids := moneywire.NewIDSet(w.count())
-	encoded = make([]byte, 0, min(len(w.data), maxRequestBytes))
+	w.borrowed.encoded = requestBuffers.Get(min(len(w.data), maxRequestBytes))
+	encoded = (*w.borrowed.encoded)[:0]
 	group := 0
 	var op format.Operation
 	for i := range w.spans {

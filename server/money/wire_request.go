@@ -28,6 +28,8 @@ import (
 // streamFrame is an encoded SubmitStreamRequest.
 type streamFrame struct {
 	data []byte
+	// buffer is the memory of data, from requestBuffers.
+	buffer *[]byte
 	// refused is why the caller is not allowed to make this request, or nil.
 	refused *outcome.Failure
 }
@@ -61,7 +63,9 @@ func (c wireCodec) Marshal(v any) (mem.BufferSlice, error) {
 // eight times as large and would stay in memory until the answer.
 func (c wireCodec) Unmarshal(data mem.BufferSlice, v any) error {
 	if f, ok := v.(*streamFrame); ok {
-		f.data = data.Materialize()
+		f.buffer = requestBuffers.Get(data.Len())
+		f.data = *f.buffer
+		data.CopyTo(f.data)
 		return nil
 	}
 	return c.CodecV2.Unmarshal(data, v)
@@ -80,6 +84,7 @@ type wireOperations struct {
 	spans []span // where the operations are in data
 	// withEffects has all operations decoded, if the answer to one of them has an effect.
 	withEffects []*ballastv1.Operation
+	borrowed    borrowed
 }
 
 // span is a part of a frame. A frame has at most 2 MiB.
