@@ -79,7 +79,7 @@ func (d *durable) take() error {
 
 // publish writes and publishes what is pinned, as raft does.
 func (d *durable) publish(m *Mark) error {
-	p, err := d.raft.Prepare(m.Index(), m.Term(), m.Err)
+	p, err := d.raft.Prepare(m.Index(), m.Term(), m.ClusterVersion(), m.Err)
 	if err != nil {
 		return err
 	}

@@ -119,6 +119,9 @@ func (m *Mark) Index() uint64 { return m.header.index }
 // Term returns the term of the entry at Index.
 func (m *Mark) Term() uint64 { return m.header.term }
 
+// ClusterVersion returns the cluster version of the pinned state.
+func (m *Mark) ClusterVersion() uint32 { return m.header.version }
+
 // Configuration returns raft's configuration at the mark, and its index. The index is 0 if none was
 // applied since the process started. In that case the previous snapshot's configuration still
 // applies.

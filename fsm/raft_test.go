@@ -100,7 +100,7 @@ func (m *underRaft) snapshot(t *testing.T, now int64) {
 	must(t, m.raft.Apply(proposal.EncodeMark(now, 1), 5*time.Second).Error())
 	mark := <-m.Marks()
 	defer mark.Release()
-	p, err := m.kept.Prepare(mark.Index(), mark.Term(), mark.Err)
+	p, err := m.kept.Prepare(mark.Index(), mark.Term(), mark.ClusterVersion(), mark.Err)
 	must(t, err)
 	must(t, mark.Write(p))
 	must(t, p.Seal())

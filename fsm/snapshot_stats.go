@@ -15,8 +15,10 @@ type SnapshotStats struct {
 	Configuration uint64
 	// LogBytes and Entries are the size and number of log entries applied since Mark.
 	LogBytes, Entries uint64
-	// SnapshotBytes is roughly what a snapshot would write: the pages that changed since Mark.
+	// SnapshotBytes is the size of the pages that changed since Mark, before any compression.
 	SnapshotBytes uint64
+	// ClusterVersion is the state's.
+	ClusterVersion uint32
 	// ExpiredBytes is how much history has expired since Mark. A snapshot frees its files.
 	ExpiredBytes uint64
 	// Busy means that a mark is pinned here, so another one would be skipped.
@@ -44,6 +46,7 @@ func (f *FSM) SnapshotStats() SnapshotStats {
 	defer f.mu.RUnlock()
 	w := f.since
 	w.SnapshotBytes = f.state.space().ChangedPages() * page.Size
+	w.ClusterVersion = f.state.version()
 	w.Busy, w.Skipped = f.pinned != nil, f.skipped
 	return w
 }

@@ -69,13 +69,14 @@ func readManifestFile(fsys vfs.FS, path string) (*Manifest, error) {
 
 // checkPacks opens the packs and reads their pages.
 func (r *Report) checkPacks(fsys vfs.FS, dir string, m *Manifest, pages bool) (err error) {
-	packs := make([]*pack, len(m.packs))
+	packs := make(packSet, len(m.packs))
 	for i, ref := range m.packs {
 		path := filepath.Join(dir, packName(ref.number))
-		p, opened := openPack(fsys, path, ref)
+		p, opened := openPack(fsys, path, ref, m.format)
 		var damaged *DamagedError
 		if errors.As(opened, &damaged) {
 			r.damaged(damaged)
+			packs[i] = &pack{file: missingFile{reason: opened}}
 			continue
 		}
 		if opened != nil {
@@ -89,12 +90,12 @@ func (r *Report) checkPacks(fsys vfs.FS, dir string, m *Manifest, pages bool) (e
 	}
 	buf := make([]byte, page.Size)
 	for i, ref := range m.pages {
-		if packs[ref.pack] == nil {
+		if packs.lost(ref) {
 			continue // the whole pack has been reported
 		}
 		r.Checked++
 		var damaged *DamagedError
-		if err := packs[ref.pack].read(m.id(i), ref, buf); errors.As(err, &damaged) {
+		if err := packs.read(m.id(i), ref, buf); errors.As(err, &damaged) {
 			r.damaged(damaged)
 		} else if err != nil {
 			return err

@@ -35,8 +35,8 @@ func sampleItems() []byte {
 	var c chunk
 	c.begin(7)
 	c.missing()
-	c.page(samplePage(), 64, 50)
-	c.page(append([]byte{1, 2, 3}, make([]byte, page.Size-3)...), 64, 50)
+	c.page(samplePage(), stored{}, 64, 50)
+	c.page(append([]byte{1, 2, 3}, make([]byte, page.Size-3)...), stored{}, 64, 50)
 	return c.b
 }
 
@@ -55,9 +55,10 @@ func golden(t *testing.T, name string, got []byte) {
 }
 
 func TestPullGolden(t *testing.T) {
-	golden(t, "wants", encodeWants(sampleWants()))
+	golden(t, "wants", encodeWants(plain, sampleWants()))
 	golden(t, "items", sampleItems())
-	golden(t, "area", appendAreaEntry(areaHead(7), page.ID{Table: 3, Number: 9}, pageRef{index: 5, checksum: 0xabc, offset: 24, length: 100}))
+	golden(t, "area", appendAreaEntry(areaHead(7, plain), page.ID{Table: 3, Number: 9},
+		pageRef{index: 5, checksum: 0xabc, extent: extent{offset: 24, length: 100}}))
 }
 
 // TestItemsMakeThePage: whatever is held of a page, and whatever became of it, the item makes it
@@ -81,10 +82,9 @@ func TestItemsMakeThePage(t *testing.T) {
 			clear(wanted[:dropped*size])
 			var c chunk
 			c.begin(0)
-			c.page(wanted, size, 50)
+			c.page(wanted, stored{}, size, 50)
 			next, err := decodeItems(c.b, 0, 1, func(int) int { return size }, func(it item) error {
-				it.apply(held)
-				return nil
+				return it.apply(new(codec), held)
 			})
 			check(t, err)
 			if next != 1 || !bytes.Equal(held, wanted) {
@@ -98,14 +98,14 @@ func TestItemsMakeThePage(t *testing.T) {
 }
 
 func TestBadWants(t *testing.T) {
-	good := encodeWants(sampleWants())
+	good := encodeWants(plain, sampleWants())
 	for name, b := range map[string][]byte{
-		"nothing": nil, "another version": append([]byte{2}, good[1:]...), "cut off": good[:len(good)-1],
+		"nothing": nil, "another version": append([]byte{3}, good[1:]...), "cut off": good[:len(good)-1],
 		"a byte more": append(bytes.Clone(good), 1),
 		"too long":    make([]byte, maxWantsBytes+1), "a run of none": {1, 3, 0}, "a run of many": {1, 3, 200, 1, 0, 2, 0},
 		"index 0": {1, 3, 1, 0, 0, 0}, "held nothing at age 5": {1, 3, 1, 0, 10, 5},
 	} {
-		if w, err := decodeWants(b); err == nil {
+		if w, _, err := decodeWants(b); err == nil {
 			t.Errorf("%s: decodes to %v", name, w)
 		}
 	}
@@ -113,24 +113,24 @@ func TestBadWants(t *testing.T) {
 	for n := range maxWants + 1 {
 		many = append(many, want{id: page.ID{Number: uint64(n)}, index: 1})
 	}
-	if _, err := decodeWants(encodeWants(many)); err == nil {
+	if _, _, err := decodeWants(encodeWants(plain, many)); err == nil {
 		t.Error("too many are taken")
 	}
-	if _, err := decodeWants(encodeWants(many[1:])); err != nil {
+	if _, _, err := decodeWants(encodeWants(plain, many[1:])); err != nil {
 		t.Errorf("as many as may be: %v", err)
 	}
 }
 
 // FuzzWants: any bytes are refused, or decode to wants that encode and decode to the same.
 func FuzzWants(f *testing.F) {
-	f.Add(encodeWants(sampleWants()))
+	f.Add(encodeWants(plain, sampleWants()))
 	f.Add([]byte{1})
 	f.Fuzz(func(t *testing.T, b []byte) {
-		wants, err := decodeWants(b)
+		wants, _, err := decodeWants(b)
 		if err != nil || len(wants) == 0 {
 			return
 		}
-		again, err := decodeWants(encodeWants(wants))
+		again, _, err := decodeWants(encodeWants(plain, wants))
 		if err != nil || !reflect.DeepEqual(again, wants) {
 			t.Fatalf("%v became %v, %v", wants, again, err)
 		}
@@ -140,6 +140,7 @@ func FuzzWants(f *testing.F) {
 // FuzzItems: any bytes are refused, or are items that can be applied to any page.
 func FuzzItems(f *testing.F) {
 	f.Add(sampleItems(), uint16(64))
+	f.Add(sampleBlockItems(f), uint16(64))
 	f.Add([]byte{1, 7, 2, 0, 1, 0}, uint16(16))
 	f.Fuzz(func(t *testing.T, b []byte, size uint16) {
 		buf, last := make([]byte, page.Size), 6
@@ -148,8 +149,7 @@ func FuzzItems(f *testing.F) {
 				t.Fatalf("item %d follows %d", it.place, last)
 			}
 			last = it.place
-			it.apply(buf)
-			return nil
+			return it.apply(new(codec), buf)
 		})
 		if err == nil && next != last+1 {
 			t.Fatalf("the next is %d, the last was %d", next, last)

@@ -36,6 +36,7 @@ func (g *staging) comparePage(i int, t *tableRef, id page.ID) error {
 	if damaged {
 		g.store.Logger.Error("a page in memory is damaged; it is taken from elsewhere", "table", id.Table, "page", id.Number, "index", ref.index)
 	}
+	p := page.Page{ID: id, Index: ref.index, RecordSize: int(t.record), Data: g.buf}
 	here, held, err := g.find(id, *ref, shared)
 	switch {
 	case err != nil:
@@ -43,11 +44,11 @@ func (g *staging) comparePage(i int, t *tableRef, id page.ID) error {
 	case !shared && !held:
 		return g.want(i, t, id, damaged)
 	case !shared:
-		if err := g.receiver.Page(page.Page{ID: id, Index: ref.index, Data: g.buf}); err != nil {
+		if err := g.receiver.Page(p); err != nil {
 			return err
 		}
 	case !held:
-		if here, err = g.keep(page.Page{ID: id, Index: ref.index, Data: g.buf}, ref.checksum); err != nil {
+		if here, err = g.keep(p, ref.checksum, stored{}); err != nil {
 			return err
 		}
 	}
@@ -70,8 +71,8 @@ func (g *staging) find(id page.ID, ref pageRef, shared bool) (pageRef, bool, err
 			return here, false, g.broken(err)
 		}
 		if good {
-			here.pack, g.used = g.writer.place, true
-			return here, true, nil
+			g.used = true
+			return here.in(g.writer.place), true, nil
 		}
 	}
 	if !g.writer.has(id, ref) {
@@ -83,10 +84,10 @@ func (g *staging) find(id page.ID, ref pageRef, shared bool) (pageRef, bool, err
 	if shared {
 		return here, true, nil
 	}
-	if base.openPacks[here.pack].lost() {
+	if base.openPacks.lost(here) {
 		return ref, false, nil
 	}
-	if err := base.openPacks[here.pack].read(id, here, buf); err != nil {
+	if err := base.openPacks.read(id, here, buf); err != nil {
 		g.store.damaged(err)
 		return ref, false, nil
 	}
@@ -109,14 +110,17 @@ func (g *staging) want(i int, t *tableRef, id page.ID, damaged bool) error {
 	return nil
 }
 
-// keep writes a page to the staging area.
-func (g *staging) keep(p page.Page, checksum uint64) (pageRef, error) {
-	here, err := g.area.add(p, checksum)
+// keep writes a page to the staging area. If it arrived as blocks, it is not compressed again.
+func (g *staging) keep(p page.Page, checksum uint64, s stored) (pageRef, error) {
+	if s.base == nil || g.area.format == plain {
+		s = stored{base: g.codec.encode(g.area.format, p)}
+	}
+	here, err := g.area.add(p, checksum, s)
 	if err != nil {
 		return here, g.broken(err)
 	}
-	here.pack, g.used = g.writer.place, true
-	return here, nil
+	g.used = true
+	return here.in(g.writer.place), nil
 }
 
 // keepTrack lists new pages from time to time, and makes them durable less often. So little is left

@@ -20,7 +20,8 @@ type Description struct {
 // PackDescription describes one pack.
 type PackDescription struct {
 	Number uint64
-	// Length is the size of the file. The snapshot needs Pages pages of it, which take Bytes.
+	// Length is the size of the file. The snapshot needs Pages pages and patches of it, which take
+	// Bytes.
 	Length, Bytes uint64
 	Pages         int
 }
@@ -45,14 +46,16 @@ func (m *Manifest) Describe() Description {
 	for _, p := range m.packs {
 		d.Packs = append(d.Packs, PackDescription{Number: p.number, Length: p.length})
 	}
+	m.eachExtent(func(e *extent) {
+		d.Packs[e.pack].Bytes += uint64(e.length)
+		d.Packs[e.pack].Pages++
+	})
 	place := 0
 	for _, t := range m.tables {
 		table := TableDescription{ID: t.id, Pages: int(t.count), RecordBytes: t.record}
 		for _, p := range m.pages[place : place+int(t.count)] {
-			table.Bytes += uint64(p.length)
+			table.Bytes += p.bytes()
 			table.Newest = max(table.Newest, p.index)
-			d.Packs[p.pack].Bytes += uint64(p.length)
-			d.Packs[p.pack].Pages++
 		}
 		place += int(t.count)
 		d.Tables = append(d.Tables, table)

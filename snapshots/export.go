@@ -42,7 +42,7 @@ func (e *Export) Describe() Description { return e.from.Describe() }
 // which send must not keep. If a page is damaged on disk, Pages reports it and fails.
 func (e *Export) Pages(ctx context.Context, send func(items []byte) error) error {
 	var out chunk
-	buf := make([]byte, page.Size)
+	c, buf := new(codec), make([]byte, page.Size)
 	last := e.from.Manifest.Pages() - 1
 	return e.from.each(func(i int, _ *tableRef, id page.ID) error {
 		if ctx.Err() != nil {
@@ -51,16 +51,16 @@ func (e *Export) Pages(ctx context.Context, send func(items []byte) error) error
 		if out.empty() {
 			out.begin(i)
 		}
-		ref := e.from.pages[i]
-		if err := e.from.openPacks[ref.pack].read(id, ref, buf); err != nil {
+		blocks, err := e.from.openPacks.readStored(c, id, e.from.pages[i], buf)
+		if err != nil {
 			e.store.damaged(err)
 			return err
 		}
-		out.page(buf, 0, 0)
+		out.page(buf, blocks, 0, 0)
 		if len(out.b) < chunkBytes && i < last {
 			return nil
 		}
-		err := send(out.b)
+		err = send(out.b)
 		out.b = out.b[:0]
 		return err
 	})
@@ -72,9 +72,10 @@ func (e *Export) Close() { e.from.release() }
 // Import receives the contents of an Export and checks each page. Use it from one goroutine.
 type Import struct {
 	*Manifest
-	meta raftMeta
-	next int // place of the next page
-	buf  []byte
+	meta  raftMeta
+	next  int // place of the next page
+	buf   []byte
+	codec codec
 }
 
 // NewImport starts an import with the manifest.
@@ -97,11 +98,10 @@ func (i *Import) OwnerMeta() []byte { return i.meta.owner }
 func (i *Import) Items(items []byte, yield func(page.Page) error) error {
 	next, err := decodeItems(items, i.next, len(i.pages), func(int) int { return 0 }, func(it item) error {
 		id, ref := i.id(it.place), i.pages[it.place]
-		if it.kind != itemWhole {
+		if it.kind != itemWhole && it.kind != itemBlocks {
 			return fmt.Errorf("snapshots: page %d of table %d is not whole", id.Number, id.Table)
 		}
-		it.apply(i.buf)
-		if page.Checksum(id, i.buf) != ref.checksum {
+		if it.apply(&i.codec, i.buf) != nil || page.Checksum(id, i.buf) != ref.checksum {
 			return fmt.Errorf("snapshots: page %d of table %d: %w", id.Number, id.Table, errHash)
 		}
 		return yield(page.Page{ID: id, Index: ref.index, RecordSize: i.recordSize(id.Table), Data: i.buf})

@@ -25,7 +25,7 @@ const (
 	itemWhole                   // the whole page
 	// The records that are newer than the receiver's version of the page.
 	itemRecords
-	itemKinds
+	itemBlocks // the whole page, compressed as it is stored
 )
 
 // recordIndexBytes is the length of the index at the start of every record.
@@ -44,14 +44,24 @@ func (c *chunk) empty() bool { return len(c.b) == 0 }
 func (c *chunk) missing() { c.b = append(c.b, byte(itemMissing)) }
 
 // page adds a page: the whole page or, if that is smaller, the records that are newer than held.
-func (c *chunk) page(data []byte, recordSize int, held uint64) {
-	at := len(c.b)
-	whole := data[:trimmed(data)]
-	if held > 0 && recordSize > 0 && c.records(data, recordSize, held, len(whole)) {
-		return
+// The whole page is added as its blocks, if there are any.
+func (c *chunk) page(data []byte, blocks stored, recordSize int, held uint64) {
+	at, size := len(c.b), blocks.bytes()
+	if blocks.base == nil {
+		size = trimmed(data)
 	}
-	c.b = binary.AppendUvarint(append(c.b[:at], byte(itemWhole)), uint64(len(whole)))
-	c.b = append(c.b, whole...)
+	switch {
+	case held > 0 && recordSize >= recordIndexBytes && c.records(data, recordSize, held, size):
+	case blocks.base == nil:
+		c.b = appendSized(append(c.b[:at], byte(itemWhole)), data[:size])
+	default:
+		c.b = appendSized(append(c.b[:at], byte(itemBlocks)), blocks.base)
+		c.b = appendSized(c.b, blocks.patch)
+	}
+}
+
+func appendSized(b, data []byte) []byte {
+	return append(binary.AppendUvarint(b, uint64(len(data))), data...)
 }
 
 // records adds the newer records. It returns false if they take limit bytes or more; the caller
@@ -63,12 +73,7 @@ func (c *chunk) records(data []byte, size int, held uint64, limit int) bool {
 	for zeroed < slots && recordIndex(record(zeroed)) == 0 {
 		zeroed++
 	}
-	count := 0
-	for slot := range slots {
-		if recordIndex(record(slot)) > held {
-			count++
-		}
-	}
+	count := newerRecords(data, size, held)
 	c.b = binary.AppendUvarint(append(c.b, byte(itemRecords)), uint64(zeroed))
 	c.b = binary.AppendUvarint(c.b, uint64(count))
 	next := 0
@@ -80,6 +85,17 @@ func (c *chunk) records(data []byte, size int, held uint64, limit int) bool {
 		}
 	}
 	return len(c.b)-at < limit
+}
+
+// newerRecords counts the records of a page that changed after index. It returns 0 if their size is
+// unknown.
+func newerRecords(data []byte, size int, index uint64) (count int) {
+	for ; size >= recordIndexBytes && len(data) >= size; data = data[size:] {
+		if recordIndex(data) > index {
+			count++
+		}
+	}
+	return count
 }
 
 func recordIndex(record []byte) uint64 { return binary.LittleEndian.Uint64(record) }
@@ -98,6 +114,7 @@ type item struct {
 	place  int
 	kind   itemKind
 	whole  []byte
+	blocks stored
 	bytes  int // its length in the chunk
 	zeroed int // number of leading records that are zero
 	count  int // number of newer records, which are in delta
@@ -140,11 +157,10 @@ func (i *item) read(r *reader, size int) bool {
 	switch i.kind {
 	case itemMissing:
 	case itemWhole:
-		n := r.uvarint()
-		if n > page.Size {
-			return false
-		}
-		i.whole = r.bytes(n)
+		i.whole = r.sized(page.Size)
+	case itemBlocks:
+		i.blocks.base = r.sized(maxBlock)
+		i.blocks.patch = r.sized(maxBlock)
 	case itemRecords:
 		return i.readRecords(r, size)
 	default:
@@ -176,8 +192,10 @@ func (i *item) readRecords(r *reader, size int) bool {
 }
 
 // apply turns data, the version of the page that was held, into the new one.
-func (i *item) apply(data []byte) {
+func (i *item) apply(c *codec, data []byte) error {
 	switch i.kind {
+	case itemBlocks:
+		return c.decode(i.blocks, data)
 	case itemWhole:
 		clear(data[copy(data, i.whole):])
 	case itemRecords:
@@ -189,4 +207,5 @@ func (i *item) apply(data []byte) {
 			slot++
 		}
 	}
+	return nil
 }

@@ -10,13 +10,12 @@ import (
 )
 
 const (
-	manifestMagic = "BLSTMANI"
-	// FormatVersion is the format version of manifests and packs.
-	FormatVersion   = 1
+	manifestMagic   = "BLSTMANI"
 	manifestHeader  = 64
 	packRefBytes    = 16
 	tableRefBytes   = 24
 	pageRefBytes    = 32
+	extentBytes     = 16
 	hashBytes       = 16
 	maxMeta         = 1 << 20
 	manifestSeed    = 0x6d616e6966657374
@@ -32,6 +31,7 @@ type Manifest struct {
 	// Meta is what the state's owner needs in addition to the pages, at most 1 MiB.
 	Meta []byte
 
+	format fileFormat
 	packs  []packRef
 	tables []tableRef
 	pages  []pageRef
@@ -49,8 +49,51 @@ type tableRef struct {
 
 // pageRef identifies a page's version and the place where it is stored.
 type pageRef struct {
-	index, checksum, offset uint64
-	length, pack            uint32
+	index, checksum uint64
+	extent                 // the page or, if there is a patch, an older version of it
+	patch           extent // zero: none
+}
+
+func (p pageRef) patched() bool { return p.patch != extent{} }
+
+// bytes returns how much of the packs the page takes.
+func (p pageRef) bytes() uint64 { return uint64(p.length) + uint64(p.patch.length) }
+
+// in returns the page with all its parts in one pack.
+func (p pageRef) in(pack uint32) pageRef {
+	p.pack = pack
+	if p.patched() {
+		p.patch.pack = pack
+	}
+	return p
+}
+
+// extent is a range of bytes in a pack, which is named by its place in the manifest.
+type extent struct {
+	offset       uint64
+	length, pack uint32
+}
+
+func appendExtent(b []byte, e extent) []byte {
+	b = binary.LittleEndian.AppendUint64(b, e.offset)
+	b = binary.LittleEndian.AppendUint32(b, e.length)
+	return binary.LittleEndian.AppendUint32(b, e.pack)
+}
+
+func decodeExtent(b []byte) extent {
+	le := binary.LittleEndian
+	return extent{offset: le.Uint64(b), length: le.Uint32(b[8:]), pack: le.Uint32(b[12:])}
+}
+
+// eachExtent calls yield for every part of every page.
+func (m *Manifest) eachExtent(yield func(*extent)) {
+	for i := range m.pages {
+		p := &m.pages[i]
+		yield(&p.extent)
+		if p.patched() {
+			yield(&p.patch)
+		}
+	}
 }
 
 // before orders manifests by index, then term.
@@ -64,7 +107,7 @@ func (m *Manifest) Pages() int { return len(m.pages) }
 // LiveBytes returns how much of the packs the pages take. PackBytes returns the packs' total size.
 func (m *Manifest) LiveBytes() (n uint64) {
 	for _, p := range m.pages {
-		n += uint64(p.length)
+		n += p.bytes()
 	}
 	return n
 }
@@ -156,7 +199,8 @@ func (m *Manifest) recordSize(table uint8) int {
 
 // encodedBytes returns the length of the encoded manifest.
 func (m *Manifest) encodedBytes() int {
-	return manifestHeader + packRefBytes*len(m.packs) + tableRefBytes*len(m.tables) + pageRefBytes*len(m.pages) + len(m.Meta) + hashBytes
+	lists := packRefBytes*len(m.packs) + tableRefBytes*len(m.tables) + m.format.refBytes()*len(m.pages)
+	return manifestHeader + lists + len(m.Meta) + hashBytes
 }
 
 // encode returns the manifest in the format of docs/internals/snapshots.md.
@@ -164,7 +208,7 @@ func (m *Manifest) encode() []byte {
 	le := binary.LittleEndian
 	b := make([]byte, 0, m.encodedBytes())
 	b = append(b, manifestMagic...)
-	b = le.AppendUint32(b, FormatVersion)
+	b = le.AppendUint32(b, uint32(m.format))
 	b = le.AppendUint32(b, uint32(len(m.Meta)))
 	b = le.AppendUint64(b, m.Index)
 	b = le.AppendUint64(b, m.Term)
@@ -185,9 +229,10 @@ func (m *Manifest) encode() []byte {
 	for _, p := range m.pages {
 		b = le.AppendUint64(b, p.index)
 		b = le.AppendUint64(b, p.checksum)
-		b = le.AppendUint64(b, p.offset)
-		b = le.AppendUint32(b, p.length)
-		b = le.AppendUint32(b, p.pack)
+		b = appendExtent(b, p.extent)
+		if m.format == compressed {
+			b = appendExtent(b, p.patch)
+		}
 	}
 	return seal(append(b, m.Meta...))
 }
@@ -203,7 +248,7 @@ func seal(b []byte) []byte {
 var (
 	errShort   = errors.New("it is cut off")
 	errMagic   = errors.New("it does not begin as such a file does")
-	errVersion = errors.New("its format version is not 1; it may be a newer Ballast's")
+	errVersion = errors.New("its format version is not known; it may be a newer Ballast's")
 	errHash    = errors.New("its checksum does not fit its contents")
 	errMeaning = errors.New("its parts contradict each other")
 )
@@ -218,7 +263,8 @@ func decode(b []byte) (*Manifest, error) {
 	if string(b[:8]) != manifestMagic {
 		return nil, errMagic
 	}
-	if le.Uint32(b[8:]) != FormatVersion {
+	format := fileFormat(le.Uint32(b[8:]))
+	if !format.known() {
 		return nil, errVersion
 	}
 	body := b[:len(b)-hashBytes]
@@ -226,12 +272,12 @@ func decode(b []byte) (*Manifest, error) {
 	if le.Uint64(b[len(body):]) != lo || le.Uint64(b[len(body)+8:]) != hi {
 		return nil, errHash
 	}
-	m := &Manifest{Index: le.Uint64(b[16:]), Term: le.Uint64(b[24:])}
+	m := &Manifest{Index: le.Uint64(b[16:]), Term: le.Uint64(b[24:]), format: format}
 	m.Digest, _ = page.DigestFromBytes(b[32:48])
 	meta, packs, tables, pages := le.Uint32(b[12:]), le.Uint32(b[48:]), le.Uint32(b[52:]), le.Uint64(b[56:])
 	rest := body[manifestHeader:]
 	if meta > maxMeta || pages > uint64(len(rest)) ||
-		uint64(len(rest)) != uint64(packs)*packRefBytes+uint64(tables)*tableRefBytes+pages*pageRefBytes+uint64(meta) {
+		uint64(len(rest)) != uint64(packs)*packRefBytes+uint64(tables)*tableRefBytes+pages*uint64(format.refBytes())+uint64(meta) {
 		return nil, errMeaning
 	}
 	m.packs = make([]packRef, packs)
@@ -248,8 +294,11 @@ func decode(b []byte) (*Manifest, error) {
 			return nil, errMeaning
 		}
 		for n := range count {
-			ref := pageRef{le.Uint64(rest), le.Uint64(rest[8:]), le.Uint64(rest[16:]), le.Uint32(rest[24:]), le.Uint32(rest[28:])}
-			rest = rest[pageRefBytes:]
+			ref := pageRef{index: le.Uint64(rest), checksum: le.Uint64(rest[8:]), extent: decodeExtent(rest[16:])}
+			if format == compressed {
+				ref.patch = decodeExtent(rest[pageRefBytes:])
+			}
+			rest = rest[format.refBytes():]
 			if !m.holds(ref) || m.add(page.ID{Table: uint8(id), Number: first + n}, record, ref) != nil {
 				return nil, errMeaning
 			}
@@ -262,21 +311,23 @@ func decode(b []byte) (*Manifest, error) {
 	return m, nil
 }
 
-// holds reports whether the page lies within one of the packs.
+// holds reports whether the page has possible lengths, and lies within the packs.
 func (m *Manifest) holds(p pageRef) bool {
-	if int(p.pack) >= len(m.packs) || p.length > page.Size || p.offset < packHeader {
+	return m.format.allows(p) && m.contains(p.extent) && (!p.patched() || m.contains(p.patch))
+}
+
+func (m *Manifest) contains(e extent) bool {
+	if uint64(e.pack) >= uint64(len(m.packs)) || e.offset < packHeader {
 		return false
 	}
-	length := m.packs[p.pack].length
-	return p.offset <= length && uint64(p.length) <= length-p.offset
+	length := m.packs[e.pack].length
+	return e.offset <= length && uint64(e.length) <= length-e.offset
 }
 
 // prune removes packs without pages, and sorts the others by number.
 func (m *Manifest) prune() {
 	live := make([]bool, len(m.packs))
-	for _, p := range m.pages {
-		live[p.pack] = true
-	}
+	m.eachExtent(func(e *extent) { live[e.pack] = true })
 	order := make([]int, 0, len(m.packs))
 	for i, l := range live {
 		if l {
@@ -289,8 +340,6 @@ func (m *Manifest) prune() {
 	for to, from := range order {
 		place[from], packs[to] = uint32(to), m.packs[from]
 	}
-	for i := range m.pages {
-		m.pages[i].pack = place[m.pages[i].pack]
-	}
+	m.eachExtent(func(e *extent) { e.pack = place[e.pack] })
 	m.packs = packs
 }

@@ -12,13 +12,13 @@ import (
 
 func sampleManifest() *Manifest {
 	return &Manifest{
-		Index: 0x1122, Term: 3, Digest: page.Digest{5, 6}, Meta: []byte("meta"),
+		Index: 0x1122, Term: 3, Digest: page.Digest{5, 6}, Meta: []byte("meta"), format: plain,
 		packs:  []packRef{{1, 40000}, {7, 90000}},
 		tables: []tableRef{{id: 1, record: 128, first: 0, count: 2}, {id: 9, first: 40, count: 1}},
 		pages: []pageRef{
-			{index: 10, checksum: 0xabc, offset: 24, length: 16384, pack: 0},
-			{index: 12, checksum: 0xdef, offset: 24, length: 100, pack: 1},
-			{index: 0x1122, checksum: 1, offset: 128, length: 0, pack: 1},
+			{index: 10, checksum: 0xabc, extent: extent{offset: 24, length: 16384, pack: 0}},
+			{index: 12, checksum: 0xdef, extent: extent{offset: 24, length: 100, pack: 1}},
+			{index: 0x1122, checksum: 1, extent: extent{offset: 128, length: 0, pack: 1}},
 		},
 	}
 }
@@ -55,6 +55,8 @@ func TestManifestFind(t *testing.T) {
 // hash is set right, so that the fuzzer gets past it.
 func FuzzManifest(f *testing.F) {
 	good := sampleManifest().encode()
+	f.Add(good[:len(good)-hashBytes])
+	good = samplePatchedManifest().encode()
 	f.Add(good[:len(good)-hashBytes])
 	f.Add([]byte(manifestMagic))
 	f.Fuzz(func(t *testing.T, b []byte) {

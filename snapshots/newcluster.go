@@ -17,7 +17,7 @@ func (i *Import) Begin(s *Store) (*Writer, error) {
 	if index, _ := s.At(); index != 0 {
 		return nil, errNotEmpty
 	}
-	return s.Begin(i.Index, i.Term)
+	return s.begin(i.Index, i.Term, i.format, &s.writing)
 }
 
 // Found commits the snapshot as that of a new cluster with a single member. Index, term and state

@@ -24,6 +24,7 @@ type packWriter struct {
 	path   string // final name
 	file   vfs.File
 	buf    *bufio.Writer
+	format fileFormat
 	by     steps
 	pace   func(bytes int) // waits until this many bytes may be written; nil: no limit
 	offset uint64
@@ -52,38 +53,42 @@ func defaultSteps() steps {
 	return steps{piece: 256 << 10, sync: 32 << 20, free: vfs.FreeStep, stay: 256 << 20}
 }
 
-func createPack(fsys vfs.FS, path string, number uint64, by steps, pace func(int)) (*packWriter, error) {
+func createPack(fsys vfs.FS, path string, number uint64, format fileFormat, by steps, pace func(int)) (*packWriter, error) {
 	f, err := fsys.OpenFile(path+vfs.TempSuffix, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return nil, err
 	}
-	w := &packWriter{fs: fsys, path: path, file: f, buf: bufio.NewWriterSize(f, int(by.piece)), by: by, pace: pace, offset: packHeader}
-	if _, err := w.buf.Write(packHead(number)); err != nil {
+	w := &packWriter{
+		fs: fsys, path: path, file: f, buf: bufio.NewWriterSize(f, int(by.piece)), format: format, by: by, pace: pace, offset: packHeader,
+	}
+	if _, err := w.buf.Write(packHead(number, format)); err != nil {
 		return nil, errors.Join(err, w.abort())
 	}
 	return w, nil
 }
 
-func packHead(number uint64) []byte {
+func packHead(number uint64, format fileFormat) []byte {
 	b := append(make([]byte, 0, packHeader), packMagic...)
-	b = binary.LittleEndian.AppendUint32(b, FormatVersion)
+	b = binary.LittleEndian.AppendUint32(b, uint32(format))
 	b = binary.LittleEndian.AppendUint32(b, 0)
 	return binary.LittleEndian.AppendUint64(b, number)
 }
 
-// add writes a page's bytes without its trailing zeros, and returns where they are.
-func (w *packWriter) add(data []byte) (offset uint64, length uint32, err error) {
-	n := trimmed(data)
-	offset, length = w.offset, uint32(n)
-	padded := (n + 7) &^ 7 // the padding is zeros from the page itself
-	if _, err := w.buf.Write(data[:padded]); err != nil {
-		return 0, 0, err
+// add writes a part of a page, and returns its offset and length.
+func (w *packWriter) add(b []byte) (extent, error) {
+	at := extent{offset: w.offset, length: uint32(len(b))}
+	padded := w.format.padded(at.length)
+	if _, err := w.buf.Write(b); err != nil {
+		return at, err
 	}
-	w.offset += uint64(padded)
+	if _, err := w.buf.Write(make([]byte, int(padded)-len(b))); err != nil {
+		return at, err
+	}
+	w.offset += padded
 	if w.offset-w.out < w.by.piece {
-		return offset, length, nil
+		return at, nil
 	}
-	return offset, length, w.writeOut()
+	return at, w.writeOut()
 }
 
 // writeOut writes the completed piece to the device, when pace allows it.
@@ -141,6 +146,7 @@ type pack struct {
 	file   vfs.File
 	path   string
 	number uint64
+	format fileFormat
 
 	mu  sync.Mutex
 	bad map[uint64]bool // offsets of pages that were found damaged
@@ -166,18 +172,18 @@ func (p *pack) damage(id page.ID, offset uint64, reason error) error {
 }
 
 // openPack opens a pack and checks its header and length.
-func openPack(fsys vfs.FS, path string, ref packRef) (*pack, error) {
+func openPack(fsys vfs.FS, path string, ref packRef, format fileFormat) (*pack, error) {
 	f, err := fsys.OpenFile(path, os.O_RDONLY, 0)
 	if err != nil {
 		return nil, &DamagedError{File: path, Reason: err}
 	}
-	if err := checkPack(f, ref); err != nil {
+	if err := checkPack(f, ref, format); err != nil {
 		return nil, &DamagedError{File: path, Reason: errors.Join(err, f.Close())}
 	}
-	return &pack{file: f, path: path, number: ref.number}, nil
+	return &pack{file: f, path: path, number: ref.number, format: format}, nil
 }
 
-func checkPack(f vfs.File, ref packRef) error {
+func checkPack(f vfs.File, ref packRef, format fileFormat) error {
 	size, err := f.Size()
 	if err != nil {
 		return err
@@ -192,22 +198,10 @@ func checkPack(f vfs.File, ref packRef) error {
 	switch {
 	case string(head[:8]) != packMagic:
 		return errMagic
-	case binary.LittleEndian.Uint32(head[8:]) != FormatVersion:
+	case !fileFormat(binary.LittleEndian.Uint32(head[8:])).known():
 		return errVersion
-	case string(head) != string(packHead(ref.number)):
+	case string(head) != string(packHead(ref.number, format)):
 		return errMeaning
-	}
-	return nil
-}
-
-// read reads a page into buf, which has page.Size bytes, and checks it.
-func (p *pack) read(id page.ID, ref pageRef, buf []byte) error {
-	if n, err := p.file.ReadAt(buf[:ref.length], int64(ref.offset)); err != nil && (!errors.Is(err, io.EOF) || n < int(ref.length)) {
-		return p.damage(id, ref.offset, err)
-	}
-	clear(buf[ref.length:])
-	if page.Checksum(id, buf) != ref.checksum {
-		return p.damage(id, ref.offset, errHash)
 	}
 	return nil
 }

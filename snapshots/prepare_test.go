@@ -32,7 +32,7 @@ func TestPublish(t *testing.T) {
 	p, err := m.prepare(newer)
 	check(t, err)
 	m.holds(t, older)
-	if _, err := m.Prepare(12, 1, nil); !errors.Is(err, ErrBusy) {
+	if _, err := m.Prepare(12, 1, under.version, nil); !errors.Is(err, ErrBusy) {
 		t.Errorf("two are prepared at once: %v", err)
 	}
 	for what, s := range map[string]struct {
@@ -110,7 +110,7 @@ func TestDroppedIsGone(t *testing.T) {
 		t.Error("what was dropped is published")
 	}
 	over := errors.New("over")
-	q, err := m.Prepare(9, 1, func() error { return over })
+	q, err := m.Prepare(9, 1, under.version, func() error { return over })
 	check(t, err)
 	if err := feed(q, newer); !errors.Is(err, over) {
 		t.Errorf("written to the end: %v", err)
@@ -143,7 +143,7 @@ func TestPackIsWrittenInPieces(t *testing.T) {
 		}
 		return vfs.None
 	})
-	w, err := createPack(disk, path.Join(dir, packName(1)), 1, by, func(bytes int) {
+	w, err := createPack(disk, path.Join(dir, packName(1)), 1, plain, by, func(bytes int) {
 		if paced += bytes; bytes > int(by.piece)+2*page.Size {
 			t.Errorf("a piece of %d bytes", bytes)
 		}
@@ -153,7 +153,7 @@ func TestPackIsWrittenInPieces(t *testing.T) {
 	data[len(data)-1] = 1
 	all := 2 * int(by.sync)
 	for range all / len(data) {
-		_, _, err := w.add(data)
+		_, err := w.add(data)
 		check(t, err)
 	}
 	if calls[vfs.OpSync] != 2 || calls[vfs.OpWriteBack] != all/int(by.piece)-2 {
@@ -169,11 +169,11 @@ func TestPackIsWrittenInPieces(t *testing.T) {
 func TestLargePacksLeaveTheKernelsMemory(t *testing.T) {
 	by := steps{piece: 64 << 10, sync: 512 << 10, stay: 1 << 20}
 	name := filepath.Join(t.TempDir(), packName(1))
-	w, err := createPack(vfs.OS{}, name, 1, by, nil)
+	w, err := createPack(vfs.OS{}, name, 1, plain, by, nil)
 	check(t, err)
 	data := bytes.Repeat([]byte{1}, page.Size)
 	for range 8 << 20 / len(data) {
-		_, _, err := w.add(data)
+		_, err := w.add(data)
 		check(t, err)
 	}
 	check(t, w.finish())

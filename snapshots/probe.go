@@ -23,7 +23,7 @@ func (s *Store) Probe(ctx context.Context) error {
 		place := sn.Pages() * k / probePages
 		ref := sn.pages[place]
 		if err = ctx.Err(); err == nil {
-			err = sn.openPacks[ref.pack].read(sn.id(place), ref, buf)
+			err = sn.openPacks.read(sn.id(place), ref, buf)
 		}
 	}
 	return errors.Join(err, sn.Close())

@@ -164,7 +164,7 @@ func (g *staging) pullBatch(s pull.Source, batch []pending) (lacks []pending, er
 		}
 		return g.take(p, it)
 	}
-	err = g.from.Pull(g.ctx, s, g.theirs.Index, g.theirs.Term, encodeWants(wants), func(items []byte) error {
+	err = g.from.Pull(g.ctx, s, g.theirs.Index, g.theirs.Term, encodeWants(g.theirs.format, wants), func(items []byte) error {
 		*received += uint64(len(items))
 		var err error
 		next, err = decodeItems(items, next, len(batch), size, take)
@@ -188,16 +188,15 @@ func (g *staging) take(p pending, it item) error {
 	if it.kind == itemRecords && !g.base(p) {
 		return g.whole(p)
 	}
-	it.apply(g.buf)
 	ref := &g.theirs.pages[p.place]
-	if page.Checksum(p.id, g.buf) != ref.checksum {
-		if it.kind == itemWhole {
+	if it.apply(&g.codec, g.buf) != nil || page.Checksum(p.id, g.buf) != ref.checksum {
+		if it.kind != itemRecords {
 			return fmt.Errorf("%w: page %d of table %d", errWrongPage, p.id.Number, p.id.Table)
 		}
 		return g.whole(p)
 	}
-	made := page.Page{ID: p.id, Index: ref.index, Data: g.buf}
-	here, err := g.keep(made, ref.checksum)
+	made := page.Page{ID: p.id, Index: ref.index, RecordSize: p.size, Data: g.buf}
+	here, err := g.keep(made, ref.checksum, it.blocks)
 	if err != nil {
 		return err
 	}

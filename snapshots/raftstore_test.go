@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"path"
 	"strings"
+	"sync"
 	"testing"
 	"testing/iotest"
 	"time"
@@ -22,6 +23,7 @@ import (
 
 // fakeOwner keeps a state in memory, as the state machine does.
 type fakeOwner struct {
+	mu                 sync.Mutex // for Page
 	present, next      map[page.ID]page.Page
 	room               map[page.ID]bool
 	shared             int
@@ -65,6 +67,8 @@ func (o *fakeOwner) Share(id page.ID, index, checksum uint64, buf []byte) (share
 }
 
 func (o *fakeOwner) Page(p page.Page) error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
 	if !o.room[p.ID] {
 		return fmt.Errorf("page %v is not expected, or comes twice", p.ID)
 	}
@@ -168,7 +172,7 @@ func (m *member) persist(st state) error {
 }
 
 func (m *member) prepare(st state) (*Prepared, error) {
-	p, err := m.Prepare(st.index, 1, nil)
+	p, err := m.Prepare(st.index, 1, under.versionAt(st.index), nil)
 	if err != nil {
 		return nil, err
 	}
@@ -243,7 +247,7 @@ func (p *peers) Sources() (sources []pull.Source) {
 }
 
 func (p *peers) Pull(ctx context.Context, s pull.Source, index, term uint64, wants []byte, got func([]byte) error) error {
-	if asked, err := decodeWants(wants); err == nil {
+	if asked, _, err := decodeWants(wants); err == nil {
 		p.asked[s.ID] += len(asked)
 	}
 	p.wants += len(wants)

@@ -62,8 +62,8 @@ func (c *Scrub) next(ctx context.Context, sn *Snapshot) (bytes int, more bool, e
 		}
 		ref, id := sn.pages[place], sn.id(place)
 		c.last = &id
-		bytes += int(ref.length)
-		if err := sn.openPacks[ref.pack].read(id, ref, c.buf); err != nil {
+		bytes += int(ref.bytes())
+		if err := sn.openPacks.read(id, ref, c.buf); err != nil {
 			return bytes, true, err
 		}
 		place++

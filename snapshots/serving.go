@@ -190,7 +190,7 @@ func (s *RaftStore) Manifest() ([]byte, error) {
 // its item says that it is missing. No item is split between two calls of send, which must not keep
 // the slice.
 func (s *RaftStore) ServePages(ctx context.Context, index, term uint64, wants []byte, send func(items []byte) error) error {
-	asked, err := decodeWants(wants)
+	asked, format, err := decodeWants(wants)
 	if err != nil {
 		return err
 	}
@@ -200,7 +200,7 @@ func (s *RaftStore) ServePages(ctx context.Context, index, term uint64, wants []
 	}
 	defer from.release()
 	var out chunk
-	buf := make([]byte, page.Size)
+	c, buf := new(codec), make([]byte, page.Size)
 	for place, w := range asked {
 		if err := ctx.Err(); err != nil {
 			return context.Cause(ctx)
@@ -208,7 +208,7 @@ func (s *RaftStore) ServePages(ctx context.Context, index, term uint64, wants []
 		if out.empty() {
 			out.begin(place)
 		}
-		s.answer(&out, from, w, buf)
+		s.answer(&out, from, w, format, c, buf)
 		if len(out.b) >= chunkBytes || place == len(asked)-1 {
 			if err := send(out.b); err != nil {
 				return err
@@ -219,8 +219,8 @@ func (s *RaftStore) ServePages(ctx context.Context, index, term uint64, wants []
 	return nil
 }
 
-// answer adds the item for one want.
-func (s *RaftStore) answer(out *chunk, from *served, w want, buf []byte) {
+// answer adds the item for one want, in a form that a member that asks in this format can read.
+func (s *RaftStore) answer(out *chunk, from *served, w want, format fileFormat, c *codec, buf []byte) {
 	if from == nil {
 		out.missing()
 		return
@@ -230,13 +230,16 @@ func (s *RaftStore) answer(out *chunk, from *served, w want, buf []byte) {
 		out.missing()
 		return
 	}
-	ref := from.pages[at]
-	if err := from.openPacks[ref.pack].read(w.id, ref, buf); err != nil {
+	blocks, err := from.openPacks.readStored(c, w.id, from.pages[at], buf)
+	if err != nil {
 		s.damaged(err)
 		out.missing()
 		return
 	}
-	out.page(buf, from.recordSize(w.id.Table), w.held)
+	if format == plain {
+		blocks = stored{}
+	}
+	out.page(buf, blocks, from.recordSize(w.id.Table), w.held)
 }
 
 // damaged reports damage found on this member's disk. The damaged page is not served.

@@ -12,7 +12,7 @@ import (
 type Snapshot struct {
 	*Manifest
 	store     *Store
-	openPacks []*pack
+	openPacks packSet
 	closed    bool
 }
 
@@ -27,30 +27,26 @@ func (s *Snapshot) ReadPage(id page.ID, buf []byte) (uint64, error) {
 		return 0, fmt.Errorf("%w: page %d of table %d at index %d", ErrNoPage, id.Number, id.Table, s.Index)
 	}
 	ref := s.pages[i]
-	return ref.index, s.openPacks[ref.pack].read(id, ref, buf)
+	return ref.index, s.openPacks.read(id, ref, buf)
 }
 
 // bad reports whether the page at a place was found damaged.
-func (s *Snapshot) bad(i int) bool {
-	ref := s.pages[i]
-	return s.openPacks[ref.pack].damaged(ref.offset)
-}
+func (s *Snapshot) bad(i int) bool { return s.openPacks.damaged(s.pages[i]) }
 
 // Walk reads and checks every page in order, and stops at the first error. The data is valid until
 // yield returns.
-func (s *Snapshot) Walk(yield func(page.Page) error) error {
+func (s *Snapshot) Walk(yield func(page.Page) error) error { return s.walk(0, s.Pages(), yield) }
+
+// walk does the same as Walk for a range of places.
+func (s *Snapshot) walk(from, to int, yield func(page.Page) error) error {
 	buf := make([]byte, page.Size)
-	i := 0
-	for _, t := range s.tables {
-		for n := range t.count {
-			ref, id := s.pages[i], page.ID{Table: t.id, Number: t.first + n}
-			if err := s.openPacks[ref.pack].read(id, ref, buf); err != nil {
-				return err
-			}
-			if err := yield(page.Page{ID: id, Index: ref.index, RecordSize: int(t.record), Data: buf}); err != nil {
-				return err
-			}
-			i++
+	for i := from; i < to; i++ {
+		ref, id := s.pages[i], s.id(i)
+		if err := s.openPacks.read(id, ref, buf); err != nil {
+			return err
+		}
+		if err := yield(page.Page{ID: id, Index: ref.index, RecordSize: s.recordSize(id.Table), Data: buf}); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -37,6 +37,7 @@ type staging struct {
 	used     bool   // the snapshot uses a page in area
 	buf      []byte // current page
 	spare    []byte
+	codec    codec
 
 	wants []pending
 	again []pending // wants that the current source must answer in another form
@@ -71,7 +72,7 @@ func (s *RaftStore) stage(ctx context.Context, theirs *Manifest, from pull.Pulle
 	if g.receiver, err = s.Owner.Receive(meta.owner, theirs.Digest); err != nil {
 		return nil, err
 	}
-	if g.writer, err = s.Store.BeginStaged(theirs.Index, theirs.Term); err != nil {
+	if g.writer, err = s.Store.beginStaged(theirs); err != nil {
 		return nil, errors.Join(err, g.receiver.Abort())
 	}
 	began := time.Now()
@@ -163,7 +164,8 @@ func (g *staging) giveUp() error {
 }
 
 // areaFor returns the staging area: the one from this run or an earlier one, or a new one. If the
-// area has too much that this snapshot cannot use, the useful part is copied to a new one.
+// area has too much that this snapshot cannot use, or another format, the useful part is copied to
+// a new one.
 func (s *RaftStore) areaFor(m *Manifest) (*area, error) {
 	s.mu.Lock()
 	a := s.area
@@ -176,8 +178,8 @@ func (s *RaftStore) areaFor(m *Manifest) (*area, error) {
 		}
 	}
 	if a == nil {
-		a, err = s.Store.newArea()
-	} else if waste, useful := a.waste(m); waste > useful+maxWaste {
+		a, err = s.Store.newArea(m.format)
+	} else if waste, useful := a.waste(m); waste > useful+maxWaste || a.format != m.format {
 		a, err = s.moved(a, m)
 	}
 	if err != nil {
@@ -191,7 +193,7 @@ func (s *RaftStore) areaFor(m *Manifest) (*area, error) {
 
 // moved copies the useful part of an area to a new one, and discards the old one.
 func (s *RaftStore) moved(from *area, m *Manifest) (*area, error) {
-	to, err := s.Store.newArea()
+	to, err := s.Store.newArea(m.format)
 	if err != nil {
 		return nil, errors.Join(err, from.discard())
 	}

@@ -305,7 +305,7 @@ func TestDamagedSource(t *testing.T) {
 		check(t, m.persist(large(9)))
 	}
 	for _, file := range packs(t, other) {
-		other.disk.Bytes(file)[packHeader+50*page.Size] ^= 1
+		other.disk.Bytes(file)[other.Store.newest.pages[50].offset] ^= 1
 	}
 	var told []error
 	other.Damaged = func(err *DamagedError) { told = append(told, err) }

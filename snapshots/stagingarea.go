@@ -34,6 +34,7 @@ type area struct {
 	fs       vfs.FS
 	dir      string
 	number   uint64
+	format   fileFormat
 	pack     *packWriter
 	list     vfs.File
 	listEnd  int64
@@ -44,12 +45,12 @@ type area struct {
 }
 
 // createArea creates an empty area.
-func createArea(fsys vfs.FS, dir string, number uint64) (*area, error) {
-	a := &area{fs: fsys, dir: dir, number: number, pages: map[page.ID]pageRef{}, listEnd: areaHeader}
+func createArea(fsys vfs.FS, dir string, number uint64, format fileFormat) (*area, error) {
+	a := &area{fs: fsys, dir: dir, number: number, format: format, pages: map[page.ID]pageRef{}, listEnd: areaHeader}
 	if err := a.open(os.O_CREATE | os.O_TRUNC); err != nil {
 		return nil, errors.Join(err, a.discard())
 	}
-	_, err := a.list.WriteAt(areaHead(number), 0)
+	_, err := a.list.WriteAt(areaHead(number, format), 0)
 	if err == nil {
 		err = a.start(packHeader)
 	}
@@ -85,9 +86,9 @@ func openArea(fsys vfs.FS, dir string, number uint64) (*area, error) {
 	return a, nil
 }
 
-func areaHead(number uint64) []byte {
+func areaHead(number uint64, format fileFormat) []byte {
 	b := append(make([]byte, 0, areaHeader), areaMagic...)
-	b = binary.LittleEndian.AppendUint32(b, FormatVersion)
+	b = binary.LittleEndian.AppendUint32(b, uint32(format))
 	b = binary.LittleEndian.AppendUint32(b, 0)
 	return binary.LittleEndian.AppendUint64(b, number)
 }
@@ -110,8 +111,9 @@ func (a *area) open(flag int) error {
 // survived.
 func (a *area) start(offset uint64) error {
 	a.pack.offset, a.pack.out, a.pack.synced = offset, offset, offset
+	a.pack.format = a.format
 	a.pack.buf = bufio.NewWriterSize(io.NewOffsetWriter(a.pack.file, int64(offset)), int(a.pack.by.piece))
-	_, err := a.pack.file.WriteAt(packHead(a.number), 0)
+	_, err := a.pack.file.WriteAt(packHead(a.number, a.format), 0)
 	return err
 }
 
@@ -126,16 +128,19 @@ func (a *area) load() (end uint64, err error) {
 		return 0, err
 	}
 	end = packHeader
-	if len(b) < areaHeader || string(b[:areaHeader]) != string(areaHead(a.number)) {
+	if len(b) >= areaHeader {
+		a.format = fileFormat(binary.LittleEndian.Uint32(b[8:]))
+	}
+	if !a.format.known() || string(b[:areaHeader]) != string(areaHead(a.number, a.format)) {
 		return end, fmt.Errorf("snapshots: %s: %w", a.listPath(), errMagic)
 	}
 	for b = b[areaHeader:]; len(b) >= areaEntryBytes; b = b[areaEntryBytes:] {
 		id, ref, ok := decodeAreaEntry(b[:areaEntryBytes])
-		if !ok {
+		if !ok || !a.format.allows(ref) {
 			break
 		}
 		a.listEnd += areaEntryBytes
-		last := ref.offset + (uint64(ref.length)+7)&^7
+		last := ref.offset + a.format.padded(ref.length+ref.patch.length)
 		if ref.offset >= packHeader && last >= ref.offset && last <= uint64(size) {
 			a.pages[id] = ref
 			end = max(end, last)
@@ -146,7 +151,8 @@ func (a *area) load() (end uint64, err error) {
 
 func appendAreaEntry(b []byte, id page.ID, ref pageRef) []byte {
 	at, le := len(b), binary.LittleEndian
-	b = le.AppendUint32(b, uint32(id.Table))
+	b = le.AppendUint16(b, uint16(id.Table))
+	b = le.AppendUint16(b, uint16(ref.patch.length))
 	b = le.AppendUint32(b, ref.length)
 	b = le.AppendUint64(b, id.Number)
 	b = le.AppendUint64(b, ref.index)
@@ -160,17 +166,23 @@ func decodeAreaEntry(b []byte) (id page.ID, ref pageRef, ok bool) {
 	le := binary.LittleEndian
 	lo, _ := page.Hash(areaSeed, b[:40])
 	id = page.ID{Table: b[0], Number: le.Uint64(b[8:])}
-	ref = pageRef{length: le.Uint32(b[4:]), index: le.Uint64(b[16:]), checksum: le.Uint64(b[24:]), offset: le.Uint64(b[32:])}
-	return id, ref, lo == le.Uint64(b[40:]) && le.Uint32(b) <= 255 && ref.length <= page.Size
+	ref = pageRef{index: le.Uint64(b[16:]), checksum: le.Uint64(b[24:]), extent: extent{offset: le.Uint64(b[32:]), length: le.Uint32(b[4:])}}
+	if length := le.Uint16(b[2:]); length > 0 {
+		ref.patch = extent{offset: ref.offset + uint64(ref.length), length: uint32(length)}
+	}
+	return id, ref, lo == le.Uint64(b[40:]) && b[1] == 0
 }
 
-// add writes a page of Size bytes.
-func (a *area) add(p page.Page, checksum uint64) (pageRef, error) {
-	offset, length, err := a.pack.add(p.Data)
+// add writes the stored form of a page. A patch directly follows its base.
+func (a *area) add(p page.Page, checksum uint64, s stored) (ref pageRef, err error) {
+	ref = pageRef{index: p.Index, checksum: checksum}
+	ref.extent, err = a.pack.add(s.base)
+	if err == nil && len(s.patch) > 0 {
+		ref.patch, err = a.pack.add(s.patch)
+	}
 	if err != nil {
 		return pageRef{}, err
 	}
-	ref := pageRef{index: p.Index, checksum: checksum, offset: offset, length: length}
 	a.pages[p.ID] = ref
 	a.unsaved = appendAreaEntry(a.unsaved, p.ID, ref)
 	return ref, nil
@@ -183,12 +195,12 @@ func (a *area) get(id page.ID, buf []byte) (pageRef, bool, error) {
 	if !ok {
 		return ref, false, nil
 	}
-	if ref.offset+uint64(ref.length) > a.pack.offset-uint64(a.pack.buf.Buffered()) {
+	if ref.offset+ref.bytes() > a.pack.offset-uint64(a.pack.buf.Buffered()) {
 		if err := a.pack.buf.Flush(); err != nil {
 			return ref, false, err
 		}
 	}
-	p := pack{file: a.pack.file, path: a.pack.path}
+	p := packSet{{file: a.pack.file, path: a.pack.path, format: a.format}}
 	if err := p.read(id, ref, buf); err != nil {
 		delete(a.pages, id) // torn by a power failure, or damaged
 		return ref, false, nil
@@ -243,7 +255,7 @@ func (a *area) newest() (index uint64) {
 func (a *area) waste(m *Manifest) (waste, useful uint64) {
 	for id, ref := range a.pages {
 		if i, ok := m.find(id); ok && m.pages[i].index >= ref.index {
-			useful += uint64(ref.length)
+			useful += ref.bytes()
 		}
 	}
 	return a.pack.offset - min(a.pack.offset, useful), useful
@@ -251,7 +263,7 @@ func (a *area) waste(m *Manifest) (waste, useful uint64) {
 
 // moveTo copies the pages that a snapshot with this manifest can use.
 func (a *area) moveTo(to *area, m *Manifest) error {
-	buf := make([]byte, page.Size)
+	c, buf := new(codec), make([]byte, page.Size)
 	for id := range a.pages {
 		i, ok := m.find(id)
 		if !ok || m.pages[i].index < a.pages[id].index {
@@ -264,7 +276,8 @@ func (a *area) moveTo(to *area, m *Manifest) error {
 		if !ok {
 			continue
 		}
-		if _, err := to.add(page.Page{ID: id, Index: ref.index, Data: buf}, ref.checksum); err != nil {
+		p := page.Page{ID: id, Index: ref.index, RecordSize: m.recordSize(id.Table), Data: buf}
+		if _, err := to.add(p, ref.checksum, stored{base: c.encode(to.format, p)}); err != nil {
 			return err
 		}
 	}

@@ -61,7 +61,7 @@ type Store struct {
 	next           uint64            // number of the next pack
 	left           uint64            // number of the staging area found by Open; 0: none
 	writing        bool              // a Writer from Begin is open
-	staging        bool              // a Writer from BeginStaged is open
+	staging        bool              // a Writer from beginStaged is open
 	poisoned       bool
 }
 
@@ -153,12 +153,12 @@ func (s *Store) load(lenient bool) error {
 func (s *Store) adopt(m *Manifest, lenient bool) error {
 	for _, ref := range m.packs {
 		path := filepath.Join(s.dir, packName(ref.number))
-		p, err := openPack(s.fs, path, ref)
+		p, err := openPack(s.fs, path, ref, m.format)
 		if err != nil && !lenient {
 			return err
 		}
 		if err != nil {
-			p = &pack{file: missingFile{reason: err}, path: path, number: ref.number}
+			p = &pack{file: missingFile{reason: err}, path: path, number: ref.number, format: m.format}
 		}
 		s.packs[ref.number] = p
 	}
@@ -370,12 +370,12 @@ func (e *LeftoverError) Error() string {
 func (e *LeftoverError) Unwrap() error { return e.Reason }
 
 // newArea creates an empty staging area.
-func (s *Store) newArea() (*area, error) {
+func (s *Store) newArea(format fileFormat) (*area, error) {
 	s.mu.Lock()
 	number := s.next
 	s.next++
 	s.mu.Unlock()
-	return createArea(s.fs, s.dir, number)
+	return createArea(s.fs, s.dir, number, format)
 }
 
 // leftArea opens the staging area that an earlier run has left, or returns nil if there is none. It

@@ -78,7 +78,8 @@ func (s state) each(yield func(page.Page) error) error {
 
 const recordSize = 64
 
-// content is what a page has at an index. In a table with records each index changes one of eight.
+// content is what a page has at an index. In a table with records each index changes one of
+// under.period.
 //
 //go:norace
 func content(id page.ID, index uint64) []byte {
@@ -86,7 +87,7 @@ func content(id page.ID, index uint64) []byte {
 	if id.Table == 1 {
 		for slot := range page.Size / recordSize {
 			record := b[slot*recordSize:][:recordSize]
-			at := max(int(index)-(int(index)-slot%8+8)%8, 1)
+			at := max(int(index)-(int(index)-slot%under.period+under.period)%under.period, 1)
 			for i := 8; i < recordSize; i += 8 {
 				binary.LittleEndian.PutUint64(record[i:], uint64(at*31+slot*i)+id.Number)
 			}
@@ -106,7 +107,7 @@ func content(id page.ID, index uint64) []byte {
 
 // take writes the state as the next snapshot.
 func take(s *Store, st state) error {
-	w, err := s.Begin(st.index, 1)
+	w, err := s.Begin(st.index, 1, under.versionAt(st.index))
 	if err != nil {
 		return err
 	}
@@ -248,6 +249,11 @@ func checkDiskUse(t *rapid.T, disk *vfs.Mem, s *Store) {
 func TestFaults(t *testing.T) {
 	before := state{index: 5, tables: [2][]uint64{{1, 2, 3, 4, 5}, {5, 5}}}
 	after := state{index: 9, tables: [2][]uint64{{1, 9, 9, 9, 9, 9}, {5, 5, 9}}}
+	faultsBetween(t, before, after)
+}
+
+func faultsBetween(t *testing.T, before, after state) {
+	t.Helper()
 	count, cuts, kinds := 0, 0, map[vfs.Kind]int{}
 	defer func() { t.Logf("%d power cuts", cuts) }()
 	for _, fault := range []vfs.Fault{vfs.Fail, vfs.FailPersisted, vfs.PowerCut} {
@@ -256,7 +262,8 @@ func TestFaults(t *testing.T) {
 			s, err := Open(disk, dir)
 			check(t, err)
 			check(t, take(s, before))
-			s.steps = steps{piece: 1, sync: 3 * page.Size, free: 2 * page.Size} // each page is a piece
+			size := s.newest.pages[0].bytes()
+			s.steps = steps{piece: 1, sync: 3 * size, free: 2 * int64(size)} // each page is a piece
 			n, hit := 0, vfs.Op{}
 			disk.Inject(func(op vfs.Op) vfs.Fault {
 				n++
@@ -415,13 +422,11 @@ func padding(disk *vfs.Mem, name string, at int) bool {
 	if err != nil {
 		return false
 	}
-	for _, p := range s.newest.pages {
-		ref := s.newest.packs[p.pack]
-		if packName(ref.number) == name && at >= int(p.offset) && at < int(p.offset)+int(p.length) {
-			return false
-		}
-	}
-	return at >= packHeader
+	live := at < packHeader
+	s.newest.eachExtent(func(p *extent) {
+		live = live || packName(s.newest.packs[p.pack].number) == name && at >= int(p.offset) && at < int(p.offset)+int(p.length)
+	})
+	return !live
 }
 
 func TestRefusals(t *testing.T) {
@@ -431,12 +436,12 @@ func TestRefusals(t *testing.T) {
 		t.Fatalf("an empty directory has %v, %v", sn, err)
 	}
 	check(t, take(s, state{index: 4, tables: [2][]uint64{{4}, {4}}}))
-	if _, err := s.Begin(3, 1); err == nil {
+	if _, err := s.Begin(3, 1, under.version); err == nil {
 		t.Fatal("an older snapshot is accepted")
 	}
-	w, err := s.Begin(4, 1)
+	w, err := s.Begin(4, 1, under.version)
 	check(t, err)
-	if _, err := s.Begin(5, 1); !errors.Is(err, ErrBusy) {
+	if _, err := s.Begin(5, 1, under.version); !errors.Is(err, ErrBusy) {
 		t.Fatalf("two at once: %v", err)
 	}
 	for name, p := range map[string]page.Page{

@@ -11,7 +11,6 @@ import (
 // Wants are the pages that one member requests from another. docs/internals/snapshots.md has the
 // table.
 const (
-	wantsVersion = 1
 	// maxWants is the largest number of wants in a batch, and maxWantsBytes the largest size of
 	// their encoding.
 	maxWants      = 8192
@@ -26,9 +25,9 @@ type want struct {
 	index, held uint64
 }
 
-// encodeWants encodes a batch in order.
-func encodeWants(wants []want) []byte {
-	b := append(make([]byte, 0, 1+8*len(wants)), wantsVersion)
+// encodeWants encodes a batch in order. format is that of the snapshot that is being received.
+func encodeWants(format fileFormat, wants []want) []byte {
+	b := append(make([]byte, 0, 1+8*len(wants)), byte(format))
 	for len(wants) > 0 {
 		table, n := wants[0].id.Table, 1
 		for n < len(wants) && wants[n].id.Table == table && wants[n].id.Number > wants[n-1].id.Number {
@@ -54,19 +53,20 @@ func encodeWants(wants []want) []byte {
 var errWants = errors.New("snapshots: these are no wants")
 
 // decodeWants parses the result of encodeWants. It allocates no more than the length of b allows.
-func decodeWants(b []byte) ([]want, error) {
+func decodeWants(b []byte) ([]want, fileFormat, error) {
 	if len(b) == 0 || len(b) > maxWantsBytes {
-		return nil, fmt.Errorf("%w: expected 1 to %d bytes, found %d", errWants, maxWantsBytes, len(b))
+		return nil, 0, fmt.Errorf("%w: expected 1 to %d bytes, found %d", errWants, maxWantsBytes, len(b))
 	}
-	if b[0] != wantsVersion {
-		return nil, fmt.Errorf("%w: expected version %d, found %d", errWants, wantsVersion, b[0])
+	format := fileFormat(b[0])
+	if !format.known() {
+		return nil, 0, fmt.Errorf("%w: expected version 1 to %d, found %d", errWants, FormatVersion, b[0])
 	}
 	r := reader{b: b[1:]}
 	wants := make([]want, 0, min(maxWants, len(r.b)/minWantBytes))
 	for len(r.b) > 0 {
 		table, n := r.byte(), r.uvarint()
 		if r.bad || n == 0 || n > uint64(len(r.b)/minWantBytes) || n > uint64(maxWants-len(wants)) {
-			return nil, fmt.Errorf("%w: a run of %d of table %d does not fit", errWants, n, table)
+			return nil, 0, fmt.Errorf("%w: a run of %d of table %d does not fit", errWants, n, table)
 		}
 		next, index := uint64(0), uint64(0)
 		for range n {
@@ -74,7 +74,7 @@ func decodeWants(b []byte) ([]want, error) {
 			index += uint64(r.varint())
 			age := r.uvarint()
 			if r.bad || number < next || number+1 == 0 || index == 0 || age >= index {
-				return nil, fmt.Errorf("%w: want %d of table %d makes no sense", errWants, len(wants), table)
+				return nil, 0, fmt.Errorf("%w: want %d of table %d makes no sense", errWants, len(wants), table)
 			}
 			w := want{id: page.ID{Table: table, Number: number}, index: index}
 			if age > 0 {
@@ -84,7 +84,7 @@ func decodeWants(b []byte) ([]want, error) {
 			next = number + 1
 		}
 	}
-	return wants, nil
+	return wants, format, nil
 }
 
 // reader reads numbers and bytes from the front of b. bad is set if b was too short.
@@ -121,6 +121,15 @@ func (r *reader) varint() int64 {
 	v, n := binary.Varint(r.b)
 	r.take(n)
 	return v
+}
+
+// sized returns bytes that follow their length, which must not exceed limit.
+func (r *reader) sized(limit uint64) []byte {
+	n := r.uvarint()
+	if n > limit {
+		r.bad, r.b = true, nil
+	}
+	return r.bytes(n)
 }
 
 // bytes returns the next n bytes, which alias the input, or nil if there are not enough.

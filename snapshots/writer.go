@@ -22,6 +22,8 @@ type Writer struct {
 	pace     func(int)    // see packWriter
 	ended    func() error // returns why writing must stop; nil: never
 	written  uint64       // size of the pages in the new pack
+	unpaced  int          // cost of pages that pace has not been told yet
+	codec    codec
 	// The new pack belongs to the staging area, so it stays on disk if this writer is aborted.
 	staged bool
 	slot   *bool // flag in the store that is true while this writer is open
@@ -30,27 +32,36 @@ type Writer struct {
 
 // Begin starts a snapshot of the state at index and term. Only one can be written at a time;
 // otherwise Begin fails with ErrBusy. It refuses a snapshot that is older than the newest one. A
-// snapshot with the same index and term replaces it.
-func (s *Store) Begin(index, term uint64) (*Writer, error) { return s.begin(index, term, &s.writing) }
+// snapshot with the same index and term replaces it. The state's cluster version decides the
+// format.
+func (s *Store) Begin(index, term uint64, clusterVersion uint32) (*Writer, error) {
+	return s.begin(index, term, formatAt(clusterVersion), &s.writing)
+}
 
-// BeginStaged starts a snapshot that is prepared while others are taken, for as long as that takes.
+// beginStaged starts a snapshot that is prepared while others are taken, for as long as that takes.
 // Call Prepare, and Commit when it is to be published. Until then, it keeps the packs that it
 // builds on. Only one can be staged at a time; otherwise it fails with ErrBusy.
-func (s *Store) BeginStaged(index, term uint64) (*Writer, error) {
-	return s.begin(index, term, &s.staging)
+func (s *Store) beginStaged(like *Manifest) (*Writer, error) {
+	return s.begin(like.Index, like.Term, like.format, &s.staging)
 }
 
 // begin returns a writer that occupies slot until it ends. mu guards the slot.
-func (s *Store) begin(index, term uint64, slot *bool) (*Writer, error) {
+func (s *Store) begin(index, term uint64, format fileFormat, slot *bool) (*Writer, error) {
 	base, err := s.Newest()
 	if err != nil {
 		return nil, err
 	}
-	m := &Manifest{Index: index, Term: term}
+	m := &Manifest{Index: index, Term: term, format: format}
 	if base != nil && m.before(base.Manifest) {
 		err := fmt.Errorf("snapshots: index %d, term %d is older than the newest snapshot's index %d, term %d",
 			index, term, base.Index, base.Term)
 		return nil, errors.Join(err, base.Close())
+	}
+	if base != nil && base.format != format { // all pages are written again
+		if err := base.Close(); err != nil {
+			return nil, err
+		}
+		base = nil
 	}
 	w := &Writer{store: s, base: base, manifest: m, slot: slot}
 	if base != nil {
@@ -110,26 +121,55 @@ func (w *Writer) Page(p page.Page) error {
 	return w.manifest.add(p.ID, uint32(p.RecordSize), ref)
 }
 
-// write writes a page to the new pack.
-func (w *Writer) write(p page.Page) (pageRef, error) {
+// write writes a page, or a patch for it, to the new pack.
+func (w *Writer) write(p page.Page) (ref pageRef, err error) {
 	if len(p.Data) != page.Size {
 		return pageRef{}, fmt.Errorf("snapshots: page %d of table %d has %d bytes, want %d", p.Number, p.Table, len(p.Data), page.Size)
 	}
+	ref = pageRef{index: p.Index, checksum: page.Checksum(p.ID, p.Data)}
+	b, base := w.patchFor(p)
+	if b != nil {
+		ref.extent = base
+		ref.patch, err = w.add(b)
+	} else {
+		b = w.codec.encode(w.manifest.format, p)
+		ref.extent, err = w.add(b)
+	}
+	w.paceWork(len(b))
+	return ref, err
+}
+
+// minPageCost is how many bytes a changed page counts for the pace, however few are written.
+// Compressing it takes processor time from callers.
+const minPageCost = page.Size / 4
+
+// paceWork paces what a page has cost beyond its written bytes, which the pack paces.
+func (w *Writer) paceWork(written int) {
+	w.unpaced += max(minPageCost-written, 0)
+	if w.pace != nil && w.manifest.format == compressed && uint64(w.unpaced) >= w.store.steps.piece {
+		w.pace(w.unpaced)
+		w.unpaced = 0
+	}
+}
+
+// add writes a part of a page to the new pack.
+func (w *Writer) add(b []byte) (extent, error) {
 	if w.pack == nil {
-		pack, err := createPack(w.store.fs, filepath.Join(w.store.dir, packName(w.number)), w.number, w.store.steps, w.pace)
+		pack, err := createPack(w.store.fs, filepath.Join(w.store.dir, packName(w.number)), w.number, w.manifest.format, w.store.steps, w.pace)
 		if err != nil {
-			return pageRef{}, err
+			return extent{}, err
 		}
 		w.pack = pack
 	}
 	if w.ended != nil {
 		if err := w.ended(); err != nil {
-			return pageRef{}, err
+			return extent{}, err
 		}
 	}
-	offset, length, err := w.pack.add(p.Data)
-	w.written += uint64(length)
-	return pageRef{index: p.Index, checksum: page.Checksum(p.ID, p.Data), offset: offset, length: length, pack: w.place}, err
+	at, err := w.pack.add(b)
+	at.pack = w.place
+	w.written += uint64(len(b))
+	return at, err
 }
 
 // Commit makes the snapshot durable and the newest one. After an error, the previous snapshot is
@@ -176,62 +216,12 @@ func (w *Writer) Prepare() error {
 			return err
 		}
 		var err error
-		if w.fresh, err = openPack(w.store.fs, pack.path, ref); err != nil {
+		if w.fresh, err = openPack(w.store.fs, pack.path, ref, pack.format); err != nil {
 			return err
 		}
 	}
 	w.manifest.prune()
 	w.prepared = true
-	return nil
-}
-
-// rewriteSparse copies live pages from the sparsest packs into the new one, until the packs take at
-// most twice the size of the live pages.
-func (w *Writer) rewriteSparse() error {
-	m := w.manifest
-	for {
-		live := make([]uint64, len(m.packs)+1)
-		total := uint64(0)
-		for _, p := range m.pages {
-			live[p.pack] += uint64(p.length)
-			total += uint64(p.length)
-		}
-		held, worst := live[w.place], -1
-		for i, p := range m.packs {
-			if live[i] == 0 {
-				continue // removed anyway
-			}
-			held += p.length
-			if worst < 0 || live[i]*m.packs[worst].length < live[worst]*p.length {
-				worst = i
-			}
-		}
-		if worst < 0 || held <= 2*total || live[worst] == m.packs[worst].length-packHeader {
-			return nil
-		}
-		if err := w.rewrite(uint32(worst)); err != nil {
-			return err
-		}
-	}
-}
-
-// rewrite copies the live pages of one pack.
-func (w *Writer) rewrite(pack uint32) error {
-	buf := make([]byte, page.Size)
-	for i, ref := range w.manifest.pages {
-		if ref.pack != pack {
-			continue
-		}
-		id := w.manifest.id(i)
-		if err := w.base.openPacks[pack].read(id, ref, buf); err != nil {
-			return err
-		}
-		ref, err := w.write(page.Page{ID: id, Index: ref.index, Data: buf})
-		if err != nil {
-			return err
-		}
-		w.manifest.pages[i] = ref
-	}
 	return nil
 }
 

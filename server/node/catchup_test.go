@@ -251,7 +251,7 @@ func (r *replica) takeMarks(end <-chan struct{}) {
 
 func (r *replica) take(m *fsm.Mark) error {
 	defer m.Release()
-	p, err := r.snapshots.Prepare(m.Index(), m.Term(), m.Err)
+	p, err := r.snapshots.Prepare(m.Index(), m.Term(), m.ClusterVersion(), m.Err)
 	if err != nil {
 		return err
 	}

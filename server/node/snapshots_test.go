@@ -48,7 +48,7 @@ func (f *base) offer(t *testing.T) *fsm.Mark {
 	t.Helper()
 	m, err := f.machine.PinExact()
 	must(t, err)
-	p, err := f.snapshots.Prepare(m.Index(), m.Term(), m.Err)
+	p, err := f.snapshots.Prepare(m.Index(), m.Term(), m.ClusterVersion(), m.Err)
 	must(t, err)
 	must(t, m.Write(p))
 	must(t, p.Seal())

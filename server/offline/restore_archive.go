@@ -86,7 +86,7 @@ func writeSnapshot(state *fsm.Copy, place content.Place) (err error) {
 	}
 	defer func() { err = errors.Join(err, store.Close()) }()
 	point := state.Point()
-	w, err := store.Begin(point.Index, point.Term)
+	w, err := store.Begin(point.Index, point.Term, state.ClusterVersion())
 	if err != nil {
 		return err
 	}

@@ -10,12 +10,29 @@ import (
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/upkeep"
 	"github.com/ballastdb/ballast/internal/wait"
+	"github.com/ballastdb/ballast/snapshots"
 )
 
 // writeFactor is how many times the size of the log a snapshot may write. The id of a credit alone
 // adds 2.2 times as much to the state as the credit adds to the log. With a smaller factor, a
 // snapshot of callers' operations would never be due.
 const writeFactor = 3
+
+const (
+	// compression is roughly how many times smaller a compressed snapshot is than its pages.
+	compression = 4
+	// shortLog is how much log a restart applies in a few seconds. Below that, more frequent
+	// snapshots are not worth their processor time.
+	shortLog = 128 << 20
+)
+
+// cost returns how many bytes a snapshot counts for against the log.
+func cost(w fsm.SnapshotStats) uint64 {
+	if snapshots.Compresses(w.ClusterVersion) && w.LogBytes >= shortLog {
+		return w.SnapshotBytes / compression
+	}
+	return w.SnapshotBytes
+}
 
 // Reason says why a mark is due.
 type Reason string
@@ -48,7 +65,7 @@ func Due(w fsm.SnapshotStats, s upkeep.Settings, damaged uint64) Reason {
 		return Damage
 	case w.LogBytes >= s.SnapshotMaxLogBytes:
 		return MaxLog
-	case w.LogBytes >= s.SnapshotMinLogBytes && w.LogBytes*writeFactor >= w.SnapshotBytes:
+	case w.LogBytes >= s.SnapshotMinLogBytes && w.LogBytes*writeFactor >= cost(w):
 		return Weight
 	case w.ExpiredBytes > w.SnapshotBytes:
 		return Expiry

@@ -133,7 +133,7 @@ func now() int64 { return time.Now().UnixNano() }
 
 // apply commits operations.
 func (m *member) apply(ops ...format.Operation) error {
-	b := proposal.NewBuilder(1)
+	b := proposal.NewBuilder(m.machine.ClusterVersion())
 	for i := range ops {
 		ops[i].IssuedAt, ops[i].Attempt = now(), 1
 		must(m.t, b.Add(proposal.AppendOperation(nil, &ops[i]), 1))

@@ -143,7 +143,7 @@ func (s *Snapshotter) publish(ctx context.Context, m *fsm.Mark) (written uint64,
 		}
 	}
 	ended := func() error { return errors.Join(ctx.Err(), m.Err()) }
-	p, err := s.cfg.Store.Prepare(m.Index(), m.Term(), ended)
+	p, err := s.cfg.Store.Prepare(m.Index(), m.Term(), m.ClusterVersion(), ended)
 	if err != nil {
 		return 0, err
 	}

@@ -34,7 +34,7 @@ func manifestWith(t *testing.T, index uint64, digest page.Digest) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w, err := store.Begin(index, 3)
+	w, err := store.Begin(index, 3, 1)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -129,7 +129,7 @@ func sample(t testing.TB) *member {
 	})
 	mark, err := m.machine.PinExact()
 	must(t, err)
-	p, err := m.kept.Prepare(mark.Index(), mark.Term(), mark.Err)
+	p, err := m.kept.Prepare(mark.Index(), mark.Term(), mark.ClusterVersion(), mark.Err)
 	must(t, err)
 	must(t, errors.Join(mark.Write(p), p.Seal()))
 	members := raft.Configuration{Servers: []raft.Server{{ID: "old-1/x", Address: "10.0.0.1:1"}, {ID: "old-2/y", Address: "10.0.0.2:1"}}}

@@ -1,0 +1,76 @@
+package snapshots
+
+import (
+	"errors"
+	"io"
+	"sync"
+
+	"github.com/ballastdb/ballast/fsm/page"
+)
+
+// packSet has open packs in the order of a manifest.
+type packSet []*pack
+
+var codecs = sync.Pool{New: func() any { return new(codec) }}
+
+// read reads a page into buf, which has page.Size bytes, and checks it.
+func (ps packSet) read(id page.ID, ref pageRef, buf []byte) error {
+	c := codecs.Get().(*codec)
+	defer codecs.Put(c)
+	_, err := ps.readStored(c, id, ref, buf)
+	return err
+}
+
+// readStored does the same as read, and also returns the blocks of a compressed page, which lie in
+// c.
+func (ps packSet) readStored(c *codec, id page.ID, ref pageRef, buf []byte) (s stored, err error) {
+	p := ps[ref.pack]
+	if p.format == plain {
+		clear(buf[ref.length:])
+		_, err = p.read(id, ref.extent, buf)
+	} else {
+		s, err = ps.readBlocks(c, id, ref, buf)
+	}
+	if err == nil && page.Checksum(id, buf) != ref.checksum {
+		err = p.damage(id, ref.offset, errHash)
+	}
+	return s, err
+}
+
+func (ps packSet) readBlocks(c *codec, id page.ID, ref pageRef, buf []byte) (s stored, err error) {
+	if s.base, err = ps[ref.pack].read(id, ref.extent, c.base[:]); err != nil {
+		return s, err
+	}
+	if ref.patched() {
+		if s.patch, err = ps[ref.patch.pack].read(id, ref.patch, c.patch[:]); err != nil {
+			return s, err
+		}
+	}
+	if err := c.decode(s, buf); err != nil {
+		return s, ps[ref.pack].damage(id, ref.offset, err)
+	}
+	return s, nil
+}
+
+// damaged reports whether a part of the page was found damaged.
+func (ps packSet) damaged(ref pageRef) bool {
+	return ps[ref.pack].damaged(ref.offset) || ref.patched() && ps[ref.patch.pack].damaged(ref.patch.offset)
+}
+
+// lost reports whether a part of the page lies in an invalid pack.
+func (ps packSet) lost(ref pageRef) bool {
+	return ps[ref.pack].lost() || ref.patched() && ps[ref.patch.pack].lost()
+}
+
+// read reads a part of a page into room. It checks a block's CRC, so that damage is reported for
+// the file that has it.
+func (p *pack) read(id page.ID, at extent, room []byte) ([]byte, error) {
+	b := room[:at.length]
+	if n, err := p.file.ReadAt(b, int64(at.offset)); err != nil && (!errors.Is(err, io.EOF) || n < len(b)) {
+		return nil, p.damage(id, at.offset, err)
+	}
+	if p.format == compressed && !intact(b) {
+		return nil, p.damage(id, at.offset, errHash)
+	}
+	return b, nil
+}
