@@ -19,7 +19,7 @@ var (
 // Receiver builds the state of another member's snapshot in memory, next to the current state, and
 // reuses the current pages that are the same. Nothing that is served changes until Restore. The
 // snapshot does not contain the journal, so its missing entries are fetched later. For one
-// goroutine.
+// goroutine, except that several may call Page at once.
 //
 // Pages are shared, not copied. This is safe because the snapshot is at an index M that this member
 // has not passed. A page with the same index here and there is final up to M, so nothing writes to

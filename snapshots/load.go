@@ -1,9 +1,12 @@
 package snapshots
 
 import (
+	"context"
 	"errors"
+	"runtime"
+	"sync"
 
-	"github.com/ballastdb/ballast/fsm/page"
+	"golang.org/x/sync/errgroup"
 )
 
 // Load passes the newest snapshot, with every page checked, to the state machine, as if another
@@ -40,17 +43,30 @@ func load(sn *Snapshot, r Receiver, alive func(done, total int) error) error {
 			return err
 		}
 	}
-	done := 0
-	err := sn.Walk(func(p page.Page) error {
-		if done++; done%reportEvery == 0 {
-			if err := alive(done, sn.Pages()); err != nil {
-				return err
-			}
-		}
-		return r.Page(p)
-	})
-	if err != nil {
+	if err := loadPages(sn, r, alive); err != nil {
 		return err
 	}
-	return r.Commit(func() error { return alive(done, sn.Pages()) })
+	return r.Commit(func() error { return alive(sn.Pages(), sn.Pages()) })
+}
+
+// loadPages reads, unpacks and checks runs of pages on all processors. Calls of alive do not
+// overlap.
+func loadPages(sn *Snapshot, r Receiver, alive func(done, total int) error) error {
+	var mu sync.Mutex
+	done := 0
+	group, failed := errgroup.WithContext(context.Background())
+	group.SetLimit(runtime.GOMAXPROCS(0))
+	for from := 0; from < sn.Pages() && failed.Err() == nil; from += reportEvery {
+		to := min(from+reportEvery, sn.Pages())
+		group.Go(func() error {
+			if err := sn.walk(from, to, r.Page); err != nil {
+				return err
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			done += to - from
+			return alive(done, sn.Pages())
+		})
+	}
+	return group.Wait()
 }

@@ -9,7 +9,7 @@ type Owner interface {
 }
 
 // Receiver builds the state of another member's snapshot next to the current one. Nothing that is
-// served changes. Use it from one goroutine.
+// served changes. Use it from one goroutine, except that several may call Page at once.
 type Receiver interface {
 	// Reserve makes room for the pages of a table, which then come in any order. It may refuse
 	// them. recordSize is 0 if it is unknown.

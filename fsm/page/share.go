@@ -36,7 +36,8 @@ func (s *Space) reserved(id ID) (*slab, error) {
 	return p, nil
 }
 
-// Put fills a reserved page with a copy of its data, which is Size bytes long.
+// Put fills a reserved page with a copy of its data, which is Size bytes long. Several goroutines
+// may put different pages at once.
 func (s *Space) Put(p Page) error {
 	to, err := s.reserved(p.ID)
 	if err != nil {
@@ -48,6 +49,8 @@ func (s *Space) Put(p Page) error {
 	data := newPage()
 	copy(data, p.Data)
 	*to = slabOf(data, p.Index)
+	s.putting.Lock()
+	defer s.putting.Unlock()
 	s.newest = max(s.newest, p.Index)
 	return nil
 }

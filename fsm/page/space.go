@@ -1,6 +1,9 @@
 package page
 
-import "fmt"
+import (
+	"fmt"
+	"sync"
+)
 
 // Size is the size of a page in bytes.
 const Size = 16 << 10
@@ -28,6 +31,8 @@ type Space struct {
 	views  []*View
 	shared []ID     // pages shared with another space: see Share
 	spare  [][]byte // memory of pages that queues have dropped: see emptyPage
+
+	putting sync.Mutex // guards newest between calls of Put
 }
 
 // NewSpace returns an empty space.
