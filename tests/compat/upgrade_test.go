@@ -53,6 +53,7 @@ func testRollingUpgrade(t *testing.T, r release) {
 	if after := u.clusterVersion(); after != fsm.SupportedVersion {
 		t.Errorf("the cluster has version %d after it is raised, want %d", after, fsm.SupportedVersion)
 	}
+	u.restart(one, current.ballastd()) // it fetches a snapshot in the newest format
 	u.work()
 
 	check()

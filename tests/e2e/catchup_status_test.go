@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"strings"
@@ -20,7 +21,7 @@ import (
 // its journal fetched afterwards, and then serves.
 func TestEmptyMembersAreSeenComing(t *testing.T) {
 	b := openBank(t, testcluster.Options{Members: 4, Idle: 2})
-	b.accounts(24_000) // 3 MB of pages, 6 s at the least rate there is
+	b.accounts(44_000) // 3 MB of pages, 6 s at the least rate there is
 	slow, size := uint64(512<<10), uint64(1<<20)
 	b.set(&ballastv1.Settings{
 		TransferRate: &slow, BackfillRate: &slow, LogRetentionTime: durationpb.New(time.Second), LogRetentionBytes: &size,
@@ -90,14 +91,14 @@ func TestEmptyMembersAreSeenComing(t *testing.T) {
 	b.check()
 }
 
-// accounts makes so many more accounts, which nobody uses.
+// accounts makes so many more accounts, which nobody uses. Their ids cannot be compressed.
 func (b *bank) accounts(count int) {
 	b.t.Helper()
 	const batch = 1000
 	for made := 0; made < count; made += batch {
 		ops := make([]*operation, batch)
 		for i := range ops {
-			ops[i] = client.NewCreateAccount(fmt.Sprintf("more-%06d", made+i), "usd", client.Limits{})
+			ops[i] = client.NewCreateAccount(rand.Text()+rand.Text(), "usd", client.Limits{})
 		}
 		results, err := b.client.Submit(b.ctx(), ops...)
 		must(b.t, err)

@@ -70,7 +70,7 @@ func TestDamagedSnapshotIsRepairedFromAnother(t *testing.T) {
 func TestRepairIsSeen(t *testing.T) {
 	b := openBank(t, testcluster.Options{})
 	program := ballastProgram(t)
-	b.accounts(80_000) // 10 MB of pages, 20 s at the least rate there is
+	b.accounts(140_000) // 10 MB of pages, 20 s at the least rate there is
 	b.takeSnapshots()
 	slow, fast := uint64(512<<10), uint64(1<<30)
 	b.set(&ballastv1.Settings{TransferRate: &slow})
