@@ -13,6 +13,7 @@ import (
 	"github.com/ballastdb/ballast/internal/version"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
+	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/blank"
 	"github.com/ballastdb/ballast/server/config"
 	"github.com/ballastdb/ballast/server/datadir"
@@ -120,6 +121,9 @@ func (fr *front) answerAsBlank(member *blank.Member) {
 	fr.starting = &grpcserver.Starting{Identity: who, Facts: func() status.Facts { return status.BlankFacts(member.Reason()) }}
 	fr.metrics.Collect(fr.facts)
 	options := grpcserver.Options(grpcserver.Config{Logger: fr.Logger.Named("calls"), Fatal: fr.Fatal, Observer: fr.metrics})
+	fr.security.guard.Bearers(func(string) (access.Bearer, error) {
+		return access.Bearer{}, outcome.Retryable("this member is blank, so it knows no tokens: ask another one")
+	})
 	options = append(options, fr.security.serverOptions()...)
 	options = append(options, grpc.ChainUnaryInterceptor(fr.blankStatus(member), fr.grantPermit))
 	client, operator := grpc.NewServer(options...), grpc.NewServer(options...)
