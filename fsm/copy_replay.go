@@ -91,5 +91,8 @@ func (c *Copy) Members() []roster.Member { return c.state.members.Members() }
 // Tokens returns the state's tokens.
 func (c *Copy) Tokens() []tokens.Token { return c.state.tokens.All() }
 
+// TokenSecrets is Tokens with the secrets that they have replaced.
+func (c *Copy) TokenSecrets() []tokens.Token { return c.state.tokens.Secrets() }
+
 // HoldsDueBefore returns the open holds that expire before a log time.
 func (c *Copy) HoldsDueBefore(at int64) []ledger.Hold { return c.state.books.HoldsDueBefore(at) }

@@ -10,12 +10,15 @@ import (
 
 // Tokens names the tokens about which the cluster and the end of the old history differ.
 type Tokens struct {
-	// Revoked are back in the cluster, although the old history had revoked them.
+	// Revoked are back in the cluster, although the old history had revoked them, or had cut their
+	// secret short.
 	Revoked []string
 	// Valid are off in the cluster, and were valid at the end of the old history.
 	Valid []string
 	// Lost were made after the restored moment.
 	Lost []string
+	// Renewed got a further secret after the restored moment, which the cluster does not know.
+	Renewed []string
 }
 
 // Tokens compares the tokens, which have no entries. It needs the role operator.
@@ -30,7 +33,14 @@ func (l *Loss) Tokens(ctx context.Context) (t Tokens, err error) {
 		parted = l.Old.Steps[0].Entry.GetLogTime()
 	}
 	for _, token := range live {
-		switch kept := slices.Contains(l.Old.Tokens, oldhistory.Token{Name: token.GetName(), Created: token.GetCreated()}); {
+		at := slices.IndexFunc(l.Old.Tokens, func(old oldhistory.Token) bool {
+			return old.Name == token.GetName() && old.Created == token.GetCreated() && old.Expires == token.GetExpires()
+		})
+		kept := at >= 0
+		if kept && l.Old.Tokens[at].Replaced {
+			t.Renewed = append(t.Renewed, token.GetName())
+		}
+		switch {
 		case !kept && token.GetCreated() <= parted:
 			t.Revoked = append(t.Revoked, token.GetName())
 		case kept && token.GetUnconfirmed():
@@ -38,9 +48,11 @@ func (l *Loss) Tokens(ctx context.Context) (t Tokens, err error) {
 		}
 	}
 	for _, old := range l.Old.Tokens {
-		if !slices.ContainsFunc(live, func(token *ballastv1.Token) bool { return token.GetName() == old.Name }) {
+		exists := slices.ContainsFunc(live, func(token *ballastv1.Token) bool { return token.GetName() == old.Name })
+		if !old.Replaced && (!exists || slices.Contains(t.Revoked, old.Name)) {
 			t.Lost = append(t.Lost, old.Name)
 		}
 	}
+	slices.Sort(t.Lost)
 	return t, nil
 }

@@ -64,10 +64,13 @@ type Charge struct {
 	Open, Guessed bool
 }
 
-// Token identifies a caller's token. Created is in Unix nanoseconds.
+// Token identifies one secret of a caller's token. Times are in Unix nanoseconds.
 type Token struct {
 	Name    string
 	Created int64
+	Expires int64
+	// Replaced means that the token has a newer secret.
+	Replaced bool
 }
 
 // stepsAtOnce keeps each message far below gob's limit.

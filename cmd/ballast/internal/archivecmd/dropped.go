@@ -199,6 +199,9 @@ func summarize(ctx context.Context, a *cli.App, c *client.Client, loss *dropped.
 	if len(tokens.Lost) > 0 {
 		a.Note("These tokens were made after the restored moment, so make them again: %s.", strings.Join(tokens.Lost, ", "))
 	}
+	for _, name := range tokens.Renewed {
+		a.Note("This token's newest secret is lost, so give its callers another: ballast token renew %s", cli.ShellWord(name))
+	}
 	if !revoke {
 		return nil
 	}
