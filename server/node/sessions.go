@@ -14,7 +14,7 @@ import (
 
 	"github.com/ballastdb/ballast/internal/wait"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
-	"github.com/ballastdb/ballast/server/operator"
+	"github.com/ballastdb/ballast/server/access"
 )
 
 const (
@@ -50,7 +50,7 @@ func (s leaderSessions) End(ctx context.Context, secret string) error {
 	if !s.starting.Ended() {
 		return errStarting
 	}
-	if token, known := s.machine.Token(hash); known && !operator.IsSession(token) {
+	if token, known := s.machine.Token(hash); known && !access.IsSession(token) {
 		return nil
 	}
 	return s.call(ctx, func(ctx context.Context, leader raftv1.SessionServiceClient) error {

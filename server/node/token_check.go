@@ -13,7 +13,6 @@ import (
 	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/cluster"
-	"github.com/ballastdb/ballast/server/operator"
 	"github.com/ballastdb/ballast/server/outcome"
 )
 
@@ -51,7 +50,7 @@ func (tc *tokenCheck) bearer(secret string) (access.Bearer, error) {
 	}
 	return access.Bearer{
 		Identity: tlsauth.Identity{
-			Cluster: t.Cluster, Role: tlsauth.Role(t.Role), Name: access.TokenName + t.Name, Session: operator.IsSession(t),
+			Cluster: t.Cluster, Role: tlsauth.Role(t.Role), Name: access.TokenName + t.Name, Session: access.IsSession(t),
 		},
 		Ledgers: t.Limits(), Used: used,
 	}, nil

@@ -29,16 +29,6 @@ const (
 	byLogin = "login at "
 )
 
-// IsSession reports whether a token is that of a browser, from the company's login or a link. A
-// program's token may have a name such as console-frontend too, but it lasts a day or longer.
-func IsSession(t tokens.Token) bool {
-	if !callername.LooksLikeSession(t.Name) || tlsauth.Role(t.Role) == tlsauth.Operator {
-		return false
-	}
-	isBrief := time.Duration(t.Expires-t.Created) < 2*callername.SessionTime
-	return isBrief || callername.UserOfToken(t.Name) != t.Name
-}
-
 // Sessions is the session service. It trusts its callers, which are members.
 type Sessions struct {
 	raftv1.UnimplementedSessionServiceServer
@@ -128,5 +118,5 @@ func (s Sessions) find(hash []byte) (tokens.Token, bool) {
 		return tokens.Token{}, false
 	}
 	t, exists := s.Tokens.store.Token([sha256.Size]byte(hash))
-	return t, exists && IsSession(t)
+	return t, exists && access.IsSession(t)
 }

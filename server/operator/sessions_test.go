@@ -67,11 +67,11 @@ func TestSessionsLeaveRoomForOtherTokens(t *testing.T) {
 	})
 	must(err)
 
-	for _, secret := range []string{"bob", "bob", "link"} {
+	for _, secret := range []string{"bob", "bob", "link", "expired token"} {
 		_, err := service.EndSession(ctx, &raftv1.EndSessionRequest{Hash: hash(secret)})
 		must(err)
 	}
-	if exists("bob") || !exists("link") {
-		t.Errorf("the session exists: %v; the operator's token: %v", exists("bob"), exists("link"))
+	if exists("bob") || exists("link") || !exists("expired token") {
+		t.Errorf("the session exists: %v; the link's: %v; a program's token: %v", exists("bob"), exists("link"), exists("expired token"))
 	}
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/proposal"
 	"github.com/ballastdb/ballast/fsm/tokens"
-	"github.com/ballastdb/ballast/internal/callername"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/outcome"
@@ -28,7 +27,7 @@ func (t *Tokens) RenewToken(ctx context.Context, r *ballastv1.RenewTokenRequest)
 		switch {
 		case !exists:
 			return outcome.NotFound("there is no token %q", outcome.Clip(r.GetName()))
-		case callername.UserOfToken(token.Name) != token.Name:
+		case access.IsSession(token):
 			return outcome.Invalid("%s is a session of the console, which cannot be renewed: sign in again", token.Name)
 		case token.Hash == [32]byte(r.GetHash()): // a retry
 			return nil

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/proposal"
 	"github.com/ballastdb/ballast/fsm/tokens"
+	"github.com/ballastdb/ballast/internal/tlsauth"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/commit"
 	"github.com/ballastdb/ballast/server/operator"
@@ -52,4 +53,26 @@ func TestARenewedTokenKeepsItsOldSecrets(t *testing.T) {
 	wantValid(renew(5, 0), 4, 5)
 	wantValid(proposer.RemoveToken(ctx, "shop"))
 	servertest.WantFailure(t, renew(6, 0), codes.NotFound, "no token")
+}
+
+func TestOnlyAProgramsTokenIsRenewed(t *testing.T) {
+	m, ctx := servertest.New(t, nil), fakes.Context(t)
+	proposer := m.OperatorConfig.Commands.(*commit.Proposer)
+	service := operator.New(m.OperatorConfig).Tokens(proposer, m.Fsm, uuid.MustParse(servertest.ClusterID))
+	m.Now = time.Now()
+	ends := m.Now.Add(time.Hour).UnixNano()
+	renew := func(name string, role tlsauth.Role) error {
+		token := tokens.Token{Name: name, Role: uint8(role), Expires: ends}
+		if err := errors.Join(proposer.RaiseVersion(ctx, proposal.Version5), proposer.AddToken(ctx, token)); err != nil {
+			t.Fatal(err)
+		}
+		hash := [32]byte{1}
+		_, err := service.RenewToken(ctx, &ballastv1.RenewTokenRequest{Name: name, Hash: hash[:], Expires: ends})
+		return err
+	}
+	servertest.WantFailure(t, renew("console-a1b2c3d4.anna", tlsauth.Writer), codes.InvalidArgument, "sign in again")
+	servertest.WantFailure(t, renew("console-a1b2c3d4", tlsauth.Reader), codes.InvalidArgument, "sign in again")
+	if err := renew("console-frontend", tlsauth.Writer); err != nil {
+		t.Error(err)
+	}
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/fsm/tokens"
-	"github.com/ballastdb/ballast/internal/callername"
+	"github.com/ballastdb/ballast/server/access"
 )
 
 const (
@@ -58,7 +58,7 @@ func (w *Watch) Ending(secrets []tokens.Token, now time.Time) map[string]int64 {
 		if outdated(&t, now) {
 			due = now.Sub(w.used[t.Hash]) < recently
 		}
-		if !due || left >= notice || callername.UserOfToken(t.Name) != t.Name {
+		if !due || left >= notice || access.IsSession(t) {
 			continue
 		}
 		if other, found := ending[t.Name]; !found || t.Expires < other {

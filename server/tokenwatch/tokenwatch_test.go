@@ -25,9 +25,12 @@ func TestWhichTokensAreAnnounced(t *testing.T) {
 		{name: "replaced", life: 90 * day, left: day, used: time.Hour, replaced: true},
 		{name: "replaced-and-sent", life: 90 * day, left: day, used: time.Minute, replaced: true, want: true},
 		{name: callername.NewSessionToken("anna"), life: day, left: time.Minute},
+		{name: callername.NewSessionToken(""), life: callername.SessionTime, left: time.Minute},
+		{name: "console-frontend", life: day, left: time.Minute, want: true},
+		{name: "console-replaced", life: time.Hour, left: time.Minute, used: time.Minute, replaced: true, want: true},
 	} {
 		ends := now.Add(c.left)
-		token := tokens.Token{Name: c.name, Created: ends.Add(-c.life).UnixNano(), Expires: ends.UnixNano(), Replaced: c.replaced}
+		token := tokens.Token{Name: c.name, Role: 1, Created: ends.Add(-c.life).UnixNano(), Expires: ends.UnixNano(), Replaced: c.replaced}
 		var w Watch
 		if c.used > 0 {
 			w.Recorder(&token, now.Add(-c.used))()
