@@ -103,8 +103,8 @@ func (s Scope) Allows(op *format.Operation, books Books) bool {
 // Denial tells a caller why an operation is not allowed, and what to do.
 func (s Scope) Denial() string {
 	if s == Actions {
-		return "a console session may only refund a charge, give goodwill credit, release a hold, and freeze or unfreeze an account: " +
-			"use a token with the role writer (ballast token create)"
+		return "a console session may only reverse a charge by its sequence number, give goodwill credit, release a hold, " +
+			"and freeze or unfreeze an account: use a token with the role writer (ballast token create)"
 	}
 	return "this needs the role writer. A charger may only debit, hold, capture, void and refund charges, " +
 		"and moves no money between customers: use another token or certificate"

@@ -44,6 +44,9 @@ func (tc *tokenCheck) bearer(secret string) (access.Bearer, error) {
 	case t.Cluster != tc.dir.Identity().ClusterID:
 		return access.Bearer{}, fmt.Errorf("the token %s is older than this cluster, which was restored from a backup: "+
 			"an operator must confirm it (ballast token confirm %s)", t.Name, t.Name)
+	case t.Replaced && !tc.Host.Clock().Before(ends):
+		return access.Bearer{Used: used}, fmt.Errorf("the token %s was renewed, and this old secret expired on %s: use the new one",
+			t.Name, ends.UTC().Format(time.RFC3339))
 	case !tc.Host.Clock().Before(ends):
 		return access.Bearer{Used: used}, fmt.Errorf("the token %s expired on %s: get a new secret (ballast token renew)",
 			t.Name, ends.UTC().Format(time.RFC3339))

@@ -19,7 +19,7 @@ func newTokenRenewCommand(a *cli.App) *cobra.Command {
 		Short: "Give a token a new secret and print it",
 		Long: "Give a token a new secret, and print it. The token keeps its name, role and ledgers. Its old secret stays valid " +
 			"until it expires, so no call fails. Callers that use BALLAST_TOKEN_FILE need no restart.",
-		Example: "  ballast token renew shop >token.new && mv token.new token",
+		Example: "  cp -p token new && ballast token renew shop >new && mv new token",
 		Args:    cli.Args("NAME"),
 	}
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
