@@ -14,7 +14,7 @@ func IsSession(t tokens.Token) bool {
 	if callername.UserOfToken(t.Name) != t.Name {
 		return role != tlsauth.Operator
 	}
-	// Only a reader's link names no user. A program's token may have a name such as console-frontend
+	// Only a reader's link names no user. A program's token may have a name like console-frontend
 	// too, but it lasts a day or longer, unless a renewal has cut it short.
 	isBrief := time.Duration(t.Expires-t.Created) < 2*callername.SessionTime && !t.Replaced
 	return role == tlsauth.Reader && isBrief && callername.LooksLikeSession(t.Name)
