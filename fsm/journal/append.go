@@ -21,7 +21,8 @@ func (j *Journal) Append(entries []byte, hashes [][2]uint64) error {
 }
 
 // Import appends count entries that come from another member. It checks all of them. The parameter
-// after is the hash that the chain must have after the last entry.
+// after is the hash that the chain must have after the last entry. Finished segments are
+// compressed at once, so that the copy needs no more disk than its source.
 func (j *Journal) Import(entries []byte, count int, after Hash) error {
 	from := j.End()
 	if err := j.appendAll(entries, j.format.Chain); err != nil {
@@ -31,7 +32,7 @@ func (j *Journal) Import(entries []byte, count int, after Hash) error {
 		return j.fail(fmt.Errorf("import into the journal: %d entries after %d chain to %016x, want %d and %016x",
 			to.Sequence-from.Sequence, from.Sequence, to.Hash, count, after))
 	}
-	return nil
+	return j.compressAll()
 }
 
 // chainFunc returns the hash after an entry. It is a Format's Chain, or givenChain's, which trusts
@@ -133,7 +134,7 @@ func (j *Journal) measure(s *segment, entries []byte, chain chainFunc) (grown se
 
 // fits reports whether an entry of this size goes into the segment instead of the next one.
 func (s *segment) fits(size int, limit uint64) bool {
-	return s.size == 0 || s.size+uint64(size) <= limit
+	return !s.compressed() && (s.size == 0 || s.size+uint64(size) <= limit)
 }
 
 // take adds measured entries to the segment. If the segment is already part of a journal, the

@@ -167,6 +167,15 @@ func (j *Journal) removeFrom(i int) error {
 
 // cutSegment cuts the segment that becomes the last one, and opens it for writing again.
 func (j *Journal) cutSegment(s *segment, pos Position) error {
+	if s.compressed() {
+		if pos == s.until() {
+			return nil // the next entry begins a segment
+		}
+		err := j.decompress(s, pos)
+		if err != nil {
+			return err
+		}
+	}
 	if s.file == nil {
 		f, err := j.fs.OpenFile(j.path(s.first), os.O_RDWR, 0)
 		if err != nil {

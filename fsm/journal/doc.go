@@ -17,6 +17,9 @@
 // and the header of the next, so it needs no other record. Fill fills it from other members'
 // journals, at low priority.
 //
+// Compress replaces a finished segment with a compressed file of the same name, which is read by
+// block. Positions, and all that readers get, stay those of the plain entries.
+//
 // The owner defines what an entry is: see Format. The journal knows only each entry's length and
 // how entries chain.
 //

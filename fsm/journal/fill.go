@@ -1,7 +1,6 @@
 package journal
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"os"
@@ -23,7 +22,9 @@ var (
 type Filler struct {
 	j        *Journal
 	hole     Hole
-	segments []*segment // the last one is open for writing, the others are durable
+	segments []*segment // the last one is open for writing, the others are finished
+	// finishing receives the result of finishing the last full file. nil: that is not under way.
+	finishing chan error
 }
 
 // Fill starts filling a hole, or resumes the work of an earlier Filler, even from an earlier run.
@@ -98,26 +99,23 @@ func (f *Filler) resume() error {
 // take reuses one file, or returns false if it is of no use. The oldest file may begin before the
 // hole if history expired and made the hole shorter. Its end still proves it.
 func (f *Filler) take(path string, first uint64) (bool, error) {
-	file, err := f.j.fs.OpenFile(path, os.O_RDWR, 0)
+	e, err := f.j.readEndsOf(path, first)
+	if err != nil || e.unfit != nil || e.from != f.At() && e.from.Sequence >= f.hole.After.Sequence {
+		return false, err
+	}
+	s, err := f.j.openSegment(path, &e)
 	if err != nil {
 		return false, err
 	}
-	r := bufio.NewReaderSize(file, 1<<20)
-	from, unfit, err := readHeader(r, first)
-	if err != nil || unfit != nil || from != f.At() && from.Sequence >= f.hole.After.Sequence {
-		return false, errors.Join(err, file.Close())
+	if s.fault != nil && !s.compressed() {
+		s.fault, err = nil, s.file.Truncate(int64(headerLen+s.size))
 	}
-	s := newSegment(from)
-	if err = f.j.scanEntries(r, s); err == nil && s.fault != nil {
-		s.fault, err = nil, file.Truncate(int64(headerLen+s.size))
-	}
-	if err != nil || s.until().Sequence <= f.hole.After.Sequence || f.beyond(s.until()) {
-		return false, errors.Join(err, file.Close())
+	if err != nil || s.fault != nil || s.until().Sequence <= f.hole.After.Sequence || f.beyond(s.until()) {
+		return false, errors.Join(err, s.rest())
 	}
 	if err := f.finishLast(); err != nil {
-		return false, errors.Join(err, file.Close())
+		return false, errors.Join(err, s.rest())
 	}
-	s.file = file
 	f.segments = append(f.segments, s)
 	return true, nil
 }
@@ -178,6 +176,9 @@ func (f *Filler) writeSome(entries []byte) (int, error) {
 
 // writeBack writes a file's complete pieces to the device, so that its fsync has little left to do.
 func (f *Filler) writeBack(s *segment) error {
+	if f.j.mayCompress() {
+		return nil // only the compressed file needs to reach the device
+	}
 	for piece := f.j.piece; s.written+piece <= headerLen+s.size; s.written += piece {
 		if err := s.file.WriteBack(int64(s.written), int64(piece)); err != nil {
 			return err
@@ -186,9 +187,13 @@ func (f *Filler) writeBack(s *segment) error {
 	return nil
 }
 
-// begin makes the next file.
+// begin makes the next file. The last one is compressed while this one is written.
 func (f *Filler) begin(s *segment) error {
-	if err := f.finishLast(); err != nil {
+	err := f.startFinishing()
+	if err == nil && !f.j.mayCompress() {
+		err = f.awaitFinishing()
+	}
+	if err != nil {
 		return err
 	}
 	file, err := f.j.fs.OpenFile(f.path(s), os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
@@ -201,14 +206,37 @@ func (f *Filler) begin(s *segment) error {
 	return err
 }
 
-// finishLast makes the last file durable and closes it.
-func (f *Filler) finishLast() error {
+// finishLast makes all files durable and closes them.
+func (f *Filler) finishLast() error { return errors.Join(f.startFinishing(), f.awaitFinishing()) }
+
+// startFinishing finishes the last file in the background, once the one before it is finished.
+func (f *Filler) startFinishing() error {
+	err := f.awaitFinishing()
 	n := len(f.segments)
-	if n == 0 || f.segments[n-1].file == nil {
-		return nil
+	if err != nil || n == 0 || f.segments[n-1].file == nil {
+		return err
 	}
-	s := f.segments[n-1]
-	if err := s.settle(); err != nil {
+	s, done := f.segments[n-1], make(chan error, 1)
+	f.finishing = done
+	go func() { done <- f.finish(s) }()
+	return nil
+}
+
+func (f *Filler) awaitFinishing() (err error) {
+	if f.finishing != nil {
+		err = <-f.finishing
+		f.finishing = nil
+	}
+	return err
+}
+
+// finish makes a file durable and closes it.
+func (f *Filler) finish(s *segment) error {
+	settle := (*segment).settle
+	if f.j.mayCompress() {
+		settle = f.compress
+	}
+	if err := settle(s); err != nil {
 		return err
 	}
 	f.j.savePoints(s)
@@ -230,7 +258,11 @@ func (f *Filler) Discard() error {
 
 // Close stops filling. The next Filler resumes from what is here.
 func (f *Filler) Close() error {
-	err := f.closeFile()
+	err := f.awaitFinishing()
+	if err != nil { // after a failed sync, what can be read may not be on the disk
+		err = errors.Join(err, f.Discard())
+	}
+	err = errors.Join(err, f.closeFile())
 	f.j.mu.Lock()
 	defer f.j.mu.Unlock()
 	f.j.filling = false
@@ -238,11 +270,12 @@ func (f *Filler) Close() error {
 }
 
 func (f *Filler) closeFile() error {
+	err := f.awaitFinishing()
 	n := len(f.segments)
 	if n == 0 || f.segments[n-1].file == nil {
-		return nil
+		return err
 	}
-	err := f.segments[n-1].file.Close()
+	err = errors.Join(err, f.segments[n-1].file.Close())
 	f.segments[n-1].file = nil
 	return err
 }

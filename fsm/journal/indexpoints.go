@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"io"
 	"os"
 	"path/filepath"
 
@@ -14,8 +13,8 @@ import (
 )
 
 // A segment's index points say where every indexInterval-th entry begins. The newest segment keeps
-// them in memory. A full segment has them in a file in Config.Marks, so that memory does not grow
-// with history:
+// them in memory. A full, plain segment has them in a file in Config.Marks, so that memory does not
+// grow with history:
 //
 //	point | point | ...
 //	point: offset 8 | hash before 16 | CRC-32C 4, over the segment's header and these fields
@@ -74,7 +73,7 @@ func (j *Journal) openPoints() {
 	}
 	here := make(map[string]bool, len(j.segments))
 	for _, s := range j.segments {
-		here[segmentName(s.first, pointsSuffix)] = true
+		here[segmentName(s.first, pointsSuffix)] = !s.compressed()
 	}
 	for _, name := range names {
 		if !here[name] {
@@ -141,9 +140,12 @@ func (j *Journal) withPoints(s *segment, file vfs.File) (*segment, error) {
 // readAgain reads a whole segment. If the segment has changed, the result covers only its valid
 // part and has fault set.
 func (j *Journal) readAgain(s *segment, file vfs.File) (*segment, error) {
-	found := newSegment(s.from())
-	found.points = make([]indexPoint, 0, s.blocks())
-	if err := j.scanEntries(bufio.NewReaderSize(io.NewSectionReader(file, headerLen, int64(s.size)), scanBuffer), found); err != nil {
+	now, err := readHeader(file, s.first) // it may have been compressed since s was copied
+	if err != nil {
+		return nil, err
+	}
+	found, err := j.scanFile(file, &segmentBounds{from: s.from(), size: s.size, compressed: now.compressed})
+	if err != nil {
 		return nil, err
 	}
 	if found.fault == nil && found.until() != s.until() {
@@ -215,7 +217,7 @@ func (c *Cursor) pointsAround(s *segment, m uint64) (b block, ok bool) {
 		if err != nil {
 			return b, false
 		}
-		c.points, c.seed = f, pointsSeed(s.from())
+		c.points = f
 	}
 	n := min(2, s.blocks()-m)
 	if _, err := c.points.ReadAt(c.two[:n*indexPointLen], int64(m*indexPointLen)); err != nil {

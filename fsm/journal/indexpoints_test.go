@@ -49,7 +49,7 @@ func TestOpeningReadsNoHistory(t *testing.T) {
 		read.Store(0)
 		j := open(t, counting{fsys, &read, new(atomic.Int64)}, "/journal")
 		must(t, j.Place(h.end()))
-		if most := 2*testSegment + 16*len(j.segments); read.Load() > int64(most) {
+		if most := 2*testSegment + (headerLen+16)*len(j.segments); read.Load() > int64(most) {
 			t.Errorf("index points lost: %v: %d bytes of %d were read to open it, want at most %d", lost, read.Load(), len(h.bytes), most)
 		}
 		for _, s := range j.segments[:len(j.segments)-1] {

@@ -65,6 +65,9 @@ type Config struct {
 	// write is tried again; an error ends the journal. If Room is nil, such a write fails like any
 	// other.
 	Room func(error) error
+	// MayCompress reports whether compressed segments may be written, which older programs cannot
+	// read. nil: never.
+	MayCompress func() bool
 	// Logger is optional.
 	Logger hclog.Logger
 }
@@ -91,6 +94,8 @@ type Journal struct {
 	logger    hclog.Logger
 	listener  Listener
 
+	mayCompress func() bool
+
 	missing chan struct{} // see Missing
 	grown   chan struct{} // see Grown
 	spared  chan struct{} // see Spare
@@ -115,6 +120,8 @@ type Journal struct {
 	cuts      uint64          // number of cuts and replacements, by which readers notice them
 	dirty     bool            // a file name has changed since the directory was synced
 	failed    error           // the first failure of a write; nothing is written after it
+
+	shrunk struct{ from, to uint64 } // bytes before and after compression, also under mu
 }
 
 // Open opens a journal, or creates an empty one. It reads the two ends of every segment, and the
@@ -129,7 +136,7 @@ func Open(c Config) (*Journal, error) {
 		return nil, err
 	}
 	j.openPoints()
-	if err := j.tidy(); err != nil {
+	if err := errors.Join(j.removeDrafts(), j.tidy()); err != nil {
 		return nil, errors.Join(fmt.Errorf("open journal %s: %w", j.dir, err), j.Close())
 	}
 	return j, nil
@@ -140,11 +147,14 @@ func Open(c Config) (*Journal, error) {
 func scanned(c Config, whole bool) (*Journal, error) {
 	j := &Journal{
 		fs: c.FS, dir: filepath.Clean(c.Dir), pointsDir: c.Marks, format: c.Format, limit: c.SegmentBytes, piece: pieceBytes,
-		room: c.Room, logger: c.Logger, listener: nopListener{},
+		room: c.Room, logger: c.Logger, listener: nopListener{}, mayCompress: c.MayCompress,
 		missing: make(chan struct{}, 1), grown: make(chan struct{}, 1), spared: make(chan struct{}, 1),
 	}
 	if j.fs == nil {
 		j.fs = vfs.OS{}
+	}
+	if j.mayCompress == nil {
+		j.mayCompress = func() bool { return false }
 	}
 	if j.limit == 0 {
 		j.limit = DefaultSegmentBytes

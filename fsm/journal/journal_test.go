@@ -270,14 +270,14 @@ func TestGolden(t *testing.T) {
 	if !bytes.Equal(got, want) {
 		t.Errorf("the header is\n%x, want\n%x", got, want)
 	}
-	if back, err := decodeHeader(want); back != from || err != nil {
+	if back, err := decodeHeader(want); back.from != from || err != nil {
 		t.Errorf("the header decodes to %+v, %v; want %+v", back, err, from)
 	}
 	newer := bytes.Clone(want)
-	newer[offVersion] = 2
+	newer[offVersion] = 3
 	binary.LittleEndian.PutUint32(newer[offCRC:], headerChecksum(newer))
 	if _, err := decodeHeader(newer); !errors.Is(err, ErrNewerVersion) {
-		t.Errorf("a header of version 2: %v, want ErrNewerVersion", err)
+		t.Errorf("a header of version 3: %v, want ErrNewerVersion", err)
 	}
 }
 
@@ -293,6 +293,11 @@ func FuzzOpen(f *testing.F) {
 	damaged := bytes.Clone(whole)
 	damaged[headerLen+h.at(19).Bytes+2] ^= 1
 	f.Add(damaged)
+	disk := vfs.NewMem()
+	filled := openCompressing(f, disk)
+	must(f, filled.Place(h.at(20)))
+	fillAll(f, filled, h)
+	f.Add(disk.Bytes(oldestPath))
 	f.Fuzz(func(t *testing.T, segment []byte) {
 		for _, followed := range []bool{false, true} {
 			fsys := vfs.NewMem()
@@ -308,7 +313,7 @@ func FuzzOpen(f *testing.F) {
 			if followed {
 				must(t, j.Place(h.end()))
 			}
-			if followed { // only its ends were read, to see that it leads on: what is damaged between them shows now
+			if followed || len(j.segments) > 0 && j.segments[0].compressed() { // only its ends were read
 				if _, err := j.Verify(t.Context(), 0, noPace); err != nil && !errors.Is(err, ErrCorrupt) {
 					t.Fatal(err)
 				}

@@ -20,6 +20,8 @@ type model struct {
 	held []bool    // by sequence number - 1
 	from Beginning // what lies before it has expired
 	past int       // other histories that it was placed in: none is like one before
+
+	compresses bool
 }
 
 // TestAgainstModel does everything that may be done to a journal, in any order, and compares it
@@ -31,7 +33,7 @@ func TestAgainstModel(t *testing.T) {
 		defer func() { _ = m.j.Close() }()
 		t.Repeat(map[string]func(*rapid.T){
 			"append": m.append, "sync": func(t *rapid.T) { m.must(m.j.Sync()) }, "truncate": m.truncate, "place": m.place,
-			"fill": m.fill, "expire": m.expire, "reopen": m.reopen, "": m.check,
+			"fill": m.fill, "expire": m.expire, "compress": m.compress, "reopen": m.reopen, "": m.check,
 		})
 	})
 }
@@ -50,10 +52,18 @@ func (m *model) reopen(t *rapid.T) {
 	if rapid.Bool().Draw(t, "marks are lost") {
 		removeAll(t, m.fsys, "/journal-marks")
 	}
-	j, err := Open(testConfig(m.fsys, "/journal"))
+	config := testConfig(m.fsys, "/journal")
+	config.MayCompress = func() bool { return m.compresses }
+	j, err := Open(config)
 	m.must(err)
 	m.j = j
 	j.Expire(m.from) // as the owner's state says
+}
+
+// compress compresses what is finished. From then on, holes are filled compressed.
+func (m *model) compress(*rapid.T) {
+	m.compresses = true
+	m.must(m.j.compressAll())
 }
 
 // expire moves the beginning, and has the files go that are not needed any more.

@@ -17,7 +17,6 @@ type Cursor struct {
 	j     *Journal
 	file  vfs.File
 	first uint64 // first entry of the open file
-	until uint64 // its last entry
 	cuts  uint64 // the journal's cuts when the file was opened
 	keeps bool   // see KeepingCursor
 
@@ -30,6 +29,12 @@ type Cursor struct {
 	seed   uint32
 	two    [2 * indexPointLen]byte
 	found  *segment // nil: the index points file is usable
+
+	// For a compressed file: see compressed.go.
+	stored       uint64 // as in its segment
+	table, plain []byte
+	rows         []row
+	codec        codec
 }
 
 // Cursor returns a new cursor.
@@ -105,18 +110,23 @@ func (c *Cursor) block(sequence uint64) (block, error) { return c.blocks(sequenc
 // blocks reads the block that contains an entry, and in the same read the next ones of its segment,
 // up to about this many bytes and never twice as many.
 func (c *Cursor) blocks(sequence, about uint64) (block, error) {
-	b, offset, err := c.locate(sequence)
+	s, b, err := c.locate(sequence)
 	if err != nil {
 		return block{}, err
 	}
+	if s.compressed() {
+		b, err = c.expand(&s, sequence, about)
+		return b, errors.Join(c.j.unchanged(c.cuts), err)
+	}
 	if n := about / max(b.to.Bytes-b.from.Bytes, 1); n > 1 {
 		cuts := c.cuts
-		last, _, err := c.locate(min(b.from.Sequence+n*indexInterval, c.until))
-		if err != nil || c.cuts != cuts || last.to.Bytes-b.from.Bytes >= 2*about {
+		now, last, err := c.locate(min(b.from.Sequence+n*indexInterval, s.until().Sequence))
+		if err != nil || c.cuts != cuts || now.compressed() || last.to.Bytes-b.from.Bytes >= 2*about {
 			return c.block(sequence)
 		}
 		b.to = last.to
 	}
+	offset := int64(headerLen + b.from.Bytes - s.start)
 	end := offset + int64(b.to.Bytes-b.from.Bytes)
 	if b.data, err = c.readBlock(offset, end); err != nil && !errors.Is(err, io.EOF) {
 		return block{}, fmt.Errorf("%w: entry %d cannot be read: %w", ErrCorrupt, sequence, err)
@@ -150,13 +160,13 @@ func (c *Cursor) readBlock(offset, end int64) ([]byte, error) {
 	return c.buf[offset-c.bufAt : end-c.bufAt], nil
 }
 
-// locate finds the block that contains an entry, and opens its segment.
-func (c *Cursor) locate(sequence uint64) (block, int64, error) {
+// locate opens the segment that contains an entry. In a plain one it also finds the block.
+func (c *Cursor) locate(sequence uint64) (segment, block, error) {
 	s, b, err := c.open(sequence)
-	if err == nil && s.points == nil {
+	if err == nil && s.points == nil && !s.compressed() {
 		b, err = c.between(&s, sequence)
 	}
-	return b, int64(headerLen + b.from.Bytes - s.start), err
+	return s, b, err
 }
 
 // open opens the segment that contains an entry. It opens a file of its own by name, even if the
@@ -176,7 +186,7 @@ func (c *Cursor) open(sequence uint64) (s segment, b block, err error) {
 		return s, b, err
 	}
 	s = *j.segments[i]
-	if c.file == nil || c.first != s.first || c.cuts != j.cuts {
+	if c.file == nil || c.first != s.first || c.cuts != j.cuts || c.stored != s.stored {
 		if err := c.closeFile(); err != nil {
 			return s, b, err
 		}
@@ -185,8 +195,8 @@ func (c *Cursor) open(sequence uint64) (s segment, b block, err error) {
 			return s, b, err
 		}
 		c.file, c.first, c.cuts = f, s.first, j.cuts
+		c.stored, c.seed = s.stored, pointsSeed(s.from())
 	}
-	c.until = s.until().Sequence
 	if s.points != nil {
 		b, err = s.block(sequence)
 	}

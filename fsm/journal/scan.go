@@ -22,8 +22,8 @@ const scanBuffer = 256 << 10
 // older ones.
 const unsureSegments = 16
 
-// scan finds the segments. It trusts a segment that leads to the next one without reading its
-// entries, unless whole is set.
+// scan finds the segments. It trusts a segment that is compressed, or leads to the next one,
+// without reading its entries, unless whole is set.
 func (j *Journal) scan(whole bool) error {
 	firsts, _, err := j.list()
 	if err != nil {
@@ -36,8 +36,8 @@ func (j *Journal) scan(whole bool) error {
 		return err
 	}
 	for i := range ends {
-		leads := !whole && i+1 < len(ends) && ends[i].leadsTo(&ends[i+1], j.format)
-		if err := j.scanSegment(&ends[i], leads, &ends[min(i+1, len(ends)-1)]); err != nil {
+		trusted := !whole && (ends[i].compressed != nil || i+1 < len(ends) && ends[i].leadsTo(&ends[i+1], j.format))
+		if err := j.scanSegment(&ends[i], trusted, &ends[min(i+1, len(ends)-1)]); err != nil {
 			return err
 		}
 	}
@@ -87,6 +87,7 @@ func (j *Journal) list() (firsts []uint64, extra []string, err error) {
 	for _, name := range names {
 		first, ending, ok := parseName(name)
 		switch {
+		case isDraft(name):
 		case !ok:
 			return nil, nil, fmt.Errorf("%s is no part of a journal: move it away", name)
 		case ending == suffix:
@@ -106,6 +107,8 @@ type segmentBounds struct {
 	unfit error  // why it is not a valid segment
 	size  uint64 // total length of its entries
 	last  [8]byte
+
+	compressed *segment // nil: the file is plain
 }
 
 // readEnds reads the ends of the segments, several at a time. There may be thousands, and each can
@@ -116,21 +119,21 @@ func (j *Journal) readEnds(firsts []uint64) ([]segmentBounds, error) {
 	readers.SetLimit(32)
 	for i, first := range firsts {
 		readers.Go(func() (err error) {
-			found[i], err = j.readEndsOf(first)
+			found[i], err = j.readEndsOf(j.path(first), first)
 			return err
 		})
 	}
 	return found, readers.Wait()
 }
 
-func (j *Journal) readEndsOf(first uint64) (e segmentBounds, err error) {
-	f, err := j.fs.OpenFile(j.path(first), os.O_RDONLY, 0)
+func (j *Journal) readEndsOf(path string, first uint64) (e segmentBounds, err error) {
+	f, err := j.fs.OpenFile(path, os.O_RDONLY, 0)
 	if err != nil {
 		return e, err
 	}
 	defer f.Close()
-	e.first = first
-	if e.from, e.unfit, err = readHeader(f, first); err != nil || e.unfit != nil {
+	e, err = readHeader(f, first)
+	if err != nil || e.unfit != nil || e.compressed != nil {
 		return e, err
 	}
 	size, err := f.Size()
@@ -147,10 +150,10 @@ func (e *segmentBounds) leadsTo(next *segmentBounds, format Format) bool {
 		format.Ends(e.last[:], next.from.Hash)
 }
 
-// scanSegment adds the valid part of a segment. If the segment leads to the next one, the next
-// header describes it completely; otherwise its entries are read. It fails if the file cannot be
+// scanSegment adds the valid part of a segment. If it is trusted, its table or the next header
+// describes it completely; otherwise its entries are read. It fails if the file cannot be
 // read, or must not be touched.
-func (j *Journal) scanSegment(e *segmentBounds, leads bool, next *segmentBounds) (err error) {
+func (j *Journal) scanSegment(e *segmentBounds, trusted bool, next *segmentBounds) (err error) {
 	if e.unfit == nil && e.from.Sequence <= j.end.Sequence && e.from != j.end {
 		e.unfit = fmt.Errorf("it begins after entry %d, byte %d, hash %016x; what is before it ends after entry %d, byte %d, hash %016x",
 			e.from.Sequence, e.from.Bytes, e.from.Hash, j.end.Sequence, j.end.Bytes, j.end.Hash)
@@ -160,10 +163,17 @@ func (j *Journal) scanSegment(e *segmentBounds, leads bool, next *segmentBounds)
 		return nil
 	}
 	s := newSegment(e.from)
-	if leads {
+	switch {
+	case !trusted:
+		s, err = j.openSegment(j.path(e.first), e)
+	case e.compressed != nil:
+		s = e.compressed
+		j.noteCompressed(s.size, s.stored)
+	default:
 		s.count, s.size, s.after = next.from.Sequence-e.from.Sequence, e.size, next.from.Hash
-	} else if err := j.openSegment(s); err != nil {
-		return fmt.Errorf("read %s: %w (once it is moved away, its entries are fetched from other members)", j.path(s.first), err)
+	}
+	if err != nil {
+		return fmt.Errorf("read %s: %w (once it is moved away, its entries are fetched from other members)", j.path(e.first), err)
 	}
 	if n := len(j.segments); n > 0 {
 		if err := j.segments[n-1].rest(); err != nil {
@@ -174,19 +184,32 @@ func (j *Journal) scanSegment(e *segmentBounds, leads bool, next *segmentBounds)
 	return nil
 }
 
-// openSegment opens a segment's file for writing and reads its entries.
-func (j *Journal) openSegment(s *segment) (err error) {
-	if s.file, err = j.fs.OpenFile(j.path(s.first), os.O_RDWR, 0); err != nil {
-		return err
-	}
-	size, err := s.file.Size()
-	if err == nil {
-		err = j.scanEntries(bufio.NewReaderSize(io.NewSectionReader(s.file, headerLen, size), scanBuffer), s)
-	}
+// openSegment reads the entries of a segment's file. A plain one stays open for writing.
+func (j *Journal) openSegment(path string, e *segmentBounds) (*segment, error) {
+	file, err := j.fs.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
-		return errors.Join(err, s.rest())
+		return nil, err
 	}
-	return nil
+	s, err := j.scanFile(file, e)
+	if err != nil || s.compressed() {
+		return s, errors.Join(err, file.Close())
+	}
+	s.file = file
+	return s, nil
+}
+
+// scanFile returns the valid part of a segment's file of either form.
+func (j *Journal) scanFile(file vfs.File, e *segmentBounds) (*segment, error) {
+	if e.compressed == nil {
+		s := newSegment(e.from)
+		return s, j.scanEntries(bufio.NewReaderSize(io.NewSectionReader(file, headerLen, int64(e.size)), scanBuffer), s)
+	}
+	s, err := j.scanCompressed(file, e.compressed, e.compressed.until().Sequence, io.Discard)
+	if err != nil {
+		return nil, err
+	}
+	s.points, s.synced = nil, s.size
+	return s, nil
 }
 
 // rest closes the file of a segment that will not be written again, and frees its index points.
@@ -205,22 +228,26 @@ func (s *segment) settle() error {
 	return err
 }
 
-// readHeader returns where a segment begins. unfit says why the file is not a valid segment.
-func readHeader(r io.Reader, first uint64) (from Position, unfit, err error) {
-	header := make([]byte, headerLen)
-	if _, err := io.ReadFull(r, header); errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return from, errors.New("no segment header"), nil
-	} else if err != nil {
-		return from, nil, err
+// readHeader returns where a segment begins, and for a compressed one also where it ends.
+func readHeader(file vfs.File, first uint64) (segmentBounds, error) {
+	b := make([]byte, headerLen)
+	n, err := file.ReadAt(b, 0)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return segmentBounds{}, err
 	}
-	from, unfit = decodeHeader(header)
+	h, unfit := decodeHeader(b[:n])
+	e := segmentBounds{first: first, from: h.from, unfit: unfit}
 	switch {
 	case errors.Is(unfit, ErrNewerVersion):
-		return from, nil, unfit
-	case unfit == nil && from.Sequence+1 != first:
-		unfit = fmt.Errorf("its name says that it begins with entry %d, its header entry %d", first, from.Sequence+1)
+		return e, unfit
+	case unfit != nil:
+	case h.from.Sequence+1 != first:
+		e.unfit = fmt.Errorf("its name says that it begins with entry %d, its header entry %d", first, h.from.Sequence+1)
+	case h.compressed > 0:
+		e.compressed, e.unfit, err = describeCompressed(file, h)
+		return e, err
 	}
-	return from, unfit, nil
+	return e, nil
 }
 
 // scanEntries adds the valid entries after a segment's header. If the file has more bytes after

@@ -15,14 +15,16 @@ import (
 // Layout of a segment's header: see docs/internals/journal.md. All numbers are little-endian.
 const (
 	magic = "BALLASTJ"
-	// FormatVersion is the format version of segments.
-	FormatVersion = 1
+	// FormatVersion is the newest format version of segments, that of compressed ones.
+	FormatVersion = 2
+	plainVersion  = 1
 	headerLen     = 64
 
 	offVersion = 8
 	offFirst   = 16
 	offStart   = 24
 	offHash    = 32
+	offCount   = 48
 	offCRC     = 60
 )
 
@@ -31,7 +33,18 @@ const (
 	suffix        = ".journal"
 	fillSuffix    = ".fill"
 	damagedSuffix = ".damaged"
+
+	// Drafts: see compress.go. Each writer has its own name.
+	compressDraft = suffix + vfs.TempSuffix
+	fillDraft     = fillSuffix + vfs.TempSuffix
+	cutDraft      = ".cut" + vfs.TempSuffix
 )
+
+// isDraft reports whether a file name is that of a draft.
+func isDraft(name string) bool {
+	ending := name[min(20, len(name)):]
+	return ending == compressDraft || ending == fillDraft || ending == cutDraft
+}
 
 // segment is one file of the journal.
 type segment struct {
@@ -43,6 +56,9 @@ type segment struct {
 	size   uint64       // length of the entries, without the header
 	after  Hash         // chain value after the last entry
 	fault  error        // what is wrong after the last valid entry; nil: the file ends there
+
+	stored     uint64 // length of the file if it is compressed, otherwise 0
+	unreadable bool   // Compress found damage, and does not try again
 
 	file    vfs.File // for the writer; nil once the segment is full and synced
 	synced  uint64   // length of entries known to be durable
@@ -97,10 +113,24 @@ func parseName(name string) (first uint64, ending string, ok bool) {
 	return first, ending, err == nil && first > 0 && !strings.HasPrefix(name, "+")
 }
 
-func encodeHeader(from Position) []byte {
+// header is what the first bytes of a segment's file say.
+type header struct {
+	from       Position
+	compressed uint64 // number of entries if the file is compressed, otherwise 0
+}
+
+// encodeHeader returns the header of a plain segment.
+func encodeHeader(from Position) []byte { return header{from: from}.encode() }
+
+func (h header) encode() []byte {
+	from, version := h.from, uint32(plainVersion)
+	if h.compressed > 0 {
+		version = FormatVersion
+	}
 	b := make([]byte, headerLen)
 	copy(b, magic)
-	binary.LittleEndian.PutUint32(b[offVersion:], FormatVersion)
+	binary.LittleEndian.PutUint32(b[offVersion:], version)
+	binary.LittleEndian.PutUint64(b[offCount:], h.compressed)
 	binary.LittleEndian.PutUint64(b[offFirst:], from.Sequence+1)
 	binary.LittleEndian.PutUint64(b[offStart:], from.Bytes)
 	binary.LittleEndian.PutUint64(b[offHash:], from.Hash[0])
@@ -116,21 +146,21 @@ func headerChecksum(b []byte) uint32 { return crc32.Checksum(b[:offCRC], castagn
 // ErrNewerVersion: the journal was written by a newer program.
 var ErrNewerVersion = errors.New("journal of a newer version")
 
-// decodeHeader returns where a segment with this header begins.
-func decodeHeader(b []byte) (from Position, err error) {
+func decodeHeader(b []byte) (h header, err error) {
 	if len(b) < headerLen || string(b[:len(magic)]) != magic || binary.LittleEndian.Uint32(b[offCRC:]) != headerChecksum(b) {
-		return from, errors.New("no segment header")
+		return h, errors.New("no segment header")
 	}
-	if v := binary.LittleEndian.Uint32(b[offVersion:]); v != FormatVersion {
-		return from, fmt.Errorf("%w: format version %d, this program reads %d", ErrNewerVersion, v, FormatVersion)
+	if v := binary.LittleEndian.Uint32(b[offVersion:]); v != plainVersion && v != FormatVersion {
+		return h, fmt.Errorf("%w: format version %d, this program reads %d", ErrNewerVersion, v, FormatVersion)
 	}
 	first := binary.LittleEndian.Uint64(b[offFirst:])
-	from = Position{
+	h.compressed = binary.LittleEndian.Uint64(b[offCount:])
+	h.from = Position{
 		Sequence: first - 1, Bytes: binary.LittleEndian.Uint64(b[offStart:]),
 		Hash: Hash{binary.LittleEndian.Uint64(b[offHash:]), binary.LittleEndian.Uint64(b[offHash+8:])},
 	}
-	if !bytes.Equal(b[:headerLen], encodeHeader(from)) {
-		return from, fmt.Errorf("%w: its header has fields that this program does not know", ErrNewerVersion)
+	if !bytes.Equal(b[:headerLen], h.encode()) {
+		return h, fmt.Errorf("%w: its header has fields that this program does not know", ErrNewerVersion)
 	}
-	return from, nil
+	return h, nil
 }
