@@ -21,6 +21,8 @@ const reads = 200
 type history struct {
 	*driver.Cluster
 	accounts driver.Accounts
+	// grants says whether grants pay the debits.
+	grants bool
 	// oldIDs are ids from all over the first half of the debits. Memory has none of them.
 	oldIDs []string
 	// journal and index are their bytes for each debit.
@@ -38,6 +40,7 @@ func History() *cobra.Command {
 	}
 	accounts.Flags(cmd)
 	debits := cmd.Flags().Int("debits", 10_000_000, "entries of the history")
+	grants := cmd.Flags().Bool("grants", false, "give each account a grant, which pays its debits")
 	return driver.Command(cmd, 4, func(ctx context.Context, r *driver.Run, _ []string) error {
 		if err := errors.Join(accounts.Check(), driver.AtLeast("debits", *debits, max(30_000, 2*reads*r.Rounds))); err != nil {
 			return err
@@ -49,7 +52,7 @@ func History() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			h := &history{Cluster: c, accounts: accounts}
+			h := &history{Cluster: c, accounts: accounts, grants: *grants}
 			if err := h.fill(ctx, r, *debits); err != nil {
 				return err
 			}
@@ -63,6 +66,16 @@ func (h *history) fill(ctx context.Context, r *driver.Run, debits int) error {
 	few := &ballastv1.Settings{IdBudgetBytes: new(uint64(max(1<<20, 8*debits)))} // for a twelfth
 	if err := errors.Join(h.Set(ctx, few), h.Open(ctx, h.accounts)); err != nil {
 		return err
+	}
+	entries := float64(debits + h.accounts.Count) // opening an account makes an entry too
+	if h.grants {
+		entries += float64(h.accounts.Count)
+		err := h.Bulk(ctx, h.accounts.Count, func(i int) []*ballastv1.Operation {
+			return []*ballastv1.Operation{client.NewCreateGrant(h.accounts.ID(i), 100*int64(debits), client.GrantTerms{})}
+		})
+		if err != nil {
+			return err
+		}
 	}
 	random := rand.New(rand.NewPCG(1, 1))
 	wanted := reads * r.Rounds
@@ -85,7 +98,6 @@ func (h *history) fill(ctx context.Context, r *driver.Run, debits int) error {
 	}
 	dir := h.Member(1).DataDir()
 	changed := time.Now()
-	entries := float64(debits + h.accounts.Count) // opening an account makes an entry too
 	return driver.Await(ctx, "has finished its files", func(s *ballastv1.StatusResponse) bool {
 		journal := driver.FilesIn(dir, "journal").Bytes() / entries
 		index := (driver.FilesIn(dir, "derived").Bytes() - driver.FilesIn(dir, "derived", "sums").Bytes()) / entries
