@@ -79,10 +79,11 @@ func (c *Copy) Counts() (ledgers, accounts uint64) {
 	return uint64(len(c.state.books.Ledgers())), c.state.books.AccountCount()
 }
 
-// NewJournal creates the journal of a member that starts from a copy, in an empty directory. begin
-// is the copy's Begin.
-func NewJournal(fsys vfs.FS, dir string, begin journal.Position, logger hclog.Logger) (*journal.Journal, error) {
-	j, err := journal.Open(journal.Config{Dir: dir, FS: fsys, Format: entryFormat{}, Logger: logger})
+// NewJournal creates the journal of a member that starts from a copy, in an empty directory.
+func NewJournal(fsys vfs.FS, dir string, of *Copy, logger hclog.Logger) (*journal.Journal, error) {
+	j, err := journal.Open(journal.Config{
+		Dir: dir, FS: fsys, Format: entryFormat{}, Logger: logger, MayCompress: func() bool { return compressesJournal(of.ClusterVersion()) },
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -90,7 +91,7 @@ func NewJournal(fsys vfs.FS, dir string, begin journal.Position, logger hclog.Lo
 		_ = j.Close() // nothing was written
 		return nil, fmt.Errorf("expected no journal in %s, found one to entry %d", dir, end.Sequence)
 	}
-	if begin != (journal.Position{}) {
+	if begin := of.Begin(); begin != (journal.Position{}) {
 		if err := j.Place(begin); err != nil {
 			return nil, errors.Join(err, j.Close())
 		}

@@ -127,17 +127,19 @@ func Open(c Config) (*FSM, error) {
 		c.Awaited = func() bool { return true }
 	}
 	derived := derivedDir(&c)
+	f := &FSM{
+		logger: c.Logger, fatal: c.Fatal, awaited: c.Awaited, state: newState(), marks: make(chan *Mark, 1), now: time.Now, others: c.Others,
+	}
 	j, err := journal.Open(journal.Config{
 		Dir: filepath.Join(c.Dir, "journal"), Marks: filepath.Join(derived, "marks"), FS: c.FS, Format: entryFormat{},
 		SegmentBytes: c.SegmentBytes, Room: c.Room, Logger: c.Logger.Named("journal"),
+		MayCompress: func() bool { return compressesJournal(f.ClusterVersion()) },
 	})
 	if err != nil {
 		return nil, fmt.Errorf("open state machine: %w", err)
 	}
-	return &FSM{
-		logger: c.Logger, fatal: c.Fatal, awaited: c.Awaited, journal: j, finder: openIndex(&c, derived, j), state: newState(),
-		marks: make(chan *Mark, 1), now: time.Now, others: c.Others,
-	}, nil
+	f.journal, f.finder = j, openIndex(&c, derived, j)
+	return f, nil
 }
 
 // BeginShutdown stops the state machine for good. After it returns, nothing is applied or

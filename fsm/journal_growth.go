@@ -13,8 +13,8 @@ import (
 
 const (
 	day = 24 * time.Hour
-	// withIndexes is the disk space for one byte of entries.
-	withIndexes = 1.15
+	// indexShare is the disk space of the indexes for one byte of entries.
+	indexShare = 0.15
 )
 
 // JournalGrowth returns how history will grow on the disk if it goes on like the day or the week
@@ -39,7 +39,7 @@ func (f *FSM) JournalGrowth(ctx context.Context, now int64) (diskspace.Growth, e
 		perDay = max(perDay, float64(end.Bytes-from.Bytes)/float64(days))
 	}
 	more := f.mostKept(perDay) - float64(end.Bytes-beginning.Bytes)
-	return diskspace.Growth{PerDay: perDay * withIndexes, Most: more * withIndexes}, nil
+	return diskspace.Growth{PerDay: f.JournalSpace(perDay), Most: f.JournalSpace(more)}, nil
 }
 
 // positionBefore returns where the entries from a log time on begin, between after and newest.

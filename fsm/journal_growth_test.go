@@ -10,6 +10,7 @@ import (
 )
 
 func TestJournalGrowth(t *testing.T) {
+	const withIndexes = 1 + indexShare
 	s, f := newScript(2).grow(100), openOn(t, vfs.NewMem())
 	f.ApplyBatch(s.logs)
 	old, applied := f.JournalEnd().Bytes, len(s.logs)

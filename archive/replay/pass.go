@@ -180,7 +180,7 @@ func (p *pass) loadJournal(ctx context.Context) error {
 		p.state.SkipJournal()
 		return nil
 	}
-	if err := p.journal.Begin(p.state.Begin()); err != nil {
+	if err := p.journal.Begin(p.state); err != nil {
 		return err
 	}
 	base := p.plan.Base

@@ -20,8 +20,8 @@ import (
 
 // Journal receives the journal of the state.
 type Journal interface {
-	// Begin starts the journal at a position. It drops what an earlier attempt passed.
-	Begin(at journal.Position) error
+	// Begin starts the journal at a copy's beginning. It drops what an earlier attempt passed.
+	Begin(of *fsm.Copy) error
 	// Import appends checked entries: see journal.Journal.Import.
 	Import(entries []byte, count int, after journal.Hash) error
 }
@@ -117,7 +117,7 @@ func (r *restore) follow(ctx context.Context, plan *archive.Plan, until archive.
 
 type discard struct{}
 
-func (discard) Begin(journal.Position) error           { return nil }
+func (discard) Begin(*fsm.Copy) error                  { return nil }
 func (discard) Import([]byte, int, journal.Hash) error { return nil }
 
 // RefusedError means that the archive cannot give the wanted moment.

@@ -5,6 +5,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protodelim"
 
+	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/journal"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -17,8 +18,8 @@ type pieceWriter struct {
 }
 
 // Begin implements replay.Journal.
-func (w *pieceWriter) Begin(at journal.Position) error {
-	w.start = at.Bytes
+func (w *pieceWriter) Begin(of *fsm.Copy) error {
+	w.start = of.Begin().Bytes
 	return nil
 }
 

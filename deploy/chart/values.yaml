@@ -24,8 +24,8 @@ image:
   pullSecrets: []
 
 storage:
-  # History takes 120 to 170 bytes an operation. 20Gi last about four months at 10 operations a
-  # second, and less than two days at 1,000.
+  # History takes 55 to 85 bytes an operation. 20Gi last about eight months at 10 operations a
+  # second, and less than four days at 1,000.
   size: 20Gi
   className: "" # default: the cluster's default class
 

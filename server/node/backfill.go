@@ -35,6 +35,7 @@ func (bf *backfilling) startBackfill() error {
 	bf.spawn("end writing the journal back", bf.machine.WriteBackJournal)
 	bf.spawn("end removing expired journal entries", bf.machine.ReclaimJournal)
 	bf.spawn("end the watch over expired journal entries", bf.reclaimWhenLow)
+	bf.spawn("end compressing the journal", bf.compressJournal)
 	bf.backfill = repair.NewBackfill(repair.BackfillConfig{
 		Journal: bf.machine, Room: bf.room.roomToTakeIn, Sources: bf.journalSources, Rate: func() uint64 {
 			return bf.machine.Upkeep().BackfillRate

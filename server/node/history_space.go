@@ -5,6 +5,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/ballastdb/ballast/fsm/journal"
 	"github.com/ballastdb/ballast/internal/diskspace"
 	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/server/status"
@@ -15,6 +16,28 @@ func (bf *backfilling) reclaimWhenLow(ctx context.Context) {
 	for wait.For(ctx, spaceTick) == nil {
 		if bf.room.space.State().Level >= diskspace.Low {
 			bf.machine.ReclaimEarly()
+		}
+	}
+}
+
+// compressRetry is the pause after a segment could not be compressed.
+const compressRetry = time.Minute
+
+// compressJournal compresses finished segments until ctx ends. That frees space, so it goes on
+// while the disk is low, as long as one more segment fits.
+func (bf *backfilling) compressJournal(ctx context.Context) {
+	for pause := spaceTick; wait.For(ctx, pause) == nil; {
+		pause = spaceTick
+		if disk := bf.room.space.State(); disk.Size > 0 && disk.Free < journal.DefaultSegmentBytes {
+			continue
+		}
+		more, err := bf.machine.CompressJournal(ctx)
+		switch {
+		case err != nil && ctx.Err() == nil:
+			bf.Logger.Warn("a segment of the journal stays uncompressed for now", "error", err)
+			pause = compressRetry
+		case more:
+			pause = time.Millisecond
 		}
 	}
 }
@@ -37,7 +60,8 @@ func (bf *backfilling) watchGrowth(ctx context.Context) {
 func (bf *backfilling) growthFacts() (f status.GrowthFacts) {
 	if growth := bf.growth.Load(); growth != nil {
 		f.PerDay = uint64(growth.PerDay)
-		f.Left, f.Fills = growth.Left(bf.room.space.State(), bf.backfill.Progress().Bytes)
+		missing := bf.machine.JournalSpace(float64(bf.backfill.Progress().Bytes))
+		f.Left, f.Fills = growth.Left(bf.room.space.State(), uint64(missing))
 	}
 	return f
 }

@@ -130,8 +130,8 @@ type entryReader struct {
 }
 
 // Begin implements replay.Journal.
-func (r entryReader) Begin(at journal.Position) error {
-	r.begin(at)
+func (r entryReader) Begin(of *fsm.Copy) error {
+	r.begin(of.Begin())
 	return nil
 }
 

@@ -93,7 +93,7 @@ func (h *StoppedHistory) Replay(ctx context.Context, to replay.Journal) (*fsm.Co
 	if err != nil {
 		return nil, fmt.Errorf("read the snapshot: %w", err)
 	}
-	if err := to.Begin(state.Begin()); err != nil {
+	if err := to.Begin(state); err != nil {
 		return nil, err
 	}
 	keep := func(entries []byte) error { return to.Import(entries, 0, journal.Hash{}) }

@@ -56,7 +56,7 @@ type newJournal struct {
 }
 
 // Begin implements replay.Journal.
-func (j *newJournal) Begin(at journal.Position) error {
+func (j *newJournal) Begin(of *fsm.Copy) error {
 	if err := j.close(); err != nil {
 		return err
 	}
@@ -67,7 +67,7 @@ func (j *newJournal) Begin(at journal.Position) error {
 		}
 	}
 	if err == nil {
-		j.Journal, err = fsm.NewJournal(vfs.OS{}, j.place.Journal, at, j.place.Logger)
+		j.Journal, err = fsm.NewJournal(vfs.OS{}, j.place.Journal, of, j.place.Logger)
 	}
 	return err
 }

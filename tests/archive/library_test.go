@@ -12,6 +12,7 @@ import (
 	"github.com/ballastdb/ballast/archive"
 	"github.com/ballastdb/ballast/archive/archiver"
 	"github.com/ballastdb/ballast/archive/replay"
+	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/journal"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
@@ -77,7 +78,7 @@ func (b *bank) catalog(from *memory, keys archive.Keys) *archive.Catalog {
 // collected is the journal of a restore.
 type collected struct{ entries []byte }
 
-func (c *collected) Begin(journal.Position) error {
+func (c *collected) Begin(*fsm.Copy) error {
 	c.entries = nil
 	return nil
 }

@@ -16,13 +16,8 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// History fills a disk. That is announced. Then writes are refused and no snapshot fits, and the
-// retention frees space as soon as the entries are old enough.
-func TestRetentionFreesAFullDisk(t *testing.T) {
-	options := roomOptions()
-	options.Members = 1
-	b := openBank(t, options)
-	m, run := b.leader(), operatorOf(b)
+// finishSegment writes more than a segment, and waits until the leader has compressed it.
+func (b *bank) finishSegment() {
 	long := strings.Repeat("x", 240)
 	for request := range 130 { // more than a segment
 		ops := make([]*operation, 1000)
@@ -32,7 +27,45 @@ func TestRetentionFreesAFullDisk(t *testing.T) {
 		b.submitAll(ops)
 	}
 	b.takeSnapshot()
-	leave(t, 1<<30, m)
+	must(b.t, testcluster.Until(b.ctx(), "a compressed segment", func(context.Context) error { return isCompressed(b.leader()) }))
+}
+
+func oldestSegment(m *testcluster.Member) string {
+	return filepath.Join(m.DataDir(), "journal", fmt.Sprintf("%020d.journal", 1))
+}
+
+func isCompressed(m *testcluster.Member) error {
+	file, err := os.Stat(oldestSegment(m))
+	if err == nil && file.Size() > 16<<20 {
+		err = fmt.Errorf("the oldest segment has %d bytes", file.Size())
+	}
+	return err
+}
+
+// A restore must fit on a disk like the one that the history came from.
+func TestHistoryIsRestoredCompressed(t *testing.T) {
+	b := openBank(t, testcluster.Options{Members: 1})
+	run, archive := operatorOf(b), t.TempDir()
+	backup := filepath.Join(t.TempDir(), "backup")
+	b.finishSegment()
+	run(0, "backup "+backup)
+	run(0, "archive run --once "+archive)
+	for _, source := range []string{backup, archive} {
+		m := newEmptyCluster(t).Member(1)
+		must(t, m.Restore(b.ctx(), source))
+		must(t, isCompressed(m))
+	}
+}
+
+// History fills a disk. That is announced. Then writes are refused and no snapshot fits, and the
+// retention frees space as soon as the entries are old enough.
+func TestRetentionFreesAFullDisk(t *testing.T) {
+	options := roomOptions()
+	options.Members = 1
+	b := openBank(t, options)
+	m, run := b.leader(), operatorOf(b)
+	b.finishSegment()
+	leave(t, roomLow+158<<20, m)
 	b.waitSays(0, "history will fill its disk in 11 days", "status")
 	run(1, "cluster doctor", "history will fill its disk")
 
@@ -43,7 +76,7 @@ func TestRetentionFreesAFullDisk(t *testing.T) {
 	must(t, m.SetFaults(faults.Faults{DiskFree: roomLow/2 - 1, ClockOffset: 11 * time.Minute}))
 	must(t, m.Start())
 	must(t, testcluster.Until(b.ctx(), "the oldest segment is removed", func(context.Context) error {
-		_, err := os.Stat(filepath.Join(m.DataDir(), "journal", fmt.Sprintf("%020d.journal", 1)))
+		_, err := os.Stat(oldestSegment(m))
 		if errors.Is(err, os.ErrNotExist) {
 			return nil
 		}

@@ -3,13 +3,12 @@ package sim
 import (
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/ballastdb/ballast/client/topup"
 	"github.com/ballastdb/ballast/doors/webhook"
+	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/laws"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -133,16 +132,24 @@ func (w *world) checkLaws() {
 	}
 }
 
-// journal stops a member and reads its journal's files, as docs/internals/journal.md describes
-// them. The feed would leave out details that the laws need.
+// journal stops a member and reads its journal's files. The feed would leave out details that the
+// laws need.
 func (w *world) journal(h *host) (entries []format.Entry) {
-	const header = 64
 	h.retire()
-	for _, segment := range must(filepath.Glob(filepath.Join(h.offline().Config.DataDir, "journal", "*.journal"))) {
-		for data := must(os.ReadFile(segment))[header:]; len(data) > 0; {
+	dir := h.offline().Config.DataDir
+	machine := must(fsm.Open(fsm.Config{Dir: dir, Fatal: func(err error) { panic(err) }}))
+	defer machine.Close()
+	files := machine.KeepJournal()
+	defer files.Close()
+	for uint64(len(entries)) < machine.JournalEnd().Sequence {
+		data, err := files.Read(uint64(len(entries)), 1<<20)
+		if err != nil {
+			w.abort("a journal is not whole", "%s, after entry %d: %v", dir, len(entries), err)
+		}
+		for len(data) > 0 {
 			entry, size, err := format.DecodeEntry(data)
 			if err != nil || entry.Sequence != uint64(len(entries))+1 {
-				w.abort("a journal is not whole", "%s, after entry %d: %v", segment, len(entries), err)
+				w.abort("a journal is not whole", "%s, after entry %d: %v", dir, len(entries), err)
 			}
 			entries = append(entries, entry)
 			data = data[size:]

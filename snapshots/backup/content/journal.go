@@ -9,7 +9,7 @@ import (
 
 // Journal receives the entries of a backup.
 type Journal interface {
-	Begin(at journal.Position) error
+	Begin(of *fsm.Copy) error
 	Import(entries []byte, count int, after journal.Hash) error
 }
 
@@ -29,7 +29,7 @@ type onlyJournal struct {
 	to Journal
 }
 
-func (j onlyJournal) begin(_ *snapshots.Import, at journal.Position) error { return j.to.Begin(at) }
+func (j onlyJournal) begin(_ *snapshots.Import, of *fsm.Copy) error { return j.to.Begin(of) }
 
 func (j onlyJournal) entries(entries []byte, count int, after journal.Hash) error {
 	return j.to.Import(entries, count, after)

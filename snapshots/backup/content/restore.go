@@ -60,8 +60,8 @@ type disk struct {
 	journal *journal.Journal
 }
 
-func (d *disk) begin(from *snapshots.Import, journal journal.Position) (err error) {
-	if d.journal, err = fsm.NewJournal(d.place.FS, d.place.Journal, journal, d.place.Logger); err != nil {
+func (d *disk) begin(from *snapshots.Import, of *fsm.Copy) (err error) {
+	if d.journal, err = fsm.NewJournal(d.place.FS, d.place.Journal, of, d.place.Logger); err != nil {
 		return err
 	}
 	if d.store, err = snapshots.Open(d.place.FS, d.place.Snapshots); err != nil {

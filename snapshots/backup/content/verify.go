@@ -28,7 +28,7 @@ type Summary struct {
 
 // target receives the contents before the backup as a whole is verified.
 type target interface {
-	begin(from *snapshots.Import, journal journal.Position) error
+	begin(from *snapshots.Import, of *fsm.Copy) error
 	page(page.Page) error
 	entries(entries []byte, count int, after journal.Hash) error
 }
@@ -43,9 +43,9 @@ func Verify(r *backup.Reader, progress func(read uint64)) (*Summary, error) {
 
 type nothing struct{}
 
-func (nothing) begin(*snapshots.Import, journal.Position) error { return nil }
-func (nothing) page(page.Page) error                            { return nil }
-func (nothing) entries([]byte, int, journal.Hash) error         { return nil }
+func (nothing) begin(*snapshots.Import, *fsm.Copy) error { return nil }
+func (nothing) page(page.Page) error                     { return nil }
+func (nothing) entries([]byte, int, journal.Hash) error  { return nil }
 
 // reading is a backup that is being read.
 type reading struct {
@@ -141,7 +141,7 @@ func (in *reading) begin() (err error) {
 	if in.copied, err = fsm.NewCopy(in.imported.OwnerMeta()); err != nil {
 		return err
 	}
-	return wrapTargetError(in.to.begin(in.imported, in.copied.Begin()))
+	return wrapTargetError(in.to.begin(in.imported, in.copied))
 }
 
 // end verifies the backup as a whole.
