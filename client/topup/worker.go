@@ -105,6 +105,8 @@ func defaultTo[T comparable](value *T, fallback T) {
 func (w *Worker) Run(ctx context.Context) {
 	var charges sync.WaitGroup
 	defer charges.Wait()
+	var logged string
+	var loggedAt time.Time
 	for w.slots.take(ctx) {
 		free := 1 + w.slots.takeFree()
 		begun := time.Now() // taken first, so that the lease ends here before it does in the store
@@ -117,7 +119,10 @@ func (w *Worker) Run(ctx context.Context) {
 			w.record(func(s *Stats) { s.Heard = time.Now() })
 		} else if ctx.Err() == nil {
 			w.record(func(s *Stats) { s.addError(err) })
-			w.cfg.Logger.Warn("no top-up can be leased", "error", err)
+			if err.Error() != logged || time.Since(loggedAt) >= time.Minute { // a restored copy refuses for good
+				logged, loggedAt = err.Error(), time.Now()
+				w.cfg.Logger.Warn("no top-up can be leased", "error", err)
+			}
 		}
 		if (err != nil || len(leased) == 0) && wait.For(ctx, w.cfg.Poll) != nil {
 			return
