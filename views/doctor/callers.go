@@ -21,6 +21,8 @@ const (
 type Callers struct {
 	Workers *ballastv1.ListWorkersResponse
 	Tokens  []*ballastv1.Token
+	// Precautions hold callers back after a restore.
+	Precautions *ballastv1.GetPrecautionsResponse
 	// LeaderVersion is the version of the leader's program.
 	LeaderVersion string
 }

@@ -104,7 +104,7 @@ func Judge(e *Evidence) []Finding {
 	for _, check := range []func(*diagnosis){
 		checkRejections, checkDisputes, checkAnswers, checkQuorum, checkReplacements, checkHistories, checkHealth, checkClocks, checkDisks,
 		checkMemory, checkCertificates, checkWays, checkConfiguration, checkVersions, checkSinks, checkArchivers, checkLedgers, checkFitness,
-		checkAddresses, checkCopies, checkCallers,
+		checkAddresses, checkCopies, checkCallers, checkRestore,
 	} {
 		check(c)
 		if c.over {

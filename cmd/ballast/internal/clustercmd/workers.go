@@ -46,10 +46,11 @@ func askAboutCallers(ctx context.Context, c *client.Client, v *statusView) (call
 	// A member that is down may have used up the command's time.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), callersTimeout)
 	defer cancel()
-	var both sync.WaitGroup
-	both.Go(func() { callers.Workers, _ = c.Operator().Workers(ctx) })
-	both.Go(func() { callers.Tokens, _ = c.Operator().Tokens(ctx) })
-	both.Wait()
+	var all sync.WaitGroup
+	all.Go(func() { callers.Workers, _ = c.Operator().Workers(ctx) })
+	all.Go(func() { callers.Tokens, _ = c.Operator().Tokens(ctx) })
+	all.Go(func() { callers.Precautions, _ = c.Operator().Precautions(ctx) })
+	all.Wait()
 	return callers
 }
 
