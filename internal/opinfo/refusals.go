@@ -186,7 +186,10 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 		// If an entry with this number appears later, it belongs to another operation.
 		Fault: Missing, Cause: "there is no {subject}",
 		variants: []variant{
-			{when: sets("made_by"), cause: "that operation has made no {subject}", remedy: "Look the operation up to get its number"},
+			{
+				when: sets("made_by"), cause: "that operation has made no {subject}, or this id's first call did not name it",
+				remedy: "Look the operation up to get its number, and use a new id",
+			},
 			{
 				when: sets("sequence"), cause: "there is no {subject}, or a restore has left that number in doubt",
 				remedy: "After a restore, add [made_by] with the id of the operation that you mean, and use a new id",
