@@ -52,6 +52,14 @@ func (p Precautions) IsLost(sequence uint64) bool {
 	return slices.ContainsFunc(p.Lost, func(n LostNumbers) bool { return n.After < sequence && sequence <= n.Highest })
 }
 
+// HighestLost returns the highest lost number, or 0. New entries are in doubt until they pass it.
+func (p Precautions) HighestLost() (highest uint64) {
+	for _, n := range p.Lost {
+		highest = max(highest, n.Highest)
+	}
+	return highest
+}
+
 // Record returns the record that stores the numbers. It replaces one with the same After.
 func (n LostNumbers) Record() Member {
 	return precaution(fmt.Sprintf(lostNumbersID, n.After), fmt.Sprintf(lostNumbersValue, n.Highest, n.GuardedSince))

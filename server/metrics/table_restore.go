@@ -1,16 +1,13 @@
 package metrics
 
-import (
-	"github.com/ballastdb/ballast/fsm/roster"
-	"github.com/ballastdb/ballast/server/status"
-)
+import "github.com/ballastdb/ballast/server/status"
 
 // restoreTable shows what waits for an operator after a restore or a recovery.
 func restoreTable() []scrapedMetric {
 	return []scrapedMetric{
 		gauge("ballast_workers_waiting", "1 if top-ups and webhooks wait for an operator, because the cluster was restored under another id.",
 			func(f *status.Facts, tell emitFunc) { tell(flag(f.Precautions.WorkersWait)) }),
-		gauge("ballast_lost_numbers_unknown", "1 if no operator has given the highest sequence number that a restore or a recovery has lost.",
-			func(f *status.Facts, tell emitFunc) { tell(flag(f.Precautions.IsLost(roster.NoEnd))) }),
+		gauge("ballast_lost_numbers_unknown", "1 if new entries get sequence numbers that a restore or a recovery may have lost.",
+			func(f *status.Facts, tell emitFunc) { tell(flag(f.NumbersInDoubt)) }),
 	}
 }

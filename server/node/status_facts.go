@@ -36,6 +36,7 @@ func (mo *monitoring) ownFacts() status.Facts {
 	memory := mo.memory.monitor.Usage()
 	f.Memory = &memory
 	f.Precautions = mo.machine.Precautions()
+	f.NumbersInDoubt = f.Precautions.HighestLost() > mo.machine.Head().Sequence
 	f.Dispute = mo.census.disputeFacts()
 	f.Fitness = mo.leadership.verdict()
 	f.WriteProblem = mo.leadership.writeProblem()

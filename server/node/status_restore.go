@@ -1,6 +1,8 @@
 package node
 
 import (
+	"fmt"
+
 	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/outcome"
@@ -16,9 +18,13 @@ func (mo *monitoring) restoreNotes() (notes []string) {
 	if p.WorkersWait {
 		notes = append(notes, outcome.WorkersWaitText)
 	}
-	if p.IsLost(roster.NoEnd) {
-		notes = append(notes, "new entries cannot be reversed by their number alone, because a lost history may have had "+
-			"the same numbers: run ballast dropped numbers")
+	const inDoubt = "new entries cannot be reversed by their number alone, because a lost history may have had " +
+		"the same numbers: run ballast dropped numbers"
+	switch highest := p.HighestLost(); {
+	case highest == roster.NoEnd:
+		notes = append(notes, inDoubt)
+	case highest > mo.machine.Head().Sequence: // that command has not finished
+		notes = append(notes, fmt.Sprint(inDoubt, " ", highest))
 	}
 	return notes
 }

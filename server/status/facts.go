@@ -58,6 +58,8 @@ type Facts struct {
 	Dispute    DisputeFacts
 	// Precautions are those of restores and recoveries.
 	Precautions roster.Precautions
+	// NumbersInDoubt means that new entries still get numbers that a lost history may have had.
+	NumbersInDoubt bool
 	// Fitness says which members can serve callers.
 	Fitness fitness.Verdict
 	// WriteProblem is why a write would not pass, on a leader. Otherwise it is empty.

@@ -186,3 +186,21 @@ func TestARepeatedReversalHitsNoOtherEntry(t *testing.T) {
 	}
 	b.wantBalances(map[string]int64{account(0): 100 - 30, account(1): 101 - 30 + 1}, &processor{})
 }
+
+// TestLostNumbersAreNotForgotten if their command is interrupted, or repeated with a lower number.
+func TestLostNumbersAreNotForgotten(t *testing.T) {
+	b := alone(t)
+	shared := b.credit(accounts)
+	losses["backup"](b)()
+	early := b.credit(1)
+	must(t, b.client.Operator().SetLostNumbers(b.ctx, &ballastv1.SetLostNumbersRequest{Highest: shared + 20}))
+	b.run(1, droppedLine("numbers", fmt.Sprint(shared)), fmt.Sprint("add --after ", shared))
+	b.wantInDoubt(client.NewReverseAll(early, client.WithID("refund")))
+	m := b.cluster.Member(1)
+	b.awaitPage(m, "/metrics", "\nballast_lost_numbers_unknown 1\n")
+	b.awaitState(m, fmt.Sprint("ballast dropped numbers ", shared+20))
+
+	b.run(0, droppedLine("numbers", fmt.Sprint(shared), "--after", fmt.Sprint(shared)))
+	b.awaitPage(m, "/metrics", "\nballast_lost_numbers_unknown 0\n")
+	b.submit(client.NewReverseAll(early, client.WithID("refund"), client.WithRetryRefused()))
+}

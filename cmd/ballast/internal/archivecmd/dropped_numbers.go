@@ -74,7 +74,7 @@ func setLostNumbers(ctx context.Context, a *cli.App, c *client.Client, request *
 // notePrecautions says what the cluster still needs from an operator.
 func notePrecautions(a *cli.App, loss *dropped.Loss) {
 	lost, end := loss.Precautions.GetLostNumbers(), loss.Shared+uint64(len(loss.Old.Steps))
-	const highest = "HIGHEST is %d if the old cluster wrote nothing after this source's end, and otherwise higher."
+	const highest = "HIGHEST is %d, or higher if the old cluster wrote after this source's end, or if an earlier restore has lost more."
 	switch {
 	case slices.ContainsFunc(lost, func(n *ballastv1.LostNumbers) bool { return n.GetHighest() == math.MaxUint64 }):
 		a.Note("New entries cannot be reversed by their number alone until you run: ballast dropped numbers HIGHEST. "+highest, end)
