@@ -323,7 +323,7 @@ func (b *books) followNewGrant(e *format.Entry, other role) {
 // earned at face value if charges made it.
 func (b *books) payFromNewGrant(e *format.Entry, l *lot) {
 	g, forOtherDebt := e.More().Grant, e.More().OtherDebt
-	if paid, value := b.set(e, l, g.Left, g.Waiting, g.Value); paid > 0 || l.amount == 0 {
+	if paid, value := b.set(e, l, g.Left, g.Waiting, g.Value); paid > 0 || value > 0 {
 		ofOther := value * forOtherDebt / max(1, paid)
 		b.rows.add(l.currency, sums.LineEarned, value-ofOther)
 		b.rows.add("", sums.LineEarned, forOtherDebt-paid)

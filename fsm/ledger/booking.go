@@ -182,9 +182,18 @@ func (c *planChange) charge(price money) {
 }
 
 func (c *planChange) add(id []byte, credit int64, paid optionalPrice) {
-	g := c.u.addPeriodGrant(c.a, id, credit, paid, c.coveredBy(paid.amount))
+	price, covered := paid.amount, c.coveredBy(paid.amount)
+	if covered > 0 && credit > 0 && c.wallet.plain() < 0 {
+		// One entry could not tell the value that pays the debt from that of the covered credit.
+		paid.amount = c.coins(money{shareOf(price, credit, saturatingAdd(credit, covered)), paid.currency})
+		covered = 0
+	}
+	g := c.u.addPeriodGrant(c.a, id, credit, paid, covered)
 	c.grants = append(c.grants, g)
 	c.standing = append(c.standing, g)
+	if paid.amount < price {
+		c.grow(g, 0, price-paid.amount)
+	}
 }
 
 // coveredBy returns the spent credit that a sale buys again. That share of its price is earned.

@@ -1,0 +1,83 @@
+package laws
+
+import (
+	"maps"
+	"testing"
+
+	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/fsm/sums"
+)
+
+// This file has lives that the generators seldom or never reach.
+
+// wantLines checks the books, and some lines of the revenue report in cents.
+func (s *subscriber) wantLines(t *testing.T, want map[sums.Line]int64) {
+	t.Helper()
+	must(s.state.CheckBooks())
+	got := s.report()
+	for line, cents := range want {
+		if got[""].Lines[line] != cents*s.coin("") {
+			t.Errorf("line %d is not %d cents in %+v", line, cents, got)
+		}
+	}
+	replayed, problems := s.replayRevenue(sums.Period{Until: s.now + 1})
+	if !maps.Equal(got, replayed) || len(problems)+len(s.found) > 0 {
+		t.Errorf("the report has %+v, and a replay %+v: %q %v", got, replayed, problems, s.found)
+	}
+}
+
+// A credit costs 0.20. So the 30 that were used earn 6.00, and each transferred one gains 0.80.
+func TestAPeriodThatIsBoughtAgainEarnsItsUseDespiteAnOverdraft(t *testing.T) {
+	for _, scale := range []uint8{2, 6} {
+		for _, overdraft := range []int64{0, 10, 70, 90} {
+			s := life{law: 12, version: newest, scale: scale}.live()
+			plan, other := offer{100, 2000, "USD"}, []byte("c")
+			s.send(format.Operation{Kind: format.KindCreateAccount, Ledger: []byte("usd"), Credit: other})
+			s.change(plan)
+			s.add(event{spends, 30}, event{failsToPay, 0})
+			s.setAllowance(s.termsOf(offer{}, false))
+			if overdraft > 0 {
+				s.send(format.Operation{Kind: format.KindSetLimits, Credit: customerID, HasFloor: true, Floor: -100 * s.unit})
+				s.send(format.Operation{Kind: format.KindTransfer, Debit: customerID, Credit: other, Amount: overdraft * s.unit})
+			}
+			s.setAllowance(s.termsOf(plan, false))
+			s.wantLines(t, map[sums.Line]int64{sums.LineSold: 4000, sums.LineEarned: 600, sums.LineAdded: 80 * min(overdraft, 70)})
+		}
+	}
+}
+
+// Version 4 has kept neither the start of that period nor its plan.
+func TestAPeriodThatWasLeftBeforeTheRaiseStaysSoldUntilItIsRevoked(t *testing.T) {
+	s := life{law: 11, version: format.Version4, scale: 2}.live()
+	s.change(offer{100, 2000, "USD"})
+	later := s.termsOf(offer{1200, 20000, "USD"}, true)
+	later.Allowance.From += int64(periodLength)
+	later.Allowance.Length *= 12
+	s.setAllowance(later)
+	s.found = nil // the answers of version 4 lack the money
+	s.call(call{version: newest})
+	s.wait(periodLength / 2)
+	if !s.setAllowance(s.termsOf(offer{}, true)) || s.grants()[0].Left != 100*s.unit {
+		t.Errorf("a cancellation leaves %+v", s.grants())
+	}
+	s.wantLines(t, map[sums.Line]int64{sums.LineSold: 2000, sums.LineRevoked: 0})
+
+	refund := &format.Terms{Grant: []byte(s.grants()[0].ID), HasRefund: true, Refund: 1000}
+	s.send(format.Operation{Kind: format.KindRevokeGrant, Terms: refund})
+	s.wantLines(t, map[sums.Line]int64{sums.LineRevoked: 1000, sums.LineBreakage: 1000, sums.LineEarned: 0})
+}
+
+func TestHeldRolloverThatIsForfeitedIsRevenueOnce(t *testing.T) {
+	for _, end := range []format.Operation{{Kind: format.KindVoid}, {Kind: format.KindCapture, Amount: 4000}} {
+		s := life{law: 13, version: newest, scale: 2, rollover: 100}.live()
+		s.change(offer{100, 2000, "USD"})
+		s.add(event{renews, 0}, event{holds, 40}, event{forfeits, 1})
+		want := map[sums.Line]int64{sums.LineRevoked: 100, sums.LineBreakage: 1900, sums.LineEarned: 0}
+		s.wantLines(t, want)
+		end.Hold = s.holds[0]
+		if !s.send(end) {
+			t.Fatalf("%v is refused", end.Kind)
+		}
+		s.wantLines(t, want)
+	}
+}
