@@ -81,3 +81,21 @@ func TestHeldRolloverThatIsForfeitedIsRevenueOnce(t *testing.T) {
 		s.wantLines(t, want)
 	}
 }
+
+func TestAHoldOnAnUnpaidPeriodCountsWhenItIsCaptured(t *testing.T) {
+	for _, prorate := range []bool{false, true} {
+		for _, captured := range []int64{10, 30} {
+			s := life{law: 13, version: newest, scale: 2}.live()
+			plan := offer{100, 2000, "USD"}
+			s.change(plan)
+			s.add(event{spends, 5}, event{holds, 30}, event{failsToPay, 0})
+			s.setAllowance(s.termsOf(offer{}, false))
+			s.setAllowance(s.termsOf(plan, prorate))
+			s.send(format.Operation{Kind: format.KindCapture, Hold: s.holds[0], Amount: captured * s.unit})
+			if credit := booked(s.entries).credit; credit != 100*s.unit {
+				t.Errorf("after a capture of %d, the period has given %d", captured, credit)
+			}
+			s.wantLines(t, map[sums.Line]int64{sums.LineSold: 4000, sums.LineRevoked: 2000, sums.LineEarned: 20 * (5 + captured)})
+		}
+	}
+}

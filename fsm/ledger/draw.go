@@ -142,6 +142,9 @@ func (u *unit) capturePins(e *entryDraft, h *holdDraft, payer *accountDraft) (fr
 		p.amount -= n
 		amount -= n
 		e.addPart(p.grant, n, false)
+		if p.grant.returns.end != 0 && u.hasGoneBack(p.grant) { // its period may now have an excess
+			u.returnedTo = p.grant.wallet
+		}
 		if p.amount == 0 {
 			h.pins = pins[1:]
 		}

@@ -77,10 +77,19 @@ func (u *unit) collectExcess(d *walletDraft) {
 		}
 		p.noteUse()
 		if p.had() > p.credit.whole {
+			p.coverLateUse()
 			p.takeExcess()
 		} else {
 			p.keepBill()
 		}
+	}
+}
+
+// coverLateUse follows a capture from a payment that has gone back. The grant that has bought the
+// period again is about to lose that much credit, and pays for the captured credit instead.
+func (p *period) coverLateUse() {
+	if g := p.grants[len(p.grants)-1]; g.hasPrice() && !p.plan.unpriced {
+		g.returns.covered += min(p.uncovered(), p.had()-p.credit.whole, g.takeable())
 	}
 }
 

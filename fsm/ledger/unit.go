@@ -26,7 +26,7 @@ type unit struct {
 	committed bool
 
 	// What settle still has to do: debtors may be able to pay debt, and grants of returnedTo have
-	// got money back.
+	// got money back, or may have an excess.
 	debtors    []*accountDraft
 	returnedTo *walletDraft
 
