@@ -2324,7 +2324,7 @@ type ChargebackRecord struct {
 	Currency string `protobuf:"bytes,3,opt,name=currency,proto3" json:"currency,omitempty"`
 	// How much of the credit had expired, minor units. It is not part of the entry's amount.
 	Expired int64 `protobuf:"varint,4,opt,name=expired,proto3" json:"expired,omitempty"`
-	// What that expired credit was worth.
+	// What comes off breakage. It may be below 0 for a rollover.
 	Breakage      int64 `protobuf:"varint,5,opt,name=breakage,proto3" json:"breakage,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

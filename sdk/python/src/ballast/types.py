@@ -971,7 +971,7 @@ class ChargebackRecord(Record):
     expired_units: int
     """`expired` in minor units: a whole number."""
     breakage: Decimal
-    """What that expired credit was worth. A decimal of the ledger, such as "5.00"."""
+    """What comes off breakage. It may be below 0 for a rollover. A decimal of the ledger, such as "5.00"."""
     breakage_units: int
     """`breakage` in minor units: a whole number."""
 
