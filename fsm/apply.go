@@ -140,8 +140,7 @@ func (f *FSM) command(log *raft.Log, p *proposal.Proposal) (*Response, error) {
 		}
 	}
 	if (p.Kind == proposal.KindExpire || p.Kind == proposal.KindAcceptLoss) && refused == nil {
-		f.since.ExpiredBytes += p.Beginning.Bytes - f.journal.Beginning().Bytes
-		f.journal.Expire(f.state.beginning())
+		f.expireJournal(f.state.beginning())
 	}
 	f.publish(f.state)
 	r := &Response{LogTime: f.state.books.LogTime(), Err: refused}

@@ -3,6 +3,7 @@ package fsm
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/ballastdb/ballast/fsm/format"
@@ -36,7 +37,10 @@ func (f *FSM) Expirable(now int64) (to format.Beginning, ok bool, err error) {
 		return to, false, nil
 	}
 	var youngest int64
-	f.Read(func(s *ledger.State) { youngest = now - int64(s.Settings().IDWindow) })
+	f.Read(func(s *ledger.State) {
+		now = max(now, s.LogTime())
+		youngest = now - int64(s.Settings().IDWindow)
+	})
 	end, c := f.journal.End(), f.journal.Cursor()
 	defer func() { err = errors.Join(err, c.Close()) }()
 	for _, at := range f.journal.Begins() {
@@ -66,6 +70,34 @@ func (f *FSM) snapshotKept(h *snapshotHeader) {
 // stay, because a start would write them again.
 func (f *FSM) ReclaimEarly() {
 	f.journal.Reclaim(min(f.journal.Beginning().Sequence, f.snapshotSequence.Load()))
+}
+
+// ExpireAhead gives up the segments up to an entry that has expired at the leader, before the log
+// says so here. It is for a disk that has no room for that log. The state does not change, and
+// ReclaimEarly frees the space.
+func (f *FSM) ExpireAhead(expired uint64) error {
+	for _, at := range slices.Backward(f.journal.Begins()) {
+		if at.Sequence > min(expired, f.snapshotSequence.Load()) {
+			continue
+		}
+		oldest, err := f.Entry(at.Sequence + 1)
+		if err != nil {
+			return err
+		}
+		f.mu.Lock()
+		f.expireJournal(journal.Beginning{Position: at, Time: oldest.Time})
+		f.mu.Unlock()
+		break
+	}
+	return nil
+}
+
+// expireJournal moves the journal's beginning, unless it is further on. The caller holds mu.
+func (f *FSM) expireJournal(to journal.Beginning) {
+	if from := f.journal.Beginning(); to.Sequence > from.Sequence {
+		f.since.ExpiredBytes += to.Bytes - from.Bytes
+		f.journal.Expire(to)
+	}
 }
 
 // reclaimPause is the pause between removing two files. A file system may take tens of milliseconds

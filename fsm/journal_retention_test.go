@@ -216,3 +216,33 @@ func TestFilesGoEarlyWithoutHarmToAStart(t *testing.T) {
 		t.Errorf("after the log, the journal ends at %+v with the holes %+v", again.JournalEnd(), again.JournalHoles())
 	}
 }
+
+// The log arrives after the files have gone, and has an earlier expiry too.
+func TestHistoryExpiresAheadOfTheLog(t *testing.T) {
+	s, leader := newScript(1).grow(300), openOn(t, vfs.NewMem())
+	d, err := openDurable(t, newDurableDisk(t))
+	must(t, err)
+	d.ApplyBatch(s.logs)
+	must(t, d.take())
+	taken := len(s.logs)
+	leader.ApplyBatch(s.logs)
+	s.now += int64(8 * 24 * time.Hour)
+	expired := leader.Head().Sequence / 2
+	leader.Apply(s.after(t, leader, 1))
+	leader.Apply(s.after(t, leader, expired))
+
+	must(t, d.ExpireAhead(expired))
+	d.ReclaimEarly()
+	removed, err := d.journal.RemoveSpare()
+	if !removed || err != nil {
+		t.Fatalf("no file was removed: %v", err)
+	}
+	for _, l := range s.logs[taken:] {
+		d.Apply(l)
+		_, err = d.Entry(expired + 1)
+		if err != nil || len(d.JournalHoles()) > 0 {
+			t.Errorf("at index %d: %v, holes %+v", l.Index, err, d.JournalHoles())
+		}
+	}
+	requireSame(t, portraitOf(t, d.FSM), portraitOf(t, leader), "after the log")
+}

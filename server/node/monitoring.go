@@ -48,6 +48,7 @@ func (mo *monitoring) startMonitoring() error {
 	})
 	mo.spawn("end the comparison with the leader", mo.progress.Run)
 	mo.spawn("end counting the copies of the history", mo.progress.CountCopies)
+	mo.spawn("end following the leader's retention", mo.expireWithLeader)
 	mo.alive = health.NewLiveness(&health.Pulse{Raft: mo.raft, Batches: mo.countingFSM.batches}, mo.Logger.Named("pulse"))
 	mo.spawn("end the checks of the member's pulse", mo.alive.Run)
 	return nil

@@ -106,6 +106,7 @@ type leaderView struct {
 	oldest    time.Duration // age of its oldest entry
 	meanBytes float64       // average size of an entry
 	waiting   bool          // it lets this member wait for a snapshot
+	expired   uint64        // the newest entry of the history that has expired
 	commits   meter
 }
 
@@ -220,6 +221,7 @@ func (s *Progress) whereIs(ctx context.Context, m roster.Member) roster.Member {
 func (l *leaderView) take(now time.Time, answer *ballastv1.StatusResponse, self string) {
 	l.at, l.commit, l.logTime, l.waiting = now, answer.GetCommitIndex(), answer.GetLogTime(), false
 	l.oldest = answer.GetLog().GetAge().AsDuration()
+	l.expired = max(answer.GetOldestSequence(), 1) - 1
 	l.commits.note(now, l.commit)
 	if first, last := answer.GetLog().GetFirstIndex(), answer.GetLog().GetLastIndex(); first > 0 && last >= first {
 		l.meanBytes = float64(answer.GetLog().GetBytes()) / float64(last-first+1)
@@ -227,6 +229,13 @@ func (l *leaderView) take(now time.Time, answer *ballastv1.StatusResponse, self 
 	for _, t := range answer.GetTransfers() {
 		l.waiting = l.waiting || t.GetTo() == self && t.GetWaiting()
 	}
+}
+
+// ExpiredAtLeader returns the newest entry that had expired at the leader's last report, or 0.
+func (s *Progress) ExpiredAtLeader() uint64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.leader.expired
 }
 
 // Current reports whether a state with this applied index shows what the leader had committed when
