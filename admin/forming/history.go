@@ -2,12 +2,16 @@ package forming
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/ballastdb/ballast/internal/copies"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
+
+// ErrCopying means that a wait for the history ended while the copy was making progress.
+var ErrCopying = errors.New("the copy makes progress")
 
 // awaitHistory waits until the member at an operator address has all the history that it can get
 // from the others. A silent member may have more, so it waits for that too.
@@ -38,6 +42,8 @@ func awaitCopy(
 	ctx context.Context, o Operator, node string, say ProgressFunc,
 	more func(self *ballastv1.StatusResponse, held map[string]copies.Holding) bool,
 ) error {
+	var lacked uint64
+	var advanced bool
 	_, err := awaitStatus(ctx, o, node, func(self *ballastv1.StatusResponse) bool {
 		if roleOf(self) == ballastv1.Role_ROLE_UNSPECIFIED || self.GetCatchUp().GetPages() != nil {
 			return false // it does not know yet what it lacks
@@ -45,14 +51,21 @@ func awaitCopy(
 		if copies.Of(self).Lacks() == 0 {
 			return true
 		}
+		lacks := self.GetJournal().GetMissingEntries()
+		advanced = advanced || lacks < lacked
+		lacked = lacks
 		say(self.GetName() + " " + copies.Progress(self.GetJournal()))
 		return !more(self, holdings(ctx, o)) && ctx.Err() == nil
 	})
-	if err != nil {
-		return fmt.Errorf("the member at %s has joined, but lacks history; it goes on copying by itself: "+
-			"take no other member or disk away until ballast status shows that it is done: %w", node, ctx.Err())
+	if err == nil {
+		return nil
 	}
-	return nil
+	err = ctx.Err()
+	if advanced {
+		err = fmt.Errorf("%w: %w", ErrCopying, err)
+	}
+	return fmt.Errorf("the member at %s has joined, but lacks history; it goes on copying by itself: "+
+		"take no other member or disk away until ballast status shows that it is done: %w", node, err)
 }
 
 func holdings(ctx context.Context, o Operator) map[string]copies.Holding {

@@ -2,6 +2,7 @@ package forming
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -69,6 +70,28 @@ func TestAddDoesNotWaitForHistoryThatNoMemberHas(t *testing.T) {
 		_, err := Add(t.Context(), c, "o:4", stay, func(text string) { last = text })
 		if err != nil || !strings.Contains(last, "history that no member has") {
 			t.Errorf("it ended with %v after %q", err, last)
+		}
+	}
+}
+
+func TestAWaitThatEndsSaysWhetherTheCopyAdvanced(t *testing.T) {
+	for step := range uint64(2) {
+		c := newCluster(place("node-4/y", "4", 0))
+		c.nodes["o:4"].Journal = hole()
+		ctx, cancel := context.WithCancel(t.Context())
+		told := 0
+		_, err := Replace(ctx, c, "node-2", "o:4", false, func(text string) {
+			if strings.Contains(text, "lacks") {
+				c.nodes["o:4"].Journal.MissingEntries -= step
+				told++
+			}
+			if told == 2 {
+				cancel()
+			}
+		})
+		cancel()
+		if err == nil || errors.Is(err, ErrCopying) != (step > 0) {
+			t.Errorf("with steps of %d it ended with %v", step, err)
 		}
 	}
 }

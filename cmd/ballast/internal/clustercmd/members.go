@@ -2,6 +2,7 @@ package clustercmd
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"time"
 
@@ -20,18 +21,27 @@ const membersTimeout = 30 * time.Minute
 const sayEvery = time.Second
 
 // withDefaultTimeout runs a verb that waits for a member. Its default timeout is the given one
-// instead of the usual one.
+// instead of the usual one, and starts again while a copy of the history makes progress.
 func withDefaultTimeout(a *cli.App, timeout time.Duration, do cli.Verb) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
-		if !cmd.Flags().Changed("timeout") {
+		byDefault := !cmd.Flags().Changed("timeout")
+		if byDefault {
 			a.Timeout = timeout
 		}
-		return a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
-			err := do(ctx, c, args)
-			if err != nil && ctx.Err() != nil {
-				a.Note("stopped waiting; this does no harm: repeat the command to continue")
+		return a.Connected(func(ctx context.Context, c *client.Client, args []string) error {
+			for {
+				round, cancel := context.WithTimeout(ctx, a.Timeout)
+				err := do(round, c, args)
+				stopped := err != nil && round.Err() != nil
+				cancel()
+				if byDefault && ctx.Err() == nil && errors.Is(err, forming.ErrCopying) {
+					continue
+				}
+				if stopped {
+					a.Note("stopped waiting; this does no harm: repeat the command to continue")
+				}
+				return cli.OperatorError(err)
 			}
-			return cli.OperatorError(err)
 		})(cmd, args)
 	}
 }
