@@ -219,7 +219,7 @@ func (v *knownView) next(result *ballastv1.Result) string {
 		}
 		return way
 	case v.Entry == nil:
-		return "The member that answered does not have the entry. Ask again, or another member."
+		return "The member that answered does not have the entry. Unless it has expired, ask again, or another member."
 	case v.Account == "":
 		return "Next: ballast ledger list"
 	}

@@ -20,8 +20,7 @@ func historyCommand(io stdio) *cobra.Command {
 	cmd := &cobra.Command{Use: "old-history SOURCE", Hidden: true, Args: cobra.ExactArgs(1)}
 	write := func(ctx context.Context, history offline.History) error {
 		if entries {
-			_, err := history.Replay(ctx, &pieceWriter{out: io.out})
-			return err
+			return writeEntries(ctx, history, io.out)
 		}
 		if !cmd.Flags().Changed("after") {
 			outline, err := offline.OutlineOf(ctx, history)

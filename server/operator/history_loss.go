@@ -39,10 +39,7 @@ func (s *HistoryService) AcceptHistoryLoss(
 		return nil, failure
 	}
 	defer c.end()
-	var err error
-	if r.GetThroughSequence() > s.cfg.Machine.Beginning().Sequence {
-		err = s.accept(c, r)
-	}
+	err := s.accept(c, r)
 	if err != nil {
 		return nil, err
 	}
@@ -64,6 +61,9 @@ func (s *HistoryService) accept(c change, r *ballastv1.AcceptHistoryLossRequest)
 		return err
 	}
 	if len(loss.GetLost()) == 0 {
+		if r.GetThroughSequence() <= s.cfg.Machine.Beginning().Sequence {
+			return nil // a repeat
+		}
 		return outcome.Precondition("no history is lost: every entry is on some member, and the others copy it by themselves")
 	}
 	last := loss.GetLost()[len(loss.GetLost())-1]

@@ -63,13 +63,22 @@ func TestLostHistoryIsFilledFromOutside(t *testing.T) {
 	run(0, "archive run --once "+dir+"/archive")
 	b.bulk(8, 1000) // several pieces, which the archive has only in its log
 	run(0, "archive run --once "+dir+"/archive")
+	must(t, os.CopyFS(dir+"/gapped", os.DirFS(dir+"/archive")))
+	for _, rate := range []string{"1GiB/s", "2GiB/s"} {
+		run(0, "settings set backfill_rate="+rate)
+		run(0, "archive run --once "+dir+"/gapped")
+	}
+	logs, err := filepath.Glob(dir + "/gapped/*/log/*")
+	must(t, err)
+	must(t, os.Remove(logs[len(logs)-2]))
+	run(1, "archive verify "+dir+"/gapped")
 	b.snapshotOfAll()
 	run(0, "backup "+dir+"/backup")
 	want := wholeStatement(b.ctx(), t, b.leader())
 	must(t, b.cluster.StopAll(b.ctx()))
 	must(t, os.CopyFS(dir+"/disk", os.DirFS(b.cluster.Member(1).DataDir())))
 	must(t, os.Chmod(dir+"/disk", 0o700))
-	for _, source := range []string{"backup", "archive", "disk"} {
+	for _, source := range []string{"backup", "archive", "gapped", "disk"} {
 		b.loseSegments(0, 0, 0)
 		run(1, "history fill "+dir+"/early", "still lost", "8006")
 		run(0, "history fill "+dir+"/"+source, "No history is lost")
@@ -120,6 +129,12 @@ func TestWritesGoOnAfterAnAcceptedLoss(t *testing.T) {
 	b.creditOnce("invoice-2")
 	b.checkEqual()
 	b.check()
+
+	// A number that has expired already does not answer another loss.
+	b.snapshotOfAll()
+	b.loseSegments(0, 0, 0)
+	b.waitSays(1, "--through 7", "history", "accept-loss")
+	run(1, "history accept-loss --through 6", "the last lost entry is 7")
 }
 
 func TestOlderEntriesAreNotGivenUpUnasked(t *testing.T) {

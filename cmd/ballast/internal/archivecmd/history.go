@@ -19,6 +19,7 @@ func NewHistoryCommand(a *cli.App) *cobra.Command {
 }
 
 const lossMeans = "Balances stay right, but the expired entries are in no statement, report or feed, and cannot be refunded. " +
+	"A report of a period that they reach into is refused, and a sink that has not read them stops. " +
 	"A retry of one of their operations moves its money again, once the members have forgotten its id (id_window at most). " +
 	"Do not repeat imports or jobs from that time."
 
@@ -95,7 +96,7 @@ func showLoss(ctx context.Context, a *cli.App, c *client.Client) (*ballastv1.Get
 		g.Add(fmt.Sprint(lost.First), fmt.Sprint(lost.Last), lost.Until)
 	}
 	if len(view.Lost) == 0 {
-		a.Note("No history is lost: every entry is on a member.")
+		a.Note("No history is lost: every entry is on a member, or has expired for good.")
 		if a.Format == render.Table {
 			return loss, nil
 		}

@@ -55,7 +55,7 @@ func newHistoryFillCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		return cli.CodeError{Code: cli.ExitFailed, Err: errors.New("these entries are still lost: a source must have all of a range. " +
-			"Try another one, or see ballast history accept-loss")}
+			"This one is too old, begins too late, or is of another cluster. Try another one, or see ballast history accept-loss")}
 	})
 	return cmd
 }
@@ -178,9 +178,9 @@ func fillMembers(ctx context.Context, a *cli.App, source *oldSource, members []*
 		}
 		if m.err != nil {
 			failure = errors.Join(failure, fmt.Errorf("%s: %s", m.name, status.Convert(m.err).Message()))
-			continue
+		} else if m.sent > 0 {
+			a.Note("Sent %s to %s.", render.Bytes(m.sent), m.name)
 		}
-		a.Note("Sent %s to %s.", render.Bytes(m.sent), m.name)
 	}
 	return failure
 }

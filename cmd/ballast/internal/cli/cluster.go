@@ -55,7 +55,8 @@ func ChooseSource(
 // WholeJournal returns an error if a member lacks entries.
 func WholeJournal(s *ballastv1.StatusResponse) error {
 	if s.GetJournal().GetHoles() > 0 {
-		return fmt.Errorf("%s is still fetching journal entries from other members", s.GetName())
+		return fmt.Errorf("%s is still fetching journal entries from other members; if ballast status shows 0 copies, "+
+			"run ballast history fill first", s.GetName())
 	}
 	return nil
 }
