@@ -105,6 +105,9 @@ func (t *recoveryText) sayArchive() {
 	}
 	for _, a := range t.Archived {
 		t.say("archive         history %s: index %d, written %s, entry %d", a.History, a.Index, written(time.Unix(0, a.Time)), a.Sequence)
+		if a.Whole < a.Index {
+			t.say("                but it has a gap: a restore reaches only index %d; prefer a member that goes further", a.Whole)
+		}
 	}
 }
 

@@ -35,6 +35,8 @@ type Archived struct {
 	archive.Moment
 	// Term is that of the entry at Index. 0: not known.
 	Term uint64
+	// Whole is the newest index that a restore can reach. It is below Index after a gap.
+	Whole uint64
 }
 
 // Beyond reports whether the archive has an acknowledged entry that a member lacks.
@@ -153,6 +155,13 @@ func archived(ctx context.Context, from store.Store, id datadir.Identity) (ends 
 			if header, err := catalog.Check(ctx, catalog.Logs[i].Name()); err == nil && header.Point != nil {
 				end.Term = header.Point.Term
 			}
+		}
+		windows, err := catalog.Windows(ctx)
+		switch {
+		case err != nil: // no gap is known
+			end.Whole = end.Index
+		case len(windows) > 0:
+			end.Whole = windows[len(windows)-1].To.Index
 		}
 		if end.Index > 0 {
 			ends = append(ends, end)
