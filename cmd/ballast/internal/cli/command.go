@@ -72,7 +72,11 @@ func ChooseVerb(cmd *cobra.Command, args []string) error {
 		return UsageError{}
 	}
 	text := fmt.Sprintf("Unknown command %q.", strings.TrimPrefix(cmd.CommandPath()+" "+args[0], "ballast "))
-	if meant := meantBy(cmd, args[0]); len(meant) > 0 {
+	meant := meantBy(cmd, args[0])
+	if len(meant) == 0 { // in "history alice", the noun is an everyday word
+		meant = otherWords[cmd.Name()]
+	}
+	if len(meant) > 0 {
 		text += " Did you mean: " + strings.Join(meant, ", ") + "?"
 	}
 	return Usagef("%s All commands: %s --help", text, cmd.CommandPath())
