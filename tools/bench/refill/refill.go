@@ -61,6 +61,7 @@ func measure(ctx context.Context, turn *driver.Turn, p driver.Program, entries i
 		func() error { return c.Bulk(ctx, entries, debit) },
 		func() error { return c.Snapshot(ctx, t.voter) },
 		func() error { return c.TrimLog(ctx, t.voter) },
+		func() error { return t.awaitCompressed(ctx) },
 		func() error { return t.Settle(ctx, c.PIDs()) },
 		func() error { return t.idle(ctx) },
 		func() error { return c.Remove(ctx, t.spare) },
@@ -72,6 +73,21 @@ func measure(ctx context.Context, turn *driver.Turn, p driver.Program, entries i
 		}
 	}
 	return nil
+}
+
+// awaitCompressed waits until the size of the voter's journal no longer changes.
+func (t trial) awaitCompressed(ctx context.Context) error {
+	for before := -1.0; ; {
+		size := driver.FilesIn(t.voter.DataDir(), "journal").Bytes()
+		if size == before {
+			return nil
+		}
+		before = size
+		err := wait.For(ctx, t.Scaled(3*time.Second))
+		if err != nil {
+			return err
+		}
+	}
 }
 
 // copyFiles returns how long cp and sync take for the voter's journal. It reads the files first, so
