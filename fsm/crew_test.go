@@ -52,7 +52,13 @@ func TestStateLoadedByManyKnowsAllAccountsAndIDs(t *testing.T) {
 		}
 		s.operations(opened[i]...)
 	}
-	want, f := openOn(t, vfs.NewMem()), openOn(t, vfs.NewMem())
+	open := func() *FSM { // with the small segments of openOn, the journal would take most of the time
+		f, err := Open(Config{Dir: "/", FS: vfs.NewMem(), SegmentBytes: 1 << 20, Fatal: func(err error) { t.Error(err) }})
+		must(t, err)
+		t.Cleanup(func() { must(t, f.Close()) })
+		return f
+	}
+	want, f := open(), open()
 	want.ApplyBatch(s.logs)
 	must(t, install(f, persist(t, want)))
 
