@@ -5,7 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"slices"
+	"sync"
 	"time"
 
 	"github.com/ballastdb/ballast/fsm"
@@ -135,20 +135,22 @@ func (s *Store) write(first uint64) error {
 	return os.Rename(temporary, s.pathOf(first))
 }
 
+// entryCounts keeps the map in which summarize counts. Growing a new one leaves megabytes of
+// garbage.
+var entryCounts = sync.Pool{New: func() any { return map[uint32]int{} }}
+
 // summarize returns the summary of the entries from first to last.
 func (v *view) summarize(first, last uint64) ([]byte, error) {
-	slots := make([]uint32, 0, last-first+1) // a map of counts would leave much more garbage
+	entries, _ := entryCounts.Get().(map[uint32]int)
+	defer entryCounts.Put(entries)
+	clear(entries)
+	runs := map[uint32]*run{}
 	link, err := v.eachOfCustomers(first, last, func(_ *format.Entry, slot uint32) error {
-		slots = append(slots, slot)
+		if entries[slot]++; entries[slot] == v.store.cfg.MinRun {
+			runs[slot] = &run{}
+		}
 		return nil
 	})
-	slices.Sort(slots)
-	runs := map[uint32]*run{}
-	for i, least := 0, v.store.cfg.MinRun; i+least <= len(slots); i++ {
-		if slots[i] == slots[i+least-1] && (i == 0 || slots[i] != slots[i-1]) {
-			runs[slots[i]] = &run{}
-		}
-	}
 	if err == nil && len(runs) > 0 {
 		_, err = v.eachOfCustomers(first, last, func(e *format.Entry, slot uint32) error {
 			r := runs[slot]
