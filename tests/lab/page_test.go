@@ -48,10 +48,13 @@ func (l *lab) install() {
 	l.carryOut(blocks[1 : len(blocks)-1])
 }
 
-// form is the last block of the page: the members become a cluster.
+// form is the last block of the page: the members become a cluster. Without an archive, the page
+// asks for --new-on.
 func (l *lab) form() {
 	l.t.Helper()
 	blocks := l.page()
+	last := &blocks[len(blocks)-1]
+	last.Text = strings.Replace(last.Text, "cluster form plan", "cluster form plan --new-on $(date -u +%F)", 1)
 	l.carryOut(blocks[len(blocks)-1:])
 }
 

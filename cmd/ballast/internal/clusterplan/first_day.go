@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/ballastdb/ballast/archive"
@@ -58,6 +59,9 @@ func (f *Former) checkFirstDay(ctx context.Context, founders []string) error {
 		doubt = fmt.Errorf("the archive cannot be read from here (%w)", doubt)
 	case f.Now.Sub(f.plan.PlannedAt).Abs() > freshFor:
 		doubt = errors.New("the plan is more than a day old")
+	case !f.plan.InPlace && !strings.HasPrefix(f.workers[Archive].Target, "s3://"):
+		// The plan may have been made again, and an empty folder may not be the one of the hosts.
+		doubt = errors.New("the plan has no archive in a bucket, which would show that")
 	}
 	if today := f.Now.UTC().Format(time.DateOnly); doubt != nil && f.NewOn != today {
 		return fmt.Errorf("this cluster may have existed: %w. If it did, %s. If it is new, add --new-on %s", doubt, restoreAdvice, today)

@@ -179,12 +179,15 @@ func TestOnlyANewClusterMayForm(t *testing.T) {
 	f.plan = planWith(t, f.Dir, "").Plan
 	founders := []string{"a/1", "b/1"}
 	check := func() error { return f.checkFirstDay(t.Context(), founders) }
-	must(t, check())
+	wantError(t, check(), "no archive in a bucket") // a script may make the plan anew on each run
 
 	f.workers = Workers{Archive: {Target: store}}
 	wantError(t, check(), "the archive cannot be read")
 	must(t, os.Mkdir(store, 0o700))
+	wantError(t, check(), "no archive in a bucket") // the folder may be an empty mount point
+	f.plan.InPlace = true
 	must(t, check())
+	f.plan.InPlace = false
 
 	f.NewOn = f.Now.UTC().Format(time.DateOnly)
 	f.Now = f.Now.Add(2 * freshFor)
