@@ -68,7 +68,7 @@ func (f *Former) Form(ctx context.Context) (cluster Cluster, err error) {
 	if err := f.record(nil); err != nil {
 		return cluster, err
 	}
-	return cluster, f.await(ctx, func() error { return f.checkWorkers(ctx) })
+	return cluster, f.awaitWorkers(ctx, f.client.Operator().Workers)
 }
 
 func (f *Former) open() (err error) {

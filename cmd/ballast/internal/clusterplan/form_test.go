@@ -1,8 +1,11 @@
 package clusterplan
 
 import (
+	"context"
 	"errors"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/ballastdb/ballast/client"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -26,4 +29,33 @@ func TestFormWaitsUntilMembersAreReady(t *testing.T) {
 	s.Ready = new(true)
 	_, err = leaderOfAll(answers)
 	must(t, err)
+}
+
+func TestFormNeedsAllWorkersAndAWorkingArchive(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var said string
+		f := Former{plan: Plan{Hosts: []string{"a", "b"}}, workers: Workers{Archive: {}, "topup": {}}, Say: func(text string) { said = text }}
+		archiver := &ballastv1.Worker{Kind: "archiver", Processes: []*ballastv1.WorkerProcess{{Host: "a"}}}
+		topUp := &ballastv1.Worker{Kind: "topup"}
+		// form gives the archiver a problem, but not in its first report.
+		form := func(problem string) error {
+			began := time.Now()
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			return f.awaitWorkers(ctx, func(context.Context) (*ballastv1.ListWorkersResponse, error) {
+				if time.Since(began) > 2*time.Second {
+					archiver.Processes[0].Problem = problem
+				}
+				return &ballastv1.ListWorkersResponse{Workers: []*ballastv1.Worker{archiver, topUp}}, nil
+			})
+		}
+		wantError(t, form(""), "runs only on a: see journalctl -u ballast-archive; topup is planned for b and a, but runs nowhere")
+		archiver.Processes = append(archiver.Processes, &ballastv1.WorkerProcess{Host: "b"})
+		topUp.Processes = []*ballastv1.WorkerProcess{{Host: "a"}, {Host: "b", Problem: "status 503"}}
+		wantError(t, form("permission denied"), "archive fails on a: permission denied")
+		must(t, form(""))
+		if said != "warning: topup fails on b: status 503" {
+			t.Errorf("it said %q", said)
+		}
+	})
 }

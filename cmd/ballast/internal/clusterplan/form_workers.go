@@ -2,28 +2,86 @@ package clusterplan
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
+	"time"
+
+	"github.com/ballastdb/ballast/internal/workerkind"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// checkWorkers returns an error unless each planned worker has a process for each of its hosts.
-func (f *Former) checkWorkers(ctx context.Context) error {
+// settleFor is how long the workers must stay well. A first report comes before any work.
+const settleFor = 2 * workerkind.Interval
+
+// awaitWorkers waits until the workers run as planned.
+func (f *Former) awaitWorkers(ctx context.Context, list func(context.Context) (*ballastv1.ListWorkersResponse, error)) error {
 	if len(f.workers) == 0 {
 		return nil
 	}
-	answer, err := f.client.Operator().Workers(ctx)
-	if err != nil {
-		return err
-	}
-	running := map[string]int{}
-	for _, w := range answer.GetWorkers() {
-		running[w.GetKind()] = max(running[w.GetKind()], len(w.GetProcesses()))
-	}
+	unwell := time.Now()
+	return f.await(ctx, func() error {
+		answer, err := list(ctx)
+		var warnings []string
+		if err == nil {
+			warnings, err = f.checkWorkers(answer.GetWorkers())
+		}
+		if err != nil {
+			unwell = time.Now()
+			return err
+		}
+		if time.Since(unwell) < settleFor {
+			return errors.New("the workers run, and must report once more")
+		}
+		for _, text := range warnings {
+			f.Say("warning: " + text)
+		}
+		return nil
+	})
+}
+
+// checkWorkers returns an error unless each planned worker has a process for each of its hosts, and
+// the archive is written. Other problems are warnings, because a receiver may be deployed later.
+func (f *Former) checkWorkers(reported []*ballastv1.Worker) (warnings []string, err error) {
+	var faults []string
 	for _, k := range kinds {
-		if hosts := f.workers.hostsOf(k.name, f.plan.Hosts); running[k.reported] < len(hosts) {
-			return fmt.Errorf("%s runs on %d of %d hosts: see journalctl -u ballast-%[1]s on %[4]s",
-				k.name, running[k.reported], len(hosts), strings.Join(hosts, " and "))
+		hosts := f.workers.hostsOf(k.name, f.plan.Hosts)
+		if len(hosts) == 0 {
+			continue
+		}
+		var running []string
+		for _, p := range k.processes(reported) {
+			running = append(running, p.GetHost())
+			text := fmt.Sprintf("%s fails on %s: %s", k.name, p.GetHost(), p.GetProblem())
+			switch {
+			case p.GetProblem() == "":
+			case k.name == Archive:
+				faults = append(faults, text)
+			default:
+				warnings = append(warnings, text)
+			}
+		}
+		if len(running) < len(hosts) {
+			where := "nowhere"
+			if len(running) > 0 {
+				where = "only on " + strings.Join(running, " and ")
+			}
+			faults = append(faults, fmt.Sprintf("%s is planned for %s, but runs %s: see journalctl -u ballast-%[1]s",
+				k.name, strings.Join(hosts, " and "), where))
 		}
 	}
-	return nil
+	if len(faults) > 0 {
+		return nil, errors.New(strings.Join(faults, "; "))
+	}
+	return warnings, nil
+}
+
+// processes returns those of the worker of this kind that has the most.
+func (k kind) processes(reported []*ballastv1.Worker) (most []*ballastv1.WorkerProcess) {
+	for _, w := range reported {
+		if w.GetKind() == k.reported && len(w.GetProcesses()) > len(most) {
+			most = w.GetProcesses()
+		}
+	}
+	return most
 }
