@@ -35,17 +35,23 @@ The member then waits until the cluster is formed: see operator/README.md. You c
 `
 
 const installScript = `#!/bin/sh
-# Sets this host up: sh install.sh [PACKAGE]. It installs the .deb or .rpm only if the host has none,
-# so that a repeat never changes a member's version.
+# Sets this host up: sh install.sh [PACKAGE] [-o json]. It installs the .deb or .rpm only if the
+# host has none, so that a repeat never changes a member's version.
 set -eu
+package=${1:-}
+packages=0
+while [ $# -gt 0 ] && [ "${1#-}" = "$1" ]; do
+	packages=$((packages + 1))
+	shift
+done
 if [ ! -x /usr/bin/ballast ]; then
-	case "$#:${1:-}" in
-	1:*.deb) dpkg -i "$1" ;;
-	1:*.rpm) rpm -i "$1" ;;
+	case "$packages:$package" in
+	1:*.deb) dpkg -i "$package" >&2 ;;
+	1:*.rpm) rpm -i "$package" >&2 ;;
 	*) echo "Ballast is not installed. Name one package, a .deb or an .rpm: sh $0 PACKAGE" >&2 && exit 2 ;;
 	esac
 fi
-exec /usr/bin/ballast cluster install "$(dirname "$0")"
+exec /usr/bin/ballast cluster install "$(dirname "$0")" "$@"
 `
 
 const operatorEnvironment = `export BALLAST_ENDPOINTS=%s
