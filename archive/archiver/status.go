@@ -46,8 +46,12 @@ const (
 	tasks
 )
 
-// repeatWarning is how often a task that keeps failing is logged.
-const repeatWarning = time.Minute
+// How often a task that keeps failing is logged: with the same error, and with another one. An
+// error may name an object, and so differ each time.
+const (
+	repeatWarning = time.Minute
+	otherWarning  = 10 * time.Second
+)
 
 // monitor holds the status, and logs failures.
 type monitor struct {
@@ -56,6 +60,7 @@ type monitor struct {
 	mu      sync.Mutex
 	status  Status
 	failing [tasks]string
+	logged  [tasks]string
 	warned  [tasks]time.Time
 }
 
@@ -80,7 +85,9 @@ func (m *monitor) report(ctx context.Context, t task, err error) {
 	case ctx.Err() != nil:
 	case err != nil:
 		m.status.Errors++
-		if m.failing[t] = err.Error(); time.Since(m.warned[t]) >= repeatWarning {
+		m.failing[t] = err.Error()
+		if quiet := time.Since(m.warned[t]); quiet >= repeatWarning || quiet >= otherWarning && m.failing[t] != m.logged[t] {
+			m.logged[t] = m.failing[t]
 			m.warned[t] = time.Now()
 			m.logger.Warn("archiving fails, and is tried again", "error", err)
 		}

@@ -37,7 +37,7 @@ type trials struct {
 	logger   hclog.Logger
 
 	mu      sync.Mutex
-	good    time.Time
+	good    time.Time // without a good trial, the start of the turn
 	problem string
 }
 
@@ -112,7 +112,7 @@ func (t *trials) run(ctx context.Context) error {
 			t.logger.Error("the trial restore failed, and is tried again", "error", err)
 		}
 		t.mu.Lock()
-		t.good, t.problem = good, problem
+		t.good, t.problem = cmp.Or(good, begun), problem
 		t.mu.Unlock()
 		if wait.For(ctx, min(pause, t.every)) != nil {
 			return nil

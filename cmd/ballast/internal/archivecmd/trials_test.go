@@ -53,6 +53,9 @@ func TestAnEmptyArchiveIsNoProblemAtFirst(t *testing.T) {
 			if problem := worker.state().Problem; err != nil || (problem != "") != (runs > firstBaseTime) {
 				t.Errorf("after %v: %q, %v", runs, problem, err)
 			}
+			if lag := worker.state().Lag; lag != runs {
+				t.Errorf("after %v without a good trial, the lag is %v", runs, lag)
+			}
 		}
 	})
 }
