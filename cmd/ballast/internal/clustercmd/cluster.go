@@ -132,6 +132,9 @@ func newClusterRaiseVersionCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return cli.OperatorError(err)
 		}
+		if before < upgrade.ReportsFrom && after >= upgrade.ReportsFrom {
+			a.Note("%s", upgrade.SilentWorkers)
+		}
 		view := clusterVersionView{Before: before, Version: after}
 		if err := a.Write(view.grid(), view); err != nil || wanted > 0 {
 			return err

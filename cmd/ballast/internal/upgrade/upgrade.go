@@ -99,6 +99,7 @@ type rollout struct {
 	cluster    Cluster
 	told       string // the member that the last instruction was about
 	toldWorker string // the same for workers
+	warned     bool   // of workers that do not report
 }
 
 // step checks the cluster and does the next step, if that is possible from here. It returns what
@@ -109,6 +110,7 @@ func (w *rollout) step(ctx context.Context) (wait *string, err error) {
 		text := err.Error()
 		return &text, nil
 	}
+	w.warnOfSilentWorkers(v)
 	next := v.next(w.To)
 	if next == nil {
 		return v.blocker(nil), nil

@@ -47,3 +47,18 @@ func (w *rollout) workerStep(ctx context.Context) (wait *string, err error) {
 	}
 	return nil, nil
 }
+
+// ReportsFrom is the cluster version of the first release whose workers report.
+const ReportsFrom = 5
+
+// SilentWorkers is the advice for a cluster that comes from an earlier version.
+const SilentWorkers = "archivers, PostgreSQL sinks and top-up workers of 0.4.0 and older cannot be seen from here: upgrade and " +
+	"restart them yourself. From cluster version 5 on, an old sink writes wrong rows for changed allowances"
+
+// warnOfSilentWorkers speaks once, at the start, while there is still time to act.
+func (w *rollout) warnOfSilentWorkers(v *view) {
+	if !w.warned && v.clusterVersion < ReportsFrom {
+		w.warned = true
+		w.Say("before the last member: " + SilentWorkers)
+	}
+}

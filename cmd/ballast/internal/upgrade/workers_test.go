@@ -46,3 +46,16 @@ the worker webhook mail still runs 0.1.0; on web-1, install 0.2.0 and run: syste
 		t.Errorf("without the workers: %v, %v", result, err)
 	}
 }
+
+func TestWorkersThatDoNotReportAreNamedFirst(t *testing.T) {
+	for version, want := range map[uint32]int{4: 1, 5: 0} {
+		c := newFake()
+		for _, m := range c.members {
+			m.ClusterVersion = version
+		}
+		_, said, err := run(t, c, nil)
+		if err != nil || strings.Count(said[0], SilentWorkers) != want || strings.Contains(strings.Join(said[1:], ""), SilentWorkers) {
+			t.Errorf("at version %d: %v: %q", version, err, said)
+		}
+	}
+}
