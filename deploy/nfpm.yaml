@@ -17,7 +17,7 @@ description: |
 homepage: https://github.com/ballastdb/ballast
 license: Apache-2.0
 umask: 0o022
-recommends: [tzdata]
+recommends: [ca-certificates, tzdata]
 # The unit reloads with /bin/kill, and systemd's tools make the account and its directories.
 overrides:
   deb:
