@@ -42,7 +42,7 @@ type Config struct {
 	ClusterVersion func(context.Context) (uint32, error)
 	// Batch is about how many entries a transaction has; default 5,000.
 	Batch int
-	// Timeout limits connecting, and each transaction; default 30 s.
+	// Timeout limits connecting, each transaction, and a lock without a feed; default 30 s.
 	Timeout time.Duration
 	// Once ends the sink when the tables show everything that the feed's member has. That member
 	// must first have applied the log up to Since.
@@ -102,6 +102,9 @@ func Run(ctx context.Context, feed Feed, c Config) error {
 			return nil
 		case errors.Is(err, ErrOtherSink) && !c.Once:
 			continue // the session has waited, and a new one notices if the server was replaced
+		case errors.Is(err, errSilent):
+			s.awaitFeed(ctx)
+			continue
 		case !passing(err) || s.refused || !s.opened && isPermanent(err, c.Once):
 			return err
 		}
@@ -124,6 +127,8 @@ type sink struct {
 	// waits is what the sink waits for, empty if it does not; lastReport is when the log said so.
 	waits      string
 	lastReport time.Time
+	// stoppedAt is the position of the tables when the feed fell silent.
+	stoppedAt client.Position
 }
 
 // reportError reports an error that the sink waits out. The log has it once, and again after a
@@ -161,6 +166,17 @@ func (s *sink) rest(ctx context.Context, pause time.Duration) {
 	<-ctx.Done()
 }
 
+// errSilent ends a session that hears from no member, since its lock keeps a standby out.
+var errSilent = errors.New("no member sends the feed")
+
+// awaitFeed waits, without the lock, for any answer of a member. The next session handles an error.
+func (s *sink) awaitFeed(ctx context.Context) {
+	s.config.Logger.Warn("no member with a leader sends the feed; until one does, another sink may take over")
+	for range s.feed.Watch(ctx, s.stoppedAt) {
+		break
+	}
+}
+
 // session works until the database becomes unavailable. It returns nil if there is nothing more to
 // do.
 func (s *sink) session(ctx context.Context) (wrote bool, err error) {
@@ -195,9 +211,15 @@ func (s *sink) follow(ctx context.Context, d *database) error {
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	silence := time.AfterFunc(s.config.Timeout, cancel)
+	defer silence.Stop()
 	from := d.at
 	b := newBatch(from)
 	for part, err := range s.feed.Watch(ctx, from) {
+		if !silence.Stop() {
+			s.stoppedAt = d.at
+			return errSilent
+		}
 		if err != nil {
 			s.refused = ctx.Err() == nil
 			return explained(err, d)
@@ -232,6 +254,7 @@ func (s *sink) follow(ctx context.Context, d *database) error {
 		if s.config.Once && caughtUp && part.GetIndex() >= s.config.Since {
 			return nil
 		}
+		silence.Reset(s.config.Timeout)
 	}
 	return ctx.Err()
 }

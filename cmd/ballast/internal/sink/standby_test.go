@@ -1,8 +1,10 @@
 package sink
 
 import (
+	"context"
 	"errors"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -43,4 +45,30 @@ func TestASecondSinkStandsBy(t *testing.T) {
 	if second.Status().Standby {
 		t.Error("it writes, and says that it stands by")
 	}
+}
+
+func TestASinkThatIsCutOffFromTheClusterGivesWay(t *testing.T) {
+	connect := pgtest.Start(t).Database(t, "books")
+	c := configOf(connect, "ballast")
+	if err := Create(t.Context(), &c); err != nil {
+		t.Fatal(err)
+	}
+	c.Timeout = 2 * time.Second
+	c.Once = false
+	var healed atomic.Bool
+	feed := Current{member{newBook(1).grow(20)}, func(context.Context) bool { return healed.Load() }}
+	ended := make(chan error, 1)
+	go func() {
+		ended <- Run(t.Context(), feed, c)
+	}()
+	t.Cleanup(func() {
+		if err := <-ended; err != nil {
+			t.Error(err)
+		}
+	})
+	const locked = "EXISTS (SELECT FROM pg_locks WHERE locktype = 'advisory')"
+	pgtest.Await(t, connect, "(SELECT sequence >= 20 FROM ballast.position)") // entries need no leader
+	pgtest.Await(t, connect, "NOT "+locked)
+	healed.Store(true)
+	pgtest.Await(t, connect, locked)
 }

@@ -141,10 +141,11 @@ func runSink(ctx context.Context, a *cli.App, c *client.Client, config sink.Conf
 
 // writeTables runs a sink. Unless it is to end soon, it reports to the leader as DATABASE.SCHEMA.
 func writeTables(ctx context.Context, a *cli.App, from feed, config *sink.Config, handler *sink.StatusHandler) error {
-	work := func(ctx context.Context) error { return sink.Run(ctx, from, *config) }
 	if config.Once {
-		return work(ctx)
+		return sink.Run(ctx, from, *config)
 	}
+	current := sink.Current{Feed: from, LeaderAnswers: from.leaderAnswers}
+	work := func(ctx context.Context) error { return sink.Run(ctx, current, *config) }
 	server, err := postgres.Config(config.Connect)
 	if err != nil {
 		return err
@@ -188,6 +189,14 @@ type feed struct {
 // Watch implements sink.Feed.
 func (f feed) Watch(ctx context.Context, from client.Position) iter.Seq2[*ballastv1.WatchResponse, error] {
 	return f.c.Watch(ctx, client.From(from), client.WithHeartbeat(f.beat))
+}
+
+// leaderAnswers takes less time than a heartbeat, so that heartbeats do not queue up.
+func (f feed) leaderAnswers(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, f.beat/2)
+	defer cancel()
+	_, err := f.c.CommittedIndex(ctx)
+	return err == nil
 }
 
 // serveStatus serves the status of a sink or a worker. done stops that.
