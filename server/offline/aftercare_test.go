@@ -18,6 +18,7 @@ import (
 var (
 	then = time.Date(2026, 1, 31, 14, 5, 0, 0, time.UTC)
 	self = datadir.Identity{ClusterID: uuid.UUID{1}, Incarnation: uuid.UUID{2}}
+	ours = source{cluster: self.ClusterID}
 )
 
 // stateWithHolds returns a state at a cluster version, with a hold of a minute and one of 30 days.
@@ -70,7 +71,7 @@ func TestHoldsStayAsTheyAreWithATestClock(t *testing.T) {
 		t.Fatal(err)
 	}
 	var a Aftercare
-	_, err := a.plan(withHolds(t, state, proposal.Version3), self, RestoreOptions{HoldGrace: time.Hour}, then.AddDate(2, 0, 0))
+	_, err := a.plan(withHolds(t, state, proposal.Version3), ours, self, RestoreOptions{HoldGrace: time.Hour}, then.AddDate(2, 0, 0))
 	brief := state.HoldsDueBefore(then.Add(time.Hour).UnixNano())
 	if err != nil || a.Extended != 0 || len(a.Expiring) != 0 || len(brief) != 1 {
 		t.Errorf("%+v, %v; holds that end within an hour: %v", a, err, brief)
@@ -91,7 +92,7 @@ func TestHoldsAreExtendedAtEveryClusterVersion(t *testing.T) {
 			{age: -time.Hour, grace: time.Hour, extended: 1}, // this machine's clock is behind
 		} {
 			var a Aftercare
-			_, err := a.plan(stateWithHolds(t, version), self, RestoreOptions{HoldGrace: c.grace}, then.Add(c.age))
+			_, err := a.plan(stateWithHolds(t, version), ours, self, RestoreOptions{HoldGrace: c.grace}, then.Add(c.age))
 			if err != nil || a.Extended != c.extended || len(a.Expiring) != c.expiring {
 				t.Errorf("version %d, %+v: %+v, %v", version, c, a, err)
 			}
@@ -103,7 +104,7 @@ func TestTokensAreOffUnlessKept(t *testing.T) {
 	for _, keep := range []bool{false, true} {
 		var a Aftercare
 		state := stateWithHolds(t, fsm.SupportedVersion)
-		_, err := a.plan(state, self, RestoreOptions{KeepTokens: keep}, then)
+		_, err := a.plan(state, ours, self, RestoreOptions{KeepTokens: keep}, then)
 		if on := state.Tokens()[0].Cluster == self.ClusterID; err != nil || on != keep || (a.TokensOff == 0) != keep {
 			t.Errorf("keep %v: on %v, %+v, %v", keep, on, a, err)
 		}
