@@ -10,9 +10,6 @@ import (
 	"github.com/google/uuid"
 )
 
-// FormatVersion is the version of the identity record and of the layout as a whole.
-const FormatVersion = 1
-
 // MaxNameLen is the longest name of a member, in bytes.
 const MaxNameLen = 63
 
@@ -67,8 +64,8 @@ func ReadIdentity(dir string) (Identity, error) {
 	return decodeIdentity(data)
 }
 
-func encodeIdentity(id Identity) ([]byte, error) {
-	return encodeJSON("identity", FormatVersion, id)
+func encodeIdentity(id Identity, format int) ([]byte, error) {
+	return encodeJSON("identity", format, id)
 }
 
 func decodeIdentity(data []byte) (Identity, error) {

@@ -126,7 +126,7 @@ func initSteps(layout Layout, id Identity, create func(Layout) error) []step {
 	return append(steps,
 		step{"write the boot record", func() error { return writeBoot(layout, bootRecord{}) }},
 		// Commit point.
-		step{"write the identity", func() error { return writeIdentity(layout, id) }},
+		step{"write the identity", func() error { return writeIdentity(layout, id, firstFormat) }},
 		step{"remove the mark", func() error { return durable.Remove(layout.marker()) }},
 	)
 }
@@ -139,8 +139,8 @@ func writeBoot(layout Layout, b bootRecord) error {
 	return durable.WriteFile(layout.boot(), data, fileMode)
 }
 
-func writeIdentity(layout Layout, id Identity) error {
-	data, err := encodeIdentity(id)
+func writeIdentity(layout Layout, id Identity, format int) error {
+	data, err := encodeIdentity(id, format)
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/ballastdb/ballast/internal/durable"
@@ -17,6 +18,9 @@ type Dir struct {
 	identity Identity
 	boots    uint64
 	lock     *os.File
+
+	raising sync.Mutex
+	format  int // version of the identity record
 }
 
 // Open locks a data directory, checks it and counts the boot durably. It creates nothing else, and
@@ -67,7 +71,11 @@ func Inspect(dir string) (_ *Dir, err error) {
 	if err := checkState(layout); err != nil {
 		return nil, err
 	}
-	identity, err := load(layout, layout.identity(), decodeIdentity)
+	var format int
+	identity, err := load(layout, layout.identity(), func(data []byte) (Identity, error) {
+		format = formatOf(data)
+		return decodeIdentity(data)
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +86,7 @@ func Inspect(dir string) (_ *Dir, err error) {
 	if err := checkComplete(layout); err != nil {
 		return nil, err
 	}
-	return &Dir{Layout: layout, identity: identity, boots: boot.Boots, lock: held}, nil
+	return &Dir{Layout: layout, identity: identity, boots: boot.Boots, lock: held, format: format}, nil
 }
 
 // Identity says which member this is.

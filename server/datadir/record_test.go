@@ -11,7 +11,7 @@ func TestGoldenIdentity(t *testing.T) {
 {"cluster_id":"0190c0de-0000-7000-8000-000000000001","name":"node-1","incarnation":"0190c0de-0000-7000-8000-0000000000aa","recovery_epoch":0,"created_at":"2024-05-06T07:08:09Z"}
 crc32c 012775c9
 `
-	got, err := encodeIdentity(testIdentity())
+	got, err := encodeIdentity(testIdentity(), firstFormat)
 	must(t, err)
 	if string(got) != want {
 		t.Fatalf("got\n%s\nwant\n%s", got, want)
@@ -41,7 +41,7 @@ crc32c 084157f6
 // Whatever is accepted is what an encoder would have written, and one changed bit is always
 // refused.
 func FuzzRecord(f *testing.F) {
-	good, err := encodeIdentity(testIdentity())
+	good, err := encodeIdentity(testIdentity(), firstFormat)
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -53,7 +53,7 @@ func FuzzRecord(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if again := encodeRecord("identity", FormatVersion, payload); !bytes.Equal(again, data) {
+		if again := encodeRecord("identity", formatOf(data), payload); !bytes.Equal(again, data) {
 			t.Fatalf("%q was accepted and is written as %q", data, again)
 		}
 		at := int(bit) % (8 * len(data))

@@ -80,7 +80,7 @@ func (d *Dir) KeepAside(epoch uint64) (err error) {
 func (d *Dir) SetEpoch(epoch uint64) error {
 	identity := d.identity
 	identity.RecoveryEpoch = epoch
-	if err := writeIdentity(d.Layout, identity); err != nil {
+	if err := writeIdentity(d.Layout, identity, d.format); err != nil {
 		return err
 	}
 	d.identity = identity

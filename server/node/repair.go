@@ -112,7 +112,7 @@ const sayLoading = 2 * time.Second
 // raftStore returns the snapshots of a store, for loading or repairing them before raft runs.
 func (ld *loader) raftStore(store *snapshots.Store) *snapshots.RaftStore {
 	return snapshots.NewRaftStore(snapshots.RaftConfig{
-		Store: store, Owner: stateOwner{ld.machine}, Logger: ld.Logger.Named("snapshots"), Fatal: ld.Fatal,
+		Store: store, Owner: raisingOwner{ld.storage}, Logger: ld.Logger.Named("snapshots"), Fatal: ld.Fatal,
 	})
 }
 

@@ -76,7 +76,7 @@ func (sn *snapshotting) watchLatencies() error {
 // during its shutdown at the latest. A snapshot in progress ends with the state machine.
 func (sn *snapshotting) startSnapshots() {
 	sn.snapshotter = marks.NewSnapshotter(marks.SnapshotterConfig{
-		Machine: sn.machine, Store: sn.snapshots, Raft: sn.raft, Room: sn.roomForSnapshot, Logger: sn.Logger.Named("snapshots"),
+		Machine: sn.machine, Store: sn.snapshots, Raft: sn.raft, Room: sn.beforeSnapshot, Logger: sn.Logger.Named("snapshots"),
 	})
 	sn.spawn("end taking snapshots", sn.snapshotter.Run)
 }

@@ -98,7 +98,7 @@ func (st *storage) openSnapshots(pace func(bytes int)) error {
 	}
 	st.undo.pushClose("close the snapshots", store.Close)
 	st.snapshots = snapshots.NewRaftStore(snapshots.RaftConfig{
-		Store: store, Owner: stateOwner{st.machine}, Admit: st.admitInstall, Damaged: st.foundDamaged,
+		Store: store, Owner: raisingOwner{st}, Admit: st.admitInstall, Damaged: st.foundDamaged,
 		Pace: pace, Logger: st.Logger.Named("snapshots"), Fatal: st.Fatal,
 	})
 	st.undo.pushClose("drop the staged snapshot", st.snapshots.Close)

@@ -49,7 +49,7 @@ func TestUpgrade(t *testing.T) {
 
 	victim := l.but(l.leader(c, l.hosts...))[0]
 	l.on(victim, "cd ~; dpkg -i %s; systemctl restart ballastd || true", packageName(firstVersion))
-	refused(l, victim, "this program is too old for its cluster")
+	refused(l, victim, "this program is too old for its cluster", "run the version of ballastd that wrote it")
 	load.goesOn("with the old program refused on " + victim.name)
 	l.on(victim, "cd ~; dpkg -i %s; systemctl restart ballastd", packageName(secondVersion))
 	l.leader(c, l.hosts...)
