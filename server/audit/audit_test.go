@@ -62,7 +62,10 @@ func (s serverStream) Context() context.Context { return s.ctx }
 // Every call that needs an operator is audited, except those listed here, which change nothing. A
 // new call must be listed or audited, so it cannot be forgotten.
 func TestEveryCallOfOperatorsLeavesALine(t *testing.T) {
-	looks := map[string]bool{"GetAudit": true, "Examine": true, "ListTokens": true, "GetRedisScripts": true}
+	looks := map[string]bool{
+		"GetAudit": true, "Examine": true, "ListTokens": true, "GetRedisScripts": true,
+		"GetPrecautions": true, "ListHistoryHoles": true, "GetHistoryLoss": true, "GetDailyLimit": true,
+	}
 	audited := 0
 	for method, rule := range access.Rules() {
 		l := open(t, vfs.NewMem())
