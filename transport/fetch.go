@@ -17,7 +17,7 @@ import (
 )
 
 // maxManifestBytes bounds a fetched manifest. It is enough for about 250 GiB of state.
-const maxManifestBytes = 512 << 20
+const maxManifestBytes = 768 << 20
 
 // FetchManifest fetches the encoded manifest of a member's latest snapshot. ErrNotHere: it has
 // none. ErrUnreachable, ErrBusy: ask another member, or try again later.

@@ -13,7 +13,7 @@ import (
 )
 
 // maxManifest limits the size of a manifest. It is enough for about 250 GiB of state.
-const maxManifest = 512 << 20
+const maxManifest = 768 << 20
 
 // Summary describes a completely verified backup.
 type Summary struct {
