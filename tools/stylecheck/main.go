@@ -38,6 +38,9 @@ func run(commit string) (findings []string, err error) {
 		return nil, fmt.Errorf("git cannot compare with %s; a shallow clone needs `git fetch --unshallow`: %w", commit, err)
 	}
 	added := addedLines(string(diff))
+	if err := addUntracked(added); err != nil {
+		return nil, err
+	}
 	for _, path := range slices.Sorted(maps.Keys(added)) {
 		source, err := os.ReadFile(path)
 		if err != nil {
@@ -50,6 +53,24 @@ func run(commit string) (findings []string, err error) {
 		findings = append(findings, found...)
 	}
 	return findings, nil
+}
+
+// addUntracked adds all lines of the files that git does not know yet. No diff shows them.
+func addUntracked(added map[string][]int) error {
+	paths, err := exec.Command("git", "ls-files", "-z", "--others", "--exclude-standard", "--", "*.go").Output()
+	if err != nil {
+		return fmt.Errorf("git cannot list the new files: %w", err)
+	}
+	for path := range strings.FieldsFuncSeq(string(paths), func(r rune) bool { return r == 0 }) {
+		source, err := os.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		for i := range strings.Count(string(source), "\n") + 1 {
+			added[path] = append(added[path], i+1)
+		}
+	}
+	return nil
 }
 
 // addedLines returns the numbers of the lines that a diff without context adds, by file.
@@ -98,9 +119,15 @@ func judge(n ast.Node, lineOf func(ast.Node) int) string {
 		if len(n.Rhs) > 2 {
 			return "assign each value on a line of its own"
 		}
+	case *ast.ValueSpec:
+		if len(n.Values) > 2 {
+			return "declare each value on a line of its own"
+		}
 	case *ast.IfStmt:
 		return judgeInit(n.Init)
 	case *ast.SwitchStmt:
+		return judgeInit(n.Init)
+	case *ast.TypeSwitchStmt:
 		return judgeInit(n.Init)
 	case *ast.BlockStmt:
 		if len(n.List) > 1 && lineOf(n.List[0]) == lineOf(n.List[1]) { // gofmt keeps only whole blocks on one line
