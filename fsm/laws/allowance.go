@@ -1,6 +1,8 @@
 package laws
 
 import (
+	"cmp"
+
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
 )
@@ -42,6 +44,8 @@ type period struct {
 	end, granted int64
 	// taken is what prorating has taken back, and the credit of payments that went back.
 	taken int64
+	// refunded is set by a revocation with a refund, which may find no credit to take.
+	refunded bool
 	// most is the highest amount that the period was promised, and what prorating may round up.
 	most int64
 }
@@ -74,6 +78,12 @@ func (a *allowance) takenUntil(end int64) (taken int64) {
 		}
 	}
 	return taken
+}
+
+// isRefunded reports whether the present period, which ends at an instant, has had a refund.
+func (a *allowance) isRefunded(end int64) bool {
+	p := a.present(end)
+	return p != nil && p.refunded
 }
 
 // lapse is unused credit of an allowance that expired under terms with a rollover.
@@ -126,6 +136,7 @@ func (j *Judge) followTakenBack(c *change, g *grant) {
 	case g.period == nil:
 	case e.Kind == format.EntryChargeback || e.More().Grant.Value.Priced:
 		g.period.taken += e.Amount + g.withdrawn
+		g.period.refunded = g.period.refunded || e.Kind == format.EntryGrantRevoked && e.More().Grant.Refunded
 		g.withdrawn = 0
 		if g.revoked {
 			g.period.taken += g.held
@@ -166,7 +177,7 @@ func (j *Judge) followPeriod(c *change, g *grant) {
 	for len(a.periods) > 0 && a.periods[0].end <= g.created {
 		a.periods = a.periods[1:]
 	}
-	p := a.present(g.expires)
+	p := cmp.Or(g.period, a.present(g.expires))
 	if p == nil {
 		p = &period{schedule: a.terms.Schedule, end: g.expires, most: a.terms.Amount}
 		a.periods = append(a.periods, p)
@@ -174,7 +185,7 @@ func (j *Judge) followPeriod(c *change, g *grant) {
 		a.promised = a.terms.Amount
 	}
 	g.period = p
-	if a.terms.Now || p.taken > 0 {
+	if a.terms.Now || p.taken > 0 || p.refunded {
 		p.most = max(p.most, a.terms.Amount)
 	}
 	p.granted += c.entry.Amount

@@ -1,6 +1,7 @@
 package laws
 
 import (
+	"fmt"
 	"maps"
 	"testing"
 
@@ -97,5 +98,108 @@ func TestAHoldOnAnUnpaidPeriodCountsWhenItIsCaptured(t *testing.T) {
 			}
 			s.wantLines(t, map[sums.Line]int64{sums.LineSold: 4000, sums.LineRevoked: 2000, sums.LineEarned: 20 * (5 + captured)})
 		}
+	}
+}
+
+// repurchase is a life in which a payment goes back after a charge, and its period is bought again.
+type repurchase struct {
+	// plans are those before the charge. The payment of the last goes back.
+	plans []offer
+	again offer
+	later func(*subscriber)
+}
+
+// play reverses parts of the charge, before the repurchase or at the very end.
+func (v repurchase) play(back deed, prorate bool, spent int64, parts []int64, early bool) *subscriber {
+	s := life{law: 13, version: newest, scale: 2}.live()
+	for i, plan := range v.plans {
+		if i > 0 {
+			s.add(event{spends, s.plan.credit})
+		}
+		s.change(plan)
+	}
+	charge := string(s.nextID())
+	s.add(event{spends, spent}, event{back, 0})
+	reverse := func() {
+		for _, n := range parts {
+			op := format.Operation{Kind: format.KindReverse, ID: s.nextID(), Amount: n * s.unit, Terms: &format.Terms{InParts: true}}
+			s.check(applied(s.do(action{Operation: op, of: charge})), 3, "a reversal is refused", "of %d", n)
+		}
+	}
+	if early {
+		reverse()
+	}
+	s.setAllowance(s.termsOf(offer{}, false))
+	s.wait(periodLength / 10)
+	s.setAllowance(s.termsOf(v.again, prorate))
+	if v.later != nil {
+		v.later(s)
+	}
+	if !early {
+		reverse()
+	}
+	return s
+}
+
+func TestAReversalAfterARepurchaseEndsAsOneBeforeIt(t *testing.T) {
+	plan, larger := offer{100, 2000, "USD"}, offer{300, 6000, "USD"}
+	then := func(events ...event) repurchase {
+		return repurchase{[]offer{plan}, plan, func(s *subscriber) { s.add(events...) }}
+	}
+	for name, v := range map[string]repurchase{
+		"the same plan":     then(),
+		"a larger plan":     {plans: []offer{plan}, again: larger},
+		"a free plan":       {plans: []offer{plan}, again: offer{credit: 500}},
+		"an upgrade":        {plans: []offer{plan, larger}, again: larger},
+		"then an upgrade":   {[]offer{plan}, plan, func(s *subscriber) { s.change(larger) }},
+		"then a downgrade":  {[]offer{plan}, plan, func(s *subscriber) { s.change(offer{10, 200, "USD"}) }},
+		"then cancelled":    then(event{cancels, 0}),
+		"then ended":        then(event{renews, 0}),
+		"then forfeited":    then(event{forfeits, 0}),
+		"then unpaid":       then(event{failsToPay, 0}),
+		"then bought again": then(event{failsToPay, 0}, event{resubscribes, 0}),
+		"then disputed":     then(event{disputesAll, 0}),
+	} {
+		for _, back := range []deed{failsToPay, disputesAll} {
+			for _, prorate := range []bool{false, true} {
+				for _, amounts := range [][]int64{{30, 30}, {30, 10}, {100, 40, 60}} {
+					t.Run(fmt.Sprint(name, "/", back, "/", prorate, amounts), func(t *testing.T) {
+						early := v.play(back, prorate, amounts[0], amounts[1:], true)
+						late := v.play(back, prorate, amounts[0], amounts[1:], false)
+						late.wantSameAs(t, early)
+						early.change(offer{1000, 20000, "USD"})
+						late.change(offer{1000, 20000, "USD"})
+						late.wantSameAs(t, early)
+					})
+				}
+			}
+		}
+	}
+}
+
+func TestAReversalAfterARepurchaseBringsNoDisputedCredit(t *testing.T) {
+	plan := offer{100, 2000, "USD"}
+	var dispute string
+	v := repurchase{[]offer{plan}, plan, func(s *subscriber) {
+		dispute = string(s.nextID())
+		s.add(event{disputesPart, 0})
+	}}
+	s := v.play(failsToPay, false, 30, []int64{10, 20}, false)
+	s.wantLines(t, map[sums.Line]int64{sums.LineChargedBack: 300, sums.LineEarned: 0})
+	s.do(action{Operation: format.Operation{Kind: format.KindReverse, ID: s.nextID()}, of: dispute})
+	s.wantLines(t, map[sums.Line]int64{sums.LineChargedBack: 0, sums.LineEarned: 0})
+	if left := s.grants()[0].Left; left != 100*s.unit {
+		t.Errorf("after the dispute is won, %d are left", left)
+	}
+}
+
+// wantSameAs checks the books, and compares the balance and the revenue with those of a twin.
+func (s *subscriber) wantSameAs(t *testing.T, twin *subscriber) {
+	t.Helper()
+	s.wantLines(t, nil)
+	got, _ := s.state.Account(customerID)
+	want, _ := twin.state.Account(customerID)
+	if got.Posted != want.Posted || !maps.Equal(s.report(), twin.report()) {
+		t.Fatalf("has %d and %v, want %d and %v", got.Posted, s.report(), want.Posted, twin.report())
 	}
 }

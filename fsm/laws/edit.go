@@ -112,7 +112,7 @@ func (j *Judge) judgeAllowanceEdit(a *account, t *format.AllowanceTerms, before,
 	switch taken := a.allowanceNamed(t.Name).takenUntil(is.End); {
 	case t.Prorate: // it may buy the share of an earlier plan again
 		most = t.Amount + taken
-	case t.Now, was.Off && taken > 0:
+	case t.Now, was.Off && (taken > 0 || a.allowanceNamed(t.Name).isRefunded(is.End)):
 		most = t.Amount
 	}
 	if was.Number > 0 && is.Start == was.Start && is.End == was.End && after.Posted-before.Posted > most {

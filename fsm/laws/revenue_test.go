@@ -234,8 +234,12 @@ func (b *books) followAddition(e *format.Entry, l *lot) {
 	l.price += price
 	l.value += price
 	l.amount += e.Amount
-	l.kept = max(0, l.price-l.returned)
-	l.keptCredit = l.amount - l.revoked
+	if string(e.Caller) != "system" {
+		l.kept = max(0, l.price-l.returned)
+		l.keptCredit = l.amount - l.revoked
+	} else if l.kept > 0 { // it regains credit that it has covered, and keeps its rate
+		l.keptCredit += e.Amount
+	}
 	_, earned := b.set(e, l, g.Left+g.Held, 0, g.Value)
 	b.rows.add(l.currency, sums.LineSold, price)
 	b.rows.add(l.currency, sums.LineEarned, earned)

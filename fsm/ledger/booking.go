@@ -182,8 +182,8 @@ func (c *planChange) charge(price money) {
 }
 
 func (c *planChange) add(id []byte, credit int64, paid optionalPrice) {
-	price, covered := paid.amount, c.coveredBy(paid.amount)
-	if covered > 0 && credit > 0 && c.wallet.plain() < 0 {
+	price, covered := paid.amount, c.cover(paid.amount > 0 && c.next.price.amount > 0)
+	if covered > 0 && price > 0 && credit > 0 && c.wallet.plain() < 0 {
 		// One entry could not tell the value that pays the debt from that of the covered credit.
 		paid.amount = c.coins(money{shareOf(price, credit, saturatingAdd(credit, covered)), paid.currency})
 		covered = 0
@@ -194,14 +194,6 @@ func (c *planChange) add(id []byte, credit int64, paid optionalPrice) {
 	if paid.amount < price {
 		c.grow(g, 0, price-paid.amount)
 	}
-}
-
-// coveredBy returns the spent credit that a sale buys again. That share of its price is earned.
-func (c *planChange) coveredBy(price int64) int64 {
-	if price == 0 {
-		return 0
-	}
-	return c.uncovered()
 }
 
 // grantToGrow returns the grant that takes new credit, or nil if that gets a grant of its own. Only
@@ -227,9 +219,10 @@ func (c *planChange) grow(g *grantDraft, credit, price int64) {
 	e := c.u.postToPeriod(c.a, derivedID("added", g.id, int64(c.u.newestSequence())), credit)
 	g.amount += credit
 	g.left += credit
+	covered := c.cover(price > 0 && c.next.price.amount > 0)
+	g.returns.covered += covered
 	if g.priced {
 		g.price.amount = saturatingAdd(g.price.amount, price)
-		g.returns.covered += c.coveredBy(price)
 		c.u.spreadPrice(g)
 	}
 	e.describeGrant(g)

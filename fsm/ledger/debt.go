@@ -115,11 +115,11 @@ func (u *unit) payDebts() {
 	for _, t := range u.debtors {
 		u.payDebt(t)
 	}
-	u.debtors = u.debtors[:0]
 	if d := u.returnedTo; d != nil {
 		u.collectClaimed(d)
 		u.collectExcess(d)
 	}
+	u.debtors = u.debtors[:0] // regain pays with what it gives
 }
 
 // payDebt pays an account's debt from charges with all money that is free. Grants pay first, as

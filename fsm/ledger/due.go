@@ -251,15 +251,20 @@ func (u *unit) expireGrants(d *walletDraft, at int64) {
 		switch {
 		case g.left == 0 || g.expires > at:
 		case g.wasRevoked && u.follows(revokedStaysRevoked):
-			g.revoked += g.left
-			g.revokedLate += g.left
-			id := derivedID("revoked", g.id, int64(u.newestSequence()))
-			u.describeRevoked(u.emptyGrant(g, id, EntryGrantRevoked, u.creditsAccount(d.owner.ledger)), g)
+			u.revokeLate(g)
 		default:
 			g.expired += g.left
 			u.emptyGrant(g, g.id, EntryGrantExpired, u.expiredAccount(d.owner.ledger)).describeLoss(g)
 		}
 	}
+}
+
+// revokeLate takes what has come back to a revoked grant.
+func (u *unit) revokeLate(g *grantDraft) {
+	g.revoked += g.left
+	g.revokedLate += g.left
+	id := derivedID("revoked", g.id, int64(u.newestSequence()))
+	u.describeRevoked(u.emptyGrant(g, id, EntryGrantRevoked, u.creditsAccount(g.wallet.owner.ledger)), g)
 }
 
 // emptyGrant moves what is left of a grant to a system account. Once that account has 2^63 minor

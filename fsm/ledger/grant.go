@@ -107,8 +107,8 @@ func (u *unit) newGrant(e *entryDraft, d *walletDraft, id []byte, terms *grantTe
 	if terms.paid.set {
 		u.addPrice(g, terms.paid.money)
 	}
-	if terms.covered > 0 {
-		g.returns.covered = terms.covered
+	g.returns.covered = terms.covered
+	if terms.covered > 0 && g.priced {
 		u.spreadPrice(g)
 	}
 	if g.restricted = !g.only.IsAll(); g.restricted {

@@ -70,7 +70,7 @@ const (
 	extrasBytes    = offExtrasOnly + CodeSetBytes
 	allowanceBytes = 208
 	billBytes      = 448
-	returnsBytes   = 96
+	returnsBytes   = 104
 	spanBytes      = 32
 	pinBytes       = 24
 	zoneBytes      = offZoneShifts + 8*MaxShifts

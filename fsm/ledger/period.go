@@ -40,7 +40,7 @@ type period struct {
 	u     *unit
 	// grants has its own grants, oldest first, and standing those whose payment has not gone back.
 	grants, standing []*grantDraft
-	// granted is the sum of their amounts, and empty the number of those that have none.
+	// granted is the sum of their amounts as sold, and empty the number of those that had none.
 	granted, empty int64
 	// wasFree means that its allowance was free before the operation.
 	wasFree bool
@@ -49,7 +49,8 @@ type period struct {
 func (u *unit) openPeriod(k periodKey) *period {
 	p := &period{periodKey: k, u: u}
 	for p.addGrant(k.grantID(purposeCredit, p.granted)) {
-		p.granted = saturatingAdd(p.granted, p.grants[len(p.grants)-1].amount)
+		g := p.grants[len(p.grants)-1]
+		p.granted = saturatingAdd(p.granted, g.amount-g.returns.regained)
 	}
 	for p.addGrant(k.grantID(purposePrice, p.empty)) {
 		p.empty++
@@ -256,16 +257,17 @@ func (p *period) costAsBooked(grants []*grantDraft) {
 	}
 }
 
-// keepBill stores the bill. If the period has more credit than that says, or some is held, its
-// grants remember it, so that collectExcess learns of what comes back to them. So they do
-// for periodsInForce.
+// keepBill stores the bill. If the period has more credit than that says, or some is held or
+// covered, its grants remember it, so that collectExcess learns of what comes back to them. So they
+// do for periodsInForce.
 func (p *period) keepBill() {
 	if len(p.grants) == 0 {
 		return
 	}
 	p.grants[0].bill = p.bill
 	hasExcess := p.had() > p.credit.whole
-	isOpen := hasExcess || p.awaitsSchedule || slices.ContainsFunc(p.grants, func(g *grantDraft) bool { return g.held > 0 })
+	mayComeBack := func(g *grantDraft) bool { return g.held > 0 || g.returns.covered > 0 }
+	isOpen := hasExcess || p.awaitsSchedule || slices.ContainsFunc(p.grants, mayComeBack)
 	for _, g := range p.grants {
 		g.returns.start, g.returns.end = 0, 0
 		if isOpen {

@@ -63,7 +63,9 @@ func (p *period) takeExcess() {
 
 // collectExcess takes the credit that a downgrade found held or spent, and that has come back.
 func (u *unit) collectExcess(d *walletDraft) {
-	isExcess := func(g *grantDraft) bool { return g.returns.end != 0 && g.takeable() > 0 }
+	isExcess := func(g *grantDraft) bool {
+		return g.returns.end != 0 && g.left > 0 && (!g.wasRevoked || g.returns.isCovered)
+	}
 	if !slices.ContainsFunc(d.grants, isExcess) {
 		return
 	}
@@ -75,6 +77,7 @@ func (u *unit) collectExcess(d *walletDraft) {
 		if p.bill == nil { // its first grant is forgotten
 			continue
 		}
+		p.regainCovered()
 		p.noteUse()
 		if p.had() > p.credit.whole {
 			p.coverLateUse()
@@ -82,14 +85,6 @@ func (u *unit) collectExcess(d *walletDraft) {
 		} else {
 			p.keepBill()
 		}
-	}
-}
-
-// coverLateUse follows a capture from a payment that has gone back. The grant that has bought the
-// period again is about to lose that much credit, and pays for the captured credit instead.
-func (p *period) coverLateUse() {
-	if g := p.grants[len(p.grants)-1]; g.hasPrice() && !p.plan.unpriced {
-		g.returns.covered += min(p.uncovered(), p.had()-p.credit.whole, g.takeable())
 	}
 }
 

@@ -24,12 +24,15 @@ type returns struct {
 	// ahead is money that has gone back for held or spent credit. It is no part of the value.
 	ahead int64
 	// covered is spent credit of payments that went back, which this grant has bought again.
-	covered int64
+	// regained is what has come back of that, and is a part of its amount instead.
+	covered, regained int64
+	// isCovered means that its own payment went back, and that its spent credit was bought again.
+	isCovered bool
 }
 
 func (v *returns) code(c *fieldCoder) {
-	c.flags(&v.refunded, &v.hasExcess)
-	c.ints(&v.taken, &v.money, &v.start, &v.end, &v.fromPool, &v.claimed, &v.ahead, &v.covered, &v.lapsed)
+	c.flags(&v.refunded, &v.hasExcess, &v.isCovered)
+	c.ints(&v.taken, &v.money, &v.start, &v.end, &v.fromPool, &v.claimed, &v.ahead, &v.covered, &v.lapsed, &v.regained)
 }
 
 // returnsOf returns the returns of the grant at a slot.
