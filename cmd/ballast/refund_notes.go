@@ -25,6 +25,9 @@ func tellUnrefunded(ctx context.Context, a *cli.App, c *client.Client, op *balla
 		}
 	}
 	if ended > 0 {
+		ended -= regained(ctx, c, answer.GetEntry())
+	}
+	if ended > 0 {
 		a.Note("%s went back to grants that have ended, and cannot be spent. To give it anyway: ballast grant create", d.format(ended))
 	}
 	if op.GetReverse() != nil {
@@ -43,6 +46,21 @@ func refundedParts(ctx context.Context, c *client.Client, refund *ballastv1.GetO
 		}
 	}
 	return first.GetParts()
+}
+
+// regained returns how much of a refund has passed to open grants that bought its period again. The
+// entries that follow the refund's own say that.
+func regained(ctx context.Context, c *client.Client, refund *ballastv1.Entry) (credit int64) {
+	for sequence := refund.GetSequence() + 1; ; sequence++ {
+		e, err := c.Entry(ctx, sequence)
+		follows := e.GetCaller() == "system" || e.GetReversedSequence() == refund.GetReversedSequence()-1
+		if err != nil || !follows || e.GetLogTime() != refund.GetLogTime() || e.GetDueTime() != 0 {
+			return credit
+		}
+		if e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_ALLOWANCE_GRANTED && !hasEnded(ctx, c, e.GetGrant().GetId()) {
+			credit += e.GetAmount()
+		}
+	}
 }
 
 // tellOverrun says how much of a capture's overrun is left after the capture was reversed.
