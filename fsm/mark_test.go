@@ -159,7 +159,7 @@ func TestWeight(t *testing.T) {
 	at := s.mark()
 	f.ApplyBatch(at)
 	(<-f.Marks()).Release()
-	if w := f.SnapshotStats(); w != (SnapshotStats{Mark: at[0].Index, Configuration: 1}) {
+	if w := f.SnapshotStats(); w != (SnapshotStats{Mark: at[0].Index, Configuration: 1, ClusterVersion: FirstVersion}) {
 		t.Errorf("right after a mark: %+v", w)
 	}
 	kept := persist(t, f)
