@@ -57,7 +57,14 @@ export default defineConfig({
   ignoreDeadLinks: "localhostLinks",
   markdown: { anchor: { slugify: slug }, attrs: { disable: true }, config: readAsGitHubDoes },
   themeConfig: {
-    search: { provider: "local", options: { detailedView: true } },
+    search: {
+      provider: "local",
+      options: {
+        detailedView: true,
+        // Most readers look for how to use a thing, not for its format.
+        miniSearch: { searchOptions: { boostDocument: (id: string): number => (id.includes("/internals/") ? 0.2 : 1) } },
+      },
+    },
     nav: [{ text: "Runbooks", link: "/runbooks/README" }, { text: "Source", link: repository }],
     sidebar: sidebar(),
     outline: "deep",
