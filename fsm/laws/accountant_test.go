@@ -23,7 +23,7 @@ func TestLawsOfPlansInBulk(t *testing.T) {
 			l := generateLife(law, newest, *seed, n)
 			if found := l.play(); len(found) > 0 && !told[found[0].Rule] {
 				told[found[0].Rule] = true
-				l = l.shrink(found[0].Rule)
+				l = l.shrink(found[0].Rule, life.play)
 				t.Errorf("life %d of law %d breaks %s\n%s", n, law, l.play()[0], l)
 			}
 		}
@@ -46,7 +46,7 @@ func TestChecksFindTheFaultsOfVersion4InBulk(t *testing.T) {
 				if i := slices.Index(rules, v.Rule); i >= 0 {
 					rules = slices.Delete(rules, i, i+1)
 					if *tellFaults {
-						t.Logf("law %d: %s:\n%s", law, v.Rule, l.shrink(v.Rule))
+						t.Logf("law %d: %s:\n%s", law, v.Rule, l.shrink(v.Rule, life.play))
 					}
 				}
 			}

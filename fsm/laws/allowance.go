@@ -15,6 +15,8 @@ type allowance struct {
 	terms format.AllowanceTerms
 	// periods are those that had a grant and may not be over, oldest first.
 	periods []*period
+	// regained are those that wait for judgeRegained.
+	regained []*period
 	// edited is set from a change of the terms to the next reading.
 	edited bool
 	// old is set while the present period is from before the raise.
@@ -189,8 +191,27 @@ func (j *Judge) followPeriod(c *change, g *grant) {
 		p.most = max(p.most, a.terms.Amount)
 	}
 	p.granted += c.entry.Amount
+	if c.entry.AddsToGrant() && string(c.entry.Caller) == "system" {
+		a.regained = append(a.regained, p)
+	} else {
+		j.judgePeriod(c.account, p)
+	}
+}
+
+// judgeRegained ends a step in which grants have got credit that they covered. By then, the excess
+// that this has made must be taken.
+func (j *Judge) judgeRegained(a *account) {
+	for _, w := range a.allowances {
+		for _, p := range w.regained {
+			j.judgePeriod(a, p)
+		}
+		w.regained = nil
+	}
+}
+
+func (j *Judge) judgePeriod(a *account, p *period) {
 	if p.granted-p.taken > p.most {
-		j.report(7, c.account, "a period is granted twice", "has got %d for a period of %d", p.granted, p.most)
+		j.report(7, a, "a period is granted twice", "has got %d for a period of %d", p.granted-p.taken, p.most)
 	}
 }
 

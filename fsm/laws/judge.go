@@ -58,6 +58,7 @@ func (j *Judge) Observe(s *Step) []Violation {
 		if a.role == customer {
 			j.judgeBalance(a)
 			j.judgeLapses(a)
+			j.judgeRegained(a)
 		}
 	}
 	j.judgeRefusals(s)

@@ -54,9 +54,9 @@ type lot struct {
 	allowance             string
 	// disputed is set once a chargeback or a refund has named it. The entries then say its value.
 	disputed bool
-	// withdrawn is set once a caller has revoked from it.
-	withdrawn bool
-	value     int64
+	// withdrawn is set once a caller has revoked from it, and refunded if that named the money.
+	withdrawn, refunded bool
+	value               int64
 	// kept and keptCredit are the price and the amount, less what was revoked up to its last
 	// downgrade. returned and revoked are the money and the credit of all revocations.
 	kept, keptCredit, returned, revoked int64
@@ -135,7 +135,7 @@ func (b *books) set(e *format.Entry, l *lot, credit, waiting int64, said format.
 	if l.keptCredit > 0 {
 		value = l.kept * (credit + waiting) / l.keptCredit
 	}
-	if l.disputed && said.After <= value || said.Priced && said.After != value && b.isRevalued(l, said.After < value) {
+	if l.disputed && (said.After <= value || l.kept > 0 && said.After <= l.price) || said.Priced && said.After != value && b.isRevalued(l, said.After < value) {
 		value = said.After
 	}
 	if said.Priced && (said.After != value || said.Currency != l.currency) {
@@ -257,11 +257,12 @@ func (b *books) followLoss(e *format.Entry, l *lot) int64 {
 		l.lines -= g.Returned
 	}
 	l.disputed = l.disputed || g.Refunded
+	l.refunded = l.refunded || g.Refunded && string(e.Caller) != "system"
 	l.withdrawn = l.withdrawn || revokes && string(e.Caller) != "system"
 	b.rows.add(l.currency, sums.LineBreakage, g.Forfeited)
 	b.rows.add(l.currency, sums.LineEarned, -g.Forfeited)
 	// A revocation that is limited to what is left of the payment keeps the rate.
-	if g.HasReturned && !g.Refunded && string(e.Caller) == "system" && g.Origin == format.OriginAllowance {
+	if g.HasReturned && !l.refunded && string(e.Caller) == "system" && g.Origin == format.OriginAllowance {
 		l.kept = max(0, l.price-l.returned-g.Returned)
 		l.keptCredit = l.amount - l.revoked
 	}

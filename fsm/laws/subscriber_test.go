@@ -55,6 +55,8 @@ const (
 	failsToPay   deed = "revoke, refunding all, payment"
 	forfeits     deed = "revoke, refunding 1.00, payment"
 	revokes      deed = "revoke from the first grant"
+	wins         deed = "win dispute"
+	isRefunded   deed = "reverse debit"
 )
 
 // event is a deed with a number that chooses its plan, amount or payment.
@@ -108,12 +110,12 @@ func generateLife(law int, version uint32, seed, n uint64) life {
 }
 
 // shrink removes the events that a violation does not need.
-func (l life) shrink(rule string) life {
+func (l life) shrink(rule string, play func(life) []Violation) life {
 	for i := len(l.events) - 1; i >= 0; i-- {
 		shorter := l
 		shorter.events = slices.Delete(slices.Clone(l.events), i, i+1)
-		if slices.ContainsFunc(shorter.play(), func(v Violation) bool { return v.Rule == rule }) {
-			return shorter.shrink(rule)
+		if slices.ContainsFunc(play(shorter), func(v Violation) bool { return v.Rule == rule }) {
+			return shorter.shrink(rule, play)
 		}
 	}
 	return l
@@ -254,6 +256,10 @@ func (s *subscriber) happen(e event) {
 		s.wait(s.restOfPeriod())
 	case spends, holds, voids:
 		s.use(e)
+	case wins:
+		s.undo(format.EntryChargeback, e.n)
+	case isRefunded:
+		s.undo(format.EntryDebit, e.n)
 	default:
 		s.takeBack(e)
 	}

@@ -102,15 +102,48 @@ func (p *period) returnMoney(g *grantDraft, credit, amount int64) {
 	e := p.u.revokeAutomatically(g, credit)
 	g.price.revoked += amount
 	g.returns.money += amount
-	p.u.spreadPrice(g)
-	e.describeReturn(g, amount)
+	p.describeNewPrice(e, g, amount)
+}
+
+// describeNewPrice revalues a grant in the entry that has returned some of its price.
+func (p *period) describeNewPrice(e *entryDraft, g *grantDraft, returned int64) {
+	breakage := p.u.spreadAgain(g, p.u.endedStake(g))
+	e.describeReturn(g, returned)
+	e.grant.Refunded = breakage != 0
+	e.grant.Forfeited = breakage
 }
 
 // spreadPrice makes what is left of a grant's price the value of what is left of its amount,
-// and of the credit that it covers.
+// and of the credit that it covers. What is charged back is a part of neither.
 func (u *unit) spreadPrice(g *grantDraft) {
-	g.price.kept = max(0, g.price.amount-g.price.revoked)
-	g.price.keptCredit = g.amount - u.revokedByCallers(g) + g.returns.covered
+	g.setRate(u.restOfPrice(g), u.restOfCredit(g)+u.undisputed(g, g.returns.covered))
+	g.returns.omitsDisputes = u.chargedBack(g.wallet.owner, g.first).money > 0
+}
+
+// endedStake returns the worth of what a grant has carried over, and of what has expired of it.
+func (u *unit) endedStake(g *grantDraft) stake {
+	return stake{g.worthOf(u.creditInPool(g)), g.worthOf(u.expiredCredit(g))}
+}
+
+// spreadAgain is spreadPrice for a grant that may have ended. The new rate also changes its
+// endedStake from what that was. It returns the change of breakage.
+func (u *unit) spreadAgain(g *grantDraft, was stake) int64 {
+	pool, breakage := u.beginWithdrawal(g), g.price.expired
+	u.spreadPrice(g)
+	if g.returns.refunded { // its breakage is settled
+		g.setRate(max(0, g.price.kept+g.returns.ahead-breakage), max(0, g.price.keptCredit-u.expiredCredit(g)))
+	}
+	is := u.endedStake(g)
+	pool.settle(was.paid - is.paid)
+	if !g.returns.refunded { // what the pool cannot take is breakage too
+		g.price.expired = max(0, breakage+is.sum()-was.sum()+pool.loss().sum())
+	}
+	for _, v := range pool.all {
+		if v.priced && v.value() != v.price.value {
+			u.revokeClaimed(v)
+		}
+	}
+	return g.price.expired - breakage - pool.loss().expired
 }
 
 // movePrices moves what is left of the prices of emptied grants to grants that have credit.
@@ -123,11 +156,11 @@ func (p *period) movePrices(emptied []*grantDraft) {
 		}
 		amount := p.u.restOfPrice(g)
 		p.returnMoney(g, 0, amount)
+		to.setRate(to.worthOf(p.u.restOfCredit(to)), p.u.restOfCredit(to)) // its rate so far
 		to.price.amount = saturatingAdd(to.price.amount, amount)
 		to.returns.covered += g.returns.covered
 		g.returns.covered = 0
-		p.u.spreadPrice(to)
-		p.u.revokeAutomatically(to, 0).describeReturn(to, -amount)
+		p.describeNewPrice(p.u.revokeAutomatically(to, 0), to, -amount)
 	}
 }
 

@@ -186,6 +186,12 @@ func (u *unit) revokedByCallers(g *grantDraft) int64 {
 	return g.revoked - taken.left - taken.waiting
 }
 
+// restOfCredit returns the credit that restOfPrice has bought.
+func (u *unit) restOfCredit(g *grantDraft) int64 {
+	disputed := u.chargedBack(g.wallet.owner, g.first)
+	return max(0, g.amount-u.revokedByCallers(g)-g.returns.fromPool-disputed.credit())
+}
+
 // claim is a chargeback of a grant while it takes its credit.
 type claim struct {
 	*unit
@@ -208,8 +214,7 @@ func (c *claim) takeFor(r *request) bool {
 	if !ok {
 		return false
 	}
-	earlier := c.chargedBack(t, g.first)
-	c.credit = shareOf(max(0, g.amount-c.revokedByCallers(g)-g.returns.fromPool-earlier.credit()), amount, rest)
+	c.credit = shareOf(c.restOfCredit(g), amount, rest)
 	inPool := c.creditInPool(g)
 	c.carried = inPool
 	pool := c.beginWithdrawal(g)

@@ -69,6 +69,12 @@ func (u *unit) restore(f *refund, t *accountDraft, disputes []*disputeDraft) Cod
 		}
 		_, openBefore = d.activeGrants(u.now())
 	}
+	payment := u.grantOf(disputes[0], t)
+	hasNewRate := payment != nil && payment.returns.omitsDisputes
+	var ended stake
+	if hasNewRate {
+		ended = u.restoreRate(payment, disputes)
+	}
 	for _, v := range disputes { // first, so that the reversal's own entry names them
 		if g := u.grantOf(v, t); g != nil {
 			g.revoked -= v.left + v.waiting
@@ -92,6 +98,12 @@ func (u *unit) restore(f *refund, t *accountDraft, disputes []*disputeDraft) Cod
 	if t.debt != nil {
 		u.noteDisputed(e, t.debt)
 	}
+	if hasNewRate {
+		e.Extension.Chargeback.Breakage += u.spreadAgain(payment, ended)
+		if payment.value() != payment.price.value {
+			u.revokeAutomatically(payment, 0).describeReturn(payment, 0)
+		}
+	}
 	if d := u.returnedTo; d != nil {
 		d.sort()
 		if _, open := d.activeGrants(u.now()); open > max(openBefore, MaxActiveGrants) {
@@ -99,6 +111,21 @@ func (u *unit) restore(f *refund, t *accountDraft, disputes []*disputeDraft) Cod
 		}
 	}
 	return CodeApplied
+}
+
+// restoreRate adds a chargeback's money and credit to a rate that omits them. It returns what the
+// payment's endedStake is once the disputes have given theirs back.
+func (u *unit) restoreRate(g *grantDraft, disputes []*disputeDraft) stake {
+	ended := u.endedStake(g)
+	for _, v := range disputes {
+		if v.isOn(g) {
+			ended.expired += v.breakage
+		} else {
+			ended.paid += v.atFirstRate(u.grantOf(v, g.wallet.owner)) + v.repriced + v.breakage
+		}
+		g.setRate(saturatingAdd(g.price.kept, v.money), saturatingAdd(g.price.keptCredit, v.credit()))
+	}
+	return ended
 }
 
 // grantOf opens the grant that a dispute of an account took from, or returns nil.

@@ -49,11 +49,16 @@ func (p *period) regainCovered() {
 	for _, g := range slices.Backward(p.standing) {
 		credit := max(0, min(unspent, g.returns.covered))
 		unspent -= credit
-		if disputed := p.u.chargedBack(p.wallet.owner, g.first).money; disputed > 0 {
-			credit -= shareOf(credit+g.returns.regained, disputed, disputed+p.u.restOfPrice(g))
-		}
-		p.u.regain(g, credit)
+		p.u.regain(g, p.u.undisputed(g, credit))
 	}
+}
+
+// undisputed returns some credit that a grant covers, less the share whose money is charged back.
+func (u *unit) undisputed(g *grantDraft, credit int64) int64 {
+	if disputed := u.chargedBack(g.wallet.owner, g.first).money; disputed > 0 {
+		credit -= shareOf(credit+g.returns.regained, disputed, disputed+u.restOfPrice(g))
+	}
+	return max(0, credit)
 }
 
 // regain gives a grant credit that it has covered, as far as the account has room. Its price and

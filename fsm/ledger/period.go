@@ -88,9 +88,9 @@ func (u *unit) billBeside(g *grantDraft) *bill {
 }
 
 // hasGoneBack reports whether revocations and chargebacks have returned all of a grant's price,
-// and the customer has none of its credit any more.
+// and the customer has none of its credit any more. What has expired or was carried over was had.
 func (u *unit) hasGoneBack(g *grantDraft) bool {
-	isEmpty := g.wasRevoked || g.left+g.held <= g.unpaid()
+	isEmpty := g.wasRevoked || g.left+g.held+u.expiredCredit(g)+u.creditInPool(g) <= g.unpaid()
 	return isEmpty && g.priced && g.price.amount > g.returns.money && u.restOfPrice(g) == 0
 }
 
@@ -167,7 +167,8 @@ func (p *period) price(currency string) int64 {
 // settled returns the money that has gone back or was forfeited for a grant's withdrawn credit.
 func (p *period) settled(g *grantDraft) int64 {
 	if g.returns.refunded {
-		return g.worthOf(g.withdrawn())
+		disputed := p.u.takenFrom(g)
+		return shareOf(disputed.money, disputed.left, disputed.credit()) + g.worthOf(max(0, g.withdrawn()-disputed.left))
 	}
 	returned := max(0, g.price.amount-g.returns.money-p.u.restOfPrice(g))
 	return shareOf(returned, g.withdrawn(), g.withdrawn()+g.unpaid())
@@ -257,16 +258,16 @@ func (p *period) costAsBooked(grants []*grantDraft) {
 	}
 }
 
-// keepBill stores the bill. If the period has more credit than that says, or some is held or
-// covered, its grants remember it, so that collectExcess learns of what comes back to them. So they
-// do for periodsInForce.
+// keepBill stores the bill. If the period has more credit than that says, or some is held, covered
+// or disputed, its grants remember it, so that collectExcess learns of what comes back to them. So
+// they do for periodsInForce.
 func (p *period) keepBill() {
 	if len(p.grants) == 0 {
 		return
 	}
 	p.grants[0].bill = p.bill
 	hasExcess := p.had() > p.credit.whole
-	mayComeBack := func(g *grantDraft) bool { return g.held > 0 || g.returns.covered > 0 }
+	mayComeBack := func(g *grantDraft) bool { return g.held > 0 || g.returns.covered > 0 || g.returns.omitsDisputes }
 	isOpen := hasExcess || p.awaitsSchedule || slices.ContainsFunc(p.grants, mayComeBack)
 	for _, g := range p.grants {
 		g.returns.start, g.returns.end = 0, 0

@@ -64,7 +64,7 @@ func (p *period) takeExcess() {
 // collectExcess takes the credit that a downgrade found held or spent, and that has come back.
 func (u *unit) collectExcess(d *walletDraft) {
 	isExcess := func(g *grantDraft) bool {
-		return g.returns.end != 0 && g.left > 0 && (!g.wasRevoked || g.returns.isCovered)
+		return g.returns.end != 0 && (g.left > 0 || g.returns.covered > 0) && (!g.wasRevoked || g.returns.isCovered)
 	}
 	if !slices.ContainsFunc(d.grants, isExcess) {
 		return
@@ -81,10 +81,8 @@ func (u *unit) collectExcess(d *walletDraft) {
 		p.noteUse()
 		if p.had() > p.credit.whole {
 			p.coverLateUse()
-			p.takeExcess()
-		} else {
-			p.keepBill()
 		}
+		p.takeExcess()
 	}
 }
 

@@ -29,7 +29,7 @@ func (g *grantDraft) stake() stake {
 	return stake{g.worthOf(g.paidCredit()), g.price.expired}
 }
 
-// setRate gives a rollover a value for all of its paid credit.
+// setRate gives a grant a value for all of its paid credit.
 func (g *grantDraft) setRate(value, credit int64) {
 	g.price.kept = value
 	g.price.keptCredit = credit

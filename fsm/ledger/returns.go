@@ -28,10 +28,12 @@ type returns struct {
 	covered, regained int64
 	// isCovered means that its own payment went back, and that its spent credit was bought again.
 	isCovered bool
+	// omitsDisputes means that its rate was set without what chargebacks had taken.
+	omitsDisputes bool
 }
 
 func (v *returns) code(c *fieldCoder) {
-	c.flags(&v.refunded, &v.hasExcess, &v.isCovered)
+	c.flags(&v.refunded, &v.hasExcess, &v.isCovered, &v.omitsDisputes)
 	c.ints(&v.taken, &v.money, &v.start, &v.end, &v.fromPool, &v.claimed, &v.ahead, &v.covered, &v.lapsed, &v.regained)
 }
 
