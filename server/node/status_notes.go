@@ -28,7 +28,9 @@ func (mo *monitoring) notes() (notes []string) {
 	if note := mo.census.advice.Load(); note != nil && *note != "" {
 		notes = append(notes, *note)
 	}
-	notes = append(notes, mo.restoreNotes()...)
+	if mo.raft != nil {
+		notes = append(notes, mo.restoreNotes()...)
+	}
 	if mo.integrity.comparer != nil {
 		notes = append(notes, mo.integrity.comparer.Notes()...)
 	}
