@@ -75,7 +75,7 @@ func (c *codec) decode(s stored, buf []byte) error {
 
 // compress builds a block in room, which has maxBlock bytes.
 func compress(room, data []byte, width int) []byte {
-	block := append(room[:blockHeader], s2.Encode(room[blockHeader:], data)...)
+	block := append(room[:blockHeader], s2.Encode(room[blockHeader:], data)...) //nolint:staticcheck // S2 is the stored format
 	binary.LittleEndian.PutUint16(block[4:], uint16(width))
 	binary.LittleEndian.PutUint32(block, crc32.Checksum(block[4:], castagnoli))
 	return block

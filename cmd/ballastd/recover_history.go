@@ -12,7 +12,8 @@ func (t *recoveryText) sayLostHistory() {
 	if t.History.Lacks() == 0 {
 		return
 	}
-	t.say("Also lost:      %s of the history, which %s lacks. Balances are right, but statements that reach", t.History.Missing, t.Identity.Name)
+	t.say("Also lost:      %s of the history, which %s lacks. Balances are right, but statements that reach",
+		t.History.Missing, t.Identity.Name)
 	t.say("                back to them and writes with callers' own ids are refused, until you fill them in or accept the loss.")
 	for _, s := range t.Holders(t.Survivor) {
 		t.say("                %s has entries of these: keep its data.", s.Identity.Name)

@@ -55,7 +55,7 @@ func (c *codec) compress(dst []byte, entries [][]byte) []byte {
 	reduced = append(reduced, differing...)
 	c.reduced, c.differing = reduced, differing
 	dst = slices.Grow(dst, s2.MaxEncodedLen(len(reduced)))
-	return append(dst, s2.Encode(dst[len(dst):cap(dst)], reduced)...)
+	return append(dst, s2.Encode(dst[len(dst):cap(dst)], reduced)...) //nolint:staticcheck // S2 is the stored format
 }
 
 // modelFor returns the last entry of the same length, whose fields are likely to lie at the same

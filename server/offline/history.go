@@ -55,7 +55,9 @@ func RestOf(ctx context.Context, h History, after uint64) (*oldhistory.Rest, err
 		rest.Steps = append(rest.Steps, oldhistory.Step{Entry: money.EntryProto(state.Named(e))})
 	}
 	for _, token := range state.TokenSecrets() {
-		rest.Tokens = append(rest.Tokens, oldhistory.Token{Name: token.Name, Created: token.Created, Expires: token.Expires, Replaced: token.Replaced})
+		rest.Tokens = append(rest.Tokens, oldhistory.Token{
+			Name: token.Name, Created: token.Created, Expires: token.Expires, Replaced: token.Replaced,
+		})
 	}
 	return rest, h.Commands(ctx, after, operationFinder(state.Books(), entries, rest.Steps))
 }

@@ -23,7 +23,8 @@ func newCopier() *behind {
 
 func holding(ready *bool, missing ...*ballastv1.EntryRange) *ballastv1.StatusResponse {
 	return &ballastv1.StatusResponse{
-		Id: fakes.IDB, Phase: ballastv1.Phase_PHASE_SERVING, Ready: ready, JournalLength: 200, Journal: &ballastv1.JournalStatus{Missing: missing},
+		Id: fakes.IDB, Phase: ballastv1.Phase_PHASE_SERVING, Ready: ready, JournalLength: 200,
+		Journal: &ballastv1.JournalStatus{Missing: missing},
 	}
 }
 

@@ -172,7 +172,8 @@ var errSilent = errors.New("no member sends the feed")
 // awaitFeed waits, without the lock, for any answer of a member. The next session handles an error.
 func (s *sink) awaitFeed(ctx context.Context) {
 	s.config.Logger.Warn("no member with a leader sends the feed; until one does, another sink may take over")
-	for range s.feed.Watch(ctx, s.stoppedAt) {
+	for _, err := range s.feed.Watch(ctx, s.stoppedAt) {
+		s.config.Logger.Debug("the wait for the feed has ended", "error", err)
 		break
 	}
 }
