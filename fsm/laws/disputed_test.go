@@ -84,11 +84,63 @@ func TestWonMoneyFollowsCreditThatHasLeftTheRollover(t *testing.T) {
 	for _, events := range [][]event{
 		{{changes, 3}, {disputesPart, 0}, {changes, 7}, {renews, 0}, {revokes, 107}, {wins, 0}},
 		{{changes, 5}, {disputesPart, 0}, {changes, 2}, {renews, 0}, {disputesAll, 1}, {wins, 0}, {wins, 1}},
+		{{changes, 6}, {disputesPart, 0}, {changes, 2}, {renews, 0}, {revokes, 100}, {wins, 0}},
+		{{changes, 3}, {renews, 0}, {renews, 0}, {disputesPart, 2}, {forfeits, 2}, {wins, 0}, {disputesPart, 2}},
+		{{changes, 7}, {renews, 0}, {renews, 0}, {revokes, 122}, {disputesPart, 2}, {forfeits, 1}, {wins, 0}, {forfeits, 1}},
 	} {
 		l := life{law: 13, version: newest, scale: 2, rollover: 150, events: events}
 		if found := l.playForRevenue(); len(found) > 0 {
 			t.Errorf("%s\n%s", found[0], l)
 		}
+	}
+}
+
+// Of 77 for 9.99, 62 are carried and worth 8.04. The 15 that were disputed expire, and a cent is
+// rounding.
+func TestARolloverReturnsWhatAWonDisputeHasAdded(t *testing.T) {
+	s := life{law: 13, version: newest, scale: 2, rollover: 150}.live()
+	s.add(event{changes, 2}, event{disputesPart, 0}, event{changes, 7}, event{renews, 0}, event{wins, 0}, event{revokes, 77})
+	s.wantLines(t, map[sums.Line]int64{sums.LineRevoked: 1001 + 804, sums.LineBreakage: 194, sums.LineEarned: 1})
+	s.add(event{disputesAll, 1})
+	s.wantLines(t, map[sums.Line]int64{sums.LineChargedBack: 2000 - 1001 - 804, sums.LineBreakage: 0, sums.LineEarned: 0})
+}
+
+// Of two payments of 20.00, 30.00 go back for the rollover, and 10.00 have expired.
+func TestPaymentsOfARevokedRolloverComeOffBreakage(t *testing.T) {
+	for _, payment := range []int64{1, 2} {
+		s := life{law: 13, version: newest, scale: 2, rollover: 150}.live()
+		s.add(event{changes, 2}, event{renews, 0}, event{renews, 0}, event{revokes, 150})
+		for _, step := range []struct {
+			event
+			breakage int64
+		}{
+			{event{disputesPart, payment}, 700},
+			{event{disputesAll, 3 - payment}, 0},
+			{event{wins, 0}, 300},
+			{event{forfeits, payment}, 200},
+			{event{wins, 1}, 900},
+			{event{disputesAll, payment}, 0},
+		} {
+			s.add(step.event)
+			s.wantLines(t, map[sums.Line]int64{sums.LineBreakage: step.breakage, sums.LineEarned: 0})
+		}
+	}
+}
+
+func TestRevokedRolloversEarnOnlyByUseInBulk(t *testing.T) {
+	told := map[string]bool{}
+	for n := range histories / 6 * *times {
+		g := &generator{Rand: rand.New(rand.NewPCG(*seed, n))}
+		l := life{law: 13, version: newest, scale: pick[uint8](g, 2, 6), rollover: 150}
+		for range 2 + g.IntN(2) {
+			l.events = append(l.events, event{changes, pick[int64](g, 2, 2, 3, 7)}, event{renews, 0})
+		}
+		l.events = append(l.events, event{revokes, 100 + g.Int64N(100)})
+		for range 2 + g.IntN(7) {
+			next := pick(g, disputesPart, disputesAll, wins, failsToPay, forfeits, revokes, renews)
+			l.events = append(l.events, event{next, 1 + g.Int64N(330)})
+		}
+		l.wantRevenue(t, n, told)
 	}
 }
 
@@ -129,11 +181,17 @@ func TestDisputesOfPlansEarnOnlyByUseInBulk(t *testing.T) {
 		for range 2 + g.IntN(14) {
 			l.events = append(l.events, event{pick(g, deeds...), 1 + g.Int64N(330)})
 		}
-		if found := l.playForRevenue(); len(found) > 0 && !told[found[0].Rule] {
-			told[found[0].Rule] = true
-			l = l.shrink(found[0].Rule, life.playForRevenue)
-			t.Errorf("life %d breaks %s\n%s", n, l.playForRevenue()[0], l)
-		}
+		l.wantRevenue(t, n, told)
+	}
+}
+
+// wantRevenue reports the first rule that life n breaks, unless that was told before.
+func (l life) wantRevenue(t *testing.T, n uint64, told map[string]bool) {
+	t.Helper()
+	if found := l.playForRevenue(); len(found) > 0 && !told[found[0].Rule] {
+		told[found[0].Rule] = true
+		l = l.shrink(found[0].Rule, life.playForRevenue)
+		t.Errorf("life %d breaks %s\n%s", n, l.playForRevenue()[0], l)
 	}
 }
 
@@ -154,20 +212,17 @@ func (l life) playForRevenue() []Violation {
 }
 
 // checkEarned allows a customer without use only the prices for which a period has no credit.
-// Money that went back for a rollover can go back again with its payment, which is a loss.
 func (s *subscriber) checkEarned(rows revenue) {
 	paid := moneyByGrant(s.entries)
-	bare, twice := map[string]int64{}, map[string]int64{}
+	bare := map[string]int64{}
 	for _, g := range s.grants() {
-		if g.Origin == format.OriginRollover {
-			twice[g.Currency] -= paid[g.FirstSequence]
-		} else if g.Revoked == g.Amount {
+		if g.Origin != format.OriginRollover && g.Revoked == g.Amount {
 			bare[g.Currency] += paid[g.FirstSequence]
 		}
 	}
 	for currency, row := range rows {
 		earned, coin := row.Lines[sums.LineEarned], s.coin(currency)
-		isPositive := min(row.Closing.Deferred, row.Lines[sums.LineBreakage]) >= 0 && s.isRounding(min(0, earned+twice[currency])/coin)
+		isPositive := min(row.Closing.Deferred, row.Lines[sums.LineBreakage]) >= 0 && s.isRounding(min(0, earned)/coin)
 		s.check(isPositive, 13, "revenue is below 0", "%+v", row)
 		s.check(s.used || s.isRounding(max(0, earned-bare[currency])/coin), 13, "something is earned without use", "%+v", row)
 	}

@@ -60,6 +60,8 @@ type lot struct {
 	// kept and keptCredit are the price and the amount, less what was revoked up to its last
 	// downgrade. returned and revoked are the money and the credit of all revocations.
 	kept, keptCredit, returned, revoked int64
+	// gained is the value that payments have added to a rollover since it was made.
+	gained int64
 	// roundings counts the revocations. Each but the first may be rounded up.
 	roundings int64
 	// lines is the sum of all that was reported of it, besides its sale.
@@ -267,6 +269,9 @@ func (b *books) followLoss(e *format.Entry, l *lot) int64 {
 		l.keptCredit = l.amount - l.revoked
 	}
 	_, value := b.set(e, l, g.Left+g.Held, g.Waiting, g.Value)
+	if l.origin == format.OriginRollover && g.Refunded {
+		l.gained += max(0, -value)
+	}
 	if g.HasReturned { // what was spent before is worth more or less by that
 		b.rows.add(l.currency, sums.LineEarned, value-g.Returned)
 		value = g.Returned
@@ -275,7 +280,7 @@ func (b *books) followLoss(e *format.Entry, l *lot) int64 {
 		l.returned += value
 		l.roundings++
 	}
-	if l.returned > l.price+l.roundings-1 && revokes {
+	if l.returned > l.price+l.gained+l.roundings-1 && revokes {
 		b.problems = append(b.problems, fmt.Sprintf("after entry %d, more has gone back than was paid for %+v", e.Sequence, *l))
 	}
 	return value

@@ -136,7 +136,9 @@ func (u *unit) spreadAgain(g *grantDraft, was stake) int64 {
 	is := u.endedStake(g)
 	pool.settle(was.paid - is.paid)
 	if !g.returns.refunded { // what the pool cannot take is breakage too
-		g.price.expired = max(0, breakage+is.sum()-was.sum()+pool.loss().sum())
+		rest := breakage - g.returns.ahead + is.sum() - was.sum() + pool.loss().sum()
+		g.price.expired = max(0, rest)
+		g.returns.ahead = u.goneWithRollovers(g, -rest)
 	}
 	for _, v := range pool.all {
 		if v.priced && v.value() != v.price.value {

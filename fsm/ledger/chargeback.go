@@ -223,15 +223,21 @@ func (c *claim) takeFor(r *request) bool {
 	c.takeFrom(append([]*grantDraft{g}, pool.heirs...))
 	c.takeFrom(pool.others)
 	pool.settle(min(amount, g.worthOf(inPool-max(0, c.carried-c.credit))))
-	c.noteLosses(pool)
 	if g.returns.refunded { // what was forfeited has no credit to go by
-		v.breakage = min(amount, breakage)
+		v.breakage = min(max(0, amount-pool.loss().sum()), breakage)
 		g.price.expired = breakage - v.breakage
 	}
+	found := saturatingAdd(g.worthOf(v.waiting+v.left+v.debt), saturatingAdd(v.breakage, pool.loss().sum()))
+	lacking := c.goneWithRollovers(g, saturatingSub(amount, found))
+	own := min(lacking, g.price.expired)
+	v.breakage += own
+	g.price.expired -= own
+	pool.takeLacking(g, lacking-own)
+	c.noteLosses(pool)
 	return true
 }
 
-// noteLosses records in the disputes what each rollover has lost, for the entry and its reversal.
+// noteLosses records in the disputes what each grant has lost, for the entry and its reversal.
 func (c *claim) noteLosses(pool *withdrawal) {
 	for i, g := range pool.all {
 		lost := pool.lossOf(i)

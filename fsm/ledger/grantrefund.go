@@ -29,8 +29,12 @@ func (u *unit) refundGrant(r *request, g *grantDraft) {
 		rest -= n
 		return n
 	}
+	ahead := g.returns.ahead
 	g.returns.ahead += cover(g.value())
 	g.price.expired -= cover(g.price.expired)
+	earned := saturatingAdd(g.worthOf(max(0, g.spent-g.unpaid())+u.creditInPool(g)), pool.loss().sum()-share.sum())
+	cover(pool.takeLacking(g, u.goneWithRollovers(g, rest-max(0, earned-ahead))))
+	u.postClaims(r, pool)
 	g.returns.ahead += rest
 
 	e := u.post(r, format.EntryGrantRevoked, movement{from: u.levelsOf(t), to: u.creditsAccount(t.ledger), side: format.SideDebit}, credit)
@@ -116,6 +120,14 @@ func (u *unit) takeShareOfPool(r *request, g *grantDraft, pool *withdrawal) stak
 	credit := found.left + found.expired + found.spent
 	g.returns.fromPool += credit
 	pool.settle(g.worthOf(credit))
+	u.postClaims(r, pool)
+	lost := max(0, pool.loss().sum())
+	paid := shareOf(lost, found.left, credit)
+	return stake{paid, shareOf(lost, found.left+found.expired, credit) - paid}
+}
+
+// postClaims writes an entry for each rollover that a refund has changed.
+func (u *unit) postClaims(r *request, pool *withdrawal) {
 	for _, v := range pool.all {
 		if v.priced && (v.value() != v.price.value || min(v.left, v.returns.claimed) > 0) {
 			u.revokeClaimed(v).Op.EventTime = r.op.EventTime
@@ -124,9 +136,6 @@ func (u *unit) takeShareOfPool(r *request, g *grantDraft, pool *withdrawal) stak
 			u.awaitRelease(v)
 		}
 	}
-	lost := max(0, pool.loss().sum())
-	paid := shareOf(lost, found.left, credit)
-	return stake{paid, shareOf(lost, found.left+found.expired, credit) - paid}
 }
 
 // revokeClaimed takes what refunds claim of a rollover, as far as that is left. The refund's own
@@ -149,11 +158,16 @@ func (u *unit) collectClaimed(d *walletDraft) {
 	}
 }
 
+// settleAhead counts credit that a grant has just lost against the money that went back ahead.
+func (g *grantDraft) settleAhead(credit int64) {
+	remains := g.left + g.held
+	worth := max(0, g.worthOf(remains+credit)-g.worthOf(remains))
+	g.returns.ahead -= min(g.returns.ahead, worth)
+}
+
 // describeForfeit records a grant in an entry that takes credit whose money a refund has settled.
 func (e *entryDraft) describeForfeit(g *grantDraft) {
-	remains := g.left + g.held
-	worth := max(0, g.worthOf(remains+e.Amount)-g.worthOf(remains))
-	g.returns.ahead -= min(g.returns.ahead, worth)
+	g.settleAhead(e.Amount)
 	e.describeReturn(g, 0)
 	e.grant.Refunded = true
 	e.grant.Forfeited = max(0, -e.grant.Value.Change)

@@ -42,6 +42,9 @@ func (u *unit) returnable(g *grantDraft) int64 {
 	if !g.isInPool() {
 		return most
 	}
+	if g.origin == format.OriginRollover && g.priced { // a dispute that was won may have added to it
+		most = max(most, g.price.value)
+	}
 	var paid int64
 	carriedAt := map[int64]int64{}
 	for _, v := range u.poolOf(g) {
@@ -51,7 +54,7 @@ func (u *unit) returnable(g *grantDraft) int64 {
 				price = v.price.amount
 			}
 			ofForgotten := shareOf(price, max(0, v.amount-carriedAt[v.grant.created]), v.amount)
-			paid = max(0, saturatingAdd(paid, ofForgotten)-(price-u.restOfPrice(v)))
+			paid = max(0, saturatingAdd(paid, ofForgotten)-v.revokedMoney())
 		} else {
 			paid = saturatingAdd(paid, u.restOfPrice(v))
 		}
@@ -61,6 +64,28 @@ func (u *unit) returnable(g *grantDraft) int64 {
 		}
 	}
 	return most
+}
+
+// revokedMoney returns what has gone back in the revocations of a paid grant.
+func (g *grantDraft) revokedMoney() int64 {
+	if !g.priced {
+		return g.revoked
+	}
+	return g.price.revoked
+}
+
+// goneWithRollovers returns how much of the money that a payment lacks may have gone back in the
+// revocations of its pool's rollovers.
+func (u *unit) goneWithRollovers(g *grantDraft, lacking int64) (gone int64) {
+	if lacking <= 0 || !g.isInPool() {
+		return 0
+	}
+	for _, v := range u.poolOf(g) {
+		if v.origin == format.OriginRollover && v != g {
+			gone = saturatingAdd(gone, v.revokedMoney())
+		}
+	}
+	return min(gone, lacking)
 }
 
 // creditInPool returns what a grant has put into its pool, less what went back with its payment.

@@ -38,7 +38,8 @@ func (g *grantDraft) setRate(value, credit int64) {
 // withdrawal is a pool while a payment takes its credit out.
 type withdrawal struct {
 	u *unit
-	// heirs and others are as in rolloversOf. before has the stake that each of all had.
+	// heirs and others are as in rolloversOf. all also has the grants that takeLacking adds, and
+	// before the stake that each of all had.
 	heirs, others, all []*grantDraft
 	before             []stake
 }
@@ -53,7 +54,7 @@ func (u *unit) beginWithdrawal(payment *grantDraft) *withdrawal {
 	return w
 }
 
-// lossOf returns what the rollover at a place in all has lost so far.
+// lossOf returns what the grant at a place in all has lost so far.
 func (w *withdrawal) lossOf(i int) stake {
 	now := w.all[i].stake()
 	return stake{w.before[i].paid - now.paid, w.before[i].expired - now.expired}
@@ -81,6 +82,32 @@ func (w *withdrawal) settle(price int64) {
 	if i := slices.IndexFunc(w.all, (*grantDraft).hasPrice); i >= 0 && gain > 0 {
 		w.all[i].price.expired += gain
 	}
+}
+
+// takeLacking takes money off the breakage of the pool's other grants, and then off its rollovers.
+// A payment lacks that money because it has gone back for a rollover already.
+func (w *withdrawal) takeLacking(payment *grantDraft, lacking int64) (taken int64) {
+	if lacking == 0 {
+		return 0
+	}
+	for _, v := range w.u.poolOf(payment) {
+		n := min(lacking-taken, v.stake().expired)
+		if n <= 0 || v == payment {
+			continue
+		}
+		if !slices.Contains(w.all, v) {
+			if len(w.all) >= format.MaxParts-1 {
+				continue
+			}
+			v = w.u.openGrantAt(payment.wallet, v.slot)
+			w.all = append(w.all, v)
+			w.before = append(w.before, v.stake())
+		}
+		w.u.priceAtFace(v)
+		v.price.expired -= n
+		taken += n
+	}
+	return lacking + w.share(w.others, w.share(w.heirs, taken-lacking))
 }
 
 // share divides a gain among rollovers by their credit, or a loss by their money. It returns what

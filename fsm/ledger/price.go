@@ -76,6 +76,9 @@ func (g *grantDraft) revalue() Value {
 // describeLoss records a grant in an entry that has expired or revoked some of it. A chargeback
 // needs to know what that credit was worth.
 func (e *entryDraft) describeLoss(g *grantDraft) {
+	if g.returns.ahead > 0 {
+		g.settleAhead(e.Amount)
+	}
 	e.describeGrant(g)
 	switch {
 	case !g.priced:

@@ -21,7 +21,8 @@ type returns struct {
 	// claimed is the credit of a rollover that such refunds found held or spent, and lapsed what
 	// they found expired. Neither has a value any more.
 	claimed, lapsed int64
-	// ahead is money that has gone back for held or spent credit. It is no part of the value.
+	// ahead is money that has gone back for credit that is held, spent or about to expire. It is
+	// no part of the value.
 	ahead int64
 	// covered is spent credit of payments that went back, which this grant has bought again.
 	// regained is what has come back of that, and is a part of its amount instead.
