@@ -87,6 +87,10 @@ func TestWonMoneyFollowsCreditThatHasLeftTheRollover(t *testing.T) {
 		{{changes, 6}, {disputesPart, 0}, {changes, 2}, {renews, 0}, {revokes, 100}, {wins, 0}},
 		{{changes, 3}, {renews, 0}, {renews, 0}, {disputesPart, 2}, {forfeits, 2}, {wins, 0}, {disputesPart, 2}},
 		{{changes, 7}, {renews, 0}, {renews, 0}, {revokes, 122}, {disputesPart, 2}, {forfeits, 1}, {wins, 0}, {forfeits, 1}},
+		{
+			{changes, 2}, {renews, 0}, {changes, 7}, {renews, 0}, {changes, 3}, {renews, 0},
+			{revokes, 134}, {disputesAll, 62}, {disputesPart, 303}, {disputesAll, 329}, {wins, 97},
+		},
 	} {
 		l := life{law: 13, version: newest, scale: 2, rollover: 150, events: events}
 		if found := l.playForRevenue(); len(found) > 0 {

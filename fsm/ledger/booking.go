@@ -140,11 +140,7 @@ func (u *unit) spreadAgain(g *grantDraft, was stake) int64 {
 		g.price.expired = max(0, rest)
 		g.returns.ahead = u.goneWithRollovers(g, -rest)
 	}
-	for _, v := range pool.all {
-		if v.priced && v.value() != v.price.value {
-			u.revokeClaimed(v)
-		}
-	}
+	pool.postValues()
 	return g.price.expired - breakage - pool.loss().expired
 }
 

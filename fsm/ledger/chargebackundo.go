@@ -75,11 +75,14 @@ func (u *unit) restore(f *refund, t *accountDraft, disputes []*disputeDraft) Cod
 	if hasNewRate {
 		ended = u.restoreRate(payment, disputes)
 	}
+	var lacking int64
 	for _, v := range disputes { // first, so that the reversal's own entry names them
 		if g := u.grantOf(v, t); g != nil {
 			g.revoked -= v.left + v.waiting
 			g.waiting += v.waiting
-			e.Extension.Chargeback.Breakage += v.restoreStake(g) - v.breakage
+			breakage, lacks := v.restoreStake(g)
+			e.Extension.Chargeback.Breakage += breakage - v.breakage
+			lacking += lacks
 			g.price.unpaid -= v.debt
 			u.giveBack(f, g, v.left)
 			e.lastPart().ChargedBack = true
@@ -103,6 +106,13 @@ func (u *unit) restore(f *refund, t *accountDraft, disputes []*disputeDraft) Cod
 		if payment.value() != payment.price.value {
 			u.revokeAutomatically(payment, 0).describeReturn(payment, 0)
 		}
+	}
+	if lacking > 0 {
+		pool, own := u.beginWithdrawal(payment), min(lacking, payment.price.expired)
+		payment.price.expired -= own
+		pool.takeLacking(payment, lacking-own)
+		pool.postValues()
+		e.Extension.Chargeback.Breakage -= own + pool.loss().expired
 	}
 	if d := u.returnedTo; d != nil {
 		d.sort()

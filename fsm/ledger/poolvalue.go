@@ -85,7 +85,7 @@ func (w *withdrawal) settle(price int64) {
 }
 
 // takeLacking takes money off the breakage of the pool's other grants, and then off its rollovers.
-// A payment lacks that money because it has gone back for a rollover already.
+// A payment lacks that money because it has gone back for another grant already.
 func (w *withdrawal) takeLacking(payment *grantDraft, lacking int64) (taken int64) {
 	if lacking == 0 {
 		return 0
@@ -108,6 +108,15 @@ func (w *withdrawal) takeLacking(payment *grantDraft, lacking int64) (taken int6
 		taken += n
 	}
 	return lacking + w.share(w.others, w.share(w.heirs, taken-lacking))
+}
+
+// postValues writes an entry for each rollover whose value has changed.
+func (w *withdrawal) postValues() {
+	for _, v := range w.all {
+		if v.priced && v.value() != v.price.value {
+			w.u.revokeClaimed(v)
+		}
+	}
 }
 
 // share divides a gain among rollovers by their credit, or a loss by their money. It returns what
@@ -155,8 +164,9 @@ func (v *disputeDraft) atFirstRate(g *grantDraft) int64 {
 }
 
 // restoreStake gives a grant the money that a dispute took, before its credit comes back. It
-// returns how much of that is breakage, as all is that finds no credit to lie on.
-func (v *disputeDraft) restoreStake(g *grantDraft) (breakage int64) {
+// returns how much of that is breakage, as all is that finds no credit to lie on. If the dispute
+// gave it money, lacking is what it no longer has of that.
+func (v *disputeDraft) restoreStake(g *grantDraft) (breakage, lacking int64) {
 	breakage = v.breakage
 	if g.origin == format.OriginRollover && g.price.keptCredit > 0 {
 		value := g.stake().paid + v.atFirstRate(g) + v.repriced
@@ -167,8 +177,9 @@ func (v *disputeDraft) restoreStake(g *grantDraft) (breakage int64) {
 		breakage += value
 	}
 	if breakage < 0 {
-		breakage = max(breakage, -g.price.expired)
+		lacking = max(0, -breakage-g.price.expired)
+		breakage += lacking
 	}
 	g.price.expired += breakage
-	return breakage
+	return breakage, lacking
 }
