@@ -54,7 +54,9 @@ func measure(ctx context.Context, turn *driver.Turn, p driver.Program, entries i
 	}
 	t := trial{turn, c, c.Members[0], c.Members[1]}
 	all := driver.Accounts{Count: accounts}
-	debit := func(i int) []*ballastv1.Operation { return []*ballastv1.Operation{client.NewDebit(all.ID(i%accounts), 1)} }
+	debit := func(i int) []*ballastv1.Operation {
+		return []*ballastv1.Operation{client.NewDebit(all.ID(i%accounts), 1)}
+	}
 	for _, step := range []func() error{
 		func() error { return c.Set(ctx, driver.FewIDs()) },
 		func() error { return c.Open(ctx, all) },
