@@ -137,9 +137,11 @@ func TestARepeatedHoldIsRepaid(t *testing.T) {
 	b.wantBalances(want, &processor{})
 
 	b.run(0, archiveLine("run", target))
+	givenUp, err := b.client.Operator().LeaderStatus(b.ctx)
+	must(t, err)
 	b.restoreAgain(target, "--history", b.cluster.ID.String()+".0", "--until-sequence", fmt.Sprint(shared))
 	b.advance(2 * time.Hour)
-	b.dropped(0, "apply", target, "--all")
+	b.dropped(0, "apply", target, "--all", "--history", fmt.Sprintf("%s.%d", b.cluster.ID, givenUp.GetRecoveryEpoch()))
 	b.dropped(0, apply...)
 	b.wantBalances(want, &processor{})
 }

@@ -73,6 +73,8 @@ func TestWhatCameSinceTheRestoreCounts(t *testing.T) {
 		client.NewSetFrozen(account(4), client.DebitsFrozen), client.NewSetFrozen(account(4), client.Thawed))
 	b.run(0, archiveLine("run", target))
 	b.restoreAgain(target, "--until-sequence", fmt.Sprint(shared))
+	b.run(0, droppedLine("numbers", fmt.Sprint(shared))) // too low, so it guards nothing
+
 	b.submit(client.NewDebit(account(1), 30)) // it takes the number that the refund names
 	b.submit(refund, freeze, client.NewRemoveTopUpPolicy(account(3)))
 
