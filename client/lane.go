@@ -210,11 +210,13 @@ func (l *lane) serve(ctx context.Context) error {
 	received := make(chan error, 1)
 	go func() { received <- l.receive(stream) }()
 	err = l.send(stream)
+	broke := errors.Is(err, io.EOF) && ctx.Err() == nil
 	cancel()
 	if receiveErr := <-received; err == nil || errors.Is(err, io.EOF) {
 		err = receiveErr // this error says why; the sender only sees that the stream ended
 	}
-	if errors.Is(err, io.EOF) {
+	// The receiver may see the cancellation above before the cause.
+	if errors.Is(err, io.EOF) || broke && status.Code(err) == codes.Canceled {
 		err = status.Error(codes.Unavailable, "the member ended the stream")
 	}
 	f := failureOfEnd(l.endpoint, err)
