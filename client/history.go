@@ -29,7 +29,7 @@ func (o *Operator) HistoryLoss(ctx context.Context) (loss *ballastv1.GetHistoryL
 // AcceptHistoryLoss lets all entries up to the last lost one expire. It cannot be undone, and a
 // retry of an expired operation can move its money again. The call may be repeated.
 func (o *Operator) AcceptHistoryLoss(ctx context.Context, request *ballastv1.AcceptHistoryLossRequest) error {
-	return o.c.change(ctx, func(ctx context.Context, l *link) error {
+	return o.c.await(ctx, func(ctx context.Context, l *link) error {
 		_, err := ballastv1.NewHistoryServiceClient(l.conn).AcceptHistoryLoss(ctx, request)
 		return err
 	})
