@@ -88,8 +88,17 @@ func TestWonMoneyFollowsCreditThatHasLeftTheRollover(t *testing.T) {
 		{{changes, 3}, {renews, 0}, {renews, 0}, {disputesPart, 2}, {forfeits, 2}, {wins, 0}, {disputesPart, 2}},
 		{{changes, 7}, {renews, 0}, {renews, 0}, {revokes, 122}, {disputesPart, 2}, {forfeits, 1}, {wins, 0}, {forfeits, 1}},
 		{
-			{changes, 2}, {renews, 0}, {changes, 7}, {renews, 0}, {changes, 3}, {renews, 0},
-			{revokes, 134}, {disputesAll, 62}, {disputesPart, 303}, {disputesAll, 329}, {wins, 97},
+			{changes, 2},
+			{renews, 0},
+			{changes, 7},
+			{renews, 0},
+			{changes, 3},
+			{renews, 0},
+			{revokes, 134},
+			{disputesAll, 62},
+			{disputesPart, 303},
+			{disputesAll, 329},
+			{wins, 97},
 		},
 	} {
 		l := life{law: 13, version: newest, scale: 2, rollover: 150, events: events}

@@ -137,7 +137,8 @@ func (b *books) set(e *format.Entry, l *lot, credit, waiting int64, said format.
 	if l.keptCredit > 0 {
 		value = l.kept * (credit + waiting) / l.keptCredit
 	}
-	if l.disputed && (said.After <= value || l.kept > 0 && said.After <= l.price) || said.Priced && said.After != value && b.isRevalued(l, said.After < value) {
+	followsDispute := l.disputed && (said.After <= value || l.kept > 0 && said.After <= l.price)
+	if followsDispute || said.Priced && said.After != value && b.isRevalued(l, said.After < value) {
 		value = said.After
 	}
 	if said.Priced && (said.After != value || said.Currency != l.currency) {
