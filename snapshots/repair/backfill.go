@@ -106,7 +106,7 @@ func (b *Backfill) Run(ctx context.Context) {
 		}
 	}()
 	pause := b.cfg.Retry
-	for {
+	for ctx.Err() == nil {
 		holes := b.cfg.Journal.JournalHoles()
 		if len(holes) == 0 {
 			b.abandon()
@@ -117,19 +117,22 @@ func (b *Backfill) Run(ctx context.Context) {
 			}
 			continue
 		}
-		b.working.Lock()
-		err := b.fill(ctx, b.choose(ctx, holes))
-		b.report(err)
-		b.working.Unlock()
-		if err == nil {
+		if b.fillOne(ctx, holes) {
 			pause = b.cfg.Retry
 			continue
 		}
-		if !b.wait(ctx, pause) {
-			return
-		}
+		b.wait(ctx, pause)
 		pause = min(2*pause, max(maxRetry, b.cfg.Retry))
 	}
+}
+
+// fillOne makes one attempt, and reports whether a hole is gone.
+func (b *Backfill) fillOne(ctx context.Context, holes []journal.Hole) bool {
+	b.working.Lock()
+	defer b.working.Unlock()
+	err := b.fill(ctx, b.choose(ctx, holes))
+	b.report(err)
+	return err == nil
 }
 
 // choose returns the newest hole whose next entry a member has, or else the oldest. So a hole that
@@ -158,17 +161,15 @@ func (b *Backfill) available(ctx context.Context, after uint64) bool {
 	})
 }
 
-// wait returns false if ctx has ended. A new hole ends the wait early.
-func (b *Backfill) wait(ctx context.Context, pause time.Duration) bool {
+// wait pauses. A new hole ends the pause early.
+func (b *Backfill) wait(ctx context.Context, pause time.Duration) {
 	timer := time.NewTimer(pause)
 	defer timer.Stop()
 	select {
 	case <-ctx.Done():
-		return false
 	case <-timer.C:
 	case <-b.cfg.Journal.JournalMissing():
 	}
-	return true
 }
 
 // attempt collects the sources' answers for one hole in one round.

@@ -296,3 +296,24 @@ func TestBackfillStopsWhenTheDiskGetsLow(t *testing.T) {
 		t.Errorf("it ends with %v and the holes %v", err, s.Holes())
 	}
 }
+
+func TestBackfillAsksNobodyAfterItsEnd(t *testing.T) {
+	h := newHistory(total, "entry")
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	NewBackfill(BackfillConfig{Journal: holed(t, h, h), Sources: func() []Source {
+		t.Error("an attempt began after the end")
+		return nil
+	}}).Run(ctx)
+}
+
+func TestAPanicInAnAttemptDoesNotHang(t *testing.T) {
+	h := newHistory(total, "entry")
+	b := NewBackfill(BackfillConfig{Journal: holed(t, h, h), Sources: func() []Source { panic("a bug") }})
+	panicked := make(chan any, 1)
+	go func() {
+		defer func() { panicked <- recover() }()
+		b.Run(t.Context())
+	}()
+	until(t, "the panic leaves Run", func() bool { return len(panicked) > 0 })
+}
