@@ -127,6 +127,24 @@ func TestRolloversOfPlansEarnNothingWithoutUseInBulk(t *testing.T) {
 	})
 }
 
+// Refunds and chargebacks share one cheap payment while it is in use. Then all use is undone.
+func TestPartlyReturnedPaymentsOfPlansEarnNothingWithoutUseInBulk(t *testing.T) {
+	forLives(t, func(g *generator, s *subscriber) {
+		s.setAllowance(s.termsOf(offer{100, 500 + g.Int64N(1500), "USD"}, false))
+		s.setAllowance(s.termsOf(offer{}, false))
+		s.add(event{pick(g, holds, spends), 1 + g.Int64N(100)}, event{holds, 1 + g.Int64N(100)})
+		for range 2 + g.IntN(8) {
+			s.add(event{pick(g, forfeits, forfeits, forfeits, disputesPart, disputesPart, wins, renews, voids), g.Int64N(330)})
+		}
+		s.add(event{voids, 0}, event{isRefunded, 0})
+		if g.oneIn(2) {
+			s.add(event{wins, g.Int64N(330)})
+		}
+		row := s.report()[""]
+		s.check(s.isRounding(row.Lines[sums.LineEarned]), 13, "something is earned without use", "%+v", row)
+	})
+}
+
 func TestUnpaidMonthsOfPlansLeaveNoRevenueInBulk(t *testing.T) {
 	forLives(t, func(g *generator, s *subscriber) {
 		for range 2 + g.IntN(4) {

@@ -206,7 +206,7 @@ type claim struct {
 func (c *claim) takeFor(r *request) bool {
 	g, t := c.payment, c.payment.wallet.owner
 	most, rest := c.returnable(g), c.restOfPrice(g)
-	breakage := g.price.expired
+	before := g.stake()
 	if added := r.op.GetSource().Grant; added != nil && r.op.Entry > g.first { // the entry has added to the grant
 		most = min(most, priceOfEntry(r.op).amount)
 	}
@@ -223,11 +223,10 @@ func (c *claim) takeFor(r *request) bool {
 	c.takeFrom(append([]*grantDraft{g}, pool.heirs...))
 	c.takeFrom(pool.others)
 	pool.settle(min(amount, g.worthOf(inPool-max(0, c.carried-c.credit))))
-	if g.returns.refunded { // what was forfeited has no credit to go by
-		v.breakage = min(max(0, amount-pool.loss().sum()), breakage)
-		g.price.expired = breakage - v.breakage
+	if g.returns.refunded {
+		v.takeFromRefunded(g, before, max(0, amount-pool.loss().sum()))
 	}
-	found := saturatingAdd(g.worthOf(v.waiting+v.left+v.debt), saturatingAdd(v.breakage, pool.loss().sum()))
+	found := saturatingAdd(g.worthOf(v.waiting+v.left+v.debt)+v.repriced, saturatingAdd(v.breakage, pool.loss().sum()))
 	lacking := c.goneWithRollovers(g, saturatingSub(amount, found))
 	own := min(lacking, g.price.expired)
 	v.breakage += own
@@ -235,6 +234,18 @@ func (c *claim) takeFor(r *request) bool {
 	pool.takeLacking(g, lacking-own)
 	c.noteLosses(pool)
 	return true
+}
+
+// takeFromRefunded makes a grant that was revoked with a refund lose an amount in all, after the
+// dispute has taken its credit. Money may have gone back ahead for that credit, and what was
+// forfeited has no credit to go by.
+func (v *disputeDraft) takeFromRefunded(g *grantDraft, before stake, amount int64) {
+	worth := before.paid - g.stake().paid
+	paid := max(0, before.paid-g.returns.ahead)
+	v.breakage = min(max(0, amount-min(worth, paid)), before.expired)
+	v.repriced = max(min(amount-v.breakage, paid)-worth, -g.returns.ahead)
+	g.returns.ahead += v.repriced
+	g.price.expired = before.expired - v.breakage
 }
 
 // noteLosses records in the disputes what each grant has lost, for the entry and its reversal.

@@ -30,7 +30,8 @@ type taken struct {
 	// backing is the cash that holds had set aside and lost.
 	backing int64
 	// repriced is the money that a rollover's paid credit lost beyond atFirstRate. Like a
-	// rollover's breakage, it may be negative.
+	// rollover's breakage, it may be negative. For the payment's own grant, it is what the dispute
+	// added to returns.ahead.
 	repriced int64
 }
 

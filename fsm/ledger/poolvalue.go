@@ -168,6 +168,11 @@ func (v *disputeDraft) atFirstRate(g *grantDraft) int64 {
 // gave it money, lacking is what it no longer has of that.
 func (v *disputeDraft) restoreStake(g *grantDraft) (breakage, lacking int64) {
 	breakage = v.breakage
+	if v.payment == g.first { // see takeFromRefunded
+		ahead := min(v.repriced, g.returns.ahead)
+		g.returns.ahead -= ahead
+		breakage += v.repriced - ahead
+	}
 	if g.origin == format.OriginRollover && g.price.keptCredit > 0 {
 		value := g.stake().paid + v.atFirstRate(g) + v.repriced
 		if credit := g.paidCredit() + v.left + v.debt; credit > 0 {
