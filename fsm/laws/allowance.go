@@ -19,6 +19,8 @@ type allowance struct {
 	regained []*period
 	// edited is set from a change of the terms to the next reading.
 	edited bool
+	// repeated is set if the last terms found it on, with the same amount.
+	repeated bool
 	// old is set while the present period is from before the raise.
 	old bool
 	// promised is the lowest amount in force since the newest period got its first grant.
@@ -48,6 +50,8 @@ type period struct {
 	taken int64
 	// refunded is set by a revocation with a refund, which may find no credit to take.
 	refunded bool
+	// disputed is set by a chargeback.
+	disputed bool
 	// most is the highest amount that the period was promised, and what prorating may round up.
 	most int64
 }
@@ -86,6 +90,13 @@ func (a *allowance) takenUntil(end int64) (taken int64) {
 func (a *allowance) isRefunded(end int64) bool {
 	p := a.present(end)
 	return p != nil && p.refunded
+}
+
+// repeatsUnpaid reports whether the terms were only repeated after money of the present period had
+// gone back. By law 13, that buys nothing.
+func (a *allowance) repeatsUnpaid(end int64) bool {
+	p := a.present(end)
+	return a.repeated && p != nil && (p.refunded || p.disputed)
 }
 
 // lapse is unused credit of an allowance that expired under terms with a rollover.
@@ -139,6 +150,7 @@ func (j *Judge) followTakenBack(c *change, g *grant) {
 	case e.Kind == format.EntryChargeback || e.More().Grant.Value.Priced:
 		g.period.taken += e.Amount + g.withdrawn
 		g.period.refunded = g.period.refunded || e.Kind == format.EntryGrantRevoked && e.More().Grant.Refunded
+		g.period.disputed = g.period.disputed || e.Kind == format.EntryChargeback
 		g.withdrawn = 0
 		if g.revoked {
 			g.period.taken += g.held
@@ -163,6 +175,7 @@ func (a *allowance) followEdit(e *format.Entry) {
 	if t.Schedule != a.terms.Schedule { // it may come back to a period that had other terms
 		a.promised = 0
 	}
+	a.repeated = !a.terms.Off && t.Amount == a.terms.Amount
 	a.terms = *t
 	a.promised = min(a.promised, t.Amount)
 	if t.Prorate {
@@ -251,7 +264,7 @@ func (j *Judge) judgeAllowance(a *account, name string, r *ledger.Allowance) {
 		if !a.hadCeiling {
 			j.report(8, a, "an allowance blames a ceiling that is not there", "has got %d of %d", granted, w.terms.Amount)
 		}
-	case edited && w.terms.Now && granted < w.terms.Amount:
+	case edited && w.terms.Now && granted < w.terms.Amount && !w.repeatsUnpaid(r.End):
 		j.report(8, a, "an upgrade is not granted", "has got %d of %d", granted, w.terms.Amount)
 	case w.prorated >= r.Start: // it gets a share
 	case granted == 0:

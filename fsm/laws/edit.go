@@ -107,12 +107,15 @@ func (j *Judge) judgeAllowanceEdit(a *account, t *format.AllowanceTerms, before,
 	}
 	was := before.Allowance(t.Name)
 	is := after.Allowance(t.Name)
+	isNew := was.Off || is.Period != was.Period || is.Length != was.Length || is.From != was.From
 	// With Now, a period can get more, but never more than the amount in all.
 	most := int64(0)
 	switch taken := a.allowanceNamed(t.Name).takenUntil(is.End); {
+	case t.Prorate && was.CutByCeiling: // law 11 owes it what was cut, and judgePeriod limits that
+		most = after.Posted - before.Posted
 	case t.Prorate: // it may buy the share of an earlier plan again
 		most = t.Amount + taken
-	case t.Now, was.Off && (taken > 0 || a.allowanceNamed(t.Name).isRefunded(is.End)):
+	case t.Now, isNew && (taken > 0 || a.allowanceNamed(t.Name).isRefunded(is.End)):
 		most = t.Amount
 	}
 	if was.Number > 0 && is.Start == was.Start && is.End == was.End && after.Posted-before.Posted > most {

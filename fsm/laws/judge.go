@@ -86,7 +86,7 @@ func (j *Judge) Raise() {
 		a.oldDebt = a.shortfall()
 		a.paidOut += a.unrefunded // older charges are not followed
 		a.unrefunded = 0
-		a.card.raise()
+		a.card.raise(a.isLow())
 		a.allowanceNamed("").old = true
 		for _, c := range a.calendar {
 			c.unknown = true

@@ -38,7 +38,10 @@ type policy struct {
 	lifetime    int64
 }
 
-func (c *card) raise() {
+// raise follows a raise of the version. Until then, a low balance alone made a top-up due.
+func (c *card) raise(isLow bool) {
+	c.may = c.may || isLow
+	c.served = c.served && !isLow
 	c.charged = false
 	c.paused = false
 	c.must = false
