@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/ballastdb/ballast/internal/pace"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
@@ -17,10 +16,10 @@ import (
 // the name has either form, whole.
 
 // Compress compresses the oldest plain segment that is finished and ends at entry through or before
-// it. more is false if there is none, or if Config.MayCompress forbids it. It calls rest after each
-// block. rest may wait, and its error ends Compress. After a failure the segment stays plain. One
+// it. more is false if there is none, or if Config.MayCompress forbids it. It calls pace after each
+// block. pace may wait, and its error ends Compress. After a failure the segment stays plain. One
 // goroutine may call it, beside everything else.
-func (j *Journal) Compress(through uint64, rest func() error) (more bool, err error) {
+func (j *Journal) Compress(through uint64, pace func() error) (more bool, err error) {
 	if !j.mayCompress() {
 		return false, nil
 	}
@@ -31,7 +30,7 @@ func (j *Journal) Compress(through uint64, rest func() error) (more bool, err er
 	if unsynced {
 		return true, j.Sync()
 	}
-	err = j.compress(s, rest)
+	err = j.compress(s, pace)
 	switch {
 	case err == nil, errors.Is(err, ErrReplaced), errors.Is(err, ErrExpired), errors.Is(err, ErrMissing), errors.Is(err, ErrNotFound):
 		return true, nil
@@ -70,7 +69,7 @@ func (j *Journal) nextPlain(through uint64) (_ *segment, unsynced bool) {
 }
 
 // compress replaces a segment's file. Each block is expanded again and checked by the chain first.
-func (j *Journal) compress(s *segment, rest func() error) error {
+func (j *Journal) compress(s *segment, pace func() error) error {
 	// The file system frees the plain file when this cursor closes it, and so outside the locks.
 	c := j.Cursor()
 	defer c.Close()
@@ -94,7 +93,7 @@ func (j *Journal) compress(s *segment, rest func() error) error {
 			return fmt.Errorf("%w: %w", ErrCorrupt, err)
 		}
 		b.data = c.plain
-		return errors.Join(j.walk(b, func(Position, []byte) {}), rest())
+		return errors.Join(j.walk(b, func(Position, []byte) {}), pace())
 	}
 	draft := j.pathOf(s.first, compressDraft)
 	stored, err := j.draftCompressed(draft, c.file, plain, check)
@@ -132,13 +131,7 @@ func (j *Journal) replace(s *segment, cuts uint64, draft string, stored uint64) 
 // written, the plain one stays.
 func (f *Filler) compress(s *segment) error {
 	draft := f.j.pathOf(s.first, fillDraft)
-	var work pace.Slices
-	stored, err := f.j.draftCompressed(draft, s.file, s, func(b block, _ []byte) error {
-		if b.to.Bytes-s.start > f.due.Load() {
-			work.Rest()
-		}
-		return nil
-	})
+	stored, err := f.j.draftCompressed(draft, s.file, s, nil)
 	if err != nil {
 		f.j.logger.Warn("fetched entries of the journal stay uncompressed for now", "error", err)
 		return s.settle()

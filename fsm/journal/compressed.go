@@ -2,7 +2,6 @@ package journal
 
 import (
 	"bufio"
-	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -10,7 +9,6 @@ import (
 	"slices"
 
 	"github.com/klauspost/compress/s2"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/ballastdb/ballast/internal/vfs"
 )
@@ -159,8 +157,8 @@ func (j *Journal) scanCompressed(file vfs.File, s *segment, through uint64, plai
 }
 
 // writeCompressed writes the compressed form of a plain segment, whose index points are in memory,
-// and returns its length. check gets each block and its compressed form.
-func (j *Journal) writeCompressed(to, from vfs.File, s *segment, check func(block, []byte) error) (_ uint64, err error) {
+// and returns its length. If check is not nil, it gets each block and its compressed form.
+func (j *Journal) writeCompressed(to, from vfs.File, s *segment, check func(block, []byte) error) (uint64, error) {
 	r := bufio.NewReaderSize(io.NewSectionReader(from, headerLen, int64(s.size)), scanBuffer)
 	seed, at := pointsSeed(s.from()), rowOffset(s.blocks()+1)
 	table := slices.Grow(header{s.from(), s.count}.encode(), int(at))
@@ -169,8 +167,6 @@ func (j *Journal) writeCompressed(to, from vfs.File, s *segment, check func(bloc
 		plain, piece []byte
 		entries      [][]byte
 	)
-	w := pieceWriter{to: to}
-	defer func() { err = cmp.Or(err, w.writing.Wait()) }()
 	for m, point := range s.points {
 		b, err := s.block(s.first + uint64(m)*indexInterval)
 		if err != nil {
@@ -183,9 +179,11 @@ func (j *Journal) writeCompressed(to, from vfs.File, s *segment, check func(bloc
 		begin := len(piece)
 		table = appendRow(table, seed, point, at+int64(begin))
 		piece = c.compress(piece, entries)
-		err = check(b, piece[begin:])
+		if check != nil {
+			err = check(b, piece[begin:])
+		}
 		if err == nil && (uint64(len(piece)) >= j.piece || m == len(s.points)-1) {
-			err = w.start(piece, at)
+			err = writePiece(to, piece, at)
 			at += int64(len(piece))
 			piece = piece[:0]
 		}
@@ -193,7 +191,7 @@ func (j *Journal) writeCompressed(to, from vfs.File, s *segment, check func(bloc
 			return 0, err
 		}
 	}
-	return uint64(at), w.start(appendRow(table, seed, indexPoint{s.size, s.after}, at), 0)
+	return uint64(at), writePiece(to, appendRow(table, seed, indexPoint{s.size, s.after}, at), 0)
 }
 
 // readEntriesOf reads a plain block into buf, and appends each of its entries to entries.
@@ -218,26 +216,11 @@ func (j *Journal) readEntriesOf(b block, r io.Reader, buf []byte, entries [][]by
 	return buf, entries, nil
 }
 
-// pieceWriter writes a piece through to the device (see pieceBytes) while the next one is made.
-type pieceWriter struct {
-	to      vfs.File
-	piece   []byte
-	writing errgroup.Group
-}
-
-// start waits for the last piece, and begins to write a copy of this one.
-func (w *pieceWriter) start(piece []byte, at int64) error {
-	err := w.writing.Wait()
+// writePiece writes through to the device: see pieceBytes.
+func writePiece(to vfs.File, piece []byte, at int64) error {
+	_, err := to.WriteAt(piece, at)
 	if err != nil {
 		return err
 	}
-	w.piece = append(w.piece[:0], piece...)
-	w.writing.Go(func() error {
-		_, err := w.to.WriteAt(w.piece, at)
-		if err != nil {
-			return err
-		}
-		return w.to.WriteBack(at, int64(len(w.piece)))
-	})
-	return nil
+	return to.WriteBack(at, int64(len(piece)))
 }

@@ -3,11 +3,9 @@ package journal
 import (
 	"errors"
 	"fmt"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
-	"sync/atomic"
 )
 
 // Errors of filling a hole.
@@ -27,9 +25,6 @@ type Filler struct {
 	segments []*segment // the last one is open for writing, the others are finished
 	// finishing receives the result of finishing the last full file. nil: that is not under way.
 	finishing chan error
-	// due is how many bytes of that file are compressed without a rest: as many as the next file
-	// has, or all while somebody waits. So compressing keeps to the pace at which entries arrive.
-	due atomic.Uint64
 }
 
 // Fill starts filling a hole, or resumes the work of an earlier Filler, even from an earlier run.
@@ -173,7 +168,6 @@ func (f *Filler) writeSome(entries []byte) (int, error) {
 		return 0, errors.Join(err, f.Discard())
 	}
 	s.take(&grown)
-	f.due.Store(s.size)
 	if err := f.writeBack(s); err != nil {
 		return 0, errors.Join(err, f.Discard())
 	}
@@ -230,7 +224,6 @@ func (f *Filler) startFinishing() error {
 
 func (f *Filler) awaitFinishing() (err error) {
 	if f.finishing != nil {
-		f.due.Store(math.MaxUint64)
 		err = <-f.finishing
 		f.finishing = nil
 	}
