@@ -236,9 +236,9 @@ func (c *claim) takeFor(r *request) bool {
 	return true
 }
 
-// takeFromRefunded makes a grant that was revoked with a refund lose an amount in all, after the
-// dispute has taken its credit. Money may have gone back ahead for that credit, and what was
-// forfeited has no credit to go by.
+// takeFromRefunded books a dispute's amount on a grant that was revoked with a refund. The dispute
+// has taken its credit already, but after a refund that credit's worth differs from the amount. So
+// the amount comes off that worth, then off the breakage, and returns.ahead takes the difference.
 func (v *disputeDraft) takeFromRefunded(g *grantDraft, before stake, amount int64) {
 	worth := before.paid - g.stake().paid
 	paid := max(0, before.paid-g.returns.ahead)

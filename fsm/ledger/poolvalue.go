@@ -164,8 +164,8 @@ func (v *disputeDraft) atFirstRate(g *grantDraft) int64 {
 }
 
 // restoreStake gives a grant the money that a dispute took, before its credit comes back. It
-// returns how much of that is breakage, as all is that finds no credit to lie on. If the dispute
-// gave it money, lacking is what it no longer has of that.
+// returns the part that is breakage, which includes money for which there is no credit. A dispute
+// can also add money to a rollover. That is taken back, and lacking is what the grant cannot cover.
 func (v *disputeDraft) restoreStake(g *grantDraft) (breakage, lacking int64) {
 	breakage = v.breakage
 	if v.payment == g.first { // see takeFromRefunded
