@@ -9,4 +9,5 @@ const (
 	Version3 = 3
 	Version4 = 4
 	Version5 = 5
+	Version6 = 6
 )

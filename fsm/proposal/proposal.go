@@ -111,8 +111,10 @@ const (
 	Version3 = format.Version3
 	// Version4 brings the laws of credit, prices, and the callers of entries.
 	Version4 = format.Version4
-	// Version5 is the newest cluster version.
+	// Version5 brings refunds, bills and compressed history.
 	Version5 = format.Version5
+	// Version6 is the newest cluster version.
+	Version6 = format.Version6
 )
 
 // formatOf returns the format version for a cluster version.
