@@ -11,7 +11,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/ballastdb/ballast/cmd/ballast/internal/postgres"
+	"github.com/ballastdb/ballast/internal/postgres"
 	"github.com/ballastdb/ballast/internal/wait"
 )
 

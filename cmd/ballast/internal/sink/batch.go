@@ -7,10 +7,10 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/ballastdb/ballast/client"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/exporter"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
+	"github.com/ballastdb/ballast/views/exporter"
 )
 
 // batch is what one transaction writes: entries in order, and the resulting changes to ledgers,

@@ -12,8 +12,8 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"github.com/ballastdb/ballast/client"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/postgres"
 	"github.com/ballastdb/ballast/internal/opinfo"
+	"github.com/ballastdb/ballast/internal/postgres"
 )
 
 // These errors need a person.

@@ -8,9 +8,9 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/ballastdb/ballast/client"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/exporter"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/exporter"
 )
 
 // rereadCallers does the pass for cluster version 4, or what is left of it. Every entry after the

@@ -20,7 +20,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/ballastdb/ballast/client"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/postgres"
+	"github.com/ballastdb/ballast/internal/postgres"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 

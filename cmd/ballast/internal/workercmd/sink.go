@@ -18,9 +18,9 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/postgres"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/presence"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/sink"
+	"github.com/ballastdb/ballast/internal/postgres"
 	"github.com/ballastdb/ballast/internal/workerkind"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
