@@ -21,10 +21,10 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/table"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/timetext"
+	"github.com/ballastdb/ballast/migrate/table"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 

@@ -10,9 +10,9 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/importer"
 	"github.com/ballastdb/ballast/internal/spelling"
 	"github.com/ballastdb/ballast/internal/timetext"
+	"github.com/ballastdb/ballast/migrate/importer"
 )
 
 // exitCode returns the exit code for the error of a verb.

@@ -7,8 +7,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/importer"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/table"
+	"github.com/ballastdb/ballast/migrate/importer"
+	"github.com/ballastdb/ballast/migrate/table"
 )
 
 // addTableFlags adds the flags for the form of a file. Every command that reads tables has them.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/importer"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/rediscmd"
+	"github.com/ballastdb/ballast/migrate/importer"
 )
 
 const importRedisHelp = `Import the balances that programs keep in a Redis, from the running server or from its dump. A server goes on

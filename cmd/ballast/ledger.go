@@ -11,9 +11,9 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/client/amount"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/cells"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/migrate/cells"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 

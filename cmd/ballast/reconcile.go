@@ -13,13 +13,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ballastdb/ballast/client"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/cells"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/reconcile"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/redisbook"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/rediscmd"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/timetext"
+	"github.com/ballastdb/ballast/migrate/cells"
+	"github.com/ballastdb/ballast/migrate/reconcile"
+	"github.com/ballastdb/ballast/migrate/redisbook"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/report"
 )

@@ -6,8 +6,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/redisbook"
 	"github.com/ballastdb/ballast/doors/redis/keys"
+	"github.com/ballastdb/ballast/migrate/redisbook"
 )
 
 // BookFlags say where a Redis has balances.

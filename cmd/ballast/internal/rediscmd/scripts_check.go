@@ -13,9 +13,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/scriptcheck"
 	"github.com/ballastdb/ballast/doors/redis/scripts"
 	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/migrate/scriptcheck"
 )
 
 // scriptCheckView is the check of one declaration, in JSON.

@@ -1,0 +1,250 @@
+package importer
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"slices"
+	"time"
+
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+
+	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/migrate/cells"
+	"github.com/ballastdb/ballast/migrate/table"
+)
+
+// maxListed limits how many rows a report or an error lists.
+const maxListed = 1000
+
+// BadRow is a row that was not sent.
+type BadRow struct {
+	// Line is the line in the file, where the header is line 1. It is 0 without a file, and the
+	// reason then says where the row is.
+	Line int `json:"line"`
+	// Reason says why it cannot be imported.
+	Reason string `json:"reason"`
+}
+
+// plan is the result of the check.
+type plan struct {
+	rows     int64 // to send
+	spool    *spool
+	sum      [sha256.Size]byte
+	accounts *accounts
+	summary  *Summary
+	// newestFirst means that rows are sent from the last to the first.
+	newestFirst bool
+	opening     *openingBalance // nil: the file has none
+
+	ids          *keys
+	movements    *keys // of rows that have ids of their own; see movementKey
+	samples      *keys // of the rows of totals; see sampleKey
+	layout       layout
+	hasLegacyIDs bool
+	hasSeconds   bool // a time is not a whole minute
+	hasTimeOfDay bool // a time is not midnight in the file's zone
+	zone         *time.Location
+	unusedDates  cells.Dates // of a file without a time
+
+	appliedBefore lines // rows that are known to have taken effect
+	otherStamp    lines // of those, the rows that the store would not recognise, because their stamp differs
+	duplicates    lines // the rows that took effect under another id, and are not sent
+	useLegacyID   lines // the rows that took effect under their legacy id, and are sent with it
+
+	bad      []BadRow // the first maxListed
+	badCount int
+	// reasons counts the different problems. Each bad row is one, but all rows of an unusable
+	// account together are one.
+	reasons  int
+	missing  int // accounts that do not exist and must not be opened
+	badLines lines
+
+	// differing lists up to maxListed accounts whose balance differs from the other system's, and
+	// which the import leaves as they are.
+	differing  []DifferingRow
+	debtLimits []*ballastv1.Operation // to send before the rows
+	stops      []string               // why nothing may be sent until the user has decided
+}
+
+// newPlan returns a plan without rows. Call close at the end.
+func newPlan(seed maphash.Seed, summary *Summary) (*plan, error) {
+	rows, err := newSpool()
+	if err != nil {
+		return nil, err
+	}
+	named, err := newAccounts(seed)
+	if err != nil {
+		rows.close()
+		return nil, err
+	}
+	return &plan{spool: rows, accounts: named, ids: newKeys(seed), movements: newKeys(seed), samples: newKeys(seed), summary: summary}, nil
+}
+
+// stop records a reason to send nothing.
+func (p *plan) stop(reason string) { p.stops = append(p.stops, reason) }
+
+// addProblem adds a problem with a row to the list.
+func (p *plan) addProblem(line int, reason string) {
+	p.reasons++
+	if len(p.bad) < maxListed {
+		p.bad = append(p.bad, BadRow{Line: line, Reason: reason})
+	}
+}
+
+// drop omits a row that was accepted before.
+func (p *plan) drop(line int) {
+	if !p.badLines.has(line) {
+		p.badLines.add(line)
+		p.badCount++
+		p.rows--
+	}
+}
+
+func (p *plan) close() {
+	p.spool.close()
+	p.accounts.close()
+	p.ids.close()
+	p.movements.close()
+	p.samples.close()
+}
+
+// check reads the whole file and stores its good rows. The columns at the positions in ignored do
+// not count for ids.
+func (r *run) check(ctx context.Context, t *table.Table, ignored []int) (*plan, error) {
+	reader, err := newReading(ctx, r, t, ignored)
+	if err != nil {
+		return nil, err
+	}
+	p, err := newPlan(r.seed, newSummary(r, t.Form(), reader.zone))
+	if err != nil {
+		return nil, errors.Join(err, reader.close())
+	}
+	p.sum, p.layout, p.zone = t.Sum(), reader.layout, reader.zone
+	if err := errors.Join(p.read(ctx, t, reader), reader.close()); err != nil {
+		p.close()
+		return nil, err
+	}
+	return p, nil
+}
+
+func (p *plan) read(ctx context.Context, t *table.Table, reader *reading) error {
+	sums := &totals{accounts: map[string]*total{}, samples: p.samples}
+	detectors := newDetectors(reader, p.summary)
+	for line, err := range t.Rows(ctx) {
+		if err != nil {
+			return err
+		}
+		p.summary.Rows++
+		var next row
+		decimal, err := reader.parse(line, &next)
+		if err == nil && reader.Total {
+			err = sums.add(reader, line, &next, decimal)
+		}
+		if err == nil {
+			for _, d := range detectors {
+				d.see(line.Cells, &next)
+			}
+			p.seeUnusedDates(line.Cells, line.Line)
+			if line.Hidden {
+				p.summary.Hidden++
+			}
+			if reader.Total {
+				units, _ := exact(decimal) // sums.add has checked it
+				p.summary.addStatuses(&next, units)
+				continue
+			}
+		}
+		if err := p.addRow(&next, line.Line, err); err != nil {
+			return err
+		}
+	}
+	p.summary.Blank = t.Blank()
+	if doubt := t.Incomplete(reader.amount, reader.credit, reader.debit, reader.price); doubt != "" {
+		p.summary.warn("%s", doubt)
+	}
+	p.reportEvidence(detectors, reader.Accept)
+	if err := sums.rows(reader, func(next *row, err error) error { return p.addRow(next, next.line, err) }); err != nil {
+		return err
+	}
+	p.newestFirst = p.summary.newestFirst()
+	err := p.ids.repeated(func(first, line, _ int) error {
+		p.drop(line)
+		p.addProblem(line, fmt.Sprintf("its id is that of line %d, too", first))
+		return nil
+	})
+	slices.SortFunc(p.bad, func(a, b BadRow) int { return a.Line - b.Line })
+	return errors.Join(err, p.accounts.buildList(p.spool))
+}
+
+// addRow stores a row, or counts why it is not sent.
+func (p *plan) addRow(next *row, line int, problem error) error {
+	switch {
+	case errors.Is(problem, errZero):
+		p.summary.Zero++
+		return nil
+	case errors.Is(problem, errLeftOut):
+		p.summary.LeftOut++
+		return nil
+	case errors.Is(problem, errSums):
+		p.summary.Sums++
+		return nil
+	case problem != nil:
+		p.badCount++
+		p.addProblem(line, problem.Error())
+		return nil
+	}
+	p.rows++
+	p.summary.seeOrder(next.eventTime)
+	p.hasSeconds = p.hasSeconds || next.eventTime%int64(time.Minute) != 0
+	p.hasTimeOfDay = p.hasTimeOfDay || next.eventTime != 0 && next.eventTime != p.startOfDay(next.eventTime)
+	p.hasLegacyIDs = p.hasLegacyIDs || next.legacyID != ""
+	if same := movementKey(next); same != "" && next.legacyID == "" {
+		if err := p.movements.add(same, next.line); err != nil {
+			return err
+		}
+	}
+	return errors.Join(p.ids.add(next.id, next.line), p.accounts.rows.add(next.account, next.line), p.spool.add(next))
+}
+
+// startOfDay returns the midnight before a time, in the file's zone.
+func (p *plan) startOfDay(at int64) int64 {
+	year, month, day := time.Unix(0, at).In(p.zone).Date()
+	return time.Date(year, month, day, 0, 0, 0, 0, p.zone).UnixNano()
+}
+
+// findLedger reads the ledger's scale and the values that depend on it.
+func (r *run) findLedger(ctx context.Context) error {
+	var ledgers []*ballastv1.Ledger
+	err := r.retry(ctx, func(ctx context.Context) (err error) {
+		ledgers, err = r.store.Ledgers(ctx)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	i := slices.IndexFunc(ledgers, func(l *ballastv1.Ledger) bool { return l.GetName() == r.Ledger })
+	if i < 0 {
+		return fmt.Errorf("there is no ledger %q; make it with: ballast ledger create %s --asset ASSET --scale N", r.Ledger, r.Ledger)
+	}
+	r.scale, r.asset = ledgers[i].GetScale(), ledgers[i].GetAsset()
+	if r.floor, err = optionalAmount(r.Floor, r.scale); err != nil || r.floor > 0 {
+		return &UsageError{Problem: fmt.Sprintf("--floor %s: it must be a decimal of at most %d places, 0 or below", r.Floor, r.scale)}
+	}
+	if r.tolerance, err = optionalAmount(r.Tolerance, r.scale); err != nil || r.tolerance < 0 {
+		return &UsageError{Problem: fmt.Sprintf("--tolerance %s: it must be a decimal of at most %d places, 0 or above", r.Tolerance, r.scale)}
+	}
+	return nil
+}
+
+func optionalAmount(text string, scale uint32) (int64, error) {
+	if text == "" {
+		return 0, nil
+	}
+	if scale < 3 && cells.Thousands(text) {
+		return 0, amount.ErrTooManyDecimals
+	}
+	return amount.Parse(text, scale)
+}

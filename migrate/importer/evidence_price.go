@@ -1,0 +1,102 @@
+package importer
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/migrate/cells"
+	"github.com/ballastdb/ballast/views/activity"
+)
+
+// priceDetector does for prices what currencyDetector does for amounts.
+type priceDetector struct {
+	*reading
+	read   string     // the currency of a price whose row names none
+	named  []string   // the currencies in the name of the prices' column
+	found  []evidence // in the header or above it
+	column int        // of currencies; -1: none is examined
+	others tally      // the rows in another currency
+}
+
+func newPriceDetector(amounts *currencyDetector) *priceDetector {
+	r := amounts.reading
+	d := &priceDetector{reading: r, read: strings.ToUpper(cmp.Or(r.PriceCurrencyIs, r.asset)), column: r.priceCurrency}
+	if r.price < 0 {
+		return d
+	}
+	name := r.table.Header()[r.price]
+	d.named = currenciesIn(name)
+	if unit := minorUnitIn(name); unit != "" && (r.priceCurrency >= 0 || activity.ScaleOf(d.read, r.scale) > 0) {
+		d.found = append(d.found, evidence{
+			topic:   aboutCurrency,
+			finding: fmt.Sprintf("the name of column %q says %s, but a price of 100 is read as 100.00", name, unit),
+			advice:  "Convert the prices",
+			unless:  "that is right",
+		})
+	}
+	switch _, isMoney := client.CurrencyScale(d.read); {
+	case r.priceCurrency >= 0:
+	case !isMoney && r.PriceCurrencyIs == "":
+		d.contradict(fmt.Sprintf("the prices are read as %s, which is no currency", r.asset))
+	case len(d.named) == 0:
+		d.findCurrency(amounts)
+	case !d.nameFits(d.read):
+		d.contradict(fmt.Sprintf("the name of column %q says %s, but the prices are read as %s", name, d.named[0], d.read))
+	}
+	return d
+}
+
+// findCurrency looks for a column or a title with the currency of the prices. In a ledger of money,
+// one that does not say otherwise is about the amounts.
+func (d *priceDetector) findCurrency(amounts *currencyDetector) {
+	ofMoney := cells.Currency(d.asset) != ""
+	d.column = amounts.findColumn(d.price, "price")
+	if ofMoney && (d.column == amounts.column || d.column == d.currency) {
+		d.column = -1
+	}
+	if line, code := amounts.titleOtherThan(d.read); code != "" && !ofMoney && d.column < 0 {
+		d.contradict(fmt.Sprintf("line %d says that the currency is %s, but the prices are read as %s", line, code, d.read))
+	}
+}
+
+func (d *priceDetector) nameFits(currency string) bool {
+	return len(d.named) == 0 || slices.ContainsFunc(d.named, func(named string) bool { return cells.Number{Currency: named}.Fits(currency) })
+}
+
+func (d *priceDetector) contradict(finding string) {
+	d.found = append(d.found, evidence{
+		topic: aboutCurrency, finding: finding, advice: "Name their currency with --price-currency-is", unless: "they are in " + d.read,
+	})
+}
+
+func (d *priceDetector) see(row []string, parsed *row) {
+	text := cell(row, d.column)
+	if text == "" || parsed.price == 0 {
+		return
+	}
+	isRead := d.column == d.priceCurrency
+	if isRead && !d.nameFits(text) || !isRead && namesOtherCurrency(text, d.read) {
+		d.others.add(parsed, text)
+	}
+}
+
+func (d *priceDetector) evidence() []evidence {
+	if d.others.rows == 0 {
+		return d.found
+	}
+	header := d.table.Header()
+	says := fmt.Sprintf("column %q says %q on %s", header[d.column], d.others.text, d.others.where())
+	if d.column == d.priceCurrency {
+		return append(d.found, evidence{
+			topic: aboutCurrency, finding: fmt.Sprintf("%s, but the name of column %q says %s", says, header[d.price], d.named[0]),
+			advice: "Give --price-currency-is in place of --price-currency", unless: "the rows are right",
+		})
+	}
+	return append(d.found, evidence{
+		topic: aboutCurrency, finding: says + ", but the prices are read as " + d.read,
+		advice: "Give --price-currency " + shellQuoted(header[d.column]), unless: "they are in " + d.read,
+	})
+}

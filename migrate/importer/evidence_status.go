@@ -1,0 +1,144 @@
+package importer
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/ballastdb/ballast/migrate/cells"
+)
+
+// takenBack are the statuses that some files give to a row whose money did move. Another row then
+// takes it back.
+var takenBack = cells.SetOf("reversed, returned, refunded, erstattet")
+
+// maxMovements limits the memory of a statusDetector.
+const maxMovements = 1 << 13
+
+// statusDetector adds up the rows of each status. A status that is unpaid stops the import, and one
+// that is unclear causes a warning.
+type statusDetector struct {
+	columns []*statusColumn
+	// settled counts the rows without an unpaid status by their amountKey, as far as there is room.
+	settled map[string]int
+}
+
+type statusColumn struct {
+	*StatusSums
+	position int
+	meaning  func(cell string) cells.Meaning
+	// rows and values have the rows of each meaning, and their first values as they are written.
+	rows   [cells.Unpaid + 1]tally
+	values [cells.Unpaid + 1][]string
+	// reversals counts the rows that would take the unpaid ones back, by their amountKey.
+	reversals map[string]int
+
+	// Most rows repeat the value of the row above, which need not be examined again.
+	last        string
+	lastMeaning cells.Meaning
+}
+
+func newStatusDetector(r *reading, summary *Summary) *statusDetector {
+	d := &statusDetector{settled: map[string]int{}}
+	for position, name := range r.table.Header() {
+		meaning, mixed := cells.StatusColumn(name)
+		if meaning != nil && position != r.kind && position != r.time && position != r.expires && !r.isAmount(position) {
+			sums := &StatusSums{Column: name, mixed: mixed}
+			summary.Statuses = append(summary.Statuses, sums)
+			d.columns = append(d.columns, &statusColumn{StatusSums: sums, position: position, meaning: meaning, reversals: map[string]int{}})
+		}
+	}
+	return d
+}
+
+func (d *statusDetector) see(row []string, parsed *row) {
+	settled := len(d.columns) > 0
+	statuses := make([]byte, len(d.columns))
+	for i, column := range d.columns {
+		text := cell(row, column.position)
+		meaning := column.see(text, parsed)
+		settled = settled && meaning != cells.Unpaid
+		if column.mixed && meaning != cells.Paid && cells.IsDate(text) {
+			text = anyDate
+		}
+		statuses[i] = column.place(text, meaning == cells.Paid)
+	}
+	parsed.statuses = string(statuses)
+	if settled {
+		countMovement(d.settled, parsed)
+	}
+}
+
+func (c *statusColumn) see(text string, parsed *row) cells.Meaning {
+	if text != c.last {
+		c.last = strings.Clone(text)
+		c.lastMeaning = c.meaning(text)
+	}
+	meaning := c.lastMeaning
+	if meaning == cells.Paid {
+		return meaning
+	}
+	c.rows[meaning].add(parsed, text)
+	if cells.IsDate(text) {
+		text = anyDate
+	}
+	known := slices.ContainsFunc(c.values[meaning], func(value string) bool { return strings.EqualFold(value, text) })
+	if !known && len(c.values[meaning]) < shownWarnings {
+		c.values[meaning] = append(c.values[meaning], strings.Clone(text))
+	}
+	if takenBack.Has(phrase(text)) {
+		reversal := *parsed
+		reversal.credit = !parsed.credit
+		countMovement(c.reversals, &reversal)
+	}
+	return meaning
+}
+
+func countMovement(counts map[string]int, r *row) {
+	if len(counts) < maxMovements && r.units > 0 { // the rows of a total have no units
+		counts[amountKey(r)]++
+	}
+}
+
+// allTakenBack reports whether the file has a reversal for each unpaid row of a column.
+func (d *statusDetector) allTakenBack(column *statusColumn) bool {
+	found := 0
+	for key, wanted := range column.reversals {
+		found += min(wanted, d.settled[key])
+	}
+	return found >= column.rows[cells.Unpaid].rows
+}
+
+func (d *statusDetector) evidence() (found []evidence) {
+	for _, column := range d.columns {
+		if !d.allTakenBack(column) {
+			found = append(found, column.evidence(cells.Unpaid, ""))
+		}
+		if column.rows[cells.Unclear].rows > 0 {
+			found = append(found, column.evidence(cells.Unclear, ", which is not known to mean paid"))
+		}
+	}
+	return found
+}
+
+func (c *statusColumn) evidence(meaning cells.Meaning, remark string) evidence {
+	values := c.values[meaning]
+	flags := "--leave-out " + shellQuoted(c.Column+"="+strings.Join(values, ","))
+	if strings.Contains(strings.Join(values, ""), ",") { // such a value needs a flag of its own
+		flags = ""
+		for _, value := range values {
+			flags += " --leave-out " + shellQuoted(c.Column+"="+value)
+		}
+	}
+	says := strings.Join(values, ", ")
+	if slices.Contains(values, anyDate) {
+		says = c.rows[meaning].text
+	}
+	return evidence{
+		topic:     aboutStatus,
+		finding:   fmt.Sprintf("column %q says %.40q on %s%s", c.Column, says, c.rows[meaning].where(), remark),
+		advice:    "If such rows moved no money, leave them out with " + strings.TrimSpace(flags),
+		unless:    "they did, or if another row takes the money back",
+		onlyWarns: meaning == cells.Unclear,
+	}
+}

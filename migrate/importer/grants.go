@@ -1,0 +1,279 @@
+package importer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/ballastdb/ballast/internal/limits"
+	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/migrate/cells"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/activity"
+)
+
+// grantTerms make a credit a grant.
+type grantTerms struct {
+	isGrant  bool
+	free     bool
+	priority int64
+	expires  int64 // Unix nanoseconds; 0: never
+	// price is in minor units of currency, or of the ledger if that is empty. 0: none.
+	price    int64
+	currency string
+	// only has the numbers of the codes that it pays for, with commas between them. Empty: all.
+	only   string
+	starts int64 // Unix nanoseconds; 0: at once
+}
+
+var (
+	saysNever = cells.SetOf("never, none, unlimited, infinity, nie, unbegrenzt")
+	saysFree  = cells.SetOf("yes, y, true, t, 1, x, free, promotional, ja, wahr")
+	saysPaid  = cells.SetOf("no, n, false, f, 0, paid, nein, falsch")
+)
+
+// readsGrants reports whether rows can become grants.
+func (m Mapping) readsGrants() bool {
+	return m.Expires != "" || m.Free != "" || m.Priority != "" || m.Price != "" || m.Only != "" || m.Starts != ""
+}
+
+// parseGrant makes a row a grant if it has any of a grant's terms. A row that only says "paid"
+// stays a plain credit, because a spreadsheet writes that in place of an empty cell.
+func (r *reading) parseGrant(row []string, out *row) (err error) {
+	end, start, only := cell(row, r.expires), cell(row, r.starts), cell(row, r.only)
+	free := cells.Whole(strings.ToLower(cell(row, r.free)))
+	priority := cells.Whole(cell(row, r.priority))
+	if free != "" && !saysFree.Has(free) && !saysPaid.Has(free) {
+		return fmt.Errorf("free %.40q: it must be yes or no", free)
+	}
+	price, currency, err := r.parsePrice(row, saysFree.Has(free))
+	if err != nil {
+		return err
+	}
+	if end+start+only+priority == "" && price == 0 && !saysFree.Has(free) {
+		return nil
+	}
+	if !out.credit {
+		return errors.New("it is a debit, but has the terms of a grant: empty the cells of these terms")
+	}
+	if limits.IsReservedGrantID(out.id) {
+		return fmt.Errorf("id %q: a grant's id cannot be a UUID of version 8 (--id-prefix puts a text before each id)", out.id)
+	}
+	out.grantTerms = grantTerms{isGrant: true, free: saysFree.Has(free), priority: limits.DefaultPriority, price: price, currency: currency}
+	if priority != "" {
+		if out.priority, err = strconv.ParseInt(priority, 10, 64); err != nil || out.priority < 0 || out.priority > limits.MaxPriority {
+			return fmt.Errorf("priority %.40q: it must be a whole number from 0 to %d", priority, limits.MaxPriority)
+		}
+	}
+	if out.only, err = r.codes.readOnly(only); err != nil {
+		return err
+	}
+	if out.starts, err = r.parseInstant(start); err != nil {
+		return fmt.Errorf("start %.80q: %w", start, err)
+	}
+	if saysNever.Has(strings.ToLower(end)) || cells.EndOfTime(end) {
+		return nil
+	}
+	if out.expires, err = r.parseInstant(end); err != nil {
+		return fmt.Errorf("end %.80q: %w (write never for a grant without an end)", end, err)
+	}
+	if out.expires != 0 && out.expires <= out.starts {
+		return fmt.Errorf("end %.80q: it must be after the start", end)
+	}
+	return nil
+}
+
+// parseInstant returns a cell's time in Unix nanoseconds, or 0 if it is empty.
+func (r *reading) parseInstant(text string) (int64, error) {
+	if text == "" {
+		return 0, nil
+	}
+	at, err := r.dates.ReadNamed(text, r.order, r.zone)
+	if err == nil && at.UnixNano() <= 0 {
+		err = errors.New("it must be after 1970")
+	}
+	return at.UnixNano(), err
+}
+
+func (r *row) createGrant() *ballastv1.CreateGrant {
+	g := &ballastv1.CreateGrant{
+		Account: r.account, Amount: r.units, ExpiresAt: r.expires, Free: r.free,
+		Priority: new(uint32(r.priority)), StartsAt: r.starts,
+	}
+	if r.only != "" {
+		g.Only = strings.Split(r.only, ",")
+	}
+	if r.price != 0 {
+		g.Price, g.Currency = new(r.price), r.currency
+	}
+	return g
+}
+
+// kind returns credit, debit or grant.
+func (r *row) kind() string {
+	if r.isGrant {
+		return "grant"
+	}
+	return kindName(r.credit)
+}
+
+// inWords describes the terms as they were understood; empty if there are none.
+func (g grantTerms) inWords(zone *time.Location, scale uint32) string {
+	if !g.isGrant {
+		return ""
+	}
+	text := " as a paid grant"
+	if g.free {
+		text = " as a free grant"
+	}
+	if g.price != 0 {
+		text += " for " + activity.MoneyInWords(g.price, g.currency, scale)
+	}
+	if g.priority != limits.DefaultPriority {
+		text += fmt.Sprintf(" of priority %d", g.priority)
+	}
+	if g.only != "" {
+		text += " only for the codes " + g.only
+	}
+	instant := func(at int64) string { return time.Unix(0, at).In(zone).Format("2 January 2006, 15:04:05 MST") }
+	if g.starts != 0 {
+		text += " from " + instant(g.starts)
+	}
+	if g.expires == 0 {
+		return text + " without an end"
+	}
+	return text + " until " + instant(g.expires)
+}
+
+// checkGrants stops an import of grants into a cluster that has none, so that it does not end with
+// half of the rows. It warns of grants that have ended.
+func (r *run) checkGrants(ctx context.Context) error {
+	if r.plan.summary.Grants == 0 {
+		return nil
+	}
+	version, err := r.clusterVersion(ctx)
+	if err != nil {
+		return err
+	}
+	if version < grantsVersion {
+		r.plan.stop(fmt.Sprintf("grants need cluster version %d, and this cluster has %d: finish its upgrade first", grantsVersion, version))
+	} else if version < pricesVersion && r.plan.summary.Priced > 0 {
+		r.plan.stop(fmt.Sprintf("prices need cluster version %d, and this cluster has %d: finish its upgrade first", pricesVersion, version))
+	} else if version < plansVersion && r.Only+r.Starts != "" {
+		r.plan.stop(fmt.Sprintf("--only and --starts need cluster version %d, and this cluster has %d: finish its upgrade first",
+			plansVersion, version))
+	}
+	var ended tally
+	err = r.plan.spool.each(false, func(next *row) error {
+		if next.expires != 0 && next.expires <= r.logTime {
+			ended.add(next, "")
+		}
+		return nil
+	})
+	if ended.rows > 0 {
+		r.plan.summary.warn("the end of %s has passed (%s); such a row is refused, unless it was imported before",
+			render.Count(ended.rows, "grant", "grants"), ended.where())
+	}
+	return err
+}
+
+func (r *run) clusterVersion(ctx context.Context) (uint32, error) {
+	var version uint32
+	err := r.retry(ctx, func(ctx context.Context) (err error) {
+		version, err = r.store.ClusterVersion(ctx)
+		return err
+	})
+	return version, err
+}
+
+// These are the cluster versions from which there are grants, prices, and codes and starts.
+const (
+	grantsVersion = 3
+	pricesVersion = 4
+	plansVersion  = 4
+)
+
+var (
+	// A column has the end of a credit if its name has one of endWords, and only endNameWords. So
+	// "Valid until" does, and "Card expiry" does not.
+	endWords     = cells.SetOf("expires, expire, expiry, expiration, valid, gültig, ablaufdatum, verfallsdatum")
+	endNameWords = cells.SetOf("at, on, until, to, through, bis, date, time, utc, credit, credits, grant")
+	startNames   = cells.SetOf(`starts, starts at, starts on, valid from, valid since, active from, usable from, available from,
+		effective from, not before, activation date, activates at, gültig ab, gültig von`)
+)
+
+// termsDetector finds columns that the mapping does not use, and that give credits the terms of
+// grants. Without them, credit that should end would stay for ever.
+type termsDetector struct {
+	*reading
+	columns []termsColumn
+}
+
+type termsColumn struct {
+	position int
+	flag     string
+	// counts reports whether a cell would make a difference.
+	counts func(text string) bool
+	tally
+}
+
+func newTermsDetector(r *reading) *termsDetector {
+	d := &termsDetector{reading: r}
+	isDate := func(text string) bool {
+		_, dayFirst := r.dates.ReadNamed(text, cells.DayFirst, r.zone)
+		_, monthFirst := r.dates.ReadNamed(text, cells.MonthFirst, r.zone)
+		return dayFirst == nil || monthFirst == nil
+	}
+	always := func(string) bool { return true }
+	for position, name := range r.table.Header() {
+		words := cells.Words(name)
+		others := slices.DeleteFunc(slices.Clone(words), endWords.Has)
+		switch name := strings.Join(words, " "); {
+		case slices.Contains(r.inUse, position):
+		case r.expires < 0 && len(others) < len(words) && (len(others) == 0 || endNameWords.HasAll(others)):
+			d.columns = append(d.columns, termsColumn{position: position, flag: "--expires", counts: isDate})
+		case r.starts < 0 && startNames.Has(name):
+			d.columns = append(d.columns, termsColumn{position: position, flag: "--starts", counts: isDate})
+		case r.only < 0 && name == "only":
+			d.columns = append(d.columns, termsColumn{position: position, flag: "--only", counts: always})
+		case !r.readsGrants():
+		case r.free < 0 && (name == "free" || name == "is free"):
+			d.columns = append(d.columns, termsColumn{position: position, flag: "--free", counts: saysFree.Has})
+		case r.priority < 0 && name == "priority":
+			d.columns = append(d.columns, termsColumn{position: position, flag: "--priority", counts: always})
+		case r.price < 0 && name == "price":
+			d.columns = append(d.columns, termsColumn{position: position, flag: "--price", counts: always})
+		}
+	}
+	return d
+}
+
+func (d *termsDetector) see(row []string, parsed *row) {
+	for i := range d.columns {
+		column := &d.columns[i]
+		if text := cell(row, column.position); parsed.credit && text != "" && column.counts(strings.ToLower(text)) {
+			column.add(parsed, text)
+		}
+	}
+}
+
+func (d *termsDetector) evidence() (found []evidence) {
+	for _, column := range d.columns {
+		if name := d.table.Header()[column.position]; column.rows > 0 {
+			found = append(found, evidence{
+				topic:   aboutTerms,
+				finding: fmt.Sprintf("column %q says %.40q on %s, but is not read", name, column.text, column.where()),
+				advice:  fmt.Sprintf("If such credits are grants with these terms, give %s %s", column.flag, shellQuoted(name)),
+				unless:  "the column means something else",
+				// Scripts that import such a file as plain credits, or without newer terms, must
+				// keep working.
+				onlyWarns: !d.readsGrants() || slices.Contains([]string{"--price", "--starts", "--only"}, column.flag),
+			})
+		}
+	}
+	return found
+}

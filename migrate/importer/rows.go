@@ -1,0 +1,400 @@
+package importer
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/migrate/cells"
+	"github.com/ballastdb/ballast/migrate/table"
+)
+
+// Limits of the store, in bytes.
+const (
+	maxIDLen      = 255
+	maxAccountLen = 64
+)
+
+// row is what a line of the file asks for, in the store's units.
+type row struct {
+	line      int
+	id        string
+	legacyID  string // the id that Ballast 0.2.0 gave the row; empty if it is the same
+	account   string
+	reference string
+	code      int64 // 0 to 2^32-1
+	credit    bool
+	overrun   bool // a debit that leaves a debt
+	units     int64
+	eventTime int64 // Unix nanoseconds; 0: not given
+	expect    int64
+	hasExpect bool
+	mark      cells.Mark // only for the search for evidence; the spool does not store it
+	statuses  string     // a byte for each of Summary.Statuses: the position of the row's value
+	grantTerms
+}
+
+// signedUnits returns by how much the row changes the balance.
+func (r *row) signedUnits() int64 {
+	if r.credit {
+		return r.units
+	}
+	return -r.units
+}
+
+// These rows are not sent, but they are not bad either.
+var (
+	errZero    = errors.New("moves nothing")
+	errLeftOut = errors.New("is left out by --leave-out")
+	errSums    = errors.New("repeats the sums of the rows above")
+)
+
+// parse interprets one row. It returns errZero, errLeftOut, errSums, or what is wrong with the row.
+// The amount is returned as a decimal without a sign. With Total it is not converted to units,
+// because it may be finer than the ledger.
+func (r *reading) parse(line table.Row, out *row) (decimal string, err error) {
+	if err := r.checkRow(line); err != nil {
+		return "", err
+	}
+	*out = row{line: line.Line}
+	decimal, amountErr := r.parseAmount(line.Cells, out) // the direction may decide about the account
+	if errors.Is(amountErr, errZero) {
+		return "", errZero
+	}
+	if err := r.parseAccount(line.Cells, amountErr == nil && !out.credit, out); err != nil {
+		return "", err
+	}
+	if err := cmp.Or(r.parseID(line, out), amountErr); err != nil {
+		return "", err
+	}
+	if !r.Total {
+		if out.units, err = amount.Parse(decimal, r.scale); err != nil {
+			return "", fmt.Errorf("amount: %w", err)
+		}
+	}
+	return decimal, r.parseRest(line.Cells, out)
+}
+
+// checkRow returns why to skip or reject a row, or nil.
+func (r *reading) checkRow(line table.Row) error {
+	if line.Problem != "" {
+		return errors.New(line.Problem)
+	}
+	labelled, bare := r.looksLikeSums(line.Cells)
+	unreadable := r.table.CheckCells(line, r.inUse...)
+	switch {
+	case r.repeatsSums(line.Cells, labelled || bare), labelled && unreadable != nil:
+		return errSums
+	case r.leftOut(line.Cells):
+		return errLeftOut
+	case unreadable != nil:
+		return unreadable
+	case labelled && r.account < 0: // otherwise the check of accounts decides
+		return errors.New("it looks like a total, but is not the sum of the rows above (--leave-out COLUMN=VALUE leaves it out; " +
+			"if it is a movement, give it an id or a time)")
+	}
+	return errors.Join(r.table.CheckSplit(line, r.amount), r.table.CheckSplit(line, r.credit), r.table.CheckSplit(line, r.debit),
+		r.table.CheckSplit(line, r.price))
+}
+
+func (r *reading) leftOut(row []string) bool { return matches(r.leaveOut, row) }
+
+// anyDate is the value of a rule that matches all dates.
+const anyDate = "any-date"
+
+// matches reports whether one of the rules names a value of the row.
+func matches(rules []leaveOut, row []string) bool {
+	return slices.ContainsFunc(rules, func(l leaveOut) bool {
+		text := cell(row, l.column)
+		return slices.ContainsFunc(l.values, func(value string) bool {
+			return strings.EqualFold(value, text) || value == anyDate && cells.IsDate(text)
+		})
+	})
+}
+
+// looksLikeSums reports whether a row has a label such as "Total", or only amounts while the row
+// above had text. Call it once for each row, in order.
+func (r *reading) looksLikeSums(row []string) (labelled, bare bool) {
+	textAbove := r.hadText
+	r.hadText = true
+	for _, column := range [...]int{r.id, r.account, r.time} { // a real row has these
+		if text := cell(row, column); text != "" && !cells.SumLabel(text) {
+			return false, false
+		}
+	}
+	r.hadText = false
+	for i, text := range row {
+		if i != r.amount && i != r.credit && i != r.debit && strings.TrimSpace(text) != "" {
+			r.hadText, labelled = true, labelled || cells.SumLabel(text)
+		}
+	}
+	return labelled, textAbove && !r.hadText
+}
+
+// repeatsSums reports whether a row has the sums of the columns, as people add them below a table.
+func (r *reading) repeatsSums(row []string, likely bool) bool {
+	var amounts [3]int64
+	for i, column := range [...]int{r.amount, r.credit, r.debit} {
+		number, err := r.optional(cell(row, column))
+		decimal := number.Decimal
+		if err == nil && r.Total {
+			amounts[i], err = wrapped(decimal)
+		} else if err == nil && decimal != "0" {
+			amounts[i], err = amount.Parse(decimal, r.scale)
+		}
+		if err != nil {
+			return false
+		}
+	}
+	return r.sums.Repeats(amounts, func() bool { return likely })
+}
+
+func (r *reading) parseAccount(row []string, isDebit bool, out *row) error {
+	column := r.account
+	if isDebit && r.DebitAccount != "" && r.ToAccount == "" {
+		if column = r.debitAccount; column < 0 {
+			return fmt.Errorf("the account of a debit is in column %q, which the file does not have", r.DebitAccount)
+		}
+	}
+	out.account = r.ToAccount
+	if column >= 0 {
+		out.account = strings.Clone(cells.Name(r.table.Text(row[column])))
+	}
+	switch problem := accountProblem(out.account); {
+	case out.account == "" && matches(r.leaveOutWithoutAccount, row):
+		return errLeftOut
+	case out.account == "":
+		return errors.New("it has no account (--leave-out COLUMN=VALUE leaves out rows such as fees)")
+	case problem != "":
+		return fmt.Errorf("account %.80q: %s", out.account, problem)
+	}
+	return nil
+}
+
+func (r *reading) parseID(line table.Row, out *row) error {
+	switch {
+	case r.id >= 0:
+		id := cells.Name(r.table.Text(line.Cells[r.id]))
+		if id == "" {
+			return errors.New("it has no id (if no row of this export has been imported yet, --id-from-row makes ids of the rows' content)")
+		}
+		if cells.ErrorValue(id) {
+			return fmt.Errorf("id %q: %s", id, errorValueProblem)
+		}
+		out.id = r.prefix + id
+		if legacy := cells.Name(line.LegacyCells()[r.id]); legacy != id {
+			out.legacyID = r.prefix + legacy
+		}
+	case r.IDFromRow:
+		out.id, out.legacyID = r.contentID(line), r.legacyContentID(line)
+	default:
+		return nil
+	}
+	if problem := textProblem(out.id, maxIDLen); problem != "" {
+		return fmt.Errorf("id %.80q: %s", out.id, problem)
+	}
+	return nil
+}
+
+// parseAmount sets the direction of a row, and returns its amount without a sign.
+func (r *reading) parseAmount(row []string, out *row) (decimal string, err error) {
+	number, credit, err := r.written(row)
+	if err != nil {
+		return "", err
+	}
+	decimal, negative := strings.CutPrefix(number.Decimal, "-")
+	if r.Marks && number.Mark == cells.Unmarked && r.amount >= 0 && r.amount+1 < len(row) {
+		number.Mark = cells.ReadMark(row[r.amount+1]) // some statements give the mark a column
+	}
+	switch {
+	case r.Marks && number.Mark == cells.Credit && negative && !r.Signed:
+		err = fmt.Errorf("amount %.40q: it has both a minus and CR", number.Decimal)
+	case r.Marks && number.Mark != cells.Unmarked:
+		credit = number.Mark == cells.Credit
+	case !negative:
+	case r.Signed:
+		credit = !credit
+	case credit || r.KindIs != "":
+		err = fmt.Errorf("amount %.40q: it must be positive. %s", number.Decimal, r.minusAdvice(number))
+	case r.unsignedDebit > 0: // a debit of -5.00 means 5.00 only if all debits are written so
+		err = fmt.Errorf("the debit on line %d has a minus and that on line %d has none; if one gives money back, write it as a credit",
+			out.line, r.unsignedDebit)
+	}
+	out.credit, out.mark = credit, number.Mark
+	return decimal, err
+}
+
+// minusAdvice says what to do about a minus that the mapping does not expect. The importer cannot
+// know what the minus means, so the advice names the flags for each meaning.
+func (r *reading) minusAdvice(number cells.Number) string {
+	switch {
+	case number.Mark == cells.Debit:
+		return "If DR marks a debit, give --marks"
+	case r.KindIs != "":
+		return "If a minus means a debit, give --signed without --kind-is. If it means a credit, give --kind-is debit --signed"
+	case r.kind >= 0 && r.unsignedDebit > 0:
+		return "If every credit has a minus, as in a card statement, give --kind-is debit --signed. " +
+			"If this row takes a credit back, write it as a debit"
+	}
+	return "If this row takes a credit back, write it as a debit. If it is a credit, remove the minus"
+}
+
+// written returns a row's amount with its sign, and the direction that its kind or column says.
+func (r *reading) written(row []string) (number cells.Number, credit bool, err error) {
+	if r.twoColumns() {
+		return r.either(cell(row, r.credit), cell(row, r.debit))
+	}
+	credit = r.KindIs != "debit"
+	if r.kind >= 0 {
+		if credit, err = r.isCredit(cells.Name(row[r.kind])); err != nil {
+			return number, false, err
+		}
+	}
+	text := cell(row, r.amount)
+	if text == "" {
+		return number, false, errors.New("it has no amount")
+	}
+	if number, err = r.number(text); err != nil {
+		return number, false, fmt.Errorf("amount: %w", err)
+	}
+	if isZero(number.Decimal) {
+		return number, false, errZero
+	}
+	return number, credit, nil
+}
+
+func isZero(decimal string) bool { return strings.Trim(decimal, "-0.") == "" }
+
+// either returns the amount from the one of two columns that has one.
+func (r *reading) either(credit, debit string) (number cells.Number, isCredit bool, err error) {
+	in, inErr := r.optional(credit)
+	out, outErr := r.optional(debit)
+	switch err := errors.Join(inErr, outErr); {
+	case err != nil:
+		return number, false, fmt.Errorf("amount: %w", err)
+	case isZero(in.Decimal) && isZero(out.Decimal):
+		return number, false, errZero
+	case isZero(in.Decimal):
+		return out, false, nil
+	case isZero(out.Decimal):
+		return in, true, nil
+	}
+	return number, false, fmt.Errorf("it has a credit (%.40q) and a debit (%.40q)", credit, debit)
+}
+
+func (r *reading) isCredit(word string) (bool, error) {
+	if credit, known := r.kinds[word]; known {
+		return credit, nil
+	}
+	same := func(other string) bool { return table.Same(word, other) }
+	if credit := slices.ContainsFunc(r.creditWords, same); credit || slices.ContainsFunc(r.debitWords, same) {
+		r.kinds[strings.Clone(word)] = credit
+		return credit, nil
+	}
+	return false, fmt.Errorf("kind %.80q: it must be credit or debit (--credit-is and --debit-is add words)", word)
+}
+
+func cell(row []string, column int) string {
+	if column < 0 {
+		return ""
+	}
+	return strings.TrimSpace(row[column])
+}
+
+// optional parses a number that may be missing. Accounting formats write a dash for 0.
+func (r *reading) optional(text string) (cells.Number, error) {
+	if text == "" || text == "-" || text == "–" {
+		return cells.Number{Decimal: "0"}, nil
+	}
+	return r.number(text)
+}
+
+// units parses an amount of the ledger's asset.
+func (r *reading) units(text string) (int64, error) {
+	number, err := r.number(text)
+	if err != nil {
+		return 0, err
+	}
+	return amount.Parse(number.Decimal, r.scale)
+}
+
+// number parses a number, and refuses one in another currency.
+func (r *reading) number(text string) (cells.Number, error) {
+	number, err := r.table.Number(text, r.notation)
+	if err == nil && !number.Fits(r.asset) {
+		err = fmt.Errorf("%.40q is in %s, the ledger counts %s", text, number.Currency, r.asset)
+	}
+	return number, err
+}
+
+func (r *reading) parseRest(row []string, out *row) error {
+	if currency := cell(row, r.currency); currency != "" && !strings.EqualFold(currency, r.asset) {
+		return fmt.Errorf("its currency is %.20q, the ledger counts %s", currency, r.asset)
+	}
+	if text := cell(row, r.time); text != "" {
+		text = r.dates.Join(text, cell(row, r.timeOfDay))
+		at, err := r.dates.ReadNamed(text, r.order, r.zone)
+		if err != nil {
+			return fmt.Errorf("time %.80q: %w", text, err)
+		}
+		out.eventTime = at.UnixNano()
+	}
+	if text := cell(row, r.expect); text != "" {
+		var err error
+		if out.expect, err = r.units(text); err != nil {
+			return fmt.Errorf("expected balance: %w", err)
+		}
+		out.hasExpect = true
+	}
+	if text := r.table.Text(cell(row, r.reference)); text != "" {
+		if out.reference = strings.Clone(cells.Name(oneLine.Replace(text))); textProblem(out.reference, maxIDLen) != "" {
+			return fmt.Errorf("reference %.80q: %s", out.reference, textProblem(out.reference, maxIDLen))
+		}
+	}
+	if err := r.codes.read(cells.Whole(cell(row, r.code)), out); err != nil {
+		return err
+	}
+	return r.parseGrant(row, out)
+}
+
+// oneLine puts the lines of a cell on one line, because the store takes no control characters.
+var oneLine = strings.NewReplacer("\r\n", " ", "\n", " ", "\r", " ", "\t", " ")
+
+func textProblem(text string, limit int) string {
+	switch {
+	case text == "":
+		return "it is empty"
+	case cells.Shortened(text):
+		return "a spreadsheet has shortened it, its last digits are lost; export the data again with this column as text"
+	case len(text) > limit:
+		if limit == maxIDLen {
+			return fmt.Sprintf("it has %d bytes, at most %d are allowed; a hash of it fits", len(text), limit)
+		}
+		return fmt.Sprintf("it has %d bytes, at most %d are allowed", len(text), limit)
+	case !utf8.ValidString(text):
+		return "it is not UTF-8"
+	case strings.ContainsFunc(text, unicode.IsControl):
+		return "it has control characters"
+	}
+	return ""
+}
+
+const errorValueProblem = "it is the error of a spreadsheet's formula; correct the formula"
+
+func accountProblem(id string) string {
+	if problem := textProblem(id, maxAccountLen); problem != "" {
+		return problem
+	}
+	if cells.ErrorValue(id) {
+		return errorValueProblem
+	}
+	if strings.HasPrefix(id, "@") {
+		return "ids that begin with @ are the store's own"
+	}
+	return ""
+}

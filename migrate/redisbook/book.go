@@ -1,0 +1,267 @@
+// Package redisbook reads the balances that programs keep in Redis. It reads a running server in
+// small pages, or its dump.
+package redisbook
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"iter"
+	"math/big"
+	"slices"
+	"strings"
+
+	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/doors/redis/decimals"
+	"github.com/ballastdb/ballast/doors/redis/keys"
+	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/migrate/importer"
+	"github.com/ballastdb/ballast/migrate/reconcile"
+)
+
+// Book has the balances of one Redis, each once. While it is read, each account takes about 50
+// bytes of memory.
+type Book struct {
+	// Server or Dump is the source. Dump is the name of a file.
+	Server *Server
+	Dump   string
+	// Database is the database in the dump. For a server, it is part of the address.
+	Database int
+	// Rules say which keys have balances, and of which accounts.
+	Rules keys.Rules
+	// Unit is the unit of the numbers. Scale is the scale of the ledger.
+	Unit  Unit
+	Scale uint32
+	// Round rounds balances that have more decimals than the ledger, as floating-point arithmetic
+	// leaves them.
+	Round bool
+
+	findings
+}
+
+// findings describe the last reading.
+type findings struct {
+	form           string
+	warnings       []string
+	shared         []string
+	expiring       int // keys
+	firstExpiring  string
+	inHashes       bool // a balance is a field
+	found          int  // balances
+	withoutBalance int  // keys without a balance
+	rounded        int
+	// whole is the first whole number except 0. decimal means that other numbers have a decimal
+	// point.
+	whole, wholeAt string
+	decimal        bool
+}
+
+// Unit is the unit of numbers without a decimal point.
+type Unit int
+
+// Units.
+const (
+	// Undecided: if any balance has a decimal point, all are Major. If none has, reading ends with
+	// an *importer.UsageError.
+	Undecided Unit = iota
+	// Minor: 1250 is 12.50.
+	Minor
+	// Major: 1250 is 1250.00.
+	Major
+	// ByRule: Major if the rule says "as decimals", otherwise Minor.
+	ByRule
+)
+
+// value is a balance as Redis stores it.
+type value struct {
+	key, field string
+	text       string
+	problem    string // why there is no balance
+}
+
+// maxValue limits how many bytes of a string are read. A longer one is not an amount.
+const maxValue = 64
+
+// Name returns where the balances are, without any secret.
+func (b *Book) Name() string {
+	if b.Server != nil {
+		return b.Server.String()
+	}
+	return b.Dump
+}
+
+// Form implements importer.Balances.
+func (b *Book) Form() string {
+	text := fmt.Sprintf("%s, %s", b.form, render.Count(b.found, "balance", "balances"))
+	if b.withoutBalance > 0 {
+		text += fmt.Sprintf("; %s without a balance", render.Count(b.withoutBalance, "key", "keys"))
+	}
+	if b.rounded > 0 {
+		text += fmt.Sprintf("; %d rounded", b.rounded)
+	}
+	return text
+}
+
+// Warnings implements importer.Balances.
+func (b *Book) Warnings() []string {
+	warnings := slices.Clone(b.warnings)
+	if b.found == 0 {
+		warnings = append(warnings, "no key has a balance. Check the pattern and the database, and that this Redis has not lost its data")
+	}
+	if b.expiring > 0 {
+		warnings = append(warnings, fmt.Sprintf("%s in Redis, such as %q. A balance in Ballast never expires; a grant does",
+			render.Count(b.expiring, "key expires", "keys expire"), b.firstExpiring))
+	}
+	return warnings
+}
+
+func (f *findings) warn(text string) { f.warnings = append(f.warnings, text) }
+
+func (f *findings) noteExpiry(key string) {
+	if f.expiring == 0 {
+		f.firstExpiring = key
+	}
+	f.expiring++
+}
+
+// Sequence implements reconcile.Theirs.
+func (b *Book) Sequence() uint64 { return 0 }
+
+// errStopped means that the caller wants no more rows.
+var errStopped = errors.New("enough")
+
+// Rows implements reconcile.Theirs.
+func (b *Book) Rows(ctx context.Context) iter.Seq2[reconcile.Row, error] {
+	return func(yield func(reconcile.Row, error) bool) {
+		b.findings = findings{}
+		seen := newSeen()
+		take := func(v value) error {
+			row, again := b.row(v, seen)
+			if again {
+				return nil
+			}
+			b.found++
+			b.inHashes = b.inHashes || v.field != ""
+			if !yield(row, nil) {
+				return errStopped
+			}
+			return nil
+		}
+		read := b.readDump
+		if b.Server != nil {
+			read = b.readServer
+		}
+		err := read(ctx, take)
+		if err == nil {
+			err = b.undecided()
+		}
+		if err != nil && !errors.Is(err, errStopped) {
+			yield(reconcile.Row{}, err)
+		}
+	}
+}
+
+// row finds the account of a value and parses the number. again means that SCAN returned the key
+// before.
+func (b *Book) row(v value, seen *seen) (row reconcile.Row, again bool) {
+	row.Place = "key " + v.key
+	name, _ := b.Rules.Account(v.key)
+	if v.field != "" {
+		row.Place += ", field " + v.field
+		name, _ = b.Rules.Field(v.key, v.field)
+	}
+	row.Account = name.Account
+	switch seen.note(row.Account, row.Place) {
+	case samePlace:
+		return row, true
+	case otherPlace:
+		row.Problem = fmt.Sprintf("another key names account %q, too", row.Account)
+		return row, false
+	}
+	row.Balance, row.Problem = v.text, v.problem
+	if row.Problem == "" {
+		row.Balance, row.Problem = b.decimals(v.text, row.Place, b.isMinor(name.Decimals))
+	}
+	return row, false
+}
+
+func (b *Book) isMinor(asDecimals bool) bool {
+	return b.Unit == Minor || b.Unit == ByRule && !asDecimals
+}
+
+// decimals converts a number to a decimal of the ledger.
+func (b *Book) decimals(text, place string, minor bool) (decimal, problem string) {
+	if minor {
+		units, err := amount.Parse(text, 0)
+		if err != nil {
+			return "", err.Error() + ", of minor units; if it counts whole ones, end its rule with \"as decimals\""
+		}
+		return amount.Format(units, b.Scale), ""
+	}
+	switch {
+	case strings.Contains(text, "."), strings.Contains(strings.ToLower(text), "e-"):
+		b.decimal = true
+	case b.whole == "" && strings.Trim(text, "+-0") != "":
+		b.whole, b.wholeAt = text, place
+	}
+	if _, err := amount.Parse(text, b.Scale); err == nil {
+		return text, ""
+	}
+	// Programs store doubles as their clients print them, such as 19.989999999999998 or 1.5e-05.
+	units, err := decimals.Parse(text, b.Scale)
+	switch {
+	case err == nil:
+		return amount.Format(units, b.Scale), ""
+	case !errors.Is(err, amount.ErrTooManyDecimals):
+		return text, "" // the caller reports it, as it does for files
+	case !b.Round:
+		return "", err.Error() + "; --round rounds it"
+	}
+	exact, _ := new(big.Rat).SetString(text) // its syntax is right
+	b.rounded++
+	return exact.FloatString(int(b.Scale)), ""
+}
+
+// undecided returns an error if all numbers are whole and the user did not name their unit.
+func (b *Book) undecided() error {
+	if b.Unit != Undecided || b.Scale == 0 || b.decimal || b.whole == "" {
+		return nil
+	}
+	units, err := decimals.Parse(b.whole, 0)
+	if err != nil {
+		return nil // the caller sees that balance's problem
+	}
+	return &importer.UsageError{Problem: fmt.Sprintf("%s has %s, and no balance has a decimal point: give --minor-units if that is %s, "+
+		"or --major-units if it is %s.%s",
+		b.wholeAt, b.whole, amount.Format(units, b.Scale), b.whole, strings.Repeat("0", int(b.Scale)))}
+}
+
+// seen remembers, by hashes, where each account was read.
+type seen struct {
+	seed     maphash.Seed
+	accounts map[[2]uint64]uint64
+}
+
+type sighting int
+
+const (
+	firstSighting sighting = iota
+	samePlace
+	otherPlace
+)
+
+func newSeen() *seen { return &seen{seed: maphash.MakeSeed(), accounts: map[[2]uint64]uint64{}} }
+
+func (s *seen) note(account, place string) sighting {
+	key := [2]uint64{maphash.String(s.seed, account), maphash.String(s.seed, "\x00"+account)}
+	here := maphash.String(s.seed, place)
+	switch there, known := s.accounts[key]; {
+	case !known:
+		s.accounts[key] = here
+		return firstSighting
+	case there == here:
+		return samePlace
+	}
+	return otherPlace
+}

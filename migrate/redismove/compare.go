@@ -1,0 +1,271 @@
+package redismove
+
+import (
+	"context"
+	"math"
+	"slices"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/client/amount"
+	"github.com/ballastdb/ballast/internal/limits"
+	"github.com/ballastdb/ballast/internal/opinfo"
+	"github.com/ballastdb/ballast/migrate/importer"
+	"github.com/ballastdb/ballast/migrate/redisbook"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+var asCopy = client.WithReference(limits.StandbyReference)
+
+// pair is an account on both sides.
+type pair struct {
+	theirs redisbook.Balance
+	ours   *ballastv1.Account // nil: it does not exist
+}
+
+// compare reads accounts on both sides. It corrects the side that does not serve, or shows why it
+// may not.
+func (m *mover) compare(ctx context.Context, accounts []string) error {
+	pairs, err := m.readPairs(ctx, accounts)
+	if err != nil {
+		return err
+	}
+	var copies, returns []pair
+	for _, p := range pairs {
+		d := m.difference(p)
+		m.board.setAccount(p.theirs.Account, d, m.termsOf(p.ours))
+		differs := p.theirs.Units != p.ours.GetPosted()
+		switch {
+		case d.Kind != "", p.theirs.Problem != "", m.phase == Switched, m.isElsewhere(p.ours):
+		case m.phase.copiesFromRedis() && (differs || p.ours == nil && p.theirs.Exists):
+			copies = append(copies, p)
+		case m.phase.copiesFromRedis():
+			delete(m.accepted, p.theirs.Account)
+		case differs, !p.theirs.Exists && p.theirs.Key != "" && hasBalance(p.ours):
+			returns = append(returns, p)
+		default:
+			m.noteReturned(p)
+		}
+	}
+	for some := range slices.Chunk(returns, 4*perCall) {
+		if err := m.returnBalances(ctx, some); err != nil {
+			return err
+		}
+	}
+	return inParallel(copies, func(some []pair) error { return m.copyBalances(ctx, some) })
+}
+
+// returnBalances gives keys the balances that they have in Ballast.
+func (m *mover) returnBalances(ctx context.Context, pairs []pair) error {
+	writes := make([]write, len(pairs))
+	for i, p := range pairs {
+		writes[i] = write{p.theirs.Key, p.theirs.Field, p.theirs.Format(p.ours.GetPosted())}
+		delete(m.returned, p.theirs.Account)
+	}
+	if err := m.writeBehindFence(ctx, writes); err != nil {
+		m.unsure = true
+		return err
+	}
+	for _, p := range pairs {
+		m.noteReturned(p)
+	}
+	return nil
+}
+
+func (m *mover) noteReturned(p pair) {
+	m.returned[p.theirs.Account] = p.ours.GetPosted()
+	delete(m.accepted, p.theirs.Account)
+}
+
+// inParallel makes one call for each perCall items.
+func inParallel[T any](items []T, call func([]T) error) error {
+	var group errgroup.Group
+	for some := range slices.Chunk(items, perCall) {
+		group.Go(func() error { return call(some) })
+	}
+	return group.Wait()
+}
+
+func hasBalance(a *ballastv1.Account) bool { return a != nil && a.GetParent() == "" && !a.GetClosed() }
+
+func (m *mover) isElsewhere(a *ballastv1.Account) bool { return a != nil && a.GetLedger() != m.Ledger }
+
+// readPairs reads both sides, and waits until the feed has shown how Ballast's came about.
+func (m *mover) readPairs(ctx context.Context, accounts []string) ([]pair, error) {
+	theirs, err := m.Book.Lookup(ctx, m.conn, accounts)
+	if err != nil {
+		return nil, err
+	}
+	marker, err := readMarker(ctx, m.conn, m.servers.markerKey) // afterwards, so that it vouches for them
+	if err == nil && m.phase.copiesFromRedis() {
+		err = m.servers.checkMarker(marker)
+	}
+	if err != nil {
+		return nil, err
+	}
+	ours, err := m.readAccounts(ctx, slices.DeleteFunc(slices.Clone(accounts), func(id string) bool { return !importer.IsAccount(id) }))
+	if err != nil {
+		return nil, err
+	}
+	pairs := make([]pair, len(accounts))
+	newest := uint64(0)
+	for i, account := range accounts {
+		pairs[i] = pair{theirs[i], ours[account]}
+		newest = max(newest, ours[account].GetLastSequence())
+	}
+	return pairs, m.feed.awaitEntry(ctx, newest)
+}
+
+func (m *mover) readAccounts(ctx context.Context, ids []string) (map[string]*ballastv1.Account, error) {
+	found := make(map[string]*ballastv1.Account, len(ids))
+	var mu sync.Mutex
+	return found, inParallel(ids, func(some []string) error {
+		return m.retry(ctx, func() error {
+			answer, err := m.client.Accounts(ctx, some)
+			mu.Lock()
+			defer mu.Unlock()
+			for _, a := range answer.GetAccounts() {
+				found[a.GetId()] = a
+			}
+			return err
+		})
+	})
+}
+
+// difference returns what an operator has to decide about an account. Its kind is empty if nothing.
+func (m *mover) difference(p pair) Difference {
+	theirs, posted := p.theirs, p.ours.GetPosted()
+	agreed := posted
+	movement, moved := m.feed.moved(theirs.Account)
+	if moved {
+		agreed = movement.Before
+	}
+	left, returned := m.returned[theirs.Account]
+	unknown := m.unsure && moved && !returned // what a mover has left in Redis
+	var d Difference
+	switch {
+	case theirs.Problem != "" && m.SkipBad && p.ours == nil, m.isElsewhere(p.ours) && !theirs.Exists:
+	case theirs.Problem != "":
+		return m.describe(p, Unreadable, theirs.Problem)
+	case m.isElsewhere(p.ours):
+		return m.describe(p, Refused, "the account belongs to ledger "+p.ours.GetLedger())
+	case m.phase.copiesFromRedis() && moved:
+		d = m.describe(p, Charged, "moved by "+m.format(posted-agreed)+" in Ballast")
+		d.last = movement.Last
+		return d
+	case m.phase.copiesFromRedis() && !theirs.Exists && posted != 0 && !m.MissingAsZero:
+		d = m.describe(p, Missing, "Redis has no key for it")
+	case m.phase.copiesFromRedis() && !fitsOneOperation(posted, theirs.Units):
+		return m.describe(p, Refused, "it differs by more than one operation moves")
+	case !m.phase.copiesFromRedis() && theirs.Key == "" && posted != 0:
+		return m.describe(p, Refused, "no rule has a key for it")
+	case m.phase == Switched && !theirs.Exists && agreed != 0:
+		d = m.describe(p, Written, "its key is gone; it had "+m.format(agreed)+" at the switch")
+	case unknown && m.NoFence && (theirs.Exists || agreed != 0):
+		d = m.describe(p, Written, "perhaps only by the mover, which was interrupted; it had "+m.format(agreed)+" at the switch")
+	case m.phase.copiesFromRedis(), !theirs.Exists, unknown:
+	case returned && theirs.Units != left:
+		d = m.describe(p, Written, "the mover had left "+m.format(left)+" there")
+	case !returned && theirs.Units != agreed:
+		d = m.describe(p, Written, "it had "+m.format(agreed)+" at the switch")
+	}
+	if seen, accepted := m.accepted[theirs.Account]; accepted && seen.Redis == d.Redis {
+		return Difference{}
+	}
+	return d
+}
+
+func fitsOneOperation(from, to int64) bool {
+	return to-from != math.MinInt64 && (to-from > 0) == (to > from)
+}
+
+func (m *mover) describe(p pair, kind Kind, detail string) Difference {
+	d := Difference{Account: p.theirs.Account, Kind: kind, Detail: detail}
+	if p.ours != nil {
+		d.Ballast = amount.Format(p.ours.GetPosted(), p.ours.GetScale())
+	}
+	if p.theirs.Exists && p.theirs.Problem == "" {
+		d.Redis = m.format(p.theirs.Units)
+	}
+	return d
+}
+
+func (m *mover) format(units int64) string { return amount.Format(units, m.Book.Scale) }
+
+// copyBalances gives accounts the balances that they have in Redis.
+func (m *mover) copyBalances(ctx context.Context, pairs []pair) error {
+	var ops []*ballastv1.Operation
+	var owners []*pair
+	for i := range pairs {
+		for _, op := range m.operationsFor(pairs[i]) {
+			ops, owners = append(ops, op), append(owners, &pairs[i])
+		}
+	}
+	results, err := m.submit(ctx, ops...)
+	for i, result := range results {
+		switch p := owners[i]; result.GetCode() {
+		case ballastv1.ResultCode_RESULT_CODE_APPLIED, ballastv1.ResultCode_RESULT_CODE_GROUP_REFUSED:
+		case ballastv1.ResultCode_RESULT_CODE_VERSION_MISMATCH, ballastv1.ResultCode_RESULT_CODE_ACCOUNT_EXISTS:
+			m.changed.add(p.theirs.Account)
+		default:
+			reason := opinfo.CodeName(result.GetCode())
+			if terms := m.termsOf(p.ours); terms != "" {
+				reason += "; it has " + terms
+			}
+			m.board.setAccount(p.theirs.Account, m.describe(*p, Refused, "Ballast answers "+reason), m.termsOf(p.ours))
+		}
+	}
+	return err
+}
+
+// operationsFor returns the group that copies one balance, unless the account has changed since it
+// was read. Redis has allowed the spending already, so it overruns caps and the floor.
+func (m *mover) operationsFor(p pair) []*ballastv1.Operation {
+	account, missing := p.theirs.Account, p.theirs.Units-p.ours.GetPosted()
+	var ops []*ballastv1.Operation
+	if p.ours == nil {
+		ops = append(ops, client.NewCreateAccount(account, m.Ledger, client.Limits{}, asCopy))
+	}
+	owes := p.theirs.Units < p.ours.GetFloor()
+	if debt := p.ours.GetFloor() - p.theirs.Units; owes && debt > p.ours.GetDebtLimit() {
+		ops = append(ops, client.NewSetLimits(account, client.Limits{}, client.WithDebtLimit(debt), asCopy))
+	}
+	switch {
+	case missing > 0:
+		ops = append(ops, client.NewCredit(account, missing, asCopy))
+	case missing < 0:
+		debit := client.NewDebit(account, -missing, asCopy)
+		debit.GetDebit().Overrun = owes || hasCaps(p.ours)
+		ops = append(ops, debit)
+	}
+	if limit := m.debtLimitAfter(p); limit < p.ours.GetDebtLimit() {
+		ops = append(ops, client.NewSetLimits(account, client.Limits{}, client.WithDebtLimit(limit), asCopy))
+	}
+	ops[0].IfVersion = p.ours.GetVersion()
+	return client.Group(ops...)
+}
+
+// debtLimitAfter lets a limit that the mover has raised for a debt fall with that debt.
+func (m *mover) debtLimitAfter(p pair) int64 {
+	limit, floor := p.ours.GetDebtLimit(), p.ours.GetFloor()
+	if limit == 0 || limit != floor-p.ours.GetPosted() || holdsOrGrants(p.ours) {
+		return limit
+	}
+	return max(m.feed.ownDebtLimit(p.theirs.Account), floor-min(floor, p.theirs.Units))
+}
+
+// submit sends operations until they are answered.
+func (m *mover) submit(ctx context.Context, ops ...*ballastv1.Operation) (results []*ballastv1.Result, err error) {
+	err = m.retry(ctx, func() (err error) {
+		results, err = m.client.Submit(ctx, ops...)
+		return err
+	})
+	m.submitted.Lock()
+	defer m.submitted.Unlock()
+	for _, result := range results {
+		m.newest = max(m.newest, result.GetSequence())
+	}
+	return results, err
+}

@@ -1,0 +1,290 @@
+// Package redismove moves the balances of a running Redis into a ledger, and back.
+//
+// One process, the mover, does all the work. It learns which accounts have changed from Redis's
+// tracking and from Ballast's feed. It then reads both balances, and corrects the side that does
+// not serve. It never replays changes, so it can do anything twice, and after any doubt it compares
+// all accounts.
+//
+// Which side serves is recorded in Ballast alone (phase.go). The fence that makes Redis refuse
+// writes follows from that record (fence.go). An operator's commands reach the mover through a
+// socket (control.go).
+package redismove
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/gomodule/redigo/redis"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/migrate/redisbook"
+)
+
+// Options configure a mover.
+type Options struct {
+	// Book has the server, the rules for its keys, and the ledger's scale.
+	Book   *redisbook.Book
+	Ledger string
+	// Dir is the folder for the mover's socket and its notes.
+	Dir string
+	// NoFence leaves it to the operator to stop Redis's writers.
+	NoFence bool
+	// SkipBad ignores keys that have no amount. MissingAsZero takes a deleted key for 0.
+	SkipBad, MissingAsZero bool
+	// Accept has those of StartRisks that the operator accepts.
+	Accept []string
+	// Timeout is how long an operator's command waits while Redis or Ballast is unavailable.
+	Timeout time.Duration
+	// Denied reports whether an error of the client means that the caller lacks a right. Describe
+	// turns one into a message.
+	Denied   func(error) bool
+	Describe func(error) string
+	// Note tells the operator something. Calls never overlap.
+	Note func(format string, args ...any)
+}
+
+// What an operator can accept.
+const (
+	riskUsed      = "used"
+	riskSource    = "source"
+	riskHistory   = "history"
+	riskKeys      = "keys"
+	riskOtherKeys = "other-keys"
+	riskReplicas  = "replicas"
+	riskScripts   = "scripts"
+	riskRehearsal = "rehearsal"
+	riskTerms     = "terms"
+)
+
+// The values of Options.Accept, and those of Request.Accept for Switch and for Back.
+var (
+	StartRisks  = []string{riskUsed, riskSource, riskHistory, riskKeys}
+	SwitchRisks = []string{riskOtherKeys, riskReplicas, riskScripts, riskRehearsal}
+	BackRisks   = []string{riskTerms}
+)
+
+const (
+	passEvery    = 50 * time.Millisecond
+	guardEvery   = time.Second
+	retryPause   = 200 * time.Millisecond
+	longestPause = 3 * time.Second
+)
+
+// mover is one run. Its main loop owns all fields that have no lock of their own.
+type mover struct {
+	Options
+	client   *client.Client
+	feed     *feed
+	board    *board
+	requests chan *request
+	changed  nameSet // accounts to compare
+
+	phase     Phase
+	version   uint64     // of the standby account
+	recorded  uint64     // sequence number of the phase's entry
+	newest    uint64     // sequence number of the mover's newest entry
+	submitted sync.Mutex // guards newest while calls overlap
+	servers   *servers
+	guarded   time.Time
+	accepted  map[string]Difference
+	// returned has the balances that going back has left in Redis. If unsure is set, it may have
+	// written to other accounts too.
+	returned map[string]int64
+	unsure   bool
+
+	// These last for one session.
+	conn    redis.Conn
+	run     string // the id of the primary's process
+	tracker *tracker
+	hashes  map[string][]string // the accounts of each hash that has many
+}
+
+// fatalError ends the mover. After any other error, it connects to Redis again.
+type fatalError struct{ error }
+
+func (e fatalError) Unwrap() error { return e.error }
+
+func fatalf(format string, args ...any) error { return fatalError{fmt.Errorf(format, args...)} }
+
+// Run runs a mover until ctx ends, or until it cannot go on without an operator.
+func Run(ctx context.Context, c *client.Client, o Options) error {
+	listener, unlock, err := listen(ctx, o.Dir)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	m := &mover{Options: o, client: c, board: newBoard(o), requests: make(chan *request), accepted: map[string]Difference{}}
+	m.returned = map[string]int64{}
+	m.feed, err = openFeed(o, &m.changed)
+	if err != nil {
+		return err
+	}
+	group, running := errgroup.WithContext(ctx)
+	group.Go(func() error { return m.serve(running, listener) })
+	group.Go(func() error { return m.feed.follow(running, c, slices.Contains(o.Accept, riskHistory)) })
+	group.Go(func() error { return m.work(running) })
+	err = group.Wait()
+	if ctx.Err() != nil {
+		return nil
+	}
+	return err
+}
+
+// work runs one session after the other.
+func (m *mover) work(ctx context.Context) error {
+	err := m.takeOver(ctx)
+	if err != nil {
+		return err
+	}
+	m.servers, err = openServers(m.Options, m.phase != notBegun)
+	if err != nil {
+		return err
+	}
+	defer m.servers.close()
+	for last := ""; ; {
+		started := time.Now()
+		err := m.session(ctx)
+		if ctx.Err() != nil || m.phase == notBegun || errors.As(err, new(fatalError)) {
+			return err
+		}
+		m.board.interrupt(err)
+		pause := retryPause
+		if err.Error() == last { // a lasting fault must not keep Redis busy with scans
+			pause += min(time.Since(started), longestPause)
+		}
+		last = err.Error()
+		if err := sleep(ctx, pause); err != nil {
+			return err
+		}
+	}
+}
+
+// session compares everything, and then follows the changes for as long as none can be missed.
+func (m *mover) session(ctx context.Context) error {
+	m.run, m.hashes = "", map[string][]string{}
+	err := m.guard(ctx)
+	if err != nil {
+		return err
+	}
+	primary := m.servers.primary
+	m.run = primary.info["run_id"]
+	m.tracker, err = track(ctx, primary.server, m.Book, m.Timeout)
+	if err != nil {
+		return err
+	}
+	defer m.tracker.close()
+	m.conn, err = primary.server.Dial(ctx)
+	if err != nil {
+		return err
+	}
+	defer m.conn.Close()
+	m.board.setTrouble("")
+	m.board.note("Comparing all balances of %s with ledger %s.", primary.server, m.Ledger)
+	err = inOrder(ctx, m.guard, m.markAll, m.begin, m.warn)
+	for err == nil {
+		err = inOrder(ctx, m.pass, m.takeRequest)
+	}
+	return err
+}
+
+// guard checks that the mover still has the move and the right server, and keeps the fence as the
+// phase demands.
+func (m *mover) guard(ctx context.Context) error {
+	defer func() { m.guarded = time.Now() }()
+	if m.feed.recordedAfter(m.recorded) {
+		return errTakenOver
+	}
+	m.servers.survey(ctx, m.servers.all)
+	if err := m.mendFence(ctx); err != nil {
+		return err
+	}
+	if err := m.servers.choosePrimary(m.run); err != nil {
+		return err
+	}
+	if m.phase.copiesFromRedis() {
+		if err := m.servers.advanceMarker(ctx); err != nil {
+			return err
+		}
+	}
+	m.board.setServers(m.servers)
+	return errors.Join(m.servers.save(), m.feed.saveIfDue())
+}
+
+// retry repeats a call until Ballast answers it. Its error is fatal, unless ctx has ended.
+func (m *mover) retry(ctx context.Context, call func() error) error {
+	for {
+		err := call()
+		temporary := errors.Is(err, client.ErrUnavailable) || errors.Is(err, client.ErrNotDone) ||
+			errors.Is(err, client.ErrUnknownOutcome) || errors.Is(err, context.DeadlineExceeded)
+		switch {
+		case err == nil:
+			m.board.setTrouble("")
+			return nil
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case !temporary || errors.Is(err, client.ErrInvalid) || m.Denied(err):
+			return fatalError{err}
+		}
+		if unknown, is := errors.AsType[*client.UnknownOutcomeError](err); is {
+			err = unknown.Cause // without the ids
+		}
+		m.board.setTrouble("Waiting for Ballast: " + m.Describe(err))
+		if err := sleep(ctx, retryPause); err != nil {
+			return err
+		}
+	}
+}
+
+// inOrder runs steps until one fails.
+func inOrder(ctx context.Context, steps ...func(context.Context) error) error {
+	for _, step := range steps {
+		if err := step(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(d):
+		return nil
+	}
+}
+
+// nameSet collects names from several goroutines, each once and in order of arrival.
+type nameSet struct {
+	mu    sync.Mutex
+	has   map[string]bool
+	names []string
+}
+
+func (s *nameSet) add(names ...string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.has == nil {
+		s.has = map[string]bool{}
+	}
+	for _, name := range names {
+		if !s.has[name] {
+			s.has[name] = true
+			s.names = append(s.names, name)
+		}
+	}
+}
+
+// take empties the set.
+func (s *nameSet) take() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	names := s.names
+	s.has, s.names = nil, nil
+	return names
+}
