@@ -16,8 +16,8 @@ import (
 	"filippo.io/age"
 
 	"github.com/ballastdb/ballast/archive"
-	"github.com/ballastdb/ballast/archive/archiver"
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/workers/archiver"
 )
 
 // TestEveryMoment restores to each entry, by its number and by its time, before and after a base.

@@ -17,12 +17,12 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ballastdb/ballast/archive/archiver"
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/testing/s3test"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	"github.com/ballastdb/ballast/internal/tlsauth"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/workers/archiver"
 )
 
 // archiverProcess is a running ballast archive run.

@@ -14,10 +14,10 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/ballastdb/ballast/archive"
-	"github.com/ballastdb/ballast/archive/archiver"
 	"github.com/ballastdb/ballast/archive/replay"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/workers/archiver"
 )
 
 // threeBases fills an archive that begins with a snapshot, and has logs between and after its

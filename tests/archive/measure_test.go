@@ -13,11 +13,11 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/ballastdb/ballast/archive/archiver"
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/testing/s3test"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
+	"github.com/ballastdb/ballast/workers/archiver"
 )
 
 var (

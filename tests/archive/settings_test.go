@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/archive"
-	"github.com/ballastdb/ballast/archive/archiver"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
+	"github.com/ballastdb/ballast/workers/archiver"
 )
 
 // restoreAgain destroys the only member, and restores it under its old name.

@@ -10,8 +10,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/ballastdb/ballast/archive/archiver"
 	"github.com/ballastdb/ballast/server/metrics"
+	"github.com/ballastdb/ballast/workers/archiver"
 )
 
 // alert is a rule of deploy/alerts, of which nothing else is used.

@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/client/topup"
-	"github.com/ballastdb/ballast/doors/webhook"
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/laws"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/workers/webhook"
 )
 
 // checkBooks checks the promises that span the whole story. The cluster must be whole.

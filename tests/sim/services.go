@@ -15,13 +15,13 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/ballastdb/ballast/archive"
-	"github.com/ballastdb/ballast/archive/archiver"
 	"github.com/ballastdb/ballast/archive/store"
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/client/topup"
-	"github.com/ballastdb/ballast/doors/webhook"
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/workers/archiver"
+	"github.com/ballastdb/ballast/workers/webhook"
 )
 
 // The ledger shop lasts through all chapters. The observer pays into till, and customer has a card.

@@ -18,15 +18,15 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/ballastdb/ballast/archive"
-	"github.com/ballastdb/ballast/archive/archiver"
 	"github.com/ballastdb/ballast/archive/store"
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/presence"
 	"github.com/ballastdb/ballast/internal/quantity"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/timetext"
 	"github.com/ballastdb/ballast/internal/workerkind"
+	"github.com/ballastdb/ballast/workers/archiver"
+	"github.com/ballastdb/ballast/workers/presence"
 )
 
 const (

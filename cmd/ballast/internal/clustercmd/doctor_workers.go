@@ -8,9 +8,9 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/ballastdb/ballast/archive/archiver"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/sink"
 	"github.com/ballastdb/ballast/views/doctor"
+	"github.com/ballastdb/ballast/workers/archiver"
+	"github.com/ballastdb/ballast/workers/pgsink"
 )
 
 // archiverStatuses asks archivers for their status.
@@ -39,7 +39,7 @@ const maxSinkStatus = 64 << 10
 func sinkStatuses(ctx context.Context, addresses []string) (sinks []doctor.Sink) {
 	for _, address := range addresses {
 		found := doctor.Sink{Address: address}
-		if status, err := statusAt[sink.Status](ctx, address); err != nil {
+		if status, err := statusAt[pgsink.Status](ctx, address); err != nil {
 			found.Err = err.Error()
 		} else if status.Standby && status.Webhook == nil {
 			continue // it does not read the position

@@ -15,7 +15,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/ballastdb/ballast/doors/webhook"
+	"github.com/ballastdb/ballast/workers/webhook"
 )
 
 // Folder describes what one host runs. It lists the files, because a copy over an older copy may

@@ -5,7 +5,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/ballastdb/ballast/client/topup"
-	"github.com/ballastdb/ballast/doors/webhook"
+	"github.com/ballastdb/ballast/workers/webhook"
 )
 
 // OptionalProcessor adds the flags that name a worker's handlers to another command. open returns

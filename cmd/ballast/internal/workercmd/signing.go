@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
-	"github.com/ballastdb/ballast/doors/webhook"
+	"github.com/ballastdb/ballast/workers/webhook"
 )
 
 // endpointFlags describe a URL that gets signed requests. The secrets come from a file or from the

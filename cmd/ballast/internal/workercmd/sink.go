@@ -18,11 +18,11 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/presence"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/sink"
 	"github.com/ballastdb/ballast/internal/postgres"
 	"github.com/ballastdb/ballast/internal/workerkind"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/workers/pgsink"
+	"github.com/ballastdb/ballast/workers/presence"
 )
 
 const sinkHelp = `Keep tables in a PostgreSQL database (15 or newer) up to date: ledgers, accounts, holds, grants and every entry. The
@@ -36,7 +36,7 @@ problem needs your attention. A second sink stands by.
 for that. docs/guides/postgresql.md describes the tables.`
 
 func newSinkPostgresCommand(a *cli.App) *cobra.Command {
-	var config sink.Config
+	var config pgsink.Config
 	var create sinkCreation
 	var show bool
 	var status string
@@ -49,11 +49,11 @@ func newSinkPostgresCommand(a *cli.App) *cobra.Command {
 		Args: cli.Args(),
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if err := sink.CheckSchema(config.Schema); err != nil {
+		if err := pgsink.CheckSchema(config.Schema); err != nil {
 			return cli.Usagef("--schema: %v", err)
 		}
 		if show {
-			_, err := io.WriteString(a.Out, sink.DDL(config.Schema))
+			_, err := io.WriteString(a.Out, pgsink.DDL(config.Schema))
 			return err
 		}
 		if config.Connect == "" {
@@ -68,7 +68,7 @@ func newSinkPostgresCommand(a *cli.App) *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&config.Connect, "connect", "", "`connection` string of the database; keep passwords in PGPASSFILE")
-	flags.StringVar(&config.Schema, "schema", sink.DefaultSchema, "`name` of the schema for the tables")
+	flags.StringVar(&config.Schema, "schema", pgsink.DefaultSchema, "`name` of the schema for the tables")
 	flags.BoolVar(&create.always, "create", false, "create the schema and its tables first")
 	flags.BoolVar(&create.ifMissing, "create-if-missing", false, "the same, unless the schema exists")
 	flags.BoolVar(&show, "print-schema", false, "print the statements that create the tables, and do nothing else")
@@ -85,7 +85,7 @@ const maxSinkBatch = 100_000
 type sinkCreation struct{ always, ifMissing bool }
 
 // runSink runs a sink until it is stopped.
-func runSink(ctx context.Context, a *cli.App, c *client.Client, config sink.Config, create sinkCreation, status string) error {
+func runSink(ctx context.Context, a *cli.App, c *client.Client, config pgsink.Config, create sinkCreation, status string) error {
 	var err error
 	if config.ClusterID, err = clusterOf(ctx, c); err != nil {
 		return err
@@ -108,7 +108,7 @@ func runSink(ctx context.Context, a *cli.App, c *client.Client, config sink.Conf
 			told, begun = time.Now(), true
 		}
 	}
-	var handler sink.StatusHandler
+	var handler pgsink.StatusHandler
 	handler.Watch(&config)
 	if status != "" {
 		done, err := serveStatus(&handler, status)
@@ -118,15 +118,15 @@ func runSink(ctx context.Context, a *cli.App, c *client.Client, config sink.Conf
 		defer done()
 	}
 	if create.always || create.ifMissing {
-		switch err := sink.Create(ctx, withTimeout(config)); {
+		switch err := pgsink.Create(ctx, withTimeout(config)); {
 		case err == nil:
 			a.Note("schema %s is made for cluster %s", config.Schema, config.ClusterID)
-		case create.always || !errors.Is(err, sink.ErrExists):
+		case create.always || !errors.Is(err, pgsink.ErrExists):
 			return cli.CodeError{Code: cli.ExitFailed, Err: err}
 		}
 	}
 	if err := writeTables(ctx, a, from, withTimeout(config), &handler); err != nil {
-		if errors.Is(err, client.ErrUnavailable) && !errors.Is(err, sink.ErrOtherCluster) {
+		if errors.Is(err, client.ErrUnavailable) && !errors.Is(err, pgsink.ErrOtherCluster) {
 			return cli.CodeError{Code: cli.ExitUnavailable, Err: err}
 		}
 		return cli.CodeError{Code: cli.ExitFailed, Err: err}
@@ -140,12 +140,12 @@ func runSink(ctx context.Context, a *cli.App, c *client.Client, config sink.Conf
 }
 
 // writeTables runs a sink. Unless it is to end soon, it reports to the leader as DATABASE.SCHEMA.
-func writeTables(ctx context.Context, a *cli.App, from feed, config *sink.Config, handler *sink.StatusHandler) error {
+func writeTables(ctx context.Context, a *cli.App, from feed, config *pgsink.Config, handler *pgsink.StatusHandler) error {
 	if config.Once {
-		return sink.Run(ctx, from, *config)
+		return pgsink.Run(ctx, from, *config)
 	}
-	current := sink.Current{Feed: from, LeaderAnswers: from.leaderAnswers}
-	work := func(ctx context.Context) error { return sink.Run(ctx, current, *config) }
+	current := pgsink.Current{Feed: from, LeaderAnswers: from.leaderAnswers}
+	work := func(ctx context.Context) error { return pgsink.Run(ctx, current, *config) }
 	server, err := postgres.Config(config.Connect)
 	if err != nil {
 		return err
@@ -163,7 +163,7 @@ const positionInterval = time.Minute
 // sinkTimeout limits connecting to the database, and each transaction.
 const sinkTimeout = 30 * time.Second
 
-func withTimeout(c sink.Config) *sink.Config {
+func withTimeout(c pgsink.Config) *pgsink.Config {
 	c.Timeout = sinkTimeout
 	return &c
 }
@@ -186,7 +186,7 @@ type feed struct {
 	beat time.Duration
 }
 
-// Watch implements sink.Feed.
+// Watch implements pgsink.Feed.
 func (f feed) Watch(ctx context.Context, from client.Position) iter.Seq2[*ballastv1.WatchResponse, error] {
 	return f.c.Watch(ctx, client.From(from), client.WithHeartbeat(f.beat))
 }

@@ -12,12 +12,12 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/presence"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/sink"
-	"github.com/ballastdb/ballast/doors/webhook"
 	"github.com/ballastdb/ballast/internal/quantity"
 	"github.com/ballastdb/ballast/internal/workerkind"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/workers/pgsink"
+	"github.com/ballastdb/ballast/workers/presence"
+	"github.com/ballastdb/ballast/workers/webhook"
 )
 
 const sinkWebhookHelp = `Send entries to a URL, signed as Standard Webhooks specifies: at least once, and in order for each account.
@@ -110,12 +110,12 @@ func runWebhookSink(ctx context.Context, a *cli.App, cluster filteredFeed, confi
 	if err := cluster.checkLedger(ctx); err != nil {
 		return err
 	}
-	var handler sink.StatusHandler
+	var handler pgsink.StatusHandler
 	config.Report = func(s webhook.Status) {
-		handler.Set(sink.Status{
+		handler.Set(pgsink.Status{
 			Position: s.Position, Newest: s.Newest, At: s.Heard, Waiting: s.Waiting, LastError: s.LastError, LastErrorAt: s.LastErrorAt,
 			Standby: s.Standby,
-			Webhook: &sink.WebhookStatus{
+			Webhook: &pgsink.WebhookStatus{
 				Name: config.Name, Standby: s.Standby, Pending: s.Pending, Failed: s.Failed, Delivered: s.Delivered, Errors: s.Errors,
 			},
 		})

@@ -5,12 +5,12 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/client/topup"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/presence"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/sink"
+	"github.com/ballastdb/ballast/workers/pgsink"
+	"github.com/ballastdb/ballast/workers/presence"
 )
 
 // sinkState returns what a sink of either kind reports to the leader.
-func sinkState(s sink.Status) presence.State {
+func sinkState(s pgsink.Status) presence.State {
 	state := presence.State{Standby: s.Standby, Position: &s.Position}
 	switch w := s.Webhook; {
 	case s.Waiting:

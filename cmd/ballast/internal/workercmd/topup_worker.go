@@ -15,12 +15,12 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/client/topup"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/presence"
-	"github.com/ballastdb/ballast/doors/webhook"
 	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/quantity"
 	"github.com/ballastdb/ballast/internal/workerkind"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/workers/presence"
+	"github.com/ballastdb/ballast/workers/webhook"
 )
 
 const topUpWorkerHelp = `Lease the top-ups that are due, have your service charge them, and settle them. It sends signed requests to

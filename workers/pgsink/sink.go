@@ -1,4 +1,4 @@
-// Package sink keeps tables of a PostgreSQL database up to date from the feed, exactly once. Each
+// Package pgsink keeps tables of a PostgreSQL database up to date from the feed, exactly once. Each
 // transaction contains the rows of some entries and the position after them.
 //
 //	read the position ── watch from there ── collect a batch ── one transaction: rows + position ─┐
@@ -7,7 +7,7 @@
 //
 // A crash of any part at any time is harmless. The tables always contain everything up to their
 // position, and any member can send what follows.
-package sink
+package pgsink
 
 import (
 	"context"

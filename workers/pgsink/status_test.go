@@ -1,4 +1,4 @@
-package sink
+package pgsink
 
 import (
 	"errors"
@@ -43,7 +43,7 @@ func TestSightTells(t *testing.T) {
 			t.Errorf("no %s in\n%s", want, text)
 		}
 	}
-	page, err := os.ReadFile("../../../../docs/reference/metrics.md")
+	page, err := os.ReadFile("../../docs/reference/metrics.md")
 	if err != nil {
 		t.Fatal(err)
 	}

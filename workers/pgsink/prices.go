@@ -1,4 +1,4 @@
-package sink
+package pgsink
 
 import (
 	"github.com/jackc/pgx/v5/pgtype"
