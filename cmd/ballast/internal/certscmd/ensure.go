@@ -11,8 +11,8 @@ import (
 	"github.com/google/uuid"
 	"github.com/spf13/cobra"
 
+	"github.com/ballastdb/ballast/admin/autocerts"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/ensure"
 	"github.com/ballastdb/ballast/internal/kube"
 	"github.com/ballastdb/ballast/internal/pki"
 	"github.com/ballastdb/ballast/internal/quantity"
@@ -64,7 +64,7 @@ func newCertsEnsureCommand(a *cli.App) *cobra.Command {
 	return cmd
 }
 
-func (f ensureFlags) plan() (plan ensure.Plan, err error) {
+func (f ensureFlags) plan() (plan autocerts.Plan, err error) {
 	inDirectories := f.authority != "" && f.out != "" && f.secret == ""
 	inSecrets := f.secret != "" && f.authority+f.out+f.clientsOut == ""
 	if !inDirectories && !inSecrets {
@@ -83,26 +83,28 @@ func (f ensureFlags) plan() (plan ensure.Plan, err error) {
 		return plan, err
 	}
 	place := f.directory
-	plan.Authority = ensure.Directory(f.authority)
+	plan.Authority = autocerts.Directory(f.authority)
 	if inSecrets {
 		api, err := kube.InCluster()
 		if err != nil {
 			return plan, err
 		}
-		place = func(who tlsauth.Identity) ensure.Place { return ensure.Secret{Client: api, Name: who.Name + "-tls"} }
-		plan.Authority = ensure.Secret{Client: api, Name: f.secret}
+		place = func(who tlsauth.Identity) autocerts.Place {
+			return autocerts.Secret{Client: api, Name: who.Name + "-tls"}
+		}
+		plan.Authority = autocerts.Secret{Client: api, Name: f.secret}
 	}
 	for _, r := range requests {
-		plan.Certificates = append(plan.Certificates, ensure.Certificate{Request: r, Place: place(r.Identity)})
+		plan.Certificates = append(plan.Certificates, autocerts.Certificate{Request: r, Place: place(r.Identity)})
 	}
 	return plan, nil
 }
 
-func (f ensureFlags) directory(who tlsauth.Identity) ensure.Place {
+func (f ensureFlags) directory(who tlsauth.Identity) autocerts.Place {
 	if who.Role == tlsauth.Member {
-		return ensure.Directory(filepath.Join(f.out, who.Name))
+		return autocerts.Directory(filepath.Join(f.out, who.Name))
 	}
-	return ensure.Directory(filepath.Join(cmp.Or(f.clientsOut, f.out), who.Name))
+	return autocerts.Directory(filepath.Join(cmp.Or(f.clientsOut, f.out), who.Name))
 }
 
 // requests returns the wanted certificates, without their cluster.
@@ -142,7 +144,7 @@ func (f ensureFlags) requests() (requests []pki.Request, err error) {
 
 // ensureCertificates applies the plan once or, with an interval, until ctx ends. An error ends it,
 // so that whatever supervises the process shows the failure.
-func ensureCertificates(ctx context.Context, a *cli.App, plan ensure.Plan, every time.Duration) error {
+func ensureCertificates(ctx context.Context, a *cli.App, plan autocerts.Plan, every time.Duration) error {
 	for {
 		err := plan.Apply(ctx, time.Now(), func(change string) { a.Note("%s", change) })
 		if err != nil || every == 0 {

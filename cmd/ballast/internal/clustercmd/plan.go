@@ -14,9 +14,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/ballastdb/ballast/admin/clusterplan"
+	"github.com/ballastdb/ballast/admin/hostinstall"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/clusterplan"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/hostinstall"
 	"github.com/ballastdb/ballast/internal/render"
 )
 

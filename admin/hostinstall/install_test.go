@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ballastdb/ballast/cmd/ballast/internal/clusterplan"
+	"github.com/ballastdb/ballast/admin/clusterplan"
 )
 
 // host is a System with files in a directory. tests/lab has real ones.
@@ -35,7 +35,7 @@ func must(t *testing.T, err error) {
 func newHost(t *testing.T) *host {
 	t.Helper()
 	h := &host{t: t, root: t.TempDir(), plan: t.TempDir(), active: map[string]string{}}
-	example, err := os.ReadFile("../../../../deploy/ballastd.toml")
+	example, err := os.ReadFile("../../deploy/ballastd.toml")
 	must(t, err)
 	must(t, os.MkdirAll(filepath.Join(h.root, "etc/ballast"), 0o750))
 	must(t, os.WriteFile(h.root+memberConfig, example, 0o600))

@@ -14,7 +14,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/ballastdb/ballast/cmd/ballast/internal/clusterplan"
+	"github.com/ballastdb/ballast/admin/clusterplan"
 	"github.com/ballastdb/ballast/internal/durable"
 )
 

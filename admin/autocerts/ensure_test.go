@@ -1,4 +1,4 @@
-package ensure_test
+package autocerts_test
 
 import (
 	"bytes"
@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/ballastdb/ballast/cmd/ballast/internal/ensure"
+	"github.com/ballastdb/ballast/admin/autocerts"
 	"github.com/ballastdb/ballast/internal/pki"
 	"github.com/ballastdb/ballast/internal/tlsauth"
 )
@@ -18,19 +18,19 @@ import (
 const day = 24 * time.Hour
 
 // plan has a member n1 and a client shop, with certificates for 90 days.
-func plan(dir string) ensure.Plan {
-	certificate := func(role tlsauth.Role, name string, hosts ...string) ensure.Certificate {
+func plan(dir string) autocerts.Plan {
+	certificate := func(role tlsauth.Role, name string, hosts ...string) autocerts.Certificate {
 		request := pki.Request{Identity: tlsauth.Identity{Role: role, Name: name}, Hosts: hosts, Life: 90 * day}
-		return ensure.Certificate{Request: request, Place: ensure.Directory(filepath.Join(dir, name))}
+		return autocerts.Certificate{Request: request, Place: autocerts.Directory(filepath.Join(dir, name))}
 	}
-	return ensure.Plan{
-		Authority:    ensure.Directory(filepath.Join(dir, "authority")),
-		Certificates: []ensure.Certificate{certificate(tlsauth.Member, "n1", "n1", "::1"), certificate(tlsauth.Writer, "shop")},
+	return autocerts.Plan{
+		Authority:    autocerts.Directory(filepath.Join(dir, "authority")),
+		Certificates: []autocerts.Certificate{certificate(tlsauth.Member, "n1", "n1", "::1"), certificate(tlsauth.Writer, "shop")},
 	}
 }
 
 // apply expects changes that begin with these words.
-func apply(t *testing.T, p ensure.Plan, now time.Time, want string) {
+func apply(t *testing.T, p autocerts.Plan, now time.Time, want string) {
 	t.Helper()
 	var verbs []string
 	if err := p.Apply(t.Context(), now, func(change string) { verbs = append(verbs, strings.Fields(change)[0]) }); err != nil {
@@ -90,7 +90,7 @@ func TestNeverMixesAuthorities(t *testing.T) {
 	dir, other, now := t.TempDir(), t.TempDir(), time.Now()
 	apply(t, plan(dir), now, "made issued issued")
 	apply(t, plan(other), now, "made issued issued")
-	refuse := func(p ensure.Plan, says string) {
+	refuse := func(p autocerts.Plan, says string) {
 		t.Helper()
 		err := p.Apply(t.Context(), now.Add(80*day), func(change string) { t.Errorf("it %s", change) })
 		if err == nil || !strings.Contains(err.Error(), says) {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"github.com/ballastdb/ballast/cmd/ballast/internal/clusterplan"
+	"github.com/ballastdb/ballast/admin/clusterplan"
 )
 
 const (

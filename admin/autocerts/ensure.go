@@ -1,6 +1,6 @@
-// Package ensure keeps the certificates of a cluster complete and fresh without a person. It makes
+// Package autocerts keeps the certificates of a cluster complete and fresh without a person. It makes
 // what is missing, renews what is old, and never replaces a key.
-package ensure
+package autocerts
 
 import (
 	"context"

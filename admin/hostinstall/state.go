@@ -12,7 +12,7 @@ import (
 	"github.com/BurntSushi/toml"
 	"github.com/google/uuid"
 
-	"github.com/ballastdb/ballast/cmd/ballast/internal/clusterplan"
+	"github.com/ballastdb/ballast/admin/clusterplan"
 	"github.com/ballastdb/ballast/internal/durable"
 )
 
