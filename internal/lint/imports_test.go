@@ -40,8 +40,16 @@ var rules = []rule{
 		why: "the command line and the doors show the same things, so a view knows neither",
 	},
 	{
-		folder: "admin", only: []string{"admin", "client", "internal", "proto"},
+		folder: "admin", folders: []string{"fsm", "server", "transport", "migrate"},
 		why: "it works on a cluster from outside, like any caller",
+	},
+	{
+		folder: "migrate", only: []string{"migrate", "views", "doors/redis", "client", "internal", "proto"},
+		why: "it brings balances in as a caller, and reads keys and scripts as the Redis door does",
+	},
+	{
+		folder: "workers", folders: []string{"fsm", "server", "transport", "admin", "migrate"},
+		why: "a worker runs beside the cluster, as a caller",
 	},
 	{folder: "fsm/page", onlyStdlib: true, allow: []string{"internal/prefault"}, why: "a leaf: pages know no money, no raft, no network"},
 	{
@@ -164,8 +172,8 @@ var rules = []rule{
 		why: "the command line is one more client",
 	},
 	{
-		folder: "cmd/ballast/internal", except: commands, direct: true, folders: commands, paths: []string{"github.com/spf13/cobra"},
-		why: "it does the work of a command, and knows nothing of flags or output",
+		folder: "", except: []string{"cmd", "tests", "tools"}, direct: true, paths: []string{"github.com/spf13"},
+		why: "only cmd/ parses flags: other packages take options and return results",
 	},
 	{
 		folder: "cmd/ballast/internal", direct: true, folders: commands[1:],
@@ -182,7 +190,7 @@ var rules = []rule{
 	},
 	{folder: "internal/moneywire", onlyStdlib: true, why: "callers import it with the client, and the server knows no client"},
 	{
-		folder: "", except: []string{"internal/csvtext", "cmd/ballast/internal/table", "tests", "tools", "internal/testing"},
+		folder: "", except: []string{"internal/csvtext", "migrate/table", "tests", "tools", "internal/testing"},
 		direct: true, paths: []string{"encoding/csv"}, why: "CSV is written with internal/csvtext, so that users' text is never a formula",
 	},
 	{folder: "internal/guard", onlyStdlib: true, why: "asked from everywhere"},

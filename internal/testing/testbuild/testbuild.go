@@ -22,7 +22,8 @@ import (
 
 // sources are the module's folders with the source of the programs.
 var sources = []string{
-	"admin", "archive", "client", "cmd", "doors", "fsm", "internal", "proto", "server", "snapshots", "transport", "views",
+	"admin", "archive", "client", "cmd", "doors", "fsm", "internal", "migrate", "proto", "server", "snapshots", "transport",
+	"views", "workers",
 }
 
 // built remembers, by path, what this process has built. The go command takes a second just to see
