@@ -12,7 +12,7 @@ MINUTES   ?= 5
 
 .PHONY: help
 help: ## List the targets
-	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:.*##/\t/' | expand -t 18
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-18s%s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 # ---- build and run ----
 
@@ -235,7 +235,7 @@ package: $(TOOLBIN)/nfpm ## Debian and Red Hat packages in dist/: make package V
 	@GO=$(GO) deploy/package.sh $(VERSION) $(ARCHES)
 
 .PHONY: release
-release: $(TOOLBIN)/nfpm ## Packages and tarballs of both architectures with their checksums
+release: $(TOOLBIN)/nfpm ## Packages, and archives for Linux and macOS, with their checksums
 	@GO=$(GO) deploy/package.sh $(VERSION) amd64 arm64 --release
 
 .PHONY: image

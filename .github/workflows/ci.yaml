@@ -39,6 +39,23 @@ jobs:
           init-shell: none
       - run: .ci/run
 
+  macos:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [macos-15, macos-15-intel]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+          check-latest: true
+      - run: make build test
+
   vulnerabilities:
     runs-on: ubuntu-24.04
     timeout-minutes: 15
