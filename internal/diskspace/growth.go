@@ -23,7 +23,7 @@ type Growth struct {
 
 // Left returns the time until the growth makes the disk low, or false if it does not within ten
 // years. pending is how many bytes are about to be written besides.
-func (g Growth) Left(s State, pending uint64) (time.Duration, bool) {
+func (g Growth) Left(s DiskState, pending uint64) (time.Duration, bool) {
 	room := float64(s.Free) - float64(s.Low) - float64(pending)
 	switch {
 	case s.Size == 0: // not measured

@@ -15,8 +15,8 @@ import (
 // FileName is the name of the reserve file in the data directory.
 const FileName = "reserve"
 
-// Config configures a Monitor.
-type Config struct {
+// DiskConfig configures a Monitor.
+type DiskConfig struct {
 	// FS and Dir are the location of the reserve.
 	FS  vfs.FS
 	Dir string
@@ -27,8 +27,8 @@ type Config struct {
 	Logger       hclog.Logger
 }
 
-// State is the result of the last check.
-type State struct {
+// DiskState is the result of the last check.
+type DiskState struct {
 	Level Level
 	Thresholds
 	// Free is the free space, Size the size of the disk, and Reserved the size of the reserve file,
@@ -36,24 +36,24 @@ type State struct {
 	Free, Size, Reserved uint64
 }
 
-// Monitor measures the free space, determines the level and maintains the reserve. Its methods may
+// DiskMonitor measures the free space, determines the level and maintains the reserve. Its methods may
 // be called from any goroutine. Checks run one at a time.
-type Monitor struct {
-	cfg Config
+type DiskMonitor struct {
+	cfg DiskConfig
 
 	checking   sync.Mutex
 	failed     string // the last problem, so that it is logged only once
 	keepsStart bool   // space for the next start is wanted but not reserved yet
 
 	mu    sync.Mutex
-	state State
+	state DiskState
 }
 
-// New returns a Monitor that has not checked anything yet.
-func New(cfg Config) *Monitor { return &Monitor{cfg: cfg} }
+// NewDiskMonitor returns a Monitor that has not checked anything yet.
+func NewDiskMonitor(cfg DiskConfig) *DiskMonitor { return &DiskMonitor{cfg: cfg} }
 
 // State returns the result of the last check.
-func (k *Monitor) State() State {
+func (k *DiskMonitor) State() DiskState {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.state
@@ -61,7 +61,7 @@ func (k *Monitor) State() State {
 
 // Start checks the disk before anything is written. It releases as much of the reserve as must be
 // free. If the reserve is empty, it releases the space that is kept for this purpose.
-func (k *Monitor) Start() State {
+func (k *DiskMonitor) Start() DiskState {
 	s := k.Check()
 	for range steps {
 		if s.Level == Unwatched || s.Reserved == 0 || s.Free >= s.Minimum() {
@@ -83,7 +83,7 @@ func (k *Monitor) Start() State {
 }
 
 // Check measures once, and changes the reserve by at most one step.
-func (k *Monitor) Check() State {
+func (k *DiskMonitor) Check() DiskState {
 	k.checking.Lock()
 	defer k.checking.Unlock()
 	before := k.State()
@@ -99,7 +99,7 @@ func (k *Monitor) Check() State {
 }
 
 // check does one check. If a part fails, the results of the others still apply.
-func (k *Monitor) check(s State) (State, error) {
+func (k *DiskMonitor) check(s DiskState) (DiskState, error) {
 	free, size, err := k.cfg.Measure()
 	if err != nil {
 		return s, err
@@ -118,7 +118,7 @@ func (k *Monitor) check(s State) (State, error) {
 }
 
 // adjust releases one step of the reserve, or restores one.
-func (k *Monitor) adjust(s State) (State, error) {
+func (k *DiskMonitor) adjust(s DiskState) (DiskState, error) {
 	step := max(s.Reserve/steps, 1)
 	wanted := s.Reserved
 	switch {
@@ -150,10 +150,10 @@ func (k *Monitor) adjust(s State) (State, error) {
 	return s, err
 }
 
-func (k *Monitor) path() string { return filepath.Join(k.cfg.Dir, FileName) }
+func (k *DiskMonitor) path() string { return filepath.Join(k.cfg.Dir, FileName) }
 
 // length returns the length of the reserve.
-func (k *Monitor) length() (uint64, error) {
+func (k *DiskMonitor) length() (uint64, error) {
 	f, err := k.cfg.FS.OpenFile(k.path(), os.O_RDONLY, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, nil
@@ -167,7 +167,7 @@ func (k *Monitor) length() (uint64, error) {
 
 // resize changes the length of the reserve. If it cannot grow to that length, it returns to the old
 // one, because a part of a step is useless.
-func (k *Monitor) resize(length uint64) error {
+func (k *DiskMonitor) resize(length uint64) error {
 	f, err := k.cfg.FS.OpenFile(k.path(), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return err
@@ -187,7 +187,7 @@ func (k *Monitor) resize(length uint64) error {
 }
 
 // remove deletes the reserve if the disk is not watched.
-func (k *Monitor) remove() error {
+func (k *DiskMonitor) remove() error {
 	if err := k.cfg.FS.Remove(k.path()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -196,7 +196,7 @@ func (k *Monitor) remove() error {
 }
 
 // logOnce logs each problem once.
-func (k *Monitor) logOnce(err error) {
+func (k *DiskMonitor) logOnce(err error) {
 	text := ""
 	if err != nil {
 		text = err.Error()
@@ -207,7 +207,7 @@ func (k *Monitor) logOnce(err error) {
 	k.failed = text
 }
 
-func (k *Monitor) reportChange(before Level, s State) {
+func (k *DiskMonitor) reportChange(before Level, s DiskState) {
 	log := k.cfg.Logger.With("was", before.String(), "is", s.Level.String(), "free", s.Free, "size", s.Size, "low",
 		s.Low, "reserve", s.Reserved)
 	switch {

@@ -39,8 +39,8 @@ func (d *disk) fill(free int64) {
 	must(d.t, f.Truncate(size+d.size-d.Used()-free))
 }
 
-func (d *disk) keeper(low, reserve int64) *Monitor {
-	return New(Config{FS: d, Dir: "/data", Measure: d.measure, Low: low, Reserve: reserve, Logger: hclog.NewNullLogger()})
+func (d *disk) keeper(low, reserve int64) *DiskMonitor {
+	return NewDiskMonitor(DiskConfig{FS: d, Dir: "/data", Measure: d.measure, Low: low, Reserve: reserve, Logger: hclog.NewNullLogger()})
 }
 
 func must(t *testing.T, err error) {
@@ -50,7 +50,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-func wantState(t *testing.T, what string, s State, level Level, reserved uint64) {
+func wantState(t *testing.T, what string, s DiskState, level Level, reserved uint64) {
 	t.Helper()
 	if s.Level != level || s.Reserved != reserved {
 		t.Fatalf("%s: level %v with %d reserved and %d free, want %v with %d", what, s.Level, s.Reserved, s.Free, level, reserved)
@@ -203,7 +203,7 @@ func TestMeasureThatFails(t *testing.T) {
 // On a real file system the blocks of the reserve are taken, and given back.
 func TestAllocateTakesBlocks(t *testing.T) {
 	dir := t.TempDir()
-	k := New(Config{
+	k := NewDiskMonitor(DiskConfig{
 		FS: vfs.OS{}, Dir: dir, Low: 1 << 20, Reserve: 4 << 20, Logger: hclog.NewNullLogger(),
 		Measure: func() (uint64, uint64, error) { return 1 << 30, 1 << 30, nil },
 	})

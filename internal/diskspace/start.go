@@ -17,16 +17,16 @@ const StartFileName = "reserve.start"
 const startBytes = 1 << 20
 
 // Started makes the next checks reserve space for the next start, as soon as twice as much is free.
-func (k *Monitor) Started() {
+func (k *DiskMonitor) Started() {
 	k.checking.Lock()
 	defer k.checking.Unlock()
 	k.keepsStart = true
 }
 
-func (k *Monitor) startPath() string { return filepath.Join(k.cfg.Dir, StartFileName) }
+func (k *DiskMonitor) startPath() string { return filepath.Join(k.cfg.Dir, StartFileName) }
 
 // spend releases the space for a start, and reports whether there was any.
-func (k *Monitor) spend() (spent bool, err error) {
+func (k *DiskMonitor) spend() (spent bool, err error) {
 	err = k.cfg.FS.Remove(k.startPath())
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
@@ -36,7 +36,7 @@ func (k *Monitor) spend() (spent bool, err error) {
 
 // save reserves space for the next start, if there is none yet and enough is free. It tries again
 // until it succeeds.
-func (k *Monitor) save(free uint64) (err error) {
+func (k *DiskMonitor) save(free uint64) (err error) {
 	if !k.keepsStart || free < 2*startBytes {
 		return nil
 	}

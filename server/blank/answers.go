@@ -31,7 +31,7 @@ func nameOf(id string) string {
 type answers []answer
 
 // askAll asks all peers in parallel. This member's own answer is among them.
-func (m *Member) askAll(ctx context.Context) answers {
+func (m *Blank) askAll(ctx context.Context) answers {
 	all := make(answers, len(m.cfg.Peers))
 	var asking sync.WaitGroup
 	for i, address := range m.cfg.Peers {

@@ -36,8 +36,8 @@ type Network interface {
 	Join(ctx context.Context, address string, request *raftv1.JoinRequest) (*raftv1.JoinResponse, error)
 }
 
-// Config configures a Member.
-type Config struct {
+// BlankConfig configures a Member.
+type BlankConfig struct {
 	// Self describes this member, as it does to a leader.
 	Self *raftv1.JoinRequest
 	// Peers has the member addresses of all members, including this one. The first one forms the
@@ -58,10 +58,10 @@ const (
 	logEvery = 5 * time.Second
 )
 
-// Member is a member on which raft has never run. Run and Step must be called from one goroutine,
+// Blank is a member on which raft has never run. Run and Step must be called from one goroutine,
 // the other methods from any.
-type Member struct {
-	cfg Config
+type Blank struct {
+	cfg BlankConfig
 	// predecessor is the member that was last seen listed under this one's name, or nil.
 	predecessor *raftv1.DescribedMember
 	// permitSpent means that this member has made sure that its permit is spent.
@@ -80,11 +80,13 @@ type Member struct {
 	epoch    uint64
 }
 
-// New returns a Member. It does nothing until Run.
-func New(cfg Config) *Member { return &Member{cfg: cfg, reason: "it has not asked its peers yet"} }
+// NewBlank returns a Member. It does nothing until Run.
+func NewBlank(cfg BlankConfig) *Blank {
+	return &Blank{cfg: cfg, reason: "it has not asked its peers yet"}
+}
 
 // Run takes steps until raft can start on the volume, or until ctx ends.
-func (m *Member) Run(ctx context.Context) {
+func (m *Blank) Run(ctx context.Context) {
 	for !m.Step(ctx) {
 		if wait.For(ctx, stepEvery) != nil {
 			return
@@ -94,7 +96,7 @@ func (m *Member) Run(ctx context.Context) {
 
 // Step asks all peers once and does what their answers allow. It reports whether raft can start on
 // the volume. If not, Reason says why.
-func (m *Member) Step(ctx context.Context) (done bool) {
+func (m *Blank) Step(ctx context.Context) (done bool) {
 	err := m.step(ctx)
 	if err == nil || ctx.Err() != nil {
 		return err == nil
@@ -111,7 +113,7 @@ func (m *Member) Step(ctx context.Context) (done bool) {
 }
 
 // step returns nil if raft can start, and otherwise what the member waits for.
-func (m *Member) step(ctx context.Context) error {
+func (m *Blank) step(ctx context.Context) error {
 	stage, err := m.cfg.Volume.Stage()
 	m.setStage(stage)
 	if err != nil {
@@ -130,7 +132,7 @@ func (m *Member) step(ctx context.Context) error {
 }
 
 // Reason says what the member waits for, and what an operator can do about it.
-func (m *Member) Reason() string {
+func (m *Blank) Reason() string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.reason
@@ -138,14 +140,14 @@ func (m *Member) Reason() string {
 
 // Epoch returns the recovery epoch of the leader that the member last asked to let it join, or 0.
 // An operator's request to add the member must name it.
-func (m *Member) Epoch() uint64 {
+func (m *Blank) Epoch() uint64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.epoch
 }
 
 // Describe returns the member's answer to its peers.
-func (m *Member) Describe() *raftv1.DescribeResponse {
+func (m *Blank) Describe() *raftv1.DescribeResponse {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return &raftv1.DescribeResponse{
@@ -154,20 +156,20 @@ func (m *Member) Describe() *raftv1.DescribeResponse {
 	}
 }
 
-func (m *Member) setStage(stage raftv1.Stage) {
+func (m *Blank) setStage(stage raftv1.Stage) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.stage = stage
 }
 
-func (m *Member) setFounding(founding bool) {
+func (m *Blank) setFounding(founding bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.founding = founding
 }
 
 // prepare writes the member's identity to its volume.
-func (m *Member) prepare(epoch uint64) error {
+func (m *Blank) prepare(epoch uint64) error {
 	if err := m.cfg.Volume.Prepare(epoch); err != nil {
 		return fmt.Errorf("its data directory cannot be made: %w", err)
 	}
@@ -176,7 +178,7 @@ func (m *Member) prepare(epoch uint64) error {
 }
 
 // join enters the cluster that the started peers know.
-func (m *Member) join(ctx context.Context, started answers) error {
+func (m *Blank) join(ctx context.Context, started answers) error {
 	if !m.permitSpent && m.cfg.Permit != nil {
 		m.permitSpent = SpendLeftover(ctx, m.cfg.Permit, m.cfg.Self, m.cfg.Logger) == nil
 	}

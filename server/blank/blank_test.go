@@ -43,7 +43,7 @@ type host struct {
 	id     string
 	voters []string
 	// In the process:
-	member      *Member // nil once raft runs
+	member      *Blank // nil once raft runs
 	unreachable bool
 	change      func(*raftv1.DescribeResponse) // changes its answers
 }
@@ -51,7 +51,7 @@ type host struct {
 func newWorld(t *testing.T) *world {
 	w := &world{t: t, permitPath: filepath.Join(t.TempDir(), "permit"), fails: func() bool { return false }}
 	var err error
-	w.permit, err = permit.Parse("file:" + w.permitPath)
+	w.permit, err = permit.ParsePermit("file:" + w.permitPath)
 	if err := errors.Join(err, os.WriteFile(w.permitPath, nil, 0o600)); err != nil {
 		t.Fatal(err)
 	}
@@ -76,7 +76,7 @@ func (h *host) restart() {
 		h.id = fmt.Sprintf("%s/%d", h.address[:1], h.w.processes)
 	}
 	if h.stage != raftv1.Stage_STAGE_STARTED {
-		h.member = New(Config{
+		h.member = NewBlank(BlankConfig{
 			Self:  &raftv1.JoinRequest{ClusterId: "cluster", Id: h.id, MemberAddress: h.address},
 			Peers: []string{"a:1", "b:1", "c:1"}, Permit: h.w.permit, Volume: h, Network: h.w, Logger: hclog.NewNullLogger(),
 		})

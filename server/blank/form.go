@@ -22,7 +22,7 @@ const permitTimeout = 5 * time.Second
 const existedAdvice = "this cluster existed: restore it, or bring its volumes back (docs/runbooks/blank-member.md)"
 
 // form takes a step towards a new cluster. No peer that answers has started.
-func (m *Member) form(ctx context.Context, all answers) error {
+func (m *Blank) form(ctx context.Context, all answers) error {
 	if m.existed && m.cfg.Permit != nil {
 		_ = SpendLeftover(ctx, m.cfg.Permit, m.cfg.Self, m.cfg.Logger) // the next step tries again
 	}
@@ -87,7 +87,7 @@ func (all answers) checkAlike(self *raftv1.DescribeResponse) error {
 
 // found takes the first peer's step. It has everybody prepare, then spends the permit on exactly
 // these volumes, and then writes the first configuration.
-func (m *Member) found(ctx context.Context, all answers) error {
+func (m *Blank) found(ctx context.Context, all answers) error {
 	ctx, cancel := context.WithTimeout(ctx, permitTimeout)
 	defer cancel()
 	mine := newRecord(m.cfg.Self)
@@ -122,7 +122,7 @@ func (m *Member) found(ctx context.Context, all answers) error {
 }
 
 // checkPermit returns an error unless the permit allows forming the cluster that mine describes.
-func (m *Member) checkPermit(ctx context.Context, mine permit.Record) error {
+func (m *Blank) checkPermit(ctx context.Context, mine permit.PermitRecord) error {
 	const advice = "If this cluster existed, restore it. If it is new, give it a permit (docs/operating/forming.md)"
 	if m.cfg.Permit == nil {
 		return errors.New("all peers are blank, and no permit is configured. " + advice)
@@ -139,7 +139,7 @@ func (m *Member) checkPermit(ctx context.Context, mine permit.Record) error {
 
 // checkRecord accepts no record, or one that names the same volumes as mine. In that case the
 // founder crashed after it spent the permit, and raft has still not run on any of them.
-func (m *Member) checkRecord(spent *permit.Record, mine permit.Record) error {
+func (m *Blank) checkRecord(spent *permit.PermitRecord, mine permit.PermitRecord) error {
 	switch {
 	case spent == nil && m.existed:
 		return errors.New(existedAdvice + ". All peers are blank, and the permit was made again")
@@ -158,7 +158,7 @@ func SpendLeftover(ctx context.Context, p *permit.Permit, self *raftv1.JoinReque
 	ctx, cancel := context.WithTimeout(ctx, permitTimeout)
 	defer cancel()
 	spent, err := p.Read(ctx)
-	if errors.Is(err, permit.ErrMissing) {
+	if errors.Is(err, permit.ErrPermitMissing) {
 		return nil
 	}
 	if spent != nil || err != nil {
@@ -171,6 +171,6 @@ func SpendLeftover(ctx context.Context, p *permit.Permit, self *raftv1.JoinReque
 	return nil
 }
 
-func newRecord(self *raftv1.JoinRequest) permit.Record {
-	return permit.Record{At: time.Now().UTC().Truncate(time.Second), ClusterID: self.GetClusterId(), By: self.GetId()}
+func newRecord(self *raftv1.JoinRequest) permit.PermitRecord {
+	return permit.PermitRecord{At: time.Now().UTC().Truncate(time.Second), ClusterID: self.GetClusterId(), By: self.GetId()}
 }

@@ -46,7 +46,7 @@ func setName(c *Config, v string) error {
 }
 
 func setPermit(c *Config, v string) (err error) {
-	c.Permit, err = permit.Parse(v)
+	c.Permit, err = permit.ParsePermit(v)
 	return err
 }
 

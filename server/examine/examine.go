@@ -54,8 +54,8 @@ type Examiner struct {
 	began, ended time.Time // of the last examination
 }
 
-// New returns an Examiner.
-func New(self Self) *Examiner { return &Examiner{self: self, turn: make(chan struct{}, 1)} }
+// NewExaminer returns an Examiner.
+func NewExaminer(self Self) *Examiner { return &Examiner{self: self, turn: make(chan struct{}, 1)} }
 
 // Examine examines the member and returns the findings. Callers that wait at the same time share
 // the next examination. It always begins after the call. The error is ctx's.

@@ -83,7 +83,7 @@ func TestWaysAreTold(t *testing.T) {
 			}
 			return time.Time{}, status.Error(codes.Unavailable, "connection refused")
 		}
-		answer, err := New(m).Examine(t.Context())
+		answer, err := NewExaminer(m).Examine(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -121,7 +121,7 @@ func TestLooksAreBounded(t *testing.T) {
 			<-ctx.Done()
 			return time.Time{}, ctx.Err()
 		}}
-		e := New(m)
+		e := NewExaminer(m)
 		began := time.Now()
 		var all sync.WaitGroup
 		for range 20 {
@@ -163,7 +163,7 @@ func TestWhoGoesAwayLeavesNothing(t *testing.T) {
 				return time.Time{}, ctx.Err()
 			}
 		}}
-		e := New(m)
+		e := NewExaminer(m)
 		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 		defer cancel()
 		if _, err := e.Examine(ctx); !errors.Is(err, context.DeadlineExceeded) {

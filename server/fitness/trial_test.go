@@ -42,7 +42,7 @@ func TestAPartThatHangsShowsInTheReport(t *testing.T) {
 			freed, free := context.WithCancel(t.Context())
 			defer free()
 			s := stuckMember{fakes.NewRaft(), part, freed}
-			m := New("a", 0, hclog.NewNullLogger())
+			m := NewMonitor("a", 0, hclog.NewNullLogger())
 			go m.runTrials(t.Context(), Member{Raft: s, Roster: s, Reads: s, Queued: s.queued, Standing: func() (bool, bool) { return true, false }})
 			for _, hangs := range []bool{true, false} {
 				time.Sleep(5 * time.Second)

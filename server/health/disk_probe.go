@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/internal/stopwatch"
-	"github.com/ballastdb/ballast/server/status"
 )
 
 const (
@@ -108,9 +107,19 @@ func writeProbe(path string) error {
 	return errors.Join(err, f.Close())
 }
 
+// DiskFacts is what the trial writes have shown.
+type DiskFacts struct {
+	// Writable: the last trial write succeeded, and not too long ago. Otherwise, Problem says what
+	// is wrong.
+	Writable bool
+	Problem  string
+	// Took is how long the last trial write took.
+	Took time.Duration
+}
+
 // Facts returns what is currently known about the disk, except its free space.
-func (d *DiskProbe) Facts() *status.DiskFacts {
-	f := &status.DiskFacts{}
+func (d *DiskProbe) Facts() DiskFacts {
+	var f DiskFacts
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	writes := d.Writes()

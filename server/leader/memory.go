@@ -24,7 +24,7 @@ type MemoryConfig struct {
 	// Limit returns how much memory this member may use in bytes, or 0 if it is not known.
 	Limit func() uint64
 	// State returns the memory that the state needs on every member.
-	State func() memspace.State
+	State func() memspace.Footprint
 	// IDBudget returns the setting id_budget_bytes: the current value and the one that operators
 	// chose. SetIDBudget changes the current value.
 	IDBudget    func() (now, wished uint64)
@@ -110,7 +110,7 @@ func (m *Memory) smallest(answers []cluster.Answer) (id raft.ServerID, limit uin
 // fitIDs lowers the budget for operation ids to what fits, and later raises it again up to the
 // operators' value. It waits until the ids almost need the change, because an unused budget costs
 // nothing.
-func (m *Memory) fitIDs(ctx context.Context, limit uint64, state memspace.State) {
+func (m *Memory) fitIDs(ctx context.Context, limit uint64, state memspace.Footprint) {
 	if limit == 0 {
 		return
 	}

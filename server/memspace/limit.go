@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Limit is how much memory a process may use.
-type Limit struct {
+// MemoryLimit is how much memory a process may use.
+type MemoryLimit struct {
 	// Bytes is the limit; 0 if unknown.
 	Bytes uint64
 	// From describes what sets the limit.
@@ -23,15 +23,15 @@ type Limit struct {
 }
 
 // lower keeps the lower of two limits.
-func (l *Limit) lower(bytes uint64, from string) {
+func (l *MemoryLimit) lower(bytes uint64, from string) {
 	if bytes > 0 && (l.Bytes == 0 || bytes < l.Bytes) {
 		l.Bytes, l.From = bytes, from
 	}
 }
 
-// FindLimit returns the lowest limit of this process: from its control groups, the machine, or
+// FindMemoryLimit returns the lowest limit of this process: from its control groups, the machine, or
 // GOMEMLIMIT. It can change at any time.
-func FindLimit() Limit {
+func FindMemoryLimit() MemoryLimit {
 	l := groupLimit("/")
 	var info unix.Sysinfo_t // not /proc/meminfo, which a service with ProcSubset=pid does not have
 	if unix.Sysinfo(&info) == nil {
@@ -50,7 +50,7 @@ var ownLimit = os.Getenv("GOMEMLIMIT") != ""
 
 // Collect makes the garbage collector work harder when the process gets near its limit, so that
 // garbage alone never exceeds it. If GOMEMLIMIT is set, nothing changes.
-func (l Limit) Collect() {
+func (l MemoryLimit) Collect() {
 	if ownLimit || l.Bytes == 0 {
 		return
 	}
@@ -59,7 +59,7 @@ func (l Limit) Collect() {
 
 // groupLimit returns the lowest limit of this process's control groups, of version 1 or 2. root is
 // "/", except in tests.
-func groupLimit(root string) (l Limit) {
+func groupLimit(root string) (l MemoryLimit) {
 	// Without control groups there is no such limit.
 	groups, _ := os.ReadFile(filepath.Join(root, "proc/self/cgroup"))
 	mounts, _ := os.ReadFile(filepath.Join(root, "proc/self/mountinfo"))

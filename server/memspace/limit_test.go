@@ -30,42 +30,42 @@ const (
 func TestLimitOfControlGroups(t *testing.T) {
 	for name, c := range map[string]struct {
 		files map[string]string
-		want  Limit
+		want  MemoryLimit
 	}{
-		"none": {nil, Limit{}},
+		"none": {nil, MemoryLimit{}},
 		"second version": {map[string]string{
 			"proc/self/cgroup": "0::/system.slice/ballastd.service", "proc/self/mountinfo": secondMount,
 			"sys/fs/cgroup/system.slice/ballastd.service/memory.max": "419430400",
-		}, Limit{419430400, "the control group /system.slice/ballastd.service"}},
+		}, MemoryLimit{419430400, "the control group /system.slice/ballastd.service"}},
 		"throttled before": {map[string]string{
 			"proc/self/cgroup": "0::/a", "proc/self/mountinfo": secondMount,
 			"sys/fs/cgroup/a/memory.max": "400", "sys/fs/cgroup/a/memory.high": "300",
-		}, Limit{300, "the control group /a"}},
+		}, MemoryLimit{300, "the control group /a"}},
 		"of a group above": {map[string]string{
 			"proc/self/cgroup": "0::/a/b", "proc/self/mountinfo": secondMount,
 			"sys/fs/cgroup/a/memory.max": "300", "sys/fs/cgroup/a/b/memory.max": "max",
-		}, Limit{300, "the control group /a"}},
+		}, MemoryLimit{300, "the control group /a"}},
 		"first version": {map[string]string{
 			"proc/self/cgroup": "5:cpu,cpuacct:/x\n4:memory:/a\n0::/", "proc/self/mountinfo": firstMount + "\n" + secondMount,
 			"sys/fs/cgroup/memory/a/memory.limit_in_bytes": "500", "sys/fs/cgroup/memory/memory.limit_in_bytes": "9223372036854771712",
-		}, Limit{500, "the control group /a"}},
+		}, MemoryLimit{500, "the control group /a"}},
 		"in a container": {map[string]string{
 			"proc/self/cgroup":                           "4:memory:/docker/1234",
 			"proc/self/mountinfo":                        "35 31 0:32 /docker/1234 /sys/fs/cgroup/memory rw - cgroup cgroup rw,memory",
 			"sys/fs/cgroup/memory/memory.limit_in_bytes": "600",
-		}, Limit{600, "the control group /"}},
+		}, MemoryLimit{600, "the control group /"}},
 		"of a group above the container": {map[string]string{
 			"proc/self/cgroup": "4:memory:/", "proc/self/mountinfo": firstMount,
 			"sys/fs/cgroup/memory/memory.limit_in_bytes": "9223372036854771712",
 			"sys/fs/cgroup/memory/memory.stat":           "rss 5\nhierarchical_memory_limit 800\nhierarchical_memsw_limit 700",
-		}, Limit{800, "a control group above this container"}},
+		}, MemoryLimit{800, "a control group above this container"}},
 		"in a container that sees its host's path": {map[string]string{
 			"proc/self/cgroup": "0::/../host", "proc/self/mountinfo": secondMount, "sys/fs/cgroup/memory.max": "700",
-		}, Limit{700, "the control group /"}},
+		}, MemoryLimit{700, "the control group /"}},
 		"malformed": {
 			map[string]string{
 				"proc/self/cgroup": "x\n::\n0::/a", "proc/self/mountinfo": "- \n" + secondMount, "sys/fs/cgroup/a/memory.max": "many",
-			}, Limit{},
+			}, MemoryLimit{},
 		},
 	} {
 		if got := groupLimit(tree(t, c.files)); got != c.want {
@@ -75,7 +75,7 @@ func TestLimitOfControlGroups(t *testing.T) {
 }
 
 func TestFindLimit(t *testing.T) {
-	if l := FindLimit(); l.Bytes < 16<<20 || l.From == "" {
+	if l := FindMemoryLimit(); l.Bytes < 16<<20 || l.From == "" {
 		t.Errorf("this process may use %+v", l)
 	}
 }

@@ -9,40 +9,40 @@ import (
 	"github.com/ballastdb/ballast/internal/diskspace"
 )
 
-// Config configures a Monitor.
-type Config struct {
+// MemoryConfig configures a Monitor.
+type MemoryConfig struct {
 	// Limit returns the process's memory limit. FindLimit does that.
-	Limit func() Limit
+	Limit func() MemoryLimit
 	// State returns how much memory the state takes at present.
-	State  func() State
+	State  func() Footprint
 	Logger hclog.Logger
 }
 
-// Usage is the result of the last check.
-type Usage struct {
+// MemoryUsage is the result of the last check.
+type MemoryUsage struct {
 	Level diskspace.Level
-	Limit Limit
+	Limit MemoryLimit
 	// Used is the memory that the process has at present, including garbage.
 	Used uint64
-	Need
+	MemoryNeed
 }
 
-// Monitor measures memory, determines the level, and makes the garbage collector respect the limit.
+// MemoryMonitor measures memory, determines the level, and makes the garbage collector respect the limit.
 // Its methods may be called from any goroutine.
-type Monitor struct {
-	cfg Config
+type MemoryMonitor struct {
+	cfg MemoryConfig
 
 	mu   sync.Mutex
-	room Usage
+	room MemoryUsage
 }
 
-// New returns a Monitor that has not checked anything yet.
-func New(cfg Config) *Monitor { return &Monitor{cfg: cfg} }
+// NewMemoryMonitor returns a Monitor that has not checked anything yet.
+func NewMemoryMonitor(cfg MemoryConfig) *MemoryMonitor { return &MemoryMonitor{cfg: cfg} }
 
 // Usage returns the result of the last check. For a nil Monitor it is empty.
-func (k *Monitor) Usage() Usage {
+func (k *MemoryMonitor) Usage() MemoryUsage {
 	if k == nil {
-		return Usage{}
+		return MemoryUsage{}
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -50,12 +50,12 @@ func (k *Monitor) Usage() Usage {
 }
 
 // Check measures once.
-func (k *Monitor) Check() Usage {
+func (k *MemoryMonitor) Check() MemoryUsage {
 	limit, state, used := k.cfg.Limit(), k.cfg.State(), inUse()
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	before := k.room
-	k.room = Usage{Level: state.Next(before.Level, limit.Bytes), Limit: limit, Used: used, Need: state.Needs(limit.Bytes)}
+	k.room = MemoryUsage{Level: state.Next(before.Level, limit.Bytes), Limit: limit, Used: used, MemoryNeed: state.Needs(limit.Bytes)}
 	if limit != before.Limit {
 		limit.Collect()
 		k.cfg.Logger.Info("this member's memory is limited", "limit", limit.Bytes, "from", limit.From)
@@ -72,7 +72,7 @@ func inUse() uint64 {
 	return s[0].Value.Uint64() - s[1].Value.Uint64()
 }
 
-func (k *Monitor) reportChange(before diskspace.Level) {
+func (k *MemoryMonitor) reportChange(before diskspace.Level) {
 	r := &k.room
 	if r.Level == before {
 		return

@@ -20,16 +20,16 @@ const (
 	marginPart = 8
 )
 
-// State is how much memory a state takes, in bytes.
-type State struct {
+// Footprint is how much memory a state takes, in bytes.
+type Footprint struct {
 	// Lasting is the part that only grows: accounts, holds, policies.
 	Lasting uint64
 	// IDs is the part for remembered operation ids. Their budget can be lowered.
 	IDs uint64
 }
 
-// Need is how much of a limited memory a state needs, in bytes.
-type Need struct {
+// MemoryNeed is how much of a limited memory a state needs, in bytes.
+type MemoryNeed struct {
 	// State is the size of the state, with space for the ids that will at least be remembered.
 	State uint64
 	// Start is what a member needs to run with this state, also after a restart. Install is what it
@@ -40,18 +40,18 @@ type Need struct {
 // apart returns what a member needs besides its state.
 func apart(limit uint64) uint64 { return min(maxApart, limit/apartPart) }
 
-// Most returns the largest state that fits twice into limit bytes of memory.
-func Most(limit uint64) uint64 { return (limit - apart(limit)) / 2 }
+// LargestState returns the largest state that fits twice into limit bytes of memory.
+func LargestState(limit uint64) uint64 { return (limit - apart(limit)) / 2 }
 
 // Needs returns how much a state needs of limit bytes of memory.
-func (s State) Needs(limit uint64) Need {
-	state := s.Lasting + max(s.IDs, Most(limit)/idPart)
-	return Need{State: state, Start: state + apart(limit), Install: 2*state + apart(limit)}
+func (s Footprint) Needs(limit uint64) MemoryNeed {
+	state := s.Lasting + max(s.IDs, LargestState(limit)/idPart)
+	return MemoryNeed{State: state, Start: state + apart(limit), Install: 2*state + apart(limit)}
 }
 
 // Next returns the new level, given the current one. It is low shortly before the state stops
 // fitting twice.
-func (s State) Next(now diskspace.Level, limit uint64) diskspace.Level {
+func (s Footprint) Next(now diskspace.Level, limit uint64) diskspace.Level {
 	if limit == 0 {
 		return diskspace.Unwatched
 	}
@@ -61,7 +61,7 @@ func (s State) Next(now diskspace.Level, limit uint64) diskspace.Level {
 
 // IDBudget returns how much memory the ids may take: half of what the rest of the state leaves. So
 // the ids make room as the rest grows.
-func (s State) IDBudget(limit uint64) uint64 {
-	most := Most(limit)
+func (s Footprint) IDBudget(limit uint64) uint64 {
+	most := LargestState(limit)
 	return max((most-min(most, s.Lasting))/2, most/idPart)
 }

@@ -10,7 +10,7 @@ import (
 
 func TestLevels(t *testing.T) {
 	const limit = 800 << 20
-	most := Most(limit)
+	most := LargestState(limit)
 	level := diskspace.Unwatched
 	for _, c := range []struct {
 		lasting uint64
@@ -23,11 +23,11 @@ func TestLevels(t *testing.T) {
 		{most * 2 / 5, diskspace.Ample},
 		{2 * most, diskspace.Full},
 	} {
-		if level = (State{Lasting: c.lasting}).Next(level, limit); level != c.want {
+		if level = (Footprint{Lasting: c.lasting}).Next(level, limit); level != c.want {
 			t.Errorf("with %d of %d: %v, want %v", c.lasting, most, level, c.want)
 		}
 	}
-	if l := (State{Lasting: 1 << 40}).Next(diskspace.Low, 0); l != diskspace.Unwatched {
+	if l := (Footprint{Lasting: 1 << 40}).Next(diskspace.Low, 0); l != diskspace.Unwatched {
 		t.Errorf("without a limit: %v", l)
 	}
 }
@@ -36,7 +36,7 @@ func TestLevels(t *testing.T) {
 func TestAmpleLeavesRoomForAnInstall(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		limit := rapid.Uint64Range(1<<20, 1<<40).Draw(t, "limit")
-		s := State{Lasting: rapid.Uint64Range(0, limit).Draw(t, "lasting"), IDs: rapid.Uint64Range(0, limit).Draw(t, "ids")}
+		s := Footprint{Lasting: rapid.Uint64Range(0, limit).Draw(t, "lasting"), IDs: rapid.Uint64Range(0, limit).Draw(t, "ids")}
 		if s.Next(diskspace.Ample, limit) > diskspace.Ample {
 			return
 		}

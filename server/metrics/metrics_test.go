@@ -67,7 +67,7 @@ func everything() status.Facts {
 		Verdict:         &leader.Verdict{Judgement: leader.Agreed, Index: 5},
 		Scrub:           []status.ScrubFacts{{Part: "memory", Last: time.Now()}},
 		Disk:            &status.DiskFacts{Free: 1, Size: 2, Writable: true},
-		Memory:          &memspace.Usage{Limit: memspace.Limit{Bytes: 3}, Used: 2},
+		Memory:          &memspace.MemoryUsage{Limit: memspace.MemoryLimit{Bytes: 3}, Used: 2},
 	}
 }
 

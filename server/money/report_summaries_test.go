@@ -161,8 +161,8 @@ func TestSumsNeverLeaveOutAHole(t *testing.T) {
 func TestSummariesLeaveTheDiskToWrites(t *testing.T) {
 	t.Parallel()
 	var free atomic.Uint64
-	r := newReporting(t, sums.Config{SummaryEntries: 20, Disk: func() diskspace.State {
-		return diskspace.State{Thresholds: diskspace.Thresholds{Low: 100}, Free: free.Load()}
+	r := newReporting(t, sums.Config{SummaryEntries: 20, Disk: func() diskspace.DiskState {
+		return diskspace.DiskState{Thresholds: diskspace.Thresholds{Low: 100}, Free: free.Load()}
 	}})
 	r.Open(t, "alice")
 	r.metered(t, 60)

@@ -27,7 +27,7 @@ var errNoRoom = errors.New("the disk is low")
 type room struct {
 	*process
 
-	space     *diskspace.Monitor
+	space     *diskspace.DiskMonitor
 	retention lowDiskRetention // the log's retention, by the settings and the free disk space
 	// fullDiskStarts counts the attempts to start on a full disk.
 	fullDiskStarts atomic.Uint64
@@ -44,7 +44,7 @@ func newRoom(p *process) *room {
 // openSpace frees some of the reserve if the disk is full, so that the start can continue, and then
 // watches the disk space.
 func (rm *room) openSpace(dir string) error {
-	rm.space = diskspace.New(diskspace.Config{
+	rm.space = diskspace.NewDiskMonitor(diskspace.DiskConfig{
 		FS: vfs.OS{}, Dir: dir, Low: rm.Config.DiskLow, Reserve: rm.Config.DiskReserve,
 		Measure: func() (free, size uint64, err error) { return rm.measureDisk(dir) }, Logger: rm.Logger.Named("disk"),
 	})

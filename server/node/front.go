@@ -94,7 +94,7 @@ func (fr *front) hangs() []string {
 
 // servePages serves the HTTP pages at the operator address.
 func (fr *front) servePages(on net.Listener) {
-	cfg := web.Config{
+	cfg := web.PagesConfig{
 		Metrics: fr.metrics.Handler(), Live: fr.hangs,
 		Ready: func() []string {
 			f := fr.facts()
@@ -115,7 +115,7 @@ func (fr *front) servePages(on net.Listener) {
 		cfg.Caller = fr.TLS.Caller
 		on = tls.NewListener(on, fr.TLS.HTTP())
 	}
-	pages := web.Server(cfg)
+	pages := web.PagesServer(cfg)
 	done := make(chan struct{})
 	go func() {
 		defer close(done)

@@ -28,7 +28,7 @@ type leadership struct {
 }
 
 func (ls *leadership) openFitness() error {
-	ls.fitness = fitness.New(ls.id, ls.Config.HeartbeatTimeout, ls.Logger.Named("fitness"))
+	ls.fitness = fitness.NewMonitor(ls.id, ls.Config.HeartbeatTimeout, ls.Logger.Named("fitness"))
 	return nil
 }
 

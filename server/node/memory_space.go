@@ -21,13 +21,13 @@ type memoryWatch struct {
 	*consensus
 	proposing *proposing
 
-	monitor *memspace.Monitor
+	monitor *memspace.MemoryMonitor
 	limiter *leader.Memory
 }
 
 // openMemory keeps garbage within the memory limit. It starts before anything is loaded.
 func (mw *memoryWatch) openMemory() {
-	mw.monitor = memspace.New(memspace.Config{Limit: memspace.FindLimit, State: mw.footprint, Logger: mw.Logger.Named("memory")})
+	mw.monitor = memspace.NewMemoryMonitor(memspace.MemoryConfig{Limit: memspace.FindMemoryLimit, State: mw.footprint, Logger: mw.Logger.Named("memory")})
 	mw.monitor.Check()
 }
 
@@ -49,7 +49,7 @@ func (mw *memoryWatch) watchMemory() error {
 	return nil
 }
 
-func (mw *memoryWatch) footprint() (s memspace.State) {
+func (mw *memoryWatch) footprint() (s memspace.Footprint) {
 	if mw.machine != nil {
 		s.IDs, s.Lasting = mw.machine.Footprint()
 	}
@@ -103,7 +103,7 @@ func (mw *memoryWatch) memoryNote() string {
 // memory.
 func (mw *memoryWatch) fits(pages uint64) error {
 	limit := mw.monitor.Usage().Limit
-	need := memspace.State{Lasting: pages * page.Size}.Needs(limit.Bytes).Start
+	need := memspace.Footprint{Lasting: pages * page.Size}.Needs(limit.Bytes).Start
 	if limit.Bytes == 0 || need <= limit.Bytes {
 		return nil
 	}

@@ -33,7 +33,7 @@ type monitoring struct {
 	alive    *health.Liveness
 	disk     *health.DiskProbe
 	workers  *operator.Workers
-	tokens   tokenwatch.Watch
+	tokens   tokenwatch.TokenWatch
 }
 
 // startMonitoring starts the member's monitoring: its lag behind the leader, its liveness, and

@@ -64,7 +64,7 @@ func (p *powered) start(t *testing.T, members *raft.Configuration) {
 		Fatal: fatal,
 	})
 	p.node, n.id = n, p.serverID()
-	n.room.space = diskspace.New(diskspace.Config{})
+	n.room.space = diskspace.NewDiskMonitor(diskspace.DiskConfig{})
 	var err error
 	n.log, err = logstore.OpenInMemory(p.disk, "/log", 64<<10, logstore.Options{
 		Kind: logstore.WAL, Logger: n.Logger, Fatal: fatal, BeforeWrite: func() { time.Sleep(time.Duration(p.slow.Load())) },

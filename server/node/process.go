@@ -111,7 +111,7 @@ func (p *process) joinRequest() *raftv1.JoinRequest {
 	return &raftv1.JoinRequest{
 		ClusterId: p.clusterID(), Id: self.ID,
 		MemberAddress: self.MemberAddress, ClientAddress: self.ClientAddress, OperatorAddress: self.OperatorAddress,
-		Version: version.String(), NewestClusterVersion: self.NewestVersion, MemoryLimit: memspace.FindLimit().Bytes,
+		Version: version.String(), NewestClusterVersion: self.NewestVersion, MemoryLimit: memspace.FindMemoryLimit().Bytes,
 	}
 }
 

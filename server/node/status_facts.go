@@ -45,7 +45,8 @@ func (mo *monitoring) ownFacts() status.Facts {
 }
 
 func (mo *monitoring) diskFacts() *status.DiskFacts {
-	f, s := mo.disk.Facts(), mo.room.space.State()
+	trial, s := mo.disk.Facts(), mo.room.space.State()
+	f := &status.DiskFacts{Writable: trial.Writable, Problem: trial.Problem, Took: trial.Took}
 	f.Free, f.Size, f.Room, f.Low, f.Reserved, f.ReserveWanted = s.Free, s.Size, s.Level, s.Low, s.Reserved, s.Reserve
 	f.Growth = mo.backfilling.growthFacts()
 	return f

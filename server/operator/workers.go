@@ -28,18 +28,18 @@ import (
 type Workers struct {
 	ballastv1.UnimplementedWorkerServiceServer
 	sinks    *Sinks
-	registry workers.Registry
+	registry workers.WorkerRegistry
 }
 
 // Workers returns the worker service of the cluster. Its Run must be running.
 func (s *Sinks) Workers() *Workers { return &Workers{sinks: s} }
 
 // workerOf returns the worker that a record of the table of sinks stands for.
-func workerOf(record string) workers.ID {
+func workerOf(record string) workers.WorkerID {
 	if kind, name, found := strings.Cut(record, "/"); found {
-		return workers.ID{Kind: kind, Name: name}
+		return workers.WorkerID{Kind: kind, Name: name}
 	}
-	return workers.ID{Kind: workerkind.Webhook, Name: record}
+	return workers.WorkerID{Kind: workerkind.Webhook, Name: record}
 }
 
 // Run notes when this member begins to lead, even if no process reports, until ctx ends.
@@ -152,7 +152,7 @@ func (w *Workers) Known() []*ballastv1.Worker {
 }
 
 func (w *Workers) list() *ballastv1.ListWorkersResponse {
-	var expected []workers.ID
+	var expected []workers.WorkerID
 	for _, record := range w.sinks.store.Sinks() {
 		expected = append(expected, workerOf(record.Name))
 	}

@@ -43,7 +43,7 @@ func (c *configMap) get(ctx context.Context) (*kube.Client, kube.Object, error) 
 	}
 	object, err := client.Get(ctx, kube.ConfigMaps, c.name)
 	if errors.Is(err, kube.ErrNotFound) {
-		err = ErrMissing
+		err = ErrPermitMissing
 	}
 	return client, object, err
 }

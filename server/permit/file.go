@@ -13,11 +13,11 @@ import (
 // maxFile limits how much of a file is read. A record of 128 founders has about 13 KiB.
 const maxFile = 64 << 10
 
-// file is the path of a permit. It is written in place, so that its directory may be read-only and
+// permitFile is the path of a permit. It is written in place, so that its directory may be read-only and
 // a container can mount the file alone. A write that is cut short leaves it spent.
-type file string
+type permitFile string
 
-func (path file) read(context.Context) (_ string, err error) {
+func (path permitFile) read(context.Context) (_ string, err error) {
 	f, err := path.open(os.O_RDONLY, unix.LOCK_SH)
 	if err != nil {
 		return "", err
@@ -27,7 +27,7 @@ func (path file) read(context.Context) (_ string, err error) {
 	return string(content), err
 }
 
-func (path file) writeIfEmpty(_ context.Context, content string) (_ string, err error) {
+func (path permitFile) writeIfEmpty(_ context.Context, content string) (_ string, err error) {
 	f, err := path.open(os.O_RDWR, unix.LOCK_EX)
 	if err != nil {
 		return "", err
@@ -47,10 +47,10 @@ func (path file) writeIfEmpty(_ context.Context, content string) (_ string, err 
 }
 
 // open opens and locks the file. It never creates it, and never waits.
-func (path file) open(mode, lock int) (*os.File, error) {
+func (path permitFile) open(mode, lock int) (*os.File, error) {
 	f, err := os.OpenFile(string(path), mode|unix.O_NONBLOCK, 0)
 	if errors.Is(err, os.ErrNotExist) {
-		return nil, ErrMissing
+		return nil, ErrPermitMissing
 	}
 	if err != nil {
 		return nil, err

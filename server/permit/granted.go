@@ -8,7 +8,7 @@ import (
 )
 
 // ErrNotGranted is the ErrMissing of the permit "operator".
-var ErrNotGranted = fmt.Errorf("%w until ballast cluster form grants it", ErrMissing)
+var ErrNotGranted = fmt.Errorf("%w until ballast cluster form grants it", ErrPermitMissing)
 
 // granted is a permit in memory. It is missing after every start, until an operator grants it.
 type granted struct {

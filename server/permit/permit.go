@@ -20,11 +20,11 @@ import (
 	"github.com/ballastdb/ballast/internal/kube"
 )
 
-// ErrMissing says that the permit does not exist.
-var ErrMissing = errors.New("it does not exist")
+// ErrPermitMissing says that the permit does not exist.
+var ErrPermitMissing = errors.New("it does not exist")
 
-// Record is what a spent permit contains, as one line of JSON.
-type Record struct {
+// PermitRecord is what a spent permit contains, as one line of JSON.
+type PermitRecord struct {
 	// At is when it was spent, by the clock of By. It is only for people.
 	At time.Time `json:"at"`
 	// ClusterID is the cluster's UUID, and By the server id of the member that spent it.
@@ -35,8 +35,8 @@ type Record struct {
 	Founders []string `json:"founders,omitempty"`
 }
 
-// store is where a permit is kept.
-type store interface {
+// permitStore is where a permit is kept.
+type permitStore interface {
 	// read returns the content.
 	read(ctx context.Context) (string, error)
 	// writeIfEmpty stores content durably unless there is some already, in one atomic step. It
@@ -48,14 +48,14 @@ type store interface {
 // processes.
 type Permit struct {
 	location string
-	store    store
+	store    permitStore
 }
 
-// Parse returns the permit at "file:/PATH", "configmap:NAME" or "operator". It does not look at it.
-func Parse(location string) (*Permit, error) {
+// ParsePermit returns the permit at "file:/PATH", "configmap:NAME" or "operator". It does not look at it.
+func ParsePermit(location string) (*Permit, error) {
 	switch kind, name, _ := strings.Cut(location, ":"); {
 	case kind == "file" && filepath.IsAbs(name):
-		return &Permit{location, file(filepath.Clean(name))}, nil
+		return &Permit{location, permitFile(filepath.Clean(name))}, nil
 	case kind == "configmap" && objectName.MatchString(name):
 		return &Permit{location, &configMap{name: name, connect: kube.InCluster}}, nil
 	case location == "operator":
@@ -69,7 +69,7 @@ func (p *Permit) String() string { return p.location }
 
 // Inside reports whether the permit is a file in the directory dir or below it.
 func (p *Permit) Inside(dir string) bool {
-	path, isFile := p.store.(file)
+	path, isFile := p.store.(permitFile)
 	root, err := filepath.Abs(dir)
 	if !isFile || err != nil {
 		return false
@@ -79,7 +79,7 @@ func (p *Permit) Inside(dir string) bool {
 }
 
 // Read returns the record of a spent permit, or nil if it is not spent.
-func (p *Permit) Read(ctx context.Context) (*Record, error) {
+func (p *Permit) Read(ctx context.Context) (*PermitRecord, error) {
 	content, err := p.store.read(ctx)
 	if err == nil && content == "" {
 		return nil, nil
@@ -89,7 +89,7 @@ func (p *Permit) Read(ctx context.Context) (*Record, error) {
 
 // Spend writes r into the permit, unless it is spent already. It returns the record that the permit
 // has afterwards, which may be another one. After an error, r may or may not be in it.
-func (p *Permit) Spend(ctx context.Context, r Record) (*Record, error) {
+func (p *Permit) Spend(ctx context.Context, r PermitRecord) (*PermitRecord, error) {
 	line, err := json.Marshal(r)
 	if err != nil {
 		return nil, err
@@ -97,11 +97,11 @@ func (p *Permit) Spend(ctx context.Context, r Record) (*Record, error) {
 	return p.decode(p.store.writeIfEmpty(ctx, string(line)+"\n"))
 }
 
-func (p *Permit) decode(content string, err error) (*Record, error) {
+func (p *Permit) decode(content string, err error) (*PermitRecord, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the permit %s cannot be used: %w", p, err)
 	}
-	var r Record
+	var r PermitRecord
 	if err := json.Unmarshal([]byte(content), &r); err != nil || r.ClusterID == "" {
 		return nil, fmt.Errorf("the permit %s counts as spent, because it is not empty: it contains %.40q", p, content)
 	}

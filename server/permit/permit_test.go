@@ -30,7 +30,7 @@ func inFile(t *testing.T, content string) *Permit {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "permit")
 	must(t, os.WriteFile(path, []byte(content), 0o600))
-	p, err := Parse("file:" + path)
+	p, err := ParsePermit("file:" + path)
 	must(t, err)
 	return p
 }
@@ -71,7 +71,7 @@ func inConfigMap(t *testing.T, name string) (*Permit, *apiServer) {
 	for name, text := range map[string]string{"ca.crt": string(ca), "namespace": "billing", "token": "token"} {
 		must(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}
-	p, err := Parse("configmap:" + name)
+	p, err := ParsePermit("configmap:" + name)
 	must(t, err)
 	p.store.(*configMap).connect = func() (*kube.Client, error) { return kube.New(s.Listener.Addr().String(), dir) }
 	return p, api
@@ -88,7 +88,7 @@ func TestOfManyWhoSpendItOneWins(t *testing.T) {
 		for i := range seen {
 			all.Go(func() {
 				for t.Context().Err() == nil { // those who collide get an error, and try again
-					if spent, err := p.Spend(t.Context(), Record{ClusterID: "c", By: strconv.Itoa(i)}); err == nil {
+					if spent, err := p.Spend(t.Context(), PermitRecord{ClusterID: "c", By: strconv.Itoa(i)}); err == nil {
 						seen[i] = spent.By
 						return
 					}
@@ -110,7 +110,7 @@ func TestOfManyWhoSpendItOneWins(t *testing.T) {
 func TestOnlyAnEmptyPermitThatExistsIsValid(t *testing.T) {
 	dir := t.TempDir()
 	must(t, unix.Mkfifo(filepath.Join(dir, "pipe"), 0o600))
-	at := func(path string) *Permit { return &Permit{"file:" + path, file(path)} }
+	at := func(path string) *Permit { return &Permit{"file:" + path, permitFile(path)} }
 	missing, _ := inConfigMap(t, "other")
 	for _, c := range []struct {
 		permit *Permit
@@ -125,7 +125,7 @@ func TestOnlyAnEmptyPermitThatExistsIsValid(t *testing.T) {
 		{inFile(t, "null"), "counts as spent"},
 	} {
 		_, readErr := c.permit.Read(t.Context())
-		_, spendErr := c.permit.Spend(t.Context(), Record{ClusterID: "c"})
+		_, spendErr := c.permit.Spend(t.Context(), PermitRecord{ClusterID: "c"})
 		for _, err := range []error{readErr, spendErr} {
 			if !strings.Contains(fmt.Sprint(err), c.says) {
 				t.Errorf("%s: got %v, want an error that says %q", c.permit, err, c.says)
@@ -139,14 +139,14 @@ func TestOnlyAnEmptyPermitThatExistsIsValid(t *testing.T) {
 
 func TestLocations(t *testing.T) {
 	for _, bad := range []string{"", "/permit", "file:", "file:permit", "configmap:", "configmap:a/b", "configmap:Big", "secret:a"} {
-		if _, err := Parse(bad); err == nil {
+		if _, err := ParsePermit(bad); err == nil {
 			t.Errorf("%q is accepted", bad)
 		}
 	}
 	for location, want := range map[string]bool{
 		"file:/data/permit": true, "file:/etc/../data/a/permit": true, "file:/data-permit": false, "configmap:data": false,
 	} {
-		p, err := Parse(location)
+		p, err := ParsePermit(location)
 		must(t, err)
 		if p.Inside("/data/") != want {
 			t.Errorf("%s is inside /data: %v", location, !want)

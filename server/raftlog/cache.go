@@ -12,7 +12,7 @@ import (
 //
 // Raft uses the same entries, so do not change their Data.
 type Cache struct {
-	Store
+	CachedLog
 	limit int
 
 	mu sync.RWMutex
@@ -21,8 +21,8 @@ type Cache struct {
 	bytes   int
 }
 
-// Store is the log behind the cache.
-type Store interface {
+// CachedLog is the log behind the cache.
+type CachedLog interface {
 	raft.LogStore
 	raft.MonotonicLogStore
 }
@@ -31,12 +31,12 @@ type Store interface {
 // behind.
 const CacheBytes = 64 << 20
 
-// entryOverhead is the memory of an entry besides its data, in bytes.
-const entryOverhead = 128
+// cachedOverhead is the memory of an entry besides its data, in bytes.
+const cachedOverhead = 128
 
 // NewCache keeps up to limit bytes of the latest entries of store.
-func NewCache(store Store, limit int) *Cache {
-	return &Cache{Store: store, limit: limit}
+func NewCache(store CachedLog, limit int) *Cache {
+	return &Cache{CachedLog: store, limit: limit}
 }
 
 // GetLog reads from memory if possible. It returns an error for entries that the store has deleted
@@ -44,10 +44,10 @@ func NewCache(store Store, limit int) *Cache {
 func (c *Cache) GetLog(index uint64, log *raft.Log) error {
 	entry := c.find(index)
 	if entry == nil {
-		return c.Store.GetLog(index, log)
+		return c.CachedLog.GetLog(index, log)
 	}
-	if first, err := c.Store.FirstIndex(); err != nil || index < first {
-		return c.Store.GetLog(index, log)
+	if first, err := c.CachedLog.FirstIndex(); err != nil || index < first {
+		return c.CachedLog.GetLog(index, log)
 	}
 	*log = *entry
 	return nil
@@ -71,7 +71,7 @@ func (c *Cache) StoreLog(log *raft.Log) error { return c.StoreLogs([]*raft.Log{l
 
 // StoreLogs stores entries and caches them once they are on disk.
 func (c *Cache) StoreLogs(logs []*raft.Log) error {
-	if err := c.Store.StoreLogs(logs); err != nil {
+	if err := c.CachedLog.StoreLogs(logs); err != nil {
 		return err
 	}
 	c.keep(logs)
@@ -111,12 +111,12 @@ func (c *Cache) DeleteRange(low, high uint64) error {
 		c.forget()
 	}
 	c.mu.Unlock()
-	return c.Store.DeleteRange(low, high)
+	return c.CachedLog.DeleteRange(low, high)
 }
 
 // IsMonotonic returns what the store returns. Raft asks the outermost log.
-func (c *Cache) IsMonotonic() bool { return c.Store.IsMonotonic() }
+func (c *Cache) IsMonotonic() bool { return c.CachedLog.IsMonotonic() }
 
 func (c *Cache) forget() { c.entries, c.bytes = nil, 0 }
 
-func weight(entry *raft.Log) int { return len(entry.Data) + len(entry.Extensions) + entryOverhead }
+func weight(entry *raft.Log) int { return len(entry.Data) + len(entry.Extensions) + cachedOverhead }

@@ -13,7 +13,7 @@ import (
 // within its bound.
 func TestLogCacheAnswersLikeItsStore(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		const limit = 4 * (entryOverhead + 40)
+		const limit = 4 * (cachedOverhead + 40)
 		plain, cached := raft.NewInmemStore(), NewCache(monotonic{raft.NewInmemStore()}, limit)
 		both := func(do func(raft.LogStore) error) {
 			if a, b := do(plain), do(cached); !errors.Is(b, a) {

@@ -42,7 +42,7 @@ type Facts struct {
 	Verdict *leader.Verdict
 	Scrub   []ScrubFacts
 	Disk    *DiskFacts
-	Memory  *memspace.Usage
+	Memory  *memspace.MemoryUsage
 	// Blank is what a blank member waits for.
 	Blank string
 	// AwaitsVote means that the member has joined by itself and does not vote yet.

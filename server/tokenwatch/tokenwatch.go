@@ -17,8 +17,8 @@ const (
 	recently = 15 * time.Minute
 )
 
-// Watch remembers which outdated secrets this member still gets. The zero value is ready for use.
-type Watch struct {
+// TokenWatch remembers which outdated secrets this member still gets. The zero value is ready for use.
+type TokenWatch struct {
 	mu   sync.Mutex
 	used map[[32]byte]time.Time
 }
@@ -26,7 +26,7 @@ type Watch struct {
 func outdated(t *tokens.Token, now time.Time) bool { return t.Replaced || t.Expires <= now.UnixNano() }
 
 // Recorder returns a function that notes a use of a secret, or nil if its use does not matter.
-func (w *Watch) Recorder(t *tokens.Token, now time.Time) func() {
+func (w *TokenWatch) Recorder(t *tokens.Token, now time.Time) func() {
 	if !outdated(t, now) {
 		return nil
 	}
@@ -34,7 +34,7 @@ func (w *Watch) Recorder(t *tokens.Token, now time.Time) func() {
 	return func() { w.record(hash, now) }
 }
 
-func (w *Watch) record(hash [32]byte, now time.Time) {
+func (w *TokenWatch) record(hash [32]byte, now time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.used == nil {
@@ -48,7 +48,7 @@ func (w *Watch) record(hash [32]byte, now time.Time) {
 
 // Ending returns the tokens that need an operator, by name, each with the Unix nanosecond from
 // which a caller is refused. Sessions of the console are meant to end, and are left out.
-func (w *Watch) Ending(secrets []tokens.Token, now time.Time) map[string]int64 {
+func (w *TokenWatch) Ending(secrets []tokens.Token, now time.Time) map[string]int64 {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	ending := map[string]int64{}

@@ -31,7 +31,7 @@ func TestWhichTokensAreAnnounced(t *testing.T) {
 	} {
 		ends := now.Add(c.left)
 		token := tokens.Token{Name: c.name, Role: 1, Created: ends.Add(-c.life).UnixNano(), Expires: ends.UnixNano(), Replaced: c.replaced}
-		var w Watch
+		var w TokenWatch
 		if c.used > 0 {
 			w.Recorder(&token, now.Add(-c.used))()
 		}

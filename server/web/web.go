@@ -23,8 +23,8 @@ const (
 	idleTimeout    = time.Minute
 )
 
-// Config configures the pages.
-type Config struct {
+// PagesConfig configures the pages.
+type PagesConfig struct {
 	// Metrics answers a scrape.
 	Metrics http.Handler
 	// Live and Ready return why the member is not live or not ready, in words, or nothing.
@@ -38,10 +38,10 @@ type Config struct {
 	Logger hclog.Logger
 }
 
-// Server returns the HTTP server for the pages. The caller starts it and shuts it down.
-func Server(cfg Config) *http.Server {
+// PagesServer returns the HTTP server for the pages. The caller starts it and shuts it down.
+func PagesServer(cfg PagesConfig) *http.Server {
 	return &http.Server{
-		Handler:           Handler(cfg),
+		Handler:           PagesHandler(cfg),
 		ReadHeaderTimeout: helloTimeout,
 		ReadTimeout:       helloTimeout,
 		// No WriteTimeout, because a profile takes as long as the caller wants.
@@ -51,8 +51,8 @@ func Server(cfg Config) *http.Server {
 	}
 }
 
-// Handler returns the handler for all pages.
-func Handler(cfg Config) http.Handler {
+// PagesHandler returns the handler for all pages.
+func PagesHandler(cfg PagesConfig) http.Handler {
 	mux := http.NewServeMux()
 	for path, page := range map[string]http.Handler{
 		access.PageMetrics:                cfg.Metrics,
@@ -71,7 +71,7 @@ func Handler(cfg Config) http.Handler {
 }
 
 // guarded serves a page only to callers that are allowed to see it.
-func (c Config) guarded(page http.Handler) http.Handler {
+func (c PagesConfig) guarded(page http.Handler) http.Handler {
 	if c.Caller == nil {
 		return page
 	}

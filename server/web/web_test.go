@@ -44,7 +44,7 @@ func serve(t *testing.T, store *tlsauth.Store) *site {
 	must(t, err)
 	s := &site{t: t, address: l.Addr().String(), split: web.Split(l, store != nil, logger)}
 	guard := access.NewGuard(logger)
-	cfg := web.Config{
+	cfg := web.PagesConfig{
 		Metrics: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "a_metric 1\n") }),
 		Live:    func() []string { return nil },
 		Ready:   func() []string { return s.problem },
@@ -57,7 +57,7 @@ func serve(t *testing.T, store *tlsauth.Store) *site {
 		cfg.Caller = store.Caller
 		pagesOn = tls.NewListener(pagesOn, store.HTTP())
 	}
-	calls, pages := grpc.NewServer(options...), web.Server(cfg)
+	calls, pages := grpc.NewServer(options...), web.PagesServer(cfg)
 	grpc_health_v1.RegisterHealthServer(calls, health.NewServer())
 	ended := make(chan error, 2)
 	go func() { ended <- calls.Serve(s.split.GRPC()) }()

@@ -22,11 +22,11 @@ const (
 	maxOfCaller  = 64
 )
 
-// ID identifies a worker.
-type ID struct{ Kind, Name string }
+// WorkerID identifies a worker.
+type WorkerID struct{ Kind, Name string }
 
 type processKey struct {
-	worker     ID
+	worker     WorkerID
 	caller, id string
 }
 
@@ -35,8 +35,8 @@ type process struct {
 	heard time.Time
 }
 
-// Registry has the newest report of each process. The zero value is ready for use.
-type Registry struct {
+// WorkerRegistry has the newest report of each process. The zero value is ready for use.
+type WorkerRegistry struct {
 	mu        sync.Mutex
 	term      uint64
 	since     time.Time // when this member began to lead in term
@@ -44,7 +44,7 @@ type Registry struct {
 }
 
 // Lead notes that this member leads in a term. Call it before the other methods.
-func (r *Registry) Lead(term uint64) {
+func (r *WorkerRegistry) Lead(term uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if term > r.term {
@@ -56,12 +56,12 @@ func (r *Registry) Lead(term uint64) {
 }
 
 // Report records a caller's report, and returns whether the process stands by.
-func (r *Registry) Report(caller string, report *ballastv1.ReportWorkerRequest) (standby bool, err error) {
+func (r *WorkerRegistry) Report(caller string, report *ballastv1.ReportWorkerRequest) (standby bool, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	p := proto.CloneOf(report.GetProcess())
 	p.ProtoReflect().SetUnknown(nil) // no limit covers these
-	key := processKey{ID{report.GetKind(), report.GetName()}, caller, p.GetId()}
+	key := processKey{WorkerID{report.GetKind(), report.GetName()}, caller, p.GetId()}
 	delete(r.processes, key)
 	if report.GetStopped() {
 		return false, nil
@@ -87,13 +87,13 @@ func (r *Registry) Report(caller string, report *ballastv1.ReportWorkerRequest) 
 	return p.GetStandby(), nil
 }
 
-func (r *Registry) incomplete() bool { return time.Since(r.since) < workerkind.Silence }
+func (r *WorkerRegistry) incomplete() bool { return time.Since(r.since) < workerkind.Silence }
 
 // List returns the workers that report, and those that are expected to.
-func (r *Registry) List(expected []ID) *ballastv1.ListWorkersResponse {
+func (r *WorkerRegistry) List(expected []WorkerID) *ballastv1.ListWorkersResponse {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	running := map[ID][]*ballastv1.WorkerProcess{}
+	running := map[WorkerID][]*ballastv1.WorkerProcess{}
 	for _, id := range expected {
 		running[id] = nil
 	}

@@ -12,7 +12,7 @@ import (
 
 func TestOneCallerCannotFillTheRegistry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var r Registry
+		var r WorkerRegistry
 		report := func(caller string, id int) error {
 			r.Lead(1)
 			_, err := r.Report(caller, &ballastv1.ReportWorkerRequest{Process: &ballastv1.WorkerProcess{Id: fmt.Sprint(id)}})
