@@ -15,7 +15,7 @@ import (
 	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/server/census"
 	"github.com/ballastdb/ballast/server/datadir"
-	"github.com/ballastdb/ballast/server/raftlog"
+	"github.com/ballastdb/ballast/server/logstore"
 )
 
 // This file runs the census: when this member asks the others about itself, and what it does with
@@ -68,7 +68,7 @@ func (ct *censusTaker) openCensus() (err error) {
 		return fmt.Errorf("read the raft log: %w", err)
 	}
 	opening.Last = max(opening.Last, ct.snapshots.NewestIndex())
-	if opening.Term, err = raftlog.CurrentTerm(ct.log); err != nil {
+	if opening.Term, err = logstore.CurrentTerm(ct.log); err != nil {
 		return fmt.Errorf("read the raft term: %w", err)
 	}
 	heard, err := ct.dir.Heard()
@@ -140,7 +140,7 @@ func (ct *censusTaker) readCensusLog() (census.Log, error) {
 	if err != nil {
 		return census.Log{}, fmt.Errorf("list the snapshots: %w", err)
 	}
-	all, latest, err := raftlog.ConfigurationsOnDisk(ct.log, list)
+	all, latest, err := logstore.ConfigurationsOnDisk(ct.log, list)
 	if err != nil {
 		return census.Log{}, err
 	}
@@ -187,7 +187,7 @@ func (ct *censusTaker) repeatCensus(ctx context.Context) {
 
 // takeCensus asks once while raft runs, and stops this member if it is refused.
 func (ct *censusTaker) takeCensus(ctx context.Context) (_ census.Status, refused bool) {
-	latest, err := raftlog.LatestConfiguration(ct.raft)
+	latest, err := logstore.LatestConfiguration(ct.raft)
 	if err != nil {
 		return census.Unknown, false
 	}
@@ -303,7 +303,7 @@ func (ct *censusTaker) calling() (servers []raft.Server) {
 // saveReports stores the members' reports on disk, for the next start. Its own report tells it then
 // how much of its log is committed.
 func (ct *censusTaker) saveReports() {
-	latest, err := raftlog.LatestConfiguration(ct.raft)
+	latest, err := logstore.LatestConfiguration(ct.raft)
 	if err != nil {
 		return
 	}

@@ -10,7 +10,7 @@ import (
 
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 	"github.com/ballastdb/ballast/server/census"
-	"github.com/ballastdb/ballast/server/raftlog"
+	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/transport"
 )
 
@@ -124,13 +124,13 @@ func (ct *censusTaker) censusView() census.View {
 		committed = *applied
 	}
 	view := census.View{Committed: censusConfiguration(committed)}
-	if latest, err := raftlog.LatestConfiguration(ct.raft); err == nil {
+	if latest, err := logstore.LatestConfiguration(ct.raft); err == nil {
 		view.Latest = censusMembers(latest)
 	}
 	return view
 }
 
-func censusConfiguration(c raftlog.Configuration) census.Configuration {
+func censusConfiguration(c logstore.Configuration) census.Configuration {
 	return census.Configuration{Index: c.Index, Members: censusMembers(c.Configuration)}
 }
 

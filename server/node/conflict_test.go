@@ -13,7 +13,6 @@ import (
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/server/logstore"
-	"github.com/ballastdb/ballast/server/raftlog"
 	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/transport"
 )
@@ -38,7 +37,7 @@ func startWired(t *testing.T, disk *vfs.Mem, dir string, members raft.Configurat
 	var err error
 	w.log, err = logstore.Open(logstore.Options{Dir: dir, Kind: logstore.Bolt, Logger: w.Logger, Fatal: fatal})
 	must(t, err)
-	w.cache = raftlog.NewCache(w.log, 1<<20)
+	w.cache = logstore.NewCache(w.log, 1<<20)
 	w.machine, err = fsm.Open(fsm.Config{Dir: "/", FS: disk, Fatal: fatal})
 	must(t, err)
 	store, err := snapshots.Open(disk, "/snapshots")

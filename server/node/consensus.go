@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/ballastdb/ballast/fsm/upkeep"
-	"github.com/ballastdb/ballast/server/raftlog"
+	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/server/status"
 	"github.com/ballastdb/ballast/transport"
 )
@@ -39,7 +39,7 @@ func (co *consensus) openRaft() (err error) {
 	if err != nil {
 		return fmt.Errorf("start raft: %w", err)
 	}
-	co.asyncLog.Share(func() bool { return raftlog.LeadsOthers(co.raft) })
+	co.asyncLog.Share(func() bool { return logstore.LeadsOthers(co.raft) })
 	return nil
 }
 

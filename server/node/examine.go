@@ -23,8 +23,8 @@ import (
 	"github.com/ballastdb/ballast/server/config"
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/examine"
+	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/server/operator"
-	"github.com/ballastdb/ballast/server/raftlog"
 	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/snapshots/backup"
 )
@@ -127,7 +127,7 @@ func (l selfExaminer) Now() time.Time { return l.Host.Clock() }
 
 // Others implements examine.Self.
 func (l selfExaminer) Others() (list []roster.Member) {
-	configuration, err := raftlog.LatestConfiguration(l.raft)
+	configuration, err := logstore.LatestConfiguration(l.raft)
 	if err != nil {
 		return nil // raft is shut down
 	}

@@ -16,9 +16,9 @@ import (
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 	"github.com/ballastdb/ballast/server/blank"
 	"github.com/ballastdb/ballast/server/cluster"
+	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/server/operator"
 	"github.com/ballastdb/ballast/server/outcome"
-	"github.com/ballastdb/ballast/server/raftlog"
 	"github.com/ballastdb/ballast/server/status"
 )
 
@@ -115,7 +115,7 @@ func (s formingService) Describe(_ context.Context, r *raftv1.DescribeRequest) (
 	if err := checkCluster(s.clusterID(), r.GetClusterId()); err != nil {
 		return nil, err
 	}
-	configuration, err := raftlog.LatestConfiguration(s.raft)
+	configuration, err := logstore.LatestConfiguration(s.raft)
 	if err != nil {
 		return nil, outcome.Stopping()
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/ballastdb/ballast/fsm/upkeep"
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/logstore"
-	"github.com/ballastdb/ballast/server/raftlog"
 	"github.com/ballastdb/ballast/server/status"
 )
 
@@ -24,8 +23,8 @@ func (st *storage) openLog() (err error) {
 		return refuseKind(st.dir.Root(), err)
 	}
 	st.undo.pushClose("close the raft log", st.log.Close)
-	st.cache = raftlog.NewCache(st.log, raftlog.CacheBytes)
-	st.asyncLog = raftlog.NewAsyncLogStore(st.cache, st.log.StoreLogsBeside)
+	st.cache = logstore.NewCache(st.log, logstore.CacheBytes)
+	st.asyncLog = logstore.NewAsyncLogStore(st.cache, st.log.StoreLogsBeside)
 	st.undo.pushClose("write the rest of the raft log", st.asyncLog.Close)
 	st.room.retention.over(st.log)
 	return nil

@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/ballastdb/ballast/server/raftlog"
+	"github.com/ballastdb/ballast/server/logstore"
 )
 
 // countingFSM is the state machine as raft uses it. It counts the batches that were begun and
@@ -19,7 +19,7 @@ type countingFSM struct {
 	applied     func(entries int, took time.Duration) // called after every batch; may be nil
 	room        func()                                // waits until the disk has room for applying; may be nil
 	// configured is the latest configuration committed since the start, or nil.
-	configured atomic.Pointer[raftlog.Configuration]
+	configured atomic.Pointer[logstore.Configuration]
 	// self is this member. listed reports whether a configuration that was committed since the
 	// start has included it.
 	self   raft.ServerID
@@ -46,7 +46,7 @@ func (m *countingFSM) ApplyBatch(logs []*raft.Log) []any {
 	// Configurations come first, so that a reader that has waited for their index finds them.
 	for _, log := range logs {
 		if log.Type == raft.LogConfiguration {
-			committed := &raftlog.Configuration{Configuration: raft.DecodeConfiguration(log.Data), Index: log.Index}
+			committed := &logstore.Configuration{Configuration: raft.DecodeConfiguration(log.Data), Index: log.Index}
 			m.configured.Store(committed)
 			if committed.Lists(m.self) {
 				m.listed.Store(true)

@@ -22,7 +22,6 @@ import (
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/server/config"
 	"github.com/ballastdb/ballast/server/logstore"
-	"github.com/ballastdb/ballast/server/raftlog"
 	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/transport"
 )
@@ -71,8 +70,8 @@ func (p *powered) start(t *testing.T, members *raft.Configuration) {
 	})
 	must(t, err)
 	n.undo.pushClose("close the raft log", n.log.Close)
-	n.cache = raftlog.NewCache(n.log, 1<<20)
-	n.asyncLog = raftlog.NewAsyncLogStore(n.cache, n.log.StoreLogsBeside)
+	n.cache = logstore.NewCache(n.log, 1<<20)
+	n.asyncLog = logstore.NewAsyncLogStore(n.cache, n.log.StoreLogsBeside)
 	n.undo.pushClose("write the rest of the raft log", n.asyncLog.Close)
 	n.machine, err = fsm.Open(fsm.Config{Dir: "/", FS: p.disk, Fatal: fatal})
 	must(t, err)
@@ -83,7 +82,7 @@ func (p *powered) start(t *testing.T, members *raft.Configuration) {
 	n.snapshots = snapshots.NewRaftStore(snapshots.RaftConfig{Store: store, Owner: stateOwner{n.machine}, Admit: n.admitInstall, Fatal: fatal})
 	n.undo.pushClose("drop the staged snapshot", n.snapshots.Close)
 	n.attachLog()
-	must(t, raftlog.Reconcile(n.log, n.snapshots, n.Logger))
+	must(t, logstore.Reconcile(n.log, n.snapshots, n.Logger))
 	l, err := net.Listen("tcp", p.address)
 	must(t, err)
 	n.transport, err = transport.New(transport.Config{

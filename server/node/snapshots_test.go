@@ -14,7 +14,7 @@ import (
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/proposal"
 	"github.com/ballastdb/ballast/internal/vfs"
-	"github.com/ballastdb/ballast/server/raftlog"
+	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/snapshots/pull"
 )
@@ -36,7 +36,7 @@ func newBase(t *testing.T) *base {
 	t.Cleanup(func() { must(t, f.machine.Close()) })
 	store, err := snapshots.Open(f.disk, "/snapshots")
 	must(t, err)
-	f.cache = raftlog.NewCache(monotonic{raft.NewInmemStore()}, 1<<20)
+	f.cache = logstore.NewCache(monotonic{raft.NewInmemStore()}, 1<<20)
 	f.snapshots = snapshots.NewRaftStore(snapshots.RaftConfig{
 		Store: store, Owner: stateOwner{f.machine}, Admit: f.admitInstall, Fatal: fatal,
 	})

@@ -14,7 +14,6 @@ import (
 	"github.com/ballastdb/ballast/server/audit"
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/logstore"
-	"github.com/ballastdb/ballast/server/raftlog"
 	"github.com/ballastdb/ballast/snapshots"
 )
 
@@ -26,8 +25,8 @@ type storage struct {
 	dir       *datadir.Dir
 	audit     *audit.Log
 	log       *logstore.Store
-	cache     *raftlog.Cache
-	asyncLog  *raftlog.AsyncLogStore // the log that raft writes to, in front of cache
+	cache     *logstore.Cache
+	asyncLog  *logstore.AsyncLogStore // the log that raft writes to, in front of cache
 	machine   *fsm.FSM
 	snapshots *snapshots.RaftStore
 	// damaged is the index of the latest snapshot when one was found damaged on disk, or 0.
@@ -103,7 +102,7 @@ func (st *storage) openSnapshots(pace func(bytes int)) error {
 	})
 	st.undo.pushClose("drop the staged snapshot", st.snapshots.Close)
 	st.attachLog()
-	return raftlog.Reconcile(st.log, st.snapshots, st.Logger.Named("log"))
+	return logstore.Reconcile(st.log, st.snapshots, st.Logger.Named("log"))
 }
 
 // guardOwnSnapshot: an own snapshot that ends after a newer install sets raft's last index back.
@@ -163,10 +162,10 @@ func (st *storage) configurationIndex() uint64 {
 }
 
 // snapshotConfiguration returns the configuration in the latest snapshot. Index 0: there is none.
-func (st *storage) snapshotConfiguration() raftlog.Configuration {
+func (st *storage) snapshotConfiguration() logstore.Configuration {
 	list, err := st.snapshots.List()
 	if err != nil || len(list) == 0 {
-		return raftlog.Configuration{}
+		return logstore.Configuration{}
 	}
-	return raftlog.Configuration{Configuration: list[0].Configuration, Index: list[0].ConfigurationIndex}
+	return logstore.Configuration{Configuration: list[0].Configuration, Index: list[0].ConfigurationIndex}
 }

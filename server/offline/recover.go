@@ -15,7 +15,7 @@ import (
 	"github.com/ballastdb/ballast/archive/store"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/server/datadir"
-	"github.com/ballastdb/ballast/server/raftlog"
+	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/snapshots"
 )
 
@@ -197,7 +197,7 @@ func (r *Recovery) append(d *datadir.Dir) (err error) {
 	}
 	defer func() { err = errors.Join(err, stored.Close()) }()
 	of := snapshots.NewRaftStore(snapshots.RaftConfig{Store: stored})
-	if err := raftlog.Reconcile(log, of, r.options.Logger); err != nil {
+	if err := logstore.Reconcile(log, of, r.options.Logger); err != nil {
 		return err
 	}
 	now := &Survivor{Identity: r.Identity}

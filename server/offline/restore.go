@@ -14,7 +14,6 @@ import (
 	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/logstore"
-	"github.com/ballastdb/ballast/server/raftlog"
 	"github.com/ballastdb/ballast/snapshots/backup"
 	"github.com/ballastdb/ballast/snapshots/backup/content"
 	"github.com/ballastdb/ballast/transport"
@@ -169,7 +168,7 @@ func makeLog(layout datadir.Layout, kind string, logger hclog.Logger, term uint6
 		return err
 	}
 	if term > 0 {
-		err = log.SetUint64([]byte(raftlog.TermKey), term)
+		err = log.SetUint64([]byte(logstore.TermKey), term)
 	}
 	for _, entry := range first {
 		if err == nil {

@@ -13,7 +13,6 @@ import (
 	"github.com/ballastdb/ballast/server/census"
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/logstore"
-	"github.com/ballastdb/ballast/server/raftlog"
 	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/transport"
 )
@@ -148,12 +147,12 @@ func (s *Survivor) read(log *logstore.Store, of *snapshots.RaftStore) error {
 	if err != nil {
 		return err
 	}
-	_, configuration, err := raftlog.ConfigurationsOnDisk(log, list)
+	_, configuration, err := logstore.ConfigurationsOnDisk(log, list)
 	if err != nil {
 		return err
 	}
 	s.Members = configuration.Servers
-	if s.CurrentTerm, err = raftlog.CurrentTerm(log); err != nil {
+	if s.CurrentTerm, err = logstore.CurrentTerm(log); err != nil {
 		return err
 	}
 	if len(list) > 0 {

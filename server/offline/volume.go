@@ -14,7 +14,6 @@ import (
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/logstore"
-	"github.com/ballastdb/ballast/server/raftlog"
 )
 
 // Volume is the data directory of a member that may still be blank. It implements blank.Volume. It
@@ -78,7 +77,7 @@ func (v *Volume) Prepare(epoch uint64) error {
 // raft.BootstrapCluster does. Unlike that, it can be repeated after a crash between its two writes.
 func (v *Volume) Found(voters []raft.Server) error {
 	return v.whileUnused(func(_ *datadir.Dir, log *logstore.Store) error {
-		if err := log.SetUint64([]byte(raftlog.TermKey), 1); err != nil {
+		if err := log.SetUint64([]byte(logstore.TermKey), 1); err != nil {
 			return err
 		}
 		data := raft.EncodeConfiguration(raft.Configuration{Servers: voters})

@@ -12,7 +12,6 @@ import (
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/logstore"
-	"github.com/ballastdb/ballast/server/raftlog"
 )
 
 // volumeTest opens one data directory again and again, as a member does that crashes.
@@ -57,7 +56,7 @@ func TestAVolumeContinuesAfterEveryCrash(t *testing.T) {
 			t.Errorf("prepared as %+v, and opened as %+v", first.Identity(), got)
 		}
 		// Found is cut short after its first write.
-		vt.must(v.whileUnused(func(_ *datadir.Dir, log *logstore.Store) error { return log.SetUint64([]byte(raftlog.TermKey), 1) }))
+		vt.must(v.whileUnused(func(_ *datadir.Dir, log *logstore.Store) error { return log.SetUint64([]byte(logstore.TermKey), 1) }))
 		vt.must(vt.open(raftv1.Stage_STAGE_PREPARED).Found([]raft.Server{{ID: "a", Address: "a:1"}}))
 		if v := vt.open(raftv1.Stage_STAGE_STARTED); v.Prepare(8) == nil || v.Found(nil) == nil {
 			t.Error("a volume with a log entry was written again")

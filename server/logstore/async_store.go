@@ -1,4 +1,4 @@
-package raftlog
+package logstore
 
 import (
 	"context"

@@ -1,12 +1,10 @@
-package raftlog
+package logstore
 
 import (
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
-
-	"github.com/ballastdb/ballast/server/logstore"
 )
 
 func TestReconcileLogAndSnapshot(t *testing.T) {
@@ -31,8 +29,8 @@ func TestReconcileLogAndSnapshot(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			log, err := logstore.Open(logstore.Options{
-				Dir: t.TempDir(), Kind: logstore.Bolt, Logger: hclog.NewNullLogger(), Fatal: func(err error) { t.Error(err) },
+			log, err := Open(Options{
+				Dir: t.TempDir(), Kind: Bolt, Logger: hclog.NewNullLogger(), Fatal: func(err error) { t.Error(err) },
 			})
 			must(t, err)
 			defer log.Close()
@@ -53,12 +51,5 @@ func TestReconcileLogAndSnapshot(t *testing.T) {
 				t.Fatalf("the log ends at %d, want %d", last, tt.wantLast)
 			}
 		})
-	}
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
 	}
 }
