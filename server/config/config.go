@@ -14,7 +14,7 @@ import (
 
 	"github.com/ballastdb/ballast/doors/redis/keys"
 	"github.com/ballastdb/ballast/doors/redis/scripts"
-	"github.com/ballastdb/ballast/server/permit"
+	"github.com/ballastdb/ballast/server/forming"
 )
 
 // Config is the effective configuration of a member. Load checks every field.
@@ -40,7 +40,7 @@ type Config struct {
 	ClusterID uuid.UUID
 	Name      string
 	// Permit allows the first peer to form the cluster, once. nil: there is none.
-	Permit *permit.Permit
+	Permit *forming.Permit
 	// HTTPAddress is the host:port that serves HTTP with JSON; empty if none does.
 	HTTPAddress string
 	// RedisAddress is the host:port that serves the Redis protocol; empty if none does.

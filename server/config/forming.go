@@ -9,7 +9,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/ballastdb/ballast/server/datadir"
-	"github.com/ballastdb/ballast/server/permit"
+	"github.com/ballastdb/ballast/server/forming"
 )
 
 // maxPeers is the largest number of members in a cluster.
@@ -46,7 +46,7 @@ func setName(c *Config, v string) error {
 }
 
 func setPermit(c *Config, v string) (err error) {
-	c.Permit, err = permit.ParsePermit(v)
+	c.Permit, err = forming.ParsePermit(v)
 	return err
 }
 

@@ -14,9 +14,9 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 	"github.com/ballastdb/ballast/server/access"
-	"github.com/ballastdb/ballast/server/blank"
 	"github.com/ballastdb/ballast/server/config"
 	"github.com/ballastdb/ballast/server/datadir"
+	"github.com/ballastdb/ballast/server/forming"
 	"github.com/ballastdb/ballast/server/grpcserver"
 	"github.com/ballastdb/ballast/server/offline"
 	"github.com/ballastdb/ballast/server/outcome"
@@ -84,7 +84,7 @@ func (fr *front) runBlank(ctx context.Context, volume *offline.Volume) (err erro
 		}
 	}
 	fr.identify(identity)
-	member := blank.NewBlank(blank.BlankConfig{
+	member := forming.NewBlank(forming.BlankConfig{
 		Self: fr.joinRequest(), Peers: fr.Config.Peers, Permit: fr.Config.Permit, Volume: volume, Network: fr.dialer(),
 		Logger: fr.Logger.Named("forming"),
 	})
@@ -116,7 +116,7 @@ func (fr *front) runBlank(ctx context.Context, volume *offline.Volume) (err erro
 
 // answerAsBlank serves all three addresses. Callers get the member's status, and a refusal of
 // everything else.
-func (fr *front) answerAsBlank(member *blank.Blank) {
+func (fr *front) answerAsBlank(member *forming.Blank) {
 	who := status.Identity{Self: fr.self(), ClusterID: fr.clusterID(), Version: version.String(), PID: os.Getpid()}
 	fr.starting = &grpcserver.Starting{Identity: who, Facts: func() status.Facts { return status.BlankFacts(member.Reason()) }}
 	fr.metrics.Collect(fr.facts)
@@ -149,7 +149,7 @@ func (fr *front) answerAsBlank(member *blank.Blank) {
 
 // blankStatus answers every request for the status. A member that is starting makes most callers
 // wait, but a blank one may stay blank until an operator has read its status and added it.
-func (fr *front) blankStatus(member *blank.Blank) grpc.UnaryServerInterceptor {
+func (fr *front) blankStatus(member *forming.Blank) grpc.UnaryServerInterceptor {
 	return func(ctx context.Context, request any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
 		if _, ok := request.(*ballastv1.StatusRequest); !ok {
 			return next(ctx, request)
@@ -176,7 +176,7 @@ func (fr *front) grantPermit(ctx context.Context, request any, _ *grpc.UnaryServ
 type blankService struct {
 	raftv1.UnimplementedFormingServiceServer
 	clusterID string
-	member    *blank.Blank
+	member    *forming.Blank
 }
 
 // Describe implements raftv1.FormingServiceServer.

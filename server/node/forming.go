@@ -14,8 +14,8 @@ import (
 	"github.com/ballastdb/ballast/internal/grpctext"
 	"github.com/ballastdb/ballast/internal/wait"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
-	"github.com/ballastdb/ballast/server/blank"
 	"github.com/ballastdb/ballast/server/cluster"
+	"github.com/ballastdb/ballast/server/forming"
 	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/server/operator"
 	"github.com/ballastdb/ballast/server/outcome"
@@ -29,8 +29,8 @@ const (
 	permitEvery = 30 * time.Second
 )
 
-// forming completes a running member's way into its cluster.
-type forming struct {
+// joining completes a running member's way into its cluster.
+type joining struct {
 	*consensus
 
 	// awaitsCopy has the peers that are joining, while a restored or recovered member waits for a
@@ -39,7 +39,7 @@ type forming struct {
 }
 
 // startForming starts what a running member with peers does by itself.
-func (fo *forming) startForming() error {
+func (fo *joining) startForming() error {
 	if len(fo.Config.Peers) > 0 {
 		fo.spawn("stop sending this member's addresses", fo.introduce)
 	}
@@ -52,7 +52,7 @@ func (fo *forming) startForming() error {
 // introduce sends this member's addresses to the leader until the roster has them. The first
 // configuration lists voters without their addresses, and a leader may fail between adding a
 // member and recording its addresses.
-func (fo *forming) introduce(ctx context.Context) {
+func (fo *joining) introduce(ctx context.Context) {
 	for !fo.inRoster() && wait.For(ctx, introduceEvery) == nil {
 		leader, id := fo.raft.LeaderWithID()
 		if id == "" || id == fo.id || !fo.countingFSM.listed.Load() {
@@ -65,10 +65,10 @@ func (fo *forming) introduce(ctx context.Context) {
 }
 
 // keepPermitSpent spends the permit whenever it finds it valid.
-func (fo *forming) keepPermitSpent(ctx context.Context) {
+func (fo *joining) keepPermitSpent(ctx context.Context) {
 	logger, last := fo.Logger.Named("forming"), ""
 	for {
-		if err := blank.SpendLeftover(ctx, fo.Config.Permit, fo.joinRequest(), logger); err != nil && ctx.Err() == nil && err.Error() != last {
+		if err := forming.SpendLeftover(ctx, fo.Config.Permit, fo.joinRequest(), logger); err != nil && ctx.Err() == nil && err.Error() != last {
 			last = err.Error()
 			logger.Warn("this member cannot make sure that the permit is spent; a valid one would allow an empty cluster", "error", err)
 		}
@@ -79,7 +79,7 @@ func (fo *forming) keepPermitSpent(ctx context.Context) {
 }
 
 // formingFacts adds what a member with peers knows about its own way into the cluster.
-func (fo *forming) formingFacts(f *status.Facts) {
+func (fo *joining) formingFacts(f *status.Facts) {
 	if joining := fo.awaitsCopy.Load(); joining != nil && onlyVoter(f.Raft) {
 		f.AwaitsCopy = true
 		f.Joining = *joining

@@ -26,7 +26,7 @@ type monitoring struct {
 	census       *censusTaker
 	integrity    *integrity
 	backfilling  *backfilling
-	forming      *forming
+	forming      *joining
 	addresses    *addresses
 
 	progress *status.Progress

@@ -21,7 +21,7 @@ const (
 // awaitSecondCopy keeps a restored or recovered member unready while it is the only voter and a
 // peer is joining, so that a load balancer sends no money to a single disk. Without such a peer it
 // becomes ready alone, and stays so: a later peer must not take it away from its callers.
-func (fo *forming) awaitSecondCopy() error {
+func (fo *joining) awaitSecondCopy() error {
 	if fo.identity.Epoch == 0 || len(fo.Config.Peers) < 2 {
 		return nil
 	}
@@ -48,7 +48,7 @@ func (fo *forming) awaitSecondCopy() error {
 func onlyVoter(f status.RaftFacts) bool { return f.Voter && f.Voters == 1 }
 
 // joins reports whether the peer at an address is on its way to becoming a voter.
-func (fo *forming) joins(ctx context.Context, address string) bool {
+func (fo *joining) joins(ctx context.Context, address string) bool {
 	if address == fo.Config.MemberAddress {
 		return false
 	}

@@ -17,8 +17,8 @@ import (
 	"github.com/ballastdb/ballast/internal/version"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 	"github.com/ballastdb/ballast/server/access"
-	"github.com/ballastdb/ballast/server/blank"
 	"github.com/ballastdb/ballast/server/datadir"
+	"github.com/ballastdb/ballast/server/forming"
 	"github.com/ballastdb/ballast/server/gate"
 	"github.com/ballastdb/ballast/server/grpcserver"
 	"github.com/ballastdb/ballast/server/memspace"
@@ -115,12 +115,12 @@ func (p *process) joinRequest() *raftv1.JoinRequest {
 	}
 }
 
-func (p *process) dialer() *blank.Dialer {
+func (p *process) dialer() *forming.Dialer {
 	options := []grpc.DialOption{grpc.WithTransportCredentials(p.security.anyPeer()), grpc.WithNoProxy()}
 	if p.Host.dialMember != nil {
 		options = append(options, grpc.WithContextDialer(p.Host.dialMember))
 	}
-	return &blank.Dialer{ClusterID: p.clusterID(), Options: options}
+	return &forming.Dialer{ClusterID: p.clusterID(), Options: options}
 }
 
 // callers returns a transport that is used only for calls.

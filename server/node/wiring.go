@@ -27,7 +27,7 @@ type node struct {
 	integrity    *integrity
 	loader       *loader
 	backfilling  *backfilling
-	forming      *forming
+	forming      *joining
 	addresses    *addresses
 	monitoring   *monitoring
 	tokens       *tokenCheck
@@ -54,7 +54,7 @@ func newNode(options Options) *node {
 	n.integrity = &integrity{consensus: co, leadership: n.leadership, census: n.census}
 	n.loader = &loader{storage: st, memory: n.memory, integrity: n.integrity}
 	n.backfilling = &backfilling{consensus: co}
-	n.forming = &forming{consensus: co}
+	n.forming = &joining{consensus: co}
 	n.addresses = &addresses{consensus: co, census: n.census}
 	n.monitoring = &monitoring{
 		consensus: co, drift: n.drift, proposing: n.proposing, memory: n.memory, leadership: n.leadership, addresses: n.addresses,

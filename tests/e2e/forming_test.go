@@ -24,7 +24,7 @@ import (
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
-	"github.com/ballastdb/ballast/server/blank"
+	"github.com/ballastdb/ballast/server/forming"
 )
 
 // wantBlank waits until a member gives this reason. It must then be alive but not ready, and have
@@ -229,7 +229,7 @@ func TestTheLeaderRefusesWrongRequestsToJoin(t *testing.T) {
 		}
 		change(request)
 		must(t, testcluster.Until(b.ctx(), "the leader says: "+says, func(ctx context.Context) error {
-			dialer := blank.Dialer{Options: []grpc.DialOption{grpc.WithTransportCredentials(insecure.NewCredentials())}}
+			dialer := forming.Dialer{Options: []grpc.DialOption{grpc.WithTransportCredentials(insecure.NewCredentials())}}
 			switch _, err := dialer.Join(ctx, b.leader().MemberAddress, request); {
 			case err == nil:
 				return testcluster.Final(fmt.Errorf("%v was admitted", request))

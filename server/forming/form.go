@@ -1,4 +1,4 @@
-package blank
+package forming
 
 import (
 	"cmp"
@@ -13,7 +13,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
-	"github.com/ballastdb/ballast/server/permit"
 )
 
 // permitTimeout bounds one use of the permit.
@@ -122,13 +121,13 @@ func (m *Blank) found(ctx context.Context, all answers) error {
 }
 
 // checkPermit returns an error unless the permit allows forming the cluster that mine describes.
-func (m *Blank) checkPermit(ctx context.Context, mine permit.PermitRecord) error {
+func (m *Blank) checkPermit(ctx context.Context, mine PermitRecord) error {
 	const advice = "If this cluster existed, restore it. If it is new, give it a permit (docs/operating/forming.md)"
 	if m.cfg.Permit == nil {
 		return errors.New("all peers are blank, and no permit is configured. " + advice)
 	}
 	spent, err := m.cfg.Permit.Read(ctx)
-	if errors.Is(err, permit.ErrNotGranted) {
+	if errors.Is(err, ErrNotGranted) {
 		return errors.New("all peers are blank. If this cluster existed, restore it. If it is new, run ballast cluster form")
 	}
 	if err != nil {
@@ -139,7 +138,7 @@ func (m *Blank) checkPermit(ctx context.Context, mine permit.PermitRecord) error
 
 // checkRecord accepts no record, or one that names the same volumes as mine. In that case the
 // founder crashed after it spent the permit, and raft has still not run on any of them.
-func (m *Blank) checkRecord(spent *permit.PermitRecord, mine permit.PermitRecord) error {
+func (m *Blank) checkRecord(spent *PermitRecord, mine PermitRecord) error {
 	switch {
 	case spent == nil && m.existed:
 		return errors.New(existedAdvice + ". All peers are blank, and the permit was made again")
@@ -154,11 +153,11 @@ func (m *Blank) checkRecord(spent *permit.PermitRecord, mine permit.PermitRecord
 // SpendLeftover spends a permit that is still valid although the cluster exists. That is so if the
 // cluster was bootstrapped by hand or restored, or if the permit was deleted and made again. It
 // would otherwise allow an empty cluster after the next total loss.
-func SpendLeftover(ctx context.Context, p *permit.Permit, self *raftv1.JoinRequest, logger hclog.Logger) error {
+func SpendLeftover(ctx context.Context, p *Permit, self *raftv1.JoinRequest, logger hclog.Logger) error {
 	ctx, cancel := context.WithTimeout(ctx, permitTimeout)
 	defer cancel()
 	spent, err := p.Read(ctx)
-	if errors.Is(err, permit.ErrPermitMissing) {
+	if errors.Is(err, ErrPermitMissing) {
 		return nil
 	}
 	if spent != nil || err != nil {
@@ -171,6 +170,6 @@ func SpendLeftover(ctx context.Context, p *permit.Permit, self *raftv1.JoinReque
 	return nil
 }
 
-func newRecord(self *raftv1.JoinRequest) permit.PermitRecord {
-	return permit.PermitRecord{At: time.Now().UTC().Truncate(time.Second), ClusterID: self.GetClusterId(), By: self.GetId()}
+func newRecord(self *raftv1.JoinRequest) PermitRecord {
+	return PermitRecord{At: time.Now().UTC().Truncate(time.Second), ClusterID: self.GetClusterId(), By: self.GetId()}
 }

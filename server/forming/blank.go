@@ -1,8 +1,4 @@
-// Package blank decides what a member without data does: wait, join the cluster that its peers
-// know, or form a new one with them. docs/internals/forming.md has the steps and why they are safe.
-//
-// Raft does not run while a member is blank, so the member can neither vote nor serve.
-package blank
+package forming
 
 import (
 	"cmp"
@@ -17,8 +13,12 @@ import (
 
 	"github.com/ballastdb/ballast/internal/wait"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
-	"github.com/ballastdb/ballast/server/permit"
 )
+
+// A member without data is blank. It waits, joins the cluster that its peers know, or forms a new
+// one with them.
+//
+// Raft does not run while a member is blank, so the member can neither vote nor serve.
 
 // Volume is the member's data directory. *offline.Volume implements it.
 type Volume interface {
@@ -44,7 +44,7 @@ type BlankConfig struct {
 	// cluster.
 	Peers []string
 	// Permit allows forming. nil: this member has none.
-	Permit  *permit.Permit
+	Permit  *Permit
 	Volume  Volume
 	Network Network
 	Logger  hclog.Logger

@@ -1,12 +1,4 @@
-// Package permit keeps the one fact that tells a cluster's first day from the loss of all its
-// volumes: whether the cluster was ever formed.
-//
-// A permit is a file or a Kubernetes ConfigMap that exists and is empty. Spending it writes a
-// Record into it, once. A permit that is missing, unreadable or not empty never allows forming, and
-// making it again (touch, helm upgrade) does not empty it.
-//
-// With the permit "operator", ballast cluster form keeps that fact, away from the hosts.
-package permit
+package forming
 
 import (
 	"context"
@@ -19,6 +11,15 @@ import (
 
 	"github.com/ballastdb/ballast/internal/kube"
 )
+
+// A permit keeps the one fact that tells a cluster's first day from the loss of all its volumes:
+// whether the cluster was ever formed.
+//
+// A permit is a file or a Kubernetes ConfigMap that exists and is empty. Spending it writes a
+// Record into it, once. A permit that is missing, unreadable or not empty never allows forming, and
+// making it again (touch, helm upgrade) does not empty it.
+//
+// With the permit "operator", ballast cluster form keeps that fact, away from the hosts.
 
 // ErrPermitMissing says that the permit does not exist.
 var ErrPermitMissing = errors.New("it does not exist")

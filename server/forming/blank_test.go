@@ -1,4 +1,4 @@
-package blank
+package forming
 
 import (
 	"context"
@@ -17,7 +17,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
-	"github.com/ballastdb/ballast/server/permit"
 )
 
 // world is three hosts, the network between them and a real permit. It has no raft: a started host
@@ -25,7 +24,7 @@ import (
 type world struct {
 	t          *testing.T
 	hosts      []*host
-	permit     *permit.Permit
+	permit     *Permit
 	permitPath string
 	// fails decides whether a write to a volume fails.
 	fails func() bool
@@ -51,7 +50,7 @@ type host struct {
 func newWorld(t *testing.T) *world {
 	w := &world{t: t, permitPath: filepath.Join(t.TempDir(), "permit"), fails: func() bool { return false }}
 	var err error
-	w.permit, err = permit.ParsePermit("file:" + w.permitPath)
+	w.permit, err = ParsePermit("file:" + w.permitPath)
 	if err := errors.Join(err, os.WriteFile(w.permitPath, nil, 0o600)); err != nil {
 		t.Fatal(err)
 	}
