@@ -7,12 +7,12 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/ballastdb/ballast/fsm/proposal"
+	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/fitness"
 	"github.com/ballastdb/ballast/server/health"
 	"github.com/ballastdb/ballast/server/operator"
 	"github.com/ballastdb/ballast/server/status"
-	"github.com/ballastdb/ballast/server/tokenwatch"
 )
 
 // monitoring watches this member, and collects what the parts know for its status.
@@ -33,7 +33,7 @@ type monitoring struct {
 	alive    *health.Liveness
 	disk     *health.DiskProbe
 	workers  *operator.Workers
-	tokens   tokenwatch.TokenWatch
+	tokens   access.TokenWatch
 }
 
 // startMonitoring starts the member's monitoring: its lag behind the leader, its liveness, and

@@ -1,5 +1,4 @@
-// Package tokenwatch finds the tokens whose callers will soon be refused.
-package tokenwatch
+package access
 
 import (
 	"maps"
@@ -7,7 +6,6 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/fsm/tokens"
-	"github.com/ballastdb/ballast/server/access"
 )
 
 const (
@@ -58,7 +56,7 @@ func (w *TokenWatch) Ending(secrets []tokens.Token, now time.Time) map[string]in
 		if outdated(&t, now) {
 			due = now.Sub(w.used[t.Hash]) < recently
 		}
-		if !due || left >= notice || access.IsSession(t) {
+		if !due || left >= notice || IsSession(t) {
 			continue
 		}
 		if other, found := ending[t.Name]; !found || t.Expires < other {

@@ -1,4 +1,4 @@
-package tokenwatch
+package access
 
 import (
 	"testing"
