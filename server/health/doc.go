@@ -1,3 +1,15 @@
-// Package health checks whether this process hangs, and whether its disk can be written. The
-// answers go to /livez, to the service manager's watchdog and into the member's status.
+// Package health finds out whether members work. A member checks whether its own process hangs
+// (pulse.go, liveness.go) and whether its disk can be written (disk_probe.go), and examines itself
+// when an operator asks (examine.go). Package status reports the results.
+//
+// Members also check each other's fitness: whether work gets done, whatever the cause.
+//
+//	trial.go     each member times a dry run of a write, again and again
+//	monitor.go   it asks every voter for these times, at the address that callers use
+//	judge.go     it complains about a voter that stays much slower than a majority
+//	verdict.go   a voter is unwell if a majority complains
+//
+// The transport drops the appends of an unwell leader, and an unwell candidate's requests for
+// pre-votes. To raft that is a loss of messages, so a wrong verdict can cost an election but no
+// data. The unwell member itself has to do nothing. docs/internals/transport.md has the rules.
 package health

@@ -15,7 +15,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/internal/unwell"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
-	"github.com/ballastdb/ballast/server/fitness"
+	"github.com/ballastdb/ballast/server/health"
 	"github.com/ballastdb/ballast/server/leader"
 	"github.com/ballastdb/ballast/server/memspace"
 	"github.com/ballastdb/ballast/server/metrics"
@@ -55,7 +55,7 @@ func everything() status.Facts {
 		Workers:         func() []*ballastv1.Worker { return []*ballastv1.Worker{{Kind: "topup", Name: "all"}} },
 		EndingTokens:    func() map[string]int64 { return map[string]int64{"shop": 1} },
 		CertificateEnds: time.Now().Add(time.Hour),
-		Fitness:         fitness.Verdict{Unwell: map[raft.ServerID]unwell.Cause{"b/1": unwell.Disk}},
+		Fitness:         health.Verdict{Unwell: map[raft.ServerID]unwell.Cause{"b/1": unwell.Disk}},
 		Replaced:        time.Now(),
 		Progress:        status.ProgressFacts{Phase: status.PhaseServing, Known: true, LagEntries: 1},
 		Log:             &status.LogFacts{First: 1, Last: 9, Bytes: 900, Age: time.Minute},

@@ -22,7 +22,7 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/config"
 	"github.com/ballastdb/ballast/server/datadir"
-	"github.com/ballastdb/ballast/server/examine"
+	"github.com/ballastdb/ballast/server/health"
 	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/server/operator"
 	"github.com/ballastdb/ballast/snapshots"
@@ -32,7 +32,7 @@ import (
 // selfExaminer lets the member examine itself.
 type selfExaminer struct{ *monitoring }
 
-var _ examine.Self = selfExaminer{}
+var _ health.Self = selfExaminer{}
 
 // Describe implements examine.Self.
 func (l selfExaminer) Describe(answer *ballastv1.ExamineResponse) {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/internal/vfs"
-	"github.com/ballastdb/ballast/server/fitness"
+	"github.com/ballastdb/ballast/server/health"
 )
 
 // Host is the machine that a member runs on. The zero value is the real one. The simulator passes
@@ -46,7 +46,7 @@ func (h Host) complete() Host {
 		h.Clock = time.Now
 	}
 	if h.ProcessorTime == nil {
-		h.ProcessorTime = fitness.ProcessorTime
+		h.ProcessorTime = health.ProcessorTime
 	}
 	if h.FS == nil {
 		h.FS = vfs.OS{}

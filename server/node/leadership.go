@@ -9,7 +9,7 @@ import (
 	"github.com/ballastdb/ballast/internal/diskspace"
 	"github.com/ballastdb/ballast/internal/version"
 	"github.com/ballastdb/ballast/server/cluster"
-	"github.com/ballastdb/ballast/server/fitness"
+	"github.com/ballastdb/ballast/server/health"
 	"github.com/ballastdb/ballast/server/leader"
 	"github.com/ballastdb/ballast/server/status"
 )
@@ -24,11 +24,11 @@ type leadership struct {
 	transfers  *leader.Transfers
 	preference *leader.Preference
 	// fitness exists before the transport, which asks it. It runs as a part of the monitoring.
-	fitness *fitness.Monitor
+	fitness *health.Monitor
 }
 
 func (ls *leadership) openFitness() error {
-	ls.fitness = fitness.NewMonitor(ls.id, ls.Config.HeartbeatTimeout, ls.Logger.Named("fitness"))
+	ls.fitness = health.NewMonitor(ls.id, ls.Config.HeartbeatTimeout, ls.Logger.Named("fitness"))
 	return nil
 }
 
@@ -51,7 +51,7 @@ func (ls *leadership) openTransfers() error {
 	return nil
 }
 
-func (ls *leadership) verdict() fitness.Verdict {
+func (ls *leadership) verdict() health.Verdict {
 	_, id := ls.raft.LeaderWithID()
 	return ls.fitness.Verdict().Under(id)
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/ballastdb/ballast/fsm/proposal"
 	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/cluster"
-	"github.com/ballastdb/ballast/server/fitness"
 	"github.com/ballastdb/ballast/server/health"
 	"github.com/ballastdb/ballast/server/operator"
 	"github.com/ballastdb/ballast/server/status"
@@ -56,7 +55,7 @@ func (mo *monitoring) startMonitoring() error {
 
 // startFitness starts the checks whether work gets done through this member and the other voters.
 func (mo *monitoring) startFitness() error {
-	member := fitness.Member{
+	member := health.Member{
 		Raft: mo.raft, Roster: mo.machine, Reads: mo.proposing.reads, Disk: mo.disk, LogWrites: mo.log.Writes,
 		ProcessorTime: mo.Host.ProcessorTime,
 		DialOptions:   mo.Host.dialOptions(grpc.WithTransportCredentials(mo.security.anyPeer())),

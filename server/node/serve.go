@@ -11,8 +11,8 @@ import (
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 	"github.com/ballastdb/ballast/server/archival"
 	"github.com/ballastdb/ballast/server/cluster"
-	"github.com/ballastdb/ballast/server/examine"
 	"github.com/ballastdb/ballast/server/grpcserver"
+	"github.com/ballastdb/ballast/server/health"
 	"github.com/ballastdb/ballast/server/leader"
 	"github.com/ballastdb/ballast/server/money"
 	"github.com/ballastdb/ballast/server/operator"
@@ -72,7 +72,7 @@ func (sv *services) makeServices() error {
 		Marked: sv.proposing.duties.Marked, Notes: sv.monitoring.notes, Facts: sv.front.facts, Drift: keysOf(sv.drift.drifted),
 		Steady: sv.promotion.Steady, Unfit: sv.memory.limiter.Unfit,
 		ConfigurationIndex: sv.configurationIndex, Audit: sv.audit.Newest, Clock: sv.proposing.clock,
-		Examine: examine.NewExaminer(selfExaminer{sv.monitoring}).Examine, Debug: sv.debugParts, RedisScripts: sv.doors.redisScripts,
+		Examine: health.NewExaminer(selfExaminer{sv.monitoring}).Examine, Debug: sv.debugParts, RedisScripts: sv.doors.redisScripts,
 		ConfiguredPeers: sv.Config.Peers, Preferred: sv.leadership.preference.Release,
 	})
 	sv.sinks = sv.operator.Sinks(sv.proposing.proposer, sv.machine)

@@ -10,7 +10,7 @@ import (
 	"github.com/ballastdb/ballast/internal/diskspace"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/cluster"
-	"github.com/ballastdb/ballast/server/fitness"
+	"github.com/ballastdb/ballast/server/health"
 	"github.com/ballastdb/ballast/server/leader"
 	"github.com/ballastdb/ballast/server/memspace"
 )
@@ -61,7 +61,7 @@ type Facts struct {
 	// NumbersInDoubt means that new entries still get numbers that a lost history may have had.
 	NumbersInDoubt bool
 	// Fitness says which members can serve callers.
-	Fitness fitness.Verdict
+	Fitness health.Verdict
 	// WriteProblem is why a write would not pass, on a leader. Otherwise it is empty.
 	WriteProblem string
 }

@@ -1,4 +1,4 @@
-package fitness
+package health
 
 import (
 	"context"

@@ -1,7 +1,4 @@
-// Package examine lets a member check itself and its connections when an operator asks. It makes
-// trial writes, reports what it has loaded, and opens new connections to the others. Package
-// views/doctor, in the operator's program, judges the findings.
-package examine
+package health
 
 import (
 	"context"
@@ -17,6 +14,10 @@ import (
 	"github.com/ballastdb/ballast/internal/grpctext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
+
+// This file lets a member check itself and its connections when an operator asks. It makes trial
+// writes, reports what it has loaded, and opens new connections to the others. Package
+// views/doctor, in the operator's program, judges the findings.
 
 // Self is the member that is examined.
 type Self interface {

@@ -1,4 +1,4 @@
-package examine
+package health
 
 import (
 	"context"
@@ -10,15 +10,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"go.uber.org/goleak"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"github.com/ballastdb/ballast/fsm/roster"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
-
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // member is a Self with scripted other members.
 type member struct {
