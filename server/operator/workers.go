@@ -19,7 +19,6 @@ import (
 	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/outcome"
-	"github.com/ballastdb/ballast/server/workers"
 )
 
 // Workers is the worker service. The table of sinks says which workers are expected, so that a
@@ -28,18 +27,18 @@ import (
 type Workers struct {
 	ballastv1.UnimplementedWorkerServiceServer
 	sinks    *Sinks
-	registry workers.WorkerRegistry
+	registry WorkerRegistry
 }
 
 // Workers returns the worker service of the cluster. Its Run must be running.
 func (s *Sinks) Workers() *Workers { return &Workers{sinks: s} }
 
 // workerOf returns the worker that a record of the table of sinks stands for.
-func workerOf(record string) workers.WorkerID {
+func workerOf(record string) WorkerID {
 	if kind, name, found := strings.Cut(record, "/"); found {
-		return workers.WorkerID{Kind: kind, Name: name}
+		return WorkerID{Kind: kind, Name: name}
 	}
-	return workers.WorkerID{Kind: workerkind.Webhook, Name: record}
+	return WorkerID{Kind: workerkind.Webhook, Name: record}
 }
 
 // Run notes when this member begins to lead, even if no process reports, until ctx ends.
@@ -152,7 +151,7 @@ func (w *Workers) Known() []*ballastv1.Worker {
 }
 
 func (w *Workers) list() *ballastv1.ListWorkersResponse {
-	var expected []workers.WorkerID
+	var expected []WorkerID
 	for _, record := range w.sinks.store.Sinks() {
 		expected = append(expected, workerOf(record.Name))
 	}

@@ -14,12 +14,12 @@ import (
 
 	"github.com/ballastdb/ballast/internal/workerkind"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
-	"github.com/ballastdb/ballast/server/workers"
+	"github.com/ballastdb/ballast/server/operator"
 )
 
 // host runs one process, and is its way to a leader's registry.
 type host struct {
-	leader                   *workers.WorkerRegistry
+	leader                   *operator.WorkerRegistry
 	cutOff, failing, working atomic.Bool
 	turns                    atomic.Int32
 	stop                     context.CancelFunc
@@ -34,7 +34,7 @@ func (h *host) ReportWorker(_ context.Context, r *ballastv1.ReportWorkerRequest)
 	return &ballastv1.ReportWorkerResponse{Standby: standby}, err
 }
 
-func start(t *testing.T, leader *workers.WorkerRegistry) *host {
+func start(t *testing.T, leader *operator.WorkerRegistry) *host {
 	ctx, stop := context.WithCancel(t.Context())
 	h := &host{leader: leader, stop: stop}
 	w := Worker{Kind: workerkind.Archiver, Name: "s3://bank", TakesTurns: true, Logger: hclog.NewNullLogger()}
@@ -62,7 +62,7 @@ func start(t *testing.T, leader *workers.WorkerRegistry) *host {
 
 func TestProcessesTakeTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		leader := &workers.WorkerRegistry{}
+		leader := &operator.WorkerRegistry{}
 		a := start(t, leader)
 		b := start(t, leader)
 		want := func(when string, after time.Duration, aWorks, bWorks bool) {

@@ -1,6 +1,4 @@
-// Package workers keeps what a leader has heard from the processes beside the cluster, and lets
-// them take turns. It is all in memory: a new leader learns it again from the next reports.
-package workers
+package operator
 
 import (
 	"cmp"
@@ -15,6 +13,9 @@ import (
 	"github.com/ballastdb/ballast/internal/workerkind"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
+
+// This file keeps what a leader has heard from the processes beside the cluster, and lets them take
+// turns. It is all in memory: a new leader learns it again from the next reports.
 
 // Limits of processes: in all, and with one certificate or token.
 const (
