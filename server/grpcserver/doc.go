@@ -1,5 +1,6 @@
 // Package grpcserver has what the gRPC servers for clients and for operators share: limits,
-// keepalive, the health service, and the answers of a member that is still starting.
+// keepalive, the health service, the answers of a member that is still starting, and passing calls
+// on to the leader.
 //
 // A panic in a handler ends the process: it may have left a lock held, and a restart is always
 // safe.

@@ -6,12 +6,12 @@ import (
 	"github.com/ballastdb/ballast/fsm/format"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/cluster"
-	"github.com/ballastdb/ballast/server/forward"
+	"github.com/ballastdb/ballast/server/grpcserver"
 )
 
 // startForwarding returns the options with which a server passes calls on to the leader.
 func (co *consensus) startForwarding() []grpc.ServerOption {
-	f := forward.NewForwarder(co.otherLeader, co.Host.dialOptions(grpc.WithTransportCredentials(co.security.anyPeer()))...)
+	f := grpcserver.NewForwarder(co.otherLeader, co.Host.dialOptions(grpc.WithTransportCredentials(co.security.anyPeer()))...)
 	co.spawn("end the calls that were passed on", f.Run)
 	return f.ServerOptions()
 }

@@ -1,9 +1,4 @@
-// Package forward passes gRPC calls on to the leader, so that a client without our library works at
-// any member. The leader checks the real caller's rights, and records that caller's name.
-//
-// A call makes at most one such hop, and is never repeated here. Our Go library learns where the
-// leader is instead, unless it says that it cannot reach it.
-package forward
+package grpcserver
 
 import (
 	"context"
@@ -22,6 +17,12 @@ import (
 	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/outcome"
 )
+
+// This file passes gRPC calls on to the leader, so that a client without our library works at any
+// member. The leader checks the real caller's rights, and records that caller's name.
+//
+// A call makes at most one such hop, and is never repeated here. Our Go library learns where the
+// leader is instead, unless it says that it cannot reach it.
 
 // Forwarder passes the calls of one member on.
 type Forwarder struct {
