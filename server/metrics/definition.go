@@ -1,5 +1,6 @@
 // Package metrics defines what a member reports to Prometheus. It has one table of names, the
 // instruments that the hot paths write, and a collector that reads everything else at each scrape.
+// It also serves the pages that monitoring reads: metrics, liveness, readiness and profiles.
 //
 // Names never change: docs/reference/metrics.md lists them, and a test compares that page with this
 // table and the live registry.

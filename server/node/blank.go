@@ -18,10 +18,10 @@ import (
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/forming"
 	"github.com/ballastdb/ballast/server/grpcserver"
+	"github.com/ballastdb/ballast/server/metrics"
 	"github.com/ballastdb/ballast/server/offline"
 	"github.com/ballastdb/ballast/server/outcome"
 	"github.com/ballastdb/ballast/server/status"
-	"github.com/ballastdb/ballast/server/web"
 )
 
 // awaitData keeps a member with peers blank until its data directory belongs to a cluster. It
@@ -133,7 +133,7 @@ func (fr *front) answerAsBlank(member *forming.Blank) {
 	raftv1.RegisterFormingServiceServer(peers, blankService{clusterID: fr.clusterID(), member: member})
 
 	fr.undo.push("stop answering", fr.answering.unwind)
-	split := web.Split(fr.listeners.operator, fr.TLS != nil, fr.Logger.Named("operators"))
+	split := metrics.Split(fr.listeners.operator, fr.TLS != nil, fr.Logger.Named("operators"))
 	fr.answering.pushClose("stop listening to operators", split.Close)
 	fr.servePages(split.HTTP())
 	stopOperator := serve(operator, split.GRPC(), fr.failed)

@@ -13,8 +13,8 @@ import (
 
 	"github.com/ballastdb/ballast/server/config"
 	"github.com/ballastdb/ballast/server/grpcserver"
+	"github.com/ballastdb/ballast/server/metrics"
 	"github.com/ballastdb/ballast/server/status"
-	"github.com/ballastdb/ballast/server/web"
 )
 
 // front has a member's open addresses, and the servers for callers and operators. It answers before
@@ -50,7 +50,7 @@ func (fr *front) registerHealth(client, operator *grpc.Server) {
 // answer serves clients, operators and this member's own doors.
 func (fr *front) answer(client, operator *grpc.Server, doors net.Listener) {
 	fr.undo.push("stop answering callers", fr.answering.unwind)
-	split := web.Split(fr.listeners.operator, fr.TLS != nil, fr.Logger.Named("operators"))
+	split := metrics.Split(fr.listeners.operator, fr.TLS != nil, fr.Logger.Named("operators"))
 	fr.answering.pushClose("stop listening to operators", split.Close)
 	fr.servePages(split.HTTP())
 	stopOperator := serve(operator, split.GRPC(), fr.failed)
@@ -94,7 +94,7 @@ func (fr *front) hangs() []string {
 
 // servePages serves the HTTP pages at the operator address.
 func (fr *front) servePages(on net.Listener) {
-	cfg := web.PagesConfig{
+	cfg := metrics.PagesConfig{
 		Metrics: fr.metrics.Handler(), Live: fr.hangs,
 		Ready: func() []string {
 			f := fr.facts()
@@ -115,7 +115,7 @@ func (fr *front) servePages(on net.Listener) {
 		cfg.Caller = fr.TLS.Caller
 		on = tls.NewListener(on, fr.TLS.HTTP())
 	}
-	pages := web.PagesServer(cfg)
+	pages := metrics.PagesServer(cfg)
 	done := make(chan struct{})
 	go func() {
 		defer close(done)

@@ -9,8 +9,8 @@ import (
 	"github.com/ballastdb/ballast/server/census"
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/grpcserver"
+	"github.com/ballastdb/ballast/server/metrics"
 	"github.com/ballastdb/ballast/server/status"
-	"github.com/ballastdb/ballast/server/web"
 )
 
 // This file lends the data directory to ballast cluster recover. In a container, that command can
@@ -56,7 +56,7 @@ func awaitResume(ctx context.Context, options Options) (err error) {
 		return err
 	}
 	fr.undo.push("stop answering", fr.answering.unwind)
-	split := web.Split(fr.listeners.operator, fr.TLS != nil, fr.Logger.Named("operators"))
+	split := metrics.Split(fr.listeners.operator, fr.TLS != nil, fr.Logger.Named("operators"))
 	fr.answering.pushClose("stop listening to operators", split.Close)
 	fr.servePages(split.HTTP())
 	fr.spawn("end the reports to the service manager", func(ctx context.Context) {

@@ -1,7 +1,4 @@
-// Package web serves a member's HTTP pages: metrics, liveness, readiness and profiles
-// (docs/reference/metrics.md). They use the same operator address as gRPC, so that there is no
-// further port to secure. The caller's first bytes show which protocol it uses.
-package web
+package metrics
 
 import (
 	"crypto/tls"
@@ -17,6 +14,10 @@ import (
 	"github.com/ballastdb/ballast/internal/tlsauth"
 	"github.com/ballastdb/ballast/server/access"
 )
+
+// This file serves a member's HTTP pages: metrics, liveness, readiness and profiles
+// (docs/reference/metrics.md). They use the same operator address as gRPC, so that there is no
+// further port to secure. The caller's first bytes show which protocol it uses.
 
 const (
 	maxHeaderBytes = 16 << 10

@@ -1,4 +1,4 @@
-package web_test
+package metrics_test
 
 import (
 	"bufio"
@@ -24,7 +24,7 @@ import (
 	"github.com/ballastdb/ballast/internal/pki"
 	"github.com/ballastdb/ballast/internal/tlsauth"
 	"github.com/ballastdb/ballast/server/access"
-	"github.com/ballastdb/ballast/server/web"
+	"github.com/ballastdb/ballast/server/metrics"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -33,7 +33,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 type site struct {
 	t       *testing.T
 	address string
-	split   *web.Splitter
+	split   *metrics.Splitter
 	problem []string // why it is not ready
 }
 
@@ -42,9 +42,9 @@ func serve(t *testing.T, store *tlsauth.Store) *site {
 	logger := hclog.NewNullLogger()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
-	s := &site{t: t, address: l.Addr().String(), split: web.Split(l, store != nil, logger)}
+	s := &site{t: t, address: l.Addr().String(), split: metrics.Split(l, store != nil, logger)}
 	guard := access.NewGuard(logger)
-	cfg := web.PagesConfig{
+	cfg := metrics.PagesConfig{
 		Metrics: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "a_metric 1\n") }),
 		Live:    func() []string { return nil },
 		Ready:   func() []string { return s.problem },
@@ -57,7 +57,7 @@ func serve(t *testing.T, store *tlsauth.Store) *site {
 		cfg.Caller = store.Caller
 		pagesOn = tls.NewListener(pagesOn, store.HTTP())
 	}
-	calls, pages := grpc.NewServer(options...), web.PagesServer(cfg)
+	calls, pages := grpc.NewServer(options...), metrics.PagesServer(cfg)
 	grpc_health_v1.RegisterHealthServer(calls, health.NewServer())
 	ended := make(chan error, 2)
 	go func() { ended <- calls.Serve(s.split.GRPC()) }()
