@@ -9,10 +9,10 @@ import (
 	"net/http"
 
 	"github.com/ballastdb/ballast/doors/console"
+	"github.com/ballastdb/ballast/doors/console/login"
 	"github.com/ballastdb/ballast/doors/httpapi"
 	"github.com/ballastdb/ballast/fsm/proposal"
 	"github.com/ballastdb/ballast/server/access"
-	"github.com/ballastdb/ballast/server/login"
 )
 
 // serveHTTP serves the HTTP API with JSON and the pages of the console. It does so by calls to this
