@@ -8,7 +8,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/journal"
 	"github.com/ballastdb/ballast/fsm/ledger"
-	"github.com/ballastdb/ballast/internal/diskspace"
+	"github.com/ballastdb/ballast/internal/resources"
 )
 
 const (
@@ -19,10 +19,10 @@ const (
 
 // JournalGrowth returns how history will grow on the disk if it goes on like the day or the week
 // before now, whichever was faster. It reads the entries' own times, so a restart loses nothing.
-func (f *FSM) JournalGrowth(ctx context.Context, now int64) (diskspace.Growth, error) {
+func (f *FSM) JournalGrowth(ctx context.Context, now int64) (resources.Growth, error) {
 	err := f.hasStarted()
 	if err != nil {
-		return diskspace.Growth{}, err
+		return resources.Growth{}, err
 	}
 	beginning := f.journal.Beginning().Position
 	whole := beginning.Sequence // no entry after it is missing
@@ -34,12 +34,12 @@ func (f *FSM) JournalGrowth(ctx context.Context, now int64) (diskspace.Growth, e
 	for _, days := range []int64{1, 7} {
 		from, err := f.positionBefore(ctx, now-days*int64(day), whole, end.Sequence)
 		if err != nil {
-			return diskspace.Growth{}, err
+			return resources.Growth{}, err
 		}
 		perDay = max(perDay, float64(end.Bytes-from.Bytes)/float64(days))
 	}
 	more := f.mostKept(perDay) - float64(end.Bytes-beginning.Bytes)
-	return diskspace.Growth{PerDay: f.JournalSpace(perDay), Most: f.JournalSpace(more)}, nil
+	return resources.Growth{PerDay: f.JournalSpace(perDay), Most: f.JournalSpace(more)}, nil
 }
 
 // positionBefore returns where the entries from a log time on begin, between after and newest.

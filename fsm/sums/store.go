@@ -12,7 +12,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/journal"
 	"github.com/ballastdb/ballast/fsm/ledger"
-	"github.com/ballastdb/ballast/internal/diskspace"
+	"github.com/ballastdb/ballast/internal/resources"
 )
 
 // Config configures a Store. Zero numbers mean the defaults.
@@ -22,7 +22,7 @@ type Config struct {
 	Dir    string
 	Logger hclog.Logger
 	// Disk returns how much room the disk has. nil: it is not watched.
-	Disk func() diskspace.DiskState
+	Disk func() resources.DiskState
 	// SummaryEntries is how many entries one summary file covers. Default 65,536.
 	SummaryEntries uint64
 	// MinRun is how many of these an account needs to be in the file. Default 16.
@@ -47,7 +47,7 @@ func New(cfg Config) *Store {
 	cfg.MinRun = cmp.Or(cfg.MinRun, 16)
 	cfg.PassAccounts = cmp.Or(cfg.PassAccounts, 1<<20)
 	if cfg.Disk == nil {
-		cfg.Disk = func() diskspace.DiskState { return diskspace.DiskState{} }
+		cfg.Disk = func() resources.DiskState { return resources.DiskState{} }
 	}
 	return &Store{cfg: cfg, machine: cfg.Machine, dir: filepath.Join(cfg.Dir, "derived", "sums")}
 }

@@ -79,7 +79,7 @@ type Config struct {
 	ElectionTimeout time.Duration
 	// DiskLow is how many bytes should be free on the data directory's disk. DiskReserve is the
 	// size of a file that reserves space for when the disk is full. 0 turns this off, and
-	// diskspace.Auto means a part of the disk.
+	// resources.Auto means a part of the disk.
 	DiskLow, DiskReserve int64
 	// ShutdownTimeout limits a graceful stop, which hands leadership over and answers running
 	// requests.

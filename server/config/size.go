@@ -3,15 +3,15 @@ package config
 import (
 	"errors"
 
-	"github.com/ballastdb/ballast/internal/diskspace"
 	"github.com/ballastdb/ballast/internal/quantity"
+	"github.com/ballastdb/ballast/internal/resources"
 )
 
 // size parses a number of bytes, with or without a unit, or "auto".
 func size(field func(*Config) *int64) func(*Config, string) error {
 	return func(c *Config, v string) error {
 		if v == "auto" {
-			*field(c) = diskspace.Auto
+			*field(c) = resources.Auto
 			return nil
 		}
 		n, err := quantity.ParseSize(v)

@@ -21,7 +21,7 @@ const (
 	keptSuffix = ".incomplete"
 )
 
-// reservePrefix starts the names of files that only reserve disk space (internal/diskspace). They
+// reservePrefix starts the names of files that only reserve disk space (internal/resources). They
 // are not copied: a copy would only take more space.
 const reservePrefix = "reserve"
 

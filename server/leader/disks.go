@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"github.com/ballastdb/ballast/internal/diskspace"
+	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/gate"
 )
@@ -24,7 +24,7 @@ type DiskMonitorConfig struct {
 	Peers   cluster.Peers
 	Gate    *gate.Gate
 	// Own returns how much room this member's disk has.
-	Own func() diskspace.Level
+	Own func() resources.Level
 	// HandOver hands leadership to another member, preferably one whose disk has room.
 	HandOver func(ctx context.Context) error
 	// Memory gets the voters' answers. May be nil.
@@ -71,7 +71,7 @@ func (r *DiskMonitor) Run(ctx context.Context) {
 type voterDisks struct {
 	voters, roomy int
 	low           []string // names
-	own           diskspace.Level
+	own           resources.Level
 	answers       []cluster.Answer // of the other voters
 }
 
@@ -82,7 +82,7 @@ func (v voterDisks) refusal() string {
 		return fmt.Sprintf("writes are refused, because the disk of %s is low and, of %d voters, only %d answer and have free space: "+
 			"make room there, or start the members that are down; nothing is lost, reads go on, and writes go on by themselves",
 			strings.Join(v.low, ", "), v.voters, v.roomy)
-	case v.own >= diskspace.Tight:
+	case v.own >= resources.Tight:
 		return "writes are refused, because the disk of the leader is nearly full and leadership could not be handed over yet: " +
 			"make room there; nothing is lost, reads go on, and writes go on by themselves"
 	}
@@ -111,7 +111,7 @@ func (r *DiskMonitor) check(ctx context.Context) {
 		r.say("", func() { r.cfg.Logger.Info("there is enough disk space again, and writes are accepted") })
 	}
 	canLead := func(a cluster.Answer) bool { return a.Err == nil && !a.Progress.LowDisk && !a.Progress.Unwell }
-	if v.own >= diskspace.Low && slices.ContainsFunc(v.answers, canLead) {
+	if v.own >= resources.Low && slices.ContainsFunc(v.answers, canLead) {
 		r.handOver(ctx)
 	}
 }
@@ -136,7 +136,7 @@ func (r *DiskMonitor) view(ctx context.Context) (v voterDisks, err error) {
 		if s.Suffrage != raft.Voter || s.ID != r.cfg.LocalID {
 			continue
 		}
-		v.note(s.ID, v.own >= diskspace.Low)
+		v.note(s.ID, v.own >= resources.Low)
 	}
 	v.answers = cluster.AskVoters(ctx, r.cfg.Peers, r.cfg.Roster, configuration, r.cfg.LocalID)
 	for _, a := range v.answers {

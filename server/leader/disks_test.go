@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/ballastdb/ballast/fsm/roster"
-	"github.com/ballastdb/ballast/internal/diskspace"
+	"github.com/ballastdb/ballast/internal/resources"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/gate"
@@ -52,13 +52,13 @@ func TestRoom(t *testing.T) {
 		r := fakes.NewRaft()
 		r.Configuration = raft.Configuration{Servers: []raft.Server{{ID: "a/1"}, {ID: "b/1"}, {ID: "c/1"}, {ID: "d/1", Suffrage: raft.Nonvoter}}}
 		peers := lowPeers{"b/1": {c.second == low, c.second == silent}, "c/1": {c.third == low, c.third == silent}, "d/1": {true, false}}
-		own := map[string]diskspace.Level{ample: diskspace.Ample, low: diskspace.Low, tight: diskspace.Tight}[c.own]
+		own := map[string]resources.Level{ample: resources.Ample, low: resources.Low, tight: resources.Tight}[c.own]
 		gate := &gate.Gate{}
 		var mu sync.Mutex
 		handed := false
 		room := NewDiskMonitor(DiskMonitorConfig{
 			Raft: r, LocalID: "a/1", Roster: fakes.Roster{}, Peers: peers, Gate: gate, Logger: hclog.NewNullLogger(),
-			Own: func() diskspace.Level { return own },
+			Own: func() resources.Level { return own },
 			HandOver: func(context.Context) error {
 				mu.Lock()
 				defer mu.Unlock()

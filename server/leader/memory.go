@@ -10,11 +10,10 @@ import (
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
-	"github.com/ballastdb/ballast/internal/diskspace"
 	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/gate"
-	"github.com/ballastdb/ballast/server/memspace"
 )
 
 // MemoryConfig configures a Memory.
@@ -24,7 +23,7 @@ type MemoryConfig struct {
 	// Limit returns how much memory this member may use in bytes, or 0 if it is not known.
 	Limit func() uint64
 	// State returns the memory that the state needs on every member.
-	State func() memspace.Footprint
+	State func() resources.Footprint
 	// IDBudget returns the setting id_budget_bytes: the current value and the one that operators
 	// chose. SetIDBudget changes the current value.
 	IDBudget    func() (now, wished uint64)
@@ -40,7 +39,7 @@ type Memory struct {
 	// limits has the voters' last answers, because a voter that is down must be able to start
 	// again.
 	limits map[raft.ServerID]uint64
-	level  diskspace.Level
+	level  resources.Level
 	// least is the lowest of them, or 0 if none is known.
 	least atomic.Uint64
 }
@@ -53,7 +52,7 @@ func (m *Memory) rest() {
 	if m == nil {
 		return
 	}
-	m.limits, m.level = nil, diskspace.Unwatched
+	m.limits, m.level = nil, resources.Unwatched
 	m.least.Store(0)
 	m.cfg.Gate.AllowGrowth()
 }
@@ -68,17 +67,17 @@ func (m *Memory) check(ctx context.Context, answers []cluster.Answer) {
 	state := m.cfg.State()
 	level := state.Next(m.level, limit)
 	switch need := state.Needs(limit); {
-	case level >= diskspace.Low && m.level < diskspace.Low:
+	case level >= resources.Low && m.level < resources.Low:
 		m.cfg.Logger.Error("memory is low: what makes the state grow is refused",
 			"smallest", smallest, "limit", limit, "state", need.State, "install_needs", need.Install)
-	case level < diskspace.Low && m.level >= diskspace.Low:
+	case level < resources.Low && m.level >= resources.Low:
 		m.cfg.Logger.Info("memory is sufficient again: the state may grow", "smallest", smallest, "limit", limit)
 	}
 	m.level = level
 	// Each request looks at the state itself, because an import adds tens of megabytes a second.
 	m.cfg.Gate.LimitGrowth(func() string {
 		now := m.cfg.State()
-		if now.Next(level, limit) < diskspace.Low {
+		if now.Next(level, limit) < resources.Low {
 			return ""
 		}
 		return fmt.Sprintf("no new accounts, ledgers, holds or policies: the memory of %s is %s, and with this state a member may need %s; "+
@@ -110,7 +109,7 @@ func (m *Memory) smallest(answers []cluster.Answer) (id raft.ServerID, limit uin
 // fitIDs lowers the budget for operation ids to what fits, and later raises it again up to the
 // operators' value. It waits until the ids almost need the change, because an unused budget costs
 // nothing.
-func (m *Memory) fitIDs(ctx context.Context, limit uint64, state memspace.Footprint) {
+func (m *Memory) fitIDs(ctx context.Context, limit uint64, state resources.Footprint) {
 	if limit == 0 {
 		return
 	}
@@ -140,7 +139,7 @@ func (m *Memory) Unfit(limit uint64, votes bool) error {
 	case need.Start > limit:
 		return fmt.Errorf("it may use %s of memory, and needs %s to start with this state: give it more",
 			render.Bytes(limit), render.Bytes(need.Start))
-	case votes && state.Next(diskspace.Ample, limit) >= diskspace.Low:
+	case votes && state.Next(resources.Ample, limit) >= resources.Low:
 		return fmt.Errorf("it may use %s of memory, and a voter with this state may need %s, as every other has: "+
 			"accounts could no longer be created if it voted; give it more", render.Bytes(limit), render.Bytes(need.Install))
 	}

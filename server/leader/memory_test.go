@@ -9,10 +9,10 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"github.com/ballastdb/ballast/internal/resources"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/gate"
-	"github.com/ballastdb/ballast/server/memspace"
 	"github.com/ballastdb/ballast/server/servertest/fakes"
 )
 
@@ -21,7 +21,7 @@ type memoryCase struct {
 	*Memory
 	t           *testing.T
 	gate        gate.Gate
-	state       memspace.Footprint
+	state       resources.Footprint
 	now, wished uint64
 }
 
@@ -29,7 +29,7 @@ func newMemoryCase(t *testing.T, limit uint64) *memoryCase {
 	c := &memoryCase{t: t, now: 1 << 30, wished: 1 << 30}
 	c.Memory = NewMemory(MemoryConfig{
 		LocalID: "a/1", Gate: &c.gate, Logger: hclog.NewNullLogger(),
-		Limit: func() uint64 { return limit }, State: func() memspace.Footprint { return c.state },
+		Limit: func() uint64 { return limit }, State: func() resources.Footprint { return c.state },
 		IDBudget:    func() (now, wished uint64) { return c.now, c.wished },
 		SetIDBudget: func(_ context.Context, bytes uint64) error { c.now = bytes; return nil },
 	})
@@ -48,7 +48,7 @@ func (c *memoryCase) told(b uint64) {
 func TestStateGrowsWithTheSmallestVoter(t *testing.T) {
 	const small, large = 400 << 20, 4 << 30
 	c := newMemoryCase(t, large)
-	c.state.Lasting = memspace.LargestState(small)
+	c.state.Lasting = resources.LargestState(small)
 	for _, step := range []struct {
 		what    string
 		limit   uint64
@@ -107,11 +107,11 @@ func TestOperationIDsGiveWay(t *testing.T) {
 	if c.told(limit); c.now != first {
 		t.Errorf("it changes from %d to %d, and nothing else did", first, c.now)
 	}
-	c.state.Lasting = memspace.LargestState(limit) / 4 * 3
+	c.state.Lasting = resources.LargestState(limit) / 4 * 3
 	if c.told(limit); c.now > first/2+80 {
 		t.Errorf("with many accounts it goes from %d to %d", first, c.now)
 	}
-	c.state = memspace.Footprint{IDs: c.now}
+	c.state = resources.Footprint{IDs: c.now}
 	if c.told(limit); c.now != first {
 		t.Errorf("without them it is %d, want %d", c.now, first)
 	}
@@ -142,7 +142,7 @@ func TestUnfitMembers(t *testing.T) {
 			t.Errorf("%d, votes %v: %v, want %q", one.limit, one.votes, err, one.want)
 		}
 	}
-	c.state.Lasting = memspace.LargestState(limit) // a member is replaced by one as large
+	c.state.Lasting = resources.LargestState(limit) // a member is replaced by one as large
 	if err := c.Unfit(limit, true); err != nil {
 		t.Error(err)
 	}

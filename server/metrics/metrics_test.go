@@ -13,11 +13,11 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/internal/unwell"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/health"
 	"github.com/ballastdb/ballast/server/leader"
-	"github.com/ballastdb/ballast/server/memspace"
 	"github.com/ballastdb/ballast/server/metrics"
 	"github.com/ballastdb/ballast/server/status"
 )
@@ -67,7 +67,7 @@ func everything() status.Facts {
 		Verdict:         &leader.Verdict{Judgement: leader.Agreed, Index: 5},
 		Scrub:           []status.ScrubFacts{{Part: "memory", Last: time.Now()}},
 		Disk:            &status.DiskFacts{Free: 1, Size: 2, Writable: true},
-		Memory:          &memspace.MemoryUsage{Limit: memspace.MemoryLimit{Bytes: 3}, Used: 2},
+		Memory:          &resources.MemoryUsage{Limit: resources.MemoryLimit{Bytes: 3}, Used: 2},
 	}
 }
 

@@ -3,7 +3,7 @@ package metrics
 import (
 	"math"
 
-	"github.com/ballastdb/ballast/internal/diskspace"
+	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/server/leader"
 	"github.com/ballastdb/ballast/server/status"
 )
@@ -133,7 +133,7 @@ func integrityTable() []scrapedMetric {
 			if f.Disk == nil {
 				return
 			}
-			for _, l := range diskspace.Levels() {
+			for _, l := range resources.Levels() {
 				tell(flag(f.Disk.Room == l), l.String())
 			}
 		}, "level"),

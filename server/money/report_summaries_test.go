@@ -15,7 +15,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/ballastdb/ballast/fsm/sums"
-	"github.com/ballastdb/ballast/internal/diskspace"
+	"github.com/ballastdb/ballast/internal/resources"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/servertest"
 	"github.com/ballastdb/ballast/server/servertest/fakes"
@@ -161,8 +161,8 @@ func TestSumsNeverLeaveOutAHole(t *testing.T) {
 func TestSummariesLeaveTheDiskToWrites(t *testing.T) {
 	t.Parallel()
 	var free atomic.Uint64
-	r := newReporting(t, sums.Config{SummaryEntries: 20, Disk: func() diskspace.DiskState {
-		return diskspace.DiskState{Thresholds: diskspace.Thresholds{Low: 100}, Free: free.Load()}
+	r := newReporting(t, sums.Config{SummaryEntries: 20, Disk: func() resources.DiskState {
+		return resources.DiskState{Thresholds: resources.Thresholds{Low: 100}, Free: free.Load()}
 	}})
 	r.Open(t, "alice")
 	r.metered(t, 60)

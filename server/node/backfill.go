@@ -11,7 +11,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/ledger"
-	"github.com/ballastdb/ballast/internal/diskspace"
+	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/status"
 	"github.com/ballastdb/ballast/snapshots/repair"
@@ -23,7 +23,7 @@ type backfilling struct {
 	*consensus
 
 	backfill *repair.Backfill
-	growth   atomic.Pointer[diskspace.Growth] // nil: not measured yet
+	growth   atomic.Pointer[resources.Growth] // nil: not measured yet
 	// searchesFirst is the place in the configuration of the member that last searched its history
 	// for this one.
 	searchesFirst atomic.Int32

@@ -14,7 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 	"google.golang.org/grpc"
 
-	"github.com/ballastdb/ballast/internal/diskspace"
+	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/internal/wait"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 	"github.com/ballastdb/ballast/server/config"
@@ -77,7 +77,7 @@ func listed(id, address string) *raftv1.CensusMember {
 // reserve file and the audit log; and the findings, which it writes after that.
 func withoutBoot(c map[string][32]byte) map[string][32]byte {
 	for path := range c {
-		if base := filepath.Base(path); base == "boot" || base == "findings" || strings.HasPrefix(base, diskspace.FileName) ||
+		if base := filepath.Base(path); base == "boot" || base == "findings" || strings.HasPrefix(base, resources.FileName) ||
 			filepath.Base(filepath.Dir(path)) == "audit" {
 			delete(c, path)
 		}

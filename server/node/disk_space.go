@@ -10,8 +10,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/ballastdb/ballast/internal/diskspace"
 	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/server/logstore"
@@ -27,7 +27,7 @@ var errNoRoom = errors.New("the disk is low")
 type room struct {
 	*process
 
-	space     *diskspace.DiskMonitor
+	space     *resources.DiskMonitor
 	retention lowDiskRetention // the log's retention, by the settings and the free disk space
 	// fullDiskStarts counts the attempts to start on a full disk.
 	fullDiskStarts atomic.Uint64
@@ -44,7 +44,7 @@ func newRoom(p *process) *room {
 // openSpace frees some of the reserve if the disk is full, so that the start can continue, and then
 // watches the disk space.
 func (rm *room) openSpace(dir string) error {
-	rm.space = diskspace.NewDiskMonitor(diskspace.DiskConfig{
+	rm.space = resources.NewDiskMonitor(resources.DiskConfig{
 		FS: vfs.OS{}, Dir: dir, Low: rm.Config.DiskLow, Reserve: rm.Config.DiskReserve,
 		Measure: func() (free, size uint64, err error) { return rm.measureDisk(dir) }, Logger: rm.Logger.Named("disk"),
 	})
@@ -99,7 +99,7 @@ func (rm *room) findRoom(error) error {
 // awaitRoom waits until there is room to apply something. The journal would wait too, but while it
 // holds the state's lock, which would block all reads.
 func (rm *room) awaitRoom() {
-	for rm.space.State().Level >= diskspace.Tight && rm.space.Check().Free < applyRoom {
+	for rm.space.State().Level >= resources.Tight && rm.space.Check().Free < applyRoom {
 		if rm.findRoom(errNoRoom) != nil {
 			return
 		}
@@ -130,7 +130,7 @@ func (rm *room) watchSpace(ctx context.Context) {
 	ticker := time.NewTicker(spaceTick)
 	defer ticker.Stop()
 	for {
-		rm.retention.setLow(rm.space.Check().Level >= diskspace.Low)
+		rm.retention.setLow(rm.space.Check().Level >= resources.Low)
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
@@ -141,7 +141,7 @@ func (rm *room) watchSpace(ctx context.Context) {
 
 // roomToTakeIn returns nil if data from other members may be written.
 func (rm *room) roomToTakeIn() error {
-	if s := rm.space.State(); s.Level >= diskspace.Low {
+	if s := rm.space.State(); s.Level >= resources.Low {
 		return fmt.Errorf("%w: %s free, but %s needed: free some space", errNoRoom, render.Bytes(s.Free), render.Bytes(s.Clear()))
 	}
 	return nil
@@ -149,7 +149,7 @@ func (rm *room) roomToTakeIn() error {
 
 // roomForLog returns nil if this member accepts entries for its log.
 func (rm *room) roomForLog() error {
-	if s := rm.space.State(); s.Level >= diskspace.Full {
+	if s := rm.space.State(); s.Level >= resources.Full {
 		return fmt.Errorf("this member's disk is full, %s free: it accepts no entries until there is room", render.Bytes(s.Free))
 	}
 	return nil
@@ -207,7 +207,7 @@ func (t *lowDiskRetention) set() {
 // spaceNote describes the free disk space if it is too low, otherwise it returns "".
 func (rm *room) spaceNote() string {
 	s := rm.space.State()
-	if s.Level <= diskspace.Ample {
+	if s.Level <= resources.Ample {
 		return ""
 	}
 	return fmt.Sprintf("its disk is %s, %s free of %s, below %s is low: free some space (docs/runbooks/disk-full.md), "+

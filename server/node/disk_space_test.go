@@ -12,7 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/sys/unix"
 
-	"github.com/ballastdb/ballast/internal/diskspace"
+	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/server/config"
 )
@@ -23,7 +23,7 @@ func TestWriteFindsRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk, free := vfs.NewMem(), uint64(1<<30)
 		n := newNode(Options{Logger: hclog.NewNullLogger()})
-		n.room.space = diskspace.NewDiskMonitor(diskspace.DiskConfig{
+		n.room.space = resources.NewDiskMonitor(resources.DiskConfig{
 			FS: disk, Dir: "/", Low: 8 << 20, Reserve: 4 << 20, Logger: n.Logger,
 			Measure: func() (uint64, uint64, error) { return free, 1 << 30, nil },
 		})

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/fsm/journal"
-	"github.com/ballastdb/ballast/internal/diskspace"
+	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/server/status"
 )
@@ -14,7 +14,7 @@ import (
 // reclaimWhenLow removes expired history at once while the disk is low, until ctx ends.
 func (bf *backfilling) reclaimWhenLow(ctx context.Context) {
 	for wait.For(ctx, spaceTick) == nil {
-		if bf.room.space.State().Level >= diskspace.Low {
+		if bf.room.space.State().Level >= resources.Low {
 			bf.machine.ReclaimEarly()
 		}
 	}
@@ -69,8 +69,8 @@ func (bf *backfilling) growthFacts() (f status.GrowthFacts) {
 // growthNotes announces a disk that is not low yet, but will be soon.
 func (bf *backfilling) growthNotes() []string {
 	f := bf.growthFacts()
-	if !f.Fills || f.Left > diskspace.Notice || bf.room.space.State().Level >= diskspace.Low {
+	if !f.Fills || f.Left > resources.Notice || bf.room.space.State().Level >= resources.Low {
 		return nil
 	}
-	return []string{diskspace.Forecast(f.Left, f.PerDay) + ": enlarge the disk, or set a retention (docs/runbooks/disk-full.md)"}
+	return []string{resources.Forecast(f.Left, f.PerDay) + ": enlarge the disk, or set a retention (docs/runbooks/disk-full.md)"}
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/hashicorp/raft"
 	"google.golang.org/grpc"
 
-	"github.com/ballastdb/ballast/internal/diskspace"
+	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/internal/version"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/health"
@@ -79,7 +79,7 @@ func (ls *leadership) writeProblem() string {
 func (ls *leadership) startRoom() error {
 	room := leader.NewDiskMonitor(leader.DiskMonitorConfig{
 		Raft: ls.raft, LocalID: ls.id, Roster: ls.machine, Peers: ls.peers, Gate: ls.gate, HandOver: ls.toAnyOther, Memory: ls.memory.limiter,
-		Own: func() diskspace.Level { return ls.room.space.State().Level }, Logger: ls.Logger.Named("disk"),
+		Own: func() resources.Level { return ls.room.space.State().Level }, Logger: ls.Logger.Named("disk"),
 	})
 	ls.spawn("end the watch over the voters' disks", room.Run)
 	return nil

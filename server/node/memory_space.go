@@ -9,11 +9,10 @@ import (
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/fsm/page"
 	"github.com/ballastdb/ballast/fsm/proposal"
-	"github.com/ballastdb/ballast/internal/diskspace"
 	"github.com/ballastdb/ballast/internal/garbage"
 	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/server/leader"
-	"github.com/ballastdb/ballast/server/memspace"
 )
 
 // memoryWatch keeps garbage and the state within the memory limit.
@@ -21,13 +20,15 @@ type memoryWatch struct {
 	*consensus
 	proposing *proposing
 
-	monitor *memspace.MemoryMonitor
+	monitor *resources.MemoryMonitor
 	limiter *leader.Memory
 }
 
 // openMemory keeps garbage within the memory limit. It starts before anything is loaded.
 func (mw *memoryWatch) openMemory() {
-	mw.monitor = memspace.NewMemoryMonitor(memspace.MemoryConfig{Limit: memspace.FindMemoryLimit, State: mw.footprint, Logger: mw.Logger.Named("memory")})
+	mw.monitor = resources.NewMemoryMonitor(resources.MemoryConfig{
+		Limit: resources.FindMemoryLimit, State: mw.footprint, Logger: mw.Logger.Named("memory"),
+	})
 	mw.monitor.Check()
 }
 
@@ -49,7 +50,7 @@ func (mw *memoryWatch) watchMemory() error {
 	return nil
 }
 
-func (mw *memoryWatch) footprint() (s memspace.Footprint) {
+func (mw *memoryWatch) footprint() (s resources.Footprint) {
 	if mw.machine != nil {
 		s.IDs, s.Lasting = mw.machine.Footprint()
 	}
@@ -92,7 +93,7 @@ func requestedIDBudget(now uint64, changes []history.Change) uint64 {
 // memoryNote describes the memory if it is too small, otherwise it returns "".
 func (mw *memoryWatch) memoryNote() string {
 	r := mw.monitor.Usage()
-	if r.Level <= diskspace.Ample {
+	if r.Level <= resources.Ample {
 		return ""
 	}
 	return fmt.Sprintf("its memory is %s: %s (%s), a start needs %s and receiving a snapshot %s: give it more (docs/runbooks/memory-low.md)",
@@ -103,7 +104,7 @@ func (mw *memoryWatch) memoryNote() string {
 // memory.
 func (mw *memoryWatch) fits(pages uint64) error {
 	limit := mw.monitor.Usage().Limit
-	need := memspace.Footprint{Lasting: pages * page.Size}.Needs(limit.Bytes).Start
+	need := resources.Footprint{Lasting: pages * page.Size}.Needs(limit.Bytes).Start
 	if limit.Bytes == 0 || need <= limit.Bytes {
 		return nil
 	}

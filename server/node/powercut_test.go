@@ -18,7 +18,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/fsm/page"
 	"github.com/ballastdb/ballast/fsm/proposal"
-	"github.com/ballastdb/ballast/internal/diskspace"
+	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/server/config"
 	"github.com/ballastdb/ballast/server/logstore"
@@ -63,7 +63,7 @@ func (p *powered) start(t *testing.T, members *raft.Configuration) {
 		Fatal: fatal,
 	})
 	p.node, n.id = n, p.serverID()
-	n.room.space = diskspace.NewDiskMonitor(diskspace.DiskConfig{})
+	n.room.space = resources.NewDiskMonitor(resources.DiskConfig{})
 	var err error
 	n.log, err = logstore.OpenInMemory(p.disk, "/log", 64<<10, logstore.Options{
 		Kind: logstore.WAL, Logger: n.Logger, Fatal: fatal, BeforeWrite: func() { time.Sleep(time.Duration(p.slow.Load())) },

@@ -14,6 +14,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/roster"
+	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/internal/version"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 	"github.com/ballastdb/ballast/server/access"
@@ -21,7 +22,6 @@ import (
 	"github.com/ballastdb/ballast/server/forming"
 	"github.com/ballastdb/ballast/server/gate"
 	"github.com/ballastdb/ballast/server/grpcserver"
-	"github.com/ballastdb/ballast/server/memspace"
 	"github.com/ballastdb/ballast/server/metrics"
 	"github.com/ballastdb/ballast/server/status"
 	"github.com/ballastdb/ballast/snapshots/pull"
@@ -111,7 +111,7 @@ func (p *process) joinRequest() *raftv1.JoinRequest {
 	return &raftv1.JoinRequest{
 		ClusterId: p.clusterID(), Id: self.ID,
 		MemberAddress: self.MemberAddress, ClientAddress: self.ClientAddress, OperatorAddress: self.OperatorAddress,
-		Version: version.String(), NewestClusterVersion: self.NewestVersion, MemoryLimit: memspace.FindMemoryLimit().Bytes,
+		Version: version.String(), NewestClusterVersion: self.NewestVersion, MemoryLimit: resources.FindMemoryLimit().Bytes,
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/ballastdb/ballast/internal/diskspace"
+	"github.com/ballastdb/ballast/internal/resources"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/config"
 	"github.com/ballastdb/ballast/server/logstore"
@@ -148,7 +148,7 @@ func TestRecoveryCutShortAnywhere(t *testing.T) {
 func TestRecovery(t *testing.T) {
 	c := survivor(t, loopback(21), 2)
 	before := contents(t, c.DataDir)
-	for _, name := range []string{diskspace.FileName, diskspace.StartFileName} { // these only reserve disk space
+	for _, name := range []string{resources.FileName, resources.StartFileName} { // these only reserve disk space
 		delete(before, filepath.Join(c.DataDir, name))
 	}
 	r := plan(t, c, nil)

@@ -10,9 +10,9 @@ import (
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/page"
-	"github.com/ballastdb/ballast/internal/diskspace"
 	"github.com/ballastdb/ballast/internal/pace"
 	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/server/status"
 	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/snapshots/marks"
@@ -109,11 +109,11 @@ func (o stateOwner) Receive(meta []byte, digest page.Digest) (snapshots.Receiver
 // the snapshot fits, because the log can then be cut.
 func (sn *snapshotting) roomForSnapshot() error {
 	s := sn.room.space.State()
-	if s.Level <= diskspace.Ample {
+	if s.Level <= resources.Ample {
 		return nil
 	}
 	weight := sn.machine.SnapshotStats().SnapshotBytes
-	if s.Level == diskspace.Low && s.Free >= weight+s.Low/2 {
+	if s.Level == resources.Low && s.Free >= weight+s.Low/2 {
 		return nil
 	}
 	return fmt.Errorf("%w: %s free, and a snapshot would write about %s: free some space",

@@ -39,7 +39,7 @@ type TokenStore interface {
 type Tokens struct {
 	ballastv1.UnimplementedTokenServiceServer
 	ballastv1.UnimplementedTokenRenewalServiceServer
-	// Ending, if set, returns the tokens that end soon: see tokenwatch.Watch.Ending.
+	// Ending, if set, returns the tokens that end soon: see access.TokenWatch.Ending.
 	Ending func() map[string]int64
 
 	operator *Service

@@ -7,12 +7,11 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/internal/copies"
-	"github.com/ballastdb/ballast/internal/diskspace"
+	"github.com/ballastdb/ballast/internal/resources"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/health"
 	"github.com/ballastdb/ballast/server/leader"
-	"github.com/ballastdb/ballast/server/memspace"
 )
 
 // Facts are what a member knows about itself at one moment: the numbers of raft and the state
@@ -42,7 +41,7 @@ type Facts struct {
 	Verdict *leader.Verdict
 	Scrub   []ScrubFacts
 	Disk    *DiskFacts
-	Memory  *memspace.MemoryUsage
+	Memory  *resources.MemoryUsage
 	// Blank is what a blank member waits for.
 	Blank string
 	// AwaitsVote means that the member has joined by itself and does not vote yet.
@@ -217,7 +216,7 @@ type DiskFacts struct {
 	// Took is how long the last trial write took.
 	Took time.Duration
 	// Room is the level of free space, Low the number of free bytes below which the disk is low.
-	Room diskspace.Level
+	Room resources.Level
 	Low  uint64
 	// Reserved is the size of the reserve file in bytes, out of ReserveWanted.
 	Reserved, ReserveWanted uint64

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/internal/copies"
-	"github.com/ballastdb/ballast/internal/diskspace"
 	"github.com/ballastdb/ballast/internal/guard"
+	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/server/cluster"
 )
 
@@ -81,7 +81,7 @@ func NotReady(f *Facts) (reasons []string) {
 	if f.Disk != nil && !f.Disk.Writable {
 		no("it cannot write to its disk: %s", f.Disk.Problem)
 	}
-	if f.Disk != nil && f.Disk.Room == diskspace.Full {
+	if f.Disk != nil && f.Disk.Room == resources.Full {
 		no("its disk is full: it accepts no log entries until there is free space")
 	}
 	return reasons

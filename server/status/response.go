@@ -11,8 +11,8 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/page"
 	"github.com/ballastdb/ballast/internal/copies"
-	"github.com/ballastdb/ballast/internal/diskspace"
 	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/internal/resources"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/leader"
@@ -141,15 +141,15 @@ func phaseProto(p Phase) ballastv1.Phase {
 	return ballastv1.Phase_PHASE_UNSPECIFIED
 }
 
-func roomProto(l diskspace.Level) ballastv1.DiskRoom {
+func roomProto(l resources.Level) ballastv1.DiskRoom {
 	switch l {
-	case diskspace.Ample:
+	case resources.Ample:
 		return ballastv1.DiskRoom_DISK_ROOM_AMPLE
-	case diskspace.Low:
+	case resources.Low:
 		return ballastv1.DiskRoom_DISK_ROOM_LOW
-	case diskspace.Tight:
+	case resources.Tight:
 		return ballastv1.DiskRoom_DISK_ROOM_TIGHT
-	case diskspace.Full:
+	case resources.Full:
 		return ballastv1.DiskRoom_DISK_ROOM_FULL
 	}
 	return ballastv1.DiskRoom_DISK_ROOM_UNSPECIFIED

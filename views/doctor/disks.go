@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ballastdb/ballast/internal/diskspace"
 	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/internal/resources"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -95,12 +95,12 @@ func (c *diagnosis) room(m *Member, disk *ballastv1.DiskStatus) {
 
 func (c *diagnosis) growth(m *Member, disk *ballastv1.DiskStatus) {
 	left := disk.GetTimeLeft()
-	if left == nil || left.AsDuration() > diskspace.Notice {
+	if left == nil || left.AsDuration() > resources.Notice {
 		return
 	}
 	c.add(Finding{
 		Check: "disk-fills-up", Severity: Warning, Member: m.Name, Page: pageFull,
-		What:  diskspace.Forecast(left.AsDuration(), disk.GetGrowthBytesPerDay()),
+		What:  resources.Forecast(left.AsDuration(), disk.GetGrowthBytesPerDay()),
 		Do:    "enlarge the disk, or let old entries expire (docs/operating/retention.md)",
 		DoNot: "do not wait until it is low: all members' disks grow alike, so writes stop then",
 	})

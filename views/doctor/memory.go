@@ -31,7 +31,7 @@ func checkMemory(c *diagnosis) {
 	}
 }
 
-// moreMemory says how to raise a limit. from is its source, as memspace.Limit names it.
+// moreMemory says how to raise a limit. from is its source, as resources.MemoryLimit names it.
 func moreMemory(from string) string {
 	switch from {
 	case "GOMEMLIMIT":

@@ -1,33 +1,31 @@
-package memspace
+package resources
 
 import (
 	"testing"
 
 	"pgregory.net/rapid"
-
-	"github.com/ballastdb/ballast/internal/diskspace"
 )
 
 func TestLevels(t *testing.T) {
 	const limit = 800 << 20
 	most := LargestState(limit)
-	level := diskspace.Unwatched
+	level := Unwatched
 	for _, c := range []struct {
 		lasting uint64
-		want    diskspace.Level
+		want    Level
 	}{
-		{0, diskspace.Ample},
-		{most*93/100 - most/idPart, diskspace.Ample},
-		{most*95/100 - most/idPart, diskspace.Low}, // a snapshot still fits
-		{most*93/100 - most/idPart, diskspace.Low}, // it is not left where it was entered
-		{most * 2 / 5, diskspace.Ample},
-		{2 * most, diskspace.Full},
+		{0, Ample},
+		{most*93/100 - most/idPart, Ample},
+		{most*95/100 - most/idPart, Low}, // a snapshot still fits
+		{most*93/100 - most/idPart, Low}, // it is not left where it was entered
+		{most * 2 / 5, Ample},
+		{2 * most, Full},
 	} {
 		if level = (Footprint{Lasting: c.lasting}).Next(level, limit); level != c.want {
 			t.Errorf("with %d of %d: %v, want %v", c.lasting, most, level, c.want)
 		}
 	}
-	if l := (Footprint{Lasting: 1 << 40}).Next(diskspace.Low, 0); l != diskspace.Unwatched {
+	if l := (Footprint{Lasting: 1 << 40}).Next(Low, 0); l != Unwatched {
 		t.Errorf("without a limit: %v", l)
 	}
 }
@@ -37,7 +35,7 @@ func TestAmpleLeavesRoomForAnInstall(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		limit := rapid.Uint64Range(1<<20, 1<<40).Draw(t, "limit")
 		s := Footprint{Lasting: rapid.Uint64Range(0, limit).Draw(t, "lasting"), IDs: rapid.Uint64Range(0, limit).Draw(t, "ids")}
-		if s.Next(diskspace.Ample, limit) > diskspace.Ample {
+		if s.Next(Ample, limit) > Ample {
 			return
 		}
 		if s.Needs(limit).Install > limit {

@@ -1,4 +1,4 @@
-package diskspace
+package resources
 
 import (
 	"math"

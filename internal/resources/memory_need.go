@@ -1,11 +1,7 @@
-// Package memspace reports whether a member's state still fits into its memory, with the same
-// levels that diskspace has for disks.
-//
+package resources
+
 // There is enough memory while the state fits twice. A member that installs its leader's snapshot
 // keeps the old state until the new one is complete.
-package memspace
-
-import "github.com/ballastdb/ballast/internal/diskspace"
 
 const (
 	// maxApart is what a member needs besides its state: buffers, the newest log entries, garbage.
@@ -51,12 +47,12 @@ func (s Footprint) Needs(limit uint64) MemoryNeed {
 
 // Next returns the new level, given the current one. It is low shortly before the state stops
 // fitting twice.
-func (s Footprint) Next(now diskspace.Level, limit uint64) diskspace.Level {
+func (s Footprint) Next(now Level, limit uint64) Level {
 	if limit == 0 {
-		return diskspace.Unwatched
+		return Unwatched
 	}
 	need := s.Needs(limit)
-	return diskspace.Thresholds{Low: need.State + need.State/marginPart}.Next(now, limit-min(limit, need.Start), false)
+	return Thresholds{Low: need.State + need.State/marginPart}.Next(now, limit-min(limit, need.Start), false)
 }
 
 // IDBudget returns how much memory the ids may take: half of what the rest of the state leaves. So

@@ -1,7 +1,4 @@
-// Package diskspace watches the free space of a disk. A Monitor rates it as a Level and keeps a
-// reserve file, which it shrinks to free space when the disk is nearly full. Callers decide what
-// each level means for them; docs/internals/disk-space.md describes the rules of a member.
-package diskspace
+package resources
 
 // Level is how much free space there is. Higher is worse.
 type Level int

@@ -1,12 +1,10 @@
-package memspace
+package resources
 
 import (
 	"runtime/metrics"
 	"sync"
 
 	"github.com/hashicorp/go-hclog"
-
-	"github.com/ballastdb/ballast/internal/diskspace"
 )
 
 // MemoryConfig configures a Monitor.
@@ -20,7 +18,7 @@ type MemoryConfig struct {
 
 // MemoryUsage is the result of the last check.
 type MemoryUsage struct {
-	Level diskspace.Level
+	Level Level
 	Limit MemoryLimit
 	// Used is the memory that the process has at present, including garbage.
 	Used uint64
@@ -72,7 +70,7 @@ func inUse() uint64 {
 	return s[0].Value.Uint64() - s[1].Value.Uint64()
 }
 
-func (k *MemoryMonitor) reportChange(before diskspace.Level) {
+func (k *MemoryMonitor) reportChange(before Level) {
 	r := &k.room
 	if r.Level == before {
 		return
@@ -80,13 +78,13 @@ func (k *MemoryMonitor) reportChange(before diskspace.Level) {
 	log := k.cfg.Logger.With("was", before.String(), "is", r.Level.String(), "limit", r.Limit.Bytes, "state", r.State,
 		"start_needs", r.Start, "install_needs", r.Install)
 	switch {
-	case r.Level >= diskspace.Tight:
+	case r.Level >= Tight:
 		log.Error("this member may soon fail to start, because its state needs almost all of its memory: give it more; " +
 			"docs/runbooks/memory-low.md says how")
-	case r.Level == diskspace.Low:
+	case r.Level == Low:
 		log.Warn("memory is low: there is little or no room for the second copy of the state that receiving a snapshot needs; " +
 			"docs/runbooks/memory-low.md says what to do")
-	case before > diskspace.Ample:
+	case before > Ample:
 		log.Info("there is enough memory again")
 	}
 }
