@@ -25,8 +25,8 @@ import (
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/timetext"
 	"github.com/ballastdb/ballast/internal/workerkind"
+	"github.com/ballastdb/ballast/workers"
 	"github.com/ballastdb/ballast/workers/archiver"
-	"github.com/ballastdb/ballast/workers/presence"
 )
 
 const (
@@ -74,7 +74,7 @@ func newArchiveRunCommand(a *cli.App) *cobra.Command {
 		if !once {
 			worker := archiveWorker(copier, args[0], standby)
 			worker.Certificate, worker.Logger = a.Cert, config.Logger
-			run = func(ctx context.Context) error { return presence.Run(ctx, c, worker) }
+			run = func(ctx context.Context) error { return workers.Run(ctx, c, worker) }
 		}
 		return runArchiver(ctx, a, copier, status, run)
 	})
@@ -104,13 +104,13 @@ func workerName(target string) string {
 	return cmp.Or(strings.TrimRight(name, "/"), target)
 }
 
-func archiveWorker(copier *archiver.Archiver, target string, standby bool) presence.Worker {
+func archiveWorker(copier *archiver.Archiver, target string, standby bool) workers.Worker {
 	copier.SetStandby(standby)
-	return presence.Worker{
+	return workers.Worker{
 		Kind: workerkind.Archiver, Name: workerName(target), TakesTurns: standby,
-		State: func() presence.State {
+		State: func() workers.State {
 			s := copier.Status()
-			return presence.State{Position: &s.Sequence, Lag: time.Duration(s.LagSeconds * float64(time.Second)), Problem: s.Failing}
+			return workers.State{Position: &s.Sequence, Lag: time.Duration(s.LagSeconds * float64(time.Second)), Problem: s.Failing}
 		},
 		Work: func(ctx context.Context) error {
 			copier.SetStandby(false)

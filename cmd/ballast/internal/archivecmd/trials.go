@@ -15,7 +15,7 @@ import (
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/internal/workerkind"
-	"github.com/ballastdb/ballast/workers/presence"
+	"github.com/ballastdb/ballast/workers"
 )
 
 // Pauses after a trial has failed.
@@ -59,7 +59,7 @@ func runTrials(ctx context.Context, a *cli.App, target string, every time.Durati
 		recorded: func(ctx context.Context) (time.Time, error) { return newestTrial(ctx, s) },
 		try:      func(ctx context.Context) error { return a.RunDaemon(ctx, verify...) },
 	}
-	return presence.Run(ctx, c, presence.Worker{
+	return workers.Run(ctx, c, workers.Worker{
 		Kind: workerkind.TrialRestore, Name: workerName(target), TakesTurns: true, State: t.state, Work: t.run, Logger: t.logger,
 		Certificate: a.Cert,
 	})
@@ -135,10 +135,10 @@ func (t *trials) tryIfDue(ctx context.Context) (time.Time, error) {
 	return time.Now(), nil
 }
 
-func (t *trials) state() presence.State {
+func (t *trials) state() workers.State {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	state := presence.State{Problem: t.problem}
+	state := workers.State{Problem: t.problem}
 	if !t.good.IsZero() {
 		state.Lag = time.Since(t.good)
 	}

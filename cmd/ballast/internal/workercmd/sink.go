@@ -21,8 +21,8 @@ import (
 	"github.com/ballastdb/ballast/internal/postgres"
 	"github.com/ballastdb/ballast/internal/workerkind"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/workers"
 	"github.com/ballastdb/ballast/workers/pgsink"
-	"github.com/ballastdb/ballast/workers/presence"
 )
 
 const sinkHelp = `Keep tables in a PostgreSQL database (15 or newer) up to date: ledgers, accounts, holds, grants and every entry. The
@@ -150,10 +150,10 @@ func writeTables(ctx context.Context, a *cli.App, from feed, config *pgsink.Conf
 	if err != nil {
 		return err
 	}
-	return presence.Run(ctx, from.c, presence.Worker{
+	return workers.Run(ctx, from.c, workers.Worker{
 		Kind: workerkind.Postgres, Name: cmp.Or(server.Database, server.User) + "." + config.Schema, Logger: config.Logger, Work: work,
 		Certificate: a.Cert,
-		State:       func() presence.State { return sinkState(handler.Status()) },
+		State:       func() workers.State { return sinkState(handler.Status()) },
 	})
 }
 

@@ -15,8 +15,8 @@ import (
 	"github.com/ballastdb/ballast/internal/quantity"
 	"github.com/ballastdb/ballast/internal/workerkind"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/workers"
 	"github.com/ballastdb/ballast/workers/pgsink"
-	"github.com/ballastdb/ballast/workers/presence"
 	"github.com/ballastdb/ballast/workers/webhook"
 )
 
@@ -128,10 +128,10 @@ func runWebhookSink(ctx context.Context, a *cli.App, cluster filteredFeed, confi
 		}
 		defer done()
 	}
-	return presence.Run(ctx, cluster, presence.Worker{
+	return workers.Run(ctx, cluster, workers.Worker{
 		Kind: workerkind.Webhook, Name: config.Name, Logger: config.Logger,
 		Certificate: a.Cert,
-		State:       func() presence.State { return sinkState(handler.Status()) },
+		State:       func() workers.State { return sinkState(handler.Status()) },
 		Work:        func(ctx context.Context) error { return sinkError(webhook.Run(ctx, cluster, config)) },
 	})
 }

@@ -5,13 +5,13 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/client/topup"
+	"github.com/ballastdb/ballast/workers"
 	"github.com/ballastdb/ballast/workers/pgsink"
-	"github.com/ballastdb/ballast/workers/presence"
 )
 
 // sinkState returns what a sink of either kind reports to the leader.
-func sinkState(s pgsink.Status) presence.State {
-	state := presence.State{Standby: s.Standby, Position: &s.Position}
+func sinkState(s pgsink.Status) workers.State {
+	state := workers.State{Standby: s.Standby, Position: &s.Position}
 	switch w := s.Webhook; {
 	case s.Waiting:
 		state.Problem = s.LastError
@@ -26,7 +26,7 @@ func sinkState(s pgsink.Status) presence.State {
 const errorLasts = 2 * time.Minute
 
 // topUpState returns what a top-up worker reports to the leader.
-func topUpState(s topup.Stats) (state presence.State) {
+func topUpState(s topup.Stats) (state workers.State) {
 	if !s.Heard.IsZero() {
 		state.Lag = time.Since(s.Heard)
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/ballastdb/ballast/internal/quantity"
 	"github.com/ballastdb/ballast/internal/workerkind"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
-	"github.com/ballastdb/ballast/workers/presence"
+	"github.com/ballastdb/ballast/workers"
 	"github.com/ballastdb/ballast/workers/webhook"
 )
 
@@ -93,10 +93,10 @@ func runWorker(ctx context.Context, a *cli.App, c *client.Client, config topup.C
 		defer done()
 	}
 	config.Logger.Info("waiting for top-ups", "worker", config.Name)
-	return presence.Run(working, c, presence.Worker{
+	return workers.Run(working, c, workers.Worker{
 		Kind: workerkind.TopUp, Name: "all", Logger: config.Logger,
 		Certificate: a.Cert,
-		State:       func() presence.State { return topUpState(worker.Stats()) },
+		State:       func() workers.State { return topUpState(worker.Stats()) },
 		Work: func(working context.Context) error {
 			worker.Run(working)
 			if ctx.Err() != nil {

@@ -1,6 +1,6 @@
-// Package presence reports a worker's process to the leader while it runs. A report that fails
+// Package workers reports a worker's process to the leader while it runs. A report that fails
 // never stops the work.
-package presence
+package workers
 
 import (
 	"context"
