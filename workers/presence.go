@@ -1,5 +1,3 @@
-// Package workers reports a worker's process to the leader while it runs. A report that fails
-// never stops the work.
 package workers
 
 import (
@@ -63,7 +61,8 @@ const (
 	lastTimeout   = time.Second
 )
 
-// Run does the work until ctx ends, and returns its error.
+// Run does the work until ctx ends, and returns its error. Meanwhile it reports the process to the
+// leader. A report that fails never stops the work.
 func Run(ctx context.Context, cluster Cluster, w Worker) error {
 	host, _ := os.Hostname() // only people read it
 	r := &reporter{Worker: w, cluster: cluster, id: rand.Text(), host: host, answered: time.Now()}

@@ -51,6 +51,10 @@ var rules = []rule{
 		folder: "workers", folders: []string{"fsm", "server", "transport", "admin", "migrate"},
 		why: "a worker runs beside the cluster, as a caller",
 	},
+	{
+		folder: "workers", direct: true, folders: []string{"workers/archiver", "workers/pgsink", "workers/topups", "workers/webhook"},
+		why: "workers share code through the package workers, and know nothing of each other",
+	},
 	{folder: "fsm/page", onlyStdlib: true, allow: []string{"internal/prefault"}, why: "a leaf: pages know no money, no raft, no network"},
 	{
 		folder: "fsm/format", onlyStdlib: true, allow: []string{"fsm/page", "internal/limits", "internal/prefault"},

@@ -11,7 +11,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/laws"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
-	"github.com/ballastdb/ballast/workers/webhook"
+	"github.com/ballastdb/ballast/workers"
 )
 
 // checkBooks checks the promises that span the whole story. The cluster must be whole.
@@ -106,7 +106,7 @@ func (w *world) checkWebhooks() {
 	entries := append(w.statement(till), w.statement(customer)...)
 	w.await("a webhook does not arrive", repairLimit, func(context.Context) error {
 		for _, e := range entries {
-			if _, arrived := w.services.received.Load(delivery{webhook.EventID(e), e.GetSequence()}); !arrived {
+			if _, arrived := w.services.received.Load(delivery{workers.EventID(e), e.GetSequence()}); !arrived {
 				return fmt.Errorf("entry %d is missing", e.GetSequence())
 			}
 		}

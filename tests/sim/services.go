@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"iter"
 	"net/http"
 	"os"
 	"sync"
@@ -20,6 +19,7 @@ import (
 	"github.com/ballastdb/ballast/client/topup"
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/workers"
 	"github.com/ballastdb/ballast/workers/archiver"
 	"github.com/ballastdb/ballast/workers/webhook"
 )
@@ -176,17 +176,10 @@ func sendWebhooks(ctx context.Context, c *client.Client, from *sockets, logger h
 	endpoint := must(webhook.NewEndpoint("http://"+receiverAddress, secrets, false))
 	endpoint.DialWith(from.dialTCP)
 	defer endpoint.Close()
-	return webhook.Run(ctx, shopFeed{c}, webhook.Config{
-		Name: shop, After: new(uint64(0)), Endpoint: endpoint, Concurrency: 4, Timeout: 5 * time.Second, GiveUpAfter: time.Hour,
-		Lease: 5 * time.Second, Logger: logger, Report: func(webhook.Status) {},
+	return webhook.Run(ctx, workers.Feed{Client: c, Filter: &ballastv1.WatchFilter{Ledger: shop}}, webhook.Config{
+		SinkConfig: workers.SinkConfig{Name: shop, After: new(uint64), Lease: 5 * time.Second, Logger: logger, Report: func(workers.SinkStatus) {}},
+		Endpoint:   endpoint, Concurrency: 4, Timeout: 5 * time.Second, GiveUpAfter: time.Hour,
 	})
-}
-
-type shopFeed struct{ *client.Client }
-
-// Follow implements webhook.Cluster.
-func (f shopFeed) Follow(ctx context.Context, after client.Position) iter.Seq2[*ballastv1.WatchResponse, error] {
-	return f.Watch(ctx, client.From(after), client.WithFilter(&ballastv1.WatchFilter{Ledger: shop}), client.WithHeartbeat(time.Second))
 }
 
 // delivery is a webhook's id, and the entry that its body names.

@@ -3,14 +3,15 @@ package archiver
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"net/http"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"github.com/ballastdb/ballast/internal/workerkind"
+	"github.com/ballastdb/ballast/workers"
 )
 
 // Status says how far an archive is. Times are by the archiver's clock. Zero ones mean never.
@@ -70,8 +71,8 @@ func (m *monitor) change(do func(*Status)) {
 	do(&m.status)
 }
 
-// SetStandby says whether another archiver does the work.
-func (m *monitor) SetStandby(standby bool) { m.change(func(s *Status) { s.Standby = standby }) }
+// setStandby says whether another archiver does the work.
+func (m *monitor) setStandby(standby bool) { m.change(func(s *Status) { s.Standby = standby }) }
 
 func (m *monitor) uploaded(bytes int) {
 	m.change(func(s *Status) { s.UploadedBytes += uint64(bytes) })
@@ -107,49 +108,43 @@ func (m *monitor) Status() Status {
 	return s
 }
 
-// metric is one number of the Status for Prometheus. docs/operating/archive.md lists them.
-type metric struct {
-	name, help string
-	counter    bool
-	value      func(Status) float64
-}
-
-var metrics = []metric{
+// metrics are listed in docs/operating/archive.md.
+var metrics = []workers.Metric[Status]{
 	{
-		name: "lag_seconds", help: "Seconds since all that the cluster had could be restored from the archive.",
-		value: func(s Status) float64 { return s.LagSeconds },
+		Name: "lag_seconds", Help: "Seconds since all that the cluster had could be restored from the archive.",
+		Value: func(s Status) float64 { return s.LagSeconds },
 	},
 	{
-		name: "sequence", help: "Sequence number of the newest entry that can be restored.",
-		value: func(s Status) float64 { return float64(s.Sequence) },
+		Name: "sequence", Help: "Sequence number of the newest entry that can be restored.",
+		Value: func(s Status) float64 { return float64(s.Sequence) },
 	},
 	{
-		name: "verified_timestamp_seconds", help: "Unix time of the newest good trial restore; 0 if there was none.",
-		value: func(s Status) float64 { return float64(max(s.Verified.Unix(), 0)) },
+		Name: "verified_timestamp_seconds", Help: "Unix time of the newest good trial restore; 0 if there was none.",
+		Value: func(s Status) float64 { return float64(max(s.Verified.Unix(), 0)) },
 	},
 	{
-		name: "last_gap_timestamp_seconds", help: "Unix time of the end of the newest gap; 0 if there is none.",
-		value: func(s Status) float64 { return float64(max(s.Gap.Unix(), 0)) },
+		Name: "last_gap_timestamp_seconds", Help: "Unix time of the end of the newest gap; 0 if there is none.",
+		Value: func(s Status) float64 { return float64(max(s.Gap.Unix(), 0)) },
 	},
 	{
-		name: "conditional_writes", help: "0 if the store ignores conditional writes, otherwise 1.",
-		value: func(s Status) float64 { return flag(!s.Unconditional) },
+		Name: "conditional_writes", Help: "0 if the store ignores conditional writes, otherwise 1.",
+		Value: func(s Status) float64 { return workers.OneIf(!s.Unconditional) },
 	},
 	{
-		name: "failing", help: "1 while an upload or the retention fails, otherwise 0.",
-		value: func(s Status) float64 { return flag(s.Failing != "") },
+		Name: "failing", Help: "1 while an upload or the retention fails, otherwise 0.",
+		Value: func(s Status) float64 { return workers.OneIf(s.Failing != "") },
 	},
 	{
-		name: "standby", help: "1 while another archiver does the work, otherwise 0.",
-		value: func(s Status) float64 { return flag(s.Standby) },
+		Name: "standby", Help: "1 while another archiver does the work, otherwise 0.",
+		Value: func(s Status) float64 { return workers.OneIf(s.Standby) },
 	},
 	{
-		name: "uploaded_bytes_total", help: "Bytes written to the store.", counter: true,
-		value: func(s Status) float64 { return float64(s.UploadedBytes) },
+		Name: "uploaded_bytes_total", Help: "Bytes written to the store.",
+		Value: func(s Status) float64 { return float64(s.UploadedBytes) },
 	},
 	{
-		name: "errors_total", help: "Rounds in which something failed.", counter: true,
-		value: func(s Status) float64 { return float64(s.Errors) },
+		Name: "errors_total", Help: "Rounds in which something failed.",
+		Value: func(s Status) float64 { return float64(s.Errors) },
 	},
 }
 
@@ -158,35 +153,34 @@ const metricPrefix = "ballast_archive_"
 // MetricNames lists the archiver's metrics.
 func MetricNames() (names []string) {
 	for _, one := range metrics {
-		names = append(names, metricPrefix+one.name)
+		names = append(names, metricPrefix+one.Name)
 	}
 	return names
 }
 
-func flag(set bool) float64 {
-	if set {
-		return 1
+// Handler answers /status as JSON, and /metrics for Prometheus.
+func (m *monitor) Handler() http.Handler { return workers.Handler(m.Status, metricPrefix, metrics) }
+
+// Worker returns the archiver as a worker. With standby, it waits while another one copies to the
+// target.
+func (a *Archiver) Worker(target string, standby bool) workers.Worker {
+	a.setStandby(standby)
+	return workers.Worker{
+		Kind: workerkind.Archiver, Name: workerName(target), TakesTurns: standby, Logger: a.logger,
+		State: func() workers.State {
+			s := a.Status()
+			return workers.State{Position: &s.Sequence, Lag: time.Duration(s.LagSeconds * float64(time.Second)), Problem: s.Failing}
+		},
+		Work: func(ctx context.Context) error {
+			a.setStandby(false)
+			defer a.setStandby(standby)
+			return a.Run(ctx)
+		},
 	}
-	return 0
 }
 
-// Handler answers /status as JSON, and /metrics for Prometheus.
-func (m *monitor) Handler() http.Handler {
-	registry := prometheus.NewRegistry()
-	for _, one := range metrics {
-		options := prometheus.Opts{Name: metricPrefix + one.name, Help: one.help}
-		value := func() float64 { return one.value(m.Status()) }
-		if one.counter {
-			registry.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts(options), value))
-		} else {
-			registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts(options), value))
-		}
-	}
-	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))
-	mux.HandleFunc("GET /status", func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(m.Status()) // the caller may have left
-	})
-	return mux
+// workerName returns the name of the workers for a target.
+func workerName(target string) string {
+	name, _, _ := strings.Cut(target, "?credentials=")
+	return cmp.Or(strings.TrimRight(name, "/"), target)
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/internal/testing/pgtest"
+	"github.com/ballastdb/ballast/workers"
 )
 
 // blockWriting returns when the sink is in the middle of a transaction that it cannot finish.
@@ -80,7 +81,9 @@ func TestRestartedServer(t *testing.T) {
 		r.blockWriting(connect)
 		end(t)
 		r.book.grow(10)
-		r.await("its lag", func(s Status) bool { return s.Waiting && s.Behind() > 0 && s.Newest == uint64(len(r.book.entries)) })
+		r.await("its lag", func(s workers.SinkStatus) bool {
+			return s.Waiting && s.Behind() > 0 && s.Newest == uint64(len(r.book.entries))
+		})
 		server.Up(t)
 		r.catchesUp(connect)
 	}
@@ -116,7 +119,7 @@ func TestLostConnection(t *testing.T) {
 		r := begin(t, "patient", server.Relay(t, "postgres", all, "SET sequence"), short)
 		r.says(`reason="an earlier session of this sink still holds the lock"`)
 		// The operator does what the last error says, as often as it says so.
-		r.await("to go on", func(s Status) bool {
+		r.await("to go on", func(s workers.SinkStatus) bool {
 			if _, advice, found := strings.Cut(s.LastError, "end it with "); found {
 				pgtest.Do(t, connect, advice)
 			}

@@ -13,11 +13,12 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/workers"
 )
 
 // running is a sink that runs as a service, seen as an operator sees it: by its log and status.
 type running struct {
-	StatusHandler
+	workers.SinkMonitor
 	t     *testing.T
 	book  *book
 	ended chan struct{}
@@ -32,7 +33,7 @@ func start(t *testing.T, c Config) *running {
 	t.Helper()
 	r := &running{t: t, book: newBook(1).grow(20), ended: make(chan struct{})}
 	c.Once, c.Logger = false, hclog.New(&hclog.LoggerOptions{Output: &r.log, Mutex: &r.logMu})
-	r.Watch(&c)
+	c.ReportTo(&r.SinkMonitor)
 	go func() {
 		defer close(r.ended)
 		r.err = Run(t.Context(), member{r.book}, c)
@@ -47,7 +48,7 @@ func (r *running) logged() string {
 	return r.log.String()
 }
 
-func (r *running) await(what string, holds func(Status) bool) {
+func (r *running) await(what string, holds func(workers.SinkStatus) bool) {
 	r.t.Helper()
 	for late := time.After(2 * time.Minute); !holds(r.Status()); {
 		select {
@@ -63,13 +64,13 @@ func (r *running) await(what string, holds func(Status) bool) {
 // says waits until the log has a text.
 func (r *running) says(text string) {
 	r.t.Helper()
-	r.await(text, func(Status) bool { return strings.Contains(r.logged(), text) })
+	r.await(text, func(workers.SinkStatus) bool { return strings.Contains(r.logged(), text) })
 }
 
 // catchesUp waits until the sink reports that it has written the book, and compares every row.
 func (r *running) catchesUp(connect string) {
 	r.t.Helper()
-	r.await("all entries", func(s Status) bool { return !s.Waiting && s.Position == uint64(len(r.book.entries)) })
+	r.await("all entries", func(s workers.SinkStatus) bool { return !s.Waiting && s.Position == uint64(len(r.book.entries)) })
 	r.book.check(r.t, connect, r.Status().Schema)
 }
 

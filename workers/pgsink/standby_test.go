@@ -10,6 +10,7 @@ import (
 
 	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/testing/pgtest"
+	"github.com/ballastdb/ballast/workers"
 )
 
 func TestASecondSinkStandsBy(t *testing.T) {
@@ -35,7 +36,7 @@ func TestASecondSinkStandsBy(t *testing.T) {
 	}
 	c.Timeout = 2 * time.Second
 	second := start(t, c)
-	second.await("a wait that outlasts the timeout", func(s Status) bool {
+	second.await("a wait that outlasts the timeout", func(s workers.SinkStatus) bool {
 		return s.Standby && !s.Waiting && strings.Count(second.logged(), "waiting for it") > 1
 	})
 	if err := first.Close(t.Context()); err != nil {

@@ -2,35 +2,23 @@ package pgsink
 
 import (
 	"errors"
-	"io"
-	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/ballastdb/ballast/workers"
 )
 
 func TestSightTells(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var sight StatusHandler
+	var monitor workers.SinkMonitor
 	c := configOf("", "books")
-	sight.Watch(&c)
-	ended := make(chan error, 1)
-	go func() { ended <- sight.Serve(listener) }()
+	c.ReportTo(&monitor)
 	get := func(path string) string {
-		answer, err := http.Get("http://" + listener.Addr().String() + path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer answer.Body.Close()
-		text, err := io.ReadAll(answer.Body)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return string(text)
+		answer := httptest.NewRecorder()
+		monitor.Handler().ServeHTTP(answer, httptest.NewRequest(http.MethodGet, path, nil))
+		return answer.Body.String()
 	}
 	c.Failed(errors.New("no route"))
 	if text := get("/status"); !strings.Contains(text, `"waiting":true,"last_error":"no route"`) ||
@@ -51,10 +39,5 @@ func TestSightTells(t *testing.T) {
 		if name, is := strings.CutPrefix(line, "# TYPE "); is && !strings.Contains(string(page), "`"+strings.Fields(name)[0]+"`") {
 			t.Errorf("docs/reference/metrics.md lacks %s", name)
 		}
-	}
-	http.DefaultClient.CloseIdleConnections()
-	_ = listener.Close()
-	if err := <-ended; !errors.Is(err, net.ErrClosed) {
-		t.Error(err)
 	}
 }

@@ -5,51 +5,49 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync"
 	"time"
-
-	"google.golang.org/protobuf/proto"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/workers"
 )
 
-const (
-	// maxPending is how many events may wait in memory before the feed is no longer read.
-	maxPending = 10_000
-	// saveInterval is the shortest time between saves. A crash repeats about this much.
-	saveInterval = 200 * time.Millisecond
-	// releaseTimeout limits the last save of a process that stops.
-	releaseTimeout = 5 * time.Second
-	// maxResends is how many failed events are queued at a time.
-	maxResends = 50
-)
+// maxResends is how many failed events are queued at a time.
+const maxResends = 50
 
-// delivery sends events while this process holds the lease. Only the goroutine of run uses its
-// fields.
+// Config configures a webhook sink. All fields are required.
+type Config struct {
+	workers.SinkConfig
+	Endpoint *Endpoint
+	// Concurrency limits the requests in flight, and Timeout limits each of them.
+	Concurrency int
+	Timeout     time.Duration
+	// GiveUpAfter is how long a receiver that works may reject an event before it counts as failed.
+	GiveUpAfter time.Duration
+}
+
+// Run sends webhooks until ctx ends. It returns an error only if a person has to act.
+func Run(ctx context.Context, cluster workers.SinkCluster, c Config) error {
+	return workers.RunSink(ctx, cluster, c.SinkConfig, func(t *workers.Turn) workers.Delivery {
+		return &delivery{
+			Turn: t, config: c, queue: newQueue(c.GiveUpAfter), backoff: backoff{most: min(maxPause, c.GiveUpAfter/4)},
+			failed: map[uint64]*ballastv1.FailedEvent{}, resending: map[uint64]bool{},
+		}
+	})
+}
+
+// delivery sends events while this process holds the lease.
 type delivery struct {
-	*sink
+	*workers.Turn
+	config  Config
 	queue   *queue
 	backoff backoff
-	// read is how far the feed was read.
-	read  client.Position
-	watch *watch
-
-	// record is the sink as the cluster has it. savedAt is when its save was requested, which is
-	// when the lease began. changed means that an event was done since.
-	record  *ballastv1.Sink
-	savedAt time.Time
-	changed bool
-	// failed has the changes of record.Failed that are not saved yet. nil removes an event.
+	// failed has the changes of Record.Failed that are not saved yet. nil removes an event.
 	failed map[uint64]*ballastv1.FailedEvent
 	// resending has the failed events that are in the queue.
 	resending map[uint64]bool
-
-	workers  sync.WaitGroup
-	inFlight int
-	attempts chan attempt
 }
 
 // attempt is a request that has ended.
@@ -59,119 +57,54 @@ type attempt struct {
 	answer answer
 }
 
-func newDelivery(s *sink, record *ballastv1.Sink, savedAt time.Time) *delivery {
-	return &delivery{
-		sink: s, queue: newQueue(s.GiveUpAfter), backoff: backoff{most: min(maxPause, s.GiveUpAfter/4)},
-		read: client.Position{Sequence: record.GetPosition()}, record: record, savedAt: savedAt,
-		failed: map[uint64]*ballastv1.FailedEvent{}, resending: map[uint64]bool{}, attempts: make(chan attempt, s.Concurrency),
-	}
-}
-
-// run delivers until ctx ends, the lease is lost, or the feed cannot continue. If this process then
-// stops, it saves its position and frees the lease.
-func (d *delivery) run(ctx context.Context) error {
-	leased, end := context.WithCancelCause(ctx)
-	expiry := time.AfterFunc(time.Until(d.leaseEnd()), func() { end(errLeaseEnded) })
-	defer expiry.Stop()
-	d.follow(leased)
-	end(d.loop(leased, expiry))
-	d.workers.Wait()
-	err := context.Cause(leased)
-	if ctx.Err() != nil || errors.Is(err, client.ErrExpired) || errors.Is(err, opinfo.ErrNewerKind) {
-		d.release(ctx)
-	}
-	return err
-}
-
-func (d *delivery) leaseEnd() time.Time { return d.savedAt.Add(d.Lease) }
-
-func (d *delivery) loop(ctx context.Context, expiry *time.Timer) error {
-	wake := time.NewTimer(0)
-	defer wake.Stop()
-	for ctx.Err() == nil {
-		if !time.Now().Before(d.leaseEnd()) { // after a pause of the process, the timer may be late
-			return errLeaseEnded
-		}
-		if !time.Now().Before(d.nextSave()) {
-			if err := d.save(ctx, d.holder); err != nil {
-				return err
-			}
-			expiry.Reset(time.Until(d.leaseEnd()))
-			if err := d.queueResends(ctx); err != nil {
-				return err
-			}
-		}
-		wake.Reset(time.Until(d.sendWhatIsDue(ctx)))
-		d.status.Pending, d.status.Waiting = d.queue.size, d.backoff.active() && d.queue.size > 0
-		d.Report(d.status)
-		d.leaveStalledMember(ctx)
-		more := d.watch.parts
-		if d.queue.size >= maxPending {
-			more = nil
-		}
-		select {
-		case part := <-more:
-			if err := opinfo.CheckKinds(part.GetEntries()...); err != nil {
-				return err
-			}
-			d.enqueue(part)
-		case err := <-d.watch.failure:
-			return err
-		case a := <-d.attempts:
-			if a.answer.status != 0 || ctx.Err() == nil { // otherwise it was cancelled here
-				d.finish(ctx, &a)
-			}
-		case <-wake.C:
-		case <-ctx.Done():
-		}
-	}
-	return ctx.Err()
-}
-
-func (d *delivery) enqueue(part *ballastv1.WatchResponse) {
+// Add implements workers.Delivery.
+func (d *delivery) Add(entries []*ballastv1.Entry) {
 	now := time.Now()
-	for _, entry := range part.GetEntries() {
+	for _, entry := range entries {
 		// An earlier process may have given it up while an older event held the position back.
-		if _, givenUp := findFailed(d.record.GetFailed(), entry.GetSequence()); !givenUp {
+		if _, givenUp := findFailed(d.Record.GetFailed(), entry.GetSequence()); !givenUp {
 			d.queue.add(entry, false, now)
 		}
 	}
-	d.read = client.PositionOf(part)
 }
 
-// sendWhatIsDue starts all requests that may start now. It returns when the loop must look again.
-func (d *delivery) sendWhatIsDue(ctx context.Context) time.Time {
-	limit := d.Concurrency
+// Send implements workers.Delivery.
+func (d *delivery) Send(ctx context.Context) time.Time {
+	d.Status.Webhook.Pending, d.Status.Waiting = d.queue.size, d.backoff.active() && d.queue.size > 0
+	limit := d.config.Concurrency
 	if d.backoff.active() {
 		limit = 1
 	}
-	for d.inFlight < limit {
+	for d.InFlight() < limit {
 		due, waiting := d.queue.nextDue()
 		if !waiting {
 			break
 		}
 		now := time.Now()
 		if due = later(due, d.backoff.ends()); due.After(now) {
-			return slices.MinFunc([]time.Time{due, d.nextSave()}, time.Time.Compare)
+			return due
 		}
 		d.send(ctx, d.queue.next(now, d.backoff.active()))
 	}
-	return d.nextSave()
+	return time.Time{}
 }
 
 func (d *delivery) send(ctx context.Context, e *event) {
-	d.inFlight++
-	d.workers.Go(func() {
-		ctx, cancel := context.WithTimeout(ctx, d.Timeout)
+	a := attempt{event: e, sentAt: time.Now()}
+	d.Go(func() {
+		ctx, cancel := context.WithTimeout(ctx, d.config.Timeout)
 		defer cancel()
-		d.attempts <- attempt{event: e, sentAt: time.Now(), answer: d.Endpoint.sendEvent(ctx, e.entry)}
+		a.answer = d.config.Endpoint.sendEvent(ctx, e.entry)
+	}, func() {
+		if ctx.Err() == nil || a.answer.accepted() { // otherwise the turn is over
+			d.finish(ctx, &a)
+		}
 	})
 }
 
 // finish decides what follows from an answer.
 func (d *delivery) finish(ctx context.Context, a *attempt) {
 	e, now, sequence := a.event, time.Now(), a.event.entry.GetSequence()
-	d.inFlight--
 	if a.answer.accepted() && d.backoff.failures > 1 {
 		d.Logger.Info("the receiver accepts events again")
 	}
@@ -179,23 +112,23 @@ func (d *delivery) finish(ctx context.Context, a *attempt) {
 	delete(d.resending, sequence)
 	if a.answer.accepted() {
 		d.queue.delivered(e, now)
-		d.status.Delivered++
-		if d.changed = true; e.isResend() {
+		d.Status.Webhook.Delivered++
+		if d.Changed = true; e.isResend() {
 			d.failed[sequence] = nil
 		}
 		return
 	}
-	d.status.Errors++
-	d.noteError("an event was not delivered", a.answer.problem(), "entry", sequence)
+	d.Status.Webhook.Errors++
+	d.NoteError("an event was not delivered", a.answer.problem(), "entry", sequence)
 	// With a full queue, an outage looks the same as an event that crashes the receiver. So blame
 	// the event.
-	suspect := a.answer.broken() && d.queue.size >= maxPending
+	suspect := a.answer.broken() && d.queue.size >= workers.MaxPending
 	hopeless := d.queue.failed(e, now, a.answer.unavailable() && !suspect)
 	switch {
 	case e.isResend():
 		d.queue.remove(e)
-	case hopeless && len(d.record.GetFailed())+len(d.failed) < limits.FailedEvents:
-		d.Logger.Error("an event is given up: see ballast sink failed", "sink", d.Name, "entry", sequence, "id", EventID(e.entry))
+	case hopeless && len(d.Record.GetFailed())+len(d.failed) < limits.FailedEvents:
+		d.Logger.Error("an event is given up: see ballast sink failed", "sink", d.Name, "entry", sequence, "id", workers.EventID(e.entry))
 		d.queue.giveUp(e, now)
 		d.backoff.reset() // the event was at fault
 	default:
@@ -204,70 +137,29 @@ func (d *delivery) finish(ctx context.Context, a *attempt) {
 		}
 		return
 	}
-	d.failed[sequence], d.changed = &ballastv1.FailedEvent{Sequence: sequence, Status: uint32(a.answer.status)}, true
+	d.failed[sequence], d.Changed = &ballastv1.FailedEvent{Sequence: sequence, Status: uint32(a.answer.status)}, true
 }
 
-func (d *delivery) nextSave() time.Time {
-	if d.changed {
-		return d.savedAt.Add(min(saveInterval, d.Lease/3))
-	}
-	return d.savedAt.Add(d.Lease / 3)
-}
-
-// save stores the position together with the failed events that it has passed. If somebody has
-// marked or discarded failed events meanwhile, it builds on their change.
-func (d *delivery) save(ctx context.Context, holder string) error {
-	for {
-		wanted := proto.CloneOf(d.record)
-		wanted.Holder, wanted.Position = holder, d.queue.position(d.read.Sequence)
-		for sequence, event := range d.failed {
-			wanted.Failed = replaceFailed(wanted.Failed, sequence, event)
-		}
-		asked := time.Now()
-		answer, err := d.cluster.SaveSink(ctx, &ballastv1.SaveSinkRequest{
-			Sink: wanted, ReadSequence: d.read.Sequence, ReadLink: d.read.Link, HolderReports: true,
-		})
-		stored := answer.GetSink()
-		switch {
-		case err != nil:
-			return err
-		case stored == nil:
-			return errDeleted
-		case answer.GetSaved():
-			d.record, d.savedAt, d.changed = stored, asked, false
-			clear(d.failed)
-			d.noteRecord(stored, answer.GetNewestSequence())
-			return nil
-		case stored.GetHolder() != d.holder:
-			return errTakenOver
-		case stored.GetRevision() < d.record.GetRevision(), stored.GetPosition() < d.record.GetPosition():
-			return errRestored
-		}
-		d.record = stored
+// Fill implements workers.Delivery.
+func (d *delivery) Fill(record *ballastv1.Sink, read uint64) {
+	record.Position = d.queue.position(read)
+	for sequence, event := range d.failed {
+		record.Failed = replaceFailed(record.Failed, sequence, event)
 	}
 }
 
-func (d *delivery) release(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
-	defer cancel()
-	if err := d.save(ctx, ""); err != nil {
-		d.Logger.Warn("the last position may not be saved, so the next process may repeat some events", "error", err)
-		return
-	}
-	d.Logger.Info("stopped", "sink", d.Name, "after_entry", d.record.GetPosition())
-}
-
-// queueResends queues the failed events that somebody has marked.
-func (d *delivery) queueResends(ctx context.Context) error {
-	for _, f := range d.record.GetFailed() {
+// Saved implements workers.Delivery. It queues the failed events that somebody has marked.
+func (d *delivery) Saved(ctx context.Context) error {
+	clear(d.failed)
+	for _, f := range d.Record.GetFailed() {
 		sequence := f.GetSequence()
 		if !f.GetResend() || d.resending[sequence] || len(d.resending) >= maxResends {
 			continue
 		}
-		switch entry, err := d.cluster.Entry(ctx, sequence); {
+		switch entry, err := d.Cluster.Entry(ctx, sequence); {
 		case errors.Is(err, client.ErrExpired), errors.Is(err, client.ErrUnknownEntry):
 			d.Logger.Error("a failed event cannot be sent again", "entry", sequence, "error", err)
-			d.failed[sequence], d.changed = &ballastv1.FailedEvent{Sequence: sequence, Status: f.GetStatus()}, true
+			d.failed[sequence], d.Changed = &ballastv1.FailedEvent{Sequence: sequence, Status: f.GetStatus()}, true
 		case err != nil:
 			return err
 		default:

@@ -1,11 +1,6 @@
 // Package webhook sends requests that are signed as Standard Webhooks specifies: the entries of the
 // feed as events (Run), and the calls of the top-up worker (Processor).
 //
-//	feed ──▶ queue ──▶ receiver          the queue keeps each account's events in order
-//	 ▲         │
-//	 │         ▼
-//	 └── position and failed events      saved in the cluster, which also renews the lease
-//
 // The saved position never passes an event that is neither delivered nor listed as failed. So a
 // crash at any moment repeats events, and loses none.
 package webhook

@@ -22,6 +22,7 @@ import (
 	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/workers"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -153,7 +154,7 @@ type process struct {
 	steps, killAt int
 	cutOff        bool
 	sent          int
-	status        Status
+	status        workers.SinkStatus
 }
 
 func (w *world) start(killAt int) *process {
@@ -162,10 +163,11 @@ func (w *world) start(killAt int) *process {
 	ctx, stop := context.WithCancel(w.t.Context())
 	p := &process{w: w, stop: stop, done: make(chan error, 1), killAt: killAt}
 	endpoint.http.Transport = p
+	report := func(s workers.SinkStatus) { w.locked(func() { p.status = s }) }
+	sink := workers.SinkConfig{Name: "mail", After: new(uint64), Lease: w.lease, Logger: hclog.NewNullLogger(), Report: report}
 	go func() {
 		p.done <- Run(ctx, p, Config{
-			Name: "mail", After: new(uint64), Endpoint: endpoint, Concurrency: 4, Timeout: 15 * time.Second, GiveUpAfter: w.giveUpAfter,
-			Lease: w.lease, Logger: hclog.NewNullLogger(), Report: func(s Status) { w.locked(func() { p.status = s }) },
+			SinkConfig: sink, Endpoint: endpoint, Concurrency: 4, Timeout: 15 * time.Second, GiveUpAfter: w.giveUpAfter,
 		})
 	}()
 	return p

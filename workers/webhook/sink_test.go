@@ -12,6 +12,7 @@ import (
 
 	"github.com/ballastdb/ballast/internal/limits"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/workers"
 )
 
 // simulate runs a test in simulated time, in which a sleep ends as soon as the sinks wait too.
@@ -84,7 +85,7 @@ func TestAReceiverThatRejectsEverythingLosesNothing(t *testing.T) {
 				w.add(strings.Repeat("a b c a>c ", 10))
 				time.Sleep(3 * time.Hour)
 				w.locked(func() {
-					if s := p.status; !s.Waiting || s.Position != 2 || s.Pending != 40 || s.Failed != 0 || s.LastError == "" {
+					if s := p.status; !s.Waiting || s.Position != 2 || s.Webhook.Pending != 40 || s.Webhook.Failed != 0 || s.LastError == "" {
 						t.Errorf("status %+v", s)
 					}
 					if perMinute := len(w.requests) / 180; perMinute < 1 || perMinute > 5 {
@@ -132,7 +133,7 @@ func TestARejectedEventHoldsUpOnlyItsAccount(t *testing.T) {
 		time.Sleep(3 * time.Minute)
 		w.wantDone(1)
 		w.locked(func() {
-			if s := p.status; s.Waiting || s.Failed != 1 || s.Delivered != 2 {
+			if s := p.status; s.Waiting || s.Webhook.Failed != 1 || s.Webhook.Delivered != 2 {
 				t.Errorf("status %+v", s)
 			}
 		})
@@ -182,7 +183,7 @@ func TestAnEventThatHangsTheReceiverIsGivenUp(t *testing.T) {
 // The account is so busy that its events fill the queue, and no other account's are read.
 func TestAnEventThatCrashesTheReceiverDoesNotBlockAllForEver(t *testing.T) {
 	simulate(t, func(t *testing.T, w *world) {
-		w.add(strings.Repeat("a ", maxPending+10))
+		w.add(strings.Repeat("a ", workers.MaxPending+10))
 		w.answer(func(sequence uint64) int { return map[bool]int{true: 502, false: 200}[sequence == 1] })
 		w.start(0)
 		time.Sleep(65 * time.Minute)
@@ -302,7 +303,7 @@ func TestARunningSinkFollowsItsRecord(t *testing.T) {
 		w.wantAccepted(1, 2, 3, 3, 2, 3)
 
 		w.locked(func() { w.record = nil })
-		if err := <-p.done; !errors.Is(err, errDeleted) {
+		if err := <-p.done; !errors.Is(err, workers.ErrDeleted) {
 			t.Fatal(err)
 		}
 	})
@@ -335,7 +336,7 @@ func TestEventIDs(t *testing.T) {
 		}
 	}
 	const want = "evt_f1af0677bdceabd3ef9f08f14dd5eeaf"
-	if got := EventID(entry()); got != want {
+	if got := workers.EventID(entry()); got != want {
 		t.Errorf("the id has changed to %s", got)
 	}
 	for i, change := range []func(*ballastv1.Entry){
@@ -346,7 +347,7 @@ func TestEventIDs(t *testing.T) {
 		func(e *ballastv1.Entry) { e.Amount++ },
 	} {
 		other := entry()
-		if change(other); EventID(other) == want {
+		if change(other); workers.EventID(other) == want {
 			t.Errorf("change %d keeps the id", i)
 		}
 	}

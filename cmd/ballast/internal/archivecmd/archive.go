@@ -2,15 +2,11 @@
 package archivecmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"net"
-	"net/http"
 	"os"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -24,7 +20,6 @@ import (
 	"github.com/ballastdb/ballast/internal/quantity"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/timetext"
-	"github.com/ballastdb/ballast/internal/workerkind"
 	"github.com/ballastdb/ballast/workers"
 	"github.com/ballastdb/ballast/workers/archiver"
 )
@@ -72,8 +67,8 @@ func newArchiveRunCommand(a *cli.App) *cobra.Command {
 		copier := archiver.New(config)
 		run := copier.Once
 		if !once {
-			worker := archiveWorker(copier, args[0], standby)
-			worker.Certificate, worker.Logger = a.Cert, config.Logger
+			worker := copier.Worker(args[0], standby)
+			worker.Certificate = a.Cert
 			run = func(ctx context.Context) error { return workers.Run(ctx, c, worker) }
 		}
 		return runArchiver(ctx, a, copier, status, run)
@@ -98,40 +93,12 @@ func openArchive(target string) (store.Store, error) {
 	return s, nil
 }
 
-// workerName returns the name of the workers for a target.
-func workerName(target string) string {
-	name, _, _ := strings.Cut(target, "?credentials=")
-	return cmp.Or(strings.TrimRight(name, "/"), target)
-}
-
-func archiveWorker(copier *archiver.Archiver, target string, standby bool) workers.Worker {
-	copier.SetStandby(standby)
-	return workers.Worker{
-		Kind: workerkind.Archiver, Name: workerName(target), TakesTurns: standby,
-		State: func() workers.State {
-			s := copier.Status()
-			return workers.State{Position: &s.Sequence, Lag: time.Duration(s.LagSeconds * float64(time.Second)), Problem: s.Failing}
-		},
-		Work: func(ctx context.Context) error {
-			copier.SetStandby(false)
-			defer copier.SetStandby(standby)
-			return copier.Run(ctx)
-		},
-	}
-}
-
 func runArchiver(ctx context.Context, a *cli.App, copier *archiver.Archiver, statusAddress string, run func(context.Context) error) error {
-	if statusAddress != "" {
-		listener, err := net.Listen("tcp", statusAddress)
-		if err != nil {
-			return cli.Usagef("--status-address: %v", err)
-		}
-		server := &http.Server{Handler: copier.Handler(), ReadTimeout: 10 * time.Second, WriteTimeout: 10 * time.Second, MaxHeaderBytes: 8 << 10}
-		var serving sync.WaitGroup
-		serving.Go(func() { _ = server.Serve(listener) }) // ends with Close
-		defer serving.Wait()
-		defer server.Close()
+	stop, err := cli.ServeStatus(statusAddress, copier.Handler())
+	if err != nil {
+		return err
 	}
+	defer stop()
 	if err := run(ctx); err != nil {
 		return cli.CodeError{Code: cli.ExitFailed, Err: err}
 	}
@@ -292,4 +259,23 @@ func newArchiveVerifyCommand(a *cli.App) *cobra.Command {
 		return runTrials(cmd.Context(), a, args[0], every, forwarded)
 	}
 	return cmd
+}
+
+// runTrials runs ballastd with the arguments verify at an interval, until ctx ends.
+func runTrials(ctx context.Context, a *cli.App, target string, every time.Duration, verify []string) error {
+	if every < time.Second {
+		return cli.Usagef("--every %s: it must be at least 1s, such as 24h", every)
+	}
+	s, err := openArchive(target)
+	if err != nil {
+		return err
+	}
+	c, err := a.Connect()
+	if err != nil {
+		return err
+	}
+	try := func(ctx context.Context) error { return a.RunDaemon(ctx, verify...) }
+	worker := archiver.TrialWorker(s, target, every, try, hclog.New(&hclog.LoggerOptions{Name: "verify", Output: a.Err}))
+	worker.Certificate = a.Cert
+	return workers.Run(ctx, c, worker)
 }

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/views/doctor"
+	"github.com/ballastdb/ballast/workers"
 	"github.com/ballastdb/ballast/workers/archiver"
-	"github.com/ballastdb/ballast/workers/pgsink"
 )
 
 // archiverStatuses asks archivers for their status.
@@ -39,15 +39,13 @@ const maxSinkStatus = 64 << 10
 func sinkStatuses(ctx context.Context, addresses []string) (sinks []doctor.Sink) {
 	for _, address := range addresses {
 		found := doctor.Sink{Address: address}
-		if status, err := statusAt[pgsink.Status](ctx, address); err != nil {
+		if status, err := statusAt[workers.SinkStatus](ctx, address); err != nil {
 			found.Err = err.Error()
-		} else if status.Standby && status.Webhook == nil {
+		} else if status.Standby && status.Events().Name == "" {
 			continue // it does not read the position
 		} else {
 			found.Behind, found.Heard, found.Waiting, found.LastError = status.Behind(), status.At, status.Waiting, status.LastError
-			if w := status.Webhook; w != nil {
-				found.Webhook, found.Failed = w.Name, w.Failed
-			}
+			found.Webhook, found.Failed = status.Webhook.Name, status.Webhook.Failed
 		}
 		sinks = append(sinks, found)
 	}

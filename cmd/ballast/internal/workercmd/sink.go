@@ -3,14 +3,10 @@
 package workercmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"iter"
-	"net"
-	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -18,9 +14,6 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
-	"github.com/ballastdb/ballast/internal/postgres"
-	"github.com/ballastdb/ballast/internal/workerkind"
-	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/workers"
 	"github.com/ballastdb/ballast/workers/pgsink"
 )
@@ -92,12 +85,13 @@ func runSink(ctx context.Context, a *cli.App, c *client.Client, config pgsink.Co
 	}
 	config.Logger = hclog.New(&hclog.LoggerOptions{Name: "sink", Output: a.Err})
 	config.ClusterVersion = func(ctx context.Context) (uint32, error) { return cli.VersionInForce(ctx, c) }
-	from := feed{c: c, beat: 5 * time.Second}
+	config.Timeout = sinkTimeout
+	heartbeat := 5 * time.Second
 	if config.Once {
 		if config.Since, err = a.AppliedNow(ctx, c); err != nil {
 			return err
 		}
-		from.beat = cli.EndingHeartbeat
+		heartbeat = cli.EndingHeartbeat
 	}
 	told := time.Now()
 	at, begun := uint64(0), false
@@ -108,24 +102,22 @@ func runSink(ctx context.Context, a *cli.App, c *client.Client, config pgsink.Co
 			told, begun = time.Now(), true
 		}
 	}
-	var handler pgsink.StatusHandler
-	handler.Watch(&config)
-	if status != "" {
-		done, err := serveStatus(&handler, status)
-		if err != nil {
-			return err
-		}
-		defer done()
+	var monitor workers.SinkMonitor
+	config.ReportTo(&monitor)
+	stop, err := cli.ServeStatus(status, monitor.Handler())
+	if err != nil {
+		return err
 	}
+	defer stop()
 	if create.always || create.ifMissing {
-		switch err := pgsink.Create(ctx, withTimeout(config)); {
+		switch err := pgsink.Create(ctx, &config); {
 		case err == nil:
 			a.Note("schema %s is made for cluster %s", config.Schema, config.ClusterID)
 		case create.always || !errors.Is(err, pgsink.ErrExists):
 			return cli.CodeError{Code: cli.ExitFailed, Err: err}
 		}
 	}
-	if err := writeTables(ctx, a, from, withTimeout(config), &handler); err != nil {
+	if err := pgsink.RunWorker(ctx, c, heartbeat, config, workers.Worker{Certificate: a.Cert, State: monitor.State}); err != nil {
 		if errors.Is(err, client.ErrUnavailable) && !errors.Is(err, pgsink.ErrOtherCluster) {
 			return cli.CodeError{Code: cli.ExitUnavailable, Err: err}
 		}
@@ -139,34 +131,11 @@ func runSink(ctx context.Context, a *cli.App, c *client.Client, config pgsink.Co
 	return nil
 }
 
-// writeTables runs a sink. Unless it is to end soon, it reports to the leader as DATABASE.SCHEMA.
-func writeTables(ctx context.Context, a *cli.App, from feed, config *pgsink.Config, handler *pgsink.StatusHandler) error {
-	if config.Once {
-		return pgsink.Run(ctx, from, *config)
-	}
-	current := pgsink.Current{Feed: from, LeaderAnswers: from.leaderAnswers}
-	work := func(ctx context.Context) error { return pgsink.Run(ctx, current, *config) }
-	server, err := postgres.Config(config.Connect)
-	if err != nil {
-		return err
-	}
-	return workers.Run(ctx, from.c, workers.Worker{
-		Kind: workerkind.Postgres, Name: cmp.Or(server.Database, server.User) + "." + config.Schema, Logger: config.Logger, Work: work,
-		Certificate: a.Cert,
-		State:       func() workers.State { return sinkState(handler.Status()) },
-	})
-}
-
 // positionInterval is how often a running sink reports its position.
 const positionInterval = time.Minute
 
 // sinkTimeout limits connecting to the database, and each transaction.
 const sinkTimeout = 30 * time.Second
-
-func withTimeout(c pgsink.Config) *pgsink.Config {
-	c.Timeout = sinkTimeout
-	return &c
-}
 
 // clusterOf returns the UUID of the cluster from the first member that answers.
 func clusterOf(ctx context.Context, c *client.Client) (string, error) {
@@ -178,37 +147,4 @@ func clusterOf(ctx context.Context, c *client.Client) (string, error) {
 		failed = errors.Join(failed, m.Err)
 	}
 	return "", cli.CodeError{Code: cli.ExitUnavailable, Err: fmt.Errorf("no member could say which cluster this is: %w", failed)}
-}
-
-// feed adapts the client library to a sink.
-type feed struct {
-	c    *client.Client
-	beat time.Duration
-}
-
-// Watch implements pgsink.Feed.
-func (f feed) Watch(ctx context.Context, from client.Position) iter.Seq2[*ballastv1.WatchResponse, error] {
-	return f.c.Watch(ctx, client.From(from), client.WithHeartbeat(f.beat))
-}
-
-// leaderAnswers takes less time than a heartbeat, so that heartbeats do not queue up.
-func (f feed) leaderAnswers(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, f.beat/2)
-	defer cancel()
-	_, err := f.c.CommittedIndex(ctx)
-	return err == nil
-}
-
-// serveStatus serves the status of a sink or a worker. done stops that.
-func serveStatus(handler interface{ Serve(net.Listener) error }, address string) (done func(), err error) {
-	listener, err := net.Listen("tcp", address)
-	if err != nil {
-		return nil, cli.Usagef("--status-address: %v", err)
-	}
-	var serving sync.WaitGroup
-	serving.Go(func() { _ = handler.Serve(listener) }) // ends with the listener
-	return func() {
-		_ = listener.Close() // nothing depends on it
-		serving.Wait()
-	}, nil
 }

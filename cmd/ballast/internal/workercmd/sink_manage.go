@@ -17,6 +17,7 @@ import (
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/workers"
 	"github.com/ballastdb/ballast/workers/webhook"
 )
 
@@ -95,7 +96,7 @@ func viewFailedEvent(ctx context.Context, c *client.Client, f *ballastv1.FailedE
 	case f.GetResend():
 		v.State = "resending"
 	}
-	v.ID = webhook.EventID(entry)
+	v.ID = workers.EventID(entry)
 	v.Time = timetext.Format(entry.GetLogTime())
 	v.Kind = opinfo.KindName(entry.GetKind())
 	v.Accounts = webhook.Accounts(entry)

@@ -3,23 +3,19 @@ package workercmd
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
-	"google.golang.org/grpc/codes"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/client/topup"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/quantity"
-	"github.com/ballastdb/ballast/internal/workerkind"
-	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
-	"github.com/ballastdb/ballast/workers"
+	"github.com/ballastdb/ballast/workers/topups"
 	"github.com/ballastdb/ballast/workers/webhook"
 )
 
@@ -78,48 +74,14 @@ func runWorker(ctx context.Context, a *cli.App, c *client.Client, config topup.C
 	if _, err := c.CommittedIndex(ctx); err != nil { // so that a wrong address or certificate shows at the start
 		return err
 	}
-	working, stop := context.WithCancelCause(ctx)
-	defer stop(nil)
-	config.Store = workerStore{Client: c, stop: stop}
-	worker, err := topup.New(config)
+	worker, err := topups.New(c, config)
 	if err != nil {
 		return err
 	}
-	if statusAddress != "" {
-		done, err := serveStatus(workerStatus{worker}, statusAddress)
-		if err != nil {
-			return err
-		}
-		defer done()
+	stop, err := cli.ServeStatus(statusAddress, worker.Handler())
+	if err != nil {
+		return err
 	}
-	config.Logger.Info("waiting for top-ups", "worker", config.Name)
-	return workers.Run(working, c, workers.Worker{
-		Kind: workerkind.TopUp, Name: "all", Logger: config.Logger,
-		Certificate: a.Cert,
-		State:       func() workers.State { return topUpState(worker.Stats()) },
-		Work: func(working context.Context) error {
-			worker.Run(working)
-			if ctx.Err() != nil {
-				return nil
-			}
-			return context.Cause(working)
-		},
-	})
-}
-
-// workerStore stops a worker that may not lease. It would otherwise look healthy and charge nobody.
-type workerStore struct {
-	*client.Client
-	stop context.CancelCauseFunc
-}
-
-// LeaseTopUps implements topup.Store.
-func (s workerStore) LeaseTopUps(ctx context.Context, worker string, limit uint32, lease time.Duration) ([]*ballastv1.TopUpRecord, error) {
-	leased, err := s.Client.LeaseTopUps(ctx, worker, limit, lease)
-	status, said := errors.AsType[*client.StatusError](err)
-	denied := said && (status.Code == codes.PermissionDenied || status.Code == codes.Unauthenticated)
-	if denied || errors.Is(err, client.ErrInvalid) {
-		s.stop(err)
-	}
-	return leased, err
+	defer stop()
+	return worker.Run(ctx, a.Cert)
 }

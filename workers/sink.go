@@ -1,4 +1,4 @@
-package webhook
+package workers
 
 import (
 	"context"
@@ -19,8 +19,8 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// Cluster is what a sink needs of the client library.
-type Cluster interface {
+// SinkCluster is what a sink needs of the client library. Feed implements it.
+type SinkCluster interface {
 	Sinks(ctx context.Context, name string) (*ballastv1.ListSinksResponse, error)
 	SaveSink(ctx context.Context, request *ballastv1.SaveSinkRequest) (*ballastv1.SaveSinkResponse, error)
 	Entry(ctx context.Context, sequence uint64, options ...client.ReadOption) (*ballastv1.Entry, error)
@@ -28,42 +28,21 @@ type Cluster interface {
 	Follow(ctx context.Context, after client.Position) iter.Seq2[*ballastv1.WatchResponse, error]
 }
 
-// Config configures a sink. All fields but After are required.
-type Config struct {
+// SinkConfig configures a sink. All fields but After are required.
+type SinkConfig struct {
 	// Name is the name under which the cluster keeps the position.
 	Name string
 	// After is the position of a sink that does not exist yet. nil: the newest entry.
-	After    *uint64
-	Endpoint *Endpoint
-	// Concurrency limits the requests in flight, and Timeout limits each of them.
-	Concurrency int
-	Timeout     time.Duration
-	// GiveUpAfter is how long a receiver that works may reject an event before it counts as failed.
-	GiveUpAfter time.Duration
+	After *uint64
 	// Lease is how long another process waits before it takes over from this one.
 	Lease  time.Duration
 	Logger hclog.Logger
 	// Report gets the status whenever it may have changed.
-	Report func(Status)
+	Report func(SinkStatus)
 }
 
-// Status says how far a sink is.
-type Status struct {
-	// Position is the saved position. Newest was the newest entry at Heard, when the cluster last
-	// answered.
-	Position, Newest uint64
-	Heard            time.Time
-	// Standby means that another process holds the lease.
-	Standby bool
-	// Waiting means that the last request to the receiver or to the cluster failed.
-	Waiting     bool
-	LastError   string
-	LastErrorAt time.Time
-	// Pending events are read and not delivered yet. Failed ones were given up.
-	Pending, Failed int
-	// Delivered and Errors count the requests of this process.
-	Delivered, Errors uint64
-}
+// FirstStatus returns the status of the sink before it has run.
+func (c *SinkConfig) FirstStatus() SinkStatus { return SinkStatus{Webhook: EventStatus{Name: c.Name}} }
 
 // Reasons to start again from what the cluster has saved.
 var (
@@ -72,18 +51,20 @@ var (
 	errRestored   = errors.New("the cluster was restored to an earlier moment")
 )
 
-var errDeleted = errors.New("the cluster does not have this sink any more: it was deleted, or the cluster was restored " +
+// ErrDeleted ends a sink whose record has disappeared.
+var ErrDeleted = errors.New("the cluster does not have this sink any more: it was deleted, or the cluster was restored " +
 	"to a moment before it. Start it again with --after, or it begins with the next entry")
 
-// Run delivers events until ctx ends. It waits for a receiver or a cluster that is unavailable, and
-// returns an error only if a person has to act.
-func Run(ctx context.Context, cluster Cluster, c Config) error {
+// RunSink delivers events until ctx ends. It waits for a receiver or a cluster that is unavailable,
+// and returns an error only if a person has to act. It calls begin each time it gets the lease.
+func RunSink(ctx context.Context, cluster SinkCluster, c SinkConfig, begin func(*Turn) Delivery) error {
 	host, _ := os.Hostname() // only people read it
-	s := &sink{Config: c, cluster: cluster, holder: fmt.Sprintf("%.60s/%d/%.6s", host, os.Getpid(), rand.Text())}
+	holder := fmt.Sprintf("%.60s/%d/%.6s", host, os.Getpid(), rand.Text())
+	s := &sink{SinkConfig: c, Cluster: cluster, Status: c.FirstStatus(), holder: holder}
 	for {
-		d, err := s.acquire(ctx)
+		t, err := s.acquire(ctx)
 		if err == nil {
-			err = d.run(ctx)
+			err = t.run(ctx, begin(t))
 		}
 		switch {
 		case ctx.Err() != nil:
@@ -93,21 +74,26 @@ func Run(ctx context.Context, cluster Cluster, c Config) error {
 		case isPermanent(err):
 			return err
 		}
-		s.noteError("starting again from the saved position", err)
-		s.status.Waiting, s.status.Pending = true, 0
-		s.Report(s.status)
+		s.NoteError("starting again from the saved position", err)
+		s.Status.Waiting, s.Status.Events().Pending = true, 0
+		s.report()
 		_ = wait.For(ctx, s.pollInterval()) // acquire notices the end of ctx
 	}
 }
 
 type sink struct {
-	Config
-	cluster Cluster
+	SinkConfig
+	Cluster SinkCluster
+	Status  SinkStatus
 	// holder identifies this process in the cluster's record.
 	holder string
-	status Status
-	// loggedAt is when the log last had status.LastError.
+	// loggedAt is when the log last had Status.LastError.
 	loggedAt time.Time
+}
+
+func (s *sink) report() {
+	s.Status.Events().Standby = s.Status.Standby
+	s.Report(s.Status)
 }
 
 func (s *sink) pollInterval() time.Duration { return min(time.Second, s.Lease/10) }
@@ -115,11 +101,11 @@ func (s *sink) pollInterval() time.Duration { return min(time.Second, s.Lease/10
 // acquire waits until this process holds the lease. A holder saves the sink three times in each
 // lease. So if its revision and renewal stay the same for a whole lease, the holder has stopped
 // sending. Only durations are compared, never two machines' clocks.
-func (s *sink) acquire(ctx context.Context) (*delivery, error) {
+func (s *sink) acquire(ctx context.Context) (*Turn, error) {
 	var revision, renewal uint64
 	var since time.Time
 	for {
-		list, err := s.cluster.Sinks(ctx, s.Name)
+		list, err := s.Cluster.Sinks(ctx, s.Name)
 		if err != nil {
 			return nil, err
 		}
@@ -127,8 +113,8 @@ func (s *sink) acquire(ctx context.Context) (*delivery, error) {
 		switch {
 		case len(list.GetSinks()) > 0:
 			record = list.GetSinks()[0]
-		case s.status.Standby || s.status.Position > 0:
-			return nil, errDeleted
+		case s.Status.Standby || s.Status.Position > 0:
+			return nil, ErrDeleted
 		case s.After != nil:
 			record.Position = *s.After
 		}
@@ -139,27 +125,27 @@ func (s *sink) acquire(ctx context.Context) (*delivery, error) {
 		if holder == "" || holder == s.holder || time.Since(since) >= time.Duration(record.GetLease()) {
 			record.Holder, record.Lease = s.holder, int64(s.Lease)
 			asked := time.Now()
-			saved, err := s.cluster.SaveSink(ctx, &ballastv1.SaveSinkRequest{Sink: record, HolderReports: true})
+			saved, err := s.Cluster.SaveSink(ctx, &ballastv1.SaveSinkRequest{Sink: record, HolderReports: true})
 			if err != nil {
 				return nil, err
 			}
 			if saved.GetSaved() {
 				s.Logger.Info("sending events", "sink", s.Name, "after_entry", record.GetPosition())
-				s.status.Standby = false
+				s.Status.Standby = false
 				s.noteRecord(saved.GetSink(), saved.GetNewestSequence())
-				return newDelivery(s, saved.GetSink(), asked), nil
+				return newTurn(s, saved.GetSink(), asked), nil
 			}
 			continue
 		}
-		if !s.status.Standby {
+		if !s.Status.Standby {
 			if err := s.checkOwner(ctx); err != nil {
 				return nil, err
 			}
 			s.Logger.Info("another process holds the lease, so this one stands by", "holder", holder, "lease", time.Duration(record.GetLease()))
 		}
-		s.status.Standby, s.status.Waiting = true, false
+		s.Status.Standby, s.Status.Waiting = true, false
 		s.noteRecord(record, list.GetNewestSequence())
-		s.Report(s.status)
+		s.report()
 		if err := wait.For(ctx, s.pollInterval()); err != nil {
 			return nil, err
 		}
@@ -169,24 +155,25 @@ func (s *sink) acquire(ctx context.Context) (*delivery, error) {
 // checkOwner returns an error if this caller may not save the sink. It would otherwise stand by,
 // and fail when it is needed. No sink has the revision of this request, so nothing is saved.
 func (s *sink) checkOwner(ctx context.Context) error {
-	_, err := s.cluster.SaveSink(ctx, &ballastv1.SaveSinkRequest{Sink: &ballastv1.Sink{Name: s.Name, Revision: math.MaxUint64}})
+	_, err := s.Cluster.SaveSink(ctx, &ballastv1.SaveSinkRequest{Sink: &ballastv1.Sink{Name: s.Name, Revision: math.MaxUint64}})
 	return err
 }
 
 func (s *sink) noteRecord(record *ballastv1.Sink, newest uint64) {
-	s.status.Position, s.status.Failed = record.GetPosition(), len(record.GetFailed())
-	s.status.Newest, s.status.Heard = newest, time.Now().UTC()
+	s.Status.Position, s.Status.Events().Failed = record.GetPosition(), len(record.GetFailed())
+	s.Status.Newest, s.Status.At = newest, time.Now().UTC()
 }
 
 // repeatError is how often the log repeats an error.
 const repeatError = time.Minute
 
-func (s *sink) noteError(message string, err error, fields ...any) {
-	if err.Error() != s.status.LastError || time.Since(s.loggedAt) >= repeatError {
+// NoteError puts an error into the status, and into the log unless it has just been there.
+func (s *sink) NoteError(message string, err error, fields ...any) {
+	if err.Error() != s.Status.LastError || time.Since(s.loggedAt) >= repeatError {
 		s.Logger.Warn(message, append(fields, "error", err)...)
 		s.loggedAt = time.Now()
 	}
-	s.status.LastError, s.status.LastErrorAt = err.Error(), time.Now().UTC()
+	s.Status.LastError, s.Status.LastErrorAt = err.Error(), time.Now().UTC()
 }
 
 func (s *sink) explainExpired(err error) error {
@@ -195,14 +182,14 @@ func (s *sink) explainExpired(err error) error {
 		oldest = max(status.OldestSequence, oldest)
 	}
 	return fmt.Errorf("the entries from %d to %d have expired, so their events cannot be sent. "+
-		"To go on without them, run ballast sink set %s --after %[2]d", s.status.Position+1, oldest-1, s.Name)
+		"To go on without them, run ballast sink set %s --after %[2]d", s.Status.Position+1, oldest-1, s.Name)
 }
 
 // isPermanent reports whether an error would come back at every try.
 func isPermanent(err error) bool {
 	status, is := errors.AsType[*client.StatusError](err)
 	if !is {
-		return errors.Is(err, errDeleted) || errors.Is(err, client.ErrInvalid) || errors.Is(err, opinfo.ErrNewerKind)
+		return errors.Is(err, ErrDeleted) || errors.Is(err, client.ErrInvalid) || errors.Is(err, opinfo.ErrNewerKind)
 	}
 	switch status.Code {
 	case codes.InvalidArgument, codes.PermissionDenied, codes.Unauthenticated, codes.Unimplemented:

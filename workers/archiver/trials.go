@@ -1,4 +1,4 @@
-package archivecmd
+package archiver
 
 import (
 	"cmp"
@@ -12,7 +12,6 @@ import (
 
 	"github.com/ballastdb/ballast/archive"
 	"github.com/ballastdb/ballast/archive/store"
-	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/internal/workerkind"
 	"github.com/ballastdb/ballast/workers"
@@ -41,28 +40,14 @@ type trials struct {
 	problem string
 }
 
-// runTrials runs ballastd with the arguments verify at an interval, until ctx ends.
-func runTrials(ctx context.Context, a *cli.App, target string, every time.Duration, verify []string) error {
-	if every < time.Second {
-		return cli.Usagef("--every %s: it must be at least 1s, such as 24h", every)
+// TrialWorker returns the worker that calls try whenever the newest good trial restore of the store
+// at target is older than every.
+func TrialWorker(s store.Store, target string, every time.Duration, try func(context.Context) error, logger hclog.Logger) workers.Worker {
+	recorded := func(ctx context.Context) (time.Time, error) { return newestTrial(ctx, s) }
+	t := &trials{every: every, recorded: recorded, try: try, logger: logger}
+	return workers.Worker{
+		Kind: workerkind.TrialRestore, Name: workerName(target), TakesTurns: true, State: t.state, Work: t.run, Logger: logger,
 	}
-	s, err := openArchive(target)
-	if err != nil {
-		return err
-	}
-	c, err := a.Connect()
-	if err != nil {
-		return err
-	}
-	t := &trials{
-		every: every, logger: hclog.New(&hclog.LoggerOptions{Name: "verify", Output: a.Err}),
-		recorded: func(ctx context.Context) (time.Time, error) { return newestTrial(ctx, s) },
-		try:      func(ctx context.Context) error { return a.RunDaemon(ctx, verify...) },
-	}
-	return workers.Run(ctx, c, workers.Worker{
-		Kind: workerkind.TrialRestore, Name: workerName(target), TakesTurns: true, State: t.state, Work: t.run, Logger: t.logger,
-		Certificate: a.Cert,
-	})
 }
 
 // newestTrial returns the time of the newest good trial in a store, or zero. It returns
@@ -81,13 +66,19 @@ func newestTrial(ctx context.Context, s store.Store) (newest time.Time, err erro
 			newest = at
 		}
 	}
-	if newest.IsZero() {
-		windows, _, err := listArchive(ctx, s)
-		if len(windows) == 0 {
-			return newest, cmp.Or(err, archive.ErrEmpty)
+	if !newest.IsZero() {
+		return newest, nil
+	}
+	for _, history := range histories {
+		catalog, err := (&archive.Archive{Store: s, History: history}).Catalog(ctx)
+		if err != nil {
+			return newest, err
+		}
+		if windows, err := catalog.Windows(ctx); err != nil || len(windows) > 0 {
+			return newest, err
 		}
 	}
-	return newest, nil
+	return newest, archive.ErrEmpty
 }
 
 func (t *trials) run(ctx context.Context) error {

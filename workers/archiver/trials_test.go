@@ -1,14 +1,17 @@
-package archivecmd
+package archiver
 
 import (
 	"context"
 	"errors"
+	"os"
 	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/ballastdb/ballast/archive/store"
 )
 
 func TestTrialsContinueTheArchivesSchedule(t *testing.T) {
@@ -38,7 +41,7 @@ func TestTrialsContinueTheArchivesSchedule(t *testing.T) {
 }
 
 func TestAnEmptyArchiveIsNoProblemAtFirst(t *testing.T) {
-	empty, err := openArchive(t.TempDir())
+	empty, err := store.Open(t.TempDir(), os.LookupEnv)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,0 +1,89 @@
+package workercmd
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/spf13/pflag"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/internal/quantity"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/workers"
+)
+
+// eventFlags are the flags of every sink that sends entries as events.
+type eventFlags struct {
+	// kind is the kind of worker. defaultKinds are the entries that it sends without --kind.
+	kind         string
+	defaultKinds []string
+
+	config workers.SinkConfig
+	filter ballastv1.WatchFilter
+	kinds  []string
+	after  uint64
+	status string
+}
+
+func (f *eventFlags) addFlags(flags *pflag.FlagSet) {
+	flags.StringVar(&f.config.Name, "name", "", "`name` under which the cluster keeps the position")
+	flags.StringSliceVar(&f.kinds, "kind", nil, "send this `kind` of entry, or all; can be repeated")
+	flags.Var(cli.NotEmpty(&f.filter.Ledger), "ledger", "only entries of this `ledger`")
+	flags.Uint64Var(&f.after, "after", 0, "a new sink starts after this `entry` (default: the newest)")
+	flags.StringVar(&f.status, "status-address", "", "answer /status and /metrics at this `host:port`")
+	quantity.DurationVar(flags, &f.config.Lease, "lease", 15*time.Second, "how long another process waits before it takes over")
+}
+
+// parse completes the configuration and the filter. own is the error of the sink's own flags.
+func (f *eventFlags) parse(a *cli.App, flags *pflag.FlagSet, own error) (err error) {
+	if f.config.Name == "" {
+		return cli.Usagef("--name is missing: choose one for this receiver, such as --name mail. The cluster keeps the position under it")
+	}
+	if flags.Changed("after") {
+		f.config.After = &f.after
+	}
+	f.config.Logger = hclog.New(&hclog.LoggerOptions{Name: f.kind, Output: a.Err})
+	if f.kinds == nil {
+		f.kinds = f.defaultKinds
+	}
+	switch {
+	case len(f.kinds) == 0:
+		err = cli.Usagef("--kind is empty: name a kind, or all")
+	case !slices.Equal(f.kinds, []string{"all"}):
+		f.filter.Kinds, err = cli.ParseKinds(f.kinds)
+	}
+	return cmp.Or(own, checkLease(f.config.Lease), err)
+}
+
+// run runs work as a worker.
+func (f *eventFlags) run(ctx context.Context, a *cli.App, c *client.Client, work func(context.Context, workers.Feed) error) error {
+	if err := checkLedger(ctx, c, f.filter.GetLedger()); err != nil {
+		return err
+	}
+	var monitor workers.SinkMonitor
+	f.config.Report = monitor.Set
+	monitor.Set(f.config.FirstStatus())
+	stop, err := cli.ServeStatus(f.status, monitor.Handler())
+	if err != nil {
+		return err
+	}
+	defer stop()
+	return workers.Run(ctx, c, workers.Worker{
+		Kind: f.kind, Name: f.config.Name, Logger: f.config.Logger, Certificate: a.Cert, State: monitor.State,
+		Work: func(ctx context.Context) error { return work(ctx, workers.Feed{Client: c, Filter: &f.filter}) },
+	})
+}
+
+// checkLedger refuses a misspelt ledger, with which the position would pass every event. It
+// asks even if no ledger is named, so that a wrong address or certificate shows at the start.
+func checkLedger(ctx context.Context, c *client.Client, name string) error {
+	ledgers, err := c.Ledgers(ctx)
+	if err == nil && name != "" && !slices.ContainsFunc(ledgers, func(l *ballastv1.Ledger) bool { return l.GetName() == name }) {
+		return cli.Usagef("--ledger %q: there is no such ledger. ballast ledger list shows them", name)
+	}
+	return err
+}

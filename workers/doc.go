@@ -1,0 +1,13 @@
+// Package workers has what the programs beside a cluster share. Each folder below it is one worker.
+//
+// Run reports a process and its lag to the leader, lets processes take turns, and tells the leader
+// of a shutdown. Serve answers /status and /metrics.
+//
+// RunSink is for a sink whose position the cluster keeps. It holds the lease or stands by, follows
+// the feed, and passes the entries to a Delivery:
+//
+//	feed ──▶ Delivery ──▶ receiver
+//	 ▲          │
+//	 │          ▼
+//	 └──── position                saved in the cluster, which also renews the lease
+package workers

@@ -1,0 +1,71 @@
+package workers
+
+import (
+	"context"
+	"iter"
+	"time"
+
+	"github.com/ballastdb/ballast/client"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// Feed adapts the client library to a sink that sends the entries which pass a filter.
+type Feed struct {
+	*client.Client
+	Filter *ballastv1.WatchFilter
+}
+
+// Follow implements SinkCluster.
+func (f Feed) Follow(ctx context.Context, after client.Position) iter.Seq2[*ballastv1.WatchResponse, error] {
+	return f.Watch(ctx, client.From(after), client.WithFilter(f.Filter), client.WithHeartbeat(time.Second))
+}
+
+// stallTimeout is how long the feed may stand still while the leader has newer entries.
+const stallTimeout = 10 * time.Second
+
+// watch is one reading of the feed.
+type watch struct {
+	parts   chan *ballastv1.WatchResponse
+	failure chan error
+	stop    context.CancelFunc
+	// stalledSince is when the feed was first seen to wait at the entry stalledAt, or zero.
+	stalledSince time.Time
+	stalledAt    uint64
+}
+
+// follow starts a watch after what was read.
+func (t *Turn) follow(ctx context.Context) {
+	ctx, stop := context.WithCancel(ctx)
+	w, after := &watch{parts: make(chan *ballastv1.WatchResponse), failure: make(chan error, 1), stop: stop}, t.read
+	t.watch = w
+	t.watching.Go(func() {
+		defer stop()
+		for part, err := range t.Cluster.Follow(ctx, after) {
+			if err != nil {
+				w.failure <- err
+				return
+			}
+			select {
+			case w.parts <- part:
+			case <-ctx.Done():
+				return
+			}
+		}
+	})
+}
+
+// leaveStalledMember starts another watch if this one gets no further. A member that hears its
+// leader but stores nothing keeps sending heartbeats, and so does an older one that is cut off.
+// Only the leader's answers to saves show that.
+func (t *Turn) leaveStalledMember(ctx context.Context, full bool) {
+	switch w := t.watch; {
+	case t.read.Sequence >= t.Status.Newest, full:
+		w.stalledSince = time.Time{}
+	case w.stalledSince.IsZero(), w.stalledAt != t.read.Sequence:
+		w.stalledSince, w.stalledAt = time.Now(), t.read.Sequence
+	case time.Since(w.stalledSince) >= stallTimeout:
+		t.Logger.Warn("the member that sends the feed lacks the newest entries, so another one is asked", "after_entry", t.read.Sequence)
+		w.stop()
+		t.follow(ctx)
+	}
+}

@@ -1,0 +1,97 @@
+package pgsink
+
+import (
+	"cmp"
+	"context"
+	"iter"
+	"time"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/postgres"
+	"github.com/ballastdb/ballast/internal/workerkind"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/workers"
+)
+
+// RunWorker runs a sink on a cluster. Unless it is to end soon, it reports to the leader as
+// DATABASE.SCHEMA, with the certificate and the state of w.
+func RunWorker(ctx context.Context, cluster *client.Client, heartbeat time.Duration, c Config, w workers.Worker) error {
+	from := clientFeed{cluster, heartbeat}
+	if c.Once {
+		return Run(ctx, from, c)
+	}
+	server, err := postgres.Config(c.Connect)
+	if err != nil {
+		return err
+	}
+	w.Kind, w.Name, w.Logger = workerkind.Postgres, cmp.Or(server.Database, server.User)+"."+c.Schema, c.Logger
+	w.Work = func(ctx context.Context) error { return Run(ctx, Current{from, from.leaderAnswers}, c) }
+	return workers.Run(ctx, cluster, w)
+}
+
+// ReportTo makes the sink with this configuration report to a monitor.
+func (c *Config) ReportTo(m *workers.SinkMonitor) {
+	m.Set(workers.SinkStatus{Schema: c.Schema, Cluster: c.ClusterID})
+	progress := c.Progress
+	c.Progress = func(at, newest uint64) {
+		m.Change(func(status *workers.SinkStatus) {
+			status.Position, status.Newest, status.At, status.Waiting = at, newest, time.Now().UTC(), false
+		})
+		if progress != nil {
+			progress(at, newest)
+		}
+	}
+	c.Failed = func(err error) {
+		m.Change(func(status *workers.SinkStatus) {
+			status.Waiting, status.LastError, status.LastErrorAt = true, err.Error(), time.Now().UTC()
+		})
+	}
+	c.Standby = func(standby bool) {
+		m.Change(func(status *workers.SinkStatus) { status.Standby, status.Waiting = standby, status.Waiting && !standby })
+	}
+	c.Newest = func(newest uint64) {
+		m.Change(func(status *workers.SinkStatus) { status.Newest, status.At = newest, time.Now().UTC() })
+	}
+}
+
+// clientFeed adapts the client library to a sink.
+type clientFeed struct {
+	c    *client.Client
+	beat time.Duration
+}
+
+// Watch implements Feed.
+func (f clientFeed) Watch(ctx context.Context, from client.Position) iter.Seq2[*ballastv1.WatchResponse, error] {
+	return f.c.Watch(ctx, client.From(from), client.WithHeartbeat(f.beat))
+}
+
+// leaderAnswers takes less time than a heartbeat, so that heartbeats do not queue up.
+func (f clientFeed) leaderAnswers(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, f.beat/2)
+	defer cancel()
+	_, err := f.c.CommittedIndex(ctx)
+	return err == nil
+}
+
+// Current is a feed that says "nothing is new" only while a leader answers. A member that is cut
+// off together with the sink still sends heartbeats, which would make the sink keep its lock.
+type Current struct {
+	Feed
+	// LeaderAnswers must return within a few seconds.
+	LeaderAnswers func(context.Context) bool
+}
+
+// Watch implements Feed.
+func (c Current) Watch(ctx context.Context, from client.Position) iter.Seq2[*ballastv1.WatchResponse, error] {
+	return func(yield func(*ballastv1.WatchResponse, error) bool) {
+		for part, err := range c.Feed.Watch(ctx, from) {
+			idle := err == nil && len(part.GetEntries()) == 0 && part.GetSequence() >= part.GetNewestSequence()
+			if idle && !c.LeaderAnswers(ctx) {
+				continue
+			}
+			if !yield(part, err) {
+				return
+			}
+		}
+	}
+}

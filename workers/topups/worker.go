@@ -1,0 +1,67 @@
+// Package topups runs the top-up worker of client/topup as a worker that reports to the leader.
+package topups
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"google.golang.org/grpc/codes"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/client/topup"
+	"github.com/ballastdb/ballast/internal/workerkind"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/workers"
+)
+
+// Worker is one process of the top-up worker.
+type Worker struct {
+	config topup.Config
+	store  *store
+	worker *topup.Worker
+}
+
+// New returns a worker that leases its top-ups from a cluster, whatever config.Store is.
+func New(c *client.Client, config topup.Config) (w *Worker, err error) {
+	w = &Worker{config: config, store: &store{Client: c}}
+	config.Store = w.store
+	w.worker, err = topup.New(config)
+	return w, err
+}
+
+// Run works until ctx ends, or until the cluster refuses this caller. certificate is the file with
+// the process's certificate, if it has one.
+func (w *Worker) Run(ctx context.Context, certificate string) error {
+	working, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	w.store.stop = stop
+	w.config.Logger.Info("waiting for top-ups", "worker", w.config.Name)
+	return workers.Run(working, w.store, workers.Worker{
+		Kind: workerkind.TopUp, Name: "all", Logger: w.config.Logger, Certificate: certificate, State: w.state,
+		Work: func(working context.Context) error {
+			w.worker.Run(working)
+			if ctx.Err() != nil {
+				return nil
+			}
+			return context.Cause(working)
+		},
+	})
+}
+
+// store stops a worker that may not lease. It would otherwise look healthy and charge nobody.
+type store struct {
+	*client.Client
+	stop context.CancelCauseFunc
+}
+
+// LeaseTopUps implements topup.Store.
+func (s store) LeaseTopUps(ctx context.Context, worker string, limit uint32, lease time.Duration) ([]*ballastv1.TopUpRecord, error) {
+	leased, err := s.Client.LeaseTopUps(ctx, worker, limit, lease)
+	status, said := errors.AsType[*client.StatusError](err)
+	denied := said && (status.Code == codes.PermissionDenied || status.Code == codes.Unauthenticated)
+	if denied || errors.Is(err, client.ErrInvalid) {
+		s.stop(err)
+	}
+	return leased, err
+}
