@@ -22,16 +22,16 @@ func FreePorts(n int) (int, error) {
 			return base, nil
 		}
 	}
-	return 0, fmt.Errorf("no %d free ports in a row were found from %d to %d in %d tries; see ss -ltn", n, lowest, end, tries)
+	return 0, fmt.Errorf("no %d free ports in a row were found from %d to %d in %d tries", n, lowest, end, tries)
 }
 
 // block is how many ports are reserved together.
 const block = 48
 
-// claim reserves a block of ports for the lifetime of this process. It listens on a name that only
-// one process at a time can use.
+// claim reserves a block of ports for the lifetime of this process. It binds the UDP port with the
+// block's first number, which only one process at a time can do.
 func claim(base int) bool {
-	l, err := net.Listen("unix", fmt.Sprintf("@ballast-ports-%d", base))
+	l, err := net.ListenPacket("udp", fmt.Sprintf("127.0.0.1:%d", base))
 	if err == nil {
 		claimed.Store(base, l) // otherwise the garbage collector closes it
 	}

@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"runtime"
 	"strings"
 	"syscall"
 	"time"
@@ -49,7 +48,7 @@ func Start(s Spec) (*Process, error) {
 	cmd := exec.Command(s.Path, s.Args...)
 	cmd.Stdout, cmd.Stderr = output, output
 	cmd.Env, cmd.Dir = s.Env, s.Dir
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL, Credential: s.Credential}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Credential: s.Credential}
 
 	p := &Process{exited: make(chan struct{}), stopSignal: s.StopSignal}
 	if p.stopSignal == 0 {
@@ -58,15 +57,12 @@ func Start(s Spec) (*Process, error) {
 	started := make(chan error)
 	go func() {
 		defer output.Close()
-		// Pdeathsig fires when the thread that started the process ends, so this goroutine keeps
-		// its thread until then.
-		runtime.LockOSThread()
-		defer runtime.UnlockOSThread()
-		err := cmd.Start()
+		release, err := startTied(cmd)
 		p.os = cmd.Process
 		started <- err
 		if err == nil {
 			_ = cmd.Wait() // the state says how it ended
+			release()
 			p.state = cmd.ProcessState
 			close(p.exited)
 		}

@@ -10,8 +10,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"golang.org/x/sys/unix"
 )
 
 // MemoryLimit is how much memory a process may use.
@@ -33,10 +31,7 @@ func (l *MemoryLimit) lower(bytes uint64, from string) {
 // GOMEMLIMIT. It can change at any time.
 func FindMemoryLimit() MemoryLimit {
 	l := groupLimit("/")
-	var info unix.Sysinfo_t // not /proc/meminfo, which a service with ProcSubset=pid does not have
-	if unix.Sysinfo(&info) == nil {
-		l.lower(info.Totalram*uint64(info.Unit), "the machine")
-	}
+	l.lower(machineMemory(), "the machine")
 	if ownLimit {
 		if bytes := debug.SetMemoryLimit(-1); bytes < math.MaxInt64 {
 			l.lower(uint64(bytes), "GOMEMLIMIT")

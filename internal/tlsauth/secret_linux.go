@@ -1,3 +1,5 @@
+//go:build !portable
+
 package tlsauth
 
 import "golang.org/x/sys/unix"

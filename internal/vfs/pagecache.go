@@ -1,11 +1,5 @@
 package vfs
 
-import (
-	"runtime"
-
-	"golang.org/x/sys/unix"
-)
-
 // DropCache asks the kernel to drop its cached pages of a file before end, if they are already on
 // the device. Reading them again then needs the device. This is only a hint: if the kernel cannot
 // follow it, nothing happens.
@@ -17,7 +11,14 @@ import (
 // before costs nothing.
 func DropCache(f interface{ Fd() uintptr }, end int64) {
 	if end > 0 { // 0 would mean the whole file
-		_ = unix.Fadvise(int(f.Fd()), 0, end, unix.FADV_DONTNEED)
-		runtime.KeepAlive(f)
+		dropCache(f, end)
+	}
+}
+
+// Forget asks the kernel to drop its cached pages of a file before end, if they were written back:
+// see DropCache.
+func Forget(f File, end int64) {
+	if f, ok := f.(osFile); ok {
+		DropCache(f, end)
 	}
 }

@@ -13,8 +13,6 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
-
-	"golang.org/x/sys/unix"
 )
 
 // FS is what such code needs from a file system. Names are paths, and errors are those of package
@@ -186,18 +184,4 @@ func Allocate(f File, size int64) error {
 		}
 	}
 	return nil
-}
-
-// Allocate implements allocator.
-func (f osFile) Allocate(size int64) error {
-	for {
-		err := unix.Fallocate(int(f.Fd()), 0, 0, size)
-		switch {
-		case errors.Is(err, unix.EINTR):
-		case errors.Is(err, unix.EOPNOTSUPP), errors.Is(err, unix.ENOSYS):
-			return errors.ErrUnsupported
-		default:
-			return err
-		}
-	}
 }

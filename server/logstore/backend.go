@@ -18,10 +18,10 @@ import (
 	"github.com/hashicorp/raft-wal/segment"
 	"github.com/hashicorp/raft-wal/types"
 	"go.etcd.io/bbolt"
-	"golang.org/x/sys/unix"
 
 	"github.com/ballastdb/ballast/internal/durable"
 	"github.com/ballastdb/ballast/internal/guard"
+	"github.com/ballastdb/ballast/internal/vfs"
 )
 
 // lockTimeout limits the wait for another process's lock on the file.
@@ -155,7 +155,7 @@ func settle(path string) error {
 			return err
 		}
 		if err = f.Sync(); err == nil && !entry.IsDir() {
-			err = unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED)
+			err = vfs.Evict(f)
 		}
 		return errors.Join(err, f.Close())
 	})

@@ -8,7 +8,6 @@ import (
 
 	walfs "github.com/hashicorp/raft-wal/fs"
 	"github.com/hashicorp/raft-wal/types"
-	"golang.org/x/sys/unix"
 
 	"github.com/ballastdb/ballast/internal/vfs"
 )
@@ -124,7 +123,7 @@ func (f *segmentFile) WriteAt(p []byte, offset int64) (int, error) {
 // of an old entry and mistake some bytes for frames.
 func (f *segmentFile) clear(end int64) error {
 	piece, none, found := make([]byte, zeroAhead), make([]byte, zeroAhead), false
-	for end = f.written(end); end < f.size; end = f.written(end) {
+	for end = vfs.NextData(f.file, end, f.size); end < f.size; end = vfs.NextData(f.file, end, f.size) {
 		n, err := f.file.ReadAt(piece[:min(zeroAhead-end%zeroAhead, f.size-end)], end)
 		if err != nil {
 			return err
@@ -148,21 +147,8 @@ func (f *segmentFile) clear(end int64) error {
 // whole piece. Opening a log does read ahead, and that data is dropped afterwards. Both calls are
 // only hints to the kernel.
 func (f *segmentFile) readExactly() {
-	_ = unix.Fadvise(int(f.file.Fd()), 0, 0, unix.FADV_RANDOM)
+	vfs.DisableReadAhead(f.file)
 	vfs.DropCache(f.file, f.size)
-}
-
-// written returns the next offset that was ever written, so that reserved space need not be read.
-// Cached data counts as written.
-func (f *segmentFile) written(from int64) int64 {
-	next, err := f.file.Seek(from, unix.SEEK_DATA)
-	if errors.Is(err, unix.ENXIO) {
-		return f.size
-	}
-	if err != nil {
-		return from // this file system does not support it
-	}
-	return next
 }
 
 // Sync returns once everything written is on the disk. It leaves the first sync to raft-wal, which

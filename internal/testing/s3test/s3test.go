@@ -9,13 +9,13 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
+	"github.com/ballastdb/ballast/internal/childproc"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 )
 
@@ -64,20 +64,16 @@ func Start(t *testing.T) *Server {
 	for i, service := range []string{"s3", "master", "volume", "filer"} {
 		args = append(args, fmt.Sprintf("-%s.port=%d", service, ports[2*i]), fmt.Sprintf("-%s.port.grpc=%d", service, ports[2*i+1]))
 	}
-	log, err := os.Create(filepath.Join(dir, "log"))
+	log := filepath.Join(dir, "log")
+	store, err := childproc.Start(childproc.Spec{
+		Path: weed, Args: args, Dir: dir, LogFile: log, Env: []string{"HOME=" + dir, "TMPDIR=" + dir, "AWS_EC2_METADATA_DISABLED=true"},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer log.Close()
-	cmd := exec.Command(weed, args...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, log, log
-	cmd.Env = []string{"HOME=" + dir, "TMPDIR=" + dir, "AWS_EC2_METADATA_DISABLED=true"}
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
 	t.Cleanup(func() {
-		_, _ = cmd.Process.Kill(), cmd.Wait() // its data is thrown away
+		store.Kill() // its data is thrown away
+		<-store.Exited()
 		for _, port := range ports {
 			sockets, _ := filepath.Glob(fmt.Sprintf("/tmp/seaweedfs-*-%d.sock", port)) // it ignores TMPDIR
 			for _, socket := range sockets {
@@ -87,7 +83,7 @@ func Start(t *testing.T) *Server {
 	})
 	address := fmt.Sprintf("127.0.0.1:%d", ports[0])
 	if err := awaitWritable(t.Context(), address); err != nil {
-		said, _ := os.ReadFile(log.Name())
+		said, _ := os.ReadFile(log)
 		t.Fatalf("%v\n%s", err, said)
 	}
 	return &Server{Env: []string{

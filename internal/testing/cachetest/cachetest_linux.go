@@ -1,3 +1,5 @@
+//go:build !portable
+
 // Package cachetest tells tests how much of a file the kernel has in its page cache.
 package cachetest
 

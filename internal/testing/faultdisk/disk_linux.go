@@ -1,10 +1,3 @@
-// Package faultdisk applies the faults of a vfs.Mem to all file calls of a process. It works for
-// every library, even one that maps its file into memory.
-//
-// The kernel intercepts each call that changes a file or makes it durable (seccomp_unotify(2)). The
-// call is first done on the Mem, which decides whether it fails, and which knows what a power cut
-// would leave. Then it is done on the real files, from which the process continues to read. Nothing
-// is really synced.
 package faultdisk
 
 import (

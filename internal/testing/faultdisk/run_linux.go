@@ -6,15 +6,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-
-	"go.uber.org/goleak"
 )
-
-// Stays makes goleak ignore the goroutine that answers the calls, because it lives as long as the
-// process.
-func Stays() goleak.Option {
-	return goleak.IgnoreAnyFunction("github.com/ballastdb/ballast/internal/testing/faultdisk.(*Disk).serve")
-}
 
 // child is set in the environment of a process whose calls are intercepted.
 const child = "BALLAST_FAULTDISK"

@@ -1,3 +1,5 @@
+//go:build !portable
+
 // Package prefault asks the kernel for memory before it is used, and in huge pages.
 //
 // A growing state always touches new memory, and each 4 KiB of it costs a page fault. That takes a

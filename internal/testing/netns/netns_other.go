@@ -1,0 +1,13 @@
+//go:build !linux
+
+// Package netns runs a test in a network of its own, which only Linux offers.
+package netns
+
+import "testing"
+
+// Enter skips the test.
+func Enter(t *testing.T) bool {
+	t.Helper()
+	t.Skip("only Linux's kernel gives a test a network of its own")
+	return false
+}

@@ -1,0 +1,35 @@
+//go:build !linux || portable
+
+package vfs
+
+import (
+	"errors"
+	"os"
+
+	"golang.org/x/sys/unix"
+)
+
+// WriteBack implements File. It leaves all the work to Sync.
+func (osFile) WriteBack(_, _ int64) error { return nil }
+
+// Allocate implements allocator. It makes the caller write zeros.
+func (osFile) Allocate(int64) error { return errors.ErrUnsupported }
+
+func dropCache(interface{ Fd() uintptr }, int64) {}
+
+// Evict removes a synced file from the kernel's cache, so that the next read comes from the disk.
+// macOS does that when a mapping of the file is invalidated.
+func Evict(f *os.File) error {
+	mapped, unmap, err := Map(osFile{f})
+	if err != nil || len(mapped) == 0 {
+		return err
+	}
+	return errors.Join(unix.Msync(mapped, unix.MS_INVALIDATE), unmap())
+}
+
+// DisableReadAhead does nothing on this system.
+func DisableReadAhead(*os.File) {}
+
+// NextData returns from, so that the caller reads everything. SEEK_DATA is not safe on macOS: from
+// an offset inside data, it can skip the rest of that data.
+func NextData(_ *os.File, from, _ int64) int64 { return from }
