@@ -1,10 +1,13 @@
 package resources
 
 import (
+	"fmt"
 	"runtime/metrics"
 	"sync"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/ballastdb/ballast/internal/render"
 )
 
 // MemoryConfig configures a Monitor.
@@ -87,4 +90,26 @@ func (k *MemoryMonitor) reportChange(before Level) {
 	case before > Ample:
 		log.Info("there is enough memory again")
 	}
+}
+
+// Note describes the memory if it is too small, otherwise it returns "".
+func (k *MemoryMonitor) Note() string {
+	r := k.Usage()
+	if r.Level <= Ample {
+		return ""
+	}
+	return fmt.Sprintf("its memory is %s: %s (%s), a start needs %s and receiving a snapshot %s: give it more (docs/runbooks/memory-low.md)",
+		r.Level, render.Bytes(r.Limit.Bytes), r.Limit.From, render.Bytes(r.Start), render.Bytes(r.Install))
+}
+
+// Fits returns an error if a state of this size is certainly too large for this member's memory.
+func (k *MemoryMonitor) Fits(bytes uint64) error {
+	limit := k.Usage().Limit
+	need := Footprint{Lasting: bytes}.Needs(limit.Bytes).Start
+	if limit.Bytes == 0 || need <= limit.Bytes {
+		return nil
+	}
+	return fmt.Errorf("the state does not fit in this member's memory: it needs at least %s, but %s allows %s: give it more, "+
+		"docs/runbooks/memory-low.md says how",
+		render.Bytes(need), limit.From, render.Bytes(limit.Bytes))
 }

@@ -6,14 +6,15 @@ import (
 	"fmt"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/internal/grpctext"
 	"github.com/ballastdb/ballast/internal/wait"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
+	"github.com/ballastdb/ballast/server/forming"
 )
 
 // addressesEvery is how often a member compares its addresses with those that the cluster lists.
@@ -21,109 +22,117 @@ const addressesEvery = time.Second
 
 var errNoLeaderFound = errors.New("it finds no leader: if other members have moved too, give each one all new member addresses in peers")
 
-// addresses lets members move. A member that has moved asks the leader to record its addresses. If
-// so many have moved that none leads, they first find each other at their configured peers.
-type addresses struct {
-	*consensus
-	census *censusTaker
-
-	// obstacle is why this member's addresses are not recorded yet, or nil.
-	obstacle atomic.Pointer[string]
-}
-
-func (ad *addresses) start() error {
-	ad.spawn("end the watch over addresses", ad.run)
-	return nil
-}
-
-func (ad *addresses) run(ctx context.Context) {
+// watchAddresses lets members move. A member that has moved asks the leader to record its
+// addresses. If so many have moved that none leads, they first find each other at their configured
+// peers.
+func (fo *Member) watchAddresses(ctx context.Context) {
 	redirected := false
 	for wait.For(ctx, addressesEvery) == nil {
-		if addressIn(ad.servers(), ad.id) == "" || ad.census.takesPart() != nil {
+		if addressIn(fo.servers(), fo.id) == "" || fo.cfg.Census.TakesPart() != nil {
 			continue
 		}
-		leader, _ := ad.raft.LeaderWithID()
-		moved := ad.moved()
+		leader, _ := fo.cfg.Raft.LeaderWithID()
+		moved := fo.moved()
 		if leader == "" || redirected {
-			found, named := ad.search(ctx, ad.servers())
-			redirected = ad.transport.Redirect(ad.servers(), found)
+			found, named := fo.cfg.search(ctx, fo.servers())
+			redirected = fo.cfg.Redirect(fo.servers(), found)
 			if leader == "" && named != "" {
 				leader = named
-				moved = moved || ad.census.listedElsewhere(ctx, leader)
+				moved = moved || fo.cfg.Census.ListedElsewhere(ctx, leader)
 			}
 		}
 		if moved {
-			ad.noteObstacle(ad.announce(ctx, leader))
+			fo.noteObstacle(fo.announce(ctx, leader))
 		} else {
-			ad.noteObstacle(nil)
+			fo.noteObstacle(nil)
 		}
 	}
 }
 
 // moved reports whether this member's log or state has other addresses for it than its
 // configuration.
-func (ad *addresses) moved() bool {
-	self := ad.self()
-	listed := addressIn(ad.servers(), ad.id)
+func (fo *Member) moved() bool {
+	self := fo.cfg.Self
+	listed := addressIn(fo.servers(), fo.id)
 	if listed == "" {
 		return false
 	}
-	known, inRoster := ad.machine.Member(self.ID)
+	known, inRoster := fo.cfg.State.Member(self.ID)
 	same := known.MemberAddress == self.MemberAddress && known.ClientAddress == self.ClientAddress &&
 		known.OperatorAddress == self.OperatorAddress
 	// Until it has applied a leader's first entry, the state may be older than an earlier move.
-	return listed != self.MemberAddress || inRoster && !same && ad.machine.MarkerTerm() == ad.raft.CurrentTerm()
+	return listed != self.MemberAddress || inRoster && !same && fo.cfg.State.MarkerTerm() == fo.cfg.Raft.CurrentTerm()
 }
 
 // announce asks the leader, which may be this member, to record this member's addresses.
-func (ad *addresses) announce(ctx context.Context, leader raft.ServerAddress) error {
+func (fo *Member) announce(ctx context.Context, leader raft.ServerAddress) error {
 	if leader == "" {
 		return errNoLeaderFound
 	}
-	_, err := ad.dialer().Join(ctx, string(leader), ad.joinRequest())
+	_, err := fo.cfg.Dialer.Join(ctx, string(leader), fo.cfg.Request())
 	return err
 }
 
 // noteObstacle keeps an error for the status, and logs each new one once.
-func (ad *addresses) noteObstacle(err error) {
+func (fo *Member) noteObstacle(err error) {
 	if err == nil {
-		ad.obstacle.Store(nil)
+		fo.obstacle.Store(nil)
 		return
 	}
 	text := grpctext.Of(err)
-	if before := ad.obstacle.Swap(&text); before == nil || *before != text {
-		ad.Logger.Warn("the new addresses of this member are not recorded yet: see docs/runbooks/addresses.md", "reason", text)
+	if before := fo.obstacle.Swap(&text); before == nil || *before != text {
+		fo.cfg.Logger.Warn("the new addresses of this member are not recorded yet: see docs/runbooks/addresses.md", "reason", text)
 	}
 }
 
-// note returns a clause for the status while the cluster lists old addresses, otherwise "".
-func (ad *addresses) note() string {
+// Note returns a clause for the status while the cluster lists old addresses, otherwise "".
+func (fo *Member) Note() string {
 	why := "it asks the leader to record the new ones"
-	if obstacle := ad.obstacle.Load(); obstacle != nil {
+	if obstacle := fo.obstacle.Load(); obstacle != nil {
 		why = *obstacle
-	} else if !ad.moved() {
+	} else if !fo.moved() {
 		return ""
 	}
 	return fmt.Sprintf("the cluster still lists its old addresses; %s (docs/runbooks/addresses.md)", why)
 }
 
+// Locator finds the other members of a cluster.
+type Locator struct {
+	Dialer *forming.Dialer
+	Self   roster.Member
+	// Epoch is this member's recovery epoch.
+	Epoch uint64
+	// Peers has the configured member addresses.
+	Peers []string
+}
+
+// Follow tells redirect where the listed members answer, until ctx ends.
+func (p Locator) Follow(
+	ctx context.Context, listed []raft.Server, redirect func([]raft.Server, map[raft.ServerID]raft.ServerAddress) bool,
+) {
+	for wait.For(ctx, addressesEvery) == nil {
+		found, _ := p.search(ctx, listed)
+		redirect(listed, found)
+	}
+}
+
 // search asks who runs at the listed addresses and the configured peers. It returns where members
 // of this history answer, and a leader that one of them follows. A listed address goes first.
-func (p *process) search(
+func (p Locator) search(
 	ctx context.Context, listed []raft.Server,
 ) (found map[raft.ServerID]raft.ServerAddress, leader raft.ServerAddress) {
-	places := slices.Clone(p.Config.Peers)
+	places := slices.Clone(p.Peers)
 	for _, s := range listed {
 		if !slices.Contains(places, string(s.Address)) {
 			places = append(places, string(s.Address))
 		}
 	}
-	places = slices.DeleteFunc(places, func(place string) bool { return place == p.Config.MemberAddress })
+	places = slices.DeleteFunc(places, func(place string) bool { return place == p.Self.MemberAddress })
 	answers := make([]*raftv1.DescribeResponse, len(places))
 	var all sync.WaitGroup
 	for i, place := range places {
 		all.Go(func() {
-			if answer, err := p.dialer().Describe(ctx, place); err == nil {
+			if answer, err := p.Dialer.Describe(ctx, place); err == nil {
 				answers[i] = answer
 			}
 		})
@@ -131,7 +140,7 @@ func (p *process) search(
 	all.Wait()
 	found = map[raft.ServerID]raft.ServerAddress{}
 	for i, a := range answers {
-		if a.GetStage() != raftv1.Stage_STAGE_STARTED || a.GetRecoveryEpoch() != p.identity.Epoch {
+		if a.GetStage() != raftv1.Stage_STAGE_STARTED || a.GetRecoveryEpoch() != p.Epoch {
 			continue
 		}
 		id := raft.ServerID(a.GetId())

@@ -8,8 +8,11 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/internal/version"
+	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/operator"
+	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/snapshots/backup"
 	"github.com/ballastdb/ballast/snapshots/backup/content"
 )
@@ -17,13 +20,19 @@ import (
 // backupPiece is how much of a backup goes in one message.
 const backupPiece = 128 << 10
 
-// backups makes backups for operators.
-type backups struct{ *consensus }
+// Backups makes backups for operators.
+type Backups struct {
+	Member    datadir.Identity
+	Machine   *fsm.FSM
+	Snapshots *snapshots.RaftStore
+	// Pace waits until that much bulk data may be sent.
+	Pace func(ctx context.Context, bytes int) error
+}
 
 // Backup implements operator.Backups. It uses the pace of all bulk data that this member sends, so
 // it slows down for callers as a transfer to another member does.
-func (b backups) Backup(ctx context.Context, least uint64, start func(index, expected uint64) error, send func(data []byte) error) error {
-	entries := b.machine.KeepJournal() // first, because the journal must reach back to the snapshot
+func (b Backups) Backup(ctx context.Context, least uint64, start func(index, expected uint64) error, send func(data []byte) error) error {
+	entries := b.Machine.KeepJournal() // first, because the journal must reach back to the snapshot
 	defer entries.Close()
 	source, about, err := b.source(least)
 	if err != nil {
@@ -34,7 +43,7 @@ func (b backups) Backup(ctx context.Context, least uint64, start func(index, exp
 	if err := start(about.Index, about.Bytes()); err != nil {
 		return err
 	}
-	to := bufio.NewWriterSize(pacedWriter{ctx, b.transport.Wait, send}, backupPiece)
+	to := bufio.NewWriterSize(pacedWriter{ctx, b.Pace, send}, backupPiece)
 	if err := content.Write(ctx, to, source, about); err != nil {
 		return err
 	}
@@ -42,18 +51,18 @@ func (b backups) Backup(ctx context.Context, least uint64, start func(index, exp
 }
 
 // source returns what this member can back up.
-func (b backups) source(least uint64) (content.Source, backup.About, error) {
+func (b Backups) source(least uint64) (content.Source, backup.About, error) {
 	refuse := func(format string, args ...any) (content.Source, backup.About, error) {
 		return content.Source{}, backup.About{}, fmt.Errorf("%w: %w", operator.ErrNoBackup, fmt.Errorf(format, args...))
 	}
-	if err := b.machine.Halted(); err != nil {
+	if err := b.Machine.Halted(); err != nil {
 		return refuse("its state cannot be trusted: %w", err)
 	}
-	if holes := b.machine.JournalHoles(); len(holes) > 0 {
+	if holes := b.Machine.JournalHoles(); len(holes) > 0 {
 		return refuse("it is still fetching entries %d to %d of its journal from other members",
 			holes[0].After.Sequence+1, holes[0].Until.Sequence)
 	}
-	snapshot, err := b.snapshots.Export()
+	snapshot, err := b.Snapshots.Export()
 	if err != nil {
 		return content.Source{}, backup.About{}, err
 	}
@@ -61,7 +70,7 @@ func (b backups) source(least uint64) (content.Source, backup.About, error) {
 		return refuse("%w; ballast snapshot take makes one", content.ErrNothing)
 	}
 	source := content.Source{Snapshot: snapshot}
-	id := b.dir.Identity()
+	id := b.Member
 	about, err := source.Describe(backup.About{
 		ClusterID: id.ClusterID.String(), Member: id.Name, Version: version.String(), TakenAt: time.Now().UTC().Truncate(time.Second),
 	})

@@ -39,7 +39,7 @@ func awaitData(ctx context.Context, options Options) error {
 	stage, err := volume.Stage()
 	var refused *datadir.RefusedError
 	if errors.As(err, &refused) && refused.Problem == datadir.Locked { // wait for it as a normal start does
-		data := storage{process: p}
+		data := stores{process: p}
 		if err := errors.Join(data.openDataDir(ctx), p.undo.unwind(ctx)); err != nil {
 			return err
 		}
@@ -121,16 +121,16 @@ func (fr *front) answerAsBlank(member *forming.Blank) {
 	fr.starting = &grpcserver.Starting{Identity: who, Facts: func() status.Facts { return status.BlankFacts(member.Reason()) }}
 	fr.metrics.Collect(fr.facts)
 	options := grpcserver.Options(grpcserver.Config{Logger: fr.Logger.Named("calls"), Fatal: fr.Fatal, Observer: fr.metrics})
-	fr.security.guard.Bearers(func(string) (access.Bearer, error) {
+	fr.security.Guard.Bearers(func(string) (access.Bearer, error) {
 		return access.Bearer{}, outcome.Retryable("this member is blank, so it knows no tokens: ask another one")
 	})
-	options = append(options, fr.security.serverOptions()...)
+	options = append(options, fr.security.ServerOptions()...)
 	options = append(options, grpc.ChainUnaryInterceptor(fr.blankStatus(member), fr.grantPermit))
 	client, operator := grpc.NewServer(options...), grpc.NewServer(options...)
 	new(services).registerServices(fr.starting, client, operator)
 	fr.registerHealth(client, operator)
-	peers := grpc.NewServer(fr.security.serverOptions()...)
-	raftv1.RegisterFormingServiceServer(peers, blankService{clusterID: fr.clusterID(), member: member})
+	peers := grpc.NewServer(fr.security.ServerOptions()...)
+	raftv1.RegisterFormingServiceServer(peers, BlankService{ClusterID: fr.clusterID(), Blank: member})
 
 	fr.undo.push("stop answering", fr.answering.unwind)
 	split := metrics.Split(fr.listeners.operator, fr.TLS != nil, fr.Logger.Named("operators"))
@@ -170,24 +170,4 @@ func (fr *front) grantPermit(ctx context.Context, request any, _ *grpc.UnaryServ
 	}
 	fr.Logger.Info("an operator has allowed this member to form the cluster")
 	return &ballastv1.BootstrapResponse{}, nil
-}
-
-// blankService is the forming service of a blank member.
-type blankService struct {
-	raftv1.UnimplementedFormingServiceServer
-	clusterID string
-	member    *forming.Blank
-}
-
-// Describe implements raftv1.FormingServiceServer.
-func (s blankService) Describe(_ context.Context, r *raftv1.DescribeRequest) (*raftv1.DescribeResponse, error) {
-	if err := checkCluster(s.clusterID, r.GetClusterId()); err != nil {
-		return nil, err
-	}
-	return s.member.Describe(), nil
-}
-
-// Join implements raftv1.FormingServiceServer. Peers may still believe that the leader is here.
-func (blankService) Join(context.Context, *raftv1.JoinRequest) (*raftv1.JoinResponse, error) {
-	return nil, outcome.NotLeader(nil)
 }

@@ -10,16 +10,22 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"github.com/ballastdb/ballast/internal/copies"
 	"github.com/ballastdb/ballast/internal/wait"
+	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 	"github.com/ballastdb/ballast/server/census"
+	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/datadir"
+	"github.com/ballastdb/ballast/server/gate"
 	"github.com/ballastdb/ballast/server/logstore"
+	"github.com/ballastdb/ballast/transport"
 )
 
 // This file runs the census: when this member asks the others about itself, and what it does with
-// the verdict. Package census has the rules.
+// the verdict.
 
 const (
 	// censusEvery is how often a listed member asks the others again. It also reports its progress.
@@ -31,10 +37,57 @@ const (
 	censusSoon = time.Second
 )
 
-// censusTaker is this member's part in the census.
-type censusTaker struct {
-	*consensus
-	proposing *proposing
+// Ask sends a question to the member at an address.
+type Ask func(ctx context.Context, address raft.ServerAddress, question *raftv1.CensusRequest) (*raftv1.CensusResponse, error)
+
+// StoredLog is the raft log on disk.
+type StoredLog interface {
+	raft.LogStore
+	raft.StableStore
+	Contains(index, term uint64) (same, differs bool, err error)
+}
+
+// Snapshots lists this member's snapshots.
+type Snapshots interface {
+	List() ([]*raft.SnapshotMeta, error)
+	NewestSnapshot() (index, term uint64)
+}
+
+// TakerConfig configures a Taker.
+type TakerConfig struct {
+	ID                             raft.ServerID
+	Identity                       transport.Identity
+	MemberAddress, OperatorAddress string
+	// Peers has the configured member addresses.
+	Peers     []string
+	Dir       *datadir.Dir
+	Log       StoredLog
+	Snapshots Snapshots
+	Gate      *gate.Gate
+	Logger    hclog.Logger
+
+	// The following are not used by the first census.
+	Ask Ask
+	// Cache reads the newest entries of the log.
+	Cache cluster.Logs
+	// Applied returns the last entry that the state machine has applied.
+	Applied func() (index, term uint64)
+	// Committed returns the latest configuration that was committed since the start, or nil.
+	Committed func() *logstore.Configuration
+	// Listed reports whether any of these configurations has included this member.
+	Listed func() bool
+	// Confirm returns nil once a quorum has confirmed that this member leads.
+	Confirm func(context.Context) error
+	// Holding returns the history that this member has.
+	Holding func() copies.Holding
+	// Fail stops the member.
+	Fail func(error)
+}
+
+// Taker is this member's part in the census.
+type Taker struct {
+	cfg  TakerConfig
+	raft cluster.Raft // nil before Attach
 
 	rules *census.Census
 	// advice is what an operator should know about the last verdict, or "".
@@ -56,53 +109,56 @@ type censusTaker struct {
 	misaddressed []raft.ServerAddress
 }
 
-// openCensus notes what the disk has before raft runs, and reads the stored reports of the others.
-func (ct *censusTaker) openCensus() (err error) {
+// NewTaker notes what the disk has before raft runs, and reads the stored reports of the others.
+func NewTaker(cfg TakerConfig) (_ *Taker, err error) {
+	ct := &Taker{cfg: cfg, wake: make(chan struct{}, 1)}
 	var token [8]byte
 	if _, err := rand.Read(token[:]); err != nil {
-		return fmt.Errorf("make the token of this start: %w", err)
+		return nil, fmt.Errorf("make the token of this start: %w", err)
 	}
-	opening := census.Report{ID: string(ct.id), Epoch: ct.identity.Epoch}
-	opening.Boots, opening.Token = ct.dir.Boots(), binary.LittleEndian.Uint64(token[:])
-	if opening.Last, err = ct.log.LastIndex(); err != nil {
-		return fmt.Errorf("read the raft log: %w", err)
+	opening := census.Report{ID: string(ct.cfg.ID), Epoch: ct.cfg.Identity.Epoch}
+	opening.Boots, opening.Token = ct.cfg.Dir.Boots(), binary.LittleEndian.Uint64(token[:])
+	if opening.Last, err = ct.cfg.Log.LastIndex(); err != nil {
+		return nil, fmt.Errorf("read the raft log: %w", err)
 	}
-	opening.Last = max(opening.Last, ct.snapshots.NewestIndex())
-	if opening.Term, err = logstore.CurrentTerm(ct.log); err != nil {
-		return fmt.Errorf("read the raft term: %w", err)
+	snapshot, _ := ct.cfg.Snapshots.NewestSnapshot()
+	opening.Last = max(opening.Last, snapshot)
+	if opening.Term, err = logstore.CurrentTerm(ct.cfg.Log); err != nil {
+		return nil, fmt.Errorf("read the raft term: %w", err)
 	}
-	heard, err := ct.dir.Heard()
+	heard, err := ct.cfg.Dir.Heard()
 	if err != nil {
-		ct.Logger.Warn("the stored reports of the other members cannot be read", "error", err)
+		ct.cfg.Logger.Warn("the stored reports of the other members cannot be read", "error", err)
 	}
 	saved := map[string]census.Progress{}
 	for _, h := range heard {
 		saved[h.ID] = census.Progress{Boots: h.Boots, Token: h.Token, Term: h.Term, Applied: h.Applied}
 	}
-	found, err := ct.dir.Findings()
+	found, err := ct.cfg.Dir.Findings()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	ct.rules = census.New(opening, ct.Config.MemberAddress, saved)
+	ct.rules = census.New(opening, ct.cfg.MemberAddress, saved)
 	ct.committedAtStart = saved[opening.ID].Applied
 	ct.stored = census.Findings(found)
 	ct.rules.Recall(ct.stored)
-	return nil
+	return ct, nil
 }
 
-// takeFirstCensus asks the other members before raft runs. Unless their answers refuse this member,
+// Attach gives the Taker the running raft. Call it before other members are answered.
+func (ct *Taker) Attach(r cluster.Raft) { ct.raft = r }
+
+// Findings returns what this member knows of a second history.
+func (ct *Taker) Findings() census.Findings { return ct.rules.Findings() }
+
+// Opening describes this member's disk as it was at the start.
+func (ct *Taker) Opening() *raftv1.Opening { return openingToWire(ct.rules.Opening()) }
+
+// First asks the other members before raft runs. Unless their answers refuse this member,
 // it starts.
-func (ct *censusTaker) takeFirstCensus(ctx context.Context) (err error) {
-	if err := ct.openCensus(); err != nil {
-		return err
-	}
-	members, err := ct.callers()
-	if err != nil {
-		return err
-	}
-	defer func() { err = joinClose(err, members) }()
+func (ct *Taker) First(ctx context.Context, members Ask) error {
 	report := ct.rules.Opening()
-	known := ct.knownPeers(ct.snapshotConfiguration().Configuration)
+	known := KnownPeers(ct.cfg.Dir, ct.cfg.ID, ct.snapshotConfiguration().Configuration, ct.cfg.Logger)
 	answers := ct.askMembers(ctx, members, report, known)
 	log := census.Log{Empty: report.Last == 0}
 	ct.supersede(known, log, answers)
@@ -115,7 +171,7 @@ func (ct *censusTaker) takeFirstCensus(ctx context.Context) (err error) {
 
 // judge returns the verdict on this member. It reads the whole log only if the verdict depends on
 // it, and only once, because that can take seconds.
-func (ct *censusTaker) judge(log census.Log, answers []census.Answer) (census.Verdict, error) {
+func (ct *Taker) judge(log census.Log, answers []census.Answer) (census.Verdict, error) {
 	verdict := ct.rules.Judge(log, answers)
 	if log.Empty || verdict.Status != census.NotAdded && verdict.Status != census.LeftBehind {
 		return verdict, nil
@@ -135,12 +191,12 @@ func (ct *censusTaker) judge(log census.Log, answers []census.Answer) (census.Ve
 }
 
 // readCensusLog reads the configurations in the latest snapshot and the log.
-func (ct *censusTaker) readCensusLog() (census.Log, error) {
-	list, err := ct.snapshots.List()
+func (ct *Taker) readCensusLog() (census.Log, error) {
+	list, err := ct.cfg.Snapshots.List()
 	if err != nil {
 		return census.Log{}, fmt.Errorf("list the snapshots: %w", err)
 	}
-	all, latest, err := logstore.ConfigurationsOnDisk(ct.log, list)
+	all, latest, err := logstore.ConfigurationsOnDisk(ct.cfg.Log, list)
 	if err != nil {
 		return census.Log{}, err
 	}
@@ -152,16 +208,12 @@ func (ct *censusTaker) readCensusLog() (census.Log, error) {
 	if len(list) > 0 {
 		committed = list[0].Index
 	}
-	return census.Log{Latest: censusMembers(latest.Configuration), WasMember: census.WasMember(string(ct.id), configurations, committed)}, nil
+	was := census.WasMember(string(ct.cfg.ID), configurations, committed)
+	return census.Log{Latest: censusMembers(latest.Configuration), WasMember: was}, nil
 }
 
-// startCensus asks the other members regularly.
-func (ct *censusTaker) startCensus() error {
-	ct.spawn("end the census", ct.repeatCensus)
-	return nil
-}
-
-func (ct *censusTaker) repeatCensus(ctx context.Context) {
+// Run asks the other members regularly, until ctx ends or this member is refused.
+func (ct *Taker) Run(ctx context.Context) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
@@ -186,23 +238,23 @@ func (ct *censusTaker) repeatCensus(ctx context.Context) {
 }
 
 // takeCensus asks once while raft runs, and stops this member if it is refused.
-func (ct *censusTaker) takeCensus(ctx context.Context) (_ census.Status, refused bool) {
-	latest, err := logstore.LatestConfiguration(ct.raft)
+func (ct *Taker) takeCensus(ctx context.Context) (_ census.Status, refused bool) {
+	latest, _, err := cluster.Latest(ct.raft)
 	if err != nil {
 		return census.Unknown, false
 	}
 	report := ct.report()
-	log := census.Log{Empty: report.Last == 0, Latest: censusMembers(latest), WasMember: ct.countingFSM.listed.Load()}
+	log := census.Log{Empty: report.Last == 0, Latest: censusMembers(latest), WasMember: ct.cfg.Listed()}
 
-	answers := ct.askMembers(ctx, ct.transport, report, slices.Concat(ct.calling(), latest.Servers, ct.formerPeers()))
+	answers := ct.askMembers(ctx, ct.cfg.Ask, report, slices.Concat(ct.calling(), latest.Servers, ct.formerPeers()))
 	if ctx.Err() != nil {
 		return census.Unknown, false
 	}
-	ct.rules.Review(log.Latest, ct.leading())
+	ct.rules.Review(log.Latest, ct.raft.State() == raft.Leader)
 	ct.supersede(latest.Servers, log, answers)
 	verdict, err := ct.judge(log, answers)
 	if err != nil {
-		ct.Logger.Warn("the census cannot read the log, and tries again", "error", err)
+		ct.cfg.Logger.Warn("the census cannot read the log, and tries again", "error", err)
 	}
 	if !ct.mustEnd(verdict) {
 		ct.noteVerdict(verdict, log, answers)
@@ -210,71 +262,71 @@ func (ct *censusTaker) takeCensus(ctx context.Context) (_ census.Status, refused
 	}
 	ct.keepFindings()
 	refusal := ct.refuse(verdict, report)
-	ct.Logger.Error("this member must not take part in the cluster any more; it stops", "reason", refusal)
-	ct.gate.MarkCorrupt("stops, because the cluster refuses it (" + string(verdict.Status) + "); its log says what to do; " +
+	ct.cfg.Logger.Error("this member must not take part in the cluster any more; it stops", "reason", refusal)
+	ct.cfg.Gate.MarkCorrupt("stops, because the cluster refuses it (" + string(verdict.Status) + "); its log says what to do; " +
 		"calls go to the other members")
-	ct.failed <- refusal
+	ct.cfg.Fail(refusal)
 	return verdict.Status, true
 }
 
 // mustEnd reports whether a verdict ends this member. One with peers that has stopped writing keeps
 // running, because in a container only then can an operator set its data aside.
-func (ct *censusTaker) mustEnd(v census.Verdict) bool {
-	waits := v.Status == census.LeftBehind && len(ct.Config.Peers) > 0 && ct.rules.Findings().Superseded()
+func (ct *Taker) mustEnd(v census.Verdict) bool {
+	waits := v.Status == census.LeftBehind && len(ct.cfg.Peers) > 0 && ct.rules.Findings().Superseded()
 	return v.Refused() && !waits
 }
 
 // report returns how far this running member has come.
-func (ct *censusTaker) report() census.Report {
+func (ct *Taker) report() census.Report {
 	// In this order, the applied index is never above the end of the log.
-	applied, _ := ct.machine.Applied()
+	applied, _ := ct.cfg.Applied()
 	return ct.rules.Report(ct.raft.CurrentTerm(), applied, ct.raft.LastIndex())
 }
 
 // formerPeers returns the configured peers of a cluster that was restored or recovered. Members of
 // the old history may run there, and the question tells them of this one.
-func (ct *censusTaker) formerPeers() (servers []raft.Server) {
-	if ct.identity.Epoch == 0 {
+func (ct *Taker) formerPeers() (servers []raft.Server) {
+	if ct.cfg.Identity.Epoch == 0 {
 		return nil
 	}
-	for _, address := range ct.Config.Peers {
+	for _, address := range ct.cfg.Peers {
 		servers = append(servers, raft.Server{Address: raft.ServerAddress(address)})
 	}
 	return servers
 }
 
-// beforeVote returns an error unless this member may vote for a peer, or ask for its vote. If the
+// BeforeVote returns an error unless this member may vote for a peer, or ask for its vote. If the
 // peer has not answered a census since the start, it is asked now.
-func (ct *censusTaker) beforeVote(ctx context.Context, id raft.ServerID, address raft.ServerAddress) error {
-	if err := ct.takesPart(); err != nil {
+func (ct *Taker) BeforeVote(ctx context.Context, id raft.ServerID, address raft.ServerAddress) error {
+	if err := ct.TakesPart(); err != nil {
 		return err
 	}
 	if ct.rules.MayVoteWith(string(id)) {
 		return nil
 	}
-	answers := askAll(ctx, ct.transport, ct.rules.Opening(), ct.identity, []raft.ServerAddress{address})
+	answers := askAll(ctx, ct.cfg.Ask, ct.rules.Opening(), ct.cfg.Identity, []raft.ServerAddress{address})
 	if _, rolledBack := ct.rules.Check(answers); rolledBack {
 		ct.soon()
-		return fmt.Errorf("%s does not vote: its disk is an older copy", census.Name(string(ct.id)))
+		return fmt.Errorf("%s does not vote: its disk is an older copy", census.Name(string(ct.cfg.ID)))
 	}
 	if !ct.rules.MayVoteWith(string(id)) {
 		return fmt.Errorf("%s exchanges no vote with %s yet: that member has not answered its census at %s",
-			census.Name(string(ct.id)), census.Name(string(id)), address)
+			census.Name(string(ct.cfg.ID)), census.Name(string(id)), address)
 	}
 	return nil
 }
 
-// boots returns how often a member's data directory was opened, by its last report.
-func (ct *censusTaker) boots(id raft.ServerID) uint64 {
-	if id == ct.id {
-		return ct.dir.Boots()
+// Boots returns how often a member's data directory was opened, by its last report.
+func (ct *Taker) Boots(id raft.ServerID) uint64 {
+	if id == ct.cfg.ID {
+		return ct.cfg.Dir.Boots()
 	}
 	return ct.rules.Boots(string(id))
 }
 
-// noteMisaddressed records the address of a member that expects another incarnation or epoch of
+// NoteMisaddressed records the address of a member that expects another incarnation or epoch of
 // this one, and starts a census that asks it.
-func (ct *censusTaker) noteMisaddressed(_ raft.ServerID, address raft.ServerAddress) {
+func (ct *Taker) NoteMisaddressed(_ raft.ServerID, address raft.ServerAddress) {
 	ct.mu.Lock()
 	defer ct.mu.Unlock()
 	if !slices.Contains(ct.misaddressed, address) && len(ct.misaddressed) < maxCensus {
@@ -284,14 +336,14 @@ func (ct *censusTaker) noteMisaddressed(_ raft.ServerID, address raft.ServerAddr
 }
 
 // soon asks for a census now.
-func (ct *censusTaker) soon() {
+func (ct *Taker) soon() {
 	select {
 	case ct.wake <- struct{}{}:
 	default:
 	}
 }
 
-func (ct *censusTaker) calling() (servers []raft.Server) {
+func (ct *Taker) calling() (servers []raft.Server) {
 	ct.mu.Lock()
 	defer ct.mu.Unlock()
 	for _, address := range ct.misaddressed {
@@ -302,8 +354,8 @@ func (ct *censusTaker) calling() (servers []raft.Server) {
 
 // saveReports stores the members' reports on disk, for the next start. Its own report tells it then
 // how much of its log is committed.
-func (ct *censusTaker) saveReports() {
-	latest, err := logstore.LatestConfiguration(ct.raft)
+func (ct *Taker) saveReports() {
+	latest, _, err := cluster.Latest(ct.raft)
 	if err != nil {
 		return
 	}
@@ -316,9 +368,9 @@ func (ct *censusTaker) saveReports() {
 				heard = append(heard, datadir.Heard{ID: m.ID, Boots: p.Boots, Token: p.Token, Term: p.Term, Applied: p.Applied})
 			}
 		}
-		return ct.dir.WriteHeard(heard)
+		return ct.cfg.Dir.WriteHeard(heard)
 	})
 	if err != nil {
-		ct.Logger.Warn("the reports of the other members could not be stored", "error", err)
+		ct.cfg.Logger.Warn("the reports of the other members could not be stored", "error", err)
 	}
 }

@@ -18,11 +18,11 @@ import (
 
 // supersede looks for a later recovery at the addresses of these members and of the configured
 // peers. A member without data has no history to protect.
-func (ct *censusTaker) supersede(servers []raft.Server, log census.Log, answers []census.Answer) {
+func (ct *Taker) supersede(servers []raft.Server, log census.Log, answers []census.Answer) {
 	if log.Empty {
 		return
 	}
-	own := slices.Clone(ct.Config.Peers)
+	own := slices.Clone(ct.cfg.Peers)
 	for _, s := range servers {
 		own = append(own, string(s.Address))
 	}
@@ -32,12 +32,12 @@ func (ct *censusTaker) supersede(servers []raft.Server, log census.Log, answers 
 
 // keepFindings stops writes if this member is superseded, and logs and stores findings that have
 // changed.
-func (ct *censusTaker) keepFindings() {
+func (ct *Taker) keepFindings() {
 	ct.storing.Lock()
 	defer ct.storing.Unlock()
 	found := ct.rules.Findings()
 	if found.Superseded() {
-		ct.gate.EndWrites("this member " + status.Dispute(ct.disputeFacts()))
+		ct.cfg.Gate.EndWrites("this member " + status.Dispute(ct.DisputeFacts()))
 	}
 	if len(found.RolledBack) == 0 {
 		found.RolledBack = nil
@@ -45,18 +45,18 @@ func (ct *censusTaker) keepFindings() {
 	if reflect.DeepEqual(found, ct.stored) {
 		return
 	}
-	if err := ct.dir.WriteFindings(datadir.Findings(found)); err != nil {
-		ct.Logger.Error("the proof of a second history could not be stored; do not restart this member", "error", err)
+	if err := ct.cfg.Dir.WriteFindings(datadir.Findings(found)); err != nil {
+		ct.cfg.Logger.Error("the proof of a second history could not be stored; do not restart this member", "error", err)
 		return
 	}
 	ct.stored = found
-	if text := status.Dispute(ct.disputeFacts()); text != "" {
-		ct.Logger.Error("the members of this cluster do not share one history", "found", "this member "+text)
+	if text := status.Dispute(ct.DisputeFacts()); text != "" {
+		ct.cfg.Logger.Error("the members of this cluster do not share one history", "found", "this member "+text)
 	}
 }
 
-// disputeFacts returns the findings for the status and the metrics.
-func (ct *censusTaker) disputeFacts() status.DisputeFacts {
+// DisputeFacts returns the findings for the status and the metrics.
+func (ct *Taker) DisputeFacts() status.DisputeFacts {
 	found := ct.rules.Findings()
 	f := status.DisputeFacts{LaterEpoch: found.Epoch, LaterMember: found.By, KeepsLog: found.KeepsLog()}
 	for _, id := range found.Losers() {
@@ -65,22 +65,22 @@ func (ct *censusTaker) disputeFacts() status.DisputeFacts {
 	return f
 }
 
-// takesPart returns an error if this member is superseded. It then neither votes nor follows, so
+// TakesPart returns an error if this member is superseded. It then neither votes nor follows, so
 // that the old history has no leader, even if other members have not learnt of the later one.
-func (ct *censusTaker) takesPart() error {
+func (ct *Taker) TakesPart() error {
 	if f := ct.rules.Findings(); f.Superseded() {
-		return fmt.Errorf("%s takes no part: %s has the later recovery epoch %d", census.Name(string(ct.id)), f.By, f.Epoch)
+		return fmt.Errorf("%s takes no part: %s has the later recovery epoch %d", census.Name(string(ct.cfg.ID)), f.By, f.Epoch)
 	}
 	return nil
 }
 
-// beforeOffer returns an error unless this member may take a leader's message.
-func (ct *censusTaker) beforeOffer(m transport.Offer) error {
-	if err := ct.takesPart(); err != nil {
+// BeforeOffer returns an error unless this member may take a leader's message.
+func (ct *Taker) BeforeOffer(m transport.Offer) error {
+	if err := ct.TakesPart(); err != nil {
 		return err
 	}
 	// In this order, a leader of the current term must have everything that is applied.
-	applied, appliedTerm := ct.machine.Applied()
+	applied, appliedTerm := ct.cfg.Applied()
 	if m.Term < ct.raft.CurrentTerm() {
 		return nil // raft tells it that it is deposed
 	}
@@ -115,13 +115,13 @@ func (ct *censusTaker) beforeOffer(m transport.Offer) error {
 }
 
 // match compares a leader's entry with this member's snapshot and log.
-func (ct *censusTaker) match(index, term, committed uint64) (census.Match, error) {
-	snapshot, snapshotTerm := ct.snapshots.NewestSnapshot()
+func (ct *Taker) match(index, term, committed uint64) (census.Match, error) {
+	snapshot, snapshotTerm := ct.cfg.Snapshots.NewestSnapshot()
 	same := term == snapshotTerm
 	differs := term > snapshotTerm || index == snapshot && !same
 	if index > snapshot {
 		var err error
-		if same, differs, err = ct.log.Contains(index, term); err != nil {
+		if same, differs, err = ct.cfg.Log.Contains(index, term); err != nil {
 			return census.Uncompared, fmt.Errorf("read the raft log: %w", err)
 		}
 	}

@@ -8,8 +8,10 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/ballastdb/ballast/internal/copies"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 	"github.com/ballastdb/ballast/server/census"
+	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/transport"
 )
@@ -26,12 +28,12 @@ const (
 )
 
 // askMembers asks all servers, and the members that their answers name.
-func (ct *censusTaker) askMembers(
-	ctx context.Context, through *transport.Transport, report census.Report, servers []raft.Server,
+func (ct *Taker) askMembers(
+	ctx context.Context, through Ask, report census.Report, servers []raft.Server,
 ) []census.Answer {
 	var answers []census.Answer
 	var next []raft.ServerAddress
-	known := map[raft.ServerAddress]bool{raft.ServerAddress(ct.Config.MemberAddress): true}
+	known := map[raft.ServerAddress]bool{raft.ServerAddress(ct.cfg.MemberAddress): true}
 	learn := func(address raft.ServerAddress) {
 		if !known[address] && len(known) < maxCensus {
 			known[address], next = true, append(next, address)
@@ -41,7 +43,7 @@ func (ct *censusTaker) askMembers(
 		learn(s.Address)
 	}
 	for round := 0; round < censusRounds && len(next) > 0; round++ {
-		got := askAll(ctx, through, report, ct.identity, next)
+		got := askAll(ctx, through, report, ct.cfg.Identity, next)
 		answers, next = append(answers, got...), nil
 		for _, a := range got {
 			for _, m := range a.Members {
@@ -54,14 +56,14 @@ func (ct *censusTaker) askMembers(
 
 // askAll asks all addresses in parallel, and returns the answers of those that answer.
 func askAll(
-	ctx context.Context, through *transport.Transport, report census.Report, identity transport.Identity, addresses []raft.ServerAddress,
+	ctx context.Context, through Ask, report census.Report, identity transport.Identity, addresses []raft.ServerAddress,
 ) []census.Answer {
 	request := reportToWire(report, identity)
 	responses := make([]*raftv1.CensusResponse, len(addresses))
 	var all sync.WaitGroup
 	for i, address := range addresses {
 		all.Go(func() {
-			if response, err := through.Census(ctx, address, request); err == nil {
+			if response, err := through(ctx, address, request); err == nil {
 				responses[i] = response
 			}
 		})
@@ -78,56 +80,70 @@ func askAll(
 	return answers
 }
 
-// operatorOf returns the operator address of the member at a member address.
-func (ct *censusTaker) operatorOf(ctx context.Context, member raft.ServerAddress) (string, error) {
-	answer, err := ct.transport.Census(ctx, member, reportToWire(ct.rules.Opening(), ct.identity))
+// OperatorOf returns the operator address of the member at a member address.
+func (ct *Taker) OperatorOf(ctx context.Context, member raft.ServerAddress) (string, error) {
+	answer, err := ct.cfg.Ask(ctx, member, reportToWire(ct.rules.Opening(), ct.cfg.Identity))
 	return answer.GetOperatorAddress(), err
 }
 
-// listedElsewhere reports whether another member lists this one at an address that it does
+// ListedElsewhere reports whether another member lists this one at an address that it does
 // not have. This member's log lacks that entry if it moved back before the entry reached it.
-func (ct *censusTaker) listedElsewhere(ctx context.Context, member raft.ServerAddress) bool {
-	answer, err := ct.transport.Census(ctx, member, reportToWire(ct.rules.Opening(), ct.identity))
+func (ct *Taker) ListedElsewhere(ctx context.Context, member raft.ServerAddress) bool {
+	answer, err := ct.cfg.Ask(ctx, member, reportToWire(ct.rules.Opening(), ct.cfg.Identity))
 	return err == nil && slices.ContainsFunc(answerFromWire(answer).Members, func(m census.Member) bool {
-		return m.ID == string(ct.id) && m.Address != ct.Config.MemberAddress
+		return m.ID == string(ct.cfg.ID) && m.Address != ct.cfg.MemberAddress
 	})
 }
 
-// answerCensus tells another member how this one sees it, and records its report.
-func (ct *censusTaker) answerCensus(ctx context.Context, request *raftv1.CensusRequest) *raftv1.CensusResponse {
+// Answer tells another member how this one sees it, and records its report.
+func (ct *Taker) Answer(ctx context.Context, request *raftv1.CensusRequest) *raftv1.CensusResponse {
 	report := reportFromWire(request)
 	view := ct.censusView()
-	if ct.leading() && !view.Latest.Lists(report.ID) {
+	if ct.raft.State() == raft.Leader && !view.Latest.Lists(report.ID) {
 		// This answer can stop the other member, so a quorum must confirm it.
 		ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 		defer cancel()
-		_, err := ct.proposing.reads.Wait(ctx)
+		err := ct.cfg.Confirm(ctx)
 		view = ct.censusView()
 		view.Leads = err == nil
 	}
 	response := answerToWire(ct.rules.Answer(report, view))
-	response.OperatorAddress = ct.Config.OperatorAddress
+	response.OperatorAddress = ct.cfg.OperatorAddress
 	if request.GetWantsData() {
 		response.Data = ct.censusData()
 	}
 	ct.keepFindings()
-	if report.Epoch > max(ct.identity.Epoch, ct.rules.Findings().Epoch) {
+	if report.Epoch > max(ct.cfg.Identity.Epoch, ct.rules.Findings().Epoch) {
 		ct.soon() // the question proves nothing, but an answer from a known address does
 	}
 	return response
 }
 
 // censusView returns the configurations that this running member knows.
-func (ct *censusTaker) censusView() census.View {
+func (ct *Taker) censusView() census.View {
 	committed := ct.snapshotConfiguration()
-	if applied := ct.countingFSM.configured.Load(); applied != nil && applied.Index > committed.Index {
+	if applied := ct.cfg.Committed(); applied != nil && applied.Index > committed.Index {
 		committed = *applied
 	}
 	view := census.View{Committed: censusConfiguration(committed)}
-	if latest, err := logstore.LatestConfiguration(ct.raft); err == nil {
+	if latest, _, err := cluster.Latest(ct.raft); err == nil {
 		view.Latest = censusMembers(latest)
 	}
 	return view
+}
+
+// snapshotConfiguration returns the configuration in the latest snapshot. Index 0: there is none.
+func (ct *Taker) snapshotConfiguration() logstore.Configuration {
+	list, err := ct.cfg.Snapshots.List()
+	if err != nil || len(list) == 0 {
+		return logstore.Configuration{}
+	}
+	return logstore.Configuration{Configuration: list[0].Configuration, Index: list[0].ConfigurationIndex}
+}
+
+// Question returns a question that reports nothing about the asker, whose member does not run.
+func Question(id raft.ServerID, identity transport.Identity) *raftv1.CensusRequest {
+	return reportToWire(census.Report{ID: string(id), Epoch: identity.Epoch, QuestionOnly: true}, identity)
 }
 
 func censusConfiguration(c logstore.Configuration) census.Configuration {
@@ -201,14 +217,14 @@ func answerFromWire(r *raftv1.CensusResponse) census.Answer {
 }
 
 // censusData describes this running member's data for a recovery.
-func (ct *censusTaker) censusData() *raftv1.CensusData {
+func (ct *Taker) censusData() *raftv1.CensusData {
 	found := ct.rules.Findings()
 	_, leader := ct.raft.LeaderWithID()
 	data := &raftv1.CensusData{LaterEpoch: found.Epoch, LaterMember: found.By, RolledBack: found.Losers(), HasLeader: leader != ""}
-	data.History = historyToWire(ct.holding())
-	data.LastIndex, data.LastTerm = ct.snapshots.NewestSnapshot()
+	data.History = historyToWire(ct.cfg.Holding())
+	data.LastIndex, data.LastTerm = ct.cfg.Snapshots.NewestSnapshot()
 	var last raft.Log
-	if index := ct.raft.LastIndex(); index >= data.GetLastIndex() && ct.cache.GetLog(index, &last) == nil {
+	if index := ct.raft.LastIndex(); index >= data.GetLastIndex() && ct.cfg.Cache.GetLog(index, &last) == nil {
 		data.LastIndex = last.Index
 		data.LastTerm = last.Term
 		if !last.AppendedAt.IsZero() {
@@ -218,4 +234,21 @@ func (ct *censusTaker) censusData() *raftv1.CensusData {
 		return nil // its log cannot be read
 	}
 	return data
+}
+
+func historyToWire(h copies.Holding) *raftv1.CensusHistory {
+	wire := &raftv1.CensusHistory{Expired: h.Expired, End: h.End}
+	for _, r := range h.Missing {
+		wire.Holes = append(wire.Holes, &raftv1.CensusHole{First: r.First, Last: r.Last})
+	}
+	return wire
+}
+
+// HistoryFromWire returns the history that a member says it has.
+func HistoryFromWire(wire *raftv1.CensusHistory) copies.Holding {
+	h := copies.Holding{Expired: wire.GetExpired(), End: wire.GetEnd()}
+	for _, r := range wire.GetHoles() {
+		h.Missing = append(h.Missing, copies.Range{First: r.GetFirst(), Last: r.GetLast()})
+	}
+	return h
 }

@@ -9,13 +9,13 @@ import (
 
 // noteVerdict puts into the status what an operator should know about a verdict with which this
 // member keeps running. It logs each new note once.
-func (ct *censusTaker) noteVerdict(v census.Verdict, log census.Log, answers []census.Answer) {
-	note, level := ct.verdictNote(v, log), ct.Logger.Warn
+func (ct *Taker) noteVerdict(v census.Verdict, log census.Log, answers []census.Answer) {
+	note, level := ct.verdictNote(v, log), ct.cfg.Logger.Warn
 	for _, a := range answers {
-		if a.Epoch != ct.identity.Epoch && !log.Empty && !ct.rules.Findings().Superseded() {
-			level = ct.Logger.Error
+		if a.Epoch != ct.cfg.Identity.Epoch && !log.Empty && !ct.rules.Findings().Superseded() {
+			level = ct.cfg.Logger.Error
 			note = fmt.Sprintf("%s at %s has recovery epoch %d, this member has %d: the cluster was restored or recovered without "+
-				"one of them (docs/runbooks/two-histories.md)", a.ID, a.Address, a.Epoch, ct.identity.Epoch)
+				"one of them (docs/runbooks/two-histories.md)", a.ID, a.Address, a.Epoch, ct.cfg.Identity.Epoch)
 		}
 	}
 	if before := ct.advice.Swap(&note); note != "" && (before == nil || *before != note) {
@@ -24,7 +24,7 @@ func (ct *censusTaker) noteVerdict(v census.Verdict, log census.Log, answers []c
 }
 
 // verdictNote says why a member waits, or returns "" if there is nothing to explain.
-func (ct *censusTaker) verdictNote(v census.Verdict, log census.Log) string {
+func (ct *Taker) verdictNote(v census.Verdict, log census.Log) string {
 	const waits = ", but no leader has confirmed that, so it waits: start the other members, and do not move its data away"
 	by := strings.Join(v.By, ", ")
 	switch {
@@ -34,10 +34,18 @@ func (ct *censusTaker) verdictNote(v census.Verdict, log census.Log) string {
 		return fmt.Sprintf("it is not in the member list of %s%s", by, waits)
 	case v.Status == census.NotAdded && !log.Empty:
 		return fmt.Sprintf("the leader %s does not list it: stop it if it was removed, or add it: ballast members add %s",
-			by, ct.Config.OperatorAddress)
+			by, ct.cfg.OperatorAddress)
 	case v.Status == census.Listed && v.Other.ID != "":
 		return fmt.Sprintf("%s lists its member_address %s as that of %s: unless both have moved, correct the address and restart it",
-			by, ct.Config.MemberAddress, census.Name(v.Other.ID))
+			by, ct.cfg.MemberAddress, census.Name(v.Other.ID))
+	}
+	return ""
+}
+
+// Note returns what an operator should know about the last verdict, or "".
+func (ct *Taker) Note() string {
+	if note := ct.advice.Load(); note != nil {
+		return *note
 	}
 	return ""
 }

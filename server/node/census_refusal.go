@@ -13,28 +13,28 @@ import (
 
 // refuse returns the refusal. If the disk was rolled back, this start is not counted on it.
 // Otherwise, after enough starts, the count would reach the one that the others remember.
-func (ct *censusTaker) refuse(v census.Verdict, self census.Report) error {
+func (ct *Taker) refuse(v census.Verdict, self census.Report) error {
 	if v.Status == census.RolledBack {
-		return errors.Join(ct.refusal(v, ct.rules.Opening()), ct.dir.Uncount())
+		return errors.Join(ct.refusal(v, ct.rules.Opening()), ct.cfg.Dir.Uncount())
 	}
 	return ct.refusal(v, self)
 }
 
 // refusal says why a member must not take part, and with which commands to solve it. Nothing in its
 // data was changed, except that the start was counted.
-func (ct *censusTaker) refusal(v census.Verdict, self census.Report) *datadir.RefusedError {
-	id, by := ct.dir.Identity(), strings.Join(v.By, ", ")
+func (ct *Taker) refusal(v census.Verdict, self census.Report) *datadir.RefusedError {
+	id, by := ct.cfg.Dir.Identity(), strings.Join(v.By, ", ")
 	e := &datadir.RefusedError{
-		Dir: ct.dir.Root(), Expected: fmt.Sprintf("member %s of incarnation %s to be one of the cluster", id.Name, id.Incarnation),
+		Dir: ct.cfg.Dir.Root(), Expected: fmt.Sprintf("member %s of incarnation %s to be one of the cluster", id.Name, id.Incarnation),
 	}
 	remove := "ballast members remove " + id.Name
-	add := "ballast members add " + ct.Config.OperatorAddress
-	move := fmt.Sprintf("mv %s %[1]s.old", ct.dir.Root())
+	add := "ballast members add " + ct.cfg.OperatorAddress
+	move := fmt.Sprintf("mv %s %[1]s.old", ct.cfg.Dir.Root())
 	byInit := func(epoch uint64) string {
-		return fmt.Sprintf("%s && %s; start it; %s", move, ct.dir.InitCommand(epoch), add)
+		return fmt.Sprintf("%s && %s; start it; %s", move, ct.cfg.Dir.InitCommand(epoch), add)
 	}
 	anew := func(epoch uint64) string {
-		if len(ct.Config.Peers) == 0 {
+		if len(ct.cfg.Peers) == 0 {
 			return byInit(epoch)
 		}
 		return move + "; start it, and it joins by itself; if the leader's peers do not have it: " + add
@@ -58,7 +58,7 @@ func (ct *censusTaker) refusal(v census.Verdict, self census.Report) *datadir.Re
 			"if it is lost for good: %s; start this member again; %s", remove, add)
 	case census.AddressTaken:
 		e.Problem = datadir.AddressTaken
-		e.Expected = fmt.Sprintf("member_address %s to belong to this member only", ct.Config.MemberAddress)
+		e.Expected = fmt.Sprintf("member_address %s to belong to this member only", ct.cfg.MemberAddress)
 		e.Found = fmt.Sprintf("the leader %s lists it as the address of %s, as of log index %d", by, v.Other.ID, v.Index)
 		e.Remedy = fmt.Sprintf("set member_address to this host's own; or, if that member is gone for good: ballast members remove %s; "+
 			"start this one again; %s",

@@ -43,9 +43,10 @@ func startWired(t *testing.T, disk *vfs.Mem, dir string, members raft.Configurat
 	store, err := snapshots.Open(disk, "/snapshots")
 	must(t, err)
 	w.node.snapshots = snapshots.NewRaftStore(snapshots.RaftConfig{
-		Store: store, Owner: stateOwner{w.machine}, Admit: w.admitInstall, Fatal: fatal,
+		Store: store, Owner: StateOwner{Machine: w.machine}, Admit: w.admitInstall, Fatal: fatal,
 	})
 	w.attachLog()
+	must(t, w.snapshotting.openStaging())
 	id, identity := wiredID("b")
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
@@ -53,7 +54,7 @@ func startWired(t *testing.T, disk *vfs.Mem, dir string, members raft.Configurat
 		Identity: identity, LocalID: id, LocalAddress: raft.ServerAddress(l.Addr().String()), Logger: w.Logger,
 		CurrentTerm: func() uint64 { return w.raft.CurrentTerm() },
 		Stager:      w.node.snapshots,
-		Judge:       w.snapshotting.judgeOffer, Conflict: w.snapshotting.cutLog, BeforeInstall: w.snapshotting.beforeInstall,
+		Judge:       w.snapshotting.offers.Judge, Conflict: w.snapshotting.offers.CutLog, BeforeInstall: w.snapshotting.offers.BeforeInstall,
 	})
 	must(t, err)
 	c := raft.DefaultConfig()

@@ -18,7 +18,7 @@ import (
 
 // consensus is raft and its transport, on a member's storage.
 type consensus struct {
-	*storage
+	*stores
 
 	transport   *transport.Transport
 	countingFSM *countingFSM // the state machine, as raft uses it
@@ -34,7 +34,7 @@ func (co *consensus) openRaft() (err error) {
 		return fmt.Errorf("start raft: %w", err)
 	}
 	co.machine.ExpectReplay(last)
-	co.countingFSM = &countingFSM{machine: co.machine, self: co.id, applied: co.metrics.Applied, room: co.room.awaitRoom}
+	co.countingFSM = &countingFSM{machine: co.machine, self: co.id, applied: co.metrics.Applied, room: co.room.AwaitRoom}
 	co.raft, err = raft.NewRaft(rc, co.countingFSM, co.asyncLog, co.asyncLog.Stable(co.log), co.snapshots, co.transport)
 	if err != nil {
 		return fmt.Errorf("start raft: %w", err)
@@ -47,7 +47,7 @@ func (co *consensus) openRaft() (err error) {
 // a batch and still deliver the next one. The transport is next, because raft waits for goroutines
 // that wait for its calls.
 func (co *consensus) stopRaft(ctx context.Context) error {
-	co.room.stopWaiting()
+	co.room.StopWaiting()
 	co.machine.BeginShutdown()
 	co.transport.StopCalls()
 	if err := runWithin(ctx, co.raft.Shutdown().Error); errors.Is(err, context.DeadlineExceeded) {
@@ -112,7 +112,7 @@ func (co *consensus) transferFacts() (list []status.TransferFacts) {
 	for _, t := range co.transport.Transfers() {
 		name, _, _ := strings.Cut(string(t.To), "/")
 		list = append(list, status.TransferFacts{
-			To: name, Waiting: t.State == transport.TransferWaiting, InstallFacts: installFacts(t.Index, t.Since, t.Progress),
+			To: name, Waiting: t.State == transport.TransferWaiting, InstallFacts: InstallFacts(t.Index, t.Since, t.Progress),
 		})
 	}
 	return list

@@ -1,42 +1,52 @@
 package node
 
 import (
+	"github.com/hashicorp/go-hclog"
+
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/page"
+	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/snapshots"
 )
 
-// raiseFormat prepares the data directory for a snapshot at this cluster version. An older program
+// RaiseFormat prepares the data directory for a snapshot at this cluster version. An older program
 // then says that it is too old, instead of advising to give up a damaged member. Only that advice
 // depends on it, so a failure stops nothing, and the next snapshot tries again.
-func (st *storage) raiseFormat(clusterVersion uint32) {
+func (o RaisingOwner) RaiseFormat(clusterVersion uint32) {
 	if !snapshots.Compresses(clusterVersion) {
 		return
 	}
-	err := st.dir.RaiseFormat()
+	err := o.Dir.RaiseFormat()
 	if err != nil {
-		st.Logger.Warn("an older program would take this member's snapshot for damaged", "error", err)
+		o.Logger.Warn("an older program would take this member's snapshot for damaged", "error", err)
 	}
 }
 
-// raisingOwner is a stateOwner that calls raiseFormat for each snapshot that is loaded or received.
-type raisingOwner struct{ storage *storage }
+// RaisingOwner is a StateOwner that calls RaiseFormat for each snapshot that is loaded or received.
+type RaisingOwner struct {
+	StateOwner
+	Dir    *datadir.Dir
+	Logger hclog.Logger
+}
 
 // Receive implements snapshots.Owner.
-func (o raisingOwner) Receive(meta []byte, digest page.Digest) (snapshots.Receiver, error) {
+func (o RaisingOwner) Receive(meta []byte, digest page.Digest) (snapshots.Receiver, error) {
 	described, err := fsm.NewCopy(meta)
 	if err != nil {
 		return nil, err
 	}
-	o.storage.raiseFormat(described.ClusterVersion())
-	return stateOwner{o.storage.machine}.Receive(meta, digest)
+	o.RaiseFormat(described.ClusterVersion())
+	return o.StateOwner.Receive(meta, digest)
 }
 
-// beforeSnapshot returns nil if this member may write its own snapshot.
-func (sn *snapshotting) beforeSnapshot() error {
-	err := sn.roomForSnapshot()
-	if err == nil {
-		sn.raiseFormat(sn.machine.ClusterVersion())
+// StateOwner adapts the state machine for the snapshots.
+type StateOwner struct{ Machine *fsm.FSM }
+
+// Receive implements snapshots.Owner.
+func (o StateOwner) Receive(meta []byte, digest page.Digest) (snapshots.Receiver, error) {
+	r, err := o.Machine.Receive(meta, digest)
+	if err != nil {
+		return nil, err
 	}
-	return err
+	return r, nil
 }

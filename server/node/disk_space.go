@@ -8,11 +8,11 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
 	"golang.org/x/sys/unix"
 
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/resources"
-	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/server/logstore"
 )
@@ -23,51 +23,58 @@ const spaceTick = time.Second
 // errNoRoom is why something that can wait is not written.
 var errNoRoom = errors.New("the disk is low")
 
-// room watches the free disk space, and decides what may still be written.
-type room struct {
-	*process
+// Room watches the free disk space, and decides what may still be written.
+type Room struct {
+	// Space is nil before Open.
+	Space *resources.DiskMonitor
+	// FullDiskStarts counts the attempts to start on a full disk.
+	FullDiskStarts atomic.Uint64
+	// StopWaiting ends all waits for room.
+	StopWaiting func()
 
-	space     *resources.DiskMonitor
+	cfg       RoomConfig
 	retention lowDiskRetention // the log's retention, by the settings and the free disk space
-	// fullDiskStarts counts the attempts to start on a full disk.
-	fullDiskStarts atomic.Uint64
-	// stopping is closed by stopWaiting. It ends all waits for room.
-	stopping    chan struct{}
-	stopWaiting func()
+	stopping  chan struct{}    // closed by StopWaiting
 }
 
-func newRoom(p *process) *room {
+// RoomConfig configures a Room.
+type RoomConfig struct {
+	DataDir string // for messages
+	// DiskFree changes the free space that the member sees, in bytes. May be nil.
+	DiskFree func(free uint64) uint64
+	// Fatal must end the process.
+	Fatal  func(error)
+	Logger hclog.Logger
+}
+
+// NewRoom returns a Room. It measures nothing until Open.
+func NewRoom(cfg RoomConfig) *Room {
 	stopping := make(chan struct{})
-	return &room{process: p, stopping: stopping, stopWaiting: sync.OnceFunc(func() { close(stopping) })}
+	return &Room{cfg: cfg, stopping: stopping, StopWaiting: sync.OnceFunc(func() { close(stopping) })}
 }
 
-// openSpace frees some of the reserve if the disk is full, so that the start can continue, and then
-// watches the disk space.
-func (rm *room) openSpace(dir string) error {
-	rm.space = resources.NewDiskMonitor(resources.DiskConfig{
-		FS: vfs.OS{}, Dir: dir, Low: rm.Config.DiskLow, Reserve: rm.Config.DiskReserve,
-		Measure: func() (free, size uint64, err error) { return rm.measureDisk(dir) }, Logger: rm.Logger.Named("disk"),
-	})
-	rm.space.Start()
-	rm.spawn("end the watch over the disk space", rm.watchSpace)
-	return nil
+// Open frees some of the reserve if the disk is full, so that the start can continue.
+func (rm *Room) Open(disk resources.DiskConfig) {
+	disk.Measure = func() (free, size uint64, err error) { return rm.measureDisk(disk.Dir) }
+	rm.Space = resources.NewDiskMonitor(disk)
+	rm.Space.Start()
 }
 
-// whenRoom makes the first write of a start. If the disk is completely full, it waits for room,
+// WhenRoom makes the first write of a start. If the disk is completely full, it waits for room,
 // because every later step needs some.
-func (rm *room) whenRoom(ctx context.Context, write func() error) error {
+func (rm *Room) WhenRoom(ctx context.Context, write func() error) error {
 	err := write()
 	if errors.Is(err, unix.ENOSPC) {
-		rm.Logger.Error("the disk is full and the reserve is used up: this member waits for room before it starts; "+
-			"docs/runbooks/disk-full.md says how to free space", "data_dir", rm.Config.DataDir, "error", err)
+		rm.cfg.Logger.Error("the disk is full and the reserve is used up: this member waits for room before it starts; "+
+			"docs/runbooks/disk-full.md says how to free space", "data_dir", rm.cfg.DataDir, "error", err)
 	}
 	for ; errors.Is(err, unix.ENOSPC); err = write() {
-		rm.fullDiskStarts.Add(1)
+		rm.FullDiskStarts.Add(1)
 		if err := wait.For(ctx, spaceTick); err != nil {
 			return err
 		}
 	}
-	rm.fullDiskStarts.Store(0)
+	rm.FullDiskStarts.Store(0)
 	return err
 }
 
@@ -81,11 +88,11 @@ const (
 // errStopping ends a write that waits for room.
 var errStopping = errors.New("the member is stopping, and its disk had no room for this write")
 
-// findRoom is called by a write that found the disk full. It releases some of the reserve or waits
+// FindRoom is called by a write that found the disk full. It releases some of the reserve or waits
 // a moment. This is needed because a disk can fill up between two checks.
-func (rm *room) findRoom(error) error {
-	before := rm.space.State().Reserved
-	if rm.space.Check().Reserved < before {
+func (rm *Room) FindRoom(error) error {
+	before := rm.Space.State().Reserved
+	if rm.Space.Check().Reserved < before {
 		return nil
 	}
 	select {
@@ -96,41 +103,42 @@ func (rm *room) findRoom(error) error {
 	}
 }
 
-// awaitRoom waits until there is room to apply something. The journal would wait too, but while it
+// AwaitRoom waits until there is room to apply something. The journal would wait too, but while it
 // holds the state's lock, which would block all reads.
-func (rm *room) awaitRoom() {
-	for rm.space.State().Level >= resources.Tight && rm.space.Check().Free < applyRoom {
-		if rm.findRoom(errNoRoom) != nil {
+func (rm *Room) AwaitRoom() {
+	for rm.Space.State().Level >= resources.Tight && rm.Space.Check().Free < applyRoom {
+		if rm.FindRoom(errNoRoom) != nil {
 			return
 		}
 	}
 }
 
-// fatal ends the process after a failed write. If the write was waiting for room when the member
+// Fatal ends the process after a failed write. If the write was waiting for room when the member
 // was stopped, the stop simply continues: the write was not acknowledged, or it is in the log.
-func (rm *room) fatal(err error) {
+func (rm *Room) Fatal(err error) {
 	if !errors.Is(err, errStopping) {
-		rm.Fatal(outdated(err))
+		rm.cfg.Fatal(Outdated(err))
 	}
 }
 
-func (rm *room) measureDisk(dir string) (free, size uint64, err error) {
+func (rm *Room) measureDisk(dir string) (free, size uint64, err error) {
 	var stat unix.Statfs_t
 	if err := unix.Statfs(dir, &stat); err != nil {
 		return 0, 0, fmt.Errorf("statfs %s: %w", dir, err)
 	}
 	free, size = stat.Bavail*uint64(stat.Bsize), stat.Blocks*uint64(stat.Bsize)
-	if rm.Host.DiskFree != nil {
-		free = rm.Host.DiskFree(free)
+	if rm.cfg.DiskFree != nil {
+		free = rm.cfg.DiskFree(free)
 	}
 	return free, size, nil
 }
 
-func (rm *room) watchSpace(ctx context.Context) {
+// Run watches the disk space until ctx ends.
+func (rm *Room) Run(ctx context.Context) {
 	ticker := time.NewTicker(spaceTick)
 	defer ticker.Stop()
 	for {
-		rm.retention.setLow(rm.space.Check().Level >= resources.Low)
+		rm.retention.setLow(rm.Space.Check().Level >= resources.Low)
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
@@ -139,17 +147,17 @@ func (rm *room) watchSpace(ctx context.Context) {
 	}
 }
 
-// roomToTakeIn returns nil if data from other members may be written.
-func (rm *room) roomToTakeIn() error {
-	if s := rm.space.State(); s.Level >= resources.Low {
+// RoomToTakeIn returns nil if data from other members may be written.
+func (rm *Room) RoomToTakeIn() error {
+	if s := rm.Space.State(); s.Level >= resources.Low {
 		return fmt.Errorf("%w: %s free, but %s needed: free some space", errNoRoom, render.Bytes(s.Free), render.Bytes(s.Clear()))
 	}
 	return nil
 }
 
-// roomForLog returns nil if this member accepts entries for its log.
-func (rm *room) roomForLog() error {
-	if s := rm.space.State(); s.Level >= resources.Full {
+// RoomForLog returns nil if this member accepts entries for its log.
+func (rm *Room) RoomForLog() error {
+	if s := rm.Space.State(); s.Level >= resources.Full {
 		return fmt.Errorf("this member's disk is full, %s free: it accepts no entries until there is room", render.Bytes(s.Free))
 	}
 	return nil
@@ -164,13 +172,6 @@ type lowDiskRetention struct {
 	wanted logstore.Retention
 	known  bool
 	low    bool
-}
-
-// over sets the log.
-func (t *lowDiskRetention) over(log retainedLog) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.log = log
 }
 
 // SetRetention implements trimmed.
@@ -204,13 +205,28 @@ func (t *lowDiskRetention) set() {
 	}
 }
 
-// spaceNote describes the free disk space if it is too low, otherwise it returns "".
-func (rm *room) spaceNote() string {
-	s := rm.space.State()
+// Note describes the free disk space if it is too low, otherwise it returns "".
+func (rm *Room) Note() string {
+	s := rm.Space.State()
 	if s.Level <= resources.Ample {
 		return ""
 	}
 	return fmt.Sprintf("its disk is %s, %s free of %s, below %s is low: free some space (docs/runbooks/disk-full.md), "+
 		"but never delete anything in its data directory",
 		s.Level, render.Bytes(s.Free), render.Bytes(s.Size), render.Bytes(s.Low))
+}
+
+// RoomForSnapshot returns nil if this member may write its own snapshot. On a low disk, it may if
+// the snapshot fits, because the log can then be cut.
+func (rm *Room) RoomForSnapshot(weight func() uint64) error {
+	s := rm.Space.State()
+	if s.Level <= resources.Ample {
+		return nil
+	}
+	bytes := weight()
+	if s.Level == resources.Low && s.Free >= bytes+s.Low/2 {
+		return nil
+	}
+	return fmt.Errorf("%w: %s free, and a snapshot would write about %s: free some space",
+		errNoRoom, render.Bytes(s.Free), render.Bytes(bytes))
 }

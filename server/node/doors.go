@@ -19,7 +19,7 @@ const doorBuffer = 64 << 10
 type doors struct {
 	*consensus
 	monitoring *monitoring
-	tokens     *tokenCheck
+	parts      *parts
 	front      *front
 
 	// redis serves the Redis protocol. nil: this member does not serve it.
@@ -53,7 +53,7 @@ func (ds *doors) avoidHungLeaders() error {
 // connections. An empty secret means that there is no TLS.
 func (ds *doors) doorClients() func(secret string) (*client.Client, error) {
 	shared, err := client.New([]string{ds.Config.ClientAddress},
-		client.WithTransportCredentials(ds.security.anyPeer()), client.WithDialOptions(grpc.WithContextDialer(ds.dialForDoor)))
+		client.WithTransportCredentials(ds.security.AnyPeer()), client.WithDialOptions(grpc.WithContextDialer(ds.dialForDoor)))
 	return func(secret string) (*client.Client, error) {
 		switch {
 		case err != nil:

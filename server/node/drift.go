@@ -9,7 +9,7 @@ import (
 
 // drift compares the configuration with that of the last good run.
 type drift struct {
-	*storage
+	*stores
 
 	drifted []config.Difference
 }

@@ -152,7 +152,7 @@ func (l selfExaminer) Reach(ctx context.Context, m roster.Member, way ballastv1.
 		address = m.OperatorAddress
 	}
 	name, _, _ := strings.Cut(m.ID, "/")
-	options := l.Host.dialOptions(grpc.WithTransportCredentials(l.security.peer(name)))
+	options := l.Host.dialOptions(grpc.WithTransportCredentials(l.security.Peer(name)))
 	conn, err := grpc.NewClient("passthrough:///"+address, options...)
 	if err != nil {
 		return time.Time{}, err

@@ -11,7 +11,7 @@ import (
 
 // startForwarding returns the options with which a server passes calls on to the leader.
 func (co *consensus) startForwarding() []grpc.ServerOption {
-	f := grpcserver.NewForwarder(co.otherLeader, co.Host.dialOptions(grpc.WithTransportCredentials(co.security.anyPeer()))...)
+	f := grpcserver.NewForwarder(co.otherLeader, co.Host.dialOptions(grpc.WithTransportCredentials(co.security.AnyPeer()))...)
 	co.spawn("end the calls that were passed on", f.Run)
 	return f.ServerOptions()
 }

@@ -104,12 +104,12 @@ func (fr *front) servePages(on net.Listener) {
 			if fr.monitoring == nil {
 				return nil
 			}
-			if note := fr.monitoring.room.spaceNote(); note != "" {
+			if note := fr.monitoring.room.Note(); note != "" {
 				return []string{note}
 			}
 			return nil
 		},
-		Guard: fr.security.guard, Logger: fr.Logger.Named("pages"),
+		Guard: fr.security.Guard, Logger: fr.Logger.Named("pages"),
 	}
 	if fr.TLS != nil {
 		cfg.Caller = fr.TLS.Caller

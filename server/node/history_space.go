@@ -3,19 +3,34 @@ package node
 import (
 	"cmp"
 	"context"
+	"sync/atomic"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/journal"
 	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/server/status"
 )
 
-// reclaimWhenLow removes expired history at once while the disk is low, until ctx ends.
-func (bf *backfilling) reclaimWhenLow(ctx context.Context) {
+// History keeps the journal small on the disk, and forecasts when it will have filled the disk.
+type History struct {
+	Machine *fsm.FSM
+	Room    *Room
+	// Missing returns how many bytes of the journal are still to be fetched from other members.
+	Missing func() uint64
+	Logger  hclog.Logger
+
+	growth atomic.Pointer[resources.Growth] // nil: not measured yet
+}
+
+// ReclaimWhenLow removes expired history at once while the disk is low, until ctx ends.
+func (h *History) ReclaimWhenLow(ctx context.Context) {
 	for wait.For(ctx, spaceTick) == nil {
-		if bf.room.space.State().Level >= resources.Low {
-			bf.machine.ReclaimEarly()
+		if h.Room.Space.State().Level >= resources.Low {
+			h.Machine.ReclaimEarly()
 		}
 	}
 }
@@ -23,18 +38,18 @@ func (bf *backfilling) reclaimWhenLow(ctx context.Context) {
 // compressRetry is the pause after a segment could not be compressed.
 const compressRetry = time.Minute
 
-// compressJournal compresses finished segments until ctx ends. That frees space, so it goes on
+// CompressJournal compresses finished segments until ctx ends. That frees space, so it goes on
 // while the disk is low, as long as one more segment fits.
-func (bf *backfilling) compressJournal(ctx context.Context) {
+func (h *History) CompressJournal(ctx context.Context) {
 	for pause := spaceTick; wait.For(ctx, pause) == nil; {
 		pause = spaceTick
-		if disk := bf.room.space.State(); disk.Size > 0 && disk.Free < journal.DefaultSegmentBytes {
+		if disk := h.Room.Space.State(); disk.Size > 0 && disk.Free < journal.DefaultSegmentBytes {
 			continue
 		}
-		more, err := bf.machine.CompressJournal(ctx)
+		more, err := h.Machine.CompressJournal(ctx)
 		switch {
 		case err != nil && ctx.Err() == nil:
-			bf.Logger.Warn("a segment of the journal stays uncompressed for now", "error", err)
+			h.Logger.Warn("a segment of the journal stays uncompressed for now", "error", err)
 			pause = compressRetry
 		case more:
 			pause = time.Millisecond
@@ -45,32 +60,46 @@ func (bf *backfilling) compressJournal(ctx context.Context) {
 // growthTick is how often the growth of history is measured.
 const growthTick = 10 * time.Second
 
-// watchGrowth measures the growth of history until ctx ends. If entries cannot be read, the last
+// WatchGrowth measures the growth of history until ctx ends. If entries cannot be read, the last
 // result stays.
-func (bf *backfilling) watchGrowth(ctx context.Context) {
+func (h *History) WatchGrowth(ctx context.Context) {
 	for wait.For(ctx, growthTick) == nil {
-		growth, err := bf.machine.JournalGrowth(ctx, cmp.Or(bf.machine.TestTime(), time.Now().UnixNano()))
+		growth, err := h.Machine.JournalGrowth(ctx, cmp.Or(h.Machine.TestTime(), time.Now().UnixNano()))
 		if err == nil {
-			bf.growth.Store(&growth)
+			h.growth.Store(&growth)
 		}
 	}
 }
 
-// growthFacts returns when history will have filled the disk.
-func (bf *backfilling) growthFacts() (f status.GrowthFacts) {
-	if growth := bf.growth.Load(); growth != nil {
+// GrowthFacts returns when history will have filled the disk.
+func (h *History) GrowthFacts() (f status.GrowthFacts) {
+	if growth := h.growth.Load(); growth != nil {
 		f.PerDay = uint64(growth.PerDay)
-		missing := bf.machine.JournalSpace(float64(bf.backfill.Progress().Bytes))
-		f.Left, f.Fills = growth.Left(bf.room.space.State(), uint64(missing))
+		missing := h.Machine.JournalSpace(float64(h.Missing()))
+		f.Left, f.Fills = growth.Left(h.Room.Space.State(), uint64(missing))
 	}
 	return f
 }
 
-// growthNotes announces a disk that is not low yet, but will be soon.
-func (bf *backfilling) growthNotes() []string {
-	f := bf.growthFacts()
-	if !f.Fills || f.Left > resources.Notice || bf.room.space.State().Level >= resources.Low {
+// GrowthNotes announces a disk that is not low yet, but will be soon.
+func (h *History) GrowthNotes() []string {
+	f := h.GrowthFacts()
+	if !f.Fills || f.Left > resources.Notice || h.Room.Space.State().Level >= resources.Low {
 		return nil
 	}
 	return []string{resources.Forecast(f.Left, f.PerDay) + ": enlarge the disk, or set a retention (docs/runbooks/disk-full.md)"}
+}
+
+// ExpireWithLeader lets history expire by the leader's reports while the disk is low, until ctx
+// ends. A full disk takes no log and a low one no snapshot, so the expiry might never arrive.
+func (h *History) ExpireWithLeader(ctx context.Context, expiredAtLeader func() uint64) {
+	for wait.For(ctx, spaceTick) == nil {
+		if h.Room.RoomToTakeIn() == nil {
+			continue
+		}
+		err := h.Machine.ExpireAhead(expiredAtLeader())
+		if err != nil {
+			h.Logger.Debug("expired entries stay on the disk for now", "error", err)
+		}
+	}
 }

@@ -3,7 +3,6 @@ package node
 import (
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/internal/copies"
-	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 	"github.com/ballastdb/ballast/server/offline"
 	"github.com/ballastdb/ballast/server/status"
 )
@@ -25,20 +24,4 @@ func (co *consensus) placeHoles(f *status.JournalFacts) {
 	f.Expired = h.Expired
 	f.Missing = h.Missing
 	f.Holes = len(h.Missing)
-}
-
-func historyToWire(h copies.Holding) *raftv1.CensusHistory {
-	wire := &raftv1.CensusHistory{Expired: h.Expired, End: h.End}
-	for _, r := range h.Missing {
-		wire.Holes = append(wire.Holes, &raftv1.CensusHole{First: r.First, Last: r.Last})
-	}
-	return wire
-}
-
-func historyFromWire(wire *raftv1.CensusHistory) copies.Holding {
-	h := copies.Holding{Expired: wire.GetExpired(), End: wire.GetEnd()}
-	for _, r := range wire.GetHoles() {
-		h.Missing = append(h.Missing, copies.Range{First: r.GetFirst(), Last: r.GetLast()})
-	}
-	return h
 }

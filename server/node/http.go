@@ -8,6 +8,8 @@ import (
 	"net"
 	"net/http"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/ballastdb/ballast/doors/console"
 	"github.com/ballastdb/ballast/doors/console/login"
 	"github.com/ballastdb/ballast/doors/httpapi"
@@ -26,16 +28,20 @@ func (ds *doors) serveHTTP(on net.Listener) {
 		on = tls.NewListener(on, ds.TLS.Open())
 	}
 	server := httpapi.New(cfg)
+	sessions := LeaderSessions{Tokens: ds.parts.tokens, Call: ds.callMember, Leader: func() raft.ServerAddress {
+		address, _ := ds.raft.LeaderWithID()
+		return address
+	}}
 	pages := console.Config{
 		Client: server.Client, Caller: cfg.Caller, Clock: ds.Host.Clock,
 		Member: ds.dir.Identity().Name, Links: &ds.links, TakeLink: ds.takeLink,
 	}
 	if ds.TLS != nil {
-		pages.Certificate, pages.Describe = ds.certificateAt, ds.tokens.describeToken
-		pages.EndSession = leaderSessions{ds.consensus}.End
+		pages.Certificate, pages.Describe = ds.certificateAt, ds.parts.tokens.Describe
+		pages.EndSession = sessions.End
 	}
 	if ds.Config.Login.Issuer != "" {
-		pages.Login = login.New(login.Config(ds.Config.Login), leaderSessions{ds.consensus}, ds.Logger.Named("login"))
+		pages.Login = login.New(login.Config(ds.Config.Login), sessions, ds.Logger.Named("login"))
 	}
 	server.Handle(console.Path, console.New(pages))
 	done := make(chan struct{})
@@ -60,5 +66,5 @@ func (ds *doors) shownToken(r *http.Request) (string, error) {
 	if !shown || secret == "" {
 		return "", errors.New("expected a header \"Authorization: Bearer TOKEN\": ballast token create makes one")
 	}
-	return secret, ds.tokens.checkToken(r.Context(), secret)
+	return secret, ds.parts.tokens.Check(r.Context(), secret)
 }

@@ -24,31 +24,28 @@ const (
 		"it refuses statements that need them; balances are correct"
 )
 
-// inspector examines this member's disk for operators.
-type inspector struct{ *integrity }
-
 // Inspect implements operator.Inspector. Damage that it finds is repaired like damage that the
 // scrub finds.
-func (i inspector) Inspect(ctx context.Context, verify bool, progress func(read, of uint64) error) (*ballastv1.SnapshotReport, error) {
+func (i *Checker) Inspect(ctx context.Context, verify bool, progress func(read, of uint64) error) (*ballastv1.SnapshotReport, error) {
 	report := i.describe()
 	if verify {
 		if err := i.read(ctx, report, progress); err != nil {
 			return nil, err
 		}
 	}
-	for _, h := range i.machine.JournalHoles() {
+	for _, h := range i.cfg.Machine.JournalHoles() {
 		found(report, "", fmt.Sprintf("entries %d to %d of the journal are missing", h.After.Sequence+1, h.Until.Sequence), runningRepairsJournal)
 	}
 	return report, nil
 }
 
 // describe returns the report before anything is read.
-func (i inspector) describe() *ballastv1.SnapshotReport {
-	end, beginning := i.machine.JournalEnd(), i.machine.Beginning()
+func (i *Checker) describe() *ballastv1.SnapshotReport {
+	end, beginning := i.cfg.Machine.JournalEnd(), i.cfg.Machine.Beginning()
 	report := &ballastv1.SnapshotReport{
-		Member: i.dir.Identity().Name, JournalEntries: end.Sequence - beginning.Sequence, JournalBytes: end.Bytes - beginning.Bytes,
+		Member: i.cfg.Dir.Identity().Name, JournalEntries: end.Sequence - beginning.Sequence, JournalBytes: end.Bytes - beginning.Bytes,
 	}
-	d, ok := i.snapshots.Describe()
+	d, ok := i.cfg.Snapshots.Describe()
 	if !ok {
 		return report
 	}
@@ -68,9 +65,9 @@ func (i inspector) describe() *ballastv1.SnapshotReport {
 }
 
 // read reads the snapshot and the journal completely, at the pace for bulk data.
-func (i inspector) read(ctx context.Context, report *ballastv1.SnapshotReport, progress func(read, of uint64) error) error {
+func (i *Checker) read(ctx context.Context, report *ballastv1.SnapshotReport, progress func(read, of uint64) error) error {
 	of, read, told := report.GetSnapshot().GetBytes()+report.GetJournalBytes(), uint64(0), uint64(0)
-	for _, part := range []repair.Part{i.snapshots.Store.Scrub(), i.machine.JournalScrub()} {
+	for _, part := range []repair.Part{i.cfg.Snapshots.Store.Scrub(), i.cfg.Machine.JournalScrub()} {
 		for more := true; more; {
 			bytes, goesOn, err := part.Next(ctx)
 			more = goesOn
@@ -80,7 +77,7 @@ func (i inspector) read(ctx context.Context, report *ballastv1.SnapshotReport, p
 			if err != nil {
 				i.damage(report, part.Name(), err)
 			}
-			if err := i.transport.Wait(ctx, bytes); err != nil {
+			if err := i.cfg.Pace(ctx, bytes); err != nil {
 				return err
 			}
 			if read += uint64(bytes); read-told < inspectReport {
@@ -96,7 +93,7 @@ func (i inspector) read(ctx context.Context, report *ballastv1.SnapshotReport, p
 }
 
 // damage reports damage and starts its repair.
-func (i inspector) damage(report *ballastv1.SnapshotReport, part string, err error) {
+func (i *Checker) damage(report *ballastv1.SnapshotReport, part string, err error) {
 	i.foundDamage(part, err)
 	var file *snapshots.DamagedError
 	switch {

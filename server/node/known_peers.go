@@ -5,19 +5,20 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
 	"github.com/ballastdb/ballast/server/datadir"
 )
 
-// knownPeers returns the other members as last recorded, and those in the latest snapshot's
-// configuration.
-func (st *storage) knownPeers(configuration raft.Configuration) (peers []raft.Server) {
-	noted, err := st.dir.Peers()
+// KnownPeers returns the other members as last recorded or, if none are recorded, those in the
+// latest snapshot's configuration.
+func KnownPeers(dir *datadir.Dir, self raft.ServerID, configuration raft.Configuration, logger hclog.Logger) (peers []raft.Server) {
+	noted, err := dir.Peers()
 	if err != nil {
-		st.Logger.Warn("the stored addresses of the other members cannot be read", "error", err)
+		logger.Warn("the stored addresses of the other members cannot be read", "error", err)
 	}
-	known := map[raft.ServerID]bool{st.id: true}
+	known := map[raft.ServerID]bool{self: true}
 	add := func(id raft.ServerID, address raft.ServerAddress) {
 		if !known[id] {
 			known[id] = true
@@ -38,19 +39,19 @@ func (st *storage) knownPeers(configuration raft.Configuration) (peers []raft.Se
 // notePeriod is how often the recorded members are compared with the current ones.
 const notePeriod = time.Second
 
-// notePeers keeps a record of the other members' addresses, for a start that finds everything else
+// NotePeers keeps a record of the other members' addresses, for a start that finds everything else
 // damaged.
-func (co *consensus) notePeers(ctx context.Context) {
-	noted, err := co.dir.Peers()
+func (ct *Taker) NotePeers(ctx context.Context) {
+	noted, err := ct.cfg.Dir.Peers()
 	if err != nil {
 		noted = nil // damaged: write it again
 	}
 	ticker := time.NewTicker(notePeriod)
 	defer ticker.Stop()
 	for ended := false; ; {
-		future := co.raft.GetConfiguration()
+		future := ct.raft.GetConfiguration()
 		if err := future.Error(); err == nil {
-			noted = co.notePeersOf(future.Configuration(), noted)
+			noted = ct.notePeersOf(future.Configuration(), noted)
 		}
 		if ended {
 			return
@@ -65,13 +66,13 @@ func (co *consensus) notePeers(ctx context.Context) {
 
 // notePeersOf records the other members of a configuration if they have changed, and returns those
 // that are recorded.
-func (co *consensus) notePeersOf(configuration raft.Configuration, noted []datadir.Peer) []datadir.Peer {
-	peers := others(configuration, co.id)
+func (ct *Taker) notePeersOf(configuration raft.Configuration, noted []datadir.Peer) []datadir.Peer {
+	peers := others(configuration, ct.cfg.ID)
 	if slices.Equal(peers, noted) {
 		return noted
 	}
-	if err := co.dir.WritePeers(peers); err != nil {
-		co.Logger.Warn("the addresses of the other members could not be stored", "error", err)
+	if err := ct.cfg.Dir.WritePeers(peers); err != nil {
+		ct.cfg.Logger.Warn("the addresses of the other members could not be stored", "error", err)
 		return noted
 	}
 	return peers
@@ -84,9 +85,4 @@ func others(configuration raft.Configuration, self raft.ServerID) (peers []datad
 		}
 	}
 	return peers
-}
-
-func (co *consensus) startNotingPeers() error {
-	co.spawn("end noting where the others are", co.notePeers)
-	return nil
 }

@@ -33,7 +33,7 @@ func (ls *leadership) openFitness() error {
 }
 
 func (ls *leadership) openTransfers() error {
-	ls.peers = cluster.NewStatusPeers(ls.Host.dialOptions(grpc.WithTransportCredentials(ls.security.anyPeer()))...)
+	ls.peers = cluster.NewStatusPeers(ls.Host.dialOptions(grpc.WithTransportCredentials(ls.security.AnyPeer()))...)
 	ls.undo.pushClose("close connections to other members' operator services", func() error {
 		ls.peers.Close()
 		return nil
@@ -79,7 +79,7 @@ func (ls *leadership) writeProblem() string {
 func (ls *leadership) startRoom() error {
 	room := leader.NewDiskMonitor(leader.DiskMonitorConfig{
 		Raft: ls.raft, LocalID: ls.id, Roster: ls.machine, Peers: ls.peers, Gate: ls.gate, HandOver: ls.toAnyOther, Memory: ls.memory.limiter,
-		Own: func() resources.Level { return ls.room.space.State().Level }, Logger: ls.Logger.Named("disk"),
+		Own: func() resources.Level { return ls.room.Space.State().Level }, Logger: ls.Logger.Named("disk"),
 	})
 	ls.spawn("end the watch over the voters' disks", room.Run)
 	return nil

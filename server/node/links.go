@@ -2,11 +2,20 @@ package node
 
 import (
 	"context"
+	"time"
 
+	"github.com/hashicorp/raft"
 	"google.golang.org/grpc"
 
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 	"github.com/ballastdb/ballast/server/cluster"
+)
+
+const (
+	// memberCallTime limits the wait for one member, which may hang.
+	memberCallTime = 3 * time.Second
+	// maxSessionCalls keeps strangers' browsers from using up the connections of a member port.
+	maxSessionCalls = 8
 )
 
 // linkService gives this member's sign-in links to the member at which a browser opens them.
@@ -23,7 +32,7 @@ func (s linkService) TakeLink(_ context.Context, r *raftv1.TakeLinkRequest) (*ra
 // takeLink uses up another member's link. The token is empty if there is no such member or link.
 func (ds *doors) takeLink(ctx context.Context, member, code string) (token string, _ error) {
 	if !ds.starting.Ended() {
-		return "", errStarting
+		return "", ErrStarting
 	}
 	configuration, _, err := cluster.Latest(ds.raft)
 	maker, found := cluster.Find(configuration, member)
@@ -36,4 +45,22 @@ func (ds *doors) takeLink(ctx context.Context, member, code string) (token strin
 		return err
 	})
 	return token, err
+}
+
+// callMember makes one call at a member address, within memberCallTime.
+func (co *consensus) callMember(ctx context.Context, at raft.ServerAddress, do func(context.Context, *grpc.ClientConn) error) error {
+	ctx, cancel := context.WithTimeout(ctx, memberCallTime)
+	defer cancel()
+	select {
+	case co.sessionCalls <- struct{}{}:
+		defer func() { <-co.sessionCalls }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	conn, err := grpc.NewClient("passthrough:///"+string(at), co.dialer().Options...)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	return do(ctx, conn)
 }

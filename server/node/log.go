@@ -7,16 +7,15 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ballastdb/ballast/fsm/upkeep"
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/server/status"
 )
 
-func (st *storage) openLog() (err error) {
+func (st *stores) openLog() (err error) {
 	st.log, err = logstore.Open(logstore.Options{
 		Dir: st.dir.Raft(), Kind: logstore.Kind(st.Config.LogStore),
-		Logger: st.Logger.Named("log"), Fatal: st.room.fatal, Room: st.room.findRoom,
+		Logger: st.Logger.Named("log"), Fatal: st.room.Fatal, Room: st.room.FindRoom,
 		WriteLimit: st.Config.LogWriteLimit, BeforeWrite: st.Host.BeforeLogWrite,
 	})
 	if err != nil {
@@ -26,13 +25,12 @@ func (st *storage) openLog() (err error) {
 	st.cache = logstore.NewCache(st.log, logstore.CacheBytes)
 	st.asyncLog = logstore.NewAsyncLogStore(st.cache, st.log.StoreLogsBeside)
 	st.undo.pushClose("write the rest of the raft log", st.asyncLog.Close)
-	st.room.retention.over(st.log)
 	return nil
 }
 
 // attachLog tells the log what is applied and what snapshots contain. Otherwise it would keep
 // nothing for other members.
-func (st *storage) attachLog() {
+func (st *stores) attachLog() {
 	st.log.Attach(logstore.Hooks{
 		Applied: func() uint64 {
 			index, _ := st.machine.Applied()
@@ -42,42 +40,11 @@ func (st *storage) attachLog() {
 	})
 }
 
-// startTrimmingLog applies the replicated retention settings to the log as soon as they are known.
 func (co *consensus) startTrimmingLog() error {
 	co.spawn("end waiting for the retention settings", func(ctx context.Context) {
-		trimLog(ctx, &co.room.retention, co.machine, co.raft.CurrentTerm)
+		co.room.TrimLog(ctx, co.log, co.machine, co.raft.CurrentTerm)
 	})
 	return nil
-}
-
-// settingsTick is how often to check whether the settings are known.
-const settingsTick = 200 * time.Millisecond
-
-// retainedLog is a log with a retention.
-type retainedLog interface{ SetRetention(r logstore.Retention) }
-
-// settingsSource is a state that has the settings.
-type settingsSource interface {
-	MarkerTerm() uint64
-	OnUpkeep(fn func(upkeep.Settings))
-}
-
-// trimLog waits until this member has applied its leader's first entry, and so everything committed
-// before. Until then, it may know only the settings of its latest snapshot or the defaults, and
-// could delete log entries that the cluster wants to keep.
-func trimLog(ctx context.Context, log retainedLog, machine settingsSource, currentTerm func() uint64) {
-	tick := time.NewTicker(settingsTick)
-	defer tick.Stop()
-	for term := currentTerm(); term == 0 || machine.MarkerTerm() != term; term = currentTerm() {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
-	}
-	machine.OnUpkeep(func(u upkeep.Settings) {
-		log.SetRetention(logstore.Retention{Bytes: u.LogRetentionBytes, Age: u.LogRetentionTime, PinBytes: u.LogPinBytes})
-	})
 }
 
 // refuseKind turns an error about a log of the wrong kind into a refusal of the data directory.
@@ -102,7 +69,7 @@ func refuseKind(dir string, err error) error {
 }
 
 // logWrites returns the number of writes to the log so far and their total time.
-func (st *storage) logWrites() (count uint64, total time.Duration) {
+func (st *stores) logWrites() (count uint64, total time.Duration) {
 	w := st.log.Status().Writes
 	return w.Count, w.Total
 }
@@ -112,11 +79,11 @@ func (st *storage) logWrites() (count uint64, total time.Duration) {
 const pinnedFor = 12 * time.Hour
 
 // pinLog keeps the log from a snapshot's index on until release is called.
-func (st *storage) pinLog(index uint64) (release func()) {
+func (st *stores) pinLog(index uint64) (release func()) {
 	return st.log.Pin(index, time.Now().Add(pinnedFor)).Release
 }
 
-func (st *storage) logFacts() *status.LogFacts {
+func (st *stores) logFacts() *status.LogFacts {
 	now := st.log.Status()
 	f := &status.LogFacts{Kind: string(now.Kind), First: now.First, Last: now.Last, Bytes: now.Bytes, Pins: len(now.Pins)}
 	if !now.Oldest.IsZero() {

@@ -7,7 +7,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/proposal"
+	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/server/logstore"
 )
 
@@ -21,18 +23,22 @@ func (c trims) SetRetention(r logstore.Retention) { c <- r }
 // the cluster wants to keep.
 func TestRetentionWaitsForTheSettings(t *testing.T) {
 	const now = 1_785_000_000_000_000_000
-	f := newBase(t)
+	machine, err := fsm.Open(fsm.Config{Dir: "/", FS: vfs.NewMem(), Fatal: func(err error) { t.Error(err) }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer machine.Close()
 	terms := make(chan uint64) // asked for, one at a time
 	told := make(trims, 1)
 	ctx, cancel := context.WithCancel(t.Context())
 	end := make(chan struct{})
 	go func() {
 		defer close(end)
-		trimLog(ctx, told, f.machine, func() uint64 { return <-terms })
+		trimLog(ctx, told, machine, func() uint64 { return <-terms })
 	}()
 	defer func() { cancel(); close(terms); <-end }()
 	apply := func(index, term uint64, data []byte) {
-		f.machine.ApplyBatch([]*raft.Log{{Index: index, Term: term, Type: raft.LogCommand, Data: data}})
+		machine.ApplyBatch([]*raft.Log{{Index: index, Term: term, Type: raft.LogCommand, Data: data}})
 	}
 	terms <- 0 // nothing is known
 	apply(2, 1, proposal.EncodeMarker(now, 1, 1))
@@ -40,7 +46,9 @@ func TestRetentionWaitsForTheSettings(t *testing.T) {
 	settings, err := proposal.EncodeSettings(now, 1, "test", []proposal.Setting{
 		{Number: proposal.SettingLogRetentionTime, Value: uint64(24 * time.Hour)},
 	})
-	must(t, err)
+	if err != nil {
+		t.Fatal(err)
+	}
 	apply(3, 1, settings)
 	terms <- 2
 	select {

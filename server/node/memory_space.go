@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/ballastdb/ballast/fsm/history"
@@ -10,14 +9,16 @@ import (
 	"github.com/ballastdb/ballast/fsm/page"
 	"github.com/ballastdb/ballast/fsm/proposal"
 	"github.com/ballastdb/ballast/internal/garbage"
-	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/server/leader"
 )
 
+// memoryTick is how often the memory is checked.
+const memoryTick = time.Second
+
 // memoryWatch keeps garbage and the state within the memory limit.
 type memoryWatch struct {
-	*consensus
+	*stores
 	proposing *proposing
 
 	monitor *resources.MemoryMonitor
@@ -36,7 +37,7 @@ func (mw *memoryWatch) openMemory() {
 func (mw *memoryWatch) watchMemory() error {
 	mw.limiter = mw.fitMemory()
 	mw.spawn("end the watch over the memory", func(ctx context.Context) {
-		ticker := time.NewTicker(spaceTick)
+		ticker := time.NewTicker(memoryTick)
 		defer ticker.Stop()
 		for {
 			mw.monitor.Check()
@@ -90,29 +91,6 @@ func requestedIDBudget(now uint64, changes []history.Change) uint64 {
 	return now
 }
 
-// memoryNote describes the memory if it is too small, otherwise it returns "".
-func (mw *memoryWatch) memoryNote() string {
-	r := mw.monitor.Usage()
-	if r.Level <= resources.Ample {
-		return ""
-	}
-	return fmt.Sprintf("its memory is %s: %s (%s), a start needs %s and receiving a snapshot %s: give it more (docs/runbooks/memory-low.md)",
-		r.Level, render.Bytes(r.Limit.Bytes), r.Limit.From, render.Bytes(r.Start), render.Bytes(r.Install))
-}
-
-// fits returns an error if a state with this many pages is certainly too large for this member's
-// memory.
-func (mw *memoryWatch) fits(pages uint64) error {
-	limit := mw.monitor.Usage().Limit
-	need := resources.Footprint{Lasting: pages * page.Size}.Needs(limit.Bytes).Start
-	if limit.Bytes == 0 || need <= limit.Bytes {
-		return nil
-	}
-	return fmt.Errorf("the state does not fit in this member's memory: it needs at least %s, but %s allows %s: give it more, "+
-		"docs/runbooks/memory-low.md says how",
-		render.Bytes(need), limit.From, render.Bytes(limit.Bytes))
-}
-
 // The state is most of the heap. It consists of pages without pointers, which the garbage collector
 // neither scans nor frees. With Go's default, the heap could grow to twice the state's size before
 // a collection. A collection is cheap, because there are few pointers and their number does not
@@ -125,3 +103,6 @@ func (mw *memoryWatch) startHeap() error {
 	mw.openMemory()
 	return nil
 }
+
+// fits returns an error if a state with this many pages is certainly too large for the memory.
+func (mw *memoryWatch) fits(pages uint64) error { return mw.monitor.Fits(pages * page.Size) }

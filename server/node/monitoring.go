@@ -22,11 +22,7 @@ type monitoring struct {
 	memory       *memoryWatch
 	leadership   *leadership
 	snapshotting *snapshotting
-	census       *censusTaker
-	integrity    *integrity
-	backfilling  *backfilling
-	forming      *joining
-	addresses    *addresses
+	parts        *parts
 
 	progress *status.Progress
 	alive    *health.Liveness
@@ -43,11 +39,13 @@ func (mo *monitoring) startMonitoring() error {
 	mo.spawn("end the trial writes", mo.disk.Run)
 	mo.progress = status.NewProgress(status.ProgressConfig{
 		Raft: mo.raft, LocalID: mo.id, Roster: mo.machine, Asker: mo.leadership.peers, Gate: mo.gate, Facts: mo.ownFacts, LogTime: mo.logTime,
-		OperatorAddress: mo.census.operatorOf,
+		OperatorAddress: mo.parts.census.OperatorOf,
 	})
 	mo.spawn("end the comparison with the leader", mo.progress.Run)
 	mo.spawn("end counting the copies of the history", mo.progress.CountCopies)
-	mo.spawn("end following the leader's retention", mo.expireWithLeader)
+	mo.spawn("end following the leader's retention", func(ctx context.Context) {
+		mo.parts.history.ExpireWithLeader(ctx, mo.progress.ExpiredAtLeader)
+	})
 	mo.alive = health.NewLiveness(&health.Pulse{Raft: mo.raft, Batches: mo.countingFSM.batches}, mo.Logger.Named("pulse"))
 	mo.spawn("end the checks of the member's pulse", mo.alive.Run)
 	return nil
@@ -58,14 +56,14 @@ func (mo *monitoring) startFitness() error {
 	member := health.Member{
 		Raft: mo.raft, Roster: mo.machine, Reads: mo.proposing.reads, Disk: mo.disk, LogWrites: mo.log.Writes,
 		ProcessorTime: mo.Host.ProcessorTime,
-		DialOptions:   mo.Host.dialOptions(grpc.WithTransportCredentials(mo.security.anyPeer())),
+		DialOptions:   mo.Host.dialOptions(grpc.WithTransportCredentials(mo.security.AnyPeer())),
 		Queued: func() bool {
 			operations, _, _ := mo.proposing.coalescer.Load()
 			return operations > 0
 		},
 		Standing: func() (ready, hinders bool) {
 			f := mo.progress.Facts(mo.ownFacts())
-			return status.Ready(f), f.Install != nil || f.Progress.CatchesUp() || mo.room.roomForLog() != nil
+			return status.Ready(f), f.Install != nil || f.Progress.CatchesUp() || mo.room.RoomForLog() != nil
 		},
 	}
 	mo.spawn("end the checks of fitness", func(ctx context.Context) { mo.leadership.fitness.Run(ctx, member) })
@@ -107,3 +105,7 @@ func (mo *monitoring) mayHaveVersion(version uint32) bool {
 
 // anyKey reports whether operation ids may lack their time, as from cluster version 2 on.
 func (mo *monitoring) anyKey() bool { return mo.mayHaveVersion(proposal.HistoryLookupVersion) }
+
+// leaderSilence is how long a member accepts tokens after it last heard from a leader. A token may
+// have been revoked since then.
+const leaderSilence = time.Second

@@ -84,13 +84,13 @@ func runOnce(ctx context.Context, options Options) error {
 			n.Logger.Info("stopped before the member was up", "at", err)
 			return unwound
 		}
-		return errors.Join(outdated(err), unwound)
+		return errors.Join(Outdated(err), unwound)
 	}
 	n.Logger.Info("the member is up", "name", n.dir.Identity().Name, "cluster", n.dir.Identity().ClusterID.String(),
 		"boot", n.dir.Boots(), "client_address", n.Config.ClientAddress, "member_address", n.Config.MemberAddress,
 		"operator_address", n.Config.OperatorAddress)
 	n.drift.keepValues()
-	n.room.space.Started()
+	n.room.Space.Started()
 	n.Systemd.Ready()
 	select {
 	case <-ctx.Done():

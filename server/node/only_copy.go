@@ -21,41 +21,34 @@ const (
 // awaitSecondCopy keeps a restored or recovered member unready while it is the only voter and a
 // peer is joining, so that a load balancer sends no money to a single disk. Without such a peer it
 // becomes ready alone, and stays so: a later peer must not take it away from its callers.
-func (fo *joining) awaitSecondCopy() error {
-	if fo.identity.Epoch == 0 || len(fo.Config.Peers) < 2 {
-		return nil
-	}
-	fo.awaitsCopy.Store(new([]string))
-	fo.spawn("end the wait for a second copy", func(ctx context.Context) {
-		defer fo.awaitsCopy.Store(nil)
-		for seen := time.Now(); time.Since(seen) < joinerSilence && onlyVoter(status.ReadRaft(fo.raft, fo.id, 0)); {
-			joining := slices.DeleteFunc(slices.Clone(fo.Config.Peers), func(address string) bool { return !fo.joins(ctx, address) })
-			if len(joining) > 0 {
-				seen = time.Now()
-				if before := fo.awaitsCopy.Swap(&joining); len(*before) == 0 {
-					fo.Logger.Warn("this member has the only copy, and is not ready until a second one votes", "joining", joining,
-						"advice", status.AdviceForJoiners)
-				}
-			}
-			if wait.For(ctx, joinerEvery) != nil {
-				return
+func (fo *Member) awaitSecondCopy(ctx context.Context) {
+	defer fo.awaitsCopy.Store(nil)
+	for seen := time.Now(); time.Since(seen) < joinerSilence && onlyVoter(status.ReadRaft(fo.cfg.Raft, fo.id, 0)); {
+		joining := slices.DeleteFunc(slices.Clone(fo.cfg.Peers), func(address string) bool { return !fo.joins(ctx, address) })
+		if len(joining) > 0 {
+			seen = time.Now()
+			if before := fo.awaitsCopy.Swap(&joining); len(*before) == 0 {
+				fo.cfg.Logger.Warn("this member has the only copy, and is not ready until a second one votes", "joining", joining,
+					"advice", status.AdviceForJoiners)
 			}
 		}
-	})
-	return nil
+		if wait.For(ctx, joinerEvery) != nil {
+			return
+		}
+	}
 }
 
 func onlyVoter(f status.RaftFacts) bool { return f.Voter && f.Voters == 1 }
 
 // joins reports whether the peer at an address is on its way to becoming a voter.
-func (fo *joining) joins(ctx context.Context, address string) bool {
-	if address == fo.Config.MemberAddress {
+func (fo *Member) joins(ctx context.Context, address string) bool {
+	if address == fo.cfg.Self.MemberAddress {
 		return false
 	}
-	peer, err := fo.dialer().Describe(ctx, address)
+	peer, err := fo.cfg.Dialer.Describe(ctx, address)
 	if err != nil {
 		return false
 	}
-	known, listed := fo.machine.Member(peer.GetId())
-	return peer.GetStage() != raftv1.Stage_STAGE_STARTED || peer.GetRecoveryEpoch() == fo.identity.Epoch && listed && !known.StayNonVoter
+	known, listed := fo.cfg.State.Member(peer.GetId())
+	return peer.GetStage() != raftv1.Stage_STAGE_STARTED || peer.GetRecoveryEpoch() == fo.cfg.Epoch && listed && !known.StayNonVoter
 }

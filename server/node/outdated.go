@@ -21,8 +21,8 @@ func (e *OutdatedError) Error() string {
 // Unwrap returns the underlying error.
 func (e *OutdatedError) Unwrap() error { return e.err }
 
-// outdated wraps err in an OutdatedError if this program's age is the cause.
-func outdated(err error) error {
+// Outdated wraps err in an OutdatedError if this program's age is the cause.
+func Outdated(err error) error {
 	var known *OutdatedError
 	switch {
 	case err == nil, errors.As(err, &known):

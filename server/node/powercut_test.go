@@ -63,7 +63,7 @@ func (p *powered) start(t *testing.T, members *raft.Configuration) {
 		Fatal: fatal,
 	})
 	p.node, n.id = n, p.serverID()
-	n.room.space = resources.NewDiskMonitor(resources.DiskConfig{})
+	n.room.Space = resources.NewDiskMonitor(resources.DiskConfig{})
 	var err error
 	n.log, err = logstore.OpenInMemory(p.disk, "/log", 64<<10, logstore.Options{
 		Kind: logstore.WAL, Logger: n.Logger, Fatal: fatal, BeforeWrite: func() { time.Sleep(time.Duration(p.slow.Load())) },
@@ -79,9 +79,12 @@ func (p *powered) start(t *testing.T, members *raft.Configuration) {
 	store, err := snapshots.Open(p.disk, "/snapshots")
 	must(t, err)
 	n.undo.pushClose("close the snapshots", store.Close)
-	n.snapshots = snapshots.NewRaftStore(snapshots.RaftConfig{Store: store, Owner: stateOwner{n.machine}, Admit: n.admitInstall, Fatal: fatal})
+	n.snapshots = snapshots.NewRaftStore(snapshots.RaftConfig{
+		Store: store, Owner: StateOwner{Machine: n.machine}, Admit: n.admitInstall, Fatal: fatal,
+	})
 	n.undo.pushClose("drop the staged snapshot", n.snapshots.Close)
 	n.attachLog()
+	must(t, n.snapshotting.openStaging())
 	must(t, logstore.Reconcile(n.log, n.snapshots, n.Logger))
 	l, err := net.Listen("tcp", p.address)
 	must(t, err)
@@ -90,7 +93,7 @@ func (p *powered) start(t *testing.T, members *raft.Configuration) {
 		LocalAddress: raft.ServerAddress(p.address),
 		Logger:       n.Logger, Stored: n.asyncLog.Stored, CurrentTerm: func() uint64 { return n.raft.CurrentTerm() },
 		Stager: n.snapshots, Pages: n.snapshots, NewestSnapshot: n.snapshots.NewestIndex,
-		Judge: n.snapshotting.judgeOffer, BeforeInstall: n.snapshotting.beforeInstall,
+		Judge: n.snapshotting.offers.Judge, BeforeInstall: n.snapshotting.offers.BeforeInstall,
 	})
 	must(t, err)
 	n.undo.pushClose("close the transport", n.transport.Close)

@@ -34,7 +34,7 @@ type process struct {
 	Options
 	identity transport.Identity
 	id       raft.ServerID
-	security *security
+	security *Security
 	gate     *gate.Gate
 	metrics  *metrics.Metrics
 	// started is when this process started, by the host's clock.
@@ -52,7 +52,7 @@ func newProcess(options Options) *process {
 	options.Host = options.Host.withFaults(options.Logger).complete()
 	return &process{
 		Options: options, gate: &gate.Gate{}, metrics: metrics.New(), started: time.Now(),
-		security: &security{store: options.TLS, guard: access.NewGuard(options.Logger.Named("access"))},
+		security: &Security{Store: options.TLS, Guard: access.NewGuard(options.Logger.Named("access"))},
 		undo:     stack{logger: options.Logger}, failed: make(chan error, 10),
 	}
 }
@@ -61,6 +61,9 @@ func newProcess(options Options) *process {
 func (p *process) identify(id datadir.Identity) {
 	p.identity, p.id = memberIdentity(id), serverID(id)
 }
+
+// fail makes the member stop.
+func (p *process) fail(reason error) { p.failed <- reason }
 
 // spawn runs a part's goroutine until the member stops. end names that step of the stop in the log.
 func (p *process) spawn(end string, part func(context.Context)) {
@@ -116,7 +119,7 @@ func (p *process) joinRequest() *raftv1.JoinRequest {
 }
 
 func (p *process) dialer() *forming.Dialer {
-	options := []grpc.DialOption{grpc.WithTransportCredentials(p.security.anyPeer()), grpc.WithNoProxy()}
+	options := []grpc.DialOption{grpc.WithTransportCredentials(p.security.AnyPeer()), grpc.WithNoProxy()}
 	if p.Host.dialMember != nil {
 		options = append(options, grpc.WithContextDialer(p.Host.dialMember))
 	}
@@ -128,7 +131,7 @@ func (p *process) callers() (*transport.Transport, error) {
 	return transport.New(transport.Config{
 		Identity: p.identity, LocalID: p.id, LocalAddress: raft.ServerAddress(p.Config.MemberAddress),
 		Logger: p.Logger.Named("transport"), Stager: refusingStager{}, CurrentTerm: func() uint64 { return 0 },
-		Dial: p.Host.dialMember, Credentials: p.security.peer,
+		Dial: p.Host.dialMember, Credentials: p.security.Peer,
 	})
 }
 

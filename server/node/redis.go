@@ -35,7 +35,7 @@ func (ds *doors) serveRedis(on net.Listener) {
 		LeaderIsMaster: ds.Config.RedisSentinelMaster == "leader",
 	}
 	if ds.TLS != nil {
-		cfg.Check = ds.tokens.checkToken
+		cfg.Check = ds.parts.tokens.Check
 		on = tls.NewListener(on, ds.TLS.Open())
 	}
 	server := redis.New(cfg)

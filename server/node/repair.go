@@ -7,51 +7,76 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
+
 	"github.com/ballastdb/ballast/fsm"
-	"github.com/ballastdb/ballast/internal/wait"
+	"github.com/ballastdb/ballast/internal/vfs"
+	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/status"
 	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/snapshots/pull"
 	"github.com/ballastdb/ballast/snapshots/repair"
+	"github.com/ballastdb/ballast/transport"
 )
 
-// loader loads the latest snapshot before raft runs, and repairs it if need be.
-type loader struct {
-	*storage
-	memory    *memoryWatch
-	integrity *integrity
-
-	// loading is the progress of loading the latest snapshot. repairs is set while another one is
-	// fetched, because the latest cannot be used.
-	loading install
-	repairs atomic.Bool
-	steps   atomic.Uint64 // rises while either makes progress
+// LoaderConfig configures a Loader.
+type LoaderConfig struct {
+	FS    vfs.FS
+	Dir   *datadir.Dir
+	Log   raft.LogStore
+	Owner snapshots.Owner
+	// Fits returns an error if a state with this many pages does not fit in memory.
+	Fits func(pages uint64) error
+	// Connect finds the other members, given the configuration of the damaged snapshot. end closes
+	// the connections.
+	Connect func(raft.Configuration) (members *transport.Transport, peers []raft.Server, end func() error, err error)
+	// Fatal must end the process.
+	Fatal  func(error)
+	Logger hclog.Logger
 }
 
-// loadSnapshot reads and verifies the latest snapshot, so that raft finds it in memory. If it is
+// Loader loads the latest snapshot before raft runs, and repairs it if need be. The zero value is
+// ready for use.
+type Loader struct {
+	// Loading is the progress of loading the latest snapshot, or of fetching another one.
+	Loading Progress
+	// Steps rises while either makes progress.
+	Steps atomic.Uint64
+
+	cfg     LoaderConfig
+	repairs atomic.Bool // another snapshot is being fetched, because the latest cannot be used
+	note    *datadir.Corruption
+}
+
+// Note returns the record that the state was wrong in the last run, or nil. Call it after Load.
+func (ld *Loader) Note() *datadir.Corruption { return ld.note }
+
+// Load reads and verifies the latest snapshot, so that raft finds it in memory. If it is
 // damaged, or the state was found wrong in the last run, the member does not use an older one. It
 // first fetches a newer one from another member, and raft starts only then. Meanwhile, the member
 // only answers how far it is.
-func (ld *loader) loadSnapshot(ctx context.Context) error {
+func (ld *Loader) Load(ctx context.Context, cfg LoaderConfig) error {
+	ld.cfg = cfg
 	damage, err := ld.tryLoading(ctx)
 	if err != nil || damage == nil {
 		return err
 	}
-	ld.Logger.Error("the newest snapshot is not to be used: this member first fetches another one from the other members",
-		"damage", damage, "to_give_the_member_up_instead", ld.dir.Replace())
+	ld.cfg.Logger.Error("the newest snapshot is not to be used: this member first fetches another one from the other members",
+		"damage", damage, "to_give_the_member_up_instead", ld.cfg.Dir.Replace())
 	ld.repairs.Store(true)
 	defer ld.repairs.Store(false)
 	if err := ld.repairSnapshot(ctx); errors.Is(err, repair.ErrNoSource) {
-		return ld.dir.RefuseDamaged(damage)
+		return ld.cfg.Dir.RefuseDamaged(damage)
 	} else if err != nil {
 		return fmt.Errorf("repair the newest snapshot (%w): %w", damage, err)
 	}
-	return ld.integrity.repaired()
+	return ld.repaired()
 }
 
 // tryLoading loads the latest snapshot. damage is why it cannot be used.
-func (ld *loader) tryLoading(ctx context.Context) (damage, err error) {
-	store, err := snapshots.Open(ld.Host.FS, ld.dir.Snapshots())
+func (ld *Loader) tryLoading(ctx context.Context) (damage, err error) {
+	store, err := snapshots.Open(ld.cfg.FS, ld.cfg.Dir.Snapshots())
 	var damaged *snapshots.DamagedError
 	if errors.As(err, &damaged) {
 		return err, nil
@@ -61,26 +86,26 @@ func (ld *loader) tryLoading(ctx context.Context) (damage, err error) {
 	}
 	of := ld.raftStore(store)
 	defer func() { err = errors.Join(err, of.Close(), store.Close()) }()
-	if damage, err := ld.integrity.checkCorruptionNote(of.NewestIndex()); damage != nil || err != nil {
+	if damage, err := ld.checkCorruptionNote(of.NewestIndex()); damage != nil || err != nil {
 		return damage, err
 	}
 	if damage, err := ld.lostBefore(of.NewestIndex()); damage != nil || err != nil {
 		return damage, err
 	}
 	if d, ok := of.Describe(); ok {
-		if err := ld.memory.fits(uint64(d.Pages)); err != nil {
-			ld.Logger.Error("this member starts, but the kernel may kill it", "because", err)
+		if err := ld.cfg.Fits(uint64(d.Pages)); err != nil {
+			ld.cfg.Logger.Error("this member starts, but the kernel may kill it", "because", err)
 		}
 	}
 	began := time.Now()
 	said := began
-	defer ld.loading.begin(of.NewestIndex())()
+	defer ld.Loading.Begin(of.NewestIndex())()
 	err = of.Load(func(done, total int) error {
-		ld.steps.Add(1)
-		ld.loading.note(pull.Progress{Phase: "loading", PagesTotal: uint64(total), PagesDone: uint64(done)})
+		ld.Steps.Add(1)
+		ld.Loading.Note(pull.Progress{Phase: "loading", PagesTotal: uint64(total), PagesDone: uint64(done)})
 		if time.Since(said) > sayLoading {
 			said = time.Now()
-			ld.Logger.Info("loading the newest snapshot", "pages", done, "of", total, "after", time.Since(began).String())
+			ld.cfg.Logger.Info("loading the newest snapshot", "pages", done, "of", total, "after", time.Since(began).String())
 		}
 		return ctx.Err()
 	})
@@ -88,15 +113,15 @@ func (ld *loader) tryLoading(ctx context.Context) (damage, err error) {
 		return err, nil
 	}
 	if err == nil && of.NewestIndex() > 0 {
-		ld.Logger.Info("the newest snapshot is loaded", "index", of.NewestIndex(), "took", time.Since(began).String())
+		ld.cfg.Logger.Info("the newest snapshot is loaded", "index", of.NewestIndex(), "took", time.Since(began).String())
 	}
 	return nil, err
 }
 
 // lostBefore returns why a snapshot of this index is useless: the log begins after it, so the
 // entries between them are lost. A newer snapshot, which reaches the log, solves this.
-func (ld *loader) lostBefore(index uint64) (damage, err error) {
-	first, err := ld.log.FirstIndex()
+func (ld *Loader) lostBefore(index uint64) (damage, err error) {
+	first, err := ld.cfg.Log.FirstIndex()
 	if err != nil {
 		return nil, fmt.Errorf("read the raft log: %w", err)
 	}
@@ -110,64 +135,77 @@ func (ld *loader) lostBefore(index uint64) (damage, err error) {
 const sayLoading = 2 * time.Second
 
 // raftStore returns the snapshots of a store, for loading or repairing them before raft runs.
-func (ld *loader) raftStore(store *snapshots.Store) *snapshots.RaftStore {
+func (ld *Loader) raftStore(store *snapshots.Store) *snapshots.RaftStore {
 	return snapshots.NewRaftStore(snapshots.RaftConfig{
-		Store: store, Owner: raisingOwner{ld.storage}, Logger: ld.Logger.Named("snapshots"), Fatal: ld.Fatal,
+		Store: store, Owner: ld.cfg.Owner, Logger: ld.cfg.Logger.Named("snapshots"), Fatal: ld.cfg.Fatal,
 	})
 }
 
 // repairSnapshot fetches a snapshot from another member, reusing the undamaged pages of the local
 // one. It tries until it succeeds or ctx ends.
-func (ld *loader) repairSnapshot(ctx context.Context) (err error) {
-	store, err := snapshots.OpenDamaged(ld.Host.FS, ld.dir.Snapshots())
+func (ld *Loader) repairSnapshot(ctx context.Context) (err error) {
+	store, err := snapshots.OpenDamaged(ld.cfg.FS, ld.cfg.Dir.Snapshots())
 	if err != nil {
 		return err
 	}
 	to := ld.raftStore(store)
 	defer func() { err = errors.Join(err, to.Close(), store.Close()) }()
-	members, err := ld.callers()
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, members.Close()) }()
-	defer members.StopCalls()
-	first, err := ld.log.FirstIndex()
+	first, err := ld.cfg.Log.FirstIndex()
 	if err != nil {
 		return fmt.Errorf("read the raft log: %w", err)
 	}
-	peers := ld.knownPeers(store.Configuration())
-	endSearch := run(func(ctx context.Context) { // the others may have moved
-		for wait.For(ctx, addressesEvery) == nil {
-			found, _ := ld.search(ctx, peers)
-			members.Redirect(peers, found)
-		}
-	})
-	defer func() { err = errors.Join(err, endSearch()) }()
+	members, peers, end, err := ld.cfg.Connect(store.Configuration())
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, end()) }()
 	offer, err := repair.Snapshot(ctx, repair.SnapshotConfig{
 		Peers: peers, Members: members, Least: max(store.Least(), max(first, 1)-1),
-		Logger: ld.Logger.Named("repair"),
+		Logger: ld.cfg.Logger.Named("repair"),
 		Install: func(ctx context.Context, manifest []byte, from pull.Puller, progress func(pull.Progress)) error {
 			offer, err := snapshots.ReadOffer(manifest)
 			if err != nil {
 				return err
 			}
-			defer ld.loading.begin(offer.Index)()
+			defer ld.Loading.Begin(offer.Index)()
 			return to.Repair(ctx, manifest, from, func(p pull.Progress) {
-				ld.steps.Add(1)
-				ld.loading.note(p)
+				ld.Steps.Add(1)
+				ld.Loading.Note(p)
 				progress(p)
 			})
 		},
-		Alive: func() { ld.steps.Add(1) },
+		Alive: func() { ld.Steps.Add(1) },
 	})
 	if err != nil {
 		return err
 	}
-	ld.Logger.Info("the newest snapshot is repaired", "index", offer.Index, "term", offer.Term, "digest", offer.Digest.String())
+	ld.cfg.Logger.Info("the newest snapshot is repaired", "index", offer.Index, "term", offer.Term, "digest", offer.Digest.String())
 	return nil
 }
 
-// startingFacts returns the status of a member that is starting.
-func (ld *loader) startingFacts() status.Facts {
-	return status.StartingFacts(ld.repairs.Load(), ld.loading.facts())
+// StartingFacts returns the status of a member that is starting.
+func (ld *Loader) StartingFacts() status.Facts {
+	return status.StartingFacts(ld.repairs.Load(), ld.Loading.Facts())
+}
+
+// repaired removes the note, because the state has come from another member.
+func (ld *Loader) repaired() error {
+	ld.note = nil
+	return ld.cfg.Dir.ClearCorruption()
+}
+
+// checkCorruptionNote checks whether the state was found wrong in the last run. If the latest
+// snapshot is from before that time, it is trusted once: the member computes and compares
+// everything after it again. Otherwise the data on disk may be wrong too, and damage says so.
+func (ld *Loader) checkCorruptionNote(newest uint64) (damage, err error) {
+	if ld.note, err = ld.cfg.Dir.Corruption(); err != nil || ld.note == nil {
+		return nil, err
+	}
+	ld.cfg.Logger.Warn("the state of this member was wrong in its last run", "reason", ld.note.Reason, "index", ld.note.Index,
+		"right_until", ld.note.Agreed, "times", ld.note.Times, "newest_snapshot", newest)
+	if newest == 0 || newest <= ld.note.Agreed && ld.note.Times < 2 {
+		ld.cfg.Logger.Info("the latest snapshot is older than the fault: the state is computed again from there")
+		return nil, nil
+	}
+	return fmt.Errorf("the snapshot of index %d may contain the wrong state found at index %d: %s", newest, ld.note.Index, ld.note.Reason), nil
 }

@@ -56,7 +56,7 @@ func (o Options) CheckStopped(ctx context.Context, self datadir.Identity, old []
 	if err != nil {
 		return nil, err
 	}
-	question := reportToWire(census.Report{ID: string(p.id), Epoch: p.identity.Epoch, QuestionOnly: true}, p.identity)
+	question := Question(p.id, p.identity)
 	addresses := slices.Sorted(maps.Keys(ids))
 	running, unknown := make([]string, len(addresses)), make([]string, len(addresses))
 	var all sync.WaitGroup

@@ -8,9 +8,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/credentials"
-	"google.golang.org/grpc/credentials/insecure"
 
 	"github.com/ballastdb/ballast/internal/tlsauth"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -47,12 +44,6 @@ func CheckIdentity(store *tlsauth.Store, member datadir.Identity) error {
 	return nil
 }
 
-// security secures a member's connections. Without certificates, it leaves them unencrypted.
-type security struct {
-	store *tlsauth.Store
-	guard *access.Guard
-}
-
 // secure checks that the certificate is this member's.
 func (p *process) secure(id datadir.Identity, bearer func(secret string) (access.Bearer, error)) error {
 	switch {
@@ -69,8 +60,8 @@ func (p *process) secure(id datadir.Identity, bearer func(secret string) (access
 	if err := CheckIdentity(p.TLS, id); err != nil {
 		return err
 	}
-	p.security.guard.Bearers(bearer)
-	p.spawn("end the watch over tokens", p.security.guard.Run)
+	p.security.Guard.Bearers(bearer)
+	p.spawn("end the watch over tokens", p.security.Guard.Run)
 	LogCertificate(p.Logger, p.TLS)
 	return nil
 }
@@ -91,29 +82,6 @@ func endsSoon(c *x509.Certificate) bool {
 	return time.Until(c.NotAfter) < tlsauth.WarningPeriod(c.NotAfter.Sub(c.NotBefore))
 }
 
-// serverOptions returns the options of every gRPC server of this member.
-func (s *security) serverOptions() []grpc.ServerOption {
-	if s.store == nil {
-		return nil
-	}
-	return append(s.guard.ServerOptions(), grpc.Creds(s.store.Server(s.guard.Refused)))
-}
-
-// peer returns the credentials for connections to the member with this name, or to any member of
-// the cluster if it is empty.
-func (s *security) peer(name string) credentials.TransportCredentials {
-	switch {
-	case s.store == nil:
-		return insecure.NewCredentials()
-	case name == "":
-		return s.store.Client(nil)
-	}
-	return s.store.Client(tlsauth.Named(name))
-}
-
-// anyPeer returns the credentials for connections to any member of the cluster.
-func (s *security) anyPeer() credentials.TransportCredentials { return s.peer("") }
-
 // certificateAt returns the certificate that the member at a client address presents to new
 // connections, even if it has expired.
 func (p *process) certificateAt(ctx context.Context, address string) (*ballastv1.Certificate, error) {
@@ -125,7 +93,7 @@ func (p *process) certificateAt(ctx context.Context, address string) (*ballastv1
 	if deadline, hasDeadline := ctx.Deadline(); hasDeadline {
 		_ = raw.SetDeadline(deadline) // it is open
 	}
-	secured, info, err := p.security.anyPeer().ClientHandshake(ctx, address, raw)
+	secured, info, err := p.security.AnyPeer().ClientHandshake(ctx, address, raw)
 	var ended x509.CertificateInvalidError
 	if errors.As(err, &ended) && ended.Reason == x509.Expired {
 		return certificateProto("", ended.Cert, false), nil
@@ -143,16 +111,4 @@ func (p *process) certificateAt(ctx context.Context, address string) (*ballastv1
 		return nil, err
 	}
 	return certificateProto("", shown.State.PeerCertificates[0], false), nil
-}
-
-// caller returns a function for the name in a caller's certificate, or nil if there are no
-// certificates.
-func (s *security) caller() func(context.Context) (string, error) {
-	if s.store == nil {
-		return nil
-	}
-	return func(ctx context.Context) (string, error) {
-		id, err := tlsauth.FromContext(ctx)
-		return id.Name, err
-	}
 }

@@ -2,7 +2,9 @@ package node
 
 import (
 	"context"
+	"encoding/json"
 
+	"github.com/hashicorp/raft"
 	"google.golang.org/grpc"
 
 	"github.com/ballastdb/ballast/archive"
@@ -27,9 +29,7 @@ type services struct {
 	memory       *memoryWatch
 	leadership   *leadership
 	snapshotting *snapshotting
-	census       *censusTaker
-	integrity    *integrity
-	backfilling  *backfilling
+	parts        *parts
 	monitoring   *monitoring
 	front        *front
 	doors        *doors
@@ -66,9 +66,10 @@ func (sv *services) makeServices() error {
 	sv.operator = operator.New(operator.Config{
 		Raft: sv.raft, Store: sv.machine, Reads: sv.proposing.reads, Commands: sv.proposing.proposer,
 		Transfers: sv.leadership.transfers, Peers: sv.leadership.peers,
-		Snapshots: sv.snapshotting.cadence, Backups: backups{sv.consensus},
-		Inspector: inspector{sv.integrity}, Gate: sv.gate, Logger: sv.Logger.Named("operator"),
-		Identity: sv.who(), Boots: sv.census.boots,
+		Snapshots: sv.snapshotting.cadence,
+		Backups:   Backups{Member: sv.dir.Identity(), Machine: sv.machine, Snapshots: sv.snapshots, Pace: sv.transport.Wait},
+		Inspector: sv.parts.checker, Gate: sv.gate, Logger: sv.Logger.Named("operator"),
+		Identity: sv.who(), Boots: sv.parts.census.Boots,
 		Marked: sv.proposing.duties.Marked, Notes: sv.monitoring.notes, Facts: sv.front.facts, Drift: keysOf(sv.drift.drifted),
 		Steady: sv.promotion.Steady, Unfit: sv.memory.limiter.Unfit,
 		ConfigurationIndex: sv.configurationIndex, Audit: sv.audit.Newest, Clock: sv.proposing.clock,
@@ -125,7 +126,7 @@ func (sv *services) registerServices(starting *grpcserver.Starting, client, oper
 
 // startReports makes the report service, and starts writing the summaries that speed it up.
 func (sv *services) startReports() error {
-	store := sums.New(sums.Config{Machine: sv.machine, Dir: sv.dir.Root(), Disk: sv.room.space.State, Logger: sv.Logger.Named("sums")})
+	store := sums.New(sums.Config{Machine: sv.machine, Dir: sv.dir.Root(), Disk: sv.room.Space.State, Logger: sv.Logger.Named("sums")})
 	sv.reports = money.NewReports(sv.money, sv.books, store)
 	sv.spawn("stop writing summaries", store.Run)
 	return nil
@@ -134,7 +135,7 @@ func (sv *services) startReports() error {
 // historyService returns the service that fills holes from outside, or gives them up.
 func (sv *services) historyService() any {
 	return sv.operator.HistoryService(operator.HistoryConfig{
-		Machine: sv.machine, Import: sv.backfilling.backfill.Import, Holes: sv.leadership.peers.Holes,
+		Machine: sv.machine, Import: sv.parts.backfill.Import, Holes: sv.leadership.peers.Holes,
 		AcceptLoss: sv.proposing.proposer.AcceptLoss,
 	})
 }
@@ -151,9 +152,9 @@ func (sv *services) archival() any {
 
 // serveMembers starts answering the other members.
 func (sv *services) serveMembers() error {
-	s := grpc.NewServer(append(transport.ServerOptions(0), sv.security.serverOptions()...)...)
+	s := grpc.NewServer(append(transport.ServerOptions(0), sv.security.ServerOptions()...)...)
 	sv.transport.Register(s)
-	raftv1.RegisterFormingServiceServer(s, formingService{consensus: sv.consensus, operator: sv.operator})
+	raftv1.RegisterFormingServiceServer(s, Service{Member: sv.parts.member, Admit: sv.admit, Caller: sv.security.Caller()})
 	sv.registerSessions(s)
 	stop := serve(s, sv.front.listeners.member, sv.failed)
 	sv.undo.push("stop answering members", func(context.Context) error {
@@ -173,5 +174,18 @@ func (sv *services) registerSessions(members *grpc.Server) {
 	raftv1.RegisterLinkServiceServer(members, linkService{doors: sv.doors})
 	raftv1.RegisterSessionServiceServer(members, operator.Sessions{
 		Tokens: sv.operator.Tokens(sv.proposing.proposer, sv.machine, sv.dir.Identity().ClusterID), Audit: sv.recorder().Begin,
+	})
+}
+
+// admit lets a member join or move, and records that in the audit log.
+func (sv *services) admit(ctx context.Context, r *raftv1.JoinRequest) error {
+	return sv.operator.Admit(ctx, r, func(replaced raft.ServerID) func(error) {
+		request, _ := json.Marshal(struct { // strings always encode
+			Name     string        `json:"name"`
+			ID       string        `json:"id"`
+			Replaces raft.ServerID `json:"replaces,omitempty"`
+			Address  string        `json:"member_address"`
+		}{cluster.Name(raft.ServerID(r.GetId())), r.GetId(), replaced, r.GetMemberAddress()})
+		return sv.recorder().Begin(ctx, raftv1.FormingService_Join_FullMethodName, string(request))
 	})
 }

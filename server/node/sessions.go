@@ -18,25 +18,29 @@ import (
 )
 
 const (
-	// sessionTime limits the search for a leader that opens or ends a session, and sessionTry the
-	// wait for one member, which may hang.
-	sessionTime, sessionTry = 10 * time.Second, 3 * time.Second
-	sessionPause            = 50 * time.Millisecond
-	// maxSessionCalls keeps strangers' browsers from using up the connections of a member port.
-	maxSessionCalls = 8
+	// sessionTime limits the search for a leader that opens or ends a session.
+	sessionTime  = 10 * time.Second
+	sessionPause = 50 * time.Millisecond
 )
 
-var errStarting = errors.New("this member is not ready yet")
+// ErrStarting says that this member is not up yet.
+var ErrStarting = errors.New("this member is not ready yet")
 
-// leaderSessions opens and ends the console's sessions by calls to the leader.
-type leaderSessions struct{ *consensus }
+// LeaderSessions opens and ends the console's sessions by calls to the leader.
+type LeaderSessions struct {
+	Tokens *TokenCheck
+	// Leader returns the leader's member address, or "".
+	Leader func() raft.ServerAddress
+	// Call makes one call at a member address, within a time limit.
+	Call func(ctx context.Context, at raft.ServerAddress, do func(context.Context, *grpc.ClientConn) error) error
+}
 
 // Open also waits until this member knows the token, because the browser asks it next.
-func (s leaderSessions) Open(ctx context.Context, secret, user string, writes bool) error {
+func (s LeaderSessions) Open(ctx context.Context, secret, user string, writes bool) error {
 	hash := sha256.Sum256([]byte(secret))
 	return s.call(ctx, func(ctx context.Context, leader raftv1.SessionServiceClient) error {
 		_, err := leader.OpenSession(ctx, &raftv1.OpenSessionRequest{User: user, Writes: writes, Hash: hash[:]})
-		if _, known := s.machine.Token(hash); err == nil && !known {
+		if _, known := s.Tokens.Token(hash); err == nil && !known {
 			return errors.New("this member is behind its leader")
 		}
 		return err
@@ -45,12 +49,12 @@ func (s leaderSessions) Open(ctx context.Context, secret, user string, writes bo
 
 // End leaves a program's token alone. If this member does not know the token, it may be behind, so
 // the leader decides.
-func (s leaderSessions) End(ctx context.Context, secret string) error {
+func (s LeaderSessions) End(ctx context.Context, secret string) error {
 	hash := sha256.Sum256([]byte(secret))
-	if !s.starting.Ended() {
-		return errStarting
+	if !s.Tokens.Started() {
+		return ErrStarting
 	}
-	if token, known := s.machine.Token(hash); known && !access.IsSession(token) {
+	if token, known := s.Tokens.Token(hash); known && !access.IsSession(token) {
 		return nil
 	}
 	return s.call(ctx, func(ctx context.Context, leader raftv1.SessionServiceClient) error {
@@ -60,7 +64,7 @@ func (s leaderSessions) End(ctx context.Context, secret string) error {
 }
 
 // call repeats a call until it succeeds, or sessionTime is over.
-func (s leaderSessions) call(ctx context.Context, do func(context.Context, raftv1.SessionServiceClient) error) error {
+func (s LeaderSessions) call(ctx context.Context, do func(context.Context, raftv1.SessionServiceClient) error) error {
 	ctx, cancel := context.WithTimeout(ctx, sessionTime)
 	defer cancel()
 	for {
@@ -76,33 +80,15 @@ func (s leaderSessions) call(ctx context.Context, do func(context.Context, raftv
 	}
 }
 
-func (s leaderSessions) try(ctx context.Context, do func(context.Context, raftv1.SessionServiceClient) error) error {
-	if !s.starting.Ended() {
-		return errStarting
+func (s LeaderSessions) try(ctx context.Context, do func(context.Context, raftv1.SessionServiceClient) error) error {
+	if !s.Tokens.Started() {
+		return ErrStarting
 	}
-	leader, _ := s.raft.LeaderWithID()
+	leader := s.Leader()
 	if leader == "" {
 		return errors.New("there is no leader")
 	}
-	return s.callMember(ctx, leader, func(ctx context.Context, conn *grpc.ClientConn) error {
+	return s.Call(ctx, leader, func(ctx context.Context, conn *grpc.ClientConn) error {
 		return do(ctx, raftv1.NewSessionServiceClient(conn))
 	})
-}
-
-// callMember makes one call at a member address, within sessionTry.
-func (co *consensus) callMember(ctx context.Context, at raft.ServerAddress, do func(context.Context, *grpc.ClientConn) error) error {
-	ctx, cancel := context.WithTimeout(ctx, sessionTry)
-	defer cancel()
-	select {
-	case co.sessionCalls <- struct{}{}:
-		defer func() { <-co.sessionCalls }()
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-	conn, err := grpc.NewClient("passthrough:///"+string(at), co.dialer().Options...)
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
-	return do(ctx, conn)
 }

@@ -3,21 +3,54 @@ package node
 import (
 	"context"
 	"fmt"
+	"sync"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/internal/guard"
+	"github.com/ballastdb/ballast/server/logstore"
+	"github.com/ballastdb/ballast/snapshots"
+	"github.com/ballastdb/ballast/snapshots/marks"
 	"github.com/ballastdb/ballast/transport"
 )
 
-// judgeOffer compares an offered snapshot with the log and the state. Everything up to the
+// OffersConfig configures Offers.
+type OffersConfig struct {
+	Log       *logstore.Store
+	Snapshots *snapshots.RaftStore
+	Machine   *fsm.FSM
+	// QueueEmpty reports whether the state machine has nothing to do.
+	QueueEmpty func() bool
+	// Fail stops the member.
+	Fail   func(error)
+	Logger hclog.Logger
+}
+
+// Offers acts on the snapshots that a leader offers to this member, and on the refusals of those
+// that this member offers.
+type Offers struct {
+	cfg OffersConfig
+	// outgrown signals that a member refused this one's latest snapshot as too old. It has a buffer
+	// of one.
+	outgrown chan struct{}
+	// cut runs once, when the log conflicts with the leader's snapshot.
+	cut sync.Once
+}
+
+// NewOffers returns Offers.
+func NewOffers(cfg OffersConfig) *Offers { return &Offers{cfg: cfg, outgrown: make(chan struct{}, 1)} }
+
+// Judge compares an offered snapshot with the log and the state. Everything up to the
 // snapshot's index is committed.
-func (sn *snapshotting) judgeOffer(index, term uint64) (transport.Verdict, error) {
-	held, conflict, err := sn.log.Contains(index, term)
+func (sn *Offers) Judge(index, term uint64) (transport.Verdict, error) {
+	held, conflict, err := sn.cfg.Log.Contains(index, term)
 	if err != nil {
 		return transport.Wanted, err
 	}
-	newest, newestTerm := sn.snapshots.NewestSnapshot()
-	applied, _ := sn.machine.Applied()
+	newest, newestTerm := sn.cfg.Snapshots.NewestSnapshot()
+	applied, _ := sn.cfg.Machine.Applied()
 	switch {
 	case held, newest == index && newestTerm == term:
 		return transport.InLog, nil
@@ -29,22 +62,22 @@ func (sn *snapshotting) judgeOffer(index, term uint64) (transport.Verdict, error
 	return transport.Wanted, nil
 }
 
-// cutLog stops this member, because its log has a different entry at the index of the leader's
+// CutLog stops this member, because its log has a different entry at the index of the leader's
 // snapshot. The entries from there on were never committed, but raft cannot remove them while it
 // runs. They are removed when the log is next opened. Only the first call has an effect.
-func (sn *snapshotting) cutLog(index, term uint64) {
+func (sn *Offers) CutLog(index, term uint64) {
 	sn.cut.Do(func() {
-		if err := sn.log.RequestCut(index, term); err != nil {
-			sn.Logger.Error("the log conflicts with the leader's snapshot, but this could not be recorded", "index", index, "error", err)
+		if err := sn.cfg.Log.RequestCut(index, term); err != nil {
+			sn.cfg.Logger.Error("the log conflicts with the leader's snapshot, but this could not be recorded", "index", index, "error", err)
 			return // a log that cannot be written ends the process anyway
 		}
-		sn.failed <- fmt.Errorf("this member's log differs from the cluster's from index %d on, where the leader's snapshot has term %d; "+
-			"start it again: it removes the entries that were never committed, and catches up", index, term)
+		sn.cfg.Fail(fmt.Errorf("this member's log differs from the cluster's from index %d on, where the leader's snapshot has term %d; "+
+			"start it again: it removes the entries that were never committed, and catches up", index, term))
 	})
 }
 
-// noteOutgrown records that a member needs a newer snapshot than this leader has.
-func (sn *snapshotting) noteOutgrown() {
+// NoteOutgrown records that a member needs a newer snapshot than this leader has.
+func (sn *Offers) NoteOutgrown() {
 	select {
 	case sn.outgrown <- struct{}{}:
 	default: // already recorded
@@ -55,54 +88,46 @@ func (sn *snapshotting) noteOutgrown() {
 // one.
 const newerWithin = time.Minute
 
-// startTakingNewer takes a snapshot when a member needs a newer one, even if none is due.
-func (sn *snapshotting) startTakingNewer() error {
-	sn.spawn("end taking snapshots that others need", func(ctx context.Context) {
-		for {
-			select {
-			case <-sn.outgrown:
-			case <-ctx.Done():
-				return
-			}
-			sn.takeNewer(ctx)
+// TakeNewer takes a snapshot whenever a member needs a newer one, even if none is due, until ctx
+// ends.
+func (sn *Offers) TakeNewer(ctx context.Context, cadence *marks.Cadence) {
+	for {
+		select {
+		case <-sn.outgrown:
+		case <-ctx.Done():
+			return
 		}
-	})
-	return nil
+		sn.takeNewer(ctx, cadence)
+	}
 }
 
-func (sn *snapshotting) takeNewer(ctx context.Context) {
+func (sn *Offers) takeNewer(ctx context.Context, cadence *marks.Cadence) {
 	ctx, cancel := context.WithTimeout(ctx, newerWithin)
 	defer cancel()
-	index, err := sn.cadence.Take(ctx, 0)
+	index, err := cadence.Take(ctx, 0)
 	if err != nil {
-		sn.Logger.Warn("a member needs a newer snapshot, but it could not be taken", "error", err)
+		sn.cfg.Logger.Warn("a member needs a newer snapshot, but it could not be taken", "error", err)
 		return
 	}
-	sn.Logger.Info("took a snapshot, because a member needed a newer one", "index", index)
+	sn.cfg.Logger.Info("took a snapshot, because a member needed a newer one", "index", index)
 }
 
 // quietWithin bounds the wait for the state machine before a staged snapshot is installed.
 const quietWithin = 5 * time.Second
 
-// beforeInstall runs before raft gets a staged snapshot, because raft's main loop then waits for
+// BeforeInstall runs before raft gets a staged snapshot, because raft's main loop then waits for
 // the installation. It stops this member from taking its own snapshots, and waits until the state
 // machine's queue, which goes first, is empty.
-func (sn *snapshotting) beforeInstall(ctx context.Context) (after func(), err error) {
-	release, err := sn.machine.PauseSnapshots(ctx)
+func (sn *Offers) BeforeInstall(ctx context.Context) (after func(), err error) {
+	release, err := sn.cfg.Machine.PauseSnapshots(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if err := quiet(ctx, sn.queueEmpty); err != nil {
+	if err := quiet(ctx, sn.cfg.QueueEmpty); err != nil {
 		release()
 		return nil, err
 	}
 	return release, nil
-}
-
-// queueEmpty reports whether the state machine has nothing to do.
-func (sn *snapshotting) queueEmpty() bool {
-	// One batch may have left the queue without having begun, but not more.
-	return sn.raft.Stats()["fsm_pending"] == "0" && sn.countingFSM.done.Load() == sn.countingFSM.begun.Load()
 }
 
 // quiet waits until the queue is empty.

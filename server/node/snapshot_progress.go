@@ -1,6 +1,7 @@
 package node
 
 import (
+	"strings"
 	"sync"
 	"time"
 
@@ -8,8 +9,8 @@ import (
 	"github.com/ballastdb/ballast/snapshots/pull"
 )
 
-// install records the progress of an incoming snapshot, for the status and the metrics.
-type install struct {
+// Progress records the progress of an incoming snapshot, for the status and the metrics.
+type Progress struct {
 	mu      sync.Mutex
 	running bool
 	index   uint64
@@ -17,8 +18,8 @@ type install struct {
 	latest  pull.Progress
 }
 
-// begin records the start of the snapshot of an index. end records its end.
-func (i *install) begin(index uint64) (end func()) {
+// Begin records the start of the snapshot of an index. end records its end.
+func (i *Progress) Begin(index uint64) (end func()) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	i.running, i.index, i.since, i.latest = true, index, time.Now(), pull.Progress{}
@@ -29,19 +30,33 @@ func (i *install) begin(index uint64) (end func()) {
 	}
 }
 
-func (i *install) note(p pull.Progress) {
+// Note records how far the snapshot is.
+func (i *Progress) Note(p pull.Progress) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	i.latest = p
 }
 
-// facts returns the progress of the incoming snapshot, or nil if there is none.
-func (i *install) facts() *status.InstallFacts {
+// Facts returns the progress of the incoming snapshot, or nil if there is none.
+func (i *Progress) Facts() *status.InstallFacts {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	if !i.running {
 		return nil
 	}
-	f := installFacts(i.index, i.since, i.latest)
+	f := InstallFacts(i.index, i.since, i.latest)
 	return &f
+}
+
+// InstallFacts describes a snapshot that is being sent or received.
+func InstallFacts(index uint64, since time.Time, p pull.Progress) status.InstallFacts {
+	f := status.InstallFacts{
+		Index: index, Since: since, Step: p.Phase, PagesTotal: p.PagesTotal, PagesDone: p.PagesDone, PagesReused: p.PagesReused,
+		BytesLeader: p.BytesFromLeader, BytesOthers: p.BytesFromOthers, BytesManifest: p.BytesManifest,
+	}
+	if p.Source != "" {
+		name, _, _ := strings.Cut(string(p.Source), "/")
+		f.Sources = []string{name}
+	}
+	return f
 }

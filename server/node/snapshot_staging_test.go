@@ -27,21 +27,21 @@ func (f stagerFunc) Stage(
 // While a snapshot is being received, the status shows the latest progress report, and the leader
 // gets it as well. Before and after, the status shows nothing, however the transfer ended.
 func TestStagingIsToldWhileItLasts(t *testing.T) {
-	var s *staging
+	var s *Staging
 	failed := errors.New("the leader is gone")
-	s = &staging{room: func() error { return nil }, Stager: stagerFunc(func(progress func(pull.Progress)) error {
+	s = &Staging{Room: func() error { return nil }, Stager: stagerFunc(func(progress func(pull.Progress)) error {
 		progress(pull.Progress{Phase: "comparing"})
 		progress(pull.Progress{
 			Phase: "pulling", PagesTotal: 9, PagesDone: 4, PagesReused: 1, BytesFromOthers: 70, BytesManifest: 8, Source: "c/x",
 		})
-		f := s.facts()
+		f := s.Facts()
 		if f == nil || f.Index != 77 || f.Step != "pulling" || f.PagesDone != 4 || f.PagesReused != 1 || f.Bytes() != 78 ||
 			!slices.Equal(f.Sources, []string{"c"}) || f.Since.IsZero() {
 			t.Errorf("while it lasts: %+v", f)
 		}
 		return failed
 	})}
-	if s.facts() != nil {
+	if s.Facts() != nil {
 		t.Error("told before it began")
 	}
 	var leader []string
@@ -51,7 +51,7 @@ func TestStagingIsToldWhileItLasts(t *testing.T) {
 	if !errors.Is(err, failed) || !slices.Equal(leader, []string{"comparing", "pulling"}) {
 		t.Errorf("the leader was told %v, the end is %v", leader, err)
 	}
-	if s.facts() != nil {
+	if s.Facts() != nil {
 		t.Error("told after it ended")
 	}
 }
@@ -60,7 +60,7 @@ func TestStagingIsToldWhileItLasts(t *testing.T) {
 // the snapshot for ever.
 func TestSnapshotOfANewerProgramIsFatal(t *testing.T) {
 	var fatal []error
-	s := &staging{fatal: func(err error) { fatal = append(fatal, err) }}
+	s := &Staging{Fatal: func(err error) { fatal = append(fatal, err) }}
 	for _, c := range []struct {
 		err  error
 		ends bool
@@ -79,7 +79,7 @@ func TestSnapshotOfANewerProgramIsFatal(t *testing.T) {
 // learns why.
 func TestSnapshotThatDoesNotFitTheMemory(t *testing.T) {
 	small := errors.New("too small")
-	s := &staging{fits: func(pages uint64) error {
+	s := &Staging{Fits: func(pages uint64) error {
 		if pages > 9 {
 			return small
 		}

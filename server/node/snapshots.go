@@ -2,17 +2,11 @@ package node
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"path/filepath"
-	"sync"
 	"time"
 
-	"github.com/ballastdb/ballast/fsm"
-	"github.com/ballastdb/ballast/fsm/page"
 	"github.com/ballastdb/ballast/internal/pace"
-	"github.com/ballastdb/ballast/internal/render"
-	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/server/status"
 	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/snapshots/marks"
@@ -40,13 +34,9 @@ type snapshotting struct {
 
 	snapshotter  *marks.Snapshotter
 	cadence      *marks.Cadence
-	staging      *staging
+	staging      *Staging
 	latencyRatio *pace.LatencyRatio // how much bulk work slows down callers
-	// outgrown signals that a member refused this one's latest snapshot as too old. It has a buffer
-	// of one.
-	outgrown chan struct{}
-	// cut runs once, when the log conflicts with the leader's snapshot.
-	cut sync.Once
+	offers       *Offers
 }
 
 // paceSnapshots slows this member's own snapshots down for callers. Waits are short because of the
@@ -62,8 +52,17 @@ func (sn *snapshotting) paceSnapshots() func(bytes int) {
 	return func(bytes int) { _ = p.Wait(context.Background(), bytes) } // a context that does not end
 }
 
+// openStaging prepares for the snapshots of a leader.
 func (sn *snapshotting) openStaging() error {
-	sn.staging = &staging{Stager: sn.snapshots, room: sn.room.roomToTakeIn, fits: sn.memory.fits, fatal: sn.Fatal}
+	sn.offers = NewOffers(OffersConfig{
+		Log: sn.log, Snapshots: sn.snapshots, Machine: sn.machine, QueueEmpty: sn.queueEmpty, Fail: sn.fail, Logger: sn.Logger,
+	})
+	sn.staging = &Staging{Stager: sn.snapshots, Room: sn.room.RoomToTakeIn, Fits: sn.memory.fits, Fatal: sn.Fatal}
+	return nil
+}
+
+func (sn *snapshotting) startTakingNewer() error {
+	sn.spawn("end taking snapshots that others need", func(ctx context.Context) { sn.offers.TakeNewer(ctx, sn.cadence) })
 	return nil
 }
 
@@ -93,33 +92,6 @@ func (sn *snapshotting) startMarking() error {
 	return nil
 }
 
-// stateOwner adapts the state machine for the snapshots.
-type stateOwner struct{ machine *fsm.FSM }
-
-// Receive implements snapshots.Owner.
-func (o stateOwner) Receive(meta []byte, digest page.Digest) (snapshots.Receiver, error) {
-	r, err := o.machine.Receive(meta, digest)
-	if err != nil {
-		return nil, err
-	}
-	return r, nil
-}
-
-// roomForSnapshot returns nil if this member may write its own snapshot. On a low disk, it may if
-// the snapshot fits, because the log can then be cut.
-func (sn *snapshotting) roomForSnapshot() error {
-	s := sn.room.space.State()
-	if s.Level <= resources.Ample {
-		return nil
-	}
-	weight := sn.machine.SnapshotStats().SnapshotBytes
-	if s.Level == resources.Low && s.Free >= weight+s.Low/2 {
-		return nil
-	}
-	return fmt.Errorf("%w: %s free, and a snapshot would write about %s: free some space",
-		errNoRoom, render.Bytes(s.Free), render.Bytes(weight))
-}
-
 func (sn *snapshotting) snapshotFacts() *status.SnapshotFacts {
 	st := sn.snapshotter.Status()
 	f := &status.SnapshotFacts{
@@ -140,4 +112,19 @@ func (sn *snapshotting) snapshotFacts() *status.SnapshotFacts {
 		f.At = info.ModTime()
 	}
 	return f
+}
+
+// beforeSnapshot returns nil if this member may write its own snapshot.
+func (sn *snapshotting) beforeSnapshot() error {
+	err := sn.room.RoomForSnapshot(func() uint64 { return sn.machine.SnapshotStats().SnapshotBytes })
+	if err == nil {
+		sn.owner().RaiseFormat(sn.machine.ClusterVersion())
+	}
+	return err
+}
+
+// queueEmpty reports whether the state machine has nothing to do.
+func (sn *snapshotting) queueEmpty() bool {
+	// One batch may have left the queue without having begun, but not more.
+	return sn.raft.Stats()["fsm_pending"] == "0" && sn.countingFSM.done.Load() == sn.countingFSM.begun.Load()
 }

@@ -38,7 +38,7 @@ func newBase(t *testing.T) *base {
 	must(t, err)
 	f.cache = logstore.NewCache(monotonic{raft.NewInmemStore()}, 1<<20)
 	f.snapshots = snapshots.NewRaftStore(snapshots.RaftConfig{
-		Store: store, Owner: stateOwner{f.machine}, Admit: f.admitInstall, Fatal: fatal,
+		Store: store, Owner: StateOwner{Machine: f.machine}, Admit: f.admitInstall, Fatal: fatal,
 	})
 	return f
 }

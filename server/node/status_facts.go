@@ -1,12 +1,8 @@
 package node
 
 import (
-	"strings"
-	"time"
-
 	"github.com/ballastdb/ballast/server/leader"
 	"github.com/ballastdb/ballast/server/status"
-	"github.com/ballastdb/ballast/snapshots/pull"
 )
 
 // ownFacts returns the facts without the comparison with the leader.
@@ -14,7 +10,7 @@ func (mo *monitoring) ownFacts() status.Facts {
 	applied, _ := mo.machine.Applied()
 	f := status.Facts{Raft: status.ReadRaft(mo.raft, mo.id, applied), Disk: mo.diskFacts()}
 	f.Load.Operations, f.Load.Bytes, f.Load.Proposals = mo.proposing.coalescer.Load()
-	if v := mo.integrity.comparer.Last(); v.Judgement != leader.Undecided {
+	if v := mo.parts.checker.Verdict(); v.Judgement != leader.Undecided {
 		f.Verdict = &v
 	}
 	if mo.TLS != nil {
@@ -26,40 +22,28 @@ func (mo *monitoring) ownFacts() status.Facts {
 		f.DroppedLines = mo.DroppedLines()
 	}
 	f.Log = mo.logFacts()
-	f.Install = mo.snapshotting.staging.facts()
+	f.Install = mo.snapshotting.staging.Facts()
 	f.Transfers = mo.transferFacts()
 	f.Sent = status.SentFacts(mo.transport.Sent())
-	f.Scrub = mo.integrity.scrubFacts()
+	f.Scrub = mo.parts.checker.ScrubFacts()
 	f.Snapshots = mo.snapshotting.snapshotFacts()
-	f.Journal = mo.backfilling.journalFacts()
+	f.Journal = mo.parts.backfill.JournalFacts()
 	mo.placeHoles(f.Journal)
 	memory := mo.memory.monitor.Usage()
 	f.Memory = &memory
 	f.Precautions = mo.machine.Precautions()
 	f.NumbersInDoubt = f.Precautions.HighestLost() > mo.machine.Head().Sequence
-	f.Dispute = mo.census.disputeFacts()
+	f.Dispute = mo.parts.census.DisputeFacts()
 	f.Fitness = mo.leadership.verdict()
 	f.WriteProblem = mo.leadership.writeProblem()
-	mo.forming.formingFacts(&f)
+	mo.parts.member.AddFacts(&f)
 	return f
 }
 
 func (mo *monitoring) diskFacts() *status.DiskFacts {
-	trial, s := mo.disk.Facts(), mo.room.space.State()
+	trial, s := mo.disk.Facts(), mo.room.Space.State()
 	f := &status.DiskFacts{Writable: trial.Writable, Problem: trial.Problem, Took: trial.Took}
 	f.Free, f.Size, f.Room, f.Low, f.Reserved, f.ReserveWanted = s.Free, s.Size, s.Level, s.Low, s.Reserved, s.Reserve
-	f.Growth = mo.backfilling.growthFacts()
-	return f
-}
-
-func installFacts(index uint64, since time.Time, p pull.Progress) status.InstallFacts {
-	f := status.InstallFacts{
-		Index: index, Since: since, Step: p.Phase, PagesTotal: p.PagesTotal, PagesDone: p.PagesDone, PagesReused: p.PagesReused,
-		BytesLeader: p.BytesFromLeader, BytesOthers: p.BytesFromOthers, BytesManifest: p.BytesManifest,
-	}
-	if p.Source != "" {
-		name, _, _ := strings.Cut(string(p.Source), "/")
-		f.Sources = []string{name}
-	}
+	f.Growth = mo.parts.history.GrowthFacts()
 	return f
 }

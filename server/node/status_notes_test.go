@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/google/uuid"
-	"github.com/hashicorp/go-hclog"
 
 	"github.com/ballastdb/ballast/internal/pki"
 	"github.com/ballastdb/ballast/internal/tlsauth"
@@ -42,9 +41,7 @@ func TestNotesWarnOfEndingCertificatesAndDrift(t *testing.T) {
 		files := tlsauth.Files{CA: dir + "/ca.crt", Certificate: dir + "/node-1.crt", Key: dir + "/node-1.key"}
 		store, err := tlsauth.Open(files, func() time.Time { return made.Add(time.Hour) }) // when it was in force
 		must(t, err)
-		n := newNode(Options{TLS: store, Logger: hclog.NewNullLogger()})
-		n.drift.drifted = tt.drift
-		got := strings.Join(n.monitoring.notes(), "|")
+		got := (&drift{drifted: tt.drift}).note() + certificateNote(store)
 		if (tt.says == "") != (got == "") || !strings.Contains(got, tt.says) {
 			t.Errorf("%v: %q, want %q", tt.life, got, tt.says)
 		}

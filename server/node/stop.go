@@ -15,7 +15,7 @@ func (n *node) stop(pausing bool) error {
 	if !pausing { // the service manager would wait for the process to end
 		n.Systemd.Stopping()
 	}
-	n.room.stopWaiting()
+	n.room.StopWaiting()
 	n.gate.Close()
 	n.leadership.handOver(ctx)
 	n.proposing.drain(ctx)

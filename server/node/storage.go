@@ -9,6 +9,7 @@ import (
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/internal/guard"
+	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/audit"
@@ -17,10 +18,10 @@ import (
 	"github.com/ballastdb/ballast/snapshots"
 )
 
-// storage is a member's data directory and what is kept in it.
-type storage struct {
+// stores is a member's data directory and what is kept in it.
+type stores struct {
 	*process
-	room *room
+	room *Room
 
 	dir       *datadir.Dir
 	audit     *audit.Log
@@ -36,7 +37,7 @@ type storage struct {
 // lockTimeout is how long a start waits for another process to release the data directory.
 const lockTimeout = 10 * time.Second
 
-func (st *storage) openDataDir(ctx context.Context) (err error) {
+func (st *stores) openDataDir(ctx context.Context) (err error) {
 	st.dir, err = datadir.InspectWhenFree(ctx, st.Config.DataDir, lockTimeout, func(holder string) {
 		st.Logger.Warn("the data directory is locked; waiting for that process to end", "by", holder, "timeout", lockTimeout)
 	})
@@ -48,7 +49,15 @@ func (st *storage) openDataDir(ctx context.Context) (err error) {
 	return checkConfigured(st.Config, st.dir.Identity())
 }
 
-func (st *storage) openAudit() (err error) {
+func (st *stores) openRoom() error {
+	st.room.Open(resources.DiskConfig{
+		FS: vfs.OS{}, Dir: st.dir.Root(), Low: st.Config.DiskLow, Reserve: st.Config.DiskReserve, Logger: st.Logger.Named("disk"),
+	})
+	st.spawn("end the watch over the disk space", st.room.Run)
+	return nil
+}
+
+func (st *stores) openAudit() (err error) {
 	st.audit, err = audit.Open(vfs.OS{}, st.dir.Audit())
 	if err != nil {
 		return err
@@ -58,15 +67,15 @@ func (st *storage) openAudit() (err error) {
 }
 
 // recorder returns the recorder of operators' actions.
-func (st *storage) recorder() *audit.Recorder {
+func (st *stores) recorder() *audit.Recorder {
 	return audit.NewRecorder(audit.Config{Log: st.audit, By: access.Caller, Clock: st.Host.Clock, Logger: st.Logger.Named("audit")})
 }
 
-func (st *storage) openStateMachine(
+func (st *stores) openStateMachine(
 	awaited func() bool, others func(context.Context, [][]byte, uint64) ([][]byte, error),
 ) (err error) {
 	st.machine, err = fsm.Open(fsm.Config{
-		Dir: st.dir.Root(), FS: st.Host.FS, Logger: st.Logger.Named("fsm"), Fatal: st.room.fatal, Room: st.room.findRoom,
+		Dir: st.dir.Root(), FS: st.Host.FS, Logger: st.Logger.Named("fsm"), Fatal: st.room.Fatal, Room: st.room.FindRoom,
 		Awaited: awaited, Others: others,
 	})
 	if err != nil {
@@ -77,27 +86,27 @@ func (st *storage) openStateMachine(
 }
 
 // logTime returns the latest log time of the state.
-func (st *storage) logTime() (t int64) {
+func (st *stores) logTime() (t int64) {
 	st.machine.Read(func(s *ledger.State) { t = s.LogTime() })
 	return t
 }
 
 // inRoster reports whether this member's state has reached the entry that records the member.
-func (st *storage) inRoster() bool {
+func (st *stores) inRoster() bool {
 	_, ok := st.machine.Member(string(st.id))
 	return ok
 }
 
 // openSnapshots opens the snapshots, and makes sure that the log continues where the latest one
 // ends. It needs the state machine, which receives the snapshots of other members.
-func (st *storage) openSnapshots(pace func(bytes int)) error {
+func (st *stores) openSnapshots(pace func(bytes int)) error {
 	store, err := snapshots.Open(st.Host.FS, st.dir.Snapshots())
 	if err != nil {
 		return fmt.Errorf("open the snapshots: %w", err)
 	}
 	st.undo.pushClose("close the snapshots", store.Close)
 	st.snapshots = snapshots.NewRaftStore(snapshots.RaftConfig{
-		Store: store, Owner: raisingOwner{st}, Admit: st.admitInstall, Damaged: st.foundDamaged,
+		Store: store, Owner: st.owner(), Admit: st.admitInstall, Damaged: st.foundDamaged,
 		Pace: pace, Logger: st.Logger.Named("snapshots"), Fatal: st.Fatal,
 	})
 	st.undo.pushClose("drop the staged snapshot", st.snapshots.Close)
@@ -112,7 +121,7 @@ const guardOwnSnapshot guard.Name = "own-snapshot-first"
 // raft's own goroutine, so the log does not change meanwhile. This member's own snapshot counts as
 // in progress until raft has recorded its index. If raft recorded it after a newer one was
 // installed, its last index would go backwards.
-func (st *storage) admitInstall(index, term uint64) error {
+func (st *stores) admitInstall(index, term uint64) error {
 	if err := st.beyondLog(index, term); err != nil {
 		return err
 	}
@@ -123,7 +132,7 @@ func (st *storage) admitInstall(index, term uint64) error {
 }
 
 // beyondLog refuses a snapshot that ends before the log does.
-func (st *storage) beyondLog(index, term uint64) error {
+func (st *stores) beyondLog(index, term uint64) error {
 	last, err := st.cache.LastIndex()
 	if err != nil {
 		return fmt.Errorf("read the raft log: %w", err)
@@ -136,13 +145,13 @@ func (st *storage) beyondLog(index, term uint64) error {
 }
 
 // foundDamaged records that the latest snapshot is damaged on disk. The next snapshot repairs this.
-func (st *storage) foundDamaged(*snapshots.DamagedError) {
+func (st *stores) foundDamaged(*snapshots.DamagedError) {
 	st.damaged.Store(st.snapshots.NewestIndex())
 }
 
 // covered returns index and term of the latest snapshot while the log is empty. That is so after
 // the member received a snapshot that is newer than its log.
-func (st *storage) covered() (index, term uint64) {
+func (st *stores) covered() (index, term uint64) {
 	if last, err := st.log.LastIndex(); err != nil || last > 0 {
 		return 0, 0
 	}
@@ -152,7 +161,7 @@ func (st *storage) covered() (index, term uint64) {
 // configurationIndex returns the log index of the latest configuration that was applied here or
 // came with a snapshot. After a snapshot from another member, the entries before it were never
 // applied here.
-func (st *storage) configurationIndex() uint64 {
+func (st *stores) configurationIndex() uint64 {
 	index := st.machine.SnapshotStats().Configuration
 	list, err := st.snapshots.List()
 	if err == nil && len(list) > 0 {
@@ -161,11 +170,7 @@ func (st *storage) configurationIndex() uint64 {
 	return index
 }
 
-// snapshotConfiguration returns the configuration in the latest snapshot. Index 0: there is none.
-func (st *storage) snapshotConfiguration() logstore.Configuration {
-	list, err := st.snapshots.List()
-	if err != nil || len(list) == 0 {
-		return logstore.Configuration{}
-	}
-	return logstore.Configuration{Configuration: list[0].Configuration, Index: list[0].ConfigurationIndex}
+// owner returns what receives snapshots into the state machine.
+func (st *stores) owner() RaisingOwner {
+	return RaisingOwner{StateOwner: StateOwner{Machine: st.machine}, Dir: st.dir, Logger: st.Logger}
 }

@@ -10,12 +10,12 @@ import (
 
 // startProgress returns a text that changes as long as the start makes progress.
 func (n *node) startProgress() string {
-	if tries := n.room.fullDiskStarts.Load(); tries > 0 {
+	if tries := n.room.FullDiskStarts.Load(); tries > 0 {
 		return fmt.Sprintf("waiting for room on the disk of %s, which is full: free some space, but never delete anything in that directory "+
 			"(checked %d times)", n.Config.DataDir, tries)
 	}
-	text := fmt.Sprintf("starting: step %d.%d", n.buildStep.Load(), n.loader.steps.Load())
-	if i := n.loader.loading.facts(); i != nil {
+	text := fmt.Sprintf("starting: step %d.%d", n.buildStep.Load(), n.parts.loader.Steps.Load())
+	if i := n.parts.loader.Loading.Facts(); i != nil {
 		text += fmt.Sprintf(", %d of %d pages of the latest snapshot loaded", i.PagesDone, i.PagesTotal)
 	}
 	return text

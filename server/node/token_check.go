@@ -7,47 +7,54 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/google/uuid"
 	"google.golang.org/grpc/status"
 
+	"github.com/ballastdb/ballast/fsm/tokens"
 	"github.com/ballastdb/ballast/internal/tlsauth"
 	"github.com/ballastdb/ballast/internal/wait"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/access"
-	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/outcome"
 )
 
-// leaderSilence is how long a member accepts tokens after it last heard from a leader. A token may
-// have been revoked since then.
-const leaderSilence = time.Second
-
-// tokenCheck checks callers' tokens against this member's state.
-type tokenCheck struct {
-	*consensus
-	monitoring *monitoring
+// TokenCheck checks callers' tokens against this member's state.
+type TokenCheck struct {
+	Cluster uuid.UUID
+	// Started reports whether the member is up. Until then, the other functions are not called.
+	Started func() bool
+	// Token returns the token that has a secret with this hash.
+	Token func(hash [32]byte) (tokens.Token, bool)
+	// Uninformed returns why this member may not know which tokens are valid, or "".
+	Uninformed func() string
+	// Leader returns the leader that this member knows, or nil.
+	Leader func() *ballastv1.LeaderHint
+	Watch  *access.TokenWatch
+	Clock  func() time.Time
 }
 
-// bearer returns the owner of a token's secret. Its errors never contain the secret.
-func (tc *tokenCheck) bearer(secret string) (access.Bearer, error) {
-	if !tc.starting.Ended() {
+// Bearer returns the owner of a token's secret. Its errors never contain the secret.
+func (tc *TokenCheck) Bearer(secret string) (access.Bearer, error) {
+	if !tc.Started() {
 		return access.Bearer{}, outcome.Retryable("this member is not ready yet: ask another one")
 	}
-	if why := tc.monitoring.uninformed(); why != "" {
+	if why := tc.Uninformed(); why != "" {
 		return access.Bearer{}, outcome.WithLeader(
 			outcome.Retryable("this member %s and cannot check whether the token is still valid: ask another one",
-				why), cluster.LeaderHint(tc.raft, tc.machine))
+				why), tc.Leader)
 	}
-	t, known := tc.machine.Token(sha256.Sum256([]byte(secret)))
-	used := tc.monitoring.tokens.Recorder(&t, tc.Host.Clock())
+	t, known := tc.Token(sha256.Sum256([]byte(secret)))
+	used := tc.Watch.Recorder(&t, tc.Clock())
 	switch ends := time.Unix(0, t.Expires); {
 	case !known:
 		return access.Bearer{}, errors.New("unknown token: it was revoked or belongs to another cluster (ballast token list)")
-	case t.Cluster != tc.dir.Identity().ClusterID:
+	case t.Cluster != tc.Cluster:
 		return access.Bearer{}, fmt.Errorf("the token %s is older than this cluster, which was restored from a backup: "+
 			"an operator must confirm it (ballast token confirm %s)", t.Name, t.Name)
-	case t.Replaced && !tc.Host.Clock().Before(ends):
+	case t.Replaced && !tc.Clock().Before(ends):
 		return access.Bearer{Used: used}, fmt.Errorf("the token %s was renewed, and this old secret expired on %s: use the new one",
 			t.Name, ends.UTC().Format(time.RFC3339))
-	case !tc.Host.Clock().Before(ends):
+	case !tc.Clock().Before(ends):
 		return access.Bearer{Used: used}, fmt.Errorf("the token %s expired on %s: get a new secret (ballast token renew)",
 			t.Name, ends.UTC().Format(time.RFC3339))
 	}
@@ -59,13 +66,13 @@ func (tc *tokenCheck) bearer(secret string) (access.Bearer, error) {
 	}, nil
 }
 
-// describeToken returns the name of a secret's token, and whether its role may write. Neither ever
+// Describe returns the name of a secret's token, and whether its role may write. Neither ever
 // changes, so it needs no leader. It does not check whether the token is still valid.
-func (tc *tokenCheck) describeToken(secret string) (name string, writes bool) {
-	if !tc.starting.Ended() {
+func (tc *TokenCheck) Describe(secret string) (name string, writes bool) {
+	if !tc.Started() {
 		return "", false
 	}
-	t, _ := tc.machine.Token(sha256.Sum256([]byte(secret)))
+	t, _ := tc.Token(sha256.Sum256([]byte(secret)))
 	role := tlsauth.Role(t.Role)
 	return t.Name, role == tlsauth.Writer || role == tlsauth.Operator
 }
@@ -73,11 +80,11 @@ func (tc *tokenCheck) describeToken(secret string) (name string, writes bool) {
 // tokenLag is how long it may take until this member knows a new token.
 const tokenLag = 300 * time.Millisecond
 
-// checkToken returns an error if a secret is certainly refused. If this member cannot tell, it lets
+// Check returns an error if a secret is certainly refused. If this member cannot tell, it lets
 // the caller in, because the services check the secret for each call, if need be on another member.
-func (tc *tokenCheck) checkToken(ctx context.Context, secret string) error {
+func (tc *TokenCheck) Check(ctx context.Context, secret string) error {
 	refusal := func() error {
-		of, err := tc.bearer(secret)
+		of, err := tc.Bearer(secret)
 		of.NoteUse()
 		if _, cannotTell := status.FromError(err); cannotTell {
 			return nil

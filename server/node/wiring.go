@@ -23,14 +23,8 @@ type node struct {
 	memory       *memoryWatch
 	leadership   *leadership
 	snapshotting *snapshotting
-	census       *censusTaker
-	integrity    *integrity
-	loader       *loader
-	backfilling  *backfilling
-	forming      *joining
-	addresses    *addresses
+	parts        *parts
 	monitoring   *monitoring
-	tokens       *tokenCheck
 	front        *front
 	doors        *doors
 	services     *services
@@ -42,33 +36,26 @@ type node struct {
 // newNode gives each part the others that it needs. Nothing is open or runs before build.
 func newNode(options Options) *node {
 	p := newProcess(options)
-	st := &storage{process: p, room: newRoom(p)}
-	co := &consensus{storage: st, sessionCalls: make(chan struct{}, maxSessionCalls)}
-	n := &node{consensus: co}
-	n.drift = &drift{storage: st}
+	room := NewRoom(RoomConfig{DataDir: p.Config.DataDir, DiskFree: p.Host.DiskFree, Fatal: p.Fatal, Logger: p.Logger})
+	st := &stores{process: p, room: room}
+	co := &consensus{stores: st, sessionCalls: make(chan struct{}, maxSessionCalls)}
+	n := &node{consensus: co, parts: &parts{}}
+	n.drift = &drift{stores: st}
 	n.proposing = &proposing{consensus: co}
-	n.memory = &memoryWatch{consensus: co, proposing: n.proposing}
+	n.memory = &memoryWatch{stores: st, proposing: n.proposing}
 	n.leadership = &leadership{consensus: co, proposing: n.proposing, memory: n.memory}
-	n.snapshotting = &snapshotting{consensus: co, proposing: n.proposing, memory: n.memory, outgrown: make(chan struct{}, 1)}
-	n.census = &censusTaker{consensus: co, proposing: n.proposing, wake: make(chan struct{}, 1)}
-	n.integrity = &integrity{consensus: co, leadership: n.leadership, census: n.census}
-	n.loader = &loader{storage: st, memory: n.memory, integrity: n.integrity}
-	n.backfilling = &backfilling{consensus: co}
-	n.forming = &joining{consensus: co}
-	n.addresses = &addresses{consensus: co, census: n.census}
+	n.snapshotting = &snapshotting{consensus: co, proposing: n.proposing, memory: n.memory}
 	n.monitoring = &monitoring{
-		consensus: co, drift: n.drift, proposing: n.proposing, memory: n.memory, leadership: n.leadership, addresses: n.addresses,
-		snapshotting: n.snapshotting, census: n.census, integrity: n.integrity, backfilling: n.backfilling, forming: n.forming,
+		consensus: co, drift: n.drift, proposing: n.proposing, memory: n.memory, leadership: n.leadership,
+		snapshotting: n.snapshotting, parts: n.parts,
 	}
-	n.tokens = &tokenCheck{consensus: co, monitoring: n.monitoring}
 	n.front = newFront(p, n.monitoring)
 	n.doors = &doors{
-		consensus: co, monitoring: n.monitoring, tokens: n.tokens, front: n.front, ownDoors: bufconn.Listen(doorBuffer),
+		consensus: co, monitoring: n.monitoring, parts: n.parts, front: n.front, ownDoors: bufconn.Listen(doorBuffer),
 	}
 	n.services = &services{
 		consensus: co, drift: n.drift, proposing: n.proposing, memory: n.memory, leadership: n.leadership,
-		snapshotting: n.snapshotting, census: n.census, integrity: n.integrity, monitoring: n.monitoring, front: n.front, doors: n.doors,
-		backfilling: n.backfilling,
+		snapshotting: n.snapshotting, parts: n.parts, monitoring: n.monitoring, front: n.front, doors: n.doors,
 	}
 	return n
 }
@@ -78,21 +65,22 @@ func (n *node) build(ctx context.Context) error {
 	for i, start := range []func() error{
 		n.memory.startHeap,
 		func() error { return n.openDataDir(ctx) },
-		func() error { return n.secure(n.dir.Identity(), n.tokens.bearer) }, // nothing is written before this point
-		func() error { return n.room.openSpace(n.dir.Root()) },
-		func() error { return n.room.whenRoom(ctx, n.dir.Count) },
+		n.openTokens, // nothing is written before this point
+		n.openRoom,
+		func() error { return n.room.WhenRoom(ctx, n.dir.Count) },
 		n.openAudit,
 		n.drift.logDrift,
 		func() error { return n.front.bindAddresses(ctx, n.Config) },
 		n.answerCallers,
 		n.openLog,
-		func() error { return n.openStateMachine(n.proposing.awaited, n.backfilling.searchElsewhere) },
-		func() error { return n.loader.loadSnapshot(ctx) },
+		func() error { return n.openStateMachine(n.proposing.awaited, n.searchElsewhere) },
+		func() error { return n.loadSnapshot(ctx) },
 		func() error { return n.openSnapshots(n.snapshotting.paceSnapshots()) },
-		func() error { return n.census.takeFirstCensus(ctx) },
+		func() error { return n.takeFirstCensus(ctx) },
 		n.snapshotting.openStaging,
 		n.leadership.openFitness,
 		n.openTransport,
+		n.openHistory,
 		n.snapshotting.watchLatencies,
 		n.startRaft,
 		n.startTrimmingLog,
@@ -101,19 +89,15 @@ func (n *node) build(ctx context.Context) error {
 		n.proposing.startReading,
 		n.memory.watchMemory,
 		n.leadership.openTransfers,
+		n.attachParts,
 		n.services.makeServices,
 		n.services.startReports,
 		n.snapshotting.startTakingNewer,
-		n.integrity.startComparing,
-		n.startNotingPeers,
+		n.startChecking,
 		n.leadership.startRoom,
 		n.services.serveMembers,
-		n.census.startCensus,
-		n.forming.startForming,
-		n.addresses.start,
-		n.forming.awaitSecondCopy,
-		func() error { return n.watchForPause(n.census.rules.Findings) },
-		n.backfilling.startBackfill,
+		n.startMembership,
+		n.startHistory,
 		n.monitoring.startMonitoring,
 		n.monitoring.startFitness,
 		n.doors.avoidHungLeaders,
@@ -148,22 +132,24 @@ func (n *node) openTransport() (err error) {
 	n.transport, err = transport.New(transport.Config{
 		Identity: n.identity, LocalID: n.id, LocalAddress: raft.ServerAddress(n.Config.MemberAddress),
 		Logger: n.Logger.Named("transport"),
-		Stager: n.snapshotting.staging, Pages: uncorruptedPages{n.storage}, NewestSnapshot: n.snapshots.NewestIndex,
-		Journal:     journalServer{n.machine},
-		Clock:       n.Host.Clock,
-		Checkpoints: n.integrity.checkpoints, SearchHistory: n.machine.EntriesOf,
-		Census: n.census.answerCensus, BeforeVote: n.census.beforeVote, Misaddressed: n.census.noteMisaddressed,
-		Opening: openingToWire(n.census.rules.Opening()), BeforeOffer: n.census.beforeOffer, BeforePreVote: n.census.takesPart,
+		Stager: n.snapshotting.staging, Pages: UncorruptedPages{Machine: n.machine, Snapshots: n.snapshots},
+		NewestSnapshot: n.snapshots.NewestIndex,
+		Journal:        JournalServer{Machine: n.machine},
+		Clock:          n.Host.Clock,
+		Checkpoints:    func() []transport.Checkpoint { return Checkpoints(n.machine) }, SearchHistory: n.machine.EntriesOf,
+		Census: n.parts.census.Answer, BeforeVote: n.parts.census.BeforeVote, Misaddressed: n.parts.census.NoteMisaddressed,
+		Opening: n.parts.census.Opening(), BeforeOffer: n.parts.census.BeforeOffer, BeforePreVote: n.parts.census.TakesPart,
 		Covered:     n.covered,
-		Room:        n.room.roomForLog,
+		Room:        n.room.RoomForLog,
 		Fitness:     n.leadership.fitness,
 		Writing:     func() bool { return n.log.Writes().Running > 0 },
 		Stored:      n.asyncLog.Stored,
 		Dial:        n.Host.dialMember,
-		Credentials: n.security.peer, Caller: n.security.caller(),
+		Credentials: n.security.Peer, Caller: n.security.Caller(),
 		Voters: n.voters, Tell: n.snapshotting.followerStatus,
-		Judge: n.snapshotting.judgeOffer, Conflict: n.snapshotting.cutLog, PinLog: n.pinLog, Outgrown: n.snapshotting.noteOutgrown,
-		BeforeInstall: n.snapshotting.beforeInstall, Strain: n.snapshotting.latencyRatio.Busy,
+		Judge: n.snapshotting.offers.Judge, Conflict: n.snapshotting.offers.CutLog,
+		PinLog: n.pinLog, Outgrown: n.snapshotting.offers.NoteOutgrown,
+		BeforeInstall: n.snapshotting.offers.BeforeInstall, Strain: n.snapshotting.latencyRatio.Busy,
 		// Called only once members are served, which is after raft was started.
 		CurrentTerm: func() uint64 { return n.raft.CurrentTerm() },
 		Silent:      n.silentLeader,
@@ -181,11 +167,11 @@ func (n *node) openTransport() (err error) {
 // answerCallers starts answering clients and operators. Until serveCallers, the only answer is how
 // far the start is.
 func (n *node) answerCallers() error {
-	n.starting = &grpcserver.Starting{Identity: n.who(), Facts: n.loader.startingFacts}
+	n.starting = &grpcserver.Starting{Identity: n.who(), Facts: n.parts.loader.StartingFacts}
 	n.metrics.Collect(n.front.facts)
 	options := grpcserver.Options(grpcserver.Config{Logger: n.Logger.Named("calls"), Fatal: n.Fatal, Observer: n.metrics})
 	options = append(options, money.Codec(), money.LimitUnsent(money.UnsentBytes))
-	options = append(options, n.security.serverOptions()...)
+	options = append(options, n.security.ServerOptions()...)
 	options = append(options, n.startForwarding()...)
 	options = append(options, n.recorder().ServerOptions()...)
 	options = append(options, money.Limits(access.Ledgers, func() money.Store { return n.machine })...)

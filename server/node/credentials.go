@@ -1,0 +1,53 @@
+package node
+
+import (
+	"context"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/credentials/insecure"
+
+	"github.com/ballastdb/ballast/internal/tlsauth"
+	"github.com/ballastdb/ballast/server/access"
+)
+
+// Security secures a member's connections. Without certificates, it leaves them unencrypted.
+type Security struct {
+	Store *tlsauth.Store
+	Guard *access.Guard
+}
+
+// ServerOptions returns the options of every gRPC server of this member.
+func (s *Security) ServerOptions() []grpc.ServerOption {
+	if s.Store == nil {
+		return nil
+	}
+	return append(s.Guard.ServerOptions(), grpc.Creds(s.Store.Server(s.Guard.Refused)))
+}
+
+// Peer returns the credentials for connections to the member with this name, or to any member of
+// the cluster if it is empty.
+func (s *Security) Peer(name string) credentials.TransportCredentials {
+	switch {
+	case s.Store == nil:
+		return insecure.NewCredentials()
+	case name == "":
+		return s.Store.Client(nil)
+	}
+	return s.Store.Client(tlsauth.Named(name))
+}
+
+// AnyPeer returns the credentials for connections to any member of the cluster.
+func (s *Security) AnyPeer() credentials.TransportCredentials { return s.Peer("") }
+
+// Caller returns a function for the name in a caller's certificate, or nil if there are no
+// certificates.
+func (s *Security) Caller() func(context.Context) (string, error) {
+	if s.Store == nil {
+		return nil
+	}
+	return func(ctx context.Context) (string, error) {
+		id, err := tlsauth.FromContext(ctx)
+		return id.Name, err
+	}
+}

@@ -1,0 +1,143 @@
+package node
+
+import (
+	"context"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/ballastdb/ballast/fsm/tokens"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
+	"github.com/ballastdb/ballast/server/cluster"
+	"github.com/ballastdb/ballast/server/logstore"
+	"github.com/ballastdb/ballast/transport"
+)
+
+// parts has the parts that live in packages of their own. The functions in this file give each
+// what it needs. A field is nil until build has reached its step.
+type parts struct {
+	tokens   *TokenCheck
+	loader   Loader
+	census   *Taker
+	backfill *Backfill
+	history  *History
+	checker  *Checker
+	member   *Member
+}
+
+func (n *node) openTokens() error {
+	n.parts.tokens = &TokenCheck{
+		Cluster: n.dir.Identity().ClusterID, Started: func() bool { return n.starting.Ended() },
+		Token:      func(hash [32]byte) (tokens.Token, bool) { return n.machine.Token(hash) },
+		Leader:     func() *ballastv1.LeaderHint { return cluster.LeaderHint(n.raft, n.machine)() },
+		Uninformed: n.monitoring.uninformed, Watch: &n.monitoring.tokens, Clock: n.Host.Clock,
+	}
+	return n.secure(n.dir.Identity(), n.parts.tokens.Bearer)
+}
+
+func (n *node) loadSnapshot(ctx context.Context) error {
+	return n.parts.loader.Load(ctx, LoaderConfig{
+		FS: n.Host.FS, Dir: n.dir, Log: n.log, Owner: n.owner(), Fits: n.memory.fits, Connect: n.connectForRepair,
+		Fatal: n.Fatal, Logger: n.Logger,
+	})
+}
+
+// connectForRepair finds the members from which the loader may fetch a snapshot.
+func (n *node) connectForRepair(configuration raft.Configuration) (*transport.Transport, []raft.Server, func() error, error) {
+	members, err := n.callers()
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	peers := KnownPeers(n.dir, n.id, configuration, n.Logger)
+	endSearch := run(func(ctx context.Context) { n.locator().Follow(ctx, peers, members.Redirect) }) // the others may have moved
+	return members, peers, func() error { return joinClose(endSearch(), members) }, nil
+}
+
+func (n *node) locator() Locator {
+	return Locator{Dialer: n.dialer(), Self: n.self(), Epoch: n.identity.Epoch, Peers: n.Config.Peers}
+}
+
+func (n *node) takeFirstCensus(ctx context.Context) (err error) {
+	n.parts.census, err = NewTaker(TakerConfig{
+		ID: n.id, Identity: n.identity, MemberAddress: n.Config.MemberAddress, OperatorAddress: n.Config.OperatorAddress, Peers: n.Config.Peers,
+		Dir: n.dir, Log: n.log, Snapshots: n.snapshots, Gate: n.gate, Logger: n.Logger,
+		Cache: n.cache, Applied: n.machine.Applied, Holding: n.holding, Fail: n.fail,
+		Ask: func(ctx context.Context, address raft.ServerAddress, question *raftv1.CensusRequest) (*raftv1.CensusResponse, error) {
+			return n.transport.Census(ctx, address, question)
+		},
+		Committed: func() *logstore.Configuration { return n.countingFSM.configured.Load() },
+		Listed:    func() bool { return n.countingFSM.listed.Load() },
+		Confirm: func(ctx context.Context) error {
+			_, err := n.proposing.reads.Wait(ctx)
+			return err
+		},
+	})
+	if err != nil {
+		return err
+	}
+	members, err := n.callers()
+	if err != nil {
+		return err
+	}
+	return joinClose(n.parts.census.First(ctx, members.Census), members)
+}
+
+// openHistory comes before raft, because the state machine may ask others to search their history.
+func (n *node) openHistory() error {
+	n.parts.backfill = NewBackfill(BackfillConfig{
+		ID: n.id, Machine: n.machine, Servers: n.servers, Members: n.transport, Room: n.room.RoomToTakeIn, Logger: n.Logger.Named("backfill"),
+		Leader: func() raft.ServerID {
+			_, id := n.raft.LeaderWithID()
+			return id
+		},
+	})
+	n.parts.history = &History{
+		Machine: n.machine, Room: n.room, Missing: func() uint64 { return n.parts.backfill.Progress().Bytes }, Logger: n.Logger,
+	}
+	return nil
+}
+
+func (n *node) searchElsewhere(ctx context.Context, ids [][]byte, through uint64) ([][]byte, error) {
+	return n.parts.backfill.SearchElsewhere(ctx, ids, through)
+}
+
+// attachParts makes the parts that need raft.
+func (n *node) attachParts() error {
+	n.parts.census.Attach(n.raft)
+	n.parts.checker = NewChecker(CheckerConfig{
+		ID: n.id, Raft: n.raft, Dir: n.dir, Machine: n.machine, Snapshots: n.snapshots, Members: n.transport, Gate: n.gate,
+		Note: n.parts.loader.Note(), KeepsLog: func() bool { return n.parts.census.Findings().KeepsLog() }, Damaged: n.foundDamaged,
+		HandOver: n.leadership.toAnyOther, Pace: n.transport.Wait, Fail: n.fail, Logger: n.Logger,
+	})
+	n.parts.member = NewMember(MemberConfig{
+		Locator: n.locator(), Created: n.dir.Identity().CreatedAt, Permit: n.Config.Permit, Request: n.joinRequest,
+		Raft: n.raft, State: n.machine, Listed: n.countingFSM.listed.Load, Census: n.parts.census, Redirect: n.transport.Redirect,
+		Logger: n.Logger,
+	})
+	return nil
+}
+
+func (n *node) startChecking() error {
+	n.spawn("end the checks of the state", n.parts.checker.Run)
+	if n.Host.damage != nil {
+		n.spawn("end what damages memory", func(ctx context.Context) { n.Host.damage(ctx, n.machine) })
+	}
+	n.spawn("end noting where the others are", n.parts.census.NotePeers)
+	return nil
+}
+
+func (n *node) startMembership() error {
+	n.spawn("end the census", n.parts.census.Run)
+	n.spawn("end the watch over the membership", n.parts.member.Run)
+	return n.watchForPause(n.parts.census.Findings)
+}
+
+func (n *node) startHistory() error {
+	n.spawn("end writing the journal back", n.machine.WriteBackJournal)
+	n.spawn("end removing expired journal entries", n.machine.ReclaimJournal)
+	n.spawn("end the watch over expired journal entries", n.parts.history.ReclaimWhenLow)
+	n.spawn("end compressing the journal", n.parts.history.CompressJournal)
+	n.spawn("end fetching missing journal entries", n.parts.backfill.Run)
+	n.spawn("end measuring the growth of history", n.parts.history.WatchGrowth)
+	return nil
+}
