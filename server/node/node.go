@@ -16,6 +16,7 @@ import (
 
 	"github.com/ballastdb/ballast/internal/tlsauth"
 	"github.com/ballastdb/ballast/server/config"
+	"github.com/ballastdb/ballast/server/storage"
 	"github.com/ballastdb/ballast/server/systemd"
 )
 
@@ -84,7 +85,7 @@ func runOnce(ctx context.Context, options Options) error {
 			n.Logger.Info("stopped before the member was up", "at", err)
 			return unwound
 		}
-		return errors.Join(Outdated(err), unwound)
+		return errors.Join(storage.Outdated(err), unwound)
 	}
 	n.Logger.Info("the member is up", "name", n.dir.Identity().Name, "cluster", n.dir.Identity().ClusterID.String(),
 		"boot", n.dir.Boots(), "client_address", n.Config.ClientAddress, "member_address", n.Config.MemberAddress,

@@ -10,6 +10,7 @@ import (
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/logstore"
+	"github.com/ballastdb/ballast/server/storage"
 	"github.com/ballastdb/ballast/transport"
 )
 
@@ -20,7 +21,7 @@ type parts struct {
 	loader   Loader
 	census   *Taker
 	backfill *Backfill
-	history  *History
+	history  *storage.History
 	checker  *Checker
 	member   *Member
 }
@@ -91,7 +92,7 @@ func (n *node) openHistory() error {
 			return id
 		},
 	})
-	n.parts.history = &History{
+	n.parts.history = &storage.History{
 		Machine: n.machine, Room: n.room, Missing: func() uint64 { return n.parts.backfill.Progress().Bytes }, Logger: n.Logger,
 	}
 	return nil

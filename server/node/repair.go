@@ -14,6 +14,7 @@ import (
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/status"
+	"github.com/ballastdb/ballast/server/storage"
 	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/snapshots/pull"
 	"github.com/ballastdb/ballast/snapshots/repair"
@@ -40,7 +41,7 @@ type LoaderConfig struct {
 // ready for use.
 type Loader struct {
 	// Loading is the progress of loading the latest snapshot, or of fetching another one.
-	Loading Progress
+	Loading storage.Progress
 	// Steps rises while either makes progress.
 	Steps atomic.Uint64
 

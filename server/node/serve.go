@@ -18,6 +18,7 @@ import (
 	"github.com/ballastdb/ballast/server/leader"
 	"github.com/ballastdb/ballast/server/money"
 	"github.com/ballastdb/ballast/server/operator"
+	"github.com/ballastdb/ballast/server/storage"
 	"github.com/ballastdb/ballast/transport"
 )
 
@@ -67,7 +68,7 @@ func (sv *services) makeServices() error {
 		Raft: sv.raft, Store: sv.machine, Reads: sv.proposing.reads, Commands: sv.proposing.proposer,
 		Transfers: sv.leadership.transfers, Peers: sv.leadership.peers,
 		Snapshots: sv.snapshotting.cadence,
-		Backups:   Backups{Member: sv.dir.Identity(), Machine: sv.machine, Snapshots: sv.snapshots, Pace: sv.transport.Wait},
+		Backups:   storage.Backups{Member: sv.dir.Identity(), Machine: sv.machine, Snapshots: sv.snapshots, Pace: sv.transport.Wait},
 		Inspector: sv.parts.checker, Gate: sv.gate, Logger: sv.Logger.Named("operator"),
 		Identity: sv.who(), Boots: sv.parts.census.Boots,
 		Marked: sv.proposing.duties.Marked, Notes: sv.monitoring.notes, Facts: sv.front.facts, Drift: keysOf(sv.drift.drifted),

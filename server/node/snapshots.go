@@ -8,6 +8,7 @@ import (
 
 	"github.com/ballastdb/ballast/internal/pace"
 	"github.com/ballastdb/ballast/server/status"
+	"github.com/ballastdb/ballast/server/storage"
 	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/snapshots/marks"
 )
@@ -34,9 +35,9 @@ type snapshotting struct {
 
 	snapshotter  *marks.Snapshotter
 	cadence      *marks.Cadence
-	staging      *Staging
+	staging      *storage.Staging
 	latencyRatio *pace.LatencyRatio // how much bulk work slows down callers
-	offers       *Offers
+	offers       *storage.Offers
 }
 
 // paceSnapshots slows this member's own snapshots down for callers. Waits are short because of the
@@ -54,10 +55,10 @@ func (sn *snapshotting) paceSnapshots() func(bytes int) {
 
 // openStaging prepares for the snapshots of a leader.
 func (sn *snapshotting) openStaging() error {
-	sn.offers = NewOffers(OffersConfig{
+	sn.offers = storage.NewOffers(storage.OffersConfig{
 		Log: sn.log, Snapshots: sn.snapshots, Machine: sn.machine, QueueEmpty: sn.queueEmpty, Fail: sn.fail, Logger: sn.Logger,
 	})
-	sn.staging = &Staging{Stager: sn.snapshots, Room: sn.room.RoomToTakeIn, Fits: sn.memory.fits, Fatal: sn.Fatal}
+	sn.staging = &storage.Staging{Stager: sn.snapshots, Room: sn.room.RoomToTakeIn, Fits: sn.memory.fits, Fatal: sn.Fatal}
 	return nil
 }
 

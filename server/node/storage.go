@@ -15,13 +15,14 @@ import (
 	"github.com/ballastdb/ballast/server/audit"
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/logstore"
+	"github.com/ballastdb/ballast/server/storage"
 	"github.com/ballastdb/ballast/snapshots"
 )
 
 // stores is a member's data directory and what is kept in it.
 type stores struct {
 	*process
-	room *Room
+	room *storage.Room
 
 	dir       *datadir.Dir
 	audit     *audit.Log
@@ -171,6 +172,6 @@ func (st *stores) configurationIndex() uint64 {
 }
 
 // owner returns what receives snapshots into the state machine.
-func (st *stores) owner() RaisingOwner {
-	return RaisingOwner{StateOwner: StateOwner{Machine: st.machine}, Dir: st.dir, Logger: st.Logger}
+func (st *stores) owner() storage.RaisingOwner {
+	return storage.RaisingOwner{StateOwner: storage.StateOwner{Machine: st.machine}, Dir: st.dir, Logger: st.Logger}
 }
