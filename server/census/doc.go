@@ -1,5 +1,5 @@
 // Package census decides whether a member may take part in its cluster with the data directory that
-// it has. The package only decides. server/node sends the questions and writes to disk.
+// it has. A Census only decides. A Taker sends the questions and writes to disk.
 //
 // # The problem
 //

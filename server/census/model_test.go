@@ -192,7 +192,7 @@ func (m *model) checkSettled() {
 	}
 }
 
-// A member's side, as in server/node.
+// A member's side, as in Taker.
 
 func (m *model) start(h *host) {
 	d := h.disk

@@ -8,6 +8,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/tokens"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
+	"github.com/ballastdb/ballast/server/census"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/server/storage"
@@ -19,7 +20,7 @@ import (
 type parts struct {
 	tokens   *TokenCheck
 	loader   Loader
-	census   *Taker
+	census   *census.Taker
 	backfill *Backfill
 	history  *storage.History
 	checker  *Checker
@@ -49,7 +50,7 @@ func (n *node) connectForRepair(configuration raft.Configuration) (*transport.Tr
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	peers := KnownPeers(n.dir, n.id, configuration, n.Logger)
+	peers := census.KnownPeers(n.dir, n.id, configuration, n.Logger)
 	endSearch := run(func(ctx context.Context) { n.locator().Follow(ctx, peers, members.Redirect) }) // the others may have moved
 	return members, peers, func() error { return joinClose(endSearch(), members) }, nil
 }
@@ -59,7 +60,7 @@ func (n *node) locator() Locator {
 }
 
 func (n *node) takeFirstCensus(ctx context.Context) (err error) {
-	n.parts.census, err = NewTaker(TakerConfig{
+	n.parts.census, err = census.NewTaker(census.TakerConfig{
 		ID: n.id, Identity: n.identity, MemberAddress: n.Config.MemberAddress, OperatorAddress: n.Config.OperatorAddress, Peers: n.Config.Peers,
 		Dir: n.dir, Log: n.log, Snapshots: n.snapshots, Gate: n.gate, Logger: n.Logger,
 		Cache: n.cache, Applied: n.machine.Applied, Holding: n.holding, Fail: n.fail,

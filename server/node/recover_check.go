@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
+	"github.com/ballastdb/ballast/server/census"
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/offline"
 	"github.com/ballastdb/ballast/transport"
@@ -34,7 +35,7 @@ func (o Options) askForData(ctx context.Context, self datadir.Identity, addresse
 	if err != nil {
 		return nil, err
 	}
-	question := Question(p.id, p.identity)
+	question := census.Question(p.id, p.identity)
 	question.WantsData = true
 	found := make([]*offline.Survivor, len(addresses))
 	var all sync.WaitGroup
@@ -56,7 +57,7 @@ func survivorOf(self datadir.Identity, answer *raftv1.CensusResponse) *offline.S
 		Identity: datadir.Identity{ClusterID: self.ClusterID, RecoveryEpoch: answer.GetRecoveryEpoch()},
 		Running:  true, HasLeader: data.GetHasLeader(), Untold: data == nil, Index: data.GetLastIndex(), Term: data.GetLastTerm(),
 		LaterEpoch: data.GetLaterEpoch(), LaterMember: data.GetLaterMember(), RolledBack: data.GetRolledBack(),
-		History: HistoryFromWire(data.GetHistory()),
+		History: census.HistoryFromWire(data.GetHistory()),
 	}
 	s.Identity.Name, s.Identity.Incarnation, _ = transport.ParseServerID(raft.ServerID(answer.GetId())) // a member has a valid id
 	if data.GetLastTime() != 0 {

@@ -56,7 +56,7 @@ func (o Options) CheckStopped(ctx context.Context, self datadir.Identity, old []
 	if err != nil {
 		return nil, err
 	}
-	question := Question(p.id, p.identity)
+	question := census.Question(p.id, p.identity)
 	addresses := slices.Sorted(maps.Keys(ids))
 	running, unknown := make([]string, len(addresses)), make([]string, len(addresses))
 	var all sync.WaitGroup

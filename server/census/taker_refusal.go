@@ -1,4 +1,4 @@
-package node
+package census
 
 import (
 	"errors"
@@ -7,14 +7,13 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/ballastdb/ballast/server/census"
 	"github.com/ballastdb/ballast/server/datadir"
 )
 
 // refuse returns the refusal. If the disk was rolled back, this start is not counted on it.
 // Otherwise, after enough starts, the count would reach the one that the others remember.
-func (ct *Taker) refuse(v census.Verdict, self census.Report) error {
-	if v.Status == census.RolledBack {
+func (ct *Taker) refuse(v Verdict, self Report) error {
+	if v.Status == RolledBack {
 		return errors.Join(ct.refusal(v, ct.rules.Opening()), ct.cfg.Dir.Uncount())
 	}
 	return ct.refusal(v, self)
@@ -22,7 +21,7 @@ func (ct *Taker) refuse(v census.Verdict, self census.Report) error {
 
 // refusal says why a member must not take part, and with which commands to solve it. Nothing in its
 // data was changed, except that the start was counted.
-func (ct *Taker) refusal(v census.Verdict, self census.Report) *datadir.RefusedError {
+func (ct *Taker) refusal(v Verdict, self Report) *datadir.RefusedError {
 	id, by := ct.cfg.Dir.Identity(), strings.Join(v.By, ", ")
 	e := &datadir.RefusedError{
 		Dir: ct.cfg.Dir.Root(), Expected: fmt.Sprintf("member %s of incarnation %s to be one of the cluster", id.Name, id.Incarnation),
@@ -40,11 +39,11 @@ func (ct *Taker) refusal(v census.Verdict, self census.Report) *datadir.RefusedE
 		return move + "; start it, and it joins by itself; if the leader's peers do not have it: " + add
 	}
 	switch v.Status {
-	case census.Removed:
+	case Removed:
 		e.Problem = datadir.Removed
 		e.Found = fmt.Sprintf("the leader %s no longer lists it, as of log index %d: it was removed", by, v.Index)
 		e.Remedy = "if it was removed for good, leave it stopped; to add it again as a new member: " + anew(self.Epoch)
-	case census.Replaced:
+	case Replaced:
 		e.Problem = datadir.Replaced
 		e.Found = fmt.Sprintf("the leader %s lists %s under another incarnation, %s, as of log index %d",
 			by, id.Name, incarnation(v.Other.ID), v.Index)
@@ -56,14 +55,14 @@ func (ct *Taker) refusal(v census.Verdict, self census.Report) *datadir.RefusedE
 		e.Found += ": this data directory is new, and a new disk under an old name is a new member"
 		e.Remedy = fmt.Sprintf("look for the old data before anything else (wrong path? disk not mounted?), and start on that; "+
 			"if it is lost for good: %s; start this member again; %s", remove, add)
-	case census.AddressTaken:
+	case AddressTaken:
 		e.Problem = datadir.AddressTaken
 		e.Expected = fmt.Sprintf("member_address %s to belong to this member only", ct.cfg.MemberAddress)
 		e.Found = fmt.Sprintf("the leader %s lists it as the address of %s, as of log index %d", by, v.Other.ID, v.Index)
 		e.Remedy = fmt.Sprintf("set member_address to this host's own; or, if that member is gone for good: ballast members remove %s; "+
 			"start this one again; %s",
-			census.Name(v.Other.ID), add)
-	case census.RolledBack:
+			Name(v.Other.ID), add)
+	case RolledBack:
 		e.Problem = datadir.RolledBack
 		e.Expected = fmt.Sprintf("data up to at least opening %d, term %d and log index %d, as this member reported to %s",
 			v.Remembered.Boots, v.Remembered.Term, v.Remembered.Applied, by)
@@ -72,7 +71,7 @@ func (ct *Taker) refusal(v census.Verdict, self census.Report) *datadir.RefusedE
 		e.Remedy = fmt.Sprintf("never let it vote, because it has lost votes and entries that it confirmed; if the latest data still exists, "+
 			"restore all of it; otherwise replace the member: %s; %s",
 			remove, anew(self.Epoch))
-	case census.LeftBehind:
+	case LeftBehind:
 		e.Problem = datadir.LeftBehind
 		e.Expected = fmt.Sprintf("a data directory of recovery epoch %d, as on %s", v.Epoch, by)
 		e.Found = fmt.Sprintf("one of epoch %d: the cluster was restored, or recovered from a lost majority, without it", self.Epoch)

@@ -1,4 +1,4 @@
-package node
+package census
 
 import (
 	"testing"
@@ -7,13 +7,12 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
-	"github.com/ballastdb/ballast/server/census"
 )
 
 // Another member's answer stops this member only with sufficient grounds: that member remembers
 // what this one has forgotten, is a confirmed leader, or is a majority of a later recovery epoch.
 func FuzzCensus(f *testing.F) {
-	self := census.Report{ID: "node-1/" + uuid.Nil.String(), Progress: census.Progress{Boots: 3, Token: 7, Term: 5}, Last: 100}
+	self := Report{ID: "node-1/" + uuid.Nil.String(), Progress: Progress{Boots: 3, Token: 7, Term: 5}, Last: 100}
 	for _, answer := range []*raftv1.CensusResponse{
 		{Id: []byte("node-2/x"), ConfigurationIndex: 9, Confirmed: true, Members: []*raftv1.CensusMember{
 			{Id: []byte("node-2/x"), Address: []byte("b:1"), Voter: true}, {Id: []byte("node-1/y"), Address: []byte("a:1"), Voter: true},
@@ -39,12 +38,12 @@ func FuzzCensus(f *testing.F) {
 		if len(answer.Members) != len(wire.GetMembers()) || answer.ID != string(wire.GetId()) {
 			t.Fatalf("%v was read as %+v", &wire, answer)
 		}
-		v := census.New(self, "a:1", nil).Judge(census.Log{WasMember: true}, []census.Answer{answer})
+		v := New(self, "a:1", nil).Judge(Log{WasMember: true}, []Answer{answer})
 		grounds := answer.Confirmed && !answer.Lists(self.ID)
 		switch v.Status {
-		case census.RolledBack:
+		case RolledBack:
 			grounds = answer.Remembered != nil && self.Contradicts(*answer.Remembered)
-		case census.LeftBehind:
+		case LeftBehind:
 			grounds = answer.Epoch > self.Epoch && answer.Lists(answer.ID)
 		}
 		if v.Refused() && !grounds {

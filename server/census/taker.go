@@ -1,4 +1,4 @@
-package node
+package census
 
 import (
 	"context"
@@ -16,7 +16,6 @@ import (
 	"github.com/ballastdb/ballast/internal/copies"
 	"github.com/ballastdb/ballast/internal/wait"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
-	"github.com/ballastdb/ballast/server/census"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/gate"
@@ -89,20 +88,20 @@ type Taker struct {
 	cfg  TakerConfig
 	raft cluster.Raft // nil before Attach
 
-	rules *census.Census
+	rules *Census
 	// advice is what an operator should know about the last verdict, or "".
 	advice atomic.Pointer[string]
 	// wake asks for a census now. It has a buffer of one.
 	wake chan struct{}
 	// logAtStart is what the log on disk says about this member, once it has been needed. Only one
 	// goroutine at a time takes a census, and only that one uses it.
-	logAtStart *census.Log
+	logAtStart *Log
 	// committedAtStart is the newest index that this member stored as applied in its last run.
 	committedAtStart uint64
 
 	// storing guards stored, the findings on disk.
 	storing wait.Mutex
-	stored  census.Findings
+	stored  Findings
 
 	mu sync.Mutex
 	// misaddressed has addresses of members that expect another incarnation or epoch of this one.
@@ -116,7 +115,7 @@ func NewTaker(cfg TakerConfig) (_ *Taker, err error) {
 	if _, err := rand.Read(token[:]); err != nil {
 		return nil, fmt.Errorf("make the token of this start: %w", err)
 	}
-	opening := census.Report{ID: string(ct.cfg.ID), Epoch: ct.cfg.Identity.Epoch}
+	opening := Report{ID: string(ct.cfg.ID), Epoch: ct.cfg.Identity.Epoch}
 	opening.Boots, opening.Token = ct.cfg.Dir.Boots(), binary.LittleEndian.Uint64(token[:])
 	if opening.Last, err = ct.cfg.Log.LastIndex(); err != nil {
 		return nil, fmt.Errorf("read the raft log: %w", err)
@@ -130,17 +129,17 @@ func NewTaker(cfg TakerConfig) (_ *Taker, err error) {
 	if err != nil {
 		ct.cfg.Logger.Warn("the stored reports of the other members cannot be read", "error", err)
 	}
-	saved := map[string]census.Progress{}
+	saved := map[string]Progress{}
 	for _, h := range heard {
-		saved[h.ID] = census.Progress{Boots: h.Boots, Token: h.Token, Term: h.Term, Applied: h.Applied}
+		saved[h.ID] = Progress{Boots: h.Boots, Token: h.Token, Term: h.Term, Applied: h.Applied}
 	}
 	found, err := ct.cfg.Dir.Findings()
 	if err != nil {
 		return nil, err
 	}
-	ct.rules = census.New(opening, ct.cfg.MemberAddress, saved)
+	ct.rules = New(opening, ct.cfg.MemberAddress, saved)
 	ct.committedAtStart = saved[opening.ID].Applied
-	ct.stored = census.Findings(found)
+	ct.stored = Findings(found)
 	ct.rules.Recall(ct.stored)
 	return ct, nil
 }
@@ -149,7 +148,7 @@ func NewTaker(cfg TakerConfig) (_ *Taker, err error) {
 func (ct *Taker) Attach(r cluster.Raft) { ct.raft = r }
 
 // Findings returns what this member knows of a second history.
-func (ct *Taker) Findings() census.Findings { return ct.rules.Findings() }
+func (ct *Taker) Findings() Findings { return ct.rules.Findings() }
 
 // Opening describes this member's disk as it was at the start.
 func (ct *Taker) Opening() *raftv1.Opening { return openingToWire(ct.rules.Opening()) }
@@ -160,7 +159,7 @@ func (ct *Taker) First(ctx context.Context, members Ask) error {
 	report := ct.rules.Opening()
 	known := KnownPeers(ct.cfg.Dir, ct.cfg.ID, ct.snapshotConfiguration().Configuration, ct.cfg.Logger)
 	answers := ct.askMembers(ctx, members, report, known)
-	log := census.Log{Empty: report.Last == 0}
+	log := Log{Empty: report.Last == 0}
 	ct.supersede(known, log, answers)
 	verdict, err := ct.judge(log, answers)
 	if err == nil && ct.mustEnd(verdict) {
@@ -171,15 +170,15 @@ func (ct *Taker) First(ctx context.Context, members Ask) error {
 
 // judge returns the verdict on this member. It reads the whole log only if the verdict depends on
 // it, and only once, because that can take seconds.
-func (ct *Taker) judge(log census.Log, answers []census.Answer) (census.Verdict, error) {
+func (ct *Taker) judge(log Log, answers []Answer) (Verdict, error) {
 	verdict := ct.rules.Judge(log, answers)
-	if log.Empty || verdict.Status != census.NotAdded && verdict.Status != census.LeftBehind {
+	if log.Empty || verdict.Status != NotAdded && verdict.Status != LeftBehind {
 		return verdict, nil
 	}
 	if ct.logAtStart == nil {
 		stored, err := ct.readCensusLog()
 		if err != nil {
-			return census.Verdict{Status: census.Unknown}, err
+			return Verdict{Status: Unknown}, err
 		}
 		ct.logAtStart = &stored
 	}
@@ -191,16 +190,16 @@ func (ct *Taker) judge(log census.Log, answers []census.Answer) (census.Verdict,
 }
 
 // readCensusLog reads the configurations in the latest snapshot and the log.
-func (ct *Taker) readCensusLog() (census.Log, error) {
+func (ct *Taker) readCensusLog() (Log, error) {
 	list, err := ct.cfg.Snapshots.List()
 	if err != nil {
-		return census.Log{}, fmt.Errorf("list the snapshots: %w", err)
+		return Log{}, fmt.Errorf("list the snapshots: %w", err)
 	}
 	all, latest, err := logstore.ConfigurationsOnDisk(ct.cfg.Log, list)
 	if err != nil {
-		return census.Log{}, err
+		return Log{}, err
 	}
-	var configurations []census.Configuration
+	var configurations []Configuration
 	for _, c := range all {
 		configurations = append(configurations, censusConfiguration(c))
 	}
@@ -208,8 +207,8 @@ func (ct *Taker) readCensusLog() (census.Log, error) {
 	if len(list) > 0 {
 		committed = list[0].Index
 	}
-	was := census.WasMember(string(ct.cfg.ID), configurations, committed)
-	return census.Log{Latest: censusMembers(latest.Configuration), WasMember: was}, nil
+	was := WasMember(string(ct.cfg.ID), configurations, committed)
+	return Log{Latest: censusMembers(latest.Configuration), WasMember: was}, nil
 }
 
 // Run asks the other members regularly, until ctx ends or this member is refused.
@@ -229,7 +228,7 @@ func (ct *Taker) Run(ctx context.Context) {
 			return
 		}
 		ct.saveReports()
-		if _, leader := ct.raft.LeaderWithID(); leader != "" && status == census.Listed {
+		if _, leader := ct.raft.LeaderWithID(); leader != "" && status == Listed {
 			timer.Reset(censusEvery)
 		} else {
 			timer.Reset(censusSoon)
@@ -238,17 +237,17 @@ func (ct *Taker) Run(ctx context.Context) {
 }
 
 // takeCensus asks once while raft runs, and stops this member if it is refused.
-func (ct *Taker) takeCensus(ctx context.Context) (_ census.Status, refused bool) {
+func (ct *Taker) takeCensus(ctx context.Context) (_ Status, refused bool) {
 	latest, _, err := cluster.Latest(ct.raft)
 	if err != nil {
-		return census.Unknown, false
+		return Unknown, false
 	}
 	report := ct.report()
-	log := census.Log{Empty: report.Last == 0, Latest: censusMembers(latest), WasMember: ct.cfg.Listed()}
+	log := Log{Empty: report.Last == 0, Latest: censusMembers(latest), WasMember: ct.cfg.Listed()}
 
 	answers := ct.askMembers(ctx, ct.cfg.Ask, report, slices.Concat(ct.calling(), latest.Servers, ct.formerPeers()))
 	if ctx.Err() != nil {
-		return census.Unknown, false
+		return Unknown, false
 	}
 	ct.rules.Review(log.Latest, ct.raft.State() == raft.Leader)
 	ct.supersede(latest.Servers, log, answers)
@@ -271,13 +270,13 @@ func (ct *Taker) takeCensus(ctx context.Context) (_ census.Status, refused bool)
 
 // mustEnd reports whether a verdict ends this member. One with peers that has stopped writing keeps
 // running, because in a container only then can an operator set its data aside.
-func (ct *Taker) mustEnd(v census.Verdict) bool {
-	waits := v.Status == census.LeftBehind && len(ct.cfg.Peers) > 0 && ct.rules.Findings().Superseded()
+func (ct *Taker) mustEnd(v Verdict) bool {
+	waits := v.Status == LeftBehind && len(ct.cfg.Peers) > 0 && ct.rules.Findings().Superseded()
 	return v.Refused() && !waits
 }
 
 // report returns how far this running member has come.
-func (ct *Taker) report() census.Report {
+func (ct *Taker) report() Report {
 	// In this order, the applied index is never above the end of the log.
 	applied, _ := ct.cfg.Applied()
 	return ct.rules.Report(ct.raft.CurrentTerm(), applied, ct.raft.LastIndex())
@@ -307,11 +306,11 @@ func (ct *Taker) BeforeVote(ctx context.Context, id raft.ServerID, address raft.
 	answers := askAll(ctx, ct.cfg.Ask, ct.rules.Opening(), ct.cfg.Identity, []raft.ServerAddress{address})
 	if _, rolledBack := ct.rules.Check(answers); rolledBack {
 		ct.soon()
-		return fmt.Errorf("%s does not vote: its disk is an older copy", census.Name(string(ct.cfg.ID)))
+		return fmt.Errorf("%s does not vote: its disk is an older copy", Name(string(ct.cfg.ID)))
 	}
 	if !ct.rules.MayVoteWith(string(id)) {
 		return fmt.Errorf("%s exchanges no vote with %s yet: that member has not answered its census at %s",
-			census.Name(string(ct.cfg.ID)), census.Name(string(id)), address)
+			Name(string(ct.cfg.ID)), Name(string(id)), address)
 	}
 	return nil
 }
@@ -361,7 +360,7 @@ func (ct *Taker) saveReports() {
 	}
 	members := censusMembers(latest)
 	ct.rules.Exchange(ct.report())
-	err = ct.rules.Save(members, func(progress map[string]census.Progress) error {
+	err = ct.rules.Save(members, func(progress map[string]Progress) error {
 		var heard []datadir.Heard
 		for _, m := range members {
 			if p, ok := progress[m.ID]; ok {

@@ -1,4 +1,4 @@
-package node
+package census
 
 import (
 	"fmt"
@@ -7,7 +7,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/ballastdb/ballast/server/census"
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/status"
 	"github.com/ballastdb/ballast/transport"
@@ -18,7 +17,7 @@ import (
 
 // supersede looks for a later recovery at the addresses of these members and of the configured
 // peers. A member without data has no history to protect.
-func (ct *Taker) supersede(servers []raft.Server, log census.Log, answers []census.Answer) {
+func (ct *Taker) supersede(servers []raft.Server, log Log, answers []Answer) {
 	if log.Empty {
 		return
 	}
@@ -60,7 +59,7 @@ func (ct *Taker) DisputeFacts() status.DisputeFacts {
 	found := ct.rules.Findings()
 	f := status.DisputeFacts{LaterEpoch: found.Epoch, LaterMember: found.By, KeepsLog: found.KeepsLog()}
 	for _, id := range found.Losers() {
-		f.RolledBack = append(f.RolledBack, census.Name(id))
+		f.RolledBack = append(f.RolledBack, Name(id))
 	}
 	return f
 }
@@ -69,7 +68,7 @@ func (ct *Taker) DisputeFacts() status.DisputeFacts {
 // that the old history has no leader, even if other members have not learnt of the later one.
 func (ct *Taker) TakesPart() error {
 	if f := ct.rules.Findings(); f.Superseded() {
-		return fmt.Errorf("%s takes no part: %s has the later recovery epoch %d", census.Name(string(ct.cfg.ID)), f.By, f.Epoch)
+		return fmt.Errorf("%s takes no part: %s has the later recovery epoch %d", Name(string(ct.cfg.ID)), f.By, f.Epoch)
 	}
 	return nil
 }
@@ -84,7 +83,7 @@ func (ct *Taker) BeforeOffer(m transport.Offer) error {
 	if m.Term < ct.raft.CurrentTerm() {
 		return nil // raft tells it that it is deposed
 	}
-	offer := census.Offer{
+	offer := Offer{
 		Leader: openingFromWire(m.Leader, m.Opening), Term: m.Term, Snapshot: m.Snapshot,
 		Index: m.PreviousIndex, Committed: max(applied, ct.committedAtStart),
 	}
@@ -100,7 +99,7 @@ func (ct *Taker) BeforeOffer(m transport.Offer) error {
 	switch {
 	case offer.Index == 0:
 	case offer.Index <= applied && term == appliedTerm:
-		offer.Match = census.Same
+		offer.Match = Same
 	case offer.Index <= offer.Committed || ct.rules.Findings().KeepsLog():
 		var err error
 		if offer.Match, err = ct.match(offer.Index, term, offer.Committed); err != nil {
@@ -115,21 +114,21 @@ func (ct *Taker) BeforeOffer(m transport.Offer) error {
 }
 
 // match compares a leader's entry with this member's snapshot and log.
-func (ct *Taker) match(index, term, committed uint64) (census.Match, error) {
+func (ct *Taker) match(index, term, committed uint64) (Match, error) {
 	snapshot, snapshotTerm := ct.cfg.Snapshots.NewestSnapshot()
 	same := term == snapshotTerm
 	differs := term > snapshotTerm || index == snapshot && !same
 	if index > snapshot {
 		var err error
 		if same, differs, err = ct.cfg.Log.Contains(index, term); err != nil {
-			return census.Uncompared, fmt.Errorf("read the raft log: %w", err)
+			return Uncompared, fmt.Errorf("read the raft log: %w", err)
 		}
 	}
 	switch {
 	case same:
-		return census.Same, nil
+		return Same, nil
 	case differs && index <= committed:
-		return census.Differs, nil
+		return Differs, nil
 	}
-	return census.Uncompared, nil
+	return Uncompared, nil
 }

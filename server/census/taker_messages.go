@@ -1,4 +1,4 @@
-package node
+package census
 
 import (
 	"context"
@@ -10,7 +10,6 @@ import (
 
 	"github.com/ballastdb/ballast/internal/copies"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
-	"github.com/ballastdb/ballast/server/census"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/transport"
@@ -29,9 +28,9 @@ const (
 
 // askMembers asks all servers, and the members that their answers name.
 func (ct *Taker) askMembers(
-	ctx context.Context, through Ask, report census.Report, servers []raft.Server,
-) []census.Answer {
-	var answers []census.Answer
+	ctx context.Context, through Ask, report Report, servers []raft.Server,
+) []Answer {
+	var answers []Answer
 	var next []raft.ServerAddress
 	known := map[raft.ServerAddress]bool{raft.ServerAddress(ct.cfg.MemberAddress): true}
 	learn := func(address raft.ServerAddress) {
@@ -56,8 +55,8 @@ func (ct *Taker) askMembers(
 
 // askAll asks all addresses in parallel, and returns the answers of those that answer.
 func askAll(
-	ctx context.Context, through Ask, report census.Report, identity transport.Identity, addresses []raft.ServerAddress,
-) []census.Answer {
+	ctx context.Context, through Ask, report Report, identity transport.Identity, addresses []raft.ServerAddress,
+) []Answer {
 	request := reportToWire(report, identity)
 	responses := make([]*raftv1.CensusResponse, len(addresses))
 	var all sync.WaitGroup
@@ -69,7 +68,7 @@ func askAll(
 		})
 	}
 	all.Wait()
-	var answers []census.Answer
+	var answers []Answer
 	for i, response := range responses {
 		if response != nil {
 			answer := answerFromWire(response)
@@ -90,7 +89,7 @@ func (ct *Taker) OperatorOf(ctx context.Context, member raft.ServerAddress) (str
 // not have. This member's log lacks that entry if it moved back before the entry reached it.
 func (ct *Taker) ListedElsewhere(ctx context.Context, member raft.ServerAddress) bool {
 	answer, err := ct.cfg.Ask(ctx, member, reportToWire(ct.rules.Opening(), ct.cfg.Identity))
-	return err == nil && slices.ContainsFunc(answerFromWire(answer).Members, func(m census.Member) bool {
+	return err == nil && slices.ContainsFunc(answerFromWire(answer).Members, func(m Member) bool {
 		return m.ID == string(ct.cfg.ID) && m.Address != ct.cfg.MemberAddress
 	})
 }
@@ -120,12 +119,12 @@ func (ct *Taker) Answer(ctx context.Context, request *raftv1.CensusRequest) *raf
 }
 
 // censusView returns the configurations that this running member knows.
-func (ct *Taker) censusView() census.View {
+func (ct *Taker) censusView() View {
 	committed := ct.snapshotConfiguration()
 	if applied := ct.cfg.Committed(); applied != nil && applied.Index > committed.Index {
 		committed = *applied
 	}
-	view := census.View{Committed: censusConfiguration(committed)}
+	view := View{Committed: censusConfiguration(committed)}
 	if latest, _, err := cluster.Latest(ct.raft); err == nil {
 		view.Latest = censusMembers(latest)
 	}
@@ -143,21 +142,21 @@ func (ct *Taker) snapshotConfiguration() logstore.Configuration {
 
 // Question returns a question that reports nothing about the asker, whose member does not run.
 func Question(id raft.ServerID, identity transport.Identity) *raftv1.CensusRequest {
-	return reportToWire(census.Report{ID: string(id), Epoch: identity.Epoch, QuestionOnly: true}, identity)
+	return reportToWire(Report{ID: string(id), Epoch: identity.Epoch, QuestionOnly: true}, identity)
 }
 
-func censusConfiguration(c logstore.Configuration) census.Configuration {
-	return census.Configuration{Index: c.Index, Members: censusMembers(c.Configuration)}
+func censusConfiguration(c logstore.Configuration) Configuration {
+	return Configuration{Index: c.Index, Members: censusMembers(c.Configuration)}
 }
 
-func censusMembers(c raft.Configuration) (members census.Members) {
+func censusMembers(c raft.Configuration) (members Members) {
 	for _, s := range c.Servers {
-		members = append(members, census.Member{ID: string(s.ID), Address: string(s.Address), Voter: s.Suffrage == raft.Voter})
+		members = append(members, Member{ID: string(s.ID), Address: string(s.Address), Voter: s.Suffrage == raft.Voter})
 	}
 	return members
 }
 
-func reportToWire(r census.Report, identity transport.Identity) *raftv1.CensusRequest {
+func reportToWire(r Report, identity transport.Identity) *raftv1.CensusRequest {
 	request := &raftv1.CensusRequest{
 		ClusterId: identity.ClusterID[:], RecoveryEpoch: r.Epoch, Id: []byte(r.ID), Boots: r.Boots, BootToken: r.Token,
 		Term: r.Term, LastIndex: r.Last, AppliedIndex: r.Applied, QuestionOnly: r.QuestionOnly,
@@ -168,20 +167,20 @@ func reportToWire(r census.Report, identity transport.Identity) *raftv1.CensusRe
 	return request
 }
 
-func openingToWire(r census.Report) *raftv1.Opening {
+func openingToWire(r Report) *raftv1.Opening {
 	return &raftv1.Opening{Boots: r.Boots, BootToken: r.Token, Term: r.Term, LastIndex: r.Last}
 }
 
-func openingFromWire(id raft.ServerID, o *raftv1.Opening) census.Report {
-	return census.Report{
-		ID: string(id), Last: o.GetLastIndex(), Progress: census.Progress{Boots: o.GetBoots(), Token: o.GetBootToken(), Term: o.GetTerm()},
+func openingFromWire(id raft.ServerID, o *raftv1.Opening) Report {
+	return Report{
+		ID: string(id), Last: o.GetLastIndex(), Progress: Progress{Boots: o.GetBoots(), Token: o.GetBootToken(), Term: o.GetTerm()},
 	}
 }
 
-func reportFromWire(r *raftv1.CensusRequest) census.Report {
-	report := census.Report{
+func reportFromWire(r *raftv1.CensusRequest) Report {
+	report := Report{
 		ID: string(r.GetId()), Epoch: r.GetRecoveryEpoch(), Last: r.GetLastIndex(), QuestionOnly: r.GetQuestionOnly(),
-		Progress: census.Progress{Boots: r.GetBoots(), Token: r.GetBootToken(), Term: r.GetTerm(), Applied: r.GetAppliedIndex()},
+		Progress: Progress{Boots: r.GetBoots(), Token: r.GetBootToken(), Term: r.GetTerm(), Applied: r.GetAppliedIndex()},
 	}
 	if r.GetOpening() != nil {
 		opening := openingFromWire(raft.ServerID(report.ID), r.GetOpening())
@@ -190,7 +189,7 @@ func reportFromWire(r *raftv1.CensusRequest) census.Report {
 	return report
 }
 
-func answerToWire(a census.Answer) *raftv1.CensusResponse {
+func answerToWire(a Answer) *raftv1.CensusResponse {
 	response := &raftv1.CensusResponse{
 		Id: []byte(a.ID), RecoveryEpoch: a.Epoch, ConfigurationIndex: a.Index, Confirmed: a.Confirmed,
 		Committed: a.Confirmed, // so that members of older releases stop only on the leader's word, too
@@ -204,14 +203,14 @@ func answerToWire(a census.Answer) *raftv1.CensusResponse {
 	return response
 }
 
-func answerFromWire(r *raftv1.CensusResponse) census.Answer {
-	answer := census.Answer{ID: string(r.GetId()), Epoch: r.GetRecoveryEpoch(), Confirmed: r.GetConfirmed()}
+func answerFromWire(r *raftv1.CensusResponse) Answer {
+	answer := Answer{ID: string(r.GetId()), Epoch: r.GetRecoveryEpoch(), Confirmed: r.GetConfirmed()}
 	answer.Index = r.GetConfigurationIndex()
 	for _, m := range r.GetMembers() {
-		answer.Members = append(answer.Members, census.Member{ID: string(m.GetId()), Address: string(m.GetAddress()), Voter: m.GetVoter()})
+		answer.Members = append(answer.Members, Member{ID: string(m.GetId()), Address: string(m.GetAddress()), Voter: m.GetVoter()})
 	}
 	if p := r.GetRemembered(); p != nil {
-		answer.Remembered = &census.Progress{Boots: p.GetBoots(), Token: p.GetBootToken(), Term: p.GetTerm(), Applied: p.GetAppliedIndex()}
+		answer.Remembered = &Progress{Boots: p.GetBoots(), Token: p.GetBootToken(), Term: p.GetTerm(), Applied: p.GetAppliedIndex()}
 	}
 	return answer
 }
