@@ -130,7 +130,7 @@ func (fr *front) answerAsBlank(member *forming.Blank) {
 	new(services).registerServices(fr.starting, client, operator)
 	fr.registerHealth(client, operator)
 	peers := grpc.NewServer(fr.security.ServerOptions()...)
-	raftv1.RegisterFormingServiceServer(peers, BlankService{ClusterID: fr.clusterID(), Blank: member})
+	raftv1.RegisterFormingServiceServer(peers, forming.BlankService{ClusterID: fr.clusterID(), Blank: member})
 
 	fr.undo.push("stop answering", fr.answering.unwind)
 	split := metrics.Split(fr.listeners.operator, fr.TLS != nil, fr.Logger.Named("operators"))

@@ -10,6 +10,7 @@ import (
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 	"github.com/ballastdb/ballast/server/census"
 	"github.com/ballastdb/ballast/server/cluster"
+	"github.com/ballastdb/ballast/server/forming"
 	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/server/storage"
 	"github.com/ballastdb/ballast/transport"
@@ -24,7 +25,7 @@ type parts struct {
 	backfill *Backfill
 	history  *storage.History
 	checker  *Checker
-	member   *Member
+	member   *forming.Member
 }
 
 func (n *node) openTokens() error {
@@ -55,8 +56,8 @@ func (n *node) connectForRepair(configuration raft.Configuration) (*transport.Tr
 	return members, peers, func() error { return joinClose(endSearch(), members) }, nil
 }
 
-func (n *node) locator() Locator {
-	return Locator{Dialer: n.dialer(), Self: n.self(), Epoch: n.identity.Epoch, Peers: n.Config.Peers}
+func (n *node) locator() forming.Locator {
+	return forming.Locator{Dialer: n.dialer(), Self: n.self(), Epoch: n.identity.Epoch, Peers: n.Config.Peers}
 }
 
 func (n *node) takeFirstCensus(ctx context.Context) (err error) {
@@ -111,7 +112,7 @@ func (n *node) attachParts() error {
 		Note: n.parts.loader.Note(), KeepsLog: func() bool { return n.parts.census.Findings().KeepsLog() }, Damaged: n.foundDamaged,
 		HandOver: n.leadership.toAnyOther, Pace: n.transport.Wait, Fail: n.fail, Logger: n.Logger,
 	})
-	n.parts.member = NewMember(MemberConfig{
+	n.parts.member = forming.NewMember(forming.MemberConfig{
 		Locator: n.locator(), Created: n.dir.Identity().CreatedAt, Permit: n.Config.Permit, Request: n.joinRequest,
 		Raft: n.raft, State: n.machine, Listed: n.countingFSM.listed.Load, Census: n.parts.census, Redirect: n.transport.Redirect,
 		Logger: n.Logger,

@@ -13,6 +13,7 @@ import (
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 	"github.com/ballastdb/ballast/server/archival"
 	"github.com/ballastdb/ballast/server/cluster"
+	"github.com/ballastdb/ballast/server/forming"
 	"github.com/ballastdb/ballast/server/grpcserver"
 	"github.com/ballastdb/ballast/server/health"
 	"github.com/ballastdb/ballast/server/leader"
@@ -155,7 +156,7 @@ func (sv *services) archival() any {
 func (sv *services) serveMembers() error {
 	s := grpc.NewServer(append(transport.ServerOptions(0), sv.security.ServerOptions()...)...)
 	sv.transport.Register(s)
-	raftv1.RegisterFormingServiceServer(s, Service{Member: sv.parts.member, Admit: sv.admit, Caller: sv.security.Caller()})
+	raftv1.RegisterFormingServiceServer(s, forming.Service{Member: sv.parts.member, Admit: sv.admit, Caller: sv.security.Caller()})
 	sv.registerSessions(s)
 	stop := serve(s, sv.front.listeners.member, sv.failed)
 	sv.undo.push("stop answering members", func(context.Context) error {

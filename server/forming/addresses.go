@@ -1,4 +1,4 @@
-package node
+package forming
 
 import (
 	"context"
@@ -14,7 +14,6 @@ import (
 	"github.com/ballastdb/ballast/internal/grpctext"
 	"github.com/ballastdb/ballast/internal/wait"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
-	"github.com/ballastdb/ballast/server/forming"
 )
 
 // addressesEvery is how often a member compares its addresses with those that the cluster lists.
@@ -98,7 +97,7 @@ func (fo *Member) Note() string {
 
 // Locator finds the other members of a cluster.
 type Locator struct {
-	Dialer *forming.Dialer
+	Dialer *Dialer
 	Self   roster.Member
 	// Epoch is this member's recovery epoch.
 	Epoch uint64

@@ -1,4 +1,4 @@
-package node
+package forming
 
 import (
 	"context"
@@ -15,7 +15,6 @@ import (
 	"github.com/ballastdb/ballast/internal/wait"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 	"github.com/ballastdb/ballast/server/cluster"
-	"github.com/ballastdb/ballast/server/forming"
 	"github.com/ballastdb/ballast/server/outcome"
 	"github.com/ballastdb/ballast/server/status"
 )
@@ -33,7 +32,7 @@ type MemberConfig struct {
 	// Created is when the member's data directory was made.
 	Created time.Time
 	// Permit may be nil.
-	Permit *forming.Permit
+	Permit *Permit
 	// Request describes this member to a leader.
 	Request func() *raftv1.JoinRequest
 	Raft    cluster.Raft
@@ -120,7 +119,7 @@ func (fo *Member) introduce(ctx context.Context) {
 func (fo *Member) keepPermitSpent(ctx context.Context) {
 	logger, last := fo.cfg.Logger.Named("forming"), ""
 	for {
-		if err := forming.SpendLeftover(ctx, fo.cfg.Permit, fo.cfg.Request(), logger); err != nil && ctx.Err() == nil && err.Error() != last {
+		if err := SpendLeftover(ctx, fo.cfg.Permit, fo.cfg.Request(), logger); err != nil && ctx.Err() == nil && err.Error() != last {
 			last = err.Error()
 			logger.Warn("this member cannot make sure that the permit is spent; a valid one would allow an empty cluster", "error", err)
 		}
@@ -240,7 +239,7 @@ func (s Service) checkCaller(ctx context.Context, r *raftv1.JoinRequest) error {
 type BlankService struct {
 	raftv1.UnimplementedFormingServiceServer
 	ClusterID string
-	Blank     *forming.Blank
+	Blank     *Blank
 }
 
 // Describe implements raftv1.FormingServiceServer.
