@@ -11,6 +11,7 @@ import (
 	"github.com/ballastdb/ballast/server/census"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/forming"
+	"github.com/ballastdb/ballast/server/integrity"
 	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/server/storage"
 	"github.com/ballastdb/ballast/transport"
@@ -20,11 +21,11 @@ import (
 // what it needs. A field is nil until build has reached its step.
 type parts struct {
 	tokens   *TokenCheck
-	loader   Loader
+	loader   integrity.Loader
 	census   *census.Taker
-	backfill *Backfill
+	backfill *integrity.Backfill
 	history  *storage.History
-	checker  *Checker
+	checker  *integrity.Checker
 	member   *forming.Member
 }
 
@@ -39,7 +40,7 @@ func (n *node) openTokens() error {
 }
 
 func (n *node) loadSnapshot(ctx context.Context) error {
-	return n.parts.loader.Load(ctx, LoaderConfig{
+	return n.parts.loader.Load(ctx, integrity.LoaderConfig{
 		FS: n.Host.FS, Dir: n.dir, Log: n.log, Owner: n.owner(), Fits: n.memory.fits, Connect: n.connectForRepair,
 		Fatal: n.Fatal, Logger: n.Logger,
 	})
@@ -87,7 +88,7 @@ func (n *node) takeFirstCensus(ctx context.Context) (err error) {
 
 // openHistory comes before raft, because the state machine may ask others to search their history.
 func (n *node) openHistory() error {
-	n.parts.backfill = NewBackfill(BackfillConfig{
+	n.parts.backfill = integrity.NewBackfill(integrity.BackfillConfig{
 		ID: n.id, Machine: n.machine, Servers: n.servers, Members: n.transport, Room: n.room.RoomToTakeIn, Logger: n.Logger.Named("backfill"),
 		Leader: func() raft.ServerID {
 			_, id := n.raft.LeaderWithID()
@@ -107,7 +108,7 @@ func (n *node) searchElsewhere(ctx context.Context, ids [][]byte, through uint64
 // attachParts makes the parts that need raft.
 func (n *node) attachParts() error {
 	n.parts.census.Attach(n.raft)
-	n.parts.checker = NewChecker(CheckerConfig{
+	n.parts.checker = integrity.NewChecker(integrity.CheckerConfig{
 		ID: n.id, Raft: n.raft, Dir: n.dir, Machine: n.machine, Snapshots: n.snapshots, Members: n.transport, Gate: n.gate,
 		Note: n.parts.loader.Note(), KeepsLog: func() bool { return n.parts.census.Findings().KeepsLog() }, Damaged: n.foundDamaged,
 		HandOver: n.leadership.toAnyOther, Pace: n.transport.Wait, Fail: n.fail, Logger: n.Logger,

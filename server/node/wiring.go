@@ -10,6 +10,7 @@ import (
 
 	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/grpcserver"
+	"github.com/ballastdb/ballast/server/integrity"
 	"github.com/ballastdb/ballast/server/money"
 	"github.com/ballastdb/ballast/server/storage"
 	"github.com/ballastdb/ballast/transport"
@@ -133,11 +134,11 @@ func (n *node) openTransport() (err error) {
 	n.transport, err = transport.New(transport.Config{
 		Identity: n.identity, LocalID: n.id, LocalAddress: raft.ServerAddress(n.Config.MemberAddress),
 		Logger: n.Logger.Named("transport"),
-		Stager: n.snapshotting.staging, Pages: UncorruptedPages{Machine: n.machine, Snapshots: n.snapshots},
+		Stager: n.snapshotting.staging, Pages: integrity.UncorruptedPages{Machine: n.machine, Snapshots: n.snapshots},
 		NewestSnapshot: n.snapshots.NewestIndex,
-		Journal:        JournalServer{Machine: n.machine},
+		Journal:        integrity.JournalServer{Machine: n.machine},
 		Clock:          n.Host.Clock,
-		Checkpoints:    func() []transport.Checkpoint { return Checkpoints(n.machine) }, SearchHistory: n.machine.EntriesOf,
+		Checkpoints:    func() []transport.Checkpoint { return integrity.Checkpoints(n.machine) }, SearchHistory: n.machine.EntriesOf,
 		Census: n.parts.census.Answer, BeforeVote: n.parts.census.BeforeVote, Misaddressed: n.parts.census.NoteMisaddressed,
 		Opening: n.parts.census.Opening(), BeforeOffer: n.parts.census.BeforeOffer, BeforePreVote: n.parts.census.TakesPart,
 		Covered:     n.covered,
