@@ -28,7 +28,7 @@ func (ds *doors) serveHTTP(on net.Listener) {
 		on = tls.NewListener(on, ds.TLS.Open())
 	}
 	server := httpapi.New(cfg)
-	sessions := LeaderSessions{Tokens: ds.parts.tokens, Call: ds.callMember, Leader: func() raft.ServerAddress {
+	sessions := access.LeaderSessions{Tokens: ds.parts.tokens, Call: ds.callMember, Leader: func() raft.ServerAddress {
 		address, _ := ds.raft.LeaderWithID()
 		return address
 	}}

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc"
 
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
+	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/cluster"
 )
 
@@ -32,7 +33,7 @@ func (s linkService) TakeLink(_ context.Context, r *raftv1.TakeLinkRequest) (*ra
 // takeLink uses up another member's link. The token is empty if there is no such member or link.
 func (ds *doors) takeLink(ctx context.Context, member, code string) (token string, _ error) {
 	if !ds.starting.Ended() {
-		return "", ErrStarting
+		return "", access.ErrStarting
 	}
 	configuration, _, err := cluster.Latest(ds.raft)
 	maker, found := cluster.Find(configuration, member)

@@ -8,6 +8,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/tokens"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
+	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/census"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/forming"
@@ -20,7 +21,7 @@ import (
 // parts has the parts that live in packages of their own. The functions in this file give each
 // what it needs. A field is nil until build has reached its step.
 type parts struct {
-	tokens   *TokenCheck
+	tokens   *access.TokenCheck
 	loader   integrity.Loader
 	census   *census.Taker
 	backfill *integrity.Backfill
@@ -30,7 +31,7 @@ type parts struct {
 }
 
 func (n *node) openTokens() error {
-	n.parts.tokens = &TokenCheck{
+	n.parts.tokens = &access.TokenCheck{
 		Cluster: n.dir.Identity().ClusterID, Started: func() bool { return n.starting.Ended() },
 		Token:      func(hash [32]byte) (tokens.Token, bool) { return n.machine.Token(hash) },
 		Leader:     func() *ballastv1.LeaderHint { return cluster.LeaderHint(n.raft, n.machine)() },

@@ -34,7 +34,7 @@ type process struct {
 	Options
 	identity transport.Identity
 	id       raft.ServerID
-	security *Security
+	security *access.Security
 	gate     *gate.Gate
 	metrics  *metrics.Metrics
 	// started is when this process started, by the host's clock.
@@ -52,7 +52,7 @@ func newProcess(options Options) *process {
 	options.Host = options.Host.withFaults(options.Logger).complete()
 	return &process{
 		Options: options, gate: &gate.Gate{}, metrics: metrics.New(), started: time.Now(),
-		security: &Security{Store: options.TLS, Guard: access.NewGuard(options.Logger.Named("access"))},
+		security: &access.Security{Store: options.TLS, Guard: access.NewGuard(options.Logger.Named("access"))},
 		undo:     stack{logger: options.Logger}, failed: make(chan error, 10),
 	}
 }

@@ -1,4 +1,4 @@
-package node
+package access
 
 import (
 	"context"
@@ -14,7 +14,6 @@ import (
 
 	"github.com/ballastdb/ballast/internal/wait"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
-	"github.com/ballastdb/ballast/server/access"
 )
 
 const (
@@ -54,7 +53,7 @@ func (s LeaderSessions) End(ctx context.Context, secret string) error {
 	if !s.Tokens.Started() {
 		return ErrStarting
 	}
-	if token, known := s.Tokens.Token(hash); known && !access.IsSession(token) {
+	if token, known := s.Tokens.Token(hash); known && !IsSession(token) {
 		return nil
 	}
 	return s.call(ctx, func(ctx context.Context, leader raftv1.SessionServiceClient) error {

@@ -1,4 +1,4 @@
-package node
+package access
 
 import (
 	"context"
@@ -8,13 +8,12 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 
 	"github.com/ballastdb/ballast/internal/tlsauth"
-	"github.com/ballastdb/ballast/server/access"
 )
 
 // Security secures a member's connections. Without certificates, it leaves them unencrypted.
 type Security struct {
 	Store *tlsauth.Store
-	Guard *access.Guard
+	Guard *Guard
 }
 
 // ServerOptions returns the options of every gRPC server of this member.

@@ -1,4 +1,4 @@
-package node
+package access
 
 import (
 	"context"
@@ -14,7 +14,6 @@ import (
 	"github.com/ballastdb/ballast/internal/tlsauth"
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
-	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/outcome"
 )
 
@@ -29,17 +28,17 @@ type TokenCheck struct {
 	Uninformed func() string
 	// Leader returns the leader that this member knows, or nil.
 	Leader func() *ballastv1.LeaderHint
-	Watch  *access.TokenWatch
+	Watch  *TokenWatch
 	Clock  func() time.Time
 }
 
 // Bearer returns the owner of a token's secret. Its errors never contain the secret.
-func (tc *TokenCheck) Bearer(secret string) (access.Bearer, error) {
+func (tc *TokenCheck) Bearer(secret string) (Bearer, error) {
 	if !tc.Started() {
-		return access.Bearer{}, outcome.Retryable("this member is not ready yet: ask another one")
+		return Bearer{}, outcome.Retryable("this member is not ready yet: ask another one")
 	}
 	if why := tc.Uninformed(); why != "" {
-		return access.Bearer{}, outcome.WithLeader(
+		return Bearer{}, outcome.WithLeader(
 			outcome.Retryable("this member %s and cannot check whether the token is still valid: ask another one",
 				why), tc.Leader)
 	}
@@ -47,20 +46,20 @@ func (tc *TokenCheck) Bearer(secret string) (access.Bearer, error) {
 	used := tc.Watch.Recorder(&t, tc.Clock())
 	switch ends := time.Unix(0, t.Expires); {
 	case !known:
-		return access.Bearer{}, errors.New("unknown token: it was revoked or belongs to another cluster (ballast token list)")
+		return Bearer{}, errors.New("unknown token: it was revoked or belongs to another cluster (ballast token list)")
 	case t.Cluster != tc.Cluster:
-		return access.Bearer{}, fmt.Errorf("the token %s is older than this cluster, which was restored from a backup: "+
+		return Bearer{}, fmt.Errorf("the token %s is older than this cluster, which was restored from a backup: "+
 			"an operator must confirm it (ballast token confirm %s)", t.Name, t.Name)
 	case t.Replaced && !tc.Clock().Before(ends):
-		return access.Bearer{Used: used}, fmt.Errorf("the token %s was renewed, and this old secret expired on %s: use the new one",
+		return Bearer{Used: used}, fmt.Errorf("the token %s was renewed, and this old secret expired on %s: use the new one",
 			t.Name, ends.UTC().Format(time.RFC3339))
 	case !tc.Clock().Before(ends):
-		return access.Bearer{Used: used}, fmt.Errorf("the token %s expired on %s: get a new secret (ballast token renew)",
+		return Bearer{Used: used}, fmt.Errorf("the token %s expired on %s: get a new secret (ballast token renew)",
 			t.Name, ends.UTC().Format(time.RFC3339))
 	}
-	return access.Bearer{
+	return Bearer{
 		Identity: tlsauth.Identity{
-			Cluster: t.Cluster, Role: tlsauth.Role(t.Role), Name: access.TokenName + t.Name, Session: access.IsSession(t),
+			Cluster: t.Cluster, Role: tlsauth.Role(t.Role), Name: TokenName + t.Name, Session: IsSession(t),
 		},
 		Ledgers: t.Limits(), Used: used,
 	}, nil
