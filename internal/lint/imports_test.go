@@ -82,7 +82,10 @@ var rules = []rule{
 		},
 		why: "a codec: bytes to operations and back",
 	},
-	{folder: "server/census", onlyStdlib: true, allow: []string{"internal/guard"}, why: "a judgement on what it is told; server/node asks"},
+	{
+		folder: "server/census", direct: true, folders: []string{"fsm", "snapshots", "server/commit", "server/leader"},
+		why: "it names the few things that it needs; server/node wires them",
+	},
 	{
 		folder: "views/doctor", folders: []string{"client"},
 		why: "a judgement on what it is told; the command line asks",
@@ -133,10 +136,19 @@ var rules = []rule{
 		why:   "callers import the client: it must not bring the server along",
 	},
 	{
-		folder: "server", except: []string{"server/node", "server/offline", "server/config", "server/logstore"},
-		folders: []string{"server/node", "server/datadir", "server/logstore", "cmd", "client"},
-		paths:   []string{"github.com/hashicorp/raft-boltdb"},
-		why:     "server/node is the one place that wires a running member; server/offline opens the files of a stopped one",
+		folder: "server", except: []string{"server/node", "server/config"}, folders: []string{"server/node", "cmd", "client"},
+		why: "server/node is the one place that wires a running member",
+	},
+	{
+		folder: "server", except: []string{
+			"server/node", "server/offline", "server/config", "server/logstore", "server/storage", "server/integrity", "server/census",
+		},
+		folders: []string{"server/datadir", "server/logstore"}, paths: []string{"github.com/hashicorp/raft-boltdb"},
+		why: "only the parts that look after a member's disk know its files",
+	},
+	{
+		folder: "server/health", folders: []string{"server/status", "server/leader", "server/operator", "transport"},
+		why: "it finds out whether members work; server/status reports the results",
 	},
 	{
 		folder: "server/config", direct: true, folders: []string{"server/node", "server/logstore", "client"},

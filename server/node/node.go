@@ -1,9 +1,9 @@
 // Package node wires the parts of one member together. It is the only package that knows all of
 // them.
 //
-// Three layers carry the parts: process, storage and consensus. A part embeds the layer that it
-// needs, and names the other parts that it uses. The function build in wiring.go starts them in
-// order. They stop in reverse order (stop.go).
+// The parts and their rules are in other packages, and each names what it needs. Three layers hold
+// what they are given: process, stores and consensus. The function build in wiring.go starts the
+// parts in order. They stop in reverse order (stop.go).
 package node
 
 import (
