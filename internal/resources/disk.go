@@ -36,8 +36,8 @@ type DiskState struct {
 	Free, Size, Reserved uint64
 }
 
-// DiskMonitor measures the free space, determines the level and maintains the reserve. Its methods may
-// be called from any goroutine. Checks run one at a time.
+// DiskMonitor measures the free space, determines the level and maintains the reserve. Its methods
+// may be called from any goroutine. Checks run one at a time.
 type DiskMonitor struct {
 	cfg DiskConfig
 

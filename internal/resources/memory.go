@@ -28,8 +28,8 @@ type MemoryUsage struct {
 	MemoryNeed
 }
 
-// MemoryMonitor measures memory, determines the level, and makes the garbage collector respect the limit.
-// Its methods may be called from any goroutine.
+// MemoryMonitor measures memory, determines the level, and makes the garbage collector respect the
+// limit. Its methods may be called from any goroutine.
 type MemoryMonitor struct {
 	cfg MemoryConfig
 

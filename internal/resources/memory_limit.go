@@ -27,8 +27,8 @@ func (l *MemoryLimit) lower(bytes uint64, from string) {
 	}
 }
 
-// FindMemoryLimit returns the lowest limit of this process: from its control groups, the machine, or
-// GOMEMLIMIT. It can change at any time.
+// FindMemoryLimit returns the lowest limit of this process: from its control groups, the machine,
+// or GOMEMLIMIT. It can change at any time.
 func FindMemoryLimit() MemoryLimit {
 	l := groupLimit("/")
 	l.lower(machineMemory(), "the machine")

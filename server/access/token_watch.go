@@ -15,7 +15,8 @@ const (
 	recently = 15 * time.Minute
 )
 
-// TokenWatch remembers which outdated secrets this member still gets. The zero value is ready for use.
+// TokenWatch remembers which outdated secrets this member still gets. The zero value is ready for
+// use.
 type TokenWatch struct {
 	mu   sync.Mutex
 	used map[[32]byte]time.Time

@@ -47,7 +47,8 @@ type MemberConfig struct {
 		TakesPart() error
 		ListedElsewhere(ctx context.Context, member raft.ServerAddress) bool
 	}
-	// Redirect sends raft's messages to where members were found, and reports whether any has moved.
+	// Redirect sends raft's messages to where members were found, and reports whether any has
+	// moved.
 	Redirect func(listed []raft.Server, found map[raft.ServerID]raft.ServerAddress) bool
 	Logger   hclog.Logger
 }

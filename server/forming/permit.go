@@ -52,7 +52,8 @@ type Permit struct {
 	store    permitStore
 }
 
-// ParsePermit returns the permit at "file:/PATH", "configmap:NAME" or "operator". It does not look at it.
+// ParsePermit returns the permit at "file:/PATH", "configmap:NAME" or "operator". It does not look
+// at it.
 func ParsePermit(location string) (*Permit, error) {
 	switch kind, name, _ := strings.Cut(location, ":"); {
 	case kind == "file" && filepath.IsAbs(name):

@@ -13,8 +13,8 @@ import (
 // maxFile limits how much of a file is read. A record of 128 founders has about 13 KiB.
 const maxFile = 64 << 10
 
-// permitFile is the path of a permit. It is written in place, so that its directory may be read-only and
-// a container can mount the file alone. A write that is cut short leaves it spent.
+// permitFile is the path of a permit. It is written in place, so that its directory may be
+// read-only and a container can mount the file alone. A write that is cut short leaves it spent.
 type permitFile string
 
 func (path permitFile) read(context.Context) (_ string, err error) {

@@ -7,7 +7,7 @@ import (
 	"sync"
 )
 
-// ErrNotGranted is the ErrMissing of the permit "operator".
+// ErrNotGranted is the ErrPermitMissing of the permit "operator".
 var ErrNotGranted = fmt.Errorf("%w until ballast cluster form grants it", ErrPermitMissing)
 
 // granted is a permit in memory. It is missing after every start, until an operator grants it.

@@ -31,8 +31,9 @@ type Forwarder struct {
 	pool   *pool
 }
 
-// NewForwarder returns a Forwarder. leader returns the member to which calls may go, or nil if there is none
-// or if this member leads. The options must have this member's credentials. Run must be running.
+// NewForwarder returns a Forwarder. leader returns the member to which calls may go, or nil if
+// there is none or if this member leads. The options must have this member's credentials. Run must
+// be running.
 func NewForwarder(leader func() *ballastv1.LeaderHint, options ...grpc.DialOption) *Forwarder {
 	return &Forwarder{leader: leader, rules: access.Rules(), pool: newPool(options)}
 }

@@ -75,7 +75,8 @@ type Monitor struct {
 // shortestPeriod keeps a short heartbeat timeout from making ordinary delays a fault.
 const shortestPeriod = 250 * time.Millisecond
 
-// NewMonitor returns a Monitor that finds no fault until Run. A round takes half the heartbeat timeout.
+// NewMonitor returns a Monitor that finds no fault until Run. A round takes half the heartbeat
+// timeout.
 func NewMonitor(self raft.ServerID, heartbeatTimeout time.Duration, logger hclog.Logger) *Monitor {
 	period := max(heartbeatTimeout/2, shortestPeriod)
 	m := &Monitor{period: period, logger: logger, judge: judge{self: self, period: period}, peers: map[raft.ServerID]*peer{}}
