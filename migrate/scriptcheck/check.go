@@ -18,6 +18,8 @@ type Report struct {
 	Differences []Difference `json:"differences"`
 	// Notes say where Ballast differs from the script by design, and what the check could not see.
 	Notes []string `json:"notes"`
+	// Warnings say where the declaration can lose money although it agrees with the script.
+	Warnings []string `json:"warnings,omitempty"`
 
 	// otherBalance means that some call moved the amount in a key that the declaration lacks.
 	otherBalance bool

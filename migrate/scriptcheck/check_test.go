@@ -119,7 +119,7 @@ func TestCheckInBulk(t *testing.T) {
 	} {
 		t.Run(c.script, func(t *testing.T) {
 			report := reportOf(t, c.script, c.fields)
-			if len(report.Differences) > 0 || report.Calls < 10 || !strings.Contains(strings.Join(report.Notes, "\n"), c.note) {
+			if len(report.Differences) > 0 || report.Calls < 10 || !strings.Contains(fmt.Sprint(report.Notes, report.Warnings), c.note) {
 				t.Errorf("the right declaration: %+v", report)
 			}
 			for _, m := range c.mistakes {
@@ -129,5 +129,17 @@ func TestCheckInBulk(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// A ledger on standby refuses calls that the script never refuses. A declaration that makes such a
+// refusal final still agrees with its script, but gets a warning.
+func TestCheckWarnsOfFinalRefusals(t *testing.T) {
+	const fields = "do=credit; key=KEYS[1]; amount=ARGV[1]; id=KEYS[2] .. ARGV[2]; applied=balance; repeated=-1; unknown=0; ignore='top-ups'"
+	if report := reportOf(t, "top_up", fields); len(report.Differences) > 0 || !strings.Contains(fmt.Sprint(report.Warnings), "standby") {
+		t.Errorf("without retry_refused: %+v", report)
+	}
+	if report := reportOf(t, "top_up", fields+"; retry_refused=true"); len(report.Differences)+len(report.Warnings) > 0 {
+		t.Errorf("with retry_refused: %+v", report)
 	}
 }

@@ -261,18 +261,18 @@ func (d *drafter) draftID(ctx context.Context) {
 	d.draftRetry(ctx)
 }
 
-// draftRetry observes whether a refused call may be tried again.
+// draftRetry lets a refused call be tried again, unless the script's refusal for lack of money is
+// final. Ballast also refuses calls that the script would take, as on standby.
 func (d *drafter) draftRetry(ctx context.Context) {
+	d.script.RetryRefused = true
+	if d.script.Do == scripts.Credit && !d.script.Signed {
+		return
+	}
 	amount := d.amount()
 	if d.script.Signed {
 		amount = -amount
 	}
 	call, o := d.try(ctx, amount, 0)
-	if d.script.Do == scripts.Credit && !d.script.Signed { // only a missing account refuses it
-		state := d.baselineOf(call)
-		delete(state, d.account.cell(call))
-		o = d.observe(ctx, state, call)
-	}
 	if account := d.account.cell(call); !o.changed(account) {
 		d.set(account, numberText(d.account.seed))
 		d.script.RetryRefused = d.call(ctx, call).changed(account)
@@ -354,7 +354,7 @@ func changesAmount(line string) bool {
 // verify checks the draft, and takes back what does not hold.
 func (d *drafter) verify(ctx context.Context) {
 	report := d.check(ctx, d.script)
-	d.notes = append(d.notes, report.Notes...)
+	d.notes = slices.Concat(d.notes, report.Warnings, report.Notes)
 	for _, difference := range report.Differences {
 		lines := "\n#   " + strings.Join(difference.Lines(), "\n#   ")
 		if difference.In == Balances {

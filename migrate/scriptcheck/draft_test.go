@@ -69,8 +69,8 @@ func TestDraftInBulk(t *testing.T) {
 				"insufficient='LOW'; unknown=error('ERR no such account')", nil,
 		},
 		{
-			"top_up", "do=credit; key=KEYS[1]; amount=ARGV[1]; id=KEYS[2] .. ':' .. ARGV[2]; applied=balance; repeated=-1; unknown=?; " +
-				"ignore=['top-ups']", []string{"-2"},
+			"top_up", "do=credit; key=KEYS[1]; amount=ARGV[1]; id=KEYS[2] .. ':' .. ARGV[2]; retry_refused=true; applied=balance; " +
+				"repeated=-1; unknown=?; ignore=['top-ups']", []string{"-2"},
 		},
 		{
 			"withdraw", "do=debit; key=KEYS[1]; amount=ARGV[1]; decimals=true; applied='paid ' .. amount .. ', left ' .. balance; " +
@@ -250,4 +250,22 @@ func FuzzDraft(f *testing.F) {
 			t.Errorf("the source is %q", kept)
 		}
 	})
+}
+
+// A draft lets a refused call be tried again, unless the script's refusal for lack of money is
+// final. In that case it warns.
+func TestDraftAllowsRetries(t *testing.T) {
+	const mark = "if not redis.call('SET', KEYS[2], 1, 'NX') then return -1 end\n"
+	const exists = "if not redis.call('GET', KEYS[1]) then return -2 end\n"
+	const enough = "if tonumber(redis.call('GET', KEYS[1]) or 0) < tonumber(ARGV[1]) then return -3 end\n"
+	const add, take = "return redis.call('INCRBY', KEYS[1], ARGV[1])", "return redis.call('DECRBY', KEYS[1], ARGV[1])"
+	for source, want := range map[string]bool{
+		mark + add: true, mark + exists + add: true, exists + mark + add: true, mark + take: true, enough + mark + take: true,
+		mark + enough + take: false,
+	} {
+		draft := draftOf(t, source)
+		if strings.Contains(fieldsOf(draft), "retry_refused=true") != want || strings.Contains(draft, "stays refused") == want {
+			t.Errorf("want retry_refused = %v in\n%s", want, draft)
+		}
+	}
 }

@@ -168,21 +168,29 @@ func (c *checker) tryRepeats(ctx context.Context, call scripts.Call, balance flo
 	}
 }
 
-// tryRetry repeats a refused call after money has arrived.
+// tryRetry repeats a refused call after money has arrived. It warns of a declaration under which
+// every refusal is final.
 func (c *checker) tryRetry(ctx context.Context, call scripts.Call, balance float64) {
+	if c.script.ID == nil {
+		return
+	}
 	if c.script.Do == scripts.Credit {
 		call = c.withAmount(call, -30)
 	}
 	c.start(call, 0)
-	if c.script.ID == nil || c.predict(call, nil).situation != insufficient || !c.moved(call, c.call(ctx, call), 0) {
-		return
-	}
+	isRefused := c.predict(call, nil).situation == insufficient && c.moved(call, c.call(ctx, call), 0)
 	c.set(c.account.cell(call), numberText(balance))
-	if c.script.RetryRefused {
+	const warning = "A call that Ballast refuses, such as on standby during a move, stays refused when the program repeats it. "
+	switch {
+	case c.script.RetryRefused && isRefused:
 		refused := prediction{situation: insufficient}
 		c.compare(ctx, trial{call: call, after: "the same call was refused", advice: "Delete retry_refused."}, &refused)
-	} else if !c.moved(call, c.call(ctx, call), 0) {
-		c.note("The script lets a refused call be tried again. For Ballast a refusal is final for its id, unless you set retry_refused = true.")
+	case c.script.RetryRefused:
+	case isRefused && c.moved(call, c.call(ctx, call), 0):
+		c.report.Warnings = append(c.report.Warnings, warning+
+			"The script's own refusals are final too, so retry_refused does not fit. Send no calls to Ballast before the switch.")
+	default:
+		c.report.Warnings = append(c.report.Warnings, warning+"The script would move the money, so set retry_refused = true.")
 	}
 }
 

@@ -140,6 +140,9 @@ func writeScriptChecks(a *cli.App, views []scriptCheckView) error {
 			lines[0] += "was not checked: " + v.Problem + "."
 		case scriptAgrees:
 			lines[0] += "agrees with its declaration in " + render.Count(v.Calls, "call", "calls") + "."
+			for _, warning := range v.Warnings {
+				lines = append(lines, "Warning: "+warning)
+			}
 			for _, note := range v.Notes {
 				lines = append(lines, "Note: "+note)
 			}
