@@ -53,3 +53,21 @@ func TestSheetsThatAreNotReadAreNamed(t *testing.T) {
 		t.Errorf("%q, %s, %v", rows, form, err)
 	}
 }
+
+// Exports that paste JSON into a column do not always escape it as CSV.
+func TestUnescapedJSON(t *testing.T) {
+	for _, text := range []string{
+		`{"plan":"pro","seats":3}`, `"{"plan": "pro", "tags": ["a", "b"]}"`, `"{\"plan\":\"pro\",\"seats\":3}"`, `["a,b","c"]`,
+	} {
+		path := write(t, []byte("account,meta,amount,more\na,"+text+",1,"+text+"\nb,"+text+",2,\n"))
+		if got, _, err := read(t, path, nil, Options{}, "account", "amount"); err != nil || got != "a|1|\nb|2|\n" {
+			t.Errorf("%s: %q, %v", text, got, err)
+		}
+	}
+	for _, line := range []string{`a,{"plan":"pro","seats":3,1`, `a,{"plan":"pro","seats":3},1,2`} {
+		got, _, err := read(t, write(t, []byte("account,meta,amount\nb,,2\n"+line+"\n")), nil, Options{}, "account", "amount")
+		if err != nil || !strings.Contains(got, "is not CSV") {
+			t.Errorf("%s: %q, %v", line, got, err)
+		}
+	}
+}
