@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -20,7 +19,6 @@ import (
 	"github.com/ballastdb/ballast/internal/durable"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/migrate/importer"
-	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 // importTimeout is the default timeout for an import, where --timeout limits the time without
@@ -90,10 +88,10 @@ func connectedImport(a *cli.App, cmd *cobra.Command, options *importer.Options, 
 
 // runImport imports what the options name.
 func runImport(ctx context.Context, a *cli.App, c *client.Client, options *importer.Options, reportFile string) error {
-	options.Stdin, options.StallTimeout, options.Classify = a.In, a.Timeout, classify
+	options.Stdin, options.StallTimeout, options.Classify = a.In, a.Timeout, importer.ClassifyClientError
 	options.Progress, options.Describe = importProgress(a), cli.InWords
 	options.OnSummary = func(s *importer.Summary) { showSummary(a, s, options.DryRun) }
-	report, err := importer.Run(ctx, importStore{c}, *options)
+	report, err := importer.Run(ctx, importer.ClientStore{Client: c}, *options)
 	if options.DryRun {
 		return err
 	}
@@ -247,66 +245,4 @@ func reportGrid(report *importer.Report) *render.Grid {
 	g.Columns = append(g.Columns, render.Column{Name: "seconds", Right: true, Show: render.SecondsCell, Drop: 1})
 	g.Add(append(cells, strconv.FormatFloat(report.Seconds, 'f', 2, 64))...)
 	return g
-}
-
-// classify tells the importer what an error of the client library means.
-func classify(err error) importer.Failure {
-	switch {
-	case errors.Is(err, client.ErrUnknownOutcome):
-		return importer.Unknown
-	case errors.Is(err, client.ErrInvalid):
-		return importer.Permanent
-	case errors.Is(err, client.ErrUnavailable), errors.Is(err, client.ErrNotDone), errors.Is(err, context.DeadlineExceeded):
-		return importer.Unavailable
-	}
-	return importer.Permanent
-}
-
-// importStore adapts the client library to the importer.
-type importStore struct{ *client.Client }
-
-func (s importStore) Accounts(ctx context.Context, ids []string) ([]*ballastv1.Account, int64, error) {
-	answer, err := s.Client.Accounts(ctx, ids)
-	return answer.GetAccounts(), answer.GetState().GetLogTime(), err
-}
-
-// statementPage is how many entries are requested at a time.
-const statementPage = 1000
-
-func (s importStore) Statement(ctx context.Context, account string, before uint64) ([]*ballastv1.Entry, uint64, error) {
-	var page []*ballastv1.Entry
-	for entry, err := range s.Client.Statement(ctx, account, before, client.WithPageSize(statementPage)) {
-		if errors.Is(err, client.ErrExpired) {
-			return page, 0, nil // the store does not know the ids of older entries either
-		}
-		if err != nil {
-			return nil, 0, err
-		}
-		if page = append(page, entry); len(page) == statementPage {
-			return page, entry.GetSequence(), nil // another page follows
-		}
-	}
-	return page, 0, nil
-}
-
-func (s importStore) AccountIDs(ctx context.Context, ledger string) iter.Seq2[string, error] {
-	return func(yield func(string, error) bool) {
-		for account, err := range s.ListAccounts(ctx, client.Filter{Ledger: ledger}, client.WithPageSize(statementPage), client.Stale()) {
-			if !yield(account.GetId(), err) {
-				return
-			}
-		}
-	}
-}
-
-func (s importStore) ClusterVersion(ctx context.Context) (uint32, error) {
-	return cli.VersionInForce(ctx, s.Client)
-}
-
-func (s importStore) Codes(ctx context.Context, ledger string) ([]*ballastv1.NamedCode, error) {
-	return s.Client.Codes(ctx, ledger)
-}
-
-func (s importStore) Ledgers(ctx context.Context) ([]*ballastv1.Ledger, error) {
-	return s.Client.Ledgers(ctx)
 }

@@ -1,0 +1,79 @@
+package importer
+
+import (
+	"context"
+	"errors"
+	"iter"
+
+	"github.com/ballastdb/ballast/client"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// ClassifyClientError is Options.Classify for a ClientStore.
+func ClassifyClientError(err error) Failure {
+	switch {
+	case errors.Is(err, client.ErrUnknownOutcome):
+		return Unknown
+	case errors.Is(err, client.ErrInvalid):
+		return Permanent
+	case errors.Is(err, client.ErrUnavailable), errors.Is(err, client.ErrNotDone), errors.Is(err, context.DeadlineExceeded):
+		return Unavailable
+	}
+	return Permanent
+}
+
+// ClientStore is the Store of a cluster.
+type ClientStore struct{ *client.Client }
+
+// Accounts implements Store.
+func (s ClientStore) Accounts(ctx context.Context, ids []string) ([]*ballastv1.Account, int64, error) {
+	answer, err := s.Client.Accounts(ctx, ids)
+	return answer.GetAccounts(), answer.GetState().GetLogTime(), err
+}
+
+// statementPage is how many entries are requested at a time.
+const statementPage = 1000
+
+// Statement implements Store.
+func (s ClientStore) Statement(ctx context.Context, account string, before uint64) ([]*ballastv1.Entry, uint64, error) {
+	var page []*ballastv1.Entry
+	for entry, err := range s.Client.Statement(ctx, account, before, client.WithPageSize(statementPage)) {
+		if errors.Is(err, client.ErrExpired) {
+			return page, 0, nil // the store does not know the ids of older entries either
+		}
+		if err != nil {
+			return nil, 0, err
+		}
+		if page = append(page, entry); len(page) == statementPage {
+			return page, entry.GetSequence(), nil // another page follows
+		}
+	}
+	return page, 0, nil
+}
+
+// AccountIDs implements Store.
+func (s ClientStore) AccountIDs(ctx context.Context, ledger string) iter.Seq2[string, error] {
+	return func(yield func(string, error) bool) {
+		for account, err := range s.ListAccounts(ctx, client.Filter{Ledger: ledger}, client.WithPageSize(statementPage), client.Stale()) {
+			if !yield(account.GetId(), err) {
+				return
+			}
+		}
+	}
+}
+
+// ClusterVersion implements Store.
+func (s ClientStore) ClusterVersion(ctx context.Context) (uint32, error) {
+	answer, err := s.Operation(ctx, client.NewID()) // a read that every writer may make
+	return answer.GetClusterVersion(), err
+}
+
+// Codes implements Store.
+func (s ClientStore) Codes(ctx context.Context, ledger string) ([]*ballastv1.NamedCode, error) {
+	return s.Client.Codes(ctx, ledger)
+}
+
+// Ledgers implements Store.
+func (s ClientStore) Ledgers(ctx context.Context) ([]*ballastv1.Ledger, error) {
+	return s.Client.Ledgers(ctx)
+}
