@@ -69,6 +69,9 @@ var errorValues = []string{
 	"#NV", "#BEZUG!", "#WERT!", "#ZAHL!", "#VALEUR!", "#NOM?", "#N/D", "#¡REF!", "#¡VALOR!",
 }
 
+// Null reports whether a cell holds what databases export for a missing value.
+func Null(text string) bool { return text == "NULL" || text == "null" || text == `\N` }
+
 // ErrorValue reports whether a cell holds a spreadsheet's error, such as #N/A.
 func ErrorValue(text string) bool {
 	return strings.HasPrefix(text, "#") && slices.Contains(errorValues, text)

@@ -138,6 +138,9 @@ func (r *run) readAccounts(ctx context.Context) error {
 			case !exists && !r.CreateAccounts:
 				r.plan.missing++
 				problem = fmt.Sprintf("account %q does not exist", a.name)
+			case !exists && cells.Null(a.name):
+				problem = fmt.Sprintf("account %q would be opened for what looks like a missing value. "+
+					"Remove the row, or open the account first (ballast account create)", a.name)
 			case !exists && cells.SumLabel(a.name):
 				problem = fmt.Sprintf("account %q would be opened for what looks like a total, but is not the sum of the rows above. "+
 					"Remove the row, or open the account first (ballast account create)", a.name)
@@ -165,6 +168,9 @@ func (r *run) readAccounts(ctx context.Context) error {
 // ledgersOf returns the ledgers of accounts. It omits accounts that do not exist.
 func (r *run) ledgersOf(ctx context.Context, ids []string) (map[string]string, error) {
 	ledgers := make(map[string]string, len(ids))
+	if len(ids) == 0 {
+		return ledgers, nil
+	}
 	err := r.retry(ctx, func(ctx context.Context) error {
 		found, logTime, err := r.store.Accounts(ctx, ids)
 		r.logTime = max(r.logTime, logTime)

@@ -113,11 +113,12 @@ func ReadBalance(row reconcile.Row, scale uint32) (units int64, problem string) 
 	return units, ""
 }
 
-// open adds an account that has to be opened.
-func (a *accounts) open(name string) error {
-	a.opens.add(a.count)
-	a.count++
-	return a.list.add(&row{account: name})
+// openAccount adds an account that has to be opened, and that the list does not have yet.
+func (p *plan) openAccount(name string, line int) error {
+	p.summary.opens(name)
+	p.accounts.opens.add(p.accounts.count)
+	p.accounts.count++
+	return p.accounts.list.add(&row{account: name, line: line})
 }
 
 // leaveOut counts a balance that cannot be imported, and records the reason.
@@ -239,10 +240,9 @@ func (r *run) planBalance(p *plan, b *balance) error {
 		return nil
 	}
 	if b.ours == nil {
-		if err := p.accounts.open(b.Account); err != nil {
+		if err := p.openAccount(b.Account, 0); err != nil {
 			return err
 		}
-		p.summary.opens(b.Account)
 	}
 	if missing == 0 { // it is only opened
 		p.summary.Zero++

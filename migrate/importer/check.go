@@ -34,6 +34,7 @@ type plan struct {
 	spool    *spool
 	sum      [sha256.Size]byte
 	accounts *accounts
+	empty    *accounts // of the rows of 0, one for each row
 	summary  *Summary
 	// newestFirst means that rows are sent from the last to the first.
 	newestFirst bool
@@ -80,7 +81,15 @@ func newPlan(seed maphash.Seed, summary *Summary) (*plan, error) {
 		rows.close()
 		return nil, err
 	}
-	return &plan{spool: rows, accounts: named, ids: newKeys(seed), movements: newKeys(seed), samples: newKeys(seed), summary: summary}, nil
+	empty, err := newAccounts(seed)
+	if err != nil {
+		rows.close()
+		named.close()
+		return nil, err
+	}
+	return &plan{
+		spool: rows, accounts: named, empty: empty, ids: newKeys(seed), movements: newKeys(seed), samples: newKeys(seed), summary: summary,
+	}, nil
 }
 
 // stop records a reason to send nothing.
@@ -106,6 +115,7 @@ func (p *plan) drop(line int) {
 func (p *plan) close() {
 	p.spool.close()
 	p.accounts.close()
+	p.empty.close()
 	p.ids.close()
 	p.movements.close()
 	p.samples.close()
@@ -183,8 +193,7 @@ func (p *plan) read(ctx context.Context, t *table.Table, reader *reading) error 
 func (p *plan) addRow(next *row, line int, problem error) error {
 	switch {
 	case errors.Is(problem, errZero):
-		p.summary.Zero++
-		return nil
+		return p.addZero(next.account, line)
 	case errors.Is(problem, errLeftOut):
 		p.summary.LeftOut++
 		return nil

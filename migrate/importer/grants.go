@@ -44,9 +44,9 @@ func (m Mapping) readsGrants() bool {
 // parseGrant makes a row a grant if it has any of a grant's terms. A row that only says "paid"
 // stays a plain credit, because a spreadsheet writes that in place of an empty cell.
 func (r *reading) parseGrant(row []string, out *row) (err error) {
-	end, start, only := cell(row, r.expires), cell(row, r.starts), cell(row, r.only)
-	free := cells.Whole(strings.ToLower(cell(row, r.free)))
-	priority := cells.Whole(cell(row, r.priority))
+	end, start, only := optionalCell(row, r.expires), optionalCell(row, r.starts), optionalCell(row, r.only)
+	free := cells.Whole(strings.ToLower(optionalCell(row, r.free)))
+	priority := cells.Whole(optionalCell(row, r.priority))
 	if free != "" && !saysFree.Has(free) && !saysPaid.Has(free) {
 		return fmt.Errorf("free %.40q: it must be yes or no", free)
 	}
@@ -255,7 +255,7 @@ func newTermsDetector(r *reading) *termsDetector {
 func (d *termsDetector) see(row []string, parsed *row) {
 	for i := range d.columns {
 		column := &d.columns[i]
-		if text := cell(row, column.position); parsed.credit && text != "" && column.counts(strings.ToLower(text)) {
+		if text := optionalCell(row, column.position); parsed.credit && text != "" && column.counts(strings.ToLower(text)) {
 			column.add(parsed, text)
 		}
 	}

@@ -343,6 +343,9 @@ func (r *run) checkFile(ctx context.Context, in *table.Table) (err error) {
 	if err := r.readAccounts(ctx); err != nil {
 		return err
 	}
+	if err := r.readEmptyAccounts(ctx); err != nil {
+		return err
+	}
 	return r.compareNames(ctx)
 }
 

@@ -104,7 +104,7 @@ func TestBuiltInMappings(t *testing.T) {
 				"a1,000000000001,Usage,2026-11-01T00:00:00Z,USD,1.1640000000\na2,000000000001,Usage,2026-11-01T01:00:00Z,USD,0.0030017800\n" +
 				"a3,000000000001,Tax,2026-11-01T00:00:00Z,USD,0.22\na4,000000000001,Credit,2026-11-01T00:00:00Z,USD,-0.50\n" +
 				"a5,000000000002,Usage,2026-11-01T00:00:00Z,USD,6.0E-7\n",
-			"USD", "000000000001 -89",
+			"USD", "000000000001 -89, 000000000002 0",
 		},
 		"aws-usage: version 2.0": {
 			"identity_line_item_id,line_item_currency_code,line_item_line_item_type,line_item_unblended_cost,line_item_usage_account_id\n" +

@@ -14,11 +14,11 @@ import (
 // parsePrice returns what the customer paid for a row's credit. The price is 0 if the row has none.
 // The currency is empty for the ledger's asset.
 func (r *reading) parsePrice(row []string, free bool) (price int64, currency string, err error) {
-	text := cell(row, r.price)
+	text := optionalCell(row, r.price)
 	if text == "" {
 		return 0, "", nil
 	}
-	currency = strings.ToUpper(cmp.Or(cell(row, r.priceCurrency), r.PriceCurrencyIs))
+	currency = strings.ToUpper(cmp.Or(optionalCell(row, r.priceCurrency), r.PriceCurrencyIs))
 	if _, known := client.CurrencyScale(currency); strings.EqualFold(currency, r.asset) {
 		currency = ""
 	} else if currency != "" && !known {

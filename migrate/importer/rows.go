@@ -64,6 +64,7 @@ func (r *reading) parse(line table.Row, out *row) (decimal string, err error) {
 	*out = row{line: line.Line}
 	decimal, amountErr := r.parseAmount(line.Cells, out) // the direction may decide about the account
 	if errors.Is(amountErr, errZero) {
+		out.account = r.accountOfZero(line.Cells)
 		return "", errZero
 	}
 	if err := r.parseAccount(line.Cells, amountErr == nil && !out.credit, out); err != nil {
@@ -161,10 +162,7 @@ func (r *reading) parseAccount(row []string, isDebit bool, out *row) error {
 			return fmt.Errorf("the account of a debit is in column %q, which the file does not have", r.DebitAccount)
 		}
 	}
-	out.account = r.ToAccount
-	if column >= 0 {
-		out.account = strings.Clone(cells.Name(r.table.Text(row[column])))
-	}
+	out.account = r.accountIn(row, column)
 	switch problem := accountProblem(out.account); {
 	case out.account == "" && matches(r.leaveOutWithoutAccount, row):
 		return errLeftOut
@@ -174,6 +172,14 @@ func (r *reading) parseAccount(row []string, isDebit bool, out *row) error {
 		return fmt.Errorf("account %.80q: %s", out.account, problem)
 	}
 	return nil
+}
+
+// accountIn returns the account in a column or, without a column, the account of the whole file.
+func (r *reading) accountIn(row []string, column int) string {
+	if column < 0 {
+		return r.ToAccount
+	}
+	return strings.Clone(cells.Name(r.table.Text(row[column])))
 }
 
 func (r *reading) parseID(line table.Row, out *row) error {
@@ -306,9 +312,17 @@ func cell(row []string, column int) string {
 	return strings.TrimSpace(row[column])
 }
 
+// optionalCell is like cell, but returns "" for a database's NULL.
+func optionalCell(row []string, column int) string {
+	if text := cell(row, column); !cells.Null(text) {
+		return text
+	}
+	return ""
+}
+
 // optional parses a number that may be missing. Accounting formats write a dash for 0.
 func (r *reading) optional(text string) (cells.Number, error) {
-	if text == "" || text == "-" || text == "–" {
+	if text == "" || text == "-" || text == "–" || cells.Null(text) {
 		return cells.Number{Decimal: "0"}, nil
 	}
 	return r.number(text)
@@ -332,19 +346,26 @@ func (r *reading) number(text string) (cells.Number, error) {
 	return number, err
 }
 
-func (r *reading) parseRest(row []string, out *row) error {
-	if currency := cell(row, r.currency); currency != "" && !strings.EqualFold(currency, r.asset) {
+func (r *reading) checkCurrency(row []string) error {
+	if currency := optionalCell(row, r.currency); currency != "" && !strings.EqualFold(currency, r.asset) {
 		return fmt.Errorf("its currency is %.20q, the ledger counts %s", currency, r.asset)
 	}
-	if text := cell(row, r.time); text != "" {
-		text = r.dates.Join(text, cell(row, r.timeOfDay))
+	return nil
+}
+
+func (r *reading) parseRest(row []string, out *row) error {
+	if err := r.checkCurrency(row); err != nil {
+		return err
+	}
+	if text := optionalCell(row, r.time); text != "" {
+		text = r.dates.Join(text, optionalCell(row, r.timeOfDay))
 		at, err := r.dates.ReadNamed(text, r.order, r.zone)
 		if err != nil {
 			return fmt.Errorf("time %.80q: %w", text, err)
 		}
 		out.eventTime = at.UnixNano()
 	}
-	if text := cell(row, r.expect); text != "" {
+	if text := optionalCell(row, r.expect); text != "" {
 		var err error
 		if out.expect, err = r.units(text); err != nil {
 			return fmt.Errorf("expected balance: %w", err)
@@ -356,7 +377,7 @@ func (r *reading) parseRest(row []string, out *row) error {
 			return fmt.Errorf("reference %.80q: %s", out.reference, textProblem(out.reference, maxIDLen))
 		}
 	}
-	if err := r.codes.read(cells.Whole(cell(row, r.code)), out); err != nil {
+	if err := r.codes.read(cells.Whole(optionalCell(row, r.code)), out); err != nil {
 		return err
 	}
 	return r.parseGrant(row, out)

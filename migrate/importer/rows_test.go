@@ -157,7 +157,7 @@ func TestDryRun(t *testing.T) {
 		"UTF-8, columns separated by commas",
 		"line 2: 1 January 1993: 0012345678 gets 119.00 CZK", "line 3: 2 February 1993: 12345678 pays 20.00 CZK",
 		"in 120.00, out 20.00, largest 119.00 (line 2); 1 January 1993 to 2 February 1993",
-		"1 row of 0", "opens 2 accounts: 12345678, José",
+		"1 row of 0", "opens 3 accounts: 12345678, José, bob",
 		`line 2 has account "0012345678" and line 3 has "12345678": are they the same?`,
 		`line 5 would open account "José", and there is "jose": are they the same?`,
 		"possible duplicates: 1 row, the first on line 2, with the account, amount and time of an entry",

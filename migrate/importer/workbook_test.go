@@ -31,7 +31,7 @@ func TestCellsOfWorkbooks(t *testing.T) {
 		},
 		"a formula without a value":  {xlsx.Rows(header, "1|a|credit|<c><f>1+1</f><v/></c>"), 2, "never calculated"},
 		"a row of such formulas":     {xlsx.Rows(header, strings.Repeat("<c><f>X1</f></c>|", 4)+"<c/>"), 2, "line 2: column"},
-		"a formula that gave 0":      {xlsx.Rows(header, "1|a|credit|5", "2|b|credit|"+uncalculated), 2, "a 500"},
+		"a formula that gave 0":      {xlsx.Rows(header, "1|a|credit|5", "2|b|credit|"+uncalculated), 2, "a 500, b 0"},
 		"a formula with its result":  {xlsx.Rows(header, "1|a|credit|<c><f>3*4.5</f><v>13.5</v></c>").Recalculated(), 2, "a 1350"},
 		"an uncalculated total":      {xlsx.Rows(header, "1|a|credit|5", "Total|<c/>|<c/>|"+uncalculated).Recalculated(), 2, "a 500"},
 		"an error as the account":    {xlsx.Rows(header, "1|"+failed+"|credit|6"), 2, `line 2: column "account" has the error #N/A`},
