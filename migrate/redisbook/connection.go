@@ -3,7 +3,9 @@ package redisbook
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
+	"net"
 	"time"
 
 	"github.com/gomodule/redigo/redis"
@@ -81,17 +83,29 @@ func (c *connection) open(ctx context.Context) (err error) {
 
 // Dial connects, logs in and selects the database.
 func (s *Server) Dial(ctx context.Context) (redis.Conn, error) {
-	network := "tcp"
-	if s.scheme == "unix" {
-		network = "unix"
-	}
-	conn, err := redis.DialContext(ctx, network, s.address,
-		redis.DialUseTLS(s.scheme == "rediss"), redis.DialTLSSkipVerify(s.skipVerify), redis.DialTLSHandshakeTimeout(s.timeout),
-		redis.DialConnectTimeout(s.timeout), redis.DialReadTimeout(s.timeout), redis.DialWriteTimeout(s.timeout))
+	raw, err := s.connect(ctx)
 	if err != nil {
 		return nil, err
 	}
-	err = s.logIn(ctx, conn)
+	return s.begin(ctx, raw)
+}
+
+func (s *Server) connect(ctx context.Context) (net.Conn, error) {
+	dialer := &net.Dialer{Timeout: s.timeout}
+	switch s.scheme {
+	case "unix":
+		return dialer.DialContext(ctx, "unix", s.address)
+	case "rediss":
+		config := &tls.Config{ServerName: s.certificateName, InsecureSkipVerify: s.skipVerify}
+		return (&tls.Dialer{NetDialer: dialer, Config: config}).DialContext(ctx, "tcp", s.address)
+	}
+	return dialer.DialContext(ctx, "tcp", s.address)
+}
+
+// begin logs in and selects the database. If that fails, it closes the connection.
+func (s *Server) begin(ctx context.Context, raw net.Conn) (redis.Conn, error) {
+	conn := redis.NewConn(raw, s.timeout, s.timeout)
+	err := s.logIn(ctx, conn)
 	if err == nil && s.database > 0 {
 		_, err = redis.DoContext(conn, ctx, "SELECT", s.database)
 	}

@@ -14,12 +14,16 @@ import (
 
 // Server is a running Redis.
 type Server struct {
+	// OneNode reads only this server, even if it is a node of a Redis Cluster.
+	OneNode bool
+
 	scheme, address string
 	database        int
 	user, password  string
 	clientName      string
 	skipVerify      bool
-	retries         int // of a round trip whose connection failed
+	certificateName string // empty: the host of the address
+	retries         int    // of a round trip whose connection failed
 	timeout         time.Duration
 }
 

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -13,38 +15,39 @@ import (
 	"github.com/ballastdb/ballast/migrate/redisbook"
 )
 
-// tracker collects the keys that Redis reports as changed. Redis never waits for it, and closes the
-// connection if it falls too far behind.
+// tracker collects the keys that Redis reports as changed. Redis never waits for it.
 type tracker struct {
 	conn    redis.Conn
 	timeout time.Duration
 	keys    nameSet
 	reports atomic.Int64
+	pinging sync.Mutex // one ping at a time
 	pongs   chan struct{}
 	ended   chan struct{}
 	err     error // why it has ended
 }
 
+// keepAliveEvery is less than the shortest timeout after which Redis closes idle connections.
+const keepAliveEvery = time.Second / 2
+
+// track prefers a subscription, because Redis closes one that falls too far behind. Over RESP3, it
+// buffers the reports without a limit by default.
 func track(ctx context.Context, server *redisbook.Server, book *redisbook.Book, timeout time.Duration) (*tracker, error) {
-	conn, err := server.Dial(ctx)
+	tracking := redis.Args{"TRACKING", "ON", "BCAST"}
+	for _, prefix := range book.Rules.Prefixes() {
+		tracking = tracking.Add("PREFIX", prefix)
+	}
+	conn, err := subscribe(ctx, server, tracking)
+	refused := errors.As(err, new(redis.Error))
+	if refused {
+		conn, err = trackOverRESP3(ctx, server, tracking)
+	}
+	if errors.As(err, new(redis.Error)) {
+		return nil, fmt.Errorf("%s does not report its changes. The move needs Redis 6 or later, with CLIENT TRACKING. "+
+			"Without it, use ballast import redis: %w", server, err)
+	}
 	if err != nil {
 		return nil, err
-	}
-	id, err := redis.DoContext(conn, ctx, "CLIENT", "ID")
-	if err == nil {
-		args := redis.Args{"TRACKING", "ON", "REDIRECT", id, "BCAST"}
-		for _, prefix := range book.Rules.Prefixes() {
-			args = args.Add("PREFIX", prefix)
-		}
-		_, err = redis.DoContext(conn, ctx, "CLIENT", args...)
-	}
-	if err == nil {
-		_, err = redis.DoContext(conn, ctx, "SUBSCRIBE", "__redis__:invalidate")
-	}
-	if err != nil {
-		_ = conn.Close() // the first error says more
-		return nil, fmt.Errorf("%s does not report its changes. The move needs Redis 6 or later, with CLIENT ID, CLIENT TRACKING and "+
-			"SUBSCRIBE. Without them, use ballast import redis: %w", server, err)
 	}
 	t := &tracker{conn: conn, timeout: timeout, pongs: make(chan struct{}, 1), ended: make(chan struct{})}
 	go func() {
@@ -53,7 +56,57 @@ func track(ctx context.Context, server *redisbook.Server, book *redisbook.Book, 
 			t.err = t.receive(book)
 		}
 	}()
+	if refused {
+		go t.keepAlive(ctx)
+	}
 	return t, nil
+}
+
+// subscribe returns a connection that gets the reports as messages of a channel.
+func subscribe(ctx context.Context, server *redisbook.Server, tracking redis.Args) (redis.Conn, error) {
+	conn, err := server.Dial(ctx)
+	if err != nil {
+		return nil, err
+	}
+	id, err := redis.DoContext(conn, ctx, "CLIENT", "ID")
+	if err == nil {
+		_, err = redis.DoContext(conn, ctx, "CLIENT", tracking.Add("REDIRECT", id)...)
+	}
+	if err == nil {
+		_, err = redis.DoContext(conn, ctx, "SUBSCRIBE", "__redis__:invalidate")
+	}
+	if err != nil {
+		_ = conn.Close() // the first error says more
+		return nil, err
+	}
+	return conn, nil
+}
+
+// trackOverRESP3 returns a connection that gets the reports as pushes.
+func trackOverRESP3(ctx context.Context, server *redisbook.Server, tracking redis.Args) (redis.Conn, error) {
+	conn, err := server.DialRESP3(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := redis.DoContext(conn, ctx, "CLIENT", tracking...); err != nil {
+		_ = conn.Close() // the first error says more
+		return nil, err
+	}
+	return conn, nil
+}
+
+// keepAlive pings until the tracker ends. Redis exempts only subscribers from its idle timeout.
+func (t *tracker) keepAlive(ctx context.Context) {
+	for {
+		select {
+		case <-t.ended:
+			return
+		case <-time.After(keepAliveEvery):
+		}
+		if t.ping(ctx) != nil {
+			t.close() // a late answer would be taken for the answer to the next ping
+		}
+	}
 }
 
 func (t *tracker) close() {
@@ -61,20 +114,26 @@ func (t *tracker) close() {
 	<-t.ended
 }
 
+// receive reads a report or the answer to a ping. A report is ["message", channel, keys] or, over
+// RESP3, ["invalidate", keys].
 func (t *tracker) receive(book *redisbook.Book) error {
-	message, err := redis.Values(redis.ReceiveWithTimeout(t.conn, 0))
+	reply, err := redis.ReceiveWithTimeout(t.conn, 0)
 	if err != nil {
 		return fmt.Errorf("the connection to Redis was lost: %w", err)
 	}
-	if len(message) != 3 {
-		select {
-		case t.pongs <- struct{}{}:
-			return nil
-		default:
-			return errors.New("the server sent an answer that was not asked for")
-		}
+	message, _ := reply.([]any)
+	if len(message) > 0 {
+		reply = message[0]
 	}
-	changed, err := redis.Strings(message[2], nil)
+	switch kind, _ := redis.String(reply, nil); {
+	case len(message) > 1 && (kind == "message" || kind == "invalidate"):
+	case strings.EqualFold(kind, "pong") && len(t.pongs) == 0:
+		t.pongs <- struct{}{}
+		return nil
+	default:
+		return errors.New("the server sent an answer that was not asked for")
+	}
+	changed, err := redis.Strings(message[len(message)-1], nil)
 	if errors.Is(err, redis.ErrNil) {
 		return errors.New("a database of Redis was emptied")
 	}
@@ -93,6 +152,8 @@ func (t *tracker) receive(book *redisbook.Book) error {
 func (t *tracker) flush(ctx context.Context) error { return inOrder(ctx, t.ping, t.ping) }
 
 func (t *tracker) ping(ctx context.Context) error {
+	t.pinging.Lock()
+	defer t.pinging.Unlock()
 	if errors.Join(t.conn.Send("PING"), t.conn.Flush()) != nil {
 		t.close()
 	}
