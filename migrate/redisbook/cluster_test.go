@@ -9,6 +9,8 @@ import (
 
 	"github.com/alicebob/miniredis/v2"
 	miniserver "github.com/alicebob/miniredis/v2/server"
+
+	"github.com/ballastdb/ballast/internal/testing/redistest"
 )
 
 // A node of a cluster writes a record before the keys of each slot.
@@ -58,8 +60,46 @@ func TestServerOfCluster(t *testing.T) {
 		})
 		b := bookOf(t, "{account}")
 		b.Server = server(t, "redis://"+fake.Addr())
+		b.Server.OneNode = true
 		if _, err := rows(t, b); err != nil || !strings.HasPrefix(b.Form(), want) {
 			t.Errorf("%s, %v; want %s", b.Form(), err, want)
 		}
 	}
+}
+
+// One address is enough to read a Redis Cluster. If keys may be missing, the reading fails.
+func TestWholeCluster(t *testing.T) {
+	cluster := redistest.StartCluster(t, 3)
+	cluster.Do(t, strings.Split(each(0, 60, "SET balance:%d 1.50\n")+"HSET all d 2.50", "\n")...)
+	b := bookOf(t, "balance:{account}, all {account}")
+	b.Server = server(t, "redis://"+cluster[1].Address)
+	if got, err := rows(t, b); err != nil || len(got) != 61 || !strings.Contains(b.Form(), "3 primaries") || len(b.Warnings()) > 0 {
+		t.Fatalf("%d balances, %v, %s, %q", len(got), err, b.Form(), b.Warnings())
+	}
+
+	// A slot starts to move while the cluster is read.
+	var last error
+	for _, last = range b.Rows(t.Context()) {
+		cluster[0].Do(t, "CLUSTER SETSLOT 7 MIGRATING "+cluster[1].Answer(t, "CLUSTER MYID"))
+	}
+	if last == nil || !strings.Contains(last.Error(), "moving slots") {
+		t.Errorf("while a slot moves: %v", last)
+	}
+	cluster[0].Do(t, "CLUSTER SETSLOT 7 STABLE")
+
+	for _, node := range cluster {
+		node.Do(t, "ACL SETUSER blind on >secret ~* +@all -cluster", "ACL SETUSER quiet on >secret ~* +@all -info")
+	}
+	b.Server = server(t, "redis://quiet:secret@"+cluster[1].Address)
+	if got, err := rows(t, b); err != nil || len(got) != 61 {
+		t.Errorf("without INFO: %d balances, %v", len(got), err)
+	}
+	b.Server = server(t, "redis://blind:secret@"+cluster[1].Address)
+	checkSays(t, b, "error: "+b.Name()+": it is a node of a cluster, but does not name the others")
+	b.Server.OneNode = true
+	checkSays(t, b, "only one node of a Redis Cluster was read")
+
+	cluster[2].Kill()
+	b.Server = server(t, "redis://"+cluster[1].Address+"?max_retries=-1")
+	checkSays(t, b, "error: a primary of the cluster: redis://"+cluster[2].Address)
 }

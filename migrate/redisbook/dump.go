@@ -77,7 +77,7 @@ func (b *Book) readDump(ctx context.Context, take func(value) error) error {
 		b.warn("the dump was written on " + written.UTC().Format("2 January 2006 at 15:04 MST") + ", and lacks all later changes")
 	}
 	if cluster || in.cluster {
-		b.form += clusterWarning
+		b.noteOneNode()
 	}
 	for _, database := range slices.Sorted(maps.Keys(elsewhere)) {
 		b.form += fmt.Sprintf(" (database %d has %s: --database %d)",

@@ -44,6 +44,8 @@ func (i Info) product() string {
 // Mode returns standalone, cluster or sentinel.
 func (i Info) Mode() string { return cmp.Or(i["redis_mode"], i["server_mode"]) }
 
+func (i Info) inCluster() bool { return i.Mode() == "cluster" || i["cluster_enabled"] == "1" }
+
 // Primary returns the address of the server of which this one is a replica, or "".
 func (i Info) Primary() string {
 	if i["role"] != "slave" {

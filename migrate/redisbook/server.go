@@ -9,18 +9,39 @@ import (
 	"github.com/gomodule/redigo/redis"
 
 	"github.com/ballastdb/ballast/doors/redis/keys"
+	"github.com/ballastdb/ballast/internal/render"
 )
 
 // pageKeys is how many keys one SCAN examines. That takes a server some ten microseconds, during
 // which it serves no one else.
 const pageKeys = 250
 
-// readServer reads all keys. Each round trip fetches the balances of one page and the keys of the
-// next.
+// readServer reads the server or, if it is a node of a Redis Cluster, all primaries.
 func (b *Book) readServer(ctx context.Context, take func(value) error) error {
-	s := b.Server
-	c := &connection{server: s}
-	defer c.close()
+	first := &connection{server: b.Server}
+	defer first.close()
+	primaries := 0
+	return first.eachPrimary(ctx, func(c *connection) error {
+		if err := b.readKeys(ctx, c, take); err != nil {
+			return err
+		}
+		switch {
+		case c != first:
+			primaries++
+			b.form += fmt.Sprintf(", a cluster with %s", render.Count(primaries, "primary", "primaries"))
+		case c.info.inCluster():
+			b.noteOneNode()
+		case len(c.info) == 0:
+			b.warn("the server refuses INFO. Check that it is neither a replica without its primary, nor one node of a cluster")
+		}
+		return nil
+	})
+}
+
+// readKeys reads all keys of one server. Each round trip fetches the balances of one page and the
+// keys of the next.
+func (b *Book) readKeys(ctx context.Context, c *connection, take func(value) error) error {
+	s := c.server
 	var page []string
 	for cursor, more := firstCursor, true; ; more = cursor != firstCursor {
 		reads, commands := b.planReads(page)
@@ -74,22 +95,20 @@ func scanned(reply any) (cursor string, page []string, err error) {
 	return cursor, page, err
 }
 
-const clusterWarning = " (a node of a cluster, with its own keys only: read each primary)"
+// noteOneNode says that the reading covers only a part of a Redis Cluster.
+func (f *findings) noteOneNode() {
+	f.form += " (a node of a cluster, with its own keys only: read each primary)"
+	f.warn("only one node of a Redis Cluster was read, so the balances on the other primaries are missing")
+}
 
 // describeServer checks that the server was a good source to the end, and describes it.
 func (b *Book) describeServer(ctx context.Context, c *connection) error {
 	if err := c.identify(ctx); err != nil {
-		return b.Server.Explain(err)
+		return c.server.Explain(err)
 	}
 	b.form = c.info.product()
-	if c.info.Mode() == "cluster" {
-		b.form += clusterWarning
-	}
 	if primary := c.info.Primary(); primary != "" {
 		b.form += ", a replica of " + primary
-	}
-	if len(c.info) == 0 {
-		b.warn("the server refuses INFO. Check that it is neither a replica without its primary, nor one node of a cluster")
 	}
 	database := fmt.Sprint("db", b.Server.database)
 	if b.inHashes && count(c.info.part(database, "subexpiry"))+count(c.info.part(database, "keys_with_volatile_items")) > 0 {
@@ -106,6 +125,8 @@ func (s *Server) Explain(err error) error {
 	switch text := err.Error(); {
 	case errors.Is(err, errStopped), errors.Is(err, context.Canceled):
 		return err
+	case strings.HasPrefix(text, "MOVED "), strings.HasPrefix(text, "ASK "):
+		return fmt.Errorf("%s: %w: a key is on another node of the cluster. Read a primary, while no slots move", s, err)
 	case strings.HasPrefix(text, "NOAUTH"):
 		return fmt.Errorf("%s: %w It wants a password: in the URL, in --password, or in REDISCLI_AUTH", s, err)
 	}
