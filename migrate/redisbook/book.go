@@ -51,10 +51,22 @@ type findings struct {
 	found          int  // balances
 	withoutBalance int  // keys without a balance
 	rounded        int
-	// whole is the first whole number except 0. decimal means that other numbers have a decimal
-	// point.
-	whole, wholeAt string
-	decimal        bool
+	// whole and decimal are the balances without and with a decimal point, except 0. hasPoint
+	// counts 0.00 too.
+	whole, decimal numbers
+	hasPoint       bool
+}
+
+// numbers counts balances, and keeps the first.
+type numbers struct {
+	count       int
+	text, place string
+}
+
+func (n *numbers) add(text, place string) {
+	if n.count++; n.count == 1 {
+		n.text, n.place = text, place
+	}
 }
 
 // Unit is the unit of numbers without a decimal point.
@@ -62,8 +74,8 @@ type Unit int
 
 // Units.
 const (
-	// Undecided: if any balance has a decimal point, all are Major. If none has, reading ends with
-	// an *importer.UsageError.
+	// Undecided: if enough balances have a decimal point, all are Major. Otherwise reading ends
+	// with an *importer.UsageError.
 	Undecided Unit = iota
 	// Minor: 1250 is 12.50.
 	Minor
@@ -116,7 +128,11 @@ func (b *Book) Warnings() []string {
 	return warnings
 }
 
-func (f *findings) warn(text string) { f.warnings = append(f.warnings, text) }
+func (f *findings) warn(text string) {
+	if !slices.Contains(f.warnings, text) {
+		f.warnings = append(f.warnings, text)
+	}
+}
 
 func (f *findings) noteExpiry(key string) {
 	if f.expiring == 0 {
@@ -154,7 +170,7 @@ func (b *Book) Rows(ctx context.Context) iter.Seq2[reconcile.Row, error] {
 		}
 		err := read(ctx, take)
 		if err == nil {
-			err = b.undecided()
+			err = b.checkUnit()
 		}
 		if err != nil && !errors.Is(err, errStopped) {
 			yield(reconcile.Row{}, err)
@@ -193,48 +209,92 @@ func (b *Book) isMinor(asDecimals bool) bool {
 // decimals converts a number to a decimal of the ledger.
 func (b *Book) decimals(text, place string, minor bool) (decimal, problem string) {
 	if minor {
-		units, err := amount.Parse(text, 0)
-		if err != nil {
-			return "", err.Error() + ", of minor units; if it counts whole ones, end its rule with \"as decimals\""
-		}
-		return amount.Format(units, b.Scale), ""
+		return b.ofMinorUnits(text)
 	}
+	// Programs store doubles as their clients print them, such as 19.989999999999998 or 1.5e-05.
+	units, err := decimals.Parse(text, b.Scale)
+	if err != nil && !errors.Is(err, amount.ErrTooManyDecimals) {
+		return text, "" // the caller reports it, as it does for files
+	}
+	hasPoint := strings.Contains(text, ".") || strings.Contains(strings.ToLower(text), "e-")
+	b.hasPoint = b.hasPoint || hasPoint
 	switch {
-	case strings.Contains(text, "."), strings.Contains(strings.ToLower(text), "e-"):
-		b.decimal = true
-	case b.whole == "" && strings.Trim(text, "+-0") != "":
-		b.whole, b.wholeAt = text, place
+	case err == nil && units == 0: // it is the same in both units
+	case hasPoint:
+		b.decimal.add(text, place)
+	default:
+		b.whole.add(text, place)
 	}
 	if _, err := amount.Parse(text, b.Scale); err == nil {
 		return text, ""
 	}
-	// Programs store doubles as their clients print them, such as 19.989999999999998 or 1.5e-05.
-	units, err := decimals.Parse(text, b.Scale)
 	switch {
 	case err == nil:
 		return amount.Format(units, b.Scale), ""
-	case !errors.Is(err, amount.ErrTooManyDecimals):
-		return text, "" // the caller reports it, as it does for files
 	case !b.Round:
 		return "", err.Error() + "; --round rounds it"
 	}
-	exact, _ := new(big.Rat).SetString(text) // its syntax is right
-	b.rounded++
-	return exact.FloatString(int(b.Scale)), ""
+	return b.round(text, b.Scale), ""
 }
 
-// undecided returns an error if all numbers are whole and the user did not name their unit.
-func (b *Book) undecided() error {
-	if b.Unit != Undecided || b.Scale == 0 || b.decimal || b.whole == "" {
+// ofMinorUnits converts a number of minor units. Under a rule it rounds nothing, because a fraction
+// more likely means that the rule lacks "as decimals".
+func (b *Book) ofMinorUnits(text string) (decimal, problem string) {
+	units, err := decimals.Parse(text, 0)
+	if errors.Is(err, amount.ErrTooManyDecimals) && b.Unit == Minor {
+		if !b.Round {
+			return "", fmt.Sprintf("%.40q is no whole number of minor units; --round rounds it", text)
+		}
+		units, err = amount.Parse(b.round(text, 0), 0)
+	}
+	if err != nil {
+		return "", err.Error() + ", of minor units; if it counts whole ones, end its rule with \"as decimals\""
+	}
+	return amount.Format(units, b.Scale), ""
+}
+
+// round rounds a number that has too many decimals.
+func (b *Book) round(text string, places uint32) string {
+	exact, ok := new(big.Rat).SetString(text)
+	if !ok {
+		return text
+	}
+	b.rounded++
+	return exact.FloatString(int(places))
+}
+
+// If most balances are whole numbers, the others settle the unit only if there are at least
+// minDecimals of them, and one for every wholePerDecimal whole numbers. A few may be minor units
+// that INCRBYFLOAT has changed.
+const (
+	minDecimals     = 10
+	wholePerDecimal = 4
+)
+
+// checkUnit returns an error if the user did not name the unit and the balances do not show it.
+func (b *Book) checkUnit() error {
+	if b.Unit == Minor && b.rounded > b.found/2 {
+		b.warn("most balances have a fraction of a minor unit. If 12.50 means 12.50, give --major-units instead of --minor-units")
+	}
+	if b.Unit != Undecided || b.Scale == 0 || b.whole.count <= b.decimal.count {
 		return nil
 	}
-	units, err := decimals.Parse(b.whole, 0)
-	if err != nil {
-		return nil // the caller sees that balance's problem
+	units, _ := decimals.Parse(b.whole.text, 0) // it was read as a number before
+	advice := fmt.Sprintf("give --minor-units if that is %s, or --major-units if it is %s.%s",
+		amount.Format(units, b.Scale), b.whole.text, strings.Repeat("0", int(b.Scale)))
+	others := "no balance has a decimal point"
+	switch {
+	case b.decimal.count >= minDecimals && b.decimal.count*wholePerDecimal >= b.whole.count:
+		b.warn(fmt.Sprintf("most balances have no decimal point, and are read as major units. %s has %s: %s",
+			b.whole.place, b.whole.text, advice))
+		return nil
+	case b.decimal.count > 0:
+		others = fmt.Sprintf("only %s a decimal point (%s has %s)",
+			render.Count(b.decimal.count, "balance has", "balances have"), b.decimal.place, b.decimal.text)
+	case b.hasPoint:
+		others = "only balances of 0 have a decimal point"
 	}
-	return &importer.UsageError{Problem: fmt.Sprintf("%s has %s, and no balance has a decimal point: give --minor-units if that is %s, "+
-		"or --major-units if it is %s.%s",
-		b.wholeAt, b.whole, amount.Format(units, b.Scale), b.whole, strings.Repeat("0", int(b.Scale)))}
+	return &importer.UsageError{Problem: fmt.Sprintf("%s has %s, and %s: %s", b.whole.place, b.whole.text, others, advice)}
 }
 
 // seen remembers, by hashes, where each account was read.

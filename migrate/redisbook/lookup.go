@@ -57,7 +57,7 @@ func (b *Book) DecideUnit() error {
 	if b.Unit != Undecided {
 		return nil
 	}
-	if b.Scale > 0 && !b.decimal {
+	if b.Scale > 0 && !b.hasPoint {
 		return &importer.UsageError{Problem: "no balance has a decimal point: give --minor-units or --major-units"}
 	}
 	b.Unit = Major
@@ -102,7 +102,7 @@ func (b *Book) Lookup(ctx context.Context, conn redis.Conn, accounts []string) (
 
 func (b *Book) locate(balance *Balance, at keys.Location) {
 	balance.Location, balance.scale = at, b.Scale
-	balance.whole = !b.decimal
+	balance.whole = !b.hasPoint
 	if b.isMinor(at.Decimals) {
 		balance.scale = 0
 	}

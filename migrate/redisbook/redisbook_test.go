@@ -160,6 +160,34 @@ func TestUnits(t *testing.T) {
 	}
 }
 
+// A few values with a decimal point do not make major units of all others.
+func TestOddValuesDoNotSettleTheUnit(t *testing.T) {
+	redis := redistest.Start(t)
+	b := bookOf(t, "{account}")
+	b.Server = server(t, "redis://"+redis.Address)
+	for odd, want := range map[string]string{
+		" odd 1249.5":                "only 1 balance has a decimal point (key odd has 1249.5): give --minor-units",
+		each(0, 20, " odd%d 1249.5"): "only 20 balances have a decimal point",
+		each(0, 300, " odd%d v1.2"):  "no balance has a decimal point",
+		each(0, 300, " odd%d 0.0"):   "only balances of 0 have a decimal point",
+		each(0, 50, " odd%d 12.5"):   "most balances have no decimal point, and are read as major units",
+	} {
+		redis.Do(t, "FLUSHALL", "MSET"+each(0, 199, " %d 1250")+odd)
+		checkSays(t, b, want)
+	}
+	redis.Do(t, "FLUSHALL", "MSET a 1250 b 1250.0 odd 1249.5")
+	b.Unit = Minor
+	if got, err := rows(t, b); err != nil || got["b"] != "12.50" || !strings.HasSuffix(got["odd"], "--round rounds it") {
+		t.Errorf("%v, %v", got, err)
+	}
+	b.Round = true
+	if got, err := rows(t, b); err != nil || got["odd"] != "12.50" || len(b.Warnings()) > 0 {
+		t.Errorf("rounded: %v, %v, %q", got, err, b.Warnings())
+	}
+	redis.Do(t, "MSET a 12.50 b 3.25")
+	checkSays(t, b, "give --major-units instead")
+}
+
 // TestUnitOfRules: the rules of redis_keys say it.
 func TestUnitOfRules(t *testing.T) {
 	redis := redistest.Start(t)
