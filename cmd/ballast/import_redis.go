@@ -11,8 +11,8 @@ import (
 	"github.com/ballastdb/ballast/migrate/importer"
 )
 
-const importRedisHelp = `Import the balances that programs keep in a Redis, from the running server or from its dump. A server goes on
-serving: it is read a small page at a time, and never changed.
+const importRedisHelp = `Import the balances in a Redis, a Redis Cluster or a dump. A server goes on serving: it is read a small page at a
+time, and never changed.
 
 Accounts that do not exist are opened. Run the command again at any time: equal balances stay as they are, and the others
 are listed. --update changes them, too, except where money has moved here since; --overwrite changes even those.
@@ -69,6 +69,7 @@ func newImportRedisCommand(a *cli.App) *cobra.Command {
 	flags.StringVar(&report, "report", "", "write a report to this `file`, JSON")
 	flags.Uint32Var(&options.Attempt, "attempt", 1, "raise it to try refused balances again on purpose")
 	flags.Float64Var(&options.Rate, "rate", 0, "at most this many `accounts` a second (default: no limit)")
-	cli.MarkRare(flags, "docs/guides/redis-move.md", "attempt", "database", "keys", "major-units", "minor-units", "rate", "round", "skip-bad")
+	cli.MarkRare(flags, "docs/guides/redis-move.md", "attempt", "database", "exclude", "keys", "major-units", "minor-units",
+		"one-node", "rate", "round", "skip-bad")
 	return cmd
 }

@@ -77,7 +77,7 @@ func newReconcileCommand(a *cli.App) *cobra.Command {
 	flags := cmd.Flags()
 	flags.StringVar(&r.options.Ledger, "ledger", "", "the `ledger` whose accounts are compared")
 	flags.StringVar(&r.file.Account, "account", "account", "`column` of the account")
-	flags.StringVar(&r.file.Balance, "balance", "balance", "`column` of the balance, a decimal")
+	flags.StringVar(&r.file.Balance, "balance", "balance", "`column` of the balance")
 	flags.StringVar(&r.postgres.Connect, "postgres", "", "`connection` to a PostgreSQL database; keep passwords in PGPASSFILE")
 	flags.StringVar(&r.postgres.Query, "query", "", "`SQL` that returns two columns, accounts and balances")
 	r.redis.AddFlags(flags, "redis")
@@ -100,7 +100,7 @@ func newReconcileCommand(a *cli.App) *cobra.Command {
 	cli.MarkRare(flags, "docs/guides/reconcile.md", "at", "position", "of", "listed", "missing-as-zero", "from", "stale", "columns",
 		"decimal-comma", "database", "decimal-point", "delimiter", "depth", "encoding", "entries", "field", "keys",
 		"limit", "major-units", "minor-units", "password", "rdb", "round", "sheet", "skip-bad", "skip-lines")
-	cli.MarkRare(flags, "docs/guides/reconcile.md", "day", "timezone", "by")
+	cli.MarkRare(flags, "docs/guides/reconcile.md", "day", "timezone", "by", "exclude", "one-node")
 	return cmd
 }
 

@@ -30,6 +30,8 @@ type Book struct {
 	Database int
 	// Rules say which keys have balances, and of which accounts.
 	Rules keys.Rules
+	// Exclude takes keys out of the rules.
+	Exclude Exclusions
 	// Unit is the unit of the numbers. Scale is the scale of the ledger.
 	Unit  Unit
 	Scale uint32
@@ -51,6 +53,7 @@ type findings struct {
 	found          int  // balances
 	withoutBalance int  // keys without a balance
 	rounded        int
+	suspects       suspects
 	// whole and decimal are the balances without and with a decimal point, except 0. hasPoint
 	// counts 0.00 too.
 	whole, decimal numbers
@@ -125,6 +128,9 @@ func (b *Book) Warnings() []string {
 		warnings = append(warnings, fmt.Sprintf("%s in Redis, such as %q. A balance in Ballast never expires; a grant does",
 			render.Count(b.expiring, "key expires", "keys expire"), b.firstExpiring))
 	}
+	if warning := b.suspects.warning(); warning != "" {
+		warnings = append(warnings, warning)
+	}
 	return warnings
 }
 
@@ -158,6 +164,7 @@ func (b *Book) Rows(ctx context.Context) iter.Seq2[reconcile.Row, error] {
 				return nil
 			}
 			b.found++
+			b.suspects.see(row.Account, strings.TrimSuffix(v.key+" "+v.field, " "))
 			b.inHashes = b.inHashes || v.field != ""
 			if !yield(row, nil) {
 				return errStopped

@@ -3,6 +3,7 @@ package redisbook
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/gomodule/redigo/redis"
@@ -23,7 +24,16 @@ func (b *Book) Find(key string) (place keys.Place, field string) {
 	if strings.HasPrefix(key, MarkerPrefix) {
 		return keys.Nowhere, ""
 	}
-	return b.Rules.Find(key)
+	if place, field = b.Rules.Find(key); b.Exclude.has(key, field) {
+		return keys.Nowhere, ""
+	}
+	return place, field
+}
+
+// isBalance reports whether a field of a hash has a balance.
+func (b *Book) isBalance(key, field string) bool {
+	_, named := b.Rules.Field(key, field)
+	return named && !b.Exclude.has(key, field)
 }
 
 // Balance is what a server has for an account.
@@ -69,7 +79,7 @@ func (b *Book) Lookup(ctx context.Context, conn redis.Conn, accounts []string) (
 	places := make([][]keys.Location, len(accounts))
 	commands := []command{{name: "PING"}} // so that there is a reply
 	for i, account := range accounts {
-		places[i] = b.Rules.Locations(account)
+		places[i] = slices.DeleteFunc(b.Rules.Locations(account), func(at keys.Location) bool { return b.Exclude.has(at.Key, at.Field) })
 		for _, at := range places[i] {
 			commands = append(commands, readCommand(at.Key, at.Field))
 		}
@@ -168,7 +178,7 @@ func (b *Book) OtherData(ctx context.Context, conn redis.Conn, info Info) (strin
 func (b *Book) otherIn(ctx context.Context, conn redis.Conn, page []string) string {
 	samples := 3
 	for _, key := range page {
-		switch place, _ := b.Rules.Find(key); {
+		switch place, _ := b.Find(key); {
 		case strings.HasPrefix(key, MarkerPrefix):
 		case place == keys.Nowhere:
 			return fmt.Sprintf("other keys such as %.80q", key)

@@ -17,7 +17,9 @@ type BookFlags struct {
 	dump                string
 	database            int
 	match, field, keys  string
+	exclude             []string
 	minor, major, round bool
+	oneNode             bool
 }
 
 // Given reports whether the flags name a server or a dump.
@@ -28,6 +30,7 @@ func (f *BookFlags) AddFlags(flags *pflag.FlagSet, server string) {
 	f.addServerFlags(flags, server)
 	flags.StringVar(&f.dump, "rdb", "", "read this dump of a Redis, a `file`")
 	flags.IntVar(&f.database, "database", 0, "`number` of the dump's database")
+	flags.BoolVar(&f.oneNode, "one-node", false, "read only this node of a Redis Cluster, instead of all primaries")
 }
 
 func (f *BookFlags) addServerFlags(flags *pflag.FlagSet, server string) {
@@ -37,6 +40,7 @@ func (f *BookFlags) addServerFlags(flags *pflag.FlagSet, server string) {
 	flags.StringVar(&f.match, "match", "", "`pattern` of the keys, such as 'balance:*': the * is the account's id")
 	flags.StringVar(&f.field, "field", "", "the keys are hashes, and this `field` has the balance")
 	flags.StringVar(&f.keys, "keys", "", "`rules` as in redis_keys in place of --match, such as 'balance:{account}, user:{account} quota'")
+	flags.StringArrayVar(&f.exclude, "exclude", nil, "`pattern` of keys that are no balances, such as 'balance:*:lock'; may be repeated")
 	flags.BoolVar(&f.minor, "minor-units", false, "whole numbers count minor units: 1250 is 12.50")
 	flags.BoolVar(&f.major, "major-units", false, "whole numbers are whole: 1250 is 1250.00")
 	flags.BoolVar(&f.round, "round", false, "round balances that have more decimals than the ledger")
@@ -70,6 +74,9 @@ func (f *BookFlags) Book(a *cli.App) (*redisbook.Book, error) {
 			"--keys takes more", f.match)
 	}
 	var err error
+	if b.Exclude, err = redisbook.ParseExclusions(f.exclude); err != nil {
+		return nil, cli.Usagef("--exclude: %v", err)
+	}
 	if f.keys != "" {
 		if b.Rules, err = keys.Parse(f.keys); err != nil {
 			return nil, cli.Usagef("--keys: %v", err)
@@ -80,6 +87,7 @@ func (f *BookFlags) Book(a *cli.App) (*redisbook.Book, error) {
 		if b.Server, err = redisbook.ParseServer(f.connect, f.password, os.Getenv("REDISCLI_AUTH"), a.Timeout); err != nil {
 			return nil, cli.Usagef("--%s: %v", f.server, err)
 		}
+		b.Server.OneNode = f.oneNode
 	}
 	return b, nil
 }
