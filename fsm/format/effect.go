@@ -14,6 +14,14 @@ type Effect struct {
 	Credit int64
 	// Charges has the money to charge in each currency. A refund is negative, and none is 0.
 	Charges []Money
+
+	// The fields below need cluster version 6.
+
+	// OwedAgain is debt that a grant had paid, and that its refund brought back, in minor units.
+	OwedAgain int64
+	// NextGrant is when an allowance next grants credit, in Unix nanoseconds. It is set only if the
+	// operation has set the allowance's terms and granted nothing.
+	NextGrant int64
 }
 
 // Money is an amount in minor units of a currency, or of the ledger if Currency is empty.
@@ -51,8 +59,11 @@ func (v *Effect) charge(amount int64, currency string) {
 }
 
 func (v *Effect) code(c *coder) {
-	c.flags(&v.Unchanged)
+	hasOwedAgain, hasNextGrant := v.OwedAgain != 0, v.NextGrant != 0
+	c.flags(&v.Unchanged, &hasOwedAgain, &hasNextGrant)
 	c.ints(&v.Credit)
+	c.optionalInt(hasOwedAgain, &v.OwedAgain)
+	c.optionalInt(hasNextGrant, &v.NextGrant)
 	length(c, &v.Charges, 2*MaxParts)
 	for i := range v.Charges {
 		c.ints(&v.Charges[i].Amount)

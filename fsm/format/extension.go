@@ -14,7 +14,8 @@ type Extension struct {
 	// line of debts. Before cluster version 4, there is no DebtEnd, and Overdraft is
 	// what took the plain balance below 0, for accounts with grants or a debt limit.
 	Overdraft, DebtEnd int64
-	// OtherDebt is what a new grant has paid of debt that no charge made.
+	// OtherDebt is what a new grant has paid of debt that no charge made. In an EntryDebtPaid it
+	// is negative: the refund of that grant has brought so much back.
 	OtherDebt int64
 	// Later is what the operation's automatic entries, such as an expiry, add to the posted
 	// balance.
@@ -61,7 +62,8 @@ type Extension struct {
 	Refusing *RefusingCap
 	// AllowanceAlert is set on an EntryAllowanceAlert.
 	AllowanceAlert *AllowanceAlert
-	// Effect is set on an EntryAllowanceSet, and on a revocation with a refund.
+	// Effect is set on an EntryAllowanceSet, and on a revocation with a refund. From cluster version
+	// 6 on, any operation's entry has it if the entries after it grant or revoke credit.
 	Effect *Effect
 }
 

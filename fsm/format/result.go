@@ -87,7 +87,10 @@ type Result struct {
 	Code     Code
 	Side     Side // for refusals: the account that caused it
 	Replayed bool
-	Attempt  uint32
+	// HasEffect says that the entry has an Effect although its kind usually has none. A repeated
+	// answer does not say that.
+	HasEffect bool
+	Attempt   uint32
 	// Sequence number of the operation's entry. CodeConflict: the entry for which the id was used,
 	// or 0 if that operation was refused.
 	Sequence uint64

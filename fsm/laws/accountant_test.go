@@ -209,38 +209,54 @@ func (s *subscriber) notePurchases() {
 	s.purchases = append(s.purchases, next)
 }
 
-func (s *subscriber) checkPeriod() {
-	plans, got := s.byPlans(), booked(s.entries)
-	used := s.spentOrHeld()
-	s.check(got.credit == max(plans.credit, used), 11, "a period grants something else than its plans", "%v, want %v", got, plans)
-	want, from := plans.money, plans.credit
+// withExcess returns what the period's plans cost, and the credit that was spent beyond them.
+func (s *subscriber) withExcess() [len(currencies)]int64 {
+	plans, used := s.byPlans(), s.spentOrHeld()
+	price, from := plans.money, plans.credit
 	for _, p := range s.purchases {
 		if upTo, i := min(p.upTo, used), p.plan.column(); upTo > from {
-			want[i] += max(0, p.under.money[i]-plans.money[i]) * (upTo - from) / max(1, p.under.credit-plans.credit)
+			price[i] += max(0, p.under.money[i]-plans.money[i]) * (upTo - from) / max(1, p.under.credit-plans.credit)
 			from = upTo
 		}
 	}
+	return price
+}
+
+// limitExcess follows a change. If a downgrade would raise the price, that price has bought all use.
+func (s *subscriber) limitExcess(plans totals, price [len(currencies)]int64) {
 	for i, currency := range currencies {
-		want[i] -= want[i] % s.coin(currency)
-		isForgiven := s.plan.credit == 0 && used > plans.credit && got.money[i] < want[i] // ending a plan never charges
-		s.check(got.money[i] == want[i] || isForgiven, 11, "a period costs something else than its plans", "%v, want %v", got.money, want)
+		if s.version >= format.Version6 && s.byPlans().money[i] <= plans.money[i] && s.withExcess()[i] > price[i] {
+			used := s.spentOrHeld()
+			s.purchases = []purchase{{used, offer{currency: currency}, totals{used, price}}}
+		}
 	}
 }
 
-// checkAnswer compares an operation's entries with the effect that its answer tells.
-func (s *subscriber) checkAnswer(entries []format.Entry) {
-	for i := range entries {
-		effect := entries[i].More().Effect
-		if effect == nil {
-			s.check(entries[i].Kind != format.EntryAllowanceSet, 12, "an answer lacks the money", "entry %d", entries[i].Sequence)
-			continue
-		}
-		told := totals{credit: effect.Credit}
-		for _, m := range effect.Charges {
-			told.money[slices.Index(currencies[:], m.Currency)] = m.Amount
-		}
-		s.check(told == booked(entries), 12, "an answer differs from its entries", "%v, want %v", told, booked(entries))
+func (s *subscriber) checkPeriod() {
+	plans, got := s.byPlans(), booked(s.entries)
+	used, want := s.spentOrHeld(), s.withExcess()
+	s.check(got.credit == max(plans.credit, used), 11, "a period grants something else than its plans", "%v, want %v", got, plans)
+	for i, currency := range currencies {
+		want[i] -= want[i] % s.coin(currency)
+		s.check(got.money[i] == want[i], 11, "a period costs something else than its plans", "%v, want %v", got.money, want)
 	}
+}
+
+// checkAnswer compares an operation's entries with what its answer tells. The answer is made from
+// the operation's own entry.
+func (s *subscriber) checkAnswer(own *format.Entry, entries []format.Entry) {
+	told, effect := booked([]format.Entry{*own}), own.More().Effect
+	s.check(effect != nil || own.Kind != format.EntryAllowanceSet, 12, "an answer lacks the money", "entry %d", own.Sequence)
+	if effect != nil {
+		if own.More().Chargeback == nil { // an answer tells disputed money apart
+			told = totals{}
+		}
+		told.credit = effect.Credit
+		for _, m := range effect.Charges {
+			told.money[slices.Index(currencies[:], m.Currency)] += m.Amount
+		}
+	}
+	s.check(told == booked(entries), 12, "an answer differs from its entries", "%v, want %v", told, booked(entries))
 }
 
 func (s *subscriber) checkEvent(e event, entries []format.Entry) {
@@ -248,7 +264,9 @@ func (s *subscriber) checkEvent(e event, entries []format.Entry) {
 	allowance, _, _ := s.state.Allowance(customerID, "")
 	switch e.deed {
 	case tours:
-		s.check(s.law != 11 || moved == totals{}, 11, "a tour changes something", "%v", moved)
+		// The way back may be a downgrade, which does not charge again for an excess.
+		isLimited := s.spentOrHeld() > s.byPlans().credit && moved.credit == 0 && slices.Max(moved.money[:]) <= 0
+		s.check(s.law != 11 || moved == totals{} || isLimited, 11, "a tour changes something", "%v", moved)
 	case cancels:
 		s.check(moved.credit <= 0 && slices.Max(moved.money[:]) <= 0, 11, "ending a plan grants or charges", "%v", moved)
 	case repeats:
@@ -269,8 +287,8 @@ func (s *subscriber) checkEvent(e event, entries []format.Entry) {
 	for i := range entries {
 		amount, currency, _ := moneyOf(&entries[i])
 		s.check(amount%s.coin(currency) == 0, 12, "money has parts of a coin", "%d in entry %d", amount, entries[i].Sequence)
-		debt := entries[i].More().Overdraft
-		s.check(debt == 0 || s.used && entries[i].Kind == format.EntryChargeback, 13, "a customer owes without use", "%d", debt)
+		debt, isTakenBack := entries[i].More().Overdraft, entries[i].Kind == format.EntryChargeback || bringsDebtBack(&entries[i])
+		s.check(debt == 0 || s.used && isTakenBack, 13, "a customer owes without use", "%d", debt)
 	}
 	all, paid := booked(s.entries), moneyByGrant(s.entries)
 	s.check(slices.Min(all.money[:]) >= 0, 13, "more goes back than was paid", "%v", all)

@@ -25,6 +25,8 @@ type allowance struct {
 	old bool
 	// promised is the lowest amount in force since the newest period got its first grant.
 	promised int64
+	// ended is set once one of its plans was ended with prorating.
+	ended bool
 	// prorated is when it was last prorated.
 	prorated int64
 	lapses   []lapse
@@ -165,6 +167,7 @@ func (j *Judge) followTakenBack(c *change, g *grant) {
 func (a *allowance) followEdit(e *format.Entry) {
 	t := e.More().Terms.Allowance
 	a.edited = true
+	a.ended = a.ended || t.Prorate && (t.Off || t.Schedule != a.terms.Schedule && a.terms.Amount > 0)
 	if t.Off {
 		a.terms.Off = true
 		return
@@ -175,10 +178,11 @@ func (a *allowance) followEdit(e *format.Entry) {
 	if t.Schedule != a.terms.Schedule { // it may come back to a period that had other terms
 		a.promised = 0
 	}
+	returns := a.terms.Off || t.Schedule != a.terms.Schedule // it may buy the rest of a refunded period
 	a.repeated = !a.terms.Off && t.Amount == a.terms.Amount
 	a.terms = *t
 	a.promised = min(a.promised, t.Amount)
-	if t.Prorate {
+	if t.Prorate || returns && a.ended {
 		a.prorated = e.Time
 		for i := range a.periods {
 			a.periods[i].most = max(a.periods[i].most, t.Amount) + 1

@@ -61,6 +61,8 @@ func (j *Judge) judgeMoney(c *change) {
 		paid = j.followChargeback(c, eased)
 	case collects(e):
 		paid = payers{eased, eased, eased}
+	case bringsDebtBack(e):
+		j.oweAgain(c)
 	case e.More().Chargeback != nil && c.amount == 0: // the other side of one that moves nothing
 	case g != nil && (c.amount > 0 || e.Kind == format.EntryAllowanceGranted):
 		paid[colorOf(g.free)] = c.toPlain
@@ -86,6 +88,31 @@ func (j *Judge) judgeMoney(c *change) {
 	}
 	if g := j.grants[e.More().Grant.First]; c.owed() > 0 && !g.revoked && !g.isRestricted() {
 		j.report(1, c.account, "credit expires while charges are owed", "loses %d and owes %d", e.Amount, c.owed())
+	}
+}
+
+// bringsDebtBack reports whether an entry undoes a payment of debt, because the grant is refunded.
+func bringsDebtBack(e *format.Entry) bool {
+	return e.Kind == format.EntryDebtPaid && (e.More().Overdraft > 0 || e.More().OtherDebt < 0)
+}
+
+// oweAgain follows such an entry. Whatever pays the debt next has paid for the earlier charges.
+func (j *Judge) oweAgain(c *change) {
+	debt := -c.toPlain
+	for _, h := range c.holds { // the debt may take the cash that a hold had set aside
+		h.overdraft = min(h.remaining, h.overdraft+debt)
+	}
+	if c.entry.More().OtherDebt < 0 {
+		c.otherDebt += debt
+		c.cash.add(-debt, -debt)
+		return
+	}
+	c.chargeDebt += debt
+	for _, o := range j.outflows {
+		if o.account == c.account && o.debt > 0 {
+			o.payers[cash] += max(0, min(debt, c.plain()+debt))
+			c.owing = append(c.owing, o)
+		}
 	}
 }
 

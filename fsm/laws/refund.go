@@ -44,7 +44,7 @@ func whole(entries []format.Entry) (e *format.Entry, n int) {
 	e = &entries[0]
 	for n = 1; n < len(entries); n++ {
 		parts := entries[n].More().Parts
-		if len(parts) == 0 || parts[0].Amount >= 0 {
+		if len(parts) == 0 || parts[0].Amount >= 0 || bringsDebtBack(&entries[n]) {
 			break
 		}
 		e = new(*e)

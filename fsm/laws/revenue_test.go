@@ -213,6 +213,8 @@ func (b *books) followSide(e *format.Entry, slot uint32, other role) {
 		if !isChargeback {
 			b.rows.add("", sums.LineAdded, fromGrants)
 		}
+	case x.OtherDebt < 0:
+		b.rows.add("", sums.LineAdded, fromGrants)
 	case other == debits:
 		b.rows.add("", sums.LineEarned, -change-fromGrants)
 	case isChargeback:
@@ -300,7 +302,7 @@ func (b *books) followParts(e *format.Entry, slot uint32, other role, isChargeba
 		switch {
 		case e.Kind == format.EntryGrantCarried:
 			b.rows.add(l.currency, sums.LineBreakage, value) // followNewGrant takes it off again
-		case other == customer && !isChargeback:
+		case other == customer && !isChargeback, e.More().OtherDebt < 0:
 			b.rows.add(l.currency, sums.LineAdded, -value)
 		default:
 			b.rows.add(l.currency, sums.LineEarned, value)

@@ -158,10 +158,17 @@ func (s *subscriber) nextID() []byte { return fmt.Append(nil, "o", len(s.log)) }
 
 func (s *subscriber) send(op format.Operation) bool {
 	op.ID = s.nextID()
+	return applied(s.do(action{Operation: op}))
+}
+
+// do applies an action, and checks its answer.
+func (s *subscriber) do(a action) []format.Result {
 	from := len(s.entries)
-	ok := applied(s.do(action{Operation: op}))
-	s.checkAnswer(s.entries[from:])
-	return ok
+	results := s.run.do(a)
+	if applied(results) {
+		s.checkAnswer(&s.entries[results[0].Sequence-1], s.entries[from:])
+	}
+	return results
 }
 
 func (s *subscriber) setAllowance(t *format.Terms) bool {
@@ -185,7 +192,12 @@ func (s *subscriber) change(to offer) {
 	if to != s.plan {
 		s.notePurchases()
 	}
+	from := len(s.entries)
 	if s.setAllowance(s.termsOf(to, true)) {
+		isDowngrade := to.price == 0 || to.currency == s.plan.currency && to.price <= s.plan.price
+		if moved := booked(s.entries[from:]); isDowngrade && s.law == 11 && len(s.stays) > 0 && s.stays[len(s.stays)-1].offer == s.plan {
+			s.check(slices.Max(moved.money[:]) <= 0, 11, "a downgrade raises the price", "from %v to %v: %v", s.plan, to, moved)
+		}
 		s.plan = to
 		s.stayFrom(s.now, to)
 	} else {
@@ -195,8 +207,10 @@ func (s *subscriber) change(to offer) {
 
 // stayFrom notes a plan from an instant on, in place of what was to come later.
 func (s *subscriber) stayFrom(at int64, o offer) {
+	plans, price := s.byPlans(), s.withExcess()
 	s.stays = slices.DeleteFunc(s.stays, func(v stay) bool { return v.from > at })
 	s.stays = append(s.stays, stay{o, at})
+	s.limitExcess(plans, price)
 }
 
 // postpone orders other schedules that start later, in this period or after it. Before they do, the
@@ -260,6 +274,8 @@ func (s *subscriber) happen(e event) {
 		s.undo(format.EntryChargeback, e.n)
 	case isRefunded:
 		s.undo(format.EntryDebit, e.n)
+	case overdraws, transfers, paysIn, losesCredit, buysPack, refundsPack:
+		s.owing(e)
 	default:
 		s.takeBack(e)
 	}

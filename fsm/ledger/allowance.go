@@ -66,6 +66,9 @@ func (u *unit) evaluateSetAllowance(r *request) {
 	if r.res.Code == CodeApplied && u.follows(entriesTellTheirEffect) {
 		effect := u.effectFrom(r.res.Sequence)
 		effect.Unchanged = u.newestSequence() == r.res.Sequence && u.stateOf(a) == was
+		if !terms.Off && effect.Credit <= 0 && a.hasPeriod(a.window.n+1) && u.follows(endedPlansAreBoughtAgain) {
+			effect.NextGrant = a.window.end
+		}
 		u.entryAt(r.res.Sequence).extend().Effect = effect
 	}
 }

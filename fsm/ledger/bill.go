@@ -169,3 +169,14 @@ func (b *bill) owed(currency string) int64 {
 	}
 	return sum
 }
+
+// limitExcess follows a change of plan. If that has not raised the total in a currency, the excess
+// must not raise the price either. All that was spent then counts as bought for the earlier price.
+func (b *bill) limitExcess(before *bill) {
+	for _, currency := range b.currencies() {
+		if most := before.owed(currency); b.wholeCost(currency) <= before.wholeCost(currency) && b.owed(currency) > most {
+			used := b.uses[len(b.uses)-1].upTo
+			b.uses = []use{{used, used, money{most, currency}}}
+		}
+	}
+}

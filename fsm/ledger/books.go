@@ -161,8 +161,9 @@ func (s *State) checkPins() error {
 func (s *State) checkPrices() error {
 	unpaid := map[uint32]int64{}
 	for slot := range uint32(s.disputes.table.Len()) {
-		v := s.disputes.at(slot)
-		unpaid[v.grant] += v.debt
+		if v := s.disputes.at(slot); v.payment != 0 {
+			unpaid[v.grant] += v.debt
+		}
 	}
 	for slot := range uint32(s.prices.table.Len()) {
 		switch p := s.prices.at(slot); {
@@ -176,7 +177,7 @@ func (s *State) checkPrices() error {
 	return nil
 }
 
-// disputedOf returns the most by which chargebacks may have taken an account beyond its limits.
+// disputedOf returns the most by which chargebacks and refunds may have taken an account beyond its limits.
 func (s *State) disputedOf(account uint32) (most int64) {
 	for _, slot := range s.disputes.byAccount[account] {
 		v := s.disputes.at(slot)

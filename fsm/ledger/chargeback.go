@@ -361,7 +361,7 @@ func (u *unit) postChargeback(r *request, p payment, to *accountDraft, backing i
 // disputedOn returns how much of what an account owes is debt from chargebacks.
 func (u *unit) disputedOn(d *debtDraft) (owed int64) {
 	for _, v := range u.disputesOf(d.owner) {
-		owed += max(0, v.from+v.debt-max(v.from, d.paid))
+		owed += max(0, v.from+v.debt-max(v.from, d.paid)) * int64(bit(v.sequence != 0))
 	}
 	return owed
 }

@@ -156,7 +156,7 @@ func (u *unit) refundDisputed(f *refund, t *accountDraft, v *disputeDraft, amoun
 	}
 	without, _ := u.cashBefore(t, -amount)
 	v.debt -= amount
-	u.refundDebt(f, u.openDebt(t), v.from+v.debt, v.from+v.debt+amount)
+	u.refundDebt(f, u.openDebt(t), v.from+v.debt, v.from+v.debt+amount, true)
 	cash, _ := u.cashBefore(t, 0)
 	u.collectCash(f, t, cash-without, v.sequence)
 }

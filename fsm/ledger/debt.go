@@ -176,6 +176,7 @@ func (u *unit) payFromNewGrant(e *entryDraft, g *grantDraft, plain int64) {
 	if other := min(e.Amount-g.spent, saturatingSub(-g.spent, plain)); other > 0 {
 		g.spent += other
 		e.extend().OtherDebt = other
+		g.payoffs.other = other * int64(bit(u.follows(refundsBringDebtBack)))
 	}
 }
 
@@ -200,7 +201,8 @@ func (t *debtTable) pay(d *debtDraft, amount int64, g *grantDraft) {
 
 // refundDebt refunds a stretch of the line, which the reversal has already added to the plain
 // balance. What is still owed of it is cancelled, and what grants have paid goes back to them.
-func (u *unit) refundDebt(f *refund, d *debtDraft, from, to int64) {
+// isDisputed means that a chargeback has made the debt.
+func (u *unit) refundDebt(f *refund, d *debtDraft, from, to int64, isDisputed bool) {
 	if unpaid := max(from, d.paid); unpaid < to {
 		d.owed -= to - unpaid
 		if to == d.end {
@@ -218,7 +220,14 @@ func (u *unit) refundDebt(f *refund, d *debtDraft, from, to int64) {
 	for from < to {
 		next := u.state.debts.spanAfter(d, from)
 		if n := min(to, next.to) - max(from, next.from); n > 0 {
-			u.refundTo(f, u.payerOfSpan(wallet, opened, next), n)
+			g := u.payerOfSpan(wallet, opened, next)
+			if passed := u.refundOwedAgain(f, g, n, isDisputed); passed > 0 {
+				n, opened = n-passed, u.openedBySlot()
+			}
+			if n > 0 {
+				g.payoffs.undone += n * int64(bit(u.follows(refundsBringDebtBack)))
+				u.refundTo(f, g, n)
+			}
 		}
 		from = next.to
 	}

@@ -11,7 +11,8 @@ import (
 type dispute struct {
 	account uint32
 	grant   uint32 // slot + 1; 0: it is about a credit
-	// sequence is the chargeback's entry, and payment that of the credit, grant or top-up.
+	// sequence is the chargeback's entry, and payment that of the credit, grant or top-up. For
+	// debt that a refund has brought back, payment is 0. So is sequence, unless a chargeback made it.
 	sequence, payment uint64
 	taken
 }
@@ -84,8 +85,10 @@ type disputeDraft struct {
 	draft   *grantDraft // its grant, if it is created in this unit
 }
 
-// isOn reports whether the dispute took from a grant.
-func (v *disputeDraft) isOn(g *grantDraft) bool {
+// isOn reports whether a chargeback's dispute took from a grant.
+func (v *disputeDraft) isOn(g *grantDraft) bool { return v.payment != 0 && v.names(g) }
+
+func (v *disputeDraft) names(g *grantDraft) bool {
 	return v.draft == g || !g.created && v.grant == g.slot+1
 }
 

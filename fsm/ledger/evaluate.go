@@ -43,6 +43,9 @@ func (u *unit) evaluate(op *Operation, named *namedAccounts, res *Result) (used 
 	if res.Sequence < u.newestSequence() && u.follows(answersHaveTheLastBalance) {
 		u.reportLastBalance(res)
 	}
+	if res.Sequence < u.newestSequence() && len(u.grants) > 0 && u.follows(answersNameAllMoney) {
+		u.noteEffect(res, u.entries[before].sequence)
+	}
 	if r.reported != nil {
 		res.Available = u.spendable(r.reported)
 		res.Restricted = u.levelsOf(r.reported).payer().restricted().left

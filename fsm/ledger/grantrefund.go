@@ -12,6 +12,12 @@ func (u *unit) refundGrant(r *request, g *grantDraft) {
 		return
 	}
 	t, first := g.wallet.owner, u.newestSequence()+1
+	var owed int64
+	if u.follows(refundsBringDebtBack) {
+		if owed, ok = u.bringDebtBack(r, g, amount); !ok {
+			return
+		}
+	}
 	pool, breakage := u.beginWithdrawal(g), g.price.expired
 	g.price.revoked += amount
 	share := u.takeShareOfPool(r, g, pool)
@@ -19,6 +25,7 @@ func (u *unit) refundGrant(r *request, g *grantDraft) {
 	g.revoked += g.left + g.waiting
 	g.left, g.waiting = 0, 0
 	g.returns.refunded = true
+	g.settleAhead(owed)
 	u.endRevoked(g)
 
 	taken := saturatingAdd(before-g.value(), share.paid)
@@ -42,6 +49,7 @@ func (u *unit) refundGrant(r *request, g *grantDraft) {
 	e.grant.Refunded = true
 	e.grant.Forfeited = g.price.expired - breakage - pool.loss().expired
 	e.extend().Effect = u.effectFrom(first)
+	e.Extension.Effect.OwedAgain = owed
 	r.tellAmount(credit)
 }
 

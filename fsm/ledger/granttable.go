@@ -249,6 +249,7 @@ func (s *State) forgetGrants() {
 		s.extras.forgetGrant(k.slot, s.index)
 		s.bills.forgetGrant(k.slot, s.index)
 		s.returns.forgetGrant(k.slot, s.index)
+		s.payoffs.forgetGrant(k.slot, s.index)
 		t.remove(k.slot, s.index)
 	}
 }

@@ -284,7 +284,8 @@ func (p *idPlay) operation() Operation {
 	p.Shuffle(len(accounts), func(i, j int) { accounts[i], accounts[j] = accounts[j], accounts[i] })
 	one, other, amount := []byte(accounts[0]), []byte(accounts[1]), pick(p, int64(1), 5, 9)
 	hold := p.holds[len(p.holds)-1-p.IntN(min(len(p.holds), 3))]
-	return pick(p,
+	return pick(
+		p,
 		Operation{Kind: KindCreateAccount, Ledger: []byte("usd"), Credit: one},
 		Operation{Kind: KindCredit, Credit: one, Amount: amount},
 		Operation{Kind: KindCredit, Credit: one, Amount: amount},

@@ -45,6 +45,7 @@ const (
 	tableClock         = 42 // see testclock.go
 	tableBills         = 43 // see bill.go
 	tableReturns       = 44 // see returns.go
+	tablePayoffs       = 45 // see payoff.go
 	tableDailySums     = 50 // see dailylimit.go
 	tableRefused       = 64 // queues 64 to 127 with ids of refused operations, one for each bucket
 )
@@ -71,6 +72,7 @@ const (
 	allowanceBytes = 208
 	billBytes      = 448
 	returnsBytes   = 104
+	payoffsBytes   = 32
 	spanBytes      = 32
 	pinBytes       = 24
 	zoneBytes      = offZoneShifts + 8*MaxShifts

@@ -36,7 +36,7 @@ func (u *unit) refundOldDebt(f *refund, t *accountDraft, amount int64) int64 {
 	d := u.openDebt(t)
 	amount = min(amount, d.old)
 	d.old -= amount
-	u.refundDebt(f, d, d.old, d.old+amount)
+	u.refundDebt(f, d, d.old, d.old+amount, false)
 	return amount
 }
 

@@ -116,7 +116,8 @@ func (c *planChange) prorate() {
 }
 
 // fill grants what the period lacks of the new plan's whole amount, if the operation asks for that
-// or buys the period again. It takes nothing back.
+// or buys the period again. It takes nothing back. After a prorated cancellation, it buys the
+// rest of the period.
 func (c *planChange) fill() {
 	old, _ := c.inForce(c.a.proration)
 	had := c.had()
@@ -127,6 +128,10 @@ func (c *planChange) fill() {
 	buysAgain := !c.wasOn && (had == 0 || c.lacksPayment() && !isPaid)
 	repeats := c.wasOn && old.amount == c.next.amount && c.lacksPayment()
 	upgrades := c.r.op.Terms.Allowance.Now && c.next.amount > had && !repeats
+	if !buysAgain && !upgrades && !c.wasOn && old == (plan{}) && c.u.follows(endedPlansAreBoughtAgain) {
+		c.prorate()
+		return
+	}
 	if !buysAgain && (!upgrades || !c.u.checkPriceIsNamed(c.r, c.a)) {
 		return
 	}
@@ -164,4 +169,16 @@ func (u *unit) effectFrom(sequence uint64) *format.Effect {
 		effect.Add(e.Kind, e.Amount, &e.grant)
 	}
 	return effect
+}
+
+// noteEffect records in an operation's own entry what all of its entries have sold and taken back.
+// A void or a refund does that too, if its credit comes back to a downgraded or revoked grant.
+func (u *unit) noteEffect(res *format.Result, first uint64) {
+	own, all := u.entryAt(res.Sequence), u.effectFrom(first)
+	if x := own.Extension; x != nil && x.Effect != nil {
+		x.Effect.Credit, x.Effect.Charges = all.Credit, all.Charges
+	} else if all.Credit != 0 || len(all.Charges) > 0 {
+		own.extend().Effect = all
+		res.HasEffect = true
+	}
 }

@@ -80,6 +80,9 @@ func (p *period) endPlan(at int64) {
 
 // switchAt puts a plan in force from an instant on, in place of an end that was to come later.
 func (p *period) switchAt(at int64, next plan) bool {
+	if before := *p.bill; p.u.follows(downgradesNeverCharge) {
+		defer p.limitExcess(&before)
+	}
 	if at < p.since {
 		p.switchTo(p.ending, p.end-p.since, p.end-p.start)
 	}

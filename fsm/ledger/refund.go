@@ -91,7 +91,7 @@ func (u *unit) refundOwed(f *refund, op *Operation, mv movement) {
 	case !u.isCharge(mv.from.payer()): // what a grant has paid of other debt counts as cash
 		return
 	case source.DebtEnd != 0:
-		u.refundDebt(f, u.openDebt(mv.to), end-amount, end)
+		u.refundDebt(f, u.openDebt(mv.to), end-amount, end, false)
 	default: // the charge is from before cluster version 4
 		u.refundUntraced(f, mv.to, op.Entry, amount-u.refundOldDebt(f, mv.to, amount), 0)
 	}

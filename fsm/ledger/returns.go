@@ -46,13 +46,16 @@ func (s *State) returnsOf(grant uint32) (v returns) {
 	return v
 }
 
-// commitReturns writes back a grant's returns and its bill. The grant must have its slot.
+// commitReturns writes back a grant's returns, payoffs and bill. The grant must have its slot.
 func (s *State) commitReturns(g *grantDraft) {
 	if g.standIn {
 		return
 	}
 	if g.returns != s.returnsOf(g.slot) {
 		s.returns.write(g.slot, s.index, g.returns.code)
+	}
+	if _, stored := s.payoffs.slotOfGrant(g.slot); stored || g.payoffs != (payoffs{}) {
+		s.payoffs.write(g.slot, s.index, g.payoffs.code)
 	}
 	if g.bill != nil {
 		s.bills.write(g.slot, s.index, g.bill.code)

@@ -30,6 +30,7 @@ type State struct {
 	extras     grantSideTable
 	bills      grantSideTable
 	returns    grantSideTable
+	payoffs    grantSideTable
 	allowances allowanceTable
 	pins       slotTable
 	debts      debtTable

@@ -102,7 +102,8 @@ func (s *State) PinHoldings(p *Pinned, lock sync.Locker) *Holdings {
 		h.Granted = make([]int64, p.count)
 		h.AtFace = make([]int64, p.count)
 	}
-	p.sides = append(p.sides,
+	p.sides = append(
+		p.sides,
 		sideView{s.space.ViewOf(lock, tableGrants), grantBytes, h.noteGrant},
 		sideView{s.space.ViewOf(lock, tablePrices), priceBytes, h.notePrice},
 		sideView{s.space.ViewOf(lock, tableDebts), debtBytes, h.noteDebt},

@@ -73,6 +73,7 @@ func (s *State) declareTables() *ids.Tables {
 		{id: tableBills, recordBytes: billBytes, field: &s.bills.table, forget: s.bills.forgetDerived, rebuild: s.linker(&s.bills)},
 		{id: tableReturns, recordBytes: returnsBytes, field: &s.returns.table, forget: s.returns.forgetDerived, rebuild: s.linker(&s.returns)},
 		{id: tableDailySums, recordBytes: dailySumBytes, field: &s.dailySums},
+		{id: tablePayoffs, recordBytes: payoffsBytes, field: &s.payoffs.table, forget: s.payoffs.forgetDerived, rebuild: s.linker(&s.payoffs)},
 	}
 	for _, row := range s.tables {
 		*row.field = s.space.Table(row.id, row.recordBytes)

@@ -105,6 +105,14 @@ const (
 	entriesTellTheirEffect rule = Version5
 )
 
+// What version 6 decides differently about plans and payments.
+const (
+	refundsBringDebtBack     rule = Version6 // see payoff.go
+	downgradesNeverCharge    rule = Version6 // see bill.limitExcess
+	endedPlansAreBoughtAgain rule = Version6 // see planChange.fill
+	answersNameAllMoney      rule = Version6 // see noteEffect
+)
+
 // follows reports whether a rule is in force.
 func (s *State) follows(r rule) bool { return s.meta.version >= uint32(r) }
 

@@ -146,6 +146,7 @@ type grantDraft struct {
 	// price is set if priced is.
 	price   *priceDraft
 	returns returns
+	payoffs payoffs
 	// bill is that of its period, if it is the first grant and the unit has opened that.
 	bill *bill
 }
@@ -194,6 +195,9 @@ func (u *unit) loadGrant(d *walletDraft, slot uint32) *grantDraft {
 	g.grant.decode(rec)
 	u.state.readExtras(slot, &g.grantExtras)
 	g.returns = u.state.returnsOf(slot)
+	if c, ok := u.state.payoffs.reader(slot); ok {
+		g.payoffs.code(&c)
+	}
 	if g.restricted {
 		d.owner.flags |= flagRestricted // until updateWallets decides
 	}

@@ -62,6 +62,9 @@ func (r *RevenueReport) valueOf(e *format.Entry, slot uint32) *side {
 		s.explainGrants(LineBreakage, -1)
 	case e.Kind == format.EntryGrantScheduled:
 		s.explainGrants(LineSold, 1)
+	case e.More().OtherDebt < 0: // this undoes what valueGrant has added
+		s.explainGrants(LineAdded, 1)
+		s.in("").lines[LineAdded] += e.Extension.OtherDebt
 	case !e.HasDebit, e.Kind == format.EntryGrantStarted:
 	case e.More().Chargeback != nil:
 		s.nameChargeback(e, pays, r.roles[other])

@@ -1,0 +1,94 @@
+package ledger
+
+import "slices"
+
+// If a grant has paid debt and its money goes back, that debt is owed again. The credit that paid
+// it returns to the grant first, so the revocation takes it like any credit that is left.
+//
+// Spans never change, so debt from charges comes back at the end of the account's line. A dispute
+// without a payment records that place, and a refund of the original charge is passed on to it.
+
+// payoffs is what a grant's spans do not say of the debt that it has paid: undone is the part of
+// the spans that it has got back, and other what it has paid of other debt.
+type payoffs struct{ undone, other int64 }
+
+func (v *payoffs) code(c *fieldCoder) { c.ints(&v.undone, &v.other) }
+
+// paidOfLine returns what a grant has paid of a stretch of its account's line.
+func (u *unit) paidOfLine(g *grantDraft, d *debtDraft, from, to int64) (paid int64) {
+	for v := u.state.debts.spanAfter(d, from); v.from < to; v = u.state.debts.spanAfter(d, v.to) {
+		if v.draft == g || !g.created && v.grant == g.slot+1 {
+			paid += min(to, v.to) - max(from, v.from)
+		}
+	}
+	return paid
+}
+
+// bringDebtBack precedes a refund of a grant. The money that stays keeps paying for the debt, as
+// far as it reaches. It returns the debt that is owed again, or false if it has refused.
+func (u *unit) bringDebtBack(r *request, g *grantDraft, refund int64) (back int64, ok bool) {
+	t := g.wallet.owner
+	var charges, disputed int64
+	if u.hasOwed(t) {
+		charges = u.paidOfLine(g, u.openDebt(t), 0, never) - g.payoffs.undone
+		for _, v := range u.disputesOf(t) {
+			if v.sequence != 0 { // what an earlier refund has brought back is not paid any more
+				disputed += u.paidOfLine(g, t.debt, v.from, v.from+v.debt) - v.debt*int64(bit(v.payment == 0 && v.names(g)))
+			}
+		}
+	}
+	back = max(0, min(charges+g.payoffs.other, g.spent)-g.unpaid())
+	if stays, worth := u.returnable(g)-refund, g.worthOf(back); stays > 0 || refund == 0 {
+		back = shareOf(back, max(0, min(refund, worth-stays)), worth)
+	}
+	plain, held := u.plainBalance(t)
+	mv := movement{from: u.levelsOf(t), to: u.creditsAccount(t.ledger)}
+	if back > 0 && !r.checkRange(mv, min(saturatingSub(t.posted, t.held), saturatingSub(plain, held)), back) {
+		return 0, false
+	}
+	other := min(back, g.payoffs.other)
+	if other > 0 {
+		v, e := u.undoPayment(g, other)
+		v.left, e.Extension.OtherDebt = other, -other
+		g.payoffs.other -= other
+	}
+	disputed = min(back-other, disputed)
+	return back, u.oweAgain(r, g, disputed, true) && u.oweAgain(r, g, back-other-disputed, false)
+}
+
+// undoPayment moves credit that has paid debt from the plain balance back to its grant.
+func (u *unit) undoPayment(g *grantDraft, amount int64) (*disputeDraft, *entryDraft) {
+	g.spent, g.left = g.spent-amount, g.left+amount
+	v, e := u.addDispute(g.wallet.owner, 0, g), u.addDebtEntry(g.wallet.owner)
+	v.sequence = 0
+	e.addPart(g, -amount, false)
+	return v, e
+}
+
+// oweAgain puts debt that a grant has paid back on the line. It returns false if it has refused.
+func (u *unit) oweAgain(r *request, g *grantDraft, amount int64, isDisputed bool) bool {
+	if amount == 0 {
+		return true
+	}
+	t := g.wallet.owner
+	_, backing := u.cashBefore(t, 0)
+	v, e := u.undoPayment(g, amount)
+	ok := u.addDebt(r, e, t, amount, backing)
+	v.from, v.debt, v.sequence = t.debt.end-amount, amount, e.sequence*uint64(bit(isDisputed))
+	g.payoffs.undone += amount
+	u.noteDisputed(e, t.debt)
+	return ok
+}
+
+// refundOwedAgain refunds up to an amount of the debt that a grant's refund has brought back, and
+// returns how much that was.
+func (u *unit) refundOwedAgain(f *refund, g *grantDraft, amount int64, isDisputed bool) (refunded int64) {
+	for _, v := range slices.Backward(u.disputesOf(g.wallet.owner)) {
+		if n := min(amount-refunded, v.debt); n > 0 && v.payment == 0 && v.names(g) && (v.sequence != 0) == isDisputed {
+			v.debt -= n
+			refunded += n
+			u.refundDebt(f, u.openDebt(g.wallet.owner), v.from+v.debt, v.from+v.debt+n, isDisputed)
+		}
+	}
+	return refunded
+}
