@@ -76,6 +76,18 @@ func TestPaymentsDoNotReachAnOlderLeader(t *testing.T) {
 	}
 }
 
+// An older leader would book a sale, or usage.
+func TestOpeningBalancesDoNotReachAnOlderLeader(t *testing.T) {
+	c, _, _ := startTest(t, 1, 1)
+	opening := client.AsOpeningBalance()
+	for _, op := range []*ballastv1.Operation{client.NewCredit("a", 1, opening), client.NewDebit("a", 1, opening)} {
+		_, err := c.Submit(t.Context(), op)
+		if !errors.Is(err, client.ErrInvalid) || !strings.Contains(err.Error(), "opening_balance: this needs cluster version 6") {
+			t.Errorf("%v: got %v", op, err)
+		}
+	}
+}
+
 // An older leader would make general credit at once, or replace the allowance without a name.
 func TestPlansDoNotReachAnOlderLeader(t *testing.T) {
 	c, _, _ := startTest(t, 1, 1)

@@ -39,7 +39,8 @@ func encodeOperations(ops []*ballastv1.Operation) ([]byte, error) {
 // operations it returns b unchanged and false. The operation was validated, so its texts are short
 // and valid UTF-8.
 func appendSimple(b []byte, op *ballastv1.Operation) ([]byte, bool) {
-	rare := op.GetOptimistic() || op.GetCodeName() != "" || op.GetDebit().GetOverrun() || op.GetTransfer().GetSpendGrants()
+	rare := op.GetOptimistic() || op.GetCodeName() != "" || op.GetDebit().GetOverrun() || op.GetTransfer().GetSpendGrants() ||
+		op.GetCredit().GetOpeningBalance() || op.GetDebit().GetOpeningBalance()
 	if rare || len(op.ProtoReflect().GetUnknown()) > 0 {
 		return b, false
 	}

@@ -25,9 +25,11 @@ func rebuildMovement(op *ballastv1.Operation, e *ballastv1.Entry) bool {
 	spendsGrants := to != "" && len(e.GetParts()) > 0
 	switch hold := e.GetHold(); e.GetKind() {
 	case ballastv1.EntryKind_ENTRY_KIND_CREDIT:
-		op.Kind = &ballastv1.Operation_Credit{Credit: &ballastv1.Credit{Account: to, Amount: units}}
+		op.Kind = &ballastv1.Operation_Credit{Credit: &ballastv1.Credit{Account: to, Amount: units, OpeningBalance: e.GetOpeningBalance()}}
 	case ballastv1.EntryKind_ENTRY_KIND_DEBIT:
-		op.Kind = &ballastv1.Operation_Debit{Debit: &ballastv1.Debit{Account: from, Amount: units, Overrun: e.GetOverrun()}}
+		op.Kind = &ballastv1.Operation_Debit{Debit: &ballastv1.Debit{
+			Account: from, Amount: units, Overrun: e.GetOverrun(), OpeningBalance: e.GetOpeningBalance(),
+		}}
 	case ballastv1.EntryKind_ENTRY_KIND_TRANSFER:
 		op.Kind = &ballastv1.Operation_Transfer{Transfer: &ballastv1.Transfer{
 			DebitAccount: from, CreditAccount: to, Amount: units, SpendGrants: spendsGrants,

@@ -108,6 +108,9 @@ func chargeLike(e *ballastv1.Entry, amount int64) *ballastv1.Operation {
 	if to := e.GetCreditAccount(); !activity.IsSystem(to) {
 		op = client.NewTransfer(activity.AccountOf(e), to, amount, client.WithSpendGrants())
 	}
+	if e.GetOpeningBalance() {
+		client.AsOpeningBalance()(op)
+	}
 	op.Code = e.GetCode()
 	op.Reference = e.GetReference()
 	op.EventTime = e.GetEventTime()

@@ -25,6 +25,9 @@ type Extension struct {
 	// reversals, it is the amount of the second.
 	Overrun bool
 	Excess  int64
+	// OpeningBalance marks a credit or debit that books a balance from another system, and the
+	// reversal of such an entry.
+	OpeningBalance bool
 
 	// Chargeback is set on a chargeback, and on its reversal. OfPayout marks the reversal of a
 	// payout.
@@ -201,7 +204,7 @@ func (x *Extension) code(c *coder) {
 	hasEffect := x.Effect != nil
 	c.flags(&hasParts, &hasLevels, &hasDue, &hasGrant, &hasOverdraft, &hasCounted, &x.Overrun, &hasExcess, &hasTerms, &hasAlert,
 		&hasDebtEnd, &hasOtherDebt, &hasLater, &hasChargeback, &x.OfPayout, &hasDisputed, &hasRestricted, &hasAllowanceAlert,
-		&hasCountedCode, &hasExtra, &hasRefusing, &hasEffect)
+		&hasCountedCode, &hasExtra, &hasRefusing, &hasEffect, &x.OpeningBalance)
 	if hasParts {
 		length(c, &x.Parts, MaxParts)
 		for i := range x.Parts {

@@ -44,6 +44,7 @@ const (
 	fieldWarn
 	fieldPeriod
 	fieldRefund // with HasRefund
+	fieldOpeningBalance
 )
 
 // termNames has the names in ballast.v1 of the fields that cluster version 3 added to older kinds.
@@ -116,12 +117,16 @@ func (t *Terms) fields() fieldSet {
 		fieldStarts.only(t.Starts != 0) |
 		fieldWarn.only(t.Warn != 0) |
 		fieldPeriod.only(t.Period != 0) |
-		fieldRefund.only(t.HasRefund || t.Refund != 0)
+		fieldRefund.only(t.HasRefund || t.Refund != 0) |
+		fieldOpeningBalance.only(t.OpeningBalance)
 }
 
 // Since returns the lowest cluster version at which the operation may be proposed, and the field,
 // as ballast.v1 calls it, that needs this version.
 func (op *Operation) Since() (version uint32, field string) {
+	if op.GetTerms().OpeningBalance {
+		return Version6, "opening_balance"
+	}
 	if op.NamesStandby() {
 		return Version5, "account"
 	}

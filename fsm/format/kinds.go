@@ -60,11 +60,11 @@ type kindInfo struct {
 var kinds = [256]kindInfo{
 	KindCredit: {
 		since: Version1, entry: EntryCredit, validate: validateCredit,
-		fields: fieldCredit | fieldAmount | fieldIfVersion,
+		fields: fieldCredit | fieldAmount | fieldOpeningBalance | fieldIfVersion,
 	},
 	KindDebit: {
 		since: Version1, entry: EntryDebit, validate: validateDebit,
-		fields: fieldDebit | fieldAmount | fieldOverrun | fieldIfVersion,
+		fields: fieldDebit | fieldAmount | fieldOverrun | fieldOpeningBalance | fieldIfVersion,
 	},
 	KindTransfer: {
 		since: Version1, entry: EntryTransfer, validate: validateTransfer,

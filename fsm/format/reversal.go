@@ -48,7 +48,7 @@ func SourceOf(e *Entry) *Extension {
 	x := e.More()
 	source := &Extension{
 		Overdraft: x.Overdraft, DebtEnd: x.DebtEnd, Levels: x.Levels, Payer: x.Payer, CountedAt: e.Time, CountedBy: e.Sequence,
-		CountedCode: cmp.Or(x.CountedCode, e.Code), Chargeback: x.Chargeback,
+		CountedCode: cmp.Or(x.CountedCode, e.Code), Chargeback: x.Chargeback, OpeningBalance: x.OpeningBalance,
 	}
 	if x.CountedBy != 0 {
 		source.CountedAt, source.CountedBy = x.CountedAt, x.CountedBy

@@ -68,6 +68,10 @@ type Terms struct {
 	// needs cluster version 5 (KindRevokeGrant).
 	HasRefund bool
 	Refund    int64
+
+	// OpeningBalance books a balance from another system, or corrects one. It needs cluster version
+	// 6 (KindCredit, KindDebit).
+	OpeningBalance bool
 }
 
 var noTerms Terms
@@ -88,7 +92,7 @@ func (t *Terms) code(c *coder) {
 	hasAlerts, hasPeriod := haveAlerts(t.Caps), t.Period != 0
 	c.flags(&t.Overrun, &t.SpendGrants, &t.InParts, &t.IgnoreHolds, &t.Free, &t.HasDebtLimit, &hasGrant, &hasAllowance, &hasParent, &hasCaps,
 		&t.Resume, &t.NoGrants, &t.HasPrice, &hasCurrency, &hasPayment, &t.HasOnly, &hasStart, &hasWarning, &hasAlerts, &hasPeriod,
-		&t.HasRefund)
+		&t.HasRefund, &t.OpeningBalance)
 	if t.HasDebtLimit {
 		c.ints(&t.DebtLimit)
 	}

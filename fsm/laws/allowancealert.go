@@ -12,7 +12,8 @@ type levels struct {
 	start, end int64
 	// highest is the highest level that was written, and last the same since credit was added.
 	highest, last uint8
-	// shrunk means that credit was taken back since the last use. That fires no alert (law 13).
+	// shrunk means that credit was taken back since the last use, also by the correction of an
+	// opening balance. That fires no alert (law 13).
 	shrunk bool
 }
 
@@ -23,7 +24,7 @@ func (g *grant) followUse(e *format.Entry, p *format.Part) {
 	case e.Kind == format.EntryReversal && p.ChargedBack:
 		a.levels.last = 0
 	case e.Kind == format.EntryDebit:
-		a.levels.shrunk = false
+		a.levels.shrunk = e.More().OpeningBalance
 	}
 }
 

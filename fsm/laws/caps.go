@@ -79,7 +79,7 @@ func (j *Judge) followCaps(c *change) {
 			c.excessCode = s.code * uint32(min(1, e.More().Excess))
 		}
 	case format.EntryDebit, format.EntryTransfer, format.EntryUpTo, format.EntryTopUpSucceeded:
-		if c.pays {
+		if c.pays && !e.More().OpeningBalance {
 			s.code, c.excessCode = cmp.Or(s.code, c.excessCode), 0
 			c.spendings[e.Sequence] = s
 		}

@@ -19,7 +19,7 @@ type choice struct {
 }
 
 var choices = []choice{
-	{format.KindCredit, "credit", 4, (*generator).credit},
+	{format.KindCredit, "credit", 4, func(g *generator, a *action) bool { return g.credit(a) && g.opening(a) }},
 	{format.KindBoundedCredit, "bounded credit", 1, func(g *generator, a *action) bool { return g.credit(a) && g.bound(a, 40) }},
 	{format.KindDebit, "debit", 8, (*generator).debit},
 	{format.KindBoundedDebit, "bounded debit", 1, func(g *generator, a *action) bool { return g.spend(a) && g.bound(a, 5) }},
@@ -152,7 +152,13 @@ func (g *generator) spend(a *action) bool {
 
 func (g *generator) debit(a *action) bool {
 	a.Terms.Overrun = g.uses("overruns")
-	return g.spend(a)
+	return g.spend(a) && g.opening(a)
+}
+
+// opening may make a credit or a debit book a balance from another system.
+func (g *generator) opening(a *action) bool {
+	a.Terms.OpeningBalance = g.pair.first.state.Version() >= format.Version6 && g.uses("opening balances")
+	return true
 }
 
 func (g *generator) payee(a *action) bool {

@@ -129,7 +129,7 @@ func (j *Judge) judgeRefusals(s *Step) {
 		switch op := &s.Operations[i]; {
 		case res.Code == format.CodeOverflow && isOrdinary(op):
 			j.found = append(j.found, Violation{10, "an ordinary amount overflows", fmt.Sprintf("operation %s is refused", op.ID)})
-		case res.Code == format.CodeInsufficientFunds && op.Kind == format.KindDebit && len(s.Results) == 1:
+		case res.Code == format.CodeInsufficientFunds && op.Kind == format.KindDebit && !op.GetTerms().OpeningBalance && len(s.Results) == 1:
 			if a := j.spenderOf(op); op.Amount <= a.restrictedFor(op.Code) {
 				j.report(8, a, "restricted credit does not pay for its code", "is refused %d for code %d", op.Amount, op.Code)
 			}

@@ -69,6 +69,7 @@ func (c *change) codeOf() uint32 {
 			c.overrunCode = code
 		}
 		return cmp.Or(e.Code, c.hold.code)
+	case e.More().OpeningBalance:
 	case e.Kind == format.EntryDebit, e.Kind == format.EntryUpTo && c.other.role == debits:
 		code := cmp.Or(c.overrunCode, e.Code)
 		c.overrunCode = 0

@@ -207,6 +207,8 @@ func (b *books) followSide(e *format.Entry, slot uint32, other role) {
 		return
 	}
 	switch {
+	case x.OpeningBalance:
+		b.rows.add("", sums.LineOpeningBalances, change+fromGrants)
 	case other == customer:
 		b.rows.add("", sums.LineTransferredIn, max(0, change))
 		b.rows.add("", sums.LineTransferredOut, max(0, -change))
@@ -302,6 +304,8 @@ func (b *books) followParts(e *format.Entry, slot uint32, other role, isChargeba
 		switch {
 		case e.Kind == format.EntryGrantCarried:
 			b.rows.add(l.currency, sums.LineBreakage, value) // followNewGrant takes it off again
+		case e.More().OpeningBalance:
+			b.rows.add(l.currency, sums.LineOpeningBalances, -value)
 		case other == customer && !isChargeback, e.More().OtherDebt < 0:
 			b.rows.add(l.currency, sums.LineAdded, -value)
 		default:

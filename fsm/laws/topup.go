@@ -58,7 +58,7 @@ func (j *Judge) noteRefusedCharges(s *Step) {
 	for i := range s.Operations {
 		op := &s.Operations[i]
 		code := s.Results[i].Code
-		if code == format.CodeApplied || op.Kind == format.KindSetTopUp || op.Kind == format.KindPayout {
+		if code == format.CodeApplied || op.Kind == format.KindSetTopUp || op.Kind == format.KindPayout || op.GetTerms().OpeningBalance {
 			continue
 		}
 		if a := j.spenderOf(op); a != nil {
@@ -105,6 +105,7 @@ func (j *Judge) followCard(c *change) {
 		k.served = !k.edited
 		k.charged = false
 		k.must = false
+	case e.More().OpeningBalance: // it is no use
 	case e.Kind == format.EntryPayout:
 		k.charged = false
 		k.must = false

@@ -49,8 +49,8 @@ func (u *unit) lastChangeOf(a *allowanceDraft) *Operation {
 			a.raised = a.raised || restored
 			changed = g.created || g.spent > g.before.spent || g.expires > g.before.expires || restored
 		}
-		if changed {
-			last = max(last, g.last)
+		if changed && g.last > last && !u.entryAt(g.last).Op.GetTerms().OpeningBalance { // which is no use
+			last = g.last
 		}
 	}
 	if last == u.state.meta.sequence {

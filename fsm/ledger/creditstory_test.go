@@ -21,7 +21,7 @@ import (
 //	child key team                                 opens an account with a parent
 //	budget key 10/day 200/month zone=NAME from=DATE alert=80 (or alerts=50,80) only=1,2
 //	extra key 5 day                                adds room to a calendar cap
-//	overrun, spend-grants, parts, ignore-holds, debt=50, buys=365d     words of other operations
+//	overrun, opening, spend-grants, parts, ignore-holds, debt=50, buys=365d     words of other operations
 //	grants, all-grants, show-allowance, children ACCOUNT; entries FIRST      reads
 //
 // A time is a duration since the story's start, or an instant in the form of RFC 3339.
@@ -186,7 +186,7 @@ func (st *story) addTerms(op *Operation, w []string, opt map[string]string) {
 	has := func(word string) bool { return slices.Contains(w, word) }
 	t.Overrun, t.SpendGrants, t.InParts = has("overrun"), has("spend-grants"), has("parts")
 	t.IgnoreHolds, t.Free = has("ignore-holds"), has("free")
-	t.NoGrants = has("no-grants")
+	t.NoGrants, t.OpeningBalance = has("no-grants"), has("opening")
 	for name, value := range opt {
 		switch name {
 		case "expires", "buys":

@@ -44,7 +44,8 @@ func (u *unit) evaluateMovement(r *request) {
 // refuses and returns nil.
 func (u *unit) move(r *request, kind EntryKind, mv movement, amount int64) *entryDraft {
 	payer := mv.from.payer()
-	isSpending := kind != EntryReversal || !u.follows(reversalsAreNoSpending)
+	isOpening := r.op.BooksOpeningBalance()
+	isSpending := !isOpening && (kind != EntryReversal || !u.follows(reversalsAreNoSpending))
 	switch {
 	case payer.flags&flagSystem == 0 && !u.checkFunds(r, mv, amount):
 		return nil
@@ -64,6 +65,9 @@ func (u *unit) move(r *request, kind EntryKind, mv movement, amount int64) *entr
 	}
 	if r.op.GetTerms().Overrun {
 		e.extend().Overrun = true
+	}
+	if isOpening {
+		e.extend().OpeningBalance = true
 	}
 	return e
 }
@@ -116,6 +120,10 @@ func (u *unit) openMovement(r *request) (mv movement, ok bool) {
 	mv.from = u.levelsOf(spender)
 	mv.side = SideDebit
 	mv.grants = !isTransfer || r.op.GetTerms().SpendGrants
+	if r.op.GetTerms().OpeningBalance { // it is no charge, so its debt is other debt
+		mv.to = u.creditsAccount(spender.ledger)
+		return mv, r.checkOwnMoney(spender, SideDebit) && u.checkMovement(r, mv)
+	}
 	if !isTransfer {
 		mv.charge = r.op.Code
 		mv.to = u.debitsAccount(spender.ledger)

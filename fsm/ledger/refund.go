@@ -43,8 +43,10 @@ func (u *unit) sendBack(e *entryDraft, mv movement, before int64) Code {
 	}
 	paid := u.levelsOf(spender)
 	e.linkLevels(paid)
-	for _, d := range u.budgetsFor(paid, source.CountedCode) {
-		d.uncount(source.CountedAt, source.CountedBy, e.Amount)
+	if !source.OpeningBalance { // which no cap has counted
+		for _, d := range u.budgetsFor(paid, source.CountedCode) {
+			d.uncount(source.CountedAt, source.CountedBy, e.Amount)
+		}
 	}
 
 	f := &refund{entry: e, before: before, amount: e.Amount}

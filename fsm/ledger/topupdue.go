@@ -47,6 +47,7 @@ func (u *unit) noteOutflow(op *Operation, kind EntryKind, t *accountDraft) {
 		return
 	}
 	switch {
+	case op.GetTerms().OpeningBalance:
 	case kind == EntryDebit, kind == EntryTransfer, kind == EntryUpTo, kind == EntryHoldCaptured, kind == EntryTopUpSucceeded:
 		t.used = true
 		t.flags |= flagCharged
@@ -85,7 +86,7 @@ func (s *State) considerRefused(op *Operation, res *Result, out *Output) {
 func isRefusedCharge(op *Operation, res *Result) bool {
 	switch res.Code {
 	case CodeInsufficientFunds, CodeVelocityExceeded, CodeBoundExceeded, CodeAccountFrozen:
-		return res.Side == SideDebit && op.Kind.Entry() != EntryReversal && op.Kind != KindPayout
+		return res.Side == SideDebit && op.Kind.Entry() != EntryReversal && op.Kind != KindPayout && !op.GetTerms().OpeningBalance
 	}
 	return false
 }

@@ -49,6 +49,7 @@ var knownFields = [FormatVersion + 1]uint64{
 	3: fieldTerms<<1 - 1,
 	4: fieldTerms<<1 - 1,
 	5: fieldTerms<<1 - 1,
+	6: fieldTerms<<1 - 1,
 }
 
 // searchedFlag is stored with the kind. It means that issued_at is followed by the log time up to

@@ -99,8 +99,8 @@ func (k Kind) String() string {
 // that has the number of the cluster version. Version 2 adds longer texts, the results of the
 // leader's search of history, and the rounding unit of top-ups. Version 3 adds the fields that
 // docs/internals/proposal.md marks with it. Version 4 names the callers of operations. Version 5
-// adds refunds.
-const FormatVersion = 5
+// adds refunds, and version 6 opening balances.
+const FormatVersion = 6
 
 // Cluster versions. docs/compatibility.md says what each of them brings.
 const (

@@ -10,6 +10,8 @@ type Column uint8
 
 // The columns of a report. Those before TransferredOut raise the balance, and the others lower it.
 // Callers see PaidOut and ChargedBack as parts of what was revoked. A reversal lowers these two.
+// OpeningBalances is a net amount that raises the balance. Callers see it as a part of
+// TransferredIn.
 const (
 	PaidIn Column = iota
 	Granted
@@ -21,12 +23,13 @@ const (
 	Revoked
 	PaidOut
 	ChargedBack
+	OpeningBalances
 	columns
 )
 
 // change returns what an amount in this column adds to the balance.
 func (c Column) change(amount int64) int64 {
-	if c < TransferredOut {
+	if c < TransferredOut || c == OpeningBalances {
 		return amount
 	}
 	return -amount
@@ -109,6 +112,10 @@ func (r roles) appendPostings(list []posting, e *format.Entry, slot uint32, code
 	case r[slot] != customer:
 		p.column = transfer(!pays)
 		return append(list, p)
+	case x.OpeningBalance && pays:
+		p.column, p.amount, p.free = OpeningBalances, -e.Amount, -freePaid(e)
+	case x.OpeningBalance:
+		p.column, p.free = OpeningBalances, freeReceived(e)
 	case pays && e.Kind == format.EntryPayout:
 		p.column = PaidOut
 	case pays && e.Kind == format.EntryChargeback && r[e.CreditSlot] == credits:

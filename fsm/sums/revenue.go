@@ -22,6 +22,9 @@ type Line uint8
 const (
 	LineSold Line = iota
 	LineTransferredIn
+	// LineOpeningBalances is the net value that came from another system. Callers see it as a part
+	// of LineTransferredIn.
+	LineOpeningBalances
 	// LineAdded is the value that credit gained when a grant paid for a transfer at face value.
 	LineAdded
 	LineEarned
@@ -141,6 +144,8 @@ func (r *RevenueReport) Run(working func() error) ([]Revenue, error) {
 		returned := row.Lines[LineRevoked] // callers show the sum of these three
 		r.tally.add(&returned, row.Lines[LinePaidOut])
 		r.tally.add(&returned, row.Lines[LineChargedBack])
+		transferred := row.Lines[LineTransferredIn] // and of these two
+		r.tally.add(&transferred, row.Lines[LineOpeningBalances])
 		if row.Currency == "" || *row != (Revenue{Currency: row.Currency}) {
 			rows = append(rows, *row)
 		}

@@ -167,7 +167,7 @@ func sumsIn[K comparable](m map[K]*Sums, key K) *Sums {
 // open sets a row's opening balances from the closing ones.
 func (t *tally) open(r *Row) {
 	r.All.Opening, r.Free.Opening = t.apply(r.All.Closing, &r.All, -1), t.apply(r.Free.Closing, &r.Free, -1)
-	t.checkRevoked(&r.All)
+	t.checkParts(&r.All)
 	if !r.System {
 		t.subtract(&r.OpeningOwed, min(0, r.All.Opening))
 		t.subtract(&r.ClosingOwed, min(0, r.All.Closing))
@@ -204,7 +204,7 @@ func (t *tally) mergeColumns(sum, c *Columns) {
 	for column, amount := range c.Moved {
 		t.add(&sum.Moved[column], amount)
 	}
-	t.checkRevoked(sum)
+	t.checkParts(sum)
 }
 
 // AllRevoked returns what was revoked, paid out and charged back. The sums that a Store returns
@@ -212,6 +212,10 @@ func (t *tally) mergeColumns(sum, c *Columns) {
 func (c *Columns) AllRevoked() int64 {
 	return c.Moved[Revoked] + c.Moved[PaidOut] + c.Moved[ChargedBack]
 }
+
+// AllTransferredIn returns what came from other accounts and from another system. It fits, as the
+// result of AllRevoked does.
+func (c *Columns) AllTransferredIn() int64 { return c.Moved[TransferredIn] + c.Moved[OpeningBalances] }
 
 // totals breaks down the sums of the accounts whose postings were counted in cells. name returns
 // the id of a child account.
@@ -265,9 +269,10 @@ func (t *tally) byChildren(cells []cell, name func(uint32) string) (children []C
 	return children
 }
 
-// checkRevoked checks that the result of AllRevoked fits.
-func (t *tally) checkRevoked(c *Columns) {
-	all := c.Moved[Revoked]
-	t.add(&all, c.Moved[PaidOut])
-	t.add(&all, c.Moved[ChargedBack])
+// checkParts checks that the results of AllRevoked and AllTransferredIn fit.
+func (t *tally) checkParts(c *Columns) {
+	revoked, transferred := c.Moved[Revoked], c.Moved[TransferredIn]
+	t.add(&revoked, c.Moved[PaidOut])
+	t.add(&revoked, c.Moved[ChargedBack])
+	t.add(&transferred, c.Moved[OpeningBalances])
 }

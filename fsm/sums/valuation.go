@@ -66,6 +66,9 @@ func (r *RevenueReport) valueOf(e *format.Entry, slot uint32) *side {
 		s.explainGrants(LineAdded, 1)
 		s.in("").lines[LineAdded] += e.Extension.OtherDebt
 	case !e.HasDebit, e.Kind == format.EntryGrantStarted:
+	case e.More().OpeningBalance: // all that it changes, so nothing is earned
+		s.explainGrants(LineOpeningBalances, 1)
+		s.in("").lines[LineOpeningBalances] += s.toPlain
 	case e.More().Chargeback != nil:
 		s.nameChargeback(e, pays, r.roles[other])
 	case r.roles[other] == customer:

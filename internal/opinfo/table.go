@@ -244,13 +244,13 @@ var answers = map[protoreflect.Name]fields{
 	"Sums": {
 		"opening": Money, "paid_in": Money, "granted": Money, "transferred_in": Money, "transferred_out": Money, "used": Money,
 		"refunded": Money, "expired": Money, "revoked": Money, "closing": Money, "paid_out": Money, "charged_back": Money,
-		"opening_owed": Money, "closing_owed": Money,
+		"opening_owed": Money, "closing_owed": Money, "opening_balances": Money,
 	},
 	"Revenue": {
 		"opening": Money, "sold": Money, "earned": Money, "breakage": Money, "returned": Money, "revoked": Money, "paid_out": Money,
 		"charged_back": Money, "transferred_in": Money, "transferred_out": Money, "added": Money, "closing": Money,
 		"opening_receivable": Money, "closing_receivable": Money, "opening_disputed": Money, "closing_disputed": Money,
-		"closing_ending": Money,
+		"closing_ending": Money, "opening_balances": Money,
 	},
 
 	"TopUpChange": {"amount": Money, "until": Instant},

@@ -91,13 +91,14 @@ func ScopeOf(ctx context.Context) Scope {
 }
 
 // Allows reports whether an operation is in the scope. The entry that it reverses must have been
-// looked up. A copy would pass a ledger's standby, so only writers may send one.
+// looked up. A copy would pass a ledger's standby, and an opening balance all caps, so only
+// writers may send these.
 func (s Scope) Allows(op *format.Operation, books Books) bool {
 	if s == Everything {
 		return true
 	}
 	holds := operations[op.Kind][s]
-	return holds != nil && holds(op, books) && !op.IsCopy()
+	return holds != nil && holds(op, books) && !op.IsCopy() && !op.BooksOpeningBalance()
 }
 
 // Denial tells a caller why an operation is not allowed, and what to do.
@@ -107,5 +108,5 @@ func (s Scope) Denial() string {
 			"and freeze or unfreeze an account: use a token with the role writer (ballast token create)"
 	}
 	return "this needs the role writer. A charger may only debit, hold, capture, void and refund charges, " +
-		"and moves no money between customers: use another token or certificate"
+		"moves no money between customers, and books no opening balances: use another token or certificate"
 }

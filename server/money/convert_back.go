@@ -25,9 +25,11 @@ func fillMovement(p *ballastv1.Operation, o *format.Operation, t *format.Terms) 
 	debit, credit, hold := string(o.Debit), string(o.Credit), string(o.Hold)
 	switch o.Kind {
 	case format.KindCredit:
-		p.Kind = &ballastv1.Operation_Credit{Credit: &ballastv1.Credit{Account: credit, Amount: o.Amount}}
+		p.Kind = &ballastv1.Operation_Credit{Credit: &ballastv1.Credit{Account: credit, Amount: o.Amount, OpeningBalance: t.OpeningBalance}}
 	case format.KindDebit:
-		p.Kind = &ballastv1.Operation_Debit{Debit: &ballastv1.Debit{Account: debit, Amount: o.Amount, Overrun: t.Overrun}}
+		p.Kind = &ballastv1.Operation_Debit{Debit: &ballastv1.Debit{
+			Account: debit, Amount: o.Amount, Overrun: t.Overrun, OpeningBalance: t.OpeningBalance,
+		}}
 	case format.KindTransfer:
 		p.Kind = &ballastv1.Operation_Transfer{Transfer: &ballastv1.Transfer{
 			DebitAccount: debit, CreditAccount: credit, Amount: o.Amount, SpendGrants: t.SpendGrants,

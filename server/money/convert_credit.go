@@ -173,6 +173,7 @@ func fillExtension(p *ballastv1.Entry, e *fsm.StatementEntry) {
 		}
 	}
 	p.Chargeback, p.Disputed, p.ReversesPayout = chargebackProto(x.Chargeback), unlessZero(x.Disputed), unlessZero(x.OfPayout)
+	p.OpeningBalance = unlessZero(x.OpeningBalance)
 	fillCaps(p, e)
 	t := x.Terms
 	if t == nil {

@@ -86,9 +86,10 @@ func (r *operationReader) kind(p *ballastv1.Operation) error {
 	switch k := p.GetKind().(type) {
 	case *ballastv1.Operation_Credit:
 		op.Kind, op.Credit, op.Amount = format.KindCredit, r.bytes(k.Credit.GetAccount()), k.Credit.GetAmount()
+		t.OpeningBalance = k.Credit.GetOpeningBalance()
 	case *ballastv1.Operation_Debit:
 		op.Kind, op.Debit, op.Amount = format.KindDebit, r.bytes(k.Debit.GetAccount()), k.Debit.GetAmount()
-		t.Overrun = k.Debit.GetOverrun()
+		t.Overrun, t.OpeningBalance = k.Debit.GetOverrun(), k.Debit.GetOpeningBalance()
 	case *ballastv1.Operation_Transfer:
 		op.Kind, op.Amount = format.KindTransfer, k.Transfer.GetAmount()
 		op.Debit, op.Credit = r.bytes(k.Transfer.GetDebitAccount()), r.bytes(k.Transfer.GetCreditAccount())

@@ -78,7 +78,8 @@ func revenueProto(r *sums.Revenue, l *ledger.LedgerInfo) *ballastv1.Revenue {
 		Closing: r.Closing.Deferred, ClosingReceivable: r.Closing.Receivable, ClosingDisputed: r.Closing.Disputed,
 		Sold: m[sums.LineSold], Earned: m[sums.LineEarned], Breakage: m[sums.LineBreakage], Added: m[sums.LineAdded],
 		Revoked: m[sums.LineRevoked], PaidOut: m[sums.LinePaidOut], ChargedBack: m[sums.LineChargedBack],
-		TransferredIn: m[sums.LineTransferredIn], TransferredOut: m[sums.LineTransferredOut], ClosingEnding: unlessZero(r.Ending),
+		TransferredIn: m[sums.LineTransferredIn] + m[sums.LineOpeningBalances], TransferredOut: m[sums.LineTransferredOut],
+		OpeningBalances: unlessZero(m[sums.LineOpeningBalances]), ClosingEnding: unlessZero(r.Ending),
 	}
 	p.Returned = p.GetRevoked() + p.GetPaidOut() + p.GetChargedBack()
 	switch decimals, isForeign := limits.CurrencyDecimals(r.Currency); {

@@ -135,3 +135,26 @@ func TestRevenueAfterHistoryHasExpired(t *testing.T) {
 	r.Submit(t, "APPLIED", r.Stamped(chargeBack("dispute", "pack")))
 	r.wantRevenue(t, r.Now, &ballastv1.Revenue{Opening: 4800, Earned: -3200, Returned: 8000, ChargedBack: 8000, ClosingDisputed: 5000})
 }
+
+// Opening balances have their column, whether they are read from entries or from summaries.
+func TestOpeningBalancesAreNeitherSoldNorUsed(t *testing.T) {
+	r := newSelling(t, sums.Config{SummaryEntries: 4, MinRun: 1}, 10000, 8000)
+	r.RaiseVersion(t, format.Version6)
+	lower := func(id string, amount int64) *ballastv1.Operation {
+		return fakes.Op(id, &ballastv1.Debit{Account: "alice", Amount: amount, OpeningBalance: true})
+	}
+	copied := fakes.Op("copy", &ballastv1.Credit{Account: "alice", Amount: 5000, OpeningBalance: true})
+	r.Submit(t, "APPLIED APPLIED", copied, lower("half-of-the-pack", 5000))
+	r.wantRevenueOf(t, nil, &ballastv1.Revenue{Sold: 8000, TransferredIn: 1000, OpeningBalances: new(int64(1000)), Closing: 9000})
+
+	r.Submit(t, "APPLIED", fakes.Op("undo", &ballastv1.Reverse{Sequence: r.Fsm.Head().Sequence}))
+	r.Submit(t, "APPLIED APPLIED", fakes.Debit("use", "alice", 11000), lower("cash", 500))
+	r.wantRevenueOf(t, nil, &ballastv1.Revenue{Sold: 8000, TransferredIn: 4500, OpeningBalances: new(int64(4500)), Earned: 9000, Closing: 3500})
+	q := &ballastv1.GetUsageRequest{Account: "alice"}
+	want := &ballastv1.Sums{Granted: 10000, TransferredIn: 4500, OpeningBalances: new(int64(4500)), Used: 11000, Closing: 3500}
+	wantSame(t, q, r.mustReport(t, &ballastv1.ExportReportRequest{Ledger: "usd"}).GetTotals().GetSums(), want)
+	if r.summarize(t); len(r.summaries()) == 0 {
+		t.Error("there are no summaries")
+	}
+	wantSame(t, q, r.mustUsage(t, q).GetSums(), want)
+}

@@ -19,7 +19,7 @@ func Details(e *ballastv1.Entry) (string, error) {
 		Excess: e.GetExcess(), Spenders: e.GetSpenders(), Payer: e.GetPayer(), Parent: e.GetParent(), Allowance: e.GetAllowance(),
 		CalendarCaps: e.GetCalendarCaps(), Alert: e.GetAlert(),
 		Only: e.GetOnly(), OnlyNumbers: e.GetOnlyNumbers(), Cap: e.GetCap(), RefusingCap: e.GetRefusingCap(),
-		Chargeback: e.GetChargeback(), Disputed: e.Disputed, ReversesPayout: e.ReversesPayout,
+		Chargeback: e.GetChargeback(), Disputed: e.Disputed, ReversesPayout: e.ReversesPayout, OpeningBalance: e.OpeningBalance,
 		DebitRestricted: e.DebitRestricted, CreditRestricted: e.CreditRestricted, AllowanceAlert: e.GetAllowanceAlert(),
 	}
 	b, err := protojson.MarshalOptions{UseProtoNames: true}.Marshal(rest)

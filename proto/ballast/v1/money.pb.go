@@ -1851,9 +1851,12 @@ type Entry struct {
 	// Where its operation stood in an atomic group. Automatic entries, and the second one of an
 	// overrun, lie between those that have it. Absent: it was in none, or the entry is older than
 	// cluster version 4.
-	GroupPlace    *GroupPlace `protobuf:"varint,74,opt,name=group_place,json=groupPlace,proto3,enum=ballast.v1.GroupPlace,oneof" json:"group_place,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	GroupPlace *GroupPlace `protobuf:"varint,74,opt,name=group_place,json=groupPlace,proto3,enum=ballast.v1.GroupPlace,oneof" json:"group_place,omitempty"`
+	// Present and true if this credit or debit books a balance from another system, and on the
+	// reversal of such an entry. It is neither a sale nor usage.
+	OpeningBalance *bool `protobuf:"varint,75,opt,name=opening_balance,json=openingBalance,proto3,oneof" json:"opening_balance,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Entry) Reset() {
@@ -2220,6 +2223,13 @@ func (x *Entry) GetGroupPlace() GroupPlace {
 		return *x.GroupPlace
 	}
 	return GroupPlace_GROUP_PLACE_UNSPECIFIED
+}
+
+func (x *Entry) GetOpeningBalance() bool {
+	if x != nil && x.OpeningBalance != nil {
+		return *x.OpeningBalance
+	}
+	return false
 }
 
 // AllowanceAlert says that the spending of an allowance's period has reached a level.
@@ -5504,7 +5514,7 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x14ListAccountsResponse\x12/\n" +
 	"\baccounts\x18\x01 \x03(\v2\x13.ballast.v1.AccountR\baccounts\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12+\n" +
-	"\x05state\x18\x03 \x01(\v2\x15.ballast.v1.ReadStateR\x05state\"\xb8\x0f\n" +
+	"\x05state\x18\x03 \x01(\v2\x15.ballast.v1.ReadStateR\x05state\"\xfa\x0f\n" +
 	"\x05Entry\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x19\n" +
 	"\blog_time\x18\x02 \x01(\x03R\alogTime\x12)\n" +
@@ -5559,12 +5569,14 @@ const file_ballast_v1_money_proto_rawDesc = "" +
 	"\x03cap\x18H \x01(\v2\x1a.ballast.v1.CalendarCapUseR\x03cap\x12:\n" +
 	"\frefusing_cap\x18I \x01(\v2\x17.ballast.v1.RefusingCapR\vrefusingCap\x12<\n" +
 	"\vgroup_place\x18J \x01(\x0e2\x16.ballast.v1.GroupPlaceH\x04R\n" +
-	"groupPlace\x88\x01\x01B\v\n" +
+	"groupPlace\x88\x01\x01\x12,\n" +
+	"\x0fopening_balance\x18K \x01(\bH\x05R\x0eopeningBalance\x88\x01\x01B\v\n" +
 	"\t_disputedB\x12\n" +
 	"\x10_reverses_payoutB\x13\n" +
 	"\x11_debit_restrictedB\x14\n" +
 	"\x12_credit_restrictedB\x0e\n" +
-	"\f_group_place\"\xa4\x01\n" +
+	"\f_group_placeB\x12\n" +
+	"\x10_opening_balance\"\xa4\x01\n" +
 	"\x0eAllowanceAlert\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\apercent\x18\x02 \x01(\rR\apercent\x12\x14\n" +

@@ -1031,9 +1031,12 @@ type Credit struct {
 	// system accounts).
 	Account string `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
 	// Minor units of the account's ledger, 1 to 2^63-1.
-	Amount        int64 `protobuf:"varint,2,opt,name=amount,proto3" json:"amount,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Amount int64 `protobuf:"varint,2,opt,name=amount,proto3" json:"amount,omitempty"`
+	// The amount is a balance from another system, or raises such a balance. It is not a sale, and it
+	// is earned when it is spent. Only writers and operators may set it. Needs cluster version 6.
+	OpeningBalance bool `protobuf:"varint,3,opt,name=opening_balance,json=openingBalance,proto3" json:"opening_balance,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Credit) Reset() {
@@ -1080,6 +1083,13 @@ func (x *Credit) GetAmount() int64 {
 	return 0
 }
 
+func (x *Credit) GetOpeningBalance() bool {
+	if x != nil {
+		return x.OpeningBalance
+	}
+	return false
+}
+
 // Debit lowers the posted balance of an account. It is refused if `available` is less than the
 // amount.
 type Debit struct {
@@ -1091,9 +1101,13 @@ type Debit struct {
 	// The work is already delivered, so book it even beyond the caps and below an `available` of 0,
 	// down to the debt limit. It still counts against the caps, and freezes apply. Needs cluster
 	// version 3.
-	Overrun       bool `protobuf:"varint,3,opt,name=overrun,proto3" json:"overrun,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Overrun bool `protobuf:"varint,3,opt,name=overrun,proto3" json:"overrun,omitempty"`
+	// The amount lowers a balance from another system, or is a debt from there. It goes back to the
+	// ledger's system account of credits. It is neither usage nor revenue, and no cap counts it. Only
+	// writers and operators may set it. Needs cluster version 6.
+	OpeningBalance bool `protobuf:"varint,4,opt,name=opening_balance,json=openingBalance,proto3" json:"opening_balance,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Debit) Reset() {
@@ -1143,6 +1157,13 @@ func (x *Debit) GetAmount() int64 {
 func (x *Debit) GetOverrun() bool {
 	if x != nil {
 		return x.Overrun
+	}
+	return false
+}
+
+func (x *Debit) GetOpeningBalance() bool {
+	if x != nil {
+		return x.OpeningBalance
 	}
 	return false
 }
@@ -4126,14 +4147,16 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"chargeback\x123\n" +
 	"\tadd_extra\x188 \x01(\v2\x14.ballast.v1.AddExtraH\x00R\baddExtra\x12,\n" +
 	"\x06refund\x189 \x01(\v2\x12.ballast.v1.RefundH\x00R\x06refundB\x06\n" +
-	"\x04kind\":\n" +
+	"\x04kind\"c\n" +
 	"\x06Credit\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
-	"\x06amount\x18\x02 \x01(\x03R\x06amount\"S\n" +
+	"\x06amount\x18\x02 \x01(\x03R\x06amount\x12'\n" +
+	"\x0fopening_balance\x18\x03 \x01(\bR\x0eopeningBalance\"|\n" +
 	"\x05Debit\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\x03R\x06amount\x12\x18\n" +
-	"\aoverrun\x18\x03 \x01(\bR\aoverrun\"\x91\x01\n" +
+	"\aoverrun\x18\x03 \x01(\bR\aoverrun\x12'\n" +
+	"\x0fopening_balance\x18\x04 \x01(\bR\x0eopeningBalance\"\x91\x01\n" +
 	"\bTransfer\x12#\n" +
 	"\rdebit_account\x18\x01 \x01(\tR\fdebitAccount\x12%\n" +
 	"\x0ecredit_account\x18\x02 \x01(\tR\rcreditAccount\x12\x16\n" +

@@ -179,7 +179,7 @@ type Sums struct {
 	PaidIn int64 `protobuf:"varint,2,opt,name=paid_in,json=paidIn,proto3" json:"paid_in,omitempty"`
 	// Grants and allowances.
 	Granted int64 `protobuf:"varint,3,opt,name=granted,proto3" json:"granted,omitempty"`
-	// Money from other accounts.
+	// Money from other accounts, and `opening_balances`.
 	TransferredIn int64 `protobuf:"varint,4,opt,name=transferred_in,json=transferredIn,proto3" json:"transferred_in,omitempty"`
 	// Money to other accounts.
 	TransferredOut int64 `protobuf:"varint,5,opt,name=transferred_out,json=transferredOut,proto3" json:"transferred_out,omitempty"`
@@ -201,9 +201,12 @@ type Sums struct {
 	// Absent: 0, or these are sums by code, child or day.
 	OpeningOwed *int64 `protobuf:"varint,13,opt,name=opening_owed,json=openingOwed,proto3,oneof" json:"opening_owed,omitempty"`
 	// The same at the end of the period. What customers have is `closing` plus this.
-	ClosingOwed   *int64 `protobuf:"varint,14,opt,name=closing_owed,json=closingOwed,proto3,oneof" json:"closing_owed,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	ClosingOwed *int64 `protobuf:"varint,14,opt,name=closing_owed,json=closingOwed,proto3,oneof" json:"closing_owed,omitempty"`
+	// How much of `transferred_in` were balances from another system, less their corrections and the
+	// debts from there. It can be below 0. Absent: 0.
+	OpeningBalances *int64 `protobuf:"varint,15,opt,name=opening_balances,json=openingBalances,proto3,oneof" json:"opening_balances,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Sums) Reset() {
@@ -330,6 +333,13 @@ func (x *Sums) GetOpeningOwed() int64 {
 func (x *Sums) GetClosingOwed() int64 {
 	if x != nil && x.ClosingOwed != nil {
 		return *x.ClosingOwed
+	}
+	return 0
+}
+
+func (x *Sums) GetOpeningBalances() int64 {
+	if x != nil && x.OpeningBalances != nil {
+		return *x.OpeningBalances
 	}
 	return 0
 }
@@ -1547,7 +1557,7 @@ const file_ballast_v1_report_proto_rawDesc = "" +
 	"\btimezone\x18\x03 \x01(\tR\btimezone\x12%\n" +
 	"\x02by\x18\x04 \x01(\x0e2\x15.ballast.v1.TimeBasisR\x02by\x12\x14\n" +
 	"\x05month\x18\x05 \x01(\tR\x05month\x12\x10\n" +
-	"\x03day\x18\x06 \x01(\tR\x03day\"\xf9\x03\n" +
+	"\x03day\x18\x06 \x01(\tR\x03day\"\xbe\x04\n" +
 	"\x04Sums\x12\x18\n" +
 	"\aopening\x18\x01 \x01(\x03R\aopening\x12\x17\n" +
 	"\apaid_in\x18\x02 \x01(\x03R\x06paidIn\x12\x18\n" +
@@ -1563,11 +1573,13 @@ const file_ballast_v1_report_proto_rawDesc = "" +
 	"\bpaid_out\x18\v \x01(\x03H\x00R\apaidOut\x88\x01\x01\x12&\n" +
 	"\fcharged_back\x18\f \x01(\x03H\x01R\vchargedBack\x88\x01\x01\x12&\n" +
 	"\fopening_owed\x18\r \x01(\x03H\x02R\vopeningOwed\x88\x01\x01\x12&\n" +
-	"\fclosing_owed\x18\x0e \x01(\x03H\x03R\vclosingOwed\x88\x01\x01B\v\n" +
+	"\fclosing_owed\x18\x0e \x01(\x03H\x03R\vclosingOwed\x88\x01\x01\x12.\n" +
+	"\x10opening_balances\x18\x0f \x01(\x03H\x04R\x0fopeningBalances\x88\x01\x01B\v\n" +
 	"\t_paid_outB\x0f\n" +
 	"\r_charged_backB\x0f\n" +
 	"\r_opening_owedB\x0f\n" +
-	"\r_closing_owed\"\xa3\x01\n" +
+	"\r_closing_owedB\x13\n" +
+	"\x11_opening_balances\"\xa3\x01\n" +
 	"\vAccountSums\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06parent\x18\x02 \x01(\tR\x06parent\x12\x16\n" +

@@ -48,7 +48,7 @@ type Revenue struct {
 	PaidOut int64 `protobuf:"varint,10,opt,name=paid_out,json=paidOut,proto3" json:"paid_out,omitempty"`
 	// Chargebacks, less their reversals.
 	ChargedBack int64 `protobuf:"varint,11,opt,name=charged_back,json=chargedBack,proto3" json:"charged_back,omitempty"`
-	// Money from other accounts, at face value.
+	// Money from other accounts, at face value, and `opening_balances`.
 	TransferredIn int64 `protobuf:"varint,12,opt,name=transferred_in,json=transferredIn,proto3" json:"transferred_in,omitempty"`
 	// Money to other accounts, at face value.
 	TransferredOut int64 `protobuf:"varint,13,opt,name=transferred_out,json=transferredOut,proto3" json:"transferred_out,omitempty"`
@@ -67,8 +67,11 @@ type Revenue struct {
 	// The part of `closing` that expired at the instant at which the period ended. It is breakage of
 	// the next period. Absent: none, or the period is not over.
 	ClosingEnding *int64 `protobuf:"varint,20,opt,name=closing_ending,json=closingEnding,proto3,oneof" json:"closing_ending,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// How much of `transferred_in` were balances from another system, less their corrections and the
+	// debts from there. It can be below 0. Absent: 0.
+	OpeningBalances *int64 `protobuf:"varint,21,opt,name=opening_balances,json=openingBalances,proto3,oneof" json:"opening_balances,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Revenue) Reset() {
@@ -241,6 +244,13 @@ func (x *Revenue) GetClosingEnding() int64 {
 	return 0
 }
 
+func (x *Revenue) GetOpeningBalances() int64 {
+	if x != nil && x.OpeningBalances != nil {
+		return *x.OpeningBalances
+	}
+	return 0
+}
+
 // ExportRevenueRequest selects a ledger and a period.
 type ExportRevenueRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -393,7 +403,7 @@ var File_ballast_v1_revenue_proto protoreflect.FileDescriptor
 const file_ballast_v1_revenue_proto_rawDesc = "" +
 	"\n" +
 	"\x18ballast/v1/revenue.proto\x12\n" +
-	"ballast.v1\x1a\x17ballast/v1/report.proto\"\x9a\x05\n" +
+	"ballast.v1\x1a\x17ballast/v1/report.proto\"\xdf\x05\n" +
 	"\aRevenue\x12\x1a\n" +
 	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12\x14\n" +
 	"\x05scale\x18\x02 \x01(\rR\x05scale\x12\x14\n" +
@@ -415,8 +425,10 @@ const file_ballast_v1_revenue_proto_rawDesc = "" +
 	"\x12closing_receivable\x18\x11 \x01(\x03R\x11closingReceivable\x12)\n" +
 	"\x10opening_disputed\x18\x12 \x01(\x03R\x0fopeningDisputed\x12)\n" +
 	"\x10closing_disputed\x18\x13 \x01(\x03R\x0fclosingDisputed\x12*\n" +
-	"\x0eclosing_ending\x18\x14 \x01(\x03H\x00R\rclosingEnding\x88\x01\x01B\x11\n" +
-	"\x0f_closing_ending\"\xb8\x01\n" +
+	"\x0eclosing_ending\x18\x14 \x01(\x03H\x00R\rclosingEnding\x88\x01\x01\x12.\n" +
+	"\x10opening_balances\x18\x15 \x01(\x03H\x01R\x0fopeningBalances\x88\x01\x01B\x11\n" +
+	"\x0f_closing_endingB\x13\n" +
+	"\x11_opening_balances\"\xb8\x01\n" +
 	"\x14ExportRevenueRequest\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12*\n" +
 	"\x06period\x18\x02 \x01(\v2\x12.ballast.v1.PeriodR\x06period\x12\x1a\n" +

@@ -727,6 +727,9 @@ class GetTopUpPolicyOptions(TypedDict, total=False):
 class CreditOptions(TypedDict, total=False):
     """The options of credit."""
 
+    opening_balance: bool
+    """The amount is a balance from another system, or raises such a balance. It is not a sale, and it is earned when it
+    is spent. Only writers and operators may set it. Needs cluster version 6."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -757,6 +760,10 @@ class DebitOptions(TypedDict, total=False):
     overrun: bool
     """The work is already delivered, so book it even beyond the caps and below an `available` of 0, down to the debt
     limit. It still counts against the caps, and freezes apply. Needs cluster version 3."""
+    opening_balance: bool
+    """The amount lowers a balance from another system, or is a debt from there. It goes back to the ledger's system
+    account of credits. It is neither usage nor revenue, and no cap counts it. Only writers and operators may set it.
+    Needs cluster version 6."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -1018,6 +1025,9 @@ class OperationCredit(TypedDict, total=False):
     """The account to raise: 1 to 64 bytes of printable text, not starting with '@' (reserved for system accounts)."""
     amount: Amount
     """An amount of the account's ledger, more than 0. A decimal of the ledger, such as "5.00"."""
+    opening_balance: bool
+    """The amount is a balance from another system, or raises such a balance. It is not a sale, and it is earned when it
+    is spent. Only writers and operators may set it. Needs cluster version 6."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""
@@ -1048,6 +1058,10 @@ class OperationDebit(TypedDict, total=False):
     overrun: bool
     """The work is already delivered, so book it even beyond the caps and below an `available` of 0, down to the debt
     limit. It still counts against the caps, and freezes apply. Needs cluster version 3."""
+    opening_balance: bool
+    """The amount lowers a balance from another system, or is a debt from there. It goes back to the ledger's system
+    account of credits. It is neither usage nor revenue, and no cap counts it. Only writers and operators may set it.
+    Needs cluster version 6."""
     reference: str
     """The caller's own reference, up to 255 bytes (before cluster version 2: 64) of UTF-8 without control
     characters."""

@@ -208,7 +208,7 @@ class Sums(Record):
     granted_units: int
     """`granted` in minor units: a whole number."""
     transferred_in: Decimal
-    """Money from other accounts. A decimal of the ledger, such as "5.00"."""
+    """Money from other accounts, and `opening_balances`. A decimal of the ledger, such as "5.00"."""
     transferred_in_units: int
     """`transferred_in` in minor units: a whole number."""
     transferred_out: Decimal
@@ -255,6 +255,11 @@ class Sums(Record):
     "5.00"."""
     closing_owed_units: int | None
     """`closing_owed` in minor units: a whole number."""
+    opening_balances: Decimal | None
+    """How much of `transferred_in` were balances from another system, less their corrections and the debts from there.
+    It can be below 0. Absent: 0. A decimal of the ledger, such as "5.00"."""
+    opening_balances_units: int | None
+    """`opening_balances` in minor units: a whole number."""
 
 
 class AccountSums(Record):
@@ -377,7 +382,7 @@ class Revenue(Record):
     charged_back_units: int
     """`charged_back` in minor units: a whole number."""
     transferred_in: Decimal
-    """Money from other accounts, at face value. A decimal of the ledger, such as "5.00"."""
+    """Money from other accounts, at face value, and `opening_balances`. A decimal of the ledger, such as "5.00"."""
     transferred_in_units: int
     """`transferred_in` in minor units: a whole number."""
     transferred_out: Decimal
@@ -415,6 +420,11 @@ class Revenue(Record):
     Absent: none, or the period is not over. A decimal of the ledger, such as "5.00"."""
     closing_ending_units: int | None
     """`closing_ending` in minor units: a whole number."""
+    opening_balances: Decimal | None
+    """How much of `transferred_in` were balances from another system, less their corrections and the debts from there.
+    It can be below 0. Absent: 0. A decimal of the ledger, such as "5.00"."""
+    opening_balances_units: int | None
+    """`opening_balances` in minor units: a whole number."""
 
 
 class ExportRevenueAnswer(Record):
@@ -1131,6 +1141,9 @@ class Entry(Record):
     group_place: Literal["first", "middle", "last"] | None
     """Where its operation stood in an atomic group. Automatic entries, and the second one of an overrun, lie between
     those that have it. Absent: it was in none, or the entry is older than cluster version 4."""
+    opening_balance: bool | None
+    """Present and true if this credit or debit books a balance from another system, and on the reversal of such an
+    entry. It is neither a sale nor usage."""
 
 
 class GetStatementAnswer(Record):
