@@ -17,7 +17,7 @@ import (
 func newCreditCommand(a *cli.App) *cobra.Command {
 	var flags operationFlags
 	var bound string
-	var partial bool
+	var partial, opening bool
 	cmd := &cobra.Command{
 		Use:     "credit ACCOUNT AMOUNT",
 		Short:   "Add money to an account",
@@ -25,6 +25,9 @@ func newCreditCommand(a *cli.App) *cobra.Command {
 		Args:    cli.Args("ACCOUNT", "AMOUNT"),
 	}
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
+		if err := cli.Excludes(cmd.Flags(), "opening-balance", "partial", "bound"); err != nil {
+			return err
+		}
 		d, err := ofAccount(ctx, c, args[0])
 		if err != nil {
 			return err
@@ -33,7 +36,7 @@ func newCreditCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		op := client.NewCredit(args[0], units)
+		op := client.NewCredit(args[0], units, optionIf(opening, client.AsOpeningBalance()))
 		if cmd.Flags().Changed("bound") {
 			if op, err = boundedChange(args[0], units, bound, partial, d); err != nil {
 				return err
@@ -48,8 +51,9 @@ func newCreditCommand(a *cli.App) *cobra.Command {
 	})
 	cmd.Flags().StringVar(&bound, "bound", "", "refuse if more than this `amount` would be available afterwards")
 	cmd.Flags().BoolVar(&partial, "partial", false, "with --bound: add as much as fits")
+	cmd.Flags().BoolVar(&opening, "opening-balance", false, "book a balance from another system, which is not a sale")
 	flags.addFlags(cmd.Flags())
-	cli.MarkRare(cmd.Flags(), "docs/reference/cli.md", "bound", "partial")
+	cli.MarkRare(cmd.Flags(), "docs/reference/cli.md", "bound", "partial", "opening-balance")
 	return cmd
 }
 
@@ -71,7 +75,7 @@ func boundedChange(account string, units int64, bound string, partial bool, d de
 func newDebitCommand(a *cli.App) *cobra.Command {
 	var flags operationFlags
 	var bound string
-	var partial, overrun bool
+	var partial, overrun, opening bool
 	cmd := &cobra.Command{
 		Use:   "debit ACCOUNT AMOUNT",
 		Short: "Take money from an account",
@@ -81,8 +85,10 @@ func newDebitCommand(a *cli.App) *cobra.Command {
 		Args: cli.Args("ACCOUNT", "AMOUNT"),
 	}
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
-		if err := cli.Excludes(cmd.Flags(), "overrun", "partial", "bound"); err != nil {
-			return err
+		for _, flag := range []string{"overrun", "opening-balance"} {
+			if err := cli.Excludes(cmd.Flags(), flag, "partial", "bound"); err != nil {
+				return err
+			}
 		}
 		d, err := ofAccount(ctx, c, args[0])
 		if err != nil {
@@ -92,7 +98,7 @@ func newDebitCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		op := client.NewDebit(args[0], units, optionIf(overrun, client.WithOverrun()))
+		op := client.NewDebit(args[0], units, optionIf(overrun, client.WithOverrun()), optionIf(opening, client.AsOpeningBalance()))
 		if cmd.Flags().Changed("bound") {
 			if op, err = boundedChange(args[0], -units, bound, partial, d); err != nil {
 				return err
@@ -108,7 +114,8 @@ func newDebitCommand(a *cli.App) *cobra.Command {
 	cmd.Flags().BoolVar(&partial, "partial", false, partialHelp)
 	cmd.Flags().BoolVar(&overrun, "overrun", false, "book work that is already delivered: beyond the caps, down to the debt limit")
 	cmd.Flags().StringVar(&bound, "bound", "", "refuse if less than this `amount` would be available afterwards")
-	cli.MarkRare(cmd.Flags(), "docs/reference/cli.md", "bound")
+	cmd.Flags().BoolVar(&opening, "opening-balance", false, "lower a balance from another system, which is not usage")
+	cli.MarkRare(cmd.Flags(), "docs/reference/cli.md", "bound", "opening-balance")
 	flags.addFlags(cmd.Flags())
 	return cmd
 }

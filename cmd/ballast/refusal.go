@@ -12,6 +12,7 @@ import (
 	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/activity"
 	"github.com/ballastdb/ballast/views/refusal"
 )
 
@@ -149,6 +150,9 @@ func usedBefore(ctx context.Context, c *client.Client, id string, result *ballas
 func didInWords(e *ballastv1.Entry) string {
 	d, when := denomination{ledger: e.GetLedger(), scale: e.GetScale()}, ", at "+timetext.Words(e.GetLogTime())
 	kind, amount := opinfo.KindName(e.GetKind()), d.format(e.GetAmount())
+	if e.GetOpeningBalance() {
+		kind = activity.KindInWords(e)
+	}
 	switch e.GetKind() {
 	case ballastv1.EntryKind_ENTRY_KIND_CREDIT:
 		return fmt.Sprintf("%s of %s to %s%s", kind, amount, cli.ShellWord(e.GetCreditAccount()), when)

@@ -59,6 +59,8 @@ type entryView struct {
 	Spender string `json:"spender,omitempty"`
 	Payer   string `json:"payer,omitempty"`
 	Overrun bool   `json:"overrun,omitempty"`
+	// OpeningBalance marks a balance from another system, or a correction of it.
+	OpeningBalance bool `json:"opening_balance,omitempty"`
 	// Grant is the grant that the entry is about. Parts are those that paid, or got money back.
 	Grant string          `json:"grant,omitempty"`
 	Parts []activity.Part `json:"parts,omitempty"`
@@ -302,6 +304,8 @@ func viewEntry(entry *ballastv1.Entry, account string, d denomination) entryView
 		Grant: entry.GetGrant().GetId(), Parts: activity.PartsOf(entry), Caller: entry.GetCaller(), paidView: viewPaid(entry, d),
 		Allowance:    cmp.Or(entry.GetGrant().GetAllowance(), entry.GetAllowance().GetName(), entry.GetAllowanceAlert().GetName()),
 		AlertPercent: cmp.Or(entry.GetAllowanceAlert().GetPercent(), entry.GetAlert().GetCap().GetAlertPercent()),
+
+		OpeningBalance: entry.GetOpeningBalance(),
 	}
 	v.Restricted, v.RestrictedUnits = d.unlessZero(side.Restricted)
 	if h := entry.GetHold(); h != nil {
@@ -389,5 +393,11 @@ func (v *statementView) grid(brief bool) *render.Grid {
 	}
 	addColumnIfUsed(g, render.Column{Name: "allowance", Drop: 7}, v.Entries, func(e entryView) string { return e.Allowance })
 	addColumnIfUsed(g, render.Column{Name: "alert", Right: true, Drop: 7}, v.Entries, entryView.alertInWords)
+	addColumnIfUsed(g, render.Column{Name: "opening_balance", Drop: 7}, v.Entries, func(e entryView) string {
+		if e.OpeningBalance {
+			return "true"
+		}
+		return ""
+	})
 	return g
 }

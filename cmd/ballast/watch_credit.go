@@ -33,6 +33,7 @@ type feedCredit struct {
 	Disputed       string               `json:"disputed,omitempty"`
 	DisputedUnits  string               `json:"disputed_units,omitempty"`
 	ReversesPayout bool                 `json:"reverses_payout,omitempty"`
+	OpeningBalance bool                 `json:"opening_balance,omitempty"`
 
 	DebitRestricted       string              `json:"debit_restricted,omitempty"`
 	DebitRestrictedUnits  string              `json:"debit_restricted_units,omitempty"`
@@ -115,7 +116,7 @@ func viewFeedCredit(e *ballastv1.Entry, d denomination) feedCredit {
 	v := feedCredit{
 		DueTime: dueTime(e), Parts: activity.PartsOf(e), Overrun: e.GetOverrun(),
 		Spenders: e.GetSpenders(), Payer: e.GetPayer(), Parent: e.GetParent(),
-		Chargeback: activity.ChargebackOf(e), ReversesPayout: e.GetReversesPayout(),
+		Chargeback: activity.ChargebackOf(e), ReversesPayout: e.GetReversesPayout(), OpeningBalance: e.GetOpeningBalance(),
 	}
 	v.Disputed, v.DisputedUnits = d.unlessZero(e.GetDisputed())
 	v.Excess, v.ExcessUnits = d.unlessZero(e.GetExcess())

@@ -316,6 +316,8 @@ func movementInWords(e *ballastv1.Entry, d denomination) string {
 		text += fmt.Sprintf(" of #%d", e.GetReversedSequence())
 	case e.GetAsked() != 0:
 		text = "at most " + d.format(e.GetAsked()) + ":"
+	case e.GetOpeningBalance():
+		text = activity.KindInWords(e)
 	case e.GetOverrun():
 		text = "overrun " + text
 	}

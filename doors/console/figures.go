@@ -54,6 +54,7 @@ type movement struct {
 var (
 	opening   = movement{"", "Opening balance", "all customers' balances at the start", (*ballastv1.Sums).GetOpening, true}
 	movements = []movement{
+		{"+", "Brought over", "opening balances from another system, less corrections", (*ballastv1.Sums).GetOpeningBalances, false},
 		{"+", "Paid in", "credits and top-ups", (*ballastv1.Sums).GetPaidIn, true},
 		{"+", "Granted", "grants, allowances and goodwill", (*ballastv1.Sums).GetGranted, false},
 		{"−", "Used", "charges and captured holds", (*ballastv1.Sums).GetUsed, true},

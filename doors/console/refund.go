@@ -17,7 +17,7 @@ import (
 // isCharge reports whether an entry took money from an account in a way that can be refunded.
 func isCharge(e *ballastv1.Entry, account string) bool {
 	paid := activity.SideOf(e, account).Units < 0 && !activity.IsSystem(account)
-	return paid && opinfo.OfEntry(e.GetKind()).Charge && e.GetGrant() == nil
+	return paid && opinfo.OfEntry(e.GetKind()).Charge && e.GetGrant() == nil && !e.GetOpeningBalance()
 }
 
 // charge is an entry that can be refunded, with the sum of its refunds so far.

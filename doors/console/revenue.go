@@ -38,6 +38,7 @@ var revenueMeanings = map[string]string{
 	"earned":                   "the value of what they used, less refunds",
 	"breakage":                 "the value of what expired",
 	"returned":                 "money that went back to them",
+	"transferred in":           "money from other customers, and balances from another system",
 	"added by spending grants": "free or discounted credit that paid for a transfer",
 	"change in receivable":     "use on credit, less what was paid of it",
 	"deferred at close":        "what customers had paid for their credit at the end",

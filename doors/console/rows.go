@@ -82,7 +82,7 @@ func (r *row) Anchor() string {
 func kindOf(e *ballastv1.Entry, words string) string {
 	betweenCustomers := e.GetAmount() != 0 && !activity.IsSystem(e.GetDebitAccount()) && !activity.IsSystem(e.GetCreditAccount())
 	switch {
-	case betweenCustomers:
+	case betweenCustomers, e.GetOpeningBalance():
 		return capitalized(words)
 	case e.GetOverrun() && e.GetHold() == nil:
 		return "Overrun charge"
@@ -208,7 +208,7 @@ func (r *row) Refundable() bool { return r.UndoneBy == 0 && isCharge(r.Entry, r.
 
 // Undone returns the word for an event that was reversed.
 func (r *row) Undone() string {
-	if kind := opinfo.OfEntry(r.Entry.GetKind()); !kind.Charge && !kind.Payment {
+	if kind := opinfo.OfEntry(r.Entry.GetKind()); !kind.Charge && !kind.Payment || r.Entry.GetOpeningBalance() {
 		return "reversed"
 	}
 	return "refunded"

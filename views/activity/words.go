@@ -26,6 +26,8 @@ func KindInWords(e *ballastv1.Entry) string {
 		return "part of a grant revoked"
 	case e.GetAllowance().GetOff():
 		return "allowance ended"
+	case e.GetOpeningBalance() && e.GetReversedSequence() == 0:
+		return "opening balance"
 	case e.GetOverrun() && e.GetHold() == nil:
 		return "overrun " + words
 	case makesGrant(e) && e.GetGrant().GetFree():

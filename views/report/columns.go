@@ -45,16 +45,22 @@ var Movements = []Column{
 
 // withBalances are the movements between an opening and a closing balance.
 var withBalances = slices.Concat(
-	[]Column{{"opening", Balance, (*ballastv1.Sums).GetOpening}}, Movements, []Column{{"closing", Balance, (*ballastv1.Sums).GetClosing}})
+	[]Column{{"opening", Balance, (*ballastv1.Sums).GetOpening}}, Movements, []Column{{"closing", Balance, (*ballastv1.Sums).GetClosing}},
+)
 
 // The columns that say more about others. They have no paid and free part, and no sign.
 var (
 	// ofRevoked are parts of what was revoked.
 	ofRevoked = []Column{{Name: "paid_out", Of: (*ballastv1.Sums).GetPaidOut}, {Name: "charged_back", Of: (*ballastv1.Sums).GetChargedBack}}
+	// ofTransferredIn is the part of what was transferred in that came from another system.
+	ofTransferredIn = []Column{{Name: "opening_balances", Of: (*ballastv1.Sums).GetOpeningBalances}}
+	// partsOf has these parts by the name of their column.
+	partsOf  = map[string][]Column{"revoked": ofRevoked, "transferred_in": ofTransferredIn}
+	allParts = slices.Concat(ofRevoked, ofTransferredIn)
 	// withOwed adds how much of the balances is what customers owe.
 	withOwed = slices.Concat(ofRevoked, []Column{
 		{Name: "opening_owed", Of: (*ballastv1.Sums).GetOpeningOwed}, {Name: "closing_owed", Of: (*ballastv1.Sums).GetClosingOwed},
-	})
+	}, ofTransferredIn)
 )
 
 // Line is a line of a report's totals, for people.
@@ -71,8 +77,8 @@ func Lines(total Row) (lines []Line) {
 	detail := func(label string, amount int64) { lines = append(lines, Line{"  " + label, []int64{amount}}) }
 	for _, c := range Totals.Columns {
 		lines = append(lines, Line{c.Label(), []int64{c.Of(total.All), total.Paid(c), c.Of(total.Free)}})
-		for _, part := range ofRevoked {
-			if amount := part.Of(total.All); c.Name == "revoked" && amount != 0 {
+		for _, part := range partsOf[c.Name] {
+			if amount := part.Of(total.All); amount != 0 {
 				detail("of which "+part.Label(), amount)
 			}
 		}
@@ -107,8 +113,8 @@ type Layout struct {
 // The tables of a report.
 var (
 	Accounts = Layout{"accounts", []string{"account"}, withBalances, withOwed}
-	Codes    = Layout{"codes", []string{"code", "code_name"}, Movements, ofRevoked}
-	Days     = Layout{"days", []string{"date"}, withBalances, ofRevoked}
+	Codes    = Layout{"codes", []string{"code", "code_name"}, Movements, allParts}
+	Days     = Layout{"days", []string{"date"}, withBalances, allParts}
 	Totals   = Layout{"totals", nil, withBalances, withOwed}
 )
 

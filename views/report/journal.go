@@ -22,6 +22,7 @@ const (
 	receivableAccount = "assets:receivable"
 	deferredAccount   = "liabilities:deferred revenue"
 	transfersAccount  = "liabilities:other customers"
+	openingAccount    = "equity:opening balances"
 	earnedAccount     = "revenue:earned"
 	breakageAccount   = "revenue:breakage"
 	givenAccount      = "expenses:credit given"
@@ -39,9 +40,14 @@ var bookings = []struct {
 	{"credit revoked", deferredAccount, clearingAccount, (*ballastv1.Revenue).GetRevoked},
 	{"payouts", deferredAccount, clearingAccount, (*ballastv1.Revenue).GetPaidOut},
 	{"chargebacks", deferredAccount, clearingAccount, (*ballastv1.Revenue).GetChargedBack},
-	{"transfers", transfersAccount, deferredAccount, func(r *ballastv1.Revenue) int64 { return r.GetTransferredIn() - r.GetTransferredOut() }},
+	{"transfers", transfersAccount, deferredAccount, fromOtherCustomers},
+	{"opening balances", openingAccount, deferredAccount, (*ballastv1.Revenue).GetOpeningBalances},
 	{"grants spent on transfers", givenAccount, deferredAccount, (*ballastv1.Revenue).GetAdded},
 	{"change in receivable", receivableAccount, deferredAccount, moreReceivable},
+}
+
+func fromOtherCustomers(r *ballastv1.Revenue) int64 {
+	return r.GetTransferredIn() - r.GetOpeningBalances() - r.GetTransferredOut()
 }
 
 // WriteJournal writes the report as debits and credits that balance, in CSV with a row for each.
@@ -86,10 +92,11 @@ func inWholeCoins(r *ballastv1.Revenue) *ballastv1.Revenue {
 	}
 	coin := int64(math.Pow10(int(r.GetScale()) - int(decimals)))
 	round := func(units int64) int64 { return units/coin + units%coin*2/coin }
+	openingBalances := round(r.GetOpeningBalances())
 	v := &ballastv1.Revenue{
 		Currency: r.GetCurrency(), Scale: uint32(decimals), Sold: round(r.GetSold()), Breakage: round(r.GetBreakage()),
 		Revoked: round(r.GetRevoked()), PaidOut: round(r.GetPaidOut()), ChargedBack: round(r.GetChargedBack()),
-		TransferredIn: round(r.GetTransferredIn() - r.GetTransferredOut()), Added: round(r.GetAdded()),
+		TransferredIn: round(fromOtherCustomers(r)) + openingBalances, OpeningBalances: &openingBalances, Added: round(r.GetAdded()),
 		OpeningReceivable: round(r.GetOpeningReceivable()), ClosingReceivable: round(r.GetClosingReceivable()),
 	}
 	earned := round(r.GetOpening()) - round(r.GetClosing())

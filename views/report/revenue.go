@@ -37,6 +37,7 @@ var revenueLines = []revenueLine{
 	{"paid_out", "  of which paid out", (*ballastv1.Revenue).GetPaidOut, true},
 	{"charged_back", "  of which charged back", (*ballastv1.Revenue).GetChargedBack, true},
 	{"transferred_in", "+ transferred in", (*ballastv1.Revenue).GetTransferredIn, true},
+	{"", "  of which opening balances", (*ballastv1.Revenue).GetOpeningBalances, true},
 	{"transferred_out", "- transferred out", (*ballastv1.Revenue).GetTransferredOut, true},
 	{"added", "+ added by spending grants", (*ballastv1.Revenue).GetAdded, true},
 	{"", "+ change in receivable", moreReceivable, true},
@@ -47,6 +48,7 @@ var revenueLines = []revenueLine{
 	{"opening_disputed", "", (*ballastv1.Revenue).GetOpeningDisputed, false},
 	{"closing_disputed", "owed for chargebacks", (*ballastv1.Revenue).GetClosingDisputed, true},
 	{"closing_ending", "", (*ballastv1.Revenue).GetClosingEnding, false},
+	{"opening_balances", "", (*ballastv1.Revenue).GetOpeningBalances, false},
 }
 
 func moreReceivable(r *ballastv1.Revenue) int64 {
