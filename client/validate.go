@@ -183,6 +183,10 @@ func validate(op *ballastv1.Operation) error {
 		if ledger := limits.StandbyLedger(kind.SetFrozen.GetAccount()); ledger != "" {
 			return checkLedger("set_frozen.account", ledger)
 		}
+		if ledger := limits.CreditsLedger(kind.SetFrozen.GetAccount()); ledger != "" && op.GetReference() == limits.AppliedReference &&
+			!kind.SetFrozen.GetFrozen() {
+			return checkLedger("set_frozen.account", ledger)
+		}
 		return checkAccount("set_frozen.account", kind.SetFrozen.GetAccount())
 	case *ballastv1.Operation_CloseAccount:
 		return checkAccount("close_account.account", kind.CloseAccount.GetAccount())

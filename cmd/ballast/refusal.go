@@ -153,6 +153,9 @@ func didInWords(e *ballastv1.Entry) string {
 	if e.GetOpeningBalance() {
 		kind = activity.KindInWords(e)
 	}
+	if opinfo.AppliedElsewhere(e) {
+		return "it was applied in another system, and brought here" + when
+	}
 	switch e.GetKind() {
 	case ballastv1.EntryKind_ENTRY_KIND_CREDIT:
 		return fmt.Sprintf("%s of %s to %s%s", kind, amount, cli.ShellWord(e.GetCreditAccount()), when)

@@ -10,6 +10,7 @@ import (
 	"github.com/ballastdb/ballast/doors/redis/scripts"
 	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/opid"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -113,7 +114,13 @@ func (s *scriptCall) plan(c *session) (step, error) {
 	// The end of a hold may be retried if it has no id of its own: it takes effect once, whatever
 	// its id.
 	op.RetryRefused = s.RetryRefused || s.Do.EndsHold() && s.ID == nil
-	return step{name: s.account.id, attempt: s.account.attempt, ops: []*ballastv1.Operation{op}, applied: s.applied, refused: s.refused}, nil
+	refused := func(r *ballastv1.Result) (reply, bool) {
+		if answer, is := s.repeatedFromRedis(c, op.GetId(), r); is {
+			return answer, true
+		}
+		return s.refused(r)
+	}
+	return step{name: s.account.id, attempt: s.account.attempt, ops: []*ballastv1.Operation{op}, applied: s.applied, refused: refused}, nil
 }
 
 func (s *scriptCall) parseAmount(c *session) (err error) {
@@ -205,6 +212,29 @@ func (s *scriptCall) applied(results []*ballastv1.Result) reply {
 		return s.reply(s.Repeated.Or(s.Applied), amounts)
 	}
 	return s.reply(s.Applied, amounts)
+}
+
+// repeatedFromRedis returns the answer for a repeat if the call was refused because Redis applied
+// its id before the move. That answer has the present balances.
+func (s *scriptCall) repeatedFromRedis(c *session, id string, r *ballastv1.Result) (reply, bool) {
+	if r.GetCode() != ballastv1.ResultCode_RESULT_CODE_CONFLICT || r.GetSequence() == 0 {
+		return reply{}, false
+	}
+	ctx := c.callContext()
+	known, err := c.caller.Client.Operation(ctx, id)
+	if isTransient(err) {
+		return explain(err), true
+	}
+	if !opinfo.AppliedElsewhere(known.GetEntry()) {
+		return reply{}, false
+	}
+	found, err := c.accounts(ctx, slices.DeleteFunc([]string{s.account.Account, s.payee.Account}, func(id string) bool { return id == "" }))
+	if err != nil {
+		return explain(err), true
+	}
+	amounts := s.Amounts(0, found[s.account.Account].GetAvailable(), found[s.payee.Account].GetAvailable())
+	amounts.Amount = s.amount
+	return s.reply(s.Repeated.Or(s.Applied), amounts), true
 }
 
 // refused returns the replies by which the program knows that nothing moved.

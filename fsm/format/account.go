@@ -93,7 +93,7 @@ func validateDebtLimit(t *Terms) *FieldError {
 
 func validateSetFrozen(op *Operation) *FieldError {
 	switch {
-	case !isAccount(op.Credit) && !op.NamesStandby():
+	case !isAccount(op.Credit) && !op.NamesStandby() && !op.IsAppliedElsewhere():
 		return errAccount
 	case op.FrozenCredits && !op.Frozen:
 		return errCredits

@@ -127,6 +127,9 @@ func (op *Operation) Since() (version uint32, field string) {
 	if op.GetTerms().OpeningBalance {
 		return Version6, "opening_balance"
 	}
+	if op.IsAppliedElsewhere() {
+		return Version6, "account"
+	}
 	if op.NamesStandby() {
 		return Version5, "account"
 	}

@@ -18,3 +18,10 @@ func (op *Operation) opensStandby() bool {
 	hasTerms := op.Floor != 0 || op.fields()&^(fieldCredit|fieldLedger|fieldFloor) != 0
 	return op.IsCopy() && !hasTerms && string(op.Credit) == limits.StandbyAccount(string(op.Ledger))
 }
+
+// IsAppliedElsewhere reports whether the operation only records that another system has applied its
+// id: see limits.AppliedReference.
+func (op *Operation) IsAppliedElsewhere() bool {
+	return op.Kind == KindSetFrozen && !op.Frozen && string(op.Reference) == limits.AppliedReference &&
+		isLedger([]byte(limits.CreditsLedger(string(op.Credit))))
+}

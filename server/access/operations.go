@@ -73,7 +73,7 @@ func isGoodwill(op *format.Operation, _ Books) bool {
 }
 
 func freezesCharges(op *format.Operation, _ Books) bool {
-	return !op.FrozenCredits && !op.NamesStandby()
+	return !op.FrozenCredits && !op.NamesStandby() && !op.IsAppliedElsewhere()
 }
 
 // ScopeOf returns the scope of a caller whom Rules allow to submit.

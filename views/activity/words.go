@@ -18,6 +18,8 @@ func KindInWords(e *ballastv1.Entry) string {
 	switch kind := e.GetKind(); {
 	case kind == ballastv1.EntryKind_ENTRY_KIND_UP_TO && !IsSystem(e.GetCreditAccount()):
 		return "partial transfer"
+	case opinfo.AppliedElsewhere(e):
+		return "applied in another system"
 	case kind == ballastv1.EntryKind_ENTRY_KIND_FROZEN_SET && e.GetFreeze().GetFrozen():
 		return "account frozen"
 	case kind == ballastv1.EntryKind_ENTRY_KIND_LIMITS_SET && e.GetLimits().GetDebtLimit() != 0:
