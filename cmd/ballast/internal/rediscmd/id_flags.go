@@ -1,0 +1,53 @@
+package rediscmd
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/pflag"
+
+	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/doors/redis/scripts"
+	"github.com/ballastdb/ballast/migrate/redisbook"
+	"github.com/ballastdb/ballast/migrate/redisids"
+)
+
+// IDFlags say where a Redis has the ids of changes that it has applied.
+type IDFlags struct {
+	scripts  string
+	patterns []string
+}
+
+// Given reports whether a flag was given.
+func (f *IDFlags) Given() bool { return f.scripts != "" || len(f.patterns) > 0 }
+
+// AddFlags defines the flags.
+func (f *IDFlags) AddFlags(flags *pflag.FlagSet) {
+	flags.StringVar(&f.scripts, "scripts", "", "`file` with the declarations of scripts, whose ids are brought too")
+	flags.StringSliceVar(&f.patterns, "ids", nil, "`patterns` of the keys that remember applied ids, such as 'paid:*'")
+}
+
+// Rules returns the rules that the flags describe.
+func (f *IDFlags) Rules(ctx context.Context, a *cli.App, balances *redisbook.Book) (*redisids.Rules, error) {
+	var declared scripts.Scripts
+	var sources map[string]string
+	if f.scripts != "" {
+		text, err := os.ReadFile(f.scripts)
+		if err != nil {
+			return nil, err
+		}
+		if declared, err = scripts.Parse(string(text)); err != nil {
+			return nil, fmt.Errorf("%s: %w", f.scripts, err)
+		}
+		if sources, err = scriptSources(ctx, a, declared, filepath.Dir(f.scripts), nil); err != nil {
+			return nil, err
+		}
+	}
+	rules, err := redisids.NewRules(ctx, declared, sources, f.patterns, balances)
+	if err != nil && ctx.Err() == nil {
+		return nil, cli.Usagef("--ids %v", err)
+	}
+	return rules, err
+}

@@ -1,0 +1,29 @@
+package redis_test
+
+import (
+	"testing"
+
+	"github.com/ballastdb/ballast/migrate/redisids"
+)
+
+// An id that Redis has applied gets the script's answer for a repeat, even if it was refused here.
+func TestScriptsRepeatIDsFromRedis(t *testing.T) {
+	s := open(t, map[string]string{"redis_scripts": declared(t, declare("charge",
+		`do = 'debit'; key = 'KEYS[1]'; amount = 'ARGV[1]'; id = 'KEYS[2]'; retry_refused = true; `+
+			`applied = '[1, balance]'; repeated = '[0, balance]'; insufficient = '-1'; unknown = 'nil'`,
+	))})
+	c := s.connect()
+	c.want("-1", "EVAL charge 2 balance:alice paid:refused 30")
+	c.want("100", "BALLAST.CREDIT balance:alice 100 paid:other")
+	for _, id := range []string{"paid:new", "paid:refused"} {
+		_, err := s.client.Submit(t.Context(), redisids.NewRecord("usd", id))
+		must(t, err)
+		for range 2 {
+			c.want("[0 100]", "EVAL charge 2 balance:alice "+id+" 30")
+		}
+		c.want("applied", "BALLAST.OUTCOME "+id)
+		c.want("-CONFLICT The id "+id+" took effect before", "BALLAST.DEBIT balance:alice 30 "+id+" ATTEMPT 9")
+	}
+	c.want("-CONFLICT", "EVAL charge 2 balance:alice paid:other 30")
+	c.want("[1 70]", "EVAL charge 2 balance:alice paid:fresh 30")
+}

@@ -1,0 +1,94 @@
+package redisids
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/gomodule/redigo/redis"
+
+	"github.com/ballastdb/ballast/doors/redis/keys"
+	"github.com/ballastdb/ballast/doors/redis/scripts"
+	"github.com/ballastdb/ballast/internal/testing/redistest"
+	"github.com/ballastdb/ballast/migrate/redisbook"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// rulesFor returns the rules for a script that credits KEYS[1] if a command succeeds.
+func rulesFor(t *testing.T, command, id, patterns string) (*Rules, string) {
+	t.Helper()
+	source := "local new = redis.call(" + command + ")\nif not new or new == 0 then return -1 end\n" +
+		"return redis.call('INCRBY', KEYS[1], ARGV[1])"
+	hash := scripts.Hash(source)
+	declared, err := scripts.Parse(fmt.Sprintf(
+		"[[script]]\nsha1 = %q\ndo = 'credit'\nkey = 'KEYS[1]'\namount = 'ARGV[1]'\nid = %q\napplied = 'balance'\nunknown = 'nil'", hash, id,
+	))
+	must(t, err)
+	balances, err := keys.Parse("b:{account}")
+	must(t, err)
+	rules, err := NewRules(t.Context(), declared, map[string]string{hash: source}, strings.Fields(patterns), &redisbook.Book{Rules: balances})
+	must(t, err)
+	return rules, source
+}
+
+// A real Redis runs each script with KEYS[2] = paid:a and ARGV[2] = pi:7.
+func TestMarkersAndIDs(t *testing.T) {
+	server := redistest.Start(t)
+	conn, err := redis.DialContext(t.Context(), "tcp", server.Address)
+	must(t, err)
+	defer conn.Close()
+	for _, c := range []struct{ command, declared, patterns, id, markers string }{
+		{"'SET', KEYS[2], 1, 'NX', 'EX', 60", "KEYS[2]", "", "paid:a", "[{string paid:a  1 1m0s}]"},
+		{"'SET', KEYS[2], ARGV[1], 'NX', 'EX', ARGV[1]", "KEYS[2]", "paid:*", "paid:a", "[{string paid:a  0 0s}]"},
+		{"'SETNX', 'done:' .. ARGV[2], 'y'", "'done:' .. ARGV[2]", "", "done:pi:7", "[{string done:pi:7  y 0s}]"},
+		{"'SETNX', 'done:' .. ARGV[2], 'y'", "ARGV[2]", "", "pi:7", "[{string done:pi:7  y 0s}]"},
+		{"'SADD', 'seen', ARGV[2]", "'seen:' .. ARGV[2]", "", "seen:pi:7", "[{set seen pi:7 present 0s}]"},
+		{"'SADD', KEYS[2], ARGV[2]", "KEYS[2] .. ':' .. ARGV[2]", "paid:a", "paid:a:pi:7", "[{set paid:a pi:7 present 0s}]"},
+		{"'HSETNX', KEYS[2], ARGV[2], 1", "KEYS[2] .. ':' .. ARGV[2]", "paid:*", "paid:a:pi:7", "[{hash paid:a:pi 7 1 0s} {hash paid:a pi:7 1 0s}]"},
+	} {
+		rules, source := rulesFor(t, c.command, c.declared, c.patterns)
+		server.Do(t, "FLUSHALL", "MSET b:one 1 session:1 secret ballast-move:usd 1", "SADD tags x", "LPUSH paid:list x")
+		_, err := conn.Do("EVAL", source, 2, "b:alice", "paid:a", 500, "pi:7")
+		must(t, err)
+		var sent []string
+		carrier := &Carrier{Rules: rules, Ledger: "usd"}
+		carrier.Submit = func(_ context.Context, ops ...*ballastv1.Operation) (results []*ballastv1.Result, _ error) {
+			for _, op := range ops {
+				sent, results = append(sent, op.GetId()), append(results, &ballastv1.Result{Code: ballastv1.ResultCode_RESULT_CODE_APPLIED})
+			}
+			return results, nil
+		}
+		for range 2 {
+			must(t, carrier.BringAll(t.Context(), conn, nil))
+		}
+		if markers := fmt.Sprint(rules.Markers(c.id)); !slices.Equal(sent, []string{c.id}) || markers != c.markers {
+			t.Errorf("%s: brought %q, want %q; writes %s, want %s; %q", c.command, sent, c.id, markers, c.markers, rules.Unknown)
+		}
+		if markers := rules.Markers("b:alice"); slices.ContainsFunc(markers, func(m Marker) bool { return m.Key == "b:alice" }) {
+			t.Errorf("%s: a marker would be written to a balance", c.command)
+		}
+	}
+}
+
+func TestIDsThatCannotBeFound(t *testing.T) {
+	for _, c := range []struct{ command, declared, patterns, says string }{
+		{"'SET', KEYS[2], ARGV[1], 'NX'", "KEYS[2]", "", "Name them with --ids"},
+		{"'SADD', KEYS[2], ARGV[2]", "KEYS[2] .. ':' .. ARGV[2]", "", "Name them with --ids"},
+		{"'SADD', KEYS[2], ARGV[2]", "ARGV[2]", "paid:*", "Declare the id"},
+		{"'ZADD', 'seen', 1, ARGV[2]", "ARGV[2]", "seen", "no single key"},
+		{"'SETNX', 'done:' .. ARGV[2], 1", "ARGV[2]", "paid:*", "--ids leaves out"},
+	} {
+		if rules, _ := rulesFor(t, c.command, c.declared, c.patterns); len(rules.Unknown) != 1 || !strings.Contains(rules.Unknown[0], c.says) {
+			t.Errorf("%s with the id %s: %q, want %q", c.command, c.declared, rules.Unknown, c.says)
+		}
+	}
+}

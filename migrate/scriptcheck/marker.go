@@ -1,0 +1,66 @@
+package scriptcheck
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/ballastdb/ballast/doors/redis/scripts"
+)
+
+// Marker is what a script leaves in Redis to recognise a repeated call.
+type Marker struct {
+	scripts.Place
+	// Type is the type of the key, as Redis names it: string, hash or set.
+	Type string
+	// Value is what the script stores; empty if that depends on the call or on the clock.
+	Value string
+	// Lifetime is after how long the key expires; 0 if it does not, or if that depends on the call.
+	Lifetime time.Duration
+}
+
+// FindMarker runs a declared script, and returns the marker that stands for its id.
+func FindMarker(ctx context.Context, source string, declared scripts.Script) (Marker, error) {
+	if source == "" {
+		return Marker{}, errors.New("its text is missing. Put it into the field source, or into a .lua file beside the declarations")
+	}
+	s, err := newSurvey(ctx, source, append(declared.Required(), declared.ID)...)
+	if err != nil {
+		return Marker{}, fmt.Errorf("it cannot be run here: %w", err)
+	}
+	defer s.close()
+	first := s.observe(ctx, s.baselineOf(s.probe), s.probe)
+	found := s.placesWhere(func(p *place) bool {
+		return p.isMarker() && first.after[p.cell(s.probe)] != "" && sameInputs(p.Inputs(), declared.ID.Inputs())
+	})
+	// Of several, the one that the declaration spells out is meant.
+	if i := slices.IndexFunc(found, func(p *place) bool { return idOf(p).Of(s.probe) == declared.ID.Of(s.probe) }); i >= 0 {
+		found = found[i : i+1]
+	}
+	if len(found) != 1 {
+		return Marker{}, fmt.Errorf("it has no single key, field or member of a set that is named by just the inputs of its id, %s. "+
+			"Declare the id that ballast redis scripts drafts", declared.ID)
+	}
+	p := found[0]
+	m := Marker{Place: p.Place, Type: map[cellKind]string{stringCell: "string", hashCell: "hash", setCell: "set"}[p.kind]}
+	value, lifetime := first.after[p.cell(s.probe)], s.lifetime(p.cell(s.probe))
+
+	other := s.renewed(s.probe, s.inputs()...)
+	s.seconds += 1001
+	if s.observe(ctx, s.baselineOf(other), other).after[p.cell(other)] == value {
+		m.Value = value
+	}
+	if s.lifetime(p.cell(other)) == lifetime {
+		m.Lifetime = lifetime
+	}
+	return m, s.err
+}
+
+func sameInputs(a, b []scripts.Term) bool {
+	lacks := func(in, of []scripts.Term) bool {
+		return slices.ContainsFunc(of, func(t scripts.Term) bool { return !slices.Contains(in, t) })
+	}
+	return !lacks(a, b) && !lacks(b, a)
+}
