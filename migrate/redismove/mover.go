@@ -172,7 +172,7 @@ func (m *mover) session(ctx context.Context) error {
 		return err
 	}
 	primary := m.servers.primary
-	m.run = primary.info["run_id"]
+	m.run = primary.identity()
 	m.tracker, err = track(ctx, primary.server, m.Book, m.Timeout)
 	if err != nil {
 		return err

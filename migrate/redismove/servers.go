@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/gomodule/redigo/redis"
 
@@ -36,24 +35,13 @@ type servers struct {
 type serverNotes struct {
 	Connect   string
 	Primary   string
-	Addresses []string
+	Addresses []string // the proven ones
 	Marker    int64
 	Keys      string // the rules and the unit
 }
 
 // markerSlack is by how much a marker may be behind, in seconds. A failover may lose that much.
 const markerSlack = 10
-
-// node is one server, as the last survey found it.
-type node struct {
-	server  *redisbook.Server
-	conn    redis.Conn
-	err     error
-	nextTry time.Time
-	info    redisbook.Info
-	marker  int64             // 0: none
-	config  map[string]string // empty if the server refuses CONFIG
-}
 
 func openServers(o Options, begun bool) (*servers, error) {
 	trusted := !begun || slices.Contains(o.Accept, riskSource)
@@ -74,13 +62,14 @@ func openServers(o Options, begun bool) (*servers, error) {
 	}
 	s.notes.Keys = keys
 	for _, address := range append([]string{s.first.Address()}, s.notes.Addresses...) {
-		s.at(address)
+		n, _ := s.at(address)
+		n.proven = true
 	}
 	return s, err
 }
 
 func (s *servers) save() error {
-	s.notes.Addresses = addressesOf(s.all)
+	s.notes.Addresses = addressesOf(where(s.all, func(n *node) bool { return n.proven }))
 	return store(s.path, s.notes)
 }
 
@@ -107,38 +96,73 @@ func (s *servers) at(address string) (n *node, isNew bool) {
 	return n, true
 }
 
-// survey asks servers and their neighbours. A server is ours if it has the marker, was the primary,
-// or is a replica of one that is ours. Any other may have got an old address by chance, or have
-// been given a replica that was left over. Only at the start does a replica vouch for its primary.
+// survey asks servers and their neighbours. A server at a proven address is ours if it has the
+// marker or was the primary. Any other may have got an old address by chance.
 func (s *servers) survey(ctx context.Context, nodes []*node) {
+	s.ask(ctx, nodes)
 	s.ours = nil
 	for _, n := range nodes {
-		n.ask(ctx, s.markerKey)
-		if n.marker > 0 || n.server.Address() == s.notes.Primary {
+		n.listed, n.asReplica = false, false
+		if n.proven && (n.marker > 0 || n.server.Address() == s.notes.Primary) {
 			s.adopt(n)
 		}
 	}
 	for i := 0; i < len(s.ours); i++ {
-		info := s.ours[i].info
-		for _, address := range append(info.Replicas(), info.Primary()) {
-			if address == "" {
-				continue
-			}
-			n, isNew := s.at(address)
-			if isNew {
-				n.ask(ctx, s.markerKey)
-			}
-			if address != info.Primary() || n.marker > 0 || s.trusted && s.primary == nil {
-				s.adopt(n)
-			}
+		s.adoptNeighbours(ctx, s.ours[i].info)
+	}
+	s.all = slices.DeleteFunc(s.all, func(n *node) bool {
+		forgotten := !n.proven && !n.listed
+		if forgotten {
+			n.close()
+		}
+		return forgotten
+	})
+}
+
+// adoptNeighbours adopts the replicas and the primary of a server that is ours. Behind address
+// translation, a listed address may lead anywhere, so only the same replication id is proof. A
+// primary needs the marker too, except at the start: it may have been given a leftover replica.
+func (s *servers) adoptNeighbours(ctx context.Context, of redisbook.Info) {
+	var neighbours, unknown []*node
+	for _, address := range append(of.Replicas(), of.Primary()) {
+		if address == "" {
+			continue
+		}
+		n, isNew := s.at(address)
+		neighbours = append(neighbours, n)
+		if isNew {
+			unknown = append(unknown, n)
+		}
+	}
+	s.ask(ctx, unknown)
+	for _, n := range neighbours {
+		asReplica := n.server.Address() != of.Primary()
+		n.listed, n.asReplica = true, n.asReplica || asReplica
+		fits := n.info.Primary() != ""
+		if !asReplica {
+			fits = n.marker > 0 || s.trusted && s.primary == nil
+		}
+		if id := of["master_replid"]; n.err == nil && fits && id != "" && n.info["master_replid"] == id {
+			n.proven = true
+			s.adopt(n)
 		}
 	}
 }
 
 func (s *servers) adopt(n *node) {
-	if n.err == nil && !slices.ContainsFunc(s.ours, func(other *node) bool { return other.info["run_id"] == n.info["run_id"] }) {
+	if n.err == nil && !s.isOurs(n) {
 		s.ours = append(s.ours, n)
 	}
+}
+
+// isOurs compares processes, because a server may have several addresses.
+func (s *servers) isOurs(n *node) bool {
+	return slices.ContainsFunc(s.ours, func(other *node) bool { return other.info["run_id"] == n.info["run_id"] })
+}
+
+// strangers returns the servers that answer at the address of a replica, and are none.
+func (s *servers) strangers() []*node {
+	return where(s.all, func(n *node) bool { return n.asReplica && n.err == nil && !s.isOurs(n) })
 }
 
 func where(nodes []*node, wanted func(*node) bool) []*node {
@@ -147,7 +171,7 @@ func where(nodes []*node, wanted func(*node) bool) []*node {
 
 func (s *servers) silent() []*node { return where(s.all, func(n *node) bool { return n.err != nil }) }
 
-// choosePrimary finds the only primary. If run is set, it must be the process with that id.
+// choosePrimary finds the only primary. If run is set, it must have that identity.
 func (s *servers) choosePrimary(run string) error {
 	found := where(s.ours, func(n *node) bool { return n.info.Primary() == "" })
 	if marked := where(found, func(n *node) bool { return n.marker > 0 }); len(marked) > 0 {
@@ -162,8 +186,8 @@ func (s *servers) choosePrimary(run string) error {
 		return s.checkMarker(0)
 	case len(found) == 0:
 		return errors.New("all servers are replicas")
-	case run != "" && found[0].info["run_id"] != run:
-		return fmt.Errorf("the primary is now another process, at %s", found[0].server.Address())
+	case run != "" && found[0].identity() != run:
+		return fmt.Errorf("the primary at %s is another process than before, or has swapped databases", found[0].server.Address())
 	}
 	s.primary = found[0]
 	s.notes.Primary = s.primary.server.Address()
@@ -214,59 +238,4 @@ func (s *servers) advanceMarker(ctx context.Context) error {
 	s.notes.Marker++
 	s.trusted = false
 	return nil
-}
-
-// ask reads a server's state. One that does not answer may take a fifth of the mover's time.
-func (n *node) ask(ctx context.Context, markerKey string) {
-	started := time.Now()
-	if started.Before(n.nextTry) {
-		return
-	}
-	wasConnected := n.conn != nil
-	n.err = n.read(ctx, markerKey)
-	if n.err != nil && wasConnected {
-		n.close()
-		n.err = n.read(ctx, markerKey)
-	}
-	if n.err == nil {
-		return
-	}
-	n.close()
-	n.err = n.server.Explain(n.err)
-	if took := time.Since(started); took > guardEvery && ctx.Err() == nil {
-		n.nextTry = started.Add(5 * took)
-	}
-}
-
-func (n *node) read(ctx context.Context, markerKey string) (err error) {
-	if n.conn == nil {
-		n.conn, err = n.server.Dial(ctx)
-	}
-	if err == nil {
-		n.info, err = redisbook.ReadInfo(ctx, n.conn)
-	}
-	switch {
-	case err != nil:
-		return err
-	case n.info.Mode() == "sentinel":
-		return n.info.CheckSource()
-	case n.info.Mode() == "cluster":
-		return errors.New("it is a node of a cluster, which the mover cannot follow. Use ballast import redis on each primary")
-	}
-	n.marker, err = readMarker(ctx, n.conn, markerKey)
-	if err != nil {
-		return err
-	}
-	n.config, err = redis.StringMap(redis.DoContext(n.conn, ctx, "CONFIG", "GET", "min-replicas-*"))
-	if errors.As(err, new(redis.Error)) {
-		return nil // only the fence needs it
-	}
-	return err
-}
-
-func (n *node) close() {
-	if n.conn != nil {
-		_ = n.conn.Close() // all answers were read
-		n.conn = nil
-	}
 }
