@@ -105,7 +105,7 @@ func dropExpiredFields(hash *model.HashObject, written time.Time) {
 func (b *Book) expires(object model.RedisObject) bool {
 	if hash, isHash := object.(*model.HashObject); isHash {
 		for field, until := range hash.FieldExpirations {
-			if b.isBalance(hash.Key, field) && until > 0 {
+			if b.IsBalance(hash.Key, field) && until > 0 {
 				return true
 			}
 		}
@@ -141,7 +141,7 @@ func (b *Book) object(object model.RedisObject, elsewhere map[int]int, take func
 		return nil
 	}
 	for _, field := range slices.Sorted(maps.Keys(hash.Hash)) {
-		if !b.isBalance(key, field) {
+		if !b.IsBalance(key, field) {
 			continue
 		}
 		if err := take(value{key: key, field: field, text: string(hash.Hash[field])}); err != nil {

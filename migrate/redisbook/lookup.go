@@ -30,8 +30,8 @@ func (b *Book) Find(key string) (place keys.Place, field string) {
 	return place, field
 }
 
-// isBalance reports whether a field of a hash has a balance.
-func (b *Book) isBalance(key, field string) bool {
+// IsBalance reports whether a field of a hash has a balance.
+func (b *Book) IsBalance(key, field string) bool {
 	_, named := b.Rules.Field(key, field)
 	return named && !b.Exclude.has(key, field)
 }
@@ -152,9 +152,9 @@ func (b *Book) AccountsOf(ctx context.Context, conn redis.Conn, key string) (acc
 	return accounts, err
 }
 
-// OtherData describes the first thing on a server that is no balance, or returns "". Of the hashes
-// that have a balance in one field, it examines a sample.
-func (b *Book) OtherData(ctx context.Context, conn redis.Conn, info Info) (string, error) {
+// OtherData describes the first thing on a server that is no balance and is not ignored, or returns
+// "". Of the hashes that have a balance in one field, it examines a sample.
+func (b *Book) OtherData(ctx context.Context, conn redis.Conn, info Info, ignore func(key string) bool) (string, error) {
 	if info.keys() > count(info.part(fmt.Sprint("db", b.Server.database), "keys")) {
 		return "its other databases", nil
 	}
@@ -168,7 +168,7 @@ func (b *Book) OtherData(ctx context.Context, conn redis.Conn, info Info) (strin
 		if err != nil {
 			return "", err
 		}
-		if other := b.otherIn(ctx, conn, page); other != "" {
+		if other := b.otherIn(ctx, conn, slices.DeleteFunc(page, ignore)); other != "" {
 			return other, nil
 		}
 	}

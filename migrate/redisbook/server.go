@@ -201,7 +201,7 @@ func (b *Book) fields(ctx context.Context, c *connection, key string, take func(
 			return err
 		}
 		for i := 0; i+1 < len(pairs); i += 2 {
-			if !b.isBalance(key, pairs[i]) {
+			if !b.IsBalance(key, pairs[i]) {
 				continue
 			}
 			if err := take(value{key: key, field: pairs[i], text: pairs[i+1]}); err != nil {

@@ -168,7 +168,7 @@ func (c *Carrier) readMembers(ctx context.Context, conn redis.Conn, rule rule, k
 		}
 		var ids []string
 		for i := 0; i < len(page); i += step {
-			if _, isBalance := c.balances.Rules.Field(key, page[i]); !isBalance {
+			if !c.balances.IsBalance(key, page[i]) {
 				ids = append(ids, rule.ids(key, page[i])...)
 			}
 		}

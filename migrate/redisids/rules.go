@@ -205,6 +205,5 @@ func isUUID(id string) bool {
 }
 
 func (r *Rules) mayWrite(m Marker) bool {
-	_, isBalance := r.balances.Rules.Field(m.Key, m.Field)
-	return !isBalance && !r.hasBalance(m.Key, m.Type) && len(r.rulesOf(m.Key)) > 0
+	return !r.balances.IsBalance(m.Key, m.Field) && !r.hasBalance(m.Key, m.Type) && len(r.rulesOf(m.Key)) > 0
 }

@@ -61,7 +61,7 @@ func (m *mover) compare(ctx context.Context, accounts []string) error {
 func (m *mover) returnBalances(ctx context.Context, pairs []pair) error {
 	writes := make([]write, len(pairs))
 	for i, p := range pairs {
-		writes[i] = write{p.theirs.Key, p.theirs.Field, p.theirs.Format(p.ours.GetPosted())}
+		writes[i] = write{key: p.theirs.Key, field: p.theirs.Field, text: p.theirs.Format(p.ours.GetPosted())}
 		delete(m.returned, p.theirs.Account)
 	}
 	if err := m.writeBehindFence(ctx, writes); err != nil {
@@ -94,6 +94,9 @@ func (m *mover) isElsewhere(a *ballastv1.Account) bool { return a != nil && a.Ge
 
 // readPairs reads both sides, and waits until the feed has shown how Ballast's came about.
 func (m *mover) readPairs(ctx context.Context, accounts []string) ([]pair, error) {
+	if err := m.connect(ctx); err != nil {
+		return nil, err
+	}
 	theirs, err := m.Book.Lookup(ctx, m.conn, accounts)
 	if err != nil {
 		return nil, err

@@ -34,7 +34,7 @@ type Request struct {
 	Step Step
 	// Code names the differences for Accept.
 	Code string
-	// The rest is for Switch and Back. They give up if writes have stopped for MaxStop.
+	// The rest is for Switch, Back and Finish. The first two give up if writes have stopped for MaxStop.
 	Accept  []string
 	DryRun  bool
 	MaxStop time.Duration
@@ -50,6 +50,8 @@ type Answer struct {
 	Terms []Terms `json:"terms,omitempty"`
 	// StoppedSeconds is for how long neither side took writes in this step.
 	StoppedSeconds float64 `json:"stopped_seconds,omitempty"`
+	// Cautions are the warnings about this step.
+	Cautions []string `json:"cautions,omitempty"`
 	// Error says why the step was not taken. Unknown means that it may yet be.
 	Error   string `json:"error,omitempty"`
 	Unknown bool   `json:"unknown,omitempty"`
@@ -58,9 +60,10 @@ type Answer struct {
 // request is a Request on its way through the main loop.
 type request struct {
 	Request
-	gone    chan struct{} // closed when the operator no longer waits
-	done    chan error
-	stopped time.Duration
+	gone     chan struct{} // closed when the operator no longer waits
+	done     chan error
+	stopped  time.Duration
+	cautions []string
 }
 
 func (r *request) checkWanted(context.Context) error {
@@ -147,7 +150,7 @@ func (m *mover) answer(r *request) *Answer {
 				continue
 			}
 			a := m.board.show(r.Step == Back)
-			a.StoppedSeconds = r.stopped.Seconds()
+			a.StoppedSeconds, a.Cautions = r.stopped.Seconds(), r.cautions
 			if err != nil {
 				a.Error, a.Unknown = err.Error(), errors.Is(err, context.Canceled)
 			}

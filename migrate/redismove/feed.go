@@ -193,6 +193,12 @@ func (f *feed) phase() (phase Phase, sequence uint64) {
 	return f.notes.Phase, f.notes.PhaseAt
 }
 
+func (f *feed) newestEntry() uint64 {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.notes.Newest
+}
+
 func (f *feed) recordedAfter(sequence uint64) bool {
 	_, at := f.phase()
 	return at > sequence

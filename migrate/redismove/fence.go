@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"hash/crc32"
 	"strconv"
+	"strings"
+	"time"
 
 	"github.com/gomodule/redigo/redis"
 )
@@ -96,16 +98,44 @@ func (m *mover) mendFence(ctx context.Context) error {
 		return err
 	}
 	for _, n := range wrong {
-		m.board.note("warning: %s did not refuse writes, perhaps after a restart. Now it does.", n.server.Address())
+		m.board.note("warning: %s did not refuse writes, perhaps after a restart. The fence is up again, and balances that have changed "+
+			"are reported as written.", n.server.Address())
 	}
 	return nil
 }
 
-// setMinReplicas changes the setting, also in the server's configuration file. Both commands go in
-// one write, so that a mover that is killed sends both or none.
+// checkRewrite returns why the fence cannot go into a server's configuration file. CONFIG REWRITE
+// writes every module and user there. If the command line or an included file has them too, Redis
+// refuses to start, and a client cannot see where they come from.
+func (n *node) checkRewrite(ctx context.Context) error {
+	setting := func(name string) string {
+		values, _ := redis.StringMap(redis.DoContext(n.conn, ctx, "CONFIG", "GET", name)) // an error proves nothing
+		return values[name]
+	}
+	switch {
+	case n.info["config_file"] == "":
+		return errors.New("it has no configuration file")
+	case n.info["module"] != "":
+		return errors.New("it has modules, which CONFIG REWRITE could make it load twice")
+	case setting("aclfile") != "":
+		return nil
+	}
+	users, err := redis.Strings(redis.DoContext(n.conn, ctx, "ACL", "LIST"))
+	if err != nil {
+		return fmt.Errorf("it does not list its users, which CONFIG REWRITE could declare twice: %w", err)
+	}
+	if len(users) != 1 || !strings.HasSuffix(users[0], " +@all") || !strings.Contains(users[0], " nopass ") && setting("requirepass") == "" {
+		return errors.New("it has users without an aclfile, which CONFIG REWRITE could declare twice")
+	}
+	return nil
+}
+
+// setMinReplicas changes the setting, and the server's configuration file if that is safe. Both
+// commands go in one write, so that a mover that is killed sends both or none.
 func (m *mover) setMinReplicas(ctx context.Context, n *node, value int) error {
+	unsaved := n.checkRewrite(ctx)
 	err := n.conn.Send("CONFIG", "SET", fenceSetting, value)
-	if err == nil && n.info["config_file"] != "" {
+	if err == nil && unsaved == nil {
 		err = n.conn.Send("CONFIG", "REWRITE")
 	}
 	var replies []any
@@ -119,9 +149,13 @@ func (m *mover) setMinReplicas(ctx context.Context, n *node, value int) error {
 		return fmt.Errorf("set %s on %s: %w", fenceSetting, n.server.Address(), err)
 	}
 	n.config[fenceSetting] = strconv.Itoa(value)
-	if err := firstError(replies); err != nil {
-		m.board.note("warning: %s cannot write its configuration file. Put \"%s %d\" there before it restarts: %v",
+	switch err := firstError(replies); {
+	case err != nil:
+		m.caution("%s cannot write its configuration file. Put \"%s %d\" there before it restarts: %v",
 			n.server.Address(), fenceSetting, value, err)
+	case unsaved != nil && value < fenceUnit && n.info["config_file"] != "":
+		m.caution("the mover leaves the configuration file of %s alone. If you or a Sentinel have written the fence there, "+
+			"change it to \"%s %d\"", n.server.Address(), fenceSetting, value)
 	}
 	return nil
 }
@@ -135,12 +169,33 @@ func firstError(replies []any) error {
 	return nil
 }
 
-// write is a text for a string, or for a field of a hash.
-type write struct{ key, field, text string }
+// write is a balance for a string or a field of a hash, or the marker of an id.
+type write struct {
+	key, field, text string
+	markerType       string        // empty for a balance
+	lifetime         time.Duration // of a marker; 0: for ever
+}
 
+// writeScript keeps the expiry of balances. HSET would erase that of a field, which exists from
+// Redis 7.4. A marker overwrites nothing, and shortens no lifetime.
 const writeScript = `for i, key in ipairs(KEYS) do
-  local field, text = ARGV[2*i-1], ARGV[2*i]
-  if field == '' then redis.call('SET', key, text, 'KEEPTTL') else redis.call('HSET', key, field, text) end
+  local field, text, marker, lifetime = unpack(ARGV, 4*i-3, 4*i)
+  if marker ~= '' then
+    local has = redis.call('TYPE', key).ok
+    if has == 'none' or has == marker then
+      if marker == 'set' then redis.call('SADD', key, field)
+      elseif marker == 'hash' then redis.call('HSETNX', key, field, text)
+      else redis.call('SET', key, text, 'NX') end
+      local left = has == 'none' and 0 or redis.call('PTTL', key)
+      if left >= 0 and left < tonumber(lifetime) then redis.call('PEXPIRE', key, lifetime) end
+    end
+  elseif field == '' then
+    redis.call('SET', key, text, 'KEEPTTL')
+  else
+    local expiry = redis.pcall('HPEXPIRETIME', key, 'FIELDS', 1, field)
+    redis.call('HSET', key, field, text)
+    if type(expiry) == 'table' and (expiry[1] or 0) > 0 then redis.call('HPEXPIREAT', key, expiry[1], 'FIELDS', 1, field) end
+  end
 end`
 
 // writeBehindFence lifts the fence, writes and raises it again in one transaction, so that no other
@@ -150,6 +205,9 @@ end`
 // mover has raised stops the writes.
 func (m *mover) writeBehindFence(ctx context.Context, writes []write) error {
 	s := m.servers
+	if err := m.connect(ctx); err != nil {
+		return err
+	}
 	if err := m.conn.Send("WATCH", s.markerKey); err != nil {
 		return err
 	}
@@ -163,7 +221,7 @@ func (m *mover) writeBehindFence(ctx context.Context, writes []write) error {
 	s.notes.Marker += markerSlack + 1
 	var names, values redis.Args
 	for _, w := range append(writes, write{key: s.markerKey, text: strconv.FormatInt(s.notes.Marker, 10)}) {
-		names, values = names.Add(w.key), values.Add(w.field, w.text)
+		names, values = names.Add(w.key), values.Add(w.field, w.text, w.markerType, w.lifetime.Milliseconds())
 	}
 	setFence := func(value int) error {
 		if s.primary.minReplicas() < fenceUnit {
@@ -178,7 +236,7 @@ func (m *mover) writeBehindFence(ctx context.Context, writes []write) error {
 	}
 	replies, err := redis.Values(redis.DoContext(m.conn, ctx, "EXEC"))
 	if err := errors.Join(err, firstError(replies)); err != nil {
-		return fmt.Errorf("write balances to Redis: %w", err)
+		return fmt.Errorf("write to Redis: %w", err)
 	}
 	s.trusted = false
 	return nil

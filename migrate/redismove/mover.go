@@ -7,7 +7,7 @@
 //
 // Which side serves is recorded in Ballast alone (phase.go). The fence that makes Redis refuse
 // writes follows from that record (fence.go). An operator's commands reach the mover through a
-// socket (control.go).
+// socket (control.go). Applied ids move with the balances (ids.go).
 package redismove
 
 import (
@@ -23,6 +23,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/migrate/redisbook"
+	"github.com/ballastdb/ballast/migrate/redisids"
 )
 
 // Options configure a mover.
@@ -30,6 +31,10 @@ type Options struct {
 	// Book has the server, the rules for its keys, and the ledger's scale.
 	Book   *redisbook.Book
 	Ledger string
+	// IDs say where Redis has the ids of the changes that it has applied.
+	IDs *redisids.Rules
+	// Version is the cluster version at the start.
+	Version uint32
 	// Dir is the folder for the mover's socket and its notes.
 	Dir string
 	// NoFence leaves it to the operator to stop Redis's writers.
@@ -59,13 +64,14 @@ const (
 	riskScripts   = "scripts"
 	riskRehearsal = "rehearsal"
 	riskTerms     = "terms"
+	riskIDs       = "ids"
 )
 
-// The values of Options.Accept, and those of Request.Accept for Switch and for Back.
+// The values of Options.Accept, and those of Request.Accept for Switch, Back and Finish.
 var (
 	StartRisks  = []string{riskUsed, riskSource, riskHistory, riskKeys}
-	SwitchRisks = []string{riskOtherKeys, riskReplicas, riskScripts, riskRehearsal}
-	BackRisks   = []string{riskTerms}
+	SwitchRisks = []string{riskOtherKeys, riskReplicas, riskScripts, riskRehearsal, riskIDs}
+	BackRisks   = []string{riskTerms, riskIDs}
 )
 
 const (
@@ -96,12 +102,18 @@ type mover struct {
 	// written to other accounts too.
 	returned map[string]int64
 	unsure   bool
+	carrier  *redisids.Carrier
+	idsDue   time.Time
+	current  *request // the step that is being taken, or nil
 
 	// These last for one session.
-	conn    redis.Conn
-	run     string // the id of the primary's process
-	tracker *tracker
-	hashes  map[string][]string // the accounts of each hash that has many
+	conn      redis.Conn
+	run       string // the primary's identity
+	tracker   *tracker
+	hashes    map[string][]string // the accounts of each hash that has many
+	idTracker *tracker
+	// idsReturned is the sequence number up to which going back has written ids to Redis.
+	idsReturned uint64
 }
 
 // fatalError ends the mover. After any other error, it connects to Redis again.
@@ -120,6 +132,7 @@ func Run(ctx context.Context, c *client.Client, o Options) error {
 	defer unlock()
 	m := &mover{Options: o, client: c, board: newBoard(o), requests: make(chan *request), accepted: map[string]Difference{}}
 	m.returned = map[string]int64{}
+	m.carrier = &redisids.Carrier{Rules: o.IDs, Ledger: o.Ledger, Submit: m.submit}
 	m.feed, err = openFeed(o, &m.changed)
 	if err != nil {
 		return err
@@ -166,7 +179,7 @@ func (m *mover) work(ctx context.Context) error {
 
 // session compares everything, and then follows the changes for as long as none can be missed.
 func (m *mover) session(ctx context.Context) error {
-	m.run, m.hashes = "", map[string][]string{}
+	m.run, m.hashes, m.idsReturned = "", map[string][]string{}, 0
 	err := m.guard(ctx)
 	if err != nil {
 		return err
@@ -178,18 +191,58 @@ func (m *mover) session(ctx context.Context) error {
 		return err
 	}
 	defer m.tracker.close()
-	m.conn, err = primary.server.Dial(ctx)
-	if err != nil {
-		return err
+	if m.bringsIDs() {
+		m.idTracker, err = m.trackIDs(ctx)
+		if err != nil {
+			return err
+		}
+		defer m.idTracker.close()
 	}
-	defer m.conn.Close()
+	defer m.disconnect()
 	m.board.setTrouble("")
 	m.board.note("Comparing all balances of %s with ledger %s.", primary.server, m.Ledger)
-	err = inOrder(ctx, m.guard, m.markAll, m.begin, m.warn)
+	err = inOrder(ctx, m.guard, m.markAll, m.guard, m.begin, m.bringAllIDs, m.warn)
 	for err == nil {
 		err = inOrder(ctx, m.pass, m.takeRequest)
 	}
 	return err
+}
+
+// connect makes sure that conn is open. Redis may have closed it as idle, which loses no change.
+func (m *mover) connect(ctx context.Context) error {
+	if m.conn != nil {
+		if _, err := redis.DoContext(m.conn, ctx, "PING"); err == nil {
+			return nil
+		}
+		m.disconnect()
+	}
+	primary := m.servers.primary
+	conn, err := primary.server.Dial(ctx)
+	if err != nil {
+		return err
+	}
+	m.conn = conn
+	info, err := redisbook.ReadInfo(ctx, conn)
+	if err == nil && info["run_id"] != primary.info["run_id"] {
+		return fmt.Errorf("another process answers at %s", primary.server.Address())
+	}
+	return err
+}
+
+func (m *mover) disconnect() {
+	if m.conn != nil {
+		_ = m.conn.Close() // all answers were read
+		m.conn = nil
+	}
+}
+
+// caution warns in the log, and in the answer to the step that is being taken.
+func (m *mover) caution(format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	m.board.note("warning: %s", text)
+	if m.current != nil {
+		m.current.cautions = append(m.current.cautions, text)
+	}
 }
 
 // guard checks that the mover still has the move and the right server, and keeps the fence as the

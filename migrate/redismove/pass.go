@@ -58,7 +58,7 @@ func (m *mover) takeChanged(ctx context.Context) ([]string, error) {
 	if err := m.feed.awaitEntry(ctx, m.newest); err != nil {
 		return nil, err
 	}
-	if err := m.tracker.flush(ctx); err != nil {
+	if err := inOrder(ctx, m.tracker.flush, m.connect); err != nil {
 		return nil, err
 	}
 	for _, key := range m.tracker.keys.take() {
@@ -109,6 +109,9 @@ func (m *mover) guardIfDue(ctx context.Context) error {
 }
 
 func (m *mover) pass(ctx context.Context) error {
+	if err := m.carryIDsIfDue(ctx); err != nil {
+		return err
+	}
 	_, err := m.compareChanged(ctx, m.guardIfDue)
 	return err
 }
@@ -118,6 +121,9 @@ func (m *mover) pass(ctx context.Context) error {
 func (m *mover) catchUp(ctx context.Context) error {
 	const patience = 4
 	for smallest, tries := math.MaxInt, 0; tries < patience; tries++ {
+		if err := m.carryIDs(ctx, m.guardIfDue); err != nil {
+			return err
+		}
 		n, err := m.compareChanged(ctx, m.guardIfDue)
 		if err != nil || n <= perCall {
 			return err
@@ -132,6 +138,9 @@ func (m *mover) catchUp(ctx context.Context) error {
 // settle makes passes while neither side serves, until nothing has changed. Each account has then
 // been read on both sides after its last change.
 func (m *mover) settle(ctx context.Context) error {
+	if err := m.carryIDs(ctx); err != nil {
+		return err
+	}
 	for {
 		n, err := m.compareChanged(ctx)
 		if err != nil || n == 0 {

@@ -122,7 +122,7 @@ func (m *mover) record(ctx context.Context, phase Phase) error {
 	if phase.copiesFromRedis() != m.phase.copiesFromRedis() {
 		clear(m.accepted)
 		clear(m.returned)
-		m.unsure = false
+		m.unsure, m.idsReturned = false, 0
 	}
 	m.version++
 	m.phase, m.recorded = phase, results[0].GetSequence()

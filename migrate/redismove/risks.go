@@ -12,14 +12,13 @@ func (m *mover) warn(ctx context.Context) error {
 	if !m.phase.copiesFromRedis() {
 		return nil
 	}
-	obstacles, err := m.obstacles(ctx, nil)
-	warnings := slices.Concat(m.Book.Warnings(), obstacles)
+	obstacles, cautions, err := m.risks(ctx, nil)
+	warnings := slices.Concat(m.Book.Warnings(), obstacles, cautions)
 	if shared := m.Book.SharedKeys(); len(shared) > 0 {
 		warnings = append(warnings, fmt.Sprintf("each change of the hash %q compares all its fields, so the switch grows with it", shared[0]))
 	}
-	if bare := where(m.servers.ours, func(n *node) bool { return n.info["config_file"] == "" }); len(bare) > 0 && !m.NoFence {
-		warnings = append(warnings, "a server without a configuration file takes writes again after a restart, until the mover notices: "+
-			strings.Join(addressesOf(bare), ", "))
+	if m.carrier.Large != "" {
+		warnings = append(warnings, fmt.Sprintf("each new id in %q makes the mover read all of them, so the switch grows with it", m.carrier.Large))
 	}
 	m.board.setWarnings(warnings)
 	return err
@@ -29,28 +28,64 @@ func (m *mover) checkRisks(ctx context.Context, accepted []string) error {
 	if err := m.checkRehearsal(ctx, accepted); err != nil {
 		return err
 	}
-	obstacles, err := m.obstacles(ctx, accepted)
+	obstacles, cautions, err := m.risks(ctx, accepted)
+	for _, text := range cautions {
+		m.caution("%s", text)
+	}
 	if err == nil && len(obstacles) > 0 {
 		return refusef("%s", strings.Join(obstacles, ".\nAlso, "))
 	}
 	return err
 }
 
-// obstacles returns why the fence would do more or less than the operator expects.
-func (m *mover) obstacles(ctx context.Context, accepted []string) (found []string, err error) {
-	if m.NoFence {
-		return nil, nil
-	}
-	s := m.servers
+// risks returns where the switch would do more or less than the operator expects. Obstacles stop
+// it, and cautions do not.
+func (m *mover) risks(ctx context.Context, accepted []string) (obstacles, cautions []string, err error) {
 	risk := func(name, format string, args ...any) {
 		if !slices.Contains(accepted, name) {
-			found = append(found, fmt.Sprintf(format, args...)+", switch with --accept "+name)
+			obstacles = append(obstacles, fmt.Sprintf(format, args...)+", switch with --accept "+name)
 		}
 	}
+	for _, reason := range m.unknownIDs() {
+		risk(riskIDs, "%s. If a repeated change may take effect twice", reason)
+	}
+	cautions = slices.Clone(m.IDs.Warnings)
+	if !m.NoFence {
+		unfenceable, unsaved := m.fenceRisks(ctx, risk)
+		obstacles, cautions = append(obstacles, unfenceable...), append(cautions, unsaved...)
+	}
+	if m.IDs.Given && (m.NoFence || slices.Contains(accepted, riskOtherKeys)) {
+		return obstacles, cautions, nil
+	}
+	if err := m.connect(ctx); err != nil {
+		return nil, nil, err
+	}
+	other, err := m.Book.OtherData(ctx, m.conn, m.servers.primary.info, m.IDs.Names)
+	if other != "" && !m.IDs.Given {
+		cautions = append(cautions, fmt.Sprintf("Redis has %s. If they remember the ids of payments, a repeated payment is credited twice "+
+			"after the switch. To bring the ids, start the mover with --scripts or --ids", other))
+	}
+	if other != "" && !m.NoFence {
+		risk(riskOtherKeys, "the switch makes Redis refuse all writes, also to %s. If programs need that, start the mover with "+
+			"--no-fence. Otherwise", other)
+	}
+	return obstacles, cautions, err
+}
+
+// fenceRisks returns why servers cannot get the fence, and why they would lose it in a restart.
+func (m *mover) fenceRisks(ctx context.Context, risk func(name, format string, args ...any)) (found, unsaved []string) {
+	s := m.servers
 	for _, n := range s.ours {
 		if err := s.checkFenceable(n); err != nil {
 			found = append(found, err.Error())
+		} else if err := n.checkRewrite(ctx); err != nil {
+			unsaved = append(unsaved, fmt.Sprintf("the fence on %s does not survive a restart, because %v. Leave the mover running: "+
+				"it raises the fence again, and reports what was written", n.server.Address(), err))
 		}
+	}
+	for _, n := range s.strangers() {
+		risk(riskReplicas, "a replica is listed at %s, but the server there does not replicate from the primary, so the mover leaves it "+
+			"alone. Set replica-announce-ip and replica-announce-port. If the real replica is never promoted", n.server.Address())
 	}
 	for _, n := range s.silent() {
 		risk(riskReplicas, "a server does not answer, and would take writes as a primary (%v). If it is gone for good", n.err)
@@ -58,13 +93,5 @@ func (m *mover) obstacles(ctx context.Context, accepted []string) (found []strin
 	if strings.HasPrefix(s.primary.info["redis_version"], "6.") {
 		risk(riskScripts, "Redis 6 cannot refuse the writes of Lua scripts. If none changes balances, or if you have stopped them")
 	}
-	if slices.Contains(accepted, riskOtherKeys) {
-		return found, nil
-	}
-	other, err := m.Book.OtherData(ctx, m.conn, s.primary.info)
-	if other != "" {
-		risk(riskOtherKeys, "the switch makes Redis refuse all writes, also to %s. If programs need that, start the mover with "+
-			"--no-fence. Otherwise", other)
-	}
-	return found, err
+	return found, unsaved
 }

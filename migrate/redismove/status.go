@@ -25,6 +25,8 @@ type Status struct {
 	Balances int  `json:"balances"`
 	Compared bool `json:"compared"`
 	Left     int  `json:"left"`
+	// IDs is how many ids are known to both sides.
+	IDs int `json:"ids"`
 	// LagSeconds is the age of the oldest change that may not be compared yet.
 	LagSeconds float64 `json:"lag_seconds"`
 	// Differ counts the accounts with a Difference, and WithTerms those with Terms.
@@ -53,6 +55,9 @@ func (s Status) Serving() string {
 // String describes the status in one line.
 func (s Status) String() string {
 	balances, differences := render.Count(s.Balances, "balance", "balances"), render.Count(s.Differ, "difference", "differences")
+	if s.IDs > 0 {
+		balances += ", " + render.Count(s.IDs, "id", "ids")
+	}
 	switch {
 	case s.Trouble != "":
 		return fmt.Sprintf("%s. %s", s.Serving(), s.Trouble)

@@ -41,10 +41,15 @@ func (m *mover) takeRequest(ctx context.Context) error {
 			r.done <- errAskAgain
 			return err
 		}
+		m.current = r
 		err := m.step(ctx, r)
+		m.current = nil
 		r.done <- err
 		if errors.As(err, new(refusalError)) {
 			return nil
+		}
+		if errors.As(err, new(fatalError)) {
+			<-r.gone // the answer must be sent before the mover ends
 		}
 		return err
 	}
@@ -217,7 +222,8 @@ func (m *mover) goBack(ctx context.Context, r *request) error {
 		}
 		return nil
 	}
-	if err := inOrder(ctx, m.checkAgreed, checkTerms); err != nil || r.DryRun {
+	checkIDs := func(ctx context.Context) error { return m.checkIDsKept(ctx, r) }
+	if err := inOrder(ctx, m.checkAgreed, checkTerms, checkIDs); err != nil || r.DryRun {
 		return err
 	}
 	record := func(phase Phase) func(context.Context) error {

@@ -1,9 +1,11 @@
 package rediscmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -44,6 +46,7 @@ func addAcceptFlag(cmd *cobra.Command, accepted *[]string, risks []string) {
 
 func newRunCommand(a *cli.App) *cobra.Command {
 	var from BookFlags
+	var ids IDFlags
 	var o redismove.Options
 	cmd := &cobra.Command{
 		Use:   "run",
@@ -62,6 +65,11 @@ func newRunCommand(a *cli.App) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		ids.scripts = cmp.Or(ids.scripts, os.Getenv("BALLAST_REDIS_SCRIPTS"))
+		o.IDs, err = ids.Rules(ctx, a, o.Book)
+		if err != nil {
+			return err
+		}
 		ledger, err := c.Ledger(ctx, o.Ledger)
 		if err != nil {
 			return err
@@ -74,12 +82,13 @@ func newRunCommand(a *cli.App) *cobra.Command {
 			return fmt.Errorf("the move needs cluster version %d, and this cluster has %d: finish its upgrade first", standbyVersion, version)
 		}
 		o.Book.Scale = ledger.GetScale()
-		o.Timeout, o.Note = a.Timeout, a.Note
+		o.Timeout, o.Note, o.Version = a.Timeout, a.Note, version
 		o.Denied, o.Describe = cli.RoleRefused, cli.InWords
 		return redismove.Run(ctx, c, o)
 	})
 	flags := cmd.Flags()
 	from.addServerFlags(flags, "connect")
+	ids.AddFlags(flags)
 	flags.StringVar(&o.Ledger, "ledger", "", "the `ledger` for the balances")
 	flags.BoolVar(&o.NoFence, "no-fence", false, "never make Redis refuse writes; you stop its writers")
 	flags.BoolVar(&o.SkipBad, "skip-bad", false, "ignore keys that have no amount and no account")
@@ -201,10 +210,12 @@ func showAnswer(a *cli.App, r redismove.Request, answer *redismove.Answer) error
 	if answer.Code != "" {
 		a.Note("To keep the balances of the side that serves: ballast redis move accept %s", answer.Code)
 	}
+	warnings := answer.Cautions
 	if r.Step == redismove.Show || r.Step == redismove.Wait {
-		for _, warning := range answer.Warnings {
-			a.Note("warning: %s", warning)
-		}
+		warnings = answer.Warnings
+	}
+	for _, warning := range warnings {
+		a.Note("warning: %s", warning)
 	}
 	return nil
 }

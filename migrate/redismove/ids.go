@@ -1,0 +1,179 @@
+package redismove
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/doors/redis/keys"
+	"github.com/ballastdb/ballast/internal/limits"
+	"github.com/ballastdb/ballast/migrate/reconcile"
+	"github.com/ballastdb/ballast/migrate/redisbook"
+	"github.com/ballastdb/ballast/migrate/redisids"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// This file keeps each side from applying an id that the other has applied. Ids come to Ballast all
+// the time, and go to Redis on the way back, so that only the last ones are left for the stop.
+
+func (m *mover) bringsIDs() bool { return len(m.IDs.Prefixes()) > 0 && m.Version >= redisids.Version }
+
+// trackIDs starts a tracker for the keys that may have ids.
+func (m *mover) trackIDs(ctx context.Context) (*tracker, error) {
+	var book redisbook.Book
+	for _, prefix := range m.IDs.Prefixes() {
+		// The * stands for at least one byte, and a key may be just the prefix.
+		end := strings.IndexAny(prefix[:max(len(prefix)-1, 0)]+"*", `*?[]\`)
+		rules, _ := keys.OfGlob(prefix[:end]+"*", "") // it has one *, and no other sign of a pattern
+		book.Rules = append(book.Rules, rules...)
+	}
+	return track(ctx, m.servers.primary.server, &book, m.Timeout)
+}
+
+func (m *mover) bringAllIDs(ctx context.Context) error {
+	if !m.bringsIDs() {
+		return nil
+	}
+	if err := m.connect(ctx); err != nil {
+		return err
+	}
+	return m.carrier.BringAll(ctx, m.conn, m.guardIfDue)
+}
+
+// carryIDs brings over the ids that were applied since the last call.
+func (m *mover) carryIDs(ctx context.Context, between ...func(context.Context) error) error {
+	if (m.phase == Returning || m.phase == Stopped) && len(m.IDs.Prefixes()) > 0 {
+		if err := m.returnIDs(ctx, between); err != nil {
+			return err
+		}
+	}
+	if !m.bringsIDs() || m.phase == Stopped { // the keys that have changed are the mover's own
+		return nil
+	}
+	if err := inOrder(ctx, m.idTracker.flush, m.connect); err != nil {
+		return err
+	}
+	err := m.carrier.Bring(ctx, m.conn, m.idTracker.keys.take())
+	m.board.update(func(s *Status) { s.IDs = m.carrier.Count() })
+	return err
+}
+
+// carryIDsIfDue takes at most a fifth of the time, because each change of a set reads all of it.
+func (m *mover) carryIDsIfDue(ctx context.Context) error {
+	started := time.Now()
+	if started.Before(m.idsDue) {
+		return nil
+	}
+	err := m.carryIDs(ctx, m.guardIfDue)
+	m.idsDue = started.Add(5 * time.Since(started))
+	return err
+}
+
+// lastSwitch returns the sequence number after which Ballast has served. Ids from before it are
+// Redis's own, or those of a rehearsal. It returns 0 if that entry has expired.
+func (m *mover) lastSwitch(ctx context.Context) (sequence uint64, err error) {
+	err = m.retry(ctx, func() error {
+		for e, err := range m.client.Statement(ctx, limits.StandbyAccount(m.Ledger), 0) {
+			if errors.Is(err, client.ErrExpired) {
+				return nil
+			}
+			if err != nil || e.GetReference() == phasePrefix+string(Following) {
+				sequence = e.GetSequence()
+				return err
+			}
+		}
+		return nil
+	})
+	return sequence, err
+}
+
+// returnIDs writes markers for the ids that have moved money in Ballast since the switch.
+func (m *mover) returnIDs(ctx context.Context, between []func(context.Context) error) error {
+	err := m.feed.awaitEntry(ctx, m.newest)
+	if err == nil && m.idsReturned == 0 {
+		m.idsReturned, err = m.lastSwitch(ctx)
+	}
+	for newest := m.feed.newestEntry(); err == nil && m.idsReturned < newest; {
+		err = m.returnIDsUpTo(ctx, newest, between)
+		if status, is := errors.AsType[*client.StatusError](err); is && errors.Is(err, client.ErrExpired) {
+			m.idsReturned, err = status.OldestSequence-1, nil // checkIDsKept has told the operator
+		}
+	}
+	return err
+}
+
+func (m *mover) returnIDsUpTo(ctx context.Context, newest uint64, between []func(context.Context) error) error {
+	filter := client.WithFilter(&ballastv1.WatchFilter{Ledger: m.Ledger})
+	for part, err := range m.client.Watch(ctx, client.From(client.Position{Sequence: m.idsReturned}), filter) {
+		if err == nil {
+			err = inOrder(ctx, between...)
+		}
+		if err != nil {
+			return err
+		}
+		for some := range slices.Chunk(m.markersFor(part.GetEntries()), 4*perCall) {
+			if err := m.writeBehindFence(ctx, some); err != nil {
+				return err
+			}
+		}
+		if m.idsReturned = max(m.idsReturned, part.GetSequence()); m.idsReturned >= newest {
+			return nil
+		}
+	}
+	return ctx.Err()
+}
+
+// markersFor returns the markers that Redis would have if it had made the entries.
+func (m *mover) markersFor(entries []*ballastv1.Entry) (writes []write) {
+	for _, e := range entries {
+		if reconcile.Moved(e) == 0 || e.GetReference() == limits.StandbyReference {
+			continue
+		}
+		age := max(0, time.Since(time.Unix(0, e.GetLogTime())))
+		for _, marker := range m.IDs.Markers(e.GetOperationId()) {
+			w := write{key: marker.Key, field: marker.Field, text: marker.Value, markerType: marker.Type}
+			if marker.Lifetime > 0 {
+				w.lifetime = marker.Lifetime - age
+			}
+			if marker.Lifetime == 0 || w.lifetime >= time.Millisecond {
+				writes = append(writes, w)
+				m.carrier.Skip(e.GetOperationId())
+			}
+		}
+	}
+	return writes
+}
+
+// unknownIDs says why a repeat could take effect again after the switch.
+func (m *mover) unknownIDs() []string {
+	if len(m.IDs.Prefixes()) == 0 || m.bringsIDs() {
+		return m.IDs.Unknown
+	}
+	return append(slices.Clone(m.IDs.Unknown), fmt.Sprintf("ids need cluster version %d, and this cluster has %d. Finish its upgrade, "+
+		"and start the mover again", redisids.Version, m.Version))
+}
+
+// checkIDsKept refuses to go back if Redis cannot get all ids that Ballast has applied.
+func (m *mover) checkIDsKept(ctx context.Context, r *request) error {
+	if slices.Contains(r.Accept, riskIDs) {
+		return nil
+	}
+	unknown := m.IDs.Unknown
+	if len(m.IDs.Prefixes()) > 0 {
+		sequence, err := m.lastSwitch(ctx)
+		if err != nil {
+			return err
+		}
+		if sequence == 0 {
+			unknown = append(slices.Clone(unknown), "entries since the switch have expired, and their ids with them")
+		}
+	}
+	if len(unknown) > 0 {
+		return refusef("%s. If a repeated change may take effect twice, give --accept %s", strings.Join(unknown, ".\nAlso, "), riskIDs)
+	}
+	return nil
+}
