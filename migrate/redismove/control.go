@@ -27,6 +27,7 @@ const (
 	Accept       Step = "accept"
 	Switch       Step = "switch"
 	Back         Step = "back"
+	Finish       Step = "finish"
 )
 
 // Request asks for a step.
@@ -151,7 +152,7 @@ func (m *mover) answer(r *request) *Answer {
 			}
 			a := m.board.show(r.Step == Back)
 			a.StoppedSeconds, a.Cautions = r.stopped.Seconds(), r.cautions
-			if err != nil {
+			if err != nil && !errors.Is(err, errFinished) {
 				a.Error, a.Unknown = err.Error(), errors.Is(err, context.Canceled)
 			}
 			return a

@@ -143,7 +143,7 @@ func (f *feed) seePhase(e *ballastv1.Entry) {
 	n := &f.notes
 	name, ours := strings.CutPrefix(e.GetReference(), phasePrefix)
 	phase := Phase(name)
-	if _, known := freezes[phase]; !ours || !known {
+	if _, known := freezes[phase]; !ours || !known || phase == abandoned {
 		phase = notBegun
 	}
 	if n.Phase == Following && phase == Switched || n.Phase == Stopped && phase == Following {

@@ -72,6 +72,7 @@ var (
 	StartRisks  = []string{riskUsed, riskSource, riskHistory, riskKeys}
 	SwitchRisks = []string{riskOtherKeys, riskReplicas, riskScripts, riskRehearsal, riskIDs}
 	BackRisks   = []string{riskTerms, riskIDs}
+	FinishRisks = []string{riskReplicas}
 )
 
 const (
@@ -142,7 +143,7 @@ func Run(ctx context.Context, c *client.Client, o Options) error {
 	group.Go(func() error { return m.feed.follow(running, c, slices.Contains(o.Accept, riskHistory)) })
 	group.Go(func() error { return m.work(running) })
 	err = group.Wait()
-	if ctx.Err() != nil {
+	if ctx.Err() != nil || errors.Is(err, errFinished) {
 		return nil
 	}
 	return err
@@ -159,6 +160,9 @@ func (m *mover) work(ctx context.Context) error {
 		return err
 	}
 	defer m.servers.close()
+	if m.phase == Finished {
+		return m.cleanUp(ctx)
+	}
 	for last := ""; ; {
 		started := time.Now()
 		err := m.session(ctx)

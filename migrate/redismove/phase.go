@@ -15,6 +15,8 @@ import (
 // account. That entry also freezes or thaws the account, so the record and its effect are one step.
 //
 //	Rehearsing ⇄ Following → Switched → Returning ⇄ Stopped → Following
+//
+// A move ends as Finished while Ballast serves, and as abandoned while Redis serves.
 type Phase string
 
 // Phases. Their texts are stored.
@@ -30,18 +32,22 @@ const (
 	Returning Phase = "returning"
 	// Stopped: neither serves, while the last balances are written to Redis.
 	Stopped Phase = "stopped"
+	// Finished: Ballast serves for good, and Redis has no fence.
+	Finished Phase = "finished"
+	// abandoned: Redis serves, and the ledger stays on standby. Another move may begin.
+	abandoned Phase = "abandoned"
 )
 
 const phasePrefix = "redis move: "
 
 var freezes = map[Phase]client.Freeze{
 	Following: client.FullyFrozen, Rehearsing: client.DebitsFrozen, Switched: client.Thawed, Returning: client.Thawed,
-	Stopped: client.FullyFrozen,
+	Stopped: client.FullyFrozen, Finished: client.Thawed, abandoned: client.FullyFrozen,
 }
 
 func (p Phase) copiesFromRedis() bool { return p == Following || p == Rehearsing }
 
-func (p Phase) ballastServes() bool { return p == Switched || p == Returning }
+func (p Phase) ballastServes() bool { return p == Switched || p == Returning || p == Finished }
 
 var errTakenOver = fatalf("another mover, or an operator, has changed the ledger's standby account. This mover ends")
 
@@ -63,6 +69,9 @@ func (m *mover) takeOver(ctx context.Context) error {
 			return fatalf("the entry that says which side serves has expired. If Ballast serves, record that again: "+
 				"ballast account unfreeze %s --reference '%s'", standby.GetId(), phasePrefix+Switched)
 		case phase == notBegun:
+			return nil
+		case phase == Finished:
+			m.phase = phase
 			return nil
 		case phase == Stopped: // Redis may lack the last changes, and comparing everything takes long
 			phase = Returning

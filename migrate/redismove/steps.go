@@ -72,6 +72,8 @@ func (m *mover) step(ctx context.Context, r *request) error {
 		return nil
 	case r.Step == Accept:
 		return m.accept(ctx, r.Code)
+	case r.Step == Finish:
+		return m.finish(ctx, r)
 	case r.Step == Back && m.phase.ballastServes():
 		return m.goBack(ctx, r)
 	case !m.phase.copiesFromRedis():

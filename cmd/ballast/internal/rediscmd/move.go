@@ -24,7 +24,8 @@ const standbyVersion = 5
 
 func newMoveCommand(a *cli.App) *cobra.Command {
 	return cli.Noun("move", "Move the balances of a running Redis here, or back",
-		newRunCommand(a), newStatusCommand(a), newRehearseCommand(a), newAcceptCommand(a), newSwitchCommand(a), newBackCommand(a))
+		newRunCommand(a), newStatusCommand(a), newRehearseCommand(a), newAcceptCommand(a), newSwitchCommand(a), newBackCommand(a),
+		newFinishCommand(a))
 }
 
 func addDirFlag(cmd *cobra.Command, dir *string) {
@@ -187,11 +188,23 @@ func newBackCommand(a *cli.App) *cobra.Command {
 	})
 }
 
+func newFinishCommand(a *cli.App) *cobra.Command {
+	return handingOver(a, redismove.Finish, redismove.FinishRisks, &cobra.Command{
+		Use:   "finish",
+		Short: "End the move, and lift the fence for good",
+		Long: "End the move, whichever side serves. Redis gets its setting back, and the mover exits. If Ballast serves, the old\n" +
+			"keys become writable, and there is no way back. If Redis serves, the ledger stays on standby.",
+		Example: "  ballast redis move finish --dry-run\n  ballast redis move finish",
+	})
+}
+
 func handingOver(a *cli.App, step redismove.Step, risks []string, cmd *cobra.Command) *cobra.Command {
 	r := redismove.Request{Step: step}
 	cmd.Args = cli.Args()
 	cmd.Flags().BoolVar(&r.DryRun, "dry-run", false, "only check that nothing is in the way")
-	quantity.DurationVar(cmd.Flags(), &r.MaxStop, "max-stop", 10*time.Second, "give up if writes have stopped for so long")
+	if step != redismove.Finish {
+		quantity.DurationVar(cmd.Flags(), &r.MaxStop, "max-stop", 10*time.Second, "give up if writes have stopped for so long")
+	}
 	addAcceptFlag(cmd, &r.Accept, risks)
 	return asking(a, cmd, func([]string) redismove.Request { return r })
 }
@@ -238,12 +251,14 @@ func gridOf(answer *redismove.Answer) *render.Grid {
 }
 
 func headline(r redismove.Request, answer *redismove.Answer) string {
-	word := map[redismove.Step]string{redismove.Switch: "go", redismove.Back: "back"}[r.Step]
+	word := map[redismove.Step]string{redismove.Switch: "go", redismove.Back: "back", redismove.Finish: "finished"}[r.Step]
 	switch {
 	case word == "", answer.Error != "":
 		return answer.String()
 	case r.DryRun:
 		return answer.Serving() + ". Nothing is in the way."
+	case r.Step == redismove.Finish:
+		return fmt.Sprintf("%s: %s.", word, answer.Serving())
 	case answer.StoppedSeconds == 0:
 		return fmt.Sprintf("%s: %s already.", word, answer.Serving())
 	}
