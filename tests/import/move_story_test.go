@@ -46,6 +46,10 @@ func TestMoveThereBackAndThere(t *testing.T) {
 			m.startMover()
 			continue
 		}
+		if strings.HasSuffix(line, "finish") { // Redis would take their changes again
+			w.stop()
+			m.says("redis move status --wait", 0, "0 differences")
+		}
 		w.takeLongestStop()
 		started := time.Now()
 		got, exit := m.typed(shownCode.ReplaceAllString(line, code))
@@ -68,7 +72,7 @@ func TestMoveThereBackAndThere(t *testing.T) {
 		t.Errorf("the guide has %d handovers", handovers)
 	}
 	m.has("alice", 2000)
-	m.says("redis move status --wait", 0, "0 differences")
+	m.moverFinishes()
 }
 
 // guide returns what the first group of a pattern matches in the guide.
@@ -87,6 +91,7 @@ type writers struct {
 	*move
 	accounts []string
 	pause    sync.RWMutex
+	stop     func()
 
 	mu      sync.Mutex
 	records map[string]int64
@@ -120,10 +125,15 @@ func startWriters(m *move) *writers {
 		m.primary.Do(m.t, string(command))
 	}
 	var running sync.WaitGroup
-	m.t.Cleanup(running.Wait)
+	ctx, cancel := context.WithCancel(m.t.Context())
+	w.stop = func() {
+		cancel()
+		running.Wait()
+	}
+	m.t.Cleanup(w.stop)
 	for seed := range uint64(writerCount) {
 		running.Go(func() {
-			if err := w.write(m.t.Context(), rand.New(rand.NewPCG(seed, 0))); m.t.Context().Err() == nil {
+			if err := w.write(ctx, rand.New(rand.NewPCG(seed, 0))); ctx.Err() == nil {
 				m.t.Errorf("a writer: %v", err)
 			}
 		})

@@ -36,6 +36,15 @@ func TestMove(t *testing.T) {
 		"unsure":    {0, moveKilledWithWriterOnTheWayBack},
 		"reused":    {1, moveWithReusedReplica},
 		"card":      {0, moveBackWithOpenTopUp},
+		"finished":  {1, moveFinished},
+		"abandoned": {0, moveAbandoned},
+		"module":    {0, moveWithModule},
+		"user":      {0, moveWithUser},
+		"stranger":  {0, moveWithStranger},
+		"hidden":    {0, moveWithHiddenReplicas},
+		"idle":      {0, moveWithIdleConnections},
+		"swapped":   {0, moveWithSwappedDatabase},
+		"field":     {0, moveBackToExpiringField},
 	} {
 		t.Run(ledger, func(t *testing.T) {
 			t.Parallel()
@@ -240,7 +249,7 @@ func moveKilledUnderLoad(m *move) {
 // allow makes a user who may use only the commands that the guide lists for some purposes, and
 // returns the flag to connect as that user.
 func (m *move) allow(purposes string) string {
-	rules := "ACL SETUSER mover on >sesame ~* &*"
+	rules := "ACL SETUSER mover on >sesame ~* &__redis__:invalidate"
 	listed := m.guide(regexp.MustCompile(`(?m)^\| (?:` + purposes + `) \|(.*)$`))
 	for _, command := range regexp.MustCompile("`(.*?)`").FindAllStringSubmatch(listed, -1) {
 		rules += " +" + strings.Replace(command[1], " ", "|", 1)
@@ -289,6 +298,9 @@ func moveWithoutFence(m *move) {
 	m.says("redis move accept "+m.code(), 0)
 	m.says("redis move back", 0, "back:")
 	m.answers("GET hal", "19.00")
+	m.says("redis move switch", 0, "go:")
+	m.says("redis move finish", 0, "finished: Ballast serves.")
+	m.answers("KEYS *", "[hal]")
 }
 
 func moveByImport(m *move) {
