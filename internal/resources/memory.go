@@ -52,7 +52,9 @@ func (k *MemoryMonitor) Usage() MemoryUsage {
 
 // Check measures once.
 func (k *MemoryMonitor) Check() MemoryUsage {
-	limit, state, used := k.cfg.Limit(), k.cfg.State(), inUse()
+	limit := k.cfg.Limit()
+	state := k.cfg.State()
+	used := inUse()
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	before := k.room

@@ -21,7 +21,8 @@ func TestLevels(t *testing.T) {
 		{most * 2 / 5, Ample},
 		{2 * most, Full},
 	} {
-		if level = (Footprint{Lasting: c.lasting}).Next(level, limit); level != c.want {
+		level = Footprint{Lasting: c.lasting}.Next(level, limit)
+		if level != c.want {
 			t.Errorf("with %d of %d: %v, want %v", c.lasting, most, level, c.want)
 		}
 	}

@@ -11,7 +11,11 @@ import (
 // answers no vote or heartbeat.
 func TestTheQueueIsWaitedFor(t *testing.T) {
 	left := 5
-	if err := quiet(t.Context(), func() bool { left--; return left == 0 }); err != nil || left != 0 {
+	empty := func() bool {
+		left--
+		return left == 0
+	}
+	if err := quiet(t.Context(), empty); err != nil || left != 0 {
 		t.Errorf("%v, and %d left", err, left)
 	}
 	ctx, cancel := context.WithCancel(t.Context())

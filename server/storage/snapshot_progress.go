@@ -22,7 +22,10 @@ type Progress struct {
 func (i *Progress) Begin(index uint64) (end func()) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	i.running, i.index, i.since, i.latest = true, index, time.Now(), pull.Progress{}
+	i.running = true
+	i.index = index
+	i.since = time.Now()
+	i.latest = pull.Progress{}
 	return func() {
 		i.mu.Lock()
 		defer i.mu.Unlock()
