@@ -203,8 +203,8 @@ func TestProcessDiesWithItsParent(t *testing.T) {
 
 // gone tells whether a process is dead, or only waits to be reaped by whoever took it over.
 func gone(pid int) bool {
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	return err != nil || bytes.Contains(stat, []byte(") Z "))
+	stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid)) // macOS has no /proc, but reaps at once
+	return syscall.Kill(pid, 0) != nil || bytes.Contains(stat, []byte(") Z "))
 }
 
 func TestLayout(t *testing.T) {

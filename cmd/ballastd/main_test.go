@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"go.uber.org/goleak"
+
+	"github.com/ballastdb/ballast/internal/testing/testaddr"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -122,8 +124,8 @@ func TestRunUntilStopped(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	args := []string{
-		"run", "--data-dir", dir, "--client-address", network + "1:7401", "--member-address", network + "1:7411",
-		"--operator-address", network + "1:7421", "--log-format", "text",
+		"run", "--data-dir", dir, "--client-address", testaddr.Of(network+"1", 7401), "--member-address", testaddr.Of(network+"1", 7411),
+		"--operator-address", testaddr.Of(network+"1", 7421), "--log-format", "text",
 	}
 	type result struct {
 		code int
@@ -147,7 +149,7 @@ func TestRunUntilStopped(t *testing.T) {
 	}
 	other := initialised(t)
 	code, out = ballastd(t.Context(), append(args, "--data-dir", other)...)
-	if code != exitFailed || !strings.Contains(out, "client_address = "+network+"1:7401") {
+	if code != exitFailed || !strings.Contains(out, "client_address = "+testaddr.Of(network+"1", 7401)) {
 		t.Errorf("a second process at the same address ended with %d: %s", code, out)
 	}
 	stop()
@@ -156,7 +158,8 @@ func TestRunUntilStopped(t *testing.T) {
 	}
 
 	drifted := []string{
-		"--data-dir", dir, "--client-address", network + "1:7401", "--member-address", network + "1:7411", "--shutdown-timeout", "7s",
+		"--data-dir", dir, "--client-address", testaddr.Of(network+"1", 7401), "--member-address", testaddr.Of(network+"1", 7411),
+		"--shutdown-timeout", "7s",
 	}
 	code, out = ballastd(t.Context(), append([]string{"config", "check"}, drifted...)...)
 	for _, want := range []string{

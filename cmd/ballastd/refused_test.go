@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/ballastdb/ballast/internal/testing/testaddr"
 )
 
 // The only member of a cluster, whose newest snapshot is damaged, is refused with commands that
@@ -18,7 +20,7 @@ func TestRefusalGivesTheCommands(t *testing.T) {
 	}
 	file := filepath.Join(t.TempDir(), "ballast.toml")
 	content := fmt.Sprintf("data_dir = %q\noperator_address = %q\nclient_address = %q\nmember_address = %q\n",
-		dir, network+"4:7421", network+"4:7401", network+"4:7411")
+		dir, testaddr.Of(network+"4", 7421), testaddr.Of(network+"4", 7401), testaddr.Of(network+"4", 7411))
 	if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -31,7 +33,7 @@ func TestRefusalGivesTheCommands(t *testing.T) {
 		"mv " + dir + " " + dir + ".old && ballastd restore --config " + file + " --cluster-id " + clusterID + " --name node-1 BACKUP",
 		"ballast members remove node-1",
 		"ballastd init --config " + file + " --cluster-id " + clusterID + " --name node-1;",
-		"ballast members add " + network + "4:7421",
+		"ballast members add " + testaddr.Of(network+"4", 7421),
 	} {
 		if !strings.Contains(refusal, want) {
 			t.Errorf("%q is not in: %s", want, refusal)

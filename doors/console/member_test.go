@@ -16,6 +16,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/console"
+	"github.com/ballastdb/ballast/internal/testing/testaddr"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/node/testmember"
 )
@@ -26,6 +27,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 type site struct {
 	t       *testing.T
 	client  *client.Client
+	host    string
 	url     string
 	browser *http.Client
 }
@@ -34,9 +36,10 @@ func open(t *testing.T) *site {
 	t.Helper()
 	t.Parallel() // most of a test is the wait for the first election
 	host := testmember.Host()
-	s := &site{t: t, url: "http://" + host + ":7431", browser: &http.Client{Transport: &http.Transport{}, Timeout: 30 * time.Second}}
+	s := &site{t: t, host: host, url: "http://" + testaddr.Of(host, 7431)}
+	s.browser = &http.Client{Transport: &http.Transport{}, Timeout: 30 * time.Second}
 	s.browser.Jar, _ = cookiejar.New(nil) // never fails
-	s.client = testmember.Start(t, host, map[string]string{"http_address": host + ":7431"})
+	s.client = testmember.Start(t, host, map[string]string{"http_address": testaddr.Of(host, 7431)})
 	t.Cleanup(s.browser.CloseIdleConnections)
 	_, err := s.client.CreateLedger(t.Context(), "usd", "USD", 2)
 	must(t, err)

@@ -19,6 +19,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/console"
+	"github.com/ballastdb/ballast/internal/testing/testaddr"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/outcome"
 )
@@ -30,8 +31,7 @@ var releasedServices = []string{
 
 // failCalls makes the site a console whose calls reach the member only if fail returns nil.
 func (s *site) failCalls(fail func(method string) error) {
-	member, err := grpc.NewClient(strings.TrimPrefix(strings.Replace(s.url, ":7431", ":7401", 1), "http://"),
-		grpc.WithTransportCredentials(insecure.NewCredentials()))
+	member, err := grpc.NewClient(testaddr.Of(s.host, 7401), grpc.WithTransportCredentials(insecure.NewCredentials()))
 	must(s.t, err)
 	proxy := grpc.NewServer(grpc.UnknownServiceHandler(func(_ any, stream grpc.ServerStream) error {
 		method, _ := grpc.MethodFromServerStream(stream)

@@ -20,6 +20,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/httpapi"
+	"github.com/ballastdb/ballast/internal/testing/testaddr"
 )
 
 // request is one request of a batch.
@@ -148,11 +149,11 @@ func testBatchWithLostResults(s *site) {
 	}
 	door := httpapi.New(httpapi.Config{
 		Connect: func(string) (*client.Client, error) {
-			return client.New([]string{s.host + ":7401"}, client.WithDialOptions(grpc.WithChainStreamInterceptor(lose)))
+			return client.New([]string{testaddr.Of(s.host, 7401)}, client.WithDialOptions(grpc.WithChainStreamInterceptor(lose)))
 		},
 		AnyKey: func() bool { return true }, IDsInQuery: func() bool { return true }, Logger: hclog.NewNullLogger(),
 	})
-	listener, err := new(net.ListenConfig).Listen(s.t.Context(), "tcp", s.host+":0")
+	listener, err := new(net.ListenConfig).Listen(s.t.Context(), "tcp", "127.0.0.1:0")
 	must(s.t, err)
 	served := make(chan error, 1)
 	go func() { served <- door.Serve(listener) }()

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/ballastdb/ballast/internal/testing/testaddr"
 )
 
 // debianPython finds Debian's packages, whatever python3 is first in PATH.
@@ -35,8 +37,10 @@ func TestExamplesOfTheGuide(t *testing.T) {
 	if len(blocks) != len(examples) {
 		t.Fatalf("docs/guides/http.md has %d examples, want %d", len(blocks), len(examples))
 	}
+	ours := strings.NewReplacer("127.0.0.1:7401", testaddr.Of(s.host, 7401), "127.0.0.1:7431", testaddr.Of(s.host, 7431),
+		"127.0.0.1:", s.host+":")
 	for i, example := range examples {
-		language, text := blocks[i][1], strings.ReplaceAll(blocks[i][2], "127.0.0.1:", s.host+":")
+		language, text := blocks[i][1], ours.Replace(blocks[i][2])
 		t.Run(language, func(t *testing.T) {
 			if out, err := exec.CommandContext(t.Context(), "sh", "-c", example.needs).CombinedOutput(); err != nil {
 				t.Skipf("%s: %v\n%s", example.needs, err, out)

@@ -11,6 +11,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/ballastdb/ballast/internal/testing/testaddr"
 	"github.com/ballastdb/ballast/server/node/testmember"
 )
 
@@ -27,8 +28,9 @@ type site struct {
 func open(t testing.TB) *site {
 	t.Helper()
 	host := testmember.Host()
-	testmember.Start(t, host, map[string]string{"http_address": host + ":7431"})
-	s := &site{t: t, host: host, url: "http://" + host + ":7431", own: &http.Client{Transport: &http.Transport{}, Timeout: 30 * time.Second}}
+	testmember.Start(t, host, map[string]string{"http_address": testaddr.Of(host, 7431)})
+	s := &site{t: t, host: host, url: "http://" + testaddr.Of(host, 7431)}
+	s.own = &http.Client{Transport: &http.Transport{}, Timeout: 30 * time.Second}
 	t.Cleanup(s.own.CloseIdleConnections)
 	s.want(200, "POST", "/v1/ledgers", `{"name": "usd", "asset": "USD", "scale": 2}`)
 	s.want(200, "POST", "/v1/accounts", `{"account": "alice", "ledger": "usd"}`)

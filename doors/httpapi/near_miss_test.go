@@ -12,6 +12,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/httpapi"
+	"github.com/ballastdb/ballast/internal/testing/testaddr"
 )
 
 // A request that nearly says something is understood, or refused with the right form.
@@ -90,7 +91,9 @@ func testMisplacedKey(s *site) {
 	s.posted("keyed", "80.00")
 }
 
-func (s *site) connect(string) (*client.Client, error) { return client.New([]string{s.host + ":7401"}) }
+func (s *site) connect(string) (*client.Client, error) {
+	return client.New([]string{testaddr.Of(s.host, 7401)})
+}
 
 func testQuotedKeys(s *site) {
 	s.account("quoted")
@@ -124,7 +127,7 @@ func testQuotedKeysDuringUpgrade(s *site) {
 		Connect: s.connect, AnyKey: func() bool { return true }, Logger: hclog.NewNullLogger(),
 		UnquoteKeys: func() bool { return false }, IDsInQuery: func() bool { return false },
 	})
-	listener, err := net.Listen("tcp", s.host+":0")
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	must(s.t, err)
 	ended := make(chan error, 1)
 	go func() { ended <- door.Serve(listener) }()

@@ -5,12 +5,14 @@ import (
 	"net"
 	"strings"
 	"testing"
+
+	"github.com/ballastdb/ballast/internal/testing/testaddr"
 )
 
 // slowClients connect to a site and never finish their request, until the test ends.
 func slowClients(s *site, count int) {
 	for i := range count {
-		conn, err := net.Dial("tcp", s.host+":7431")
+		conn, err := net.Dial("tcp", testaddr.Of(s.host, 7431))
 		must(s.t, err)
 		s.t.Cleanup(func() { conn.Close() })
 		text := "POST /v1/credits HTTP/1.1\r\nHost: x\r\nContent-Length: 1000\r\n\r\n{"

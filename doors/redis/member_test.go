@@ -9,6 +9,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/testing/resptest"
+	"github.com/ballastdb/ballast/internal/testing/testaddr"
 	"github.com/ballastdb/ballast/server/node/testmember"
 )
 
@@ -27,11 +28,11 @@ func open(t testing.TB, settings map[string]string) *site {
 	t.Helper()
 	host := testmember.Host()
 	flags := map[string]string{
-		"redis_address": host + ":7441", "redis_ledger": "usd",
+		"redis_address": testaddr.Of(host, 7441), "redis_ledger": "usd",
 		"redis_keys": "balance:{account}, user:{account} quota, cash:{account} as decimals",
 	}
 	maps.Copy(flags, settings)
-	s := &site{t: t, address: host + ":7441", endpoint: host + ":7401", client: testmember.Start(t, host, flags)}
+	s := &site{t: t, address: testaddr.Of(host, 7441), endpoint: testaddr.Of(host, 7401), client: testmember.Start(t, host, flags)}
 	_, err := s.client.CreateLedger(t.Context(), "usd", "USD", 2)
 	must(t, err)
 	_, err = s.client.CreateAccount(t.Context(), "alice", "usd", client.Limits{})

@@ -204,7 +204,7 @@ func TestClientRefuses(t *testing.T) {
 		{"another member", node1.address, "expected the certificate of member node-3 at this address, found that of member node-1"},
 		{"a foreign authority's", stranger.address, "authority that is not in the CA file"},
 		{"no member", noMember.address, "certificate of operator mallory"},
-		{"another host", listenOn(t, "127.0.0.2", i), "127.0.0.2"},
+		{"another host", serveWithWrongHost(t, i), "not 127.0.0.1"},
 		{"plaintext", l.Addr().String(), "does not speak TLS"},
 	}
 	for _, tt := range tests {

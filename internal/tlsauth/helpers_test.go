@@ -48,7 +48,13 @@ func (i *issuer) request(role tlsauth.Role, name string) pki.Request {
 // issue makes the files of a certificate, as of the time at.
 func (i *issuer) issue(role tlsauth.Role, name string, at time.Time) tlsauth.Files {
 	i.t.Helper()
-	pair, err := i.authority.Issue(i.request(role, name), at)
+	return i.issueFor(i.request(role, name), at)
+}
+
+func (i *issuer) issueFor(request pki.Request, at time.Time) tlsauth.Files {
+	i.t.Helper()
+	name := request.Identity.Name
+	pair, err := i.authority.Issue(request, at)
 	i.must(err)
 	dir := i.t.TempDir()
 	i.must(pki.Write(dir, name, pair))

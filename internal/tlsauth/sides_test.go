@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"google.golang.org/grpc/credentials"
 
@@ -54,10 +55,12 @@ func withRootsOf(t *testing.T, files tlsauth.Files, issuers ...*issuer) tlsauth.
 	return files
 }
 
-// listenOn serves a member whose certificate names 127.0.0.1 at another host.
-func listenOn(t *testing.T, host string, i *issuer) string {
+// serveWithWrongHost serves a member at 127.0.0.1 whose certificate names another host.
+func serveWithWrongHost(t *testing.T, i *issuer) string {
 	t.Helper()
-	return serveAt(t, i.store(tlsauth.Member, "node-3"), host).address
+	request := i.request(tlsauth.Member, "node-3")
+	request.Hosts = []string{"127.0.0.2"}
+	return serveAt(t, i.open(i.issueFor(request, time.Now())), "127.0.0.1").address
 }
 
 // watching remembers the serial number of the server's certificate.

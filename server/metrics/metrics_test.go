@@ -119,7 +119,7 @@ func TestScrapeHasEveryMetric(t *testing.T) {
 			t.Errorf("%s is scraped and not in the list", name)
 		}
 	}
-	if kinds["go_goroutines"] == "" || kinds["process_resident_memory_bytes"] == "" {
+	if kinds["go_goroutines"] == "" || kinds["process_cpu_seconds_total"] == "" {
 		t.Error("the runtime's and the process's metrics are not there")
 	}
 }

@@ -8,18 +8,19 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"github.com/ballastdb/ballast/internal/testing/testaddr"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/config"
 )
 
 // at returns a member's configuration on another host, with peers on these hosts.
 func at(c config.Config, host int, peers ...int) config.Config {
-	c.ClientAddress = loopback(host) + ":7401"
-	c.MemberAddress = loopback(host) + ":7411"
-	c.OperatorAddress = loopback(host) + ":7421"
+	c.ClientAddress = testaddr.Of(loopback(host), 7401)
+	c.MemberAddress = testaddr.Of(loopback(host), 7411)
+	c.OperatorAddress = testaddr.Of(loopback(host), 7421)
 	c.Peers, c.Permit = nil, nil
 	for _, peer := range peers {
-		c.Peers = append(c.Peers, loopback(peer)+":7411")
+		c.Peers = append(c.Peers, testaddr.Of(loopback(peer), 7411))
 	}
 	return c
 }
@@ -70,7 +71,7 @@ func TestAddressesChange(t *testing.T) {
 
 	t.Log("one member moves, and needs no peers; then only its client address changes")
 	otherPort := at(c[2], 233)
-	otherPort.ClientAddress = loopback(233) + ":7402"
+	otherPort.ClientAddress = testaddr.Of(loopback(233), 7402)
 	for _, next := range []config.Config{at(c[2], 233), otherPort} {
 		members[2].end(t)
 		members[2] = start(t, next)

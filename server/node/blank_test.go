@@ -11,6 +11,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/ballastdb/ballast/internal/testing/testaddr"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/config"
 )
@@ -21,13 +22,18 @@ func withPeers(t *testing.T) (configs []config.Config) {
 	dir, cluster := t.TempDir(), uuid.NewString()
 	must(t, os.WriteFile(filepath.Join(dir, "permit"), nil, 0o600))
 	hosts := []string{loopback(241), loopback(242), loopback(243)}
+	var peers []string
+	for _, host := range hosts {
+		peers = append(peers, testaddr.Of(host, 7411))
+	}
 	for i, host := range hosts {
 		name := "node-" + strconv.Itoa(i+1)
 		loaded, err := config.Load(config.Input{
 			Flags: map[string]string{
 				"data_dir": filepath.Join(dir, name), "disk_reserve": "0", "name": name, "cluster_id": cluster,
-				"client_address": host + ":7401", "member_address": host + ":7411", "operator_address": host + ":7421",
-				"peers": strings.Join(hosts, ":7411,") + ":7411", "permit": "file:" + filepath.Join(dir, "permit"),
+				"client_address": testaddr.Of(host, 7401),
+				"member_address": testaddr.Of(host, 7411), "operator_address": testaddr.Of(host, 7421),
+				"peers": strings.Join(peers, ","), "permit": "file:" + filepath.Join(dir, "permit"),
 			},
 			LookupEnv: func(string) (string, bool) { return "", false },
 		})

@@ -25,7 +25,7 @@ func TestABlankMemberSendsTokensElsewhere(t *testing.T) {
 	must(t, err)
 	must(t, pki.Write(dir, "ca", authority.Pair()))
 	id := tlsauth.Identity{Cluster: c.ClusterID, Role: tlsauth.Member, Name: c.Name}
-	pair, err := authority.Issue(pki.Request{Identity: id, Hosts: []string{loopback(241)}, Life: pki.DefaultLife}, time.Now())
+	pair, err := authority.Issue(pki.Request{Identity: id, Hosts: []string{loopback(241), "127.0.0.1"}, Life: pki.DefaultLife}, time.Now())
 	must(t, err)
 	must(t, pki.Write(dir, "member", pair))
 	store, err := tlsauth.Open(tlsauth.Files{CA: dir + "/ca.crt", Certificate: dir + "/member.crt", Key: dir + "/member.key"}, time.Now)

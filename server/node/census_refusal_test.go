@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/ballastdb/ballast/internal/resources"
+	"github.com/ballastdb/ballast/internal/testing/testaddr"
 	"github.com/ballastdb/ballast/internal/wait"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 	"github.com/ballastdb/ballast/server/config"
@@ -24,8 +25,8 @@ import (
 
 // The other two of three members, at the addresses that survivor uses.
 var (
-	secondAddress = loopback(254) + ":7411"
-	thirdAddress  = loopback(254) + ":7412"
+	secondAddress = testaddr.Of(loopback(254), 7411)
+	thirdAddress  = testaddr.Of(loopback(254), 7412)
 )
 
 // fakeIncarnation is that of the members that serveCensus runs.
@@ -91,7 +92,7 @@ func withoutBoot(c map[string][32]byte) map[string][32]byte {
 func TestRefusedByTheOthers(t *testing.T) {
 	old, fresh := survivor(t, loopback(24), 1), initialised(t, loopback(25))
 	second, third := listed("node-2/"+uuid.NewString(), secondAddress), listed("node-3/"+uuid.NewString(), thirdAddress)
-	successor := listed("node-1/"+uuid.NewString(), loopback(253)+":7411")
+	successor := listed("node-1/"+uuid.NewString(), testaddr.Of(loopback(253), 7411))
 	startsAndStops(t, old) // so that it records the others' addresses
 	withPeers := old
 	withPeers.Peers = []string{old.MemberAddress, secondAddress, thirdAddress}
@@ -261,7 +262,7 @@ func TestRolledBackMemberDoesNotVote(t *testing.T) {
 	c := survivor(t, loopback(61), 1)
 	self := own(t, c)
 	r := start(t, c)
-	candidate, address := transport.ServerID("x", fakeIncarnation), loopback(254)+":7413"
+	candidate, address := transport.ServerID("x", fakeIncarnation), testaddr.Of(loopback(254), 7413)
 	peer := serveCensus(t, clusterOfRunning(t, r), address, func() *raftv1.CensusResponse {
 		return &raftv1.CensusResponse{Id: []byte(candidate), Remembered: &raftv1.CensusMemory{AppliedIndex: 5000}}
 	})

@@ -19,6 +19,7 @@ import (
 	"google.golang.org/grpc/health/grpc_health_v1"
 	"google.golang.org/grpc/status"
 
+	"github.com/ballastdb/ballast/internal/testing/testaddr"
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/config"
@@ -52,7 +53,8 @@ func initialised(t *testing.T, host string) config.Config {
 	must(t, err)
 	loaded, err := config.Load(config.Input{
 		Flags: map[string]string{
-			"data_dir": dir, "client_address": host + ":7401", "member_address": host + ":7411", "operator_address": host + ":7421",
+			"data_dir": dir, "client_address": testaddr.Of(host, 7401),
+			"member_address": testaddr.Of(host, 7411), "operator_address": testaddr.Of(host, 7421),
 			"disk_reserve": "1MiB", // tests copy and hash whole data directories
 		},
 		LookupEnv: func(string) (string, bool) { return "", false },

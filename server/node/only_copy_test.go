@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/ballastdb/ballast/internal/testing/testaddr"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 	"github.com/ballastdb/ballast/server/offline"
 )
@@ -30,7 +31,7 @@ func TestTheOnlyCopyIsNotReadyWhileAPeerJoins(t *testing.T) {
 	r := plan(t, c, nil)
 	_, err := r.Do(t.Context(), r.Phrase(offline.Recover))
 	must(t, err)
-	c.Peers = []string{c.MemberAddress, loopback(72) + ":7411"}
+	c.Peers = []string{c.MemberAddress, testaddr.Of(loopback(72), 7411)}
 
 	listener, err := net.Listen("tcp", c.Peers[1])
 	must(t, err)

@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/ballastdb/ballast/internal/resources"
+	"github.com/ballastdb/ballast/internal/testing/testaddr"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/config"
 	"github.com/ballastdb/ballast/server/logstore"
@@ -47,8 +48,8 @@ func survivor(t *testing.T, host string, deposits int) config.Config {
 	appendConfiguration(t, c.DataDir, func(self raft.Server) []raft.Server {
 		return []raft.Server{
 			self,
-			{ID: transport.ServerID("node-2", uuid.New()), Address: raft.ServerAddress(loopback(254) + ":7411")},
-			{ID: transport.ServerID("node-3", uuid.New()), Address: raft.ServerAddress(loopback(254) + ":7412")},
+			{ID: transport.ServerID("node-2", uuid.New()), Address: raft.ServerAddress(testaddr.Of(loopback(254), 7411))},
+			{ID: transport.ServerID("node-3", uuid.New()), Address: raft.ServerAddress(testaddr.Of(loopback(254), 7412))},
 		}
 	})
 	return c
@@ -152,7 +153,7 @@ func TestRecovery(t *testing.T) {
 		delete(before, filepath.Join(c.DataDir, name))
 	}
 	r := plan(t, c, nil)
-	if !strings.Contains(r.Lost(), "node-2/") || !strings.Contains(r.Lost(), loopback(254)+":7412") {
+	if !strings.Contains(r.Lost(), "node-2/") || !strings.Contains(r.Lost(), testaddr.Of(loopback(254), 7412)) {
 		t.Errorf("given up: %s", r.Lost())
 	}
 	right := r.Phrase(offline.Recover)
@@ -185,7 +186,8 @@ func TestRecovery(t *testing.T) {
 	wantServing(t, c, 14, epoch)
 	// It can be repeated later if necessary, and the earlier copy stays.
 	appendConfiguration(t, c.DataDir, func(self raft.Server) []raft.Server {
-		return []raft.Server{self, {ID: transport.ServerID("node-9", uuid.New()), Address: raft.ServerAddress(loopback(254) + ":7419")}}
+		address := raft.ServerAddress(testaddr.Of(loopback(254), 7419))
+		return []raft.Server{self, {ID: transport.ServerID("node-9", uuid.New()), Address: address}}
 	})
 	r = plan(t, c, nil)
 	done, err = r.Do(t.Context(), r.Phrase(offline.Recover))

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -101,7 +100,8 @@ func TestStatusIsOneBoundedLine(t *testing.T) {
 
 // TestProtocol: a real socket gets what is told.
 func TestProtocol(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "notify")
+	t.Chdir(t.TempDir()) // the whole path can be too long for a socket
+	const path = "./notify"
 	socket, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: path, Net: "unixgram"})
 	if err != nil {
 		t.Fatal(err)

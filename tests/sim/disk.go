@@ -145,11 +145,11 @@ func copySparse(target, source string) error {
 		return err
 	}
 	for start, end := int64(0), int64(0); err == nil; {
-		if start, err = from.Seek(end, unix.SEEK_DATA); err == nil {
-			end, err = from.Seek(start, unix.SEEK_HOLE)
+		if end, err = from.Seek(start, unix.SEEK_HOLE); err == nil {
+			_, err = io.Copy(io.NewOffsetWriter(to, start), io.NewSectionReader(from, start, end-start))
 		}
 		if err == nil {
-			_, err = io.Copy(io.NewOffsetWriter(to, start), io.NewSectionReader(from, start, end-start))
+			start, err = from.Seek(end, unix.SEEK_DATA) // on macOS, this is right only from a hole
 		}
 	}
 	if errors.Is(err, unix.ENXIO) { // there is no more data

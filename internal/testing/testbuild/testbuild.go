@@ -12,6 +12,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime/debug"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -51,6 +53,7 @@ func Program(ctx context.Context, path, name string, flags ...string) error {
 	if err != nil {
 		return err
 	}
+	flags = keepPortable(flags)
 	built.Lock()
 	defer built.Unlock()
 	made := filepath.Join(root, ".cache", "programs", fileName(name, flags))
@@ -65,6 +68,23 @@ func Program(ctx context.Context, path, name string, flags ...string) error {
 	}
 	// The caller gets a copy, because another process may build the original again.
 	return copyFile(made, path)
+}
+
+// keepPortable adds the tag "portable" to the flags if this test was built with it.
+func keepPortable(flags []string) []string {
+	const tag = "portable"
+	info, ok := debug.ReadBuildInfo()
+	if !ok || !slices.ContainsFunc(info.Settings, func(s debug.BuildSetting) bool {
+		return s.Key == "-tags" && slices.Contains(strings.Split(s.Value, ","), tag)
+	}) {
+		return flags
+	}
+	flags = slices.Clone(flags)
+	if i := slices.Index(flags, "-tags"); i >= 0 {
+		flags[i+1] += "," + tag
+		return flags
+	}
+	return append(flags, "-tags", tag)
 }
 
 var unusual = regexp.MustCompile(`[^a-zA-Z0-9]+`)

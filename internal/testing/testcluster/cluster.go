@@ -1,7 +1,7 @@
 // Package testcluster runs a Ballast cluster of real ballastd processes on loopback, for tests. It
 // can start, kill, stop, pause and resume each member, and inject faults (internal/faults).
 //
-// Every cluster has its own loopback addresses (127.x.y.N), so that tests can run at the same time.
+// Every cluster has its own loopback addresses (see testaddr), so that tests can run at the same time.
 // Its processes end with the test's process, even if that is killed.
 package testcluster
 
@@ -22,6 +22,7 @@ import (
 	"google.golang.org/grpc/backoff"
 
 	"github.com/ballastdb/ballast/internal/faults"
+	"github.com/ballastdb/ballast/internal/testing/testaddr"
 )
 
 // Every member uses these ports, on an address of its own.
@@ -112,11 +113,11 @@ func New(ctx context.Context, options Options) (*Cluster, error) {
 		host := fmt.Sprintf("%s.%d", network, number)
 		m := &Member{
 			Number: number, Name: name, Dir: filepath.Join(options.Dir, name), cluster: c,
-			ClientAddress:   fmt.Sprintf("%s:%d", host, clientPort),
-			MemberAddress:   fmt.Sprintf("%s:%d", host, memberPort),
-			OperatorAddress: fmt.Sprintf("%s:%d", host, operatorPort),
-			HTTPAddress:     fmt.Sprintf("%s:%d", host, httpPort),
-			RedisAddress:    fmt.Sprintf("%s:%d", host, redisPort),
+			ClientAddress:   testaddr.Of(host, clientPort),
+			MemberAddress:   testaddr.Of(host, memberPort),
+			OperatorAddress: testaddr.Of(host, operatorPort),
+			HTTPAddress:     testaddr.Of(host, httpPort),
+			RedisAddress:    testaddr.Of(host, redisPort),
 		}
 		c.Members = append(c.Members, m)
 		if err := errors.Join(m.init(ctx), m.connect()); err != nil {
@@ -145,7 +146,7 @@ func freeNetwork(members int) (string, error) {
 func addressesOf(network string, members int) (addresses []string) {
 	for number := 1; number <= members; number++ {
 		for _, port := range []int{clientPort, memberPort, operatorPort, httpPort, redisPort} {
-			addresses = append(addresses, fmt.Sprintf("%s.%d:%d", network, number, port))
+			addresses = append(addresses, testaddr.Of(fmt.Sprintf("%s.%d", network, number), port))
 		}
 	}
 	return addresses

@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/testing/testaddr"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	"github.com/ballastdb/ballast/server/config"
 	"github.com/ballastdb/ballast/server/node"
@@ -22,7 +23,7 @@ import (
 )
 
 // Host returns one of millions of loopback addresses. Its last number is higher than that of any
-// member of a testcluster, so the default ports are free.
+// member of a testcluster, so the default ports are free. Pass it to testaddr.Of.
 func Host() string {
 	return fmt.Sprintf("127.%d.%d.%d", 1+rand.IntN(127), rand.IntN(256), 100+rand.IntN(150))
 }
@@ -68,7 +69,8 @@ func initialise(t testing.TB, host string, settings map[string]string) config.Co
 	_, err := offline.Init(dir, offline.NewMember{ClusterID: uuid.New(), Name: "node-1"}, "wal", hclog.NewNullLogger())
 	must(t, err)
 	flags := map[string]string{
-		"data_dir": dir, "client_address": host + ":7401", "member_address": host + ":7411", "operator_address": host + ":7421",
+		"data_dir": dir, "client_address": testaddr.Of(host, 7401),
+		"member_address": testaddr.Of(host, 7411), "operator_address": testaddr.Of(host, 7421),
 	}
 	maps.Copy(flags, settings)
 	loaded, err := config.Load(config.Input{LookupEnv: func(string) (string, bool) { return "", false }, Flags: flags})
