@@ -7,6 +7,10 @@ import (
 	"github.com/ballastdb/ballast/internal/childproc"
 )
 
+// StopOnEOF names the variable that makes ballast dev stop when its standard input ends. It is no
+// flag, so that the libraries' test helpers also work with older programs, which ignore it.
+const StopOnEOF = "BALLAST_DEV_STOP_ON_EOF"
+
 // startProcess starts a program and appends its output to a file. env is added to this process's
 // environment.
 func startProcess(path string, args, env []string, logFile string) (*childproc.Process, error) {
@@ -22,7 +26,7 @@ func memberEnvironment(environment []string) []string {
 		switch name {
 		case "BALLAST_DATA_DIR", "BALLAST_CLIENT_ADDRESS", "BALLAST_MEMBER_ADDRESS", "BALLAST_OPERATOR_ADDRESS",
 			"BALLAST_HTTP_ADDRESS", "BALLAST_REDIS_ADDRESS", "BALLAST_ADVERTISE_HOST", "BALLAST_LISTEN_HOST", "BALLAST_CONFIG",
-			"BALLAST_PEERS", "BALLAST_PERMIT", "BALLAST_CLUSTER_ID", "BALLAST_NAME":
+			"BALLAST_PEERS", "BALLAST_PERMIT", "BALLAST_CLUSTER_ID", "BALLAST_NAME", StopOnEOF:
 		default:
 			kept = append(kept, variable)
 		}

@@ -86,6 +86,8 @@ func Start(t testing.TB, options ...Option) *Cluster {
 		_ = dev.Wait() // it reports the interruption
 	}
 	t.Cleanup(end)
+	_, err := dev.StdinPipe() // it closes if this process dies, as it does when go test times out
+	c.check("start the cluster", err)
 	out, err := dev.StdoutPipe()
 	c.check("start the cluster", err)
 	if err := dev.Start(); err != nil {
@@ -108,9 +110,9 @@ func (c config) command(ctx context.Context) *exec.Cmd {
 	dev.Args = append(dev.Args, c.clock...)
 	// These variables are meant for another cluster.
 	dev.Env = slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "BALLAST_") })
+	dev.Env = append(dev.Env, "BALLAST_DEV_STOP_ON_EOF=1")
 	dev.Cancel = func() error { return dev.Process.Signal(os.Interrupt) }
 	dev.WaitDelay = patience
-	dev.SysProcAttr = endWithParent()
 	return dev
 }
 

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"runtime"
 	"strings"
 	"sync"
@@ -35,6 +37,34 @@ func TestTheClockOutlivesTheLeader(t *testing.T) {
 	})
 	if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("the data is still there: %v", err)
+	}
+}
+
+func TestTheClusterEndsWithAKilledTest(t *testing.T) {
+	const variable = "BALLASTTEST_PROGRAMS"
+	if programs := os.Getenv(variable); programs != "" {
+		fmt.Println(Start(t, WithPrograms(programs)).dir)
+		self, err := os.FindProcess(os.Getpid())
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Fatal(self.Kill())
+	}
+	victim := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
+	victim.Env = append(victim.Environ(), variable+"="+testbuild.Programs(t, "ballast", "ballastd"))
+	out, err := victim.Output()
+	dir, _, _ := strings.Cut(string(out), "\n")
+	if victim.ProcessState.ExitCode() != -1 || !filepath.IsAbs(dir) {
+		t.Fatalf("the test was not killed while its cluster ran: %v\n%s", err, out)
+	}
+	// ballast dev removes the directory after its members have stopped.
+	for deadline := time.Now().Add(patience); ; time.Sleep(20 * time.Millisecond) {
+		if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
+			return
+		}
+		if time.Now().After(deadline) {
+			t.Fatalf("%s is still there", dir)
+		}
 	}
 }
 

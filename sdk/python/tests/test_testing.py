@@ -1,7 +1,11 @@
 """The cluster that applications use in their tests."""
 
 import json
+import signal
 import subprocess
+import sys
+import time
+from pathlib import Path
 
 from ballast.testing import Cluster
 
@@ -19,3 +23,13 @@ def test_killing_the_leader_causes_an_election() -> None:
             cluster.kill_leader()
             cluster.client.create_account(account, ledger="usd")
             assert term(cluster) > before
+
+
+def test_the_cluster_ends_with_a_killed_process() -> None:
+    program = "import os, ballast.testing as t; c = t.Cluster(); print(c._dir, flush=True); os.kill(os.getpid(), 9)"
+    victim = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True)
+    assert victim.returncode == -signal.SIGKILL, victim.stderr
+    deadline = time.monotonic() + 120
+    while Path(victim.stdout.strip()).exists():  # it is removed after the members have stopped
+        assert time.monotonic() < deadline
+        time.sleep(0.02)

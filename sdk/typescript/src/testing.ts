@@ -39,7 +39,8 @@ export interface Cluster extends AsyncDisposable {
 /** Starts an empty cluster on free ports. If you do not stop it, it ends with your process. */
 export async function startCluster({ clock = "2027-01-01", nodes = 1, program = "ballast" }: ClusterOptions = {}): Promise<Cluster> {
   const clockFlag = clock === false ? [] : ["--clock", typeof clock === "string" ? clock : clock.toISOString()];
-  const dev = spawn(program, ["dev", "--temp", "--port", "0", "--nodes", String(nodes), ...clockFlag, "-o", "json"]);
+  const env = { ...process.env, BALLAST_DEV_STOP_ON_EOF: "1" }; // the cluster stops if this process is killed
+  const dev = spawn(program, ["dev", "--temp", "--port", "0", "--nodes", String(nodes), ...clockFlag, "-o", "json"], { env });
   await once(dev, "spawn").catch((cause: unknown) => {
     throw new Error(`Cannot run ${program}. Install ballast and ballastd, and put them on PATH.`, { cause });
   });

@@ -6,10 +6,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
+	"os/signal"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -82,13 +85,18 @@ func NewDevCommand(a *cli.App) *cobra.Command {
 			}
 		}
 		config.Restart = !noRestart
+		ctx, stop := context.WithCancel(cmd.Context())
+		defer stop()
+		if os.Getenv(devcluster.StopOnEOF) == "1" {
+			stopOnEOF(a.In, stop)
+		}
 		if !temporary {
-			return runDev(cmd.Context(), a, config, topUps, "the data stay in "+config.Dir)
+			return runDev(ctx, a, config, topUps, "the data stay in "+config.Dir)
 		}
 		if flags.Changed("dir") {
 			return cli.Usagef("Give --temp or --dir, not both. --temp makes a directory of its own and removes it at the end.")
 		}
-		return temporaryDev(cmd.Context(), a, config, topUps)
+		return temporaryDev(ctx, a, config, topUps)
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&config.Dir, "dir", ".ballast-dev", "`directory` for the data")
@@ -101,6 +109,18 @@ func NewDevCommand(a *cli.App) *cobra.Command {
 	flags.BoolVar(&noRestart, "no-restart", false, "do not restart members that die")
 	flags.BoolVar(&topUps, "top-ups", false, "charge for top-ups with a simulated payment processor")
 	return cmd
+}
+
+// stopOnEOF calls stop when the input ends. The kernel closes a pipe however its writer dies, so
+// the cluster does not outlive the test that started it.
+func stopOnEOF(in io.Reader, stop func()) {
+	// The readers of the output have died too. A message to them must not end this process before
+	// it has removed the data.
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
+	go func() {
+		_, _ = io.Copy(io.Discard, in) // an error ends the input too
+		stop()
+	}()
 }
 
 // parseTestTime parses the value of --clock.

@@ -32,8 +32,11 @@ class Cluster:
         command = ["ballast", "dev", "--temp", "--port", "0", "--nodes", str(nodes), "-o", "json"]
         if clock:
             command += ["--clock", clock]
+        environment = os.environ | {"BALLAST_DEV_STOP_ON_EOF": "1"}  # the cluster stops if this process is killed
         with tempfile.TemporaryFile("w+") as messages:
-            self._process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=messages)
+            self._process = subprocess.Popen(
+                command, env=environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=messages
+            )
             assert self._process.stdout
             try:
                 if not (line := self._process.stdout.readline()):
