@@ -1,8 +1,10 @@
 """Keeps bills in files, so that they outlive their process. Workers share a directory without locks."""
 
+import errno
 import hashlib
 import json
 import os
+import sys
 import tempfile
 import time
 import typing
@@ -76,7 +78,7 @@ class Directory:
         with tempfile.NamedTemporaryFile(dir=self._path, suffix=".tmp") as draft:
             draft.write(to_json({"version": VERSION} | fields).encode() + b"\n")
             draft.flush()
-            os.fsync(draft.fileno())
+            _sync(draft.fileno())
             try:
                 os.link(draft.name, file)
             except FileExistsError:
@@ -84,7 +86,21 @@ class Directory:
         if os.name == "posix":  # Windows cannot open a directory
             directory = os.open(self._path, os.O_RDONLY)
             try:
-                os.fsync(directory)
+                _sync(directory)
             finally:
                 os.close(directory)
         return True
+
+
+def _sync(descriptor: int) -> None:
+    """Makes a file or a directory durable. On macOS, fsync alone leaves the data in the drive's cache."""
+    if sys.platform == "darwin":
+        import fcntl  # Windows has no such module
+
+        try:
+            fcntl.fcntl(descriptor, fcntl.F_FULLFSYNC)
+            return
+        except OSError as error:
+            if error.errno != errno.ENOTSUP:  # network file systems offer only fsync
+                raise
+    os.fsync(descriptor)
