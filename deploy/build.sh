@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Builds ballast and ballastd for Linux as they are released: static, without paths, with their version and commit.
+# Builds ballast and ballastd as they are released: static, without paths, with their version and commit.
 #   deploy/build.sh VERSION ARCH DIR        ARCH: amd64, arm64
-# Environment: GO; PGO=off builds sooner, and slower programs.
+# Environment: GO; TARGET_OS=darwin builds for macOS instead of Linux; PGO=off builds sooner, and slower programs.
 set -euo pipefail
 version=${1:?usage: deploy/build.sh VERSION ARCH DIR}
 arch=${2:?usage: deploy/build.sh VERSION ARCH DIR}
@@ -13,5 +13,5 @@ cd "$(dirname "$0")/.."
 	exit 2
 }
 package=github.com/ballastdb/ballast/internal/version
-GOWORK=off CGO_ENABLED=0 GOOS=linux GOARCH=$arch "${GO:-go}" build -trimpath -pgo="${PGO:-cmd/ballastd/load.pgo}" \
+GOWORK=off CGO_ENABLED=0 GOOS=${TARGET_OS:-linux} GOARCH=$arch "${GO:-go}" build -trimpath -pgo="${PGO:-cmd/ballastd/load.pgo}" \
 	-ldflags "-s -w -X $package.number=$version -X $package.commit=$(deploy/commit.sh)" -o "$out/" ./cmd/ballast ./cmd/ballastd

@@ -3,7 +3,7 @@
 # Environment: GO.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-export GOWORK=off CGO_ENABLED=0 GOOS=linux LC_ALL=C
+export GOWORK=off CGO_ENABLED=0 LC_ALL=C
 go=${GO:-go}
 shopt -s nullglob nocaseglob
 
@@ -14,8 +14,9 @@ echo "Ballast contains the software below. The source of each library is at http
 show Go "$("$go" list -f '{{.Module.Dir}}' golang.org/x/sync/errgroup)/LICENSE"
 
 declare -A shown
-for arch in amd64 arm64; do
-	GOARCH=$arch "$go" list -deps -f '{{with .Module}}{{if not .Main}}{{.Path}}@{{.Version}}|{{.Dir}}|{{$.Dir}}{{end}}{{end}}' \
+for platform in {linux,darwin}/{amd64,arm64}; do
+	GOOS=${platform%/*} GOARCH=${platform#*/} "$go" list -deps \
+		-f '{{with .Module}}{{if not .Main}}{{.Path}}@{{.Version}}|{{.Dir}}|{{$.Dir}}{{end}}{{end}}' \
 		./cmd/ballast ./cmd/ballastd
 done | sort -u | while IFS='|' read -r module root dir; do
 	found=false

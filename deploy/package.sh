@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds dist/ballast_VERSION_ARCH.deb and .rpm, and, for a release, tarballs and SHA256SUMS.
+# Builds dist/ballast_VERSION_ARCH.deb and .rpm, and, for a release, tarballs for Linux and macOS and SHA256SUMS.
 #   deploy/package.sh VERSION ARCH... [--release]        ARCH: amd64, arm64
 # Environment: DIST, where they go (dist/); PACKAGERS, which of them ("deb rpm").
 # The same commit and toolchain give the same bytes: no paths, no build time but the commit's.
@@ -51,6 +51,11 @@ common() { # what is the same for all architectures: pages, completions, documen
 	} >"$stage/copyright"
 }
 
+tarball() { # tarball PLATFORM: packs the programs that were built last
+	tar --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -C "$stage" -czf "$dist/ballast_${version}_$1.tar.gz" \
+		bin man completions copyright LICENSE THIRD-PARTY
+}
+
 common
 for arch in "${arches[@]}"; do
 	deploy/build.sh "$version" "$arch" "$stage/bin"
@@ -58,8 +63,9 @@ for arch in "${arches[@]}"; do
 		(cd "$stage" && VERSION=$version ARCH=$arch "$nfpm" package --config deploy/nfpm.yaml --packager "$packager" --target "$dist/")
 	done
 	if $release; then
-		tar --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" -C "$stage" -czf "$dist/ballast_${version}_linux_$arch.tar.gz" \
-			bin man completions copyright LICENSE THIRD-PARTY
+		tarball "linux_$arch"
+		TARGET_OS=darwin deploy/build.sh "$version" "$arch" "$stage/bin"
+		tarball "darwin_$arch"
 	fi
 done
 if $release; then
