@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -327,4 +328,31 @@ func (b *bank) waitReserve(m *testcluster.Member, want uint64) {
 		}
 		return err
 	}))
+}
+
+// A member whose log cannot be written must end, say why in its last line, and come back with
+// nothing lost.
+func TestLogWriteErrorEndsTheProcess(t *testing.T) {
+	// Its own log is a file too, and must stay below the limit that fails the raft log.
+	b := openBank(t, testcluster.Options{Config: map[string]string{"log_level": "error"}})
+	b.credit(4)
+	leader := b.leader()
+	// No write beyond the first bytes of any file succeeds from now on.
+	limit := unix.Rlimit{Cur: 2048, Max: unix.RLIM_INFINITY}
+	must(t, unix.Prlimit(leader.PID(), unix.RLIMIT_FSIZE, &limit, nil))
+	b.credit(8)
+	code, err := leader.Wait(b.ctx())
+	must(t, err)
+	if code != 1 {
+		t.Fatalf("%s ended with %d, want 1", leader.Name, code)
+	}
+	out, err := os.ReadFile(leader.LogPath())
+	must(t, err)
+	lines := bytes.Split(bytes.TrimSpace(out), []byte("\n"))
+	if last := lines[len(lines)-1]; !bytes.Contains(last, []byte("fatal")) || !bytes.Contains(last, []byte("file too large")) {
+		t.Fatalf("the last line of its log is %s", last)
+	}
+	must(t, leader.Start())
+	b.checkEqual()
+	b.check()
 }
