@@ -26,7 +26,7 @@ import (
 const importTimeout = 30 * time.Second
 
 const importHelp = `Import the rows of a table, each a credit, a debit or a grant: CSV in any common form, Excel, gzip; - is standard input.
-A summary of the file as it was understood comes first; --dry-run ends there. Flags say which column is which, or --map: a file, or one of
+A summary comes first; --dry-run ends there. Flags name the columns, or --map: a file, or one of
 %s.
 
 Each row takes effect once, so run the command again after any interruption. It exits 1 if a row was skipped or refused, or
@@ -50,6 +50,7 @@ func newImportCommand(a *cli.App) *cobra.Command {
 	flags.StringVar(&options.Ledger, "ledger", "", "the `ledger` that the accounts belong to")
 	flags.BoolVar(&options.DryRun, "dry-run", false, "show how the file is understood and send nothing")
 	flags.BoolVar(&options.CreateAccounts, "create-accounts", false, "open accounts that do not exist")
+	addOpeningBalancesFlag(flags, &options)
 	flags.StringVar(&options.IDPrefix, "id-prefix", "", "`text` before each id; ids are unique over the whole store")
 	flags.Uint32Var(&options.Attempt, "attempt", 1, "raise it to try refused rows again on purpose")
 	flags.Float64Var(&options.Rate, "rate", 0, "at most this many `rows` a second (default: no limit)")
@@ -63,7 +64,8 @@ func newImportCommand(a *cli.App) *cobra.Command {
 		"encoding", "expect", "floor", "id-from-row", "id-prefix", "id-without", "leave-out", "month-first", "rate",
 		"reference", "sheet", "signed", "skip-bad", "skip-lines", "state", "time",
 		"time-of-day", "timezone", "to-account", "tolerance", "total", "accept", "debit-account", "duplicates", "marks",
-		"expires", "free", "priority", "code", "code-is", "price", "price-currency", "price-currency-is", "only", "starts")
+		"expires", "free", "priority", "code", "code-is", "price", "price-currency", "price-currency-is", "only", "starts",
+		"opening-balances")
 	return cmd
 }
 

@@ -65,6 +65,10 @@ func addMappingFlags(flags *pflag.FlagSet, m *importer.Mapping) {
 	addTableFlags(flags, &m.Options)
 }
 
+func addOpeningBalancesFlag(flags *pflag.FlagSet, o *importer.Options) {
+	flags.BoolVar(&o.OpeningBalances, "opening-balances", false, "book as opening balances, not as sales or usage")
+}
+
 // addNotationFlags adds two flags for one setting.
 func addNotationFlags(flags *pflag.FlagSet, decimal *string) {
 	flags.Var(notationFlag{decimal, "point"}, "decimal-point", "numbers are written 1,234.56 (default: found)")

@@ -61,6 +61,7 @@ func newImportRedisCommand(a *cli.App) *cobra.Command {
 	from.AddFlags(flags, "connect")
 	flags.StringVar(&options.Ledger, "ledger", "", "the `ledger` that the accounts belong to")
 	flags.BoolVar(&options.DryRun, "dry-run", false, "show what would be done and send nothing")
+	addOpeningBalancesFlag(flags, &options)
 	flags.BoolVar(&options.Update, "update", false, "also change balances that an earlier import made")
 	flags.BoolVar(&options.Overwrite, "overwrite", false, "also change balances on which money has moved here")
 	flags.StringVar(&options.Floor, "floor", "", "an overdraft for every account that is opened, a `balance` such as -100.00")
@@ -70,6 +71,6 @@ func newImportRedisCommand(a *cli.App) *cobra.Command {
 	flags.Uint32Var(&options.Attempt, "attempt", 1, "raise it to try refused balances again on purpose")
 	flags.Float64Var(&options.Rate, "rate", 0, "at most this many `accounts` a second (default: no limit)")
 	cli.MarkRare(flags, "docs/guides/redis-move.md", "attempt", "database", "exclude", "keys", "major-units", "minor-units",
-		"one-node", "rate", "round", "skip-bad")
+		"one-node", "rate", "report", "round", "skip-bad")
 	return cmd
 }

@@ -95,6 +95,9 @@ type Options struct {
 	Attempt uint32
 	// CreateAccounts opens accounts that do not exist, with the mapping's Floor.
 	CreateAccounts bool
+	// OpeningBalances books credits and debits as opening balances, which are neither sales nor
+	// usage.
+	OpeningBalances bool
 	// Tolerance is how far a balance may be from the expected one, as a decimal; empty means 0.
 	Tolerance string
 	// SkipBad omits malformed rows instead of stopping.
@@ -303,6 +306,9 @@ func (r *run) prepare(ctx context.Context, in *table.Table) error {
 		return err
 	}
 	if err := r.checkGrants(ctx); err != nil {
+		return err
+	}
+	if err := r.checkBookingAsOpening(ctx); err != nil {
 		return err
 	}
 	if r.plan.badCount > 0 && !r.SkipBad {

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"context"
 	"errors"
 	"fmt"
 
@@ -15,6 +16,25 @@ const (
 )
 
 var errEnough = errors.New("enough was seen")
+
+// openingBalancesVersion is the cluster version from which there are opening balances.
+const openingBalancesVersion = 6
+
+// checkBookingAsOpening stops an import of opening balances into a cluster that has none.
+func (r *run) checkBookingAsOpening(ctx context.Context) error {
+	if !r.OpeningBalances {
+		return nil
+	}
+	if r.plan.summary.Grants > 0 {
+		r.plan.summary.warn("--opening-balances does not apply to grants, so paid grants count as sold on the day of the import")
+	}
+	version, err := r.clusterVersion(ctx)
+	if err == nil && version < openingBalancesVersion {
+		r.plan.stop(fmt.Sprintf("--opening-balances needs cluster version %d, and this cluster has %d: finish its upgrade first",
+			openingBalancesVersion, version))
+	}
+	return err
+}
 
 // checkFloors finds accounts that would be opened and then fall below their floor. Such debits
 // would be refused, and a refusal is final for its attempt. A file that says credit or debit may

@@ -112,9 +112,13 @@ func (r *run) operation(next *row) *ballastv1.Operation {
 	case next.isGrant:
 		op.Kind = &ballastv1.Operation_CreateGrant{CreateGrant: next.createGrant()}
 	case next.credit:
-		op.Kind = &ballastv1.Operation_Credit{Credit: &ballastv1.Credit{Account: next.account, Amount: next.units}}
+		op.Kind = &ballastv1.Operation_Credit{Credit: &ballastv1.Credit{
+			Account: next.account, Amount: next.units, OpeningBalance: r.OpeningBalances,
+		}}
 	default:
-		op.Kind = &ballastv1.Operation_Debit{Debit: &ballastv1.Debit{Account: next.account, Amount: next.units, Overrun: next.overrun}}
+		op.Kind = &ballastv1.Operation_Debit{Debit: &ballastv1.Debit{
+			Account: next.account, Amount: next.units, Overrun: next.overrun, OpeningBalance: r.OpeningBalances,
+		}}
 	}
 	return op
 }

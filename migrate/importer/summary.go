@@ -69,6 +69,8 @@ type Summary struct {
 	Overwritten int64 `json:"overwritten,omitempty"`
 	// Debts is how many accounts go below their floor.
 	Debts int64 `json:"debts,omitempty"`
+	// OpeningBalances means that credits and debits are booked as opening balances.
+	OpeningBalances bool `json:"opening_balances,omitempty"`
 	// Warnings are what the user should check before the file is sent.
 	Warnings []string `json:"warnings"`
 
@@ -83,7 +85,7 @@ type Summary struct {
 func newSummary(r *run, form string, zone *time.Location) *Summary {
 	return &Summary{
 		File: r.File, Ledger: r.Ledger, Form: form, First: []string{}, AppliedBeforeLines: []string{}, Opens: []string{}, Warnings: []string{},
-		scale: r.scale, asset: r.asset, zone: zone,
+		OpeningBalances: r.OpeningBalances, scale: r.scale, asset: r.asset, zone: zone,
 	}
 }
 
@@ -204,6 +206,9 @@ func (s *Summary) Text() string {
 		for _, sum := range column.Values {
 			say("    %s", sum.describe(column.Column))
 		}
+	}
+	if s.OpeningBalances {
+		say("  booked as opening balances, which are neither sales nor usage")
 	}
 	if s.newestFirst() {
 		say("  the newest rows stand first: they are sent from the last to the first")
