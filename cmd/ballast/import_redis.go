@@ -2,13 +2,18 @@ package main
 
 import (
 	"context"
+	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/rediscmd"
+	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/migrate/importer"
+	"github.com/ballastdb/ballast/migrate/redisbook"
+	"github.com/ballastdb/ballast/migrate/redisids"
 )
 
 const importRedisHelp = `Import the balances in a Redis, a Redis Cluster or a dump. A server goes on serving: it is read a small page at a
@@ -23,6 +28,7 @@ A summary comes first; --dry-run ends there. Exits 0 if all accounts have the ba
 func newImportRedisCommand(a *cli.App) *cobra.Command {
 	options := importer.Options{Mapping: importer.DefaultMapping(), CreateAccounts: true}
 	var from rediscmd.BookFlags
+	var ids rediscmd.IDFlags
 	var report string
 	cmd := &cobra.Command{
 		Use:   "redis",
@@ -43,6 +49,9 @@ func newImportRedisCommand(a *cli.App) *cobra.Command {
 		}
 		book.Scale = denominated.scale
 		options.File, options.Balances = book.Name(), book
+		if options.AfterRows, err = idsBringer(ctx, a, c, &ids, book, options.Ledger); err != nil {
+			return err
+		}
 		return runImport(ctx, a, c, &options, report)
 	})
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -59,6 +68,7 @@ func newImportRedisCommand(a *cli.App) *cobra.Command {
 	}
 	flags := cmd.Flags()
 	from.AddFlags(flags, "connect")
+	ids.AddFlags(flags)
 	flags.StringVar(&options.Ledger, "ledger", "", "the `ledger` that the accounts belong to")
 	flags.BoolVar(&options.DryRun, "dry-run", false, "show what would be done and send nothing")
 	addOpeningBalancesFlag(flags, &options)
@@ -70,7 +80,50 @@ func newImportRedisCommand(a *cli.App) *cobra.Command {
 	flags.StringVar(&report, "report", "", "write a report to this `file`, JSON")
 	flags.Uint32Var(&options.Attempt, "attempt", 1, "raise it to try refused balances again on purpose")
 	flags.Float64Var(&options.Rate, "rate", 0, "at most this many `accounts` a second (default: no limit)")
-	cli.MarkRare(flags, "docs/guides/redis-move.md", "attempt", "database", "exclude", "keys", "major-units", "minor-units",
-		"one-node", "rate", "report", "round", "skip-bad")
+	cli.MarkRare(flags, "docs/guides/redis-move.md", "attempt", "database", "exclude", "ids", "keys", "major-units", "minor-units",
+		"one-node", "rate", "report", "round", "scripts", "skip-bad")
 	return cmd
+}
+
+// idsBringer checks the flags for ids before anything is sent, and returns the step that follows
+// the balances.
+func idsBringer(
+	ctx context.Context, a *cli.App, c *client.Client, flags *rediscmd.IDFlags, book *redisbook.Book, ledger string,
+) (func(context.Context) error, error) {
+	if !flags.Given() {
+		return func(context.Context) error {
+			a.Note("No ids were brought, so a payment that Redis has credited would be credited again here. --scripts and --ids bring them.")
+			return nil
+		}, nil
+	}
+	if book.Server == nil {
+		return nil, cli.Usagef("--scripts and --ids need --connect. Load the dump into a Redis server, and import that")
+	}
+	rules, err := flags.Rules(ctx, a, book)
+	if err != nil {
+		return nil, err
+	}
+	if len(rules.Unknown) > 0 {
+		return nil, cli.Usagef("nothing was sent: %s. To import without a script's ids, leave it out of the file",
+			strings.Join(rules.Unknown, ".\nAlso, "))
+	}
+	version, err := cli.VersionInForce(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	if version < redisids.Version {
+		return nil, cli.Usagef("--scripts and --ids need cluster version %d, and this cluster has %d: finish its upgrade first",
+			redisids.Version, version)
+	}
+	for _, warning := range rules.Warnings {
+		a.Note("warning: %s", warning)
+	}
+	return func(ctx context.Context) error {
+		carrier := &redisids.Carrier{Rules: rules, Ledger: ledger, Submit: c.Submit}
+		if err := carrier.BringFrom(ctx, book.Server); err != nil {
+			return fmt.Errorf("the balances were sent, but not all ids. Run the same command again: %w", err)
+		}
+		a.Note("Ballast knows %s that Redis has applied.", render.Count(carrier.Count(), "id", "ids"))
+		return nil
+	}, nil
 }

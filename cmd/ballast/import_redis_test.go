@@ -53,6 +53,8 @@ func TestRedisMovesOver(t *testing.T) {
 	check(cli.ExitDone, "all agree", append([]string{"reconcile"}, dump...)...)
 	check(cli.ExitDone, "Redis dump of version", append([]string{"import", "redis"}, dump...)...)
 
+	check(cli.ExitUsage, "need --connect", append([]string{"import", "redis", "--ids", "paid:*"}, dump...)...)
+
 	redis.Do(t, "AUTH sesame", "SET balance:dave 12,50")
 	check(cli.ExitFailed, "key balance:dave: not a decimal number", importing...)
 	check(cli.ExitNotCompared, "key balance:dave", comparing...)

@@ -87,6 +87,8 @@ type Options struct {
 	DryRun bool
 	// OnSummary, if set, gets the summary before anything is sent.
 	OnSummary func(*Summary)
+	// AfterRows, if set, runs when all rows were answered, even if some were refused.
+	AfterRows func(context.Context) error
 	// Ledger is the ledger of all accounts in the file.
 	Ledger string
 	// IDPrefix and the row's id form the operation's id.
@@ -217,6 +219,9 @@ func Run(ctx context.Context, store Store, options Options) (*Report, error) {
 	}
 	if err == nil {
 		err = r.send(ctx)
+	}
+	if err == nil && o.AfterRows != nil {
+		err = o.AfterRows(ctx)
 	}
 	r.report.finish(o.Clock().Sub(started))
 	if err != nil && ctx.Err() != nil {
