@@ -202,8 +202,8 @@ func (n *named) inEveryRead() {
 	}
 	known, err := n.operator.Operation(n.ctx, "twice")
 	must(n.t, err)
-	if event, err := httpapi.WebhookEvent(known.GetEntry()); !strings.Contains(string(event), `"caller":"token:shop"`) {
-		n.t.Errorf("the body of a webhook is %s, %v", event, err)
+	if event := httpapi.WebhookEvent(known.GetEntry()); !strings.Contains(string(event), `"caller":"token:shop"`) {
+		n.t.Errorf("the body of a webhook is %s", event)
 	}
 	want := []string{"redis-till-node-1", "redis-till-node-2", "redis-till-node-3", "console-" + strings.Repeat("z", 26)}
 	if got, _ := exported(n.line, "operation", "--caller", "till"); !slices.Equal(got, want) {

@@ -23,9 +23,5 @@ func Accounts(e *ballastv1.Entry) (accounts []string) {
 
 // sendEvent makes one attempt to deliver an entry.
 func (e *Endpoint) sendEvent(ctx context.Context, entry *ballastv1.Entry) answer {
-	body, err := httpapi.WebhookEvent(entry)
-	if err != nil {
-		return answer{err: err}
-	}
-	return e.post(ctx, "", workers.EventID(entry), body)
+	return e.post(ctx, "", workers.EventID(entry), httpapi.WebhookEvent(entry))
 }
