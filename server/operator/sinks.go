@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -71,8 +70,6 @@ const (
 	writeInterval = 100 * time.Millisecond
 )
 
-var sinkName = regexp.MustCompile(`^[A-Za-z0-9._-]{1,63}$`)
-
 // ListSinks implements ballastv1.SinkServiceServer.
 func (s *Sinks) ListSinks(ctx context.Context, r *ballastv1.ListSinksRequest) (*ballastv1.ListSinksResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.operator.cfg.Timeout)
@@ -82,7 +79,7 @@ func (s *Sinks) ListSinks(ctx context.Context, r *ballastv1.ListSinksRequest) (*
 	}
 	answer := &ballastv1.ListSinksResponse{}
 	for _, found := range s.store.Sinks() {
-		if workerOf(found.Name).Kind == workerkind.Webhook && (r.GetName() == "" || r.GetName() == found.Name) {
+		if workerkind.HasPosition(workerOf(found.Name).Kind) && (r.GetName() == "" || r.GetName() == found.Name) {
 			answer.Sinks = append(answer.Sinks, s.sinkProto(&found))
 		}
 	}
@@ -123,6 +120,9 @@ func (s *Sinks) SaveSink(ctx context.Context, r *ballastv1.SaveSinkRequest) (*ba
 // save makes one try. If the sink has just been written, it returns the pause before the next one,
 // which the caller spends without holding up other sinks.
 func (s *Sinks) save(ctx context.Context, r *ballastv1.SaveSinkRequest, wanted sinks.Sink) (saved bool, pause time.Duration, err error) {
+	if err := workerkind.CheckVersion(workerOf(wanted.Name).Kind, uint32(s.operator.cfg.Store.ClusterVersion())); err != nil {
+		return false, 0, outcome.Precondition("%v", err)
+	}
 	stored, exists := s.store.SinkNamed(wanted.Name)
 	if !exists && wanted.Revision != 0 {
 		return false, 0, nil
@@ -270,8 +270,12 @@ func (s *Sinks) checkPosition(r *ballastv1.SaveSinkRequest) error {
 }
 
 func sinkOf(p *ballastv1.Sink) (*sinks.Sink, error) {
-	if !sinkName.MatchString(p.GetName()) {
-		return nil, outcome.Invalid("name: want 1 to 63 letters, digits, dots, hyphens and underscores, found %q", outcome.Clip(p.GetName()))
+	kind, name := workerkind.OfRecord(p.GetName())
+	if !workerkind.HasPosition(kind) || workerkind.Record(kind, name) != p.GetName() {
+		kind, name = workerkind.Webhook, p.GetName()
+	}
+	if err := workerkind.CheckSinkName(kind, name); err != nil {
+		return nil, outcome.Invalid("name: %v, found %q", err, outcome.Clip(p.GetName()))
 	}
 	if strings.ContainsFunc(p.GetOwner()+p.GetHolder(), unicode.IsControl) {
 		return nil, outcome.Invalid("sink: want an owner and a holder without control characters")

@@ -22,8 +22,8 @@ import (
 )
 
 // Workers is the worker service. The table of sinks says which workers are expected, so that a
-// worker is also missed after all members have restarted. A webhook sink has its record there
-// anyway. Any other worker gets an empty one named KIND/NAME, which no sink can be.
+// worker is also missed after all members have restarted. A sink with a position has its record
+// there anyway. Any other worker gets an empty one.
 type Workers struct {
 	ballastv1.UnimplementedWorkerServiceServer
 	sinks    *Sinks
@@ -35,10 +35,8 @@ func (s *Sinks) Workers() *Workers { return &Workers{sinks: s} }
 
 // workerOf returns the worker that a record of the table of sinks stands for.
 func workerOf(record string) WorkerID {
-	if kind, name, found := strings.Cut(record, "/"); found {
-		return WorkerID{Kind: kind, Name: name}
-	}
-	return WorkerID{Kind: workerkind.Webhook, Name: record}
+	kind, name := workerkind.OfRecord(record)
+	return WorkerID{Kind: kind, Name: name}
 }
 
 // Run notes when this member begins to lead, even if no process reports, until ctx ends.
@@ -118,9 +116,9 @@ func checkReport(ctx context.Context, r *ballastv1.ReportWorkerRequest) error {
 // remember gives a worker its record, unless it has one.
 func (w *Workers) remember(ctx context.Context, r *ballastv1.ReportWorkerRequest) error {
 	s := w.sinks
-	record := &sinks.Sink{Name: r.GetKind() + "/" + r.GetName()}
+	record := &sinks.Sink{Name: workerkind.Record(r.GetKind(), r.GetName())}
 	_, exists := s.store.SinkNamed(record.Name)
-	if exists || r.GetStopped() || r.GetKind() == workerkind.Webhook || s.operator.cfg.Store.ClusterVersion() < proposal.Version5 {
+	if exists || r.GetStopped() || workerkind.HasPosition(r.GetKind()) || s.operator.cfg.Store.ClusterVersion() < proposal.Version5 {
 		return nil
 	}
 	return s.change(ctx, func(ctx context.Context) error {

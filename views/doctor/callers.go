@@ -50,8 +50,8 @@ func (c Callers) Findings(now time.Time) (found []Finding) {
 
 func workerDown(w *ballastv1.Worker) Finding {
 	retire := fmt.Sprintf("ballast cluster forget-worker %s %s", w.GetKind(), w.GetName())
-	if w.GetKind() == workerkind.Webhook {
-		retire = "ballast sink delete " + w.GetName()
+	if workerkind.HasPosition(w.GetKind()) {
+		retire = "ballast sink delete " + workerkind.Record(w.GetKind(), w.GetName())
 	}
 	f := Finding{
 		Check: "worker-down", Severity: Warning, Page: pageWorker,

@@ -24,7 +24,7 @@ const (
 // Worker is one job, for which several processes may run.
 type Worker struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// archiver, trial-restore, webhook, topup or postgres.
+	// archiver, trial-restore, webhook, topup, postgres, kafka or nats.
 	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	// Tells it from others of its kind.
 	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`

@@ -115,8 +115,9 @@ func newClusterForgetWorkerCommand(a *cli.App) *cobra.Command {
 	}
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
 		kind, name := args[0], args[1]
-		if kind == workerkind.Webhook {
-			return cli.Usagef("A webhook sink has a position, which would be lost. To delete both, run: ballast sink delete %s", name)
+		if workerkind.HasPosition(kind) {
+			return cli.Usagef("A %s sink has a position, which would be lost. To delete both, run: ballast sink delete %s",
+				kind, workerkind.Record(kind, name))
 		}
 		list, err := c.Operator().Workers(ctx)
 		if err != nil {
@@ -129,7 +130,7 @@ func newClusterForgetWorkerCommand(a *cli.App) *cobra.Command {
 		if running := list.GetWorkers()[at].GetProcesses(); len(running) > 0 {
 			return fmt.Errorf("it still runs on %s: stop it first", running[0].GetHost())
 		}
-		if err := c.Operator().DeleteSink(ctx, kind+"/"+name); err != nil {
+		if err := c.Operator().DeleteSink(ctx, workerkind.Record(kind, name)); err != nil {
 			return cli.OperatorError(err)
 		}
 		g := &render.Grid{Columns: []render.Column{{Name: "kind"}, {Name: "name"}, {Name: "state"}}}

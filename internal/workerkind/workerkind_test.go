@@ -1,0 +1,18 @@
+package workerkind
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestBrokerSinksNeedVersion6(t *testing.T) {
+	for kind := range Kinds {
+		err := CheckVersion(kind, 5)
+		if isBroker := kind == Kafka || kind == NATS; isBroker != (err != nil) || isBroker && !strings.Contains(err.Error(), "raise-version") {
+			t.Errorf("%s at version 5: %v", kind, err)
+		}
+		if err := CheckVersion(kind, 6); err != nil {
+			t.Errorf("%s at version 6: %v", kind, err)
+		}
+	}
+}
