@@ -16,6 +16,7 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/wait"
+	"github.com/ballastdb/ballast/internal/workerkind"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -30,7 +31,7 @@ type SinkCluster interface {
 
 // SinkConfig configures a sink. All fields but After are required.
 type SinkConfig struct {
-	// Name is the name under which the cluster keeps the position.
+	// Name is the name under which the cluster keeps the position: see workerkind.Record.
 	Name string
 	// After is the position of a sink that does not exist yet. nil: the newest entry.
 	After *uint64
@@ -42,7 +43,12 @@ type SinkConfig struct {
 }
 
 // FirstStatus returns the status of the sink before it has run.
-func (c *SinkConfig) FirstStatus() SinkStatus { return SinkStatus{Webhook: EventStatus{Name: c.Name}} }
+func (c *SinkConfig) FirstStatus() SinkStatus {
+	if kind, _ := workerkind.OfRecord(c.Name); kind != workerkind.Webhook {
+		return SinkStatus{Broker: EventStatus{Name: c.Name}}
+	}
+	return SinkStatus{Webhook: EventStatus{Name: c.Name}}
+}
 
 // Reasons to start again from what the cluster has saved.
 var (
@@ -71,7 +77,7 @@ func RunSink(ctx context.Context, cluster SinkCluster, c SinkConfig, begin func(
 			return nil
 		case errors.Is(err, client.ErrExpired):
 			return s.explainExpired(err)
-		case isPermanent(err):
+		case isPermanent(err), t != nil && t.stopped != nil:
 			return err
 		}
 		s.NoteError("starting again from the saved position", err)

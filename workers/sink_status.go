@@ -24,8 +24,9 @@ type SinkStatus struct {
 	LastErrorAt time.Time `json:"last_error_at,omitzero"`
 	// Standby means that another process does the work.
 	Standby bool `json:"standby"`
-	// Webhook is set only for a webhook sink.
+	// Webhook is set only for a webhook sink, and Broker only for a Kafka or NATS sink.
 	Webhook EventStatus `json:"webhook,omitzero"`
+	Broker  EventStatus `json:"broker,omitzero"`
 }
 
 // EventStatus has the parts of a status that a PostgreSQL sink lacks.
@@ -35,13 +36,18 @@ type EventStatus struct {
 	// Pending events are read and not delivered yet. Failed ones were given up.
 	Pending int `json:"pending"`
 	Failed  int `json:"failed"`
-	// Delivered and Errors count the requests of this process.
+	// Delivered and Errors count the accepted events and the failed attempts of this process.
 	Delivered uint64 `json:"delivered"`
 	Errors    uint64 `json:"errors"`
 }
 
 // Events returns the status of the sink's events. It has no name if the sink sends none.
-func (s *SinkStatus) Events() *EventStatus { return &s.Webhook }
+func (s *SinkStatus) Events() *EventStatus {
+	if s.Broker.Name != "" {
+		return &s.Broker
+	}
+	return &s.Webhook
+}
 
 // Behind returns how many entries the tables lack.
 func (s *SinkStatus) Behind() uint64 { return s.Newest - min(s.Newest, s.Position) }

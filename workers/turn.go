@@ -1,6 +1,7 @@
 package workers
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -22,7 +23,7 @@ const (
 	releaseTimeout = 5 * time.Second
 )
 
-// Delivery sends entries to one kind of receiver, for one Turn. One goroutine calls all its methods.
+// Delivery sends entries to one kind of receiver, for one Turn. One goroutine calls its methods.
 type Delivery interface {
 	// Add queues the next entries of the feed.
 	Add(entries []*ballastv1.Entry)
@@ -53,6 +54,8 @@ type Turn struct {
 
 	inFlight int
 	answers  chan func()
+	// stopped is the error that the Delivery has given to Stop.
+	stopped error
 }
 
 func newTurn(s *sink, record *ballastv1.Sink, savedAt time.Time) *Turn {
@@ -68,6 +71,9 @@ func (t *Turn) Go(request, finish func()) {
 		t.answers <- finish
 	}()
 }
+
+// Stop makes the sink save its position and end with an error.
+func (t *Turn) Stop(err error) { t.stopped = err }
 
 // InFlight returns how many requests have not finished.
 func (t *Turn) InFlight() int { return t.inFlight }
@@ -89,8 +95,8 @@ func (t *Turn) run(ctx context.Context, d Delivery) error {
 		t.finish(<-t.answers)
 	}
 	t.watching.Wait()
-	err := context.Cause(leased)
-	if ctx.Err() != nil || errors.Is(err, client.ErrExpired) || errors.Is(err, opinfo.ErrNewerKind) {
+	err := cmp.Or(t.stopped, context.Cause(leased))
+	if ctx.Err() != nil || t.stopped != nil || errors.Is(err, client.ErrExpired) || errors.Is(err, opinfo.ErrNewerKind) {
 		t.release(ctx, d)
 	}
 	return err
@@ -101,7 +107,7 @@ func (t *Turn) leaseEnd() time.Time { return t.savedAt.Add(t.Lease) }
 func (t *Turn) loop(ctx context.Context, d Delivery, expiry *time.Timer) error {
 	wake := time.NewTimer(0)
 	defer wake.Stop()
-	for ctx.Err() == nil {
+	for ctx.Err() == nil && t.stopped == nil {
 		if !time.Now().Before(t.leaseEnd()) { // after a pause of the process, the timer may be late
 			return errLeaseEnded
 		}
@@ -141,7 +147,7 @@ func (t *Turn) loop(ctx context.Context, d Delivery, expiry *time.Timer) error {
 		case <-ctx.Done():
 		}
 	}
-	return ctx.Err()
+	return t.stopped
 }
 
 func (t *Turn) nextSave() time.Time {

@@ -30,6 +30,9 @@ var commands = []string{
 	"cmd/ballast/internal/devcmd", "cmd/ballast/internal/rediscmd", "cmd/ballast/internal/workercmd",
 }
 
+// brokerLibraries are the clients of Kafka and NATS.
+var brokerLibraries = []string{"github.com/twmb", "github.com/nats-io"}
+
 var rules = []rule{
 	{
 		folder: "internal", only: []string{"internal", "proto"},
@@ -52,9 +55,11 @@ var rules = []rule{
 		why: "a worker runs beside the cluster, as a caller",
 	},
 	{
-		folder: "workers", direct: true, folders: []string{"workers/archiver", "workers/pgsink", "workers/topups", "workers/webhook"},
-		why: "workers share code through the package workers, and know nothing of each other",
+		folder: "workers", direct: true, folders: []string{
+			"workers/archiver", "workers/kafka", "workers/nats", "workers/pgsink", "workers/topups", "workers/webhook",
+		}, why: "workers share code through the packages workers and broker, and know nothing of each other",
 	},
+	{folder: "cmd/ballastd", paths: brokerLibraries, why: "a member talks to no broker; only ballast sink does"},
 	{folder: "fsm/page", onlyStdlib: true, allow: []string{"internal/prefault"}, why: "a leaf: pages know no money, no raft, no network"},
 	{
 		folder: "fsm/format", onlyStdlib: true, allow: []string{"fsm/page", "internal/limits", "internal/prefault"},
@@ -132,7 +137,7 @@ var rules = []rule{
 	},
 	{
 		folder: "client", only: []string{"client", "internal", "proto/ballast"},
-		paths: []string{"github.com/hashicorp/raft", "github.com/jackc"},
+		paths: append([]string{"github.com/hashicorp/raft", "github.com/jackc"}, brokerLibraries...),
 		why:   "callers import the client: it must not bring the server along",
 	},
 	{

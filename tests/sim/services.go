@@ -176,9 +176,9 @@ func sendWebhooks(ctx context.Context, c *client.Client, from *sockets, logger h
 	endpoint := must(webhook.NewEndpoint("http://"+receiverAddress, secrets, false))
 	endpoint.DialWith(from.dialTCP)
 	defer endpoint.Close()
+	sink := workers.SinkConfig{Name: shop, After: new(uint64), Lease: 5 * time.Second, Logger: logger, Report: func(workers.SinkStatus) {}}
 	return webhook.Run(ctx, workers.Feed{Client: c, Filter: &ballastv1.WatchFilter{Ledger: shop}}, webhook.Config{
-		SinkConfig: workers.SinkConfig{Name: shop, After: new(uint64), Lease: 5 * time.Second, Logger: logger, Report: func(workers.SinkStatus) {}},
-		Endpoint:   endpoint, Concurrency: 4, Timeout: 5 * time.Second, GiveUpAfter: time.Hour,
+		SinkConfig: sink, Endpoint: endpoint, Concurrency: 4, Timeout: 5 * time.Second, GiveUpAfter: time.Hour,
 	})
 }
 

@@ -13,7 +13,7 @@ const (
 	sinkLag = 100_000
 )
 
-// Sink is the status of a sink, which keeps tables of a database up to date or sends webhooks.
+// Sink is the status of a sink, which keeps tables of a database up to date or sends events.
 type Sink struct {
 	// Address is the one that was asked. Err says why there is no answer.
 	Address, Err string
@@ -27,6 +27,8 @@ type Sink struct {
 	// it has given up.
 	Webhook string
 	Failed  int
+	// Broker is the name of a Kafka or NATS sink, such as kafka/events.
+	Broker string
 }
 
 // checkSinks checks the sinks that the caller named.
@@ -40,8 +42,8 @@ func checkSinks(c *diagnosis) {
 				Do:    "start it again with the same command: it continues where it stopped",
 				DoNot: "do not delete it or create its tables again: nothing is lost",
 			})
-		case s.Webhook != "":
-			checkWebhookSink(c, &s)
+		case s.Webhook != "" || s.Broker != "":
+			checkEventSink(c, &s)
 		case s.isBehind(c.At):
 			why := "it is still reading"
 			if s.Waiting {
@@ -60,9 +62,13 @@ func (s *Sink) isBehind(now time.Time) bool {
 	return s.Waiting || s.Behind > sinkLag || now.Sub(s.Heard) > sinkTimeout
 }
 
-func checkWebhookSink(c *diagnosis, s *Sink) {
+func checkEventSink(c *diagnosis, s *Sink) {
 	if s.isBehind(c.At) {
-		what := fmt.Sprintf("the webhook sink %s at %s is %d entries behind", s.Webhook, s.Address, s.Behind)
+		who := "webhook sink " + s.Webhook
+		if s.Broker != "" {
+			who = "sink " + s.Broker
+		}
+		what := fmt.Sprintf("the %s at %s is %d entries behind", who, s.Address, s.Behind)
 		if s.LastError != "" {
 			what += "; its last error: " + s.LastError
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/internal/quantity"
+	"github.com/ballastdb/ballast/internal/workerkind"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/workers"
 )
@@ -22,6 +23,7 @@ type eventFlags struct {
 	kind         string
 	defaultKinds []string
 
+	name   string
 	config workers.SinkConfig
 	filter ballastv1.WatchFilter
 	kinds  []string
@@ -30,7 +32,7 @@ type eventFlags struct {
 }
 
 func (f *eventFlags) addFlags(flags *pflag.FlagSet) {
-	flags.StringVar(&f.config.Name, "name", "", "`name` under which the cluster keeps the position")
+	flags.StringVar(&f.name, "name", "", "`name` under which the cluster keeps the position")
 	flags.StringSliceVar(&f.kinds, "kind", nil, "send this `kind` of entry, or all; can be repeated")
 	flags.Var(cli.NotEmpty(&f.filter.Ledger), "ledger", "only entries of this `ledger`")
 	flags.Uint64Var(&f.after, "after", 0, "a new sink starts after this `entry` (default: the newest)")
@@ -40,9 +42,13 @@ func (f *eventFlags) addFlags(flags *pflag.FlagSet) {
 
 // parse completes the configuration and the filter. own is the error of the sink's own flags.
 func (f *eventFlags) parse(a *cli.App, flags *pflag.FlagSet, own error) (err error) {
-	if f.config.Name == "" {
+	if f.name == "" {
 		return cli.Usagef("--name is missing: choose one for this receiver, such as --name mail. The cluster keeps the position under it")
 	}
+	if err := workerkind.CheckSinkName(f.kind, f.name); err != nil {
+		return cli.Usagef("--name %q: %v", f.name, err)
+	}
+	f.config.Name = workerkind.Record(f.kind, f.name)
 	if flags.Changed("after") {
 		f.config.After = &f.after
 	}
@@ -73,7 +79,7 @@ func (f *eventFlags) run(ctx context.Context, a *cli.App, c *client.Client, work
 	}
 	defer stop()
 	return workers.Run(ctx, c, workers.Worker{
-		Kind: f.kind, Name: f.config.Name, Logger: f.config.Logger, Certificate: a.Cert, State: monitor.State,
+		Kind: f.kind, Name: f.name, Logger: f.config.Logger, Certificate: a.Cert, State: monitor.State,
 		Work: func(ctx context.Context) error { return work(ctx, workers.Feed{Client: c, Filter: &f.filter}) },
 	})
 }

@@ -23,9 +23,9 @@ import (
 
 // NewSinkCommand returns "ballast sink" with its verbs.
 func NewSinkCommand(a *cli.App) *cobra.Command {
-	return cli.Noun("sink", "Send entries to PostgreSQL, or as webhooks", newSinkPostgresCommand(a), newSinkWebhookCommand(a),
-		newSinkListCommand(a), newSinkFailedCommand(a), newSinkResendCommand(a), newSinkDiscardCommand(a), newSinkSetCommand(a),
-		newSinkDeleteCommand(a))
+	return cli.Noun("sink", "Send entries to PostgreSQL, Kafka or NATS, or as webhooks", newSinkPostgresCommand(a), newSinkWebhookCommand(a),
+		newSinkKafkaCommand(a), newSinkNATSCommand(a), newSinkListCommand(a), newSinkFailedCommand(a), newSinkResendCommand(a),
+		newSinkDiscardCommand(a), newSinkSetCommand(a), newSinkDeleteCommand(a))
 }
 
 // sinkError explains a refusal of the sink service, or of a member that does not have it.
@@ -47,7 +47,9 @@ type sinkView struct {
 }
 
 func newSinkListCommand(a *cli.App) *cobra.Command {
-	cmd := &cobra.Command{Use: "list", Short: "List the webhook sinks and their positions", Example: "  ballast sink list", Args: cli.Args()}
+	cmd := &cobra.Command{
+		Use: "list", Short: "List the webhook, Kafka and NATS sinks and their positions", Example: "  ballast sink list", Args: cli.Args(),
+	}
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, _ []string) error {
 		all, err := c.Sinks(ctx, "")
 		if err != nil {
@@ -203,10 +205,10 @@ func newSinkSetCommand(a *cli.App) *cobra.Command {
 	var owner string
 	cmd := &cobra.Command{
 		Use:   "set NAME",
-		Short: "Change the position or the owner of a webhook sink",
-		Long: "Change the position or the owner of a webhook sink. An earlier position sends events again, with their old ids. " +
+		Short: "Change the position or the owner of a sink",
+		Long: "Change the position or the owner of a sink. An earlier position sends events again, with their old ids. " +
 			"A later one skips events. A running sink follows within seconds.",
-		Example: "  ballast sink set mail --after 4000\n  ballast sink set mail --owner token:hooks-2",
+		Example: "  ballast sink set mail --after 4000\n  ballast sink set kafka/events --owner token:events-2",
 		Args:    cli.Args("NAME"),
 	}
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
@@ -237,8 +239,8 @@ func newSinkSetCommand(a *cli.App) *cobra.Command {
 func newSinkDeleteCommand(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "delete NAME",
-		Short:   "Forget a webhook sink and its position",
-		Long:    "Forget a webhook sink and its position. Stop its processes first. If it has failed events, resend or discard them first.",
+		Short:   "Forget a sink and its position",
+		Long:    "Forget a sink and its position. Stop its processes first. If it has failed events, resend or discard them first.",
 		Example: "  ballast sink delete mail",
 		Args:    cli.Args("NAME"),
 	}

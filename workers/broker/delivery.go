@@ -1,0 +1,82 @@
+package broker
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/ballastdb/ballast/doors/httpapi"
+	"github.com/ballastdb/ballast/internal/opinfo"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/workers"
+)
+
+// delivery publishes while this process holds the lease.
+type delivery struct {
+	*workers.Turn
+	publisher *publisher
+	// pending has the messages that are read and not acknowledged. The first ones may be in flight.
+	pending []Message
+	// pause is the wait after the last failure, and ends at retryAt. It is 0 while the broker works.
+	pause   time.Duration
+	retryAt time.Time
+}
+
+// Add implements workers.Delivery.
+func (d *delivery) Add(entries []*ballastv1.Entry) {
+	for _, e := range entries {
+		d.pending = append(d.pending, Message{e.GetSequence(), workers.EventID(e), opinfo.KindName(e.GetKind()), httpapi.WebhookEvent(e)})
+	}
+}
+
+// Send implements workers.Delivery.
+func (d *delivery) Send(ctx context.Context) time.Time {
+	d.Status.Broker.Pending, d.Status.Waiting = len(d.pending), d.pause > 0
+	if d.InFlight() > 0 || len(d.pending) == 0 {
+		return time.Time{}
+	}
+	if time.Now().Before(d.retryAt) {
+		return d.retryAt
+	}
+	batch := d.pending[:min(len(d.pending), maxBatch)]
+	var acknowledged int
+	var err error
+	d.Go(func() { acknowledged, err = d.publisher.publish(ctx, batch) }, func() { d.finish(ctx, acknowledged, err) })
+	return time.Time{}
+}
+
+func (d *delivery) finish(ctx context.Context, acknowledged int, err error) {
+	if acknowledged > 0 {
+		if d.pause > firstPause {
+			d.Logger.Info("the broker accepts messages again")
+		}
+		clear(d.pending[:acknowledged])
+		d.pending, d.pause, d.Changed = d.pending[acknowledged:], 0, true
+		d.Status.Broker.Delivered += uint64(acknowledged)
+	}
+	if err == nil || ctx.Err() != nil {
+		return
+	}
+	d.Status.Broker.Errors++
+	next := d.pending[0]
+	if errors.Is(err, ErrTooLarge) {
+		d.Stop(fmt.Errorf("entry %d has %d bytes, and %w. To skip the entry instead, run ballast sink set %s --after %[1]d",
+			next.Sequence, len(next.Body), err, d.Name))
+		return
+	}
+	d.NoteError("waiting for the broker", err, "entry", next.Sequence)
+	d.pause = min(max(2*d.pause, firstPause), maxPause)
+	d.retryAt = time.Now().Add(d.pause)
+}
+
+// Fill implements workers.Delivery.
+func (d *delivery) Fill(record *ballastv1.Sink, read uint64) {
+	record.Position = read
+	if len(d.pending) > 0 {
+		record.Position = d.pending[0].Sequence - 1
+	}
+}
+
+// Saved implements workers.Delivery.
+func (d *delivery) Saved(context.Context) error { return nil }
