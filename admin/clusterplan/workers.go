@@ -15,6 +15,9 @@ import (
 
 	"github.com/ballastdb/ballast/internal/pki"
 	"github.com/ballastdb/ballast/internal/tlsauth"
+	"github.com/ballastdb/ballast/workers/broker"
+	"github.com/ballastdb/ballast/workers/kafka"
+	"github.com/ballastdb/ballast/workers/nats"
 	"github.com/ballastdb/ballast/workers/webhook"
 )
 
@@ -44,6 +47,8 @@ var kinds = []kind{
 	{"webhook", "webhook", tlsauth.Reader, "sink webhook", "--name webhook --secret-file secret", true, checkURL},
 	{"topup", "topup", tlsauth.Writer, "topup worker", "--secret-file secret", true, checkURL},
 	{"postgres", "postgres", tlsauth.Reader, "sink postgres", "--create-if-missing", false, checkDatabase},
+	{"kafka", "kafka", tlsauth.Reader, "sink kafka", "--name kafka", false, checkBroker(kafka.Hosts)},
+	{"nats", "nats", tlsauth.Reader, "sink nats", "--name nats", false, checkBroker(nats.PlainHosts)},
 }
 
 // kindIndex returns a worker's place in kinds, or -1.
@@ -95,7 +100,7 @@ func ReadWorkers(path string, checkFlags func(command, flags []string) error) (W
 	}
 	for name := range workers {
 		if kindIndex(name) < 0 {
-			return nil, fmt.Errorf("unknown section [%s]: expected archive, trial-restore, webhook, topup or postgres", name)
+			return nil, fmt.Errorf("unknown section [%s]: expected archive, trial-restore, webhook, topup, postgres, kafka or nats", name)
 		}
 	}
 	if err := workers.addTrial(); err != nil {
@@ -141,6 +146,7 @@ func (all Workers) addTrial() error {
 var (
 	variableName = regexp.MustCompile(`^[A-Za-z_]\w*$`)
 	folderPath   = regexp.MustCompile(`^(/[\w.@+-]+)+/?$`)
+	tlsChoice    = regexp.MustCompile(`--(tls|broker-ca|broker-cert|allow-plaintext)\b`)
 	password     = regexp.MustCompile(`password\s*=|://[^/@]*:[^/]*@`)
 )
 
@@ -196,6 +202,21 @@ func checkDatabase(w Worker) error {
 		return errors.New("target has a password, which every user of a host could read: put it into env.PGPASSWORD")
 	}
 	return nil
+}
+
+// checkBroker returns the check of a broker's addresses. Other machines need TLS.
+func checkBroker(hostsOf func(target string) ([]string, error)) func(Worker) error {
+	return func(w Worker) error {
+		hosts, err := hostsOf(w.Target)
+		if err == nil {
+			decided := tlsChoice.MatchString(w.Flags)
+			err = (&broker.Security{TLS: decided}).Check(hosts...)
+		}
+		if err != nil {
+			return fmt.Errorf("target: %w", err)
+		}
+		return nil
+	}
 }
 
 // readFiles reads the worker's files. Relative paths start at dir.

@@ -113,7 +113,7 @@ archive:
     serviceAccountName: "" # default: that of the archiver
     identitySecret: "" # if the archive is encrypted: a Secret with the key `identity`
 
-# Sinks by name: with `connect` for PostgreSQL, with `url` for webhooks.
+# Sinks by name: with `connect` for PostgreSQL, `url` for webhooks, `kafka` for its brokers, or `nats` for its servers.
 # Each also takes args, env, envFrom, volumes, volumeMounts and resources.
 sinks: {}
 #  books:
@@ -122,6 +122,11 @@ sinks: {}
 #  mail:
 #    url: https://shop.example/events
 #    envFrom: [{secretRef: {name: mail-webhook}}] # has BALLAST_WEBHOOK_SECRET
+#  events:
+#    kafka: kafka-1:9093,kafka-2:9093
+#    args: [--tls, --sasl=scram-sha-512, --user=ballast, --password-file=/kafka/password]
+#    volumes: [{name: kafka, secret: {secretName: events-kafka}}]
+#    volumeMounts: [{name: kafka, mountPath: /kafka}]
 
 # Your programs by name, such as top-up workers. Each gets a certificate and the variables BALLAST_ENDPOINTS, BALLAST_CA,
 # BALLAST_CERT and BALLAST_KEY. Each also takes command, args, env, envFrom, volumes, volumeMounts and resources.

@@ -14,7 +14,7 @@ if [ -d /run/systemd/system ]; then
 	if systemctl is-active --quiet ballastd.service; then
 		echo "ballast: the member on this host still runs the version before; restart one member at a time: systemctl restart ballastd"
 	fi
-	for worker in archive trial-restore webhook topup postgres; do
+	for worker in archive trial-restore webhook topup postgres kafka nats; do
 		if systemctl is-active --quiet "ballast-$worker.service"; then
 			echo "ballast: a worker still runs the old program; before the cluster version rises: systemctl restart ballast-$worker"
 		fi

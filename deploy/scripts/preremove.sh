@@ -8,6 +8,7 @@ remove | 0)
 		systemctl disable --now ballastd.service >/dev/null 2>&1 || true
 		systemctl disable --now ballast-archive.service ballast-archive-verify.timer >/dev/null 2>&1 || true
 		systemctl disable --now ballast-trial-restore ballast-webhook ballast-topup ballast-postgres >/dev/null 2>&1 || true
+		systemctl disable --now ballast-kafka ballast-nats >/dev/null 2>&1 || true
 	fi
 	;;
 esac

@@ -30,6 +30,7 @@ var everything = []string{
 	"archive.enabled=true", "archive.target=s3://bucket/ballast", "archive.secret=s3", "archive.verify.identitySecret=age",
 	"sinks.books.connect=host=db", "workers.cards.image=example.com/cards", "monitoring.enabled=true", "monitoring.dashboard.enabled=true",
 	"sinks.mail.url=https://shop.example/events", "workers.pay.processor=https://shop.example/pay",
+	"sinks.events.kafka=kafka:9093", "sinks.fraud.nats=tls://nats:4222",
 }
 
 var certManager = []string{"tls.certManager.enabled=true", "tls.certManager.issuerRef.name=ca", "clusterId=" + testCluster}
@@ -153,6 +154,8 @@ func TestChartRunsSinksAndWorkers(t *testing.T) {
 	for name, want := range map[string]string{
 		"sink-books":   "ballast sink postgres --connect host=db --create-if-missing --status-address=:9187",
 		"sink-mail":    "ballast sink webhook --name mail --url https://shop.example/events --status-address=:9187",
+		"sink-events":  "ballast sink kafka --name events --brokers kafka:9093 --status-address=:9187",
+		"sink-fraud":   "ballast sink nats --name fraud --url tls://nats:4222 --status-address=:9187",
 		"worker-pay":   "ballast topup worker --processor https://shop.example/pay",
 		"worker-cards": "",
 	} {

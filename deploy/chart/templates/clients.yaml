@@ -1,6 +1,8 @@
 {{- range $name, $sink := .Values.sinks -}}
 {{- $command := list "ballast" "sink" "postgres" "--connect" $sink.connect "--create-if-missing" "--status-address=:9187" -}}
 {{- if $sink.url }}{{ $command = list "ballast" "sink" "webhook" "--name" $name "--url" $sink.url "--status-address=:9187" }}{{ end -}}
+{{- with $sink.kafka }}{{ $command = list "ballast" "sink" "kafka" "--name" $name "--brokers" . "--status-address=:9187" }}{{ end -}}
+{{- with $sink.nats }}{{ $command = list "ballast" "sink" "nats" "--name" $name "--url" . "--status-address=:9187" }}{{ end -}}
 {{- include "ballast.client" (list $ (printf "sink-%s" $name) (merge (dict "command" $command "status" true) $sink)) -}}
 {{- end -}}
 
