@@ -175,7 +175,9 @@ func (t *Turn) save(ctx context.Context, d Delivery, holder string) error {
 		case stored == nil:
 			return ErrDeleted
 		case answer.GetSaved():
-			t.Record, t.savedAt, t.Changed = stored, asked, false
+			t.Record = stored
+			t.savedAt = asked
+			t.Changed = false
 			t.noteRecord(stored, answer.GetNewestSequence())
 			return nil
 		case stored.GetHolder() != t.holder:

@@ -146,7 +146,9 @@ func TestOutage(t *testing.T) {
 		must(t, b.load(256, 3*workers.MaxPending))
 	}
 	eachBroker(t, func(t *testing.T, startBroker func() broker) {
-		b, to, monitor := b.in(t), startBroker(), newServer(t).address()
+		b := b.in(t)
+		to := startBroker()
+		monitor := newServer(t).address()
 		to.kill()
 		_, name := b.startSink(to, "outage", "--status-address", monitor)
 		b.awaitStatus("outage on .* has a problem .the broker cannot be reached")

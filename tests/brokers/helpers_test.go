@@ -82,7 +82,9 @@ func (b *bank) load(callers, operations int) error {
 	for range callers {
 		all.Go(func() (err error) {
 			for n := made.Add(1); n <= int64(operations) && err == nil; n = made.Add(1) {
-				from, to, amount := accounts[int(n)%len(accounts)], accounts[int(n+1)%len(accounts)], 1+n%997
+				from := accounts[int(n)%len(accounts)]
+				to := accounts[int(n+1)%len(accounts)]
+				amount := 1+n%997
 				switch n % 3 {
 				case 0:
 					_, err = b.client.Credit(ctx, to, amount)
@@ -144,7 +146,8 @@ func start(t *testing.T, spec childproc.Spec) *process {
 	must(t, err)
 	p := &process{child, t, spec.LogFile}
 	t.Cleanup(func() {
-		if p.kill(); strings.Contains(p.output(), password) {
+		p.kill()
+		if strings.Contains(p.output(), password) {
 			t.Error("the output has the password")
 		}
 		if t.Failed() {

@@ -23,9 +23,13 @@ import (
 // TestKills kills the sink, the broker and Ballast's leader under load. The slow tier kills each
 // twice, during 100,000 entries.
 func TestKills(t *testing.T) {
-	entries, rounds, callers := 3000, 1, 16
+	entries := 3000
+	rounds := 1
+	callers := 16
 	if slow.Enabled() {
-		entries, rounds, callers = 100_000, 2, 256
+		entries = 100_000
+		rounds = 2
+		callers = 256
 	}
 	t.Parallel()
 	eachBroker(t, func(t *testing.T, startBroker func() broker) {

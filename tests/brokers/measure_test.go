@@ -68,7 +68,8 @@ func (p *process) cost(entries uint64) string {
 	if _, line, running := strings.Cut(string(status), "VmHWM:"); running {
 		kib, err := strconv.ParseFloat(strings.Fields(line)[0], 64)
 		must(p.t, err)
-		if memory = fmt.Sprintf(", at most %.0f MB", kib*1024/1e6); kib*1024 > maxMemory {
+		memory = fmt.Sprintf(", at most %.0f MB", kib*1024/1e6)
+		if kib*1024 > maxMemory {
 			p.t.Errorf("the sink took %.0f MB", kib*1024/1e6)
 		}
 	}

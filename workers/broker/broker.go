@@ -40,7 +40,8 @@ type Message struct {
 // Connection is a connection to a broker. It is closed after its first error.
 type Connection interface {
 	// Publish stores the first messages of a batch in order, and returns how many the broker has
-	// acknowledged. That may be fewer than all without an error. An error is about the next message.
+	// acknowledged. That may be fewer than all, even without an error. An error is about the
+	// next message.
 	Publish(ctx context.Context, batch []Message) (acknowledged int, err error)
 	Close()
 }

@@ -16,7 +16,7 @@ import (
 type delivery struct {
 	*workers.Turn
 	publisher *publisher
-	// pending has the messages that are read and not acknowledged. The first ones may be in flight.
+	// pending has the messages that are not acknowledged. The first ones may be in flight.
 	pending []Message
 	// pause is the wait after the last failure, and ends at retryAt. It is 0 while the broker works.
 	pause   time.Duration
@@ -52,7 +52,9 @@ func (d *delivery) finish(ctx context.Context, acknowledged int, err error) {
 			d.Logger.Info("the broker accepts messages again")
 		}
 		clear(d.pending[:acknowledged])
-		d.pending, d.pause, d.Changed = d.pending[acknowledged:], 0, true
+		d.pending = d.pending[acknowledged:]
+		d.pause = 0
+		d.Changed = true
 		d.Status.Broker.Delivered += uint64(acknowledged)
 	}
 	if err == nil || ctx.Err() != nil {

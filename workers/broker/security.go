@@ -58,7 +58,8 @@ func (s *Security) Load() (config *tls.Config, password string, err error) {
 		if err != nil {
 			return nil, "", Refusef("--broker-ca: %w", err)
 		}
-		if config.RootCAs = x509.NewCertPool(); !config.RootCAs.AppendCertsFromPEM(text) {
+		config.RootCAs = x509.NewCertPool()
+		if !config.RootCAs.AppendCertsFromPEM(text) {
 			return nil, "", Refusef("--broker-ca: %s has no certificate in PEM", s.CA)
 		}
 	}

@@ -82,7 +82,7 @@ func (c *Config) Dial(ctx context.Context) (broker.Connection, error) {
 		return nil, err
 	}
 	broken, fail := context.WithCancelCause(context.Background())
-	// The client does not reconnect by itself, because it would then send from the middle of a batch.
+	// The client must not reconnect by itself: it would send from the middle of a batch.
 	options = append(options, nats.Name("ballast"), nats.NoReconnect(), nats.Timeout(serverTimeout), nats.FlusherTimeout(serverTimeout),
 		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) { fail(err) }),
 		nats.ClosedHandler(func(server *nats.Conn) { fail(cmp.Or(server.LastError(), nats.ErrConnectionClosed)) }))

@@ -24,7 +24,9 @@ func RunWorker(ctx context.Context, cluster *client.Client, heartbeat time.Durat
 	if err != nil {
 		return err
 	}
-	w.Kind, w.Name, w.Logger = workerkind.Postgres, cmp.Or(server.Database, server.User)+"."+c.Schema, c.Logger
+	w.Kind = workerkind.Postgres
+	w.Name = cmp.Or(server.Database, server.User)+"."+c.Schema
+	w.Logger = c.Logger
 	w.Work = func(ctx context.Context) error { return Run(ctx, Current{from, from.leaderAnswers}, c) }
 	return workers.Run(ctx, cluster, w)
 }
@@ -35,7 +37,10 @@ func (c *Config) ReportTo(m *workers.SinkMonitor) {
 	progress := c.Progress
 	c.Progress = func(at, newest uint64) {
 		m.Change(func(status *workers.SinkStatus) {
-			status.Position, status.Newest, status.At, status.Waiting = at, newest, time.Now().UTC(), false
+			status.Position = at
+			status.Newest = newest
+			status.At = time.Now().UTC()
+			status.Waiting = false
 		})
 		if progress != nil {
 			progress(at, newest)
@@ -43,7 +48,9 @@ func (c *Config) ReportTo(m *workers.SinkMonitor) {
 	}
 	c.Failed = func(err error) {
 		m.Change(func(status *workers.SinkStatus) {
-			status.Waiting, status.LastError, status.LastErrorAt = true, err.Error(), time.Now().UTC()
+			status.Waiting = true
+			status.LastError = err.Error()
+			status.LastErrorAt = time.Now().UTC()
 		})
 	}
 	c.Standby = func(standby bool) {

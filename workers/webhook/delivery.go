@@ -81,7 +81,8 @@ func (d *delivery) Send(ctx context.Context) time.Time {
 			break
 		}
 		now := time.Now()
-		if due = later(due, d.backoff.ends()); due.After(now) {
+		due = later(due, d.backoff.ends())
+		if due.After(now) {
 			return due
 		}
 		d.send(ctx, d.queue.next(now, d.backoff.active()))
@@ -104,7 +105,9 @@ func (d *delivery) send(ctx context.Context, e *event) {
 
 // finish decides what follows from an answer.
 func (d *delivery) finish(ctx context.Context, a *attempt) {
-	e, now, sequence := a.event, time.Now(), a.event.entry.GetSequence()
+	e := a.event
+	now := time.Now()
+	sequence := a.event.entry.GetSequence()
 	if a.answer.accepted() && d.backoff.failures > 1 {
 		d.Logger.Info("the receiver accepts events again")
 	}
@@ -113,7 +116,8 @@ func (d *delivery) finish(ctx context.Context, a *attempt) {
 	if a.answer.accepted() {
 		d.queue.delivered(e, now)
 		d.Status.Webhook.Delivered++
-		if d.Changed = true; e.isResend() {
+		d.Changed = true
+		if e.isResend() {
 			d.failed[sequence] = nil
 		}
 		return

@@ -347,7 +347,8 @@ func TestEventIDs(t *testing.T) {
 		func(e *ballastv1.Entry) { e.Amount++ },
 	} {
 		other := entry()
-		if change(other); workers.EventID(other) == want {
+		change(other)
+		if workers.EventID(other) == want {
 			t.Errorf("change %d keeps the id", i)
 		}
 	}

@@ -45,7 +45,9 @@ func sinkStatuses(ctx context.Context, addresses []string) (sinks []doctor.Sink)
 			continue // it does not read the position
 		} else {
 			found.Behind, found.Heard, found.Waiting, found.LastError = status.Behind(), status.At, status.Waiting, status.LastError
-			found.Webhook, found.Failed, found.Broker = status.Webhook.Name, status.Webhook.Failed, status.Broker.Name
+			found.Webhook = status.Webhook.Name
+			found.Failed = status.Webhook.Failed
+			found.Broker = status.Broker.Name
 		}
 		sinks = append(sinks, found)
 	}
