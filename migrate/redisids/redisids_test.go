@@ -53,7 +53,10 @@ func TestMarkersAndIDs(t *testing.T) {
 		{"'SETNX', 'done:' .. ARGV[2], 'y'", "ARGV[2]", "", "pi:7", "[{string done:pi:7  y 0s}]"},
 		{"'SADD', 'seen', ARGV[2]", "'seen:' .. ARGV[2]", "", "seen:pi:7", "[{set seen pi:7 present 0s}]"},
 		{"'SADD', KEYS[2], ARGV[2]", "KEYS[2] .. ':' .. ARGV[2]", "paid:a", "paid:a:pi:7", "[{set paid:a pi:7 present 0s}]"},
-		{"'HSETNX', KEYS[2], ARGV[2], 1", "KEYS[2] .. ':' .. ARGV[2]", "paid:*", "paid:a:pi:7", "[{hash paid:a:pi 7 1 0s} {hash paid:a pi:7 1 0s}]"},
+		{
+			"'HSETNX', KEYS[2], ARGV[2], 1", "KEYS[2] .. ':' .. ARGV[2]", "paid:*", "paid:a:pi:7",
+			"[{hash paid:a:pi 7 1 0s} {hash paid:a pi:7 1 0s}]",
+		},
 	} {
 		rules, source := rulesFor(t, c.command, c.declared, c.patterns)
 		server.Do(t, "FLUSHALL", "MSET b:one 1 session:1 secret ballast-move:usd 1", "SADD tags x", "LPUSH paid:list x")

@@ -184,8 +184,8 @@ func (m Marker) isAt(other Marker) bool {
 	return m.Type == other.Type && m.Key == other.Key && m.Field == other.Field
 }
 
-// Markers returns what to write, so that the scripts take a call with this id for a repeat. If an id
-// can be divided into a key and a field in several ways, there is a marker for each.
+// Markers returns what to write, so that the scripts take a call with this id for a repeat. If an
+// id can be divided into a key and a field in several ways, there is a marker for each.
 func (r *Rules) Markers(id string) (markers []Marker) {
 	for _, rule := range r.rules {
 		for _, call := range calls(rule.id, id, inputs{}) {

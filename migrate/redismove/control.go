@@ -35,7 +35,7 @@ type Request struct {
 	Step Step
 	// Code names the differences for Accept.
 	Code string
-	// The rest is for Switch, Back and Finish. The first two give up if writes have stopped for MaxStop.
+	// The rest is for Switch, Back and Finish. A handover gives up after a stop of MaxStop.
 	Accept  []string
 	DryRun  bool
 	MaxStop time.Duration

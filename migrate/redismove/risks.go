@@ -5,6 +5,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
+
+	"github.com/ballastdb/ballast/doors/redis/keys"
+	"github.com/ballastdb/ballast/migrate/redisbook"
 )
 
 // warn says at the start what the operator would otherwise learn at the switch.
@@ -18,7 +22,8 @@ func (m *mover) warn(ctx context.Context) error {
 		warnings = append(warnings, fmt.Sprintf("each change of the hash %q compares all its fields, so the switch grows with it", shared[0]))
 	}
 	if m.carrier.Large != "" {
-		warnings = append(warnings, fmt.Sprintf("each new id in %q makes the mover read all of them, so the switch grows with it", m.carrier.Large))
+		warnings = append(warnings, fmt.Sprintf("each new id in %q makes the mover read all of them, so the switch grows with it",
+			m.carrier.Large))
 	}
 	m.board.setWarnings(warnings)
 	return err
@@ -49,7 +54,10 @@ func (m *mover) risks(ctx context.Context, accepted []string) (obstacles, cautio
 	for _, reason := range m.unknownIDs() {
 		risk(riskIDs, "%s. If a repeated change may take effect twice", reason)
 	}
-	cautions = slices.Clone(m.IDs.Warnings)
+	cautions = slices.Concat(m.IDs.Warnings, m.checkMembers(ctx))
+	if m.bringsIDs() && m.carrier.Count() == 0 {
+		cautions = append(cautions, "the mover has found no id so far. If Redis has applied some, check --scripts and --ids")
+	}
 	if !m.NoFence {
 		unfenceable, unsaved := m.fenceRisks(ctx, risk)
 		obstacles, cautions = append(obstacles, unfenceable...), append(cautions, unsaved...)
@@ -94,4 +102,30 @@ func (m *mover) fenceRisks(ctx context.Context, risk func(name, format string, a
 		risk(riskScripts, "Redis 6 cannot refuse the writes of Lua scripts. If none changes balances, or if you have stopped them")
 	}
 	return found, unsaved
+}
+
+// membersPatience limits the wait for a member that is down.
+const membersPatience = 4 * time.Second
+
+// checkMembers returns a caution if a member would not read the keys as the mover does. Programs
+// may use another door after the switch, so that is no obstacle.
+func (m *mover) checkMembers(ctx context.Context) []string {
+	ctx, cancel := context.WithTimeout(ctx, membersPatience)
+	defer cancel()
+	for _, member := range m.client.Operator().StatusOfAll(ctx) {
+		theirs, err := keys.Parse(member.Status.GetRedisKeys())
+		if err != nil || member.Status.GetRedisAddress() == "" { // it may be down, or too old to say
+			continue
+		}
+		const sample = "ACCOUNT"
+		for _, at := range m.Book.Rules.Locations(sample) {
+			at.Decimals = at.Decimals || m.Book.Unit == redisbook.Major && m.Book.Scale > 0
+			if !slices.Contains(theirs.Locations(sample), at) {
+				return []string{fmt.Sprintf("the member at %s has redis_keys = %q, so it would not read %q as the mover does. If Redis "+
+					"clients are to use Ballast, correct that before the switch",
+					member.Endpoint, theirs.Text(), strings.TrimSpace(at.Key+" "+at.Field))}
+			}
+		}
+	}
+	return nil
 }

@@ -104,7 +104,7 @@ func (p *process) self() roster.Member {
 func (p *process) who() status.Identity {
 	return status.Identity{
 		Self: p.self(), ClusterID: p.clusterID(), Epoch: p.identity.Epoch, Version: version.String(), PID: os.Getpid(),
-		RedisAddress: p.Config.RedisAddress,
+		RedisAddress: p.Config.RedisAddress, RedisKeys: p.Config.RedisKeys.Text(),
 	}
 }
 

@@ -24,6 +24,8 @@ type Identity struct {
 	PID     int
 	// RedisAddress serves the Redis protocol; empty if none does.
 	RedisAddress string
+	// RedisKeys are the rules for its keys.
+	RedisKeys string
 }
 
 // Status returns a status with the identity only.
@@ -33,6 +35,6 @@ func (i *Identity) Status() *ballastv1.StatusResponse {
 		Name: cluster.Name(raft.ServerID(i.Self.ID)), ClusterId: i.ClusterID, Incarnation: incarnation, Id: i.Self.ID, RecoveryEpoch: i.Epoch,
 		Pid: int64(i.PID), Version: i.Version, OldestClusterVersion: fsm.FirstVersion, NewestClusterVersion: i.Self.NewestVersion,
 		MemberAddress: i.Self.MemberAddress, ClientAddress: i.Self.ClientAddress, OperatorAddress: i.Self.OperatorAddress,
-		RedisAddress: i.RedisAddress,
+		RedisAddress: i.RedisAddress, RedisKeys: i.RedisKeys,
 	}
 }

@@ -32,6 +32,7 @@ var (
 // The test types the guide while programs change the balances. It kills the mover during the first
 // copy, and Ballast's leader after the first switch.
 func TestMoveThereBackAndThere(t *testing.T) {
+	t.Setenv("BALLAST_REDIS_KEYS", "balance:{account}")
 	c := startDev(t)
 	m := newMove(t, c, 2)
 	w := startWriters(m)

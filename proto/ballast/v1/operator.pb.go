@@ -801,6 +801,8 @@ type StatusResponse struct {
 	Memory *MemoryStatus `protobuf:"bytes,45,opt,name=memory,proto3" json:"memory,omitempty"`
 	// This member's address for Redis clients as configured; empty: it has none.
 	RedisAddress string `protobuf:"bytes,47,opt,name=redis_address,json=redisAddress,proto3" json:"redis_address,omitempty"`
+	// Its `redis_keys`; empty if it is older than 0.6.0.
+	RedisKeys string `protobuf:"bytes,61,opt,name=redis_keys,json=redisKeys,proto3" json:"redis_keys,omitempty"`
 	// A later recovery epoch of its cluster, because of which it has stopped writing; 0: none.
 	LaterRecoveryEpoch uint64 `protobuf:"varint,48,opt,name=later_recovery_epoch,json=laterRecoveryEpoch,proto3" json:"later_recovery_epoch,omitempty"`
 	// Names of the members that it knows to have lost entries, as on an older copy of a disk.
@@ -1170,6 +1172,13 @@ func (x *StatusResponse) GetMemory() *MemoryStatus {
 func (x *StatusResponse) GetRedisAddress() string {
 	if x != nil {
 		return x.RedisAddress
+	}
+	return ""
+}
+
+func (x *StatusResponse) GetRedisKeys() string {
+	if x != nil {
+		return x.RedisKeys
 	}
 	return ""
 }
@@ -5490,7 +5499,7 @@ const file_ballast_v1_operator_proto_rawDesc = "" +
 	"\x05boots\x18\b \x01(\x04R\x05boots\x124\n" +
 	"\x16newest_cluster_version\x18\t \x01(\rR\x14newestClusterVersion\x12\x1a\n" +
 	"\breplaces\x18\n" +
-	" \x01(\tR\breplaces\"\xfd\x10\n" +
+	" \x01(\tR\breplaces\"\x9c\x11\n" +
 	"\x0eStatusResponse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1d\n" +
 	"\n" +
@@ -5542,7 +5551,9 @@ const file_ballast_v1_operator_proto_rawDesc = "" +
 	"\x14unsearchable_entries\x18, \x01(\x04R\x13unsearchableEntries\x12%\n" +
 	"\x0erecovery_epoch\x18) \x01(\x04R\rrecoveryEpoch\x120\n" +
 	"\x06memory\x18- \x01(\v2\x18.ballast.v1.MemoryStatusR\x06memory\x12#\n" +
-	"\rredis_address\x18/ \x01(\tR\fredisAddress\x120\n" +
+	"\rredis_address\x18/ \x01(\tR\fredisAddress\x12\x1d\n" +
+	"\n" +
+	"redis_keys\x18= \x01(\tR\tredisKeys\x120\n" +
 	"\x14later_recovery_epoch\x180 \x01(\x04R\x12laterRecoveryEpoch\x12.\n" +
 	"\x13rolled_back_members\x181 \x03(\tR\x11rolledBackMembers\x12\x1b\n" +
 	"\tkeeps_log\x182 \x01(\bR\bkeepsLog\x12#\n" +
