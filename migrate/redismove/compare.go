@@ -224,7 +224,7 @@ func (m *mover) copyBalances(ctx context.Context, pairs []pair) error {
 }
 
 // operationsFor returns the group that copies one balance, unless the account has changed since it
-// was read. Redis has allowed the spending already, so it overruns caps and the floor.
+// was read. Redis has allowed the spending already, so neither caps nor the floor may refuse it.
 func (m *mover) operationsFor(p pair) []*ballastv1.Operation {
 	account, missing := p.theirs.Account, p.theirs.Units-p.ours.GetPosted()
 	var ops []*ballastv1.Operation
@@ -235,12 +235,14 @@ func (m *mover) operationsFor(p pair) []*ballastv1.Operation {
 	if debt := p.ours.GetFloor() - p.theirs.Units; owes && debt > p.ours.GetDebtLimit() {
 		ops = append(ops, client.NewSetLimits(account, client.Limits{}, client.WithDebtLimit(debt), asCopy))
 	}
-	switch {
+	switch opens := m.Version >= openingVersion; {
 	case missing > 0:
-		ops = append(ops, client.NewCredit(account, missing, asCopy))
+		credit := client.NewCredit(account, missing, asCopy)
+		credit.GetCredit().OpeningBalance = opens
+		ops = append(ops, credit)
 	case missing < 0:
 		debit := client.NewDebit(account, -missing, asCopy)
-		debit.GetDebit().Overrun = owes || hasCaps(p.ours)
+		debit.GetDebit().OpeningBalance, debit.GetDebit().Overrun = opens, owes || !opens && hasCaps(p.ours)
 		ops = append(ops, debit)
 	}
 	if limit := m.debtLimitAfter(p); limit < p.ours.GetDebtLimit() {

@@ -53,6 +53,8 @@ type feedNotes struct {
 type movement struct {
 	Before int64  // the balance on which they agreed
 	Last   uint64 // sequence number
+	// Rehearsed has the sequence numbers of the entries that accepting them takes back.
+	Rehearsed []uint64 `json:",omitempty"`
 }
 
 func openFeed(o Options, changed *nameSet) (*feed, error) {
@@ -128,13 +130,20 @@ func (f *feed) see(e *ballastv1.Entry, account string, before int64) {
 	f.notes.seeTerms(e, account)
 	switch {
 	case reconcile.Moved(e) == 0:
+	case e.GetReference() == limits.StandbyReference && e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_REVERSAL:
+		// It takes back one entry, and the account may have others that were not accepted.
 	case e.GetReference() == limits.StandbyReference, importer.BringsBalance(e) && f.notes.Phase == notBegun:
 		delete(f.notes.Moved, account)
 	default:
-		if earlier, known := f.notes.Moved[account]; known {
-			before = earlier.Before
+		moved, known := f.notes.Moved[account]
+		if !known {
+			moved.Before = before
 		}
-		f.notes.Moved[account] = movement{Before: before, Last: e.GetSequence()}
+		moved.Last = e.GetSequence()
+		if f.notes.Phase == Rehearsing && isRehearsed(e) {
+			moved.Rehearsed = append(moved.Rehearsed, e.GetSequence())
+		}
+		f.notes.Moved[account] = moved
 	}
 }
 

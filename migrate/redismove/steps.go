@@ -96,6 +96,9 @@ func (m *mover) accept(ctx context.Context, code string) error {
 	if len(seen) == 0 {
 		return refusef("the code %q is not that of a recent list. Check the differences again: ballast redis move status", code)
 	}
+	if err := m.takeBack(ctx, seen); err != nil {
+		return err
+	}
 	for _, d := range seen {
 		m.accepted[d.Account] = d
 		m.changed.add(d.Account)

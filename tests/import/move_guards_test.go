@@ -31,6 +31,33 @@ func moveWithLeftovers(m *move) {
 	m.says("redis move switch", 0, "go:")
 }
 
+// Neither copies nor an accepted rehearsal are revenue, and they leave a cap its room.
+func moveWithCleanBooks(m *move) {
+	m.primary.Do(m.t, "MSET b:bea 2000 b:ben 0")
+	m.follow()
+	m.says("account cap bea 6.00/month", 0)
+	m.primary.Do(m.t, "DECRBY b:bea 700")
+	m.says("redis move rehearse", 0)
+	for _, change := range []string{
+		"debit bea 3.00 --id tried-bea", "refund tried-bea 1.00", "transfer bea ben 1.00", "credit ben 4.00", "debit ben 5.00",
+		"hold create bea 2.00 --id held-bea", "hold capture held-bea 1.50",
+	} {
+		m.says(change, 0)
+	}
+	m.says("redis move rehearse --end", 0)
+	if out := m.says("redis move accept "+m.code(), 0, " 0 differences"); strings.Contains(out, "warning") {
+		m.t.Error(out)
+	}
+	m.hasEarned("books", 0)
+	m.says("redis move switch", 0, "go:")
+	m.has("bea", 1300)
+	m.has("ben", 0)
+	m.says("debit bea 6.00", 0)
+	m.hasEarned("books", 600)
+	m.says("report --revenue --from 2001-01-01 --until 2099-01-01 --ledger books", 0,
+		"sold 4.00", "returned 4.00", "opening balances 13.00") // the rehearsed credit, and its reversal
+}
+
 func moveWithAnotherUnit(m *move) {
 	const asDecimals = "--keys 'b:{account} as decimals'"
 	m.primary.Do(m.t, "SET b:una 20")
@@ -41,6 +68,10 @@ func moveWithAnotherUnit(m *move) {
 	m.follow(asDecimals, "--accept keys")
 	m.has("una", 2000)
 	m.follow(asDecimals)
+	m.says("redis move switch --dry-run", 0, `redis_keys = "{account}", so it would not read "b:ACCOUNT"`)
+	m.follow("--accept keys")
+	m.has("una", 20)
+	m.hasEarned("unit", 0)
 }
 
 // Many programs take first, and give back if the balance is then below 0.

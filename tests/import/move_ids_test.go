@@ -103,6 +103,7 @@ func TestMoveBringsIDs(t *testing.T) {
 	s.delivers(delivery{"alice", "rehearsed", 7}, door, 127)
 	s.says("redis move rehearse --end", 0)
 	s.says("redis move accept "+s.code(), 0)
+	s.hasEarned("usd", 0)
 	s.says("redis move switch --accept other-keys", 0, "go:", `every other key that holds "1" counts as an id`)
 	s.delivers(before, door, repeated)
 	s.delivers(early, door, repeated)
@@ -127,6 +128,8 @@ func TestMoveBringsIDs(t *testing.T) {
 	s.says("redis move switch --dry-run --accept other-keys", 0, "a repeated payment is credited twice")
 	s.follow("--scripts", os.Getenv("BALLAST_REDIS_SCRIPTS"), "--ids 'paid:*'")
 	s.says("redis move switch --accept other-keys", 1, "--ids leaves out their keys, 'charged'", "--accept ids")
+	s.follow("--ids 'payed:*'")
+	s.says("redis move switch --dry-run --accept other-keys", 0, "has found no id")
 }
 
 // A program pays and charges without a pause, and turns to the other side when it is refused. After
@@ -203,6 +206,7 @@ func TestMovePaysNobodyTwice(t *testing.T) {
 	for account, units := range balances {
 		s.has(account, units)
 	}
+	s.hasEarned("usd", earned)
 	s.says("redis move finish", 0, "finished:")
 	t.Logf("%d payments and charges, %d delivered again; revenue %s, as charged in Ballast", len(done), again, amount.Format(earned, 2))
 }

@@ -36,6 +36,7 @@ func TestMove(t *testing.T) {
 		"unsure":    {0, moveKilledWithWriterOnTheWayBack},
 		"reused":    {1, moveWithReusedReplica},
 		"card":      {0, moveBackWithOpenTopUp},
+		"books":     {0, moveWithCleanBooks},
 		"finished":  {1, moveFinished},
 		"abandoned": {0, moveAbandoned},
 		"module":    {0, moveWithModule},
