@@ -8,6 +8,7 @@
 //	handover.go           hands leadership to another member
 //	preference.go         hands over to the preferred leader
 //	disks.go              hands over if its disk is low, and refuses writes if no majority has room
+//	memory.go             keeps the state small enough for the smallest voter
 //	snapshot_checker.go   hands over if it cannot read its snapshot
 //
 // In digests.go, every member compares its state with the others' at each checkpoint, whether it
