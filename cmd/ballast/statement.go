@@ -381,19 +381,22 @@ func (v *statementView) grid(brief bool) *render.Grid {
 	}}
 	for _, e := range v.Entries {
 		at, code := e.LogTime, strconv.FormatUint(uint64(e.Code), 10)
-		price := e.Price
+		kind, price := e.Kind, e.Price
 		if brief {
 			at, code = cmp.Or(e.DueTime, at), cmp.Or(e.CodeName, code)
 			price = e.inWords()
 		}
-		g.Add(strconv.FormatUint(e.Sequence, 10), at, e.Kind, e.Amount, e.Posted, e.AmountUnits, e.PostedUnits,
+		if brief && e.OpeningBalance && kind != "reversal" {
+			kind = "opening_balance"
+		}
+		g.Add(strconv.FormatUint(e.Sequence, 10), at, kind, e.Amount, e.Posted, e.AmountUnits, e.PostedUnits,
 			e.Counterparty, e.EventTime, code, e.Reference, e.Operation,
 			e.Hold, e.Remaining, e.Released, e.Held, e.DueTime, e.Spender, e.Grant, e.CodeName, e.Caller, price, e.ChargedBack, e.Currency,
 			e.Restricted)
 	}
 	addColumnIfUsed(g, render.Column{Name: "allowance", Drop: 7}, v.Entries, func(e entryView) string { return e.Allowance })
 	addColumnIfUsed(g, render.Column{Name: "alert", Right: true, Drop: 7}, v.Entries, entryView.alertInWords)
-	addColumnIfUsed(g, render.Column{Name: "opening_balance", Drop: 7}, v.Entries, func(e entryView) string {
+	addColumnIfUsed(g, render.Column{Name: "opening_balance", Wide: true}, v.Entries, func(e entryView) string {
 		if e.OpeningBalance {
 			return "true"
 		}

@@ -80,3 +80,38 @@ func TestRefusalsOfPayments(t *testing.T) {
 			`"currency": "USD", "charged_back": "6.00", "charged_back_units": "600"`)
 	}
 }
+
+// TestBooksOfOpeningBalances reads a corrected balance and a debt from another system with each command.
+func TestBooksOfOpeningBalances(t *testing.T) {
+	dev, _ := startWithClock(t)
+	dev.must("ledger", "create", "usd", "--asset", "USD", "--scale", "4")
+	dev.must("account", "create", "ann", "--ledger", "usd")
+	dev.must("account", "create", "bob", "--ledger", "usd", "--debt-limit", "3")
+	dev.says(t, 0, "credit ann 1250 --opening-balance")
+	dev.says(t, 0, "debit ann 1237.4999 --opening-balance")
+	dev.says(t, 0, "debit bob 3 --opening-balance --overrun")
+	dev.says(t, 0, "debit ann 2")
+	dev.says(t, 0, "transfer ann bob 1")
+	dev.says(t, 2, "debit ann 1 --opening-balance --partial", "--opening-balance")
+	dev.says(t, 2, "credit ann 1 --opening-balance --bound 5", "--opening-balance")
+
+	const all = " --from 2001-01-01 --until 2099-01-01"
+	dev.says(t, 0, "report"+all, "+ paid in 0.0000", "+ transferred in 10.5001", "of which opening balances 9.5001", "- used 2.0000",
+		"- revoked 0.0000", "closing 7.5001")
+	dev.says(t, 0, "report -o csv"+all, "closing_owed,opening_balances ", ",12.5001 bob,", ",2.0000,-3.0000")
+	dev.says(t, 0, "report --revenue"+all, "+ sold 0.0000 - earned 2.0000", "of which opening balances 9.5001", "receivable at close 2.0000")
+	dev.says(t, 0, "report --revenue -o json"+all, `"opening_balances": "9.5001"`)
+	for flags, amount := range map[string]string{"--journal": "9.5001", "--journal --rounded": "9.50"} {
+		journal := dev.says(t, 0, "report "+flags+all, "equity:opening balances,"+amount+",,USD", "revenue:earned,,2.00")
+		if strings.Contains(journal, "other customers") || strings.Contains(journal, "clearing") {
+			t.Errorf("the journal books opening balances as transfers or sales: %s", journal)
+		}
+	}
+	dev.says(t, 0, "account activity bob", "opening balance -3.0000")
+	dev.says(t, 0, "statement bob", "opening_balance -3.0000")
+	dev.says(t, 0, "statement ann -o csv", ",opening_balance ", ",true ")
+	dev.says(t, 0, "statement ann -o json", `"opening_balance": true`)
+	dev.says(t, 0, "watch --after 0 --to-newest", "opening balance 3.0000 from bob")
+	dev.says(t, 0, "watch --after 0 --to-newest -o json", `"opening_balance":true`)
+	dev.says(t, 0, "export entries -", `""opening_balance"":true`)
+}
