@@ -53,6 +53,11 @@ var scopeCases = []scopeCase{
 	{writersOnly, "lease_top_up", "", `"top_up":"a-top-up","timeout":"1h"`, ""},
 	{writersOnly, "settle_top_up", "top-ups/{top_up}/settle", `"top_up":"a-top-up","outcome":"succeeded"`, ""},
 
+	// Opening balances, which pass all caps.
+	{writersOnly, "debit", "debits", `"account":"ann","amount":"1","opening_balance":true`, ""},
+	{writersOnly, "refund", "refunds", `"charge":"lowered","amount":"1"`, "BALLAST.REFUND lowered 1 KEY"},
+	{writersOnly, "reverse", "reversals", `"sequence":LOWERED,"amount":"1","in_parts":true`, ""},
+
 	// Rules.
 	{writersOnly, "create_ledger", "ledgers", `"name":"chf","asset":"CHF","scale":2`, ""},
 	{writersOnly, "create_account", "accounts", `"account":"eve","ledger":"units"`, ""},

@@ -93,6 +93,7 @@ func (s *scopes) prepare() {
 	s.do("bob", client.NewCreateAccount("bob", "units", client.Limits{}))
 	s.do("funded", client.NewCredit("ann", 100_000))
 	s.do("charged", client.NewDebit("ann", 1000))
+	s.do("lowered", client.NewDebit("ann", 1000, client.AsOpeningBalance()))
 	s.do("moved", client.NewTransfer("ann", "bob", 1000))
 	s.do("held", client.NewHold("ann", 2000, client.HoldTerms{Timeout: time.Hour, InParts: true}))
 	s.do("sold", client.NewCaptureHold("held", client.Capture{Amount: 1000, To: "bob"}))
