@@ -24,6 +24,12 @@ func TestPaymentsAreRebuiltFromTheirEntries(t *testing.T) {
 		client.NewRevokeGrant("pack", client.WithRefund(0, "JPY")): {Kind: revoked, Grant: &ballastv1.GrantChange{
 			Id: "pack", ExpiresAt: now, Value: &ballastv1.GrantValue{Currency: "JPY", Returned: new(int64), Forfeited: new(int64(5))},
 		}},
+		client.NewCredit("ann", 7, client.AsOpeningBalance()): {
+			Kind: ballastv1.EntryKind_ENTRY_KIND_CREDIT, DebitAccount: "@usd/credits", CreditAccount: "ann", OpeningBalance: new(true),
+		},
+		client.NewDebit("ann", 7, client.AsOpeningBalance()): {
+			Kind: ballastv1.EntryKind_ENTRY_KIND_DEBIT, DebitAccount: "ann", CreditAccount: "@usd/credits", OpeningBalance: new(true),
+		},
 		client.NewChargeback(client.Dispute{Sequence: 3, Amount: 400, Currency: "JPY"}): {
 			Kind:       ballastv1.EntryKind_ENTRY_KIND_CHARGEBACK,
 			Chargeback: &ballastv1.ChargebackRecord{PaymentSequence: 3, Amount: 400, Currency: "JPY"},

@@ -74,3 +74,11 @@ func TestBooks(t *testing.T) {
 		}
 	}
 }
+
+func TestBooksShowOpeningBalancesApart(t *testing.T) {
+	s := open(t)
+	s.customer("ann")
+	s.do(client.NewCredit("ann", 5000, client.AsOpeningBalance()), client.NewDebit("ann", 1000, client.AsOpeningBalance()))
+	s.read("books", "less corrections 40.00", "credits and top-ups 100.00", "captured holds 0.00", "at the end 140.00", "Adds up")
+	s.read("?q=ann", "Opening balance")
+}
