@@ -16,8 +16,8 @@ import (
 func WithOverrun() OpOption { return withField("WithOverrun", "overrun", true) }
 
 // AsOpeningBalance makes a credit or a debit book a balance from another system, or correct one. It
-// is neither a sale nor usage, no cap counts it, and reports show it apart. It needs the role writer
-// and cluster version 6.
+// is neither a sale nor usage, no cap counts it, and reports show it apart. It needs the role
+// writer and cluster version 6.
 func AsOpeningBalance() OpOption { return withField("AsOpeningBalance", "opening_balance", true) }
 
 // WithSpendGrants lets grants pay for money that goes to another account. It is for a transfer, an

@@ -21,7 +21,7 @@ import (
 //	child key team                                 opens an account with a parent
 //	budget key 10/day 200/month zone=NAME from=DATE alert=80 (or alerts=50,80) only=1,2
 //	extra key 5 day                                adds room to a calendar cap
-//	overrun, opening, spend-grants, parts, ignore-holds, debt=50, buys=365d     words of other operations
+//	overrun, opening, spend-grants, parts, ignore-holds, debt=50, buys=365d     of other operations
 //	grants, all-grants, show-allowance, children ACCOUNT; entries FIRST      reads
 //
 // A time is a duration since the story's start, or an instant in the form of RFC 3339.

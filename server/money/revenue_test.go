@@ -149,7 +149,9 @@ func TestOpeningBalancesAreNeitherSoldNorUsed(t *testing.T) {
 
 	r.Submit(t, "APPLIED", fakes.Op("undo", &ballastv1.Reverse{Sequence: r.Fsm.Head().Sequence}))
 	r.Submit(t, "APPLIED APPLIED", fakes.Debit("use", "alice", 11000), lower("cash", 500))
-	r.wantRevenueOf(t, nil, &ballastv1.Revenue{Sold: 8000, TransferredIn: 4500, OpeningBalances: new(int64(4500)), Earned: 9000, Closing: 3500})
+	r.wantRevenueOf(t, nil, &ballastv1.Revenue{
+		Sold: 8000, TransferredIn: 4500, OpeningBalances: new(int64(4500)), Earned: 9000, Closing: 3500,
+	})
 	q := &ballastv1.GetUsageRequest{Account: "alice"}
 	want := &ballastv1.Sums{Granted: 10000, TransferredIn: 4500, OpeningBalances: new(int64(4500)), Used: 11000, Closing: 3500}
 	wantSame(t, q, r.mustReport(t, &ballastv1.ExportReportRequest{Ledger: "usd"}).GetTotals().GetSums(), want)

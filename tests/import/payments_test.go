@@ -81,7 +81,7 @@ func TestRefusalsOfPayments(t *testing.T) {
 	}
 }
 
-// TestBooksOfOpeningBalances reads a corrected balance and a debt from another system with each command.
+// TestBooksOfOpeningBalances reads a corrected balance and an old debt with each command.
 func TestBooksOfOpeningBalances(t *testing.T) {
 	dev, _ := startWithClock(t)
 	dev.must("ledger", "create", "usd", "--asset", "USD", "--scale", "4")
