@@ -34,7 +34,13 @@ type devCluster struct {
 // startDev builds the programs and starts a cluster of three, with further flags of ballast dev.
 func startDev(t *testing.T, flags ...string) *devCluster {
 	t.Helper()
-	c := &devCluster{t: t, bin: testbuild.Programs(t, "ballast", "ballastd"), dir: t.TempDir(), port: freePort(t), flags: flags}
+	return startDevFrom(t, testbuild.Programs(t, "ballast", "ballastd"), flags...)
+}
+
+// startDevFrom is startDev with the programs in the folder bin.
+func startDevFrom(t *testing.T, bin string, flags ...string) *devCluster {
+	t.Helper()
+	c := &devCluster{t: t, bin: bin, dir: t.TempDir(), port: freePort(t), flags: flags}
 	c.endpoints = fmt.Sprintf("127.0.0.1:%d,127.0.0.1:%d,127.0.0.1:%d", c.port+1, c.port+2, c.port+3)
 	if slices.Contains(flags, oneNode) {
 		c.endpoints = fmt.Sprintf("127.0.0.1:%d", c.port+1)
@@ -235,5 +241,6 @@ func (c *devCluster) waitForEqualDigests() status {
 	if s.DigestsEqual == nil || !*s.DigestsEqual {
 		c.t.Errorf("digests differ: %+v", s)
 	}
+	c.t.Logf("digests at index %d: %+v", s.DigestIndex, s.Members)
 	return s
 }

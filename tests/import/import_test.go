@@ -17,6 +17,17 @@ import (
 func TestRealTransactionsWithTheLeaderKilledTwice(t *testing.T) {
 	data := bankdata.Dir(t)
 	c := startDev(t)
+	importWithTheLeaderKilledTwice(t, c, data)
+	closeEveryMonthOfTheBank(t, c, data)
+	reconcileWithTheBank(t, c, data)
+
+	c.stop()
+	c = c.startAgain()
+	checkBalances(t, c, filepath.Join(data, "final_balances.csv"))
+}
+
+func importWithTheLeaderKilledTwice(t *testing.T, c *devCluster, data string) {
+	t.Helper()
 	c.must("ledger", "create", "czk", "--asset", "CZK", "--scale", "2")
 
 	command := []string{
@@ -47,13 +58,6 @@ func TestRealTransactionsWithTheLeaderKilledTwice(t *testing.T) {
 	if now := c.waitForEqualDigests(); now.JournalLength != entries {
 		t.Errorf("the second import took the journal from %d to %d entries", entries, now.JournalLength)
 	}
-
-	closeEveryMonthOfTheBank(t, c, data)
-	reconcileWithTheBank(t, c, data)
-
-	c.stop()
-	c = c.startAgain()
-	checkBalances(t, c, filepath.Join(data, "final_balances.csv"))
 }
 
 func TestFlagsReportsAndExitCodes(t *testing.T) {
@@ -152,4 +156,5 @@ func checkBalances(t *testing.T, c *devCluster, path string) {
 	if len(want) > 0 {
 		t.Errorf("%d accounts are missing", len(want))
 	}
+	t.Logf("compared %d balances", len(got.Accounts))
 }
