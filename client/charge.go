@@ -29,6 +29,9 @@ type Charge struct {
 	Uncharged int64
 	// Err says why the charge is pending, or why something is uncharged.
 	Err error
+	// RefundOf is set if this is a refund from Client.QueueRefund, and is the id of its charge.
+	// Account and Uncharged are then empty, and Err says whether the refund has failed.
+	RefundOf string
 }
 
 // Charge books the cost of work that was delivered without a hold, in minor units. It is an

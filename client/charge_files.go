@@ -167,6 +167,7 @@ func parseCharge(text []byte) (chargeRecord, error) {
 		return chargeRecord{}, err
 	case file.Version != fileVersion:
 		return chargeRecord{}, fmt.Errorf("it has version %d, and this library reads version %d", file.Version, fileVersion)
+	case file.ID != "" && file.Hold == holdRefund && file.RefundOf != "" && file.Amount >= 0:
 	case file.ID == "" || file.Amount < 1 || !slices.Contains([]holdState{holdNone, holdMade, holdMaybe}, file.Hold):
 		return chargeRecord{}, errors.New("its id, amount or hold is missing")
 	}

@@ -53,6 +53,7 @@ type pendingCharge struct {
 	finished sync.Once
 	// turnedAway is the outcome of a charge that did not enter the queue.
 	turnedAway *Charge
+	wait       refundWait
 }
 
 func newChargeQueue(c *Client) *chargeQueue {
@@ -96,7 +97,8 @@ func (q *chargeQueue) start() {
 	q.started.Do(func() {
 		q.background(func() {
 			for wait.For(q.stopping, resendPause) == nil {
-				q.round(q.stopping, q.list(func(p *pendingCharge) bool { return p.tried.Load() }))
+				isDown := q.isDown() // then any try can show the end of the outage
+				q.round(q.stopping, q.list(func(p *pendingCharge) bool { return p.tried.Load() && (isDown || p.wait.isDue()) }))
 			}
 		})
 	})
@@ -139,9 +141,9 @@ func (q *chargeQueue) add(ctx context.Context, record chargeRecord) *pendingChar
 	switch kept := q.insert(p); {
 	case kept == nil:
 		p.turnedAway = new(q.abandon(p))
-	case kept.Account != p.Account || kept.Amount != p.Amount:
+	case kept.Account != p.Account || kept.Amount != p.Amount || kept.RefundOf != p.RefundOf:
 		charge := p.charge()
-		charge.Uncharged, charge.Err = p.Amount, &RefusedError{ID: p.ID, Code: ballastv1.ResultCode_RESULT_CODE_CONFLICT}
+		charge.Uncharged, charge.Err = p.cost(), &RefusedError{ID: p.ID, Code: ballastv1.ResultCode_RESULT_CODE_CONFLICT}
 		q.report(charge)
 		p.turnedAway = &charge
 	default:
@@ -209,7 +211,7 @@ func (q *chargeQueue) firstTry(p *pendingCharge) Charge {
 		charge = q.try(q.stopping, p, timeout)
 	}
 	if charge.Pending && q.stopping.Err() == nil { // otherwise the last round follows
-		q.client.config.logger.Warn("a charge is pending, and will be sent again",
+		q.client.config.logger.Warn(p.kind()+" is pending, and will be sent again",
 			"id", p.ID, "account", p.Account, "amount", p.Amount, "error", charge.Err)
 	}
 	return charge
@@ -220,7 +222,12 @@ func (q *chargeQueue) try(ctx context.Context, p *pendingCharge, timeout time.Du
 	call, cancel := context.WithTimeout(p.ctx, timeout)
 	defer cancel()
 	defer context.AfterFunc(ctx, cancel)()
-	charge := q.client.settle(call, p.chargeRecord)
+	var charge Charge
+	if p.Hold == holdRefund {
+		charge = q.refund(call, p)
+	} else {
+		charge = q.client.settle(call, p.chargeRecord)
+	}
 	q.observe(charge.Err)
 	if !charge.Pending {
 		p.finished.Do(func() { q.finish(p, charge) })
@@ -231,7 +238,8 @@ func (q *chargeQueue) try(ctx context.Context, p *pendingCharge, timeout time.Du
 // finish forgets a charge that the cluster has answered.
 func (q *chargeQueue) finish(p *pendingCharge, charge Charge) {
 	defer q.remove(p)
-	if charge.Uncharged > 0 && (q.files == nil || q.files.claimReport(p.chargeRecord, charge)) {
+	isLoss := charge.Uncharged > 0 || p.Hold == holdRefund && charge.Err != nil
+	if isLoss && (q.files == nil || q.files.claimReport(p.chargeRecord, charge)) {
 		q.report(charge)
 	}
 	if q.files != nil {
@@ -279,11 +287,11 @@ func (q *chargeQueue) abandon(p *pendingCharge) Charge {
 	charge := p.charge()
 	charge.Pending, charge.Err = true, &UnknownOutcomeError{IDs: []string{p.ID}, Cause: ErrClosed}
 	if p.onDisk {
-		q.client.config.logger.Warn("a charge is left in its directory for another process",
+		q.client.config.logger.Warn(p.kind()+" is left in its directory for another process",
 			"id", p.ID, "account", p.Account, "amount", p.Amount)
 		return charge
 	}
-	charge.Uncharged = p.Amount
+	charge.Uncharged = p.cost()
 	q.report(charge)
 	q.remove(p)
 	return charge
@@ -293,8 +301,12 @@ func (q *chargeQueue) report(charge Charge) {
 	q.mu.Lock()
 	q.uncharged++
 	q.mu.Unlock()
-	q.client.config.logger.Error("delivered work was not charged in full", "id", charge.ID, "account", charge.Account,
-		"reference", charge.Reference, "amount", charge.Amount, "uncharged", charge.Uncharged, "error", charge.Err)
+	if log := q.client.config.logger; charge.RefundOf != "" {
+		log.Error("a refund was given up", "id", charge.ID, "charge", charge.RefundOf, "error", charge.Err)
+	} else {
+		log.Error("delivered work was not charged in full", "id", charge.ID, "account", charge.Account,
+			"reference", charge.Reference, "amount", charge.Amount, "uncharged", charge.Uncharged, "error", charge.Err)
+	}
 	if q.onUncharged != nil {
 		q.onUncharged(charge)
 	}

@@ -13,9 +13,10 @@ import (
 type holdState string
 
 const (
-	holdNone  holdState = "none"
-	holdMade  holdState = "made"
-	holdMaybe holdState = "maybe" // the work began in an outage
+	holdNone   holdState = "none"
+	holdMade   holdState = "made"
+	holdMaybe  holdState = "maybe"  // the work began in an outage
+	holdRefund holdState = "refund" // the record is a refund, which older libraries leave alone
 )
 
 // chargeRecord is all that is needed to book a charge, in any process.
@@ -31,6 +32,8 @@ type chargeRecord struct {
 	// Held is the amount of the hold. It is set in an outage too, so that a repeated job sends the
 	// same capture as its first run.
 	Held int64 `json:"held,omitempty"`
+	// RefundOf is the charge of a refund, whose Amount is 0 for all that is left.
+	RefundOf string `json:"refund_of,omitempty"`
 	// Whole books all of the amount or nothing.
 	Whole bool `json:"-"`
 }
@@ -43,7 +46,22 @@ func newRecord(op *ballastv1.Operation, account string, hold holdState) chargeRe
 }
 
 func (r chargeRecord) charge() Charge {
-	return Charge{ID: r.ID, Account: r.Account, Reference: r.Reference, Amount: r.Amount}
+	return Charge{ID: r.ID, Account: r.Account, Reference: r.Reference, Amount: r.Amount, RefundOf: r.RefundOf}
+}
+
+func (r chargeRecord) kind() string {
+	if r.Hold == holdRefund {
+		return "a refund"
+	}
+	return "a charge"
+}
+
+// cost returns what stays uncharged if the record is lost.
+func (r chargeRecord) cost() int64 {
+	if r.Hold == holdRefund {
+		return 0
+	}
+	return r.Amount
 }
 
 // details is an OpOption that sets the caller's own data.

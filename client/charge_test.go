@@ -3,6 +3,7 @@ package client_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/testing/slow"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -33,6 +35,7 @@ func TestDeliveredWorkIsChargedOnce(t *testing.T) {
 		"a meter that is left open charges":         meterLeftOpen,
 		"a meter stops in an outage":                meterInAnOutage,
 		"a meter does not run into a cap":           meterUnderACap,
+		"a refund outlasts an outage":               refundInAnOutage,
 		"a cap of 0 lets running work pay":          suspended,
 	} {
 		t.Run(name, func(t *testing.T) { test(newCustomer(t, cluster)) })
@@ -294,4 +297,55 @@ func suspended(u *customer) {
 	wantErr(u.T, meter.Add(u.Context(), 10), nil)
 	wantErr(u.T, meter.Add(u.Context(), 1), client.ErrVelocityExceeded)
 	u.settles(c, 10, 0)
+}
+
+// The refund is kept by a worker that dies, and reaches the cluster before its charge does.
+func refundInAnOutage(u *customer) {
+	dir, job := u.TempDir(), u.account+"job"
+	dead := u.connect(client.WithChargesDir(dir))
+	u.setDown(true)
+	if refund, err := dead.QueueRefund(u.Context(), job, 10); err != nil || !refund.Pending || refund.RefundOf != job {
+		u.Fatalf("%+v, %v", refund, err)
+	}
+	wantErr(u.T, dead.Close(), nil)
+	files, _ := filepath.Glob(filepath.Join(dir, "*"))
+	wantErr(u.T, os.Chtimes(files[0], time.Time{}, time.Now().Add(-6*time.Second)), nil)
+	u.setDown(false)
+	c := u.connect(client.WithChargesDir(dir))
+	early, _ := c.QueueRefund(u.Context(), job, 20)
+	wantErr(u.T, early.Err, client.ErrUnknownEntry)
+	_, err := c.Charge(u.Context(), u.account, 70, u.id("job"))
+	wantErr(u.T, err, nil)
+	u.settles(c, 40, 0)
+	if rest, _ := c.QueueRefund(u.Context(), job, 0); rest.Amount != 40 || rest.Err != nil {
+		u.Errorf("%+v", rest)
+	}
+	_, err = c.QueueRefund(u.Context(), job, -1)
+	wantErr(u.T, err, client.ErrInvalid)
+}
+
+func TestARefundEndsWhenItsChargeCannotArrive(t *testing.T) {
+	slow.Test(t) // it waits twice for the grace period
+	u := newCustomer(t, startReal(t))
+	c := u.connect()
+	u.hold(c, 10, u.id("voided")).Close()
+	_, err := c.Debit(u.Context(), u.account, 999, u.id("refused"))
+	wantErr(t, err, client.ErrInsufficientFunds)
+	for _, job := range []string{"voided", "refused", "unknown"} {
+		if refund, _ := c.QueueRefund(u.Context(), u.account+job, 0); !refund.Pending {
+			t.Fatalf("%+v", refund)
+		}
+	}
+	waitFor := func(pending int) {
+		u.until("refunds are given up", func(context.Context) error {
+			if stats := c.ChargeStats(); stats.Pending != pending || stats.Uncharged != uint64(3-pending) {
+				return fmt.Errorf("%+v", stats)
+			}
+			return nil
+		})
+	}
+	waitFor(1)
+	u.cluster.Advance(8 * 24 * time.Hour)
+	waitFor(0)
+	u.settles(c, 0, 0)
 }

@@ -14,8 +14,8 @@ import (
 // It fails with ErrUnknownEntry if nothing was charged under that id, and with ErrAlreadyReversed
 // if nothing is left. For a hold with InParts, name one of its captures.
 //
-// A pending charge is unknown too, and a refusal is final for its id. So give WithRetryRefused, and
-// call again later.
+// A pending charge is unknown too, and a refusal is final for its id. QueueRefund waits for such a
+// charge, and outlasts an outage.
 func (c *Client) Refund(ctx context.Context, charge string, options ...OpOption) (*ballastv1.Result, error) {
 	return c.do(ctx, NewRefund(charge, options...))
 }

@@ -209,7 +209,7 @@ def files() -> dict[str, str]:
     for name, schema in SCHEMAS.items():
         if not name.startswith("Batch"):
             answers.hint(schema, name)
-    names = ["hold", "meter", "charge", "charge_stats", *(m.name for m in methods)]
+    names = ["hold", "meter", "charge", "queue_refund", "charge_stats", *(m.name for m in methods)]
     imports = {
         "collections.abc": "AsyncIterator Iterator Sequence",
         "datetime": "datetime timedelta",

@@ -7,6 +7,7 @@ import shutil
 import socket
 import subprocess
 import sys
+import time
 from contextlib import suppress
 from decimal import Decimal
 from pathlib import Path
@@ -126,3 +127,43 @@ def test_reads_with_short_deadlines_leave_a_silent_member(cluster: Cluster, alic
 
     with socket.create_server(("127.0.0.1", 0)) as silent:
         assert asyncio.run(read(f"http://127.0.0.1:{silent.getsockname()[1]}")) == 10
+
+
+def test_a_refund_outlasts_an_outage_and_waits_for_its_charge(
+    proxy: Proxy, cluster: Cluster, client: Ballast, alice: str, tmp_path: Path
+) -> None:
+    fail_with(proxy, 401, "unauthenticated")
+    with Ballast(proxy.url, charges_dir=tmp_path) as first:
+        assert first.queue_refund(f"{alice}-job", amount="0.10").pending
+    for file in tmp_path.iterdir():
+        os.utime(file, (time.time() - 6,) * 2)
+    with Ballast(cluster.url, charges_dir=tmp_path) as second:
+        rest = second.queue_refund(f"{alice}-job", amount="0.20")
+        assert (rest.pending, type(rest.error), rest.refund_of) == (True, ballast.UnknownEntryError, f"{alice}-job")
+        client.debit(alice, "1.00", id=f"{alice}-job")
+        until(lambda: client.get_account(alice).posted == Decimal("9.30"))
+        assert second.queue_refund(f"{alice}-job").amount == Decimal("0.70")
+        with pytest.raises(ValueError, match="above 0"):
+            second.queue_refund(f"{alice}-job", amount="0")
+    assert not list(tmp_path.iterdir())
+
+
+def test_a_refund_ends_when_its_charge_cannot_arrive(
+    cluster: Cluster, client: Ballast, alice: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("ballast._refund.GRACE", 0.1)
+    lost: list[ballast.Charge] = []
+    with client.hold(alice, "1.00", id=f"{alice}-voided"):
+        pass
+    with pytest.raises(ballast.InsufficientFundsError):
+        client.debit(alice, "99.00", id=f"{alice}-refused")
+    with Ballast(cluster.url, on_uncharged=lost.append) as worker:
+        for charge in ("voided", "refused", "unknown"):
+            assert worker.queue_refund(f"{alice}-{charge}").pending
+        until(lambda: len(lost) == 2)
+        assert {refund.refund_of for refund in lost} == {f"{alice}-voided", f"{alice}-refused"}
+        client.advance_clock(by="8d")
+        until(lambda: len(lost) == 3)
+    assert {(refund.pending, refund.uncharged, type(refund.error)) for refund in lost} == {
+        (False, 0, ballast.UnknownEntryError)
+    }

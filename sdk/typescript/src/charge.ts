@@ -23,25 +23,33 @@ export interface Charge {
   readonly uncharged: string;
   /** Why it is pending, or why something is uncharged. Without it, all is booked. */
   readonly error?: BallastError;
+  /** If this is from `queueRefund`: the id of the charge. `uncharged` is then 0, and `error` tells a failure. */
+  readonly refundOf?: string;
 }
 
-export const holdStates = ["made", "maybe", "voided", "none"] as const;
+export const holdStates = ["made", "maybe", "voided", "none", "refund"] as const;
 
 /** All that is needed to book a charge. It is stored as JSON, which the library for Python reads too. */
 export interface Bill {
   id: string;
   account: string;
   amount: string;
-  /** What is known of the hold with this id. Work that began during an outage "maybe" has one. */
+  /** What is known of the hold with this id. Work that began during an outage "maybe" has one. A "refund" has no account. */
   hold: (typeof holdStates)[number];
-  /** The fields of a debit. */
-  details: Pick<DebitOptions, "reference" | "code" | "event_time">;
+  /** The fields of a debit. Those of a refund name its charge, and its amount is 0 for all that is left. */
+  details: Pick<DebitOptions, "reference" | "code" | "event_time"> & { charge?: string };
   /** The fields of the capture, with its id and its amount. */
   capture: CaptureHoldOptions;
 }
 
-export function outcome({ id, account, amount, details: { reference } }: Bill, how?: Partial<Charge>): Charge {
-  return { id, account, amount, reference, pending: false, uncharged: writeAmount(0n, placesOf(amount)), ...how };
+export function outcome({ id, account, amount, details: { reference, charge } }: Bill, how?: Partial<Charge>): Charge {
+  const refund = charge === undefined ? {} : { refundOf: charge };
+  return { id, account, amount, reference, pending: false, uncharged: writeAmount(0n, placesOf(amount)), ...refund, ...how };
+}
+
+/** Returns what stays uncharged if a bill is lost. */
+export function costOf({ hold, amount }: Bill): string {
+  return hold === "refund" ? "0" : amount;
 }
 
 export function hashOf(id: string): string {
@@ -61,7 +69,7 @@ export async function book(routes: Routes, bill: Bill): Promise<[AppliedAmount, 
   const late = debitWith({ id: derivedId(bill.id, "/late"), reference: bill.details.reference ?? bill.id });
   const capture = (part?: Part) => routes.captureHold(bill.id, { ...bill.capture, ...part });
 
-  let send = { made: capture, voided: late, maybe: debit, none: debit }[bill.hold];
+  let send = bill.hold === "made" ? capture : bill.hold === "voided" ? late : debit;
   let part: Part | undefined;
   let shortage: RefusedError | undefined;
   for (const parts = ["/part1", "/part2", "/part3"]; ; ) {

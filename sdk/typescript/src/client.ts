@@ -6,6 +6,7 @@ import { type Hold, type HoldOptions, withHold } from "./hold.js";
 import { Members } from "./members.js";
 import { type Meter, type MeterOptions, OpenMeter } from "./meter.js";
 import { type ChargeStats, Queue, type QueueOptions } from "./queue.js";
+import type { QueueRefundOptions } from "./refund.js";
 import { tokenOf } from "./token.js";
 import { type AroundCall, Transport } from "./transport.js";
 
@@ -82,6 +83,23 @@ export class Ballast extends Routes {
     if (readAmount(cost) === 0n) return outcome(bill);
     this.#queue.admit();
     return this.#queue.send(this.#queue.keep(bill));
+  }
+
+  /**
+   * Refunds a charge, and keeps the refund through an outage, as `charge` keeps a charge. If the
+   * charge has not arrived, the refund stays pending. It is given up once the charge can no longer
+   * arrive: its hold was voided, it was refused, or 7 days have passed.
+   */
+  async queueRefund(charge: string, options?: QueueRefundOptions): Promise<Charge> {
+    const { id = newId(), amount, reference, code, ...unknown } = optionsObject(options) ?? {};
+    const [misspelt] = Object.keys(unknown);
+    if (misspelt) throw new TypeError(`A queued refund has no option ${misspelt}. It has: amount, id, reference, code.`);
+    if (amount !== undefined && readAmount(amount) === 0n) {
+      throw new TypeError("The amount of a refund must be above 0. To refund all that is left, leave it out.");
+    }
+    const details = { reference, code, charge: checkId(charge) };
+    this.#queue.admit();
+    return this.#queue.send(this.#queue.keep({ id: checkId(id), account: "", amount: amount ?? "0", hold: "refund", details, capture: {} }));
   }
 
   /** Returns how many charges are pending or were given up. It makes no call. */

@@ -65,7 +65,9 @@ export class Directory {
     const { version: found, ...bill } = JSON.parse(await readFile(file, "utf8")) as Bill & { version: unknown };
     if (found !== version) throw new Error(`it does not have version ${version}`);
     const hasTypes = typeof bill.account === "string" && [bill.details, bill.capture].every((part) => part && typeof part === "object");
-    if (!hasTypes || !holdStates.includes(bill.hold) || readAmount(bill.amount) === 0n) throw new Error("a field is wrong");
+    const isEmpty = readAmount(bill.amount) === 0n;
+    const isComplete = hasTypes && (bill.hold === "refund" ? typeof bill.details.charge === "string" : !isEmpty);
+    if (!isComplete || !holdStates.includes(bill.hold)) throw new Error("a field is wrong");
     if (file !== this.#file(checkId(bill.id))) throw new Error("its name does not belong to its id");
     encodeBody(bill);
     return bill;

@@ -9,6 +9,7 @@ export type { CaptureOptions, Hold, HoldOptions } from "./hold.js";
 export type { Meter, MeterOptions } from "./meter.js";
 export type { Pages } from "./pages.js";
 export type { ChargeStats } from "./queue.js";
+export type { QueueRefundOptions } from "./refund.js";
 export { type ChargeOutcome, type LookupOutcome, type Processor, type TopUpHandler, topUpHandler } from "./topups.js";
 export type { AroundCall, CallInfo, ChangeOptions } from "./transport.js";
 export { type RawBody, type RequestHeaders, type Secrets, verifyWebhook, type WebhookEvent } from "./webhooks.js";

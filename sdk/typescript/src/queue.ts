@@ -3,7 +3,7 @@ import { AsyncResource } from "node:async_hooks";
 import { performance } from "node:perf_hooks";
 import { setTimeout as sleep } from "node:timers/promises";
 import { placesOf, readAmount, writeAmount } from "./amount.js";
-import { type Bill, book, type Charge, outcome } from "./charge.js";
+import { type Bill, book, type Charge, costOf, outcome } from "./charge.js";
 import { adoptAfterMs, Directory } from "./directory.js";
 import { encodeBody } from "./encode.js";
 import { BallastError, InvalidRequestError, NotFoundError, RefusedError, UnavailableError } from "./errors.js";
@@ -11,6 +11,7 @@ import { ConflictError, HoldCapturedError } from "./generated/refusals.js";
 import type { Routes } from "./generated/routes.js";
 import type { AppliedAmount } from "./generated/types.js";
 import { type BillLater, isOutage, Outage } from "./outage.js";
+import { RefundWait } from "./refund.js";
 import { warn } from "./warn.js";
 
 export interface QueueOptions {
@@ -43,6 +44,7 @@ export interface Kept {
   isSaved?: boolean;
   /** Its caller has gone on, so the queue sends it. */
   isDeferred?: boolean;
+  wait?: RefundWait;
 }
 
 const pauseMs = 1000;
@@ -103,7 +105,7 @@ export class Queue {
     let kept = this.#kept.get(bill.id);
     if (kept) {
       const isSame = kept.bill.account === bill.account && readAmount(kept.bill.amount) === readAmount(bill.amount);
-      return isSame ? kept : this.#refuseAsConflict(bill);
+      return isSame && kept.charge.refundOf === bill.details.charge ? kept : this.#refuseAsConflict(bill);
     }
     encodeBody({ ...bill }); // it throws now for what could not be sent later
     const error = new UnavailableError({ code: "unavailable", detail: "The cluster has not answered yet.", operation: bill.id });
@@ -125,8 +127,9 @@ export class Queue {
     if (!this.#isKept(kept) || kept.isDeferred) return;
     await this.#save(kept);
     kept.isDeferred = true;
-    const { amount, account, id, error } = kept.charge;
-    warn(`Ballast could not charge ${amount} to ${account} yet. The charge ${id} is kept, and sent again: ${String(error)}`);
+    const { amount, account, id, error, refundOf } = kept.charge;
+    const what = refundOf ? "The refund" : `Ballast could not charge ${amount} to ${account} yet. The charge`;
+    warn(`${what} ${id} is kept, and sent again: ${String(error)}`);
     this.#wake();
   }
 
@@ -158,7 +161,7 @@ export class Queue {
 
   #refuseAsConflict(bill: Bill): Kept {
     const detail = `Another charge with the id ${bill.id} is pending. Give each piece of work its own id.`;
-    const charge = outcome(bill, { uncharged: bill.amount, error: new ConflictError({ code: "conflict", detail, operation: bill.id }) });
+    const charge = outcome(bill, { uncharged: costOf(bill), error: new ConflictError({ code: "conflict", detail, operation: bill.id }) });
     void this.#report(charge);
     return { bill, charge, since: Date.now() };
   }
@@ -190,6 +193,10 @@ export class Queue {
   async #book(kept: Kept): Promise<Charge> {
     const { bill } = kept;
     try {
+      if (bill.hold === "refund") {
+        kept.wait ??= new RefundWait();
+        return await kept.wait.send(this.routes, bill, Date.now() - kept.since, this.#kept.has(bill.details.charge ?? ""));
+      }
       const [applied, error] = await book(this.routes, bill);
       kept.applied = applied;
       return outcome(bill, { uncharged: writeAmount(readAmount(bill.amount) - readAmount(applied.amount), placesOf(applied.amount)), error });
@@ -198,7 +205,7 @@ export class Queue {
       const isFinal = [RefusedError, InvalidRequestError, NotFoundError].some((kind) => error instanceof kind);
       if (!isFinal) return outcome(bill, { pending: true, error });
       if (bill.hold === "made") await this.routes.voidHold(bill.id).catch(() => {}); // it has ended, or will expire
-      return outcome(bill, { uncharged: bill.amount, error });
+      return outcome(bill, { uncharged: costOf(bill), error });
     }
   }
 
@@ -206,7 +213,8 @@ export class Queue {
     this.#uncharged++;
     // A refusal's words advise another attempt, which would book a second time what the debt limit has covered.
     const reason = charge.error instanceof RefusedError ? charge.error.code : String(charge.error);
-    log(`Ballast could not charge ${charge.uncharged} to ${charge.account}, and has given up the charge ${charge.id}: ${reason}`);
+    if (charge.refundOf) log(`Ballast has given up the refund ${charge.id} of the charge ${charge.refundOf}: ${reason}`);
+    else log(`Ballast could not charge ${charge.uncharged} to ${charge.account}, and has given up the charge ${charge.id}: ${reason}`);
     try {
       await this.#onUncharged?.(charge);
     } catch (error) {
@@ -216,7 +224,7 @@ export class Queue {
 
   #giveUp(all: Kept[], log = warn): void {
     for (const kept of all) {
-      if (this.#remove(kept) && !kept.isSaved) void this.#report({ ...kept.charge, uncharged: kept.bill.amount }, log);
+      if (this.#remove(kept) && !kept.isSaved) void this.#report({ ...kept.charge, uncharged: costOf(kept.bill) }, log);
     }
   }
 
@@ -242,7 +250,7 @@ export class Queue {
         nextScan = performance.now() + adoptAfterMs;
       }
       await sleep(pauseMs, undefined, { signal: closing, ref: false }).catch(() => {});
-      await this.#sendDeferred();
+      await this.#sendDeferred(closing.aborted);
     } while (!closing.aborted && (this.#directory || this.#deferred().length > 0));
     this.#sender = undefined;
     this.#giveUp(this.#deferred());
@@ -254,9 +262,10 @@ export class Queue {
   }
 
   /** Begins with one charge, and stops if the cluster is away. Chance picks it, so that none blocks the rest. */
-  async #sendDeferred(): Promise<void> {
+  async #sendDeferred(isLast: boolean): Promise<void> {
+    const sendsAll = isLast || this.outage.isOn; // any try can show the end of an outage
     for (const tried = new Set<Kept>(); ; ) {
-      const rest = this.#deferred().filter((kept) => !tried.has(kept));
+      const rest = this.#deferred().filter((kept) => !tried.has(kept) && (sendsAll || kept.wait?.isDue !== false));
       const some = tried.size > 0 ? rest.slice(0, atOnce) : rest.splice(Math.floor(Math.random() * rest.length), 1);
       for (const kept of some) tried.add(kept);
       await Promise.allSettled(some.map((kept) => this.#try(kept)));

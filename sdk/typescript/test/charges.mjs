@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
 import { Ballast, HoldExpiredError, HoldVoidedError, InsufficientFundsError } from "ballastdb";
-import { available, ballast, cluster, deadUrl, funded, proxy } from "./support.mjs";
+import { available, ballast, cluster, deadUrl, funded, proxy, until } from "./support.mjs";
 
 const turningAway = async (t) => (await proxy(t, (x) => x.problem(401, "unauthenticated"))).url;
 
@@ -102,4 +102,38 @@ test("only an outage lets trusted customers pay later", async (t) => {
   const away = new Ballast({ url: await deadUrl(), timeoutMs: 200, billLater });
   await (await away.meter("trusted", "0.10")).close();
   await assert.rejects(away.meter("new", "0.10"), { name: /Unavailable|UnknownOutcome/ });
+});
+
+test("a refund outlasts an outage, and waits for its charge", async (t) => {
+  warnings(t);
+  const [account, chargesDir] = [await funded(), mkdtempSync(join(tmpdir(), "refunds-"))];
+  t.after(() => rmSync(chargesDir, { recursive: true }));
+  const [job, first] = [`${account}-job`, new Ballast({ url: await turningAway(t), chargesDir })];
+  assert.ok((await first.queueRefund(job, { amount: "0.10" })).pending);
+  await first.close();
+  for (const name of readdirSync(chargesDir)) utimesSync(join(chargesDir, name), 0, new Date(Date.now() - 6000));
+  const second = new Ballast({ url: cluster.url, chargesDir });
+  const { pending, error, refundOf } = await second.queueRefund(job, { amount: "0.20" });
+  assert.deepEqual([pending, error.code, refundOf], [true, "unknown_entry", job]);
+  await ballast.debit(account, "1.00", { id: job });
+  await until(async () => (await available(account)) === "99.30");
+  assert.equal((await second.queueRefund(job)).amount, "0.70");
+  await assert.rejects(second.queueRefund(job, { amount: "0" }), /above 0/);
+  await second.close();
+  assert.deepEqual(readdirSync(chargesDir), []);
+});
+
+test("a refund ends when its charge cannot arrive", async (t) => {
+  const [count, account, lost] = [warnings(t), await funded(), []];
+  const worker = new Ballast({ url: cluster.url, onUncharged: ({ refundOf, uncharged }) => lost.push([refundOf, uncharged]) });
+  const now = performance.now.bind(performance);
+  const start = now();
+  t.mock.method(performance, "now", () => start + 5 * (now() - start)); // shortens the grace period
+  await ballast.hold(account, "1.00", () => {}, { id: `${account}-voided` });
+  for (const job of ["voided", "unknown"]) assert.ok((await worker.queueRefund(`${account}-${job}`)).pending);
+  await until(() => lost.length === 1);
+  assert.deepEqual(lost, [[`${account}-voided`, "0"]]);
+  await ballast.advanceClock({ by: "8d" });
+  await until(() => lost.length === 2);
+  assert.equal(count("has given up the refund"), 2);
 });

@@ -19,8 +19,11 @@ from .types import AppliedAmount
 Call = Callable[[Route, Fields], Awaitable[Any]]
 """A client's way to make calls. It also stands for the client as the owner of background tasks."""
 
-HoldState = Literal["made", "maybe", "voided", "none"]
-"""What is known of the hold with a bill's id. Work that began during an outage "maybe" has one."""
+HoldState = Literal["made", "maybe", "voided", "none", "refund"]
+"""What is known of the hold with a bill's id. Work that began during an outage "maybe" has one.
+
+A "refund" has no hold and no account. Its details name its charge, and an amount of 0 is all that is left.
+"""
 
 
 class ChargeOptions(TypedDict, total=False):
@@ -48,6 +51,8 @@ class Charge:
     """The part of the amount that will not be booked."""
     error: BallastError | None = None
     """Why it is pending, or why something is uncharged."""
+    refund_of: str | None = None
+    """If this is from `queue_refund`: the id of the charge. `uncharged` is then 0, and `error` tells a failure."""
 
 
 @dataclass(frozen=True)
@@ -63,8 +68,14 @@ class Bill:
     capture: Fields
     """The fields of the capture, with its id and its amount."""
 
+    @property
+    def cost(self) -> Decimal:
+        """What stays uncharged if the bill is lost."""
+        return Decimal(0 if self.hold == "refund" else self.amount)
+
     def outcome(self, **how: Any) -> Charge:
-        return Charge(self.id, self.account, Decimal(self.amount), self.details.get("reference"), **how)
+        about = {"amount": Decimal(self.amount), "refund_of": self.details.get("charge")} | how
+        return Charge(self.id, self.account, reference=self.details.get("reference"), **about)
 
 
 def derived_id(id: str, suffix: str) -> str:

@@ -19,6 +19,7 @@ from ._methods import AsyncMethods, Methods
 from ._open_hold import OpenHold
 from ._outage import BillLater
 from ._queue import ChargeStats, Queue, QueueSettings
+from ._refund import QueueRefundOptions
 from ._session import AroundCall, Session, checked_id
 from ._wire import Amount, as_sent, read_amount, to_text
 from .params import CreateHoldOptions
@@ -78,7 +79,7 @@ class _Charging(Client):
         return self._queues.get(process) or self._queues.setdefault(process, Queue(self._answer, self._queue_settings))
 
     async def _charge(self, bill: Bill) -> Charge:
-        if not Decimal(bill.amount):
+        if bill.hold != "refund" and not Decimal(bill.amount):
             return bill.outcome()
         self._queue().admit()
         return await self._queue().charge(bill)
@@ -95,6 +96,16 @@ def _bill(account: str, cost: Amount, options: ChargeOptions) -> Bill:
         raise TypeError(f"A charge has no option {min(unknown)}. It has: id, reference, code.")
     details = as_sent({name: value for name, value in options.items() if name != "id"})
     return Bill(checked_id(options.get("id")), to_text(account), to_text(read_amount(cost)), "none", details, {})
+
+
+def _refund(charge: str, options: QueueRefundOptions) -> Bill:
+    if unknown := options.keys() - {"amount", *ChargeOptions.__annotations__}:
+        raise TypeError(f"A queued refund has no option {min(unknown)}. It has: amount, id, reference, code.")
+    amount = read_amount(options["amount"]) if "amount" in options else Decimal(0)
+    if "amount" in options and not amount:
+        raise ValueError("The amount of a refund must be above 0. To refund all that is left, leave it out.")
+    details = as_sent({name: value for name, value in options.items() if name not in ("id", "amount")})
+    return Bill(checked_id(options.get("id")), "", to_text(amount), "refund", details | {"charge": to_text(charge)}, {})
 
 
 class Ballast(_Charging, Methods):
@@ -120,6 +131,15 @@ class Ballast(_Charging, Methods):
         If `max_pending` charges are pending, it raises an UnavailableError, and the charge is not kept.
         """
         bill = _bill(account, cost, options)
+        return run_or_send(self._charge(bill), bill.id) or bill.outcome(pending=True)
+
+    def queue_refund(self, charge: str, **options: Unpack[QueueRefundOptions]) -> Charge:
+        """Refunds a charge, and keeps the refund through an outage, as `charge` keeps a charge.
+
+        If the charge has not arrived, the refund stays pending. It is given up once the charge can no longer arrive:
+        its hold was voided, it was refused, or 7 days have passed.
+        """
+        bill = _refund(charge, options)
         return run_or_send(self._charge(bill), bill.id) or bill.outcome(pending=True)
 
     def close(self) -> None:
@@ -150,6 +170,10 @@ class AsyncBallast(_Charging, AsyncMethods):
     async def charge(self, account: str, cost: Amount, **options: Unpack[ChargeOptions]) -> Charge:
         """Charges for work that was delivered without a hold. See Ballast.charge."""
         return await self._charge(_bill(account, cost, options))
+
+    async def queue_refund(self, charge: str, **options: Unpack[QueueRefundOptions]) -> Charge:
+        """Refunds a charge, and keeps the refund through an outage. See Ballast.queue_refund."""
+        return await self._charge(_refund(charge, options))
 
     async def close(self) -> None:
         """Charges open meters, waits for the ends of holds, retries pending charges, and closes the connections.

@@ -68,7 +68,9 @@ class Directory:
             raise ValueError(f"it does not have version {VERSION}")
         bill = Bill(**fields)
         has_types = [type(part) for part in (bill.account, bill.details, bill.capture)] == [str, dict, dict]
-        if not (has_types and bill.hold in typing.get_args(HoldState) and read_amount(bill.amount)):
+        is_refund = has_types and bill.hold == "refund" and isinstance(bill.details.get("charge"), str)
+        is_charge = has_types and bill.hold != "refund" and bill.hold in typing.get_args(HoldState)
+        if not ((read_amount(bill.amount) and is_charge) or is_refund):
             raise ValueError("a field is wrong")
         if file != self._file(checked_id(bill.id)):
             raise ValueError("its name does not belong to its id")

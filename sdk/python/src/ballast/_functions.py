@@ -56,6 +56,7 @@ __all__ = [
     "meter",
     "name_code",
     "payout",
+    "queue_refund",
     "refund",
     "rename_code",
     "reverse",
@@ -78,6 +79,7 @@ __all__ = [
 hold = default.hold
 meter = default.meter
 charge = default.charge
+queue_refund = default.queue_refund
 charge_stats = default.charge_stats
 create_ledger = default.create_ledger
 list_ledgers = default.list_ledgers

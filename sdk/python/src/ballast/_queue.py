@@ -5,6 +5,7 @@ The first try runs in the caller's event loop. Later ones run in the library's t
 
 import asyncio
 import contextvars
+import math
 import os
 import random
 import time
@@ -21,6 +22,7 @@ from ._directory import ADOPT_AFTER, Directory
 from ._errors import BallastError, InvalidRequestError, NotFoundError, RefusedError, UnavailableError
 from ._methods import VOID_HOLD
 from ._outage import PATIENCE, BillLater, Outage, is_outage
+from ._refund import RefundWait
 from ._refusals import ConflictError, HoldCapturedError
 from ._wire import EXACT
 from .types import AppliedAmount
@@ -62,6 +64,7 @@ class Kept:
     is_saved: bool = False
     is_deferred: bool = False
     """Its caller has gone on, so the queue sends it."""
+    wait: RefundWait = field(default_factory=RefundWait)
 
 
 class Queue:
@@ -95,10 +98,11 @@ class Queue:
         """Adds a bill, unless one with its id is there. The caller must send it."""
         silence = UnavailableError({"code": "unavailable", "detail": "The cluster has not answered yet."}, bill.id)
         kept = self._kept.setdefault(bill.id, Kept(bill, bill.outcome(pending=True, error=silence)))
-        if (kept.bill.account, kept.charge.amount) != (bill.account, Decimal(bill.amount)):
+        is_other_refund = kept.charge.refund_of != bill.details.get("charge")
+        if is_other_refund or (kept.bill.account, kept.charge.amount) != (bill.account, Decimal(bill.amount)):
             detail = f"Another charge with the id {bill.id} is pending. Give each piece of work its own id."
             conflict = ConflictError({"code": "conflict", "detail": detail}, bill.id)
-            kept = Kept(bill, bill.outcome(uncharged=Decimal(bill.amount), error=conflict))
+            kept = Kept(bill, bill.outcome(uncharged=bill.cost, error=conflict))
             self._report(kept.charge)
         elif kept.bill is bill and bill.hold != "made":
             self.outage.owe(bill.account, bill.id, Decimal(bill.amount))
@@ -124,8 +128,11 @@ class Queue:
         if self._is_kept(kept) and not kept.is_deferred:
             await self._save(kept)
             kept.is_deferred = True
-            about = kept.bill.amount, kept.bill.account, kept.bill.id, kept.charge.error
-            log.warning("Ballast could not charge %s to %s yet. The charge %s is kept, and sent again: %s", *about)
+            if kept.charge.refund_of:
+                log.warning("The refund %s is kept, and sent again: %s", kept.bill.id, kept.charge.error)
+            else:
+                about = kept.bill.amount, kept.bill.account, kept.bill.id, kept.charge.error
+                log.warning("Ballast could not charge %s to %s yet. The charge %s is kept, and sent again: %s", *about)
             self._wake()
 
     async def close(self) -> None:
@@ -143,10 +150,14 @@ class Queue:
         return was_kept
 
     async def _try(self, kept: Kept) -> None:
-        bill, amount = kept.bill, kept.charge.amount
+        bill, amount = kept.bill, kept.bill.cost
         try:
-            kept.applied, shortage = await book(self.call, bill)
-            charge = bill.outcome(uncharged=EXACT.subtract(amount, kept.applied.amount), error=shortage)
+            if bill.hold == "refund":
+                is_charge_kept = kept.charge.refund_of in self._kept
+                charge = await kept.wait.send(self.call, bill, time.time() - kept.since, is_charge_kept)
+            else:
+                kept.applied, shortage = await book(self.call, bill)
+                charge = bill.outcome(uncharged=EXACT.subtract(amount, kept.applied.amount), error=shortage)
         except (RefusedError, InvalidRequestError, NotFoundError) as error:
             charge = bill.outcome(uncharged=amount, error=error)
             if bill.hold == "made":
@@ -161,15 +172,18 @@ class Queue:
             kept.charge = charge
         if not charge.pending and self._remove(kept):
             is_first = await self._on_disk(lambda directory: directory.settle(bill, charge))
-            if charge.uncharged and is_first is not False:
+            if (charge.uncharged or (charge.refund_of and charge.error)) and is_first is not False:
                 self._report(charge)
 
     def _report(self, charge: Charge) -> None:
         self._uncharged += 1
         # A refusal's words advise another attempt, which would book a second time what the debt limit has covered.
         reason = charge.error.code if isinstance(charge.error, RefusedError) else charge.error
-        about = charge.uncharged, charge.account, charge.id, reason
-        log.error("Ballast could not charge %s to %s, and has given up the charge %s: %s", *about)
+        if charge.refund_of:
+            log.error("Ballast has given up the refund %s of the charge %s: %s", charge.id, charge.refund_of, reason)
+        else:
+            about = charge.uncharged, charge.account, charge.id, reason
+            log.error("Ballast could not charge %s to %s, and has given up the charge %s: %s", *about)
         try:
             if self._settings.on_uncharged:
                 self._settings.on_uncharged(charge)
@@ -212,12 +226,12 @@ class Queue:
                 await self._adopt()
                 next_scan = time.monotonic() + ADOPT_AFTER
             await asyncio.wait([closing], timeout=PAUSE)
-            await self._send_deferred()
+            await self._send_deferred(is_last=closing.done())
             if closing.done():
                 break
         for kept in self._deferred():
             if self._remove(kept) and not kept.is_saved:
-                self._report(replace(kept.charge, uncharged=kept.charge.amount))
+                self._report(replace(kept.charge, uncharged=kept.bill.cost))
 
     async def _adopt(self) -> None:
         known, room = list(self._kept), self._settings.max_pending - len(self._kept)
@@ -225,10 +239,11 @@ class Queue:
             kept = self.keep(bill)
             kept.since, kept.is_saved, kept.is_deferred = written, True, True
 
-    async def _send_deferred(self) -> None:
+    async def _send_deferred(self, is_last: bool) -> None:
         """Begins with one charge, and stops if the cluster is away. Chance picks it, so that none blocks the rest."""
         tried: set[str] = set()
-        while rest := [kept for kept in self._deferred() if kept.bill.id not in tried]:
+        due_by = math.inf if is_last or self.outage.is_on else time.monotonic()  # any try can show an outage's end
+        while rest := [kept for kept in self._deferred() if kept.bill.id not in tried and kept.wait.next_try <= due_by]:
             some = rest[:AT_ONCE] if tried else [random.choice(rest)]
             tried.update(kept.bill.id for kept in some)
             await asyncio.gather(*map(self._try, some))

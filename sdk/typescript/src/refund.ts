@@ -1,0 +1,62 @@
+// A refund that waits in the queue of charges, until the cluster has answered and its charge has arrived.
+import { performance } from "node:perf_hooks";
+import { readAmount } from "./amount.js";
+import { type Bill, type Charge, type ChargeOptions, outcome } from "./charge.js";
+import { adoptAfterMs } from "./directory.js";
+import { NotFoundError } from "./errors.js";
+import { UnknownEntryError, UnknownHoldError } from "./generated/refusals.js";
+import type { Routes } from "./generated/routes.js";
+
+export interface QueueRefundOptions extends ChargeOptions {
+  /** A part of the charge. Default: all that is left. */
+  amount?: string;
+}
+
+/** A refund waits so long after its charge seems to have ended. Another worker may still be booking it. */
+const graceMs = 2 * adoptAfterMs;
+const longestPauseMs = 3_600_000;
+/** The default id window, within which a pending charge must be sent. */
+const longestWaitMs = 7 * 24 * 3_600_000;
+
+/** The state of a refund whose charge is unknown to the cluster. */
+export class RefundWait {
+  /** By the cluster's clock. */
+  #queuedAt: number | undefined;
+  /** Since when its charge seems to have ended. */
+  #endedAt: number | undefined;
+  #nextTry = 0;
+
+  get isDue(): boolean {
+    return performance.now() >= this.#nextTry;
+  }
+
+  /** Sends the refund, as a new attempt if it was refused before. It throws what is final. */
+  async send(routes: Routes, bill: Bill, ageMs: number, isChargeKept: boolean): Promise<Charge> {
+    const { charge = "", ...details } = bill.details;
+    const part = readAmount(bill.amount) > 0n ? { amount: bill.amount } : {};
+    try {
+      const applied = await routes.refund(charge, { ...details, ...part, id: bill.id, retry_refused: true });
+      return outcome(bill, { amount: applied.amount });
+    } catch (error) {
+      if (!(error instanceof UnknownEntryError)) throw error;
+      const now = performance.now();
+      this.#nextTry = now + Math.min(ageMs / 10, longestPauseMs);
+      const hasEnded = !isChargeKept && (await this.#hasEnded(routes, charge, ageMs));
+      this.#endedAt = hasEnded ? (this.#endedAt ?? now) : undefined;
+      return outcome(bill, { pending: now - (this.#endedAt ?? now) < graceMs, error });
+    }
+  }
+
+  /** Reports whether a charge's hold was voided, the charge was refused, or 7 days have passed. */
+  async #hasEnded(routes: Routes, charge: string, ageMs: number): Promise<boolean> {
+    const hold = await routes.getHold(charge).catch((error: unknown) => {
+      if (error instanceof NotFoundError || error instanceof UnknownHoldError) return undefined;
+      throw error;
+    });
+    const { result, state } = await routes.getOperation(charge);
+    const now = Date.parse(state.log_time ?? "");
+    this.#queuedAt ??= now - ageMs;
+    const isRefused = result !== undefined && result.code !== "applied";
+    return hold?.state !== "open" && (hold?.state === "voided" || isRefused || now - this.#queuedAt > longestWaitMs);
+  }
+}
