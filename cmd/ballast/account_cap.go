@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -22,8 +23,8 @@ import (
 )
 
 const accountCapHelp = `Limit how much an account and those below it can spend. /day, /week, /month and /year follow the calendar. A
-length such as /24h or /30d rolls. A list has at most four caps, two of them rolling. An account has one list for all charges,
-one for each set of codes, and eight caps in all.
+length such as /24h or /30d rolls, and /1m is a minute. A list has at most four caps, two of them rolling. An account has one
+list for all charges, one for each set of codes, and eight caps in all.
 
 The list keeps the caps and terms that you do not give, unless you add --replace. A cap keeps its count if its window stays.`
 
@@ -81,6 +82,7 @@ func newAccountCapCommand(a *cli.App) *cobra.Command {
 		if err := applyAndSubmit(ctx, a, c, &flags, client.NewSetCaps(args[0], caps), of(account)); err != nil {
 			return err
 		}
+		tellMinutes(a, args[1:])
 		switch {
 		case a.Format != render.Table:
 		case len(kept) > 0:
@@ -101,6 +103,16 @@ func newAccountCapCommand(a *cli.App) *cobra.Command {
 	flags.addFlags(cmd.Flags())
 	cli.MarkRare(cmd.Flags(), "docs/reference/cli.md", "code", "event-time", "reference", "retry-refused")
 	return cmd
+}
+
+// tellMinutes points out a cap such as 10.00/1m, because people write that for a month.
+func tellMinutes(a *cli.App, caps []string) {
+	for _, text := range caps {
+		amount, per, _ := strings.Cut(text, "/")
+		if _, err := strconv.ParseUint(strings.TrimSuffix(per, "m"), 10, 64); err == nil && a.Format != render.JSON {
+			a.Note("In %s, m means minutes. For a cap per month, write %s/month and add --replace.", text, amount)
+		}
+	}
 }
 
 // noCapList is the error for a set of codes that has no list of caps.

@@ -20,18 +20,22 @@ import (
 // periodChange is the credit that was granted or revoked, with its money, in JSON. A downgrade has
 // one for each currency that its grants were paid in.
 type periodChange struct {
-	Granted      string `json:"granted,omitempty"`
-	GrantedUnits string `json:"granted_units,omitempty"`
-	Revoked      string `json:"revoked,omitempty"`
-	RevokedUnits string `json:"revoked_units,omitempty"`
-	Charge       string `json:"charge,omitempty"`
-	ChargeUnits  string `json:"charge_units,omitempty"`
-	Refund       string `json:"refund,omitempty"`
-	RefundUnits  string `json:"refund_units,omitempty"`
-	// Currency is that of Charge and Refund. It is empty for the ledger's asset.
+	Granted         string `json:"granted,omitempty"`
+	GrantedUnits    string `json:"granted_units,omitempty"`
+	Revoked         string `json:"revoked,omitempty"`
+	RevokedUnits    string `json:"revoked_units,omitempty"`
+	Charge          string `json:"charge,omitempty"`
+	ChargeUnits     string `json:"charge_units,omitempty"`
+	Refund          string `json:"refund,omitempty"`
+	RefundUnits     string `json:"refund_units,omitempty"`
+	Forfeited       string `json:"forfeited,omitempty"`
+	ForfeitedUnits  string `json:"forfeited_units,omitempty"`
+	Reinstated      string `json:"reinstated,omitempty"`
+	ReinstatedUnits string `json:"reinstated_units,omitempty"`
+	// Currency is that of the money. It is empty for the ledger's asset.
 	Currency string `json:"currency,omitempty"`
 
-	granted, revoked, charge, refund int64
+	granted, revoked, charge, refund, forfeited, reinstated int64
 }
 
 func changesPeriod(op *ballastv1.Operation) bool {
@@ -96,6 +100,7 @@ func viewChanges(effect *ballastv1.Effect, d denomination) []*periodChange {
 	for _, c := range effect.GetChanges() {
 		p := &periodChange{
 			Currency: c.GetCurrency(), granted: c.GetGranted(), revoked: c.GetRevoked(), charge: c.GetCharge(), refund: c.GetRefund(),
+			forfeited: c.GetForfeited(), reinstated: c.GetReinstated(),
 		}
 		p.format(d)
 		changes = append(changes, p)
@@ -109,6 +114,8 @@ func (p *periodChange) format(d denomination) {
 	d.scale = activity.ScaleOf(p.Currency, d.scale)
 	p.Charge, p.ChargeUnits = d.unlessZero(p.charge)
 	p.Refund, p.RefundUnits = d.unlessZero(p.refund)
+	p.Forfeited, p.ForfeitedUnits = d.unlessZero(p.forfeited)
+	p.Reinstated, p.ReinstatedUnits = d.unlessZero(p.reinstated)
 }
 
 func (p *periodChange) inWords() string {
@@ -122,11 +129,12 @@ func (p *periodChange) inWords() string {
 	return strings.TrimSpace(text + p.moneyInWords())
 }
 
+func (p *periodChange) withCurrency(money string) string {
+	return strings.TrimSpace(money + " " + p.Currency)
+}
+
 func (p *periodChange) moneyInWords() string {
-	money := cmp.Or(p.Charge, p.Refund)
-	if p.Currency != "" {
-		money += " " + p.Currency
-	}
+	money := p.withCurrency(cmp.Or(p.Charge, p.Refund))
 	switch {
 	case p.Charge != "":
 		return "The price to charge is " + money + "."
@@ -151,13 +159,42 @@ func tellEffect(a *cli.App, op *ballastv1.Operation, view *operationView) {
 		} else if change.Charge != "" {
 			a.Note("%s", change.moneyInWords())
 		}
+	case op.GetSetAllowance() != nil && view.NextGrantAt != "":
+		a.Note("It granted no credit for the present period. The next grant comes with the next period.")
 	case op.GetRevokeGrant() != nil && len(view.Changes) > 0:
-		change := view.Changes[0]
-		if change.Revoked != "" && change.Revoked != view.Amount {
-			a.Note("With its share of the rollover, it revoked %s.", change.Revoked)
+		tellRevocation(a, view)
+	case op.GetChargeback() == nil:
+		tellReturnedCredit(a, view.Changes)
+	}
+}
+
+func tellRevocation(a *cli.App, view *operationView) {
+	change := view.Changes[0]
+	if change.Revoked != "" && change.Revoked != view.Amount {
+		a.Note("With its share of the rollover, it revoked %s.", change.Revoked)
+	}
+	if change.Refund != "" {
+		a.Note("%s", change.moneyInWords())
+	}
+	if change.Forfeited != "" {
+		a.Note("A refund ends the whole grant, so the customer has forfeited credit worth %s more. "+
+			"To give that back, make a new grant: ballast grant create", change.withCurrency(change.Forfeited))
+	}
+	if view.OwedAgain != "" {
+		a.Note("The grant had paid debt. Of that debt, %s is owed again.", view.OwedAgain)
+	}
+}
+
+// tellReturnedCredit names the money that a void, a capture, a refund or a reversal has booked.
+func tellReturnedCredit(a *cli.App, changes []*periodChange) {
+	for _, change := range changes {
+		if change.Reinstated != "" {
+			a.Note("The payment of %s is reinstated.", change.withCurrency(change.Reinstated))
 		}
-		if change.Refund != "" {
-			a.Note("%s", change.moneyInWords())
+		if money := change.moneyInWords(); money != "" && change.Revoked != "" {
+			a.Note("%s of the credit was revoked at once, because its plan was reduced or its grant revoked. %s", change.Revoked, money)
+		} else if money != "" {
+			a.Note("%s", money)
 		}
 	}
 }

@@ -169,7 +169,8 @@ func newGrantRevokeCommand(a *cli.App) *cobra.Command {
 		Use:   "revoke GRANT [AMOUNT]",
 		Short: "End a grant and take back what is left",
 		Long: "End a grant and take back what is neither spent nor held. With AMOUNT, take back only that much, and let the grant go on. " +
-			"The account's other money stays. With --refund you say what goes back, also for a grant that is spent or has ended.",
+			"The account's other money stays. With --refund you say what goes back, also for a grant that is spent or has ended. " +
+			"Even a small refund ends the whole grant.",
 		Example: "  ballast grant revoke trial-alice\n  ballast grant revoke pack-1 30.00\n  ballast grant revoke pack-1 --refund 10.00",
 		Args:    cli.Args("GRANT", "[AMOUNT]"),
 	}

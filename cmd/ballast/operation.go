@@ -233,11 +233,14 @@ type operationView struct {
 	// Revoked is the part taken from a grant that has not started. Amount is then 0.
 	Revoked      string `json:"revoked,omitempty"`
 	RevokedUnits string `json:"revoked_units,omitempty"`
-	// Changes, Unchanged and Room are the answer's effect; absent if it has none.
-	Changes   []*periodChange `json:"changes,omitzero"`
-	Unchanged bool            `json:"unchanged,omitempty"`
-	Room      string          `json:"room,omitempty"`
-	RoomUnits string          `json:"room_units,omitempty"`
+	// The fields from Changes to NextGrantAt are the answer's effect; absent if it has none.
+	Changes        []*periodChange `json:"changes,omitzero"`
+	Unchanged      bool            `json:"unchanged,omitempty"`
+	Room           string          `json:"room,omitempty"`
+	RoomUnits      string          `json:"room_units,omitempty"`
+	OwedAgain      string          `json:"owed_again,omitempty"`
+	OwedAgainUnits string          `json:"owed_again_units,omitempty"`
+	NextGrantAt    string          `json:"next_grant_at,omitempty"`
 
 	// RefusedBy is the account that a refusal is about, if that is not Account. If an account with
 	// a parent spends, it is the level that refused. Cap is the cap that refused.
@@ -318,6 +321,8 @@ func viewOf(op *ballastv1.Operation, result *ballastv1.Result, d denomination) *
 		show(effect.GetRoom(), &v.Room, &v.RoomUnits)
 	} else if effect != nil {
 		v.Changes, v.Unchanged = viewChanges(effect, d), effect.GetUnchanged()
+		v.OwedAgain, v.OwedAgainUnits = d.unlessZero(effect.GetOwedAgain())
+		v.NextGrantAt = timetext.Format(effect.GetNextGrantAt())
 	}
 	v.NextAllowanceAt = timetext.Format(result.GetNextAllowanceAt())
 	return v

@@ -203,6 +203,9 @@ func creditEntryInWords(e *ballastv1.Entry, d denomination) string {
 	case ballastv1.EntryKind_ENTRY_KIND_GRANT_CARRIED:
 		return fmt.Sprintf("rollover of %s for %s%s", d.format(g.GetAmount()), account, until)
 	case ballastv1.EntryKind_ENTRY_KIND_DEBT_PAID:
+		if activity.DebtPaid(e) < 0 {
+			return fmt.Sprintf("grants get back %s that they had paid for %s", d.format(-activity.DebtPaid(e)), account)
+		}
 		if e.GetDisputed() != 0 || len(e.GetParts()) > 0 && e.GetParts()[0].GetChargedBack() {
 			return fmt.Sprintf("%s of the debt of %s is paid, after a chargeback", d.format(activity.DebtPaid(e)), account)
 		}

@@ -163,9 +163,26 @@ func TestReviewKnowsOfEndedGrants(t *testing.T) {
 	s.do(client.NewRevokeGrant("promo"))
 	s.signInAs("eve")
 	form := fmt.Sprintf("refund?account=key&entry=%d&reason=outage&review=yes&amount=", charge)
-	s.read(form+"6", "Balance of acme 94.00 → 100.00", "!expires at once")
+	s.read(form+"6", "Balance of acme 94.00 → 100.00", "!lost at once")
 	review := s.read(form+"7", "Balance of acme 94.00 → 100.00", "1.00 USD of it came from grants that have ended")
 	s.send("refund", fieldsOf(review), 200, "7.00 USD was refunded to acme", "Available to acme, which pays 100.00")
+}
+
+// After a downgrade, a refund returns money in place of credit.
+func TestReviewKnowsOfMoneyThatGoesBack(t *testing.T) {
+	s := open(t)
+	s.customer("acme")
+	plan := func(amount, price int64, options ...client.OpOption) {
+		terms := client.Allowance{Amount: amount, Every: client.Year}
+		s.do(client.NewSetAllowance("acme", terms, append(options, client.WithPrice(price, ""))...))
+	}
+	plan(40_000, 4000)
+	charge := s.do(client.NewDebit("acme", 40_000))
+	plan(100, 10, client.WithProrate())
+	s.signInAs("eve")
+	form := fmt.Sprintf("refund?account=acme&entry=%d&reason=outage&review=yes&amount=100", charge)
+	review := s.read(form, "100.00 → 100.00", "100.00 USD of it is revoked at once", "of the price is booked as returned", "!lost at once")
+	s.send("refund", fieldsOf(review), 200, "Available 100.00")
 }
 
 // If the cluster gives no answer, the page offers the same form again, and no new one.

@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -108,21 +107,21 @@ func planRefundOfCharge(v *pageRequest, f *form, parts []charge) (ops []*ballast
 	if units > rest {
 		f.Problems["amount"] = "At most " + f.text(rest) + " can be refunded."
 	}
-	var planned, expiring int64
+	var planned int64
 	for _, part := range slices.Backward(parts) {
-		share := min(units-planned, part.rest())
-		if share == 0 {
-			continue
+		if share := min(units-planned, part.rest()); share != 0 {
+			planned, ops = planned+share, append(ops, part.refund(share))
 		}
-		lost, err := v.expiringPart(part, share)
-		if err != nil {
-			return nil, err
-		}
-		planned, expiring, ops = planned+share, expiring+lost, append(ops, part.refund(share))
+	}
+	previews, err := v.previewRefunds(ops)
+	if err != nil {
+		return nil, err
 	}
 	f.Button = "Refund " + f.text(units)
-	f.Changes = []change{{"Balance of " + payer.GetId(), payer.GetPosted(), payer.GetPosted() + units - expiring}}
-	f.Effects = append([]string{f.text(units) + " goes" + whereRefundsGo}, sideEffects(last, f.text(expiring), expiring)...)
+	f.Effects = append([]string{f.text(units) + " goes" + whereRefundsGo}, v.sideEffects(last, units, previews)...)
+	if len(previews) > 0 {
+		f.Changes = []change{{"Balance of " + payer.GetId(), payer.GetPosted(), payer.GetPosted() + sumOfChanges(previews)}}
+	}
 	return ops, nil
 }
 
@@ -139,6 +138,15 @@ func planRefundOfGroup(v *pageRequest, f *form, charges []charge) (ops []*ballas
 	}
 	f.Facts = []fact{{Name: "Time", At: activity.EffectiveTime(charges[0].Entry)}}
 	f.Effects = []string{"What is left of each charge goes" + whereRefundsGo}
+	for _, c := range slices.Backward(charges) {
+		if c.rest() > 0 {
+			ops = append(ops, c.refund(c.rest()))
+		}
+	}
+	previews, err := v.previewRefunds(ops)
+	if err != nil {
+		return nil, err
+	}
 	var totals totals
 	for i, code := range v.codesOf(charges) {
 		c := charges[i]
@@ -157,14 +165,11 @@ func planRefundOfGroup(v *pageRequest, f *form, charges []charge) (ops []*ballas
 		if c.rest() == 0 {
 			continue
 		}
-		expiring, err := v.expiringPart(c, c.rest())
-		if err != nil {
-			return nil, err
-		}
-		for _, effect := range sideEffects(c, text(expiring), expiring) {
+		last := max(0, len(previews)-1) // they are in the order of ops
+		for _, effect := range v.sideEffects(c, c.rest(), previews[last:]) {
 			f.Effects = append(f.Effects, fmt.Sprintf("Entry #%d: %s", c.GetSequence(), effect))
 		}
-		ops = slices.Insert(ops, 0, c.refund(c.rest()))
+		previews = previews[:last]
 		totals.add(c.GetDebitAccount(), c.rest(), text)
 	}
 	f.Facts = append(f.Facts, fact{Name: "Total to refund", Value: totals.join("%s to %s", ", ")})
@@ -216,18 +221,57 @@ func (all *totals) join(format, separator string) string {
 	return strings.Join(texts, separator)
 }
 
-// sideEffects says what else the refund of a charge does. expiring goes back to ended grants.
-func sideEffects(c charge, expiringText string, expiring int64) (effects []string) {
+// previewRefunds asks the cluster what reversals would do. It returns nothing if that is not known.
+func (v *pageRequest) previewRefunds(ops []*ballastv1.Operation) ([]*ballastv1.ReversalPreview, error) {
+	if len(ops) == 0 {
+		return nil, nil
+	}
+	request, answer := &ballastv1.GetEntryRequest{Sequence: ops[0].GetReverse().GetSequence()}, &ballastv1.GetEntryResponse{}
+	for _, op := range ops {
+		request.Preview = append(request.Preview, op.GetReverse())
+	}
+	if err := v.client.Read(v.ctx, ballastv1.EntryService_GetEntry_FullMethodName, request, answer); err != nil && !unimplemented(err) {
+		return nil, err
+	}
+	return answer.GetPreviews(), nil
+}
+
+func sumOfChanges(previews []*ballastv1.ReversalPreview) (sum int64) {
+	for _, p := range previews {
+		sum += p.GetChange()
+	}
+	return sum
+}
+
+// sideEffects says what else a refund of so many minor units of a charge does.
+func (v *pageRequest) sideEffects(c charge, units int64, previews []*ballastv1.ReversalPreview) (effects []string) {
+	text := v.moneyOf(c.Entry)
 	if receiver := c.GetCreditAccount(); !activity.IsSystem(receiver) {
 		effects = append(effects, "It is taken from "+receiver+", which received it.")
 	}
-	if expiring != 0 {
-		effects = append(effects, expiringText+" of it came from grants that have ended, and expires at once. "+
-			"To give the customer that part too, give goodwill credit.")
+	if len(previews) == 0 {
+		return append(effects, "The result cannot be worked out at present. What goes back to a grant that has ended is lost at once.")
 	}
-	if c.GetDebitPosted() < 0 {
-		effects = append(effects, "This charge left the balance below zero. If a grant has paid off that debt, the money goes back to "+
-			"that grant. If the grant has ended, the money expires at once, and the balance rises by less.")
+	lost := units - sumOfChanges(previews)
+	for _, p := range previews {
+		for _, change := range p.GetEffect().GetChanges() {
+			if change.GetRefund() == 0 {
+				continue
+			}
+			lost -= change.GetRevoked()
+			money := activity.MoneyInWords(change.GetRefund(), change.GetCurrency(), c.GetScale())
+			if change.GetCurrency() == "" {
+				money = text(change.GetRefund())
+			}
+			if change.GetRevoked() != 0 {
+				effects = append(effects, text(change.GetRevoked())+" of it is revoked at once, because its plan was reduced or its grant revoked.")
+			}
+			effects = append(effects, money+" of the price is booked as returned. Refund that money with your payment processor.")
+		}
+	}
+	if lost > 0 {
+		effects = append(effects, text(lost)+" of it came from grants that have ended or were reduced, and is lost at once. "+
+			"To give the customer that part too, give goodwill credit.")
 	}
 	return effects
 }
@@ -256,28 +300,4 @@ func (v *pageRequest) readRefunded(f *form, entries []*ballastv1.Entry) (charges
 		f.Obstacle = "All of this charge has been refunded."
 	}
 	return charges, nil
-}
-
-// expiringPart returns how much of a refund goes back to grants that have ended. Refunds begin with
-// what the charge drew last, so this one covers the range from rest-units to rest of the charge.
-func (v *pageRequest) expiringPart(c charge, units int64) (expiring int64, _ error) {
-	live := []ballastv1.GrantState{ballastv1.GrantState_GRANT_STATE_OPEN, ballastv1.GrantState_GRANT_STATE_SPENT}
-	rest, drawn := c.rest(), int64(0)
-	for _, part := range c.GetParts() {
-		if part.GetReleased() {
-			continue
-		}
-		share := min(drawn+part.GetAmount(), rest) - max(drawn, rest-units)
-		if drawn += part.GetAmount(); share <= 0 {
-			continue
-		}
-		grant, err := v.client.GetGrant(v.ctx, part.GetGrant(), v.read()...)
-		if err != nil && !errors.Is(err, client.ErrUnknownGrant) { // an ended grant is forgotten after a while
-			return 0, err
-		}
-		if !slices.Contains(live, grant.GetState()) {
-			expiring += share
-		}
-	}
-	return expiring, nil
 }

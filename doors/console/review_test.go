@@ -108,11 +108,11 @@ func refundOfAGroup(s *site) {
 	s.read(form, "All of this charge has been refunded")
 }
 
-// The balance does not rise as the review's figures say, so its words must warn of that.
+// A grant that has ended has paid the overdraft, so the balance does not rise.
 func refundOfAnOverdraft(s *site) {
 	charge := s.do(client.NewCreateAccount("owes", "usd", client.Limits{Floor: new(int64(-1000))}), client.NewDebit("owes", 500))
 	s.do(client.NewCreateGrant("owes", 600, client.GrantTerms{}, client.WithID("trial")), client.NewRevokeGrant("trial"))
-	s.send("refund", fieldsOf(s.review("owes", charge, "5", "If a grant has paid off that debt")), 200, "Balance 0.00")
+	s.send("refund", fieldsOf(s.review("owes", charge, "5", "0.00 → 0.00", "5.00 USD of it came from grants that have ended")), 200, "Balance 0.00")
 }
 
 func refundOfATransfer(s *site) {

@@ -95,7 +95,7 @@ var routes = []route{
 
 	read("/v1/operations/{id}", "MoneyService.GetOperation", "getOperation",
 		"Reads the outcome of an operation, by its Idempotency-Key.").servedBy((*call).operationByID),
-	read("/v1/entries/{sequence}", "EntryService.GetEntry", "getEntry", "Reads an entry."),
+	read("/v1/entries/{sequence}", "EntryService.GetEntry", "getEntry", "Reads an entry.").without("preview"),
 	read("/v1/find", "SupportService.FindEntries", "find", "Finds entries and refusals by operation id or reference."),
 
 	read("/v1/top-ups", "MoneyService.ListTopUps", "listTopUps", "Lists top-ups, a page at a time."),

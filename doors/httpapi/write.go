@@ -42,11 +42,11 @@ func (o *object) addMoney(name string, units int64, scale *uint32) {
 	*o = append(*o, property{name, money{units, scale}})
 }
 
-// isGRPCOnly reports whether a field is left out of answers. With `reversed`, the libraries'
-// getEntry would not return an entry, because they unwrap only answers that have one field. `rows`
-// ends a stream.
+// isGRPCOnly reports whether a field is left out of answers. With `reversed` or `previews`, the
+// libraries' getEntry would not return an entry, because they unwrap only answers that have one
+// field. `rows` ends a stream.
 func isGRPCOnly(fd protoreflect.FieldDescriptor) bool {
-	return fd.FullName() == "ballast.v1.GetEntryResponse.reversed" || fd.Name() == "rows"
+	return fd.FullName() == "ballast.v1.GetEntryResponse.reversed" || fd.Name() == "previews" || fd.Name() == "rows"
 }
 
 // writer converts wire messages to JSON objects.

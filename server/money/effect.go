@@ -1,10 +1,12 @@
 package money
 
 import (
+	"cmp"
 	"math"
 
 	"github.com/ballastdb/ballast/fsm/format"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/commit"
 )
 
 // The memory of ids has no room for what an operation did. So an answer takes that from the
@@ -12,13 +14,19 @@ import (
 
 // hasEffect reports whether the answers to a kind of operation have an effect.
 func hasEffect(op *ballastv1.Operation) bool {
-	return op.GetSetAllowance() != nil || op.GetRevokeGrant() != nil || op.GetChargeback() != nil || op.GetAddExtra() != nil
+	return op.GetSetAllowance() != nil || op.GetRevokeGrant() != nil || op.GetChargeback() != nil || op.GetAddExtra() != nil ||
+		op.GetReverse() != nil
 }
 
-// withEffects adds the effects to the results of operations.
-func (m *Service) withEffects(response *ballastv1.SubmitResponse, operations []*ballastv1.Operation) *ballastv1.SubmitResponse {
+// mayHaveEffect reports whether an answer to any other kind may have one. That is rare, so first
+// answers save the read of the entry. Of repeated ones, only those with an amount can have it.
+func mayHaveEffect(r format.Result) bool { return r.HasEffect || r.Replayed && r.Amount != 0 }
+
+// respond returns the results of operations with their effects.
+func (m *Service) respond(applied commit.Applied, operations []*ballastv1.Operation) *ballastv1.SubmitResponse {
+	response := submitResponse(applied, operations, m.refuserOf)
 	for i, result := range response.GetResults() {
-		if !hasEffect(operations[i]) || result.GetCode() != ballastv1.ResultCode_RESULT_CODE_APPLIED {
+		if !hasEffect(operations[i]) && !mayHaveEffect(applied.Results[i]) || result.GetCode() != ballastv1.ResultCode_RESULT_CODE_APPLIED {
 			continue
 		}
 		e, err := m.cfg.Store.NamedEntry(result.GetSequence())
@@ -32,8 +40,16 @@ func (m *Service) withEffects(response *ballastv1.SubmitResponse, operations []*
 // effectOf returns what the operation of an entry did, or nil if the entry does not tell.
 func effectOf(e *format.Entry) *ballastv1.Effect {
 	switch x := e.More(); {
+	case e.Kind == format.EntryReversal && x.Chargeback != nil:
+		effect := effectProto(cmp.Or(x.Effect, &format.Effect{}))
+		changeIn(effect, x.Chargeback.Currency).Reinstated = new(x.Chargeback.Amount)
+		return effect
 	case x.Effect != nil:
-		return effectProto(x.Effect)
+		effect := effectProto(x.Effect)
+		if g := x.Grant; g != nil && g.Forfeited > 0 {
+			changeIn(effect, g.Value.Currency).Forfeited = new(g.Forfeited)
+		}
+		return effect
 	case e.Kind == format.EntryGrantRevoked:
 		var effect format.Effect
 		effect.Add(e.Kind, e.Amount, x.Grant)
@@ -49,7 +65,7 @@ func effectOf(e *format.Entry) *ballastv1.Effect {
 }
 
 func effectProto(v *format.Effect) *ballastv1.Effect {
-	p := &ballastv1.Effect{Unchanged: v.Unchanged}
+	p := &ballastv1.Effect{Unchanged: v.Unchanged, OwedAgain: unlessZero(v.OwedAgain), NextGrantAt: unlessZero(v.NextGrant)}
 	for _, m := range v.Charges {
 		p.Changes = append(p.Changes, &ballastv1.CreditChange{
 			Charge: unlessZero(max(0, m.Amount)), Refund: unlessZero(max(0, -m.Amount)), Currency: unlessZero(m.Currency),
@@ -64,4 +80,17 @@ func effectProto(v *format.Effect) *ballastv1.Effect {
 	p.Changes[0].Granted = unlessZero(max(0, v.Credit))
 	p.Changes[0].Revoked = unlessZero(max(0, -v.Credit))
 	return p
+}
+
+// changeIn returns an effect's change for a currency, and adds one if there is none.
+func changeIn(effect *ballastv1.Effect, currency string) *ballastv1.CreditChange {
+	for _, c := range effect.GetChanges() {
+		if hasMoney := c.Charge != nil || c.Refund != nil; !hasMoney || c.GetCurrency() == currency {
+			c.Currency = unlessZero(currency)
+			return c
+		}
+	}
+	c := &ballastv1.CreditChange{Currency: unlessZero(currency)}
+	effect.Changes = append(effect.Changes, c)
+	return c
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/ballastdb/ballast/fsm"
+	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/access"
@@ -22,14 +23,58 @@ func (m *Service) GetEntry(ctx context.Context, r *ballastv1.GetEntryRequest) (*
 	if err != nil {
 		return nil, err
 	}
-	e, err := m.cfg.Store.NamedEntry(r.GetSequence())
+	e, err := m.visibleEntry(ctx, r.GetSequence())
+	if err != nil {
+		return nil, err
+	}
+	previews, err := m.preview(ctx, r.GetPreview())
+	if err != nil {
+		return nil, err
+	}
+	return &ballastv1.GetEntryResponse{Entry: EntryProto(e), State: state, Reversed: reversed, Previews: previews}, nil
+}
+
+// visibleEntry reads an entry, if the caller may see its ledger.
+func (m *Service) visibleEntry(ctx context.Context, sequence uint64) (*fsm.StatementEntry, error) {
+	e, err := m.cfg.Store.NamedEntry(sequence)
 	ledgers := access.Ledgers(ctx)
 	hidden := err == nil && len(ledgers) > 0 && !slices.Contains(ledgers, e.LedgerName)
 	switch {
 	case hidden, errors.Is(err, fsm.ErrUnknownEntry):
-		return nil, outcome.NotFound("sequence: there is no entry %d that you may see", r.GetSequence())
+		return nil, outcome.NotFound("sequence: there is no entry %d that you may see", sequence)
 	case err != nil:
 		return nil, journalFailure(ctx, err)
 	}
-	return &ballastv1.GetEntryResponse{Entry: EntryProto(&e), State: state, Reversed: reversed}, nil
+	return &e, nil
+}
+
+// preview works out what a group of reversals would do.
+func (m *Service) preview(ctx context.Context, reversals []*ballastv1.Reverse) (previews []*ballastv1.ReversalPreview, _ error) {
+	if len(reversals) > format.MaxGroup {
+		return nil, outcome.Invalid("preview: want at most %d reversals, found %d", format.MaxGroup, len(reversals))
+	}
+	var ops []format.Operation
+	for _, r := range reversals {
+		if r.GetSequence() == 0 || r.GetAmount() < 0 {
+			return nil, outcome.Invalid("preview: want sequence numbers from 1 and amounts from 0")
+		}
+		e, err := m.visibleEntry(ctx, r.GetSequence())
+		if err != nil || !e.Kind.Reversible() {
+			return nil, err
+		}
+		ops = append(ops, format.Operation{
+			Kind: format.KindReverse, Entry: e.Sequence, Amount: r.GetAmount(), Original: format.OriginalOf(&e.Entry),
+			Terms: &format.Terms{InParts: r.GetInParts()}, Facts: &format.Facts{Source: format.SourceOf(&e.Entry)},
+		})
+	}
+	m.cfg.Store.ReadIndexed(func(s *ledger.State, _ uint64) {
+		for _, p := range s.PreviewReversals(ops) {
+			preview := &ballastv1.ReversalPreview{Change: p.Change}
+			if p.Effect != nil {
+				preview.Effect = effectProto(p.Effect)
+			}
+			previews = append(previews, preview)
+		}
+	})
+	return previews, nil
 }

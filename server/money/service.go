@@ -166,7 +166,7 @@ func (m *Service) submit(ctx context.Context, operations []*ballastv1.Operation)
 		return nil, failure
 	}
 	defer applied.Release()
-	return m.withEffects(submitResponse(applied, operations, m.refuserOf), operations), nil
+	return m.respond(applied, operations), nil
 }
 
 // admission returns what a request is checked against at present.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"sync"
 	"time"
 
@@ -120,11 +121,14 @@ func (s *submitStream) answer(tag uint64, applied commit.Applied, operations *wi
 }
 
 func (s *submitStream) encodeAnswer(tag uint64, applied commit.Applied, operations *wireOperations) (streamAnswer, error) {
-	m, decoded := s.money, operations.withEffects
-	if decoded == nil {
-		return appliedAnswer(tag, applied, accountNamer{operations.account, m.refuserOf}), nil
+	if !operations.haveEffects && !slices.ContainsFunc(applied.Results, mayHaveEffect) {
+		return appliedAnswer(tag, applied, accountNamer{operations.account, s.money.refuserOf}), nil
 	}
-	return responseAnswer(tag, m.withEffects(submitResponse(applied, decoded, m.refuserOf), decoded))
+	decoded, err := operations.decode()
+	if err != nil {
+		return streamAnswer{}, err
+	}
+	return responseAnswer(tag, s.money.respond(applied, decoded))
 }
 
 // admit checks operations and queues them. err: they cannot be decoded.

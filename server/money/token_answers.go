@@ -111,6 +111,8 @@ func (c *ledgerCheck) ownsPart(m protoreflect.Message, scope answerScope) bool {
 		return slices.Contains(c.ledgers, part.GetHead().GetLedger())
 	case *ballastv1.ReadState, *ballastv1.BooksHead:
 		return true
+	case *ballastv1.ReversalPreview: // GetEntry previews only entries that the caller may see
+		return true
 	}
 	if _, isAnswer := answerScopes[m.Descriptor().Name()]; !isAnswer {
 		return scope == ofRequest

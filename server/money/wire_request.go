@@ -82,8 +82,8 @@ type streamRequest struct {
 type wireOperations struct {
 	data  []byte // the frame
 	spans []span // where the operations are in data
-	// withEffects has all operations decoded, if the answer to one of them has an effect.
-	withEffects []*ballastv1.Operation
+	// haveEffects is set if hasEffect is true of one of them.
+	haveEffects bool
 	borrowed    borrowed
 }
 
@@ -150,9 +150,7 @@ func (w *wireOperations) encode(a *admission) (encoded []byte, failure *outcome.
 	if err != nil {
 		return nil, nil, err
 	}
-	if slices.ContainsFunc(operations, hasEffect) {
-		w.withEffects = operations
-	}
+	w.haveEffects = slices.ContainsFunc(operations, hasEffect)
 	encoded, failure = encodeRequest(operations, a)
 	return encoded, failure, nil
 }

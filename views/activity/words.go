@@ -34,6 +34,8 @@ func KindInWords(e *ballastv1.Entry) string {
 		return "overrun " + words
 	case makesGrant(e) && e.GetGrant().GetFree():
 		return "free " + words
+	case e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_DEBT_PAID && DebtPaid(e) < 0:
+		return "debt payment undone"
 	}
 	return words
 }
@@ -56,7 +58,7 @@ func detailOf(e *ballastv1.Entry, scale uint32) string {
 	case e.GetExcess() != 0:
 		return ", and " + money(e.GetExcess()) + " above the hold in the next entry"
 	case kind == ballastv1.EntryKind_ENTRY_KIND_DEBT_PAID:
-		return ": " + money(DebtPaid(e))
+		return ": " + money(max(DebtPaid(e), -DebtPaid(e)))
 	case kind == ballastv1.EntryKind_ENTRY_KIND_GRANT_CARRIED:
 		return " of " + money(e.GetGrant().GetAmount()) + EndInWords(e.GetGrant())
 	case kind == ballastv1.EntryKind_ENTRY_KIND_GRANT_SCHEDULED:

@@ -27,7 +27,10 @@ type GetEntryRequest struct {
 	// Its sequence number, from 1.
 	Sequence uint64 `protobuf:"varint,1,opt,name=sequence,proto3" json:"sequence,omitempty"`
 	// How fresh the answer must be.
-	Consistency   Consistency `protobuf:"varint,2,opt,name=consistency,proto3,enum=ballast.v1.Consistency" json:"consistency,omitempty"`
+	Consistency Consistency `protobuf:"varint,2,opt,name=consistency,proto3,enum=ballast.v1.Consistency" json:"consistency,omitempty"`
+	// Reversals to preview as one group, at most as many as a group may have. Nothing is changed.
+	// Their `made_by` is ignored.
+	Preview       []*Reverse `protobuf:"bytes,3,rep,name=preview,proto3" json:"preview,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -76,6 +79,13 @@ func (x *GetEntryRequest) GetConsistency() Consistency {
 	return Consistency_CONSISTENCY_UNSPECIFIED
 }
 
+func (x *GetEntryRequest) GetPreview() []*Reverse {
+	if x != nil {
+		return x.Preview
+	}
+	return nil
+}
+
 // GetEntryResponse has the entry.
 type GetEntryResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -84,7 +94,10 @@ type GetEntryResponse struct {
 	// What the read saw.
 	State *ReadState `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
 	// The sum of the entry's reversals so far, in minor units. Members before 0.3.0 send 0.
-	Reversed      int64 `protobuf:"varint,3,opt,name=reversed,proto3" json:"reversed,omitempty"`
+	Reversed int64 `protobuf:"varint,3,opt,name=reversed,proto3" json:"reversed,omitempty"`
+	// One for each reversal in `preview`. Empty if the group would be refused, while a renewal or an
+	// expiry of its accounts is being written, and from members before 0.6.0.
+	Previews      []*ReversalPreview `protobuf:"bytes,4,rep,name=previews,proto3" json:"previews,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -140,19 +153,87 @@ func (x *GetEntryResponse) GetReversed() int64 {
 	return 0
 }
 
+func (x *GetEntryResponse) GetPreviews() []*ReversalPreview {
+	if x != nil {
+		return x.Previews
+	}
+	return nil
+}
+
+// ReversalPreview is what a reversal would do at present.
+type ReversalPreview struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// What the posted balance of the credited account would gain, in minor units. It is below the
+	// reversal's amount if credit goes back to a grant that loses it at once.
+	Change int64 `protobuf:"varint,1,opt,name=change,proto3" json:"change,omitempty"`
+	// The effect that its answer would have.
+	Effect        *Effect `protobuf:"bytes,2,opt,name=effect,proto3" json:"effect,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReversalPreview) Reset() {
+	*x = ReversalPreview{}
+	mi := &file_ballast_v1_entry_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReversalPreview) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReversalPreview) ProtoMessage() {}
+
+func (x *ReversalPreview) ProtoReflect() protoreflect.Message {
+	mi := &file_ballast_v1_entry_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReversalPreview.ProtoReflect.Descriptor instead.
+func (*ReversalPreview) Descriptor() ([]byte, []int) {
+	return file_ballast_v1_entry_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *ReversalPreview) GetChange() int64 {
+	if x != nil {
+		return x.Change
+	}
+	return 0
+}
+
+func (x *ReversalPreview) GetEffect() *Effect {
+	if x != nil {
+		return x.Effect
+	}
+	return nil
+}
+
 var File_ballast_v1_entry_proto protoreflect.FileDescriptor
 
 const file_ballast_v1_entry_proto_rawDesc = "" +
 	"\n" +
 	"\x16ballast/v1/entry.proto\x12\n" +
-	"ballast.v1\x1a\x16ballast/v1/money.proto\"h\n" +
+	"ballast.v1\x1a\x16ballast/v1/money.proto\x1a\x1aballast/v1/operation.proto\"\x97\x01\n" +
 	"\x0fGetEntryRequest\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x129\n" +
-	"\vconsistency\x18\x02 \x01(\x0e2\x17.ballast.v1.ConsistencyR\vconsistency\"\x84\x01\n" +
+	"\vconsistency\x18\x02 \x01(\x0e2\x17.ballast.v1.ConsistencyR\vconsistency\x12-\n" +
+	"\apreview\x18\x03 \x03(\v2\x13.ballast.v1.ReverseR\apreview\"\xbd\x01\n" +
 	"\x10GetEntryResponse\x12'\n" +
 	"\x05entry\x18\x01 \x01(\v2\x11.ballast.v1.EntryR\x05entry\x12+\n" +
 	"\x05state\x18\x02 \x01(\v2\x15.ballast.v1.ReadStateR\x05state\x12\x1a\n" +
-	"\breversed\x18\x03 \x01(\x03R\breversed2U\n" +
+	"\breversed\x18\x03 \x01(\x03R\breversed\x127\n" +
+	"\bpreviews\x18\x04 \x03(\v2\x1b.ballast.v1.ReversalPreviewR\bpreviews\"U\n" +
+	"\x0fReversalPreview\x12\x16\n" +
+	"\x06change\x18\x01 \x01(\x03R\x06change\x12*\n" +
+	"\x06effect\x18\x02 \x01(\v2\x12.ballast.v1.EffectR\x06effect2U\n" +
 	"\fEntryService\x12E\n" +
 	"\bGetEntry\x12\x1b.ballast.v1.GetEntryRequest\x1a\x1c.ballast.v1.GetEntryResponseB9Z7github.com/ballastdb/ballast/proto/ballast/v1;ballastv1b\x06proto3"
 
@@ -168,25 +249,31 @@ func file_ballast_v1_entry_proto_rawDescGZIP() []byte {
 	return file_ballast_v1_entry_proto_rawDescData
 }
 
-var file_ballast_v1_entry_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+var file_ballast_v1_entry_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
 var file_ballast_v1_entry_proto_goTypes = []any{
 	(*GetEntryRequest)(nil),  // 0: ballast.v1.GetEntryRequest
 	(*GetEntryResponse)(nil), // 1: ballast.v1.GetEntryResponse
-	(Consistency)(0),         // 2: ballast.v1.Consistency
-	(*Entry)(nil),            // 3: ballast.v1.Entry
-	(*ReadState)(nil),        // 4: ballast.v1.ReadState
+	(*ReversalPreview)(nil),  // 2: ballast.v1.ReversalPreview
+	(Consistency)(0),         // 3: ballast.v1.Consistency
+	(*Reverse)(nil),          // 4: ballast.v1.Reverse
+	(*Entry)(nil),            // 5: ballast.v1.Entry
+	(*ReadState)(nil),        // 6: ballast.v1.ReadState
+	(*Effect)(nil),           // 7: ballast.v1.Effect
 }
 var file_ballast_v1_entry_proto_depIdxs = []int32{
-	2, // 0: ballast.v1.GetEntryRequest.consistency:type_name -> ballast.v1.Consistency
-	3, // 1: ballast.v1.GetEntryResponse.entry:type_name -> ballast.v1.Entry
-	4, // 2: ballast.v1.GetEntryResponse.state:type_name -> ballast.v1.ReadState
-	0, // 3: ballast.v1.EntryService.GetEntry:input_type -> ballast.v1.GetEntryRequest
-	1, // 4: ballast.v1.EntryService.GetEntry:output_type -> ballast.v1.GetEntryResponse
-	4, // [4:5] is the sub-list for method output_type
-	3, // [3:4] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	3, // 0: ballast.v1.GetEntryRequest.consistency:type_name -> ballast.v1.Consistency
+	4, // 1: ballast.v1.GetEntryRequest.preview:type_name -> ballast.v1.Reverse
+	5, // 2: ballast.v1.GetEntryResponse.entry:type_name -> ballast.v1.Entry
+	6, // 3: ballast.v1.GetEntryResponse.state:type_name -> ballast.v1.ReadState
+	2, // 4: ballast.v1.GetEntryResponse.previews:type_name -> ballast.v1.ReversalPreview
+	7, // 5: ballast.v1.ReversalPreview.effect:type_name -> ballast.v1.Effect
+	0, // 6: ballast.v1.EntryService.GetEntry:input_type -> ballast.v1.GetEntryRequest
+	1, // 7: ballast.v1.EntryService.GetEntry:output_type -> ballast.v1.GetEntryResponse
+	7, // [7:8] is the sub-list for method output_type
+	6, // [6:7] is the sub-list for method input_type
+	6, // [6:6] is the sub-list for extension type_name
+	6, // [6:6] is the sub-list for extension extendee
+	0, // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_ballast_v1_entry_proto_init() }
@@ -195,13 +282,14 @@ func file_ballast_v1_entry_proto_init() {
 		return
 	}
 	file_ballast_v1_money_proto_init()
+	file_ballast_v1_operation_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ballast_v1_entry_proto_rawDesc), len(file_ballast_v1_entry_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   2,
+			NumMessages:   3,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -3696,8 +3696,10 @@ type Result struct {
 	// INSUFFICIENT_FUNDS, from cluster version 4 on: when an allowance next brings credit that could
 	// pay, Unix nanoseconds. Absent: none will.
 	NextAllowanceAt *int64 `protobuf:"varint,16,opt,name=next_allowance_at,json=nextAllowanceAt,proto3,oneof" json:"next_allowance_at,omitempty"`
-	// APPLIED: what an allowance's terms, a revocation, a chargeback or extra room did. Absent for
-	// other operations, for allowances before cluster version 5, and if the entry has expired.
+	// APPLIED: what an allowance's terms, a revocation, a chargeback, its reversal or extra room did.
+	// From cluster version 6 on, a void, a capture, a refund or a reversal has it too, if credit that
+	// came back was revoked or granted again. Absent for allowances before cluster version 5, and if
+	// the entry has expired.
 	Effect        *Effect `protobuf:"bytes,20,opt,name=effect,proto3" json:"effect,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3860,7 +3862,13 @@ type Effect struct {
 	// The allowance had these terms already, or there was none to end.
 	Unchanged bool `protobuf:"varint,2,opt,name=unchanged,proto3" json:"unchanged,omitempty"`
 	// After extra room: what the cap still allows in its present window, minor units.
-	Room          *int64 `protobuf:"varint,3,opt,name=room,proto3,oneof" json:"room,omitempty"`
+	Room *int64 `protobuf:"varint,3,opt,name=room,proto3,oneof" json:"room,omitempty"`
+	// After the refund of a grant: debt that the grant had paid and that is owed again, minor units.
+	// It is a part of `revoked`. Absent: none.
+	OwedAgain *int64 `protobuf:"varint,4,opt,name=owed_again,json=owedAgain,proto3,oneof" json:"owed_again,omitempty"`
+	// If an allowance's terms granted no credit: when its next grant comes, Unix nanoseconds. Absent
+	// if none will come, and before cluster version 6.
+	NextGrantAt   *int64 `protobuf:"varint,5,opt,name=next_grant_at,json=nextGrantAt,proto3,oneof" json:"next_grant_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3916,6 +3924,20 @@ func (x *Effect) GetRoom() int64 {
 	return 0
 }
 
+func (x *Effect) GetOwedAgain() int64 {
+	if x != nil && x.OwedAgain != nil {
+		return *x.OwedAgain
+	}
+	return 0
+}
+
+func (x *Effect) GetNextGrantAt() int64 {
+	if x != nil && x.NextGrantAt != nil {
+		return *x.NextGrantAt
+	}
+	return 0
+}
+
 // CreditChange is credit that an account got or lost, and the money for the caller to move.
 type CreditChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3927,8 +3949,13 @@ type CreditChange struct {
 	Charge *int64 `protobuf:"varint,3,opt,name=charge,proto3,oneof" json:"charge,omitempty"`
 	// The money that goes back. Absent: none, or the credit has no price.
 	Refund *int64 `protobuf:"varint,4,opt,name=refund,proto3,oneof" json:"refund,omitempty"`
-	// The currency of `charge` and `refund`, which have its decimals. Absent: the ledger's asset.
-	Currency      *string `protobuf:"bytes,5,opt,name=currency,proto3,oneof" json:"currency,omitempty"`
+	// The currency of the money, which has its decimals. Absent: the ledger's asset.
+	Currency *string `protobuf:"bytes,5,opt,name=currency,proto3,oneof" json:"currency,omitempty"`
+	// After the refund of a grant: what the revoked credit was worth beyond the refund. The customer
+	// has lost that value, and it counts as breakage. Absent: none.
+	Forfeited *int64 `protobuf:"varint,6,opt,name=forfeited,proto3,oneof" json:"forfeited,omitempty"`
+	// After the reversal of a chargeback: the money that you have won back. Absent: none.
+	Reinstated    *int64 `protobuf:"varint,7,opt,name=reinstated,proto3,oneof" json:"reinstated,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3996,6 +4023,20 @@ func (x *CreditChange) GetCurrency() string {
 		return *x.Currency
 	}
 	return ""
+}
+
+func (x *CreditChange) GetForfeited() int64 {
+	if x != nil && x.Forfeited != nil {
+		return *x.Forfeited
+	}
+	return 0
+}
+
+func (x *CreditChange) GetReinstated() int64 {
+	if x != nil && x.Reinstated != nil {
+		return *x.Reinstated
+	}
+	return 0
 }
 
 // RefusingCap is the cap that refused an operation.
@@ -4381,25 +4422,37 @@ const file_ballast_v1_operation_proto_rawDesc = "" +
 	"\x11next_allowance_at\x18\x10 \x01(\x03H\x01R\x0fnextAllowanceAt\x88\x01\x01\x12*\n" +
 	"\x06effect\x18\x14 \x01(\v2\x12.ballast.v1.EffectR\x06effectB\r\n" +
 	"\v_restrictedB\x14\n" +
-	"\x12_next_allowance_at\"|\n" +
+	"\x12_next_allowance_at\"\xea\x01\n" +
 	"\x06Effect\x122\n" +
 	"\achanges\x18\x01 \x03(\v2\x18.ballast.v1.CreditChangeR\achanges\x12\x1c\n" +
 	"\tunchanged\x18\x02 \x01(\bR\tunchanged\x12\x17\n" +
-	"\x04room\x18\x03 \x01(\x03H\x00R\x04room\x88\x01\x01B\a\n" +
-	"\x05_room\"\xe2\x01\n" +
+	"\x04room\x18\x03 \x01(\x03H\x00R\x04room\x88\x01\x01\x12\"\n" +
+	"\n" +
+	"owed_again\x18\x04 \x01(\x03H\x01R\towedAgain\x88\x01\x01\x12'\n" +
+	"\rnext_grant_at\x18\x05 \x01(\x03H\x02R\vnextGrantAt\x88\x01\x01B\a\n" +
+	"\x05_roomB\r\n" +
+	"\v_owed_againB\x10\n" +
+	"\x0e_next_grant_at\"\xc7\x02\n" +
 	"\fCreditChange\x12\x1d\n" +
 	"\agranted\x18\x01 \x01(\x03H\x00R\agranted\x88\x01\x01\x12\x1d\n" +
 	"\arevoked\x18\x02 \x01(\x03H\x01R\arevoked\x88\x01\x01\x12\x1b\n" +
 	"\x06charge\x18\x03 \x01(\x03H\x02R\x06charge\x88\x01\x01\x12\x1b\n" +
 	"\x06refund\x18\x04 \x01(\x03H\x03R\x06refund\x88\x01\x01\x12\x1f\n" +
-	"\bcurrency\x18\x05 \x01(\tH\x04R\bcurrency\x88\x01\x01B\n" +
+	"\bcurrency\x18\x05 \x01(\tH\x04R\bcurrency\x88\x01\x01\x12!\n" +
+	"\tforfeited\x18\x06 \x01(\x03H\x05R\tforfeited\x88\x01\x01\x12#\n" +
+	"\n" +
+	"reinstated\x18\a \x01(\x03H\x06R\n" +
+	"reinstated\x88\x01\x01B\n" +
 	"\n" +
 	"\b_grantedB\n" +
 	"\n" +
 	"\b_revokedB\t\n" +
 	"\a_chargeB\t\n" +
 	"\a_refundB\v\n" +
-	"\t_currency\"\xaa\x01\n" +
+	"\t_currencyB\f\n" +
+	"\n" +
+	"_forfeitedB\r\n" +
+	"\v_reinstated\"\xaa\x01\n" +
 	"\vRefusingCap\x12\x14\n" +
 	"\x05limit\x18\x01 \x01(\x03R\x05limit\x12\x16\n" +
 	"\x06period\x18\x02 \x01(\tR\x06period\x12\x1a\n" +

@@ -29,7 +29,17 @@ class CreditChange(Record):
     refund_units: int | None
     """`refund` in minor units: a whole number."""
     currency: str | None
-    """The currency of `charge` and `refund`, which have its decimals. Absent: the ledger's asset."""
+    """The currency of the money, which has its decimals. Absent: the ledger's asset."""
+    forfeited: Decimal | None
+    """After the refund of a grant: what the revoked credit was worth beyond the refund. The customer has lost that
+    value, and it counts as breakage. Absent: none. A decimal of the ledger, such as "5.00"."""
+    forfeited_units: int | None
+    """`forfeited` in minor units: a whole number."""
+    reinstated: Decimal | None
+    """After the reversal of a chargeback: the money that you have won back. Absent: none. A decimal of the ledger, such
+    as "5.00"."""
+    reinstated_units: int | None
+    """`reinstated` in minor units: a whole number."""
 
 
 class Effect(Record):
@@ -43,6 +53,14 @@ class Effect(Record):
     """After extra room: what the cap still allows in its present window. A decimal of the ledger, such as "5.00"."""
     room_units: int | None
     """`room` in minor units: a whole number."""
+    owed_again: Decimal | None
+    """After the refund of a grant: debt that the grant had paid and that is owed again. It is a part of `revoked`.
+    Absent: none. A decimal of the ledger, such as "5.00"."""
+    owed_again_units: int | None
+    """`owed_again` in minor units: a whole number."""
+    next_grant_at: datetime | None
+    """If an allowance's terms granted no credit: when its next grant comes. Absent if none will come, and before
+    cluster version 6."""
 
 
 class Applied(Record):
