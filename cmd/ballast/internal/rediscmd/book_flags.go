@@ -40,7 +40,7 @@ func (f *BookFlags) addServerFlags(flags *pflag.FlagSet, server string) {
 	flags.StringVar(&f.match, "match", "", "`pattern` of the keys, such as 'balance:*': the * is the account's id")
 	flags.StringVar(&f.field, "field", "", "the keys are hashes, and this `field` has the balance")
 	flags.StringVar(&f.keys, "keys", "", "`rules` as in redis_keys in place of --match, such as 'balance:{account}, user:{account} quota'")
-	flags.StringArrayVar(&f.exclude, "exclude", nil, "`pattern` of keys that are no balances, such as 'balance:*:lock'; may be repeated")
+	flags.StringArrayVar(&f.exclude, "exclude", nil, "`pattern` of keys that are not balances, such as 'balance:*:lock'; may be repeated")
 	flags.BoolVar(&f.minor, "minor-units", false, "whole numbers count minor units: 1250 is 12.50")
 	flags.BoolVar(&f.major, "major-units", false, "whole numbers are whole: 1250 is 1250.00")
 	flags.BoolVar(&f.round, "round", false, "round balances that have more decimals than the ledger")

@@ -26,7 +26,7 @@ func (f *IDFlags) Given() bool { return f.scripts != "" || len(f.patterns) > 0 }
 // AddFlags defines the flags.
 func (f *IDFlags) AddFlags(flags *pflag.FlagSet) {
 	flags.StringVar(&f.scripts, "scripts", "", "`file` with the declarations of scripts, whose ids are brought too")
-	flags.StringSliceVar(&f.patterns, "ids", nil, "`patterns` of the keys that remember applied ids, such as 'paid:*'")
+	flags.StringSliceVar(&f.patterns, "ids", nil, "`patterns` of all keys that remember applied ids, such as 'paid:*'")
 }
 
 // Rules returns the rules that the flags describe.
