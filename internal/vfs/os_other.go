@@ -9,8 +9,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// WriteBack implements File. It leaves all the work to Sync.
-func (osFile) WriteBack(_, _ int64) error { return nil }
+// WriteBack implements File. It leaves all the work to Sync, and only checks that the file is open.
+func (f osFile) WriteBack(_, _ int64) error {
+	_, err := f.Stat()
+	return err
+}
 
 // Allocate implements allocator. It makes the caller write zeros.
 func (osFile) Allocate(int64) error { return errors.ErrUnsupported }
