@@ -84,7 +84,7 @@ func (b *bank) load(callers, operations int) error {
 			for n := made.Add(1); n <= int64(operations) && err == nil; n = made.Add(1) {
 				from := accounts[int(n)%len(accounts)]
 				to := accounts[int(n+1)%len(accounts)]
-				amount := 1+n%997
+				amount := 1 + n%997
 				switch n % 3 {
 				case 0:
 					_, err = b.client.Credit(ctx, to, amount)

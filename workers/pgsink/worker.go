@@ -25,7 +25,7 @@ func RunWorker(ctx context.Context, cluster *client.Client, heartbeat time.Durat
 		return err
 	}
 	w.Kind = workerkind.Postgres
-	w.Name = cmp.Or(server.Database, server.User)+"."+c.Schema
+	w.Name = cmp.Or(server.Database, server.User) + "." + c.Schema
 	w.Logger = c.Logger
 	w.Work = func(ctx context.Context) error { return Run(ctx, Current{from, from.leaderAnswers}, c) }
 	return workers.Run(ctx, cluster, w)
