@@ -2,7 +2,8 @@ package workers
 
 import (
 	"crypto/sha256"
-	"fmt"
+	"encoding/hex"
+	"strconv"
 
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -11,7 +12,16 @@ import (
 // sequence number, so the id also depends on the content. An entry that the restore kept has its
 // old id. Never change the fields: a retry after an upgrade must have the same id.
 func EventID(e *ballastv1.Entry) string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%d %d %d %q %q %q %d %d %d", e.GetSequence(), e.GetLogTime(), int32(e.GetKind()),
-		e.GetOperationId(), e.GetDebitAccount(), e.GetCreditAccount(), e.GetAmount(), e.GetDebitPosted(), e.GetCreditPosted()))
-	return fmt.Sprintf("evt_%x", sum[:16])
+	text := strconv.AppendUint(make([]byte, 0, 256), e.GetSequence(), 10)
+	for _, number := range []int64{e.GetLogTime(), int64(e.GetKind())} {
+		text = strconv.AppendInt(append(text, ' '), number, 10)
+	}
+	for _, id := range []string{e.GetOperationId(), e.GetDebitAccount(), e.GetCreditAccount()} {
+		text = strconv.AppendQuote(append(text, ' '), id)
+	}
+	for _, amount := range []int64{e.GetAmount(), e.GetDebitPosted(), e.GetCreditPosted()} {
+		text = strconv.AppendInt(append(text, ' '), amount, 10)
+	}
+	sum := sha256.Sum256(text)
+	return "evt_" + hex.EncodeToString(sum[:16])
 }

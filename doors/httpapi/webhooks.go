@@ -1,19 +1,6 @@
 package httpapi
 
-import (
-	"time"
-
-	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
-)
-
-// WebhookEvent returns the body of the webhook for an entry. It has the entry as the feed sends it.
-func WebhookEvent(e *ballastv1.Entry) []byte {
-	return new(encoder).append(make([]byte, 0, 1024), object{
-		{"type", enumText(e.GetKind().Descriptor(), e.GetKind().Number())},
-		{"timestamp", time.Unix(0, e.GetLogTime()).UTC().Format(time.RFC3339Nano)},
-		{"data", render(e.ProtoReflect())},
-	})
-}
+import ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 
 func oneOfTexts(texts ...string) object { return object{{"type", "string"}, {"enum", texts}} }
 

@@ -73,18 +73,23 @@ func (w *writer) message(m protoreflect.Message, scale *uint32) object {
 	}
 	o := object{}
 	for i := range fields.Len() {
-		fd := fields.Get(i)
-		name, v := string(fd.Name()), m.Get(fd)
-		switch class := opinfo.OfField(fd).Class(); {
-		case fd.HasPresence() && !m.Has(fd), isGRPCOnly(fd):
-		case fd.IsList():
-			o = append(o, property{name, w.list(fd, v.List(), scale)})
-		case class == opinfo.Money:
-			o.addMoney(name, v.Int(), scaleOfField(m, fd, scale))
-		case class == opinfo.Instant && v.Int() == 0:
-		default:
-			o = append(o, property{name, w.value(fd, v, scale)})
-		}
+		o = w.addField(o, m, fields.Get(i), scale)
+	}
+	return o
+}
+
+// addField appends the property for one field of a message, unless the field is omitted.
+func (w *writer) addField(o object, m protoreflect.Message, fd protoreflect.FieldDescriptor, scale *uint32) object {
+	name, v := string(fd.Name()), m.Get(fd)
+	switch class := opinfo.OfField(fd).Class(); {
+	case fd.HasPresence() && !m.Has(fd), isGRPCOnly(fd):
+	case fd.IsList():
+		o = append(o, property{name, w.list(fd, v.List(), scale)})
+	case class == opinfo.Money:
+		o.addMoney(name, v.Int(), scaleOfField(m, fd, scale))
+	case class == opinfo.Instant && v.Int() == 0:
+	default:
+		o = append(o, property{name, w.value(fd, v, scale)})
 	}
 	return o
 }
