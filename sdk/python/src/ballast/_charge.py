@@ -74,7 +74,7 @@ class Bill:
         return Decimal(0 if self.hold == "refund" else self.amount)
 
     def outcome(self, **how: Any) -> Charge:
-        about = {"amount": Decimal(self.amount), "refund_of": self.details.get("charge")} | how
+        about: Fields = {"amount": Decimal(self.amount), "refund_of": self.details.get("charge")} | how
         return Charge(self.id, self.account, reference=self.details.get("reference"), **about)
 
 
