@@ -121,7 +121,7 @@ func (l *live) see(e *ballastv1.Entry) {
 	l.seeLapse(e, dropped || own)
 	l.seeStandIn(e)
 	l.seeProrating(e)
-	if !own && opinfo.OfEntry(e.GetKind()).Setting {
+	if !own && opinfo.OfEntry(e.GetKind()).Setting && !opinfo.AppliedElsewhere(e) {
 		l.settings[settingOf(e)] = e
 	}
 	switch e.GetKind() {

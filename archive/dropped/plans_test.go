@@ -32,3 +32,19 @@ func TestEachAllowanceIsASettingOfItsOwn(t *testing.T) {
 		t.Error("two allowances count as one setting")
 	}
 }
+
+// After a restore, the mover may bring new ids before the dropped ones are applied.
+func TestAppliedIDsAreNoSettings(t *testing.T) {
+	record := func(id string) *ballastv1.Entry {
+		return &ballastv1.Entry{
+			Kind: ballastv1.EntryKind_ENTRY_KIND_FROZEN_SET, OperationId: id, CreditAccount: "@usd/credits", Reference: "@applied",
+		}
+	}
+	item := &Item{Status: Missing}
+	item.Entry = record("paid:1")
+	a := &applier{Loss: &Loss{live: newLive(nil, 0, []*Item{item})}}
+	a.live.see(record("paid:2"))
+	if a.refuseIfOutdated(item); item.Status != Missing {
+		t.Errorf("%s: %s", item.Status, item.Note)
+	}
+}

@@ -262,6 +262,8 @@ func changeInWords(e *ballastv1.Entry, d denomination) string {
 		return "account " + account + " has new limits" + limitsInWords(e.GetLimits(), d)
 	case ballastv1.EntryKind_ENTRY_KIND_FROZEN_SET:
 		switch f := e.GetFreeze(); {
+		case opinfo.AppliedElsewhere(e):
+			return "an id that was " + activity.KindInWords(e)
 		case f.GetFrozenCredits():
 			return "account " + account + " is frozen, for credits too"
 		case f.GetFrozen():

@@ -10,6 +10,7 @@ import (
 	"github.com/ballastdb/ballast/archive/dropped"
 	"github.com/ballastdb/ballast/client/amount"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -46,7 +47,7 @@ const (
 
 func markOf(item *dropped.Item) string {
 	switch kind := item.Entry.GetKind(); {
-	case kind == ballastv1.EntryKind_ENTRY_KIND_FROZEN_SET:
+	case kind == ballastv1.EntryKind_ENTRY_KIND_FROZEN_SET && !opinfo.AppliedElsewhere(item.Entry):
 		return markFreeze
 	case kind == ballastv1.EntryKind_ENTRY_KIND_GRANT_REVOKED && item.Status != dropped.Automatic,
 		kind == ballastv1.EntryKind_ENTRY_KIND_CHARGEBACK:
