@@ -8,7 +8,8 @@ import (
 
 // An id that Redis has applied gets the script's answer for a repeat, even if it was refused here.
 func TestScriptsRepeatIDsFromRedis(t *testing.T) {
-	s := open(t, map[string]string{"redis_scripts": declared(t, declare("charge",
+	s := open(t, map[string]string{"redis_scripts": declared(t, declare(
+		"charge",
 		`do = 'debit'; key = 'KEYS[1]'; amount = 'ARGV[1]'; id = 'KEYS[2]'; retry_refused = true; `+
 			`applied = '[1, balance]'; repeated = '[0, balance]'; insufficient = '-1'; unknown = 'nil'`,
 	))})
@@ -26,4 +27,11 @@ func TestScriptsRepeatIDsFromRedis(t *testing.T) {
 	}
 	c.want("-CONFLICT", "EVAL charge 2 balance:alice paid:other 30")
 	c.want("[1 70]", "EVAL charge 2 balance:alice paid:fresh 30")
+
+	// The id of another ledger's payment must not make a new one look booked.
+	_, err := s.client.CreateLedger(t.Context(), "eur", "EUR", 2)
+	must(t, err)
+	_, err = s.client.Submit(t.Context(), redisids.NewRecord("eur", "paid:foreign"))
+	must(t, err)
+	c.want("-CONFLICT", "EVAL charge 2 balance:alice paid:foreign 30")
 }

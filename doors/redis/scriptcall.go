@@ -232,6 +232,9 @@ func (s *scriptCall) repeatedFromRedis(c *session, id string, r *ballastv1.Resul
 	if err != nil {
 		return explain(err), true
 	}
+	if a := found[s.account.Account]; a != nil && a.GetLedger() != known.GetEntry().GetLedger() {
+		return reply{}, false // another Redis may have used the same text for another change
+	}
 	amounts := s.Amounts(0, found[s.account.Account].GetAvailable(), found[s.payee.Account].GetAvailable())
 	amounts.Amount = s.amount
 	return s.reply(s.Repeated.Or(s.Applied), amounts), true
