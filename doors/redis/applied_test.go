@@ -3,6 +3,8 @@ package redis_test
 import (
 	"testing"
 
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/migrate/redisids"
 )
 
@@ -34,4 +36,36 @@ func TestScriptsRepeatIDsFromRedis(t *testing.T) {
 	_, err = s.client.Submit(t.Context(), redisids.NewRecord("eur", "paid:foreign"))
 	must(t, err)
 	c.want("-CONFLICT", "EVAL charge 2 balance:alice paid:foreign 30")
+}
+
+// With retry_standby, only the refusals of a standby are not final.
+func TestScriptsRetryAfterStandby(t *testing.T) {
+	const fields = `do = 'credit'; signed = true; key = 'KEYS[1]'; amount = 'ARGV[1]'; id = 'KEYS[2]'; ` +
+		`applied = 'balance'; repeated = '-1'; insufficient = '-2'; unknown = 'nil'`
+	s := open(t, map[string]string{"redis_scripts": declared(t, declare("old", fields), declare("add", fields+"; retry_standby = true"))})
+	standby, c := limits.StandbyAccount("usd"), s.connect()
+	c.want("100", "BALLAST.CREDIT balance:alice 100 first")
+	_, err := s.client.Submit(t.Context(), client.NewCreateAccount(standby, "usd", client.Limits{}, client.WithReference("@standby")),
+		client.NewSetFrozen(standby, client.FullyFrozen))
+	must(t, err)
+	for range 2 {
+		c.want("-ACCOUNT_FROZEN", "EVAL old 2 balance:alice a 10")
+		c.want("-ACCOUNT_FROZEN", "EVAL add 2 balance:alice b 10")
+		c.want("-ACCOUNT_FROZEN", "EVAL add 2 balance:alice c -100")
+		c.want("-ACCOUNT_FROZEN", "EVAL add 2 balance:alice d 5")
+	}
+	_, err = s.client.Submit(t.Context(), client.NewSetFrozen(standby, client.Thawed))
+	must(t, err)
+	c.want("-ACCOUNT_FROZEN", "EVAL old 2 balance:alice a 10")
+	c.want("110", "EVAL add 2 balance:alice b 10")
+	c.want("-1", "EVAL add 2 balance:alice b 10")
+	c.want("10", "BALLAST.DEBIT balance:alice 100 second")
+	c.want("-2", "EVAL add 2 balance:alice c -100")
+	c.want("110", "BALLAST.CREDIT balance:alice 100 third")
+	c.want("-2", "EVAL add 2 balance:alice c -100")
+	for _, want := range []string{"[115]", "[-1]"} {
+		if got := c.transaction("EVAL add 2 balance:alice d 5"); got != want {
+			t.Errorf("in a transaction: %s, want %s", got, want)
+		}
+	}
 }

@@ -127,6 +127,9 @@ func (c *session) transact(ctx context.Context, steps []step, ops []*ballastv1.O
 		return explain(err), false
 	}
 	results, err := c.submitTransaction(ctx, steps, ops, watched)
+	if err == nil {
+		results, err = c.retryAfterStandby(ctx, steps, ops, results)
+	}
 	switch {
 	case errors.Is(err, errChanged):
 		return reply{kind: nullListReply}, false

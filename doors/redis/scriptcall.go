@@ -120,7 +120,10 @@ func (s *scriptCall) plan(c *session) (step, error) {
 		}
 		return s.refused(r)
 	}
-	return step{name: s.account.id, attempt: s.account.attempt, ops: []*ballastv1.Operation{op}, applied: s.applied, refused: refused}, nil
+	return step{
+		name: s.account.id, attempt: s.account.attempt, retryStandby: s.RetryStandby,
+		ops: []*ballastv1.Operation{op}, applied: s.applied, refused: refused,
+	}, nil
 }
 
 func (s *scriptCall) parseAmount(c *session) (err error) {

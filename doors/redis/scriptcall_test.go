@@ -6,7 +6,8 @@ import (
 
 // Transfers, with answers that report both balances.
 func TestScriptsOfTransfers(t *testing.T) {
-	c := open(t, map[string]string{"redis_scripts": declared(t, declare("pay",
+	c := open(t, map[string]string{"redis_scripts": declared(t, declare(
+		"pay",
 		`do = 'transfer'; key = "'balance:' .. ARGV[1]"; to = "'user:' .. ARGV[2]"; to_field = "'quota'"; amount = 'ARGV[3]'; `+
 			`id = "'pay:' .. ARGV[4]"; applied = '[before, balance, to_before, to_balance]'; `+
 			`insufficient = "error('FUNDS ' .. ARGV[1] .. ' has ' .. balance)"; unknown = 'nil'; unknown_to = "status('NOBODY')"`,
@@ -36,7 +37,8 @@ func TestScriptsOfTransfers(t *testing.T) {
 // A field from an argument, signed and constant amounts, and the amount 0.
 func TestScriptsOfOtherAmounts(t *testing.T) {
 	const refusals = "; insufficient = '[402, balance]'; unknown = '[404]'"
-	c := open(t, map[string]string{"redis_scripts": declared(t,
+	c := open(t, map[string]string{"redis_scripts": declared(
+		t,
 		declare("adjust", "do = 'credit'; signed = true; key = 'KEYS[1]'; field = 'ARGV[1]'; amount = 'ARGV[2]'; "+
 			"applied = '[before, balance, amount]'"+refusals),
 		declare("one", "do = 'debit'; key = 'KEYS[1]'; amount = '1'; applied = 'before'"+refusals),

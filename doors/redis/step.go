@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/moneywire"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -26,6 +27,8 @@ type step struct {
 	// name is the id that the caller gave, and attempt its attempt; empty if there is none.
 	name    string
 	attempt uint32
+	// retryStandby asks for another attempt if a standby has refused the last one.
+	retryStandby bool
 	// ifExists is set if the step opens an account. It is the reply if the account exists. Such a
 	// step cannot take effect twice, even without an id.
 	ifExists *reply
@@ -179,15 +182,34 @@ func (c *session) change(ctx context.Context, steps []step) ([]reply, error) {
 	}
 	replies := make([]reply, len(steps))
 	for i, s := range steps {
-		own := results[:len(s.ops)]
+		own, err := c.retryAfterStandby(ctx, steps[i:i+1], s.ops, results[:len(s.ops)])
 		results = results[len(s.ops):]
-		if refusedAt(own) < 0 {
+		switch {
+		case err != nil:
+			replies[i] = explain(err)
+		case refusedAt(own) < 0:
 			replies[i] = s.applied(own)
-		} else {
+		default:
 			replies[i] = s.refusal(own)
 		}
 	}
 	return replies, nil
+}
+
+// retryAfterStandby makes the next attempt of a group if its results repeat the refusal of a
+// standby, and one of its steps asks for that. Otherwise it returns the same results.
+func (c *session) retryAfterStandby(ctx context.Context, steps []step, ops []*ballastv1.Operation, results []*ballastv1.Result) (
+	[]*ballastv1.Result, error,
+) {
+	at := refusedAt(results)
+	if at < 0 || !results[at].GetReplayed() || limits.StandbyLedger(results[at].GetAccount()) == "" ||
+		!slices.ContainsFunc(steps, func(s step) bool { return s.retryStandby }) {
+		return results, nil
+	}
+	for _, op := range ops {
+		op.Attempt = results[at].GetAttempt() + 1
+	}
+	return c.caller.Client.Submit(ctx, client.Group(ops...)...)
 }
 
 // refusedAt returns the index of the operation that was refused for a reason of its own; -1 if all

@@ -276,6 +276,7 @@ func (d *drafter) draftRetry(ctx context.Context) {
 	if account := d.account.cell(call); !o.changed(account) {
 		d.set(account, numberText(d.account.seed))
 		d.script.RetryRefused = d.call(ctx, call).changed(account)
+		d.script.RetryStandby = !d.script.RetryRefused
 	}
 }
 

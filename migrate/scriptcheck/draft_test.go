@@ -253,7 +253,7 @@ func FuzzDraft(f *testing.F) {
 }
 
 // A draft lets a refused call be tried again, unless the script's refusal for lack of money is
-// final. In that case it warns.
+// final. In that case, only a call that a standby has refused is tried again.
 func TestDraftAllowsRetries(t *testing.T) {
 	const mark = "if not redis.call('SET', KEYS[2], 1, 'NX') then return -1 end\n"
 	const exists = "if not redis.call('GET', KEYS[1]) then return -2 end\n"
@@ -264,7 +264,8 @@ func TestDraftAllowsRetries(t *testing.T) {
 		mark + enough + take: false,
 	} {
 		draft := draftOf(t, source)
-		if strings.Contains(fieldsOf(draft), "retry_refused=true") != want || strings.Contains(draft, "stays refused") == want {
+		if strings.Contains(fieldsOf(draft), "retry_refused=true") != want || strings.Contains(fieldsOf(draft), "retry_standby=true") == want ||
+			strings.Contains(draft, "stays refused") {
 			t.Errorf("want retry_refused = %v in\n%s", want, draft)
 		}
 	}

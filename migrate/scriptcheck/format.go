@@ -69,6 +69,7 @@ func (d *drafter) format(hash string) string {
 		t.comments([]string{"No id was seen. Add one if an argument names the change. Otherwise see redis_plain_writes."})
 	}
 	t.flag("retry_refused", s.RetryRefused, "a refused call may be tried again with its id")
+	t.flag("retry_standby", s.RetryStandby, "only a call that a standby has refused may be tried again")
 	d.formatAnswers(t)
 	if len(s.Ignore) > 0 {
 		places := make([]string, len(s.Ignore))

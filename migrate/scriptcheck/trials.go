@@ -187,8 +187,12 @@ func (c *checker) tryRetry(ctx context.Context, call scripts.Call, balance float
 		c.compare(ctx, trial{call: call, after: "the same call was refused", advice: "Delete retry_refused."}, &refused)
 	case c.script.RetryRefused:
 	case isRefused && c.moved(call, c.call(ctx, call), 0):
-		c.report.Warnings = append(c.report.Warnings, warning+
-			"The script's own refusals are final too, so retry_refused does not fit. Send no calls to Ballast before the switch.")
+		if !c.script.RetryStandby {
+			c.report.Warnings = append(c.report.Warnings, warning+"The script's own refusals are final, so set retry_standby = true.")
+		}
+	case c.script.RetryStandby && isRefused:
+		c.note("The script lets a refused call be tried again. For Ballast a refusal is final for its id, unless you set retry_refused = true.")
+	case c.script.RetryStandby:
 	default:
 		c.report.Warnings = append(c.report.Warnings, warning+"The script would move the money, so set retry_refused = true.")
 	}

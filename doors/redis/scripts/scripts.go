@@ -62,9 +62,9 @@ type Script struct {
 	// Signed means that a negative amount turns a debit into a credit, and a credit into a debit.
 	Signed bool
 	// ID names the change, and a new hold too. RetryRefused means that a call whose id was refused
-	// before is a new attempt.
-	ID           Expression
-	RetryRefused bool
+	// before is a new attempt. RetryStandby means the same only for the refusals of a standby.
+	ID                         Expression
+	RetryRefused, RetryStandby bool
 	// Hold is the id of the hold to end. Seconds is how long a new hold lasts.
 	Hold, Seconds Expression
 
@@ -124,6 +124,7 @@ type declaration struct {
 	Hold         string   `toml:"hold"`
 	Seconds      string   `toml:"seconds"`
 	RetryRefused bool     `toml:"retry_refused"`
+	RetryStandby bool     `toml:"retry_standby"`
 	Applied      string   `toml:"applied"`
 	Repeated     string   `toml:"repeated"`
 	Insufficient string   `toml:"insufficient"`
@@ -179,7 +180,9 @@ func (d declaration) parse() (Script, error) {
 	if !slices.Contains(actions, d.Do) {
 		return Script{}, fmt.Errorf("do = %q: expected %s", d.Do, strings.Join(actions, ", "))
 	}
-	s := Script{Do: Action(d.Do), Decimals: d.Decimals, Signed: d.Signed, RetryRefused: d.RetryRefused, Source: d.Source}
+	s := Script{
+		Do: Action(d.Do), Decimals: d.Decimals, Signed: d.Signed, RetryRefused: d.RetryRefused, RetryStandby: d.RetryStandby, Source: d.Source,
+	}
 	errs := slices.Concat(d.parseExpressions(&s), d.parseAnswers(&s))
 	if s.Signed && s.Do != Debit && s.Do != Credit {
 		errs = append(errs, fmt.Errorf("signed = true: the amount of a %s cannot be negative", s.Do))
