@@ -46,7 +46,8 @@ const (
 // pointedAmount matches an amount, a limit or the like with a point or an exponent, quoted or not.
 // JSON reads 12.00 as the whole number 12, which is a hundredth of what the author meant.
 var pointedAmount = regexp.MustCompile(
-	`"(?:amount|floor|ceiling|threshold|target|limit|sum|count|rollover|debt_?[lL]imit)"\s*:\s*"?-?[0-9]+[.eE][0-9+-]*`)
+	`"(?:amount|floor|ceiling|threshold|target|limit|sum|count|rollover|debt_?[lL]imit)"\s*:\s*"?-?[0-9]+[.eE][0-9+-]*`,
+)
 
 // applyFlags identify the group.
 type applyFlags struct {

@@ -86,7 +86,8 @@ func (e *exportFlags) entries(
 	rows.keep = func(entry *ballastv1.Entry) bool { return report.Contains(e.period, entry) }
 	rows.notes = slices.Concat(
 		[]string{caption("Entries", e.period, rows.head.GetSequence())},
-		report.Warnings(&ballastv1.ReportHead{Period: e.period, Final: final, OldestSequence: rows.head.GetOldestSequence()}, 0), rows.notes)
+		report.Warnings(&ballastv1.ReportHead{Period: e.period, Final: final, OldestSequence: rows.head.GetOldestSequence()}, 0), rows.notes,
+	)
 	return rows, nil
 }
 

@@ -119,9 +119,12 @@ func idsBringer(
 		a.Note("warning: %s", warning)
 	}
 	return func(ctx context.Context) error {
-		carrier := &redisids.Carrier{Rules: rules, Ledger: ledger, Submit: c.Submit}
+		carrier := &redisids.Carrier{Rules: rules, Ledger: ledger, Now: c.Now, Submit: c.Submit}
 		if err := carrier.BringFrom(ctx, book.Server); err != nil {
 			return fmt.Errorf("the balances were sent, but not all ids. Run the same command again: %w", err)
+		}
+		if carrier.Unread != "" {
+			a.Note("warning: %s", carrier.Unread)
 		}
 		a.Note("Ballast knows %s that Redis has applied.", render.Count(carrier.Count(), "id", "ids"))
 		return nil

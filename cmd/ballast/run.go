@@ -67,7 +67,8 @@ func newRoot(a *cli.App) *cobra.Command {
 	root.SetHelpFunc(writeHelp)
 	a.AddFlags(root.PersistentFlags())
 
-	addGroup(root, "Money",
+	addGroup(
+		root, "Money",
 		newBalanceCommand(a), newCreditCommand(a), newDebitCommand(a), newTransferCommand(a),
 		cli.Noun("hold", "Set money aside, then capture or release it", newHoldCreateCommand(a), newHoldCaptureCommand(a), newHoldVoidCommand(a),
 			newHoldExtendCommand(a), newHoldGetCommand(a), newHoldListCommand(a)),
@@ -82,7 +83,8 @@ func newRoot(a *cli.App) *cobra.Command {
 			newTopUpGetCommand(a),
 			workercmd.NewTopUpWorkerCommand(a), newTopUpLeaseCommand(a), newTopUpSettleCommand(a)),
 	)
-	addGroup(root, "Books",
+	addGroup(
+		root, "Books",
 		newStatementCommand(a), newReportCommand(a), newUsageCommand(a), newFindCommand(a),
 		cli.Noun("operation", "Find out what became of an operation", newOperationGetCommand(a)),
 		newWatchCommand(a), newApplyCommand(a), newImportCommand(a),
@@ -90,7 +92,8 @@ func newRoot(a *cli.App) *cobra.Command {
 		newReconcileCommand(a), newCodeCommand(a),
 		workercmd.NewSinkCommand(a),
 	)
-	addGroup(root, "Cluster",
+	addGroup(
+		root, "Cluster",
 		clustercmd.NewStatusCommand(a),
 		clustercmd.NewConsoleCommand(a),
 		clustercmd.NewClusterCommand(a),

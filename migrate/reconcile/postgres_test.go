@@ -13,7 +13,8 @@ import (
 // and what is wrong is said.
 func TestPostgres(t *testing.T) {
 	connect := pgtest.Start(t).Database(t, "billing")
-	pgtest.Do(t, connect,
+	pgtest.Do(
+		t, connect,
 		`CREATE TABLE accounts (id text, balance numeric(20, 2), cents bigint)`,
 		`INSERT INTO accounts VALUES ('a', 12.50, 1250), ('ü b', -92233720368547758.08, -9223372036854775808), ('none', NULL, 0)`,
 		`CREATE TABLE position (sequence bigint)`, `INSERT INTO position VALUES (17)`,

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
@@ -35,10 +36,13 @@ const (
 type Carrier struct {
 	*Rules
 	Ledger string
-	// Submit is that of a client, or one that retries.
+	// Now and Submit are those of a client. Submit may retry.
+	Now    func() time.Time
 	Submit func(context.Context, ...*ballastv1.Operation) ([]*ballastv1.Result, error)
 	// Large has a set or hash whose ids took several round trips, if there was one.
 	Large string
+	// Unread describes a key that fits a pattern and whose type fits no rule, if there was one.
+	Unread string
 
 	known   map[[16]byte]struct{}
 	pending map[string]bool
@@ -131,10 +135,12 @@ func (c *Carrier) read(ctx context.Context, conn redis.Conn, keys []string) erro
 		if err != nil {
 			return fmt.Errorf("read ids with TYPE: %w", err)
 		}
-		for _, rule := range c.rulesOf(key) {
-			if rule.Type != kind {
-				continue
-			}
+		rules := slices.DeleteFunc(c.rulesOf(key), func(rule rule) bool { return rule.Type != kind })
+		if len(rules) == 0 && len(c.patterns) > 0 && kind != "none" {
+			c.Unread = fmt.Sprintf("--ids names the %s %.80q, but no declared script keeps its ids in such a key. Ids in it are not "+
+				"brought, so their changes can take effect twice", kind, key)
+		}
+		for _, rule := range rules {
 			if kind == String {
 				err = c.readString(ctx, rule, key, replies[2*i+1])
 			} else {
@@ -202,7 +208,9 @@ func (c *Carrier) flush(ctx context.Context) error {
 		for id := range c.pending {
 			if folded := strings.ToLower(id); len(ops) < perCall && !inCall[folded] {
 				inCall[folded] = true
-				ops = append(ops, NewRecord(c.Ledger, id))
+				record := NewRecord(c.Ledger, id)
+				record.IssuedAt = c.Now().UnixNano() // the time in a UUID may be too old, or too early
+				ops = append(ops, record)
 			}
 		}
 		results, err := c.Submit(ctx, ops...)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/gomodule/redigo/redis"
 
@@ -24,18 +25,22 @@ func must(t *testing.T, err error) {
 }
 
 // rulesFor returns the rules for a script that credits KEYS[1] if a command succeeds.
-func rulesFor(t *testing.T, command, id, patterns string) (*Rules, string) {
+// Several scripts have " | " between their commands.
+func rulesFor(t *testing.T, commands, id, patterns string) (rules *Rules, source string) {
 	t.Helper()
-	source := "local new = redis.call(" + command + ")\nif not new or new == 0 then return -1 end\n" +
-		"return redis.call('INCRBY', KEYS[1], ARGV[1])"
-	hash := scripts.Hash(source)
-	declared, err := scripts.Parse(fmt.Sprintf(
-		"[[script]]\nsha1 = %q\ndo = 'credit'\nkey = 'KEYS[1]'\namount = 'ARGV[1]'\nid = %q\napplied = 'balance'\nunknown = 'nil'", hash, id,
-	))
+	text, sources := "", map[string]string{}
+	for command := range strings.SplitSeq(commands, " | ") {
+		source = "local new = redis.call(" + command + ")\nif not new or new == 0 then return -1 end\n" +
+			"return redis.call('INCRBY', KEYS[1], ARGV[1])"
+		sources[scripts.Hash(source)] = source
+		text += fmt.Sprintf("[[script]]\nsha1 = %q\ndo = 'credit'\nkey = 'KEYS[1]'\namount = 'ARGV[1]'\nid = %q\n"+
+			"applied = 'balance'\nunknown = 'nil'\n", scripts.Hash(source), id)
+	}
+	declared, err := scripts.Parse(text)
 	must(t, err)
 	balances, err := keys.Parse("b:{account}")
 	must(t, err)
-	rules, err := NewRules(t.Context(), declared, map[string]string{hash: source}, strings.Fields(patterns), &redisbook.Book{Rules: balances})
+	rules, err = NewRules(t.Context(), declared, sources, strings.Fields(patterns), &redisbook.Book{Rules: balances})
 	must(t, err)
 	return rules, source
 }
@@ -51,6 +56,7 @@ func TestMarkersAndIDs(t *testing.T) {
 		{"'SET', KEYS[2], ARGV[1], 'NX', 'EX', ARGV[1]", "KEYS[2]", "paid:*", "paid:a", "[{string paid:a  0 0s}]"},
 		{"'SETNX', 'done:' .. ARGV[2], 'y'", "'done:' .. ARGV[2]", "", "done:pi:7", "[{string done:pi:7  y 0s}]"},
 		{"'SETNX', 'done:' .. ARGV[2], 'y'", "ARGV[2]", "", "pi:7", "[{string done:pi:7  y 0s}]"},
+		{"'SETNX', 'done:' .. ARGV[2], 1 | 'SET', 'done:' .. ARGV[2], 1, 'NX'", "ARGV[2]", "", "pi:7", "[{string done:pi:7  1 0s}]"},
 		{"'SADD', 'seen', ARGV[2]", "'seen:' .. ARGV[2]", "", "seen:pi:7", "[{set seen pi:7 present 0s}]"},
 		{"'SADD', KEYS[2], ARGV[2]", "KEYS[2] .. ':' .. ARGV[2]", "paid:a", "paid:a:pi:7", "[{set paid:a pi:7 present 0s}]"},
 		{
@@ -63,7 +69,7 @@ func TestMarkersAndIDs(t *testing.T) {
 		_, err := conn.Do("EVAL", source, 2, "b:alice", "paid:a", 500, "pi:7")
 		must(t, err)
 		var sent []string
-		carrier := &Carrier{Rules: rules, Ledger: "usd"}
+		carrier := &Carrier{Rules: rules, Ledger: "usd", Now: time.Now}
 		carrier.Submit = func(_ context.Context, ops ...*ballastv1.Operation) (results []*ballastv1.Result, _ error) {
 			for _, op := range ops {
 				sent, results = append(sent, op.GetId()), append(results, &ballastv1.Result{Code: ballastv1.ResultCode_RESULT_CODE_APPLIED})
@@ -73,7 +79,7 @@ func TestMarkersAndIDs(t *testing.T) {
 		for range 2 {
 			must(t, carrier.BringAll(t.Context(), conn, nil))
 		}
-		if markers := fmt.Sprint(rules.Markers(c.id)); !slices.Equal(sent, []string{c.id}) || markers != c.markers {
+		if markers := fmt.Sprint(rules.Markers(c.id)); !slices.Equal(sent, []string{c.id}) || markers != c.markers || rules.Unknown != nil {
 			t.Errorf("%s: brought %q, want %q; writes %s, want %s; %q", c.command, sent, c.id, markers, c.markers, rules.Unknown)
 		}
 		if markers := rules.Markers("b:alice"); slices.ContainsFunc(markers, func(m Marker) bool { return m.Key == "b:alice" }) {
@@ -89,6 +95,7 @@ func TestIDsThatCannotBeFound(t *testing.T) {
 		{"'SADD', KEYS[2], ARGV[2]", "ARGV[2]", "paid:*", "Declare the id"},
 		{"'ZADD', 'seen', 1, ARGV[2]", "ARGV[2]", "seen", "no single key"},
 		{"'SETNX', 'done:' .. ARGV[2], 1", "ARGV[2]", "paid:*", "--ids leaves out"},
+		{"'SETNX', 'paid:' .. ARGV[2], 1 | 'SETNX', 'refunded:' .. ARGV[2], 1", "ARGV[2]", "", "would pass for a repeat of the other"},
 	} {
 		if rules, _ := rulesFor(t, c.command, c.declared, c.patterns); len(rules.Unknown) != 1 || !strings.Contains(rules.Unknown[0], c.says) {
 			t.Errorf("%s with the id %s: %q, want %q", c.command, c.declared, rules.Unknown, c.says)

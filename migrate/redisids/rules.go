@@ -30,8 +30,6 @@ const (
 
 // Rules say where a Redis has ids. The zero value knows of none.
 type Rules struct {
-	// Given means that the operator has named declarations or patterns.
-	Given bool
 	// Unknown says, for each script whose ids cannot be found, why not and what to do.
 	Unknown []string
 	// Warnings are for the operator.
@@ -58,12 +56,12 @@ type rule struct {
 var anyText = scripts.Term{Kind: scripts.Key, Index: 1}
 
 // NewRules finds the markers of declared scripts, whose texts are in sources. patterns, such as
-// "paid:*", name the keys that have ids. Without a script that has an id, each such key is an id.
+// "paid:*", name the keys that have ids. If no script has its marker there, each such key is an id.
 // Keys that have balances are never ids.
 func NewRules(ctx context.Context, declared scripts.Scripts, sources map[string]string, patterns []string, balances *redisbook.Book) (
 	*Rules, error,
 ) {
-	r := &Rules{Given: len(declared)+len(patterns) > 0, balances: balances}
+	r := &Rules{balances: balances}
 	for _, text := range patterns {
 		before, after, hasStar := strings.Cut(text, "*")
 		if text == "" || strings.ContainsAny(before+after, `*?[]\`) {
@@ -71,7 +69,10 @@ func NewRules(ctx context.Context, declared scripts.Scripts, sources map[string]
 		}
 		pattern := scripts.Expression{{Text: before}}
 		if hasStar {
-			pattern = append(pattern, anyText, scripts.Term{Text: after})
+			pattern = append(pattern, anyText)
+		}
+		if after != "" {
+			pattern = append(pattern, scripts.Term{Text: after})
 		}
 		r.patterns = append(r.patterns, pattern)
 	}
@@ -83,9 +84,11 @@ func NewRules(ctx context.Context, declared scripts.Scripts, sources map[string]
 			}
 		}
 	}
-	if len(r.rules) == 0 && len(patterns) > 0 {
-		wholeKey := scripts.Expression{anyText}
-		r.rules = []rule{{Marker: scriptcheck.Marker{Place: scripts.Place{Key: wholeKey}, Type: String, Value: "1"}, id: wholeKey}}
+	ofScripts := r.rules
+	for _, pattern := range r.patterns {
+		if !slices.ContainsFunc(ofScripts, func(rule rule) bool { return mayOverlap(pattern, rule.Key) }) {
+			r.rules = append(r.rules, rule{Marker: scriptcheck.Marker{Place: scripts.Place{Key: pattern}, Type: String, Value: "1"}, id: pattern})
+		}
 	}
 	// If two scripts can have the same marker, the longer lifetime counts. 0 is the longest.
 	slices.SortStableFunc(r.rules, func(a, b rule) int { return cmp.Compare(uint64(b.Lifetime-1), uint64(a.Lifetime-1)) })
@@ -108,9 +111,23 @@ func (r *Rules) add(ctx context.Context, hash, source string, script scripts.Scr
 	case len(r.patterns) > 0 && !slices.ContainsFunc(r.patterns, func(p scripts.Expression) bool { return mayOverlap(p, marker.Key) }):
 		return fmt.Errorf("--ids leaves out their keys, %s. Add a pattern for them", marker.Key)
 	}
+	if i := slices.IndexFunc(r.rules, added.sharesIDs); i >= 0 {
+		r.Unknown = append(r.Unknown, fmt.Sprintf("script %.8s keeps its ids in %s, and another one in %s, but their declarations make "+
+			"the same ids. So a call of one would pass for a repeat of the other. Declare the ids that ballast redis scripts drafts",
+			hash, marker.Place, r.rules[i].Place))
+	}
 	r.rules = append(r.rules, added)
 	return nil
 }
+
+// sharesIDs reports whether two scripts keep ids apart that are the same for Ballast.
+func (r rule) sharesIDs(other rule) bool {
+	ours, theirs := constantsOf(r.Key, r.Field), constantsOf(other.Key, other.Field)
+	return constantsOf(r.id) == constantsOf(other.id) && ours != theirs && ours != "" && theirs != ""
+}
+
+// constantsOf joins the parts of expressions that are the same in every call.
+func constantsOf(all ...scripts.Expression) string { return inputs{}.fill(slices.Concat(all...)) }
 
 func mayOverlap(a, b scripts.Expression) bool {
 	return strings.HasPrefix(prefixOf(a), prefixOf(b)) || strings.HasPrefix(prefixOf(b), prefixOf(a))

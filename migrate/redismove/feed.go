@@ -15,6 +15,7 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/durable"
 	"github.com/ballastdb/ballast/internal/limits"
+	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/migrate/importer"
 	"github.com/ballastdb/ballast/migrate/reconcile"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -41,6 +42,8 @@ type feedNotes struct {
 	Phase    Phase
 	PhaseAt  uint64
 	Moved    map[string]movement
+	// HasIDs means that applied ids were brought to the ledger.
+	HasIDs bool
 	// DebtLimits has those that others than the mover have set.
 	DebtLimits map[string]int64
 	// TopUps has the accounts with an open one.
@@ -103,6 +106,7 @@ func (f *feed) watch(ctx context.Context, c *client.Client, from client.Position
 		f.mu.Lock()
 		for _, e := range part.GetEntries() {
 			f.notes.Newest = e.GetSequence()
+			f.notes.HasIDs = f.notes.HasIDs || opinfo.AppliedElsewhere(e)
 			moved := reconcile.Moved(e)
 			f.see(e, e.GetDebitAccount(), e.GetDebitPosted()+moved)
 			f.see(e, e.GetCreditAccount(), e.GetCreditPosted()-moved)
@@ -206,6 +210,12 @@ func (f *feed) newestEntry() uint64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.notes.Newest
+}
+
+func (f *feed) hasIDs() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.notes.HasIDs
 }
 
 func (f *feed) recordedAfter(sequence uint64) bool {

@@ -148,13 +148,21 @@ func (m *mover) markersFor(entries []*ballastv1.Entry) (writes []write) {
 	return writes
 }
 
+// lackingRules says why the mover does not know where Redis has all its ids.
+func (m *mover) lackingRules() []string {
+	if len(m.IDs.Prefixes())+len(m.IDs.Unknown) == 0 && m.feed.hasIDs() {
+		return []string{"ids were brought to this ledger before, but this mover runs without --scripts and --ids. Start it with them"}
+	}
+	return slices.Clone(m.IDs.Unknown)
+}
+
 // unknownIDs says why a repeat could take effect again after the switch.
 func (m *mover) unknownIDs() []string {
 	if len(m.IDs.Prefixes()) == 0 || m.bringsIDs() {
-		return m.IDs.Unknown
+		return m.lackingRules()
 	}
-	return append(slices.Clone(m.IDs.Unknown), fmt.Sprintf("ids need cluster version %d, and this cluster has %d. Finish its upgrade, "+
-		"and start the mover again", redisids.Version, m.Version))
+	return append(m.lackingRules(), fmt.Sprintf("ids need cluster version %d, and this cluster has %d. Finish its upgrade",
+		redisids.Version, m.Version))
 }
 
 // checkIDsKept refuses to go back if Redis cannot get all ids that Ballast has applied.
@@ -162,14 +170,14 @@ func (m *mover) checkIDsKept(ctx context.Context, r *request) error {
 	if slices.Contains(r.Accept, riskIDs) {
 		return nil
 	}
-	unknown := m.IDs.Unknown
+	unknown := m.lackingRules()
 	if len(m.IDs.Prefixes()) > 0 {
 		sequence, err := m.lastSwitch(ctx)
 		if err != nil {
 			return err
 		}
 		if sequence == 0 {
-			unknown = append(slices.Clone(unknown), "entries since the switch have expired, and their ids with them")
+			unknown = append(unknown, "entries since the switch have expired, and their ids with them")
 		}
 	}
 	if len(unknown) > 0 {

@@ -33,7 +33,7 @@ type Options struct {
 	Ledger string
 	// IDs say where Redis has the ids of the changes that it has applied.
 	IDs *redisids.Rules
-	// Version is the cluster version at the start.
+	// Version is the cluster version at the start. The mover notices a raise.
 	Version uint32
 	// Dir is the folder for the mover's socket and its notes.
 	Dir string
@@ -98,6 +98,7 @@ type mover struct {
 	submitted sync.Mutex // guards newest while calls overlap
 	servers   *servers
 	guarded   time.Time
+	asked     time.Time // for the cluster version
 	accepted  map[string]Difference
 	// returned has the balances that going back has left in Redis. If unsure is set, it may have
 	// written to other accounts too.
@@ -133,7 +134,7 @@ func Run(ctx context.Context, c *client.Client, o Options) error {
 	defer unlock()
 	m := &mover{Options: o, client: c, board: newBoard(o), requests: make(chan *request), accepted: map[string]Difference{}}
 	m.returned = map[string]int64{}
-	m.carrier = &redisids.Carrier{Rules: o.IDs, Ledger: o.Ledger, Submit: m.submit}
+	m.carrier = &redisids.Carrier{Rules: o.IDs, Ledger: o.Ledger, Now: c.Now, Submit: m.submit}
 	m.feed, err = openFeed(o, &m.changed)
 	if err != nil {
 		return err
@@ -207,9 +208,34 @@ func (m *mover) session(ctx context.Context) error {
 	m.board.note("Comparing all balances of %s with ledger %s.", primary.server, m.Ledger)
 	err = inOrder(ctx, m.guard, m.markAll, m.guard, m.begin, m.bringAllIDs, m.warn)
 	for err == nil {
-		err = inOrder(ctx, m.pass, m.takeRequest)
+		err = inOrder(ctx, m.checkVersionIfDue, m.pass, m.takeRequest)
 	}
 	return err
+}
+
+// checkVersion ends the session if the cluster has reached the version that takes ids and opening
+// balances, so that the next session uses them.
+func (m *mover) checkVersion(ctx context.Context) error {
+	if m.Version >= max(redisids.Version, openingVersion) {
+		return nil
+	}
+	before := m.Version
+	err := m.retry(ctx, func() error {
+		known, err := m.client.Operation(ctx, m.client.NewID()) // any id will do
+		m.Version, m.asked = max(m.Version, known.GetClusterVersion()), time.Now()
+		return err
+	})
+	if err == nil && m.Version > before {
+		return fmt.Errorf("the cluster version was raised to %d", m.Version)
+	}
+	return err
+}
+
+func (m *mover) checkVersionIfDue(ctx context.Context) error {
+	if time.Since(m.asked) < guardEvery {
+		return nil
+	}
+	return m.checkVersion(ctx)
 }
 
 // connect makes sure that conn is open. Redis may have closed it as idle, which loses no change.

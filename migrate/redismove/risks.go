@@ -58,18 +58,22 @@ func (m *mover) risks(ctx context.Context, accepted []string) (obstacles, cautio
 	if m.bringsIDs() && m.carrier.Count() == 0 {
 		cautions = append(cautions, "the mover has found no id so far. If Redis has applied some, check --scripts and --ids")
 	}
+	if m.carrier.Unread != "" {
+		cautions = append(cautions, m.carrier.Unread)
+	}
 	if !m.NoFence {
 		unfenceable, unsaved := m.fenceRisks(ctx, risk)
 		obstacles, cautions = append(obstacles, unfenceable...), append(cautions, unsaved...)
 	}
-	if m.IDs.Given && (m.NoFence || slices.Contains(accepted, riskOtherKeys)) {
+	expectsIDs := len(m.IDs.Prefixes())+len(m.IDs.Unknown) > 0
+	if expectsIDs && (m.NoFence || slices.Contains(accepted, riskOtherKeys)) {
 		return obstacles, cautions, nil
 	}
 	if err := m.connect(ctx); err != nil {
 		return nil, nil, err
 	}
 	other, err := m.Book.OtherData(ctx, m.conn, m.servers.primary.info, m.IDs.Names)
-	if other != "" && !m.IDs.Given {
+	if other != "" && !expectsIDs {
 		cautions = append(cautions, fmt.Sprintf("Redis has %s. If they remember the ids of payments, a repeated payment is credited twice "+
 			"after the switch. To bring the ids, start the mover with --scripts or --ids", other))
 	}

@@ -125,7 +125,8 @@ func TestMoveBringsIDs(t *testing.T) {
 
 	s.env = append(s.env, "BALLAST_REDIS_SCRIPTS=")
 	s.follow()
-	s.says("redis move switch --dry-run --accept other-keys", 0, "a repeated payment is credited twice")
+	s.says("redis move switch --dry-run --accept other-keys", 1, "without --scripts and --ids")
+	s.says("redis move switch --dry-run --accept other-keys,ids", 0, "a repeated payment is credited twice")
 	s.follow("--scripts", os.Getenv("BALLAST_REDIS_SCRIPTS"), "--ids 'paid:*'")
 	s.says("redis move switch --accept other-keys", 1, "--ids leaves out their keys, 'charged'", "--accept ids")
 	s.follow("--ids 'payed:*'")

@@ -32,9 +32,16 @@ func Host() string {
 // settings has further keys of its configuration.
 func Start(t testing.TB, host string, settings map[string]string) *client.Client {
 	t.Helper()
+	return StartAt(t, 0, host, settings)
+}
+
+// StartAt is Start for a cluster that begins with an older cluster version.
+func StartAt(t testing.TB, version uint32, host string, settings map[string]string) *client.Client {
+	t.Helper()
 	options := node.Options{
 		Config: initialise(t, host, settings), Logger: hclog.NewNullLogger(), Fatal: func(err error) { panic(err) },
 		RedisAnswerTime: time.Minute, // a busy machine must not make commands fail
+		Host:            node.Host{FirstVersion: version},
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	running, ended := context.WithCancel(context.Background())

@@ -1,0 +1,168 @@
+package importtest
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/doors/redis/keys"
+	"github.com/ballastdb/ballast/doors/redis/scripts"
+	"github.com/ballastdb/ballast/internal/opinfo"
+	"github.com/ballastdb/ballast/internal/testing/redistest"
+	"github.com/ballastdb/ballast/migrate/redisbook"
+	"github.com/ballastdb/ballast/migrate/redisids"
+	"github.com/ballastdb/ballast/migrate/redismove"
+	"github.com/ballastdb/ballast/server/node/testmember"
+)
+
+// innerMove has its member and its mover inside the test, which can so choose the cluster version.
+// Its only script is chargeScript, and alice has 10.00.
+type innerMove struct {
+	*move
+	stop func()
+}
+
+func newInnerMove(t *testing.T, version uint32) *innerMove {
+	t.Helper()
+	m := &innerMove{stop: func() {}}
+	m.move = &move{t: t, dir: t.TempDir(), primary: redistest.Start(t), client: testmember.StartAt(t, version, testmember.Host(), nil)}
+	_, err := m.client.CreateLedger(t.Context(), "usd", "USD", 2)
+	m.check(err)
+	m.primary.Do(t, "SET credit:alice 1000")
+	t.Cleanup(func() { m.stop() })
+	return m
+}
+
+// run replaces the mover. Without patterns for ids, it gets no declaration either.
+func (m *innerMove) run(patterns ...string) {
+	m.stop()
+	book := &redisbook.Book{Unit: redisbook.Minor, Scale: 2}
+	var err error
+	book.Rules, err = keys.Parse("credit:{account}")
+	m.check(err)
+	book.Server, err = redisbook.ParseServer("redis://"+m.primary.Address, "", "", patience)
+	m.check(err)
+	hash := scripts.Hash(chargeScript)
+	declared, err := scripts.Parse(fmt.Sprintf("[[script]]\nsha1 = %q\ndo = 'debit'\nkey = 'KEYS[1]'\namount = 'ARGV[1]'\nid = 'ARGV[2]'\n"+
+		"applied = 'balance'\ninsufficient = '-2'\nunknown = '-2'", hash))
+	m.check(err)
+	if len(patterns) == 0 {
+		declared = nil
+	}
+	ids, err := redisids.NewRules(m.t.Context(), declared, map[string]string{hash: chargeScript}, patterns, book)
+	m.check(err)
+	known, err := m.client.Operation(m.t.Context(), client.NewID())
+	m.check(err)
+	ctx, cancel := context.WithCancel(m.t.Context())
+	var running sync.WaitGroup
+	running.Go(func() {
+		err := redismove.Run(ctx, m.client, redismove.Options{
+			Book: book, Ledger: "usd", IDs: ids, Version: known.GetClusterVersion(), Dir: m.dir, Timeout: patience / 4,
+			Denied: func(error) bool { return false }, Describe: error.Error, Note: m.t.Logf,
+		})
+		if err != nil {
+			m.t.Error(err)
+		}
+	})
+	m.stop = func() {
+		cancel()
+		running.Wait()
+	}
+}
+
+// takes asks for a step, and checks a part of the reason why it is refused; empty if it is not.
+func (m *innerMove) takes(step redismove.Step, refusal string, accept ...string) *redismove.Answer {
+	m.t.Helper()
+	request := redismove.Request{Step: step, Accept: append(accept, "other-keys"), MaxStop: time.Minute}
+	answer, err := redismove.Ask(m.t.Context(), m.dir, request, patience)
+	m.check(err)
+	if !strings.Contains(answer.Error, refusal) || refusal == "" && answer.Error != "" {
+		m.t.Fatalf("%s: %q, want %q. %s", step, answer.Error, refusal, answer.Status)
+	}
+	return answer
+}
+
+func (m *innerMove) knows(ids ...string) {
+	m.t.Helper()
+	for _, id := range ids {
+		if known, err := m.client.Operation(m.t.Context(), id); err != nil || !opinfo.AppliedElsewhere(known.GetEntry()) {
+			m.t.Errorf("%s was not brought: %v", id, err)
+		}
+	}
+}
+
+// lastCopy checks the kind of alice's newest entry.
+func (m *innerMove) lastCopy(opening bool) {
+	m.t.Helper()
+	a, err := m.client.Account(m.t.Context(), "alice")
+	m.check(err)
+	if e, err := m.client.Entry(m.t.Context(), a.GetLastSequence()); err != nil || e.GetOpeningBalance() != opening {
+		m.t.Errorf("want opening_balance = %v: %v, %v", opening, e, err)
+	}
+}
+
+// At cluster version 5, copies are plain, and ids go only to Redis. The mover notices the raise.
+func TestMoveAcrossTheRaise(t *testing.T) {
+	m := newInnerMove(t, 5)
+	old := m.dial(m.primary.Address)
+	m.run("charged")
+	m.takes(redismove.Switch, "ids need cluster version 6")
+	m.lastCopy(false)
+	m.takes(redismove.Switch, "", "ids")
+	_, err := m.client.Debit(t.Context(), "alice", 100, client.ID("here"))
+	m.check(err)
+	m.takes(redismove.Back, "")
+	m.answers("SISMEMBER charged here", "1")
+
+	_, err = delivery{"alice", "before", -10}.to(old)
+	m.check(err)
+	m.takes(redismove.Wait, "")
+	m.lastCopy(false)
+	_, _, err = m.client.Operator().RaiseClusterVersion(t.Context(), 6)
+	m.check(err)
+	m.takes(redismove.Wait, "")
+	_, err = delivery{"alice", "after", -1}.to(old)
+	m.check(err)
+	m.takes(redismove.Switch, "")
+	m.has("alice", 889)
+	m.lastCopy(true)
+	m.knows("before", "after")
+}
+
+// A UUIDv7 carries a time, which may be before the id window or ahead of the cluster's clock.
+func TestMoveBringsIDsOfAnyAge(t *testing.T) {
+	const past, future = "019b76da-a800-7000-8000-000000000001", "03bb2cc3-d800-7000-8000-000000000001"
+	m := newInnerMove(t, 0)
+	m.primary.Do(t, "SADD charged "+past+" "+future)
+	m.run("charged")
+	m.takes(redismove.Switch, "")
+	m.knows(past, future)
+}
+
+// Keys that the operator names count although no script writes them, or the mover says why not.
+func TestMoveIgnoresNoNamedKey(t *testing.T) {
+	m := newInnerMove(t, 0)
+	m.primary.Do(t, "SADD charged a", "SET paid:b 1", "ZADD seen 1 c")
+	m.run("charged", "paid:*", "seen")
+	if answer := m.takes(redismove.Switch, ""); !strings.Contains(fmt.Sprint(answer.Cautions), `the zset "seen"`) {
+		t.Errorf("the cautions are %q", answer.Cautions)
+	}
+	m.knows("a", "paid:b")
+}
+
+// A mover that is started again without its flags for ids hands over only if the operator accepts it.
+func TestMoveMissesItsIDs(t *testing.T) {
+	m := newInnerMove(t, 0)
+	m.primary.Do(t, "SADD charged a")
+	m.run("charged")
+	m.takes(redismove.Wait, "")
+	m.run()
+	m.takes(redismove.Switch, "without --scripts and --ids")
+	m.takes(redismove.Switch, "", "ids")
+	m.takes(redismove.Back, "without --scripts and --ids")
+	m.takes(redismove.Back, "", "ids")
+}
