@@ -94,15 +94,15 @@ func testFlags(b *bank) {
 		"kafka --brokers ADDRESS --topic a/b": "--topic",
 		"kafka --brokers ADDRESS --user me --password-file file": "needs --sasl",
 		"kafka --brokers ADDRESS --user me --sasl plain":         "--password-file",
-		"kafka --brokers ADDRESS --name a/b":                     "1 to 48 letters",
 		"nats --url nats://me:secret@ADDRESS":                    "use --user and --password-file",
 		"nats --url nats://ADDRESS --subject a.*":                "--subject",
 		"nats --url nats://ADDRESS --broker-cert file":           "--broker-key",
-		"webhook --url http://ADDRESS --name kafka/events":       "1 to 63 letters",
 	} {
 		words := strings.Fields(strings.ReplaceAll(line, "ADDRESS", kafka.address()))
 		b.start(slices.Concat([]string{"sink", words[0], "--name=flags"}, words[1:])...).wantExit(2, want)
 	}
+	b.start("sink", "kafka", "--name=a/b", "--brokers", kafka.address()).wantExit(1, "1 to 48 letters")
+	b.start("sink", "webhook", "--name=kafka/events", "--url=http://"+kafka.address()).wantExit(1, "1 to 63 letters")
 	for _, name := range []string{"postgres/books", "webhook/mail", "kafka/", "kafka/a/b", "nats/" + strings.Repeat("a", 49)} {
 		_, err := b.client.SaveSink(b.t.Context(), &ballastv1.SaveSinkRequest{Sink: &ballastv1.Sink{Name: name}})
 		if !strings.Contains(fmt.Sprint(err), "name: want 1 to") {

@@ -3,6 +3,7 @@ package workercmd
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -46,7 +47,7 @@ func (f *eventFlags) parse(a *cli.App, flags *pflag.FlagSet, own error) (err err
 		return cli.Usagef("--name is missing: choose one for this receiver, such as --name mail. The cluster keeps the position under it")
 	}
 	if err := workerkind.CheckSinkName(f.kind, f.name); err != nil {
-		return cli.Usagef("--name %q: %v", f.name, err)
+		return cli.CodeError{Code: cli.ExitFailed, Err: fmt.Errorf("name: %w, found %q", err, f.name)}
 	}
 	f.config.Name = workerkind.Record(f.kind, f.name)
 	if flags.Changed("after") {
