@@ -1,6 +1,7 @@
 package redisids
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -25,16 +26,17 @@ func must(t *testing.T, err error) {
 }
 
 // rulesFor returns the rules for a script that credits KEYS[1] if a command succeeds.
-// Several scripts have " | " between their commands.
+// Several scripts have " | " between their commands, and may give another id after " => ".
 func rulesFor(t *testing.T, commands, id, patterns string) (rules *Rules, source string) {
 	t.Helper()
 	text, sources := "", map[string]string{}
 	for command := range strings.SplitSeq(commands, " | ") {
+		command, ownID, _ := strings.Cut(command, " => ")
 		source = "local new = redis.call(" + command + ")\nif not new or new == 0 then return -1 end\n" +
 			"return redis.call('INCRBY', KEYS[1], ARGV[1])"
 		sources[scripts.Hash(source)] = source
 		text += fmt.Sprintf("[[script]]\nsha1 = %q\ndo = 'credit'\nkey = 'KEYS[1]'\namount = 'ARGV[1]'\nid = %q\n"+
-			"applied = 'balance'\nunknown = 'nil'\n", scripts.Hash(source), id)
+			"applied = 'balance'\nunknown = 'nil'\n", scripts.Hash(source), cmp.Or(ownID, id))
 	}
 	declared, err := scripts.Parse(text)
 	must(t, err)
@@ -100,5 +102,15 @@ func TestIDsThatCannotBeFound(t *testing.T) {
 		if rules, _ := rulesFor(t, c.command, c.declared, c.patterns); len(rules.Unknown) != 1 || !strings.Contains(rules.Unknown[0], c.says) {
 			t.Errorf("%s with the id %s: %q, want %q", c.command, c.declared, rules.Unknown, c.says)
 		}
+	}
+}
+
+// A script that gets its whole key could have any marker. One that builds this key says more.
+func TestMarkerOfTheScriptThatBuildsItsKey(t *testing.T) {
+	rules, _ := rulesFor(t, "'SET', KEYS[2], 1, 'NX' => KEYS[2] | 'SET', 'paid:' .. ARGV[2], 'y', 'NX', 'EX', 60", "'paid:' .. ARGV[2]",
+		"paid:* charged:*")
+	got := fmt.Sprint(rules.Markers("paid:a"), rules.Markers("charged:b"))
+	if want := "[{string paid:a  y 1m0s}] [{string charged:b  1 0s}]"; got != want {
+		t.Errorf("%s, want %s", got, want)
 	}
 }
