@@ -1,6 +1,7 @@
 package redis_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/ballastdb/ballast/client"
@@ -45,16 +46,14 @@ func TestScriptsRetryAfterStandby(t *testing.T) {
 	s := open(t, map[string]string{"redis_scripts": declared(t, declare("old", fields), declare("add", fields+"; retry_standby = true"))})
 	standby, c := limits.StandbyAccount("usd"), s.connect()
 	c.want("100", "BALLAST.CREDIT balance:alice 100 first")
-	_, err := s.client.Submit(t.Context(), client.NewCreateAccount(standby, "usd", client.Limits{}, client.WithReference("@standby")),
-		client.NewSetFrozen(standby, client.FullyFrozen))
-	must(t, err)
+	s.beginStandby()
 	for range 2 {
 		c.want("-ACCOUNT_FROZEN", "EVAL old 2 balance:alice a 10")
 		c.want("-ACCOUNT_FROZEN", "EVAL add 2 balance:alice b 10")
 		c.want("-ACCOUNT_FROZEN", "EVAL add 2 balance:alice c -100")
 		c.want("-ACCOUNT_FROZEN", "EVAL add 2 balance:alice d 5")
 	}
-	_, err = s.client.Submit(t.Context(), client.NewSetFrozen(standby, client.Thawed))
+	_, err := s.client.Submit(t.Context(), client.NewSetFrozen(standby, client.Thawed))
 	must(t, err)
 	c.want("-ACCOUNT_FROZEN", "EVAL old 2 balance:alice a 10")
 	c.want("110", "EVAL add 2 balance:alice b 10")
@@ -68,4 +67,25 @@ func TestScriptsRetryAfterStandby(t *testing.T) {
 			t.Errorf("in a transaction: %s, want %s", got, want)
 		}
 	}
+}
+
+// A refusal that the same call overcomes is not called final.
+func TestScriptsThatRetryAreNotToldOtherwise(t *testing.T) {
+	const fields = `do = 'credit'; key = 'KEYS[1]'; amount = 'ARGV[1]'; id = 'KEYS[2]'; applied = 'balance'; unknown = 'nil'; `
+	s := open(t, map[string]string{"redis_scripts": declared(t,
+		declare("final", fields), declare("refused", fields+"retry_refused = true"), declare("standby", fields+"retry_standby = true"))})
+	s.beginStandby()
+	for _, script := range []string{"final", "refused", "standby"} {
+		got, err := s.connect().conn.Do("EVAL", script, "2", "balance:alice", script, "1")
+		if err != nil || !strings.Contains(got, "on standby") || strings.Contains(got, "This is final") != (script == "final") {
+			t.Errorf("%s: %s, %v", script, got, err)
+		}
+	}
+}
+
+func (s *site) beginStandby() {
+	standby := limits.StandbyAccount("usd")
+	create := client.NewCreateAccount(standby, "usd", client.Limits{}, client.WithReference(limits.StandbyReference))
+	_, err := s.client.Submit(s.t.Context(), create, client.NewSetFrozen(standby, client.FullyFrozen))
+	must(s.t, err)
 }

@@ -93,7 +93,7 @@ func refusal(op *ballastv1.Operation, r *ballastv1.Result, name string) string {
 	if why.Remedy != "" {
 		line += " " + why.Remedy + "."
 	}
-	if attempt := max(op.GetAttempt(), 1); why.Transient() && name != "" {
+	if attempt := max(op.GetAttempt(), 1); why.Transient() && name != "" && !op.GetRetryRefused() {
 		line += fmt.Sprintf(" This is final for attempt %d of %s: try again on purpose with attempt %d.", attempt, name, attempt+1)
 	}
 	return line

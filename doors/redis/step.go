@@ -202,8 +202,7 @@ func (c *session) retryAfterStandby(ctx context.Context, steps []step, ops []*ba
 	[]*ballastv1.Result, error,
 ) {
 	at := refusedAt(results)
-	if at < 0 || !results[at].GetReplayed() || limits.StandbyLedger(results[at].GetAccount()) == "" ||
-		!slices.ContainsFunc(steps, func(s step) bool { return s.retryStandby }) {
+	if at < 0 || !results[at].GetReplayed() || !slices.ContainsFunc(steps, func(s step) bool { return s.retries(results[at]) }) {
 		return results, nil
 	}
 	for _, op := range ops {
@@ -235,7 +234,15 @@ func (s *step) refusal(results []*ballastv1.Result) reply {
 			return answer
 		}
 	}
+	if s.retries(results[at]) { // the same call is the next attempt
+		return failure("%s", refusal(s.ops[at], results[at], ""))
+	}
 	return failure("%s", refusal(s.ops[at], results[at], s.name))
+}
+
+// retries reports whether a refusal is one of a standby, and the step asks for another attempt.
+func (s *step) retries(r *ballastv1.Result) bool {
+	return s.retryStandby && limits.StandbyLedger(r.GetAccount()) != ""
 }
 
 // firstNamed returns the first step with an id, which names all that have none.
