@@ -10,6 +10,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/internal/limits"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/timetext"
@@ -272,6 +273,11 @@ func (v *knownView) table() *render.Grid {
 		add(render.Column{Name: "sequence", Right: true, Drop: 2}, strconv.FormatUint(e.Sequence, 10))
 		add(render.Column{Name: "time", Time: true}, e.LogTime)
 		add(render.Column{Name: "account"}, v.Account)
+		if e.Reference == limits.AppliedReference && limits.CreditsLedger(v.Account) != "" {
+			add(kindColumn, "applied_elsewhere") // the balance is that of a system account, and has not changed
+			g.Add(cells...)
+			return g
+		}
 		add(kindColumn, e.Kind)
 		if e.Hold == "" || e.AmountUnits != "0" {
 			add(render.Column{Name: "amount", Right: true}, e.Amount)

@@ -52,6 +52,7 @@ type findings struct {
 	inHashes       bool // a balance is a field
 	found          int  // balances
 	withoutBalance int  // keys without a balance
+	firstWithout   string
 	rounded        int
 	suspects       suspects
 	// whole and decimal are the balances without and with a decimal point, except 0. hasPoint
@@ -110,7 +111,7 @@ func (b *Book) Name() string {
 func (b *Book) Form() string {
 	text := fmt.Sprintf("%s, %s", b.form, render.Count(b.found, "balance", "balances"))
 	if b.withoutBalance > 0 {
-		text += fmt.Sprintf("; %s without a balance", render.Count(b.withoutBalance, "key", "keys"))
+		text += fmt.Sprintf("; %s without a balance, such as %.80q", render.Count(b.withoutBalance, "key", "keys"), b.firstWithout)
 	}
 	if b.rounded > 0 {
 		text += fmt.Sprintf("; %d rounded", b.rounded)
@@ -138,6 +139,13 @@ func (f *findings) warn(text string) {
 	if !slices.Contains(f.warnings, text) {
 		f.warnings = append(f.warnings, text)
 	}
+}
+
+func (f *findings) noteWithoutBalance(key string) {
+	if f.withoutBalance == 0 {
+		f.firstWithout = key
+	}
+	f.withoutBalance++
 }
 
 func (f *findings) noteExpiry(key string) {

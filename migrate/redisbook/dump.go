@@ -137,7 +137,7 @@ func (b *Book) object(object model.RedisObject, elsewhere map[int]int, take func
 		if found, ok := hash.Hash[field]; ok {
 			return take(value{key: key, field: field, text: string(found)})
 		}
-		b.withoutBalance++
+		b.noteWithoutBalance(key)
 		return nil
 	}
 	for _, field := range slices.Sorted(maps.Keys(hash.Hash)) {

@@ -100,6 +100,7 @@ func (s *suspects) warning() string {
 	for i, key := range found.first {
 		quoted[i] = fmt.Sprintf("%.80q", key)
 	}
-	return fmt.Sprintf("%s probably no balance, such as %s. --exclude leaves keys out; in its pattern, * stands for any text",
-		render.Count(found.count, "key matches but is", "keys match but are"), strings.Join(quoted, ", "))
+	return fmt.Sprintf("%s, such as %s. --exclude leaves keys out; in its pattern, * stands for any text",
+		render.Count(found.count, "key matches but is probably not a balance", "keys match but are probably not balances"),
+		strings.Join(quoted, ", "))
 }

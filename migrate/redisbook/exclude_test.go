@@ -14,10 +14,10 @@ func TestSuspects(t *testing.T) {
 	for accounts, want := range map[string]string{
 		"ann bob a_b totally@example.com":                "",
 		"org:1 org:2":                                    "",
-		"ann bob total":                                  `1 key matches but is probably no balance, such as "total".`,
-		"ann bob ann_lock last_updated":                  `2 keys match but are probably no balance, such as "ann_lock", "last_updated".`,
-		"ann ann:spent ann:plan":                         `2 keys match but are probably no balance, such as "ann:spent", "ann:plan".`,
-		each(0, 30, "org:%d ") + "everything org:1:plan": `2 keys match but are probably no balance, such as "everything", "org:1:plan".`,
+		"ann bob total":                                  `1 key matches but is probably not a balance, such as "total".`,
+		"ann bob ann_lock last_updated":                  `2 keys match but are probably not balances, such as "ann_lock", "last_updated".`,
+		"ann ann:spent ann:plan":                         `2 keys match but are probably not balances, such as "ann:spent", "ann:plan".`,
+		each(0, 30, "org:%d ") + "everything org:1:plan": `2 keys match but are probably not balances, such as "everything", "org:1:plan".`,
 	} {
 		var s suspects
 		for account := range strings.FieldsSeq(accounts) {

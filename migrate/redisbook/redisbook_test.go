@@ -88,6 +88,9 @@ func TestBalances(t *testing.T) {
 			if len(got) != len(want) {
 				t.Errorf("%s, %s: %v", b.Name(), rules, got)
 			}
+			if strings.Contains(b.Form(), `1 key without a balance, such as "user:8"`) != strings.HasPrefix(rules, "user:") {
+				t.Errorf("%s, %s: %s", b.Name(), rules, b.Form())
+			}
 		}
 	}
 }

@@ -177,7 +177,7 @@ func (b *Book) takeReply(r value, reply any, take func(value) error) error {
 			r.problem = "it is no hash"
 		}
 	case errors.Is(err, redis.ErrNil), err == nil && text == "" && r.field == "":
-		b.withoutBalance++ // deleted since SCAN saw it, or without such a field
+		b.noteWithoutBalance(r.key) // deleted since SCAN saw it, or without such a field
 		return nil
 	case err != nil:
 		return err

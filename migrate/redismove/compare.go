@@ -160,6 +160,9 @@ func (m *mover) difference(p pair) Difference {
 		return d
 	case m.phase.copiesFromRedis() && !theirs.Exists && posted != 0 && !m.MissingAsZero:
 		d = m.describe(p, Missing, "Redis has no key for it")
+		if theirs.Key == "" {
+			d.Detail = "--exclude or the rules leave its key out"
+		}
 	case m.phase.copiesFromRedis() && !fitsOneOperation(posted, theirs.Units):
 		return m.describe(p, Refused, "it differs by more than one operation moves")
 	case !m.phase.copiesFromRedis() && theirs.Key == "" && posted != 0:

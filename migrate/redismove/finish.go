@@ -65,6 +65,10 @@ func (m *mover) cleanUp(ctx context.Context) error {
 			m.caution("the key %s is left on %s. Delete it yourself: %v", s.markerKey, n.server.Address(), err)
 		}
 	}
+	if !m.NoFence {
+		m.board.note("If the fence was written to a configuration file, that file may now have a line \"user default\", " +
+			"which overrides a later change of requirepass. Delete the line if it was not there before.")
+	}
 	m.board.note("The move of ledger %s is finished.", m.Ledger)
 	return errFinished
 }

@@ -109,6 +109,7 @@ func TestMoveBringsIDs(t *testing.T) {
 	s.delivers(early, door, repeated)
 	s.delivers(late, door, 123)
 	s.says("credit alice 1.00 --id paid:before", 1, "applied in another system")
+	s.says("operation get paid:before", 0, "applied_elsewhere")
 	s.says("operation get session:secret", 1)
 	s.says("credit alice 1.00", 0)
 

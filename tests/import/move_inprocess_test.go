@@ -154,7 +154,7 @@ func TestMoveIgnoresNoNamedKey(t *testing.T) {
 	m.knows("a", "paid:b")
 }
 
-// A mover that is started again without its flags for ids hands over only if the operator accepts it.
+// A mover that is started again without its flags for ids hands over only with --accept ids.
 func TestMoveMissesItsIDs(t *testing.T) {
 	m := newInnerMove(t, 0)
 	m.primary.Do(t, "SADD charged a")
