@@ -203,3 +203,16 @@ func TestDebtThatWasPaidBeforeTheRaiseComesBack(t *testing.T) {
 	s.add(event{refundsPack, 1000})
 	s.wantLines(t, map[sums.Line]int64{sums.LineEarned: 6000})
 }
+
+// The state records the debt beside the grant, so a member cannot start if the grant is forgotten.
+func TestAGrantWhoseRefundBroughtDebtBackIsKept(t *testing.T) {
+	for _, owes := range []deed{spends, transfers} {
+		s := life{law: 13, version: newest, scale: 2}.live()
+		s.add(event{overdraws, 100}, event{owes, 60}, event{buysPack, 1000}, event{refundsPack, 1000})
+		s.wait(500 * day)
+		s.add(event{paysIn, 60})
+		if err := s.state.Rebuild(nil); err != nil || len(s.grants()) != 1 {
+			t.Errorf("%s: %v, with the grants %+v", owes, err, s.grants())
+		}
+	}
+}

@@ -59,6 +59,7 @@ func (u *unit) bringDebtBack(r *request, g *grantDraft, refund int64) (back int6
 // undoPayment moves credit that has paid debt from the plain balance back to its grant.
 func (u *unit) undoPayment(g *grantDraft, amount int64) (*disputeDraft, *entryDraft) {
 	g.spent, g.left = g.spent-amount, g.left+amount
+	g.kept = true // the dispute names it
 	v, e := u.addDispute(g.wallet.owner, 0, g), u.addDebtEntry(g.wallet.owner)
 	v.sequence = 0
 	e.addPart(g, -amount, false)
