@@ -111,7 +111,6 @@ func (c *mixedCluster) exchangeData() {
 	if c.entries() != before {
 		c.t.Error("the entries differ after the restart")
 	}
-	c.must("ledger", "create", "later", "--asset", "EUR", "--scale", "2") // an idle cluster makes no checkpoint
 	c.waitForEqualDigests()
 }
 

@@ -222,13 +222,15 @@ func (c *devCluster) waitForEntries(n uint64) {
 }
 
 // waitForEqualDigests waits until all three members are compared at a checkpoint of what is there
-// now.
+// now. It creates a ledger, because only a change of the state causes a checkpoint, and the last
+// log entry may have changed nothing.
 func (c *devCluster) waitForEqualDigests() status {
 	c.t.Helper()
 	applied := uint64(0)
 	for _, m := range c.waitForLeader().Members {
 		applied = max(applied, m.AppliedIndex)
 	}
+	c.must("ledger", "create", fmt.Sprintf("after-%d", applied), "--asset", "EUR", "--scale", "2")
 	s := c.until("a common checkpoint", func(s status) bool {
 		compared := 0
 		for _, m := range s.Members {
@@ -236,7 +238,7 @@ func (c *devCluster) waitForEqualDigests() status {
 				compared++
 			}
 		}
-		return compared == 3 && s.DigestIndex >= applied
+		return compared == 3 && s.DigestIndex > applied
 	})
 	if s.DigestsEqual == nil || !*s.DigestsEqual {
 		c.t.Errorf("digests differ: %+v", s)

@@ -55,9 +55,10 @@ func importWithTheLeaderKilledTwice(t *testing.T, c *devCluster, data string) {
 		t.Errorf("second import: %+v", report)
 	}
 	checkBalances(t, c, filepath.Join(data, "final_balances.csv"))
-	if now := c.waitForEqualDigests(); now.JournalLength != entries {
+	if now := c.status(); now.JournalLength != entries {
 		t.Errorf("the second import took the journal from %d to %d entries", entries, now.JournalLength)
 	}
+	c.waitForEqualDigests()
 }
 
 func TestFlagsReportsAndExitCodes(t *testing.T) {
