@@ -113,6 +113,7 @@ func (c config) command(ctx context.Context) *exec.Cmd {
 	dev.Env = append(dev.Env, "BALLAST_DEV_STOP_ON_EOF=1")
 	dev.Cancel = func() error { return dev.Process.Signal(os.Interrupt) }
 	dev.WaitDelay = patience
+	dev.SysProcAttr = endWithParent()
 	return dev
 }
 

@@ -41,6 +41,13 @@ func TestTheClockOutlivesTheLeader(t *testing.T) {
 }
 
 func TestTheClusterEndsWithAKilledTest(t *testing.T) {
+	checkEndWithKilledTest(t, func() string { return testbuild.Programs(t, "ballast", "ballastd") })
+}
+
+// checkEndWithKilledTest runs the test again in a process that starts a cluster and kills itself.
+// build returns the folder with the programs.
+func checkEndWithKilledTest(t *testing.T, build func() string) {
+	t.Helper()
 	const variable = "BALLASTTEST_PROGRAMS"
 	if programs := os.Getenv(variable); programs != "" {
 		fmt.Println(Start(t, WithPrograms(programs)).dir)
@@ -51,7 +58,7 @@ func TestTheClusterEndsWithAKilledTest(t *testing.T) {
 		t.Fatal(self.Kill())
 	}
 	victim := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
-	victim.Env = append(victim.Environ(), variable+"="+testbuild.Programs(t, "ballast", "ballastd"))
+	victim.Env = append(victim.Environ(), variable+"="+build())
 	out, err := victim.Output()
 	dir, _, _ := strings.Cut(string(out), "\n")
 	if victim.ProcessState.ExitCode() != -1 || !filepath.IsAbs(dir) {
