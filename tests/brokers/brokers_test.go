@@ -184,7 +184,10 @@ func (n natsServer) connect() jetstream.JetStream {
 // withStream creates or changes the stream.
 func (n natsServer) withStream(config jetstream.StreamConfig) natsServer {
 	n.t.Helper()
-	config.Name, config.Subjects = "BALLAST", []string{"ballast.*"}
+	config.Name = "BALLAST"
+	if config.Subjects == nil {
+		config.Subjects = []string{"ballast.*"}
+	}
 	_, err := n.connect().CreateOrUpdateStream(n.t.Context(), config)
 	must(n.t, err)
 	return n
@@ -201,7 +204,11 @@ func (n natsServer) read() (all []message) {
 		batch, err := consumer.Fetch(min(1000, count-len(all)))
 		must(n.t, err)
 		for m := range batch.Messages() {
-			all = append(all, message{m.Headers().Get(jetstream.MsgIDHeader), strings.TrimPrefix(m.Subject(), "ballast."), string(m.Data())})
+			id := m.Headers().Get("event-id")
+			if own := m.Headers().Get(jetstream.MsgIDHeader); own != id && strings.Count(m.Subject(), ".") == 1 {
+				n.t.Fatalf("the event %s has the id %s, although the sink has the stream to itself", id, own)
+			}
+			all = append(all, message{id, strings.TrimPrefix(m.Subject(), "ballast."), string(m.Data())})
 		}
 		must(n.t, batch.Error())
 	}

@@ -50,6 +50,7 @@ func TestOneCluster(t *testing.T) {
 		"events": testEvents, "flags": testFlags, "missing": testMissing,
 		"kafka-login": testKafkaLogin, "kafka-too-large": testKafkaTooLarge, "kafka-acknowledgement": testKafkaAcknowledgement,
 		"nats-login": testNATSLogin, "nats-credentials": testNATSCredentials, "nats-too-large": testNATSTooLarge,
+		"nats-shared": testSharedStream, "nats-full": testFullStream,
 	} {
 		t.Run(name, func(t *testing.T) { test(b.in(t)) })
 	}

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/nats-io/nkeys"
 
+	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/workers/broker"
 )
 
@@ -25,7 +27,13 @@ const (
 	serverTimeout = 5 * time.Second
 	// wrongLastID is the server's code for a message whose predecessor is not the stream's last.
 	wrongLastID jetstream.ErrorCode = 10070
+	// idInProcess is the server's code for errNotStored.
+	idInProcess jetstream.ErrorCode = 10158
+	// replicationTime is ample time for a stream to store a message on its replicas.
+	replicationTime = time.Second
 )
+
+var errNotStored = errors.New("the stream knows the id, but has not stored the message")
 
 // Config says where messages go.
 type Config struct {
@@ -90,7 +98,7 @@ func (c *Config) Dial(ctx context.Context) (broker.Connection, error) {
 	if err != nil {
 		return nil, cmp.Or(c.refusal(err), broker.ExplainDial(err))
 	}
-	open := &connection{config: c, server: server, broken: broken}
+	open := &connection{config: c, server: server, broken: broken, window: 1}
 	if err := open.findStream(ctx); err != nil {
 		server.Close()
 		return nil, cmp.Or(c.refusal(err), err)
@@ -147,6 +155,13 @@ type connection struct {
 	server *nats.Conn
 	js     jetstream.JetStream
 	stream string
+	// idSuffix sets this sink's ids apart in a stream that also takes other subjects. The stream
+	// would otherwise drop an event as a repeat if another sink has sent that event.
+	idSuffix string
+	// renamed counts, by the event's id, how often rename has given a message another id.
+	renamed map[string]int
+	// window is how many messages may be in flight. It grows while the stream stores them all.
+	window int
 	// broken ends when the connection is lost, or when the server reports an error outside a reply.
 	broken context.Context
 }
@@ -166,38 +181,85 @@ func (c *connection) findStream(ctx context.Context) (err error) {
 	if err != nil {
 		return fmt.Errorf("the stream for %s.* cannot be looked up: %w", c.config.Subject, cmp.Or(context.Cause(c.broken), err))
 	}
-	if settings := stream.CachedInfo().Config; settings.Storage != jetstream.FileStorage || settings.NoAck {
-		return broker.Refusef("the stream %s could lose entries: create it with file storage and with acknowledgements", c.stream)
+	settings := stream.CachedInfo().Config
+	if settings.Storage != jetstream.FileStorage || settings.NoAck || settings.PersistMode == jetstream.AsyncPersistMode {
+		return broker.Refusef("the stream %s could lose entries: create it with file storage, acknowledgements and the default persist mode",
+			c.stream)
+	}
+	if subjects := strings.Join(settings.Subjects, " "); subjects != c.config.Subject+".*" && subjects != c.config.Subject+".>" {
+		c.idSuffix = "@" + c.config.Subject
 	}
 	return nil
 }
 
 // Publish implements broker.Connection. Each message names the one before it, so if the stream
 // refuses or misses one, it also refuses the rest of the batch.
-func (c *connection) Publish(ctx context.Context, batch []broker.Message) (int, error) {
-	var answers []jetstream.PubAckFuture
-	var unsent error
-	for i, m := range batch {
-		header := nats.Header{jetstream.MsgIDHeader: {m.ID}, jetstream.ExpectedStreamHeader: {c.stream}}
-		if i > 0 {
-			header[jetstream.ExpectedLastMsgIDHeader] = []string{batch[i-1].ID}
+func (c *connection) Publish(ctx context.Context, batch []broker.Message) (acknowledged int, err error) {
+	batch = batch[:min(len(batch), c.window)]
+	answers, unsent := c.send(batch)
+	var blocked []broker.Message
+	for i, answer := range answers {
+		switch err := c.await(ctx, answer); {
+		case err == nil && i == acknowledged:
+			acknowledged++
+			delete(c.renamed, batch[i].ID)
+		case errors.Is(err, errNotStored), codeOf(err) == idInProcess:
+			blocked = append(blocked, batch[i])
+		case i == acknowledged && codeOf(err) != wrongLastID, err != nil && codeOf(err) == 0: // without a code, it is no refusal
+			return acknowledged, c.explain(err, batch[acknowledged])
+		}
+	}
+	if unsent != nil && acknowledged == len(answers) {
+		return acknowledged, c.explain(unsent, batch[acknowledged])
+	}
+	if acknowledged == len(batch) {
+		c.window = max(c.window, 2*len(batch))
+	} else if len(blocked) == 0 { // another message came between two of the batch
+		c.window = max(1, acknowledged)
+	}
+	return acknowledged, c.rename(ctx, blocked)
+}
+
+// send sends messages until one cannot be sent.
+func (c *connection) send(batch []broker.Message) (answers []jetstream.PubAckFuture, err error) {
+	var previous []string
+	for _, m := range batch {
+		id := []string{c.messageID(m)}
+		header := nats.Header{"event-id": {m.ID}, jetstream.MsgIDHeader: id, jetstream.ExpectedStreamHeader: {c.stream}}
+		if previous != nil {
+			header[jetstream.ExpectedLastMsgIDHeader] = previous
 		}
 		answer, err := c.js.PublishMsgAsync(&nats.Msg{Subject: c.subject(m), Header: header, Data: m.Body}, jetstream.WithRetryAttempts(0))
 		if err != nil {
-			unsent = err
-			break
+			return answers, err
 		}
 		answers = append(answers, answer)
+		previous = id
 	}
-	for i, answer := range answers {
-		if err := c.await(ctx, answer); err != nil {
-			return i, c.explain(err, batch[i])
-		}
+	return answers, nil
+}
+
+// messageID returns the id by which the stream drops repeats. Every process comes to the same id.
+func (c *connection) messageID(m broker.Message) string {
+	if times := c.renamed[m.ID]; times > 0 {
+		return m.ID + c.idSuffix + "/" + strconv.Itoa(times)
 	}
-	if unsent != nil {
-		return len(answers), c.explain(unsent, batch[len(answers)])
+	return m.ID + c.idSuffix
+}
+
+// rename gives other ids to messages that the stream knows but has not stored. A stream with
+// replicas remembers the id of a message that it has refused, and would block that message for the
+// whole duplicate window. The first call only waits, because an earlier connection's copies may
+// still be on their way to the replicas.
+func (c *connection) rename(ctx context.Context, blocked []broker.Message) error {
+	if len(blocked) > 0 && c.renamed == nil {
+		c.renamed = map[string]int{}
+		return wait.For(ctx, replicationTime)
 	}
-	return len(batch), nil
+	for _, m := range blocked {
+		c.renamed[m.ID]++
+	}
+	return nil
 }
 
 func (c *connection) subject(m broker.Message) string { return c.config.Subject + "." + m.Kind }
@@ -206,7 +268,7 @@ func (c *connection) await(ctx context.Context, answer jetstream.PubAckFuture) e
 	select {
 	case ack := <-answer.Ok():
 		if ack.Sequence == 0 { // some servers of 2.10 answer so for a repeat whose first copy they may never store
-			return errors.New("it knows the id, but has not stored the message")
+			return errNotStored
 		}
 		return nil
 	case err := <-answer.Err():
@@ -218,19 +280,21 @@ func (c *connection) await(ctx context.Context, answer jetstream.PubAckFuture) e
 	}
 }
 
+// codeOf returns the code with which the stream has refused a message, or 0.
+func codeOf(err error) jetstream.ErrorCode {
+	if refused, is := errors.AsType[*jetstream.APIError](err); is {
+		return refused.ErrorCode
+	}
+	return 0
+}
+
 // explain describes why a message was not acknowledged.
 func (c *connection) explain(err error, m broker.Message) error {
-	var code jetstream.ErrorCode
-	if refused, is := errors.AsType[*jetstream.APIError](err); is {
-		code = refused.ErrorCode
-	}
 	switch {
 	case errors.Is(err, nats.ErrMaxPayload):
 		return fmt.Errorf("%w for the server: raise its max_payload, and start the sink again", broker.ErrTooLarge)
-	case code == jetstream.JSErrCodeStreamMessageExceedsMaximum:
+	case codeOf(err) == jetstream.JSErrCodeStreamMessageExceedsMaximum:
 		return fmt.Errorf("%w for the stream %s: raise its max_msg_size, and start the sink again", broker.ErrTooLarge, c.stream)
-	case code == wrongLastID:
-		return fmt.Errorf("another publisher has written to the stream %s: give this sink a stream of its own", c.stream)
 	case errors.Is(err, jetstream.ErrNoStreamResponse):
 		return fmt.Errorf("no stream answers for the subject %s: check that %s takes it and has a leader", c.subject(m), c.stream)
 	}
