@@ -17,7 +17,9 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -33,6 +35,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/childproc"
 	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -50,7 +53,7 @@ func TestOneCluster(t *testing.T) {
 		"events": testEvents, "flags": testFlags, "missing": testMissing,
 		"kafka-login": testKafkaLogin, "kafka-too-large": testKafkaTooLarge, "kafka-acknowledgement": testKafkaAcknowledgement,
 		"nats-login": testNATSLogin, "nats-credentials": testNATSCredentials, "nats-too-large": testNATSTooLarge,
-		"nats-shared": testSharedStream, "nats-full": testFullStream,
+		"nats-shared": testSharedStream, "nats-full": testFullStream, "kafka-librdkafka": testLibrdkafka,
 	} {
 		t.Run(name, func(t *testing.T) { test(b.in(t)) })
 	}
@@ -251,6 +254,17 @@ func testKafkaAcknowledgement(b *bank) {
 	}
 	failing.Store(false)
 	b.wantBooks(to, b.awaitSaved(name))
+}
+
+// testLibrdkafka publishes to librdkafka's mock cluster, which shares no code with the producer.
+func testLibrdkafka(b *bank) {
+	args := []string{"-C", "-b", newServer(b.t).address(), "-X", "test.mock.num.brokers=1", "-t", "ballast", "-d", "mock"}
+	mock := start(b.t, childproc.Spec{Path: program(b.t, "kcat"), Args: args})
+	mock.awaitOutput("Received MetadataRequest")
+	port, err := strconv.Atoi(regexp.MustCompile(`replaced with 127.0.0.1:(\d+)`).FindStringSubmatch(mock.output())[1])
+	must(b.t, err)
+	to := kafkaServer{&server{t: b.t, port: port}}
+	b.wantBooks(to, b.wantWork(to, "librdkafka"))
 }
 
 func testNATSLogin(b *bank) {

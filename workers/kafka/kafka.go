@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 	"github.com/twmb/franz-go/pkg/sasl"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
@@ -90,11 +91,15 @@ func (c *Config) Dial(ctx context.Context) (broker.Connection, error) {
 	if err != nil {
 		return nil, err
 	}
+	// librdkafka's mock cluster garbles its refusal of a newer ApiVersions request. Every broker knows
+	// this version, and the sink needs nothing of the newer ones.
+	versions := kversion.Stable()
+	versions.SetMaxKeyVersion(kmsg.ApiVersions.Int16(), 2)
 	// The producer is idempotent by default, so the broker drops the client's own retries.
 	options := []kgo.Opt{
 		kgo.SeedBrokers(strings.Split(c.Brokers, ",")...), kgo.ClientID("ballast"), kgo.DialTLSConfig(secure), kgo.DisableClientMetrics(),
 		kgo.DefaultProduceTopic(c.Topic), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.RequiredAcks(kgo.AllISRAcks()),
-		kgo.ManualFlushing(), kgo.MetadataMinAge(time.Second), kgo.RetryTimeout(retryTimeout),
+		kgo.ManualFlushing(), kgo.MetadataMinAge(time.Second), kgo.RetryTimeout(retryTimeout), kgo.MaxVersions(versions),
 		kgo.RecordDeliveryTimeout(broker.Timeout * 2 / 3), // comes first if it can, because its error names the cause
 	}
 	if c.SASL != "" {
