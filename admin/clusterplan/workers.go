@@ -1,6 +1,7 @@
 package clusterplan
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -47,8 +48,8 @@ var kinds = []kind{
 	{"webhook", "webhook", tlsauth.Reader, "sink webhook", "--name webhook --secret-file secret", true, checkURL},
 	{"topup", "topup", tlsauth.Writer, "topup worker", "--secret-file secret", true, checkURL},
 	{"postgres", "postgres", tlsauth.Reader, "sink postgres", "--create-if-missing", false, checkDatabase},
-	{"kafka", "kafka", tlsauth.Reader, "sink kafka", "--name kafka", false, checkBroker(kafka.Hosts)},
-	{"nats", "nats", tlsauth.Reader, "sink nats", "--name nats", false, checkBroker(nats.PlainHosts)},
+	{"kafka", "kafka", tlsauth.Reader, "sink kafka", "--name kafka", false, checkKafka},
+	{"nats", "nats", tlsauth.Reader, "sink nats", "--name nats", false, checkNATS},
 }
 
 // kindIndex returns a worker's place in kinds, or -1.
@@ -204,19 +205,49 @@ func checkDatabase(w Worker) error {
 	return nil
 }
 
-// checkBroker returns the check of a broker's addresses. Other machines need TLS.
-func checkBroker(hostsOf func(target string) ([]string, error)) func(Worker) error {
-	return func(w Worker) error {
-		hosts, err := hostsOf(w.Target)
-		if err == nil {
-			decided := tlsChoice.MatchString(w.Flags)
-			err = (&broker.Security{TLS: decided}).Check(hosts...)
-		}
-		if err != nil {
-			return fmt.Errorf("target: %w", err)
-		}
-		return nil
+func checkKafka(w Worker) error {
+	config := kafka.Config{Brokers: w.Target, Topic: cmp.Or(w.flag("topic"), "ballast"), SASL: w.flag("sasl"), Security: w.security()}
+	return cmp.Or(config.Check(), w.checkBrokerFiles())
+}
+
+func checkNATS(w Worker) error {
+	config := nats.Config{
+		URL: w.Target, Subject: cmp.Or(w.flag("subject"), "ballast"), CredentialsFile: w.flag("credentials-file"), Security: w.security(),
 	}
+	return cmp.Or(config.Check(), w.checkBrokerFiles())
+}
+
+// flag returns the value of one of the worker's flags, or "".
+func (w *Worker) flag(name string) (value string) {
+	words := strings.Fields(strings.ReplaceAll(w.Flags, "--"+name+"=", "--"+name+" "))
+	for i := 1; i < len(words); i++ {
+		if words[i-1] == "--"+name {
+			value = words[i]
+		}
+	}
+	return value
+}
+
+func (w *Worker) security() broker.Security {
+	return broker.Security{
+		TLS: tlsChoice.MatchString(w.Flags), Certificate: w.flag("broker-cert"), Key: w.flag("broker-key"),
+		User: w.flag("user"), PasswordFile: w.flag("password-file"),
+	}
+}
+
+// checkBrokerFiles returns an error if a flag names a file that the worker's directory will lack.
+// The error leaves the name out, in case somebody gave the secret in its place.
+func (w *Worker) checkBrokerFiles() error {
+	for _, flag := range []string{"password-file", "credentials-file", "broker-ca", "broker-cert", "broker-key"} {
+		name := w.flag(flag)
+		if name == "" || filepath.IsAbs(name) || slices.Contains(certificateFiles, filepath.Clean(name)) {
+			continue
+		}
+		if !slices.ContainsFunc(w.Paths, func(path string) bool { return filepath.Base(path) == filepath.Clean(name) }) {
+			return fmt.Errorf("the hosts would lack the file of --%s: add it to files, and give the flag its name without a folder", flag)
+		}
+	}
+	return nil
 }
 
 // readFiles reads the worker's files. Relative paths start at dir.

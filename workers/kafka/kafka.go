@@ -57,8 +57,8 @@ var mechanisms = map[string]func(user, password string) sasl.Mechanism{
 	},
 }
 
-// Hosts returns the hosts in a list of brokers.
-func Hosts(brokers string) (hosts []string, err error) {
+// hostsOf returns the hosts in a list of brokers.
+func hostsOf(brokers string) (hosts []string, err error) {
 	for address := range strings.SplitSeq(brokers, ",") {
 		host, port, _ := net.SplitHostPort(address) // both are empty after an error
 		if _, err := strconv.ParseUint(port, 10, 16); err != nil || host == "" || strings.ContainsAny(host, "/@ ") {
@@ -71,7 +71,7 @@ func Hosts(brokers string) (hosts []string, err error) {
 
 // Check returns an error if the configuration cannot work. It reads no file.
 func (c *Config) Check() error {
-	hosts, err := Hosts(c.Brokers)
+	hosts, err := hostsOf(c.Brokers)
 	switch {
 	case err != nil:
 		return fmt.Errorf("--brokers: %w", err)
@@ -113,6 +113,9 @@ func (c *Config) Dial(ctx context.Context) (broker.Connection, error) {
 		client.Close()
 		if c.SASL != "" && errors.Is(err, io.EOF) { // some brokers answer a wrong password so
 			return nil, broker.Refusef("the broker closed the connection: check --tls and the login: %w", err)
+		}
+		if secure != nil && errors.Is(err, context.DeadlineExceeded) { // without TLS, a broker may wait for the rest of a request
+			err = fmt.Errorf("check that it runs, and that it uses TLS at this address: %w", err)
 		}
 		return nil, cmp.Or(c.refusal(err), broker.ExplainDial(err))
 	}

@@ -52,9 +52,9 @@ var subjectPrefix = regexp.MustCompile(`^[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*$`)
 // maxSubject limits Config.Subject, in bytes.
 const maxSubject = 200
 
-// PlainHosts returns the hosts in a list of servers whose URL does not ask for TLS. No error
+// plainHosts returns the hosts in a list of servers whose URL does not ask for TLS. No error
 // repeats a URL, because it may have a password.
-func PlainHosts(servers string) (hosts []string, err error) {
+func plainHosts(servers string) (hosts []string, err error) {
 	for server := range strings.SplitSeq(servers, ",") {
 		switch u, err := url.Parse(server); {
 		case err != nil || u.Hostname() == "" || u.Scheme != "nats" && u.Scheme != "tls":
@@ -70,7 +70,7 @@ func PlainHosts(servers string) (hosts []string, err error) {
 
 // Check returns an error if the configuration cannot work. It reads no file.
 func (c *Config) Check() error {
-	hosts, err := PlainHosts(c.URL)
+	hosts, err := plainHosts(c.URL)
 	switch {
 	case err != nil:
 		return fmt.Errorf("--url: %w", err)
