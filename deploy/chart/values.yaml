@@ -114,7 +114,7 @@ archive:
     identitySecret: "" # if the archive is encrypted: a Secret with the key `identity`
 
 # Sinks by name: with `connect` for PostgreSQL, `url` for webhooks, `kafka` for its brokers, or `nats` for its servers.
-# Each also takes args, env, envFrom, volumes, volumeMounts and resources.
+# With `replicas: 2`, one pod stands by. Each also takes args, env, envFrom, volumes, volumeMounts and resources.
 sinks: {}
 #  books:
 #    connect: host=postgres dbname=billing user=ballast

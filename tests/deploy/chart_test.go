@@ -30,7 +30,7 @@ var everything = []string{
 	"archive.enabled=true", "archive.target=s3://bucket/ballast", "archive.secret=s3", "archive.verify.identitySecret=age",
 	"sinks.books.connect=host=db", "workers.cards.image=example.com/cards", "monitoring.enabled=true", "monitoring.dashboard.enabled=true",
 	"sinks.mail.url=https://shop.example/events", "workers.pay.processor=https://shop.example/pay",
-	"sinks.events.kafka=kafka:9093", "sinks.fraud.nats=tls://nats:4222",
+	"sinks.events.kafka=kafka:9093", "sinks.fraud.nats=tls://nats:4222", "sinks.fraud.replicas=2",
 }
 
 var certManager = []string{"tls.certManager.enabled=true", "tls.certManager.issuerRef.name=ca", "clusterId=" + testCluster}
@@ -162,6 +162,9 @@ func TestChartRunsSinksAndWorkers(t *testing.T) {
 		if got := strings.Join(objects["Deployment/ballast-"+name].Spec.Template.Spec.Containers[0].Command, " "); got != want {
 			t.Errorf("%s runs %q, want %q", name, got, want)
 		}
+	}
+	if replicas := objects["Deployment/ballast-sink-fraud"].Spec.Replicas; replicas != 2 {
+		t.Errorf("a sink with a standby has %d replicas", replicas)
 	}
 	if objects["ServiceMonitor/ballast-sink-mail"].Kind == "" {
 		t.Error("the webhook sink is not scraped")
