@@ -242,7 +242,8 @@ func testKafkaAcknowledgement(b *bank) {
 		requests.Add(1)
 		return nil, errors.New("hang up"), failing.Load()
 	})
-	_, name := b.startSink(to, "acknowledgement", "--lease=1s")
+	sink, name := b.startSink(to, "acknowledgement", "--lease=1s")
+	sink.awaitOutput("no acknowledgement for 5s")
 	until(b.t, "the sink retries", func(context.Context) error {
 		if requests.Load() < 3 {
 			return errors.New("not yet")

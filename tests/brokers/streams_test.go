@@ -78,7 +78,8 @@ func TestReplicatedStream(t *testing.T) {
 	until(t, "the stream is created", func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 		defer cancel()
-		_, err := js.CreateStream(ctx, jetstream.StreamConfig{Name: "BALLAST", Subjects: []string{"ballast.>"}, Replicas: 3, Duplicates: time.Hour})
+		config := jetstream.StreamConfig{Name: "BALLAST", Subjects: []string{"ballast.>"}, Replicas: 3, Duplicates: time.Hour}
+		_, err := js.CreateStream(ctx, config)
 		return err
 	})
 	part := subjectOf{to, "events"}

@@ -64,9 +64,9 @@ func (s *Sink) isBehind(now time.Time) bool {
 
 func checkEventSink(c *diagnosis, s *Sink) {
 	if s.isBehind(c.At) {
-		who := "webhook sink " + s.Webhook
+		who, receiver := "webhook sink "+s.Webhook, "receiver"
 		if s.Broker != "" {
-			who = "sink " + s.Broker
+			who, receiver = "sink "+s.Broker, "broker"
 		}
 		what := fmt.Sprintf("the %s at %s is %d entries behind", who, s.Address, s.Behind)
 		if s.LastError != "" {
@@ -74,7 +74,7 @@ func checkEventSink(c *diagnosis, s *Sink) {
 		}
 		c.add(Finding{
 			Check: "sink-behind", Severity: Warning, What: what,
-			Do: "check its receiver and its log: it keeps trying by itself", DoNot: "do not move its position: that skips events",
+			Do: "check its " + receiver + " and its log: it keeps trying by itself", DoNot: "do not move its position: that skips events",
 		})
 	}
 	if s.Failed > 0 {

@@ -24,6 +24,8 @@ const (
 	// stopTimeout is how long a sink that stops still waits for that acknowledgement, so that the
 	// next process repeats nothing.
 	stopTimeout = 3 * time.Second
+	// overdue is when the status begins to name that wait as a problem.
+	overdue = 5 * time.Second
 	// Pauses while the broker accepts nothing.
 	firstPause = 100 * time.Millisecond
 	maxPause   = 5 * time.Second
@@ -70,7 +72,7 @@ func Run(ctx context.Context, cluster workers.SinkCluster, c workers.SinkConfig,
 		return err
 	}
 	if err != nil && ctx.Err() == nil {
-		c.Logger.Warn("waiting for the broker", "error", err)
+		c.Logger.Warn("the sink starts without the broker, and entries will wait for it", "error", err)
 	}
 	return workers.RunSink(ctx, cluster, c, func(t *workers.Turn) workers.Delivery { return &delivery{Turn: t, publisher: p} })
 }

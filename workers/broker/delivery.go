@@ -12,6 +12,8 @@ import (
 	"github.com/ballastdb/ballast/workers"
 )
 
+var errOverdue = fmt.Errorf("the broker has sent no acknowledgement for %s: check that it runs and has a quorum", overdue)
+
 // delivery publishes while this process holds the lease.
 type delivery struct {
 	*workers.Turn
@@ -21,6 +23,8 @@ type delivery struct {
 	// pause is the wait after the last failure, and ends at retryAt. It is 0 while the broker works.
 	pause   time.Duration
 	retryAt time.Time
+	// sentAt is when the last batch was sent.
+	sentAt time.Time
 }
 
 // Add implements workers.Delivery.
@@ -33,6 +37,13 @@ func (d *delivery) Add(entries []*ballastv1.Entry) {
 // Send implements workers.Delivery.
 func (d *delivery) Send(ctx context.Context) time.Time {
 	d.Status.Broker.Pending, d.Status.Waiting = len(d.pending), d.pause > 0
+	if d.InFlight() > 0 && !d.Status.Waiting {
+		if time.Since(d.sentAt) < overdue {
+			return d.sentAt.Add(overdue)
+		}
+		d.Status.Waiting = true
+		d.NoteError("waiting for the broker", errOverdue, "entry", d.pending[0].Sequence)
+	}
 	if d.InFlight() > 0 || len(d.pending) == 0 {
 		return time.Time{}
 	}
@@ -42,8 +53,9 @@ func (d *delivery) Send(ctx context.Context) time.Time {
 	batch := d.pending[:min(len(d.pending), maxBatch)]
 	var acknowledged int
 	var err error
+	d.sentAt = time.Now()
 	d.Go(func() { acknowledged, err = d.publisher.publish(ctx, batch) }, func() { d.finish(ctx, acknowledged, err) })
-	return time.Time{}
+	return d.sentAt.Add(overdue)
 }
 
 func (d *delivery) finish(ctx context.Context, acknowledged int, err error) {
