@@ -2,6 +2,7 @@ package brokers
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log"
 	"os"
@@ -210,7 +211,9 @@ func (n natsServer) read() (all []message) {
 			}
 			all = append(all, message{id, strings.TrimPrefix(m.Subject(), "ballast."), string(m.Data())})
 		}
-		must(n.t, batch.Error())
+		if !errors.Is(batch.Error(), nats.ErrNoResponders) { // a cluster takes a moment to route to a new consumer
+			must(n.t, batch.Error())
+		}
 	}
 	return all
 }
