@@ -247,11 +247,11 @@ func (q *chargeQueue) finish(p *pendingCharge, charge Charge) {
 	}
 }
 
-// round tries one charge, and then the others, until one meets an outage.
-func (q *chargeQueue) round(ctx context.Context, charges []*pendingCharge) {
+// round tries one charge, and then the others, until one meets an outage. It returns false then.
+func (q *chargeQueue) round(ctx context.Context, charges []*pendingCharge) bool {
 	timeout := q.client.config.timeout
 	if len(charges) == 0 || isOutage(q.try(ctx, charges[0], timeout).Err) {
-		return
+		return len(charges) == 0
 	}
 	var tries errgroup.Group
 	var down atomic.Bool
@@ -265,6 +265,7 @@ func (q *chargeQueue) round(ctx context.Context, charges []*pendingCharge) {
 		})
 	}
 	_ = tries.Wait() // none returns an error
+	return !down.Load()
 }
 
 // drain ends the meters' steps, makes a last round, and reports what would be lost.
@@ -273,7 +274,10 @@ func (q *chargeQueue) drain() {
 	q.stop()
 	q.mu.Unlock()
 	q.running.Wait()
-	q.round(context.Background(), q.list(anyCharge))
+	// Refunds come last, because their charges may be pending too.
+	if q.round(context.Background(), q.list(func(p *pendingCharge) bool { return p.Hold != holdRefund })) {
+		q.round(context.Background(), q.list(func(p *pendingCharge) bool { return p.Hold == holdRefund }))
+	}
 	q.mu.Lock()
 	q.closed = true
 	q.mu.Unlock()

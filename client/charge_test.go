@@ -36,6 +36,7 @@ func TestDeliveredWorkIsChargedOnce(t *testing.T) {
 		"a meter stops in an outage":                meterInAnOutage,
 		"a meter does not run into a cap":           meterUnderACap,
 		"a refund outlasts an outage":               refundInAnOutage,
+		"closing sends a refund after its charge":   refundAtClose,
 		"a cap of 0 lets running work pay":          suspended,
 	} {
 		t.Run(name, func(t *testing.T) { test(newCustomer(t, cluster)) })
@@ -322,6 +323,25 @@ func refundInAnOutage(u *customer) {
 	}
 	_, err = c.QueueRefund(u.Context(), job, -1)
 	wantErr(u.T, err, client.ErrInvalid)
+}
+
+// The client closes as soon as the outage is over, so its last round has charges and their refunds.
+func refundAtClose(u *customer) {
+	c := u.connect()
+	u.setDown(true)
+	for i := range 10 {
+		job := fmt.Sprint("job", i)
+		_, err := c.Charge(u.Context(), u.account, 5, u.id(job))
+		wantErr(u.T, err, nil)
+		_, err = c.QueueRefund(u.Context(), u.account+job, 4)
+		wantErr(u.T, err, nil)
+	}
+	u.setDown(false)
+	wantErr(u.T, c.Close(), nil)
+	if stats := c.ChargeStats(); stats.Uncharged != 0 {
+		u.Fatalf("%d refunds were given up", stats.Uncharged)
+	}
+	u.settles(c, 10, 0)
 }
 
 func TestARefundEndsWhenItsChargeCannotArrive(t *testing.T) {

@@ -148,6 +148,17 @@ def test_a_refund_outlasts_an_outage_and_waits_for_its_charge(
     assert not list(tmp_path.iterdir())
 
 
+def test_closing_sends_a_refund_after_its_charge(proxy: Proxy, client: Ballast, alice: str) -> None:
+    lost: list[ballast.Charge] = []
+    fail_with(proxy, 401, "unauthenticated")
+    with Ballast(proxy.url, on_uncharged=lost.append) as worker:
+        for job in (f"{alice}-job-{n}" for n in range(10)):
+            assert worker.queue_refund(job, amount="0.40").pending
+            assert worker.charge(alice, "0.50", id=job).pending
+        recover(proxy)
+    assert (lost, client.get_account(alice).posted) == ([], Decimal("9.00"))
+
+
 def test_a_refund_ends_when_its_charge_cannot_arrive(
     cluster: Cluster, client: Ballast, alice: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:

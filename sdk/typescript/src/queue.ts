@@ -265,7 +265,10 @@ export class Queue {
   async #sendDeferred(isLast: boolean): Promise<void> {
     const sendsAll = isLast || this.outage.isOn; // any try can show the end of an outage
     for (const tried = new Set<Kept>(); ; ) {
-      const rest = this.#deferred().filter((kept) => !tried.has(kept) && (sendsAll || kept.wait?.isDue !== false));
+      const due = this.#deferred().filter((kept) => !tried.has(kept) && (sendsAll || kept.wait?.isDue !== false));
+      const untried = new Set<string | undefined>(due.map(({ bill }) => bill.id));
+      const ready = due.filter(({ charge }) => !untried.has(charge.refundOf)); // a refund goes after its charge
+      const rest = ready.length > 0 ? ready : due;
       const some = tried.size > 0 ? rest.slice(0, atOnce) : rest.splice(Math.floor(Math.random() * rest.length), 1);
       for (const kept of some) tried.add(kept);
       await Promise.allSettled(some.map((kept) => this.#try(kept)));

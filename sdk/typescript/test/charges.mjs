@@ -123,6 +123,21 @@ test("a refund outlasts an outage, and waits for its charge", async (t) => {
   assert.deepEqual(readdirSync(chargesDir), []);
 });
 
+test("closing sends a refund after its charge", async (t) => {
+  warnings(t);
+  let isAway = true;
+  const { url } = await proxy(t, (x) => (isAway ? x.problem(401, "unauthenticated") : x.pass()));
+  const [account, lost] = [await funded(), []];
+  const worker = new Ballast({ url, onUncharged: ({ id }) => lost.push(id) });
+  for (let n = 0; n < 10; n++) {
+    assert.ok((await worker.queueRefund(`${account}-${n}`, { amount: "0.40" })).pending);
+    assert.ok((await worker.charge(account, "0.50", { id: `${account}-${n}` })).pending);
+  }
+  isAway = false;
+  await worker.close();
+  assert.deepEqual([lost, await available(account)], [[], "99.00"]);
+});
+
 test("a refund ends when its charge cannot arrive", async (t) => {
   const [count, account, lost] = [warnings(t), await funded(), []];
   const worker = new Ballast({ url: cluster.url, onUncharged: ({ refundOf, uncharged }) => lost.push([refundOf, uncharged]) });

@@ -244,6 +244,8 @@ class Queue:
         tried: set[str] = set()
         due_by = math.inf if is_last or self.outage.is_on else time.monotonic()  # any try can show an outage's end
         while rest := [kept for kept in self._deferred() if kept.bill.id not in tried and kept.wait.next_try <= due_by]:
+            untried = {kept.bill.id for kept in rest}  # a refund goes after its charge
+            rest = [kept for kept in rest if kept.charge.refund_of not in untried] or rest
             some = rest[:AT_ONCE] if tried else [random.choice(rest)]
             tried.update(kept.bill.id for kept in some)
             await asyncio.gather(*map(self._try, some))
