@@ -37,6 +37,7 @@ func TestDeliveredWorkIsChargedOnce(t *testing.T) {
 		"a meter does not run into a cap":           meterUnderACap,
 		"a refund outlasts an outage":               refundInAnOutage,
 		"closing sends a refund after its charge":   refundAtClose,
+		"a refund is tried again at one instant":    refundAtOneInstant,
 		"a cap of 0 lets running work pay":          suspended,
 	} {
 		t.Run(name, func(t *testing.T) { test(newCustomer(t, cluster)) })
@@ -342,6 +343,27 @@ func refundAtClose(u *customer) {
 		u.Fatalf("%d refunds were given up", stats.Uncharged)
 	}
 	u.settles(c, 10, 0)
+}
+
+// A test clock gives the tries of a queued refund the same time, until somebody advances it.
+func refundAtOneInstant(u *customer) {
+	c := u.connect()
+	hold := u.hold(c, 70, u.id("job"))
+	try := func(want error) {
+		known, err := c.Operation(u.Context(), hold.ID())
+		wantErr(u.T, err, nil)
+		now := client.WithIssuedAt(time.Unix(0, known.GetState().GetLogTime()))
+		for range 2 {
+			_, err := c.Refund(u.Context(), hold.ID(), u.id("refund"), client.WithRetryRefused(), now)
+			wantErr(u.T, err, want)
+		}
+	}
+	try(client.ErrUnknownEntry)
+	u.cluster.Advance(time.Second)
+	try(client.ErrUnknownEntry)
+	u.charge(hold, 70)
+	try(nil)
+	u.settles(c, 0, 0)
 }
 
 func TestARefundEndsWhenItsChargeCannotArrive(t *testing.T) {

@@ -25,7 +25,15 @@ func (c *Client) retryRefused(ctx context.Context, ops []*ballastv1.Operation, r
 		for to < len(ops) && ops[to-1].GetLinked() {
 			to++
 		}
-		if wantsNextAttempt(ops[from:to], results[from:to]) {
+		if to == from+1 && ops[from].GetRetryRefused() && results[from].GetCode() == ballastv1.ResultCode_RESULT_CODE_SUPERSEDED {
+			// An earlier call had the same issued_at, as on a test clock. The answer lacks its attempt.
+			known, err := c.Operation(ctx, ops[from].GetId())
+			if err != nil {
+				return nil, partlyAnswered(ops, err)
+			}
+			ops[from].Attempt = known.GetResult().GetAttempt() + 1
+			again, places = append(again, ops[from]), append(places, from)
+		} else if wantsNextAttempt(ops[from:to], results[from:to]) {
 			for i := from; i < to; i++ {
 				ops[i].Attempt = results[i].GetAttempt() + 1
 				again, places = append(again, ops[i]), append(places, i)
