@@ -160,7 +160,8 @@ func tellEffect(a *cli.App, op *ballastv1.Operation, view *operationView) {
 			a.Note("%s", change.moneyInWords())
 		}
 	case op.GetSetAllowance() != nil && view.NextGrantAt != "":
-		a.Note("It granted no credit for the present period. The next grant comes with the next period.")
+		a.Note("It granted no credit for the present period. The next grant comes with the next period. " +
+			"If the present period has had less than the plan's amount, --now grants the rest.")
 	case op.GetRevokeGrant() != nil && len(view.Changes) > 0:
 		tellRevocation(a, view)
 	case op.GetChargeback() == nil:
@@ -178,7 +179,8 @@ func tellRevocation(a *cli.App, view *operationView) {
 	}
 	if change.Forfeited != "" {
 		a.Note("A refund ends the whole grant, so the customer has forfeited credit worth %s more. "+
-			"To give that back, make a new grant: ballast grant create", change.withCurrency(change.Forfeited))
+			"To return that money too, revoke the grant again with --refund. To give credit instead: ballast grant create --free",
+			change.withCurrency(change.Forfeited))
 	}
 	if view.OwedAgain != "" {
 		a.Note("The grant had paid debt. Of that debt, %s is owed again.", view.OwedAgain)
@@ -205,7 +207,7 @@ func tellPeriodChanges(a *cli.App, op *ballastv1.Operation, changes []*periodCha
 		a.Note("What it did to the present period cannot be read. Run the same command with %s, or see: ballast statement %s",
 			retryFlags(op), cli.ShellWord(subject(op)))
 	case len(changes) == 0:
-		a.Note("It moved no credit, so there is nothing to charge or refund for the present period.")
+		a.Note("It moved no credit, so there is nothing to charge or refund at present.")
 	}
 	for _, change := range changes {
 		a.Note("%s", change.inWords())
