@@ -25,8 +25,8 @@ type allowance struct {
 	old bool
 	// promised is the lowest amount in force since the newest period got its first grant.
 	promised int64
-	// ended is set once one of its plans was ended with prorating.
-	ended bool
+	// ended is when one of its plans was last ended with prorating, or 0.
+	ended int64
 	// prorated is when it was last prorated.
 	prorated int64
 	lapses   []lapse
@@ -167,7 +167,9 @@ func (j *Judge) followTakenBack(c *change, g *grant) {
 func (a *allowance) followEdit(e *format.Entry) {
 	t := e.More().Terms.Allowance
 	a.edited = true
-	a.ended = a.ended || t.Prorate && (t.Off || t.Schedule != a.terms.Schedule && a.terms.Amount > 0)
+	if t.Prorate && (t.Off || t.Schedule != a.terms.Schedule && a.terms.Amount > 0) {
+		a.ended = e.Time
+	}
 	if t.Off {
 		a.terms.Off = true
 		return
@@ -182,7 +184,7 @@ func (a *allowance) followEdit(e *format.Entry) {
 	a.repeated = !a.terms.Off && t.Amount == a.terms.Amount
 	a.terms = *t
 	a.promised = min(a.promised, t.Amount)
-	if t.Prorate || returns && a.ended {
+	if t.Prorate || returns && a.ended != 0 {
 		a.prorated = e.Time
 		for i := range a.periods {
 			a.periods[i].most = max(a.periods[i].most, t.Amount) + 1

@@ -216,3 +216,12 @@ func TestAGrantWhoseRefundBroughtDebtBackIsKept(t *testing.T) {
 		}
 	}
 }
+
+// Grants pay before cash, as they do for a charge. So the customer keeps the money that cannot end.
+func TestAnotherGrantPaysDebtThatComesBackBeforeCashDoes(t *testing.T) {
+	s := life{law: 13, version: newest, scale: 2}.live()
+	s.add(event{overdraws, 100}, event{spends, 60}, event{changes, 2}, event{paysIn, 150}, event{renews, 0}, event{failsToPay, 1})
+	if is := s.readings[0]; is.Plain() != 150*s.unit || is.Granted != 40*s.unit || len(s.found) > 0 {
+		t.Errorf("%s: %v", describe(&is), s.found)
+	}
+}

@@ -29,6 +29,8 @@ type debts struct {
 	owing []*outflow
 	// timedOut is the instant at which its last hold has timed out.
 	timedOut int64
+	// isOwedAgain means that a refund has brought debt back, and that nothing can have paid it yet.
+	isOwedAgain bool
 }
 
 // owed returns the least that the account owes for charges.
@@ -51,9 +53,10 @@ func (j *Judge) judgeMoney(c *change) {
 		together = e.Expires == c.timedOut
 		c.timedOut = e.Expires
 	}
-	if !together && !collects(e) && (c.amount != 0 || c.toPlain <= 0) {
+	if !together && !collects(e) && !c.isOwedAgain && (c.amount != 0 || c.toPlain <= 0) {
 		c.fitDebts(c.shortfallBefore)
 	}
+	c.isOwedAgain = bringsDebtBack(e) || c.isOwedAgain && e.More().Effect == nil // the refund's own entry has one
 	eased := max(0, c.shortfallBefore-c.shortfall())
 	var paid payers
 	switch {

@@ -117,7 +117,7 @@ func (j *Judge) judgeAllowanceEdit(a *account, t *format.AllowanceTerms, before,
 		most = t.Amount + taken
 	case t.Now, isNew && (taken > 0 || a.allowanceNamed(t.Name).isRefunded(is.End)):
 		most = t.Amount
-	case isNew && a.allowanceNamed(t.Name).ended: // it buys the rest of a cancelled period
+	case isNew && a.allowanceNamed(t.Name).ended >= is.Start: // it buys the rest of a cancelled period
 		most = t.Amount
 	}
 	if was.Number > 0 && is.Start == was.Start && is.End == was.End && after.Posted-before.Posted > most {
