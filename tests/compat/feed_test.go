@@ -73,7 +73,11 @@ func testOldReadersOfTheFeed(t *testing.T, r release) {
 		const progress = "SELECT schema_version, reread_after, callers_after, additions_after FROM ballast.position"
 		credittest.Same(t, "position", credittest.Rows(t, connect, progress), []string{"5   "})
 	}
-	refusal := map[release]string{v020: "expected 2", v030: "expected 3", v040: "expected 4"}[r] + ", schema ballast has 5"
+	if r == v050 {
+		must(t, sink(old, migrated)) // its tables are the newest
+		return
+	}
+	refusal := fmt.Sprintf("expected %d, schema ballast has 5", r.clusterVersion)
 	if err := sink(old, migrated); err == nil || !strings.Contains(err.Error(), refusal) {
 		t.Errorf("the old sink on migrated tables: %v", err)
 	}

@@ -36,8 +36,9 @@ var (
 	v020 = release{commit: "b7962bc2", clusterVersion: 2, lastEntry: time.Date(2026, 12, 26, 7, 37, 40, 0, time.UTC), backedUp: 36}
 	v030 = release{commit: "a8addf12", clusterVersion: 3, lastEntry: time.Date(2026, 12, 26, 19, 2, 10, 0, time.UTC), backedUp: 41}
 	v040 = release{commit: "86921c26", clusterVersion: 4, lastEntry: time.Date(2026, 12, 28, 14, 22, 26, 0, time.UTC), backedUp: 41}
+	v050 = release{commit: "86b9007e", clusterVersion: 5, lastEntry: time.Date(2026, 12, 29, 11, 37, 45, 0, time.UTC), backedUp: 41}
 
-	releases = []release{v010, v020, v030, v040}
+	releases = []release{v010, v020, v030, v040, v050}
 )
 
 // eachRelease runs a subtest for each release.
