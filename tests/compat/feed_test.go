@@ -11,6 +11,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/testing/pgtest"
+	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	"github.com/ballastdb/ballast/tests/internal/credittest"
 )
@@ -88,6 +89,7 @@ const sinkTables = "ledgers accounts holds top_ups entries grants grant_parts al
 // TestSinkWithoutCallers lets the sink of 0.3.0 write entries of cluster version 4. This build then
 // migrates its tables, which must become equal to new ones.
 func TestSinkWithoutCallers(t *testing.T) {
+	slow.Test(t)
 	server := pgtest.Start(t)
 	old, current := v030.programs(t), newPrograms(t)
 	cluster := testcluster.Start(t, testcluster.Options{Members: 1, Program: current.ballastd(), Clock: credittest.Start})

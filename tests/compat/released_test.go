@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/testing/testbuild"
 )
 
@@ -41,6 +42,17 @@ var (
 	releases = []release{v010, v020, v030, v040, v050}
 )
 
+// releasesFrom returns first and the later releases. Those between the oldest and the newest belong
+// to the slow tier.
+func releasesFrom(first release) (chosen []release) {
+	for _, r := range releases[slices.Index(releases, first):] {
+		if slow.Enabled() || r == releases[0] || r == releases[len(releases)-1] {
+			chosen = append(chosen, r)
+		}
+	}
+	return chosen
+}
+
 // eachRelease runs a subtest for each release.
 func eachRelease(t *testing.T, test func(t *testing.T, r release)) {
 	t.Helper()
@@ -51,7 +63,7 @@ func eachRelease(t *testing.T, test func(t *testing.T, r release)) {
 func eachReleaseFrom(t *testing.T, first release, test func(t *testing.T, r release)) {
 	t.Helper()
 	parallel(t)
-	for _, r := range releases[slices.Index(releases, first):] {
+	for _, r := range releasesFrom(first) {
 		t.Run(r.commit, func(t *testing.T) {
 			parallel(t)
 			test(t, r)
