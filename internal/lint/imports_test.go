@@ -193,8 +193,8 @@ var rules = []rule{
 		why: "the command line is one more client",
 	},
 	{
-		folder: "", except: []string{"cmd", "tests", "tools"}, direct: true, paths: []string{"github.com/spf13"},
-		why: "only cmd/ parses flags: other packages take options and return results",
+		folder: "", except: []string{"cmd", "tests", "tools"}, direct: true, paths: []string{"github.com/spf13/cobra"},
+		why: "only cmd/ has commands: other packages take options and return results",
 	},
 	{
 		folder: "cmd/ballast/internal", direct: true, folders: commands[1:],
