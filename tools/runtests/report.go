@@ -42,11 +42,12 @@ type report struct {
 // testID names a test. Without a test, it stands for the package as a whole.
 type testID struct{ pkg, test string }
 
-// outcome is pass, skip or fail. A skip has a reason.
+// outcome is pass, skip or fail, or slow for a test that is left to the slow tier. A skip has a
+// reason.
 type outcome struct{ action, reason string }
 
 // severity orders the actions from the best to the worst.
-var severity = map[string]int{"pass": 1, "skip": 2, "fail": 3}
+var severity = map[string]int{"slow": 1, "pass": 2, "skip": 3, "fail": 4}
 
 type packageRun struct {
 	tests  map[string]*testRun
@@ -181,6 +182,8 @@ func (r *report) closePackage(e event, p *packageRun) {
 			fmt.Fprintf(r.out, "\n--- FAIL: %s (%s)\n%s", name, e.Package, indent(t.output.String()))
 		case t.action == "fail" && t.output.Len() > 0:
 			fmt.Fprintf(r.out, "\n--- FAIL: %s (%s, its subtests failed)\n%s", name, e.Package, indent(t.output.String()))
+		case t.action == "skip" && strings.Contains(t.output.String(), "BALLAST_SLOW"):
+			r.count(e.Package, name, outcome{action: "slow"})
 		case t.action == "skip":
 			skips++
 			r.count(e.Package, name, outcome{"skip", skipReason(t.output.String())})
@@ -263,6 +266,9 @@ func (r *report) finish() int {
 	}
 	for _, id := range skips {
 		fmt.Fprintf(r.out, "  %s %s: %s\n", id.pkg, id.test, r.outcomes[id].reason)
+	}
+	if left := len(r.with("slow")); left > 0 {
+		fmt.Fprintf(r.out, "\nTests left to `make test-slow`: %d\n", left)
 	}
 	fmt.Fprintf(r.out, "\n%d passed, %d failed, %d skipped\n", len(passes), len(failures), len(skips))
 	if len(failures) > 0 || len(passes) == 0 {

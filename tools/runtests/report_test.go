@@ -121,6 +121,7 @@ func TestStrictFailsOnlyForMissingTools(t *testing.T) {
 		"no PgBouncer is installed here":                        "1 passed, 1 failed, 0 skipped",
 		`exec: \"node\": executable file not found in /usr/bin`: "1 passed, 1 failed, 0 skipped",
 		"it takes minutes: add -measure 10000000":               "1 passed, 0 failed, 1 skipped",
+		"set BALLAST_SLOW=1":                                    "Tests left to `make test-slow`: 1\n\n1 passed, 0 failed, 0 skipped",
 		"the kernel has no huge pages":                          "1 passed, 0 failed, 1 skipped",
 	} {
 		var out strings.Builder
