@@ -34,7 +34,7 @@ type selfExaminer struct{ *monitoring }
 
 var _ health.Self = selfExaminer{}
 
-// Describe implements examine.Self.
+// Describe implements health.Self.
 func (l selfExaminer) Describe(answer *ballastv1.ExamineResponse) {
 	answer.Name, answer.Started = l.dir.Identity().Name, l.started.UnixNano()
 	answer.GoVersion, answer.Platform = runtime.Version(), runtime.GOOS+"/"+runtime.GOARCH
@@ -119,13 +119,13 @@ func (l selfExaminer) configuration(answer *ballastv1.ExamineResponse, running [
 // belongs.
 func shown(value string) string { return string(redact.PrivateKeys([]byte(value))) }
 
-// TryDisk implements examine.Self.
+// TryDisk implements health.Self.
 func (l selfExaminer) TryDisk(ctx context.Context) *ballastv1.DiskTrial { return l.disk.Trial(ctx) }
 
-// Now implements examine.Self.
+// Now implements health.Self.
 func (l selfExaminer) Now() time.Time { return l.Host.Clock() }
 
-// Others implements examine.Self.
+// Others implements health.Self.
 func (l selfExaminer) Others() (list []roster.Member) {
 	configuration, err := logstore.LatestConfiguration(l.raft)
 	if err != nil {
@@ -142,7 +142,7 @@ func (l selfExaminer) Others() (list []roster.Member) {
 	return list
 }
 
-// Reach implements examine.Self.
+// Reach implements health.Self.
 func (l selfExaminer) Reach(ctx context.Context, m roster.Member, way ballastv1.Way) (time.Time, error) {
 	address := m.ClientAddress
 	switch way {

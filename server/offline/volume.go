@@ -16,7 +16,7 @@ import (
 	"github.com/ballastdb/ballast/server/logstore"
 )
 
-// Volume is the data directory of a member that may still be blank. It implements blank.Volume. It
+// Volume is the data directory of a member that may still be blank. It implements forming.Volume. It
 // locks the directory only during a call, so that an operator can restore a backup into it.
 type Volume struct {
 	dir, logKind string
