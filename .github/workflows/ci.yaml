@@ -5,6 +5,11 @@ on:
     branches: [main]
   pull_request:
   workflow_call:
+    inputs:
+      steps:
+        description: The arguments of .ci/run, such as "slow"
+        type: string
+        default: ""
 
 permissions:
   contents: read
@@ -12,7 +17,7 @@ permissions:
 jobs:
   ci:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 180
     # .ci/run expects root on Debian. Its tests make namespaces and mounts.
     container:
       image: golang:1.26-bookworm
@@ -37,7 +42,7 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - run: .ci/run
+      - run: .ci/run ${{ inputs.steps }}
 
   macos:
     strategy:

@@ -1,4 +1,4 @@
-# The searches that take too long for every change, and the check for new advisories.
+# The slow tier, the searches that take too long for every change, and the check for new advisories.
 name: Nightly
 
 on:
@@ -10,6 +10,11 @@ permissions:
   contents: read
 
 jobs:
+  slow:
+    uses: ./.github/workflows/ci.yaml
+    with:
+      steps: slow
+
   search:
     runs-on: ubuntu-24.04
     timeout-minutes: 180

@@ -12,8 +12,13 @@ jobs:
   ci:
     uses: ./.github/workflows/ci.yaml
 
+  slow:
+    uses: ./.github/workflows/ci.yaml
+    with:
+      steps: slow
+
   publish:
-    needs: ci
+    needs: [ci, slow]
     runs-on: ubuntu-24.04 # has buildah, skopeo, helm and gh
     timeout-minutes: 60
     permissions:
