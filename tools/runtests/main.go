@@ -2,9 +2,9 @@
 // with their output, skips with their reason, one line for each package, and a last line `N passed,
 // N failed, N skipped`.
 //
-// Without -all it runs what needs only Go: all tests but the suites in tests/ and those that can
-// skip. With -all it runs every test, and packages with concurrency a second time, under the race
-// detector. Without a C compiler, each such package counts as one skip. A test that runs twice
+// Without -all it runs the product's quick tests, which need only Go. With -all it runs every test,
+// and packages with concurrency a second time, under the race detector: see plan.go.
+// Without a C compiler, each such package counts as one skip. A test that runs twice
 // counts once. Tests with a build tag, such as "lab", are not built.
 package main
 
@@ -37,7 +37,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	timeout := flags.Duration("timeout", 40*time.Minute, "for all tests of one package")
 	verbose := flags.Bool("v", false, "print the output of passing tests too")
 	match := flags.String("run", "", "only tests that match, as in go test -run")
-	all := flags.Bool("all", false, "also the suites in tests/, the tests that need more than Go, and the race detector")
+	all := flags.Bool("all", false, "also sweeps, the suites in tests/, the tests that need more than Go, and the race detector")
 	strict := flags.Bool("strict", false, "fail a test that is skipped for lack of a tool")
 	if err := flags.Parse(args); err != nil {
 		return 2
@@ -54,7 +54,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	}
 	packages = slices.DeleteFunc(packages, goPackage.untested)
 	noRace := missingForRace(ctx)
-	plan := newPlan(packages, findSkipping(slices.Concat(packages, helpers)), noRace == "")
+	plan := newPlan(packages, findSkipping(slices.Concat(packages, helpers)), func(p goPackage) bool { return noRace == "" && needsRace(p) })
 
 	r := runner{report: newReport(stdout, *verbose), stderr: stderr, timeout: *timeout}
 	r.report.strict = *strict
@@ -63,7 +63,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 			plan.quick.flags = append(plan.quick.flags, "-run", *match)
 		}
 		r.runQuick(ctx, plan)
-		fmt.Fprintln(stdout, "\n`make test-all` adds the race detector, the suites in tests/, and the tests that need more than Go.")
+		fmt.Fprintln(stdout, "\n`make test-all` adds the race detector, sweeps, the suites in tests/, and tests that need more than Go.")
 		return r.report.finish()
 	}
 	for _, p := range packages {

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/ballastdb/ballast/internal/testing/slow"
 )
 
 // batch is one run of go test.
@@ -19,46 +21,70 @@ type plan struct {
 	quick batch
 	// suites are the folders in tests/, which mostly wait for other processes.
 	suites batch
-	// racing are the packages with concurrency, under the race detector.
+	// racing are packages with concurrency, under the race detector.
 	racing batch
 	// rest is what quick leaves out and racing does not have.
 	rest batch
+	// unraced are the packages that are neither in suites nor in racing.
+	unraced []goPackage
 }
 
-// tables matches the names of tests that try many cases in one goroutine, such as faults at each
+// sweeps matches the names of tests that try many cases in one goroutine, such as faults at each
 // call, operations compared with a model, or every bit flipped, and those that measure sizes with
-// much data. The race detector finds nothing in them and makes them ten times slower.
-var tables = regexp.MustCompile("Faults$|AgainstModel$|InBulk$|^TestCrash|SeesEvery|^TestStories$")
+// much data. They take too long for `make test`.
+var sweeps = regexp.MustCompile("Faults$|AgainstModel$|InBulk$|^TestCrash|SeesEvery")
 
-// newPlan divides the tests of the packages. canRace says whether there is a race detector.
-func newPlan(packages []goPackage, s skipping, canRace bool) plan {
+// neverRaced matches the tests in which the race detector finds nothing, and which it makes ten
+// times slower.
+var neverRaced = regexp.MustCompile(sweeps.String() + "|^TestStories$")
+
+// supporting matches the packages that build, test or demonstrate the product. Linking their tests
+// costs more than running them, so `make test` has only those that run whole clusters.
+var (
+	supporting    = regexp.MustCompile(`/(tools|examples|tests|internal/testing)/|/internal/lint$`)
+	wholeClusters = regexp.MustCompile(`/(examples/demo|tests/sim)$`)
+)
+
+// racedAlways matches the packages in which most goroutines meet. The race detector compiles
+// everything again, so only the slow tier runs it on the other packages.
+var racedAlways = regexp.MustCompile(`/(client|fsm|transport|server/(commit|leader|logstore|node)|doors/redis|workers)$`)
+
+// newPlan divides the tests of the packages. raced says which of them the race detector runs.
+func newPlan(packages []goPackage, s skipping, raced func(goPackage) bool) plan {
 	var p plan
+	var others []goPackage
 	for _, pkg := range packages {
 		if isSuite(pkg) {
 			p.suites.packages = append(p.suites.packages, pkg)
 		} else {
-			p.quick.packages = append(p.quick.packages, pkg)
+			others = append(others, pkg)
 		}
 	}
 	// The pattern applies to all packages, so it also leaves out other tests of the same name.
-	leftOut := s.tests(p.quick.packages)
+	leftOut := s.tests(others)
 	var rest []string
-	for _, pkg := range p.quick.packages {
-		raced := canRace && needsRace(pkg)
-		if raced {
+	for _, pkg := range others {
+		isQuick := !supporting.MatchString(pkg.ImportPath) || wholeClusters.MatchString(pkg.ImportPath)
+		if isQuick {
+			p.quick.packages = append(p.quick.packages, pkg)
+		}
+		isRaced := raced(pkg)
+		if isRaced {
 			p.racing.packages = append(p.racing.packages, pkg)
+		} else {
+			p.unraced = append(p.unraced, pkg)
 		}
 		missing := slices.DeleteFunc(testNames(pkg), func(name string) bool {
-			return !slices.Contains(leftOut, name) || raced && !tables.MatchString(name)
+			return isQuick && !slices.Contains(leftOut, name) && !sweeps.MatchString(name) || isRaced && !neverRaced.MatchString(name)
 		})
 		if len(missing) > 0 {
 			p.rest.packages = append(p.rest.packages, pkg)
 			rest = append(rest, missing...)
 		}
 	}
-	p.quick.flags = []string{"-skip", anyOf(leftOut)}
+	p.quick.flags = []string{"-skip", anyOf(leftOut) + "|" + sweeps.String()}
 	// With -short, property tests try fewer cases. quick has tried all.
-	p.racing.flags = []string{"-race", "-pgo=off", "-short", "-skip", tables.String()}
+	p.racing.flags = []string{"-race", "-pgo=off", "-short", "-skip", neverRaced.String()}
 	p.rest.flags = []string{"-run", anyOf(rest)}
 	return p
 }
@@ -66,13 +92,10 @@ func newPlan(packages []goPackage, s skipping, canRace bool) plan {
 // matching returns a plan that runs each test that matches the pattern once.
 func (p plan) matching(pattern string) plan {
 	run := []string{"-run", pattern}
-	plain := slices.DeleteFunc(slices.Clone(p.quick.packages), func(pkg goPackage) bool {
-		return slices.ContainsFunc(p.racing.packages, func(raced goPackage) bool { return raced.ImportPath == pkg.ImportPath })
-	})
 	return plan{
 		suites: batch{run, p.suites.packages},
 		racing: batch{[]string{"-race", "-pgo=off", "-run", pattern}, p.racing.packages},
-		rest:   batch{run, plain},
+		rest:   batch{run, p.unraced},
 	}
 }
 
@@ -82,6 +105,8 @@ func isSuite(p goPackage) bool {
 	return path.Base(path.Dir(p.ImportPath)) == "tests" && path.Base(p.ImportPath) != "sim"
 }
 
-// needsRace reports whether the race detector can find anything in a package. Below tests/, the
-// concurrency is in other processes, which are built without it.
-func needsRace(p goPackage) bool { return !strings.Contains(p.ImportPath, "/tests/") && concurrent(p) }
+// needsRace reports whether the race detector runs a package. Below tests/, the concurrency is in
+// other processes, which are built without it.
+func needsRace(p goPackage) bool {
+	return !strings.Contains(p.ImportPath, "/tests/") && concurrent(p) && (slow.Enabled() || racedAlways.MatchString(p.ImportPath))
+}

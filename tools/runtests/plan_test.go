@@ -54,20 +54,25 @@ func TestPlan(t *testing.T) {
 			func TestAgainstModel(t *testing.T) {}
 			func TestDiskFaults(t *testing.T) { t.SkipNow() }`),
 		sample(t, "m/namesake", `func TestTool(t *testing.T) {}`),
+		sample(t, "m/client", `func TestLanes(t *testing.T) { go work() }`),
+		sample(t, "m/examples/demo", `func TestDemo(t *testing.T) {}`),
 		sample(t, "m/tests/suite", `func TestCluster(t *testing.T) { go work() }`),
 		sample(t, "m/tests/suite/model", `func TestModel(t *testing.T) { go work() }`),
 	}
 	s := findSkipping(append(packages, helper))
-	p := newPlan(packages, s, true)
+	t.Setenv("BALLAST_SLOW", "")
+	usual := newPlan(packages, s, needsRace)
+	t.Setenv("BALLAST_SLOW", "1")
+	p := newPlan(packages, s, needsRace)
 	for name, c := range map[string]struct {
 		batch batch
 		want  string
 	}{
-		"quick":           {p.quick, "plain.TestAlone plain.TestProperty busy.TestAlone busy.TestAgainstModel model.TestModel"},
+		"quick":           {p.quick, "plain.TestAlone plain.TestProperty busy.TestAlone client.TestLanes demo.TestDemo"},
 		"suites":          {p.suites, "suite.TestCluster"},
-		"racing":          {p.racing, "busy.TestAlone busy.TestTool"},
-		"rest":            {p.rest, "plain.TestDatabase busy.TestTool busy.TestDiskFaults namesake.TestTool"},
-		"without race":    {newPlan(packages, s, false).racing, ""},
+		"racing":          {p.racing, "busy.TestAlone busy.TestTool client.TestLanes"},
+		"rest":            {p.rest, "plain.TestDatabase busy.TestTool busy.TestAgainstModel busy.TestDiskFaults namesake.TestTool model.TestModel"},
+		"usual racing":    {usual.racing, "client.TestLanes"},
 		"matching racing": {p.matching("Tool").racing, "busy.TestTool"},
 		"matching rest":   {p.matching("Tool").rest, "namesake.TestTool"},
 	} {
@@ -82,7 +87,7 @@ func TestEveryTestOfTheModuleRuns(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := newPlan(packages, findSkipping(packages), true)
+	p := newPlan(packages, findSkipping(packages), needsRace)
 	quick := selected(p.quick)
 	planned := slices.Concat(quick, selected(p.suites), selected(p.racing), selected(p.rest))
 	for _, test := range selected(batch{packages: packages}) {
@@ -97,8 +102,7 @@ func TestEveryTestOfTheModuleRuns(t *testing.T) {
 		t.Error("make test lacks the simulator's stories")
 	}
 	for _, pkg := range p.quick.packages {
-		isHelper := strings.Contains(pkg.ImportPath, "/internal/testing/")
-		if !isHelper && len(testNames(pkg)) > 0 && len(selected(batch{p.quick.flags, []goPackage{pkg}})) == 0 {
+		if len(testNames(pkg)) > 0 && len(selected(batch{p.quick.flags, []goPackage{pkg}})) == 0 {
 			t.Errorf("make test runs no test of %s: add one that needs only Go", pkg.ImportPath)
 		}
 	}
