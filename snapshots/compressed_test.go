@@ -9,6 +9,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/page"
+	"github.com/ballastdb/ballast/internal/testing/slow"
 )
 
 // conditions say which snapshots the tests' members take.
@@ -36,8 +37,8 @@ func compressFrom(t *testing.T, index uint64) {
 	under = conditions{version: format.Version5, raised: index, period: 128}
 }
 
-// TestCompressed repeats the tests of models, power cuts and damage with blocks and patches.
-func TestCompressed(t *testing.T) {
+// TestCompressedInBulk repeats the tests of models, power cuts and damage with blocks and patches.
+func TestCompressedInBulk(t *testing.T) {
 	compressFrom(t, 0)
 	for name, test := range map[string]func(*testing.T){
 		"model": TestStoreAgainstModel, "damage": TestDamage, "load": TestLoad, "scrub": TestScrubReadsAllAndNamesWhatIsDamaged,
@@ -54,6 +55,7 @@ func TestCompressed(t *testing.T) {
 
 // TestVersionIsRaised repeats them with a plain snapshot or staging area before a compressed one.
 func TestVersionIsRaised(t *testing.T) {
+	slow.Test(t)
 	compressFrom(t, 9)
 	t.Run("faults", TestFaults)
 	t.Run("staging faults", TestStagingFaults)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/internal/testing/slow"
 )
 
 var tellFaults = flag.Bool("laws.tell", false, "with -v, print a smallest history for each fault of cluster version 3")
@@ -38,6 +39,7 @@ var brokenByVersion3 = map[int][]string{
 // Cluster version 3 keeps deciding as it was released, so it shows that the checks can fail. It
 // obeys law 4: see TestLaw4FindsAPlantedFault.
 func TestChecksFindTheFaultsOfVersion3InBulk(t *testing.T) {
+	slow.Test(t)
 	eachLaw(t, func(t *testing.T, law int) {
 		missing := slices.Clone(brokenByVersion3[law])
 		for n := uint64(0); len(missing) > 0; n++ {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/internal/testing/slow"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -166,6 +167,7 @@ func TestATransferDoesNotWaitForTheLeadersDisk(t *testing.T) {
 }
 
 func TestThePreferredLeader(t *testing.T) {
+	slow.Test(t)
 	far := three
 	far.Distance = 40 * time.Millisecond
 	scene(t, far, func(w *world) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ballastdb/ballast/admin/forming"
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/server/offline"
 )
 
@@ -23,6 +24,7 @@ func (w *world) awaitCopying(h *host) {
 }
 
 func TestDisksReplacedInTurnKeepTheHistory(t *testing.T) {
+	slow.Test(t)
 	scene(t, smallThree, func(w *world) {
 		invoice := func(id string) uint64 {
 			return must(w.client.Credit(context.Background(), filler, 100, client.WithID(id))).GetSequence()
@@ -43,6 +45,7 @@ func TestDisksReplacedInTurnKeepTheHistory(t *testing.T) {
 
 // An operator has not waited, and the only whole member is down.
 func TestTheOnlyCopyOfTheHistoryIsAway(t *testing.T) {
+	slow.Test(t)
 	scene(t, smallThree, func(w *world) {
 		defer w.slowCopies(time.Hour)()
 		w.outgrowLog()
