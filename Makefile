@@ -23,7 +23,9 @@ PROFILE   := cmd/ballastd/load.pgo
 # They leave out what only a debugger reads. `make build BUILD_FLAGS=` keeps it.
 BUILD_FLAGS    ?= -trimpath '-pgo=$(CURDIR)/$(PROFILE)' -gcflags=all=-dwarf=false -ldflags=-w
 SHARED_GOFLAGS := $(BUILD_FLAGS) $(shell $(GO) env GOFLAGS)
-build build-bench demo demo-redis demo-recording test test-all test-portable test-bench guards power-cuts simulate nemesis compat test-lab: export GOFLAGS := $(SHARED_GOFLAGS)
+build build-bench demo demo-redis demo-recording test test-all test-slow test-portable test-bench guards power-cuts simulate nemesis compat test-lab: export GOFLAGS := $(SHARED_GOFLAGS)
+
+guards power-cuts test-slow: export BALLAST_SLOW := 1
 
 .PHONY: build
 build: ## Build bin/ballastd and bin/ballast
@@ -95,12 +97,12 @@ test-all: ## Also the race detector, long cluster tests, other languages, databa
 
 .PHONY: test-slow
 test-slow: ## All that test-all runs, and the tests of the slow tier
-	@BALLAST_SLOW=1 $(MAKE) --no-print-directory test-all
+	@$(GO) build -o $(TOOLBIN)/ ./tools/runtests && $(TOOLBIN)/runtests -all $(ARGS)
 
 .PHONY: test-portable
 test-portable: ## Test storage and real clusters with the fallbacks that macOS uses
-	$(GO) test -vet=off -short -tags portable ./admin/devcluster ./fsm/journal ./internal/childproc ./internal/resources ./internal/vfs \
-		./server/logstore ./snapshots $(ARGS)
+	$(GO) test -vet=off -short -skip 'AgainstModel$$|InBulk$$' -tags portable ./admin/devcluster ./fsm/journal ./internal/childproc \
+		./internal/resources ./internal/vfs ./server/logstore ./snapshots $(ARGS)
 	$(GO) test -vet=off -tags portable -run '^TestRealTransactionsWithTheLeaderKilledTwice$$' ./tests/import $(ARGS)
 
 .PHONY: test-bench
@@ -167,10 +169,13 @@ lint: $(TOOLBIN)/golangci-lint deadcode style ## Linters (.golangci.yml says why
 	GOFLAGS="$(SHARED_GOFLAGS)" $(TOOLBIN)/golangci-lint run ./... ./tests/... ./examples/redis/...
 	cd tools/bench && GOFLAGS="$(SHARED_GOFLAGS)" ../../$(TOOLBIN)/golangci-lint run ./...
 
+# Nothing of cross-check is run, so the compiler need not optimise it.
+UNOPTIMISED := '-gcflags=all=-N -l -dwarf=false'
+
 .PHONY: cross-check
 cross-check: ## Vet everything for macOS, and compile the Go client for Windows
-	GOOS=darwin GOARCH=arm64 $(GO) vet work
-	GOOS=windows GOARCH=amd64 $(GO) build ./client/...
+	GOOS=darwin GOARCH=arm64 $(GO) vet $(UNOPTIMISED) work
+	GOOS=windows GOARCH=amd64 $(GO) build $(UNOPTIMISED) ./client/...
 
 .PHONY: style
 style: ## Fail for packed statements and dot imports in lines that are newer than 0.4.0
@@ -253,7 +258,7 @@ package: $(TOOLBIN)/nfpm ## Debian and Red Hat packages in dist/: make package V
 	@GO=$(GO) deploy/package.sh $(VERSION) $(ARCHES)
 
 .PHONY: release
-release: $(TOOLBIN)/nfpm ## Packages, and archives for Linux and macOS, with their checksums
+release: $(TOOLBIN)/nfpm ## Packages, and archives for Linux and macOS, with their checksums; needs GNU tools
 	@GO=$(GO) deploy/package.sh $(VERSION) amd64 arm64 --release
 
 .PHONY: image

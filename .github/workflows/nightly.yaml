@@ -27,9 +27,11 @@ jobs:
           - nemesis-planted
           - fuzz FUZZTIME=60s
           - vulncheck
+          - lint proto-check # with the pinned tools
     steps:
       - uses: actions/checkout@v5
         with:
+          fetch-depth: 0 # the check of style compares with a release
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
