@@ -14,6 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ballastdb/ballast/fsm/page"
+	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/snapshots/pull"
 )
@@ -365,6 +366,7 @@ func TestServedSnapshotStays(t *testing.T) {
 // TestStagingAreaInBulk: where one snapshot after another is offered and none is taken, what no
 // one needs goes.
 func TestStagingAreaInBulk(t *testing.T) {
+	slow.Test(t)
 	a, b := newMember(t), newMember(t)
 	const pages = 500
 	for i := range uint64(8) {

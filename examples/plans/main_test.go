@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 )
 
@@ -67,6 +68,7 @@ func (p *product) wait(d time.Duration) {
 }
 
 func TestAYearOfACustomer(t *testing.T) {
+	slow.Test(t)
 	p := start(t)
 	p.put("")
 	p.put("/keys/ci?timezone=Asia/Tokyo")

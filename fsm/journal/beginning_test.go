@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
@@ -118,6 +119,7 @@ func TestHoleThatExpiresOnTheWay(t *testing.T) {
 // TestCrashWhileHistoryExpires crosses the time while the beginning moves twice and files go. Then
 // a start with the newest snapshot, which has a beginning, must find all that lies behind it.
 func TestCrashWhileHistoryExpires(t *testing.T) {
+	slow.Test(t)
 	h := new(history).grow(200)
 	crossed(t, 20, vfs.NewMem, func(fsys *vfs.Mem) func(string, *vfs.Mem) {
 		at, beginning := expireTwice(fsys, h)

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
@@ -75,6 +76,7 @@ func TestGoldenCompressed(t *testing.T) {
 }
 
 func TestCrashWhileSegmentsChangeTheirForm(t *testing.T) {
+	slow.Test(t)
 	h, plain := new(history).grow(160), vfs.NewMem()
 	j := openCompressing(t, plain)
 	catchUp(t, j, h)
@@ -98,6 +100,7 @@ func TestCrashWhileSegmentsChangeTheirForm(t *testing.T) {
 }
 
 func TestCrashWhileAHoleIsFilledCompressed(t *testing.T) {
+	slow.Test(t)
 	h, empty := new(history).grow(100), vfs.NewMem()
 	j := openCompressing(t, empty)
 	must(t, errors.Join(j.Place(h.end()), j.Sync()))

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/vfs"
 )
 
@@ -229,6 +230,7 @@ func TestSyncCoversWhatAnEarlierProcessWrote(t *testing.T) {
 // TestCrashWhileDamageIsMended crosses the time while a damaged segment is set aside and fetched
 // again, and another one is found by reading again: a start finds what is left, and it is mended.
 func TestCrashWhileDamageIsMended(t *testing.T) {
+	slow.Test(t)
 	h, whole := new(history).grow(120), vfs.NewMem()
 	j := open(t, whole, "/journal")
 	catchUp(t, j, h)

@@ -12,6 +12,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/ballastdb/ballast/doors/redis/scripts"
+	"github.com/ballastdb/ballast/internal/testing/slow"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -49,6 +50,7 @@ func fieldsOf(draft string) string {
 // Each draft says what its script does, and asks for the rest. With the answers to its questions it
 // passes the check.
 func TestDraftInBulk(t *testing.T) {
+	slow.Test(t)
 	for _, c := range []struct {
 		script, fields string
 		answers        []string
