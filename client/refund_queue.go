@@ -57,7 +57,8 @@ type refundWait struct {
 	mu sync.Mutex
 	// queuedAt is the log time at which the refund was queued, in Unix nanoseconds, or 0.
 	queuedAt int64
-	// endedAt is since when its charge seems to have ended. nextTry is when the refund is due again.
+	// endedAt is since when its charge seems to have ended. nextTry is when the refund is due
+	// again.
 	endedAt, nextTry time.Time
 }
 

@@ -26,7 +26,8 @@ func (c *Client) retryRefused(ctx context.Context, ops []*ballastv1.Operation, r
 			to++
 		}
 		if to == from+1 && ops[from].GetRetryRefused() && results[from].GetCode() == ballastv1.ResultCode_RESULT_CODE_SUPERSEDED {
-			// An earlier call had the same issued_at, as on a test clock. The answer lacks its attempt.
+			// An earlier call had the same issued_at, as on a test clock. The answer lacks its
+			// attempt.
 			known, err := c.Operation(ctx, ops[from].GetId())
 			if err != nil {
 				return nil, partlyAnswered(ops, err)

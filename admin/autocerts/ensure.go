@@ -1,5 +1,5 @@
-// Package autocerts keeps the certificates of a cluster complete and fresh without a person. It makes
-// what is missing, renews what is old, and never replaces a key.
+// Package autocerts keeps the certificates of a cluster complete and fresh without a person. It
+// makes what is missing, renews what is old, and never replaces a key.
 package autocerts
 
 import (

@@ -65,8 +65,8 @@ type Extension struct {
 	Refusing *RefusingCap
 	// AllowanceAlert is set on an EntryAllowanceAlert.
 	AllowanceAlert *AllowanceAlert
-	// Effect is set on an EntryAllowanceSet, and on a revocation with a refund. From cluster version
-	// 6 on, any operation's entry has it if the entries after it grant or revoke credit.
+	// Effect is set on an EntryAllowanceSet, and on a revocation with a refund. From cluster
+	// version 6 on, any operation's entry has it if the entries after it grant or revoke credit.
 	Effect *Effect
 }
 

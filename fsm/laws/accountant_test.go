@@ -222,7 +222,8 @@ func (s *subscriber) withExcess() [len(currencies)]int64 {
 	return price
 }
 
-// limitExcess follows a change. If a downgrade would raise the price, that price has bought all use.
+// limitExcess follows a change. If a downgrade would raise the price, that price has bought all
+// use.
 func (s *subscriber) limitExcess(plans totals, price [len(currencies)]int64) {
 	for i, currency := range currencies {
 		if s.version >= format.Version6 && s.byPlans().money[i] <= plans.money[i] && s.withExcess()[i] > price[i] {

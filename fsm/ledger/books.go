@@ -177,7 +177,8 @@ func (s *State) checkPrices() error {
 	return nil
 }
 
-// disputedOf returns the most by which chargebacks and refunds may have taken an account beyond its limits.
+// disputedOf returns the most by which chargebacks and refunds may have taken an account beyond its
+// limits.
 func (s *State) disputedOf(account uint32) (most int64) {
 	for _, slot := range s.disputes.byAccount[account] {
 		v := s.disputes.at(slot)

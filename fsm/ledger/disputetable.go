@@ -12,7 +12,8 @@ type dispute struct {
 	account uint32
 	grant   uint32 // slot + 1; 0: it is about a credit
 	// sequence is the chargeback's entry, and payment that of the credit, grant or top-up. For
-	// debt that a refund has brought back, payment is 0. So is sequence, unless a chargeback made it.
+	// debt that a refund has brought back, payment is 0. So is sequence, unless a chargeback made
+	// it.
 	sequence, payment uint64
 	taken
 }

@@ -90,8 +90,8 @@ func NewRules(ctx context.Context, declared scripts.Scripts, sources map[string]
 			r.rules = append(r.rules, rule{Marker: scriptcheck.Marker{Place: scripts.Place{Key: pattern}, Type: String, Value: "1"}, id: pattern})
 		}
 	}
-	// If two scripts can have the same marker, it belongs to the one that spells out more of its name.
-	// After that, the longer lifetime counts. 0 is the longest.
+	// If two scripts can have the same marker, it belongs to the one that spells out more of its
+	// name. After that, the longer lifetime counts. 0 is the longest.
 	slices.SortStableFunc(r.rules, func(a, b rule) int {
 		return cmp.Or(cmp.Compare(len(constantsOf(b.Key, b.Field)), len(constantsOf(a.Key, a.Field))),
 			cmp.Compare(uint64(b.Lifetime-1), uint64(a.Lifetime-1)))

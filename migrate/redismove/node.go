@@ -22,10 +22,12 @@ type node struct {
 	// proven means that the operator has named the address, or that the server there has shown the
 	// primary's replication id. The mover changes no other server.
 	proven bool
-	// listed means that one of our servers names the address, and asReplica that it names a replica.
+	// listed means that one of our servers names the address, and asReplica that it names a
+	// replica.
 	listed, asReplica bool
 	slow              bool
-	// probe gets the result of the read that is under way, which owns the connection; nil if none is.
+	// probe gets the result of the read that is under way, which owns the connection; nil if none
+	// is.
 	probe  chan state
 	cancel context.CancelFunc
 	state

@@ -16,8 +16,8 @@ import (
 	"github.com/ballastdb/ballast/server/logstore"
 )
 
-// Volume is the data directory of a member that may still be blank. It implements forming.Volume. It
-// locks the directory only during a call, so that an operator can restore a backup into it.
+// Volume is the data directory of a member that may still be blank. It implements forming.Volume.
+// It locks the directory only during a call, so that an operator can restore a backup into it.
 type Volume struct {
 	dir, logKind string
 	logger       hclog.Logger

@@ -62,8 +62,8 @@ func testFullStream(b *bank) {
 	b.wantBooks(to, b.awaitSaved(name))
 }
 
-// TestReplicatedStream has a stream with three replicas refuse a part of a batch. From NATS 2.10 on,
-// such a stream then refuses the ids of that part for its whole duplicate window.
+// TestReplicatedStream has a stream with three replicas refuse a part of a batch. From NATS 2.10
+// on, such a stream then refuses the ids of that part for its whole duplicate window.
 func TestReplicatedStream(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()

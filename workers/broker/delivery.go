@@ -20,7 +20,8 @@ type delivery struct {
 	publisher *publisher
 	// pending has the messages that are not acknowledged. The first ones may be in flight.
 	pending []Message
-	// pause is the wait after the last failure, and ends at retryAt. It is 0 while the broker works.
+	// pause is the wait after the last failure, and ends at retryAt. It is 0 while the broker
+	// works.
 	pause   time.Duration
 	retryAt time.Time
 	// sentAt is when the last batch was sent.

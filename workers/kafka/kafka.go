@@ -91,8 +91,8 @@ func (c *Config) Dial(ctx context.Context) (broker.Connection, error) {
 	if err != nil {
 		return nil, err
 	}
-	// librdkafka's mock cluster garbles its refusal of a newer ApiVersions request. Every broker knows
-	// this version, and the sink needs nothing of the newer ones.
+	// librdkafka's mock cluster garbles its refusal of a newer ApiVersions request. Every broker
+	// knows this version, and the sink needs nothing of the newer ones.
 	versions := kversion.Stable()
 	versions.SetMaxKeyVersion(kmsg.ApiVersions.Int16(), 2)
 	// The producer is idempotent by default, so the broker drops the client's own retries.

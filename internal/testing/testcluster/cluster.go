@@ -1,8 +1,8 @@
 // Package testcluster runs a Ballast cluster of real ballastd processes on loopback, for tests. It
 // can start, kill, stop, pause and resume each member, and inject faults (internal/faults).
 //
-// Every cluster has its own loopback addresses (see testaddr), so that tests can run at the same time.
-// Its processes end with the test's process, even if that is killed.
+// Every cluster has its own loopback addresses (see testaddr), so that tests can run at the same
+// time. Its processes end with the test's process, even if that is killed.
 package testcluster
 
 import (

@@ -124,8 +124,8 @@ func (u *Unit) checkDuplicate(m *OpState, op *format.Operation, res *format.Resu
 	if p.normal != nil && (op.Optimistic && u.isLostTry(p.normal) || u.ignoresDependents && p.normal.dependsOnCause()) {
 		p.normal = nil
 	}
-	// A change that was refused here may have been applied by another system. If the refusal kept the
-	// id, a later attempt would apply the change a second time.
+	// A change that was refused here may have been applied by another system. If the refusal kept
+	// the id, a later attempt would apply the change a second time.
 	if p.normal != nil && op.IsAppliedElsewhere() {
 		p.normal = nil
 	}
