@@ -74,7 +74,8 @@ func (q *chargeQueue) refund(ctx context.Context, p *pendingCharge) Charge {
 	op.Id, op.IssuedAt = p.ID, q.client.Now().UnixNano()
 	charge := p.charge()
 	result, err := q.client.do(ctx, op)
-	switch charge.Err = err; {
+	charge.Err = err
+	switch {
 	case err == nil:
 		charge.Amount = result.GetAmount()
 	case errors.Is(err, ErrUnknownEntry):

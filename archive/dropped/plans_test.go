@@ -44,7 +44,8 @@ func TestAppliedIDsAreNoSettings(t *testing.T) {
 	item.Entry = record("paid:1")
 	a := &applier{Loss: &Loss{live: newLive(nil, 0, []*Item{item})}}
 	a.live.see(record("paid:2"))
-	if a.refuseIfOutdated(item); item.Status != Missing {
+	a.refuseIfOutdated(item)
+	if item.Status != Missing {
 		t.Errorf("%s: %s", item.Status, item.Note)
 	}
 }

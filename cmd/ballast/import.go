@@ -90,7 +90,9 @@ func connectedImport(a *cli.App, cmd *cobra.Command, options *importer.Options, 
 
 // runImport imports what the options name.
 func runImport(ctx context.Context, a *cli.App, c *client.Client, options *importer.Options, reportFile string) error {
-	options.Stdin, options.StallTimeout, options.Classify = a.In, a.Timeout, importer.ClassifyClientError
+	options.Stdin = a.In
+	options.StallTimeout = a.Timeout
+	options.Classify = importer.ClassifyClientError
 	options.Progress, options.Describe = importProgress(a), cli.InWords
 	options.OnSummary = func(s *importer.Summary) { showSummary(a, s, options.DryRun) }
 	report, err := importer.Run(ctx, importer.ClientStore{Client: c}, *options)

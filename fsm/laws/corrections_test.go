@@ -67,14 +67,18 @@ func (s *subscriber) owing(e event) {
 		s.send(format.Operation{Kind: format.KindCreateAccount, Ledger: []byte("usd"), Credit: []byte("shop")})
 		op = format.Operation{Kind: format.KindSetLimits, Credit: customerID, HasFloor: true, Floor: -e.n * s.unit}
 	case transfers:
-		op.Kind, op.Debit, op.Credit = format.KindTransfer, customerID, []byte("shop")
+		op.Kind = format.KindTransfer
+		op.Debit = customerID
+		op.Credit = []byte("shop")
 	case paysIn:
 		op.Kind = format.KindCredit
 	case losesCredit:
 		s.do(action{Operation: format.Operation{Kind: format.KindChargeback, ID: s.nextID()}, account: string(customerID), payment: 1})
 		return
 	case buysPack:
-		op.Kind, op.Amount, op.Terms = format.KindGrant, 1000*s.unit, &format.Terms{HasPrice: true, Price: e.n * s.unit}
+		op.Kind = format.KindGrant
+		op.Amount = 1000 * s.unit
+		op.Terms = &format.Terms{HasPrice: true, Price: e.n * s.unit}
 	case refundsPack:
 		terms := &format.Terms{Grant: []byte(s.grants()[0].ID), HasRefund: true, Refund: e.n * s.unit}
 		op = format.Operation{Kind: format.KindRevokeGrant, Terms: terms}
@@ -97,7 +101,8 @@ func anUnpaidGrantPaysNoDebt(g *generator, s *subscriber) {
 	charges, hasTransferred := int64(1), false
 	for range g.IntN(3) {
 		next := pick(g, spends, spends, transfers)
-		if both(event{next, 1 + g.Int64N(100)}); next == spends {
+		both(event{next, 1 + g.Int64N(100)})
+		if next == spends {
 			charges++
 		} else {
 			hasTransferred = true

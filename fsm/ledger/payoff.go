@@ -75,7 +75,9 @@ func (u *unit) oweAgain(r *request, g *grantDraft, amount int64, isDisputed bool
 	_, backing := u.cashBefore(t, 0)
 	v, e := u.undoPayment(g, amount)
 	ok := u.addDebt(r, e, t, amount, backing)
-	v.from, v.debt, v.sequence = t.debt.end-amount, amount, e.sequence*uint64(bit(isDisputed))
+	v.from = t.debt.end - amount
+	v.debt = amount
+	v.sequence = e.sequence * uint64(bit(isDisputed))
 	g.payoffs.undone += amount
 	u.noteDisputed(e, t.debt)
 	return ok

@@ -17,7 +17,8 @@ func (s *State) PreviewReversals(ops []format.Operation) (previews []Preview) {
 		var res format.Result
 		t := u.open(ops[i].Original.Debit)
 		before := t.posted
-		if u.evaluate(&ops[i], nil, &res); res.Code != format.CodeApplied || s.anyDue(u.accounts) {
+		u.evaluate(&ops[i], nil, &res)
+		if res.Code != format.CodeApplied || s.anyDue(u.accounts) {
 			return nil
 		}
 		previews = append(previews, Preview{t.posted - before, u.entryAt(res.Sequence).extend().Effect})

@@ -113,7 +113,9 @@ func (r roles) appendPostings(list []posting, e *format.Entry, slot uint32, code
 		p.column = transfer(!pays)
 		return append(list, p)
 	case x.OpeningBalance && pays:
-		p.column, p.amount, p.free = OpeningBalances, -e.Amount, -freePaid(e)
+		p.column = OpeningBalances
+		p.amount = -e.Amount
+		p.free = -freePaid(e)
 	case x.OpeningBalance:
 		p.column, p.free = OpeningBalances, freeReceived(e)
 	case pays && e.Kind == format.EntryPayout:

@@ -44,7 +44,8 @@ func (s ClientStore) Statement(ctx context.Context, account string, before uint6
 		if err != nil {
 			return nil, 0, err
 		}
-		if page = append(page, entry); len(page) == statementPage {
+		page = append(page, entry)
+		if len(page) == statementPage {
 			return page, entry.GetSequence(), nil // another page follows
 		}
 	}

@@ -44,7 +44,9 @@ func (m Mapping) readsGrants() bool {
 // parseGrant makes a row a grant if it has any of a grant's terms. A row that only says "paid"
 // stays a plain credit, because a spreadsheet writes that in place of an empty cell.
 func (r *reading) parseGrant(row []string, out *row) (err error) {
-	end, start, only := optionalCell(row, r.expires), optionalCell(row, r.starts), optionalCell(row, r.only)
+	end := optionalCell(row, r.expires)
+	start := optionalCell(row, r.starts)
+	only := optionalCell(row, r.only)
 	free := cells.Whole(strings.ToLower(optionalCell(row, r.free)))
 	priority := cells.Whole(optionalCell(row, r.priority))
 	if free != "" && !saysFree.Has(free) && !saysPaid.Has(free) {

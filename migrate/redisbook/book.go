@@ -68,7 +68,8 @@ type numbers struct {
 }
 
 func (n *numbers) add(text, place string) {
-	if n.count++; n.count == 1 {
+	n.count++
+	if n.count == 1 {
 		n.text, n.place = text, place
 	}
 }

@@ -24,7 +24,8 @@ func (b *Book) Find(key string) (place keys.Place, field string) {
 	if strings.HasPrefix(key, MarkerPrefix) {
 		return keys.Nowhere, ""
 	}
-	if place, field = b.Rules.Find(key); b.Exclude.has(key, field) {
+	place, field = b.Rules.Find(key)
+	if b.Exclude.has(key, field) {
 		return keys.Nowhere, ""
 	}
 	return place, field

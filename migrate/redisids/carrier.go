@@ -164,12 +164,15 @@ func (c *Carrier) readString(ctx context.Context, rule rule, key string, reply a
 
 // readMembers reads all members of a set, or all fields of a hash.
 func (c *Carrier) readMembers(ctx context.Context, conn redis.Conn, rule rule, key string) error {
-	command, step, pages := "SSCAN", 1, 0
+	command := "SSCAN"
+	step := 1
+	pages := 0
 	if rule.Type == Hash {
 		command, step = "HSCAN", 2
 	}
 	return scan(ctx, conn, command, redis.Args{key}, "*", func(page []string) error {
-		if pages++; pages > 1 {
+		pages++
+		if pages > 1 {
 			c.Large = key
 		}
 		var ids []string

@@ -120,7 +120,8 @@ func (m *mover) returnIDsUpTo(ctx context.Context, newest uint64, between []func
 				return err
 			}
 		}
-		if m.idsReturned = max(m.idsReturned, part.GetSequence()); m.idsReturned >= newest {
+		m.idsReturned = max(m.idsReturned, part.GetSequence())
+		if m.idsReturned >= newest {
 			return nil
 		}
 	}

@@ -184,7 +184,9 @@ func (m *mover) work(ctx context.Context) error {
 
 // session compares everything, and then follows the changes for as long as none can be missed.
 func (m *mover) session(ctx context.Context) error {
-	m.run, m.hashes, m.idsReturned = "", map[string][]string{}, 0
+	m.run = ""
+	m.hashes = map[string][]string{}
+	m.idsReturned = 0
 	err := m.guard(ctx)
 	if err != nil {
 		return err

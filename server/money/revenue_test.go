@@ -155,7 +155,8 @@ func TestOpeningBalancesAreNeitherSoldNorUsed(t *testing.T) {
 	q := &ballastv1.GetUsageRequest{Account: "alice"}
 	want := &ballastv1.Sums{Granted: 10000, TransferredIn: 4500, OpeningBalances: new(int64(4500)), Used: 11000, Closing: 3500}
 	wantSame(t, q, r.mustReport(t, &ballastv1.ExportReportRequest{Ledger: "usd"}).GetTotals().GetSums(), want)
-	if r.summarize(t); len(r.summaries()) == 0 {
+	r.summarize(t)
+	if len(r.summaries()) == 0 {
 		t.Error("there are no summaries")
 	}
 	wantSame(t, q, r.mustUsage(t, q).GetSums(), want)

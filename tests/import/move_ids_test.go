@@ -91,7 +91,9 @@ func (m *move) hasEarned(ledger string, units int64) {
 func TestMoveBringsIDs(t *testing.T) {
 	s := newShop(t)
 	old, door := s.dial(s.primary.Address), s.dial(s.door)
-	before, early, late := delivery{"alice", "before", 100}, delivery{"alice", "early", 20}, delivery{"alice", "late", 3}
+	before := delivery{"alice", "before", 100}
+	early := delivery{"alice", "early", 20}
+	late := delivery{"alice", "late", 3}
 	s.primary.Do(t, "SET session:secret x")
 	s.delivers(before, old, 100)
 	s.follow()
@@ -137,7 +139,9 @@ func TestMoveBringsIDs(t *testing.T) {
 // A program pays and charges without a pause, and turns to the other side when it is refused. After
 // each handover, a fifth of all earlier deliveries come again.
 func TestMovePaysNobodyTwice(t *testing.T) {
-	const accounts, opening, perRound = 20, 1_000_000, 100
+	const accounts = 20
+	const opening = 1_000_000
+	const perRound = 100
 	s := newShop(t)
 	balances := map[string]int64{}
 	for i := range accounts {

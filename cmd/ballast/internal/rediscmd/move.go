@@ -83,7 +83,9 @@ func newRunCommand(a *cli.App) *cobra.Command {
 			return fmt.Errorf("the move needs cluster version %d, and this cluster has %d: finish its upgrade first", standbyVersion, version)
 		}
 		o.Book.Scale = ledger.GetScale()
-		o.Timeout, o.Note, o.Version = a.Timeout, a.Note, version
+		o.Timeout = a.Timeout
+		o.Note = a.Note
+		o.Version = version
 		o.Denied, o.Describe = cli.RoleRefused, cli.InWords
 		return redismove.Run(ctx, c, o)
 	})
