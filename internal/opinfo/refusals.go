@@ -231,7 +231,7 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 	ballastv1.ResultCode_RESULT_CODE_NOT_A_PAYMENT: {
 		Cause: "{subject} is no credit, paid grant or top-up", Remedy: "To find the payment: [get_statement]",
 		variants: []variant{{
-			when: isKind[ballastv1.RevokeGrant], cause: "grant {grant} is free, or another account has paid for it", remedy: "Leave out [refund]",
+			when: isKind[ballastv1.RevokeGrant], cause: "grant {grant} is free, or another account has paid for it", remedy: "Ask for no refund",
 		}},
 	},
 	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_PAYMENT: {
@@ -239,7 +239,7 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 		Remedy: "If something is left, leave out [amount] to charge back all of that",
 		variants: []variant{{
 			when: isKind[ballastv1.RevokeGrant], cause: "that much is not left of the price of grant {grant}",
-			remedy: "Give a smaller [refund]. To see what went back of it: [get_statement]",
+			remedy: "Refund a smaller amount. To see what went back of it: [get_statement]",
 		}},
 	},
 	ballastv1.ResultCode_RESULT_CODE_CURRENCY_MISMATCH: {
