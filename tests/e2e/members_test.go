@@ -117,7 +117,8 @@ func TestMembersByCommand(t *testing.T) {
 	for range 2 {
 		wantBallast(b, program, 0, []string{"members", "replace", leader.Name, silent[0].OperatorAddress}, "in the place of "+leader.Name)
 	}
-	wantBallast(b, program, 1, []string{"members", "replace", fourth.Name, fifth.OperatorAddress}, "is a member already")
+	stayed := slices.DeleteFunc(slices.Clone(b.cluster.Members), func(m *testcluster.Member) bool { return m == leader || m == silent[0] })
+	wantBallast(b, program, 1, []string{"members", "replace", stayed[0].Name, stayed[1].OperatorAddress}, "is a member already")
 	b.credit(4)
 	b.check()
 	wantBallast(b, program, 0, []string{"settings", "set", "id_window=2h"})
