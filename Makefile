@@ -103,7 +103,7 @@ test-slow: ## All that test-all runs, and the tests of the slow tier
 test-portable: ## Test storage and real clusters with the fallbacks that macOS uses
 	$(GO) test -vet=off -short -skip 'AgainstModel$$|InBulk$$' -tags portable ./admin/devcluster ./fsm/journal ./internal/childproc \
 		./internal/resources ./internal/vfs ./server/logstore ./snapshots $(ARGS)
-	$(GO) test -vet=off -tags portable -run '^TestRealTransactionsWithTheLeaderKilledTwice$$' ./tests/import $(ARGS)
+	BALLAST_SLOW=1 $(GO) test -vet=off -tags portable -run '^TestRealTransactionsWithTheLeaderKilledTwice$$' ./tests/import $(ARGS)
 
 .PHONY: test-bench
 test-bench: ## Tests of the benchmarks and of what Ballast is measured beside; skips what is not installed

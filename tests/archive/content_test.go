@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -17,6 +16,7 @@ import (
 
 	"github.com/ballastdb/ballast/archive"
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/workers/archiver"
 )
 
@@ -130,14 +130,10 @@ func TestRetention(t *testing.T) {
 	}
 }
 
-var slow = flag.Bool("slow", false, "also run the tests that take more than a minute")
-
 // TestHistoryThatExpires: the beginning of the journal moves within the archived log, and then lies
 // within a blob. The archiver also has more log to catch up with than one object takes.
 func TestHistoryThatExpires(t *testing.T) {
-	if !*slow {
-		t.Skip("entries expire after a minute at the earliest: add -slow")
-	}
+	slow.Test(t)
 	b, to := alone(t), storeAfter(nil)
 	b.archiveOnce(to)
 	b.fill(1_000_000) // more than a segment

@@ -19,6 +19,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/testing/s3test"
+	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	"github.com/ballastdb/ballast/internal/tlsauth"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -86,6 +87,7 @@ func (b *bank) restoreFirst(args ...string) (said string, last uint64) {
 // archiver that is killed once. All disks are destroyed. One command brings the cluster back with
 // its old certificates. Then a wrong debit is undone by a restore to the second before it.
 func TestAllDisksDestroyed(t *testing.T) {
+	slow.Test(t)
 	s3 := s3test.Start(t)
 	b := openBank(t, testcluster.Options{TLS: true, Peers: true})
 	b.env = append(b.env, s3.Env...)

@@ -47,7 +47,8 @@ func TestNoChargeIsPaidTwice(t *testing.T) {
 			shared := b.submit(client.NewSetLowBalance(account(7), 1))[0].GetSequence()
 			overrun := client.NewCaptureHold("hold", client.Capture{Amount: 70})
 			overrun.GetCaptureHold().Overrun = true
-			charges := append(client.Group(client.NewDebit(account(0), 40), client.NewDebit(account(0), 35)),
+			charges := append(
+				client.Group(client.NewDebit(account(0), 40), client.NewDebit(account(0), 35)),
 				client.NewDebit("child", 50), client.NewDebit(account(2), 80),
 				client.NewHold(account(3), 50, week, client.WithID("voided")), client.NewVoidHold("voided"),
 				client.NewHold(account(3), 20, week, client.WithID("hold")), overrun,

@@ -15,6 +15,7 @@ import (
 
 	"github.com/ballastdb/ballast/archive"
 	"github.com/ballastdb/ballast/archive/replay"
+	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/workers/archiver"
@@ -67,6 +68,7 @@ func TestKilledAtEveryStep(t *testing.T) {
 // the content of another one. A restore takes another way and names the object, or it refuses,
 // names it, and names a moment that is whole.
 func TestDamageInEveryObject(t *testing.T) {
+	slow.Test(t)
 	b, whole := alone(t), storeAfter(nil)
 	last := b.threeBases(whole)
 	truth, names := b.entries(last), slices.DeleteFunc(whole.names(""), func(name string) bool { return strings.HasSuffix(name, "probe") })
@@ -304,9 +306,7 @@ func TestSilentFollower(t *testing.T) {
 // TestAStalledArchiverIsSentAway: an open snapshot keeps its files and the whole journal on the
 // member's disk. An archiver whose folder hangs still answers pings.
 func TestAStalledArchiverIsSentAway(t *testing.T) {
-	if !*slow {
-		t.Skip("the member waits for 90 seconds: add -slow")
-	}
+	slow.Test(t) // the member waits for 90 seconds
 	b := alone(t)
 	b.snapshot()
 	service, err := b.client.Operator().Archive(b.cluster.Member(1).ClientAddress)

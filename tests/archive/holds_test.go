@@ -11,12 +11,14 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/testing/slow"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 // TestHoldsSurviveARestore: a hold is open in a backup, is captured afterwards, and its time is
 // over before the restore. Its capture can be sent again, and is done once.
 func TestHoldsSurviveARestore(t *testing.T) {
+	slow.Test(t)
 	b, target := alone(t), t.TempDir()
 	b.run(1, []string{"ballast", "backup", "-", "--newest", "--timeout", "1h"}, "has no snapshot", "leave out --newest")
 	b.submit(client.NewCredit(account(0), 100_000), client.NewHold(account(0), 1, client.HoldTerms{Timeout: 48 * time.Hour},

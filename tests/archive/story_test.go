@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -131,6 +132,7 @@ func (b *bank) wantBalances(records map[string]int64, p *processor) {
 // some for the job and some for real use. The runbook restores to before it and applies the rest
 // again.
 func TestAWrongJobIsUndone(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	const customers, round, opening, wrong = 1000, 250, 100_00, 60_00
 	b, target := connect(t, testcluster.Start(t, testcluster.Options{Peers: true}), false), t.TempDir()

@@ -7,11 +7,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/ballastdb/ballast/internal/testing/slow"
 )
 
 // TestRedHatPackage asks rpm what is in the package and what it would run. The one for Debian is
 // installed in tests/lab.
 func TestRedHatPackage(t *testing.T) {
+	slow.Test(t)
 	if _, err := exec.LookPath("rpm"); err != nil {
 		t.Skip("rpm is not installed (package rpm)")
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -30,6 +31,7 @@ var crowdMidnight = time.Date(2027, time.January, 15, 15, 0, 0, 0, time.UTC)
 // 256 callers spend through 100 keys of one team, while the leader is killed and midnight passes.
 // No level is exceeded by one unit in any window, and no call is refused while there is room.
 func TestBudgetsHoldUnderACrowd(t *testing.T) {
+	slow.Test(t)
 	b := openBank(t, testcluster.Options{Clock: crowdMidnight.Add(-time.Minute), Config: map[string]string{"log_level": "info"}})
 	openBudgets(b)
 	c := &budgetCrowd{bank: b, leaderKilled: make(chan struct{})}

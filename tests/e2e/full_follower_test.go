@@ -12,6 +12,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/faults"
+	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -19,6 +20,7 @@ import (
 // The member with the smallest disk is written to until it is full. Then its log takes neither the
 // retention nor the expiry.
 func TestRetentionFreesAFollowerThatTakesNoLog(t *testing.T) {
+	slow.Test(t)
 	b := openBank(t, roomOptions())
 	run := operatorOf(b)
 	long := strings.Repeat("x", 240)

@@ -20,6 +20,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -206,6 +207,7 @@ func (l *load) goesOn(b *bank) {
 // majority low writes are refused with a code of their own, members outlive a disk without a byte,
 // and once there is room all goes on by itself with everything that was acknowledged.
 func TestRealDisksThatFillUp(t *testing.T) {
+	slow.Test(t)
 	if os.Getenv(ownMounts) == "" {
 		withOwnMounts(t)
 		return

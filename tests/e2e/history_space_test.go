@@ -12,6 +12,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/faults"
+	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -44,6 +45,7 @@ func isCompressed(m *testcluster.Member) error {
 
 // A restore must fit on a disk like the one that the history came from.
 func TestHistoryIsRestoredCompressed(t *testing.T) {
+	slow.Test(t)
 	b := openBank(t, testcluster.Options{Members: 1})
 	run, archive := operatorOf(b), t.TempDir()
 	backup := filepath.Join(t.TempDir(), "backup")
@@ -60,6 +62,7 @@ func TestHistoryIsRestoredCompressed(t *testing.T) {
 // History fills a disk. That is announced. Then writes are refused and no snapshot fits, and the
 // retention frees space as soon as the entries are old enough.
 func TestRetentionFreesAFullDisk(t *testing.T) {
+	slow.Test(t)
 	options := roomOptions()
 	options.Members = 1
 	b := openBank(t, options)

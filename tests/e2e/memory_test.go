@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -120,6 +121,7 @@ func (b *bank) payFor(duration string) {
 // all of them start again, and a smaller one is not taken in. With more memory accounts can be made
 // again. PAY_FOR=10m makes it longer and larger.
 func TestStateThatOutgrowsTheMemory(t *testing.T) {
+	slow.Test(t)
 	limit, long := 320<<20, os.Getenv("PAY_FOR")
 	if long != "" {
 		limit = 400 << 20

@@ -12,6 +12,7 @@ import (
 
 	"github.com/ballastdb/ballast/internal/childproc"
 	"github.com/ballastdb/ballast/internal/testing/netns"
+	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 )
 
@@ -25,6 +26,7 @@ var shortened = map[string]string{
 // TestReadmeInAFreshClone types every command of the README into one shell, in a copy of the
 // source. It has no network: Go and npm use their caches, and pip the packages that Python has.
 func TestReadmeInAFreshClone(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	python := pythonWith(t, "httpx, hatchling, venv, ensurepip")
 	if _, err := os.Stat(typeScriptCompiler); err != nil {
@@ -86,7 +88,8 @@ func offline(t *testing.T, python string) []string {
 	env := slices.DeleteFunc(os.Environ(), func(variable string) bool {
 		return strings.HasPrefix(variable, "BALLAST_") || strings.HasPrefix(variable, "MAKE") || strings.HasPrefix(variable, "ARGS=")
 	})
-	return append(env,
+	return append(
+		env,
 		"PATH="+filepath.Dir(python)+":"+os.Getenv("PATH"), "NO_COLOR=1", "GOPROXY=off",
 		"npm_config_offline=true", "npm_config_audit=false",
 		"PYTHONPATH="+filepath.Dir(strings.TrimSpace(packages)), "PIP_NO_INDEX=1",

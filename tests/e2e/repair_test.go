@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -68,6 +69,7 @@ func TestDamagedSnapshotIsRepairedFromAnother(t *testing.T) {
 // much, from whom and how fast, by its status, its metrics and its probes; it refuses everything
 // else, and nobody is told to restart it. The same connection then reaches the member that is up.
 func TestRepairIsSeen(t *testing.T) {
+	slow.Test(t)
 	b := openBank(t, testcluster.Options{})
 	program := ballastProgram(t)
 	b.accounts(140_000) // 10 MB of pages, 20 s at the least rate there is

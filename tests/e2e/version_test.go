@@ -12,6 +12,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/fsm"
+	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 )
 
@@ -23,6 +24,7 @@ const nextVersion = "nextversion"
 // a program that does not know it ends with exit code 78 instead of going on, whether it meets it
 // in the log or in its snapshot.
 func TestClusterVersion(t *testing.T) {
+	slow.Test(t)
 	b := openBank(t, testcluster.Options{})
 	b.credit(20)
 	b.raiseRefused(fmt.Sprint("node-1 applies versions up to ", fsm.SupportedVersion), "node-2 applies", "node-3 applies")

@@ -10,11 +10,13 @@ import (
 	"testing"
 
 	"github.com/ballastdb/ballast/internal/testing/bankdata"
+	"github.com/ballastdb/ballast/internal/testing/slow"
 )
 
 // Every balance comes out to the last digit, no entry is doubled,
 // a second import applies nothing, every member has the same digest.
 func TestRealTransactionsWithTheLeaderKilledTwice(t *testing.T) {
+	slow.Test(t)
 	data := bankdata.Dir(t)
 	c := startDev(t)
 	importWithTheLeaderKilledTwice(t, c, data)

@@ -15,6 +15,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	"github.com/ballastdb/ballast/server/access"
 )
@@ -67,6 +68,7 @@ func TestEveryRouteAndCallHasAJob(t *testing.T) {
 // TestCostFollowsTheJob compares two clusters, one with ten times the ledgers, keys, grants and
 // holds of the other. With -v it prints the figures.
 func TestCostFollowsTheJob(t *testing.T) {
+	slow.Test(t)
 	if runtime.GOOS != "linux" {
 		t.Skip("it reads processor time from /proc")
 	}

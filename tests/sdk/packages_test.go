@@ -6,6 +6,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"github.com/ballastdb/ballast/internal/testing/slow"
 )
 
 // usersPytest needs the package's plugin, and a generated module in the user's own folder ballast/.
@@ -72,6 +74,7 @@ func installAndUse(t *testing.T, program, source string) {
 }
 
 func TestTheWheelWorksOutsideTheCheckout(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	program, dist := python(t, "httpx", "pytest", "pip", "hatchling", "build"), t.TempDir()
 	newShell(t).run(dist, program, "-m", "build", "--no-isolation", "--wheel", "--outdir", dist, inRepository(t, "sdk/python"))
@@ -79,6 +82,7 @@ func TestTheWheelWorksOutsideTheCheckout(t *testing.T) {
 }
 
 func TestPipInstallsFromGit(t *testing.T) {
+	slow.Test(t)
 	t.Parallel()
 	program := python(t, "httpx", "pytest", "pip", "hatchling")
 	installAndUse(t, program, "ballastdb @ "+gitURL(t, "sdk/python")+"#subdirectory=sdk/python")
