@@ -2,7 +2,7 @@
 // with their output, skips with their reason, one line for each package, and a last line `N passed,
 // N failed, N skipped`.
 //
-// Without -all it runs the product's quick tests, which need only Go. With -all it runs every test,
+// Without -all it runs the store's quick tests, which need only Go. With -all it runs every test,
 // and packages with concurrency a second time, under the race detector: see plan.go.
 // Without a C compiler, each such package counts as one skip. A test that runs twice
 // counts once. Tests with a build tag, such as "lab", are not built.
@@ -59,11 +59,14 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	r := runner{report: newReport(stdout, *verbose), stderr: stderr, timeout: *timeout}
 	r.report.strict = *strict
 	if !*all {
+		if flags.NArg() > 0 { // a package that is named runs, even if it is only a supporting one
+			plan.quick.packages = slices.Concat(plan.racing.packages, plan.unraced)
+		}
 		if *match != "" {
 			plan.quick.flags = append(plan.quick.flags, "-run", *match)
 		}
 		r.runQuick(ctx, plan)
-		fmt.Fprintln(stdout, "\n`make test-all` adds the race detector, sweeps, the suites in tests/, and tests that need more than Go.")
+		fmt.Fprintln(stdout, "\n`make test-all` adds the other packages, sweeps, the race detector, and tests that need more than Go.")
 		return r.report.finish()
 	}
 	for _, p := range packages {

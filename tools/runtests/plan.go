@@ -38,11 +38,12 @@ var sweeps = regexp.MustCompile("Faults$|AgainstModel$|InBulk$|^TestCrash|SeesEv
 // times slower.
 var neverRaced = regexp.MustCompile(sweeps.String() + "|^TestStories$")
 
-// supporting matches the packages that build, test or demonstrate the product. Linking their tests
-// costs more than running them, so `make test` has only those that run whole clusters.
+// supporting matches the packages that work beside a cluster, or build, test or demonstrate the
+// product. Compiling their tests costs more than running them, so `make test` has only those that
+// run whole clusters.
 var (
-	supporting    = regexp.MustCompile(`/(tools|examples|tests|internal/testing)/|/internal/lint$`)
-	wholeClusters = regexp.MustCompile(`/(examples/demo|tests/sim)$`)
+	supporting    = regexp.MustCompile(`/(admin|archive|migrate|workers|tools|examples|tests|internal/(testing|lint))(/|$)`)
+	wholeClusters = regexp.MustCompile(`/(admin/devcluster|examples/demo|tests/sim)$`)
 )
 
 // racedAlways matches the packages in which most goroutines meet. The race detector compiles
