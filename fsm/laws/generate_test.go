@@ -247,6 +247,9 @@ func (g *generator) resize(s *step) {
 	case len(s.actions) == 1 && s.actions[0].Kind == format.KindDebit && s.actions[0].Amount > 1 && g.oneIn(2):
 		s.twin = pick(g, split, heldFirst, heldMore, heldLess)
 		s.part = 1 + g.Int64N(s.actions[0].Amount-1)
+		if s.actions[0].GetTerms().OpeningBalance { // it is no charge, so no capture can replace it
+			s.twin = split
+		}
 	}
 }
 
