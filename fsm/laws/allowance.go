@@ -59,9 +59,11 @@ type period struct {
 }
 
 // present returns the period of the allowance's present terms that ends at an instant, or nil.
+// Another zone applies only from the next period.
 func (a *allowance) present(end int64) *period {
-	for i := range a.periods {
-		if p := a.periods[i]; p.end == end && p.schedule == a.terms.Schedule {
+	schedule := a.terms.Schedule
+	for _, p := range a.periods {
+		if schedule.Zone = p.schedule.Zone; p.end == end && p.schedule == schedule {
 			return p
 		}
 	}

@@ -81,6 +81,7 @@ func (j *Judge) Raise() {
 		// Older versions did not record whether a hold or a later charge has used the overdraft.
 		for _, h := range a.holds {
 			h.overdraft = max(h.overdraft, min(h.remaining, -a.floor, a.shortfall()))
+			h.code = 0 // nor its code, so only a capture's own code selects restricted credit
 		}
 		a.cash = span{a.plain(), a.plain()}
 		a.oldDebt = a.shortfall()

@@ -411,6 +411,8 @@ func (r *run) isAllUndone() bool {
 			return false
 		case e.HasDebit && len(e.More().Parts) > 0 && r.judge.accounts[e.CreditSlot].role == customer && e.Kind != format.EntryReversal:
 			return false
+		case e.Kind == format.EntryReversal && e.More().OpeningBalance && r.refillsDisputed(e, open):
+			return false
 		case e.Kind == format.EntryChargeback:
 			open[e.Sequence] = true
 		case e.Kind == format.EntryReversal:
@@ -418,6 +420,21 @@ func (r *run) isAllUndone() bool {
 		}
 	}
 	return len(open) == 0 && !slices.ContainsFunc(r.judge.accounts, func(a *account) bool { return a.unrefunded != 0 })
+}
+
+// refillsDisputed reports whether a reversal gives credit back to a grant that one of the open
+// chargebacks has found spent since the original entry. The reference lists that as a rare corner.
+func (r *run) refillsDisputed(reversal *format.Entry, open map[uint64]bool) bool {
+	for sequence := range open {
+		x := r.entries[sequence-1].More()
+		isDisputed := func(p format.Part) bool {
+			return slices.ContainsFunc(x.Parts, func(taken format.Part) bool { return taken.First == p.First })
+		}
+		if sequence > reversal.Original && x.Overdraft > 0 && slices.ContainsFunc(reversal.More().Parts, isDisputed) {
+			return true
+		}
+	}
+	return false
 }
 
 // roundings returns how often a grant with a price has lost credit without earning it. Each time,
