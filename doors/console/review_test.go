@@ -112,7 +112,8 @@ func refundOfAGroup(s *site) {
 func refundOfAnOverdraft(s *site) {
 	charge := s.do(client.NewCreateAccount("owes", "usd", client.Limits{Floor: new(int64(-1000))}), client.NewDebit("owes", 500))
 	s.do(client.NewCreateGrant("owes", 600, client.GrantTerms{}, client.WithID("trial")), client.NewRevokeGrant("trial"))
-	s.send("refund", fieldsOf(s.review("owes", charge, "5", "0.00 → 0.00", "5.00 USD of it came from grants that have ended")), 200, "Balance 0.00")
+	const ended = "5.00 USD of it came from grants that have ended"
+	s.send("refund", fieldsOf(s.review("owes", charge, "5", "0.00 → 0.00", ended)), 200, "Balance 0.00")
 }
 
 func refundOfATransfer(s *site) {

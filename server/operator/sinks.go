@@ -120,7 +120,7 @@ func (s *Sinks) SaveSink(ctx context.Context, r *ballastv1.SaveSinkRequest) (*ba
 // save makes one try. If the sink has just been written, it returns the pause before the next one,
 // which the caller spends without holding up other sinks.
 func (s *Sinks) save(ctx context.Context, r *ballastv1.SaveSinkRequest, wanted sinks.Sink) (saved bool, pause time.Duration, err error) {
-	if err := workerkind.CheckVersion(workerOf(wanted.Name).Kind, uint32(s.operator.cfg.Store.ClusterVersion())); err != nil {
+	if err := workerkind.CheckVersion(workerOf(wanted.Name).Kind, s.operator.cfg.Store.ClusterVersion()); err != nil {
 		return false, 0, outcome.Precondition("%v", err)
 	}
 	stored, exists := s.store.SinkNamed(wanted.Name)

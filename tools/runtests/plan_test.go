@@ -68,10 +68,11 @@ func TestPlan(t *testing.T) {
 		batch batch
 		want  string
 	}{
-		"quick":           {p.quick, "plain.TestAlone plain.TestProperty busy.TestAlone client.TestLanes demo.TestDemo"},
-		"suites":          {p.suites, "suite.TestCluster"},
-		"racing":          {p.racing, "busy.TestAlone busy.TestTool client.TestLanes"},
-		"rest":            {p.rest, "plain.TestDatabase busy.TestTool busy.TestAgainstModel busy.TestDiskFaults namesake.TestTool model.TestModel"},
+		"quick":  {p.quick, "plain.TestAlone plain.TestProperty busy.TestAlone client.TestLanes demo.TestDemo"},
+		"suites": {p.suites, "suite.TestCluster"},
+		"racing": {p.racing, "busy.TestAlone busy.TestTool client.TestLanes"},
+		"rest": {p.rest, "plain.TestDatabase busy.TestTool busy.TestAgainstModel busy.TestDiskFaults " +
+			"namesake.TestTool model.TestModel"},
 		"usual racing":    {usual.racing, "client.TestLanes"},
 		"matching racing": {p.matching("Tool").racing, "busy.TestTool"},
 		"matching rest":   {p.matching("Tool").rest, "namesake.TestTool"},
