@@ -176,5 +176,5 @@ def test_a_refund_ends_when_its_charge_cannot_arrive(
         client.advance_clock(by="8d")
         until(lambda: len(lost) == 3)
     assert {(refund.pending, refund.uncharged, type(refund.error)) for refund in lost} == {
-        (False, 0, ballast.UnknownEntryError)
+        (False, Decimal(0), ballast.UnknownEntryError)
     }
