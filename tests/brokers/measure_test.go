@@ -22,7 +22,7 @@ const maxMemory = 200e6
 // beside 256 callers. All processes share this machine, and each time includes the program's start.
 func TestMeasure(t *testing.T) {
 	if *measure == 0 {
-		t.Skip("give -measure ENTRIES")
+		t.Skip("it takes minutes: add -measure ENTRIES")
 	}
 	eachBroker(t, func(t *testing.T, startBroker func() broker) {
 		b := openBank(t, testcluster.Options{Config: map[string]string{"log_level": "info"}})

@@ -206,7 +206,7 @@ func moveBackToExpiringField(m *move) {
 	const expiry = 4_000_000_000_123
 	m.primary.Do(m.t, "HSET u:fiona quota 700")
 	if _, err := m.dial(m.primary.Address).Do("HPEXPIREAT", "u:fiona", expiry, "FIELDS", 1, "quota"); err != nil {
-		m.t.Skipf("fields expire from Redis 7.4: %v", err)
+		m.t.Skipf("fields expire from Redis 7.4, so name a newer server in BALLAST_TEST_REDIS: %v", err)
 	}
 	m.follow("--keys 'u:{account} quota'")
 	m.says("redis move switch", 0, "go:")

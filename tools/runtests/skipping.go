@@ -132,4 +132,4 @@ func anyOf(names []string) string {
 // excused matches the reasons for a skip that no installation removes: the test runs only on
 // request, the machine does not allow it, or it needs data that is not in the repository.
 var excused = regexp.MustCompile(`add -\w|make console-pictures|kernel|(needs|only|not) root|mount|control groups|cannot limit memory|` +
-	`file system|no disk behind it|BALLAST_BANK_DATA`)
+	`file system|no disk behind it|BALLAST_BANK_DATA|BALLAST_TEST_REDIS`)
