@@ -106,7 +106,7 @@ func TestNetworkPolicyAdmitsOnlyThoseNamed(t *testing.T) {
 	closed := renderNetwork(t, "networkPolicy.enabled=true")
 	named := renderNetwork(t, "networkPolicy.enabled=true", "networkPolicy.callers[0].podSelector.matchLabels.app=shop",
 		"networkPolicy.operators[0].podSelector.matchLabels.app=prometheus")
-	own := []string{"archive", "certificates", "member", "sink-books", "sink-mail", "worker-cards", "worker-pay"}
+	own := []string{"archive", "certificates", "member", "sink-books", "sink-events", "sink-fraud", "sink-mail", "worker-cards", "worker-pay"}
 	operators := append([]string{"prometheus"}, own...)
 	callers := append([]string{"shop"}, operators...)
 	for _, c := range []struct {
