@@ -63,7 +63,8 @@ type period struct {
 func (a *allowance) present(end int64) *period {
 	schedule := a.terms.Schedule
 	for _, p := range a.periods {
-		if schedule.Zone = p.schedule.Zone; p.end == end && p.schedule == schedule {
+		schedule.Zone = p.schedule.Zone
+		if p.end == end && p.schedule == schedule {
 			return p
 		}
 	}

@@ -31,7 +31,9 @@ func TestCreditThatMovesBackToADisputedGrantLowersEarned(t *testing.T) {
 		s := life{law: 13, version: c.version, scale: 2}.live()
 		s.send(format.Operation{Kind: format.KindCreateAccount, Ledger: []byte("usd"), Credit: other})
 		s.send(format.Operation{Kind: format.KindGrant, Credit: customerID, Amount: 1000})
-		c.move.ID, c.move.Debit, c.move.Amount = []byte("move"), customerID, 300
+		c.move.ID = []byte("move")
+		c.move.Debit = customerID
+		c.move.Amount = 300
 		s.do(action{Operation: c.move})
 		s.do(action{Operation: format.Operation{Kind: format.KindChargeback, ID: []byte("dispute")}, account: "b", payment: 1})
 		for _, id := range []string{"move", "dispute"} {
