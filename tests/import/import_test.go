@@ -26,6 +26,7 @@ func TestRealTransactionsWithTheLeaderKilledTwice(t *testing.T) {
 	c.stop()
 	c = c.startAgain()
 	checkBalances(t, c, filepath.Join(data, "final_balances.csv"))
+	c.waitForEqualDigests()
 }
 
 func importWithTheLeaderKilledTwice(t *testing.T, c *devCluster, data string) {
@@ -60,7 +61,6 @@ func importWithTheLeaderKilledTwice(t *testing.T, c *devCluster, data string) {
 	if now := c.status(); now.JournalLength != entries {
 		t.Errorf("the second import took the journal from %d to %d entries", entries, now.JournalLength)
 	}
-	c.waitForEqualDigests()
 }
 
 func TestFlagsReportsAndExitCodes(t *testing.T) {
