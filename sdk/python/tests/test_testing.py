@@ -1,6 +1,7 @@
 """The cluster that applications use in their tests."""
 
 import json
+import os
 import signal
 import subprocess
 import sys
@@ -27,7 +28,8 @@ def test_killing_the_leader_causes_an_election() -> None:
 
 def test_the_cluster_ends_with_a_killed_process() -> None:
     program = "import os, ballast.testing as t; c = t.Cluster(); print(c._dir, flush=True); os.kill(os.getpid(), 9)"
-    victim = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True)
+    env = {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)}  # the library may not be installed
+    victim = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, env=env)
     assert victim.returncode == -signal.SIGKILL, victim.stderr
     deadline = time.monotonic() + 120
     while Path(victim.stdout.strip()).exists():  # it is removed after the members have stopped
