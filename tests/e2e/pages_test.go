@@ -145,7 +145,7 @@ func (r *pageReader) run(command string) string {
 		leader, _, _ := strings.Cut(r.run("ballast status | grep ' leads '"), " ")
 		command = strings.Replace(command, "node-1", leader, 1)
 	}
-	ctx, cancel := context.WithTimeout(r.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(r.t.Context(), 4*patience) // a page may compile a Go program first
 	defer cancel()
 	shell := exec.CommandContext(ctx, "sh", "-c", `ballast() { command ballast --timeout 1m "$@"; }; `+r.toOurs.Replace(command))
 	shell.Dir, shell.Env = r.dir, r.env
