@@ -164,6 +164,9 @@ test-containers: ## The chart on a real kubelet, and the Compose file under podm
 
 # ---- checks ----
 
+# The linter's cache holds absolute paths. If checkouts share it, findings come back from files that no longer exist.
+lint fmt: export GOLANGCI_LINT_CACHE := $(CURDIR)/.cache/golangci-lint
+
 .PHONY: lint
 lint: $(TOOLBIN)/golangci-lint deadcode style ## Linters (.golangci.yml says why each), and the checks for dead code and style
 	GOFLAGS="$(SHARED_GOFLAGS)" $(TOOLBIN)/golangci-lint run ./... ./tests/... ./examples/redis/...
