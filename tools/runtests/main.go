@@ -95,41 +95,50 @@ type runner struct {
 // crowded runs more packages at a time than there are processors, because many wait for timers.
 var crowded = []string{"-p", strconv.Itoa(runtime.NumCPU() + 2)}
 
-func (r runner) runQuick(ctx context.Context, p plan) { r.goTest(ctx, nil, crowded, p.quick) }
+func (r runner) runQuick(ctx context.Context, p plan) { r.goTest(ctx, crowded, p.quick) }
 
-// runOthers runs the suites beside all other tests.
+// runOthers runs the suites, and then all other tests.
 func (r runner) runOthers(ctx context.Context, p plan) {
 	ofSuites := []string{"-parallel", clusters}
 	if dir := scratch(); dir != "" {
 		defer os.RemoveAll(dir)
 		ofSuites = append(ofSuites, "-exec", fmt.Sprintf("env TMPDIR=%[1]s GOTMPDIR=%[1]s", dir))
 	}
+	// The suites leave the processors idle at times, and the compiler uses that time. No test runs
+	// at the low priority: if the members of a cluster do not run for seconds, they elect new
+	// leaders, which is not what the test is about.
 	var both sync.WaitGroup
-	both.Go(func() {
-		r.goTest(ctx, nil, ofSuites, p.suites)
-		r.goTest(ctx, nil, nil, p.rest)
-	})
-	// Packages that compute get a lower priority than those that wait for other processes. If the
-	// members of a cluster do not run for seconds, they elect new leaders, which is not what its
-	// test is about.
-	both.Go(func() { r.goTest(ctx, []string{"nice", "-n", "10"}, crowded, p.racing) })
+	both.Go(func() { r.goTest(ctx, ofSuites, p.suites) })
+	both.Go(func() { compileIdly(ctx, p.racing) })
 	both.Wait()
+	both.Go(func() { r.goTest(ctx, nil, p.racing) })
+	both.Go(func() { r.goTest(ctx, nil, p.rest) })
+	both.Wait()
+}
+
+// compileIdly fills Go's build cache for a batch, at a low priority. It ignores errors, because
+// running the batch reports them.
+func compileIdly(ctx context.Context, b batch) {
+	if len(b.packages) == 0 {
+		return
+	}
+	args := slices.Concat([]string{"-n", "10", "go", "test", "-vet=off", "-exec", "true"}, b.flags, b.importPaths())
+	command := exec.CommandContext(ctx, "nice", args...)
+	command.Cancel = func() error { return command.Process.Signal(os.Interrupt) }
+	_ = command.Run()
 }
 
 // clusters is how many tests of a suite run at a time. Each has its own processes.
 const clusters = "4"
 
-// goTest runs a batch with more flags. wrapper is the command that starts go, if any.
-func (r runner) goTest(ctx context.Context, wrapper, flags []string, b batch) {
+// goTest runs a batch with more flags.
+func (r runner) goTest(ctx context.Context, flags []string, b batch) {
 	if len(b.packages) == 0 || ctx.Err() != nil {
 		return
 	}
 	// make lint vets.
-	args := slices.Concat(wrapper, []string{"go", "test", "-json", "-vet=off", "-timeout", r.timeout.String()}, flags, b.flags)
-	for _, p := range b.packages {
-		args = append(args, p.ImportPath)
-	}
-	command := exec.CommandContext(ctx, args[0], args[1:]...)
+	args := slices.Concat([]string{"test", "-json", "-vet=off", "-timeout", r.timeout.String()}, flags, b.flags, b.importPaths())
+	command := exec.CommandContext(ctx, "go", args...)
 	command.Cancel = func() error { return command.Process.Signal(os.Interrupt) }
 	// Property tests try the same cases in every run, unless the caller's environment has a seed.
 	command.Env = append([]string{"RAPID_SEED=1"}, os.Environ()...)

@@ -15,6 +15,13 @@ type batch struct {
 	packages []goPackage
 }
 
+func (b batch) importPaths() (paths []string) {
+	for _, p := range b.packages {
+		paths = append(paths, p.ImportPath)
+	}
+	return paths
+}
+
 // plan divides the tests among the runs of go test. Every test is in at least one.
 type plan struct {
 	// quick needs only Go. It is all of `make test`.
