@@ -1848,7 +1848,15 @@ type FetchJournalRequest struct {
 	AfterSequence uint64                 `protobuf:"varint,3,opt,name=after_sequence,json=afterSequence,proto3" json:"after_sequence,omitempty"`
 	// Size limit of all answers together. The receiver may send less. The first entry is sent even if
 	// it is larger.
-	MaxBytes      uint64 `protobuf:"varint,4,opt,name=max_bytes,json=maxBytes,proto3" json:"max_bytes,omitempty"`
+	MaxBytes uint64 `protobuf:"varint,4,opt,name=max_bytes,json=maxBytes,proto3" json:"max_bytes,omitempty"`
+	// Length of the journal up to after_sequence, and the two halves of its hash there. With them, the
+	// receiver also finds entries in its damaged files.
+	AfterBytes    uint64 `protobuf:"varint,5,opt,name=after_bytes,json=afterBytes,proto3" json:"after_bytes,omitempty"`
+	AfterHashLow  uint64 `protobuf:"fixed64,6,opt,name=after_hash_low,json=afterHashLow,proto3" json:"after_hash_low,omitempty"`
+	AfterHashHigh uint64 `protobuf:"fixed64,7,opt,name=after_hash_high,json=afterHashHigh,proto3" json:"after_hash_high,omitempty"`
+	// If a compressed segment begins right after after_sequence and ends at or before this entry, the
+	// receiver may send its file instead of entries, whatever max_bytes says. 0: entries only.
+	FilesThrough  uint64 `protobuf:"varint,8,opt,name=files_through,json=filesThrough,proto3" json:"files_through,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1911,10 +1919,43 @@ func (x *FetchJournalRequest) GetMaxBytes() uint64 {
 	return 0
 }
 
-// FetchJournalResponse carries whole entries, in order. If it has none, the journal ends there.
+func (x *FetchJournalRequest) GetAfterBytes() uint64 {
+	if x != nil {
+		return x.AfterBytes
+	}
+	return 0
+}
+
+func (x *FetchJournalRequest) GetAfterHashLow() uint64 {
+	if x != nil {
+		return x.AfterHashLow
+	}
+	return 0
+}
+
+func (x *FetchJournalRequest) GetAfterHashHigh() uint64 {
+	if x != nil {
+		return x.AfterHashHigh
+	}
+	return 0
+}
+
+func (x *FetchJournalRequest) GetFilesThrough() uint64 {
+	if x != nil {
+		return x.FilesThrough
+	}
+	return 0
+}
+
+// FetchJournalResponse carries whole entries, in order, or a part of a compressed segment's file. If
+// it has neither, the journal ends there.
 type FetchJournalResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Entries       []byte                 `protobuf:"bytes,1,opt,name=entries,proto3" json:"entries,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Entries []byte                 `protobuf:"bytes,1,opt,name=entries,proto3" json:"entries,omitempty"`
+	// A part of the file, where the part begins, and the size of the whole file.
+	FilePart      []byte `protobuf:"bytes,2,opt,name=file_part,json=filePart,proto3" json:"file_part,omitempty"`
+	FileOffset    uint64 `protobuf:"varint,3,opt,name=file_offset,json=fileOffset,proto3" json:"file_offset,omitempty"`
+	FileSize      uint64 `protobuf:"varint,4,opt,name=file_size,json=fileSize,proto3" json:"file_size,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1954,6 +1995,27 @@ func (x *FetchJournalResponse) GetEntries() []byte {
 		return x.Entries
 	}
 	return nil
+}
+
+func (x *FetchJournalResponse) GetFilePart() []byte {
+	if x != nil {
+		return x.FilePart
+	}
+	return nil
+}
+
+func (x *FetchJournalResponse) GetFileOffset() uint64 {
+	if x != nil {
+		return x.FileOffset
+	}
+	return 0
+}
+
+func (x *FetchJournalResponse) GetFileSize() uint64 {
+	if x != nil {
+		return x.FileSize
+	}
+	return 0
 }
 
 // ConfirmTermRequest asks for the current term.
@@ -3067,14 +3129,23 @@ const file_raft_v1_raft_proto_rawDesc = "" +
 	"\x06header\x18\x02 \x01(\v2\x0f.raft.v1.HeaderR\x06header\"A\n" +
 	"\x15FetchManifestResponse\x12\x12\n" +
 	"\x04size\x18\x01 \x01(\x04R\x04size\x12\x14\n" +
-	"\x05chunk\x18\x02 \x01(\fR\x05chunk\"\xb1\x01\n" +
+	"\x05chunk\x18\x02 \x01(\fR\x05chunk\"\xc5\x02\n" +
 	"\x13FetchJournalRequest\x12-\n" +
 	"\benvelope\x18\x01 \x01(\v2\x11.raft.v1.EnvelopeR\benvelope\x12'\n" +
 	"\x06header\x18\x02 \x01(\v2\x0f.raft.v1.HeaderR\x06header\x12%\n" +
 	"\x0eafter_sequence\x18\x03 \x01(\x04R\rafterSequence\x12\x1b\n" +
-	"\tmax_bytes\x18\x04 \x01(\x04R\bmaxBytes\"0\n" +
+	"\tmax_bytes\x18\x04 \x01(\x04R\bmaxBytes\x12\x1f\n" +
+	"\vafter_bytes\x18\x05 \x01(\x04R\n" +
+	"afterBytes\x12$\n" +
+	"\x0eafter_hash_low\x18\x06 \x01(\x06R\fafterHashLow\x12&\n" +
+	"\x0fafter_hash_high\x18\a \x01(\x06R\rafterHashHigh\x12#\n" +
+	"\rfiles_through\x18\b \x01(\x04R\ffilesThrough\"\x8b\x01\n" +
 	"\x14FetchJournalResponse\x12\x18\n" +
-	"\aentries\x18\x01 \x01(\fR\aentries\"C\n" +
+	"\aentries\x18\x01 \x01(\fR\aentries\x12\x1b\n" +
+	"\tfile_part\x18\x02 \x01(\fR\bfilePart\x12\x1f\n" +
+	"\vfile_offset\x18\x03 \x01(\x04R\n" +
+	"fileOffset\x12\x1b\n" +
+	"\tfile_size\x18\x04 \x01(\x04R\bfileSize\"C\n" +
 	"\x12ConfirmTermRequest\x12-\n" +
 	"\benvelope\x18\x01 \x01(\v2\x11.raft.v1.EnvelopeR\benvelope\"?\n" +
 	"\x13ConfirmTermResponse\x12\x12\n" +
