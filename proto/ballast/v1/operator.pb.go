@@ -132,6 +132,63 @@ func (RaftState) EnumDescriptor() ([]byte, []int) {
 	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{1}
 }
 
+// Severity is how serious a condition is.
+type Severity int32
+
+const (
+	// Unknown.
+	Severity_SEVERITY_UNSPECIFIED Severity = 0
+	// Good to know, and not urgent.
+	Severity_SEVERITY_NOTE Severity = 1
+	// Callers notice nothing yet, but act soon.
+	Severity_SEVERITY_WARNING Severity = 2
+	// Callers notice it, or will at the next failure.
+	Severity_SEVERITY_CRITICAL Severity = 3
+)
+
+// Enum value maps for Severity.
+var (
+	Severity_name = map[int32]string{
+		0: "SEVERITY_UNSPECIFIED",
+		1: "SEVERITY_NOTE",
+		2: "SEVERITY_WARNING",
+		3: "SEVERITY_CRITICAL",
+	}
+	Severity_value = map[string]int32{
+		"SEVERITY_UNSPECIFIED": 0,
+		"SEVERITY_NOTE":        1,
+		"SEVERITY_WARNING":     2,
+		"SEVERITY_CRITICAL":    3,
+	}
+)
+
+func (x Severity) Enum() *Severity {
+	p := new(Severity)
+	*p = x
+	return p
+}
+
+func (x Severity) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Severity) Descriptor() protoreflect.EnumDescriptor {
+	return file_ballast_v1_operator_proto_enumTypes[2].Descriptor()
+}
+
+func (Severity) Type() protoreflect.EnumType {
+	return &file_ballast_v1_operator_proto_enumTypes[2]
+}
+
+func (x Severity) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Severity.Descriptor instead.
+func (Severity) EnumDescriptor() ([]byte, []int) {
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{2}
+}
+
 // Phase is what a member is doing.
 type Phase int32
 
@@ -210,11 +267,11 @@ func (x Phase) String() string {
 }
 
 func (Phase) Descriptor() protoreflect.EnumDescriptor {
-	return file_ballast_v1_operator_proto_enumTypes[2].Descriptor()
+	return file_ballast_v1_operator_proto_enumTypes[3].Descriptor()
 }
 
 func (Phase) Type() protoreflect.EnumType {
-	return &file_ballast_v1_operator_proto_enumTypes[2]
+	return &file_ballast_v1_operator_proto_enumTypes[3]
 }
 
 func (x Phase) Number() protoreflect.EnumNumber {
@@ -223,7 +280,7 @@ func (x Phase) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Phase.Descriptor instead.
 func (Phase) EnumDescriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{2}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{3}
 }
 
 // DigestVerdict is the result of comparing a member's digest with the others'.
@@ -267,11 +324,11 @@ func (x DigestVerdict) String() string {
 }
 
 func (DigestVerdict) Descriptor() protoreflect.EnumDescriptor {
-	return file_ballast_v1_operator_proto_enumTypes[3].Descriptor()
+	return file_ballast_v1_operator_proto_enumTypes[4].Descriptor()
 }
 
 func (DigestVerdict) Type() protoreflect.EnumType {
-	return &file_ballast_v1_operator_proto_enumTypes[3]
+	return &file_ballast_v1_operator_proto_enumTypes[4]
 }
 
 func (x DigestVerdict) Number() protoreflect.EnumNumber {
@@ -280,7 +337,7 @@ func (x DigestVerdict) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use DigestVerdict.Descriptor instead.
 func (DigestVerdict) EnumDescriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{3}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{4}
 }
 
 // DiskRoom is how much space a disk has, as a level.
@@ -330,11 +387,11 @@ func (x DiskRoom) String() string {
 }
 
 func (DiskRoom) Descriptor() protoreflect.EnumDescriptor {
-	return file_ballast_v1_operator_proto_enumTypes[4].Descriptor()
+	return file_ballast_v1_operator_proto_enumTypes[5].Descriptor()
 }
 
 func (DiskRoom) Type() protoreflect.EnumType {
-	return &file_ballast_v1_operator_proto_enumTypes[4]
+	return &file_ballast_v1_operator_proto_enumTypes[5]
 }
 
 func (x DiskRoom) Number() protoreflect.EnumNumber {
@@ -343,7 +400,7 @@ func (x DiskRoom) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use DiskRoom.Descriptor instead.
 func (DiskRoom) EnumDescriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{4}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{5}
 }
 
 // MemoryRoom is how much memory a member has besides its state, as a level.
@@ -393,11 +450,11 @@ func (x MemoryRoom) String() string {
 }
 
 func (MemoryRoom) Descriptor() protoreflect.EnumDescriptor {
-	return file_ballast_v1_operator_proto_enumTypes[5].Descriptor()
+	return file_ballast_v1_operator_proto_enumTypes[6].Descriptor()
 }
 
 func (MemoryRoom) Type() protoreflect.EnumType {
-	return &file_ballast_v1_operator_proto_enumTypes[5]
+	return &file_ballast_v1_operator_proto_enumTypes[6]
 }
 
 func (x MemoryRoom) Number() protoreflect.EnumNumber {
@@ -406,7 +463,7 @@ func (x MemoryRoom) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use MemoryRoom.Descriptor instead.
 func (MemoryRoom) EnumDescriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{5}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{6}
 }
 
 // Way is one of a member's addresses.
@@ -450,11 +507,11 @@ func (x Way) String() string {
 }
 
 func (Way) Descriptor() protoreflect.EnumDescriptor {
-	return file_ballast_v1_operator_proto_enumTypes[6].Descriptor()
+	return file_ballast_v1_operator_proto_enumTypes[7].Descriptor()
 }
 
 func (Way) Type() protoreflect.EnumType {
-	return &file_ballast_v1_operator_proto_enumTypes[6]
+	return &file_ballast_v1_operator_proto_enumTypes[7]
 }
 
 func (x Way) Number() protoreflect.EnumNumber {
@@ -463,7 +520,7 @@ func (x Way) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Way.Descriptor instead.
 func (Way) EnumDescriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{6}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{7}
 }
 
 // StatusRequest asks for a member's view.
@@ -708,7 +765,7 @@ type StatusResponse struct {
 	Incarnation string `protobuf:"bytes,3,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
 	// Raft's server id of this member.
 	Id string `protobuf:"bytes,4,opt,name=id,proto3" json:"id,omitempty"`
-	// What the member is doing, in a sentence.
+	// Its activity and its conditions, joined into a sentence.
 	State string `protobuf:"bytes,5,opt,name=state,proto3" json:"state,omitempty"`
 	// Its raft state.
 	RaftState RaftState `protobuf:"varint,6,opt,name=raft_state,json=raftState,proto3,enum=ballast.v1.RaftState" json:"raft_state,omitempty"`
@@ -812,7 +869,11 @@ type StatusResponse struct {
 	// Why a write would not pass now, in words; empty: it would. Only a leader says this.
 	WriteProblem string `protobuf:"bytes,51,opt,name=write_problem,json=writeProblem,proto3" json:"write_problem,omitempty"`
 	// The voters that a majority finds unable to serve callers, as far as this member knows.
-	Unwell        []*UnwellMember `protobuf:"bytes,52,rep,name=unwell,proto3" json:"unwell,omitempty"`
+	Unwell []*UnwellMember `protobuf:"bytes,52,rep,name=unwell,proto3" json:"unwell,omitempty"`
+	// What the member is doing, in a sentence; empty if it is older than 0.6.0.
+	Activity string `protobuf:"bytes,70,opt,name=activity,proto3" json:"activity,omitempty"`
+	// What this member finds wrong. Members older than 0.6.0 report none.
+	Conditions    []*Condition `protobuf:"bytes,71,rep,name=conditions,proto3" json:"conditions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1218,6 +1279,121 @@ func (x *StatusResponse) GetUnwell() []*UnwellMember {
 	return nil
 }
 
+func (x *StatusResponse) GetActivity() string {
+	if x != nil {
+		return x.Activity
+	}
+	return ""
+}
+
+func (x *StatusResponse) GetConditions() []*Condition {
+	if x != nil {
+		return x.Conditions
+	}
+	return nil
+}
+
+// Condition is a problem that a member reports. It carries its remedy, so that a caller can show a
+// condition that is newer than the caller.
+type Condition struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Its name, which never changes. docs/operating/doctor.md lists the names.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// How serious it is.
+	Severity Severity `protobuf:"varint,2,opt,name=severity,proto3,enum=ballast.v1.Severity" json:"severity,omitempty"`
+	// Name of the affected member; empty: the member that reports it.
+	Member string `protobuf:"bytes,3,opt,name=member,proto3" json:"member,omitempty"`
+	// What was found, in words.
+	What string `protobuf:"bytes,4,opt,name=what,proto3" json:"what,omitempty"`
+	// The remedy.
+	Do string `protobuf:"bytes,5,opt,name=do,proto3" json:"do,omitempty"`
+	// What would make it worse.
+	DoNot string `protobuf:"bytes,6,opt,name=do_not,json=doNot,proto3" json:"do_not,omitempty"`
+	// Path of its runbook; empty: there is none.
+	Runbook       string `protobuf:"bytes,7,opt,name=runbook,proto3" json:"runbook,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Condition) Reset() {
+	*x = Condition{}
+	mi := &file_ballast_v1_operator_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Condition) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Condition) ProtoMessage() {}
+
+func (x *Condition) ProtoReflect() protoreflect.Message {
+	mi := &file_ballast_v1_operator_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Condition.ProtoReflect.Descriptor instead.
+func (*Condition) Descriptor() ([]byte, []int) {
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *Condition) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Condition) GetSeverity() Severity {
+	if x != nil {
+		return x.Severity
+	}
+	return Severity_SEVERITY_UNSPECIFIED
+}
+
+func (x *Condition) GetMember() string {
+	if x != nil {
+		return x.Member
+	}
+	return ""
+}
+
+func (x *Condition) GetWhat() string {
+	if x != nil {
+		return x.What
+	}
+	return ""
+}
+
+func (x *Condition) GetDo() string {
+	if x != nil {
+		return x.Do
+	}
+	return ""
+}
+
+func (x *Condition) GetDoNot() string {
+	if x != nil {
+		return x.DoNot
+	}
+	return ""
+}
+
+func (x *Condition) GetRunbook() string {
+	if x != nil {
+		return x.Runbook
+	}
+	return ""
+}
+
 // UnwellMember is a voter that leads only if no other can.
 type UnwellMember struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1231,7 +1407,7 @@ type UnwellMember struct {
 
 func (x *UnwellMember) Reset() {
 	*x = UnwellMember{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[4]
+	mi := &file_ballast_v1_operator_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1243,7 +1419,7 @@ func (x *UnwellMember) String() string {
 func (*UnwellMember) ProtoMessage() {}
 
 func (x *UnwellMember) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[4]
+	mi := &file_ballast_v1_operator_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1256,7 +1432,7 @@ func (x *UnwellMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnwellMember.ProtoReflect.Descriptor instead.
 func (*UnwellMember) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{4}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *UnwellMember) GetName() string {
@@ -1288,7 +1464,7 @@ type Lag struct {
 
 func (x *Lag) Reset() {
 	*x = Lag{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[5]
+	mi := &file_ballast_v1_operator_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1300,7 +1476,7 @@ func (x *Lag) String() string {
 func (*Lag) ProtoMessage() {}
 
 func (x *Lag) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[5]
+	mi := &file_ballast_v1_operator_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1313,7 +1489,7 @@ func (x *Lag) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lag.ProtoReflect.Descriptor instead.
 func (*Lag) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{5}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Lag) GetEntries() uint64 {
@@ -1352,7 +1528,7 @@ type CatchUp struct {
 
 func (x *CatchUp) Reset() {
 	*x = CatchUp{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[6]
+	mi := &file_ballast_v1_operator_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1364,7 +1540,7 @@ func (x *CatchUp) String() string {
 func (*CatchUp) ProtoMessage() {}
 
 func (x *CatchUp) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[6]
+	mi := &file_ballast_v1_operator_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1377,7 +1553,7 @@ func (x *CatchUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CatchUp.ProtoReflect.Descriptor instead.
 func (*CatchUp) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{6}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *CatchUp) GetEntriesPerSecond() float64 {
@@ -1430,7 +1606,7 @@ type Pages struct {
 
 func (x *Pages) Reset() {
 	*x = Pages{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[7]
+	mi := &file_ballast_v1_operator_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1442,7 +1618,7 @@ func (x *Pages) String() string {
 func (*Pages) ProtoMessage() {}
 
 func (x *Pages) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[7]
+	mi := &file_ballast_v1_operator_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1455,7 +1631,7 @@ func (x *Pages) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pages.ProtoReflect.Descriptor instead.
 func (*Pages) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{7}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Pages) GetSnapshotIndex() uint64 {
@@ -1550,7 +1726,7 @@ type LogStatus struct {
 
 func (x *LogStatus) Reset() {
 	*x = LogStatus{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[8]
+	mi := &file_ballast_v1_operator_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1562,7 +1738,7 @@ func (x *LogStatus) String() string {
 func (*LogStatus) ProtoMessage() {}
 
 func (x *LogStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[8]
+	mi := &file_ballast_v1_operator_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1575,7 +1751,7 @@ func (x *LogStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogStatus.ProtoReflect.Descriptor instead.
 func (*LogStatus) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{8}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *LogStatus) GetFirstIndex() uint64 {
@@ -1643,7 +1819,7 @@ type SnapshotStatus struct {
 
 func (x *SnapshotStatus) Reset() {
 	*x = SnapshotStatus{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[9]
+	mi := &file_ballast_v1_operator_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1655,7 +1831,7 @@ func (x *SnapshotStatus) String() string {
 func (*SnapshotStatus) ProtoMessage() {}
 
 func (x *SnapshotStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[9]
+	mi := &file_ballast_v1_operator_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1668,7 +1844,7 @@ func (x *SnapshotStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotStatus.ProtoReflect.Descriptor instead.
 func (*SnapshotStatus) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{9}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SnapshotStatus) GetIndex() uint64 {
@@ -1733,7 +1909,7 @@ type EntryRange struct {
 
 func (x *EntryRange) Reset() {
 	*x = EntryRange{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[10]
+	mi := &file_ballast_v1_operator_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1745,7 +1921,7 @@ func (x *EntryRange) String() string {
 func (*EntryRange) ProtoMessage() {}
 
 func (x *EntryRange) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[10]
+	mi := &file_ballast_v1_operator_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1758,7 +1934,7 @@ func (x *EntryRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryRange.ProtoReflect.Descriptor instead.
 func (*EntryRange) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{10}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *EntryRange) GetFirst() uint64 {
@@ -1804,7 +1980,7 @@ type JournalStatus struct {
 
 func (x *JournalStatus) Reset() {
 	*x = JournalStatus{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[11]
+	mi := &file_ballast_v1_operator_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1816,7 +1992,7 @@ func (x *JournalStatus) String() string {
 func (*JournalStatus) ProtoMessage() {}
 
 func (x *JournalStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[11]
+	mi := &file_ballast_v1_operator_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1829,7 +2005,7 @@ func (x *JournalStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalStatus.ProtoReflect.Descriptor instead.
 func (*JournalStatus) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{11}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *JournalStatus) GetHoles() uint32 {
@@ -1910,7 +2086,7 @@ type SnapshotWriting struct {
 
 func (x *SnapshotWriting) Reset() {
 	*x = SnapshotWriting{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[12]
+	mi := &file_ballast_v1_operator_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1922,7 +2098,7 @@ func (x *SnapshotWriting) String() string {
 func (*SnapshotWriting) ProtoMessage() {}
 
 func (x *SnapshotWriting) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[12]
+	mi := &file_ballast_v1_operator_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1935,7 +2111,7 @@ func (x *SnapshotWriting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotWriting.ProtoReflect.Descriptor instead.
 func (*SnapshotWriting) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{12}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SnapshotWriting) GetIndex() uint64 {
@@ -1974,7 +2150,7 @@ type SnapshotTransfer struct {
 
 func (x *SnapshotTransfer) Reset() {
 	*x = SnapshotTransfer{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[13]
+	mi := &file_ballast_v1_operator_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1986,7 +2162,7 @@ func (x *SnapshotTransfer) String() string {
 func (*SnapshotTransfer) ProtoMessage() {}
 
 func (x *SnapshotTransfer) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[13]
+	mi := &file_ballast_v1_operator_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1999,7 +2175,7 @@ func (x *SnapshotTransfer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotTransfer.ProtoReflect.Descriptor instead.
 func (*SnapshotTransfer) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{13}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SnapshotTransfer) GetTo() string {
@@ -2042,7 +2218,7 @@ type ScrubStatus struct {
 
 func (x *ScrubStatus) Reset() {
 	*x = ScrubStatus{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[14]
+	mi := &file_ballast_v1_operator_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2054,7 +2230,7 @@ func (x *ScrubStatus) String() string {
 func (*ScrubStatus) ProtoMessage() {}
 
 func (x *ScrubStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[14]
+	mi := &file_ballast_v1_operator_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2067,7 +2243,7 @@ func (x *ScrubStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScrubStatus.ProtoReflect.Descriptor instead.
 func (*ScrubStatus) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{14}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ScrubStatus) GetPart() string {
@@ -2133,7 +2309,7 @@ type DiskStatus struct {
 
 func (x *DiskStatus) Reset() {
 	*x = DiskStatus{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[15]
+	mi := &file_ballast_v1_operator_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2145,7 +2321,7 @@ func (x *DiskStatus) String() string {
 func (*DiskStatus) ProtoMessage() {}
 
 func (x *DiskStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[15]
+	mi := &file_ballast_v1_operator_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2158,7 +2334,7 @@ func (x *DiskStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskStatus.ProtoReflect.Descriptor instead.
 func (*DiskStatus) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{15}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *DiskStatus) GetFreeBytes() uint64 {
@@ -2247,7 +2423,7 @@ type MemoryStatus struct {
 
 func (x *MemoryStatus) Reset() {
 	*x = MemoryStatus{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[16]
+	mi := &file_ballast_v1_operator_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2259,7 +2435,7 @@ func (x *MemoryStatus) String() string {
 func (*MemoryStatus) ProtoMessage() {}
 
 func (x *MemoryStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[16]
+	mi := &file_ballast_v1_operator_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2272,7 +2448,7 @@ func (x *MemoryStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemoryStatus.ProtoReflect.Descriptor instead.
 func (*MemoryStatus) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{16}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *MemoryStatus) GetLimitBytes() uint64 {
@@ -2346,7 +2522,7 @@ type ClockStatus struct {
 
 func (x *ClockStatus) Reset() {
 	*x = ClockStatus{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[17]
+	mi := &file_ballast_v1_operator_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2358,7 +2534,7 @@ func (x *ClockStatus) String() string {
 func (*ClockStatus) ProtoMessage() {}
 
 func (x *ClockStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[17]
+	mi := &file_ballast_v1_operator_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2371,7 +2547,7 @@ func (x *ClockStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClockStatus.ProtoReflect.Descriptor instead.
 func (*ClockStatus) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{17}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ClockStatus) GetOwn() int64 {
@@ -2422,7 +2598,7 @@ type MemberClock struct {
 
 func (x *MemberClock) Reset() {
 	*x = MemberClock{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[18]
+	mi := &file_ballast_v1_operator_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2434,7 +2610,7 @@ func (x *MemberClock) String() string {
 func (*MemberClock) ProtoMessage() {}
 
 func (x *MemberClock) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[18]
+	mi := &file_ballast_v1_operator_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2447,7 +2623,7 @@ func (x *MemberClock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberClock.ProtoReflect.Descriptor instead.
 func (*MemberClock) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{18}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *MemberClock) GetName() string {
@@ -2478,7 +2654,7 @@ type MendClockRequest struct {
 
 func (x *MendClockRequest) Reset() {
 	*x = MendClockRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[19]
+	mi := &file_ballast_v1_operator_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2490,7 +2666,7 @@ func (x *MendClockRequest) String() string {
 func (*MendClockRequest) ProtoMessage() {}
 
 func (x *MendClockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[19]
+	mi := &file_ballast_v1_operator_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2503,7 +2679,7 @@ func (x *MendClockRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MendClockRequest.ProtoReflect.Descriptor instead.
 func (*MendClockRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{19}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *MendClockRequest) GetForward() *durationpb.Duration {
@@ -2524,7 +2700,7 @@ type MendClockResponse struct {
 
 func (x *MendClockResponse) Reset() {
 	*x = MendClockResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[20]
+	mi := &file_ballast_v1_operator_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2536,7 +2712,7 @@ func (x *MendClockResponse) String() string {
 func (*MendClockResponse) ProtoMessage() {}
 
 func (x *MendClockResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[20]
+	mi := &file_ballast_v1_operator_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2549,7 +2725,7 @@ func (x *MendClockResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MendClockResponse.ProtoReflect.Descriptor instead.
 func (*MendClockResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{20}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *MendClockResponse) GetForward() *durationpb.Duration {
@@ -2570,7 +2746,7 @@ type GetAuditRequest struct {
 
 func (x *GetAuditRequest) Reset() {
 	*x = GetAuditRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[21]
+	mi := &file_ballast_v1_operator_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2582,7 +2758,7 @@ func (x *GetAuditRequest) String() string {
 func (*GetAuditRequest) ProtoMessage() {}
 
 func (x *GetAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[21]
+	mi := &file_ballast_v1_operator_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2595,7 +2771,7 @@ func (x *GetAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAuditRequest.ProtoReflect.Descriptor instead.
 func (*GetAuditRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{21}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *GetAuditRequest) GetLimit() uint32 {
@@ -2616,7 +2792,7 @@ type GetAuditResponse struct {
 
 func (x *GetAuditResponse) Reset() {
 	*x = GetAuditResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[22]
+	mi := &file_ballast_v1_operator_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2628,7 +2804,7 @@ func (x *GetAuditResponse) String() string {
 func (*GetAuditResponse) ProtoMessage() {}
 
 func (x *GetAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[22]
+	mi := &file_ballast_v1_operator_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2641,7 +2817,7 @@ func (x *GetAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAuditResponse.ProtoReflect.Descriptor instead.
 func (*GetAuditResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{22}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *GetAuditResponse) GetEntries() []*AuditEntry {
@@ -2676,7 +2852,7 @@ type AuditEntry struct {
 
 func (x *AuditEntry) Reset() {
 	*x = AuditEntry{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[23]
+	mi := &file_ballast_v1_operator_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2688,7 +2864,7 @@ func (x *AuditEntry) String() string {
 func (*AuditEntry) ProtoMessage() {}
 
 func (x *AuditEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[23]
+	mi := &file_ballast_v1_operator_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2701,7 +2877,7 @@ func (x *AuditEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEntry.ProtoReflect.Descriptor instead.
 func (*AuditEntry) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{23}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *AuditEntry) GetTime() int64 {
@@ -2772,7 +2948,7 @@ type BootstrapRequest struct {
 
 func (x *BootstrapRequest) Reset() {
 	*x = BootstrapRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[24]
+	mi := &file_ballast_v1_operator_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2784,7 +2960,7 @@ func (x *BootstrapRequest) String() string {
 func (*BootstrapRequest) ProtoMessage() {}
 
 func (x *BootstrapRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[24]
+	mi := &file_ballast_v1_operator_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2797,7 +2973,7 @@ func (x *BootstrapRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapRequest.ProtoReflect.Descriptor instead.
 func (*BootstrapRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{24}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *BootstrapRequest) GetTestClock() int64 {
@@ -2816,7 +2992,7 @@ type BootstrapResponse struct {
 
 func (x *BootstrapResponse) Reset() {
 	*x = BootstrapResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[25]
+	mi := &file_ballast_v1_operator_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2828,7 +3004,7 @@ func (x *BootstrapResponse) String() string {
 func (*BootstrapResponse) ProtoMessage() {}
 
 func (x *BootstrapResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[25]
+	mi := &file_ballast_v1_operator_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2841,7 +3017,7 @@ func (x *BootstrapResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapResponse.ProtoReflect.Descriptor instead.
 func (*BootstrapResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{25}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{26}
 }
 
 // AddMemberRequest names a running member that waits to join.
@@ -2872,7 +3048,7 @@ type AddMemberRequest struct {
 
 func (x *AddMemberRequest) Reset() {
 	*x = AddMemberRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[26]
+	mi := &file_ballast_v1_operator_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2884,7 +3060,7 @@ func (x *AddMemberRequest) String() string {
 func (*AddMemberRequest) ProtoMessage() {}
 
 func (x *AddMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[26]
+	mi := &file_ballast_v1_operator_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2897,7 +3073,7 @@ func (x *AddMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddMemberRequest.ProtoReflect.Descriptor instead.
 func (*AddMemberRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{26}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *AddMemberRequest) GetId() string {
@@ -2967,7 +3143,7 @@ type AddMemberResponse struct {
 
 func (x *AddMemberResponse) Reset() {
 	*x = AddMemberResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[27]
+	mi := &file_ballast_v1_operator_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2979,7 +3155,7 @@ func (x *AddMemberResponse) String() string {
 func (*AddMemberResponse) ProtoMessage() {}
 
 func (x *AddMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[27]
+	mi := &file_ballast_v1_operator_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2992,7 +3168,7 @@ func (x *AddMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddMemberResponse.ProtoReflect.Descriptor instead.
 func (*AddMemberResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{27}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *AddMemberResponse) GetIndex() uint64 {
@@ -3016,7 +3192,7 @@ type PromoteMemberRequest struct {
 
 func (x *PromoteMemberRequest) Reset() {
 	*x = PromoteMemberRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[28]
+	mi := &file_ballast_v1_operator_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3028,7 +3204,7 @@ func (x *PromoteMemberRequest) String() string {
 func (*PromoteMemberRequest) ProtoMessage() {}
 
 func (x *PromoteMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[28]
+	mi := &file_ballast_v1_operator_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3041,7 +3217,7 @@ func (x *PromoteMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromoteMemberRequest.ProtoReflect.Descriptor instead.
 func (*PromoteMemberRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{28}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *PromoteMemberRequest) GetName() string {
@@ -3069,7 +3245,7 @@ type PromoteMemberResponse struct {
 
 func (x *PromoteMemberResponse) Reset() {
 	*x = PromoteMemberResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[29]
+	mi := &file_ballast_v1_operator_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3081,7 +3257,7 @@ func (x *PromoteMemberResponse) String() string {
 func (*PromoteMemberResponse) ProtoMessage() {}
 
 func (x *PromoteMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[29]
+	mi := &file_ballast_v1_operator_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3094,7 +3270,7 @@ func (x *PromoteMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromoteMemberResponse.ProtoReflect.Descriptor instead.
 func (*PromoteMemberResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{29}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *PromoteMemberResponse) GetIndex() uint64 {
@@ -3117,7 +3293,7 @@ type RemoveMemberRequest struct {
 
 func (x *RemoveMemberRequest) Reset() {
 	*x = RemoveMemberRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[30]
+	mi := &file_ballast_v1_operator_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3129,7 +3305,7 @@ func (x *RemoveMemberRequest) String() string {
 func (*RemoveMemberRequest) ProtoMessage() {}
 
 func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[30]
+	mi := &file_ballast_v1_operator_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3142,7 +3318,7 @@ func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMemberRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{30}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RemoveMemberRequest) GetName() string {
@@ -3170,7 +3346,7 @@ type RemoveMemberResponse struct {
 
 func (x *RemoveMemberResponse) Reset() {
 	*x = RemoveMemberResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[31]
+	mi := &file_ballast_v1_operator_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3182,7 +3358,7 @@ func (x *RemoveMemberResponse) String() string {
 func (*RemoveMemberResponse) ProtoMessage() {}
 
 func (x *RemoveMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[31]
+	mi := &file_ballast_v1_operator_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3195,7 +3371,7 @@ func (x *RemoveMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberResponse.ProtoReflect.Descriptor instead.
 func (*RemoveMemberResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{31}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RemoveMemberResponse) GetIndex() uint64 {
@@ -3216,7 +3392,7 @@ type RaiseClusterVersionRequest struct {
 
 func (x *RaiseClusterVersionRequest) Reset() {
 	*x = RaiseClusterVersionRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[32]
+	mi := &file_ballast_v1_operator_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3228,7 +3404,7 @@ func (x *RaiseClusterVersionRequest) String() string {
 func (*RaiseClusterVersionRequest) ProtoMessage() {}
 
 func (x *RaiseClusterVersionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[32]
+	mi := &file_ballast_v1_operator_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3241,7 +3417,7 @@ func (x *RaiseClusterVersionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseClusterVersionRequest.ProtoReflect.Descriptor instead.
 func (*RaiseClusterVersionRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{32}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *RaiseClusterVersionRequest) GetVersion() uint32 {
@@ -3264,7 +3440,7 @@ type RaiseClusterVersionResponse struct {
 
 func (x *RaiseClusterVersionResponse) Reset() {
 	*x = RaiseClusterVersionResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[33]
+	mi := &file_ballast_v1_operator_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3276,7 +3452,7 @@ func (x *RaiseClusterVersionResponse) String() string {
 func (*RaiseClusterVersionResponse) ProtoMessage() {}
 
 func (x *RaiseClusterVersionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[33]
+	mi := &file_ballast_v1_operator_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3289,7 +3465,7 @@ func (x *RaiseClusterVersionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseClusterVersionResponse.ProtoReflect.Descriptor instead.
 func (*RaiseClusterVersionResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{33}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *RaiseClusterVersionResponse) GetBefore() uint32 {
@@ -3317,7 +3493,7 @@ type TransferLeadershipRequest struct {
 
 func (x *TransferLeadershipRequest) Reset() {
 	*x = TransferLeadershipRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[34]
+	mi := &file_ballast_v1_operator_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3329,7 +3505,7 @@ func (x *TransferLeadershipRequest) String() string {
 func (*TransferLeadershipRequest) ProtoMessage() {}
 
 func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[34]
+	mi := &file_ballast_v1_operator_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3342,7 +3518,7 @@ func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{34}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *TransferLeadershipRequest) GetName() string {
@@ -3363,7 +3539,7 @@ type TransferLeadershipResponse struct {
 
 func (x *TransferLeadershipResponse) Reset() {
 	*x = TransferLeadershipResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[35]
+	mi := &file_ballast_v1_operator_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3375,7 +3551,7 @@ func (x *TransferLeadershipResponse) String() string {
 func (*TransferLeadershipResponse) ProtoMessage() {}
 
 func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[35]
+	mi := &file_ballast_v1_operator_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3388,7 +3564,7 @@ func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipResponse.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{35}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *TransferLeadershipResponse) GetName() string {
@@ -3456,7 +3632,7 @@ type Settings struct {
 
 func (x *Settings) Reset() {
 	*x = Settings{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[36]
+	mi := &file_ballast_v1_operator_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3468,7 +3644,7 @@ func (x *Settings) String() string {
 func (*Settings) ProtoMessage() {}
 
 func (x *Settings) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[36]
+	mi := &file_ballast_v1_operator_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3481,7 +3657,7 @@ func (x *Settings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settings.ProtoReflect.Descriptor instead.
 func (*Settings) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{36}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Settings) GetIdWindow() *durationpb.Duration {
@@ -3604,7 +3780,7 @@ type TakeSnapshotRequest struct {
 
 func (x *TakeSnapshotRequest) Reset() {
 	*x = TakeSnapshotRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[37]
+	mi := &file_ballast_v1_operator_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3616,7 +3792,7 @@ func (x *TakeSnapshotRequest) String() string {
 func (*TakeSnapshotRequest) ProtoMessage() {}
 
 func (x *TakeSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[37]
+	mi := &file_ballast_v1_operator_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3629,7 +3805,7 @@ func (x *TakeSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*TakeSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{37}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *TakeSnapshotRequest) GetNotBefore() uint64 {
@@ -3657,7 +3833,7 @@ type TakeSnapshotResponse struct {
 
 func (x *TakeSnapshotResponse) Reset() {
 	*x = TakeSnapshotResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[38]
+	mi := &file_ballast_v1_operator_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3669,7 +3845,7 @@ func (x *TakeSnapshotResponse) String() string {
 func (*TakeSnapshotResponse) ProtoMessage() {}
 
 func (x *TakeSnapshotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[38]
+	mi := &file_ballast_v1_operator_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3682,7 +3858,7 @@ func (x *TakeSnapshotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeSnapshotResponse.ProtoReflect.Descriptor instead.
 func (*TakeSnapshotResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{38}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *TakeSnapshotResponse) GetIndex() uint64 {
@@ -3703,7 +3879,7 @@ type InspectSnapshotRequest struct {
 
 func (x *InspectSnapshotRequest) Reset() {
 	*x = InspectSnapshotRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[39]
+	mi := &file_ballast_v1_operator_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3715,7 +3891,7 @@ func (x *InspectSnapshotRequest) String() string {
 func (*InspectSnapshotRequest) ProtoMessage() {}
 
 func (x *InspectSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[39]
+	mi := &file_ballast_v1_operator_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3728,7 +3904,7 @@ func (x *InspectSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*InspectSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{39}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *InspectSnapshotRequest) GetVerify() bool {
@@ -3753,7 +3929,7 @@ type InspectSnapshotResponse struct {
 
 func (x *InspectSnapshotResponse) Reset() {
 	*x = InspectSnapshotResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[40]
+	mi := &file_ballast_v1_operator_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3765,7 +3941,7 @@ func (x *InspectSnapshotResponse) String() string {
 func (*InspectSnapshotResponse) ProtoMessage() {}
 
 func (x *InspectSnapshotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[40]
+	mi := &file_ballast_v1_operator_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3778,7 +3954,7 @@ func (x *InspectSnapshotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectSnapshotResponse.ProtoReflect.Descriptor instead.
 func (*InspectSnapshotResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{40}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *InspectSnapshotResponse) GetReadBytes() uint64 {
@@ -3827,7 +4003,7 @@ type SnapshotReport struct {
 
 func (x *SnapshotReport) Reset() {
 	*x = SnapshotReport{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[41]
+	mi := &file_ballast_v1_operator_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3839,7 +4015,7 @@ func (x *SnapshotReport) String() string {
 func (*SnapshotReport) ProtoMessage() {}
 
 func (x *SnapshotReport) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[41]
+	mi := &file_ballast_v1_operator_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3852,7 +4028,7 @@ func (x *SnapshotReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotReport.ProtoReflect.Descriptor instead.
 func (*SnapshotReport) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{41}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *SnapshotReport) GetMember() string {
@@ -3930,7 +4106,7 @@ type SnapshotTable struct {
 
 func (x *SnapshotTable) Reset() {
 	*x = SnapshotTable{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[42]
+	mi := &file_ballast_v1_operator_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3942,7 +4118,7 @@ func (x *SnapshotTable) String() string {
 func (*SnapshotTable) ProtoMessage() {}
 
 func (x *SnapshotTable) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[42]
+	mi := &file_ballast_v1_operator_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3955,7 +4131,7 @@ func (x *SnapshotTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotTable.ProtoReflect.Descriptor instead.
 func (*SnapshotTable) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{42}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SnapshotTable) GetTable() uint32 {
@@ -4010,7 +4186,7 @@ type SnapshotPack struct {
 
 func (x *SnapshotPack) Reset() {
 	*x = SnapshotPack{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[43]
+	mi := &file_ballast_v1_operator_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4022,7 +4198,7 @@ func (x *SnapshotPack) String() string {
 func (*SnapshotPack) ProtoMessage() {}
 
 func (x *SnapshotPack) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[43]
+	mi := &file_ballast_v1_operator_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4035,7 +4211,7 @@ func (x *SnapshotPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotPack.ProtoReflect.Descriptor instead.
 func (*SnapshotPack) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{43}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *SnapshotPack) GetPack() uint64 {
@@ -4081,7 +4257,7 @@ type SnapshotFinding struct {
 
 func (x *SnapshotFinding) Reset() {
 	*x = SnapshotFinding{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[44]
+	mi := &file_ballast_v1_operator_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4093,7 +4269,7 @@ func (x *SnapshotFinding) String() string {
 func (*SnapshotFinding) ProtoMessage() {}
 
 func (x *SnapshotFinding) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[44]
+	mi := &file_ballast_v1_operator_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4106,7 +4282,7 @@ func (x *SnapshotFinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotFinding.ProtoReflect.Descriptor instead.
 func (*SnapshotFinding) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{44}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *SnapshotFinding) GetFile() string {
@@ -4143,7 +4319,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[45]
+	mi := &file_ballast_v1_operator_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4155,7 +4331,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[45]
+	mi := &file_ballast_v1_operator_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4168,7 +4344,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{45}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *BackupRequest) GetLeastIndex() uint64 {
@@ -4200,7 +4376,7 @@ type BackupResponse struct {
 
 func (x *BackupResponse) Reset() {
 	*x = BackupResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[46]
+	mi := &file_ballast_v1_operator_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4212,7 +4388,7 @@ func (x *BackupResponse) String() string {
 func (*BackupResponse) ProtoMessage() {}
 
 func (x *BackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[46]
+	mi := &file_ballast_v1_operator_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4225,7 +4401,7 @@ func (x *BackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupResponse.ProtoReflect.Descriptor instead.
 func (*BackupResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{46}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *BackupResponse) GetIndex() uint64 {
@@ -4258,7 +4434,7 @@ type GetSettingsRequest struct {
 
 func (x *GetSettingsRequest) Reset() {
 	*x = GetSettingsRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[47]
+	mi := &file_ballast_v1_operator_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4270,7 +4446,7 @@ func (x *GetSettingsRequest) String() string {
 func (*GetSettingsRequest) ProtoMessage() {}
 
 func (x *GetSettingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[47]
+	mi := &file_ballast_v1_operator_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4283,7 +4459,7 @@ func (x *GetSettingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSettingsRequest.ProtoReflect.Descriptor instead.
 func (*GetSettingsRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{47}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{48}
 }
 
 // GetSettingsResponse has every field.
@@ -4297,7 +4473,7 @@ type GetSettingsResponse struct {
 
 func (x *GetSettingsResponse) Reset() {
 	*x = GetSettingsResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[48]
+	mi := &file_ballast_v1_operator_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4309,7 +4485,7 @@ func (x *GetSettingsResponse) String() string {
 func (*GetSettingsResponse) ProtoMessage() {}
 
 func (x *GetSettingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[48]
+	mi := &file_ballast_v1_operator_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4322,7 +4498,7 @@ func (x *GetSettingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSettingsResponse.ProtoReflect.Descriptor instead.
 func (*GetSettingsResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{48}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *GetSettingsResponse) GetSettings() *Settings {
@@ -4343,7 +4519,7 @@ type SetSettingsRequest struct {
 
 func (x *SetSettingsRequest) Reset() {
 	*x = SetSettingsRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[49]
+	mi := &file_ballast_v1_operator_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4355,7 +4531,7 @@ func (x *SetSettingsRequest) String() string {
 func (*SetSettingsRequest) ProtoMessage() {}
 
 func (x *SetSettingsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[49]
+	mi := &file_ballast_v1_operator_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4368,7 +4544,7 @@ func (x *SetSettingsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetSettingsRequest.ProtoReflect.Descriptor instead.
 func (*SetSettingsRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{49}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *SetSettingsRequest) GetSettings() *Settings {
@@ -4389,7 +4565,7 @@ type SetSettingsResponse struct {
 
 func (x *SetSettingsResponse) Reset() {
 	*x = SetSettingsResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[50]
+	mi := &file_ballast_v1_operator_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4401,7 +4577,7 @@ func (x *SetSettingsResponse) String() string {
 func (*SetSettingsResponse) ProtoMessage() {}
 
 func (x *SetSettingsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[50]
+	mi := &file_ballast_v1_operator_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4414,7 +4590,7 @@ func (x *SetSettingsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetSettingsResponse.ProtoReflect.Descriptor instead.
 func (*SetSettingsResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{50}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *SetSettingsResponse) GetSettings() *Settings {
@@ -4433,7 +4609,7 @@ type GetSettingsHistoryRequest struct {
 
 func (x *GetSettingsHistoryRequest) Reset() {
 	*x = GetSettingsHistoryRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[51]
+	mi := &file_ballast_v1_operator_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4445,7 +4621,7 @@ func (x *GetSettingsHistoryRequest) String() string {
 func (*GetSettingsHistoryRequest) ProtoMessage() {}
 
 func (x *GetSettingsHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[51]
+	mi := &file_ballast_v1_operator_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4458,7 +4634,7 @@ func (x *GetSettingsHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSettingsHistoryRequest.ProtoReflect.Descriptor instead.
 func (*GetSettingsHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{51}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{52}
 }
 
 // GetSettingsHistoryResponse lists them.
@@ -4472,7 +4648,7 @@ type GetSettingsHistoryResponse struct {
 
 func (x *GetSettingsHistoryResponse) Reset() {
 	*x = GetSettingsHistoryResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[52]
+	mi := &file_ballast_v1_operator_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4484,7 +4660,7 @@ func (x *GetSettingsHistoryResponse) String() string {
 func (*GetSettingsHistoryResponse) ProtoMessage() {}
 
 func (x *GetSettingsHistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[52]
+	mi := &file_ballast_v1_operator_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4497,7 +4673,7 @@ func (x *GetSettingsHistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSettingsHistoryResponse.ProtoReflect.Descriptor instead.
 func (*GetSettingsHistoryResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{52}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *GetSettingsHistoryResponse) GetChanges() []*SettingChange {
@@ -4528,7 +4704,7 @@ type SettingChange struct {
 
 func (x *SettingChange) Reset() {
 	*x = SettingChange{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[53]
+	mi := &file_ballast_v1_operator_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4540,7 +4716,7 @@ func (x *SettingChange) String() string {
 func (*SettingChange) ProtoMessage() {}
 
 func (x *SettingChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[53]
+	mi := &file_ballast_v1_operator_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4553,7 +4729,7 @@ func (x *SettingChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettingChange.ProtoReflect.Descriptor instead.
 func (*SettingChange) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{53}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *SettingChange) GetIndex() uint64 {
@@ -4607,7 +4783,7 @@ type ExamineRequest struct {
 
 func (x *ExamineRequest) Reset() {
 	*x = ExamineRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[54]
+	mi := &file_ballast_v1_operator_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4619,7 +4795,7 @@ func (x *ExamineRequest) String() string {
 func (*ExamineRequest) ProtoMessage() {}
 
 func (x *ExamineRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[54]
+	mi := &file_ballast_v1_operator_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4632,7 +4808,7 @@ func (x *ExamineRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExamineRequest.ProtoReflect.Descriptor instead.
 func (*ExamineRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{54}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{55}
 }
 
 // ExamineResponse has the results.
@@ -4675,7 +4851,7 @@ type ExamineResponse struct {
 
 func (x *ExamineResponse) Reset() {
 	*x = ExamineResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[55]
+	mi := &file_ballast_v1_operator_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4687,7 +4863,7 @@ func (x *ExamineResponse) String() string {
 func (*ExamineResponse) ProtoMessage() {}
 
 func (x *ExamineResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[55]
+	mi := &file_ballast_v1_operator_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4700,7 +4876,7 @@ func (x *ExamineResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExamineResponse.ProtoReflect.Descriptor instead.
 func (*ExamineResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{55}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ExamineResponse) GetName() string {
@@ -4825,7 +5001,7 @@ type DiskTrial struct {
 
 func (x *DiskTrial) Reset() {
 	*x = DiskTrial{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[56]
+	mi := &file_ballast_v1_operator_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4837,7 +5013,7 @@ func (x *DiskTrial) String() string {
 func (*DiskTrial) ProtoMessage() {}
 
 func (x *DiskTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[56]
+	mi := &file_ballast_v1_operator_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4850,7 +5026,7 @@ func (x *DiskTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiskTrial.ProtoReflect.Descriptor instead.
 func (*DiskTrial) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{56}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *DiskTrial) GetWrites() uint32 {
@@ -4900,7 +5076,7 @@ type Certificate struct {
 
 func (x *Certificate) Reset() {
 	*x = Certificate{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[57]
+	mi := &file_ballast_v1_operator_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4912,7 +5088,7 @@ func (x *Certificate) String() string {
 func (*Certificate) ProtoMessage() {}
 
 func (x *Certificate) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[57]
+	mi := &file_ballast_v1_operator_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4925,7 +5101,7 @@ func (x *Certificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Certificate.ProtoReflect.Descriptor instead.
 func (*Certificate) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{57}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Certificate) GetIdentity() string {
@@ -4986,7 +5162,7 @@ type ConfigurationValue struct {
 
 func (x *ConfigurationValue) Reset() {
 	*x = ConfigurationValue{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[58]
+	mi := &file_ballast_v1_operator_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4998,7 +5174,7 @@ func (x *ConfigurationValue) String() string {
 func (*ConfigurationValue) ProtoMessage() {}
 
 func (x *ConfigurationValue) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[58]
+	mi := &file_ballast_v1_operator_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5011,7 +5187,7 @@ func (x *ConfigurationValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigurationValue.ProtoReflect.Descriptor instead.
 func (*ConfigurationValue) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{58}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ConfigurationValue) GetKey() string {
@@ -5085,7 +5261,7 @@ type Reach struct {
 
 func (x *Reach) Reset() {
 	*x = Reach{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[59]
+	mi := &file_ballast_v1_operator_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5097,7 +5273,7 @@ func (x *Reach) String() string {
 func (*Reach) ProtoMessage() {}
 
 func (x *Reach) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[59]
+	mi := &file_ballast_v1_operator_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5110,7 +5286,7 @@ func (x *Reach) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reach.ProtoReflect.Descriptor instead.
 func (*Reach) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{59}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Reach) GetName() string {
@@ -5168,7 +5344,7 @@ type Format struct {
 
 func (x *Format) Reset() {
 	*x = Format{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[60]
+	mi := &file_ballast_v1_operator_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5180,7 +5356,7 @@ func (x *Format) String() string {
 func (*Format) ProtoMessage() {}
 
 func (x *Format) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[60]
+	mi := &file_ballast_v1_operator_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5193,7 +5369,7 @@ func (x *Format) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Format.ProtoReflect.Descriptor instead.
 func (*Format) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{60}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Format) GetName() string {
@@ -5221,7 +5397,7 @@ type CollectDebugRequest struct {
 
 func (x *CollectDebugRequest) Reset() {
 	*x = CollectDebugRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[61]
+	mi := &file_ballast_v1_operator_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5233,7 +5409,7 @@ func (x *CollectDebugRequest) String() string {
 func (*CollectDebugRequest) ProtoMessage() {}
 
 func (x *CollectDebugRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[61]
+	mi := &file_ballast_v1_operator_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5246,7 +5422,7 @@ func (x *CollectDebugRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CollectDebugRequest.ProtoReflect.Descriptor instead.
 func (*CollectDebugRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{61}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *CollectDebugRequest) GetHeap() bool {
@@ -5271,7 +5447,7 @@ type CollectDebugResponse struct {
 
 func (x *CollectDebugResponse) Reset() {
 	*x = CollectDebugResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[62]
+	mi := &file_ballast_v1_operator_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5283,7 +5459,7 @@ func (x *CollectDebugResponse) String() string {
 func (*CollectDebugResponse) ProtoMessage() {}
 
 func (x *CollectDebugResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[62]
+	mi := &file_ballast_v1_operator_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5296,7 +5472,7 @@ func (x *CollectDebugResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CollectDebugResponse.ProtoReflect.Descriptor instead.
 func (*CollectDebugResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{62}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *CollectDebugResponse) GetName() string {
@@ -5329,7 +5505,7 @@ type GetRedisScriptsRequest struct {
 
 func (x *GetRedisScriptsRequest) Reset() {
 	*x = GetRedisScriptsRequest{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[63]
+	mi := &file_ballast_v1_operator_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5341,7 +5517,7 @@ func (x *GetRedisScriptsRequest) String() string {
 func (*GetRedisScriptsRequest) ProtoMessage() {}
 
 func (x *GetRedisScriptsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[63]
+	mi := &file_ballast_v1_operator_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5354,7 +5530,7 @@ func (x *GetRedisScriptsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRedisScriptsRequest.ProtoReflect.Descriptor instead.
 func (*GetRedisScriptsRequest) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{63}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{64}
 }
 
 // GetRedisScriptsResponse lists them.
@@ -5368,7 +5544,7 @@ type GetRedisScriptsResponse struct {
 
 func (x *GetRedisScriptsResponse) Reset() {
 	*x = GetRedisScriptsResponse{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[64]
+	mi := &file_ballast_v1_operator_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5380,7 +5556,7 @@ func (x *GetRedisScriptsResponse) String() string {
 func (*GetRedisScriptsResponse) ProtoMessage() {}
 
 func (x *GetRedisScriptsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[64]
+	mi := &file_ballast_v1_operator_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5393,7 +5569,7 @@ func (x *GetRedisScriptsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRedisScriptsResponse.ProtoReflect.Descriptor instead.
 func (*GetRedisScriptsResponse) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{64}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *GetRedisScriptsResponse) GetScripts() []*RedisScript {
@@ -5420,7 +5596,7 @@ type RedisScript struct {
 
 func (x *RedisScript) Reset() {
 	*x = RedisScript{}
-	mi := &file_ballast_v1_operator_proto_msgTypes[65]
+	mi := &file_ballast_v1_operator_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5432,7 +5608,7 @@ func (x *RedisScript) String() string {
 func (*RedisScript) ProtoMessage() {}
 
 func (x *RedisScript) ProtoReflect() protoreflect.Message {
-	mi := &file_ballast_v1_operator_proto_msgTypes[65]
+	mi := &file_ballast_v1_operator_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5445,7 +5621,7 @@ func (x *RedisScript) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedisScript.ProtoReflect.Descriptor instead.
 func (*RedisScript) Descriptor() ([]byte, []int) {
-	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{65}
+	return file_ballast_v1_operator_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *RedisScript) GetSha1() string {
@@ -5499,7 +5675,7 @@ const file_ballast_v1_operator_proto_rawDesc = "" +
 	"\x05boots\x18\b \x01(\x04R\x05boots\x124\n" +
 	"\x16newest_cluster_version\x18\t \x01(\rR\x14newestClusterVersion\x12\x1a\n" +
 	"\breplaces\x18\n" +
-	" \x01(\tR\breplaces\"\x9c\x11\n" +
+	" \x01(\tR\breplaces\"\xef\x11\n" +
 	"\x0eStatusResponse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1d\n" +
 	"\n" +
@@ -5558,8 +5734,20 @@ const file_ballast_v1_operator_proto_rawDesc = "" +
 	"\x13rolled_back_members\x181 \x03(\tR\x11rolledBackMembers\x12\x1b\n" +
 	"\tkeeps_log\x182 \x01(\bR\bkeepsLog\x12#\n" +
 	"\rwrite_problem\x183 \x01(\tR\fwriteProblem\x120\n" +
-	"\x06unwell\x184 \x03(\v2\x18.ballast.v1.UnwellMemberR\x06unwellB\b\n" +
-	"\x06_ready\"8\n" +
+	"\x06unwell\x184 \x03(\v2\x18.ballast.v1.UnwellMemberR\x06unwell\x12\x1a\n" +
+	"\bactivity\x18F \x01(\tR\bactivity\x125\n" +
+	"\n" +
+	"conditions\x18G \x03(\v2\x15.ballast.v1.ConditionR\n" +
+	"conditionsB\b\n" +
+	"\x06_ready\"\xbe\x01\n" +
+	"\tCondition\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x120\n" +
+	"\bseverity\x18\x02 \x01(\x0e2\x14.ballast.v1.SeverityR\bseverity\x12\x16\n" +
+	"\x06member\x18\x03 \x01(\tR\x06member\x12\x12\n" +
+	"\x04what\x18\x04 \x01(\tR\x04what\x12\x0e\n" +
+	"\x02do\x18\x05 \x01(\tR\x02do\x12\x15\n" +
+	"\x06do_not\x18\x06 \x01(\tR\x05doNot\x12\x18\n" +
+	"\arunbook\x18\a \x01(\tR\arunbook\"8\n" +
 	"\fUnwellMember\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05cause\x18\x02 \x01(\tR\x05cause\"d\n" +
@@ -5884,7 +6072,12 @@ const file_ballast_v1_operator_proto_rawDesc = "" +
 	"\x16RAFT_STATE_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13RAFT_STATE_FOLLOWER\x10\x01\x12\x18\n" +
 	"\x14RAFT_STATE_CANDIDATE\x10\x02\x12\x15\n" +
-	"\x11RAFT_STATE_LEADER\x10\x03*\xb6\x02\n" +
+	"\x11RAFT_STATE_LEADER\x10\x03*d\n" +
+	"\bSeverity\x12\x18\n" +
+	"\x14SEVERITY_UNSPECIFIED\x10\x00\x12\x11\n" +
+	"\rSEVERITY_NOTE\x10\x01\x12\x14\n" +
+	"\x10SEVERITY_WARNING\x10\x02\x12\x15\n" +
+	"\x11SEVERITY_CRITICAL\x10\x03*\xb6\x02\n" +
 	"\x05Phase\x12\x15\n" +
 	"\x11PHASE_UNSPECIFIED\x10\x00\x12\x11\n" +
 	"\rPHASE_SERVING\x10\x01\x12\x1e\n" +
@@ -5957,188 +6150,192 @@ func file_ballast_v1_operator_proto_rawDescGZIP() []byte {
 	return file_ballast_v1_operator_proto_rawDescData
 }
 
-var file_ballast_v1_operator_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_ballast_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
+var file_ballast_v1_operator_proto_enumTypes = make([]protoimpl.EnumInfo, 8)
+var file_ballast_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 67)
 var file_ballast_v1_operator_proto_goTypes = []any{
 	(Role)(0),                           // 0: ballast.v1.Role
 	(RaftState)(0),                      // 1: ballast.v1.RaftState
-	(Phase)(0),                          // 2: ballast.v1.Phase
-	(DigestVerdict)(0),                  // 3: ballast.v1.DigestVerdict
-	(DiskRoom)(0),                       // 4: ballast.v1.DiskRoom
-	(MemoryRoom)(0),                     // 5: ballast.v1.MemoryRoom
-	(Way)(0),                            // 6: ballast.v1.Way
-	(*StatusRequest)(nil),               // 7: ballast.v1.StatusRequest
-	(*Checkpoint)(nil),                  // 8: ballast.v1.Checkpoint
-	(*Member)(nil),                      // 9: ballast.v1.Member
-	(*StatusResponse)(nil),              // 10: ballast.v1.StatusResponse
-	(*UnwellMember)(nil),                // 11: ballast.v1.UnwellMember
-	(*Lag)(nil),                         // 12: ballast.v1.Lag
-	(*CatchUp)(nil),                     // 13: ballast.v1.CatchUp
-	(*Pages)(nil),                       // 14: ballast.v1.Pages
-	(*LogStatus)(nil),                   // 15: ballast.v1.LogStatus
-	(*SnapshotStatus)(nil),              // 16: ballast.v1.SnapshotStatus
-	(*EntryRange)(nil),                  // 17: ballast.v1.EntryRange
-	(*JournalStatus)(nil),               // 18: ballast.v1.JournalStatus
-	(*SnapshotWriting)(nil),             // 19: ballast.v1.SnapshotWriting
-	(*SnapshotTransfer)(nil),            // 20: ballast.v1.SnapshotTransfer
-	(*ScrubStatus)(nil),                 // 21: ballast.v1.ScrubStatus
-	(*DiskStatus)(nil),                  // 22: ballast.v1.DiskStatus
-	(*MemoryStatus)(nil),                // 23: ballast.v1.MemoryStatus
-	(*ClockStatus)(nil),                 // 24: ballast.v1.ClockStatus
-	(*MemberClock)(nil),                 // 25: ballast.v1.MemberClock
-	(*MendClockRequest)(nil),            // 26: ballast.v1.MendClockRequest
-	(*MendClockResponse)(nil),           // 27: ballast.v1.MendClockResponse
-	(*GetAuditRequest)(nil),             // 28: ballast.v1.GetAuditRequest
-	(*GetAuditResponse)(nil),            // 29: ballast.v1.GetAuditResponse
-	(*AuditEntry)(nil),                  // 30: ballast.v1.AuditEntry
-	(*BootstrapRequest)(nil),            // 31: ballast.v1.BootstrapRequest
-	(*BootstrapResponse)(nil),           // 32: ballast.v1.BootstrapResponse
-	(*AddMemberRequest)(nil),            // 33: ballast.v1.AddMemberRequest
-	(*AddMemberResponse)(nil),           // 34: ballast.v1.AddMemberResponse
-	(*PromoteMemberRequest)(nil),        // 35: ballast.v1.PromoteMemberRequest
-	(*PromoteMemberResponse)(nil),       // 36: ballast.v1.PromoteMemberResponse
-	(*RemoveMemberRequest)(nil),         // 37: ballast.v1.RemoveMemberRequest
-	(*RemoveMemberResponse)(nil),        // 38: ballast.v1.RemoveMemberResponse
-	(*RaiseClusterVersionRequest)(nil),  // 39: ballast.v1.RaiseClusterVersionRequest
-	(*RaiseClusterVersionResponse)(nil), // 40: ballast.v1.RaiseClusterVersionResponse
-	(*TransferLeadershipRequest)(nil),   // 41: ballast.v1.TransferLeadershipRequest
-	(*TransferLeadershipResponse)(nil),  // 42: ballast.v1.TransferLeadershipResponse
-	(*Settings)(nil),                    // 43: ballast.v1.Settings
-	(*TakeSnapshotRequest)(nil),         // 44: ballast.v1.TakeSnapshotRequest
-	(*TakeSnapshotResponse)(nil),        // 45: ballast.v1.TakeSnapshotResponse
-	(*InspectSnapshotRequest)(nil),      // 46: ballast.v1.InspectSnapshotRequest
-	(*InspectSnapshotResponse)(nil),     // 47: ballast.v1.InspectSnapshotResponse
-	(*SnapshotReport)(nil),              // 48: ballast.v1.SnapshotReport
-	(*SnapshotTable)(nil),               // 49: ballast.v1.SnapshotTable
-	(*SnapshotPack)(nil),                // 50: ballast.v1.SnapshotPack
-	(*SnapshotFinding)(nil),             // 51: ballast.v1.SnapshotFinding
-	(*BackupRequest)(nil),               // 52: ballast.v1.BackupRequest
-	(*BackupResponse)(nil),              // 53: ballast.v1.BackupResponse
-	(*GetSettingsRequest)(nil),          // 54: ballast.v1.GetSettingsRequest
-	(*GetSettingsResponse)(nil),         // 55: ballast.v1.GetSettingsResponse
-	(*SetSettingsRequest)(nil),          // 56: ballast.v1.SetSettingsRequest
-	(*SetSettingsResponse)(nil),         // 57: ballast.v1.SetSettingsResponse
-	(*GetSettingsHistoryRequest)(nil),   // 58: ballast.v1.GetSettingsHistoryRequest
-	(*GetSettingsHistoryResponse)(nil),  // 59: ballast.v1.GetSettingsHistoryResponse
-	(*SettingChange)(nil),               // 60: ballast.v1.SettingChange
-	(*ExamineRequest)(nil),              // 61: ballast.v1.ExamineRequest
-	(*ExamineResponse)(nil),             // 62: ballast.v1.ExamineResponse
-	(*DiskTrial)(nil),                   // 63: ballast.v1.DiskTrial
-	(*Certificate)(nil),                 // 64: ballast.v1.Certificate
-	(*ConfigurationValue)(nil),          // 65: ballast.v1.ConfigurationValue
-	(*Reach)(nil),                       // 66: ballast.v1.Reach
-	(*Format)(nil),                      // 67: ballast.v1.Format
-	(*CollectDebugRequest)(nil),         // 68: ballast.v1.CollectDebugRequest
-	(*CollectDebugResponse)(nil),        // 69: ballast.v1.CollectDebugResponse
-	(*GetRedisScriptsRequest)(nil),      // 70: ballast.v1.GetRedisScriptsRequest
-	(*GetRedisScriptsResponse)(nil),     // 71: ballast.v1.GetRedisScriptsResponse
-	(*RedisScript)(nil),                 // 72: ballast.v1.RedisScript
-	(*durationpb.Duration)(nil),         // 73: google.protobuf.Duration
+	(Severity)(0),                       // 2: ballast.v1.Severity
+	(Phase)(0),                          // 3: ballast.v1.Phase
+	(DigestVerdict)(0),                  // 4: ballast.v1.DigestVerdict
+	(DiskRoom)(0),                       // 5: ballast.v1.DiskRoom
+	(MemoryRoom)(0),                     // 6: ballast.v1.MemoryRoom
+	(Way)(0),                            // 7: ballast.v1.Way
+	(*StatusRequest)(nil),               // 8: ballast.v1.StatusRequest
+	(*Checkpoint)(nil),                  // 9: ballast.v1.Checkpoint
+	(*Member)(nil),                      // 10: ballast.v1.Member
+	(*StatusResponse)(nil),              // 11: ballast.v1.StatusResponse
+	(*Condition)(nil),                   // 12: ballast.v1.Condition
+	(*UnwellMember)(nil),                // 13: ballast.v1.UnwellMember
+	(*Lag)(nil),                         // 14: ballast.v1.Lag
+	(*CatchUp)(nil),                     // 15: ballast.v1.CatchUp
+	(*Pages)(nil),                       // 16: ballast.v1.Pages
+	(*LogStatus)(nil),                   // 17: ballast.v1.LogStatus
+	(*SnapshotStatus)(nil),              // 18: ballast.v1.SnapshotStatus
+	(*EntryRange)(nil),                  // 19: ballast.v1.EntryRange
+	(*JournalStatus)(nil),               // 20: ballast.v1.JournalStatus
+	(*SnapshotWriting)(nil),             // 21: ballast.v1.SnapshotWriting
+	(*SnapshotTransfer)(nil),            // 22: ballast.v1.SnapshotTransfer
+	(*ScrubStatus)(nil),                 // 23: ballast.v1.ScrubStatus
+	(*DiskStatus)(nil),                  // 24: ballast.v1.DiskStatus
+	(*MemoryStatus)(nil),                // 25: ballast.v1.MemoryStatus
+	(*ClockStatus)(nil),                 // 26: ballast.v1.ClockStatus
+	(*MemberClock)(nil),                 // 27: ballast.v1.MemberClock
+	(*MendClockRequest)(nil),            // 28: ballast.v1.MendClockRequest
+	(*MendClockResponse)(nil),           // 29: ballast.v1.MendClockResponse
+	(*GetAuditRequest)(nil),             // 30: ballast.v1.GetAuditRequest
+	(*GetAuditResponse)(nil),            // 31: ballast.v1.GetAuditResponse
+	(*AuditEntry)(nil),                  // 32: ballast.v1.AuditEntry
+	(*BootstrapRequest)(nil),            // 33: ballast.v1.BootstrapRequest
+	(*BootstrapResponse)(nil),           // 34: ballast.v1.BootstrapResponse
+	(*AddMemberRequest)(nil),            // 35: ballast.v1.AddMemberRequest
+	(*AddMemberResponse)(nil),           // 36: ballast.v1.AddMemberResponse
+	(*PromoteMemberRequest)(nil),        // 37: ballast.v1.PromoteMemberRequest
+	(*PromoteMemberResponse)(nil),       // 38: ballast.v1.PromoteMemberResponse
+	(*RemoveMemberRequest)(nil),         // 39: ballast.v1.RemoveMemberRequest
+	(*RemoveMemberResponse)(nil),        // 40: ballast.v1.RemoveMemberResponse
+	(*RaiseClusterVersionRequest)(nil),  // 41: ballast.v1.RaiseClusterVersionRequest
+	(*RaiseClusterVersionResponse)(nil), // 42: ballast.v1.RaiseClusterVersionResponse
+	(*TransferLeadershipRequest)(nil),   // 43: ballast.v1.TransferLeadershipRequest
+	(*TransferLeadershipResponse)(nil),  // 44: ballast.v1.TransferLeadershipResponse
+	(*Settings)(nil),                    // 45: ballast.v1.Settings
+	(*TakeSnapshotRequest)(nil),         // 46: ballast.v1.TakeSnapshotRequest
+	(*TakeSnapshotResponse)(nil),        // 47: ballast.v1.TakeSnapshotResponse
+	(*InspectSnapshotRequest)(nil),      // 48: ballast.v1.InspectSnapshotRequest
+	(*InspectSnapshotResponse)(nil),     // 49: ballast.v1.InspectSnapshotResponse
+	(*SnapshotReport)(nil),              // 50: ballast.v1.SnapshotReport
+	(*SnapshotTable)(nil),               // 51: ballast.v1.SnapshotTable
+	(*SnapshotPack)(nil),                // 52: ballast.v1.SnapshotPack
+	(*SnapshotFinding)(nil),             // 53: ballast.v1.SnapshotFinding
+	(*BackupRequest)(nil),               // 54: ballast.v1.BackupRequest
+	(*BackupResponse)(nil),              // 55: ballast.v1.BackupResponse
+	(*GetSettingsRequest)(nil),          // 56: ballast.v1.GetSettingsRequest
+	(*GetSettingsResponse)(nil),         // 57: ballast.v1.GetSettingsResponse
+	(*SetSettingsRequest)(nil),          // 58: ballast.v1.SetSettingsRequest
+	(*SetSettingsResponse)(nil),         // 59: ballast.v1.SetSettingsResponse
+	(*GetSettingsHistoryRequest)(nil),   // 60: ballast.v1.GetSettingsHistoryRequest
+	(*GetSettingsHistoryResponse)(nil),  // 61: ballast.v1.GetSettingsHistoryResponse
+	(*SettingChange)(nil),               // 62: ballast.v1.SettingChange
+	(*ExamineRequest)(nil),              // 63: ballast.v1.ExamineRequest
+	(*ExamineResponse)(nil),             // 64: ballast.v1.ExamineResponse
+	(*DiskTrial)(nil),                   // 65: ballast.v1.DiskTrial
+	(*Certificate)(nil),                 // 66: ballast.v1.Certificate
+	(*ConfigurationValue)(nil),          // 67: ballast.v1.ConfigurationValue
+	(*Reach)(nil),                       // 68: ballast.v1.Reach
+	(*Format)(nil),                      // 69: ballast.v1.Format
+	(*CollectDebugRequest)(nil),         // 70: ballast.v1.CollectDebugRequest
+	(*CollectDebugResponse)(nil),        // 71: ballast.v1.CollectDebugResponse
+	(*GetRedisScriptsRequest)(nil),      // 72: ballast.v1.GetRedisScriptsRequest
+	(*GetRedisScriptsResponse)(nil),     // 73: ballast.v1.GetRedisScriptsResponse
+	(*RedisScript)(nil),                 // 74: ballast.v1.RedisScript
+	(*durationpb.Duration)(nil),         // 75: google.protobuf.Duration
 }
 var file_ballast_v1_operator_proto_depIdxs = []int32{
 	0,  // 0: ballast.v1.Member.role:type_name -> ballast.v1.Role
 	1,  // 1: ballast.v1.StatusResponse.raft_state:type_name -> ballast.v1.RaftState
-	73, // 2: ballast.v1.StatusResponse.last_contact:type_name -> google.protobuf.Duration
-	8,  // 3: ballast.v1.StatusResponse.checkpoints:type_name -> ballast.v1.Checkpoint
-	9,  // 4: ballast.v1.StatusResponse.members:type_name -> ballast.v1.Member
-	73, // 5: ballast.v1.StatusResponse.effective_window:type_name -> google.protobuf.Duration
-	2,  // 6: ballast.v1.StatusResponse.phase:type_name -> ballast.v1.Phase
-	12, // 7: ballast.v1.StatusResponse.lag:type_name -> ballast.v1.Lag
-	13, // 8: ballast.v1.StatusResponse.catch_up:type_name -> ballast.v1.CatchUp
-	15, // 9: ballast.v1.StatusResponse.log:type_name -> ballast.v1.LogStatus
-	16, // 10: ballast.v1.StatusResponse.snapshot:type_name -> ballast.v1.SnapshotStatus
-	18, // 11: ballast.v1.StatusResponse.journal:type_name -> ballast.v1.JournalStatus
-	3,  // 12: ballast.v1.StatusResponse.digest_verdict:type_name -> ballast.v1.DigestVerdict
-	20, // 13: ballast.v1.StatusResponse.transfers:type_name -> ballast.v1.SnapshotTransfer
-	21, // 14: ballast.v1.StatusResponse.scrubs:type_name -> ballast.v1.ScrubStatus
-	22, // 15: ballast.v1.StatusResponse.disk:type_name -> ballast.v1.DiskStatus
-	19, // 16: ballast.v1.StatusResponse.snapshot_writing:type_name -> ballast.v1.SnapshotWriting
-	24, // 17: ballast.v1.StatusResponse.clock:type_name -> ballast.v1.ClockStatus
-	23, // 18: ballast.v1.StatusResponse.memory:type_name -> ballast.v1.MemoryStatus
-	11, // 19: ballast.v1.StatusResponse.unwell:type_name -> ballast.v1.UnwellMember
-	73, // 20: ballast.v1.Lag.time:type_name -> google.protobuf.Duration
-	73, // 21: ballast.v1.CatchUp.left:type_name -> google.protobuf.Duration
-	14, // 22: ballast.v1.CatchUp.pages:type_name -> ballast.v1.Pages
-	73, // 23: ballast.v1.LogStatus.age:type_name -> google.protobuf.Duration
-	73, // 24: ballast.v1.SnapshotStatus.age:type_name -> google.protobuf.Duration
-	17, // 25: ballast.v1.JournalStatus.missing:type_name -> ballast.v1.EntryRange
-	73, // 26: ballast.v1.JournalStatus.left:type_name -> google.protobuf.Duration
-	14, // 27: ballast.v1.SnapshotTransfer.pages:type_name -> ballast.v1.Pages
-	73, // 28: ballast.v1.ScrubStatus.since_last:type_name -> google.protobuf.Duration
-	4,  // 29: ballast.v1.DiskStatus.room:type_name -> ballast.v1.DiskRoom
-	73, // 30: ballast.v1.DiskStatus.time_left:type_name -> google.protobuf.Duration
-	5,  // 31: ballast.v1.MemoryStatus.room:type_name -> ballast.v1.MemoryRoom
-	25, // 32: ballast.v1.ClockStatus.members:type_name -> ballast.v1.MemberClock
-	73, // 33: ballast.v1.MemberClock.offset:type_name -> google.protobuf.Duration
-	73, // 34: ballast.v1.MendClockRequest.forward:type_name -> google.protobuf.Duration
-	73, // 35: ballast.v1.MendClockResponse.forward:type_name -> google.protobuf.Duration
-	30, // 36: ballast.v1.GetAuditResponse.entries:type_name -> ballast.v1.AuditEntry
-	73, // 37: ballast.v1.AuditEntry.took:type_name -> google.protobuf.Duration
-	73, // 38: ballast.v1.Settings.id_window:type_name -> google.protobuf.Duration
-	73, // 39: ballast.v1.Settings.log_retention_time:type_name -> google.protobuf.Duration
-	73, // 40: ballast.v1.Settings.journal_retention_time:type_name -> google.protobuf.Duration
-	48, // 41: ballast.v1.InspectSnapshotResponse.report:type_name -> ballast.v1.SnapshotReport
-	16, // 42: ballast.v1.SnapshotReport.snapshot:type_name -> ballast.v1.SnapshotStatus
-	49, // 43: ballast.v1.SnapshotReport.tables:type_name -> ballast.v1.SnapshotTable
-	50, // 44: ballast.v1.SnapshotReport.packs:type_name -> ballast.v1.SnapshotPack
-	51, // 45: ballast.v1.SnapshotReport.findings:type_name -> ballast.v1.SnapshotFinding
-	43, // 46: ballast.v1.GetSettingsResponse.settings:type_name -> ballast.v1.Settings
-	43, // 47: ballast.v1.SetSettingsRequest.settings:type_name -> ballast.v1.Settings
-	43, // 48: ballast.v1.SetSettingsResponse.settings:type_name -> ballast.v1.Settings
-	60, // 49: ballast.v1.GetSettingsHistoryResponse.changes:type_name -> ballast.v1.SettingChange
-	73, // 50: ballast.v1.ExamineResponse.age:type_name -> google.protobuf.Duration
-	63, // 51: ballast.v1.ExamineResponse.disk:type_name -> ballast.v1.DiskTrial
-	64, // 52: ballast.v1.ExamineResponse.certificates:type_name -> ballast.v1.Certificate
-	65, // 53: ballast.v1.ExamineResponse.configuration:type_name -> ballast.v1.ConfigurationValue
-	66, // 54: ballast.v1.ExamineResponse.reaches:type_name -> ballast.v1.Reach
-	67, // 55: ballast.v1.ExamineResponse.formats:type_name -> ballast.v1.Format
-	73, // 56: ballast.v1.DiskTrial.median:type_name -> google.protobuf.Duration
-	73, // 57: ballast.v1.DiskTrial.slowest:type_name -> google.protobuf.Duration
-	6,  // 58: ballast.v1.Reach.way:type_name -> ballast.v1.Way
-	73, // 59: ballast.v1.Reach.took:type_name -> google.protobuf.Duration
-	73, // 60: ballast.v1.Reach.clock_ahead:type_name -> google.protobuf.Duration
-	72, // 61: ballast.v1.GetRedisScriptsResponse.scripts:type_name -> ballast.v1.RedisScript
-	7,  // 62: ballast.v1.OperatorService.Status:input_type -> ballast.v1.StatusRequest
-	31, // 63: ballast.v1.OperatorService.Bootstrap:input_type -> ballast.v1.BootstrapRequest
-	33, // 64: ballast.v1.OperatorService.AddMember:input_type -> ballast.v1.AddMemberRequest
-	35, // 65: ballast.v1.OperatorService.PromoteMember:input_type -> ballast.v1.PromoteMemberRequest
-	37, // 66: ballast.v1.OperatorService.RemoveMember:input_type -> ballast.v1.RemoveMemberRequest
-	39, // 67: ballast.v1.OperatorService.RaiseClusterVersion:input_type -> ballast.v1.RaiseClusterVersionRequest
-	41, // 68: ballast.v1.OperatorService.TransferLeadership:input_type -> ballast.v1.TransferLeadershipRequest
-	54, // 69: ballast.v1.OperatorService.GetSettings:input_type -> ballast.v1.GetSettingsRequest
-	56, // 70: ballast.v1.OperatorService.SetSettings:input_type -> ballast.v1.SetSettingsRequest
-	58, // 71: ballast.v1.OperatorService.GetSettingsHistory:input_type -> ballast.v1.GetSettingsHistoryRequest
-	44, // 72: ballast.v1.OperatorService.TakeSnapshot:input_type -> ballast.v1.TakeSnapshotRequest
-	46, // 73: ballast.v1.OperatorService.InspectSnapshot:input_type -> ballast.v1.InspectSnapshotRequest
-	26, // 74: ballast.v1.OperatorService.MendClock:input_type -> ballast.v1.MendClockRequest
-	28, // 75: ballast.v1.OperatorService.GetAudit:input_type -> ballast.v1.GetAuditRequest
-	52, // 76: ballast.v1.OperatorService.Backup:input_type -> ballast.v1.BackupRequest
-	61, // 77: ballast.v1.OperatorService.Examine:input_type -> ballast.v1.ExamineRequest
-	68, // 78: ballast.v1.OperatorService.CollectDebug:input_type -> ballast.v1.CollectDebugRequest
-	70, // 79: ballast.v1.OperatorService.GetRedisScripts:input_type -> ballast.v1.GetRedisScriptsRequest
-	10, // 80: ballast.v1.OperatorService.Status:output_type -> ballast.v1.StatusResponse
-	32, // 81: ballast.v1.OperatorService.Bootstrap:output_type -> ballast.v1.BootstrapResponse
-	34, // 82: ballast.v1.OperatorService.AddMember:output_type -> ballast.v1.AddMemberResponse
-	36, // 83: ballast.v1.OperatorService.PromoteMember:output_type -> ballast.v1.PromoteMemberResponse
-	38, // 84: ballast.v1.OperatorService.RemoveMember:output_type -> ballast.v1.RemoveMemberResponse
-	40, // 85: ballast.v1.OperatorService.RaiseClusterVersion:output_type -> ballast.v1.RaiseClusterVersionResponse
-	42, // 86: ballast.v1.OperatorService.TransferLeadership:output_type -> ballast.v1.TransferLeadershipResponse
-	55, // 87: ballast.v1.OperatorService.GetSettings:output_type -> ballast.v1.GetSettingsResponse
-	57, // 88: ballast.v1.OperatorService.SetSettings:output_type -> ballast.v1.SetSettingsResponse
-	59, // 89: ballast.v1.OperatorService.GetSettingsHistory:output_type -> ballast.v1.GetSettingsHistoryResponse
-	45, // 90: ballast.v1.OperatorService.TakeSnapshot:output_type -> ballast.v1.TakeSnapshotResponse
-	47, // 91: ballast.v1.OperatorService.InspectSnapshot:output_type -> ballast.v1.InspectSnapshotResponse
-	27, // 92: ballast.v1.OperatorService.MendClock:output_type -> ballast.v1.MendClockResponse
-	29, // 93: ballast.v1.OperatorService.GetAudit:output_type -> ballast.v1.GetAuditResponse
-	53, // 94: ballast.v1.OperatorService.Backup:output_type -> ballast.v1.BackupResponse
-	62, // 95: ballast.v1.OperatorService.Examine:output_type -> ballast.v1.ExamineResponse
-	69, // 96: ballast.v1.OperatorService.CollectDebug:output_type -> ballast.v1.CollectDebugResponse
-	71, // 97: ballast.v1.OperatorService.GetRedisScripts:output_type -> ballast.v1.GetRedisScriptsResponse
-	80, // [80:98] is the sub-list for method output_type
-	62, // [62:80] is the sub-list for method input_type
-	62, // [62:62] is the sub-list for extension type_name
-	62, // [62:62] is the sub-list for extension extendee
-	0,  // [0:62] is the sub-list for field type_name
+	75, // 2: ballast.v1.StatusResponse.last_contact:type_name -> google.protobuf.Duration
+	9,  // 3: ballast.v1.StatusResponse.checkpoints:type_name -> ballast.v1.Checkpoint
+	10, // 4: ballast.v1.StatusResponse.members:type_name -> ballast.v1.Member
+	75, // 5: ballast.v1.StatusResponse.effective_window:type_name -> google.protobuf.Duration
+	3,  // 6: ballast.v1.StatusResponse.phase:type_name -> ballast.v1.Phase
+	14, // 7: ballast.v1.StatusResponse.lag:type_name -> ballast.v1.Lag
+	15, // 8: ballast.v1.StatusResponse.catch_up:type_name -> ballast.v1.CatchUp
+	17, // 9: ballast.v1.StatusResponse.log:type_name -> ballast.v1.LogStatus
+	18, // 10: ballast.v1.StatusResponse.snapshot:type_name -> ballast.v1.SnapshotStatus
+	20, // 11: ballast.v1.StatusResponse.journal:type_name -> ballast.v1.JournalStatus
+	4,  // 12: ballast.v1.StatusResponse.digest_verdict:type_name -> ballast.v1.DigestVerdict
+	22, // 13: ballast.v1.StatusResponse.transfers:type_name -> ballast.v1.SnapshotTransfer
+	23, // 14: ballast.v1.StatusResponse.scrubs:type_name -> ballast.v1.ScrubStatus
+	24, // 15: ballast.v1.StatusResponse.disk:type_name -> ballast.v1.DiskStatus
+	21, // 16: ballast.v1.StatusResponse.snapshot_writing:type_name -> ballast.v1.SnapshotWriting
+	26, // 17: ballast.v1.StatusResponse.clock:type_name -> ballast.v1.ClockStatus
+	25, // 18: ballast.v1.StatusResponse.memory:type_name -> ballast.v1.MemoryStatus
+	13, // 19: ballast.v1.StatusResponse.unwell:type_name -> ballast.v1.UnwellMember
+	12, // 20: ballast.v1.StatusResponse.conditions:type_name -> ballast.v1.Condition
+	2,  // 21: ballast.v1.Condition.severity:type_name -> ballast.v1.Severity
+	75, // 22: ballast.v1.Lag.time:type_name -> google.protobuf.Duration
+	75, // 23: ballast.v1.CatchUp.left:type_name -> google.protobuf.Duration
+	16, // 24: ballast.v1.CatchUp.pages:type_name -> ballast.v1.Pages
+	75, // 25: ballast.v1.LogStatus.age:type_name -> google.protobuf.Duration
+	75, // 26: ballast.v1.SnapshotStatus.age:type_name -> google.protobuf.Duration
+	19, // 27: ballast.v1.JournalStatus.missing:type_name -> ballast.v1.EntryRange
+	75, // 28: ballast.v1.JournalStatus.left:type_name -> google.protobuf.Duration
+	16, // 29: ballast.v1.SnapshotTransfer.pages:type_name -> ballast.v1.Pages
+	75, // 30: ballast.v1.ScrubStatus.since_last:type_name -> google.protobuf.Duration
+	5,  // 31: ballast.v1.DiskStatus.room:type_name -> ballast.v1.DiskRoom
+	75, // 32: ballast.v1.DiskStatus.time_left:type_name -> google.protobuf.Duration
+	6,  // 33: ballast.v1.MemoryStatus.room:type_name -> ballast.v1.MemoryRoom
+	27, // 34: ballast.v1.ClockStatus.members:type_name -> ballast.v1.MemberClock
+	75, // 35: ballast.v1.MemberClock.offset:type_name -> google.protobuf.Duration
+	75, // 36: ballast.v1.MendClockRequest.forward:type_name -> google.protobuf.Duration
+	75, // 37: ballast.v1.MendClockResponse.forward:type_name -> google.protobuf.Duration
+	32, // 38: ballast.v1.GetAuditResponse.entries:type_name -> ballast.v1.AuditEntry
+	75, // 39: ballast.v1.AuditEntry.took:type_name -> google.protobuf.Duration
+	75, // 40: ballast.v1.Settings.id_window:type_name -> google.protobuf.Duration
+	75, // 41: ballast.v1.Settings.log_retention_time:type_name -> google.protobuf.Duration
+	75, // 42: ballast.v1.Settings.journal_retention_time:type_name -> google.protobuf.Duration
+	50, // 43: ballast.v1.InspectSnapshotResponse.report:type_name -> ballast.v1.SnapshotReport
+	18, // 44: ballast.v1.SnapshotReport.snapshot:type_name -> ballast.v1.SnapshotStatus
+	51, // 45: ballast.v1.SnapshotReport.tables:type_name -> ballast.v1.SnapshotTable
+	52, // 46: ballast.v1.SnapshotReport.packs:type_name -> ballast.v1.SnapshotPack
+	53, // 47: ballast.v1.SnapshotReport.findings:type_name -> ballast.v1.SnapshotFinding
+	45, // 48: ballast.v1.GetSettingsResponse.settings:type_name -> ballast.v1.Settings
+	45, // 49: ballast.v1.SetSettingsRequest.settings:type_name -> ballast.v1.Settings
+	45, // 50: ballast.v1.SetSettingsResponse.settings:type_name -> ballast.v1.Settings
+	62, // 51: ballast.v1.GetSettingsHistoryResponse.changes:type_name -> ballast.v1.SettingChange
+	75, // 52: ballast.v1.ExamineResponse.age:type_name -> google.protobuf.Duration
+	65, // 53: ballast.v1.ExamineResponse.disk:type_name -> ballast.v1.DiskTrial
+	66, // 54: ballast.v1.ExamineResponse.certificates:type_name -> ballast.v1.Certificate
+	67, // 55: ballast.v1.ExamineResponse.configuration:type_name -> ballast.v1.ConfigurationValue
+	68, // 56: ballast.v1.ExamineResponse.reaches:type_name -> ballast.v1.Reach
+	69, // 57: ballast.v1.ExamineResponse.formats:type_name -> ballast.v1.Format
+	75, // 58: ballast.v1.DiskTrial.median:type_name -> google.protobuf.Duration
+	75, // 59: ballast.v1.DiskTrial.slowest:type_name -> google.protobuf.Duration
+	7,  // 60: ballast.v1.Reach.way:type_name -> ballast.v1.Way
+	75, // 61: ballast.v1.Reach.took:type_name -> google.protobuf.Duration
+	75, // 62: ballast.v1.Reach.clock_ahead:type_name -> google.protobuf.Duration
+	74, // 63: ballast.v1.GetRedisScriptsResponse.scripts:type_name -> ballast.v1.RedisScript
+	8,  // 64: ballast.v1.OperatorService.Status:input_type -> ballast.v1.StatusRequest
+	33, // 65: ballast.v1.OperatorService.Bootstrap:input_type -> ballast.v1.BootstrapRequest
+	35, // 66: ballast.v1.OperatorService.AddMember:input_type -> ballast.v1.AddMemberRequest
+	37, // 67: ballast.v1.OperatorService.PromoteMember:input_type -> ballast.v1.PromoteMemberRequest
+	39, // 68: ballast.v1.OperatorService.RemoveMember:input_type -> ballast.v1.RemoveMemberRequest
+	41, // 69: ballast.v1.OperatorService.RaiseClusterVersion:input_type -> ballast.v1.RaiseClusterVersionRequest
+	43, // 70: ballast.v1.OperatorService.TransferLeadership:input_type -> ballast.v1.TransferLeadershipRequest
+	56, // 71: ballast.v1.OperatorService.GetSettings:input_type -> ballast.v1.GetSettingsRequest
+	58, // 72: ballast.v1.OperatorService.SetSettings:input_type -> ballast.v1.SetSettingsRequest
+	60, // 73: ballast.v1.OperatorService.GetSettingsHistory:input_type -> ballast.v1.GetSettingsHistoryRequest
+	46, // 74: ballast.v1.OperatorService.TakeSnapshot:input_type -> ballast.v1.TakeSnapshotRequest
+	48, // 75: ballast.v1.OperatorService.InspectSnapshot:input_type -> ballast.v1.InspectSnapshotRequest
+	28, // 76: ballast.v1.OperatorService.MendClock:input_type -> ballast.v1.MendClockRequest
+	30, // 77: ballast.v1.OperatorService.GetAudit:input_type -> ballast.v1.GetAuditRequest
+	54, // 78: ballast.v1.OperatorService.Backup:input_type -> ballast.v1.BackupRequest
+	63, // 79: ballast.v1.OperatorService.Examine:input_type -> ballast.v1.ExamineRequest
+	70, // 80: ballast.v1.OperatorService.CollectDebug:input_type -> ballast.v1.CollectDebugRequest
+	72, // 81: ballast.v1.OperatorService.GetRedisScripts:input_type -> ballast.v1.GetRedisScriptsRequest
+	11, // 82: ballast.v1.OperatorService.Status:output_type -> ballast.v1.StatusResponse
+	34, // 83: ballast.v1.OperatorService.Bootstrap:output_type -> ballast.v1.BootstrapResponse
+	36, // 84: ballast.v1.OperatorService.AddMember:output_type -> ballast.v1.AddMemberResponse
+	38, // 85: ballast.v1.OperatorService.PromoteMember:output_type -> ballast.v1.PromoteMemberResponse
+	40, // 86: ballast.v1.OperatorService.RemoveMember:output_type -> ballast.v1.RemoveMemberResponse
+	42, // 87: ballast.v1.OperatorService.RaiseClusterVersion:output_type -> ballast.v1.RaiseClusterVersionResponse
+	44, // 88: ballast.v1.OperatorService.TransferLeadership:output_type -> ballast.v1.TransferLeadershipResponse
+	57, // 89: ballast.v1.OperatorService.GetSettings:output_type -> ballast.v1.GetSettingsResponse
+	59, // 90: ballast.v1.OperatorService.SetSettings:output_type -> ballast.v1.SetSettingsResponse
+	61, // 91: ballast.v1.OperatorService.GetSettingsHistory:output_type -> ballast.v1.GetSettingsHistoryResponse
+	47, // 92: ballast.v1.OperatorService.TakeSnapshot:output_type -> ballast.v1.TakeSnapshotResponse
+	49, // 93: ballast.v1.OperatorService.InspectSnapshot:output_type -> ballast.v1.InspectSnapshotResponse
+	29, // 94: ballast.v1.OperatorService.MendClock:output_type -> ballast.v1.MendClockResponse
+	31, // 95: ballast.v1.OperatorService.GetAudit:output_type -> ballast.v1.GetAuditResponse
+	55, // 96: ballast.v1.OperatorService.Backup:output_type -> ballast.v1.BackupResponse
+	64, // 97: ballast.v1.OperatorService.Examine:output_type -> ballast.v1.ExamineResponse
+	71, // 98: ballast.v1.OperatorService.CollectDebug:output_type -> ballast.v1.CollectDebugResponse
+	73, // 99: ballast.v1.OperatorService.GetRedisScripts:output_type -> ballast.v1.GetRedisScriptsResponse
+	82, // [82:100] is the sub-list for method output_type
+	64, // [64:82] is the sub-list for method input_type
+	64, // [64:64] is the sub-list for extension type_name
+	64, // [64:64] is the sub-list for extension extendee
+	0,  // [0:64] is the sub-list for field type_name
 }
 
 func init() { file_ballast_v1_operator_proto_init() }
@@ -6147,14 +6344,14 @@ func file_ballast_v1_operator_proto_init() {
 		return
 	}
 	file_ballast_v1_operator_proto_msgTypes[3].OneofWrappers = []any{}
-	file_ballast_v1_operator_proto_msgTypes[36].OneofWrappers = []any{}
+	file_ballast_v1_operator_proto_msgTypes[37].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ballast_v1_operator_proto_rawDesc), len(file_ballast_v1_operator_proto_rawDesc)),
-			NumEnums:      7,
-			NumMessages:   66,
+			NumEnums:      8,
+			NumMessages:   67,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
