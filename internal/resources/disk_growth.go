@@ -1,16 +1,9 @@
 package resources
 
-import (
-	"fmt"
-	"time"
-
-	"github.com/ballastdb/ballast/internal/render"
-)
+import "time"
 
 const (
 	day = 24 * time.Hour
-	// Notice is how long before a disk gets low an operator is told.
-	Notice = 30 * day
 	// horizonDays is how far a forecast looks.
 	horizonDays = 3650
 )
@@ -34,13 +27,4 @@ func (g Growth) Left(s DiskState, pending uint64) (time.Duration, bool) {
 		return 0, false
 	}
 	return time.Duration(room / g.PerDay * float64(day)), true
-}
-
-// Forecast says when a member's disk will be low.
-func Forecast(left time.Duration, perDay uint64) string {
-	when := "within a day"
-	if left >= day {
-		when = "in " + render.Count(int(left/day), "day", "days")
-	}
-	return fmt.Sprintf("history will fill its disk %s, and grows by %s a day", when, render.Bytes(perDay))
 }

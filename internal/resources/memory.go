@@ -94,16 +94,6 @@ func (k *MemoryMonitor) reportChange(before Level) {
 	}
 }
 
-// Note describes the memory if it is too small, otherwise it returns "".
-func (k *MemoryMonitor) Note() string {
-	r := k.Usage()
-	if r.Level <= Ample {
-		return ""
-	}
-	return fmt.Sprintf("its memory is %s: %s (%s), a start needs %s and receiving a snapshot %s: give it more (docs/runbooks/memory-low.md)",
-		r.Level, render.Bytes(r.Limit.Bytes), r.Limit.From, render.Bytes(r.Start), render.Bytes(r.Install))
-}
-
 // Fits returns an error if a state of this size is certainly too large for this member's memory.
 func (k *MemoryMonitor) Fits(bytes uint64) error {
 	limit := k.Usage().Limit

@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/copies"
 	"github.com/ballastdb/ballast/internal/wait"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
@@ -89,8 +90,9 @@ type Taker struct {
 	raft cluster.Raft // nil before Attach
 
 	rules *Census
-	// advice is what an operator should know about the last verdict, or "".
-	advice atomic.Pointer[string]
+	// advice is what an operator should know about the last verdict. Its What is empty if there is
+	// nothing to know.
+	advice atomic.Pointer[conditions.Condition]
 	// wake asks for a census now. It has a buffer of one.
 	wake chan struct{}
 	// logAtStart is what the log on disk says about this member, once it has been needed. Only one

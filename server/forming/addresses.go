@@ -3,7 +3,6 @@ package forming
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/ballastdb/ballast/fsm/roster"
+	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/grpctext"
 	"github.com/ballastdb/ballast/internal/wait"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
@@ -84,15 +84,15 @@ func (fo *Member) noteObstacle(err error) {
 	}
 }
 
-// Note returns a clause for the status while the cluster lists old addresses, otherwise "".
-func (fo *Member) Note() string {
+// Conditions reports that the cluster lists old addresses for this member.
+func (fo *Member) Conditions() []conditions.Condition {
 	why := "it asks the leader to record the new ones"
 	if obstacle := fo.obstacle.Load(); obstacle != nil {
 		why = *obstacle
 	} else if !fo.moved() {
-		return ""
+		return nil
 	}
-	return fmt.Sprintf("the cluster still lists its old addresses; %s (docs/runbooks/addresses.md)", why)
+	return []conditions.Condition{conditions.Moved.New("the cluster still lists its old addresses; %s", why)}
 }
 
 // Locator finds the other members of a cluster.

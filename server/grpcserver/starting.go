@@ -63,8 +63,8 @@ func (m *Starting) answer(_ context.Context, request any) (any, error) {
 		return nil, m.refusal()
 	}
 	s, f := m.Identity.Status(), m.Facts()
+	s.Activity = status.Sentence(&f)
 	status.Show(s, &f)
-	s.State = status.Sentence(&f)
 	return s, nil
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/page"
+	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/gate"
@@ -92,9 +93,9 @@ func (in *Checker) Run(ctx context.Context) {
 	all.Wait()
 }
 
-// Notes returns additions to the status sentence.
-func (in *Checker) Notes() []string {
-	return slices.Concat(in.comparer.Notes(), in.snapshotChecker.Notes())
+// Conditions returns what the checks have found.
+func (in *Checker) Conditions() []conditions.Condition {
+	return slices.Concat(in.comparer.Conditions(), in.snapshotChecker.Conditions())
 }
 
 // Verdict returns the result of the last comparison with the other members.

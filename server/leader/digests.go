@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/ballastdb/ballast/fsm"
+	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/guard"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/gate"
@@ -94,18 +95,14 @@ func (c *Comparer) Last() Verdict {
 	return c.last
 }
 
-// Notes returns what an operator must know about the comparison, as clauses.
-func (c *Comparer) Notes() (notes []string) {
-	c.mu.Lock()
-	v := c.last
-	c.mu.Unlock()
-	switch {
-	case v.Judgement == NoMajority:
-		notes = append(notes, disputeMessage(v))
-	case v.Judgement == Agreed && len(v.Differ) > 0:
-		notes = append(notes, dissentMessage(v))
+// Conditions names the other members whose state was wrong at the last comparison.
+func (c *Comparer) Conditions() []conditions.Condition {
+	v := c.Last()
+	if v.Judgement != Agreed || len(v.Differ) == 0 {
+		return nil
 	}
-	return notes
+	return []conditions.Condition{conditions.OtherDiverged.New("the state of %s differs from that of the majority since checkpoint %d or before",
+		names(v.Differ), v.Index)}
 }
 
 // LastAgreed returns the latest checkpoint at which this member's state is known to be right, or 0.
@@ -211,10 +208,4 @@ func voterIDs(configuration raft.Configuration) (voters []raft.ServerID) {
 func disputeMessage(v Verdict) string {
 	return fmt.Sprintf("writes are stopped: %s; nothing is lost, do not wipe data: start the members that do not answer, and where all do, "+
 		"find out which one is right (ballast status, reconcile) and remove the others", v)
-}
-
-func dissentMessage(v Verdict) string {
-	return fmt.Sprintf("the state of %s differs from that of the majority since checkpoint %d or before: stopped by itself, "+
-		"it repairs itself when it is started again",
-		names(v.Differ), v.Index)
 }

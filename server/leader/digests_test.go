@@ -138,16 +138,16 @@ func TestWithoutMajorityWritesStop(t *testing.T) {
 	if rig.gate.Pass() != nil {
 		t.Error("reads stop too")
 	}
-	if notes := rig.comparer.Notes(); len(notes) != 1 || !strings.Contains(notes[0], "writes are stopped") {
-		t.Errorf("the status says %q", notes)
+	if v := rig.comparer.Last(); v.Judgement != NoMajority {
+		t.Errorf("the status says %v", v)
 	}
 	rig.set("a:1x b:1y c:1x")
 	fakes.Eventually(t, "writes go on", func() bool { return rig.gate.PassWrite() == nil })
-	if notes := rig.comparer.Notes(); len(notes) != 1 || !strings.Contains(notes[0], "the state of b differs") {
+	if notes := rig.comparer.Conditions(); len(notes) != 1 || !strings.Contains(notes[0].What, "the state of b differs") {
 		t.Errorf("the status says %q", notes)
 	}
 	rig.set("a:1x b:1x c:1x")
-	fakes.Eventually(t, "nothing is left to say", func() bool { return len(rig.comparer.Notes()) == 0 })
+	fakes.Eventually(t, "nothing is left to say", func() bool { return len(rig.comparer.Conditions()) == 0 })
 	if len(rig.condemned) > 0 {
 		t.Error("this member was condemned")
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/ballastdb/ballast/fsm/upkeep"
+	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/server/cluster"
 )
@@ -62,10 +63,10 @@ func NewPreference(cfg PreferenceConfig) *Preference { return &Preference{cfg: c
 // Release ends the effect of an operator's earlier transfer. Call it when the setting is set.
 func (p *Preference) Release() { p.released.Store(p.cfg.Raft.CurrentTerm()) }
 
-// Notes says on a leader why the preferred leader does not lead.
-func (p *Preference) Notes() []string {
+// Conditions says on a leader why the preferred leader does not lead.
+func (p *Preference) Conditions() []conditions.Condition {
 	if note := p.note.Load(); note != nil && p.cfg.Raft.State() == raft.Leader {
-		return []string{*note}
+		return []conditions.Condition{conditions.PreferredLeaderWaits.New("%s", *note)}
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package leader
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -49,8 +50,8 @@ func (p *preferring) want(t *testing.T, after time.Duration, transfers int, note
 	ctx, cancel := context.WithTimeout(t.Context(), after)
 	defer cancel()
 	p.Run(ctx)
-	if p.transfers != transfers || !strings.Contains(strings.Join(p.Notes(), ""), note) {
-		t.Fatalf("%d transfers and %q, want %d and %q", p.transfers, p.Notes(), transfers, note)
+	if p.transfers != transfers || !strings.Contains(fmt.Sprint(p.Conditions()), note) {
+		t.Fatalf("%d transfers and %q, want %d and %q", p.transfers, p.Conditions(), transfers, note)
 	}
 }
 

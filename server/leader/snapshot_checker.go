@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/guard"
 	"github.com/ballastdb/ballast/server/cluster"
 )
@@ -71,14 +71,14 @@ func (c *SnapshotChecker) Run(ctx context.Context) {
 	}
 }
 
-// Notes returns what is wrong, as clauses.
-func (c *SnapshotChecker) Notes() []string {
+// Conditions reports a snapshot that cannot be read.
+func (c *SnapshotChecker) Conditions() []conditions.Condition {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.bad == nil {
 		return nil
 	}
-	return []string{fmt.Sprintf("its latest snapshot cannot be read, so it hands over leadership: %v", c.bad)}
+	return []conditions.Condition{conditions.SnapshotUnreadable.New("its latest snapshot cannot be read, so it hands over leadership: %v", c.bad)}
 }
 
 // step probes once if this member leads, and hands over if the probe fails.

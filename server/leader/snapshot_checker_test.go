@@ -48,7 +48,7 @@ func TestLeaderThatCannotReadItsSnapshotHandsOver(t *testing.T) {
 			defer cancel()
 			running.Go(func() { c.Run(ctx) })
 			fakes.Receive(t, "a hand-over", handed)
-			fakes.Eventually(t, "a follower has nothing to say", func() bool { return len(c.Notes()) == 0 })
+			fakes.Eventually(t, "a follower has nothing to say", func() bool { return len(c.Conditions()) == 0 })
 		})
 	}
 	close(hang)
@@ -70,7 +70,7 @@ func TestSnapshotCheckerSaysWhatIsWrong(t *testing.T) {
 	if len(begun) != 1 || handed != 3 {
 		t.Errorf("%d probes under way, handed over %d times", len(begun), handed)
 	}
-	if notes := c.Notes(); len(notes) != 1 || !strings.Contains(notes[0], "takes too long") {
+	if notes := c.Conditions(); len(notes) != 1 || !strings.Contains(notes[0].What, "takes too long") {
 		t.Errorf("says %q", notes)
 	}
 	c.cfg.Limit = fakes.Patience
@@ -78,7 +78,7 @@ func TestSnapshotCheckerSaysWhatIsWrong(t *testing.T) {
 	go func() { end <- nil; close(sent) }()
 	c.step(t.Context())
 	<-sent
-	if handed != 3 || len(c.Notes()) != 0 {
-		t.Errorf("readable again: handed over %d times, says %q", handed, c.Notes())
+	if handed != 3 || len(c.Conditions()) != 0 {
+		t.Errorf("readable again: handed over %d times, says %q", handed, c.Conditions())
 	}
 }

@@ -56,6 +56,7 @@ func everything() status.Facts {
 		EndingTokens:    func() map[string]int64 { return map[string]int64{"shop": 1} },
 		CertificateEnds: time.Now().Add(time.Hour),
 		Fitness:         health.Verdict{Unwell: map[raft.ServerID]unwell.Cause{"b/1": unwell.Disk}},
+		Drift:           []string{"log_level"},
 		Replaced:        time.Now(),
 		Progress:        status.ProgressFacts{Phase: status.PhaseServing, Known: true, LagEntries: 1},
 		Log:             &status.LogFacts{First: 1, Last: 9, Bytes: 900, Age: time.Minute},

@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/status"
 )
@@ -16,5 +17,15 @@ func fitnessTable() []scrapedMetric {
 					tell(1, cluster.Name(id), string(cause))
 				}
 			}, "member", "cause"),
+		gauge("ballast_condition", "1 for each condition that this member reports, with its highest severity. "+
+			"docs/operating/doctor.md lists the names.", func(f *status.Facts, tell emitFunc) {
+			worst := map[string]conditions.Severity{}
+			for _, c := range status.Conditions(f) {
+				worst[c.Check] = max(worst[c.Check], c.Severity)
+			}
+			for name, severity := range worst {
+				tell(1, name, severity.String())
+			}
+		}, "name", "severity"),
 	}
 }

@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"slices"
 
 	"github.com/hashicorp/raft"
 	"google.golang.org/grpc"
 
+	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/server/config"
 	"github.com/ballastdb/ballast/server/grpcserver"
 	"github.com/ballastdb/ballast/server/metrics"
@@ -80,7 +82,9 @@ func (fr *front) facts() status.Facts {
 	if !fr.starting.Ended() {
 		return fr.starting.Facts()
 	}
-	return fr.monitoring.progress.Facts(fr.monitoring.ownFacts())
+	f := fr.monitoring.progress.Facts(fr.monitoring.ownFacts())
+	f.Drift, f.Conditions = keysOf(fr.monitoring.drift.drifted), fr.monitoring.conditions()
+	return f
 }
 
 // hangs returns why the process counts as hanging, or nothing. A member that is starting never
@@ -101,11 +105,9 @@ func (fr *front) servePages(on net.Listener) {
 			return append(status.NotReady(&f), fr.hangs()...)
 		},
 		Notes: func() []string {
-			if fr.monitoring == nil {
-				return nil
-			}
-			if note := fr.monitoring.room.Note(); note != "" {
-				return []string{note}
+			found := status.Conditions(new(fr.facts()))
+			if i := slices.IndexFunc(found, conditions.DiskLow.Is); i >= 0 {
+				return []string{found[i].String()}
 			}
 			return nil
 		},

@@ -11,7 +11,6 @@ import (
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/health"
 	"github.com/ballastdb/ballast/server/leader"
-	"github.com/ballastdb/ballast/server/status"
 )
 
 // leadership hands the lead to another member.
@@ -54,14 +53,6 @@ func (ls *leadership) openTransfers() error {
 func (ls *leadership) verdict() health.Verdict {
 	_, id := ls.raft.LeaderWithID()
 	return ls.fitness.Verdict().Under(id)
-}
-
-// notes returns additions to the status sentence.
-func (ls *leadership) notes() []string {
-	if ls.verdict().CutOff {
-		return []string{status.CutOff}
-	}
-	return ls.preference.Notes()
 }
 
 // writeProblem returns why a write would not pass, if this member leads. Otherwise it returns "".

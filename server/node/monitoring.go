@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/hashicorp/raft"
 	"google.golang.org/grpc"
 
 	"github.com/ballastdb/ballast/fsm/proposal"
@@ -40,6 +41,9 @@ func (mo *monitoring) startMonitoring() error {
 	mo.progress = status.NewProgress(status.ProgressConfig{
 		Raft: mo.raft, LocalID: mo.id, Roster: mo.machine, Asker: mo.leadership.peers, Gate: mo.gate, Facts: mo.ownFacts, LogTime: mo.logTime,
 		OperatorAddress: mo.parts.census.OperatorOf,
+		Follows: func(id raft.ServerID, term, index uint64) bool {
+			return mo.transport.Follower(id).Follows(term, index, time.Now())
+		},
 	})
 	mo.spawn("end the comparison with the leader", mo.progress.Run)
 	mo.spawn("end counting the copies of the history", mo.progress.CountCopies)

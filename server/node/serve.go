@@ -72,7 +72,7 @@ func (sv *services) makeServices() error {
 		Backups:   storage.Backups{Member: sv.dir.Identity(), Machine: sv.machine, Snapshots: sv.snapshots, Pace: sv.transport.Wait},
 		Inspector: sv.parts.checker, Gate: sv.gate, Logger: sv.Logger.Named("operator"),
 		Identity: sv.who(), Boots: sv.parts.census.Boots,
-		Marked: sv.proposing.duties.Marked, Notes: sv.monitoring.notes, Facts: sv.front.facts, Drift: keysOf(sv.drift.drifted),
+		Marked: sv.proposing.duties.Marked, Facts: sv.front.facts,
 		Steady: sv.promotion.Steady, Unfit: sv.memory.limiter.Unfit,
 		ConfigurationIndex: sv.configurationIndex, Audit: sv.audit.Newest, Clock: sv.proposing.clock,
 		Examine: health.NewExaminer(selfExaminer{sv.monitoring}).Examine, Debug: sv.debugParts, RedisScripts: sv.doors.redisScripts,

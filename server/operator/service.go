@@ -83,15 +83,11 @@ type Config struct {
 	Unfit func(memory uint64, votes bool) error
 	// Preferred is called when an operator has set the preferred leader. May be nil.
 	Preferred func()
-	// Notes returns more clauses for the sentence in the status. May be nil.
-	Notes func() []string
 	// Facts returns what this member knows about itself, including its lag. nil: the status shows
 	// only raft and the state.
 	Facts func() status.Facts
 	// ConfiguredPeers has the member addresses at which a blank member may join by itself.
 	ConfiguredPeers []string
-	// Drift has the configuration keys that differ from the last good run.
-	Drift []string
 	// Clock is the time for this member's stamps while it leads. May be nil.
 	Clock *leader.Clock
 	// Audit returns the latest actions of operators on this member, newest first. nil: there is no

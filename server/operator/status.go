@@ -3,8 +3,6 @@ package operator
 import (
 	"context"
 	"fmt"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -45,13 +43,12 @@ func (o *Service) Status(context.Context, *ballastv1.StatusRequest) (*ballastv1.
 		}
 	}
 	facts := o.facts()
+	s.Activity = o.sentence(s, &facts)
 	status.Show(s, &facts)
-	s.Drift = o.cfg.Drift
 	if o.cfg.Clock != nil {
 		term, ok := cluster.Leads(r)
 		s.Clock = o.cfg.Clock.Status(term, ok)
 	}
-	s.State = strings.Join(slices.Concat([]string{o.sentence(s, &facts)}, status.IndexNotes(&facts), o.notes()), "; ")
 	return s, nil
 }
 
@@ -61,14 +58,6 @@ func (o *Service) facts() status.Facts {
 		return status.Facts{}
 	}
 	return o.cfg.Facts()
-}
-
-// notes returns additional clauses for the status.
-func (o *Service) notes() []string {
-	if o.cfg.Notes == nil {
-		return nil
-	}
-	return o.cfg.Notes()
 }
 
 // sentence says what the member is doing, and what an operator should not do about it.

@@ -6,6 +6,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/ballastdb/ballast/fsm/roster"
+	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/copies"
 	"github.com/ballastdb/ballast/internal/resources"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -63,6 +64,10 @@ type Facts struct {
 	Fitness health.Verdict
 	// WriteProblem is why a write would not pass, on a leader. Otherwise it is empty.
 	WriteProblem string
+	// Drift has the configuration keys whose values have changed since the last good run.
+	Drift []string
+	// Conditions are those that the member's parts report.
+	Conditions []conditions.Condition
 }
 
 // SentFacts has the bytes of pages with records, of manifests, and of the journal.

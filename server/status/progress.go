@@ -71,6 +71,8 @@ type ProgressConfig struct {
 	Gate            *gate.Gate
 	// Facts returns what this member knows about itself. Its Progress is ignored.
 	Facts func() Facts
+	// Follows reports whether a member answers this leader, and has the log up to an index.
+	Follows func(id raft.ServerID, term, index uint64) bool
 	// LogTime returns the log time of its state in Unix nanoseconds.
 	LogTime func() int64
 	// Now returns the current time. nil: time.Now.

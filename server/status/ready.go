@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/copies"
 	"github.com/ballastdb/ballast/internal/guard"
 	"github.com/ballastdb/ballast/internal/resources"
@@ -23,8 +24,8 @@ const (
 const AdviceForJoiners = "if a peer does not join, its log says why; to serve alone, run systemctl stop ballastd on its host " +
 	"(docs/runbooks/blank-member.md)"
 
-// CutOff describes a member whose doors cannot pass calls on.
-const CutOff = "it gets no answer at its leader's client address, so it cannot pass calls on: check the network and the firewall"
+// cannotForward describes a member whose doors cannot pass calls on.
+const cannotForward = "it gets no answer at its leader's client address, so it cannot pass calls on"
 
 // Ready reports whether a member would be ready for callers even if others were.
 func Ready(f Facts) bool {
@@ -76,7 +77,7 @@ func NotReady(f *Facts) (reasons []string) {
 		return nil
 	}
 	if f.Fitness.CutOff {
-		no("%s", CutOff)
+		no("%s", conditions.CannotForward.New(cannotForward))
 	}
 	if f.Disk != nil && !f.Disk.Writable {
 		no("it cannot write to its disk: %s", f.Disk.Problem)

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/ballastdb/ballast/fsm/page"
+	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/copies"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/resources"
@@ -18,13 +19,13 @@ import (
 	"github.com/ballastdb/ballast/server/leader"
 )
 
-// Show adds the facts to a member's status.
+// Show adds the facts and the conditions to a member's status, whose activity must be set.
 func Show(s *ballastv1.StatusResponse, f *Facts) {
 	s.Phase = phaseProto(f.Progress.Phase)
 	s.LaterRecoveryEpoch = f.Dispute.LaterEpoch
 	s.RolledBackMembers = f.Dispute.RolledBack
 	s.KeepsLog = f.Dispute.KeepsLog
-	s.WriteProblem = f.WriteProblem
+	s.WriteProblem, s.Drift = f.WriteProblem, f.Drift
 	for _, id := range slices.Sorted(maps.Keys(f.Fitness.Unwell)) {
 		s.Unwell = append(s.Unwell, &ballastv1.UnwellMember{Name: cluster.Name(id), Cause: string(f.Fitness.Unwell[id])})
 	}
@@ -78,6 +79,7 @@ func Show(s *ballastv1.StatusResponse, f *Facts) {
 			Room: ballastv1.MemoryRoom(roomProto(m.Level)), // both have the same levels
 		}
 	}
+	conditions.Report(s, append(detect(f), f.Conditions...))
 }
 
 func catchUpProto(f *Facts) *ballastv1.CatchUp {

@@ -81,15 +81,6 @@ func (h *History) GrowthFacts() (f status.GrowthFacts) {
 	return f
 }
 
-// GrowthNotes announces a disk that is not low yet, but will be soon.
-func (h *History) GrowthNotes() []string {
-	f := h.GrowthFacts()
-	if !f.Fills || f.Left > resources.Notice || h.Room.Space.State().Level >= resources.Low {
-		return nil
-	}
-	return []string{resources.Forecast(f.Left, f.PerDay) + ": enlarge the disk, or set a retention (docs/runbooks/disk-full.md)"}
-}
-
 // ExpireWithLeader lets history expire by the leader's reports while the disk is low, until ctx
 // ends. A full disk takes no log and a low one no snapshot, so the expiry might never arrive.
 func (h *History) ExpireWithLeader(ctx context.Context, expiredAtLeader func() uint64) {

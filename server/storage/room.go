@@ -205,17 +205,6 @@ func (t *lowDiskRetention) set() {
 	}
 }
 
-// Note describes the free disk space if it is too low, otherwise it returns "".
-func (rm *Room) Note() string {
-	s := rm.Space.State()
-	if s.Level <= resources.Ample {
-		return ""
-	}
-	return fmt.Sprintf("its disk is %s, %s free of %s, below %s is low: free some space (docs/runbooks/disk-full.md), "+
-		"but never delete anything in its data directory",
-		s.Level, render.Bytes(s.Free), render.Bytes(s.Size), render.Bytes(s.Low))
-}
-
 // RoomForSnapshot returns nil if this member may write its own snapshot. On a low disk, it may if
 // the snapshot fits, because the log can then be cut.
 func (rm *Room) RoomForSnapshot(weight func() uint64) error {

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/render"
-	"github.com/ballastdb/ballast/internal/resources"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -86,22 +86,17 @@ func (c *diagnosis) room(m *Member, disk *ballastv1.DiskStatus) {
 	case ballastv1.DiskRoom_DISK_ROOM_FULL:
 		f.What = "its disk is full: it accepts no log entries"
 	default:
-		c.growth(m, disk)
+		c.growth(m)
 		return
 	}
 	f.What += fmt.Sprintf("; %s free of %s", render.Bytes(disk.GetFreeBytes()), render.Bytes(disk.GetSizeBytes()))
 	c.add(f)
 }
 
-func (c *diagnosis) growth(m *Member, disk *ballastv1.DiskStatus) {
-	left := disk.GetTimeLeft()
-	if left == nil || left.AsDuration() > resources.Notice {
-		return
+func (c *diagnosis) growth(m *Member) {
+	for _, f := range conditions.Of(m.Status) {
+		if conditions.DiskFillsUp.Is(f) {
+			c.add(Finding{f.Check, Warning, m.Name, f.What, f.Do, f.DoNot, f.Page})
+		}
 	}
-	c.add(Finding{
-		Check: "disk-fills-up", Severity: Warning, Member: m.Name, Page: pageFull,
-		What:  resources.Forecast(left.AsDuration(), disk.GetGrowthBytesPerDay()),
-		Do:    "enlarge the disk, or let old entries expire (docs/operating/retention.md)",
-		DoNot: "do not wait until it is low: all members' disks grow alike, so writes stop then",
-	})
 }

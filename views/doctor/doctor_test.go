@@ -4,7 +4,6 @@ import (
 	"crypto/x509"
 	"fmt"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -483,30 +482,6 @@ func TestFindings(t *testing.T) {
 				t.Errorf("not the worst first: %+v", found)
 			}
 		})
-	}
-}
-
-var documented = regexp.MustCompile("(?m)^\\| `([a-z-]+)` \\| (note|warning|critical)")
-
-// docs/operating/doctor.md and the stories name the same checks.
-func TestChecksAreDocumented(t *testing.T) {
-	text, err := os.ReadFile("../../docs/operating/doctor.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var inDocument, inStories []string
-	for _, row := range documented.FindAllStringSubmatch(string(text), -1) {
-		inDocument = append(inDocument, row[1])
-	}
-	for _, s := range append(stories(), callerStories()...) {
-		if !slices.Contains(inStories, s.check) {
-			inStories = append(inStories, s.check)
-		}
-	}
-	slices.Sort(inDocument)
-	slices.Sort(inStories)
-	if !slices.Equal(inDocument, inStories) {
-		t.Errorf("docs/operating/doctor.md has\n%q\nthe stories have\n%q", inDocument, inStories)
 	}
 }
 

@@ -1,0 +1,35 @@
+package conditions
+
+import (
+	"fmt"
+	"time"
+)
+
+const day = 24 * time.Hour
+
+// OfCertificate returns the condition of a member's certificate, unless it is valid for long
+// enough.
+func OfCertificate(begins, ends, now time.Time) []Condition {
+	switch left, life := ends.Sub(now), ends.Sub(begins); {
+	case now.Before(begins):
+		return []Condition{CertificateEnding.New("its certificate is not valid yet: check the clocks of this machine, of its host, " +
+			"and of the machine that issued it").CriticalIf(true)}
+	case left <= 0:
+		return []Condition{CertificateEnded.New("its certificate %s: existing connections continue, new ones are refused", Expiry(left))}
+	case left < min(life/4, 30*day):
+		return []Condition{CertificateEnding.New("its certificate %s", Expiry(left)).CriticalIf(left < min(life/16, 7*day))}
+	}
+	return nil
+}
+
+// Expiry says when something expires, or when it did.
+func Expiry(left time.Duration) string {
+	span := left.Abs().Round(time.Minute).String()
+	if left.Abs() >= 2*day {
+		span = fmt.Sprintf("%d days", left.Abs()/day)
+	}
+	if left <= 0 {
+		return "expired " + span + " ago"
+	}
+	return "expires in " + span
+}

@@ -1,0 +1,130 @@
+package conditions
+
+import (
+	"fmt"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+const root = "../../"
+
+func read(t *testing.T, name string) string {
+	t.Helper()
+	text, err := os.ReadFile(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+func TestRowsAreComplete(t *testing.T) {
+	seen := map[string]bool{}
+	for _, k := range All() {
+		if seen[k.Name] || !regexp.MustCompile(`^[a-z]+(-[a-z]+)*$`).MatchString(k.Name) {
+			t.Errorf("the name %q is used twice, or is not lower-case words with hyphens", k.Name)
+		}
+		seen[k.Name] = true
+		if k.Severity < Note || k.Severity > Critical || k.Cause == "" || k.Do == "" || !strings.HasPrefix(k.DoNot, "do not ") {
+			t.Errorf("%s lacks its severity, its cause, what to do, or what not to do", k.Name)
+		}
+		if _, err := os.Stat(root + k.Runbook); err != nil {
+			t.Errorf("%s: %v", k.Name, err)
+		}
+	}
+}
+
+// The manual's table is made from the rows. UPDATE_GOLDEN=1 writes it anew.
+func TestManualHasTheRows(t *testing.T) {
+	const page = root + "docs/operating/doctor.md"
+	want := "| name | severity | when | alerts |\n|---|---|---|---|\n"
+	for _, k := range All() {
+		name := "`" + k.Name + "`"
+		if k.Runbook != "" {
+			name = fmt.Sprintf("[%s](../runbooks/%s)", name, path.Base(k.Runbook))
+		}
+		want += strings.ReplaceAll(fmt.Sprintf("| %s | %s | %s | %s |\n", name, k.Severity, k.Cause, strings.Join(k.Alerts, ", ")), "  ", " ")
+	}
+	text := read(t, page)
+	got := regexp.MustCompile(`(?m)(^\|.*\n)+`).FindString(text)
+	switch {
+	case got == want:
+	case os.Getenv("UPDATE_GOLDEN") == "":
+		t.Errorf("the table in %s differs from the rows; UPDATE_GOLDEN=1 go test writes it anew", page)
+	default:
+		if err := os.WriteFile(page, []byte(strings.Replace(text, got, want, 1)), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func names(list []Condition) (names []string) {
+	for _, c := range list {
+		names = append(names, c.Member+" "+c.Check)
+	}
+	return names
+}
+
+func TestOldAndNewMembersGiveTheSameConditions(t *testing.T) {
+	old := &ballastv1.StatusResponse{
+		Name: "a", State: "follows b", Phase: ballastv1.Phase_PHASE_CATCHING_UP_FROM_LOG,
+		Disk:   &ballastv1.DiskStatus{Room: ballastv1.DiskRoom_DISK_ROOM_TIGHT, Problem: "input/output error"},
+		Memory: &ballastv1.MemoryStatus{Room: ballastv1.MemoryRoom_MEMORY_ROOM_LOW},
+	}
+	want := []string{"a catching-up", "a disk-not-writable", "a disk-low", "a memory-low"}
+	if got := names(Of(old)); !slices.Equal(got, want) {
+		t.Errorf("an old member has %q, want %q", got, want)
+	}
+	current := proto.CloneOf(old)
+	current.Activity = old.GetState()
+	Report(current, []Condition{NotReplicating.New("it is stuck").About("c")})
+	if got := Of(current); !slices.Equal(got[:len(want)], Of(old)) || names(got)[len(want)] != "c not-replicating" {
+		t.Errorf("a new member has %+v", got)
+	}
+	for _, clause := range []string{"follows b; ", "; its disk is tight", "; its memory is low", "; c: it is stuck: " + NotReplicating.Do} {
+		if !strings.Contains(current.GetState(), clause) {
+			t.Errorf("the state, which an old command line shows, lacks %q: %s", clause, current.GetState())
+		}
+	}
+}
+
+func TestAConditionOfANewerMemberKeepsItsRemedy(t *testing.T) {
+	got := Of(&ballastv1.StatusResponse{Name: "a", Activity: "leads", Conditions: []*ballastv1.Condition{
+		{Name: "from-the-future", Severity: 9, What: "it is odd", Do: "mend it"},
+	}})
+	if len(got) != 1 || got[0].String() != "a: it is odd: mend it" || got[0].Severity.String() != "critical" {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestCertificateMarginsShrinkWithAShortLife(t *testing.T) {
+	now := time.Now()
+	for _, c := range []struct {
+		life, left time.Duration
+		want       string
+	}{
+		{365 * day, 31 * day, ""},
+		{365 * day, 29 * day, "warning certificate-ending"},
+		{365 * day, 6 * day, "critical certificate-ending"},
+		{365 * day, -time.Minute, "critical certificate-ended"},
+		{16 * time.Hour, 5 * time.Hour, ""},
+		{16 * time.Hour, 3 * time.Hour, "warning certificate-ending"},
+		{16 * time.Hour, 59 * time.Minute, "critical certificate-ending"},
+	} {
+		got := ""
+		for _, found := range OfCertificate(now.Add(c.left-c.life), now.Add(c.left), now) {
+			got += found.Severity.String() + " " + found.Check
+		}
+		if got != c.want {
+			t.Errorf("%v left of %v: %q, want %q", c.left, c.life, got, c.want)
+		}
+	}
+}

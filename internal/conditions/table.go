@@ -1,0 +1,339 @@
+package conditions
+
+// Each row has the name, the usual severity, the runbook and the alerts, then the cause, what to
+// do, and what not to do. UPDATE_GOLDEN=1 go test copies the rows to docs/operating/doctor.md.
+
+// Reaching the cluster.
+var (
+	NobodyAnswers = define("nobody-answers", Critical, "quorum-lost.md", "",
+		"no member answers",
+		"check the addresses and certificates that you gave, then start the members: systemctl start ballastd on each host",
+		"do not wipe or recover anything: once a majority runs again, all balances are there, but the history may need every disk")
+	CertificatesMissing = define("certificates-missing", Critical, "", "",
+		"members answer only with TLS, and you gave no certificates",
+		"use the certificates that ballast cluster plan wrote to the folder operator; see docs/operating/security.md",
+		"do not restart or recover anything: there may be nothing wrong")
+	CertificateRejected = define("certificate-rejected", Warning, "", "",
+		"a member's certificate has another name or an unknown authority; critical if it has expired",
+		"check that the address and BALLAST_CA (--ca) belong to the same cluster",
+		"do not restart or recover anything: the member is running")
+	CallerRefused = define("caller-refused", Warning, "", "",
+		"a member refuses your certificate or token",
+		"ask an operator for another one; see docs/operating/security.md", "do not restart or recover anything: the member is running")
+	NoCluster = define("no-cluster", Warning, "", "",
+		"none of the members was bootstrapped or joined",
+		"run ballast cluster bootstrap for one member, then ballast members add for the others",
+		"do not bootstrap a second one: it would become a cluster of its own")
+	MemberSilent = define("member-silent", Warning, "member-lost.md", "BallastMemberLost",
+		"a member does not answer",
+		"check its host: systemctl status ballastd, journalctl -u ballastd; starting it again is always safe",
+		"do not wipe its data directory, and do not remove it before its replacement has joined, unless the replacement gets the same name")
+	NotAMember = define("not-a-member", Note, "", "",
+		"a running program does not belong to the cluster",
+		"add it with ballast members add, or stop it", "do not send clients to it")
+	NotExamined = define("not-examined", Note, "", "",
+		"a member did not check itself",
+		"try again; a member that is older than this command cannot do it", "do not conclude that it is healthy")
+)
+
+// Quorum and leadership.
+var (
+	NoMajority = define("no-majority", Critical, "quorum-lost.md", "BallastQuorumLost",
+		"less than a majority of the voters answers, and none of them has a leader",
+		"start the voters that do not answer: systemctl start ballastd on their hosts; wait for those that are still starting",
+		"do not run ballast cluster recover while a majority may still start: acknowledged writes that only the others have would be lost")
+	NoLeader = define("no-leader", Critical, "leader-lost.md", "BallastLeaderLost",
+		"a majority answers, but there is no leader",
+		"check again in a few seconds: an election takes about one; if there is still no leader, find out which members cannot reach each other",
+		"do not restart all members at once: each would have to load its data and catch up again")
+	LeaderSilent = define("leader-silent", Critical, "leader-lost.md", "",
+		"the members follow a leader that does not answer you",
+		"check again in a few seconds: they replace a leader that they cannot reach either; if it stays, check the firewall in front of it",
+		"do not restart the other members, and do not run ballast cluster recover")
+	FollowsNobody = define("follows-nobody", Warning, "leader-lost.md", "",
+		"a member hears from no leader",
+		"check the network between this member and the leader, in both directions", "do not restart the leader")
+	WritesBlocked = define("writes-blocked", Critical, "slow-member.md", "BallastWritesBlocked",
+		"the leader refuses writes, or one takes 3 s or more",
+		"remove that cause; writes then pass again by themselves", "do not restart all members: nothing is lost")
+	Unwell = define("unwell", Warning, "slow-member.md", "BallastMemberUnwell",
+		"a majority finds a member too slow to lead",
+		"look after its host; it may lead again as soon as it is well", "do not stop another voter before that")
+	NotReplicating = define("not-replicating", Warning, "member-lost.md", "",
+		"a voter has not answered the leader for 3 s, or lacks entries that are 10 s old",
+		"check that it runs, that the leader can reach its member address, and that its disk takes writes",
+		"do not stop another voter before it has caught up")
+	NoSpare = define("no-spare", Warning, "member-lost.md", "",
+		"only just a majority of three or more voters replicates",
+		"bring back the other voters, and wait for those that start or catch up", "do not stop, upgrade or remove another voter before that")
+	Alone = define("alone", Warning, "", "",
+		"one voter, and no other member",
+		"add two more members: ballast members add HOST:PORT", "do not expect it to survive a failure")
+	TwoVoters = define("two-voters", Warning, "", "",
+		"both voters are needed",
+		"add a third: ballast members add HOST:PORT", "do not remove one of them: only one copy of the data would be left")
+	EvenVoters = define("even-voters", Note, "", "",
+		"four or more voters, an even number",
+		"add one, or remove one while all are healthy", "do not remove one while another is down")
+	ReplacementUnfinished = define("replacement-unfinished", Note, "member-lost.md", "",
+		"the replaced member is still there",
+		"unless this command is still running somewhere, run it again, and it continues where it stopped: ballast members replace",
+		"do not wipe the disk of the old member before it has been removed")
+	MembershipUnclear = define("membership-unclear", Warning, "", "",
+		"the other members disagree with a member's data directory",
+		"start the other members, and keep its data", "do not move its data away")
+	PreferredLeaderWaits = define("preferred-leader-waits", Note, "", "",
+		"the preferred leader does not lead",
+		"wait, or remove the obstacle", "do not restart the leader to force an election")
+)
+
+// State and history.
+var (
+	TwoClusters = define("two-clusters", Critical, "", "",
+		"members belong to different clusters",
+		"check the addresses that you gave, and those in the members' configuration", "do not add a member of one cluster to the other")
+	Disputed = define("disputed", Critical, "two-histories.md", "BallastTwoHistories",
+		"a member has stopped writing, or keeps its log",
+		"run ballast cluster recover on its host: it says what each choice loses", "do not wipe or replace it before that")
+	TwoHistories = define("two-histories", Critical, "two-histories.md", "",
+		"members belong to different recovery epochs",
+		"run ballast cluster recover on the hosts of the members with the lower epoch: it says what each choice loses",
+		"do not let callers reach the members with the lower epoch, and do not wipe their disks before the books have been compared")
+	RolledBack = define("rolled-back", Warning, "two-histories.md", "BallastRolledBack",
+		"a member came back on an older copy of its disk",
+		"start it on its latest data, or replace it (docs/runbooks/disk-replaced.md)", "do not wipe the other members")
+	DigestsDiffer = define("digests-differ", Critical, "diverged.md", "",
+		"states differ at one log index",
+		"find out which member is wrong: it reports that itself once a majority agrees on a state",
+		"do not restart or remove any member before you know which one it is")
+	Diverged = define("diverged", Critical, "diverged.md", "BallastDiverged",
+		"a member's state differs from the majority's",
+		"let it stop and restart by itself: it fetches a correct state from the others; then check the memory and disk of its host",
+		"do not start it with an older copy of its data")
+	OtherDiverged = define("other-diverged", Note, "diverged.md", "",
+		"another member had a wrong state at the last checkpoint",
+		"start that member again if it has stopped: it repairs itself", "do not start it with an older copy of its data")
+	NoTruth = define("no-truth", Critical, "diverged.md", "BallastDiverged",
+		"no state has a majority",
+		"start the members that do not answer; if all answer, keep their logs and data, stop them, and check each disk: ballastd snapshot verify",
+		"do not wipe data, and do not remove members until one state has the majority: that could make a wrong state win")
+	Blank = define("blank", Warning, "blank-member.md", "BallastBlank",
+		"a member has no data, and waits to join or form its cluster; critical without a leader",
+		"if it had data, look for its volume first; otherwise do what it says, and it goes on by itself",
+		"do not give a new permit to a cluster that has existed: it would start empty")
+	Starting = define("starting", Note, "slow-member.md", "",
+		"a member loads its newest snapshot, or repairs it from the others",
+		"wait: ballast status --watch shows the progress", "do not restart it, and do not stop another voter until it has finished")
+	CatchingUp = define("catching-up", Note, "slow-member.md", "BallastLagging",
+		"a member is behind",
+		"wait: ballast status --watch shows the progress", "do not restart it, and do not stop another voter until it has finished")
+	Stopping = define("stopping", Note, "", "",
+		"a member shuts down",
+		"wait until it has stopped, then start it again unless something else does", "do not kill it: it is still finishing its work")
+	HistoryCopies = define("history-copies", Warning, "history-missing.md", "BallastHistoryCopies BallastHistoryAtRisk",
+		"a member lacks history; critical with one copy",
+		"wait: ballast status --watch shows the progress", "do not replace another disk or member until the copy is complete")
+	HistoryLost = define("history-lost", Critical, "history-missing.md", "BallastHistoryAtRisk",
+		"no answering member has some entries",
+		"start the members that are down; otherwise run ballast history fill with an archive or a backup; "+
+			"if no copy is left, see ballast history accept-loss", "do not delete any disk, archive or backup: it may have the only copy")
+	IndexFailing = define("index-failing", Warning, "", "",
+		"a member cannot write its index of operation ids",
+		"check the owner, the mode and the free space of derived/index in its data directory; the member retries every second",
+		"do not stop the other members: if this one leads, it needs them for writes with callers' own ids")
+	IndexBehind = define("index-behind", Note, "", "",
+		"a member rebuilds that index",
+		"wait: until then, writes with callers' own ids need another member's index", "do not remove derived/index: the rebuild would begin again")
+	LedgerFilling = define("ledger-filling", Warning, "", "",
+		"one of a ledger's own accounts has used a tenth of its 64 bits; critical at three quarters",
+		"lower very large allowances, or move the customers to a new ledger with a smaller scale",
+		"do not wait for grants to expire: what expires or is used never gives room back")
+	WorkersWait = define("workers-wait", Note, "restore-from-backup.md", "BallastWorkersWait",
+		"top-ups and webhooks wait, because the cluster was restored under another id",
+		"if it replaces production, run ballast token confirm --allow-workers",
+		"do not allow them in a copy whose workers reach real cards or receivers")
+	LostNumbers = define("lost-numbers", Note, "restore-from-backup.md", "BallastLostNumbers",
+		"new entries cannot be reversed by their number alone, because a lost history may have had the same numbers",
+		"run ballast dropped numbers with the highest number that a caller may have",
+		"do not give too low a number: a refund could then go to another customer")
+)
+
+// Disks, memory and the network.
+var (
+	DiskNotWritable = define("disk-not-writable", Critical, "disk-replaced.md", "BallastDiskNotWritable",
+		"a trial write failed or did not return",
+		"check the disk of its host (dmesg, df -h, mount), and replace it if it is failing",
+		"do not restart the member again and again, and do not wipe its data directory: what is still readable may be needed")
+	Damaged = define("damaged", Critical, "disk-replaced.md", "BallastDamaged",
+		"the background check found damage on a member's disk",
+		"check the disk and the memory of its host (smartctl, dmesg, a memory test); the member repairs what it can, and its log has the details",
+		"do not copy files from another member")
+	SnapshotUnreadable = define("snapshot-unreadable", Warning, "disk-replaced.md", "",
+		"the leader cannot read its latest snapshot",
+		"check the disk of its host (dmesg, smartctl)", "do not copy files from another member")
+	DiskSlow = define("disk-slow", Warning, "slow-member.md", "BallastSlowLogWrites",
+		"the median trial write took 25 ms; critical at 250 ms; a note at 5 ms and four times the others'",
+		"find out what else uses the disk (iostat -x 1), and whether it is failing (dmesg, smartctl); if this member leads, "+
+			"run ballast leader transfer: no call fails", "do not wipe it to make it faster, and do not raise heartbeat_timeout to hide it")
+	DiskFillsUp = define("disk-fills-up", Warning, "disk-full.md", "BallastDiskFillsUp",
+		"history will fill the disk within 30 days",
+		"enlarge the disk, or let old entries expire (docs/operating/retention.md)",
+		"do not wait until it is low: all members' disks grow alike, so writes stop then")
+	DiskLow = define("disk-low", Warning, "disk-full.md", "BallastDiskLow BallastDiskShort",
+		"the disk is low; critical if it is tight or full",
+		"free space outside the data directory (journalctl --vacuum-size, old packages and dumps), or enlarge the disk; "+
+			"the member then recovers by itself", "do not delete anything in the data directory, not even the reserve, and do not set disk_low to 0")
+	MemoryLow = define("memory-low", Warning, "memory-low.md", "BallastMemoryLow BallastMemoryShort",
+		"a member's memory has no room for a second copy of the state; critical if it is tight or full",
+		"raise MemoryMax and MemoryHigh of its unit, or the container's limit; it then recovers by itself",
+		"do not restart the other members in the meantime, and do not delete anything in the data directory")
+	Unreachable = define("unreachable", Warning, "slow-member.md", "",
+		"a member cannot reach another; critical if one of them leads",
+		"check the network, the firewall and the certificates for connections between the two",
+		"do not restart either of them: that would cut the connections that still work")
+	CannotForward = define("cannot-forward", Warning, "slow-member.md", "",
+		"a member gets no answer at its leader's client address, so it cannot pass calls on",
+		"check the network and the firewall", "do not restart it")
+	SlowWay = define("slow-way", Note, "slow-member.md", "",
+		"connecting takes half a second or longer",
+		"check the network between the two, and the load of both hosts", "do not raise heartbeat_timeout to hide it")
+	Moved = define("moved", Warning, "addresses.md", "",
+		"the cluster still lists a member's old address; critical without a leader",
+		"check again in a few seconds: the leader records the new addresses by itself",
+		"do not remove it or run ballast cluster recover: its data is whole")
+)
+
+// Clocks.
+var (
+	ClockOff = define("clock-off", Warning, "", "",
+		"a member's clock is more than 2 s off the median",
+		"correct the clock of its host, and check time synchronisation there (chronyc tracking, timedatectl); "+
+			"log time follows the median, so no harm is done yet", "do not set the other clocks to match it, and do not change log time")
+	ClocksDisagree = define("clocks-disagree", Critical, "", "",
+		"no majority of the clocks is within 2 s of their median",
+		"correct the clocks of the hosts, the worst first: ballast clock show lists them",
+		"do not run ballast clock mend before a majority of the clocks agrees")
+	CallerClock = define("caller-clock", Warning, "", "",
+		"this machine's clock is more than 10 s off the members'",
+		"correct the clock of this machine: operations that are stamped with it may be refused as too early or too old",
+		"do not change the members' clocks")
+	LogTimeBehind = define("log-time-behind", Warning, "", "",
+		"log time is more than 2 s behind the voters' median",
+		"if the clocks are right, wait: log time catches up at double speed; to correct it at once: ballast clock mend --forward",
+		"do not correct it while a clock is wrong: holds that expire because of that stay expired")
+	LogTimeAhead = define("log-time-ahead", Warning, "", "",
+		"log time is more than 2 s ahead of it",
+		"nothing: log time runs at half speed until the clocks have caught up", "do not set clocks forward to match it")
+	TestClock = define("test-clock", Note, "", "",
+		"the cluster has a test clock, which stands still until it is advanced",
+		"move it with ballast clock advance: nothing expires or renews by itself",
+		"do not keep real money in this cluster: it can never follow real time")
+)
+
+const renewCertificate = "on the machine with the certificate authority: ballast certs renew --ca-dir ca FILE; " +
+	"copy the new file to the member's host, then rename it over the old one"
+
+// Certificates and tokens.
+var (
+	CertificateEnding = define("certificate-ending", Warning, "certificate-ending.md", "BallastCertificateEnding",
+		"a certificate ends within 30 days or a quarter of its life; critical within 7 days or a sixteenth, or if it is not valid yet",
+		renewCertificate, "do not overwrite the file in place, do not turn TLS off, and do not set clocks back")
+	CertificateEnded = define("certificate-ended", Critical, "certificate-ending.md", "BallastCertificateEnding",
+		"a certificate has expired",
+		renewCertificate, "do not restart it before it has a new one: it could not connect to the others; do not turn TLS off or set clocks back")
+	AuthorityEnding = define("authority-ending", Warning, "certificate-ending.md", "",
+		"the authority's certificate ends within 90 days; critical within 30 days",
+		"create another authority for the same cluster UUID, let all members trust both, then renew every certificate with the new one: "+
+			"docs/operating/security.md",
+		"do not replace the authority in one step: members with the old one and members with the new one would refuse each other")
+	OwnCertificateEnding = define("own-certificate-ending", Warning, "certificate-ending.md", "",
+		"your own certificate ends within 14 days",
+		"renew it on the machine with the certificate authority: ballast certs renew --ca-dir ca FILE", "do not use somebody else's")
+	CertificateFiles = define("certificate-files", Warning, "certificate-ending.md", "",
+		"the next start would refuse the certificate files as they are",
+		"put the right files in place, then check them: ballastd config check", "do not restart it before that")
+	CertificatesNotLoaded = define("certificates-not-loaded", Note, "certificate-ending.md", "",
+		"the files are newer than what the member uses",
+		"wait 5 seconds; a member of 0.2.0 or older needs systemctl reload ballastd",
+		"do not assume that the new ones are in use before this message is gone")
+	NotSecured = define("not-secured", Note, "", "",
+		"the cluster runs without TLS",
+		"for anything but development, use TLS: ballast cluster plan creates the certificates, see docs/operating/security.md",
+		"do not forward the ports to other hosts")
+	TokenEnding = define("token-ending", Warning, "certificate-ending.md", "BallastTokenEnding",
+		"a token ends soon; critical within a day",
+		"give all its callers the new secret", "do not revoke it while a caller needs it")
+)
+
+// Configuration and versions.
+var (
+	Drift = define("drift", Warning, "bad-configuration.md", "",
+		"the configuration differs from that of the last good run",
+		"if that was a mistake, restore the old value and restart the member; if it was intended, the next start accepts it as good",
+		"do not make the same change on other members before this one has proved to run well with it")
+	ConfigurationRefused = define("configuration-refused", Warning, "bad-configuration.md", "",
+		"the next start would refuse the configuration as it is",
+		"correct the file, then check it as the user that ballastd runs as: ballastd config check --config /etc/ballast/ballastd.toml",
+		"do not restart it before that: it would stay down, with exit code 78")
+	ConfigurationPending = define("configuration-pending", Note, "bad-configuration.md", "",
+		"the configuration has changed since the start",
+		"restart it when all other members are healthy, then check again", "do not restart two members at a time")
+	ConfiguredUnlike = define("configured-unlike", Warning, "bad-configuration.md", "",
+		"`heartbeat_timeout` or `election_timeout` differ between members",
+		"set the same value on every member, and restart one at a time",
+		"do not simply use the shortest value: every stall could cause an election")
+	ProgramsDiffer = define("programs-differ", Note, "", "",
+		"members run different versions",
+		"finish the upgrade: ballast cluster upgrade --to VERSION continues where it stopped",
+		"do not raise the cluster version before that, and do not leave the cluster like this for long")
+	VersionBehind = define("version-behind", Note, "", "",
+		"all programs understand a newer cluster version",
+		"ballast cluster raise-version, once the new program has proved itself",
+		"do not raise it while you may still want to go back to the old program: it cannot be lowered")
+	FormatsDiffer = define("formats-differ", Note, "", "",
+		"the programs write different versions of a format",
+		"finish the upgrade", "do not run an older program on data that a newer one has written")
+)
+
+// Workers.
+var (
+	WorkerDown = define("worker-down", Warning, "worker-down.md", "BallastWorkerDown",
+		"a worker has no active process",
+		"its standby should take over within a minute; if not, see the standby's log", "do not reset it: it continues where it stopped")
+	WorkerBehind = define("worker-behind", Warning, "worker-down.md", "BallastWorkerBehind BallastWorkerFailing",
+		"a worker fails, or is 5 minutes behind",
+		"check its log and what it sends to", "do not reset it: it keeps trying by itself")
+	WorkerVersion = define("worker-version", Warning, "worker-down.md", "",
+		"a worker's release is not the leader's",
+		"finish the upgrade with ballast cluster upgrade", "do not raise the cluster version before that")
+	WorkerCertificateEnding = define("worker-certificate-ending", Warning, "certificate-ending.md", "BallastWorkerCertificateEnding",
+		"a worker's certificate ends within 14 days",
+		"renew it, and replace its file on that host", "do not change the name in it")
+	SinkSilent = define("sink-silent", Warning, "", "",
+		"a sink named with `--sink` does not answer",
+		"start it again with the same command: it continues where it stopped", "do not delete it or create its tables again: nothing is lost")
+	SinkBehind = define("sink-behind", Warning, "", "",
+		"the sink waits for its destination, is 100,000 entries behind, or has heard nothing from the cluster for a minute",
+		"check its log and what it sends to: it keeps trying by itself",
+		"do not move its position, which skips entries, and do not close books that are based on its tables before it has caught up")
+	SinkFailedEvents = define("sink-failed-events", Warning, "", "",
+		"a webhook sink has given up events",
+		"repair the receiver, then run ballast sink resend", "do not wait until their entries expire")
+	ArchiveSilent = define("archive-silent", Warning, "archive-behind.md", "BallastArchiveDown",
+		"an archiver named with `--archive` does not answer",
+		"start it again with the same command: it continues where the archive ends",
+		"do not wait: once the members have dropped their log, the archive has a gap")
+	ArchiveBehind = define("archive-behind", Warning, "archive-behind.md", "BallastArchiveBehind BallastArchiveFailing",
+		"the archive is more than a minute behind, or an upload fails",
+		"check the store and the archiver's log", "do not do risky work on the cluster before it has caught up")
+	ArchiveGap = define("archive-gap", Warning, "archive-behind.md", "BallastArchiveGap",
+		"the archive got a gap within the last day",
+		"see ballast archive list; if such outages may recur, raise log_retention_time and log_retention_bytes",
+		"do not count on a restore to a moment in the gap")
+	ArchiveUnverified = define("archive-unverified", Warning, "archive-behind.md", "BallastArchiveUnverified",
+		"the archive has had no good trial restore for 50 hours",
+		"run ballast archive verify, and schedule it daily", "do not rely on an archive that was not tried")
+	ArchiveUnconditional = define("archive-unconditional", Note, "archive-behind.md", "",
+		"the archive's store ignores conditional writes",
+		"prefer a store that honours If-None-Match, or turn on its versioning", "do not let other programs write below the target")
+)

@@ -1,0 +1,40 @@
+package conditions
+
+import (
+	"cmp"
+
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// Report sets the conditions of a status, and its state. It detects those that follow from the
+// other fields, which must be set. found has the conditions that only the member's parts can see.
+func Report(s *ballastv1.StatusResponse, found []Condition) {
+	found = append(measured(s), found...)
+	s.State = s.GetActivity()
+	for _, c := range found { // the command line of 0.5.0 and older shows only the state
+		s.State += "; " + c.String()
+	}
+	for _, c := range append(ofActivity(s), found...) {
+		s.Conditions = append(s.Conditions, &ballastv1.Condition{
+			Name: c.Check, Severity: ballastv1.Severity(c.Severity), Member: c.Member, What: c.What, Do: c.Do, DoNot: c.DoNot, Runbook: c.Page,
+		})
+	}
+}
+
+// Of returns the conditions in a member's status, each with the affected member. A member of 0.5.0
+// or older reports none, so they are detected here.
+func Of(s *ballastv1.StatusResponse) (list []Condition) {
+	for _, c := range s.GetConditions() {
+		list = append(list, Condition{c.GetName(), Severity(c.GetSeverity()), c.GetMember(), c.GetWhat(), c.GetDo(), c.GetDoNot(), c.GetRunbook()})
+	}
+	if s.GetActivity() == "" {
+		list = append(ofActivity(s), measured(s)...)
+	}
+	for i := range list {
+		list[i].Member = cmp.Or(list[i].Member, s.GetName())
+	}
+	return list
+}
+
+// Activity says what a member is doing. For a member of 0.5.0 or older it includes its warnings.
+func Activity(s *ballastv1.StatusResponse) string { return cmp.Or(s.GetActivity(), s.GetState()) }

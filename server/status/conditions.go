@@ -1,0 +1,72 @@
+package status
+
+import (
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/ballastdb/ballast/fsm/roster"
+	"github.com/ballastdb/ballast/internal/conditions"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/cluster"
+)
+
+// Conditions returns all conditions that a member with these facts reports.
+func Conditions(f *Facts) []conditions.Condition {
+	s := &ballastv1.StatusResponse{Activity: string(f.Progress.Phase)}
+	Show(s, f)
+	return conditions.Of(s)
+}
+
+// detect returns the conditions that follow from facts which the status has no fields for.
+func detect(f *Facts) (found []conditions.Condition) {
+	if !f.CertificateEnds.IsZero() {
+		found = conditions.OfCertificate(f.CertificateEnds.Add(-f.CertificateLife), f.CertificateEnds, time.Now())
+	}
+	if f.Fitness.CutOff {
+		found = append(found, conditions.CannotForward.New(cannotForward))
+	}
+	if f.Raft.State != raft.Leader { // the rest is the same on all members
+		return found
+	}
+	if f.Precautions.WorkersWait {
+		found = append(found, conditions.WorkersWait.New("%s", conditions.WorkersWait.Cause))
+	}
+	if f.NumbersInDoubt {
+		lost := conditions.LostNumbers.New("%s", conditions.LostNumbers.Cause)
+		if highest := f.Precautions.HighestLost(); highest != roster.NoEnd { // that command has not finished
+			lost = lost.Advise("run ballast dropped numbers %d", highest)
+		}
+		found = append(found, lost)
+	}
+	return found
+}
+
+// Conditions names, on a leader, the voters that do not replicate. A voter must answer, and have
+// the entries that the leader had applied rateWindow ago.
+func (s *Progress) Conditions() (found []conditions.Condition) {
+	term, leads := cluster.Leads(s.cfg.Raft)
+	if !leads {
+		return nil
+	}
+	var due uint64
+	s.mu.Lock()
+	if len(s.applied.samples) > 0 {
+		due = s.applied.samples[0].value
+	}
+	s.mu.Unlock()
+	voters := 1
+	for _, server := range s.others() {
+		if server.Suffrage != raft.Voter {
+			continue
+		}
+		voters++
+		if !s.cfg.Follows(server.ID, term, due) {
+			found = append(found, conditions.NotReplicating.New("it does not keep up with the leader's log").About(cluster.Name(server.ID)))
+		}
+	}
+	if replicating := voters - len(found); voters >= 3 && replicating <= voters/2+1 {
+		found = append(found, conditions.NoSpare.New("only %d of %d voters replicate, so the next failure stops writes", replicating, voters))
+	}
+	return found
+}
