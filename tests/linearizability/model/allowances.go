@@ -60,10 +60,13 @@ func (b *Books) setAllowance(op *ballastv1.SetAllowance) Answer {
 	if !running {
 		*own = allowance{terms: op, end: periodStart(op.GetFrom(), own.length(), b.now) + own.length()}
 	}
+	v := b.billOf(own)
+	// A customer who comes back after a prorated cancellation buys the rest of the period.
+	comesBack := !wasOn && v.amount == 0 && v.had > 0 && (!op.GetNow() || op.GetAmount() <= v.had)
 	switch {
-	case op.GetProrate():
+	case op.GetProrate() || comesBack:
 		b.prorate(a, place)
-	case op.GetNow() || !wasOn && b.billOf(own).had == 0:
+	case op.GetNow() || !wasOn && v.had == 0:
 		b.fillPeriod(a, place)
 	}
 	return answer

@@ -72,6 +72,14 @@ func TestExamples(t *testing.T) {
 			},
 			at: 3 * hour, posted: 3000, available: 3000,
 		},
+		"a customer who comes back buys the rest of the period": {
+			before: []string{`set_allowance{account:"a" amount:1000 every:"1h" from:"1970-01-01T00:00:00"}`},
+			at:     hour / 2,
+			after: []string{
+				`set_allowance{account:"a" off:true prorate:true}`, `set_allowance{account:"a" amount:400 every:"1h" from:"1970-01-01T00:00:00"}`,
+			},
+			posted: 700, available: 700,
+		},
 		"a parent's cap counts what its child spends, in one day": {
 			before: []string{
 				`credit{account:"a" amount:1000}`, `create_account{account:"key" parent:"a"}`,
