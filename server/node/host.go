@@ -10,6 +10,7 @@ import (
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/server/health"
+	"github.com/ballastdb/ballast/transport/resolver"
 )
 
 // Host is the machine that a member runs on. The zero value is the real one. The simulator passes
@@ -34,14 +35,17 @@ type Host struct {
 	// FirstVersion is the cluster version that a new cluster gets. 0: the newest.
 	FirstVersion uint32
 
+	// names resolves host names, unless Listen and Dial are given.
+	names *resolver.Resolver
 	// dialMember is Dial for member addresses.
 	dialMember func(ctx context.Context, address string) (net.Conn, error)
 	// damage damages the state in memory until ctx ends. nil: no damage.
 	damage func(ctx context.Context, machine *fsm.FSM)
 }
 
-// complete fills in the real clock and disk.
-func (h Host) complete() Host {
+// complete fills in the real clock, disk and network.
+func (h Host) complete(names *resolver.Resolver) Host {
+	h.names = names
 	if h.Clock == nil {
 		h.Clock = time.Now
 	}
@@ -52,7 +56,7 @@ func (h Host) complete() Host {
 		h.FS = vfs.OS{}
 	}
 	if h.dialMember == nil {
-		h.dialMember = h.Dial
+		h.dialMember = h.dial
 	}
 	return h
 }
@@ -61,21 +65,17 @@ func (h Host) listen(address string) (net.Listener, error) {
 	if h.Listen != nil {
 		return h.Listen(address)
 	}
-	return net.Listen("tcp", address)
+	return h.names.Listen(address)
 }
 
 func (h Host) dial(ctx context.Context, address string) (net.Conn, error) {
 	if h.Dial != nil {
 		return h.Dial(ctx, address)
 	}
-	return (&net.Dialer{}).DialContext(ctx, "tcp", address)
+	return h.names.Dial(ctx, address)
 }
 
-// dialOptions returns the options with this host's Dial. On the real host gRPC dials by itself,
-// and never through a proxy of the environment.
+// dialOptions returns the options with this host's dialer, which ignores HTTPS_PROXY.
 func (h Host) dialOptions(options ...grpc.DialOption) []grpc.DialOption {
-	if h.Dial != nil {
-		options = append(options, grpc.WithContextDialer(h.Dial))
-	}
-	return append(options, grpc.WithNoProxy())
+	return append(options, grpc.WithContextDialer(h.dial), grpc.WithNoProxy())
 }

@@ -49,7 +49,7 @@ type process struct {
 }
 
 func newProcess(options Options) *process {
-	options.Host = options.Host.withFaults(options.Logger).complete()
+	options.Host = options.Host.withFaults(options.Logger).complete(newResolver(options))
 	return &process{
 		Options: options, gate: &gate.Gate{}, metrics: metrics.New(), started: time.Now(),
 		security: &access.Security{Store: options.TLS, Guard: access.NewGuard(options.Logger.Named("access"))},
@@ -119,10 +119,7 @@ func (p *process) joinRequest() *raftv1.JoinRequest {
 }
 
 func (p *process) dialer() *forming.Dialer {
-	options := []grpc.DialOption{grpc.WithTransportCredentials(p.security.AnyPeer()), grpc.WithNoProxy()}
-	if p.Host.dialMember != nil {
-		options = append(options, grpc.WithContextDialer(p.Host.dialMember))
-	}
+	options := []grpc.DialOption{grpc.WithTransportCredentials(p.security.AnyPeer()), grpc.WithNoProxy(), grpc.WithContextDialer(p.Host.dialMember)}
 	return &forming.Dialer{ClusterID: p.clusterID(), Options: options}
 }
 

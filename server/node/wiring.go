@@ -85,6 +85,7 @@ func (n *node) build(ctx context.Context) error {
 		n.openHistory,
 		n.snapshotting.watchLatencies,
 		n.startRaft,
+		n.startResolving,
 		n.startTrimmingLog,
 		n.proposing.startWriting,
 		n.snapshotting.startMarking,

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"runtime"
 	"strings"
@@ -21,6 +22,29 @@ const ownNetwork = "BALLAST_TEST_OWN_NETWORK"
 // process. In the first one it returns false when the other has ended, and the test must return.
 func Enter(t *testing.T) bool {
 	t.Helper()
+	return enter(t, 0)
+}
+
+// EnterWithResolver is Enter, but the new process and its children see this text as their
+// /etc/resolv.conf.
+func EnterWithResolver(t *testing.T, resolvConf string) bool {
+	t.Helper()
+	if !enter(t, syscall.CLONE_NEWNS) {
+		return false
+	}
+	path := filepath.Join(t.TempDir(), "resolv.conf")
+	if err := os.WriteFile(path, []byte(resolvConf), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if err := unix.Mount(path, "/etc/resolv.conf", "", unix.MS_BIND, ""); err != nil {
+		t.Fatal("mount over /etc/resolv.conf:", err)
+	}
+	return true
+}
+
+// enter is Enter with more namespaces.
+func enter(t *testing.T, unshare uintptr) bool {
+	t.Helper()
 	if os.Getenv(ownNetwork) != "" {
 		if err := raiseLoopback(); err != nil {
 			t.Fatal(err)
@@ -32,7 +56,7 @@ func Enter(t *testing.T) bool {
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+strings.ReplaceAll(regexp.QuoteMeta(t.Name()), "/", "$/^")+"$",
 		"-test.v", "-test.timeout=15m")
 	cmd.Env = append(cmd.Environ(), ownNetwork+"=1")
-	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET, Pdeathsig: syscall.SIGKILL}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET, Unshareflags: unshare, Pdeathsig: syscall.SIGKILL}
 	if id := os.Geteuid(); id != 0 {
 		cmd.SysProcAttr.Cloneflags |= syscall.CLONE_NEWUSER
 		cmd.SysProcAttr.UidMappings = []syscall.SysProcIDMap{{ContainerID: 0, HostID: id, Size: 1}}

@@ -11,3 +11,9 @@ func Enter(t *testing.T) bool {
 	t.Skip("only Linux's kernel gives a test a network of its own")
 	return false
 }
+
+// EnterWithResolver skips the test.
+func EnterWithResolver(t *testing.T, _ string) bool {
+	t.Helper()
+	return Enter(t)
+}

@@ -1,0 +1,170 @@
+package resolver
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"net"
+	"slices"
+	"sync"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"go.uber.org/goleak"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+// nameServer gives every name the same answer after a delay. Without addresses it fails.
+type nameServer struct {
+	mu      sync.Mutex
+	delay   time.Duration
+	ips     []string
+	lookups int
+}
+
+func (s *nameServer) set(delay time.Duration, ips ...string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.delay, s.ips = delay, ips
+}
+
+func (s *nameServer) lookUp(_ context.Context, host string) (found []net.IPAddr, _ error) {
+	s.mu.Lock()
+	delay, ips := s.delay, s.ips
+	s.lookups++
+	s.mu.Unlock()
+	time.Sleep(delay)
+	for _, ip := range ips {
+		found = append(found, net.IPAddr{IP: net.ParseIP(ip)})
+	}
+	if found == nil {
+		return nil, &net.DNSError{Name: host, Err: "server misbehaving"}
+	}
+	return found, nil
+}
+
+func newResolver(saved map[string][]string) (*Resolver, *nameServer) {
+	r, dns := New(saved, hclog.NewNullLogger()), &nameServer{}
+	r.lookUp = dns.lookUp
+	return r, dns
+}
+
+// expect checks the addresses of the name "a", and how long they took.
+func expect(t *testing.T, r *Resolver, after time.Duration, want ...string) {
+	t.Helper()
+	began := time.Now()
+	got, err := r.resolve(t.Context(), "a")
+	if took := time.Since(began); err != nil || !slices.Equal(got, want) || took != after {
+		t.Fatalf("got %v, %v after %s; want %v after %s", got, err, took, want, after)
+	}
+}
+
+func TestDNSComesFirst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, dns := newResolver(map[string][]string{"a": {"10.0.0.1"}})
+		dns.set(time.Millisecond, "10.0.0.2")
+		expect(t, r, time.Millisecond, "10.0.0.2")
+		dns.set(time.Millisecond)
+		expect(t, r, time.Millisecond, "10.0.0.2")
+	})
+}
+
+// With one dead name server of two, every lookup succeeds, but only after 5 s.
+func TestASlowLookupDelaysOnceAndStillCounts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, dns := newResolver(map[string][]string{"a": {"10.0.0.1"}})
+		dns.set(5*time.Second, "10.0.0.2")
+		expect(t, r, slowLookup, "10.0.0.1")
+		expect(t, r, 0, "10.0.0.1")
+		time.Sleep(5 * time.Second)
+		expect(t, r, slowLookup, "10.0.0.2")
+		time.Sleep(5 * time.Second)
+		if dns.lookups != 2 {
+			t.Errorf("%d lookups, want 2", dns.lookups)
+		}
+	})
+}
+
+func TestAnUnknownNameWaitsForDNS(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, dns := newResolver(nil)
+		var failure *net.DNSError
+		if _, err := r.Listen("a:1"); !errors.As(err, &failure) {
+			t.Fatalf("without DNS: %v", err)
+		}
+		dns.set(5*time.Second, "10.0.0.1")
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if _, err := r.Dial(ctx, "a:1"); !errors.As(err, &failure) || !errors.Is(err, context.DeadlineExceeded) {
+			t.Fatalf("with slow DNS: %v", err)
+		}
+		expect(t, r, 4*time.Second, "10.0.0.1")
+	})
+}
+
+func TestRefreshSavesNamesThatWereNeverDialled(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, dns := newResolver(map[string][]string{"removed": {"10.0.0.9"}})
+		dns.set(0, "10.0.0.1")
+		saves := make(chan map[string][]string)
+		full := true
+		go r.Refresh(t.Context(), func() []string { return []string{"a:1", "10.0.0.7:1", ":1", ""} }, func(known map[string][]string) error {
+			if full {
+				full = false
+				return syscall.ENOSPC
+			}
+			saves <- known
+			return nil
+		})
+		expectSaved := func(want map[string][]string) {
+			t.Helper()
+			if got := <-saves; !maps.EqualFunc(got, want, slices.Equal) {
+				t.Fatalf("saved %v, want %v", got, want)
+			}
+		}
+		expectSaved(map[string][]string{"a": {"10.0.0.1"}, "removed": {"10.0.0.9"}})
+		dns.set(0, "10.0.0.2")
+		expectSaved(map[string][]string{"a": {"10.0.0.2"}, "removed": {"10.0.0.9"}})
+		dns.set(0)
+		expectSaved(map[string][]string{"a": {"10.0.0.2"}})
+	})
+}
+
+func TestTheAddressThatWorkedOutlastsAWrongAnswer(t *testing.T) {
+	r, dns := newResolver(nil)
+	dns.set(0, "::1", "127.0.0.1")
+	listener, err := r.Listen("own:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	_, port, _ := net.SplitHostPort(listener.Addr().String())
+	dial := func() error {
+		conn, err := r.Dial(t.Context(), "a:"+port)
+		<-r.names["a"].latest.done
+		if err == nil {
+			conn.Close()
+		}
+		return err
+	}
+	if err := dial(); err != nil {
+		t.Fatalf("the second address was not tried: %v", err)
+	}
+	dns.set(0, "::1")
+	_ = dial() // it passes only if this machine is too busy to answer the lookup in time
+	dns.set(0)
+	if err := dial(); err != nil {
+		t.Fatalf("the address that worked was not tried: %v", err)
+	}
+
+	// An early election starts only on this error.
+	listener.Close()
+	r, _ = newResolver(map[string][]string{"a": {"127.0.0.1"}})
+	if err := dial(); !errors.Is(err, syscall.ECONNREFUSED) {
+		t.Fatalf("a closed port: %v", err)
+	}
+}
