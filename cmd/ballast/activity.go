@@ -15,12 +15,12 @@ import (
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/internal/callername"
+	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/opinfo"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/timetext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/views/activity"
-	"github.com/ballastdb/ballast/views/doctor"
 )
 
 // activityView is the activity on an account, newest first, in JSON.
@@ -117,7 +117,7 @@ func (v *activityView) text(a *cli.App) {
 		}
 		line := listed(inSeconds(e.At)+"  ", parts)
 		if e.Refused() {
-			line = strings.Replace(line, refusedWord, cli.Paint(a.Out, doctor.Warning, refusedWord), 1)
+			line = strings.Replace(line, refusedWord, cli.Paint(a.Out, conditions.Warning, refusedWord), 1)
 		}
 		fmt.Fprintln(a.Out, line)
 		if refund := e.RefundInWords(); refund != "" {
@@ -127,7 +127,7 @@ func (v *activityView) text(a *cli.App) {
 		case e.UndoneBy != 0:
 			continue
 		case e.TwiceOf != 0:
-			fmt.Fprintf(a.Out, "    %s the same as entry %d. To undo it:\n", cli.Paint(a.Out, doctor.Critical, "LIKELY DUPLICATE:"), e.TwiceOf)
+			fmt.Fprintf(a.Out, "    %s the same as entry %d. To undo it:\n", cli.Paint(a.Out, conditions.Critical, "LIKELY DUPLICATE:"), e.TwiceOf)
 		}
 		fmt.Fprintf(a.Out, "    %s\n", e.Next)
 	}

@@ -98,29 +98,6 @@ func (c *cluster) fold(answers []client.MemberStatus) {
 		m.Lag = commit - m.Status.GetAppliedIndex()
 	}
 	slices.SortFunc(c.Members, func(a, b *member) int { return cmp.Compare(a.Name, b.Name) })
-	c.findLeader()
-}
-
-// findLeader finds the voter that leads in the newest term. Without a majority that follows it,
-// there is no leader.
-func (c *cluster) findLeader() {
-	var leader *member
-	voters, answer := 0, 0
-	for _, m := range c.Members {
-		if !m.voter {
-			continue
-		}
-		voters++
-		if m.Status != nil && !doctor.Starts(m.Status) {
-			answer++
-		}
-		if m.Status.GetRaftState() == ballastv1.RaftState_RAFT_STATE_LEADER && (leader == nil || m.Status.GetTerm() > leader.Status.GetTerm()) {
-			leader = m
-		}
-	}
-	if leader != nil && answer > voters/2 {
-		leader.Role, c.Leader = "leader", leader.Name
-	}
 }
 
 // Answering returns how many members answer.
@@ -144,16 +121,18 @@ func (c *cluster) Entries() (most uint64) {
 // diagnose lets the doctor interpret the answers. Members do not examine themselves for this page:
 // that is expensive, and only for operators.
 func (c *cluster) diagnose() {
-	evidence := &doctor.Evidence{At: time.Unix(0, c.At), Leader: c.Leader}
+	evidence := &doctor.Evidence{At: time.Unix(0, c.At)}
 	for _, m := range c.Members {
 		evidence.Members = append(evidence.Members, &doctor.Member{
 			Name: m.Name, Listed: m.listed, Voter: m.voter, Status: m.Status, Err: why(m.answer.Err), Asked: m.answer.Asked, Took: m.answer.Took,
 			Certificate: m.Certificate,
 		})
 	}
-	for _, f := range doctor.Judge(evidence) {
-		if f.Check != "not-examined" {
-			c.Findings = append(c.Findings, f)
+	evidence.Leader = doctor.Leader(evidence.Members)
+	c.Leader, c.Findings = evidence.Leader, doctor.Judge(evidence)
+	for _, m := range c.Members {
+		if m.voter && m.Name == c.Leader {
+			m.Role = "leader"
 		}
 	}
 }

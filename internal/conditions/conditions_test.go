@@ -2,8 +2,10 @@ package conditions
 
 import (
 	"fmt"
+	"io/fs"
 	"os"
 	"path"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -62,6 +64,43 @@ func TestManualHasTheRows(t *testing.T) {
 	default:
 		if err := os.WriteFile(page, []byte(strings.Replace(text, got, want, 1)), 0o644); err != nil {
 			t.Fatal(err)
+		}
+	}
+}
+
+// productSource returns the Go code of all packages that use the table, without tests.
+func productSource(t *testing.T) string {
+	t.Helper()
+	var all strings.Builder
+	for _, folder := range []string{"cmd", "doors", "internal", "server", "views"} {
+		err := filepath.WalkDir(root+folder, func(name string, _ fs.DirEntry, err error) error {
+			if err == nil && strings.HasSuffix(name, ".go") && !strings.HasSuffix(name, "_test.go") {
+				if text := read(t, name); strings.Contains(text, "conditions") && !strings.HasSuffix(name, "conditions/table.go") {
+					all.WriteString(text)
+				}
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	return all.String()
+}
+
+// The compiler refuses a detector without a row, unless the detector builds its condition by hand.
+func TestEveryConditionHasARowAndADetector(t *testing.T) {
+	source := productSource(t)
+	if byHand := regexp.MustCompile(`\b(Check: +"|\.Check(, [\w.]+)* = |conditions\.Kind\{).*`).FindAllString(source, -1); byHand != nil {
+		t.Errorf("conditions without a row: %q", byHand)
+	}
+	rows := regexp.MustCompile(`(\w+) += define\(`).FindAllStringSubmatch(read(t, "table.go"), -1)
+	if len(rows) != len(All()) {
+		t.Fatalf("table.go has %d of the %d rows", len(rows), len(All()))
+	}
+	for i, k := range All() {
+		if len(k.Alerts) == 0 && !regexp.MustCompile(`\b`+rows[i][1]+`(\.New\(|,|\n)`).MatchString(source) {
+			t.Errorf("neither code nor an alert detects %s", k.Name)
 		}
 	}
 }

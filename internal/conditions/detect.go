@@ -43,7 +43,7 @@ func measured(s *ballastv1.StatusResponse) (found []Condition) {
 		found = append(found, WritesBlocked.New("it leads, but %s", problem))
 	}
 	if problem := s.GetDisk().GetProblem(); problem != "" {
-		found = append(found, DiskNotWritable.New("it cannot write to its disk: %s", problem))
+		found = append(found, OfDiskProblem(problem))
 	}
 	for _, scrub := range s.GetScrubs() {
 		if n := scrub.GetDamaged(); n > 0 {
@@ -53,12 +53,23 @@ func measured(s *ballastv1.StatusResponse) (found []Condition) {
 	if problem, left := s.GetJournal().GetIndexProblem(), s.GetJournal().GetUnindexedEntries(); problem != "" {
 		found = append(found, IndexFailing.New("it cannot update its index of operation ids: %s", problem))
 	} else if left > 0 {
-		found = append(found, IndexBehind.New("it is rebuilding its index of operation ids, with %s to go", render.Count(left, "entry", "entries")))
+		found = append(found, IndexBehind.New("it is rebuilding its index of operation ids, with %s to go",
+			render.Count(left, "entry", "entries")))
 	}
 	if keys := strings.Join(s.GetDrift(), ", "); keys != "" {
-		found = append(found, Drift.New("its configuration has changed since its last good run (%s; ballast cluster doctor shows the values)", keys))
+		found = append(found, Drift.New("its configuration has changed since its last good run (%s; ballast cluster doctor shows the values)",
+			keys))
 	}
 	return slices.Concat(found, diskSpace(s.GetDisk()), memorySpace(s.GetMemory()))
+}
+
+// OfDiskProblem returns the condition for the text of an error with which a write failed.
+func OfDiskProblem(problem string) Condition {
+	kind := DiskNotWritable
+	if strings.Contains(problem, "read-only file system") {
+		kind = DiskReadOnly
+	}
+	return kind.New("it cannot write to its disk: %s", problem)
 }
 
 // diskNotice is how long before history fills a disk that is announced.
@@ -86,7 +97,8 @@ func diskSpace(d *ballastv1.DiskStatus) []Condition {
 
 func memorySpace(m *ballastv1.MemoryStatus) []Condition {
 	level := map[ballastv1.MemoryRoom]string{
-		ballastv1.MemoryRoom_MEMORY_ROOM_LOW: "low", ballastv1.MemoryRoom_MEMORY_ROOM_TIGHT: "tight", ballastv1.MemoryRoom_MEMORY_ROOM_FULL: "full",
+		ballastv1.MemoryRoom_MEMORY_ROOM_LOW: "low", ballastv1.MemoryRoom_MEMORY_ROOM_TIGHT: "tight",
+		ballastv1.MemoryRoom_MEMORY_ROOM_FULL: "full",
 	}[m.GetRoom()]
 	if level == "" {
 		return nil

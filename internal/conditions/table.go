@@ -143,7 +143,8 @@ var (
 		"do not stop the other members: if this one leads, it needs them for writes with callers' own ids")
 	IndexBehind = define("index-behind", Note, "", "",
 		"a member rebuilds that index",
-		"wait: until then, writes with callers' own ids need another member's index", "do not remove derived/index: the rebuild would begin again")
+		"wait: until then, writes with callers' own ids need another member's index",
+		"do not remove derived/index: the rebuild would begin again")
 	LedgerFilling = define("ledger-filling", Warning, "", "",
 		"one of a ledger's own accounts has used a tenth of its 64 bits; critical at three quarters",
 		"lower very large allowances, or move the customers to a new ledger with a smaller scale",
@@ -164,6 +165,10 @@ var (
 		"a trial write failed or did not return",
 		"check the disk of its host (dmesg, df -h, mount), and replace it if it is failing",
 		"do not restart the member again and again, and do not wipe its data directory: what is still readable may be needed")
+	DiskReadOnly = define("disk-read-only", Critical, "disk-replaced.md", "BallastDiskNotWritable",
+		"the file system of the data directory is read-only",
+		"find out why (dmesg, mount): after disk errors, stop the member, then repair the file system or replace the disk",
+		"do not mount it for writing again before fsck has checked it, and do not wipe it: what is still readable may be needed")
 	Damaged = define("damaged", Critical, "disk-replaced.md", "BallastDamaged",
 		"the background check found damage on a member's disk",
 		"check the disk and the memory of its host (smartctl, dmesg, a memory test); the member repairs what it can, and its log has the details",

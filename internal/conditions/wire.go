@@ -25,7 +25,10 @@ func Report(s *ballastv1.StatusResponse, found []Condition) {
 // or older reports none, so they are detected here.
 func Of(s *ballastv1.StatusResponse) (list []Condition) {
 	for _, c := range s.GetConditions() {
-		list = append(list, Condition{c.GetName(), Severity(c.GetSeverity()), c.GetMember(), c.GetWhat(), c.GetDo(), c.GetDoNot(), c.GetRunbook()})
+		list = append(list, Condition{
+			Check: c.GetName(), Severity: Severity(c.GetSeverity()), Member: c.GetMember(),
+			What: c.GetWhat(), Do: c.GetDo(), DoNot: c.GetDoNot(), Page: c.GetRunbook(),
+		})
 	}
 	if s.GetActivity() == "" {
 		list = append(ofActivity(s), measured(s)...)

@@ -101,8 +101,8 @@ func (c *Comparer) Conditions() []conditions.Condition {
 	if v.Judgement != Agreed || len(v.Differ) == 0 {
 		return nil
 	}
-	return []conditions.Condition{conditions.OtherDiverged.New("the state of %s differs from that of the majority since checkpoint %d or before",
-		names(v.Differ), v.Index)}
+	const differs = "the state of %s differs from that of the majority since checkpoint %d or before"
+	return []conditions.Condition{conditions.OtherDiverged.New(differs, names(v.Differ), v.Index)}
 }
 
 // LastAgreed returns the latest checkpoint at which this member's state is known to be right, or 0.

@@ -78,7 +78,8 @@ func (c *SnapshotChecker) Conditions() []conditions.Condition {
 	if c.bad == nil {
 		return nil
 	}
-	return []conditions.Condition{conditions.SnapshotUnreadable.New("its latest snapshot cannot be read, so it hands over leadership: %v", c.bad)}
+	found := conditions.SnapshotUnreadable.New("its latest snapshot cannot be read, so it hands over leadership: %v", c.bad)
+	return []conditions.Condition{found}
 }
 
 // step probes once if this member leads, and hands over if the probe fails.

@@ -24,6 +24,7 @@ import (
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
+	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/forming"
 )
 
@@ -204,7 +205,7 @@ func TestBlankMembersJoinARestoredMember(t *testing.T) {
 	t.Cleanup(func() { must(t, c.Close()) })
 	b = &bank{t: t, cluster: to, client: c, expected: b.expected}
 	b.wantBlank(to.Member(2), "does not exist")
-	wantBallast(b, program, 3, []string{"status"}, "is blank", "Without data: node-1, node-2, node-3")
+	wantBallast(b, program, 3, []string{"status"}, "node-1: it is blank", "node-3: it is blank", "blank-member.md")
 	wantBallast(b, program, 1, []string{"cluster", "bootstrap", "--node", to.Member(1).OperatorAddress}, "only a permit")
 
 	must(t, to.Member(2).Restore(b.ctx(), file))

@@ -97,7 +97,7 @@ func TestRepairIsSeen(t *testing.T) {
 		p.GetSnapshotIndex() == 0 || s.GetId() == "" || s.GetPid() == 0 {
 		t.Errorf("it says %v", s)
 	}
-	wantBallast(b, program, 0, []string{"status"}, "repairing", "is repairing its newest snapshot from node-", "Still starting: "+m.Name)
+	wantBallast(b, program, 0, []string{"status"}, "repairing", "is repairing its newest snapshot from node-", m.Name+": it is repairing")
 	if out, _ := ballast(b, program, "cluster", "doctor"); !strings.Contains(out, "starting") || strings.Contains(out, "member-silent") ||
 		strings.Contains(out, "unreachable") {
 		t.Errorf("the doctor does not see that %s starts", m.Name)

@@ -1,12 +1,11 @@
 package doctor
 
 import (
-	"fmt"
+	"slices"
 
+	"github.com/ballastdb/ballast/internal/conditions"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
-
-const pageAddresses = "docs/runbooks/addresses.md"
 
 // OldAddress returns the member address at which a member is still listed after a move, or "".
 func OldAddress(s *ballastv1.StatusResponse) string {
@@ -25,15 +24,12 @@ func checkAddresses(c *diagnosis) {
 		if old == "" {
 			continue
 		}
-		f := Finding{
-			Check: "moved", Severity: Warning, Member: m.Name, Page: pageAddresses,
-			What:  fmt.Sprintf("it runs at %s, but the cluster lists it at %s", m.Status.GetMemberAddress(), old),
-			Do:    "check again in a few seconds; if it stays so, ballast status says why the leader does not record the address",
-			DoNot: "do not remove it or run ballast cluster recover: its data is whole",
+		f := conditions.Moved.New("it runs at %s, but the cluster lists it at %s", m.Status.GetMemberAddress(), old).About(m.Name)
+		if reported := conditions.Of(m.Status); slices.ContainsFunc(reported, conditions.Moved.Is) { // it knows the obstacle
+			f.What += "; " + reported[slices.IndexFunc(reported, conditions.Moved.Is)].What
 		}
 		if c.Leader == "" {
-			f.Severity = Critical
-			f.Do = "give each member all new member addresses in peers, and restart it"
+			f = f.CriticalIf(true).Advise("give each member all new member addresses in peers, and restart it")
 		}
 		c.add(f)
 	}

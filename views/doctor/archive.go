@@ -2,8 +2,9 @@ package doctor
 
 import (
 	"cmp"
-	"fmt"
 	"time"
+
+	"github.com/ballastdb/ballast/internal/conditions"
 )
 
 // The limits are those of the alerts.
@@ -33,39 +34,26 @@ type Archiver struct {
 // checkArchivers checks the archivers that the caller named.
 func checkArchivers(c *diagnosis) {
 	for _, a := range c.Archivers {
-		add := func(check string, severity Severity, what, do, doNot string) {
-			c.add(Finding{
-				Check: check, Severity: severity, What: "the archiver at " + a.Address + " " + what, Do: do, DoNot: doNot,
-				Page: "docs/runbooks/archive-behind.md",
-			})
-		}
+		who := "the archiver at " + a.Address
 		if a.Err != "" {
-			add("archive-silent", Warning, "does not answer: "+a.Err,
-				"start it again with the same command: it continues where the archive ends",
-				"do not wait: once the members have dropped their log, the archive has a gap")
+			c.add(conditions.ArchiveSilent.New("%s does not answer: %s", who, a.Err))
 			continue
 		}
 		if a.Lag > archiveLag || a.Failing != "" {
-			add("archive-behind", Warning,
-				fmt.Sprintf("is %v behind: %s", a.Lag.Round(time.Second), cmp.Or(a.Failing, "it is still uploading")),
-				"check the store and the archiver's log", "do not do risky work on the cluster before it has caught up")
+			c.add(conditions.ArchiveBehind.New("%s is %v behind: %s", who, a.Lag.Round(time.Second), cmp.Or(a.Failing, "it is still uploading")))
 		}
 		if c.At.Sub(a.Gap) < archiveGap {
-			add("archive-gap", Warning, "had to leave a gap, which ended at "+a.Gap.UTC().Format(time.RFC3339),
-				"see ballast archive list; if such outages may recur, raise log_retention_time and log_retention_bytes",
-				"do not count on a restore to a moment in the gap")
+			c.add(conditions.ArchiveGap.New("%s had to leave a gap, which ended at %s", who, a.Gap.UTC().Format(time.RFC3339)))
 		}
 		if c.At.Sub(a.Verified) > archiveTrial {
 			last := "has never had a good trial restore"
 			if !a.Verified.IsZero() {
 				last = "had its last good trial restore at " + a.Verified.UTC().Format(time.RFC3339)
 			}
-			add("archive-unverified", Warning, last, "run ballast archive verify, and schedule it daily",
-				"do not rely on an archive that was not tried")
+			c.add(conditions.ArchiveUnverified.New("%s %s", who, last))
 		}
 		if a.Unconditional {
-			add("archive-unconditional", Note, "writes to a store that ignores conditional writes",
-				"prefer a store that honours If-None-Match, or turn on its versioning", "do not let other programs write below the target")
+			c.add(conditions.ArchiveUnconditional.New("%s writes to a store that ignores conditional writes", who))
 		}
 	}
 }

@@ -7,15 +7,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/workerkind"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-const (
-	pageWorker = "docs/runbooks/worker-down.md"
-	// workerLag is how far a worker may be behind. The alert has the same limit.
-	workerLag = 5 * time.Minute
-)
+// workerLag is how far a worker may be behind. The alert has the same limit.
+const workerLag = 5 * time.Minute
 
 // Callers is what the leader knows about the programs that call the cluster.
 type Callers struct {
@@ -27,72 +25,49 @@ type Callers struct {
 	LeaderVersion string
 }
 
-func checkCallers(c *diagnosis) { c.found = append(c.found, c.Callers.Findings(c.At)...) }
-
-// Findings returns what is wrong with workers and tokens.
-func (c Callers) Findings(now time.Time) (found []Finding) {
-	for _, w := range c.Workers.GetWorkers() {
+// checkCallers checks workers and tokens.
+func checkCallers(c *diagnosis) {
+	for _, w := range c.Callers.Workers.GetWorkers() {
 		active := slices.ContainsFunc(w.GetProcesses(), func(p *ballastv1.WorkerProcess) bool { return !p.GetStandby() })
-		if !active && !c.Workers.GetIncomplete() {
-			found = append(found, workerDown(w))
+		if !active && !c.Callers.Workers.GetIncomplete() {
+			c.add(workerDown(w))
 		}
 		for _, p := range w.GetProcesses() {
-			found = append(found, c.ofProcess(w, p, now)...)
+			c.process(w, p)
 		}
 	}
-	for _, t := range c.Tokens {
+	for _, t := range c.Callers.Tokens {
 		if t.GetEndsSoon() != 0 {
-			found = append(found, tokenEnding(t, now))
+			c.add(tokenEnding(t, c.At))
 		}
 	}
-	return found
 }
 
 func workerDown(w *ballastv1.Worker) Finding {
-	retire := fmt.Sprintf("ballast cluster forget-worker %s %s", w.GetKind(), w.GetName())
-	if workerkind.HasPosition(w.GetKind()) {
-		retire = "ballast sink delete " + workerkind.Record(w.GetKind(), w.GetName())
+	f := conditions.WorkerDown.New("the worker %s %s has no active process", w.GetKind(), w.GetName())
+	switch {
+	case len(w.GetProcesses()) > 0:
+		return f
+	case workerkind.HasPosition(w.GetKind()):
+		return f.Advise("start it, or if it is retired, run ballast sink delete %s", workerkind.Record(w.GetKind(), w.GetName()))
 	}
-	f := Finding{
-		Check: "worker-down", Severity: Warning, Page: pageWorker,
-		What: fmt.Sprintf("the worker %s %s has no active process", w.GetKind(), w.GetName()),
-		Do:   "start it, or if it is retired, run " + retire, DoNot: "do not reset it: it continues where it stopped",
-	}
-	if len(w.GetProcesses()) > 0 {
-		f.Do = "its standby should take over within a minute; if not, see the standby's log"
-	}
-	return f
+	return f.Advise("start it, or if it is retired, run ballast cluster forget-worker %s %s", w.GetKind(), w.GetName())
 }
 
-func (c Callers) ofProcess(w *ballastv1.Worker, p *ballastv1.WorkerProcess, now time.Time) (found []Finding) {
+func (c *diagnosis) process(w *ballastv1.Worker, p *ballastv1.WorkerProcess) {
 	who := fmt.Sprintf("the worker %s %s on %s", w.GetKind(), w.GetName(), p.GetHost())
-	behind := Finding{
-		Check: "worker-behind", Severity: Warning, Page: pageWorker,
-		Do: "check its log and what it sends to", DoNot: "do not reset it: it keeps trying by itself",
-	}
 	switch lag := time.Duration(p.GetLagSeconds()) * time.Second; {
 	case p.GetProblem() != "":
-		behind.What = fmt.Sprintf("%s has a problem (%s)", who, p.GetProblem())
-		found = append(found, behind)
+		c.add(conditions.WorkerBehind.New("%s has a problem (%s)", who, p.GetProblem()))
 	case lag > workerLag && w.GetKind() != workerkind.TrialRestore:
-		behind.What = fmt.Sprintf("%s is %v behind", who, lag)
-		found = append(found, behind)
+		c.add(conditions.WorkerBehind.New("%s is %v behind", who, lag))
 	}
 	if ends := p.GetCertificateEnds(); ends != 0 {
-		found = append(found, Finding{
-			Check: "worker-certificate-ending", Severity: Warning, Page: pageCertificate,
-			What: fmt.Sprintf("the certificate of %s %s", who, endsIn(time.Unix(0, ends).Sub(now))),
-			Do:   "renew it, and replace its file on that host", DoNot: "do not change the name in it",
-		})
+		c.add(conditions.WorkerCertificateEnding.New("the certificate of %s %s", who, conditions.Expiry(time.Unix(0, ends).Sub(c.At))))
 	}
-	if releaseOf(p.GetVersion()) != releaseOf(c.LeaderVersion) {
-		found = append(found, Finding{
-			Check: "worker-version", Severity: Warning, Page: pageWorker,
-			What: fmt.Sprintf("%s runs %s, and the leader %s", who, WorkerVersion(p), c.LeaderVersion),
-			Do:   "finish the upgrade with ballast cluster upgrade", DoNot: "do not raise the cluster version before that",
-		})
+	if releaseOf(p.GetVersion()) != releaseOf(c.Callers.LeaderVersion) {
+		c.add(conditions.WorkerVersion.New("%s runs %s, and the leader %s", who, WorkerVersion(p), c.Callers.LeaderVersion))
 	}
-	return found
 }
 
 // WorkerVersion returns the version of a worker's process, also if it is too old to report one.
@@ -110,18 +85,10 @@ func releaseOf(version string) string {
 
 func tokenEnding(t *ballastv1.Token, now time.Time) Finding {
 	left := time.Unix(0, t.GetEndsSoon()).Sub(now)
-	f := Finding{
-		Check: "token-ending", Severity: Warning, Page: pageCertificate,
-		What:  fmt.Sprintf("the token %s %s", t.GetName(), endsIn(left)),
-		Do:    fmt.Sprintf("run ballast token renew %s, and give its callers the new secret", t.GetName()),
-		DoNot: "do not revoke it while a caller needs it",
-	}
 	if t.GetEndsSoon() != t.GetExpires() {
-		f.What = fmt.Sprintf("an old secret of the token %s %s, and was used in the last 15 minutes", t.GetName(), endsIn(left))
-		f.Do = "give all its callers the new secret"
+		return conditions.TokenEnding.New("an old secret of the token %s %s, and was used in the last 15 minutes",
+			t.GetName(), conditions.Expiry(left)).CriticalIf(left < day)
 	}
-	if left < day {
-		f.Severity = Critical
-	}
-	return f
+	return conditions.TokenEnding.New("the token %s %s", t.GetName(), conditions.Expiry(left)).CriticalIf(left < day).
+		Advise("run ballast token renew %s, and give its callers the new secret", t.GetName())
 }

@@ -1,10 +1,10 @@
 package doctor
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
+	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/timetext"
 )
 
@@ -58,11 +58,7 @@ func (c *diagnosis) testClock() {
 		at = max(at, m.Status.GetClock().GetTestTime())
 	}
 	if at != 0 {
-		c.add(Finding{
-			Check: "test-clock", Severity: Note, What: "this cluster has a test clock, which stands at " + timetext.Words(at),
-			Do:    "move it with ballast clock advance: nothing expires or renews by itself",
-			DoNot: "do not keep real money in this cluster: it can never follow real time",
-		})
+		c.add(conditions.TestClock.New("this cluster has a test clock, which stands at %s", timetext.Words(at)))
 	}
 }
 
@@ -75,27 +71,14 @@ func (c *diagnosis) clocks(readings []reading, median time.Duration) {
 			near++
 			continue
 		}
-		off = append(off, Finding{
-			Check: "clock-off", Severity: Warning, Member: r.member.Name, What: fmt.Sprintf("its clock is %s the others'", aheadOf(by)),
-			Do: "correct the clock of its host, and check time synchronisation there (chronyc tracking, timedatectl); " +
-				"log time follows the median, so no harm is done yet",
-			DoNot: "do not set the other clocks to match it, and do not change log time",
-		})
+		off = append(off, conditions.ClockOff.New("its clock is %s the others'", aheadOf(by)).About(r.member.Name))
 	}
 	switch {
 	case near <= len(readings)/2:
-		c.add(Finding{
-			Check: "clocks-disagree", Severity: Critical, What: fmt.Sprintf("only %d of %d clocks are within %s of their median: "+
-				"log time may follow a wrong clock", near, len(readings), clockTolerance),
-			Do:    "correct the clocks of the hosts, the worst first: ballast clock show lists them",
-			DoNot: "do not run ballast clock mend before a majority of the clocks agrees",
-		})
+		c.add(conditions.ClocksDisagree.New("only %d of %d clocks are within %s of their median: "+
+			"log time may follow a wrong clock", near, len(readings), clockTolerance))
 	case median.Abs() > callerTolerance+readings[0].err:
-		c.add(Finding{
-			Check: "caller-clock", Severity: Warning, What: fmt.Sprintf("the clock of this machine is %s the members'", aheadOf(-median)),
-			Do:    "correct the clock of this machine: operations that are stamped with it may be refused as too early or too old",
-			DoNot: "do not change the members' clocks",
-		})
+		c.add(conditions.CallerClock.New("the clock of this machine is %s the members'", aheadOf(-median)))
 	}
 	for _, f := range off {
 		c.add(f)
@@ -106,19 +89,10 @@ func (c *diagnosis) clocks(readings []reading, median time.Duration) {
 func (c *diagnosis) logTime(behind time.Duration) {
 	switch {
 	case behind > clockTolerance:
-		c.add(Finding{
-			Check: "log-time-behind", Severity: Warning, Member: c.Leader,
-			What: fmt.Sprintf("log time is %s behind the median of the voters' clocks", round(behind)),
-			Do: fmt.Sprintf("if the clocks are right, wait: log time catches up at double speed; to correct it at once: "+
-				"ballast clock mend --forward %s", round(behind)),
-			DoNot: "do not correct it while a clock is wrong: holds that expire because of that stay expired",
-		})
+		c.add(conditions.LogTimeBehind.New("log time is %s behind the median of the voters' clocks", round(behind)).About(c.Leader).
+			Advise("%s %s", conditions.LogTimeBehind.Do, round(behind)))
 	case behind < -clockTolerance:
-		c.add(Finding{
-			Check: "log-time-ahead", Severity: Warning, Member: c.Leader,
-			What: fmt.Sprintf("log time is %s ahead of the median of the voters' clocks", round(-behind)),
-			Do:   "nothing: log time runs at half speed until the clocks have caught up", DoNot: "do not set clocks forward to match it",
-		})
+		c.add(conditions.LogTimeAhead.New("log time is %s ahead of the median of the voters' clocks", round(-behind)).About(c.Leader))
 	}
 }
 

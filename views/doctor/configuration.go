@@ -3,6 +3,8 @@ package doctor
 import (
 	"fmt"
 	"strings"
+
+	"github.com/ballastdb/ballast/internal/conditions"
 )
 
 // common returns the keys that must have the same value on every member.
@@ -22,27 +24,14 @@ func checkConfiguration(c *diagnosis) {
 			}
 		}
 		if len(drifted) > 0 {
-			c.add(Finding{
-				Check: "drift", Severity: Warning, Member: m.Name, Page: pageConfiguration,
-				What:  "its configuration differs from that of its last good run: " + strings.Join(drifted, "; "),
-				Do:    "if that was a mistake, restore the old value and restart the member; if it was intended, the next start accepts it as good",
-				DoNot: "do not make the same change on other members before this one has proved to run well with it",
-			})
+			c.add(conditions.Drift.New("its configuration differs from that of its last good run: %s", strings.Join(drifted, "; ")).About(m.Name))
 		}
 		switch problem := m.Examination.GetConfigurationProblem(); {
 		case problem != "":
-			c.add(Finding{
-				Check: "configuration-refused", Severity: Warning, Member: m.Name, Page: pageConfiguration,
-				What:  "it could not restart with its present configuration: " + problem,
-				Do:    "correct the file, then check it as the user that ballastd runs as: ballastd config check --config /etc/ballast/ballastd.toml",
-				DoNot: "do not restart it before that: it would stay down, with exit code 78",
-			})
+			c.add(conditions.ConfigurationRefused.New("it could not restart with its present configuration: %s", problem).About(m.Name))
 		case len(pending) > 0 && m.Examination.GetCertificatesProblem() == "": // or a restart would fail
-			c.add(Finding{
-				Check: "configuration-pending", Severity: Note, Member: m.Name, Page: pageConfiguration,
-				What: "its configuration has changed since it started: " + strings.Join(pending, "; "),
-				Do:   "restart it when all other members are healthy, then check again", DoNot: "do not restart two members at a time",
-			})
+			c.add(conditions.ConfigurationPending.New("its configuration has changed since it started: %s",
+				strings.Join(pending, "; ")).About(m.Name))
 		}
 	}
 	for _, key := range common() {
@@ -61,11 +50,7 @@ func (c *diagnosis) same(key string) {
 		}
 	}
 	if len(by) > 1 {
-		c.add(Finding{
-			Check: "configured-unlike", Severity: Warning, Page: pageConfiguration, What: key + " is not the same everywhere: " + groups(by),
-			Do:    "set the same value on every member, and restart one at a time",
-			DoNot: "do not simply use the shortest value: every stall could cause an election",
-		})
+		c.add(conditions.ConfiguredUnlike.New("%s is not the same everywhere: %s", key, groups(by)))
 	}
 }
 
@@ -87,23 +72,12 @@ func checkVersions(c *diagnosis) {
 	}
 	switch {
 	case len(programs) > 1:
-		c.add(Finding{
-			Check: "programs-differ", Severity: Note, What: "the members run different versions: " + groups(programs),
-			Do:    "finish the upgrade: ballast cluster upgrade --to VERSION continues where it stopped",
-			DoNot: "do not raise the cluster version before that, and do not leave the cluster like this for long",
-		})
+		c.add(conditions.ProgramsDiffer.New("the members run different versions: %s", groups(programs)))
 	case lowest > version && version > 0 && c.Leader != "": // else the log may be unapplied
-		c.add(Finding{
-			Check: "version-behind", Severity: Note, What: fmt.Sprintf("the cluster version is %d, and all members support %d", version, lowest),
-			Do:    "ballast cluster raise-version, once the new program has proved itself",
-			DoNot: "do not raise it while you may still want to go back to the old program: it cannot be lowered",
-		})
+		c.add(conditions.VersionBehind.New("the cluster version is %d, and all members support %d", version, lowest))
 	}
 	if len(formats) > 1 {
-		c.add(Finding{
-			Check: "formats-differ", Severity: Note, What: "the members write different formats: " + groups(formats),
-			Do: "finish the upgrade", DoNot: "do not run an older program on data that a newer one has written",
-		})
+		c.add(conditions.FormatsDiffer.New("the members write different formats: %s", groups(formats)))
 	}
 }
 

@@ -1,19 +1,16 @@
 package doctor
 
 import (
-	"fmt"
-
+	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/copies"
 	"github.com/ballastdb/ballast/internal/render"
-	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// Copies counts the copies of the history on the members that answered. It returns a finding if one
-// of them has a hole, or else nil. The status shows the same finding.
-func Copies(statuses []*ballastv1.StatusResponse) (copies.Tally, *Finding) {
+// Copies counts the copies of the history on the listed members that answered. lacking describes
+// the members that have a hole.
+func (e *Evidence) Copies() (tally copies.Tally, lacking []string) {
 	var held []copies.Holding
-	var lacking []string
-	for _, s := range statuses {
+	for _, s := range e.statuses() {
 		if Starts(s) {
 			continue
 		}
@@ -23,32 +20,17 @@ func Copies(statuses []*ballastv1.StatusResponse) (copies.Tally, *Finding) {
 			lacking = append(lacking, s.GetName()+" "+copies.Progress(s.GetJournal()))
 		}
 	}
-	tally := copies.Count(held)
-	if len(lacking) == 0 {
-		return tally, nil
-	}
-	if tally.Least == 0 {
-		return tally, &Finding{
-			Check: "history-lost", Severity: Critical, Page: copies.Runbook,
-			What: "no member that answers has " + tally.LostText() + ": statements and writes with callers' own ids can fail; balances are right",
-			Do: "start the members that are down; otherwise run ballast history fill with an archive or a backup; " +
-				"if no copy is left, see ballast history accept-loss",
-			DoNot: "do not delete any disk, archive or backup: it may have the only copy",
-		}
-	}
-	f := &Finding{
-		Check: "history-copies", Severity: Warning, Page: copies.Runbook,
-		What: fmt.Sprintf("a part of the history has only %s: %s", render.Count(uint64(tally.Least), "copy", "copies"), sorted(lacking)),
-		Do:   "wait: ballast status --watch shows the progress", DoNot: "do not replace another disk or member until the copy is complete",
-	}
-	if tally.Least == 1 {
-		f.Severity = Critical
-	}
-	return tally, f
+	return copies.Count(held), lacking
 }
 
 func checkCopies(c *diagnosis) {
-	if _, f := Copies(c.statuses()); f != nil {
-		c.add(*f)
+	switch tally, lacking := c.Copies(); {
+	case len(lacking) == 0:
+	case tally.Least == 0:
+		c.add(conditions.HistoryLost.New("no member that answers has %s: statements and writes with callers' own ids can fail; "+
+			"balances are right", tally.LostText()))
+	default:
+		c.add(conditions.HistoryCopies.New("a part of the history has only %s: %s",
+			render.Count(uint64(tally.Least), "copy", "copies"), sorted(lacking)).CriticalIf(tally.Least == 1))
 	}
 }

@@ -1,24 +1,64 @@
 package doctor
 
-import ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+import (
+	"fmt"
+	"slices"
+	"strings"
 
-// Halted reports whether a member has proof of a second history, and waits for an operator's
-// decision. Its state says which.
-func Halted(s *ballastv1.StatusResponse) bool {
-	return s.GetLaterRecoveryEpoch() > 0 || s.GetKeepsLog()
+	"github.com/ballastdb/ballast/internal/conditions"
+)
+
+// checkDisputes reports the members that have proof of a second history. Without a leader it ends
+// the diagnosis, because the advice for a lost majority would be wrong.
+func checkDisputes(c *diagnosis) {
+	var rolledBack []string
+	for _, m := range c.answering() {
+		rolledBack = append(rolledBack, m.Status.GetRolledBackMembers()...)
+		if conditions.Halted(m.Status) || c.Leader == "" && len(m.Status.GetRolledBackMembers()) > 0 {
+			c.over = c.Leader == ""
+			c.add(conditions.Disputed.New("it %s", conditions.Activity(m.Status)).About(m.Name))
+		}
+	}
+	if slices.Sort(rolledBack); !c.over {
+		for _, name := range slices.Compact(rolledBack) {
+			c.add(conditions.RolledBack.New("it came back on an older copy of its disk").About(name))
+		}
+	}
 }
 
-// checkDisputes reports the members that have such proof. Without a leader it ends the diagnosis,
-// because the advice for a lost majority would be wrong.
-func checkDisputes(c *diagnosis) {
+// checkHistories checks whether all members belong to one cluster with one history and one state.
+// Two histories without a leader end the diagnosis too.
+func checkHistories(c *diagnosis) {
+	clusters, epochs := map[string][]string{}, map[uint64][]string{}
 	for _, m := range c.answering() {
-		if !Halted(m.Status) && (c.Leader != "" || len(m.Status.GetRolledBackMembers()) == 0) {
-			continue
+		clusters[m.Status.GetClusterId()] = append(clusters[m.Status.GetClusterId()], m.Name)
+		if len(m.Status.GetMembers()) > 0 || m.Listed && !Blank(m.Status) { // a member without data has no history
+			epochs[m.Status.GetRecoveryEpoch()] = append(epochs[m.Status.GetRecoveryEpoch()], m.Name)
 		}
-		c.over = c.Leader == ""
-		c.add(Finding{
-			Check: "disputed", Severity: Critical, Member: m.Name, Page: pageHistories, What: "it " + m.Status.GetState(),
-			Do: "run ballast cluster recover on its host: it says what each choice loses", DoNot: "do not wipe or replace it before that",
-		})
 	}
+	if len(clusters) > 1 {
+		c.add(conditions.TwoClusters.New("the members that answer belong to different clusters: %s", groups(clusters)))
+	} else if len(epochs) > 1 {
+		c.over = c.Leader == ""
+		c.add(conditions.TwoHistories.New("the cluster was recovered without some of the members that are running now; "+
+			"recovery epochs: %s", groups(epochs)))
+	}
+	if c.DigestsDiffer {
+		c.add(conditions.DigestsDiffer.New("the members' states differ at log index %d", c.DigestIndex))
+	}
+}
+
+// groups lists the names that belong to each value.
+func groups[K ~string | ~uint64](by map[K][]string) string {
+	var texts []string
+	for value, names := range by {
+		texts = append(texts, fmt.Sprintf("%v on %s", value, strings.Join(names, ", ")))
+	}
+	return sorted(texts)
+}
+
+// sorted joins texts in sorted order.
+func sorted(texts []string) string {
+	slices.Sort(texts)
+	return strings.Join(texts, "; ")
 }

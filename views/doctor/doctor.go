@@ -8,52 +8,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ballastdb/ballast/internal/conditions"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
-// Severity says how serious a finding is. Higher is worse.
-type Severity int
-
-// Severities.
-const (
-	// Note: good to know, and not urgent.
-	Note Severity = iota + 1
-	// Warning: callers notice nothing yet, but act soon.
-	Warning
-	// Critical: callers notice it, or will at the next failure.
-	Critical
-)
-
-// String returns the severity in one word.
-func (s Severity) String() string {
-	switch s {
-	case Note:
-		return "note"
-	case Warning:
-		return "warning"
-	case Critical:
-		return "critical"
-	}
-	return "none"
-}
-
-// MarshalText implements encoding.TextMarshaler.
-func (s Severity) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
-
-// Finding is one problem.
-type Finding struct {
-	// Check is the name of the check that found it. It never changes.
-	Check    string   `json:"check"`
-	Severity Severity `json:"severity"`
-	// Member is the affected member; empty if it is the whole cluster, or several members.
-	Member string `json:"member"`
-	// What describes the problem, Do the remedy, and DoNot what would make it worse.
-	What  string `json:"what"`
-	Do    string `json:"do"`
-	DoNot string `json:"do_not"`
-	// Page is the page of docs/runbooks with more details; empty if there is none.
-	Page string `json:"page"`
-}
+// Finding is a condition that was found.
+type Finding = conditions.Condition
 
 // Member has the data about one member.
 type Member struct {
@@ -82,7 +42,7 @@ type Member struct {
 type Evidence struct {
 	// At is when it was collected, by the caller's clock.
 	At time.Time
-	// Leader is the name of the leader that a majority can follow; empty if there is none.
+	// Leader is the name of the leader, as the function Leader finds it; empty if none answers.
 	Leader  string
 	Members []*Member
 	// DigestsDiffer means that not all members have the same state at DigestIndex.
@@ -98,25 +58,33 @@ type Evidence struct {
 	NeedsTLS bool
 }
 
-// Judge returns the findings, the worst first.
+// Judge returns all findings, the worst first.
 func Judge(e *Evidence) []Finding {
+	return diagnose(e, checkLayout, checkReplacements, checkExaminations, checkClocks, checkDisks, checkCertificates, checkWays,
+		checkConfiguration, checkVersions, checkSinks, checkArchivers, checkLedgers, checkRestore)
+}
+
+// Glance returns the findings that the status shows: what is wrong now, without advice on how the
+// cluster is set up.
+func Glance(e *Evidence) []Finding { return diagnose(e) }
+
+func diagnose(e *Evidence, more ...func(*diagnosis)) []Finding {
 	c := &diagnosis{Evidence: e}
-	for _, check := range []func(*diagnosis){
-		checkRejections, checkDisputes, checkAnswers, checkQuorum, checkReplacements, checkHistories, checkHealth, checkClocks, checkDisks,
-		checkMemory, checkCertificates, checkWays, checkConfiguration, checkVersions, checkSinks, checkArchivers, checkLedgers, checkFitness,
-		checkAddresses, checkCopies, checkCallers, checkRestore,
-	} {
+	for _, check := range append([]func(*diagnosis){
+		checkRejections, checkDisputes, checkHistories, checkAnswers, checkQuorum, checkFitness, checkAddresses, checkCopies, checkCallers,
+	}, more...) {
 		check(c)
 		if c.over {
 			break
 		}
 	}
+	checkReported(c)
 	slices.SortStableFunc(c.found, func(a, b Finding) int { return cmp.Compare(b.Severity, a.Severity) })
 	return c.found
 }
 
 // Worst returns the worst severity of the findings; 0 if there are none.
-func Worst(findings []Finding) (worst Severity) {
+func Worst(findings []Finding) (worst conditions.Severity) {
 	for _, f := range findings {
 		worst = max(worst, f.Severity)
 	}
@@ -127,11 +95,11 @@ func Worst(findings []Finding) (worst Severity) {
 type diagnosis struct {
 	*Evidence
 	found []Finding
-	// over means that no further findings are possible.
+	// over means that the remaining checks would give wrong advice.
 	over bool
 }
 
-func (c *diagnosis) add(f Finding) { c.found = append(c.found, f) }
+func (c *diagnosis) add(found ...Finding) { c.found = append(c.found, found...) }
 
 // answering returns the members that reported their status.
 func (c *diagnosis) answering() (list []*Member) {

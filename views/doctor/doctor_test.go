@@ -6,15 +6,19 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/ballastdb/ballast/internal/conditions"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 var at = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
+
+const Note, Warning, Critical = conditions.Note, conditions.Warning, conditions.Critical
 
 // well is a cluster of three in which nothing is wrong; node-1 leads.
 func well() *Evidence {
@@ -95,7 +99,7 @@ func lose(m *Member, to string, ways ...ballastv1.Way) {
 // story is one thing that is wrong, and what must be found.
 type story struct {
 	check    string
-	severity Severity
+	severity conditions.Severity
 	member   string
 	what     string // in What
 	spoil    func(e *Evidence, m []*Member)
@@ -223,21 +227,21 @@ func stories() []story {
 		{"diverged", Critical, "node-2", "differs from the majority's", func(_ *Evidence, m []*Member) {
 			m[1].Status.DigestVerdict = ballastv1.DigestVerdict_DIGEST_VERDICT_OUTVOTED
 		}, nil},
-		{"no-truth", Critical, "node-2", "writes have stopped", func(_ *Evidence, m []*Member) {
+		{"no-truth", Critical, "node-2", "writes are stopped", func(_ *Evidence, m []*Member) {
 			m[1].Status.DigestVerdict = ballastv1.DigestVerdict_DIGEST_VERDICT_NO_MAJORITY
 		}, nil},
-		{"follows-nobody", Warning, "node-2", "it does not hear from the leader, node-1: it follows", func(_ *Evidence, m []*Member) {
+		{"follows-nobody", Warning, "node-2", "it follows", func(_ *Evidence, m []*Member) {
 			m[1].Status.Phase = ballastv1.Phase_PHASE_NO_LEADER
 		}, nil},
 		{"catching-up", Note, "node-2", "it follows", func(_ *Evidence, m []*Member) {
 			m[1].Status.Phase = ballastv1.Phase_PHASE_CATCHING_UP_FROM_PAGES
 		}, nil},
-		{"starting", Note, "node-2", "it is still starting", func(_ *Evidence, m []*Member) {
+		{"starting", Note, "node-2", "it follows", func(_ *Evidence, m []*Member) {
 			m[1].Status.Phase, m[1].Examination = ballastv1.Phase_PHASE_REPAIRING, nil
 			lose(m[0], "node-2", ballastv1.Way_WAY_MEMBER)
 			lose(m[2], "node-2", ballastv1.Way_WAY_MEMBER)
 		}, []string{"no-spare"}},
-		{"starting", Note, "node-1", "it is still starting", func(e *Evidence, m []*Member) {
+		{"starting", Note, "node-1", "it follows", func(e *Evidence, m []*Member) {
 			e.Members, m[0].Listed, m[0].Voter, m[0].Status.Phase = m[:1], false, false, ballastv1.Phase_PHASE_STARTING
 		}, nil},
 		{"blank", Warning, "node-2", "it has no data", func(_ *Evidence, m []*Member) {
@@ -291,6 +295,12 @@ func stories() []story {
 		{"disk-not-writable", Critical, "node-2", "did not come back", func(_ *Evidence, m []*Member) {
 			m[1].Examination.Disk = &ballastv1.DiskTrial{Problem: "a trial write did not come back for 3s"}
 		}, nil},
+		{"disk-read-only", Critical, "node-2", "read-only file system", func(_ *Evidence, m []*Member) {
+			m[1].Status.Disk.Problem = "open .probe.tmp: " + syscall.EROFS.Error()
+		}, nil},
+		{"rolled-back", Warning, "node-3", "older copy", func(_ *Evidence, m []*Member) {
+			m[0].Status.RolledBackMembers, m[1].Status.RolledBackMembers = []string{"node-3"}, []string{"node-3"}
+		}, nil},
 		{"disk-slow", Warning, "node-2", "took 40ms or longer, the slowest 90ms", func(_ *Evidence, m []*Member) { writes(m[1], 40, 90) }, nil},
 		{"disk-slow", Critical, "node-2", "took 300ms or longer", func(_ *Evidence, m []*Member) { writes(m[1], 300, 900) }, nil},
 		{"disk-slow", Note, "node-2", "compared with 1ms on the others", func(_ *Evidence, m []*Member) { writes(m[1], 6, 9) }, nil},
@@ -299,14 +309,14 @@ func stories() []story {
 			m[2].Status.Disk.TimeLeft = durationpb.New(40 * 24 * time.Hour)
 		}, nil},
 		{"disk-low", Warning, "node-2", "10.0 MiB free", func(_ *Evidence, m []*Member) { room(m[1], ballastv1.DiskRoom_DISK_ROOM_LOW) }, nil},
-		{"disk-low", Critical, "node-2", "nearly full", func(_ *Evidence, m []*Member) { room(m[1], ballastv1.DiskRoom_DISK_ROOM_TIGHT) }, nil},
+		{"disk-low", Critical, "node-2", "is tight", func(_ *Evidence, m []*Member) { room(m[1], ballastv1.DiskRoom_DISK_ROOM_TIGHT) }, nil},
 		{"disk-low", Critical, "node-2", "accepts no log entries", func(_ *Evidence, m []*Member) {
 			room(m[1], ballastv1.DiskRoom_DISK_ROOM_FULL)
 		}, nil},
 		{"certificate-ending", Warning, "node-2", "expires in 12 days", func(_ *Evidence, m []*Member) { ends(m[1], 0, 12*day+time.Hour) }, nil},
 		{"certificate-ending", Warning, "node-2", "expires in 12 days", func(_ *Evidence, m []*Member) {
 			m[1].Examination, m[1].Certificate = nil, &ballastv1.Certificate{NotAfter: at.Add(12*day + time.Hour).UnixNano()}
-		}, []string{"not-examined"}},
+		}, nil},
 		{"certificate-ending", Critical, "node-2", "expires in 26h0m0s", func(_ *Evidence, m []*Member) { ends(m[1], 0, 26*time.Hour) }, nil},
 		{"certificate-ending", Critical, "node-2", "not valid yet", func(_ *Evidence, m []*Member) {
 			m[1].Examination.Certificates[0].NotBefore = at.Add(time.Hour).UnixNano()
@@ -381,11 +391,10 @@ func stories() []story {
 			v := m[1].Examination.GetConfiguration()[1]
 			v.Changed, v.Pending = true, "warn"
 		}, nil},
-		{"memory-low", Warning, "node-2", "its memory is low: little or no room is left to receive a snapshot, " +
-			"which is a second copy of the state; its limit is 400.0 MiB", func(_ *Evidence, m []*Member) {
+		{"memory-low", Warning, "node-2", "its memory is low: its limit is 400.0 MiB", func(_ *Evidence, m []*Member) {
 			m[1].Status.Memory = &ballastv1.MemoryStatus{LimitBytes: 400 << 20, InstallBytes: 410 << 20, Room: ballastv1.MemoryRoom_MEMORY_ROOM_LOW}
 		}, nil},
-		{"memory-low", Critical, "node-3", "the state hardly fits into its memory", func(_ *Evidence, m []*Member) {
+		{"memory-low", Critical, "node-3", "its memory is tight", func(_ *Evidence, m []*Member) {
 			m[2].Status.Memory = &ballastv1.MemoryStatus{Room: ballastv1.MemoryRoom_MEMORY_ROOM_TIGHT}
 		}, nil},
 		{
@@ -485,9 +494,20 @@ func TestFindings(t *testing.T) {
 	}
 }
 
-func TestMarginsShrinkWithAShortLife(t *testing.T) {
-	cert := &ballastv1.Certificate{NotBefore: at.UnixNano(), NotAfter: at.Add(16 * time.Hour).UnixNano()}
-	if soon, now := memberSoon.of(cert), memberNow.of(cert); soon != 4*time.Hour || now != time.Hour {
-		t.Errorf("a certificate for 16 hours is reported %v before its end, and critical %v before", soon, now)
+// A member that reports its conditions is judged like an older one, and nothing is found twice.
+func TestReportedConditionsGiveTheSameFindings(t *testing.T) {
+	for _, s := range append(stories(), callerStories()...) {
+		e := well()
+		s.spoil(e, e.Members)
+		want := Judge(e)
+		for _, m := range e.Members {
+			if m.Status != nil {
+				m.Status.Activity = m.Status.GetState()
+				conditions.Report(m.Status, nil)
+			}
+		}
+		if got := Judge(e); !slices.Equal(got, want) {
+			t.Errorf("%s: found %+v, want %+v", s.check, got, want)
+		}
 	}
 }

@@ -1,6 +1,6 @@
 package doctor
 
-import "fmt"
+import "github.com/ballastdb/ballast/internal/conditions"
 
 // Shares of the range of a ledger's own accounts from which doctor warns. An allowance may take a
 // sixteenth in 100 years, so many large ones can still use up the rest.
@@ -17,17 +17,9 @@ func checkLedgers(c *diagnosis) {
 		if share < ledgerFillingWarning {
 			continue
 		}
-		f := Finding{
-			Check: "ledger-filling", Severity: Warning,
-			What: fmt.Sprintf("ledger %s has used %.0f %% of the 64 bits of its own accounts; at 100 %% it refuses credits or charges",
-				m.Examination.GetFullestLedger(), 100*share),
-			Do:    "lower very large allowances, or move the customers to a new ledger with a smaller scale",
-			DoNot: "do not wait for grants to expire: what expires or is used never gives room back",
-		}
-		if share >= ledgerFillingCritical {
-			f.Severity = Critical
-		}
-		c.add(f)
+		c.add(conditions.LedgerFilling.New("ledger %s has used %.0f %% of the 64 bits of its own accounts; "+
+			"at 100 %% it refuses credits or charges",
+			m.Examination.GetFullestLedger(), 100*share).CriticalIf(share >= ledgerFillingCritical))
 		return
 	}
 }

@@ -12,8 +12,8 @@ func TestMemoryAdvice(t *testing.T) {
 	for from, unit := range map[string]bool{"GOMEMLIMIT": false, "the machine": false, "the control group /a": true} {
 		e := well()
 		e.Members[0].Status.Memory = &ballastv1.MemoryStatus{LimitFrom: from, Room: ballastv1.MemoryRoom_MEMORY_ROOM_LOW}
-		if do := Judge(e)[0].Do; !strings.Contains(do, from) || strings.Contains(do, "MemoryMax") != unit {
-			t.Errorf("%s: %s", from, do)
+		if f := Judge(e)[0]; !strings.Contains(f.What, from) || strings.Contains(f.Do, "MemoryMax") != unit {
+			t.Errorf("%s: %s", from, f)
 		}
 	}
 }

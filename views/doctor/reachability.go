@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/grpctext"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -16,7 +17,7 @@ const slowWay = 500 * time.Millisecond
 // its history, not by the network.
 func checkWays(c *diagnosis) {
 	for _, m := range c.examined() {
-		if Halted(m.Status) {
+		if conditions.Halted(m.Status) {
 			continue
 		}
 		for _, name := range c.tried(m) {
@@ -66,22 +67,10 @@ func (c *diagnosis) way(from *Member, to string) {
 	}
 	switch {
 	case len(lost) > 0:
-		f := Finding{
-			Check: "unreachable", Severity: Warning, Member: from.Name, Page: pageSlow,
-			What:  fmt.Sprintf("it cannot reach %s: %s", to, strings.Join(lost, "; ")),
-			Do:    fmt.Sprintf("check the network, the firewall and the certificates for connections from %s to %s", from.Name, to),
-			DoNot: "do not restart either of them: that would cut the connections that still work",
-		}
-		if member && (from.Name == c.Leader || to == c.Leader) {
-			f.Severity = Critical
-		}
-		c.add(f)
+		c.add(conditions.Unreachable.New("it cannot reach %s: %s", to, strings.Join(lost, "; ")).About(from.Name).
+			CriticalIf(member && (from.Name == c.Leader || to == c.Leader)))
 	case slowest >= slowWay:
-		c.add(Finding{
-			Check: "slow-way", Severity: Note, Member: from.Name, Page: pageSlow,
-			What: fmt.Sprintf("it takes %s to reach %s", slowest.Round(time.Millisecond), to),
-			Do:   "check the network between the two, and the load of both hosts", DoNot: "do not raise heartbeat_timeout to hide it",
-		})
+		c.add(conditions.SlowWay.New("it takes %s to reach %s", slowest.Round(time.Millisecond), to).About(from.Name))
 	}
 }
 

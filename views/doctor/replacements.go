@@ -3,6 +3,7 @@ package doctor
 import (
 	"strings"
 
+	"github.com/ballastdb/ballast/internal/conditions"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -24,12 +25,7 @@ func checkReplacements(c *diagnosis) {
 		if !there {
 			continue
 		}
-		c.add(Finding{
-			Check: "replacement-unfinished", Severity: Note, Member: m.GetName(), Page: pageMember,
-			What: "it was added to replace " + old + ", which is still a member",
-			Do: "unless this command is still running somewhere, run it again, and it continues where it stopped: ballast members replace " +
-				old + " " + m.GetOperatorAddress(),
-			DoNot: "do not wipe the disk of " + old + " before it has been removed",
-		})
+		c.add(conditions.ReplacementUnfinished.New("it was added to replace %s, which is still a member", old).About(m.GetName()).
+			Advise("%s %s %s", conditions.ReplacementUnfinished.Do, old, m.GetOperatorAddress()))
 	}
 }

@@ -3,6 +3,8 @@ package doctor
 import (
 	"fmt"
 	"time"
+
+	"github.com/ballastdb/ballast/internal/conditions"
 )
 
 const (
@@ -36,12 +38,7 @@ func checkSinks(c *diagnosis) {
 	for _, s := range c.Sinks {
 		switch {
 		case s.Err != "":
-			c.add(Finding{
-				Check: "sink-silent", Severity: Warning,
-				What:  fmt.Sprintf("the sink at %s does not answer: %s", s.Address, s.Err),
-				Do:    "start it again with the same command: it continues where it stopped",
-				DoNot: "do not delete it or create its tables again: nothing is lost",
-			})
+			c.add(conditions.SinkSilent.New("the sink at %s does not answer: %s", s.Address, s.Err))
 		case s.Webhook != "" || s.Broker != "":
 			checkEventSink(c, &s)
 		case s.isBehind(c.At):
@@ -49,11 +46,7 @@ func checkSinks(c *diagnosis) {
 			if s.Waiting {
 				why = "it is waiting for its database: " + s.LastError
 			}
-			c.add(Finding{
-				Check: "sink-behind", Severity: Warning,
-				What: fmt.Sprintf("the sink at %s is %d entries behind: %s", s.Address, s.Behind, why),
-				Do:   "check its database and its log", DoNot: "do not close books that are based on its tables before it has caught up",
-			})
+			c.add(conditions.SinkBehind.New("the sink at %s is %d entries behind: %s", s.Address, s.Behind, why))
 		}
 	}
 }
@@ -64,25 +57,19 @@ func (s *Sink) isBehind(now time.Time) bool {
 
 func checkEventSink(c *diagnosis, s *Sink) {
 	if s.isBehind(c.At) {
-		who, receiver := "webhook sink "+s.Webhook, "receiver"
+		who := "webhook sink " + s.Webhook
 		if s.Broker != "" {
-			who, receiver = "sink "+s.Broker, "broker"
+			who = "sink " + s.Broker
 		}
 		what := fmt.Sprintf("the %s at %s is %d entries behind", who, s.Address, s.Behind)
 		if s.LastError != "" {
 			what += "; its last error: " + s.LastError
 		}
-		c.add(Finding{
-			Check: "sink-behind", Severity: Warning, What: what,
-			Do: "check its " + receiver + " and its log: it keeps trying by itself", DoNot: "do not move its position: that skips events",
-		})
+		c.add(conditions.SinkBehind.New("%s", what))
 	}
 	if s.Failed > 0 {
-		c.add(Finding{
-			Check: "sink-failed-events", Severity: Warning,
-			What:  fmt.Sprintf("the webhook sink %s has given up events that its receiver kept rejecting: %d", s.Webhook, s.Failed),
-			Do:    fmt.Sprintf("list them with ballast sink failed %s, repair the receiver, then run ballast sink resend %[1]s --all", s.Webhook),
-			DoNot: "do not wait until their entries expire",
-		})
+		c.add(conditions.SinkFailedEvents.New("the webhook sink %s has given up events that its receiver kept rejecting: %d",
+			s.Webhook, s.Failed).
+			Advise("list them with ballast sink failed %s, repair the receiver, then run ballast sink resend %[1]s --all", s.Webhook))
 	}
 }

@@ -9,18 +9,18 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/workbook"
 	"github.com/ballastdb/ballast/views/activity"
-	"github.com/ballastdb/ballast/views/doctor"
 )
 
 // Paint colours a text by its severity, if it goes to a terminal and NO_COLOR is not set.
-func Paint(to io.Writer, severity doctor.Severity, text string) string {
+func Paint(to io.Writer, severity conditions.Severity, text string) string {
 	if os.Getenv("NO_COLOR") != "" || screenWidth(to) == 0 {
 		return text
 	}
-	colour := map[doctor.Severity]string{doctor.Note: "36", doctor.Warning: "33", doctor.Critical: "1;31"}[severity]
+	colour := map[conditions.Severity]string{conditions.Note: "36", conditions.Warning: "33", conditions.Critical: "1;31"}[severity]
 	return "\x1b[" + colour + "m" + text + "\x1b[0m"
 }
 

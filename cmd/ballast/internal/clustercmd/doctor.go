@@ -14,6 +14,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/pki"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/timetext"
@@ -65,7 +66,7 @@ func (v *doctorView) verdict() error {
 	switch {
 	case v.Leader == "":
 		return cli.CodeError{Code: cli.ExitUnavailable}
-	case v.Worst >= doctor.Warning:
+	case v.Worst >= conditions.Warning:
 		return cli.CodeError{Code: cli.ExitFailed}
 	}
 	return nil
@@ -130,7 +131,7 @@ const (
 func gatherEvidence(ctx context.Context, a *cli.App, c *client.Client) (*doctor.Evidence, error) {
 	look, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	return evidenceOf(ctx, a, c, viewStatus(c.Operator().StatusOfAll(look)))
+	return evidenceOf(ctx, a, c, askMembers(look, c))
 }
 
 func evidenceOf(ctx context.Context, a *cli.App, c *client.Client, view *statusView) (*doctor.Evidence, error) {
@@ -138,19 +139,12 @@ func evidenceOf(ctx context.Context, a *cli.App, c *client.Client, view *statusV
 	if err != nil {
 		return nil, err
 	}
-	e := &doctor.Evidence{
-		At: time.Now(), Leader: view.Leader, Own: own, NeedsTLS: view.needsTLS,
-		DigestsDiffer: view.DigestsEqual != nil && !*view.DigestsEqual, DigestIndex: view.DigestIndex,
-	}
-	e.Callers = askAboutCallers(ctx, c, view)
+	e := view.evidence(askAboutCallers(ctx, c, view))
+	e.Own = own
 	refused := make([]error, len(view.Members))
 	var all sync.WaitGroup
 	for i, m := range view.Members {
-		member := &doctor.Member{
-			Name: m.Name, Listed: m.Role != "unknown", Voter: m.voter, Status: m.status, Err: m.Error, Refused: m.refused,
-			Asked: m.asked.Asked, Took: m.asked.Took,
-		}
-		e.Members = append(e.Members, member)
+		member := e.Members[i]
 		if m.status == nil || doctor.Starts(m.status) {
 			continue
 		}
@@ -201,10 +195,10 @@ func ownCertificate(a *cli.App) (*ballastv1.Certificate, error) {
 
 // doctorView is the result in JSON. docs/operating/doctor.md describes it.
 type doctorView struct {
-	Worst    doctor.Severity  `json:"worst"`
-	Leader   string           `json:"leader"`
-	Findings []doctor.Finding `json:"findings"`
-	Members  []doctorMember   `json:"members"`
+	Worst    conditions.Severity `json:"worst"`
+	Leader   string              `json:"leader"`
+	Findings []doctor.Finding    `json:"findings"`
+	Members  []doctorMember      `json:"members"`
 }
 
 // doctorMember has the measurements of one member.

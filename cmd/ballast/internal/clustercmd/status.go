@@ -1,9 +1,11 @@
 package clustercmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -12,9 +14,10 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/quantity"
 	"github.com/ballastdb/ballast/internal/render"
-	"github.com/ballastdb/ballast/views/doctor"
+	"github.com/ballastdb/ballast/internal/wait"
 )
 
 // NewStatusCommand returns "ballast status".
@@ -65,8 +68,23 @@ func statusOnce(a *cli.App, cmd *cobra.Command, args []string) error {
 	return a.WithTimeout(show)(cmd, args)
 }
 
-func showStatus(ctx context.Context, a *cli.App, c *client.Client) error {
+// leaderMemory is how long members may believe in a leader that has lost its majority.
+const leaderMemory = 2 * time.Second
+
+// askMembers asks all members for their status. If less than a majority answers, but one member has
+// a leader, it asks again: either the majority was lost just now, or only this machine cannot see it.
+func askMembers(ctx context.Context, c *client.Client) *statusView {
+	began := time.Now()
 	view := viewStatus(c.Operator().StatusOfAll(ctx))
+	led := view.Leader != "" || slices.ContainsFunc(view.Conditions, conditions.LeaderSilent.Is)
+	if !led || view.ReachableVoters > view.Voters/2 || wait.For(ctx, leaderMemory-time.Since(began)) != nil {
+		return view
+	}
+	return viewStatus(c.Operator().StatusOfAll(ctx))
+}
+
+func showStatus(ctx context.Context, a *cli.App, c *client.Client) error {
+	view := askMembers(ctx, c)
 	view.addCallers(askAboutCallers(ctx, c, view))
 	if err := a.Write(view.grid(), view); err != nil {
 		return err
@@ -77,19 +95,17 @@ func showStatus(ctx context.Context, a *cli.App, c *client.Client) error {
 			return err
 		}
 	}
-	for _, problem := range view.Problems {
-		a.Note("%s", cli.Paint(a.Err, doctor.Warning, problem))
-	}
+	view.writeConditions(a)
 	switch {
 	case view.Leader == "":
 		return cli.CodeError{Code: cli.ExitUnavailable}
-	case view.twoHistories() != "":
+	case view.twoHistories():
 		return cli.CodeError{Code: cli.ExitFailed}
 	case view.DigestsEqual != nil && !*view.DigestsEqual:
 		return errors.New("the members' states differ")
 	case view.WriteProblem != "":
 		return cli.CodeError{Code: cli.ExitUnavailable}
-	case view.historyLost():
+	case view.HistoryCopies != nil && *view.HistoryCopies == 0:
 		return cli.CodeError{Code: cli.ExitFailed}
 	}
 	return nil
@@ -101,9 +117,9 @@ func (v *statusView) summary(a *cli.App) {
 			"a lower limit plans for fewer ids")
 	}
 	for _, m := range v.Members {
-		warns := strings.Contains(m.State, "; ") && len(m.problems()) == 0 // problems are printed below
-		if m.State != "" && m.Phase != "serving" || warns {
-			cli.Sayf(a.Out, 2, "%s %s", m.Name, m.State)
+		oldWarnings := m.status.GetActivity() == "" && strings.Contains(m.State, "; ") // of 0.5.0 and older
+		if m.State != "" && m.Phase != "serving" || oldWarnings {
+			cli.Sayf(a.Out, 2, "%s %s", m.Name, cmp.Or(m.status.GetActivity(), m.State))
 		}
 	}
 	if v.Leader != "" {
@@ -111,8 +127,8 @@ func (v *statusView) summary(a *cli.App) {
 		if v.TestClock != "" {
 			window = "ever"
 		}
-		cli.Sayf(a.Out, 2, "%s leads in term %d; %d of %d voters answer\noperation ids stay in memory for %s; cluster version %d",
-			v.Leader, v.Term, v.ReachableVoters, v.Voters, window, v.ClusterVersion)
+		cli.Sayf(a.Out, 2, "%s leads in term %d; %s\noperation ids stay in memory for %s; cluster version %d",
+			v.Leader, v.Term, v.votersText(), window, v.ClusterVersion)
 	}
 	if v.HistoryCopies != nil {
 		cli.Sayf(a.Out, 2, "copies of the history: %d", *v.HistoryCopies)
@@ -132,6 +148,17 @@ func (v *statusView) summary(a *cli.App) {
 	if v.DigestIndex == 0 && v.Leader != "" {
 		fmt.Fprintln(a.Out, "states are not compared yet: that starts with the first checkpoint")
 	}
+}
+
+// votersText says how many voters replicate, and how many answer this machine.
+func (v *statusView) votersText() string {
+	switch {
+	case v.ReplicatingVoters == nil:
+		return fmt.Sprintf("%d of %d voters answer", v.ReachableVoters, v.Voters)
+	case *v.ReplicatingVoters == v.ReachableVoters:
+		return fmt.Sprintf("%d of %d voters answer and replicate", v.ReachableVoters, v.Voters)
+	}
+	return fmt.Sprintf("%d of %d voters replicate, and this machine reaches %d", *v.ReplicatingVoters, v.Voters, v.ReachableVoters)
 }
 
 // raisable returns the newest cluster version that every member's program supports; 0 if unknown.

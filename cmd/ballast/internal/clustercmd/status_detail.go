@@ -8,7 +8,6 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/internal/render"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -118,16 +117,6 @@ type diskView struct {
 	GrowthBytesPerDay  uint64 `json:"growth_bytes_per_day"`
 	// LeftSeconds is the time until the disk is low, or null if history does not fill it.
 	LeftSeconds *float64 `json:"left_seconds"`
-}
-
-// low says that a disk has too little free space; empty if it has enough.
-func (k *diskView) low() string {
-	if k.Room == "" || k.Room == "ample" {
-		return ""
-	}
-	return fmt.Sprintf("its disk is %s, %s free of %s: make room (docs/runbooks/disk-full.md), "+
-		"and never by deleting anything in its data directory",
-		k.Room, render.Bytes(k.FreeBytes), render.Bytes(k.SizeBytes))
 }
 
 // viewDetail converts a member's answer.
@@ -264,27 +253,6 @@ func (s *snapshotView) index() string {
 	return strconv.FormatUint(s.Index, 10)
 }
 
-// problems returns the problems in a member's details that an operator should solve.
-func (d *memberDetail) problems() (problems []string) {
-	if d.Disk != nil && d.Disk.Problem != "" {
-		problems = append(problems, "it cannot write to its disk: "+d.Disk.Problem)
-	}
-	if d.Disk != nil && d.Disk.low() != "" {
-		problems = append(problems, d.Disk.low())
-	}
-	if d.Memory != nil && d.Memory.low() != "" {
-		problems = append(problems, d.Memory.low())
-	}
-	for _, c := range d.Scrubs {
-		if c.Damaged > 0 {
-			problems = append(problems, fmt.Sprintf("%s in its %s: check the disk and the memory of its host; it repairs what it can, "+
-				"and its log has the details",
-				render.Count(c.Damaged, "damaged place", "damaged places"), c.Part))
-		}
-	}
-	return problems
-}
-
 // memoryView is how much memory a member may use, and how much its state needs.
 type memoryView struct {
 	LimitBytes   uint64 `json:"limit_bytes"`
@@ -305,14 +273,4 @@ func viewMemory(m *ballastv1.MemoryStatus) *memoryView {
 		m.GetLimitBytes(), m.GetLimitFrom(), m.GetUsedBytes(), m.GetStateBytes(), m.GetStartBytes(), m.GetInstallBytes(),
 		words(m.GetRoom().String(), "MEMORY_ROOM_"),
 	}
-}
-
-// low says that the state is too large for the memory; empty if it is not.
-func (v *memoryView) low() string {
-	if v.Room == "" || v.Room == "ample" {
-		return ""
-	}
-	return fmt.Sprintf("its memory is %s: its limit is %s%s, a restart needs %s and receiving a snapshot %s: "+
-		"give it more (docs/runbooks/memory-low.md)",
-		v.Room, render.Bytes(v.LimitBytes), cli.InBrackets(v.LimitFrom), render.Bytes(v.StartBytes), render.Bytes(v.InstallBytes))
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/testing/golden"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -62,6 +63,25 @@ const (
 
 func (v *statusView) problems() string { return strings.Join(v.Problems, "\n") }
 
+// found lists the conditions by member and name.
+func (v *statusView) found() string {
+	var names []string
+	for _, c := range v.Conditions {
+		names = append(names, strings.TrimSpace(c.Member+" "+c.Check))
+	}
+	return strings.Join(names, ", ")
+}
+
+// shown returns the text below the table.
+func (v *statusView) shown() string {
+	var out strings.Builder
+	a := &cli.App{}
+	a.Out, a.Err = &out, &out
+	v.summary(a)
+	v.writeConditions(a)
+	return strings.Join(strings.Fields(out.String()), " ")
+}
+
 func TestStatusOfAHealthyCluster(t *testing.T) {
 	v := viewStatus(answersOf(
 		testMember{name: "b", state: leads, term: 3, applied: 50, checkpoints: map[uint64]byte{20: 2, 30: 3, 40: 4}},
@@ -109,7 +129,7 @@ func TestStatusComparesWhoHasADigest(t *testing.T) {
 
 func TestStatusNamesAClientAddressThatNobodyReaches(t *testing.T) {
 	answers := answersOf(testMember{name: "a", state: leads}, testMember{name: "b", state: follows}, testMember{name: "c", silent: true})
-	const want = "a firewall closes c:1"
+	const want = "a firewall closes that address"
 	if got := viewStatus(answers).problems(); strings.Contains(got, want) {
 		t.Errorf("only this machine gets no answer, but the problems are:\n%s", got)
 	}
@@ -120,15 +140,14 @@ func TestStatusNamesAClientAddressThatNobodyReaches(t *testing.T) {
 }
 
 func TestStatusWithoutAMajority(t *testing.T) {
-	// It still believes that it leads.
 	v := viewStatus(answersOf(
-		testMember{name: "a", state: leads, term: 3, applied: 5, checkpoints: map[uint64]byte{4: 1}},
+		testMember{name: "a", state: follows, term: 3, applied: 5, checkpoints: map[uint64]byte{4: 1}},
 		testMember{name: "b", silent: true}, testMember{name: "c", silent: true},
 	))
 	if v.Leader != "" || v.ReachableVoters != 1 || v.DigestsEqual != nil || v.Members[0].Role != "voter" {
 		t.Fatalf("%+v", v)
 	}
-	for _, want := range []string{"No answer from b, c", "No majority: 1 of 3 voters answer, 2 are needed", "quorum-lost.md"} {
+	for _, want := range []string{"b: it does not answer", "No majority: only 1 of 3 voters answer, and 2 are needed", "quorum-lost.md"} {
 		if !strings.Contains(v.problems(), want) {
 			t.Errorf("problems lack %q:\n%s", want, v.problems())
 		}
@@ -154,13 +173,13 @@ func TestStatusOfMembersThatStart(t *testing.T) {
 		testMember{name: "a", state: leads, term: 3, applied: 5, checkpoints: map[uint64]byte{4: 1}},
 		testMember{name: "b", state: follows, term: 3, applied: 5, checkpoints: map[uint64]byte{4: 1}}, testMember{name: "c"},
 	)
-	answers[2].Status.Members, answers[2].Status.Phase = nil, ballastv1.Phase_PHASE_REPAIRING
+	answers[2].Status.Members, answers[2].Status.Phase, answers[2].Status.State = nil, ballastv1.Phase_PHASE_REPAIRING, "is repairing"
 	v := viewStatus(answers)
 	if v.Leader != "a" || v.ReachableVoters != 2 || v.DigestIndex != 4 || v.Members[2].Phase != "repairing" ||
 		v.Members[2].AppliedIndex != nil || v.Members[2].LagEntries != nil {
 		t.Errorf("%+v, %+v", v, v.Members[2])
 	}
-	if v.problems() != "Still starting: c. Let it continue, do not restart it." {
+	if got := v.found(); got != "no-spare, c starting" || !strings.Contains(v.problems(), "c: it is repairing") {
 		t.Errorf("problems: %s", v.problems())
 	}
 	var snapshots strings.Builder
@@ -168,7 +187,7 @@ func TestStatusOfMembersThatStart(t *testing.T) {
 		!strings.Contains(snapshots.String(), "c,,,,,,,,is repairing") {
 		t.Errorf("snapshots: %s, %v", snapshots.String(), err)
 	}
-	if v = viewStatus(answers[2:]); v.problems() != "Still starting: c. Let it continue, do not restart it." {
+	if v = viewStatus(answers[2:]); v.found() != "c starting" {
 		t.Errorf("problems where all start: %s", v.problems())
 	}
 }
@@ -203,7 +222,7 @@ func TestStatusBeforeBootstrap(t *testing.T) {
 		t.Fatalf("%+v", v)
 	}
 	v = viewStatus([]client.MemberStatus{{Endpoint: "b:1", Err: errors.New("connection refused")}})
-	if v.Leader != "" || !strings.Contains(v.problems(), "No member answers") {
+	if v.Leader != "" || !strings.Contains(v.problems(), "no member answers") {
 		t.Fatalf("%+v", v)
 	}
 }
@@ -262,17 +281,50 @@ func TestStatusOfMembersThatComeBack(t *testing.T) {
 	golden.Check(t, "snapshots.txt", out.String())
 }
 
-func TestStatusShowsTheWarningsOfAMemberThatServes(t *testing.T) {
-	v := viewStatus(answersOf(testMember{name: "a", state: leads}, testMember{name: "b", state: follows}))
-	for i, state := range []string{"leads 2 members in term 3", "follows a in term 3; its certificate ends in 5 days"} {
-		v.Members[i].State, v.Members[i].Phase = state, "serving"
+func TestALowDiskHidesNoOtherWarning(t *testing.T) {
+	for _, old := range []bool{true, false} {
+		answers := answersOf(testMember{name: "a", state: leads}, testMember{name: "b", state: follows})
+		a, b := answers[0].Status, answers[1].Status
+		a.Phase, a.State = ballastv1.Phase_PHASE_SERVING, "leads 2 members in term 3"
+		b.Phase, b.State = ballastv1.Phase_PHASE_SERVING, "follows a; its certificate expires in 5 days"
+		b.Disk, b.Drift = &ballastv1.DiskStatus{Room: ballastv1.DiskRoom_DISK_ROOM_LOW}, []string{"log_level"}
+		if !old {
+			b.Activity = "follows a"
+			conditions.Report(b, []conditions.Condition{conditions.CertificateEnding.New("its certificate expires in 5 days")})
+		}
+		text := viewStatus(answers).shown()
+		for _, want := range []string{"its disk is low", "its certificate expires", "its configuration has changed"} {
+			if strings.Count(text, want) != 1 || strings.Contains(text, "leads 2 members") {
+				t.Errorf("old member: %v; want %q once, and not the state of a:\n%s", old, want, text)
+			}
+		}
 	}
-	var out strings.Builder
-	a := &cli.App{}
-	a.Out = &out
-	v.summary(a)
-	if text := out.String(); !strings.Contains(text, "its certificate ends") || strings.Contains(text, "leads 2 members") {
-		t.Errorf("want only the state of b:\n%s", text)
+}
+
+func TestStatusCountsTheVotersThatReplicate(t *testing.T) {
+	answers := answersOf(testMember{name: "a", state: leads}, testMember{name: "b", state: follows}, testMember{name: "c", state: follows})
+	if v := viewStatus(answers); v.ReplicatingVoters != nil || !strings.Contains(v.shown(), "3 of 3 voters answer operation") {
+		t.Errorf("with an old leader: %s", v.shown())
+	}
+	answers[0].Status.Activity = "leads"
+	stuck := conditions.NotReplicating.New("stuck").About("c")
+	conditions.Report(answers[0].Status, []conditions.Condition{stuck, conditions.NoSpare.New("none")})
+	if v := viewStatus(answers); v.found() != "c not-replicating, no-spare" || !strings.Contains(v.shown(), "2 of 3 voters replicate") {
+		t.Errorf("found %s: %s", v.found(), v.shown())
+	}
+}
+
+// Only one voter answers this machine, but that voter knows that writes commit.
+func TestStatusBelievesAMemberThatHasALeader(t *testing.T) {
+	answers := answersOf(testMember{name: "a", state: follows}, testMember{name: "b", silent: true}, testMember{name: "c", silent: true})
+	answers[0].Status.Leader = "b"
+	if v := viewStatus(answers); v.found() != "b leader-silent, b member-silent, c member-silent" ||
+		strings.Contains(v.shown(), "quorum-lost") {
+		t.Errorf("from a follower, found %s: %s", v.found(), v.shown())
+	}
+	answers[0].Status.Leader, answers[0].Status.RaftState = "a", leads
+	if v := viewStatus(answers); v.Leader != "a" || v.found() != "b member-silent, c member-silent" {
+		t.Errorf("from the leader, found %s: %s", v.found(), v.shown())
 	}
 }
 
@@ -285,7 +337,7 @@ func TestStatusOfTwoHistories(t *testing.T) {
 	restored.RecoveryEpoch = 7
 	restored.Members = restored.GetMembers()[:1]
 	v := viewStatus(answers)
-	if v.Leader != "a" || len(v.Problems) != 1 || !strings.Contains(v.problems(), "Two histories: b, c may have") ||
+	if v.Leader != "a" || len(v.Problems) != 1 || !strings.Contains(v.problems(), "Two histories: the cluster was recovered") ||
 		*v.Members[0].LagEntries != 0 {
 		t.Errorf("beside a restored member: %+v", v)
 	}
@@ -294,11 +346,11 @@ func TestStatusOfTwoHistories(t *testing.T) {
 		testMember{name: "a", state: leads, term: 3}, testMember{name: "b", state: follows, term: 3}, testMember{name: "c", silent: true},
 	)
 	answers[1].Status.RolledBackMembers = []string{"c"}
-	if v := viewStatus(answers); v.twoHistories() != "" || !strings.Contains(v.problems(), "c came back on an older copy") {
+	if v := viewStatus(answers); v.twoHistories() || !strings.Contains(v.problems(), "c: it came back on an older copy") {
 		t.Errorf("with one member on an older disk: %s", v.problems())
 	}
 	answers[1].Status.KeepsLog = true
-	if v := viewStatus(answers); !strings.Contains(v.twoHistories(), "Two histories: b may have") {
+	if v := viewStatus(answers); !v.twoHistories() || !strings.Contains(v.found(), "b disputed") {
 		t.Errorf("with a member that keeps its log: %s", v.problems())
 	}
 }

@@ -3,13 +3,14 @@ package clustercmd
 import (
 	"cmp"
 	"encoding/hex"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
+	"github.com/ballastdb/ballast/internal/conditions"
+	"github.com/ballastdb/ballast/internal/copies"
 	"github.com/ballastdb/ballast/internal/grpctext"
 	"github.com/ballastdb/ballast/internal/quantity"
 	"github.com/ballastdb/ballast/internal/timetext"
@@ -59,13 +60,16 @@ type statusView struct {
 	// RecoveryEpoch counts the cluster's recoveries from a lost majority, in its upper half; 0 if
 	// there was none.
 	RecoveryEpoch uint64 `json:"recovery_epoch"`
-	// Leader is the leader's name; empty if there is none that a majority can follow.
+	// Leader is the leader's name; empty if no leader answers.
 	Leader string `json:"leader"`
 	Term   uint64 `json:"term"`
 	// Voters is the number of voters in the newest configuration. ReachableVoters is how many of
 	// them answered and have started.
 	Voters          int `json:"voters"`
 	ReachableVoters int `json:"reachable_voters"`
+	// ReplicatingVoters is how many voters keep up with the log, as the leader sees them, including
+	// the leader. It is null without a leader of 0.6.0 or newer.
+	ReplicatingVoters *int `json:"replicating_voters"`
 	// DigestIndex is the newest checkpoint that all answering members have; 0 if there is none.
 	DigestIndex uint64 `json:"digest_index"`
 	// DigestsEqual is null if there is nothing to compare.
@@ -75,7 +79,10 @@ type statusView struct {
 	EffectiveIDWindowSeconds float64 `json:"effective_id_window_seconds"`
 	Horizon                  string  `json:"horizon"`
 	JournalLength            uint64  `json:"journal_length"`
-	copiesView
+	// HistoryCopies is the least number of copies of any entry; null if no member has started.
+	HistoryCopies *int `json:"history_copies"`
+	// HistoryMissing has the entries without a copy.
+	HistoryMissing copies.Ranges `json:"history_missing,omitempty"`
 	// OldestEntry is the first entry that has not expired. OldestEntryTime is set only if others
 	// have expired.
 	OldestEntry     uint64        `json:"oldest_entry"`
@@ -90,14 +97,18 @@ type statusView struct {
 	WriteProblem string `json:"write_problem,omitempty"`
 	// Problems are in words; empty if there are none.
 	Problems []string `json:"problems"`
+	// Conditions has the problems and the notes as values, like the doctor's findings.
+	Conditions []conditions.Condition `json:"conditions"`
 
+	// hints name endpoints that resolve to this machine by mistake.
+	hints []string
 	// needsTLS means that a member requires certificates, and the caller had none.
 	needsTLS bool
 }
 
 // viewStatus combines the members' answers.
 func viewStatus(answers []client.MemberStatus) *statusView {
-	v := &statusView{Members: []*memberView{}, Problems: []string{}}
+	v := &statusView{Members: []*memberView{}}
 	newest := newestStatus(answers)
 	v.ClusterID, v.RecoveryEpoch, v.Term = newest.GetClusterId(), newest.GetRecoveryEpoch(), newest.GetTerm()
 	v.OldestEntry, v.OldestEntryTime = newest.GetOldestSequence(), timetext.Format(newest.GetOldestTime())
@@ -109,16 +120,16 @@ func viewStatus(answers []client.MemberStatus) *statusView {
 	v.measureLag()
 	v.compareDigests()
 	v.needsTLS = slices.ContainsFunc(answers, func(a client.MemberStatus) bool { return cli.NeedsTLS(a.Err) })
-	v.findProblems(newest != nil)
-	v.countCopies()
 	for _, a := range answers {
 		if a.Err == nil {
 			continue
 		}
 		if misled := grpctext.Misled(a.Endpoint, a.Err.Error()); misled != "" {
-			v.Problems = append(v.Problems, misled+".")
+			v.hints = append(v.hints, misled+".")
 		}
 	}
+	v.diagnose(doctor.Callers{})
+	v.countCopies()
 	return v
 }
 
@@ -210,23 +221,28 @@ func (m *memberView) answered(s *ballastv1.StatusResponse) {
 	}
 }
 
-// findLeader finds the voter that leads in the newest term. Without a majority that follows it,
-// there is no leader.
+// findLeader finds the leader, and counts the voters that replicate from it.
 func (v *statusView) findLeader() {
-	var leader *memberView
+	v.Leader = doctor.Leader(v.evidence(doctor.Callers{}).Members)
 	for _, m := range v.Members {
-		leads := m.voter && m.status.GetRaftState() == ballastv1.RaftState_RAFT_STATE_LEADER
-		if leads && (leader == nil || m.Term > leader.Term) {
-			leader = m
+		if !m.voter || m.Name != v.Leader {
+			continue
 		}
-	}
-	if leader != nil && v.hasMajority() {
-		leader.Role, v.Leader, v.Term = "leader", leader.Name, leader.Term
-		v.WriteProblem = leader.status.GetWriteProblem()
+		m.Role, v.Term, v.WriteProblem = "leader", m.Term, m.status.GetWriteProblem()
+		if m.status.GetActivity() != "" { // an older leader does not report them
+			stuck := slices.DeleteFunc(conditions.Of(m.status), func(c conditions.Condition) bool { return !conditions.NotReplicating.Is(c) })
+			v.ReplicatingVoters = new(v.Voters - len(stuck))
+		}
 	}
 }
 
-func (v *statusView) hasMajority() bool { return v.ReachableVoters > v.Voters/2 }
+// countCopies counts the copies of the history, if the members share one history.
+func (v *statusView) countCopies() {
+	tally, lacking := v.evidence(doctor.Callers{}).Copies()
+	if (tally.Least > 0 || len(lacking) > 0) && !v.twoHistories() {
+		v.HistoryCopies, v.HistoryMissing = &tally.Least, tally.Lost
+	}
+}
 
 func (v *statusView) measureLag() {
 	newest := uint64(0)
@@ -279,110 +295,6 @@ func (v *statusView) compareDigests() {
 	if answered > 1 {
 		v.DigestsEqual = &equal
 	}
-}
-
-func (v *statusView) findProblems(answered bool) {
-	add := func(format string, args ...any) { v.Problems = append(v.Problems, fmt.Sprintf(format, args...)) }
-	for _, m := range v.Members {
-		if f := m.rejection(); f != nil {
-			add("%s: %s. What to do: %s", m.Name, f.What, f.Do)
-		}
-	}
-	if conflict := v.twoHistories(); conflict != "" { // all other advice assumes one history
-		add("%s", conflict)
-		return
-	}
-	v.Problems = append(v.Problems, v.rolledBack()...)
-	blank := v.names(func(m *memberView) bool { return doctor.Blank(m.status) })
-	if blank != "" {
-		add("Without data: %s. Each says above what it waits for. See docs/runbooks/blank-member.md.", blank)
-	}
-	switch {
-	case !answered && len(v.Problems) > 0:
-		add("%s", doctor.MayBeFine)
-		return
-	case !answered && v.needsTLS:
-		add("%s", doctor.CertificatesMissing)
-		return
-	case !answered:
-		add("No member answers. Is the cluster running, and are these its client addresses?")
-		return
-	case v.Voters == 0 && v.starting() != "":
-		add("Still starting: %s. Let it continue, do not restart it.", v.starting())
-		return
-	case v.Voters == 0 && blank != "":
-		return
-	case v.Voters == 0:
-		add("There is no cluster yet. First run: ballast cluster bootstrap --node %s", v.firstOperatorAddress())
-		return
-	}
-	if silent := v.silent(); silent != "" {
-		add("No answer from %s. Starting a member again is always safe. Never empty its data directory.", silent)
-	}
-	for _, m := range v.Members {
-		if !m.Reachable && doctor.Unreachable(m.Name, v.statuses()) {
-			add("%s does not answer the other members either: it is down, it hangs, or a firewall closes %s.", m.Name, m.ClientAddress)
-		}
-	}
-	if starting := v.starting(); starting != "" {
-		add("Still starting: %s. Let it continue, do not restart it.", starting)
-	}
-	switch {
-	case !v.hasMajority():
-		add("No majority: %d of %d voters answer, %d are needed. Changes wait until more are back. Reads need --stale.",
-			v.ReachableVoters, v.Voters, v.Voters/2+1)
-		add("If their disks are lost for good, follow docs/runbooks/quorum-lost.md.")
-	case v.Leader == "" && slices.ContainsFunc(v.Members, func(m *memberView) bool { return doctor.OldAddress(m.status) != "" }):
-		add("No leader: members have new addresses, and look for each other at their peers. See docs/runbooks/addresses.md.")
-	case v.Leader == "" && doctor.SilentLeader(v.statuses()) == "":
-		add("No leader: the members are choosing one. That takes about a second; ask again.")
-	default:
-		for _, f := range doctor.Fitness(v.Leader, v.statuses()) {
-			add("%s: %s. What to do: %s", f.Member, f.What, f.Do)
-		}
-	}
-	if v.DigestsEqual != nil && !*v.DigestsEqual {
-		add("The members' states differ at log index %d. Find out which one is wrong before you restart or remove anything.", v.DigestIndex)
-	}
-	for _, m := range v.Members {
-		for _, problem := range m.problems() {
-			add("%s: %s", m.Name, problem)
-		}
-		if m.Reachable && m.Role == "unknown" && !doctor.Starts(m.status) {
-			add("%s", doctor.Stranger(m.status))
-		}
-	}
-}
-
-// statuses returns the answers of the listed members.
-func (v *statusView) statuses() (list []*ballastv1.StatusResponse) {
-	for _, m := range v.Members {
-		if m.status != nil && m.Role != "unknown" {
-			list = append(list, m.status)
-		}
-	}
-	return list
-}
-
-// firstOperatorAddress returns an address at which a cluster could be bootstrapped.
-func (v *statusView) firstOperatorAddress() string {
-	for _, m := range v.Members {
-		if address := m.status.GetOperatorAddress(); address != "" {
-			return address
-		}
-	}
-	return "HOST:PORT"
-}
-
-func (v *statusView) silent() string {
-	return v.names(func(m *memberView) bool { return !m.Reachable && m.Role != "unknown" && m.rejection() == nil })
-}
-
-func (m *memberView) rejection() *doctor.Finding { return doctor.Rejection(m.Error, m.refused) }
-
-// starting names the members that only report the progress of their start.
-func (v *statusView) starting() string {
-	return v.names(func(m *memberView) bool { return doctor.Starts(m.status) && !doctor.Blank(m.status) })
 }
 
 func (v *statusView) names(of func(*memberView) bool) string {

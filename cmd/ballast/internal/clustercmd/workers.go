@@ -68,9 +68,7 @@ func (v *statusView) addCallers(callers doctor.Callers) {
 			v.Workers = append(v.Workers, viewProcess(w, p))
 		}
 	}
-	for _, f := range callers.Findings(time.Now()) {
-		v.Problems = append(v.Problems, f.What+": "+f.Do)
-	}
+	v.diagnose(callers)
 }
 
 func viewProcess(w *ballastv1.Worker, p *ballastv1.WorkerProcess) workerView {

@@ -1,0 +1,48 @@
+package doctor
+
+import (
+	"slices"
+
+	"github.com/ballastdb/ballast/internal/conditions"
+	"github.com/ballastdb/ballast/internal/unwell"
+)
+
+// checkReported adds the conditions that the members report. It runs last, and leaves out what
+// another check has found, because the other checks know more details.
+func checkReported(c *diagnosis) {
+	for _, m := range c.answering() {
+		known := c.found
+		for _, f := range conditions.Of(m.Status) {
+			switch f.Check {
+			case conditions.NoSpare.Name, conditions.TwoHistories.Name, conditions.WorkersWait.Name, conditions.LostNumbers.Name:
+				f.Member = "" // these are about the whole cluster
+			case conditions.Blank.Name:
+				f = f.CriticalIf(c.Leader == "")
+			}
+			if !c.explained(f) && !slices.ContainsFunc(known, func(k Finding) bool { return k.Check == f.Check && k.Member == f.Member }) {
+				c.add(f)
+			}
+		}
+	}
+}
+
+// explained reports whether a member's condition is only the effect of another finding.
+func (c *diagnosis) explained(f Finding) bool {
+	switch f.Check {
+	case conditions.FollowsNobody.Name:
+		return c.Leader == "" || causeOf(f.Member, c.statuses()) == unwell.Disk
+	case conditions.NotReplicating.Name:
+		m := c.named(f.Member)
+		return m != nil && (m.Status == nil || Starts(m.Status) || m.Status.GetCatchUp() != nil)
+	}
+	return conditions.Disputed.Is(f) // checkDisputes decides that, because it knows whether there is a leader
+}
+
+// checkExaminations finds members that failed to examine themselves.
+func checkExaminations(c *diagnosis) {
+	for _, m := range c.Members {
+		if m.Listed && m.ExamineErr != "" {
+			c.add(conditions.NotExamined.New("it reports its status, but did not examine itself: %s", m.ExamineErr).About(m.Name))
+		}
+	}
+}
