@@ -24,7 +24,6 @@ import (
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
-	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/forming"
 )
 
