@@ -77,14 +77,14 @@ func (f *FSM) ReadJournal(after uint64, maxBytes int) ([]byte, error) {
 	return entries, err
 }
 
-// SendJournal passes entries on for another member: see journal.Journal.Send. It fails like
+// SendJournal passes a part of the journal on for another member: see journal.Journal.Send. It fails like
 // ReadJournal.
-func (f *FSM) SendJournal(after uint64, maxBytes int, send func(entries []byte) error) error {
+func (f *FSM) SendJournal(r journal.Request, send func(journal.Piece) error) error {
 	err := f.hasStarted()
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrMissing, err)
 	}
-	err = f.journal.Send(after, maxBytes, send)
+	err = f.journal.Send(r, send)
 	if errors.Is(err, journal.ErrNotFound) {
 		err = fmt.Errorf("%w: %w", ErrUnknownEntry, err)
 	}

@@ -47,24 +47,29 @@ func (t *Transport) FetchManifest(ctx context.Context, m raft.Server) ([]byte, e
 	return manifest, err
 }
 
-// maxJournalBytes bounds what one call of FetchJournal gets, so that it soon frees its slot.
+// maxJournalBytes bounds the entries of one call of FetchJournal, so that it soon frees its slot.
 const maxJournalBytes = 32 << 20
 
-// FetchJournal fetches whole entries of a member's journal after sequence number after, and passes
-// them to got piece by piece: up to maxBytes (at most 32 MiB), but at least one entry. At the end
-// of its journal there are none. ErrNotHere: it does not have the next entry. ErrUnreachable,
-// ErrBusy: ask another member, or try again later.
-func (t *Transport) FetchJournal(ctx context.Context, m raft.Server, after uint64, maxBytes int, got func(entries []byte) error) error {
+// FetchJournal fetches a part of a member's journal, and passes it to got piece by piece: at most
+// 32 MiB of entries, or one file. At the end of its journal there are no pieces. ErrNotHere: it
+// does not have the next entry. ErrUnreachable, ErrBusy: ask another member, or try again later.
+func (t *Transport) FetchJournal(ctx context.Context, m raft.Server, r JournalRequest, got func(JournalPiece) error) error {
 	p, err := t.peer(m.ID, m.Address)
 	if err != nil {
 		return err
 	}
 	request := &raftv1.FetchJournalRequest{
-		Envelope: p.envelope(), Header: t.header(), AfterSequence: after, MaxBytes: uint64(max(maxBytes, 0)),
+		Envelope: p.envelope(), Header: t.header(), MaxBytes: uint64(max(r.MaxBytes, 0)), FilesThrough: r.FilesThrough,
+		AfterSequence: r.Sequence, AfterBytes: r.Bytes, AfterHashLow: r.Hash[0], AfterHashHigh: r.Hash[1],
 	}
 	return fetch(ctx, p, "journal", func(ctx context.Context) (grpc.ServerStreamingClient[raftv1.FetchJournalResponse], error) {
 		return p.installs.client.FetchJournal(ctx, request)
-	}, func(answer *raftv1.FetchJournalResponse) error { return got(answer.GetEntries()) })
+	}, func(answer *raftv1.FetchJournalResponse) error {
+		if answer.GetFileSize() == 0 {
+			return got(JournalPiece{Data: answer.GetEntries()})
+		}
+		return got(JournalPiece{Data: answer.GetFilePart(), Offset: answer.GetFileOffset(), FileSize: answer.GetFileSize()})
+	})
 }
 
 // FetchPages fetches pages of the snapshot with this index and term from a member, like

@@ -58,12 +58,16 @@ func (s *shelf) Manifest() ([]byte, error) { return s.manifest, nil }
 // shortJournal has 1000 entries of one byte each, but lacks those from 500 to 599.
 type shortJournal struct{}
 
-func (shortJournal) SendJournal(after uint64, maxBytes int, send func([]byte) error) (err error) {
+func (shortJournal) SendJournal(r JournalRequest, send func(JournalPiece) error) (err error) {
+	if r.FilesThrough > 0 { // the file repeats the request
+		return send(JournalPiece{Data: fmt.Append(nil, r), Offset: 3, FileSize: 70})
+	}
+	after, maxBytes := r.Sequence, r.MaxBytes
 	for next := after + 1; next <= min(after+uint64(max(maxBytes, 1)), 1000) && err == nil; next++ {
 		if next >= 500 && next < 600 {
 			return fmt.Errorf("entries 500 to 599: %w", ErrNotHere)
 		}
-		err = send([]byte{'e'})
+		err = send(JournalPiece{Data: []byte{'e'}})
 	}
 	return err
 }
@@ -71,8 +75,8 @@ func (shortJournal) SendJournal(after uint64, maxBytes int, send func([]byte) er
 // journalOf returns all that one call fetches.
 func journalOf(t *testing.T, to *member, from raft.Server, after uint64, maxBytes int) (all []byte, err error) {
 	t.Helper()
-	err = to.FetchJournal(t.Context(), from, after, maxBytes, func(entries []byte) error {
-		all = append(all, entries...)
+	err = to.FetchJournal(t.Context(), from, JournalRequest{Sequence: after, MaxBytes: maxBytes}, func(p JournalPiece) error {
+		all = append(all, p.Data...)
 		return nil
 	})
 	return all, err
@@ -140,6 +144,15 @@ func TestFetch(t *testing.T) {
 	_, missing := journalOf(t, a, serverOf(b), 520, 10)
 	if !errors.Is(missing, ErrNotHere) {
 		t.Errorf("journal from a hole: %v", missing)
+	}
+	var file JournalPiece
+	request := JournalRequest{Sequence: 1, Bytes: 2, Hash: [2]uint64{3, 4}, MaxBytes: 5, FilesThrough: 6}
+	err := a.FetchJournal(t.Context(), serverOf(b), request, func(p JournalPiece) error {
+		file = p
+		return nil
+	})
+	if err != nil || string(file.Data) != fmt.Sprint(request) || file.Offset != 3 || file.FileSize != 70 {
+		t.Errorf("a file: %q at %d of %d, %v", file.Data, file.Offset, file.FileSize, err)
 	}
 }
 

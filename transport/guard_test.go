@@ -339,7 +339,7 @@ func askEverything(a *member, h raft.RPCHeader, id raft.ServerID, address raft.S
 	m := raft.Server{ID: id, Address: address}
 	errs["FetchPages"] = a.FetchPages(context.Background(), m, 9, 2, nil, func([]byte) error { return nil })
 	_, errs["FetchManifest"] = a.FetchManifest(context.Background(), m)
-	errs["FetchJournal"] = a.FetchJournal(context.Background(), m, 0, 1, func([]byte) error { return nil })
+	errs["FetchJournal"] = a.FetchJournal(context.Background(), m, JournalRequest{MaxBytes: 1}, func(JournalPiece) error { return nil })
 	pipeline, err := a.AppendEntriesPipeline(id, address)
 	if err == nil {
 		var future raft.AppendFuture

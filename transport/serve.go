@@ -196,8 +196,15 @@ func (s *service) FetchJournal(r *raftv1.FetchJournalRequest, stream raftv1.Raft
 		if t.config.Journal == nil {
 			return servesNone("journal")
 		}
-		return t.config.Journal.SendJournal(r.GetAfterSequence(), int(min(r.GetMaxBytes(), maxJournalBytes)), func(entries []byte) error {
-			return send(&raftv1.FetchJournalResponse{Entries: entries}, len(entries))
+		request := JournalRequest{
+			Sequence: r.GetAfterSequence(), Bytes: r.GetAfterBytes(), Hash: [2]uint64{r.GetAfterHashLow(), r.GetAfterHashHigh()},
+			MaxBytes: int(min(r.GetMaxBytes(), maxJournalBytes)), FilesThrough: r.GetFilesThrough(),
+		}
+		return t.config.Journal.SendJournal(request, func(p JournalPiece) error {
+			if p.FileSize == 0 {
+				return send(&raftv1.FetchJournalResponse{Entries: p.Data}, len(p.Data))
+			}
+			return send(&raftv1.FetchJournalResponse{FilePart: p.Data, FileOffset: p.Offset, FileSize: p.FileSize}, len(p.Data))
 		})
 	})
 }

@@ -51,8 +51,26 @@ type Pages interface {
 
 // Journal serves this member's journal to other members.
 type Journal interface {
-	// SendJournal passes on whole entries after sequence number after, in pieces of at most 512 KiB
-	// that send may keep: up to maxBytes, but at least one entry. At the end of the journal it
-	// passes none. ErrNotHere: the next entry is missing here, but later ones exist.
-	SendJournal(after uint64, maxBytes int, send func(entries []byte) error) error
+	// SendJournal answers a request in pieces of at most 512 KiB that send may keep. At the end of
+	// the journal it passes none. ErrNotHere: the next entry is missing here, but later ones exist.
+	SendJournal(r JournalRequest, send func(JournalPiece) error) error
+}
+
+// JournalRequest asks for the entries that follow a position.
+type JournalRequest struct {
+	// Sequence, Bytes and Hash are the position. Members before 0.6.0 use only Sequence.
+	Sequence, Bytes uint64
+	Hash            [2]uint64
+	// MaxBytes limits the entries, but at least one is sent.
+	MaxBytes int
+	// FilesThrough allows the answer to be the file of a compressed segment that ends at or before
+	// this entry. 0: entries only.
+	FilesThrough uint64
+}
+
+// JournalPiece is one answer to a JournalRequest.
+type JournalPiece struct {
+	// Data is whole entries if FileSize is 0, and otherwise the part of a file at Offset.
+	Data             []byte
+	Offset, FileSize uint64
 }

@@ -71,7 +71,7 @@ func (j *Journal) appendAll(entries []byte, chain chainFunc) error {
 	}
 	j.writing.Lock()
 	defer j.writing.Unlock()
-	if err := j.decideAt(j.end.Sequence); err != nil {
+	if err := j.decideAt(j.end); err != nil {
 		return j.fail(fmt.Errorf("append to the journal: %w", err))
 	}
 	after, all := j.end.Sequence, entries
@@ -153,7 +153,7 @@ func (j *Journal) segmentFor(entries []byte) (*segment, error) {
 			return nil, err
 		}
 		s := j.segments[n-1]
-		if s.fits(size, j.limit) {
+		if s.file != nil && s.fits(size, j.limit) {
 			return s, nil
 		}
 		j.savePoints(s)

@@ -121,22 +121,6 @@ func (j *Journal) takeSpare() *segment {
 	return s
 }
 
-// tidy removes files that belonged to expired holes.
-func (j *Journal) tidy() error {
-	j.mu.Lock()
-	idle := !j.filling && !j.undecided && len(j.holes()) == 0
-	j.filling = j.filling || idle
-	j.mu.Unlock()
-	if !idle {
-		return nil
-	}
-	err := j.removeExtra()
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	j.filling = false
-	return err
-}
-
 // KeepingCursor returns a cursor that also reads expired entries whose files are still here. These
 // files stay until it is closed, so that a reader of the whole journal does not lose the beginning
 // on the way.

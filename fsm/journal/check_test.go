@@ -31,8 +31,8 @@ func TestCheckChangesNothing(t *testing.T) {
 	if after, err := fsys.ReadDir("/journal"); err != nil || len(after) != len(before) {
 		t.Errorf("there were %q, there are %q, %v", before, after, err)
 	}
-	must(t, open(t, fsys, "/journal").Close())
+	must(t, open(t, fsys, "/journal").Place(h.end()))
 	if after, err := fsys.ReadDir("/journal"); err != nil || len(after) != len(before)-1 {
-		t.Errorf("opened, there are %q, %v", after, err)
+		t.Errorf("placed, there are %q, %v", after, err)
 	}
 }

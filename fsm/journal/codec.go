@@ -100,19 +100,91 @@ func differences(span, model []byte) (mask uint64) {
 // expand appends the entries of a compressed block to dst. They must have size bytes. It allocates
 // in proportion to size, whatever the block claims.
 func (c *codec) expand(dst, compressed []byte, size int) ([]byte, error) {
+	outlines, differing, err := c.decode(compressed, size)
+	if err != nil {
+		return nil, err
+	}
+	return rebuild(slices.Grow(dst, size), outlines, differing, size)
+}
+
+// decode undoes S2 for a block whose entries have at most maxSize bytes.
+func (c *codec) decode(compressed []byte, maxSize int) (outlines, differing []byte, err error) {
 	n, err := s2.DecodedLen(compressed)
-	if err != nil || n < 4 || n > maxReduced(size) {
-		return nil, errBlock
+	if err != nil || n < 4 || n > maxReduced(maxSize) {
+		return nil, nil, errBlock
 	}
 	c.reduced, err = s2.Decode(slices.Grow(c.reduced[:0], n)[:n], compressed)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errBlock, err)
+		return nil, nil, fmt.Errorf("%w: %w", errBlock, err)
 	}
 	split := 4 + uint64(binary.LittleEndian.Uint32(c.reduced))
 	if split > uint64(n) {
-		return nil, errBlock
+		return nil, nil, errBlock
 	}
-	return rebuild(slices.Grow(dst, size), c.reduced[4:split], c.reduced[split:], size)
+	return c.reduced[4:split], c.reduced[split:], nil
+}
+
+// expandFirst does the same as expand for the first block in b, without the two lengths that the
+// table has. stored is the block's length in b, or 0 if the block is malformed.
+func (c *codec) expandFirst(dst, b []byte, maxSize int) (_ []byte, stored int) {
+	stored = storedLen(b)
+	outlines, differing, err := c.decode(b[:stored], maxSize)
+	size := 0
+	for rest := outlines; len(rest) >= outlineLen; {
+		n := int(binary.LittleEndian.Uint32(rest))
+		size, rest = size+n, rest[min(len(rest), outlineLen+(n+maskSpan-1)/maskSpan*8):]
+	}
+	if err == nil && size <= maxSize {
+		dst, err = rebuild(slices.Grow(dst, size), outlines, differing, size)
+		if err == nil {
+			return dst, stored
+		}
+	}
+	return nil, 0
+}
+
+// maxStored returns the greatest length of a block that begins with the bytes b, or 0 if no block
+// of at most maxSize bytes of entries begins like that.
+func maxStored(b []byte, maxSize int) int {
+	n, err := s2.DecodedLen(b)
+	if err != nil || n > maxReduced(maxSize) {
+		return 0
+	}
+	return s2.MaxEncodedLen(n)
+}
+
+// storedLen returns the length of the first S2 block in b, or 0 if b has none. S2 has no end mark,
+// so storedLen adds up the block's elements until they have the length that the block announces.
+func storedLen(b []byte) int {
+	left, at := binary.Uvarint(b)
+	for at > 0 && at < len(b) && left > 0 {
+		var element [8]byte
+		copy(element[:], b[at:])
+		word := binary.LittleEndian.Uint64(element[:])
+		size, n := uint64(element[0]>>2)+1, 0
+		switch kind, short := element[0]&3, int(element[0]>>2&7); {
+		case kind == 0 && size > 60: // a literal whose length follows
+			n = int(size - 60)
+			size = word>>8&(1<<(8*n)-1) + 1
+			n += int(size)
+		case kind == 0:
+			n = int(size)
+		case kind > 1: // a copy with an offset of 2 or 4 bytes
+			n = 2 * int(kind-1)
+		case word&0xffe0 != 0 || short < 5: // a short copy or repeat
+			size, n = uint64(short)+4, 1
+		default: // a repeat whose length follows
+			size, n = word>>16&(1<<(8*(short-4))-1)+[...]uint64{4, 1 << 8, 1 << 16}[short-5]+4, short-3
+		}
+		if size > left {
+			return 0
+		}
+		left, at = left-size, at+1+n
+	}
+	if left > 0 || at < 0 || at > len(b) {
+		return 0
+	}
+	return at
 }
 
 // rebuild appends the entries that outlines describe, which must have left bytes in all.

@@ -210,8 +210,8 @@ func TestDamageAnywhereInACompressedSegment(t *testing.T) {
 		j := openCompressing(t, disk)
 		must(t, j.Place(h.end()))
 		scrub(t, j)
-		if len(report.Damage) != len(j.Holes()) {
-			t.Fatalf("byte %d: Check finds %v, the member %v", at, report.Damage, j.Holes())
+		if split := len(j.segments) == 0 || !j.segments[0].compressed(); split != (len(report.Damage) == 1) {
+			t.Fatalf("byte %d: Check finds %v, the member has split the segment: %v", at, report.Damage, split)
 		}
 		fillAll(t, j, h)
 		all, err := j.ReadEntries(0, MaxRead)
@@ -235,8 +235,8 @@ func TestPlaceInADamagedCompressedSegment(t *testing.T) {
 func TestSegmentChangesWhileItIsCompressed(t *testing.T) {
 	h := new(history).grow(100)
 	for name, change := range map[string]func(*Journal) error{
-		"cut":       func(j *Journal) error { return j.Place(h.at(10)) },
-		"set aside": func(j *Journal) error { return j.markDamaged(1, ErrCorrupt) },
+		"cut":   func(j *Journal) error { return j.Place(h.at(10)) },
+		"split": func(j *Journal) error { return j.split(j.segments[0], ErrCorrupt) },
 		"expired": func(j *Journal) error {
 			j.Expire(Beginning{Position: h.at(90)})
 			j.Reclaim(90)

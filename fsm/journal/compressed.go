@@ -74,11 +74,11 @@ func describeCompressed(file vfs.File, h header) (s *segment, unfit, err error) 
 }
 
 // expand reads the block of the open, compressed segment that contains an entry, and the next ones
-// up to about this many bytes. Any failure matches ErrCorrupt.
+// up to about this many bytes.
 func (c *Cursor) expand(s *segment, sequence, about uint64) (_ block, err error) {
 	defer func() {
 		if err != nil {
-			err = fmt.Errorf("%w: entry %d cannot be read: %w", ErrCorrupt, sequence, err)
+			err = damageIf(fmt.Errorf("entry %d cannot be read: %w", sequence, err))
 		}
 	}()
 	err = c.readRows(s, (sequence-s.first)/indexInterval, about)
@@ -143,6 +143,9 @@ func (j *Journal) scanCompressed(file vfs.File, s *segment, through uint64, plai
 			b.from = found.until()
 			fault = j.walk(b, func(pos Position, entry []byte) { grown.add(len(entry), pos.Hash) })
 		}
+		if fault != nil && !errors.Is(fault, ErrCorrupt) {
+			return nil, fault
+		}
 		if fault != nil {
 			found.fault = fault
 			break
@@ -174,7 +177,7 @@ func (j *Journal) writeCompressed(to, from vfs.File, s *segment, check func(bloc
 		}
 		plain, entries, err = j.readEntriesOf(b, r, plain[:0], entries[:0])
 		if err != nil {
-			return 0, fmt.Errorf("%w: after entry %d: %w", ErrCorrupt, b.from.Sequence, err)
+			return 0, damageIf(fmt.Errorf("after entry %d: %w", b.from.Sequence, err))
 		}
 		begin := len(piece)
 		table = appendRow(table, seed, point, at+int64(begin))

@@ -72,19 +72,31 @@ func (j *Journal) Place(at Position) error {
 	if at.Sequence == math.MaxUint64 {
 		return errors.New("place the journal: no entry can follow the last sequence number")
 	}
+	err := j.final("place the journal", func() error { return j.decide(at) })
+	if err != nil {
+		return err
+	}
 	held, err := j.Contains(at)
 	damaged := errors.Is(err, ErrCorrupt)
 	if err != nil && !damaged {
 		return fmt.Errorf("place the journal: %w", err)
 	}
-	return j.place(at, held, damaged)
+	err = j.place(at, held, damaged)
+	if err != nil {
+		return err
+	}
+	err = j.tidy()
+	if err != nil {
+		j.logger.Warn("files that the journal does not need any more stay for now", "error", err)
+	}
+	return nil
 }
 
 // place implements Place. held and damaged say whether the journal held the position a moment ago,
 // or could not be read there.
 func (j *Journal) place(at Position, held, damaged bool) error {
 	return j.change("place the journal", func() error {
-		if held && j.reaches(at.Sequence) { // the scrub may have set that segment aside meanwhile
+		if held && j.reaches(at.Sequence) { // the scrub may have split that segment meanwhile
 			err := j.cut(at)
 			if !errors.Is(err, ErrCorrupt) {
 				return err
@@ -102,8 +114,32 @@ func (j *Journal) reaches(sequence uint64) bool {
 	return sequence == 0 || begins || i > 0 && j.segments[i-1].until().Sequence >= sequence
 }
 
-// change runs do while holding all locks. A failure is final.
+// change runs do as final does, and tells the listener where the journal continues.
 func (j *Journal) change(what string, do func() error) error {
+	return j.final(what, func() error {
+		err := do()
+		if err == nil {
+			j.listener.Placed(j.end.Sequence)
+		}
+		return err
+	})
+}
+
+// final runs do while holding all locks. A failure is final.
+func (j *Journal) final(what string, do func() error) error {
+	j.mending.Lock()
+	defer j.mending.Unlock()
+	return j.exclusively(func() error {
+		if err := do(); err != nil {
+			j.failed = fmt.Errorf("%s: %w", what, err)
+		}
+		return j.failed
+	})
+}
+
+// exclusively runs do while holding all locks, unless the journal has failed. The caller holds
+// mending.
+func (j *Journal) exclusively(do func() error) error {
 	j.writing.Lock()
 	defer j.writing.Unlock()
 	j.syncing.Lock()
@@ -113,12 +149,7 @@ func (j *Journal) change(what string, do func() error) error {
 	if j.failed != nil {
 		return j.failed
 	}
-	if err := do(); err != nil {
-		j.failed = fmt.Errorf("%s: %w", what, err)
-		return j.failed
-	}
-	j.listener.Placed(j.end.Sequence)
-	return nil
+	return do()
 }
 
 // cut ends the journal at a position that it has.
@@ -126,7 +157,7 @@ func (j *Journal) cut(pos Position) error {
 	if pos == j.end && !j.undecided {
 		return nil
 	}
-	if err := j.decide(pos.Sequence); err != nil {
+	if err := j.decide(pos); err != nil {
 		return err
 	}
 	keep := sort.Search(len(j.segments), func(i int) bool { return j.segments[i].first > pos.Sequence })
@@ -192,21 +223,18 @@ func (j *Journal) cutSegment(s *segment, pos Position) error {
 			return err
 		}
 		s.points = found.points
-		j.dropPoints(s.first)
 	}
 	s.count = pos.Sequence - s.first + 1
 	s.size = pos.Bytes - s.start
 	s.after, s.fault = pos.Hash, nil
 	s.synced, s.written = min(s.synced, s.size), min(s.written, headerLen+s.size)
 	s.points = s.points[:(s.count+indexInterval-1)/indexInterval]
+	j.savePoints(s)
 	return s.file.Truncate(int64(headerLen + s.size))
 }
 
 // skip makes the journal continue at a position that it does not have.
 func (j *Journal) skip(at Position, damaged bool) error {
-	if err := j.decide(at.Sequence); err != nil {
-		return err
-	}
 	n := sort.Search(len(j.segments), func(i int) bool { return j.segments[i].until().Sequence >= at.Sequence })
 	switch {
 	case n < len(j.segments) && j.segments[n].first <= at.Sequence:
@@ -228,14 +256,14 @@ func (j *Journal) skip(at Position, damaged bool) error {
 }
 
 // contradict drops segment n, in which an entry does not end at the given position. If the segment
-// is only unreadable, nothing else is dropped. Otherwise everything before it belongs to another
-// history and is dropped too.
+// is only damaged, it is split. Otherwise it belongs to another history, and everything before it
+// is dropped too.
 func (j *Journal) contradict(n int, at Position, damaged bool) error {
 	if err := j.removeFrom(n + 1); err != nil {
 		return err
 	}
 	if damaged {
-		return j.dropDamaged(n, fmt.Errorf("entry %d cannot be read", at.Sequence))
+		return j.splitBefore(j.segments[n].first, at, fmt.Errorf("entry %d cannot be read", at.Sequence))
 	}
 	return j.dropForeign(at.Sequence, fmt.Errorf("entry %d does not end at byte %d with the hash %016x: it belongs to another history",
 		at.Sequence, at.Bytes, at.Hash))

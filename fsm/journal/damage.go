@@ -1,11 +1,22 @@
 package journal
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
 	"slices"
+
+	"github.com/ballastdb/ballast/internal/vfs"
 )
+
+// damageIf makes an error match ErrCorrupt, unless the host is at fault and not the file.
+func damageIf(err error) error {
+	if vfs.IsDamage(err) {
+		return fmt.Errorf("%w: %w", ErrCorrupt, err)
+	}
+	return err
+}
 
 // misplacedFile is a file with a segment's name whose contents do not fit its place.
 type misplacedFile struct {
@@ -14,7 +25,7 @@ type misplacedFile struct {
 }
 
 // decideAt does the same as decide for a caller that holds only writing.
-func (j *Journal) decideAt(at uint64) error {
+func (j *Journal) decideAt(at Position) error {
 	j.mu.RLock()
 	undecided := j.undecided
 	j.mu.RUnlock()
@@ -28,121 +39,111 @@ func (j *Journal) decideAt(at uint64) error {
 	return j.decide(at)
 }
 
-// decide settles what the scan found damaged, once the owner has said that it continues at entry
-// at+1. Damage from there on is a tail torn by a crash: nothing relied on it, and it is removed.
-// Damage before that hit durable data: the segment is set aside, and its hole is filled from other
-// members. The caller holds all locks.
-func (j *Journal) decide(at uint64) error {
+// decide settles what the scan found damaged, once the owner has said where it continues. Damage
+// after that position is a tail torn by a crash: nothing relied on it, and it is removed. Damage
+// before it hit durable data, and the file is split. The caller holds all locks.
+func (j *Journal) decide(at Position) error {
 	if !j.undecided {
 		return nil
 	}
-	for i := len(j.suspects) - 1; i >= 0; i-- {
-		s := j.suspects[i]
-		if s.first > at {
-			if err := removeIfThere(j.fs, j.path(s.first)); err != nil {
-				return err
-			}
-			j.dirty = true
-		} else if err := j.setAside(s.first, s.reason); err != nil {
-			return err
-		}
-	}
-	last := len(j.segments) - 1
-	for i := last; i >= 0; i-- {
-		s := j.segments[i]
+	damaged := slices.Clone(j.suspects)
+	for i, s := range j.segments {
 		switch {
 		case s.fault == nil:
-		case i == last:
+		case s.until().Sequence < at.Sequence:
+			damaged = append(damaged, misplacedFile{s.first, s.fault})
+		case i == len(j.segments)-1:
 			if err := s.file.Truncate(int64(headerLen + s.size)); err != nil {
 				return err
 			}
 			s.fault = nil
-		case s.until().Sequence < at:
-			if err := j.dropDamaged(i, s.fault); err != nil {
-				return err
-			}
 		}
 	}
-	j.suspects, j.undecided = nil, false
-	return nil
-}
-
-// dropDamaged sets segment i aside. The caller holds all locks.
-func (j *Journal) dropDamaged(i int, reason error) error {
-	s := j.segments[i]
-	if s.file != nil {
-		if err := s.file.Close(); err != nil {
+	// The oldest comes first, because its end may replace the next file's damaged header.
+	slices.SortFunc(damaged, func(a, b misplacedFile) int { return cmp.Compare(a.first, b.first) })
+	for _, d := range damaged {
+		var err error
+		switch i := j.indexFrom(d.first); {
+		case i < len(j.segments) && j.segments[i].first == d.first && j.segments[i].fault == nil:
+			// A split has just written this file again.
+		case d.first > at.Sequence:
+			j.dirty = true
+			err = removeIfThere(j.fs, j.path(d.first))
+			j.dropPoints(d.first)
+		default:
+			err = j.splitBefore(d.first, at, d.reason)
+		}
+		if err != nil {
 			return err
 		}
-		s.file = nil
 	}
-	if err := j.setAside(s.first, reason); err != nil {
-		return err
+	j.suspects, j.undecided, j.end = nil, false, Position{}
+	if n := len(j.segments); n > 0 {
+		j.end = j.segments[n-1].until()
 	}
-	j.segments = slices.Delete(slices.Clone(j.segments), i, i+1)
-	j.listener.Changed()
 	return nil
 }
 
-// setAside renames a segment's file, so that it is never served. The file stays for inspection
-// until the hole is filled.
+// setAside renames a segment's file, so that it is no part of the journal. If an earlier file has
+// the new name, the next free number is used.
 func (j *Journal) setAside(first uint64, reason error) error {
-	if err := j.fs.Rename(j.path(first), j.pathOf(first, damagedSuffix)); err != nil && !errors.Is(err, os.ErrNotExist) {
+	_, extra, err := j.list()
+	number := first
+	for slices.Contains(extra, j.pathOf(number, damagedSuffix)) {
+		number++
+	}
+	if err == nil {
+		err = j.fs.Rename(j.path(first), j.pathOf(number, damagedSuffix))
+	}
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("set a damaged segment of the journal aside: %w", err)
 	}
 	j.dropPoints(first)
 	j.dirty = true
-	j.logger.Error("a segment of the journal is damaged: it was set aside, its entries are fetched from other members",
-		"segment", segmentName(first, suffix), "now", j.pathOf(first, damagedSuffix), "reason", reason)
-	j.announce()
+	j.logger.Error("a segment of the journal is damaged: it was set aside, and what is not intact in it is fetched from other members",
+		"segment", segmentName(first, suffix), "now", j.pathOf(number, damagedSuffix), "reason", reason)
 	return nil
 }
 
-// markDamaged sets aside the segment that has an entry. If it was the last one, a new segment
-// continues where it ended.
-func (j *Journal) markDamaged(sequence uint64, reason error) error {
-	j.writing.Lock()
-	defer j.writing.Unlock()
-	j.syncing.Lock()
-	defer j.syncing.Unlock()
+// tidy removes the files that were set aside or partly filled, once no hole is left. Call it only
+// after the owner has said where it continues: before that, a hole at the end cannot be seen.
+func (j *Journal) tidy() error {
+	j.mending.Lock()
+	defer j.mending.Unlock()
 	j.mu.Lock()
-	defer j.mu.Unlock()
-	if j.failed != nil {
-		return j.failed
-	}
-	i, missing := j.segmentOf(sequence, j.beginning.Sequence)
-	if missing != nil {
-		return nil // another caller was faster
-	}
-	if err := j.dropDamaged(i, reason); err != nil {
-		return err
-	}
-	if i < len(j.segments) {
+	idle := !j.filling && !j.undecided && j.failed == nil && len(j.holes()) == 0
+	j.filling = j.filling || idle
+	j.mu.Unlock()
+	if !idle {
 		return nil
 	}
-	_, err := j.beginSegment(j.end)
-	if err != nil && j.failed == nil {
-		j.failed = err // the journal has no end to append to
+	_, extra, err := j.list()
+	if len(extra) > 0 {
+		err = j.fs.SyncDir(j.dir) // the names of the segments that replace them
 	}
+	for _, path := range extra {
+		if err == nil {
+			j.logger.Info("no entry of the journal is missing: a file that was kept for the repair is removed", "file", path)
+			err = removeIfThere(j.fs, path)
+		}
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.filling = false
 	return err
 }
 
 // Distrust sets aside everything before a hole. No member has entries that continue from there, so
 // it belongs to another history.
 func (j *Journal) Distrust(h Hole) error {
-	j.writing.Lock()
-	defer j.writing.Unlock()
-	j.syncing.Lock()
-	defer j.syncing.Unlock()
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	if j.failed != nil {
-		return j.failed
-	}
-	if h.After.Sequence <= j.beginning.Sequence || !slices.Contains(j.holes(), h) {
-		return fmt.Errorf("%w: nothing before entry %d is distrusted", ErrReplaced, h.After.Sequence+1)
-	}
-	return j.dropForeign(h.After.Sequence, fmt.Errorf("what follows entry %d elsewhere does not follow it here", h.After.Sequence))
+	j.mending.Lock()
+	defer j.mending.Unlock()
+	return j.exclusively(func() error {
+		if h.After.Sequence <= j.beginning.Sequence || !slices.Contains(j.holes(), h) {
+			return fmt.Errorf("%w: nothing before entry %d is distrusted", ErrReplaced, h.After.Sequence+1)
+		}
+		return j.dropForeign(h.After.Sequence, fmt.Errorf("what follows entry %d elsewhere does not follow it here", h.After.Sequence))
+	})
 }
 
 // dropForeign sets aside all segments that begin at or before an entry. It starts with the oldest,
@@ -150,9 +151,13 @@ func (j *Journal) Distrust(h Hole) error {
 // locks.
 func (j *Journal) dropForeign(until uint64, reason error) error {
 	for len(j.segments) > 0 && j.segments[0].first <= until {
-		if err := j.dropDamaged(0, reason); err != nil {
+		s := j.segments[0]
+		if err := errors.Join(s.rest(), j.setAside(s.first, reason)); err != nil {
 			return err
 		}
+		j.segments = slices.Clone(j.segments[1:])
+		j.listener.Changed()
+		j.announce()
 	}
 	return nil
 }

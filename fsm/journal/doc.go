@@ -13,7 +13,7 @@
 // part of the journal that it names durable.
 //
 // The journal may have holes: after restoring another member's snapshot whose journal is longer
-// (Place), and where a segment was found damaged. A hole is the gap between the end of one segment
+// (Place), and where a block was found damaged. A hole is the gap between the end of one segment
 // and the header of the next, so it needs no other record. Fill fills it from other members'
 // journals, at low priority.
 //

@@ -25,11 +25,12 @@ type Filler struct {
 	segments []*segment // the last one is open for writing, the others are finished
 	// finishing receives the result of finishing the last full file. nil: that is not under way.
 	finishing chan error
+	arrival   *arrival // nil: no file is being received
 }
 
 // Fill starts filling a hole, or resumes the work of an earlier Filler, even from an earlier run.
-// It fails with ErrReplaced if there is no such hole, and with ErrFilling if one is being filled
-// already.
+// h may also be the last part of a hole, because the hole's end proves that part too. Fill fails
+// with ErrReplaced if there is no such hole, and with ErrFilling if one is being filled already.
 func (j *Journal) Fill(h Hole) (*Filler, error) {
 	j.mu.Lock()
 	switch {
@@ -39,7 +40,7 @@ func (j *Journal) Fill(h Hole) (*Filler, error) {
 	case j.failed != nil:
 		j.mu.Unlock()
 		return nil, j.failed
-	case !slices.Contains(j.holes(), h):
+	case !slices.ContainsFunc(j.holes(), h.ends):
 		j.mu.Unlock()
 		return nil, fmt.Errorf("%w: no hole from entry %d to %d", ErrReplaced, h.After.Sequence+1, h.Until.Sequence)
 	}
@@ -130,6 +131,10 @@ func (f *Filler) beyond(at Position) bool {
 // then after the last one that did. It fails with ErrForeign if they reach the hole's end and are
 // not the missing ones; everything is then dropped.
 func (f *Filler) Write(entries []byte) error {
+	err := f.dropArrival()
+	if err != nil {
+		return err
+	}
 	for len(entries) > 0 {
 		n, err := f.writeSome(entries)
 		if err != nil {
@@ -233,7 +238,9 @@ func (f *Filler) awaitFinishing() (err error) {
 // finish makes a file durable and closes it.
 func (f *Filler) finish(s *segment) error {
 	settle := (*segment).settle
-	if f.j.mayCompress() {
+	if s.compressed() {
+		settle = f.keep
+	} else if f.j.mayCompress() {
 		settle = f.compress
 	}
 	if err := settle(s); err != nil {
@@ -256,7 +263,8 @@ func (f *Filler) Discard() error {
 	return err
 }
 
-// Close stops filling. The next Filler resumes from what is here.
+// Close stops filling. The next Filler resumes from what is here. If no hole is left, Close removes
+// the files that were set aside.
 func (f *Filler) Close() error {
 	err := f.awaitFinishing()
 	if err != nil { // after a failed sync, what can be read may not be on the disk
@@ -264,13 +272,13 @@ func (f *Filler) Close() error {
 	}
 	err = errors.Join(err, f.closeFile())
 	f.j.mu.Lock()
-	defer f.j.mu.Unlock()
 	f.j.filling = false
-	return err
+	f.j.mu.Unlock()
+	return errors.Join(err, f.j.tidy())
 }
 
 func (f *Filler) closeFile() error {
-	err := f.awaitFinishing()
+	err := errors.Join(f.awaitFinishing(), f.dropArrival())
 	n := len(f.segments)
 	if n == 0 || f.segments[n-1].file == nil {
 		return err

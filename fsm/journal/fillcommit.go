@@ -3,7 +3,6 @@ package journal
 import (
 	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
 )
 
@@ -31,7 +30,7 @@ func (f *Filler) Commit() error {
 	if err := f.j.fs.SyncDir(f.j.dir); err != nil {
 		return fmt.Errorf("sync the journal's directory: %w", err)
 	}
-	return f.j.forgetDamaged()
+	return nil
 }
 
 // insert adds a durable file as a segment to the hole that ends at until.
@@ -51,7 +50,7 @@ func (j *Journal) insert(s *segment, path string, until Position) error {
 	from := s.from()
 	// The entries before it are not needed any more.
 	expired := after.Sequence <= from.Sequence && from.Sequence <= j.beginning.Sequence
-	if i < 0 || after != from && !expired {
+	if i < 0 || after.Sequence >= from.Sequence && after != from && !expired {
 		return fmt.Errorf("%w: there is no hole from entry %d to %d any more", ErrReplaced, s.first, until.Sequence)
 	}
 	if err := j.fs.Rename(path, j.path(s.first)); err != nil {
@@ -60,28 +59,5 @@ func (j *Journal) insert(s *segment, path string, until Position) error {
 	j.dirty = true
 	j.segments = slices.Insert(slices.Clone(j.segments), i, s)
 	j.listener.Changed()
-	return nil
-}
-
-// forgetDamaged removes the files that were set aside, once their holes are filled.
-func (j *Journal) forgetDamaged() error {
-	_, extra, err := j.list()
-	if err != nil {
-		return err
-	}
-	holes, beginning := j.Holes(), j.Beginning().Position
-	for _, path := range extra {
-		name := filepath.Base(path)
-		first, ending, _ := parseName(name)
-		if ending != damagedSuffix || slices.ContainsFunc(holes, func(h Hole) bool {
-			return h.has(first) || h.After == beginning && first <= beginning.Sequence
-		}) {
-			continue
-		}
-		if err := removeIfThere(j.fs, path); err != nil {
-			return err
-		}
-		j.logger.Info("the entries of a damaged segment of the journal are back: the file that was set aside is removed", "file", name)
-	}
 	return nil
 }

@@ -28,6 +28,11 @@ func (h Hole) has(sequence uint64) bool {
 	return h.After.Sequence < sequence && sequence <= h.Until.Sequence
 }
 
+// ends reports whether h is a whole hole, or its last part.
+func (h Hole) ends(whole Hole) bool {
+	return h == whole || h.Until == whole.Until && whole.has(h.After.Sequence) && h.After.Sequence < h.Until.Sequence
+}
+
 // MissingError names the hole that an entry lies in. It matches ErrMissing.
 type MissingError struct{ Hole Hole }
 

@@ -175,7 +175,13 @@ func TestDamageIsSetAside(t *testing.T) {
 		catchUp(t, j, h)
 		must(t, j.Sync())
 		s := j.segments[len(j.segments)/2]
-		want := Hole{After: s.from(), Until: s.until()}
+		mended := func(j *Journal) bool {
+			holes := j.Holes()
+			if name == "the header" {
+				return len(holes) == 0
+			}
+			return len(holes) == 1 && holes[0].After.Sequence >= s.first && holes[0].Until == s.until()
+		}
 		must(t, j.Close())
 
 		scrubbed := fsys.Clone()
@@ -185,11 +191,11 @@ func TestDamageIsSetAside(t *testing.T) {
 		if name == "an entry" {
 			scrub(t, j) // who opens a journal looks at the ends of its segments only
 		}
-		if holes := j.Holes(); len(holes) != 1 || holes[0] != want {
-			t.Fatalf("%s: the holes are %+v, want %+v", name, holes, want)
+		if !mended(j) {
+			t.Fatalf("%s: the holes are %+v", name, j.Holes())
 		}
 		checkHeld(t, j, h)
-		if left := damaged(t, fsys); len(left) != 1 {
+		if left := damaged(t, fsys); len(left) != len(j.Holes()) {
 			t.Errorf("%s: set aside is %q", name, left)
 		}
 		fillAll(t, j, h)
@@ -201,16 +207,13 @@ func TestDamageIsSetAside(t *testing.T) {
 		j = open(t, scrubbed, "/journal")
 		must(t, j.Place(h.end()))
 		damage(scrubbed.Bytes("/journal/" + segmentName(s.first, suffix)))
-		if name == "the header" {
-			continue // only read at open
-		}
 		next, err := j.Verify(t.Context(), 0, noPace)
 		if !errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), segmentName(s.first, suffix)) ||
-			!strings.Contains(err.Error(), "entry ") {
+			!strings.Contains(err.Error(), "entry ") && name != "the header" {
 			t.Fatalf("%s: verified: %v, want ErrCorrupt, segment and entry", name, err)
 		}
-		if holes := j.Holes(); next != want.Until.Sequence || len(holes) != 1 || holes[0] != want {
-			t.Fatalf("%s: verified to %d, the holes are %+v, want %+v", name, next, holes, want)
+		if next != s.until().Sequence || !mended(j) {
+			t.Fatalf("%s: verified to %d, the holes are %+v", name, next, j.Holes())
 		}
 		if next, err = j.Verify(t.Context(), next, noPace); err != nil || next != 300 {
 			t.Errorf("%s: verified on to %d: %v", name, next, err)
@@ -225,7 +228,8 @@ func TestDamageIsSetAside(t *testing.T) {
 func TestPlacedWhereTheScrubCondemns(t *testing.T) {
 	h, damage := new(history).grow(300), errors.New("found by the scrub")
 	for _, held := range []uint64{20, 150, 295} {
-		j := open(t, vfs.NewMem(), "/journal")
+		fsys := vfs.NewMem()
+		j := open(t, fsys, "/journal")
 		catchUp(t, j, h)
 		if holds, err := j.Contains(h.at(held)); err != nil || !holds {
 			t.Fatalf("entry %d is not held: %v", held, err)
@@ -233,7 +237,8 @@ func TestPlacedWhereTheScrubCondemns(t *testing.T) {
 		i, err := j.segmentOf(held, 0)
 		must(t, err)
 		before := j.segments[i].from()
-		must(t, j.markDamaged(held, damage))
+		must(t, fsys.Remove(j.path(before.Sequence+1)))
+		must(t, j.split(j.segments[i], damage))
 		must(t, j.place(h.at(held), true, false))
 		if end, holes := j.End(), j.Holes(); end != h.at(held) || len(holes) != 1 || holes[0] != (Hole{After: before, Until: h.at(held)}) {
 			t.Fatalf("entry %d: the journal ends at %+v with the holes %+v, want one from %+v to the end", held, end, holes, before)

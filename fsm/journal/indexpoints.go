@@ -13,8 +13,8 @@ import (
 )
 
 // A segment's index points say where every indexInterval-th entry begins. The newest segment keeps
-// them in memory. A full, plain segment has them in a file in Config.Marks, so that memory does not
-// grow with history:
+// them in memory, and each Sync saves them. A full, plain segment has them only in a file in
+// Config.Marks, so that memory does not grow with history:
 //
 //	point | point | ...
 //	point: offset 8 | hash before 16 | CRC-32C 4, over the segment's header and these fields
@@ -75,6 +75,9 @@ func (j *Journal) openPoints() {
 	for _, s := range j.segments {
 		here[segmentName(s.first, pointsSuffix)] = !s.compressed()
 	}
+	for _, s := range j.suspects {
+		here[segmentName(s.first, pointsSuffix)] = true
+	}
 	for _, name := range names {
 		if !here[name] {
 			// It may stay, because it is never read.
@@ -83,7 +86,7 @@ func (j *Journal) openPoints() {
 	}
 }
 
-// savePoints writes the index points of a full segment to their file. If that fails, they are found
+// savePoints writes the index points of a segment to their file. If that fails, they are found
 // again when needed.
 func (j *Journal) savePoints(s *segment) {
 	if j.pointsDir == "" || len(s.points) == 0 {
@@ -96,8 +99,9 @@ func (j *Journal) savePoints(s *segment) {
 	}
 }
 
+// writePoints writes over the old file, so that a crash leaves the points that have not changed.
 func (j *Journal) writePoints(s *segment) error {
-	f, err := j.fs.OpenFile(j.pointsPath(s.first), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	f, err := j.fs.OpenFile(j.pointsPath(s.first), os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
 		return err
 	}
@@ -108,7 +112,7 @@ func (j *Journal) writePoints(s *segment) error {
 			return errors.Join(err, f.Close())
 		}
 	}
-	return errors.Join(w.Flush(), f.Close())
+	return errors.Join(w.Flush(), f.Truncate(int64(len(s.points)*indexPointLen)), f.Close())
 }
 
 // dropPoints deletes the index points of a segment that changes or is removed.

@@ -76,7 +76,7 @@ type Config struct {
 var (
 	// ErrNotFound: the journal has no entry with that sequence number.
 	ErrNotFound = errors.New("no such entry in the journal")
-	// ErrCorrupt: the journal does not contain what was appended.
+	// ErrCorrupt: the journal does not contain what was appended, or the disk cannot read it.
 	ErrCorrupt = errors.New("corrupt journal")
 	// ErrReplaced: the journal was cut or replaced while it was being read.
 	ErrReplaced = errors.New("journal was replaced while being read")
@@ -102,6 +102,7 @@ type Journal struct {
 
 	// Take these locks in this order. To change the list of segments, hold writing and mu. To
 	// remove a segment, hold syncing too.
+	mending sync.Mutex // one split, cut, or removal of damaged files at a time
 	writing sync.Mutex // one append or change of the segments at a time
 	syncing sync.Mutex // one Sync, or removal of a segment, at a time
 
@@ -136,7 +137,7 @@ func Open(c Config) (*Journal, error) {
 		return nil, err
 	}
 	j.openPoints()
-	if err := errors.Join(j.removeDrafts(), j.tidy()); err != nil {
+	if err := j.removeDrafts(); err != nil {
 		return nil, errors.Join(fmt.Errorf("open journal %s: %w", j.dir, err), j.Close())
 	}
 	return j, nil
@@ -184,18 +185,21 @@ func (j *Journal) Sync() error {
 		size uint64
 	}
 	var targets []target
+	var newest segment
 	j.mu.Lock()
 	err, dirty := j.failed, j.dirty
 	j.dirty = false // a later change of a name sets it again
 	for _, s := range j.segments {
 		if s.synced < s.size {
 			targets = append(targets, target{s, s.size})
+			newest = *s
 		}
 	}
 	j.mu.Unlock()
 	if err != nil {
 		return err
 	}
+	j.savePoints(&newest) // without them, no entry after a damaged one could be checked
 	for _, t := range targets {
 		if err := j.syncSegment(t.s); err != nil {
 			return j.fail(fmt.Errorf("sync the journal: %w", err))

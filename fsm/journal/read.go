@@ -14,11 +14,11 @@ import (
 // Cursor reads entries. It keeps the last file open, so it must be closed. One goroutine may use it
 // at a time.
 type Cursor struct {
-	j     *Journal
-	file  vfs.File
-	first uint64 // first entry of the open file
-	cuts  uint64 // the journal's cuts when the file was opened
-	keeps bool   // see KeepingCursor
+	j       *Journal
+	file    vfs.File
+	segment *segment // of the open file
+	cuts    uint64   // the journal's cuts when the file was opened
+	keeps   bool     // see KeepingCursor
 
 	// buf has the open file from the offset bufAt on. last is the offset of the last block, or 0.
 	buf         []byte
@@ -119,9 +119,9 @@ func (c *Cursor) blocks(sequence, about uint64) (block, error) {
 		return b, errors.Join(c.j.unchanged(c.cuts), err)
 	}
 	if n := about / max(b.to.Bytes-b.from.Bytes, 1); n > 1 {
-		cuts := c.cuts
+		cuts, opened := c.cuts, c.segment
 		now, last, err := c.locate(min(b.from.Sequence+n*indexInterval, s.until().Sequence))
-		if err != nil || c.cuts != cuts || now.compressed() || last.to.Bytes-b.from.Bytes >= 2*about {
+		if err != nil || c.cuts != cuts || c.segment != opened || now.compressed() || last.to.Bytes-b.from.Bytes >= 2*about {
 			return c.block(sequence)
 		}
 		b.to = last.to
@@ -129,7 +129,7 @@ func (c *Cursor) blocks(sequence, about uint64) (block, error) {
 	offset := int64(headerLen + b.from.Bytes - s.start)
 	end := offset + int64(b.to.Bytes-b.from.Bytes)
 	if b.data, err = c.readBlock(offset, end); err != nil && !errors.Is(err, io.EOF) {
-		return block{}, fmt.Errorf("%w: entry %d cannot be read: %w", ErrCorrupt, sequence, err)
+		return block{}, damageIf(fmt.Errorf("entry %d cannot be read: %w", sequence, err))
 	} else if err != nil {
 		err = fmt.Errorf("%w: entry %d: the segment ends at less than %d bytes", ErrCorrupt, sequence, end)
 		return block{}, errors.Join(c.j.unchanged(c.cuts), err)
@@ -186,15 +186,15 @@ func (c *Cursor) open(sequence uint64) (s segment, b block, err error) {
 		return s, b, err
 	}
 	s = *j.segments[i]
-	if c.file == nil || c.first != s.first || c.cuts != j.cuts || c.stored != s.stored {
+	if c.file == nil || c.segment != j.segments[i] || c.cuts != j.cuts || c.stored != s.stored {
 		if err := c.closeFile(); err != nil {
 			return s, b, err
 		}
 		f, err := j.fs.OpenFile(j.path(s.first), os.O_RDONLY, 0)
 		if err != nil {
-			return s, b, err
+			return s, b, damageIf(err)
 		}
-		c.file, c.first, c.cuts = f, s.first, j.cuts
+		c.file, c.segment, c.cuts = f, j.segments[i], j.cuts
 		c.stored, c.seed = s.stored, pointsSeed(s.from())
 	}
 	if s.points != nil {

@@ -63,15 +63,6 @@ func (j *Journal) scan(whole bool) error {
 	return nil
 }
 
-// removeExtra removes files that belonged to holes, once there are no holes.
-func (j *Journal) removeExtra() error {
-	_, extra, err := j.list()
-	for _, path := range extra {
-		err = errors.Join(err, j.fs.Remove(path))
-	}
-	return err
-}
-
 // list returns the first sequence numbers of the segments' files, in order, and the paths of files
 // that belong to holes. It creates the directory if there is none.
 func (j *Journal) list() (firsts []uint64, extra []string, err error) {
@@ -100,13 +91,16 @@ func (j *Journal) list() (firsts []uint64, extra []string, err error) {
 	return firsts, extra, nil
 }
 
+// endLen is how many of a segment's last bytes Format.Ends gets at least.
+const endLen = 8
+
 // segmentBounds is what the first and the last bytes of a segment's file say.
 type segmentBounds struct {
 	first uint64 // from the file's name
 	from  Position
 	unfit error  // why it is not a valid segment
 	size  uint64 // total length of its entries
-	last  [8]byte
+	last  [endLen]byte
 
 	compressed *segment // nil: the file is plain
 }
@@ -140,7 +134,7 @@ func (j *Journal) readEndsOf(path string, first uint64) (e segmentBounds, err er
 	if e.size = uint64(size) - headerLen; err != nil || e.size < uint64(len(e.last)) {
 		return e, err
 	}
-	_, err = f.ReadAt(e.last[:], size-int64(len(e.last)))
+	_, err = tolerantFile{f}.ReadAt(e.last[:], size-int64(len(e.last)))
 	return e, err
 }
 
@@ -173,7 +167,7 @@ func (j *Journal) scanSegment(e *segmentBounds, trusted bool, next *segmentBound
 		s.count, s.size, s.after = next.from.Sequence-e.from.Sequence, e.size, next.from.Hash
 	}
 	if err != nil {
-		return fmt.Errorf("read %s: %w (once it is moved away, its entries are fetched from other members)", j.path(e.first), err)
+		return fmt.Errorf("read %s: %w", j.path(e.first), err)
 	}
 	if n := len(j.segments); n > 0 {
 		if err := j.segments[n-1].rest(); err != nil {
@@ -202,7 +196,7 @@ func (j *Journal) openSegment(path string, e *segmentBounds) (*segment, error) {
 func (j *Journal) scanFile(file vfs.File, e *segmentBounds) (*segment, error) {
 	if e.compressed == nil {
 		s := newSegment(e.from)
-		return s, j.scanEntries(bufio.NewReaderSize(io.NewSectionReader(file, headerLen, int64(e.size)), scanBuffer), s)
+		return s, j.scanEntries(bufio.NewReaderSize(io.NewSectionReader(tolerantFile{file}, headerLen, int64(e.size)), scanBuffer), s)
 	}
 	s, err := j.scanCompressed(file, e.compressed, e.compressed.until().Sequence, io.Discard)
 	if err != nil {
@@ -230,6 +224,7 @@ func (s *segment) settle() error {
 
 // readHeader returns where a segment begins, and for a compressed one also where it ends.
 func readHeader(file vfs.File, first uint64) (segmentBounds, error) {
+	file = tolerantFile{file}
 	b := make([]byte, headerLen)
 	n, err := file.ReadAt(b, 0)
 	if err != nil && !errors.Is(err, io.EOF) {

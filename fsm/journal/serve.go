@@ -1,6 +1,10 @@
 package journal
 
-import "errors"
+import (
+	"bytes"
+	"errors"
+	"path/filepath"
+)
 
 // MaxRead is the largest number of bytes that ReadEntries returns.
 const MaxRead = 4 << 20
@@ -32,11 +36,102 @@ func (c *Cursor) Following(after uint64, maxBytes int) ([]byte, error) {
 // MaxPiece is the largest number of bytes that Send passes on at once.
 const MaxPiece = 512 << 10
 
-// Send passes on what ReadEntries would return without its limit of MaxRead, in pieces of whole
-// entries. send may keep them. The entries are plain, however their segment stores them.
-func (j *Journal) Send(after uint64, maxBytes int, send func(entries []byte) error) (err error) {
-	c := j.Cursor()
+// Request says what Send should send.
+type Request struct {
+	// After is the position before the first entry. If only its sequence number is known, files
+	// that were set aside are of no use.
+	After Position
+	// MaxBytes limits the entries, but at least one is sent.
+	MaxBytes int
+	// FilesThrough asks for the file of a compressed segment instead of entries, if the segment
+	// begins right after After and ends at or before this entry. 0: entries only.
+	FilesThrough uint64
+}
+
+// Piece is what Send passes on at once.
+type Piece struct {
+	// Data is whole, checked entries if FileSize is 0. Otherwise it is the part of a compressed
+	// segment's file that begins at Offset, and only the receiver checks it.
+	Data             []byte
+	Offset, FileSize uint64
+}
+
+// Send passes on a part of the journal for another member's Filler. send may keep the pieces. If
+// the first entry lies in a hole, Send looks for it in the files that were set aside. It fails like
+// ReadEntries.
+func (j *Journal) Send(r Request, send func(Piece) error) (err error) {
+	c, after := j.Cursor(), r.After.Sequence
 	defer func() { err = errors.Join(err, c.Close()) }()
+	s, _, err := c.open(after + 1)
+	switch until := s.until(); {
+	case errors.Is(err, ErrMissing):
+		return j.sendSetAside(r, err, send)
+	case err != nil || r.FilesThrough == 0:
+	case s.compressed() && s.first == after+1 && until.Sequence <= r.FilesThrough:
+		return c.sendFile(&s, send)
+	case r.After.Bytes < until.Bytes: // so that the next request begins with a segment
+		r.MaxBytes = int(min(uint64(r.MaxBytes), until.Bytes-r.After.Bytes))
+	}
+	return c.sendEntries(after, r.MaxBytes, send)
+}
+
+// sendFile passes on the open file of a compressed segment.
+func (c *Cursor) sendFile(s *segment, send func(Piece) error) error {
+	size := s.stored
+	for at := uint64(0); at < size; at += MaxPiece {
+		part := make([]byte, min(MaxPiece, size-at))
+		_, err := tolerantFile{c.file}.ReadAt(part, int64(at))
+		if err != nil {
+			return c.j.report(s.first, damageIf(err))
+		}
+		err = send(Piece{Data: part, Offset: at, FileSize: size})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// sendSetAside passes on the entries of the first file that was set aside and has the next entry.
+// If there is none, it returns missing.
+func (j *Journal) sendSetAside(r Request, missing error, send func(Piece) error) error {
+	_, extra, err := j.list()
+	for _, path := range extra {
+		first, ending, _ := parseName(filepath.Base(path))
+		if ending != damagedSuffix {
+			continue
+		}
+		sent, failed := j.sendRemains(path, first, r, send)
+		if sent {
+			return failed
+		}
+		err = errors.Join(err, failed)
+	}
+	return errors.Join(missing, err)
+}
+
+// sendRemains passes on intact entries of one file, and reports whether there were any.
+func (j *Journal) sendRemains(path string, first uint64, r Request, send func(Piece) error) (sent bool, err error) {
+	file, err := j.openRemains(path, first)
+	if err != nil {
+		return false, err
+	}
+	defer file.close()
+	for at, left := r.After, max(r.MaxBytes, 1); left > 0 && err == nil; sent = true {
+		var entries []byte
+		entries, at, err = file.following(at, uint64(left))
+		if len(entries) == 0 || len(entries) > left && sent {
+			break
+		}
+		left -= len(entries)
+		err = send(Piece{Data: bytes.Clone(entries)})
+	}
+	return sent, err
+}
+
+// sendEntries passes on what ReadEntries would return without its limit of MaxRead.
+func (c *Cursor) sendEntries(after uint64, maxBytes int, send func(Piece) error) error {
+	j := c.j
 	for left := maxBytes; after != j.End().Sequence; {
 		entries, until, err := c.following(after, min(left, MaxPiece))
 		if err != nil {
@@ -47,7 +142,7 @@ func (j *Journal) Send(after uint64, maxBytes int, send func(entries []byte) err
 		}
 		after = until
 		left -= len(entries)
-		err = send(entries)
+		err = send(Piece{Data: entries})
 		if err != nil || left <= 0 {
 			return err
 		}

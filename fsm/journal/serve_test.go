@@ -26,7 +26,8 @@ func TestSendKeepsItsLimitsAndTakesFewReads(t *testing.T) {
 		want = append(want, h.entry(sequence)...)
 	}
 	reads.Store(0)
-	must(t, j.Send(after, len(want)+1, func(entries []byte) error {
+	must(t, j.Send(Request{After: h.at(after), MaxBytes: len(want) + 1}, func(p Piece) error {
+		entries := p.Data
 		if len(entries) > MaxPiece {
 			t.Errorf("a piece of %d bytes", len(entries))
 		}

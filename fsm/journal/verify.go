@@ -5,16 +5,24 @@ import (
 	"errors"
 	"fmt"
 	"os"
+
+	"github.com/ballastdb/ballast/internal/vfs"
 )
 
 // Verify reads the journal again, beginning with entry from+1, and checks the chain until the end
-// or the first damage. It starts with entries that readers found damaged. It sets a damaged segment
-// aside, which leaves a hole, and returns ErrCorrupt with the names of the segment and the entry.
+// or the first damage. It starts with entries that readers found damaged. It splits a damaged
+// segment, which leaves a hole for each damaged block, and returns ErrCorrupt with the names of the
+// segment and the entry. Any other error changes nothing.
 //
 // next is where to continue; it is the journal's end if nothing is left. Verify calls pace with the
 // number of bytes just read. pace may wait, and its error ends Verify. Verify may run beside
 // everything else.
 func (j *Journal) Verify(ctx context.Context, from uint64, pace func(ctx context.Context, bytes int) error) (next uint64, err error) {
+	defer func() {
+		if errors.Is(err, ErrCorrupt) { // damage that hit no entry leaves no hole
+			err = errors.Join(err, j.tidy())
+		}
+	}()
 	if sequence := j.reported.Swap(0); sequence > 0 {
 		if _, err := j.damagedAfter(sequence-1, fmt.Errorf("%w: entry %d could not be read", ErrCorrupt, sequence)); err != nil {
 			return from, err
@@ -26,6 +34,7 @@ func (j *Journal) Verify(ctx context.Context, from uint64, pace func(ctx context
 }
 
 func (c *Cursor) verify(ctx context.Context, at uint64, pace func(context.Context, int) error) (uint64, error) {
+	var checked *segment
 	for at < c.j.End().Sequence {
 		if err := ctx.Err(); err != nil {
 			return at, err
@@ -33,6 +42,9 @@ func (c *Cursor) verify(ctx context.Context, at uint64, pace func(context.Contex
 		b, err := c.block(at + 1)
 		if err == nil {
 			err = c.j.walk(b, func(Position, []byte) {})
+		}
+		if err == nil && c.segment != checked {
+			checked, err = c.segment, checkEnds(c.file, c.segment)
 		}
 		var missing *MissingError
 		var expired *ExpiredError
@@ -45,7 +57,7 @@ func (c *Cursor) verify(ctx context.Context, at uint64, pace func(context.Contex
 			continue
 		case errors.Is(err, ErrReplaced), errors.Is(err, ErrNotFound):
 			return at, nil // the part that was cut will be written again
-		case errors.Is(err, ErrCorrupt), errors.Is(err, os.ErrNotExist):
+		case errors.Is(err, ErrCorrupt):
 			return c.j.damagedAfter(at, err)
 		case err != nil:
 			return at, err
@@ -66,38 +78,60 @@ func (j *Journal) report(sequence uint64, err error) error {
 	return err
 }
 
-// damagedAfter sets aside the segment that contains entry at+1, unless the segment turns out to be
+// checkEnds checks what a start reads of a segment besides its entries: the header, and the last
+// row of a compressed file.
+func checkEnds(file vfs.File, s *segment) error {
+	e, err := readHeader(file, s.first)
+	switch {
+	case err != nil:
+		return err
+	case e.unfit != nil:
+		return damageIf(e.unfit)
+	case e.from != s.from():
+		return fmt.Errorf("%w: its header names another beginning", ErrCorrupt)
+	}
+	return nil
+}
+
+// damagedAfter splits the segment that contains entry at+1, unless the segment turns out to be
 // valid. next is then the segment's last entry.
 func (j *Journal) damagedAfter(at uint64, reason error) (next uint64, err error) {
+	j.mending.Lock()
+	defer j.mending.Unlock()
 	j.mu.RLock()
 	i, gone := j.segmentOf(at+1, j.beginning.Sequence)
 	if gone != nil {
 		j.mu.RUnlock()
 		return at, nil
 	}
-	s := *j.segments[i]
+	s, copied := j.segments[i], *j.segments[i]
 	j.mu.RUnlock()
-	if j.isIntact(&s) {
-		return at, nil
+	err = j.recheck(&copied)
+	if !errors.Is(err, ErrCorrupt) {
+		return at, err
 	}
 	reason = fmt.Errorf("segment %s: %w", segmentName(s.first, suffix), reason)
-	return s.until().Sequence, errors.Join(reason, j.markDamaged(at+1, reason))
+	return copied.until().Sequence, errors.Join(reason, j.split(s, reason))
 }
 
-// isIntact reports whether a segment is valid. It reads the whole segment without its index points,
-// because the index points may be what is damaged.
-func (j *Journal) isIntact(s *segment) bool {
+// recheck fails with ErrCorrupt if a segment is damaged. It reads the whole segment without its
+// index points, because the index points may be what is damaged.
+func (j *Journal) recheck(s *segment) error {
 	f, err := j.fs.OpenFile(j.path(s.first), os.O_RDONLY, 0)
 	if err != nil {
-		return false
+		return damageIf(err)
 	}
 	defer f.Close()
-	found, err := j.readAgain(s, f)
-	if err != nil || found.fault != nil {
-		return false
+	err = checkEnds(f, s)
+	if err != nil {
+		return err
 	}
-	if s.points == nil {
+	found, err := j.readAgain(s, f)
+	if err != nil {
+		return err
+	}
+	if found.fault == nil && s.points == nil {
 		j.savePoints(found)
 	}
-	return true
+	return found.fault
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/ballastdb/ballast/fsm"
+	"github.com/ballastdb/ballast/fsm/journal"
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/status"
@@ -26,7 +27,7 @@ type BackfillConfig struct {
 	Servers func() []raft.Server
 	Leader  func() raft.ServerID
 	Members interface {
-		FetchJournal(ctx context.Context, from raft.Server, after uint64, maxBytes int, got func([]byte) error) error
+		FetchJournal(ctx context.Context, from raft.Server, r transport.JournalRequest, got func(transport.JournalPiece) error) error
 		SearchHistory(ctx context.Context, id raft.ServerID, address raft.ServerAddress, ids [][]byte, through uint64) ([][]byte, error)
 	}
 	// Room returns nil if data from other members may be written.
@@ -71,8 +72,11 @@ func (bf *Backfill) journalSources() []repair.Source {
 }
 
 func (bf *Backfill) journalSource(m raft.Server) repair.Source {
-	return repair.Source{Name: string(m.ID), Fetch: func(ctx context.Context, after uint64, maxBytes int, got func([]byte) error) error {
-		return bf.cfg.Members.FetchJournal(ctx, m, after, maxBytes, got)
+	return repair.Source{Name: string(m.ID), Fetch: func(ctx context.Context, r journal.Request, got func(journal.Piece) error) error {
+		request := transport.JournalRequest{
+			Sequence: r.After.Sequence, Bytes: r.After.Bytes, Hash: r.After.Hash, MaxBytes: r.MaxBytes, FilesThrough: r.FilesThrough,
+		}
+		return bf.cfg.Members.FetchJournal(ctx, m, request, func(p transport.JournalPiece) error { return got(journal.Piece(p)) })
 	}}
 }
 
@@ -80,8 +84,11 @@ func (bf *Backfill) journalSource(m raft.Server) repair.Source {
 type JournalServer struct{ Machine *fsm.FSM }
 
 // SendJournal implements transport.Journal.
-func (s JournalServer) SendJournal(after uint64, maxBytes int, send func([]byte) error) error {
-	err := s.Machine.SendJournal(after, maxBytes, send)
+func (s JournalServer) SendJournal(r transport.JournalRequest, send func(transport.JournalPiece) error) error {
+	request := journal.Request{
+		After: journal.Position{Sequence: r.Sequence, Bytes: r.Bytes, Hash: r.Hash}, MaxBytes: r.MaxBytes, FilesThrough: r.FilesThrough,
+	}
+	err := s.Machine.SendJournal(request, func(p journal.Piece) error { return send(transport.JournalPiece(p)) })
 	if errors.Is(err, fsm.ErrMissing) || errors.Is(err, fsm.ErrExpired) || errors.Is(err, fsm.ErrUnknownEntry) {
 		err = fmt.Errorf("%w: %w", transport.ErrNotHere, err)
 	}

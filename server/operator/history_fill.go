@@ -20,7 +20,7 @@ import (
 type HistoryConfig struct {
 	Machine *fsm.FSM
 	// Import fills this member's holes: see repair.Backfill.Import.
-	Import func(ctx context.Context, next func() (start uint64, entries []byte, err error)) error
+	Import func(ctx context.Context, next func() (from journal.Position, entries []byte, err error)) error
 	// Holes asks another member what it lacks.
 	Holes func(ctx context.Context, member roster.Member) (*ballastv1.ListHistoryHolesResponse, error)
 	// AcceptLoss commits a new beginning of the journal.
@@ -67,7 +67,7 @@ func (s *HistoryService) holes() *ballastv1.ListHistoryHolesResponse {
 
 // FillHistory implements ballastv1.HistoryServiceServer.
 func (s *HistoryService) FillHistory(stream ballastv1.HistoryService_FillHistoryServer) error {
-	err := s.cfg.Import(stream.Context(), func() (uint64, []byte, error) { return nextPiece(stream) })
+	err := s.cfg.Import(stream.Context(), func() (journal.Position, []byte, error) { return nextPiece(stream) })
 	switch {
 	case errors.Is(err, journal.ErrForeign):
 		s.operator.cfg.Logger.Warn("an operator's entries do not fit a hole of the journal", "error", err)
@@ -81,14 +81,14 @@ func (s *HistoryService) FillHistory(stream ballastv1.HistoryService_FillHistory
 // fillIdle is how long a member waits for the next piece. It copies from no other member meanwhile.
 const fillIdle = 10 * time.Minute
 
-func nextPiece(stream ballastv1.HistoryService_FillHistoryServer) (uint64, []byte, error) {
+func nextPiece(stream ballastv1.HistoryService_FillHistoryServer) (journal.Position, []byte, error) {
 	var piece ballastv1.FillHistoryRequest
 	received := make(chan error, 1)
 	go func() { received <- stream.RecvMsg(&piece) }() // ends with the call at the latest
 	select {
 	case err := <-received:
-		return piece.GetStartBytes(), piece.GetEntries(), err
+		return journal.Position{Bytes: piece.GetStartBytes()}, piece.GetEntries(), err
 	case <-time.After(fillIdle):
-		return 0, nil, fmt.Errorf("none has arrived for %v: repeat the command", fillIdle)
+		return journal.Position{}, nil, fmt.Errorf("none has arrived for %v: repeat the command", fillIdle)
 	}
 }

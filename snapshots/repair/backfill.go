@@ -24,6 +24,9 @@ const (
 	maxRetry     = 10 * time.Second
 )
 
+// ownFiles is the name of the source that reads this member's damaged files.
+const ownFiles = "this member's damaged files"
+
 // Journal is a journal with holes. *fsm.FSM implements it.
 type Journal interface {
 	// JournalHoles returns the missing parts, oldest first.
@@ -34,16 +37,17 @@ type Journal interface {
 	FillJournal(h journal.Hole) (*journal.Filler, error)
 	// DistrustJournal makes everything before a hole part of it.
 	DistrustJournal(h journal.Hole) error
+	// SendJournal passes on entries. Those of a hole come from files that were set aside.
+	SendJournal(r journal.Request, send func(journal.Piece) error) error
 }
 
 // Source is a member from which entries can be fetched.
 type Source struct {
 	// Name is the member's name for messages.
 	Name string
-	// Fetch passes whole entries from after+1 on to got, in pieces: at most maxBytes, but at least
-	// one entry. At the end of its journal it passes none. It must fail if nothing arrives within a
-	// limited time, and with an error that wraps that of got.
-	Fetch func(ctx context.Context, after uint64, maxBytes int, got func(entries []byte) error) error
+	// Fetch passes the answer to a request on to got: see journal.Journal.Send. It must fail if
+	// nothing arrives within a limited time, and with an error that wraps that of got.
+	Fetch func(ctx context.Context, r journal.Request, got func(journal.Piece) error) error
 }
 
 // BackfillConfig configures a Backfill.
@@ -70,11 +74,13 @@ type Backfill struct {
 	// importing makes Run give way to an Import.
 	importing atomic.Bool
 
-	// working is held by Run during an attempt, and by Import. It guards the next three fields.
+	// working is held by Run during an attempt, and by Import. It guards the next four fields.
 	working     sync.Mutex
 	filler      *journal.Filler // for the last hole that was tried; nil: none is kept
 	free        time.Time       // when the rate allows the next fetch
 	wrongHashes map[string]int  // how often a source's entries led to a wrong hash
+	// reached is how far earlier fillers have filled the hole that ends at each position.
+	reached map[journal.Position]journal.Position
 
 	mu       sync.Mutex
 	progress Progress
@@ -93,7 +99,7 @@ func NewBackfill(c BackfillConfig) *Backfill {
 		c.Room = func() error { return nil }
 	}
 	c.Retry = cmp.Or(c.Retry, defaultRetry)
-	return &Backfill{cfg: c, wrongHashes: map[string]int{}}
+	return &Backfill{cfg: c, wrongHashes: map[string]int{}, reached: map[journal.Position]journal.Position{}}
 }
 
 // Run fills holes until ctx ends. If there are none, it waits for new ones.
@@ -142,18 +148,20 @@ func (b *Backfill) choose(ctx context.Context, holes []journal.Hole) journal.Hol
 		at := h.After
 		if b.filler != nil && b.filler.Hole() == h {
 			at = b.filler.At()
+		} else if reached := b.reached[h.Until]; reached.Sequence > at.Sequence {
+			at = reached
 		}
-		if b.available(ctx, at.Sequence) {
+		if at == h.Until || b.available(ctx, at) {
 			return h
 		}
 	}
 	return holes[0]
 }
 
-// available reports whether a member gives the entry after this one.
-func (b *Backfill) available(ctx context.Context, after uint64) bool {
+// available reports whether a source gives the entry after a position.
+func (b *Backfill) available(ctx context.Context, after journal.Position) bool {
 	return slices.ContainsFunc(b.sources(), func(s Source) (has bool) {
-		err := s.Fetch(ctx, after, 1, func([]byte) error {
+		err := s.Fetch(ctx, journal.Request{After: after, MaxBytes: 1}, func(journal.Piece) error {
 			has = true
 			return nil
 		})
@@ -172,11 +180,12 @@ func (b *Backfill) wait(ctx context.Context, pause time.Duration) {
 	}
 }
 
-// attempt collects the sources' answers for one hole in one round.
+// attempt collects the sources' answers for one hole.
 type attempt struct {
-	asked    int
+	asked    int                // other members
 	against  []journal.Position // positions after which a source's entries did not fit at all
 	gave     []string           // sources that sent valid entries
+	dropped  bool               // entries led to a wrong hash
 	problems []error
 }
 
@@ -219,6 +228,7 @@ func (b *Backfill) fill(ctx context.Context, hole journal.Hole) error {
 func (b *Backfill) abandon() {
 	b.working.Lock()
 	defer b.working.Unlock()
+	clear(b.reached)
 	if b.filler == nil {
 		return
 	}
@@ -231,8 +241,9 @@ func (b *Backfill) abandon() {
 // not be read and checked again, if the hole is the same. The hole may also have become shorter
 // because history expired.
 func (b *Backfill) open(hole journal.Hole) (*journal.Filler, error) {
-	if f := b.filler; f != nil && (f.Hole() == hole || f.Hole().Until == hole.Until && f.At().Sequence >= hole.After.Sequence) {
-		return b.filler, nil
+	f, after := b.filler, hole.After.Sequence
+	if f != nil && f.Hole().Until == hole.Until && f.Hole().After.Sequence <= after && after <= f.At().Sequence {
+		return f, nil
 	}
 	if err := b.close(); err != nil {
 		return nil, err
@@ -250,40 +261,66 @@ func (b *Backfill) close() error {
 		return nil
 	}
 	b.filler = nil
+	if slices.Contains(b.cfg.Journal.JournalHoles(), f.Hole()) {
+		b.reached[f.Hole().Until] = f.At()
+	}
 	return f.Close()
 }
 
+// fillFrom asks the sources in turn. Each may have damage of its own, so they are asked again as
+// long as a round makes progress.
 func (b *Backfill) fillFrom(ctx context.Context, f *journal.Filler, sources []Source) error {
-	hole := f.Hole()
 	var a attempt
+	for {
+		before := f.At()
+		a = attempt{gave: a.gave}
+		done, err := b.round(ctx, f, sources, &a)
+		if done || err != nil {
+			return err
+		}
+		if f.At().Sequence <= before.Sequence || a.contradicted(f.At()) > 0 || a.dropped {
+			return b.judge(f, &a)
+		}
+	}
+}
+
+// round asks each source once, until the hole is filled.
+func (b *Backfill) round(ctx context.Context, f *journal.Filler, sources []Source, a *attempt) (bool, error) {
+	hole := f.Hole()
 	for _, s := range sources {
-		done, err := b.ask(ctx, s, f, &a)
+		done, err := b.ask(ctx, s, f, a)
 		if ctx.Err() != nil {
-			return ctx.Err()
+			return false, ctx.Err()
 		}
 		if done {
 			b.cfg.Logger.Info("entries of the journal that were missing are here", "from", hole.After.Sequence+1, "to", hole.Until.Sequence,
 				"bytes", hole.Bytes())
-			return nil
+			return true, nil
 		}
 		if errors.Is(err, journal.ErrReplaced) || errors.Is(err, ErrImporting) {
-			return err
+			return false, err
 		}
 		a.problems = append(a.problems, fmt.Errorf("%s: %w", s.Name, err))
 	}
-	return b.judge(f, &a)
+	return false, nil
 }
 
 // ask fetches entries from one source until the hole is filled and part of the journal, or the
 // source fails.
 func (b *Backfill) ask(ctx context.Context, s Source, f *journal.Filler, a *attempt) (done bool, err error) {
-	a.asked++
+	if s.Name != ownFiles {
+		a.asked++
+	}
 	b.from(s.Name)
-	until := f.Hole().Until
-	for f.At().Sequence < until.Sequence {
-		at := f.At()
-		err := s.Fetch(ctx, at.Sequence, int(min(fetchBytes, until.Bytes-at.Bytes)), func(entries []byte) error {
-			err := b.write(s, f, entries, a)
+	for files := true; f.At().Sequence < f.Hole().Until.Sequence; {
+		r := f.Wants(fetchBytes)
+		if !files {
+			r.FilesThrough = 0
+		}
+		at, file := r.After, false
+		err := s.Fetch(ctx, r, func(p journal.Piece) error {
+			file = p.FileSize > 0
+			err := b.write(s, f, p, a)
 			if err != nil {
 				return err
 			}
@@ -295,6 +332,12 @@ func (b *Backfill) ask(ctx context.Context, s Source, f *journal.Filler, a *atte
 			}
 			return b.pace(ctx)
 		})
+		// The source does not check a file, so the file may be damaged. Its intact entries are not.
+		damaged := files && file && errors.Is(err, journal.ErrCorrupt)
+		if files = !damaged; damaged {
+			b.cfg.Logger.Warn("a member sent a damaged segment of the journal; its entries are fetched instead", "member", s.Name, "error", err)
+			continue
+		}
 		if err == nil && f.At() == at {
 			err = fmt.Errorf("its journal ends at entry %d", at.Sequence)
 		}
@@ -307,19 +350,20 @@ func (b *Backfill) ask(ctx context.Context, s Source, f *journal.Filler, a *atte
 }
 
 // write stores a source's entries. If they do not fit, it records that against the source.
-func (b *Backfill) write(s Source, f *journal.Filler, entries []byte, a *attempt) error {
+func (b *Backfill) write(s Source, f *journal.Filler, p journal.Piece, a *attempt) error {
 	err := b.cfg.Room()
 	if err != nil {
 		return err
 	}
 	at := f.At()
-	err = f.Write(entries)
-	b.count(f.At(), len(entries))
+	err = f.Receive(p)
+	b.count(f.At(), len(p.Data))
 	switch {
+	case p.FileSize > 0:
 	case errors.Is(err, journal.ErrForeign):
 		// All entries are dropped, and it is unknown which source sent the wrong ones. So all of
 		// them are asked last from now on.
-		a.gave = append(a.gave, s.Name)
+		a.gave, a.dropped = append(a.gave, s.Name), true
 		b.demote(a.gave)
 		b.cfg.Logger.Error("entries of the journal that were fetched are not the ones that are missing; all of them are dropped",
 			"given by", a.gave, "error", err)
@@ -336,10 +380,10 @@ func (b *Backfill) write(s Source, f *journal.Filler, entries []byte, a *attempt
 // fetched entries, they are dropped: it is unknown which side is right, and other sources may
 // provide a better beginning. What precedes the hole is dropped only if all members contradict it.
 func (b *Backfill) judge(f *journal.Filler, a *attempt) error {
-	if a.asked == 0 {
-		return errors.New("there is no other member to fetch the journal from")
-	}
 	at, hole := f.At(), f.Hole()
+	if a.asked == 0 {
+		return fmt.Errorf("there is no other member to fetch entry %d of the journal from", at.Sequence+1)
+	}
 	problem := fmt.Errorf("no member gives entry %d of the journal: %w", at.Sequence+1, errors.Join(a.problems...))
 	against := a.contradicted(at)
 	switch {
@@ -362,9 +406,13 @@ func (b *Backfill) demote(names []string) {
 	}
 }
 
-// sources returns the members. Those that sent wrong entries before come last.
+// sources returns the members, and then this member's damaged files. Sources that sent wrong
+// entries before come last.
 func (b *Backfill) sources() []Source {
-	list := slices.Clone(b.cfg.Sources())
+	own := Source{Name: ownFiles, Fetch: func(_ context.Context, r journal.Request, got func(journal.Piece) error) error {
+		return b.cfg.Journal.SendJournal(r, got)
+	}}
+	list := append(slices.Clone(b.cfg.Sources()), own)
 	slices.SortStableFunc(list, func(x, y Source) int { return cmp.Compare(b.wrongHashes[x.Name], b.wrongHashes[y.Name]) })
 	return list
 }

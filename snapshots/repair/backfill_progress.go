@@ -16,7 +16,7 @@ type Progress struct {
 	Bytes   uint64
 	// From is the member that entries are being fetched from, or empty.
 	From string
-	// Fetched is how many bytes of the current hole were fetched since Since.
+	// Fetched is how many bytes of the current hole's entries were fetched since Since.
 	Fetched uint64
 	Since   time.Time
 	// Problem is why nothing is being fetched until the next attempt, or nil.
@@ -81,7 +81,8 @@ func (b *Backfill) from(name string) {
 	b.progress.From = name
 }
 
-// count records fetched bytes, and computes when the rate allows the next fetch.
+// count records how far the hole is filled, and computes from the bytes that travelled when the
+// rate allows the next fetch.
 func (b *Backfill) count(at journal.Position, bytes int) {
 	if rate := b.cfg.Rate(); rate > 0 {
 		if now := time.Now(); b.free.Before(now) {
@@ -91,8 +92,8 @@ func (b *Backfill) count(at journal.Position, bytes int) {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	b.progress.Fetched += at.Bytes - min(b.filled.Bytes, at.Bytes)
 	b.filled = at
-	b.progress.Fetched += uint64(bytes)
 }
 
 // report records how an attempt ended.

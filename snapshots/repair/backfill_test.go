@@ -68,7 +68,8 @@ func newHistory(n int, name string) *history {
 
 // source serves a history until entry upTo; 0: all of it.
 func (h *history) source(name string, upTo uint64) Source {
-	return Source{Name: name, Fetch: func(_ context.Context, after uint64, maxBytes int, got func([]byte) error) error {
+	return Source{Name: name, Fetch: func(_ context.Context, r journal.Request, got func(journal.Piece) error) error {
+		after, maxBytes := r.After.Sequence, r.MaxBytes
 		if upTo > 0 && after >= upTo {
 			return errors.New("not here")
 		}
@@ -76,7 +77,7 @@ func (h *history) source(name string, upTo uint64) Source {
 		for until+1 < uint64(len(h.ends)) && h.ends[until+1].Bytes-h.ends[after].Bytes <= uint64(min(maxBytes, 500)) {
 			until++
 		}
-		return got(h.bytes[h.ends[after].Bytes:h.ends[until].Bytes])
+		return got(journal.Piece{Data: h.bytes[h.ends[after].Bytes:h.ends[until].Bytes]})
 	}}
 }
 
@@ -87,6 +88,10 @@ func (s store) JournalHoles() []journal.Hole                        { return s.H
 func (s store) JournalMissing() <-chan struct{}                     { return s.Missing() }
 func (s store) FillJournal(h journal.Hole) (*journal.Filler, error) { return s.Fill(h) }
 func (s store) DistrustJournal(h journal.Hole) error                { return s.Distrust(h) }
+
+func (s store) SendJournal(r journal.Request, send func(journal.Piece) error) error {
+	return s.Send(r, send)
+}
 
 const held, total = 100, 400
 
@@ -162,8 +167,10 @@ func TestBackfillFromWhoeverHasIt(t *testing.T) {
 	// A history that parts from the right one within the hole and chains all the way.
 	liar := newHistory(total, "entry")
 	liar.fork(150, "lie")
-	gone := Source{Name: "gone", Fetch: func(context.Context, uint64, int, func([]byte) error) error { return errors.New("not reached") }}
-	empty := Source{Name: "empty", Fetch: func(context.Context, uint64, int, func([]byte) error) error { return nil }}
+	gone := Source{Name: "gone", Fetch: func(context.Context, journal.Request, func(journal.Piece) error) error {
+		return errors.New("not reached")
+	}}
+	empty := Source{Name: "empty", Fetch: func(context.Context, journal.Request, func(journal.Piece) error) error { return nil }}
 	for name, sources := range map[string][]Source{
 		"alone":                  {h.source("a", 0)},
 		"one is gone":            {gone, empty, h.source("a", 0)},
@@ -208,13 +215,13 @@ func TestBackfillReplacesAnotherHistory(t *testing.T) {
 	reached, asked := false, 0
 	second := h.source("b", 0)
 	fetch := second.Fetch
-	second.Fetch = func(ctx context.Context, after uint64, maxBytes int, got func([]byte) error) error {
+	second.Fetch = func(ctx context.Context, r journal.Request, got func(journal.Piece) error) error {
 		mu.Lock()
 		defer mu.Unlock()
 		if asked++; !reached {
 			return errors.New("not reached")
 		}
-		return fetch(ctx, after, maxBytes, got)
+		return fetch(ctx, r, got)
 	}
 	start(t, s, 0, h.source("a", 0), second)
 	until(t, "a second attempt", func() bool {
@@ -239,13 +246,13 @@ func TestBackfillTellsItsProgress(t *testing.T) {
 	hung := make(chan struct{})
 	source := h.source("a", 200)
 	fetch := source.Fetch
-	source.Fetch = func(ctx context.Context, after uint64, maxBytes int, got func([]byte) error) error {
-		if after >= 200 {
+	source.Fetch = func(ctx context.Context, r journal.Request, got func(journal.Piece) error) error {
+		if r.After.Sequence >= 200 {
 			close(hung)
 			<-ctx.Done()
 			return ctx.Err()
 		}
-		return fetch(ctx, after, maxBytes, got)
+		return fetch(ctx, r, got)
 	}
 	started := time.Now()
 	b := start(t, s, 10_000, source)
@@ -316,4 +323,55 @@ func TestAPanicInAnAttemptDoesNotHang(t *testing.T) {
 		b.Run(t.Context())
 	}()
 	until(t, "the panic leaves Run", func() bool { return len(panicked) > 0 })
+}
+
+// member returns a journal with all of a history, and its disk. Finished segments are compressed.
+func member(t *testing.T, h *history) (store, *vfs.Mem) {
+	t.Helper()
+	disk := vfs.NewMem()
+	j, err := journal.Open(journal.Config{
+		Dir: "/journal", Marks: "/marks", FS: disk, Format: lines{}, SegmentBytes: 1500, MayCompress: func() bool { return true },
+	})
+	must(t, err)
+	t.Cleanup(func() { must(t, j.Close()) })
+	must(t, j.Import(h.bytes, total, h.ends[total].Hash))
+	return store{j}, disk
+}
+
+func (s store) source(name string) Source {
+	return Source{Name: name, Fetch: func(_ context.Context, r journal.Request, got func(journal.Piece) error) error {
+		return s.Send(r, got)
+	}}
+}
+
+// Neither source knows of its damage, so each sends its file.
+func TestBackfillFromDamagedFiles(t *testing.T) {
+	h := newHistory(total, "entry")
+	var sources []Source
+	for i, name := range []string{"a", "b"} {
+		s, disk := member(t, h)
+		file := disk.Bytes("/journal/00000000000000000001.journal")
+		clear(file[len(file)*(2+i*2)/5:][:20])
+		sources = append(sources, s.source(name))
+	}
+	s, _ := member(t, h)
+	must(t, errors.Join(s.Truncate(0, 0), s.Place(h.ends[total])))
+	start(t, s, 0, sources...)
+	untilWhole(t, s, h)
+}
+
+func TestHolesThatAreLostHalfwayDoNotHoldUpOlderOnes(t *testing.T) {
+	h := newHistory(total+100, "entry")
+	s := holed(t, h, h)
+	for _, at := range []int{total, total + 50} {
+		must(t, s.Append(h.bytes[h.ends[at].Bytes:h.ends[at+1].Bytes], [][2]uint64{h.ends[at+1].Hash}))
+		must(t, s.Place(h.ends[at+50]))
+	}
+	start(t, s, 0, Source{Name: "a", Fetch: func(ctx context.Context, r journal.Request, got func(journal.Piece) error) error {
+		if r.MaxBytes = 1; r.After.Sequence == total+20 || r.After.Sequence == total+70 {
+			return errors.New("not here")
+		}
+		return h.source("a", 0).Fetch(ctx, r, got)
+	}})
+	until(t, "the oldest hole's entries", func() bool { return len(s.Holes()) == 2 })
 }
