@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"path/filepath"
+
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/ballastdb/ballast/fsm/journal"
@@ -23,4 +25,16 @@ func CheckJournal(fsys vfs.FS, dir string, meta []byte) (r journal.Report, needs
 	r, contains, err = journal.Check(journal.Config{Dir: dir, FS: fsys, Format: entryFormat{}, Logger: hclog.NewNullLogger()},
 		needs, beginning)
 	return r, needs, contains, err
+}
+
+// SalvageJournal passes on all intact entries in the data directories of stopped members, and
+// changes nothing: see journal.Salvage.
+func SalvageJournal(fsys vfs.FS, dirs []string, after uint64, yield func(from journal.Position, entries []byte) error) error {
+	var sources []journal.Config
+	for _, dir := range dirs {
+		sources = append(sources, journal.Config{
+			Dir: filepath.Join(dir, "journal"), Marks: filepath.Join(dir, "derived", "marks"), FS: fsys, Format: entryFormat{},
+		})
+	}
+	return journal.Salvage(sources, after, yield)
 }

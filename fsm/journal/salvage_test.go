@@ -1,0 +1,58 @@
+package journal
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/ballastdb/ballast/internal/vfs"
+)
+
+func TestSalvageAddsUpDirectories(t *testing.T) {
+	h := new(history).grow(300)
+	for _, compressed := range []bool{false, true} {
+		var sources []Config
+		for _, sequences := range [][]uint64{{10, 33, 290}, {33, 70, 200}} {
+			disk := storedDisk(t, h, compressed)
+			wholes := []*vfs.Mem{disk.Clone(), disk.Clone()}
+			for _, sequence := range sequences {
+				damageBlock(t, disk, wholes, h, sequence)
+			}
+			sources = append(sources, compressing(disk))
+		}
+		must(t, sources[1].FS.Rename(oldestPath, strings.Replace(oldestPath, suffix, damagedSuffix, 1)))
+		var at Position
+		var gaps []Hole
+		must(t, Salvage(append(sources, compressing(vfs.NewMem())), 0, func(from Position, entries []byte) (err error) {
+			if from != at {
+				gaps = append(gaps, Hole{at, from})
+			}
+			if from != h.at(from.Sequence) || !bytes.HasPrefix(h.bytes[from.Bytes:], entries) {
+				return fmt.Errorf("wrong entries after %+v", from)
+			}
+			at, err = Follow(testFormat{}, from, entries)
+			return err
+		}))
+		if at != h.end() || !slices.Equal(gaps, []Hole{{h.at(32), h.at(64)}}) {
+			t.Errorf("compressed: %v: it ends at entry %d, with the gaps %+v", compressed, at.Sequence, gaps)
+		}
+	}
+}
+
+// FuzzRemains takes any bytes as a damaged file. What is read from it must chain.
+func FuzzRemains(f *testing.F) {
+	h := new(history).grow(100)
+	f.Add(storedDisk(f, h, false).Bytes(oldestPath))
+	f.Add(storedDisk(f, h, true).Bytes(oldestPath))
+	f.Fuzz(func(t *testing.T, file []byte) {
+		disk := vfs.NewMem()
+		must(t, disk.Mkdir("/journal", 0o700))
+		writeFile(t, disk, oldestPath, file)
+		must(t, Salvage([]Config{compressing(disk)}, 0, func(from Position, entries []byte) error {
+			_, err := Follow(testFormat{}, from, entries)
+			return err
+		}))
+	})
+}
