@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -77,6 +78,40 @@ func TestJournalIsMended(t *testing.T) {
 		}
 		b.check()
 	}
+}
+
+// TestOneWrongBitOnEachMemberLosesNothing: the bits lie at different places of the same segment, so
+// every entry has two good copies.
+func TestOneWrongBitOnEachMemberLosesNothing(t *testing.T) {
+	b := openBank(t, testcluster.Options{})
+	b.bulk(20, 50)
+	b.checkEqual()
+	members := b.cluster.Members
+	want, taken := wholeStatement(b.ctx(), t, members[0]), b.takeSnapshot()
+	for _, m := range members {
+		must(t, testcluster.Until(b.ctx(), "a snapshot of all of it", func(context.Context) error { return hasSnapshot(m, taken) }))
+	}
+	for i, m := range members {
+		must(t, m.Kill())
+		path := filepath.Join(m.DataDir(), "journal", "00000000000000000001.journal")
+		content, err := os.ReadFile(path)
+		must(t, err)
+		content[len(content)*(2+3*i)/10] ^= 1
+		must(t, os.WriteFile(path, content, 0o600))
+	}
+	for _, m := range members {
+		must(t, m.Start())
+	}
+	for _, m := range members {
+		must(t, testcluster.Until(b.ctx(), "the journal is whole", func(ctx context.Context) error {
+			got, err := statement(ctx, m)
+			if left, _ := filepath.Glob(filepath.Join(m.DataDir(), "journal", "*.damaged")); len(left) > 0 || !slices.Equal(got, want) {
+				err = errors.Join(err, fmt.Errorf("a statement of %d entries, want %d; set aside: %q", len(got), len(want), left))
+			}
+			return err
+		}))
+	}
+	b.check()
 }
 
 // hasSnapshot: the one of a mark.
