@@ -10,12 +10,16 @@ type Difference struct {
 
 // Drift lists the values that differ from those of an earlier run, in the order of Keys. It omits
 // keys that only the earlier run knew, because this version does not use them. It also omits new
-// keys with their default.
+// keys with their default, and a list of peers that has replaced another, which is a step of every
+// change of members.
 func Drift(values []Value, earlier map[string]string) []Difference {
 	var list []Difference
 	for _, v := range values {
 		was, known := earlier[v.Key]
 		if !known && v.Origin == "default" { // the earlier program did not have this key
+			continue
+		}
+		if v.Key == "peers" && was != "" && v.Text != "" {
 			continue
 		}
 		if was != v.Text {

@@ -10,3 +10,14 @@ func TestDriftAfterAnUpgrade(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+// After a host was replaced, the others restart with new peers. Losing the key is still a warning.
+func TestNewPeersAreNoDrift(t *testing.T) {
+	earlier := map[string]string{"peers": "a:1,b:1,c:1"}
+	if got := Drift([]Value{{"peers", "a:1,d:1,c:1", "file f"}}, earlier); len(got) != 0 {
+		t.Errorf("with a replaced peer: got %+v", got)
+	}
+	if got := Drift([]Value{{"peers", "", "default"}}, earlier); len(got) != 1 {
+		t.Errorf("without peers: got %+v", got)
+	}
+}
