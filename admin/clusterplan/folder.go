@@ -65,17 +65,13 @@ func ReadFolder(dir string) (f Folder, err error) {
 // folderOf returns the name of a host's folder.
 func (p Plan) folderOf(host string) string {
 	if i := slices.Index(p.Hosts, host); i >= 0 {
-		return fmt.Sprintf("%s-%d", p.Name, i+1)
+		return p.MemberName(p.Numbers[i])
 	}
 	return p.Name + "-at-" + strings.ReplaceAll(host, ":", "-")
 }
 
 // folders writes the folders of all hosts.
-func (w *writer) folders() error {
-	workers, err := plannedWorkers(w.out)
-	if err != nil {
-		return err
-	}
+func (w *writer) folders(workers Workers) error {
 	hosts, err := w.allHosts(workers)
 	if err != nil {
 		return err
@@ -95,7 +91,7 @@ func (w *writer) folders() error {
 		}
 		w.Folders = append(w.Folders, f)
 	}
-	return nil
+	return w.retireFolders()
 }
 
 // allHosts returns the members' hosts, and then those that have or had only workers. A host that
@@ -116,7 +112,7 @@ func (w *writer) allHosts(workers Workers) ([]string, error) {
 		}
 		others = append(others, f.Host)
 	}
-	others = slices.DeleteFunc(others, func(host string) bool { return slices.Contains(w.Hosts, host) })
+	others = slices.DeleteFunc(others, func(host string) bool { return slices.Contains(w.Hosts, host) || w.formerIndex(host) >= 0 })
 	slices.Sort(others)
 	return slices.Concat(w.Hosts, slices.Compact(others)), nil
 }

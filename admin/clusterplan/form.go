@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"path/filepath"
 	"slices"
 	"time"
@@ -78,6 +77,9 @@ func (f *Former) open() (err error) {
 	if f.workers, err = plannedWorkers(f.Dir); err != nil {
 		return err
 	}
+	if f.workers, err = f.plan.place(f.workers); err != nil {
+		return err
+	}
 	dir := filepath.Join(f.Dir, operatorFolder)
 	certificate, key := pki.Paths(dir, "operator")
 	f.client, err = client.New([]string{f.plan.addresses(clientPort)},
@@ -105,7 +107,7 @@ func (f *Former) permit(ctx context.Context) (granted bool, err error) {
 	if err := f.record(founders); err != nil {
 		return false, err
 	}
-	first := net.JoinHostPort(f.plan.Hosts[0], operatorPort)
+	first := OperatorAddress(f.plan.Hosts[0])
 	if err := f.client.Operator().Bootstrap(ctx, first); err != nil {
 		return false, fmt.Errorf("%s did not confirm that it forms the cluster; repeat this command: %w", first, err)
 	}
@@ -155,7 +157,7 @@ func blankMembers(answers []client.MemberStatus) (ids []string, err error) {
 }
 
 // leaderOfAll returns the leader's name once all of its members follow it, vote and are ready. A
-// silent host that is no member does not count, because a plan keeps hosts that were replaced.
+// silent host that is no member does not count, because --hosts may still name a lost host.
 func leaderOfAll(answers []client.MemberStatus) (string, error) {
 	var leader *ballastv1.StatusResponse
 	follows := map[string]string{}

@@ -8,8 +8,8 @@
 //	OUT/NAME-I/       ballastd.toml, ca.crt, member.crt, member.key, host.json, install.sh, workers/
 //
 // A second run adds missing files, renews old certificates, and follows changes of the workers. It
-// never replaces a key, a signing secret or a member's configuration. Hosts can be added at the end
-// of the list. If an interruption left a key without its certificate, the next run names the file.
+// never replaces a key, a signing secret or a member's configuration. Hosts can be added, replaced
+// and left out. If an interruption left a key without its certificate, the next run names the file.
 package clusterplan
 
 import (
@@ -64,6 +64,9 @@ type Plan struct {
 	SharedHosts []string  `json:"shared_hosts,omitempty"`
 	// PlannedAt is the time of the first run. Zero: unknown.
 	PlannedAt time.Time `json:"planned_at,omitzero"`
+	// Numbers has the number in the name of each host's member.
+	Numbers []int        `json:"numbers"`
+	Former  []FormerHost `json:"former_hosts,omitempty"`
 }
 
 // Result is what a run has planned.
@@ -71,6 +74,8 @@ type Result struct {
 	Plan
 	// Folders has one for each host.
 	Folders []Folder `json:"folders"`
+	// Left has the hosts that this run has taken out of the plan.
+	Left []FormerHost `json:"left,omitempty"`
 	// Changed says that the run has written or removed a file.
 	Changed bool `json:"changed"`
 }
@@ -97,6 +102,16 @@ func Write(o Options) (Result, error) {
 	if w.Plan, err = o.plan(); err != nil {
 		return Result{}, err
 	}
+	w.Left = w.setHosts(o.Hosts)
+	workers := o.Workers
+	if workers == nil {
+		if workers, err = plannedWorkers(out); err != nil {
+			return Result{}, err
+		}
+	}
+	if workers, err = w.place(workers); err != nil {
+		return Result{}, err
+	}
 	if err := w.putJSON(planFile, w.Plan); err != nil {
 		return Result{}, err
 	}
@@ -111,7 +126,7 @@ func Write(o Options) (Result, error) {
 			return Result{}, err
 		}
 	}
-	err = w.folders()
+	err = w.folders(workers)
 	return w.Result, err
 }
 
@@ -121,8 +136,13 @@ func Read(dir string) (p Plan, err error) {
 	if err := readJSON(path, &p); err != nil {
 		return p, err
 	}
-	if p.ClusterID == uuid.Nil || len(p.Hosts) == 0 {
-		return p, fmt.Errorf("%s names no cluster or no hosts: put back the file that ballast cluster plan wrote", path)
+	if p.Numbers == nil { // before 0.6.0, a host's position was its number
+		for i := range p.Hosts {
+			p.Numbers = append(p.Numbers, i+1)
+		}
+	}
+	if p.ClusterID == uuid.Nil || len(p.Hosts) == 0 || len(p.Numbers) != len(p.Hosts) {
+		return p, fmt.Errorf("%s lacks the cluster, its hosts or a number for each host: put back the file that ballast cluster plan wrote", path)
 	}
 	return p, nil
 }
@@ -131,29 +151,23 @@ func (o Options) check() error {
 	if err := tlsauth.CheckName(o.Name + "-1"); err != nil {
 		return fmt.Errorf("name: %w", err)
 	}
-	// Check this before writing anything. Files are never replaced, so a wrong host could not be
-	// corrected later.
+	// Check this before writing anything. Certificates are never replaced, so a wrong shared host
+	// could not be corrected later.
 	for _, host := range o.SharedHosts {
 		if err := pki.CheckHost(host); err != nil {
 			return fmt.Errorf("shared host: %w", err)
 		}
 	}
-	seen := map[string]bool{}
-	for _, host := range o.Hosts {
+	for i, host := range o.Hosts {
 		if err := pki.CheckHost(host); err != nil {
 			return fmt.Errorf("hosts: %w", err)
 		}
-		same := strings.ToLower(host)
-		if ip := net.ParseIP(host); ip != nil {
-			same = ip.String()
-		}
-		if seen[same] {
+		if in(o.Hosts[:i]...)(host) {
 			return fmt.Errorf("hosts: want a different one for each member, found %q", o.Hosts)
 		}
-		seen[same] = true
 	}
 	if len(o.Hosts) == 0 || len(o.Hosts) > 9 {
-		return fmt.Errorf("hosts: want 1 to 9, 3 to survive the loss of one, found %d", len(o.Hosts))
+		return fmt.Errorf("hosts: want 1 to 9, found %d: three survive the loss of one, and hosts that are gone can be left out", len(o.Hosts))
 	}
 	if o.InPlace && len(o.Workers) > 0 {
 		return errors.New("workers need systemd, so they cannot be planned with --in-place")
@@ -161,7 +175,7 @@ func (o Options) check() error {
 	return nil
 }
 
-// plan returns a new plan, or that of an earlier run, which must be for the same cluster.
+// plan returns a new plan without hosts, or that of an earlier run, which must be for the same cluster.
 func (o Options) plan() (Plan, error) {
 	p, err := Read(o.Out)
 	path := filepath.Join(o.Out, planFile)
@@ -169,17 +183,18 @@ func (o Options) plan() (Plan, error) {
 	case errors.Is(err, fs.ErrNotExist) && exists(filepath.Join(o.Out, operatorFolder, "operator.crt")):
 		return p, fmt.Errorf("%s is missing, but its certificates are there: put it back, or name another directory", path)
 	case errors.Is(err, fs.ErrNotExist):
-		return Plan{uuid.New(), o.Name, o.Hosts, o.InPlace, o.SharedHosts, o.Now.UTC().Truncate(time.Second)}, nil
+		return Plan{
+			ClusterID: uuid.New(), Name: o.Name, InPlace: o.InPlace, SharedHosts: o.SharedHosts, PlannedAt: o.Now.UTC().Truncate(time.Second),
+		}, nil
 	case err != nil:
 		return p, err
-	case p.Name != o.Name || !slices.Equal(p.Hosts, o.Hosts[:min(len(p.Hosts), len(o.Hosts))]) || p.InPlace != o.InPlace:
-		return p, fmt.Errorf("%s: it is the plan of %s on %q, wanted one of %s on %q: name another directory, or keep these hosts and "+
-			"add new ones at the end", path, p.Name, p.Hosts, o.Name, o.Hosts)
+	case p.Name != o.Name || !slices.ContainsFunc(o.Hosts, in(p.Hosts...)) || p.InPlace != o.InPlace:
+		return p, fmt.Errorf("%s: it is the plan of %s on %q, wanted one of %s on %q: name another directory, or keep the name, "+
+			"--in-place and at least one host", path, p.Name, p.Hosts, o.Name, o.Hosts)
 	case !slices.Equal(p.SharedHosts, o.SharedHosts):
 		return p, fmt.Errorf("%s: the plan has the shared hosts %q, not %q: name another directory, or issue new certificates with "+
 			"ballast certs issue", path, p.SharedHosts, o.SharedHosts)
 	}
-	p.Hosts = o.Hosts
 	return p, nil
 }
 

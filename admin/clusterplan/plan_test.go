@@ -68,7 +68,7 @@ func TestPlanIsKept(t *testing.T) {
 			t.Errorf("%s has changed", name)
 		}
 	}
-	if _, err := Write(plan(out, hosts[:2]...)); err == nil {
+	if _, err := Write(plan(out, "10.0.1.1", "10.0.1.2", "10.0.1.3")); err == nil {
 		t.Error("another plan was written over the first")
 	}
 }

@@ -2,7 +2,6 @@ package clusterplan
 
 import (
 	"fmt"
-	"net"
 	"strings"
 )
 
@@ -91,7 +90,7 @@ func (p Plan) operatorReadmeInPlace() string {
 	var joins []string
 	for i, host := range p.Hosts {
 		if i > 0 {
-			joins = append(joins, "ballast members add "+net.JoinHostPort(host, operatorPort)+"\n")
+			joins = append(joins, "ballast members add "+OperatorAddress(host)+"\n")
 		}
 	}
 	return fmt.Sprintf(`# Forming the cluster %s
@@ -106,5 +105,5 @@ ballast cluster bootstrap --node %s
 ~~~
 
 Whoever has operator.key may do anything with the cluster.
-`, p.Name, p.addresses(clientPort), net.JoinHostPort(p.Hosts[0], operatorPort), strings.Join(joins, ""))
+`, p.Name, p.addresses(clientPort), OperatorAddress(p.Hosts[0]), strings.Join(joins, ""))
 }

@@ -48,3 +48,17 @@ func TestPlanChecksTheWorkersFlags(t *testing.T) {
 		}
 	}
 }
+
+func TestPlanNamesTheCommandThatReplacesTheMember(t *testing.T) {
+	s, out := offline(t), t.TempDir()
+	for _, step := range []struct{ hosts, want string }{
+		{"a,b,c", ""},
+		{"a,d,c", "ballast members replace n-2 d:7421"},
+		{"a,d", "ballast members remove n-3"},
+	} {
+		r := s.run("cluster", "plan", "--name", "n", "--hosts", step.hosts, "--out", out)
+		if r.code != cli.ExitDone || !strings.Contains(strings.Join(strings.Fields(r.err), " "), step.want) {
+			t.Errorf("%s: exit %d, want %q in\n%s", step.hosts, r.code, step.want, r.err)
+		}
+	}
+}

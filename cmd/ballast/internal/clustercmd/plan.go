@@ -27,7 +27,8 @@ func newClusterPlanCommand(a *cli.App) *cobra.Command {
 		Use:   "plan --name NAME --hosts A,B,C --out DIR",
 		Short: "Prepare members and workers for their hosts",
 		Long: "Write a folder for each host, with the settings and credentials of its member and workers. Repeat the command to change " +
-			"workers, add a host or renew certificates. See docs/operating/deployment.md.",
+			"workers or hosts, or to renew certificates. A new host in the place of an old one takes over its workers. " +
+			"See docs/operating/deployment.md.",
 		Example: "  ballast cluster plan --name bank --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --out plan",
 		Args:    cli.Args(),
 	}
@@ -93,6 +94,17 @@ func showPlan(a *cli.App, out string, plan clusterplan.Result) error {
 		"then that of %s/operator", out, out)
 	if len(plan.Hosts) == 2 {
 		a.Note("two members survive no failure, because both are needed; three survive one failure")
+	}
+	for _, old := range plan.Left {
+		name := plan.MemberName(old.Number)
+		what, command := old.Host+" has left the plan", "remove "+name
+		if old.Successor != "" {
+			what, command = old.Successor+" replaces "+old.Host, "replace "+name+" "+clusterplan.OperatorAddress(old.Successor)
+		}
+		a.Note("%s. Install the folders below. If %s is still a member, run: ballast members %s", what, name, command)
+	}
+	if len(plan.Left) > 0 {
+		a.Note("Then restart the other members one at a time, and load %s/operator/env again", out)
 	}
 	g := &render.Grid{Columns: []render.Column{{Name: "folder"}, {Name: "host"}}}
 	if slices.ContainsFunc(plan.Folders, func(f clusterplan.Folder) bool { return len(f.Workers) > 0 }) {
