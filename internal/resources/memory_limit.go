@@ -1,13 +1,10 @@
 package resources
 
 import (
-	"bufio"
-	"bytes"
 	"math"
 	"os"
 	"path/filepath"
 	"runtime/debug"
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -55,36 +52,18 @@ func (l MemoryLimit) Collect() {
 // groupLimit returns the lowest limit of this process's control groups, of version 1 or 2. root is
 // "/", except in tests.
 func groupLimit(root string) (l MemoryLimit) {
-	// Without control groups there is no such limit.
-	groups, _ := os.ReadFile(filepath.Join(root, "proc/self/cgroup"))
-	mounts, _ := os.ReadFile(filepath.Join(root, "proc/self/mountinfo"))
-	for line := range strings.Lines(string(groups)) {
-		part := strings.SplitN(strings.TrimSpace(line), ":", 3) // number:controllers:path
-		if len(part) != 3 {
+	groups := controlGroups(root, "memory")
+	for _, g := range groups {
+		for _, file := range []string{"memory.max", "memory.high", "memory.limit_in_bytes"} {
+			l.lower(readBytes(filepath.Join(g.dir, file)), "the control group "+g.name)
+		}
+	}
+	for _, g := range groups {
+		if !g.own {
 			continue
-		}
-		files := []string{"memory.max", "memory.high"}
-		if part[1] != "" {
-			if !slices.Contains(strings.Split(part[1], ","), "memory") {
-				continue
-			}
-			files = []string{"memory.limit_in_bytes"}
-		}
-		top, below, ok := findMount(mounts, part[1] != "", part[2])
-		if !ok {
-			continue
-		}
-		for dir := below; ; dir = filepath.Dir(dir) {
-			// A group's limit also applies to all groups below it.
-			for _, file := range files {
-				l.lower(readBytes(filepath.Join(root, top, dir, file)), "the control group "+filepath.Join("/", dir))
-			}
-			if dir == "/" || dir == "." {
-				break
-			}
 		}
 		// A container cannot see the groups above its own. Only version 1 reports their limit.
-		stat, _ := os.ReadFile(filepath.Join(root, top, below, "memory.stat"))
+		stat, _ := os.ReadFile(filepath.Join(g.dir, "memory.stat"))
 		for line := range strings.Lines(string(stat)) {
 			if number, found := strings.CutPrefix(line, "hierarchical_memory_limit "); found {
 				l.lower(parseBytes(number), "a control group above this container")
@@ -92,29 +71,6 @@ func groupLimit(root string) (l MemoryLimit) {
 		}
 	}
 	return l
-}
-
-// findMount finds the mount point of the control groups that limit memory, and the position of a
-// group below it: see proc_pid_mountinfo(5).
-func findMount(mounts []byte, first bool, group string) (top, below string, ok bool) {
-	for lines := bufio.NewScanner(bytes.NewReader(mounts)); lines.Scan(); {
-		place, kind, found := strings.Cut(lines.Text(), " - ")
-		f, k := strings.Fields(place), strings.Fields(kind)
-		if !found || len(f) < 5 || len(k) < 3 {
-			continue
-		}
-		isVersion1 := k[0] == "cgroup" && slices.Contains(strings.Split(k[2], ","), "memory")
-		if first && !isVersion1 || !first && k[0] != "cgroup2" {
-			continue
-		}
-		below, err := filepath.Rel(f[3], group)
-		if err != nil || strings.HasPrefix(below, "..") {
-			// A container sees its own group as the top.
-			below = "/"
-		}
-		return f[4], filepath.Join("/", below), true
-	}
-	return "", "", false
 }
 
 // readBytes returns the number in a file; 0 if there is none, or no limit.

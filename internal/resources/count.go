@@ -1,0 +1,99 @@
+package resources
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"runtime/metrics"
+
+	"golang.org/x/sys/unix"
+)
+
+// Names of the resources that are counted.
+const (
+	Inodes    = "inodes"
+	OpenFiles = "open_files"
+	Threads   = "threads"
+)
+
+// Count says how much of a resource is in use.
+type Count struct {
+	Resource string
+	// Limit is 0 if it is unknown, or if there is none. From describes what sets it.
+	Used, Limit uint64
+	From        string
+	Level       Level
+}
+
+// Free returns how much is left.
+func (c Count) Free() uint64 { return c.Limit - min(c.Used, c.Limit) }
+
+// tighten keeps the limit that leaves less.
+func (c *Count) tighten(used, limit uint64, from string) {
+	other := Count{Resource: c.Resource, Used: used, Limit: limit, From: from}
+	if limit > 0 && limit < math.MaxInt64/2 && (c.Limit == 0 || other.Free() < c.Free()) {
+		*c = other
+	}
+}
+
+// CountInodes counts the inodes of the file system that has dir.
+func CountInodes(dir string) Count {
+	c := Count{Resource: Inodes}
+	var stat unix.Statfs_t
+	if unix.Statfs(dir, &stat) == nil {
+		c.tighten(stat.Files-min(stat.Ffree, stat.Files), stat.Files, "the file system")
+	}
+	return c
+}
+
+// softLimit returns one of this process's limits.
+func softLimit(resource int) uint64 {
+	var limit unix.Rlimit
+	if unix.Getrlimit(resource, &limit) != nil {
+		return math.MaxUint64
+	}
+	return limit.Cur
+}
+
+// OpenFileLimit returns how many files and connections this process may have open.
+func OpenFileLimit() uint64 { return softLimit(unix.RLIMIT_NOFILE) }
+
+// countOpenFiles reads the machine's numbers below root, which is "/" except in tests.
+func countOpenFiles(root string) Count {
+	c, limit := Count{Resource: OpenFiles}, OpenFileLimit()
+	const own, machine = "its LimitNOFILE or ulimit -n", "the machine's fs.file-max"
+	switch open, err := os.ReadDir("/dev/fd"); { // counting needs a file too
+	case errors.Is(err, unix.EMFILE):
+		c.tighten(limit, limit, own)
+	case errors.Is(err, unix.ENFILE):
+		c.tighten(limit, limit, machine)
+	case err == nil:
+		c.tighten(uint64(len(open)), limit, own)
+	}
+	var used, spare, most uint64
+	text, _ := os.ReadFile(filepath.Join(root, "proc/sys/fs/file-nr"))
+	if _, err := fmt.Sscan(string(text), &used, &spare, &most); err == nil {
+		c.tighten(used, most, machine)
+	}
+	return c
+}
+
+// maxGoThreads is the number of threads at which Go's runtime ends a process.
+const maxGoThreads = 10_000
+
+// countThreads reads the control groups below root, which is "/" except in tests.
+func countThreads(root string) Count {
+	sample := []metrics.Sample{{Name: "/sched/threads/total:threads"}}
+	metrics.Read(sample)
+	c, own := Count{Resource: Threads}, sample[0].Value.Uint64()
+	c.tighten(own, maxGoThreads, "Go's runtime")
+	if os.Getuid() != 0 { // the kernel exempts root
+		c.tighten(own, softLimit(unix.RLIMIT_NPROC), "its LimitNPROC or ulimit -u")
+	}
+	for _, g := range controlGroups(root, "pids") {
+		c.tighten(readBytes(filepath.Join(g.dir, "pids.current")), readBytes(filepath.Join(g.dir, "pids.max")), "the control group "+g.name)
+	}
+	return c
+}
