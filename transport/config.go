@@ -14,6 +14,7 @@ import (
 
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 
+	"github.com/ballastdb/ballast/internal/connlimit"
 	"github.com/ballastdb/ballast/internal/guard"
 )
 
@@ -379,12 +380,13 @@ func ServerOptions(maxMessageBytes int) []grpc.ServerOption {
 	if maxMessageBytes == 0 {
 		maxMessageBytes = DefaultMaxMessageBytes
 	}
-	return []grpc.ServerOption{
+	return append(
+		connlimit.ServerOptions(),
 		grpc.MaxRecvMsgSize(maxMessageBytes), grpc.MaxSendMsgSize(maxMessageBytes),
 		grpc.MaxConcurrentStreams(maxStreams), grpc.MaxHeaderListSize(maxHeaderBytes),
 		grpc.NumStreamWorkers(keptHandlers),
-		grpc.ConnectionTimeout(10 * time.Second),
+		grpc.ConnectionTimeout(10*time.Second),
 		grpc.ReadBufferSize(connBuffer), grpc.WriteBufferSize(connBuffer),
 		grpc.StaticStreamWindowSize(connWindow), grpc.StaticConnWindowSize(connWindow),
-	}
+	)
 }

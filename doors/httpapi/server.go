@@ -19,6 +19,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/callers"
+	"github.com/ballastdb/ballast/internal/connlimit"
 )
 
 // Limits of a connection and of a request.
@@ -71,7 +72,7 @@ func New(cfg Config) *Server {
 	})
 	mux.HandleFunc("/", s.unrouted)
 	s.http = &http.Server{
-		Handler:           guardBrowsers(cfg.Caller == nil, keepIDs(mux)),
+		Handler:           connlimit.Handler(guardBrowsers(cfg.Caller == nil, keepIDs(mux))),
 		ReadHeaderTimeout: headerTime, ReadTimeout: requestTime, WriteTimeout: requestTime, IdleTimeout: idleTime,
 		MaxHeaderBytes: maxHeaderBytes, ErrorLog: cfg.Logger.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
 	}

@@ -7,12 +7,10 @@ package redis
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -111,9 +109,6 @@ func New(cfg Config) *Server {
 	return s
 }
 
-// acceptBackoff is how long Serve waits if this process has too many open files.
-const acceptBackoff = 50 * time.Millisecond
-
 // Serve answers the connections of a listener until Close.
 func (s *Server) Serve(on net.Listener) error {
 	defer context.AfterFunc(s.serving, func() { _ = on.Close() })() // Accept returns the error
@@ -124,8 +119,6 @@ func (s *Server) Serve(on net.Listener) error {
 			s.startSession(conn)
 		case s.serving.Err() != nil:
 			return nil
-		case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.ENFILE):
-			time.Sleep(acceptBackoff)
 		default:
 			return err
 		}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/doors/callers"
+	"github.com/ballastdb/ballast/internal/connlimit"
 )
 
 // Limits of a connection.
@@ -40,6 +41,8 @@ type session struct {
 	commandDeadline time.Time
 	// lastRead is when the newest bytes arrived. The time for an answer starts there.
 	lastRead time.Time
+	// busy keeps a full port from closing the connection, except while it waits for bytes.
+	busy *connlimit.Conn
 	// calls is the context of the commands that came with these bytes, or nil until one needs it.
 	calls       context.Context
 	cancelCalls context.CancelFunc
@@ -124,10 +127,13 @@ func (c *session) Read(p []byte) (int, error) {
 			return 0, errStopping
 		}
 		c.endCalls()
+		c.busy.End()
+		c.busy = nil
 		n, err := c.conn.Read(p)
 		c.lastRead = time.Now()
 		woken := n == 0 && errors.Is(err, os.ErrDeadlineExceeded) && (deadline.IsZero() || c.lastRead.Before(deadline))
 		if !woken {
+			c.busy = connlimit.Begin(c.conn.LocalAddr())
 			return n, err
 		}
 	}

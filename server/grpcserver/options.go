@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/status"
 
+	"github.com/ballastdb/ballast/internal/connlimit"
 	"github.com/ballastdb/ballast/server/commit"
 	"github.com/ballastdb/ballast/server/outcome"
 )
@@ -68,7 +69,8 @@ func Options(cfg Config) []grpc.ServerOption {
 	cfg.MaxSend = cmp.Or(cfg.MaxSend, 8<<20)
 	cfg.MaxStreams = cmp.Or(cfg.MaxStreams, 1024)
 	w := &watch{cfg: cfg}
-	return []grpc.ServerOption{
+	return append(
+		connlimit.ServerOptions(),
 		grpc.MaxRecvMsgSize(cfg.MaxReceive),
 		grpc.MaxSendMsgSize(cfg.MaxSend),
 		grpc.MaxConcurrentStreams(cfg.MaxStreams),
@@ -78,14 +80,14 @@ func Options(cfg Config) []grpc.ServerOption {
 		grpc.WriteBufferSize(writeBuffer),
 		grpc.StaticStreamWindowSize(streamWindow),
 		grpc.StaticConnWindowSize(connectionWindow),
-		grpc.ConnectionTimeout(10 * time.Second),
+		grpc.ConnectionTimeout(10*time.Second),
 		// A client that disappeared is noticed within 15 s. A client that pings more often than
 		// every 5 s is disconnected.
 		grpc.KeepaliveParams(keepalive.ServerParameters{Time: 10 * time.Second, Timeout: 5 * time.Second}),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}),
 		grpc.ChainUnaryInterceptor(w.unary),
 		grpc.ChainStreamInterceptor(w.stream),
-	}
+	)
 }
 
 // watch observes every call.

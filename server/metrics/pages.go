@@ -11,6 +11,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/ballastdb/ballast/internal/connlimit"
 	"github.com/ballastdb/ballast/internal/tlsauth"
 	"github.com/ballastdb/ballast/server/access"
 )
@@ -42,7 +43,7 @@ type PagesConfig struct {
 // PagesServer returns the HTTP server for the pages. The caller starts it and shuts it down.
 func PagesServer(cfg PagesConfig) *http.Server {
 	return &http.Server{
-		Handler:           PagesHandler(cfg),
+		Handler:           connlimit.Handler(PagesHandler(cfg)),
 		ReadHeaderTimeout: helloTimeout,
 		ReadTimeout:       helloTimeout,
 		// No WriteTimeout, because a profile takes as long as the caller wants.

@@ -10,6 +10,7 @@ import (
 	"github.com/google/uuid"
 	"google.golang.org/grpc"
 
+	"github.com/ballastdb/ballast/internal/connlimit"
 	"github.com/ballastdb/ballast/internal/version"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
@@ -72,7 +73,8 @@ func checkConfigured(c config.Config, found datadir.Identity) error {
 	}
 	return &config.Error{Problems: []string{fmt.Sprintf(
 		"the data directory %s belongs to member %s of cluster %s, but name and cluster_id say %s of %s: mount the right volume, or correct them",
-		c.DataDir, found.Name, found.ClusterID, cmp.Or(c.Name, found.Name), cmp.Or(c.ClusterID, found.ClusterID))}}
+		c.DataDir, found.Name, found.ClusterID, cmp.Or(c.Name, found.Name), cmp.Or(c.ClusterID, found.ClusterID),
+	)}}
 }
 
 // runBlank answers peers, probes and requests for the status until the volume has data.
@@ -129,7 +131,7 @@ func (fr *front) answerAsBlank(member *forming.Blank) {
 	client, operator := grpc.NewServer(options...), grpc.NewServer(options...)
 	new(services).registerServices(fr.starting, client, operator)
 	fr.registerHealth(client, operator)
-	peers := grpc.NewServer(fr.security.ServerOptions()...)
+	peers := grpc.NewServer(append(connlimit.ServerOptions(), fr.security.ServerOptions()...)...)
 	raftv1.RegisterFormingServiceServer(peers, forming.BlankService{ClusterID: fr.clusterID(), Blank: member})
 
 	fr.undo.push("stop answering", fr.answering.unwind)

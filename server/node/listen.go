@@ -5,14 +5,16 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"syscall"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"google.golang.org/grpc"
 
+	"github.com/ballastdb/ballast/internal/connlimit"
+	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/server/config"
-	"github.com/ballastdb/ballast/server/grpcserver"
 )
 
 // streamsEnd is how long current calls may continue when the server stops. It is short, because
@@ -20,8 +22,8 @@ import (
 const streamsEnd = 500 * time.Millisecond
 
 const (
-	// callerConnections bounds the concurrent connections to the client address, and to the
-	// operator address.
+	// callerConnections bounds the concurrent connections to each address for callers and
+	// operators. A low limit of open files lowers both bounds.
 	callerConnections = 4096
 	// memberConnections bounds those to the member address. Every other member uses three.
 	memberConnections = 256
@@ -33,32 +35,42 @@ const resolveTimeout, resolveRetry = 75 * time.Second, 500 * time.Millisecond
 
 // listeners has all open addresses. They are bound before anything runs, so that an address in use
 // is reported at once.
-type listeners struct{ client, member, operator, http, redis net.Listener }
+type listeners struct {
+	client, member, operator, http, redis *connlimit.Listener
+	all                                   []*connlimit.Listener
+}
 
 func (h Host) listenAll(c config.Config, logger hclog.Logger) (*listeners, error) {
+	type port struct {
+		to            **connlimit.Listener
+		name, address string
+		most          int
+	}
 	l := &listeners{}
-	for _, each := range []struct {
-		to      *net.Listener
-		key     string
-		address string
-		most    int
-	}{
-		{&l.client, "client_address", c.ClientAddress, callerConnections},
-		{&l.member, "member_address", c.MemberAddress, memberConnections},
-		{&l.operator, "operator_address", c.OperatorAddress, callerConnections},
-		{&l.http, "http_address", c.HTTPAddress, callerConnections},
-		{&l.redis, "redis_address", c.RedisAddress, callerConnections},
-	} {
-		if each.address == "" {
-			continue
-		}
-		listener, err := h.listen(c.Listen(each.address))
+	ports := slices.DeleteFunc([]port{
+		{&l.client, "client", c.ClientAddress, callerConnections},
+		{&l.member, "member", c.MemberAddress, memberConnections},
+		{&l.operator, "operator", c.OperatorAddress, callerConnections},
+		{&l.http, "http", c.HTTPAddress, callerConnections},
+		{&l.redis, "redis", c.RedisAddress, callerConnections},
+	}, func(p port) bool { return p.address == "" })
+	for _, p := range ports {
+		listener, err := h.listen(c.Listen(p.address))
 		if err != nil {
-			return nil, errors.Join(fmt.Errorf("%s = %s: %w; %s", each.key, each.address, err, listenRemedy(err)), l.close())
+			return nil, errors.Join(fmt.Errorf("%s_address = %s: %w; %s", p.name, p.address, err, listenRemedy(err)), l.close())
 		}
-		*each.to = grpcserver.LimitConnections(listener, each.most, logger.With("address", each.address))
+		limit := connlimit.Budget(resources.OpenFileLimit(), len(ports), p.most)
+		*p.to = connlimit.New(listener, p.name, limit, logger.With("address", p.address))
+		l.all = append(l.all, *p.to)
 	}
 	return l, nil
+}
+
+func (l *listeners) stats() (all []connlimit.Stats) {
+	for _, listener := range l.all {
+		all = append(all, listener.Stats())
+	}
+	return all
 }
 
 // listenWhenResolved is listenAll, but it waits for a name that does not lead to this host yet. A
@@ -101,10 +113,7 @@ func listenRemedy(err error) string {
 // close closes all listeners. It ignores those that their gRPC servers have already closed.
 func (l *listeners) close() error {
 	var errs []error
-	for _, listener := range []net.Listener{l.client, l.member, l.operator, l.http, l.redis} {
-		if listener == nil {
-			continue
-		}
+	for _, listener := range l.all {
 		if err := listener.Close(); err != nil && !errors.Is(err, net.ErrClosed) {
 			errs = append(errs, err)
 		}

@@ -1,0 +1,191 @@
+// Package connlimit bounds the connections to a port, so that callers cannot use up a process's
+// open files. A full port closes an idle connection to make room for a new one. Servers mark their
+// calls with Begin, and a connection is never closed during a call.
+package connlimit
+
+import (
+	"cmp"
+	"errors"
+	"net"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/ballastdb/ballast/internal/fair"
+)
+
+const (
+	// idleAfter is how long a connection must have had no call to count as idle.
+	idleAfter = time.Second
+	// fullFor is how long a port counts as full after it has closed a connection.
+	fullFor = time.Minute
+	// acceptBackoff is how long Accept waits if no file can be opened.
+	acceptBackoff = 50 * time.Millisecond
+)
+
+// Budget returns the limit for one of several ports, which is at most wanted. Together with their
+// reserves, the ports get half of the process's open files.
+func Budget(openFiles uint64, ports, wanted int) int {
+	return int(min(openFiles/2/uint64(ports)*4/5, uint64(wanted)))
+}
+
+// Stats describes a Listener.
+type Stats struct {
+	Name string
+	// Open can exceed Limit by the reserve.
+	Open, Limit int
+	// ClosedIdle counts the connections that made room, and Refused those that found none.
+	ClosedIdle, Refused uint64
+	// Full means that one of these counts has risen in the last minute.
+	Full bool
+}
+
+// Listener has a bounded number of connections. So that one busy host cannot lock out the others,
+// it accepts a quarter more from hosts that have few.
+type Listener struct {
+	net.Listener
+	logger  hclog.Logger
+	places  *fair.Pool
+	started time.Time
+
+	mu       sync.Mutex
+	byHost   map[string]map[*Conn]struct{}
+	stats    Stats
+	lastFull time.Time
+}
+
+// New limits the connections of a listener.
+func New(l net.Listener, name string, limit int, logger hclog.Logger) *Listener {
+	return &Listener{
+		Listener: l, logger: logger, started: time.Now(), byHost: map[string]map[*Conn]struct{}{}, stats: Stats{Name: name, Limit: limit},
+		places: fair.New(fair.Limits{Size: int64(limit), Reserve: int64(limit / 4), Share: int64(max(limit/64, 4))}),
+	}
+}
+
+// Stats returns the present numbers.
+func (l *Listener) Stats() Stats {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	s := l.stats
+	s.Full = time.Since(l.lastFull) < fullFor
+	return s
+}
+
+// Accept implements net.Listener. If there is no room for a connection, Accept closes it at once,
+// so that its caller tries another member.
+func (l *Listener) Accept() (net.Conn, error) {
+	for {
+		raw, err := l.Listener.Accept()
+		if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) {
+			time.Sleep(acceptBackoff)
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		if c := l.admit(raw); c != nil {
+			return c, nil
+		}
+		_ = raw.Close() // nothing was sent on it
+	}
+}
+
+// admit finds a place for a connection, or returns nil.
+func (l *Listener) admit(raw net.Conn) *Conn {
+	host, _, _ := net.SplitHostPort(raw.RemoteAddr().String()) // addresses without a host share one
+	release, ok := l.places.TryTake(host, 1)
+	for ; !ok; release, ok = l.places.TryTake(host, 1) {
+		idle := l.leastNeeded()
+		l.countClosed(idle != nil)
+		if idle == nil {
+			return nil
+		}
+		_ = idle.Close() // its server may have closed it too
+	}
+	c := &Conn{Conn: raw, listener: l, host: host, release: release}
+	c.local = &address{Addr: raw.LocalAddr(), conn: c}
+	c.lastCall.Store(l.now())
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.byHost[host] == nil {
+		l.byHost[host] = map[*Conn]struct{}{}
+	}
+	l.byHost[host][c] = struct{}{}
+	l.stats.Open++
+	return c
+}
+
+// now returns monotonic nanoseconds.
+func (l *Listener) now() int64 { return int64(time.Since(l.started)) }
+
+func (l *Listener) countClosed(idle bool) {
+	if !l.Stats().Full {
+		l.logger.Warn("too many connections: idle ones are closed first, then new ones; see docs/runbooks/limits.md", "limit", l.stats.Limit)
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.lastFull = time.Now()
+	if idle {
+		l.stats.ClosedIdle++
+	} else {
+		l.stats.Refused++
+	}
+}
+
+// leastNeeded returns the connection to close, or nil if all are at work. Connections that have
+// never made a call go first, unless they are few: then they are probably still in their
+// handshakes, and idle ones go first. Within both groups, the oldest of the host with the most
+// connections goes.
+func (l *Listener) leastNeeded() *Conn {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	var unused, idle candidate
+	unusedCount, idleBefore := 0, l.now()-int64(idleAfter)
+	for _, conns := range l.byHost {
+		for c := range conns {
+			this := candidate{c, len(conns), c.lastCall.Load()}
+			if !c.used.Load() {
+				unusedCount++
+				unused = unused.or(this)
+			}
+			if c.calls.Load() == 0 && this.lastCall < idleBefore {
+				idle = idle.or(this)
+			}
+		}
+	}
+	if unusedCount > l.stats.Limit/4 {
+		return unused.conn
+	}
+	return cmp.Or(idle.conn, unused.conn)
+}
+
+// candidate is a connection that could be closed. ofHost counts the connections of its host.
+type candidate struct {
+	conn     *Conn
+	ofHost   int
+	lastCall int64
+}
+
+// or returns the candidate that is closed first.
+func (a candidate) or(b candidate) candidate {
+	if b.ofHost > a.ofHost || b.ofHost == a.ofHost && b.lastCall < a.lastCall {
+		return b
+	}
+	return a
+}
+
+// forget frees a connection's place. It can be repeated.
+func (l *Listener) forget(c *Conn) {
+	c.release()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if _, open := l.byHost[c.host][c]; !open {
+		return
+	}
+	l.stats.Open--
+	if delete(l.byHost[c.host], c); len(l.byHost[c.host]) == 0 {
+		delete(l.byHost, c.host)
+	}
+}
