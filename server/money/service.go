@@ -119,6 +119,8 @@ type Service struct {
 	watches, watchReads *fair.Pool
 	// naming lets one name at a time wait for the proposer, which the leader's duties need too.
 	naming *fair.Pool
+	// pageReads bounds the statements, past balances and searches that read history at a time.
+	pageReads *fair.Pool
 }
 
 // New returns the money service. It has no goroutines between calls.
@@ -131,8 +133,9 @@ func New(cfg Config) *Service {
 	cfg.WatchPace = cmp.Or(cfg.WatchPace, 10*time.Millisecond)
 	cfg.WatchIdle = cmp.Or(cfg.WatchIdle, time.Minute)
 	cfg.WatchCatch = cmp.Or(cfg.WatchCatch, 3*time.Second)
+	cfg.Store = limitedStore{Store: cfg.Store, places: newReadPlaces()}
 	return &Service{
-		cfg: cfg, watches: newPlaces(cfg.Watches), watchReads: newTurns(), naming: newTurns(),
+		cfg: cfg, watches: newPlaces(cfg.Watches), watchReads: newTurns(), naming: newTurns(), pageReads: newReadPlaces(),
 	}
 }
 

@@ -58,7 +58,7 @@ func (m *Service) statement(
 		return nil, err
 	}
 	// This reads the journal, so it must not run under the state's lock.
-	st, err := read(ctx, query)
+	st, err := inTurn(ctx, m.pageReads, func() (fsm.Statement, error) { return read(ctx, query) })
 	if err != nil {
 		return nil, statementFailure(ctx, r.GetAccount(), err)
 	}
@@ -134,7 +134,7 @@ func (m *Service) GetPastBalance(
 	if err != nil {
 		return nil, err
 	}
-	b, err := read(ctx)
+	b, err := inTurn(ctx, m.pageReads, func() (fsm.PastBalance, error) { return read(ctx) })
 	if err != nil {
 		return nil, statementFailure(ctx, r.GetAccount(), err)
 	}

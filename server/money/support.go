@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -63,7 +64,11 @@ func (m *Service) FindEntries(ctx context.Context, r *ballastv1.FindEntriesReque
 	if response.State, err = m.read(ctx, r.GetConsistency(), func(*ledger.State) {}); err != nil {
 		return nil, err
 	}
-	entries, whole, err := m.cfg.Store.Lookup(ctx, []byte(r.GetText()), access.Ledgers(ctx), maxFound)
+	var whole bool
+	entries, err := inTurn(ctx, m.pageReads, func() (found []fsm.StatementEntry, err error) {
+		found, whole, err = m.cfg.Store.Lookup(ctx, []byte(r.GetText()), access.Ledgers(ctx), maxFound)
+		return found, err
+	})
 	if err != nil {
 		return nil, journalFailure(ctx, err)
 	}
