@@ -8,7 +8,8 @@ import (
 
 	walfs "github.com/hashicorp/raft-wal/fs"
 	"github.com/hashicorp/raft-wal/types"
-	"golang.org/x/sys/unix"
+
+	"github.com/ballastdb/ballast/internal/vfs"
 )
 
 // withRoom does a write, and repeats it while the disk has no space and Options.Room allows it.
@@ -28,7 +29,7 @@ func (d *disk) withRoom(do func() error) error {
 // because the contents of the disk are then unknown.
 func foundNoSpace(err error) bool {
 	var at *fs.PathError
-	return errors.As(err, &at) && (at.Op == "write" || at.Op == "open") && errors.Is(at.Err, unix.ENOSPC)
+	return errors.As(err, &at) && (at.Op == "write" || at.Op == "open") && vfs.NoSpace(at.Err)
 }
 
 // create makes a segment's file. If the disk has no space for the whole segment, create reserves
@@ -36,7 +37,7 @@ func foundNoSpace(err error) bool {
 // would stop taking appends.
 func (s segmentFiles) create(dir, name string, size uint64) (types.WritableFile, error) {
 	f, err := s.FS.Create(dir, name, size)
-	if !errors.Is(err, unix.ENOSPC) {
+	if !vfs.NoSpace(err) {
 		return f, err
 	}
 	if err := os.Remove(filepath.Join(dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -25,6 +25,7 @@ func TestWriteThatFindsNoSpace(t *testing.T) {
 	}{
 		{"a write", full("write"), false, 4, false},
 		{"a write, and the member stops", full("write"), true, 1, true},
+		{"a write beyond a quota", &fs.PathError{Op: "write", Path: "1.wal", Err: unix.EDQUOT}, false, 4, false},
 		{"a sync", full("fdatasync"), false, 1, true},
 		{"a sync by bbolt", unix.ENOSPC, false, 1, true},
 		{"another error", &fs.PathError{Op: "write", Path: "1.wal", Err: unix.EIO}, false, 1, true},

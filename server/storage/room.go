@@ -13,6 +13,7 @@ import (
 
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/internal/resources"
+	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/server/logstore"
 )
@@ -35,6 +36,7 @@ type Room struct {
 	cfg       RoomConfig
 	retention lowDiskRetention // the log's retention, by the settings and the free disk space
 	stopping  chan struct{}    // closed by StopWaiting
+	quotaMet  atomic.Pointer[time.Time]
 }
 
 // RoomConfig configures a Room.
@@ -64,11 +66,17 @@ func (rm *Room) Open(disk resources.DiskConfig) {
 // because every later step needs some.
 func (rm *Room) WhenRoom(ctx context.Context, write func() error) error {
 	err := write()
-	if errors.Is(err, unix.ENOSPC) {
-		rm.cfg.Logger.Error("the disk is full and the reserve is used up: this member waits for room before it starts; "+
-			"docs/runbooks/disk-full.md says how to free space", "data_dir", rm.cfg.DataDir, "error", err)
+	if vfs.NoSpace(err) {
+		what, page := "the disk is full and the reserve is used up", "disk-full.md"
+		if inodes := resources.CountInodes(rm.cfg.DataDir); inodes.Limit > 0 && inodes.Free() == 0 {
+			what, page = "the file system has no inodes left", "limits.md"
+		} else if errors.Is(err, unix.EDQUOT) {
+			what, page = "the disk quota is used up", "limits.md"
+		}
+		rm.cfg.Logger.Error(what+": this member waits for room before it starts; docs/runbooks/"+page+" says how to free space",
+			"data_dir", rm.cfg.DataDir, "error", err)
 	}
-	for ; errors.Is(err, unix.ENOSPC); err = write() {
+	for ; vfs.NoSpace(err); err = write() {
 		rm.FullDiskStarts.Add(1)
 		if err := wait.For(ctx, spaceTick); err != nil {
 			return err
@@ -81,6 +89,8 @@ func (rm *Room) WhenRoom(ctx context.Context, write func() error) error {
 const (
 	// fullTick is how often a write that found the disk full is tried again.
 	fullTick = 100 * time.Millisecond
+	// quotaFor is how long a write that exceeded the quota is reported.
+	quotaFor = 15 * time.Second
 	// applyRoom must be free before anything is applied, because applying extends the journal.
 	applyRoom = 1 << 20
 )
@@ -90,7 +100,13 @@ var errStopping = errors.New("the member is stopping, and its disk had no room f
 
 // FindRoom is called by a write that found the disk full. It releases some of the reserve or waits
 // a moment. This is needed because a disk can fill up between two checks.
-func (rm *Room) FindRoom(error) error {
+func (rm *Room) FindRoom(cause error) error {
+	if errors.Is(cause, unix.EDQUOT) {
+		if !rm.QuotaExceeded() {
+			rm.cfg.Logger.Error("the disk quota is used up: writes wait until it is raised, see docs/runbooks/limits.md", "error", cause)
+		}
+		rm.quotaMet.Store(new(time.Now()))
+	}
 	before := rm.Space.State().Reserved
 	if rm.Space.Check().Reserved < before {
 		return nil
@@ -101,6 +117,13 @@ func (rm *Room) FindRoom(error) error {
 	case <-time.After(fullTick):
 		return nil
 	}
+}
+
+// QuotaExceeded reports whether a write has just waited for a disk quota. A user's quota does not
+// show in the free space, and a sandboxed member may not ask for it.
+func (rm *Room) QuotaExceeded() bool {
+	at := rm.quotaMet.Load()
+	return at != nil && time.Since(*at) < quotaFor
 }
 
 // AwaitRoom waits until there is room to apply something. The journal would wait too, but while it

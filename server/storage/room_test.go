@@ -37,6 +37,12 @@ func TestWriteFindsRoom(t *testing.T) {
 		if err := room.FindRoom(unix.ENOSPC); err != nil || time.Since(began) != fullTick {
 			t.Fatalf("without a reserve: %v after %v", err, time.Since(began))
 		}
+		if room.QuotaExceeded() || room.FindRoom(unix.EDQUOT) != nil || !room.QuotaExceeded() {
+			t.Fatal("a quota is not told apart from a full disk")
+		}
+		if time.Sleep(quotaFor); room.QuotaExceeded() {
+			t.Fatal("the quota is still reported")
+		}
 		applying := make(chan struct{})
 		go func() {
 			room.AwaitRoom()
