@@ -2,6 +2,7 @@ package conditions
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -63,13 +64,20 @@ func measured(s *ballastv1.StatusResponse) (found []Condition) {
 	return slices.Concat(found, diskSpace(s.GetDisk()), memorySpace(s.GetMemory()))
 }
 
+// ranOut matches the errors of the operating system that mean a limit, and not a fault.
+var ranOut = regexp.MustCompile(`too many open files|quota exceeded|no space left|cannot allocate memory`)
+
 // OfDiskProblem returns the condition for the text of an error with which a write failed.
 func OfDiskProblem(problem string) Condition {
 	kind := DiskNotWritable
 	if strings.Contains(problem, "read-only file system") {
 		kind = DiskReadOnly
 	}
-	return kind.New("it cannot write to its disk: %s", problem)
+	c := kind.New("it cannot write to its disk: %s", problem)
+	if ranOut.MatchString(problem) {
+		c.Do, c.Page = "the disk is not failing, but something has run out: free some, or raise its limit", InodesLow.Runbook
+	}
+	return c
 }
 
 // diskNotice is how long before history fills a disk that is announced.

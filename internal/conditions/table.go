@@ -192,6 +192,24 @@ var (
 		"a member's memory has no room for a second copy of the state; critical if it is tight or full",
 		"raise MemoryMax and MemoryHigh of its unit, or the container's limit; it then recovers by itself",
 		"do not restart the other members in the meantime, and do not delete anything in the data directory")
+	InodesLow = define("inodes-low", Warning, "limits.md", "",
+		"the file system has few inodes left; critical if they are tight",
+		"delete small files outside the data directory (df -i, du --inodes), or enlarge the file system",
+		"do not delete anything in the data directory")
+	QuotaExceeded = define("quota-exceeded", Critical, "limits.md", "",
+		"writes wait because a disk quota is used up",
+		"raise the quota of the member's user; the member then recovers by itself", "do not delete anything in the data directory")
+	OpenFilesLow = define("open-files-low", Warning, "limits.md", "",
+		"a member can open few more files; critical if they are tight",
+		"raise that limit; a new LimitNOFILE needs a restart", "do not replace its disk or wipe it: the data is intact")
+	ThreadsLow = define("threads-low", Warning, "limits.md", "",
+		"a member can start few more threads; critical if they are tight",
+		"raise TasksMax or LimitNPROC of its unit, or the container's limit of processes, and check whether its disk is slow",
+		"do not wait: the member exits if it cannot start a thread")
+	ConnectionsFull = define("connections-full", Warning, "limits.md", "",
+		"a port has closed connections in the last minute, because it was at its limit",
+		"find the host that keeps so many (ss -tn) and make its pools smaller; if the limit is below 4,096, raise LimitNOFILE",
+		"do not restart the member only to drop them: they would come back")
 	Unreachable = define("unreachable", Warning, "slow-member.md", "",
 		"a member cannot reach another; critical if one of them leads",
 		"check the network, the firewall and the certificates for connections between the two",

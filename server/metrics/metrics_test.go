@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/internal/connlimit"
 	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/internal/unwell"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -69,6 +70,8 @@ func everything() status.Facts {
 		Scrub:           []status.ScrubFacts{{Part: "memory", Last: time.Now()}},
 		Disk:            &status.DiskFacts{Free: 1, Size: 2, Writable: true},
 		Memory:          &resources.MemoryUsage{Limit: resources.MemoryLimit{Bytes: 3}, Used: 2},
+		Counts:          []resources.Count{{Resource: resources.Inodes, Used: 1, Limit: 9, Level: resources.Ample}},
+		Connections:     []connlimit.Stats{{Name: "client", Open: 1, Limit: 9}},
 	}
 }
 

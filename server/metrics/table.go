@@ -18,7 +18,7 @@ func table() []scrapedMetric {
 		formingTable(), outputTable(),
 		copiesTable(),
 		disputeTable(), restoreTable(),
-		fitnessTable(),
+		fitnessTable(), limitsTable(),
 	} {
 		rows = append(rows, part...)
 	}

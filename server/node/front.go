@@ -83,6 +83,7 @@ func (fr *front) facts() status.Facts {
 		return fr.starting.Facts()
 	}
 	f := fr.monitoring.progress.Facts(fr.monitoring.ownFacts())
+	f.Connections = fr.listeners.stats()
 	f.Drift, f.Conditions = keysOf(fr.monitoring.drift.drifted), fr.monitoring.conditions()
 	return f
 }

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/ballastdb/ballast/fsm/proposal"
+	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/health"
@@ -28,6 +29,7 @@ type monitoring struct {
 	progress *status.Progress
 	alive    *health.Liveness
 	disk     *health.DiskProbe
+	counts   resources.CountMonitor
 	workers  *operator.Workers
 	tokens   access.TokenWatch
 }
@@ -38,6 +40,7 @@ func (mo *monitoring) startMonitoring() error {
 	mo.disk = health.NewDiskProbe(mo.dir.Root())
 	mo.disk.BeforeWrite = mo.Host.BeforeLogWrite
 	mo.spawn("end the trial writes", mo.disk.Run)
+	mo.spawn("stop counting files and threads", func(ctx context.Context) { mo.counts.Run(ctx, mo.dir.Root(), mo.Logger.Named("limits")) })
 	mo.progress = status.NewProgress(status.ProgressConfig{
 		Raft: mo.raft, LocalID: mo.id, Roster: mo.machine, Asker: mo.leadership.peers, Gate: mo.gate, Facts: mo.ownFacts, LogTime: mo.logTime,
 		OperatorAddress: mo.parts.census.OperatorOf,

@@ -23,6 +23,7 @@ func detect(f *Facts) (found []conditions.Condition) {
 	if !f.CertificateEnds.IsZero() {
 		found = conditions.OfCertificate(f.CertificateEnds.Add(-f.CertificateLife), f.CertificateEnds, time.Now())
 	}
+	found = append(found, atLimits(f)...)
 	if f.Fitness.CutOff {
 		found = append(found, conditions.CannotForward.New(cannotForward))
 	}

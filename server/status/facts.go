@@ -7,6 +7,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/internal/conditions"
+	"github.com/ballastdb/ballast/internal/connlimit"
 	"github.com/ballastdb/ballast/internal/copies"
 	"github.com/ballastdb/ballast/internal/resources"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -43,6 +44,10 @@ type Facts struct {
 	Scrub   []ScrubFacts
 	Disk    *DiskFacts
 	Memory  *resources.MemoryUsage
+	Counts  []resources.Count
+	// QuotaExceeded means that writes wait for a disk quota.
+	QuotaExceeded bool
+	Connections   []connlimit.Stats
 	// Blank is what a blank member waits for.
 	Blank string
 	// AwaitsVote means that the member has joined by itself and does not vote yet.
