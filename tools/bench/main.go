@@ -39,6 +39,7 @@ func command() *cobra.Command {
 		catchup.Stall(),
 		catchup.Storm(),
 		compare.Command(),
+		compare.Cost(),
 		failover.Command(),
 		failover.SickLeader(),
 		kinds.Command(),

@@ -51,6 +51,7 @@ func TestSmoke(t *testing.T) {
 			"compare lone unary-reads redis-pipe http --accounts 100 --warmup 0s --duration 200ms --beside raft,redis,empty-handler",
 			"| ballast | redis-incrby | redis-script | raft |", "| p99, ms | # | # | # | # |", "| ballast-http | empty-handler |",
 		},
+		{"cost --accounts 100 --operations 5000", "idle leader, % of a processor | # |", "bulk: processor s for a million operations | # |"},
 		{"failover --kills 1 --transfers 1", "next write: median, ms | # |", "could not begin | 0 |", "applied twice | 0 |"},
 		{"history --debits 30000 --accounts 1000 --stripe-ids", "bytes a debit | # |", "on that page | # |", "old id: median, ms | # |"},
 		{"kinds", "| reversal | # |", "| one transfer, ns | # |"},
@@ -93,7 +94,7 @@ func TestWrongFlagsAreNamed(t *testing.T) {
 		"kinds --rounds 0", "tails --rate 0", "tails --rate most", "tails --beside etcd", "tails --steady -1s",
 		"tails --prepaid --beside redis", "snapshots --accounts 0", "history --debits 5", "failover --kills -1",
 		"compare --duration 0s", "compare --beside etcd", "compare unknown", "storm --ballastd ./none",
-		"storm --ballastd go --ballastd go",
+		"storm --ballastd go --ballastd go", "cost --operations 0",
 	} {
 		args := strings.Fields(line)
 		report, _, err := run(t, args...)
