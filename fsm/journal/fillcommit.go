@@ -27,10 +27,7 @@ func (f *Filler) Commit() error {
 		}
 		f.segments = f.segments[1:]
 	}
-	if err := f.j.fs.SyncDir(f.j.dir); err != nil {
-		return fmt.Errorf("sync the journal's directory: %w", err)
-	}
-	return nil
+	return f.j.Sync()
 }
 
 // insert adds a durable file as a segment to the hole that ends at until.

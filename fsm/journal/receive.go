@@ -30,6 +30,14 @@ func (f *Filler) Wants(maxBytes int) Request {
 	return r
 }
 
+// Checked returns where the checked entries end. It is ahead of At while a file is received.
+func (f *Filler) Checked() Position {
+	if f.arrival != nil {
+		return f.arrival.checked
+	}
+	return f.At()
+}
+
 // Receive takes a piece that another journal's Send passed on, and fails like Write. A file counts,
 // and moves At, only when all its blocks have been checked. If that fails with ErrCorrupt, the
 // other journal can still send the segment's intact entries.

@@ -74,13 +74,16 @@ type Backfill struct {
 	// importing makes Run give way to an Import.
 	importing atomic.Bool
 
-	// working is held by Run during an attempt, and by Import. It guards the next four fields.
+	// working is held by Run during an attempt, and by Import. It guards the next five fields.
 	working     sync.Mutex
 	filler      *journal.Filler // for the last hole that was tried; nil: none is kept
 	free        time.Time       // when the rate allows the next fetch
 	wrongHashes map[string]int  // how often a source's entries led to a wrong hash
 	// reached is how far earlier fillers have filled the hole that ends at each position.
 	reached map[journal.Position]journal.Position
+	// failedFile is the first entry of the last file that arrived damaged or only in part. Its
+	// entries are fetched instead: their source checks them, and their transfer can be resumed.
+	failedFile uint64
 
 	mu       sync.Mutex
 	progress Progress
@@ -312,9 +315,9 @@ func (b *Backfill) ask(ctx context.Context, s Source, f *journal.Filler, a *atte
 		a.asked++
 	}
 	b.from(s.Name)
-	for files := true; f.At().Sequence < f.Hole().Until.Sequence; {
+	for f.At().Sequence < f.Hole().Until.Sequence {
 		r := f.Wants(fetchBytes)
-		if !files {
+		if r.After.Sequence+1 == b.failedFile {
 			r.FilesThrough = 0
 		}
 		at, file := r.After, false
@@ -332,11 +335,12 @@ func (b *Backfill) ask(ctx context.Context, s Source, f *journal.Filler, a *atte
 			}
 			return b.pace(ctx)
 		})
-		// The source does not check a file, so the file may be damaged. Its intact entries are not.
-		damaged := files && file && errors.Is(err, journal.ErrCorrupt)
-		if files = !damaged; damaged {
-			b.cfg.Logger.Warn("a member sent a damaged segment of the journal; its entries are fetched instead", "member", s.Name, "error", err)
-			continue
+		if err != nil && file && r.FilesThrough > 0 {
+			b.failedFile = at.Sequence + 1
+			if errors.Is(err, journal.ErrCorrupt) {
+				b.cfg.Logger.Warn("a member sent a damaged segment of the journal; its entries are fetched instead", "member", s.Name, "error", err)
+				continue
+			}
 		}
 		if err == nil && f.At() == at {
 			err = fmt.Errorf("its journal ends at entry %d", at.Sequence)
@@ -357,7 +361,7 @@ func (b *Backfill) write(s Source, f *journal.Filler, p journal.Piece, a *attemp
 	}
 	at := f.At()
 	err = f.Receive(p)
-	b.count(f.At(), len(p.Data))
+	b.count(f.Checked(), len(p.Data))
 	switch {
 	case p.FileSize > 0:
 	case errors.Is(err, journal.ErrForeign):

@@ -375,3 +375,21 @@ func TestHolesThatAreLostHalfwayDoNotHoldUpOlderOnes(t *testing.T) {
 	}})
 	until(t, "the oldest hole's entries", func() bool { return len(s.Holes()) == 2 })
 }
+
+func TestBackfillOverALinkThatCarriesNoWholeFile(t *testing.T) {
+	h := newHistory(total, "entry")
+	source, _ := member(t, h)
+	s, _ := member(t, h)
+	must(t, errors.Join(s.Truncate(0, 0), s.Place(h.ends[total])))
+	start(t, s, 0, Source{Name: "a", Fetch: func(_ context.Context, r journal.Request, got func(journal.Piece) error) error {
+		r.MaxBytes = min(r.MaxBytes, 200)
+		return source.Send(r, func(p journal.Piece) error {
+			if p.FileSize == 0 {
+				return got(p)
+			}
+			p.Data = p.Data[:200]
+			return errors.Join(got(p), errors.New("the link is down"))
+		})
+	}})
+	untilWhole(t, s, h)
+}
