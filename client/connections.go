@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/peer"
 
 	"github.com/ballastdb/ballast/internal/moneywire"
 )
@@ -89,10 +90,17 @@ type callerConn struct {
 	forward string // the value of moneywire.ForwardHeader
 }
 
+// receiverKey is the context key of a *peer.Peer. gRPC sets its address if the call got a
+// connection, so a call without an address was never sent.
+type receiverKey struct{}
+
 // Invoke implements grpc.ClientConnInterface.
 func (c callerConn) Invoke(ctx context.Context, method string, request, answer any, options ...grpc.CallOption) error {
 	ctx, end := c.whileLinked(ctx)
 	defer end()
+	if receiver, wanted := ctx.Value(receiverKey{}).(*peer.Peer); wanted {
+		options = append(slices.Clip(options), grpc.Peer(receiver))
+	}
 	return c.connection.Invoke(ctx, method, request, answer, c.identified(options)...)
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/peer"
 	"google.golang.org/protobuf/proto"
 
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -42,14 +43,19 @@ func (c *Client) readBy(ctx context.Context, stale bool, ask attempt) error {
 }
 
 // change asks the leader to change the cluster itself. Such a change has no id, so it is tried
-// again only if the last try certainly did nothing.
+// again only if the last try certainly did nothing: the member said so, or it never got the request.
 func (c *Client) change(ctx context.Context, ask callFunc) error {
 	try := func(left time.Duration) time.Duration { return min(left, longestChange) }
-	return c.ask(ctx, c.directory.leader, ask.withTimeout(), try, func(f *failure) bool {
+	var receiver peer.Peer
+	traced := callFunc(func(ctx context.Context, l *link) error {
+		receiver = peer.Peer{}
+		return ask(context.WithValue(ctx, receiverKey{}, &receiver), l)
+	})
+	return c.ask(ctx, c.directory.leader, traced.withTimeout(), try, func(f *failure) bool {
 		if f.code == codes.FailedPrecondition {
 			return f.notLeader() // otherwise the change itself is impossible
 		}
-		return !f.final() && !f.maybe
+		return !f.final() && (!f.maybe || receiver.Addr == nil)
 	})
 }
 
