@@ -119,20 +119,30 @@ func (fr *front) runBlank(ctx context.Context, volume *offline.Volume) (err erro
 // answerAsBlank serves all three addresses. Callers get the member's status, and a refusal of
 // everything else.
 func (fr *front) answerAsBlank(member *forming.Blank) {
-	who := status.Identity{Self: fr.self(), ClusterID: fr.clusterID(), Version: version.String(), PID: os.Getpid()}
-	fr.starting = &grpcserver.Starting{Identity: who, Facts: func() status.Facts { return status.BlankFacts(member.Reason()) }}
+	fr.answerWithoutRaft(func() status.Facts { return status.BlankFacts(member.Reason()) }, fr.blankStatus(member), fr.grantPermit)
+	peers := grpc.NewServer(append(connlimit.ServerOptions(), fr.security.ServerOptions()...)...)
+	raftv1.RegisterFormingServiceServer(peers, forming.BlankService{ClusterID: fr.clusterID(), Blank: member})
+	stopPeers := serve(peers, fr.listeners.member, fr.failed)
+	fr.answering.pushClose("stop answering peers", func() error {
+		stopPeers(peers.Stop)
+		return nil
+	})
+}
+
+// answerWithoutRaft serves the client and the operator address of a member that cannot start yet.
+func (fr *front) answerWithoutRaft(facts func() status.Facts, intercept ...grpc.UnaryServerInterceptor) {
+	who := status.Identity{Self: fr.self(), ClusterID: fr.clusterID(), Epoch: fr.identity.Epoch, Version: version.String(), PID: os.Getpid()}
+	fr.starting = &grpcserver.Starting{Identity: who, Facts: facts}
 	fr.metrics.Collect(fr.facts)
 	options := grpcserver.Options(grpcserver.Config{Logger: fr.Logger.Named("calls"), Fatal: fr.Fatal, Observer: fr.metrics})
 	fr.security.Guard.Bearers(func(string) (access.Bearer, error) {
-		return access.Bearer{}, outcome.Retryable("this member is blank, so it knows no tokens: ask another one")
+		return access.Bearer{}, outcome.Retryable("this member is " + string(facts().Progress.Phase) + ", so it knows no tokens: ask another one")
 	})
 	options = append(options, fr.security.ServerOptions()...)
-	options = append(options, grpc.ChainUnaryInterceptor(fr.blankStatus(member), fr.grantPermit))
+	options = append(options, grpc.ChainUnaryInterceptor(intercept...))
 	client, operator := grpc.NewServer(options...), grpc.NewServer(options...)
 	new(services).registerServices(fr.starting, client, operator)
 	fr.registerHealth(client, operator)
-	peers := grpc.NewServer(append(connlimit.ServerOptions(), fr.security.ServerOptions()...)...)
-	raftv1.RegisterFormingServiceServer(peers, forming.BlankService{ClusterID: fr.clusterID(), Blank: member})
 
 	fr.undo.push("stop answering", fr.answering.unwind)
 	split := metrics.Split(fr.listeners.operator, fr.TLS != nil, fr.Logger.Named("operators"))
@@ -140,11 +150,9 @@ func (fr *front) answerAsBlank(member *forming.Blank) {
 	fr.servePages(split.HTTP())
 	stopOperator := serve(operator, split.GRPC(), fr.failed)
 	stopClient := serve(client, fr.listeners.client, fr.failed)
-	stopPeers := serve(peers, fr.listeners.member, fr.failed)
 	fr.answering.pushClose("stop answering calls", func() error {
 		stopOperator(operator.Stop)
 		stopClient(client.Stop)
-		stopPeers(peers.Stop)
 		return nil
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"syscall"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -56,7 +57,9 @@ type Options struct {
 // before it writes anything.
 func Run(ctx context.Context, options Options) error {
 	for {
-		if err := runOnce(ctx, options); !errors.Is(err, errPaused) {
+		if err := runOnce(ctx, options); errors.Is(err, syscall.EROFS) && ctx.Err() == nil {
+			return reportReadOnly(ctx, options, err)
+		} else if !errors.Is(err, errPaused) {
 			return err
 		}
 		if err := awaitResume(ctx, options); err != nil || ctx.Err() != nil {

@@ -259,6 +259,8 @@ func beginning(f *Facts) string {
 	const leave = "; let it continue and do not restart it, because it would begin again"
 	i, left := f.Install, leftText(f.Progress.Left)
 	switch {
+	case f.Disk != nil && !f.Disk.Writable:
+		return "cannot start until its data directory can be written"
 	case f.Progress.Phase == PhaseRepairing && i == nil:
 		return "cannot use its latest snapshot and is looking for an undamaged one on the other members, which must run; do not restart it"
 	case f.Progress.Phase == PhaseRepairing:
