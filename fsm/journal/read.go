@@ -23,6 +23,9 @@ type Cursor struct {
 	// buf has the open file from the offset bufAt on. last is the offset of the last block, or 0.
 	buf         []byte
 	bufAt, last int64
+	// onward is the entry after those that readOn has read last, and ahead how many bytes it reads
+	// from there.
+	onward, ahead uint64
 
 	// Index points of the open file, if its segment is full: see indexpoints.go.
 	points vfs.File // nil: not open

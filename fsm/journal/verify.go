@@ -39,10 +39,7 @@ func (c *Cursor) verify(ctx context.Context, at uint64, pace func(context.Contex
 		if err := ctx.Err(); err != nil {
 			return at, err
 		}
-		b, err := c.block(at + 1)
-		if err == nil {
-			err = c.j.walk(b, func(Position, []byte) {})
-		}
+		b, err := c.readOn(at+1, func(b block) error { return c.j.walk(b, func(Position, []byte) {}) })
 		if err == nil && c.segment != checked {
 			checked, err = c.segment, checkEnds(c.file, c.segment)
 		}
