@@ -10,7 +10,7 @@ import (
 // compressesJournal reports whether every program of a cluster version reads compressed segments.
 func compressesJournal(version uint32) bool { return version >= format.Version5 }
 
-// CompressJournal compresses one finished segment, with a quarter of a processor at most. more is
+// CompressJournal compresses one finished segment, and gives way to callers meanwhile. more is
 // false if none is due. Segments after the newest snapshot wait, because a start writes them again.
 // Only one goroutine may call it.
 func (f *FSM) CompressJournal(ctx context.Context) (more bool, err error) {

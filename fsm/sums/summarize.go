@@ -3,25 +3,22 @@ package sums
 import (
 	"context"
 	"errors"
+	"maps"
 	"os"
 	"path/filepath"
-	"sync"
 	"time"
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/internal/pace"
+	"github.com/ballastdb/ballast/internal/wait"
 )
 
 const (
 	// lookEvery is how often Run looks for work, and retryAfter how long it waits after a failure.
 	lookEvery  = time.Second
 	retryAfter = time.Minute
-	// After each summary Run pauses as long as it took. If the journal grows by busyRate entries a
-	// second or more, it pauses busyPause times as long, so that writes keep the processors.
-	busyRate  = 10_000
-	busyPause = 25
 	// restEvery is how many entries are read between two looks at the clock.
 	restEvery = 256
 )
@@ -44,14 +41,14 @@ func (s *Store) span() (have span) {
 func (s *Store) Run(ctx context.Context) {
 	var done span
 	var failed time.Time
-	for sleep(ctx, lookEvery) {
+	for wait.For(ctx, lookEvery) == nil {
 		switch disk, have := s.cfg.Disk(), s.span(); {
 		case disk.Free < disk.Clear():
 			_ = os.RemoveAll(s.dir) // what stays is tried again at the next look
 			s.incomplete.Store(true)
 		case time.Since(failed) < retryAfter:
 		case s.incomplete.Swap(false) || have != done:
-			if err := s.Summarize(ctx, s.pause); err != nil && ctx.Err() == nil {
+			if err := s.Summarize(ctx); err != nil && ctx.Err() == nil {
 				s.cfg.Logger.Warn("a summary of the journal was not written: the usage of busy accounts takes longer", "error", err)
 				s.incomplete.Store(true)
 				failed = time.Now()
@@ -61,29 +58,9 @@ func (s *Store) Run(ctx context.Context) {
 	}
 }
 
-// pause waits after work that took some time.
-func (s *Store) pause(ctx context.Context, took time.Duration) {
-	for range busyPause {
-		before := s.machine.Head().Sequence
-		if !sleep(ctx, took) || float64(s.machine.Head().Sequence-before) < busyRate*took.Seconds() {
-			return
-		}
-	}
-}
-
-// sleep reports whether the time has passed before ctx ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
-}
-
-// Summarize makes the summaries match the present state, the newest first. After each one it calls
-// pause with the time that it took. It passes over entries that are missing on this member.
-func (s *Store) Summarize(ctx context.Context, pause func(context.Context, time.Duration)) error {
+// Summarize makes the summaries match the present state, the newest first. It passes over entries
+// that are missing on this member.
+func (s *Store) Summarize(ctx context.Context) error {
 	have, missing := s.span(), map[string]bool{}
 	firstOf := func(number uint64) uint64 { return number*s.cfg.SummaryEntries + 1 }
 	for n := have.from; n < have.until; n++ {
@@ -102,12 +79,11 @@ func (s *Store) Summarize(ctx context.Context, pause func(context.Context, time.
 		delete(missing, path)
 	}
 	for n := have.until; n > have.from && ctx.Err() == nil; n-- {
-		if began := time.Now(); missing[s.pathOf(firstOf(n-1))] {
+		if missing[s.pathOf(firstOf(n-1))] {
 			err := s.write(firstOf(n - 1))
 			if err != nil && !errors.Is(err, fsm.ErrMissing) && !errors.Is(err, fsm.ErrExpired) && !errors.Is(err, fsm.ErrChanged) {
 				return err
 			}
-			pause(ctx, time.Since(began))
 		}
 	}
 	return ctx.Err()
@@ -135,38 +111,40 @@ func (s *Store) write(first uint64) error {
 	return os.Rename(temporary, s.pathOf(first))
 }
 
-// entryCounts keeps the map in which summarize counts. Growing a new one leaves megabytes of
-// garbage.
-var entryCounts = sync.Pool{New: func() any { return map[uint32]int{} }}
+// slotCounts counts entries by the low bits of their accounts' slots, which costs much less than a
+// map. Accounts that share a counter can only seem busier than they are.
+type slotCounts [1 << 17]uint32
+
+func (c *slotCounts) of(slot uint32) *uint32 { return &c[slot%uint32(len(c))] }
 
 // summarize returns the summary of the entries from first to last.
 func (v *view) summarize(first, last uint64) ([]byte, error) {
-	entries, _ := entryCounts.Get().(map[uint32]int)
-	defer entryCounts.Put(entries)
-	clear(entries)
-	runs := map[uint32]*run{}
+	counts, least, busy := new(slotCounts), v.store.cfg.MinRun, false
 	link, err := v.eachOfCustomers(first, last, func(_ *format.Entry, slot uint32) error {
-		if entries[slot]++; entries[slot] == v.store.cfg.MinRun {
-			runs[slot] = &run{}
-		}
+		*counts.of(slot)++
+		busy = busy || int(*counts.of(slot)) >= least
 		return nil
 	})
-	if err == nil && len(runs) > 0 {
+	runs, entries := map[uint32]*run{}, map[uint32]int{}
+	if err == nil && busy {
 		_, err = v.eachOfCustomers(first, last, func(e *format.Entry, slot uint32) error {
-			r := runs[slot]
-			if r == nil {
+			if int(*counts.of(slot)) < least {
 				return nil
 			}
-			if r.last == 0 {
+			r := runs[slot]
+			if r == nil {
+				r = &run{firstTime: e.Time}
 				r.previous, _ = e.Previous(slot)
-				r.firstTime = e.Time
+				runs[slot] = r
 			}
+			entries[slot]++
 			v.codes.note(e)
 			code, err := v.codes.of(e)
 			r.last, r.postings = e.Sequence, appendRestricted(v.roles.appendPostings(r.postings, e, slot, code), e, slot)
 			return err
 		})
 	}
+	maps.DeleteFunc(runs, func(slot uint32, _ *run) bool { return entries[slot] < least })
 	return encodeSummary(runs, link), err
 }
 

@@ -1,24 +1,56 @@
 package pace
 
-import "time"
-
-const (
-	sliceWork = time.Millisecond
-	sliceRest = 3 * time.Millisecond
+import (
+	"runtime"
+	"sync/atomic"
+	"time"
 )
 
-// Slices cuts long computing in the background into slices, with a rest after each. Go lets a
-// goroutine keep its processor for 10 ms, and a write that needs it several times would wait that
-// long each time. The zero value is ready, for one goroutine.
-type Slices struct{ began time.Time }
+const (
+	// shareOf is the part of the processors that one background job gets while callers are served:
+	// one in so many.
+	shareOf = 8
+	// sliceRest is the rest between two slices. An overloaded process wakes up later than that, and
+	// the next slice is longer in proportion, up to longestSlice. So the job keeps its share.
+	sliceRest    = 2 * time.Millisecond
+	longestSlice = 20 * time.Millisecond
+	// callsLinger is for how long after a call the next one is expected.
+	callsLinger = time.Second
+)
 
-// Rest sleeps if the present slice is used up. Call it at least once a millisecond, without a lock.
+// lastCall is when a caller was last served, in Unix nanoseconds. Like the processors that Slices
+// shares out, it belongs to the whole process.
+var lastCall atomic.Int64
+
+// NoteCall makes background work give way for the next second.
+func NoteCall() { lastCall.Store(time.Now().UnixNano()) }
+
+// Slices makes long work in the background give way to callers: it cuts the work into slices, with
+// a rest after each. Without callers, the work runs at full speed.
+//
+// Go lets a goroutine keep its processor for 10 ms, and a write that needs the processor several
+// times would wait that long each time. runtime.Gosched does not help, because Go looks for
+// messages from the network only when no goroutine is ready to run.
+//
+// The zero value is ready, for one goroutine.
+type Slices struct{ ends time.Time }
+
+// Rest sleeps if the present slice is used up. Call it every tenth of a millisecond or so, without
+// a lock.
 func (s *Slices) Rest() {
-	switch {
-	case s.began.IsZero():
-		s.began = time.Now()
-	case time.Since(s.began) >= sliceWork:
-		time.Sleep(sliceRest)
-		s.began = time.Now()
+	now := time.Now()
+	if now.Before(s.ends) {
+		return
 	}
+	rested, processors := sliceRest, runtime.GOMAXPROCS(0)
+	if !s.ends.IsZero() && processors < shareOf && now.Sub(time.Unix(0, lastCall.Load())).Abs() < callsLinger {
+		time.Sleep(sliceRest)
+		rested = time.Since(now)
+	}
+	s.ends = time.Now().Add(sliceAfter(rested, processors))
+}
+
+// sliceAfter returns for how long a job may work after a rest.
+func sliceAfter(rested time.Duration, processors int) time.Duration {
+	return min(rested*time.Duration(processors)/time.Duration(max(shareOf-processors, 1)), longestSlice)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/ledger"
+	"github.com/ballastdb/ballast/internal/pace"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/cluster"
@@ -200,6 +201,7 @@ func (m *Service) awaitWritten(ctx context.Context, at int64) error {
 // fresh returns once the local state is as fresh as requested. Index and log time are still missing
 // in its result.
 func (m *Service) fresh(ctx context.Context, consistency ballastv1.Consistency) (*ballastv1.ReadState, error) {
+	pace.NoteCall()
 	if failure := m.cfg.Gate.Pass(); failure != nil {
 		return nil, m.hinted(failure)
 	}

@@ -65,7 +65,7 @@ func TestUsageNeedsNoSummaries(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(r.Dir, "derived", "sums"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := r.store.Summarize(t.Context(), nil); err == nil {
+	if err := r.store.Summarize(t.Context()); err == nil {
 		t.Error("summaries were written below a file")
 	}
 	q := &ballastv1.GetUsageRequest{Account: "alice"}
@@ -161,13 +161,15 @@ func TestSumsNeverLeaveOutAHole(t *testing.T) {
 func TestSummariesLeaveTheDiskToWrites(t *testing.T) {
 	t.Parallel()
 	var free atomic.Uint64
+	var once sync.Once
 	r := newReporting(t, sums.Config{SummaryEntries: 20, Disk: func() resources.DiskState {
+		defer once.Do(func() { free.Store(199) }) // the first summary takes the last spare byte
 		return resources.DiskState{Thresholds: resources.Thresholds{Low: 100}, Free: free.Load()}
 	}})
 	r.Open(t, "alice")
 	r.metered(t, 60)
 	free.Store(200)
-	err := r.store.Summarize(t.Context(), func(context.Context, time.Duration) { free.Store(199) })
+	err := r.store.Summarize(t.Context())
 	if err == nil || len(r.summaries()) != 1 {
 		t.Fatalf("there was room for one summary, and these were written: %v, %v", r.summaries(), err)
 	}

@@ -1,7 +1,6 @@
 package money_test
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -58,7 +57,7 @@ func reportingOf(t *testing.T, m *servertest.Member, cfg sums.Config) *reporting
 
 func (r *reporting) summarize(t *testing.T) {
 	t.Helper()
-	if err := r.store.Summarize(fakes.Context(t), func(context.Context, time.Duration) {}); err != nil {
+	if err := r.store.Summarize(fakes.Context(t)); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/ballastdb/ballast/internal/pace"
 	"github.com/ballastdb/ballast/server/logstore"
 )
 
@@ -42,6 +43,7 @@ func (m *countingFSM) ApplyBatch(logs []*raft.Log) []any {
 	}
 	m.begun.Add(1)
 	defer m.done.Add(1)
+	pace.NoteCall()
 	runtime.Gosched() // lets the answer to the leader go first, because callers wait for it
 	// Configurations come first, so that a reader that has waited for their index finds them.
 	for _, log := range logs {

@@ -9,14 +9,14 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/fsm/journal"
+	"github.com/ballastdb/ballast/internal/pace"
 	"github.com/ballastdb/ballast/internal/wait"
 )
 
 // retryPause is the pause after a failure.
 const retryPause = time.Second
 
-// keepUp indexes what the journal has and the index lacks, until ctx ends. It pauses for as long as
-// it has worked, so that callers hardly notice it.
+// keepUp indexes what the journal has and the index lacks, until ctx ends.
 func (x *Index) keepUp(ctx context.Context) {
 	for {
 		select {
@@ -25,17 +25,12 @@ func (x *Index) keepUp(ctx context.Context) {
 		case <-x.wake:
 		}
 		for more := true; more && ctx.Err() == nil; {
-			began := time.Now()
 			var err error
 			more, err = x.step(ctx)
-			pause := time.Since(began)
 			x.setErr(err)
 			if err != nil && ctx.Err() == nil {
 				x.logger.Warn("the index of operation ids is behind", "error", err)
-				more, pause = true, retryPause
-			}
-			if more {
-				_ = wait.For(ctx, pause)
+				more = wait.For(ctx, retryPause) == nil
 			}
 		}
 	}
@@ -136,13 +131,17 @@ func (x *Index) missing() (gap Range, ok bool) {
 }
 
 // readBytes is how much of the journal is read at once.
-const readBytes = 128 << 10
+const readBytes = 64 << 10
 
 // read indexes the beginning of a gap.
 func (x *Index) read(ctx context.Context, gap Range) (err error) {
 	t, n, c := x.newTail(gap.After), 0, x.journal.Cursor()
 	defer func() { err = errors.Join(err, c.Close()) }()
+	var work pace.Slices
 	for full := false; t.until < gap.Until && !full && ctx.Err() == nil; {
+		if !x.awaited() {
+			work.Rest()
+		}
 		entries, err := c.Following(t.until, readBytes)
 		if err == nil && len(entries) == 0 {
 			err = journal.ErrReplaced
@@ -164,6 +163,13 @@ func (x *Index) read(ctx context.Context, gap Range) (err error) {
 	}
 	t.n = n
 	return x.flushTail(t)
+}
+
+// awaited reports whether a caller waits for the index, so that resting would not spare callers.
+func (x *Index) awaited() bool {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return x.waiting > 0
 }
 
 // flushTail writes a tail as a run.
