@@ -41,6 +41,10 @@ type pipeline struct {
 	// gathered is when the last append was sent. Only AppendEntries uses it, which raft calls from
 	// one goroutine.
 	gathered time.Time
+	// notice is the last append if it had no entries, and noticed when it was sent. Only
+	// AppendEntries uses them.
+	notice  commitNotice
+	noticed time.Time
 
 	// An append occupies a place in slots until it is answered, and one in untaken until raft has
 	// taken the answer. inFlight and answered have the same capacities, so sending to them never
@@ -110,6 +114,11 @@ func openPipeline(p *peer) (*pipeline, error) {
 // AppendEntries sends an append once fewer than two are in flight. If the pipeline has ended, it
 // fails at once.
 func (l *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
+	if l.repeats(args) {
+		f := &appendFuture{started: time.Now(), request: args, answer: resp, done: make(chan struct{})}
+		f.finish(errRepeated)
+		return f, nil
+	}
 	parts, err := l.peer.transport.config.split(args)
 	if err != nil {
 		return nil, l.peer.failed("append", err)
@@ -137,6 +146,29 @@ func (l *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.App
 	}
 	l.gather(args)
 	return f, nil
+}
+
+// commitNotice is the content of an append without entries.
+type commitNotice struct{ term, last, committed uint64 }
+
+// noticeEvery is how often an idle leader repeats its commit index. The repeat finds out whether
+// the stream still works, and informs a member that has restarted. Heartbeats are separate.
+const noticeEvery = 250 * time.Millisecond
+
+var errRepeated = errors.New("the append was not sent, because it repeats the previous one")
+
+// repeats reports whether an append need not be sent, because the member has just been told the
+// same. Raft makes such an append after every CommitTimeout, and does not wait for its answer.
+func (l *pipeline) repeats(r *raft.AppendEntriesRequest) bool {
+	if len(r.Entries) > 0 || l.ctx.Err() != nil {
+		return false
+	}
+	notice := commitNotice{r.Term, r.PrevLogEntry, r.LeaderCommitIndex}
+	if notice == l.notice && time.Since(l.noticed) < noticeEvery {
+		return true
+	}
+	l.notice, l.noticed = notice, time.Now()
+	return false
 }
 
 // takePlace waits until raft will take the append's answer and the number in flight allows it. The
