@@ -21,3 +21,9 @@ func For(ctx context.Context, d time.Duration) error {
 		return ctx.Err()
 	}
 }
+
+// UntilTick returns the time until the clock shows the next multiple of period. Loops that poll
+// this way wake up together, and waking up is most of what polling costs an idle process.
+func UntilTick(period time.Duration) time.Duration {
+	return period - time.Duration(time.Now().UnixNano())%period
+}

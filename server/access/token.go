@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/ballastdb/ballast/internal/tlsauth"
+	"github.com/ballastdb/ballast/internal/wait"
 )
 
 // TokenName is the prefix of names of callers with a token. No certificate has such a name.
@@ -77,15 +78,8 @@ func (g *Guard) Bearers(tokens Tokens) { g.calls.tokens = tokens }
 
 // Run ends the calls of revoked tokens, until ctx ends.
 func (g *Guard) Run(ctx context.Context) {
-	ticks := time.NewTicker(recheck)
-	defer ticks.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticks.C:
-			g.calls.endRevoked()
-		}
+	for wait.For(ctx, wait.UntilTick(recheck)) == nil {
+		g.calls.endRevoked()
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/health/grpc_health_v1"
 	"google.golang.org/grpc/reflection"
 
+	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/gate"
@@ -36,15 +37,9 @@ func NewHealth(gate *gate.Gate, tick time.Duration) *Health {
 // Run keeps the health status up to date until ctx ends. Then everything is NOT_SERVING for good.
 func (h *Health) Run(ctx context.Context, r cluster.Raft) {
 	defer h.server.Shutdown()
-	ticker := time.NewTicker(h.tick)
-	defer ticker.Stop()
-	for {
+	h.update(r)
+	for wait.For(ctx, wait.UntilTick(h.tick)) == nil {
 		h.update(r)
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			return
-		}
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/roster"
+	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/server/cluster"
 )
 
@@ -121,13 +122,11 @@ func NewTermLoop(cfg TermLoopConfig) *TermLoop {
 
 // Run performs the duties until ctx ends.
 func (l *TermLoop) Run(ctx context.Context) {
-	ticker := time.NewTicker(l.cfg.Tick)
-	defer ticker.Stop()
 	for {
 		l.Step(ctx, time.Now())
 		select {
 		case <-l.cfg.Elected:
-		case <-ticker.C:
+		case <-time.After(wait.UntilTick(l.cfg.Tick)):
 		case <-ctx.Done():
 			return
 		}

@@ -25,7 +25,7 @@ func (ds *doors) watchLeaders(ctx context.Context) {
 	var checking sync.WaitGroup
 	defer checking.Wait()
 	var known raft.Server
-	for wait.For(ctx, leaderPoll) == nil {
+	for wait.For(ctx, wait.UntilTick(leaderPoll)) == nil {
 		former := known
 		if address, id := ds.raft.LeaderWithID(); id != "" {
 			known = raft.Server{ID: id, Address: address}

@@ -26,7 +26,7 @@ const pauseEvery = 250 * time.Millisecond
 // part in a working cluster never does.
 func (co *consensus) watchForPause(findings func() census.Findings) error {
 	co.spawn("end the watch for a recovery", func(ctx context.Context) {
-		for wait.For(ctx, pauseEvery) == nil {
+		for wait.For(ctx, wait.UntilTick(pauseEvery)) == nil {
 			_, leader := co.raft.LeaderWithID()
 			if (leader == "" || findings().Superseded()) && datadir.PauseWanted(co.Config.DataDir) {
 				co.failed <- errPaused
