@@ -127,6 +127,8 @@ func (s *stretch) addFigures(calm float64) float64 {
 	with := s.load.During(func(second int) bool { return s.snapshots[second] })
 	without := s.load.During(func(second int) bool { return !s.snapshots[second] })
 	add("seconds with a snapshot", float64(len(s.snapshots)))
+	add("median without a snapshot, ms", without.Median)
+	add("median with a snapshot, ms", with.Median)
 	add("p99 without a snapshot, ms", without.P99)
 	add("p99 with a snapshot, ms", with.P99)
 	add("p99 with a snapshot, times that without", with.P99/without.P99)
