@@ -175,7 +175,8 @@ func (o Options) check() error {
 	return nil
 }
 
-// plan returns a new plan without hosts, or that of an earlier run, which must be for the same cluster.
+// plan returns a new plan without hosts, or that of an earlier run, which must be for the same
+// cluster.
 func (o Options) plan() (Plan, error) {
 	p, err := Read(o.Out)
 	path := filepath.Join(o.Out, planFile)

@@ -185,7 +185,8 @@ func (l *Listener) forget(c *Conn) {
 		return
 	}
 	l.stats.Open--
-	if delete(l.byHost[c.host], c); len(l.byHost[c.host]) == 0 {
+	delete(l.byHost[c.host], c)
+	if len(l.byHost[c.host]) == 0 {
 		delete(l.byHost, c.host)
 	}
 }

@@ -45,7 +45,8 @@ func (m *CountMonitor) rate(logger hclog.Logger, measured ...Count) {
 	var counts []Count
 	for _, c := range measured {
 		was := max(before[c.Resource], Ample)
-		if c.Level = (Thresholds{Low: min(c.Limit/autoLowPart, maxLowCount)}).Next(was, c.Free(), false); c.Level == Unwatched {
+		c.Level = Thresholds{Low: min(c.Limit/autoLowPart, maxLowCount)}.Next(was, c.Free(), false)
+		if c.Level == Unwatched {
 			continue
 		}
 		counts = append(counts, c)

@@ -30,7 +30,9 @@ func (mo *monitoring) ownFacts() status.Facts {
 	f.Journal = mo.parts.backfill.JournalFacts()
 	mo.placeHoles(f.Journal)
 	memory := mo.memory.monitor.Usage()
-	f.Memory, f.Counts, f.QuotaExceeded = &memory, mo.counts.Counts(), mo.room.QuotaExceeded()
+	f.Memory = &memory
+	f.Counts = mo.counts.Counts()
+	f.QuotaExceeded = mo.room.QuotaExceeded()
 	f.Precautions = mo.machine.Precautions()
 	f.NumbersInDoubt = f.Precautions.HighestLost() > mo.machine.Head().Sequence
 	f.Dispute = mo.parts.census.DisputeFacts()

@@ -22,7 +22,8 @@ func TestEachLimitHasItsOwnCondition(t *testing.T) {
 	for _, c := range detect(f) {
 		got = append(got, c.Severity.String()+" "+c.Check)
 	}
-	if want := []string{"warning inodes-low", "critical threads-low", "critical quota-exceeded", "warning connections-full"}; !slices.Equal(got, want) {
+	want := []string{"warning inodes-low", "critical threads-low", "critical quota-exceeded", "warning connections-full"}
+	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

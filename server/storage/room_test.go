@@ -40,7 +40,8 @@ func TestWriteFindsRoom(t *testing.T) {
 		if room.QuotaExceeded() || room.FindRoom(unix.EDQUOT) != nil || !room.QuotaExceeded() {
 			t.Fatal("a quota is not told apart from a full disk")
 		}
-		if time.Sleep(quotaFor); room.QuotaExceeded() {
+		time.Sleep(quotaFor)
+		if room.QuotaExceeded() {
 			t.Fatal("the quota is still reported")
 		}
 		applying := make(chan struct{})

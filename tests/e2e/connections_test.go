@@ -26,7 +26,7 @@ import (
 )
 
 // A member may have 1,024 open files, and strangers keep 300 idle connections at each of its five
-// ports. Connections that were in use stay open, new ones get in, and the member's own work goes on.
+// ports. Connections that were in use stay open, new ones get in, and replication goes on.
 func TestIdleConnectionsLockNobodyOut(t *testing.T) {
 	t.Parallel()
 	cluster := testcluster.Start(t, testcluster.Options{TLS: true, HTTP: true, Redis: true})
