@@ -29,6 +29,8 @@ func ofActivity(s *ballastv1.StatusResponse) (found []Condition) {
 		return []Condition{Diverged.New("its state differs from the majority's: %s", Activity(s))}
 	case Halted(s), kind == FollowsNobody && len(s.GetRolledBackMembers()) > 0:
 		kind = Disputed
+	case kind == FollowsNobody:
+		return []Condition{kind.New("it hears from no leader")}
 	case kind == nil, kind == Starting && s.GetDisk().GetProblem() != "": // waiting would not help
 		return nil
 	}

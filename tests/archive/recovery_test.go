@@ -332,7 +332,7 @@ func rollBackTwo(t *testing.T, heard bool) {
 	b.start(good)
 	b.awaitState(good, "acknowledged entries")
 	b.awaitPage(good, "/metrics", "\nballast_rolled_back_members "+map[bool]string{true: "2", false: "1"}[heard])
-	if said := b.awaitFailingStatus("Two histories"); strings.Contains(said, "nothing is lost") {
+	if said := b.awaitFailingStatus("ballast cluster recover", "two-histories.md"); strings.Contains(said, "nothing is lost") {
 		t.Errorf("ballast status says: %s", said)
 	}
 	b.kill(back...)

@@ -230,7 +230,7 @@ func stories() []story {
 		{"no-truth", Critical, "node-2", "writes are stopped", func(_ *Evidence, m []*Member) {
 			m[1].Status.DigestVerdict = ballastv1.DigestVerdict_DIGEST_VERDICT_NO_MAJORITY
 		}, nil},
-		{"follows-nobody", Warning, "node-2", "it follows", func(_ *Evidence, m []*Member) {
+		{"follows-nobody", Warning, "node-2", "it hears from no leader", func(_ *Evidence, m []*Member) {
 			m[1].Status.Phase = ballastv1.Phase_PHASE_NO_LEADER
 		}, nil},
 		{"catching-up", Note, "node-2", "it follows", func(_ *Evidence, m []*Member) {

@@ -1,7 +1,6 @@
 package clustercmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -72,7 +71,7 @@ func statusOnce(a *cli.App, cmd *cobra.Command, args []string) error {
 const leaderMemory = 2 * time.Second
 
 // askMembers asks all members for their status. If less than a majority answers, but one member has
-// a leader, it asks again: either the majority was lost just now, or only this machine cannot see it.
+// a leader, it asks again, because the majority may have been lost just now.
 func askMembers(ctx context.Context, c *client.Client) *statusView {
 	began := time.Now()
 	view := viewStatus(c.Operator().StatusOfAll(ctx))
@@ -80,7 +79,10 @@ func askMembers(ctx context.Context, c *client.Client) *statusView {
 	if !led || view.ReachableVoters > view.Voters/2 || wait.For(ctx, leaderMemory-time.Since(began)) != nil {
 		return view
 	}
-	return viewStatus(c.Operator().StatusOfAll(ctx))
+	if again := viewStatus(c.Operator().StatusOfAll(ctx)); again.ReachableVoters > 0 { // else the time was too short
+		return again
+	}
+	return view
 }
 
 func showStatus(ctx context.Context, a *cli.App, c *client.Client) error {
@@ -118,8 +120,9 @@ func (v *statusView) summary(a *cli.App) {
 	}
 	for _, m := range v.Members {
 		oldWarnings := m.status.GetActivity() == "" && strings.Contains(m.State, "; ") // of 0.5.0 and older
-		if m.State != "" && m.Phase != "serving" || oldWarnings {
-			cli.Sayf(a.Out, 2, "%s %s", m.Name, cmp.Or(m.status.GetActivity(), m.State))
+		activity := conditions.Activity(m.status)
+		if (activity != "" && m.Phase != "serving" || oldWarnings) && !strings.Contains(strings.Join(v.Problems, ""), m.Name+": it "+activity) {
+			cli.Sayf(a.Out, 2, "%s %s", m.Name, activity)
 		}
 	}
 	if v.Leader != "" {
