@@ -77,8 +77,8 @@ func (f *FSM) ReadJournal(after uint64, maxBytes int) ([]byte, error) {
 	return entries, err
 }
 
-// SendJournal passes a part of the journal on for another member: see journal.Journal.Send. It fails like
-// ReadJournal.
+// SendJournal passes a part of the journal on for another member: see journal.Journal.Send. It
+// fails like ReadJournal.
 func (f *FSM) SendJournal(r journal.Request, send func(journal.Piece) error) error {
 	err := f.hasStarted()
 	if err != nil {

@@ -77,7 +77,8 @@ func (j *Journal) decide(at Position) error {
 			return err
 		}
 	}
-	j.suspects, j.undecided, j.end = nil, false, Position{}
+	j.suspects, j.undecided = nil, false
+	j.end = Position{}
 	if n := len(j.segments); n > 0 {
 		j.end = j.segments[n-1].until()
 	}

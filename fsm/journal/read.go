@@ -197,7 +197,8 @@ func (c *Cursor) open(sequence uint64) (s segment, b block, err error) {
 		if err != nil {
 			return s, b, damageIf(err)
 		}
-		c.file, c.segment, c.cuts = f, j.segments[i], j.cuts
+		c.file, c.segment = f, j.segments[i]
+		c.cuts = j.cuts
 		c.stored, c.seed = s.stored, pointsSeed(s.from())
 	}
 	if s.points != nil {

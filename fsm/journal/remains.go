@@ -46,7 +46,8 @@ func (j *Journal) openRemains(path string, first uint64) (*remains, error) {
 	}
 	h, unfit := decodeHeader(b)
 	if unfit == nil {
-		r.header, r.intact, r.first = h, true, h.from.Sequence+1
+		r.header, r.intact = h, true
+		r.first = h.from.Sequence + 1
 		r.offsets[0] = rowOffset(r.rows())
 		r.assume(h.from)
 	}
@@ -59,7 +60,8 @@ func (r *remains) close() { _ = r.file.Close() }
 // assume takes a position as the file's beginning, if the position is right before the first entry.
 func (r *remains) assume(from Position) {
 	if from.Sequence+1 == r.first {
-		r.header.from, r.known, r.located = from, true, true
+		r.header.from = from
+		r.known, r.located = true, true
 	}
 }
 

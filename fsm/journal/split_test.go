@@ -332,7 +332,8 @@ func TestTroubleOfTheHostIsNoDamage(t *testing.T) {
 			calls = 0
 			disk := whole.Clone()
 			j, err := Open(compressing(failing{disk, func(_, _ int64) error {
-				if calls++; calls >= call {
+				calls++
+				if calls >= call {
 					return errno
 				}
 				return nil

@@ -368,7 +368,8 @@ func TestHolesThatAreLostHalfwayDoNotHoldUpOlderOnes(t *testing.T) {
 		must(t, s.Place(h.ends[at+50]))
 	}
 	start(t, s, 0, Source{Name: "a", Fetch: func(ctx context.Context, r journal.Request, got func(journal.Piece) error) error {
-		if r.MaxBytes = 1; r.After.Sequence == total+20 || r.After.Sequence == total+70 {
+		r.MaxBytes = 1
+		if r.After.Sequence == total+20 || r.After.Sequence == total+70 {
 			return errors.New("not here")
 		}
 		return h.source("a", 0).Fetch(ctx, r, got)

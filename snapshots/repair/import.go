@@ -54,7 +54,8 @@ func (b *Backfill) Import(ctx context.Context, next func() (from journal.Positio
 func (b *Backfill) take(
 	ctx context.Context, used *journal.Filler, hole journal.Hole, piece journal.Position, entries []byte,
 ) (f *journal.Filler, err error) {
-	if f = used; f == nil || f.Hole().Until != hole.Until {
+	f = used
+	if f == nil || f.Hole().Until != hole.Until {
 		f, err = b.open(hole)
 	}
 	start := piece.Bytes
