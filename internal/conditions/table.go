@@ -56,8 +56,16 @@ var (
 	WritesBlocked = define("writes-blocked", Critical, "slow-member.md", "BallastWritesBlocked",
 		"the leader refuses writes, or one takes 3 s or more",
 		"remove that cause; writes then pass again by themselves", "do not restart all members: nothing is lost")
+	CallsWait = define("calls-wait", Warning, "slow-member.md", "",
+		"calls of 0.5 s or more were open for 10 s of the last minute",
+		"see whether ballast cluster doctor names a cause; otherwise check the members' load, disks and network",
+		"do not restart all members, and do not shorten the callers' timeouts")
+	CallsFail = define("calls-fail", Warning, "slow-member.md", "",
+		"calls failed through the cluster's fault for 10 s of the last minute",
+		"see whether ballast cluster doctor names a cause; otherwise read the callers' errors",
+		"do not repeat a failed write under a new id: it may have taken effect")
 	Unwell = define("unwell", Warning, "slow-member.md", "BallastMemberUnwell",
-		"a majority finds a member too slow to lead",
+		"a majority finds a member too slow to lead, or unable to read its history",
 		"look after its host; it may lead again as soon as it is well", "do not stop another voter before that")
 	NotReplicating = define("not-replicating", Warning, "member-lost.md", "",
 		"a voter has not answered the leader for 3 s, or lacks entries that are 10 s old",

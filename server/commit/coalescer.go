@@ -14,6 +14,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/proposal"
+	"github.com/ballastdb/ballast/internal/stopwatch"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/outcome"
 )
@@ -48,6 +49,9 @@ type CoalescerConfig struct {
 	EnqueueTimeout time.Duration
 	// Observer gets notice of proposals and answers. May be nil.
 	Observer Observer
+	// Calls measures each proposal as a call, because callers may give up too soon to count as
+	// waiting. May be nil.
+	Calls *stopwatch.Meter
 }
 
 func (c CoalescerConfig) withDefaults() CoalescerConfig {
@@ -84,6 +88,7 @@ type proposed struct {
 	requests []*pending
 	count    int
 	at       time.Time // when raft received it
+	call     *stopwatch.Call
 }
 
 // NewCoalescer starts a Coalescer. Close stops it.
@@ -220,9 +225,9 @@ func (c *Coalescer) propose(batch []*pending) {
 		return
 	}
 	c.cfg.Observer.Proposed(count, len(data))
-	begun := time.Now()
+	begun, call := time.Now(), c.cfg.Calls.Start()
 	future := c.cfg.Raft.Apply(data, c.cfg.EnqueueTimeout)
-	c.proposals <- proposed{future: future, requests: batch, count: count, at: begun}
+	c.proposals <- proposed{future: future, requests: batch, count: count, at: begun, call: call}
 }
 
 // complete is the completer's loop. It answers proposals in the order in which they were made, as
@@ -231,6 +236,7 @@ func (c *Coalescer) complete() {
 	defer close(c.done)
 	for p := range c.proposals {
 		err := p.future.Error()
+		p.call.Stop(false)
 		now := time.Now()
 		if err != nil {
 			refuse(p.requests, outcome.OfRaft(err, p.future))

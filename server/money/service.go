@@ -14,6 +14,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/internal/fair"
+	"github.com/ballastdb/ballast/internal/stopwatch"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/cluster"
@@ -72,6 +73,8 @@ type Config struct {
 	Store     Store
 	Gate      *gate.Gate
 	Logger    hclog.Logger
+	// Calls measures the requests on streams. May be nil.
+	Calls *stopwatch.Meter
 	// Ready reports whether a leader's clock and state are up to date for its term. Before that,
 	// nothing is checked or proposed.
 	Ready func(term uint64) bool

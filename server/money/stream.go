@@ -86,8 +86,10 @@ func (s *submitStream) begin(request *streamRequest) error {
 		return s.refuse(tag, outcome.Invalid("timeout: want 0 or more nanoseconds, found %d", timeout))
 	}
 	ctx, cancel := s.money.withTimeout(s.stream.Context(), time.Duration(request.timeout))
+	call := s.money.cfg.Calls.Start()
 	queued, failure, err := s.admit(ctx, operations)
 	if err != nil || failure != nil {
+		failure.End(call)
 		defer done()
 		defer cancel()
 		if err != nil {
@@ -98,8 +100,10 @@ func (s *submitStream) begin(request *streamRequest) error {
 	s.answers.Go(func() {
 		defer done()
 		defer cancel()
+		applied, failure := s.money.settle(queued)
+		failure.End(call) // before sending, which may wait for the caller
 		// If sending fails, the stream is over. RecvMsg then fails too and ends the handler.
-		if applied, failure := s.money.settle(queued); failure != nil {
+		if failure != nil {
 			_ = s.refuse(tag, failure)
 		} else {
 			_ = s.answer(tag, applied, operations)

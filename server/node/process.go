@@ -15,6 +15,7 @@ import (
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/internal/resources"
+	"github.com/ballastdb/ballast/internal/stopwatch"
 	"github.com/ballastdb/ballast/internal/version"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 	"github.com/ballastdb/ballast/server/access"
@@ -37,6 +38,8 @@ type process struct {
 	security *access.Security
 	gate     *gate.Gate
 	metrics  *metrics.Metrics
+	// calls measures the calls of callers, and diskReads the reads of history from the disk.
+	calls, diskReads stopwatch.Meter
 	// started is when this process started, by the host's clock.
 	started time.Time
 	// starting answers callers until all parts have started.

@@ -33,7 +33,7 @@ func (pr *proposing) startWriting() error {
 	pr.coalescer = commit.NewCoalescer(commit.CoalescerConfig{
 		Raft: pr.raft, Now: pr.clock.Now, Logger: pr.Logger.Named("coalescer"),
 		Seal: commit.SealOperations(pr.machine.ClusterVersion), Open: commit.OpenResponse,
-		Observer: observer{pr.metrics, &pr.commits},
+		Observer: observer{pr.metrics, &pr.commits}, Calls: &pr.calls,
 	})
 	pr.writing.Store(pr.coalescer)
 	pr.proposer = commit.NewProposer(commit.ProposerConfig{

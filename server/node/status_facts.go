@@ -8,7 +8,7 @@ import (
 // ownFacts returns the facts without the comparison with the leader.
 func (mo *monitoring) ownFacts() status.Facts {
 	applied, _ := mo.machine.Applied()
-	f := status.Facts{Raft: status.ReadRaft(mo.raft, mo.id, applied), Disk: mo.diskFacts()}
+	f := status.Facts{Raft: status.ReadRaft(mo.raft, mo.id, applied), Disk: mo.diskFacts(), Calls: mo.calls.Read()}
 	f.Load.Operations, f.Load.Bytes, f.Load.Proposals = mo.proposing.coalescer.Load()
 	if v := mo.parts.checker.Verdict(); v.Judgement != leader.Undecided {
 		f.Verdict = &v

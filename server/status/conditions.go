@@ -7,6 +7,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/internal/conditions"
+	"github.com/ballastdb/ballast/internal/stopwatch"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/cluster"
 )
@@ -24,6 +25,12 @@ func detect(f *Facts) (found []conditions.Condition) {
 		found = conditions.OfCertificate(f.CertificateEnds.Add(-f.CertificateLife), f.CertificateEnds, time.Now())
 	}
 	found = append(found, atLimits(f)...)
+	if waiting := f.Calls.Waiting; suffers(waiting) {
+		found = append(found, conditions.CallsWait.New("its callers have waited for %.0f s of the last minute", waiting.Recent.Seconds()))
+	}
+	if failing := f.Calls.Failing; suffers(failing) {
+		found = append(found, conditions.CallsFail.New("calls to it have failed for %.0f s of the last minute", failing.Recent.Seconds()))
+	}
 	if f.Fitness.CutOff {
 		found = append(found, conditions.CannotForward.New(cannotForward))
 	}
@@ -41,6 +48,11 @@ func detect(f *Facts) (found []conditions.Condition) {
 		found = append(found, lost)
 	}
 	return found
+}
+
+// suffers reports whether callers have suffered for longer than a failover takes, and still do.
+func suffers(t stopwatch.Tally) bool {
+	return t.Recent >= 10*time.Second && time.Since(t.Ended) <= 15*time.Second
 }
 
 // Conditions names, on a leader, the voters that do not replicate. A voter must answer, and have

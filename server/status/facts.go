@@ -10,6 +10,7 @@ import (
 	"github.com/ballastdb/ballast/internal/connlimit"
 	"github.com/ballastdb/ballast/internal/copies"
 	"github.com/ballastdb/ballast/internal/resources"
+	"github.com/ballastdb/ballast/internal/stopwatch"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/health"
@@ -73,6 +74,8 @@ type Facts struct {
 	Drift []string
 	// Conditions are those that the member's parts report.
 	Conditions []conditions.Condition
+	// Calls says for how long callers have waited or failed at this member.
+	Calls stopwatch.Totals
 }
 
 // SentFacts has the bytes of pages with records, of manifests, and of the journal.

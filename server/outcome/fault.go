@@ -1,0 +1,22 @@
+package outcome
+
+import (
+	"google.golang.org/grpc/codes"
+
+	"github.com/ballastdb/ballast/internal/stopwatch"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+// End stops a measured call, as failed if the failure is the cluster's fault. A caller's mistake, a
+// short deadline, a full queue and a redirect to the leader are not. f is nil after a success.
+func (f *Failure) End(call *stopwatch.Call) {
+	switch {
+	case f == nil:
+		call.Stop(false)
+	case f.Code == codes.DeadlineExceeded, f.Code == codes.Canceled:
+		call.Stop(call.IsSlow())
+	default:
+		call.Stop(f.Code == codes.Unavailable || f.Code == codes.Internal ||
+			f.Reason == ballastv1.Reason_REASON_DISK_LOW || f.Reason == ballastv1.Reason_REASON_MEMORY_LOW)
+	}
+}
