@@ -11,6 +11,7 @@ const (
 	Disk        Cause = "disk"
 	Answers     Cause = "answers"
 	Work        Cause = "work"
+	Reads       Cause = "reads"
 )
 
 // Text says what is wrong with the member.
@@ -24,6 +25,8 @@ func (c Cause) Text() string {
 		return "its answers come late, because its network is bad or it is short of processor time"
 	case Work:
 		return "its work takes long, because it is short of processor time, its links to the members are bad, or a part of it hangs"
+	case Reads:
+		return "reads of history from its disk hang or fail"
 	}
 	return string(c) // from a newer release
 }

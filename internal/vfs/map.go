@@ -19,7 +19,7 @@ func Map(f File) (b []byte, unmap func() error, err error) {
 	if err != nil || size == 0 {
 		return nil, func() error { return nil }, err
 	}
-	if m, ok := f.(mapper); ok {
+	if m, ok := unwrap(f).(mapper); ok {
 		b, err = m.mmap(size)
 		return b, func() error { return unix.Munmap(b) }, err
 	}

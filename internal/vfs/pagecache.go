@@ -18,7 +18,7 @@ func DropCache(f interface{ Fd() uintptr }, end int64) {
 // Forget asks the kernel to drop its cached pages of a file before end, if they were written back:
 // see DropCache.
 func Forget(f File, end int64) {
-	if f, ok := f.(osFile); ok {
+	if f, ok := unwrap(f).(osFile); ok {
 		DropCache(f, end)
 	}
 }

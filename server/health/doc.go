@@ -7,9 +7,11 @@
 //	trial.go     each member times a dry run of a write, again and again
 //	monitor.go   it asks every voter for these times, at the address that callers use
 //	judge.go     it complains about a voter that stays much slower than a majority
+//	stalls.go    or about one that stalls again and again, or cannot read its history
 //	verdict.go   a voter is unwell if a majority complains
+//	give_way.go  a leader hands over if too few voters run for such a majority
 //
 // The transport drops the appends of an unwell leader, and an unwell candidate's requests for
 // pre-votes. To raft that is a loss of messages, so a wrong verdict can cost an election but no
-// data. The unwell member itself has to do nothing. docs/internals/transport.md has the rules.
+// data. docs/internals/transport.md has the rules.
 package health

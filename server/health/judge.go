@@ -85,6 +85,9 @@ type record struct {
 	away int
 	// complaint is set when strikes reaches patience, until it is 0 again.
 	complaint unwell.Cause
+	stalls    stalls
+	// stutter is the complaint about its stalls.
+	stutter unwell.Cause
 }
 
 func (r *record) peak() time.Duration { return slices.Max(r.costs[:]) }
@@ -134,10 +137,9 @@ type reign struct {
 type observation struct {
 	// reign is zero if no leader is known.
 	reign
-	own   sample
-	votes bool
-	// hinders means that a leader which needs this member for a majority has to wait.
-	hinders bool
+	own      sample
+	votes    bool
+	standing Standing
 	// others has the other voters.
 	others map[raft.ServerID]sample
 }
@@ -147,11 +149,11 @@ type judge struct {
 	self   raft.ServerID
 	period time.Duration
 
-	round   int
-	votes   bool
-	hinders bool
-	own     record
-	others  map[raft.ServerID]*record
+	round    int
+	votes    bool
+	standing Standing
+	own      record
+	others   map[raft.ServerID]*record
 	// reign is the last one that was known.
 	reign reign
 	// fast counts the rounds since the leader was last slow. vacant counts those in which a voter
@@ -162,6 +164,9 @@ type judge struct {
 	changes int
 	// probationEnds and amnestyEnds are rounds.
 	probationEnds, amnestyEnds int
+	blamed                     blame
+	// needsLeader means that no majority answers without the leader.
+	needsLeader bool
 }
 
 // grace is the delay that is never a fault: 100 ms by default.
@@ -185,6 +190,7 @@ func (j *judge) observe(o observation) {
 		j.succeed(o.reign)
 	}
 	j.remember(o)
+	j.reviewBlame()
 	for id, r := range j.others {
 		j.check(id, r)
 	}
@@ -206,7 +212,7 @@ func (j *judge) observe(o observation) {
 }
 
 func (j *judge) remember(o observation) {
-	j.votes, j.hinders = o.votes, o.hinders
+	j.votes, j.standing = o.votes, o.standing
 	j.note(&j.own, o.own)
 	others := make(map[raft.ServerID]*record, len(o.others))
 	for id, s := range o.others {
@@ -226,11 +232,15 @@ func (j *judge) note(r *record, s sample) {
 	if s.report != nil {
 		r.distance = min(s.roundTrip, cmp.Or(r.distance, s.roundTrip)+j.period/distanceDrift)
 	}
+	r.stalls.note(j.round, s, j.period+slowFactor*r.distance)
 }
 
 // succeed begins a reign. A leader is judged only by what happens in its own term.
 func (j *judge) succeed(next reign) {
 	former, leader := j.others[j.reign.leader], j.others[next.leader]
+	if former != nil && former.stutter != "" {
+		j.blamed = blame{leader: j.reign.leader, since: j.round, ends: j.round + probation}
+	}
 	j.reign, j.fast = next, 0
 	if former != nil && (former.complaint == unwell.Work || former.complaint == unwell.Answers) {
 		j.probationEnds = j.round + probation
@@ -242,6 +252,9 @@ func (j *judge) succeed(next reign) {
 		j.amnestyEnds = j.round + amnesty
 	}
 	leader.acquit()
+	if leader != former {
+		leader.stalls, leader.stutter = nil, ""
+	}
 	if leader.mean() > j.grace()+leader.distance+j.own.peak() { // it was slow without the load too
 		j.probationEnds = 0
 	}
@@ -249,18 +262,23 @@ func (j *judge) succeed(next reign) {
 
 // check compares one voter with a majority of the others.
 func (j *judge) check(id raft.ServerID, r *record) {
-	usual, ok := j.usualWithout(id)
+	usual, usualStalls, ok := j.usualWithout(id)
+	if id == j.reign.leader {
+		j.needsLeader = !ok
+		ok = ok || j.votes && j.standing.CouldLead
+	}
 	if !ok || r.unknown() {
 		r.acquit()
+		r.stutter = ""
 		return
 	}
 	cause := r.fault(j.grace() + slowFactor*max(usual, r.distance))
 	loaded := r.report.GetBusy()
 	if id == j.reign.leader {
-		j.settle(cause != "")
+		j.settle(cause != "" || r.stutter != "")
 		// If slowness has moved on with the lead, its cause is load, and no change would help.
 		loaded = loaded || j.round < j.probationEnds
-		if j.hinders && cause == unwell.Work {
+		if j.standing.Hinders && cause == unwell.Work {
 			cause = "" // a successor would wait too, and could not even answer reads
 		}
 	}
@@ -274,6 +292,7 @@ func (j *judge) check(id raft.ServerID, r *record) {
 		r.acquit() // its first answers after a start or a pause are often slow
 	}
 	r.count(cause)
+	j.checkStalls(id, r, usualStalls, cause != "")
 }
 
 // settle ends probation and amnesty once the leader has been fast for long enough.
@@ -288,21 +307,26 @@ func (j *judge) settle(slow bool) {
 	}
 }
 
-// usualWithout returns the highest recent cost in the fastest majority without a voter, and of this
-// member. It returns false if no such majority answers.
-func (j *judge) usualWithout(suspect raft.ServerID) (time.Duration, bool) {
+// usualWithout returns the highest recent cost and the most stalled rounds in the best majority
+// without a voter, and of this member. If no such majority answers, it returns false, with the
+// values of the voters that do.
+func (j *judge) usualWithout(suspect raft.ServerID) (cost time.Duration, stalled int, ok bool) {
 	var peaks []time.Duration
+	var counts []int
+	add := func(r *record) { peaks, counts = append(peaks, r.peak()), append(counts, len(r.stalls)) }
 	if j.votes {
-		peaks = append(peaks, j.own.peak())
+		add(&j.own)
 	}
 	for id, r := range j.others {
 		if id != suspect && j.answers(r) {
-			peaks = append(peaks, r.peak())
+			add(r)
 		}
 	}
-	if len(peaks) < j.majority() {
-		return 0, false
+	n := min(len(peaks), j.majority())
+	if n == 0 {
+		return 0, 0, false
 	}
 	slices.Sort(peaks)
-	return max(peaks[j.majority()-1], j.own.peak()), true
+	slices.Sort(counts)
+	return max(peaks[n-1], j.own.peak()), max(counts[n-1], len(j.own.stalls)), n == j.majority()
 }

@@ -15,6 +15,7 @@ const ms = time.Millisecond
 type condition struct {
 	work, disk, roundTrip time.Duration
 	busy, silent, older   bool
+	cannotRead, behind    bool
 }
 
 type conditions map[raft.ServerID]condition
@@ -39,12 +40,12 @@ func newCourt(usual conditions) *court {
 func (c *court) play(rounds int, now conditions) *Verdict {
 	for range rounds {
 		for _, j := range c.judges {
-			o := observation{reign: c.reign, votes: true, others: map[raft.ServerID]sample{}}
+			o := observation{reign: c.reign, votes: true, standing: Standing{CouldLead: !now[j.self].behind}, others: map[raft.ServerID]sample{}}
 			for _, other := range c.judges {
 				is := now[other.self]
 				report := other.opinion()
 				report.Work, report.Disk = int64(is.work), int64(is.disk)
-				report.Busy = is.busy
+				report.Busy, report.CannotRead = is.busy, is.cannotRead
 				switch {
 				case other == j:
 					o.own.report = report
@@ -92,13 +93,13 @@ func TestWhichLeaderIsDeposed(t *testing.T) {
 	}
 }
 
-func TestShortStallsDoNotAddUp(t *testing.T) {
+func TestRareStallsDoNotAddUp(t *testing.T) {
 	c := newCourt(nil)
 	for range 100 {
 		if c.play(patience-2, conditions{"a": {disk: time.Second}}).Bars("a") {
 			t.Fatal("deposed")
 		}
-		c.play(patience, nil)
+		c.play(stallWindow/3, nil)
 	}
 }
 

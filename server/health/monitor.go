@@ -42,13 +42,27 @@ type Member struct {
 	LogWrites func() stopwatch.Reading
 	// Queued reports whether operations wait to be proposed.
 	Queued func() bool
-	// Standing reports whether the member would be ready for callers even if others were, and
-	// whether it hinders a leader: it takes no new entries, because it lacks room or older ones.
-	Standing func() (ready, hinders bool)
+	// Standing may wait for the state's lock.
+	Standing func() Standing
+	// Calls measures the calls of callers, and DiskReads the reads of history from the disk.
+	Calls, DiskReads *stopwatch.Meter
+	// Transfer hands leadership to the named voter.
+	Transfer func(ctx context.Context, name string) (string, error)
 	// ProcessorTime returns how much processor time the member has used.
 	ProcessorTime func() time.Duration
 	// DialOptions are for connections to the other members' client addresses.
 	DialOptions []grpc.DialOption
+}
+
+// Standing is what a member knows about its ability to serve.
+type Standing struct {
+	// Ready means that it would be ready for callers even if others were.
+	Ready bool
+	// Hinders means that a leader which needs it for a majority has to wait: it takes no new
+	// entries, because it lacks room or older ones.
+	Hinders bool
+	// CouldLead means that it has the log, the history and room on its disk.
+	CouldLead bool
 }
 
 // Monitor measures this member and checks the other voters. Only Run waits for other parts of the
@@ -58,12 +72,14 @@ type Monitor struct {
 	period time.Duration
 	logger hclog.Logger
 
-	work    stopwatch.Watch
-	late    atomic.Int64 // the longest wait for a processor in the last round
-	unready atomic.Int64 // rounds since the member was last found ready
-	hinders atomic.Bool
-	report  atomic.Pointer[raftv1.CheckFitnessResponse]
-	verdict atomic.Pointer[Verdict]
+	work     stopwatch.Watch
+	late     atomic.Int64 // the longest wait for a processor in the last round
+	unready  atomic.Int64 // rounds since the member was last found ready
+	standing atomic.Pointer[Standing]
+	report   atomic.Pointer[raftv1.CheckFitnessResponse]
+	verdict  atomic.Pointer[Verdict]
+	// givingWay is set during a hand-over and the rest after it.
+	givingWay atomic.Bool
 
 	// Only Run's goroutine changes these.
 	judge   judge
@@ -80,6 +96,7 @@ const shortestPeriod = 250 * time.Millisecond
 func NewMonitor(self raft.ServerID, heartbeatTimeout time.Duration, logger hclog.Logger) *Monitor {
 	period := max(heartbeatTimeout/2, shortestPeriod)
 	m := &Monitor{period: period, logger: logger, judge: judge{self: self, period: period}, peers: map[raft.ServerID]*peer{}}
+	m.standing.Store(&Standing{})
 	m.report.Store(m.judge.opinion())
 	m.verdict.Store(&Verdict{})
 	return m
@@ -134,9 +151,12 @@ func (m *Monitor) Run(ctx context.Context, member Member) {
 func (m *Monitor) round(ctx context.Context, member Member) {
 	o := m.observeOthers(ctx, member)
 	disk, idle := m.diskTime(member)
-	o.own.report = &raftv1.CheckFitnessResponse{Work: int64(m.workTime()), Disk: int64(disk)}
-	o.hinders = m.hinders.Load()
+	o.own.report = &raftv1.CheckFitnessResponse{Work: int64(m.workTime()), Disk: int64(disk), CannotRead: cannotRead(member.DiskReads.Read())}
+	o.standing = *m.standing.Load()
 	m.judge.observe(o)
+	if next, cause := m.judge.successor(); next != "" && !m.givingWay.Swap(true) {
+		m.running.Go(func() { m.giveWay(ctx, member, next, cause) })
+	}
 	// If one disk is slow, all are measured again: it may have recovered, or all may be slow.
 	if idle && len(m.judge.disksAbove(m.judge.grace()/2)) > 0 {
 		member.Disk.TrySoon()
@@ -144,7 +164,7 @@ func (m *Monitor) round(ctx context.Context, member Member) {
 
 	m.load.note(member.ProcessorTime(), 2*m.period)
 	report := m.judge.opinion()
-	report.Disk = int64(disk)
+	report.Disk, report.CannotRead = int64(disk), o.own.report.GetCannotRead()
 	report.Busy = m.load.busy
 	report.Ready = m.unready.Add(1) <= patience
 	m.report.Store(report)

@@ -6,6 +6,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/ballastdb/ballast/internal/stopwatch"
 	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/server/cluster"
 )
@@ -26,13 +27,14 @@ const (
 // runTrials times one dry run in each round. If one hangs, its time grows.
 func (m *Monitor) runTrials(ctx context.Context, member Member) {
 	for round := 0; m.rest(ctx) == nil; round++ {
+		member.Calls.Paused(time.Duration(m.late.Load()))
 		m.trial(ctx, member)
 		if round%reportLife != 0 {
 			continue
 		}
-		ready, hinders := member.Standing()
-		m.hinders.Store(hinders)
-		if ready {
+		standing := member.Standing()
+		m.standing.Store(&standing)
+		if standing.Ready {
 			m.unready.Store(0)
 		}
 	}
@@ -109,6 +111,12 @@ func (m *Monitor) diskTime(member Member) (took time.Duration, idle bool) {
 		return max(log.Last, probe.Running), true
 	}
 	return probe.Longest(), true
+}
+
+// cannotRead reports whether reads from the disk hang, or one has just failed. Callers can make a
+// healthy disk's queue long, but they cannot make it stand still.
+func cannotRead(reads stopwatch.Totals) bool {
+	return reads.Stuck >= stopwatch.Slow || time.Since(reads.Failing.Ended) < time.Second
 }
 
 // ProcessorTime returns how much processor time this process has used.

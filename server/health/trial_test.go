@@ -43,7 +43,7 @@ func TestAPartThatHangsShowsInTheReport(t *testing.T) {
 			defer free()
 			s := stuckMember{fakes.NewRaft(), part, freed}
 			m := NewMonitor("a", 0, hclog.NewNullLogger())
-			go m.runTrials(t.Context(), Member{Raft: s, Roster: s, Reads: s, Queued: s.queued, Standing: func() (bool, bool) { return true, false }})
+			go m.runTrials(t.Context(), Member{Raft: s, Roster: s, Reads: s, Queued: s.queued, Standing: func() Standing { return Standing{} }})
 			for _, hangs := range []bool{true, false} {
 				time.Sleep(5 * time.Second)
 				report, err := m.CheckFitness(t.Context(), nil)

@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -15,7 +16,7 @@ import (
 type Verdict struct {
 	// Unwell has the voters that a majority complains about. This member may be one of them.
 	Unwell map[raft.ServerID]unwell.Cause
-	// CutOff means that this member gets no answer at its leader's client address, but from others.
+	// CutOff means that this member gets no answer at its leader's client address.
 	CutOff bool
 	// NoOtherReady means that no other voter is ready for callers.
 	NoOtherReady bool
@@ -56,8 +57,12 @@ func (j *judge) opinion() *raftv1.CheckFitnessResponse {
 		report.Term = 0
 	}
 	for id, r := range j.others {
-		if r.complaint != "" {
-			report.Complaints[string(id)] = string(r.complaint)
+		switch cause := string(cmp.Or(r.complaint, r.stutter)); {
+		case cause == "":
+		case id == j.reign.leader && j.needsLeader:
+			report.Offer = cause
+		default:
+			report.Complaints[string(id)] = cause
 		}
 	}
 	return report
@@ -81,7 +86,7 @@ func (j *judge) verdict() *Verdict {
 		if j.answers(r) {
 			reports = append(reports, r.report)
 		}
-		if j.answers(r) && r.strikes == 0 {
+		if j.answers(r) && r.strikes == 0 && r.stalls.few() {
 			v.passing = append(v.passing, id)
 		}
 	}

@@ -62,15 +62,14 @@ func (mo *monitoring) startMonitoring() error {
 func (mo *monitoring) startFitness() error {
 	member := health.Member{
 		Raft: mo.raft, Roster: mo.machine, Reads: mo.proposing.reads, Disk: mo.disk, LogWrites: mo.log.Writes,
-		ProcessorTime: mo.Host.ProcessorTime,
-		DialOptions:   mo.Host.dialOptions(grpc.WithTransportCredentials(mo.security.AnyPeer())),
+		ProcessorTime: mo.Host.ProcessorTime, Calls: &mo.calls, DiskReads: &mo.diskReads, Transfer: mo.leadership.transfers.To,
+		DialOptions: mo.Host.dialOptions(grpc.WithTransportCredentials(mo.security.AnyPeer())),
 		Queued: func() bool {
 			operations, _, _ := mo.proposing.coalescer.Load()
 			return operations > 0
 		},
-		Standing: func() (ready, hinders bool) {
-			f := mo.progress.Facts(mo.ownFacts())
-			return status.Ready(f), f.Install != nil || f.Progress.CatchesUp() || mo.room.RoomForLog() != nil
+		Standing: func() health.Standing {
+			return status.Standing(mo.progress.Facts(mo.ownFacts()), mo.room.RoomForLog() == nil)
 		},
 	}
 	mo.spawn("end the checks of fitness", func(ctx context.Context) { mo.leadership.fitness.Run(ctx, member) })

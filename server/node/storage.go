@@ -76,8 +76,8 @@ func (st *stores) openStateMachine(
 	awaited func() bool, others func(context.Context, [][]byte, uint64) ([][]byte, error),
 ) (err error) {
 	st.machine, err = fsm.Open(fsm.Config{
-		Dir: st.dir.Root(), FS: st.Host.FS, Logger: st.Logger.Named("fsm"), Fatal: st.room.Fatal, Room: st.room.FindRoom,
-		Awaited: awaited, Others: others,
+		Dir: st.dir.Root(), FS: vfs.WatchReads(st.Host.FS, &st.diskReads), Logger: st.Logger.Named("fsm"),
+		Fatal: st.room.Fatal, Room: st.room.FindRoom, Awaited: awaited, Others: others,
 	})
 	if err != nil {
 		return err

@@ -10,6 +10,7 @@ import (
 	"github.com/ballastdb/ballast/internal/guard"
 	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/server/cluster"
+	"github.com/ballastdb/ballast/server/health"
 )
 
 const (
@@ -31,6 +32,13 @@ const cannotForward = "it gets no answer at its leader's client address, so it c
 func Ready(f Facts) bool {
 	f.Fitness.NoOtherReady = false
 	return len(NotReady(&f)) == 0
+}
+
+// Standing returns what the checks of fitness need to know about this member.
+func Standing(f Facts, roomForLog bool) health.Standing {
+	s := health.Standing{Ready: Ready(f), Hinders: f.Install != nil || f.Progress.CatchesUp() || !roomForLog}
+	s.CouldLead = !s.Hinders && f.History.Holder == "" && f.Disk.Writable && f.Disk.Room < resources.Low
+	return s
 }
 
 // NotReady returns why callers should use other members for now, or nothing if this one is ready. A

@@ -75,7 +75,12 @@ type CheckFitnessResponse struct {
 	Leader string `protobuf:"bytes,6,opt,name=leader,proto3" json:"leader,omitempty"`
 	Term   uint64 `protobuf:"varint,7,opt,name=term,proto3" json:"term,omitempty"`
 	// The voters that it finds much slower than a majority: the cause in one word, by server id.
-	Complaints    map[string]string `protobuf:"bytes,8,rep,name=complaints,proto3" json:"complaints,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Complaints map[string]string `protobuf:"bytes,8,rep,name=complaints,proto3" json:"complaints,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// Reads of its history hang or fail.
+	CannotRead bool `protobuf:"varint,9,opt,name=cannot_read,json=cannotRead,proto3" json:"cannot_read,omitempty"`
+	// It offers to take over from its leader, for this cause. It makes an offer in place of a
+	// complaint if too few voters answer to depose that leader.
+	Offer         string `protobuf:"bytes,10,opt,name=offer,proto3" json:"offer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -166,12 +171,26 @@ func (x *CheckFitnessResponse) GetComplaints() map[string]string {
 	return nil
 }
 
+func (x *CheckFitnessResponse) GetCannotRead() bool {
+	if x != nil {
+		return x.CannotRead
+	}
+	return false
+}
+
+func (x *CheckFitnessResponse) GetOffer() string {
+	if x != nil {
+		return x.Offer
+	}
+	return ""
+}
+
 var File_raft_v1_fitness_proto protoreflect.FileDescriptor
 
 const file_raft_v1_fitness_proto_rawDesc = "" +
 	"\n" +
 	"\x15raft/v1/fitness.proto\x12\araft.v1\"\x15\n" +
-	"\x13CheckFitnessRequest\"\xb2\x02\n" +
+	"\x13CheckFitnessRequest\"\xe9\x02\n" +
 	"\x14CheckFitnessResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04work\x18\x02 \x01(\x03R\x04work\x12\x12\n" +
@@ -182,7 +201,11 @@ const file_raft_v1_fitness_proto_rawDesc = "" +
 	"\x04term\x18\a \x01(\x04R\x04term\x12M\n" +
 	"\n" +
 	"complaints\x18\b \x03(\v2-.raft.v1.CheckFitnessResponse.ComplaintsEntryR\n" +
-	"complaints\x1a=\n" +
+	"complaints\x12\x1f\n" +
+	"\vcannot_read\x18\t \x01(\bR\n" +
+	"cannotRead\x12\x14\n" +
+	"\x05offer\x18\n" +
+	" \x01(\tR\x05offer\x1a=\n" +
 	"\x0fComplaintsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x012]\n" +
