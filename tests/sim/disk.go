@@ -26,6 +26,8 @@ type disk struct {
 	inject func(vfs.Op) vfs.Fault
 	// beforeCopy is called before a file for missing history is created. It may wait.
 	beforeCopy func() error
+	// beforeRead is called before a segment of the journal is read. It may wait.
+	beforeRead func()
 
 	load sync.Once
 	mem  atomic.Pointer[vfs.Mem]
@@ -51,7 +53,22 @@ func (d *disk) OpenFile(name string, flag int, perm fs.FileMode) (vfs.File, erro
 			return nil, err
 		}
 	}
-	return d.loaded().OpenFile(name, flag, perm)
+	f, err := d.loaded().OpenFile(name, flag, perm)
+	if err == nil && filepath.Ext(name) == ".journal" && flag == os.O_RDONLY {
+		f = segment{f, d.beforeRead}
+	}
+	return f, err
+}
+
+// segment is a file of the journal that is open for reading.
+type segment struct {
+	vfs.File
+	beforeRead func()
+}
+
+func (s segment) ReadAt(b []byte, offset int64) (int, error) {
+	s.beforeRead()
+	return s.File.ReadAt(b, offset)
 }
 
 func (d *disk) Rename(oldname, newname string) error      { return d.loaded().Rename(oldname, newname) }

@@ -4,9 +4,10 @@
 //
 //	story.go                        draws a story from a seed; play.go plays it
 //	faults.go events.go disaster.go what can happen; endless.go has what does not heal
+//	intermittent.go                 what comes and goes
 //	network.go host.go disk.go      what replaces the real world
 //	operator.go                     follows the runbooks
-//	observer.go services.go books.go  check the promises
+//	observer.go services.go books.go suffering.go  check the promises
 //
 // Virtual time passes only while every goroutine waits for a channel or a timer. So no code here,
 // and none in a member, may sleep or use the network while it holds a sync.Mutex.

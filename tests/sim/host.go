@@ -39,6 +39,7 @@ type host struct {
 	// The faults of the machine. The numbers count the faults that are active.
 	clockError, syncTime        atomic.Int64
 	slow, stuck, full, erroring atomic.Int32
+	readsStuck                  atomic.Int32
 
 	mu sync.Mutex
 	// volume is the path of the data directory. It is another one after each run.
@@ -130,7 +131,7 @@ func (h *host) start() {
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	p := &process{host: h, sockets: h.w.network.socketsAt(h.ip), stop: stop, halted: make(chan struct{}), gone: make(chan struct{})}
-	p.disk = &disk{root: h.volume, inject: p.diskFault, beforeCopy: h.w.copyDelay(ctx)}
+	p.disk = &disk{root: h.volume, inject: p.diskFault, beforeCopy: h.w.copyDelay(ctx), beforeRead: p.awaitRead}
 	options := h.options(p.sockets)
 	options.Logger = h.w.logger(h.name, p.halted)
 	options.Fatal = func(err error) { p.halt(powerCut, err) }

@@ -28,8 +28,9 @@ const observeEvery = time.Second
 // at every member that claims to lead. Unlike a load's history, its payments can be checked across
 // a loss that an operator has accepted.
 type observer struct {
-	w     *world
-	conns map[*host]*grpc.ClientConn
+	w         *world
+	conns     map[*host]*grpc.ClientConn
+	suffering suffering
 
 	mu       sync.Mutex
 	digests  map[uint64]*history.Digests // by recovery epoch
@@ -48,7 +49,7 @@ type payment struct {
 type view map[*host]*ballastv1.StatusResponse
 
 func newObserver(w *world) *observer {
-	o := &observer{w: w, conns: map[*host]*grpc.ClientConn{}, digests: map[uint64]*history.Digests{}}
+	o := &observer{w: w, suffering: suffering{timeline: w.timeline}, conns: map[*host]*grpc.ClientConn{}, digests: map[uint64]*history.Digests{}}
 	steady := backoff.Config{BaseDelay: retransmit, Multiplier: 1, MaxDelay: retransmit}
 	soon := grpc.ConnectParams{Backoff: steady, MinConnectTimeout: time.Minute}
 	for _, h := range w.hosts {
@@ -118,16 +119,19 @@ func leads(s *ballastv1.StatusResponse) bool {
 
 func (o *observer) run() {
 	for range time.Tick(observeEvery) {
-		for h, s := range o.look() {
+		v := o.look()
+		second := o.suffering.begin(v)
+		for h, s := range v {
 			if leads(s) {
-				go o.pay(h, s.GetRecoveryEpoch())
+				go o.serve(h, s.GetRecoveryEpoch(), second)
 			}
 		}
 	}
 }
 
-// pay asks one member for a credit, once. The client library might ask another one.
-func (o *observer) pay(h *host, epoch uint64) {
+// pay asks one member for a credit, once. The client library might ask another one. It returns
+// the entry's sequence number, or 0.
+func (o *observer) pay(h *host, epoch uint64) uint64 {
 	ctx, cancel := context.WithTimeout(context.Background(), observeEvery)
 	defer cancel()
 	p := payment{id: must(uuid.NewV7()).String(), by: h.name, epoch: epoch, asked: time.Now()}
@@ -135,12 +139,13 @@ func (o *observer) pay(h *host, epoch uint64) {
 	ctx = metadata.AppendToOutgoingContext(ctx, moneywire.ForwardHeader, moneywire.ForwardNever) // it asks what this member does
 	answer, err := ballastv1.NewMoneyServiceClient(o.conns[h]).Submit(ctx, &ballastv1.SubmitRequest{Operations: []*ballastv1.Operation{op}})
 	if err != nil || answer.GetResults()[0].GetCode() != ballastv1.ResultCode_RESULT_CODE_APPLIED {
-		return
+		return 0
 	}
 	p.sequence = answer.GetResults()[0].GetSequence()
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.payments = append(o.payments, p)
+	return p.sequence
 }
 
 // paidSince returns the payments that were asked for after a time.

@@ -139,7 +139,7 @@ func TestASeedAlwaysGivesTheSameStory(t *testing.T) {
 			}
 		}
 	}
-	for _, f := range append([]fault{addMember, removeMember, replaceMember, wipeVolume, replaceDisks, rollBack, raiseVersion}, faults...) {
+	for _, f := range append([]fault{addMember, removeMember, replaceMember, wipeVolume, replaceDisks, rollBack, raiseVersion, intermittent}, faults...) {
 		if !told[f.name] {
 			t.Errorf("no story has the fault %q", f.name)
 		}

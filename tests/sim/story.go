@@ -100,6 +100,9 @@ func newStory(seed uint64) story {
 			count += (members+1)/2 + 2 // those that it hits at least, the recovery, and a kill
 		}
 	}
+	if r := rand.New(rand.NewPCG(seed, 7)); r.IntN(2) == 0 {
+		s.chapters = append(s.chapters, drawIntermittent(r, members))
+	}
 	if members >= 3 {
 		s.chapters = append(s.chapters, drawEndless(r, members))
 	}

@@ -21,6 +21,7 @@ var rarePaths = map[string]string{
 	"clearing log suffix":             "uncommitted entries overwritten",
 	"this member has stopped writing": "a member stops beside a later epoch",
 	"this member keeps its log":       "a member keeps its log from a rolled-back leader",
+	"too few voters run to depose it": "a leader gives way by itself",
 	"election won":                    "an election won",
 }
 
