@@ -121,7 +121,9 @@ func (v *statusView) summary(a *cli.App) {
 	for _, m := range v.Members {
 		oldWarnings := m.status.GetActivity() == "" && strings.Contains(m.State, "; ") // of 0.5.0 and older
 		activity := conditions.Activity(m.status)
-		if (activity != "" && m.Phase != "serving" || oldWarnings) && !strings.Contains(strings.Join(v.Problems, ""), m.Name+": it "+activity) {
+		quoted := strings.Contains(strings.Join(v.Problems, ""), m.Name+": it "+activity)
+		cutOff := m.Phase == "no leader" && v.Leader != "" // it would speak of a missing majority
+		if (activity != "" && m.Phase != "serving" && !cutOff || oldWarnings) && !quoted {
 			cli.Sayf(a.Out, 2, "%s %s", m.Name, activity)
 		}
 	}
