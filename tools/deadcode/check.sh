@@ -14,7 +14,7 @@ exempt=(
 	# The disk in memory on which tests cut the power, and a log on it.
 	'^internal/vfs/(mem|memfile|powercut|seeds)\.go:' '^server/logstore/memory\.go:'
 	# Lists by which other packages' tests find what a generator, the alerts or the manual lack.
-	'^fsm/format/.* Kinds$' '^server/metrics/.* Definitions$' '^workers/archiver/.* MetricNames$'
+	'^fsm/format/.* Kinds$' '^server/metrics/.* Definitions$' '^workers/archiver/.* MetricNames$' '^internal/conditions/.* All$'
 )
 
 scratch=$(mktemp -d)
