@@ -7,6 +7,7 @@ import { defineConfig, type DefaultTheme, type MarkdownEnv, type MarkdownRendere
 const root = path.resolve(import.meta.dirname, "../../..");
 const docs = path.join(root, "docs");
 const repository = `https://github.com/${process.env.GITHUB_REPOSITORY ?? "ballastdb/ballast"}`;
+const logo = `data:image/svg+xml;base64,${readFileSync(path.join(docs, "logo.svg"), "base64")}`;
 
 function isPage(file: string): boolean {
   return file.startsWith(docs + path.sep) && file.endsWith(".md");
@@ -33,13 +34,32 @@ function readAsGitHubDoes(markdown: MarkdownRenderer): void {
   });
 }
 
-/** Returns the sections of the manual's first page, each with the pages that it links to. */
+/** Gives each cell the heading of its column, which style.css shows on a phone. */
+function labelCells(markdown: MarkdownRenderer): void {
+  markdown.core.ruler.push("labels", ({ tokens }): void => {
+    let headings: string[] = [];
+    let column = 0;
+    for (const [i, token] of tokens.entries()) {
+      if (token.type === "table_open") headings = [];
+      if (token.type === "tr_open") column = 0;
+      if (token.type === "th_open") headings.push((tokens[i + 1].children ?? []).map((child) => child.content).join(""));
+      if (token.type === "td_open") token.attrSet("data-label", headings[column++]);
+    }
+  });
+}
+
+/** Reports whether a line of a code block is a part of a table or a diagram, which must not wrap. */
+function isAligned(language: string, line: string): boolean {
+  return !/^(\$|ballast) /.test(line) && ["console", "text", ""].includes(language) && /\S {2}|[\u2500-\u25ff]/.test(line);
+}
+
+/** Returns the lists of the manual's first page, each with the pages that it links to. */
 function sidebar(): DefaultTheme.SidebarItem[] {
   const read = (page: string): string => readFileSync(path.join(docs, page), "utf8");
-  return read("README.md").split(/^## /m).map((section, i) => {
-    const pages = new Set(section.match(/(?<=\]\()\w[^)#]*\.md/g));
+  return read("README.md").split(/^## /m).slice(1).map((section, i) => {
+    const pages = new Set(section.slice(section.indexOf("\n- ")).match(/(?<=\]\()\w[^)#]*\.md/g));
     return {
-      text: i === 0 ? "Start" : section.split("\n")[0],
+      text: section.split("\n")[0],
       collapsed: i > 0,
       items: [...pages].map((page) => ({ text: /^# (.*)/m.exec(read(page))?.[1].replaceAll("`", ""), link: `/${page}` })),
     };
@@ -48,15 +68,28 @@ function sidebar(): DefaultTheme.SidebarItem[] {
 
 export default defineConfig({
   title: "Ballast",
-  description: "A balance store that keeps money right on three or more machines",
+  description: "A database for prepaid balances: credit, holds, budgets and top-ups",
+  head: [["link", { rel: "icon", href: logo }]],
   base: process.env.SITE_BASE,
   srcDir: docs,
   outDir: path.join(root, "dist/site"),
   cacheDir: path.join(root, ".cache/site"),
   rewrites: { "README.md": "index.md" },
   ignoreDeadLinks: "localhostLinks",
-  markdown: { anchor: { slugify: slug }, attrs: { disable: true }, config: readAsGitHubDoes },
+  markdown: {
+    anchor: { slugify: slug },
+    attrs: { disable: true },
+    config: (markdown): void => void markdown.use(readAsGitHubDoes).use(labelCells),
+    codeTransformers: [
+      {
+        line(node, number): void {
+          if (isAligned(this.options.lang, this.source.split("\n")[number - 1])) this.addClassToHast(node, "aligned");
+        },
+      },
+    ],
+  },
   themeConfig: {
+    logo,
     search: {
       provider: "local",
       options: {
