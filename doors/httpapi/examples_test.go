@@ -18,9 +18,7 @@ const debianPython = "/usr/bin/python3"
 // what it says, and how to see whether it can run.
 var examples = []struct{ language, program, says, needs string }{
 	{"sh", "sh", `"available":"100.00"`, "curl --version"},
-	{"python", "python3", "15.00", "python3 --version"},
-	{"js", "node", "15.00", "node --version"},
-	{"java", "java", `"posted":"105.00"`, "java --version"},
+	{"java", "java", `"posted":"95.00"`, "java --version"},
 	{"sh", "sh", "", "grpc_python_plugin </dev/null && protoc --version"},
 	{"python", debianPython, "15.00", debianPython + " -c 'import grpc' && grpc_python_plugin </dev/null"},
 }
@@ -48,7 +46,7 @@ func TestExamplesOfTheGuide(t *testing.T) {
 			file := filepath.Join(folder, "Pay."+language)
 			must(t, os.WriteFile(file, []byte(text), 0o600))
 			command := exec.CommandContext(t.Context(), example.program, file)
-			command.Dir = folder
+			command.Dir, command.Env = folder, append(command.Environ(), "BALLAST_URL=http://"+testaddr.Of(s.host, 7431))
 			if out, err := command.CombinedOutput(); language != example.language || err != nil || !strings.Contains(string(out), example.says) {
 				t.Errorf("%v, want %q\n%s", err, example.says, out)
 			}

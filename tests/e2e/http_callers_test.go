@@ -71,25 +71,11 @@ func (w *web) callers(ctx context.Context, token string, dies *testcluster.Membe
 		must(w.t, os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600))
 		return name
 	}
-	script, err := filepath.Abs("testdata/callers/curl.sh")
+	scripts, err := filepath.Abs("testdata/callers")
 	must(w.t, err)
-	run("sh", append([]string{script, w.ca, token, "in-usd"}, urls...)...)
-	run("python3", write("credit.py", exampleOf(w.t, "import json, time", "\nchange(",
-		"http://127.0.0.1:7431", urls[1], `{"Idempotency-Key":`, `{"Authorization": "Bearer `+token+`", "Idempotency-Key":`)+`
-import sys
-for line in sys.stdin:
-    change("/v1/credits", account="in-usd", amount="1.00")
-    print(flush=True)
-`))
-	run("node", write("credit.js", exampleOf(w.t, "const BALLAST", "\n(async",
-		"http://127.0.0.1:7431", urls[2], `headers: {`, `headers: { Authorization: "Bearer `+token+`",`)+`
-(async () => {
-  for await (const line of require("readline").createInterface({ input: process.stdin })) {
-    await change("/v1/credits", { account: "in-usd", amount: "1.00" });
-    console.log();
-  }
-})();
-`))
+	run("sh", append([]string{scripts + "/curl.sh", w.ca, token, "in-usd"}, urls...)...)
+	run("python3", scripts+"/credit.py", token, "in-usd", urls[1])
+	run("node", scripts+"/credit.mjs", token, "in-usd", urls[2])
 	if program := generated(ctx, w.t, folder); program != "" {
 		run(program, append([]string{token, "in-usd"}, urls...)...)
 	}
