@@ -32,7 +32,7 @@ def plan(name):
 
 @app.put("/customers/<name>/packs/<payment>")
 def add_pack(name, payment):
-    return ballast.create_grant(name, "50.00", expires_in="365d", id=f"pack/{payment}").to_dict()
+    return ballast.create_grant(name, "50.00", price="50.00", expires_in="365d", id=f"pack/{payment}").to_dict()
 
 
 @app.put("/customers/<name>/keys/<key>")

@@ -51,7 +51,7 @@ func (b billing) cancel(ctx context.Context, customer string) error {
 // addPack grants a pack once for each payment.
 func (b billing) addPack(ctx context.Context, customer, payment string) error {
 	terms := client.GrantTerms{Expires: client.Expiry{In: 365 * day}}
-	_, _, err := b.money.CreateGrant(ctx, customer, pack, terms, client.ID("pack/"+payment))
+	_, _, err := b.money.CreateGrant(ctx, customer, pack, terms, client.WithPrice(pack, ""), client.ID("pack/"+payment))
 	return err
 }
 

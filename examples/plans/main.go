@@ -15,6 +15,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -28,7 +29,8 @@ import (
 )
 
 func main() {
-	money, err := client.New([]string{os.Getenv("BALLAST_ENDPOINTS")})
+	charges := client.WithChargesDir(cmp.Or(os.Getenv("CHARGES_DIR"), "charges")) // keeps pending charges across a restart
+	money, err := client.New([]string{os.Getenv("BALLAST_ENDPOINTS")}, charges)
 	if err == nil {
 		err = http.ListenAndServe("127.0.0.1:8080", routes(billing{money}))
 	}
