@@ -5,7 +5,6 @@ import subprocess
 import threading
 from contextlib import contextmanager
 from decimal import Decimal
-from pathlib import Path
 
 import ballast
 import pytest
@@ -179,8 +178,3 @@ def test_the_worker_tops_up_through_the_recipe(ballast_cluster, intents, monkeyp
             worker.terminate()
     assert [ballast.get_account(name).available for name in cards] == [Decimal(50), 0]
     assert sorted(intent["status"] for intent in intents.values()) == ["canceled", "succeeded"]
-
-
-def test_the_manual_shows_this_code():
-    code = Path(payments.__file__)
-    assert code.read_text() in (code.parents[2] / "docs/recipes/stripe-python.md").read_text()

@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"fmt"
-	"os"
 	"os/exec"
 	"strings"
 	"testing"
@@ -13,12 +12,8 @@ import (
 func TestALostDisputeReturnsNoCredit(t *testing.T) {
 	python := pythonWith(t, "httpx")
 	e := startEditor(t)
-	page, err := os.ReadFile(repository + "/docs/recipes/stripe-dispute.md")
-	must(t, err)
-	_, handler, _ := strings.Cut(string(page), "```python\n")
-	handler, _, _ = strings.Cut(handler, "```")
 	send := func(payment, funds, status string) {
-		cmd := exec.CommandContext(t.Context(), python, "-B", "-c", handler)
+		cmd := exec.CommandContext(t.Context(), python, "-B", repository+"/examples/stripe-python/billing.py")
 		cmd.Env = append(cmd.Environ(), "PYTHONPATH="+repository+"/sdk/python/src", "BALLAST_URL="+e.dev.HTTP)
 		cmd.Stdin = strings.NewReader(fmt.Sprintf(`{"type": "charge.dispute.funds_%s", "data": {"object":
 			{"id": "dp_%s", "payment_intent": %q, "amount": 8000, "currency": "usd", "status": %q}}}`, funds, payment, payment, status))

@@ -5,6 +5,7 @@ package e2e
 //
 //   - In a console block, "$ " begins a command. The lines up to the next one are its output.
 //   - A block of code whose first line is a comment with a file's name is saved under that name.
+//   - The sentence "Copy [NAME](PATH) into your folder" saves that file of the repository.
 //   - After the line <!-- The numbers vary. --> a block's output is compared without its digits.
 //
 // With -update-pages, the test writes the output into the pages.
@@ -34,6 +35,7 @@ var (
 	// shownCommand ends with the first line break outside of single quotes.
 	shownCommand   = regexp.MustCompile(`(?m)^\$ ((?:[^'\n]|'[^']*')+)\n`)
 	fileComment    = regexp.MustCompile(`^(?:#|//) ([\w.]+\.(?:py|mjs|go|rules))\n`)
+	copiedFile     = regexp.MustCompile(`Copy \[([\w.]+)\]\(\.\./\.\./(\S+)\) into your folder`)
 	startsTestTime = regexp.MustCompile(`ballast dev (--temp )?--clock 2027-01-01`)
 	mustSucceed    = regexp.MustCompile(`^(python3|node|go|kill|hledger) `)
 	digits         = regexp.MustCompile(`\d+`)
@@ -91,6 +93,11 @@ type pageReader struct {
 func newPageReader(t *testing.T, tools *pageTools, text string) *pageReader {
 	r := &pageReader{t: t, dir: t.TempDir()}
 	r.env = tools.prepare(t, r.dir, text)
+	for _, file := range copiedFile.FindAllStringSubmatch(text, -1) {
+		content, err := os.ReadFile(filepath.Join(repository, file[2]))
+		must(t, err)
+		must(t, os.WriteFile(filepath.Join(r.dir, file[1]), content, 0o644))
+	}
 	program := filepath.Join(tools.programs, "ballast")
 	flags := []string{"--dir", filepath.Join(r.dir, ".ballast-dev")}
 	if startsTestTime.MatchString(text) {

@@ -78,9 +78,13 @@ func TestTheManualPassesMypy(t *testing.T) {
 		must(t, err)
 		write(t, imported, filepath.Base(file), string(code))
 	}
-	for _, name := range []string{"media.py", "test_media.py"} {
-		code, err := os.ReadFile(inRepository(t, "examples/media-python/"+name))
+	for _, path := range []string{
+		"media-python/media.py", "media-python/test_media.py", "stripe-python/payments.py", "stripe-python/billing.py",
+		"streams-python/django_views.py",
+	} {
+		code, err := os.ReadFile(inRepository(t, "examples/"+path))
 		must(t, err)
+		name := filepath.Base(path)
 		write(t, root, name, string(code))
 		files = append(files, name)
 	}
@@ -99,9 +103,13 @@ func TestTheManualPassesTsc(t *testing.T) {
 	t.Parallel()
 	library, root := typeScript(t), t.TempDir()
 	saveExamples(t, root, map[string]string{"js": ".mjs", "ts": ".mts"})
-	model, err := os.ReadFile(filepath.Join(library, "examples/model.mjs"))
-	must(t, err)
-	write(t, root, "docs_recipes_llm_metering_md/model.mjs", string(model))
+	for _, file := range []string{ // the pages link to these
+		"docs_recipes_llm_metering_md/model.mjs", "docs_recipes_llm_metering_md/ai-sdk.mjs", "docs_recipes_stripe_typescript_md/stripe.ts",
+	} {
+		code, err := os.ReadFile(filepath.Join(library, "examples", filepath.Base(file)))
+		must(t, err)
+		write(t, root, file, string(code))
+	}
 	write(t, root, "package.json", `{"type": "module"}`)
 	write(t, root, "tsconfig.json", fmt.Sprintf(tsconfig, library))
 	must(t, os.Symlink(filepath.Join(library, "node_modules"), filepath.Join(root, "node_modules")))

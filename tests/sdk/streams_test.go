@@ -216,8 +216,8 @@ func TestTheManualShowsTheAppsThatAreTested(t *testing.T) {
 	page, err := os.ReadFile(inRepository(t, "docs/recipes/llm-metering.md"))
 	must(t, err)
 	for _, file := range []string{
-		"examples/streams-python/fastapi_app.py", "examples/streams-python/django_views.py", "sdk/typescript/examples/express.mjs",
-		"examples/streams-python/openai_stream.py", "sdk/typescript/examples/ai-sdk.mjs",
+		"examples/streams-python/fastapi_app.py", "sdk/typescript/examples/express.mjs",
+		"examples/streams-python/openai_stream.py",
 	} {
 		code, err := os.ReadFile(inRepository(t, file))
 		if must(t, err); !strings.Contains(string(page), string(code)) {

@@ -16,7 +16,7 @@ func TestPythonExamples(t *testing.T) {
 	t.Parallel()
 	program := python(t, "httpx", "pytest", "flask", "stripe")
 	folders := []string{"examples/media-python", "examples/plans-python", "examples/stripe-python"}
-	dependOn(t, append(folders, "docs/recipes/stripe-python.md")...)
+	dependOn(t, folders...)
 	sh := newShell(t, "PYTHONPATH="+inRepository(t, "sdk/python/src"))
 	args := []string{"-m", "pytest", "-q", "-p", "no:cacheprovider", "-p", "pytest_ballast"}
 	t.Log(sh.run(inRepository(t, "."), program, append(args, folders...)...))

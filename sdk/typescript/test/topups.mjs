@@ -118,5 +118,5 @@ test("the real worker charges once through the recipe, and the real sink reports
 
 test("the manual shows the recipe that is tested here", () => {
   const page = read("../../../docs/recipes/stripe-typescript.md");
-  for (const file of ["stripe.ts", "server.ts"]) assert.ok(page.includes(read(`../examples/${file}`)), file);
+  assert.ok(page.includes(read("../examples/server.ts")));
 });
