@@ -13,11 +13,16 @@ import (
 	"github.com/ballastdb/ballast/internal/render"
 )
 
-const rootHelp = `Exit codes: 0 done; 1 refused or failed; 2 wrong usage; 3 unavailable, nothing was done; 4 unknown: retry
-with the same --id;
-5 books differ; 6 not compared.`
+const rootHelp = `Exit codes:
+  0  done
+  1  refused or failed
+  2  wrong usage
+  3  the cluster is unavailable, and nothing was done
+  4  the outcome is unknown: retry with the same --id
+  5  the compared books differ
+  6  the books could not be compared`
 
-// writeHelp shows a command's help, short enough for one screen.
+// writeHelp shows a command's help.
 func writeHelp(cmd *cobra.Command, _ []string) { fmt.Fprint(cmd.OutOrStdout(), helpOf(cmd)) }
 
 func helpOf(cmd *cobra.Command) string {
@@ -51,32 +56,15 @@ func helpOf(cmd *cobra.Command) string {
 // commandsOf lists the commands of a group, in the order in which they were added.
 func commandsOf(cmd *cobra.Command, title, group string) string {
 	var lines []string
-	var others []string
 	for _, child := range cmd.Commands() {
-		switch {
-		case !child.IsAvailableCommand(), child.GroupID != group, child.Name() == "help":
-		case slices.Contains(rareCommands, child.CommandPath()):
-			others = append(others, child.Name())
-		default:
+		if child.IsAvailableCommand() && child.GroupID == group && child.Name() != "help" {
 			lines = append(lines, fmt.Sprintf("  %-*s %s\n", cmd.Commands()[0].NamePadding(), child.Name(), child.Short))
 		}
 	}
 	if lines == nil {
 		return ""
 	}
-	if len(others) > 0 {
-		lines = append(lines, render.Wrap("  and "+strings.Join(others, ", "), 2)+"\n")
-	}
 	return "\n" + title + "\n" + strings.Join(lines, "")
-}
-
-// rareCommands are those that the main help only names, to fit one screen.
-var rareCommands = []string{
-	"ballast operation", "ballast watch", "ballast settings", "ballast apply", "ballast reconcile", "ballast sink", "ballast leader",
-	"ballast code", "ballast snapshot", "ballast certs", "ballast token", "ballast clock", "ballast audit", "ballast redis",
-	"ballast archive", "ballast backup", "ballast debug", "ballast bench", "ballast completion", "ballast usage", "ballast members",
-	"ballast dropped", "ballast history", "ballast reverse",
-	"ballast payout", "ballast chargeback", "ballast export",
 }
 
 func flagsOf(flags *pflag.FlagSet) string {
