@@ -151,7 +151,7 @@ func (f *chargeFiles) read(path string) (record chargeRecord, ok bool) {
 		record, err = parseCharge(text)
 	}
 	if err == nil && path != f.path(record.ID, pendingEnding) {
-		err = fmt.Errorf("its name does not fit its id: rename it to %s", f.path(record.ID, pendingEnding))
+		err = fmt.Errorf("its name does not match its id: rename it to %s", f.path(record.ID, pendingEnding))
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) && !f.warned[path] {
 		f.warned[path] = true

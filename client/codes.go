@@ -42,7 +42,7 @@ func checkCodeName(op *ballastv1.Operation) error {
 		return nil
 	}
 	if op.GetCode() != 0 {
-		return invalidf("code", "%d beside code_name, expected only one of them", op.GetCode())
+		return invalidf("code", "%d together with code_name, expected only one of them", op.GetCode())
 	}
 	if err := limits.CheckCodeName(op.GetCodeName()); err != nil {
 		return invalidf("code_name", "%v", err)

@@ -51,7 +51,7 @@ type meterStep struct {
 func (c *Client) OpenMeter(ctx context.Context, account string, step int64, options ...OpOption) (*Meter, error) {
 	m := &Meter{client: c, template: newKeptHold(account, step, options)}
 	if m.template.GetId() != "" {
-		return nil, invalidf("id", "a meter has none, because each step is a hold of its own: use WithReference")
+		return nil, invalidf("id", "a meter takes no id, because each step is a hold of its own: use WithReference")
 	}
 	if err := c.prepareOne(proto.CloneOf(m.template)); err != nil {
 		return nil, err

@@ -35,7 +35,7 @@ func (c *Client) QueueRefund(ctx context.Context, charge string, amount int64, o
 		return Charge{}, err
 	}
 	if op.GetIfVersion() != 0 || op.GetAttempt() != 0 {
-		return Charge{}, invalidf("options", "a queued refund has no version and no attempts: use Refund")
+		return Charge{}, invalidf("options", "a queued refund cannot have a version check or an attempt: use Refund")
 	}
 	if err := c.charges.checkOpen(); err != nil {
 		return Charge{}, err

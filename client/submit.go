@@ -66,8 +66,8 @@ func (c *Client) submitOnce(ctx context.Context, ops []*ballastv1.Operation) ([]
 	return results, nil
 }
 
-var errLeftOpen = fmt.Errorf("%w: the call was issued more than a minute ahead of the cluster's time, and the cluster has no room "+
-	"to remember its refusal. Correct the clock that made its id or issued_at", ErrTooEarly)
+var errLeftOpen = fmt.Errorf("%w: the call was issued more than a minute ahead of the cluster's time, and the cluster has no room to "+
+	"record the refusal. Correct the clock that made its id or issued_at", ErrTooEarly)
 
 // isLeftOpen reports whether a result is no final answer. The cluster could not record the refusal,
 // so a copy of the call can take effect when its time has come.
@@ -112,7 +112,7 @@ func (c *Client) reserve(ctx context.Context, size int64, deadline time.Time) *f
 	defer cancel()
 	defer context.AfterFunc(c.closing, cancel)()
 	if err := c.pending.Acquire(ctx, size); err != nil {
-		return notSent("", codes.ResourceExhausted, "this client had too many other calls waiting until the deadline", err)
+		return notSent("", codes.ResourceExhausted, "the deadline passed while too many other calls of this client were waiting", err)
 	}
 	return nil
 }
@@ -128,7 +128,7 @@ func (c *Client) try(
 	now := time.Now()
 	left := deadline.Sub(now)
 	if left <= 0 || ctx.Err() != nil {
-		return nil, notSent(endpoint, codes.DeadlineExceeded, "no time left to ask", context.Cause(ctx))
+		return nil, notSent(endpoint, codes.DeadlineExceeded, "the deadline passed before the request could be sent", context.Cause(ctx))
 	}
 	cl := newCall(operations, count, alone, now.Add(tryTimeout(left)))
 	a := link.lane.ask(ctx, cl)

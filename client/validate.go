@@ -137,7 +137,8 @@ func checkDistinct(ops []*ballastv1.Operation) error {
 // validate checks the fields of one operation.
 func validate(op *ballastv1.Operation) error {
 	if n := len(op.GetId()); n > limits.ID {
-		return invalidf("id", "%d bytes, expected at most %d: use a hash of it, which takes 64 as hexadecimal digits", n, limits.ID)
+		return invalidf("id", "%d bytes, expected at most %d: use a hash of it, such as SHA-256 with its 64 "+
+			"hexadecimal digits", n, limits.ID)
 	}
 	if err := checkText("id", op.GetId(), limits.ID); err != nil {
 		return err
@@ -178,7 +179,7 @@ func validate(op *ballastv1.Operation) error {
 		return validateSetLimits(kind.SetLimits)
 	case *ballastv1.Operation_SetFrozen:
 		if kind.SetFrozen.GetCreditsToo() && !kind.SetFrozen.GetFrozen() {
-			return invalidf("set_frozen.credits_too", "true while thawing, expected only together with frozen")
+			return invalidf("set_frozen.credits_too", "true, but frozen is false: it applies only to a freeze")
 		}
 		if ledger := limits.StandbyLedger(kind.SetFrozen.GetAccount()); ledger != "" {
 			return checkLedger("set_frozen.account", ledger)
@@ -248,7 +249,7 @@ func validate(op *ballastv1.Operation) error {
 
 func validateTransfer(k *ballastv1.Transfer) error {
 	if k.GetDebitAccount() == k.GetCreditAccount() {
-		return invalidf("transfer.credit_account", "%q is the debit account too, expected another one", k.GetCreditAccount())
+		return invalidf("transfer.credit_account", "%q is the debit account too, expected a different account", k.GetCreditAccount())
 	}
 	return first(checkAccount("transfer.debit_account", k.GetDebitAccount()),
 		checkAccount("transfer.credit_account", k.GetCreditAccount()), checkAmount("transfer.amount", k.GetAmount()))
@@ -267,7 +268,7 @@ func validateSetLimits(k *ballastv1.SetLimits) error {
 		return invalidf("set_limits", "no limit given, expected a floor, a ceiling, no_ceiling or a debt_limit")
 	}
 	if k.GetNoCeiling() && k.Ceiling != nil {
-		return invalidf("set_limits.no_ceiling", "together with a ceiling, expected one of them")
+		return invalidf("set_limits.no_ceiling", "together with a ceiling, expected only one of the two")
 	}
 	return first(checkAccount("set_limits.account", k.GetAccount()), checkFloor("set_limits.floor", k.GetFloor()),
 		checkCeiling("set_limits.ceiling", k.GetCeiling()), checkCeiling("set_limits.debt_limit", k.GetDebtLimit()))
@@ -280,7 +281,7 @@ func validateVelocity(k *ballastv1.SetVelocity) error {
 	seen := int64(0)
 	for _, c := range k.GetCaps() {
 		if w := c.GetWindow(); w < limits.MinCapWindow || w > limits.MaxCapWindow || w == seen {
-			return invalidf("set_velocity.caps", "a window of %s, expected different ones of %s to %s",
+			return invalidf("set_velocity.caps", "a window of %s, expected different windows between %s and %s",
 				time.Duration(w), time.Duration(limits.MinCapWindow), time.Duration(limits.MaxCapWindow))
 		}
 		if c.GetLimit() < 0 {
@@ -294,7 +295,8 @@ func validateVelocity(k *ballastv1.SetVelocity) error {
 func validateUpTo(k *ballastv1.TransferUpTo) error {
 	if k.GetCreditAccount() != "" {
 		if k.GetDebitAccount() == k.GetCreditAccount() {
-			return invalidf("transfer_up_to.credit_account", "%q is the debit account too, expected another one", k.GetCreditAccount())
+			return invalidf("transfer_up_to.credit_account", "%q is the debit account too, expected a "+
+				"different account", k.GetCreditAccount())
 		}
 		if err := checkAccount("transfer_up_to.credit_account", k.GetCreditAccount()); err != nil {
 			return err

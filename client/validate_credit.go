@@ -18,7 +18,7 @@ var calendarPeriods = []Period{Day, Week, Month, Year}
 
 func validateCreateGrant(id string, k *ballastv1.CreateGrant) error {
 	if limits.IsReservedGrantID(id) {
-		return invalidf("id", "%q, expected no UUID of version 8: those name the grants of allowances and top-ups", id)
+		return invalidf("id", "%q, expected no UUID of version 8: such ids are reserved for the grants of allowances and top-ups", id)
 	}
 	if err := checkAccount("create_grant.account", k.GetAccount()); err != nil {
 		return err
@@ -43,14 +43,14 @@ func checkStartAndWarning(k *ballastv1.CreateGrant) error {
 	case warn < 0 || warn > limits.MaxGrantLifetime:
 		return invalidf("create_grant.warn", "%s, expected more than 0 and at most 100 years", time.Duration(warn))
 	case warn > 0 && k.GetExpiresIn() == 0 && k.GetExpiresAt() == 0:
-		return invalidf("create_grant.warn", "for a grant that never ends, expected an end too")
+		return invalidf("create_grant.warn", "set for a grant that never ends: give the grant an end too")
 	}
 	return nil
 }
 
 func validateExtendGrant(k *ballastv1.ExtendGrant) error {
 	if k.GetExpiresIn() == 0 && k.GetExpiresAt() == 0 {
-		return invalidf("extend_grant.expires_in", "not set, expected it or expires_at")
+		return invalidf("extend_grant.expires_in", "not set, expected either expires_in or expires_at")
 	}
 	return first(checkText("extend_grant.grant", k.GetGrant(), limits.ID), checkExpiry("extend_grant", k.GetExpiresIn(), k.GetExpiresAt()))
 }
@@ -58,7 +58,7 @@ func validateExtendGrant(k *ballastv1.ExtendGrant) error {
 func checkExpiry(kind string, in, at int64) error {
 	switch {
 	case in != 0 && at != 0:
-		return invalidf(kind+".expires_at", "together with expires_in, expected one of them")
+		return invalidf(kind+".expires_at", "together with expires_in, expected only one of the two")
 	case at < 0:
 		return invalidf(kind+".expires_at", "expected a time after 1970")
 	case in < 0 || in > limits.MaxGrantLifetime:
@@ -86,9 +86,9 @@ func validateAllowance(k *ballastv1.SetAllowance) error {
 	case k.GetOff():
 		return nil
 	case k.GetProrate() && k.GetNow():
-		return invalidf("set_allowance.prorate", "together with now, expected one of them")
+		return invalidf("set_allowance.prorate", "together with now, expected only one of the two")
 	case k.GetAllCodes() && len(k.GetOnly()) > 0:
-		return invalidf("set_allowance.all_codes", "together with only, expected one of them")
+		return invalidf("set_allowance.all_codes", "together with only, expected only one of the two")
 	}
 	return first(checkAmount("set_allowance.amount", k.GetAmount()), checkEvery("set_allowance.every", k.GetEvery()),
 		checkThreshold("set_allowance.rollover", k.GetRollover()), checkPriority("set_allowance.priority", k.GetPriority()),

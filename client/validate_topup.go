@@ -24,7 +24,7 @@ func validateTopUpPolicy(k *ballastv1.SetTopUpPolicy) error {
 	}
 	if source := k.GetSourceAccount(); source != "" {
 		if source == k.GetAccount() {
-			return invalidf("set_top_up_policy.source_account", "%q is the account to top up, expected another one", source)
+			return invalidf("set_top_up_policy.source_account", "%q is the account to top up, expected a different account", source)
 		}
 		if err := checkAccount("set_top_up_policy.source_account", source); err != nil {
 			return err
@@ -44,7 +44,7 @@ func validateTopUpPolicy(k *ballastv1.SetTopUpPolicy) error {
 func checkTopUpAmount(k *ballastv1.SetTopUpPolicy) error {
 	switch {
 	case (k.GetAmount() == 0) == (k.GetTarget() == 0):
-		return invalidf("set_top_up_policy.amount", "%d with a target of %d, expected one of them", k.GetAmount(), k.GetTarget())
+		return invalidf("set_top_up_policy.amount", "%d with a target of %d, expected only one of the two", k.GetAmount(), k.GetTarget())
 	case k.GetAmount() < 0:
 		return checkAmount("set_top_up_policy.amount", k.GetAmount())
 	case k.GetTarget() != 0 && k.GetTarget() < k.GetThreshold():
@@ -81,7 +81,7 @@ func checkRoundTo(k *ballastv1.SetTopUpPolicy) error {
 	case unit < 0:
 		return invalidf(field, "%d, expected at least 1, or 0 for the currency's usual unit", unit)
 	case k.GetAmount()%unit != 0:
-		return invalidf(field, "%d, expected one that divides the amount, %d", unit, k.GetAmount())
+		return invalidf(field, "%d, expected a divisor of the amount, %d", unit, k.GetAmount())
 	case k.GetTarget() != 0 && unit > k.GetTarget():
 		return invalidf(field, "%d, expected at most the target, %d", unit, k.GetTarget())
 	case k.GetSumCap() != nil && unit > k.GetSumCap().GetLimit():

@@ -183,7 +183,7 @@ func (w *watchSession) follows(r *ballastv1.WatchResponse) error {
 		at = e.GetSequence()
 	}
 	if whole && at != r.GetSequence() {
-		return fmt.Errorf("a part ends at entry %d and says that it ends at %d", at, r.GetSequence())
+		return fmt.Errorf("a part of the feed ends at entry %d, but says that it ends at %d", at, r.GetSequence())
 	}
 	return nil
 }

@@ -64,7 +64,8 @@ func (t *Turn) leaveStalledMember(ctx context.Context, full bool) {
 	case w.stalledSince.IsZero(), w.stalledAt != t.read.Sequence:
 		w.stalledSince, w.stalledAt = time.Now(), t.read.Sequence
 	case time.Since(w.stalledSince) >= stallTimeout:
-		t.Logger.Warn("the member that sends the feed lacks the newest entries, so another one is asked", "after_entry", t.read.Sequence)
+		t.Logger.Warn("the member that sends the feed lacks the newest entries; switching to "+
+			"another member", "after_entry", t.read.Sequence)
 		w.stop()
 		t.follow(ctx)
 	}

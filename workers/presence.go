@@ -124,13 +124,13 @@ func (r *reporter) report(ctx context.Context, state State) bool {
 	case ctx.Err() != nil, said && status.Code == codes.Unimplemented: // the leader is older
 	case !r.warned:
 		r.warned = true
-		r.Logger.Warn("the leader does not get this process's reports, so ballast status does not show it", "error", err)
+		r.Logger.Warn("the leader does not get this process's reports, so ballast status does not show the process", "error", err)
 	}
 	if standby && !r.standby {
 		r.Logger.Info("another process does the work, so this one stands by")
 	}
 	if r.standby && !standby {
-		r.Logger.Info("no other process is known to do the work, so this one takes over")
+		r.Logger.Info("no other process is doing the work, so this one takes over")
 	}
 	r.standby = standby
 	return standby

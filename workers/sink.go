@@ -58,8 +58,8 @@ var (
 )
 
 // ErrDeleted ends a sink whose record has disappeared.
-var ErrDeleted = errors.New("the cluster does not have this sink any more: it was deleted, or the cluster was restored " +
-	"to a moment before it. Start it again with --after, or it begins with the next entry")
+var ErrDeleted = errors.New("the cluster does not have this sink any more: it was deleted, or the cluster was restored to a time before " +
+	"the sink existed. Start the sink again with --after; otherwise it begins with the next entry")
 
 // RunSink delivers events until ctx ends. It waits for a receiver or a cluster that is unavailable,
 // and returns an error only if a person has to act. It calls begin each time it gets the lease.

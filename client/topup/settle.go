@@ -11,7 +11,7 @@ import (
 
 // ErrSettledOtherwise means that a top-up has already ended, and the processor reports a different
 // outcome. A person must compare the two records.
-var ErrSettledOtherwise = errors.New("the top-up was settled otherwise")
+var ErrSettledOtherwise = errors.New("the top-up was settled with a different outcome")
 
 // Settle records the outcome of a charge from a processor's webhook. id is the top-up's id, which
 // the processor received as the idempotency key. If the webhooks do not include that key, put the
@@ -48,7 +48,7 @@ func Settle(ctx context.Context, c *client.Client, id string, outcome Outcome) e
 			return err
 		}
 		if t.GetState() != state {
-			return fmt.Errorf("%w: the processor says %s, the store %s; top-up %s of account %q",
+			return fmt.Errorf("%w: the processor says %s, but Ballast has %s; top-up %s of account %q",
 				ErrSettledOtherwise, s.Outcome, t.GetState(), id, t.GetAccount())
 		}
 		return nil

@@ -159,7 +159,7 @@ func (p *Simulated) process(c Charge, now time.Time) (Outcome, error) {
 	known, ok := p.keys[c.ID]
 	if ok && (p.cfg.KeyLifetime == 0 || now.Sub(known.at) < p.cfg.KeyLifetime) {
 		if known.charge != c {
-			return Outcome{}, fmt.Errorf("simulated processor: key %s is known with another charge: %+v, found %+v", c.ID, known.charge, c)
+			return Outcome{}, fmt.Errorf("simulated processor: key %s was used for another charge: %+v, found %+v", c.ID, known.charge, c)
 		}
 		return p.answer(known, true)
 	}

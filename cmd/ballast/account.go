@@ -102,7 +102,7 @@ func compareAccounts(ctx context.Context, c *client.Client, wanted *ballastv1.Cr
 	}
 	if there.GetFloor() != wanted.GetFloor() || there.GetCeiling() != wanted.GetCeiling() || there.GetDebtLimit() != wanted.GetDebtLimit() ||
 		(there.Ceiling == nil) != (wanted.Ceiling == nil) {
-		return text + ", with other limits", "ballast account get shows them, ballast account set changes them"
+		return text + ", with other limits", "see the limits with ballast account get, or change them with ballast account set"
 	}
 	return text, way
 }
@@ -222,7 +222,7 @@ func setBelow(ctx context.Context, c *client.Client, filter *client.Filter, text
 	if text == "" {
 		return nil
 	}
-	if filter.Ledger, err = ledgerOrOnly(ctx, c, filter.Ledger, "--below is an amount of one ledger"); err != nil {
+	if filter.Ledger, err = ledgerOrOnly(ctx, c, filter.Ledger, "--below compares amounts within one ledger"); err != nil {
 		return err
 	}
 	d, err := ofLedger(ctx, c, filter.Ledger)

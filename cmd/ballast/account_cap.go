@@ -89,7 +89,7 @@ func newAccountCapCommand(a *cli.App) *cobra.Command {
 			a.Note("Account %q also has %s%s. To keep only the caps that you name, add --replace.",
 				args[0], strings.Join(kept, " "), activity.ForCodes(only))
 		case terms.off && only == nil && len(account.GetCodeCaps()) > 0:
-			a.Note("Account %q keeps its caps for codes. To remove a list of those, add --only.", args[0])
+			a.Note("Account %q keeps its caps for codes. To remove those caps, add --only with their codes.", args[0])
 		}
 		return nil
 	})
@@ -139,7 +139,7 @@ func (f *capFlags) check(flags *pflag.FlagSet, texts []string) (only []string, e
 	case f.extra == "":
 		return only, cmp.Or(onOrOff(texts, f.off, "AMOUNT/TIME", "100.00/1h"), cli.Excludes(flags, "off", calendarFlags...))
 	case len(texts) > 0:
-		return nil, cli.Usagef("--extra adds room to a cap that exists. Set %s with a command of its own.", texts[0])
+		return nil, cli.Usagef("--extra only adds room to an existing cap. Set %s in a separate command.", texts[0])
 	}
 	return only, cli.Excludes(flags, "extra", append([]string{"off", "replace"}, calendarFlags...)...)
 }
@@ -165,8 +165,8 @@ func (f *capFlags) merge(
 	}
 	caps, kept = mergeCaps(present, named, of(account))
 	if len(kept) > 0 && (len(caps.Rolling) > limits.Caps || len(caps.Rolling)+len(caps.Calendar) > limits.AllCaps) {
-		err = cli.Usagef("Nothing was changed. Account %q also has %s, and there is room for four caps, two of them rolling. "+
-			"Name all that it is to have, and add --replace.", account.GetId(), strings.Join(kept, " "))
+		err = cli.Usagef("Nothing was changed. Account %q also has %s, and there is room for four caps, two of them rolling. List all "+
+			"the caps that you want, and add --replace.", account.GetId(), strings.Join(kept, " "))
 	}
 	return caps, kept, err
 }
@@ -198,7 +198,8 @@ func (f *capFlags) read(
 		caps.Calendar = append(caps.Calendar, one)
 	}
 	if i := slices.IndexFunc(calendarFlags, flags.Changed); i >= 0 && len(caps.Calendar) == 0 {
-		return caps, cli.Usagef("--%s is for caps by the calendar, such as 10.00/day; a cap such as 10.00/24h rolls", calendarFlags[i])
+		return caps, cli.Usagef("--%s is for caps by the calendar, such as 10.00/day, not for rolling caps such "+
+			"as 10.00/24h", calendarFlags[i])
 	}
 	return caps, nil
 }
@@ -245,7 +246,8 @@ func (f *capFlags) calendarCap(
 	}
 	levels, err := limits.ParseAlerts(cli.GivenOr(flags, "alert", f.alert, "0"))
 	if err != nil {
-		return one, cli.Usagef("--alert %q: write up to four whole shares from 1%% to 100%%, such as 50%%,80%%, or 0 for no alert", f.alert)
+		return one, cli.Usagef("--alert %q: write up to four whole percentages from 1%% to 100%%, such as 50%%,80%%, or 0 "+
+			"for no alert", f.alert)
 	}
 	if one.AlertPercent = levels[0]; hasSeveral || len(levels) > 1 { // a single share needs no cluster version 4
 		one.Alerts = new(client.Alerts(levels))

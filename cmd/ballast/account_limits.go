@@ -26,7 +26,7 @@ func newAccountSetCommand(a *cli.App) *cobra.Command {
 			return cli.Usagef("nothing to set: give --floor, --ceiling, --no-ceiling or --debt-limit")
 		}
 		if limits.ceiling != "" && limits.noCeiling {
-			return cli.Usagef("--ceiling and --no-ceiling exclude each other")
+			return cli.Usagef("--ceiling and --no-ceiling cannot be used together")
 		}
 		d, err := ofAccount(ctx, c, ids[0])
 		if err != nil {
@@ -113,7 +113,7 @@ func newAccountFreezeCommand(a *cli.App) *cobra.Command {
 		freeze := client.DebitsFrozen
 		switch {
 		case thaw && creditsToo:
-			return cli.Usagef("--thaw and --credits-too exclude each other: thawing accepts everything again")
+			return cli.Usagef("--thaw and --credits-too cannot be used together: thawing accepts everything again")
 		case thaw:
 			freeze = client.Thawed
 		case creditsToo:
@@ -162,7 +162,7 @@ func onOrOff(values []string, off bool, name, example string) error {
 	case len(values) == 0 && !off:
 		return cli.Usagef("%s is missing, such as %s; to remove it, use --off", name, example)
 	case len(values) > 0 && off:
-		return cli.Usagef("%s and --off exclude each other", name)
+		return cli.Usagef("%s and --off cannot be used together", name)
 	}
 	return nil
 }
@@ -173,8 +173,8 @@ func newAccountLowCommand(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "low ACCOUNT AMOUNT | --off",
 		Short: "Report when little money is left",
-		Long: "Have ballast watch report when less than AMOUNT is available on an account. It reports once, and again only after " +
-			"AMOUNT was available in between.",
+		Long: "Report in ballast watch when less than AMOUNT is available on an account. The next report comes only after the balance " +
+			"has been back at AMOUNT or above.",
 		Example: "  ballast account low alice 20.00\n" +
 			"  ballast account low alice --off\n" +
 			"  ballast watch --kind low_balance",

@@ -309,14 +309,14 @@ func newFindCommand(a *cli.App) *cobra.Command {
 			}
 		}
 		if !what.Whole {
-			a.Note("This member could not search all of its history. Ask again, or another member.")
+			a.Note("This member could not search all of its history. Try again, or ask another member.")
 		}
 		for _, account := range accounts {
 			a.Note("Next: ballast account activity %s", cli.ShellWord(account))
 		}
 		read.printAge(a)
 		if len(accounts) == 0 {
-			return fmt.Errorf("no account, operation id or reference is %q", args[0])
+			return fmt.Errorf("no account, operation id or reference matches %q", args[0])
 		}
 		return nil
 	})

@@ -143,7 +143,8 @@ func newAllowanceSetCommand(a *cli.App) *cobra.Command {
 			return noPeriod(ctx, c, args[0], allowance.name)
 		}
 		if changesOnlyZone(old, terms) && zoneStartsSchedule(ctx, c) && !flags.isRepeat(ctx, c) {
-			return cli.Usagef("Nothing was changed. Another time zone starts a new schedule, so give --from too. The present one counts from %s.",
+			return cli.Usagef("Nothing was changed. Another time zone starts a new schedule, so give --from too. The current schedule "+
+				"counts from %s.",
 				old.GetFrom())
 		}
 		if len(args) > 1 {
@@ -167,7 +168,7 @@ func newAllowanceSetCommand(a *cli.App) *cobra.Command {
 		}
 		warnOfPriceInUnits(ctx, a, c, op.GetSetAllowance(), d)
 		if cmd.Flags().Changed("price") && op.GetSetAllowance().GetPrice() == 0 && !terms.Free {
-			a.Note("Without a price, the credit counts as sold at face value. --free makes periods free, until you give --free=false.")
+			a.Note("Without a price, the credit counts as sold at face value. If the customer does not pay for it, add --free.")
 		}
 		if a.Format != render.Table {
 			return nil
@@ -180,7 +181,8 @@ func newAllowanceSetCommand(a *cli.App) *cobra.Command {
 		}
 		if allowance.name == "" && repeated == nil && (was == nil || was.GetOff()) {
 			if others := otherAllowances(ctx, c, args[0], ""); others != "" {
-				a.Note("This is a new allowance without a name, beside: %s. To change one of those, give --name.", others)
+				a.Note("This is a new allowance without a name. The account also has: %s. To change an existing allowance, "+
+					"give --name.", others)
 			}
 		}
 		tellPeriod(ctx, a, c, op.GetSetAllowance(), present)
@@ -209,10 +211,11 @@ func endAllowance(
 		return err
 	}
 	if before.GetAllowance().GetPrice() > 0 && before.GetCredit() > 0 && !changesPeriod(op) {
-		a.Note("The present period stays sold. To take back its rest, add --prorate. If it was not paid: ballast grant revoke --refund")
+		a.Note("The present period stays sold. To take back the rest of the period, add --prorate. If the period was never paid for: " +
+			"ballast grant revoke --refund")
 	}
 	if others := otherAllowances(ctx, c, subject(op), op.GetSetAllowance().GetName()); others != "" {
-		a.Note("These allowances go on: %s. --name chooses the one to end.", others)
+		a.Note("These allowances continue: %s. To end one, give its --name.", others)
 	}
 	return nil
 }

@@ -148,7 +148,7 @@ func (p *periodChange) moneyInWords() string {
 func tellEffect(a *cli.App, op *ballastv1.Operation, view *operationView) {
 	switch {
 	case view.Unchanged && op.GetSetAllowance().GetOff():
-		a.Note("Nothing ended: the account has no such allowance that is on.")
+		a.Note("Nothing ended: the account has no such active allowance.")
 	case changesPeriod(op):
 		tellPeriodChanges(a, op, view.Changes)
 	case view.Unchanged:
@@ -160,8 +160,8 @@ func tellEffect(a *cli.App, op *ballastv1.Operation, view *operationView) {
 			a.Note("%s", change.moneyInWords())
 		}
 	case op.GetSetAllowance() != nil && view.NextGrantAt != "":
-		a.Note("It granted no credit for the present period. The next grant comes with the next period. " +
-			"If the present period has had less than the plan's amount, --now grants the rest.")
+		a.Note("It granted no credit for the present period. The next grant comes with the next period. If the customer got less than " +
+			"the plan's amount in this period, add --now to grant the difference.")
 	case op.GetRevokeGrant() != nil && len(view.Changes) > 0:
 		tellRevocation(a, view)
 	case op.GetChargeback() == nil:
@@ -172,7 +172,7 @@ func tellEffect(a *cli.App, op *ballastv1.Operation, view *operationView) {
 func tellRevocation(a *cli.App, view *operationView) {
 	change := view.Changes[0]
 	if change.Revoked != "" && change.Revoked != view.Amount {
-		a.Note("With its share of the rollover, it revoked %s.", change.Revoked)
+		a.Note("It revoked %s, including its share of the rollover.", change.Revoked)
 	}
 	if change.Refund != "" {
 		a.Note("%s", change.moneyInWords())
@@ -204,7 +204,7 @@ func tellReturnedCredit(a *cli.App, changes []*periodChange) {
 func tellPeriodChanges(a *cli.App, op *ballastv1.Operation, changes []*periodChange) {
 	switch {
 	case changes == nil:
-		a.Note("What it did to the present period cannot be read. Run the same command with %s, or see: ballast statement %s",
+		a.Note("The effect on the present period could not be read. Run the same command with %s, or see: ballast statement %s",
 			retryFlags(op), cli.ShellWord(subject(op)))
 	case len(changes) == 0:
 		a.Note("It moved no credit, so there is nothing to charge or refund at present.")

@@ -107,7 +107,7 @@ func noAllowance(ctx context.Context, c *client.Client, id, name string) error {
 
 // askTheRoot says where the money of an account with a parent is.
 func askTheRoot(id string) string {
-	return "It spends the money of its root, which is the last line of: ballast account budget " + cli.ShellWord(id)
+	return "It spends the money of its root account. The root is in the last line of: ballast account budget " + cli.ShellWord(id)
 }
 
 // allowanceView is an allowance in JSON.

@@ -34,12 +34,12 @@ func tellPeriod(ctx context.Context, a *cli.App, c *client.Client, set *ballastv
 		return
 	}
 	if before.GetCredit() > 0 && hasOtherSchedule(before, r) && (!set.GetProrate() || isBelowVersion(ctx, c, 5)) {
-		a.Note("This is another schedule. The old period keeps its grant until %s, and none of its price is returned. "+
-			"To take that grant back: ballast grant revoke", timetext.Words(before.GetEndsAt()))
+		a.Note("The schedule has changed. The old period keeps its grant until %s, and none of its price is returned. To take that "+
+			"grant back: ballast grant revoke", timetext.Words(before.GetEndsAt()))
 	}
 	if r.GetPeriod() > 0 && r.GetCredit() <= r.GetSpent() && wasRevoked(ctx, c, r) {
-		a.Note("The present period has no credit left: its grant was revoked, and is not given again. " +
-			"If its whole price went back, --off and these terms buy it again. Otherwise: ballast grant create")
+		a.Note("The present period has no credit left: its grant was revoked, and is not given again. If its whole price was returned, " +
+			"you can sell the period again: run this command with --off, then set these terms again. Otherwise: ballast grant create")
 	}
 	if r.GetCutByCeiling() {
 		a.Note("The account's ceiling has cut this period's grant. Once there is room, --now grants the rest.")

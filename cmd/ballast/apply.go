@@ -119,7 +119,7 @@ func readGroup(ctx context.Context, a *cli.App, path string) (group []groupLine,
 	}
 	switch err := lines.Err(); {
 	case errors.Is(err, bufio.ErrTooLong):
-		return nil, cli.Usagef("%s: a line of more than %d bytes", path, maxApplyLine)
+		return nil, cli.Usagef("%s: a line is longer than %d bytes", path, maxApplyLine)
 	case err != nil && !errors.Is(err, io.EOF):
 		return nil, err
 	case len(group) == 0:
@@ -147,7 +147,7 @@ func misplacedInside(text []byte) string {
 		}
 		for _, name := range slices.Sorted(maps.Keys(inside)) {
 			if known(fd.Message().Fields(), name) == nil && known(fields, name) != nil {
-				return fmt.Sprintf("write %q beside %q, not in it: {%q: {...}, %q: %.40s}", name, kind, kind, name, inside[name])
+				return fmt.Sprintf("write %q beside %q, not inside it: {%q: {...}, %q: %.40s}", name, kind, kind, name, inside[name])
 			}
 		}
 	}
@@ -161,7 +161,7 @@ func (f *applyFlags) apply(c *client.Client, group []groupLine) error {
 	}
 	if f.id == "" {
 		if f.issuedAt != "" {
-			return cli.Usagef("--issued-at needs the --id that was created then")
+			return cli.Usagef("--issued-at needs --id: it says when that id was created")
 		}
 		f.id = c.NewID()
 	}
@@ -212,8 +212,9 @@ func applyGroup(ctx context.Context, a *cli.App, c *client.Client, flags *applyF
 	var unknown *client.UnknownOutcomeError
 	switch {
 	case errors.As(err, &unknown):
-		return wordedError{err: err, text: fmt.Sprintf("outcome of group %s unknown: %s\nall of it may have taken effect, or nothing. "+
-			"Run the same command again with --id %s: it takes effect at most once", flags.id, cli.InWords(unknown.Cause), cli.ShellWord(flags.id))}
+		return wordedError{err: err, text: fmt.Sprintf("outcome of group %s unknown: %s\n"+
+			"either all of the group took effect, or none of it. Run the same command again with --id %s: it takes effect "+
+			"at most once", flags.id, cli.InWords(unknown.Cause), cli.ShellWord(flags.id))}
 	case err != nil:
 		return fmt.Errorf("%w\nnothing was done by this call (group %s)", err, flags.id)
 	}
@@ -243,8 +244,8 @@ func applyGroup(ctx context.Context, a *cli.App, c *client.Client, flags *applyF
 func refusedGroup(v appliedView, why opinfo.Refusal, flags *applyFlags) error {
 	refused := fmt.Sprintf("refused: line %d: %s", v.Line, strings.TrimPrefix(v.Refusal, "refused: "))
 	if why.OfID && why.Fault != opinfo.Malformed {
-		return fmt.Errorf("%s\nnothing was done by this call, but the group may have taken effect before with other lines; "+
-			"what the id was used for: ballast operation get %s", refused, cli.ShellWord(v.Operation))
+		return fmt.Errorf("%s\nnothing was done by this call, but the group may have taken effect before with other lines. To see what "+
+			"the id was used for: ballast operation get %s", refused, cli.ShellWord(v.Operation))
 	}
 	if !why.Transient() {
 		return fmt.Errorf("%s\nnothing of the group %s took effect, and that answer is final", refused, flags.id)

@@ -55,7 +55,7 @@ func TestApply(t *testing.T) {
 	}
 	write(`{"credit": {"account": "alice", "amount": 500, "reference": "in"}}`)
 	if got := s.run("apply", file); got.code != cli.ExitUsage ||
-		!strings.Contains(got.err, `line 1: write "reference" beside "credit", not in it: {"credit": {...}, "reference": "in"}`) {
+		!strings.Contains(got.err, `line 1: write "reference" beside "credit", not inside it: {"credit": {...}, "reference": "in"}`) {
 		t.Errorf("a reference in the wrong place:\n%s", got.err)
 	}
 	for name, lines := range map[string][]string{

@@ -84,7 +84,7 @@ func changeCode(ctx context.Context, a *cli.App, c *client.Client, ledger string
 	return a.Write(codeGrid(view), view)
 }
 
-const namesHaveALedger = "each ledger has its own names of codes"
+const namesHaveALedger = "each ledger has its own names for codes"
 
 // ledgerOrOnly returns the given ledger, or else the only one that the caller may use. why says why
 // one is needed.

@@ -30,7 +30,7 @@ func TestTheIDOfAClosedAccountCannotBeUsed(t *testing.T) {
 	f, s := start(t)
 	f.open("alice", 0, 0).Closed = true
 	r := s.run("account", "create", "alice", "--ledger", "usd")
-	if r.code != cli.ExitFailed || !strings.Contains(r.err, "it is closed") || strings.Contains(r.err, "nothing is left to do") {
+	if r.code != cli.ExitFailed || !strings.Contains(r.err, "it is closed") || strings.Contains(r.err, "nothing more to do") {
 		t.Errorf("exit %d\n%s", r.code, r.err)
 	}
 }

@@ -49,7 +49,8 @@ func (e *exportFlags) addFlags(flags *pflag.FlagSet) {
 // chosen returns the requested format.
 func (e *exportFlags) chosen(file string) (exporter.Format, error) {
 	if e.bare && file == "-" {
-		return "", cli.Usagef("--bare does not work with standard output: only the last line shows that the output is complete; name a file")
+		return "", cli.Usagef("--bare does not work with standard output, because only the last line shows that the output is complete. " +
+			"Give a file name")
 	}
 	if e.format == "" {
 		switch filepath.Ext(file) {

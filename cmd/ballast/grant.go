@@ -64,7 +64,7 @@ func newGrantCreateCommand(a *cli.App) *cobra.Command {
 	terms := client.GrantTerms{Priority: new(uint32)}
 	cmd := &cobra.Command{
 		Use:   "create ACCOUNT AMOUNT",
-		Short: "Add credit with an end and a priority",
+		Short: "Add credit with an expiry and a priority",
 		Long: "Add credit that is spent before the account's plain balance. What is left at its end expires. The grant's id is the " +
 			"--id of this command.",
 		Example: "  ballast grant create alice 5.00 --expires 14d --free --id trial-alice\n" +
@@ -122,7 +122,7 @@ func tellGrantEnd(ctx context.Context, a *cli.App, c *client.Client, id string) 
 	}
 	g, _ := c.GetGrant(ctx, id)
 	if g.GetWaiting() != 0 {
-		a.Note("It starts at %s, and is in no balance until then.", timetext.Words(g.GetStartsAt()))
+		a.Note("It starts at %s, and does not count in the balance until then.", timetext.Words(g.GetStartsAt()))
 	}
 	if (g.GetState() == ballastv1.GrantState_GRANT_STATE_OPEN || g.GetWaiting() != 0) && g.GetExpiresAt() != 0 {
 		a.Note("What is left of it expires at %s.", timetext.Words(g.GetExpiresAt()))
@@ -134,8 +134,8 @@ func newGrantExtendCommand(a *cli.App) *cobra.Command {
 	var expires string
 	cmd := &cobra.Command{
 		Use:     "extend GRANT --expires WHEN",
-		Short:   "Let a grant end later",
-		Long:    "Let a grant end later. A grant that already ends later keeps its end. One that has ended cannot be extended.",
+		Short:   "Extend a grant",
+		Long:    "Extend a grant. If the grant already ends later, nothing changes. A grant that has ended cannot be extended.",
 		Example: "  ballast grant extend trial-alice --expires 30d",
 		Args:    cli.Args("GRANT"),
 	}
@@ -168,8 +168,8 @@ func newGrantRevokeCommand(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "revoke GRANT [AMOUNT]",
 		Short: "End a grant and take back what is left",
-		Long: "End a grant and take back what is neither spent nor held. With AMOUNT, take back only that much, and let the grant go on. " +
-			"The account's other money stays. With --refund you say what goes back, also for a grant that is spent or has ended. " +
+		Long: "End a grant and take back what is neither spent nor held. With AMOUNT, take back only that much, and let the grant go " +
+			"on. The account's other money stays. --refund gives the money that you return, even if the grant is spent or has ended. " +
 			"Even a small refund ends the whole grant.",
 		Example: "  ballast grant revoke trial-alice\n  ballast grant revoke pack-1 30.00\n  ballast grant revoke pack-1 --refund 10.00",
 		Args:    cli.Args("GRANT", "[AMOUNT]"),

@@ -142,8 +142,8 @@ func newHoldExtendCommand(a *cli.App) *cobra.Command {
 	var more time.Duration
 	cmd := &cobra.Command{
 		Use:     "extend HOLD",
-		Short:   "Let a hold expire later",
-		Long:    "Let a hold expire later. --for counts from now.",
+		Short:   "Extend a hold",
+		Long:    "Extend a hold. --for counts from now.",
 		Example: "  ballast hold extend ride-4711 --for 1h",
 		Args:    cli.Args("HOLD"),
 	}

@@ -72,7 +72,7 @@ func TestExpiredIDIsUnknown(t *testing.T) {
 	}
 	m.Terms.Step(fakes.Context(t), time.Now().Add(time.Hour))
 
-	s.says(expired, "cannot be known any more", "not never took effect", "not another --id")
-	s.says("operation get old-0", "cannot be known any more")
+	s.says(expired, "is no longer known", "not never took effect", "not another --id")
+	s.says("operation get old-0", "cannot tell whether it took effect")
 	s.says(neverSent, "never took effect", "another --id")
 }

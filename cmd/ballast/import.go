@@ -56,7 +56,7 @@ func newImportCommand(a *cli.App) *cobra.Command {
 	flags.Float64Var(&options.Rate, "rate", 0, "at most this many `rows` a second (default: no limit)")
 	flags.StringVar(&options.Tolerance, "tolerance", "", "`amount` by which a balance may differ from the expected one (default 0)")
 	flags.BoolVar(&options.SkipBad, "skip-bad", false,
-		"leave malformed rows out instead of stopping before anything is sent; the exit code is 1 then")
+		"leave malformed rows out instead of stopping before anything is sent; the exit code is then 1")
 	flags.StringVar(&options.StateFile, "state", "", "state `file` (default: FILE.import)")
 	cmd.AddCommand(newImportRedisCommand(a))
 	cli.MarkRare(flags, "docs/guides/import.md", "report", "save-map", "attempt", "columns", "credit", "credit-is", "currency",
@@ -204,12 +204,12 @@ func reportWritable(path string) error {
 		return nil
 	}
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
-		return cli.Usagef("--report %s: it is there and is no regular file; nothing was sent", path)
+		return cli.Usagef("--report %s: it exists and is not a regular file; nothing was sent", path)
 	}
 	// The report is written to another file in the same directory and then renamed.
 	probe, err := os.CreateTemp(filepath.Dir(path), ".ballast-report-*")
 	if err != nil {
-		return cli.Usagef("--report %s: a file cannot be made there (%v); nothing was sent", path, err)
+		return cli.Usagef("--report %s: a file cannot be created there (%v); nothing was sent", path, err)
 	}
 	return errors.Join(probe.Close(), os.Remove(probe.Name()))
 }

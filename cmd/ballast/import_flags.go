@@ -95,7 +95,7 @@ func (f notationFlag) Set(text string) error {
 	case text != "true":
 		return errors.New("it takes no value")
 	case *f.decimal != "" && *f.decimal != f.value:
-		return errors.New("give one of --decimal-point and --decimal-comma")
+		return errors.New("give --decimal-point or --decimal-comma, not both")
 	}
 	*f.decimal = f.value
 	return nil

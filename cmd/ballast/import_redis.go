@@ -32,7 +32,7 @@ func newImportRedisCommand(a *cli.App) *cobra.Command {
 	var report string
 	cmd := &cobra.Command{
 		Use:   "redis",
-		Short: "Load balances from a Redis",
+		Short: "Load balances from Redis",
 		Long:  importRedisHelp,
 		Example: "  ballast import redis --connect redis://old --match 'balance:*' --ledger usd\n" +
 			"  ballast import redis --rdb dump.rdb --match 'u:*' --field quota --ledger usd",
@@ -76,7 +76,7 @@ func newImportRedisCommand(a *cli.App) *cobra.Command {
 	flags.BoolVar(&options.Overwrite, "overwrite", false, "also change balances on which money has moved here")
 	flags.StringVar(&options.Floor, "floor", "", "an overdraft for every account that is opened, a `balance` such as -100.00")
 	flags.BoolVar(&options.SkipBad, "skip-bad", false,
-		"leave out values that are no amounts instead of stopping before anything is sent; the exit code is 1 then")
+		"leave out values that are not amounts instead of stopping before anything is sent; the exit code is then 1")
 	flags.StringVar(&report, "report", "", "write a report to this `file`, JSON")
 	flags.Uint32Var(&options.Attempt, "attempt", 1, "raise it to try refused balances again on purpose")
 	flags.Float64Var(&options.Rate, "rate", 0, "at most this many `accounts` a second (default: no limit)")
@@ -92,19 +92,20 @@ func idsBringer(
 ) (func(context.Context) error, error) {
 	if !flags.Given() {
 		return func(context.Context) error {
-			a.Note("No ids were brought, so a payment that Redis has credited would be credited again here. --scripts and --ids bring them.")
+			a.Note("No ids were brought, so a payment that Redis has credited would be credited again here. To import the ids, add " +
+				"--scripts and --ids.")
 			return nil
 		}, nil
 	}
 	if book.Server == nil {
-		return nil, cli.Usagef("--scripts and --ids need --connect. Load the dump into a Redis server, and import that")
+		return nil, cli.Usagef("--scripts and --ids need --connect. Load the dump into a Redis server, and import from that server")
 	}
 	rules, err := flags.Rules(ctx, a, book)
 	if err != nil {
 		return nil, err
 	}
 	if len(rules.Unknown) > 0 {
-		return nil, cli.Usagef("nothing was sent: %s. To import without a script's ids, leave it out of the file",
+		return nil, cli.Usagef("nothing was sent: %s. To import without a script's ids, remove that script from the file",
 			strings.Join(rules.Unknown, ".\nAlso, "))
 	}
 	version, err := cli.VersionInForce(ctx, c)

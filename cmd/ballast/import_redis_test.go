@@ -66,16 +66,16 @@ func TestRedisFlags(t *testing.T) {
 	_, s := start(t)
 	at := []string{"--ledger", "usd", "--connect", "redis://u:sesame@127.0.0.1:1"}
 	for says, args := range map[string][]string{
-		"--ledger is missing":        {"--connect", "redis://127.0.0.1:1"},
-		"give --connect or --rdb":    {"--ledger", "usd", "--match", "a*"},
-		"which keys have balances?":  at,
-		"expected one * in it":       append(at, "--match", "a?*"),
-		"in --keys the field stands": append(at, "--keys", "{account}", "--field", "x"),
-		"--keys: ":                   append(at, "--keys", "balance"),
-		"as decimals":                append(at, "--keys", "{account}", "--minor-units"),
-		"not both":                   append(at, "--match", "a*", "--minor-units", "--major-units"),
-		"expected a URL such as":     {"--ledger", "usd", "--match", "a*", "--connect", "redis://u:sesame/1@127.0.0.1"},
-		"unexpected argument":        {"rows.csv"},
+		"--ledger is missing":          {"--connect", "redis://127.0.0.1:1"},
+		"one of --connect and --rdb":   {"--ledger", "usd", "--match", "a*"},
+		"say which keys have balances": at,
+		"expected one * for":           append(at, "--match", "a?*"),
+		"write the field after":        append(at, "--keys", "{account}", "--field", "x"),
+		"--keys: ":                     append(at, "--keys", "balance"),
+		"as decimals":                  append(at, "--keys", "{account}", "--minor-units"),
+		"not both":                     append(at, "--match", "a*", "--minor-units", "--major-units"),
+		"expected a URL such as":       {"--ledger", "usd", "--match", "a*", "--connect", "redis://u:sesame/1@127.0.0.1"},
+		"unexpected argument":          {"rows.csv"},
 	} {
 		r := s.run(append([]string{"import", "redis"}, args...)...)
 		if r.code != cli.ExitUsage || !strings.Contains(r.err, says) || strings.Contains(r.err, "sesame") {

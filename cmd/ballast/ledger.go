@@ -32,9 +32,9 @@ func newLedgerCreateCommand(a *cli.App) *cobra.Command {
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
 		switch {
 		case asset == "":
-			return cli.Usagef("--asset is missing: what does the ledger count? such as --asset USD")
+			return cli.Usagef("--asset is missing: say what the ledger counts, such as --asset USD")
 		case !cmd.Flags().Changed("scale"):
-			return cli.Usagef("--scale is missing: how many decimals do amounts have? such as --scale 2")
+			return cli.Usagef("--scale is missing: give the number of decimals, such as --scale 2")
 		case scale > amount.MaxScale:
 			return cli.Usagef("--scale %d: it must lie between 0 and %d", scale, amount.MaxScale)
 		}
@@ -57,8 +57,8 @@ func compareLedgers(ctx context.Context, c *client.Client, wanted *ballastv1.Cre
 	if err != nil || l.GetAsset() == wanted.GetAsset() && l.GetScale() == wanted.GetScale() {
 		return text, way
 	}
-	return fmt.Sprintf("there is a ledger %q already, and it is another one: asset %s, scale %d", l.GetName(), l.GetAsset(), l.GetScale()),
-		"neither ever changes: use it as it is, or make one with another name"
+	return fmt.Sprintf("there is a ledger %q already, with other settings: asset %s, scale %d", l.GetName(), l.GetAsset(), l.GetScale()),
+		"a ledger's asset and scale never change: use this ledger as it is, or create one with another name"
 }
 
 type ledgerView struct {

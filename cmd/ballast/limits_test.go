@@ -19,9 +19,9 @@ func TestNothingIsTakenAwayByOmission(t *testing.T) {
 		text string
 	}{
 		{[]string{"cap", "alice"}, "AMOUNT/TIME is missing, such as 100.00/1h; to remove it, use --off"},
-		{[]string{"cap", "alice", "1/1h", "--off"}, "exclude each other"},
+		{[]string{"cap", "alice", "1/1h", "--off"}, "cannot be used together"},
 		{[]string{"low", "alice"}, "AMOUNT is missing, such as 20.00; to remove it, use --off"},
-		{[]string{"low", "alice", "5", "--off"}, "exclude each other"},
+		{[]string{"low", "alice", "5", "--off"}, "cannot be used together"},
 	} {
 		if r := s.run(append([]string{"account"}, c.args...)...); r.code != cli.ExitUsage || !strings.Contains(r.err, c.text) {
 			t.Errorf("%q: exit %d\n%s", c.args, r.code, r.err)
@@ -55,11 +55,11 @@ func TestAccountShowsItsCaps(t *testing.T) {
 func TestAnotherLedgerOfThatName(t *testing.T) {
 	f, s := start(t)
 	r := s.run("ledger", "create", "usd", "--asset", "USD", "--scale", "6")
-	if r.code != cli.ExitFailed || !strings.Contains(r.err, "it is another one: asset USD, scale 2") ||
-		strings.Contains(r.err, "nothing is left to do") {
+	if r.code != cli.ExitFailed || !strings.Contains(r.err, "with other settings: asset USD, scale 2") ||
+		strings.Contains(r.err, "nothing more to do") {
 		t.Errorf("exit %d\n%s", r.code, r.err)
 	}
-	if r := s.run("ledger", "create", "usd", "--asset", "USD", "--scale", "2"); !strings.Contains(r.err, "nothing is left to do") {
+	if r := s.run("ledger", "create", "usd", "--asset", "USD", "--scale", "2"); !strings.Contains(r.err, "nothing more to do") {
 		t.Error(r.err)
 	}
 	if !proto.Equal(f.ledgers[0], &ballastv1.Ledger{Name: "usd", Asset: "USD", Scale: 2}) {
@@ -95,13 +95,13 @@ func TestAccountThatIsThere(t *testing.T) {
 	f.open("alice", 0, -500)
 	s.must("ledger", "create", "eur", "--asset", "EUR", "--scale", "2")
 	for _, c := range []struct{ ledger, floor, says string }{
-		{"usd", "-5", "nothing is left to do"},
+		{"usd", "-5", "nothing more to do"},
 		{"usd", "-6", "with other limits\n"},
 		{"eur", "-5", `in ledger "usd"` + "\n"},
 	} {
 		r := s.run("account", "create", "alice", "--ledger", c.ledger, "--floor", c.floor)
 		if r.code != cli.ExitFailed || !strings.Contains(r.err, c.says) ||
-			strings.Contains(r.err, "nothing is left to do") != (c.says == "nothing is left to do") {
+			strings.Contains(r.err, "nothing more to do") != (c.says == "nothing more to do") {
 			t.Errorf("%v: exit %d\n%s", c, r.code, r.err)
 		}
 	}

@@ -57,7 +57,7 @@ func newCreditCommand(a *cli.App) *cobra.Command {
 	return cmd
 }
 
-const partialHelp = "if less than AMOUNT is available, take that"
+const partialHelp = "if less than AMOUNT is available, take what there is"
 
 // boundedChange returns a credit, or for negative units a debit, with the flags --bound and
 // --partial.
@@ -220,7 +220,7 @@ type reverseFlags struct {
 func (f *reverseFlags) addFlags(flags *pflag.FlagSet) {
 	flags.StringVar(&f.ledger, "ledger", "", "`ledger` of the entry (required)")
 	flags.StringVar(&f.madeBy, "made-by", "", madeByHelp)
-	flags.BoolVar(&f.inParts, "in-parts", false, "accept it after earlier refunds, as long as all together stay within the entry")
+	flags.BoolVar(&f.inParts, "in-parts", false, "allow it after earlier partial refunds, up to the entry's amount in total")
 	f.operationFlags.addFlags(flags)
 }
 
@@ -231,7 +231,7 @@ func (f *reverseFlags) reverse(ctx context.Context, a *cli.App, c *client.Client
 			"use ballast refund without --ledger", args[0])
 	}
 	if f.ledger == "" {
-		return cli.Usagef("--ledger is missing: with it, a mistyped number cannot undo an entry of another ledger")
+		return cli.Usagef("--ledger is missing. It is required, so that a mistyped number cannot undo an entry of another ledger")
 	}
 	d, err := ofLedger(ctx, c, f.ledger)
 	if err != nil {

@@ -123,12 +123,13 @@ func notKnown(id string, answer *ballastv1.GetOperationResponse) error {
 	issued, carried := client.IssuedAt(id)
 	switch {
 	case answer.GetState().GetStale():
-		return fmt.Errorf("this member does not know operation %q; it may be behind: ask without --stale", id)
+		return fmt.Errorf("this member does not know operation %q; it may be behind, so try again without --stale", id)
 	case mayBeInExpiredHistory(answer, issued):
-		return fmt.Errorf("operation %q is not known: it has had no effect since %s. Older history has expired, "+
-			"so whether it took effect before then cannot be known any more", id, timetext.Words(answer.GetHistoryBegins()))
+		return fmt.Errorf("operation %q is not known: it has had no effect since %s. Older history has expired, so Ballast cannot tell "+
+			"whether it took effect before then", id, timetext.Words(answer.GetHistoryBegins()))
 	case answer.GetHorizon() <= 0 || carried && issued >= answer.GetHorizon():
-		return fmt.Errorf("operation %q is not known: it has had no effect so far; to settle it, run it again with the same id", id)
+		return fmt.Errorf("operation %q is not known: it has had no effect so far. To get a final answer, run it again "+
+			"with the same id", id)
 	case answer.GetClusterVersion() < searchesHistory:
 		return fmt.Errorf("operation %q is not known, but it may have taken effect: ids from before %s may be forgotten. "+
 			"Look for it in the account's statement before you run it again", id, timetext.Words(answer.GetHorizon()))
@@ -220,7 +221,7 @@ func (v *knownView) next(result *ballastv1.Result) string {
 		}
 		return way
 	case v.Entry == nil:
-		return "The member that answered does not have the entry. Unless it has expired, ask again, or another member."
+		return "The member that answered does not have the entry. Unless the entry has expired, try again, or ask another member."
 	case v.Account == "":
 		return "Next: ballast ledger list"
 	}

@@ -39,7 +39,7 @@ func TestBalanceAt(t *testing.T) {
 		{[]string{"bob", "7"}, cli.ExitFailed, `there is no account "bob"`},
 		{[]string{"alice", "yesterday"}, cli.ExitUsage, "must look like"},
 		{[]string{"alice", "1969-12-31"}, cli.ExitUsage, "after 1970"},
-		{[]string{"alice", "18446744073709551616"}, cli.ExitUsage, "not within"},
+		{[]string{"alice", "18446744073709551616"}, cli.ExitUsage, "must be between"},
 		{[]string{"alice"}, cli.ExitUsage, "is missing"},
 	} {
 		if r := s.run(append([]string{"balance-at"}, c.args...)...); r.code != c.code || !strings.Contains(r.err, c.text) {

@@ -139,9 +139,9 @@ func newChargebackCommand(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "chargeback PAYMENT [AMOUNT]",
 		Short: "Take back what a disputed payment bought",
-		Long: "Take back the credit that a disputed payment bought. What is spent of it becomes debt. PAYMENT is the id of a credit, a " +
-			"paid grant or a top-up. With --ledger it is the sequence number of its entry. AMOUNT is the money that went back. If you " +
-			"win the dispute, reverse the chargeback.",
+		Long: "Take back the credit that a disputed payment bought. Credit that is already spent becomes debt. PAYMENT is the id of a " +
+			"credit, a paid grant or a top-up. With --ledger it is the sequence number of its entry. AMOUNT is the money that went " +
+			"back. If you win the dispute, reverse the chargeback.",
 		Example: "  ballast chargeback pack-1 --id dp_1Nq\n  ballast chargeback 4711 50.00 --ledger usd",
 		Args:    cli.Args("PAYMENT", "[AMOUNT]"),
 	}
@@ -162,7 +162,7 @@ func newChargebackCommand(a *cli.App) *cobra.Command {
 	})
 	cmd.Flags().StringVar(&madeBy, "made-by", "", madeByHelp)
 	cmd.Flags().StringVar(&ledger, "ledger", "", "PAYMENT is the sequence number of an entry of this `ledger`")
-	cmd.Flags().StringVar(&currency, "currency", "", "`currency` of AMOUNT, which must be that of the payment (default: that one)")
+	cmd.Flags().StringVar(&currency, "currency", "", "`currency` of AMOUNT, which must match the payment's (default: the payment's)")
 	flags.addFlags(cmd.Flags())
 	return cmd
 }

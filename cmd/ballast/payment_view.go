@@ -60,7 +60,7 @@ func describePayment(ctx context.Context, c *client.Client, k *ballastv1.Chargeb
 		paid += " in the asset of ledger " + e.GetLedger()
 	}
 	return fmt.Sprintf("%s. The payment was %s", text, paid),
-		fmt.Sprintf("%s. To see what went back of it: ballast statement %s", way, cli.ShellWord(e.GetCreditAccount()))
+		fmt.Sprintf("%s. To see how much of it was returned: ballast statement %s", way, cli.ShellWord(e.GetCreditAccount()))
 }
 
 // entryOfPayment returns the entry that a chargeback names, or nil if that cannot be read.

@@ -34,8 +34,8 @@ func (f *periodFlags) addFlags(flags *pflag.FlagSet, what string) {
 }
 
 func (f *periodFlags) addBounds(flags *pflag.FlagSet) {
-	flags.Var(cli.NotEmpty(&f.from), "from", "only entries that count from this `time` or later")
-	flags.Var(cli.NotEmpty(&f.until), "until", "only entries that count from before this `time`")
+	flags.Var(cli.NotEmpty(&f.from), "from", "only entries at this `time` or later")
+	flags.Var(cli.NotEmpty(&f.until), "until", "only entries before this `time`")
 }
 
 // used reports whether the user gave one of the flags of addFlags. Only then does the output name
@@ -70,7 +70,7 @@ func (f *periodFlags) period() (*ballastv1.Period, error) {
 			continue
 		}
 		if given != "" {
-			return nil, cli.Usagef("%s and %s exclude each other", given, flag.name)
+			return nil, cli.Usagef("%s and %s cannot be used together", given, flag.name)
 		}
 		calendar, err := flag.parse(flag.text, zone)
 		if err != nil {
@@ -102,7 +102,7 @@ func (f *periodFlags) readInstants(p *ballastv1.Period, zone *time.Location, cal
 			continue
 		}
 		if calendar != "" {
-			return cli.Usagef("%s and %s exclude each other", calendar, flag.name)
+			return cli.Usagef("%s and %s cannot be used together", calendar, flag.name)
 		}
 		at, err := cli.ParseLogTimeIn(flag.name, flag.text, zone)
 		if err != nil {
@@ -136,10 +136,10 @@ func (f *periodFlags) sequenceOrPeriod() (sequence uint64, p *ballastv1.Period, 
 		return 0, p, err
 	}
 	if f.used() {
-		return 0, nil, cli.Usagef("--at %s is a sequence number, so it does not go with --month, --day, --timezone or --by", f.at)
+		return 0, nil, cli.Usagef("--at %s is a sequence number, so it cannot be used with --month, --day, --timezone or --by", f.at)
 	}
 	if sequence, err = strconv.ParseUint(f.at, 10, 64); err != nil {
-		return 0, nil, cli.Usagef("sequence %s: it is not within 0 to 2^64-1", f.at)
+		return 0, nil, cli.Usagef("sequence %s: it must be between 0 and 2^64-1", f.at)
 	}
 	return sequence, nil, nil
 }

@@ -22,7 +22,7 @@ func warnOfPriceInUnits(ctx context.Context, a *cli.App, c *client.Client, p pri
 	}
 	ledger, err := c.Ledger(ctx, d.ledger)
 	if _, isMoney := client.CurrencyScale(ledger.GetAsset()); err == nil && !isMoney {
-		a.Note("The price is %s %s, which is no currency. A price in money needs --currency, such as --currency USD.",
+		a.Note("The price is %s %s, which is not a currency. A price in money needs --currency, such as --currency USD.",
 			d.format(p.GetPrice()), ledger.GetAsset())
 	}
 }

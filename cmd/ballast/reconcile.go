@@ -146,9 +146,9 @@ func (r *reconcileFlags) theirs(a *cli.App, args []string) (reconcile.Theirs, er
 		func(given bool) bool { return !given })) != 1:
 		return nil, cli.Usagef("give exactly one of these: a file, --postgres, --redis or --rdb")
 	case (r.postgres.Connect != "") != (r.postgres.Query != "") || r.postgres.AsOf != "" && r.postgres.Connect == "":
-		return nil, cli.Usagef("--postgres and --query need each other, and --position needs both")
+		return nil, cli.Usagef("--postgres and --query must be given together, and --position needs both")
 	case (r.options.Sequence > 0 || r.options.Time > 0) && r.postgres.AsOf != "":
-		return nil, cli.Usagef("--position does not go with --at, --month or --day")
+		return nil, cli.Usagef("--position cannot be used with --at, --month or --day")
 	}
 	switch r.options.Balance = reconcile.Balance(r.balance); r.options.Balance {
 	case reconcile.Posted, reconcile.Held, reconcile.Available:

@@ -72,8 +72,8 @@ func tellOverrun(ctx context.Context, a *cli.App, c *client.Client, sequence uin
 	var overrun ballastv1.GetEntryResponse
 	err := c.Read(ctx, ballastv1.EntryService_GetEntry_FullMethodName, &ballastv1.GetEntryRequest{Sequence: sequence + 1}, &overrun)
 	if left := capture.GetExcess() - overrun.GetReversed(); err == nil && left > 0 {
-		a.Note("The capture took more than its hold, and of that %s is not refunded yet. "+
-			"To refund it: ballast reverse %d --ledger %s --in-parts",
+		a.Note("The capture took more than its hold, and %s of that overrun is not refunded yet. To refund it: ballast reverse %d "+
+			"--ledger %s --in-parts",
 			d.format(left), sequence+1, d.ledger)
 	}
 }

@@ -70,7 +70,7 @@ func wayOn(op *ballastv1.Operation, result *ballastv1.Result, ownID bool) string
 	way := "nothing was done"
 	switch {
 	case why.Fault == opinfo.Exists:
-		return "if that is the one you want, nothing is left to do"
+		return "if that is what you wanted, there is nothing more to do"
 	case why.OfID:
 		way += " by this call"
 	case ownID && !why.Transient():
@@ -116,7 +116,7 @@ func explainTooOld(ctx context.Context, c *client.Client, op *ballastv1.Operatio
 	if err != nil || known.GetClusterVersion() < searchesHistory || known.GetKnown() || mayBeInExpiredHistory(known, op.GetIssuedAt()) {
 		return text, way
 	}
-	return fmt.Sprintf("operation id %q never took effect; it is so old that it may have been refused, and refusals are forgotten",
+	return fmt.Sprintf("operation id %q never took effect. It may have been refused, but refusals this old are forgotten",
 			op.GetId()),
 		"nothing was done. To do it now, give it another --id"
 }
@@ -138,7 +138,8 @@ func usedBefore(ctx context.Context, c *client.Client, id string, result *ballas
 	case known.GetEntry() != nil:
 		return text + ": " + didInWords(known.GetEntry())
 	case known.GetInGroup():
-		return text + ", in a group that was refused\nWhy, and how to try the group again: ballast operation get " + cli.ShellWord(id)
+		return text + ", in a group that was refused\n" +
+			"To see why, and how to try the group again: ballast operation get " + cli.ShellWord(id)
 	case !opinfo.Applied(known.GetResult()):
 		return text + ", which was refused: " + opinfo.CodeInWords(known.GetResult().GetCode()) + "\nWhat it asked for: ballast operation get " +
 			cli.ShellWord(id)

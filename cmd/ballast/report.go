@@ -130,7 +130,7 @@ func (f *reportFlags) chooseLedger(ctx context.Context, c *client.Client, accoun
 		case err != nil:
 			return "", accountError(err, id)
 		case account.GetSystem():
-			return "", cli.Usagef("%s is one of the ledger's own accounts, and a report adds up those of customers. Leave it out.", id)
+			return "", cli.Usagef("%s is one of the ledger's own accounts, and a report covers only customers' accounts. Leave it out.", id)
 		case account.GetParent() != "":
 			return "", cli.Usagef("%s has a parent, so it has no balance. To see what it spent, use: ballast usage %s", id, cli.ShellWord(id))
 		case ledger != "" && account.GetLedger() != ledger:

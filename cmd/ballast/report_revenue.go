@@ -54,7 +54,7 @@ func (f *reportFlags) writeJournal(a *cli.App, r *report.Revenue, accounts []str
 		return cli.Usagef("--currency %q is neither a currency nor the ledger's asset, %s.", f.currency, r.Head.GetAsset())
 	}
 	if own := r.Currencies[0]; own.GetUnits() && f.currency == "" {
-		a.Note("Credit without a price is left out, because %s is no currency. To book it anyway, add --currency %s.",
+		a.Note("Credit without a price is left out, because %s is not a currency. To book it anyway, add --currency %s.",
 			own.GetCurrency(), cli.ShellWord(own.GetCurrency()))
 	}
 	if f.currency != "" && !slices.ContainsFunc(r.Currencies, named) {

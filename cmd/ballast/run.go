@@ -40,7 +40,7 @@ func run(ctx context.Context, args []string, io cli.Streams) int {
 		fmt.Fprintln(io.Err, "error: memory low:", cli.InWords(err))
 	case code == cli.ExitUnavailable:
 		fmt.Fprintln(io.Err, "error: unavailable:", cli.InWords(err))
-		fmt.Fprintln(io.Err, "Run ballast status to see which members answer and what to do. Reads with --stale need only one.")
+		fmt.Fprintln(io.Err, "Run ballast status to see which members answer and what to do. Reads with --stale need only one member.")
 	default:
 		fmt.Fprintln(io.Err, "error:", cli.InWords(err))
 	}
@@ -86,7 +86,7 @@ func newRoot(a *cli.App) *cobra.Command {
 	addGroup(
 		root, "Books",
 		newStatementCommand(a), newReportCommand(a), newUsageCommand(a), newFindCommand(a),
-		cli.Noun("operation", "Find out what became of an operation", newOperationGetCommand(a)),
+		cli.Noun("operation", "Look up the outcome of an operation", newOperationGetCommand(a)),
 		newWatchCommand(a), newApplyCommand(a), newImportCommand(a),
 		cli.Noun("export", "Save all accounts or entries to a file", newExportAccountsCommand(a), newExportEntriesCommand(a)),
 		newReconcileCommand(a), newCodeCommand(a),

@@ -206,7 +206,7 @@ func TestRefusals(t *testing.T) {
 		{[]string{"credit", "alice"}, cli.ExitUsage, `error: AMOUNT is missing (usage: ballast credit ACCOUNT AMOUNT)`},
 		{[]string{"credit", "alice", "1", "2"}, cli.ExitUsage, `error: unexpected argument "2"`},
 		{[]string{"credit", "alice", "1", "--attempt", "0"}, cli.ExitUsage, `attempts count from 1`},
-		{[]string{"credit", "alice", "1", "--issued-at", "2026-01-01"}, cli.ExitUsage, `--issued-at needs the --id`},
+		{[]string{"credit", "alice", "1", "--issued-at", "2026-01-01"}, cli.ExitUsage, `--issued-at needs --id`},
 		{[]string{"credit", "alice", "1", "--event-time", "yesterday"}, cli.ExitUsage, `--event-time: "yesterday"`},
 		{[]string{"credit", "alice", "99999999999999999999"}, cli.ExitUsage, `out of range`},
 		{[]string{"account", "create", "bob", "--ledger", "usd", "--floor", "5"}, cli.ExitUsage, `--floor 5: it must be 0 or below`},
@@ -228,7 +228,7 @@ func TestRefusals(t *testing.T) {
 		{[]string{"status", "--endpoints", "nonsense"}, cli.ExitUsage, `expected host:port`},
 		{[]string{"import", "x.csv"}, cli.ExitUsage, `--ledger is missing`},
 		{[]string{"import", "x.csv", "--ledger", "usd", "--report", "/no such directory/r.json"}, cli.ExitUsage, `nothing was sent`},
-		{[]string{"import", "x.csv", "--ledger", "usd", "--report", "/"}, cli.ExitUsage, `no regular file`},
+		{[]string{"import", "x.csv", "--ledger", "usd", "--report", "/"}, cli.ExitUsage, `not a regular file`},
 		{[]string{"cluster", "join"}, cli.ExitUsage, `--node is missing`},
 		{[]string{"cluster", "bootstrap"}, cli.ExitUsage, `--node is missing`},
 	} {
@@ -528,13 +528,13 @@ func TestEveryVerbHasHelp(t *testing.T) {
 	walk(newRoot(&cli.App{}))
 }
 
-// Help of every command fits one screen.
+// The help of every command fits one screen. The main help is longer, because it lists all commands.
 func TestHelpFitsTheScreen(t *testing.T) {
 	const lines = 40
 	var walk func(cmd *cobra.Command)
 	walk = func(cmd *cobra.Command) {
 		text := helpOf(cmd)
-		if n := strings.Count(text, "\n"); n > lines && !cmd.Hidden {
+		if n := strings.Count(text, "\n"); n > lines && !cmd.Hidden && cmd.HasParent() {
 			t.Errorf("%s: %d lines, want at most %d", cmd.CommandPath(), n, lines)
 		}
 		for line := range strings.Lines(text) {
@@ -581,5 +581,16 @@ func TestSeveralOptionalArguments(t *testing.T) {
 	}
 	if err := cmd.Args(cmd, nil); err == nil {
 		t.Error("no account, and no error")
+	}
+}
+
+func TestMainHelpDescribesEveryCommand(t *testing.T) {
+	root := newRoot(&cli.App{})
+	addCompletion(root)
+	text := helpOf(root)
+	for _, child := range root.Commands() {
+		if child.IsAvailableCommand() && (child.Short == "" || !strings.Contains(text, " "+child.Short+"\n")) {
+			t.Errorf("ballast --help does not describe %s", child.Name())
+		}
 	}
 }

@@ -100,7 +100,7 @@ func TestRefusedByRole(t *testing.T) {
 		code int
 		says string
 	}{
-		{append(reader, "credit", "alice", "1"), cli.ExitFailed, "needs the role writer, and this certificate is that of reader reader"},
+		{append(reader, "credit", "alice", "1"), cli.ExitFailed, "needs the role writer, and this certificate belongs to reader reader"},
 		{append(writer, "settings", "set", "id_window=2h"), cli.ExitFailed, "needs the role operator"},
 	} {
 		if r := s.run(tt.args...); r.code != tt.code || !strings.Contains(r.err, tt.says) {

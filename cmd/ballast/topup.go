@@ -31,7 +31,7 @@ func ofTopUp(ctx context.Context, c *client.Client, id string) (*ballastv1.TopUp
 // topUpError explains that the cluster does not remember a top-up.
 func topUpError(err error, id string) error {
 	if errors.Is(err, client.ErrUnknownTopUp) {
-		return fmt.Errorf("no top-up %q is remembered: one that ended long ago is found in the account's statement", id)
+		return fmt.Errorf("no top-up %q is remembered: if it ended long ago, look for it in the account's statement", id)
 	}
 	return err
 }
@@ -92,13 +92,13 @@ func newTopUpListCommand(a *cli.App) *cobra.Command {
 		read.printAge(a)
 		return nil
 	})
-	cmd.Flags().BoolVar(&ended, "ended", false, "include ended ones")
-	cmd.Flags().Var(cli.NotEmpty(&account), "account", "only those of this `account`")
+	cmd.Flags().BoolVar(&ended, "ended", false, "include finished top-ups")
+	cmd.Flags().Var(cli.NotEmpty(&account), "account", "only top-ups of this `account`")
 	read.addFlags(cmd.Flags())
 	return cmd
 }
 
-const topUpLeaseHelp = `Take on top-ups that are due, the oldest first. Charge each one before the lease ends, with its id
+const topUpLeaseHelp = `Lease top-ups that are due, the oldest first. Charge each one before the lease ends, with its id
 as the processor's idempotency key.
 If it says lookup only, do not charge: look up what became of the earlier charge. Then report the result with ballast topup settle.`
 
@@ -108,7 +108,7 @@ func newTopUpLeaseCommand(a *cli.App) *cobra.Command {
 	var worker string
 	cmd := &cobra.Command{
 		Use:     "lease",
-		Short:   "Take on top-ups that are due",
+		Short:   "Lease top-ups that are due",
 		Long:    topUpLeaseHelp,
 		Example: "  ballast topup lease --limit 10 --for 1m -o json",
 		Args:    cli.Args(),

@@ -242,7 +242,7 @@ func newTopUpPolicyCommand(a *cli.App) *cobra.Command {
 		set := policy.given(cmd.Flags()) || policy.resume
 		switch {
 		case set && policy.off:
-			return cli.Usagef("--off goes with no other flag of the policy")
+			return cli.Usagef("--off cannot be used with other flags of the policy")
 		case !set && !policy.off:
 			return showPolicy(ctx, a, c, args[0], &read)
 		}
@@ -278,7 +278,7 @@ func showPolicy(ctx context.Context, a *cli.App, c *client.Client, account strin
 		if _, err := ofAccount(ctx, c, account); err != nil {
 			return err
 		}
-		return fmt.Errorf("account %q has no policy on top-ups; set one with --below and --charge or --up-to", account)
+		return fmt.Errorf("account %q has no top-up policy; set one with --below and --charge or --up-to", account)
 	}
 	if err != nil {
 		return err

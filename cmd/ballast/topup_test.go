@@ -12,7 +12,7 @@ import (
 func TestNoTopUpPolicy(t *testing.T) {
 	f, s := start(t)
 	f.open("alice", 0, 0)
-	for account, want := range map[string]string{"alice": `account "alice" has no policy on top-ups`, "bob": `there is no account "bob"`} {
+	for account, want := range map[string]string{"alice": `account "alice" has no top-up policy`, "bob": `there is no account "bob"`} {
 		if r := s.run("topup", "policy", account); r.code != cli.ExitFailed || !strings.Contains(r.err, want) {
 			t.Errorf("%s: exit %d\n%s", account, r.code, r.err)
 		}

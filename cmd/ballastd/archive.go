@@ -32,8 +32,8 @@ var archiveOnly = []string{"until", "until-sequence", "history", "identity"}
 func (f *archiveFlags) register(flags *pflag.FlagSet) {
 	flags.StringVar(&f.time, "until", "", "stop at this `time`; without a zone it is UTC")
 	flags.Uint64Var(&f.sequence, "until-sequence", 0, "stop after the entry with this `number`")
-	flags.StringVar(&f.history, "history", "", "`name` from ballast archive list (default: that of the moment)")
-	flags.StringArrayVar(&f.identities, "identity", nil, "`file` with secret keys of age; can be repeated")
+	flags.StringVar(&f.history, "history", "", "`name` from ballast archive list (default: the history at that moment)")
+	flags.StringArrayVar(&f.identities, "identity", nil, "`file` with age secret keys; can be repeated")
 }
 
 // until returns the wanted moment. Its errors are mistakes of usage.

@@ -21,7 +21,7 @@ const (
 )
 
 // ErrFull means that this member already serves as many callers as it can.
-var ErrFull = errors.New("too many callers ask this member at the same time")
+var ErrFull = errors.New("this member has too many callers at the same time")
 
 // Callers holds the callers of one door. All requests and connections of one caller share its
 // client.

@@ -50,7 +50,7 @@ func (v *pageRequest) readChoice() (_ *books, err error) {
 		page.Problem = "There is no ledger " + strconv.Quote(name) + ". Choose one from the list."
 	}
 	if _, err := period.Zone(page.ZoneName); err != nil {
-		page.Problem = "There is no time zone " + strconv.Quote(page.ZoneName) + ". Write it such as Europe/Berlin."
+		page.Problem = "There is no time zone " + strconv.Quote(page.ZoneName) + ". Write it like Europe/Berlin."
 	}
 	if at := cmp.Or(v.r.FormValue("at"), v.r.FormValue("month")); at != "" {
 		if named, err := period.Parse(at, v.Now.Location()); err == nil {

@@ -57,7 +57,7 @@ func (v *pageRequest) readFilter(page *customer) filter {
 	day := func(text string) period.Period {
 		day, err := period.ParseDay(text, v.Now.Location())
 		if err != nil {
-			f.Problem = strconv.Quote(text) + " is not a day. Write it such as 2026-11-30."
+			f.Problem = strconv.Quote(text) + " is not a day. Write it like 2026-11-30."
 		}
 		return day
 	}

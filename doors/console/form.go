@@ -70,7 +70,7 @@ func (f *form) reason() string {
 	case !utf8.ValidString(reason) || strings.ContainsFunc(reason, unicode.IsControl):
 		f.Problems["reason"] = "The reason has a character that cannot be stored. Type it again."
 	case len(reason) > maxReasonBytes:
-		f.Problems["reason"] = fmt.Sprintf("Shorten the reason. It has %d bytes, and %d fit.", len(reason), maxReasonBytes)
+		f.Problems["reason"] = fmt.Sprintf("Shorten the reason. It has %d bytes, and the limit is %d.", len(reason), maxReasonBytes)
 	}
 	return reason
 }

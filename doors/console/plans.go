@@ -90,7 +90,7 @@ func planRelease(v *pageRequest, f *form) ([]*ballastv1.Operation, error) {
 	f.Changes = []change{{"Held on " + payer.GetId(), payer.GetHeld(), payer.GetHeld() - hold.GetRemaining()}}
 	f.Effects = []string{"The hold ends, and " + held + " is available again.", "If its work is still running, the capture will be refused."}
 	if len(first.GetParts()) > 0 {
-		f.Effects = append(f.Effects, "What it holds of a grant that has ended expires at once.")
+		f.Effects = append(f.Effects, "Held money that came from an ended grant expires at once.")
 	}
 	return one(client.NewVoidHold(hold.GetId())), nil
 }
@@ -118,7 +118,7 @@ func planUnfreeze(_ *pageRequest, f *form) ([]*ballastv1.Operation, error) {
 		"If the account has automatic top-ups and is low on money, the customer's card is charged.",
 	}
 	if f.Account.GetFrozenCredits() {
-		f.Effects = append(f.Effects, "Money can come in again. This freeze refuses that too.")
+		f.Effects = append(f.Effects, "Money can come in again. The current freeze refuses that too.")
 	}
 	return one(client.NewSetFrozen(f.Account.GetId(), client.Thawed)), nil
 }

@@ -36,8 +36,8 @@ func (c *console) signIn(w http.ResponseWriter, r *http.Request, why string) {
 		return
 	}
 	if r.Method == http.MethodPost {
-		why += " If you have sent this form before, it may have taken effect. After you have signed in, reload this page: " +
-			"that cannot do it twice, but a new form can."
+		why += " If you have sent this form before, it may have taken effect. After you have signed in, reload this page: reloading " +
+			"never repeats the action, but a new form would."
 	}
 	if wanted := url.QueryEscape(r.URL.RequestURI()); len(wanted) <= maxWanted {
 		setLaxCookie(w, wantedCookie, wanted, int(wantedTime.Seconds()))
@@ -90,12 +90,12 @@ func (c *console) makeLink(w http.ResponseWriter, r *http.Request) {
 		}
 		caller, _ = c.Describe(token) // tokens that this member does not know yet count as one caller
 	} else if callername.CheckUser(token) != nil {
-		http.Error(w, "Without TLS a reader does not sign in: open "+Path, http.StatusConflict)
+		http.Error(w, "Without TLS, readers do not need to sign in: open "+Path, http.StatusConflict)
 		return
 	}
 	code := c.Links.add(caller, token, c.Clock())
 	if code == "" {
-		http.Error(w, "Too many of your links wait to be opened. Open one, or try again in 10 minutes.", http.StatusTooManyRequests)
+		http.Error(w, "You have too many unused links. Open one, or try again in 10 minutes.", http.StatusTooManyRequests)
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")

@@ -94,7 +94,7 @@ func wirePeriod(p period.Period) *ballastv1.Period {
 func whyNoSums(err error) string {
 	switch {
 	case errors.Is(err, client.ErrExpired):
-		return "Entries of this period have expired, so it cannot be added up. Choose a later or a shorter one."
+		return "Entries of this period have expired, so it cannot be added up. Choose a later or a shorter period."
 	case errors.Is(err, errors.ErrUnsupported):
 		return "The member that answered is too old to add up periods. Finish the upgrade of the cluster."
 	}

@@ -69,7 +69,7 @@ func partOf(request *ballastv1.ListHoldsRequest) (r activity.Range, err error) {
 	r.Before, wrongBefore = strconv.ParseUint(before, 10, 64)
 	r.Until, wrongUntil = strconv.ParseInt(until, 10, 64)
 	if wrongBefore != nil || wrongUntil != nil {
-		return r, invalid("page_token", "expected next_page_token of the page before, found %.80q", request.GetPageToken())
+		return r, invalid("page_token", "expected the next_page_token of the previous page, found %.80q", request.GetPageToken())
 	}
 	return r, nil
 }

@@ -99,7 +99,7 @@ func (it *item) read(request []byte) error {
 		case "body":
 			body = value
 		default:
-			err = invalid(field.name, "there is no such field; there are: path, key, attempt, body")
+			err = invalid(field.name, "there is no such field; the fields are: path, key, attempt, body")
 		}
 		if err != nil {
 			return err

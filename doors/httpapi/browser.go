@@ -21,7 +21,7 @@ func guardBrowsers(open bool, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !ownName(r.Host) {
 			(&problem{
-				http.StatusForbidden, "cross_origin", "Without TLS this address is not answered under the name " + r.Host +
+				http.StatusForbidden, "cross_origin", "Without TLS, this member does not answer requests for the host name " + r.Host +
 					": use 127.0.0.1 or localhost.", nil,
 			}).write(w)
 			return

@@ -53,7 +53,7 @@ func (c *call) body(limit int64) ([]byte, error) {
 	case errors.As(err, &long):
 		return nil, tooLarge(limit)
 	case err != nil:
-		return nil, invalid("", "the body did not come whole: %v", err)
+		return nil, invalid("", "the body is incomplete: %v", err)
 	case !utf8.Valid(data):
 		return nil, invalid("", "the body is not UTF-8")
 	case len(bytes.TrimSpace(data)) == 0:

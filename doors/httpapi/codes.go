@@ -49,7 +49,7 @@ func (c *call) addNamedCodes(filter *ballastv1.WatchFilter, names []string) erro
 		return nil
 	}
 	if filter.GetLedger() == "" {
-		return invalid("ledger", "it is missing, but codes has a name, and each ledger has its own names")
+		return invalid("ledger", "it is missing, and is needed to look up the names in codes")
 	}
 	known, err := c.client.Codes(c.r.Context(), filter.GetLedger())
 	if err != nil && !errors.Is(err, client.ErrUnknownLedger) {

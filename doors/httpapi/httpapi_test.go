@@ -152,11 +152,11 @@ func testBadInput(s *site) {
 		{`{"account": "alice"}`, "amount", "missing"},
 		{`{"amount": "5"}`, "account", "missing"},
 		{`{"account": "alice", "amount": "5", "amount": "500"}`, "amount", "twice"},
-		{`{"account": "alice", "amout": "5"}`, "amout", "there are: account, amount, opening_balance, reference"},
+		{`{"account": "alice", "amout": "5"}`, "amout", "the fields are: account, amount, opening_balance, reference"},
 		{`{"account": 5, "amount": "5"}`, "account", "a text"},
 		{`{"account": "alice", "amount": "5", "event_time": "yesterday"}`, "event_time", "2026-01-31"},
 		{`{"account": "alice", "amount": "5"`, "<nil>", "not JSON"},
-		{`{"account": "alice", "amount": "5"} {}`, "<nil>", "behind"},
+		{`{"account": "alice", "amount": "5"} {}`, "<nil>", "extra text"},
 		{`{"account": "alice", "amount": "5", "id": "invoice-17"}`, "id", "header Idempotency-Key"},
 		{`{"account": "alice", "amount": "5", "attempt": 2}`, "attempt", "header Idempotency-Attempt"},
 		{`[]`, "<nil>", "a JSON object"},
@@ -178,7 +178,7 @@ func testBadInput(s *site) {
 		s.has(s.want(400, "POST", path, needs[0]), "field="+needs[1], "code=invalid")
 	}
 	if found := s.want(400, "POST", "/v1/accounts/alice/limits",
-		`{"account": "alice", "floor": "0"}`); !strings.Contains(found["detail"].(string), "the path of the request has it") {
+		`{"account": "alice", "floor": "0"}`); !strings.Contains(found["detail"].(string), "already in the path of the request") {
 		s.t.Errorf("an account that the path has: %v", found)
 	}
 	s.has(s.want(413, "POST", "/v1/credits", `{"account": "`+strings.Repeat("x", 20_000)+`"}`), "code=too_large")

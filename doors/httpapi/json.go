@@ -30,7 +30,7 @@ func properties(data []byte, path string) ([]rawProperty, error) {
 		if err := json.NewDecoder(bytes.NewReader(data)).Decode(new(json.RawMessage)); err != nil {
 			return nil, invalid(path, "not JSON: %v", err)
 		}
-		return nil, invalid(path, "there is something behind the JSON object")
+		return nil, invalid(path, "there is extra text after the JSON object")
 	}
 	return validProperties(data, path)
 }

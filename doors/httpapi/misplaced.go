@@ -20,7 +20,7 @@ var otherRoutes = map[string]string{"partial": "/v1/partial-debits", "bound": "/
 // the field belongs nowhere.
 func misplaced(name string, named []protoreflect.FieldDescriptor) string {
 	if slices.ContainsFunc(named, func(fd protoreflect.FieldDescriptor) bool { return string(fd.Name()) == name }) {
-		return "leave it out: the path of the request has it"
+		return "leave it out: it is already in the path of the request"
 	}
 	if header := headers[name]; header != "" {
 		return "send it as the header " + header
@@ -36,7 +36,7 @@ func beside(path string, given []rawProperty) error {
 	kinds := slices.DeleteFunc(slices.Clone(given), func(m rawProperty) bool { return !slices.Contains(groupKinds, m.name) })
 	switch {
 	case len(kinds) == 0:
-		return invalid(path, "expected one of %s, and in it what it needs, such as {\"credit\": {\"account\": \"alice\", \"amount\": \"5.00\"}}",
+		return invalid(path, "expected one of %s with its fields, such as {\"credit\": {\"account\": \"alice\", \"amount\": \"5.00\"}}",
 			strings.Join(groupKinds, ", "))
 	case len(kinds) > 1:
 		return invalid(path, "found %s and %s: write one operation in each element of the list", kinds[0].name, kinds[1].name)

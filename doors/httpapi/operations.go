@@ -57,7 +57,7 @@ func (c *call) readHeaders() error {
 		return err
 	}
 	if len(c.r.Header.Values(keyHeader)) > 1 {
-		return invalid(keyHeader, "there are several of this header, expected one")
+		return invalid(keyHeader, "this header was sent several times, expected one")
 	}
 	c.givenKey, c.givenAttempt = c.r.Header.Get(keyHeader), c.r.Header.Get(attemptHeader)
 	return nil

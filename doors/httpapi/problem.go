@@ -78,13 +78,14 @@ func explain(err error) *problem {
 	case errors.As(err, &unknown):
 		return &problem{
 			http.StatusGatewayTimeout, "outcome_unknown",
-			"It may have taken effect, or may yet. Repeat the request with the same Idempotency-Key: it takes effect once. " +
-				"Or ask what became of it.",
+			"It may have taken effect, or may still do so. Repeat the request with the same Idempotency-Key: it takes effect only once. " +
+				"Or GET the URL in the field ask.",
 			object{{"operation", unknown.IDs[0]}},
 		}
 	case errors.Is(err, callers.ErrFull):
 		return &problem{
-			http.StatusTooManyRequests, "busy", "Too many callers ask at the same time. Nothing was done: repeat the request after a pause.", nil,
+			http.StatusTooManyRequests, "busy", "There are too many callers at the same time. Nothing was done: repeat the request " +
+				"after a pause.", nil,
 		}
 	case errors.Is(err, client.ErrUnknownAccount):
 		p = &problem{http.StatusNotFound, unknownAccount, "there is no such account", object{{"reason", unknownAccount}}}
@@ -103,7 +104,8 @@ func explain(err error) *problem {
 	case errors.As(err, &said):
 		return ofStatus(said)
 	case errors.Is(err, context.Canceled), errors.Is(err, client.ErrClosed):
-		return &problem{http.StatusServiceUnavailable, "unavailable", "This member stops. Nothing was done: repeat the request.", nil}
+		return &problem{http.StatusServiceUnavailable, "unavailable", "This member is shutting down. Nothing was done: repeat " +
+			"the request.", nil}
 	}
 	return &problem{http.StatusInternalServerError, "internal", err.Error(), nil}
 }

@@ -54,7 +54,7 @@ func (r *reader) setAmounts(ledgerScale *uint32) error {
 			return invalid(a.path, "%q has more decimal places than the ledger, which counts in steps of %s: nothing is rounded",
 				a.text, amount.Format(1, scale))
 		case err != nil:
-			return invalid(a.path, "%q is no amount of this ledger: write digits and a point, such as \"%s\"",
+			return invalid(a.path, "%q is not a valid amount for this ledger: write digits and a point, such as \"%s\"",
 				a.text, amount.Format(1_250_075, scale))
 		}
 		switch name := a.field.Name(); {
@@ -165,7 +165,7 @@ func (r *reader) property(name string, value json.RawMessage, path string, into 
 			return invalid(join(path, name), "%s", where)
 		}
 	}
-	return invalid(join(path, name), "there is no such field; there are: %s", strings.Join(known, ", "))
+	return invalid(join(path, name), "there is no such field; the fields are: %s", strings.Join(known, ", "))
 }
 
 // field sets a field. null is the same as a missing value, unless that would move everything: a
@@ -218,7 +218,8 @@ func (r *reader) field(m protoreflect.Message, fd protoreflect.FieldDescriptor, 
 	if opinfo.OfField(fd).Class() == opinfo.Money {
 		text, isText := unquote(value)
 		if !isText {
-			return invalid(path, "expected a decimal as text, such as \"5.00\", found %.40s: a JSON number may be rounded on its way", value)
+			return invalid(path, "expected a decimal as text, such as \"5.00\", found %.40s: a JSON number may be "+
+				"rounded in transit", value)
 		}
 		r.amounts = append(r.amounts, waiting{m, fd, path, text})
 		return nil

@@ -105,7 +105,8 @@ func openAccount(c *session, args []string) (step, error) {
 		}
 	}
 	if !fresh {
-		return step{}, refuse("SET would make or destroy money. Use INCRBY or BALLAST.CREDIT with an id, or SET ... NX to open an account")
+		return step{}, refuse("SET would make or destroy money. Use INCRBY or BALLAST.CREDIT with an id, or SET ... NX to " +
+			"open an account")
 	}
 	return c.open(args[:2], okay, reply{kind: nullReply})
 }

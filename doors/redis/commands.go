@@ -135,8 +135,8 @@ func replyOK(*session, []string) reply { return okay }
 // alternatives suggests a replacement for unsupported commands that programs are known to send.
 var alternatives = func() map[string]string {
 	all := map[string]string{
-		"GETSET": "Use INCRBY with an id.", "SETEX": "Use INCRBY with an id: accounts have no end.",
-		"PSETEX":  "Use INCRBY with an id: accounts have no end.",
+		"GETSET": "Use INCRBY with an id.", "SETEX": "Use INCRBY with an id: accounts do not expire.",
+		"PSETEX":  "Use INCRBY with an id: accounts do not expire.",
 		"HGETALL": "Use HGET of one field.", "DBSIZE": "Use ballast status.",
 		"CLUSTER": "This instance has cluster support disabled: every member takes every command.",
 		"CONFIG":  "Use ballast settings, or the member's configuration file.",
@@ -148,14 +148,16 @@ var alternatives = func() map[string]string {
 		"Use SET key units NX for each account.":                "MSET MSETNX",
 		"Use HINCRBY with an id, or HSETNX to open an account.": "HSET HMSET",
 		"Use GET.": "GETDEL GETEX GETRANGE SUBSTR STRLEN",
-		"An account that has money is not deleted: ballast account close.": "DEL UNLINK HDEL FLUSHDB FLUSHALL RENAME RENAMENX",
+		"Accounts cannot be deleted. To close an empty account, use ballast " +
+			"account close.": "DEL UNLINK HDEL FLUSHDB FLUSHALL RENAME RENAMENX",
 		"Accounts have no end.": "EXPIREAT PEXPIREAT PERSIST EXPIRETIME " +
 			"PEXPIRETIME HEXPIRE",
-		"Use ballast account list, or ballast export accounts.":                              "KEYS SCAN HSCAN RANDOMKEY HKEYS HVALS HLEN",
-		"Use the feed: docs/guides/feed.md.":                                                 "MONITOR SSUBSCRIBE PUBLISH",
-		"Every change is on the disks of a majority before it is answered.":                  "WAIT WAITAOF",
-		"Use BALLAST.DEBIT, or declare what a script does: docs/guides/redis.md.":            "FCALL FCALL_RO FUNCTION EVAL_RO EVALSHA_RO",
-		"Members copy to each other by themselves: ballast members add.":                     "REPLICAOF SLAVEOF PSYNC SYNC REPLCONF",
+		"Use ballast account list, or ballast export accounts.":                   "KEYS SCAN HSCAN RANDOMKEY HKEYS HVALS HLEN",
+		"Use the feed: docs/guides/feed.md.":                                      "MONITOR SSUBSCRIBE PUBLISH",
+		"Every change is on the disks of a majority before it is answered.":       "WAIT WAITAOF",
+		"Use BALLAST.DEBIT, or declare what a script does: docs/guides/redis.md.": "FCALL FCALL_RO FUNCTION EVAL_RO EVALSHA_RO",
+		"Members replicate automatically. To add a member, use ballast " +
+			"members add.": "REPLICAOF SLAVEOF PSYNC SYNC REPLCONF",
 		"Use BALLAST.TRANSFER to move money, and ballast import to bring it from elsewhere.": "COPY MOVE MIGRATE DUMP RESTORE",
 	} {
 		for name := range strings.FieldsSeq(names) {

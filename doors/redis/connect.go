@@ -83,7 +83,7 @@ func clientCommand(c *session, args []string) reply {
 	case sub == "INFO":
 		return text(fmt.Sprintf("id=%d addr=%s name=%s db=0", c.id, c.conn.RemoteAddr(), c.name))
 	}
-	return failure("ERR CLIENT %.40s is not answered here", args[0])
+	return failure("ERR CLIENT %.40s is not supported", args[0])
 }
 
 func info(c *session, _ []string) reply {
@@ -114,7 +114,7 @@ func echo(_ *session, args []string) reply { return text(args[0]) }
 
 func selectDatabase(_ *session, args []string) reply {
 	if args[0] != "0" {
-		return failure("ERR There is one database, 0. Use other keys in place of other databases.")
+		return failure("ERR There is one database, 0. Use key prefixes instead of other databases.")
 	}
 	return okay
 }

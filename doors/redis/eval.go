@@ -34,8 +34,8 @@ func evalHash(c *session, args []string) (step, error) {
 
 func (c *session) undeclared(hash, text string) error {
 	c.server.refused.note(hash, text)
-	return refuse("The script %s is not declared, and no scripts run here. ballast redis scripts drafts a declaration of what it does. "+
-		"Or use BALLAST.DEBIT: docs/guides/redis-scripts.md. Nothing was done.", hash)
+	return refuse("The script %s is not declared, and no scripts run here. To draft its declaration, run ballast redis scripts. Or use "+
+		"BALLAST.DEBIT: docs/guides/redis-scripts.md. Nothing was done.", hash)
 }
 
 func loadScript(c *session, args []string) reply {
@@ -62,7 +62,7 @@ func knownScripts(c *session, args []string) reply {
 func (c *session) run(script scripts.Script, args []string) (step, error) {
 	count, err := strconv.Atoi(args[0])
 	if err != nil || count < 0 || count >= len(args) {
-		return step{}, refuse("The number of keys is %.40q, of %d arguments", args[0], len(args)-1)
+		return step{}, refuse("The number of keys is %.40q, which is not valid for %d arguments", args[0], len(args)-1)
 	}
 	call, err := c.newScriptCall(script, scripts.Call{Keys: args[1 : 1+count], Args: args[1+count:]})
 	if err != nil {

@@ -40,8 +40,8 @@ func explain(err error) reply {
 		return failure("%s", said)
 	case errors.As(err, &unknown):
 		id := unknown.IDs[0]
-		return failure("OUTCOME_UNKNOWN The change %s may have taken effect, or may yet. Ask with BALLAST.OUTCOME %s, "+
-			"or send it again with this id: with another one it could take effect twice.", id, id)
+		return failure("OUTCOME_UNKNOWN The change %s may have taken effect, or may still do so. Ask with BALLAST.OUTCOME %s, or send "+
+			"it again with this id. With another id it could take effect twice.", id, id)
 	case errors.As(err, &wrong):
 		return failure("ERR %s: %s. Nothing was done.", wrong.Field[strings.LastIndexByte(wrong.Field, '.')+1:], wrong.Problem)
 	case errors.As(err, &answered):
@@ -94,7 +94,7 @@ func refusal(op *ballastv1.Operation, r *ballastv1.Result, name string) string {
 		line += " " + why.Remedy + "."
 	}
 	if attempt := max(op.GetAttempt(), 1); why.Transient() && name != "" && !op.GetRetryRefused() {
-		line += fmt.Sprintf(" This is final for attempt %d of %s: try again on purpose with attempt %d.", attempt, name, attempt+1)
+		line += fmt.Sprintf(" This is final for attempt %d of %s: to try again, send it with attempt %d.", attempt, name, attempt+1)
 	}
 	return line
 }

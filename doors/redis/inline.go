@@ -30,7 +30,7 @@ func (r *reader) inline() ([]string, error) {
 	line := strings.TrimRight(string(raw), "\r\n")
 	isBinary := func(r rune) bool { return unicode.IsControl(r) && r != '\t' }
 	if httpLine.MatchString(line) || strings.ContainsFunc(line, isBinary) {
-		return nil, protocolError(fmt.Sprintf("this address speaks the Redis protocol, and %.20q is another one", line))
+		return nil, protocolError(fmt.Sprintf("this address speaks the Redis protocol, and %.20q belongs to another protocol", line))
 	}
 	words, err := splitWords(line)
 	if len(words) > maxArguments {

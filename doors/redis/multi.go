@@ -42,7 +42,7 @@ func watch(c *session, args []string) reply {
 	for i, key := range args {
 		to, err := c.key(key)
 		if err == nil && to.Account == "" {
-			err = refuse("The fields of %.80q are accounts, and WATCH takes the key of one", key)
+			err = refuse("The fields of %.80q are accounts, and WATCH takes only the key of a single account", key)
 		}
 		if err != nil {
 			return explain(err)

@@ -21,11 +21,11 @@ func (c *session) scalesOfReads(steps []step, ops []*ballastv1.Operation) (map[s
 		for _, id := range s.accounts {
 			if !slices.ContainsFunc(ops, func(op *ballastv1.Operation) bool { return accountOf(op) == id }) {
 				return nil, errorLine("EXECABORT The transaction reads " + id +
-					" and does not change it. Read it before, with WATCH if it must not change. Nothing moved.")
+					" and does not change it. Read it before MULTI, and WATCH it if it must not change. Nothing moved.")
 			}
 			if slices.ContainsFunc(ops, func(op *ballastv1.Operation) bool { return changesWithoutResult(op, id) }) {
-				return nil, errorLine("EXECABORT The balance of " + id + " cannot be read beside a transfer to it or the end of a hold. " +
-					"Read it afterwards. Nothing moved.")
+				return nil, errorLine("EXECABORT The balance of " + id + " cannot be read in a transaction that transfers to it or ends " +
+					"a hold. Read it afterwards. Nothing moved.")
 			}
 			scale, err := c.scale(id)
 			if isUnknownAccount(err) && c.server.config.Ledger != "" {

@@ -156,10 +156,10 @@ func lifetime(unit time.Duration) planner {
 // would ask to delete money after some time.
 func expire(c *session, args []string) (step, error) {
 	if c.queue == nil {
-		return step{}, refuse("Accounts have no end. BALLAST.HOLD with EX sets money aside for a time. Nothing was done")
+		return step{}, refuse("Accounts do not expire. BALLAST.HOLD with EX sets money aside for a time. Nothing was done")
 	}
 	if left, err := strconv.ParseInt(args[1], 10, 64); err != nil || left <= 0 {
-		return step{}, refuse("The time is %.40q, expected 1 or more: an account that has money is not deleted", args[1])
+		return step{}, refuse("The time is %.40q, expected 1 or more: accounts cannot be deleted", args[1])
 	}
 	return readKey(exists)(c, args[:1])
 }

@@ -273,7 +273,7 @@ func testReadsAndChanges(c *talk) {
 	do("-EXECABORT The transaction reads m2 and does not", "GET balance:m2", "DECRBY balance:m?id=m-3 1")
 	do("-EXECABORT The balance of m2 cannot", "GET balance:m2", "BALLAST.TRANSFER balance:m balance:m2 1 m-4", "INCR balance:m2")
 	do("-EXECABORT UNKNOWN_ACCOUNT", "INCRBY balance:nobody?id=m-5 1", "GET balance:nobody")
-	c.want("-ERR Accounts have no end", "EXPIRE balance:m 60")
+	c.want("-ERR Accounts do not expire", "EXPIRE balance:m 60")
 	c.want("OK", "MULTI")
 	c.want("-ERR The time is", "EXPIRE balance:m 0")
 	c.want("OK", "DISCARD")
@@ -373,7 +373,7 @@ func testRefusals(c *talk) {
 		seen[0].GetText() != "pass" || seen[0].GetTimes() != 1 {
 		c.t.Errorf("refused scripts: %v, %v", seen, err)
 	}
-	c.want("-ERR unknown command 'DEL'. Nothing was done. An account", "DEL balance:alice")
+	c.want("-ERR unknown command 'DEL'. Nothing was done. Accounts cannot be deleted", "DEL balance:alice")
 	c.want("-ERR wrong number of arguments for 'get': expected key", "GET")
 	c.want("-ERR account: 65 bytes, expected 1 to 64. Nothing was done.", "SET balance:"+strings.Repeat("x", 65)+" 1 NX")
 	c.want("-ERR The command has more than", "ECHO "+strings.Repeat("x", 300_000))

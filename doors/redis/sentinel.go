@@ -55,7 +55,7 @@ func sentinel(c *session, args []string) reply {
 	case "REPLICAS", "SLAVES":
 		return list()
 	}
-	return failure("ERR SENTINEL %.40q is not answered here. ballast status shows the members.", args[0])
+	return failure("ERR SENTINEL %.40q is not supported. ballast status shows the members.", args[0])
 }
 
 // describeInstance returns the fields by which Sentinel describes a master or another Sentinel.

@@ -189,7 +189,7 @@ func (c *session) dispatch(name string, args []string) {
 	case command.plan != nil:
 		c.add(command.plan(c, args))
 	case c.queue != nil && !command.inMulti:
-		c.reject(failure("ERR %s cannot be done between MULTI and EXEC", name))
+		c.reject(failure("ERR %s cannot be used between MULTI and EXEC", name))
 	default:
 		c.runPending() // it may change the meaning of later commands
 		c.write(command.do(c, args))

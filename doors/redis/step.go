@@ -266,7 +266,7 @@ func (c *session) assignIDs(steps []step) error {
 			continue
 		}
 		if _, carried := client.IssuedAt(s.name); !carried {
-			return refuse("The id %.80q is no UUIDv7, and others are accepted from cluster version 2 on: ballast cluster raise-version", s.name)
+			return refuse("The id %.80q is not a UUIDv7, and other ids need cluster version 2: run ballast cluster raise-version", s.name)
 		}
 	}
 	client.NameGroup(withOwnIDs(steps)...)

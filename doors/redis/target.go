@@ -66,8 +66,8 @@ func (c *session) key(key string) (target, error) {
 }
 
 func noRule(key string) error {
-	return refuse("No rule names the key %.80q: see redis_keys in this member's configuration. Only balances are kept here, "+
-		"and a change needs no marker or lock beside it: give it an id", key)
+	return refuse("No rule names the key %.80q: see redis_keys in this member's configuration. Only balances are kept here, and you "+
+		"need no marker or lock keys: give each change an id instead", key)
 }
 
 // cutID separates the id of a change from a key.
@@ -169,7 +169,7 @@ func (c *session) account(id string) (*ballastv1.Account, error) {
 func (c *session) newScale() (uint32, error) {
 	scale, err := c.caller.Scales.OfLedger(c.callContext(), c.caller.Client, c.server.config.Ledger)
 	if errors.Is(err, client.ErrUnknownLedger) {
-		return 0, refuse("The ledger that redis_ledger in this member's configuration names does not exist, or this token may not use it")
+		return 0, refuse("The ledger in this member's setting redis_ledger does not exist, or this token may not use it")
 	}
 	return scale, err
 }

@@ -21,14 +21,14 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 	ballastv1.ResultCode_RESULT_CODE_INVALID: {Fault: Malformed, OfID: true, Cause: "a field is out of its documented bounds"},
 	ballastv1.ResultCode_RESULT_CODE_CONFLICT: {
 		Fault: Clashes, OfID: true, Cause: "the id {id} was used before for another operation",
-		Remedy: "A retry needs the same [reference], [code] and [event_time] too. If it is another change, give it another [id]",
+		Remedy: "A retry needs the same [reference], [code] and [event_time] too. If this is a different change, give it a new [id]",
 	},
 	ballastv1.ResultCode_RESULT_CODE_SUPERSEDED: {
-		Fault: Clashes, OfID: true, Cause: "operation id {id} is known with an attempt above {attempt}",
-		Remedy: "The newest attempt's answer: [get_operation]",
+		Fault: Clashes, OfID: true, Cause: "operation id {id} already has an attempt above {attempt}",
+		Remedy: "To see the newest attempt's answer: [get_operation]",
 	},
 	ballastv1.ResultCode_RESULT_CODE_TOO_OLD: {
-		OfID: true, Cause: "operation id {id} is too old to be tried; what became of earlier calls with it cannot be known any more",
+		OfID: true, Cause: "operation id {id} is too old to be tried, and the outcome of earlier calls with this id is no longer known",
 		Remedy: "Check your books of record before you make this change again",
 	},
 	ballastv1.ResultCode_RESULT_CODE_TOO_EARLY: {
@@ -52,7 +52,7 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 			{when: isKind[ballastv1.CaptureHold], cause: "hold {hold} and account {credit_account} belong to different ledgers"},
 		},
 	},
-	ballastv1.ResultCode_RESULT_CODE_SAME_ACCOUNT:   {Cause: "account {account} is the one that is debited"},
+	ballastv1.ResultCode_RESULT_CODE_SAME_ACCOUNT:   {Cause: "account {account} is also the account that is debited"},
 	ballastv1.ResultCode_RESULT_CODE_ACCOUNT_CLOSED: {Cause: "account {account} is closed"},
 	ballastv1.ResultCode_RESULT_CODE_ACCOUNT_FROZEN: {
 		Cause: "account {account} is frozen", Once: "it is unfrozen ([set_frozen])",
@@ -71,7 +71,7 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 	ballastv1.ResultCode_RESULT_CODE_LIMIT_REACHED: {Cause: "the store has reached its limit of ledgers, accounts or holds"},
 	ballastv1.ResultCode_RESULT_CODE_HAS_PARENT: {
 		Cause:  "account {account} has a parent, and so no money of its own",
-		Remedy: "Use its root. That is the last level of: [get_budget]",
+		Remedy: "Use its root. The root is the last level in: [get_budget]",
 	},
 	ballastv1.ResultCode_RESULT_CODE_HAS_CHILDREN: {
 		Cause: "account {account} has children that are open", Once: "they are closed ([list_children])",
@@ -93,8 +93,8 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 			},
 			{
 				when: isKind[ballastv1.Payout], remedy: "To refund a grant, use [revoke_grant]", once: "there is cash",
-				cause: "account {account}: insufficient funds: {available} can be paid out, because grants, holds and the overdraft " +
-					"cannot{in_ledger}",
+				cause: "account {account}: insufficient funds: {available} can be paid out; grants, holds and the overdraft do not " +
+					"count{in_ledger}",
 			},
 			{
 				when: sets("overrun"), once: "there is money",
@@ -110,7 +110,7 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 		variants: []variant{
 			{
 				when: isKind[ballastv1.SetLimits], once: "the balance is lower",
-				cause: "account {account}: its balance is above the ceiling asked for, {ceiling}",
+				cause: "account {account}: its balance is above the requested ceiling, {ceiling}",
 			},
 			{
 				when: isKind[ballastv1.SetTopUpPolicy], remedy: "Charge less, or raise the ceiling",
@@ -187,7 +187,8 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 		Fault: Missing, Cause: "there is no {subject}",
 		variants: []variant{
 			{
-				when: sets("made_by"), cause: "that operation has made no {subject}, or this id's first call did not name it",
+				when: sets("made_by"), cause: "that operation has made no {subject}, or the first call with this id did not name " +
+					"that operation",
 				remedy: "Look the operation up to get its number, and use a new id",
 			},
 			{
@@ -206,7 +207,7 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 		Cause: "{subject} moved nothing that can be moved back", Remedy: "If the entry made a grant, use [revoke_grant]",
 		variants: []variant{
 			{
-				when: isKind[ballastv1.Refund], remedy: "Name the id of a capture: [get_statement] shows them",
+				when: isKind[ballastv1.Refund], remedy: "Give the id of one capture. [get_statement] lists them",
 				cause: "hold {charge} may have several captures, or its capture is too far back to be found",
 			},
 			{
@@ -229,17 +230,17 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 		variants:   []variant{{when: isKind[ballastv1.Reverse], remedy: "A capture above its hold has the rest in a second entry"}},
 	},
 	ballastv1.ResultCode_RESULT_CODE_NOT_A_PAYMENT: {
-		Cause: "{subject} is no credit, paid grant or top-up", Remedy: "To find the payment: [get_statement]",
+		Cause: "{subject} is not a credit, a paid grant or a top-up", Remedy: "To find the payment: [get_statement]",
 		variants: []variant{{
 			when: isKind[ballastv1.RevokeGrant], cause: "grant {grant} is free, or another account has paid for it", remedy: "Ask for no refund",
 		}},
 	},
 	ballastv1.ResultCode_RESULT_CODE_EXCEEDS_PAYMENT: {
-		Cause:  "that much is not left of {subject}, after its chargebacks, reversals and revocations",
+		Cause:  "{subject} has less than that left, after its chargebacks, reversals and revocations",
 		Remedy: "If something is left, leave out [amount] to charge back all of that",
 		variants: []variant{{
-			when: isKind[ballastv1.RevokeGrant], cause: "that much is not left of the price of grant {grant}",
-			remedy: "Refund a smaller amount. To see what went back of it: [get_statement]",
+			when: isKind[ballastv1.RevokeGrant], cause: "less than that is left of the price of grant {grant}",
+			remedy: "Refund a smaller amount. To see how much was returned: [get_statement]",
 		}},
 	},
 	ballastv1.ResultCode_RESULT_CODE_CURRENCY_MISMATCH: {
@@ -258,9 +259,9 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 		Fault: Missing, Cause: "there is no grant {grant}, or it ended long ago", Remedy: seeGrants, Once: "it exists",
 		variants: []variant{{
 			when:  isKind[ballastv1.Chargeback],
-			cause: "the grant of {subject} ended so long ago that it is forgotten, and with it how much had expired",
-			remedy: "To charge it back as if all was spent, give its entry, the amount and a new id: [chargeback]. " +
-				"For the entry, and for what had expired: [get_statement]",
+			cause: "the grant of {subject} ended so long ago that it is forgotten, so Ballast does not know how much of it expired",
+			remedy: "To charge it back as if it was all spent, give its entry, the amount and a new id: [chargeback]. To find the entry " +
+				"and the expired amount: [get_statement]",
 		}},
 	},
 	ballastv1.ResultCode_RESULT_CODE_GRANT_EXISTS: {Fault: Exists, Cause: "there is a grant {id} already"},
@@ -283,7 +284,7 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 		Remedy: "If the customer took back a payment for credit that is spent, use [chargeback]",
 	},
 	ballastv1.ResultCode_RESULT_CODE_PRICE_NEEDED: {
-		Cause:  "the allowance has a price, so a change of the present period needs one",
+		Cause:  "the allowance has a price, so a change of the present period needs a price too",
 		Remedy: "Add [price] with what the whole period costs",
 	},
 	ballastv1.ResultCode_RESULT_CODE_TOO_MANY_ALLOWANCES: {

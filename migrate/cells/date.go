@@ -67,12 +67,12 @@ type AmbiguousDateError struct {
 
 func (e *AmbiguousDateError) Error() string {
 	if e.Other != "" {
-		return fmt.Sprintf("line %d has %s and line %d has %s: in one the day comes first, in the other the month; "+
-			"--day-first or --month-first says which is right",
+		return fmt.Sprintf("line %d has %s and line %d has %s: one has the day first, the other the month. Give --day-first or "+
+			"--month-first",
 			e.Line, e.Text, e.OtherLine, e.Other)
 	}
 	parts, _, _ := splitDate(strings.TrimFunc(e.Text, blank))
-	return fmt.Sprintf("line %d: %s is %d %s (--day-first) or %d %s (--month-first), and no other date decides",
+	return fmt.Sprintf("line %d: %s is %d %s (--day-first) or %d %s (--month-first), and no other date shows which is meant",
 		e.Line, e.Text, parts.first, time.Month(parts.second), parts.second, time.Month(parts.first))
 }
 
@@ -169,7 +169,7 @@ func checkZone(text string, t time.Time, zone *time.Location) (time.Time, error)
 	name, offset := t.Zone()
 	isUTC := t.Location() == time.UTC || name == "UTC" || name == "GMT" || name == ""
 	if offset == 0 && !isUTC && t.Location() != zone {
-		return time.Time{}, fmt.Errorf("%w: %.80q: what %s means depends on the country; --timezone, such as Europe/Berlin, says where",
+		return time.Time{}, fmt.Errorf("%w: %.80q: what %s means depends on the country. Give --timezone, such as Europe/Berlin",
 			ErrNotDate, text, name)
 	}
 	return checkRange(text, t)

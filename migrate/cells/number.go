@@ -100,15 +100,15 @@ type AmbiguousError struct {
 
 func (e *AmbiguousError) Error() string {
 	if e.Other != "" {
-		return fmt.Sprintf("line %d has %s and line %d has %s: one has a decimal point, the other a decimal comma; "+
-			"--decimal-point or --decimal-comma says which is right",
+		return fmt.Sprintf("line %d has %s and line %d has %s: one has a decimal point, the other a decimal comma. Give --decimal-point "+
+			"or --decimal-comma",
 			e.Line, e.Text, e.OtherLine, e.Other)
 	}
 	body, _ := strip(e.Text)
 	point, _ := body.read('.')
 	comma, _ := body.read(',')
-	return fmt.Sprintf("line %d: %s is %s with a decimal point (--decimal-point) and %s with a decimal comma (--decimal-comma), "+
-		"and no other number decides",
+	return fmt.Sprintf("line %d: %s is %s with a decimal point (--decimal-point) and %s with a decimal comma (--decimal-comma), and no "+
+		"other number shows which is meant",
 		e.Line, e.Text, point, comma)
 }
 
@@ -290,8 +290,8 @@ func blank(r rune) bool { return unicode.IsSpace(r) || r == '\u200B' || r == '\u
 func (b body) read(decimal rune) (string, error) {
 	number, exponent, shortened := cutExponent(b.digits, decimal)
 	if shortened {
-		return "", fmt.Errorf("%w: %s was shortened by a spreadsheet, its last digits are lost; "+
-			"format the column as text or number and export it again",
+		return "", fmt.Errorf("%w: %s was shortened by a spreadsheet, so its last digits are lost; format the column as text or number "+
+			"and export it again",
 			ErrNotNumber, b.digits)
 	}
 	whole, decimals, found := strings.Cut(number, string(decimal))

@@ -195,7 +195,7 @@ func (r *run) lastMovement(ctx context.Context, account string) (moved, error) {
 			return err
 		})
 		if err != nil {
-			return unknown, fmt.Errorf("look for what moved money on account %q: %w", account, err)
+			return unknown, fmt.Errorf("search the entries of account %q: %w", account, err)
 		}
 		for _, e := range entries {
 			whole = e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_ACCOUNT_CREATED
@@ -228,7 +228,7 @@ func (r *run) planBalance(p *plan, b *balance) error {
 		p.summary.Agree++
 		return nil
 	case missing == math.MinInt64 || (missing > 0) != (b.units > posted) && missing != 0:
-		p.leaveOut(fmt.Sprintf("%s: it differs from the account's balance by more than one operation moves", b.Place))
+		p.leaveOut(fmt.Sprintf("%s: it differs from the account's balance by more than one operation can move", b.Place))
 		return nil
 	case b.moved == never:
 		version = max(version, 1) // the version of an account that was only opened

@@ -182,7 +182,7 @@ func (p *plan) read(ctx context.Context, t *table.Table, reader *reading) error 
 	p.newestFirst = p.summary.newestFirst()
 	err := p.ids.repeated(func(first, line, _ int) error {
 		p.drop(line)
-		p.addProblem(line, fmt.Sprintf("its id is that of line %d, too", first))
+		p.addProblem(line, fmt.Sprintf("it has the same id as line %d", first))
 		return nil
 	})
 	slices.SortFunc(p.bad, func(a, b BadRow) int { return a.Line - b.Line })

@@ -260,7 +260,7 @@ func (s *duplicateSearch) refuseGrownTotals() error {
 	for line := range s.grown.all() {
 		if !s.pairedRows.has(line) {
 			s.plan.stop(fmt.Sprintf("the account on line %d has rows that an earlier --total included, and they would count again. "+
-				"Import only the new rows; if equal rows are new usage, give each file its own --id-prefix", line))
+				"Import only the new rows; if identical rows are new usage, give each file its own --id-prefix", line))
 			break
 		}
 	}

@@ -78,8 +78,8 @@ func (r *run) prepareState(ctx context.Context) (err error) {
 	}
 	found := r.plan.otherStamp.count()
 	if found > 0 {
-		r.Progress.Note(fmt.Sprintf("%s took effect in an earlier import, of another file or before %s was lost: "+
-			"not sent again, counted as refused (conflict)", render.Count(found, "row", "rows"), r.StateFile))
+		r.Progress.Note(fmt.Sprintf("%s took effect in an earlier import, either of another file or before %s was lost. Such rows are "+
+			"not sent again, and count as refused (conflict)", render.Count(found, "row", "rows"), r.StateFile))
 	}
 	if !missing {
 		r.issuedAt = known.issuedAt

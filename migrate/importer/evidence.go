@@ -70,7 +70,7 @@ func (p *plan) report(e evidence, accepted []string) {
 	case e.onlyWarns:
 		p.summary.warn("%s. %s", e.finding, e.advice)
 	default:
-		p.stop(fmt.Sprintf("%s. %s. If %s, --accept %s goes on regardless", e.finding, e.advice, e.unless, e.topic))
+		p.stop(fmt.Sprintf("%s. %s. If %s, --accept %s imports the file anyway", e.finding, e.advice, e.unless, e.topic))
 	}
 }
 

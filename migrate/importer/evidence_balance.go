@@ -85,7 +85,7 @@ func (d *balanceDetector) labelled(r, neighbour seenRow) []evidence {
 	label := cell(r.cells, column)
 	return []evidence{{
 		topic:   aboutBalance,
-		finding: fmt.Sprintf("line %d says %.80q, so its amount looks like a balance and not like a movement", r.line, label),
+		finding: fmt.Sprintf("line %d says %.80q, so its amount looks like a balance, not a movement", r.line, label),
 		advice:  "Leave it out with --leave-out " + shellQuoted(d.table.Header()[column]+"="+label),
 		unless:  "it is a movement",
 	}}

@@ -83,6 +83,6 @@ func (d *feeDetector) evidence() []evidence {
 		topic:   aboutFees,
 		finding: fmt.Sprintf("column %q has a fee on %s that the amount does not include, such as %.40q", name, d.extra.where(), d.extra.text),
 		advice:  "Add a column that has amount and fee together, and name it with --amount",
-		unless:  "the account is not to pay them, or if you import them separately",
+		unless:  "the account should not pay the fees, or if you import them separately",
 	}}
 }

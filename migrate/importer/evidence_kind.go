@@ -192,7 +192,7 @@ func (d *kindDetector) advice(c *kindColumn) string {
 	alwaysOpposite := c.agreeing == 0
 	switch {
 	case d.twoColumns() && alwaysOpposite:
-		return "If the column is right, exchange --credit and --debit"
+		return "If the column is right, swap --credit and --debit"
 	case d.twoColumns():
 		return "Correct the row"
 	case c.position == d.amount+1 && cells.ReadMark(c.contradicting.text) != cells.Unmarked && (c.credit == "" || c.debit == ""):
@@ -223,7 +223,7 @@ func (r *reading) columnLabel(position int) string {
 	return strconv.Itoa(position + 1)
 }
 
-const marksAdvice = "Give --marks to go by CR and DR, and --kind-is debit or --kind-is credit for the amounts without a mark"
+const marksAdvice = "Give --marks to follow the marks CR and DR, and --kind-is debit or --kind-is credit for the amounts without a mark"
 
 // markDetector finds amounts whose CR or DR contradicts the way in which they are read.
 type markDetector struct {
@@ -262,7 +262,7 @@ func (d *markDetector) evidence() []evidence {
 		unless: "the rows are read correctly",
 	}
 	if d.kind >= 0 || d.twoColumns() {
-		found.advice = "Correct the row, or give --marks to go by CR and DR"
+		found.advice = "Correct the row, or give --marks to follow the marks CR and DR"
 	}
 	switch t := d.contradicting; {
 	case t.rows > 0:

@@ -40,7 +40,7 @@ func newPriceDetector(amounts *currencyDetector) *priceDetector {
 	switch _, isMoney := client.CurrencyScale(d.read); {
 	case r.priceCurrency >= 0:
 	case !isMoney && r.PriceCurrencyIs == "":
-		d.contradict(fmt.Sprintf("the prices are read as %s, which is no currency", r.asset))
+		d.contradict(fmt.Sprintf("the prices are read as %s, which is not a currency", r.asset))
 	case len(d.named) == 0:
 		d.findCurrency(amounts)
 	case !d.nameFits(d.read):

@@ -138,7 +138,7 @@ func (c *statusColumn) evidence(meaning cells.Meaning, remark string) evidence {
 		topic:     aboutStatus,
 		finding:   fmt.Sprintf("column %q says %.40q on %s%s", c.Column, says, c.rows[meaning].where(), remark),
 		advice:    "If such rows moved no money, leave them out with " + strings.TrimSpace(flags),
-		unless:    "they did, or if another row takes the money back",
+		unless:    "they did move money, or if another row takes the money back",
 		onlyWarns: meaning == cells.Unclear,
 	}
 }

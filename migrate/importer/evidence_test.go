@@ -78,7 +78,7 @@ func TestEvidenceStopsTheImport(t *testing.T) {
 		},
 		"kind: two columns exchanged": {
 			"id,account,type,in,out\n1,a,credit,5,\n", func(o *Options) { o.Credit, o.Debit = "out", "in" },
-			"exchange --credit and --debit", func(o *Options) { o.Credit, o.Debit = "in", "out" }, "a 500", "a -500",
+			"swap --credit and --debit", func(o *Options) { o.Credit, o.Debit = "in", "out" }, "a 500", "a -500",
 		},
 		"kind: a refund among sales": {
 			"id,account,type,amount\n1,a,Sale,25\n2,a,Refund,5\n", allDebits, "Give --kind 'type' with --credit-is",
@@ -202,7 +202,7 @@ func TestEvidenceStopsTheImport(t *testing.T) {
 				t.Fatalf("balances %q, error %v", got, err)
 			}
 			checkOutcome(t, got, err, c.says)
-			checkOutcome(t, got, err, "--accept "+topic+" goes on")
+			checkOutcome(t, got, err, "--accept "+topic+" imports the file")
 			if c.advised != nil {
 				got, _, err = balances(t, c.content, "EUR", 2, c.advised)
 				checkOutcome(t, got, err, c.right)

@@ -60,10 +60,10 @@ func (r *reading) parseGrant(row []string, out *row) (err error) {
 		return nil
 	}
 	if !out.credit {
-		return errors.New("it is a debit, but has the terms of a grant: empty the cells of these terms")
+		return errors.New("it is a debit, but has the terms of a grant: leave those cells empty")
 	}
 	if limits.IsReservedGrantID(out.id) {
-		return fmt.Errorf("id %q: a grant's id cannot be a UUID of version 8 (--id-prefix puts a text before each id)", out.id)
+		return fmt.Errorf("id %q: a grant's id cannot be a UUID of version 8 (use --id-prefix to add a prefix to each id)", out.id)
 	}
 	out.grantTerms = grantTerms{isGrant: true, free: saysFree.Has(free), priority: limits.DefaultPriority, price: price, currency: currency}
 	if priority != "" {

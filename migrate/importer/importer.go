@@ -176,7 +176,7 @@ type GaveUpError struct {
 
 // Error says what to do.
 func (e *GaveUpError) Error() string {
-	return fmt.Sprintf("no progress for %s: %v; run the same command again to go on, no row is applied twice",
+	return fmt.Sprintf("no progress for %s: %v; run the same command again to continue. No row is applied twice",
 		e.Waited.Round(100*time.Millisecond), e.Last)
 }
 
@@ -225,7 +225,7 @@ func Run(ctx context.Context, store Store, options Options) (*Report, error) {
 	}
 	r.report.finish(o.Clock().Sub(started))
 	if err != nil && ctx.Err() != nil {
-		err = fmt.Errorf("stopped (%w); run the same command again to go on, no row is applied twice", ctx.Err())
+		err = fmt.Errorf("stopped (%w); run the same command again to continue. No row is applied twice", ctx.Err())
 	}
 	return r.report, err
 }

@@ -257,10 +257,10 @@ func TestMalformedRowsStopBeforeSending(t *testing.T) {
 	for i, want := range []string{
 		`line 3: amount: too many decimals: "1.005", expected at most 2`,
 		`line 4: kind "gift": it must be credit or debit`,
-		`line 5: account "@czk/debits": ids that begin with @ are the store's own`,
+		`line 5: account "@czk/debits": ids that begin with @ are reserved for system accounts`,
 		`line 6: time "soon": not a date`,
 		`line 7: has 4 fields, the header has 6`,
-		`line 8: its id is that of line 2, too`,
+		`line 8: it has the same id as line 2`,
 		`line 9: amount "-1.00": it must be positive`,
 		"line 10: it has no id",
 		`line 11: expected balance: not a number: 1E+02 was shortened`,

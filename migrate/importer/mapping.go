@@ -230,7 +230,7 @@ func (m Mapping) check() error {
 	case m.KindIs != "" && m.KindIs != "credit" && m.KindIs != "debit":
 		return &UsageError{Problem: fmt.Sprintf("--kind-is %s: it must be credit or debit", m.KindIs)}
 	case m.twoColumns() && (m.Signed || m.KindIs != ""):
-		return &UsageError{Problem: "--credit and --debit name two columns of amounts; they do not go with --signed or --kind-is"}
+		return &UsageError{Problem: "--credit and --debit name two columns of amounts; they cannot be used with --signed or --kind-is"}
 	case m.DayFirst && m.MonthFirst:
 		return &UsageError{Problem: "give --day-first or --month-first, not both"}
 	case m.Total && m.Expect != "":
@@ -238,15 +238,16 @@ func (m Mapping) check() error {
 	case m.Total && m.readsGrants():
 		return &UsageError{Problem: "--total adds rows up, so they cannot be grants: leave out --expires, --free and their other terms"}
 	case m.Price == "" && (m.PriceCurrency != "" || m.PriceCurrencyIs != ""):
-		return &UsageError{Problem: "--price-currency and --price-currency-is belong to --price, the column of the price"}
+		return &UsageError{Problem: "--price-currency and --price-currency-is need --price, which names the column of the price"}
 	case m.Total && m.Code != "":
 		return &UsageError{Problem: "--total adds rows up, so they cannot keep their codes: give --code-is instead of --code"}
 	case m.TimeOfDay != "" && m.Time == "":
-		return &UsageError{Problem: "--time-of-day belongs to --time, the column of the date"}
+		return &UsageError{Problem: "--time-of-day needs --time, which names the column of the date"}
 	case m.Duplicates != "" && m.Duplicates != skipDuplicates && m.Duplicates != importDuplicates:
 		return &UsageError{Problem: fmt.Sprintf("--duplicates %s: it must be skip or import", m.Duplicates)}
 	case m.Duplicates == skipDuplicates && !m.idsFromContent():
-		return &UsageError{Problem: "--duplicates skip belongs to --id-from-row or --total; a row with an id of its own is recognised by that id"}
+		return &UsageError{Problem: "--duplicates skip needs --id-from-row or --total; a row with an id of its own is " +
+			"recognised by that id"}
 	}
 	for _, topic := range m.Accept {
 		if !slices.Contains(evidenceTopics, topic) {

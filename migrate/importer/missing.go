@@ -27,7 +27,7 @@ func (m Mapping) adviceFor(missing *table.MissingColumnError) string {
 
 func (m Mapping) flagFor(column string) string {
 	for _, c := range []struct{ column, flag string }{
-		{m.ID, "name the column of the rows' ids with --id, or make ids of their content with --id-from-row"},
+		{m.ID, "name the column of the rows' ids with --id, or make ids from their content with --id-from-row"},
 		{m.Account, "name the column of the account with --account, or one account for the whole file with --to-account"},
 		{m.Kind, "name the column that says credit or debit with --kind. If a minus means a debit, as in a bank statement, give --signed. " +
 			"If it means a credit, as in many card statements, give --kind-is debit --signed. If all rows are the same, give --kind-is. " +
@@ -41,7 +41,7 @@ func (m Mapping) flagFor(column string) string {
 		{m.Reference, "name the column of the reference with --reference"},
 		{m.Code, "name the column of the code with --code, or one code for the whole file with --code-is"},
 		{m.Currency, "name the column of the currency with --currency"},
-		{m.Expires, "name the column of the grants' ends with --expires"},
+		{m.Expires, "name the column of the grants' expiry dates with --expires"},
 		{m.Free, "name the column that says which grants are free with --free"},
 		{m.Priority, "name the column of the grants' priorities with --priority"},
 		{m.Only, "name the column of the codes that grants pay for with --only"},

@@ -89,9 +89,8 @@ func (r *run) checkFloors() error {
 	many := render.Count(len(short), "new account", "new accounts")
 	place := fmt.Sprintf("%s%s falls to %s", Place(first.line), quoted(first.account), amount.Format(first.expect, r.scale))
 	if r.Floor == "" && !r.kindColumn() {
-		r.plan.stop(fmt.Sprintf("%s would go below 0, which is the floor of accounts that are opened: %s. "+
-			"Give --floor %s or lower, or --floor 0 to have such debits refused. "+
-			"But first check in the summary that accounts and directions are right",
+		r.plan.stop(fmt.Sprintf("%s would go below 0, which is the floor of new accounts: %s. Give --floor %s or lower, or --floor 0 to "+
+			"have such debits refused. But first check in the summary that accounts and directions are right",
 			many, place, amount.Format(lowest, r.scale)))
 		return nil
 	}

@@ -214,10 +214,10 @@ func (r *run) advice(code ballastv1.ResultCode) string {
 		return "; the id was used before for something else: the row has changed, this run has other flags (such as --reference or --time)," +
 			" or the state file of its first import (" + r.StateFile + ") was lost"
 	case ballastv1.ResultCode_RESULT_CODE_SUPERSEDED:
-		return "; a higher attempt of this id is known: give that one with --attempt"
+		return "; this id has a later attempt: give its number with --attempt"
 	case ballastv1.ResultCode_RESULT_CODE_TOO_OLD:
-		return "; the file was first imported longer ago than refused ids are remembered. If the row is new, copy the file and import the copy:" +
-			" rows that took effect are left out"
+		return "; the file was first imported so long ago that its refused ids are forgotten. If the row is new, copy the file and " +
+			"import the copy: rows that took effect are left out"
 	case ballastv1.ResultCode_RESULT_CODE_TOO_EARLY:
 		return "; this machine's clock is ahead of the cluster's"
 	case ballastv1.ResultCode_RESULT_CODE_GRANT_ENDED:

@@ -187,7 +187,8 @@ func (r *reading) parseID(line table.Row, out *row) error {
 	case r.id >= 0:
 		id := cells.Name(r.table.Text(line.Cells[r.id]))
 		if id == "" {
-			return errors.New("it has no id (if no row of this export has been imported yet, --id-from-row makes ids of the rows' content)")
+			return errors.New("it has no id (if no row of this export has been imported yet, --id-from-row makes ids from the " +
+				"rows' content)")
 		}
 		if cells.ErrorValue(id) {
 			return fmt.Errorf("id %q: %s", id, errorValueProblem)
@@ -341,14 +342,14 @@ func (r *reading) units(text string) (int64, error) {
 func (r *reading) number(text string) (cells.Number, error) {
 	number, err := r.table.Number(text, r.notation)
 	if err == nil && !number.Fits(r.asset) {
-		err = fmt.Errorf("%.40q is in %s, the ledger counts %s", text, number.Currency, r.asset)
+		err = fmt.Errorf("%.40q is in %s, but the ledger counts %s", text, number.Currency, r.asset)
 	}
 	return number, err
 }
 
 func (r *reading) checkCurrency(row []string) error {
 	if currency := optionalCell(row, r.currency); currency != "" && !strings.EqualFold(currency, r.asset) {
-		return fmt.Errorf("its currency is %.20q, the ledger counts %s", currency, r.asset)
+		return fmt.Errorf("its currency is %.20q, but the ledger counts %s", currency, r.asset)
 	}
 	return nil
 }
@@ -391,10 +392,10 @@ func textProblem(text string, limit int) string {
 	case text == "":
 		return "it is empty"
 	case cells.Shortened(text):
-		return "a spreadsheet has shortened it, its last digits are lost; export the data again with this column as text"
+		return "a spreadsheet has shortened it, so its last digits are lost; export the data again with this column as text"
 	case len(text) > limit:
 		if limit == maxIDLen {
-			return fmt.Sprintf("it has %d bytes, at most %d are allowed; a hash of it fits", len(text), limit)
+			return fmt.Sprintf("it has %d bytes, at most %d are allowed; use a hash of it instead", len(text), limit)
 		}
 		return fmt.Sprintf("it has %d bytes, at most %d are allowed", len(text), limit)
 	case !utf8.ValidString(text):
@@ -405,7 +406,7 @@ func textProblem(text string, limit int) string {
 	return ""
 }
 
-const errorValueProblem = "it is the error of a spreadsheet's formula; correct the formula"
+const errorValueProblem = "it is an error value from a spreadsheet formula; correct the formula"
 
 func accountProblem(id string) string {
 	if problem := textProblem(id, maxAccountLen); problem != "" {
@@ -415,7 +416,7 @@ func accountProblem(id string) string {
 		return errorValueProblem
 	}
 	if strings.HasPrefix(id, "@") {
-		return "ids that begin with @ are the store's own"
+		return "ids that begin with @ are reserved for system accounts"
 	}
 	return ""
 }

@@ -82,7 +82,7 @@ func TestFilesAsPeopleWriteThem(t *testing.T) {
 		"the newest first": {"id,account,kind,amount,date\n2,a,debit,5,2026-01-02\n1,a,credit,5,2026-01-01\n", func(o *Options) {
 			o.Time, o.Floor = "date", "0"
 		}, "a 0"},
-		"both ids and contents repeat":  {"id,account,kind,amount\n1,a,credit,5\n1,a,credit,5\n", nil, "line 3: its id is that of line 2, too"},
+		"both ids and contents repeat":  {"id,account,kind,amount\n1,a,credit,5\n1,a,credit,5\n", nil, "line 3: it has the same id as line 2"},
 		"a header and nothing below it": {"id,account,kind,amount\n", nil, ""},
 		"a total below":                 {"id,account,kind,amount\n1,a,credit,10\n2,b,credit,20\n,,,\nTotal,,,30\n", nil, "a 1000, b 2000"},
 		"a total where accounts stand": {"account,amount\na,10\nb,20\nSumme:,30\n", func(o *Options) {
@@ -126,7 +126,7 @@ func TestAsksHowLowNewAccountsMayGo(t *testing.T) {
 	options.Mapping = Mapping{ID: "id", Account: "account", Amount: "amount", Signed: true}
 	var usage *UsageError
 	if _, err := Run(t.Context(), store, options); !errors.As(err, &usage) || len(store.order) > 0 ||
-		!strings.Contains(err.Error(), "2 new accounts would go below 0, which is the floor of accounts that are opened: line 3: "+
+		!strings.Contains(err.Error(), "2 new accounts would go below 0, which is the floor of new accounts: line 3: "+
 			"b falls to -6.19. Give --floor -20.00 or lower") {
 		t.Errorf("%v, and %v", store.order, err)
 	}
@@ -159,7 +159,7 @@ func TestDryRun(t *testing.T) {
 		"in 120.00, out 20.00, largest 119.00 (line 2); 1 January 1993 to 2 February 1993",
 		"1 row of 0", "opens 3 accounts: 12345678, José, bob",
 		`line 2 has account "0012345678" and line 3 has "12345678": are they the same?`,
-		`line 5 would open account "José", and there is "jose": are they the same?`,
+		`line 5 would open account "José", but there is "jose": are they the same?`,
 		"possible duplicates: 1 row, the first on line 2, with the account, amount and time of an entry",
 	} {
 		if !strings.Contains(text, want) {

@@ -136,7 +136,7 @@ func (r *run) warnAboutPairs(pairs []pair, existing *spool) error {
 	for _, p := range pairs {
 		first, second := found[p[0]], found[p[1]]
 		if second.place < 0 {
-			r.plan.summary.warn("line %d would open account %q, and there is %q: are they the same?", first.line, first.name, second.name)
+			r.plan.summary.warn("line %d would open account %q, but there is %q: are they the same?", first.line, first.name, second.name)
 		} else {
 			r.plan.summary.warn("line %d has account %q and line %d has %q: are they the same?", first.line, first.name, second.line, second.name)
 		}

@@ -69,8 +69,8 @@ func readState(path string, sum [sha256.Size]byte) (state, error) {
 	}
 	found, err := decodeState(data)
 	if err != nil {
-		return state{}, fmt.Errorf("state file %s: %w; put back the one of the first run: "+
-			"without it every row that was imported counts as a conflict", path, err)
+		return state{}, fmt.Errorf("state file %s: %w; restore the state file of the first run. Without it, every row that was imported "+
+			"counts as a conflict", path, err)
 	}
 	return state{issuedAt: found.IssuedAt, earlier: found.Earlier, fileChanged: found.SHA256 != hex.EncodeToString(sum[:])}, nil
 }
@@ -94,7 +94,7 @@ func decodeState(data []byte) (stateFile, error) {
 		return stateFile{}, fmt.Errorf("is not the JSON that an import writes: %w", err)
 	}
 	if decoder.More() {
-		return stateFile{}, errors.New("has more after its JSON")
+		return stateFile{}, errors.New("has extra text after its JSON")
 	}
 	switch {
 	case s.Format != stateFormat:

@@ -34,7 +34,7 @@ func TestStateGolden(t *testing.T) {
 func TestStateRefused(t *testing.T) {
 	for want, data := range map[string]string{
 		"not the JSON":               goldenState[:50],
-		"more after":                 goldenState + goldenState,
+		"extra text":                 goldenState + goldenState,
 		"expected version 1":         strings.Replace(goldenState, `"version":1`, `"version":2`, 1),
 		"expected format":            strings.Replace(goldenState, "import state", "rows", 1),
 		"is not a time":              strings.Replace(goldenState, "1700000000123456789", "0", 1),

@@ -211,7 +211,7 @@ func (s *Summary) Text() string {
 		say("  booked as opening balances, which are neither sales nor usage")
 	}
 	if s.newestFirst() {
-		say("  the newest rows stand first: they are sent from the last to the first")
+		say("  the newest rows come first, so the rows are sent from the last to the first")
 	}
 	for _, c := range []struct {
 		count int64

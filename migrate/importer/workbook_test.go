@@ -35,7 +35,7 @@ func TestCellsOfWorkbooks(t *testing.T) {
 		"a formula with its result":  {xlsx.Rows(header, "1|a|credit|<c><f>3*4.5</f><v>13.5</v></c>").Recalculated(), 2, "a 1350"},
 		"an uncalculated total":      {xlsx.Rows(header, "1|a|credit|5", "Total|<c/>|<c/>|"+uncalculated).Recalculated(), 2, "a 500"},
 		"an error as the account":    {xlsx.Rows(header, "1|"+failed+"|credit|6"), 2, `line 2: column "account" has the error #N/A`},
-		"an error pasted as text":    {xlsx.Rows(header, "1|#NV|credit|6"), 2, "error of a spreadsheet's formula"},
+		"an error pasted as text":    {xlsx.Rows(header, "1|#NV|credit|6"), 2, "error value from a spreadsheet formula"},
 		"an error in another column": {xlsx.Rows(header, "1|a|credit|6|"+failed), 2, "a 600"},
 		"a sheet that is cut short":  {xlsx.Rows(header, "1|a|credit|5", "2|a|credit|<c><v>5"), 2, "is damaged"},
 	} {

@@ -65,7 +65,7 @@ func (f *File) Rows(ctx context.Context) iter.Seq2[Row, error] {
 				row.Balance = line.Cells[balance]
 				number, failed := in.Number(row.Balance, notation)
 				if failed == nil && !number.Fits(f.Asset) {
-					failed = fmt.Errorf("%.40q is in %s, the ledger counts %s", row.Balance, number.Currency, f.Asset)
+					failed = fmt.Errorf("%.40q is in %s, but the ledger counts %s", row.Balance, number.Currency, f.Asset)
 				}
 				if failed == nil {
 					row.Balance = number.Decimal

@@ -122,12 +122,12 @@ func (p *Postgres) asOf(ctx context.Context, conn *pgconn.PgConn) error {
 	err := eachRow(ctx, conn, p.AsOf, 1, func(n int, cells [][]byte) (err error) {
 		rows = n
 		if p.asOfSequence, err = strconv.ParseUint(string(cells[0]), 10, 64); err != nil || p.asOfSequence == 0 {
-			return fmt.Errorf("the query for the position answers %q, expected a sequence number from 1", cells[0])
+			return fmt.Errorf("the query for the position returns %q, expected a sequence number from 1", cells[0])
 		}
 		return nil
 	})
 	if err == nil && rows != 1 {
-		err = fmt.Errorf("the query for the position answers %d rows, expected 1", rows)
+		err = fmt.Errorf("the query for the position returns %d rows, expected 1", rows)
 	}
 	return err
 }
@@ -146,7 +146,7 @@ func nextResult(results *pgconn.MultiResultReader, columns int, yield func(n int
 	}
 	r := results.ResultReader()
 	if n := len(r.FieldDescriptions()); n != columns {
-		return fmt.Errorf("the query answers %d columns, expected %d", n, columns)
+		return fmt.Errorf("the query returns %d columns, expected %d", n, columns)
 	}
 	for n := 1; r.NextRow(); n++ {
 		for i, cell := range r.Values() {

@@ -34,7 +34,7 @@ func TestPostgres(t *testing.T) {
 		"an error in the end": {"SELECT id, 1 / (cents - 1250) FROM accounts ORDER BY cents", "", "division by zero"},
 		"two queries":         {"SELECT id, cents FROM accounts LIMIT 1; SELECT 1", "", "more than one query"},
 		"a change":            {"DELETE FROM accounts RETURNING id, cents", "", "read-only transaction"},
-		"no position":         {"SELECT id, cents FROM accounts", "SELECT sequence FROM position WHERE false", "answers 0 rows"},
+		"no position":         {"SELECT id, cents FROM accounts", "SELECT sequence FROM position WHERE false", "returns 0 rows"},
 		"a position of none":  {"SELECT id, cents FROM accounts", "SELECT 0", "expected a sequence number"},
 	} {
 		t.Run(name, func(t *testing.T) {

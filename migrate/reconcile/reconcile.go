@@ -107,7 +107,8 @@ func Run(ctx context.Context, ours Ours, theirs Theirs, o Options) (*Report, err
 		c.options.Sequence = theirs.Sequence()
 	}
 	if past := c.options.Sequence > 0 || o.ByEventTime; past && c.options.Balance != Posted {
-		return nil, fmt.Errorf("%w: %s balances of the past are not known: compare posted ones, or compare now", ErrTheirs, c.options.Balance)
+		return nil, fmt.Errorf("%w: %s balances of the past are not known: compare posted balances, or compare the "+
+			"current ones", ErrTheirs, c.options.Balance)
 	}
 	if err := c.compare(ctx, ours); err != nil {
 		return nil, err
@@ -191,7 +192,8 @@ func (c *comparison) compare(ctx context.Context, ours Ours) error {
 	}
 	c.head = head
 	if sequence > head.GetSequence() {
-		return fmt.Errorf("%w: it shows entry %d, and the newest one is %d: is it of another cluster?", ErrTheirs, sequence, head.GetSequence())
+		return fmt.Errorf("%w: it shows entry %d, and the newest one is %d: does it belong to "+
+			"another cluster?", ErrTheirs, sequence, head.GetSequence())
 	}
 	if sequence > 0 && readUpTo < head.GetSequence() {
 		if err := c.rewind(ctx, ours, &readUpTo, head.GetSequence()); err != nil {

@@ -319,7 +319,7 @@ func TestTheirsCannotBeRead(t *testing.T) {
 			&listed{rows: []Row{{Account: "a", Balance: "1", Place: "key a", Problem: "it is a list"}}}, "key a: it is a list", Options{},
 		},
 		"breaks off":        {&listed{rows: row("a", "1"), err: errors.New("it broke off")}, "it broke off", Options{}},
-		"a position ahead":  {&listed{sequence: 99}, "of another cluster", Options{}},
+		"a position ahead":  {&listed{sequence: 99}, "to another cluster", Options{}},
 		"held, of the past": {&listed{sequence: 1}, "of the past are not known", Options{Balance: Held}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -259,12 +259,12 @@ func (b *Book) ofMinorUnits(text string) (decimal, problem string) {
 	units, err := decimals.Parse(text, 0)
 	if errors.Is(err, amount.ErrTooManyDecimals) && b.Unit == Minor {
 		if !b.Round {
-			return "", fmt.Sprintf("%.40q is no whole number of minor units; --round rounds it", text)
+			return "", fmt.Sprintf("%.40q is not a whole number of minor units; --round rounds it", text)
 		}
 		units, err = amount.Parse(b.round(text, 0), 0)
 	}
 	if err != nil {
-		return "", err.Error() + ", of minor units; if it counts whole ones, end its rule with \"as decimals\""
+		return "", err.Error() + ", of minor units; if it is in major units, end its rule with \"as decimals\""
 	}
 	return amount.Format(units, b.Scale), ""
 }

@@ -15,7 +15,7 @@ import (
 const retryPause = 200 * time.Millisecond
 
 // errRestarted means that SCAN would not continue where it was, so keys would silently be missing.
-var errRestarted = errors.New("the server was started again, or another one answers: run the same command again")
+var errRestarted = errors.New("the server has restarted, or another server answers: run the same command again")
 
 // command is a command of Redis that only reads, so it can be repeated.
 type command struct {

@@ -130,7 +130,7 @@ func (b *Book) object(object model.RedisObject, elsewhere map[int]int, take func
 	case place == keys.String && isString:
 		return take(value{key: key, text: string(text.Value)})
 	case place == keys.String:
-		return take(value{key: key, problem: "it is no string; --field names the field of a hash"})
+		return take(value{key: key, problem: "it is not a string; if it is a hash, name its field with --field"})
 	case !isHash:
 		return take(value{key: key, field: field, problem: "it is no hash"})
 	case place == keys.Field:
@@ -162,11 +162,11 @@ func checkDump(ctx context.Context, file *os.File) (version string, err error) {
 	begin := make([]byte, header)
 	if _, err := io.ReadFull(file, begin); err != nil || !strings.HasPrefix(string(begin), "REDIS") &&
 		!strings.HasPrefix(string(begin), "VALKEY") {
-		return "", errors.New("it is no dump (RDB) of a Redis")
+		return "", errors.New("it is not a Redis dump (RDB)")
 	}
 	number, err := strconv.Atoi(strings.TrimLeft(string(begin), "REDISVALKY"))
 	if err != nil {
-		return "", errors.New("it is no dump (RDB) of a Redis")
+		return "", errors.New("it is not a Redis dump (RDB)")
 	}
 	version = strconv.Itoa(number)
 	if begin[0] == 'V' {
@@ -200,7 +200,7 @@ func checkSum(ctx context.Context, file *os.File, length int64) error {
 	}
 	// The checksum is 0 if the server has rdbchecksum no.
 	if want := binary.LittleEndian.Uint64(footer[:]); want != 0 && want != sum.Sum64() {
-		return errors.New("its checksum is wrong: it is damaged or cut off. Copy it again, or ask redis-check-rdb")
+		return errors.New("its checksum is wrong: it is damaged or cut off. Copy it again, or check it with redis-check-rdb")
 	}
 	return nil
 }

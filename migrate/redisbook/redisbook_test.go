@@ -64,12 +64,12 @@ func TestBalances(t *testing.T) {
 		"SETEX balance:ending 1000 4.00", "SAVE")
 	for rules, want := range map[string]map[string]string{
 		"balance:{account}": {
-			"a": "12.50", "b": "-3", "text": "abc", "ending": "4.00", "long": strings.Repeat("7", 65), "list": "key balance:list: it is no string",
+			"a": "12.50", "b": "-3", "text": "abc", "ending": "4.00", "long": strings.Repeat("7", 65), "list": "key balance:list: it is not a string",
 		},
 		"user:{account} quota": {"7": "40.25", "9": "key user:9, field quota: it is no hash"},
 		"all {account}":        {"d": "1.5", "e": "2.5"},
 		"balance:{account}, other:{account}, all {account}": {
-			"a": "12.50", "b": "-3", "text": "abc", "ending": "4.00", "long": strings.Repeat("7", 65), "list": "key balance:list: it is no string",
+			"a": "12.50", "b": "-3", "text": "abc", "ending": "4.00", "long": strings.Repeat("7", 65), "list": "key balance:list: it is not a string",
 			"c": "9", "d": "1.5", "e": "2.5",
 		},
 	} {
@@ -289,8 +289,8 @@ func TestDumps(t *testing.T) {
 		"a flipped bit": {func(d []byte) []byte { d[len(d)/2] ^= 4; return d }, "checksum is wrong"},
 		"cut off":       {func(d []byte) []byte { return d[:len(d)-20] }, "checksum is wrong"},
 		"a few bytes":   {func(d []byte) []byte { return d[:12] }, "cut off"},
-		"empty":         {func([]byte) []byte { return nil }, "no dump (RDB)"},
-		"a text":        {func([]byte) []byte { return []byte("id,balance\na,1.50\n") }, "no dump (RDB)"},
+		"empty":         {func([]byte) []byte { return nil }, "not a Redis dump (RDB)"},
+		"a text":        {func([]byte) []byte { return []byte("id,balance\na,1.50\n") }, "not a Redis dump (RDB)"},
 		"too new":       {func(d []byte) []byte { return unsummed(append([]byte("REDIS0015"), d[9:]...)) }, "version 15 cannot be read"},
 		"Valkey 81":     {func(d []byte) []byte { copy(d, "VALKEY081"); return unsummed(d) }, "dump of version 81 of Valkey cannot be read"},
 		"no sum":        {unsummed, ""},

@@ -128,7 +128,7 @@ func (s *Server) Explain(err error) error {
 	case strings.HasPrefix(text, "MOVED "), strings.HasPrefix(text, "ASK "):
 		return fmt.Errorf("%s: %w: a key is on another node of the cluster. Read a primary, while no slots move", s, err)
 	case strings.HasPrefix(text, "NOAUTH"):
-		return fmt.Errorf("%s: %w It wants a password: in the URL, in --password, or in REDISCLI_AUTH", s, err)
+		return fmt.Errorf("%s: %w It wants a password: give it in the URL, in --password, or in REDISCLI_AUTH", s, err)
 	}
 	return fmt.Errorf("%s: %w", s, err)
 }
@@ -172,7 +172,7 @@ func (b *Book) takeReply(r value, reply any, take func(value) error) error {
 	text, err := redis.String(reply, nil)
 	switch {
 	case err != nil && strings.HasPrefix(err.Error(), "WRONGTYPE"):
-		r.problem = "it is no string; --field names the field of a hash"
+		r.problem = "it is not a string; if it is a hash, name its field with --field"
 		if r.field != "" {
 			r.problem = "it is no hash"
 		}

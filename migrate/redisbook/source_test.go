@@ -114,7 +114,7 @@ func TestReplicaWithoutItsPrimary(t *testing.T) {
 
 func TestSentinelNamesThePrimary(t *testing.T) {
 	info := Info{"redis_mode": "sentinel", "master0": "name=mymaster,status=ok,address=db-1:6379,slaves=2,sentinels=3"}
-	if err := info.CheckSource(); err == nil || !strings.Contains(err.Error(), "that of mymaster is db-1:6379") {
+	if err := info.CheckSource(); err == nil || !strings.Contains(err.Error(), "primary of mymaster is db-1:6379") {
 		t.Error(err)
 	}
 }

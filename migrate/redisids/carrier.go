@@ -137,8 +137,8 @@ func (c *Carrier) read(ctx context.Context, conn redis.Conn, keys []string) erro
 		}
 		rules := slices.DeleteFunc(c.rulesOf(key), func(rule rule) bool { return rule.Type != kind })
 		if len(rules) == 0 && len(c.patterns) > 0 && kind != "none" {
-			c.Unread = fmt.Sprintf("--ids names the %s %.80q, but no declared script keeps its ids in such a key. Ids in it are not "+
-				"brought, so their changes can take effect twice", kind, key)
+			c.Unread = fmt.Sprintf("--ids names the %s %.80q, but no declared script keeps its ids in such a key. Those ids are not "+
+				"imported, so their changes can take effect twice", kind, key)
 		}
 		for _, rule := range rules {
 			if kind == String {

@@ -94,10 +94,10 @@ func TestIDsThatCannotBeFound(t *testing.T) {
 	for _, c := range []struct{ command, declared, patterns, says string }{
 		{"'SET', KEYS[2], ARGV[1], 'NX'", "KEYS[2]", "", "Name them with --ids"},
 		{"'SADD', KEYS[2], ARGV[2]", "KEYS[2] .. ':' .. ARGV[2]", "", "Name them with --ids"},
-		{"'SADD', KEYS[2], ARGV[2]", "ARGV[2]", "paid:*", "Declare the id"},
+		{"'SADD', KEYS[2], ARGV[2]", "ARGV[2]", "paid:*", "Use the id"},
 		{"'ZADD', 'seen', 1, ARGV[2]", "ARGV[2]", "seen", "no single key"},
 		{"'SETNX', 'done:' .. ARGV[2], 1", "ARGV[2]", "paid:*", "--ids leaves out"},
-		{"'SETNX', 'paid:' .. ARGV[2], 1 | 'SETNX', 'refunded:' .. ARGV[2], 1", "ARGV[2]", "", "would pass for a repeat of the other"},
+		{"'SETNX', 'paid:' .. ARGV[2], 1 | 'SETNX', 'refunded:' .. ARGV[2], 1", "ARGV[2]", "", "mistaken for a retry of the other"},
 	} {
 		if rules, _ := rulesFor(t, c.command, c.declared, c.patterns); len(rules.Unknown) != 1 || !strings.Contains(rules.Unknown[0], c.says) {
 			t.Errorf("%s with the id %s: %q, want %q", c.command, c.declared, rules.Unknown, c.says)

@@ -117,7 +117,8 @@ func (r *Rules) add(ctx context.Context, hash, source string, script scripts.Scr
 	}
 	if i := slices.IndexFunc(r.rules, added.sharesIDs); i >= 0 {
 		r.Unknown = append(r.Unknown, fmt.Sprintf("script %.8s keeps its ids in %s, and another one in %s, but their declarations make "+
-			"the same ids. So a call of one would pass for a repeat of the other. Declare the ids that ballast redis scripts drafts",
+			"the same ids. A call of one script would be mistaken for a retry of the other. Use the ids from the drafts of ballast "+
+			"redis scripts",
 			hash, marker.Place, r.rules[i].Place))
 	}
 	r.rules = append(r.rules, added)

@@ -164,13 +164,14 @@ func (m *mover) difference(p pair) Difference {
 			d.Detail = "--exclude or the rules leave its key out"
 		}
 	case m.phase.copiesFromRedis() && !fitsOneOperation(posted, theirs.Units):
-		return m.describe(p, Refused, "it differs by more than one operation moves")
+		return m.describe(p, Refused, "it differs by more than one operation can move")
 	case !m.phase.copiesFromRedis() && theirs.Key == "" && posted != 0:
 		return m.describe(p, Refused, "no rule has a key for it")
 	case m.phase == Switched && !theirs.Exists && agreed != 0:
 		d = m.describe(p, Written, "its key is gone; it had "+m.format(agreed)+" at the switch")
 	case unknown && m.NoFence && (theirs.Exists || agreed != 0):
-		d = m.describe(p, Written, "perhaps only by the mover, which was interrupted; it had "+m.format(agreed)+" at the switch")
+		d = m.describe(p, Written, "it may have been changed only by the mover, which was "+
+			"interrupted; it had "+m.format(agreed)+" at the switch")
 	case m.phase.copiesFromRedis(), !theirs.Exists, unknown:
 	case returned && theirs.Units != left:
 		d = m.describe(p, Written, "the mover had left "+m.format(left)+" there")

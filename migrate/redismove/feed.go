@@ -90,8 +90,8 @@ func (f *feed) follow(ctx context.Context, c *client.Client, skipExpired bool) e
 		case !isStatus || !errors.Is(err, client.ErrExpired):
 			return fmt.Errorf("read the feed after the position in %s: %w", f.path, err)
 		case !skipExpired:
-			return fmt.Errorf("entries before %d have expired, so charges among them could be overwritten unseen. "+
-				"If ledger %s had none, give --accept %s", status.OldestSequence, f.notes.Ledger, riskHistory)
+			return fmt.Errorf("entries before %d have expired, so charges among them could be overwritten unnoticed. If ledger %s had "+
+				"no such charges, give --accept %s", status.OldestSequence, f.notes.Ledger, riskHistory)
 		}
 		from = client.Position{Sequence: status.OldestSequence - 1}
 	}
@@ -266,7 +266,7 @@ func load(path string, notes any) error {
 		err = json.Unmarshal(data, notes)
 	}
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		return fmt.Errorf("%s cannot be read. Remove it, and the mover makes it again: %w", path, err)
+		return fmt.Errorf("%s cannot be read. Remove it, and the mover will create it again: %w", path, err)
 	}
 	return nil
 }

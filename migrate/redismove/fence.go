@@ -44,7 +44,7 @@ func (s *servers) checkFenceable(n *node) error {
 	case n.config[lagSetting] == "0":
 		return fmt.Errorf("%s has %s 0, so it cannot be made to refuse writes. Set it to 10, %s", address, lagSetting, otherwise)
 	case n.minReplicas() >= fenceUnit && !s.isFenced(n):
-		return fmt.Errorf("%s refuses writes for the move of another ledger. Go back with that, %s", address, otherwise)
+		return fmt.Errorf("%s refuses writes for the move of another ledger. Reverse that move first, %s", address, otherwise)
 	}
 	return nil
 }

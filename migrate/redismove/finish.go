@@ -49,7 +49,7 @@ func (m *mover) cleanUp(ctx context.Context) error {
 	var failed error
 	for _, n := range where(s.all, func(n *node) bool { return n.proven }) {
 		if n.err != nil && !m.NoFence {
-			m.caution("%s does not answer. If it comes back with a %s above a million, set that to its last three digits",
+			m.caution("%s does not answer. If it comes back with a %s above a million, change that setting to its last three digits",
 				n.server.Address(), fenceSetting)
 		}
 		if n.err == nil && s.isFenced(n) {

@@ -152,7 +152,7 @@ func (m *mover) markersFor(entries []*ballastv1.Entry) (writes []write) {
 // lackingRules says why the mover does not know where Redis has all its ids.
 func (m *mover) lackingRules() []string {
 	if len(m.IDs.Prefixes())+len(m.IDs.Unknown) == 0 && m.feed.hasIDs() {
-		return []string{"ids were brought to this ledger before, but this mover runs without --scripts and --ids. Start it with them"}
+		return []string{"ids were brought to this ledger before, but this mover runs without --scripts and --ids. Start it with both flags"}
 	}
 	return slices.Clone(m.IDs.Unknown)
 }

@@ -49,7 +49,7 @@ func (p Phase) copiesFromRedis() bool { return p == Following || p == Rehearsing
 
 func (p Phase) ballastServes() bool { return p == Switched || p == Returning || p == Finished }
 
-var errTakenOver = fatalf("another mover, or an operator, has changed the ledger's standby account. This mover ends")
+var errTakenOver = fatalf("another mover, or an operator, has changed the ledger's standby account, so this mover stops")
 
 // takeOver reads the phase and records it again. After that, nothing that an earlier mover has sent
 // can change it. So if it is not "go", it is safe to let Redis serve.
@@ -98,8 +98,8 @@ func (m *mover) begin(ctx context.Context) error {
 	case m.board.status().Balances == 0:
 		return fatalf("no key of %s has a balance. Check the pattern and the database", m.Book.Server)
 	case used > 0 && !slices.Contains(m.Accept, riskUsed):
-		return fatalf("money has moved on %s of ledger %s, and the move would stop that until the switch. "+
-			"Use a ledger of its own, or give --accept %s", render.Count(used, "account", "accounts"), m.Ledger, riskUsed)
+		return fatalf("money has moved on %s of ledger %s, and the move would block the ledger until the switch. Use a separate ledger "+
+			"for the move, or give --accept %s", render.Count(used, "account", "accounts"), m.Ledger, riskUsed)
 	}
 	if m.version == 0 {
 		open := client.NewCreateAccount(limits.StandbyAccount(m.Ledger), m.Ledger, client.Limits{}, asCopy)

@@ -19,10 +19,12 @@ func (m *mover) warn(ctx context.Context) error {
 	obstacles, cautions, err := m.risks(ctx, nil)
 	warnings := slices.Concat(m.Book.Warnings(), obstacles, cautions)
 	if shared := m.Book.SharedKeys(); len(shared) > 0 {
-		warnings = append(warnings, fmt.Sprintf("each change of the hash %q compares all its fields, so the switch grows with it", shared[0]))
+		warnings = append(warnings, fmt.Sprintf("each change of the hash %q makes the mover compare all its fields, so the switch takes "+
+			"longer as the hash grows", shared[0]))
 	}
 	if m.carrier.Large != "" {
-		warnings = append(warnings, fmt.Sprintf("each new id in %q makes the mover read all of them, so the switch grows with it",
+		warnings = append(warnings, fmt.Sprintf("each new id in %q makes the mover read all the ids there, so the switch takes longer "+
+			"as they pile up",
 			m.carrier.Large))
 	}
 	m.board.setWarnings(warnings)
@@ -78,7 +80,7 @@ func (m *mover) risks(ctx context.Context, accepted []string) (obstacles, cautio
 			"after the switch. To bring the ids, start the mover with --scripts or --ids", other))
 	}
 	if other != "" && !m.NoFence {
-		risk(riskOtherKeys, "the switch makes Redis refuse all writes, also to %s. If programs need that, start the mover with "+
+		risk(riskOtherKeys, "the switch makes Redis refuse all writes, also to %s. If programs must write there, start the mover with "+
 			"--no-fence. Otherwise", other)
 	}
 	return obstacles, cautions, err
@@ -103,7 +105,8 @@ func (m *mover) fenceRisks(ctx context.Context, risk func(name, format string, a
 		risk(riskReplicas, "a server does not answer, and would take writes as a primary (%v). If it is gone for good", n.err)
 	}
 	if strings.HasPrefix(s.primary.info["redis_version"], "6.") {
-		risk(riskScripts, "Redis 6 cannot refuse the writes of Lua scripts. If none changes balances, or if you have stopped them")
+		risk(riskScripts, "Redis 6 cannot refuse the writes of Lua scripts. If no script changes balances, or if you have stopped "+
+			"those scripts")
 	}
 	return found, unsaved
 }

@@ -187,7 +187,7 @@ func (s *servers) choosePrimary(run string) error {
 	case len(found) == 0:
 		return errors.New("all servers are replicas")
 	case run != "" && found[0].identity() != run:
-		return fmt.Errorf("the primary at %s is another process than before, or has swapped databases", found[0].server.Address())
+		return fmt.Errorf("the primary at %s is a different process than before, or has swapped databases", found[0].server.Address())
 	}
 	s.primary = found[0]
 	s.notes.Primary = s.primary.server.Address()
@@ -204,9 +204,9 @@ func (s *servers) checkMarker(marker int64) error {
 	switch {
 	case s.trusted:
 	case marker == 0:
-		return fatalf("this Redis has come back empty, or is another one: it lacks the key %s. %s", s.markerKey, advice)
+		return fatalf("this Redis has come back empty, or is a different server: it lacks the key %s. %s", s.markerKey, advice)
 	case marker < s.notes.Marker-markerSlack:
-		return fatalf("this Redis has come back with old data: %s is %d, and was %d. %s", s.markerKey, marker, s.notes.Marker, advice)
+		return fatalf("this Redis has come back with old data: %s is %d, but was %d. %s", s.markerKey, marker, s.notes.Marker, advice)
 	}
 	return nil
 }

@@ -94,7 +94,8 @@ func (m *mover) step(ctx context.Context, r *request) error {
 func (m *mover) accept(ctx context.Context, code string) error {
 	seen := m.board.takeShown(code)
 	if len(seen) == 0 {
-		return refusef("the code %q is not that of a recent list. Check the differences again: ballast redis move status", code)
+		return refusef("the code %q does not match a recent list of differences. Check the differences again: ballast "+
+			"redis move status", code)
 	}
 	if err := m.takeBack(ctx, seen); err != nil {
 		return err
@@ -222,8 +223,8 @@ func (m *mover) serveFromRedis(ctx context.Context) error {
 func (m *mover) goBack(ctx context.Context, r *request) error {
 	checkTerms := func(context.Context) error {
 		if m.board.status().WithTerms > 0 && !slices.Contains(r.Accept, riskTerms) {
-			return refusef("these accounts have terms that Redis cannot hold: held and granted money would be plain balance there. "+
-				"End them first, or give --accept %s", riskTerms)
+			return refusef("these accounts have terms that Redis cannot hold: held and granted money would be plain balance there. End "+
+				"those terms first, or give --accept %s", riskTerms)
 		}
 		return nil
 	}

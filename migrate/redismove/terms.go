@@ -97,7 +97,7 @@ func (m *mover) checkRehearsal(ctx context.Context, accepted []string) error {
 	if err != nil || len(left) == 0 {
 		return err
 	}
-	return refusef("a rehearsal has left terms on %s, such as %s. End them in another rehearsal, or keep them with --accept %s",
+	return refusef("a rehearsal has left terms on %s, such as %s. End those terms in another rehearsal, or keep them with --accept %s",
 		render.Count(len(left), "account", "accounts"), strings.Join(left[:min(len(left), loggedDifferences)], ", "), riskRehearsal)
 }
 

@@ -131,7 +131,7 @@ func (t *tracker) receive(book *redisbook.Book) error {
 		t.pongs <- struct{}{}
 		return nil
 	default:
-		return errors.New("the server sent an answer that was not asked for")
+		return errors.New("the server sent an unexpected reply")
 	}
 	changed, err := redis.Strings(message[len(message)-1], nil)
 	if errors.Is(err, redis.ErrNil) {

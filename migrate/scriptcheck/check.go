@@ -330,7 +330,8 @@ func (c *checker) checkOtherPlaces() {
 		difference := Difference{
 			In: Balances, Call: c.describeCall(c.probe), Given: c.describeState(c.probe),
 			Script: c.describeOutcome(c.probe, c.baseline), Ballast: "does not change " + describePlace(p),
-			Advice: "If it is a balance that is paid, declare a transfer. If it is no balance, add: ignore = [" + quote(p.String()) + "]",
+			Advice: "If it is a balance that receives the money, declare a transfer. If it is not a balance, " +
+				"add: ignore = [" + quote(p.String()) + "]",
 		}
 		if !p.total {
 			difference.Given, difference.Script = "some of its keys", "changes "+describePlace(p)

@@ -71,7 +71,7 @@ func (d *drafter) draft(ctx context.Context) {
 		d.verify(ctx)
 		return
 	default:
-		d.doubt("This is no single debit, credit or transfer. With the keys %s and the arguments %s, the script %s.",
+		d.doubt("This is not a single debit, credit or transfer. With the keys %s and the arguments %s, the script %s.",
 			d.probe.Keys, d.probe.Args, d.describeChanges(d.probe, d.baseline))
 	}
 	d.script = scripts.Script{Source: d.source}
@@ -245,7 +245,7 @@ func (d *drafter) draftID(ctx context.Context) {
 	lifetime := d.lifetime(marker)
 	if lifetime > 0 {
 		d.notes = append(d.notes, "The script forgets an id after some time, and Ballast does not. If "+describePlace(markers[0])+
-			" is a lock or a cooldown, it is no id.")
+			" is a lock or a cooldown, it is not an id.")
 	}
 	if numberIn(first.after[marker]) == d.amount() && d.script.Do != scripts.Credit && len(d.script.Amount.Inputs()) > 0 {
 		d.doubt("The script stores the amount in %s. If another script can give it back, the action is \"hold\".", describePlace(markers[0]))

@@ -40,8 +40,8 @@ func FindMarker(ctx context.Context, source string, declared scripts.Script) (Ma
 		found = found[i : i+1]
 	}
 	if len(found) != 1 {
-		return Marker{}, fmt.Errorf("it has no single key, field or member of a set that is named by just the inputs of its id, %s. "+
-			"Declare the id that ballast redis scripts drafts", declared.ID)
+		return Marker{}, fmt.Errorf("it has no single key, field or set member whose name is made only of the inputs of its id, %s. Use "+
+			"the id from the draft of ballast redis scripts", declared.ID)
 	}
 	p := found[0]
 	m := Marker{Place: p.Place, Type: map[cellKind]string{stringCell: "string", hashCell: "hash", setCell: "set"}[p.kind]}

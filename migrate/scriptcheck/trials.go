@@ -148,7 +148,7 @@ func (c *checker) freeInputs() []scripts.Term {
 // tryRepeats sends a call twice. Then it does so again for each other input, with a new value of
 // that input in the second call. This shows whether the id is what the script recognises a call by.
 func (c *checker) tryRepeats(ctx context.Context, call scripts.Call, balance float64) {
-	const advice = "The id must be what the script recognises a repeated call by."
+	const advice = "The id must be the value that the script uses to recognise a repeated call."
 	seconds := []trial{{call: call, after: "the same call", advice: advice}}
 	for _, input := range c.otherInputs() {
 		seconds = append(seconds, trial{call: c.renewed(call, input), after: "a call with another " + input.String(), advice: advice})

@@ -200,7 +200,7 @@ func (c *content) findEncoding(first []byte, all *byteStats, wanted string) erro
 			c.encoding = unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
 		}
 	case zeros > 0:
-		return errors.New("is not text: it has bytes of value 0")
+		return errors.New("is not text: it contains null bytes")
 	case !all.invalid && len(all.cut) == 0:
 		c.name = "UTF-8"
 	case all.characters > all.strays:

@@ -82,7 +82,7 @@ func openPipe(ctx context.Context, name string) (*os.File, error) {
 func spool(ctx context.Context, name string, in io.Reader) (*os.File, error) {
 	file, err := os.CreateTemp("", "ballast-input-*")
 	if err != nil {
-		return nil, fmt.Errorf("keep %s on disk while it is read: %w (TMPDIR names another folder)", name, err)
+		return nil, fmt.Errorf("keep %s on disk while it is read: %w (set TMPDIR to use another folder)", name, err)
 	}
 	if err := os.Remove(file.Name()); err != nil {
 		return nil, errors.Join(err, file.Close())
@@ -91,7 +91,7 @@ func spool(ctx context.Context, name string, in io.Reader) (*os.File, error) {
 	go func() { // ends with the input, or after an interrupt with the process
 		n, err := io.Copy(file, io.LimitReader(in, maxSpool+1))
 		if err == nil && n > maxSpool {
-			err = fmt.Errorf("%s has more than %d GiB; give it as a file", name, maxSpool>>30)
+			err = fmt.Errorf("%s is larger than %d GiB; give it as a file", name, maxSpool>>30)
 		}
 		copied <- err
 	}()

@@ -89,7 +89,7 @@ func (w *workbook) convert(ctx context.Context, file io.Reader, archive *zip.Rea
 	defer types.Close()
 	out, err := os.CreateTemp("", "ballast-input-*")
 	if err != nil {
-		return nil, fmt.Errorf("keep the sheet on disk while it is read: %w (TMPDIR names another folder)", err)
+		return nil, fmt.Errorf("keep the sheet on disk while it is read: %w (set TMPDIR to use another folder)", err)
 	}
 	if err := errors.Join(os.Remove(out.Name()), w.writeSheet(ctx, rows, types, csv.NewWriter(out))); err != nil {
 		return nil, errors.Join(err, out.Close())

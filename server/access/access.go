@@ -68,7 +68,7 @@ func (t Table) Check(method string, caller tlsauth.Identity, refused error) erro
 	case !ok:
 		return refusal(codes.Unimplemented, fmt.Sprintf("this version has no call %.200s", method))
 	case !rule.Allows(caller.Role):
-		whose := fmt.Sprintf("this certificate is that of %s: use another certificate", caller)
+		whose := fmt.Sprintf("this certificate belongs to %s: use another certificate", caller)
 		if name, isToken := strings.CutPrefix(caller.Name, TokenName); isToken {
 			whose = fmt.Sprintf("the token %s has the role %s: use another token", name, caller.Role)
 		}

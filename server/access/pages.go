@@ -45,7 +45,7 @@ func (g *Guard) CheckPage(path, from string, caller tlsauth.Identity, refused er
 		if rule.Allows(caller.Role) {
 			return nil
 		}
-		err := fmt.Errorf("%s needs the role %s, and this certificate is that of %s: use another certificate", page, rule.Least, caller)
+		err := fmt.Errorf("%s needs the role %s, and this certificate belongs to %s: use another certificate", page, rule.Least, caller)
 		g.say("a page was refused", fmt.Sprint(caller), from, err.Error())
 		return err
 	}

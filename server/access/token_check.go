@@ -40,7 +40,8 @@ func (tc *TokenCheck) Bearer(secret string) (Bearer, error) {
 	if why := tc.Uninformed(); why != "" {
 		return Bearer{}, outcome.WithLeader(
 			outcome.Retryable("this member %s and cannot check whether the token is still valid: ask another one",
-				why), tc.Leader)
+				why), tc.Leader,
+		)
 	}
 	t, known := tc.Token(sha256.Sum256([]byte(secret)))
 	used := tc.Watch.Recorder(&t, tc.Clock())
@@ -48,8 +49,8 @@ func (tc *TokenCheck) Bearer(secret string) (Bearer, error) {
 	case !known:
 		return Bearer{}, errors.New("unknown token: it was revoked or belongs to another cluster (ballast token list)")
 	case t.Cluster != tc.Cluster:
-		return Bearer{}, fmt.Errorf("the token %s is older than this cluster, which was restored from a backup: "+
-			"an operator must confirm it (ballast token confirm %s)", t.Name, t.Name)
+		return Bearer{}, fmt.Errorf("the token %s was created before this cluster was restored from a backup: an operator must confirm "+
+			"it (ballast token confirm %s)", t.Name, t.Name)
 	case t.Replaced && !tc.Clock().Before(ends):
 		return Bearer{Used: used}, fmt.Errorf("the token %s was renewed, and this old secret expired on %s: use the new one",
 			t.Name, ends.UTC().Format(time.RFC3339))

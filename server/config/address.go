@@ -31,11 +31,11 @@ func checkHost(v string, tls bool) error {
 	case IsLoopback(host):
 		return nil
 	case !tls:
-		return fmt.Errorf("without TLS only loopback addresses are served (127.0.0.1, ::1, localhost), found host %q: "+
-			"money must not travel in the clear; give tls_ca, tls_certificate and tls_key (ballast certs makes them)", host)
+		return fmt.Errorf("without TLS only loopback addresses are served (127.0.0.1, ::1, localhost), found host %q. To use this host, "+
+			"give tls_ca, tls_certificate and tls_key (ballast certs makes them)", host)
 	case isEverywhere(host):
-		return fmt.Errorf("expected the host at which others reach this member, found %q: they get this address from it; "+
-			"to listen on all interfaces, also give advertise_host", host)
+		return fmt.Errorf("expected the host at which others reach this member, found %q. To listen on all interfaces, also give "+
+			"advertise_host", host)
 	}
 	return nil
 }

@@ -62,7 +62,8 @@ func checkForming(c *Config) (problems []string) {
 		return problems
 	}
 	if !slices.Contains(c.Peers, c.MemberAddress) {
-		problems = append(problems, fmt.Sprintf("peers = %q lacks this member's own address, %s: list all members, as they name themselves",
+		problems = append(problems, fmt.Sprintf("peers = %q lacks this member's own address, %s: list every member with the address "+
+			"from its own configuration",
 			strings.Join(c.Peers, ","), c.MemberAddress))
 	}
 	for _, peer := range c.Peers {

@@ -38,12 +38,12 @@ func (k Key) optional() bool { return k.set(&Config{}, "") == nil }
 func Keys() []Key {
 	return append([]Key{
 		{"data_dir", "", "data directory, made by ballastd init", text(func(c *Config) *string { return &c.DataDir })},
-		{"client_address", "127.0.0.1:7401", "host:port that answers clients", address(func(c *Config) *string { return &c.ClientAddress })},
+		{"client_address", "127.0.0.1:7401", "host:port for clients", address(func(c *Config) *string { return &c.ClientAddress })},
 		{
-			"member_address", "127.0.0.1:7411", "host:port that answers other members", address(func(c *Config) *string { return &c.MemberAddress }),
+			"member_address", "127.0.0.1:7411", "host:port for other members", address(func(c *Config) *string { return &c.MemberAddress }),
 		},
 		{
-			"operator_address", "127.0.0.1:7421", "host:port that answers operators", address(func(c *Config) *string { return &c.OperatorAddress }),
+			"operator_address", "127.0.0.1:7421", "host:port for operators", address(func(c *Config) *string { return &c.OperatorAddress }),
 		},
 		{"advertise_host", "", "host at which others reach this member; none: as in each address", optional(setAdvertiseHost)},
 		{"listen_host", "", "host to listen on, such as 0.0.0.0 for all interfaces; none: as in each address", optional(setListenHost)},
@@ -51,21 +51,22 @@ func Keys() []Key {
 			"listen_without_tls", "loopback", "where a member without TLS may listen: loopback, or anywhere for ballast dev in a container",
 			oneOf(func(c *Config) *string { return &c.ListenWithoutTLS }, "loopback", "anywhere"),
 		},
-		{"peers", "", "member addresses of all members, with commas; with them, a member without data joins or forms", optional(setPeers)},
+		{"peers", "", "member addresses of all members, separated by commas; a member without data uses them to join or " +
+			"form the cluster", optional(setPeers)},
 		{"cluster_id", "", "UUID of the cluster, for peers; none: as in the certificate", optional(setClusterID)},
 		{"name", "", "this member's name, for peers; none: as in the certificate", optional(setName)},
 		{"permit", "", "file:/PATH, configmap:NAME or operator: allows forming the cluster once; none: never formed", optional(setPermit)},
 		{
-			"http_address", "", "host:port that answers HTTP with JSON; none: HTTP is not answered",
+			"http_address", "", "host:port for HTTP with JSON; none: HTTP is off",
 			optional(address(func(c *Config) *string { return &c.HTTPAddress })),
 		},
 		{
-			"redis_address", "", "host:port that answers the Redis protocol; none: it is not answered",
+			"redis_address", "", "host:port for the Redis protocol; none: the protocol is off",
 			optional(address(func(c *Config) *string { return &c.RedisAddress })),
 		},
 		{"redis_keys", "{account}", "keys that name accounts, such as balance:{account}, with commas between them", redisKeys},
 		{
-			"redis_plain_writes", "refuse", "changes by Redis clients that need no id: refuse (none), credits or all",
+			"redis_plain_writes", "refuse", "which changes Redis clients may send without an id: refuse (none), credits or all",
 			oneOf(func(c *Config) *string {
 				return &c.RedisPlainWrites
 			}, "refuse", "credits", "all"),
@@ -76,7 +77,7 @@ func Keys() []Key {
 			}),
 		},
 		{
-			"redis_ttl", "", "answer to TTL by Redis clients, 1s to 87600h, for programs that change only what has an end; none: -1",
+			"redis_ttl", "", "answer to TTL by Redis clients, 1s to 87600h, for programs that change only keys with an expiry; none: -1",
 			optional(duration(func(c *Config) *time.Duration { return &c.RedisTTL }, time.Second, 10*365*24*time.Hour)),
 		},
 		{
@@ -85,7 +86,7 @@ func Keys() []Key {
 		},
 		{"redis_scripts", "", "TOML file that declares what the scripts of Redis clients do; none: all are refused", redisScripts},
 		{
-			"tls_ca", "", "PEM file of the certificates that are believed; with it, tls_certificate and tls_key, TLS is spoken",
+			"tls_ca", "", "PEM file of the trusted certificate authorities; TLS needs tls_ca, tls_certificate and tls_key",
 			path(func(c *Config) *string {
 				return &c.TLSCA
 			}),
@@ -99,13 +100,13 @@ func Keys() []Key {
 		},
 		{"log_format", "json", "json or text", oneOf(func(c *Config) *string { return &c.LogFormat }, "json", "text")},
 		{
-			"log_store", "wal", "kind of raft log: boltdb or wal; that of a member's first start stays, or is converted",
+			"log_store", "wal", "kind of raft log: boltdb or wal; a member keeps the kind of its first start, unless you convert the log",
 			oneOf(func(c *Config) *string {
 				return &c.LogStore
 			}, "boltdb", "wal"),
 		},
 		{
-			"log_write_limit", "10s", "how long one write of the raft log may take before this member ends, 1s to 10m",
+			"log_write_limit", "10s", "how long one write of the raft log may take before this member exits, 1s to 10m",
 			duration(func(c *Config) *time.Duration {
 				return &c.LogWriteLimit
 			}, time.Second, 10*time.Minute),
@@ -133,7 +134,7 @@ func Keys() []Key {
 			}),
 		},
 		{
-			"shutdown_timeout", "10s", "bound of an orderly stop, 100ms to 10m", duration(func(c *Config) *time.Duration {
+			"shutdown_timeout", "10s", "time limit for a graceful shutdown, 100ms to 10m", duration(func(c *Config) *time.Duration {
 				return &c.ShutdownTimeout
 			}, 100*time.Millisecond, 10*time.Minute),
 		},

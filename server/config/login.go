@@ -32,8 +32,10 @@ func loginKeys() []Key {
 		{"oidc_client_id", "", "the console's client id at that provider", path(func(c *Config) *string { return &c.Login.ClientID })},
 		{"oidc_client_secret_file", "", "file with the client's secret; none: it is a public client", optional(setSecretFile)},
 		{"oidc_ca", "", "PEM file of the certificate authorities of the provider; none: those of the system", optional(setLoginAuthorities)},
-		{"oidc_reader_groups", "", "groups that may look, with commas", list(func(c *Config) *[]string { return &c.Login.ReaderGroups })},
-		{"oidc_writer_groups", "", "groups that may also act, with commas", list(func(c *Config) *[]string { return &c.Login.WriterGroups })},
+		{"oidc_reader_groups", "", "groups that may read in the console, " +
+			"separated by commas", list(func(c *Config) *[]string { return &c.Login.ReaderGroups })},
+		{"oidc_writer_groups", "", "groups that may also make changes in the console, " +
+			"separated by commas", list(func(c *Config) *[]string { return &c.Login.WriterGroups })},
 		{"oidc_groups_claim", "groups", "claim with a person's groups", text(func(c *Config) *string { return &c.Login.GroupsClaim })},
 		{"oidc_name_claim", "email", "claim with the name that entries record", text(func(c *Config) *string { return &c.Login.NameClaim })},
 		{

@@ -151,7 +151,7 @@ func TestWithTLSCallersNeedARole(t *testing.T) {
 		{tlsauth.Reader, "/metrics", 200, "a_metric"},
 		{tlsauth.Reader, "/readyz", 200, "ready"},
 		{tlsauth.Member, "/livez", 200, "live"},
-		{tlsauth.Writer, "/debug/pprof/", 403, "/debug/pprof/ needs the role operator, and this certificate is that of writer x"},
+		{tlsauth.Writer, "/debug/pprof/", 403, "/debug/pprof/ needs the role operator, and this certificate belongs to writer x"},
 		{tlsauth.Operator, "/debug/pprof/goroutine?debug=1", 200, "goroutine profile"},
 		{tlsauth.NoRole, "/metrics", 401, "no certificate was shown"},
 		{tlsauth.NoRole, "/readyz", 200, "ready"},

@@ -138,8 +138,8 @@ func (m *Service) resolveCodesOf(ctx context.Context, i int, op *ballastv1.Opera
 				return notSearched(ctx, err)
 			}
 			if !found {
-				return outcome.Invalid("%s: %q cannot be looked up, because the account, hold, grant, top-up or entry that the operation is "+
-					"about does not exist: create that first, or in the same group", field, *name)
+				return outcome.Invalid("%s: %q cannot be looked up, because the account, hold, grant, top-up or entry that the "+
+					"operation refers to does not exist: create it first, or in the same group", field, *name)
 			}
 			ledgerName = ledgerOfEntry(m.cfg.Store, &e)
 		}

@@ -54,7 +54,7 @@ func numberedPage(size uint32, token string, most uint64) (limit int, from uint6
 	}
 	from, err := strconv.ParseUint(token, 36, 64)
 	if err != nil || from > most {
-		return 0, 0, outcome.Invalid("page_token: want next_page_token of the page before, found %q", outcome.Clip(token))
+		return 0, 0, outcome.Invalid("page_token: want the next_page_token of the previous page, found %q", outcome.Clip(token))
 	}
 	return limit, from, nil
 }

@@ -318,7 +318,7 @@ func (b *Books) finish(ctx context.Context, what string, index, rows uint64, err
 }
 
 // errIdle ends an export whose caller does not read.
-var errIdle = errors.New("the caller has not read for too long")
+var errIdle = errors.New("the caller has stopped reading for too long")
 
 // failure returns why an export ended early.
 func (b *Books) failure(ctx context.Context, err error) *outcome.Failure {

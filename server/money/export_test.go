@@ -219,7 +219,7 @@ func TestExportsTakeTurns(t *testing.T) {
 	for err = nil; err == nil; {
 		_, err = idle.Recv()
 	}
-	servertest.WantFailure(t, err, codes.Unavailable, "the caller has not read for too long")
+	servertest.WantFailure(t, err, codes.Unavailable, "the caller has stopped reading for too long")
 }
 
 // TestExportEndsWhenTooMuchChanges: it ends when more than the limit would have to be kept.

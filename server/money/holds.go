@@ -40,7 +40,7 @@ func (m *Service) ListHolds(ctx context.Context, r *ballastv1.ListHoldsRequest) 
 	}
 	from, ok := holdCursor(r.GetPageToken())
 	if !ok {
-		return nil, outcome.Invalid("page_token: want next_page_token of the page before, found %q", outcome.Clip(r.GetPageToken()))
+		return nil, outcome.Invalid("page_token: want the next_page_token of the previous page, found %q", outcome.Clip(r.GetPageToken()))
 	}
 	response, known := &ballastv1.ListHoldsResponse{}, false
 	var err error

@@ -37,7 +37,7 @@ func LimitUnsent(bytes int64) grpc.ServerOption {
 		}
 		release, ok := unsent.TryTake(access.Caller(ctx), int64(size))
 		if !ok {
-			return nil, busy("too many large answers wait for their callers: read those that you have asked for, then try again")
+			return nil, busy("too many large answers are waiting to be read: finish reading the answers that you asked for, then try again")
 		}
 		data, err := proto.MarshalOptions{UseCachedSize: true}.MarshalAppend(make([]byte, 0, size), m)
 		if err != nil {

@@ -53,5 +53,5 @@ func (m *Service) joined() *outcome.Failure {
 	if m.cfg.Joined == nil || m.cfg.Joined() {
 		return nil
 	}
-	return outcome.Retryable("this member has not got the cluster's state yet: ask another one")
+	return outcome.Retryable("this member does not have the cluster's state yet: ask another one")
 }

@@ -86,7 +86,7 @@ func accountQuery(r *ballastv1.ListAccountsRequest) (ledger.AccountQuery, *outco
 			format.MaxLedgerLen, outcome.Clip(r.GetLedger()))
 	}
 	if query.HasBelow, query.Below = r.Below != nil, r.GetBelow(); query.HasBelow && query.Ledger == "" {
-		return query, outcome.Invalid("ledger: it is missing: below is an amount of one ledger")
+		return query, outcome.Invalid("ledger: it is missing: the filter below works only within one ledger")
 	}
 	var failure *outcome.Failure
 	if query.Limit, failure = pageSize(r.GetPageSize()); failure != nil {
@@ -94,7 +94,7 @@ func accountQuery(r *ballastv1.ListAccountsRequest) (ledger.AccountQuery, *outco
 	}
 	var ok bool
 	if query.After, ok = afterPage(r.GetPageToken()); !ok {
-		return query, outcome.Invalid("page_token: want next_page_token of the page before, found %q", outcome.Clip(r.GetPageToken()))
+		return query, outcome.Invalid("page_token: want the next_page_token of the previous page, found %q", outcome.Clip(r.GetPageToken()))
 	}
 	return query, nil
 }
@@ -193,7 +193,8 @@ func (m *Service) awaitWritten(ctx context.Context, at int64) error {
 	ctx, cancel := m.withTimeout(ctx, 0)
 	defer cancel()
 	if m.cfg.Store.AwaitWritten(ctx, at) != nil {
-		return outcome.Retryable("many grants have just ended, and the system accounts lack their entries so far: try again in a few seconds")
+		return outcome.Retryable("many grants have just ended, and their entries are not in the system accounts yet: try again in " +
+			"a few seconds")
 	}
 	return nil
 }

@@ -277,7 +277,7 @@ func sendTotals[T any](d *delivery[T], report *sums.Report, pieces func(*sums.To
 	}
 	for _, piece := range pieces(&totals, accounts) {
 		if proto.Size(any(piece).(proto.Message)) > maxAnswerBytes {
-			return outcome.Invalid("by_day: one day has so many codes that it takes more than %d bytes: leave it out", maxAnswerBytes)
+			return outcome.Invalid("by_day: one day has so many codes that it takes more than %d bytes: leave out by_day", maxAnswerBytes)
 		}
 		if err := d.send(piece, 0); err != nil {
 			return err

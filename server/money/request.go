@@ -105,7 +105,7 @@ func encodeRequest(operations []*ballastv1.Operation, a *admission) ([]byte, *ou
 		}
 		encoded = a.append(encoded, op)
 		if len(encoded) > maxRequestBytes {
-			return nil, outcome.Invalid("operations: want at most %d bytes encoded, found more from operation %d on: split the request",
+			return nil, outcome.Invalid("operations: want at most %d bytes when encoded, but operation %d exceeds that: split the request",
 				maxRequestBytes, i)
 		}
 	}
@@ -222,7 +222,8 @@ func invalidOperation(i int, p *ballastv1.Operation, err error) *outcome.Failure
 func found(m protoreflect.Message, name string) string {
 	if fd := m.Descriptor().Fields().ByName(protoreflect.Name(name)); fd != nil {
 		if text := m.Get(fd).String(); fd.Kind() == protoreflect.StringKind && len(text) > format.MaxIDLen {
-			return fmt.Sprintf(", found %d bytes (%q): send a hash of it, SHA-256 takes 64 as hexadecimal digits", len(text), outcome.Clip(text))
+			return fmt.Sprintf(", found %d bytes (%q): send a hash of it, such as SHA-256 with its 64 "+
+				"hexadecimal digits", len(text), outcome.Clip(text))
 		}
 		if fd.Kind() == protoreflect.StringKind {
 			return fmt.Sprintf(", found %q", outcome.Clip(m.Get(fd).String()))

@@ -21,7 +21,7 @@ func (s *Reports) ListSpenders(ctx context.Context, r *ballastv1.ListSpendersReq
 	var page, next sums.Page
 	if token := r.GetPageToken(); token != "" {
 		if _, err := fmt.Sscanf(token, spendersToken, &page.Newest, &page.Skip); err != nil || page.Newest == 0 || page.Skip <= 0 {
-			return nil, outcome.Invalid("page_token: want next_page_token of the page before, found %q", outcome.Clip(token))
+			return nil, outcome.Invalid("page_token: want the next_page_token of the previous page, found %q", outcome.Clip(token))
 		}
 	}
 	var head sums.Head

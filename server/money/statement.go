@@ -187,7 +187,7 @@ func journalFailure(ctx context.Context, err error) *outcome.Failure {
 	var missing *journal.MissingError
 	if errors.As(err, &missing) {
 		return outcome.Retryable("this member does not have the journal that far back yet: entries %d to %d of the journal are on their "+
-			"way to it; try again, or ask another member (a stale read is answered by any)", missing.Hole.After.Sequence+
+			"way to it; try again, or ask another member (any member answers a stale read)", missing.Hole.After.Sequence+
 			1, missing.Hole.Until.Sequence)
 	}
 	if errors.Is(err, fsm.ErrMissing) {

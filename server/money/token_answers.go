@@ -80,8 +80,8 @@ func (c *ledgerCheck) answer(answer any) error {
 		a.Refusals = slices.DeleteFunc(a.Refusals, mayBeForeign)
 	case *ballastv1.GetOperationResponse:
 		if a.GetKnown() && !c.ownsOutcome(a) {
-			return c.deny("this id was used in another ledger, or was refused without an account that shows its ledger; " +
-				"if the operation is yours, send it again to get its answer")
+			return c.deny("this id was used in another ledger, or it was refused and its ledger is unknown. If the operation is yours, " +
+				"send it again to get its answer")
 		}
 		return nil
 	}
@@ -89,7 +89,7 @@ func (c *ledgerCheck) answer(answer any) error {
 	if isProto && (isOfGRPC(m) || c.ownsAnswer(m.ProtoReflect())) {
 		return nil
 	}
-	return c.deny("the answer is not known to belong to your ledgers")
+	return c.deny("the answer may belong to a ledger that this token cannot use")
 }
 
 func (c *ledgerCheck) ownsAnswer(m protoreflect.Message) bool {

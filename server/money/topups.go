@@ -108,7 +108,7 @@ func (m *Service) ListTopUps(ctx context.Context, r *ballastv1.ListTopUpsRequest
 	}
 	from, ok := topUpPlace(r.GetPageToken())
 	if !ok {
-		return nil, outcome.Invalid("page_token: want next_page_token of the page before, found %q", outcome.Clip(r.GetPageToken()))
+		return nil, outcome.Invalid("page_token: want the next_page_token of the previous page, found %q", outcome.Clip(r.GetPageToken()))
 	}
 	response := &ballastv1.ListTopUpsResponse{}
 	var err error

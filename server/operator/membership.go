@@ -28,7 +28,8 @@ func (o *Service) Bootstrap(
 		return nil, failure
 	}
 	if len(o.cfg.ConfiguredPeers) > 0 {
-		return nil, outcome.Precondition("this member has peers, so only a permit forms its cluster: see docs/operating/forming.md")
+		return nil, outcome.Precondition("this member is configured with peers, so its cluster can only be formed with a permit: see " +
+			"docs/operating/forming.md")
 	}
 	withoutTestClock, failure := o.planTestClock(r.GetTestClock())
 	if failure != nil {
@@ -76,7 +77,8 @@ func (o *Service) AddMember(
 		return nil, failure
 	}
 	if r.GetClusterId() != o.cfg.ClusterID {
-		return nil, outcome.Precondition("cluster_id: this cluster is %s, the new member's data directory was made for %q: make it for this one",
+		return nil, outcome.Precondition("cluster_id: this cluster is %s, the new member's data directory was made for %q: run ballastd "+
+			"init with this cluster's id",
 			o.cfg.ClusterID, outcome.Clip(r.GetClusterId()))
 	}
 	if r.GetRecoveryEpoch() != o.cfg.Epoch {
@@ -116,7 +118,8 @@ func (o *Service) addNonVoter(c change, member roster.Member) (uint64, *outcome.
 		}
 	}
 	return o.commit(c, o.cfg.Raft.AddNonvoter(
-		raft.ServerID(member.ID), raft.ServerAddress(member.MemberAddress), c.index, c.timeout()))
+		raft.ServerID(member.ID), raft.ServerAddress(member.MemberAddress), c.index, c.timeout(),
+	))
 }
 
 // conflict refuses a member whose name or address belongs to another one. After a disk was wiped, a
@@ -137,7 +140,7 @@ func (o *Service) conflict(configuration raft.Configuration, m roster.Member) *o
 			{"operator_address", other.OperatorAddress == m.OperatorAddress},
 		} {
 			if same.is {
-				f := outcome.Invalid("%s: member %s already uses it: remove that one first", same.what, s.ID)
+				f := outcome.Invalid("%s: member %s already uses it: remove that member first", same.what, s.ID)
 				f.Code = codes.AlreadyExists
 				return f
 			}

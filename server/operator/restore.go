@@ -92,8 +92,8 @@ func (s *RestoreService) rangesOf(r *ballastv1.SetLostNumbersRequest) ([]roster.
 		}
 		newest := lost[len(lost)-1]
 		if newest.Highest != roster.NoEnd && r.GetHighest() < newest.Highest {
-			return nil, outcome.Precondition("the highest lost number was given as %d, and a lower one would leave the rest unprotected: "+
-				"if that was a mistake, add --after %d", newest.Highest, newest.After)
+			return nil, outcome.Precondition("the highest lost number was given as %d, and a lower number would leave the numbers "+
+				"between them unprotected. If the first number was a mistake, add --after %d", newest.Highest, newest.After)
 		}
 		return slices.DeleteFunc(lost, func(n roster.LostNumbers) bool { return n != newest && n.Highest != roster.NoEnd }), nil
 	}

@@ -84,9 +84,9 @@ func advanceOf(r *ballastv1.AdvanceClockRequest) (a format.ClockAdvance, failure
 	case r.GetId() == "" || len(r.GetId()) > format.MaxIDLen:
 		return a, outcome.Invalid("id: want 1 to %d bytes, found %d", format.MaxIDLen, len(r.GetId()))
 	case r.GetBy() != 0 && r.GetTo() != 0:
-		return a, outcome.Invalid("to: want either by or to, found both")
+		return a, outcome.Invalid("to: set either by or to, not both")
 	case r.GetBy() == 0 && r.GetTo() == 0:
-		return a, outcome.Invalid("by: want a duration above 0, or a time in to")
+		return a, outcome.Invalid("by: want a duration above 0. To move to a certain time, set the field to instead")
 	}
 	hash := sha256.Sum256([]byte(r.GetId()))
 	return format.ClockAdvance{ID: [16]byte(hash[:]), By: r.GetBy(), To: r.GetTo()}, nil
@@ -94,7 +94,7 @@ func advanceOf(r *ballastv1.AdvanceClockRequest) (a format.ClockAdvance, failure
 
 func advanceUnfinished(cause error) *outcome.Failure {
 	failure := outcome.OfProposed(cause)
-	failure.Message = "the clock may have moved, and what fell due may not be done yet: repeat the request with the same id"
+	failure.Message = "the clock may have moved, and expiries that fell due may not be processed yet: repeat the request with the same id"
 	return failure
 }
 

@@ -32,8 +32,8 @@ func (o *Service) RaiseClusterVersion(
 		wanted = max(lowest(apply), before)
 	}
 	if wanted < before {
-		return nil, outcome.Precondition("version: the cluster has version %d, wanted %d: it can only be raised, "+
-			"because the data written since needs it",
+		return nil, outcome.Precondition("version: the cluster has version %d, and cannot go back to %d, because its data needs the "+
+			"newer version",
 			before, wanted)
 	}
 	if failure := everyMemberApplies(apply, wanted); failure != nil {
@@ -103,7 +103,7 @@ func everyMemberApplies(all []memberVersion, wanted uint32) *outcome.Failure {
 		case a.newest == 0 && a.err != nil:
 			text = fmt.Sprintf("%s does not answer, and has never reported which versions it supports (%v)", cluster.Name(a.id), a.err)
 		case a.err != nil:
-			text += fmt.Sprintf(" as far as it told before, and does not answer (%v)", a.err)
+			text += fmt.Sprintf(" according to its last report, and does not answer (%v)", a.err)
 		default:
 			text += fmt.Sprintf(" (program %s)", a.version)
 		}
@@ -136,8 +136,8 @@ func everyVoterSearches(all []memberVersion, before, wanted uint32) *outcome.Fai
 // tooOld refuses a member whose program does not support this cluster's version.
 func (o *Service) tooOld(p cluster.Progress) *outcome.Failure {
 	if now := o.cfg.Store.ClusterVersion(); p.NewestVersion < now {
-		return outcome.Precondition("the cluster has version %d, but the program of %s (%s) supports versions up to %d: "+
-			"install the others' program there first",
+		return outcome.Precondition("the cluster has version %d, but the program of %s (%s) supports versions up to %d: install the "+
+			"same release there as on the other members",
 			now, cluster.Name(p.ID), p.Version, p.NewestVersion)
 	}
 	return nil

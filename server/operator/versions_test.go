@@ -104,13 +104,13 @@ func TestRaiseClusterVersion(t *testing.T) {
 		"the leader is older":    {b: 4, c: 4, wanted: 4, says: []string{"a applies versions up to 3"}},
 		"silent, was new enough": {b: 3, c: silent, rosterC: 3, want: 3},
 		"silent, was older": {
-			b: 3, c: silent, rosterC: 2, wanted: 3, says: []string{"c applies versions up to 2 as far as it told before", "does not answer"},
+			b: 3, c: silent, rosterC: 2, wanted: 3, says: []string{"c applies versions up to 2 according to its last report", "does not answer"},
 		},
 		"silent, never told":             {b: 3, c: silent, wanted: 3, says: []string{"has never reported"}},
 		"silent, never told, as far as":  {b: 3, c: silent, says: []string{"has never reported"}},
-		"silent, was older, as far as":   {b: 3, c: silent, rosterC: 2, says: []string{"c applies versions up to 2 as far as it told before"}},
+		"silent, was older, as far as":   {b: 3, c: silent, rosterC: 2, says: []string{"c applies versions up to 2 according to its last report"}},
 		"the live answer beats the note": {b: 3, c: 2, rosterC: 3, wanted: 3, says: []string{"c applies versions up to 2 (program p)"}},
-		"lower":                          {b: 3, c: 3, wanted: 1, says: []string{"can only be raised"}},
+		"lower":                          {b: 3, c: 3, wanted: 1, says: []string{"cannot go back"}},
 	} {
 		o, store, peers := versioned(t)
 		for id, newest := range map[string]int{fakes.IDB: c.b, fakes.IDC: c.c} {

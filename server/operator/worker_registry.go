@@ -78,7 +78,8 @@ func (r *WorkerRegistry) Report(caller string, report *ballastv1.ReportWorkerReq
 		}
 	}
 	if ofCaller >= maxOfCaller || len(r.processes) >= maxProcesses {
-		return false, fmt.Errorf("too many processes report: the limits are %d for one caller and %d in all", maxOfCaller, maxProcesses)
+		return false, fmt.Errorf("too many worker processes are reporting: the limits are %d for one caller "+
+			"and %d in all", maxOfCaller, maxProcesses)
 	}
 	// A process that fails keeps trying, so that its problem stays in sight.
 	if report.GetTakesTurns() && p.GetProblem() == "" {

@@ -85,7 +85,7 @@ func (w *Workers) ReportWorker(ctx context.Context, r *ballastv1.ReportWorkerReq
 	}
 	cfg := &w.sinks.operator.cfg
 	if err := w.remember(ctx, r); err != nil { // the next report tries again
-		cfg.Logger.Debug("a worker is not remembered yet", "kind", r.GetKind(), "name", r.GetName(), "error", err)
+		cfg.Logger.Debug("a worker is not recorded yet", "kind", r.GetKind(), "name", r.GetName(), "error", err)
 	}
 	return &ballastv1.ReportWorkerResponse{Standby: standby, NewestSequence: cfg.Store.Head().Sequence}, nil
 }

@@ -124,7 +124,7 @@ func TestARestoreIsGivenUp(t *testing.T) {
 	must(t, os.Rename(m.DataDir()+".old", m.DataDir()))
 	must(t, m.Start())
 
-	b.run(1, droppedLine("list", target), "name its data directory")
+	b.run(1, droppedLine("list", target), "give its data directory")
 	b.dropped(0, "apply", m.DataDir()+".given-up", "--all")
 	b.submit(client.NewDebit(account(3), 7))
 	if got := b.standing(); got != want {

@@ -59,11 +59,11 @@ func TestNeverInTheClearAgain(t *testing.T) {
 	b.run(0, archiveLine("run", target, "--encrypt-to", public))
 	b.restoreAgain(target, "--identity", file)
 	b.credit(1)
-	b.run(1, archiveLine("run", target), "in the clear", "--encrypt-to "+public)
+	b.run(1, archiveLine("run", target), "unencrypted data", "--encrypt-to "+public)
 	b.run(0, archiveLine("list", target), "encrypted for "+public)
 	old := b.cluster.ID.String() + ".0"
 	must(t, os.RemoveAll(filepath.Join(target, old, "settings")))
-	b.run(1, archiveLine("run", target), "in the clear")
+	b.run(1, archiveLine("run", target), "unencrypted data")
 	if folders, _ := filepath.Glob(filepath.Join(target, "*.[0-9]*")); len(folders) != 1 {
 		t.Errorf("the target has %q", folders)
 	}

@@ -152,7 +152,7 @@ func TestRestore(t *testing.T) {
 	must(t, m.Start())
 	must(t, b.load(1, 2))
 	b.awaitSaved(name)
-	younger.wantExit(1, "restored to a moment before it")
+	younger.wantExit(1, "restored to a time before the sink existed")
 	var got []uint64
 	for _, m := range to.read()[kept:] {
 		var e event

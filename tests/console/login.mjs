@@ -39,7 +39,7 @@ export const loginCases = {
 
   async "a person in no group, or who cancels, is not signed in"() {
     const outsider = await finish(await begin(), "eve");
-    await see("eve@example.com is in no group that may use the console", outsider);
+    await see("eve@example.com is not in a group that may use the console", outsider);
     const undecided = await begin();
     await button("Cancel", undecided).click();
     await see("access_denied", undecided);

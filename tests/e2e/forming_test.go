@@ -88,7 +88,7 @@ func TestTheLeadersVolumeHealsAuditedAndWithAnAlert(t *testing.T) {
 	must(t, wantPage(b.ctx(), lost, "/metrics", http.StatusOK, "\nballast_volume_replaced_age_seconds "))
 	wantBallast(b, ballastProgram(t), 0, []string{"audit", "-o", "json"}, `"Join"`, old.GetId())
 	if _, err := lost.Operator().Bootstrap(b.ctx(), &ballastv1.BootstrapRequest{}); status.Code(err) != codes.FailedPrecondition ||
-		!strings.Contains(err.Error(), "only a permit") {
+		!strings.Contains(err.Error(), "only be formed with a permit") {
 		t.Errorf("bootstrap of a member with peers: %v", err)
 	}
 
@@ -205,7 +205,7 @@ func TestBlankMembersJoinARestoredMember(t *testing.T) {
 	b = &bank{t: t, cluster: to, client: c, expected: b.expected}
 	b.wantBlank(to.Member(2), "does not exist")
 	wantBallast(b, program, 3, []string{"status"}, "node-1: it is blank", "node-3: it is blank", "blank-member.md")
-	wantBallast(b, program, 1, []string{"cluster", "bootstrap", "--node", to.Member(1).OperatorAddress}, "only a permit")
+	wantBallast(b, program, 1, []string{"cluster", "bootstrap", "--node", to.Member(1).OperatorAddress}, "only be formed with a permit")
 
 	must(t, to.Member(2).Restore(b.ctx(), file))
 	must(t, to.WaitVoters(b.ctx()))

@@ -45,7 +45,7 @@ func TestCommandsExplainAPlan(t *testing.T) {
 	}
 
 	// A grant that starts later.
-	run("allowance set acme 20.00 --price 10.00 --alert 50%"+images, "!It granted", "!new allowance", "!another schedule", "!revoked")
+	run("allowance set acme 20.00 --price 10.00 --alert 50%"+images, "!It granted", "!new allowance", "!schedule has changed", "!revoked")
 	run("grant create acme 120.00 --starts 2027-05-01 --expires 365d --id contract")
 	run("grant list acme", "contract scheduled", "2027-05-01 00:00:00 ", "STARTS")
 	run("grant revoke contract 10.00 --id part", "REVOKED", "contract 10.00", "110.00 is left for its start")
@@ -75,10 +75,10 @@ func TestCommandsExplainAPlan(t *testing.T) {
 
 	// A forgotten name.
 	says(2, "allowance set acme 80.00 --prorate --price 40.00", "other allowances: images", "--name")
-	run("allowance set acme --off", "go on: images")
-	run("allowance set acme 80.00 --every month", "new allowance without a name, beside: images")
+	run("allowance set acme --off", "continue: images")
+	run("allowance set acme 80.00 --every month", "new allowance without a name. The account also has: images")
 	run("allowance set acme 90.00", "!new allowance")
-	run("allowance set acme --off --name images", "go on: the one without a name")
+	run("allowance set acme --off --name images", "continue: the one without a name")
 
 	// The money of a change. The last downgrade takes from two grants.
 	run("allowance set bob 100.00 --price 80.00" + images)
@@ -102,7 +102,7 @@ func TestCommandsExplainAPlan(t *testing.T) {
 	run("grant revoke "+grantOf("dan"), "!had not started")
 	run(again+" --id again -o json", `"changes": []`)
 	run(again, "nothing to charge", "its grant was revoked, and is not given again")
-	run("allowance set dan --off --name images", "!go on")
+	run("allowance set dan --off --name images", "!continue")
 	run(again, "It granted 20.00", "charge is 10.00")
 
 	// What was spent of an unpaid period counts as granted.

@@ -40,7 +40,7 @@ func TestRefundsByID(t *testing.T) {
 	for _, id := range []string{"paid", "open", "back", "own", "none"} {
 		e.says("refund "+id, "nothing was charged under the id")
 	}
-	e.says("refund parts", "Name the id of a capture")
+	e.says("refund parts", "Give the id of one capture")
 	e.says("refund part 0", "positive")
 
 	// A library books a charge after its hold has expired, or only in part.

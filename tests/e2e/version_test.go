@@ -34,7 +34,7 @@ func TestClusterVersion(t *testing.T) {
 	old := b.cluster.Member(3)
 	b.raiseRefused(fmt.Sprintf("node-3 applies versions up to %d (program ", fsm.SupportedVersion))
 	must(t, old.Stop(b.ctx()))
-	b.raiseRefused(fmt.Sprintf("node-3 applies versions up to %d", fsm.SupportedVersion), "as far as it told before, and does not answer")
+	b.raiseRefused(fmt.Sprintf("node-3 applies versions up to %d", fsm.SupportedVersion), "according to its last report, and does not answer")
 
 	b.program(old, nextVersion)
 	b.leader()
@@ -45,7 +45,7 @@ func TestClusterVersion(t *testing.T) {
 		}
 		return err // the leader may not have heard from the member that has just come back
 	}))
-	if _, _, err := b.client.Operator().RaiseClusterVersion(b.ctx(), 1); !refusedWith(err, "can only be raised") {
+	if _, _, err := b.client.Operator().RaiseClusterVersion(b.ctx(), 1); !refusedWith(err, "cannot go back") {
 		t.Fatalf("lowered: %v", err)
 	}
 	b.credit(20)

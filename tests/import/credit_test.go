@@ -189,7 +189,7 @@ func TestImportOfPrices(t *testing.T) {
 	const header = "id,account,kind,amount,paid,in,free\n"
 	file := writeFile(t, header+"p1,ann,credit,100,80.00,,\np2,ann,credit,50,4000,jpy,\ng1,ann,credit,5,0,,yes\nc1,ann,credit,7,,,\n")
 	load := "import --ledger credits --create-accounts -o json --free free --price paid --price-currency in "
-	dev.says(t, 2, "import --ledger credits --price-currency-is USD "+file, "belong to --price")
+	dev.says(t, 2, "import --ledger credits --price-currency-is USD "+file, "need --price")
 	load += "--price-currency-is USD "
 	dev.says(t, 0, load+file, `"applied": 4`, `"priced": 2`, "ann gets 100 CREDIT as a paid grant for 80.00 USD")
 	dev.says(t, 0, load+file, `"already_applied": 4`)
@@ -220,6 +220,6 @@ func TestImportChecksTheCurrencyOfPrices(t *testing.T) {
 	dev.says(t, 2, load+"dollars --price paid_eur"+file, "says EUR, but the prices are read as USD", "with --price-currency-is")
 	dev.says(t, 2, load+"dollars --price paid_eur --price-currency-is gbp"+file, "says EUR, but the prices are read as GBP")
 	dev.says(t, 0, load+"dollars --price paid_eur --price-currency-is eur"+file, "for 75.00 EUR")
-	dev.says(t, 2, load+"credits --price paid_eur"+file, "the prices are read as CREDIT, which is no currency")
+	dev.says(t, 2, load+"credits --price paid_eur"+file, "the prices are read as CREDIT, which is not a currency")
 	dev.says(t, 0, load+"credits --price paid_eur --price-currency-is CREDIT"+file, "as a paid grant for 75 ")
 }

@@ -80,12 +80,12 @@ func TestFlagsReportsAndExitCodes(t *testing.T) {
 		{"5,a,credit,1", "--dry-run --to-account shop --kind-is credit --save-map " + mapping, 0, "shop gets 1.00"},
 		{"5,a,debit,1", "--dry-run --account account --kind kind --map " + mapping, 0, "a pays 1.00"},
 		{"5,a,debit,1", "--kind kind --signed", 2, "give --kind or --signed, not both"},
-		{"5,a,debit,1", "--signed", 2, "--accept kind goes on"},
+		{"5,a,debit,1", "--signed", 2, "--accept kind imports"},
 		{"5,a,debit,1", "--signed --accept kind --dry-run", 0, "a gets 1.00"},
 		{"5,a,debit,1", "--accept everything", 2, "it must be one of currency, kind"},
 		{"5,a,,1 Cr", "--kind-is debit --marks --dry-run", 0, "a gets 1.00"},
 		{"b,a,debit,1", "--debit-account id --dry-run", 0, "b pays 1.00"},
-		{"5,a,debit,1", "--duplicates skip", 2, "belongs to --id-from-row"},
+		{"5,a,debit,1", "--duplicates skip", 2, "needs --id-from-row"},
 		{"5,a,debit,1", "--account account --to-account shop", 2, "not both"},
 	} {
 		if err := os.WriteFile(file, []byte("id,account,kind,amount\n"+step.rows), 0o600); err != nil {

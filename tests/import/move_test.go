@@ -83,7 +83,7 @@ func moveAfterRehearsal(m *move) {
 
 	seen := m.code()
 	m.says("debit ann 2.00", 0)
-	m.says("redis move accept 00000000", 1, "not that of a recent list")
+	m.says("redis move accept 00000000", 1, "does not match a recent list")
 	m.says("redis move accept "+seen, 0, "moved by -3.00", "1 difference")
 	m.has("gone", 0)
 	m.killMover()
@@ -198,7 +198,7 @@ func moveKilledInTheStop(m *move) {
 	m.answers("DECRBY b:kim 1", "NOREPLICAS")
 
 	record("following") // the fence is up, and "go" is not recorded
-	m.ends("This mover ends")
+	m.ends("this mover stops")
 	m.follow()
 	m.answers("DECRBY b:kim 100", "1800")
 	m.says("redis move switch", 0, "go:")

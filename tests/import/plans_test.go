@@ -51,7 +51,7 @@ func TestCommandsForPlans(t *testing.T) {
 	dev.says(t, 2, "allowance set ann 80 --every 13months", "12")
 	dev.says(t, 2, "allowance set ann 80 --every month --name Images", "a-z")
 	dev.says(t, 2, "grant create ann 1 --only audio", "audio")
-	dev.says(t, 2, "grant create ann 1 --warn 7d", "expected an end too")
+	dev.says(t, 2, "grant create ann 1 --warn 7d", "give the grant an end too")
 
 	dev.says(t, 0, "grant create ann 100 --starts 2027-02-01 --expires 1d --id later", "It starts at 2027-02-01", "expires at 2027-02-02")
 	dev.says(t, 0, "grant list ann -o wide", "later", "scheduled")

@@ -60,7 +60,7 @@ func New(cfg Config) *Archiver {
 }
 
 // errStale ends a session whose picture of the store or of the cluster is out of date.
-var errStale = errors.New("the archiver looks at the store and the cluster again")
+var errStale = errors.New("the archiver is checking the store and the cluster again")
 
 // Run copies until ctx ends. It waits for a store or a cluster that fails, and reports that in its
 // Status. It returns only ErrEncrypted, or nil.
@@ -203,7 +203,7 @@ func (s *session) resume(ctx context.Context) error {
 		}
 		end, err := readEnd(ctx, catalog, windows[len(windows)-1].To)
 		if catalog.Exclude(err) {
-			s.cfg.Logger.Warn("an object is damaged; what it held is uploaded again", "error", err)
+			s.cfg.Logger.Warn("an object is damaged; its content will be uploaded again", "error", err)
 			continue
 		}
 		if err != nil {
@@ -309,7 +309,7 @@ func (s *session) poll(ctx context.Context) error {
 	}
 	at := s.progress()
 	if lost, _ := s.archive.Lost(ctx, slices.Concat(at.needed, at.written)); lost != "" {
-		return fmt.Errorf("the store has lost %s/%s, or made it cold: %w", s.archive.History, lost, errStale)
+		return fmt.Errorf("the store has lost %s/%s, or moved it to cold storage: %w", s.archive.History, lost, errStale)
 	}
 	if stored, _ := s.archive.Settings(ctx); len(stored.Recipients) > 0 && s.cfg.Keys.Fingerprint() == "" {
 		return fmt.Errorf("another archiver has begun to encrypt: %w", errStale)

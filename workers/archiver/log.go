@@ -129,7 +129,8 @@ func (s *session) writeLog(ctx context.Context, o logObject) error {
 // skipTo continues the log after a later index. It is of no use until there is a base from there.
 func (s *session) skipTo(index uint64) {
 	if before := s.progress(); before.index > 0 {
-		s.cfg.Logger.Error("the archive has a gap, because the members no longer have that log; moments in it cannot be restored",
+		s.cfg.Logger.Error("the archive has a gap, because the members no longer have that part of the log; you cannot restore to a "+
+			"moment in the gap",
 			"after", before.point.Moment().String(), "first_index", before.index+1, "last_index", index)
 		s.change(func(status *Status) { status.Gap = time.Now() })
 	}
@@ -141,7 +142,7 @@ func (s *session) reached(last *ballastv1.ReadLogResponse, asked time.Time) erro
 	point := archive.PointOf(last.GetPoint())
 	s.advance(func(at *progress) { at.point, at.snapshot = point, last.GetSnapshotIndex() })
 	if why := last.GetBehind(); why != "" {
-		return memberError{errors.New("all that it has is archived, but it " + why)}
+		return memberError{errors.New("everything that this member has is archived, but it " + why)}
 	}
 	s.advance(func(at *progress) { // in one step, because upkeep may find the base lost meanwhile
 		if at.based {

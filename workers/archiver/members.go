@@ -59,7 +59,8 @@ func (m *members) discover(ctx context.Context) (newest archive.History, err err
 	}
 	for _, h := range found {
 		if h.Cluster != found[0].Cluster {
-			return newest, fmt.Errorf("the endpoints belong to two clusters, %s and %s: give those of one", found[0].Cluster, h.Cluster)
+			return newest, fmt.Errorf("the endpoints belong to two clusters, %s and %s: give the endpoints "+
+				"of one cluster", found[0].Cluster, h.Cluster)
 		}
 		newest = archive.History{Cluster: h.Cluster, Epoch: max(newest.Epoch, h.Epoch)}
 	}
@@ -89,7 +90,7 @@ func (e noMemberError) Error() string {
 	for endpoint, err := range e {
 		s := status.Convert(err)
 		if s.Code() == codes.Unimplemented {
-			s = status.New(s.Code(), "its program is too old for an archive: upgrade it")
+			s = status.New(s.Code(), "its version is too old for archiving: upgrade it")
 		}
 		reasons = append(reasons, endpoint+": "+s.Message())
 	}

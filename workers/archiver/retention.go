@@ -37,7 +37,7 @@ func Expire(ctx context.Context, catalog *archive.Catalog, keep time.Duration) e
 	if len(names) > 0 {
 		unused, err := unusedBlobs(ctx, catalog, oldest, keep)
 		if err != nil {
-			return fmt.Errorf("nothing expires while a base cannot be read; if it is damaged, delete it: %w", err)
+			return fmt.Errorf("old objects are not deleted while a base cannot be read; if that base is damaged, delete it: %w", err)
 		}
 		names = append(names, unused...)
 	}

@@ -90,7 +90,7 @@ func (m *monitor) report(ctx context.Context, t task, err error) {
 		if quiet := time.Since(m.warned[t]); quiet >= repeatWarning || quiet >= otherWarning && m.failing[t] != m.logged[t] {
 			m.logged[t] = m.failing[t]
 			m.warned[t] = time.Now()
-			m.logger.Warn("archiving fails, and is tried again", "error", err)
+			m.logger.Warn("archiving failed, and will be retried", "error", err)
 		}
 	case m.failing[t] != "":
 		m.failing[t], m.warned[t] = "", time.Time{}

@@ -100,7 +100,7 @@ func (t *trials) run(ctx context.Context) error {
 			pause = retry
 			retry = min(2*retry, maxTrialPause)
 			problem = "the last trial restore failed: see its log"
-			t.logger.Error("the trial restore failed, and is tried again", "error", err)
+			t.logger.Error("the trial restore failed, and will be retried", "error", err)
 		}
 		t.mu.Lock()
 		t.good, t.problem = cmp.Or(good, begun), problem

@@ -35,7 +35,8 @@ func (s *Security) Check(hosts ...string) error {
 	case (s.Certificate == "") != (s.Key == ""):
 		return errors.New("give both --broker-cert and --broker-key, or neither")
 	case !s.usesTLS() && !s.AllowPlaintext && slices.ContainsFunc(hosts, isRemote):
-		return errors.New("without TLS, messages can be read and changed on the way: add --tls, or --allow-plaintext if you trust the network")
+		return errors.New("without TLS, messages can be read and changed in transit: add --tls, or --allow-plaintext if you " +
+			"trust the network")
 	}
 	return nil
 }

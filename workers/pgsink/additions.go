@@ -62,7 +62,8 @@ func (s *sink) rereadAdditions(ctx context.Context, d *database) error {
 		if !errors.Is(err, client.ErrExpired) || !errors.As(err, &status) || status.OldestSequence <= from+1 {
 			return err
 		}
-		s.config.Logger.Warn("older entries have expired; if they added to grants, the tables lack that", "oldest_entry", status.OldestSequence)
+		s.config.Logger.Warn("older entries have expired; if they added credit to grants, those additions are missing "+
+			"from the tables", "oldest_entry", status.OldestSequence)
 		s.refused = false
 		from = status.OldestSequence - 1
 	}

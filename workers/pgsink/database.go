@@ -37,7 +37,7 @@ var (
 
 // errMoved means that the position changed since this session read it. A transaction that seemed
 // lost did that or, behind a pooler, another sink or a failover.
-var errMoved = errors.New("the position has moved meanwhile")
+var errMoved = errors.New("the position has moved in the meantime")
 
 // database is a session with the database. Its lock prevents other sinks from writing.
 type database struct {
@@ -123,7 +123,7 @@ func (d *database) checkAndReadPosition(ctx context.Context, tx pgx.Tx, c *Confi
 		return fmt.Errorf("%w: expected %d, schema %s has %d: use the program that made them, or another schema",
 			ErrOtherVersion, SchemaVersion, d.schema, version)
 	case cluster != c.ClusterID:
-		return fmt.Errorf("%w: schema %s is of cluster %s, and this is cluster %s: use another schema or database",
+		return fmt.Errorf("%w: schema %s belongs to cluster %s, but this is cluster %s: use another schema or database",
 			ErrOtherCluster, d.schema, cluster, c.ClusterID)
 	}
 	d.at = client.Position{Sequence: uint64(sequence), Link: uint64(link)} // bit for bit what was written
@@ -196,7 +196,7 @@ func Create(ctx context.Context, c *Config) error {
 	case postgres.WithoutTransactions(err):
 		err = ErrPoolMode
 	case isCode(err, duplicateSchema, uniqueViolation): // the latter if two sinks create it at once
-		err = fmt.Errorf("%w: schema %s: leave --create out to go on with it, or choose another schema", ErrExists, c.Schema)
+		err = fmt.Errorf("%w: schema %s: leave out --create to keep using it, or choose another schema", ErrExists, c.Schema)
 	}
 	return errors.Join(err, d.close(c.Timeout))
 }

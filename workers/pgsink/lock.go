@@ -93,7 +93,7 @@ func (d *database) holder(ctx context.Context, key, sinkID int64) (*holder, erro
 // meet logs which session has the lock. It ends one of this sink, if the role is allowed to.
 func (d *database) meet(ctx context.Context, c *Config, h *holder) error {
 	if !h.own {
-		c.Logger.Info("another sink writes these tables, or the session of one that was cut off has not ended yet; waiting for it",
+		c.Logger.Info("another sink writes these tables, or a disconnected sink's session is still open; waiting for the lock",
 			"schema", d.schema, "server_pid", h.pid)
 		c.Standby(true)
 		return nil
@@ -110,5 +110,5 @@ func (h *holder) inTheWay(schema string) error {
 	if h.own {
 		return fmt.Errorf("%w: wait, or end it with SELECT pg_terminate_backend(%d)", errStale, h.pid)
 	}
-	return fmt.Errorf("%w: schema %s; one is enough, and without --once this one would stand by", ErrOtherSink, schema)
+	return fmt.Errorf("%w: schema %s; one sink is enough. Without --once, this sink would wait as a standby", ErrOtherSink, schema)
 }

@@ -99,7 +99,8 @@ func (s *sink) reread(ctx context.Context, d *database) error {
 	if err := d.checkExpired(ctx, done, status.OldestSequence); err != nil {
 		return err
 	}
-	s.config.Logger.Warn("older entries have expired; if they set parents, debt limits or calendar caps, the tables lack those",
+	s.config.Logger.Warn("older entries have expired; if they set parents, debt limits or calendar caps, those settings are missing "+
+		"from the tables",
 		"oldest_entry", status.OldestSequence)
 	s.refused = false
 	return s.rereadFrom(ctx, d, creditPass, done, min(status.OldestSequence-1, d.at.Sequence))

@@ -171,7 +171,7 @@ var errSilent = errors.New("no member sends the feed")
 
 // awaitFeed waits, without the lock, for any answer of a member. The next session handles an error.
 func (s *sink) awaitFeed(ctx context.Context) {
-	s.config.Logger.Warn("no member with a leader sends the feed; until one does, another sink may take over")
+	s.config.Logger.Warn("no member with a leader sends the feed; another sink may take over in the meantime")
 	for _, err := range s.feed.Watch(ctx, s.stoppedAt) {
 		s.config.Logger.Debug("the wait for the feed has ended", "error", err)
 		break
@@ -207,7 +207,8 @@ func (s *sink) follow(ctx context.Context, d *database) error {
 	if s.waits == "" {
 		s.config.Logger.Info("writing the tables", "schema", d.schema, "after_entry", d.at.Sequence)
 		if d.pooled {
-			s.config.Logger.Info("there is a pooler, so the tables cannot be locked: run no second sink, it would only waste work")
+			s.config.Logger.Info("the connection uses a pooler, so the tables cannot be locked. Do not run a second sink: it would only " +
+				"repeat the work")
 		}
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -283,9 +284,9 @@ func (s *sink) commit(ctx context.Context, d *database, b *batch) (*batch, error
 func explained(err error, d *database) error {
 	var status *client.StatusError
 	if !errors.As(err, &status) || status.Reason != ballastv1.Reason_REASON_OTHER_HISTORY {
-		return fmt.Errorf("the feed cannot go on behind entry %d, which schema %s shows: %w", d.at.Sequence, d.schema, err)
+		return fmt.Errorf("the feed cannot continue after entry %d, the last entry in schema %s: %w", d.at.Sequence, d.schema, err)
 	}
-	return fmt.Errorf("%w: the feed cannot go on behind entry %d, which schema %s shows: %w; "+
-		"make the tables anew (--create) in another schema",
+	return fmt.Errorf("%w: the feed cannot continue after entry %d, the last entry in schema %s: %w; create the tables again (--create) "+
+		"in another schema",
 		ErrOtherCluster, d.at.Sequence, d.schema, err)
 }

@@ -204,7 +204,7 @@ func TestRefusalsOfTheSink(t *testing.T) {
 	if err := Create(t.Context(), &c); err != nil {
 		t.Fatal(err)
 	}
-	want("made twice", Create(t.Context(), &c), ErrExists, "leave --create out")
+	want("made twice", Create(t.Context(), &c), ErrExists, "leave out --create")
 	if err := Run(t.Context(), b, c); err != nil {
 		t.Fatal(err)
 	}
@@ -212,7 +212,7 @@ func TestRefusalsOfTheSink(t *testing.T) {
 
 	other := c
 	other.ClusterID = "6f6f5c2e-1f53-4bb6-a3a7-000000000001"
-	want("another cluster", Run(t.Context(), b, other), ErrOtherCluster, "is of cluster "+cluster)
+	want("another cluster", Run(t.Context(), b, other), ErrOtherCluster, "belongs to cluster "+cluster)
 
 	holder, err := open(t.Context(), &c, 1)
 	if err != nil {
@@ -224,7 +224,7 @@ func TestRefusalsOfTheSink(t *testing.T) {
 			break
 		}
 	}
-	want("another sink", err, ErrOtherSink, "one is enough")
+	want("another sink", err, ErrOtherSink, "one sink is enough")
 	if err := holder.close(time.Minute); err != nil {
 		t.Fatal(err)
 	}
@@ -232,13 +232,13 @@ func TestRefusalsOfTheSink(t *testing.T) {
 	b.breaks = 1
 	want("expired", Run(t.Context(), b, c), nil, "the oldest entry that is kept is 7")
 	pgtest.Do(t, connect, "UPDATE ballast.position SET link = link + 1")
-	want("another history", Run(t.Context(), b, c), ErrOtherCluster, "make the tables anew")
+	want("another history", Run(t.Context(), b, c), ErrOtherCluster, "create the tables again")
 	pgtest.Do(t, connect, "UPDATE ballast.position SET link = link - 1, schema_version = 1")
 	want("another version", Run(t.Context(), b, c), ErrOtherVersion, "expected 5")
 	pgtest.Do(t, connect, "UPDATE ballast.position SET schema_version = 5",
 		"DELETE FROM ballast.holds", "DELETE FROM ballast.top_ups", "DELETE FROM ballast.accounts WHERE NOT system")
 	b.grow(50)
-	want("somebody else's change", Run(t.Context(), b, c), ErrRows, "make them anew")
+	want("somebody else's change", Run(t.Context(), b, c), ErrRows, "create the tables again")
 	checkWhole(t, connect)
 
 	unreadable := configOf("port=none", "ballast")

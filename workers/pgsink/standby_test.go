@@ -37,7 +37,7 @@ func TestASecondSinkStandsBy(t *testing.T) {
 	c.Timeout = 2 * time.Second
 	second := start(t, c)
 	second.await("a wait that outlasts the timeout", func(s workers.SinkStatus) bool {
-		return s.Standby && !s.Waiting && strings.Count(second.logged(), "waiting for it") > 1
+		return s.Standby && !s.Waiting && strings.Count(second.logged(), "waiting for the lock") > 1
 	})
 	if err := first.Close(t.Context()); err != nil {
 		t.Fatal(err)

@@ -53,7 +53,8 @@ func (d *database) copyRows(ctx context.Context, tx pgx.Tx, table string, rows [
 // expected returns an error if a statement did not change exactly as many rows as it must.
 func expected(rows int64, want int, what string) error {
 	if rows != int64(want) {
-		return fmt.Errorf("%w: %d %s were to be changed, %d are there: make them anew in another schema", ErrRows, want, what, rows)
+		return fmt.Errorf("%w: expected to change %d %s, but found %d: create the tables again in "+
+			"another schema", ErrRows, want, what, rows)
 	}
 	return nil
 }

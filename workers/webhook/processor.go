@@ -86,7 +86,7 @@ func (p Processor) Lookup(ctx context.Context, c topup.Charge) (topup.Outcome, e
 	case a.Status == "unknown":
 		return topup.Outcome{}, nil
 	case a.Status == "declined", a.Status == "not_found":
-		return topup.Outcome{}, errors.New("lookup: the answer declined needs a reference, and not_found must have none")
+		return topup.Outcome{}, errors.New("lookup: the outcome declined needs a reference, and the outcome not_found must not have one")
 	}
 	return topup.Outcome{}, fmt.Errorf("lookup: %w", a.undecided())
 }
@@ -124,9 +124,9 @@ func (p Processor) call(ctx context.Context, handler string, c topup.Charge, rep
 	case a.ID != c.ID:
 		return nil, errors.New(`the answer does not repeat the top-up's id in the field "id"`)
 	case a.Status == "declined" && a.Detail != "":
-		p.Logger.Info("the handler says why it declined", "top_up", c.ID, "detail", fmt.Sprintf("%.200q", a.Detail))
+		p.Logger.Info("the handler gave a reason for the decline", "top_up", c.ID, "detail", fmt.Sprintf("%.200q", a.Detail))
 	case a.Status == "unknown" && a.Detail != "":
-		p.Logger.Warn("the handler says why the outcome is unknown", "top_up", c.ID, "detail", fmt.Sprintf("%.200q", a.Detail))
+		p.Logger.Warn("the handler gave a reason for the unknown outcome", "top_up", c.ID, "detail", fmt.Sprintf("%.200q", a.Detail))
 	}
 	return &a, nil
 }

@@ -84,8 +84,8 @@ func (c claims) person(cfg Config) (user string, writes bool, err error) {
 		refusal = fmt.Sprintf("Your company's login has not sent your name in the claim %q. Ask an operator to check oidc_name_claim.",
 			cfg.NameClaim)
 	case cfg.usesEmail() && c.unverified(): // it could be a colleague's
-		refusal = fmt.Sprintf("The address %v is not verified. Verify it at your company's login. "+
-			"If that verifies no addresses, ask an operator to set oidc_name_claim to preferred_username.", c["email"])
+		refusal = fmt.Sprintf("The address %v is not verified. Verify it at your company's login. If your login does not verify "+
+			"addresses, ask an operator to set oidc_name_claim to preferred_username.", c["email"])
 	case in(cfg.WriterGroups), in(cfg.ReaderGroups):
 		return user, in(cfg.WriterGroups), nil
 	case c.hasTooManyGroups() && slices.Contains(cfg.groupClaims(), "groups"):
@@ -95,7 +95,7 @@ func (c claims) person(cfg Config) (user string, writes bool, err error) {
 		refusal = fmt.Sprintf("Your company's login has sent no groups for %s in the claim %q. Ask an operator to check oidc_groups_claim.",
 			user, cfg.GroupsClaim)
 	default:
-		refusal = user + " is in no group that may use the console. Ask an operator which group you need."
+		refusal = user + " is not in a group that may use the console. Ask an operator which group you need."
 	}
 	return user, false, callername.SignInError(refusal)
 }

@@ -99,7 +99,7 @@ func (l *Login) Finish(ctx context.Context, back, secret string, answer url.Valu
 	isFirst := answer.Get("state") == derive(firstTry, secret)
 	switch {
 	case secret == "" || !isFirst && answer.Get("state") != derive(withoutGroups, secret):
-		return "", callername.SignInError("This sign-in has ended, or it was begun in another tab or browser.")
+		return "", callername.SignInError("This sign-in has ended, or it was started in another tab or browser.")
 	case answer.Get("error") == "invalid_scope" && isFirst && l.cfg.Scopes == nil:
 		page, err := l.page(ctx, back, secret, withoutGroups)
 		if err != nil {
@@ -152,7 +152,7 @@ func (l *Login) exchange(ctx context.Context, back, secret, code string) (claims
 		return nil, fmt.Errorf("read the user's info, because the ID token lacks the name, the groups or email_verified: %w", err)
 	}
 	if info.Subject != id.Subject {
-		return nil, errors.New("the user's info is about another person than the ID token")
+		return nil, errors.New("the user's info is about a different person than the ID token")
 	}
 	more := claims{}
 	err = info.Claims(&more)

@@ -134,7 +134,7 @@ func TestWhoGetsASession(t *testing.T) {
 		"a reader":                 {want: reader},
 		"in both groups":           {id: claims{"groups": []string{"finance", "support"}}, want: writer},
 		"one group without a list": {id: claims{"groups": "support"}, want: writer},
-		"a similar group":          {id: claims{"groups": []any{"Support", "support-old", 7}}, want: "is in no group"},
+		"a similar group":          {id: claims{"groups": []any{"Support", "support-old", 7}}, want: "is not in a group"},
 		"no groups":                {id: claims{"groups": nil}, want: "oidc_groups_claim"},
 		"no name":                  {id: claims{"email": nil}, want: "oidc_name_claim"},
 		"an unverified address":    {id: claims{"email_verified": false}, want: "not verified"},

@@ -50,7 +50,8 @@ func Parse(text string) (Rules, error) {
 			words, decimals = words[:n], true
 		}
 		if len(words) == 0 || len(words) > 2 {
-			return nil, fmt.Errorf("%q: expected a key, or a key and a field, such as balance:%s, and maybe \"as decimals\"", part, account)
+			return nil, fmt.Errorf("%q: expected a key, or a key and a field, such as balance:%s, optionally followed by "+
+				"\"as decimals\"", part, account)
 		}
 		if strings.Count(part, account) != 1 {
 			return nil, fmt.Errorf("%q: expected %s in it, once", strings.TrimSpace(part), account)

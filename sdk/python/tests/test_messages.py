@@ -16,7 +16,7 @@ def test_errors_name_arguments_instead_of_headers(client: Ballast, alice: str) -
     with pytest.raises(InsufficientFundsError, match="call again with the same id and retry_refused=True"):
         client.debit(alice, "11.00", id=f"{alice}-refused")
     client.debit(alice, "1.00", id=alice)
-    with pytest.raises(ConflictError, match=r"^Refused: the id .* give it another id\.$"):
+    with pytest.raises(ConflictError, match=r"^Refused: the id .* give it a new id\.$"):
         client.debit(alice, "2.00", id=alice)
 
 

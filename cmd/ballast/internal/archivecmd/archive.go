@@ -52,7 +52,8 @@ func newArchiveRunCommand(a *cli.App) *cobra.Command {
 	}
 	cmd.RunE = a.Connected(func(ctx context.Context, c *client.Client, args []string) (err error) {
 		if config.Interval < shortestArchiveInterval || config.BaseInterval <= 0 || keep < 0 {
-			return cli.Usagef("--interval must be at least %v, --base-interval positive, and --keep not negative", shortestArchiveInterval)
+			return cli.Usagef("--interval must be at least %v, --base-interval must be positive, and --keep must "+
+				"not be negative", shortestArchiveInterval)
 		}
 		if cmd.Flags().Changed("keep") {
 			config.Keep = &keep
@@ -75,7 +76,7 @@ func newArchiveRunCommand(a *cli.App) *cobra.Command {
 	})
 	flags := cmd.Flags()
 	quantity.DurationVar(flags, &keep, "keep", 0, "how far back moments stay restorable; 0: for ever (default: as last given)")
-	flags.StringSliceVar(&recipients, "encrypt-to", nil, "encrypt for this public `key` of age; can be repeated")
+	flags.StringSliceVar(&recipients, "encrypt-to", nil, "encrypt for this age public `key`; can be repeated")
 	flags.StringVar(&status, "status-address", "", "answer /status and /metrics at this `host:port`")
 	flags.BoolVar(&standby, "standby", false, "wait while another archiver copies to TARGET")
 	flags.BoolVar(&once, "once", false, "stop when the archive is up to date")
@@ -200,7 +201,8 @@ func historyNotes(catalog *archive.Catalog, windows []archive.Window, settings a
 		notes = append(notes, fmt.Sprintf("It is encrypted for %s.", strings.Join(settings.Recipients, ", ")))
 	}
 	if n := len(catalog.Cold); n > 0 {
-		notes = append(notes, render.Count(n, "object is", "objects are")+" in a cold storage class: a restore may need them brought back.")
+		notes = append(notes, render.Count(n, "object is", "objects are")+" in a cold storage class: you may have to retrieve them "+
+			"before a restore.")
 	}
 	reached := archive.Moment{}
 	for i, w := range windows {
@@ -233,10 +235,10 @@ func newArchiveVerifyCommand(a *cli.App) *cobra.Command {
 	var every time.Duration
 	quantity.DurationVar(flags, &every, "every", 0, "keep running as a worker, and try this often")
 	flags.Bool("all", false, "also read every object that older moments need")
-	flags.StringArray("identity", nil, "`file` with secret keys of age; can be repeated")
+	flags.StringArray("identity", nil, "`file` with age secret keys; can be repeated")
 	flags.String("until", "", "try this `time` instead; without a zone it is UTC")
 	flags.Uint64("until-sequence", 0, "try the entry with this `number` instead")
-	flags.String("history", "", "`name` from ballast archive list (default: that of the moment)")
+	flags.String("history", "", "`name` from ballast archive list (default: the history at that moment)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		forwarded := []string{"archive", "verify", args[0]}
 		cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {

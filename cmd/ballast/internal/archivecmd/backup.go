@@ -128,7 +128,7 @@ func openBackup(ctx context.Context, a *cli.App, c *client.Client, from string, 
 			return b, status.GetName(), err
 		}
 		if errors.Is(err, errNoSnapshot) && newest { // waiting would not make one
-			return nil, "", cli.CodeError{Code: cli.ExitFailed, Err: fmt.Errorf("%w: leave out --newest, and one is taken", err)}
+			return nil, "", cli.CodeError{Code: cli.ExitFailed, Err: fmt.Errorf("%w: leave out --newest to take a new snapshot", err)}
 		}
 		if time.Since(said) >= sayWaiting {
 			said = time.Now()

@@ -28,7 +28,7 @@ type ProcessorFlags func(flags *pflag.FlagSet, help string) (open func(hclog.Log
 
 // NewDroppedCommand returns "ballast dropped" with its verbs.
 func NewDroppedCommand(a *cli.App, processor ProcessorFlags) *cobra.Command {
-	return cli.Noun("dropped", "List what a restore has dropped, and apply it again",
+	return cli.Noun("dropped", "List and replay what a restore has dropped",
 		newDroppedListCommand(a), newDroppedNumbersCommand(a), newDroppedApplyCommand(a, processor))
 }
 
@@ -41,8 +41,8 @@ type droppedFlags struct {
 
 func (f *droppedFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringArrayVar(&f.leaveOut, "leave-out", nil, "`pattern` of the mistake, such as id=job-*; can be repeated")
-	flags.StringArrayVar(&f.source.identities, "identity", nil, "`file` with secret keys of age; can be repeated")
+	flags.StringArrayVar(&f.leaveOut, "leave-out", nil, "`pattern` of operations to skip, such as id=job-*; can be repeated")
+	flags.StringArrayVar(&f.source.identities, "identity", nil, "`file` with age secret keys; can be repeated")
 	flags.StringVar(&f.source.history, "history", "", "`name` from ballast archive list (default: the restored one)")
 	flags.StringVar(&f.source.until, "until", "", "read an archive only up to this `time`")
 	flags.Uint64Var(&f.checked, "checked", 0, "you have checked the cluster's reversals and chargebacks up to this `entry`")
@@ -77,7 +77,7 @@ func newDroppedListCommand(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "list SOURCE",
 		Short:   "List the dropped entries of each account",
-		Long:    "List the entries that an old history has and this cluster has not. It changes nothing." + sourceHelp,
+		Long:    "List the entries that an old history has and this cluster lacks. It changes nothing." + sourceHelp,
 		Example: "  ballast dropped list s3://backups/bank --leave-out 'id=job-*'",
 		Args:    cli.Args("SOURCE"),
 	}
@@ -113,9 +113,9 @@ func newDroppedApplyCommand(a *cli.App, processorFlags ProcessorFlags) *cobra.Co
 	var lookups lookupFlags
 	cmd := &cobra.Command{
 		Use:   "apply SOURCE",
-		Short: "Apply them again, without the mistake",
+		Short: "Replay the operations that a restore dropped",
 		Long: "Send the dropped operations again with their own ids, and credit each card payment once. Run it before callers and " +
-			"workers come back. It lists what needs you, and you can repeat it." + sourceHelp,
+			"workers come back. It lists what you must check by hand, and is safe to repeat." + sourceHelp,
 		Example: "  ballast dropped apply s3://backups/bank --leave-out 'id=job-*' \\\n    --processor https://shop.example/pay",
 		Args:    cli.Args("SOURCE"),
 	}
@@ -126,7 +126,8 @@ func newDroppedApplyCommand(a *cli.App, processorFlags ProcessorFlags) *cobra.Co
 	cli.MarkRare(cmd.Flags(), droppedPage, "secret-file", "allow-http", "lookup-rate", "lookup-patience")
 	cmd.RunE = a.Connected(func(ctx context.Context, c *client.Client, args []string) error {
 		if all == (len(f.leaveOut) > 0) {
-			return cli.Usagef("Give either --leave-out with the mistake, such as --leave-out 'id=job-*', or --all if there was none.")
+			return cli.Usagef("Give either --leave-out with the operations to skip, such as --leave-out 'id=job-*', or --all to " +
+				"replay everything.")
 		}
 		if err := lookups.check(); err != nil {
 			return err
@@ -169,7 +170,8 @@ func reportApplied(ctx context.Context, a *cli.App, c *client.Client, loss *drop
 	case len(loss.Old.Cards) == 0:
 	case lookedUp && !loss.LookedUp:
 	case lookedUp:
-		a.Note("The next top-ups of each policy were looked up. Those of a policy that was set or changed after that time cannot be found here.")
+		a.Note("The next top-ups of each policy were looked up. If a policy was set or changed after that time, its top-ups cannot be " +
+			"found this way.")
 	default:
 		a.Note("Cards may have been charged after that time too: add --processor to look those top-ups up.")
 	}
@@ -190,7 +192,7 @@ func summarize(ctx context.Context, a *cli.App, c *client.Client, loss *dropped.
 	noteLapses(a, loss.Lapses())
 	notePrecautions(a, loss)
 	if n := len(misdirected); n > 0 {
-		a.Note("CHECK %s by a number that both histories have. Once the wrong ones are repaired, add --checked %d.",
+		a.Note("CHECK %s by a number that both histories have. Once you have repaired the wrong ones, add --checked %d.",
 			render.Count(n, "reversal or chargeback", "reversals or chargebacks"), misdirected[n-1].NewSequence)
 	}
 	if len(tokens.Revoked) > 0 {
@@ -200,7 +202,7 @@ func summarize(ctx context.Context, a *cli.App, c *client.Client, loss *dropped.
 		a.Note("These tokens were made after the restored moment, so make them again: %s.", strings.Join(tokens.Lost, ", "))
 	}
 	for _, name := range tokens.Renewed {
-		a.Note("This token's newest secret is lost, so give its callers another: ballast token renew %s", cli.ShellWord(name))
+		a.Note("This token's newest secret is lost, so give its callers a new secret: ballast token renew %s", cli.ShellWord(name))
 	}
 	if !revoke {
 		return nil
@@ -211,7 +213,8 @@ func summarize(ctx context.Context, a *cli.App, c *client.Client, loss *dropped.
 		}
 	}
 	for _, name := range tokens.Valid {
-		a.Note("This token was still valid, and is off: ballast token confirm %s", cli.ShellWord(name))
+		a.Note("This token was still valid, but the restore has switched it off. To switch it on: ballast "+
+			"token confirm %s", cli.ShellWord(name))
 	}
 	return nil
 }

@@ -57,7 +57,8 @@ func noteLapses(a *cli.App, lapses []dropped.Lapse) {
 		accounts = append(accounts[:named], fmt.Sprintf("and %d more", len(accounts)-named))
 	}
 	if len(accounts) > 0 {
-		a.Note("CHECK these accounts, whose credit has expired since the old history's end: %s. If it had paid for a charge that a caller "+
-			"sends again, the customer pays twice. For the whole list, run: ballast dropped list SOURCE --expired", strings.Join(accounts, ", "))
+		a.Note("CHECK these accounts, whose credit has expired since the old history's end: %s. If that credit paid for a charge, and a "+
+			"caller sends the charge again, the customer pays twice. For the whole list, run: ballast dropped list "+
+			"SOURCE --expired", strings.Join(accounts, ", "))
 	}
 }

@@ -55,7 +55,7 @@ func (f *lookupFlags) apply(ctx context.Context, a *cli.App, c *client.Client, l
 	var kept io.ReadWriter = &bytes.Buffer{}
 	file, err := openAnswers(fmt.Sprintln(own, loss.Old.Time, f.flags.Lookup("processor").Value))
 	if err != nil {
-		a.Note("The processor's answers cannot be kept, so another run would ask for all of them again: %v", err)
+		a.Note("The processor's answers cannot be saved, so another run would ask for all of them again: %v", err)
 	} else {
 		kept = file
 		defer func() {

@@ -23,10 +23,10 @@ func newDroppedNumbersCommand(a *cli.App) *cobra.Command {
 	var after uint64
 	cmd := &cobra.Command{
 		Use:   "numbers HIGHEST",
-		Short: "Say how far the lost sequence numbers went",
-		Long: "After a restore or a recovery, new entries cannot be reversed by their number alone, because callers may have " +
-			"the same numbers from the lost history. Give a number above which no caller has any; if in doubt, a higher one. " +
-			"The numbers up to it are used up by empty entries, and later ones work as usual (" + droppedPage + ").",
+		Short: "Skip the sequence numbers that the lost history used",
+		Long: "After a restore or a recovery, new entries cannot be reversed by their number alone, because callers may have the same " +
+			"numbers from the lost history. HIGHEST is the highest number that a caller may have. If in doubt, choose a higher one. " +
+			"Empty entries use up the numbers through HIGHEST, and later numbers work as usual (" + droppedPage + ").",
 		Example: "  ballast dropped numbers 90000",
 		Args:    cli.Args("HIGHEST"),
 	}

@@ -54,8 +54,8 @@ func (s *oldSource) open(ctx context.Context, a *cli.App, c *client.Client, sour
 	}
 	others := slices.DeleteFunc(histories, func(h archive.History) bool { return h == own })
 	if len(others) == 0 {
-		err := errors.New("the archive has only this cluster's own history. If you have given up a restore or a recovery " +
-			"that the archiver never saw, name its data directory instead. If you have not restored yet, do that first")
+		err := errors.New("the archive has only this cluster's own history. If you abandoned a restore or a recovery that was never " +
+			"archived, give its data directory instead. If you have not restored yet, do that first")
 		return cli.CodeError{Code: cli.ExitFailed, Err: err}
 	}
 	precautions, err := c.Operator().Precautions(ctx)
@@ -70,8 +70,8 @@ func (s *oldSource) open(ctx context.Context, a *cli.App, c *client.Client, sour
 		return cli.Usagef("%v", err)
 	}
 	if len(others) > 1 && s.history == "" {
-		a.Note("Reading history %s, which this cluster continues. If another of the %d old ones served your callers after it, "+
-			"repeat this with its --history. Never apply a drill's.", old, len(others))
+		a.Note("Reading history %s, which this cluster continues. If another of the %d old ones served your callers after it, run the "+
+			"command again with that --history. Never apply the history of a drill.", old, len(others))
 	}
 	s.args = append(s.args, "--history", old.String())
 	for _, file := range s.identities {

@@ -36,7 +36,7 @@ func days(flag string, n int) (time.Duration, error) {
 // loadAuthority reads the certificate authority in a directory.
 func loadAuthority(dir string) (*pki.Authority, error) {
 	if dir == "" {
-		return nil, cli.Usagef("--ca-dir is missing: the directory that ballast certs ca created")
+		return nil, cli.Usagef("--ca-dir is missing: give the directory that ballast certs ca created")
 	}
 	certificate, key := pki.Paths(dir, authorityName)
 	pair, err := pki.Read(certificate, key)
@@ -157,11 +157,11 @@ func newCertsCACommand(a *cli.App) *cobra.Command {
 	}
 	cmd.RunE = func(*cobra.Command, []string) error {
 		if dir == "" {
-			return cli.Usagef("--ca-dir is missing: the directory for the authority's files")
+			return cli.Usagef("--ca-dir is missing: give the directory for the authority's files")
 		}
 		id, err := uuid.Parse(cluster)
 		if err != nil || id == uuid.Nil {
-			return cli.Usagef("--cluster-id %q: expected a UUID that is not zero, the one that ballastd init gets", cluster)
+			return cli.Usagef("--cluster-id %q: expected a UUID that is not zero, the same as for ballastd init", cluster)
 		}
 		duration, err := days("days", life)
 		if err != nil {
@@ -227,7 +227,7 @@ func newCertsIssueCommand(a *cli.App) *cobra.Command {
 // request returns what the flags ask for, without the cluster.
 func (f issueFlags) request() (r pki.Request, err error) {
 	if f.out == "" {
-		return r, cli.Usagef("--out is missing: the directory for the certificate and its key")
+		return r, cli.Usagef("--out is missing: give the directory for the certificate and its key")
 	}
 	if r.Life, err = days("days", f.life); err != nil {
 		return r, err
@@ -238,9 +238,9 @@ func (f issueFlags) request() (r pki.Request, err error) {
 	case f.member != "" && f.role != "":
 		return r, cli.Usagef("--role %s: only clients have a role", f.role)
 	case f.member != "" && len(f.hosts) == 0:
-		return r, cli.Usagef("--host is missing: the host name or IP address at which others reach the member")
+		return r, cli.Usagef("--host is missing: give the host name or IP address at which others reach the member")
 	case f.client != "" && len(f.hosts) > 0:
-		return r, cli.Usagef("--host %s: a client accepts no connections", f.hosts[0])
+		return r, cli.Usagef("--host %s: only a member's certificate has a host", f.hosts[0])
 	}
 	r.Hosts = f.hosts
 	r.Identity = tlsauth.Identity{Role: tlsauth.Member, Name: f.member}
@@ -305,7 +305,7 @@ func newCertsRenewCommand(a *cli.App) *cobra.Command {
 		if key == "" {
 			base, found := strings.CutSuffix(args[0], ".crt")
 			if !found {
-				return cli.Usagef("%s: cannot tell where its key is: give --private-key", args[0])
+				return cli.Usagef("%s: cannot find its key: give --private-key", args[0])
 			}
 			key = base + ".key"
 		}

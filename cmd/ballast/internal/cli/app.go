@@ -84,7 +84,7 @@ func (a *App) CheckFlags() (err error) {
 		return nil // credentials checks the files, for the commands that connect
 	}
 	if given := []string{a.CA, a.Cert, a.key}; slices.Contains(given, "") && strings.Join(given, "") != "" {
-		return Usagef("--ca %q, --cert %q, --key %q: give all three, or none, or --ca with BALLAST_TOKEN", a.CA, a.Cert, a.key)
+		return Usagef("--ca %q, --cert %q, --key %q: give all three, or none. With BALLAST_TOKEN, give only --ca", a.CA, a.Cert, a.key)
 	}
 	return nil
 }

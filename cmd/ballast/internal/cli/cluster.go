@@ -25,7 +25,7 @@ func LookAround(ctx context.Context, c *client.Client) []client.MemberStatus {
 func ChooseSource(
 	answers []client.MemberStatus, from string, ready func(*ballastv1.StatusResponse) error,
 ) (found *ballastv1.StatusResponse, endpoint string, err error) {
-	err = errors.New("no follower answers: see ballast status, or read from any member, even the leader, with --from NAME")
+	err = errors.New("no follower answers. Check ballast status, or use --from NAME to read from another member, such as the leader")
 	if from != "" {
 		err = fmt.Errorf("no member with the name %q answers", from)
 	}

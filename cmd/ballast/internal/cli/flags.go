@@ -26,7 +26,7 @@ func GivenOr[T any](flags *pflag.FlagSet, name string, given, present T) T {
 func Excludes(flags *pflag.FlagSet, name string, others ...string) error {
 	for _, other := range others {
 		if flags.Changed(name) && flags.Changed(other) {
-			return Usagef("--%s and --%s exclude each other", name, other)
+			return Usagef("--%s and --%s cannot be used together", name, other)
 		}
 	}
 	return nil

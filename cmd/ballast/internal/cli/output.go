@@ -53,7 +53,7 @@ const FormatWorkbook render.Format = "xlsx"
 // CheckWorkbookTarget refuses to write a workbook to a terminal.
 func (a *App) CheckWorkbookTarget() error {
 	if a.Format == FormatWorkbook && screenWidth(a.Out) > 0 {
-		return Usagef("-o xlsx is not for a terminal: add > FILE.xlsx")
+		return Usagef("-o xlsx cannot be written to a terminal: add > FILE.xlsx")
 	}
 	return nil
 }

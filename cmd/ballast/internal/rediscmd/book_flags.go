@@ -35,8 +35,8 @@ func (f *BookFlags) AddFlags(flags *pflag.FlagSet, server string) {
 
 func (f *BookFlags) addServerFlags(flags *pflag.FlagSet, server string) {
 	f.server = server
-	flags.StringVar(&f.connect, server, "", "`URL` of a Redis: redis://user:password@host:6379/0; rediss:// is TLS")
-	flags.StringVar(&f.password, "password", "", "`password` of the Redis; REDISCLI_AUTH keeps it out of the list of processes")
+	flags.StringVar(&f.connect, server, "", "`URL` of a Redis server: redis://user:password@host:6379/0; rediss:// is TLS")
+	flags.StringVar(&f.password, "password", "", "`password` of the Redis server; or set REDISCLI_AUTH, which ps does not show")
 	flags.StringVar(&f.match, "match", "", "`pattern` of the keys, such as 'balance:*': the * is the account's id")
 	flags.StringVar(&f.field, "field", "", "the keys are hashes, and this `field` has the balance")
 	flags.StringVar(&f.keys, "keys", "", "`rules` as in redis_keys in place of --match, such as 'balance:{account}, user:{account} quota'")
@@ -51,15 +51,17 @@ func (f *BookFlags) Book(a *cli.App) (*redisbook.Book, error) {
 	b := &redisbook.Book{Dump: f.dump, Database: f.database, Round: f.round}
 	switch {
 	case (f.connect == "") == (f.dump == ""):
-		return nil, cli.Usagef("give --%s or --rdb, one of both", f.server)
+		return nil, cli.Usagef("give exactly one of --%s and --rdb", f.server)
 	case f.dump != "" && f.password != "", f.dump == "" && f.database != 0:
-		return nil, cli.Usagef("--password belongs to --%s, whose URL also names the database, and --database to --rdb", f.server)
+		return nil, cli.Usagef("--password works only with --%s, whose URL also names the database. --database works "+
+			"only with --rdb", f.server)
 	case (f.match == "") == (f.keys == ""):
-		return nil, cli.Usagef("give --match 'balance:*' or --keys 'balance:{account}', one of both: which keys have balances?")
+		return nil, cli.Usagef("say which keys have balances: give either --match 'balance:*' or --keys 'balance:{account}'")
 	case f.keys != "" && f.field != "":
-		return nil, cli.Usagef("--field belongs to --match; in --keys the field stands behind the key: 'user:{account} quota'")
+		return nil, cli.Usagef("--field works only with --match. In --keys, write the field after the key: 'user:{account} quota'")
 	case f.keys != "" && (f.minor || f.major):
-		return nil, cli.Usagef("--minor-units and --major-units belong to --match; rules count minor units, or end with \"as decimals\"")
+		return nil, cli.Usagef("--minor-units and --major-units work only with --match. A rule in --keys counts minor units, unless it " +
+			"ends with \"as decimals\"")
 	case f.minor && f.major:
 		return nil, cli.Usagef("give --minor-units or --major-units, not both")
 	case f.minor:
@@ -70,8 +72,8 @@ func (f *BookFlags) Book(a *cli.App) (*redisbook.Book, error) {
 	var fits bool
 	b.Rules, fits = keys.OfGlob(f.match, f.field)
 	if f.match != "" && !fits {
-		return nil, cli.Usagef("--match %s: expected one * in it, which stands for the account's id, and no other signs of a pattern; "+
-			"--keys takes more", f.match)
+		return nil, cli.Usagef("--match %s: expected one * for the account's id, and no other wildcards. For other "+
+			"patterns, use --keys", f.match)
 	}
 	var err error
 	if b.Exclude, err = redisbook.ParseExclusions(f.exclude); err != nil {

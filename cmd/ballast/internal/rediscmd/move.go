@@ -23,7 +23,7 @@ import (
 const standbyVersion = 5
 
 func newMoveCommand(a *cli.App) *cobra.Command {
-	return cli.Noun("move", "Move the balances of a running Redis here, or back",
+	return cli.Noun("move", "Move balances from a running Redis to Ballast, or back",
 		newRunCommand(a), newStatusCommand(a), newRehearseCommand(a), newAcceptCommand(a), newSwitchCommand(a), newBackCommand(a),
 		newFinishCommand(a))
 }
@@ -34,7 +34,7 @@ func addDirFlag(cmd *cobra.Command, dir *string) {
 
 // addAcceptFlag adds --accept, which takes only the given words.
 func addAcceptFlag(cmd *cobra.Command, accepted *[]string, risks []string) {
-	cmd.Flags().StringSliceVar(accepted, "accept", nil, "go on despite these `checks`: "+strings.Join(risks, ", "))
+	cmd.Flags().StringSliceVar(accepted, "accept", nil, "continue despite these `checks`: "+strings.Join(risks, ", "))
 	cmd.PreRunE = func(*cobra.Command, []string) error {
 		for _, word := range *accepted {
 			if !slices.Contains(risks, word) {
@@ -60,7 +60,7 @@ func newRunCommand(a *cli.App) *cobra.Command {
 	}
 	cmd.RunE = a.Connected(func(ctx context.Context, c *client.Client, _ []string) (err error) {
 		if o.Ledger == "" || !from.Given() {
-			return cli.Usagef("give --connect with the URL of the Redis, and --ledger with the ledger for its balances")
+			return cli.Usagef("give --connect with the URL of the Redis server, and --ledger with the ledger for its balances")
 		}
 		o.Book, err = from.Book(a)
 		if err != nil {
@@ -136,7 +136,7 @@ func stepUnless(step redismove.Step, flag *bool, other redismove.Step) func([]st
 func newStatusCommand(a *cli.App) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "status",
-		Short:   "Show who serves, the lag and the differences",
+		Short:   "Show which side serves, the lag and the differences",
 		Long:    "Show which side serves, the progress, the lag and all differences. Exits 5 if accounts differ, and 3 if the mover waits.",
 		Example: "  ballast redis move status --wait",
 		Args:    cli.Args(),
@@ -205,7 +205,7 @@ func handingOver(a *cli.App, step redismove.Step, risks []string, cmd *cobra.Com
 	cmd.Args = cli.Args()
 	cmd.Flags().BoolVar(&r.DryRun, "dry-run", false, "only check that nothing is in the way")
 	if step != redismove.Finish {
-		quantity.DurationVar(cmd.Flags(), &r.MaxStop, "max-stop", 10*time.Second, "give up if writes have stopped for so long")
+		quantity.DurationVar(cmd.Flags(), &r.MaxStop, "max-stop", 10*time.Second, "give up if writes have been stopped for this long")
 	}
 	addAcceptFlag(cmd, &r.Accept, risks)
 	return asking(a, cmd, func([]string) redismove.Request { return r })

@@ -95,7 +95,7 @@ func writeDrafts(a *cli.App, all []*redisScriptView) error {
 	for _, v := range all {
 		origin := fmt.Sprintf("Sent %s, last at %s.", render.Count(v.Times, "time", "times"), v.LastTime)
 		if v.File != "" {
-			origin = fmt.Sprintf("From %q. The SHA-1 fits only if the program sends exactly these bytes.", v.File)
+			origin = fmt.Sprintf("From %q. The SHA-1 matches only if the program sends exactly these bytes.", v.File)
 		}
 		if _, err := fmt.Fprintf(a.Out, "# %s\n%s\n", origin, v.Draft); err != nil {
 			return err

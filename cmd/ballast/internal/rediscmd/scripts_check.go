@@ -48,7 +48,7 @@ func newRedisScriptsCheckCommand(a *cli.App) *cobra.Command {
 			case err != nil:
 				return cli.CodeError{Code: cli.ExitNotCompared, Err: fmt.Errorf("%s: %w", args[0], err)}
 			case len(declared) == 0:
-				err := fmt.Errorf("%s declares no script. ballast redis scripts drafts declarations", args[0])
+				err := fmt.Errorf("%s declares no script. To draft declarations, run ballast redis scripts", args[0])
 				return cli.CodeError{Code: cli.ExitNotCompared, Err: err}
 			}
 			sources, err := scriptSources(cmd.Context(), a, declared, filepath.Dir(args[0]), args[1:])

@@ -50,7 +50,7 @@ func newSinkPostgresCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		if config.Connect == "" {
-			return cli.Usagef("--connect is missing: which database? Such as 'host=/run/postgresql dbname=billing'")
+			return cli.Usagef("--connect is missing: give the database, such as 'host=/run/postgresql dbname=billing'")
 		}
 		if config.Batch < 1 || config.Batch > maxSinkBatch {
 			return cli.Usagef("--batch %d: it must be 1 to %d", config.Batch, maxSinkBatch)
@@ -124,7 +124,7 @@ func runSink(ctx context.Context, a *cli.App, c *client.Client, config pgsink.Co
 		return cli.CodeError{Code: cli.ExitFailed, Err: err}
 	}
 	if !begun {
-		a.Note("stopped before it reached the tables: nothing was written")
+		a.Note("stopped before it could connect to the tables: nothing was written")
 		return nil
 	}
 	a.Note("the tables show everything up to entry %d", at)

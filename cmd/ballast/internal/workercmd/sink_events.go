@@ -44,7 +44,8 @@ func (f *eventFlags) addFlags(flags *pflag.FlagSet) {
 // parse completes the configuration and the filter. own is the error of the sink's own flags.
 func (f *eventFlags) parse(a *cli.App, flags *pflag.FlagSet, own error) (err error) {
 	if f.name == "" {
-		return cli.Usagef("--name is missing: choose one for this receiver, such as --name mail. The cluster keeps the position under it")
+		return cli.Usagef("--name is missing: choose one for this receiver, such as --name mail. The cluster saves the sink's position " +
+			"under that name")
 	}
 	if err := workerkind.CheckSinkName(f.kind, f.name); err != nil {
 		return cli.CodeError{Code: cli.ExitFailed, Err: fmt.Errorf("name: %w, found %q", err, f.name)}

@@ -45,7 +45,7 @@ func NewTopUpWorkerCommand(a *cli.App) *cobra.Command {
 		host, _ := os.Hostname() // only people read it
 		config.Name = cmp.Or(config.Name, fmt.Sprintf("%.50s/%d", host, os.Getpid()))
 		if len(config.Name) > limits.Holder {
-			return cli.Usagef("--name: it has %d bytes, and may have %d", len(config.Name), limits.Holder)
+			return cli.Usagef("--name: it has %d bytes, and the limit is %d", len(config.Name), limits.Holder)
 		}
 		config.Processor = webhook.Processor{Endpoint: endpoint, Logger: config.Logger}
 		return a.Connected(func(ctx context.Context, c *client.Client, _ []string) error {
@@ -53,7 +53,7 @@ func NewTopUpWorkerCommand(a *cli.App) *cobra.Command {
 		})(cmd, args)
 	}
 	flags := cmd.Flags()
-	processor.addFlags(flags, "`URL` below which your handlers are")
+	processor.addFlags(flags, "base `URL` of your handlers")
 	flags.StringVar(&config.Name, "name", "", "this worker's `name`, for people (default: host and process)")
 	flags.IntVar(&config.Concurrency, "concurrency", 8, "how many charges may be in flight")
 	flags.StringVar(&statusAddress, "status-address", "", "answer /status and /metrics at this `host:port`")
