@@ -96,7 +96,7 @@ func CheckAlone(ctx context.Context, operator Operator, self *ballastv1.StatusRe
 		return fmt.Errorf("%s belongs to a cluster already: see ballast status", self.GetName())
 	}
 	if self.GetPhase() == ballastv1.Phase_PHASE_BLANK {
-		return fmt.Errorf("%s has peers, so only a permit forms its cluster. It %s", self.GetName(), self.GetState())
+		return fmt.Errorf("%s has peers, so its cluster can only be formed with a permit. It %s", self.GetName(), self.GetState())
 	}
 	ctx, cancel := context.WithTimeout(ctx, hintTimeout)
 	defer cancel()

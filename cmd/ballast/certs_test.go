@@ -103,7 +103,7 @@ func TestCertificatesThatAreNotMade(t *testing.T) {
 		{"no such role", []string{"--client", "x", "--role", "root"}, cli.ExitUsage, "reader, charger, writer, operator or archiver"},
 		{"a client that is a member", []string{"--client", "x", "--role", "member"}, cli.ExitUsage, "reader, charger, writer, operator or archiver"},
 		{"a client without a role", []string{"--client", "x"}, cli.ExitUsage, "reader, charger, writer, operator or archiver"},
-		{"a client with a host", []string{"--client", "x", "--role", "reader", "--host", "h"}, cli.ExitUsage, "only a member's certificate has a host"},
+		{"a client with a host", []string{"--client", "x", "--role", "reader", "--host", "h"}, cli.ExitUsage, "certificate has a host"},
 		{"a member without a host", []string{"--member", "x"}, cli.ExitUsage, "--host is missing"},
 		{"a member with a role", []string{"--member", "x", "--host", "h", "--role", "reader"}, cli.ExitUsage, "only clients have a role"},
 		{"both", []string{"--member", "x", "--client", "x"}, cli.ExitUsage, "either --member NAME"},

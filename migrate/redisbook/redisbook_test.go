@@ -64,13 +64,15 @@ func TestBalances(t *testing.T) {
 		"SETEX balance:ending 1000 4.00", "SAVE")
 	for rules, want := range map[string]map[string]string{
 		"balance:{account}": {
-			"a": "12.50", "b": "-3", "text": "abc", "ending": "4.00", "long": strings.Repeat("7", 65), "list": "key balance:list: it is not a string",
+			"a": "12.50", "b": "-3", "text": "abc", "ending": "4.00", "long": strings.Repeat("7", 65),
+			"list": "key balance:list: it is not a string",
 		},
 		"user:{account} quota": {"7": "40.25", "9": "key user:9, field quota: it is no hash"},
 		"all {account}":        {"d": "1.5", "e": "2.5"},
 		"balance:{account}, other:{account}, all {account}": {
-			"a": "12.50", "b": "-3", "text": "abc", "ending": "4.00", "long": strings.Repeat("7", 65), "list": "key balance:list: it is not a string",
-			"c": "9", "d": "1.5", "e": "2.5",
+			"a": "12.50", "b": "-3", "text": "abc", "ending": "4.00", "long": strings.Repeat("7", 65),
+			"list": "key balance:list: it is not a string",
+			"c":    "9", "d": "1.5", "e": "2.5",
 		},
 	} {
 		live, dump := bookOf(t, rules), bookOf(t, rules)

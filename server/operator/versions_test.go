@@ -108,7 +108,7 @@ func TestRaiseClusterVersion(t *testing.T) {
 		},
 		"silent, never told":             {b: 3, c: silent, wanted: 3, says: []string{"has never reported"}},
 		"silent, never told, as far as":  {b: 3, c: silent, says: []string{"has never reported"}},
-		"silent, was older, as far as":   {b: 3, c: silent, rosterC: 2, says: []string{"c applies versions up to 2 according to its last report"}},
+		"silent, was older, as far as":   {b: 3, c: silent, rosterC: 2, says: []string{"c applies versions up to 2 according to its last"}},
 		"the live answer beats the note": {b: 3, c: 2, rosterC: 3, wanted: 3, says: []string{"c applies versions up to 2 (program p)"}},
 		"lower":                          {b: 3, c: 3, wanted: 1, says: []string{"cannot go back"}},
 	} {

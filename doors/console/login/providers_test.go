@@ -28,10 +28,12 @@ func TestCommonProviders(t *testing.T) {
 		id, info                    claims
 		name, groups, writers, want string
 	}{
-		"Google by default":                {id: google, want: "oidc_groups_claim"},
-		"Google's domain":                  {id: google, groups: "hd,email", want: "anna@example.com writes: false"},
-		"Google's address":                 {id: google, groups: "hd, email", writers: "anna@example.com", want: writer},
-		"Google's stranger":                {id: claims{"email": "eve@example.org", "email_verified": true}, groups: "hd,email", want: "not in a group"},
+		"Google by default": {id: google, want: "oidc_groups_claim"},
+		"Google's domain":   {id: google, groups: "hd,email", want: "anna@example.com writes: false"},
+		"Google's address":  {id: google, groups: "hd, email", writers: "anna@example.com", want: writer},
+		"Google's stranger": {
+			id: claims{"email": "eve@example.org", "email_verified": true}, groups: "hd,email", want: "not in a group",
+		},
 		"an unverified address as a group": {id: authentik, name: "sub", groups: "email", writers: "Anna@example.com", want: "not verified"},
 		"authentik by default":             {id: authentik, want: "oidc_name_claim to preferred_username"},
 		"authentik":                        {id: authentik, name: "preferred_username", want: "anna writes: true"},
