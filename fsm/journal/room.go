@@ -3,7 +3,8 @@ package journal
 import (
 	"errors"
 	"fmt"
-	"syscall"
+
+	"github.com/ballastdb/ballast/internal/vfs"
 )
 
 // write writes b at the end of a segment, which is at offset. If the disk has no space for all of
@@ -12,7 +13,7 @@ import (
 func (j *Journal) write(s *segment, b []byte, offset int64) error {
 	return j.withRoom(func() error {
 		_, err := s.file.WriteAt(b, offset)
-		if errors.Is(err, syscall.ENOSPC) {
+		if vfs.NoSpace(err) {
 			if cut := s.file.Truncate(offset); cut != nil {
 				return fmt.Errorf("cut back a write that found no space: %w", cut)
 			}
@@ -24,7 +25,7 @@ func (j *Journal) write(s *segment, b []byte, offset int64) error {
 // withRoom runs a write. While the write finds no space, it asks Config.Room and tries again.
 func (j *Journal) withRoom(write func() error) error {
 	err := write()
-	for j.room != nil && errors.Is(err, syscall.ENOSPC) {
+	for j.room != nil && vfs.NoSpace(err) {
 		if refused := j.room(err); refused != nil {
 			return errors.Join(err, refused)
 		}

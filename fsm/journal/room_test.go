@@ -82,3 +82,12 @@ func TestNoRoom(t *testing.T) {
 		must(t, j.Close())
 	}
 }
+
+func TestAWriteWaitsForItsQuota(t *testing.T) {
+	var result error = syscall.EDQUOT
+	j := &Journal{room: func(error) error {
+		result = nil
+		return nil
+	}}
+	must(t, j.withRoom(func() error { return result }))
+}
