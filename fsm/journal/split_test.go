@@ -282,7 +282,7 @@ func TestADamagedSegmentIsServedWhileTheDiskIsFull(t *testing.T) {
 	before := files(t, j)
 	disk.Limit(disk.Used() + 1400)
 	_, err := j.Verify(t.Context(), 0, noPace)
-	if !errors.Is(err, syscall.ENOSPC) || !maps.Equal(files(t, j), before) {
+	if !vfs.IsDamage(err) || !strings.Contains(err.Error(), syscall.ENOSPC.Error()) || !maps.Equal(files(t, j), before) {
 		t.Fatalf("%v, with the files %q", err, slices.Sorted(maps.Keys(files(t, j))))
 	}
 	entries, err := j.ReadEntries(64, 1)

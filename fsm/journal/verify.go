@@ -108,7 +108,11 @@ func (j *Journal) damagedAfter(at uint64, reason error) (next uint64, err error)
 		return at, err
 	}
 	reason = fmt.Errorf("segment %s: %w", segmentName(s.first, suffix), reason)
-	return copied.until().Sequence, errors.Join(reason, j.split(s, reason))
+	err = j.split(s, reason)
+	if err != nil { // err is not wrapped, so that a full disk does not hide the damage
+		reason = fmt.Errorf("%w; it is not repaired yet: %s", reason, err.Error())
+	}
+	return copied.until().Sequence, reason
 }
 
 // recheck fails with ErrCorrupt if a segment is damaged. It reads the whole segment without its
