@@ -43,7 +43,7 @@ func (c *Client) readBy(ctx context.Context, stale bool, ask attempt) error {
 }
 
 // change asks the leader to change the cluster itself. Such a change has no id, so it is tried
-// again only if the last try certainly did nothing: the member said so, or it never got the request.
+// again only if the last try certainly did nothing: the member said so, or it was never sent.
 func (c *Client) change(ctx context.Context, ask callFunc) error {
 	try := func(left time.Duration) time.Duration { return min(left, longestChange) }
 	var receiver peer.Peer

@@ -91,7 +91,7 @@ func productSource(t *testing.T) string {
 // The compiler refuses a detector without a row, unless the detector builds its condition by hand.
 func TestEveryConditionHasARowAndADetector(t *testing.T) {
 	source := productSource(t)
-	if byHand := regexp.MustCompile(`\b(Check: +"|\.Check(, [\w.]+)* = |conditions\.Kind\{).*`).FindAllString(source, -1); byHand != nil {
+	if byHand := regexp.MustCompile(`(\bCheck: +"|\.Check(, [\w.]+)* = |[^*]conditions\.Kind\{).*`).FindAllString(source, -1); byHand != nil {
 		t.Errorf("conditions without a row: %q", byHand)
 	}
 	rows := regexp.MustCompile(`(\w+) += define\(`).FindAllStringSubmatch(read(t, "table.go"), -1)

@@ -31,7 +31,8 @@ func reportReadOnly(ctx context.Context, options Options, cause error) (err erro
 	}()
 	fr.identify(dir.Identity())
 	addresses := fr.Config
-	addresses.MemberAddress, addresses.HTTPAddress, addresses.RedisAddress = "", "", ""
+	addresses.MemberAddress = ""
+	addresses.HTTPAddress, addresses.RedisAddress = "", ""
 	if err := fr.bindAddresses(ctx, addresses); err != nil {
 		return errors.Join(cause, err)
 	}

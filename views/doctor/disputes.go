@@ -19,7 +19,8 @@ func checkDisputes(c *diagnosis) {
 			c.add(conditions.Disputed.New("it %s", conditions.Activity(m.Status)).About(m.Name))
 		}
 	}
-	if slices.Sort(rolledBack); !c.over {
+	slices.Sort(rolledBack)
+	if !c.over {
 		for _, name := range slices.Compact(rolledBack) {
 			c.add(conditions.RolledBack.New("it came back on an older copy of its disk").About(name))
 		}

@@ -18,7 +18,11 @@ import (
 
 var at = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
-const Note, Warning, Critical = conditions.Note, conditions.Warning, conditions.Critical
+const (
+	Note     = conditions.Note
+	Warning  = conditions.Warning
+	Critical = conditions.Critical
+)
 
 // well is a cluster of three in which nothing is wrong; node-1 leads.
 func well() *Evidence {

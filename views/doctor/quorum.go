@@ -23,7 +23,8 @@ func checkAnswers(c *diagnosis) {
 			Advise("first run ballast cluster bootstrap --node %s; then add the others: ballast members add HOST:PORT",
 				cmp.Or(c.answering()[0].Status.GetOperatorAddress(), "HOST:PORT")))
 	}
-	if c.over = all == 0 || len(c.answering()) == 0; c.over {
+	c.over = all == 0 || len(c.answering()) == 0
+	if c.over {
 		return
 	}
 	for _, m := range c.Members {
@@ -72,7 +73,8 @@ func (c *diagnosis) silent(m *Member) {
 	reached, rejected := c.reachedBy(m.Name), rejection(m)
 	switch {
 	case rejected != nil:
-		f.What, f.Do, f.DoNot = "it does not answer: "+rejected.What, rejected.Do, rejected.DoNot
+		f.What = "it does not answer: " + rejected.What
+		f.Do, f.DoNot = rejected.Do, rejected.DoNot
 	case len(reached) > 0 && causeOf(m.Name, c.statuses()) == unwell.Unreachable:
 		f.What += "; it runs, but " + unwell.Unreachable.Text() + " either"
 		f.Do = "check the firewall in front of " + m.Name + ", its client address, and whether its process hangs"

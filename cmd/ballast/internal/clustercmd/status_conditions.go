@@ -30,7 +30,7 @@ func (v *statusView) evidence(callers doctor.Callers) *doctor.Evidence {
 func (v *statusView) diagnose(callers doctor.Callers) {
 	v.Conditions, v.Problems = append([]conditions.Condition{}, doctor.Glance(v.evidence(callers))...), []string{}
 	for _, c := range v.Conditions {
-		// Drift is usually intended, so it must not stop a script that waits until no problem is left.
+		// Drift is usually intended, and scripts may wait until no problem is left.
 		if c.Severity >= conditions.Warning && !conditions.Drift.Is(c) || conditions.Starting.Is(c) || conditions.NotAMember.Is(c) {
 			v.Problems = append(v.Problems, sentences(c))
 		}

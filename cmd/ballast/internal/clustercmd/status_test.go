@@ -173,7 +173,8 @@ func TestStatusOfMembersThatStart(t *testing.T) {
 		testMember{name: "a", state: leads, term: 3, applied: 5, checkpoints: map[uint64]byte{4: 1}},
 		testMember{name: "b", state: follows, term: 3, applied: 5, checkpoints: map[uint64]byte{4: 1}}, testMember{name: "c"},
 	)
-	answers[2].Status.Members, answers[2].Status.Phase, answers[2].Status.State = nil, ballastv1.Phase_PHASE_REPAIRING, "is repairing"
+	answers[2].Status.Members, answers[2].Status.Phase = nil, ballastv1.Phase_PHASE_REPAIRING
+	answers[2].Status.State = "is repairing"
 	v := viewStatus(answers)
 	if v.Leader != "a" || v.ReachableVoters != 2 || v.DigestIndex != 4 || v.Members[2].Phase != "repairing" ||
 		v.Members[2].AppliedIndex != nil || v.Members[2].LagEntries != nil {
@@ -187,7 +188,8 @@ func TestStatusOfMembersThatStart(t *testing.T) {
 		!strings.Contains(snapshots.String(), "c,,,,,,,,is repairing") {
 		t.Errorf("snapshots: %s, %v", snapshots.String(), err)
 	}
-	if v = viewStatus(answers[2:]); v.found() != "c starting" {
+	v = viewStatus(answers[2:])
+	if v.found() != "c starting" {
 		t.Errorf("problems where all start: %s", v.problems())
 	}
 }

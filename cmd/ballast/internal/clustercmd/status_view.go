@@ -228,7 +228,8 @@ func (v *statusView) findLeader() {
 		if !m.voter || m.Name != v.Leader {
 			continue
 		}
-		m.Role, v.Term, v.WriteProblem = "leader", m.Term, m.status.GetWriteProblem()
+		m.Role = "leader"
+		v.Term, v.WriteProblem = m.Term, m.status.GetWriteProblem()
 		if m.status.GetActivity() != "" { // an older leader does not report them
 			stuck := slices.DeleteFunc(conditions.Of(m.status), func(c conditions.Condition) bool { return !conditions.NotReplicating.Is(c) })
 			v.ReplicatingVoters = new(v.Voters - len(stuck))
