@@ -528,7 +528,7 @@ func TestEveryVerbHasHelp(t *testing.T) {
 	walk(newRoot(&cli.App{}))
 }
 
-// The help of every command fits one screen. The main help is longer, because it lists all commands.
+// The help of every command fits one screen. The main help is longer: it lists all commands.
 func TestHelpFitsTheScreen(t *testing.T) {
 	const lines = 40
 	var walk func(cmd *cobra.Command)
