@@ -53,19 +53,23 @@ func (s *suffering) begin(v view) *second {
 	return now
 }
 
+// judge does not add an outage that was reported to the beginning of the next one.
 func (s *suffering) judge(minute []*second) {
-	var suffered [4]int
+	var suffered, unreported [4]int
 	for i, second := range minute {
-		if !second.served.Load() {
-			suffered[i/quarter]++
+		if second.served.Load() {
+			continue
+		}
+		suffered[i/quarter]++
+		if !second.said {
+			unreported[i/quarter]++
 		}
 	}
-	if slices.Min(suffered[:]) < leastSuffered {
-		return
+	if slices.Min(suffered[:]) >= leastSuffered {
+		s.count("seconds after a minute of suffering", 1)
 	}
-	s.count("seconds after a minute of suffering", 1)
-	if !slices.ContainsFunc(minute[3*quarter:], func(s *second) bool { return s.said }) {
-		s.broken("callers suffer, and no condition says so", "they suffered for %v seconds in the quarters of the last minute", suffered)
+	if slices.Min(unreported[:]) >= leastSuffered && !slices.ContainsFunc(minute[3*quarter:], func(s *second) bool { return s.said }) {
+		s.broken("callers suffer, and no condition says so", "they suffered for %v seconds in the quarters of the last minute", unreported)
 	}
 }
 
