@@ -27,7 +27,8 @@ func TestHostsAreStored(t *testing.T) {
 	}
 	data, err := os.ReadFile(filepath.Join(dir, hostsName))
 	must(t, err)
-	if golden := "ballast hosts 1\n" + `{"hosts":{"node-1.bank.test":["10.0.0.1","fd00::1"]}}` + "\ncrc32c "; !strings.HasPrefix(string(data), golden) {
+	const golden = "ballast hosts 1\n" + `{"hosts":{"node-1.bank.test":["10.0.0.1","fd00::1"]}}` + "\ncrc32c "
+	if !strings.HasPrefix(string(data), golden) {
 		t.Errorf("the format has changed: %q", data)
 	}
 	must(t, os.WriteFile(filepath.Join(dir, hostsName), []byte(strings.Replace(string(data), "10.", "11.", 1)), fileMode))

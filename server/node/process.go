@@ -122,7 +122,8 @@ func (p *process) joinRequest() *raftv1.JoinRequest {
 }
 
 func (p *process) dialer() *forming.Dialer {
-	options := []grpc.DialOption{grpc.WithTransportCredentials(p.security.AnyPeer()), grpc.WithNoProxy(), grpc.WithContextDialer(p.Host.dialMember)}
+	options := []grpc.DialOption{grpc.WithTransportCredentials(p.security.AnyPeer()), grpc.WithNoProxy()}
+	options = append(options, grpc.WithContextDialer(p.Host.dialMember))
 	return &forming.Dialer{ClusterID: p.clusterID(), Options: options}
 }
 
