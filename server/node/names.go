@@ -11,8 +11,8 @@ import (
 // newResolver returns a resolver that knows the addresses from this member's last run.
 func newResolver(o Options) *resolver.Resolver {
 	saved, err := datadir.ReadHosts(o.Config.DataDir)
-	if err != nil {
-		o.Logger.Warn("the stored addresses of the members' host names cannot be read: this start needs DNS", "error", err)
+	if err != nil { // the file is written again; a fault of the whole directory gets its own message
+		o.Logger.Debug("the stored addresses of the members' host names cannot be read: this start needs DNS", "error", err)
 	}
 	return resolver.New(saved, o.Logger.Named("resolver"))
 }
