@@ -1,23 +1,116 @@
-# Alert rules for Prometheus. The job that scrapes the members is called "ballast", as in docs/reference/metrics.md. Each alert names the
-# page that says what it looks like, what to do and what never to do; docs/runbooks/README.md has the same list. page: somebody must
-# look now; ticket: in working hours.
+# Alert rules for Prometheus. The job that scrapes the members is called "ballast", as in docs/reference/metrics.md. Scrape them at least
+# every 30 s. A page is for a symptom that needs an operator now, and a ticket is for a cause that can wait for working hours.
+# Each alert belongs to a condition in docs/operating/doctor.md, and names its runbook.
 groups:
   - name: ballast
     rules:
+      # Pages: calls fail or wait.
       - alert: BallastQuorumLost
-        expr: sum by (job) (ballast_raft_leader_known{job="ballast"}) < max by (job) (ballast_members{job="ballast", role="voter"}) / 2
-        for: 1m
-        labels: {severity: page}
-        annotations:
-          summary: less than half of the voters know a leader; nothing can be written
-          runbook: docs/runbooks/quorum-lost.md#what-it-looks-like
-      - alert: BallastLeaderLost
-        expr: max by (job) (ballast_raft_leader_known{job="ballast"}) == 0
+        # A leader steps down without a majority, so one member that knows a leader proves that there is a quorum.
+        expr: max by (job) (up{job="ballast"}) unless max by (job) (ballast_raft_leader_known{job="ballast"}) == 1
         for: 30s
         labels: {severity: page}
         annotations:
-          summary: no member knows a leader; nothing can be written
-          runbook: docs/runbooks/leader-lost.md#what-it-looks-like
+          summary: no member that Prometheus reaches knows a leader
+          runbook: docs/runbooks/quorum-lost.md#what-it-looks-like
+      - alert: BallastCallsFail
+        # The rate is a share of time, so traffic cannot hide it.
+        # One failover stays below a tenth. Blocked writes count even without callers.
+        expr: >-
+          max by (job) (rate(ballast_calls_failing_seconds_total{job="ballast"}[2m])) > 0.1
+          or max by (job) (ballast_writes_blocked{job="ballast"}) == 1
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: calls fail; ballast status names the cause
+          runbook: docs/runbooks/slow-member.md#calls-wait-or-fail
+      - alert: BallastCallsWait
+        expr: max by (job) (rate(ballast_calls_waiting_seconds_total{job="ballast"}[2m])) > 0.1
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "slow calls wait {{ $value | humanizePercentage }} of the time"
+          runbook: docs/runbooks/slow-member.md#calls-wait-or-fail
+      - alert: BallastRequestsRefused
+        expr: rate(ballast_requests_refused_total{job="ballast"}[2m]) > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} refuses requests because its queue is full"
+          runbook: docs/runbooks/slow-member.md#what-it-looks-like
+      - alert: BallastConnectionsRefused
+        expr: rate(ballast_connections_closed_total{job="ballast", reason="refused"}[2m]) > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} refuses connections to its {{ $labels.listener }} port"
+          runbook: docs/runbooks/limits.md#connections
+      - alert: BallastMemoryShort
+        expr: max by (instance) (ballast_memory_room{job="ballast", level=~"low|tight|full"}) == 1
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "the memory of {{ $labels.instance }} is low; if it votes, accounts cannot be created"
+          runbook: docs/runbooks/memory-low.md#what-it-looks-like
+      - alert: BallastWorkerDown
+        expr: max by (job, kind, worker) (ballast_workers_active{job="ballast", kind!="trial-restore"}) == 0
+        for: 3m
+        labels: {severity: page}
+        annotations:
+          summary: "the worker {{ $labels.kind }} {{ $labels.worker }} has no active process"
+          runbook: docs/runbooks/worker-down.md#what-it-looks-like
+      - alert: BallastWorkerBehind
+        expr: max by (job, kind, worker) (ballast_workers_lag_seconds{job="ballast", kind!="trial-restore"}) > 300
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "the worker {{ $labels.kind }} {{ $labels.worker }} is {{ $value }} s behind"
+          runbook: docs/runbooks/worker-down.md#what-it-looks-like
+
+      # Pages: there is no spare voter, or no spare copy of the books.
+      - alert: BallastNoSpareVoter
+        # The leader says so, or only just a majority is seen to follow a leader with a usable disk.
+        expr: >-
+          max by (job) (ballast_condition{job="ballast", name="no-spare"}) == 1
+          or count by (job) (ballast_raft_leader_known{job="ballast"} == 1
+          unless on (job, instance) ballast_disk_room{job="ballast", level="ample"} == 0
+          unless on (job, instance) ballast_disk_writable{job="ballast"} == 0)
+          <= (max by (job) (ballast_members{job="ballast", role="voter"}) > 2) / 2 + 1
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: the next failure of a voter stops writes; ballast status names the cause
+          runbook: docs/runbooks/member-lost.md#what-it-looks-like
+      - alert: BallastHistoryAtRisk
+        expr: max by (job) (ballast_history_copies{job="ballast"}) < clamp_max(max by (job) (ballast_members{job="ballast", role="voter"}), 2)
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "a part of the history has one copy or none ({{ $value }}); keep every disk"
+          runbook: docs/runbooks/history-missing.md#what-it-looks-like
+      - alert: BallastDiverged
+        expr: ballast_digest_verdict{job="ballast", verdict!="agreed"} == 1
+        for: 0m
+        labels: {severity: page}
+        annotations:
+          summary: "the state of {{ $labels.instance }} is not the others': {{ $labels.verdict }}"
+          runbook: docs/runbooks/diverged.md#what-it-looks-like
+      - alert: BallastTwoHistories
+        expr: ballast_superseded{job="ballast"} == 1
+        for: 0m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} has stopped writing: its cluster was restored or recovered without it"
+          runbook: docs/runbooks/two-histories.md#what-it-looks-like
+      - alert: BallastRolledBack
+        expr: ballast_rolled_back_members{job="ballast"} > 0
+        for: 0m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} has proof that other members have lost entries; its disk may have the only copy"
+          runbook: docs/runbooks/two-histories.md#what-it-looks-like
+
+      # Tickets.
       - alert: BallastLeaderChanges
         expr: max by (job) (changes(ballast_raft_term{job="ballast"}[15m])) > 3
         for: 0m
@@ -26,26 +119,21 @@ groups:
           summary: the leader changes again and again
           runbook: docs/runbooks/leader-lost.md#it-changes-again-and-again
       - alert: BallastMemberLost
-        expr: up{job="ballast"} == 0
+        expr: >-
+          up{job="ballast"} == 0
+          or (ballast_raft_leader_known{job="ballast"} == 0 and on (job) ballast_raft_leader_known{job="ballast"} == 1)
         for: 2m
-        labels: {severity: page}
+        labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
+          summary: "{{ $labels.instance }} does not answer, or is cut off from the leader"
           runbook: docs/runbooks/member-lost.md#what-it-looks-like
       - alert: BallastRestarts
         expr: changes(process_start_time_seconds{job="ballast"}[30m]) > 2
         for: 0m
-        labels: {severity: page}
+        labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} ends and is started again and again"
           runbook: docs/runbooks/bad-configuration.md#what-it-looks-like
-      - alert: BallastWritesBlocked
-        expr: ballast_writes_blocked{job="ballast"} == 1
-        for: 30s
-        labels: {severity: page}
-        annotations:
-          summary: "writes do not pass at the leader, {{ $labels.instance }}; ballast status names the cause"
-          runbook: docs/runbooks/slow-member.md#what-it-looks-like
       - alert: BallastMemberUnwell
         expr: max by (job, member, cause) (max_over_time(ballast_member_unwell{job="ballast"}[1m])) == 1
         for: 5m
@@ -59,13 +147,6 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "a part of the history has fewer copies ({{ $value }}) than there are voters; replace no other disk"
-          runbook: docs/runbooks/history-missing.md#what-it-looks-like
-      - alert: BallastHistoryAtRisk
-        expr: max by (job) (ballast_history_copies{job="ballast"}) < clamp_max(max by (job) (ballast_members{job="ballast", role="voter"}), 2)
-        for: 1m
-        labels: {severity: page}
-        annotations:
-          summary: "a part of the history has one copy or none ({{ $value }}); keep every disk"
           runbook: docs/runbooks/history-missing.md#what-it-looks-like
       - alert: BallastLagging
         expr: ballast_lag_seconds{job="ballast"} > 60
@@ -81,17 +162,10 @@ groups:
         annotations:
           summary: "one log write in a hundred takes {{ $labels.instance }} more than 0.3 s"
           runbook: docs/runbooks/slow-member.md#what-it-looks-like
-      - alert: BallastRequestsRefused
-        expr: rate(ballast_requests_refused_total{job="ballast"}[5m]) > 0
-        for: 5m
-        labels: {severity: page}
-        annotations:
-          summary: "{{ $labels.instance }} refuses requests because its queue is full"
-          runbook: docs/runbooks/slow-member.md#what-it-looks-like
       - alert: BallastDiskNotWritable
         expr: ballast_disk_writable{job="ballast"} == 0
         for: 30s
-        labels: {severity: page}
+        labels: {severity: ticket}
         annotations:
           summary: "trial writes to the disk of {{ $labels.instance }} fail or hang"
           runbook: docs/runbooks/disk-replaced.md#what-it-looks-like
@@ -110,18 +184,13 @@ groups:
           summary: "history will fill the disk of {{ $labels.instance }} in {{ $value | humanizeDuration }}"
           runbook: docs/runbooks/disk-full.md#what-it-looks-like
       - alert: BallastDiskLow
-        expr: ballast_disk_free_bytes{job="ballast"} / ballast_disk_size_bytes{job="ballast"} < 0.2
+        expr: >-
+          ballast_disk_free_bytes{job="ballast"} / ballast_disk_size_bytes{job="ballast"} < 0.2
+          or on (job, instance) max by (job, instance) (ballast_disk_room{job="ballast", level="ample"}) == 0
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "less than a fifth of the disk of {{ $labels.instance }} is free"
-          runbook: docs/runbooks/disk-full.md#what-it-looks-like
-      - alert: BallastDiskShort
-        expr: max by (instance) (ballast_disk_room{job="ballast", level=~"low|tight|full"}) == 1
-        for: 1m
-        labels: {severity: page}
-        annotations:
-          summary: "the disk of {{ $labels.instance }} is low; writes stop where that is so of a majority"
+          summary: "less than a fifth of the disk of {{ $labels.instance }} is free, or less than disk_low"
           runbook: docs/runbooks/disk-full.md#what-it-looks-like
       - alert: BallastSnapshotsFail
         expr: increase(ballast_snapshots_failed_total{job="ballast"}[30m]) > 2
@@ -137,48 +206,20 @@ groups:
         annotations:
           summary: "the state needs more than four fifths of the memory of {{ $labels.instance }}"
           runbook: docs/runbooks/memory-low.md#what-it-looks-like
-      - alert: BallastMemoryShort
-        expr: max by (instance) (ballast_memory_room{job="ballast", level=~"low|tight|full"}) == 1
-        for: 1m
-        labels: {severity: page}
-        annotations:
-          summary: "the memory of {{ $labels.instance }} is low; if it votes, accounts cannot be created"
-          runbook: docs/runbooks/memory-low.md#what-it-looks-like
-      - alert: BallastDiverged
-        expr: ballast_digest_verdict{job="ballast", verdict!="agreed"} == 1
-        for: 0m
-        labels: {severity: page}
-        annotations:
-          summary: "the state of {{ $labels.instance }} is not the others': {{ $labels.verdict }}"
-          runbook: docs/runbooks/diverged.md#what-it-looks-like
-      - alert: BallastTwoHistories
-        expr: ballast_superseded{job="ballast"} == 1
-        for: 0m
-        labels: {severity: page}
-        annotations:
-          summary: "{{ $labels.instance }} has stopped writing: its cluster was restored or recovered without it"
-          runbook: docs/runbooks/two-histories.md#what-it-looks-like
       - alert: BallastWorkersWait
         expr: ballast_workers_waiting{job="ballast"} == 1
         for: 15m
-        labels: {severity: page}
+        labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} was restored under another id: top-ups and webhooks wait until an operator allows them"
           runbook: docs/runbooks/restore-from-backup.md#before-callers-come-back
       - alert: BallastLostNumbers
         expr: ballast_lost_numbers_unknown{job="ballast"} == 1
         for: 15m
-        labels: {severity: page}
+        labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} refuses to reverse new entries by their number alone: run ballast dropped numbers"
           runbook: docs/runbooks/restore-from-backup.md#before-callers-come-back
-      - alert: BallastRolledBack
-        expr: ballast_rolled_back_members{job="ballast"} > 0
-        for: 0m
-        labels: {severity: page}
-        annotations:
-          summary: "{{ $labels.instance }} has proof that other members have lost entries; its disk may have the only copy"
-          runbook: docs/runbooks/two-histories.md#what-it-looks-like
       - alert: BallastCertificateEnding
         # Two weeks before the end, but not before the last eighth of a short life. Members of 0.2.0 do not report the life.
         expr: >-
@@ -203,22 +244,10 @@ groups:
         annotations:
           summary: "the certificate of the worker {{ $labels.kind }} {{ $labels.worker }} ends soon"
           runbook: docs/runbooks/certificate-ending.md#what-it-looks-like
-      - alert: BallastWorkerDown
-        expr: max by (job, kind, worker) (ballast_workers_active{job="ballast"}) == 0
-        for: 3m
-        labels: {severity: page}
-        annotations:
-          summary: "the worker {{ $labels.kind }} {{ $labels.worker }} has no active process"
-          runbook: docs/runbooks/worker-down.md#what-it-looks-like
-      - alert: BallastWorkerBehind
-        expr: max by (job, kind, worker) (ballast_workers_lag_seconds{job="ballast", kind!="trial-restore"}) > 300
-        for: 5m
-        labels: {severity: page}
-        annotations:
-          summary: "the worker {{ $labels.kind }} {{ $labels.worker }} is {{ $value }} s behind"
-          runbook: docs/runbooks/worker-down.md#what-it-looks-like
       - alert: BallastWorkerFailing
-        expr: max by (job, kind, worker) (ballast_workers_failing{job="ballast"}) > 0
+        expr: >-
+          max by (job, kind, worker) (ballast_workers_failing{job="ballast"}) > 0
+          or max by (job, kind, worker) (ballast_workers_active{job="ballast", kind="trial-restore"}) == 0
         for: 15m
         labels: {severity: ticket}
         annotations:
@@ -236,7 +265,7 @@ groups:
       - alert: BallastBlank
         expr: ballast_phase{job="ballast", phase="blank"} == 1
         for: 2m
-        labels: {severity: page}
+        labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} has no data, and can neither join nor form its cluster"
           runbook: docs/runbooks/blank-member.md#what-it-looks-like
@@ -247,30 +276,27 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} came back on an empty volume and has joined again"
           runbook: docs/runbooks/blank-member.md#what-it-looks-like
-  # The job that scrapes the archiver is called "ballast-archive". Without one, none of these fires.
-  - name: ballast-archive
-    rules:
-      - alert: BallastArchiveDown
-        expr: max by (job) (up{job="ballast-archive"}) == 0
+      - alert: BallastResourceLow
+        expr: >-
+          max by (job, instance, name)
+          (ballast_condition{job="ballast", name=~"inodes-low|quota-exceeded|open-files-low|threads-low|connections-full"}) == 1
         for: 5m
-        labels: {severity: page}
-        annotations:
-          summary: no archiver answers; new writes are in no archive
-          runbook: docs/runbooks/archive-behind.md#what-it-looks-like
-      - alert: BallastArchiveBehind
-        expr: ballast_archive_lag_seconds{job="ballast-archive"} > 60 unless ballast_archive_standby{job="ballast-archive"} == 1
-        for: 5m
-        labels: {severity: page}
-        annotations:
-          summary: "the archive of {{ $labels.instance }} lacks the writes of the last minutes"
-          runbook: docs/runbooks/archive-behind.md#what-it-looks-like
-      - alert: BallastArchiveFailing
-        expr: ballast_archive_failing{job="ballast-archive"} == 1
-        for: 30m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} cannot upload, or cannot remove what has expired"
-          runbook: docs/runbooks/archive-behind.md#what-it-looks-like
+          summary: "{{ $labels.instance }} reports {{ $labels.name }}"
+          runbook: docs/runbooks/limits.md#what-it-looks-like
+      - alert: BallastCondition
+        expr: >-
+          max by (job, instance, name)
+          (ballast_condition{job="ballast", name=~"cannot-forward|index-failing|snapshot-unreadable|membership-unclear|moved"}) == 1
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} reports {{ $labels.name }}; ballast status says what to do"
+          runbook: docs/runbooks/README.md#alerts
+  # The job that scrapes the archiver is called "ballast-archive". Without that job, these alerts never fire.
+  - name: ballast-archive
+    rules:
       - alert: BallastArchiveGap
         expr: time() - ballast_archive_last_gap_timestamp_seconds{job="ballast-archive"} < 24 * 3600
         for: 0m

@@ -5,7 +5,7 @@ package conditions
 
 // Reaching the cluster.
 var (
-	NobodyAnswers = define("nobody-answers", Critical, "quorum-lost.md", "",
+	NobodyAnswers = define("nobody-answers", Critical, "quorum-lost.md", "BallastQuorumLost",
 		"no member answers",
 		"check the addresses and certificates that you gave, then start the members: systemctl start ballastd on each host",
 		"do not wipe or recover anything: once a majority runs again, all balances are there, but the history may need every disk")
@@ -42,7 +42,7 @@ var (
 		"less than a majority of the voters answers, and none of them has a leader",
 		"start the voters that do not answer: systemctl start ballastd on their hosts; wait for those that are still starting",
 		"do not run ballast cluster recover while a majority may still start: acknowledged writes that only the others have would be lost")
-	NoLeader = define("no-leader", Critical, "leader-lost.md", "BallastLeaderLost",
+	NoLeader = define("no-leader", Critical, "leader-lost.md", "BallastQuorumLost",
 		"a majority answers, but there is no leader",
 		"check again in a few seconds: an election takes about one; if there is still no leader, find out which members cannot reach each other",
 		"do not restart all members at once: each would have to load its data and catch up again")
@@ -50,28 +50,28 @@ var (
 		"the members follow a leader that does not answer you",
 		"check again in a few seconds: they replace a leader that they cannot reach either; if it stays, check the firewall in front of it",
 		"do not restart the other members, and do not run ballast cluster recover")
-	FollowsNobody = define("follows-nobody", Warning, "leader-lost.md", "",
+	FollowsNobody = define("follows-nobody", Warning, "leader-lost.md", "BallastMemberLost",
 		"a member hears from no leader",
 		"check the network between this member and the leader, in both directions", "do not restart the leader")
-	WritesBlocked = define("writes-blocked", Critical, "slow-member.md", "BallastWritesBlocked",
+	WritesBlocked = define("writes-blocked", Critical, "slow-member.md", "BallastCallsFail",
 		"the leader refuses writes, or one takes 3 s or more",
 		"remove that cause; writes then pass again by themselves", "do not restart all members: nothing is lost")
-	CallsWait = define("calls-wait", Warning, "slow-member.md", "",
+	CallsWait = define("calls-wait", Warning, "slow-member.md", "BallastCallsWait",
 		"calls of 0.5 s or more were open for 10 s of the last minute",
 		"see whether ballast cluster doctor names a cause; otherwise check the members' load, disks and network",
 		"do not restart all members, and do not shorten the callers' timeouts")
-	CallsFail = define("calls-fail", Warning, "slow-member.md", "",
+	CallsFail = define("calls-fail", Warning, "slow-member.md", "BallastCallsFail",
 		"calls failed through the cluster's fault for 10 s of the last minute",
 		"see whether ballast cluster doctor names a cause; otherwise read the callers' errors",
 		"do not repeat a failed write under a new id: it may have taken effect")
 	Unwell = define("unwell", Warning, "slow-member.md", "BallastMemberUnwell",
 		"a majority finds a member too slow to lead, or unable to read its history",
 		"look after its host; it may lead again as soon as it is well", "do not stop another voter before that")
-	NotReplicating = define("not-replicating", Warning, "member-lost.md", "",
+	NotReplicating = define("not-replicating", Warning, "member-lost.md", "BallastMemberLost BallastLagging",
 		"a voter has not answered the leader for 3 s, or lacks entries that are 10 s old",
 		"check that it runs, that the leader can reach its member address, and that its disk takes writes",
 		"do not stop another voter before it has caught up")
-	NoSpare = define("no-spare", Warning, "member-lost.md", "",
+	NoSpare = define("no-spare", Warning, "member-lost.md", "BallastNoSpareVoter",
 		"only just a majority of three or more voters replicates",
 		"bring back the other voters, and wait for those that start or catch up", "do not stop, upgrade or remove another voter before that")
 	Alone = define("alone", Warning, "", "",
@@ -87,7 +87,7 @@ var (
 		"the replaced member is still there",
 		"unless this command is still running somewhere, run it again, and it continues where it stopped: ballast members replace",
 		"do not wipe the disk of the old member before it has been removed")
-	MembershipUnclear = define("membership-unclear", Warning, "", "",
+	MembershipUnclear = define("membership-unclear", Warning, "", "BallastCondition",
 		"the other members disagree with a member's data directory",
 		"start the other members, and keep its data", "do not move its data away")
 	PreferredLeaderWaits = define("preferred-leader-waits", Note, "", "",
@@ -145,7 +145,7 @@ var (
 		"no answering member has some entries",
 		"start the members that are down; otherwise run ballast history fill with an archive or a backup; "+
 			"if no copy is left, see ballast history accept-loss", "do not delete any disk, archive or backup: it may have the only copy")
-	IndexFailing = define("index-failing", Warning, "", "",
+	IndexFailing = define("index-failing", Warning, "", "BallastCondition",
 		"a member cannot write its index of operation ids",
 		"check the owner, the mode and the free space of derived/index in its data directory; the member retries every second",
 		"do not stop the other members: if this one leads, it needs them for writes with callers' own ids")
@@ -181,7 +181,7 @@ var (
 		"the background check found damage on a member's disk",
 		"check the disk and the memory of its host (smartctl, dmesg, a memory test); the member repairs what it can, and its log has the details",
 		"do not copy files from another member")
-	SnapshotUnreadable = define("snapshot-unreadable", Warning, "disk-replaced.md", "",
+	SnapshotUnreadable = define("snapshot-unreadable", Warning, "disk-replaced.md", "BallastCondition",
 		"the leader cannot read its latest snapshot",
 		"check the disk of its host (dmesg, smartctl)", "do not copy files from another member")
 	DiskSlow = define("disk-slow", Warning, "slow-member.md", "BallastSlowLogWrites",
@@ -192,7 +192,7 @@ var (
 		"history will fill the disk within 30 days",
 		"enlarge the disk, or let old entries expire (docs/operating/retention.md)",
 		"do not wait until it is low: all members' disks grow alike, so writes stop then")
-	DiskLow = define("disk-low", Warning, "disk-full.md", "BallastDiskLow BallastDiskShort",
+	DiskLow = define("disk-low", Warning, "disk-full.md", "BallastDiskLow",
 		"the disk is low; critical if it is tight or full",
 		"free space outside the data directory (journalctl --vacuum-size, old packages and dumps), or enlarge the disk; "+
 			"the member then recovers by itself", "do not delete anything in the data directory, not even the reserve, and do not set disk_low to 0")
@@ -200,21 +200,21 @@ var (
 		"a member's memory has no room for a second copy of the state; critical if it is tight or full",
 		"raise MemoryMax and MemoryHigh of its unit, or the container's limit; it then recovers by itself",
 		"do not restart the other members in the meantime, and do not delete anything in the data directory")
-	InodesLow = define("inodes-low", Warning, "limits.md", "",
+	InodesLow = define("inodes-low", Warning, "limits.md", "BallastResourceLow",
 		"the file system has few inodes left; critical if they are tight",
 		"delete small files outside the data directory (df -i, du --inodes), or enlarge the file system",
 		"do not delete anything in the data directory")
-	QuotaExceeded = define("quota-exceeded", Critical, "limits.md", "",
+	QuotaExceeded = define("quota-exceeded", Critical, "limits.md", "BallastResourceLow",
 		"writes wait because a disk quota is used up",
 		"raise the quota of the member's user; the member then recovers by itself", "do not delete anything in the data directory")
-	OpenFilesLow = define("open-files-low", Warning, "limits.md", "",
+	OpenFilesLow = define("open-files-low", Warning, "limits.md", "BallastResourceLow",
 		"a member can open few more files; critical if they are tight",
 		"raise that limit; a new LimitNOFILE needs a restart", "do not replace its disk or wipe it: the data is intact")
-	ThreadsLow = define("threads-low", Warning, "limits.md", "",
+	ThreadsLow = define("threads-low", Warning, "limits.md", "BallastResourceLow",
 		"a member can start few more threads; critical if they are tight",
 		"raise TasksMax or LimitNPROC of its unit, or the container's limit of processes, and check whether its disk is slow",
 		"do not wait: the member exits if it cannot start a thread")
-	ConnectionsFull = define("connections-full", Warning, "limits.md", "",
+	ConnectionsFull = define("connections-full", Warning, "limits.md", "BallastResourceLow BallastConnectionsRefused",
 		"a port has closed connections in the last minute, because it was at its limit",
 		"find the host that keeps so many (ss -tn) and make its pools smaller; if the limit is below 4,096, raise LimitNOFILE",
 		"do not restart the member only to drop them: they would come back")
@@ -222,13 +222,13 @@ var (
 		"a member cannot reach another; critical if one of them leads",
 		"check the network, the firewall and the certificates for connections between the two",
 		"do not restart either of them: that would cut the connections that still work")
-	CannotForward = define("cannot-forward", Warning, "slow-member.md", "",
+	CannotForward = define("cannot-forward", Warning, "slow-member.md", "BallastCondition",
 		"a member gets no answer at its leader's client address, so it cannot pass calls on",
 		"check the network and the firewall", "do not restart it")
 	SlowWay = define("slow-way", Note, "slow-member.md", "",
 		"connecting takes half a second or longer",
 		"check the network between the two, and the load of both hosts", "do not raise heartbeat_timeout to hide it")
-	Moved = define("moved", Warning, "addresses.md", "",
+	Moved = define("moved", Warning, "addresses.md", "BallastCondition",
 		"the cluster still lists a member's old address; critical without a leader",
 		"check again in a few seconds: the leader records the new addresses by itself",
 		"do not remove it or run ballast cluster recover: its data is whole")
@@ -328,7 +328,7 @@ var (
 
 // Workers.
 var (
-	WorkerDown = define("worker-down", Warning, "worker-down.md", "BallastWorkerDown",
+	WorkerDown = define("worker-down", Warning, "worker-down.md", "BallastWorkerDown BallastWorkerFailing",
 		"a worker has no active process",
 		"its standby should take over within a minute; if not, see the standby's log", "do not reset it: it continues where it stopped")
 	WorkerBehind = define("worker-behind", Warning, "worker-down.md", "BallastWorkerBehind BallastWorkerFailing",
@@ -350,11 +350,11 @@ var (
 	SinkFailedEvents = define("sink-failed-events", Warning, "", "",
 		"a webhook sink has given up events",
 		"repair the receiver, then run ballast sink resend", "do not wait until their entries expire")
-	ArchiveSilent = define("archive-silent", Warning, "archive-behind.md", "BallastArchiveDown",
+	ArchiveSilent = define("archive-silent", Warning, "archive-behind.md", "BallastWorkerDown",
 		"an archiver named with `--archive` does not answer",
 		"start it again with the same command: it continues where the archive ends",
 		"do not wait: once the members have dropped their log, the archive has a gap")
-	ArchiveBehind = define("archive-behind", Warning, "archive-behind.md", "BallastArchiveBehind BallastArchiveFailing",
+	ArchiveBehind = define("archive-behind", Warning, "archive-behind.md", "BallastWorkerBehind BallastWorkerFailing",
 		"the archive is more than a minute behind, or an upload fails",
 		"check the store and the archiver's log", "do not do risky work on the cluster before it has caught up")
 	ArchiveGap = define("archive-gap", Warning, "archive-behind.md", "BallastArchiveGap",
@@ -367,4 +367,26 @@ var (
 	ArchiveUnconditional = define("archive-unconditional", Note, "archive-behind.md", "",
 		"the archive's store ignores conditional writes",
 		"prefer a store that honours If-None-Match, or turn on its versioning", "do not let other programs write below the target")
+)
+
+// Trends, which only Prometheus detects.
+var (
+	_ = define("leader-changes", Warning, "leader-lost.md", "BallastLeaderChanges",
+		"there were more than three elections in 15 minutes",
+		"search the members' logs for the word unwell", "do not raise heartbeat_timeout to hide it")
+	_ = define("restarts", Warning, "bad-configuration.md", "BallastRestarts",
+		"a member has started more than twice in 30 minutes",
+		"read its log: journalctl -u ballastd", "do not wipe its data directory")
+	_ = define("overloaded", Critical, "slow-member.md", "BallastRequestsRefused",
+		"a member keeps refusing requests because its queue is full",
+		"send less, or find out what slows the leader down", "do not restart the leader: the load would move to the next one")
+	_ = define("snapshots-fail", Warning, "disk-full.md", "BallastSnapshotsFail",
+		"more than two snapshots have failed in 30 minutes",
+		"check the member's log and its free disk space", "do not delete anything in the data directory")
+	_ = define("volume-replaced", Note, "blank-member.md", "BallastVolumeReplaced",
+		"a member joined again on an empty volume within the last hour",
+		"find out why its volume was lost", "do not start a member on the old volume")
+	_ = define("worker-alone", Warning, "worker-down.md", "BallastWorkerAlone",
+		"a worker has lost its usual standby",
+		"start the standby again", "do not stop the active process meanwhile")
 )

@@ -10,6 +10,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/server/metrics"
 	"github.com/ballastdb/ballast/workers/archiver"
 )
@@ -71,6 +72,48 @@ func TestAlertsAreRules(t *testing.T) {
 	}
 }
 
+// maxPages is how many alerts may wake an operator.
+const maxPages = 20
+
+func TestAlertsAndConditionsAgree(t *testing.T) {
+	rows := map[string][]string{} // the names of conditions, by alert
+	for _, k := range conditions.All() {
+		for _, name := range k.Alerts {
+			rows[name] = append(rows[name], k.Name)
+		}
+	}
+	selector := regexp.MustCompile(`ballast_condition\{[^}]*name=~?"([^"]*)"`)
+	pages := 0
+	for _, a := range alerts(t) {
+		if a.Labels["severity"] == "page" {
+			pages++
+		}
+		named := rows[a.Alert]
+		delete(rows, a.Alert)
+		if len(named) == 0 {
+			t.Errorf("no row in internal/conditions names %s", a.Alert)
+		}
+		var selected []string
+		for _, m := range selector.FindAllStringSubmatch(a.Expr, -1) {
+			selected = append(selected, strings.Split(m[1], "|")...)
+		}
+		for _, name := range selected {
+			if !slices.Contains(named, name) {
+				t.Errorf("%s reads the condition %s, but no such row names the alert", a.Alert, name)
+			}
+		}
+		if onlyConditions := len(selected) > 0 && strings.Count(a.Expr, "ballast_") == 1; onlyConditions && len(named) != len(selected) {
+			t.Errorf("%s reads the conditions %v, but the rows %v name it", a.Alert, selected, named)
+		}
+	}
+	for alert, named := range rows {
+		t.Errorf("the rows %v name %s, which is not in deploy/alerts", named, alert)
+	}
+	if pages > maxPages {
+		t.Errorf("%d alerts page, but the limit is %d: make a cause a ticket", pages, maxPages)
+	}
+}
+
 func TestExpressionsAreChecked(t *testing.T) {
 	for _, bad := range []string{
 		`ballast_no_such_metric > 0`,
@@ -91,7 +134,7 @@ func TestExpressionsAreChecked(t *testing.T) {
 var (
 	matchers   = regexp.MustCompile(`\{([^{}]*)\}`)
 	matcher    = regexp.MustCompile(`^\s*([a-z_]+)\s*(?:=|!=|=~|!~)\s*"[^"]*"\s*$`)
-	grouping   = regexp.MustCompile(`\b(?:by|without)\s*\(([^()]*)\)`)
+	grouping   = regexp.MustCompile(`\b(?:by|without|on)\s*\(([^()]*)\)`)
 	duration   = regexp.MustCompile(`\[\d+[smhd]\]`)
 	word       = regexp.MustCompile(`[a-zA-Z_][a-zA-Z0-9_]*`)
 	comparison = regexp.MustCompile(`(==|!=|<=|>=|<|>)`)

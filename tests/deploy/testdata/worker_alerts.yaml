@@ -11,8 +11,7 @@ tests:
       - {series: 'ballast_workers_failing{job="ballast", kind="trial-restore", worker="damaged"}', values: "1x200"}
       - {series: 'ballast_workers_certificates_ending{job="ballast", kind="topup", worker="old"}', values: "1x200"}
       - {series: 'ballast_token_left_seconds{job="ballast", token="shop"}', values: "86400x200"}
-      - {series: 'ballast_archive_lag_seconds{job="ballast-archive", instance="standby"}', values: "9000x200"}
-      - {series: 'ballast_archive_standby{job="ballast-archive", instance="standby"}', values: "1x200"}
+      - {series: 'ballast_workers_active{job="ballast", kind="trial-restore", worker="stopped"}', values: "0x200"}
     promql_expr_test:
       - expr: count by (alertname, worker, token) (ALERTS{alertstate="firing"})
         eval_time: 199m
@@ -21,5 +20,6 @@ tests:
           - {labels: '{alertname="BallastWorkerAlone", worker="lost-standby"}', value: 1}
           - {labels: '{alertname="BallastWorkerBehind", worker="slow"}', value: 1}
           - {labels: '{alertname="BallastWorkerFailing", worker="damaged"}', value: 1}
+          - {labels: '{alertname="BallastWorkerFailing", worker="stopped"}', value: 1}
           - {labels: '{alertname="BallastWorkerCertificateEnding", worker="old"}', value: 1}
           - {labels: '{alertname="BallastTokenEnding", token="shop"}', value: 1}

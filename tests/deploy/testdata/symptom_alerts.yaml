@@ -1,0 +1,192 @@
+# Each test lists all alerts that fire within ten minutes.
+rule_files: [../../../deploy/alerts/ballast.yaml]
+evaluation_interval: 15s
+tests:
+  - name: stalls of 1.5 s in every 5 s
+    interval: 15s
+    input_series:
+      - {series: 'ballast_calls_waiting_seconds_total{job="ballast", instance="a"}', values: "0+4.5x40"}
+      - {series: 'ballast_calls_waiting_seconds_total{job="ballast", instance="b"}', values: "0x40"}
+    promql_expr_test:
+      - expr: &fired group by (alertname, severity) (max_over_time(ALERTS{alertstate="firing"}[10m]))
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="BallastCallsWait", severity="page"}', value: 1}
+  - name: one stall of 30 s
+    interval: 15s
+    input_series:
+      - {series: 'ballast_calls_waiting_seconds_total{job="ballast", instance="a"}', values: "0x10 15 30x28"}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="BallastCallsWait", severity="page"}', value: 1}
+  - name: calls fail at one member
+    interval: 15s
+    input_series:
+      - {series: 'ballast_calls_failing_seconds_total{job="ballast", instance="a"}', values: "0+3x40"}
+      - {series: 'ballast_calls_failing_seconds_total{job="ballast", instance="b"}', values: "0x40"}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="BallastCallsFail", severity="page"}', value: 1}
+  - name: writes are blocked, and there are no callers
+    interval: 15s
+    input_series:
+      - {series: 'ballast_writes_blocked{job="ballast", instance="a"}', values: "1x40"}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="BallastCallsFail", severity="page"}', value: 1}
+  - name: one failover, a restart of 90 s and a burst
+    interval: 15s
+    input_series:
+      - {series: 'ballast_members{job="ballast", instance="a", role="voter"}', values: "3x40"}
+      - {series: 'ballast_raft_leader_known{job="ballast", instance="b"}', values: "1x40"}
+      - {series: 'ballast_raft_leader_known{job="ballast", instance="c"}', values: "1x40"}
+      - {series: 'ballast_raft_leader_known{job="ballast", instance="a"}', values: "1x10 stale _x5 1x23"}
+      - {series: 'up{job="ballast", instance="a"}', values: "1x10 0x5 1x23"}
+      - {series: 'ballast_condition{job="ballast", instance="b", name="no-spare"}', values: "_x11 1x5 stale"}
+      - {series: 'ballast_calls_waiting_seconds_total{job="ballast", instance="b"}', values: "0x10 3x29"}
+      - {series: 'ballast_calls_failing_seconds_total{job="ballast", instance="b"}', values: "0x10 5x29"}
+      - {series: 'ballast_requests_refused_total{job="ballast", instance="b"}', values: "0x10 900x29"}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 10m
+        exp_samples: []
+  - name: a follower knows its leader, but receives no entries
+    interval: 15s
+    input_series:
+      - {series: 'ballast_members{job="ballast", instance="a", role="voter"}', values: "3x40"}
+      - {series: 'ballast_raft_leader_known{job="ballast", instance="a"}', values: "1x40"}
+      - {series: 'ballast_raft_leader_known{job="ballast", instance="b"}', values: "1x40"}
+      - {series: 'ballast_raft_leader_known{job="ballast", instance="c"}', values: "1x40"}
+      - {series: 'ballast_condition{job="ballast", instance="a", name="no-spare"}', values: "1x40"}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="BallastNoSpareVoter", severity="page"}', value: 1}
+  - name: a follower is cut off from a leader that reports no conditions
+    interval: 15s
+    input_series:
+      - {series: 'ballast_members{job="ballast", instance="a", role="voter"}', values: "3x40"}
+      - {series: 'ballast_raft_leader_known{job="ballast", instance="a"}', values: "1x40"}
+      - {series: 'ballast_raft_leader_known{job="ballast", instance="b"}', values: "1x40"}
+      - {series: 'ballast_raft_leader_known{job="ballast", instance="c"}', values: "0x40"}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="BallastNoSpareVoter", severity="page"}', value: 1}
+          - {labels: '{alertname="BallastMemberLost", severity="ticket"}', value: 1}
+  - name: one of five voters is down
+    interval: 15s
+    input_series:
+      - {series: 'ballast_members{job="ballast", instance="a", role="voter"}', values: "5x40"}
+      - {series: 'ballast_raft_leader_known{job="ballast", instance="a"}', values: "1x40"}
+      - {series: 'ballast_raft_leader_known{job="ballast", instance="b"}', values: "1x40"}
+      - {series: 'ballast_raft_leader_known{job="ballast", instance="c"}', values: "1x40"}
+      - {series: 'ballast_raft_leader_known{job="ballast", instance="d"}', values: "1x40"}
+      - {series: 'up{job="ballast", instance="e"}', values: "0x40"}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="BallastMemberLost", severity="ticket"}', value: 1}
+  - name: one of three disks is low
+    interval: 15s
+    input_series:
+      - {series: 'ballast_members{job="ballast", instance="a", role="voter"}', values: "3x40"}
+      - {series: 'ballast_raft_leader_known{job="ballast", instance="a"}', values: "1x40"}
+      - {series: 'ballast_raft_leader_known{job="ballast", instance="b"}', values: "1x40"}
+      - {series: 'ballast_raft_leader_known{job="ballast", instance="c"}', values: "1x40"}
+      - {series: 'ballast_disk_room{job="ballast", instance="c", level="ample"}', values: "0x40"}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="BallastNoSpareVoter", severity="page"}', value: 1}
+          - {labels: '{alertname="BallastDiskLow", severity="ticket"}', value: 1}
+  - name: one of three disks fails
+    interval: 15s
+    input_series:
+      - {series: 'ballast_members{job="ballast", instance="a", role="voter"}', values: "3x40"}
+      - {series: 'ballast_raft_leader_known{job="ballast", instance="a"}', values: "1x40"}
+      - {series: 'ballast_raft_leader_known{job="ballast", instance="b"}', values: "1x40"}
+      - {series: 'ballast_raft_leader_known{job="ballast", instance="c"}', values: "1x40"}
+      - {series: 'ballast_disk_writable{job="ballast", instance="c"}', values: "0x40"}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="BallastNoSpareVoter", severity="page"}', value: 1}
+          - {labels: '{alertname="BallastDiskNotWritable", severity="ticket"}', value: 1}
+  - name: a single voter
+    interval: 15s
+    input_series:
+      - {series: 'ballast_members{job="ballast", instance="a", role="voter"}', values: "1x40"}
+      - {series: 'ballast_raft_leader_known{job="ballast", instance="a"}', values: "1x40"}
+      - {series: 'up{job="ballast", instance="a"}', values: "1x40"}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 10m
+        exp_samples: []
+  - name: Prometheus reaches only one member, so the quorum is not called lost
+    interval: 15s
+    input_series:
+      - {series: 'ballast_members{job="ballast", instance="a", role="voter"}', values: "3x40"}
+      - {series: 'ballast_raft_leader_known{job="ballast", instance="a"}', values: "1x40"}
+      - {series: 'up{job="ballast", instance="a"}', values: "1x40"}
+      - {series: 'up{job="ballast", instance="b"}', values: "0x40"}
+      - {series: 'up{job="ballast", instance="c"}', values: "0x40"}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="BallastNoSpareVoter", severity="page"}', value: 1}
+          - {labels: '{alertname="BallastMemberLost", severity="ticket"}', value: 1}
+  - name: no member knows a leader
+    interval: 15s
+    input_series:
+      - {series: 'ballast_members{job="ballast", instance="a", role="voter"}', values: "3x40"}
+      - {series: 'ballast_raft_leader_known{job="ballast", instance="a"}', values: "0x40"}
+      - {series: 'up{job="ballast", instance="a"}', values: "1x40"}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="BallastQuorumLost", severity="page"}', value: 1}
+  - name: no member answers
+    interval: 15s
+    input_series:
+      - {series: 'up{job="ballast", instance="a"}', values: "0x40"}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="BallastQuorumLost", severity="page"}', value: 1}
+          - {labels: '{alertname="BallastMemberLost", severity="ticket"}', value: 1}
+  - name: a port is full
+    interval: 15s
+    input_series:
+      - {series: 'ballast_condition{job="ballast", instance="a", name="connections-full"}', values: "1x40"}
+      - {series: 'ballast_connections_closed_total{job="ballast", instance="a", reason="idle"}', values: "0+9x40"}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="BallastResourceLow", severity="ticket"}', value: 1}
+  - name: a port and a queue refuse callers
+    interval: 15s
+    input_series:
+      - {series: 'ballast_connections_closed_total{job="ballast", instance="a", reason="refused"}', values: "0+1x40"}
+      - {series: 'ballast_requests_refused_total{job="ballast", instance="a"}', values: "0+1x40"}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="BallastConnectionsRefused", severity="page"}', value: 1}
+          - {labels: '{alertname="BallastRequestsRefused", severity="page"}', value: 1}
