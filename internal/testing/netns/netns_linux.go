@@ -25,11 +25,17 @@ func Enter(t *testing.T) bool {
 	return enter(t, 0)
 }
 
+// EnterWithMounts is Enter, but what the new process mounts is private and ends with that process.
+func EnterWithMounts(t *testing.T) bool {
+	t.Helper()
+	return enter(t, syscall.CLONE_NEWNS)
+}
+
 // EnterWithResolver is Enter, but the new process and its children see this text as their
 // /etc/resolv.conf.
 func EnterWithResolver(t *testing.T, resolvConf string) bool {
 	t.Helper()
-	if !enter(t, syscall.CLONE_NEWNS) {
+	if !EnterWithMounts(t) {
 		return false
 	}
 	path := filepath.Join(t.TempDir(), "resolv.conf")
@@ -69,6 +75,7 @@ func enter(t *testing.T, unshare uintptr) bool {
 	if err != nil {
 		t.Fatalf("in a network of its own: %v\n%s", err, out)
 	}
+	t.Logf("in a network of its own:\n%s", out)
 	return false
 }
 

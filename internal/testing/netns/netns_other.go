@@ -12,6 +12,12 @@ func Enter(t *testing.T) bool {
 	return false
 }
 
+// EnterWithMounts skips the test.
+func EnterWithMounts(t *testing.T) bool {
+	t.Helper()
+	return Enter(t)
+}
+
 // EnterWithResolver skips the test.
 func EnterWithResolver(t *testing.T, _ string) bool {
 	t.Helper()
