@@ -63,6 +63,7 @@ func TestEveryRunbookSaysWhatItMust(t *testing.T) {
 // names, and mentions the alert.
 func TestAlertsAndRunbooksNameEachOther(t *testing.T) {
 	pages := pagesOf(t)
+	pages["README.md"] = index(t)
 	for _, a := range alerts(t) {
 		name, anchor, _ := strings.Cut(strings.TrimPrefix(a.Annotations["runbook"], "docs/runbooks/"), "#")
 		page := pages[name]
