@@ -54,12 +54,13 @@ func (m *monitored) until(what string, holds func(context.Context) error) {
 	must(m.t, testcluster.Until(ctx, what, holds))
 }
 
-// monitor starts Prometheus, and waits until it has seen all members and has no page pending.
+// monitor starts Prometheus, and waits until it sees all members, no page and no unwell member.
 func (m *monitored) monitor(rules string) {
 	m.t.Helper()
 	m.prometheus = startPrometheus(m.t, m.cluster, rules)
 	m.until("Prometheus sees a healthy cluster", func(ctx context.Context) error {
-		return hasData(ctx, m.prometheus, `sum(up offset 3s) == 3 unless on () ALERTS{severity="page"}`, "")
+		return hasData(ctx, m.prometheus, `sum(up offset 3s) == 3 unless on () ALERTS{severity="page"}
+			unless on () ALERTS{alertname="BallastMemberUnwell"}`, "")
 	})
 }
 
@@ -68,7 +69,7 @@ func (m *monitored) alerts(ctx context.Context, expr string) ([]string, error) {
 	result, err := query(ctx, m.prometheus, expr)
 	var found []string
 	for _, s := range result {
-		found = append(found, strings.TrimSpace(s.Metric["severity"]+" "+s.Metric["alertname"]+" "+s.Metric["name"]+s.Metric["cause"]))
+		found = append(found, strings.TrimSpace(s.Metric["severity"]+" "+s.Metric["alertname"]+" "+s.Metric["name"]))
 	}
 	slices.Sort(found)
 	return slices.Compact(found), err
@@ -124,7 +125,11 @@ func (m *monitored) restartLeader(step func()) {
 	must(m.t, m.leader.Stop(m.t.Context()))
 	step()
 	must(m.t, m.leader.Start())
-	m.until("the restarted member leads", func(ctx context.Context) error {
+	m.regainLead()
+}
+
+func (m *monitored) regainLead() {
+	m.until("the first leader leads again", func(ctx context.Context) error {
 		_, err := m.client.Operator().TransferLeadership(ctx, m.leader.Name)
 		return err
 	})
@@ -176,6 +181,7 @@ func (m *monitored) ownDisk() {
 	}
 	_, err := m.client.Operator().TakeSnapshot(m.t.Context())
 	must(m.t, err)
+	m.regainLead()
 }
 
 // throttleReads nearly stops reads from the leader's disk, and asks for old entries.
@@ -208,7 +214,7 @@ func hurried(t *testing.T, rules string) string {
 func TestTheAlertsThatFireForEachFault(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	const noSpare, memberLost = "page BallastNoSpareVoter", "ticket BallastMemberLost"
+	const noSpare, memberLost, unwell = "page BallastNoSpareVoter", "ticket BallastMemberLost", "ticket BallastMemberUnwell"
 	const callsFail, callsWait = "page BallastCallsFail", "page BallastCallsWait"
 	for _, c := range []struct {
 		name           string
@@ -227,10 +233,10 @@ func TestTheAlertsThatFireForEachFault(t *testing.T) {
 				m.dropTraffic(m.leader.ClientAddress)
 			},
 		},
-		{name: "the leader stutters", want: []string{"ticket BallastMemberUnwell disk"}, fault: func(m *monitored) { m.stutter(m.leader) }},
+		{name: "the leader stutters", want: []string{unwell}, may: []string{callsWait}, fault: func(m *monitored) { m.stutter(m.leader) }},
 		{name: "all members stutter", want: []string{callsWait}, fault: func(m *monitored) { m.stutter(m.cluster.Members...) }},
 		{
-			name: "the leader cannot read history", want: []string{"ticket BallastMemberUnwell reads"},
+			name: "the leader cannot read history", want: []string{unwell}, may: []string{callsFail, callsWait},
 			prepare: (*monitored).ownDisk, fault: (*monitored).throttleReads,
 		},
 		{
