@@ -61,7 +61,8 @@ func (m *Meter) Start() *Call {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if c.older = m.newest; c.older == nil {
+	c.older = m.newest
+	if c.older == nil {
 		m.oldest = c
 	} else {
 		c.older.newer = c

@@ -31,7 +31,8 @@ func TestWaitingIsTheUnionOfSlowCalls(t *testing.T) {
 			calls.Wait()
 			var total, recent time.Duration
 			for at := range slow {
-				if total += step; time.Duration(at)*step >= Window {
+				total += step
+				if time.Duration(at)*step >= Window {
 					recent += step
 				}
 			}

@@ -49,7 +49,7 @@ func (s *stalls) note(round int, now sample, limit time.Duration) {
 
 // fault returns the cause if the stalls amount to a fault, and otherwise "".
 func (s stalls) fault() unwell.Cause {
-	separate, reads, disk := 0, 0, 0
+	var separate, reads, disk int
 	for i := range s {
 		if i == 0 || s[i].round > s[i-1].round+1 {
 			separate++

@@ -49,7 +49,8 @@ type payment struct {
 type view map[*host]*ballastv1.StatusResponse
 
 func newObserver(w *world) *observer {
-	o := &observer{w: w, suffering: suffering{timeline: w.timeline}, conns: map[*host]*grpc.ClientConn{}, digests: map[uint64]*history.Digests{}}
+	o := &observer{w: w, conns: map[*host]*grpc.ClientConn{}, digests: map[uint64]*history.Digests{}}
+	o.suffering.timeline = w.timeline
 	steady := backoff.Config{BaseDelay: retransmit, Multiplier: 1, MaxDelay: retransmit}
 	soon := grpc.ConnectParams{Backoff: steady, MinConnectTimeout: time.Minute}
 	for _, h := range w.hosts {

@@ -139,7 +139,8 @@ func TestASeedAlwaysGivesTheSameStory(t *testing.T) {
 			}
 		}
 	}
-	for _, f := range append([]fault{addMember, removeMember, replaceMember, wipeVolume, replaceDisks, rollBack, raiseVersion, intermittent}, faults...) {
+	events := []fault{addMember, removeMember, replaceMember, wipeVolume, replaceDisks, rollBack, raiseVersion, intermittent}
+	for _, f := range slices.Concat(events, faults) {
 		if !told[f.name] {
 			t.Errorf("no story has the fault %q", f.name)
 		}
