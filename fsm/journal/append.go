@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"errors"
 	"fmt"
 	"os"
 )
@@ -163,19 +164,30 @@ func (j *Journal) segmentFor(entries []byte) (*segment, error) {
 	return j.beginSegment(j.end)
 }
 
-// beginSegment appends an empty segment. The caller holds writing and mu.
-func (j *Journal) beginSegment(from Position) (*segment, error) {
-	s := newSegment(from)
-	err := j.withRoom(func() (err error) {
-		s.file, err = j.fs.OpenFile(j.path(s.first), os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+// beginSegment appends an empty segment, and waits for room if need be. The caller holds writing
+// and mu.
+func (j *Journal) beginSegment(from Position) (s *segment, err error) {
+	err = j.withRoom(func() (err error) {
+		s, err = j.createSegment(from)
 		return err
 	})
+	return s, err
+}
+
+// createSegment does the same as beginSegment without waiting. A failure leaves no file.
+func (j *Journal) createSegment(from Position) (s *segment, err error) {
+	s = newSegment(from)
+	s.file, err = j.fs.OpenFile(j.path(s.first), os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return nil, err
+	}
+	_, err = s.file.WriteAt(encodeHeader(from), 0)
+	if err != nil {
+		return nil, errors.Join(err, s.rest(), j.fs.Remove(j.path(s.first)))
 	}
 	if n := len(j.segments); n > 0 {
 		j.segments[n-1].points = nil // they are in their file, or can be found again
 	}
 	j.segments, j.end, j.dirty = append(j.segments, s), from, true
-	return s, j.write(s, encodeHeader(from), 0)
+	return s, nil
 }

@@ -88,9 +88,9 @@ func (j *Journal) decide(at Position) error {
 // setAside renames a segment's file, so that it is no part of the journal. If an earlier file has
 // the new name, the next free number is used.
 func (j *Journal) setAside(first uint64, reason error) error {
-	_, extra, err := j.list()
+	names, err := j.fs.ReadDir(j.dir)
 	number := first
-	for slices.Contains(extra, j.pathOf(number, damagedSuffix)) {
+	for slices.Contains(names, segmentName(number, damagedSuffix)) {
 		number++
 	}
 	if err == nil {
@@ -118,7 +118,13 @@ func (j *Journal) tidy() error {
 	if !idle {
 		return nil
 	}
-	_, extra, err := j.list()
+	names, err := j.fs.ReadDir(j.dir)
+	var extra []string
+	for _, ending := range []string{fillSuffix, damagedSuffix} {
+		for _, number := range numbered(names, ending) {
+			extra = append(extra, j.pathOf(number, ending))
+		}
+	}
 	if len(extra) > 0 {
 		err = j.fs.SyncDir(j.dir) // the names of the segments that replace them
 	}

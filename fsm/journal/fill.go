@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 )
 
@@ -66,17 +65,13 @@ func (f *Filler) Hole() Hole { return f.hole }
 
 // resume reuses the valid files on disk and removes those that no hole needs.
 func (f *Filler) resume() error {
-	_, extra, err := f.j.list()
+	names, err := f.j.fs.ReadDir(f.j.dir)
 	if err != nil {
 		return err
 	}
-	slices.Sort(extra)
 	holes, beginning := f.j.Holes(), f.j.Beginning().Position
-	for _, path := range extra {
-		first, ending, _ := parseName(filepath.Base(path))
-		if ending != fillSuffix {
-			continue
-		}
+	for _, first := range numbered(names, fillSuffix) {
+		path := f.j.pathOf(first, fillSuffix)
 		if !f.hole.has(first) && slices.ContainsFunc(holes, func(h Hole) bool { return h.has(first) }) {
 			continue // belongs to another hole
 		}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"os"
-	"path/filepath"
 	"slices"
 
 	"github.com/ballastdb/ballast/internal/vfs"
@@ -41,11 +40,13 @@ func Salvage(sources []Config, after uint64, yield func(from Position, entries [
 			return nil
 		}
 		f := waiting[0]
+		waiting = waiting[1:]
 		f.remains, err = f.j.openRemains(f.path, f.first)
-		if err != nil {
+		if vfs.IsDamage(err) {
+			continue
+		} else if err != nil {
 			return err
 		}
-		waiting = waiting[1:]
 		open = slices.DeleteFunc(append(open, f), func(f *salvageFile) bool {
 			done := f.endsBy(max(at.Sequence, after), at.Bytes)
 			if done {
@@ -70,15 +71,13 @@ type salvageFile struct {
 func salvageFiles(sources []Config) (files []*salvageFile, err error) {
 	for _, want := range []string{suffix, fillSuffix, damagedSuffix} {
 		for _, c := range sources {
-			j := &Journal{fs: vfs.ReadOnly(c.FS), pointsDir: c.Marks, format: c.Format}
+			j := &Journal{fs: vfs.ReadOnly(c.FS), dir: c.Dir, pointsDir: c.Marks, format: c.Format}
 			names, err := j.fs.ReadDir(c.Dir)
 			if err != nil && !errors.Is(err, os.ErrNotExist) {
 				return nil, err
 			}
-			for _, name := range names {
-				if first, ending, ok := parseName(name); ok && ending == want {
-					files = append(files, &salvageFile{j: j, path: filepath.Join(c.Dir, name), first: first})
-				}
+			for _, first := range numbered(names, want) {
+				files = append(files, &salvageFile{j: j, path: j.pathOf(first, want), first: first})
 			}
 		}
 	}

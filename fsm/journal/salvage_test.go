@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/ballastdb/ballast/internal/vfs"
@@ -38,6 +39,20 @@ func TestSalvageAddsUpDirectories(t *testing.T) {
 		if at != h.end() || !slices.Equal(gaps, []Hole{{h.at(32), h.at(64)}}) {
 			t.Errorf("compressed: %v: it ends at entry %d, with the gaps %+v", compressed, at.Sequence, gaps)
 		}
+	}
+}
+
+func TestSalvageSkipsAFileThatCannotBeOpened(t *testing.T) {
+	h := new(history).grow(300)
+	disk := storedDisk(t, h, true)
+	var got []byte
+	sources := []Config{compressing(refusing{disk, oldestPath, syscall.EIO}), compressing(disk)}
+	must(t, Salvage(sources, 0, func(_ Position, entries []byte) error {
+		got = append(got, entries...)
+		return nil
+	}))
+	if !bytes.Equal(got, h.bytes) {
+		t.Errorf("%d of %d bytes are salvaged", len(got), len(h.bytes))
 	}
 }
 

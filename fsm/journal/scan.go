@@ -25,7 +25,7 @@ const unsureSegments = 16
 // scan finds the segments. It trusts a segment that is compressed, or leads to the next one,
 // without reading its entries, unless whole is set.
 func (j *Journal) scan(whole bool) error {
-	firsts, _, err := j.list()
+	firsts, err := j.list()
 	if err != nil {
 		return err
 	}
@@ -63,9 +63,9 @@ func (j *Journal) scan(whole bool) error {
 	return nil
 }
 
-// list returns the first sequence numbers of the segments' files, in order, and the paths of files
-// that belong to holes. It creates the directory if there is none.
-func (j *Journal) list() (firsts []uint64, extra []string, err error) {
+// list returns the first sequence numbers of the segments' files, in order. It refuses a directory
+// that has foreign files, and creates the directory if there is none.
+func (j *Journal) list() ([]uint64, error) {
 	names, err := j.fs.ReadDir(j.dir)
 	if errors.Is(err, os.ErrNotExist) {
 		if err = j.fs.Mkdir(j.dir, 0o700); err == nil {
@@ -73,22 +73,25 @@ func (j *Journal) list() (firsts []uint64, extra []string, err error) {
 		}
 	}
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	for _, name := range names {
-		first, ending, ok := parseName(name)
-		switch {
-		case isDraft(name):
-		case !ok:
-			return nil, nil, fmt.Errorf("%s is no part of a journal: move it away", name)
-		case ending == suffix:
-			firsts = append(firsts, first)
-		default:
-			extra = append(extra, filepath.Join(j.dir, name))
+		if _, _, ok := parseName(name); !ok && !isDraft(name) {
+			return nil, fmt.Errorf("%s is no part of a journal: move it away", name)
 		}
 	}
-	slices.Sort(firsts)
-	return firsts, extra, nil
+	return numbered(names, suffix), nil
+}
+
+// numbered returns the numbers in the file names that have an ending, in order.
+func numbered(names []string, ending string) (numbers []uint64) {
+	for _, name := range names {
+		if number, has, ok := parseName(name); ok && has == ending {
+			numbers = append(numbers, number)
+		}
+	}
+	slices.Sort(numbers)
+	return numbers
 }
 
 // endLen is how many of a segment's last bytes Format.Ends gets at least.

@@ -3,7 +3,6 @@ package journal
 import (
 	"bytes"
 	"errors"
-	"path/filepath"
 )
 
 // MaxRead is the largest number of bytes that ReadEntries returns.
@@ -95,13 +94,9 @@ func (c *Cursor) sendFile(s *segment, send func(Piece) error) error {
 // sendSetAside passes on the entries of the first file that was set aside and has the next entry.
 // If there is none, it returns missing.
 func (j *Journal) sendSetAside(r Request, missing error, send func(Piece) error) error {
-	_, extra, err := j.list()
-	for _, path := range extra {
-		first, ending, _ := parseName(filepath.Base(path))
-		if ending != damagedSuffix {
-			continue
-		}
-		sent, failed := j.sendRemains(path, first, r, send)
+	names, err := j.fs.ReadDir(j.dir)
+	for _, first := range numbered(names, damagedSuffix) {
+		sent, failed := j.sendRemains(first, r, send)
 		if sent {
 			return failed
 		}
@@ -111,8 +106,8 @@ func (j *Journal) sendSetAside(r Request, missing error, send func(Piece) error)
 }
 
 // sendRemains passes on intact entries of one file, and reports whether there were any.
-func (j *Journal) sendRemains(path string, first uint64, r Request, send func(Piece) error) (sent bool, err error) {
-	file, err := j.openRemains(path, first)
+func (j *Journal) sendRemains(first uint64, r Request, send func(Piece) error) (sent bool, err error) {
+	file, err := j.openRemains(j.pathOf(first, damagedSuffix), first)
 	if err != nil {
 		return false, err
 	}

@@ -131,8 +131,8 @@ func (j *Journal) indexFrom(first uint64) int {
 }
 
 // splitBefore splits a damaged file while the journal is placed, and keeps no entry after at. If
-// the intact entries cannot be copied, they are in the hole too, and come back from the file that
-// was set aside. The caller holds all locks.
+// the disk has no room for the intact entries, they are in the hole too, and come back from the
+// file that was set aside. The caller holds all locks.
 func (j *Journal) splitBefore(first uint64, at Position, reason error) error {
 	from, limit := j.beginning.Position, at
 	var before Position
@@ -149,8 +149,10 @@ func (j *Journal) splitBefore(first uint64, at Position, reason error) error {
 		return j.swap(first, nil, reason)
 	}
 	runs, err := j.copyIntact(first, from, limit)
-	if err != nil {
+	if vfs.NoSpace(err) {
 		j.logger.Warn("the intact entries of a damaged segment of the journal could not be copied; they are restored later", "error", err)
+	} else if err != nil {
+		return fmt.Errorf("copy the intact entries of a damaged segment: %w", err)
 	}
 	return j.swap(first, runs, reason)
 }
@@ -183,10 +185,7 @@ func (j *Journal) seal(s *segment) (from, until Position, err error) {
 			return nil
 		}
 		j.savePoints(s)
-		next, err := j.beginSegment(j.end)
-		if err != nil && next != nil {
-			j.failed = err // the new segment has no header
-		}
+		_, err := j.createSegment(j.end) // waiting for room would block all reads
 		return err
 	})
 	return from, until, err

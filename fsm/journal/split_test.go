@@ -378,3 +378,69 @@ func TestAnUnreadableSectorCostsOnlyItsBlocks(t *testing.T) {
 	}
 	checkHeld(t, j, h)
 }
+
+// An operator who looks into damage may well copy a file.
+func TestAStrayFileDoesNotStopARepair(t *testing.T) {
+	h := new(history).grow(200)
+	disk := storedDisk(t, h, false)
+	good, j := started(t, disk.Clone(), h), started(t, disk, h)
+	damageEntry(t, disk, h, 40)
+	writeFile(t, disk, oldestPath+".bak", []byte("a copy"))
+	scrub(t, j)
+	must(t, j.Sync())
+	must(t, heal(j, good))
+	check(t, j, h)
+	if left := damaged(t, disk); len(left) != 1 || !strings.HasSuffix(left[0], ".bak") {
+		t.Errorf("left are %q, want only the copy", left)
+	}
+}
+
+// To wait for room under the journal's locks would block all reads, and the expiry that makes room.
+func TestASplitOfTheNewestSegmentDoesNotWaitForRoom(t *testing.T) {
+	h := new(history).grow(200)
+	disk := storedDisk(t, h, false)
+	config := compressing(disk)
+	config.Room = func(error) error { return errors.New("it waits for room") }
+	j, err := Open(config)
+	must(t, err)
+	defer j.Close()
+	must(t, j.Place(h.end()))
+	good := started(t, disk.Clone(), h)
+	damageEntry(t, disk, h, 199)
+	disk.Limit(disk.Used())
+	_, err = j.Verify(t.Context(), 0, noPace)
+	if !errors.Is(err, ErrCorrupt) || strings.Contains(err.Error(), "waits") {
+		t.Fatal(err)
+	}
+	must(t, j.Sync())
+	disk.Limit(0)
+	scrub(t, j)
+	must(t, heal(j, good))
+	check(t, j, h)
+}
+
+// refusing is a file system that cannot open the files whose names have an ending.
+type refusing struct {
+	vfs.FS
+	ending string
+	errno  syscall.Errno
+}
+
+func (f refusing) OpenFile(name string, flag int, perm fs.FileMode) (vfs.File, error) {
+	if strings.HasSuffix(name, f.ending) {
+		return nil, &os.PathError{Op: "open", Path: name, Err: f.errno}
+	}
+	return f.FS.OpenFile(name, flag, perm)
+}
+
+func TestTroubleOfTheHostDoesNotWidenAHole(t *testing.T) {
+	h := new(history).grow(60) // one segment, so that a start reads it
+	disk := storedDisk(t, h, false)
+	damageEntry(t, disk, h, 10)
+	want := started(t, disk.Clone(), h).Holes()
+	j := openCompressing(t, refusing{disk, cutDraft, syscall.EMFILE})
+	_ = j.Place(h.end()) // the member may have to start again
+	if holes := started(t, disk, h).Holes(); !slices.Equal(holes, want) {
+		t.Errorf("the holes are %+v, want %+v", holes, want)
+	}
+}
