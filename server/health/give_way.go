@@ -31,7 +31,9 @@ func (j *judge) successor() (next raft.ServerID, cause unwell.Cause) {
 			next, cause = id, unwell.Cause(r.report.GetOffer())
 		}
 	}
-	if next == "" || cause != unwell.Unreachable && j.excuses() {
+	// The former leader never saw a complaint about itself, so only this member knows its probation.
+	loaded := j.round < j.probationEnds && j.own.cost() < loadLimit*j.period && (cause == unwell.Work || cause == unwell.Answers)
+	if next == "" || loaded || cause != unwell.Unreachable && j.excuses() {
 		return "", ""
 	}
 	return next, cause
