@@ -46,8 +46,10 @@ type Stats struct {
 // it accepts a quarter more from hosts that have few.
 type Listener struct {
 	net.Listener
-	logger  hclog.Logger
-	places  *fair.Pool
+	logger hclog.Logger
+	places *fair.Pool
+	// share is the number of connections up to which a host may use the reserve.
+	share   int
 	started time.Time
 
 	mu       sync.Mutex
@@ -58,9 +60,10 @@ type Listener struct {
 
 // New limits the connections of a listener.
 func New(l net.Listener, name string, limit int, logger hclog.Logger) *Listener {
+	share := max(limit/64, 4)
 	return &Listener{
 		Listener: l, logger: logger, started: time.Now(), byHost: map[string]map[*Conn]struct{}{}, stats: Stats{Name: name, Limit: limit},
-		places: fair.New(fair.Limits{Size: int64(limit), Reserve: int64(limit / 4), Share: int64(max(limit/64, 4))}),
+		places: fair.New(fair.Limits{Size: int64(limit), Reserve: int64(limit / 4), Share: int64(share)}), share: share,
 	}
 }
 
@@ -97,7 +100,7 @@ func (l *Listener) admit(raw net.Conn) *Conn {
 	host, _, _ := net.SplitHostPort(raw.RemoteAddr().String()) // addresses without a host share one
 	release, ok := l.places.TryTake(host, 1)
 	for ; !ok; release, ok = l.places.TryTake(host, 1) {
-		idle := l.leastNeeded()
+		idle := l.leastNeeded(host)
 		l.countClosed(idle != nil)
 		if idle == nil {
 			return nil
@@ -137,15 +140,19 @@ func (l *Listener) countClosed(idle bool) {
 // leastNeeded returns the connection to close, or nil if all are at work. Connections that have
 // never made a call go first, unless they are few: then they are probably still in their
 // handshakes, and idle ones go first. Within both groups, the oldest of the host with the most
-// connections goes.
-func (l *Listener) leastNeeded() *Conn {
+// connections goes. A newcomer from a host with many never ends a handshake of a host with few.
+func (l *Listener) leastNeeded(newcomer string) *Conn {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var unused, idle candidate
 	unusedCount, idleBefore := 0, l.now()-int64(idleAfter)
 	for _, conns := range l.byHost {
+		spared := len(conns) <= l.share && len(l.byHost[newcomer]) > l.share
 		for c := range conns {
 			this := candidate{c, len(conns), c.lastCall.Load()}
+			if spared && this.lastCall >= idleBefore {
+				continue
+			}
 			if !c.used.Load() {
 				unusedCount++
 				unused = unused.or(this)

@@ -138,6 +138,24 @@ func TestOneBusyHostCannotTakeAllConnections(t *testing.T) {
 	})
 }
 
+func TestABusyHostCannotEndTheHandshakesOfOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for _, busy := range []int{15, 16} {
+			p := newPort(16)
+			for range busy {
+				p.connect(1).begin()
+			}
+			other := p.connect(2)
+			for range 100 {
+				p.connect(1)
+			}
+			if other.closed {
+				t.Errorf("a host with %d busy connections has closed another host's only one", busy)
+			}
+		}
+	})
+}
+
 // Some servers end at the first error of Accept.
 func TestAcceptOutlastsALackOfFiles(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
