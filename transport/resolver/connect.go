@@ -18,7 +18,7 @@ func (r *Resolver) Dial(ctx context.Context, address string) (net.Conn, error) {
 	if !ok {
 		return new(net.Dialer).DialContext(ctx, "tcp", address)
 	}
-	ips, err := r.resolve(ctx, host)
+	ips, err := r.resolve(ctx, host, slowLookup)
 	if err != nil {
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: err}
 	}
@@ -74,7 +74,7 @@ func dialAny(ctx context.Context, ips []string, port string) (conn net.Conn, ip 
 // Listen listens at host:port. Like net.Listen, it prefers the host's first IPv4 address.
 func (r *Resolver) Listen(address string) (net.Listener, error) {
 	if host, port, ok := splitName(address); ok {
-		ips, err := r.resolve(context.Background(), host)
+		ips, err := r.resolve(context.Background(), host, slowFirstLookup)
 		if err != nil {
 			return nil, &net.OpError{Op: "listen", Net: "tcp", Err: err}
 		}

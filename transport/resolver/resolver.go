@@ -20,6 +20,9 @@ const (
 	// slowLookup is how long a lookup may delay a connection to a name with known addresses. It
 	// leaves an early election time to find out that the leader is dead.
 	slowLookup = 100 * time.Millisecond
+	// slowFirstLookup is how long a name's first lookup may delay a listener, which keeps its
+	// address for the whole run. It outlasts one dead name server.
+	slowFirstLookup = 6 * time.Second
 	// lookupTimeout ends a lookup. It lets the system wait for several dead name servers in turn.
 	lookupTimeout = 30 * time.Second
 )
@@ -39,6 +42,8 @@ type name struct {
 	answer []string
 	// worked is the address that last accepted a connection, or "".
 	worked string
+	// asked means that a lookup has ended in this run.
+	asked bool
 	// used is when the name was last asked for.
 	used time.Time
 	// latest is the newest lookup, which may still run. It is nil before the first.
@@ -89,16 +94,20 @@ func (r *Resolver) use(host string) *name {
 	return r.names[host]
 }
 
-// resolve returns at least one address of a host, or an error.
-func (r *Resolver) resolve(ctx context.Context, host string) ([]string, error) {
+// resolve returns at least one address of a host, or an error. patience is how long the name's
+// first lookup may take before known addresses are used.
+func (r *Resolver) resolve(ctx context.Context, host string, patience time.Duration) ([]string, error) {
 	r.mu.Lock()
 	n := r.use(host)
 	l, known := r.startLookup(host, n), n.known()
+	if n.asked {
+		patience = slowLookup
+	}
 	r.mu.Unlock()
 
 	var slow <-chan time.Time
 	if len(known) > 0 {
-		slow = time.After(slowLookup - time.Since(l.started))
+		slow = time.After(patience - time.Since(l.started))
 	}
 	select {
 	case <-l.done:
@@ -129,7 +138,7 @@ func (r *Resolver) startLookup(host string, n *name) *lookup {
 
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		l.ended, l.err = true, err
+		l.ended, l.err, n.asked = true, err, true
 		for _, address := range found {
 			l.answer = append(l.answer, address.String())
 		}

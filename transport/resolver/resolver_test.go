@@ -57,7 +57,7 @@ func newResolver(saved map[string][]string) (*Resolver, *nameServer) {
 func expect(t *testing.T, r *Resolver, after time.Duration, want ...string) {
 	t.Helper()
 	began := time.Now()
-	got, err := r.resolve(t.Context(), "a")
+	got, err := r.resolve(t.Context(), "a", slowLookup)
 	if took := time.Since(began); err != nil || !slices.Equal(got, want) || took != after {
 		t.Fatalf("got %v, %v after %s; want %v after %s", got, err, took, want, after)
 	}
@@ -103,6 +103,26 @@ func TestAnUnknownNameWaitsForDNS(t *testing.T) {
 			t.Fatalf("with slow DNS: %v", err)
 		}
 		expect(t, r, 4*time.Second, "10.0.0.1")
+	})
+}
+
+// A listener keeps its address for the whole run, and the old address may still be on this machine.
+func TestListenWaitsForASlowAnswerOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, dns := newResolver(map[string][]string{"a": {"::1"}})
+		dns.set(5*time.Second, "127.0.0.1")
+		for _, want := range []time.Duration{5 * time.Second, slowLookup} {
+			began := time.Now()
+			listener, err := r.Listen("a:0")
+			if err != nil {
+				t.Fatal(err)
+			}
+			listener.Close()
+			if host, _, _ := net.SplitHostPort(listener.Addr().String()); host != "127.0.0.1" || time.Since(began) != want {
+				t.Errorf("it listens at %s after %s, want the new address after %s", host, time.Since(began), want)
+			}
+		}
+		time.Sleep(lookupTimeout)
 	})
 }
 
