@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/keepalive"
 
+	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/server/outcome"
 )
 
@@ -99,14 +100,8 @@ func (p *pool) release(c *connection, caller string) {
 // Run ends the calls at a member that no longer leads, because it may hang. When ctx ends, Run ends
 // all calls and waits for them.
 func (f *Forwarder) Run(ctx context.Context) {
-	ticks := time.NewTicker(leaderCheck)
-	defer ticks.Stop()
-	for ctx.Err() == nil {
-		select {
-		case <-ticks.C:
-			f.pool.closeOthers(f.leader().GetClientAddress())
-		case <-ctx.Done():
-		}
+	for wait.For(ctx, wait.UntilTick(leaderCheck)) == nil {
+		f.pool.closeOthers(f.leader().GetClientAddress())
 	}
 	f.pool.mu.Lock()
 	f.pool.closed = true

@@ -2,6 +2,7 @@ package health
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -38,7 +39,8 @@ func (p *peer) sample() sample {
 // longer to notice that a network is back.
 func (p *peer) run(ctx context.Context, period time.Duration, options []grpc.DialOption) {
 	for ctx.Err() == nil {
-		conn, err := grpc.NewClient("passthrough:///"+p.address, options...)
+		// Without a fixed window, gRPC would follow each answer with a ping to estimate one.
+		conn, err := grpc.NewClient("passthrough:///"+p.address, append(slices.Clip(options), grpc.WithStaticStreamWindowSize(1<<16))...)
 		if err != nil {
 			return // the address is not valid, so the member is not judged
 		}

@@ -45,8 +45,9 @@ func (m *Monitor) runTrials(ctx context.Context, member Member) {
 func (m *Monitor) rest(ctx context.Context) error {
 	var late time.Duration
 	for end := time.Now().Add(m.period); time.Now().Before(end); {
-		due := time.Now().Add(m.period / naps)
-		if err := wait.For(ctx, m.period/naps); err != nil {
+		nap := wait.UntilTick(m.period / naps)
+		due := time.Now().Add(nap)
+		if err := wait.For(ctx, nap); err != nil {
 			return err
 		}
 		late = max(late, time.Since(due))
