@@ -2,6 +2,8 @@ package pace
 
 import (
 	"runtime"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -49,5 +51,38 @@ func TestBackgroundWorkKeepsItsShareUnderFullLoad(t *testing.T) {
 	}
 	if slice := sliceAfter(time.Hour, 1); slice != longestSlice {
 		t.Errorf("after a long pause of the process, the slice has %v", slice)
+	}
+}
+
+func TestBackgroundWorkFinishesBesideCallersThatNeverPause(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	step := func() {
+		for began := time.Now(); time.Since(began) < 20*time.Microsecond; {
+		}
+	}
+	var served atomic.Int64
+	var finished atomic.Bool
+	var callers sync.WaitGroup
+	NoteCall()
+	for range 16 {
+		callers.Go(func() {
+			for !finished.Load() {
+				NoteCall()
+				step()
+				served.Add(1)
+			}
+		})
+	}
+	const steps = 3000
+	var slices Slices
+	for range steps {
+		slices.Rest()
+		step()
+	}
+	share := steps / float64(steps+served.Load())
+	finished.Store(true)
+	callers.Wait()
+	if share < 0.03 || share > 0.4 {
+		t.Errorf("the job got %.3f of the processor, want about an eighth", share)
 	}
 }
