@@ -32,7 +32,7 @@ func TestCommandsSayWhatTheCustomerDidNotGet(t *testing.T) {
 	run("clock advance 2d", "2027-03-12")
 	refund := fmt.Sprint("reverse ", capture.GetEntry().GetSequence(), " --ledger plans --id refund")
 	run(refund, "1.00 went back to grants that have ended")
-	run(refund, "4.00 is not refunded yet")
+	run(refund, "4.00 of that overrun is not refunded yet")
 
 	run("allowance set ann 20.00 --every month --rollover 5.00", "ceiling has cut")
 	run("allowance get ann", "cut_by_ceiling")

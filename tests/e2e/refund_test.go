@@ -18,7 +18,7 @@ func TestRefundsByID(t *testing.T) {
 		e.says("refund "+line+" -o json", `"amount": "`+amount+`"`)
 	}
 	do("credit ann 1000 --id paid", "hold create ann 1 --id call", "hold capture call 60 --overrun")
-	e.says("reverse 5 --ledger usd", "59.00 is not refunded yet")
+	e.says("reverse 5 --ledger usd", "59.00 of that overrun is not refunded yet")
 	refunds("call", "59.00")
 	e.says("refund call", "nothing is left")
 
