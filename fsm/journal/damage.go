@@ -86,7 +86,7 @@ func (j *Journal) decide(at Position) error {
 }
 
 // setAside renames a segment's file, so that it is no part of the journal. If an earlier file has
-// the new name, the next free number is used.
+// the new name, the next free number is used. The index points stay for shortenHoles.
 func (j *Journal) setAside(first uint64, reason error) error {
 	names, err := j.fs.ReadDir(j.dir)
 	number := first
@@ -99,7 +99,6 @@ func (j *Journal) setAside(first uint64, reason error) error {
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("set a damaged segment of the journal aside: %w", err)
 	}
-	j.dropPoints(first)
 	j.dirty = true
 	j.logger.Error("a segment of the journal is damaged: it was set aside, and what is not intact in it is fetched from other members",
 		"segment", segmentName(first, suffix), "now", j.pathOf(number, damagedSuffix), "reason", reason)
@@ -162,6 +161,7 @@ func (j *Journal) dropForeign(until uint64, reason error) error {
 		if err := errors.Join(s.rest(), j.setAside(s.first, reason)); err != nil {
 			return err
 		}
+		j.dropPoints(s.first)
 		j.segments = slices.Clone(j.segments[1:])
 		j.listener.Changed()
 		j.announce()

@@ -72,6 +72,10 @@ func (j *Journal) openPoints() {
 		return
 	}
 	here := make(map[string]bool, len(j.segments))
+	files, _ := j.fs.ReadDir(j.dir) // the scan has just read it
+	for _, first := range numbered(files, damagedSuffix) {
+		here[segmentName(first, pointsSuffix)] = true
+	}
 	for _, s := range j.segments {
 		here[segmentName(s.first, pointsSuffix)] = !s.compressed()
 	}

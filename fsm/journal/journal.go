@@ -109,6 +109,8 @@ type Journal struct {
 	indexing sync.Mutex    // held while a segment's index points are being found
 	reported atomic.Uint64 // entry that a reader found damaged; 0: none
 
+	shortened atomic.Bool // shortenHoles has nothing left to do
+
 	mu        sync.RWMutex
 	segments  []*segment
 	end       Position

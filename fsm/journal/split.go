@@ -17,8 +17,8 @@ import (
 // copyIntact copies the runs of intact entries in a segment's file into durable drafts, and returns
 // their segments. from is where the segment should begin, and counts if it fits the file's name.
 // The runs end at limit or before it.
-func (j *Journal) copyIntact(first uint64, from, limit Position) (runs []*segment, err error) {
-	r, err := j.openRemains(j.path(first), first)
+func (j *Journal) copyIntact(path string, first uint64, from, limit Position) (runs []*segment, err error) {
+	r, err := j.openRemains(path, first)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
 	} else if err != nil {
@@ -148,13 +148,47 @@ func (j *Journal) splitBefore(first uint64, at Position, reason error) error {
 	if before.Sequence >= first { // it overlaps the previous segment
 		return j.swap(first, nil, reason)
 	}
-	runs, err := j.copyIntact(first, from, limit)
+	runs, err := j.copyIntact(j.path(first), first, from, limit)
 	if vfs.NoSpace(err) {
+		j.shortened.Store(false)
 		j.logger.Warn("the intact entries of a damaged segment of the journal could not be copied; they are restored later", "error", err)
 	} else if err != nil {
 		return fmt.Errorf("copy the intact entries of a damaged segment: %w", err)
 	}
 	return j.swap(first, runs, reason)
+}
+
+// shortenHoles restores the ends of holes from files that were set aside whole, by a release before
+// 0.6.0 or for lack of room. A Filler cannot reach these entries if no member has an earlier one.
+func (j *Journal) shortenHoles() error {
+	j.mending.Lock()
+	defer j.mending.Unlock()
+	names, err := j.fs.ReadDir(j.dir)
+	for _, first := range slices.Backward(numbered(names, damagedSuffix)) {
+		for _, h := range j.Holes() {
+			if err == nil && h.has(first) {
+				err = j.shorten(h, first)
+			}
+		}
+	}
+	j.shortened.Store(err == nil)
+	return err
+}
+
+// shorten adds the last run of a file that was set aside to the journal, if the hole's end proves
+// that run.
+func (j *Journal) shorten(h Hole, first uint64) error {
+	runs, err := j.copyIntact(j.pathOf(first, damagedSuffix), first, h.After, h.Until)
+	if n := len(runs); n > 0 && runs[n-1].until() == h.Until && runs[n-1].from() != h.After {
+		s := runs[n-1]
+		j.savePoints(s)
+		s.points = nil
+		err = j.insert(s, j.pathOf(s.first, cutDraft), h.Until)
+	}
+	if errors.Is(err, ErrReplaced) { // a Filler was faster
+		err = nil
+	}
+	return errors.Join(err, j.removeRuns(runs))
 }
 
 // split splits a damaged segment while the journal is in use. The segment is served until its
@@ -164,7 +198,7 @@ func (j *Journal) split(s *segment, reason error) error {
 	if err != nil {
 		return err
 	}
-	runs, err := j.copyIntact(s.first, from, until)
+	runs, err := j.copyIntact(j.path(s.first), s.first, from, until)
 	if err != nil {
 		return fmt.Errorf("copy the intact entries of a damaged segment: %w", err)
 	}

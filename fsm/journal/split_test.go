@@ -444,3 +444,30 @@ func TestTroubleOfTheHostDoesNotWidenAHole(t *testing.T) {
 		t.Errorf("the holes are %+v, want %+v", holes, want)
 	}
 }
+
+// A whole segment was set aside, by an older release or for lack of room, and no member has its
+// damaged block. To accept the loss must not cost the entries after that block.
+func TestAFileThatWasSetAsideWholeShortensItsHole(t *testing.T) {
+	h := new(history).grow(200)
+	for _, compressed := range []bool{false, true} {
+		disk := storedDisk(t, h, compressed)
+		newest := openCompressing(t, disk.Clone()).segments[2].first
+		want := h.at(64)
+		if compressed {
+			damageEntry(t, disk, h, 40)
+			must(t, disk.Rename(oldestPath, strings.Replace(oldestPath, suffix, damagedSuffix, 1)))
+		} else {
+			damageEntry(t, disk, h, newest+3)
+			want = h.at(newest - 1 + indexInterval)
+			disk.Limit(disk.Used() + 2*headerLen)
+			scrub(t, started(t, disk, h))
+			disk.Limit(0)
+		}
+		j := started(t, disk, h)
+		scrub(t, j)
+		if holes := j.Holes(); len(holes) != 1 || holes[0].Until != want {
+			t.Errorf("compressed: %v: the holes are %+v, want one to entry %d", compressed, holes, want.Sequence)
+		}
+		checkHeld(t, j, h)
+	}
+}

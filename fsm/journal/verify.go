@@ -23,6 +23,11 @@ func (j *Journal) Verify(ctx context.Context, from uint64, pace func(ctx context
 			err = errors.Join(err, j.tidy())
 		}
 	}()
+	if from == 0 && !j.shortened.Load() {
+		if err := j.shortenHoles(); err != nil {
+			j.logger.Warn("intact entries of a damaged segment of the journal are not restored yet", "error", err)
+		}
+	}
 	if sequence := j.reported.Swap(0); sequence > 0 {
 		if _, err := j.damagedAfter(sequence-1, fmt.Errorf("%w: entry %d could not be read", ErrCorrupt, sequence)); err != nil {
 			return from, err
