@@ -172,7 +172,7 @@ func stories() []story {
 			e.Leader = ""
 		}, []string{"member-silent", "member-silent"}},
 		{"no-leader", Critical, "", "there is no leader", func(e *Evidence, _ []*Member) { e.Leader = "" }, nil},
-		{"no-spare", Warning, "", "the next failure stops writes", func(e *Evidence, _ []*Member) {
+		{"no-spare", Warning, "", "unless the others still replicate, the next failure stops writes", func(e *Evidence, _ []*Member) {
 			silence(e, "node-2")
 		}, []string{"member-silent"}},
 		{"alone", Warning, "", "the only copy", func(e *Evidence, m []*Member) { e.Members, m[0].Examination.Reaches = m[:1], nil }, nil},

@@ -143,7 +143,8 @@ func checkQuorum(c *diagnosis) {
 		return
 	}
 	if all >= 3 && answer == majority {
-		c.add(conditions.NoSpare.New("%d of %d voters answer, just enough for a majority: the next failure stops writes", answer, all))
+		c.add(conditions.NoSpare.New("%d of %d voters answer, just enough for a majority: unless the others still replicate, "+
+			"the next failure stops writes", answer, all))
 	}
 }
 
