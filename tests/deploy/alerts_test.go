@@ -214,8 +214,13 @@ func hurried(t *testing.T, rules string) string {
 func TestTheAlertsThatFireForEachFault(t *testing.T) {
 	slow.Test(t)
 	t.Parallel()
-	const noSpare, memberLost, unwell = "page BallastNoSpareVoter", "ticket BallastMemberLost", "ticket BallastMemberUnwell"
-	const callsFail, callsWait = "page BallastCallsFail", "page BallastCallsWait"
+	const (
+		noSpare    = "page BallastNoSpareVoter"
+		callsFail  = "page BallastCallsFail"
+		callsWait  = "page BallastCallsWait"
+		memberLost = "ticket BallastMemberLost"
+		unwell     = "ticket BallastMemberUnwell"
+	)
 	for _, c := range []struct {
 		name           string
 		prepare, fault func(*monitored)
