@@ -130,6 +130,9 @@ func (m *monitored) restartLeader(step func()) {
 
 func (m *monitored) regainLead() {
 	m.until("the first leader leads again", func(ctx context.Context) error {
+		if leader, err := m.cluster.WaitLeader(ctx); err != nil || leader == m.leader {
+			return err
+		}
 		_, err := m.client.Operator().TransferLeadership(ctx, m.leader.Name)
 		return err
 	})
