@@ -31,7 +31,7 @@ func (j *judge) successor() (next raft.ServerID, cause unwell.Cause) {
 			next, cause = id, unwell.Cause(r.report.GetOffer())
 		}
 	}
-	// The former leader never saw a complaint about itself, so only this member knows its probation.
+	// The former leader saw no complaint about itself, so it does not know of the probation.
 	loaded := j.round < j.probationEnds && j.own.cost() < loadLimit*j.period && (cause == unwell.Work || cause == unwell.Answers)
 	if next == "" || loaded || cause != unwell.Unreachable && j.excuses() {
 		return "", ""

@@ -104,12 +104,15 @@ func TestFaultsThatComeAndGoOrMeetAnother(t *testing.T) {
 
 func TestSlownessThatFollowsTheLeadCostsOneHandOver(t *testing.T) {
 	c, down := newCourt(nil), condition{silent: true}
-	loaded := func(_ int, leader raft.ServerID) conditions { return conditions{leader: {work: time.Second}, "c": down} }
+	loaded := func(_ int, leader raft.ServerID) conditions {
+		return conditions{leader: {work: time.Second}, "c": down}
+	}
 	if causes := c.rule(5, loaded); len(causes) != 1 {
 		t.Fatalf("leaders were replaced for %q", causes)
 	}
 	hangs := func(int, raft.ServerID) conditions { return conditions{"b": {work: time.Minute}, "c": down} }
-	if c.rule(1, hangs); c.leader != "a" {
+	c.rule(1, hangs)
+	if c.leader != "a" {
 		t.Error("load excuses a leader that hangs")
 	}
 }

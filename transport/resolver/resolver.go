@@ -138,7 +138,8 @@ func (r *Resolver) startLookup(host string, n *name) *lookup {
 
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		l.ended, l.err, n.asked = true, err, true
+		l.ended, l.err = true, err
+		n.asked = true
 		for _, address := range found {
 			l.answer = append(l.answer, address.String())
 		}
