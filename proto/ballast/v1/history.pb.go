@@ -220,7 +220,11 @@ type FillHistoryRequest struct {
 	// Bytes of all entries before this piece.
 	StartBytes uint64 `protobuf:"varint,1,opt,name=start_bytes,json=startBytes,proto3" json:"start_bytes,omitempty"`
 	// Whole entries as the journal stores them, at most 512 KiB.
-	Entries       []byte `protobuf:"bytes,2,opt,name=entries,proto3" json:"entries,omitempty"`
+	Entries []byte `protobuf:"bytes,2,opt,name=entries,proto3" json:"entries,omitempty"`
+	// The entry before this piece, and the journal's hash after that entry. With them, a source can
+	// fill the end of a hole although it lacks the beginning. 0 and empty: not known.
+	StartSequence uint64 `protobuf:"varint,3,opt,name=start_sequence,json=startSequence,proto3" json:"start_sequence,omitempty"`
+	StartHash     []byte `protobuf:"bytes,4,opt,name=start_hash,json=startHash,proto3" json:"start_hash,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -265,6 +269,20 @@ func (x *FillHistoryRequest) GetStartBytes() uint64 {
 func (x *FillHistoryRequest) GetEntries() []byte {
 	if x != nil {
 		return x.Entries
+	}
+	return nil
+}
+
+func (x *FillHistoryRequest) GetStartSequence() uint64 {
+	if x != nil {
+		return x.StartSequence
+	}
+	return 0
+}
+
+func (x *FillHistoryRequest) GetStartHash() []byte {
+	if x != nil {
+		return x.StartHash
 	}
 	return nil
 }
@@ -509,11 +527,14 @@ const file_ballast_v1_history_proto_rawDesc = "" +
 	"startBytes\x12\x1b\n" +
 	"\tend_bytes\x18\x04 \x01(\x04R\bendBytes\x12\x19\n" +
 	"\bend_hash\x18\x05 \x01(\fR\aendHash\x12\x19\n" +
-	"\bend_time\x18\x06 \x01(\x03R\aendTime\"O\n" +
+	"\bend_time\x18\x06 \x01(\x03R\aendTime\"\x95\x01\n" +
 	"\x12FillHistoryRequest\x12\x1f\n" +
 	"\vstart_bytes\x18\x01 \x01(\x04R\n" +
 	"startBytes\x12\x18\n" +
-	"\aentries\x18\x02 \x01(\fR\aentries\"\x15\n" +
+	"\aentries\x18\x02 \x01(\fR\aentries\x12%\n" +
+	"\x0estart_sequence\x18\x03 \x01(\x04R\rstartSequence\x12\x1d\n" +
+	"\n" +
+	"start_hash\x18\x04 \x01(\fR\tstartHash\"\x15\n" +
 	"\x13FillHistoryResponse\"\x17\n" +
 	"\x15GetHistoryLossRequest\"j\n" +
 	"\x16GetHistoryLossResponse\x12+\n" +
