@@ -103,6 +103,7 @@ type FSM struct {
 	// snapshotSequence is the newest entry of the newest snapshot on the disk.
 	snapshotSequence atomic.Uint64
 	last             *Mark         // newest released mark; nil: none
+	changed          uint64        // see Mark.Changed
 	skipped          uint64        // number of marks at which nothing was pinned
 	pauses           int           // number of reasons not to take snapshots
 	idle             chan struct{} // closed when nothing is pinned; nil: no caller waits

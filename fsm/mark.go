@@ -38,6 +38,7 @@ type Mark struct {
 	configured    uint64
 	view          *page.View // nil once all pages were read; guarded by mu
 	pages         uint64     // number of pages of the state
+	changed       uint64     // see Changed
 	// The FSM's mu guards these too.
 	offered  bool
 	released bool
@@ -61,6 +62,7 @@ func (f *FSM) Marks() <-chan *Mark { return f.marks }
 // written, or snapshots are paused, this member skips the mark, because waiting would delay all
 // callers. The caller holds mu.
 func (f *FSM) reachMark() {
+	f.changed += f.state.space().ChangedPages()
 	f.state.space().Rebase()
 	f.since = SnapshotStats{Mark: f.index, Configuration: f.since.Configuration}
 	m, err := f.pin()
@@ -98,7 +100,7 @@ func (f *FSM) pin() (*Mark, error) {
 		return nil, fmt.Errorf("the journal ends at %+v, the state says %+v: not snapshotted", end, m.header.journal)
 	}
 	m.view, m.pages = s.space().View(f.mu.RLocker()), uint64(s.space().Bytes()/page.Size)
-	f.pinned = m
+	m.changed, f.pinned = f.changed, m
 	return m, nil
 }
 
@@ -134,6 +136,9 @@ func (m *Mark) Configuration() (c raft.Configuration, index uint64) {
 
 // Pages returns the number of pages of the pinned state.
 func (m *Mark) Pages() uint64 { return m.pages }
+
+// Changed returns the sum of the pages that changed from mark to mark, since the process started.
+func (m *Mark) Changed() uint64 { return m.changed }
 
 // Write sends the changed pages to the sink, and syncs the part of the journal that the snapshot
 // names. Call it once. It delays batches only while it copies one page. Afterwards the mark costs

@@ -2,11 +2,7 @@ package snapshots
 
 import (
 	"errors"
-	"fmt"
 	"os"
-	"path/filepath"
-	"slices"
-	"strings"
 
 	"github.com/ballastdb/ballast/fsm/page"
 	"github.com/ballastdb/ballast/internal/vfs"
@@ -23,81 +19,60 @@ type Report struct {
 	// Checked is the number of pages checked. Damage lists all damage.
 	Checked int
 	Damage  []*DamagedError
+	// Incomplete means that the manifest or a page cannot be read, so a repair needs other members.
+	Incomplete bool
 }
 
 // Check checks a directory that no process has open, and changes nothing. It checks the newest
-// manifest, the packs that it names and, if pages is set, every page. It fails only if the
-// directory cannot be read at all.
-func Check(fsys vfs.FS, dir string, pages bool) (*Report, error) {
-	fsys = vfs.ReadOnly(fsys)
-	names, err := fsys.ReadDir(dir)
+// manifest, the packs that it names and, if pages is set, every page. It fails if files cannot be
+// read for another reason than damage.
+func Check(fsys vfs.FS, dir string, pages bool) (r *Report, err error) {
+	s, err := OpenDamaged(vfs.ReadOnly(fsys), dir)
 	if err != nil {
 		return nil, err
 	}
-	names = slices.DeleteFunc(names, func(name string) bool { return !strings.HasSuffix(name, manifestSuffix) })
-	r := &Report{}
-	if len(names) == 0 {
-		return r, nil
+	defer func() { err = errors.Join(err, s.Close()) }()
+	if s.name == "" {
+		return &Report{}, nil
 	}
-	// names are fixed-width hex, so the last is the newest.
-	r.Manifest = filepath.Join(dir, slices.Max(names))
-	m, err := readManifestFile(fsys, r.Manifest)
-	if err != nil {
-		r.damaged(&DamagedError{File: r.Manifest, Reason: err})
-		return r, nil
+	r = &Report{Manifest: s.newestPath()}
+	err = r.read(s, pages)
+	for _, d := range s.damage {
+		r.damaged(d)
 	}
-	meta, err := decodeRaftMeta(m.Meta)
-	if err != nil {
-		r.damaged(&DamagedError{File: r.Manifest, Reason: err})
-		return r, nil
-	}
-	r.Description, r.Meta = m.Describe(), meta.owner
-	return r, r.checkPacks(fsys, dir, m, pages)
+	return r, err
 }
 
-func readManifestFile(fsys vfs.FS, path string) (*Manifest, error) {
-	b, err := vfs.ReadFile(fsys, path, maxManifestSize)
+// read describes the newest snapshot of a lenient store, which collects the damage.
+func (r *Report) read(s *Store, pages bool) error {
+	sn, err := s.Newest()
+	if err != nil || sn == nil {
+		r.Incomplete = true
+		return err
+	}
+	defer sn.Close()
+	meta, err := decodeRaftMeta(sn.Meta)
 	if err != nil {
-		return nil, err
+		r.Incomplete = true
+		return s.tolerate(readError(r.Manifest, err))
 	}
-	m, err := decode(b)
-	if err == nil && manifestName(m) != filepath.Base(path) {
-		err = fmt.Errorf("it is that of index %d, term %d", m.Index, m.Term)
-	}
-	return m, err
-}
-
-// checkPacks opens the packs and reads their pages.
-func (r *Report) checkPacks(fsys vfs.FS, dir string, m *Manifest, pages bool) (err error) {
-	packs := make(packSet, len(m.packs))
-	for i, ref := range m.packs {
-		path := filepath.Join(dir, packName(ref.number))
-		p, opened := openPack(fsys, path, ref, m.format)
-		var damaged *DamagedError
-		if errors.As(opened, &damaged) {
-			r.damaged(damaged)
-			packs[i] = &pack{file: missingFile{reason: opened}}
-			continue
-		}
-		if opened != nil {
-			return opened
-		}
-		packs[i] = p
-		defer func() { err = errors.Join(err, p.file.Close()) }()
-	}
-	if !pages {
-		return nil
+	r.Description, r.Meta = sn.Describe(), meta.owner
+	if _, err := s.checkManifest(sn.Manifest, true); s.tolerate(err) != nil {
+		return err
 	}
 	buf := make([]byte, page.Size)
-	for i, ref := range m.pages {
-		if packs.lost(ref) {
-			continue // the whole pack has been reported
+	for i, ref := range sn.pages {
+		unfit := sn.openPacks.unfit(ref)
+		if !pages && !unfit {
+			continue
+		}
+		err := sn.openPacks.read(sn.id(i), ref, buf)
+		r.Incomplete = r.Incomplete || err != nil
+		if unfit { // the whole pack has been reported
+			continue
 		}
 		r.Checked++
-		var damaged *DamagedError
-		if err := packs.read(m.id(i), ref, buf); errors.As(err, &damaged) {
-			r.damaged(damaged)
-		} else if err != nil {
+		if err := s.tolerate(err); err != nil {
 			return err
 		}
 	}

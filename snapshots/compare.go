@@ -2,6 +2,7 @@ package snapshots
 
 import (
 	"github.com/ballastdb/ballast/fsm/page"
+	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/snapshots/pull"
 )
 
@@ -75,23 +76,26 @@ func (g *staging) find(id page.ID, ref pageRef, shared bool) (pageRef, bool, err
 			return here.in(g.writer.place), true, nil
 		}
 	}
-	if !g.writer.has(id, ref) {
+	here, ok := g.writer.has(id, ref)
+	if !ok {
 		return ref, false, nil
 	}
-	base := g.writer.base
-	at, _ := base.find(id)
-	here := base.pages[at]
+	packs := g.writer.base.openPacks
+	suspect := packs.damaged(here)
 	if shared {
-		return here, true, nil
+		return here, !suspect, nil
 	}
-	if base.openPacks.lost(here) {
+	blocks, err := packs.readStored(&g.codec, id, here, buf)
+	switch {
+	case err == nil && suspect: // the page is good, but the next snapshot must not depend on its pack
+		here, err = g.keep(page.Page{ID: id, Index: ref.index, RecordSize: g.theirs.recordSize(id.Table), Data: buf}, ref.checksum, blocks)
+	case vfs.IsDamage(err):
+		if !suspect {
+			g.store.damaged(err)
+		}
 		return ref, false, nil
 	}
-	if err := base.openPacks.read(id, here, buf); err != nil {
-		g.store.damaged(err)
-		return ref, false, nil
-	}
-	return here, true, nil
+	return here, err == nil, err
 }
 
 // want records that a page must be pulled, and which older version of it is here.

@@ -25,7 +25,7 @@ func (s *RaftStore) Load(alive func(done, total int) error) (err error) {
 	defer func() { err = errors.Join(err, sn.Close()) }()
 	meta, err := decodeRaftMeta(sn.Manifest.Meta)
 	if err != nil {
-		return &DamagedError{File: s.Store.newestPath(), Reason: err}
+		return readError(s.Store.newestPath(), err)
 	}
 	r, err := s.Owner.Receive(meta.owner, sn.Digest)
 	if err != nil {

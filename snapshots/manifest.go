@@ -31,6 +31,8 @@ type Manifest struct {
 	// Meta is what the state's owner needs in addition to the pages, at most 1 MiB.
 	Meta []byte
 
+	borrowed bool // it is another member's: see readBy
+
 	format fileFormat
 	packs  []packRef
 	tables []tableRef
@@ -244,11 +246,13 @@ func seal(b []byte) []byte {
 	return binary.LittleEndian.AppendUint64(b, hi)
 }
 
+// ErrNewerFormat means that an intact manifest has a format that this program does not know.
+var ErrNewerFormat = errors.New("its format version is not known; it may be a newer Ballast's")
+
 // Reasons why bytes are not a valid manifest.
 var (
 	errShort   = errors.New("it is cut off")
 	errMagic   = errors.New("it does not begin as such a file does")
-	errVersion = errors.New("its format version is not known; it may be a newer Ballast's")
 	errHash    = errors.New("its checksum does not fit its contents")
 	errMeaning = errors.New("its parts contradict each other")
 )
@@ -263,14 +267,14 @@ func decode(b []byte) (*Manifest, error) {
 	if string(b[:8]) != manifestMagic {
 		return nil, errMagic
 	}
-	format := fileFormat(le.Uint32(b[8:]))
-	if !format.known() {
-		return nil, errVersion
-	}
 	body := b[:len(b)-hashBytes]
 	lo, hi := page.Hash(manifestSeed, body)
 	if le.Uint64(b[len(body):]) != lo || le.Uint64(b[len(body)+8:]) != hi {
 		return nil, errHash
+	}
+	format := fileFormat(le.Uint32(b[8:])) // after the hash, which tells a newer format from damage
+	if !format.known() {
+		return nil, ErrNewerFormat
 	}
 	m := &Manifest{Index: le.Uint64(b[16:]), Term: le.Uint64(b[24:]), format: format}
 	m.Digest, _ = page.DigestFromBytes(b[32:48])

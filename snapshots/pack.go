@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 
 	"github.com/ballastdb/ballast/fsm/page"
 	"github.com/ballastdb/ballast/internal/vfs"
@@ -148,6 +149,10 @@ type pack struct {
 	number uint64
 	format fileFormat
 
+	// unfit means that a start would refuse the file: it is gone, or has a wrong header or length.
+	// Its pages may still be readable.
+	unfit atomic.Bool
+
 	mu  sync.Mutex
 	bad map[uint64]bool // offsets of pages that were found damaged
 }
@@ -157,11 +162,15 @@ type pack struct {
 func (p *pack) damaged(offset uint64) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.bad[offset]
+	return p.bad[offset] || p.unfit.Load()
 }
 
-// damage records a damaged page and returns the error for it.
+// damage returns the error for a page that could not be read, and records the page if it is
+// damaged.
 func (p *pack) damage(id page.ID, offset uint64, reason error) error {
+	if !vfs.IsDamage(reason) {
+		return readError(p.path, reason)
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.bad == nil {
@@ -175,13 +184,39 @@ func (p *pack) damage(id page.ID, offset uint64, reason error) error {
 func openPack(fsys vfs.FS, path string, ref packRef, format fileFormat) (*pack, error) {
 	f, err := fsys.OpenFile(path, os.O_RDONLY, 0)
 	if err != nil {
-		return nil, &DamagedError{File: path, Reason: err}
+		return nil, readError(path, err)
 	}
 	if err := checkPack(f, ref, format); err != nil {
-		return nil, &DamagedError{File: path, Reason: errors.Join(err, f.Close())}
+		return nil, readError(path, errors.Join(err, f.Close()))
 	}
 	return &pack{file: f, path: path, number: ref.number, format: format}, nil
 }
+
+// packByName returns a pack that opens its file for each read. So it reads what a start would find,
+// and not a file that was deleted or replaced.
+func packByName(fsys vfs.FS, path string, number uint64, format fileFormat) *pack {
+	return &pack{file: namedFile{fs: fsys, path: path}, path: path, number: number, format: format}
+}
+
+// namedFile is the file of packByName.
+type namedFile struct {
+	vfs.File
+	fs   vfs.FS
+	path string
+}
+
+// ReadAt implements vfs.File.
+func (n namedFile) ReadAt(b []byte, offset int64) (int, error) {
+	f, err := n.fs.OpenFile(n.path, os.O_RDONLY, 0)
+	if err != nil {
+		return 0, err
+	}
+	defer f.Close()
+	return f.ReadAt(b, offset)
+}
+
+// Close implements vfs.File.
+func (namedFile) Close() error { return nil }
 
 func checkPack(f vfs.File, ref packRef, format fileFormat) error {
 	size, err := f.Size()
@@ -198,8 +233,6 @@ func checkPack(f vfs.File, ref packRef, format fileFormat) error {
 	switch {
 	case string(head[:8]) != packMagic:
 		return errMagic
-	case !fileFormat(binary.LittleEndian.Uint32(head[8:])).known():
-		return errVersion
 	case string(head) != string(packHead(ref.number, format)):
 		return errMeaning
 	}

@@ -35,11 +35,11 @@ type preparing struct {
 
 // Prepare starts the snapshot of the state at index and term. Pass it the pages, then call Seal.
 // Call Drop after raft has been asked, or to give the snapshot up. Only one can be prepared at a
-// time; otherwise Prepare fails with ErrBusy. If the newest snapshot is identical, nothing is
-// written. Prepare calls ended between pages, whose error stops the writing.
+// time; otherwise Prepare fails with ErrBusy. If the newest snapshot is identical and undamaged,
+// nothing is written. Prepare calls ended between pages, whose error stops the writing.
 func (s *RaftStore) Prepare(index, term uint64, clusterVersion uint32, ended func() error) (*Prepared, error) {
 	p := &Prepared{store: s, index: index, term: term}
-	if at, its := s.Store.At(); at == index && its == term && index > 0 && guard.On(guardShouldSnapshot) {
+	if at, its := s.Store.At(); at == index && its == term && index > 0 && s.Store.DamagedIndex() == 0 && guard.On(guardShouldSnapshot) {
 		return p, nil
 	}
 	w, err := s.Store.Begin(index, term, clusterVersion)

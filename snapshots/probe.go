@@ -17,7 +17,7 @@ func (s *Store) Probe(ctx context.Context) error {
 	if err != nil || sn == nil {
 		return err
 	}
-	_, err = s.checkManifest(sn.Manifest)
+	_, err = s.checkManifest(sn.Manifest, false)
 	buf := make([]byte, page.Size)
 	for k := 0; k < probePages && err == nil && sn.Pages() > 0; k++ {
 		place := sn.Pages() * k / probePages

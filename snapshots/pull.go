@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"github.com/ballastdb/ballast/fsm/page"
 	"github.com/ballastdb/ballast/snapshots/pull"
 )
@@ -34,6 +36,38 @@ const (
 type sourceRecord struct {
 	failures, asked, lacked int
 	left                    bool // dropped: no longer asked
+	answered                bool // its last answer was complete
+}
+
+// MissingError names the pages of a snapshot that no source has sent.
+type MissingError struct {
+	Index uint64
+	Pages []page.ID
+	// Silent has the sources that did not answer. All others lack these pages.
+	Silent []raft.ServerID
+	Reason error // of the last failure
+}
+
+// Error implements error.
+func (e *MissingError) Error() string {
+	return fmt.Sprintf("snapshots: %d pages of index %d were not sent by any member: %v", len(e.Pages), e.Index, e.Reason)
+}
+
+// Unwrap returns the reason.
+func (e *MissingError) Unwrap() error { return e.Reason }
+
+// missing returns the error for the pages that are still wanted.
+func (g *staging) missing(reason error) *MissingError {
+	e := &MissingError{Index: g.theirs.Index, Reason: reason}
+	for _, p := range g.wants {
+		e.Pages = append(e.Pages, p.id)
+	}
+	for _, s := range g.from.Sources() {
+		if t := g.trust[s.ID]; t == nil || !t.answered {
+			e.Silent = append(e.Silent, s.ID)
+		}
+	}
+	return e
 }
 
 // errWrongPage: a source did not send what was requested.
@@ -64,9 +98,8 @@ func (g *staging) pull() error {
 			return g.alive()
 		case len(g.wants) < before:
 			idle, pause = 0, g.store.PullPause
-		case idle == maxIdle:
-			return fmt.Errorf("snapshots: %d of %d pages of index %d, term %d were not sent by any member: %w",
-				len(g.wants), g.progress.PagesTotal, g.theirs.Index, g.theirs.Term, last)
+		case idle == maxIdle, g.store.Store.lenient: // a repair has other snapshots to try
+			return g.missing(last)
 		}
 	}
 	return nil
@@ -97,7 +130,7 @@ func (g *staging) round() error {
 		for before := len(g.wants) + 1; len(g.wants) > 0 && len(g.wants) < before && !t.left && !g.over(); {
 			before = len(g.wants)
 			err := g.pullFrom(s, t)
-			if err == nil {
+			if t.answered = err == nil; t.answered {
 				break
 			}
 			if last = err; g.over() {
@@ -133,7 +166,8 @@ func (g *staging) pullFrom(s pull.Source, t *sourceRecord) error {
 		left = append(left, lacks...)
 		if err == nil {
 			t.asked, t.lacked = t.asked+len(batch), t.lacked+len(lacks)
-			t.left = !s.Leader && t.asked >= judgeAfter && 2*t.lacked > t.asked
+			// In a repair, any source may have the only good copy of a page.
+			t.left = !s.Leader && !g.store.Store.lenient && t.asked >= judgeAfter && 2*t.lacked > t.asked
 		}
 		if len(g.again) > 0 {
 			todo = append(append([]pending(nil), g.again...), todo...)

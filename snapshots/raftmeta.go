@@ -42,7 +42,7 @@ func decodeRaftMeta(b []byte) (m raftMeta, err error) {
 		return m, fmt.Errorf("snapshots: raft's part: %w", errShort)
 	}
 	if le.Uint32(b) != raftMetaVersion {
-		return m, fmt.Errorf("snapshots: raft's part: %w", errVersion)
+		return m, fmt.Errorf("snapshots: raft's part: %w", ErrNewerFormat)
 	}
 	m.version, m.configurationIndex = raft.SnapshotVersion(le.Uint32(b[4:])), le.Uint64(b[8:])
 	owner, configuration := uint64(le.Uint32(b[16:])), uint64(le.Uint32(b[20:]))

@@ -56,6 +56,7 @@ func (s *Sink) publish(index, term uint64) error {
 	if err := s.store.publish(p.writer, p.digest, s.meta, p.writer.Abort); err != nil {
 		return err
 	}
+	s.store.serving.forget(snapshotKey{index, term})
 	s.store.dropOlder(index)
 	return nil
 }
@@ -124,7 +125,7 @@ func (s *RaftStore) publish(w *Writer, digest page.Digest, meta raftMeta, drop f
 	err := w.Commit(digest, meta.encode())
 	var left *LeftoverError
 	if errors.As(err, &left) {
-		s.Logger.Warn("files of older snapshots could not be removed; the next start removes them", "error", err)
+		s.Logger.Warn("older snapshot files were not removed, or the manifest has no spare copy; the snapshot is valid", "error", err)
 		err = nil
 	}
 	if err == nil {

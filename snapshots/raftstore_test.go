@@ -487,7 +487,7 @@ func TestStagedIsDropped(t *testing.T) {
 		}
 		names, err := c.disk.ReadDir(dir)
 		check(t, err)
-		if len(names) > 3 {
+		if len(names) > 2+manifestFiles {
 			t.Errorf("left behind: %q", names)
 		}
 	}

@@ -57,9 +57,9 @@ func (ps packSet) damaged(ref pageRef) bool {
 	return ps[ref.pack].damaged(ref.offset) || ref.patched() && ps[ref.patch.pack].damaged(ref.patch.offset)
 }
 
-// lost reports whether a part of the page lies in an invalid pack.
-func (ps packSet) lost(ref pageRef) bool {
-	return ps[ref.pack].lost() || ref.patched() && ps[ref.patch.pack].lost()
+// unfit reports whether a part of the page lies in an unfit pack.
+func (ps packSet) unfit(ref pageRef) bool {
+	return ps[ref.pack].unfit.Load() || ref.patched() && ps[ref.patch.pack].unfit.Load()
 }
 
 // read reads a part of a page into room. It checks a block's CRC, so that damage is reported for

@@ -15,29 +15,31 @@ import (
 )
 
 // OpenDamaged opens a directory that Open refuses. Use it only for Repair, which reuses the valid
-// pages in it; they are checked when they are read. Invalid packs count as lost. If the manifest is
-// damaged, the store counts as having no snapshot. OpenDamaged removes nothing.
+// pages in it, and to serve these pages to other members. Pages are checked when they are read. If
+// the manifest is lost with its spare copy, the store counts as having no snapshot. OpenDamaged
+// removes nothing.
 func OpenDamaged(fsys vfs.FS, dir string) (*Store, error) {
 	s, names, err := scan(fsys, dir)
-	if err != nil || s.name == "" {
-		return s, err
+	if err != nil {
+		return nil, err
 	}
-	var damaged *DamagedError
-	if err := s.load(true); err != nil && !errors.As(err, &damaged) {
+	if s.lenient = true; s.name == "" {
+		return s, nil
+	}
+	if err := s.load(); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	s.findArea(names)
 	return s, nil
 }
 
-// Least returns the newest snapshot's index according to its file name, even if the snapshot is
-// damaged. 0: there is none.
-func (s *Store) Least() uint64 {
+// Named returns the newest snapshot's index and term according to its file name, even if the
+// snapshot is damaged. Zeros: there is none.
+func (s *Store) Named() (index, term uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var index, term uint64
 	_, _ = fmt.Sscanf(s.name, "%16x-%16x"+manifestSuffix, &index, &term)
-	return index
+	return index, term
 }
 
 // newestPath returns the path of the newest manifest.
@@ -80,12 +82,12 @@ func ReadOffer(manifest []byte) (Offer, error) {
 	return Offer{Index: m.Index, Term: m.Term, Digest: m.Digest, Pages: m.Pages()}, nil
 }
 
-// Repair stages another member's snapshot with this manifest, as Stage does, and makes it the
-// newest one. It replaces a snapshot that is damaged or wrong. Raft must not be running, because it
-// is not asked. Repair refuses a snapshot with a lower index than the one here, and replaces one
-// with the same index. Afterwards the owner has the state ready for Restore. Then reopen the
-// directory.
-func (s *RaftStore) Repair(ctx context.Context, manifest []byte, from pull.Puller, progress func(pull.Progress)) error {
+// Repair stages the snapshot with this manifest, as Stage does, and makes it the newest one. It
+// replaces a snapshot that is damaged or wrong. The manifest may be this member's own. Raft must
+// not be running, because it is not asked. Repair refuses a snapshot below the index least, from
+// which the log could not continue. If pages were not sent, the error is a *MissingError.
+// Afterwards the owner has the state ready for Restore. Then reopen the directory.
+func (s *RaftStore) Repair(ctx context.Context, manifest []byte, least uint64, from pull.Puller, progress func(pull.Progress)) error {
 	theirs, err := decode(manifest)
 	if err != nil {
 		return err
@@ -94,7 +96,7 @@ func (s *RaftStore) Repair(ctx context.Context, manifest []byte, from pull.Pulle
 	if err != nil {
 		return err
 	}
-	if least := s.Store.Least(); theirs.Index < least {
+	if theirs.Index < least {
 		return fmt.Errorf("snapshots: expected a snapshot of index %d or later, found one of %d", least, theirs.Index)
 	}
 	if err := s.Store.readBy(manifest); err != nil {
@@ -112,7 +114,7 @@ func (s *RaftStore) Repair(ctx context.Context, manifest []byte, from pull.Pulle
 	return nil
 }
 
-// readBy uses another member's manifest to read the packs here, if this member's own is damaged.
+// readBy uses another member's manifest to read the packs here, if this member's own is lost.
 // Members write the same snapshot at the same mark, so a pack of the same length usually has the
 // same contents. Nothing is trusted: each page is checked when it is read.
 func (s *Store) readBy(manifest []byte) error {
@@ -138,7 +140,8 @@ func (s *Store) readBy(manifest []byte) error {
 			s.next++
 		}
 	}
-	return s.adopt(m, true)
+	m.borrowed = true
+	return s.adopt(m)
 }
 
 // packsByLength returns the numbers of all packs in the directory by file size, except for the
@@ -166,21 +169,3 @@ func (s *Store) packsByLength() (map[uint64][]uint64, error) {
 	}
 	return found, nil
 }
-
-// missingFile stands for the file of an invalid pack.
-type missingFile struct {
-	vfs.File
-	reason error
-}
-
-// lost reports whether the pack is invalid. That was reported when it was opened.
-func (p *pack) lost() bool {
-	_, is := p.file.(missingFile)
-	return is
-}
-
-// ReadAt implements vfs.File.
-func (l missingFile) ReadAt([]byte, int64) (int, error) { return 0, l.reason }
-
-// Close implements vfs.File.
-func (missingFile) Close() error { return nil }

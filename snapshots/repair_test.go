@@ -23,7 +23,8 @@ func mend(t *testing.T, disk *vfs.Mem, manifest []byte, from pull.Puller) (pulle
 	rs := NewRaftStore(RaftConfig{
 		Store: store, Owner: &fakeOwner{}, PullPause: time.Microsecond, Fatal: func(err error) { fatal = err },
 	})
-	err = rs.Repair(context.Background(), manifest, from, func(p pull.Progress) { pulled = p.PagesDone - p.PagesReused })
+	least, _ := store.Named()
+	err = rs.Repair(context.Background(), manifest, least, from, func(p pull.Progress) { pulled = p.PagesDone - p.PagesReused })
 	return pulled, fatal, errors.Join(err, rs.Close(), store.Close())
 }
 
@@ -194,6 +195,7 @@ func TestRepairWithoutAManifest(t *testing.T) {
 			check(t, b.persist(st))
 		}
 		b.disk.Bytes(path.Join(dir, b.Store.name))[70] ^= 1
+		check(t, b.disk.Remove(path.Join(dir, spareName(b.Store.name))))
 		check(t, b.Close())
 		check(t, b.Store.Close())
 		if pulled, _, err := mend(t, b.disk, a.stream(t), of(a)); err != nil || pulled != c.pulled {

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/ballastdb/ballast/fsm/page"
+	"github.com/ballastdb/ballast/internal/vfs"
 )
 
 // maxIdleServed is how many unused snapshots are kept open. Usually there is one, and a second if a
@@ -109,7 +110,7 @@ func (o *served) release() {
 	o.since = time.Now()
 	o.timer = time.AfterFunc(v.idle, o.expire)
 	v.bound()
-	if v.closed {
+	if v.closed || v.open[snapshotKey{o.Index, o.Term}] != o {
 		v.drop(o)
 	}
 }
@@ -145,10 +146,9 @@ func (v *serving) bound() {
 // drop closes an unused snapshot. The caller holds mu.
 func (v *serving) drop(o *served) {
 	key := snapshotKey{o.Index, o.Term}
-	if v.open[key] != o {
-		return
+	if v.open[key] == o {
+		delete(v.open, key)
 	}
-	delete(v.open, key)
 	if o.timer != nil {
 		o.timer.Stop()
 		o.timer = nil
@@ -156,6 +156,16 @@ func (v *serving) drop(o *served) {
 	if err := o.Snapshot.Close(); err != nil {
 		v.logger.Warn("packs of an older snapshot could not be removed; the next start removes them", "error", err)
 	}
+}
+
+// forget stops serving a damaged snapshot that was written again at the same index and term.
+func (v *serving) forget(key snapshotKey) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if o := v.open[key]; o != nil && o.users == 0 {
+		v.drop(o)
+	}
+	delete(v.open, key)
 }
 
 // close closes all unused snapshots. Those in use close after their last reader.
@@ -179,6 +189,9 @@ func (s *RaftStore) Manifest() ([]byte, error) {
 		return nil, err
 	}
 	defer o.release()
+	if o.borrowed {
+		return nil, nil
+	}
 	return o.encoded(), nil
 }
 
@@ -208,7 +221,9 @@ func (s *RaftStore) ServePages(ctx context.Context, index, term uint64, wants []
 		if out.empty() {
 			out.begin(place)
 		}
-		s.answer(&out, from, w, format, c, buf)
+		if err := s.answer(&out, from, w, format, c, buf); err != nil {
+			return err
+		}
 		if len(out.b) >= chunkBytes || place == len(asked)-1 {
 			if err := send(out.b); err != nil {
 				return err
@@ -220,33 +235,43 @@ func (s *RaftStore) ServePages(ctx context.Context, index, term uint64, wants []
 }
 
 // answer adds the item for one want, in a form that a member that asks in this format can read.
-func (s *RaftStore) answer(out *chunk, from *served, w want, format fileFormat, c *codec, buf []byte) {
+func (s *RaftStore) answer(out *chunk, from *served, w want, format fileFormat, c *codec, buf []byte) error {
 	if from == nil {
 		out.missing()
-		return
+		return nil
 	}
 	at, ok := from.find(w.id)
 	if !ok || from.pages[at].index != w.index {
 		out.missing()
-		return
+		return nil
 	}
+	known := s.Store.lenient && from.bad(at) // a member in repair is asked again and again
 	blocks, err := from.openPacks.readStored(c, w.id, from.pages[at], buf)
 	if err != nil {
-		s.damaged(err)
+		if !vfs.IsDamage(err) {
+			return err // the asking member must not conclude that this one lacks the page
+		}
+		if !known {
+			s.damaged(err)
+		}
 		out.missing()
-		return
+		return nil
 	}
 	if format == plain {
 		blocks = stored{}
 	}
 	out.page(buf, blocks, from.recordSize(w.id.Table), w.held)
+	return nil
 }
 
 // damaged reports damage found on this member's disk. The damaged page is not served.
 func (s *RaftStore) damaged(err error) {
+	d, ok := errors.AsType[*DamagedError](err)
+	if !ok {
+		return
+	}
 	s.Logger.Error("a page of the newest snapshot is damaged on this disk; it is not used, and the next snapshot writes it anew", "error", err)
-	var d *DamagedError
-	if s.Damaged != nil && errors.As(err, &d) {
+	if s.Damaged != nil {
 		s.Damaged(d)
 	}
 }

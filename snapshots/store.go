@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/ballastdb/ballast/fsm/page"
 	"github.com/ballastdb/ballast/internal/guard"
@@ -24,9 +25,8 @@ var ErrReopen = errors.New("snapshots: an earlier commit failed half-way; open t
 // ErrBusy: another snapshot is being written.
 var ErrBusy = errors.New("snapshots: another snapshot is being written")
 
-// DamagedError names a file that differs from what was written. Nothing of it was served. The
-// snapshot cannot be used, and an older one must not be used. Stage a newer one from another
-// member, or restore the file.
+// DamagedError names a file that differs from what was written. Nothing that is wrong in it was
+// served. A running member writes another snapshot, and one that starts needs Repair.
 type DamagedError struct {
 	File   string
 	Page   *page.ID // set if a single page is damaged
@@ -39,18 +39,31 @@ func (e *DamagedError) Error() string {
 	if e.Page != nil {
 		what = fmt.Sprintf("page %d of table %d in %s", e.Page.Number, e.Page.Table, e.File)
 	}
-	return fmt.Sprintf("snapshots: %s is damaged: %v; it is not used, and nothing older is: take a newer snapshot from another member",
-		what, e.Reason)
+	return fmt.Sprintf("snapshots: %s is damaged: %v", what, e.Reason)
 }
 
 // Unwrap returns the reason.
 func (e *DamagedError) Unwrap() error { return e.Reason }
+
+// readError returns the error for a file that could not be used. It is a DamagedError only if the
+// file is at fault.
+func readError(path string, reason error) error {
+	if !vfs.IsDamage(reason) || errors.Is(reason, ErrNewerFormat) {
+		return fmt.Errorf("snapshots: read %s: %w", path, reason)
+	}
+	return &DamagedError{File: path, Reason: reason}
+}
 
 // Store is a directory with packs and one manifest. It is safe for concurrent use.
 type Store struct {
 	fs    vfs.FS
 	dir   string
 	steps steps // for writing packs
+	// lenient is set by OpenDamaged. damage has the files that it found damaged.
+	lenient bool
+	damage  []*DamagedError
+	// damaged is the newest snapshot's index if that snapshot was found damaged, otherwise 0.
+	damaged atomic.Uint64
 
 	mu             sync.Mutex
 	newest         *Manifest         // nil: no snapshot yet
@@ -73,11 +86,9 @@ func Open(fsys vfs.FS, dir string) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	manifests := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !strings.HasSuffix(name, manifestSuffix) })
-	slices.Sort(manifests) // fixed-width hex, so the last is the newest
-	for _, name := range slices.Backward(manifests) {
+	for _, name := range slices.Backward(manifestsAmong(names)) {
 		s.name = name
-		err := s.load(false)
+		err := s.load()
 		if err == nil {
 			break
 		}
@@ -102,10 +113,10 @@ func scan(fsys vfs.FS, dir string) (*Store, []string, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+	for _, name := range manifestsAmong(names) {
+		s.name = name
+	}
 	for _, name := range names {
-		if strings.HasSuffix(name, manifestSuffix) {
-			s.name = max(s.name, name)
-		}
 		var n uint64
 		if _, err := fmt.Sscanf(name, "%16x"+packSuffix, &n); err == nil && n >= s.next {
 			s.next = n + 1
@@ -130,37 +141,72 @@ func manifestName(m *Manifest) string {
 	return fmt.Sprintf("%016x-%016x%s", m.Index, m.Term, manifestSuffix)
 }
 
-// load reads the manifest s.name and opens its packs. If lenient is set, invalid packs count as
-// lost.
-func (s *Store) load(lenient bool) error {
-	path := filepath.Join(s.dir, s.name)
-	b, err := vfs.ReadFile(s.fs, path, maxManifestSize)
-	if err != nil {
-		return &DamagedError{File: path, Reason: err}
+// manifestsAmong returns the names of the manifests that files stand for, oldest first. A spare
+// copy proves that its manifest was written, even if that is gone.
+func manifestsAmong(names []string) (manifests []string) {
+	for _, name := range names {
+		if id, ok := strings.CutSuffix(name, spareSuffix); ok {
+			name = id + manifestSuffix
+		}
+		if strings.HasSuffix(name, manifestSuffix) {
+			manifests = append(manifests, name)
+		}
 	}
-	m, err := decode(b)
-	if err != nil {
-		return &DamagedError{File: path, Reason: err}
-	}
-	if manifestName(m) != s.name {
-		return &DamagedError{File: path, Reason: fmt.Errorf("it is that of index %d, term %d", m.Index, m.Term)}
-	}
-	return s.adopt(m, lenient)
+	slices.Sort(manifests) // fixed-width hex
+	return slices.Compact(manifests)
 }
 
-// adopt makes m the newest manifest of a store that has none yet, and opens its packs. For lenient,
-// see load.
-func (s *Store) adopt(m *Manifest, lenient bool) error {
+// load reads the manifest s.name and opens its packs.
+func (s *Store) load() error {
+	path := filepath.Join(s.dir, s.name)
+	b, err := vfs.ReadFile(s.fs, path, maxManifestSize)
+	var m *Manifest
+	if err == nil {
+		m, err = decodeNamed(b, s.name)
+	}
+	if err != nil {
+		if err := s.tolerate(readError(path, err)); err != nil {
+			return err
+		}
+		if m, err = s.fromSpare(b); m == nil {
+			return err
+		}
+	}
+	return s.adopt(m)
+}
+
+// decodeNamed decodes a manifest that must belong to a file of this name.
+func decodeNamed(b []byte, name string) (*Manifest, error) {
+	m, err := decode(b)
+	if err == nil && manifestName(m) != name {
+		return nil, fmt.Errorf("it is that of index %d, term %d", m.Index, m.Term)
+	}
+	return m, err
+}
+
+// tolerate records damage if the store is lenient. It returns any other error.
+func (s *Store) tolerate(err error) error {
+	damaged, ok := errors.AsType[*DamagedError](err)
+	if !ok || !s.lenient {
+		return err
+	}
+	s.damage = append(s.damage, damaged)
+	return nil
+}
+
+// adopt makes m the newest manifest of a store that has none yet, and opens its packs.
+func (s *Store) adopt(m *Manifest) error {
 	for _, ref := range m.packs {
 		path := filepath.Join(s.dir, packName(ref.number))
 		p, err := openPack(s.fs, path, ref, m.format)
-		if err != nil && !lenient {
-			return err
-		}
 		if err != nil {
-			p = &pack{file: missingFile{reason: err}, path: path, number: ref.number, format: m.format}
+			if err := s.tolerate(err); err != nil {
+				return err
+			}
+			p = packByName(s.fs, path, ref.number, m.format)
+			p.unfit.Store(true)
 		}
-		s.packs[ref.number] = p
+		s.packs[ref.number], s.next = p, max(s.next, ref.number+1)
 	}
 	s.newest = m
 	return nil
@@ -168,7 +214,7 @@ func (s *Store) adopt(m *Manifest, lenient bool) error {
 
 // sweep removes files that neither the newest manifest nor the newest staging area needs.
 func (s *Store) sweep(names []string) error {
-	keep := map[string]bool{s.name: true}
+	keep := map[string]bool{s.name: true, spareName(s.name): true}
 	for number := range s.packs {
 		keep[packName(number)] = true
 	}
@@ -177,8 +223,7 @@ func (s *Store) sweep(names []string) error {
 		keep[packName(s.left)], keep[areaName(s.left)] = true, true
 	}
 	for _, name := range names {
-		ours := strings.HasSuffix(name, manifestSuffix) || strings.HasSuffix(name, packSuffix) || strings.HasSuffix(name, areaSuffix) ||
-			strings.HasSuffix(name, vfs.TempSuffix)
+		ours := slices.Contains([]string{manifestSuffix, spareSuffix, packSuffix, areaSuffix, vfs.TempSuffix}, filepath.Ext(name))
 		if !ours || keep[name] {
 			continue
 		}
@@ -231,6 +276,19 @@ func (s *Store) At() (index, term uint64) {
 	return s.newest.Index, s.newest.Term
 }
 
+// NoteDamage records that the newest snapshot must be replaced.
+func (s *Store) NoteDamage() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.newest != nil {
+		s.damaged.Store(s.newest.Index)
+	}
+}
+
+// DamagedIndex returns the newest snapshot's index after NoteDamage, until that snapshot is
+// replaced. Otherwise it returns 0. It never waits.
+func (s *Store) DamagedIndex() uint64 { return s.damaged.Load() }
+
 // release ends a reader's use of packs, and removes those that are not needed any more.
 func (s *Store) release(packs []*pack) error {
 	var errs []error
@@ -262,8 +320,13 @@ func (s *Store) drop(number uint64) error {
 // commit makes m the newest manifest. The packs that it needs must be durable and open. fresh is
 // the new one, if any.
 func (s *Store) commit(m *Manifest, fresh *pack) error {
-	unneeded, err := s.replace(m, fresh)
-	if left := s.free(unneeded); left != nil {
+	encoded := m.encode()
+	unneeded, err := s.replace(m, encoded, fresh)
+	if _, left := errors.AsType[*LeftoverError](err); err != nil && !left {
+		return err
+	}
+	spare := filepath.Join(s.dir, spareName(manifestName(m)))
+	if left := errors.Join(s.free(unneeded), vfs.WriteFile(s.fs, spare, encoded, 0o600)); left != nil {
 		err = errors.Join(err, &LeftoverError{left})
 	}
 	return err
@@ -271,19 +334,25 @@ func (s *Store) commit(m *Manifest, fresh *pack) error {
 
 // replace does the work of commit under the lock, and returns the files of packs that are not
 // needed any more.
-func (s *Store) replace(m *Manifest, fresh *pack) (unneeded []string, err error) {
+func (s *Store) replace(m *Manifest, encoded []byte, fresh *pack) (unneeded []string, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.poisoned {
 		return nil, ErrReopen
 	}
-	if s.newest != nil && m.before(s.newest) {
+	if s.newest != nil && m.before(s.newest) && !s.lenient {
 		return nil, fmt.Errorf("snapshots: index %d, term %d is older than the newest snapshot's index %d, term %d",
 			m.Index, m.Term, s.newest.Index, s.newest.Term)
 	}
 	path := filepath.Join(s.dir, manifestName(m))
-	if err := s.writeManifest(path, m.encode()); err != nil {
+	if err := s.writeManifest(path, encoded); err != nil {
 		return nil, err
+	}
+	if s.name > manifestName(m) { // Repair goes back, and a start would prefer the damaged snapshot
+		if err := errors.Join(s.removeManifest(s.name), s.fs.SyncDir(s.dir)); err != nil {
+			s.poisoned = true
+			return nil, err
+		}
 	}
 	// From here on, a start after a power failure finds the new snapshot.
 	if fresh != nil {
@@ -294,6 +363,7 @@ func (s *Store) replace(m *Manifest, fresh *pack) (unneeded []string, err error)
 	}
 	old, oldName := s.newest, s.name
 	s.newest, s.name = m, manifestName(m)
+	s.damaged.Store(0)
 	if old == nil {
 		return nil, nil
 	}
@@ -335,7 +405,7 @@ func (s *Store) unused() bool {
 func (s *Store) discard(old *Manifest, oldName string) (unneeded []string, err error) {
 	var errs []error
 	if oldName != s.name {
-		errs = append(errs, s.fs.Remove(filepath.Join(s.dir, oldName)))
+		errs = append(errs, s.removeManifest(oldName))
 	}
 	needed := map[uint64]bool{}
 	for _, ref := range s.newest.packs {
@@ -357,13 +427,13 @@ func (s *Store) discard(old *Manifest, oldName string) (unneeded []string, err e
 	return unneeded, nil
 }
 
-// LeftoverError: the snapshot was taken, but the files that it replaces could not be removed. The
-// next Open removes them.
+// LeftoverError: the snapshot was taken, but the files that it replaces could not be removed, or
+// its manifest has no spare copy. The next Open removes those files.
 type LeftoverError struct{ Reason error }
 
 // Error implements error.
 func (e *LeftoverError) Error() string {
-	return fmt.Sprintf("snapshots: the snapshot is taken, but what it replaces could not be removed: %v", e.Reason)
+	return fmt.Sprintf("snapshots: the snapshot is taken, but a step after that failed: %v", e.Reason)
 }
 
 // Unwrap returns the reason.

@@ -233,7 +233,7 @@ func checkDiskUse(t *rapid.T, disk *vfs.Mem, s *Store) {
 			total += uint64(len(disk.Bytes(path.Join(dir, name)))) - packHeader
 		}
 	}
-	if want := len(s.newest.packs) + 1; len(names) != want {
+	if want := len(s.newest.packs) + manifestFiles; len(names) != want {
 		t.Fatalf("%d files, want %d: %q", len(names), want, names)
 	}
 	slack := uint64(8*s.newest.Pages() + packHeader*len(s.newest.packs))
@@ -381,6 +381,9 @@ func TestDamage(t *testing.T) {
 	check(t, served(disk.Clone()))
 	var damage *DamagedError
 	for _, name := range names {
+		if strings.HasSuffix(name, spareSuffix) { // a start reads it only if the manifest is damaged
+			continue
+		}
 		file := path.Join(dir, name)
 		size := len(disk.Bytes(file))
 		places := []int{0, 8, 16, size - 1}
@@ -500,7 +503,7 @@ func TestIncremental(t *testing.T) {
 			wrote += size
 		}
 	}
-	if limit := page.Size + packHeader + manifestHeader + 200*pageRefBytes + 200; wrote > limit {
+	if limit := page.Size + packHeader + manifestFiles*(manifestHeader+200*pageRefBytes+200); wrote > limit {
 		t.Fatalf("%d bytes written for one page, at most %d", wrote, limit)
 	}
 	newestHolds(t, s, st)

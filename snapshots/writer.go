@@ -52,7 +52,7 @@ func (s *Store) begin(index, term uint64, format fileFormat, slot *bool) (*Write
 		return nil, err
 	}
 	m := &Manifest{Index: index, Term: term, format: format}
-	if base != nil && m.before(base.Manifest) {
+	if base != nil && m.before(base.Manifest) && !s.lenient {
 		err := fmt.Errorf("snapshots: index %d, term %d is older than the newest snapshot's index %d, term %d",
 			index, term, base.Index, base.Term)
 		return nil, errors.Join(err, base.Close())
@@ -94,13 +94,17 @@ func (w *Writer) Changed(id page.ID, index uint64) bool {
 	return !ok || w.base.pages[i].index != index || w.base.bad(i)
 }
 
-// has reports whether the newest snapshot has exactly this page.
-func (w *Writer) has(id page.ID, ref pageRef) bool {
+// has returns where the newest snapshot has exactly this page, which may be damaged.
+func (w *Writer) has(id page.ID, ref pageRef) (here pageRef, ok bool) {
 	if w.base == nil {
-		return false
+		return here, false
 	}
 	i, ok := w.base.find(id)
-	return ok && w.base.pages[i].index == ref.index && w.base.pages[i].checksum == ref.checksum && !w.base.bad(i)
+	if !ok {
+		return here, false
+	}
+	here = w.base.pages[i]
+	return here, here.index == ref.index && here.checksum == ref.checksum
 }
 
 // Page adds a page, in order of table and number. If Data is nil, the page is unchanged and taken

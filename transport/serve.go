@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -207,4 +208,22 @@ func (s *service) FetchJournal(r *raftv1.FetchJournalRequest, stream raftv1.Raft
 			return send(&raftv1.FetchJournalResponse{FilePart: p.Data, FileOffset: p.Offset, FileSize: p.FileSize}, len(p.Data))
 		})
 	})
+}
+
+// RepairServer returns a server for a member that repairs its snapshot before raft runs. It serves
+// pages and the manifest. For all other calls, the member is unavailable, as if it were down.
+func (t *Transport) RepairServer(options ...grpc.ServerOption) *grpc.Server {
+	unavailable := status.Error(codes.Unavailable, "this member is repairing its snapshot")
+	refuseOthers := grpc.UnknownServiceHandler(func(any, grpc.ServerStream) error { return unavailable })
+	server := grpc.NewServer(append(append(ServerOptions(0), options...), refuseOthers)...)
+	if t.config.Pages == nil {
+		return server
+	}
+	only := raftv1.RaftService_ServiceDesc
+	only.Methods = nil
+	only.Streams = slices.DeleteFunc(slices.Clone(only.Streams), func(s grpc.StreamDesc) bool {
+		return s.StreamName != "FetchPages" && s.StreamName != "FetchManifest"
+	})
+	server.RegisterService(&only, &service{transport: t})
+	return server
 }

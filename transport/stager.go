@@ -17,7 +17,7 @@ var (
 	// ErrBusy: a member is already serving as many others as it can.
 	ErrBusy = errors.New("member is busy serving others")
 	// ErrNotHere: a member does not have what was requested.
-	ErrNotHere = errors.New("member does not have the requested data")
+	ErrNotHere = pull.ErrNotHere
 )
 
 // MaxWantsBytes bounds the request of one Pull.

@@ -181,6 +181,10 @@ var (
 		"the background check found damage on a member's disk",
 		"check the disk and the memory of its host (smartctl, dmesg, a memory test); the member repairs what it can, and its log has the details",
 		"do not copy files from another member")
+	SnapshotIncomplete = define("snapshot-incomplete", Critical, "damaged.md", "BallastQuorumLost",
+		"a member cannot start, because no member that answers has a good copy of a part of its snapshot",
+		"start the members that are down; if all of them answer, restore the archive or a backup",
+		"do not delete a data directory, and do not stop a member that still serves: its memory may have the only good copy")
 	SnapshotUnreadable = define("snapshot-unreadable", Warning, "disk-replaced.md", "BallastCondition",
 		"the leader cannot read its latest snapshot",
 		"check the disk of its host (dmesg, smartctl)", "do not copy files from another member")

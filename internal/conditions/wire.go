@@ -2,6 +2,7 @@ package conditions
 
 import (
 	"cmp"
+	"slices"
 
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -14,7 +15,10 @@ func Report(s *ballastv1.StatusResponse, found []Condition) {
 	for _, c := range found { // the command line of 0.5.0 and older shows only the state
 		s.State += "; " + c.String()
 	}
-	for _, c := range append(ofActivity(s), found...) {
+	if !slices.ContainsFunc(found, SnapshotIncomplete.Is) { // its activity would advise waiting
+		found = append(ofActivity(s), found...)
+	}
+	for _, c := range found {
 		s.Conditions = append(s.Conditions, &ballastv1.Condition{
 			Name: c.Check, Severity: ballastv1.Severity(c.Severity), Member: c.Member, What: c.What, Do: c.Do, DoNot: c.DoNot, Runbook: c.Page,
 		})

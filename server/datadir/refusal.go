@@ -34,7 +34,7 @@ const (
 	// OtherLog: its raft log is not of the configured kind.
 	OtherLog Problem = "other kind of raft log"
 	// Damaged: its newest snapshot is damaged or known to be wrong, and no other member is known
-	// that has one.
+	// that has one. Or its raft log is damaged.
 	Damaged Problem = "damaged"
 	// Removed: the leader no longer lists its incarnation as a member.
 	Removed Problem = "no longer a member"

@@ -18,6 +18,7 @@ import (
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/gate"
 	"github.com/ballastdb/ballast/server/leader"
+	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/server/status"
 	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/snapshots/repair"
@@ -31,6 +32,7 @@ type CheckerConfig struct {
 	Dir       *datadir.Dir
 	Machine   *fsm.FSM
 	Snapshots *snapshots.RaftStore
+	Log       *logstore.Store
 	Members   Checkpointer
 	Gate      *gate.Gate
 	// Note is the record that the state was wrong in the last run, from Loader.Load. May be nil.

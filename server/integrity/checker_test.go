@@ -58,9 +58,10 @@ func TestWrongStateStopsTheMemberAndWarnsTheNextStart(t *testing.T) {
 	}
 
 	next := Loader{cfg: LoaderConfig{Dir: dir, Logger: logger}}
+	next.note, err = dir.Corruption()
+	must(t, err)
 	for snapshot, trusted := range map[uint64]bool{10: true, 11: false} {
-		damage, err := next.checkCorruptionNote(snapshot)
-		must(t, err)
+		damage := next.checkCorruptionNote(snapshot)
 		if (damage == nil) != trusted {
 			t.Errorf("the snapshot of index %d: %v", snapshot, damage)
 		}

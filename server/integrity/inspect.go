@@ -7,7 +7,9 @@ import (
 	"path/filepath"
 
 	"github.com/ballastdb/ballast/fsm/journal"
+	"github.com/ballastdb/ballast/internal/vfs"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/snapshots/repair"
 )
@@ -22,6 +24,8 @@ const (
 		"check that with ballast snapshot verify, and if it finds new damage, replace the disk (docs/runbooks/disk-replaced.md)"
 	runningRepairsJournal = "nothing: the member fetches these entries from the others (ballast status shows the progress); until then, " +
 		"it refuses statements that need them; balances are correct"
+	runningCoversLog = "do not restart the member yet: run ballast snapshot take, which makes the entry needless, and verify again"
+	runningLosesLog  = "the member would not start again: take a backup while it runs, then replace it (docs/runbooks/damaged.md)"
 )
 
 // Inspect implements operator.Inspector. Damage that it finds is repaired like damage that the
@@ -30,6 +34,9 @@ func (i *Checker) Inspect(ctx context.Context, verify bool, progress func(read, 
 	report := i.describe()
 	if verify {
 		if err := i.read(ctx, report, progress); err != nil {
+			return nil, err
+		}
+		if err := i.readLog(report); err != nil {
 			return nil, err
 		}
 	}
@@ -74,8 +81,10 @@ func (i *Checker) read(ctx context.Context, report *ballastv1.SnapshotReport, pr
 			if ctx.Err() != nil {
 				return context.Cause(ctx)
 			}
-			if err != nil {
+			if vfs.IsDamage(err) {
 				i.damage(report, part.Name(), err)
+			} else if err != nil {
+				return fmt.Errorf("the files could not be read, which says nothing about damage: %w", err)
 			}
 			if err := i.cfg.Pace(ctx, bytes); err != nil {
 				return err
@@ -90,6 +99,19 @@ func (i *Checker) read(ctx context.Context, report *ballastv1.SnapshotReport, pr
 		}
 	}
 	return progress(read, read)
+}
+
+// readLog reads the part of the raft log that a start needs.
+func (i *Checker) readLog(report *ballastv1.SnapshotReport) error {
+	err, do := i.cfg.Log.VerifyEnd(), runningLosesLog
+	if err == nil {
+		err, do = i.cfg.Log.Verify(i.cfg.Snapshots.NewestIndex()), runningCoversLog
+	}
+	if _, damaged := errors.AsType[*logstore.DamagedError](err); !damaged {
+		return err
+	}
+	found(report, "", err.Error(), do)
+	return nil
 }
 
 // damage reports damage and starts its repair.

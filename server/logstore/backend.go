@@ -118,17 +118,22 @@ func openWAL(path string, logger hclog.Logger) (backend, error) {
 			path, metadb.FileName)
 	}
 	meta, data := &metadb.BoltMetaDB{}, newDataSync()
-	log, err := openSegments(path, meta, newSegmentFiles(data), logger, segmentBytes)
+	files := newSegmentFiles(data)
+	log, err := openSegments(path, meta, files, logger, segmentBytes)
+	if errors.Is(err, types.ErrCorrupt) || errors.Is(err, fs.ErrNotExist) {
+		err = &DamagedError{Reason: err}
+	}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open the raft log %s: %w", path, err), meta.Close(), data.close())
 	}
-	return yieldingBackend{log, data}, nil
+	return yieldingBackend{log, data, func() (uint64, error, error) { return findEnd(path, meta, files) }}, nil
 }
 
 // yieldingBackend can leave the processor to other goroutines while it syncs.
 type yieldingBackend struct {
 	backend
-	data *dataSync
+	data    *dataSync
+	findEnd func() (end uint64, damage, err error)
 }
 
 // StoreLogsBeside is StoreLogs, but other goroutines can use the processor during the sync.
@@ -163,6 +168,9 @@ func settle(path string) error {
 
 // openSegments opens a raft-wal log on any file system, real or in memory.
 func openSegments(path string, meta types.MetaStore, disk types.VFS, logger hclog.Logger, segmentBytes int) (backend, error) {
+	if err := checkTail(path, meta, disk); err != nil {
+		return nil, err
+	}
 	if err := finishRotation(path, meta, disk); err != nil {
 		return nil, err
 	}

@@ -63,7 +63,7 @@ func (s *Store) conflicts(index, term uint64) (bool, error) {
 
 func (s *Store) termOf(index uint64) (uint64, error) {
 	var log raft.Log
-	if err := s.backend.GetLog(index, &log); err != nil {
+	if err := s.read(index, &log); err != nil {
 		return 0, fmt.Errorf("read entry %d: %w", index, err)
 	}
 	return log.Term, nil

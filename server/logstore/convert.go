@@ -116,7 +116,7 @@ func copyEntries(source *Store, target backend, logger hclog.Logger) error {
 		if bytes < convertBytes && len(batch) < convertEntries && index < last {
 			continue
 		}
-		if err := target.StoreLogs(batch); err != nil {
+		if err := target.StoreLogs(withChecksums(batch)); err != nil {
 			return fmt.Errorf("write entries up to %d: %w", index, err)
 		}
 		batch, bytes = nil, 0

@@ -183,5 +183,10 @@ func (s *Store) deleteDownwards(low uint64) error {
 }
 
 func (s *Store) deleteOnce(low, high uint64) error {
+	if high == s.last.Load() {
+		if err := s.forgetEnd(low); err != nil {
+			return err
+		}
+	}
 	return s.write("delete entries", func() error { return s.backend.DeleteRange(low, high) })
 }

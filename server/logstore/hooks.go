@@ -13,6 +13,8 @@ type Hooks struct {
 	Applied func() uint64
 	// Snapshot returns the index and term of the newest durable snapshot; zero if there is none.
 	Snapshot func() (index, term uint64)
+	// Damaged asks for a newer snapshot, which makes a damaged entry needless. It may be nil.
+	Damaged func()
 }
 
 // Attach sets the store's hooks. Call it before raft starts. Without hooks the store knows of no
@@ -34,7 +36,7 @@ func (s *Store) GetLog(index uint64, log *raft.Log) error {
 	if last == 0 || index < first && guard.On("log-hide") || index > last {
 		return s.snapshotEntry(index, first, log)
 	}
-	return s.backend.GetLog(index, log)
+	return s.excuse(s.read(index, log))
 }
 
 // snapshotEntry returns a substitute for the entry at the newest snapshot's index. Only its term

@@ -20,6 +20,8 @@ const (
 	// cutKey holds two numbers: the index and term of a snapshot that conflicts with the log; empty
 	// if there is none (see conflict.go).
 	cutKey = "ballast.cut"
+	// endKey holds one number: the log reached this index when the member last stopped.
+	endKey = "ballast.end"
 )
 
 func encodeWord(numbers ...uint64) []byte {

@@ -72,6 +72,8 @@ type Store struct {
 	// wiped is the last index of entries that may still be in the file but are not part of the log
 	// (see wipe.go).
 	wiped uint64
+	// noted is the index under endKey.
+	noted uint64
 
 	// keeping guards retainer and weighed. Lock it after all others.
 	keeping  sync.Mutex
@@ -141,6 +143,12 @@ func (s *Store) load() error {
 	if s.wiped, err = s.readIndex(wipedKey); err != nil {
 		return err
 	}
+	if s.noted, err = s.readIndex(endKey); err != nil {
+		return err
+	}
+	if err := reaches(max(last, s.wiped), s.noted); err != nil && s.kind != WAL { // see checkTail
+		return err
+	}
 	switch {
 	case last <= s.wiped:
 		first, last = 0, 0
@@ -156,6 +164,7 @@ func (s *Store) load() error {
 // Close stops the store's own goroutine and closes the files. No method may be called afterwards.
 func (s *Store) Close() error {
 	s.trimming.stop()
+	s.noteEnd()
 	return s.backend.Close()
 }
 
@@ -203,7 +212,7 @@ func (s *Store) append(logs []*raft.Log, write func([]*raft.Log) error) error {
 	if err := s.checkFollows(logs); err != nil {
 		return err
 	}
-	if err := s.write("store entries", func() error { return write(logs) }); err != nil {
+	if err := s.write("store entries", func() error { return write(withChecksums(logs)) }); err != nil {
 		return err
 	}
 	if s.last.Load() == 0 {

@@ -232,7 +232,7 @@ func (s *Store) sample(first, last uint64) weights {
 		}
 		var log raft.Log
 		// Take the middle one: the first of a range is more often a new leader's small entry.
-		if err := s.backend.GetLog(low+(high-low)/2, &log); err != nil {
+		if err := s.read(low+(high-low)/2, &log); err != nil {
 			// It was deleted in the meantime, and needs no weight.
 			break
 		}

@@ -11,11 +11,7 @@ import (
 
 // followerStatus returns what this member reports to its leader with every answer to an append.
 func (sn *snapshotting) followerStatus() transport.FollowerStatus {
-	told := transport.FollowerStatus{Settled: sn.machine.Settled()}
-	if damaged := sn.damaged.Load(); damaged > 0 && damaged == sn.snapshots.NewestIndex() {
-		told.Damaged = damaged
-	}
-	return told
+	return transport.FollowerStatus{Settled: sn.machine.Settled(), Damaged: sn.snapshots.Store.DamagedIndex()}
 }
 
 // snapshotProgress returns what the leader knows about all members' snapshots of the same mark. It

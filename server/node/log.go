@@ -19,7 +19,7 @@ func (st *stores) openLog() (err error) {
 		WriteLimit: st.Config.LogWriteLimit, BeforeWrite: st.Host.BeforeLogWrite,
 	})
 	if err != nil {
-		return refuseKind(st.dir.Root(), err)
+		return st.refuseDamagedLog(refuseKind(st.dir.Root(), err))
 	}
 	st.undo.pushClose("close the raft log", st.log.Close)
 	st.cache = logstore.NewCache(st.log, logstore.CacheBytes)
@@ -36,7 +36,7 @@ func (st *stores) attachLog() {
 			index, _ := st.machine.Applied()
 			return index
 		},
-		Snapshot: st.snapshots.NewestSnapshot,
+		Snapshot: st.snapshots.NewestSnapshot, Damaged: st.snapshots.Store.NoteDamage,
 	})
 }
 
@@ -45,6 +45,14 @@ func (co *consensus) startTrimmingLog() error {
 		co.room.TrimLog(ctx, co.log, co.machine, co.raft.CurrentTerm)
 	})
 	return nil
+}
+
+// refuseDamagedLog turns damage in the log into a refusal of the data directory.
+func (st *stores) refuseDamagedLog(err error) error {
+	if damaged, ok := errors.AsType[*logstore.DamagedError](err); ok {
+		return st.dir.RefuseDamagedLog(damaged)
+	}
+	return err
 }
 
 // refuseKind turns an error about a log of the wrong kind into a refusal of the data directory.

@@ -47,15 +47,21 @@ func (n *node) loadSnapshot(ctx context.Context) error {
 	})
 }
 
-// connectForRepair finds the members from which the loader may fetch a snapshot.
-func (n *node) connectForRepair(configuration raft.Configuration) (*transport.Transport, []raft.Server, func() error, error) {
-	members, err := n.callers()
+// connectForRepair finds the members from which the loader may fetch a snapshot, and serves them
+// pages: they may be in repair too.
+func (n *node) connectForRepair(c raft.Configuration, pages transport.Pages) (*transport.Transport, []raft.Server, func() error, error) {
+	members, err := n.callers(pages)
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	peers := census.KnownPeers(n.dir, n.id, configuration, n.Logger)
+	peers := census.KnownPeers(n.dir, n.id, c, n.Logger)
 	endSearch := run(func(ctx context.Context) { n.locator().Follow(ctx, peers, members.Redirect) }) // the others may have moved
-	return members, peers, func() error { return joinClose(endSearch(), members) }, nil
+	server := members.RepairServer(n.security.ServerOptions()...)
+	stop := serve(server, n.front.listeners.member.Lend(), n.failed)
+	return members, peers, func() error {
+		stop(server.Stop)
+		return joinClose(endSearch(), members)
+	}, nil
 }
 
 func (n *node) locator() forming.Locator {
@@ -80,7 +86,7 @@ func (n *node) takeFirstCensus(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	members, err := n.callers()
+	members, err := n.callers(nil)
 	if err != nil {
 		return err
 	}
@@ -110,7 +116,7 @@ func (n *node) searchElsewhere(ctx context.Context, ids [][]byte, through uint64
 func (n *node) attachParts() error {
 	n.parts.census.Attach(n.raft)
 	n.parts.checker = integrity.NewChecker(integrity.CheckerConfig{
-		ID: n.id, Raft: n.raft, Dir: n.dir, Machine: n.machine, Snapshots: n.snapshots, Members: n.transport, Gate: n.gate,
+		ID: n.id, Raft: n.raft, Dir: n.dir, Machine: n.machine, Snapshots: n.snapshots, Log: n.log, Members: n.transport, Gate: n.gate,
 		Note: n.parts.loader.Note(), KeepsLog: func() bool { return n.parts.census.Findings().KeepsLog() }, Damaged: n.foundDamaged,
 		HandOver: n.leadership.toAnyOther, Pace: n.transport.Wait, Fail: n.fail, Logger: n.Logger,
 	})

@@ -127,12 +127,12 @@ func (p *process) dialer() *forming.Dialer {
 	return &forming.Dialer{ClusterID: p.clusterID(), Options: options}
 }
 
-// callers returns a transport that is used only for calls.
-func (p *process) callers() (*transport.Transport, error) {
+// callers returns a transport that is used only for calls, and to serve pages if there are any.
+func (p *process) callers(pages transport.Pages) (*transport.Transport, error) {
 	return transport.New(transport.Config{
 		Identity: p.identity, LocalID: p.id, LocalAddress: raft.ServerAddress(p.Config.MemberAddress),
 		Logger: p.Logger.Named("transport"), Stager: refusingStager{}, CurrentTerm: func() uint64 { return 0 },
-		Dial: p.Host.dialMember, Credentials: p.security.Peer,
+		Dial: p.Host.dialMember, Credentials: p.security.Peer, Caller: p.security.Caller(), Pages: pages,
 	})
 }
 

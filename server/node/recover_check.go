@@ -31,7 +31,7 @@ func (o Options) askForData(ctx context.Context, self datadir.Identity, addresse
 	}
 	p := newProcess(o)
 	p.identify(self)
-	members, err := p.callers()
+	members, err := p.callers(nil)
 	if err != nil {
 		return nil, err
 	}

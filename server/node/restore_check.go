@@ -52,7 +52,7 @@ func (o Options) CheckStopped(ctx context.Context, self datadir.Identity, old []
 	}
 	p := newProcess(o)
 	p.identify(self)
-	members, err := p.callers()
+	members, err := p.callers(nil)
 	if err != nil {
 		return nil, err
 	}

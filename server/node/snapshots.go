@@ -116,8 +116,8 @@ func (sn *snapshotting) snapshotFacts() *status.SnapshotFacts {
 }
 
 // beforeSnapshot returns nil if this member may write its own snapshot.
-func (sn *snapshotting) beforeSnapshot() error {
-	err := sn.room.RoomForSnapshot(func() uint64 { return sn.machine.SnapshotStats().SnapshotBytes })
+func (sn *snapshotting) beforeSnapshot(bytes uint64) error {
+	err := sn.room.RoomForSnapshot(bytes)
 	if err == nil {
 		sn.owner().RaiseFormat(sn.machine.ClusterVersion())
 	}

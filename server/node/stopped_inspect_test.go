@@ -120,7 +120,7 @@ func TestLookAtAStoppedMember(t *testing.T) {
 	}{
 		{"a page", pack, func() { flip(t, pack, size(t, pack)-40) }, "of table", "fetches an undamaged snapshot"},
 		{"a pack is gone", pack, func() { must(t, os.Remove(pack)) }, "it is not there", "fetches an undamaged snapshot"},
-		{"the manifest", manifest, func() { flip(t, manifest, 40) }, "checksum", "fetches an undamaged snapshot"},
+		{"the manifest", manifest, func() { flip(t, manifest, 40) }, "checksum", "writes the file again"},
 		{"the journal", segment, func() { flip(t, segment, 40) }, "entry", "fetches these entries"},
 	} {
 		kept, err := os.ReadFile(test.file)
@@ -131,6 +131,9 @@ func TestLookAtAStoppedMember(t *testing.T) {
 		alone, command := look.Findings(), "ballastd restore --data-dir "+c.DataDir
 		if test.file == segment {
 			command = "systemctl start ballastd: no other member is known"
+		}
+		if test.file == manifest { // it has a spare copy
+			command = test.do
 		}
 		if len(alone) == 0 || !strings.Contains(alone[0].Do, command) {
 			t.Errorf("%s, of the only member: %+v", test.name, alone)

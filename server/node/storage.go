@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"fmt"
-	"sync/atomic"
 	"time"
 
 	"github.com/ballastdb/ballast/fsm"
@@ -31,8 +30,6 @@ type stores struct {
 	asyncLog  *logstore.AsyncLogStore // the log that raft writes to, in front of cache
 	machine   *fsm.FSM
 	snapshots *snapshots.RaftStore
-	// damaged is the index of the latest snapshot when one was found damaged on disk, or 0.
-	damaged atomic.Uint64
 }
 
 // lockTimeout is how long a start waits for another process to release the data directory.
@@ -112,7 +109,7 @@ func (st *stores) openSnapshots(pace func(bytes int)) error {
 	})
 	st.undo.pushClose("drop the staged snapshot", st.snapshots.Close)
 	st.attachLog()
-	return logstore.Reconcile(st.log, st.snapshots, st.Logger.Named("log"))
+	return st.refuseDamagedLog(logstore.Reconcile(st.log, st.snapshots, st.Logger.Named("log")))
 }
 
 // guardOwnSnapshot: an own snapshot that ends after a newer install sets raft's last index back.
@@ -147,7 +144,7 @@ func (st *stores) beyondLog(index, term uint64) error {
 
 // foundDamaged records that the latest snapshot is damaged on disk. The next snapshot repairs this.
 func (st *stores) foundDamaged(*snapshots.DamagedError) {
-	st.damaged.Store(st.snapshots.NewestIndex())
+	st.snapshots.Store.NoteDamage()
 }
 
 // covered returns index and term of the latest snapshot while the log is empty. That is so after

@@ -6,11 +6,14 @@ import (
 	"os"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/journal"
 	"github.com/ballastdb/ballast/internal/copies"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/server/datadir"
+	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/snapshots"
 )
 
@@ -26,6 +29,8 @@ type Report struct {
 	Journal *journal.Report
 	Needed  journal.Position
 	Held    bool
+	// Log is the damage in the part of the raft log that a start needs, or nil.
+	Log *logstore.DamagedError
 	// restore says how to replace a damaged snapshot if no other member is known, otherwise it is
 	// empty.
 	restore string
@@ -42,7 +47,7 @@ type Finding struct {
 
 // LookAt examines the latest snapshot in the data directory dir without changing anything. It
 // refuses the directory of a running member (*datadir.RefusedError). With verify, it reads every
-// page and the whole journal.
+// page, the whole journal, and the raft log from the snapshot on.
 func LookAt(dir string, verify bool) (l *Report, err error) {
 	d, err := datadir.Inspect(dir)
 	if err != nil {
@@ -67,13 +72,29 @@ func LookAt(dir string, verify bool) (l *Report, err error) {
 		return nil, fmt.Errorf("read the journal: %w", err)
 	}
 	l.Journal, l.Needed, l.Held = &report, needed, held
+	if err := verifyLog(d, l.Snapshots.Index); err != nil && !errors.As(err, &l.Log) {
+		return nil, fmt.Errorf("read the raft log: %w", err)
+	}
 	return l, nil
+}
+
+// verifyLog reads a stopped member's raft log from an index on, if there is a log.
+func verifyLog(d *datadir.Dir, from uint64) error {
+	if kinds, err := logstore.Find(d.Raft()); err != nil || len(kinds) != 1 {
+		return err
+	}
+	log, err := openStopped(d, hclog.NewNullLogger())
+	if err != nil {
+		return err
+	}
+	return errors.Join(log.Verify(from), log.Close())
 }
 
 const (
 	repairSnapshot = "systemctl start ballastd, while the other members run: the member first fetches an undamaged snapshot from them; " +
 		"never copy files into its data directory"
-	repairJournal = "systemctl start ballastd, while the other members run: the member sets the damaged file aside and fetches these " +
+	rewriteSnapshot = "systemctl start ballastd: the member writes the file again, because no page is lost with it"
+	repairJournal   = "systemctl start ballastd, while the other members run: the member sets the damaged file aside and fetches these " +
 		"entries from them; until then, it refuses statements that need them; balances are correct"
 	keepJournal = "systemctl start ballastd: no other member is known that could have these entries, " +
 		"so statements that need them are refused; balances are correct; they are lost unless an archive or a backup has them, " +
@@ -86,6 +107,12 @@ func (l *Report) Findings() (list []Finding) {
 	snapshot, entries := repairSnapshot, repairJournal
 	if l.restore != "" {
 		snapshot, entries = l.restore, keepJournal
+	}
+	if !l.Snapshots.Incomplete {
+		snapshot = rewriteSnapshot
+	}
+	if l.Log != nil {
+		list = append(list, Finding{What: l.Log.Error(), Do: datadir.DamagedLogRemedy})
 	}
 	for _, d := range l.Snapshots.Damage {
 		what := fmt.Sprint(d.Reason)

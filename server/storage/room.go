@@ -230,12 +230,11 @@ func (t *lowDiskRetention) set() {
 
 // RoomForSnapshot returns nil if this member may write its own snapshot. On a low disk, it may if
 // the snapshot fits, because the log can then be cut.
-func (rm *Room) RoomForSnapshot(weight func() uint64) error {
+func (rm *Room) RoomForSnapshot(bytes uint64) error {
 	s := rm.Space.State()
 	if s.Level <= resources.Ample {
 		return nil
 	}
-	bytes := weight()
 	if s.Level == resources.Low && s.Free >= bytes+s.Low/2 {
 		return nil
 	}

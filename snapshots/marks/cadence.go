@@ -57,7 +57,7 @@ type Members struct {
 
 // Due returns why a mark is due, or NotDue. No mark is due while one is being written here, because
 // this member would skip it. One mark after the damaged snapshot repairs it. If that did not help,
-// another one would not either, so none is due.
+// the member takes a snapshot by itself, so none is due.
 func Due(w fsm.SnapshotStats, s upkeep.Settings, damaged uint64) Reason {
 	switch {
 	case w.Busy:

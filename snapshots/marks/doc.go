@@ -45,7 +45,8 @@
 //
 // A mark also comes, even if none is due, when a member reports that its newest snapshot is damaged
 // on disk. Only a newer snapshot repairs that, and without load no mark would become due. There is
-// one such mark for each damaged snapshot: if it did not help, another one would not either.
+// one such mark for each damaged snapshot. If it does not come or does not help, the member takes a
+// snapshot without a mark. That needs no majority, and its memory may have the only good copy.
 //
 // # What ends a mark
 //

@@ -26,8 +26,9 @@ type SnapshotterConfig struct {
 	Store   *snapshots.RaftStore
 	Raft    Raft
 	Logger  hclog.Logger
-	// Room returns an error if the disk has no room for a snapshot. nil: room is not checked.
-	Room func() error
+	// Room returns an error if the disk has no room for a snapshot of about this size. nil: room
+	// is not checked.
+	Room func(bytes uint64) error
 	// Clock measures how long a snapshot takes. Default time.Now.
 	Clock func() time.Time
 }
@@ -54,6 +55,10 @@ type Status struct {
 type Snapshotter struct {
 	cfg SnapshotterConfig
 
+	// saved is Mark.Changed of the newest mark that was published, and damaged is the damaged
+	// snapshot's index at the last check. Only Run uses them.
+	saved, damaged uint64
+
 	mu     sync.Mutex
 	status Status
 	failed uint64 // newest mark whose snapshot failed
@@ -72,14 +77,40 @@ func NewSnapshotter(cfg SnapshotterConfig) *Snapshotter {
 
 // Run takes snapshots until ctx ends. It then gives up the one that is being written.
 func (s *Snapshotter) Run(ctx context.Context) {
+	check := time.NewTimer(damageCheck)
+	defer check.Stop()
 	for {
 		select {
 		case m := <-s.cfg.Machine.Marks():
 			s.take(ctx, m)
+		case <-check.C:
+			check.Reset(s.replaceDamaged(ctx))
 		case <-ctx.Done():
 			return
 		}
 	}
+}
+
+const (
+	// damageCheck is how long a damaged snapshot waits for the leader's mark, at least.
+	damageCheck = 2 * time.Second
+	// damageRetry is the pause after an attempt to replace it without a mark.
+	damageRetry = 10 * time.Second
+)
+
+// replaceDamaged takes a snapshot without a mark if the newest one has been damaged since the last
+// call. It returns the time until the next call.
+func (s *Snapshotter) replaceDamaged(ctx context.Context) time.Duration {
+	before := s.damaged
+	if s.damaged = s.cfg.Store.Store.DamagedIndex(); s.damaged == 0 || s.damaged != before {
+		return damageCheck
+	}
+	m, err := s.cfg.Machine.PinExact()
+	if err != nil { // a mark or an install is under way, and replaces the snapshot
+		return damageCheck
+	}
+	s.take(ctx, m)
+	return damageRetry
 }
 
 // Status returns the current status.
@@ -138,7 +169,7 @@ func (s *Snapshotter) take(ctx context.Context, m *fsm.Mark) {
 // publish writes the snapshot and makes raft publish it.
 func (s *Snapshotter) publish(ctx context.Context, m *fsm.Mark) (written uint64, err error) {
 	if s.cfg.Room != nil {
-		if err := s.cfg.Room(); err != nil {
+		if err := s.cfg.Room(s.estimate(m)); err != nil {
 			return 0, err
 		}
 	}
@@ -158,7 +189,18 @@ func (s *Snapshotter) publish(ctx context.Context, m *fsm.Mark) (written uint64,
 	if err := s.offer(ctx, m); err != nil {
 		return 0, errors.Join(err, m.Err()) // raft's own error has the cause only as text
 	}
+	s.saved = m.Changed()
 	return p.Written(), nil
+}
+
+// estimate returns about how many bytes a snapshot writes. It includes the changes of earlier marks
+// that were skipped or failed.
+func (s *Snapshotter) estimate(m *fsm.Mark) uint64 {
+	bytes := min(m.Changed()-s.saved, m.Pages()) * page.Size
+	if snapshots.Compresses(m.ClusterVersion()) {
+		return bytes / compression
+	}
+	return bytes
 }
 
 // offer makes raft publish the mark. It returns when raft has noted the snapshot or shuts down.

@@ -4,9 +4,13 @@ package pull
 
 import (
 	"context"
+	"errors"
 
 	"github.com/hashicorp/raft"
 )
+
+// ErrNotHere means that a member does not have what was requested.
+var ErrNotHere = errors.New("member does not have the requested data")
 
 // Source is a member that can send pages.
 type Source struct {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/internal/wait"
 )
 
@@ -18,8 +19,8 @@ type Part interface {
 	// Name is the part's name for messages, for example "memory".
 	Name() string
 	// Next checks the next small piece and returns how many bytes it read. After the last piece,
-	// more is false, and the next call starts again. An error is either ctx's, or damage that was
-	// found; the next call continues after the damage.
+	// more is false, and the next call starts again. An error is ctx's, damage that was found, or
+	// trouble of the host (see vfs.IsDamage). The next call continues after damage.
 	Next(ctx context.Context) (bytes int, more bool, err error)
 }
 
@@ -118,6 +119,11 @@ func (s *Scrub) step(ctx context.Context, p *scrubPart) int {
 	bytes, more, err := p.Next(ctx)
 	if ctx.Err() != nil {
 		return 0
+	}
+	if err != nil && !vfs.IsDamage(err) {
+		s.cfg.Logger.Warn("the scrub cannot read at the moment, and tries again", "part", p.Name(), "error", err)
+		p.rests = time.Now().Add(s.cfg.Rest)
+		return bytes
 	}
 	if err != nil {
 		s.cfg.Found(p.Name(), err)

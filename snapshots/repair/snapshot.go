@@ -35,7 +35,14 @@ type SnapshotConfig struct {
 	// snapshots.RaftStore's Repair does this.
 	Install func(ctx context.Context, manifest []byte, from pull.Puller, progress func(pull.Progress)) error
 	// Least is the lowest useful index.
-	Least  uint64
+	Least uint64
+	// Own is the manifest of this member's damaged snapshot, or nil if it is lost or not trusted.
+	// Damaged is that snapshot's index.
+	Own     []byte
+	Damaged uint64
+	// Stuck, if set, is called after each round that failed. Its argument is nil unless every known
+	// snapshot lacks pages. If no snapshot is known, the argument names no pages.
+	Stuck  func(*snapshots.MissingError)
 	Logger hclog.Logger
 	// Alive is called from time to time, even if no member answers. It may be nil.
 	Alive func()
@@ -46,7 +53,8 @@ type SnapshotConfig struct {
 // offer is a manifest that a member has sent.
 type offer struct {
 	snapshots.Offer
-	from     raft.Server
+	from     raft.Server // zero: this member
+	older    bool        // than this member's damaged snapshot
 	manifest []byte
 	alike    int // number of members that offer the same snapshot, including this one
 }
@@ -61,36 +69,48 @@ const agreeRounds = 5
 // It prefers the newest snapshot that a majority of all members offers. If a majority offers
 // snapshots, but not the same one, it waits some rounds for agreement. After that, or if too few
 // members answer, it takes the newest snapshot, and of equally new ones the one that most members
-// offer. Offers from members whose snapshots have failed come last.
+// offer. Next is this member's own snapshot, with the damaged pages from others, and then an older
+// one. Offers that have failed are tried again in turn.
 func Snapshot(ctx context.Context, cfg SnapshotConfig) (snapshots.Offer, error) {
-	if len(cfg.Peers) == 0 {
-		return snapshots.Offer{}, ErrNoSource
-	}
 	if cfg.Pause == 0 {
 		cfg.Pause = 2 * time.Second
 	}
-	failed := map[raft.ServerID]int{}
+	failed := map[raft.ServerID]failure{}
 	for round := 1; ; round++ {
-		offers, why := collect(ctx, &cfg)
-		majority := (len(cfg.Peers)+1)/2 + 1
+		offers, silent, why := collect(ctx, &cfg)
+		majority, others := (len(cfg.Peers)+1)/2+1, len(offers)
+		countAlike(offers)
+		if own, err := snapshots.ReadOffer(cfg.Own); err == nil && own.Index >= cfg.Least {
+			offers = append(offers, offer{Offer: own, manifest: cfg.Own})
+		}
 		rank(offers, failed, majority)
 		switch {
 		case len(offers) == 0:
-		case offers[0].alike < majority && len(offers) >= majority && round <= agreeRounds:
-			why = append(why, fmt.Errorf("%d members offer a snapshot, and no %d of them the same", len(offers), majority))
+		case offers[0].from.ID != "" && offers[0].alike < majority && others >= majority && round <= agreeRounds:
+			why = append(why, fmt.Errorf("%d members offer a snapshot, and no %d of them the same", others, majority))
 		default:
 			err := install(ctx, &cfg, &offers[0])
 			if err == nil {
 				return offers[0].Offer, nil
 			}
-			failed[offers[0].from.ID]++
+			failed[offers[0].from.ID] = failure{round: round, index: offers[0].Index, err: err}
 			why = append(why, err)
 		}
 		if ctx.Err() != nil {
 			return snapshots.Offer{}, fmt.Errorf("no snapshot was had from another member: %w", context.Cause(ctx))
 		}
+		lack := shortage(offers, failed, silent)
+		if len(cfg.Peers) == 0 {
+			if lack == nil { // the snapshot may be complete
+				return snapshots.Offer{}, errors.Join(why...)
+			}
+			return snapshots.Offer{}, ErrNoSource
+		}
 		if cfg.Alive != nil {
 			cfg.Alive()
+		}
+		if cfg.Stuck != nil {
+			cfg.Stuck(lack)
 		}
 		cfg.Logger.Warn("no snapshot was had from another member; it is tried again",
 			"round", round, "members", len(cfg.Peers), "error", errors.Join(why...))
@@ -98,40 +118,68 @@ func Snapshot(ctx context.Context, cfg SnapshotConfig) (snapshots.Offer, error) 
 	}
 }
 
-// rank sorts offers, best first.
-func rank(offers []offer, failed map[raft.ServerID]int, majority int) {
+// failure is the last attempt with a member's offer.
+type failure struct {
+	round int
+	index uint64
+	err   error
+}
+
+// shortage returns what the newest offer lacks, with all members that have not answered. It returns
+// nil if any offer is untried, or has failed for another reason.
+func shortage(offers []offer, failed map[raft.ServerID]failure, silent []raft.ServerID) *snapshots.MissingError {
+	var lack snapshots.MissingError
+	for _, o := range offers {
+		last := failed[o.from.ID]
+		missing, ok := errors.AsType[*snapshots.MissingError](last.err)
+		if !ok || last.index != o.Index {
+			return nil
+		}
+		if silent = append(silent, missing.Silent...); missing.Index > lack.Index {
+			lack = *missing
+		}
+	}
+	slices.Sort(silent)
+	lack.Silent = slices.Compact(silent)
+	return &lack
+}
+
+func countAlike(offers []offer) {
 	for i := range offers {
-		offers[i].alike = 0
 		for j := range offers {
 			if offers[i].Offer == offers[j].Offer {
 				offers[i].alike++
 			}
 		}
 	}
-	slices.SortStableFunc(offers, func(a, b offer) int {
-		if a, b := failed[a.from.ID], failed[b.from.ID]; a != b {
-			return a - b
-		}
-		if a, b := a.alike >= majority, b.alike >= majority; a != b {
-			if a {
-				return -1
-			}
+}
+
+// rank sorts offers, best first.
+func rank(offers []offer, failed map[raft.ServerID]failure, majority int) {
+	class := func(o offer) int {
+		switch {
+		case o.older:
+			return 2
+		case o.alike < majority:
 			return 1
 		}
-		if a.Index != b.Index {
-			return cmp.Compare(b.Index, a.Index)
-		}
-		return b.alike - a.alike
+		return 0
+	}
+	slices.SortStableFunc(offers, func(a, b offer) int {
+		return cmp.Or(failed[a.from.ID].round-failed[b.from.ID].round, class(a)-class(b), cmp.Compare(b.Index, a.Index), b.alike-a.alike)
 	})
 }
 
 // collect asks every member for its newest snapshot's manifest, and keeps the useful ones.
-func collect(ctx context.Context, cfg *SnapshotConfig) (offers []offer, why []error) {
+func collect(ctx context.Context, cfg *SnapshotConfig) (offers []offer, silent []raft.ServerID, why []error) {
 	for _, m := range cfg.Peers {
 		if ctx.Err() != nil {
-			return offers, why
+			return offers, silent, why
 		}
 		manifest, err := cfg.Members.FetchManifest(ctx, m)
+		if err != nil && !errors.Is(err, pull.ErrNotHere) {
+			silent = append(silent, m.ID)
+		}
 		o := offer{from: m, manifest: manifest}
 		if err == nil {
 			o.Offer, err = snapshots.ReadOffer(manifest)
@@ -143,14 +191,16 @@ func collect(ctx context.Context, cfg *SnapshotConfig) (offers []offer, why []er
 			why = append(why, err)
 			continue
 		}
+		o.older = o.Index < cfg.Damaged
 		offers = append(offers, o)
 	}
-	return offers, why
+	return offers, silent, why
 }
 
 // install receives one offered snapshot, and logs its progress from time to time.
 func install(ctx context.Context, cfg *SnapshotConfig, o *offer) error {
-	cfg.Logger.Info("a snapshot is taken in from another member", "from", o.from.ID, "index", o.Index, "term", o.Term, "pages", o.Pages)
+	from := cmp.Or(o.from.ID, "this member")
+	cfg.Logger.Info("a snapshot is taken in from another member", "from", from, "index", o.Index, "term", o.Term, "pages", o.Pages)
 	said := time.Now()
 	err := cfg.Install(ctx, o.manifest, &source{cfg: cfg, offered: o.from.ID}, func(p pull.Progress) {
 		if time.Since(said) < 5*time.Second {
@@ -161,7 +211,7 @@ func install(ctx context.Context, cfg *SnapshotConfig, o *offer) error {
 			"bytes", p.BytesFromLeader+p.BytesFromOthers)
 	})
 	if err != nil {
-		return fmt.Errorf("the snapshot of index %d that %s offers was not taken in: %w", o.Index, o.from.ID, err)
+		return fmt.Errorf("the snapshot of index %d that %s offers was not taken in: %w", o.Index, from, err)
 	}
 	return nil
 }

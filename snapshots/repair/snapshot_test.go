@@ -194,3 +194,31 @@ func TestSnapshotWaitsForSomebody(t *testing.T) {
 		t.Errorf("with nobody: %v", err)
 	}
 }
+
+// A member tries its own snapshot before an older one, keeps trying all of them in turn, and is
+// stuck only when each of them lacks pages.
+func TestSnapshotTriesEveryOfferInTurn(t *testing.T) {
+	older := manifestOf(t, 5)
+	m := &scriptedMembers{manifests: map[raft.ServerID]func() ([]byte, error){
+		"b": func() ([]byte, error) { return older, nil }, "c": func() ([]byte, error) { return nil, pull.ErrNotHere },
+	}}
+	var story []string
+	_, err := Snapshot(t.Context(), SnapshotConfig{
+		Peers: servers("b", "c", "d"), Members: m, Own: manifestOf(t, 9), Damaged: 9, Logger: hclog.NewNullLogger(), Pause: time.Millisecond,
+		Install: func(_ context.Context, manifest []byte, _ pull.Puller, _ func(pull.Progress)) error {
+			o, _ := snapshots.ReadOffer(manifest)
+			if story = append(story, fmt.Sprint(o.Index)); len(story) > 5 {
+				return nil
+			}
+			return &snapshots.MissingError{Index: o.Index}
+		},
+		Stuck: func(lack *snapshots.MissingError) {
+			if lack != nil {
+				story = append(story, fmt.Sprint("stuck at ", lack.Index, lack.Silent))
+			}
+		},
+	})
+	if want := []string{"9", "5", "stuck at 9 [d]", "9", "stuck at 9 [d]", "5"}; err != nil || !slices.Equal(story, want) {
+		t.Errorf("%q, %v, want %q", story, err, want)
+	}
+}

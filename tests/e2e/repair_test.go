@@ -162,9 +162,10 @@ func TestDamagedSnapshotAndNobodyThere(t *testing.T) {
 	b.takeSnapshots()
 	must(t, m.Stop(b.ctx()))
 	must(t, b.cluster.StopAll(b.ctx()))
-	flip(t, newestFile(t, m, ".manifest"), 50, 1<<30)
+	flip(t, newestFile(t, m, ".pack"), 64, 1<<30)
 	must(t, m.Start())
 	b.saysSoon(m, "no snapshot was had from another member; it is tried again")
+	b.saysSoon(m, "no member that answers has a good copy of page")
 	if _, err := m.Status(b.ctx()); err == nil {
 		t.Error("it answers while it has no state")
 	}
