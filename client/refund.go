@@ -11,8 +11,8 @@ import (
 // transfer, the capture or its hold. A capture comes back with its overrun, and Result.Amount is
 // their sum. It needs cluster version 5.
 //
-// It fails with ErrUnknownEntry if nothing was charged under that id, and with ErrAlreadyReversed
-// if nothing is left. For a hold with InParts, name one of its captures.
+// It fails with ErrUnknownEntry if the history that is kept has no such charge, and with
+// ErrAlreadyReversed if nothing is left. For a hold with InParts, name one of its captures.
 //
 // A pending charge is unknown too, and a refusal is final for its id. QueueRefund waits for such a
 // charge, and outlasts an outage.

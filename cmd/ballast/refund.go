@@ -51,8 +51,10 @@ func newRefundCommand(a *cli.App) *cobra.Command {
 }
 
 func ofCharge(ctx context.Context, c *client.Client, id string) (denomination, error) {
-	e, err := activity.EntryOfCharge(ctx, c, id)
-	if e == nil && err == nil {
+	e, expired, err := activity.EntryOfCharge(ctx, c, id)
+	if expired {
+		err = fmt.Errorf(activity.ChargeExpired, id) //nolint:staticcheck // HTTP shows the same sentences
+	} else if e == nil && err == nil {
 		err = fmt.Errorf("nothing was charged under the id %q. To look for a reference: ballast find %s. "+
 			"For the number of an entry, use ballast reverse", id, cli.ShellWord(id))
 	}

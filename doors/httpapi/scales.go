@@ -169,9 +169,12 @@ func (c *call) scaleOfCharge(id string) (*uint32, error) {
 	if id == "" {
 		return nil, invalid("charge", "it is empty")
 	}
-	e, err := activity.EntryOfCharge(c.r.Context(), c.client, id)
+	e, expired, err := activity.EntryOfCharge(c.r.Context(), c.client, id)
 	if err != nil {
 		return nil, err
+	}
+	if expired {
+		return nil, notFound("unknown_entry", fmt.Sprintf(activity.ChargeExpired+" Nothing was done.", id))
 	}
 	if e == nil {
 		return nil, notFound("unknown_entry", fmt.Sprintf("Nothing was charged under the id %q. Nothing was done.", id))

@@ -196,7 +196,7 @@ var refusals = map[ballastv1.ResultCode]Refusal{
 				remedy: "After a restore, add [made_by] with the id of the operation that you mean, and use a new id",
 			},
 			paymentNotKept,
-			{when: isKind[ballastv1.Refund], cause: "nothing was charged under the id {charge}", once: "the charge is booked"},
+			{when: isKind[ballastv1.Refund], cause: "the history that is kept has no charge with the id {charge}", once: "the charge is booked"},
 		},
 	},
 	ballastv1.ResultCode_RESULT_CODE_ENTRY_EXPIRED: {

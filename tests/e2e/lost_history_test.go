@@ -123,6 +123,8 @@ func TestWritesGoOnAfterAnAcceptedLoss(t *testing.T) {
 	} {
 		run(0, strings.ReplaceAll(line, "DIR", dir))
 	}
+	run(1, "refund invoice-1", "it may have been charged") // its id is still remembered
+	run(1, "refund invoice-0", "it may have been charged")
 	b.loseSegments(1, 1, 0)
 	_, err = b.client.Credit(b.ctx(), "account-0", 5, client.WithID("invoice-1")) // it is still remembered
 	must(t, err)

@@ -112,13 +112,21 @@ func (e *Event) RefundInWords() string {
 	return e.Refunded + " of it refunded " + by
 }
 
+// ChargeExpired is what to say about a charge, whose id is its argument, if history that may have
+// had it is gone.
+const ChargeExpired = "The history has no charge with the id %q, but older entries have expired or were lost, so it may have been " +
+	"charged. Check your own books, and then credit or transfer instead."
+
 // EntryOfCharge returns an entry that shows the ledger of the charge which a refund names, or nil
-// if nothing took effect under that id. The cluster decides whether it can be refunded.
-func EntryOfCharge(ctx context.Context, c *client.Client, id string) (*ballastv1.Entry, error) {
+// if the history has none. expired then means that the charge may be in history that is gone. The
+// cluster decides whether a charge can be refunded.
+func EntryOfCharge(ctx context.Context, c *client.Client, id string) (_ *ballastv1.Entry, expired bool, _ error) {
 	for _, candidate := range append([]string{id}, opid.LateCharges(id)...) {
-		if known, err := c.Operation(ctx, candidate); err != nil || known.GetEntry() != nil {
-			return known.GetEntry(), err
+		known, err := c.Operation(ctx, candidate)
+		if err != nil || known.GetEntry() != nil {
+			return known.GetEntry(), false, err
 		}
+		expired = expired || known.GetHistoryBegins() != 0 || known.GetResult().GetSequence() != 0
 	}
-	return nil, nil
+	return nil, expired, nil
 }
