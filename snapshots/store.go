@@ -276,13 +276,16 @@ func (s *Store) At() (index, term uint64) {
 	return s.newest.Index, s.newest.Term
 }
 
-// NoteDamage records that the newest snapshot must be replaced.
+// NoteDamage records that the newest snapshot must be replaced. If there is none, one is needed
+// all the same, and its index counts as 1.
 func (s *Store) NoteDamage() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	index := uint64(1)
 	if s.newest != nil {
-		s.damaged.Store(s.newest.Index)
+		index = s.newest.Index
 	}
+	s.damaged.Store(index)
 }
 
 // DamagedIndex returns the newest snapshot's index after NoteDamage, until that snapshot is

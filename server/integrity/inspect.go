@@ -24,7 +24,7 @@ const (
 		"check that with ballast snapshot verify, and if it finds new damage, replace the disk (docs/runbooks/disk-replaced.md)"
 	runningRepairsJournal = "nothing: the member fetches these entries from the others (ballast status shows the progress); until then, " +
 		"it refuses statements that need them; balances are correct"
-	runningCoversLog = "do not restart the member yet: run ballast snapshot take, which makes the entry needless, and verify again"
+	runningCoversLog = "the member takes a snapshot, which makes the entry needless; run ballast snapshot verify again before you restart it"
 	runningLosesLog  = "the member would not start again: take a backup while it runs, then replace it (docs/runbooks/damaged.md)"
 )
 
@@ -103,13 +103,14 @@ func (i *Checker) read(ctx context.Context, report *ballastv1.SnapshotReport, pr
 
 // readLog reads the part of the raft log that a start needs.
 func (i *Checker) readLog(report *ballastv1.SnapshotReport) error {
-	err, do := i.cfg.Log.VerifyEnd(), runningLosesLog
+	do, err := runningCoversLog, i.cfg.Log.Verify(i.cfg.Snapshots.NewestIndex())
 	if err == nil {
-		err, do = i.cfg.Log.Verify(i.cfg.Snapshots.NewestIndex()), runningCoversLog
+		do, err = runningLosesLog, i.cfg.Log.VerifyEnd()
 	}
 	if _, damaged := errors.AsType[*logstore.DamagedError](err); !damaged {
 		return err
 	}
+	i.cfg.Snapshots.Store.NoteDamage()
 	found(report, "", err.Error(), do)
 	return nil
 }

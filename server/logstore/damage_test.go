@@ -78,7 +78,7 @@ func TestNoFlippedBitLosesAnEntrySilently(t *testing.T) {
 			if bit%8 > 0 && bit%64 != 1 && !slow.Enabled() { // the lowest of each byte, and one more of a frame's kind
 				continue
 			}
-			// After a crash, a longer frame in the last append leads to zeros, as a torn write does.
+			// After a crash, a longer frame in the last append looks like a torn write.
 			header := whole.Bytes(name)[bit/8&^7:]
 			if !stopped && bit/8 >= lastAppend-frameHeader && bit/8%8 >= 4 && bytes.HasPrefix(header, []byte{1, 0, 0, 0}) {
 				continue

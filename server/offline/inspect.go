@@ -94,7 +94,7 @@ const (
 	repairSnapshot = "systemctl start ballastd, while the other members run: the member first fetches an undamaged snapshot from them; " +
 		"never copy files into its data directory"
 	rewriteSnapshot = "systemctl start ballastd: the member writes the file again, because no page is lost with it"
-	repairJournal   = "systemctl start ballastd, while the other members run: the member sets the damaged file aside and fetches these " +
+	repairJournal   = "systemctl start ballastd, while the other members run: the member keeps the intact blocks and fetches these " +
 		"entries from them; until then, it refuses statements that need them; balances are correct"
 	keepJournal = "systemctl start ballastd: no other member is known that could have these entries, " +
 		"so statements that need them are refused; balances are correct; they are lost unless an archive or a backup has them, " +
@@ -125,7 +125,7 @@ func (l *Report) Findings() (list []Finding) {
 		return list
 	}
 	for _, d := range l.Journal.Damage {
-		f := Finding{File: d.File, What: fmt.Sprintf("entry %d and everything after it in this file: %v", d.Sequence, d.Reason), Do: entries}
+		f := Finding{File: d.File, What: fmt.Sprintf("entry %d, and perhaps later ones in this file: %v", d.Sequence, d.Reason), Do: entries}
 		if d.Sequence > l.Needed.Sequence {
 			f.Do, f.Harmless = repairTorn, true
 		}

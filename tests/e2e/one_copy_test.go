@@ -86,7 +86,9 @@ func exportOf(b *bank, program string, m *testcluster.Member) ([]byte, error) {
 	if out, code := ballast(b, program, "export", "entries", path, "--from", m.Name); code != 0 {
 		return nil, errors.New(out)
 	}
-	return os.ReadFile(path)
+	data, err := os.ReadFile(path)
+	rows, _, _ := bytes.Cut(data, []byte("# whole:")) // the last line has the time of the export
+	return rows, err
 }
 
 // waitSnapshotIntact only reads a member's files, so the member must find the damage by itself.
@@ -145,6 +147,7 @@ func TestPageThatIsDamagedEverywhereIsNamed(t *testing.T) {
 	program := ballastProgram(t)
 	b.takeSnapshots()
 	must(t, b.cluster.StopAll(b.ctx()))
+	pack := newestFile(t, b.cluster.Member(2), ".pack")
 	for _, m := range b.cluster.Members {
 		flip(t, newestFile(t, m, ".pack"), 40, 1<<30)
 		must(t, m.Start())
@@ -160,7 +163,7 @@ func TestPageThatIsDamagedEverywhereIsNamed(t *testing.T) {
 		}))
 	}
 	// A good copy that turns up is still enough.
-	flipInPlace(t, newestFile(t, b.cluster.Member(2), ".pack"), 40)
+	flipInPlace(t, pack, 40)
 	b.checkEqual()
 	b.check()
 }
@@ -205,7 +208,7 @@ func TestDamagedRaftLogStopsItsMember(t *testing.T) {
 	}
 	b.checkEqual()
 
-	// At different places on all members, the last append included: nothing starts, nothing changes.
+	// At different places on all members, the last append included: no member starts.
 	must(t, b.cluster.StopAll(b.ctx()))
 	var undo []func()
 	for i, m := range b.cluster.Members {
@@ -221,5 +224,15 @@ func TestDamagedRaftLogStopsItsMember(t *testing.T) {
 	}
 	refused(b.cluster.Members[2])
 	b.check()
+	b.creditOnce("while-running")
+
+	// A running member is told, and gets past the entry with a snapshot.
+	m := b.leader()
 	b.credit(4)
+	damageLog(t, m, "while-running")
+	b.waitSays(1, "the raft log is damaged at entry", "snapshot", "verify", m.Name)
+	b.waitSays(0, "no damage", "snapshot", "verify", m.Name)
+	must(t, m.Kill())
+	must(t, m.Start())
+	b.check()
 }
