@@ -104,6 +104,7 @@ func newStory(seed uint64) story {
 		s.chapters = append(s.chapters, drawIntermittent(r, members))
 	}
 	if members >= 3 {
+		s.chapters = append(s.chapters, drawRot(seed, members)...)
 		s.chapters = append(s.chapters, drawEndless(r, members))
 	}
 	return s
