@@ -19,9 +19,6 @@ func historyCommand(io stdio) *cobra.Command {
 	var entries bool
 	cmd := &cobra.Command{Use: "old-history SOURCE", Hidden: true, Args: cobra.ExactArgs(1)}
 	write := func(ctx context.Context, history offline.History) error {
-		if entries {
-			return writeEntries(ctx, history, io.out)
-		}
 		if !cmd.Flags().Changed("after") {
 			outline, err := offline.OutlineOf(ctx, history)
 			if err != nil {
@@ -38,10 +35,16 @@ func historyCommand(io stdio) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		ctx := cmd.Context()
 		if !isArchive(args[0]) {
+			if entries {
+				return failed(pieceWriter(io.out).Backup(args[0]))
+			}
 			return failed(write(ctx, offline.BackedUpHistory(args[0])))
 		}
 		if source.history == "" { // the folder has no archive
 			logger := hclog.New(&hclog.LoggerOptions{Name: "ballastd", Level: hclog.Warn, Output: io.err})
+			if entries {
+				return failed(pieceWriter(io.out).Directory(ctx, args[0], logger))
+			}
 			history, err := offline.OpenStoppedHistory(args[0], logger)
 			if err != nil {
 				return failed(err)
@@ -56,7 +59,11 @@ func historyCommand(io stdio) *cobra.Command {
 		if err != nil {
 			return failed(err)
 		}
-		return failed(write(ctx, offline.ArchivedHistory{Catalog: catalog, Until: until}))
+		history := offline.ArchivedHistory{Catalog: catalog, Until: until}
+		if entries {
+			return failed(pieceWriter(io.out).Archive(ctx, history))
+		}
+		return failed(write(ctx, history))
 	}
 	source.register(cmd.Flags())
 	cmd.Flags().Uint64Var(&after, "after", 0, "write the entries after this `number`, and not the outline")

@@ -87,7 +87,11 @@ func nextPiece(stream ballastv1.HistoryService_FillHistoryServer) (journal.Posit
 	go func() { received <- stream.RecvMsg(&piece) }() // ends with the call at the latest
 	select {
 	case err := <-received:
-		return journal.Position{Bytes: piece.GetStartBytes()}, piece.GetEntries(), err
+		from := journal.Position{Bytes: piece.GetStartBytes()}
+		if hash, ok := page.DigestFromBytes(piece.GetStartHash()); ok { // an older command line sends none
+			from.Sequence, from.Hash = piece.GetStartSequence(), journal.Hash(hash)
+		}
+		return from, piece.GetEntries(), err
 	case <-time.After(fillIdle):
 		return journal.Position{}, nil, fmt.Errorf("none has arrived for %v: repeat the command", fillIdle)
 	}

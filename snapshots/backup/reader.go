@@ -68,6 +68,20 @@ func (r *Reader) Next() (Frame, error) {
 	return f, err
 }
 
+// Salvage passes on the remaining frames, also those whose checksum is wrong. It fails where it
+// cannot find the next frame. Use it instead of Next.
+func (r *Reader) Salvage(yield func(f Frame, intact bool) error) error {
+	for {
+		f, err := r.frame()
+		if err != nil && !errors.Is(err, errChecksum) || f.Kind == kindEnd {
+			return err
+		}
+		if err := yield(f, err == nil); err != nil {
+			return err
+		}
+	}
+}
+
 func (r *Reader) next() (Frame, error) {
 	sum, bytes, frames := r.sum.Sum(nil), r.offset, r.frames
 	f, err := r.frame()

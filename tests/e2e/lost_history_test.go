@@ -93,6 +93,33 @@ func TestLostHistoryIsFilledFromOutside(t *testing.T) {
 	b.check()
 }
 
+// Each source is damaged at other places, and the directories have neither a snapshot nor a log.
+func TestDamagedSourcesAddUp(t *testing.T) {
+	b := openBank(t, testcluster.Options{Members: 1})
+	run, dir, m := operatorOf(b), t.TempDir(), b.leader()
+	b.bulk(2, 1000)
+	b.snapshotOfAll()
+	want := wholeStatement(b.ctx(), t, m)
+	run(0, "backup "+dir+"/backup")
+	flip(t, dir+"/backup", 2000, 1<<30) // among its pages
+	must(t, m.Stop(b.ctx()))
+	for i, name := range []string{"a", "b"} {
+		for _, folder := range []string{"journal", "derived"} {
+			must(t, os.CopyFS(filepath.Join(dir, name, folder), os.DirFS(filepath.Join(m.DataDir(), folder))))
+		}
+		flip(t, filepath.Join(dir, name, "journal", fmt.Sprintf("%020d.journal", 1)), 20_000+i*30_000, 60_000)
+	}
+	b.loseSegments(0)
+	run(1, "history fill "+dir+"/a", "still lost")
+	run(1, "history accept-loss", "The loss is", "in all")
+	run(0, "history fill "+dir+"/a "+dir+"/b", "No history is lost")
+	if !slices.Equal(wholeStatement(b.ctx(), t, m), want) {
+		t.Error("the statement has changed")
+	}
+	b.loseSegments(0)
+	run(0, "history fill "+dir+"/backup", "No history is lost")
+}
+
 func TestWritesGoOnAfterAnAcceptedLoss(t *testing.T) {
 	b := openBank(t, testcluster.Options{})
 	run, dir := operatorOf(b), t.TempDir()

@@ -58,7 +58,12 @@ func explainLoss(ctx context.Context, a *cli.App, c *client.Client) error {
 		return err
 	}
 	last := loss.GetLost()[len(loss.GetLost())-1].GetLastSequence()
-	a.Note("Nothing was changed. If you accept the loss, all entries up to %d expire. %s", last, lossMeans)
+	lost := uint64(0)
+	for _, h := range loss.GetLost() {
+		lost += h.GetLastSequence() - h.GetFirstSequence() + 1
+	}
+	a.Note("Nothing was changed. The loss is %s. If you accept the loss, all entries up to %d expire, %d in all. %s",
+		render.Count(lost, "entry", "entries"), last, lost+loss.GetOlderEntries(), lossMeans)
 	flag := ""
 	if older := loss.GetOlderEntries(); older > 0 {
 		a.Note("That includes %s that members still have: export first.", render.Count(older, "older entry", "older entries"))

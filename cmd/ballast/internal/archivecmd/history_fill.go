@@ -28,36 +28,77 @@ const fillProgress = 5 * time.Second
 func newHistoryFillCommand(a *cli.App) *cobra.Command {
 	var source oldSource
 	cmd := &cobra.Command{
-		Use:   "fill SOURCE",
+		Use:   "fill SOURCE...",
 		Short: "Fill in missing entries from an archive or a backup",
 		Long: "Send the running members the entries that they lack. They take only those that fit their own history's hash. SOURCE is " +
-			"an archive, a backup file or a stopped member's data directory. It needs ballastd and as much memory as a member.",
-		Example: "  ballast history fill s3://backups/bank\n  ballast history fill bank.backup",
-		Args:    cli.Args("SOURCE"),
+			"an archive, a backup file or a stopped member's data directory. It may be incomplete or damaged, and several sources add up. " +
+			"The command needs ballastd and as much memory as a member.",
+		Example: "  ballast history fill s3://backups/bank\n  ballast history fill bank.backup /mnt/old-disk/data",
+		Args:    cli.Args("SOURCE..."),
 	}
 	cmd.Flags().StringArrayVar(&source.identities, "identity", nil, "`file` with secret keys of age; can be repeated")
 	cmd.Flags().StringVar(&source.history, "history", "", "`name` from ballast archive list, if it has several")
 	cmd.Flags().StringVar(&source.until, "until", "", "read an archive only up to this `time`")
 	cmd.RunE = a.Connected(func(ctx context.Context, c *client.Client, args []string) error {
-		err := source.openEntries(ctx, args[0])
-		if err != nil {
-			return cli.CodeError{Code: cli.ExitFailed, Err: err}
+		sources := make([]oldSource, len(args))
+		for i, arg := range args {
+			sources[i] = source
+			if err := sources[i].openEntries(ctx, arg); err != nil {
+				return cli.CodeError{Code: cli.ExitFailed, Err: err}
+			}
 		}
-		members, err := membersWithHoles(ctx, a, c)
-		if err == nil && len(members) > 0 {
-			err = fillMembers(ctx, a, &source, members)
-		}
-		if err != nil {
-			return cli.CodeError{Code: cli.ExitFailed, Err: err}
-		}
+		failure := fillFromAll(ctx, a, c, sources)
 		loss, err := showLoss(ctx, a, c)
-		if err != nil || len(loss.GetLost()) == 0 {
+		if err == nil && len(loss.GetLost()) == 0 {
+			if failure != nil {
+				a.Note("Not everything could be used: %v", failure)
+			}
+			return nil
+		}
+		if err == nil {
+			err = errors.New("these entries are still lost. The sources are too old, begin too late, are damaged there, " +
+				"or are of another cluster. Repeat the command with more sources, or see ballast history accept-loss")
+		} else if failure == nil {
 			return err
 		}
-		return cli.CodeError{Code: cli.ExitFailed, Err: errors.New("these entries are still lost: a source must have all of a range. " +
-			"This one is too old, begins too late, or is of another cluster. Try another one, or see ballast history accept-loss")}
+		return cli.CodeError{Code: cli.ExitFailed, Err: errors.Join(failure, err)}
 	})
 	return cmd
+}
+
+// fillFromAll reads the sources in turn, until a whole round has changed nothing. A member keeps
+// only entries next to those that it has, so one source can make more of another useful. It returns
+// the last failure of each source.
+func fillFromAll(ctx context.Context, a *cli.App, c *client.Client, sources []oldSource) error {
+	failures := make([]error, len(sources))
+	var fewest [2]uint64
+	for turn, idle := 0, 0; ctx.Err() == nil; turn, idle = turn+1, idle+1 {
+		members, err := membersWithHoles(ctx, a, c)
+		for i, count := range stillMissing(members) {
+			if turn == 0 || count < fewest[i] {
+				fewest[i], idle = count, min(turn, 1) // the source that has just been read has no more
+			}
+		}
+		if err != nil || len(members) == 0 || idle == len(sources) {
+			return errors.Join(append(failures, err)...)
+		}
+		next := turn % len(sources)
+		failures[next] = fillMembers(ctx, a, &sources[next], members)
+	}
+	return ctx.Err()
+}
+
+// stillMissing counts the entries in the members' holes, and those of them that have not arrived.
+// A source that fills the end of a hole lowers the first count, and one that fills its beginning
+// the second.
+func stillMissing(members []*holedMember) (counts [2]uint64) {
+	for _, m := range members {
+		for _, h := range m.holes {
+			counts[0] += h.GetLastSequence() - h.GetFirstSequence() + 1
+		}
+		counts[1] += m.missing
+	}
+	return counts
 }
 
 // openEntries makes ballastd write the entries of a source.
@@ -98,6 +139,7 @@ type holedMember struct {
 	name    string
 	service ballastv1.HistoryServiceClient
 	holes   []*ballastv1.HistoryHole
+	missing uint64 // entries that have not arrived
 	// stream is opened with the first piece: the member stops copying from others meanwhile.
 	stream ballastv1.HistoryService_FillHistoryClient
 	sent   uint64
@@ -121,7 +163,8 @@ func membersWithHoles(ctx context.Context, a *cli.App, c *client.Client) (member
 		if err != nil {
 			a.Note("%s is left out: %s", name, status.Convert(err).Message())
 		} else if len(answer.GetHoles()) > 0 {
-			members = append(members, &holedMember{name: name, service: service, holes: answer.GetHoles()})
+			missing := m.Status.GetJournal().GetMissingEntries()
+			members = append(members, &holedMember{name: name, service: service, holes: answer.GetHoles(), missing: missing})
 		}
 	}
 	return members, nil

@@ -1,0 +1,139 @@
+package offline
+
+import (
+	"context"
+	"errors"
+	"os"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
+
+	"github.com/ballastdb/ballast/archive"
+	"github.com/ballastdb/ballast/archive/replay"
+	"github.com/ballastdb/ballast/fsm"
+	"github.com/ballastdb/ballast/fsm/journal"
+	"github.com/ballastdb/ballast/internal/vfs"
+	"github.com/ballastdb/ballast/snapshots"
+	"github.com/ballastdb/ballast/snapshots/backup"
+)
+
+// Salvager passes on the entries that can be read from a source, which may be incomplete or
+// damaged. The members that take them check them against their own history.
+type Salvager struct {
+	// Yield gets whole entries, and the position before them. After a gap, the position may have
+	// only Bytes.
+	Yield func(from journal.Position, entries []byte) error
+
+	at journal.Position
+}
+
+// Advance returns the position after entries, as far as it is known.
+func Advance(from journal.Position, entries []byte) (journal.Position, error) {
+	if from.Sequence == 0 && from.Bytes > 0 {
+		return journal.Position{Bytes: from.Bytes + uint64(len(entries))}, nil
+	}
+	return fsm.FollowJournal(from, entries)
+}
+
+// Begin implements replay.Journal.
+func (s *Salvager) Begin(of *fsm.Copy) error {
+	s.at = of.Begin()
+	return nil
+}
+
+// Import implements replay.Journal.
+func (s *Salvager) Import(entries []byte, _ int, _ journal.Hash) (err error) {
+	from := s.at
+	if s.at, err = Advance(from, entries); err != nil {
+		return err
+	}
+	return s.Yield(from, entries)
+}
+
+// Archive reads an archive as far as it is whole: after a gap, an archiver cannot make a new base
+// while no member has all of the history.
+func (s *Salvager) Archive(ctx context.Context, h ArchivedHistory) error {
+	_, err := h.Replay(ctx, s)
+	if refused, ok := errors.AsType[*replay.RefusedError](err); ok && refused.Whole.Index != 0 {
+		h.Until = archive.Until{Index: refused.Whole.Index}
+		_, err = h.Replay(ctx, s)
+	}
+	return err
+}
+
+// Backup reads a backup file, and skips its damaged frames. If the manifest is among them, the
+// entries count as beginning with the first.
+func (s *Salvager) Backup(path string) error {
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	r, err := backup.NewReader(file)
+	if err != nil {
+		return err
+	}
+	var manifest []byte
+	return r.Salvage(func(f backup.Frame, intact bool) error {
+		if f.Kind == backup.Manifest {
+			manifest = append(manifest, f.Content...)
+		}
+		if f.Kind != backup.Entries {
+			return nil
+		}
+		if manifest != nil {
+			s.at, manifest = beginningOf(manifest), nil
+		}
+		if !intact {
+			s.at = journal.Position{Bytes: s.at.Bytes + uint64(len(f.Content))}
+			return nil
+		}
+		return s.Import(f.Content, 0, journal.Hash{})
+	})
+}
+
+func beginningOf(manifest []byte) (at journal.Position) {
+	if imported, err := snapshots.NewImport(manifest); err == nil {
+		if state, err := fsm.NewCopy(imported.OwnerMeta()); err == nil {
+			at = state.Begin()
+		}
+	}
+	return at
+}
+
+// Directory reads the journal in a stopped member's data directory, and then the entries that only
+// its raft log has. These need the snapshot. Their failure counts only if the journal is empty.
+func (s *Salvager) Directory(ctx context.Context, path string, logger hclog.Logger) error {
+	some := false
+	err := fsm.SalvageJournal(vfs.OS{}, []string{path}, 0, func(from journal.Position, entries []byte) error {
+		some = true
+		return s.Yield(from, entries)
+	})
+	if err != nil {
+		return err
+	}
+	if err := s.raftLog(ctx, path, logger); !some || ctx.Err() != nil {
+		return err
+	}
+	return nil
+}
+
+func (s *Salvager) raftLog(ctx context.Context, path string, logger hclog.Logger) (err error) {
+	h, err := OpenStoppedHistory(path, logger)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, h.Close()) }()
+	state, err := h.snapshot()
+	if err != nil {
+		return err
+	}
+	s.at = state.Journal()
+	return h.each(ctx, state.Point().Index+1, func(entry *raft.Log) error {
+		applied, err := state.Apply(entry, fsm.AllOperations)
+		if err != nil || len(applied.Entries) == 0 {
+			return err
+		}
+		return s.Import(applied.Entries, 0, journal.Hash{})
+	})
+}
