@@ -194,7 +194,12 @@ func (m *monitored) throttleReads() {
 	const throttle = `echo "$(findmnt -nro MAJ:MIN "$0") $2" >"$1/blkio.throttle.read_bps_device"`
 	m.t.Cleanup(func() {
 		m.run("sh", "-ec", throttle, m.leader.DataDir(), group, "0")
-		must(m.t, m.leader.Kill())
+		if m.leader.Running() {
+			must(m.t, m.leader.Kill())
+		} else {
+			_, err := m.leader.Wait(context.Background())
+			must(m.t, err)
+		}
 		must(m.t, os.Remove(group))
 	})
 	m.run("sh", "-ec", throttle+`; echo $3 >"$1/cgroup.procs"
@@ -244,7 +249,8 @@ func TestTheAlertsThatFireForEachFault(t *testing.T) {
 		{name: "the leader stutters", want: []string{unwell}, may: []string{callsWait}, fault: func(m *monitored) { m.stutter(m.leader) }},
 		{name: "all members stutter", want: []string{callsWait}, fault: func(m *monitored) { m.stutter(m.cluster.Members...) }},
 		{
-			name: "the leader cannot read history", want: []string{unwell}, may: []string{callsFail, callsWait},
+			// If the file system must read in order to write the log, the member exits and is no spare.
+			name: "the leader cannot read history", want: []string{unwell}, may: []string{callsFail, callsWait, noSpare},
 			prepare: (*monitored).ownDisk, fault: (*monitored).throttleReads,
 		},
 		{
