@@ -100,7 +100,8 @@ func (p Plan) place(workers Workers) (Workers, error) {
 		w.Hosts = nil
 		for _, host := range workers[name].Hosts {
 			if i := p.formerIndex(host); i >= 0 {
-				if host = p.Former[i].Successor; host == "" {
+				host = p.Former[i].Successor
+				if host == "" {
 					return nil, fmt.Errorf("the worker %s is planned for %s, which is not in --hosts any more and has no successor: "+
 						"give the worker other hosts, with --workers", name, p.Former[i].Host)
 				}

@@ -119,7 +119,9 @@ func (c *slotCounts) of(slot uint32) *uint32 { return &c[slot%uint32(len(c))] }
 
 // summarize returns the summary of the entries from first to last.
 func (v *view) summarize(first, last uint64) ([]byte, error) {
-	counts, least, busy := new(slotCounts), v.store.cfg.MinRun, false
+	counts := new(slotCounts)
+	least := v.store.cfg.MinRun
+	busy := false
 	link, err := v.eachOfCustomers(first, last, func(_ *format.Entry, slot uint32) error {
 		*counts.of(slot)++
 		busy = busy || int(*counts.of(slot)) >= least

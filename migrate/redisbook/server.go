@@ -208,7 +208,8 @@ func (b *Book) fields(ctx context.Context, c *connection, key string, take func(
 				return err
 			}
 		}
-		if cursor = next; cursor == firstCursor {
+		cursor = next
+		if cursor == firstCursor {
 			return nil
 		}
 	}
