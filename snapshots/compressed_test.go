@@ -224,17 +224,6 @@ func TestPacksAreBounded(t *testing.T) {
 	newestHolds(t, s, st)
 }
 
-func TestPatchesArePaced(t *testing.T) {
-	compressFrom(t, 0)
-	m, paced := newMember(t), 0
-	check(t, m.persist(small(5, 600)))
-	m.Pace = func(bytes int) { paced += bytes }
-	check(t, m.persist(small(6, 600)))
-	if paced < 130*minPageCost || paced > 205*minPageCost {
-		t.Errorf("200 changed pages were paced as %d bytes", paced)
-	}
-}
-
 func TestLoadOfManyPages(t *testing.T) {
 	compressFrom(t, 0)
 	m := newMember(t)

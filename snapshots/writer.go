@@ -22,7 +22,6 @@ type Writer struct {
 	pace     func(int)    // see packWriter
 	ended    func() error // returns why writing must stop; nil: never
 	written  uint64       // size of the pages in the new pack
-	unpaced  int          // cost of pages that pace has not been told yet
 	codec    codec
 	// The new pack belongs to the staging area, so it stays on disk if this writer is aborted.
 	staged bool
@@ -139,21 +138,7 @@ func (w *Writer) write(p page.Page) (ref pageRef, err error) {
 		b = w.codec.encode(w.manifest.format, p)
 		ref.extent, err = w.add(b)
 	}
-	w.paceWork(len(b))
 	return ref, err
-}
-
-// minPageCost is how many bytes a changed page counts for the pace, however few are written.
-// Compressing it takes processor time from callers.
-const minPageCost = page.Size / 4
-
-// paceWork paces what a page has cost beyond its written bytes, which the pack paces.
-func (w *Writer) paceWork(written int) {
-	w.unpaced += max(minPageCost-written, 0)
-	if w.pace != nil && w.manifest.format == compressed && uint64(w.unpaced) >= w.store.steps.piece {
-		w.pace(w.unpaced)
-		w.unpaced = 0
-	}
 }
 
 // add writes a part of a page to the new pack.

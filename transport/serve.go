@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/ballastdb/ballast/internal/pace"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 )
 
@@ -79,9 +80,9 @@ func serve[A any](
 	t := s.transport
 	request, is := r.(interface{ GetUrgent() bool })
 	urgent := is && request.GetUrgent()
-	pace := t.pace
+	rate := t.pace
 	if _, is := r.(*raftv1.FetchJournalRequest); is {
-		pace = t.journalPace
+		rate = t.journalPace
 	}
 	if !t.enter() {
 		return stopping()
@@ -102,9 +103,11 @@ func serve[A any](
 	done := make(chan error, 1)
 	t.running.Go(func() {
 		defer release()
+		var slices pace.Slices
 		done <- work(ctx, func(answer *A, bytes int) error {
 			if !urgent {
-				err := pace.Wait(ctx, bytes)
+				slices.Rest()
+				err := rate.Wait(ctx, bytes)
 				if err != nil {
 					return err
 				}

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"runtime"
 	"slices"
 	"sync"
 
@@ -183,6 +184,7 @@ func records(v *page.View, size int, may func() error, yield func(rec []byte) er
 		if refused != nil {
 			return refused
 		}
+		runtime.Gosched() // lets changes go first that are waiting for the lock
 		for at := 0; at+size <= len(pg.Data); at += size {
 			if err := yield(pg.Data[at : at+size]); err != nil {
 				return err

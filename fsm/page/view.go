@@ -3,7 +3,6 @@ package page
 import (
 	"encoding/binary"
 	"fmt"
-	"runtime"
 	"sync"
 )
 
@@ -116,8 +115,7 @@ func (v *View) Changed(want func(id ID, index uint64) bool, yield func(Page) err
 			}
 			vs.read = n + 1
 			v.lock.Unlock()
-			runtime.Gosched() // lets changes go first that are waiting for the lock
-			if changed {      // nothing more will be kept of this page, so no lock is needed
+			if changed { // nothing more will be kept of this page, so no lock is needed
 				vs.restore(n, v.index, &old, p.Data)
 			}
 			if err := yield(p); err != nil {

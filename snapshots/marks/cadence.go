@@ -131,12 +131,10 @@ func NewCadence(cfg CadenceConfig) *Cadence {
 
 // Run commits marks until ctx ends.
 func (c *Cadence) Run(ctx context.Context) {
-	ticker := time.NewTicker(c.cfg.Tick)
-	defer ticker.Stop()
 	for {
 		c.step(ctx)
 		select {
-		case <-ticker.C:
+		case <-time.After(wait.UntilTick(c.cfg.Tick)):
 		case <-ctx.Done():
 			return
 		}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/page"
+	"github.com/ballastdb/ballast/internal/pace"
 	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/snapshots"
 )
@@ -173,14 +174,18 @@ func (s *Snapshotter) publish(ctx context.Context, m *fsm.Mark) (written uint64,
 			return 0, err
 		}
 	}
-	ended := func() error { return errors.Join(ctx.Err(), m.Err()) }
+	var work pace.Slices
+	ended := func() error {
+		work.Rest()
+		return errors.Join(ctx.Err(), m.Err())
+	}
 	p, err := s.cfg.Store.Prepare(m.Index(), m.Term(), m.ClusterVersion(), ended)
 	if err != nil {
 		return 0, err
 	}
 	defer func() { err = errors.Join(err, p.Drop()) }()
 	p.Configured(m.Configuration())
-	if err := m.Write(counted{p, &s.pages}); err != nil {
+	if err := m.Write(counted{p, &s.pages, &work}); err != nil {
 		return 0, err
 	}
 	if err := p.Seal(); err != nil {
@@ -246,15 +251,17 @@ const (
 	settlingTick = 5 * time.Millisecond
 )
 
-// counted is a sink that counts pages.
+// counted is a sink that counts pages, and rests between them.
 type counted struct {
 	*snapshots.Prepared
 	pages *atomic.Uint64
+	work  *pace.Slices
 }
 
 // Page implements fsm.PageSink.
 func (c counted) Page(p page.Page) error {
 	c.pages.Add(1)
+	c.work.Rest()
 	return c.Prepared.Page(p)
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/ballastdb/ballast/internal/pace"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/internal/wait"
 )
@@ -98,12 +99,14 @@ func (s *Scrub) Status() []ScrubStatus {
 
 // Run scrubs until ctx ends. It takes one piece of each part in turn.
 func (s *Scrub) Run(ctx context.Context) {
+	var work pace.Slices
 	for ctx.Err() == nil {
 		read := 0
 		for _, p := range s.parts {
 			if time.Now().Before(p.rests) {
 				continue
 			}
+			work.Rest()
 			read += s.step(ctx, p)
 		}
 		pause := time.Duration(float64(read) / float64(s.cfg.Rate) * float64(time.Second))
