@@ -230,7 +230,8 @@ func TestRepairGoesBackSafely(t *testing.T) {
 		disk, calls := b.disk.Clone(), 0
 		cut = false
 		disk.Inject(func(vfs.Op) vfs.Fault {
-			if calls++; calls-1 != at {
+			calls++
+			if calls-1 != at {
 				return vfs.None
 			}
 			cut = true

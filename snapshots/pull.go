@@ -130,7 +130,8 @@ func (g *staging) round() error {
 		for before := len(g.wants) + 1; len(g.wants) > 0 && len(g.wants) < before && !t.left && !g.over(); {
 			before = len(g.wants)
 			err := g.pullFrom(s, t)
-			if t.answered = err == nil; t.answered {
+			t.answered = err == nil
+			if t.answered {
 				break
 			}
 			if last = err; g.over() {

@@ -23,7 +23,8 @@ func OpenDamaged(fsys vfs.FS, dir string) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	if s.lenient = true; s.name == "" {
+	s.lenient = true
+	if s.name == "" {
 		return s, nil
 	}
 	if err := s.load(); err != nil {

@@ -39,7 +39,8 @@ func (c *Scrub) Next(ctx context.Context) (bytes int, more bool, err error) {
 		return 0, false, err
 	}
 	bytes, more, err = c.next(ctx, sn)
-	if more = more && (err == nil || vfs.IsDamage(err)); !more {
+	more = more && (err == nil || vfs.IsDamage(err))
+	if !more {
 		c.files, c.last = 0, nil
 	}
 	return bytes, more, errors.Join(err, sn.Close())
@@ -49,7 +50,8 @@ func (c *Scrub) next(ctx context.Context, sn *Snapshot) (bytes int, more bool, e
 	for c.last == nil && c.files < manifestFiles+len(sn.packs) {
 		n, err := c.checkFile(sn, c.files)
 		c.files++
-		if bytes += max(n, packHeader); err != nil {
+		bytes += max(n, packHeader)
+		if err != nil {
 			return bytes, true, err
 		}
 	}

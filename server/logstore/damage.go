@@ -74,7 +74,8 @@ func (s *Store) read(index uint64, log *raft.Log) (err error) {
 		if binary.BigEndian.Uint32(log.Extensions[at+len(sumMagic):]) != checksum(log) {
 			return &DamagedError{index, errChecksum}
 		}
-		if log.Extensions = slices.Clip(log.Extensions[:at]); at == 0 {
+		log.Extensions = slices.Clip(log.Extensions[:at])
+		if at == 0 {
 			log.Extensions = nil
 		}
 	}

@@ -93,7 +93,9 @@ func TestNoFlippedBitLosesAnEntrySilently(t *testing.T) {
 func TestZerosAreATornWriteOnlyAtTheEndAfterACrash(t *testing.T) {
 	for _, stopped := range []bool{true, false} {
 		whole, name, used := smallLog(t, stopped)
-		middle, end, gone := whole.Clone(), whole.Clone(), whole.Clone()
+		middle := whole.Clone()
+		end := whole.Clone()
+		gone := whole.Clone()
 		clear(middle.Bytes(name)[40:150])
 		clear(end.Bytes(name)[used-40:])
 		must(t, gone.Remove(name))

@@ -135,7 +135,8 @@ func readAppend(data []byte, start int) walAppend {
 			a.end += frameHeader
 			return a
 		case segment.FrameEntry:
-			if a.entries++; a.entries == 1 {
+			a.entries++
+			if a.entries == 1 {
 				a.first, _ = binary.Uvarint(rest)
 			}
 		case segment.FrameIndex:
@@ -143,7 +144,8 @@ func readAppend(data []byte, start int) walAppend {
 			a.invalid = !isZero(header)
 			return a
 		}
-		if a.invalid = number > segment.MaxEntrySize; a.invalid {
+		a.invalid = number > segment.MaxEntrySize
+		if a.invalid {
 			return a
 		}
 		a.end += frameHeader + (int(number)+frameHeader-1)/frameHeader*frameHeader

@@ -103,7 +103,8 @@ const (
 // call. It returns the time until the next call.
 func (s *Snapshotter) replaceDamaged(ctx context.Context) time.Duration {
 	before := s.damaged
-	if s.damaged = s.cfg.Store.Store.DamagedIndex(); s.damaged == 0 || s.damaged != before {
+	s.damaged = s.cfg.Store.Store.DamagedIndex()
+	if s.damaged == 0 || s.damaged != before {
 		return damageCheck
 	}
 	m, err := s.cfg.Machine.PinExact()

@@ -135,7 +135,8 @@ func shortage(offers []offer, failed map[raft.ServerID]failure, silent []raft.Se
 		if !ok || last.index != o.Index {
 			return nil
 		}
-		if silent = append(silent, missing.Silent...); missing.Index > lack.Index {
+		silent = append(silent, missing.Silent...)
+		if missing.Index > lack.Index {
 			lack = *missing
 		}
 	}

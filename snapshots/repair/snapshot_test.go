@@ -207,7 +207,8 @@ func TestSnapshotTriesEveryOfferInTurn(t *testing.T) {
 		Peers: servers("b", "c", "d"), Members: m, Own: manifestOf(t, 9), Damaged: 9, Logger: hclog.NewNullLogger(), Pause: time.Millisecond,
 		Install: func(_ context.Context, manifest []byte, _ pull.Puller, _ func(pull.Progress)) error {
 			o, _ := snapshots.ReadOffer(manifest)
-			if story = append(story, fmt.Sprint(o.Index)); len(story) > 5 {
+			story = append(story, fmt.Sprint(o.Index))
+			if len(story) > 5 {
 				return nil
 			}
 			return &snapshots.MissingError{Index: o.Index}

@@ -96,7 +96,8 @@ func TestLostHistoryIsFilledFromOutside(t *testing.T) {
 // Each source is damaged at other places, and the directories have neither a snapshot nor a log.
 func TestDamagedSourcesAddUp(t *testing.T) {
 	b := openBank(t, testcluster.Options{Members: 1})
-	run, dir, m := operatorOf(b), t.TempDir(), b.leader()
+	run, dir := operatorOf(b), t.TempDir()
+	m := b.leader()
 	b.bulk(2, 1000)
 	b.snapshotOfAll()
 	want := wholeStatement(b.ctx(), t, m)

@@ -83,7 +83,8 @@ func Spread(r *rand.Rand, disks []Disk) (hits map[string]int, err error) {
 	doomed, chosen := s.local, map[string]int{}
 	for _, i := range r.Perm(len(names)) {
 		copies := s.shared[names[i]]
-		if chosen[copies[0].kind]++; chosen[copies[0].kind] <= mostPlaces {
+		chosen[copies[0].kind]++
+		if chosen[copies[0].kind] <= mostPlaces {
 			keep := (chosen[copies[0].kind] + len(names)) % len(copies) // by turns, so that every member is hit
 			doomed = append(doomed, slices.Delete(copies, keep, keep+1)...)
 		}
@@ -149,12 +150,14 @@ func (s *survey) readSnapshot(r *rand.Rand, d Disk) (synced uint64, _ error) {
 		s.local = append(s.local, extent{Manifest, file, 0, uint64(len(b))})
 	}
 	refBytes := 16 + 16*int(le.Uint32(b[8:]))
-	packs, tables, rest := make([]vfs.File, le.Uint32(b[48:])), int(le.Uint32(b[52:])), b[64:]
+	packs := make([]vfs.File, le.Uint32(b[48:]))
+	tables, rest := int(le.Uint32(b[52:])), b[64:]
 	for i := range packs {
 		if packs[i], _, err = s.open(d, "snapshots", fmt.Sprintf("%016x.pack", le.Uint64(rest))); err != nil {
 			return 0, err
 		}
-		if rest = rest[16:]; r.IntN(3) == 0 {
+		rest = rest[16:]
+		if r.IntN(3) == 0 {
 			s.local = append(s.local, extent{PackHeader, packs[i], 0, 24})
 		}
 	}
