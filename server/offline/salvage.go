@@ -112,9 +112,11 @@ func (s *Salvager) Directory(ctx context.Context, path string, logger hclog.Logg
 	if err != nil {
 		return err
 	}
-	if err := s.raftLog(ctx, path, logger); !some || ctx.Err() != nil {
+	err = s.raftLog(ctx, path, logger)
+	if err == nil || !some || ctx.Err() != nil {
 		return err
 	}
+	logger.Warn("entries that only the raft log has were not read", "directory", path, "error", err)
 	return nil
 }
 
