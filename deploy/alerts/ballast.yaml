@@ -12,7 +12,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: no member that Prometheus reaches knows a leader
-          runbook: docs/runbooks/quorum-lost.md#what-it-looks-like
+          runbook: docs/runbooks/quorum-lost.md#check-first
       - alert: BallastCallsFail
         # The rate is a share of time, so traffic cannot hide it.
         # One failover stays below a tenth. Blocked writes count even without callers.
@@ -69,9 +69,12 @@ groups:
 
       # Pages: there is no spare voter, or no spare copy of the books.
       - alert: BallastNoSpareVoter
-        # The leader says so, or only just a majority is seen to follow a leader with a usable disk.
+        # The leader says so, or only just a majority is seen to follow a leader with a usable disk. A condition that comes and goes
+        # counts once it has held for a fifth of 30 minutes. That is more than three restarts of less than two minutes each.
         expr: >-
           max by (job) (ballast_condition{job="ballast", name="no-spare"}) == 1
+          or count_over_time(max by (job) (ballast_condition{job="ballast", name="no-spare"})[30m:15s]) > 24
+          and max by (job) (max_over_time(ballast_condition{job="ballast", name="no-spare"}[5m]))
           or count by (job) (ballast_raft_leader_known{job="ballast"} == 1
           unless on (job, instance) ballast_disk_room{job="ballast", level="ample"} == 0
           unless on (job, instance) ballast_disk_writable{job="ballast"} == 0)
@@ -79,7 +82,7 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: the next failure of a voter stops writes; ballast status names the cause
+          summary: there is no spare voter; ballast status names the cause
           runbook: docs/runbooks/member-lost.md#what-it-looks-like
       - alert: BallastHistoryAtRisk
         expr: max by (job) (ballast_history_copies{job="ballast"}) < clamp_max(max by (job) (ballast_members{job="ballast", role="voter"}), 2)
@@ -277,23 +280,24 @@ groups:
           summary: "{{ $labels.instance }} came back on an empty volume and has joined again"
           runbook: docs/runbooks/blank-member.md#what-it-looks-like
       - alert: BallastResourceLow
+        # Here and in the next rule, a condition counts while it holds for more than a tenth of the time.
         expr: >-
-          max by (job, instance, name)
-          (ballast_condition{job="ballast", name=~"inodes-low|quota-exceeded|open-files-low|threads-low|connections-full"}) == 1
-        for: 5m
+          count_over_time(max by (job, instance, name)
+          (ballast_condition{job="ballast", name=~"inodes-low|quota-exceeded|open-files-low|threads-low|connections-full"})[5m:15s]) > 2
+        for: 10m
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} reports {{ $labels.name }}"
           runbook: docs/runbooks/limits.md#what-it-looks-like
       - alert: BallastCondition
         expr: >-
-          max by (job, instance, name)
-          (ballast_condition{job="ballast", name=~"cannot-forward|index-failing|snapshot-unreadable|membership-unclear|moved"}) == 1
+          count_over_time(max by (job, instance, name)
+          (ballast_condition{job="ballast", name=~"cannot-forward|index-failing|snapshot-unreadable|membership-unclear|moved"})[5m:15s]) > 2
         for: 15m
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} reports {{ $labels.name }}; ballast status says what to do"
-          runbook: docs/runbooks/README.md#alerts
+          runbook: docs/runbooks/README.md#rare-conditions
   # The job that scrapes the archiver is called "ballast-archive". Without that job, these alerts never fire.
   - name: ballast-archive
     rules:

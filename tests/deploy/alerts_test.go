@@ -249,7 +249,7 @@ func TestTheAlertsThatFireForEachFault(t *testing.T) {
 		{name: "the leader stutters", want: []string{unwell}, may: []string{callsWait}, fault: func(m *monitored) { m.stutter(m.leader) }},
 		{name: "all members stutter", want: []string{callsWait}, fault: func(m *monitored) { m.stutter(m.cluster.Members...) }},
 		{
-			// If the file system must read in order to write the log, the member exits and is no spare.
+			// If writing the log needs a read, the member exits and is no spare.
 			name: "the leader cannot read history", want: []string{unwell}, may: []string{callsFail, callsWait, noSpare},
 			prepare: (*monitored).ownDisk, fault: (*monitored).throttleReads,
 		},

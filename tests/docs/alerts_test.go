@@ -135,7 +135,7 @@ var (
 	matchers   = regexp.MustCompile(`\{([^{}]*)\}`)
 	matcher    = regexp.MustCompile(`^\s*([a-z_]+)\s*(?:=|!=|=~|!~)\s*"[^"]*"\s*$`)
 	grouping   = regexp.MustCompile(`\b(?:by|without|on)\s*\(([^()]*)\)`)
-	duration   = regexp.MustCompile(`\[\d+[smhd]\]`)
+	duration   = regexp.MustCompile(`\[\d+[smhd](:\d+s)?\]`)
 	word       = regexp.MustCompile(`[a-zA-Z_][a-zA-Z0-9_]*`)
 	comparison = regexp.MustCompile(`(==|!=|<=|>=|<|>)`)
 )
@@ -172,7 +172,7 @@ func checkExpression(expr string) error {
 	functions := []string{
 		"clamp_max",
 		"sum", "max", "min", "count", "rate", "increase", "changes", "max_over_time", "histogram_quantile", "time", "and", "or", "unless",
-		"quantile_over_time",
+		"quantile_over_time", "count_over_time",
 	}
 	metric := false
 	for _, name := range word.FindAllString(rest, -1) {

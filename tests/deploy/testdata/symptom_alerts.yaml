@@ -1,4 +1,4 @@
-# Each test lists all alerts that fire within ten minutes.
+# Each test lists all alerts that fire in the ten minutes before its eval_time.
 rule_files: [../../../deploy/alerts/ballast.yaml]
 evaluation_interval: 15s
 tests:
@@ -172,11 +172,11 @@ tests:
   - name: a port is full
     interval: 15s
     input_series:
-      - {series: 'ballast_condition{job="ballast", instance="a", name="connections-full"}', values: "1x40"}
-      - {series: 'ballast_connections_closed_total{job="ballast", instance="a", reason="idle"}', values: "0+9x40"}
+      - {series: 'ballast_condition{job="ballast", instance="a", name="connections-full"}', values: "1x60"}
+      - {series: 'ballast_connections_closed_total{job="ballast", instance="a", reason="idle"}', values: "0+9x60"}
     promql_expr_test:
       - expr: *fired
-        eval_time: 10m
+        eval_time: 15m
         exp_samples:
           - {labels: '{alertname="BallastResourceLow", severity="ticket"}', value: 1}
   - name: a port and a queue refuse callers
@@ -190,3 +190,32 @@ tests:
         exp_samples:
           - {labels: '{alertname="BallastConnectionsRefused", severity="page"}', value: 1}
           - {labels: '{alertname="BallastRequestsRefused", severity="page"}', value: 1}
+  - name: conditions that hold in two of seven scrapes, as with a follower that stutters
+    interval: 15s
+    input_series:
+      - series: 'ballast_condition{job="ballast", instance="a", name="no-spare"}'
+        values: &flickers >-
+          1 stale _ 1 stale _ _ 1 stale _ 1 stale _ _ 1 stale _ 1 stale _ _
+          1 stale _ 1 stale _ _ 1 stale _ 1 stale _ _ 1 stale _ 1 stale _ _
+          1 stale _ 1 stale _ _ 1 stale _ 1 stale _ _ 1 stale _ 1 stale _ _
+          1 stale _ 1 stale _ _ 1 stale _ 1 stale _ _ 1 stale _ 1 stale _ _
+          1 stale _ 1 stale _ _ 1 stale _ 1 stale _ _ 1 stale _ 1 stale _ _
+          1 stale _ 1 stale _ _ 1 stale _ 1 stale _ _ 1 stale _ 1 stale _ _
+      - {series: 'ballast_condition{job="ballast", instance="a", name="open-files-low"}', values: *flickers}
+      - {series: 'ballast_condition{job="ballast", instance="b", name="cannot-forward"}', values: *flickers}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 25m
+        exp_samples:
+          - {labels: '{alertname="BallastNoSpareVoter", severity="page"}', value: 1}
+          - {labels: '{alertname="BallastResourceLow", severity="ticket"}', value: 1}
+          - {labels: '{alertname="BallastCondition", severity="ticket"}', value: 1}
+      - {expr: ALERTS, eval_time: 37m, exp_samples: []}
+  - name: a rolling restart in which each of three voters is away for 105 s
+    interval: 15s
+    input_series:
+      - {series: 'ballast_condition{job="ballast", instance="a", name="no-spare"}', values: "1x6 stale _ 1x6 stale"}
+      - {series: 'ballast_condition{job="ballast", instance="b", name="no-spare"}', values: "_x18 1x6 stale"}
+    promql_expr_test:
+      - {expr: *fired, eval_time: 10m, exp_samples: []}
+      - {expr: *fired, eval_time: 20m, exp_samples: []}
