@@ -14,6 +14,9 @@ var (
 		`)?((?:[^"\\]|\\.)*)"`)
 	// awaited matches gRPC's text for a connection that was not ready in time.
 	awaited = regexp.MustCompile(`(?:received context error )?while waiting for (?:new LB policy update|connections to become ready)`)
+	// silent matches gRPC's text for a server that accepted the connection, but sent nothing in
+	// time. gRPC then closes the connection itself.
+	silent = regexp.MustCompile(`error reading server preface: [\w-]+ tcp \S+ (?:use of closed network connection|i/o timeout)`)
 	// nested matches a status inside the text of another one.
 	nested = regexp.MustCompile(`rpc error: code = \w+ desc = `)
 )
@@ -23,6 +26,7 @@ func Plain(message string) string {
 	text := dialing.ReplaceAllStringFunc(message, func(quoted string) string {
 		return strings.ReplaceAll(dialing.ReplaceAllString(quoted, "cannot connect: $1"), `\"`, `"`)
 	})
+	text = silent.ReplaceAllString(text, "timed out")
 	return awaited.ReplaceAllString(nested.ReplaceAllString(text, ""), "no connection")
 }
 

@@ -55,9 +55,11 @@ func RoleRefused(err error) bool {
 	return errors.As(err, &status) && (status.Code == codes.PermissionDenied || status.Code == codes.Unauthenticated)
 }
 
-// NeedsTLS reports whether a call without TLS reached a member that requires it: gRPC then misses
-// the server's preface.
-func NeedsTLS(err error) bool { return err != nil && strings.Contains(err.Error(), "server preface") }
+// NeedsTLS reports whether a call without TLS may have reached a member that requires it: that
+// member closes the connection, so gRPC misses the server's preface. A timeout does not count.
+func NeedsTLS(err error) bool {
+	return err != nil && strings.Contains(grpctext.Plain(err.Error()), "server preface")
+}
 
 // noSuchService explains a wrong port.
 const noSuchService = "this is not a member's client address (or, to form a cluster, its operator address): it may be the address " +

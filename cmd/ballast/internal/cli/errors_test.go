@@ -37,3 +37,22 @@ func TestErrorsInWords(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 }
+
+// The kernel accepts connections for a frozen member, which then sends nothing.
+func TestAFrozenMemberTimesOutAndDemandsNoTLS(t *testing.T) {
+	failed := func(cause string) error {
+		message := `connection error: desc = "error reading server preface: ` + cause + `"`
+		return &client.StatusError{Endpoint: "a:1", Code: codes.Unavailable, Message: message}
+	}
+	const ends = " tcp 127.0.0.1:5000->127.0.0.1:7401: "
+	for _, cause := range []string{"raw-read" + ends + "use of closed network connection", "read" + ends + "i/o timeout"} {
+		if err := failed(cause); NeedsTLS(err) || InWords(err) != "a:1: cannot connect: timed out" {
+			t.Errorf("%s: needs TLS: %v, in words: %s", cause, NeedsTLS(err), InWords(err))
+		}
+	}
+	for _, cause := range []string{"EOF", "read" + ends + "read: connection reset by peer"} {
+		if !NeedsTLS(failed(cause)) {
+			t.Errorf("%s: TLS is not named as a cause", cause)
+		}
+	}
+}
