@@ -107,5 +107,5 @@ func TestRefusedByRole(t *testing.T) {
 			t.Errorf("%q: exit %d, want %d, and %q in: %s", tt.args, r.code, tt.code, tt.says, r.err)
 		}
 	}
-	s.waitsInVain("The members require TLS. Set BALLAST_CA", "account", "get", "alice")
+	s.waitsInVain("If the members require TLS, set BALLAST_CA", "account", "get", "alice")
 }

@@ -167,3 +167,12 @@ func TestCertificateMarginsShrinkWithAShortLife(t *testing.T) {
 		}
 	}
 }
+
+// The doctor prints every remedy, so none may send its reader to the doctor.
+func TestNoRemedyNamesTheDoctor(t *testing.T) {
+	for _, k := range All() {
+		if strings.Contains(k.Do, "doctor") {
+			t.Errorf("%s: %s", k.Name, k.Do)
+		}
+	}
+}

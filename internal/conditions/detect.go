@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/ballastdb/ballast/internal/render"
+	"github.com/ballastdb/ballast/internal/unwell"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -80,6 +81,11 @@ func OfDiskProblem(problem string) Condition {
 		c.Do, c.Page = "the disk is not failing, but something has run out: free some, or raise its limit", InodesLow.Runbook
 	}
 	return c
+}
+
+// OfUnwell returns the condition of a member that a majority complains about.
+func OfUnwell(member string, cause unwell.Cause) Condition {
+	return Unwell.New("it is unwell, and leads only if no other member can: %s", cause.Text()).About(member)
 }
 
 // diskNotice is how long before history fills a disk that is announced.

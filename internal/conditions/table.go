@@ -10,8 +10,9 @@ var (
 		"check the addresses and certificates that you gave, then start the members: systemctl start ballastd on each host",
 		"do not wipe or recover anything: once a majority runs again, all balances are there, but the history may need every disk")
 	CertificatesMissing = define("certificates-missing", Critical, "", "",
-		"members answer only with TLS, and you gave no certificates",
-		"use the certificates that ballast cluster plan wrote to the folder operator; see docs/operating/security.md",
+		"members close your connection: they require TLS, or have too many connections",
+		"use the certificates that ballast cluster plan wrote to the folder operator (docs/operating/security.md); "+
+			"if the cluster has no TLS, see docs/runbooks/limits.md",
 		"do not restart or recover anything: there may be nothing wrong")
 	CertificateRejected = define("certificate-rejected", Warning, "", "",
 		"a member's certificate has another name or an unknown authority; critical if it has expired",
@@ -58,11 +59,11 @@ var (
 		"remove that cause; writes then pass again by themselves", "do not restart all members: nothing is lost")
 	CallsWait = define("calls-wait", Warning, "slow-member.md", "BallastCallsWait",
 		"calls of 0.5 s or more were open for 10 s of the last minute",
-		"see whether ballast cluster doctor names a cause; otherwise check the members' load, disks and network",
+		"unless another finding names the cause, look for a bulk load, then check the members' processors, disks and network",
 		"do not restart all members, and do not shorten the callers' timeouts")
 	CallsFail = define("calls-fail", Warning, "slow-member.md", "BallastCallsFail",
 		"calls failed through the cluster's fault for 10 s of the last minute",
-		"see whether ballast cluster doctor names a cause; otherwise read the callers' errors",
+		"unless another finding names the cause, read the callers' errors",
 		"do not repeat a failed write under a new id: it may have taken effect")
 	Unwell = define("unwell", Warning, "slow-member.md", "BallastMemberUnwell",
 		"a majority finds a member too slow to lead, or unable to read its history",
@@ -72,7 +73,7 @@ var (
 		"check that it runs, that the leader can reach its member address, and that its disk takes writes",
 		"do not stop another voter before it has caught up")
 	NoSpare = define("no-spare", Warning, "member-lost.md", "BallastNoSpareVoter",
-		"only just a majority of three or more voters replicates",
+		"only just a majority of three or more voters replicates and has a usable disk",
 		"bring back the other voters, and wait for those that start or catch up", "do not stop, upgrade or remove another voter before that")
 	Alone = define("alone", Warning, "", "",
 		"one voter, and no other member",

@@ -1,6 +1,8 @@
 package status
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -8,6 +10,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/roster"
 	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/stopwatch"
+	"github.com/ballastdb/ballast/internal/unwell"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/cluster"
 )
@@ -36,6 +39,11 @@ func detect(f *Facts) (found []conditions.Condition) {
 	}
 	if f.Raft.State != raft.Leader { // the rest is the same on all members
 		return found
+	}
+	for _, id := range slices.Sorted(maps.Keys(f.Fitness.Unwell)) {
+		if cause := f.Fitness.Unwell[id]; cause != unwell.Unreachable { // that member is silent, not slow
+			found = append(found, conditions.OfUnwell(cluster.Name(id), cause))
+		}
 	}
 	if f.Precautions.WorkersWait {
 		found = append(found, conditions.WorkersWait.New("%s", conditions.WorkersWait.Cause))

@@ -111,6 +111,7 @@ type story struct {
 }
 
 func stories() []story {
+	noSpare := []string{"no-spare"}
 	return []story{
 		{"nobody-answers", Critical, "", "connection refused", func(e *Evidence, m []*Member) {
 			for i := range m {
@@ -128,7 +129,7 @@ func stories() []story {
 		{"certificate-rejected", Warning, "a:1", "an unknown authority", only(x509.UnknownAuthorityError{}, false), nil},
 		{"certificate-rejected", Critical, "a:1", "has expired", only(x509.CertificateInvalidError{Reason: x509.Expired}, false), nil},
 		{"caller-refused", Warning, "a:1", "refuses your certificate", only(x509.UnknownAuthorityError{}, true), nil},
-		{"certificates-missing", Critical, "", "Set BALLAST_CA", func(e *Evidence, m []*Member) {
+		{"certificates-missing", Critical, "", "Otherwise, a member may have run out of connections", func(e *Evidence, m []*Member) {
 			for i := range m {
 				silence(e, m[i].Name)
 			}
@@ -295,13 +296,13 @@ func stories() []story {
 		}, nil},
 		{"disk-not-writable", Critical, "node-2", "input/output error", func(_ *Evidence, m []*Member) {
 			m[1].Status.Disk.Problem = "input/output error"
-		}, nil},
+		}, noSpare},
 		{"disk-not-writable", Critical, "node-2", "did not come back", func(_ *Evidence, m []*Member) {
 			m[1].Examination.Disk = &ballastv1.DiskTrial{Problem: "a trial write did not come back for 3s"}
 		}, nil},
 		{"disk-read-only", Critical, "node-2", "read-only file system", func(_ *Evidence, m []*Member) {
 			m[1].Status.Disk.Problem = "open .probe.tmp: " + syscall.EROFS.Error()
-		}, nil},
+		}, noSpare},
 		{"rolled-back", Warning, "node-3", "older copy", func(_ *Evidence, m []*Member) {
 			m[0].Status.RolledBackMembers, m[1].Status.RolledBackMembers = []string{"node-3"}, []string{"node-3"}
 		}, nil},
@@ -312,10 +313,19 @@ func stories() []story {
 			m[1].Status.Disk.TimeLeft = durationpb.New(20 * 24 * time.Hour)
 			m[2].Status.Disk.TimeLeft = durationpb.New(40 * 24 * time.Hour)
 		}, nil},
-		{"disk-low", Warning, "node-2", "10.0 MiB free", func(_ *Evidence, m []*Member) { room(m[1], ballastv1.DiskRoom_DISK_ROOM_LOW) }, nil},
-		{"disk-low", Critical, "node-2", "is tight", func(_ *Evidence, m []*Member) { room(m[1], ballastv1.DiskRoom_DISK_ROOM_TIGHT) }, nil},
+		{"disk-low", Warning, "node-2", "10.0 MiB free", func(_ *Evidence, m []*Member) {
+			room(m[1], ballastv1.DiskRoom_DISK_ROOM_LOW)
+		}, noSpare},
+		{"disk-low", Critical, "node-2", "is tight", func(_ *Evidence, m []*Member) { room(m[1], ballastv1.DiskRoom_DISK_ROOM_TIGHT) }, noSpare},
 		{"disk-low", Critical, "node-2", "accepts no log entries", func(_ *Evidence, m []*Member) {
 			room(m[1], ballastv1.DiskRoom_DISK_ROOM_FULL)
+		}, noSpare},
+		{"no-spare", Warning, "", "only 2 of 3 voters answer and have a usable disk", func(_ *Evidence, m []*Member) {
+			room(m[1], ballastv1.DiskRoom_DISK_ROOM_LOW)
+		}, []string{"disk-low"}},
+		{"disk-low", Warning, "node-2", "is low", func(e *Evidence, m []*Member) { // five voters have a spare
+			room(m[1], ballastv1.DiskRoom_DISK_ROOM_LOW)
+			e.Members = append(e.Members, wellMember("node-4"), wellMember("node-5"))
 		}, nil},
 		{"certificate-ending", Warning, "node-2", "expires in 12 days", func(_ *Evidence, m []*Member) { ends(m[1], 0, 12*day+time.Hour) }, nil},
 		{"certificate-ending", Warning, "node-2", "expires in 12 days", func(_ *Evidence, m []*Member) {
@@ -513,5 +523,19 @@ func TestReportedConditionsGiveTheSameFindings(t *testing.T) {
 		if got := Judge(e); !slices.Equal(got, want) {
 			t.Errorf("%s: found %+v, want %+v", s.check, got, want)
 		}
+	}
+}
+
+func TestAMemberThatCatchesUpIsNotCalledUnwell(t *testing.T) {
+	e := well()
+	leader := e.Members[0].Status
+	leader.Activity, leader.Unwell = "leads", []*ballastv1.UnwellMember{{Name: "node-2", Cause: "work"}}
+	conditions.Report(leader, []Finding{conditions.OfUnwell("node-2", "work")})
+	if found := Judge(e); len(found) != 1 || !conditions.Unwell.Is(found[0]) {
+		t.Errorf("while it serves, found %+v", found)
+	}
+	e.Members[1].Status.CatchUp = &ballastv1.CatchUp{}
+	if found := Judge(e); len(found) > 0 {
+		t.Errorf("while it catches up, found %+v", found)
 	}
 }

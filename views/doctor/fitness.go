@@ -11,7 +11,7 @@ import (
 func checkFitness(c *diagnosis) {
 	for _, s := range c.statuses() {
 		if cause := causeOf(s.GetName(), c.statuses()); cause != "" && cause != unwell.Unreachable && !excused(s, cause) {
-			c.add(conditions.Unwell.New("it is unwell, and leads only if no other member can: %s", cause.Text()).About(s.GetName()))
+			c.add(conditions.OfUnwell(s.GetName(), cause))
 		}
 	}
 }

@@ -37,8 +37,10 @@ func checkAnswers(c *diagnosis) {
 	}
 }
 
-// CertificatesMissing is for callers without certificates. Members with TLS do not answer them.
-const CertificatesMissing = "The members require TLS. Set BALLAST_CA, BALLAST_CERT and BALLAST_KEY. The cluster itself may be fine."
+// CertificatesMissing is for callers whose connection was closed. A member with TLS does that to a
+// caller without certificates, and so does a member that has no room for another connection.
+const CertificatesMissing = "The connection was closed without an answer. If the members require TLS, set BALLAST_CA, BALLAST_CERT and " +
+	"BALLAST_KEY: the cluster itself may be fine. Otherwise, a member may have run out of connections or open files."
 
 // stranger reports a running member that does not belong to the cluster.
 func (c *diagnosis) stranger(m *Member) {
@@ -127,8 +129,7 @@ func (c *diagnosis) silentLeader() string {
 	return newest.GetLeader()
 }
 
-// checkQuorum checks whether there is a leader, and whether another voter may fail. A leader also
-// reports itself that too few voters replicate.
+// checkQuorum checks whether there is a leader, and whether another voter may fail.
 func checkQuorum(c *diagnosis) {
 	all, answer := c.voters()
 	majority := all/2 + 1
@@ -142,7 +143,19 @@ func checkQuorum(c *diagnosis) {
 		c.add(conditions.NoLeader.New("%d of %d voters answer, but there is no leader", answer, all))
 		return
 	}
-	if all >= 3 && answer == majority {
+	var badDisks []string
+	for _, m := range c.answering() {
+		disk := m.Status.GetDisk()
+		if m.Voter && !Starts(m.Status) && (disk.GetRoom() > ballastv1.DiskRoom_DISK_ROOM_AMPLE || disk.GetProblem() != "") {
+			badDisks = append(badDisks, m.Name)
+		}
+	}
+	switch usable := answer - len(badDisks); {
+	case all < 3, c.leaderReports(conditions.WritesBlocked), c.leaderReports(conditions.NoSpare): // the leader knows best
+	case c.Leader != "" && usable < answer && usable <= majority:
+		c.add(conditions.NoSpare.New("only %d of %d voters answer and have a usable disk, so the next failure stops writes", usable, all).
+			Advise("free space on the disk of %s, or repair it", strings.Join(badDisks, ", ")))
+	case answer == majority:
 		c.add(conditions.NoSpare.New("%d of %d voters answer, just enough for a majority: unless the others still replicate, "+
 			"the next failure stops writes", answer, all))
 	}

@@ -34,8 +34,16 @@ func (c *diagnosis) explained(f Finding) bool {
 	case conditions.NotReplicating.Name:
 		m := c.named(f.Member)
 		return m != nil && (m.Status == nil || Starts(m.Status) || m.Status.GetCatchUp() != nil)
+	case conditions.NoSpare.Name: // writes have stopped already
+		return c.leaderReports(conditions.WritesBlocked)
 	}
-	return conditions.Disputed.Is(f) // checkDisputes decides that, because it knows whether there is a leader
+	return conditions.Disputed.Is(f) || conditions.Unwell.Is(f) // checkDisputes and checkFitness decide, because they see all members
+}
+
+// leaderReports reports whether the leader has a condition of this kind.
+func (c *diagnosis) leaderReports(kind *conditions.Kind) bool {
+	leader := c.named(c.Leader)
+	return leader != nil && slices.ContainsFunc(conditions.Of(leader.Status), kind.Is)
 }
 
 // checkExaminations finds members that failed to examine themselves.

@@ -369,3 +369,19 @@ func TestWhichMembersHoldTheClusterVersionBack(t *testing.T) {
 		t.Errorf("b is old: %q", why)
 	}
 }
+
+func TestStatusSaysOneThingAboutTheSpare(t *testing.T) {
+	status := func(writeProblem string) *statusView {
+		answers := answersOf(testMember{name: "a", state: leads}, testMember{name: "b", state: follows}, testMember{name: "c", silent: true})
+		leader := answers[0].Status
+		leader.Activity, leader.WriteProblem = "leads", writeProblem
+		conditions.Report(leader, []conditions.Condition{conditions.NotReplicating.New("stuck").About("c"), conditions.NoSpare.New("for sure")})
+		return viewStatus(answers)
+	}
+	if v := status(""); v.found() != "c member-silent, no-spare" || !strings.Contains(v.problems(), "No spare: for sure") {
+		t.Errorf("if the leader knows that c does not replicate: %s", v.problems())
+	}
+	if v := status("writes are refused"); v.found() != "a writes-blocked, c member-silent" {
+		t.Errorf("if writes have stopped already: %s", v.problems())
+	}
+}
