@@ -22,22 +22,23 @@ func TestAnIdleLeaderRarelyRepeatsItsCommitIndex(t *testing.T) {
 	a, follower := startMember(t, "a", nil), &countingAppends{}
 	b := startMember(t, "b", nil)
 	b.answerAll(t, follower.answer)
-	pipeline, err := a.AppendEntriesPipeline(b.id, b.address)
+	line, err := a.AppendEntriesPipeline(b.id, b.address)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer pipeline.Close()
+	defer line.Close()
 	notify := func(committed uint64) (sent bool) {
 		r := appendOf(a, 10, 0, 0)
 		r.LeaderCommitIndex = committed
-		f, err := pipeline.AppendEntries(r, &raft.AppendEntriesResponse{})
+		f, err := line.AppendEntries(r, &raft.AppendEntriesResponse{})
 		if err != nil {
 			t.Fatal(err)
 		}
 		if f.Error() != nil {
 			return false
 		}
-		<-pipeline.Consumer()
+		<-line.Consumer()
+		eventually(t, "no append is in flight", func() bool { return len(line.(*pipeline).slots) == 0 })
 		return true
 	}
 	for committed := range uint64(3) {
@@ -57,4 +58,32 @@ func TestAnIdleLeaderRarelyRepeatsItsCommitIndex(t *testing.T) {
 			time.Sleep(noticeEvery / 10)
 		}
 	})
+}
+
+// Raft would spin during a transfer of leadership if such repeats returned at once.
+func TestRepeatsAreSentWhileAnAnswerIsOutstanding(t *testing.T) {
+	a := startMember(t, "a", nil)
+	b := startMember(t, "b", nil)
+	follower := &countingAppends{}
+	synced := make(chan struct{})
+	b.answerAll(t, func(rpc raft.RPC) (any, error) {
+		<-synced
+		return follower.answer(rpc)
+	})
+	line, err := a.AppendEntriesPipeline(b.id, b.address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer line.Close()
+	var last raft.AppendFuture
+	for i := 0; i < pipelineDepth && err == nil; i++ {
+		last, err = line.AppendEntries(appendOf(a, 10, 0, 0), &raft.AppendEntriesResponse{})
+	}
+	close(synced)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := last.Error(); err != nil {
+		t.Errorf("the repeat got: %v", err)
+	}
 }

@@ -159,12 +159,15 @@ var errRepeated = errors.New("the append was not sent, because it repeats the pr
 
 // repeats reports whether an append need not be sent, because the member has just been told the
 // same. Raft makes such an append after every CommitTimeout, and does not wait for its answer.
+//
+// During a transfer of leadership, raft makes them in a loop until the member has answered the last
+// entry. Only the limit on appends in flight slows that loop, so none is dropped before the answer.
 func (l *pipeline) repeats(r *raft.AppendEntriesRequest) bool {
 	if len(r.Entries) > 0 || l.ctx.Err() != nil {
 		return false
 	}
 	notice := commitNotice{r.Term, r.PrevLogEntry, r.LeaderCommitIndex}
-	if notice == l.notice && time.Since(l.noticed) < noticeEvery {
+	if notice == l.notice && len(l.slots) == 0 && time.Since(l.noticed) < noticeEvery {
 		return true
 	}
 	l.notice, l.noticed = notice, time.Now()
