@@ -10,7 +10,7 @@ import (
 // first: it must not fail by chance.
 var (
 	quickSeeds = []uint64{185}
-	ciSeeds    = []uint64{302, 34, 461, 2}
+	ciSeeds    = []uint64{3, 90, 68, 6}
 )
 
 // Kinds of stories, beside their faults.
