@@ -81,15 +81,12 @@ func (d *Dir) RefuseDamaged(damage error) error {
 	}
 }
 
-// DamagedLogRemedy is the way out for a member whose raft log is damaged.
-const DamagedLogRemedy = "keep this directory; if the other members have a leader, replace this member; " +
-	"otherwise see docs/runbooks/damaged.md"
-
 // RefuseDamagedLog refuses a data directory whose raft log has lost entries.
 func (d *Dir) RefuseDamagedLog(damage error) error {
 	return &RefusedError{
 		Problem: Damaged, Dir: d.root, Expected: "a raft log with all entries that this member may have acknowledged",
-		Found: damage.Error(), Remedy: DamagedLogRemedy + "; to replace it: " + d.Replace(),
+		Found:  "that " + damage.Error(),
+		Remedy: "if the other members have no leader, keep this directory and see docs/runbooks/damaged.md; otherwise " + giveUp(d.root),
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"github.com/ballastdb/ballast/fsm/journal"
+	"github.com/ballastdb/ballast/internal/copies"
 	"github.com/ballastdb/ballast/internal/vfs"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/logstore"
@@ -22,8 +23,8 @@ const (
 
 	runningRepairsSnapshot = "nothing: the member replaces the snapshot with a new one from its memory; " +
 		"check that with ballast snapshot verify, and if it finds new damage, replace the disk (docs/runbooks/disk-replaced.md)"
-	runningRepairsJournal = "nothing: the member fetches these entries from the others (ballast status shows the progress); until then, " +
-		"it refuses statements that need them; balances are correct"
+	runningRepairsJournal = "run ballast status: the member fetches these entries if another member has them; with 0 copies of the " +
+		"history, see " + copies.Runbook + "; statements that need them are refused meanwhile; balances are correct"
 	runningCoversLog = "the member takes a snapshot, which makes the entry needless; run ballast snapshot verify again before you restart it"
 	runningLosesLog  = "the member would not start again: take a backup while it runs, then replace it (docs/runbooks/damaged.md)"
 )

@@ -10,6 +10,7 @@ import (
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/journal"
+	"github.com/ballastdb/ballast/internal/copies"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/outcome"
 )
@@ -186,9 +187,9 @@ func journalFailure(ctx context.Context, err error) *outcome.Failure {
 	}
 	var missing *journal.MissingError
 	if errors.As(err, &missing) {
-		return outcome.Retryable("this member does not have the journal that far back yet: entries %d to %d of the journal are on their "+
-			"way to it; try again, or ask another member (any member answers a stale read)", missing.Hole.After.Sequence+
-			1, missing.Hole.Until.Sequence)
+		return outcome.Retryable("this member lacks entries %d to %d of the journal, and fetches them if another member has them: "+
+			"try again, or ask another member (any member answers a stale read); if ballast status shows 0 copies of the history, see %s",
+			missing.Hole.After.Sequence+1, missing.Hole.Until.Sequence, copies.Runbook)
 	}
 	if errors.Is(err, fsm.ErrMissing) {
 		return outcome.Retryable("this member has just started and is still reading its journal: try again, or ask another member")

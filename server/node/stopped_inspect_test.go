@@ -147,6 +147,11 @@ func TestLookAtAStoppedMember(t *testing.T) {
 			!strings.Contains(found[0].Do, test.do) {
 			t.Errorf("%s: %+v", test.name, found)
 		}
+		for _, f := range found {
+			if strings.Contains(f.What, "ends at entry") || strings.Contains(f.What, "are missing") {
+				t.Errorf("%s: one flipped bit is reported as %q", test.name, f.What)
+			}
+		}
 		must(t, os.WriteFile(test.file, kept, 0o600))
 	}
 	look, err = offline.LookAt(c.DataDir, true)

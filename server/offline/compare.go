@@ -290,6 +290,9 @@ func (r *Recovery) checkLost() error {
 // fit returns an error if the cluster must not continue from this disk.
 func (s *Survivor) fit() error {
 	switch {
+	case s.Log != nil:
+		return fmt.Errorf("%s: %w; keep this directory, and recover a member whose raft log is intact; if there is none, "+
+			"restore the archive or a backup (docs/runbooks/damaged.md)", s.Dir, s.Log)
 	case s.Condemned != nil:
 		return fmt.Errorf("%s: the state of this member was found wrong (%s): recover another one", s.Dir, s.Condemned.Reason)
 	case len(s.Damage) > 0:

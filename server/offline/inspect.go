@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -95,11 +96,13 @@ const (
 		"never copy files into its data directory"
 	rewriteSnapshot = "systemctl start ballastd: the member writes the file again, because no page is lost with it"
 	repairJournal   = "systemctl start ballastd, while the other members run: the member keeps the intact blocks and fetches these " +
-		"entries from them; until then, it refuses statements that need them; balances are correct"
+		"entries if another member has them (otherwise see " + copies.Runbook + "); statements that need them are refused " +
+		"meanwhile; balances are correct"
 	keepJournal = "systemctl start ballastd: no other member is known that could have these entries, " +
 		"so statements that need them are refused; balances are correct; they are lost unless an archive or a backup has them, " +
 		"and writes with callers' own ids can fail (" + copies.Runbook + ")"
 	repairTorn = "nothing: a crash left an incomplete end of the file, which the member writes again from its log when it starts"
+	replaceLog = "keep this directory; if the other members have a leader, replace this member; otherwise see docs/runbooks/damaged.md"
 )
 
 // Findings returns all problems. None: everything that was examined is undamaged.
@@ -112,7 +115,7 @@ func (l *Report) Findings() (list []Finding) {
 		snapshot = rewriteSnapshot
 	}
 	if l.Log != nil {
-		list = append(list, Finding{What: l.Log.Error(), Do: datadir.DamagedLogRemedy})
+		list = append(list, Finding{What: l.Log.Error(), Do: replaceLog})
 	}
 	for _, d := range l.Snapshots.Damage {
 		what := fmt.Sprint(d.Reason)
@@ -131,17 +134,31 @@ func (l *Report) Findings() (list []Finding) {
 		}
 		list = append(list, f)
 	}
-	for _, h := range l.Journal.Holes {
-		list = append(list, Finding{
-			What: fmt.Sprintf("entries %d to %d of the journal are missing", h.After.Sequence+1, h.Until.Sequence), Do: entries,
-		})
+	gaps, explained := slices.Clone(l.Journal.Holes), l.Held
+	if end := l.Journal.End; end.Sequence < l.Needed.Sequence && l.damagedAfter(end) {
+		gaps = append(gaps, journal.Hole{After: end, Until: l.Needed})
 	}
-	if !l.Held {
+	for _, h := range gaps {
+		what := "are missing"
+		if l.damagedAfter(h.After) {
+			what = "could not be checked because of the damage, and may be intact"
+		}
+		list = append(list, Finding{
+			What: fmt.Sprintf("entries %d to %d of the journal %s", h.After.Sequence+1, h.Until.Sequence, what), Do: entries,
+		})
+		explained = explained || h.After.Sequence < l.Needed.Sequence && l.Needed.Sequence <= h.Until.Sequence
+	}
+	if !explained {
 		list = append(list, Finding{What: fmt.Sprintf("the newest snapshot needs the journal up to entry %d, "+
 			"but the journal ends at entry %d or has other entries",
 			l.Needed.Sequence, l.Journal.End.Sequence), Do: entries})
 	}
 	return list
+}
+
+// damagedAfter reports whether the check of a file stopped at a position, because it met damage.
+func (l *Report) damagedAfter(at journal.Position) bool {
+	return slices.ContainsFunc(l.Journal.Damage, func(d journal.Damage) bool { return d.Sequence == at.Sequence+1 })
 }
 
 // Sound reports whether no finding needs an operator.

@@ -40,6 +40,8 @@ type Survivor struct {
 	// Damage is the damage in the latest snapshot, which makes the state unusable.
 	// Missing is the damage in the journal.
 	Damage, Missing []Finding
+	// Log is the damage in the raft log, or nil.
+	Log *logstore.DamagedError
 	// History says which entries of the journal it has. It is zero if its release does not say.
 	History copies.Holding
 	// Condemned is not nil if its state was found wrong.
@@ -77,7 +79,10 @@ func Survey(dir string, logger hclog.Logger) (s *Survivor, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
-	s = &Survivor{Dir: d.Root(), Identity: d.Identity(), History: look.holding()}
+	s = &Survivor{Dir: d.Root(), Identity: d.Identity(), History: look.holding(), Log: look.Log}
+	if s.Log != nil {
+		return s, nil
+	}
 	for i, f := range look.Findings() { // those of the snapshot come first
 		if i < len(look.Snapshots.Damage) {
 			s.Damage = append(s.Damage, f)

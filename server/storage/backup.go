@@ -59,7 +59,7 @@ func (b Backups) source(least uint64) (content.Source, backup.About, error) {
 		return refuse("its state cannot be trusted: %w", err)
 	}
 	if holes := b.Machine.JournalHoles(); len(holes) > 0 {
-		return refuse("it is still fetching entries %d to %d of its journal from other members",
+		return refuse("it lacks entries %d to %d of its journal; ballast status shows whether another member has them",
 			holes[0].After.Sequence+1, holes[0].Until.Sequence)
 	}
 	snapshot, err := b.Snapshots.Export()

@@ -199,7 +199,7 @@ func TestDamagedRaftLogStopsItsMember(t *testing.T) {
 		if code, err := m.Wait(b.ctx()); code != 78 || err != nil {
 			t.Fatalf("%s ended with code %d, %v", m.Name, code, err)
 		}
-		b.says(m, "the raft log is damaged at entry", "docs/runbooks/damaged.md")
+		b.says(m, "found that the raft log is damaged at entry", "docs/runbooks/damaged.md; otherwise give the member up")
 	}
 	b.creditOnce("before-the-snapshot")
 	b.takeSnapshots()
@@ -214,6 +214,11 @@ func TestDamagedRaftLogStopsItsMember(t *testing.T) {
 	for i, m := range b.cluster.Members {
 		undo = append(undo, damageLog(t, m, fmt.Sprint("invoice-", i)))
 		refused(m)
+	}
+	program := besideDaemon(b, ballastProgram(t))
+	for _, m := range b.cluster.Members {
+		wantBallast(b, program, 1, []string{"cluster", "recover", "--config", m.Dir + "/ballastd.toml"},
+			"the raft log is damaged at entry", "restore the archive or a backup")
 	}
 
 	// On one member: the others serve. An entry that their snapshots cover does not stop them.
