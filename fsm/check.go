@@ -27,14 +27,10 @@ func CheckJournal(fsys vfs.FS, dir string, meta []byte) (r journal.Report, needs
 	return r, needs, contains, err
 }
 
-// SalvageJournal passes on all intact entries in the data directories of stopped members, and
-// changes nothing: see journal.Salvage.
-func SalvageJournal(fsys vfs.FS, dirs []string, after uint64, yield func(from journal.Position, entries []byte) error) error {
-	var sources []journal.Config
-	for _, dir := range dirs {
-		sources = append(sources, journal.Config{
-			Dir: filepath.Join(dir, "journal"), Marks: filepath.Join(dir, "derived", "marks"), FS: fsys, Format: entryFormat{},
-		})
-	}
-	return journal.Salvage(sources, after, yield)
+// SalvageJournal passes on all intact entries in a data directory, and changes nothing: see
+// journal.Salvage.
+func SalvageJournal(fsys vfs.FS, dir string, starts []journal.Position, yield func(from journal.Position, entries []byte) error) error {
+	return journal.Salvage([]journal.Config{{
+		Dir: filepath.Join(dir, "journal"), Marks: filepath.Join(dir, "derived", "marks"), FS: fsys, Format: entryFormat{},
+	}}, starts, yield)
 }

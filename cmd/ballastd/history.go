@@ -34,16 +34,24 @@ func historyCommand(io stdio) *cobra.Command {
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		ctx := cmd.Context()
+		var pieces *offline.Salvager
+		if entries {
+			starts, err := readStarts(cmd.InOrStdin())
+			if err != nil {
+				return failed(err)
+			}
+			pieces = pieceWriter(io.out, starts)
+		}
 		if !isArchive(args[0]) {
 			if entries {
-				return failed(pieceWriter(io.out).Backup(args[0]))
+				return failed(pieces.Backup(args[0]))
 			}
 			return failed(write(ctx, offline.BackedUpHistory(args[0])))
 		}
 		if source.history == "" { // the folder has no archive
 			logger := hclog.New(&hclog.LoggerOptions{Name: "ballastd", Level: hclog.Warn, Output: io.err})
 			if entries {
-				return failed(pieceWriter(io.out).Directory(ctx, args[0], logger))
+				return failed(pieces.Directory(ctx, args[0], logger))
 			}
 			history, err := offline.OpenStoppedHistory(args[0], logger)
 			if err != nil {
@@ -61,12 +69,12 @@ func historyCommand(io stdio) *cobra.Command {
 		}
 		history := offline.ArchivedHistory{Catalog: catalog, Until: until}
 		if entries {
-			return failed(pieceWriter(io.out).Archive(ctx, history))
+			return failed(pieces.Archive(ctx, history))
 		}
 		return failed(write(ctx, history))
 	}
 	source.register(cmd.Flags())
 	cmd.Flags().Uint64Var(&after, "after", 0, "write the entries after this `number`, and not the outline")
-	cmd.Flags().BoolVar(&entries, "entries", false, "write all entries for ballast history fill")
+	cmd.Flags().BoolVar(&entries, "entries", false, "write all entries for ballast history fill, which sends the holes to standard input")
 	return cmd
 }

@@ -1,9 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"io"
+	"slices"
 
 	"google.golang.org/protobuf/encoding/protodelim"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/journal"
@@ -12,9 +15,25 @@ import (
 	"github.com/ballastdb/ballast/server/offline"
 )
 
+// readStarts reads the members' holes, and returns the positions at which they begin, in order.
+func readStarts(in io.Reader) (starts []journal.Position, err error) {
+	var list ballastv1.ListHistoryHolesResponse
+	b, err := io.ReadAll(in)
+	if err == nil {
+		err = proto.Unmarshal(b, &list)
+	}
+	for _, h := range list.GetHoles() {
+		if hash, ok := page.DigestFromBytes(h.GetStartHash()); ok { // an older member sends none
+			starts = append(starts, journal.Position{Sequence: h.GetFirstSequence() - 1, Bytes: h.GetStartBytes(), Hash: journal.Hash(hash)})
+		}
+	}
+	slices.SortFunc(starts, func(a, b journal.Position) int { return cmp.Compare(a.Sequence, b.Sequence) })
+	return starts, err
+}
+
 // pieceWriter returns a Salvager that writes the requests that ballast history fill sends.
-func pieceWriter(out io.Writer) *offline.Salvager {
-	return &offline.Salvager{Yield: func(at journal.Position, entries []byte) error {
+func pieceWriter(out io.Writer, starts []journal.Position) *offline.Salvager {
+	return &offline.Salvager{Starts: starts, Yield: func(at journal.Position, entries []byte) error {
 		for len(entries) > 0 {
 			n := 0
 			for n < len(entries) && n+format.MaxEntryBytes <= journal.MaxPiece {

@@ -11,9 +11,10 @@ import (
 
 // Salvage passes on all intact entries in the directories of journals that are not open, oldest
 // first, each piece with the position before it. It changes nothing. Where one file is damaged, it
-// continues with any other file that has the next entry, or else at the next index point. It may
-// skip entries up to after. A piece has at most MaxPiece bytes, and is valid until yield returns.
-func Salvage(sources []Config, after uint64, yield func(from Position, entries []byte) error) error {
+// continues with any other file that has the next entry, or else at the next index point or the
+// next of starts, which are in order. A piece has at most MaxPiece bytes, and is valid until yield
+// returns.
+func Salvage(sources []Config, starts []Position, yield func(from Position, entries []byte) error) error {
 	waiting, err := salvageFiles(sources)
 	if err != nil {
 		return err
@@ -30,6 +31,12 @@ func Salvage(sources []Config, after uint64, yield func(from Position, entries [
 			return err
 		}
 		next, found, err := nextPoint(open, at)
+		for len(starts) > 0 && starts[0].Sequence <= at.Sequence {
+			starts = starts[1:]
+		}
+		if len(starts) > 0 && (!found || starts[0].Sequence < next.Sequence) {
+			next, found = starts[0], true
+		}
 		switch {
 		case err != nil:
 			return err
@@ -48,7 +55,7 @@ func Salvage(sources []Config, after uint64, yield func(from Position, entries [
 			return err
 		}
 		open = slices.DeleteFunc(append(open, f), func(f *salvageFile) bool {
-			done := f.endsBy(max(at.Sequence, after), at.Bytes)
+			done := f.endsBy(at)
 			if done {
 				f.close()
 			}
@@ -85,13 +92,12 @@ func salvageFiles(sources []Config) (files []*salvageFile, err error) {
 	return files, nil
 }
 
-// endsBy reports whether the file is known to have nothing after an entry, or after so many bytes
-// of the journal.
-func (f *salvageFile) endsBy(sequence, bytes uint64) bool {
+// endsBy reports whether the file is known to have nothing after a position.
+func (f *salvageFile) endsBy(at Position) bool {
 	if f.header.compressed > 0 {
-		return f.header.from.Sequence+f.header.compressed <= sequence
+		return f.header.from.Sequence+f.header.compressed <= at.Sequence
 	}
-	return f.intact && f.header.from.Bytes+uint64(f.size) <= bytes+headerLen
+	return f.intact && f.header.from.Bytes+uint64(f.size) <= at.Bytes+headerLen
 }
 
 // salvageFrom yields entries from a position on, as long as any file has the next one.

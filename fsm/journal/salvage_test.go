@@ -26,7 +26,7 @@ func TestSalvageAddsUpDirectories(t *testing.T) {
 		must(t, sources[1].FS.Rename(oldestPath, strings.Replace(oldestPath, suffix, damagedSuffix, 1)))
 		var at Position
 		var gaps []Hole
-		must(t, Salvage(append(sources, compressing(vfs.NewMem())), 0, func(from Position, entries []byte) (err error) {
+		must(t, Salvage(append(sources, compressing(vfs.NewMem())), nil, func(from Position, entries []byte) (err error) {
 			if from != at {
 				gaps = append(gaps, Hole{at, from})
 			}
@@ -42,12 +42,30 @@ func TestSalvageAddsUpDirectories(t *testing.T) {
 	}
 }
 
+func TestSalvageContinuesAtStartsWithoutIndexPoints(t *testing.T) {
+	h := new(history).grow(300)
+	disk := storedDisk(t, h, false)
+	damageEntry(t, disk, h, 10)
+	source := compressing(disk)
+	source.Marks = ""
+	foreign := h.at(15)
+	foreign.Hash[1]++
+	var got []byte
+	must(t, Salvage([]Config{source}, []Position{h.at(5), foreign, h.at(20), h.at(20)}, func(_ Position, entries []byte) error {
+		got = append(got, entries...)
+		return nil
+	}))
+	if want := slices.Concat(h.bytes[:h.at(9).Bytes], h.bytes[h.at(20).Bytes:]); !bytes.Equal(got, want) {
+		t.Errorf("%d bytes are salvaged, want %d", len(got), len(want))
+	}
+}
+
 func TestSalvageSkipsAFileThatCannotBeOpened(t *testing.T) {
 	h := new(history).grow(300)
 	disk := storedDisk(t, h, true)
 	var got []byte
 	sources := []Config{compressing(refusing{disk, oldestPath, syscall.EIO}), compressing(disk)}
-	must(t, Salvage(sources, 0, func(_ Position, entries []byte) error {
+	must(t, Salvage(sources, nil, func(_ Position, entries []byte) error {
 		got = append(got, entries...)
 		return nil
 	}))
@@ -65,7 +83,7 @@ func FuzzRemains(f *testing.F) {
 		disk := vfs.NewMem()
 		must(t, disk.Mkdir("/journal", 0o700))
 		writeFile(t, disk, oldestPath, file)
-		must(t, Salvage([]Config{compressing(disk)}, 0, func(from Position, entries []byte) error {
+		must(t, Salvage([]Config{compressing(disk)}, nil, func(from Position, entries []byte) error {
 			_, err := Follow(testFormat{}, from, entries)
 			return err
 		}))

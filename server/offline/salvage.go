@@ -3,6 +3,7 @@ package offline
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 
 	"github.com/hashicorp/go-hclog"
@@ -11,8 +12,11 @@ import (
 	"github.com/ballastdb/ballast/archive"
 	"github.com/ballastdb/ballast/archive/replay"
 	"github.com/ballastdb/ballast/fsm"
+	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/journal"
+	"github.com/ballastdb/ballast/fsm/page"
 	"github.com/ballastdb/ballast/internal/vfs"
+	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/snapshots/backup"
 )
@@ -23,6 +27,9 @@ type Salvager struct {
 	// Yield gets whole entries, and the position before them. After a gap, the position may have
 	// only Bytes.
 	Yield func(from journal.Position, entries []byte) error
+	// Starts has the positions at which the members' holes begin, in order. After damage, the chain
+	// can be followed again from there.
+	Starts []journal.Position
 
 	at journal.Position
 }
@@ -61,20 +68,16 @@ func (s *Salvager) Archive(ctx context.Context, h ArchivedHistory) error {
 	return err
 }
 
-// Backup reads a backup file, and skips its damaged frames. If the manifest is among them, the
-// entries count as beginning with the first.
+// Backup reads the intact entries of a backup file, and then returns its damage. If the manifest is
+// damaged, the entries count as beginning with the first.
 func (s *Salvager) Backup(path string) error {
 	file, err := os.Open(path)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	r, err := backup.NewReader(file)
-	if err != nil {
-		return err
-	}
 	var manifest []byte
-	return r.Salvage(func(f backup.Frame, intact bool) error {
+	err = backup.Salvage(file, func(f backup.Frame, intact bool) error {
 		if f.Kind == backup.Manifest {
 			manifest = append(manifest, f.Content...)
 		}
@@ -85,11 +88,43 @@ func (s *Salvager) Backup(path string) error {
 			s.at, manifest = beginningOf(manifest), nil
 		}
 		if !intact {
-			s.at = journal.Position{Bytes: s.at.Bytes + uint64(len(f.Content))}
-			return nil
+			return s.damagedFrame(f.Content)
 		}
 		return s.Import(f.Content, 0, journal.Hash{})
 	})
+	if damaged, ok := errors.AsType[*backup.DamagedError](err); ok {
+		return errors.New(damaged.Finding())
+	}
+	return err
+}
+
+// damagedFrame passes on the entries that follow the frame's beginning, or one of Starts, without
+// damage.
+func (s *Salvager) damagedFrame(content []byte) error {
+	begin, end := s.at.Bytes, s.at.Bytes+uint64(len(content))
+	for _, from := range append([]journal.Position{s.at}, s.Starts...) {
+		if from.Bytes < s.at.Bytes || from.Bytes >= end {
+			continue
+		}
+		rest, n := content[from.Bytes-begin:], 0
+		for chain := (format.Chain{Hash: page.Digest(from.Hash), Sequence: from.Sequence}); ; {
+			size, err := chain.Step(rest[n:])
+			if err != nil {
+				break
+			}
+			n += size
+		}
+		if n > 0 {
+			s.at = from
+			if err := s.Import(rest[:n], 0, journal.Hash{}); err != nil {
+				return err
+			}
+		}
+	}
+	if s.at.Bytes < end {
+		s.at = journal.Position{Bytes: end}
+	}
+	return nil
 }
 
 func beginningOf(manifest []byte) (at journal.Position) {
@@ -101,22 +136,18 @@ func beginningOf(manifest []byte) (at journal.Position) {
 	return at
 }
 
-// Directory reads the journal in a stopped member's data directory, and then the entries that only
-// its raft log has. These need the snapshot. Their failure counts only if the journal is empty.
+// Directory reads the journal in a data directory, and then the entries that only its raft log has.
 func (s *Salvager) Directory(ctx context.Context, path string, logger hclog.Logger) error {
-	some := false
-	err := fsm.SalvageJournal(vfs.OS{}, []string{path}, 0, func(from journal.Position, entries []byte) error {
-		some = true
-		return s.Yield(from, entries)
-	})
+	if err := fsm.SalvageJournal(vfs.OS{}, path, s.Starts, s.Yield); err != nil {
+		return err
+	}
+	err := s.raftLog(ctx, path, logger)
+	if refused, ok := errors.AsType[*datadir.RefusedError](err); ok { // its remedy is for a start
+		err = fmt.Errorf("they need the whole data directory of a stopped member (%s: %s)", refused.Problem, refused.Found)
+	}
 	if err != nil {
-		return err
+		return fmt.Errorf("entries that only the raft log has were not read: %w", err)
 	}
-	err = s.raftLog(ctx, path, logger)
-	if err == nil || !some || ctx.Err() != nil {
-		return err
-	}
-	logger.Warn("entries that only the raft log has were not read", "directory", path, "error", err)
 	return nil
 }
 

@@ -54,7 +54,7 @@ func (s *HistoryService) holes() *ballastv1.ListHistoryHolesResponse {
 	for _, h := range holes {
 		hole := &ballastv1.HistoryHole{
 			FirstSequence: h.After.Sequence + 1, LastSequence: h.Until.Sequence, StartBytes: h.After.Bytes, EndBytes: h.Until.Bytes,
-			EndHash: page.Digest(h.Until.Hash).Bytes(), EndTime: now,
+			StartHash: page.Digest(h.After.Hash).Bytes(), EndHash: page.Digest(h.Until.Hash).Bytes(), EndTime: now,
 		}
 		next, err := s.cfg.Machine.NamedEntry(h.Until.Sequence + 1)
 		if err == nil {

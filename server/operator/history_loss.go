@@ -127,8 +127,13 @@ func commonHoles(ours, theirs []*ballastv1.HistoryHole) (both []*ballastv1.Histo
 			if b.GetLastSequence() < a.GetLastSequence() {
 				part = proto.CloneOf(b)
 			}
-			part.FirstSequence = max(a.GetFirstSequence(), b.GetFirstSequence())
-			part.StartBytes = max(a.GetStartBytes(), b.GetStartBytes())
+			later := a
+			if b.GetFirstSequence() > a.GetFirstSequence() {
+				later = b
+			}
+			part.FirstSequence = later.GetFirstSequence()
+			part.StartBytes = later.GetStartBytes()
+			part.StartHash = later.GetStartHash()
 			if part.GetFirstSequence() <= part.GetLastSequence() {
 				both = append(both, part)
 			}

@@ -91,6 +91,33 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
+func TestSalvageReadsPastDamage(t *testing.T) {
+	good := write(t, sampleFrames())
+	salvaged := func(b []byte) (entries string) {
+		t.Helper()
+		err := Salvage(bytes.NewReader(b), func(f Frame, _ bool) error {
+			if f.Kind == Entries {
+				entries += string(f.Content)
+			}
+			return nil
+		})
+		if _, damaged := errors.AsType[*DamagedError](err); !damaged {
+			t.Errorf("the damage is reported as %v", err)
+		}
+		return entries
+	}
+	for _, at := range []int{0, 8, 100, bytes.Index(good, []byte("pagepage"))} {
+		bad := bytes.Clone(good)
+		bad[at] ^= 1
+		if got := salvaged(bad); got != "entry 1, entry 2" {
+			t.Errorf("with a flipped bit at byte %d, the entries are %q", at, got)
+		}
+	}
+	if got := salvaged(good[:bytes.Index(good, []byte(", entry 2"))]); got != "entry 1" {
+		t.Errorf("cut off, the entries are %q", got)
+	}
+}
+
 // TestGolden compares with bytes written once: a backup must be readable for years.
 func TestGolden(t *testing.T) {
 	const file = "testdata/backup-1.hex"

@@ -62,7 +62,7 @@ func (k Kind) String() string {
 // ErrNewerVersion: a newer program made the backup.
 var ErrNewerVersion = errors.New("backup of a newer version")
 
-// DamagedError means that the bytes are not a complete backup. Do not use any of it.
+// DamagedError means that the bytes are not a complete backup. Do not restore it.
 type DamagedError struct {
 	// Offset is the position of the damaged header or frame in the backup.
 	Offset uint64
@@ -74,8 +74,12 @@ type DamagedError struct {
 
 // Error implements error.
 func (e *DamagedError) Error() string {
-	return fmt.Sprintf("the backup is damaged: %s at byte %d: %v; nothing of it is used: take another one, "+
-		"or fetch this one again from where it is kept", e.Part, e.Offset, e.Reason)
+	return e.Finding() + "; nothing of it is used: take another one, or fetch this one again from where it is kept"
+}
+
+// Finding describes the damage, without advice.
+func (e *DamagedError) Finding() string {
+	return fmt.Sprintf("the backup is damaged: %s at byte %d: %v", e.Part, e.Offset, e.Reason)
 }
 
 // Unwrap returns the reason.

@@ -3,6 +3,7 @@ package backup
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
@@ -34,7 +35,7 @@ type Frame struct {
 
 // NewReader reads the header and the description of the backup.
 func NewReader(from io.Reader) (*Reader, error) {
-	r := &Reader{from: bufio.NewReaderSize(from, 256<<10), sum: sha256.New()}
+	r := newReader(from)
 	if err := r.readHeader(); err != nil {
 		return nil, err
 	}
@@ -49,6 +50,10 @@ func NewReader(from io.Reader) (*Reader, error) {
 		return nil, r.damaged(f, "about", err)
 	}
 	return r, nil
+}
+
+func newReader(from io.Reader) *Reader {
+	return &Reader{from: bufio.NewReaderSize(from, 256<<10), sum: sha256.New()}
 }
 
 // About returns the description that the writer made before it started.
@@ -68,16 +73,22 @@ func (r *Reader) Next() (Frame, error) {
 	return f, err
 }
 
-// Salvage passes on the remaining frames, also those whose checksum is wrong. It fails where it
-// cannot find the next frame. Use it instead of Next.
-func (r *Reader) Salvage(yield func(f Frame, intact bool) error) error {
+// Salvage passes on the frames of a backup, also those that are cut off or whose checksum is wrong,
+// until it cannot find the next frame. Then it returns the first damage, if there was any.
+func Salvage(from io.Reader, yield func(f Frame, intact bool) error) error {
+	r := newReader(from)
+	first := r.readHeader()
+	if errors.Is(first, ErrNewerVersion) {
+		return first
+	}
 	for {
 		f, err := r.frame()
-		if err != nil && !errors.Is(err, errChecksum) || f.Kind == kindEnd {
-			return err
-		}
+		first = cmp.Or(first, err)
 		if err := yield(f, err == nil); err != nil {
 			return err
+		}
+		if err != nil && !errors.Is(err, errChecksum) || f.Kind == kindEnd {
+			return first
 		}
 	}
 }
@@ -157,6 +168,7 @@ func (r *Reader) frame() (Frame, error) {
 	}
 	f.Content = r.buf[:length]
 	if err := r.fill(f.Content, f.Offset, part); err != nil {
+		f.Content = f.Content[:r.offset-f.Offset-frameBytes]
 		return f, err
 	}
 	if crc32.Update(crc32.Checksum(head[:8], castagnoli()), castagnoli(), f.Content) != binary.LittleEndian.Uint32(head[8:]) {

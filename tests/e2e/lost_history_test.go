@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"os"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/copies"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 )
 
@@ -119,6 +121,44 @@ func TestDamagedSourcesAddUp(t *testing.T) {
 	}
 	b.loseSegments(0)
 	run(0, "history fill "+dir+"/backup", "No history is lost")
+}
+
+// The sources are damaged before the lost entries, and have no index points.
+func TestFillReadsOnAfterDamage(t *testing.T) {
+	b := openBank(t, testcluster.Options{Members: 1})
+	run, dir := operatorOf(b), t.TempDir()
+	m := b.leader()
+	b.bulk(2, 1000)
+	b.snapshotOfAll()
+	want := wholeStatement(b.ctx(), t, m)
+	run(0, "backup "+dir+"/backup")
+	must(t, os.CopyFS(dir+"/disk/journal", os.DirFS(m.DataDir()+"/journal")))
+	segment := fmt.Sprintf("%s/disk/journal/%020d.journal", dir, 1)
+	entries, err := os.ReadFile(segment)
+	must(t, err)
+	backup, err := os.ReadFile(dir + "/backup")
+	must(t, err)
+	piece := func(at int) []byte { return entries[at : at+200] }
+	flipInPlace(t, segment, 10_000)
+	flipInPlace(t, dir+"/backup", 100)
+	flipInPlace(t, dir+"/backup", int64(bytes.Index(backup, piece(10_000))))
+	must(t, os.WriteFile(dir+"/cut", backup[:bytes.Index(backup, piece(25_000))], 0o600))
+	must(t, os.Truncate(segment, 35_000))
+	for _, at := range []int64{20_000, 30_000, 40_000} { // one for each source
+		flipInPlace(t, fmt.Sprintf("%s/journal/%020d.journal", m.DataDir(), 1), at)
+	}
+	run(1, "snapshot verify "+m.Name, "ballast status", copies.Runbook)
+	run(1, "history fill "+m.DataDir(), "only the raft log has were not read", "stopped member")
+	out, code := ballast(b, ballastProgram(t), "export", "entries", dir+"/entries.csv")
+	if code == 0 || !strings.Contains(out, copies.Runbook) {
+		t.Error("the export does not lead to the runbook")
+	}
+	run(1, "history fill "+dir+"/cut", "Sent", dir+"/cut cannot be read completely", "it is cut off\n", "still lost")
+	run(1, "history fill "+dir+"/disk", "Sent", "still lost")
+	run(0, "history fill "+dir+"/backup", "No history is lost")
+	if !slices.Equal(wholeStatement(b.ctx(), t, m), want) {
+		t.Error("the statement has changed")
+	}
 }
 
 func TestWritesGoOnAfterAnAcceptedLoss(t *testing.T) {

@@ -137,7 +137,9 @@ type HistoryHole struct {
 	EndHash []byte `protobuf:"bytes,5,opt,name=end_hash,json=endHash,proto3" json:"end_hash,omitempty"`
 	// Log time of the entry after the last one in Unix nanoseconds. If the member has no such entry,
 	// it is its present log time.
-	EndTime       int64 `protobuf:"varint,6,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
+	EndTime int64 `protobuf:"varint,6,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
+	// The 16 bytes of the journal's hash before the first one. Empty before release 0.6.0.
+	StartHash     []byte `protobuf:"bytes,7,opt,name=start_hash,json=startHash,proto3" json:"start_hash,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -212,6 +214,13 @@ func (x *HistoryHole) GetEndTime() int64 {
 		return x.EndTime
 	}
 	return 0
+}
+
+func (x *HistoryHole) GetStartHash() []byte {
+	if x != nil {
+		return x.StartHash
+	}
+	return nil
 }
 
 // FillHistoryRequest carries a piece of a history.
@@ -519,7 +528,7 @@ const file_ballast_v1_history_proto_rawDesc = "" +
 	"\x18ListHistoryHolesResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12'\n" +
 	"\x0fnewest_sequence\x18\x02 \x01(\x04R\x0enewestSequence\x12-\n" +
-	"\x05holes\x18\x03 \x03(\v2\x17.ballast.v1.HistoryHoleR\x05holes\"\xcd\x01\n" +
+	"\x05holes\x18\x03 \x03(\v2\x17.ballast.v1.HistoryHoleR\x05holes\"\xec\x01\n" +
 	"\vHistoryHole\x12%\n" +
 	"\x0efirst_sequence\x18\x01 \x01(\x04R\rfirstSequence\x12#\n" +
 	"\rlast_sequence\x18\x02 \x01(\x04R\flastSequence\x12\x1f\n" +
@@ -527,7 +536,9 @@ const file_ballast_v1_history_proto_rawDesc = "" +
 	"startBytes\x12\x1b\n" +
 	"\tend_bytes\x18\x04 \x01(\x04R\bendBytes\x12\x19\n" +
 	"\bend_hash\x18\x05 \x01(\fR\aendHash\x12\x19\n" +
-	"\bend_time\x18\x06 \x01(\x03R\aendTime\"\x95\x01\n" +
+	"\bend_time\x18\x06 \x01(\x03R\aendTime\x12\x1d\n" +
+	"\n" +
+	"start_hash\x18\a \x01(\fR\tstartHash\"\x95\x01\n" +
 	"\x12FillHistoryRequest\x12\x1f\n" +
 	"\vstart_bytes\x18\x01 \x01(\x04R\n" +
 	"startBytes\x12\x18\n" +

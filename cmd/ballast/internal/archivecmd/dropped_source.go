@@ -1,6 +1,7 @@
 package archivecmd
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -23,14 +24,16 @@ type oldSource struct {
 	history, until string
 	identities     []string
 
-	// args are those of ballastd.
-	args []string
+	// name is the source as the operator gave it. ballastd gets args, and input as standard input.
+	name  string
+	args  []string
+	input []byte
 }
 
 // open decides what ballastd is to read. Of an archive, that is the history that the cluster was
 // restored or recovered from.
 func (s *oldSource) open(ctx context.Context, a *cli.App, c *client.Client, source string) error {
-	s.args = []string{"old-history", source}
+	s.name, s.args = source, []string{"old-history", source}
 	if info, err := os.Stat(source); err == nil && !info.IsDir() {
 		return nil
 	}
@@ -112,7 +115,7 @@ func (s *oldSource) read(ctx context.Context, decode func(io.Reader) error, more
 	}
 	cmd := exec.CommandContext(ctx, daemon, slices.Concat(s.args, more)...)
 	var said strings.Builder
-	cmd.Stderr = &said
+	cmd.Stdin, cmd.Stderr = bytes.NewReader(s.input), &said
 	out, err := cmd.StdoutPipe()
 	if err == nil {
 		err = cmd.Start()
@@ -123,7 +126,7 @@ func (s *oldSource) read(ctx context.Context, decode func(io.Reader) error, more
 	decoded := decode(out)
 	_, _ = io.Copy(io.Discard, out) // so that it can end; Wait reports its failure
 	if err := cmd.Wait(); err != nil {
-		return fmt.Errorf("the old history cannot be read (%w): %s", err, strings.TrimSpace(said.String()))
+		return fmt.Errorf("%s cannot be read completely (%w): %s", s.name, err, strings.TrimSpace(said.String()))
 	}
 	return decoded
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protodelim"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/ballastdb/ballast/archive"
 	"github.com/ballastdb/ballast/client"
@@ -103,7 +104,7 @@ func stillMissing(members []*holedMember) (counts [2]uint64) {
 
 // openEntries makes ballastd write the entries of a source.
 func (s *oldSource) openEntries(ctx context.Context, source string) error {
-	s.args = []string{"old-history", source, "--entries"}
+	s.name, s.args = source, []string{"old-history", source, "--entries"}
 	info, err := os.Stat(source)
 	remote := strings.Contains(source, "://")
 	if !remote && (err != nil || !info.IsDir()) {
@@ -144,6 +145,9 @@ type holedMember struct {
 	stream ballastv1.HistoryService_FillHistoryClient
 	sent   uint64
 	err    error
+	// offered is where the last piece ended. skipped means that the source had a gap in a hole.
+	offered uint64
+	skipped bool
 }
 
 // membersWithHoles leaves out members that do not answer. They copy from the others later.
@@ -170,13 +174,20 @@ func membersWithHoles(ctx context.Context, a *cli.App, c *client.Client) (member
 	return members, nil
 }
 
-// offer sends a piece if the member lacks some of it, and reports whether it wants later ones.
-func (m *holedMember) offer(ctx context.Context, piece *ballastv1.FillHistoryRequest) bool {
-	size := uint64(len(piece.GetEntries()))
-	end := piece.GetStartBytes() + size
-	lacks := slices.ContainsFunc(m.holes, func(h *ballastv1.HistoryHole) bool {
-		return h.GetStartBytes() < end && piece.GetStartBytes() < h.GetEndBytes()
+// lacks reports whether a hole overlaps these bytes of the journal.
+func (m *holedMember) lacks(start, end uint64) bool {
+	return slices.ContainsFunc(m.holes, func(h *ballastv1.HistoryHole) bool {
+		return max(start, h.GetStartBytes()) < min(end, h.GetEndBytes())
 	})
+}
+
+// offer sends a piece if the member lacks some of it, and reports whether to read on. A source that
+// has skipped missing entries is read to its end, because it then says why.
+func (m *holedMember) offer(ctx context.Context, piece *ballastv1.FillHistoryRequest) bool {
+	start, size := piece.GetStartBytes(), uint64(len(piece.GetEntries()))
+	end := start + size
+	m.skipped, m.offered = m.skipped || m.lacks(m.offered, start), end
+	lacks := m.lacks(start, end)
 	if lacks && m.err == nil && m.stream == nil {
 		m.stream, m.err = m.service.FillHistory(ctx)
 	}
@@ -184,11 +195,18 @@ func (m *holedMember) offer(ctx context.Context, piece *ballastv1.FillHistoryReq
 		m.err = m.stream.Send(piece)
 		m.sent += size
 	}
-	return m.err == nil && end < m.holes[len(m.holes)-1].GetEndBytes()
+	return m.err == nil && (m.skipped || end < m.holes[len(m.holes)-1].GetEndBytes())
 }
 
 // fillMembers reads the source once, as far as any member needs it.
-func fillMembers(ctx context.Context, a *cli.App, source *oldSource, members []*holedMember) error {
+func fillMembers(ctx context.Context, a *cli.App, source *oldSource, members []*holedMember) (err error) {
+	var all ballastv1.ListHistoryHolesResponse
+	for _, m := range members {
+		all.Holes = append(all.Holes, m.holes...)
+	}
+	if source.input, err = proto.Marshal(&all); err != nil {
+		return err
+	}
 	reading, stop := context.WithCancel(ctx)
 	defer stop()
 	wanted := true
@@ -220,7 +238,7 @@ func fillMembers(ctx context.Context, a *cli.App, source *oldSource, members []*
 			_, m.err = m.stream.CloseAndRecv() // it also says why a Send failed
 		}
 		if m.err != nil {
-			failure = errors.Join(failure, fmt.Errorf("%s: %s", m.name, status.Convert(m.err).Message()))
+			failure = errors.Join(failure, fmt.Errorf("send %s to %s: %s", source.name, m.name, status.Convert(m.err).Message()))
 		} else if m.sent > 0 {
 			a.Note("Sent %s to %s.", render.Bytes(m.sent), m.name)
 		}
