@@ -136,7 +136,7 @@ func (fr *front) answerWithoutRaft(facts func() status.Facts, intercept ...grpc.
 	fr.metrics.Collect(fr.facts)
 	options := grpcserver.Options(grpcserver.Config{Logger: fr.Logger.Named("calls"), Fatal: fr.Fatal, Observer: fr.metrics})
 	fr.security.Guard.Bearers(func(string) (access.Bearer, error) {
-		return access.Bearer{}, outcome.Retryable("this member is " + string(facts().Progress.Phase) + ", so it knows no tokens: ask another one")
+		return access.Bearer{}, outcome.Retryable("this member is %s, so it knows no tokens: ask another one", facts().Progress.Phase)
 	})
 	options = append(options, fr.security.ServerOptions()...)
 	options = append(options, grpc.ChainUnaryInterceptor(intercept...))
