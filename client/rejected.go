@@ -27,7 +27,7 @@ func reject(op *ballastv1.Operation, field, problem string) {
 // rejectOption rejects an operation because an option does not fit its kind.
 func rejectOption(op *ballastv1.Operation, option string) {
 	if kind := kindOf(op); kind != nil {
-		reject(op, "kind", "the option "+option+" does not fit "+string(kind.Message().Name())+": give only options that apply to it")
+		reject(op, "kind", "the option "+option+" does not fit "+string(kind.Message().Name())+": give only options that fit it")
 	}
 }
 

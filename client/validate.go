@@ -268,7 +268,7 @@ func validateSetLimits(k *ballastv1.SetLimits) error {
 		return invalidf("set_limits", "no limit given, expected a floor, a ceiling, no_ceiling or a debt_limit")
 	}
 	if k.GetNoCeiling() && k.Ceiling != nil {
-		return invalidf("set_limits.no_ceiling", "together with a ceiling, expected only one of the two")
+		return invalidf("set_limits.no_ceiling", "together with a ceiling, expected one of them")
 	}
 	return first(checkAccount("set_limits.account", k.GetAccount()), checkFloor("set_limits.floor", k.GetFloor()),
 		checkCeiling("set_limits.ceiling", k.GetCeiling()), checkCeiling("set_limits.debt_limit", k.GetDebtLimit()))

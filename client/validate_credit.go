@@ -50,7 +50,7 @@ func checkStartAndWarning(k *ballastv1.CreateGrant) error {
 
 func validateExtendGrant(k *ballastv1.ExtendGrant) error {
 	if k.GetExpiresIn() == 0 && k.GetExpiresAt() == 0 {
-		return invalidf("extend_grant.expires_in", "not set, expected either expires_in or expires_at")
+		return invalidf("extend_grant.expires_in", "not set, expected it or expires_at")
 	}
 	return first(checkText("extend_grant.grant", k.GetGrant(), limits.ID), checkExpiry("extend_grant", k.GetExpiresIn(), k.GetExpiresAt()))
 }
@@ -58,7 +58,7 @@ func validateExtendGrant(k *ballastv1.ExtendGrant) error {
 func checkExpiry(kind string, in, at int64) error {
 	switch {
 	case in != 0 && at != 0:
-		return invalidf(kind+".expires_at", "together with expires_in, expected only one of the two")
+		return invalidf(kind+".expires_at", "together with expires_in, expected one of them")
 	case at < 0:
 		return invalidf(kind+".expires_at", "expected a time after 1970")
 	case in < 0 || in > limits.MaxGrantLifetime:
@@ -86,9 +86,9 @@ func validateAllowance(k *ballastv1.SetAllowance) error {
 	case k.GetOff():
 		return nil
 	case k.GetProrate() && k.GetNow():
-		return invalidf("set_allowance.prorate", "together with now, expected only one of the two")
+		return invalidf("set_allowance.prorate", "together with now, expected one of them")
 	case k.GetAllCodes() && len(k.GetOnly()) > 0:
-		return invalidf("set_allowance.all_codes", "together with only, expected only one of the two")
+		return invalidf("set_allowance.all_codes", "together with only, expected one of them")
 	}
 	return first(checkAmount("set_allowance.amount", k.GetAmount()), checkEvery("set_allowance.every", k.GetEvery()),
 		checkThreshold("set_allowance.rollover", k.GetRollover()), checkPriority("set_allowance.priority", k.GetPriority()),
@@ -141,7 +141,7 @@ func checkCalendarCaps(k *ballastv1.SetVelocity) error {
 		case c.GetAlertPercent() > 100:
 			return invalidf(field, "an alert at %d percent, expected 1 to 100, or 0 for none", c.GetAlertPercent())
 		case len(c.GetAlerts()) > 0 && c.GetAlertPercent() != 0 && !slices.Contains(c.GetAlerts(), c.GetAlertPercent()):
-			return invalidf(field, "alert_percent %d beside the alerts %v, expected only one of the two", c.GetAlertPercent(), c.GetAlerts())
+			return invalidf(field, "alert_percent %d beside the alerts %v, expected one of them", c.GetAlertPercent(), c.GetAlerts())
 		}
 		if err := limits.CheckAlerts(c.GetAlerts()); err != nil {
 			return invalidf(field, "alerts: %v", err)

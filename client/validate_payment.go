@@ -11,9 +11,9 @@ import (
 func checkPrice(kind string, price *int64, least int64, currency string, free bool) error {
 	switch hasPrice := price != nil && *price > 0; {
 	case price != nil && *price < least:
-		return invalidf(kind+".price", "%d, expected %d or more minor units: if the credit costs nothing, mark it as free", *price, least)
+		return invalidf(kind+".price", "%d, expected %d or more minor units: credit that costs nothing is free", *price, least)
 	case hasPrice && free:
-		return invalidf(kind+".price", "together with free, expected only one of the two")
+		return invalidf(kind+".price", "together with free, expected one of them")
 	case !hasPrice && currency != "":
 		return invalidf(kind+".currency", "without a price, expected both or neither")
 	}
@@ -34,7 +34,7 @@ func validateRevokeGrant(k *ballastv1.RevokeGrant) error {
 	case k.Refund == nil && k.GetCurrency() != "":
 		return invalidf("revoke_grant.currency", "without a refund, expected both or neither")
 	case k.Refund != nil && k.Amount != nil:
-		return invalidf("revoke_grant.refund", "together with an amount, expected only one of the two: a refund ends the grant")
+		return invalidf("revoke_grant.refund", "together with an amount, expected one of them: a refund ends the grant")
 	case k.Amount != nil:
 		return checkAmount("revoke_grant.amount", k.GetAmount())
 	}
@@ -46,7 +46,7 @@ func validatePayout(k *ballastv1.Payout) error {
 	case err != nil:
 		return err
 	case k.GetAll() && k.GetAmount() != 0:
-		return invalidf("payout.all", "together with an amount, expected only one of the two")
+		return invalidf("payout.all", "together with an amount, expected one of them")
 	case !k.GetAll() && k.GetAmount() <= 0:
 		return invalidf("payout.amount", "%d, expected 1 or more minor units, or all", k.GetAmount())
 	}

@@ -44,7 +44,7 @@ func validateTopUpPolicy(k *ballastv1.SetTopUpPolicy) error {
 func checkTopUpAmount(k *ballastv1.SetTopUpPolicy) error {
 	switch {
 	case (k.GetAmount() == 0) == (k.GetTarget() == 0):
-		return invalidf("set_top_up_policy.amount", "%d with a target of %d, expected only one of the two", k.GetAmount(), k.GetTarget())
+		return invalidf("set_top_up_policy.amount", "%d with a target of %d, expected one of them", k.GetAmount(), k.GetTarget())
 	case k.GetAmount() < 0:
 		return checkAmount("set_top_up_policy.amount", k.GetAmount())
 	case k.GetTarget() != 0 && k.GetTarget() < k.GetThreshold():
