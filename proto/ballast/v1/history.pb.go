@@ -230,9 +230,10 @@ type FillHistoryRequest struct {
 	StartBytes uint64 `protobuf:"varint,1,opt,name=start_bytes,json=startBytes,proto3" json:"start_bytes,omitempty"`
 	// Whole entries as the journal stores them, at most 512 KiB.
 	Entries []byte `protobuf:"bytes,2,opt,name=entries,proto3" json:"entries,omitempty"`
-	// The entry before this piece, and the journal's hash after that entry. With them, a source can
-	// fill the end of a hole although it lacks the beginning. 0 and empty: not known.
+	// The entry before this piece. With it and start_hash, a source can fill the end of a hole
+	// although it lacks the beginning. 0: not known.
 	StartSequence uint64 `protobuf:"varint,3,opt,name=start_sequence,json=startSequence,proto3" json:"start_sequence,omitempty"`
+	// The journal's hash after that entry. Empty: not known.
 	StartHash     []byte `protobuf:"bytes,4,opt,name=start_hash,json=startHash,proto3" json:"start_hash,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
