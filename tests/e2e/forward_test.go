@@ -77,6 +77,10 @@ func (f *forwarding) checkCallers(ctx context.Context) {
 	must(f.t, f.cluster.WaitEqual(ctx))
 	writer := ballastv1.NewMoneyServiceClient(f.stock(tlsauth.Writer))
 	limited := ballastv1.NewMoneyServiceClient(f.stock(tlsauth.NoRole, token))
+	must(f.t, testcluster.Until(ctx, "the follower knows that its tokens are current", func(ctx context.Context) error {
+		_, err := limited.Submit(ctx, creditOf("in-usd"))
+		return err
+	}))
 	for name, money := range map[string]ballastv1.MoneyServiceClient{"cert:shop": writer, "token:till": limited} {
 		request := creditOf("in-usd")
 		_, err := money.Submit(ctx, request)

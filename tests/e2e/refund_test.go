@@ -37,9 +37,10 @@ func TestRefundsByID(t *testing.T) {
 
 	do("hold create ann 5 --id open", "hold create ann 5 --in-parts --id parts", "hold capture parts 2 --id part",
 		"debit ann 1 --id own/part1", "hold create ann 3 --id old", "hold capture old 8 --overrun")
-	for _, id := range []string{"paid", "open", "back", "own", "none"} {
+	for _, id := range []string{"paid", "open", "back", "own"} {
 		e.says("refund "+id, "has no charge with the id")
 	}
+	e.says("refund none", "nothing was charged under the id")
 	e.says("refund parts", "Give the id of one capture")
 	e.says("refund part 0", "positive")
 
