@@ -231,7 +231,7 @@ func TestDamagedRaftLogStopsItsMember(t *testing.T) {
 	b.check()
 	b.creditOnce("while-running")
 
-	// A running member is told, and gets past the entry with a snapshot.
+	// If its log is damaged while it runs, a member takes a snapshot that covers the entry.
 	m := b.leader()
 	b.credit(4)
 	damageLog(t, m, "while-running")
