@@ -123,8 +123,8 @@ func (c *cell) lastsUntil(i int) int64 {
 }
 
 // anyState reports whether the state after step i meets a condition at some time before the next
-// step. The condition may change the books.
-func (c *cell) anyState(i int, meets func(*model.Books) bool) bool {
+// step. The condition gets the views that a read may have.
+func (c *cell) anyState(i int, meets func(views []*model.Books) bool) bool {
 	books := c.steps[i].books
 	return slices.ContainsFunc(books.Instants(c.lastsUntil(i)), func(at int64) bool { return meets(books.AsRead(at)) })
 }
@@ -173,8 +173,11 @@ func tellsSystemBalance(op *ballastv1.Operation, r *ballastv1.Result, e *ballast
 // ended. An answer from history tells the present balance in place of the first one.
 func (c *cell) hadAvailable(account string, available int64, i int, call *Call) bool {
 	_, last := c.span(call.Start, call.End)
+	had := func(views []*model.Books) bool {
+		return slices.ContainsFunc(views, func(b *model.Books) bool { return b.Available(account) == available })
+	}
 	for ; last >= i; last-- {
-		if c.anyState(last, func(b *model.Books) bool { return b.Available(account) == available }) {
+		if c.anyState(last, had) {
 			return true
 		}
 	}
@@ -183,20 +186,25 @@ func (c *cell) hadAvailable(account string, available int64, i int, call *Call) 
 
 // shows reports whether a read could have seen the state after step i.
 func (c *cell) shows(i int, door Door, r *Read) bool {
-	same := func(b *model.Books) bool {
+	same := func(views []*model.Books) bool {
 		wrong := func(got *ballastv1.Account) bool {
-			want := b.Read(got.GetId())
-			if want != nil && len(b.Postings) > 0 { // the version counts entries that are due and not written yet
-				want.Version = max(want.GetVersion(), got.GetVersion())
-			}
-			return !proto.Equal(seenAt(door, got), seenAt(door, want))
+			return !slices.ContainsFunc(views, func(b *model.Books) bool { return showsAccount(b, door, got) })
 		}
-		return !slices.ContainsFunc(r.Accounts, wrong) && !slices.ContainsFunc(r.Unknown, func(id string) bool { return b.Read(id) != nil })
+		exists := func(id string) bool { return views[0].Read(id) != nil }
+		return !slices.ContainsFunc(r.Accounts, wrong) && !slices.ContainsFunc(r.Unknown, exists)
 	}
 	if books := c.steps[i].books; r.LogTime != 0 {
 		return books.Now() <= r.LogTime && r.LogTime <= c.lastsUntil(i) && same(books.AsRead(r.LogTime))
 	}
 	return c.anyState(i, same)
+}
+
+func showsAccount(b *model.Books, door Door, got *ballastv1.Account) bool {
+	want := b.Read(got.GetId())
+	if want != nil && len(b.Postings) > 0 { // the version counts entries that are due and not written yet
+		want.Version = max(want.GetVersion(), got.GetVersion())
+	}
+	return proto.Equal(seenAt(door, got), seenAt(door, want))
 }
 
 // seenAt returns the fields of an account that the model has and that the load reads at a door.

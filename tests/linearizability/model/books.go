@@ -51,7 +51,7 @@ func New(ledger string) *Books {
 // At returns a copy of the books at a later log time. All that fell due by then is done.
 func (b *Books) At(now int64) *Books {
 	c := b.clone()
-	c.passTime(now)
+	c.passTime(now, anyHold)
 	for _, a := range c.accounts {
 		c.expireHolds(a, c.now)
 		c.expireGrants(a.id, c.now)
@@ -59,17 +59,24 @@ func (b *Books) At(now int64) *Books {
 	return c
 }
 
-// AsRead returns a copy of the books as a read at a later log time shows them, if no entry has been
-// written since. Grants have ended and allowances renewed, but a hold counts until its entry.
+// AsRead returns the ways in which a read at a later log time may show the books, if no entry has
+// been written since. Grants have ended and allowances renewed, but a hold counts until its entry.
 // One that expired by such an instant is no longer held, but still counts against caps.
-func (b *Books) AsRead(now int64) *Books {
-	c, capped := b.clone(), b.clone()
-	c.passTime(now)
-	capped.startWindows(c.now)
-	for id, a := range c.accounts {
-		a.caps = capped.accounts[id].caps
+//
+// A grant that has ended or has too much credit waits for its own holds. The store may also notice
+// the account's other holds on that occasion, so both views are right.
+func (b *Books) AsRead(now int64) (views []*Books) {
+	capped := b.clone()
+	capped.startWindows(max(b.now, now))
+	for _, awaits := range []holdFilter{anyHold, hold.pinsGrant} {
+		c := b.clone()
+		c.passTime(now, awaits)
+		for id, a := range c.accounts {
+			a.caps = capped.accounts[id].caps
+		}
+		views = append(views, c)
 	}
-	return c
+	return views
 }
 
 func (b *Books) clone() *Books {

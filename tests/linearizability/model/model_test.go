@@ -1,6 +1,7 @@
 package model
 
 import (
+	"slices"
 	"testing"
 
 	"google.golang.org/protobuf/encoding/prototext"
@@ -111,5 +112,30 @@ func TestExamples(t *testing.T) {
 				t.Errorf("%v, then %v; expected %v, posted %d, available %d", refusal, a, c.refusal, c.posted, c.available)
 			}
 		})
+	}
+}
+
+// The grant "old" has ended, and waits for the hold "long". The hold "short" has none of its money.
+func TestAReadMayShowAnotherHoldUntilItsEntry(t *testing.T) {
+	b := New("l")
+	for sequence, text := range []string{
+		`create_account{account:"a" ledger:"l"}`,
+		`id:"old" create_grant{account:"a" amount:32 expires_at:10}`, `id:"long" hold{account:"a" amount:32 timeout:100}`,
+		`id:"new" create_grant{account:"a" amount:75}`, `id:"short" hold{account:"a" amount:33 timeout:50}`,
+	} {
+		op := &ballastv1.Operation{}
+		if err := prototext.Unmarshal([]byte(text), op); err != nil {
+			t.Fatal(text, err)
+		}
+		b.Apply(op, uint64(sequence))
+	}
+	for at, want := range map[int64][]int64{49: {65, 65}, 50: {32, 65}, 100: {0, 0}} {
+		var held []int64
+		for _, view := range b.At(20).AsRead(at) {
+			held = append(held, view.Read("a").GetHeld())
+		}
+		if !slices.Equal(held, want) {
+			t.Errorf("at %d the views have %v held, expected %v", at, held, want)
+		}
 	}
 }

@@ -6,14 +6,23 @@ import (
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
+// holdFilter reports whether the grant at a place in Books.grants waits for a hold to time out.
+type holdFilter func(h hold, grant int) bool
+
+func anyHold(hold, int) bool { return true }
+
+func (h hold) pinsGrant(grant int) bool {
+	return slices.ContainsFunc(h.pins, func(p part) bool { return p.grant == grant && p.amount > 0 })
+}
+
 // passTime starts the caps' new windows, ends grants and renews allowances, instant by instant.
 // Holds that expire by such an instant give their pins back in time.
-func (b *Books) passTime(now int64) {
+func (b *Books) passTime(now int64, awaits holdFilter) {
 	before := b.now
 	b.now = max(b.now, now)
 	b.startWindows(b.now)
 	for _, a := range b.accounts {
-		for at := b.nextDue(a, before); at <= b.now; at = b.nextDue(a, at) {
+		for at := b.nextDue(a, before, awaits); at <= b.now; at = b.nextDue(a, at, awaits) {
 			b.expireHolds(a, at)
 			b.endAndRenew(a, at)
 			b.startAndWarn(a, at)
@@ -34,7 +43,7 @@ func (b *Books) startWindows(now int64) {
 
 // nextDue returns the first instant after a time at which one of an account's grants starts, warns
 // or ends with money in it, an allowance renews, or a hold may give money back to an ended grant.
-func (b *Books) nextDue(a *account, after int64) int64 {
+func (b *Books) nextDue(a *account, after int64, awaits holdFilter) int64 {
 	due := int64(never)
 	for _, own := range a.allowances {
 		if own.terms != nil {
@@ -49,14 +58,24 @@ func (b *Books) nextDue(a *account, after int64) int64 {
 		case g.warnsAt() > after:
 			due = min(due, g.warnsAt())
 		case g.expires > after && g.held > 0 && b.excessOf(g) > 0:
-			due = min(due, g.expires, b.holds[b.openHolds(a)[0]].expires)
+			due = min(due, g.expires, b.nextTimeout(a, i, awaits))
 		case g.expires > after:
 			due = min(due, g.expires)
 		default:
-			due = min(due, b.holds[b.openHolds(a)[0]].expires)
+			due = min(due, b.nextTimeout(a, i, awaits))
 		}
 	}
 	return due
+}
+
+// nextTimeout returns when the first of the holds that a grant waits for times out.
+func (b *Books) nextTimeout(a *account, grant int, awaits holdFilter) int64 {
+	for _, id := range b.openHolds(a) {
+		if h := b.holds[id]; awaits(h, grant) {
+			return h.expires
+		}
+	}
+	return never
 }
 
 // Instants returns the books' own time, and the later ones up to a limit from which an answer may
