@@ -94,18 +94,22 @@ func judge(t *testing.T, story string, o outcome) {
 
 // summary adds up the outcomes of stories.
 type summary struct {
-	mu                     sync.Mutex
-	played, failed, faults int
-	clusterTime, cpu       time.Duration
+	mu               sync.Mutex
+	played, faults   int
+	clusterTime, cpu time.Duration
 	// counts has how often each path was reached, and stories in how many of them.
 	counts, stories map[string]int
+	// broken has the first broken promise of each story that failed.
+	broken []string
 }
 
 func (s *summary) add(o outcome) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.played++
-	s.failed += min(len(o.Broken), 1)
+	if len(o.Broken) > 0 {
+		s.broken = append(s.broken, o.Broken[0])
+	}
 	s.faults += o.Faults
 	s.clusterTime += o.ClusterTime
 	s.cpu += o.cpu
@@ -118,10 +122,13 @@ func (s *summary) add(o outcome) {
 func (s *summary) String() string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "%d stories, %d failed, with %d faults in %v of cluster time; %v of processor time, or %.0f stories a processor-hour\n",
-		s.played, s.failed, s.faults, s.clusterTime.Round(time.Second), s.cpu.Round(time.Second), float64(s.played)/s.cpu.Hours())
+		s.played, len(s.broken), s.faults, s.clusterTime.Round(time.Second), s.cpu.Round(time.Second), float64(s.played)/s.cpu.Hours())
 	fmt.Fprintf(&text, "%9s %7s\n", "times", "stories")
 	for _, path := range slices.Sorted(maps.Keys(s.counts)) {
 		fmt.Fprintf(&text, "%9d %7d  %s\n", s.counts[path], s.stories[path], path)
+	}
+	for _, promise := range s.broken { // again at the end, because long logs are cut
+		fmt.Fprintf(&text, "broken: %s\n", promise)
 	}
 	return text.String()
 }
