@@ -223,6 +223,11 @@ func (c *Cluster) Equal(ctx context.Context) error {
 func (c *Cluster) Snapshot(ctx context.Context, members ...*Member) error {
 	ctx, cancel := context.WithTimeout(ctx, Patience)
 	defer cancel()
+	// The leader waits only for a majority, and a member that is still writing would skip the new snapshot.
+	ready := func(s *ballastv1.StatusResponse) bool { return s.GetSnapshotWriting() == nil }
+	if err := Await(ctx, "has finished its snapshot", ready, members...); err != nil {
+		return err
+	}
 	leader, now, err := c.Leader(ctx)
 	if err != nil {
 		return err
