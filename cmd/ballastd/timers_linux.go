@@ -4,7 +4,6 @@ package main
 
 import (
 	"os"
-	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -13,15 +12,11 @@ import (
 // timerSlack is how late the kernel may wake a sleeping thread of this process. Go's runtime has a
 // thread that checks every 20 microseconds for long system calls, and every write to the log is
 // one. With the usual slack of 50 microseconds, these checks take a fifth of a member's processor
-// time. All timers here are for milliseconds or more, so a larger slack does not matter to them.
+// time, and half of an idle member's. All timers here are for milliseconds or more, so a larger
+// slack does not matter to them.
 const timerSlack = 4_000_000 // nanoseconds
 
-// keepLooking is a setting of Go's runtime (GODEBUG) that keeps this thread running. Otherwise it
-// stops whenever all other threads wait, and the first one to continue has to wake it. The
-// setting's actual purpose is a log line about the scheduler, which here appears every 24 days.
-const keepLooking = "schedtrace=2147483647" // milliseconds
-
-// startedAgain is set in the environment when the program restarts itself for these settings, so
+// startedAgain is set in the environment when the program restarts itself for this setting, so
 // that it does so only once.
 const startedAgain = "_BALLASTD_STARTED_AGAIN"
 
@@ -34,11 +29,11 @@ func init() {
 	}
 }
 
-// restWell sets timerSlack for all threads of the process, and keepLooking for the runtime. A
-// thread inherits its slack from the thread that created it. But the runtime's own threads already
-// exist, and the runtime has already read its settings. So the program starts itself again, as the
-// same process. If that fails, it continues unchanged. The caller must stay on one thread, because
-// the slack of the thread that restarts the program is the one that remains.
+// restWell sets timerSlack for all threads of the process. A thread inherits its slack from the
+// thread that created it, but the runtime's own threads already exist, and only a privileged
+// process may change theirs. So the program starts itself again, as the same process. If that
+// fails, it continues unchanged. The caller must stay on one thread, because the slack of the
+// thread that restarts the program is the one that remains.
 func restWell() {
 	if _, again := os.LookupEnv(startedAgain); again {
 		_ = os.Unsetenv(startedAgain)
@@ -51,7 +46,5 @@ func restWell() {
 	if now, err := unix.PrctlRetInt(unix.PR_GET_TIMERSLACK, 0, 0, 0, 0); err == nil && now < timerSlack {
 		_ = unix.Prctl(unix.PR_SET_TIMERSLACK, timerSlack, 0, 0, 0)
 	}
-	// If a setting occurs twice, the last one counts. So an operator's own setting wins.
-	_ = os.Setenv("GODEBUG", strings.TrimSuffix(keepLooking+","+os.Getenv("GODEBUG"), ","))
 	_ = syscall.Exec(program, os.Args, append(os.Environ(), startedAgain+"=1"))
 }

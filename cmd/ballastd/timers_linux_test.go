@@ -31,7 +31,7 @@ func init() {
 		slack <- now
 	}()
 	_, again := os.LookupEnv(startedAgain)
-	fmt.Println("pid", os.Getpid(), "slack", <-slack, "runtime", os.Getenv("GODEBUG"), "again", again, "dies by", deathSignal)
+	fmt.Println("pid", os.Getpid(), "slack", <-slack, "again", again, "dies by", deathSignal)
 	os.Exit(0)
 }
 
@@ -41,14 +41,13 @@ func TestTimersAreCoarse(t *testing.T) {
 	runtime.LockOSThread() // whose end is that of what it started
 	defer runtime.UnlockOSThread()
 	program := exec.CommandContext(t.Context(), os.Args[0], "run")
-	program.Env = append(os.Environ(), tellTimers+"=1", "GODEBUG=gctrace=0")
+	program.Env = append(os.Environ(), tellTimers+"=1")
 	program.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	out, err := program.CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	if want := fmt.Sprintf("pid %d slack %d runtime %s,gctrace=0 again false dies by 9\n",
-		program.Process.Pid, timerSlack, keepLooking); string(out) != want {
+	if want := fmt.Sprintf("pid %d slack %d again false dies by 9\n", program.Process.Pid, timerSlack); string(out) != want {
 		t.Errorf("expected %s, found %s", want, out)
 	}
 }
