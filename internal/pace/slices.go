@@ -25,6 +25,9 @@ var lastCall atomic.Int64
 // NoteCall makes background work give way for the next second.
 func NoteCall() { lastCall.Store(time.Now().UnixNano()) }
 
+// HasCallers reports whether a caller was served in the last second.
+func HasCallers() bool { return time.Since(time.Unix(0, lastCall.Load())).Abs() < callsLinger }
+
 // Slices makes long work in the background give way to callers: it cuts the work into slices, with
 // a rest after each. Without callers, the work runs at full speed.
 //
@@ -43,7 +46,7 @@ func (s *Slices) Rest() {
 		return
 	}
 	rested, processors := sliceRest, runtime.GOMAXPROCS(0)
-	if !s.ends.IsZero() && processors < shareOf && now.Sub(time.Unix(0, lastCall.Load())).Abs() < callsLinger {
+	if !s.ends.IsZero() && processors < shareOf && HasCallers() {
 		time.Sleep(sliceRest)
 		rested = time.Since(now)
 	}

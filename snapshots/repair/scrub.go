@@ -15,6 +15,10 @@ import (
 	"github.com/ballastdb/ballast/internal/wait"
 )
 
+// besideCallers is how many times slower the scrub is while callers are served. At its full rate,
+// it would take a tenth of a busy member's processor time.
+const besideCallers = 4
+
 // Part is something that is scrubbed in small pieces. Only the scrub's goroutine calls it.
 type Part interface {
 	// Name is the part's name for messages, for example "memory".
@@ -30,7 +34,8 @@ type ScrubConfig struct {
 	Parts []Part
 	// Found is called each time that damage is found, even the same damage. It is required.
 	Found func(part string, err error)
-	// Rate is the limit for all parts together, in bytes per second. Default 8 MiB/s.
+	// Rate is the limit for all parts together, in bytes per second, on a member without
+	// callers. Default 8 MiB/s.
 	Rate int
 	// Rest is the pause between two passes over a part. Default 10 s.
 	Rest   time.Duration
@@ -112,6 +117,8 @@ func (s *Scrub) Run(ctx context.Context) {
 		pause := time.Duration(float64(read) / float64(s.cfg.Rate) * float64(time.Second))
 		if read == 0 {
 			pause = s.untilDue()
+		} else if pace.HasCallers() {
+			pause *= besideCallers
 		}
 		_ = wait.For(ctx, pause)
 	}

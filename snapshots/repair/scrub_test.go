@@ -5,9 +5,13 @@ import (
 	"errors"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"go.uber.org/goleak"
+
+	"github.com/ballastdb/ballast/internal/pace"
+	"github.com/ballastdb/ballast/internal/wait"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -117,6 +121,26 @@ func TestScrubIsSlow(t *testing.T) {
 	if len(looked) > 0 {
 		t.Errorf("it looked at %d pieces more", len(looked))
 	}
+}
+
+func TestScrubIsSlowerBesideCallers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		piecesInAMinute := func(meanwhile func()) int {
+			looked := make(chan struct{}, 100)
+			s := NewScrub(ScrubConfig{Parts: []Part{&counted{looked}}, Rate: 1 << 20, Found: func(string, error) {}})
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute-time.Millisecond)
+			defer cancel()
+			meanwhile()
+			go s.Run(ctx)
+			for wait.For(ctx, time.Second/2) == nil {
+				meanwhile()
+			}
+			return len(looked)
+		}
+		if idle, busy := piecesInAMinute(func() {}), piecesInAMinute(pace.NoteCall); idle != 60 || busy != 15 {
+			t.Errorf("it reads %d pieces without callers and %d beside them, expected 60 and 15", idle, busy)
+		}
+	})
 }
 
 type counted struct{ looked chan struct{} }
