@@ -161,7 +161,7 @@ func notFound(err error) error {
 	for _, missing := range []error{client.ErrUnknownAccount, client.ErrUnknownEntry, client.ErrExpired, client.ErrUnknownHold} {
 		if errors.Is(err, missing) {
 			return &noticeError{http.StatusNotFound, notice{
-				Title: "This is not found", Text: "Nothing was done. The account, entry or hold does not exist, or is too old to be kept.",
+				Title: "Not found", Text: "Nothing was done. The account, entry or hold does not exist, or is too old to be kept.",
 			}}
 		}
 	}

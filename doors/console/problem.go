@@ -56,7 +56,7 @@ func (c *console) failed(w http.ResponseWriter, r *http.Request, err error) {
 	case errors.As(err, &said) && said.Code == codes.Unauthenticated:
 		c.signIn(w, r, sessionEnded)
 	case errors.As(err, &said) && said.Code == codes.PermissionDenied:
-		c.notice(w, http.StatusForbidden, notice{Title: "This session may not see or do this", Text: grpctext.Plain(said.Message)})
+		c.notice(w, http.StatusForbidden, notice{Title: "This session does not have permission", Text: grpctext.Plain(said.Message)})
 	case errors.As(err, &said):
 		c.notice(w, http.StatusServiceUnavailable, notice{
 			Title: "No answer from the cluster", Text: "Reload the page in a moment. " + grpctext.Plain(said.Message), Command: "ballast status",

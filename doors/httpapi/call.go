@@ -123,7 +123,7 @@ func (c *call) readQuery(r *reader, into ...target) error {
 		if fd != nil && fd.IsList() {
 			given = texts
 		} else if len(texts) > 1 {
-			return invalid(name, "it is there twice")
+			return invalid(name, "it is given twice")
 		}
 		value, err := json.Marshal(given)
 		if err != nil {

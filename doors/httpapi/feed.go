@@ -133,7 +133,7 @@ func (c *call) watchOptions() ([]client.WatchOption, error) {
 	options := []client.WatchOption{client.From(at)}
 	if request.GetFromNow() && last == "" {
 		if at.Sequence > 0 {
-			return nil, invalid("from_now", "expected it without after_sequence")
+			return nil, invalid("from_now", "send either from_now or after_sequence, not both")
 		}
 		options = append(options, client.FromNow())
 	}

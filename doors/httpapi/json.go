@@ -42,7 +42,7 @@ func validProperties(data []byte, path string) ([]rawProperty, error) {
 	for quoted, rest := nextValue(data[1:]); quoted != nil; quoted, rest = nextValue(rest) {
 		name, _ := unquote(quoted)
 		if slices.ContainsFunc(all, func(p rawProperty) bool { return p.name == name }) {
-			return nil, invalid(join(path, name), "it is there twice")
+			return nil, invalid(join(path, name), "it is given twice")
 		}
 		if len(all) == most {
 			return nil, invalid(path, "it has more than %d fields", most)

@@ -84,13 +84,13 @@ func (c *call) prepare(body []byte) error {
 	if text := c.givenAttempt; text != "" && text != nextAttempt {
 		var err error
 		if attempt, err = strconv.ParseUint(text, 10, 32); err != nil || attempt == 0 {
-			return invalid(attemptHeader, "expected next, or a whole number from 1, found %.40q", text)
+			return invalid(attemptHeader, "expected the word next or a whole number of at least 1, found %.40q", text)
 		}
 	}
 	issued, carried := client.IssuedAt(c.key)
 	if !carried && !c.config.AnyKey() {
 		// The time is part of what a repeat must have in common with the first request.
-		return invalid(keyHeader, "expected a UUIDv7 before cluster version 2, found %.80q", c.key)
+		return invalid(keyHeader, "expected a UUIDv7, found %.80q: other keys need cluster version 2", c.key)
 	}
 	for _, op := range c.ops {
 		op.Attempt, op.IssuedAt, op.RetryRefused = uint32(attempt), issued, c.givenAttempt == nextAttempt
@@ -138,7 +138,7 @@ func (c *call) readGroup(body []byte) error {
 		return invalid("operations", `expected {"operations": [{"debit": {"account": "alice", "amount": "5.00"}}, ...]}`)
 	}
 	if len(parts) == 0 || len(parts) > limits.Group {
-		return invalid("operations", "%d, expected 1 to %d", len(parts), limits.Group)
+		return invalid("operations", "the list has %d operations, expected 1 to %d", len(parts), limits.Group)
 	}
 	for i, part := range parts {
 		path := fmt.Sprintf("operations[%d]", i)

@@ -176,7 +176,7 @@ func (r *reader) field(m protoreflect.Message, fd protoreflect.FieldDescriptor, 
 			return invalid(path, "found null: send an amount such as \"5.00\", or leave the field out to move all of it")
 		}
 		if fd.FullName() == "ballast.v1.RevokeGrant.refund" {
-			return invalid(path, "found null: send the money that goes back, or leave the field out to return the credit's value")
+			return invalid(path, "found null: send the amount to refund, or leave the field out to refund the value of the credit")
 		}
 		return nil
 	}

@@ -68,7 +68,7 @@ func (c *call) scaleOfNames(names iter.Seq[opinfo.Name]) (*uint32, error) {
 		case opinfo.Payment:
 			return c.scaleOfPayment(name.ID)
 		}
-		return nil, fmt.Errorf("the scale of a name of class %d cannot be found", name.Class())
+		return nil, fmt.Errorf("cannot look up the number of decimal places for an identifier of class %d", name.Class())
 	}
 	return nil, nil
 }

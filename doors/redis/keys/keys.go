@@ -54,7 +54,7 @@ func Parse(text string) (Rules, error) {
 				"\"as decimals\"", part, account)
 		}
 		if strings.Count(part, account) != 1 {
-			return nil, fmt.Errorf("%q: expected %s in it, once", strings.TrimSpace(part), account)
+			return nil, fmt.Errorf("%q: the rule must contain %s exactly once", strings.TrimSpace(part), account)
 		}
 		r := rule{key: parsePattern(words[0]), hash: len(words) == 2, decimals: decimals}
 		if r.hash {

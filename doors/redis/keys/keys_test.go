@@ -37,8 +37,8 @@ func TestRules(t *testing.T) {
 		}
 	}
 	for text, says := range map[string]string{
-		"": "expected a key", "balance:": "in it, once", "{account}:{account}": "once", "a b {account}": "a key and a field",
-		"{account},": "expected a key", "as decimals": "in it, once",
+		"": "expected a key", "balance:": "exactly once", "{account}:{account}": "once", "a b {account}": "a key and a field",
+		"{account},": "expected a key", "as decimals": "exactly once",
 	} {
 		if _, err := Parse(text); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%q: %v, want %q", text, err, says)

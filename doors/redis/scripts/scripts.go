@@ -217,7 +217,7 @@ func (d declaration) parseExpressions(s *Script) (errs []error) {
 		switch {
 		case each.text == "" && !each.required:
 		case !each.allowed:
-			errs = append(errs, fmt.Errorf("%s = %q: a %s has none", each.name, each.text, d.Do))
+			errs = append(errs, fmt.Errorf("%s = %q: this setting does not apply to a %s", each.name, each.text, d.Do))
 		default:
 			if *each.to, err = ParseExpression(each.text); err != nil {
 				errs = append(errs, fmt.Errorf("%s = %w", each.name, err))
