@@ -74,7 +74,8 @@ func (t Table) Check(method string, caller tlsauth.Identity, refused error) erro
 		}
 		return refusal(codes.PermissionDenied, fmt.Sprintf("%s needs the role %s, and %s", method, rule.Least, whose))
 	case caller.Session && !rule.Console && !rule.Public:
-		return refusal(codes.PermissionDenied, method+" is not for the token of a console session: use another token (ballast token create)")
+		return refusal(codes.PermissionDenied, method+" cannot be called with the token of a console session: "+
+			"use another token (ballast token create)")
 	}
 	return nil
 }

@@ -38,7 +38,7 @@ func MakesOperator(request any) bool {
 // checkForwarded refuses a request that a member may not send in a caller's name.
 func checkForwarded(ctx context.Context, request any) error {
 	if MakesOperator(request) && len(metadata.ValueFromIncomingContext(ctx, callerHeader)) > 0 {
-		return refusal(codes.PermissionDenied, "a member cannot create an operator's token in a caller's name: send the request to the "+
+		return refusal(codes.PermissionDenied, "a member cannot forward a request to create an operator's token: send the request to the "+
 			"leader directly")
 	}
 	return nil

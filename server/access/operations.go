@@ -108,5 +108,5 @@ func (s Scope) Denial() string {
 			"and freeze or unfreeze an account: use a token with the role writer (ballast token create)"
 	}
 	return "this needs the role writer. A charger may only debit, hold, capture, void and refund charges, " +
-		"moves no money between customers, and books no opening balances: use another token or certificate"
+		"and may not move money between customers or book opening balances: use another token or certificate"
 }

@@ -92,7 +92,7 @@ func sumOf(entry *raft.Log) []byte {
 // the member still has its log and its journal.
 func (s *Service) checkPast(r *ballastv1.ReadLogRequest, now fsm.Point) error {
 	if now.Index < r.GetAfter() {
-		return outcome.Retryable("the archive goes to log index %d, and this member only to %d: it is behind; %s",
+		return outcome.Retryable("the archive goes to log index %d, and this member only to %d, so the member is behind; %s",
 			r.GetAfter(), now.Index, otherHistoryAdvice)
 	}
 	var entry raft.Log

@@ -60,8 +60,8 @@ func (s *Service) admit(want *ballastv1.ArchiveSource) error {
 
 // otherHistoryAdvice is the way out if an archive and a cluster with the same id have different
 // pasts. That happens if members were initialised anew after the loss of their data.
-const otherHistoryAdvice = "if the cluster was formed anew, the archive has the data of the earlier one: " +
-	"restore that, or give this cluster another target"
+const otherHistoryAdvice = "if the cluster was formed anew, the archive has the data of the earlier cluster: " +
+	"restore from the archive, or give this cluster another target"
 
 func otherHistory(evidence string) error {
 	return outcome.NotDone(codes.Aborted, "the archive has another history than this member ("+evidence+"): "+otherHistoryAdvice)
@@ -76,5 +76,5 @@ func (s *Service) failed(ctx context.Context, err error) error {
 		return outcome.OfContext(ctx.Err(), ballastv1.Outcome_OUTCOME_NOT_DONE)
 	}
 	s.cfg.Logger.Warn("an archiver could not be served", "error", err)
-	return outcome.Retryable("this member cannot send it: %v", err)
+	return outcome.Retryable("this member cannot send the data to the archiver: %v", err)
 }

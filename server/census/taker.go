@@ -115,7 +115,7 @@ func NewTaker(cfg TakerConfig) (_ *Taker, err error) {
 	ct := &Taker{cfg: cfg, wake: make(chan struct{}, 1)}
 	var token [8]byte
 	if _, err := rand.Read(token[:]); err != nil {
-		return nil, fmt.Errorf("make the token of this start: %w", err)
+		return nil, fmt.Errorf("generate a random token for this start of the member: %w", err)
 	}
 	opening := Report{ID: string(ct.cfg.ID), Epoch: ct.cfg.Identity.Epoch}
 	opening.Boots, opening.Token = ct.cfg.Dir.Boots(), binary.LittleEndian.Uint64(token[:])
@@ -311,7 +311,7 @@ func (ct *Taker) BeforeVote(ctx context.Context, id raft.ServerID, address raft.
 		return fmt.Errorf("%s does not vote: its disk is an older copy", Name(string(ct.cfg.ID)))
 	}
 	if !ct.rules.MayVoteWith(string(id)) {
-		return fmt.Errorf("%s exchanges no vote with %s yet: that member has not answered its census at %s",
+		return fmt.Errorf("%s cannot exchange votes with %s yet: the latter has not answered the membership check (census) at %s",
 			Name(string(ct.cfg.ID)), Name(string(id)), address)
 	}
 	return nil

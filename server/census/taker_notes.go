@@ -28,15 +28,15 @@ func (ct *Taker) verdictNote(v Verdict, log Log) conditions.Condition {
 	by, unclear := strings.Join(v.By, ", "), conditions.MembershipUnclear
 	switch {
 	case v.Status == Unconfirmed && v.Other.ID != "":
-		return unclear.New("the member list of %s has %s in its place%s", by, v.Other.ID, waits)
+		return unclear.New("the member list of %s has %s in place of this member%s", by, v.Other.ID, waits)
 	case v.Status == Unconfirmed && !log.Empty:
 		return unclear.New("it is not in the member list of %s%s", by, waits)
 	case v.Status == NotAdded && !log.Empty:
 		return unclear.New("the leader %s does not list it", by).
 			Advise("stop it if it was removed, or add it: ballast members add %s", ct.cfg.OperatorAddress)
 	case v.Status == Listed && v.Other.ID != "":
-		return unclear.New("%s lists its member_address %s as that of %s", by, ct.cfg.MemberAddress, Name(v.Other.ID)).
-			Advise("unless both have moved, correct the address and restart it")
+		return unclear.New("%s lists this member's member_address %s as the address of %s", by, ct.cfg.MemberAddress, Name(v.Other.ID)).
+			Advise("unless both members have moved, correct the address and restart this member")
 	}
 	return conditions.Condition{}
 }

@@ -24,7 +24,7 @@ func (ct *Taker) refuse(v Verdict, self Report) error {
 func (ct *Taker) refusal(v Verdict, self Report) *datadir.RefusedError {
 	id, by := ct.cfg.Dir.Identity(), strings.Join(v.By, ", ")
 	e := &datadir.RefusedError{
-		Dir: ct.cfg.Dir.Root(), Expected: fmt.Sprintf("member %s of incarnation %s to be one of the cluster", id.Name, id.Incarnation),
+		Dir: ct.cfg.Dir.Root(), Expected: fmt.Sprintf("member %s of incarnation %s to belong to the cluster", id.Name, id.Incarnation),
 	}
 	remove := "ballast members remove " + id.Name
 	add := "ballast members add " + ct.cfg.OperatorAddress
@@ -59,14 +59,15 @@ func (ct *Taker) refusal(v Verdict, self Report) *datadir.RefusedError {
 		e.Problem = datadir.AddressTaken
 		e.Expected = fmt.Sprintf("member_address %s to belong to this member only", ct.cfg.MemberAddress)
 		e.Found = fmt.Sprintf("the leader %s lists it as the address of %s, as of log index %d", by, v.Other.ID, v.Index)
-		e.Remedy = fmt.Sprintf("set member_address to this host's own; or, if that member is gone for good: ballast members remove %s; "+
-			"start this one again; %s",
+		e.Remedy = fmt.Sprintf("set member_address to this host's address; or, if the other member is gone for good: "+
+			"ballast members remove %s; "+
+			"start this member again; %s",
 			Name(v.Other.ID), add)
 	case RolledBack:
 		e.Problem = datadir.RolledBack
-		e.Expected = fmt.Sprintf("data up to at least opening %d, term %d and log index %d, as this member reported to %s",
+		e.Expected = fmt.Sprintf("data with at least boot count %d, term %d and log index %d, as this member reported to %s",
 			v.Remembered.Boots, v.Remembered.Term, v.Remembered.Applied, by)
-		e.Found = fmt.Sprintf("opening %d, term %d, log index %d: this is an older copy of the disk, or a copy that also runs elsewhere",
+		e.Found = fmt.Sprintf("boot count %d, term %d, log index %d: this is an older copy of the disk, or a copy that also runs elsewhere",
 			self.Boots, self.Term, self.Last)
 		e.Remedy = fmt.Sprintf("never let it vote, because it has lost votes and entries that it confirmed; if the latest data still exists, "+
 			"restore all of it; otherwise replace the member: %s; %s",

@@ -74,7 +74,7 @@ func CaughtUp(ctx context.Context, r Raft, peers Peers, member roster.Member) er
 	case p.Term != term:
 		return otherTermError{fmt.Sprintf("%s is in term %d, the cluster in %d", Name(p.ID), p.Term, term)}
 	case p.LastIndex+MaxLag < commit:
-		return fmt.Errorf("%s has the log up to entry %d of %d", Name(p.ID), p.LastIndex, commit)
+		return fmt.Errorf("%s has received the log only up to entry %d of %d", Name(p.ID), p.LastIndex, commit)
 	case p.Applied+MaxLag < commit:
 		return fmt.Errorf("%s has applied %d of %d entries", Name(p.ID), p.Applied, commit)
 	}
@@ -138,7 +138,7 @@ func AskOthers(
 		all.Go(func() {
 			a.Progress, a.Err = peers.Progress(ctx, KnownMember(members, a.Server))
 			if a.Err == nil && a.Progress.ID != a.Server.ID {
-				a.Err = fmt.Errorf("%s was asked, but %s answered", a.Server.ID, a.Progress.ID)
+				a.Err = fmt.Errorf("%s was asked for its progress, but %s answered at its address", a.Server.ID, a.Progress.ID)
 			}
 		})
 	}

@@ -114,10 +114,10 @@ func placeAddresses(c *Config) (problems []string) {
 func (c *Config) checkListenHost(host string) error {
 	switch {
 	case !IsLoopback(host) && !c.TLS() && c.ListenWithoutTLS != "anywhere":
-		return fmt.Errorf("without TLS only loopback addresses are served, and it would listen on %q: "+
+		return fmt.Errorf("cannot listen on %q, because without TLS only loopback addresses are served: "+
 			"give tls_ca, tls_certificate and tls_key", host)
 	case IsLoopback(host) && c.AdvertiseHost != "" && !IsLoopback(c.AdvertiseHost):
-		return fmt.Errorf("it would listen on %s only, where others cannot reach it: set listen_host to 0.0.0.0", host)
+		return fmt.Errorf("this member would listen only on %s, where other hosts cannot reach it: set listen_host to 0.0.0.0", host)
 	}
 	return nil
 }

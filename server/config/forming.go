@@ -23,7 +23,7 @@ func setPeers(c *Config, v string) error {
 			return fmt.Errorf("peer %q: %w", address, err)
 		}
 		if slices.Contains(c.Peers, address) {
-			return fmt.Errorf("%s is there twice", address)
+			return fmt.Errorf("%s is listed twice", address)
 		}
 		c.Peers = append(c.Peers, address)
 	}
@@ -72,7 +72,7 @@ func checkForming(c *Config) (problems []string) {
 		}
 	}
 	if !c.TLS() && (c.ClusterID == uuid.Nil || c.Name == "") {
-		problems = append(problems, "peers needs cluster_id and name, unless a certificate has them: give both")
+		problems = append(problems, "without TLS, the setting peers needs cluster_id and name: give both")
 	}
 	return problems
 }

@@ -40,9 +40,9 @@ func checkDirectory(dir string) error {
 	}
 	if owner := int(info.Sys().(*syscall.Stat_t).Uid); owner != os.Geteuid() {
 		return &RefusedError{
-			Problem: WrongOwner, Dir: dir, Expected: fmt.Sprintf("owner uid %d, as this process runs", os.Geteuid()),
+			Problem: WrongOwner, Dir: dir, Expected: fmt.Sprintf("owner uid %d, the user of this process", os.Geteuid()),
 			Found:  fmt.Sprintf("owner uid %d", owner),
-			Remedy: fmt.Sprintf("chown -R %d %s, or, where the service runs as uid %d, run ballastd as that", os.Geteuid(), dir, owner),
+			Remedy: fmt.Sprintf("chown -R %d %s, or, if the service runs as uid %d, run ballastd as that user", os.Geteuid(), dir, owner),
 		}
 	}
 	if mode := info.Mode().Perm(); mode&forbidden != 0 && !sharedByKubelet(info) {
@@ -72,7 +72,7 @@ func lock(dir string) (*os.File, error) {
 		return nil, fmt.Errorf("lock data directory %s: %w", dir, err)
 	}
 	return nil, &RefusedError{
-		Problem: Locked, Dir: dir, Expected: "no other process in it", Found: "it is locked by " + lastOpener(dir),
+		Problem: Locked, Dir: dir, Expected: "that no other process uses it", Found: "it is locked by " + lastOpener(dir),
 		Remedy: "stop that process first, or name another directory with --data-dir",
 	}
 }

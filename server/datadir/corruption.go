@@ -50,7 +50,7 @@ func (d *Dir) Corruption() (*Corruption, error) {
 	}
 	c, err := decodeCorruption(data)
 	if err != nil {
-		c = Corruption{Reason: fmt.Sprintf("the note that says why is damaged: %v", err)}
+		c = Corruption{Reason: fmt.Sprintf("the file that records the reason is damaged: %v", err)}
 	}
 	return &c, nil
 }
@@ -76,7 +76,7 @@ func (d *Dir) MarkCorrupt(c Corruption) error {
 // known that could send another one.
 func (d *Dir) RefuseDamaged(damage error) error {
 	return &RefusedError{
-		Problem: Damaged, Dir: d.root, Expected: "a newest snapshot that is whole and right, or other members to get one from",
+		Problem: Damaged, Dir: d.root, Expected: "an intact and correct newest snapshot, or other members to fetch a snapshot from",
 		Found: damage.Error(), Remedy: "check the disk; " + d.RestoreBackup(),
 	}
 }

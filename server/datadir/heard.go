@@ -53,7 +53,7 @@ func (d *Dir) Heard() ([]Heard, error) {
 	}
 	members, err := decodeHeard(data)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w; it is written anew when the others are heard again", path, err)
+		return nil, fmt.Errorf("%s: %w; the file is rewritten when the other members next answer", path, err)
 	}
 	return members, nil
 }
@@ -65,7 +65,7 @@ func (d *Dir) WriteHeard(members []Heard) error {
 		return err
 	}
 	if len(data) > maxRecord {
-		return fmt.Errorf("what %d members said takes %d bytes, at most %d are kept", len(members), len(data), maxRecord)
+		return fmt.Errorf("the reports of %d members take %d bytes, but the limit is %d", len(members), len(data), maxRecord)
 	}
 	return durable.WriteFile(filepath.Join(d.root, heardName), data, fileMode)
 }

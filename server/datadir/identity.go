@@ -32,12 +32,12 @@ type Identity struct {
 // '_' and '.', starting with a letter or digit.
 func CheckName(name string) error {
 	if name == "" || len(name) > MaxNameLen {
-		return fmt.Errorf("a member's name has 1 to %d characters; %.80q has %d", MaxNameLen, name, len(name))
+		return fmt.Errorf("a member's name must have 1 to %d characters; %.80q has %d", MaxNameLen, name, len(name))
 	}
 	for i, c := range []byte(name) {
 		alphanumeric := c >= 'a' && c <= 'z' || c >= '0' && c <= '9'
 		if !alphanumeric && (i == 0 || c != '-' && c != '_' && c != '.') {
-			return fmt.Errorf("a member's name has a-z, 0-9, '-', '_' and '.' and begins with a letter or digit; "+
+			return fmt.Errorf("a member's name contains only a-z, 0-9, '-', '_' and '.', and begins with a letter or digit; "+
 				"%q has %q at position %d", name, c, i+1)
 		}
 	}

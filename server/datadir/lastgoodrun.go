@@ -45,7 +45,7 @@ func ReadLastRun(dir string) (LastRun, error) {
 	}
 	r, err := decodeLastRun(data)
 	if err != nil {
-		return LastRun{}, fmt.Errorf("%s: %w; it is written anew when the member is up", path, err)
+		return LastRun{}, fmt.Errorf("%s: %w; the file is rewritten once the member has started", path, err)
 	}
 	return r, nil
 }
@@ -57,7 +57,7 @@ func (d *Dir) WriteLastRun(r LastRun) error {
 		return err
 	}
 	if len(data) > maxRecord {
-		return fmt.Errorf("the configuration takes %d bytes, at most %d are kept", len(data), maxRecord)
+		return fmt.Errorf("the configuration takes %d bytes, but the limit is %d", len(data), maxRecord)
 	}
 	return durable.WriteFile(filepath.Join(d.root, lastRunName), data, fileMode)
 }

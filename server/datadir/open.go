@@ -44,7 +44,7 @@ func (d *Dir) Count() error {
 	}
 	boot := bootRecord{Boots: d.boots + 1, PID: os.Getpid(), At: time.Now().UTC().Truncate(time.Second)}
 	if err := writeBoot(d.Layout, boot); err != nil {
-		return fmt.Errorf("data directory %s: count the boot: %w", d.root, err)
+		return fmt.Errorf("data directory %s: increase the boot counter: %w", d.root, err)
 	}
 	d.boots++
 	return nil
@@ -100,7 +100,7 @@ func (d *Dir) Boots() uint64 { return d.boots }
 func (d *Dir) Uncount() error {
 	boot := bootRecord{Boots: d.boots - 1, PID: os.Getpid(), At: time.Now().UTC().Truncate(time.Second)}
 	if err := writeBoot(d.Layout, boot); err != nil {
-		return fmt.Errorf("data directory %s: take back the count of the boot: %w", d.root, err)
+		return fmt.Errorf("data directory %s: undo the increase of the boot counter: %w", d.root, err)
 	}
 	return nil
 }
@@ -125,8 +125,8 @@ func checkState(layout Layout) error {
 	case stateHalf:
 		return &RefusedError{
 			Problem: HalfInitialised, Dir: layout.root, Expected: "an initialised data directory",
-			Found:  "the mark of an init or a restore that did not end (" + markerName + ") and no identity",
-			Remedy: initCommand(layout.root) + ", or, for the member that a backup was to be restored to, ballastd restore again; both begin anew",
+			Found:  "the marker file of an unfinished init or restore (" + markerName + ") and no identity",
+			Remedy: initCommand(layout.root) + ", or, if you were restoring a backup to this member, ballastd restore again; both start over",
 		}
 	default:
 		return &RefusedError{
@@ -158,7 +158,7 @@ func load[T any](layout Layout, path string, decode func([]byte) (T, error)) (T,
 		}
 	case err != nil:
 		return none, &RefusedError{
-			Problem: Corrupt, Dir: layout.root, Expected: "a sound file " + filepath.Base(path), Found: err.Error(),
+			Problem: Corrupt, Dir: layout.root, Expected: "an undamaged file " + filepath.Base(path), Found: err.Error(),
 			Remedy: "check the disk; " + replaceMember(layout.root),
 		}
 	}

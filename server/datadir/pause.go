@@ -38,7 +38,8 @@ func Pause(ctx context.Context, dir string, timeout time.Duration) (resume func(
 	}
 	d, err := InspectWhenFree(ctx, dir, timeout, func(string) {})
 	if err != nil {
-		return nil, fmt.Errorf("the member has not released %s within %v, which it does only if it cannot write; stop it: %w", dir, timeout, err)
+		return nil, fmt.Errorf("the member has not released %s within %v; a running member releases its data directory only if it cannot write, "+
+			"so stop the member: %w", dir, timeout, err)
 	}
 	return request.Close, d.Close()
 }

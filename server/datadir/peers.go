@@ -48,7 +48,7 @@ func (d *Dir) Peers() ([]Peer, error) {
 	}
 	peers, err := decodePeers(data)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w; it is written anew when the member is up", path, err)
+		return nil, fmt.Errorf("%s: %w; the file is rewritten once the member has started", path, err)
 	}
 	return peers, nil
 }
@@ -60,7 +60,7 @@ func (d *Dir) WritePeers(peers []Peer) error {
 		return err
 	}
 	if len(data) > maxRecord {
-		return fmt.Errorf("%d members take %d bytes, at most %d are kept", len(peers), len(data), maxRecord)
+		return fmt.Errorf("the list of %d members takes %d bytes, but the limit is %d", len(peers), len(data), maxRecord)
 	}
 	return durable.WriteFile(filepath.Join(d.root, peersName), data, fileMode)
 }

@@ -55,7 +55,7 @@ func decodeRecord(kind string, supported int, data []byte) ([]byte, error) {
 	}
 	version, err := strconv.Atoi(digits)
 	if err != nil || version < 1 || strconv.Itoa(version) != digits {
-		return nil, fmt.Errorf("version %.20q is not a number from 1", digits)
+		return nil, fmt.Errorf("version %.20q is not a positive whole number", digits)
 	}
 	if version > supported {
 		return nil, &newerRecordError{version: version, supported: supported}
@@ -67,14 +67,14 @@ func decodeRecord(kind string, supported int, data []byte) ([]byte, error) {
 func checkSum(data []byte) ([]byte, error) {
 	tail := len(checksumWord) + 9 // eight digits and the newline
 	if len(data) < tail {
-		return nil, fmt.Errorf("only %d bytes", len(data))
+		return nil, fmt.Errorf("the file is too short: only %d bytes", len(data))
 	}
 	body, line := data[:len(data)-tail], data[len(data)-tail:]
 	if want := fmt.Appendf(nil, "%s%08x\n", checksumWord, checksum(body)); !bytes.Equal(line, want) {
-		return nil, fmt.Errorf("it ends with %.40q where its content asks for %.40q", line, want)
+		return nil, fmt.Errorf("wrong checksum: the file ends with %.40q, expected %.40q", line, want)
 	}
 	if len(body) == 0 || body[len(body)-1] != '\n' {
-		return nil, fmt.Errorf("the checksum does not stand on a line of its own")
+		return nil, fmt.Errorf("the checksum is not on a line of its own")
 	}
 	return body, nil
 }

@@ -66,7 +66,7 @@ func (d *Dir) KeepAside(epoch uint64) (err error) {
 			copyOne = linkFile
 		}
 		if err := copyTree(filepath.Join(d.root, e.Name()), filepath.Join(to, e.Name()), copyOne); err != nil {
-			return fmt.Errorf("keep %s aside: %w", e.Name(), err)
+			return fmt.Errorf("keep a copy of %s: %w", e.Name(), err)
 		}
 	}
 	if err := durable.SyncDir(to); err != nil {

@@ -19,7 +19,8 @@ import (
 // addressesEvery is how often a member compares its addresses with those that the cluster lists.
 const addressesEvery = time.Second
 
-var errNoLeaderFound = errors.New("it finds no leader: if other members have moved too, give each one all new member addresses in peers")
+var errNoLeaderFound = errors.New("it finds no leader: if other members have moved too, " +
+	"list all the new member addresses in peers on every member")
 
 // watchAddresses lets members move. A member that has moved asks the leader to record its
 // addresses. If so many have moved that none leads, they first find each other at their configured
@@ -86,7 +87,7 @@ func (fo *Member) noteObstacle(err error) {
 
 // Conditions reports that the cluster lists old addresses for this member.
 func (fo *Member) Conditions() []conditions.Condition {
-	why := "it asks the leader to record the new ones"
+	why := "it asks the leader to record the new addresses"
 	if obstacle := fo.obstacle.Load(); obstacle != nil {
 		why = *obstacle
 	} else if !fo.moved() {

@@ -82,7 +82,8 @@ func (all answers) leader() (address string, epoch uint64, err error) {
 	}
 	for _, a := range led {
 		if a.GetRecoveryEpoch() != led[0].GetRecoveryEpoch() {
-			return "", 0, fmt.Errorf("%s and %s follow the leaders of two different histories, and it joins neither: stop one of them for good",
+			return "", 0, fmt.Errorf("%s and %s follow the leaders of two different histories, so this member joins neither: "+
+				"stop one of them for good",
 				led[0].name(), a.name())
 		}
 	}

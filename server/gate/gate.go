@@ -170,7 +170,7 @@ func PassBulk(gate *Gate, r cluster.Raft, fromLeader bool) *outcome.Failure {
 		return outcome.Retryable("the members are not known yet: %v", err)
 	}
 	if len(configuration.Servers) > 1 {
-		return outcome.Precondition("this member leads, and sending this would slow down callers: ask a follower, " +
+		return outcome.Precondition("this member leads, and sending this much data would slow down callers: ask a follower, " +
 			"or allow it (--from with this member's name)")
 	}
 	return nil

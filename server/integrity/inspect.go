@@ -25,8 +25,9 @@ const (
 		"check that with ballast snapshot verify, and if it finds new damage, replace the disk (docs/runbooks/disk-replaced.md)"
 	runningRepairsJournal = "run ballast status: the member fetches these entries if another member has them; with 0 copies of the " +
 		"history, see " + copies.Runbook + "; statements that need them are refused meanwhile; balances are correct"
-	runningCoversLog = "the member takes a snapshot, which makes the entry needless; run ballast snapshot verify again before you restart it"
-	runningLosesLog  = "the member would not start again: take a backup while it runs, then replace it (docs/runbooks/damaged.md)"
+	runningCoversLog = "the member takes a snapshot, after which the entry is not needed; " +
+		"run ballast snapshot verify again before you restart it"
+	runningLosesLog = "the member would not start again: take a backup while it runs, then replace it (docs/runbooks/damaged.md)"
 )
 
 // Inspect implements operator.Inspector. Damage that it finds is repaired like damage that the
@@ -85,7 +86,7 @@ func (i *Checker) read(ctx context.Context, report *ballastv1.SnapshotReport, pr
 			if vfs.IsDamage(err) {
 				i.damage(report, part.Name(), err)
 			} else if err != nil {
-				return fmt.Errorf("the files could not be read, which says nothing about damage: %w", err)
+				return fmt.Errorf("the files could not be read, so it is unknown whether they are damaged: %w", err)
 			}
 			if err := i.cfg.Pace(ctx, bytes); err != nil {
 				return err

@@ -60,7 +60,7 @@ func (c *Clock) agree(view clocks) *outcome.Failure {
 		}
 	}
 	if near <= len(view.offsets)/2 {
-		return outcome.Precondition("of %d voters only %d have clocks within %s of their median: correct the machines' clocks first",
+		return outcome.Precondition("there are %d voters, but only %d have clocks within %s of the median: correct the machines' clocks first",
 			len(view.offsets), near, c.cfg.Tolerance)
 	}
 	return nil

@@ -206,6 +206,6 @@ func voterIDs(configuration raft.Configuration) (voters []raft.ServerID) {
 }
 
 func disputeMessage(v Verdict) string {
-	return fmt.Sprintf("writes are stopped: %s; nothing is lost, do not wipe data: start the members that do not answer, and where all do, "+
+	return fmt.Sprintf("writes are stopped: %s; nothing is lost, do not wipe data: start the members that do not answer, and if all answer, "+
 		"find out which one is right (ballast status, reconcile) and remove the others", v)
 }

@@ -51,7 +51,7 @@ func (v Verdict) String() string {
 	case Outvoted:
 		return fmt.Sprintf("at checkpoint %d the state of this member has the digest %v, and that of the majority %v", v.Index, v.Own, v.Majority)
 	case NoMajority:
-		return fmt.Sprintf("at checkpoint %d the state of this member has the digest %v, %s another, "+
+		return fmt.Sprintf("at checkpoint %d the state of this member has the digest %v, which differs from the digest of %s, "+
 			"and no digest is known to be that of a majority",
 			v.Index, v.Own, names(v.Differ))
 	}

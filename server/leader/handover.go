@@ -198,7 +198,7 @@ func (t *Transfers) quiet(ctx context.Context, target raft.Server) error {
 			return nil
 		}
 		if err := wait.For(ctx, 10*time.Millisecond); err != nil {
-			return fmt.Errorf("%s has the log up to entry %d of %d: %w", cluster.Name(target.ID), p.LastIndex, last, err)
+			return fmt.Errorf("%s has received the log only up to entry %d of %d: %w", cluster.Name(target.ID), p.LastIndex, last, err)
 		}
 	}
 }

@@ -137,11 +137,12 @@ func (m *Memory) Unfit(limit uint64, votes bool) error {
 	switch {
 	case limit == 0 || least == 0 || limit >= least:
 	case need.Start > limit:
-		return fmt.Errorf("it may use %s of memory, and needs %s to start with this state: give it more",
+		return fmt.Errorf("its memory limit is %s, but it needs %s to start with this state: give it more memory",
 			render.Bytes(limit), render.Bytes(need.Start))
 	case votes && state.Next(resources.Ample, limit) >= resources.Low:
-		return fmt.Errorf("it may use %s of memory, and a voter with this state may need %s, as every other has: "+
-			"accounts could no longer be created if it voted; give it more", render.Bytes(limit), render.Bytes(need.Install))
+		return fmt.Errorf("its memory limit is %s, the lowest of all voters, and a voter with this state may need %s: "+
+			"accounts could no longer be created if it voted; "+
+			"give it more memory", render.Bytes(limit), render.Bytes(need.Install))
 	}
 	return nil
 }

@@ -72,7 +72,7 @@ func (p *Promotion) Steady(id raft.ServerID) error {
 	case !keepsUp:
 		return fmt.Errorf("%s was not caught up at this leader's last check", cluster.Name(id))
 	case kept < p.cfg.Stable:
-		return fmt.Errorf("%s has kept up for %s of %s", cluster.Name(id), kept.Round(100*time.Millisecond), p.cfg.Stable)
+		return fmt.Errorf("%s has kept up for %s of the required %s", cluster.Name(id), kept.Round(100*time.Millisecond), p.cfg.Stable)
 	}
 	return nil
 }

@@ -50,7 +50,7 @@ type backend interface {
 func openBackend(kind Kind, path string, logger hclog.Logger) (backend, error) {
 	if exists(path) {
 		if err := settle(path); err != nil {
-			return nil, fmt.Errorf("sync the raft log that is there: %w", err)
+			return nil, fmt.Errorf("sync the existing raft log: %w", err)
 		}
 	} else if err := makeLog(kind, path, logger); err != nil {
 		return nil, fmt.Errorf("make the raft log %s: %w", path, err)

@@ -37,7 +37,7 @@ func Convert(dir string, to Kind, logger hclog.Logger) error {
 	from := to.other()
 	switch {
 	case len(found) == 0:
-		return fmt.Errorf("raft log in %s: expected one to convert, found none", dir)
+		return fmt.Errorf("there is no raft log to convert in %s", dir)
 	case len(found) > 1:
 		// The last conversion was interrupted after the rename and before the old log was removed.
 		// Both logs are complete, so either will do.

@@ -80,12 +80,12 @@ func (s *Store) read(index uint64, log *raft.Log) (err error) {
 		}
 	}
 	if log.Index != index {
-		return &DamagedError{index, fmt.Errorf("entry %d is in its place", log.Index)}
+		return &DamagedError{index, fmt.Errorf("found entry %d at that position instead", log.Index)}
 	}
 	return nil
 }
 
-var errChecksum = errors.New("its checksum does not fit its contents")
+var errChecksum = errors.New("its checksum does not match its contents")
 
 // excuse handles the error of a read by raft. A damaged entry that a snapshot covers counts as
 // deleted, so a member that needs it gets the snapshot. For any other, a newer snapshot is needed.
@@ -149,7 +149,7 @@ func reaches(end, synced uint64) error {
 	if end >= synced {
 		return nil
 	}
-	return &DamagedError{end + 1, fmt.Errorf("it ends there, but it had entries up to %d", synced)}
+	return &DamagedError{end + 1, fmt.Errorf("the log ends before that entry, but it had entries up to %d", synced)}
 }
 
 // noteEnd records the log's last index when a member stops. So the next Open does not mistake lost

@@ -46,7 +46,7 @@ func (s *Store) DeleteRange(low, high uint64) error {
 		return nil
 	}
 	if low > first && high < last {
-		return fmt.Errorf("delete entries %d to %d: expected them at an end of the log, which has %d to %d", low, high, first, last)
+		return fmt.Errorf("delete entries %d to %d: cannot delete from the middle of the log, which has entries %d to %d", low, high, first, last)
 	}
 	switch s.endOf(low, high) {
 	case allOfIt:

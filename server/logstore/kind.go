@@ -82,9 +82,9 @@ type KindError struct {
 // Error says what was expected and what was found. Remedy says what to do.
 func (e *KindError) Error() string {
 	if len(e.Found) > 1 {
-		return fmt.Sprintf("raft log in %s: expected one of the kind %s, found two: a conversion was cut short", e.Dir, e.Wanted)
+		return fmt.Sprintf("raft log in %s: expected a log of the kind %s, found logs of both kinds: a conversion was cut short", e.Dir, e.Wanted)
 	}
-	return fmt.Sprintf("raft log in %s: expected one of the kind %s, found the kind %s", e.Dir, e.Wanted, e.Found[0])
+	return fmt.Sprintf("raft log in %s: expected a log of the kind %s, found the kind %s", e.Dir, e.Wanted, e.Found[0])
 }
 
 // checkKind refuses a directory that holds another kind of log.

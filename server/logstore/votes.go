@@ -63,7 +63,7 @@ func (s *Store) setVote(candidate []byte) error {
 	s.vote.Lock()
 	defer s.vote.Unlock()
 	if s.heldTerm == 0 {
-		return errors.New("vote: expected its term before its candidate, found no term; is this another version of the raft library?")
+		return errors.New("vote: raft stored the candidate without storing the term first; is this another version of the raft library?")
 	}
 	record, err := encodeVote(s.heldTerm, candidate)
 	if err != nil {

@@ -93,7 +93,7 @@ func scanTail(data []byte, base uint64) (end uint64, damage error) {
 	next := readAppend(data, 0)
 	for end = base - 1; next.complete; next = readAppend(data, next.end) {
 		if next.intact && next.entries > 0 && next.first != end+1 {
-			return end, fmt.Errorf("entry %d is in its place", next.first)
+			return end, fmt.Errorf("found entry %d at that position instead", next.first)
 		}
 		last, end = next, end+next.entries
 	}
@@ -102,13 +102,13 @@ func scanTail(data []byte, base uint64) (end uint64, damage error) {
 	}
 	switch {
 	case next.invalid:
-		return end, fmt.Errorf("byte %d of its newest segment begins no frame", next.end)
+		return end, fmt.Errorf("there is no valid frame at byte %d of the newest segment", next.end)
 	case next.complete && !lacksSector(data, next.start, next.end):
 		return end, errChecksum
 	}
 	for at := max(next.start, segmentHeader) + frameHeader; at < len(data); at += frameHeader {
 		if later := readAppend(data, at); later.intact && later.entries > 0 && later.first > end {
-			return end, fmt.Errorf("it cannot be read, but entry %d follows", later.first)
+			return end, fmt.Errorf("that entry cannot be read, although the later entry %d is intact", later.first)
 		}
 	}
 	return end, nil

@@ -18,7 +18,7 @@ import (
 const watchSteps = 10
 
 // errHung is the error of a write that did finish, but after its limit.
-var errHung = errors.New("it took longer than its limit")
+var errHung = errors.New("the write took longer than log_write_limit")
 
 // disk does the writes one at a time, until one fails or hangs.
 type disk struct {

@@ -46,7 +46,7 @@ func (r *operationReader) only(codes []string, all bool) (err error) {
 	switch {
 	case len(codes) == 0:
 	case all:
-		err = &format.FieldError{Field: "all_codes", Problem: "not together with only"}
+		err = &format.FieldError{Field: "all_codes", Problem: "send either all_codes or the field only, not both"}
 	default:
 		r.terms.Only, err = codeSetOf(codes)
 	}
@@ -77,7 +77,7 @@ func (r *operationReader) setAllowance(p *ballastv1.SetAllowance) (err error) {
 		r.terms.Priority = priorityOf(p.Priority)
 		a.Schedule, err = r.schedule("every", p.GetEvery(), p.GetFrom(), p.GetTimezone())
 	case p.GetEvery()+p.GetFrom()+p.GetTimezone() != "" || p.Priority != nil:
-		err = &format.FieldError{Field: "off", Problem: "want no other field but the account, the name and prorate"}
+		err = &format.FieldError{Field: "off", Problem: "can be combined only with the fields account, name and prorate"}
 	}
 	return err
 }

@@ -71,7 +71,7 @@ func (r *operationReader) lookUp(p *ballastv1.Operation) (err error) {
 	case op.Kind == format.KindRefund:
 		op.Original, facts, err = r.charge(r.terms.Payment)
 	case p.GetChargeback().GetMadeBy() != "":
-		return &format.FieldError{Field: "made_by", Problem: "want it only with a sequence number"}
+		return &format.FieldError{Field: "made_by", Problem: "can be sent only together with a sequence number"}
 	case len(r.terms.Payment) > 0:
 		op.Original, facts, err = r.payment(r.terms.Payment)
 	}

@@ -186,7 +186,7 @@ func (b *Books) awaitNext(ctx context.Context, applied uint64) error {
 	ctx, cancel := context.WithTimeout(ctx, b.cfg.Catch)
 	defer cancel()
 	if b.cfg.Store.WaitApplied(ctx, applied+1) != nil {
-		return outcome.Retryable("grants have ended, and this member has not received their entries: try again, or ask another one")
+		return outcome.Retryable("this member has not yet received the entries of grants that have ended: try again, or ask another one")
 	}
 	return nil
 }

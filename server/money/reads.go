@@ -86,7 +86,7 @@ func accountQuery(r *ballastv1.ListAccountsRequest) (ledger.AccountQuery, *outco
 			format.MaxLedgerLen, outcome.Clip(r.GetLedger()))
 	}
 	if query.HasBelow, query.Below = r.Below != nil, r.GetBelow(); query.HasBelow && query.Ledger == "" {
-		return query, outcome.Invalid("ledger: it is missing: the filter below works only within one ledger")
+		return query, outcome.Invalid("ledger: it is missing: the filter \"below\" works only within one ledger")
 	}
 	var failure *outcome.Failure
 	if query.Limit, failure = pageSize(r.GetPageSize()); failure != nil {

@@ -127,7 +127,7 @@ func (c *ledgerCheck) request(request any) error {
 	// Without a filter, clients check that no entry is missing. With any filter, the watch leaves
 	// out other ledgers.
 	if watch, is := m.(*ballastv1.WatchRequest); is && watch.GetFilter() == nil {
-		return c.deny("ledger: expected one")
+		return c.deny("ledger: expected one to be named")
 	}
 	return c.message(m.ProtoReflect())
 }
@@ -143,9 +143,9 @@ func (c *ledgerCheck) message(m protoreflect.Message) (err error) {
 	case !classified:
 		return c.deny("%s cannot be checked", d.Name())
 	case row.Scope == opinfo.AllLedgers:
-		return c.deny("%s is about all ledgers", d.Name())
+		return c.deny("%s needs access to all ledgers", d.Name())
 	case row.Scope == opinfo.AllUnlessNamed && !m.Has(d.Fields().ByName("ledger")):
-		return c.deny("ledger: expected one")
+		return c.deny("ledger: expected one to be named")
 	}
 	if op, is := m.Interface().(*ballastv1.Operation); is {
 		c.op = op

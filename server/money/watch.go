@@ -168,7 +168,7 @@ func (w *watcher) reach(ctx context.Context) error {
 	cancel()
 	head := m.cfg.Store.Head()
 	if err == nil && w.position > head.Sequence {
-		return otherHistory("after_sequence: want a position of this cluster, found %d, but its latest entry is %d", w.position, head.Sequence)
+		return otherHistory("after_sequence: %d is not a position of this cluster, whose latest entry is %d", w.position, head.Sequence)
 	}
 	timed, cancel = context.WithTimeout(ctx, m.cfg.WatchCatch)
 	defer cancel()

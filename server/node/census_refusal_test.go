@@ -127,7 +127,7 @@ func TestRefusedByTheOthers(t *testing.T) {
 		},
 		{
 			"rolled back: boots", old, answersOf(0, 3, &raftv1.CensusMemory{Boots: 90}, second, third, own(t, old)), datadir.RolledBack,
-			[]string{"opening 90", "never let it vote", "ballast members remove node-1"},
+			[]string{"boot count 90", "never let it vote", "ballast members remove node-1"},
 		},
 		{
 			"rolled back: log", old, answersOf(0, 3, &raftv1.CensusMemory{AppliedIndex: 5000}, second, third, own(t, old)), datadir.RolledBack,

@@ -107,7 +107,7 @@ func listenRemedy(err error) string {
 	if unresolved(err) {
 		return "correct the address or its DNS record, or set listen_host to 0.0.0.0"
 	}
-	return "stop the process that has it, or configure another address"
+	return "stop the process that uses this address, or configure another address"
 }
 
 // close closes all listeners. It ignores those that their gRPC servers have already closed.

@@ -104,7 +104,7 @@ func wantServing(t *testing.T, c config.Config, posted int64, epoch uint64) {
 // then lead alone, the old data is kept, and the recovery can be repeated.
 func TestRecoveryCutShortAnywhere(t *testing.T) {
 	errCut := errors.New("cut short")
-	steps := []string{"keep what there is aside", "mint the recovery epoch", "append the configuration of one member"}
+	steps := []string{"keep a copy of the current data", "write the new recovery epoch", "append the configuration of one member"}
 	c := survivor(t, loopback(20), 3)
 	pristine := t.TempDir()
 	must(t, os.CopyFS(filepath.Join(pristine, "data"), os.DirFS(c.DataDir)))

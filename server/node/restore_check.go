@@ -46,7 +46,7 @@ func (o Options) CheckStopped(ctx context.Context, self datadir.Identity, old []
 	}
 	for _, m := range old {
 		if o.TLS == nil && !onLoopback(m.MemberAddress) {
-			return nil, fmt.Errorf("without this member's certificate, it cannot be checked that %s has stopped: add --config", census.Name(m.ID))
+			return nil, fmt.Errorf("cannot check that %s has stopped without this member's certificate: add --config", census.Name(m.ID))
 		}
 		ids[m.MemberAddress] = m.ID
 	}
@@ -76,8 +76,8 @@ func (o Options) CheckStopped(ctx context.Context, self datadir.Identity, old []
 		return nil, err
 	}
 	if who := cmp.Or(running...); who != "" {
-		return nil, fmt.Errorf("%s is running with the data of this cluster, and callers could not tell it from the restored one: "+
-			"stop all old members for good; or, for a copy beside them, give a new --cluster-id", who)
+		return nil, fmt.Errorf("%s is running with the data of this cluster, and callers could not tell it from the restored cluster: "+
+			"stop all old members for good; or, to run a copy beside them, give a new --cluster-id", who)
 	}
 	return slices.DeleteFunc(unknown, func(who string) bool { return who == "" }), nil
 }

@@ -19,7 +19,7 @@ import (
 func TestStartWaitsForRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNode(Options{Config: config.Config{DataDir: "/d"}, Logger: hclog.NewNullLogger()})
-		full := fmt.Errorf("count the boot: %w", unix.ENOSPC)
+		full := fmt.Errorf("increase the boot counter: %w", unix.ENOSPC)
 		said := map[string]bool{}
 		write := func() error {
 			said[n.startProgress()] = true

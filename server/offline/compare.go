@@ -168,7 +168,7 @@ func archived(ctx context.Context, from store.Store, id datadir.Identity) (ends 
 		}
 	}
 	if len(ends) == 0 {
-		return nil, fmt.Errorf("it has nothing of cluster %s from recovery epoch %d on", id.ClusterID, id.RecoveryEpoch)
+		return nil, fmt.Errorf("it has no data of cluster %s with recovery epoch %d or later", id.ClusterID, id.RecoveryEpoch)
 	}
 	return ends, nil
 }
@@ -315,11 +315,12 @@ func (s *Survivor) fit() error {
 func (s *Survivor) comparable(other *Survivor) error {
 	switch {
 	case other.fit() != nil:
-		return fmt.Errorf("it cannot be compared, leave it out: %w", other.fit())
+		return fmt.Errorf("this data directory cannot be compared, so leave it out: %w", other.fit())
 	case other.Identity.ClusterID != s.Identity.ClusterID:
-		return fmt.Errorf("%s: expected a member of cluster %s, found one of %s", other.Dir, s.Identity.ClusterID, other.Identity.ClusterID)
+		return fmt.Errorf("%s: expected a member of cluster %s, found cluster %s", other.Dir, s.Identity.ClusterID, other.Identity.ClusterID)
 	case other.Identity.RecoveryEpoch != s.Identity.RecoveryEpoch:
-		return fmt.Errorf("%s: expected a member of recovery epoch %d, found one of %d: it was left out of a recovery, or was recovered itself",
+		return fmt.Errorf("%s: expected a member of recovery epoch %d, found epoch %d: that member was left out of a recovery, "+
+			"or was recovered itself",
 			other.Dir, s.Identity.RecoveryEpoch, other.Identity.RecoveryEpoch)
 	}
 	return nil

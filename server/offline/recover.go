@@ -157,8 +157,8 @@ func (r *Recovery) recover(d *datadir.Dir) (epoch uint64, err error) {
 		name string
 		do   func() error
 	}{
-		{"keep what there is aside", func() error { return d.KeepAside(epoch) }},
-		{"mint the recovery epoch", func() error { return d.SetEpoch(epoch) }},
+		{"keep a copy of the current data", func() error { return d.KeepAside(epoch) }},
+		{"write the new recovery epoch", func() error { return d.SetEpoch(epoch) }},
 		{"append the configuration of one member", func() error { return r.append(d) }},
 	} {
 		if err := r.cut(step.name, false); err != nil {

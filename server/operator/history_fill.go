@@ -71,7 +71,7 @@ func (s *HistoryService) FillHistory(stream ballastv1.HistoryService_FillHistory
 	switch {
 	case errors.Is(err, journal.ErrForeign):
 		s.operator.cfg.Logger.Warn("an operator's entries do not fit a hole of the journal", "error", err)
-		return outcome.Precondition("these entries belong to another history, and were dropped: use a source of this cluster")
+		return outcome.Precondition("these entries belong to another history, and were dropped: use a source that has this cluster's history")
 	case err != nil:
 		return outcome.Precondition("the entries cannot be stored: %v", err)
 	}
@@ -93,6 +93,6 @@ func nextPiece(stream ballastv1.HistoryService_FillHistoryServer) (journal.Posit
 		}
 		return from, piece.GetEntries(), err
 	case <-time.After(fillIdle):
-		return journal.Position{}, nil, fmt.Errorf("none has arrived for %v: repeat the command", fillIdle)
+		return journal.Position{}, nil, fmt.Errorf("no entries have arrived for %v: repeat the command", fillIdle)
 	}
 }

@@ -70,7 +70,8 @@ func (s *HistoryService) accept(c change, r *ballastv1.AcceptHistoryLossRequest)
 	hash, _ := page.DigestFromBytes(last.GetEndHash()) // a member wrote it
 	switch {
 	case r.GetThroughSequence() != last.GetLastSequence():
-		return outcome.Precondition("the last lost entry is %d, not %d: look at the loss again", last.GetLastSequence(), r.GetThroughSequence())
+		return outcome.Precondition("the last lost entry is %d, not %d: "+
+			"check again which entries are lost", last.GetLastSequence(), r.GetThroughSequence())
 	case loss.GetOlderEntries() > 0 && !r.GetForgetOlder():
 		return outcome.Precondition("%d older entries that members still have would expire too: export them, then add --forget-older",
 			loss.GetOlderEntries())

@@ -204,7 +204,7 @@ func (o *Service) PromoteMember(
 	// log, every commit would wait until it has caught up.
 	if guard.On("promote-caught-up") {
 		if err := cluster.CaughtUp(c.ctx, o.cfg.Raft, o.cfg.Peers, cluster.KnownMember(o.cfg.Store, server)); err != nil {
-			return nil, outcome.Precondition("not caught up: %v: try again when it is", err)
+			return nil, outcome.Precondition("the member is not caught up: %v: try again when it has caught up", err)
 		}
 	}
 	if p, err := o.cfg.Peers.Progress(c.ctx, cluster.KnownMember(o.cfg.Store, server)); err == nil {
@@ -214,7 +214,7 @@ func (o *Service) PromoteMember(
 	}
 	if o.cfg.Steady != nil && !r.GetAtOnce() {
 		if err := o.cfg.Steady(server.ID); err != nil {
-			return nil, outcome.Precondition("not stable yet: %v: try again when it is", err)
+			return nil, outcome.Precondition("the member is not stable yet: %v: try again later", err)
 		}
 	}
 	index, failure := o.commit(c, o.cfg.Raft.AddVoter(server.ID, server.Address, c.index, c.timeout()))

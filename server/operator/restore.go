@@ -93,7 +93,7 @@ func (s *RestoreService) rangesOf(r *ballastv1.SetLostNumbersRequest) ([]roster.
 		newest := lost[len(lost)-1]
 		if newest.Highest != roster.NoEnd && r.GetHighest() < newest.Highest {
 			return nil, outcome.Precondition("the highest lost number was given as %d, and a lower number would leave the numbers "+
-				"between them unprotected. If the first number was a mistake, add --after %d", newest.Highest, newest.After)
+				"between them unprotected. If the earlier number was a mistake, add --after %d", newest.Highest, newest.After)
 		}
 		return slices.DeleteFunc(lost, func(n roster.LostNumbers) bool { return n != newest && n.Highest != roster.NoEnd }), nil
 	}

@@ -72,7 +72,7 @@ func (t *Tokens) CreateToken(ctx context.Context, r *ballastv1.CreateTokenReques
 		return nil, err
 	}
 	if len(r.GetLedgers()) > maxTokenLedgers || role == tlsauth.Operator && len(r.GetLedgers()) > 0 {
-		return nil, outcome.Invalid("ledgers: want at most %d, and none for an operator, found %d", maxTokenLedgers, len(r.GetLedgers()))
+		return nil, outcome.Invalid("ledgers: want at most %d (none if the role is operator), found %d", maxTokenLedgers, len(r.GetLedgers()))
 	}
 	for _, ledger := range r.GetLedgers() {
 		if ledger == "" || len(ledger) > 32 || strings.ContainsAny(ledger, " \t\n") {

@@ -103,7 +103,7 @@ func checkReport(ctx context.Context, r *ballastv1.ReportWorkerRequest) error {
 	}
 	p := r.GetProcess()
 	if p.GetId() == "" {
-		return outcome.Invalid("process: want one with an id")
+		return outcome.Invalid("process: the id of the process is missing")
 	}
 	for _, text := range []string{r.GetName(), p.GetId(), p.GetHost(), p.GetVersion(), p.GetProblem()} {
 		if len(text) > workerkind.MaxText || strings.ContainsFunc(text, unicode.IsControl) {

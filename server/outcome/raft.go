@@ -90,7 +90,7 @@ func OfContext(err error, outcome ballastv1.Outcome) *Failure {
 	}
 	switch {
 	case outcome == ballastv1.Outcome_OUTCOME_UNKNOWN:
-		f.Message = "the time was over after the operations were proposed: retry the same ids"
+		f.Message = "the deadline passed after the operations were proposed: retry the same ids"
 	case f.Code == codes.Canceled:
 		f.Message = "cancelled before anything was proposed"
 	default:

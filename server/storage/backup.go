@@ -75,7 +75,8 @@ func (b Backups) source(least uint64) (content.Source, backup.About, error) {
 		ClusterID: id.ClusterID.String(), Member: id.Name, Version: version.String(), TakenAt: time.Now().UTC().Truncate(time.Second),
 	})
 	if err == nil && about.Index < least {
-		_, _, err = refuse("expected a snapshot of index %d or later, its newest is of %d: wait, or ask another member", least, about.Index)
+		_, _, err = refuse("it needs a snapshot of index %d or later, but its newest is of index %d: "+
+			"wait, or ask another member", least, about.Index)
 	}
 	if err != nil {
 		snapshot.Close()
