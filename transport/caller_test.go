@@ -72,7 +72,7 @@ func TestMessagesComeFromWhoProvedTheName(t *testing.T) {
 		}
 	}
 	proven <- func() (string, error) { return "c", nil }
-	refused("expected a message of member c, as its certificate says, found one of member a")
+	refused("the certificate belongs to member c, but the message claims to be from member a")
 	<-proven
 	proven <- func() (string, error) { return "", errors.New("no certificate was shown") }
 	refused("no certificate was shown")

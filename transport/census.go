@@ -14,7 +14,7 @@ import (
 const maxCensusMembers = 128
 
 // errNoCensus: this member does not answer questions about its view of the others.
-var errNoCensus = errors.New("this member takes no census")
+var errNoCensus = errors.New("this member does not answer membership checks (census)")
 
 // Census sends this member's report about itself to the member at an address, and returns how that
 // one sees it. Any member of the cluster at this address may answer. It does not wait for an

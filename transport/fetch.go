@@ -36,7 +36,7 @@ func (t *Transport) FetchManifest(ctx context.Context, m raft.Server) ([]byte, e
 			size = answer.GetSize()
 		}
 		if size > maxManifestBytes || uint64(len(manifest)+len(answer.GetChunk())) > size {
-			return fmt.Errorf("expected a manifest of the %d bytes announced, and of up to %d, found more", size, maxManifestBytes)
+			return fmt.Errorf("the manifest is larger than its announced size of %d bytes, or than the limit of %d", size, maxManifestBytes)
 		}
 		manifest = append(manifest, answer.GetChunk()...)
 		return nil
@@ -85,7 +85,7 @@ func (t *Transport) fetchPages(ctx context.Context, m raft.Server, request *raft
 		return err
 	}
 	if wants := request.GetWants(); len(wants) > MaxWantsBytes {
-		return p.failed("pages", fmt.Errorf("expected wants of up to %d bytes, found %d", MaxWantsBytes, len(wants)))
+		return p.failed("pages", fmt.Errorf("expected a list of wanted pages of up to %d bytes, found %d", MaxWantsBytes, len(wants)))
 	}
 	request.Envelope, request.Header = p.envelope(), t.header()
 	return fetch(ctx, p, "pages", func(ctx context.Context) (grpc.ServerStreamingClient[raftv1.FetchPagesResponse], error) {

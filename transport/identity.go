@@ -41,7 +41,7 @@ func ServerID(name string, incarnation [16]byte) raft.ServerID {
 func ParseServerID(id raft.ServerID) (name string, incarnation [16]byte, err error) {
 	name, text, found := strings.Cut(string(id), "/")
 	if !found || name == "" || len(name) > maxNameBytes {
-		return "", incarnation, fmt.Errorf("server id %.120q: expected name/incarnation, the name of 1 to %d bytes", id, maxNameBytes)
+		return "", incarnation, fmt.Errorf("server id %.120q: expected name/incarnation, with a name of 1 to %d bytes", id, maxNameBytes)
 	}
 	parsed, err := uuid.Parse(text)
 	if err != nil || parsed.String() != text {
@@ -74,7 +74,7 @@ func (i Identity) check(e *raftv1.Envelope, from []byte) error {
 			idText(i.ClusterID[:]), idText(e.GetClusterId()))
 	}
 	if e.GetRecoveryEpoch() != i.Epoch {
-		return fmt.Errorf("recovery epoch: expected %d, found %d: the cluster was recovered without the one with the lower epoch; "+
+		return fmt.Errorf("recovery epoch: expected %d, found %d: the member with the lower epoch was left out of a recovery; "+
 			"keep its data, and see docs/runbooks/two-histories.md",
 			i.Epoch, e.GetRecoveryEpoch())
 	}
@@ -115,7 +115,7 @@ func (c *Config) checkCaller(ctx context.Context, from []byte) error {
 		return fmt.Errorf("sender: %w", err)
 	}
 	if name != caller {
-		return fmt.Errorf("sender: expected a message of member %s, as its certificate says, found one of member %s", caller, name)
+		return fmt.Errorf("sender: the certificate belongs to member %s, but the message claims to be from member %s", caller, name)
 	}
 	return nil
 }

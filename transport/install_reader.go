@@ -69,7 +69,7 @@ func (r *snapshotReader) next() error {
 // ended compares the data with the trailer.
 func (r *snapshotReader) ended(end *raftv1.InstallSnapshotTrailer) error {
 	if r.found != r.size || end.GetSize() != r.size {
-		return fmt.Errorf("%w: expected %d bytes, found %d, sent %d", errSnapshotDamaged, r.size, r.found, end.GetSize())
+		return fmt.Errorf("%w: expected %d bytes, found %d, and the sender reports %d", errSnapshotDamaged, r.size, r.found, end.GetSize())
 	}
 	if r.sum.Sum32() != end.GetCrc32C() {
 		return fmt.Errorf("%w: expected CRC-32C %08x, found %08x", errSnapshotDamaged, end.GetCrc32C(), r.sum.Sum32())

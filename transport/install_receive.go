@@ -252,7 +252,7 @@ func (p *snapshotParts) next() (*raftv1.InstallSnapshotRequest, error) {
 	select {
 	case m := <-p.messages:
 		if errors.Is(m.err, io.EOF) {
-			return nil, fmt.Errorf("%w: expected more, found the end of the stream", errSnapshotDamaged)
+			return nil, fmt.Errorf("%w: expected more data, found the end of the stream", errSnapshotDamaged)
 		}
 		return m.message, m.err
 	case <-p.ctx.Done():

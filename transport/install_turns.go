@@ -171,7 +171,7 @@ func (t *Transport) leads(term uint64) error {
 
 func (t *Transport) isNewest(index uint64) error {
 	if newest := t.config.NewestSnapshot(); newest > index {
-		return fmt.Errorf("%w: it has index %d, the latest has %d", errInstallStale, index, newest)
+		return fmt.Errorf("%w: the offered snapshot has index %d, the latest has index %d", errInstallStale, index, newest)
 	}
 	return nil
 }

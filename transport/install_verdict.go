@@ -37,9 +37,10 @@ const (
 )
 
 var (
-	errOutgrown = errors.New("snapshot refused: this member's state has already reached its index; the leader must offer a newer one")
-	errConflict = errors.New("snapshot postponed: this member's log differs at its index; " +
-		"it stops, removes the entries that were never committed, and restarts")
+	errOutgrown = errors.New("snapshot refused: this member's state has already reached the snapshot's index; " +
+		"the leader must offer a newer snapshot")
+	errConflict = errors.New("snapshot postponed: this member's log differs at the snapshot's index; " +
+		"the member stops, removes the entries that were never committed, and restarts")
 )
 
 // judge decides about an offer. If the snapshot is InLog, it returns the answer for the leader,

@@ -48,7 +48,7 @@ func decodeConfiguration(r *raft.InstallSnapshotRequest) (configuration raft.Con
 	}
 	defer func() {
 		if recovered := recover(); recovered != nil {
-			err = invalid(fmt.Errorf("snapshot: expected a configuration of raft's, found %d other bytes: %v", len(r.Configuration), recovered))
+			err = invalid(fmt.Errorf("snapshot: invalid raft configuration of %d bytes: %v", len(r.Configuration), recovered))
 		}
 	}()
 	return raft.DecodeConfiguration(r.Configuration), nil

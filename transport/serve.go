@@ -156,7 +156,7 @@ func (s *service) FetchPages(r *raftv1.FetchPagesRequest, stream raftv1.RaftServ
 		case t.config.Pages == nil:
 			return servesNone("pages")
 		case len(r.GetWants()) > MaxWantsBytes:
-			return invalid(fmt.Errorf("wants: expected up to %d bytes, found %d", MaxWantsBytes, len(r.GetWants())))
+			return invalid(fmt.Errorf("list of wanted pages: expected up to %d bytes, found %d", MaxWantsBytes, len(r.GetWants())))
 		}
 		return t.config.Pages.ServePages(ctx, r.GetIndex(), r.GetTerm(), r.GetWants(), func(items []byte) error {
 			if len(items) > maxItemsBytes {
