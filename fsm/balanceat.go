@@ -37,7 +37,7 @@ type PastBalance struct {
 func (f *FSM) BalanceAfter(ctx context.Context, account []byte, sequence uint64) (PastBalance, error) {
 	st, newest, err := f.statementHead(account, 0)
 	if err == nil && sequence > newest {
-		err = fmt.Errorf("%w: sequence %d, there are 1 to %d", ErrUnknownEntry, sequence, newest)
+		err = fmt.Errorf("%w: sequence %d is outside the range 1 to %d", ErrUnknownEntry, sequence, newest)
 	}
 	if err != nil {
 		return PastBalance{}, err

@@ -9,10 +9,10 @@ import (
 )
 
 // errAccountsClosed ends a read of accounts that were closed without a reason.
-var errAccountsClosed = errors.New("the accounts were closed")
+var errAccountsClosed = errors.New("the account reader was closed")
 
 // ErrOutrun ends a read of pinned accounts when more has changed meanwhile than may be kept.
-var ErrOutrun = errors.New("more changed while the accounts were read than is kept for that")
+var ErrOutrun = errors.New("more changed while the accounts were read than the memory limit allows")
 
 // Accounts is a view of all accounts at one log index, while the state moves on. It costs memory
 // for each part that changes before it is read. One reader may use it; Close may run at the same

@@ -89,7 +89,7 @@ func NewJournal(fsys vfs.FS, dir string, of *Copy, logger hclog.Logger) (*journa
 	}
 	if end := j.End(); end != (journal.Position{}) {
 		_ = j.Close() // nothing was written
-		return nil, fmt.Errorf("expected no journal in %s, found one to entry %d", dir, end.Sequence)
+		return nil, fmt.Errorf("%s already contains a journal, which ends at entry %d", dir, end.Sequence)
 	}
 	if begin := of.Begin(); begin != (journal.Position{}) {
 		if err := j.Place(begin); err != nil {

@@ -43,7 +43,7 @@ func (c *Copy) ReadJournal(fsys vfs.FS, dir string, yield func(entries []byte) e
 		}
 	}
 	if at != end {
-		return errors.New("it does not lead to the snapshot")
+		return errors.New("the journal does not end at the position that the snapshot records")
 	}
 	return nil
 }

@@ -80,7 +80,7 @@ func (d *Feed) Read(after, until uint64, maxBytes int) ([]StatementEntry, error)
 	for len(b) > 0 {
 		e, n, err := format.DecodeEntry(b)
 		if err != nil {
-			return nil, fmt.Errorf("entry behind %d: %w", after, err)
+			return nil, fmt.Errorf("the entry after entry %d: %w", after, err)
 		}
 		if e.Sequence > until {
 			break

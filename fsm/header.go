@@ -26,7 +26,7 @@ var ErrCorruptSnapshot = errors.New("corrupt snapshot")
 
 // ErrOldSnapshot: the snapshot comes from a build before the first release, which hashed records
 // differently. It is not damaged, and that build can still read it.
-var ErrOldSnapshot = errors.New("snapshot of a build before the first release")
+var ErrOldSnapshot = errors.New("the snapshot was written by a build older than the first release")
 
 func corruptSnapshot(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrCorruptSnapshot, fmt.Sprintf(format, args...))
@@ -92,7 +92,7 @@ func decodeSnapshotHeader(b []byte) (h snapshotHeader, err error) {
 		return h, fmt.Errorf("%w: snapshot format %d, this program reads %d", proposal.ErrNewerVersion, v, headerVersion)
 	}
 	if want, got := le.Uint32(b[offHeaderCRC:]), crc32.Checksum(b[:offHeaderCRC], castagnoli()); want != got {
-		return h, corruptSnapshot("CRC-32C of the header is %08x, it says %08x", got, want)
+		return h, corruptSnapshot("the header's CRC-32C is %08x, but the stored checksum is %08x", got, want)
 	}
 	if size := le.Uint32(b[84:]); size != page.Size {
 		return h, corruptSnapshot("pages of %d bytes, want %d", size, page.Size)

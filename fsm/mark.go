@@ -92,12 +92,12 @@ func (f *FSM) pin() (*Mark, error) {
 	case f.pauses > 0:
 		return nil, ErrPaused
 	case f.pinned != nil:
-		return nil, fmt.Errorf("%w: that of index %d", ErrPinned, f.pinned.header.index)
+		return nil, fmt.Errorf("%w (at index %d)", ErrPinned, f.pinned.header.index)
 	}
 	s := f.state
 	m := &Mark{f: f, state: s, configuration: f.configuration, configured: f.since.Configuration, header: s.header(f.index, f.term)}
 	if end := f.journal.End(); end != m.header.journal && f.started {
-		return nil, fmt.Errorf("the journal ends at %+v, the state says %+v: not snapshotted", end, m.header.journal)
+		return nil, fmt.Errorf("no snapshot was taken: the journal ends at %+v, but the state expects %+v", end, m.header.journal)
 	}
 	m.view, m.pages = s.space().View(f.mu.RLocker()), uint64(s.space().Bytes()/page.Size)
 	m.changed, f.pinned = f.changed, m

@@ -13,7 +13,7 @@ var (
 	ErrReceiving = errors.New("another snapshot is being received or waits to be restored")
 	// ErrOvertaken: the log went past the snapshot while it was being received. What was received
 	// is of no use here.
-	ErrOvertaken = errors.New("the log has gone beyond the snapshot that is being received")
+	ErrOvertaken = errors.New("this member has already applied the log past the snapshot that it is receiving")
 )
 
 // Receiver builds the state of another member's snapshot in memory, next to the current state, and
@@ -50,7 +50,7 @@ func (f *FSM) Receive(meta []byte, digest page.Digest) (*Receiver, error) {
 		return nil, err
 	}
 	if header.digest != digest {
-		return nil, corruptSnapshot("it is said to have the digest %v, and says %v", digest, header.digest)
+		return nil, corruptSnapshot("the expected digest is %v, but its header says %v", digest, header.digest)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -20,7 +20,7 @@ type PageSource interface {
 }
 
 // errNoPages: the configured snapshot store does not keep pages.
-var errNoPages = errors.New("the snapshot store keeps no pages")
+var errNoPages = errors.New("the snapshot store does not support reading pages")
 
 // Restore implements raft.FSM. It reads a snapshot into a new state, verifies all of it, and only
 // then replaces the current state. r must be a PageSource, or a wrapper of one such as raft's. A
@@ -47,7 +47,7 @@ func pageSource(r io.ReadCloser) (PageSource, error) {
 		case interface{ WrappedReadCloser() io.ReadCloser }:
 			r = v.WrappedReadCloser()
 		default:
-			return nil, fmt.Errorf("%w: it opens a %T", errNoPages, r)
+			return nil, fmt.Errorf("%w: its reader has type %T", errNoPages, r)
 		}
 	}
 }
@@ -103,7 +103,7 @@ func (s *state) complete(header *snapshotHeader, crew page.Crew) error {
 		return err
 	}
 	if got := s.space().Digest(); got != header.digest { // just computed from the pages
-		return corruptSnapshot("the digest of its pages is %v, it says %v", got, header.digest)
+		return corruptSnapshot("the digest of its pages is %v, but its header says %v", got, header.digest)
 	}
 	if err := s.rebuild(crew); err != nil {
 		return err
@@ -115,14 +115,14 @@ func (s *state) complete(header *snapshotHeader, crew page.Crew) error {
 func (s *state) is(h *snapshotHeader) error {
 	switch {
 	case s.position() != h.journal:
-		return corruptSnapshot("its state has a journal to %+v, it says %+v", s.position(), h.journal)
+		return corruptSnapshot("its state says that the journal ends at %+v, but its header says %+v", s.position(), h.journal)
 	case s.beginning() != h.beginning:
-		return corruptSnapshot("its state has a journal from %+v, it says %+v", s.beginning(), h.beginning)
+		return corruptSnapshot("its state says that the journal begins at %+v, but its header says %+v", s.beginning(), h.beginning)
 	case s.version() != h.version || s.books.LogTime() != h.logTime:
-		return corruptSnapshot("its state is at cluster version %d and log time %d, it says %d and %d",
+		return corruptSnapshot("its state is at cluster version %d and log time %d, but its header says %d and %d",
 			s.version(), s.books.LogTime(), h.version, h.logTime)
 	case s.space().NewestIndex() > h.index:
-		return corruptSnapshot("its state changed at index %d, it says %d", s.space().NewestIndex(), h.index)
+		return corruptSnapshot("its state changed at index %d, which is after the index %d in its header", s.space().NewestIndex(), h.index)
 	}
 	return nil
 }

@@ -21,7 +21,7 @@ type MarkSink interface {
 }
 
 // errNoMarks: the configured snapshot store cannot publish marks.
-var errNoMarks = errors.New("the snapshot store publishes no marks")
+var errNoMarks = errors.New("the snapshot store cannot publish snapshots taken at a mark")
 
 // Snapshot implements raft.FSM. It returns the mark that was written and offered. If there is none,
 // it must fail here and not later. After a success, raft would conclude that a snapshot covers
@@ -55,7 +55,7 @@ type offer struct{ *Mark }
 func (o offer) Persist(sink raft.SnapshotSink) error {
 	marks, ok := sink.(MarkSink)
 	if !ok {
-		return fmt.Errorf("%w: it offers a %T", errNoMarks, sink)
+		return fmt.Errorf("%w: its sink has type %T", errNoMarks, sink)
 	}
 	if err := o.Err(); err != nil {
 		return fmt.Errorf("publish snapshot of index %d: %w", o.header.index, err)

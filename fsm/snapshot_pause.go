@@ -8,7 +8,7 @@ import (
 
 // ErrPaused: no snapshot can be taken now, because another member's snapshot is about to be
 // installed.
-var ErrPaused = errors.New("snapshots are paused: another member's is being installed")
+var ErrPaused = errors.New("snapshots are paused while a snapshot from another member is being installed")
 
 // Snapshotting reports whether a mark is pinned. A mark stays pinned until its Release, when raft
 // has noted the snapshot's index too.

@@ -214,7 +214,7 @@ func (s *state) command(index, term uint64, p *proposal.Proposal, out *ledger.Ou
 		return s.books.SetDailyLimit(index, p.DailyLimit)
 	case proposal.KindRaiseVersion:
 		if v := s.version(); p.Version < v {
-			return fmt.Errorf("%w: it is %d, wanted %d", ErrVersion, v, p.Version)
+			return fmt.Errorf("%w: the current version is %d, and %d was requested", ErrVersion, v, p.Version)
 		}
 		if p.Version > s.version() && s.books.HasDue() {
 			return ErrEntriesDue

@@ -90,7 +90,7 @@ func (f *FSM) Entry(sequence uint64) (format.Entry, error) {
 	newest := uint64(0)
 	f.Read(func(s *ledger.State) { newest = s.Sequence() })
 	if sequence == 0 || sequence > newest {
-		return format.Entry{}, fmt.Errorf("%w: sequence %d, there are 1 to %d", ErrUnknownEntry, sequence, newest)
+		return format.Entry{}, fmt.Errorf("%w: sequence %d is outside the range 1 to %d", ErrUnknownEntry, sequence, newest)
 	}
 	c := f.journal.Cursor()
 	e, err := readEntry(c, sequence)
@@ -278,7 +278,7 @@ func (f *FSM) newestBelow(ctx context.Context, c *journal.Cursor, a *ledger.Acco
 func leadsOn(e *format.Entry, slot uint32) (uint64, error) {
 	previous, ok := e.Previous(slot)
 	if !ok || previous >= e.Sequence {
-		return 0, fmt.Errorf("%w: entry %d does not lead on in the statement of account slot %d", journal.ErrCorrupt, e.Sequence, slot)
+		return 0, fmt.Errorf("%w: entry %d has no valid link to the previous entry of account slot %d", journal.ErrCorrupt, e.Sequence, slot)
 	}
 	return previous, nil
 }

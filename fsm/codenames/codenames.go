@@ -57,7 +57,7 @@ type Change struct {
 func (c Change) Validate() error {
 	fits := func(text string, most int) bool { return text != "" && len(text) <= most }
 	if c.Code == 0 || !fits(c.Ledger, limits.Ledger) || !fits(c.Name, limits.CodeName) {
-		return fmt.Errorf("%w: code %d, a ledger of %d bytes and a name of %d", ErrInvalid, c.Code, len(c.Ledger), len(c.Name))
+		return fmt.Errorf("%w: code %d, ledger name of %d bytes, code name of %d bytes", ErrInvalid, c.Code, len(c.Ledger), len(c.Name))
 	}
 	return nil
 }
@@ -169,7 +169,7 @@ func (t *Table) Rebuild() error {
 		}
 		shown := rec[offShown] != 0
 		if _, known := t.Number(c.Ledger, c.Name); known || shown && t.Name(c.Ledger, c.Code) != "" {
-			return fmt.Errorf("%w: record %d repeats a name, or is the second that is shown for its code", ErrInvalid, slot)
+			return fmt.Errorf("%w: record %d repeats a name, or gives its code a second current name", ErrInvalid, slot)
 		}
 		t.index(slot, c, shown)
 	}

@@ -90,9 +90,9 @@ func (v *AllowanceAlert) code(c *coder) {
 var (
 	errAllowanceName   = &FieldError{"name", "want up to 32 of a-z, 0-9, '-', '_', '.'"}
 	errRollover        = &FieldError{"rollover", "want at least 0 minor units"}
-	errOff             = &FieldError{"off", "want no other field but the account, the name and prorate"}
-	errProrate         = &FieldError{"prorate", "not together with now"}
-	errAllowanceAlerts = &FieldError{"alerts", "want up to 4 shares from 1 to 100 percent"}
+	errOff             = &FieldError{"off", "can only be combined with account, name and prorate"}
+	errProrate         = &FieldError{"prorate", "cannot be combined with the option \"now\""}
+	errAllowanceAlerts = &FieldError{"alerts", "want up to 4 percentages, each from 1 to 100"}
 )
 
 func validateSetAllowance(op *Operation) *FieldError {

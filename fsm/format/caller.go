@@ -15,7 +15,7 @@ func appendCaller(dst, caller []byte) []byte {
 func (e *Entry) cutCaller(b []byte) ([]byte, error) {
 	end := len(b) - 1
 	if end < 0 || b[end] == 0 || int(b[end]) > min(end, MaxCallerLen) {
-		return nil, corrupt("its caller does not have 1 to %d of the %d bytes that are left", MaxCallerLen, len(b))
+		return nil, corrupt("the caller's name must have 1 to %d bytes and fit into the remaining %d bytes", MaxCallerLen, len(b))
 	}
 	start := end - int(b[end])
 	e.Caller = b[start:end:end]

@@ -131,9 +131,9 @@ func haveAlerts(caps []CalendarCap) bool {
 }
 
 var (
-	errCapAlerts    = &FieldError{"alerts", "want up to 4 shares from 1 to 100, in place of alert_percent"}
+	errCapAlerts    = &FieldError{"alerts", "want up to 4 percentages from 1 to 100, and not together with alert_percent"}
 	errExtraPeriod  = &FieldError{"period", "want day, week, month or year: a rolling cap has no window to add to"}
-	errExtraAmount  = &FieldError{"amount", "want minor units other than 0"}
+	errExtraAmount  = &FieldError{"amount", "must not be 0"}
 	errCapCount     = &FieldError{"calendar_caps", "want at most 4 caps in all, rolling ones included, and at most one for each period"}
 	errCapLimit     = &FieldError{"calendar_caps", "want limits of at least 0 minor units"}
 	errAlertPercent = &FieldError{"alert_percent", "want 1 to 100, or 0 for no alert"}

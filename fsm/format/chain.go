@@ -41,7 +41,7 @@ func (c *Chain) Step(b []byte) (int, error) {
 	}
 	lo, hi := chain(c.Hash[0], c.Hash[1], b[:n-linkBytes])
 	if link := le.Uint64(b[n-linkBytes:]); lo != link {
-		return 0, fmt.Errorf("entry %d: %w", c.Sequence+1, corrupt("link %016x, the chain says %016x", link, lo))
+		return 0, fmt.Errorf("entry %d: %w", c.Sequence+1, corrupt("its link is %016x, but the hash chain requires %016x", link, lo))
 	}
 	c.Hash, c.Sequence = page.Digest{lo, hi}, c.Sequence+1
 	return n, nil

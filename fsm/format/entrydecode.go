@@ -100,7 +100,7 @@ func (e *Entry) decodeFixed(b []byte, uuidAsText bool) ([]byte, error) {
 	case idLen == 0 || idLen > MaxIDLen || uuid && idLen != 16 || refLen > MaxReferenceLen:
 		return nil, corrupt("an id of %d bytes and a reference of %d", idLen, refLen)
 	case len(rest) < need:
-		return nil, corrupt("%d bytes, its parts need %d more", len(b), need-len(rest))
+		return nil, corrupt("it has %d bytes, but its fields need %d more", len(b), need-len(rest))
 	}
 	if flags&entryHasEventTime != 0 {
 		e.EventTime, rest = i64(rest), rest[8:]

@@ -50,11 +50,11 @@ func (x *GrantExtras) code(c *coder) {
 }
 
 var (
-	errOnly   = &FieldError{"only", "want 1 to 8 codes, each from 1"}
+	errOnly   = &FieldError{"only", "want 1 to 8 codes, each at least 1"}
 	errStarts = &FieldError{"starts_at", "want a time after 1970, and before expires_at"}
 	errWarn   = &FieldError{"warn", "want 1 ns to 100 years, and only for a grant that ends"}
 
-	errGrant    = &FieldError{"grant", "want 1 to 255 bytes of UTF-8 without control characters: the id of the operation that made it"}
+	errGrant    = &FieldError{"grant", "want 1 to 255 bytes of UTF-8 without control characters: the id of the operation that made the grant"}
 	errExpires  = &FieldError{"expires_at", "want a time after 1970, and not together with expires_in"}
 	errLifespan = &FieldError{"expires_in", "want 1 ns to 100 years"}
 	errNoEnd    = &FieldError{"expires_in", "want the new end: expires_in or expires_at"}
@@ -63,7 +63,7 @@ var (
 	errGrantRefund = &FieldError{"refund", "want at least 0 minor units, and not together with amount: a refund ends the grant"}
 	errNoRefund    = &FieldError{"currency", "only together with a refund"}
 
-	errDerivedID = &FieldError{"id", "want no UUID of version 8: those name the grants of allowances and top-ups"}
+	errDerivedID = &FieldError{"id", "want no UUID of version 8: that version is reserved for the grants of allowances and top-ups"}
 )
 
 func validateGrant(op *Operation) *FieldError {

@@ -85,7 +85,7 @@ func (op *Operation) GetTopUp() *TopUpFields {
 
 var (
 	errTopUp  = &FieldError{"top_up", "want 1 to 64 bytes of UTF-8 without control characters: a top-up's id"}
-	errHolder = &FieldError{"reference", "names who leases: want at most 64 bytes of UTF-8 without control characters"}
+	errHolder = &FieldError{"reference", "identifies the lease holder: want at most 64 bytes of UTF-8 without control characters"}
 	errSource = &FieldError{
 		"source_account", "want at most 64 bytes of UTF-8 without control characters, not beginning with '@', and not the account itself",
 	}
@@ -99,7 +99,7 @@ var (
 	}
 	errPayment      = &FieldError{"payment_reference", "want at most 64 bytes of UTF-8 without control characters"}
 	errCount        = &FieldError{"count_cap", "want a window of 1 second to 400 days and a count of at least 1"}
-	errSum          = &FieldError{"sum_cap", "want a window of 1 second to 400 days and a limit of at least 1 minor unit and the amount"}
+	errSum          = &FieldError{"sum_cap", "want a window of 1 second to 400 days and a limit that is positive and at least the amount"}
 	errWholeSeconds = &FieldError{"expires_in", "want whole seconds, up to 100 years"}
 	errOutcome      = &FieldError{"outcome", "want succeeded, declined or unknown"}
 	errLease        = &FieldError{"timeout", "want 1 second to 1 hour"}

@@ -39,10 +39,10 @@ var (
 	errCeiling   = &FieldError{"ceiling", "want at least 0 minor units, and not together with no_ceiling"}
 	errNoLimit   = &FieldError{"floor", "no limit to set: want floor, ceiling, no_ceiling or debt_limit"}
 	errCredits   = &FieldError{"credits_too", "only together with frozen"}
-	errHold      = &FieldError{"hold", "want 1 to 255 bytes of UTF-8 without control characters: the id of the operation that made it"}
+	errHold      = &FieldError{"hold", "want 1 to 255 bytes of UTF-8 without control characters: the id of the operation that made the hold"}
 	errTimeout   = &FieldError{"timeout", "want 1 ns to 400 days"}
-	errCapture   = &FieldError{"amount", "want 1 to 2^63-1 minor units, or 0 for all of it"}
-	errVersion   = &FieldError{"if_version", "an operation that creates has no version to compare"}
+	errCapture   = &FieldError{"amount", "want 1 to 2^63-1 minor units, or 0 to capture the whole hold"}
+	errVersion   = &FieldError{"if_version", "not allowed for this kind of operation, which has no existing version to compare"}
 	errEntry     = &FieldError{"entry", "want the sequence number of an entry, from 1"}
 	errWindow    = &FieldError{"caps", "want windows of 1 second to 400 days, all different"}
 	errLimit     = &FieldError{"caps", "want limits of at least 0 minor units"}

@@ -101,10 +101,10 @@ func (t *Table) Check() error {
 		rec := t.table.Get(slot)
 		number := binary.LittleEndian.Uint64(rec[offNumber:])
 		if number == 0 || (number-1)%Max != slot || last-number >= n {
-			return fmt.Errorf("%w: record %d of %d is change %d, the newest is %d", ErrInvalid, slot, n, number, last)
+			return fmt.Errorf("%w: record %d of %d is out of order: it holds change %d, and the newest is %d", ErrInvalid, slot, n, number, last)
 		}
 		if by := binary.LittleEndian.Uint16(rec[offByLen:]); by > MaxBy {
-			return fmt.Errorf("%w: record %d names somebody in %d bytes, want at most %d", ErrInvalid, slot, by, MaxBy)
+			return fmt.Errorf("%w: record %d has a caller name of %d bytes, want at most %d", ErrInvalid, slot, by, MaxBy)
 		}
 	}
 	return nil

@@ -30,7 +30,7 @@ func (j *Journal) Import(entries []byte, count int, after Hash) error {
 		return err
 	}
 	if to := j.End(); to.Sequence-from.Sequence != uint64(count) || to.Hash != after {
-		return j.fail(fmt.Errorf("import into the journal: %d entries after %d chain to %016x, want %d and %016x",
+		return j.fail(fmt.Errorf("import into the journal: %d entries after entry %d end with hash %016x, want %d entries and hash %016x",
 			to.Sequence-from.Sequence, from.Sequence, to.Hash, count, after))
 	}
 	return j.compressAll()
@@ -61,7 +61,7 @@ func (g *givenChain) chain(before Hash, sequence uint64, entry []byte) (Hash, er
 	}
 	found, err := g.format.Chain(before, sequence, entry)
 	if err == nil && found != after {
-		err = fmt.Errorf("entry %d chains to %016x, want %016x: the state and its journal differ", sequence, found, after)
+		err = fmt.Errorf("entry %d has the chain hash %016x, want %016x: the state and its journal differ", sequence, found, after)
 	}
 	return after, err
 }

@@ -114,7 +114,7 @@ func (c *Cursor) readRows(s *segment, m, about uint64) error {
 	for i := range n {
 		r, ok := s.decodeRow(c.table[i*rowLen:], c.seed, m+i)
 		if !ok || i > 0 && !c.j.canBeBlock(c.rows[i-1], r) {
-			return errors.New("the table of its segment is damaged")
+			return errors.New("the segment's block table is damaged")
 		}
 		if i > 1 && r.Bytes-c.rows[0].Bytes > about {
 			break
@@ -200,7 +200,7 @@ func (j *Journal) writeCompressed(to, from vfs.File, s *segment, check func(bloc
 // readEntriesOf reads a plain block into buf, and appends each of its entries to entries.
 func (j *Journal) readEntriesOf(b block, r io.Reader, buf []byte, entries [][]byte) ([]byte, [][]byte, error) {
 	if !j.canBeBlock(row{Position: b.from}, row{Position: b.to}) {
-		return nil, nil, errors.New("its index points are too far apart")
+		return nil, nil, errors.New("the segment's index points are too far apart")
 	}
 	size := int(b.to.Bytes - b.from.Bytes)
 	buf = slices.Grow(buf, size)[:size]

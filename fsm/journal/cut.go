@@ -55,7 +55,7 @@ func (j *Journal) Truncate(sequence, bytes uint64) error {
 		return fmt.Errorf("cut the journal: %w", err)
 	}
 	if pos.Bytes != bytes {
-		return fmt.Errorf("cut the journal: entry %d ends at byte %d, want %d: it belongs to another state", sequence, pos.Bytes, bytes)
+		return fmt.Errorf("cut the journal: entry %d ends at byte %d, want %d: the journal belongs to another state", sequence, pos.Bytes, bytes)
 	}
 	return j.change("cut the journal", func() error {
 		if !j.reaches(sequence) {

@@ -146,9 +146,10 @@ func (j *Journal) Distrust(h Hole) error {
 	defer j.mending.Unlock()
 	return j.exclusively(func() error {
 		if h.After.Sequence <= j.beginning.Sequence || !slices.Contains(j.holes(), h) {
-			return fmt.Errorf("%w: nothing before entry %d is distrusted", ErrReplaced, h.After.Sequence+1)
+			return fmt.Errorf("%w: the entries before entry %d were not discarded", ErrReplaced, h.After.Sequence+1)
 		}
-		return j.dropForeign(h.After.Sequence, fmt.Errorf("what follows entry %d elsewhere does not follow it here", h.After.Sequence))
+		return j.dropForeign(h.After.Sequence, fmt.Errorf("other members' entries after entry %d do not continue this member's journal",
+			h.After.Sequence))
 	})
 }
 

@@ -12,7 +12,7 @@ var (
 	// ErrForeign: these are not the missing entries.
 	ErrForeign = errors.New("entries of another history")
 	// ErrFilling: a hole is being filled already.
-	ErrFilling = errors.New("a hole of the journal is being filled already")
+	ErrFilling = errors.New("missing journal entries are already being restored")
 )
 
 // Filler writes the entries of a hole, oldest first, into separate files. They join the journal
@@ -41,7 +41,7 @@ func (j *Journal) Fill(h Hole) (*Filler, error) {
 		return nil, j.failed
 	case !slices.ContainsFunc(j.holes(), h.ends):
 		j.mu.Unlock()
-		return nil, fmt.Errorf("%w: no hole from entry %d to %d", ErrReplaced, h.After.Sequence+1, h.Until.Sequence)
+		return nil, fmt.Errorf("%w: the journal has no gap from entry %d to %d", ErrReplaced, h.After.Sequence+1, h.Until.Sequence)
 	}
 	j.filling = true
 	j.mu.Unlock()
@@ -157,7 +157,8 @@ func (f *Filler) writeSome(entries []byte) (int, error) {
 		return 0, err
 	}
 	if f.beyond(grown.until()) {
-		return 0, errors.Join(fmt.Errorf("%w: they lead to %+v, the hole ends at %+v", ErrForeign, grown.until(), f.hole.Until), f.Discard())
+		return 0, errors.Join(fmt.Errorf("%w: the received entries end at %+v, but the missing range ends at %+v",
+			ErrForeign, grown.until(), f.hole.Until), f.Discard())
 	}
 	if s.file == nil {
 		if err := f.begin(s); err != nil {

@@ -11,10 +11,11 @@ import (
 // ErrReplaced if the hole is gone; the entries are then of no use.
 func (f *Filler) Commit() error {
 	if at := f.At(); at != f.hole.Until {
-		return fmt.Errorf("the hole is filled to entry %d, it ends at %d: not part of the journal yet", at.Sequence, f.hole.Until.Sequence)
+		return fmt.Errorf("cannot add the fetched entries to the journal yet: they end at entry %d, but the gap ends at entry %d",
+			at.Sequence, f.hole.Until.Sequence)
 	}
 	if err := f.finishLast(); err != nil {
-		return errors.Join(fmt.Errorf("make the entries of a hole durable: %w", err), f.Discard())
+		return errors.Join(fmt.Errorf("sync the fetched journal entries to disk: %w", err), f.Discard())
 	}
 	// First make durable what precedes the hole: a start reads only the ends of segments that lead
 	// to the next one.
@@ -48,10 +49,10 @@ func (j *Journal) insert(s *segment, path string, until Position) error {
 	// The entries before it are not needed any more.
 	expired := after.Sequence <= from.Sequence && from.Sequence <= j.beginning.Sequence
 	if i < 0 || after.Sequence >= from.Sequence && after != from && !expired {
-		return fmt.Errorf("%w: there is no hole from entry %d to %d any more", ErrReplaced, s.first, until.Sequence)
+		return fmt.Errorf("%w: the gap from entry %d to %d no longer exists", ErrReplaced, s.first, until.Sequence)
 	}
 	if err := j.fs.Rename(path, j.path(s.first)); err != nil {
-		return fmt.Errorf("put filled entries into the journal: %w", err)
+		return fmt.Errorf("add the fetched entries to the journal: %w", err)
 	}
 	j.dirty = true
 	j.segments = slices.Insert(slices.Clone(j.segments), i, s)

@@ -189,7 +189,7 @@ func (s *segment) blocks() uint64 { return (s.count + indexInterval - 1) / index
 func (s *segment) block(sequence uint64) (block, error) {
 	m := (sequence - s.first) / indexInterval
 	if sequence > s.until().Sequence || m >= uint64(len(s.points)) {
-		return block{}, fmt.Errorf("%w: entry %d cannot be read: its segment is good to entry %d only: %w",
+		return block{}, fmt.Errorf("%w: entry %d cannot be read: its segment is intact only up to entry %d: %w",
 			ErrCorrupt, sequence, s.until().Sequence, s.fault)
 	}
 	b := block{from: s.at(m), to: s.until()}

@@ -134,7 +134,7 @@ func (c *Cursor) blocks(sequence, about uint64) (block, error) {
 	if b.data, err = c.readBlock(offset, end); err != nil && !errors.Is(err, io.EOF) {
 		return block{}, damageIf(fmt.Errorf("entry %d cannot be read: %w", sequence, err))
 	} else if err != nil {
-		err = fmt.Errorf("%w: entry %d: the segment ends at less than %d bytes", ErrCorrupt, sequence, end)
+		err = fmt.Errorf("%w: entry %d: the segment file is shorter than %d bytes", ErrCorrupt, sequence, end)
 		return block{}, errors.Join(c.j.unchanged(c.cuts), err)
 	}
 	return b, c.j.unchanged(c.cuts)
@@ -212,7 +212,7 @@ func (c *Cursor) open(sequence uint64) (s segment, b block, err error) {
 // before beginning. The caller holds mu.
 func (j *Journal) segmentOf(sequence, beginning uint64) (int, error) {
 	if sequence == 0 || sequence > j.end.Sequence {
-		return 0, fmt.Errorf("%w: sequence %d, it has %d to %d", ErrNotFound, sequence, j.beginning.Sequence+1, j.end.Sequence)
+		return 0, fmt.Errorf("%w: sequence %d is outside the range %d to %d", ErrNotFound, sequence, j.beginning.Sequence+1, j.end.Sequence)
 	}
 	if sequence <= beginning {
 		return 0, &ExpiredError{j.beginning}
@@ -261,7 +261,7 @@ func (j *Journal) walk(b block, yield func(Position, []byte)) error {
 		rest = rest[n:]
 	}
 	if pos != b.to {
-		return fmt.Errorf("%w: entries %d to %d chain to %016x, want entry %d and %016x", ErrCorrupt,
+		return fmt.Errorf("%w: entries %d to %d end with hash %016x, want them to end at entry %d with hash %016x", ErrCorrupt,
 			b.from.Sequence+1, pos.Sequence, pos.Hash, b.to.Sequence, b.to.Hash)
 	}
 	return nil

@@ -82,7 +82,7 @@ func (f *Filler) receivePart(p Piece) (*segment, error) {
 	}
 	a := f.arrival
 	if a == nil || p.Offset != a.got || uint64(len(p.Data)) > a.size-a.got {
-		return nil, fmt.Errorf("%w: the parts of a segment's file do not follow each other", ErrCorrupt)
+		return nil, fmt.Errorf("%w: the received parts of a segment file are not consecutive", ErrCorrupt)
 	}
 	_, err := a.WriteAt(p.Data, int64(a.got))
 	if err != nil {
@@ -96,7 +96,7 @@ func (f *Filler) receivePart(p Piece) (*segment, error) {
 	case a.got < a.size:
 		return nil, nil
 	case err == nil && f.beyond(s.until()):
-		err = fmt.Errorf("%w: a segment's file does not end within the hole", ErrCorrupt)
+		err = fmt.Errorf("%w: the received segment file extends past the range of missing entries", ErrCorrupt)
 	}
 	return s, err
 }
@@ -126,7 +126,7 @@ func (a *arrival) check(from Position) (*segment, error) {
 			return nil, err
 		}
 		if b.from != a.checked || len(rows) > 0 {
-			return nil, fmt.Errorf("%w: the table does not fit the entries after entry %d", ErrCorrupt, a.checked.Sequence)
+			return nil, fmt.Errorf("%w: the segment's block table does not match the entries after entry %d", ErrCorrupt, a.checked.Sequence)
 		}
 		a.checked = b.to
 	}

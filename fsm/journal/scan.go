@@ -77,7 +77,7 @@ func (j *Journal) list() ([]uint64, error) {
 	}
 	for _, name := range names {
 		if _, _, ok := parseName(name); !ok && !isDraft(name) {
-			return nil, fmt.Errorf("%s is no part of a journal: move it away", name)
+			return nil, fmt.Errorf("unexpected file %s in the journal directory: move it elsewhere", name)
 		}
 	}
 	return numbered(names, suffix), nil
@@ -152,7 +152,8 @@ func (e *segmentBounds) leadsTo(next *segmentBounds, format Format) bool {
 // read, or must not be touched.
 func (j *Journal) scanSegment(e *segmentBounds, trusted bool, next *segmentBounds) (err error) {
 	if e.unfit == nil && e.from.Sequence <= j.end.Sequence && e.from != j.end {
-		e.unfit = fmt.Errorf("it begins after entry %d, byte %d, hash %016x; what is before it ends after entry %d, byte %d, hash %016x",
+		e.unfit = fmt.Errorf("the segment begins after entry %d, byte %d, hash %016x, "+
+			"but the previous segment ends after entry %d, byte %d, hash %016x",
 			e.from.Sequence, e.from.Bytes, e.from.Hash, j.end.Sequence, j.end.Bytes, j.end.Hash)
 	}
 	if e.unfit != nil {
@@ -240,7 +241,7 @@ func readHeader(file vfs.File, first uint64) (segmentBounds, error) {
 		return e, unfit
 	case unfit != nil:
 	case h.from.Sequence+1 != first:
-		e.unfit = fmt.Errorf("its name says that it begins with entry %d, its header entry %d", first, h.from.Sequence+1)
+		e.unfit = fmt.Errorf("the segment's file name says that it begins with entry %d, but its header says entry %d", first, h.from.Sequence+1)
 	case h.compressed > 0:
 		e.compressed, e.unfit, err = describeCompressed(file, h)
 		return e, err
@@ -283,7 +284,7 @@ func (j *Journal) nextEntry(r *bufio.Reader) (entry []byte, more bool, err error
 		return nil, false, fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}
 	if n <= 0 || n > len(b) {
-		return nil, false, fmt.Errorf("%w: torn entry: %d bytes are left of it", ErrCorrupt, len(b))
+		return nil, false, fmt.Errorf("%w: torn entry: only %d of its bytes are present", ErrCorrupt, len(b))
 	}
 	if _, err := r.Discard(n); err != nil {
 		return nil, false, err

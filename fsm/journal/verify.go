@@ -90,7 +90,7 @@ func checkEnds(file vfs.File, s *segment) error {
 	case e.unfit != nil:
 		return damageIf(e.unfit)
 	case e.from != s.from():
-		return fmt.Errorf("%w: its header names another beginning", ErrCorrupt)
+		return fmt.Errorf("%w: the segment's header has the wrong start position", ErrCorrupt)
 	}
 	return nil
 }

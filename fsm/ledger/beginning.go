@@ -28,7 +28,7 @@ func decodeBeginning(b []byte) Beginning {
 }
 
 // ErrExpire: the requested beginning is not allowed, and nothing has expired.
-var ErrExpire = errors.New("history does not expire")
+var ErrExpire = errors.New("cannot expire history")
 
 // Beginning returns where the journal begins.
 func (s *State) Beginning() Beginning { return s.meta.beginning }
@@ -64,11 +64,11 @@ func (s *State) mayExpire(to *Beginning) error {
 	from, youngest := &s.meta.beginning, s.ids.WindowStart()
 	switch {
 	case to.Sequence <= from.Sequence || to.Bytes <= from.Bytes:
-		return fmt.Errorf("%w: the oldest entry is %d already, wanted %d", ErrExpire, from.Sequence+1, to.Sequence+1)
+		return fmt.Errorf("%w: the oldest entry is already %d, so it cannot be advanced to %d", ErrExpire, from.Sequence+1, to.Sequence+1)
 	case to.Sequence >= s.meta.sequence || to.Bytes >= s.meta.bytes:
-		return fmt.Errorf("%w: there are entries up to %d, the oldest is to be %d", ErrExpire, s.meta.sequence, to.Sequence+1)
+		return fmt.Errorf("%w: the newest entry is %d, so the history cannot start at entry %d", ErrExpire, s.meta.sequence, to.Sequence+1)
 	case to.Time > youngest:
-		return fmt.Errorf("%w: entry %d is of %s, within the id window, which begins at %s", ErrExpire, to.Sequence+1,
+		return fmt.Errorf("%w: entry %d is dated %s, within the id window, which begins at %s", ErrExpire, to.Sequence+1,
 			time.Unix(0, to.Time).UTC().Format(time.RFC3339), time.Unix(0, youngest).UTC().Format(time.RFC3339))
 	}
 	return nil
@@ -83,7 +83,7 @@ func (m *meta) withinJournal(f *Beginning) bool {
 func (m *meta) checkBeginning() error {
 	f := &m.beginning
 	if *f != (Beginning{}) && !m.withinJournal(f) {
-		return stateError("the journal begins behind entry %d, byte %d, and goes to entry %d, byte %d", f.Sequence, f.Bytes, m.sequence, m.bytes)
+		return stateError("the journal begins after entry %d, byte %d, but ends at entry %d, byte %d", f.Sequence, f.Bytes, m.sequence, m.bytes)
 	}
 	return nil
 }

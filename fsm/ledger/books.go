@@ -30,14 +30,14 @@ func (s *State) CheckBooks() error {
 		rec := s.accounts.Get(slot)
 		a := decodeAccount(rec)
 		if uint64(a.ledger) >= uint64(len(sums)) {
-			return fmt.Errorf("%w: account %q is of ledger %d, there are %d", ErrBooks, accountID(rec), a.ledger, len(sums))
+			return fmt.Errorf("%w: account %q belongs to ledger %d, but there are only %d ledgers", ErrBooks, accountID(rec), a.ledger, len(sums))
 		}
 		problem := cmp.Or(s.accountProblem(uint32(slot), &a), s.walletProblem(uint32(slot), &a), s.familyProblem(uint32(slot), &a))
 		if problem != "" {
 			return fmt.Errorf("%w: account %q: %s", ErrBooks, accountID(rec), problem)
 		}
 		if a.held != held[uint32(slot)] {
-			return fmt.Errorf("%w: account %q: held is %d, its open holds hold %d", ErrBooks, accountID(rec), a.held, held[uint32(slot)])
+			return fmt.Errorf("%w: account %q: held is %d, but its open holds add up to %d", ErrBooks, accountID(rec), a.held, held[uint32(slot)])
 		}
 		if caps := s.capsOf(uint32(slot)); (caps != [MaxCaps]CapUse{}) != (a.flags&flagVelocity != 0) {
 			return fmt.Errorf("%w: account %q has caps %v, and its flags are %#x", ErrBooks, accountID(rec), caps, a.flags)
@@ -85,7 +85,7 @@ func (s *State) topUpProblem(slot uint32, a *account) string {
 	at, ok := s.policies.byUser[slot]
 	if !ok {
 		if a.flags&flagTopUp != 0 {
-			return "it has no policy on top-ups, and its flags say that it has"
+			return "it has no top-up policy, but its flags say that it has one"
 		}
 		return ""
 	}
@@ -97,11 +97,11 @@ func (s *State) topUpProblem(slot uint32, a *account) string {
 		return ""
 	}
 	if uint64(p.open) > s.topUps.table.Len() {
-		return fmt.Sprintf("its open top-up is record %d, there are %d", p.open-1, s.topUps.table.Len())
+		return fmt.Sprintf("its open top-up is record %d, but there are only %d records", p.open-1, s.topUps.table.Len())
 	}
 	switch d := decodeTopUp(s.topUps.table.Get(uint64(p.open - 1))); {
 	case d.account != slot || d.state != TopUpOpen:
-		return fmt.Sprintf("its open top-up is one of account %d in state %d", d.account, d.state)
+		return fmt.Sprintf("its open top-up belongs to account %d and is in state %d", d.account, d.state)
 	case d.lease == 0 && a.flags&(flagFrozen|flagClosed) != 0:
 		return "it is frozen, and a top-up waits to be leased"
 	case d.problem() != "":
@@ -120,7 +120,7 @@ func (s *State) accountProblem(slot uint32, a *account) string {
 	case a.floor > 0:
 		return fmt.Sprintf("floor is %d, above 0", a.floor)
 	case a.flags&(flagSystem|flagWallet) == 0 && a.available() < -s.disputedOf(slot):
-		return fmt.Sprintf("posted %d less held %d is below the floor %d", a.posted, a.held, a.floor)
+		return fmt.Sprintf("posted %d minus held %d is below the floor %d", a.posted, a.held, a.floor)
 	case a.flags&flagCeiling != 0 && a.posted > a.ceiling && !s.hasScheduled(slot):
 		return fmt.Sprintf("posted %d is above the ceiling %d", a.posted, a.ceiling)
 	case a.flags&flagClosed != 0 && (a.posted != 0 || a.held != 0):
@@ -145,13 +145,13 @@ func (s *State) checkPins() error {
 			pinned[grant], h.remaining = pinned[grant]+amount, h.remaining-amount
 		})
 		if h.remaining < 0 {
-			return fmt.Errorf("%w: hold %d pins more than it holds", ErrBooks, due.slot)
+			return fmt.Errorf("%w: hold %d reserves more from grants than its held amount", ErrBooks, due.slot)
 		}
 	}
 	for slot := range uint32(s.grants.table.Len()) {
 		g := s.grants.at(slot)
 		if g.held != pinned[slot] || g.origin != 0 && g.problem() != "" {
-			return fmt.Errorf("%w: grant %d is %+v, and holds pin %d of it", ErrBooks, slot, g, pinned[slot])
+			return fmt.Errorf("%w: grant %d is %+v, and holds reserve %d of it", ErrBooks, slot, g, pinned[slot])
 		}
 	}
 	return nil
@@ -227,10 +227,10 @@ func (s *State) debtProblem(slot uint32, a *account, left int64) string {
 	}
 	switch {
 	case owed != v.owed || (owed > 0) != (a.flags&flagDebt != 0):
-		return fmt.Sprintf("its debt is %+v, its spans leave %d, and its flags are %#x", v, owed, a.flags)
+		return fmt.Sprintf("its debt is %+v, its debt records add up to %d, and its flags are %#x", v, owed, a.flags)
 	case owed == 0:
 	case left > s.storedRestricted(slot, a).left && !s.isDue(slot), saturatingAdd(saturatingSub(a.posted-left, a.held), owed) > 0:
-		return fmt.Sprintf("it owes %d for charges, and has money that is free", owed)
+		return fmt.Sprintf("it owes %d for charges although it has money available", owed)
 	}
 	return ""
 }

@@ -131,7 +131,7 @@ func (s *State) rebuildBudgets(pause *yielder) error {
 			return err
 		}
 		if v.decode(t.table.Get(slot)); uint64(v.list) > t.lists.Len() {
-			return stateError("budget %d goes on in record %d, there are %d", slot, v.list-1, t.lists.Len())
+			return stateError("budget %d continues in record %d, but there are only %d records", slot, v.list-1, t.lists.Len())
 		}
 		t.load(uint32(slot), &v)
 		_, twice := t.byAccount[v.account]
@@ -139,7 +139,7 @@ func (s *State) rebuildBudgets(pause *yielder) error {
 			twice = slices.ContainsFunc(t.forCodes[v.account], func(l capList) bool { return l.only == v.only })
 		}
 		if twice || uint64(v.account) >= s.accounts.Len() {
-			return stateError("budget %d is of account %d, there are %d, and each has one at most for the same codes",
+			return stateError("budget %d belongs to account %d, which is not among the %d accounts or already has a budget for these codes",
 				slot, v.account, s.accounts.Len())
 		}
 		for _, c := range v.set() {

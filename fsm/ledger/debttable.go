@@ -191,7 +191,8 @@ func (s *State) rebuildDebts(pause *yielder) error {
 		var v debt
 		v.decode(t.table.Get(slot))
 		if _, twice := t.byAccount[v.account]; twice || uint64(v.account) >= s.accounts.Len() {
-			return stateError("debt %d is of account %d, there are %d, and each has one at most", slot, v.account, s.accounts.Len())
+			return stateError("debt %d belongs to account %d, which is not among the %d accounts or already has a debt",
+				slot, v.account, s.accounts.Len())
 		}
 		if min(v.owed, v.backing, v.paid, v.old, v.disputed) < 0 || v.disputed > v.owed || v.owed > v.end-v.paid || v.old > v.end {
 			return stateError("debt %d does not add up: %+v", slot, v)

@@ -201,7 +201,8 @@ func (s *State) rebuildFamilies(pause *yielder) error {
 		rec := t.table.Get(slot)
 		child, parent := le.Uint32(rec[8:]), le.Uint32(rec[12:])
 		if _, twice := t.parents[child]; twice || uint64(child) >= s.accounts.Len() || parent >= child {
-			return stateError("account %d has the parent %d, there are %d, and each has one older parent at most", child, parent, s.accounts.Len())
+			return stateError("account %d has the invalid parent %d: each of the %d accounts may have only one parent, which must be older",
+				child, parent, s.accounts.Len())
 		}
 		t.link(child, parent)
 	}

@@ -54,7 +54,8 @@ func (s *State) linker(t *grantSideTable) func(*yielder) error {
 			case grant == 0:
 				t.free.push(heapItem{int64(slot), slot})
 			case twice || uint64(grant) > s.grants.table.Len():
-				return stateError("record %d is beside grant %d, there are %d, and each has one at most", slot, grant-1, s.grants.table.Len())
+				return stateError("record %d extends grant %d, which is not among the %d grants or already has such a record",
+					slot, grant-1, s.grants.table.Len())
 			default:
 				t.link(grant-1, slot)
 			}

@@ -85,7 +85,7 @@ func (b *holdTable) rebuild(accounts, pins uint64, pause *yielder) error {
 			return err
 		}
 		if uint64(h.account) >= accounts || uint64(h.spender) > accounts || uint64(h.firstPin) > pins {
-			return stateError("hold %d is of account %d of %d, with spender %d and pin %d of %d",
+			return stateError("hold %d has a reference that is out of range: account %d of %d, spender %d, pin %d of %d",
 				slot, h.account, accounts, h.spender, h.firstPin, pins)
 		}
 		if problem := h.problem(); problem != "" {

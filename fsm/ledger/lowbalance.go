@@ -150,7 +150,7 @@ func (s *State) rebuildLows(pause *yielder) error {
 		rec := b.table.Get(slot)
 		account, threshold := le.Uint32(rec[16:]), i64(rec[8:])
 		if _, twice := b.find(account); twice || uint64(account) >= s.accounts.Len() || threshold < 0 {
-			return stateError("low balance %d is a threshold of %d of account %d, there are %d, and each has one at most",
+			return stateError("low-balance record %d (threshold %d, account %d) is a duplicate, is negative, or names none of the %d accounts",
 				slot, threshold, account, s.accounts.Len())
 		}
 		key := keyOfSlot(account)

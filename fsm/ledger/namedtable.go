@@ -69,7 +69,7 @@ func (b *namedTable) checkID(slot uint32, rec []byte, used map[uint32]bool) erro
 	}
 	if at == 0 || n <= MaxShortText || uint64(at) > b.rests.table.Len() || used[at-1] ||
 		int(b.rests.table.Get(uint64(at - 1))[offRestLen]) != n-MaxShortText {
-		return stateError("record %d has an id of %d bytes, and record %d has the rest", slot, n, at)
+		return stateError("record %d has an invalid id of %d bytes, with overflow record %d", slot, n, at)
 	}
 	used[at-1] = true
 	return nil
@@ -81,7 +81,7 @@ func (b *namedTable) rebuildRests(used map[uint32]bool) error {
 		if b.rests.table.Get(slot)[offRestLen] == 0 {
 			b.rests.free.push(heapItem{int64(slot), uint32(slot)})
 		} else if !used[uint32(slot)] {
-			return stateError("the rest of an id, %d, is of no hold or grant", slot)
+			return stateError("id overflow record %d belongs to no hold or grant", slot)
 		}
 	}
 	return nil

@@ -197,7 +197,7 @@ func records(v *page.View, size int, may func() error, yield func(rec []byte) er
 func (p *Pinned) read(rec []byte, slot uint32) (Account, error) {
 	ledger := le.Uint32(rec[offAccountLedger:])
 	if uint64(ledger) >= uint64(len(p.ledgers)) || rec[63] == 0 || rec[63] > MaxAccountLen {
-		return Account{}, stateError("account %d is of ledger %d of %d, with an id of %d bytes", slot, ledger, len(p.ledgers), rec[63])
+		return Account{}, stateError("account %d has an invalid ledger (%d of %d) or id length (%d bytes)", slot, ledger, len(p.ledgers), rec[63])
 	}
 	l, stored := &p.ledgers[ledger], decodeAccount(rec)
 	a := readAccount(accountID(rec), &stored, slot, l.Name, l.Scale)

@@ -167,7 +167,7 @@ func (s *State) rebuildReversals(pause *yielder) error {
 		}
 		of := b.table.Get(slot)[8:16]
 		if n := le.Uint64(of); n == 0 || n > s.meta.sequence {
-			return stateError("reversal %d is of entry %d, there are %d", slot, n, s.meta.sequence)
+			return stateError("reversal %d has an invalid reference to entry %d (the newest entry is %d)", slot, n, s.meta.sequence)
 		}
 		b.byOf.Insert(b.byOf.Hash(of), slot)
 	}

@@ -62,7 +62,7 @@ type State struct {
 
 // ErrState is wrapped by the errors of Rebuild. It means that the pages do not hold a ledger state
 // that this version can read.
-var ErrState = errors.New("not a ledger state")
+var ErrState = errors.New("invalid ledger state")
 
 // New returns an empty state.
 func New() *State {
@@ -199,7 +199,8 @@ func (s *State) rebuildLedgers(*yielder) error {
 		}
 		l := decodeLedger(rec)
 		if uint64(max(l.credits, l.debits)) >= s.accounts.Len() {
-			return stateError("ledger %q has system accounts %d and %d, there are %d accounts", l.name, l.credits, l.debits, s.accounts.Len())
+			return stateError("ledger %q has system accounts %d and %d, but there are only %d accounts",
+				l.name, l.credits, l.debits, s.accounts.Len())
 		}
 		s.ledgerSlots[string(l.name)] = uint32(slot)
 		s.anyStandby = s.anyStandby || s.standbySlot(uint32(slot)) != 0
@@ -218,7 +219,7 @@ func (s *State) accountKey(slot uint64) (hash, locator uint64, err error) {
 		return 0, 0, stateError("account %d has an id of %d bytes", slot, rec[63])
 	}
 	if l := le.Uint32(rec[56:]); uint64(l) >= s.ledgers.Len() {
-		return 0, 0, stateError("account %q is of ledger %d, there are %d", accountID(rec), l, s.ledgers.Len())
+		return 0, 0, stateError("account %q belongs to ledger %d, but there are only %d ledgers", accountID(rec), l, s.ledgers.Len())
 	}
 	return s.byID.Hash(accountID(rec)), slot, nil
 }

@@ -287,7 +287,8 @@ func (s *State) rebuildPolicies(pause *yielder) error {
 		}
 		p := decodePolicy(b.table.Get(slot))
 		if _, twice := b.byUser[p.account]; twice || uint64(max(p.account, p.source)) >= s.accounts.Len() || p.paymentLen > MaxPaymentLen {
-			return stateError("policy %d is of account %d and debits account %d, there are %d, and each has one at most",
+			return stateError("policy %d (account %d, debits account %d) is a duplicate, has an overlong payment reference, "+
+				"or names an account that is not among the %d accounts",
 				slot, p.account, p.source, s.accounts.Len())
 		}
 		if err := checkCaps(&p.caps); err != nil {

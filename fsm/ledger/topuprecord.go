@@ -130,7 +130,7 @@ func (t *topUp) problem() string {
 	case t.amount <= 0 || t.keyLifetime <= 0:
 		return "its amount or the lifetime of its key is not above 0"
 	case (t.state == TopUpOpen) != (t.ended == 0):
-		return "it is open and has ended, or neither"
+		return "its state contradicts its end time"
 	case (t.lease == 0) != (t.leasedAt == 0):
 		return "it has a lease without a time, or a time without a lease"
 	}

@@ -53,7 +53,7 @@ func (s *State) rebuildTopUps(pause *yielder) error {
 	open, err := b.rebuild(pause, func(slot uint32, rec []byte) error {
 		d := decodeTopUp(rec)
 		if rec[78] > MaxHolderLen || rec[79] > MaxPaymentLen || uint64(d.account) >= s.accounts.Len() {
-			return stateError("top-up %d has texts of %d and %d bytes and is of account %d, there are %d",
+			return stateError("top-up %d has invalid text lengths (%d and %d bytes) or an invalid account (%d of %d)",
 				slot, rec[78], rec[79], d.account, s.accounts.Len())
 		}
 		if problem := d.problem(); problem != "" {
@@ -68,7 +68,7 @@ func (s *State) rebuildTopUps(pause *yielder) error {
 		b.opened(slot, i64(b.table.Get(uint64(slot))[32:]))
 	}
 	if err == nil && s.policiesWithOpen() != len(open) {
-		err = stateError("%d policies have an open top-up, and there are %d", s.policiesWithOpen(), len(open))
+		err = stateError("%d policies have an open top-up, but %d top-ups are open", s.policiesWithOpen(), len(open))
 	}
 	return err
 }
@@ -77,7 +77,7 @@ func (s *State) rebuildTopUps(pause *yielder) error {
 func (s *State) checkOpenTopUp(slot, account uint32) error {
 	policy, ok := s.policies.byUser[account]
 	if !ok || le.Uint32(s.policies.table.Get(uint64(policy))[offPolicyOpen:]) != slot+1 {
-		return stateError("top-up %d of account %d is open, and no policy says so", slot, account)
+		return stateError("top-up %d of account %d is open, but no policy refers to it", slot, account)
 	}
 	return nil
 }

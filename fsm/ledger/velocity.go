@@ -264,7 +264,8 @@ func (s *State) rebuildVelocity(pause *yielder) error {
 		}
 		v := decodeVelocity(s.velocity.table.Get(slot))
 		if _, twice := s.velocity.byUser[v.account]; twice || uint64(v.account) >= s.accounts.Len() {
-			return stateError("velocity record %d is of account %d, there are %d, and each has one at most", slot, v.account, s.accounts.Len())
+			return stateError("velocity record %d belongs to account %d, which is not among the %d accounts or already has such a record",
+				slot, v.account, s.accounts.Len())
 		}
 		if err := checkCaps(&v.caps); err != nil {
 			return stateError("velocity record %d: %v", slot, err)

@@ -380,7 +380,8 @@ func (s *State) rebuildWallets(pause *yielder) error {
 		var v wallet
 		v.decode(t.table.Get(uint64(slot)))
 		if _, twice := t.byAccount[v.account]; twice || uint64(v.account) >= s.accounts.Len() {
-			return stateError("wallet %d is of account %d, there are %d, and each has one at most", slot, v.account, s.accounts.Len())
+			return stateError("wallet %d belongs to account %d, which is not among the %d accounts or already has a wallet",
+				slot, v.account, s.accounts.Len())
 		}
 		a := &v.allowance
 		lacksZone := a.exists() && !s.zones.holds(&a.calendar)

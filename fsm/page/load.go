@@ -8,7 +8,7 @@ import (
 
 // ErrLoad is wrapped by every error of Load and Loaded. It means that the pages do not belong to a
 // state with these tables.
-var ErrLoad = errors.New("pages do not load")
+var ErrLoad = errors.New("cannot load the pages of the state")
 
 // Load copies a page of Size bytes into an empty space, which must declare the same tables as the
 // page's original space. The pages of a table must come in order of number. Call Loaded after the

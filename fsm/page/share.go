@@ -13,7 +13,7 @@ func (s *Space) Reserve(table uint8, recordSize int, first, count uint64) error 
 	case st == nil:
 		return fmt.Errorf("%w: table %d, which this version does not have", ErrLoad, table)
 	case recordSize != 0 && uint64(recordSize) != st.size:
-		return fmt.Errorf("%w: records of table %d are said to have %d bytes, this version's have %d", ErrLoad, table, recordSize, st.size)
+		return fmt.Errorf("%w: table %d declares records of %d bytes, but this version expects %d", ErrLoad, table, recordSize, st.size)
 	case len(st.pages) > 0:
 		return fmt.Errorf("%w: table %d comes twice", ErrLoad, table)
 	case !st.queue && first != 0 || first+count < first || first+count > (1<<64-1)/st.perPage:
@@ -27,7 +27,7 @@ func (s *Space) Reserve(table uint8, recordSize int, first, count uint64) error 
 func (s *Space) reserved(id ID) (*slab, error) {
 	st := s.byID[id.Table]
 	if st == nil || id.Number < st.base || id.Number-st.base >= uint64(len(st.pages)) {
-		return nil, fmt.Errorf("%w: no room for page %d of table %d", ErrLoad, id.Number, id.Table)
+		return nil, fmt.Errorf("%w: page %d is outside the reserved range of table %d", ErrLoad, id.Number, id.Table)
 	}
 	p := &st.pages[id.Number-st.base]
 	if p.start != nil {

@@ -52,13 +52,13 @@ func (r *reader) runs(ops []format.Operation) error {
 		count := int(r.fixed16("count of a run"))
 		switch {
 		case r.err != nil:
-			return corrupt("run at operation %d: %v", from, r.err)
+			return corrupt("caller record at operation %d: %v", from, r.err)
 		case len(caller) > format.MaxCallerLen:
 			return corrupt("a caller of %d bytes at operation %d, want at most %d", len(caller), from, format.MaxCallerLen)
 		case count == 0 || count > len(ops)-from:
-			return corrupt("a run of %d operations at operation %d of %d", count, from, len(ops))
+			return corrupt("a caller record covers %d operations, starting at operation %d of %d", count, from, len(ops))
 		case from > 0 && bytes.Equal(caller, ops[from-1].Caller):
-			return corrupt("the run at operation %d has the caller of the run before it", from)
+			return corrupt("the caller record at operation %d repeats the previous caller", from)
 		}
 		if err := r.run(ops[:from+count], from, caller); err != nil {
 			return err

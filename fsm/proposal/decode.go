@@ -67,7 +67,8 @@ func decodeHeader(data []byte) (p Proposal, count uint32, body []byte, err error
 	p.Kind = Kind(data[offKind])
 	p.ClusterVersion = binary.LittleEndian.Uint32(data[offClusterVersion:])
 	if v := formatOf(p.ClusterVersion); data[offFormat] != v {
-		return p, 0, nil, corrupt("format version %d at cluster version %d, which has %d", data[offFormat], p.ClusterVersion, v)
+		return p, 0, nil, corrupt("format version %d does not match cluster version %d, which uses format %d",
+			data[offFormat], p.ClusterVersion, v)
 	}
 	p.Time = int64(binary.LittleEndian.Uint64(data[offTime:]))
 	return p, binary.LittleEndian.Uint32(data[offCount:]), data[headerLen:end], nil

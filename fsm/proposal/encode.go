@@ -79,7 +79,7 @@ func (b *Builder) Add(encoded []byte, n int) error {
 	}
 	size := b.runBytes() + len(encoded)
 	if have := max(b.Len(), Overhead); have+size > HardMaxBytes || b.count+n > format.MaxBatch {
-		return fmt.Errorf("%w: %d operations of %d bytes to %d of %d; the limit is %d operations and %d bytes",
+		return fmt.Errorf("%w: cannot add %d operations (%d bytes) to %d operations (%d bytes); the limit is %d operations and %d bytes",
 			ErrTooLarge, n, len(encoded), b.count, have, format.MaxBatch, HardMaxBytes)
 	}
 	if b.buf == nil {
@@ -162,7 +162,7 @@ func EncodeSurvey(now int64, clusterVersion uint32, early []int64) []byte {
 // the name of the caller that changes them.
 func EncodeSettings(now int64, clusterVersion uint32, by string, settings []Setting) ([]byte, error) {
 	if len(by) > MaxBy {
-		return nil, fmt.Errorf("settings are changed by somebody with a name of %d bytes: want at most %d", len(by), MaxBy)
+		return nil, fmt.Errorf("the name of the caller that changes the settings has %d bytes: want at most %d", len(by), MaxBy)
 	}
 	if len(settings) == 0 || len(settings) > MaxSettings {
 		return nil, fmt.Errorf("%d settings in one command: want 1 to %d", len(settings), MaxSettings)
@@ -172,7 +172,7 @@ func EncodeSettings(now int64, clusterVersion uint32, by string, settings []Sett
 	for _, s := range settings {
 		kind := settingTypeOf(s.Number, clusterVersion)
 		if kind == 0 || s.Number <= last {
-			return nil, fmt.Errorf("setting number %d after %d: want known numbers, rising", s.Number, last)
+			return nil, fmt.Errorf("setting number %d after %d: want known setting numbers in ascending order", s.Number, last)
 		}
 		last = s.Number
 		b = binary.LittleEndian.AppendUint16(b, uint16(s.Number))

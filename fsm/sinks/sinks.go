@@ -116,7 +116,7 @@ func (t *Table) Save(index uint64, s *Sink) error {
 	case found:
 		rec = t.table.Begin(slot)
 	case t.table.Len() >= MaxSinks:
-		return fmt.Errorf("%w: %d", ErrFull, MaxSinks)
+		return fmt.Errorf("%w: the limit is %d", ErrFull, MaxSinks)
 	default:
 		slot, rec = t.table.Append(index)
 	}

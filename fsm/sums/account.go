@@ -12,7 +12,7 @@ import (
 )
 
 // ErrSystemAccount: usage was asked of one of a ledger's own accounts.
-var ErrSystemAccount = errors.New("it is one of the ledger's own accounts")
+var ErrSystemAccount = errors.New("the account is one of the ledger's own accounts")
 
 // Usage returns the sums of one customer's account, by code, by child account and, if the period
 // has a zone, by day. It fails with fsm.ErrUnknownAccount, ErrSystemAccount, ErrOverflow,
@@ -124,7 +124,8 @@ func (w *walker) takeEntry(sequence uint64) (next uint64, err error) {
 	}
 	next, ok := e.Previous(w.account.slot)
 	if !ok || next >= sequence {
-		return 0, fmt.Errorf("%w: entry %d does not lead on in the statement of %q", journal.ErrCorrupt, sequence, w.account.Account)
+		return 0, fmt.Errorf("%w: entry %d has no valid link to the previous entry of account %q",
+			journal.ErrCorrupt, sequence, w.account.Account)
 	}
 	if opens(e) && e.CreditSlot == w.account.slot {
 		w.openedLater = period.endsBy(e.Time)

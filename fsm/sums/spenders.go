@@ -18,9 +18,9 @@ const MaxSpenders = 1 << 20
 // Errors of Spenders.
 var (
 	// ErrPage: the page does not belong to this account, or this member lacks its entries.
-	ErrPage = errors.New("the page is of another list")
+	ErrPage = errors.New("the page belongs to another list, or this member lacks its entries")
 	// ErrTooManySpenders: the ranking has more than MaxSpenders accounts.
-	ErrTooManySpenders = fmt.Errorf("more than %d accounts have spent", MaxSpenders)
+	ErrTooManySpenders = fmt.Errorf("more than %d accounts have spending to rank", MaxSpenders)
 )
 
 // Spender is an account with a parent, and what it was charged, less refunds.

@@ -23,7 +23,7 @@ const (
 	restEvery = 256
 )
 
-var errNoRoom = errors.New("the disk has less than twice disk_low free: free some space")
+var errNoRoom = errors.New("free disk space is below twice the setting disk_low: free some space")
 
 // span is the range of summaries that a state can have, by their numbers from 0.
 type span struct{ from, until uint64 }

@@ -29,7 +29,7 @@ const (
 var (
 	le         = binary.LittleEndian
 	castagnoli = crc32.MakeTable(crc32.Castagnoli)
-	errDamaged = errors.New("it is damaged, of another version, or of another history")
+	errDamaged = errors.New("the summary file is damaged, has another format version, or belongs to another history")
 )
 
 // run is what consecutive entries of one account mean for it.

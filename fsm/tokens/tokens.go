@@ -89,7 +89,7 @@ func (t Token) Validate() error {
 	case t.Role < 1 || t.Role > 3 && t.Role != 6:
 		return fmt.Errorf("%w: role %d, want 1 to 3, or 6", ErrInvalid, t.Role)
 	case len(t.By) > MaxBy || len(t.Ledgers) > MaxLedgers:
-		return fmt.Errorf("%w: ledgers of %d bytes and a maker of %d, want at most %d and %d",
+		return fmt.Errorf("%w: the list of ledgers has %d bytes and the creator's name has %d, want at most %d and %d",
 			ErrInvalid, len(t.Ledgers), len(t.By), MaxLedgers, MaxBy)
 	}
 	return nil
@@ -122,7 +122,7 @@ func (t *Table) Add(index uint64, token Token, limit int) error {
 	case free:
 		rec = t.table.Begin(slot)
 	case t.table.Len() >= uint64(limit):
-		return fmt.Errorf("%w: %d", ErrFull, limit)
+		return fmt.Errorf("%w: the limit is %d", ErrFull, limit)
 	default:
 		slot, rec = t.table.Append(index)
 	}
@@ -139,7 +139,7 @@ func (t *Table) Renew(index uint64, token Token, oldExpires int64) error {
 		return err
 	}
 	if t.Count() >= MaxTokens {
-		return fmt.Errorf("%w: %d", ErrFull, MaxTokens)
+		return fmt.Errorf("%w: the limit is %d", ErrFull, MaxTokens)
 	}
 	err := t.change(index, token.Name, func(rec []byte) {
 		expires := min(decode(rec).Expires, oldExpires)

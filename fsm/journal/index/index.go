@@ -121,7 +121,7 @@ func (x *Index) load() {
 			r, err = openRun(x.fs, path)
 		}
 		if err == nil && len(x.runs) > 0 && r.seed != x.seed {
-			err = errors.Join(fmt.Errorf("%w: its keys are others", errDamaged), r.unmap())
+			err = errors.Join(fmt.Errorf("%w: its hash seed differs from the seed of the other index files", errDamaged), r.unmap())
 		}
 		if err != nil {
 			x.logger.Info("a part of the index of operation ids is made anew", "file", name, "reason", err)

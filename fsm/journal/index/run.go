@@ -49,7 +49,7 @@ var (
 )
 
 // errDamaged: a run does not contain what was written.
-var errDamaged = errors.New("a run of the index is damaged")
+var errDamaged = errors.New("a file of the history's index is damaged")
 
 // keyBits is how much of a key the index stores: its first 40 bits. The caller reads each entry
 // found and compares it in full.
@@ -128,7 +128,7 @@ func (r *run) decodeHeader(b []byte) error {
 	width, ends := le.Uint32(b[12:]), le.Uint32(b[32:])
 	inRange := width >= leastBlocks && width <= mostBlocks && ends > 0 && ends <= mostEnds
 	if v := le.Uint32(b[8:]); v != formatVersion || !inRange || le.Uint64(b[24:]) > uint64(len(b)) {
-		return fmt.Errorf("%w: version %d, %d bits, %d ends", errDamaged, v, width, ends)
+		return fmt.Errorf("%w: invalid header (version %d, %d bits, %d end positions)", errDamaged, v, width, ends)
 	}
 	r.shift, r.seed, r.count, r.from = uint(64-width), le.Uint64(b[16:]), le.Uint64(b[24:]), position(b[fixedLen:])
 	for i := range int(ends) {

@@ -74,7 +74,7 @@ func (s *Store) rebuildLookups() error {
 		return nil
 	}
 	if n != 1 || early != earlyCells {
-		return fmt.Errorf("%d records of where ids are looked up and %d of early ones, want 1 and %d", n, early, earlyCells)
+		return fmt.Errorf("found %d records for the history lookup of ids and %d records for early ids, want 1 and %d", n, early, earlyCells)
 	}
 	rec := s.lookupTable.Get(0)
 	s.lookups = historyLookup{on: true, since: i64(rec[8:]), base: i64(rec[16:]), unsurveyed: le.Uint64(rec[24:])}

@@ -29,7 +29,7 @@ func (s *Store) Reset() {
 }
 
 // ErrRecords means that the loaded records contradict each other.
-var ErrRecords = errors.New("the memory of ids is invalid")
+var ErrRecords = errors.New("the stored operation ids are invalid")
 
 // yieldRecords is the number of records read between two calls of a page.YieldFunc.
 const yieldRecords = 512
@@ -85,7 +85,7 @@ func (s *Store) doneKey(i uint64) (hash, locator uint64, err error) {
 	r := record(s.done.Get(pos))
 	switch {
 	case !r.applied():
-		return 0, 0, fmt.Errorf("%w: the id at position %d of those that took effect has code %d", ErrRecords, pos, r.code())
+		return 0, 0, fmt.Errorf("%w: the id at position %d in the queue of applied operations has code %d", ErrRecords, pos, r.code())
 	case s.forgotten(r) || r.isText():
 		return 0, page.NoLocator, nil
 	}
