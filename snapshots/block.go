@@ -25,7 +25,7 @@ const (
 
 var (
 	castagnoli = crc32.MakeTable(crc32.Castagnoli)
-	errBlock   = errors.New("it does not unpack to a page")
+	errBlock   = errors.New("the block cannot be decompressed into a page")
 )
 
 // stored is a page as it lies in packs. If there is a patch, the page is the XOR of two blocks.

@@ -122,26 +122,26 @@ type item struct {
 	size   int // of a record
 }
 
-var errItems = errors.New("snapshots: these are no items")
+var errItems = errors.New("snapshots: malformed page data")
 
 // decodeItems calls yield for each item of a chunk, and returns the place after the last one. next
 // is the place that the first item must answer, and wants the number of wants. recordSize returns
 // the record size for a want's table.
 func decodeItems(b []byte, next, wants int, recordSize func(place int) int, yield func(item) error) (int, error) {
 	if len(b) == 0 || b[0] != itemsVersion {
-		return next, fmt.Errorf("%w: they are not of version %d", errItems, itemsVersion)
+		return next, fmt.Errorf("%w: expected format version %d", errItems, itemsVersion)
 	}
 	r := reader{b: b[1:]}
 	if first := r.uvarint(); r.bad || first != uint64(next) {
-		return next, fmt.Errorf("%w: expected the answer to want %d, found that to %d", errItems, next, first)
+		return next, fmt.Errorf("%w: expected the answer to page request %d, found the answer to request %d", errItems, next, first)
 	}
 	for len(r.b) > 0 {
 		if next == wants {
-			return next, fmt.Errorf("%w: there are more than the %d that were asked for", errItems, wants)
+			return next, fmt.Errorf("%w: it has more than the %d pages that were requested", errItems, wants)
 		}
 		it, before := item{place: next}, len(r.b)
 		if !it.read(&r, recordSize(next)) {
-			return next, fmt.Errorf("%w: the answer to want %d does not end", errItems, next)
+			return next, fmt.Errorf("%w: the answer to page request %d is incomplete or invalid", errItems, next)
 		}
 		it.bytes = before - len(r.b)
 		if err := yield(it); err != nil {

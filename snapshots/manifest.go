@@ -166,7 +166,7 @@ func (m *Manifest) add(id page.ID, recordSize uint32, ref pageRef) error {
 		return fmt.Errorf("snapshots: page %d of table %d comes where page %d belongs", id.Number, id.Table, t.first+t.count)
 	}
 	if t.record != recordSize {
-		return fmt.Errorf("snapshots: page %d of table %d has records of %d bytes, the one before of %d",
+		return fmt.Errorf("snapshots: page %d of table %d has records of %d bytes, but the previous page has records of %d bytes",
 			id.Number, id.Table, recordSize, t.record)
 	}
 	t.count++
@@ -247,13 +247,13 @@ func seal(b []byte) []byte {
 }
 
 // ErrNewerFormat means that an intact manifest has a format that this program does not know.
-var ErrNewerFormat = errors.New("its format version is not known; it may be a newer Ballast's")
+var ErrNewerFormat = errors.New("its format version is not known; a newer version of Ballast may have written it")
 
 // Reasons why bytes are not a valid manifest.
 var (
 	errShort   = errors.New("it is cut off")
-	errMagic   = errors.New("it does not begin as such a file does")
-	errHash    = errors.New("its checksum does not fit its contents")
+	errMagic   = errors.New("the file does not start with the expected header")
+	errHash    = errors.New("its checksum does not match its contents")
 	errMeaning = errors.New("its parts contradict each other")
 )
 

@@ -9,7 +9,7 @@ import (
 )
 
 // errNotEmpty: the store already has a snapshot, but a new cluster needs an empty one.
-var errNotEmpty = errors.New("snapshots: expected no snapshot, found one")
+var errNotEmpty = errors.New("snapshots: a snapshot already exists, but a new cluster needs an empty store")
 
 // Begin starts writing the imported snapshot to a store without snapshots. Pass every page to the
 // Writer, then call Found.

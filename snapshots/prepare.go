@@ -119,13 +119,13 @@ func (s *RaftStore) takeReady(index, term uint64) (*Prepared, error) {
 	defer s.preparing.mu.Unlock()
 	p := s.preparing.ready
 	if p == nil || p.index != index || p.term != term {
-		return nil, fmt.Errorf("snapshots: index %d, term %d is to be published, and not prepared", index, term)
+		return nil, fmt.Errorf("snapshots: cannot publish the snapshot of index %d, term %d, because it was not prepared", index, term)
 	}
 	return p, nil
 }
 
 // errPastMark: the configuration is newer than the snapshot's state.
-var errPastMark = errors.New("snapshots: the configuration is newer than the mark, and the one before is not known")
+var errPastMark = errors.New("snapshots: the Raft configuration is newer than the mark, and the previous configuration is not known")
 
 // configure sets the configuration in m to that at the mark. Raft knows only the newest one, which
 // may be from after the mark. Recorded with the older state, it would go back when the log is
@@ -151,7 +151,7 @@ func (p *Prepared) configure(m *raftMeta) error {
 		}
 	}
 	if m.configurationIndex == 0 || m.configurationIndex > p.index {
-		return fmt.Errorf("%w: it is that of index %d, the mark is at %d", errPastMark, past, p.index)
+		return fmt.Errorf("%w: the configuration is at index %d, and the mark is at index %d", errPastMark, past, p.index)
 	}
 	return nil
 }

@@ -116,7 +116,7 @@ func (g *staging) sleep(d time.Duration) error {
 	}
 }
 
-var errNoSource = errors.New("no member has them")
+var errNoSource = errors.New("no member has these pages")
 
 // round asks each source for the remaining pages, repeatedly while it sends some.
 func (g *staging) round() error {
@@ -262,7 +262,8 @@ func (g *staging) base(p pending) bool {
 // whole requests the whole page from the same source, because the records were not enough.
 func (g *staging) whole(p pending) error {
 	if p.held == 0 {
-		return fmt.Errorf("%w: records of page %d of table %d, of which nothing is held", errWrongPage, p.id.Number, p.id.Table)
+		return fmt.Errorf("%w: received only some records of page %d of table %d, but this member has no copy to add them to",
+			errWrongPage, p.id.Number, p.id.Table)
 	}
 	if g.fault != nil {
 		return g.fault

@@ -39,16 +39,16 @@ func (m *raftMeta) encode() []byte {
 func decodeRaftMeta(b []byte) (m raftMeta, err error) {
 	le := binary.LittleEndian
 	if len(b) < raftMetaHeader {
-		return m, fmt.Errorf("snapshots: raft's part: %w", errShort)
+		return m, fmt.Errorf("snapshots: Raft metadata: %w", errShort)
 	}
 	if le.Uint32(b) != raftMetaVersion {
-		return m, fmt.Errorf("snapshots: raft's part: %w", ErrNewerFormat)
+		return m, fmt.Errorf("snapshots: Raft metadata: %w", ErrNewerFormat)
 	}
 	m.version, m.configurationIndex = raft.SnapshotVersion(le.Uint32(b[4:])), le.Uint64(b[8:])
 	owner, configuration := uint64(le.Uint32(b[16:])), uint64(le.Uint32(b[20:]))
 	if rest := uint64(len(b) - raftMetaHeader); owner+configuration != rest || m.version < raft.SnapshotVersionMin ||
 		m.version > raft.SnapshotVersionMax {
-		return m, fmt.Errorf("snapshots: raft's part: %w", errMeaning)
+		return m, fmt.Errorf("snapshots: Raft metadata: %w", errMeaning)
 	}
 	m.owner = b[raftMetaHeader : raftMetaHeader+owner : raftMetaHeader+owner]
 	m.configuration, err = decodeConfiguration(b[raftMetaHeader+owner:])

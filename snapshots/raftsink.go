@@ -45,7 +45,7 @@ func (s *Sink) publish(index, term uint64) error {
 	case err != nil:
 		return err
 	case index > s.index:
-		return fmt.Errorf("snapshots: raft has applied index %d, and a snapshot of %d is to be published", s.index, index)
+		return fmt.Errorf("snapshots: raft has applied only up to index %d, so the snapshot of index %d cannot be published", s.index, index)
 	case p.writer == nil:
 		return nil
 	}
@@ -65,7 +65,8 @@ func (s *Sink) publish(index, term uint64) error {
 func (s *Sink) Write(p []byte) (int, error) {
 	if s.token == nil {
 		if newest, _ := s.store.Store.At(); newest >= s.index {
-			return 0, fmt.Errorf("snapshots: the snapshot of index %d is here already: none of index %d is installed", newest, s.index)
+			return 0, fmt.Errorf("snapshots: this member already has the snapshot of index %d, so the snapshot of index %d is not installed",
+				newest, s.index)
 		}
 		if err := s.store.admit(s.index, s.term); err != nil {
 			return 0, err
@@ -73,7 +74,7 @@ func (s *Sink) Write(p []byte) (int, error) {
 		s.token = make([]byte, 0, tokenBytes)
 	}
 	if len(p) > tokenBytes-len(s.token) {
-		return 0, fmt.Errorf("snapshots: expected a token of %d bytes, found more: a snapshot's stream is staged before raft is asked "+
+		return 0, fmt.Errorf("snapshots: expected a token of %d bytes, found more: a snapshot must be staged before raft is asked "+
 			"to install it", tokenBytes)
 	}
 	s.token = append(s.token, p...)

@@ -123,7 +123,7 @@ func (s *RaftStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 		return nil, nil, err
 	}
 	if sn == nil {
-		return nil, nil, fmt.Errorf("snapshots: expected %s, found none", id)
+		return nil, nil, fmt.Errorf("snapshots: cannot open snapshot %s: the store has no snapshot", id)
 	}
 	if newest := snapshotID(sn.Index, sn.Term); newest != id {
 		return nil, nil, errors.Join(fmt.Errorf("snapshots: expected %s, found only %s, which has replaced it", id, newest), sn.Close())

@@ -93,7 +93,7 @@ func (s *RaftStore) Stage(
 // readManifest reads the manifest of the snapshot that raft announces.
 func readManifest(r *raft.InstallSnapshotRequest, from io.Reader) (*Manifest, error) {
 	bad := func(reason error) error {
-		return fmt.Errorf("snapshots: what arrived for index %d, term %d is no good manifest: %w", r.LastLogIndex, r.LastLogTerm, reason)
+		return fmt.Errorf("snapshots: the manifest received for index %d, term %d is invalid: %w", r.LastLogIndex, r.LastLogTerm, reason)
 	}
 	b, err := io.ReadAll(io.LimitReader(from, maxManifestSize+1))
 	if err != nil {
@@ -107,14 +107,14 @@ func readManifest(r *raft.InstallSnapshotRequest, from io.Reader) (*Manifest, er
 		return nil, bad(err)
 	}
 	if m.Index != r.LastLogIndex || m.Term != r.LastLogTerm {
-		return nil, bad(fmt.Errorf("it is that of index %d, term %d", m.Index, m.Term))
+		return nil, bad(fmt.Errorf("the manifest belongs to index %d, term %d", m.Index, m.Term))
 	}
 	meta, err := decodeRaftMeta(m.Meta)
 	if err != nil {
 		return nil, bad(err)
 	}
 	if meta.configurationIndex != r.ConfigurationIndex {
-		return nil, bad(fmt.Errorf("its configuration is that of index %d, not of %d", meta.configurationIndex, r.ConfigurationIndex))
+		return nil, bad(fmt.Errorf("its Raft configuration is at index %d, want index %d", meta.configurationIndex, r.ConfigurationIndex))
 	}
 	return m, nil
 }
@@ -243,7 +243,7 @@ func (s *RaftStore) installed(a *area) {
 	}
 }
 
-var errClosed = errors.New("snapshots: closed: nothing is staged any more")
+var errClosed = errors.New("snapshots: the snapshot store is closed")
 
 // Close drops what is staged, but keeps the pages in the staging area for the next start. Later
 // calls of Stage fail. Stage must have returned. The Store stays open.

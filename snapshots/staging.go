@@ -99,7 +99,7 @@ func (g *staging) run() error {
 	}
 	g.progress.Phase, g.progress.Source = pull.PhaseBuilding, ""
 	if err := g.receiver.Commit(g.alive); err != nil {
-		return fmt.Errorf("snapshots: the state of index %d, term %d was not taken: %w", g.theirs.Index, g.theirs.Term, err)
+		return fmt.Errorf("snapshots: the received state of index %d, term %d could not be loaded: %w", g.theirs.Index, g.theirs.Term, err)
 	}
 	if err := g.alive(); err != nil {
 		return err

@@ -20,7 +20,7 @@ import (
 
 // ErrReopen: after an earlier error, it is unknown which manifest a power failure would leave.
 // Reopen the directory.
-var ErrReopen = errors.New("snapshots: an earlier commit failed half-way; open the directory again to learn what is there")
+var ErrReopen = errors.New("snapshots: an earlier commit failed half-way; reopen the directory to find out which snapshot is current")
 
 // ErrBusy: another snapshot is being written.
 var ErrBusy = errors.New("snapshots: another snapshot is being written")
@@ -179,7 +179,7 @@ func (s *Store) load() error {
 func decodeNamed(b []byte, name string) (*Manifest, error) {
 	m, err := decode(b)
 	if err == nil && manifestName(m) != name {
-		return nil, fmt.Errorf("it is that of index %d, term %d", m.Index, m.Term)
+		return nil, fmt.Errorf("the manifest belongs to index %d, term %d, which does not match its file name", m.Index, m.Term)
 	}
 	return m, err
 }

@@ -50,7 +50,7 @@ func encodeWants(format fileFormat, wants []want) []byte {
 	return b
 }
 
-var errWants = errors.New("snapshots: these are no wants")
+var errWants = errors.New("snapshots: malformed request for pages")
 
 // decodeWants parses the result of encodeWants. It allocates no more than the length of b allows.
 func decodeWants(b []byte) ([]want, fileFormat, error) {
@@ -66,7 +66,7 @@ func decodeWants(b []byte) ([]want, fileFormat, error) {
 	for len(r.b) > 0 {
 		table, n := r.byte(), r.uvarint()
 		if r.bad || n == 0 || n > uint64(len(r.b)/minWantBytes) || n > uint64(maxWants-len(wants)) {
-			return nil, 0, fmt.Errorf("%w: a run of %d of table %d does not fit", errWants, n, table)
+			return nil, 0, fmt.Errorf("%w: invalid count of %d pages for table %d", errWants, n, table)
 		}
 		next, index := uint64(0), uint64(0)
 		for range n {
@@ -74,7 +74,7 @@ func decodeWants(b []byte) ([]want, fileFormat, error) {
 			index += uint64(r.varint())
 			age := r.uvarint()
 			if r.bad || number < next || number+1 == 0 || index == 0 || age >= index {
-				return nil, 0, fmt.Errorf("%w: want %d of table %d makes no sense", errWants, len(wants), table)
+				return nil, 0, fmt.Errorf("%w: item %d, for table %d, has an invalid page number or index", errWants, len(wants), table)
 			}
 			w := want{id: page.ID{Table: table, Number: number}, index: index}
 			if age > 0 {

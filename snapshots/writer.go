@@ -169,7 +169,7 @@ func (w *Writer) Commit(digest page.Digest, meta []byte) error {
 		return errEnded
 	}
 	if len(meta) > maxMeta {
-		return errors.Join(fmt.Errorf("snapshots: %d bytes of meta, at most %d", len(meta), maxMeta), w.Abort())
+		return errors.Join(fmt.Errorf("snapshots: the metadata has %d bytes, but the limit is %d", len(meta), maxMeta), w.Abort())
 	}
 	if err := w.Prepare(); err != nil {
 		return errors.Join(err, w.Abort())
@@ -185,7 +185,7 @@ func (w *Writer) Commit(digest page.Digest, meta []byte) error {
 }
 
 // errEnded: the writer has ended, and its new pages may have been removed.
-var errEnded = errors.New("snapshots: this snapshot was taken or given up already")
+var errEnded = errors.New("snapshots: this snapshot was already committed or aborted")
 
 // Prepare makes everything but the manifest durable, after the last page. Commit calls it if
 // necessary.

@@ -41,7 +41,7 @@ func (a About) Bytes() uint64 {
 func (a About) encode() ([]byte, error) {
 	b, err := json.Marshal(a)
 	if err == nil && len(b) > maxAbout {
-		err = fmt.Errorf("backup: %d bytes of what it is about, at most %d", len(b), maxAbout)
+		err = fmt.Errorf("backup: the description has %d bytes, but the limit is %d", len(b), maxAbout)
 	}
 	return b, err
 }
@@ -57,7 +57,7 @@ func decodeAbout(b []byte) (a About, err error) {
 		return About{}, err
 	}
 	if int(d.InputOffset()) != len(b) {
-		return About{}, fmt.Errorf("something follows the first value")
+		return About{}, fmt.Errorf("unexpected data after the JSON value")
 	}
 	return a, nil
 }

@@ -74,7 +74,7 @@ type DamagedError struct {
 
 // Error implements error.
 func (e *DamagedError) Error() string {
-	return e.Finding() + "; nothing of it is used: take another one, or fetch this one again from where it is kept"
+	return e.Finding() + "; none of its data is used: take a new backup, or fetch this backup again from where it is stored"
 }
 
 // Finding describes the damage, without advice.
@@ -87,8 +87,8 @@ func (e *DamagedError) Unwrap() error { return e.Reason }
 
 var (
 	errCut      = errors.New("it is cut off")
-	errChecksum = errors.New("its checksum does not fit its content")
-	errMagic    = errors.New("this does not begin as a backup does")
+	errChecksum = errors.New("its checksum does not match its content")
+	errMagic    = errors.New("the file does not start with a backup header")
 )
 
 func castagnoli() *crc32.Table { return crc32.MakeTable(crc32.Castagnoli) }

@@ -44,7 +44,7 @@ func NewReader(from io.Reader) (*Reader, error) {
 		return nil, err
 	}
 	if f.Kind != kindAbout {
-		return nil, r.damaged(f, "about", fmt.Errorf("expected what the backup is about, found %v", f.Kind))
+		return nil, r.damaged(f, "about", fmt.Errorf("expected the backup's description, found %v", f.Kind))
 	}
 	if r.about, err = decodeAbout(f.Content); err != nil {
 		return nil, r.damaged(f, "about", err)
@@ -102,7 +102,7 @@ func (r *Reader) next() (Frame, error) {
 	case f.Kind == kindEnd:
 		return Frame{}, r.ended(f, sum, bytes, frames)
 	case f.Kind == kindAbout, f.Kind < r.last:
-		return Frame{}, r.damaged(f, f.Kind.String(), fmt.Errorf("it does not follow %v", r.last))
+		return Frame{}, r.damaged(f, f.Kind.String(), fmt.Errorf("this frame is not allowed after %v", r.last))
 	}
 	r.last = f.Kind
 	return f, nil
@@ -115,10 +115,10 @@ func (r *Reader) ended(f Frame, sum []byte, before, frames uint64) error {
 	case len(c) != endBytes:
 		return r.damaged(f, "end", fmt.Errorf("%d bytes, expected %d", len(c), endBytes))
 	case le.Uint64(c) != frames || le.Uint64(c[8:]) != before:
-		return r.damaged(f, "end", fmt.Errorf("it is said to follow %d frames of %d bytes in all, and follows %d of %d",
+		return r.damaged(f, "end", fmt.Errorf("the end marker declares %d frames with %d bytes in all, but %d frames with %d bytes precede it",
 			le.Uint64(c), le.Uint64(c[8:]), frames, before))
 	case !bytes.Equal(c[16:], sum):
-		return r.damaged(f, "end", fmt.Errorf("the SHA-256 of what is before is %x, expected %x", sum, c[16:]))
+		return r.damaged(f, "end", fmt.Errorf("the SHA-256 of the preceding data is %x, expected %x", sum, c[16:]))
 	}
 	switch _, err := r.from.ReadByte(); {
 	case errors.Is(err, io.EOF):
@@ -126,7 +126,7 @@ func (r *Reader) ended(f Frame, sum []byte, before, frames uint64) error {
 	case err != nil:
 		return err
 	}
-	return &DamagedError{Offset: r.offset, Part: "what follows the end", Reason: errors.New("nothing should")}
+	return &DamagedError{Offset: r.offset, Part: "what follows the end", Reason: errors.New("unexpected data after the end marker")}
 }
 
 func (r *Reader) readHeader() error {
@@ -157,7 +157,7 @@ func (r *Reader) frame() (Frame, error) {
 	f.Kind = Kind(head[0])
 	part := f.Kind.String()
 	if f.Kind < kindAbout || f.Kind > kindEnd || head[1]|head[2]|head[3] != 0 {
-		return f, r.damaged(f, "frame", fmt.Errorf("it begins with % x, which no frame does", head[:4]))
+		return f, r.damaged(f, "frame", fmt.Errorf("the bytes % x are not a valid frame header", head[:4]))
 	}
 	length := binary.LittleEndian.Uint32(head[4:])
 	if length > MaxFrame {

@@ -34,7 +34,7 @@ func NewWriter(to io.Writer, about About) (*Writer, error) {
 // Entries.
 func (w *Writer) Frame(kind Kind, content []byte) error {
 	if kind < Manifest || kind > Entries || kind < w.last {
-		return fmt.Errorf("backup: a frame of %v does not follow one of %v", kind, w.last)
+		return fmt.Errorf("backup: a frame of %v is not allowed after a frame of %v", kind, w.last)
 	}
 	return w.frame(kind, content)
 }

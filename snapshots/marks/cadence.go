@@ -181,7 +181,7 @@ func (c *Cadence) wait(w *fsm.SnapshotStats) bool {
 }
 
 // ErrNotTaken: the mark is committed, but this member could not take a snapshot of it.
-var ErrNotTaken = errors.New("this member has no snapshot of the mark")
+var ErrNotTaken = errors.New("this member could not take the requested snapshot")
 
 // maxTakes limits how many marks Take commits. Each can be skipped because another one is being
 // written.

@@ -388,7 +388,7 @@ func (b *Backfill) judge(f *journal.Filler, a *attempt) error {
 	if a.asked == 0 {
 		return fmt.Errorf("there is no other member to fetch entry %d of the journal from", at.Sequence+1)
 	}
-	problem := fmt.Errorf("no member gives entry %d of the journal: %w", at.Sequence+1, errors.Join(a.problems...))
+	problem := fmt.Errorf("no member could provide entry %d of the journal: %w", at.Sequence+1, errors.Join(a.problems...))
 	against := a.contradicted(at)
 	switch {
 	case against > 0 && at != hole.After:

@@ -11,9 +11,10 @@ import (
 
 var (
 	// ErrImporting means that an Import is at work.
-	ErrImporting = errors.New("an operator is filling the history already")
+	ErrImporting = errors.New("an operator is already importing the missing history entries")
 	// ErrStartedOver means that an Import contradicts the entries that an earlier source left.
-	ErrStartedOver = errors.New("an earlier source left entries that these do not follow, so they were dropped: repeat the command")
+	ErrStartedOver = errors.New("entries fetched earlier from another source conflict with this import, " +
+		"so the earlier entries were dropped: repeat the command")
 )
 
 // Import fills holes with entries from outside the cluster. next returns pieces of whole entries,

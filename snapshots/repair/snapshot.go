@@ -87,7 +87,7 @@ func Snapshot(ctx context.Context, cfg SnapshotConfig) (snapshots.Offer, error) 
 		switch {
 		case len(offers) == 0:
 		case offers[0].from.ID != "" && offers[0].alike < majority && others >= majority && round <= agreeRounds:
-			why = append(why, fmt.Errorf("%d members offer a snapshot, and no %d of them the same", others, majority))
+			why = append(why, fmt.Errorf("%d members offer a snapshot, but fewer than %d of them offer the same one", others, majority))
 		default:
 			err := install(ctx, &cfg, &offers[0])
 			if err == nil {
@@ -97,7 +97,7 @@ func Snapshot(ctx context.Context, cfg SnapshotConfig) (snapshots.Offer, error) 
 			why = append(why, err)
 		}
 		if ctx.Err() != nil {
-			return snapshots.Offer{}, fmt.Errorf("no snapshot was had from another member: %w", context.Cause(ctx))
+			return snapshots.Offer{}, fmt.Errorf("no snapshot could be fetched from another member: %w", context.Cause(ctx))
 		}
 		lack := shortage(offers, failed, silent)
 		if len(cfg.Peers) == 0 {
@@ -212,7 +212,7 @@ func install(ctx context.Context, cfg *SnapshotConfig, o *offer) error {
 			"bytes", p.BytesFromLeader+p.BytesFromOthers)
 	})
 	if err != nil {
-		return fmt.Errorf("the snapshot of index %d that %s offers was not taken in: %w", o.Index, from, err)
+		return fmt.Errorf("the snapshot of index %d that %s offers could not be installed: %w", o.Index, from, err)
 	}
 	return nil
 }

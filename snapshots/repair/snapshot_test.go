@@ -183,7 +183,7 @@ func TestSnapshotWaitsForSomebody(t *testing.T) {
 			cancel()
 		}
 	}
-	if _, err := Snapshot(ctx, cfg); !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "no snapshot was had") {
+	if _, err := Snapshot(ctx, cfg); !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "no snapshot could be fetched") {
 		t.Errorf("ended with %v", err)
 	}
 	if rounds != 3 {

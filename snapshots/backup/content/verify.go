@@ -75,7 +75,7 @@ func read(r *backup.Reader, to target, progress func(uint64)) (*snapshots.Import
 	}
 	s, err := in.end(r)
 	if err != nil {
-		return nil, nil, fmt.Errorf("the backup is whole, and what it holds is wrong: %w", err)
+		return nil, nil, fmt.Errorf("the backup's checksums are correct, but its contents are invalid: %w", err)
 	}
 	return in.imported, s, nil
 }
@@ -163,7 +163,7 @@ func (in *reading) end(r *backup.Reader) (*Summary, error) {
 	sameState := s.Index == d.Index && s.Term == d.Term && s.Digest == d.Digest
 	sameJournal := s.Entries == entries && s.EntryBytes == bytes
 	if !sameState || !sameJournal || s.LogTime != in.copied.LogTime() {
-		return nil, fmt.Errorf("it is said to be of index %d, term %d, digest %s, with %d entries, and is of index %d, term %d, digest %s, "+
+		return nil, fmt.Errorf("the backup declares index %d, term %d, digest %s, with %d entries, but contains index %d, term %d, digest %s, "+
 			"with %d entries",
 			s.Index, s.Term, s.Digest, s.Entries, d.Index, d.Term, d.Digest, entries)
 	}
