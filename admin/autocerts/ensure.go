@@ -124,7 +124,7 @@ func (c Certificate) apply(ctx context.Context, authority *pki.Authority, now ti
 	}
 	old := chain[0]
 	if err := old.CheckSignatureFrom(authority.Certificate()); err != nil {
-		return fmt.Errorf("its certificate is from another authority; delete it to get a new one: %w", err)
+		return fmt.Errorf("the certificate is from another authority; delete the certificate to get a new one: %w", err)
 	}
 	if c.describes(old) && !pki.Due(old, authority.Certificate(), now) {
 		return nil

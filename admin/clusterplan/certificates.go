@@ -33,7 +33,8 @@ func (w *writer) createAuthority() error {
 func (w *writer) signer(path string) (*pki.Authority, error) {
 	pair, err := pki.Read(pki.Paths(w.path(authorityFolder), "ca"))
 	if err != nil {
-		return nil, fmt.Errorf("%s must be made or renewed: put the folder authority back into the plan: %w", path, err)
+		return nil, fmt.Errorf("%s must be made or renewed, which needs the certificate authority: "+
+			"put the folder named authority back into the plan's directory: %w", path, err)
 	}
 	return pki.LoadAuthority(pair)
 }
@@ -76,7 +77,8 @@ func (w *writer) renew(trusted, certificate, key string) error {
 		return err
 	}
 	if err := old[0].CheckSignatureFrom(a.Certificate()); err != nil {
-		return fmt.Errorf("%s ends soon, and is from another authority than the plan's: renew it there: %w", certificate, err)
+		return fmt.Errorf("%s expires soon, and the plan's certificate authority did not issue it: "+
+			"renew it with the authority that did: %w", certificate, err)
 	}
 	pair, err := pki.Read(certificate, key)
 	if err != nil {

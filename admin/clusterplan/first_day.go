@@ -61,7 +61,7 @@ func (f *Former) checkFirstDay(ctx context.Context, founders []string) error {
 		doubt = errors.New("the plan is more than a day old")
 	case !f.plan.InPlace && !strings.HasPrefix(f.workers[Archive].Target, "s3://"):
 		// The plan may have been made again, and an empty folder may not be the one of the hosts.
-		doubt = errors.New("the plan has no archive in a bucket, which would show that")
+		doubt = errors.New("the plan has no archive in a bucket to check for an earlier cluster")
 	}
 	if today := f.Now.UTC().Format(time.DateOnly); doubt != nil && f.NewOn != today {
 		return fmt.Errorf("this cluster may have existed: %w. If it did, %s. If it is new, add --new-on %s", doubt, restoreAdvice, today)
@@ -76,7 +76,7 @@ func (f *Former) histories(ctx context.Context) ([]archive.History, error) {
 		return nil, nil
 	}
 	if settings.usesRole() {
-		return nil, errors.New("only the hosts have its role")
+		return nil, errors.New("only the hosts have the role that gives access to the bucket")
 	}
 	s, err := store.Open(settings.Target, func(name string) (string, bool) {
 		value, set := settings.Env[name]

@@ -31,7 +31,7 @@ func (f *Former) awaitWorkers(ctx context.Context, list func(context.Context) (*
 			return err
 		}
 		if time.Since(unwell) < settleFor {
-			return errors.New("the workers run, and must report once more")
+			return errors.New("the workers are running, but must report once more to confirm that they stay up")
 		}
 		for _, text := range warnings {
 			f.Say("warning: " + text)

@@ -142,7 +142,7 @@ func Read(dir string) (p Plan, err error) {
 		}
 	}
 	if p.ClusterID == uuid.Nil || len(p.Hosts) == 0 || len(p.Numbers) != len(p.Hosts) {
-		return p, fmt.Errorf("%s lacks the cluster, its hosts or a number for each host: put back the file that ballast cluster plan wrote", path)
+		return p, fmt.Errorf("%s lacks the cluster id, the hosts or the hosts' numbers: put back the file that ballast cluster plan wrote", path)
 	}
 	return p, nil
 }
@@ -163,11 +163,12 @@ func (o Options) check() error {
 			return fmt.Errorf("hosts: %w", err)
 		}
 		if in(o.Hosts[:i]...)(host) {
-			return fmt.Errorf("hosts: want a different one for each member, found %q", o.Hosts)
+			return fmt.Errorf("hosts: each member needs a different host, found %q", o.Hosts)
 		}
 	}
 	if len(o.Hosts) == 0 || len(o.Hosts) > 9 {
-		return fmt.Errorf("hosts: want 1 to 9, found %d: three survive the loss of one, and hosts that are gone can be left out", len(o.Hosts))
+		return fmt.Errorf("hosts: want 1 to 9, found %d. A cluster of three hosts survives the loss of one. "+
+			"You can leave out hosts that are gone", len(o.Hosts))
 	}
 	if o.InPlace && len(o.Workers) > 0 {
 		return errors.New("workers need systemd, so they cannot be planned with --in-place")
@@ -182,7 +183,7 @@ func (o Options) plan() (Plan, error) {
 	path := filepath.Join(o.Out, planFile)
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && exists(filepath.Join(o.Out, operatorFolder, "operator.crt")):
-		return p, fmt.Errorf("%s is missing, but its certificates are there: put it back, or name another directory", path)
+		return p, fmt.Errorf("%s is missing, but the plan's certificates exist: put the file back, or name another directory", path)
 	case errors.Is(err, fs.ErrNotExist):
 		return Plan{
 			ClusterID: uuid.New(), Name: o.Name, InPlace: o.InPlace, SharedHosts: o.SharedHosts, PlannedAt: o.Now.UTC().Truncate(time.Second),
@@ -190,8 +191,8 @@ func (o Options) plan() (Plan, error) {
 	case err != nil:
 		return p, err
 	case p.Name != o.Name || !slices.ContainsFunc(o.Hosts, in(p.Hosts...)) || p.InPlace != o.InPlace:
-		return p, fmt.Errorf("%s: it is the plan of %s on %q, wanted one of %s on %q: name another directory, or keep the name, "+
-			"--in-place and at least one host", path, p.Name, p.Hosts, o.Name, o.Hosts)
+		return p, fmt.Errorf("%s is the plan of %s on %q, but you asked for %s on %q: name another directory. To change the existing plan, "+
+			"keep its name, its --in-place setting and at least one of its hosts", path, p.Name, p.Hosts, o.Name, o.Hosts)
 	case !slices.Equal(p.SharedHosts, o.SharedHosts):
 		return p, fmt.Errorf("%s: the plan has the shared hosts %q, not %q: name another directory, or issue new certificates with "+
 			"ballast certs issue", path, p.SharedHosts, o.SharedHosts)

@@ -244,7 +244,8 @@ func (w *Worker) checkBrokerFiles() error {
 			continue
 		}
 		if !slices.ContainsFunc(w.Paths, func(path string) bool { return filepath.Base(path) == filepath.Clean(name) }) {
-			return fmt.Errorf("the hosts would lack the file of --%s: add it to files, and give the flag its name without a folder", flag)
+			return fmt.Errorf("the file that --%s names would not be copied to the hosts: add the file to the files list, "+
+				"and set the flag to the file's name without a folder", flag)
 		}
 	}
 	return nil

@@ -101,7 +101,7 @@ func TestMistakesInTheWorkersAreRefused(t *testing.T) {
 		`nats.target = "tls://me:hush@nats.example"`:           "--password-file",
 		`kafka = {target = "a:1", flags = "--tls --user b"}`:   "--sasl",
 		`nats = {target = "tls://a", flags = "--subject=a.*"}`: "--subject",
-		`nats = {target = "tls://a", flags = "--broker-ca b"}`: "to files",
+		`nats = {target = "tls://a", flags = "--broker-ca b"}`: "to the files list",
 		`postgres.target = "host=a password=hush"`:             "PGPASSWORD",
 		`postgres.target = "postgres://me:hush@a/b"`:           "PGPASSWORD",
 		`postgres = {target = "a", env = {PGPASSWORD = hush}}`: "line 1",
@@ -168,7 +168,7 @@ func TestALateRunRenewsAllCertificatesAndNothingElse(t *testing.T) {
 	o := three(out)
 	o.Now = o.Now.Add(pki.DefaultLife * 3 / 4)
 	_, err := Write(o)
-	wantError(t, err, "put the folder authority back")
+	wantError(t, err, "put the folder named authority back")
 	must(t, os.Rename(offline, authority))
 	_, err = Write(o)
 	must(t, err)

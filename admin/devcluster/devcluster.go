@@ -148,7 +148,7 @@ func lockDir(dir string) (*os.File, error) {
 	}
 	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 		if errors.Is(err, syscall.EWOULDBLOCK) {
-			err = fmt.Errorf("a cluster runs in %s already; --dir and --port make a second one", dir)
+			err = fmt.Errorf("a cluster is already running in %s; to start a second cluster, give another --dir and --port", dir)
 		}
 		return nil, errors.Join(err, file.Close())
 	}
@@ -163,8 +163,8 @@ func (c *Cluster) prepare(ctx context.Context, m *Member, config Config) error {
 	_, err := os.Stat(m.DataDir())
 	switch {
 	case c.record.initialised(m.Name) && err != nil:
-		return fmt.Errorf("%s has lost its data directory (%w). A member without its data is not the same member, and none is made "+
-			"in its place. To begin anew with an empty cluster, remove %s", m.Name, err, filepath.Dir(m.Dir))
+		return fmt.Errorf("%s has lost its data directory (%w). The member cannot start without its data, and is not replaced automatically. "+
+			"To start again with an empty cluster, remove %s", m.Name, err, filepath.Dir(m.Dir))
 	case !c.record.initialised(m.Name):
 		args := []string{"init", "--data-dir", m.DataDir(), "--cluster-id", c.record.ClusterID.String(), "--name", m.Name}
 		command := exec.CommandContext(ctx, config.Program, args...)

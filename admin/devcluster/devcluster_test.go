@@ -278,7 +278,7 @@ func TestRefusals(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer lock.Close()
-	if err := start(Config{Dir: dir}); err == nil || !strings.Contains(err.Error(), "a cluster runs in") {
+	if err := start(Config{Dir: dir}); err == nil || !strings.Contains(err.Error(), "a cluster is already running in") {
 		t.Errorf("locked: %v", err)
 	}
 }

@@ -50,7 +50,7 @@ func layOut(dir string, shape Shape) ([]Member, error) {
 	total := shape.Nodes + shape.NonVoters
 	switch {
 	case shape.Nodes < 1 || shape.NonVoters < 0 || total > MaxMembers:
-		return nil, fmt.Errorf("%d voters and %d non-voters: at least 1 voter and at most %d members in all",
+		return nil, fmt.Errorf("%d voters and %d non-voters: a cluster needs at least 1 voter and can have at most %d members in all",
 			shape.Nodes, shape.NonVoters, MaxMembers)
 	case shape.Port < 1 || shape.Port > 65535-redisPorts-MaxMembers:
 		return nil, fmt.Errorf("port %d: it must lie between 1 and %d", shape.Port, 65535-redisPorts-MaxMembers)
@@ -80,7 +80,8 @@ func checkPorts(members []Member) error {
 		} {
 			listener, err := net.Listen("tcp", a.address)
 			if err != nil {
-				return fmt.Errorf("%s cannot listen on %s for %s: %w; does another cluster run? --port with another --dir makes a second one",
+				return fmt.Errorf("%s cannot listen on %s for %s: %w; is another cluster running? To start a second cluster, "+
+					"give another --port and --dir",
 					m.Name, a.address, a.use, err)
 			}
 			if err := listener.Close(); err != nil {

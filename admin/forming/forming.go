@@ -55,7 +55,7 @@ const waitingFor = "waiting for an answer from "
 // Await waits until the member at an operator address answers.
 func Await(ctx context.Context, operator Operator, node string, say ProgressFunc) (*ballastv1.StatusResponse, error) {
 	if _, _, err := net.SplitHostPort(node); err != nil {
-		return nil, fmt.Errorf("%q is no HOST:PORT: give the member's operator address, such as 10.0.0.2:7421", node)
+		return nil, fmt.Errorf("%q is not HOST:PORT: give the member's operator address, such as 10.0.0.2:7421", node)
 	}
 	say("asking " + node + " who it is")
 	var status *ballastv1.StatusResponse
@@ -200,7 +200,7 @@ func Join(ctx context.Context, operator Operator, node string, vote bool, say Pr
 	if _, err := awaitStatus(ctx, operator, node, func(s *ballastv1.StatusResponse) bool {
 		return roleOf(s) == ballastv1.Role_ROLE_VOTER
 	}); err != nil {
-		return "", fmt.Errorf("%s was promoted and has not heard of it yet: %w", self.GetName(), err)
+		return "", fmt.Errorf("%s was promoted, but does not report itself as a voter yet: %w", self.GetName(), err)
 	}
 	return self.GetName(), awaitHistory(ctx, operator, node, say)
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // ErrCopying means that a wait for the history ended while the copy was making progress.
-var ErrCopying = errors.New("the copy makes progress")
+var ErrCopying = errors.New("the copy is still making progress")
 
 // awaitHistory waits until the member at an operator address has all the history that it can get
 // from the others. A silent member may have more, so it waits for that too.
@@ -64,8 +64,8 @@ func awaitCopy(
 	if advanced {
 		err = fmt.Errorf("%w: %w", ErrCopying, err)
 	}
-	return fmt.Errorf("the member at %s has joined, but lacks history; it goes on copying by itself: "+
-		"take no other member or disk away until ballast status shows that it is done: %w", node, err)
+	return fmt.Errorf("the member at %s has joined, but lacks history and keeps copying it in the background. "+
+		"Do not remove any other member or disk until ballast status shows that the copy is done: %w", node, err)
 }
 
 func holdings(ctx context.Context, o Operator) map[string]copies.Holding {

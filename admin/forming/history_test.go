@@ -54,7 +54,7 @@ func TestAddDoesNotSucceedBeforeTheHistoryIsThere(t *testing.T) {
 			cancel()
 		}
 	})
-	if err == nil || !strings.Contains(err.Error(), "take no other member or disk away") {
+	if err == nil || !strings.Contains(err.Error(), "Do not remove any other member or disk") {
 		t.Errorf("it ended with %v", err)
 	}
 }

@@ -105,7 +105,8 @@ func awaitRole(ctx context.Context, o Membership, node, name string, stay bool, 
 		return roleOf(s) == ballastv1.Role_ROLE_VOTER
 	}
 	if _, err := awaitStatus(ctx, o, node, wanted); err != nil {
-		return fmt.Errorf("%s was added and is not there yet; it goes on by itself, look with ballast members list: %w", name, err)
+		return fmt.Errorf("%s was added, but has not finished joining; it continues in the background, "+
+			"so check it with ballast members list: %w", name, err)
 	}
 	return nil
 }
@@ -184,7 +185,7 @@ func membersOf(ctx context.Context, o Membership) ([]*ballastv1.Member, error) {
 		}
 	}
 	if newest == nil {
-		return nil, fmt.Errorf("no member tells who the members are: %w", errors.Join(last, errors.New("is this a formed cluster?")))
+		return nil, fmt.Errorf("no member returned the list of members: %w", errors.Join(last, errors.New("has the cluster been formed yet?")))
 	}
 	return newest.GetMembers(), nil
 }

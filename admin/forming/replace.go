@@ -68,7 +68,7 @@ func (r *replacement) run(ctx context.Context, members []*ballastv1.Member) erro
 	stay := come.GetStayNonVoter() || gone.GetStayNonVoter() && gone.GetRole() != ballastv1.Role_ROLE_VOTER
 	switch {
 	case gone == nil && come == nil && r.self.GetName() != r.old:
-		return fmt.Errorf("there is no member %q, and %s is none either: nothing to replace; ballast members add %s adds it",
+		return fmt.Errorf("there is no member %q, so there is nothing to replace. To add %s as a new member, run: ballast members add %s",
 			r.old, r.self.GetName(), r.node)
 	case gone == nil:
 		if r.self.GetName() != r.old {
@@ -78,17 +78,18 @@ func (r *replacement) run(ctx context.Context, members []*ballastv1.Member) erro
 	case inTheWay(gone, r.self):
 		return r.swap(ctx, gone, stay)
 	case there(come) && come.GetReplaces() != incarnation(gone):
-		return fmt.Errorf("%s at %s is a member already, and did not come to take the place of %s: expected one that is not a member; "+
-			"nothing was done; to be without %s: ballast members remove %s", r.self.GetName(), r.node, r.old, r.old, r.old)
+		return fmt.Errorf("%s at %s is a member already, and was not added to replace %s, so nothing was done. "+
+			"The replacement must not be a member yet. To remove %s without a replacement, run: "+
+			"ballast members remove %s", r.self.GetName(), r.node, r.old, r.old, r.old)
 	}
 	if err := addAndWait(ctx, r, r.node, r.self, stay, incarnation(gone), r.say); err != nil {
 		return err
 	}
 	if err := awaitHistoryOf(ctx, r, r.node, gone, r.say); err != nil {
-		return fmt.Errorf("%s is not out yet, repeat the command to go on: %w", r.old, err)
+		return fmt.Errorf("%s has not been removed yet; repeat the command to continue: %w", r.old, err)
 	}
 	if err := r.takeOut(ctx, gone); err != nil {
-		return fmt.Errorf("%s is in, %s is not out yet, repeat the command to go on: %w", r.self.GetName(), r.old, err)
+		return fmt.Errorf("%s was added, but %s has not been removed yet; repeat the command to continue: %w", r.self.GetName(), r.old, err)
 	}
 	return nil
 }
@@ -115,7 +116,8 @@ func (r *replacement) swap(ctx context.Context, gone *ballastv1.Member, stay boo
 	}
 	index, err := add(whole, r, r.self, stay, "", r.say)
 	if err != nil {
-		return fmt.Errorf("%s is out, %s is not in yet, ballast members add %s goes on: %w", r.old, r.self.GetName(), r.node, err)
+		return fmt.Errorf("%s was removed, but %s has not been added yet; to continue, "+
+			"run ballast members add %s: %w", r.old, r.self.GetName(), r.node, err)
 	}
 	return awaitRole(ctx, r, r.node, r.self.GetName(), stay, index, r.say)
 }

@@ -116,7 +116,7 @@ func TestWhatIsNotFromThePlanIsKept(t *testing.T) {
 	h.install("n-1", "ballastd.toml was written on this host")
 	h.plan = t.TempDir()
 	h.replan(nil)
-	h.install("n-1", "use the plan that set it up")
+	h.install("n-1", "use the plan that set up this host")
 	must(t, os.Remove(h.root+stateFile))
 	h.install("n-1", "ca.crt was written on this host")
 }

@@ -63,13 +63,13 @@ func (in *installation) load(folder clusterplan.Folder) error {
 // check loads the state, and returns an error unless the folder can be installed without loss.
 func (in *installation) check(ctx context.Context, folder clusterplan.Folder, units []unit) error {
 	if err := in.system.CheckAddress(ctx, folder.Host); err != nil {
-		return fmt.Errorf("the folder %s is for the host %s, which this is not: %w", folder.Name, folder.Host, err)
+		return fmt.Errorf("the folder %s is for the host %s, not for this host: %w", folder.Name, folder.Host, err)
 	}
 	if err := in.load(folder); err != nil {
 		return fmt.Errorf("%s: %w", stateFile, err)
 	}
 	if in.state.ClusterID != folder.ClusterID || in.state.Name != folder.Name && in.state.Units[memberUnit] != nil {
-		return fmt.Errorf("this host is %s of cluster %s, but the folder is for %s of cluster %s: use the plan that set it up",
+		return fmt.Errorf("this host is %s of cluster %s, but the folder is for %s of cluster %s: use the plan that set up this host",
 			in.state.Name, in.state.ClusterID, folder.Name, folder.ClusterID)
 	}
 	in.state.Name = folder.Name
@@ -105,8 +105,8 @@ func (in *installation) checkReplaceable(f file, record *unitState) error {
 	if planned, err := os.ReadFile(f.source); err == nil && slices.Equal(found, planned) { // it was copied by hand
 		return nil
 	}
-	return fmt.Errorf("%s was written on this host, and differs from the plan: put what you need of it into the plan, "+
-		"then move it away", f.path)
+	return fmt.Errorf("%s was written on this host, and differs from the plan: copy the changes that you need into the plan, "+
+		"then move the file elsewhere", f.path)
 }
 
 // isConfigured tells a member's configuration from the example in the package.

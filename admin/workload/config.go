@@ -72,13 +72,13 @@ func (c *Config) Validate() error {
 	m := c.Mix
 	switch {
 	case c.Name == "":
-		return errors.New("workload: name: empty, expected one")
+		return errors.New("workload: name: it must not be empty")
 	case c.Accounts < 1 || c.Accounts > maxAccounts:
 		return fmt.Errorf("workload %s: accounts: %d, expected 1 to %d", c.Name, c.Accounts, maxAccounts)
 	case c.ZipfS != 0 && !(c.ZipfS > 1):
 		return fmt.Errorf("workload %s: zipf_s: %v, expected 0 or above 1", c.Name, c.ZipfS)
 	case !m.valid():
-		return fmt.Errorf("workload %s: mix: %+v, expected weights of at least 0, one of them above", c.Name, m)
+		return fmt.Errorf("workload %s: mix: %+v, expected no negative weight, and at least one weight above 0", c.Name, m)
 	case m.Transfer > 0 && c.Accounts < 2:
 		return fmt.Errorf("workload %s: accounts: 1, expected at least 2 for transfers", c.Name)
 	case c.Callers < 1 || c.Callers > maxCallers:
@@ -86,11 +86,12 @@ func (c *Config) Validate() error {
 	case c.Operations < 1 || c.Operations > maxOperations:
 		return fmt.Errorf("workload %s: operations: %d, expected 1 to %d", c.Name, c.Operations, maxOperations)
 	case c.Reads() && c.Operations > maxRead:
-		return fmt.Errorf("workload %s: operations: %d, expected at most %d where calls read", c.Name, c.Operations, maxRead)
+		return fmt.Errorf("workload %s: operations: %d, expected at most %d in a workload with reads", c.Name, c.Operations, maxRead)
 	case !(c.Rate >= 0):
 		return fmt.Errorf("workload %s: rate: %v, expected at least 0", c.Name, c.Rate)
 	case c.Warmup < 0 || c.Duration <= 0:
-		return fmt.Errorf("workload %s: duration: %v after %v, expected above 0 after at least 0", c.Name, c.Duration, c.Warmup)
+		return fmt.Errorf("workload %s: duration: %v after a warm-up of %v, "+
+			"expected a duration above 0 and a warm-up of at least 0", c.Name, c.Duration, c.Warmup)
 	}
 	return nil
 }

@@ -78,7 +78,7 @@ func Observe(ctx context.Context, config Config, target Target, stop <-chan stru
 	}
 	reader, reads := target.(Reader)
 	if config.Reads() && !reads {
-		return Result{}, fmt.Errorf("workload %s: the target cannot read", config.Name)
+		return Result{}, fmt.Errorf("workload %s: the target does not support reads", config.Name)
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	var heap sync.WaitGroup
