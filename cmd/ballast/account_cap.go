@@ -150,7 +150,7 @@ func (f *capFlags) readExtra(only []string, d denomination) (extra client.Extra,
 		return extra, cli.Usagef("--extra %q: write an amount and the period of a calendar cap, such as 50.00/month (day, week, year)", f.extra)
 	}
 	if extra.Amount, err = d.parse("--extra", amount); err == nil && extra.Amount == 0 {
-		err = cli.Usagef("--extra %q adds nothing. To take extra room back, give a negative amount.", f.extra)
+		err = cli.Usagef("--extra %q adds nothing. To undo an earlier --extra, give a negative amount.", f.extra)
 	}
 	return extra, err
 }
@@ -165,8 +165,8 @@ func (f *capFlags) merge(
 	}
 	caps, kept = mergeCaps(present, named, of(account))
 	if len(kept) > 0 && (len(caps.Rolling) > limits.Caps || len(caps.Rolling)+len(caps.Calendar) > limits.AllCaps) {
-		err = cli.Usagef("Nothing was changed. Account %q also has %s, and there is room for four caps, two of them rolling. List all "+
-			"the caps that you want, and add --replace.", account.GetId(), strings.Join(kept, " "))
+		err = cli.Usagef("Nothing was changed. Account %q also has %s, and the limit is four caps, of which at most two can be rolling. "+
+			"List all the caps that you want, and add --replace.", account.GetId(), strings.Join(kept, " "))
 	}
 	return caps, kept, err
 }

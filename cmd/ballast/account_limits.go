@@ -113,7 +113,7 @@ func newAccountFreezeCommand(a *cli.App) *cobra.Command {
 		freeze := client.DebitsFrozen
 		switch {
 		case thaw && creditsToo:
-			return cli.Usagef("--thaw and --credits-too cannot be used together: thawing accepts everything again")
+			return cli.Usagef("--thaw and --credits-too cannot be used together: a thawed account accepts both credits and debits")
 		case thaw:
 			freeze = client.Thawed
 		case creditsToo:

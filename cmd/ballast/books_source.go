@@ -114,5 +114,6 @@ func (t *ticker) at(rows, expected uint64) {
 
 // brokeOff returns the error for books that ended early and are of no use.
 func brokeOff(err error, rows uint64) error {
-	return fmt.Errorf("it stopped after %d rows, so the output is incomplete. Once the cause is gone, run the command again: %w", rows, err)
+	return fmt.Errorf("the command stopped after %d rows, so the output is incomplete. Fix the cause, "+
+		"then run the command again: %w", rows, err)
 }

@@ -268,7 +268,7 @@ func checkLedgerOf(ctx context.Context, c *client.Client, sequence uint64, ledge
 	case err != nil:
 		return err
 	case entry.GetLedger() != ledger:
-		return fmt.Errorf("entry %d is of ledger %q, not of %q: nothing was done", sequence, entry.GetLedger(), ledger)
+		return fmt.Errorf("entry %d belongs to ledger %q, not to %q: nothing was done", sequence, entry.GetLedger(), ledger)
 	}
 	return nil
 }

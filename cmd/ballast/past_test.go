@@ -92,7 +92,7 @@ func TestStatementEndsWhereHistoryDoes(t *testing.T) {
 	}
 	for _, bound := range [][]string{{"--from", "2023-01-01"}, {"--after", "1"}, {"--forward"}} {
 		if r := s.run(append([]string{"statement", "alice"}, bound...)...); r.code != cli.ExitFailed || r.out != "" ||
-			!strings.Contains(r.err, "the oldest available") || !strings.Contains(r.err, "to begin there: --after 1\n") {
+			!strings.Contains(r.err, "the oldest available") || !strings.Contains(r.err, "to begin with the oldest stored entry, use --after 1\n") {
 			t.Errorf("%v: exit %d\n%s%s", bound, r.code, r.out, r.err)
 		}
 	}

@@ -109,7 +109,7 @@ func (f *reportFlags) request(
 	case f.currency != "" && !f.journal:
 		return nil, cli.Usagef("--currency needs --journal.")
 	case everything && f.per != "":
-		return nil, cli.Usagef("-o %s has accounts, codes and days. Leave out --per, or use -o csv.", a.Format)
+		return nil, cli.Usagef("-o %s always includes the tables for accounts, codes and days. Leave out --per, or use -o csv.", a.Format)
 	}
 	if err := a.CheckWorkbookTarget(); err != nil {
 		return nil, err

@@ -14,7 +14,7 @@ func TestReverseOfAnotherLedger(t *testing.T) {
 	s.must("ledger", "create", "eur", "--asset", "EUR", "--scale", "0")
 	s.must("credit", "alice", "5") // entry 2, in usd
 	for _, c := range []struct{ sequence, ledger, text string }{
-		{"2", "eur", `entry 2 is of ledger "usd", not of "eur": nothing was done`},
+		{"2", "eur", `entry 2 belongs to ledger "usd", not to "eur": nothing was done`},
 		{"3", "usd", "there is no entry 3"},
 	} {
 		sent := len(f.sent)

@@ -279,7 +279,7 @@ func sayOldest(err error) error {
 	if !errors.Is(err, client.ErrExpired) || !errors.As(err, &status) || status.OldestSequence == 0 {
 		return err
 	}
-	return fmt.Errorf("%w\nto begin there: --after %d", err, status.OldestSequence-1)
+	return fmt.Errorf("%w\nto begin with the oldest stored entry, use --after %d", err, status.OldestSequence-1)
 }
 
 // kindColumn shows "partial" in tables for what programs know as "up_to": a debit or transfer that

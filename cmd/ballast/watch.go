@@ -135,7 +135,7 @@ func formatPosition(p client.Position) string { return fmt.Sprintf("%d:%016x", p
 // runWatch runs the command. It usually ends when the user interrupts it.
 func runWatch(ctx context.Context, a *cli.App, c *client.Client, flags *watchFlags) error {
 	if a.Format == render.CSV {
-		return cli.Usagef("-o csv: watch prints text or, with -o json, JSON")
+		return cli.Usagef("-o csv: watch cannot print CSV. Leave out -o for text, or use -o json")
 	}
 	if err := flags.readNames(ctx, c); err != nil {
 		return err

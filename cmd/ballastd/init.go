@@ -38,7 +38,7 @@ func initCommand(io stdio) *cobra.Command {
 				return err
 			}
 			if loaded.ClusterID == uuid.Nil || loaded.Name == "" {
-				return errors.New("give --cluster-id and --name, or the keys cluster_id and name in the file or the environment")
+				return errors.New("give --cluster-id and --name, or set cluster_id and name in the configuration file or the environment")
 			}
 			dir := loaded.DataDir
 			logger := hclog.New(&hclog.LoggerOptions{Name: "ballastd", Level: hclog.Warn, Output: io.err})

@@ -57,13 +57,14 @@ func recoverCommand(io stdio) *cobra.Command {
 		if err != nil || phrase == "" {
 			_, unwritten := fmt.Fprint(io.out, text.statement(err))
 			if err == nil {
-				err = errors.New("nothing was changed: run the commands of your choice")
+				err = errors.New("nothing was changed: read the output above, then run the commands of your choice")
 			}
 			return failed(errors.Join(err, unwritten))
 		}
 		done, err := plan.Do(cmd.Context(), phrase)
 		if errors.Is(err, offline.ErrPhrase) {
-			return failed(fmt.Errorf("--phrase: expected %q, found %q; nothing was changed: read what the command says without --phrase",
+			return failed(fmt.Errorf("--phrase: expected %q, found %q; nothing was changed: run the command without --phrase first, "+
+				"and read its output",
 				plan.Phrase(plan.Steps[len(plan.Steps)-1]), phrase))
 		}
 		if err != nil {

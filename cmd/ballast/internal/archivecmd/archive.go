@@ -256,7 +256,7 @@ func newArchiveVerifyCommand(a *cli.App) *cobra.Command {
 			return a.RunDaemon(cmd.Context(), forwarded...)
 		}
 		if flags.Changed("until") || flags.Changed("until-sequence") {
-			return cli.Usagef("--every tries the newest moment: leave out --until and --until-sequence")
+			return cli.Usagef("--every always tests a restore of the archive's newest moment: leave out --until and --until-sequence")
 		}
 		return runTrials(cmd.Context(), a, args[0], every, forwarded)
 	}

@@ -56,8 +56,8 @@ func setLostNumbers(ctx context.Context, a *cli.App, c *client.Client, request *
 	newest, highest := status.GetJournalLength(), request.GetHighest()
 	unused := max(highest, newest) - newest
 	if unused > maxUsedUp {
-		return cli.Usagef("HIGHEST %d would need %d empty entries, and the limit is %d. Check the number. "+
-			"If it is right, get there in several steps before callers come back.", highest, unused, maxUsedUp)
+		return cli.Usagef("HIGHEST %d would need %d empty entries, and the limit is %d. Check the number. If it is right, "+
+			"run this command several times with increasing numbers, before callers reconnect.", highest, unused, maxUsedUp)
 	}
 	if err := c.Operator().SetLostNumbers(ctx, request); err != nil {
 		return cli.OperatorError(err)

@@ -57,8 +57,8 @@ func newHistoryFillCommand(a *cli.App) *cobra.Command {
 			return nil
 		}
 		if err == nil {
-			err = errors.New("these entries are still lost. The sources are too old, begin too late, are damaged there, " +
-				"or are of another cluster. Repeat the command with more sources, or see ballast history accept-loss")
+			err = errors.New("these entries are still lost. The sources end before them, begin after them, have damaged copies of them, " +
+				"or belong to another cluster. Repeat the command with more sources, or see ballast history accept-loss")
 		} else if failure == nil {
 			return err
 		}

@@ -183,7 +183,7 @@ func newClusterRecoverCommand(a *cli.App) *cobra.Command {
 	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if cmp.Or(config, dir, os.Getenv("BALLAST_CONFIG"), os.Getenv("BALLAST_DATA_DIR")) == "" {
-			return cli.Usagef("--config is missing: the configuration file of the member, on this machine; or --data-dir")
+			return cli.Usagef("--config is missing: give the member's configuration file on this machine, or use --data-dir")
 		}
 		run := []string{"recover"}
 		for _, f := range []struct{ name, value string }{

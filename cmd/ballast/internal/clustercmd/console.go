@@ -63,7 +63,7 @@ func (f *consoleFlags) check() error {
 	}
 	f.user = strings.ToLower(f.user)
 	if err := callername.CheckUser(f.user); err != nil {
-		return cli.Usagef("%q cannot be recorded as the user: %v. Give such a name with --user", f.user, err)
+		return cli.Usagef("%q cannot be recorded as the user: %v. Give a valid name with --user", f.user, err)
 	}
 	return nil
 }
@@ -137,7 +137,7 @@ func consoleHost(ctx context.Context, c *client.Client) (string, error) {
 				return reachable(v.GetValue(), m.Endpoint), nil
 			}
 		}
-		err = errors.New("no member answers HTTP: set http_address in the configuration of one and restart it")
+		err = errors.New("no member answers HTTP: set http_address in one member's configuration and restart that member")
 	}
 	return "", err
 }
@@ -176,7 +176,7 @@ func consoleLink(ctx context.Context, a *cli.App, c *client.Client, host string,
 	if a.CA == "" {
 		path, err := askForLink(ctx, &http.Transport{}, "http://"+host, "", flags.user)
 		if err != nil {
-			return nil, fmt.Errorf("%s made no link: %w", host, err)
+			return nil, fmt.Errorf("%s did not create a sign-in link: %w", host, err)
 		}
 		return &consoleView{Link: "http://" + host + path}, nil
 	}
@@ -198,7 +198,8 @@ func consoleLink(ctx context.Context, a *cli.App, c *client.Client, host string,
 	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: trusted, MinVersion: tls.VersionTLS13}}
 	path, err := askForLink(ctx, transport, "https://"+host, string(secret), "")
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("%s made no link: %w", host, err), c.Operator().RevokeToken(context.WithoutCancel(ctx), name))
+		return nil, errors.Join(fmt.Errorf("%s did not create a sign-in link: %w", host, err),
+			c.Operator().RevokeToken(context.WithoutCancel(ctx), name))
 	}
 	return &consoleView{Link: "https://" + host + path, Token: name, Expires: viewToken(made).Expires}, nil
 }

@@ -113,7 +113,7 @@ func countSetting(name, unit string, field func(*ballastv1.Settings) **uint32) s
 			value := uint32(n)
 			*field(s) = &value
 			if err != nil {
-				return fmt.Errorf("expected a whole number, of %s", unit)
+				return fmt.Errorf("expected a whole number of %s", unit)
 			}
 			return nil
 		},
@@ -247,8 +247,9 @@ func newSettingsSetCommand(a *cli.App) *cobra.Command {
 				return errors.New("the leader's release has no preferred_leader. Nothing was changed. Upgrade first: ballast cluster upgrade")
 			}
 			if !forget && forgets(now, wanted) {
-				return cli.Usagef("this lets old entries be deleted for good, on every member: statements, feeds and reversals could not use them " +
-					"any more. Nothing was changed. Export them first (ballast export entries), then repeat this with --forget")
+				return cli.Usagef("this change lets every member delete old entries for good: statements, " +
+					"feeds and reversals could not use them any more. Nothing was changed. Export the entries first (ballast export entries), " +
+					"then repeat the command with --forget")
 			}
 		}
 		if err := findLeader(ctx, c); err != nil {

@@ -114,7 +114,8 @@ func newClusterForgetWorkerCommand(a *cli.App) *cobra.Command {
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
 		kind, name := args[0], args[1]
 		if workerkind.HasPosition(kind) {
-			return cli.Usagef("A %s sink has a position, which would be lost. To delete both, run: ballast sink delete %s",
+			return cli.Usagef("A %s sink has a saved position, which would be lost. To delete the sink and its position, run: "+
+				"ballast sink delete %s",
 				kind, workerkind.Record(kind, name))
 		}
 		list, err := c.Operator().Workers(ctx)
@@ -126,7 +127,7 @@ func newClusterForgetWorkerCommand(a *cli.App) *cobra.Command {
 			return fmt.Errorf("there is no worker %q: ballast status shows them", strings.Join(args, " "))
 		}
 		if running := list.GetWorkers()[at].GetProcesses(); len(running) > 0 {
-			return fmt.Errorf("it still runs on %s: stop it first", running[0].GetHost())
+			return fmt.Errorf("the worker still runs on %s: stop it first", running[0].GetHost())
 		}
 		if err := c.Operator().DeleteSink(ctx, workerkind.Record(kind, name)); err != nil {
 			return cli.OperatorError(err)

@@ -250,7 +250,7 @@ func newSinkDeleteCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		if n := len(s.GetFailed()); n > 0 {
-			return fmt.Errorf("%s has given up %s: resend or discard them first (ballast sink failed %[1]s)", args[0], eventCount(n))
+			return fmt.Errorf("%s has given up on delivering %s: resend or discard them first (ballast sink failed %[1]s)", args[0], eventCount(n))
 		}
 		if err := c.Operator().DeleteSink(ctx, args[0]); err != nil {
 			return cli.OperatorError(err)
