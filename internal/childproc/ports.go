@@ -14,7 +14,7 @@ import (
 func FreePorts(n int) (int, error) {
 	const lowest, end, tries = 20_000, 32_000, 100
 	if n > block {
-		return 0, fmt.Errorf("%d ports in a row were asked for, %d are the most", n, block)
+		return 0, fmt.Errorf("%d consecutive ports were requested, but the limit is %d", n, block)
 	}
 	for range tries {
 		base := lowest + block*rand.IntN((end-lowest)/block)
@@ -22,7 +22,7 @@ func FreePorts(n int) (int, error) {
 			return base, nil
 		}
 	}
-	return 0, fmt.Errorf("no %d free ports in a row were found from %d to %d in %d tries", n, lowest, end, tries)
+	return 0, fmt.Errorf("could not find %d consecutive free ports from %d to %d in %d tries", n, lowest, end, tries)
 }
 
 // block is how many ports are reserved together.

@@ -24,7 +24,7 @@ func CheckCodeName(name string) error {
 	for i, r := range name {
 		inside := unicode.IsDigit(r) || unicode.IsMark(r) || strings.ContainsRune(codePunctuation, r)
 		if !unicode.IsLetter(r) && (i == 0 || !inside) {
-			return fmt.Errorf("the name of a code begins with a letter, and goes on with letters, digits and %s, found %q",
+			return fmt.Errorf("the name of a code begins with a letter, and may contain only letters, digits and %s, found %q",
 				codePunctuation, name)
 		}
 	}

@@ -19,7 +19,7 @@ func CheckOnly(codes []string) error {
 			return err
 		}
 		if number == 0 && name == "" {
-			return fmt.Errorf("expected codes from 1, found %s, which means that an entry has no code", code)
+			return fmt.Errorf("expected codes from 1, found %s: that value is reserved for entries without a code", code)
 		}
 	}
 	return nil
@@ -36,7 +36,7 @@ func ParseOnly(text string) ([]string, error) {
 func CheckAlerts(levels []uint32) error {
 	outside := func(level uint32) bool { return level > 100 || level == 0 && len(levels) > 1 }
 	if len(levels) > Alerts || slices.ContainsFunc(levels, outside) {
-		return fmt.Errorf("expected up to %d shares from 1 to 100 percent, or only 0 for no alert, found %v", Alerts, levels)
+		return fmt.Errorf("expected up to %d percentages from 1 to 100, or only 0 for no alert, found %v", Alerts, levels)
 	}
 	return nil
 }
@@ -47,7 +47,7 @@ func ParseAlerts(text string) ([]uint32, error) {
 	for _, share := range splitList(text) {
 		level, err := strconv.ParseUint(strings.TrimSuffix(share, "%"), 10, 32)
 		if err != nil {
-			return nil, fmt.Errorf("expected whole shares such as 50%%,80%%,100%%, found %q", share)
+			return nil, fmt.Errorf("expected whole percentages such as 50%%,80%%,100%%, found %q", share)
 		}
 		levels = append(levels, uint32(level))
 	}

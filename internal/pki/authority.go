@@ -196,13 +196,14 @@ func (a *Authority) check(r Request, now time.Time) error {
 	}
 	switch {
 	case cluster != r.Identity.Cluster:
-		return fmt.Errorf("this authority is of cluster %s, the certificate is for cluster %s", cluster, r.Identity.Cluster)
+		return fmt.Errorf("this authority belongs to cluster %s, but the certificate is for cluster %s", cluster, r.Identity.Cluster)
 	case !now.Before(a.certificate.NotAfter):
 		return fmt.Errorf("the authority expired on %s: make a new one", a.certificate.NotAfter.UTC().Format(time.RFC3339))
 	case r.Identity.Role == tlsauth.Member && len(r.Hosts) == 0:
-		return errors.New("a member's certificate needs the hosts at which it is reached: others check them")
+		return errors.New("a member's certificate needs the hosts at which the member is reached, " +
+			"because clients and other members verify the host")
 	case r.Identity.Role != tlsauth.Member && len(r.Hosts) > 0:
-		return errors.New("a client's certificate has no hosts: a client accepts no connections")
+		return errors.New("a client's certificate cannot have hosts, because a client accepts no connections")
 	}
 	return nil
 }

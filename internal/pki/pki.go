@@ -104,7 +104,7 @@ func parseKey(text []byte) (*ecdsa.PrivateKey, error) {
 
 func checkLife(life time.Duration) error {
 	if life < minLife || life > maxLife {
-		return fmt.Errorf("expected a life of %v to %v, found %v", minLife, maxLife, life)
+		return fmt.Errorf("expected a certificate lifetime of %v to %v, found %v", minLife, maxLife, life)
 	}
 	return nil
 }
@@ -115,7 +115,7 @@ var hostName = regexp.MustCompile(`^[0-9A-Za-z_]([0-9A-Za-z_.-]*[0-9A-Za-z_])?$`
 // CheckHost returns an error unless host is an IP address or a host name, without a port.
 func CheckHost(host string) error {
 	if net.ParseIP(host) == nil && (len(host) > 253 || !hostName.MatchString(host)) {
-		return fmt.Errorf("expected a host name or an IP address, found %.80q (without a port)", host)
+		return fmt.Errorf("expected a host name or an IP address without a port, found %.80q", host)
 	}
 	return nil
 }

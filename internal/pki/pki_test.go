@@ -97,15 +97,15 @@ func TestAuthorityRefusesToSign(t *testing.T) {
 		at     time.Time
 		says   string
 	}{
-		{"another cluster", func(r *Request) { r.Identity.Cluster = uuid.New() }, now, "this authority is of cluster"},
+		{"another cluster", func(r *Request) { r.Identity.Cluster = uuid.New() }, now, "this authority belongs to cluster"},
 		{"no cluster", func(r *Request) { r.Identity.Cluster = uuid.Nil }, now, "missing or zero"},
 		{"no role", func(r *Request) { r.Identity.Role = tlsauth.NoRole }, now, "expected a role"},
 		{"a name with a slash", func(r *Request) { r.Identity.Name = "a/b" }, now, "begins with a letter"},
-		{"no life", func(r *Request) { r.Life = 0 }, now, "expected a life"},
+		{"no life", func(r *Request) { r.Life = 0 }, now, "expected a certificate lifetime"},
 		{"no hosts", func(r *Request) { r.Hosts = nil }, now, "needs the hosts"},
 		{"a wildcard", func(r *Request) { r.Hosts = []string{"*.example.com"} }, now, "expected a host name"},
 		{"too many hosts", func(r *Request) { r.Hosts = make([]string, maxHosts+1) }, now, "at most"},
-		{"a client with hosts", func(r *Request) { r.Identity.Role = tlsauth.Reader }, now, "has no hosts"},
+		{"a client with hosts", func(r *Request) { r.Identity.Role = tlsauth.Reader }, now, "cannot have hosts"},
 		{"after its end", func(*Request) {}, now.Add(2 * time.Hour), "the authority expired"},
 	}
 	for _, tt := range tests {

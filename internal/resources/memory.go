@@ -101,7 +101,7 @@ func (k *MemoryMonitor) Fits(bytes uint64) error {
 	if limit.Bytes == 0 || need <= limit.Bytes {
 		return nil
 	}
-	return fmt.Errorf("the state does not fit in this member's memory: it needs at least %s, but %s allows %s: give it more, "+
-		"docs/runbooks/memory-low.md says how",
+	return fmt.Errorf("the state does not fit in this member's memory: it needs at least %s, but %s allows %s: "+
+		"give the member more memory (see docs/runbooks/memory-low.md)",
 		render.Bytes(need), limit.From, render.Bytes(limit.Bytes))
 }

@@ -88,8 +88,8 @@ func (b *bundle) loadOwn(files Files) error {
 		forbidden &^= readByOthers
 	}
 	if mode := info.Mode().Perm(); mode&forbidden != 0 {
-		return fmt.Errorf("%s: a private key must be its owner's alone: expected mode 0600 (or 0640), found %04o; chmod 0600 %s, "+
-			"and have it renewed if others may have read it",
+		return fmt.Errorf("%s: the private key's permissions are too open: expected mode 0600 (or 0640), found %04o; run chmod 0600 %s, "+
+			"and replace the key if others may have read it",
 			files.Key, mode, files.Key)
 	}
 	key, err := readFile(files.Key)

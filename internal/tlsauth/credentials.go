@@ -61,7 +61,7 @@ func FromContext(ctx context.Context) (Identity, error) {
 	}
 	p, ok := peer.FromContext(ctx)
 	if !ok {
-		return Identity{}, errors.New("the call came by no connection")
+		return Identity{}, errors.New("the call has no connection information, so the caller cannot be identified")
 	}
 	info, ok := p.AuthInfo.(AuthInfo)
 	if !ok {
@@ -132,7 +132,7 @@ func (s *serverSide) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthIn
 	if err := conn.Handshake(); err != nil {
 		var notTLS tls.RecordHeaderError
 		if errors.As(err, &notTLS) && notTLS.Conn != nil {
-			err = fmt.Errorf("the connection is not TLS, and only TLS is answered here: %w", err)
+			err = fmt.Errorf("the connection is not TLS, but this address accepts only TLS: %w", err)
 			_, _ = raw.Write([]byte(plaintextAnswer)) // the caller may not read it
 		}
 		if began || !errors.Is(err, io.EOF) { // otherwise the caller only checked that the port is open
@@ -143,7 +143,7 @@ func (s *serverSide) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthIn
 	info := authInfo(conn.ConnectionState())
 	info.Identity, info.Refused = b.verify(info.State.PeerCertificates, x509.ExtKeyUsageClientAuth, s.store.now())
 	if info.State.NegotiatedProtocol == "" && info.Refused == nil {
-		info.Refused = errors.New("expected a caller that speaks HTTP/2 (ALPN h2), found one that names no protocol")
+		info.Refused = errors.New("the caller must use HTTP/2 (ALPN h2), but named no protocol in the TLS handshake")
 	}
 	if info.Refused != nil {
 		mayHaveToken := len(info.State.PeerCertificates) == 0
@@ -231,7 +231,7 @@ func explainHandshake(err error, now time.Time) error {
 	case errors.As(err, &unverified) && len(unverified.UnverifiedCertificates) > 0:
 		return explain(unverified.UnverifiedCertificates[0], unverified.Err, now)
 	case errors.As(err, &notTLS):
-		return fmt.Errorf("what answers at this address does not speak TLS: is it a member, and is it configured with TLS? %w", err)
+		return fmt.Errorf("the server at this address does not speak TLS: is it a member, and is it configured with TLS? %w", err)
 	}
 	return err
 }
@@ -249,5 +249,5 @@ func (c *clientSide) Clone() credentials.TransportCredentials { return &clientSi
 
 // OverrideServerName implements credentials.TransportCredentials.
 func (c *clientSide) OverrideServerName(string) error {
-	return errors.New("the name that is expected follows from the address")
+	return errors.New("the server name cannot be overridden, because it is derived from the address")
 }

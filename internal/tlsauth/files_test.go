@@ -37,7 +37,7 @@ func TestOpenRefuses(t *testing.T) {
 		{"a key as authority", with(func(f *tlsauth.Files) { f.CA = good.Key }), "found a PRIVATE KEY"},
 		{"nothing as authority", with(func(f *tlsauth.Files) { f.CA = os.DevNull }), "found none"},
 		{"expired", i.issue(tlsauth.Member, "node-1", time.Now().Add(-48*time.Hour)), "expired on"},
-		{"not yet in force", i.issue(tlsauth.Member, "node-1", time.Now().Add(48*time.Hour)), "in force only from"},
+		{"not yet in force", i.issue(tlsauth.Member, "node-1", time.Now().Add(48*time.Hour)), "not valid before"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

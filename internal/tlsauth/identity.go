@@ -108,7 +108,7 @@ func parseURI(u *url.URL) (Identity, error) {
 		return refuse(err)
 	}
 	if id.URI().String() != u.String() {
-		return refuse(errors.New("it has more in it, or is spelt otherwise"))
+		return refuse(errors.New("the URI has extra parts, or is not in canonical form"))
 	}
 	return id, nil
 }

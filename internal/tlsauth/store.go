@@ -62,7 +62,7 @@ func (s *Store) Reload() (changed bool, err error) {
 	defer s.reloading.Unlock()
 	b, err := s.next()
 	if err != nil {
-		return false, fmt.Errorf("the certificates in use stay in use: %w", err)
+		return false, fmt.Errorf("the new certificates could not be loaded, so the certificates in use stay in use: %w", err)
 	}
 	changed = !b.same(s.current.Load())
 	s.current.Store(b)

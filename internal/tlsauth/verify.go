@@ -44,7 +44,7 @@ func explain(c *x509.Certificate, err error, now time.Time) error {
 	var unknown x509.UnknownAuthorityError
 	switch {
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired && now.Before(c.NotBefore):
-		return fmt.Errorf("%s: in force only from %s, and it is %s: check the clocks: %w", whose, stamp(c.NotBefore), stamp(now), err)
+		return fmt.Errorf("%s: not valid before %s, and the time here is %s: check the clocks: %w", whose, stamp(c.NotBefore), stamp(now), err)
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
 		return fmt.Errorf("%s: expired on %s: renew it (ballast certs renew): %w", whose, stamp(c.NotAfter), err)
 	case errors.As(err, &unknown):

@@ -96,7 +96,8 @@ func (d *Disk) Compare() error {
 		name, _ := d.below(path)
 		found, err := os.ReadFile(path)
 		if want := d.twin.Bytes(name); err == nil && !bytes.Equal(found, want) {
-			err = fmt.Errorf("%s: expected the %d bytes of the disk in memory, found %d others", name, len(want), len(found))
+			err = fmt.Errorf("%s: the file differs from the in-memory disk's copy: the copy has %d bytes, "+
+				"and the file has %d", name, len(want), len(found))
 		}
 		return err
 	})

@@ -135,7 +135,7 @@ func moduleRoot() (string, error) {
 			return dir, nil
 		}
 	}
-	return "", errors.New("no cmd/ballastd here or above: tests run in the module's tree")
+	return "", errors.New("cmd/ballastd is not in this directory or any parent: run the tests inside the module's tree")
 }
 
 func lockFile(path string) (release func() error, err error) {

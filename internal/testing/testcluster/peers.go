@@ -55,7 +55,7 @@ func (c *Cluster) WaitVoters(ctx context.Context) error {
 			}
 		}
 		if voters != len(c.Members) || voters != len(listed) {
-			return fmt.Errorf("%d of them do: %s", voters, summary(statuses))
+			return fmt.Errorf("%d members are listed as voters with a client address: %s", voters, summary(statuses))
 		}
 		return nil
 	})

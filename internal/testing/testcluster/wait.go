@@ -130,7 +130,7 @@ func (c *Cluster) WaitHeard(ctx context.Context, m *Member) error {
 	return Until(ctx, "the others have heard of "+m.Name, func(ctx context.Context) error {
 		for i, s := range c.Statuses(ctx) {
 			if s != nil && boots(s) < boots(own) {
-				return fmt.Errorf("%s has heard of opening %d, not %d", c.Members[i].Name, boots(s), boots(own))
+				return fmt.Errorf("%s has recorded %d starts of that member, expected %d", c.Members[i].Name, boots(s), boots(own))
 			}
 		}
 		return nil
