@@ -59,7 +59,7 @@ func Histories(ctx context.Context, s store.Store) ([]History, error) {
 }
 
 // ErrEmpty: the store has no history.
-var ErrEmpty = errors.New("there is no archive at this target: check it against the one that ballast archive run was given")
+var ErrEmpty = errors.New("there is no archive at this target: check that it is the target that ballast archive run writes to")
 
 // Choose returns the history with this name. Without a name it returns the newest history of the
 // only cluster among all, or else of the preferred cluster.
@@ -92,10 +92,11 @@ func (c *Catalog) CheckLatest(ctx context.Context, all []History) error {
 			return err
 		}
 		if end := other.Newest(); end.Time > c.Newest().Time {
-			return fmt.Errorf("the history %s began last, but %s goes on to a later time, %v: %s", c.History, h, end, chooseHistory)
+			return fmt.Errorf("the history %s began last, but the history %s goes on to a later time (%v): %s", c.History, h, end, chooseHistory)
 		}
 		if outlasts(other.Newest(), c) {
-			return fmt.Errorf("the history %s began while %s still ran, so it may be a drill's: %s", c.History, h, chooseHistory)
+			return fmt.Errorf("the history %s began while %s still ran, so it may be a drill's history "+
+				"(from a test restore): %s", c.History, h, chooseHistory)
 		}
 	}
 	return nil

@@ -129,7 +129,7 @@ func (a *Archive) ReadBase(ctx context.Context, name BaseName) (*Base, error) {
 	}
 	b, err := decodeBase(content)
 	if err == nil && b.Point.Moment() != name.Moment {
-		err = fmt.Errorf("it is the base of %v", b.Point.Moment())
+		err = fmt.Errorf("the base contains the state at %v, which does not match its name", b.Point.Moment())
 	}
 	if err != nil {
 		return nil, a.Damaged(name.Name(), err)
@@ -143,7 +143,7 @@ func decodeBase(content []byte) (*Base, error) {
 		return nil, err
 	}
 	if slices.ContainsFunc(b.Pages, func(p Page) bool { return p.Pack < 0 || p.Pack >= len(b.Packs) }) {
-		return nil, errors.New("a page lies in a pack that it does not list")
+		return nil, errors.New("the base refers to a pack of pages that is missing from its list of packs")
 	}
 	return b, nil
 }

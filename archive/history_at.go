@@ -39,11 +39,12 @@ func (c *Catalog) At(ctx context.Context, all []History, at time.Time) (*Catalog
 		case ran && !ended:
 			return nil, fmt.Errorf("the histories %s and %s both ran at that time: %s", chosen.History, h, chooseHistory)
 		case ran && outlasts(end, next):
-			return nil, fmt.Errorf("the history %s began while %s still ran, so it may be a drill's: %s", h, chosen.History, chooseHistory)
+			return nil, fmt.Errorf("the history %s began while %s still ran, so it may be a drill's history "+
+				"(from a test restore): %s", h, chosen.History, chooseHistory)
 		case ran, ended && next.beginsWith(end):
 			chosen = next
 		case ended && until.Compare(next.Newest()) >= 0:
-			return nil, fmt.Errorf("the history %s ends before that time, at %v, and %s may have begun after it: %s",
+			return nil, fmt.Errorf("the history %s ends before the requested time, at %v, and the history %s may have begun after it: %s",
 				chosen.History, end, h, chooseHistory)
 		}
 	}

@@ -18,7 +18,8 @@ func ChooseOrigin(others []History, own History, origin string) (History, error)
 		return h.String() != origin && (h.Cluster.String() != origin || later)
 	})
 	if len(fitting) != 1 {
-		return History{}, fmt.Errorf("it is not known which of the histories %v this cluster has replaced, and one may be a drill's: %s",
+		return History{}, fmt.Errorf("cannot tell which of the histories %v this cluster has replaced, "+
+			"and one may be a drill's history (from a test restore): %s",
 			others, chooseHistory)
 	}
 	return fitting[0], nil

@@ -32,7 +32,7 @@ func EncryptTo(public []string) (Keys, error) {
 	lines := strings.Join(public, "\n")
 	recipients, err := age.ParseRecipients(strings.NewReader(lines))
 	if err != nil { // its text could quote a secret key that was given by mistake
-		return Keys{}, errors.New("expected a public key of age, which begins with age1: age-keygen makes one")
+		return Keys{}, errors.New("expected an age public key, which begins with age1: create one with age-keygen")
 	}
 	if _, err := age.Encrypt(io.Discard, recipients...); err != nil {
 		return Keys{}, err
@@ -83,8 +83,8 @@ func (k Keys) decrypt(sealed []byte) ([]byte, error) {
 	}
 	r, err := age.Decrypt(bytes.NewReader(sealed), k.identities...)
 	if _, noMatch := errors.AsType[*age.NoIdentityMatchError](err); noMatch {
-		return nil, fmt.Errorf("%w for another key than those of --identity: give the secret key that belongs to the archiver's "+
-			"--encrypt-to, and the earlier one too if that was changed (age-keygen -y FILE prints a file's public key)", ErrNoKey)
+		return nil, fmt.Errorf("%w for another key than the ones in the --identity file: give the secret key that belongs to the archiver's "+
+			"--encrypt-to, and also the previous secret key if --encrypt-to was changed (age-keygen -y FILE prints a file's public key)", ErrNoKey)
 	}
 	if err != nil {
 		return nil, err

@@ -76,7 +76,7 @@ func unseal(b []byte) (h Header, payload []byte, err error) {
 	case sha256.Sum256(b) != [sha256.Size]byte(sum):
 		return h, nil, errors.New("its checksum does not fit its content")
 	case !bytes.HasPrefix(b, []byte(magic)):
-		return h, nil, errors.New("it is no object of an archive")
+		return h, nil, errors.New("it is not a Ballast archive object")
 	case binary.LittleEndian.Uint32(b[8:]) != FormatVersion:
 		return h, nil, ErrNewerVersion
 	case length > uint64(len(b)-prefixBytes):
@@ -135,7 +135,7 @@ func (a *Archive) get(ctx context.Context, name string) (Header, []byte, error) 
 	case err != nil:
 		return h, nil, a.Damaged(name, err)
 	case h.Name != a.path(name):
-		return h, nil, a.Damaged(name, fmt.Errorf("it was written as %.200q", h.Name))
+		return h, nil, a.Damaged(name, fmt.Errorf("the object was written under a different name, %.200q", h.Name))
 	}
 	return h, payload, nil
 }

@@ -60,7 +60,7 @@ func (c *Catalog) Plan(ctx context.Context, until Until) (*Plan, error) {
 			return c.planFrom(name, base, until)
 		}
 	}
-	return nil, fmt.Errorf("%w: the archive has no whole base from before it", ErrUnreachable)
+	return nil, fmt.Errorf("%w: the archive has no intact base from before that moment", ErrUnreachable)
 }
 
 func (c *Catalog) planFrom(name BaseName, base *Base, until Until) (*Plan, error) {
@@ -92,6 +92,6 @@ func (c *Catalog) gapAfter(reached uint64) error {
 	if i < 0 {
 		return fmt.Errorf("%w: the archive's log ends before it", ErrUnreachable)
 	}
-	return fmt.Errorf("%w: no whole object has the log from index %d to %d (%s/%020d-...)",
+	return fmt.Errorf("%w: the archive has no intact copy of the log from index %d to %d (%s/%020d-...)",
 		ErrUnreachable, reached+1, c.Logs[i].First-1, c.path(logFolder), reached+1)
 }

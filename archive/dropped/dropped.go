@@ -139,8 +139,8 @@ func lastShared(ctx context.Context, c entries, old *oldhistory.Outline) (uint64
 		}
 	}
 	if expired {
-		return 0, fmt.Errorf("the cluster's entries up to %d have expired, and it has no later one of the old history: "+
-			"it cannot be known what is missing, or whether this is its history", low)
+		return 0, fmt.Errorf("the cluster's entries up to %d have expired, and none of its later entries is in the old history: "+
+			"cannot tell which entries are missing, or whether the old history belongs to this cluster", low)
 	}
 	if low == old.After && len(old.Marks) > 0 {
 		return 0, fmt.Errorf("the cluster has none of the old history's entries, which begin with number %d: "+

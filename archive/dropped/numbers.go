@@ -59,7 +59,8 @@ func UseUpNumbers(ctx context.Context, c *client.Client, newest, last uint64) er
 		err = a.flush(ctx)
 	}
 	if err == nil && outcome[0].Status == Refused {
-		err = fmt.Errorf("the dropped sequence numbers cannot be used up: account %s: %s", account, outcome[0].Note)
+		err = fmt.Errorf("cannot write the filler entries that keep the dropped sequence numbers from being reused: "+
+			"account %s: %s", account, outcome[0].Note)
 	}
 	return err
 }

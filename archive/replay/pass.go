@@ -130,7 +130,8 @@ func (p *pass) loadSnapshot(ctx context.Context) (err error) {
 // check compares the state with what the member had.
 func (p *pass) check(name string, want archive.Point) error {
 	if got := PointOf(p.state.Point()); got != want {
-		return p.catalog.Damaged(name, fmt.Errorf("it leads to entry %d and digest %x at index %d, but the cluster had entry %d and digest %x",
+		return p.catalog.Damaged(name, fmt.Errorf("replaying this object gives entry %d and digest %x at index %d, "+
+			"but the cluster had entry %d and digest %x",
 			got.Journal.Sequence, got.Digest, got.Index, want.Journal.Sequence, want.Digest))
 	}
 	if p.journal != nil {
@@ -165,7 +166,7 @@ func (p *pass) loadPages(ctx context.Context) error {
 				continue
 			}
 			if len(r.Data) != page.Size || page.Checksum(id, r.Data) != want.Checksum {
-				return p.blame(o.name, fmt.Errorf("page %d of table %d is not the one that the base names", id.Number, id.Table))
+				return p.blame(o.name, fmt.Errorf("page %d of table %d does not match the checksum that the base records for it", id.Number, id.Table))
 			}
 			if err := p.state.Put(page.Page{ID: id, Index: want.Index, Data: r.Data}); err != nil {
 				return p.blame(o.name, err)

@@ -42,7 +42,8 @@ func roleCredentials(env func(string) string) (*credentials.Credentials, error) 
 		transport.Proxy = http.ProxyFromEnvironment // the other sources are on this machine
 	case role.Container.CredentialsRelativeURI != "" || role.Container.CredentialsFullURI != "":
 	case strings.EqualFold(env("AWS_EC2_METADATA_DISABLED"), "true"):
-		return nil, errors.New("the target asks for a role, but AWS_EC2_METADATA_DISABLED is set, and the environment names no other source")
+		return nil, errors.New("the target asks for an IAM role, but AWS_EC2_METADATA_DISABLED is set, " +
+			"and the environment names no other source of role credentials")
 	default:
 		role.Endpoint = strings.TrimSuffix(env("AWS_EC2_METADATA_SERVICE_ENDPOINT"), "/")
 	}

@@ -89,7 +89,7 @@ func openS3(location string, lookupEnv func(string) (string, bool)) (Store, erro
 
 func s3Endpoint(given, region string) (*url.URL, error) {
 	if given == "" && region == "" {
-		return nil, errors.New("S3 needs a place: set AWS_REGION for AWS, or AWS_ENDPOINT_URL for another store")
+		return nil, errors.New("S3 needs a region or an endpoint: set AWS_REGION for AWS, or AWS_ENDPOINT_URL for another store")
 	}
 	u, err := url.Parse(cmp.Or(given, "https://s3."+region+".amazonaws.com"))
 	if err != nil || !isBareHTTPHost(u) {
