@@ -53,7 +53,7 @@ func (c *SinkConfig) FirstStatus() SinkStatus {
 // Reasons to start again from what the cluster has saved.
 var (
 	errLeaseEnded = errors.New("the lease could not be renewed in time")
-	errTakenOver  = errors.New("another process has taken over, or the position was set")
+	errTakenOver  = errors.New("another process has taken over this sink, or an operator has changed its position")
 	errRestored   = errors.New("the cluster was restored to an earlier moment")
 )
 

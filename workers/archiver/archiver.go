@@ -230,7 +230,7 @@ func readEnd(ctx context.Context, catalog *archive.Catalog, end archive.Moment) 
 		if l.HasPoint && l.End == end {
 			h, err := catalog.Check(ctx, l.Name())
 			if err == nil && h.Point == nil {
-				err = catalog.Damaged(l.Name(), errors.New("its header has no point"))
+				err = catalog.Damaged(l.Name(), errors.New("its header does not record the cluster's state at the end of this part of the log"))
 			}
 			return h, err
 		}

@@ -30,7 +30,7 @@ const (
 )
 
 // errBehind is the failure of a member that lacks a part of what the archive has.
-var errBehind = errors.New("it is behind the archive")
+var errBehind = errors.New("the member's log ends earlier than the archived log")
 
 // writeBase uploads a member's newest snapshot and its journal. It uses the blobs of the previous
 // base again, and those that an interrupted upload left. If the snapshot is from before the index

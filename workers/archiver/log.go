@@ -93,7 +93,7 @@ type logObject struct {
 
 func (o *logObject) add(part *ballastv1.ReadLogResponse) error {
 	if part.GetAfter() != o.last {
-		return fmt.Errorf("it sent the log after index %d, expected after %d", part.GetAfter(), o.last)
+		return fmt.Errorf("the member sent log entries that start after index %d, but they should start after index %d", part.GetAfter(), o.last)
 	}
 	for _, e := range part.GetEntries() {
 		o.records = archive.Record{Tag: uint8(e.GetType()), Number: e.GetTerm(), Data: e.GetData()}.Append(o.records)
@@ -103,7 +103,7 @@ func (o *logObject) add(part *ballastv1.ReadLogResponse) error {
 		return nil
 	}
 	if o.point = new(archive.PointOf(part.GetPoint())); o.point.Index != o.last {
-		return fmt.Errorf("it sent the log up to index %d, and the state at %d", o.last, o.point.Index)
+		return fmt.Errorf("the member sent the log up to index %d, but described its state at a different index, %d", o.last, o.point.Index)
 	}
 	return nil
 }

@@ -55,7 +55,7 @@ func (m *members) discover(ctx context.Context) (newest archive.History, err err
 		}
 	}
 	if len(found) == 0 {
-		return newest, errors.Join(errors.New("no member of a formed cluster answers: see ballast status"), err)
+		return newest, errors.Join(errors.New("no member of a bootstrapped cluster answers: see ballast status"), err)
 	}
 	for _, h := range found {
 		if h.Cluster != found[0].Cluster {

@@ -11,7 +11,7 @@ import (
 )
 
 // ErrEncrypted: the archive is encrypted, and the Archiver has no keys.
-var ErrEncrypted = errors.New("the archive is encrypted, and this would add unencrypted data to it")
+var ErrEncrypted = errors.New("the archive is encrypted, and this archiver would add unencrypted data to it")
 
 // encrypted returns the error that names the remembered keys. The archiver does not take them by
 // itself, because a program that can write to the store could then make it encrypt for any key.

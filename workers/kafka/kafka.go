@@ -115,7 +115,7 @@ func (c *Config) Dial(ctx context.Context) (broker.Connection, error) {
 			return nil, broker.Refusef("the broker closed the connection: check --tls and the login: %w", err)
 		}
 		if secure != nil && errors.Is(err, context.DeadlineExceeded) { // without TLS, a broker may wait for the rest of a request
-			err = fmt.Errorf("check that it runs, and that it uses TLS at this address: %w", err)
+			err = fmt.Errorf("check that the broker is running and uses TLS at this address: %w", err)
 		}
 		return nil, cmp.Or(c.refusal(err), broker.ExplainDial(err))
 	}
@@ -149,7 +149,8 @@ func (c *Config) refusal(err error) error {
 	case hungUp:
 		return broker.Refusef("the broker refused the connection: check --tls and the login: %w", err)
 	case errors.Is(err, kerr.InvalidRecord):
-		return broker.Refusef("the topic %s refuses messages: they have no key, so it must not be compacted: %w", c.Topic, err)
+		return broker.Refusef("the topic %s refuses messages: use a topic that is not compacted, "+
+			"because the sink's messages have no key: %w", c.Topic, err)
 	}
 	return nil
 }

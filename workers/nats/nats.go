@@ -33,7 +33,7 @@ const (
 	replicationTime = time.Second
 )
 
-var errNotStored = errors.New("the stream knows the id, but has not stored the message")
+var errNotStored = errors.New("the stream reports the message as a duplicate, but has not stored it")
 
 // Config says where messages go.
 type Config struct {
@@ -60,7 +60,7 @@ func plainHosts(servers string) (hosts []string, err error) {
 		case err != nil || u.Hostname() == "" || u.Scheme != "nats" && u.Scheme != "tls":
 			return nil, errors.New("expected a URL such as tls://nats.example:4222 or nats://localhost:4222, or several separated by commas")
 		case u.User != nil:
-			return nil, errors.New("it has a user name or password, which every user of this machine can read: use --user and --password-file")
+			return nil, errors.New("the URL has a user name or password, which every user of this machine can read: use --user and --password-file")
 		case u.Scheme == "nats":
 			hosts = append(hosts, u.Hostname())
 		}
@@ -139,7 +139,7 @@ func (c *Config) refusal(err error) error {
 	case is(nats.ErrAuthorization, nats.ErrAuthExpired, nats.ErrAuthRevoked, nats.ErrAccountAuthExpired):
 		return broker.Refusef("the broker refused the login: check --credentials-file, or --user and --password-file: %w", err)
 	case is(nats.ErrPermissionViolation):
-		return broker.Refusef("the broker denies access: give this user the permission: %w", err)
+		return broker.Refusef("the broker denies access: give this user the missing permission: %w", err)
 	case is(nats.ErrSecureConnWanted):
 		return broker.Refusef("the broker does not use TLS at this address: %w", err)
 	case is(nats.ErrNoResponders, jetstream.ErrJetStreamNotEnabled, jetstream.ErrJetStreamNotEnabledForAccount):

@@ -19,11 +19,11 @@ import (
 // These errors need a person.
 var (
 	// ErrNoSchema means that the tables do not exist.
-	ErrNoSchema = errors.New("the database has no tables of Ballast")
+	ErrNoSchema = errors.New("the database has no tables for Ballast")
 	// ErrOtherVersion means that this program cannot write this version of the tables.
 	ErrOtherVersion = errors.New("the tables are of another version")
 	// ErrOtherCluster means that the tables show another cluster.
-	ErrOtherCluster = errors.New("the tables show another cluster")
+	ErrOtherCluster = errors.New("the tables hold data from another cluster")
 	// ErrOtherSink means that another process writes these tables.
 	ErrOtherSink = errors.New("another sink writes these tables")
 	// ErrEncoding means that the database cannot store every name.
@@ -32,12 +32,12 @@ var (
 	ErrPoolMode = errors.New("PgBouncer allows no transactions: it must have pool_mode transaction or session")
 	// ErrRows means that the tables do not match their position, because something else has changed
 	// them.
-	ErrRows = errors.New("the tables are not what this sink has written")
+	ErrRows = errors.New("the tables were changed by something other than this sink")
 )
 
 // errMoved means that the position changed since this session read it. A transaction that seemed
 // lost did that or, behind a pooler, another sink or a failover.
-var errMoved = errors.New("the position has moved in the meantime")
+var errMoved = errors.New("the position stored in the database has changed since the sink read it")
 
 // database is a session with the database. Its lock prevents other sinks from writing.
 type database struct {
@@ -92,7 +92,8 @@ func checkEncoding(ctx context.Context, tx pgx.Tx) error {
 		return err
 	}
 	if encoding != "UTF8" {
-		return fmt.Errorf("%w, but %s: make another one: CREATE DATABASE ... ENCODING 'UTF8' TEMPLATE template0", ErrEncoding, encoding)
+		return fmt.Errorf("%w (its encoding is %s): create another database with CREATE DATABASE ... "+
+			"ENCODING 'UTF8' TEMPLATE template0", ErrEncoding, encoding)
 	}
 	return nil
 }

@@ -114,7 +114,7 @@ func (d *database) checkExpired(ctx context.Context, after, oldest uint64) error
 		pgx.QueryExecModeExec, bigint(after), bigint(oldest)).Scan(&lost)
 	if err == nil && lost != nil {
 		return fmt.Errorf("%w: an older sink wrote entry %d without its grant, allowance or alert, and the cluster no longer has that entry: "+
-			"continue with the tables of a sink that has it", ErrOtherVersion, *lost)
+			"continue with the tables of another sink that recorded the entry in full", ErrOtherVersion, *lost)
 	}
 	return err
 }

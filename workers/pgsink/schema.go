@@ -34,7 +34,7 @@ var schemaName = regexp.MustCompile(`^[a-z_][a-z0-9_]{0,62}$`)
 // for the server.
 func CheckSchema(name string) error {
 	if !schemaName.MatchString(name) || strings.HasPrefix(name, "pg_") {
-		return fmt.Errorf("schema %q: want 1 to 63 of a-z, 0-9 and _, not beginning with a digit or pg_", name)
+		return fmt.Errorf("schema %q: the name must have 1 to 63 characters (a-z, 0-9 and _), and must not begin with a digit or pg_", name)
 	}
 	return nil
 }

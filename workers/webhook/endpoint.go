@@ -34,7 +34,7 @@ func NewEndpoint(address string, secrets *Secrets, allowHTTP bool) (*Endpoint, e
 	case err != nil || u.Hostname() == "" || u.Scheme != "https" && u.Scheme != "http":
 		return nil, errors.New("expected a URL such as https://billing.example.com/ballast")
 	case u.User != nil:
-		return nil, errors.New("it has a user name or password: leave them out, because the signature identifies the sender")
+		return nil, errors.New("the URL has a user name or password: leave them out, because the signature identifies the sender")
 	case u.Scheme == "http" && !allowHTTP && !isLoopback(u.Hostname()):
 		return nil, errors.New("plain HTTP can be read and changed in transit: use https, or add --allow-http if you trust the network")
 	}

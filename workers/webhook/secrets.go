@@ -60,7 +60,7 @@ func parseKeys(text string) (keys [][]byte, err error) {
 		encoded, hasPrefix := strings.CutPrefix(secret, secretPrefix)
 		key, err := base64.StdEncoding.DecodeString(encoded)
 		if !hasPrefix || err != nil || len(key) < minKey || len(key) > maxKey {
-			return nil, fmt.Errorf("secret %d is not %s and %d to %d bytes in base64", i+1, secretPrefix, minKey, maxKey)
+			return nil, fmt.Errorf("secret %d is not valid: expected %s followed by %d to %d bytes in base64", i+1, secretPrefix, minKey, maxKey)
 		}
 		keys = append(keys, key)
 	}
