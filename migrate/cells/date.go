@@ -169,14 +169,15 @@ func checkZone(text string, t time.Time, zone *time.Location) (time.Time, error)
 	name, offset := t.Zone()
 	isUTC := t.Location() == time.UTC || name == "UTC" || name == "GMT" || name == ""
 	if offset == 0 && !isUTC && t.Location() != zone {
-		return time.Time{}, fmt.Errorf("%w: %.80q: what %s means depends on the country. Give --timezone, such as Europe/Berlin",
+		return time.Time{}, fmt.Errorf("%w: %.80q: the time zone abbreviation %s depends on the country. Give --timezone, such as Europe/Berlin",
 			ErrNotDate, text, name)
 	}
 	return checkRange(text, t)
 }
 
 func notDate(text string) error {
-	return fmt.Errorf("%w: %.80q, expected such as 2026-01-31, 2026-01-31 12:00:00, 2026-01-31T12:00:00Z or 31.01.2026", ErrNotDate, text)
+	return fmt.Errorf("%w: %.80q, expected a date such as 2026-01-31, 2026-01-31 12:00:00, "+
+		"2026-01-31T12:00:00Z or 31.01.2026", ErrNotDate, text)
 }
 
 // checkRange refuses times that do not fit Unix nanoseconds.

@@ -60,7 +60,7 @@ func (r *reading) parseGrant(row []string, out *row) (err error) {
 		return nil
 	}
 	if !out.credit {
-		return errors.New("it is a debit, but has the terms of a grant: leave those cells empty")
+		return errors.New("it is a debit, but has the terms of a grant, such as an expiry or a price: leave those cells empty")
 	}
 	if limits.IsReservedGrantID(out.id) {
 		return fmt.Errorf("id %q: a grant's id cannot be a UUID of version 8 (use --id-prefix to add a prefix to each id)", out.id)

@@ -223,7 +223,7 @@ func (m Mapping) check() error {
 		{m.Amount == "" && !m.twoColumns(), "amount", "amount"},
 	} {
 		if c.missing {
-			return &UsageError{Problem: "the column for --" + c.flag + " is not given: that of the " + c.what}
+			return &UsageError{Problem: "the column for --" + c.flag + " is not given: name the column that holds the " + c.what}
 		}
 	}
 	switch {
@@ -236,7 +236,7 @@ func (m Mapping) check() error {
 	case m.Total && m.Expect != "":
 		return &UsageError{Problem: "--total moves one amount for each account, so there is no balance after each row: leave out --expect"}
 	case m.Total && m.readsGrants():
-		return &UsageError{Problem: "--total adds rows up, so they cannot be grants: leave out --expires, --free and their other terms"}
+		return &UsageError{Problem: "--total adds rows up, so they cannot be grants: leave out --expires, --free and the other flags for grants"}
 	case m.Price == "" && (m.PriceCurrency != "" || m.PriceCurrencyIs != ""):
 		return &UsageError{Problem: "--price-currency and --price-currency-is need --price, which names the column of the price"}
 	case m.Total && m.Code != "":

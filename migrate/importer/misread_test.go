@@ -34,9 +34,9 @@ func TestAmountsAreNotMisread(t *testing.T) {
 		want    string // balances, or what the error says
 	}{
 		"debits with a minus":     {"id,account,in,out\n1,a,,-5\n2,a,,-2\n3,a,1,0\n", two, "a -600"},
-		"a reversal among debits": {"id,account,in,out\n1,a,,5\n2,a,,-2\n", two, "line 3 has a minus and that on line 2 has none"},
+		"a reversal among debits": {"id,account,in,out\n1,a,,5\n2,a,,-2\n", two, "line 3 has a minus sign, but the debit on line 2 does not"},
 		"a reversal, with kinds": {
-			"id,account,kind,amount\n1,a,debit,-2\n2,a,debit,5\n", plain, "line 2 has a minus and that on line 3 has none",
+			"id,account,kind,amount\n1,a,debit,-2\n2,a,debit,5\n", plain, "line 2 has a minus sign, but the debit on line 3 does not",
 		},
 		"a dash for nothing":           {"id,account,in,out\n1,a,5,-\n2,a, – ,2\n", two, "a 300"},
 		"total of debits with a minus": {"account,kind,amount\na,credit,9\na,debit,-5\n", total, "a 400"},

@@ -220,7 +220,7 @@ func (r *reading) parseAmount(row []string, out *row) (decimal string, err error
 	}
 	switch {
 	case r.Marks && number.Mark == cells.Credit && negative && !r.Signed:
-		err = fmt.Errorf("amount %.40q: it has both a minus and CR", number.Decimal)
+		err = fmt.Errorf("amount %.40q has both a minus sign and \"CR\" (credit): use only one", number.Decimal)
 	case r.Marks && number.Mark != cells.Unmarked:
 		credit = number.Mark == cells.Credit
 	case !negative:
@@ -229,7 +229,8 @@ func (r *reading) parseAmount(row []string, out *row) (decimal string, err error
 	case credit || r.KindIs != "":
 		err = fmt.Errorf("amount %.40q: it must be positive. %s", number.Decimal, r.minusAdvice(number))
 	case r.unsignedDebit > 0: // a debit of -5.00 means 5.00 only if all debits are written so
-		err = fmt.Errorf("the debit on line %d has a minus and that on line %d has none; if one gives money back, write it as a credit",
+		err = fmt.Errorf("the debit on line %d has a minus sign, but the debit on line %d does not; if one of them gives money back, "+
+			"write it as a credit",
 			out.line, r.unsignedDebit)
 	}
 	out.credit, out.mark = credit, number.Mark

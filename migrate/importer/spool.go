@@ -25,7 +25,7 @@ const spoolBlock = 256 << 10
 func newSpool() (*spool, error) {
 	file, err := temporary()
 	if err != nil {
-		return nil, fmt.Errorf("keep the rows on disk until they are sent: %w (set TMPDIR to use another folder)", err)
+		return nil, fmt.Errorf("cannot create a temporary file for the rows: %w (set TMPDIR to use another folder)", err)
 	}
 	return &spool{file: file, out: bufio.NewWriterSize(file, 64<<10), block: -1}, nil
 }

@@ -68,13 +68,13 @@ func (r *run) idsPersist(ctx context.Context) (bool, error) {
 	}
 	probe := r.probe()
 	if _, _, err := r.submit(ctx, []*ballastv1.Operation{probe}); err != nil {
-		return false, fmt.Errorf("ask how long ids are known: %w", err)
+		return false, fmt.Errorf("check how long the cluster remembers operation ids: %w", err)
 	}
 	probe = proto.CloneOf(probe)
 	probe.IssuedAt++
 	results, _, err := r.submit(ctx, []*ballastv1.Operation{probe})
 	if err != nil {
-		return false, fmt.Errorf("ask how long ids are known: %w", err)
+		return false, fmt.Errorf("check how long the cluster remembers operation ids: %w", err)
 	}
 	return results[0].GetCode() == ballastv1.ResultCode_RESULT_CODE_LEDGER_EXISTS, nil
 }

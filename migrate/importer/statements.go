@@ -72,7 +72,8 @@ func (r *run) readStatement(ctx context.Context, account string, upTo uint64, si
 			return fmt.Errorf("look for rows of an earlier import in the statement of account %q: %w", account, err)
 		}
 		if next >= before {
-			return fmt.Errorf("the statement of account %q goes on at entry %d after one before entry %d", account, next, before)
+			return fmt.Errorf("the statement of account %q cannot be read: the cluster returned %d as the cursor of the next page, "+
+				"expected less than %d", account, next, before)
 		}
 		before = next
 		if len(entries) > 0 && entries[len(entries)-1].GetLogTime() < since {

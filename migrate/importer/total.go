@@ -125,7 +125,7 @@ func sampleKey(account, id string) string {
 func exact(decimal string) (*big.Int, error) {
 	whole, decimals, _ := strings.Cut(decimal, ".")
 	if len(decimals) > totalPlaces {
-		return nil, fmt.Errorf("amount %.80q: it has more than %d places", decimal, totalPlaces)
+		return nil, fmt.Errorf("amount %.80q: it has more than %d decimal places", decimal, totalPlaces)
 	}
 	units, ok := new(big.Int).SetString(whole+decimals+strings.Repeat("0", totalPlaces-len(decimals)), 10)
 	if !ok {

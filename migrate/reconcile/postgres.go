@@ -162,7 +162,7 @@ func nextResult(results *pgconn.MultiResultReader, columns int, yield func(n int
 		return err
 	}
 	if results.NextResult() {
-		return errors.New("the text has more than one query, expected one")
+		return errors.New("the SQL text has more than one query, expected one")
 	}
 	return nil
 }

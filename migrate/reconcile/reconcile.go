@@ -192,7 +192,7 @@ func (c *comparison) compare(ctx context.Context, ours Ours) error {
 	}
 	c.head = head
 	if sequence > head.GetSequence() {
-		return fmt.Errorf("%w: it shows entry %d, and the newest one is %d: does it belong to "+
+		return fmt.Errorf("%w: its balances are as of entry %d, but this cluster's newest entry is %d: does the book belong to "+
 			"another cluster?", ErrTheirs, sequence, head.GetSequence())
 	}
 	if sequence > 0 && readUpTo < head.GetSequence() {

@@ -85,7 +85,7 @@ func (c *connection) findCluster(ctx context.Context) (*topology, error) {
 	case isServerError(err) && len(c.info) == 0:
 		return nil, nil // describeServer warns
 	case isServerError(err):
-		return nil, fmt.Errorf("it is a node of a cluster, but does not name the others. Allow CLUSTER SLOTS, "+
+		return nil, fmt.Errorf("the server is a node of a cluster, but refuses to list the other nodes. Allow CLUSTER SLOTS, "+
 			"or give --one-node and read each primary: %w", err)
 	case err == nil && slices.Contains(found.owners[:], ""):
 		return nil, fmt.Errorf("no primary of its cluster has slot %d, so keys may be missing. Check it with redis-cli --cluster check",

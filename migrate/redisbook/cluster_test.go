@@ -95,7 +95,7 @@ func TestWholeCluster(t *testing.T) {
 		t.Errorf("without INFO: %d balances, %v", len(got), err)
 	}
 	b.Server = server(t, "redis://blind:secret@"+cluster[1].Address)
-	checkSays(t, b, "error: "+b.Name()+": it is a node of a cluster, but does not name the others")
+	checkSays(t, b, "error: "+b.Name()+": the server is a node of a cluster, but refuses to list the other nodes")
 	b.Server.OneNode = true
 	checkSays(t, b, "only one node of a Redis Cluster was read")
 

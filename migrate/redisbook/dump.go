@@ -132,7 +132,7 @@ func (b *Book) object(object model.RedisObject, elsewhere map[int]int, take func
 	case place == keys.String:
 		return take(value{key: key, problem: "it is not a string; if it is a hash, name its field with --field"})
 	case !isHash:
-		return take(value{key: key, field: field, problem: "it is no hash"})
+		return take(value{key: key, field: field, problem: "it is not a hash"})
 	case place == keys.Field:
 		if found, ok := hash.Hash[field]; ok {
 			return take(value{key: key, field: field, text: string(found)})

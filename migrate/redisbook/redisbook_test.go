@@ -67,7 +67,7 @@ func TestBalances(t *testing.T) {
 			"a": "12.50", "b": "-3", "text": "abc", "ending": "4.00", "long": strings.Repeat("7", 65),
 			"list": "key balance:list: it is not a string",
 		},
-		"user:{account} quota": {"7": "40.25", "9": "key user:9, field quota: it is no hash"},
+		"user:{account} quota": {"7": "40.25", "9": "key user:9, field quota: it is not a hash"},
 		"all {account}":        {"d": "1.5", "e": "2.5"},
 		"balance:{account}, other:{account}, all {account}": {
 			"a": "12.50", "b": "-3", "text": "abc", "ending": "4.00", "long": strings.Repeat("7", 65),

@@ -126,7 +126,8 @@ func (s *Server) Explain(err error) error {
 	case errors.Is(err, errStopped), errors.Is(err, context.Canceled):
 		return err
 	case strings.HasPrefix(text, "MOVED "), strings.HasPrefix(text, "ASK "):
-		return fmt.Errorf("%s: %w: a key is on another node of the cluster. Read a primary, while no slots move", s, err)
+		return fmt.Errorf("%s: %w: a key is on another node of the cluster. Connect to a primary, "+
+			"and try again when no slots are being migrated", s, err)
 	case strings.HasPrefix(text, "NOAUTH"):
 		return fmt.Errorf("%s: %w It wants a password: give it in the URL, in --password, or in REDISCLI_AUTH", s, err)
 	}
@@ -174,7 +175,7 @@ func (b *Book) takeReply(r value, reply any, take func(value) error) error {
 	case err != nil && strings.HasPrefix(err.Error(), "WRONGTYPE"):
 		r.problem = "it is not a string; if it is a hash, name its field with --field"
 		if r.field != "" {
-			r.problem = "it is no hash"
+			r.problem = "it is not a hash"
 		}
 	case errors.Is(err, redis.ErrNil), err == nil && text == "" && r.field == "":
 		b.noteWithoutBalance(r.key) // deleted since SCAN saw it, or without such a field
@@ -195,7 +196,7 @@ func (b *Book) fields(ctx context.Context, c *connection, key string, take func(
 		}
 		next, pairs, err := scanned(replies[0])
 		if err != nil && strings.HasPrefix(err.Error(), "WRONGTYPE") {
-			return take(value{key: key, field: "*", problem: "it is no hash"})
+			return take(value{key: key, field: "*", problem: "it is not a hash"})
 		}
 		if err != nil {
 			return err

@@ -108,12 +108,12 @@ func (r *Rules) add(ctx context.Context, hash, source string, script scripts.Scr
 	added := rule{Marker: marker, id: script.ID, isHold: script.Do == scripts.Hold, byValue: isArgument && len(r.patterns) == 0}
 	switch {
 	case added.byValue && (marker.Type != String || marker.Value == ""):
-		return fmt.Errorf("the program chooses their keys, %s. Name them with --ids, such as --ids 'paid:*'", marker.Key)
+		return fmt.Errorf("the calling program chooses the keys that hold the ids (%s). Name them with --ids, such as --ids 'paid:*'", marker.Key)
 	case added.byValue:
 		r.Warnings = append(r.Warnings, fmt.Sprintf("the program chooses the keys for the ids of script %.8s, so every other key that "+
 			"holds %q counts as an id. Name them with --ids, such as --ids 'paid:*'", hash, marker.Value))
 	case len(r.patterns) > 0 && !slices.ContainsFunc(r.patterns, func(p scripts.Expression) bool { return mayOverlap(p, marker.Key) }):
-		return fmt.Errorf("--ids leaves out their keys, %s. Add a pattern for them", marker.Key)
+		return fmt.Errorf("--ids leaves out their keys, %s. Add a pattern for those keys to --ids", marker.Key)
 	}
 	if i := slices.IndexFunc(r.rules, added.sharesIDs); i >= 0 {
 		r.Unknown = append(r.Unknown, fmt.Sprintf("script %.8s keeps its ids in %s, and another one in %s, but their declarations make "+

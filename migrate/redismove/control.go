@@ -93,7 +93,7 @@ func listen(ctx context.Context, dir string) (listener net.Listener, unlock func
 	_ = os.Remove(socketIn(dir)) // of a mover that was killed; if it stays, Listen fails
 	listener, err = new(net.ListenConfig).Listen(ctx, "unix", socketIn(dir))
 	if err != nil {
-		return nil, nil, errors.Join(fmt.Errorf("%w (--dir may have up to 100 bytes)", err), folder.Close())
+		return nil, nil, errors.Join(fmt.Errorf("%w (the path in --dir must not be longer than 100 bytes)", err), folder.Close())
 	}
 	unlock = func() { _ = errors.Join(listener.Close(), folder.Close()) } // neither has data to lose
 	if err := os.Chmod(socketIn(dir), 0o600); err != nil {

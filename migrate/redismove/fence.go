@@ -40,9 +40,9 @@ func (s *servers) checkFenceable(n *node) error {
 	const otherwise = "or start the mover with --no-fence and stop the writers yourself"
 	switch address := n.server.Address(); {
 	case len(n.config) == 0:
-		return fmt.Errorf("%s refuses CONFIG, so it cannot be made to refuse writes. Allow that, %s", address, otherwise)
+		return fmt.Errorf("%s refuses CONFIG, so the mover cannot block writes to it. Allow the CONFIG command, %s", address, otherwise)
 	case n.config[lagSetting] == "0":
-		return fmt.Errorf("%s has %s 0, so it cannot be made to refuse writes. Set it to 10, %s", address, lagSetting, otherwise)
+		return fmt.Errorf("%s has %s 0, so the mover cannot block writes to it. Change that setting to 10, %s", address, lagSetting, otherwise)
 	case n.minReplicas() >= fenceUnit && !s.isFenced(n):
 		return fmt.Errorf("%s refuses writes for the move of another ledger. Reverse that move first, %s", address, otherwise)
 	}
@@ -116,7 +116,7 @@ func (n *node) checkRewrite(ctx context.Context) error {
 	case n.info["config_file"] == "":
 		return errors.New("it has no configuration file")
 	case n.info["module"] != "":
-		return errors.New("it has modules, which CONFIG REWRITE could make it load twice")
+		return errors.New("it has modules, and CONFIG REWRITE could make the server load them twice")
 	case setting("aclfile") != "":
 		return nil
 	}

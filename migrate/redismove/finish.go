@@ -24,7 +24,8 @@ func (m *mover) finish(ctx context.Context, r *request) error {
 	}
 	silent := where(m.servers.silent(), func(n *node) bool { return n.proven })
 	if len(silent) > 0 && !m.NoFence && !slices.Contains(r.Accept, riskReplicas) {
-		return refusef("a server does not answer, and may keep the fence (%v). If it is gone for good, finish with --accept %s",
+		return refusef("a server does not answer, and may go on refusing writes when it comes back (%v). If it is gone for good, "+
+			"finish with --accept %s",
 			silent[0].err, riskReplicas)
 	}
 	last := Finished
@@ -58,7 +59,7 @@ func (m *mover) cleanUp(ctx context.Context) error {
 	}
 	m.board.setServers(s)
 	if failed != nil {
-		return fatalError{fmt.Errorf("the fence is still up. Start the mover again, and it lifts the fence: %w", failed)}
+		return fatalError{fmt.Errorf("the fence is still up, so Redis still refuses writes. Start the mover again to lift the fence: %w", failed)}
 	}
 	for _, n := range where(s.ours, func(n *node) bool { return n.info.Primary() == "" && n.marker > 0 }) {
 		if _, err := redis.DoContext(n.conn, ctx, "DEL", s.markerKey); err != nil {

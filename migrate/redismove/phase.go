@@ -66,8 +66,8 @@ func (m *mover) takeOver(ctx context.Context) error {
 		phase, at := m.feed.phase()
 		switch {
 		case at < m.recorded:
-			return fatalf("the entry that says which side serves has expired. If Ballast serves, record that again: "+
-				"ballast account unfreeze %s --reference '%s'", standby.GetId(), phasePrefix+Switched)
+			return fatalf("the entry that records whether Redis or Ballast serves the balances has expired. If Ballast serves them, "+
+				"record that again: ballast account unfreeze %s --reference '%s'", standby.GetId(), phasePrefix+Switched)
 		case phase == notBegun:
 			return nil
 		case phase == Finished:

@@ -102,7 +102,7 @@ func (m *mover) fenceRisks(ctx context.Context, risk func(name, format string, a
 			"alone. Set replica-announce-ip and replica-announce-port. If the real replica is never promoted", n.server.Address())
 	}
 	for _, n := range s.silent() {
-		risk(riskReplicas, "a server does not answer, and would take writes as a primary (%v). If it is gone for good", n.err)
+		risk(riskReplicas, "a server does not answer, and would accept writes if it came back as a primary (%v). If it is gone for good", n.err)
 	}
 	if strings.HasPrefix(s.primary.info["redis_version"], "6.") {
 		risk(riskScripts, "Redis 6 cannot refuse the writes of Lua scripts. If no script changes balances, or if you have stopped "+

@@ -52,8 +52,8 @@ func openServers(o Options, begun bool) (*servers, error) {
 	err := load(s.path, &s.notes)
 	keys := fmt.Sprint(o.Book.Rules, cmp.Or(o.Book.Unit, redisbook.Major))
 	if begun && cmp.Or(s.notes.Keys, keys) != keys && !slices.Contains(o.Accept, riskKeys) {
-		return nil, fmt.Errorf("this move began with other flags for keys or units, and these may change all balances. "+
-			"Give the same flags as before, or --accept %s", riskKeys)
+		return nil, fmt.Errorf("this move began with other flags for keys or units, and continuing with the new flags could change "+
+			"every balance. Give the same flags as before, or --accept %s", riskKeys)
 	}
 	if trusted {
 		s.notes = serverNotes{Connect: s.first.String(), Primary: s.first.Address()}

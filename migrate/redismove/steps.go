@@ -223,8 +223,8 @@ func (m *mover) serveFromRedis(ctx context.Context) error {
 func (m *mover) goBack(ctx context.Context, r *request) error {
 	checkTerms := func(context.Context) error {
 		if m.board.status().WithTerms > 0 && !slices.Contains(r.Accept, riskTerms) {
-			return refusef("these accounts have terms that Redis cannot hold: held and granted money would be plain balance there. End "+
-				"those terms first, or give --accept %s", riskTerms)
+			return refusef("these accounts have terms that Redis cannot represent: their holds and grants would become ordinary balance in "+
+				"Redis. End those terms first, or give --accept %s", riskTerms)
 		}
 		return nil
 	}

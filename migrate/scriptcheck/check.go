@@ -60,7 +60,7 @@ func Check(ctx context.Context, source string, declared scripts.Script) (Report,
 	defer s.close()
 	report := s.check(ctx, declared)
 	if s.err == nil && s.unsupported != "" {
-		return report, fmt.Errorf("it calls %s, which is not run here", printable(s.unsupported))
+		return report, fmt.Errorf("the script calls %s, which the script checker does not support", printable(s.unsupported))
 	}
 	return report, s.err
 }

@@ -24,11 +24,11 @@ type Marker struct {
 // FindMarker runs a declared script, and returns the marker that stands for its id.
 func FindMarker(ctx context.Context, source string, declared scripts.Script) (Marker, error) {
 	if source == "" {
-		return Marker{}, errors.New("its text is missing. Put it into the field source, or into a .lua file beside the declarations")
+		return Marker{}, errors.New("the script's text is missing. Put it into the field \"source\", or into a .lua file beside the declarations")
 	}
 	s, err := newSurvey(ctx, source, append(declared.Required(), declared.ID)...)
 	if err != nil {
-		return Marker{}, fmt.Errorf("it cannot be run here: %w", err)
+		return Marker{}, fmt.Errorf("the script checker cannot run the script: %w", err)
 	}
 	defer s.close()
 	first := s.observe(ctx, s.baselineOf(s.probe), s.probe)
@@ -40,8 +40,8 @@ func FindMarker(ctx context.Context, source string, declared scripts.Script) (Ma
 		found = found[i : i+1]
 	}
 	if len(found) != 1 {
-		return Marker{}, fmt.Errorf("it has no single key, field or set member whose name is made only of the inputs of its id, %s. Use "+
-			"the id from the draft of ballast redis scripts", declared.ID)
+		return Marker{}, fmt.Errorf("the script has no single key, field or set member that records its id (%s): "+
+			"the name must be built from exactly the same inputs as the id. Use the id from the draft of ballast redis scripts", declared.ID)
 	}
 	p := found[0]
 	m := Marker{Place: p.Place, Type: map[cellKind]string{stringCell: "string", hashCell: "hash", setCell: "set"}[p.kind]}

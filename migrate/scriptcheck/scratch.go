@@ -254,7 +254,7 @@ func (s *scratch) trace(o *outcome, args []string) (any, error) {
 	cells, used, supported := cellsOf(name, args[1:])
 	if !supported {
 		o.unsupported = name
-		return nil, errors.New("this command is not run here: " + name)
+		return nil, errors.New("the script checker does not support this command: " + name)
 	}
 	for _, c := range cells {
 		if _, known := o.usage[c]; !known {

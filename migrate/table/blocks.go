@@ -54,8 +54,8 @@ func (b *blocks) finish() (sum [sha256.Size]byte) {
 type ChangedError struct{ from int64 }
 
 func (e *ChangedError) Error() string {
-	return fmt.Sprintf("it is not what was checked, from about byte %d on. Nothing from there on was sent. Restore the file and run the "+
-		"same command again", e.from)
+	return fmt.Sprintf("the file has changed since it was checked, from about byte %d on. Nothing from there on was sent. "+
+		"Restore the file and run the same command again", e.from)
 }
 
 // verifyingReader reads a file again. It returns data only after the checksum of its block was

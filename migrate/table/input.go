@@ -82,7 +82,7 @@ func openPipe(ctx context.Context, name string) (*os.File, error) {
 func spool(ctx context.Context, name string, in io.Reader) (*os.File, error) {
 	file, err := os.CreateTemp("", "ballast-input-*")
 	if err != nil {
-		return nil, fmt.Errorf("keep %s on disk while it is read: %w (set TMPDIR to use another folder)", name, err)
+		return nil, fmt.Errorf("cannot create a temporary file for %s: %w (set TMPDIR to use another folder)", name, err)
 	}
 	if err := os.Remove(file.Name()); err != nil {
 		return nil, errors.Join(err, file.Close())

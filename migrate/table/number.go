@@ -21,7 +21,8 @@ func (t *Table) Number(text string, notation cells.Notation) (cells.Number, erro
 		return cells.ReadNumber(text, notation)
 	}
 	if cells.Thousands(text) {
-		return cells.Number{}, fmt.Errorf("%s has three decimals if the cell is a number, and is %s if it is text; save the sheet as CSV",
+		return cells.Number{}, fmt.Errorf("%s is ambiguous: it has three decimals if the cell is a number, but means %s if the cell is text; "+
+			"save the sheet as CSV",
 			text, strings.Replace(text, ".", "", 1))
 	}
 	return cells.ReadNumber(text, cells.Point)
@@ -34,7 +35,8 @@ func (t *Table) CheckSplit(row Row, column int) error {
 		return nil
 	}
 	if joined := row.Cells[column] + "," + row.Cells[column+1]; commaNumber.MatchString(joined) {
-		return fmt.Errorf("it has more fields than the header, and %s may be one number; put it in quotes, or add a comma to the header",
+		return fmt.Errorf("the row has more fields than the header, and %s may be one number that was split at its comma; "+
+			"put the number in quotes, or add a comma to the end of the header",
 			printable(joined))
 	}
 	return nil

@@ -89,7 +89,7 @@ func (w *workbook) convert(ctx context.Context, file io.Reader, archive *zip.Rea
 	defer types.Close()
 	out, err := os.CreateTemp("", "ballast-input-*")
 	if err != nil {
-		return nil, fmt.Errorf("keep the sheet on disk while it is read: %w (set TMPDIR to use another folder)", err)
+		return nil, fmt.Errorf("cannot create a temporary file for the sheet: %w (set TMPDIR to use another folder)", err)
 	}
 	if err := errors.Join(os.Remove(out.Name()), w.writeSheet(ctx, rows, types, csv.NewWriter(out))); err != nil {
 		return nil, errors.Join(err, out.Close())
@@ -173,7 +173,8 @@ type typedCell struct {
 func (t *Table) CheckCells(row Row, columns ...int) error {
 	for _, column := range row.stray {
 		if slices.Contains(columns, column) {
-			return fmt.Errorf(`is not CSV: bare " in column %q; put the field in quotes, and double those inside it`, t.header[column])
+			return fmt.Errorf(`is not CSV: bare " in column %q; put the field in quotes, and write each quote inside the field twice`,
+				t.header[column])
 		}
 	}
 	for _, cell := range row.typed {
