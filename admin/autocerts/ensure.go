@@ -90,8 +90,8 @@ func (p Plan) authority(ctx context.Context, now time.Time, report func(string))
 			return nil, err
 		}
 		if issued != nil {
-			return nil, fmt.Errorf("the authority is missing, but %s exists. Put the authority back, "+
-				"or delete all certificates and give the cluster's id to get new ones", c.Place)
+			return nil, fmt.Errorf("the authority is missing, but %s exists. Put the certificate authority back, "+
+				"or delete all certificates and give the cluster's id to get new certificates", c.Place)
 		}
 	}
 	cluster := p.Cluster

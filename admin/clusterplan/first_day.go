@@ -35,7 +35,7 @@ type formed struct {
 func (f *Former) record(founders []string) error {
 	w := writer{out: f.Dir}
 	if err := w.putJSON(formedFile, formed{founders}); err != nil {
-		return fmt.Errorf("the plan must be writable, to record that its cluster was formed: %w", err)
+		return fmt.Errorf("cannot record that the cluster was formed; the plan's directory must be writable: %w", err)
 	}
 	return nil
 }
@@ -48,12 +48,12 @@ func (f *Former) checkFirstDay(ctx context.Context, founders []string) error {
 	switch err := readJSON(path, &earlier); {
 	case err == nil && slices.Equal(earlier.Founders, founders):
 	case !errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("all members are blank, but %s says that this cluster existed: %s", path, restoreAdvice)
+		return fmt.Errorf("all members are blank, but %s says that this cluster existed before: %s", path, restoreAdvice)
 	}
 	histories, doubt := f.histories(ctx)
 	switch {
 	case len(histories) > 0:
-		return fmt.Errorf("all members are blank, but the archive has a cluster, %s: %s. A new cluster needs an empty archive",
+		return fmt.Errorf("all members are blank, but the archive has a cluster in it (%s): %s. A new cluster needs an empty archive",
 			histories[0].Cluster, restoreAdvice)
 	case doubt != nil:
 		doubt = fmt.Errorf("the archive cannot be read from here (%w)", doubt)
@@ -64,7 +64,8 @@ func (f *Former) checkFirstDay(ctx context.Context, founders []string) error {
 		doubt = errors.New("the plan has no archive in a bucket to check for an earlier cluster")
 	}
 	if today := f.Now.UTC().Format(time.DateOnly); doubt != nil && f.NewOn != today {
-		return fmt.Errorf("this cluster may have existed: %w. If it did, %s. If it is new, add --new-on %s", doubt, restoreAdvice, today)
+		return fmt.Errorf("this cluster may have run before: %w. If the cluster has run before, %s. "+
+			"If the cluster is new, add --new-on %s", doubt, restoreAdvice, today)
 	}
 	return nil
 }

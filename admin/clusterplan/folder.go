@@ -52,7 +52,8 @@ var certificateFiles = []string{"ca.crt", "worker.crt", "worker.key"}
 // ReadFolder returns the description of a host's folder.
 func ReadFolder(dir string) (f Folder, err error) {
 	if err := readJSON(filepath.Join(dir, folderFile), &f); err != nil {
-		return f, fmt.Errorf("expected a host's folder from ballast cluster plan; if the plan is older, repeat that command: %w", err)
+		return f, fmt.Errorf("expected a host's folder from ballast cluster plan; "+
+			"if an older version made the plan, repeat that command: %w", err)
 	}
 	for _, w := range f.Workers {
 		if kindIndex(w.Name) < 0 || slices.ContainsFunc(w.Files, func(name string) bool { return !filepath.IsLocal(name) }) {

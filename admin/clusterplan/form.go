@@ -109,7 +109,7 @@ func (f *Former) permit(ctx context.Context) (granted bool, err error) {
 	}
 	first := OperatorAddress(f.plan.Hosts[0])
 	if err := f.client.Operator().Bootstrap(ctx, first); err != nil {
-		return false, fmt.Errorf("%s did not confirm that it forms the cluster; repeat this command: %w", first, err)
+		return false, fmt.Errorf("%s did not confirm that it is forming the cluster; repeat this command: %w", first, err)
 	}
 	return true, nil
 }
@@ -146,7 +146,7 @@ func blankMembers(answers []client.MemberStatus) (ids []string, err error) {
 	for _, a := range answers {
 		switch {
 		case a.Status == nil:
-			return nil, fmt.Errorf("%s does not answer, and may have the cluster's data: %w", a.Endpoint, a.Err)
+			return nil, fmt.Errorf("%s does not answer, so it is not known whether that member has the cluster's data: %w", a.Endpoint, a.Err)
 		case !isBlank(a):
 			return nil, fmt.Errorf("%s is starting, or was not set up by ballast cluster install: it %s", a.Status.GetName(), a.Status.GetState())
 		}

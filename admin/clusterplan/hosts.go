@@ -102,8 +102,8 @@ func (p Plan) place(workers Workers) (Workers, error) {
 			if i := p.formerIndex(host); i >= 0 {
 				host = p.Former[i].Successor
 				if host == "" {
-					return nil, fmt.Errorf("the worker %s is planned for %s, which is not in --hosts any more and has no successor: "+
-						"give the worker other hosts, with --workers", name, p.Former[i].Host)
+					return nil, fmt.Errorf("the worker %s is planned for %s, which is not in --hosts any more and was not replaced by another host: "+
+						"use --workers to give the worker other hosts", name, p.Former[i].Host)
 				}
 			}
 			if !slices.Contains(w.Hosts, host) {

@@ -91,7 +91,7 @@ func ReadWorkers(path string, checkFlags func(command, flags []string) error) (W
 	workers := Workers{}
 	meta, err := toml.DecodeFile(path, &workers)
 	if syntax, ok := errors.AsType[toml.ParseError](err); ok { // its text may quote a secret
-		return nil, fmt.Errorf("line %d is not valid TOML: write key = \"value\", and each key once", syntax.Position.Line)
+		return nil, fmt.Errorf("line %d is not valid TOML: write key = \"value\", and use each key only once", syntax.Position.Line)
 	}
 	if err != nil {
 		return nil, err
@@ -156,7 +156,7 @@ func (w *Worker) check(k kind) error {
 		return errors.New("target is missing, or has a control character")
 	}
 	if strings.ContainsAny(w.Flags, `"'\`) {
-		return errors.New("flags are separated by spaces, and cannot have quotes or backslashes")
+		return errors.New("flags must not contain quotes or backslashes: separate the flags with spaces")
 	}
 	for name, value := range w.Env {
 		if !variableName.MatchString(name) || name == "TARGET" || name == "RUN_FLAGS" || strings.HasPrefix(name, "BALLAST_") {
@@ -171,7 +171,7 @@ func (w *Worker) check(k kind) error {
 			return fmt.Errorf("hosts: %w", err)
 		}
 		if slices.Contains(w.Hosts[:i], host) {
-			return fmt.Errorf("hosts: %s is named twice, but a standby needs another host", host)
+			return fmt.Errorf("hosts: %s is named twice, but a standby must run on a different host", host)
 		}
 	}
 	return k.check(*w)

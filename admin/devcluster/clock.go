@@ -17,7 +17,7 @@ func (r *record) agreeOnClock(wanted time.Time, dir string) error {
 	case r.Clock.IsZero():
 		return fmt.Errorf("the cluster in %s follows real time, and cannot get a test clock: give another --dir, or --temp", dir)
 	}
-	return fmt.Errorf("the cluster in %s was made with --clock %s: leave the flag out to continue with it, or give another --dir",
+	return fmt.Errorf("the cluster in %s was made with --clock %s: leave the flag out to continue with that cluster, or give another --dir",
 		dir, r.Clock.Format(time.RFC3339Nano))
 }
 

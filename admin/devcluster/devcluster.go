@@ -245,7 +245,7 @@ func (c *Cluster) formMembers(ctx context.Context) error {
 			return err
 		}
 		if status.GetClusterId() != c.record.ClusterID.String() {
-			return fmt.Errorf("%s answers for cluster %s, expected %s: another process has its port",
+			return fmt.Errorf("%s answers for cluster %s, not for cluster %s: another process is using that port",
 				m.OperatorAddress, status.GetClusterId(), c.record.ClusterID)
 		}
 		switch {

@@ -72,7 +72,7 @@ func loadRecord(dir string, wanted Shape) (*record, error) {
 	}
 	r, err := decodeRecord(data)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w; put it back, or give another --dir", path, err)
+		return nil, fmt.Errorf("%s: %w; restore the original file, or give another --dir", path, err)
 	}
 	r.path = path
 	return r, nil
@@ -86,7 +86,7 @@ func decodeRecord(data []byte) (*record, error) {
 	decoder := json.NewDecoder(bytes.NewReader(data))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(&r); err != nil {
-		return nil, fmt.Errorf("is not the JSON that ballast dev writes: %w", err)
+		return nil, fmt.Errorf("the file is not the JSON that ballast dev writes: %w", err)
 	}
 	switch {
 	case r.Version != recordVersion:

@@ -133,7 +133,7 @@ func (s *supervisor) duringForming(m *Member, p *childproc.Process) bool {
 		return false
 	}
 	if s.early == nil {
-		s.early = fmt.Errorf("%s ended while the cluster was starting: %s; the end of %s:\n%s",
+		s.early = fmt.Errorf("%s ended while the cluster was starting: %s; the last lines of %s:\n%s",
 			m.Name, p.Ending(), m.LogFile(), childproc.Tail(m.LogFile()))
 		close(s.earlyHit)
 	}

@@ -93,10 +93,11 @@ func mayAnswerLater(err error) bool {
 // endpoints that cannot tell, because they may have the cluster's data.
 func CheckAlone(ctx context.Context, operator Operator, self *ballastv1.StatusResponse, warn ProgressFunc) error {
 	if len(self.GetMembers()) > 0 {
-		return fmt.Errorf("%s belongs to a cluster already: see ballast status", self.GetName())
+		return fmt.Errorf("%s already belongs to a cluster: see ballast status", self.GetName())
 	}
 	if self.GetPhase() == ballastv1.Phase_PHASE_BLANK {
-		return fmt.Errorf("%s has peers, so its cluster can only be formed with a permit. It %s", self.GetName(), self.GetState())
+		return fmt.Errorf("%s has peers in its configuration, so its cluster can only be formed with a permit. The member %s",
+			self.GetName(), self.GetState())
 	}
 	ctx, cancel := context.WithTimeout(ctx, hintTimeout)
 	defer cancel()
@@ -110,7 +111,7 @@ func CheckAlone(ctx context.Context, operator Operator, self *ballastv1.StatusRe
 		}
 	}
 	if len(names) > 0 {
-		return fmt.Errorf("there is a cluster already: %s. To add %s to it, run: ballast members add %s",
+		return fmt.Errorf("a cluster already exists, with the members %s. To add %s to that cluster, run: ballast members add %s",
 			strings.Join(names, ", "), self.GetName(), self.GetOperatorAddress())
 	}
 	if len(unknown) > 0 {
@@ -160,7 +161,7 @@ func Bootstrap(ctx context.Context, operator Operator, node string) error {
 		return s.GetRaftState() == ballastv1.RaftState_RAFT_STATE_LEADER
 	})
 	if err != nil {
-		return fmt.Errorf("%s was bootstrapped and does not lead yet: %w", node, err)
+		return fmt.Errorf("%s was bootstrapped, but is not the leader yet: %w", node, err)
 	}
 	return nil
 }
@@ -181,7 +182,7 @@ func Join(ctx context.Context, operator Operator, node string, vote bool, say Pr
 		say(progressOf(s, true))
 		return roleOf(s) != ballastv1.Role_ROLE_UNSPECIFIED && s.GetCommitIndex() >= index
 	}); err != nil {
-		return "", fmt.Errorf("%s was added and is not caught up yet: %w", self.GetName(), err)
+		return "", fmt.Errorf("%s was added, but has not caught up yet: %w", self.GetName(), err)
 	}
 	if !vote {
 		return self.GetName(), awaitHistory(ctx, operator, node, say)
@@ -195,7 +196,7 @@ func Join(ctx context.Context, operator Operator, node string, vote bool, say Pr
 		return err
 	})
 	if err != nil {
-		return "", fmt.Errorf("promote %s, which was added as a non-voter: %w", self.GetName(), err)
+		return "", fmt.Errorf("cannot promote %s, which was added as a non-voter: %w", self.GetName(), err)
 	}
 	if _, err := awaitStatus(ctx, operator, node, func(s *ballastv1.StatusResponse) bool {
 		return roleOf(s) == ballastv1.Role_ROLE_VOTER

@@ -196,11 +196,11 @@ func TestOrderOfForming(t *testing.T) {
 	}
 	alone.Status.Members = []*ballastv1.Member{{Id: "node-1/y"}}
 	if err := CheckAlone(t.Context(), o, o.self, Silent); err == nil ||
-		!strings.Contains(err.Error(), "node-1. To add node-2 to it, run: ballast members add o:1") {
+		!strings.Contains(err.Error(), "node-1. To add node-2 to that cluster, run: ballast members add o:1") {
 		t.Errorf("a second cluster beside the first: %v", err)
 	}
 	formed := &ballastv1.StatusResponse{Name: "node-1", Members: alone.Status.Members}
-	if err := CheckAlone(t.Context(), o, formed, Silent); err == nil || !strings.Contains(err.Error(), "node-1 belongs to a cluster already") {
+	if err := CheckAlone(t.Context(), o, formed, Silent); err == nil || !strings.Contains(err.Error(), "node-1 already belongs to a cluster") {
 		t.Errorf("the same member again: %v", err)
 	}
 	alone.Status.ClusterId = "another"

@@ -64,7 +64,7 @@ func awaitCopy(
 	if advanced {
 		err = fmt.Errorf("%w: %w", ErrCopying, err)
 	}
-	return fmt.Errorf("the member at %s has joined, but lacks history and keeps copying it in the background. "+
+	return fmt.Errorf("the member at %s has joined, but is still copying the history in the background. "+
 		"Do not remove any other member or disk until ballast status shows that the copy is done: %w", node, err)
 }
 

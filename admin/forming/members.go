@@ -69,7 +69,8 @@ func add(
 		return err
 	})
 	if err != nil && ctx.Err() != nil {
-		return 0, fmt.Errorf("add %s: %w; run this command again, because a member that is half added never gets a vote", self.GetName(), err)
+		return 0, fmt.Errorf("could not finish adding %s: %w; run this command again, "+
+			"because a partly added member never becomes a voter", self.GetName(), err)
 	}
 	if err != nil {
 		return 0, fmt.Errorf("add %s: %w", self.GetName(), err)
@@ -105,8 +106,8 @@ func awaitRole(ctx context.Context, o Membership, node, name string, stay bool, 
 		return roleOf(s) == ballastv1.Role_ROLE_VOTER
 	}
 	if _, err := awaitStatus(ctx, o, node, wanted); err != nil {
-		return fmt.Errorf("%s was added, but has not finished joining; it continues in the background, "+
-			"so check it with ballast members list: %w", name, err)
+		return fmt.Errorf("%s was added, but has not finished joining. Joining continues in the background, "+
+			"so check the progress with ballast members list: %w", name, err)
 	}
 	return nil
 }
@@ -156,7 +157,7 @@ func remove(ctx context.Context, o Membership, m *ballastv1.Member, force bool, 
 			}
 			say(m.GetName() + " leads: handing leadership over")
 			if _, err := o.TransferLeadership(ctx, ""); err != nil {
-				return fmt.Errorf("%s leads, and leadership was not handed over: %w", m.GetName(), err)
+				return fmt.Errorf("%s is the leader, and could not hand leadership over: %w", m.GetName(), err)
 			}
 		}
 	})

@@ -72,7 +72,7 @@ func (c *Config) Validate() error {
 	m := c.Mix
 	switch {
 	case c.Name == "":
-		return errors.New("workload: name: it must not be empty")
+		return errors.New("workload: name: must not be empty")
 	case c.Accounts < 1 || c.Accounts > maxAccounts:
 		return fmt.Errorf("workload %s: accounts: %d, expected 1 to %d", c.Name, c.Accounts, maxAccounts)
 	case c.ZipfS != 0 && !(c.ZipfS > 1):

@@ -58,7 +58,7 @@ func (t clientTarget) Read(ctx context.Context, accounts []string, stale bool) e
 
 func allFound(answer *ballastv1.GetAccountsResponse, want int) error {
 	if found := len(answer.GetAccounts()); found != want {
-		return fmt.Errorf("%d of %d accounts were found, expected all: were they prepared?", found, want)
+		return fmt.Errorf("only %d of %d accounts were found: were the workload's accounts created first?", found, want)
 	}
 	return nil
 }
@@ -85,11 +85,11 @@ func Prepare(ctx context.Context, c *client.Client, accounts int) error {
 	ledger := client.NewCreateLedger(Ledger, "USD", 6)
 	results, err := c.Submit(ctx, ledger)
 	if err != nil {
-		return fmt.Errorf("create the ledger of the workload: %w", err)
+		return fmt.Errorf("cannot create the ledger of the workload: %w", err)
 	}
 	if code := results[0].GetCode(); code != ballastv1.ResultCode_RESULT_CODE_LEDGER_EXISTS {
 		if err := client.AsRefusal(ledger, results[0]); err != nil {
-			return fmt.Errorf("create the ledger of the workload: %w", err)
+			return fmt.Errorf("cannot create the ledger of the workload: %w", err)
 		}
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -104,7 +104,7 @@ func Prepare(ctx context.Context, c *client.Client, accounts int) error {
 					return
 				}
 				if err := prepareAccounts(ctx, c, first, min(first+prepareBatch, accounts)); err != nil {
-					cancel(fmt.Errorf("create the accounts of the workload: %w", err))
+					cancel(fmt.Errorf("cannot create the accounts of the workload: %w", err))
 				}
 			}
 		})
