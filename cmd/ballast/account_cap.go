@@ -124,7 +124,7 @@ func noCapList(account *ballastv1.Account, only []string) error {
 	if lists == nil {
 		return fmt.Errorf("account %q has no caps for certain codes, so nothing was changed", account.GetId())
 	}
-	return fmt.Errorf("account %q has no list of caps for exactly %s, so nothing was changed. Its lists are: %s",
+	return fmt.Errorf("account %q has no list of caps for exactly the codes %s, so nothing was changed. The account's lists are: %s",
 		account.GetId(), strings.Join(only, ","), strings.Join(lists, "; "))
 }
 
@@ -139,7 +139,7 @@ func (f *capFlags) check(flags *pflag.FlagSet, texts []string) (only []string, e
 	case f.extra == "":
 		return only, cmp.Or(onOrOff(texts, f.off, "AMOUNT/TIME", "100.00/1h"), cli.Excludes(flags, "off", calendarFlags...))
 	case len(texts) > 0:
-		return nil, cli.Usagef("--extra only adds room to an existing cap. Set %s in a separate command.", texts[0])
+		return nil, cli.Usagef("--extra only raises an existing cap. Set %s in a separate command.", texts[0])
 	}
 	return only, cli.Excludes(flags, "extra", append([]string{"off", "replace"}, calendarFlags...)...)
 }
@@ -147,7 +147,8 @@ func (f *capFlags) check(flags *pflag.FlagSet, texts []string) (only []string, e
 func (f *capFlags) readExtra(only []string, d denomination) (extra client.Extra, err error) {
 	amount, per, _ := strings.Cut(f.extra, "/")
 	if extra.Period, extra.Only = client.Period(per), only; !slices.Contains(calendarPeriods, extra.Period) {
-		return extra, cli.Usagef("--extra %q: write an amount and the period of a calendar cap, such as 50.00/month (day, week, year)", f.extra)
+		return extra, cli.Usagef("--extra %q: write an amount and the period of a calendar cap, such as 50.00/month (or /day, /week, /year)",
+			f.extra)
 	}
 	if extra.Amount, err = d.parse("--extra", amount); err == nil && extra.Amount == 0 {
 		err = cli.Usagef("--extra %q adds nothing. To undo an earlier --extra, give a negative amount.", f.extra)
@@ -180,7 +181,8 @@ func (f *capFlags) read(
 		period := client.Period(per)
 		window, notRolling := quantity.ParseDuration(per)
 		if notRolling != nil && !slices.Contains(calendarPeriods, period) {
-			return caps, cli.Usagef("cap %q: write an amount and a time, such as 100.00/1h, 500.00/7d or 10.00/day (week, month, year)", text)
+			return caps, cli.Usagef("cap %q: write an amount and a period, such as 100.00/1h, 500.00/7d or 10.00/day "+
+				"(or /week, /month, /year)", text)
 		}
 		limit, err := of(account).parse("cap", amount)
 		if err != nil {

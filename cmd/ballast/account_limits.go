@@ -160,7 +160,7 @@ func newAccountUnfreezeCommand(a *cli.App) *cobra.Command {
 func onOrOff(values []string, off bool, name, example string) error {
 	switch {
 	case len(values) == 0 && !off:
-		return cli.Usagef("%s is missing, such as %s; to remove it, use --off", name, example)
+		return cli.Usagef("%s is missing, such as %s; to remove the setting, use --off", name, example)
 	case len(values) > 0 && off:
 		return cli.Usagef("%s and --off cannot be used together", name)
 	}

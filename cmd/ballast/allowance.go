@@ -143,7 +143,7 @@ func newAllowanceSetCommand(a *cli.App) *cobra.Command {
 			return noPeriod(ctx, c, args[0], allowance.name)
 		}
 		if changesOnlyZone(old, terms) && zoneStartsSchedule(ctx, c) && !flags.isRepeat(ctx, c) {
-			return cli.Usagef("Nothing was changed. Another time zone starts a new schedule, so give --from too. The current schedule "+
+			return cli.Usagef("Nothing was changed. Changing the time zone starts a new schedule, so give --from too. The current schedule "+
 				"counts from %s.",
 				old.GetFrom())
 		}

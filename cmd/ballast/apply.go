@@ -107,7 +107,8 @@ func readGroup(ctx context.Context, a *cli.App, path string) (group []groupLine,
 		op := &ballastv1.Operation{}
 		if pointed := pointedAmount.Find(text); pointed != nil {
 			return nil,
-				cli.Usagef("%s, line %d: %s: amounts are whole minor units: in a ledger with 2 decimals 12.50 is 1250", path, number, pointed)
+				cli.Usagef("%s, line %d: %s: amounts are whole minor units: in a ledger with 2 decimals, write 12.50 as 1250",
+					path, number, pointed)
 		}
 		if err := protojson.Unmarshal(text, op); err != nil {
 			if advice := misplacedInside(text); advice != "" {
@@ -161,7 +162,7 @@ func (f *applyFlags) apply(c *client.Client, group []groupLine) error {
 	}
 	if f.id == "" {
 		if f.issuedAt != "" {
-			return cli.Usagef("--issued-at needs --id: it says when that id was created")
+			return cli.Usagef("--issued-at needs --id, because --issued-at is the time when that id was created")
 		}
 		f.id = c.NewID()
 	}
@@ -248,9 +249,9 @@ func refusedGroup(v appliedView, why opinfo.Refusal, flags *applyFlags) error {
 			"the id was used for: ballast operation get %s", refused, cli.ShellWord(v.Operation))
 	}
 	if !why.Transient() {
-		return fmt.Errorf("%s\nnothing of the group %s took effect, and that answer is final", refused, flags.id)
+		return fmt.Errorf("%s\nnothing in the group %s took effect, and that answer is final", refused, flags.id)
 	}
-	return fmt.Errorf("%s\nnothing of the group %s took effect. To try again, run the same command with --id %s --retry-refused",
+	return fmt.Errorf("%s\nnothing in the group %s took effect. To try again, run the same command with --id %s --retry-refused",
 		refused, flags.id, cli.ShellWord(flags.id))
 }
 

@@ -50,7 +50,7 @@ func TestApply(t *testing.T) {
 		t.Errorf("says it twice:\n%s", got.err)
 	}
 	write(`{"credit": {"account": "alice", "amount": 12.50}}`)
-	if got := s.run("apply", file); !strings.Contains(got.err, `"amount": 12.50: `) || !strings.Contains(got.err, "12.50 is 1250") {
+	if got := s.run("apply", file); !strings.Contains(got.err, `"amount": 12.50: `) || !strings.Contains(got.err, "12.50 as 1250") {
 		t.Errorf("an amount with a point:\n%s", got.err)
 	}
 	write(`{"credit": {"account": "alice", "amount": 500, "reference": "in"}}`)
@@ -78,7 +78,7 @@ func TestConflictOfAGroup(t *testing.T) {
 	view := appliedView{Line: 2, Operation: "rent-1", Refusal: "conflict"}
 	flags := &applyFlags{id: "rent", issuedAt: "2026-03-31T00:00:00Z", attempt: 1}
 	got := refusedGroup(view, opinfo.OfCode(ballastv1.ResultCode_RESULT_CODE_CONFLICT), flags).Error()
-	if strings.Contains(got, "nothing of the group") || strings.Contains(got, "--attempt") ||
+	if strings.Contains(got, "nothing in the group") || strings.Contains(got, "--attempt") ||
 		!strings.Contains(got, "ballast operation get rent-1") {
 		t.Error(got)
 	}

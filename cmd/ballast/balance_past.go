@@ -136,7 +136,8 @@ func notOpenYet(ctx context.Context, c *client.Client, err error, id string, byB
 	if byBooking {
 		return fmt.Errorf("account %q was not open yet. If its history was imported, add --by event-time", id)
 	}
-	return fmt.Errorf("account %q was not open yet. Its first entry: ballast statement %s --forward --limit 1", id, cli.ShellWord(id))
+	return fmt.Errorf("account %q was not open yet. To see its first entry, run: ballast statement %s --forward --limit 1",
+		id, cli.ShellWord(id))
 }
 
 func (v *pastBalanceView) grid() *render.Grid {

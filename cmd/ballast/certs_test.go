@@ -108,7 +108,7 @@ func TestCertificatesThatAreNotMade(t *testing.T) {
 		{"a member with a role", []string{"--member", "x", "--host", "h", "--role", "reader"}, cli.ExitUsage, "only clients have a role"},
 		{"both", []string{"--member", "x", "--client", "x"}, cli.ExitUsage, "either --member NAME"},
 		{"neither", nil, cli.ExitUsage, "either --member NAME"},
-		{"a path as a name", []string{"--client", "../x", "--role", "reader"}, cli.ExitUsage, "begins with a letter"},
+		{"a path as a name", []string{"--client", "../x", "--role", "reader"}, cli.ExitUsage, "must begin with a letter"},
 		{"a host with a port", []string{"--member", "x", "--host", "h:7411"}, cli.ExitFailed, "without a port"},
 		{"no days", []string{"--client", "x", "--role", "reader", "--days", "0"}, cli.ExitUsage, "expected 1 to"},
 	}
@@ -138,7 +138,7 @@ func TestCertsEnsure(t *testing.T) {
 	for says, wrong := range map[string][]string{
 		"NAME=HOST":   {"--member", "n1"},
 		"NAME=ROLE":   {"--client", "shop=member"},
-		"a name has":  {"--client", "../shop=reader"},
+		"a name may":  {"--client", "../shop=reader"},
 		"named twice": {"--member", "n1=a", "--client", "n1=reader"},
 		"either":      {"--ca-secret", "authority"},
 	} {

@@ -113,7 +113,7 @@ func idsBringer(
 		return nil, err
 	}
 	if version < redisids.Version {
-		return nil, cli.Usagef("--scripts and --ids need cluster version %d, and this cluster has %d: finish its upgrade first",
+		return nil, cli.Usagef("--scripts and --ids need cluster version %d, but this cluster has version %d: finish the cluster's upgrade first",
 			redisids.Version, version)
 	}
 	for _, warning := range rules.Warnings {
@@ -122,7 +122,7 @@ func idsBringer(
 	return func(ctx context.Context) error {
 		carrier := &redisids.Carrier{Rules: rules, Ledger: ledger, Now: c.Now, Submit: c.Submit}
 		if err := carrier.BringFrom(ctx, book.Server); err != nil {
-			return fmt.Errorf("the balances were sent, but not all ids. Run the same command again: %w", err)
+			return fmt.Errorf("the balances were sent, but some ids were not sent. Run the same command again: %w", err)
 		}
 		if carrier.Unread != "" {
 			a.Note("warning: %s", carrier.Unread)

@@ -18,9 +18,9 @@ func TestNothingIsTakenAwayByOmission(t *testing.T) {
 		args []string
 		text string
 	}{
-		{[]string{"cap", "alice"}, "AMOUNT/TIME is missing, such as 100.00/1h; to remove it, use --off"},
+		{[]string{"cap", "alice"}, "AMOUNT/TIME is missing, such as 100.00/1h; to remove the setting, use --off"},
 		{[]string{"cap", "alice", "1/1h", "--off"}, "cannot be used together"},
-		{[]string{"low", "alice"}, "AMOUNT is missing, such as 20.00; to remove it, use --off"},
+		{[]string{"low", "alice"}, "AMOUNT is missing, such as 20.00; to remove the setting, use --off"},
 		{[]string{"low", "alice", "5", "--off"}, "cannot be used together"},
 	} {
 		if r := s.run(append([]string{"account"}, c.args...)...); r.code != cli.ExitUsage || !strings.Contains(r.err, c.text) {

@@ -227,7 +227,7 @@ func (f *reverseFlags) addFlags(flags *pflag.FlagSet) {
 func (f *reverseFlags) reverse(ctx context.Context, a *cli.App, c *client.Client, args []string) error {
 	sequence, err := strconv.ParseUint(args[0], 10, 64)
 	if err != nil || sequence == 0 {
-		return cli.Usagef("SEQUENCE %q: it must be a number from 1, as a statement shows it. For the id of a charge, "+
+		return cli.Usagef("SEQUENCE %q: it must be an entry's number (1 or more), as shown in a statement. For the id of a charge, "+
 			"use ballast refund without --ledger", args[0])
 	}
 	if f.ledger == "" {

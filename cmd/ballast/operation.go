@@ -52,7 +52,7 @@ func (f *operationFlags) apply(c *client.Client, op *ballastv1.Operation) error 
 	}
 	if op.Id == "" {
 		if f.issuedAt != "" {
-			return cli.Usagef("--issued-at needs --id: it says when that id was created")
+			return cli.Usagef("--issued-at needs --id, because --issued-at is the time when that id was created")
 		}
 		op.Id = c.NewID()
 	}

@@ -123,7 +123,7 @@ func notKnown(id string, answer *ballastv1.GetOperationResponse) error {
 	issued, carried := client.IssuedAt(id)
 	switch {
 	case answer.GetState().GetStale():
-		return fmt.Errorf("this member does not know operation %q; it may be behind, so try again without --stale", id)
+		return fmt.Errorf("this member does not know operation %q; the member may be behind, so try again without --stale", id)
 	case mayBeInExpiredHistory(answer, issued):
 		return fmt.Errorf("operation %q is not known: it has had no effect since %s. Older history has expired, so Ballast cannot tell "+
 			"whether it took effect before then", id, timetext.Words(answer.GetHistoryBegins()))

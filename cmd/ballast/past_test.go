@@ -34,7 +34,8 @@ func TestBalanceAt(t *testing.T) {
 		code int
 		text string
 	}{
-		{[]string{"alice", "2"}, cli.ExitFailed, `account "alice" was not open yet. Its first entry: ballast statement alice --forward --limit 1`},
+		{[]string{"alice", "2"}, cli.ExitFailed, `account "alice" was not open yet. ` +
+			`To see its first entry, run: ballast statement alice --forward --limit 1`},
 		{[]string{"alice", "2023-11-01"}, cli.ExitFailed, `account "alice" was not open yet`},
 		{[]string{"bob", "7"}, cli.ExitFailed, `there is no account "bob"`},
 		{[]string{"alice", "yesterday"}, cli.ExitUsage, "must look like"},

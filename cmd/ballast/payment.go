@@ -24,7 +24,7 @@ import (
 func parseCurrency(text string) (string, error) {
 	currency := strings.ToUpper(text)
 	if _, ok := client.CurrencyScale(currency); !ok && currency != "" {
-		return "", cli.Usagef("--currency %q: write a code of ISO 4217, such as USD", text)
+		return "", cli.Usagef("--currency %q: write an ISO 4217 currency code, such as USD", text)
 	}
 	return currency, nil
 }
@@ -180,7 +180,7 @@ func findPayment(ctx context.Context, c *client.Client, text, ledger string) (p 
 		p.Payment = text
 		found, err := c.FindPayment(ctx, text)
 		if errors.Is(err, client.ErrUnknownEntry) && notNumber == nil {
-			return p, fmt.Errorf("no payment has the id %s: if it is the sequence number of an entry, add --ledger", text)
+			return p, fmt.Errorf("no payment has the id %s: if you meant the sequence number of an entry, add --ledger", text)
 		}
 		if errors.Is(err, client.ErrUnknownEntry) {
 			return p, fmt.Errorf("no credit, grant or top-up %q is known. A top-up's id is forgotten after some days: look up its "+
@@ -190,7 +190,7 @@ func findPayment(ctx context.Context, c *client.Client, text, ledger string) (p 
 		return p, err
 	}
 	if notNumber != nil || sequence == 0 {
-		return p, cli.Usagef("PAYMENT %q: with --ledger it must be a number from 1, as a statement shows it", text)
+		return p, cli.Usagef("PAYMENT %q: with --ledger it must be an entry's number (1 or more), as shown in a statement", text)
 	}
 	if p.denomination, err = ofLedger(ctx, c, ledger); err != nil {
 		return p, err

@@ -64,7 +64,7 @@ func (b *ourBooks) Entries(ctx context.Context, ledger string, after, until uint
 		})
 		if err == nil && books.Head.GetSequence() < until {
 			books.Close()
-			err = fmt.Errorf("%s has entries only up to %d, expected %d: run the command again, or leave out --stale",
+			err = fmt.Errorf("%s has entries only up to %d, but entries up to %d are needed: run the command again, or leave out --stale",
 				books.Head.GetMember(), books.Head.GetSequence(), until)
 		}
 		if err != nil {

@@ -101,7 +101,7 @@ func (f *reportFlags) request(
 	case !known:
 		return nil, cli.Usagef("--per %q: it must be account, code or day", f.per)
 	case f.per != "" && (f.revenue || f.journal):
-		return nil, cli.Usagef("The revenue has a row for each currency. Leave out --per.")
+		return nil, cli.Usagef("The revenue report always has one row for each currency. Leave out --per.")
 	case f.journal && everything:
 		return nil, cli.Usagef("--journal writes CSV. Leave out -o %s.", a.Format)
 	case f.rounded && !f.journal:

@@ -86,7 +86,7 @@ func TestSnapshotsOfMembersAreInspected(t *testing.T) {
 		"csv"); got != "what,number,pages,bytes,length,record_bytes,newest_index\ntable,3,3,300,,128,8\npack,1,3,300,324,,\n" {
 		t.Errorf("%q", got)
 	}
-	if r := s.run("snapshot", "verify", "b"); r.code != cli.ExitFailed || r.err != "error: there is no member \"b\"; there are a\n" {
+	if r := s.run("snapshot", "verify", "b"); r.code != cli.ExitFailed || r.err != "error: there is no member \"b\"; the members are a\n" {
 		t.Errorf("%+v", r)
 	}
 	if r := s.run("snapshot", "inspect", "a", "--data-dir", "/x"); r.code != cli.ExitUsage {

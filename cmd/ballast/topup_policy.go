@@ -186,7 +186,7 @@ func (f *policyFlags) read(d denomination) (client.TopUpPolicy, error) {
 			return p, err
 		}
 		if p.MaxCount, err = strconv.ParseInt(number, 10, 64); err != nil {
-			return p, cli.Usagef("--count %q: write a number and a time, such as 3/24h", f.count)
+			return p, cli.Usagef("--count %q: write a number and a duration, such as 3/24h", f.count)
 		}
 		p.CountWindow = window
 	}
@@ -221,7 +221,7 @@ func (f *policyFlags) checkUnit(p *client.TopUpPolicy) error {
 func perTime(what, text string) (limit string, window time.Duration, err error) {
 	limit, rest, _ := strings.Cut(text, "/")
 	if window, err = quantity.ParseDuration(rest); err != nil {
-		return "", 0, cli.Usagef("%s %q: write a limit and a time, such as 100/24h", what, text)
+		return "", 0, cli.Usagef("%s %q: write a limit and a duration, such as 100/24h", what, text)
 	}
 	return limit, window, nil
 }
@@ -278,7 +278,7 @@ func showPolicy(ctx context.Context, a *cli.App, c *client.Client, account strin
 		if _, err := ofAccount(ctx, c, account); err != nil {
 			return err
 		}
-		return fmt.Errorf("account %q has no top-up policy; set one with --below and --charge or --up-to", account)
+		return fmt.Errorf("account %q has no top-up policy; set one with --below and either --charge or --up-to", account)
 	}
 	if err != nil {
 		return err

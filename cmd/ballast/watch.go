@@ -86,7 +86,7 @@ func (f *watchFlags) options(a *cli.App) ([]client.WatchOption, error) {
 		options = append(options, client.From(position))
 	}
 	if f.limit < 0 {
-		return nil, cli.Usagef("--limit %d: it must be 0 (none) or more", f.limit)
+		return nil, cli.Usagef("--limit %d: it must be 0 (no limit) or more", f.limit)
 	}
 	kinds, err := cli.ParseKinds(f.kinds)
 	if err != nil {

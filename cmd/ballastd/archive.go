@@ -42,7 +42,7 @@ func (f *archiveFlags) until(flags *pflag.FlagSet) (until archive.Until, err err
 	case byTime && bySequence:
 		return until, errors.New("give --until or --until-sequence, not both")
 	case bySequence && f.sequence == 0:
-		return until, errors.New("--until-sequence: entries count from 1")
+		return until, errors.New("--until-sequence must be 1 or more, because entries count from 1")
 	case byTime:
 		if until.Time, err = timetext.Parse(f.time); err != nil {
 			return until, fmt.Errorf("--until %w; for the number of an entry, use --until-sequence", err)
@@ -149,7 +149,8 @@ func verifyArchive(ctx context.Context, io stdio, catalog *archive.Catalog, unti
 	}
 	sayDamage(io, catalog)
 	if slices.ContainsFunc(catalog.Damage, func(d *archive.DamagedError) bool { return !errors.Is(d, store.ErrCold) }) {
-		return nil, errors.New("this moment can be restored, but the archive is damaged: delete the damaged objects, and restart the archiver")
+		return nil, errors.New("the requested moment can be restored, but the archive is damaged: " +
+			"delete the damaged objects, and restart the archiver")
 	}
 	if until == (archive.Until{}) {
 		if err := catalog.RecordTrial(ctx, time.Now(), replay.PointOf(state.Point())); err != nil {

@@ -161,7 +161,7 @@ func TestReloadDoesWhatItSays(t *testing.T) {
 	after(base+"log_level = 'error'\n", "log level changed: was=debug is=error")
 	after(base+"log_level = 'info'\nshutdown_timeout = '9s'\n", "log level changed",
 		"only when the member is started again: key=shutdown_timeout running=10s configured=9s")
-	after("log_level = 'loud'\n", "nothing of it was reloaded", "the reload is incomplete")
+	after("log_level = 'loud'\n", "no setting was reloaded", "the reload is incomplete")
 	must(t, os.WriteFile(files.Certificate, nil, 0o600))
 	after(base+"log_level = 'info'\n", "were not reloaded", "stay in use", "the reload is incomplete")
 }

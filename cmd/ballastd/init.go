@@ -26,7 +26,7 @@ func initCommand(io stdio) *cobra.Command {
 		Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			if id, err := uuid.Parse(cluster); cluster != "" && (err != nil || id == uuid.Nil) {
-				return fmt.Errorf("--cluster-id: expected a UUID that is not zero, such as uuidgen makes, found %q", cluster)
+				return fmt.Errorf("--cluster-id: expected a UUID that is not zero (uuidgen makes one), found %q", cluster)
 			}
 			if err := datadir.CheckName(name); name != "" && err != nil {
 				return fmt.Errorf("--name: %w", err)

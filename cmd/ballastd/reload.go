@@ -72,7 +72,7 @@ func (r *reloader) reload() {
 	r.logger.Info("reloading: SIGHUP was received")
 	configuration, certificates := r.reloadConfig(), r.reloadCertificates()
 	if !configuration || !certificates {
-		r.logger.Error("the reload is incomplete: correct what the errors above name, then reload again")
+		r.logger.Error("the reload is incomplete: fix the errors logged above, then reload again")
 		return
 	}
 	r.logger.Info("reloaded")
@@ -81,7 +81,8 @@ func (r *reloader) reload() {
 func (r *reloader) reloadConfig() (ok bool) {
 	loaded, err := r.load()
 	if err != nil {
-		r.logger.Error("the configuration is refused and nothing of it was reloaded; the member runs on as it was, and would not start again",
+		r.logger.Error("the configuration is refused, so no setting was reloaded; the member keeps running with its old settings, "+
+			"but would fail to restart with this configuration",
 			"error", err)
 		return false
 	}

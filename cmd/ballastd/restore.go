@@ -77,7 +77,8 @@ func restoreCommand(io stdio) *cobra.Command {
 func (f *restoreFlags) restore(cmd *cobra.Command, io stdio, source string) error {
 	ctx, fromArchive := cmd.Context(), isArchive(source)
 	if !fromArchive && slices.ContainsFunc(archiveOnly, cmd.Flags().Changed) {
-		return fmt.Errorf("--%s need an archive, but %s is neither a folder nor s3://BUCKET/PREFIX", strings.Join(archiveOnly, ", --"), source)
+		return fmt.Errorf("the flags --%s need an archive, but %s is neither a folder nor s3://BUCKET/PREFIX",
+			strings.Join(archiveOnly, ", --"), source)
 	}
 	until, err := f.archive.until(cmd.Flags())
 	if err != nil {
@@ -131,7 +132,7 @@ func (f *restoreFlags) options(io stdio) (*config.Loaded, offline.RestoreOptions
 	}
 	var err error
 	if o.ClusterID, err = uuid.Parse(f.cluster); f.cluster != "" && (err != nil || o.ClusterID == uuid.Nil) {
-		return nil, o, fmt.Errorf("--cluster-id: expected a UUID that is not zero, such as uuidgen makes, found %q", f.cluster)
+		return nil, o, fmt.Errorf("--cluster-id: expected a UUID that is not zero (uuidgen makes one), found %q", f.cluster)
 	}
 	flags := map[string]string{"data_dir": f.dir, "log_store": f.logStore, "member_address": f.memberAddress}
 	maps.DeleteFunc(flags, func(_, value string) bool { return value == "" })

@@ -97,7 +97,8 @@ func newLogger(c config.Config, log *logqueue.Queue, recent *recentlog.Ring) hcl
 	// No lower level, because debug lines about single calls may name accounts.
 	logger.RegisterSink(recent.Sink(hclog.Info))
 	log.OnGap(func(lines uint64) {
-		logger.Error("log lines were dropped, because standard error did not take them: check what reads it", "lines", lines)
+		logger.Error("log lines were dropped, because standard error did not accept them: check the program that reads standard error",
+			"lines", lines)
 	})
 	return logger
 }

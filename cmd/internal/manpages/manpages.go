@@ -28,7 +28,7 @@ func Command(fail func(error) error) *cobra.Command {
 func write(root *cobra.Command, dir string) error {
 	info, err := os.Stat(dir)
 	if errors.Is(err, os.ErrNotExist) {
-		return fmt.Errorf("%s: expected a directory, found nothing: make it first", dir)
+		return fmt.Errorf("%s: expected a directory, found nothing: create the directory first", dir)
 	}
 	if err != nil {
 		return err

@@ -32,7 +32,7 @@ func NewBackupCommand(a *cli.App) *cobra.Command {
 	}
 	cmd.RunE = a.Connected(func(ctx context.Context, c *client.Client, args []string) error {
 		if args[0] == "-" && cli.IsTerminal(a.Out) {
-			return cli.Usagef("-: a backup is not text: redirect standard output to a file or another program")
+			return cli.Usagef("a backup is not text, so it cannot be written to a terminal: redirect standard output to a file or another program")
 		}
 		if !cmd.Flags().Changed("timeout") {
 			a.Timeout = backupWait

@@ -57,7 +57,7 @@ func newHistoryFillCommand(a *cli.App) *cobra.Command {
 			return nil
 		}
 		if err == nil {
-			err = errors.New("these entries are still lost. The sources end before them, begin after them, have damaged copies of them, " +
+			err = errors.New("these entries are still lost. The sources do not contain them, have only damaged copies of them, " +
 				"or belong to another cluster. Repeat the command with more sources, or see ballast history accept-loss")
 		} else if failure == nil {
 			return err

@@ -161,7 +161,7 @@ func newCertsCACommand(a *cli.App) *cobra.Command {
 		}
 		id, err := uuid.Parse(cluster)
 		if err != nil || id == uuid.Nil {
-			return cli.Usagef("--cluster-id %q: expected a UUID that is not zero, the same as for ballastd init", cluster)
+			return cli.Usagef("--cluster-id %q: expected a UUID that is not zero: use the same UUID as for ballastd init", cluster)
 		}
 		duration, err := days("days", life)
 		if err != nil {
@@ -305,7 +305,7 @@ func newCertsRenewCommand(a *cli.App) *cobra.Command {
 		if key == "" {
 			base, found := strings.CutSuffix(args[0], ".crt")
 			if !found {
-				return cli.Usagef("%s: cannot find its key: give --private-key", args[0])
+				return cli.Usagef("cannot find the private key for %s: give --private-key", args[0])
 			}
 			key = base + ".key"
 		}

@@ -65,7 +65,7 @@ func (notEmpty) Type() string { return "string" }
 
 func (n notEmpty) Set(text string) error {
 	if text == "" {
-		return errors.New("it must not be empty")
+		return errors.New("the value must not be empty")
 	}
 	*n.text = text
 	return nil

@@ -29,13 +29,13 @@ func (a *App) WholeTarget(path string, force bool) (*WholeFile, error) {
 	}
 	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*.incomplete")
 	if err != nil {
-		return nil, CodeError{Code: ExitFailed, Err: fmt.Errorf("create a temporary file next to %s: %w", path, err)}
+		return nil, CodeError{Code: ExitFailed, Err: fmt.Errorf("cannot create a temporary file next to %s: %w", path, err)}
 	}
 	return &WholeFile{Path: path, Out: f, file: f}, nil
 }
 
 func fileExists(path string) error {
-	return CodeError{Code: ExitFailed, Err: fmt.Errorf("%s exists and is kept: choose another name, or replace it with --force", path)}
+	return CodeError{Code: ExitFailed, Err: fmt.Errorf("%s exists and is kept: choose another name, or add --force to replace the file", path)}
 }
 
 // Keep makes the file durable and gives it its final name.
@@ -64,7 +64,7 @@ func link(name, path string) error {
 	if err := os.Link(name, path); errors.Is(err, os.ErrExist) {
 		return fileExists(path)
 	} else if err != nil {
-		return fmt.Errorf("rename the finished file: %w (use --force if the file system does not support links)", err)
+		return fmt.Errorf("cannot rename the finished file: %w (use --force if the file system does not support links)", err)
 	}
 	return os.Remove(name)
 }

@@ -61,7 +61,7 @@ func newClusterBootstrapCommand(a *cli.App) *cobra.Command {
 	}
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, _ []string) error {
 		if node == "" {
-			return cli.Usagef("--node is missing: the operator address of the member, such as 127.0.0.1:7421")
+			return cli.Usagef("--node is missing: give the operator address of the member, such as 127.0.0.1:7421")
 		}
 		member, err := forming.Await(ctx, c.Operator(), node, say(a))
 		if err != nil {
@@ -95,7 +95,7 @@ func newClusterJoinCommand(a *cli.App) *cobra.Command {
 	}
 	cmd.RunE = withDefaultTimeout(a, joinTimeout, func(ctx context.Context, c *client.Client, _ []string) error {
 		if node == "" {
-			return cli.Usagef("--node is missing: the operator address of the member that joins, such as 127.0.0.1:7422")
+			return cli.Usagef("--node is missing: give the operator address of the member that joins, such as 127.0.0.1:7422")
 		}
 		name, err := forming.Join(ctx, c.Operator(), node, !nonVoter, say(a))
 		if err != nil {
@@ -125,7 +125,7 @@ func newClusterRaiseVersionCommand(a *cli.App) *cobra.Command {
 		if len(args) == 1 {
 			var err error
 			if wanted, err = strconv.ParseUint(args[0], 10, 32); err != nil || wanted == 0 {
-				return cli.Usagef("VERSION %q: want a number from 1, such as 2", args[0])
+				return cli.Usagef("VERSION %q: want a whole number of 1 or more, such as 2", args[0])
 			}
 		}
 		before, after, err := c.Operator().RaiseClusterVersion(ctx, uint32(wanted))

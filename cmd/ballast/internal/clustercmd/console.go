@@ -45,7 +45,7 @@ func (f *consoleFlags) writes() bool { return f.role == "writer" }
 // check also fills in the user of a writer's link.
 func (f *consoleFlags) check() error {
 	if f.role != "reader" && !f.writes() {
-		return cli.Usagef("--role is reader or writer, not %q", f.role)
+		return cli.Usagef("--role must be reader or writer, not %q", f.role)
 	}
 	if f.site != "" {
 		site, err := url.Parse(f.site)

@@ -64,7 +64,7 @@ func parseDailyLimit(text string, scale uint32) (*int64, error) {
 	}
 	units, err := amount.Parse(text, scale)
 	if err != nil || units < 0 {
-		return nil, cli.Usagef("--daily %q: expected none, or an amount from 0 with at most %d decimals", text, scale)
+		return nil, cli.Usagef("--daily %q: expected the word none, or an amount of 0 or more with at most %d decimals", text, scale)
 	}
 	return &units, nil
 }

@@ -49,7 +49,7 @@ func newDebugBundleCommand(a *cli.App) *cobra.Command {
 		}
 		return a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
 			if args[0] == "-" && cli.IsTerminal(a.Out) {
-				return cli.Usagef("-: a bundle is not text: redirect standard output to a file or another program")
+				return cli.Usagef("a bundle is not text, so it cannot be written to a terminal: redirect standard output to a file or another program")
 			}
 			to, err := a.WholeTarget(args[0], force)
 			if err != nil {

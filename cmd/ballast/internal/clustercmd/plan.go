@@ -34,7 +34,7 @@ func newClusterPlanCommand(a *cli.App) *cobra.Command {
 	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		if o.Name == "" || hosts == "" || o.Out == "" {
-			return cli.Usagef("--name, --hosts and --out are needed: the cluster's name, the hosts' addresses, the plan's directory")
+			return cli.Usagef("--name, --hosts and --out are needed: give the cluster's name, the hosts' addresses and the plan's directory")
 		}
 		for host := range strings.SplitSeq(hosts, ",") {
 			o.Hosts = append(o.Hosts, strings.TrimSpace(host))

@@ -159,7 +159,7 @@ func checkSettingName(name string) error {
 	if slices.ContainsFunc(allSettings(), func(s setting) bool { return s.name == name }) {
 		return nil
 	}
-	return cli.Usagef("there is no setting %q; there are %s", name, settingNames())
+	return cli.Usagef("there is no setting %q; the settings are %s", name, settingNames())
 }
 
 // parseSettings parses NAME=VALUE arguments.
@@ -186,7 +186,7 @@ func parseSettings(assignments []string) (*ballastv1.Settings, error) {
 			}
 		}
 		if !known {
-			return nil, cli.Usagef("there is no setting %q; there are %s", name, settingNames())
+			return nil, cli.Usagef("there is no setting %q; the settings are %s", name, settingNames())
 		}
 	}
 	return wanted, nil
@@ -244,7 +244,8 @@ func newSettingsSetCommand(a *cli.App) *cobra.Command {
 				return cli.OperatorError(err)
 			}
 			if wanted.PreferredLeader != nil && now.PreferredLeader == nil { // that leader would ignore it
-				return errors.New("the leader's release has no preferred_leader. Nothing was changed. Upgrade first: ballast cluster upgrade")
+				return errors.New("the leader runs a release that does not support preferred_leader. Nothing was changed. " +
+					"Upgrade first: ballast cluster upgrade")
 			}
 			if !forget && forgets(now, wanted) {
 				return cli.Usagef("this change lets every member delete old entries for good: statements, " +

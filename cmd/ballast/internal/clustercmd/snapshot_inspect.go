@@ -108,7 +108,7 @@ func notThere(name string, answers []client.MemberStatus) error {
 	if len(names) == 0 {
 		return cli.CodeError{Code: cli.ExitUnavailable, Err: errors.New("no member answers")}
 	}
-	return fmt.Errorf("there is no member %q; there are %s", name, strings.Join(names, ", "))
+	return fmt.Errorf("there is no member %q; the members are %s", name, strings.Join(names, ", "))
 }
 
 // verifySnapshots lets the members verify their data one after the other. All at once would slow

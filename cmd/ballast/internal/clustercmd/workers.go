@@ -124,7 +124,7 @@ func newClusterForgetWorkerCommand(a *cli.App) *cobra.Command {
 		}
 		at := slices.IndexFunc(list.GetWorkers(), func(w *ballastv1.Worker) bool { return w.GetKind() == kind && w.GetName() == name })
 		if at < 0 {
-			return fmt.Errorf("there is no worker %q: ballast status shows them", strings.Join(args, " "))
+			return fmt.Errorf("there is no worker %q: ballast status shows the workers", strings.Join(args, " "))
 		}
 		if running := list.GetWorkers()[at].GetProcesses(); len(running) > 0 {
 			return fmt.Errorf("the worker still runs on %s: stop it first", running[0].GetHost())

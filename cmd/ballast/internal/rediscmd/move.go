@@ -80,7 +80,8 @@ func newRunCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		if version < standbyVersion {
-			return fmt.Errorf("the move needs cluster version %d, and this cluster has %d: finish its upgrade first", standbyVersion, version)
+			return fmt.Errorf("the move needs cluster version %d, but this cluster has version %d: "+
+				"finish the cluster's upgrade first", standbyVersion, version)
 		}
 		o.Book.Scale = ledger.GetScale()
 		o.Timeout = a.Timeout

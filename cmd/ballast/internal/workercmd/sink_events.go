@@ -91,7 +91,7 @@ func (f *eventFlags) run(ctx context.Context, a *cli.App, c *client.Client, work
 func checkLedger(ctx context.Context, c *client.Client, name string) error {
 	ledgers, err := c.Ledgers(ctx)
 	if err == nil && name != "" && !slices.ContainsFunc(ledgers, func(l *ballastv1.Ledger) bool { return l.GetName() == name }) {
-		return cli.Usagef("--ledger %q: there is no such ledger. ballast ledger list shows them", name)
+		return cli.Usagef("--ledger %q: there is no such ledger. ballast ledger list shows the ledgers", name)
 	}
 	return err
 }

@@ -184,7 +184,7 @@ func failedEventsCommand(
 			chosen := slices.DeleteFunc(slices.Clone(s.GetFailed()), func(f *ballastv1.FailedEvent) bool { return !isChosen(f) })
 			if first == nil { // at a later try, the first one may have taken effect
 				if first = chosen; len(chosen) < len(slices.Compact(slices.Sorted(slices.Values(entries)))) {
-					return fmt.Errorf("nothing was changed: --entry names an event that is not in ballast sink failed %s", args[0])
+					return fmt.Errorf("nothing was changed: --entry names an event that is not listed as failed (see: ballast sink failed %s)", args[0])
 				}
 			}
 			change(s, chosen)
@@ -274,7 +274,7 @@ func sinkNamed(ctx context.Context, c *client.Client, name string) (*ballastv1.S
 		return nil, sinkError(err)
 	}
 	if name == "" || len(found.GetSinks()) == 0 {
-		return nil, fmt.Errorf("there is no sink %q: ballast sink list shows them", name)
+		return nil, fmt.Errorf("there is no sink %q: ballast sink list shows the sinks", name)
 	}
 	return found.GetSinks()[0], nil
 }

@@ -45,7 +45,7 @@ func NewTopUpWorkerCommand(a *cli.App) *cobra.Command {
 		host, _ := os.Hostname() // only people read it
 		config.Name = cmp.Or(config.Name, fmt.Sprintf("%.50s/%d", host, os.Getpid()))
 		if len(config.Name) > limits.Holder {
-			return cli.Usagef("--name: it has %d bytes, and the limit is %d", len(config.Name), limits.Holder)
+			return cli.Usagef("--name has %d bytes, but the limit is %d", len(config.Name), limits.Holder)
 		}
 		config.Processor = webhook.Processor{Endpoint: endpoint, Logger: config.Logger}
 		return a.Connected(func(ctx context.Context, c *client.Client, _ []string) error {
