@@ -38,7 +38,7 @@ var (
 // CheckUser returns an error unless a user's name can be a part of a token's name.
 func CheckUser(user string) error {
 	if !userName.MatchString(user) {
-		return errors.New("a user's name has 1 to 40 characters from a-z, 0-9, '-', '_' and '.'")
+		return errors.New("a user's name must have 1 to 40 characters from a-z, 0-9, '-', '_' and '.'")
 	}
 	return nil
 }

@@ -125,7 +125,8 @@ func (l *Listener) now() int64 { return int64(time.Since(l.started)) }
 
 func (l *Listener) countClosed(idle bool) {
 	if !l.Stats().Full {
-		l.logger.Warn("too many connections: idle ones are closed first, then new ones; see docs/runbooks/limits.md", "limit", l.stats.Limit)
+		l.logger.Warn("too many connections: idle connections are closed first, and if none is idle, new connections are closed; "+
+			"see docs/runbooks/limits.md", "limit", l.stats.Limit)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -107,7 +107,7 @@ var ErrNewerKind = errors.New("this program is older than the cluster")
 func CheckKinds(entries ...*ballastv1.Entry) error {
 	for _, e := range entries {
 		if _, known := ballastv1.EntryKind_name[int32(e.GetKind())]; !known {
-			return fmt.Errorf("%w, and does not know the kind of entry %d. Upgrade it and start it again: nothing is lost",
+			return fmt.Errorf("%w, and does not know the kind of entry %d. Upgrade the program and start it again: nothing is lost",
 				ErrNewerKind, e.GetSequence())
 		}
 	}

@@ -69,10 +69,10 @@ func LoadAuthority(pair Pair) (*Authority, error) {
 	}
 	certificate := list[0]
 	if !certificate.IsCA {
-		return nil, fmt.Errorf("expected the certificate of an authority, found that of %s", certificate.Subject)
+		return nil, fmt.Errorf("expected the certificate of an authority, found the certificate of %s", certificate.Subject)
 	}
 	if !key.PublicKey.Equal(certificate.PublicKey) {
-		return nil, errors.New("the authority's key does not belong to its certificate")
+		return nil, errors.New("the authority's key does not match its certificate")
 	}
 	return &Authority{certificate: certificate, key: key, pair: pair}, nil
 }
@@ -91,7 +91,7 @@ func (a *Authority) Cluster() (uuid.UUID, error) {
 		}
 	}
 	return uuid.Nil, fmt.Errorf("expected a URI ballast://CLUSTER/authority in the authority's certificate, found none: " +
-		"it was not made by ballast certs ca")
+		"the certificate was not made by ballast certs ca")
 }
 
 // Request describes a certificate to issue.
@@ -130,7 +130,7 @@ func (a *Authority) Renew(old Pair, life time.Duration, now time.Time) (Pair, er
 		return Pair{}, err
 	}
 	if !key.PublicKey.Equal(list[0].PublicKey) {
-		return Pair{}, errors.New("the key does not belong to the certificate")
+		return Pair{}, errors.New("the key does not match the certificate")
 	}
 	id, err := tlsauth.FromCertificate(list[0])
 	if err != nil {

@@ -29,7 +29,7 @@ func Write(dir, name string, pair Pair) error {
 	for _, path := range []string{certificate, key} {
 		if _, err := os.Lstat(path); !errors.Is(err, os.ErrNotExist) {
 			if err == nil {
-				err = fmt.Errorf("%s exists and is not overwritten: use another directory, or ballast certs renew", path)
+				err = fmt.Errorf("%s exists and is not overwritten: use another directory, or run ballast certs renew", path)
 			}
 			return err
 		}

@@ -100,7 +100,7 @@ func TestAuthorityRefusesToSign(t *testing.T) {
 		{"another cluster", func(r *Request) { r.Identity.Cluster = uuid.New() }, now, "this authority belongs to cluster"},
 		{"no cluster", func(r *Request) { r.Identity.Cluster = uuid.Nil }, now, "missing or zero"},
 		{"no role", func(r *Request) { r.Identity.Role = tlsauth.NoRole }, now, "expected a role"},
-		{"a name with a slash", func(r *Request) { r.Identity.Name = "a/b" }, now, "begins with a letter"},
+		{"a name with a slash", func(r *Request) { r.Identity.Name = "a/b" }, now, "must begin with a letter"},
 		{"no life", func(r *Request) { r.Life = 0 }, now, "expected a certificate lifetime"},
 		{"no hosts", func(r *Request) { r.Hosts = nil }, now, "needs the hosts"},
 		{"a wildcard", func(r *Request) { r.Hosts = []string{"*.example.com"} }, now, "expected a host name"},

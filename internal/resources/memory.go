@@ -84,10 +84,10 @@ func (k *MemoryMonitor) reportChange(before Level) {
 		"start_needs", r.Start, "install_needs", r.Install)
 	switch {
 	case r.Level >= Tight:
-		log.Error("this member may soon fail to start, because its state needs almost all of its memory: give it more; " +
+		log.Error("this member may soon fail to start, because its state needs almost all of its memory: give the member more memory; " +
 			"docs/runbooks/memory-low.md says how")
 	case r.Level == Low:
-		log.Warn("memory is low: there is little or no room for the second copy of the state that receiving a snapshot needs; " +
+		log.Warn("memory is low: receiving a snapshot needs a second copy of the state, and there is little or no room for that copy; " +
 			"docs/runbooks/memory-low.md says what to do")
 	case before > Ample:
 		log.Info("there is enough memory again")

@@ -117,7 +117,7 @@ func authorities(text []byte) (list []*x509.Certificate, err error) {
 			return nil, err
 		}
 		if !c.IsCA {
-			return nil, fmt.Errorf("expected certificates of authorities only, found that of %s", c.Subject)
+			return nil, fmt.Errorf("expected certificates of authorities only, found the certificate of %s", c.Subject)
 		}
 		list = append(list, c)
 	}

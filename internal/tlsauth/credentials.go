@@ -65,7 +65,7 @@ func FromContext(ctx context.Context) (Identity, error) {
 	}
 	info, ok := p.AuthInfo.(AuthInfo)
 	if !ok {
-		return Identity{}, errors.New("the call did not come by TLS")
+		return Identity{}, errors.New("the call was not made over TLS")
 	}
 	return info.Identity, info.Refused
 }
@@ -88,7 +88,8 @@ func (s *Store) Client(expect func(Identity) error) credentials.TransportCredent
 func Named(name string) func(Identity) error {
 	return func(i Identity) error {
 		if i.Name != name {
-			return fmt.Errorf("expected the certificate of member %s at this address, found that of member %s: check the addresses of both",
+			return fmt.Errorf("expected the certificate of member %s at this address, found the certificate of member %s: "+
+				"check the addresses of both members",
 				name, i.Name)
 		}
 		return nil
@@ -98,7 +99,7 @@ func Named(name string) func(Identity) error {
 // security describes the protocol of both sides.
 func security() credentials.ProtocolInfo { return credentials.ProtocolInfo{SecurityProtocol: "tls"} }
 
-var errWrongSide = errors.New("these credentials are for the other side of a connection")
+var errWrongSide = errors.New("client credentials cannot be used by a server, nor server credentials by a client")
 
 func authInfo(state tls.ConnectionState) AuthInfo {
 	return AuthInfo{TLSInfo: credentials.TLSInfo{

@@ -120,7 +120,7 @@ func TestServerRefuses(t *testing.T) {
 		{"an expired one", s.address, presenting(i, expired), codes.Unauthenticated, "expired on", "expired on"},
 		{
 			"another cluster's", both.address, elsewhere, codes.Unauthenticated, "expected cluster " + i.cluster.String() + ", found cluster " +
-				shared.cluster.String(), "it belongs to another cluster",
+				shared.cluster.String(), "the certificate belongs to another cluster",
 		},
 		{"plaintext", s.address, insecure.NewCredentials(), codes.Unavailable, "server preface", "is not TLS"},
 	}
@@ -201,7 +201,7 @@ func TestClientRefuses(t *testing.T) {
 		name, address string
 		says          string
 	}{
-		{"another member", node1.address, "expected the certificate of member node-3 at this address, found that of member node-1"},
+		{"another member", node1.address, "expected the certificate of member node-3 at this address, found the certificate of member node-1"},
 		{"a foreign authority's", stranger.address, "authority that is not in the CA file"},
 		{"no member", noMember.address, "certificate of operator mallory"},
 		{"another host", serveWithWrongHost(t, i), "not 127.0.0.1"},

@@ -34,7 +34,7 @@ func (s *Store) http(asks tls.ClientAuthType) *tls.Config {
 // refused.
 func (s *Store) Caller(state *tls.ConnectionState) (Identity, error) {
 	if state == nil {
-		return Identity{}, errors.New("the call did not come by TLS")
+		return Identity{}, errors.New("the call was not made over TLS")
 	}
 	return s.current.Load().verify(state.PeerCertificates, x509.ExtKeyUsageClientAuth, s.now())
 }

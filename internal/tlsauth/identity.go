@@ -62,12 +62,12 @@ func (i Identity) Check() error {
 // '.', starting with a letter or digit. Members' names follow the same rules.
 func CheckName(name string) error {
 	if name == "" || len(name) > maxNameLen {
-		return fmt.Errorf("a name has 1 to %d characters; %.80q has %d", maxNameLen, name, len(name))
+		return fmt.Errorf("a name must have 1 to %d characters; %.80q has %d", maxNameLen, name, len(name))
 	}
 	for i, c := range []byte(name) {
 		alphanumeric := c >= 'a' && c <= 'z' || c >= '0' && c <= '9'
 		if !alphanumeric && (i == 0 || c != '-' && c != '_' && c != '.') {
-			return fmt.Errorf("a name has a-z, 0-9, '-', '_' and '.' and begins with a letter or digit; %q has %q at position %d",
+			return fmt.Errorf("a name may contain only a-z, 0-9, '-', '_' and '.', and must begin with a letter or digit; %q has %q at position %d",
 				name, c, i+1)
 		}
 	}
@@ -83,8 +83,8 @@ func FromCertificate(c *x509.Certificate) (Identity, error) {
 		}
 	}
 	if len(found) != 1 {
-		return Identity{}, fmt.Errorf("expected one URI %s://CLUSTER/ROLE/NAME in the certificate, found %d: it was not made for Ballast (see: "+
-			"ballast certs issue)",
+		return Identity{}, fmt.Errorf("expected one URI %s://CLUSTER/ROLE/NAME in the certificate, found %d: "+
+			"the certificate was not made for Ballast (see: ballast certs issue)",
 			scheme, len(found))
 	}
 	return parseURI(found[0])

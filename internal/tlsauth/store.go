@@ -76,7 +76,8 @@ func (s *Store) next() (*bundle, error) {
 		return nil, err
 	}
 	if is := s.Identity(); b.identity != is {
-		return nil, fmt.Errorf("%s: expected %s, as when this process started, found %s", s.files.Certificate, is.URI(), b.identity.URI())
+		return nil, fmt.Errorf("%s: expected %s (the identity that this process started with), "+
+			"found %s", s.files.Certificate, is.URI(), b.identity.URI())
 	}
 	return b, nil
 }

@@ -39,13 +39,13 @@ func listen() (int, error) {
 		answer(unix.SECCOMP_RET_ALLOW), answer(unix.SECCOMP_RET_USER_NOTIF))
 	program := unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]}
 	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
-		return 0, fmt.Errorf("set no_new_privs, which a seccomp filter requires: %w", err)
+		return 0, fmt.Errorf("cannot set no_new_privs, which a seccomp filter requires: %w", err)
 	}
 	fd, _, errno := unix.Syscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, unix.SECCOMP_FILTER_FLAG_NEW_LISTENER|
 		unix.SECCOMP_FILTER_FLAG_TSYNC|unix.SECCOMP_FILTER_FLAG_TSYNC_ESRCH|unix.SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV,
 		uintptr(unsafe.Pointer(&program)))
 	if errno != 0 {
-		return 0, fmt.Errorf("filter system calls: %w; Linux 5.19 or newer is needed, and a container that allows seccomp(2)", errno)
+		return 0, fmt.Errorf("cannot filter system calls: %w; this needs Linux 5.19 or newer, and a container that allows seccomp(2)", errno)
 	}
 	return int(fd), nil
 }

@@ -21,6 +21,6 @@ func Check(t testing.TB, name, got string) {
 		t.Fatal(err)
 	}
 	if got != string(want) {
-		t.Errorf("%s differs; UPDATE_GOLDEN=1 go test writes it anew:\n%s", path, got)
+		t.Errorf("%s differs; to rewrite the file, run UPDATE_GOLDEN=1 go test:\n%s", path, got)
 	}
 }
