@@ -64,7 +64,7 @@ func (c *Copy) Entries(entries []byte) error {
 // contradicts another, and every ledger's books sum to zero.
 func (c *Copy) Verify() error {
 	if c.at != c.header.journal {
-		return fmt.Errorf("%w: its journal goes to entry %d, %d bytes, hash %016x; its state names entry %d, %d bytes, hash %016x",
+		return fmt.Errorf("%w: the journal goes up to entry %d (%d bytes, hash %016x), but the state expects entry %d (%d bytes, hash %016x)",
 			ErrCorruptSnapshot,
 			c.at.Sequence, c.at.Bytes, c.at.Hash, c.header.journal.Sequence, c.header.journal.Bytes, c.header.journal.Hash)
 	}

@@ -11,7 +11,7 @@ import (
 func derivedDir(c *Config) string {
 	dir := filepath.Join(c.Dir, "derived")
 	if err := c.FS.Mkdir(dir, 0o700); err != nil && !errors.Is(err, os.ErrExist) {
-		c.Logger.Warn("what speeds up reads of the journal cannot be kept", "error", err)
+		c.Logger.Warn("cannot create the directory for the journal's indexes, so reads may be slower", "error", err)
 	}
 	return dir
 }

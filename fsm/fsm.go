@@ -116,7 +116,7 @@ var _ raft.BatchingFSM = (*FSM)(nil)
 // newest snapshot, if there is one, and replays the log.
 func Open(c Config) (*FSM, error) {
 	if c.Fatal == nil {
-		return nil, errors.New("open state machine: Config.Fatal is missing")
+		return nil, errors.New("cannot open the state machine: Config.Fatal is missing")
 	}
 	if c.Logger == nil {
 		c.Logger = hclog.NewNullLogger()
@@ -137,7 +137,7 @@ func Open(c Config) (*FSM, error) {
 		MayCompress: func() bool { return compressesJournal(f.ClusterVersion()) },
 	})
 	if err != nil {
-		return nil, fmt.Errorf("open state machine: %w", err)
+		return nil, fmt.Errorf("cannot open the state machine: %w", err)
 	}
 	f.journal, f.finder = j, openIndex(&c, derived, j)
 	return f, nil
@@ -165,7 +165,7 @@ func (f *FSM) stop(err error) {
 // die stops the state machine and the process.
 func (f *FSM) die(err error) {
 	f.stop(err)
-	f.logger.Error("state machine stops the process", "error", err)
+	f.logger.Error("the state machine failed and is stopping the process", "error", err)
 	f.fatal(err)
 }
 

@@ -70,7 +70,7 @@ func (h *snapshotHeader) applicable() error {
 	if h.version <= SupportedVersion {
 		return nil
 	}
-	return fmt.Errorf("%w: the snapshot is of cluster version %d, this program knows %d to %d",
+	return fmt.Errorf("%w: the snapshot has cluster version %d, but this program knows %d to %d",
 		proposal.ErrNewerVersion, h.version, FirstVersion, SupportedVersion)
 }
 
@@ -86,7 +86,7 @@ func decodeSnapshotHeader(b []byte) (h snapshotHeader, err error) {
 	}
 	switch v := le.Uint32(b[8:]); {
 	case v < headerVersion:
-		return h, fmt.Errorf("%w: format %d, this program reads %d; nothing was changed: go on with the build that wrote it",
+		return h, fmt.Errorf("%w: format %d, this program reads %d; nothing was changed: keep using the build that wrote the snapshot",
 			ErrOldSnapshot, v, headerVersion)
 	case v > headerVersion:
 		return h, fmt.Errorf("%w: snapshot format %d, this program reads %d", proposal.ErrNewerVersion, v, headerVersion)

@@ -103,15 +103,15 @@ func (f *FSM) requestedHere(ctx context.Context, ids [][]byte, newest uint64) ([
 		return nil, nil
 	}
 	if err := f.awaitIndex(ctx, newest); err != nil {
-		return nil, fmt.Errorf("search history for operation ids: %w", err)
+		return nil, fmt.Errorf("cannot search history for operation ids: %w", err)
 	}
 	found, err := f.FindOperations(ctx, ids)
 	if err != nil {
-		return nil, fmt.Errorf("search history for operation ids: %w", err)
+		return nil, fmt.Errorf("cannot search history for operation ids: %w", err)
 	}
 	for _, r := range found.Unknown {
 		if r.After < newest {
-			return nil, fmt.Errorf("search history for operation ids: %w: entries %d to %d cannot be searched here",
+			return nil, fmt.Errorf("cannot search history for operation ids: %w: entries %d to %d cannot be searched here",
 				ErrMissing, r.After+1, min(r.Until, newest))
 		}
 	}

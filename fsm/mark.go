@@ -51,7 +51,7 @@ var (
 	// ErrReplaced ends a mark because a restored snapshot replaced the state.
 	ErrReplaced = errors.New("another snapshot was restored meanwhile")
 	// ErrPinned: another mark is still pinned.
-	ErrPinned = errors.New("another snapshot mark is still being written")
+	ErrPinned = errors.New("the snapshot of an earlier mark is still being written")
 )
 
 // Marks delivers each mark at which the state was pinned. It must have only one reader, which must
@@ -164,7 +164,7 @@ func (m *Mark) Write(sink PageSink) error {
 		err = m.Err()
 	}
 	if err != nil {
-		return fmt.Errorf("write snapshot of index %d: %w", m.header.index, err)
+		return fmt.Errorf("cannot write the snapshot of index %d: %w", m.header.index, err)
 	}
 	return nil
 }

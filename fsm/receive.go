@@ -10,7 +10,7 @@ import (
 // Errors of a Receiver.
 var (
 	// ErrReceiving: another snapshot is being received or waiting to be restored.
-	ErrReceiving = errors.New("another snapshot is being received or waits to be restored")
+	ErrReceiving = errors.New("another snapshot is being received or is waiting to be restored")
 	// ErrOvertaken: the log went past the snapshot while it was being received. What was received
 	// is of no use here.
 	ErrOvertaken = errors.New("this member has already applied the log past the snapshot that it is receiving")
@@ -55,7 +55,7 @@ func (f *FSM) Receive(meta []byte, digest page.Digest) (*Receiver, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if header.index < f.index {
-		return nil, fmt.Errorf("%w: the snapshot is at index %d, the state is at %d already", ErrOrder, header.index, f.index)
+		return nil, fmt.Errorf("%w: the snapshot is at index %d, but the state is already at index %d", ErrOrder, header.index, f.index)
 	}
 	if f.receiver != nil {
 		return nil, ErrReceiving

@@ -31,7 +31,7 @@ func (f *FSM) Restore(r io.ReadCloser) error {
 	if err == nil {
 		return nil
 	}
-	err = fmt.Errorf("restore snapshot: %w", err)
+	err = fmt.Errorf("cannot restore snapshot: %w", err)
 	if f.Halted() == nil && guard.On(guardRestore) {
 		f.die(err)
 	}
@@ -68,7 +68,7 @@ func (f *FSM) restore(r io.ReadCloser) error {
 		return err
 	}
 	if index, _ := f.Applied(); header.index < index {
-		return fmt.Errorf("%w: the snapshot is at index %d, the state is at %d already", ErrOrder, header.index, index)
+		return fmt.Errorf("%w: the snapshot is at index %d, but the state is already at index %d", ErrOrder, header.index, index)
 	}
 	next, received, err := f.nextState(source, &header)
 	if err != nil {
@@ -174,7 +174,7 @@ func (f *FSM) placeJournal(want journal.Position, received bool) error {
 		f.logger.Info("entries of the journal are still to be fetched from other members; statements that need them say so", fields...)
 	} else {
 		f.logger.Error("entries of the journal that belong to the snapshot are not on this disk: damaged, lost, or not fetched yet; they are "+
-			"fetched from other members, and until then statements that need them say so", fields...)
+			"fetched from other members, and until then account statements report these entries as missing", fields...)
 	}
 	return nil
 }

@@ -58,7 +58,7 @@ func (o offer) Persist(sink raft.SnapshotSink) error {
 		return fmt.Errorf("%w: its sink has type %T", errNoMarks, sink)
 	}
 	if err := o.Err(); err != nil {
-		return fmt.Errorf("publish snapshot of index %d: %w", o.header.index, err)
+		return fmt.Errorf("cannot publish the snapshot of index %d: %w", o.header.index, err)
 	}
 	err := marks.Publish(o.header.index, o.header.term)
 	if err == nil {

@@ -83,13 +83,13 @@ func (s *state) space() *page.Space { return s.books.Space() }
 // valid state.
 func (s *state) rebuild(crew page.Crew) error {
 	if n := s.cluster.Len(); n > clusterRecords {
-		return fmt.Errorf("%d cluster records, want at most %d", n, clusterRecords)
+		return fmt.Errorf("the state has %d cluster records, want at most %d", n, clusterRecords)
 	}
 	if n := s.checkpoints.table.Len(); n > maxCheckpoints {
 		return fmt.Errorf("%d checkpoints, want at most %d", n, maxCheckpoints)
 	}
 	if v := s.version(); v < FirstVersion || v > SupportedVersion {
-		return fmt.Errorf("%w: the state has cluster version %d, this program knows %d to %d",
+		return fmt.Errorf("%w: the state has cluster version %d, but this program knows %d to %d",
 			proposal.ErrNewerVersion, v, FirstVersion, SupportedVersion)
 	}
 	if err := s.members.Check(); err != nil {
@@ -153,10 +153,11 @@ func (s *state) setCluster(index uint64, version uint32, markerTerm uint64) {
 // changes.
 func (s *state) check(p *proposal.Proposal) error {
 	if v := s.version(); p.ClusterVersion > v {
-		return fmt.Errorf("%w: it was proposed at cluster version %d, the state is at %d", proposal.ErrNewerVersion, p.ClusterVersion, v)
+		return fmt.Errorf("%w: the proposal was made at cluster version %d, but the state is at version %d",
+			proposal.ErrNewerVersion, p.ClusterVersion, v)
 	}
 	if p.Version > SupportedVersion {
-		return fmt.Errorf("%w: it raises the cluster version to %d, this program knows up to %d",
+		return fmt.Errorf("%w: the proposal raises the cluster version to %d, but this program knows only versions up to %d",
 			proposal.ErrNewerVersion, p.Version, SupportedVersion)
 	}
 	return nil

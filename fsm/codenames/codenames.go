@@ -36,9 +36,9 @@ var (
 	// ErrTaken: the name belongs to another code.
 	ErrTaken = errors.New("a name stands for one code forever")
 	// ErrNamed: the code has another name, and the change is no rename.
-	ErrNamed = errors.New("the code has a name")
+	ErrNamed = errors.New("the code already has a name")
 	// ErrFull: the ledger has limits.CodeNames names.
-	ErrFull = errors.New("the ledger has too many names of codes")
+	ErrFull = errors.New("the ledger has too many code names")
 	// ErrInvalid: a field is outside its limits.
 	ErrInvalid = errors.New("the name of a code is not valid")
 )
@@ -161,7 +161,7 @@ func (t *Table) Rebuild() error {
 		rec := t.table.Get(slot)
 		ledger, name := int(rec[offLengths]), int(rec[offLengths+1])
 		if ledger > limits.Ledger || name > limits.CodeName {
-			return fmt.Errorf("%w: record %d has a text that is too long", ErrInvalid, slot)
+			return fmt.Errorf("%w: the ledger name or code name in record %d is too long", ErrInvalid, slot)
 		}
 		c := Change{Ledger: string(rec[offLedger:][:ledger]), Code: t.codeAt(slot), Name: string(rec[offName:][:name])}
 		if err := c.Validate(); err != nil {

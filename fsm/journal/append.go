@@ -16,7 +16,8 @@ func (j *Journal) Append(entries []byte, hashes [][2]uint64) error {
 		return err
 	}
 	if given.used != len(hashes) {
-		return j.fail(fmt.Errorf("append to the journal: %d entries, want %d: the state and its journal differ", given.used, len(hashes)))
+		return j.fail(fmt.Errorf("%d entries were appended to the journal, but %d were expected: the state and its journal differ",
+			given.used, len(hashes)))
 	}
 	return nil
 }
@@ -30,7 +31,8 @@ func (j *Journal) Import(entries []byte, count int, after Hash) error {
 		return err
 	}
 	if to := j.End(); to.Sequence-from.Sequence != uint64(count) || to.Hash != after {
-		return j.fail(fmt.Errorf("import into the journal: %d entries after entry %d end with hash %016x, want %d entries and hash %016x",
+		return j.fail(fmt.Errorf("cannot import into the journal: the %d entries after entry %d end with hash %016x, "+
+			"want %d entries and hash %016x",
 			to.Sequence-from.Sequence, from.Sequence, to.Hash, count, after))
 	}
 	return j.compressAll()
@@ -51,7 +53,8 @@ type givenChain struct {
 
 func (g *givenChain) chain(before Hash, sequence uint64, entry []byte) (Hash, error) {
 	if g.used == len(g.hashes) {
-		return Hash{}, fmt.Errorf("entry %d: only %d entries were announced: the state and its journal differ", sequence, g.used)
+		return Hash{}, fmt.Errorf("cannot append entry %d, because only %d new entries were announced: the state and its journal differ",
+			sequence, g.used)
 	}
 	after := Hash(g.hashes[g.used])
 	end := g.used == 0 || g.used == len(g.hashes)-1
@@ -73,13 +76,13 @@ func (j *Journal) appendAll(entries []byte, chain chainFunc) error {
 	j.writing.Lock()
 	defer j.writing.Unlock()
 	if err := j.decideAt(j.end); err != nil {
-		return j.fail(fmt.Errorf("append to the journal: %w", err))
+		return j.fail(fmt.Errorf("cannot append to the journal: %w", err))
 	}
 	after, all := j.end.Sequence, entries
 	for len(entries) > 0 {
 		n, err := j.appendSome(entries, chain)
 		if err != nil {
-			return j.fail(fmt.Errorf("append to the journal after sequence %d: %w", j.end.Sequence, err))
+			return j.fail(fmt.Errorf("cannot append to the journal after sequence %d: %w", j.end.Sequence, err))
 		}
 		entries = entries[n:]
 	}

@@ -95,7 +95,7 @@ func (j *Journal) RemoveSpare() (more bool, err error) {
 		return false, j.tidy()
 	}
 	if err := removeIfThere(j.fs, j.path(s.first)); err != nil {
-		return false, fmt.Errorf("remove an expired segment of the journal: %w", err)
+		return false, fmt.Errorf("cannot remove an expired segment of the journal: %w", err)
 	}
 	j.dropPoints(s.first)
 	j.logger.Info("a segment of the journal has expired and is removed", "segment", segmentName(s.first, suffix),

@@ -39,7 +39,7 @@ func (j *Journal) Compress(through uint64, pace func() error) (more bool, err er
 		s.unreadable = true
 		j.mu.Unlock()
 	}
-	return true, j.report(s.first, fmt.Errorf("compress %s: %w", j.path(s.first), err))
+	return true, j.report(s.first, fmt.Errorf("cannot compress %s: %w", j.path(s.first), err))
 }
 
 // compressAll compresses all finished segments without a rest.

@@ -66,7 +66,7 @@ func describeCompressed(file vfs.File, h header) (s *segment, unfit, err error) 
 	}
 	end, ok := s.decodeRow(b, pointsSeed(h.from), s.blocks())
 	if !ok || end.offset != s.stored {
-		return nil, fmt.Errorf("%w: the file does not end where its table says", ErrCorrupt), nil
+		return nil, fmt.Errorf("%w: the segment file's size does not match its block table", ErrCorrupt), nil
 	}
 	s.size, s.after = end.Bytes-s.start, end.Hash
 	s.synced = s.size // it was synced before it got its name

@@ -52,12 +52,13 @@ func (j *Journal) positionAt(sequence uint64) (Position, error) {
 func (j *Journal) Truncate(sequence, bytes uint64) error {
 	pos, err := j.positionAt(sequence)
 	if err != nil {
-		return fmt.Errorf("cut the journal: %w", err)
+		return fmt.Errorf("cannot truncate the journal: %w", err)
 	}
 	if pos.Bytes != bytes {
-		return fmt.Errorf("cut the journal: entry %d ends at byte %d, want %d: the journal belongs to another state", sequence, pos.Bytes, bytes)
+		return fmt.Errorf("cannot truncate the journal: entry %d ends at byte %d instead of %d, so the journal belongs to another state",
+			sequence, pos.Bytes, bytes)
 	}
-	return j.change("cut the journal", func() error {
+	return j.change("cannot truncate the journal", func() error {
 		if !j.reaches(sequence) {
 			return fmt.Errorf("%w: the segment that has entry %d was found damaged", ErrMissing, sequence)
 		}
@@ -70,16 +71,16 @@ func (j *Journal) Truncate(sequence, bytes uint64) error {
 // one header and no reading or syncing. If a crash undoes the change, the same restore repeats it.
 func (j *Journal) Place(at Position) error {
 	if at.Sequence == math.MaxUint64 {
-		return errors.New("place the journal: no entry can follow the last sequence number")
+		return errors.New("cannot set the journal's end position: no entry can follow the highest possible sequence number")
 	}
-	err := j.final("place the journal", func() error { return j.decide(at) })
+	err := j.final("cannot set the journal's end position", func() error { return j.decide(at) })
 	if err != nil {
 		return err
 	}
 	held, err := j.Contains(at)
 	damaged := errors.Is(err, ErrCorrupt)
 	if err != nil && !damaged {
-		return fmt.Errorf("place the journal: %w", err)
+		return fmt.Errorf("cannot set the journal's end position: %w", err)
 	}
 	err = j.place(at, held, damaged)
 	if err != nil {
@@ -87,7 +88,7 @@ func (j *Journal) Place(at Position) error {
 	}
 	err = j.tidy()
 	if err != nil {
-		j.logger.Warn("files that the journal does not need any more stay for now", "error", err)
+		j.logger.Warn("cannot clean up journal files that are no longer needed; they stay on disk for now", "error", err)
 	}
 	return nil
 }
@@ -95,7 +96,7 @@ func (j *Journal) Place(at Position) error {
 // place implements Place. held and damaged say whether the journal held the position a moment ago,
 // or could not be read there.
 func (j *Journal) place(at Position, held, damaged bool) error {
-	return j.change("place the journal", func() error {
+	return j.change("cannot set the journal's end position", func() error {
 		if held && j.reaches(at.Sequence) { // the scrub may have split that segment meanwhile
 			err := j.cut(at)
 			if !errors.Is(err, ErrCorrupt) {
@@ -265,7 +266,8 @@ func (j *Journal) contradict(n int, at Position, damaged bool) error {
 	if damaged {
 		return j.splitBefore(j.segments[n].first, at, fmt.Errorf("entry %d cannot be read", at.Sequence))
 	}
-	return j.dropForeign(at.Sequence, fmt.Errorf("entry %d does not end at byte %d with the hash %016x: it belongs to another history",
+	return j.dropForeign(at.Sequence, fmt.Errorf("entry %d does not end at byte %d with the hash %016x, "+
+		"so the entry belongs to another history",
 		at.Sequence, at.Bytes, at.Hash))
 }
 

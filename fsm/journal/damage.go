@@ -97,10 +97,10 @@ func (j *Journal) setAside(first uint64, reason error) error {
 		err = j.fs.Rename(j.path(first), j.pathOf(number, damagedSuffix))
 	}
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		return fmt.Errorf("set a damaged segment of the journal aside: %w", err)
+		return fmt.Errorf("cannot set aside a damaged segment of the journal: %w", err)
 	}
 	j.dirty = true
-	j.logger.Error("a segment of the journal is damaged: it was set aside, and what is not intact in it is fetched from other members",
+	j.logger.Error("a segment of the journal is damaged: it was set aside, and the damaged entries will be fetched from other members",
 		"segment", segmentName(first, suffix), "now", j.pathOf(number, damagedSuffix), "reason", reason)
 	return nil
 }

@@ -47,7 +47,7 @@ func (j *Journal) Fill(h Hole) (*Filler, error) {
 	j.mu.Unlock()
 	f := &Filler{j: j, hole: h}
 	if err := f.resume(); err != nil {
-		return nil, errors.Join(fmt.Errorf("fill a hole of the journal: %w", err), f.Close())
+		return nil, errors.Join(fmt.Errorf("cannot start filling a gap in the journal: %w", err), f.Close())
 	}
 	return f, nil
 }

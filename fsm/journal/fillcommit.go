@@ -15,7 +15,7 @@ func (f *Filler) Commit() error {
 			at.Sequence, f.hole.Until.Sequence)
 	}
 	if err := f.finishLast(); err != nil {
-		return errors.Join(fmt.Errorf("sync the fetched journal entries to disk: %w", err), f.Discard())
+		return errors.Join(fmt.Errorf("cannot sync the fetched journal entries to disk: %w", err), f.Discard())
 	}
 	// First make durable what precedes the hole: a start reads only the ends of segments that lead
 	// to the next one.
@@ -52,7 +52,7 @@ func (j *Journal) insert(s *segment, path string, until Position) error {
 		return fmt.Errorf("%w: the gap from entry %d to %d no longer exists", ErrReplaced, s.first, until.Sequence)
 	}
 	if err := j.fs.Rename(path, j.path(s.first)); err != nil {
-		return fmt.Errorf("add the fetched entries to the journal: %w", err)
+		return fmt.Errorf("cannot add the fetched entries to the journal: %w", err)
 	}
 	j.dirty = true
 	j.segments = slices.Insert(slices.Clone(j.segments), i, s)

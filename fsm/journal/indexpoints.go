@@ -97,7 +97,7 @@ func (j *Journal) savePoints(s *segment) {
 		return
 	}
 	if err := j.writePoints(s); err != nil {
-		j.logger.Warn("the index points of a segment of the journal were not kept: it is read again when they are needed",
+		j.logger.Warn("cannot save the index points of a journal segment; the segment will be read again when the points are needed",
 			"segment", segmentName(s.first, suffix), "error", err)
 		j.dropPoints(s.first)
 	}

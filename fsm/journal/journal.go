@@ -140,7 +140,7 @@ func Open(c Config) (*Journal, error) {
 	}
 	j.openPoints()
 	if err := j.removeDrafts(); err != nil {
-		return nil, errors.Join(fmt.Errorf("open journal %s: %w", j.dir, err), j.Close())
+		return nil, errors.Join(fmt.Errorf("cannot open journal %s: %w", j.dir, err), j.Close())
 	}
 	return j, nil
 }
@@ -166,7 +166,7 @@ func scanned(c Config, whole bool) (*Journal, error) {
 		j.logger = hclog.NewNullLogger()
 	}
 	if err := j.scan(whole); err != nil {
-		return nil, errors.Join(fmt.Errorf("open journal %s: %w", j.dir, err), j.Close())
+		return nil, errors.Join(fmt.Errorf("cannot open journal %s: %w", j.dir, err), j.Close())
 	}
 	return j, nil
 }
@@ -204,7 +204,7 @@ func (j *Journal) Sync() error {
 	j.savePoints(&newest) // without them, no entry after a damaged one could be checked
 	for _, t := range targets {
 		if err := j.syncSegment(t.s); err != nil {
-			return j.fail(fmt.Errorf("sync the journal: %w", err))
+			return j.fail(fmt.Errorf("cannot sync the journal: %w", err))
 		}
 	}
 	if dirty {
@@ -249,7 +249,7 @@ func (j *Journal) closeFull() error {
 			continue
 		}
 		if err := s.file.Close(); err != nil {
-			return fmt.Errorf("close a segment of the journal: %w", err)
+			return fmt.Errorf("cannot close a segment of the journal: %w", err)
 		}
 		s.file = nil
 	}

@@ -15,7 +15,7 @@ func (j *Journal) write(s *segment, b []byte, offset int64) error {
 		_, err := s.file.WriteAt(b, offset)
 		if vfs.NoSpace(err) {
 			if cut := s.file.Truncate(offset); cut != nil {
-				return fmt.Errorf("truncate a partial write after the disk ran out of space: %w", cut)
+				return fmt.Errorf("cannot truncate a partial write after the disk ran out of space: %w", cut)
 			}
 		}
 		return err

@@ -58,7 +58,7 @@ func (j *Journal) scan(whole bool) error {
 	}
 	for _, s := range j.suspects {
 		j.undecided = true
-		j.logger.Warn("a file is not taken as a segment of the journal", "segment", segmentName(s.first, suffix), "reason", s.reason)
+		j.logger.Warn("a file cannot be used as a segment of the journal", "segment", segmentName(s.first, suffix), "reason", s.reason)
 	}
 	return nil
 }
@@ -171,7 +171,7 @@ func (j *Journal) scanSegment(e *segmentBounds, trusted bool, next *segmentBound
 		s.count, s.size, s.after = next.from.Sequence-e.from.Sequence, e.size, next.from.Hash
 	}
 	if err != nil {
-		return fmt.Errorf("read %s: %w", j.path(e.first), err)
+		return fmt.Errorf("cannot read %s: %w", j.path(e.first), err)
 	}
 	if n := len(j.segments); n > 0 {
 		if err := j.segments[n-1].rest(); err != nil {

@@ -160,7 +160,7 @@ func decodeHeader(b []byte) (h header, err error) {
 		Hash: Hash{binary.LittleEndian.Uint64(b[offHash:]), binary.LittleEndian.Uint64(b[offHash+8:])},
 	}
 	if !bytes.Equal(b[:headerLen], h.encode()) {
-		return h, fmt.Errorf("%w: its header has fields that this program does not know", ErrNewerVersion)
+		return h, fmt.Errorf("%w: the segment's header has fields that this program does not know", ErrNewerVersion)
 	}
 	return h, nil
 }

@@ -112,7 +112,7 @@ func (j *Journal) swap(first uint64, runs []*segment, reason error) error {
 		err = rename(runs[0])
 	}
 	if err != nil {
-		return fmt.Errorf("split a damaged segment of the journal: %w", err)
+		return fmt.Errorf("cannot split a damaged segment of the journal: %w", err)
 	}
 	for _, s := range runs {
 		j.savePoints(s)
@@ -153,7 +153,7 @@ func (j *Journal) splitBefore(first uint64, at Position, reason error) error {
 		j.shortened.Store(false)
 		j.logger.Warn("the intact entries of a damaged segment of the journal could not be copied; they are restored later", "error", err)
 	} else if err != nil {
-		return fmt.Errorf("copy the intact entries of a damaged segment: %w", err)
+		return fmt.Errorf("cannot copy the intact entries of a damaged segment: %w", err)
 	}
 	return j.swap(first, runs, reason)
 }
@@ -200,7 +200,7 @@ func (j *Journal) split(s *segment, reason error) error {
 	}
 	runs, err := j.copyIntact(j.path(s.first), s.first, from, until)
 	if err != nil {
-		return fmt.Errorf("copy the intact entries of a damaged segment: %w", err)
+		return fmt.Errorf("cannot copy the intact entries of a damaged segment: %w", err)
 	}
 	return j.exclusively(func() error {
 		if !slices.Contains(j.segments, s) { // it has expired meanwhile

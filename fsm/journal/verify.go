@@ -115,7 +115,7 @@ func (j *Journal) damagedAfter(at uint64, reason error) (next uint64, err error)
 	reason = fmt.Errorf("segment %s: %w", segmentName(s.first, suffix), reason)
 	err = j.split(s, reason)
 	if err != nil { // err is not wrapped, so that a full disk does not hide the damage
-		reason = fmt.Errorf("%w; it is not repaired yet: %s", reason, err.Error())
+		reason = fmt.Errorf("%w; the segment is not repaired yet: %s", reason, err.Error())
 	}
 	return copied.until().Sequence, reason
 }

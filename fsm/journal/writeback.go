@@ -43,7 +43,7 @@ func (j *Journal) writeBackPiece() (more bool, err error) {
 		j.forget(past, from+2*j.piece) // a piece ahead, so that the last one takes the rest
 	}
 	if err := s.file.WriteBack(int64(from), int64(j.piece)); err != nil {
-		return false, j.fail(fmt.Errorf("flush the journal to disk: %w", err))
+		return false, j.fail(fmt.Errorf("cannot flush the journal to disk: %w", err))
 	}
 	return true, nil
 }

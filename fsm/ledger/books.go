@@ -40,10 +40,10 @@ func (s *State) CheckBooks() error {
 			return fmt.Errorf("%w: account %q: held is %d, but its open holds add up to %d", ErrBooks, accountID(rec), a.held, held[uint32(slot)])
 		}
 		if caps := s.capsOf(uint32(slot)); (caps != [MaxCaps]CapUse{}) != (a.flags&flagVelocity != 0) {
-			return fmt.Errorf("%w: account %q has caps %v, and its flags are %#x", ErrBooks, accountID(rec), caps, a.flags)
+			return fmt.Errorf("%w: account %q has caps %v, which contradict its flags %#x", ErrBooks, accountID(rec), caps, a.flags)
 		}
 		if threshold := s.low.threshold(uint32(slot)); (threshold != 0) != (a.flags&flagLowBalance != 0) {
-			return fmt.Errorf("%w: account %q has a low-balance threshold of %d, and its flags are %#x",
+			return fmt.Errorf("%w: account %q has a low-balance threshold of %d, which contradicts its flags %#x",
 				ErrBooks, accountID(rec), threshold, a.flags)
 		}
 		if problem := s.topUpProblem(uint32(slot), &a); problem != "" {
@@ -57,7 +57,7 @@ func (s *State) CheckBooks() error {
 	for slot, t := range sums {
 		if t != (sum{}) {
 			name := decodeLedger(s.ledgers.Get(uint64(slot))).name
-			return fmt.Errorf("%w: ledger %q sums to %d (high half %d), want 0", ErrBooks, name, int64(t.lo), int64(t.hi))
+			return fmt.Errorf("%w: ledger %q sums to %d (upper 64 bits: %d), want 0", ErrBooks, name, int64(t.lo), int64(t.hi))
 		}
 	}
 	return nil
@@ -91,7 +91,7 @@ func (s *State) topUpProblem(slot uint32, a *account) string {
 	}
 	p := decodePolicy(s.policies.table.Get(uint64(at)))
 	if p.on != (a.flags&flagTopUp != 0) || p.on && a.flags&flagClosed != 0 {
-		return fmt.Sprintf("its policy on top-ups is in force: %v, and its flags are %#x", p.on, a.flags)
+		return fmt.Sprintf("its top-up policy (enabled: %v) contradicts its flags %#x", p.on, a.flags)
 	}
 	if p.open == 0 {
 		return ""
@@ -151,7 +151,8 @@ func (s *State) checkPins() error {
 	for slot := range uint32(s.grants.table.Len()) {
 		g := s.grants.at(slot)
 		if g.held != pinned[slot] || g.origin != 0 && g.problem() != "" {
-			return fmt.Errorf("%w: grant %d is %+v, and holds reserve %d of it", ErrBooks, slot, g, pinned[slot])
+			return fmt.Errorf("%w: grant %d (%+v) is invalid, or does not match the amount %d that open holds reserve from the grant",
+				ErrBooks, slot, g, pinned[slot])
 		}
 	}
 	return nil
@@ -171,7 +172,8 @@ func (s *State) checkPrices() error {
 		case s.priceProblem(&p) != "":
 			return fmt.Errorf("%w: price %d is %+v: %s", ErrBooks, slot, p, s.priceProblem(&p))
 		case p.of != priceOfAllowance && p.unpaid != unpaid[p.grantSlot+1]:
-			return fmt.Errorf("%w: price %d is %+v, and its disputes leave %d unpaid", ErrBooks, slot, p, unpaid[p.grantSlot+1])
+			return fmt.Errorf("%w: price record %d (%+v) does not match its disputes, which leave %d unpaid",
+				ErrBooks, slot, p, unpaid[p.grantSlot+1])
 		}
 	}
 	return nil
@@ -200,7 +202,7 @@ func (s *State) walletProblem(slot uint32, a *account) string {
 	plain.posted -= left
 	switch {
 	case d.flags() != a.flags&(flagWallet|flagRestricted):
-		return fmt.Sprintf("its wallet is %+v, and its flags are %#x", v, a.flags)
+		return fmt.Sprintf("its wallet %+v contradicts its flags %#x", v, a.flags)
 	case !ok:
 	case slices.ContainsFunc(d.grants, func(g *grantDraft) bool { return g.restricted == g.only.IsAll() }):
 		return "the flags of one of its grants contradict that grant's codes"

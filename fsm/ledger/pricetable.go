@@ -187,7 +187,7 @@ func (s *State) priceProblem(p *price) string {
 	}
 	switch g := s.grants.at(p.grantSlot); {
 	case !g.priced || g.account != p.account || g.problem() != "":
-		return "it does not fit its grant"
+		return "the price does not match its grant"
 	case p.value != p.valueOf(&g, new(s.returnsOf(p.grantSlot))):
 		return "its value is not its grant's share"
 	case p.unpaid > 0 && g.left > 0:

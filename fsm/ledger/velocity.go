@@ -278,7 +278,7 @@ func (s *State) rebuildVelocity(pause *yielder) error {
 func checkCaps(caps *[MaxCaps]capState) error {
 	for i := range caps {
 		if c := &caps[i]; c.quiet > capBuckets || c.newest < 0 {
-			return fmt.Errorf("a window of %d ns and bucket %d", c.Window, c.newest)
+			return fmt.Errorf("the cap with a window of %d ns has invalid bucket counters (newest bucket: %d)", c.Window, c.newest)
 		}
 	}
 	return nil

@@ -16,7 +16,7 @@ var ErrLoad = errors.New("cannot load the pages of the state")
 func (s *Space) Load(p Page) error {
 	st := s.byID[p.Table]
 	if st == nil {
-		return fmt.Errorf("%w: page %d of table %d, which this version does not have", ErrLoad, p.Number, p.Table)
+		return fmt.Errorf("%w: page %d belongs to table %d, but this version has no such table", ErrLoad, p.Number, p.Table)
 	}
 	if len(p.Data) != Size {
 		return fmt.Errorf("%w: page %d of table %d has %d bytes, want %d", ErrLoad, p.Number, p.Table, len(p.Data), Size)
@@ -25,7 +25,7 @@ func (s *Space) Load(p Page) error {
 	case len(st.pages) == 0 && (st.queue || p.Number == 0):
 		st.base = p.Number
 	case len(st.pages) == 0 || p.Number != next:
-		return fmt.Errorf("%w: page %d of table %d comes where page %d belongs", ErrLoad, p.Number, p.Table, next)
+		return fmt.Errorf("%w: page %d of table %d is out of order: expected page %d", ErrLoad, p.Number, p.Table, next)
 	}
 	data := newPage()
 	copy(data, p.Data)
@@ -91,7 +91,8 @@ func (st *store) verify(part int, _ YieldFunc) error {
 		for pos := number * st.perPage; pos < (number+1)*st.perPage; pos++ {
 			live := pos >= st.head && pos < st.tail
 			if at := le.Uint64(st.at(pos)); live != (at != 0) || at > p.index {
-				return fmt.Errorf("%w: position %d of table %d has index %d on a page of index %d", ErrLoad, pos, st.id, at, p.index)
+				return fmt.Errorf("%w: the record at position %d of table %d has the invalid log index %d (its page has log index %d)",
+					ErrLoad, pos, st.id, at, p.index)
 			}
 		}
 	}

@@ -11,13 +11,13 @@ func (s *Space) Reserve(table uint8, recordSize int, first, count uint64) error 
 	st := s.byID[table]
 	switch {
 	case st == nil:
-		return fmt.Errorf("%w: table %d, which this version does not have", ErrLoad, table)
+		return fmt.Errorf("%w: this version has no table %d", ErrLoad, table)
 	case recordSize != 0 && uint64(recordSize) != st.size:
 		return fmt.Errorf("%w: table %d declares records of %d bytes, but this version expects %d", ErrLoad, table, recordSize, st.size)
 	case len(st.pages) > 0:
-		return fmt.Errorf("%w: table %d comes twice", ErrLoad, table)
+		return fmt.Errorf("%w: table %d appears twice", ErrLoad, table)
 	case !st.queue && first != 0 || first+count < first || first+count > (1<<64-1)/st.perPage:
-		return fmt.Errorf("%w: table %d begins with page %d of %d", ErrLoad, table, first, count)
+		return fmt.Errorf("%w: table %d has an invalid page range (first page %d, %d pages)", ErrLoad, table, first, count)
 	}
 	st.base, st.pages = first, make([]slab, count)
 	return nil
@@ -31,7 +31,7 @@ func (s *Space) reserved(id ID) (*slab, error) {
 	}
 	p := &st.pages[id.Number-st.base]
 	if p.start != nil {
-		return nil, fmt.Errorf("%w: page %d of table %d comes twice", ErrLoad, id.Number, id.Table)
+		return nil, fmt.Errorf("%w: page %d of table %d appears twice", ErrLoad, id.Number, id.Table)
 	}
 	return p, nil
 }
@@ -94,7 +94,8 @@ func (s *Space) SharedWith(from *Space) error {
 		mine, _ := s.Peek(id)
 		theirs, ok := from.Peek(id)
 		if !ok || &theirs.Data[0] != &mine.Data[0] || theirs.Index != mine.Index {
-			return fmt.Errorf("page %d of table %d was shared at index %d and is at %d now", id.Number, id.Table, mine.Index, theirs.Index)
+			return fmt.Errorf("page %d of table %d has changed since it was shared at index %d (its index is now %d)",
+				id.Number, id.Table, mine.Index, theirs.Index)
 		}
 	}
 	return nil

@@ -62,7 +62,7 @@ func decodeHeader(data []byte) (p Proposal, count uint32, body []byte, err error
 		return p, 0, nil, corrupt("CRC-32C is %08x, the proposal says %08x", got, want)
 	}
 	if flags := binary.LittleEndian.Uint32(data[offFlags:]); flags != 0 {
-		return p, 0, nil, fmt.Errorf("%w: flags %#x, this program knows none", ErrNewerVersion, flags)
+		return p, 0, nil, fmt.Errorf("%w: the proposal has flags %#x, but this program supports no flags", ErrNewerVersion, flags)
 	}
 	p.Kind = Kind(data[offKind])
 	p.ClusterVersion = binary.LittleEndian.Uint32(data[offClusterVersion:])
@@ -88,7 +88,7 @@ func (d *Decoder) decodeBody(p *Proposal, count uint32, r *reader) error {
 	case KindAnnounce:
 		flags := byte(0)
 		if p.Member, flags = r.member(); r.err == nil && flags&^memberStays != 0 {
-			return fmt.Errorf("%w: flags %#x of a member, this program knows %#x", ErrNewerVersion, flags, memberStays)
+			return fmt.Errorf("%w: a member has flags %#x, but this program knows only %#x", ErrNewerVersion, flags, memberStays)
 		}
 	case KindForget:
 		p.Member.ID = r.long("member id", 1, MaxMemberID)

@@ -72,10 +72,11 @@ func (b *Builder) Expect(bytes int) { b.expected += bytes }
 // HardMaxBytes or format.MaxBatch.
 func (b *Builder) Add(encoded []byte, n int) error {
 	if n < 1 || len(encoded) < n*minOperation {
-		return fmt.Errorf("%d operations in %d bytes: an operation has at least %d", n, len(encoded), minOperation)
+		return fmt.Errorf("cannot add %d operations in %d bytes: want at least one operation, and at least %d bytes for each",
+			n, len(encoded), minOperation)
 	}
 	if len(b.caller) > format.MaxCallerLen {
-		return fmt.Errorf("a caller's name of %d bytes: want at most %d", len(b.caller), format.MaxCallerLen)
+		return fmt.Errorf("the caller's name has %d bytes: want at most %d", len(b.caller), format.MaxCallerLen)
 	}
 	size := b.runBytes() + len(encoded)
 	if have := max(b.Len(), Overhead); have+size > HardMaxBytes || b.count+n > format.MaxBatch {
@@ -172,7 +173,8 @@ func EncodeSettings(now int64, clusterVersion uint32, by string, settings []Sett
 	for _, s := range settings {
 		kind := settingTypeOf(s.Number, clusterVersion)
 		if kind == 0 || s.Number <= last {
-			return nil, fmt.Errorf("setting number %d after %d: want known setting numbers in ascending order", s.Number, last)
+			return nil, fmt.Errorf("setting number %d is unknown or out of order (it follows number %d): want known setting numbers in "+
+				"ascending order", s.Number, last)
 		}
 		last = s.Number
 		b = binary.LittleEndian.AppendUint16(b, uint16(s.Number))
@@ -206,21 +208,21 @@ const memberStays = 1 << 0
 // EncodeForget encodes a command that removes a member's addresses.
 func EncodeForget(now int64, clusterVersion uint32, id string) ([]byte, error) {
 	if len(id) == 0 || len(id) > MaxMemberID {
-		return nil, fmt.Errorf("member id of %d bytes: want 1 to %d", len(id), MaxMemberID)
+		return nil, fmt.Errorf("the member id has %d bytes: want 1 to %d", len(id), MaxMemberID)
 	}
 	return finish(appendLong(begin(nil, KindForget, clusterVersion), id), now, 1), nil
 }
 
 func checkMember(m Member) error {
 	if len(m.ID) == 0 || len(m.ID) > MaxMemberID {
-		return fmt.Errorf("member id of %d bytes: want 1 to %d", len(m.ID), MaxMemberID)
+		return fmt.Errorf("the member id has %d bytes: want 1 to %d", len(m.ID), MaxMemberID)
 	}
 	if m.MemberAddress == "" {
 		return fmt.Errorf("member %q has no member address", m.ID)
 	}
 	for _, a := range []string{m.MemberAddress, m.ClientAddress, m.OperatorAddress} {
 		if len(a) > MaxAddress {
-			return fmt.Errorf("address of %d bytes of member %q: want at most %d", len(a), m.ID, MaxAddress)
+			return fmt.Errorf("an address of %d bytes is too long for member %q: want at most %d bytes", len(a), m.ID, MaxAddress)
 		}
 	}
 	return nil

@@ -67,7 +67,7 @@ func EncodeRemoveToken(now int64, clusterVersion uint32, name string) ([]byte, e
 
 func checkTokenName(name string) error {
 	if name == "" || len(name) > tokens.MaxName {
-		return fmt.Errorf("%w: a name of %d bytes, want 1 to %d", tokens.ErrInvalid, len(name), tokens.MaxName)
+		return fmt.Errorf("%w: the token name has %d bytes, want 1 to %d", tokens.ErrInvalid, len(name), tokens.MaxName)
 	}
 	return nil
 }

@@ -75,11 +75,11 @@ type Member struct {
 // Validate checks the limits. Its error wraps ErrInvalid.
 func (m Member) Validate() error {
 	if m.ID == "" || len(m.ID) > MaxID {
-		return fmt.Errorf("%w: an id of %d bytes, want 1 to %d", ErrInvalid, len(m.ID), MaxID)
+		return fmt.Errorf("%w: the member id has %d bytes, want 1 to %d", ErrInvalid, len(m.ID), MaxID)
 	}
 	for _, a := range []string{m.MemberAddress, m.ClientAddress, m.OperatorAddress} {
 		if len(a) > MaxAddress {
-			return fmt.Errorf("%w: an address of %d bytes, want at most %d", ErrInvalid, len(a), MaxAddress)
+			return fmt.Errorf("%w: an address has %d bytes, want at most %d", ErrInvalid, len(a), MaxAddress)
 		}
 	}
 	return nil
@@ -163,7 +163,7 @@ func (r *Roster) Check() error {
 			}
 		}
 		if flags := rec[offFlags]; flags&^flagStay != 0 {
-			return fmt.Errorf("%w: record %d has flags %#x, this program knows %#x", ErrInvalid, slot, flags, flagStay)
+			return fmt.Errorf("%w: record %d has flags %#x, but this program knows only %#x", ErrInvalid, slot, flags, flagStay)
 		}
 	}
 	return nil

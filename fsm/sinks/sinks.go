@@ -74,19 +74,19 @@ type Failed struct {
 func (s *Sink) Validate() error {
 	switch {
 	case s.Name == "" || len(s.Name) > MaxName:
-		return fmt.Errorf("%w: a name of %d bytes, want 1 to %d", ErrInvalid, len(s.Name), MaxName)
+		return fmt.Errorf("%w: the name has %d bytes, want 1 to %d", ErrInvalid, len(s.Name), MaxName)
 	case len(s.Owner) > MaxOwner || len(s.Holder) > MaxHolder:
-		return fmt.Errorf("%w: an owner of %d bytes and a holder of %d, want at most %d and %d",
+		return fmt.Errorf("%w: the owner's name has %d bytes and the lease holder's name has %d, want at most %d and %d",
 			ErrInvalid, len(s.Owner), len(s.Holder), MaxOwner, MaxHolder)
 	case s.Lease < 0:
-		return fmt.Errorf("%w: a lease of %d ns, want 0 or more", ErrInvalid, s.Lease)
+		return fmt.Errorf("%w: the lease duration is %d ns, want 0 or more", ErrInvalid, s.Lease)
 	case len(s.Failed) > MaxFailed:
 		return fmt.Errorf("%w: %d failed events, want at most %d", ErrInvalid, len(s.Failed), MaxFailed)
 	}
 	before := uint64(0)
 	for _, f := range s.Failed {
 		if f.Sequence <= before {
-			return fmt.Errorf("%w: failed event %d follows %d, want them in order", ErrInvalid, f.Sequence, before)
+			return fmt.Errorf("%w: the failed events are out of order: event %d follows event %d", ErrInvalid, f.Sequence, before)
 		}
 		before = f.Sequence
 	}

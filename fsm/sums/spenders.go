@@ -18,7 +18,7 @@ const MaxSpenders = 1 << 20
 // Errors of Spenders.
 var (
 	// ErrPage: the page does not belong to this account, or this member lacks its entries.
-	ErrPage = errors.New("the page belongs to another list, or this member lacks its entries")
+	ErrPage = errors.New("the requested page belongs to another list, or this member lacks the journal entries for that page")
 	// ErrTooManySpenders: the ranking has more than MaxSpenders accounts.
 	ErrTooManySpenders = fmt.Errorf("more than %d accounts have spending to rank", MaxSpenders)
 )

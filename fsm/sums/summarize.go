@@ -23,7 +23,7 @@ const (
 	restEvery = 256
 )
 
-var errNoRoom = errors.New("free disk space is below twice the setting disk_low: free some space")
+var errNoRoom = errors.New("free disk space is less than twice the disk_low setting: free some space")
 
 // span is the range of summaries that a state can have, by their numbers from 0.
 type span struct{ from, until uint64 }
@@ -49,7 +49,7 @@ func (s *Store) Run(ctx context.Context) {
 		case time.Since(failed) < retryAfter:
 		case s.incomplete.Swap(false) || have != done:
 			if err := s.Summarize(ctx); err != nil && ctx.Err() == nil {
-				s.cfg.Logger.Warn("a summary of the journal was not written: the usage of busy accounts takes longer", "error", err)
+				s.cfg.Logger.Warn("a summary of the journal was not written, so usage reports for busy accounts take longer", "error", err)
 				s.incomplete.Store(true)
 				failed = time.Now()
 			}

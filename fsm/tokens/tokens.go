@@ -54,9 +54,9 @@ var (
 	// ErrFull: the table has as many tokens as it may.
 	ErrFull = errors.New("there are too many tokens")
 	// ErrExists: there is already a token with this name.
-	ErrExists = errors.New("there is a token of this name")
+	ErrExists = errors.New("a token with this name already exists")
 	// ErrUnknown: there is no token with this name.
-	ErrUnknown = errors.New("there is no token of this name")
+	ErrUnknown = errors.New("there is no token with this name")
 	// ErrInvalid: a field is outside its limits.
 	ErrInvalid = errors.New("the token is not valid")
 )
@@ -85,7 +85,7 @@ type Token struct {
 func (t Token) Validate() error {
 	switch {
 	case t.Name == "" || len(t.Name) > MaxName:
-		return fmt.Errorf("%w: a name of %d bytes, want 1 to %d", ErrInvalid, len(t.Name), MaxName)
+		return fmt.Errorf("%w: the name has %d bytes, want 1 to %d", ErrInvalid, len(t.Name), MaxName)
 	case t.Role < 1 || t.Role > 3 && t.Role != 6:
 		return fmt.Errorf("%w: role %d, want 1 to 3, or 6", ErrInvalid, t.Role)
 	case len(t.By) > MaxBy || len(t.Ledgers) > MaxLedgers:
@@ -235,7 +235,7 @@ func (t *Table) Rebuild() error {
 			continue
 		}
 		if rec[offLengths] > MaxName || rec[offLengths+1] > MaxBy || binary.LittleEndian.Uint16(rec[offLedgers:]) > MaxLedgers {
-			return fmt.Errorf("%w: record %d has a text that is too long", ErrInvalid, slot)
+			return fmt.Errorf("%w: a text field in record %d is too long", ErrInvalid, slot)
 		}
 		if err := decode(rec).Validate(); err != nil {
 			return fmt.Errorf("record %d: %w", slot, err)

@@ -152,7 +152,7 @@ func (s Settings) Validate() error {
 const RecordBytes = 120
 
 // ErrInvalid: the table does not contain valid settings.
-var ErrInvalid = errors.New("the settings of upkeep are not valid")
+var ErrInvalid = errors.New("the stored maintenance settings are not valid")
 
 // Table is the table with the only settings record.
 type Table struct{ table *page.Table }

@@ -284,7 +284,7 @@ func (x *Index) Wait(ctx context.Context, sequence uint64) error {
 		select {
 		case <-grown:
 		case <-ctx.Done():
-			return fmt.Errorf("wait for the index of operation ids: %w", context.Cause(ctx))
+			return fmt.Errorf("while waiting for the index of operation ids: %w", context.Cause(ctx))
 		}
 	}
 }

@@ -147,7 +147,7 @@ func (x *Index) read(ctx context.Context, gap Range) (err error) {
 			err = journal.ErrReplaced
 		}
 		if err != nil && t.until == gap.After {
-			return fmt.Errorf("read entry %d: %w", t.until+1, err)
+			return fmt.Errorf("cannot read entry %d: %w", t.until+1, err)
 		}
 		if err != nil {
 			break // the next call meets the error again

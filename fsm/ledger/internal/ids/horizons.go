@@ -122,7 +122,7 @@ func (s *Store) rebuildHorizons(yield page.YieldFunc) error {
 		}
 		sc := scope(le.Uint64(t.table.Get(slot)[8:]))
 		if _, twice := t.slots[sc]; twice {
-			return fmt.Errorf("%w: horizon %d is the second one of scope %#x", ErrRecords, slot, uint64(sc))
+			return fmt.Errorf("%w: horizon record %d is a duplicate for scope %#x", ErrRecords, slot, uint64(sc))
 		}
 		t.slots[sc] = slot
 	}

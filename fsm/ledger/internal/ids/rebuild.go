@@ -73,7 +73,7 @@ func (s *Store) rebuildQueues() error {
 			}
 		}
 		if q.Head() != head || q.Tail() != tail {
-			return fmt.Errorf("queue %d holds positions %d to %d, its record says %d to %d", i, q.Head(), q.Tail(), head, tail)
+			return fmt.Errorf("queue %d holds positions %d to %d, but its record says %d to %d", i, q.Head(), q.Tail(), head, tail)
 		}
 	}
 	return nil
