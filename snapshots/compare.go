@@ -35,7 +35,8 @@ func (g *staging) comparePage(i int, t *tableRef, id page.ID) error {
 		return err
 	}
 	if damaged {
-		g.store.Logger.Error("a page in memory is damaged; it is taken from elsewhere", "table", id.Table, "page", id.Number, "index", ref.index)
+		g.store.Logger.Error("a page in memory is damaged; a copy from disk or from another member will replace it",
+			"table", id.Table, "page", id.Number, "index", ref.index)
 	}
 	p := page.Page{ID: id, Index: ref.index, RecordSize: int(t.record), Data: g.buf}
 	here, held, err := g.find(id, *ref, shared)

@@ -99,7 +99,7 @@ func (i *Import) Items(items []byte, yield func(page.Page) error) error {
 	next, err := decodeItems(items, i.next, len(i.pages), func(int) int { return 0 }, func(it item) error {
 		id, ref := i.id(it.place), i.pages[it.place]
 		if it.kind != itemWhole && it.kind != itemBlocks {
-			return fmt.Errorf("snapshots: page %d of table %d is not whole", id.Number, id.Table)
+			return fmt.Errorf("snapshots: page %d of table %d is missing or incomplete", id.Number, id.Table)
 		}
 		if it.apply(&i.codec, i.buf) != nil || page.Checksum(id, i.buf) != ref.checksum {
 			return fmt.Errorf("snapshots: page %d of table %d: %w", id.Number, id.Table, errHash)

@@ -137,7 +137,7 @@ func decodeItems(b []byte, next, wants int, recordSize func(place int) int, yiel
 	}
 	for len(r.b) > 0 {
 		if next == wants {
-			return next, fmt.Errorf("%w: it has more than the %d pages that were requested", errItems, wants)
+			return next, fmt.Errorf("%w: the answer has more than the %d pages that were requested", errItems, wants)
 		}
 		it, before := item{place: next}, len(r.b)
 		if !it.read(&r, recordSize(next)) {

@@ -163,7 +163,7 @@ func (m *Manifest) add(id page.ID, recordSize uint32, ref pageRef) error {
 	}
 	t := &m.tables[n-1]
 	if id.Number != t.first+t.count {
-		return fmt.Errorf("snapshots: page %d of table %d comes where page %d belongs", id.Number, id.Table, t.first+t.count)
+		return fmt.Errorf("snapshots: page %d of table %d is out of order: expected page %d", id.Number, id.Table, t.first+t.count)
 	}
 	if t.record != recordSize {
 		return fmt.Errorf("snapshots: page %d of table %d has records of %d bytes, but the previous page has records of %d bytes",
@@ -247,14 +247,14 @@ func seal(b []byte) []byte {
 }
 
 // ErrNewerFormat means that an intact manifest has a format that this program does not know.
-var ErrNewerFormat = errors.New("its format version is not known; a newer version of Ballast may have written it")
+var ErrNewerFormat = errors.New("the format version is not known; a newer version of Ballast may have written this data")
 
 // Reasons why bytes are not a valid manifest.
 var (
 	errShort   = errors.New("it is cut off")
 	errMagic   = errors.New("the file does not start with the expected header")
-	errHash    = errors.New("its checksum does not match its contents")
-	errMeaning = errors.New("its parts contradict each other")
+	errHash    = errors.New("the checksum does not match the contents")
+	errMeaning = errors.New("the contents are inconsistent")
 )
 
 // decode parses the result of encode. It checks all counts against the length of b before it

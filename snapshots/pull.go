@@ -71,7 +71,7 @@ func (g *staging) missing(reason error) *MissingError {
 }
 
 // errWrongPage: a source did not send what was requested.
-var errWrongPage = errors.New("snapshots: what was sent is not the page that was asked for")
+var errWrongPage = errors.New("snapshots: the received page is not the requested page")
 
 // pull fetches the wanted pages. It first asks members other than the leader, each as long as it
 // has most of the pages, and then asks the leader for the rest. It repeats this until nothing is
@@ -116,7 +116,7 @@ func (g *staging) sleep(d time.Duration) error {
 	}
 }
 
-var errNoSource = errors.New("no member has these pages")
+var errNoSource = errors.New("no member has the requested pages")
 
 // round asks each source for the remaining pages, repeatedly while it sends some.
 func (g *staging) round() error {
@@ -143,7 +143,7 @@ func (g *staging) round() error {
 				t.failures = 0
 			}
 			t.left = !s.Leader && (t.failures >= maxFailures || errors.Is(err, errWrongPage))
-			g.store.Logger.Warn("pages were not sent", "from", string(s.ID), "leader", s.Leader, "error", err, "left", t.left)
+			g.store.Logger.Warn("cannot fetch snapshot pages from a member", "from", string(s.ID), "leader", s.Leader, "error", err, "left", t.left)
 		}
 	}
 	g.progress.Source = ""

@@ -135,7 +135,7 @@ func (s *RaftStore) publish(w *Writer, digest page.Digest, meta raftMeta, drop f
 	if !s.Store.unused() {
 		// It is unknown which manifest is on disk. Keep the new snapshot's files until the next
 		// start has checked.
-		err = fmt.Errorf("snapshots: it is not known whether the snapshot %s is on the disk: %w",
+		err = fmt.Errorf("snapshots: cannot tell whether the snapshot %s was saved to disk: %w",
 			snapshotID(w.manifest.Index, w.manifest.Term), err)
 		s.Fatal(err)
 		return err

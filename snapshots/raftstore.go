@@ -88,7 +88,8 @@ func (s *RaftStore) Create(
 	version raft.SnapshotVersion, index, term uint64, configuration raft.Configuration, configurationIndex uint64, _ raft.Transport,
 ) (raft.SnapshotSink, error) {
 	if configurationIndex > index {
-		return nil, fmt.Errorf("snapshots: expected a configuration of index %d at most, found %d", index, configurationIndex)
+		return nil, fmt.Errorf("snapshots: the snapshot of index %d cannot include a Raft configuration from the later index %d",
+			index, configurationIndex)
 	}
 	newest, err := s.newest()
 	if err != nil {
@@ -126,7 +127,7 @@ func (s *RaftStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 		return nil, nil, fmt.Errorf("snapshots: cannot open snapshot %s: the store has no snapshot", id)
 	}
 	if newest := snapshotID(sn.Index, sn.Term); newest != id {
-		return nil, nil, errors.Join(fmt.Errorf("snapshots: expected %s, found only %s, which has replaced it", id, newest), sn.Close())
+		return nil, nil, errors.Join(fmt.Errorf("snapshots: snapshot %s has been replaced by snapshot %s", id, newest), sn.Close())
 	}
 	m, meta, err := describe(sn.Manifest)
 	if err != nil {

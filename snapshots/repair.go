@@ -98,7 +98,7 @@ func (s *RaftStore) Repair(ctx context.Context, manifest []byte, least uint64, f
 		return err
 	}
 	if theirs.Index < least {
-		return fmt.Errorf("snapshots: expected a snapshot of index %d or later, found one of %d", least, theirs.Index)
+		return fmt.Errorf("snapshots: expected a snapshot of index %d or later, found a snapshot of index %d", least, theirs.Index)
 	}
 	if err := s.Store.readBy(manifest); err != nil {
 		return err

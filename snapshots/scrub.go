@@ -141,4 +141,4 @@ func (s *Store) checkManifest(m *Manifest, spare bool) (bytes int, err error) {
 	return len(b), readError(path, err)
 }
 
-var errChanged = errors.New("it differs from what was written")
+var errChanged = errors.New("the data on disk differs from what was written")

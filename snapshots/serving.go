@@ -270,7 +270,8 @@ func (s *RaftStore) damaged(err error) {
 	if !ok {
 		return
 	}
-	s.Logger.Error("a page of the newest snapshot is damaged on this disk; it is not used, and the next snapshot writes it anew", "error", err)
+	s.Logger.Error("a page of the newest snapshot is damaged on this disk; the page is not used, and the next snapshot will rewrite it",
+		"error", err)
 	if s.Damaged != nil {
 		s.Damaged(d)
 	}

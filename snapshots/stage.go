@@ -97,7 +97,7 @@ func readManifest(r *raft.InstallSnapshotRequest, from io.Reader) (*Manifest, er
 	}
 	b, err := io.ReadAll(io.LimitReader(from, maxManifestSize+1))
 	if err != nil {
-		return nil, fmt.Errorf("snapshots: read the manifest of index %d, term %d: %w", r.LastLogIndex, r.LastLogTerm, err)
+		return nil, fmt.Errorf("snapshots: cannot read the manifest of index %d, term %d: %w", r.LastLogIndex, r.LastLogTerm, err)
 	}
 	if len(b) > maxManifestSize {
 		return nil, bad(errMeaning)
@@ -114,7 +114,8 @@ func readManifest(r *raft.InstallSnapshotRequest, from io.Reader) (*Manifest, er
 		return nil, bad(err)
 	}
 	if meta.configurationIndex != r.ConfigurationIndex {
-		return nil, bad(fmt.Errorf("its Raft configuration is at index %d, want index %d", meta.configurationIndex, r.ConfigurationIndex))
+		return nil, bad(fmt.Errorf("the manifest's Raft configuration is at index %d, want index %d",
+			meta.configurationIndex, r.ConfigurationIndex))
 	}
 	return m, nil
 }
@@ -194,7 +195,7 @@ func (s *RaftStore) dropOlder(index uint64) {
 		errs = append(errs, s.dropOlderArea(index))
 	}
 	if err := errors.Join(errs...); err != nil {
-		s.Logger.Warn("what was staged could not be given up; the next start does it", "error", err)
+		s.Logger.Warn("cannot discard an outdated staged snapshot; the next start removes it", "error", err)
 	}
 }
 
@@ -220,7 +221,7 @@ func (s *RaftStore) claim(token []byte, index, term, configuration uint64) (*ins
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.staged == nil || !bytes.Equal(s.staged.token, token) || !s.staged.install.announced(index, term, configuration) {
-		return nil, fmt.Errorf("snapshots: expected the token of the staged snapshot of index %d, term %d, found %d other bytes",
+		return nil, fmt.Errorf("snapshots: no staged snapshot of index %d, term %d matches the given token (%d bytes)",
 			index, term, len(token))
 	}
 	in := s.staged.install
@@ -239,7 +240,7 @@ func (s *RaftStore) installed(a *area) {
 	}
 	s.mu.Unlock()
 	if err := a.forget(); err != nil {
-		s.Logger.Warn("the list of the staging area could not be removed; the next start removes it", "error", err)
+		s.Logger.Warn("the staging area's list of pages could not be removed; the next start removes it", "error", err)
 	}
 }
 

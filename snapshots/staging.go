@@ -173,7 +173,7 @@ func (s *RaftStore) areaFor(m *Manifest) (*area, error) {
 	var err error
 	if a == nil {
 		if a, err = s.Store.leftArea(); err != nil {
-			s.Logger.Warn("what was staged before is of no use; it is pulled again", "error", err)
+			s.Logger.Warn("the snapshot pages that were staged earlier cannot be used, so they will be fetched again", "error", err)
 			a = nil
 		}
 	}

@@ -49,7 +49,7 @@ func (e *DamagedError) Unwrap() error { return e.Reason }
 // file is at fault.
 func readError(path string, reason error) error {
 	if !vfs.IsDamage(reason) || errors.Is(reason, ErrNewerFormat) {
-		return fmt.Errorf("snapshots: read %s: %w", path, reason)
+		return fmt.Errorf("snapshots: cannot read %s: %w", path, reason)
 	}
 	return &DamagedError{File: path, Reason: reason}
 }

@@ -111,7 +111,7 @@ func (w *Writer) has(id page.ID, ref pageRef) (here pageRef, ok bool) {
 func (w *Writer) Page(p page.Page) error {
 	if p.Data == nil {
 		if w.Changed(p.ID, p.Index) {
-			return fmt.Errorf("snapshots: page %d of table %d at index %d comes without data, and the newest snapshot does not hold it",
+			return fmt.Errorf("snapshots: no data was given for page %d of table %d at index %d, and the newest snapshot does not contain that page",
 				p.Number, p.Table, p.Index)
 		}
 		i, _ := w.base.find(p.ID)

@@ -87,7 +87,7 @@ func (e *DamagedError) Unwrap() error { return e.Reason }
 
 var (
 	errCut      = errors.New("it is cut off")
-	errChecksum = errors.New("its checksum does not match its content")
+	errChecksum = errors.New("the checksum does not match the content")
 	errMagic    = errors.New("the file does not start with a backup header")
 )
 

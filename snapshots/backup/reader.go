@@ -102,7 +102,7 @@ func (r *Reader) next() (Frame, error) {
 	case f.Kind == kindEnd:
 		return Frame{}, r.ended(f, sum, bytes, frames)
 	case f.Kind == kindAbout, f.Kind < r.last:
-		return Frame{}, r.damaged(f, f.Kind.String(), fmt.Errorf("this frame is not allowed after %v", r.last))
+		return Frame{}, r.damaged(f, f.Kind.String(), fmt.Errorf("this frame is not allowed after the %v frame", r.last))
 	}
 	r.last = f.Kind
 	return f, nil

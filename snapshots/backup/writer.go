@@ -34,7 +34,7 @@ func NewWriter(to io.Writer, about About) (*Writer, error) {
 // Entries.
 func (w *Writer) Frame(kind Kind, content []byte) error {
 	if kind < Manifest || kind > Entries || kind < w.last {
-		return fmt.Errorf("backup: a frame of %v is not allowed after a frame of %v", kind, w.last)
+		return fmt.Errorf("backup: a frame of type %v is not allowed after a frame of type %v", kind, w.last)
 	}
 	return w.frame(kind, content)
 }
@@ -52,10 +52,10 @@ func (w *Writer) Bytes() uint64 { return w.bytes }
 
 func (w *Writer) frame(kind Kind, content []byte) error {
 	if len(content) > MaxFrame {
-		return fmt.Errorf("backup: a frame of %d bytes, at most %d", len(content), MaxFrame)
+		return fmt.Errorf("backup: a frame has %d bytes, but the limit is %d", len(content), MaxFrame)
 	}
 	if w.last == kindEnd {
-		return fmt.Errorf("backup: a frame of %v follows the end", kind)
+		return fmt.Errorf("backup: cannot write a frame of type %v after the end marker", kind)
 	}
 	w.last = kind
 	w.frames++

@@ -157,7 +157,7 @@ func (c *Cadence) step(ctx context.Context) {
 	defer cancel()
 	index, err := c.cfg.Propose(ctx)
 	if err != nil {
-		c.cfg.Logger.Warn("no snapshot mark is committed", "reason", reason, "error", err)
+		c.cfg.Logger.Warn("cannot commit a snapshot mark", "reason", reason, "error", err)
 		return
 	}
 	c.cfg.Logger.Info("snapshot mark", "index", index, "reason", reason, "after", w.Mark, "log_bytes", w.LogBytes,
@@ -174,7 +174,7 @@ func (c *Cadence) wait(w *fsm.SnapshotStats) bool {
 	if now.Sub(c.waits) < c.cfg.Patience {
 		return true
 	}
-	c.cfg.Logger.Warn("the next snapshot mark does not wait any longer for members that have not done with the last; they skip it",
+	c.cfg.Logger.Warn("stopped waiting for members that are still writing the previous snapshot; they will skip the next snapshot",
 		"last", w.Mark,
 		"waited", now.Sub(c.waits))
 	return false

@@ -285,7 +285,7 @@ func (s *Snapshotter) note(m *fsm.Mark, written uint64, took time.Duration, err 
 	case givenUp(err):
 		log.Info("a snapshot is given up", "reason", err)
 	default:
-		log.Error("no snapshot could be taken at this mark; the next one is tried", "error", err)
+		log.Error("no snapshot could be taken at this mark; this member will try again at the next mark", "error", err)
 	}
 }
 

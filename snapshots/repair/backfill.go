@@ -111,7 +111,7 @@ func (b *Backfill) Run(ctx context.Context) {
 		b.working.Lock()
 		defer b.working.Unlock()
 		if err := b.close(); err != nil {
-			b.cfg.Logger.Error("what was filled in of the journal could not be closed", "error", err)
+			b.cfg.Logger.Error("cannot close the files of the fetched journal entries", "error", err)
 		}
 	}()
 	pause := b.cfg.Retry
@@ -236,7 +236,7 @@ func (b *Backfill) abandon() {
 		return
 	}
 	if err := errors.Join(b.filler.Discard(), b.close()); err != nil {
-		b.cfg.Logger.Warn("what was filled in of the journal, and is not needed any more, could not be removed", "error", err)
+		b.cfg.Logger.Warn("cannot remove fetched journal entries that are no longer needed", "error", err)
 	}
 }
 
@@ -343,7 +343,7 @@ func (b *Backfill) ask(ctx context.Context, s Source, f *journal.Filler, a *atte
 			}
 		}
 		if err == nil && f.At() == at {
-			err = fmt.Errorf("its journal ends at entry %d", at.Sequence)
+			err = fmt.Errorf("that member's journal ends at entry %d", at.Sequence)
 		}
 		if err != nil {
 			return false, err
@@ -369,13 +369,13 @@ func (b *Backfill) write(s Source, f *journal.Filler, p journal.Piece, a *attemp
 		// them are asked last from now on.
 		a.gave, a.dropped = append(a.gave, s.Name), true
 		b.demote(a.gave)
-		b.cfg.Logger.Error("entries of the journal that were fetched are not the ones that are missing; all of them are dropped",
+		b.cfg.Logger.Error("the fetched journal entries do not match the gap in the journal, so all fetched entries are dropped",
 			"given by", a.gave, "error", err)
 	case errors.Is(err, journal.ErrCorrupt):
 		if f.At() == at {
 			a.against = append(a.against, at)
 		}
-		b.cfg.Logger.Error("a member gives entries of the journal that do not follow the ones here", "member", s.Name, "error", err)
+		b.cfg.Logger.Error("another member sent journal entries that do not continue this member's journal", "member", s.Name, "error", err)
 	}
 	return err
 }
@@ -393,11 +393,12 @@ func (b *Backfill) judge(f *journal.Filler, a *attempt) error {
 	switch {
 	case against > 0 && at != hole.After:
 		b.demote(a.gave)
-		b.cfg.Logger.Error("what was filled in of the journal is dropped: another member contradicts it",
+		b.cfg.Logger.Error("the journal entries fetched so far are dropped, because another member's entries contradict them",
 			"from", hole.After.Sequence+1, "to", at.Sequence, "given by", a.gave)
 		return errors.Join(problem, f.Discard())
 	case against == a.asked && hole.After.Sequence > 0:
-		b.cfg.Logger.Error("all other members contradict the journal before a hole: it is fetched anew", "hole", hole.After.Sequence+1)
+		b.cfg.Logger.Error("all other members contradict the journal entries just before a gap, so those entries will be fetched again",
+			"hole", hole.After.Sequence+1)
 		return errors.Join(problem, b.cfg.Journal.DistrustJournal(hole))
 	}
 	return problem

@@ -186,7 +186,7 @@ func collect(ctx context.Context, cfg *SnapshotConfig) (offers []offer, silent [
 			o.Offer, err = snapshots.ReadOffer(manifest)
 		}
 		if err == nil && o.Index < cfg.Least {
-			err = fmt.Errorf("%s has a snapshot of index %d, wanted one of %d or later", m.ID, o.Index, cfg.Least)
+			err = fmt.Errorf("%s has a snapshot of index %d, but index %d or later is needed", m.ID, o.Index, cfg.Least)
 		}
 		if err != nil {
 			why = append(why, err)

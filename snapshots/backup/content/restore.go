@@ -47,7 +47,7 @@ func Restore(r *backup.Reader, p Place, progress func(read uint64)) (_ *Summary,
 		return nil, err
 	}
 	if err := d.publish(imported); err != nil {
-		return nil, fmt.Errorf("make the restored snapshot and journal durable: %w", err)
+		return nil, fmt.Errorf("cannot save the restored snapshot and journal to disk: %w", err)
 	}
 	return s, nil
 }

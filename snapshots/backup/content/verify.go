@@ -105,7 +105,7 @@ func wrapTargetError(err error) error {
 func (in *reading) frame(f backup.Frame) error {
 	if f.Kind == backup.Manifest {
 		if len(in.manifest)+len(f.Content) > maxManifest {
-			return fmt.Errorf("expected a manifest of at most %d bytes, found more", maxManifest)
+			return fmt.Errorf("the manifest is larger than the limit of %d bytes", maxManifest)
 		}
 		in.manifest = append(in.manifest, f.Content...)
 		return nil

@@ -86,10 +86,10 @@ func (s Source) entries(ctx context.Context, w *backup.Writer) error {
 		left := end.Bytes - c.At().Bytes
 		entries, err := s.Journal(c.At().Sequence, int(min(left, entriesPiece)))
 		if err != nil {
-			return fmt.Errorf("read the journal after entry %d: %w", c.At().Sequence, err)
+			return fmt.Errorf("cannot read the journal after entry %d: %w", c.At().Sequence, err)
 		}
 		if len(entries) == 0 || uint64(len(entries)) > left {
-			return fmt.Errorf("read the journal after entry %d: expected entries to %d of %d bytes, found %d bytes: "+
+			return fmt.Errorf("cannot read the journal after entry %d: the entries up to entry %d should have %d bytes, but %d bytes were read, so "+
 				"the state and its journal differ",
 				c.At().Sequence, end.Sequence, left, len(entries))
 		}
