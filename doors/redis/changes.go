@@ -101,7 +101,7 @@ func openAccount(c *session, args []string) (step, error) {
 			// Sent by programs that fill a cache; accounts do not expire.
 			i++
 		default:
-			return step{}, refuse("SET takes NX, EX and PX here, and not %.40q", args[i])
+			return step{}, refuse("SET supports only the options NX, EX and PX here, not %.40q", args[i])
 		}
 	}
 	if !fresh {
@@ -125,7 +125,8 @@ func (c *session) open(args []string, opened, exists reply) (step, error) {
 	}
 	ledger, n := c.server.config.Ledger, int64(0)
 	if ledger == "" {
-		return step{}, refuse("No ledger is configured for accounts that SET ... NX opens: see redis_ledger in this member's configuration")
+		return step{}, refuse("SET ... NX cannot open an account, because no ledger is configured: " +
+			"set redis_ledger in this member's configuration")
 	}
 	if to.Decimals {
 		var scale uint32
@@ -148,7 +149,7 @@ func (c *session) open(args []string, opened, exists reply) (step, error) {
 	}
 	switch {
 	case n < 0:
-		return step{}, refuse("The amount is %.40q: an account is opened with 0 or more", money)
+		return step{}, refuse("The amount is %.40q, but an opening balance must be 0 or more", money)
 	case n > 0:
 		s.ops = append(s.ops, client.NewCredit(to.Account, n))
 	}

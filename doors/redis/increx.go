@@ -38,7 +38,7 @@ func parseIncrexOptions(args []string) (w increxOptions, err error) {
 			w.high = value
 		case "EX", "PX", "EXAT", "PXAT":
 		default:
-			return w, refuse("INCREX takes BYINT, BYFLOAT, LBOUND, UBOUND and SATURATE here, and not %.40q", args[i-1])
+			return w, refuse("INCREX supports only the options BYINT, BYFLOAT, LBOUND, UBOUND and SATURATE here, not %.40q", args[i-1])
 		}
 		if value == "" {
 			return w, refuse("%s needs a number after it. Nothing was done", option)

@@ -42,7 +42,7 @@ func watch(c *session, args []string) reply {
 	for i, key := range args {
 		to, err := c.key(key)
 		if err == nil && to.Account == "" {
-			err = refuse("The fields of %.80q are accounts, and WATCH takes only the key of a single account", key)
+			err = refuse("The key %.80q holds one account per field, but WATCH needs a key that is a single account", key)
 		}
 		if err != nil {
 			return explain(err)

@@ -32,7 +32,7 @@ func withID(f argumentForm, build func(names []string, units int64, t terms) *ba
 				return step{}, err
 			}
 			if to.id != "" {
-				return step{}, refuse("The key %.80q has an id too: give the id only once, after the amount", key)
+				return step{}, refuse("The key %.80q already contains an id: give the id only once, after the amount", key)
 			}
 			names[i] = to.Account
 		}
@@ -83,7 +83,7 @@ func readTerms(args []string) (t terms, err error) {
 				return t, err
 			}
 		default:
-			return t, refuse("Expected ATTEMPT and a number, or EX and seconds, found %.40q", args[i])
+			return t, refuse("Expected the option ATTEMPT <number> or EX <seconds>, found %.40q", args[i])
 		}
 	}
 	return t, nil
@@ -93,7 +93,7 @@ func readTerms(args []string) (t terms, err error) {
 func seconds(text string) (time.Duration, error) {
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil || n < 1 || n > math.MaxInt64/int64(time.Second) {
-		return 0, refuse("The time is %.40q, expected 1 or more seconds", text)
+		return 0, refuse("The expiry time is %.40q, expected 1 or more seconds", text)
 	}
 	return time.Duration(n) * time.Second, nil
 }

@@ -159,7 +159,8 @@ func expire(c *session, args []string) (step, error) {
 		return step{}, refuse("Accounts do not expire. BALLAST.HOLD with EX sets money aside for a time. Nothing was done")
 	}
 	if left, err := strconv.ParseInt(args[1], 10, 64); err != nil || left <= 0 {
-		return step{}, refuse("The time is %.40q, expected 1 or more: accounts cannot be deleted", args[1])
+		return step{}, refuse("The expiry time is %.40q, expected 1 or more: a lower value would delete the key, "+
+			"and accounts cannot be deleted", args[1])
 	}
 	return readKey(exists)(c, args[:1])
 }

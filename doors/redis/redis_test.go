@@ -80,8 +80,8 @@ func testReads(c *talk) {
 	c.want("-2", "TTL balance:nobody")
 	c.want("string", "TYPE balance:reads")
 	c.want("none", "TYPE balance:nobody")
-	c.want("-ERR No rule names the key", "GET session:1")
-	c.want("-ERR No rule names the field", "HGET user:reads name")
+	c.want("-ERR No rule matches the key", "GET session:1")
+	c.want("-ERR No rule matches the field", "HGET user:reads name")
 }
 
 // A change with an id takes effect once, however often it is sent.
@@ -275,7 +275,7 @@ func testReadsAndChanges(c *talk) {
 	do("-EXECABORT UNKNOWN_ACCOUNT", "INCRBY balance:nobody?id=m-5 1", "GET balance:nobody")
 	c.want("-ERR Accounts do not expire", "EXPIRE balance:m 60")
 	c.want("OK", "MULTI")
-	c.want("-ERR The time is", "EXPIRE balance:m 0")
+	c.want("-ERR The expiry time is", "EXPIRE balance:m 0")
 	c.want("OK", "DISCARD")
 	c.want("700", "GET balance:m")
 }
@@ -363,7 +363,7 @@ func testOpening(c *talk) {
 	c.want("0", "SETNX balance:fresher 10")
 	c.want("1", "HSETNX user:freshest quota 10")
 	c.want("0", "HSETNX user:freshest quota 10")
-	c.want("-ERR No rule names the field", "HSETNX user:freshest name 10")
+	c.want("-ERR No rule matches the field", "HSETNX user:freshest name 10")
 }
 
 func testRefusals(c *talk) {
@@ -534,7 +534,7 @@ func TestScriptsOfHolds(t *testing.T) {
 	c.want("1", "EVAL commit 3 balance:a reserve:E5 held:a 0") // nothing was used
 	c.want("650", "GET balance:a")
 	c.want("-ERR The amount is", "EVAL reserve 3 balance:a reserve:E6 held:a 0 300")
-	c.want("-ERR The time is", "EVAL reserve 3 balance:a reserve:E6 held:a 5 x")
+	c.want("-ERR The expiry time is", "EVAL reserve 3 balance:a reserve:E6 held:a 5 x")
 }
 
 // A member stands in for Sentinel: clients that ask for a master are given its address.

@@ -32,7 +32,8 @@ type scriptCall struct {
 // newScriptCall finds the accounts and the id of a call.
 func (c *session) newScriptCall(script scripts.Script, call scripts.Call) (s *scriptCall, err error) {
 	if slices.ContainsFunc(script.Required(), func(e scripts.Expression) bool { return !e.Fits(call) }) {
-		return nil, refuse("The script needs more arguments than %d keys and %d others: see its declaration", len(call.Keys), len(call.Args))
+		return nil, refuse("The script needs more arguments than this call gave (keys: %d, others: %d): see its declaration",
+			len(call.Keys), len(call.Args))
 	}
 	s = &scriptCall{Script: script, call: call}
 	if s.account, err = c.targetAt(script.Account, call); err != nil {

@@ -49,7 +49,7 @@ func TestScriptsOfOtherAmounts(t *testing.T) {
 	c.want("[10 2 -8]", "EVAL adjust 1 user:alice?id=2 quota -8")
 	c.want("[402 2]", "EVAL adjust 1 user:alice?id=3 quota -3")
 	c.want("[2 2 0]", "EVAL adjust 1 user:alice quota 0")
-	c.want("-ERR No rule names the field", "EVAL adjust 1 user:alice?id=4 name 1")
+	c.want("-ERR No rule matches the field", "EVAL adjust 1 user:alice?id=4 name 1")
 	c.want("2", "EVAL one 1 balance:alice?id=5")
 	c.want("1", "EVAL one 1 balance:alice?id=6")
 	c.want("[402 0]", "EVAL one 1 balance:alice?id=7")

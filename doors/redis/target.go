@@ -42,7 +42,7 @@ func (c *session) targetNamed(key string, field ...string) (to target, err error
 	found := false
 	if len(field) > 0 {
 		if to.Name, found = c.server.config.Keys.Field(key, field[0]); !found {
-			return to, refuse("No rule names the field %.80q of %.80q: see redis_keys in this member's configuration", field[0], key)
+			return to, refuse("No rule matches the field %.80q of %.80q: see redis_keys in this member's configuration", field[0], key)
 		}
 		return to, nil
 	}
@@ -66,7 +66,7 @@ func (c *session) key(key string) (target, error) {
 }
 
 func noRule(key string) error {
-	return refuse("No rule names the key %.80q: see redis_keys in this member's configuration. Only balances are kept here, and you "+
+	return refuse("No rule matches the key %.80q: see redis_keys in this member's configuration. Only balances are kept here, and you "+
 		"need no marker or lock keys: give each change an id instead", key)
 }
 
@@ -98,7 +98,7 @@ func cutLast(s, separator string) (before, after string, found bool) {
 func attempt(text string) (uint32, error) {
 	n, err := strconv.ParseUint(text, 10, 32)
 	if err != nil || n == 0 {
-		return 0, refuse("The attempt is %.40q, expected a whole number from 1", text)
+		return 0, refuse("The attempt is %.40q, expected a whole number of 1 or more", text)
 	}
 	return uint32(n), nil
 }
@@ -107,7 +107,7 @@ func attempt(text string) (uint32, error) {
 func units(text string) (int64, error) {
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil || n == math.MinInt64 {
-		return 0, refuse("The amount is %.40q, expected minor units, a whole number of 64 bits: 500 for 5.00 with two decimal places", text)
+		return 0, refuse("The amount is %.40q, expected a 64-bit whole number of minor units (500 for 5.00 with two decimal places)", text)
 	}
 	return n, nil
 }
@@ -126,7 +126,7 @@ func (c *session) decimals(account, text string) (int64, uint32, error) {
 func parseDecimals(text string, scale uint32) (int64, error) {
 	n, err := decimals.Parse(text, scale)
 	if err != nil || n == math.MinInt64 {
-		return 0, refuse("The amount %.40q does not fit %d decimal places, and nothing is rounded: %v", text, scale, err)
+		return 0, refuse("The amount %.40q does not fit %d decimal places, and amounts are never rounded: %v", text, scale, err)
 	}
 	return n, nil
 }

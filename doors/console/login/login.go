@@ -149,7 +149,7 @@ func (l *Login) exchange(ctx context.Context, back, secret, code string) (claims
 	// Many providers keep the ID token small.
 	info, err := provider.UserInfo(ctx, oauth2.StaticTokenSource(granted))
 	if err != nil {
-		return nil, fmt.Errorf("read the user's info, because the ID token lacks the name, the groups or email_verified: %w", err)
+		return nil, fmt.Errorf("the ID token lacks the name, the groups or email_verified, and the request for the user's info failed: %w", err)
 	}
 	if info.Subject != id.Subject {
 		return nil, errors.New("the user's info is about a different person than the ID token")
@@ -177,7 +177,7 @@ func (l *Login) flow(ctx context.Context, back string) (*oidc.Provider, *oauth2.
 	}
 	var err error
 	if flow.ClientSecret, err = l.cfg.Secret(); err != nil {
-		return nil, nil, fmt.Errorf("read oidc_client_secret_file: %w", err)
+		return nil, nil, fmt.Errorf("cannot read oidc_client_secret_file: %w", err)
 	}
 	return provider, flow, nil
 }
@@ -203,7 +203,7 @@ func (l *Login) failed(err error) error {
 		err = fmt.Errorf("the provider's certificate is not trusted. Set oidc_ca to a file with its CA certificate: %w", err)
 	}
 	l.logger.Warn("a sign-in failed", "issuer", l.cfg.Issuer, "error", fmt.Sprintf("%.500s", err))
-	return errors.New("this member got no valid answer from your company's login; its log has the reason")
+	return errors.New("this member got no valid answer from your company's login provider; the member's log has the reason")
 }
 
 // derive returns the value for one purpose. It tells nothing about the secret or the other values.

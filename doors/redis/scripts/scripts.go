@@ -188,7 +188,7 @@ func (d declaration) parse() (Script, error) {
 		errs = append(errs, fmt.Errorf("signed = true: the amount of a %s cannot be negative", s.Do))
 	}
 	if s.ID != nil && len(s.ID.Inputs()) == 0 {
-		errs = append(errs, fmt.Errorf("id = %q: all calls would have the same id. Use a key or an argument in it", d.ID))
+		errs = append(errs, fmt.Errorf("id = %q: all calls would have the same id. Build the id from a key or an argument", d.ID))
 	}
 	for _, text := range d.Ignore {
 		place, err := parsePlace(text)
