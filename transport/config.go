@@ -280,7 +280,8 @@ func (c Config) complete() (Config, error) {
 		return c, fmt.Errorf("transport: LocalID: expected incarnation %s, found %s", idText(c.Incarnation[:]), idText(incarnation[:]))
 	}
 	if c.MaxMessageBytes < minMaxMessageBytes || c.MaxAppendBytes < 1 || c.MaxAppendBytes > c.MaxMessageBytes-messageOverhead {
-		return c, fmt.Errorf("transport: expected MaxMessageBytes of at least %d and MaxAppendBytes %d below it, found %d and %d",
+		return c, fmt.Errorf("transport: expected MaxMessageBytes of at least %d and MaxAppendBytes at least %d below MaxMessageBytes, "+
+			"found %d and %d",
 			minMaxMessageBytes, messageOverhead, c.MaxMessageBytes, c.MaxAppendBytes)
 	}
 	return c, nil

@@ -16,7 +16,7 @@ var (
 	// errPipelineStalled ends a pipeline whose oldest append was not answered in time.
 	errPipelineStalled = errors.New("append pipeline ended: no answer in time")
 	// errConsumerBehind ends a pipeline when raft does not take the answers.
-	errConsumerBehind = errors.New("append pipeline ended: raft has not taken the earlier answers")
+	errConsumerBehind = errors.New("append pipeline ended: raft has not consumed the earlier answers")
 	// errUnreachable: a stream could not be opened in time.
 	errUnreachable = errors.New("peer not reached in time")
 	// errInstallIdle ends a snapshot transfer that makes no progress.
@@ -24,9 +24,9 @@ var (
 	// errInstallSuperseded ends a transfer in favour of a later one.
 	errInstallSuperseded = errors.New("snapshot transfer ended: a later call took over")
 	// errFetchIdle ends a fetch that receives nothing.
-	errFetchIdle = errors.New("fetching ended: nothing was received in time")
+	errFetchIdle = errors.New("fetching data from another member ended: nothing was received in time")
 	// errServeIdle ends a call whose caller takes nothing, or whose data cannot be read.
-	errServeIdle = errors.New("serving ended: no data could be read or sent in time")
+	errServeIdle = errors.New("serving data to another member ended: no data could be read or sent in time")
 )
 
 // unexpectedCommand is the text by which the raft library recognises a peer without pre-vote.

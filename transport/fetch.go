@@ -36,7 +36,7 @@ func (t *Transport) FetchManifest(ctx context.Context, m raft.Server) ([]byte, e
 			size = answer.GetSize()
 		}
 		if size > maxManifestBytes || uint64(len(manifest)+len(answer.GetChunk())) > size {
-			return fmt.Errorf("the manifest is larger than its announced size of %d bytes, or than the limit of %d", size, maxManifestBytes)
+			return fmt.Errorf("the manifest exceeds either its announced size of %d bytes or the limit of %d bytes", size, maxManifestBytes)
 		}
 		manifest = append(manifest, answer.GetChunk()...)
 		return nil

@@ -26,7 +26,7 @@ type allFit struct{}
 func (allFit) Deposes(raft.ServerID, uint64) bool { return false }
 func (allFit) Bars(raft.ServerID) bool            { return false }
 
-var errUnwell = errors.New("a majority of the voters finds the sender unwell, so it must not lead: ballast status names the cause")
+var errUnwell = errors.New("a majority of the voters finds the sender unwell, so the sender must not lead: ballast status names the cause")
 
 // admitLeader refuses an append of a leader that must be replaced, and starts an early election.
 func (t *Transport) admitLeader(m *raftv1.AppendEntriesRequest) error {

@@ -11,7 +11,7 @@ import (
 )
 
 // errSnapshotDamaged: the received data differs from what was sent.
-var errSnapshotDamaged = errors.New("snapshot damaged on the way")
+var errSnapshotDamaged = errors.New("snapshot damaged in transit")
 
 // snapshotReader reads the data of a transfer. It returns io.EOF only if the trailer has come and
 // size and checksum match. It never reads more than the announced size.

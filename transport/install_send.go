@@ -181,7 +181,7 @@ func sendParts(
 			return err
 		}
 		if _, err := io.ReadFull(data, chunk); err != nil {
-			return fmt.Errorf("read snapshot: expected %d bytes, found %d: %w", header.GetSize(), sent, noEOF(err))
+			return fmt.Errorf("cannot read the snapshot: expected %d bytes, found %d: %w", header.GetSize(), sent, noEOF(err))
 		}
 		sum.Write(chunk)
 		sent += int64(len(chunk))

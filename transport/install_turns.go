@@ -13,13 +13,13 @@ import (
 
 var (
 	// errInstallTurn ends a transfer that waited too long for others.
-	errInstallTurn = errors.New("snapshot transfer not begun: the other transfers took too long")
+	errInstallTurn = errors.New("snapshot transfer not begun: timed out waiting for other transfers")
 	// errInstallStale ends a transfer before it begins. Raft then opens the latest snapshot.
 	errInstallStale = errors.New("snapshot transfer not begun: there is a newer snapshot")
 	// errInstallTerm ends a transfer when this member has lost the leadership.
 	errInstallTerm = errors.New("snapshot transfer ended: the term is over")
 	// errInstallYield ends a transfer in favour of a voter that the quorum needs.
-	errInstallYield = errors.New("snapshot transfer interrupted: a voter that the quorum needs comes first; " +
+	errInstallYield = errors.New("snapshot transfer interrupted: a voter that is needed for the quorum gets its snapshot first; " +
 		"this transfer continues afterwards")
 )
 

@@ -94,7 +94,7 @@ func (p *puller) Pull(ctx context.Context, s pull.Source, index, term uint64, wa
 
 // errUrgentNow ends a call that has become urgent. The serving member limits its rate as long as
 // the call says that it is not.
-var errUrgentNow = errors.New("the request has become urgent and is repeated")
+var errUrgentNow = errors.New("the request has become urgent, so it is sent again with priority")
 
 // pull makes one call, marked urgent if it is at that time.
 func (p *puller) pull(ctx context.Context, s pull.Source, r *raftv1.FetchPagesRequest, got func([]byte) error) error {
