@@ -65,7 +65,7 @@ func unlessStalled(step func() error) error {
 	case err := <-done:
 		return err
 	case <-time.After(stallTimeout):
-		return fmt.Errorf("the archiver has stalled for %v: check its store", stallTimeout)
+		return fmt.Errorf("the archiver has stalled for %v: check the storage that it writes to", stallTimeout)
 	}
 }
 
@@ -173,7 +173,7 @@ func readEntries(from *fsm.KeptJournal, r *ballastv1.ReadSnapshotRequest) (*ball
 	after := replay.JournalPosition(archive.PositionOf(r.GetJournalAfter()))
 	entries, err := from.Read(after.Sequence, int(min(r.GetJournalBytes(), partBytes)))
 	if err != nil {
-		return nil, fmt.Errorf("read the journal after entry %d: %w", after.Sequence, err)
+		return nil, fmt.Errorf("cannot read the journal after entry %d: %w", after.Sequence, err)
 	}
 	end, err := fsm.FollowJournal(after, entries)
 	if err != nil {

@@ -103,7 +103,7 @@ func (r *Recorder) Begin(ctx context.Context, call, request string) (ended func(
 // free a full disk.
 func (r *Recorder) write(e Entry) {
 	if err := r.cfg.Log.Append(e); err != nil {
-		r.cfg.Logger.Error("an operator's call is not in the audit log",
+		r.cfg.Logger.Error("an operator's call could not be written to the audit log",
 			"by", e.By, "from", e.From, "call", e.Call, "outcome", e.Outcome, "error", err)
 	}
 }

@@ -115,7 +115,7 @@ func NewTaker(cfg TakerConfig) (_ *Taker, err error) {
 	ct := &Taker{cfg: cfg, wake: make(chan struct{}, 1)}
 	var token [8]byte
 	if _, err := rand.Read(token[:]); err != nil {
-		return nil, fmt.Errorf("generate a random token for this start of the member: %w", err)
+		return nil, fmt.Errorf("cannot generate a random token for this start of the member: %w", err)
 	}
 	opening := Report{ID: string(ct.cfg.ID), Epoch: ct.cfg.Identity.Epoch}
 	opening.Boots, opening.Token = ct.cfg.Dir.Boots(), binary.LittleEndian.Uint64(token[:])
@@ -308,10 +308,10 @@ func (ct *Taker) BeforeVote(ctx context.Context, id raft.ServerID, address raft.
 	answers := askAll(ctx, ct.cfg.Ask, ct.rules.Opening(), ct.cfg.Identity, []raft.ServerAddress{address})
 	if _, rolledBack := ct.rules.Check(answers); rolledBack {
 		ct.soon()
-		return fmt.Errorf("%s does not vote: its disk is an older copy", Name(string(ct.cfg.ID)))
+		return fmt.Errorf("%s does not vote, because its disk is an older copy of its data", Name(string(ct.cfg.ID)))
 	}
 	if !ct.rules.MayVoteWith(string(id)) {
-		return fmt.Errorf("%s cannot exchange votes with %s yet: the latter has not answered the membership check (census) at %s",
+		return fmt.Errorf("%s cannot exchange votes with %s yet: the other member has not answered the membership check (census) at %s",
 			Name(string(ct.cfg.ID)), Name(string(id)), address)
 	}
 	return nil

@@ -68,7 +68,7 @@ func (ct *Taker) DisputeFacts() status.DisputeFacts {
 // that the old history has no leader, even if other members have not learnt of the later one.
 func (ct *Taker) TakesPart() error {
 	if f := ct.rules.Findings(); f.Superseded() {
-		return fmt.Errorf("%s takes no part in the cluster, because %s has the later recovery epoch %d", Name(string(ct.cfg.ID)), f.By, f.Epoch)
+		return fmt.Errorf("%s takes no part in the cluster, because %s has a later recovery epoch (%d)", Name(string(ct.cfg.ID)), f.By, f.Epoch)
 	}
 	return nil
 }

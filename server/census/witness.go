@@ -150,6 +150,6 @@ func (c *Census) Admit(o Offer) error {
 	case !o.Snapshot:
 		return nil
 	}
-	return fmt.Errorf("%s keeps its log, because %s has lost committed entries: see docs/runbooks/two-histories.md",
+	return fmt.Errorf("%s keeps its log, because the leader %s has lost committed entries: see docs/runbooks/two-histories.md",
 		Name(c.opening.ID), Name(f.Leader))
 }

@@ -70,7 +70,8 @@ func CaughtUp(ctx context.Context, r Raft, peers Peers, member roster.Member) er
 	case err != nil:
 		return fmt.Errorf("%s does not report its progress: %w", Name(raft.ServerID(member.ID)), err)
 	case string(p.ID) != member.ID:
-		return fmt.Errorf("%s was asked, but %s answered: the member has another data directory", member.ID, p.ID)
+		return fmt.Errorf("%s was asked for its progress, but %s answered: the member at that address has another data directory",
+			member.ID, p.ID)
 	case p.Term != term:
 		return otherTermError{fmt.Sprintf("%s is in term %d, the cluster in %d", Name(p.ID), p.Term, term)}
 	case p.LastIndex+MaxLag < commit:
@@ -210,7 +211,7 @@ func (p *StatusPeers) conn(address string) (*grpc.ClientConn, error) {
 		return nil, outcome.Stopping()
 	}
 	if address == "" {
-		return nil, fmt.Errorf("its operator address is not known: add the member again with all its addresses")
+		return nil, fmt.Errorf("the member's operator address is not known: add the member again with all its addresses")
 	}
 	if conn, ok := p.conns[address]; ok {
 		return conn, nil

@@ -337,6 +337,6 @@ func (c *Coalescer) Close(ctx context.Context) error {
 		return nil
 	case <-ctx.Done():
 		c.abandonOnce.Do(func() { close(c.abandoned) })
-		return fmt.Errorf("raft did not answer all proposals; the outcome of these is unknown: %w", ctx.Err())
+		return fmt.Errorf("raft did not answer all proposals; the outcome of the unanswered ones is unknown: %w", ctx.Err())
 	}
 }

@@ -31,7 +31,7 @@ func checkHost(v string, tls bool) error {
 	case IsLoopback(host):
 		return nil
 	case !tls:
-		return fmt.Errorf("without TLS only loopback addresses are served (127.0.0.1, ::1, localhost), found host %q. To use this host, "+
+		return fmt.Errorf("without TLS only loopback addresses are served (127.0.0.1, ::1, localhost), but the host is %q. To use this host, "+
 			"give tls_ca, tls_certificate and tls_key (ballast certs makes them)", host)
 	case isEverywhere(host):
 		return fmt.Errorf("expected the host at which others reach this member, found %q. To listen on all interfaces, also give "+

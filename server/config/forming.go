@@ -35,7 +35,7 @@ func setPeers(c *Config, v string) error {
 
 func setClusterID(c *Config, v string) (err error) {
 	if c.ClusterID, err = uuid.Parse(v); err != nil || c.ClusterID == uuid.Nil {
-		return errors.New("expected a UUID that is not zero, such as uuidgen makes")
+		return errors.New("expected a UUID that is not zero: generate one with uuidgen")
 	}
 	return nil
 }

@@ -161,7 +161,7 @@ func redisScripts(c *Config, v string) error {
 func text(field func(*Config) *string) func(*Config, string) error {
 	return func(c *Config, v string) error {
 		if v == "" {
-			return fmt.Errorf("it must not be empty")
+			return fmt.Errorf("the value must not be empty")
 		}
 		*field(c) = v
 		return nil

@@ -20,7 +20,7 @@ func (d *Dir) RaiseFormat() error {
 	}
 	err := writeIdentity(d.Layout, d.identity, FormatVersion)
 	if err != nil {
-		return fmt.Errorf("data directory %s: raise its format: %w", d.root, err)
+		return fmt.Errorf("data directory %s: cannot raise its format version: %w", d.root, err)
 	}
 	d.format = FormatVersion
 	return nil

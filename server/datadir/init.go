@@ -53,7 +53,7 @@ func prepare(dir string) error {
 	switch refused.Problem {
 	case Missing:
 		if _, err := os.Stat(filepath.Dir(dir)); err != nil {
-			return fmt.Errorf("init %s: its parent directory must exist: %w; to go on: mkdir -p %s", dir, err, filepath.Dir(dir))
+			return fmt.Errorf("init %s: its parent directory must exist: %w; create it with: mkdir -p %s", dir, err, filepath.Dir(dir))
 		}
 		return durable.Mkdir(dir, dirMode)
 	case WrongMode:

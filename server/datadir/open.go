@@ -44,7 +44,7 @@ func (d *Dir) Count() error {
 	}
 	boot := bootRecord{Boots: d.boots + 1, PID: os.Getpid(), At: time.Now().UTC().Truncate(time.Second)}
 	if err := writeBoot(d.Layout, boot); err != nil {
-		return fmt.Errorf("data directory %s: increase the boot counter: %w", d.root, err)
+		return fmt.Errorf("data directory %s: cannot increase the boot counter: %w", d.root, err)
 	}
 	d.boots++
 	return nil
@@ -100,7 +100,7 @@ func (d *Dir) Boots() uint64 { return d.boots }
 func (d *Dir) Uncount() error {
 	boot := bootRecord{Boots: d.boots - 1, PID: os.Getpid(), At: time.Now().UTC().Truncate(time.Second)}
 	if err := writeBoot(d.Layout, boot); err != nil {
-		return fmt.Errorf("data directory %s: undo the increase of the boot counter: %w", d.root, err)
+		return fmt.Errorf("data directory %s: cannot undo the increase of the boot counter: %w", d.root, err)
 	}
 	return nil
 }

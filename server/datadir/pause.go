@@ -59,7 +59,7 @@ func PauseWanted(dir string) bool {
 func (d *Dir) SetAside(now time.Time) (string, error) {
 	to := filepath.Clean(d.root) + ".old-" + now.UTC().Format("20060102T150405Z")
 	if err := durable.Rename(d.root, to); err != nil {
-		return "", fmt.Errorf("%w; if it is a mount point, mount an empty volume there instead", err)
+		return "", fmt.Errorf("%w; if the data directory is a mount point, mount an empty volume there instead", err)
 	}
 	return to, nil
 }

@@ -51,7 +51,7 @@ func decodeRecord(kind string, supported int, data []byte) ([]byte, error) {
 	}
 	digits, ok := strings.CutPrefix(string(head), "ballast "+kind+" ")
 	if !ok {
-		return nil, fmt.Errorf("it begins with %.40q, not with %q", head, "ballast "+kind)
+		return nil, fmt.Errorf("the file begins with %.40q, not with %q", head, "ballast "+kind)
 	}
 	version, err := strconv.Atoi(digits)
 	if err != nil || version < 1 || strconv.Itoa(version) != digits {

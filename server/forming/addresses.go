@@ -19,7 +19,7 @@ import (
 // addressesEvery is how often a member compares its addresses with those that the cluster lists.
 const addressesEvery = time.Second
 
-var errNoLeaderFound = errors.New("it finds no leader: if other members have moved too, " +
+var errNoLeaderFound = errors.New("this member finds no leader: if other members have moved too, " +
 	"list all the new member addresses in peers on every member")
 
 // watchAddresses lets members move. A member that has moved asks the leader to record its

@@ -77,13 +77,14 @@ func (all answers) leader() (address string, epoch uint64, err error) {
 		}
 	}
 	if len(led) == 0 {
-		return "", 0, fmt.Errorf("the cluster exists on %s, but has no leader to let it join: start a majority of the members on their data; "+
+		return "", 0, fmt.Errorf("this member found the cluster on %s, but the cluster has no leader to let it join: "+
+			"start a majority of the members with their existing data; "+
 			"if that data is lost for good, see docs/runbooks/quorum-lost.md", all.names())
 	}
 	for _, a := range led {
 		if a.GetRecoveryEpoch() != led[0].GetRecoveryEpoch() {
 			return "", 0, fmt.Errorf("%s and %s follow the leaders of two different histories, so this member joins neither: "+
-				"stop one of them for good",
+				"stop one of those two members for good",
 				led[0].name(), a.name())
 		}
 	}

@@ -104,7 +104,7 @@ func (m *Blank) Step(ctx context.Context) (done bool) {
 	reason := err.Error()
 	if reason != m.logged && time.Since(m.loggedAt) >= logEvery {
 		m.logged, m.loggedAt = reason, time.Now()
-		m.cfg.Logger.Warn("this member is blank and waits", "reason", reason)
+		m.cfg.Logger.Warn("this member is blank and waits to join or form a cluster", "reason", reason)
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -171,7 +171,7 @@ func (m *Blank) setFounding(founding bool) {
 // prepare writes the member's identity to its volume.
 func (m *Blank) prepare(epoch uint64) error {
 	if err := m.cfg.Volume.Prepare(epoch); err != nil {
-		return fmt.Errorf("its data directory cannot be made: %w", err)
+		return fmt.Errorf("this member's data directory cannot be created: %w", err)
 	}
 	m.setStage(raftv1.Stage_STAGE_PREPARED)
 	return nil

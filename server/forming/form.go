@@ -41,7 +41,7 @@ func (m *Blank) form(ctx context.Context, all answers) error {
 			return err
 		}
 	}
-	return fmt.Errorf("only %s forms the cluster, and it says: %s", founder.name(), founder.GetReason())
+	return fmt.Errorf("only %s forms the cluster, and that member reports: %s", founder.name(), founder.GetReason())
 }
 
 // checkBlank returns an error unless every peer says that it has no data. A silent peer may have
@@ -69,7 +69,7 @@ func (all answers) checkAlike(self *raftv1.DescribeResponse) error {
 		twin := slices.IndexFunc(all[:i], func(b answer) bool { return b.name() == a.name() })
 		switch {
 		case a.GetMemberAddress() != a.address:
-			return fmt.Errorf("%s answers at %s, but its member address is %s: correct peers", a.name(), a.address, a.GetMemberAddress())
+			return fmt.Errorf("%s answers at %s, but its member address is %s: correct the setting peers", a.name(), a.address, a.GetMemberAddress())
 		case twin >= 0:
 			return fmt.Errorf("%s and %s are both named %s: give each member its own name", all[twin].address, a.address, a.name())
 		case !slices.Equal(a.GetPeers(), self.GetPeers()):

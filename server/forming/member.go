@@ -122,7 +122,8 @@ func (fo *Member) keepPermitSpent(ctx context.Context) {
 	for {
 		if err := SpendLeftover(ctx, fo.cfg.Permit, fo.cfg.Request(), logger); err != nil && ctx.Err() == nil && err.Error() != last {
 			last = err.Error()
-			logger.Warn("this member cannot make sure that the permit is spent; a valid one would allow an empty cluster", "error", err)
+			logger.Warn("this member cannot make sure that the permit is spent; an unspent permit would let blank members form an empty cluster",
+				"error", err)
 		}
 		if wait.For(ctx, permitEvery) != nil {
 			return

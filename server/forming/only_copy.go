@@ -28,7 +28,7 @@ func (fo *Member) awaitSecondCopy(ctx context.Context) {
 		if len(joining) > 0 {
 			seen = time.Now()
 			if before := fo.awaitsCopy.Swap(&joining); len(*before) == 0 {
-				fo.cfg.Logger.Warn("this member has the only copy, and is not ready until a second one votes", "joining", joining,
+				fo.cfg.Logger.Warn("this member has the only copy of the data, and is not ready until a second member votes", "joining", joining,
 					"advice", status.AdviceForJoiners)
 			}
 		}

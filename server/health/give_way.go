@@ -42,7 +42,8 @@ func (j *judge) successor() (next raft.ServerID, cause unwell.Cause) {
 // giveWay hands the lead over, and then rests. It runs beside the rounds.
 func (m *Monitor) giveWay(ctx context.Context, member Member, next raft.ServerID, cause unwell.Cause) {
 	defer m.givingWay.Store(false)
-	m.logger.Warn("this leader is unwell, and too few voters run to depose it: it gives way", "to", cluster.Name(next), "cause", cause.Text())
+	m.logger.Warn("this leader is unwell, and too few voters run to depose it, so it hands over leadership",
+		"to", cluster.Name(next), "cause", cause.Text())
 	rest := amnesty * m.period
 	if _, err := member.Transfer(ctx, cluster.Name(next)); err != nil {
 		m.logger.Warn("leadership could not be handed over; this member will try again", "error", err)

@@ -226,6 +226,6 @@ func (m *Monitor) logChanges(before, now *Verdict) {
 		}
 	}
 	if now.amnesty && !before.amnesty {
-		m.logger.Warn("elections have brought no leader that is well: any voter may lead", "for", amnesty*m.period)
+		m.logger.Warn("no healthy leader was elected, so any voter may lead for a while", "for", amnesty*m.period)
 	}
 }

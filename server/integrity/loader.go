@@ -75,7 +75,7 @@ func (ld *Loader) Load(ctx context.Context, cfg LoaderConfig) (err error) {
 	if err != nil || damage == nil {
 		return err
 	}
-	ld.cfg.Logger.Error("the newest snapshot is not to be used: this member first fetches another one from the other members",
+	ld.cfg.Logger.Error("the newest snapshot is not to be used, so this member first fetches another one from the other members",
 		"damage", damage, "to_give_the_member_up_instead", ld.cfg.Dir.Replace())
 	ld.repairs.Store(true)
 	defer ld.repairs.Store(false)

@@ -162,7 +162,7 @@ func (r *DiskMonitor) handOver(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, r.cfg.Limit)
 	defer cancel()
 	if err := r.cfg.HandOver(ctx); err != nil {
-		r.cfg.Logger.Warn("this leader's disk is low, but leadership could not be handed over; it will try again", "error", err)
+		r.cfg.Logger.Warn("this leader's disk is low, but leadership could not be handed over; the leader will try again", "error", err)
 		return
 	}
 	r.cfg.Logger.Warn("this member's disk is low: leadership was handed over")

@@ -201,7 +201,7 @@ func (l *TermLoop) cutHistory(ctx context.Context, now time.Time) {
 		err = errors.Join(err, l.cfg.Duties.Expire(ctx, to))
 	}
 	if err != nil {
-		l.cfg.Logger.Warn("old entries could not expire, or only some of them", "error", err)
+		l.cfg.Logger.Warn("some or all of the old entries could not expire", "error", err)
 	} else if ok {
 		l.cfg.Logger.Info("old entries have expired", "oldest", to.Sequence+1, "of", time.Unix(0, to.Time).UTC())
 	}
@@ -249,7 +249,7 @@ func (l *TermLoop) commitMarker(ctx context.Context, term uint64) bool {
 		return true
 	}
 	if err := l.cfg.Duties.Marker(ctx, term); err != nil {
-		l.cfg.Logger.Warn("the marker of the term is not committed", "term", term, "error", err)
+		l.cfg.Logger.Warn("the entry that marks the start of this term could not be committed", "term", term, "error", err)
 		return false
 	}
 	if l.cfg.New != nil && l.cfg.New() { // the marker is applied, and so is everything before it
@@ -259,7 +259,7 @@ func (l *TermLoop) commitMarker(ctx context.Context, term uint64) bool {
 		}
 		version := cmp.Or(l.cfg.FirstVersion, l.cfg.Self.NewestVersion)
 		if err := begin(ctx, version); err != nil {
-			l.cfg.Logger.Warn("the new cluster has not got its version", "version", version, "error", err)
+			l.cfg.Logger.Warn("the version of the new cluster could not be set", "version", version, "error", err)
 			return false
 		}
 	}
@@ -280,7 +280,7 @@ func (l *TermLoop) announce(ctx context.Context) bool {
 		return true
 	}
 	if err := l.cfg.Duties.Announce(ctx, self); err != nil {
-		l.cfg.Logger.Warn("the addresses of this member are not announced", "member", l.cfg.Self.ID, "error", err)
+		l.cfg.Logger.Warn("the addresses of this member could not be announced", "member", l.cfg.Self.ID, "error", err)
 		return false
 	}
 	return true

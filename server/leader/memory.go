@@ -68,7 +68,7 @@ func (m *Memory) check(ctx context.Context, answers []cluster.Answer) {
 	level := state.Next(m.level, limit)
 	switch need := state.Needs(limit); {
 	case level >= resources.Low && m.level < resources.Low:
-		m.cfg.Logger.Error("memory is low: what makes the state grow is refused",
+		m.cfg.Logger.Error("memory is low: operations that make the state grow are refused",
 			"smallest", smallest, "limit", limit, "state", need.State, "install_needs", need.Install)
 	case level < resources.Low && m.level >= resources.Low:
 		m.cfg.Logger.Info("memory is sufficient again: the state may grow", "smallest", smallest, "limit", limit)
@@ -120,7 +120,7 @@ func (m *Memory) fitIDs(ctx context.Context, limit uint64, state resources.Footp
 	case next == now, fsm.IDBudget(state.IDs) < min(now, fits)/4*3: // not urgent
 	case now > fits, next > now+now/4, next == wished && now < wished:
 		if err := m.cfg.SetIDBudget(ctx, next); err != nil {
-			m.cfg.Logger.Warn("the memory for operation ids could not be changed; it will try again", "to", next, "error", err)
+			m.cfg.Logger.Warn("the memory for operation ids could not be changed; the leader will try again", "to", next, "error", err)
 			return
 		}
 		m.cfg.Logger.Warn("the memory for operation ids was changed to what the smallest voter has room for",
@@ -137,11 +137,11 @@ func (m *Memory) Unfit(limit uint64, votes bool) error {
 	switch {
 	case limit == 0 || least == 0 || limit >= least:
 	case need.Start > limit:
-		return fmt.Errorf("its memory limit is %s, but it needs %s to start with this state: give it more memory",
+		return fmt.Errorf("the member's memory limit is %s, but it needs %s to start with this state: give it more memory",
 			render.Bytes(limit), render.Bytes(need.Start))
 	case votes && state.Next(resources.Ample, limit) >= resources.Low:
-		return fmt.Errorf("its memory limit is %s, the lowest of all voters, and a voter with this state may need %s: "+
-			"accounts could no longer be created if it voted; "+
+		return fmt.Errorf("the member's memory limit is %s (the lowest of all voters), but a voter with this state may need %s: "+
+			"accounts could no longer be created if the member became a voter; "+
 			"give it more memory", render.Bytes(limit), render.Bytes(need.Install))
 	}
 	return nil

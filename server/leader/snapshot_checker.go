@@ -18,7 +18,7 @@ import (
 const guardUnreadable guard.Name = "readable-snapshot"
 
 // errProbeHangs: reading the latest snapshot takes too long to be useful to another member.
-var errProbeHangs = errors.New("reading it takes too long")
+var errProbeHangs = errors.New("reading the snapshot takes too long")
 
 // SnapshotCheckerConfig configures a SnapshotChecker. Zero times mean the defaults.
 type SnapshotCheckerConfig struct {
@@ -100,7 +100,7 @@ func (c *SnapshotChecker) step(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, c.cfg.Limit)
 	defer cancel()
 	if err := c.cfg.HandOver(ctx); err != nil {
-		c.cfg.Logger.Warn("leadership could not be handed over; it will try again", "error", err)
+		c.cfg.Logger.Warn("leadership could not be handed over; this member will try again", "error", err)
 	}
 }
 

@@ -50,7 +50,7 @@ type backend interface {
 func openBackend(kind Kind, path string, logger hclog.Logger) (backend, error) {
 	if exists(path) {
 		if err := settle(path); err != nil {
-			return nil, fmt.Errorf("sync the existing raft log: %w", err)
+			return nil, fmt.Errorf("cannot sync the existing raft log: %w", err)
 		}
 	} else if err := makeLog(kind, path, logger); err != nil {
 		return nil, fmt.Errorf("make the raft log %s: %w", path, err)
@@ -60,7 +60,7 @@ func openBackend(kind Kind, path string, logger hclog.Logger) (backend, error) {
 	}
 	bolt, err := openBolt(path)
 	if err != nil {
-		return nil, fmt.Errorf("open the raft log %s: %w (is another ballastd running on this data directory?)", path, err)
+		return nil, fmt.Errorf("cannot open the raft log %s: %w (is another ballastd running on this data directory?)", path, err)
 	}
 	return bolt, nil
 }
@@ -114,7 +114,7 @@ func boltOptions() *bbolt.Options {
 func openWAL(path string, logger hclog.Logger) (backend, error) {
 	if meta := filepath.Join(path, metadb.FileName); !exists(meta) {
 		// Without this check, raft-wal would start an empty log.
-		return nil, fmt.Errorf("open the raft log %s: expected the file %s in it, found none; the log store is damaged, replace this member",
+		return nil, fmt.Errorf("cannot open the raft log %s: its file %s is missing; the log store is damaged, replace this member",
 			path, metadb.FileName)
 	}
 	meta, data := &metadb.BoltMetaDB{}, newDataSync()

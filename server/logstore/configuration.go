@@ -45,7 +45,7 @@ func ConfigurationsOnDisk(log raft.LogStore, snapshots []*raft.SnapshotMeta) (al
 	for i := max(from, begin); i <= end && end > 0; i++ {
 		var entry raft.Log
 		if err := log.GetLog(i, &entry); err != nil {
-			return nil, last, fmt.Errorf("read entry %d of the raft log: %w", i, err)
+			return nil, last, fmt.Errorf("cannot read entry %d of the raft log: %w", i, err)
 		}
 		if entry.Type == raft.LogConfiguration {
 			all = append(all, Configuration{raft.DecodeConfiguration(entry.Data), entry.Index})

@@ -19,7 +19,7 @@ import (
 // nothing is deleted.
 func (s *Store) RequestCut(index, term uint64) error {
 	if index == 0 || term == 0 {
-		return fmt.Errorf("request truncation of the log: expected an index and a term above 0, found %d and %d", index, term)
+		return fmt.Errorf("cannot request truncation of the log: expected an index and a term above 0, found %d and %d", index, term)
 	}
 	s.appends.Lock()
 	defer s.appends.Unlock()

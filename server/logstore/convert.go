@@ -52,7 +52,7 @@ func Convert(dir string, to Kind, logger hclog.Logger) error {
 		return err
 	}
 	if err := copyLog(dir, from, to, temp, logger); err != nil {
-		return errors.Join(fmt.Errorf("convert the raft log in %s from %s to %s: %w", dir, from, to, err), os.RemoveAll(temp))
+		return errors.Join(fmt.Errorf("cannot convert the raft log in %s from %s to %s: %w", dir, from, to, err), os.RemoveAll(temp))
 	}
 	if err := durable.Rename(temp, to.path(dir)); err != nil {
 		return err

@@ -149,7 +149,7 @@ func reaches(end, synced uint64) error {
 	if end >= synced {
 		return nil
 	}
-	return &DamagedError{end + 1, fmt.Errorf("the log ends before that entry, but it had entries up to %d", synced)}
+	return &DamagedError{end + 1, fmt.Errorf("the log ends before that entry, although the log once had entries up to %d", synced)}
 }
 
 // noteEnd records the log's last index when a member stops. So the next Open does not mistake lost

@@ -54,8 +54,8 @@ func Reconcile(log emptiable, snapshots raft.SnapshotStore, logger hclog.Logger)
 	case last == 0:
 		return nil
 	case first > covered+1:
-		return fmt.Errorf("the raft log begins at %d and the newest snapshot ends at %d: entries between them are lost, "+
-			"expected a log from %d at the latest; this member cannot be trusted any more: "+
+		return fmt.Errorf("the raft log begins at %d and the newest snapshot ends at %d: entries between them are lost "+
+			"(the log must begin at %d or earlier); this member cannot be trusted any more: "+
 			"put a new one in its place as docs/runbooks/disk-replaced.md says", first, covered, covered+1)
 	case covered > 0 && last >= covered:
 		return cutConflict(log, list[0], last, logger)

@@ -234,7 +234,7 @@ func (s *Store) checkFollows(logs []*raft.Log) error {
 	}
 	for _, log := range logs {
 		if log.Index != before+1 {
-			return fmt.Errorf("store entries: expected index %d to follow, found %d", before+1, log.Index)
+			return fmt.Errorf("cannot store entries: expected index %d next, found %d", before+1, log.Index)
 		}
 		before = log.Index
 	}

@@ -87,7 +87,7 @@ func (s *Store) keepTrimmed() {
 	for {
 		if err := s.trimAll(); err != nil {
 			// Fatal already received a write error.
-			s.logger.Error("the old end of the log cannot be deleted", "error", err)
+			s.logger.Error("the oldest entries of the log cannot be deleted", "error", err)
 		}
 		select {
 		case <-s.trimming.closing:

@@ -41,7 +41,7 @@ func finishRotation(dir string, meta types.MetaStore, disk types.VFS) error {
 	last := &state.Segments[len(state.Segments)-1]
 	next, err := closeFull(last, segment.NewFiler(dir, disk))
 	if err != nil {
-		return fmt.Errorf("look at the newest segment: %w", err)
+		return fmt.Errorf("cannot inspect the newest segment: %w", err)
 	}
 	if !last.SealTime.IsZero() {
 		full = state.Segments

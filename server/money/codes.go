@@ -39,7 +39,7 @@ func (m *Service) ListCodes(ctx context.Context, r *ballastv1.ListCodesRequest) 
 // NameCode implements ballastv1.CodeServiceServer.
 func (m *Service) NameCode(ctx context.Context, r *ballastv1.NameCodeRequest) (*ballastv1.NameCodeResponse, error) {
 	if r.GetCode() == 0 {
-		return nil, outcome.Invalid("code: want a number from 1, found 0, which is reserved for entries without a code")
+		return nil, outcome.Invalid("code: want a number of 1 or more, found 0, which is reserved for entries without a code")
 	}
 	if err := limits.CheckCodeName(r.GetName()); err != nil {
 		return nil, outcome.Invalid("name: %v", err)
@@ -126,7 +126,7 @@ func (m *Service) namingFailure(err error) *outcome.Failure {
 	case errors.Is(refusal, codenames.ErrNamed):
 		return outcome.NotDone(codes.AlreadyExists, refusal.Error()+": rename it, or choose another number")
 	case errors.Is(refusal, codenames.ErrFull):
-		return outcome.Invalid("%v: use any further codes by their numbers", refusal)
+		return outcome.Invalid("%v: refer to further codes by number instead of by name", refusal)
 	}
 	return m.hinted(err)
 }

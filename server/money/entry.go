@@ -16,7 +16,7 @@ import (
 // GetEntry implements ballastv1.EntryServiceServer.
 func (m *Service) GetEntry(ctx context.Context, r *ballastv1.GetEntryRequest) (*ballastv1.GetEntryResponse, error) {
 	if r.GetSequence() == 0 {
-		return nil, outcome.Invalid("sequence: want the sequence number of an entry, from 1, found 0")
+		return nil, outcome.Invalid("sequence: want the sequence number of an entry (1 or more), found 0")
 	}
 	var reversed int64
 	state, err := m.read(ctx, r.GetConsistency(), func(s *ledger.State) { _, reversed = s.Reversal(r.GetSequence()) })
@@ -56,7 +56,7 @@ func (m *Service) preview(ctx context.Context, reversals []*ballastv1.Reverse) (
 	var ops []format.Operation
 	for _, r := range reversals {
 		if r.GetSequence() == 0 || r.GetAmount() < 0 {
-			return nil, outcome.Invalid("preview: want sequence numbers from 1 and amounts from 0")
+			return nil, outcome.Invalid("preview: want sequence numbers of 1 or more and amounts of 0 or more")
 		}
 		e, err := m.visibleEntry(ctx, r.GetSequence())
 		if err != nil || !e.Kind.Reversible() {

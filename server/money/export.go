@@ -272,7 +272,7 @@ func (b *Books) begin(ctx context.Context, fromLeader bool, name string, least u
 		return failure
 	}
 	if name != "" && !format.ValidLedgerName([]byte(name)) {
-		return outcome.Invalid("ledger: want 1 to %d of a-z, 0-9, '-', '_', '.', found %q", format.MaxLedgerLen, outcome.Clip(name))
+		return outcome.Invalid("ledger: want 1 to %d characters from a-z, 0-9, '-', '_', '.', found %q", format.MaxLedgerLen, outcome.Clip(name))
 	}
 	wait, cancel := context.WithTimeout(ctx, b.cfg.Catch)
 	defer cancel()

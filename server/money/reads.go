@@ -82,11 +82,11 @@ func accountQuery(r *ballastv1.ListAccountsRequest) (ledger.AccountQuery, *outco
 		return query, outcome.Invalid("prefix: want at most %d bytes, found %d", format.MaxAccountLen, n)
 	}
 	if r.GetLedger() != "" && !format.ValidLedgerName([]byte(r.GetLedger())) {
-		return query, outcome.Invalid("ledger: want 1 to %d of a-z, 0-9, '-', '_', '.', found %q",
+		return query, outcome.Invalid("ledger: want 1 to %d characters from a-z, 0-9, '-', '_', '.', found %q",
 			format.MaxLedgerLen, outcome.Clip(r.GetLedger()))
 	}
 	if query.HasBelow, query.Below = r.Below != nil, r.GetBelow(); query.HasBelow && query.Ledger == "" {
-		return query, outcome.Invalid("ledger: it is missing: the filter \"below\" works only within one ledger")
+		return query, outcome.Invalid("ledger: this field is required, because the filter \"below\" works only within one ledger")
 	}
 	var failure *outcome.Failure
 	if query.Limit, failure = pageSize(r.GetPageSize()); failure != nil {

@@ -132,7 +132,7 @@ func (s *Reports) ExportReport(r *ballastv1.ExportReportRequest, stream grpc.Ser
 		return failure
 	}
 	if r.GetLedger() == "" {
-		return outcome.Invalid("ledger: it is missing: a report is about one ledger")
+		return outcome.Invalid("ledger: this field is required, because a report covers one ledger")
 	}
 	q := sums.Query{
 		Ledger: r.GetLedger(), Period: period, Accounts: r.GetAccounts(), Totals: true,
@@ -277,7 +277,7 @@ func sendTotals[T any](d *delivery[T], report *sums.Report, pieces func(*sums.To
 	}
 	for _, piece := range pieces(&totals, accounts) {
 		if proto.Size(any(piece).(proto.Message)) > maxAnswerBytes {
-			return outcome.Invalid("by_day: one day has so many codes that it takes more than %d bytes: leave out by_day", maxAnswerBytes)
+			return outcome.Invalid("by_day: one day has so many codes that its totals take more than %d bytes: leave out by_day", maxAnswerBytes)
 		}
 		if err := d.send(piece, 0); err != nil {
 			return err

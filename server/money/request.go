@@ -105,7 +105,8 @@ func encodeRequest(operations []*ballastv1.Operation, a *admission) ([]byte, *ou
 		}
 		encoded = a.append(encoded, op)
 		if len(encoded) > maxRequestBytes {
-			return nil, outcome.Invalid("operations: want at most %d bytes when encoded, but operation %d exceeds that: split the request",
+			return nil, outcome.Invalid("operations: want at most %d bytes when encoded, but the request passes that limit at operation %d: "+
+				"split the request",
 				maxRequestBytes, i)
 		}
 	}
@@ -184,7 +185,8 @@ func checkTogether(operations []*ballastv1.Operation) *outcome.Failure {
 	}
 	if group > 0 {
 		last := len(operations) - 1
-		return outcome.Invalid("operations[%d].linked: want false in the last operation of a request, found true: the group does not end", last)
+		return outcome.Invalid("operations[%d].linked: want false in the last operation of a request, found true, so the group does not end",
+			last)
 	}
 	return nil
 }

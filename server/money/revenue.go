@@ -24,7 +24,7 @@ func (s *Reports) ExportRevenue(
 		return failure
 	}
 	if r.GetLedger() == "" {
-		return outcome.Invalid("ledger: it is missing: a report is about one ledger")
+		return outcome.Invalid("ledger: this field is required, because a report covers one ledger")
 	}
 	if failure := checkNamed(r.GetAccounts()); failure != nil {
 		return failure

@@ -127,7 +127,7 @@ func (m *Service) GetPastBalance(
 			return m.cfg.Store.BalanceAt(ctx, []byte(r.GetAccount()), at.Time)
 		}
 	default:
-		return nil, outcome.Invalid("time: it is missing: send either time or sequence")
+		return nil, outcome.Invalid("time: this field is missing: send either time or sequence")
 	}
 	ctx, cancel := m.withTimeout(ctx, 0)
 	defer cancel()

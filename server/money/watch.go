@@ -79,7 +79,7 @@ func (m *Service) Watch(r *ballastv1.WatchRequest, stream grpc.ServerStreamingSe
 // configure reads the parts of a request that do not depend on the state.
 func (w *watcher) configure(r *ballastv1.WatchRequest) *outcome.Failure {
 	if r.GetFromNow() && (r.GetAfterSequence() != 0 || r.GetAfterLink() != 0) {
-		return outcome.Invalid("from_now: it cannot be used with after_sequence or after_link, found "+
+		return outcome.Invalid("from_now: this field cannot be used with after_sequence or after_link, found "+
 			"after_sequence %d", r.GetAfterSequence())
 	}
 	if h := time.Duration(r.GetHeartbeat()); h != 0 {

@@ -28,7 +28,8 @@ type watchFilter struct {
 // ledgers: all.
 func newWatchFilter(f *ballastv1.WatchFilter, ledgers []string) (*watchFilter, *outcome.Failure) {
 	if name := f.GetLedger(); name != "" && !format.ValidLedgerName([]byte(name)) {
-		return nil, outcome.Invalid("filter.ledger: want 1 to %d of a-z, 0-9, '-', '_', '.', found %q", format.MaxLedgerLen, outcome.Clip(name))
+		return nil, outcome.Invalid("filter.ledger: want 1 to %d characters from a-z, 0-9, '-', '_', '.', found %q",
+			format.MaxLedgerLen, outcome.Clip(name))
 	}
 	if n := len(f.GetAccounts()); n > MaxWatchAccounts {
 		return nil, outcome.Invalid("filter.accounts: want at most %d, found %d", MaxWatchAccounts, n)

@@ -87,11 +87,11 @@ func retryUnresolved(ctx context.Context, logger hclog.Logger, try func() (*list
 			return l, err
 		}
 		if first {
-			logger.Warn("waiting until the member's own address leads to this host", "limit", resolveTimeout.String(), "error", err)
+			logger.Warn("waiting until the member's own address resolves to this host", "limit", resolveTimeout.String(), "error", err)
 		}
 		select {
 		case <-ctx.Done():
-			return nil, fmt.Errorf("wait for the member's own address: %w", ctx.Err())
+			return nil, fmt.Errorf("while waiting for the member's own address: %w", ctx.Err())
 		case <-time.After(resolveRetry):
 		}
 	}

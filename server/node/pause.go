@@ -40,7 +40,7 @@ func (co *consensus) watchForPause(findings func() census.Findings) error {
 // awaitResume answers probes and the service manager until the command has ended. A recovery can
 // take longer than they wait.
 func awaitResume(ctx context.Context, options Options) (err error) {
-	options.Logger.Warn("this member is paused for ballast cluster recover, and starts again when that has ended")
+	options.Logger.Warn("this member is paused for ballast cluster recover, and starts again when that command has ended")
 	fr := newFront(newProcess(options), nil)
 	defer func() {
 		stop, cancel := context.WithTimeout(context.Background(), fr.Config.ShutdownTimeout)

@@ -37,7 +37,7 @@ const lockTimeout = 10 * time.Second
 
 func (st *stores) openDataDir(ctx context.Context) (err error) {
 	st.dir, err = datadir.InspectWhenFree(ctx, st.Config.DataDir, lockTimeout, func(holder string) {
-		st.Logger.Warn("the data directory is locked; waiting for that process to end", "by", holder, "timeout", lockTimeout)
+		st.Logger.Warn("the data directory is locked by another process; waiting for that process to end", "by", holder, "timeout", lockTimeout)
 	})
 	if err != nil {
 		return err
@@ -136,7 +136,8 @@ func (st *stores) beyondLog(index, term uint64) error {
 		return fmt.Errorf("read the raft log: %w", err)
 	}
 	if last >= index && guard.On("install-log") {
-		return fmt.Errorf("the snapshot of index %d, term %d is not installed, because the log goes to %d and may have acknowledged entries",
+		return fmt.Errorf("the snapshot of index %d, term %d is not installed, because the log reaches index %d "+
+			"and may contain acknowledged entries",
 			index, term, last)
 	}
 	return nil

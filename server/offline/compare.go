@@ -168,7 +168,7 @@ func archived(ctx context.Context, from store.Store, id datadir.Identity) (ends 
 		}
 	}
 	if len(ends) == 0 {
-		return nil, fmt.Errorf("it has no data of cluster %s with recovery epoch %d or later", id.ClusterID, id.RecoveryEpoch)
+		return nil, fmt.Errorf("the archive has no data of cluster %s with recovery epoch %d or later", id.ClusterID, id.RecoveryEpoch)
 	}
 	return ends, nil
 }
@@ -275,7 +275,7 @@ func (r *Recovery) checkLost() error {
 		case s != r.Survivor && r.Witness(s) != nil:
 			return fmt.Errorf("%s has lost acknowledged entries, and is running: stop it, keep its data, and run this command again", name)
 		case s.Untold:
-			return fmt.Errorf("%s answers, so it is not lost, and its release does not say what data it has; if a majority can run, "+
+			return fmt.Errorf("%s answers, so it is not lost, but its release cannot report what data it has; if a majority can run, "+
 				"start it (%s); if not, stop %[1]s, and compare its disk with this one (--compare)", name, r.LossOfStart())
 		case s.HasLeader, present > voters/2 && r.Running:
 			return fmt.Errorf("%s answers, and a majority of the voters is running: there is nothing to recover; see ballast status", name)
@@ -294,9 +294,9 @@ func (s *Survivor) fit() error {
 		return fmt.Errorf("%s: %w; keep this directory, and recover a member whose raft log is intact; if there is none, "+
 			"restore the archive or a backup (docs/runbooks/damaged.md)", s.Dir, s.Log)
 	case s.Condemned != nil:
-		return fmt.Errorf("%s: the state of this member was found wrong (%s): recover another one", s.Dir, s.Condemned.Reason)
+		return fmt.Errorf("%s: the state of this member was found wrong (%s): recover another member", s.Dir, s.Condemned.Reason)
 	case len(s.Damage) > 0:
-		return fmt.Errorf("%s: %s is damaged (%s): recover another member, whose disk is sound (ballastd snapshot verify shows all of it)",
+		return fmt.Errorf("%s: %s is damaged (%s): recover another member, whose disk is sound (ballastd snapshot verify lists all the damage)",
 			s.Dir, s.Damage[0].File, s.Damage[0].What)
 	case s.Index == 0:
 		return fmt.Errorf("%s: this member has no data, so nothing can be recovered from it", s.Dir)
@@ -306,7 +306,8 @@ func (s *Survivor) fit() error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%s: expected %s to be a member in its own latest configuration, found %v: it was removed, so recover another one",
+	return fmt.Errorf("%s: expected %s to be a member in its own latest configuration, found %v: "+
+		"this member was removed, so recover another one",
 		s.Dir, s.id(), s.Members)
 }
 

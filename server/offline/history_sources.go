@@ -156,7 +156,7 @@ func (h *StoppedHistory) each(ctx context.Context, from uint64, yield func(*raft
 	for index := from; index <= last && err == nil; index++ {
 		var entry raft.Log
 		if err := h.log.GetLog(index, &entry); err != nil {
-			return fmt.Errorf("read entry %d of the raft log: %w", index, err)
+			return fmt.Errorf("cannot read entry %d of the raft log: %w", index, err)
 		}
 		err = errors.Join(yield(&entry), ctx.Err())
 	}

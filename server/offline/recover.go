@@ -68,7 +68,7 @@ func (r *Recovery) Phrase(step Step) string {
 }
 
 // ErrPhrase: the phrase confirms none of the steps that may be taken.
-var ErrPhrase = errors.New("wrong phrase for this recovery")
+var ErrPhrase = errors.New("wrong confirmation phrase for this recovery")
 
 // Done says what Do has done.
 type Done struct {
@@ -141,7 +141,7 @@ func (r *Recovery) giveUp(d *datadir.Dir) error {
 
 func (r *Recovery) audit(d *datadir.Dir, call string, what recoveryRecord) {
 	if err := record(d.Layout, call, what); err != nil {
-		r.options.Logger.Error("the step is done, but it is not in the audit log", "error", err)
+		r.options.Logger.Error("the step is done, but could not be written to the audit log", "error", err)
 	}
 }
 

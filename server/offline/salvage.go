@@ -143,7 +143,7 @@ func (s *Salvager) Directory(ctx context.Context, path string, logger hclog.Logg
 	}
 	err := s.raftLog(ctx, path, logger)
 	if refused, ok := errors.AsType[*datadir.RefusedError](err); ok { // its remedy is for a start
-		err = fmt.Errorf("reading them needs the whole data directory of a stopped member (%s: %s)", refused.Problem, refused.Found)
+		err = fmt.Errorf("reading the raft log needs the whole data directory of a stopped member (%s: %s)", refused.Problem, refused.Found)
 	}
 	if err != nil {
 		return fmt.Errorf("entries that only the raft log has were not read: %w", err)

@@ -169,7 +169,7 @@ func (s *Survivor) read(log *logstore.Store, of *snapshots.RaftStore) error {
 	}
 	var entry raft.Log
 	if err := log.GetLog(last, &entry); err != nil {
-		return fmt.Errorf("read entry %d of the raft log: %w", last, err)
+		return fmt.Errorf("cannot read entry %d of the raft log: %w", last, err)
 	}
 	s.Index, s.Term = entry.Index, entry.Term
 	if !entry.AppendedAt.IsZero() {

@@ -109,7 +109,7 @@ func (v *Volume) whileUnused(do func(*datadir.Dir, *logstore.Store) error) (err 
 	// Write errors are returned as well, and nothing is running yet that would have to stop.
 	log, err := logstore.Open(logstore.Options{Dir: dir.Raft(), Kind: logstore.Kind(v.logKind), Logger: v.logger, Fatal: func(error) {}})
 	if err != nil {
-		return fmt.Errorf("open the raft log in %s: %w", v.dir, err)
+		return fmt.Errorf("cannot open the raft log in %s: %w", v.dir, err)
 	}
 	defer func() { err = errors.Join(err, log.Close()) }()
 	last, err := log.LastIndex()

@@ -70,7 +70,7 @@ func (s *HistoryService) FillHistory(stream ballastv1.HistoryService_FillHistory
 	err := s.cfg.Import(stream.Context(), func() (journal.Position, []byte, error) { return nextPiece(stream) })
 	switch {
 	case errors.Is(err, journal.ErrForeign):
-		s.operator.cfg.Logger.Warn("an operator's entries do not fit a hole of the journal", "error", err)
+		s.operator.cfg.Logger.Warn("the entries that an operator sent do not match a gap in the journal", "error", err)
 		return outcome.Precondition("these entries belong to another history, and were dropped: use a source that has this cluster's history")
 	case err != nil:
 		return outcome.Precondition("the entries cannot be stored: %v", err)

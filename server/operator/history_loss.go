@@ -32,7 +32,7 @@ func (s *HistoryService) AcceptHistoryLoss(
 ) (*ballastv1.AcceptHistoryLossResponse, error) {
 	o := s.operator
 	if r.GetThroughSequence() == 0 {
-		return nil, outcome.Invalid("through_sequence: want the last lost entry, found 0")
+		return nil, outcome.Invalid("through_sequence: want the sequence number of the last lost entry, found 0")
 	}
 	c, failure := o.change(ctx)
 	if failure != nil {
@@ -101,7 +101,8 @@ func (s *HistoryService) loss(c change) (*ballastv1.GetHistoryLossResponse, erro
 		cancel()
 		switch name := cluster.Name(server.ID); {
 		case err != nil || theirs.GetId() != string(server.ID):
-			unknown = fmt.Errorf("%s does not say what it has: start or upgrade it, or remove it if it is gone for good", name)
+			unknown = fmt.Errorf("%s does not say what it has of the history: start or upgrade that member, "+
+				"or remove it if it is gone for good", name)
 		case theirs.GetNewestSequence() < lost[len(lost)-1].GetLastSequence():
 			unknown = fmt.Errorf("%s is still catching up: wait for it", name)
 		default:

@@ -56,7 +56,7 @@ func checkMember(r *ballastv1.AddMemberRequest) (replaced uuid.UUID, _ *outcome.
 	}
 	replaced, err := uuid.Parse(r.GetReplaces())
 	if err != nil {
-		return replaced, outcome.Invalid("replaces: want the incarnation of a member, a UUID, found %q", outcome.Clip(r.GetReplaces()))
+		return replaced, outcome.Invalid("replaces: want the incarnation of a member (a UUID), found %q", outcome.Clip(r.GetReplaces()))
 	}
 	return replaced, nil
 }

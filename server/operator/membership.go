@@ -140,7 +140,7 @@ func (o *Service) conflict(configuration raft.Configuration, m roster.Member) *o
 			{"operator_address", other.OperatorAddress == m.OperatorAddress},
 		} {
 			if same.is {
-				f := outcome.Invalid("%s: member %s already uses it: remove that member first", same.what, s.ID)
+				f := outcome.Invalid("%s: member %s already uses this value: remove that member first", same.what, s.ID)
 				f.Code = codes.AlreadyExists
 				return f
 			}

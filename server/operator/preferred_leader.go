@@ -17,7 +17,7 @@ func (o *Service) preferredLeader(configuration raft.Configuration, name string)
 			"upgrade all members, then run ballast cluster raise-version", proposal.Version5, version)
 	}
 	if member, found := cluster.Find(configuration, name); name != "" && (!found || member.Suffrage != raft.Voter) {
-		return setting, outcome.Invalid("settings.preferred_leader: there is no voter %q: ballast status lists them", outcome.Clip(name))
+		return setting, outcome.Invalid("settings.preferred_leader: there is no voter %q: ballast status lists the voters", outcome.Clip(name))
 	}
 	return setting, nil
 }

@@ -67,7 +67,7 @@ func (s *RestoreService) SetLostNumbers(
 		return nil, failure
 	}
 	if shared := ranges[len(ranges)-1].After; r.GetHighest() < shared {
-		return nil, outcome.Invalid("highest: want at least %d, the last entry that both histories have, found %d", shared, r.GetHighest())
+		return nil, outcome.Invalid("highest: want at least %d (the last entry that both histories have), found %d", shared, r.GetHighest())
 	}
 	for _, n := range ranges {
 		if r.GetHighest() > n.Highest { // the added numbers were not guarded so far
@@ -102,7 +102,7 @@ func (s *RestoreService) rangesOf(r *ballastv1.SetLostNumbersRequest) ([]roster.
 	case i >= 0:
 		return lost[i : i+1], nil
 	case r.GetAfter() > head:
-		return nil, outcome.Invalid("after: want at most %d, the newest entry, found %d", head, r.GetAfter())
+		return nil, outcome.Invalid("after: want at most %d (the newest entry), found %d", head, r.GetAfter())
 	case len(lost) >= maxLostRanges:
 		return nil, outcome.Precondition("the cluster has %d ranges of lost numbers, which is its limit: widen one of them", len(lost))
 	}

@@ -66,7 +66,7 @@ func (o *Service) SetSettings(
 		list = append(list, setting)
 	}
 	if len(list) == 0 {
-		return nil, outcome.Invalid("settings: want at least one, found none")
+		return nil, outcome.Invalid("settings: want at least one setting, found none")
 	}
 	if err := o.cfg.Commands.Settings(c.ctx, access.Caller(ctx), list); err != nil {
 		return nil, outcome.WithLeader(err, o.leader)

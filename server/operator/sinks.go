@@ -264,7 +264,7 @@ func (s *Sinks) checkPosition(r *ballastv1.SaveSinkRequest) error {
 		return f
 	}
 	if position := r.GetSink().GetPosition(); position > newest {
-		return outcome.Invalid("position: want at most %d, the newest entry, found %d", newest, position)
+		return outcome.Invalid("position: want at most %d (the newest entry), found %d", newest, position)
 	}
 	return nil
 }

@@ -86,7 +86,7 @@ func advanceOf(r *ballastv1.AdvanceClockRequest) (a format.ClockAdvance, failure
 	case r.GetBy() != 0 && r.GetTo() != 0:
 		return a, outcome.Invalid("to: set either by or to, not both")
 	case r.GetBy() == 0 && r.GetTo() == 0:
-		return a, outcome.Invalid("by: want a duration above 0. To move to a certain time, set the field to instead")
+		return a, outcome.Invalid("by: want a duration above 0. To move to a certain time, set the field \"to\" instead")
 	}
 	hash := sha256.Sum256([]byte(r.GetId()))
 	return format.ClockAdvance{ID: [16]byte(hash[:]), By: r.GetBy(), To: r.GetTo()}, nil

@@ -93,7 +93,7 @@ func (w *Workers) ReportWorker(ctx context.Context, r *ballastv1.ReportWorkerReq
 func checkReport(ctx context.Context, r *ballastv1.ReportWorkerRequest) error {
 	kind, known := workerkind.Kinds[r.GetKind()]
 	if !known {
-		return outcome.Invalid("kind: this member knows no worker %q", outcome.Clip(r.GetKind()))
+		return outcome.Invalid("kind: this member knows no worker of the kind %q", outcome.Clip(r.GetKind()))
 	}
 	if caller, anonymous := tlsauth.FromContext(ctx); anonymous == nil && !caller.Role.Includes(kind.Role) {
 		return outcome.NotDone(codes.PermissionDenied, fmt.Sprintf("a worker of the kind %s needs the role %s", r.GetKind(), kind.Role))

@@ -67,7 +67,7 @@ func (b Backups) source(least uint64) (content.Source, backup.About, error) {
 		return content.Source{}, backup.About{}, err
 	}
 	if snapshot == nil {
-		return refuse("%w; ballast snapshot take makes one", content.ErrNothing)
+		return refuse("%w; to make a snapshot, run ballast snapshot take", content.ErrNothing)
 	}
 	source := content.Source{Snapshot: snapshot}
 	id := b.Member

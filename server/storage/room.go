@@ -181,7 +181,7 @@ func (rm *Room) RoomToTakeIn() error {
 // RoomForLog returns nil if this member accepts entries for its log.
 func (rm *Room) RoomForLog() error {
 	if s := rm.Space.State(); s.Level >= resources.Full {
-		return fmt.Errorf("this member's disk is full, %s free: it accepts no entries until there is room", render.Bytes(s.Free))
+		return fmt.Errorf("this member's disk is full (%s free), so the member accepts no entries until there is room", render.Bytes(s.Free))
 	}
 	return nil
 }

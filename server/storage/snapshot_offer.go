@@ -72,7 +72,7 @@ func (sn *Offers) CutLog(index, term uint64) {
 			return // a log that cannot be written ends the process anyway
 		}
 		sn.cfg.Fail(fmt.Errorf("this member's log differs from the cluster's from index %d on, where the leader's snapshot has term %d; "+
-			"start it again: it removes the entries that were never committed, and catches up", index, term))
+			"start the member again: it then removes the entries that were never committed, and catches up", index, term))
 	})
 }
 

@@ -18,7 +18,8 @@ func (o RaisingOwner) RaiseFormat(clusterVersion uint32) {
 	}
 	err := o.Dir.RaiseFormat()
 	if err != nil {
-		o.Logger.Warn("an older program would take this member's snapshot for damaged", "error", err)
+		o.Logger.Warn("the data directory's format version could not be raised, "+
+			"so an older release would report this member's snapshot as damaged", "error", err)
 	}
 }
 

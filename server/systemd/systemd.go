@@ -38,7 +38,7 @@ func FromEnvironment(logger hclog.Logger) *Manager {
 	}
 	watchdog, err := daemon.SdWatchdogEnabled(false)
 	if err != nil {
-		logger.Warn("what the service manager says of its watchdog is not understood: it is not answered", "error", err)
+		logger.Warn("the service manager's watchdog settings are invalid, so this member sends no watchdog notifications", "error", err)
 		watchdog = 0
 	}
 	send := func(state string) error {
@@ -50,7 +50,7 @@ func FromEnvironment(logger hclog.Logger) *Manager {
 
 func (m *Manager) notify(state string) {
 	if err := m.send(state); err != nil {
-		m.logger.Warn("the service manager was not told", "state", state, "error", err)
+		m.logger.Warn("the service manager could not be notified", "state", state, "error", err)
 	}
 }
 
@@ -130,7 +130,7 @@ func (m *Manager) ping(ctx context.Context, alive func(context.Context) error) {
 	case err == nil:
 		m.notify(daemon.SdNotifyWatchdog)
 	case ctx.Err() == nil:
-		m.logger.Error("this member does not answer itself: the service manager is not told that it is alive", "error", err)
+		m.logger.Error("this member failed its own liveness check, so it does not notify the service manager's watchdog", "error", err)
 	}
 }
 
