@@ -74,9 +74,9 @@ func Choose(all []History, name string, preferred uuid.UUID) (History, error) {
 		}
 	}
 	if name != "" {
-		return History{}, fmt.Errorf("the target has no history %q, only %v", name, all)
+		return History{}, fmt.Errorf("the target has no history %q; its histories are %v", name, all)
 	}
-	return History{}, fmt.Errorf("the target has several clusters: choose one of %v with --history", all)
+	return History{}, fmt.Errorf("the target has the archives of several clusters: choose one of the histories %v with --history", all)
 }
 
 // CheckLatest returns an error if another history of the catalog's cluster ends later. That happens

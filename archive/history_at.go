@@ -44,7 +44,8 @@ func (c *Catalog) At(ctx context.Context, all []History, at time.Time) (*Catalog
 		case ran, ended && next.beginsWith(end):
 			chosen = next
 		case ended && until.Compare(next.Newest()) >= 0:
-			return nil, fmt.Errorf("the history %s ends before the requested time, at %v, and the history %s may have begun after it: %s",
+			return nil, fmt.Errorf("the history %s ends before the requested time, at %v, "+
+				"and the history %s may have begun after the requested time: %s",
 				chosen.History, end, h, chooseHistory)
 		}
 	}

@@ -23,7 +23,7 @@ func TestHistoryAtATime(t *testing.T) {
 		"before the restored moment":    {histories: restored, at: 7},
 		"in the span that was dropped":  {histories: restored, at: 25},
 		"at the old history's end":      {histories: restored, at: 30},
-		"between the two":               {histories: restored, at: 40, refusal: "may have begun after it"},
+		"between the two":               {histories: restored, at: 40, refusal: "may have begun after the requested time"},
 		"after the restore":             {histories: restored, at: 55, epoch: 1},
 		"between, and nothing was lost": {histories: [][]int64{{5, 30}, {30, 50}}, at: 40, epoch: 1},
 		"the newer log has expired":     {histories: [][]int64{{5, 30}, {70, 90}}, at: 80, epoch: 1},

@@ -75,7 +75,7 @@ func (k Keys) encrypt(plain []byte) ([]byte, error) {
 }
 
 // ErrNoKey: none of the secret keys opens an object.
-var ErrNoKey = errors.New("it is encrypted")
+var ErrNoKey = errors.New("the object is encrypted")
 
 func (k Keys) decrypt(sealed []byte) ([]byte, error) {
 	if len(k.identities) == 0 {
@@ -83,7 +83,7 @@ func (k Keys) decrypt(sealed []byte) ([]byte, error) {
 	}
 	r, err := age.Decrypt(bytes.NewReader(sealed), k.identities...)
 	if _, noMatch := errors.AsType[*age.NoIdentityMatchError](err); noMatch {
-		return nil, fmt.Errorf("%w for another key than the ones in the --identity file: give the secret key that belongs to the archiver's "+
+		return nil, fmt.Errorf("%w for another key, which is not in the --identity file: give the secret key that belongs to the archiver's "+
 			"--encrypt-to, and also the previous secret key if --encrypt-to was changed (age-keygen -y FILE prints a file's public key)", ErrNoKey)
 	}
 	if err != nil {

@@ -24,7 +24,7 @@ const (
 )
 
 // ErrNewerVersion: a newer program wrote the object.
-var ErrNewerVersion = errors.New("it has a newer format: use the program that wrote it, or a newer one")
+var ErrNewerVersion = errors.New("the object has a newer format: use the version of Ballast that wrote the object, or a newer version")
 
 // Header is the part of an object that is never encrypted.
 type Header struct {
@@ -68,19 +68,19 @@ func seal(h Header, payload []byte) ([]byte, error) {
 // bit is not taken for a newer version.
 func unseal(b []byte) (h Header, payload []byte, err error) {
 	if len(b) < prefixBytes+sha256.Size {
-		return h, nil, fmt.Errorf("it is cut off after %d bytes", len(b))
+		return h, nil, fmt.Errorf("the object is cut off after %d bytes", len(b))
 	}
 	b, sum := b[:len(b)-sha256.Size], b[len(b)-sha256.Size:]
 	length := uint64(binary.LittleEndian.Uint32(b[12:]))
 	switch {
 	case sha256.Sum256(b) != [sha256.Size]byte(sum):
-		return h, nil, errors.New("its checksum does not fit its content")
+		return h, nil, errors.New("the object's checksum does not match its content")
 	case !bytes.HasPrefix(b, []byte(magic)):
-		return h, nil, errors.New("it is not a Ballast archive object")
+		return h, nil, errors.New("the file is not a Ballast archive object")
 	case binary.LittleEndian.Uint32(b[8:]) != FormatVersion:
 		return h, nil, ErrNewerVersion
 	case length > uint64(len(b)-prefixBytes):
-		return h, nil, errors.New("its header is longer than the object")
+		return h, nil, errors.New("the object is shorter than the declared length of its header")
 	}
 	b = b[prefixBytes:]
 	return h, b[length:], json.Unmarshal(b[:length], &h)

@@ -90,7 +90,7 @@ func (c *Catalog) planFrom(name BaseName, base *Base, until Until) (*Plan, error
 func (c *Catalog) gapAfter(reached uint64) error {
 	i := slices.IndexFunc(c.Logs, func(l Log) bool { return l.First > reached })
 	if i < 0 {
-		return fmt.Errorf("%w: the archive's log ends before it", ErrUnreachable)
+		return fmt.Errorf("%w: the archive's log ends before that moment", ErrUnreachable)
 	}
 	return fmt.Errorf("%w: the archive has no intact copy of the log from index %d to %d (%s/%020d-...)",
 		ErrUnreachable, reached+1, c.Logs[i].First-1, c.path(logFolder), reached+1)

@@ -34,7 +34,7 @@ func Records(content []byte) (records []Record, err error) {
 		content = content[end:]
 	}
 	if len(content) > 0 {
-		return nil, errors.New("its last record is cut off")
+		return nil, errors.New("the object's last record is cut off")
 	}
 	return records, nil
 }

@@ -34,7 +34,8 @@ func ParsePattern(text string) (Pattern, error) {
 	}
 	values, known := patternFields[field]
 	if !known || value == "" {
-		return Pattern{}, fmt.Errorf("%q: expected id, caller, reference, code, account or sequence, then = and a value, such as id=job-*", text)
+		return Pattern{}, fmt.Errorf("%q: expected FIELD=VALUE, such as id=job-*; the fields are id, caller, reference, code, "+
+			"account and sequence", text)
 	}
 	expression, err := regexp.Compile("^" + strings.ReplaceAll(regexp.QuoteMeta(value), `\*`, ".*") + "$")
 	if err != nil {
@@ -51,7 +52,8 @@ func parseRange(text, value string) (Pattern, error) {
 	first, firstErr := strconv.ParseUint(from, 10, 64)
 	last, lastErr := strconv.ParseUint(to, 10, 64)
 	if firstErr != nil || lastErr != nil || first > last {
-		return Pattern{}, fmt.Errorf("%q: expected a number or a range of the old history, such as sequence=81234-82233", text)
+		return Pattern{}, fmt.Errorf("%q: expected a sequence number of the old history, or a range of sequence numbers, "+
+			"such as sequence=81234-82233", text)
 	}
 	return Pattern{text, func(e *ballastv1.Entry) bool { return first <= e.GetSequence() && e.GetSequence() <= last }}, nil
 }

@@ -189,7 +189,7 @@ func (p *pass) loadJournal(ctx context.Context) error {
 		before := p.state.At()
 		expired := before.Bytes - base.Journal[i].From.Bytes
 		if expired > uint64(len(o.content)) {
-			return p.blame(p.plan.From.Name(), fmt.Errorf("its journal has a hole after entry %d", before.Sequence))
+			return p.blame(p.plan.From.Name(), fmt.Errorf("the base's journal has a hole after entry %d", before.Sequence))
 		}
 		if err := p.state.Entries(o.content[expired:]); err != nil {
 			return p.blame(o.name, err)
@@ -214,7 +214,7 @@ func (p *pass) applyLog(l archive.Log, o object) error {
 		return p.blame(o.name, err)
 	}
 	if uint64(len(records)) != l.End.Index-l.First+1 || l.HasPoint != (o.header.Point != nil) {
-		return p.blame(o.name, errors.New("its content does not fit its name"))
+		return p.blame(o.name, errors.New("the object's content does not match its name"))
 	}
 	for index := p.state.Point().Index + 1; index <= min(l.End.Index, p.stop.index); index++ {
 		operations := fsm.AllOperations

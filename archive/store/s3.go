@@ -58,7 +58,7 @@ func openS3(location string, lookupEnv func(string) (string, bool)) (Store, erro
 	}
 	bucket, prefix, _ := strings.Cut(location, "/")
 	if err := s3utils.CheckValidBucketName(bucket); err != nil {
-		return nil, fmt.Errorf("expected s3://BUCKET/PREFIX, with the keys in the environment: %w", err)
+		return nil, fmt.Errorf("expected s3://BUCKET/PREFIX (access keys belong in environment variables): %w", err)
 	}
 	if prefix = strings.Trim(prefix, "/"); prefix != "" {
 		prefix += "/"
@@ -206,7 +206,7 @@ func (s *s3) Get(ctx context.Context, name string) (data []byte, err error) {
 		}
 		defer body.Close()
 		if info.Size < 0 || info.Size > MaxObject {
-			return fmt.Errorf("it has %d bytes, expected at most %d", info.Size, MaxObject)
+			return fmt.Errorf("the object has %d bytes, expected at most %d", info.Size, MaxObject)
 		}
 		allow(info.Size)
 		data = make([]byte, info.Size)

@@ -20,7 +20,7 @@ var (
 	// ErrExists: Create found an object with this name.
 	ErrExists = errors.New("it exists already")
 	// ErrCold: the object must be brought back from a cold storage class before it can be read.
-	ErrCold = errors.New("it is in a cold storage class: restore it from cold storage first (aws s3api restore-object)")
+	ErrCold = errors.New("the object is in a cold storage class: restore it from cold storage first (aws s3api restore-object)")
 )
 
 // Object is an entry of a listing.
