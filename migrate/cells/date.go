@@ -169,7 +169,8 @@ func checkZone(text string, t time.Time, zone *time.Location) (time.Time, error)
 	name, offset := t.Zone()
 	isUTC := t.Location() == time.UTC || name == "UTC" || name == "GMT" || name == ""
 	if offset == 0 && !isUTC && t.Location() != zone {
-		return time.Time{}, fmt.Errorf("%w: %.80q: the time zone abbreviation %s depends on the country. Give --timezone, such as Europe/Berlin",
+		return time.Time{}, fmt.Errorf("%w: %.80q: the time zone abbreviation %s is ambiguous, because its meaning depends on the country. "+
+			"Give --timezone, such as Europe/Berlin",
 			ErrNotDate, text, name)
 	}
 	return checkRange(text, t)

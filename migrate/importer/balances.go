@@ -195,7 +195,7 @@ func (r *run) lastMovement(ctx context.Context, account string) (moved, error) {
 			return err
 		})
 		if err != nil {
-			return unknown, fmt.Errorf("search the entries of account %q: %w", account, err)
+			return unknown, fmt.Errorf("cannot search the entries of account %q: %w", account, err)
 		}
 		for _, e := range entries {
 			whole = e.GetKind() == ballastv1.EntryKind_ENTRY_KIND_ACCOUNT_CREATED

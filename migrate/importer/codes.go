@@ -79,7 +79,7 @@ func (c *codeReader) read(text string, out *row) error {
 	}
 	if name != "" {
 		if number = c.numbers[name]; number == 0 {
-			return fmt.Errorf("ledger %s has no code named %q (to name a code: ballast code name)", c.ledger, name)
+			return fmt.Errorf("ledger %s has no code named %q (to give a code a name, run ballast code name)", c.ledger, name)
 		}
 	}
 	out.code = int64(number)

@@ -50,7 +50,7 @@ func (r *reading) parseGrant(row []string, out *row) (err error) {
 	free := cells.Whole(strings.ToLower(optionalCell(row, r.free)))
 	priority := cells.Whole(optionalCell(row, r.priority))
 	if free != "" && !saysFree.Has(free) && !saysPaid.Has(free) {
-		return fmt.Errorf("free %.40q: it must be yes or no", free)
+		return fmt.Errorf("free %.40q: this cell says whether the credit is free, so it must be yes or no", free)
 	}
 	price, currency, err := r.parsePrice(row, saysFree.Has(free))
 	if err != nil {
@@ -60,7 +60,7 @@ func (r *reading) parseGrant(row []string, out *row) (err error) {
 		return nil
 	}
 	if !out.credit {
-		return errors.New("it is a debit, but has the terms of a grant, such as an expiry or a price: leave those cells empty")
+		return errors.New("the row has the terms of a grant, such as an expiry or a price, but it is a debit: leave those cells empty")
 	}
 	if limits.IsReservedGrantID(out.id) {
 		return fmt.Errorf("id %q: a grant's id cannot be a UUID of version 8 (use --id-prefix to add a prefix to each id)", out.id)
@@ -81,10 +81,10 @@ func (r *reading) parseGrant(row []string, out *row) (err error) {
 		return nil
 	}
 	if out.expires, err = r.parseInstant(end); err != nil {
-		return fmt.Errorf("end %.80q: %w (write never for a grant without an end)", end, err)
+		return fmt.Errorf("end %.80q: %w (write \"never\" for a grant without an end)", end, err)
 	}
 	if out.expires != 0 && out.expires <= out.starts {
-		return fmt.Errorf("end %.80q: it must be after the start", end)
+		return fmt.Errorf("end %.80q: a grant's end must be after its start", end)
 	}
 	return nil
 }

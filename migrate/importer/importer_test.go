@@ -262,7 +262,7 @@ func TestMalformedRowsStopBeforeSending(t *testing.T) {
 		`line 7: has 4 fields, the header has 6`,
 		`line 8: it has the same id as line 2`,
 		`line 9: amount "-1.00": it must be positive`,
-		"line 10: it has no id",
+		"line 10: the row has no id",
 		`line 11: expected balance: not a number: 1E+02 was shortened`,
 		`line 12: is not CSV: bare "`,
 	} {

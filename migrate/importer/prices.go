@@ -22,7 +22,7 @@ func (r *reading) parsePrice(row []string, free bool) (price int64, currency str
 	if _, known := client.CurrencyScale(currency); strings.EqualFold(currency, r.asset) {
 		currency = ""
 	} else if currency != "" && !known {
-		return 0, "", fmt.Errorf("currency %.20q of the price: it must be a code such as USD", currency)
+		return 0, "", fmt.Errorf("currency %.20q of the price must be a code such as USD", currency)
 	}
 	number, err := r.table.Number(text, r.notation)
 	_, ledgerIsMoney := client.CurrencyScale(r.asset)
@@ -32,7 +32,7 @@ func (r *reading) parsePrice(row []string, free bool) (price int64, currency str
 	case isZero(number.Decimal) && free:
 		return 0, "", nil
 	case free:
-		return 0, "", errors.New("it is free, but has a price")
+		return 0, "", errors.New("the row says that it is free, but has a price")
 	case isZero(number.Decimal) || strings.HasPrefix(number.Decimal, "-"):
 		return 0, "", fmt.Errorf("price %.40q: it must be more than 0 (--free names a column for credit that was not paid for)", text)
 	case number.Currency != "" && (currency == "" && !ledgerIsMoney || !number.Fits(cmp.Or(currency, r.asset))):

@@ -96,8 +96,8 @@ func (r *reading) checkRow(line table.Row) error {
 	case unreadable != nil:
 		return unreadable
 	case labelled && r.account < 0: // otherwise the check of accounts decides
-		return errors.New("it looks like a total, but is not the sum of the rows above (--leave-out COLUMN=VALUE leaves it out; " +
-			"if it is a movement, give it an id or a time)")
+		return errors.New("the row looks like a total, but is not the sum of the rows above (skip the row with --leave-out COLUMN=VALUE; " +
+			"if the row is a real credit or debit, give it an id or a time)")
 	}
 	return errors.Join(r.table.CheckSplit(line, r.amount), r.table.CheckSplit(line, r.credit), r.table.CheckSplit(line, r.debit),
 		r.table.CheckSplit(line, r.price))
@@ -187,7 +187,7 @@ func (r *reading) parseID(line table.Row, out *row) error {
 	case r.id >= 0:
 		id := cells.Name(r.table.Text(line.Cells[r.id]))
 		if id == "" {
-			return errors.New("it has no id (if no row of this export has been imported yet, --id-from-row makes ids from the " +
+			return errors.New("the row has no id (if no row of this export has been imported yet, --id-from-row makes ids from the " +
 				"rows' content)")
 		}
 		if cells.ErrorValue(id) {
@@ -292,7 +292,7 @@ func (r *reading) either(credit, debit string) (number cells.Number, isCredit bo
 	case isZero(out.Decimal):
 		return in, true, nil
 	}
-	return number, false, fmt.Errorf("it has a credit (%.40q) and a debit (%.40q)", credit, debit)
+	return number, false, fmt.Errorf("the row has both a credit (%.40q) and a debit (%.40q)", credit, debit)
 }
 
 func (r *reading) isCredit(word string) (bool, error) {
@@ -304,7 +304,7 @@ func (r *reading) isCredit(word string) (bool, error) {
 		r.kinds[strings.Clone(word)] = credit
 		return credit, nil
 	}
-	return false, fmt.Errorf("kind %.80q: it must be credit or debit (--credit-is and --debit-is add words)", word)
+	return false, fmt.Errorf("kind %.80q: it must be credit or debit (to accept other words, use --credit-is and --debit-is)", word)
 }
 
 func cell(row []string, column int) string {
@@ -350,7 +350,7 @@ func (r *reading) number(text string) (cells.Number, error) {
 
 func (r *reading) checkCurrency(row []string) error {
 	if currency := optionalCell(row, r.currency); currency != "" && !strings.EqualFold(currency, r.asset) {
-		return fmt.Errorf("its currency is %.20q, but the ledger counts %s", currency, r.asset)
+		return fmt.Errorf("the row's currency is %.20q, but the ledger counts %s", currency, r.asset)
 	}
 	return nil
 }

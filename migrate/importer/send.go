@@ -136,7 +136,7 @@ func (r *run) submit(ctx context.Context, ops []*ballastv1.Operation) (results [
 		gaveUp.Unknown = unknown
 	}
 	if err == nil && len(results) != len(ops) {
-		err = fmt.Errorf("the store answered %d results to %d operations", len(results), len(ops))
+		err = fmt.Errorf("the cluster returned %d results for %d operations", len(results), len(ops))
 	}
 	return results, unknown, err
 }

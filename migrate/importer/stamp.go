@@ -39,7 +39,7 @@ func (r *run) stamp(ctx context.Context) (int64, error) {
 		return max(now, r.logTime), nil
 	}
 	if _, _, err := r.submit(ctx, []*ballastv1.Operation{r.probe()}); err != nil {
-		return 0, fmt.Errorf("ask for the cluster's time: %w", err)
+		return 0, fmt.Errorf("cannot get the cluster's time: %w", err)
 	}
 	corrected := r.store.Now().UnixNano()
 	if fast := time.Duration(now - corrected); fast > clockTolerance {
@@ -68,13 +68,13 @@ func (r *run) idsPersist(ctx context.Context) (bool, error) {
 	}
 	probe := r.probe()
 	if _, _, err := r.submit(ctx, []*ballastv1.Operation{probe}); err != nil {
-		return false, fmt.Errorf("check how long the cluster remembers operation ids: %w", err)
+		return false, fmt.Errorf("cannot check how long the cluster remembers operation ids: %w", err)
 	}
 	probe = proto.CloneOf(probe)
 	probe.IssuedAt++
 	results, _, err := r.submit(ctx, []*ballastv1.Operation{probe})
 	if err != nil {
-		return false, fmt.Errorf("check how long the cluster remembers operation ids: %w", err)
+		return false, fmt.Errorf("cannot check how long the cluster remembers operation ids: %w", err)
 	}
 	return results[0].GetCode() == ballastv1.ResultCode_RESULT_CODE_LEDGER_EXISTS, nil
 }

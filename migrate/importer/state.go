@@ -51,7 +51,7 @@ func makeState(path string, sum [sha256.Size]byte, issuedAt int64, earlier uint6
 		Format: stateFormat, Version: stateVersion, IssuedAt: issuedAt, SHA256: hex.EncodeToString(sum[:]), Earlier: earlier,
 	}
 	if err := durable.WriteFile(path, made.encode(), 0o644); err != nil {
-		return fmt.Errorf("write the import's state file (--state puts it elsewhere): %w", err)
+		return fmt.Errorf("cannot write the import's state file (use --state to put the file elsewhere): %w", err)
 	}
 	return nil
 }
@@ -100,7 +100,8 @@ func decodeState(data []byte) (stateFile, error) {
 	case s.Format != stateFormat:
 		return stateFile{}, fmt.Errorf("expected format %q, found %.80q", stateFormat, s.Format)
 	case s.Version != stateVersion:
-		return stateFile{}, fmt.Errorf("expected version %d, found %d (from a newer ballast?)", stateVersion, s.Version)
+		return stateFile{}, fmt.Errorf("expected version %d, found %d "+
+			"(a newer version of ballast may have written the file)", stateVersion, s.Version)
 	case s.IssuedAt <= 0:
 		return stateFile{}, fmt.Errorf("issued_at %d is not a time", s.IssuedAt)
 	}

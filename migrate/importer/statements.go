@@ -69,7 +69,7 @@ func (r *run) readStatement(ctx context.Context, account string, upTo uint64, si
 			return err
 		})
 		if err != nil {
-			return fmt.Errorf("look for rows of an earlier import in the statement of account %q: %w", account, err)
+			return fmt.Errorf("cannot look for rows of an earlier import in the statement of account %q: %w", account, err)
 		}
 		if next >= before {
 			return fmt.Errorf("the statement of account %q cannot be read: the cluster returned %d as the cursor of the next page, "+

@@ -106,7 +106,7 @@ func (f *File) understand(ctx context.Context, in *table.Table) (cells.Notation,
 		if slices.Contains(missing.Names, f.Balance) {
 			flags = append(flags, "--balance")
 		}
-		return 0, fmt.Errorf("%w. Name the right one with %s", err, strings.Join(flags, " and "))
+		return 0, fmt.Errorf("%w. Name the right column with %s", err, strings.Join(flags, " and "))
 	}
 	if err != nil || f.Notation != cells.Undecided {
 		return f.Notation, err

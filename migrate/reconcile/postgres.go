@@ -122,7 +122,7 @@ func (p *Postgres) asOf(ctx context.Context, conn *pgconn.PgConn) error {
 	err := eachRow(ctx, conn, p.AsOf, 1, func(n int, cells [][]byte) (err error) {
 		rows = n
 		if p.asOfSequence, err = strconv.ParseUint(string(cells[0]), 10, 64); err != nil || p.asOfSequence == 0 {
-			return fmt.Errorf("the query for the position returns %q, expected a sequence number from 1", cells[0])
+			return fmt.Errorf("the query for the position returns %q, expected a sequence number of at least 1", cells[0])
 		}
 		return nil
 	})

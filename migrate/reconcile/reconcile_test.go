@@ -348,7 +348,7 @@ func TestFile(t *testing.T) {
 		"an export":   {"id,sum\na,2\n# whole: accounts, 1 rows, index 4, sequence 5, log time , cluster c\n", "a=2 "},
 		"like a mark": {"id,sum\n#a,2\n# whole: b,3\n", "#a=2 # whole: b=3 "},
 		"empty":       {"", "is empty"},
-		"no column":   {"id,total\na,2\n", `no column "sum"; line 1 has: id, total. Name the right one with --balance`},
+		"no column":   {"id,total\na,2\n", `no column "sum"; line 1 has: id, total. Name the right column with --balance`},
 		"short row":   {"id,x,sum\na,1\n", "line 2 has 2 fields, the header has 3"},
 		"semicolons":  {"ID;Sum\na;1.234,50\nb;2.000\n", "a=1234.50 b=2000 "},
 		"ambiguous":   {"id,sum\na,2.000\n", "--decimal-comma"},

@@ -19,7 +19,7 @@ const clusterSlots = 16384
 
 // errResharded means that a key may have moved to a primary that was read already.
 var errResharded = errors.New("the cluster is moving slots or has changed a primary, so keys may be missing. " +
-	"Run the same command again when it has finished")
+	"Run the same command again when the cluster is stable")
 
 // topology is what CLUSTER SLOTS says.
 type topology struct {
@@ -88,7 +88,8 @@ func (c *connection) findCluster(ctx context.Context) (*topology, error) {
 		return nil, fmt.Errorf("the server is a node of a cluster, but refuses to list the other nodes. Allow CLUSTER SLOTS, "+
 			"or give --one-node and read each primary: %w", err)
 	case err == nil && slices.Contains(found.owners[:], ""):
-		return nil, fmt.Errorf("no primary of its cluster has slot %d, so keys may be missing. Check it with redis-cli --cluster check",
+		return nil, fmt.Errorf("no primary of the Redis cluster has slot %d, so keys may be missing. "+
+			"Check the cluster with redis-cli --cluster check",
 			slices.Index(found.owners[:], ""))
 	}
 	return found, err

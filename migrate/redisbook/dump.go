@@ -69,7 +69,7 @@ func (b *Book) readDump(ctx context.Context, take func(value) error) error {
 		err = cmp.Or(in.err, errDamaged)
 	}
 	if err != nil {
-		return fmt.Errorf("%s: this dump of version %s cannot be read: %w; load it into a Redis server and read that instead",
+		return fmt.Errorf("%s: this dump of version %s cannot be read: %w; load it into a Redis server and read from the server instead",
 			b.Dump, version, err)
 	}
 	b.form = "Redis dump of version " + version
@@ -89,8 +89,8 @@ func (b *Book) readDump(ctx context.Context, take func(value) error) error {
 // oldDump is the age from which a dump causes a warning.
 const oldDump = time.Hour
 
-var errBaseOfLog = errors.New("it is only the start of an append-only file, and lacks all later changes. " +
-	"Load the whole file or folder into a server, and read that")
+var errBaseOfLog = errors.New("this dump is only the start of an append-only file, and lacks all later changes. " +
+	"Load the whole file or folder into a server, and read from the server")
 
 // dropExpiredFields removes the fields of a hash that had expired when the dump was written.
 func dropExpiredFields(hash *model.HashObject, written time.Time) {
@@ -162,11 +162,11 @@ func checkDump(ctx context.Context, file *os.File) (version string, err error) {
 	begin := make([]byte, header)
 	if _, err := io.ReadFull(file, begin); err != nil || !strings.HasPrefix(string(begin), "REDIS") &&
 		!strings.HasPrefix(string(begin), "VALKEY") {
-		return "", errors.New("it is not a Redis dump (RDB)")
+		return "", errors.New("the file is not a Redis dump (RDB)")
 	}
 	number, err := strconv.Atoi(strings.TrimLeft(string(begin), "REDISVALKY"))
 	if err != nil {
-		return "", errors.New("it is not a Redis dump (RDB)")
+		return "", errors.New("the file is not a Redis dump (RDB)")
 	}
 	version = strconv.Itoa(number)
 	if begin[0] == 'V' {
@@ -200,7 +200,8 @@ func checkSum(ctx context.Context, file *os.File, length int64) error {
 	}
 	// The checksum is 0 if the server has rdbchecksum no.
 	if want := binary.LittleEndian.Uint64(footer[:]); want != 0 && want != sum.Sum64() {
-		return errors.New("its checksum is wrong: it is damaged or cut off. Copy it again, or check it with redis-check-rdb")
+		return errors.New("the dump's checksum is wrong, so the file is damaged or cut off. Copy the file again, " +
+			"or check it with redis-check-rdb")
 	}
 	return nil
 }

@@ -114,7 +114,7 @@ func (f *dumpFilter) nextKey() {
 			layout, known = own, true
 		}
 		if !known {
-			f.fail(fmt.Errorf("it has a record of the unknown type %d", kind))
+			f.fail(fmt.Errorf("the dump has a record of the unknown type %d", kind))
 			return
 		}
 		if kind < firstOpcode {

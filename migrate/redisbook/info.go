@@ -93,10 +93,10 @@ const maxSilence = 20
 func (i Info) CheckSource() error {
 	switch {
 	case i.Mode() == "sentinel" && i["master0"] != "":
-		return fmt.Errorf("it is a Sentinel, and has no balances. Give the address of a primary. The primary of %s is %s",
+		return fmt.Errorf("the server is a Sentinel, and has no balances. Give the address of a primary. The primary of %s is %s",
 			i.part("master0", "name"), i.part("master0", "address"))
 	case i.Mode() == "sentinel":
-		return errors.New("it is a Sentinel, and has no balances. Give the address of a primary")
+		return errors.New("the server is a Sentinel, and has no balances. Give the address of a primary")
 	case i.Primary() != "" && (i["master_link_status"] != "up" || count(i["master_last_io_seconds_ago"]) > maxSilence):
 		return fmt.Errorf("this replica has lost its primary %s, so its balances may be old. Read the primary instead. If the primary "+
 			"is gone for good, promote the replica first (REPLICAOF NO ONE)", i.Primary())

@@ -129,7 +129,7 @@ func (s *Server) Explain(err error) error {
 		return fmt.Errorf("%s: %w: a key is on another node of the cluster. Connect to a primary, "+
 			"and try again when no slots are being migrated", s, err)
 	case strings.HasPrefix(text, "NOAUTH"):
-		return fmt.Errorf("%s: %w It wants a password: give it in the URL, in --password, or in REDISCLI_AUTH", s, err)
+		return fmt.Errorf("%s: %w The server requires a password: give it in the URL, in --password, or in REDISCLI_AUTH", s, err)
 	}
 	return fmt.Errorf("%s: %w", s, err)
 }

@@ -29,8 +29,8 @@ type Server struct {
 
 // ErrURL means that a text is not the address of a Redis. The error never contains the text, which
 // may have a password.
-var ErrURL = errors.New("expected a URL such as redis://user:password@host:6379/0; rediss:// is TLS, unix:// a socket. Write special " +
-	"characters of a password as %2F, or give the password separately")
+var ErrURL = errors.New("expected a URL such as redis://user:password@host:6379/0 (use rediss:// for TLS, or unix:// for a Unix socket). " +
+	"Write special characters of a password as %2F, or give the password separately")
 
 // defaultRetries applies if the URL has no max_retries, or 0.
 const defaultRetries = 3

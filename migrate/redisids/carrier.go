@@ -223,7 +223,7 @@ func (c *Carrier) flush(ctx context.Context) error {
 		for i, r := range results {
 			appliedHere := r.GetCode() == ballastv1.ResultCode_RESULT_CODE_CONFLICT && r.GetSequence() != 0
 			if !opinfo.Applied(r) && !appliedHere {
-				return fmt.Errorf("copy the id %q from Redis to Ballast: %w", ops[i].GetId(), client.AsRefusal(ops[i], r))
+				return fmt.Errorf("cannot copy the id %q from Redis to Ballast: %w", ops[i].GetId(), client.AsRefusal(ops[i], r))
 			}
 			c.Skip(ops[i].GetId())
 			delete(c.pending, ops[i].GetId())

@@ -183,7 +183,8 @@ func Ask(ctx context.Context, dir string, r Request, timeout time.Duration) (*An
 		conn, err = dial()
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w in %s. Unless the move is finished, start it with ballast redis move run, or give its --dir: %w",
+		return nil, fmt.Errorf("%w in %s. Unless the move is finished, start the mover with ballast redis move run, "+
+			"or give the running mover's --dir: %w",
 			ErrNoMover, dir, err)
 	}
 	defer closeWith(ctx, conn)()

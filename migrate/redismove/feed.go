@@ -88,7 +88,7 @@ func (f *feed) follow(ctx context.Context, c *client.Client, skipExpired bool) e
 		status, isStatus := errors.AsType[*client.StatusError](err)
 		switch {
 		case !isStatus || !errors.Is(err, client.ErrExpired):
-			return fmt.Errorf("read the feed after the position in %s: %w", f.path, err)
+			return fmt.Errorf("cannot read the feed after the position in %s: %w", f.path, err)
 		case !skipExpired:
 			return fmt.Errorf("entries before %d have expired, so charges among them could be overwritten unnoticed. If ledger %s had "+
 				"no such charges, give --accept %s", status.OldestSequence, f.notes.Ledger, riskHistory)

@@ -42,9 +42,10 @@ func (s *servers) checkFenceable(n *node) error {
 	case len(n.config) == 0:
 		return fmt.Errorf("%s refuses CONFIG, so the mover cannot block writes to it. Allow the CONFIG command, %s", address, otherwise)
 	case n.config[lagSetting] == "0":
-		return fmt.Errorf("%s has %s 0, so the mover cannot block writes to it. Change that setting to 10, %s", address, lagSetting, otherwise)
+		return fmt.Errorf("%s has %s set to 0, so the mover cannot block writes to it. "+
+			"Change that setting to 10, %s", address, lagSetting, otherwise)
 	case n.minReplicas() >= fenceUnit && !s.isFenced(n):
-		return fmt.Errorf("%s refuses writes for the move of another ledger. Reverse that move first, %s", address, otherwise)
+		return fmt.Errorf("%s refuses writes because of the move of another ledger. Reverse that move first, %s", address, otherwise)
 	}
 	return nil
 }
@@ -114,18 +115,18 @@ func (n *node) checkRewrite(ctx context.Context) error {
 	}
 	switch {
 	case n.info["config_file"] == "":
-		return errors.New("it has no configuration file")
+		return errors.New("the server has no configuration file")
 	case n.info["module"] != "":
-		return errors.New("it has modules, and CONFIG REWRITE could make the server load them twice")
+		return errors.New("the server reports that it has modules, and CONFIG REWRITE could make the server load them twice")
 	case setting("aclfile") != "":
 		return nil
 	}
 	users, err := redis.Strings(redis.DoContext(n.conn, ctx, "ACL", "LIST"))
 	if err != nil {
-		return fmt.Errorf("it does not list its users, which CONFIG REWRITE could declare twice: %w", err)
+		return fmt.Errorf("the server does not list its users, which CONFIG REWRITE could declare twice: %w", err)
 	}
 	if len(users) != 1 || !strings.HasSuffix(users[0], " +@all") || !strings.Contains(users[0], " nopass ") && setting("requirepass") == "" {
-		return errors.New("it has users without an aclfile, which CONFIG REWRITE could declare twice")
+		return errors.New("the server has users without an aclfile, and CONFIG REWRITE could declare those users twice")
 	}
 	return nil
 }

@@ -17,7 +17,7 @@ var errFinished = fatalf("the move is finished")
 // finish ends the move. The record comes first, so that no mover raises the fence again.
 func (m *mover) finish(ctx context.Context, r *request) error {
 	if m.phase == Rehearsing {
-		return refusef("a rehearsal is open. Stop its programs, then: ballast redis move rehearse --end")
+		return refusef("a rehearsal is open. Stop the programs that take part in it, then run: ballast redis move rehearse --end")
 	}
 	if err := m.checkAgreed(ctx); err != nil {
 		return err

@@ -182,7 +182,8 @@ func (m *mover) checkIDsKept(ctx context.Context, r *request) error {
 		}
 	}
 	if len(unknown) > 0 {
-		return refusef("%s. If a repeated change may take effect twice, give --accept %s", strings.Join(unknown, ".\nAlso, "), riskIDs)
+		return refusef("%s. If you accept that a repeated change may take effect twice, "+
+			"give --accept %s", strings.Join(unknown, ".\nAlso, "), riskIDs)
 	}
 	return nil
 }

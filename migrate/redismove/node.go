@@ -134,7 +134,7 @@ func (s *state) read(ctx context.Context, server *redisbook.Server, markerKey st
 	case s.info.Mode() == "sentinel":
 		return s.info.CheckSource()
 	case s.info.Mode() == "cluster":
-		return errors.New("it is a node of a cluster, which the mover cannot follow. Use ballast import redis")
+		return errors.New("the server is a node of a Redis cluster, which the mover cannot follow. Use ballast import redis")
 	}
 	s.marker, err = readMarker(ctx, s.conn, markerKey)
 	if err != nil {

@@ -179,7 +179,8 @@ func (s *servers) choosePrimary(run string) error {
 	}
 	switch {
 	case len(found) > 1:
-		return fmt.Errorf("there are several primaries: %s. Stop all but one, or make them its replicas", strings.Join(addressesOf(found), ", "))
+		return fmt.Errorf("there are several primaries: %s. Keep one primary, "+
+			"and stop the others or make them its replicas", strings.Join(addressesOf(found), ", "))
 	case len(found) == 0 && len(s.silent()) > 0:
 		return fmt.Errorf("no primary answers: %w", s.silent()[0].err)
 	case len(s.ours) == 0:

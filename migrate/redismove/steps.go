@@ -77,7 +77,7 @@ func (m *mover) step(ctx context.Context, r *request) error {
 	case r.Step == Back && m.phase.ballastServes():
 		return m.goBack(ctx, r)
 	case !m.phase.copiesFromRedis():
-		return refusef("a rehearsal is possible only while Redis serves")
+		return refusef("a rehearsal is possible only while Redis serves the balances")
 	case r.Step == Switch:
 		return m.switchOver(ctx, r)
 	case r.DryRun:
@@ -191,7 +191,7 @@ func (m *mover) fenceAll(ctx context.Context) error {
 func (m *mover) checkFenced(context.Context) error {
 	for _, n := range m.servers.ours {
 		if !m.servers.isFenced(n) {
-			return refusef("%s has appeared or was changed during the switch. Try again", n.server.Address())
+			return refusef("the server %s has appeared or was reconfigured during the switch. Try again", n.server.Address())
 		}
 	}
 	return m.servers.checkMarker(m.servers.primary.marker)

@@ -88,7 +88,8 @@ func holdsOrGrants(a *ballastv1.Account) bool {
 // the posted balances back.
 func (m *mover) checkRehearsal(ctx context.Context, accepted []string) error {
 	if m.phase == Rehearsing {
-		return refusef("a rehearsal is open, and its next charges would be real. Stop its programs, then: ballast redis move rehearse --end")
+		return refusef("a rehearsal is open, and after the switch its charges would be real. " +
+			"Stop the programs that take part in the rehearsal, then run: ballast redis move rehearse --end")
 	}
 	if slices.Contains(accepted, riskRehearsal) {
 		return nil

@@ -44,7 +44,7 @@ func track(ctx context.Context, server *redisbook.Server, book *redisbook.Book, 
 	}
 	if errors.As(err, new(redis.Error)) {
 		return nil, fmt.Errorf("%s does not report its changes. The move needs Redis 6 or later, with CLIENT TRACKING. "+
-			"Without it, use ballast import redis: %w", server, err)
+			"If that is not available, use ballast import redis: %w", server, err)
 	}
 	if err != nil {
 		return nil, err

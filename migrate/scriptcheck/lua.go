@@ -30,7 +30,7 @@ const (
 )
 
 // errLimit means that a call was stopped. No further call is made.
-var errLimit = errors.New("it runs too long or takes too much memory")
+var errLimit = errors.New("the script runs too long or takes too much memory")
 
 // unsafeGlobals reach files or the terminal, or load code.
 var unsafeGlobals = []string{"dofile", "loadfile", "load", "loadstring", "require", "module", "print", "_printregs", "collectgarbage"}

@@ -41,7 +41,8 @@ func FindMarker(ctx context.Context, source string, declared scripts.Script) (Ma
 	}
 	if len(found) != 1 {
 		return Marker{}, fmt.Errorf("the script has no single key, field or set member that records its id (%s): "+
-			"the name must be built from exactly the same inputs as the id. Use the id from the draft of ballast redis scripts", declared.ID)
+			"the name must be built from exactly the same inputs as the id. "+
+			"Use the id from the draft that ballast redis scripts writes", declared.ID)
 	}
 	p := found[0]
 	m := Marker{Place: p.Place, Type: map[cellKind]string{stringCell: "string", hashCell: "hash", setCell: "set"}[p.kind]}

@@ -34,7 +34,7 @@ func compile(source string) (*program, error) {
 		source = "--" + source
 	}
 	if _, err := parse.Parse(strings.NewReader(source), "script"); err != nil { // for the true line of an error
-		return nil, fmt.Errorf("it is not valid Lua: %s", strings.TrimSpace(err.Error()))
+		return nil, fmt.Errorf("the script is not valid Lua: %s", strings.TrimSpace(err.Error()))
 	}
 	p := &program{lines: splitBranches(source), reached: map[int]bool{}}
 	var text strings.Builder
@@ -46,7 +46,7 @@ func compile(source string) (*program, error) {
 		p.code, err = lua.Compile(statements, "script")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("it is not valid Lua: %w", err)
+		return nil, fmt.Errorf("the script is not valid Lua: %w", err)
 	}
 	return p, nil
 }

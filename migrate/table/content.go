@@ -204,7 +204,7 @@ func (c *content) findEncoding(first []byte, all *byteStats, wanted string) erro
 	case !all.invalid && len(all.cut) == 0:
 		c.name = "UTF-8"
 	case all.characters > all.strays:
-		return errors.New("is UTF-8 with damaged characters; correct them, or give --encoding utf-8 to read each as \uFFFD")
+		return errors.New("is UTF-8 with damaged characters; correct them, or give --encoding utf-8 to read each damaged character as \uFFFD")
 	case all.undefined, all.longest > 3:
 		return errors.New("is neither UTF-8 nor Windows-1252; name its encoding with --encoding, such as iso-8859-2, windows-1251, " +
 			"gbk or macintosh")

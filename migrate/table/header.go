@@ -213,7 +213,7 @@ func (t *Table) refuseData(above Row, wanted []string) error {
 		return nil
 	}
 	return fmt.Errorf("line %d looks like data, but is above the header on line %d; move the header to the top, "+
-		"or ignore what is above it with --skip-lines %d",
+		"or ignore the lines above the header with --skip-lines %d",
 		above.Line, t.headerLine, above.Line)
 }
 

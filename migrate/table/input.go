@@ -91,7 +91,8 @@ func spool(ctx context.Context, name string, in io.Reader) (*os.File, error) {
 	go func() { // ends with the input, or after an interrupt with the process
 		n, err := io.Copy(file, io.LimitReader(in, maxSpool+1))
 		if err == nil && n > maxSpool {
-			err = fmt.Errorf("%s is larger than %d GiB; give it as a file", name, maxSpool>>30)
+			err = fmt.Errorf("%s is larger than %d GiB, which is the limit for a pipe; save the data to a file, "+
+				"and give that file", name, maxSpool>>30)
 		}
 		copied <- err
 	}()

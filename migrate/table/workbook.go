@@ -65,7 +65,7 @@ func (w *workbook) convert(ctx context.Context, file io.Reader, archive *zip.Rea
 			return visible && err == nil
 		}))]
 	case i < 0:
-		return nil, fmt.Errorf("the workbook has no sheet %q; it has: %s", sheet, strings.Join(sheets, ", "))
+		return nil, fmt.Errorf("the workbook has no sheet %q; its sheets are: %s", sheet, strings.Join(sheets, ", "))
 	default:
 		sheet = sheets[i]
 	}
