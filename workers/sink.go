@@ -59,7 +59,7 @@ var (
 
 // ErrDeleted ends a sink whose record has disappeared.
 var ErrDeleted = errors.New("the cluster does not have this sink any more: it was deleted, or the cluster was restored to a time before " +
-	"the sink existed. Start the sink again with --after; otherwise it begins with the next entry")
+	"the sink existed. Start the sink again with --after; without that flag, the sink begins with the next new entry")
 
 // RunSink delivers events until ctx ends. It waits for a receiver or a cluster that is unavailable,
 // and returns an error only if a person has to act. It calls begin each time it gets the lease.

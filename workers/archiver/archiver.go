@@ -230,7 +230,8 @@ func readEnd(ctx context.Context, catalog *archive.Catalog, end archive.Moment) 
 		if l.HasPoint && l.End == end {
 			h, err := catalog.Check(ctx, l.Name())
 			if err == nil && h.Point == nil {
-				err = catalog.Damaged(l.Name(), errors.New("its header does not record the cluster's state at the end of this part of the log"))
+				err = catalog.Damaged(l.Name(), errors.New("the object's header does not record the cluster's state at the end of this "+
+					"part of the log"))
 			}
 			return h, err
 		}
@@ -312,7 +313,7 @@ func (s *session) poll(ctx context.Context) error {
 		return fmt.Errorf("the store has lost %s/%s, or moved it to cold storage: %w", s.archive.History, lost, errStale)
 	}
 	if stored, _ := s.archive.Settings(ctx); len(stored.Recipients) > 0 && s.cfg.Keys.Fingerprint() == "" {
-		return fmt.Errorf("another archiver has begun to encrypt: %w", errStale)
+		return fmt.Errorf("another archiver has begun to encrypt the archive: %w", errStale)
 	}
 	return s.rediscover(ctx)
 }

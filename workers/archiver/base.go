@@ -255,7 +255,7 @@ func (u *upload) entries(ctx context.Context, at, to archive.Position) error {
 				return err
 			}
 			if len(answer.GetEntries()) == 0 {
-				return memberError{fmt.Errorf("its journal ends at entry %d, expected %d", at.Sequence, to.Sequence)}
+				return memberError{fmt.Errorf("the member's journal ends at entry %d, expected %d", at.Sequence, to.Sequence)}
 			}
 			content, at = append(content, answer.GetEntries()...), archive.PositionOf(answer.GetEntriesEnd())
 		}
@@ -263,7 +263,7 @@ func (u *upload) entries(ctx context.Context, at, to archive.Position) error {
 		u.base.Journal = append(u.base.Journal, piece)
 	}
 	if at != to {
-		return memberError{fmt.Errorf("its journal differs from the archive's at or before entry %d", to.Sequence)}
+		return memberError{fmt.Errorf("the member's journal differs from the archive's journal at or before entry %d", to.Sequence)}
 	}
 	return nil
 }

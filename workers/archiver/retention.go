@@ -48,7 +48,7 @@ func Expire(ctx context.Context, catalog *archive.Catalog, keep time.Duration) e
 	}
 	for _, name := range names {
 		if err := catalog.Delete(ctx, name); err != nil {
-			return fmt.Errorf("%w; if the bucket is write-once, set --keep to more than its retention, or to 0", err)
+			return fmt.Errorf("%w; if the bucket is write-once, set --keep to more than the bucket's retention period, or to 0", err)
 		}
 	}
 	return nil

@@ -54,7 +54,7 @@ func (s *session) remember(ctx context.Context) error {
 		wanted.Keep = newest.Keep
 		s.cfg.Logger.Info("the archive remembers its retention", "keep", quantity.Duration(*wanted.Keep))
 	default:
-		s.cfg.Logger.Warn("the archive has no retention, so it grows for ever; give --keep once, and the archive remembers it")
+		s.cfg.Logger.Warn("the archive has no retention, so it grows for ever; set a retention with --keep (the archive remembers the setting)")
 	}
 	if wanted.Same(own) && wanted.Same(newest) {
 		return nil
@@ -102,7 +102,7 @@ func (s *session) expire(ctx context.Context, catalog *archive.Catalog) error {
 	}
 	if bucket, ok := s.cfg.Store.(interface{ Versioned() bool }); ok && bucket.Versioned() {
 		s.saidVersioned.Do(func() {
-			s.cfg.Logger.Warn("the bucket keeps versions, so --keep frees space only if a lifecycle rule removes noncurrent ones")
+			s.cfg.Logger.Warn("the bucket keeps versions, so --keep frees space only if a lifecycle rule removes noncurrent versions")
 		})
 	}
 	return Expire(ctx, catalog, *stored.Keep)

@@ -177,7 +177,7 @@ func (c *connection) Publish(ctx context.Context, batch []broker.Message) (int, 
 	case tooLarge && count > 1:
 		c.batchBytes, err = size/2, nil
 	case tooLarge:
-		err = fmt.Errorf("%w for the topic %s: raise its max.message.bytes, and start the sink again", broker.ErrTooLarge, c.config.Topic)
+		err = fmt.Errorf("%w for the topic %s: raise the topic's max.message.bytes, and start the sink again", broker.ErrTooLarge, c.config.Topic)
 	default:
 		err = cmp.Or(c.config.refusal(err), fmt.Errorf("the topic %s did not accept a batch: %w", c.config.Topic, err))
 	}

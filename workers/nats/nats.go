@@ -292,11 +292,12 @@ func codeOf(err error) jetstream.ErrorCode {
 func (c *connection) explain(err error, m broker.Message) error {
 	switch {
 	case errors.Is(err, nats.ErrMaxPayload):
-		return fmt.Errorf("%w for the server: raise its max_payload, and start the sink again", broker.ErrTooLarge)
+		return fmt.Errorf("%w for the server: raise the server's max_payload, and start the sink again", broker.ErrTooLarge)
 	case codeOf(err) == jetstream.JSErrCodeStreamMessageExceedsMaximum:
-		return fmt.Errorf("%w for the stream %s: raise its max_msg_size, and start the sink again", broker.ErrTooLarge, c.stream)
+		return fmt.Errorf("%w for the stream %s: raise the stream's max_msg_size, and start the sink again", broker.ErrTooLarge, c.stream)
 	case errors.Is(err, jetstream.ErrNoStreamResponse):
-		return fmt.Errorf("no stream answers for the subject %s: check that %s takes it and has a leader", c.subject(m), c.stream)
+		return fmt.Errorf("no stream answers for the subject %s: "+
+			"check that the stream %s includes this subject and has a leader", c.subject(m), c.stream)
 	}
 	return cmp.Or(c.config.refusal(err), fmt.Errorf("the stream %s did not accept a message: %w", c.stream, err))
 }

@@ -21,7 +21,7 @@ var (
 	// ErrNoSchema means that the tables do not exist.
 	ErrNoSchema = errors.New("the database has no tables for Ballast")
 	// ErrOtherVersion means that this program cannot write this version of the tables.
-	ErrOtherVersion = errors.New("the tables are of another version")
+	ErrOtherVersion = errors.New("the tables have a different schema version")
 	// ErrOtherCluster means that the tables show another cluster.
 	ErrOtherCluster = errors.New("the tables hold data from another cluster")
 	// ErrOtherSink means that another process writes these tables.
@@ -115,13 +115,13 @@ func (d *database) checkAndReadPosition(ctx context.Context, tx pgx.Tx, c *Confi
 	}
 	switch {
 	case isCode(err, undefinedTable, undefinedSchema):
-		return fmt.Errorf("%w in schema %s: make them with --create", ErrNoSchema, d.schema)
+		return fmt.Errorf("%w in schema %s: create the tables with --create", ErrNoSchema, d.schema)
 	case isCode(err, undefinedColumn):
 		return fmt.Errorf("%w: %w", ErrOtherVersion, err)
 	case err != nil:
 		return err
 	case version < oldestSchemaVersion || version > SchemaVersion:
-		return fmt.Errorf("%w: expected %d, schema %s has %d: use the program that made them, or another schema",
+		return fmt.Errorf("%w: expected %d, but schema %s has %d: use the version of Ballast that created the tables, or another schema",
 			ErrOtherVersion, SchemaVersion, d.schema, version)
 	case cluster != c.ClusterID:
 		return fmt.Errorf("%w: schema %s belongs to cluster %s, but this is cluster %s: use another schema or database",
@@ -197,7 +197,7 @@ func Create(ctx context.Context, c *Config) error {
 	case postgres.WithoutTransactions(err):
 		err = ErrPoolMode
 	case isCode(err, duplicateSchema, uniqueViolation): // the latter if two sinks create it at once
-		err = fmt.Errorf("%w: schema %s: leave out --create to keep using it, or choose another schema", ErrExists, c.Schema)
+		err = fmt.Errorf("%w: schema %s: leave out --create to keep using this schema, or choose another schema", ErrExists, c.Schema)
 	}
 	return errors.Join(err, d.close(c.Timeout))
 }

@@ -108,7 +108,7 @@ func (d *database) meet(ctx context.Context, c *Config, h *holder) error {
 // inTheWay returns the error for a session that has kept the lock.
 func (h *holder) inTheWay(schema string) error {
 	if h.own {
-		return fmt.Errorf("%w: wait, or end it with SELECT pg_terminate_backend(%d)", errStale, h.pid)
+		return fmt.Errorf("%w: wait, or end that session with SELECT pg_terminate_backend(%d)", errStale, h.pid)
 	}
 	return fmt.Errorf("%w: schema %s; one sink is enough. Without --once, this sink would wait as a standby", ErrOtherSink, schema)
 }

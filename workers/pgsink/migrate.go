@@ -48,7 +48,7 @@ func (d *database) migrate(ctx context.Context, tx pgx.Tx, c *Config, from int) 
 		_, err := tx.Exec(ctx, inSchema(p.ddl, d.schema))
 		if isCode(err, notPermitted) {
 			return fmt.Errorf("%w: schema %s has version %d, and only the owner of its tables can migrate them: "+
-				"run the sink once with that role, then give this role its rights on any new tables: %w",
+				"run the sink once as the owner, then give the sink's usual role its rights on any new tables: %w",
 				ErrOtherVersion, d.schema, from, err)
 		}
 		if err != nil {
@@ -127,7 +127,7 @@ func (s *sink) rereadFrom(ctx context.Context, d *database, p pass, done, from u
 	for part, err := range s.feed.Watch(ctx, client.Position{Sequence: from}) {
 		if err != nil {
 			s.refused = ctx.Err() == nil
-			return fmt.Errorf("read the entries after %d again: %w", done, err)
+			return fmt.Errorf("cannot read the entries after %d again: %w", done, err)
 		}
 		for _, e := range part.GetEntries() {
 			if e.GetSequence() > d.at.Sequence {

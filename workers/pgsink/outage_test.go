@@ -120,7 +120,7 @@ func TestLostConnection(t *testing.T) {
 		r.says(`reason="an earlier session of this sink still holds the lock"`)
 		// The operator does what the last error says, as often as it says so.
 		r.await("to go on", func(s workers.SinkStatus) bool {
-			if _, advice, found := strings.Cut(s.LastError, "end it with "); found {
+			if _, advice, found := strings.Cut(s.LastError, "end that session with "); found {
 				pgtest.Do(t, connect, advice)
 			}
 			return s.Position == uint64(len(r.book.entries))

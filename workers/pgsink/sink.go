@@ -171,7 +171,7 @@ var errSilent = errors.New("no member sends the feed")
 
 // awaitFeed waits, without the lock, for any answer of a member. The next session handles an error.
 func (s *sink) awaitFeed(ctx context.Context) {
-	s.config.Logger.Warn("no member with a leader sends the feed; another sink may take over in the meantime")
+	s.config.Logger.Warn("no member that has a leader is sending the feed; another sink may take over in the meantime")
 	for _, err := range s.feed.Watch(ctx, s.stoppedAt) {
 		s.config.Logger.Debug("the wait for the feed has ended", "error", err)
 		break

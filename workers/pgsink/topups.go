@@ -40,7 +40,7 @@ func (b *batch) topUp(e *ballastv1.Entry) error {
 	if t == nil {
 		t = &topUpChange{account: e.GetCreditAccount(), state: "open", amount: numeric(said.GetAmount(), e.GetScale())}
 		if err := t.id.Scan(said.GetId()); err != nil {
-			return fmt.Errorf("entry %d: id of a top-up: %w", e.GetSequence(), err)
+			return fmt.Errorf("entry %d: the id of the top-up is not valid: %w", e.GetSequence(), err)
 		}
 		b.byTopUp[said.GetId()] = t
 		b.topUps = append(b.topUps, t)

@@ -132,7 +132,8 @@ func (d *delivery) finish(ctx context.Context, a *attempt) {
 	case e.isResend():
 		d.queue.remove(e)
 	case hopeless && len(d.Record.GetFailed())+len(d.failed) < limits.FailedEvents:
-		d.Logger.Error("an event is given up: see ballast sink failed", "sink", d.Name, "entry", sequence, "id", workers.EventID(e.entry))
+		d.Logger.Error("the sink has given up on delivering an event: "+
+			"see ballast sink failed", "sink", d.Name, "entry", sequence, "id", workers.EventID(e.entry))
 		d.queue.giveUp(e, now)
 		d.backoff.reset() // the event was at fault
 	default:

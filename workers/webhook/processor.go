@@ -86,7 +86,7 @@ func (p Processor) Lookup(ctx context.Context, c topup.Charge) (topup.Outcome, e
 	case a.Status == "unknown":
 		return topup.Outcome{}, nil
 	case a.Status == "declined", a.Status == "not_found":
-		return topup.Outcome{}, errors.New("lookup: the outcome declined needs a reference, and the outcome not_found must not have one")
+		return topup.Outcome{}, errors.New("lookup: the outcome \"declined\" needs a reference, and the outcome \"not_found\" must not have one")
 	}
 	return topup.Outcome{}, fmt.Errorf("lookup: %w", a.undecided())
 }
