@@ -313,7 +313,7 @@ func testBounds(c *talk) {
 	c.want("-CONFLICT", "INCREX balance:x?id=x-7 BYINT 90 UBOUND 200")
 	c.want("-ERR LBOUND is above", "INCREX balance:x?id=x-10 LBOUND 2 UBOUND 1")
 	c.want("-ERR UBOUND needs a number", "INCREX balance:x?id=x-10 BYINT 11 UBOUND")
-	c.want("-ERR INCREX takes", "INCREX balance:x?id=x-10 BY 11")
+	c.want("-ERR INCREX supports only", "INCREX balance:x?id=x-10 BY 11")
 	c.want("-ERR value is not an integer", "INCREX cash:x?id=x-10 BYINT 1")
 
 	c.want("OK", "SET balance:low 100 NX")

@@ -72,7 +72,7 @@ func TestLoadRefuses(t *testing.T) {
 		{"HTTP at an address that is taken", "http_address = '127.0.0.1:7401'", "each needs its own"},
 		{"HTTP in the clear", "http_address = '0.0.0.0:7431'", "only loopback addresses"},
 		{"Redis in the clear", "redis_address = '0.0.0.0:7441'", "only loopback addresses"},
-		{"Redis keys without an account", "redis_keys = 'balance:*'", "expected {account} in it"},
+		{"Redis keys without an account", "redis_keys = 'balance:*'", "must contain {account} exactly once"},
 		{"scripts that are not there", "redis_scripts = '/nonexistent.toml'", "no such file"},
 		{"plain writes", "redis_plain_writes = 'yes'", "refuse, credits, all"},
 		{"duration without unit", "heartbeat_timeout = 500", "with its unit"},

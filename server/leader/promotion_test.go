@@ -47,7 +47,7 @@ func TestPromotionByItself(t *testing.T) {
 		t.Fatalf("a member that is behind is steady: %v", err)
 	}
 	p.note(fakes.IDB, time.Now(), nil)
-	if err := p.Steady(fakes.IDB); err == nil || !strings.Contains(err.Error(), "of 1m") {
+	if err := p.Steady(fakes.IDB); err == nil || !strings.Contains(err.Error(), "of the required 1m") {
 		t.Fatalf("a member that keeps up since a moment is steady: %v", err)
 	}
 	p.note(fakes.IDB, time.Now(), errors.New("behind"))
