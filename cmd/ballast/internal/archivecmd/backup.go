@@ -142,8 +142,9 @@ func openBackup(ctx context.Context, a *cli.App, c *client.Client, from string, 
 	}
 }
 
-// backupWait is how long to wait until a member has a snapshot, unless --timeout is given.
-const backupWait = 2 * time.Minute
+// backupWait is how long to wait until a member has a snapshot, unless --timeout is given. A member
+// that serves callers writes a large snapshot slowly, and may have to finish another one first.
+const backupWait = 10 * time.Minute
 
 // sayWaiting is how often the command says what it waits for.
 const sayWaiting = 5 * time.Second
