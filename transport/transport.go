@@ -119,7 +119,7 @@ func (t *Transport) StopCalls() {
 // transfers continue.
 func (t *Transport) SetMaxTransfers(most int) error {
 	if most < 1 {
-		return fmt.Errorf("transport: expected at least 1 transfer at once, found %d", most)
+		return fmt.Errorf("transport: the limit on concurrent snapshot transfers must be at least 1, but is %d", most)
 	}
 	t.turns.set(most)
 	return nil

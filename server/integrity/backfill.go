@@ -99,7 +99,7 @@ func (s JournalServer) SendJournal(r transport.JournalRequest, send func(transpo
 // these ids, because this member cannot search all of its history. It begins with the member that
 // answered last, so that a silent one does not delay every write.
 func (bf *Backfill) SearchElsewhere(ctx context.Context, ids [][]byte, through uint64) ([][]byte, error) {
-	failed := errors.New("no other member could search its history")
+	failed := errors.New("none of the other members could search their own history")
 	servers, first := bf.cfg.Servers(), int(bf.searchesFirst.Load())
 	for i := range servers {
 		place := (first + i) % len(servers)

@@ -196,7 +196,7 @@ func (s *submitStream) reply(tag uint64, answer streamAnswer) error {
 // invalidTag ends a stream on which two requests have the same tag, because their answers could be
 // confused.
 func invalidTag(tag uint64) *outcome.Failure {
-	f := outcome.Invalid("tag: want a different tag for each open request of the stream, found %d twice, so the stream ends", tag)
+	f := outcome.Invalid("tag: %d is already used by an open request, so the stream was closed: give each open request its own tag", tag)
 	f.Outcome = ballastv1.Outcome_OUTCOME_UNKNOWN
 	return f
 }

@@ -94,7 +94,7 @@ func newClockMendCommand(a *cli.App) *cobra.Command {
 	quantity.DurationVar(cmd.Flags(), &forward, "forward", 0, "how far log time is behind")
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, _ []string) error {
 		if forward <= 0 {
-			return cli.Usagef("--forward must be above 0: give how far log time is behind, as shown by ballast clock show")
+			return cli.Usagef("--forward must be above 0: set it to the amount by which log time is behind (see: ballast clock show)")
 		}
 		if err := findLeader(ctx, c); err != nil {
 			return err
