@@ -227,7 +227,7 @@ func testRejected(b *bank, name string) {
 	b.awaitSaved(name, good)
 
 	b.start(b.reader, "sink", "failed", name).wantExit(0, fmt.Sprint(bad), fmt.Sprint(worse), "credit", "rejected-a", "422")
-	b.start(b.operator, "sink", "delete", name).wantExit(1, "has given up 2 events")
+	b.start(b.operator, "sink", "delete", name).wantExit(1, "has given up on delivering 2 events")
 	page, err := os.ReadFile("../../docs/reference/metrics.md")
 	must(b.t, err)
 	metrics := string(get(b.t, "http://"+address+"/metrics"))

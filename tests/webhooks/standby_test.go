@@ -155,7 +155,7 @@ func TestReportsOfWorkers(t *testing.T) {
 		"knows no worker":         {Kind: "mail", Name: "a", Process: p},
 		"1 to 48 bytes":           {Kind: "postgres", Name: strings.Repeat("a", 49), Process: p},
 		"control characters":      {Kind: "postgres", Name: "a\n", Process: p},
-		"with an id":              {Kind: "postgres", Name: "a"},
+		"the id of the process is missing":              {Kind: "postgres", Name: "a"},
 	} {
 		if _, err := reader.ReportWorker(b.ctx(), report); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%v: %v, want %q", report, err, says)
