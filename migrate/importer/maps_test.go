@@ -73,7 +73,7 @@ func TestBuiltInMappings(t *testing.T) {
 		},
 		"ing-de: the amount's currency counts": {
 			"Buchung;Auftraggeber/Empfänger;Verwendungszweck;Saldo;Währung;Betrag;Währung\n09.12.2026;Kim;Nr 17;13,98;EUR;13,98;USD\n",
-			"EUR", `its currency is "USD"`,
+			"EUR", `the row's currency is "USD"`,
 		},
 		"sparkasse: MT940": {
 			"Auftragskonto;Buchungstag;Valutadatum;Buchungstext;Verwendungszweck;Beguenstigter/Zahlungspflichtiger;Kontonummer;BLZ;" +

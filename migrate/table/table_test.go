@@ -136,7 +136,7 @@ func TestWorkbook(t *testing.T) {
 	if err != nil || rows != "1|00123|19.99|46054.5|\n2|two lines|3000||\n" || !strings.HasPrefix(form, "Excel workbook") {
 		t.Errorf("%q, %s, %v", rows, form, err)
 	}
-	if _, _, err := read(t, path, nil, Options{Sheet: "March"}, "id"); err == nil || !strings.Contains(err.Error(), "it has: Sheet1") {
+	if _, _, err := read(t, path, nil, Options{Sheet: "March"}, "id"); err == nil || !strings.Contains(err.Error(), "its sheets are: Sheet1") {
 		t.Errorf("another sheet: %v", err)
 	}
 	if _, _, err := read(t, path, nil, Options{}, "customer"); err == nil || !strings.Contains(err.Error(), "other sheets (--sheet): Notes") {
