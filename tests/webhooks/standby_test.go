@@ -151,11 +151,11 @@ func TestReportsOfWorkers(t *testing.T) {
 	t.Cleanup(func() { must(t, reader.Close()) })
 	p := &ballastv1.WorkerProcess{Id: "1"}
 	for says, report := range map[string]*ballastv1.ReportWorkerRequest{
-		"needs the role archiver": {Kind: "archiver", Name: "a", Process: p},
-		"knows no worker":         {Kind: "mail", Name: "a", Process: p},
-		"1 to 48 bytes":           {Kind: "postgres", Name: strings.Repeat("a", 49), Process: p},
-		"control characters":      {Kind: "postgres", Name: "a\n", Process: p},
-		"the id of the process is missing":              {Kind: "postgres", Name: "a"},
+		"needs the role archiver":          {Kind: "archiver", Name: "a", Process: p},
+		"knows no worker":                  {Kind: "mail", Name: "a", Process: p},
+		"1 to 48 bytes":                    {Kind: "postgres", Name: strings.Repeat("a", 49), Process: p},
+		"control characters":               {Kind: "postgres", Name: "a\n", Process: p},
+		"the id of the process is missing": {Kind: "postgres", Name: "a"},
 	} {
 		if _, err := reader.ReportWorker(b.ctx(), report); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%v: %v, want %q", report, err, says)
