@@ -109,7 +109,9 @@ func (s *stretch) addFigures(calm float64) float64 {
 	add("the longest call, ms", all.Longest)
 	add("operations a second reached", s.reached)
 	if s.phase == resync {
-		add("p99, times that without them or a snapshot", all.P99/calm)
+		if calm > 0 { // Redis has no such figure
+			add("p99, times that without them or a snapshot", all.P99/calm)
+		}
 		add(fmt.Sprintf("resyncs finished in %d s", s.seconds()), float64(s.resyncs))
 		return calm
 	}
