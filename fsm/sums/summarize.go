@@ -40,20 +40,21 @@ func (s *Store) span() (have span) {
 // before the disk is low, because writes would stop then. Only one goroutine may run it.
 func (s *Store) Run(ctx context.Context) {
 	var done span
+	var holes int // in the journal, when done was summarised
 	var failed time.Time
 	for wait.For(ctx, lookEvery) == nil {
-		switch disk, have := s.cfg.Disk(), s.span(); {
+		switch disk, have, lacks := s.cfg.Disk(), s.span(), len(s.machine.JournalHoles()); {
 		case disk.Free < disk.Clear():
 			_ = os.RemoveAll(s.dir) // what stays is tried again at the next look
 			s.incomplete.Store(true)
 		case time.Since(failed) < retryAfter:
-		case s.incomplete.Swap(false) || have != done:
+		case s.incomplete.Swap(false) || have != done || lacks != holes:
 			if err := s.Summarize(ctx); err != nil && ctx.Err() == nil {
 				s.cfg.Logger.Warn("a summary of the journal was not written, so usage reports for busy accounts take longer", "error", err)
 				s.incomplete.Store(true)
 				failed = time.Now()
 			}
-			done = have
+			done, holes = have, lacks
 		}
 	}
 }

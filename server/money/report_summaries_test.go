@@ -3,6 +3,7 @@ package money_test
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -123,12 +124,9 @@ func TestSumsHaveTheNamesOfCodes(t *testing.T) {
 	wantSame(t, nil, r.mustReport(t, &ballastv1.ExportReportRequest{Ledger: "usd"}).GetTotals().GetCodes()[0], want)
 }
 
-// A member that lacks a part of the journal refuses what needs it before the answer begins, and
-// answers the rest.
-func TestSumsNeverLeaveOutAHole(t *testing.T) {
-	r, ctx := newReporting(t, sums.Config{}), fakes.Context(t)
-	r.Open(t, "alice")
-	r.metered(t, 60)
+// damageJournal flips a bit in the middle of the third segment.
+func (r *reporting) damageJournal(t *testing.T) {
+	t.Helper()
 	segments, _ := filepath.Glob(filepath.Join(r.Dir, "journal", "*.journal"))
 	b, err := os.ReadFile(segments[2])
 	if err == nil {
@@ -138,8 +136,54 @@ func TestSumsNeverLeaveOutAHole(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+}
+
+// A new member summarises its history when that has arrived, and does not wait for more writes.
+func TestSummariesFollowAFilledHole(t *testing.T) {
+	t.Parallel()
+	r := newReporting(t, sums.Config{SummaryEntries: 20})
+	r.Open(t, "alice")
+	r.metered(t, 60)
+	var history [][]byte
+	for after := range r.Fsm.JournalEnd().Sequence {
+		entry, err := r.Fsm.ReadJournal(after, 1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		history = append(history, entry)
+	}
+	r.damageJournal(t)
+	if _, _, err := r.Fsm.JournalScrub().Next(t.Context()); len(r.Fsm.JournalHoles()) != 1 {
+		t.Fatalf("the scrub has made no hole: %v", err)
+	}
+	ctx, stop := context.WithCancel(t.Context())
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer stop()
+	running.Go(func() { r.store.Run(ctx) })
+	fakes.Eventually(t, "the summaries beside the hole are written", func() bool { return len(r.summaries()) == 2 })
+
+	hole := r.Fsm.JournalHoles()[0]
+	filler, err := r.Fsm.FillJournal(hole)
+	if err != nil {
+		t.Fatal(err)
+	}
+	missing := bytes.Join(history[hole.After.Sequence:hole.Until.Sequence], nil)
+	if err := errors.Join(filler.Write(missing), filler.Commit(), filler.Close()); err != nil {
+		t.Fatal(err)
+	}
+	fakes.Eventually(t, "the third summary is written", func() bool { return len(r.summaries()) == 3 })
+}
+
+// A member that lacks a part of the journal refuses what needs it before the answer begins, and
+// answers the rest.
+func TestSumsNeverLeaveOutAHole(t *testing.T) {
+	r, ctx := newReporting(t, sums.Config{}), fakes.Context(t)
+	r.Open(t, "alice")
+	r.metered(t, 60)
+	r.damageJournal(t)
 	all := &ballastv1.ExportReportRequest{Ledger: "usd"}
-	_, err = merged(r.reports.ExportReport(ctx, all))
+	_, err := merged(r.reports.ExportReport(ctx, all))
 	servertest.WantFailure(t, err, codes.Unavailable)
 	if _, _, err := r.Fsm.JournalScrub().Next(ctx); len(r.Fsm.JournalHoles()) != 1 {
 		t.Fatalf("the scrub has made no hole: %v", err)
