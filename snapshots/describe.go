@@ -63,14 +63,28 @@ func (m *Manifest) Describe() Description {
 	return d
 }
 
-// Describe returns the newest snapshot in numbers. It returns false if there is none, or if the
-// store must be reopened.
+// described is a description and the manifest that it is of.
+type described struct {
+	Description
+	of *Manifest
+}
+
+// Describe returns the newest snapshot in numbers, whose slices must not be changed. It returns
+// false if there is no snapshot, or if the store must be reopened.
+//
+// The description is kept, because it is asked for several times a second, and adding up the pages
+// of 10,000,000 accounts takes 5 ms.
 func (s *RaftStore) Describe() (Description, bool) {
 	m, err := s.newest()
 	if err != nil || m == nil {
 		return Description{}, false
 	}
-	return m.Describe(), true
+	d := s.described.Load()
+	if d == nil || d.of != m {
+		d = &described{m.Describe(), m}
+		s.described.Store(d)
+	}
+	return d.Description, true
 }
 
 // ManifestFile returns the file name of a snapshot's manifest.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -54,6 +55,7 @@ type RaftStore struct {
 	RaftConfig
 	preparing preparing
 	serving   serving
+	described atomic.Pointer[described]
 
 	mu      sync.Mutex
 	staging bool    // Stage is running
