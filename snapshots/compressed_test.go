@@ -2,7 +2,9 @@ package snapshots
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
+	"hash/crc32"
 	"path"
 	"slices"
 	"testing"
@@ -125,6 +127,29 @@ func TestBlocksTravelAsTheyAreStored(t *testing.T) {
 	if m := a.Store.newest; from.sent["a"] > int(m.LiveBytes())+6*m.Pages() {
 		t.Errorf("%d bytes were sent for %d on disk", from.sent["a"], m.LiveBytes())
 	}
+}
+
+// A source checks only the CRC of a block that it sends as it is stored. If the block was wrong
+// before it got its CRC, the receiver notices, and the source must learn of the damage too.
+func TestASourceLearnsOfAWrongBlock(t *testing.T) {
+	compressFrom(t, 0)
+	leader := newMember(t)
+	check(t, leader.persist(small(5, 6)))
+	_, block := leader.part(leader.Store.newest.pages[2].extent)
+	block[4] ^= 8 // its width
+	binary.LittleEndian.PutUint32(block, crc32.Checksum(block[4:], castagnoli))
+	var told []error
+	leader.Damaged = func(err *DamagedError) { told = append(told, err) }
+
+	err := newMember(t).install(5, leader.stream(t), of(leader))
+	if missing, ok := errors.AsType[*MissingError](err); !ok || len(missing.Pages) != 1 || len(told) == 0 {
+		t.Fatalf("want one missing page and a report of damage; got %v and %v", err, told)
+	}
+	next := state{index: 6, tables: small(5, 6).tables}
+	check(t, leader.persist(next))
+	joiner := newMember(t)
+	check(t, joiner.install(6, leader.stream(t), of(leader)))
+	joiner.holds(t, next)
 }
 
 func TestOldWantsGetPlainPages(t *testing.T) {

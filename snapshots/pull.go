@@ -37,6 +37,9 @@ type sourceRecord struct {
 	failures, asked, lacked int
 	left                    bool // dropped: no longer asked
 	answered                bool // its last answer was complete
+	// doubted: it has sent a wrong page. It is then asked for plain pages, which it has to unpack
+	// and check, so that it finds its own damage. After another wrong page, it is dropped.
+	doubted bool
 }
 
 // MissingError names the pages of a snapshot that no source has sent.
@@ -142,7 +145,9 @@ func (g *staging) round() error {
 				// It makes progress; longer transfers just see more broken connections.
 				t.failures = 0
 			}
-			t.left = !s.Leader && (t.failures >= maxFailures || errors.Is(err, errWrongPage))
+			wrong := errors.Is(err, errWrongPage)
+			t.left = !s.Leader && (t.failures >= maxFailures || wrong && t.doubted)
+			t.doubted = t.doubted || wrong
 			g.store.Logger.Warn("cannot fetch snapshot pages from a member", "from", string(s.ID), "leader", s.Leader, "error", err, "left", t.left)
 		}
 	}
@@ -157,13 +162,17 @@ func (g *staging) over() bool { return g.fault != nil || g.ctx.Err() != nil }
 // of them.
 func (g *staging) pullFrom(s pull.Source, t *sourceRecord) error {
 	g.progress.Source = s.ID
+	format := g.theirs.format
+	if t.doubted {
+		format = plain
+	}
 	todo, left := g.wants, []pending(nil)
 	var err error
 	for len(todo) > 0 && err == nil && !t.left {
 		batch := todo[:min(len(todo), batchPages)]
 		todo = todo[len(batch):]
 		var lacks []pending
-		lacks, err = g.pullBatch(s, batch)
+		lacks, err = g.pullBatch(s, format, batch)
 		left = append(left, lacks...)
 		if err == nil {
 			t.asked, t.lacked = t.asked+len(batch), t.lacked+len(lacks)
@@ -180,7 +189,7 @@ func (g *staging) pullFrom(s pull.Source, t *sourceRecord) error {
 }
 
 // pullBatch requests a batch and stores what arrives. It returns the rest.
-func (g *staging) pullBatch(s pull.Source, batch []pending) (lacks []pending, err error) {
+func (g *staging) pullBatch(s pull.Source, format fileFormat, batch []pending) (lacks []pending, err error) {
 	wants := make([]want, len(batch))
 	for i, p := range batch {
 		wants[i] = want{id: p.id, index: g.theirs.pages[p.place].index, held: p.held}
@@ -199,7 +208,7 @@ func (g *staging) pullBatch(s pull.Source, batch []pending) (lacks []pending, er
 		}
 		return g.take(p, it)
 	}
-	err = g.from.Pull(g.ctx, s, g.theirs.Index, g.theirs.Term, encodeWants(g.theirs.format, wants), func(items []byte) error {
+	err = g.from.Pull(g.ctx, s, g.theirs.Index, g.theirs.Term, encodeWants(format, wants), func(items []byte) error {
 		*received += uint64(len(items))
 		var err error
 		next, err = decodeItems(items, next, len(batch), size, take)

@@ -28,8 +28,10 @@ func (ps packSet) readStored(c *codec, id page.ID, ref pageRef, buf []byte) (s s
 	if p.format == plain {
 		clear(buf[ref.length:])
 		_, err = p.read(id, ref.extent, buf)
-	} else {
-		s, err = ps.readBlocks(c, id, ref, buf)
+	} else if s, err = ps.readBlocks(c, id, ref); err == nil {
+		if wrong := c.decode(s, buf); wrong != nil {
+			err = p.damage(id, ref.offset, wrong)
+		}
 	}
 	if err == nil && page.Checksum(id, buf) != ref.checksum {
 		err = p.damage(id, ref.offset, errHash)
@@ -37,19 +39,13 @@ func (ps packSet) readStored(c *codec, id page.ID, ref pageRef, buf []byte) (s s
 	return s, err
 }
 
-func (ps packSet) readBlocks(c *codec, id page.ID, ref pageRef, buf []byte) (s stored, err error) {
-	if s.base, err = ps[ref.pack].read(id, ref.extent, c.base[:]); err != nil {
-		return s, err
+// readBlocks reads the blocks of a compressed page into c, and checks only their CRCs.
+func (ps packSet) readBlocks(c *codec, id page.ID, ref pageRef) (s stored, err error) {
+	s.base, err = ps[ref.pack].read(id, ref.extent, c.base[:])
+	if err == nil && ref.patched() {
+		s.patch, err = ps[ref.patch.pack].read(id, ref.patch, c.patch[:])
 	}
-	if ref.patched() {
-		if s.patch, err = ps[ref.patch.pack].read(id, ref.patch, c.patch[:]); err != nil {
-			return s, err
-		}
-	}
-	if err := c.decode(s, buf); err != nil {
-		return s, ps[ref.pack].damage(id, ref.offset, err)
-	}
-	return s, nil
+	return s, err
 }
 
 // damaged reports whether a part of the page was found damaged.

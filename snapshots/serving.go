@@ -246,7 +246,14 @@ func (s *RaftStore) answer(out *chunk, from *served, w want, format fileFormat, 
 		return nil
 	}
 	known := s.Store.lenient && from.bad(at) // a member in repair is asked again and again
-	blocks, err := from.openPacks.readStored(c, w.id, from.pages[at], buf)
+	var blocks stored
+	var err error
+	if ref := from.pages[at]; format == compressed && from.openPacks[ref.pack].format == compressed && w.held == 0 {
+		// Unpacking would be most of the work here, and the receiver checks the page anyway.
+		blocks, err = from.openPacks.readBlocks(c, w.id, ref)
+	} else {
+		blocks, err = from.openPacks.readStored(c, w.id, ref, buf)
+	}
 	if err != nil {
 		if !vfs.IsDamage(err) {
 			return err // the asking member must not conclude that this one lacks the page
