@@ -174,7 +174,7 @@ func (c *Cluster) Remove(ctx context.Context, members ...*Member) error {
 		if _, err := c.Client.Operator().RemoveMember(ctx, m.Name, true); err != nil {
 			return err
 		}
-		if err := errors.Join(m.Kill(), m.Wipe(ctx)); err != nil {
+		if err := errors.Join(m.Kill(), SetAside(m.DataDir()), m.Wipe(ctx)); err != nil {
 			return err
 		}
 	}

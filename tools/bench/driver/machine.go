@@ -2,6 +2,7 @@ package driver
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -75,6 +76,17 @@ func (r *Run) Settle(ctx context.Context, pids []int) error {
 		return err
 	}
 	return errors.Join(unix.Syncfs(int(dir.Fd())), dir.Close())
+}
+
+// SetAside renames a server's folder, if it exists, so that the server can start empty. The files
+// stay until the turn ends. Deleting them can stall every sync on the disk for seconds, which a
+// server with a machine of its own would not do to the others.
+func SetAside(folder string) error {
+	err := os.Rename(folder, folder+".old-"+rand.Text())
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
 }
 
 // Files are the sizes of files, by their paths.

@@ -80,7 +80,7 @@ func (p *Redis) fill(ctx context.Context, accounts driver.Accounts) error {
 // StartEmpty starts a server with an empty folder. If it runs, it is stopped first.
 func (p *Redis) StartEmpty(i int) error {
 	p.Stop(i)
-	if err := errors.Join(os.RemoveAll(p.Folder(i)), os.Mkdir(p.Folder(i), 0o700)); err != nil {
+	if err := errors.Join(driver.SetAside(p.Folder(i)), os.Mkdir(p.Folder(i), 0o700)); err != nil {
 		return err
 	}
 	return p.Start(i)
