@@ -58,7 +58,7 @@ func MedianTime(n int, do func(i int) error) (float64, error) {
 // do. Otherwise that would count for the next measurement. It gives up after 30 s.
 func (r *Run) Settle(ctx context.Context, pids []int) error {
 	const look = 500 * time.Millisecond
-	const idle = look / 5 // servers always use a little, for heartbeats and housekeeping
+	idle := look/10 + time.Duration(len(pids))*look/25 // each server uses a little, for heartbeats and housekeeping
 	if r.Smoke {
 		return nil
 	}
@@ -79,7 +79,7 @@ func (r *Run) Settle(ctx context.Context, pids []int) error {
 }
 
 // SetAside renames a server's folder, if it exists, so that the server can start empty. The files
-// stay until the turn ends. Deleting them can stall every sync on the disk for seconds, which a
+// stay until the turn ends. Deleting them can stall every sync on the disk for a moment, which a
 // server with a machine of its own would not do to the others.
 func SetAside(folder string) error {
 	err := os.Rename(folder, folder+".old-"+rand.Text())
