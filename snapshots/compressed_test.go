@@ -129,15 +129,22 @@ func TestBlocksTravelAsTheyAreStored(t *testing.T) {
 	}
 }
 
+// wrongBlockMember has the snapshot small(5, 6), whose first block is wrong but fits its CRC.
+func wrongBlockMember(t *testing.T) *member {
+	t.Helper()
+	compressFrom(t, 0)
+	m := newMember(t)
+	check(t, m.persist(small(5, 6)))
+	_, block := m.part(m.Store.newest.pages[0].extent)
+	block[4] ^= 8 // its width
+	binary.LittleEndian.PutUint32(block, crc32.Checksum(block[4:], castagnoli))
+	return m
+}
+
 // A source checks only the CRC of a block that it sends as it is stored. If the block was wrong
 // before it got its CRC, the receiver notices, and the source must learn of the damage too.
 func TestASourceLearnsOfAWrongBlock(t *testing.T) {
-	compressFrom(t, 0)
-	leader := newMember(t)
-	check(t, leader.persist(small(5, 6)))
-	_, block := leader.part(leader.Store.newest.pages[2].extent)
-	block[4] ^= 8 // its width
-	binary.LittleEndian.PutUint32(block, crc32.Checksum(block[4:], castagnoli))
+	leader := wrongBlockMember(t)
 	var told []error
 	leader.Damaged = func(err *DamagedError) { told = append(told, err) }
 
@@ -150,6 +157,35 @@ func TestASourceLearnsOfAWrongBlock(t *testing.T) {
 	joiner := newMember(t)
 	check(t, joiner.install(6, leader.stream(t), of(leader)))
 	joiner.holds(t, next)
+}
+
+func TestARepairGetsThePagesBehindAWrongBlock(t *testing.T) {
+	source, m := wrongBlockMember(t), newMember(t)
+	check(t, m.persist(small(5, 6)))
+	file, _ := m.part(m.Store.newest.pages[0].extent)
+	check(t, errors.Join(m.Close(), m.Store.Close(), m.disk.Remove(file)))
+	_, _, err := mend(t, m.disk, source.stream(t), of(source))
+	if missing, ok := errors.AsType[*MissingError](err); !ok || len(missing.Pages) != 1 || len(missing.Silent) != 0 {
+		t.Errorf("want one missing page, and no silent source; got %#v", err)
+	}
+}
+
+// A receiver of 0.5.0 never asks for plain pages instead.
+func TestAWrongBlockIsNotServedOnceItIsKnown(t *testing.T) {
+	m := wrongBlockMember(t)
+	pass(t, m.Store.Scrub(), nil)
+	var missing chunk
+	missing.begin(0)
+	missing.missing()
+	wants := encodeWants(compressed, []want{{id: page.ID{Table: 1}, index: m.Store.newest.pages[0].index}})
+	var got []byte
+	check(t, m.ServePages(t.Context(), 5, 1, wants, func(items []byte) error {
+		got = append(got, items...)
+		return nil
+	}))
+	if !bytes.Equal(got, missing.b) {
+		t.Errorf("the answer has %d bytes, so it has the page", len(got))
+	}
 }
 
 func TestOldWantsGetPlainPages(t *testing.T) {

@@ -147,7 +147,10 @@ func (g *staging) round() error {
 			}
 			wrong := errors.Is(err, errWrongPage)
 			t.left = !s.Leader && (t.failures >= maxFailures || wrong && t.doubted)
-			t.doubted = t.doubted || wrong
+			if wrong && !t.doubted {
+				t.doubted = true
+				before = len(g.wants) + 1 // ask again at once, because a repair has only one round
+			}
 			g.store.Logger.Warn("cannot fetch snapshot pages from a member", "from", string(s.ID), "leader", s.Leader, "error", err, "left", t.left)
 		}
 	}

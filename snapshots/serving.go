@@ -248,7 +248,9 @@ func (s *RaftStore) answer(out *chunk, from *served, w want, format fileFormat, 
 	known := s.Store.lenient && from.bad(at) // a member in repair is asked again and again
 	var blocks stored
 	var err error
-	if ref := from.pages[at]; format == compressed && from.openPacks[ref.pack].format == compressed && w.held == 0 {
+	ref := from.pages[at]
+	asStored := format == compressed && from.openPacks[ref.pack].format == compressed && w.held == 0
+	if asStored && !from.bad(at) {
 		// Unpacking would be most of the work here, and the receiver checks the page anyway.
 		blocks, err = from.openPacks.readBlocks(c, w.id, ref)
 	} else {
