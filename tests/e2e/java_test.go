@@ -35,9 +35,11 @@ func TestTheJavaExample(t *testing.T) {
 		return serve(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) })
 	}
 	program := filepath.Join(t.TempDir(), "Pay.java")
+	account := "ann"
 	pay := func(key string, members []string, want ...string) {
 		t.Helper()
-		must(t, os.WriteFile(program, []byte(exampleOf(t, "import java.io", "```", "invoice-16", key)), 0o600))
+		source := exampleOf(t, "import java.io", "```", "invoice-16", key, `\"ann\"`, `\"`+account+`\"`)
+		must(t, os.WriteFile(program, []byte(source), 0o600))
 		java := exec.CommandContext(t.Context(), "java", program)
 		java.Env = append(java.Environ(), "BALLAST_URL="+strings.Join(members, ","))
 		out, err := java.CombinedOutput()
@@ -57,4 +59,8 @@ func TestTheJavaExample(t *testing.T) {
 
 	e.command("debit", "ann", "9.00")
 	pay("refused", []string{e.dev.HTTP}, "422 {", "insufficient_funds")
+
+	// This refusal is final too, so the change must not stay pending.
+	account = "nobody"
+	pay("unknown", []string{e.dev.HTTP}, "404 {", "unknown_account")
 }
