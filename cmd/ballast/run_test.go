@@ -86,6 +86,9 @@ func TestHoldTellsItsExpiry(t *testing.T) {
 		r.err != "It expires at 2023-11-14 23:13:20 UTC, unless you capture or void it.\n" {
 		t.Errorf("%+v", r)
 	}
+	if r := s.run("hold", "create", "alice", "5", "--timeout", "2h"); !strings.Contains(r.err, "use --for") {
+		t.Errorf("--timeout passes for the hold's lifetime: %+v", r)
+	}
 	if r := s.run("hold", "create", "alice", "5", "-o", "json"); r.code != cli.ExitDone || r.err != "" {
 		t.Errorf("%+v", r)
 	}
