@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -48,7 +49,7 @@ func (d *disk) loaded() *vfs.Mem {
 }
 
 func (d *disk) OpenFile(name string, flag int, perm fs.FileMode) (vfs.File, error) {
-	if filepath.Ext(name) == ".fill" && flag&os.O_CREATE != 0 {
+	if filepath.Ext(strings.TrimSuffix(name, vfs.TempSuffix)) == ".fill" && flag&os.O_CREATE != 0 {
 		if err := d.beforeCopy(); err != nil {
 			return nil, err
 		}
