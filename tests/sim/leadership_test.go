@@ -184,7 +184,8 @@ func TestThePreferredLeader(t *testing.T) {
 		leadsAfter(5*time.Second, false, "while it is sick")
 		w.keepsLeader(func() { time.Sleep(15 * time.Second) })
 		cure()
-		leadsAfter(15*time.Second, true, "when it is well")
+		leadsAfter(15*time.Second, false, "while its stalls are remembered")
+		leadsAfter(55*time.Second, true, "when it has been well for more than a minute")
 
 		w.transfer("")
 		leadsAfter(25*time.Second, false, "after an operator's transfer")
