@@ -43,7 +43,8 @@ func (s *Store) Run(ctx context.Context) {
 	var holes int // in the journal, when done was summarised
 	var failed time.Time
 	for wait.For(ctx, lookEvery) == nil {
-		switch disk, have, lacks := s.cfg.Disk(), s.span(), len(s.machine.JournalHoles()); {
+		lacks := len(s.machine.JournalHoles())
+		switch disk, have := s.cfg.Disk(), s.span(); {
 		case disk.Free < disk.Clear():
 			_ = os.RemoveAll(s.dir) // what stays is tried again at the next look
 			s.incomplete.Store(true)
@@ -54,7 +55,8 @@ func (s *Store) Run(ctx context.Context) {
 				s.incomplete.Store(true)
 				failed = time.Now()
 			}
-			done, holes = have, lacks
+			done = have
+			holes = lacks
 		}
 	}
 }
