@@ -35,10 +35,10 @@ func TestTheJavaExample(t *testing.T) {
 		return serve(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) })
 	}
 	program := filepath.Join(t.TempDir(), "Pay.java")
-	account := "ann"
+	var otherRequest []string // replacements in the example
 	pay := func(key string, members []string, want ...string) {
 		t.Helper()
-		source := exampleOf(t, "import java.io", "```", "invoice-16", key, `\"ann\"`, `\"`+account+`\"`)
+		source := exampleOf(t, "import java.io", "```", append([]string{"invoice-16", key}, otherRequest...)...)
 		must(t, os.WriteFile(program, []byte(source), 0o600))
 		java := exec.CommandContext(t.Context(), "java", program)
 		java.Env = append(java.Environ(), "BALLAST_URL="+strings.Join(members, ","))
@@ -61,6 +61,6 @@ func TestTheJavaExample(t *testing.T) {
 	pay("refused", []string{e.dev.HTTP}, "422 {", "insufficient_funds")
 
 	// This refusal is final too, so the change must not stay pending.
-	account = "nobody"
+	otherRequest = []string{"/v1/debits", "/v1/transfers", `\"account\"`, `\"credit_account\": \"nobody\", \"debit_account\"`}
 	pay("unknown", []string{e.dev.HTTP}, "404 {", "unknown_account")
 }
