@@ -38,7 +38,7 @@ type sourceRecord struct {
 	left                    bool // dropped: no longer asked
 	answered                bool // its last answer was complete
 	// doubted: it has sent a wrong page. It is then asked for plain pages, which it has to unpack
-	// and check, so that it finds its own damage. After another wrong page, it is dropped.
+	// and check, so that it finds its own damage. After another wrong page, a follower is dropped.
 	doubted bool
 }
 
