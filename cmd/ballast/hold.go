@@ -81,7 +81,7 @@ func newHoldCreateCommand(a *cli.App) *cobra.Command {
 			return err
 		}
 		printExpiry(ctx, a, c, op.GetId())
-		if a.Format == render.Table && cmd.Flags().Changed("timeout") && !cmd.Flags().Changed("for") {
+		if a.Format == render.Table && a.Timeout > terms.Timeout && !cmd.Flags().Changed("for") {
 			a.Note("--timeout only limits how long this command waits. To set how long a hold lasts, use --for.")
 		}
 		return nil

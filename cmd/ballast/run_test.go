@@ -89,6 +89,9 @@ func TestHoldTellsItsExpiry(t *testing.T) {
 	if r := s.run("hold", "create", "alice", "5", "--timeout", "2h"); !strings.Contains(r.err, "use --for") {
 		t.Errorf("--timeout passes for the hold's lifetime: %+v", r)
 	}
+	if r := s.run("hold", "create", "alice", "5", "--timeout", "1m"); strings.Contains(r.err, "use --for") {
+		t.Errorf("an ordinary --timeout is taken for a mistake: %+v", r)
+	}
 	if r := s.run("hold", "create", "alice", "5", "-o", "json"); r.code != cli.ExitDone || r.err != "" {
 		t.Errorf("%+v", r)
 	}
