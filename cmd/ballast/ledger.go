@@ -15,6 +15,7 @@ import (
 	"github.com/ballastdb/ballast/internal/render"
 	"github.com/ballastdb/ballast/migrate/cells"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/views/refusal"
 )
 
 func newLedgerCreateCommand(a *cli.App) *cobra.Command {
@@ -203,7 +204,7 @@ func accountError(err error, id string) error {
 func ofLedger(ctx context.Context, c *client.Client, name string, options ...client.ReadOption) (denomination, error) {
 	l, err := c.Ledger(ctx, name, options...)
 	if errors.Is(err, client.ErrUnknownLedger) {
-		err = fmt.Errorf("there is no ledger %q; make it with: ballast ledger create %s --asset ASSET --scale N", name, name)
+		err = refusal.NoLedger(name)
 	}
 	return denomination{ledger: l.GetName(), scale: l.GetScale(), asset: l.GetAsset()}, err
 }

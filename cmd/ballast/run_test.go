@@ -192,6 +192,7 @@ func TestRefusals(t *testing.T) {
 		{[]string{"credit", "bob", "1"}, cli.ExitFailed, `error: there is no account "bob"`},
 		{[]string{"account", "list", "--ledger", "nope"}, cli.ExitFailed, `error: there is no ledger "nope"`},
 		{[]string{"account", "list", "--ledger", "nope", "--stale"}, cli.ExitFailed, `error: there is no ledger "nope"`},
+		{[]string{"account", "list", "--ledger", "USD"}, cli.ExitFailed, `error: there is no ledger "USD": a ledger's name has no capital letters`},
 		{[]string{"account", "get", "bob"}, cli.ExitFailed, `error: there is no account "bob"`},
 		{[]string{"statement", "bob"}, cli.ExitFailed, `error: there is no account "bob"`},
 		{[]string{"transfer", "alice", "bob", "1"}, cli.ExitFailed, `error: refused: there is no account "bob"`},

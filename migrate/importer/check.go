@@ -14,6 +14,7 @@ import (
 	"github.com/ballastdb/ballast/client/amount"
 	"github.com/ballastdb/ballast/migrate/cells"
 	"github.com/ballastdb/ballast/migrate/table"
+	"github.com/ballastdb/ballast/views/refusal"
 )
 
 // maxListed limits how many rows a report or an error lists.
@@ -236,7 +237,7 @@ func (r *run) findLedger(ctx context.Context) error {
 	}
 	i := slices.IndexFunc(ledgers, func(l *ballastv1.Ledger) bool { return l.GetName() == r.Ledger })
 	if i < 0 {
-		return fmt.Errorf("there is no ledger %q; make it with: ballast ledger create %s --asset ASSET --scale N", r.Ledger, r.Ledger)
+		return refusal.NoLedger(r.Ledger)
 	}
 	r.scale, r.asset = ledgers[i].GetScale(), ledgers[i].GetAsset()
 	if r.floor, err = optionalAmount(r.Floor, r.scale); err != nil || r.floor > 0 {
