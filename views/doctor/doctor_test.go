@@ -129,7 +129,7 @@ func stories() []story {
 		{"certificate-rejected", Warning, "a:1", "an unknown authority", only(x509.UnknownAuthorityError{}, false), nil},
 		{"certificate-rejected", Critical, "a:1", "has expired", only(x509.CertificateInvalidError{Reason: x509.Expired}, false), nil},
 		{"caller-refused", Warning, "a:1", "refuses your certificate", only(x509.UnknownAuthorityError{}, true), nil},
-		{"certificates-missing", Critical, "", "Otherwise, a member may have run out of connections", func(e *Evidence, m []*Member) {
+		{"certificates-missing", Critical, "", "not the HTTP or Redis port. A member may also have run out of connections", func(e *Evidence, m []*Member) {
 			for i := range m {
 				silence(e, m[i].Name)
 			}
