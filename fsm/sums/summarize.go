@@ -6,10 +6,12 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/fsm/journal"
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/internal/pace"
 	"github.com/ballastdb/ballast/internal/wait"
@@ -40,16 +42,16 @@ func (s *Store) span() (have span) {
 // before the disk is low, because writes would stop then. Only one goroutine may run it.
 func (s *Store) Run(ctx context.Context) {
 	var done span
-	var holes int // in the journal, when done was summarised
+	var holes []journal.Hole // in the journal, when done was summarised
 	var failed time.Time
 	for wait.For(ctx, lookEvery) == nil {
-		lacks := len(s.machine.JournalHoles())
+		lacks := s.machine.JournalHoles()
 		switch disk, have := s.cfg.Disk(), s.span(); {
 		case disk.Free < disk.Clear():
 			_ = os.RemoveAll(s.dir) // what stays is tried again at the next look
 			s.incomplete.Store(true)
 		case time.Since(failed) < retryAfter:
-		case s.incomplete.Swap(false) || have != done || lacks != holes:
+		case s.incomplete.Swap(false) || have != done || !slices.Equal(lacks, holes):
 			if err := s.Summarize(ctx); err != nil && ctx.Err() == nil {
 				s.cfg.Logger.Warn("a summary of the journal was not written, so usage reports for busy accounts take longer", "error", err)
 				s.incomplete.Store(true)

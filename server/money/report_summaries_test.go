@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/ballastdb/ballast/fsm/journal"
 	"github.com/ballastdb/ballast/fsm/sums"
 	"github.com/ballastdb/ballast/internal/resources"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -138,12 +139,9 @@ func (r *reporting) damageJournal(t *testing.T) {
 	}
 }
 
-// A new member summarises its history when that has arrived, and does not wait for more writes.
-func TestSummariesFollowAFilledHole(t *testing.T) {
-	t.Parallel()
-	r := newReporting(t, sums.Config{SummaryEntries: 20})
-	r.Open(t, "alice")
-	r.metered(t, 60)
+// history returns each entry of the journal.
+func (r *reporting) history(t *testing.T) [][]byte {
+	t.Helper()
 	var history [][]byte
 	for after := range r.Fsm.JournalEnd().Sequence {
 		entry, err := r.Fsm.ReadJournal(after, 1)
@@ -152,6 +150,29 @@ func TestSummariesFollowAFilledHole(t *testing.T) {
 		}
 		history = append(history, entry)
 	}
+	return history
+}
+
+// fill fills a hole, or its last part.
+func (r *reporting) fill(t *testing.T, hole journal.Hole, history [][]byte) {
+	t.Helper()
+	filler, err := r.Fsm.FillJournal(hole)
+	if err != nil {
+		t.Fatal(err)
+	}
+	missing := bytes.Join(history[hole.After.Sequence:hole.Until.Sequence], nil)
+	if err := errors.Join(filler.Write(missing), filler.Commit(), filler.Close()); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// A new member summarises its history when that has arrived, and does not wait for more writes.
+func TestSummariesFollowAFilledHole(t *testing.T) {
+	t.Parallel()
+	r := newReporting(t, sums.Config{SummaryEntries: 20})
+	r.Open(t, "alice")
+	r.metered(t, 60)
+	history := r.history(t)
 	r.damageJournal(t)
 	if _, _, err := r.Fsm.JournalScrub().Next(t.Context()); len(r.Fsm.JournalHoles()) != 1 {
 		t.Fatalf("the scrub has made no hole: %v", err)
@@ -163,16 +184,43 @@ func TestSummariesFollowAFilledHole(t *testing.T) {
 	running.Go(func() { r.store.Run(ctx) })
 	fakes.Eventually(t, "the summaries beside the hole are written", func() bool { return len(r.summaries()) == 2 })
 
+	r.fill(t, r.Fsm.JournalHoles()[0], history)
+	fakes.Eventually(t, "the third summary is written", func() bool { return len(r.summaries()) == 3 })
+}
+
+// An operator may bring back only the last part of a hole, which leaves as many holes as before.
+func TestSummariesFollowAShortenedHole(t *testing.T) {
+	t.Parallel()
+	r := newReporting(t, sums.Config{SummaryEntries: 1})
+	r.Open(t, "alice")
+	r.metered(t, 60)
+	history := r.history(t)
+	r.damageJournal(t)
+	if _, _, err := r.Fsm.JournalScrub().Next(t.Context()); len(r.Fsm.JournalHoles()) != 1 {
+		t.Fatalf("the scrub has made no hole: %v", err)
+	}
 	hole := r.Fsm.JournalHoles()[0]
+	beside := len(history) - int(hole.Entries())
+	ctx, stop := context.WithCancel(t.Context())
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer stop()
+	running.Go(func() { r.store.Run(ctx) })
+	fakes.Eventually(t, "the summaries beside the hole are written", func() bool { return len(r.summaries()) == beside })
+
 	filler, err := r.Fsm.FillJournal(hole)
 	if err != nil {
 		t.Fatal(err)
 	}
-	missing := bytes.Join(history[hole.After.Sequence:hole.Until.Sequence], nil)
-	if err := errors.Join(filler.Write(missing), filler.Commit(), filler.Close()); err != nil {
+	if err := filler.Write(history[hole.After.Sequence]); err != nil {
 		t.Fatal(err)
 	}
-	fakes.Eventually(t, "the third summary is written", func() bool { return len(r.summaries()) == 3 })
+	hole.After = filler.At() // leave out the first entry
+	if err := errors.Join(filler.Discard(), filler.Close()); err != nil {
+		t.Fatal(err)
+	}
+	r.fill(t, hole, history)
+	fakes.Eventually(t, "all summaries but one are written", func() bool { return len(r.summaries()) == len(history)-1 })
 }
 
 // A member that lacks a part of the journal refuses what needs it before the answer begins, and
