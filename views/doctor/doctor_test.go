@@ -539,3 +539,26 @@ func TestAMemberThatCatchesUpIsNotCalledUnwell(t *testing.T) {
 		t.Errorf("while it catches up, found %+v", found)
 	}
 }
+
+// A removed member runs on for some seconds, with the last configuration that it has received.
+func TestARemovedMemberIsNotCalledAnotherCluster(t *testing.T) {
+	for _, row := range []struct {
+		knows  []*ballastv1.Member
+		advice string
+	}{
+		{[]*ballastv1.Member{{Id: "id-1"}, {Id: "id-4"}}, "was probably removed"},
+		{[]*ballastv1.Member{{Id: "id-4"}}, "a cluster of its own"},
+	} {
+		e := well()
+		e.Members[0].Status.Id = "id-1"
+		stranger := wellMember("node-4")
+		stranger.Listed = false
+		stranger.Voter = false
+		stranger.Status.Id = "id-4"
+		stranger.Status.Members = row.knows
+		e.Members = append(e.Members, stranger)
+		if found := Judge(e); len(found) != 1 || !strings.Contains(fmt.Sprintf("%+v", found[0]), row.advice) {
+			t.Errorf("found %+v, want the advice %q", found, row.advice)
+		}
+	}
+}

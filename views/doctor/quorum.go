@@ -50,10 +50,18 @@ func (c *diagnosis) stranger(m *Member) {
 	switch address := m.Status.GetOperatorAddress(); {
 	case len(m.Status.GetMembers()) == 0:
 		c.add(f.Advise("to add it, run ballast members add %s", address))
-	case !slices.ContainsFunc(c.found, conditions.TwoHistories.Is): // otherwise its data may be the only copy
+	case slices.ContainsFunc(c.found, conditions.TwoHistories.Is): // no advice, because its data may be the only copy
+	case slices.ContainsFunc(m.Status.GetMembers(), c.lists):
+		c.add(f.Advise("%s was probably removed. If so, it stops by itself as soon as the leader confirms that", m.Name))
+	default:
 		c.add(f.Advise("%s was bootstrapped as a cluster of its own. If it holds nothing you need: stop it, move its data away, "+
 			"run ballastd init, start it, then ballast members add %s", m.Name, address))
 	}
+}
+
+// lists reports whether a member of another configuration answers, and belongs to this cluster.
+func (c *diagnosis) lists(other *ballastv1.Member) bool {
+	return slices.ContainsFunc(c.answering(), func(m *Member) bool { return m.Listed && m.Status.GetId() == other.GetId() })
 }
 
 // reasons returns, in brackets, why members do not answer.
