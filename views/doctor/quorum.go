@@ -38,8 +38,8 @@ func checkAnswers(c *diagnosis) {
 }
 
 // CertificatesMissing is for callers whose connection was closed. A member with TLS does that to a
-// caller without certificates, and so do a member that has no room for another connection and a port
-// that does not speak gRPC.
+// caller without certificates, and so do a member that has no room for another connection and a
+// port that does not speak gRPC.
 const CertificatesMissing = "The connection was closed without an answer. If the members require TLS, set BALLAST_CA, BALLAST_CERT and " +
 	"BALLAST_KEY: the cluster itself may be fine. Otherwise, check that the address names a member's client port, and " +
 	"not the HTTP or Redis port. A member may also have run out of connections or open files."
