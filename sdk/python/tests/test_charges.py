@@ -7,13 +7,14 @@ import shutil
 import socket
 import subprocess
 import sys
+import threading
 import time
 from contextlib import suppress
 from decimal import Decimal
 from pathlib import Path
 
 import pytest
-from conftest import Proxy, problem, until
+from conftest import Answer, Proxy, Seen, problem, until
 
 import ballast
 from ballast import AsyncBallast, Ballast
@@ -157,6 +158,25 @@ def test_closing_sends_a_refund_after_its_charge(proxy: Proxy, client: Ballast, 
             assert worker.charge(alice, "0.50", id=job).pending
         recover(proxy)
     assert (lost, client.get_account(alice).posted) == ([], Decimal("9.00"))
+
+
+def test_closing_makes_a_last_try_while_an_earlier_one_is_under_way(proxy: Proxy, client: Ballast, alice: str) -> None:
+    lost: list[ballast.Charge] = []
+    last_try = threading.Event()
+
+    def fail_late(_: Seen) -> Answer:
+        last_try.wait(3)  # after 4 s, the earlier try would send its request again
+        return problem(401, "unauthenticated")
+
+    def succeed(request: Seen) -> Answer:
+        last_try.set()
+        return request.forward()
+
+    proxy.script = [lambda _: problem(401, "unauthenticated"), fail_late, succeed]
+    with Ballast(proxy.url, on_uncharged=lost.append) as worker:
+        assert worker.charge(alice, "0.50").pending
+        until(lambda: len(proxy.script) == 1)
+    assert (lost, client.get_account(alice).posted) == ([], Decimal("9.50"))
 
 
 def test_a_refund_ends_when_its_charge_cannot_arrive(

@@ -244,14 +244,22 @@ export class Queue {
 
   async #keepSending(closing: AbortSignal): Promise<void> {
     let nextScan = 0;
+    let round = Promise.resolve();
     do {
       if (performance.now() >= nextScan) {
         await this.#adopt();
         nextScan = performance.now() + adoptAfterMs;
       }
       await sleep(pauseMs, undefined, { signal: closing, ref: false }).catch(() => {});
-      await this.#sendDeferred(closing.aborted);
+      if (closing.aborted) break;
+      round = this.#sendDeferred(false);
+      await new Promise((resolve) => {
+        closing.onabort = resolve;
+        void round.then(resolve);
+      });
     } while (!closing.aborted && (this.#directory || this.#deferred().length > 0));
+    // A round that is under way cannot be the last: it may have failed before the cluster came back.
+    if (closing.aborted) await Promise.all([round, this.#sendDeferred(true)]);
     this.#sender = undefined;
     this.#giveUp(this.#deferred());
   }

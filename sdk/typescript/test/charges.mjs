@@ -138,6 +138,24 @@ test("closing sends a refund after its charge", async (t) => {
   assert.deepEqual([lost, await available(account)], [[], "99.00"]);
 });
 
+test("closing makes a last try, even while an earlier one is under way", async (t) => {
+  warnings(t);
+  let earlier;
+  const { url } = await proxy(t, (x) => {
+    if (x.number === 1) x.problem(401, "unauthenticated");
+    else if (x.number === 2) earlier = x;
+    else return x.pass();
+  });
+  const [account, lost] = [await funded(), []];
+  const worker = new Ballast({ url, onUncharged: ({ id }) => lost.push(id) });
+  assert.ok((await worker.charge(account, "0.50")).pending);
+  await until(() => earlier);
+  const closed = worker.close();
+  earlier.problem(401, "unauthenticated");
+  await closed;
+  assert.deepEqual([lost, await available(account)], [[], "99.50"]);
+});
+
 test("a refund ends when its charge cannot arrive", async (t) => {
   const [count, account, lost] = [warnings(t), await funded(), []];
   const worker = new Ballast({ url: cluster.url, onUncharged: ({ refundOf, uncharged }) => lost.push([refundOf, uncharged]) });

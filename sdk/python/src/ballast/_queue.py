@@ -221,14 +221,17 @@ class Queue:
 
     async def _keep_sending(self, closing: asyncio.Future[None]) -> None:
         next_scan = 0.0
+        under_way: list[asyncio.Task[None]] = []
         while self._directory or self._deferred():
             if time.monotonic() >= next_scan:
                 await self._adopt()
                 next_scan = time.monotonic() + ADOPT_AFTER
             await asyncio.wait([closing], timeout=PAUSE)
-            await self._send_deferred(is_last=closing.done())
-            if closing.done():
+            if closing.done():  # a round that is under way may have failed before the cluster came back
+                await asyncio.gather(*under_way, self._send_deferred(is_last=True))
                 break
+            under_way = [asyncio.create_task(self._send_deferred(is_last=False))]
+            await asyncio.wait([*under_way, closing], return_when=asyncio.FIRST_COMPLETED)
         for kept in self._deferred():
             if self._remove(kept) and not kept.is_saved:
                 self._report(replace(kept.charge, uncharged=kept.bill.cost))
