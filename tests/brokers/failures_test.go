@@ -155,7 +155,7 @@ func TestOutage(t *testing.T) {
 		monitor := newServer(t).address()
 		to.kill()
 		_, name := b.startSink(to, "outage", "--status-address", monitor)
-		b.awaitStatus("outage on .* has a problem .the broker cannot be reached")
+		b.awaitStatus(to.sinkArgs()[0] + ` outage on \S+ has a problem .the broker cannot be reached`)
 		answer, err := http.Get("http://" + monitor + "/status")
 		must(t, err)
 		var status workers.SinkStatus
