@@ -38,9 +38,18 @@ func (w *world) outgrowLog() {
 	time.Sleep(3 * time.Second) // until the log has expired
 }
 
+// joinsByItself reports whether every member that may lead has a host among its peers. A member that
+// is down gets the current list when it starts.
+func (w *world) joinsByItself(h *host) bool {
+	return w.shape.Peers && !slices.ContainsFunc(w.members(), func(other *host) bool {
+		p, _ := other.state()
+		return p != nil && !other.hasPeer(h)
+	})
+}
+
 // replaceDisk follows docs/runbooks/disk-replaced.md.
 func (w *world) replaceDisk(h *host) {
-	if w.shape.Peers {
+	if w.joinsByItself(h) {
 		w.renew(h)
 		return
 	}

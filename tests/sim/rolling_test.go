@@ -43,6 +43,17 @@ func TestDisksReplacedInTurnKeepTheHistory(t *testing.T) {
 	})
 }
 
+// The leader's peers lack a member that was added later, until the leader is restarted.
+func TestTheDiskOfAnAddedMemberIsReplaced(t *testing.T) {
+	slow.Test(t)
+	scene(t, smallThree, func(w *world) {
+		added := w.spare()
+		w.repair()
+		w.replaceDisk(added)
+		w.await("the members do not become ready", repairLimit, w.allReady)
+	})
+}
+
 // An operator has not waited, and the only whole member is down.
 func TestTheOnlyCopyOfTheHistoryIsAway(t *testing.T) {
 	slow.Test(t)
