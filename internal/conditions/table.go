@@ -56,7 +56,7 @@ var (
 		"check the network between this member and the leader, in both directions", "do not restart the leader")
 	WritesBlocked = define("writes-blocked", Critical, "slow-member.md", "BallastCallsFail",
 		"the leader refuses writes, or one takes 3 s or more",
-		"remove that cause; writes then pass again by themselves", "do not restart all members: nothing is lost")
+		"remove that cause; writes then pass again by themselves", "do not restart all members: that does not remove the cause")
 	CallsWait = define("calls-wait", Warning, "slow-member.md", "BallastCallsWait",
 		"calls of 0.5 s or more were open for 10 s of the last minute",
 		"unless another finding names the cause, look for a bulk load, then check the members' processors, disks and network",
