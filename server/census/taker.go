@@ -264,7 +264,7 @@ func (ct *Taker) takeCensus(ctx context.Context) (_ Status, refused bool) {
 	ct.keepFindings()
 	refusal := ct.refuse(verdict, report)
 	ct.cfg.Logger.Error("this member must not take part in the cluster any more; it stops", "reason", refusal)
-	ct.cfg.Gate.MarkCorrupt("stops, because the cluster refuses it (" + string(verdict.Status) + "); its log says what to do; " +
+	ct.cfg.Gate.Dismiss("stops, because the cluster refuses it (" + string(verdict.Status) + "); its log says what to do; " +
 		"calls go to the other members")
 	ct.cfg.Fail(refusal)
 	return verdict.Status, true

@@ -28,12 +28,13 @@ type Gate struct {
 	inside context.Context
 	shut   context.CancelFunc
 
-	closed   atomic.Bool
-	corrupt  atomic.Pointer[outcome.Failure]
-	ended    atomic.Pointer[outcome.Failure]
-	noWrites atomic.Pointer[outcome.Failure]
-	noRoom   atomic.Pointer[outcome.Failure]
-	noGrowth atomic.Pointer[func() string]
+	closed    atomic.Bool
+	dismissed atomic.Bool
+	corrupt   atomic.Pointer[outcome.Failure]
+	ended     atomic.Pointer[outcome.Failure]
+	noWrites  atomic.Pointer[outcome.Failure]
+	noRoom    atomic.Pointer[outcome.Failure]
+	noGrowth  atomic.Pointer[func() string]
 }
 
 // Close refuses all calls from now on with NOT_DONE. Current calls continue, except those that
@@ -68,7 +69,16 @@ func (g *Gate) MarkCorrupt(message string) {
 	g.shut()
 }
 
-// CorruptReason returns the message of MarkCorrupt, or "" if it was not called.
+// Dismiss is like MarkCorrupt, for a member that stops because the cluster refuses it.
+func (g *Gate) Dismiss(message string) {
+	g.dismissed.Store(true)
+	g.MarkCorrupt(message)
+}
+
+// Diverged reports whether the gate refuses all calls because the state is wrong.
+func (g *Gate) Diverged() bool { return g.corrupt.Load() != nil && !g.dismissed.Load() }
+
+// CorruptReason returns the message of MarkCorrupt or Dismiss, or "" if neither was called.
 func (g *Gate) CorruptReason() string {
 	if f := g.corrupt.Load(); f != nil {
 		return f.Message

@@ -53,7 +53,7 @@ func (p Phase) BeforeRaft() bool { return p == PhaseBlank || p == PhaseStarting 
 // phase returns the phase while raft runs.
 func phase(f *Facts, gate *gate.Gate) Phase {
 	switch {
-	case gate.CorruptReason() != "":
+	case gate.Diverged():
 		return PhaseDiverged
 	case gate.Closed():
 		return PhaseStopping

@@ -194,6 +194,15 @@ func TestPhases(t *testing.T) {
 	}
 }
 
+// A member that the cluster refuses has no wrong state, and a restart would not repair it.
+func TestARefusedMemberHasNotDiverged(t *testing.T) {
+	b := newBehind()
+	b.gate.Dismiss("the cluster refuses it")
+	if s := b.Facts(b.own).Progress; s.Phase != PhaseStopping || b.gate.Err() == nil {
+		t.Errorf("%+v, and reads get %v", s, b.gate.Err())
+	}
+}
+
 // A new member knows only its leader's member address. It asks there once for the operator address.
 // It lacks everything that the leader has.
 func TestLagOfANewMember(t *testing.T) {
