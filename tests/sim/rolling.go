@@ -38,8 +38,8 @@ func (w *world) outgrowLog() {
 	time.Sleep(3 * time.Second) // until the log has expired
 }
 
-// joinsByItself reports whether every member that may lead has a host among its peers. A member that
-// is down gets the current list when it starts.
+// joinsByItself reports whether every member that may lead has a host among its peers. A member
+// that is down gets the current list when it starts.
 func (w *world) joinsByItself(h *host) bool {
 	return w.shape.Peers && !slices.ContainsFunc(w.members(), func(other *host) bool {
 		p, _ := other.state()
