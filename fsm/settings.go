@@ -4,17 +4,17 @@ import (
 	"sync"
 
 	"github.com/ballastdb/ballast/fsm/format"
-	"github.com/ballastdb/ballast/fsm/history"
 	"github.com/ballastdb/ballast/fsm/proposal"
+	"github.com/ballastdb/ballast/fsm/settingchanges"
 	"github.com/ballastdb/ballast/fsm/upkeep"
 )
 
 // changeSettings applies all settings of a proposal, or none if one of them is out of range.
 func (s *state) changeSettings(index uint64, p *proposal.Proposal) error {
 	books, care := s.books.Settings(), s.upkeep.Settings()
-	changes := make([]history.Change, len(p.Settings))
+	changes := make([]settingchanges.Change, len(p.Settings))
 	for i, change := range p.Settings {
-		changes[i] = history.Change{
+		changes[i] = settingchanges.Change{
 			Index: index, Setting: uint16(change.Number), Before: valueOf(change.Number, books, care), After: change.Value, By: p.By,
 		}
 		setBooks(&books, change)
@@ -30,7 +30,7 @@ func (s *state) changeSettings(index uint64, p *proposal.Proposal) error {
 	s.upkeep.Put(index, care)
 	for _, c := range changes {
 		if c.Time = s.books.LogTime(); c.Before != c.After {
-			s.history.Add(c)
+			s.settingChanges.Add(c)
 		}
 	}
 	return nil
@@ -73,11 +73,11 @@ func valueOf(number proposal.SettingNumber, books format.Settings, care upkeep.S
 	return 0
 }
 
-// SettingChanges returns the newest changes of settings, newest first, at most history.Max.
-func (f *FSM) SettingChanges() []history.Change {
+// SettingChanges returns the newest changes of settings, newest first, at most settingchanges.Max.
+func (f *FSM) SettingChanges() []settingchanges.Change {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
-	return f.state.history.Changes()
+	return f.state.settingChanges.Changes()
 }
 
 // number32 converts a value to 32 bits. A value that is too large becomes the largest one, which

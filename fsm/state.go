@@ -6,11 +6,11 @@ import (
 	"fmt"
 
 	"github.com/ballastdb/ballast/fsm/codenames"
-	"github.com/ballastdb/ballast/fsm/history"
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/fsm/page"
 	"github.com/ballastdb/ballast/fsm/proposal"
 	"github.com/ballastdb/ballast/fsm/roster"
+	"github.com/ballastdb/ballast/fsm/settingchanges"
 	"github.com/ballastdb/ballast/fsm/sinks"
 	"github.com/ballastdb/ballast/fsm/tokens"
 	"github.com/ballastdb/ballast/fsm/upkeep"
@@ -24,14 +24,14 @@ const FirstVersion = 1
 // Tables in addition to the ledger's, whose ids are below 192. The ids are part of every stored
 // page, so never change or reuse them.
 const (
-	tableCluster     = 192
-	tableCheckpoints = 193
-	tableMembers     = 194
-	tableUpkeep      = 195
-	tableHistory     = 196
-	tableTokens      = 197
-	tableSinks       = 198
-	tableCodeNames   = 199
+	tableCluster        = 192
+	tableCheckpoints    = 193
+	tableMembers        = 194
+	tableUpkeep         = 195
+	tableSettingChanges = 196
+	tableTokens         = 197
+	tableSinks          = 198
+	tableCodeNames      = 199
 )
 
 // Layout of the tableCluster record: index 8 | cluster version 4 | zero 4 | marker term 8 | zero 8.
@@ -52,15 +52,15 @@ var ErrEntriesDue = errors.New("grants have just ended or allowances renewed, an
 
 // state is everything that is replicated. It is stored in the pages of one space.
 type state struct {
-	books       *ledger.State
-	codeNames   *codenames.Table
-	members     *roster.Roster
-	cluster     *page.Table
-	checkpoints checkpoints
-	upkeep      *upkeep.Table
-	history     *history.Table
-	tokens      *tokens.Table
-	sinks       *sinks.Table
+	books          *ledger.State
+	codeNames      *codenames.Table
+	members        *roster.Roster
+	cluster        *page.Table
+	checkpoints    checkpoints
+	upkeep         *upkeep.Table
+	settingChanges *settingchanges.Table
+	tokens         *tokens.Table
+	sinks          *sinks.Table
 }
 
 func newState() *state {
@@ -70,7 +70,7 @@ func newState() *state {
 	s.checkpoints.table = space.Table(tableCheckpoints, checkpointBytes)
 	s.members = roster.New(space, tableMembers)
 	s.upkeep = upkeep.New(space, tableUpkeep)
-	s.history = history.New(space, tableHistory)
+	s.settingChanges = settingchanges.New(space, tableSettingChanges)
 	s.tokens = tokens.New(space, tableTokens)
 	s.sinks = sinks.New(space, tableSinks)
 	s.codeNames = codenames.New(space, tableCodeNames)
@@ -98,7 +98,7 @@ func (s *state) rebuild(crew page.Crew) error {
 	if err := s.upkeep.Check(); err != nil {
 		return err
 	}
-	if err := errors.Join(s.history.Check(), s.tokens.Rebuild(), s.sinks.Check()); err != nil {
+	if err := errors.Join(s.settingChanges.Check(), s.tokens.Rebuild(), s.sinks.Check()); err != nil {
 		return err
 	}
 	if err := s.codeNames.Rebuild(); err != nil {

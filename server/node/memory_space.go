@@ -4,10 +4,10 @@ import (
 	"context"
 	"time"
 
-	"github.com/ballastdb/ballast/fsm/history"
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/fsm/page"
 	"github.com/ballastdb/ballast/fsm/proposal"
+	"github.com/ballastdb/ballast/fsm/settingchanges"
 	"github.com/ballastdb/ballast/internal/garbage"
 	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/server/leader"
@@ -78,7 +78,7 @@ func (mw *memoryWatch) fitMemory() *leader.Memory {
 const byMemory = "automatic: memory"
 
 // requestedIDBudget returns the last value that an operator has set. changes has the newest first.
-func requestedIDBudget(now uint64, changes []history.Change) uint64 {
+func requestedIDBudget(now uint64, changes []settingchanges.Change) uint64 {
 	for _, c := range changes {
 		if c.Setting != uint16(proposal.SettingIDBudgetBytes) {
 			continue

@@ -10,9 +10,9 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/ballastdb/ballast/fsm"
-	"github.com/ballastdb/ballast/fsm/history"
 	"github.com/ballastdb/ballast/fsm/proposal"
 	"github.com/ballastdb/ballast/fsm/roster"
+	"github.com/ballastdb/ballast/fsm/settingchanges"
 	"github.com/ballastdb/ballast/fsm/upkeep"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/audit"
@@ -37,7 +37,7 @@ type Store interface {
 	// Upkeep returns the current settings for upkeep.
 	Upkeep() upkeep.Settings
 	// SettingChanges returns the latest changes of settings, newest first.
-	SettingChanges() []history.Change
+	SettingChanges() []settingchanges.Change
 	// Checkpoints returns the latest checkpoints, newest first.
 	Checkpoints() []fsm.Checkpoint
 }

@@ -1,5 +1,5 @@
-// Package history keeps the newest changes of replicated settings, as part of the replicated state:
-// which setting, the values before and after, when, and by whom.
+// Package settingchanges keeps the newest changes of replicated settings, as part of the replicated
+// state: which setting, the values before and after, when, and by whom.
 //
 //	record | index 8 | number of the change 8 | log time 8 | before 8 | after 8 | setting 2 |
 //	       | length of by 2 | zero 4 | by 80 |
@@ -7,7 +7,7 @@
 // Changes are numbered from 1. Change n is stored in record (n-1) mod Max, so the newest Max
 // changes are kept. A command that changes several settings records one change for each. A setting
 // that keeps its value records none.
-package history
+package settingchanges
 
 import (
 	"encoding/binary"

@@ -1,4 +1,4 @@
-package history
+package settingchanges
 
 import (
 	"encoding/binary"
