@@ -15,7 +15,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"github.com/ballastdb/ballast/admin/forming"
+	"github.com/ballastdb/ballast/admin/membership"
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/durable"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -240,7 +240,7 @@ func (c *Cluster) formMembers(ctx context.Context) error {
 	operator := c.client.Operator()
 	for i := range c.members {
 		m := &c.members[i]
-		status, err := forming.Await(ctx, operator, m.OperatorAddress, forming.Silent)
+		status, err := membership.Await(ctx, operator, m.OperatorAddress, membership.Silent)
 		if err != nil {
 			return err
 		}
@@ -251,9 +251,9 @@ func (c *Cluster) formMembers(ctx context.Context) error {
 		switch {
 		case hasRole(status, m.Voter):
 		case i == 0 && !c.record.Bootstrapped:
-			err = forming.Bootstrap(ctx, bootstrapper{operator, c.record.Clock}, m.OperatorAddress)
+			err = membership.Bootstrap(ctx, bootstrapper{operator, c.record.Clock}, m.OperatorAddress)
 		default:
-			_, err = forming.Join(ctx, operator, m.OperatorAddress, m.Voter, forming.Silent)
+			_, err = membership.Join(ctx, operator, m.OperatorAddress, m.Voter, membership.Silent)
 		}
 		if err != nil {
 			return fmt.Errorf("form the cluster with %s: %w", m.Name, err)

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ballastdb/ballast/admin/forming"
+	"github.com/ballastdb/ballast/admin/membership"
 	"github.com/ballastdb/ballast/internal/testing/testbuild"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -158,7 +158,7 @@ func TestReplacementGoesOn(t *testing.T) {
 		}
 		ctx, interrupt := context.WithCancel(b.ctx())
 		reached := false
-		_, err := forming.Replace(ctx, b.client.Operator(), old.Name, node.OperatorAddress, false, func(text string) {
+		_, err := membership.Replace(ctx, b.client.Operator(), old.Name, node.OperatorAddress, false, func(text string) {
 			if strings.Contains(text, step) {
 				reached = true
 				interrupt()

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ballastdb/ballast/admin/forming"
+	"github.com/ballastdb/ballast/admin/membership"
 	"github.com/ballastdb/ballast/fsm"
 )
 
@@ -42,7 +42,7 @@ func (h *host) dismiss() {
 func (b *blow) add() {
 	address := b.spare().address(operatorPort)
 	b.command(func(ctx context.Context) error {
-		_, err := forming.Add(ctx, b.client.Operator(), address, false, forming.Silent)
+		_, err := membership.Add(ctx, b.client.Operator(), address, false, membership.Silent)
 		return err
 	})
 }
@@ -50,7 +50,7 @@ func (b *blow) add() {
 func (b *blow) remove() {
 	b.host.dismiss()
 	b.command(func(ctx context.Context) error {
-		return forming.Remove(ctx, b.client.Operator(), b.host.name, false, forming.Silent)
+		return membership.Remove(ctx, b.client.Operator(), b.host.name, false, membership.Silent)
 	})
 }
 
@@ -58,7 +58,7 @@ func (b *blow) replace() {
 	address := b.spare().address(operatorPort)
 	b.host.dismiss()
 	b.command(func(ctx context.Context) error {
-		_, err := forming.Replace(ctx, b.client.Operator(), b.host.name, address, false, forming.Silent)
+		_, err := membership.Replace(ctx, b.client.Operator(), b.host.name, address, false, membership.Silent)
 		return err
 	})
 }

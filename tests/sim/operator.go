@@ -9,7 +9,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"github.com/ballastdb/ballast/admin/forming"
+	"github.com/ballastdb/ballast/admin/membership"
 	"github.com/ballastdb/ballast/fsm/format"
 	"github.com/ballastdb/ballast/fsm/upkeep"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -33,7 +33,7 @@ func (w *world) form() {
 	}
 	if !w.shape.Peers {
 		w.await("the cluster does not form", commandLimit, func(ctx context.Context) error {
-			return forming.Bootstrap(ctx, w.client.Operator(), w.hosts[0].address(operatorPort))
+			return membership.Bootstrap(ctx, w.client.Operator(), w.hosts[0].address(operatorPort))
 		})
 	}
 	w.repair()
@@ -101,7 +101,7 @@ func (w *world) tendHost(ctx context.Context, h *host, v view, leader *host) err
 		w.say("the operator removes %s", h.name)
 		stays := w.members() // a cluster of one is to stay so
 		force := len(stays) == 1 && v[stays[0]].GetJournal().GetMissingEntries() == 0
-		return errors.Join(errBusy, forming.Remove(ctx, w.client.Operator(), h.name, force, forming.Silent))
+		return errors.Join(errBusy, membership.Remove(ctx, w.client.Operator(), h.name, force, membership.Silent))
 	}
 	_, refusal := h.state()
 	status := v[h]
@@ -125,7 +125,7 @@ func (w *world) tendHost(ctx context.Context, h *host, v view, leader *host) err
 		return remove()
 	case listed == nil, !joins && h != leader && listed.GetOperatorAddress() == "": // a failed addition says to repeat it
 		w.say("the operator adds %s", h.name)
-		_, err := forming.Add(ctx, w.client.Operator(), h.address(operatorPort), false, forming.Silent)
+		_, err := membership.Add(ctx, w.client.Operator(), h.address(operatorPort), false, membership.Silent)
 		return errors.Join(errBusy, err)
 	case listed.GetRole() != ballastv1.Role_ROLE_VOTER, status.GetPhase() != ballastv1.Phase_PHASE_SERVING,
 		status.GetLeader() == "", status.GetJournal().GetMissingEntries() > 0:

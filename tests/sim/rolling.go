@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ballastdb/ballast/admin/forming"
+	"github.com/ballastdb/ballast/admin/membership"
 	"github.com/ballastdb/ballast/internal/wait"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -61,11 +61,11 @@ func (w *world) replaceDisk(h *host) {
 		if leader != nil && !slices.ContainsFunc(leader.GetMembers(), func(m *ballastv1.Member) bool { return m.GetName() == h.name }) {
 			return nil // an earlier attempt has done it
 		}
-		return forming.Remove(ctx, w.client.Operator(), h.name, false, forming.Silent)
+		return membership.Remove(ctx, w.client.Operator(), h.name, false, membership.Silent)
 	})
 	up()
 	w.await("the new member cannot be added", repairLimit, func(ctx context.Context) error {
-		_, err := forming.Add(ctx, w.client.Operator(), h.address(operatorPort), false, forming.Silent)
+		_, err := membership.Add(ctx, w.client.Operator(), h.address(operatorPort), false, membership.Silent)
 		return err
 	})
 }

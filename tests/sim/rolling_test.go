@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ballastdb/ballast/admin/forming"
+	"github.com/ballastdb/ballast/admin/membership"
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/server/offline"
@@ -72,7 +72,7 @@ func TestTheOnlyCopyOfTheHistoryIsAway(t *testing.T) {
 			w.awaitPage(h, "/metrics", http.StatusOK, "\nballast_history_copies 0\n")
 		}
 		err := within(commandLimit, func(ctx context.Context) error {
-			return forming.Remove(ctx, w.client.Operator(), whole.name, false, forming.Silent)
+			return membership.Remove(ctx, w.client.Operator(), whole.name, false, membership.Silent)
 		})
 		w.want(strings.Contains(fmt.Sprint(err), "may have the only copy"), "its removal ended with %v", err)
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ballastdb/ballast/admin/forming"
+	"github.com/ballastdb/ballast/admin/membership"
 	"github.com/ballastdb/ballast/admin/upgrade"
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
@@ -63,14 +63,14 @@ func newClusterBootstrapCommand(a *cli.App) *cobra.Command {
 		if node == "" {
 			return cli.Usagef("--node is missing: give the operator address of the member, such as 127.0.0.1:7421")
 		}
-		member, err := forming.Await(ctx, c.Operator(), node, say(a))
+		member, err := membership.Await(ctx, c.Operator(), node, say(a))
 		if err != nil {
 			return err
 		}
-		if err := forming.CheckAlone(ctx, c.Operator(), member, say(a)); err != nil {
+		if err := membership.CheckAlone(ctx, c.Operator(), member, say(a)); err != nil {
 			return err
 		}
-		if err := forming.Bootstrap(ctx, c.Operator(), node); err != nil {
+		if err := membership.Bootstrap(ctx, c.Operator(), node); err != nil {
 			return cli.OperatorError(err)
 		}
 		view := membershipView{Name: member.GetName(), Role: "leader"}
@@ -97,7 +97,7 @@ func newClusterJoinCommand(a *cli.App) *cobra.Command {
 		if node == "" {
 			return cli.Usagef("--node is missing: give the operator address of the member that joins, such as 127.0.0.1:7422")
 		}
-		name, err := forming.Join(ctx, c.Operator(), node, !nonVoter, say(a))
+		name, err := membership.Join(ctx, c.Operator(), node, !nonVoter, say(a))
 		if err != nil {
 			return err
 		}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ballastdb/ballast/admin/forming"
+	"github.com/ballastdb/ballast/admin/membership"
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/cmd/ballast/internal/cli"
 	"github.com/ballastdb/ballast/internal/render"
@@ -34,7 +34,7 @@ func withDefaultTimeout(a *cli.App, timeout time.Duration, do cli.Verb) func(*co
 				err := do(round, c, args)
 				stopped := err != nil && round.Err() != nil
 				cancel()
-				if byDefault && ctx.Err() == nil && errors.Is(err, forming.ErrCopying) {
+				if byDefault && ctx.Err() == nil && errors.Is(err, membership.ErrCopying) {
 					continue
 				}
 				if stopped {
@@ -47,8 +47,8 @@ func withDefaultTimeout(a *cli.App, timeout time.Duration, do cli.Verb) func(*co
 }
 
 // say returns a function that shows progress.
-func say(a *cli.App) forming.ProgressFunc {
-	return forming.Slowly(func(text string) { a.Note("%s", text) }, sayEvery)
+func say(a *cli.App) membership.ProgressFunc {
+	return membership.Slowly(func(text string) { a.Note("%s", text) }, sayEvery)
 }
 
 // showMembership shows the new role of a member.
@@ -74,7 +74,7 @@ func newMembersAddCommand(a *cli.App) *cobra.Command {
 		Args:    cli.Args("HOST:PORT"),
 	}
 	cmd.RunE = withDefaultTimeout(a, membersTimeout, func(ctx context.Context, c *client.Client, args []string) error {
-		name, err := forming.Add(ctx, c.Operator(), args[0], stay, say(a))
+		name, err := membership.Add(ctx, c.Operator(), args[0], stay, say(a))
 		if err != nil {
 			return err
 		}
@@ -190,7 +190,7 @@ func newMembersPromoteCommand(a *cli.App) *cobra.Command {
 		Args:    cli.Args("MEMBER"),
 	}
 	cmd.RunE = withDefaultTimeout(a, membersTimeout, func(ctx context.Context, c *client.Client, args []string) error {
-		if err := forming.Promote(ctx, c.Operator(), args[0], say(a)); err != nil {
+		if err := membership.Promote(ctx, c.Operator(), args[0], say(a)); err != nil {
 			return err
 		}
 		return showMembership(a, args[0], "voter")
@@ -211,7 +211,7 @@ func newMembersRemoveCommand(a *cli.App) *cobra.Command {
 		Args:    cli.Args("MEMBER"),
 	}
 	cmd.RunE = withDefaultTimeout(a, membersTimeout, func(ctx context.Context, c *client.Client, args []string) error {
-		if err := forming.Remove(ctx, c.Operator(), args[0], force, say(a)); err != nil {
+		if err := membership.Remove(ctx, c.Operator(), args[0], force, say(a)); err != nil {
 			return err
 		}
 		return showMembership(a, args[0], "removed")
@@ -231,7 +231,7 @@ func newMembersReplaceCommand(a *cli.App) *cobra.Command {
 		Args:    cli.Args("OLD", "HOST:PORT"),
 	}
 	cmd.RunE = withDefaultTimeout(a, membersTimeout, func(ctx context.Context, c *client.Client, args []string) error {
-		name, err := forming.Replace(ctx, c.Operator(), args[0], args[1], force, say(a))
+		name, err := membership.Replace(ctx, c.Operator(), args[0], args[1], force, say(a))
 		if err != nil {
 			return err
 		}

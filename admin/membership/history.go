@@ -1,4 +1,4 @@
-package forming
+package membership
 
 import (
 	"context"

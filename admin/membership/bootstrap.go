@@ -1,6 +1,6 @@
-// Package forming makes a cluster of running members: it bootstraps the first one and joins the
-// others.
-package forming
+// Package membership changes who belongs to a cluster, as an operator does: it bootstraps the first
+// member, and joins, removes and replaces others.
+package membership
 
 import (
 	"context"
