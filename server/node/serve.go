@@ -11,7 +11,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/sums"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
-	"github.com/ballastdb/ballast/server/archival"
+	"github.com/ballastdb/ballast/server/archiveservice"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/forming"
 	"github.com/ballastdb/ballast/server/grpcserver"
@@ -122,8 +122,8 @@ func (sv *services) registerServices(starting *grpcserver.Starting, client, oper
 	starting.Register(client, raftv1.FitnessService_ServiceDesc, func() any { return sv.leadership.fitness })
 	starting.Register(client, ballastv1.HistoryService_ServiceDesc, sv.historyService)
 	starting.Register(operator, ballastv1.HistoryService_ServiceDesc, sv.historyService)
-	starting.Register(client, ballastv1.ArchiveService_ServiceDesc, sv.archival)
-	starting.Register(operator, ballastv1.ArchiveService_ServiceDesc, sv.archival)
+	starting.Register(client, ballastv1.ArchiveService_ServiceDesc, sv.archiveService)
+	starting.Register(operator, ballastv1.ArchiveService_ServiceDesc, sv.archiveService)
 }
 
 // startReports makes the report service, and starts writing the summaries that speed it up.
@@ -142,10 +142,10 @@ func (sv *services) historyService() any {
 	})
 }
 
-// archival returns the service from which archivers copy.
-func (sv *services) archival() any {
+// archiveService returns the service from which archivers copy.
+func (sv *services) archiveService() any {
 	id := sv.dir.Identity()
-	return archival.New(archival.Config{
+	return archiveservice.New(archiveservice.Config{
 		History: archive.History{Cluster: id.ClusterID, Epoch: id.RecoveryEpoch},
 		Raft:    sv.raft, Gate: sv.gate, Machine: sv.machine, Log: sv.cache, Snapshots: sv.snapshots,
 		Behind: sv.monitoring.uninformed, Pace: sv.transport.Wait, Logger: sv.Logger.Named("archive"),

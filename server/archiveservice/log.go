@@ -1,4 +1,4 @@
-package archival
+package archiveservice
 
 import (
 	"bytes"

@@ -1,6 +1,6 @@
-// Package archival serves ballastv1.ArchiveService: it gives an archiver this member's committed
-// log, and the pages and the journal of its newest snapshot. It changes nothing.
-package archival
+// Package archiveservice serves ballastv1.ArchiveService: it gives an archiver this member's
+// committed log, and the pages and the journal of its newest snapshot. It changes nothing.
+package archiveservice
 
 import (
 	"context"
