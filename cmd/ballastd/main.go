@@ -17,7 +17,7 @@ import (
 	"github.com/ballastdb/ballast/internal/version"
 	"github.com/ballastdb/ballast/server/config"
 	"github.com/ballastdb/ballast/server/datadir"
-	"github.com/ballastdb/ballast/server/storage"
+	"github.com/ballastdb/ballast/server/diskpolicy"
 )
 
 // Exit codes. docs/reference/configuration.md describes them.
@@ -86,7 +86,7 @@ func exitCode(err error) int {
 	var failed *failedError
 	var refused *datadir.RefusedError
 	var wrong *config.Error
-	var outdated *storage.OutdatedError
+	var outdated *diskpolicy.OutdatedError
 	switch {
 	case errors.As(err, &refused), errors.As(err, &wrong), errors.As(err, &outdated):
 		return exitConfig

@@ -146,7 +146,7 @@ var rules = []rule{
 	},
 	{
 		folder: "server", except: []string{
-			"server/node", "server/offline", "server/config", "server/logstore", "server/storage", "server/integrity", "server/census",
+			"server/node", "server/offline", "server/config", "server/logstore", "server/diskpolicy", "server/integrity", "server/census",
 		},
 		folders: []string{"server/datadir", "server/logstore"}, paths: []string{"github.com/hashicorp/raft-boltdb"},
 		why: "only the parts that look after a member's disk know its files",

@@ -14,9 +14,9 @@ import (
 	"github.com/ballastdb/ballast/internal/conditions"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/server/datadir"
+	"github.com/ballastdb/ballast/server/diskpolicy"
 	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/server/status"
-	"github.com/ballastdb/ballast/server/storage"
 	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/snapshots/pull"
 	"github.com/ballastdb/ballast/snapshots/repair"
@@ -43,7 +43,7 @@ type LoaderConfig struct {
 // ready for use.
 type Loader struct {
 	// Loading is the progress of loading the latest snapshot, or of fetching another one.
-	Loading storage.Progress
+	Loading diskpolicy.Progress
 	// Steps rises while either makes progress.
 	Steps atomic.Uint64
 

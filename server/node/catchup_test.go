@@ -23,7 +23,7 @@ import (
 	"github.com/ballastdb/ballast/fsm/page"
 	"github.com/ballastdb/ballast/fsm/proposal"
 	"github.com/ballastdb/ballast/internal/vfs"
-	"github.com/ballastdb/ballast/server/storage"
+	"github.com/ballastdb/ballast/server/diskpolicy"
 	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/snapshots/pull"
 	"github.com/ballastdb/ballast/transport"
@@ -88,7 +88,7 @@ func (r *replica) start() {
 	must(t, err)
 	r.store, err = snapshots.Open(r.disk, "/snapshots")
 	must(t, err)
-	r.snapshots = snapshots.NewRaftStore(snapshots.RaftConfig{Store: r.store, Owner: storage.StateOwner{Machine: r.machine}, Fatal: fatal})
+	r.snapshots = snapshots.NewRaftStore(snapshots.RaftConfig{Store: r.store, Owner: diskpolicy.StateOwner{Machine: r.machine}, Fatal: fatal})
 	r.transport, err = transport.New(transport.Config{
 		Identity: transport.Identity{ClusterID: [16]byte{7}, Incarnation: [16]byte{r.name[0]}},
 		LocalID:  r.id(), LocalAddress: raft.ServerAddress(r.address), Logger: hclog.NewNullLogger(), Dial: r.wires.dial,

@@ -12,8 +12,8 @@ import (
 
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/internal/vfs"
+	"github.com/ballastdb/ballast/server/diskpolicy"
 	"github.com/ballastdb/ballast/server/logstore"
-	"github.com/ballastdb/ballast/server/storage"
 	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/transport"
 )
@@ -44,7 +44,7 @@ func startWired(t *testing.T, disk *vfs.Mem, dir string, members raft.Configurat
 	store, err := snapshots.Open(disk, "/snapshots")
 	must(t, err)
 	w.node.snapshots = snapshots.NewRaftStore(snapshots.RaftConfig{
-		Store: store, Owner: storage.StateOwner{Machine: w.machine}, Admit: w.admitInstall, Fatal: fatal,
+		Store: store, Owner: diskpolicy.StateOwner{Machine: w.machine}, Admit: w.admitInstall, Fatal: fatal,
 	})
 	w.attachLog()
 	must(t, w.snapshotting.openStaging())

@@ -11,9 +11,9 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/ballastdb/ballast/fsm/upkeep"
+	"github.com/ballastdb/ballast/server/diskpolicy"
 	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/server/status"
-	"github.com/ballastdb/ballast/server/storage"
 	"github.com/ballastdb/ballast/transport"
 )
 
@@ -113,7 +113,7 @@ func (co *consensus) transferFacts() (list []status.TransferFacts) {
 	for _, t := range co.transport.Transfers() {
 		name, _, _ := strings.Cut(string(t.To), "/")
 		list = append(list, status.TransferFacts{
-			To: name, Waiting: t.State == transport.TransferWaiting, InstallFacts: storage.InstallFacts(t.Index, t.Since, t.Progress),
+			To: name, Waiting: t.State == transport.TransferWaiting, InstallFacts: diskpolicy.InstallFacts(t.Index, t.Since, t.Progress),
 		})
 	}
 	return list

@@ -17,7 +17,7 @@ import (
 
 	"github.com/ballastdb/ballast/internal/tlsauth"
 	"github.com/ballastdb/ballast/server/config"
-	"github.com/ballastdb/ballast/server/storage"
+	"github.com/ballastdb/ballast/server/diskpolicy"
 	"github.com/ballastdb/ballast/server/systemd"
 )
 
@@ -88,7 +88,7 @@ func runOnce(ctx context.Context, options Options) error {
 			n.Logger.Info("stopped before the member was up", "at", err)
 			return unwound
 		}
-		return errors.Join(storage.Outdated(err), unwound)
+		return errors.Join(diskpolicy.Outdated(err), unwound)
 	}
 	n.Logger.Info("the member is up", "name", n.dir.Identity().Name, "cluster", n.dir.Identity().ClusterID.String(),
 		"boot", n.dir.Boots(), "client_address", n.Config.ClientAddress, "member_address", n.Config.MemberAddress,

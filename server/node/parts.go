@@ -11,10 +11,10 @@ import (
 	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/census"
 	"github.com/ballastdb/ballast/server/cluster"
+	"github.com/ballastdb/ballast/server/diskpolicy"
 	"github.com/ballastdb/ballast/server/forming"
 	"github.com/ballastdb/ballast/server/integrity"
 	"github.com/ballastdb/ballast/server/logstore"
-	"github.com/ballastdb/ballast/server/storage"
 	"github.com/ballastdb/ballast/transport"
 )
 
@@ -25,7 +25,7 @@ type parts struct {
 	loader   integrity.Loader
 	census   *census.Taker
 	backfill *integrity.Backfill
-	history  *storage.History
+	history  *diskpolicy.History
 	checker  *integrity.Checker
 	member   *forming.Member
 }
@@ -102,7 +102,7 @@ func (n *node) openHistory() error {
 			return id
 		},
 	})
-	n.parts.history = &storage.History{
+	n.parts.history = &diskpolicy.History{
 		Machine: n.machine, Room: n.room, Missing: func() uint64 { return n.parts.backfill.Progress().Bytes }, Logger: n.Logger,
 	}
 	return nil

@@ -21,8 +21,8 @@ import (
 	"github.com/ballastdb/ballast/internal/resources"
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/server/config"
+	"github.com/ballastdb/ballast/server/diskpolicy"
 	"github.com/ballastdb/ballast/server/logstore"
-	"github.com/ballastdb/ballast/server/storage"
 	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/transport"
 )
@@ -81,7 +81,7 @@ func (p *powered) start(t *testing.T, members *raft.Configuration) {
 	must(t, err)
 	n.undo.pushClose("close the snapshots", store.Close)
 	n.snapshots = snapshots.NewRaftStore(snapshots.RaftConfig{
-		Store: store, Owner: storage.StateOwner{Machine: n.machine}, Admit: n.admitInstall, Fatal: fatal,
+		Store: store, Owner: diskpolicy.StateOwner{Machine: n.machine}, Admit: n.admitInstall, Fatal: fatal,
 	})
 	n.undo.pushClose("drop the staged snapshot", n.snapshots.Close)
 	n.attachLog()

@@ -13,13 +13,13 @@ import (
 	raftv1 "github.com/ballastdb/ballast/proto/raft/v1"
 	"github.com/ballastdb/ballast/server/archiveservice"
 	"github.com/ballastdb/ballast/server/cluster"
+	"github.com/ballastdb/ballast/server/diskpolicy"
 	"github.com/ballastdb/ballast/server/forming"
 	"github.com/ballastdb/ballast/server/grpcserver"
 	"github.com/ballastdb/ballast/server/health"
 	"github.com/ballastdb/ballast/server/leader"
 	"github.com/ballastdb/ballast/server/money"
 	"github.com/ballastdb/ballast/server/operator"
-	"github.com/ballastdb/ballast/server/storage"
 	"github.com/ballastdb/ballast/transport"
 )
 
@@ -69,7 +69,7 @@ func (sv *services) makeServices() error {
 		Raft: sv.raft, Store: sv.machine, Reads: sv.proposing.reads, Commands: sv.proposing.proposer,
 		Transfers: sv.leadership.transfers, Peers: sv.leadership.peers,
 		Snapshots: sv.snapshotting.cadence,
-		Backups:   storage.Backups{Member: sv.dir.Identity(), Machine: sv.machine, Snapshots: sv.snapshots, Pace: sv.transport.Wait},
+		Backups:   diskpolicy.Backups{Member: sv.dir.Identity(), Machine: sv.machine, Snapshots: sv.snapshots, Pace: sv.transport.Wait},
 		Inspector: sv.parts.checker, Gate: sv.gate, Logger: sv.Logger.Named("operator"),
 		Identity: sv.who(), Boots: sv.parts.census.Boots,
 		Marked: sv.proposing.duties.Marked, Facts: sv.front.facts,

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/internal/pace"
+	"github.com/ballastdb/ballast/server/diskpolicy"
 	"github.com/ballastdb/ballast/server/status"
-	"github.com/ballastdb/ballast/server/storage"
 	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/snapshots/marks"
 )
@@ -35,9 +35,9 @@ type snapshotting struct {
 
 	snapshotter  *marks.Snapshotter
 	cadence      *marks.Cadence
-	staging      *storage.Staging
+	staging      *diskpolicy.Staging
 	latencyRatio *pace.LatencyRatio // how much bulk work slows down callers
-	offers       *storage.Offers
+	offers       *diskpolicy.Offers
 }
 
 // paceSnapshots slows this member's own snapshots down for callers. Waits are short because of the
@@ -55,10 +55,10 @@ func (sn *snapshotting) paceSnapshots() func(bytes int) {
 
 // openStaging prepares for the snapshots of a leader.
 func (sn *snapshotting) openStaging() error {
-	sn.offers = storage.NewOffers(storage.OffersConfig{
+	sn.offers = diskpolicy.NewOffers(diskpolicy.OffersConfig{
 		Log: sn.log, Snapshots: sn.snapshots, Machine: sn.machine, QueueEmpty: sn.queueEmpty, Fail: sn.fail, Logger: sn.Logger,
 	})
-	sn.staging = &storage.Staging{Stager: sn.snapshots, Room: sn.room.RoomToTakeIn, Fits: sn.memory.fits, Fatal: sn.Fatal}
+	sn.staging = &diskpolicy.Staging{Stager: sn.snapshots, Room: sn.room.RoomToTakeIn, Fits: sn.memory.fits, Fatal: sn.Fatal}
 	return nil
 }
 

@@ -14,8 +14,8 @@ import (
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/proposal"
 	"github.com/ballastdb/ballast/internal/vfs"
+	"github.com/ballastdb/ballast/server/diskpolicy"
 	"github.com/ballastdb/ballast/server/logstore"
-	"github.com/ballastdb/ballast/server/storage"
 	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/snapshots/pull"
 )
@@ -39,7 +39,7 @@ func newBase(t *testing.T) *base {
 	must(t, err)
 	f.cache = logstore.NewCache(monotonic{raft.NewInmemStore()}, 1<<20)
 	f.snapshots = snapshots.NewRaftStore(snapshots.RaftConfig{
-		Store: store, Owner: storage.StateOwner{Machine: f.machine}, Admit: f.admitInstall, Fatal: fatal,
+		Store: store, Owner: diskpolicy.StateOwner{Machine: f.machine}, Admit: f.admitInstall, Fatal: fatal,
 	})
 	return f
 }

@@ -13,15 +13,15 @@ import (
 	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/audit"
 	"github.com/ballastdb/ballast/server/datadir"
+	"github.com/ballastdb/ballast/server/diskpolicy"
 	"github.com/ballastdb/ballast/server/logstore"
-	"github.com/ballastdb/ballast/server/storage"
 	"github.com/ballastdb/ballast/snapshots"
 )
 
 // stores is a member's data directory and what is kept in it.
 type stores struct {
 	*process
-	room *storage.Room
+	room *diskpolicy.Room
 
 	dir       *datadir.Dir
 	audit     *audit.Log
@@ -170,6 +170,6 @@ func (st *stores) configurationIndex() uint64 {
 }
 
 // owner returns what receives snapshots into the state machine.
-func (st *stores) owner() storage.RaisingOwner {
-	return storage.RaisingOwner{StateOwner: storage.StateOwner{Machine: st.machine}, Dir: st.dir, Logger: st.Logger}
+func (st *stores) owner() diskpolicy.RaisingOwner {
+	return diskpolicy.RaisingOwner{StateOwner: diskpolicy.StateOwner{Machine: st.machine}, Dir: st.dir, Logger: st.Logger}
 }

@@ -9,10 +9,10 @@ import (
 	"google.golang.org/grpc/test/bufconn"
 
 	"github.com/ballastdb/ballast/server/access"
+	"github.com/ballastdb/ballast/server/diskpolicy"
 	"github.com/ballastdb/ballast/server/grpcserver"
 	"github.com/ballastdb/ballast/server/integrity"
 	"github.com/ballastdb/ballast/server/money"
-	"github.com/ballastdb/ballast/server/storage"
 	"github.com/ballastdb/ballast/transport"
 )
 
@@ -38,7 +38,7 @@ type node struct {
 // newNode gives each part the others that it needs. Nothing is open or runs before build.
 func newNode(options Options) *node {
 	p := newProcess(options)
-	room := storage.NewRoom(storage.RoomConfig{DataDir: p.Config.DataDir, DiskFree: p.Host.DiskFree, Fatal: p.Fatal, Logger: p.Logger})
+	room := diskpolicy.NewRoom(diskpolicy.RoomConfig{DataDir: p.Config.DataDir, DiskFree: p.Host.DiskFree, Fatal: p.Fatal, Logger: p.Logger})
 	st := &stores{process: p, room: room}
 	co := &consensus{stores: st, sessionCalls: make(chan struct{}, maxSessionCalls)}
 	n := &node{consensus: co, parts: &parts{}}

@@ -1,4 +1,4 @@
-package storage
+package diskpolicy
 
 import (
 	"github.com/hashicorp/go-hclog"
