@@ -120,7 +120,7 @@ var rules = []rule{
 	},
 	{folder: "snapshots/pull", folders: []string{"fsm", "server", "transport", "internal"}, why: "shared by snapshots and the transport"},
 	{
-		folder: "snapshots", except: []string{"snapshots/marks", "snapshots/repair", "snapshots/backup"},
+		folder: "snapshots", except: []string{"snapshots/marks", "snapshots/backup"},
 		folders: []string{"fsm/format", "fsm/ledger", "server", "client"}, why: "snapshots keep pages; they know nothing of money",
 	},
 	{
@@ -132,7 +132,7 @@ var rules = []rule{
 		why: "it works on what it is given; server/node wires it",
 	},
 	{
-		folder: "snapshots/repair", folders: []string{"server", "client", "transport"},
+		folder: "server/integrity/repair", folders: []string{"server", "client", "transport"},
 		why: "repair works on what it is given; server/node wires it",
 	},
 	{

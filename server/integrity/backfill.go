@@ -14,8 +14,8 @@ import (
 	"github.com/ballastdb/ballast/fsm/journal"
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/server/cluster"
+	"github.com/ballastdb/ballast/server/integrity/repair"
 	"github.com/ballastdb/ballast/server/status"
-	"github.com/ballastdb/ballast/snapshots/repair"
 	"github.com/ballastdb/ballast/transport"
 )
 

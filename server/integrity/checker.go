@@ -17,11 +17,11 @@ import (
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/gate"
+	"github.com/ballastdb/ballast/server/integrity/repair"
 	"github.com/ballastdb/ballast/server/leader"
 	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/server/status"
 	"github.com/ballastdb/ballast/snapshots"
-	"github.com/ballastdb/ballast/snapshots/repair"
 	"github.com/ballastdb/ballast/transport"
 )
 

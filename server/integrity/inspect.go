@@ -10,9 +10,9 @@ import (
 	"github.com/ballastdb/ballast/internal/copies"
 	"github.com/ballastdb/ballast/internal/vfs"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/integrity/repair"
 	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/snapshots"
-	"github.com/ballastdb/ballast/snapshots/repair"
 )
 
 const (

@@ -15,11 +15,11 @@ import (
 	"github.com/ballastdb/ballast/internal/vfs"
 	"github.com/ballastdb/ballast/server/datadir"
 	"github.com/ballastdb/ballast/server/diskpolicy"
+	"github.com/ballastdb/ballast/server/integrity/repair"
 	"github.com/ballastdb/ballast/server/logstore"
 	"github.com/ballastdb/ballast/server/status"
 	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/snapshots/pull"
-	"github.com/ballastdb/ballast/snapshots/repair"
 	"github.com/ballastdb/ballast/transport"
 )
 
