@@ -88,7 +88,9 @@ func (r *replica) start() {
 	must(t, err)
 	r.store, err = snapshots.Open(r.disk, "/snapshots")
 	must(t, err)
-	r.snapshots = snapshots.NewRaftStore(snapshots.RaftConfig{Store: r.store, Owner: diskpolicy.StateOwner{Machine: r.machine}, Fatal: fatal})
+	r.snapshots = snapshots.NewRaftStore(snapshots.RaftConfig{
+		Store: r.store, Owner: diskpolicy.StateOwner{Machine: r.machine}, Fatal: fatal,
+	})
 	r.transport, err = transport.New(transport.Config{
 		Identity: transport.Identity{ClusterID: [16]byte{7}, Incarnation: [16]byte{r.name[0]}},
 		LocalID:  r.id(), LocalAddress: raft.ServerAddress(r.address), Logger: hclog.NewNullLogger(), Dial: r.wires.dial,
