@@ -10,4 +10,5 @@ const (
 	Version4 = 4
 	Version5 = 5
 	Version6 = 6
+	Version7 = 7
 )

@@ -113,8 +113,10 @@ const (
 	Version4 = format.Version4
 	// Version5 brings refunds, bills and compressed history.
 	Version5 = format.Version5
-	// Version6 is the newest cluster version.
+	// Version6 brings opening balances, and the sinks for Kafka and NATS.
 	Version6 = format.Version6
+	// Version7 is the newest cluster version.
+	Version7 = format.Version7
 )
 
 // formatOf returns the format version for a cluster version.
