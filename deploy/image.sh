@@ -19,9 +19,14 @@ ca_files=${CA_FILES:-/usr/share/ca-certificates/mozilla/*.crt}
 compgen -G "$ca_files" >/dev/null || fail "there is no $ca_files: install the package ca-certificates, or set CA_FILES"
 dist=$(realpath -m "${DIST:-dist}")
 stage=$(mktemp -d)
-trap 'chmod -R u+w "$stage"; rm -rf "$stage"' EXIT
 
 buildah() { command buildah --root "$stage/storage" --runroot "$stage/run" --storage-driver vfs "$@"; }
+
+clean_up() { # without root, the image's user is a subordinate id, whose files can be removed only in buildah's user namespace
+	((EUID == 0)) || [[ ! -d $stage/storage ]] || buildah unshare rm -rf "$stage/storage"
+	rm -rf "$stage"
+}
+trap clean_up EXIT
 
 mkdir -p "$dist"
 umask 022
