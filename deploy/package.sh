@@ -56,11 +56,22 @@ tarball() { # tarball PLATFORM: packs the programs that were built last
 		bin man completions copyright LICENSE THIRD-PARTY
 }
 
+package() { # package ARCH PACKAGER
+	# For dpkg and rpm, 1.2.3~rc.1 comes before 1.2.3. The file keeps the hyphen, because GitHub renames files that have a tilde.
+	local sortable=${version/-/\~} file
+	mkdir "$stage/package"
+	(cd "$stage" && VERSION=$sortable ARCH=$1 "$nfpm" package --config deploy/nfpm.yaml --packager "$2" --target package/ >/dev/null)
+	file=$(ls "$stage/package")
+	mv "$stage/package/$file" "$dist/${file/"$sortable"/$version}"
+	rmdir "$stage/package"
+	echo "$dist/${file/"$sortable"/$version}"
+}
+
 common
 for arch in "${arches[@]}"; do
 	deploy/build.sh "$version" "$arch" "$stage/bin"
 	for packager in ${PACKAGERS:-deb rpm}; do
-		(cd "$stage" && VERSION=$version ARCH=$arch "$nfpm" package --config deploy/nfpm.yaml --packager "$packager" --target "$dist/")
+		package "$arch" "$packager"
 	done
 	if $release; then
 		tarball "linux_$arch"

@@ -22,12 +22,12 @@ func TestRedHatPackage(t *testing.T) {
 		t.Skip("nfpm is not built: make .cache/bin/nfpm")
 	}
 	dist := t.TempDir()
-	pack := exec.CommandContext(t.Context(), folder+"package.sh", "1.2.3", runtime.GOARCH)
+	pack := exec.CommandContext(t.Context(), folder+"package.sh", "1.2.3-rc.1", runtime.GOARCH)
 	pack.Env = append(pack.Environ(), "PACKAGERS=rpm", "DIST="+dist)
 	if out, err := pack.CombinedOutput(); err != nil {
 		t.Fatalf("deploy/package.sh: %v\n%s", err, out)
 	}
-	found, err := filepath.Glob(dist + "/*")
+	found, err := filepath.Glob(dist + "/ballast-1.2.3-rc.1-*.rpm")
 	if err != nil || len(found) != 1 {
 		t.Fatalf("made %q, %v; want one package", found, err)
 	}
@@ -40,7 +40,7 @@ func TestRedHatPackage(t *testing.T) {
 		return string(out)
 	}
 
-	if got := query("--qf", "%{NAME} %{VERSION} %{LICENSE}"); got != "ballast 1.2.3 Apache-2.0" {
+	if got := query("--qf", "%{NAME} %{VERSION} %{LICENSE}"); got != "ballast 1.2.3~rc.1 Apache-2.0" { // it sorts before 1.2.3
 		t.Errorf("it is %q", got)
 	}
 	files := strings.Fields(query("--list"))
