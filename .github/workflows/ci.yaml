@@ -18,10 +18,10 @@ jobs:
   ci:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
-    # .ci/run expects root on Debian. Its tests make namespaces and mounts.
+    # .ci/run expects root on Debian. Its tests make namespaces and mounts, and keep their files in /dev/shm.
     container:
       image: golang:1.26-bookworm
-      options: --privileged --init
+      options: --privileged --init --shm-size=8g
     steps:
       - uses: actions/checkout@v5
         with:
@@ -29,22 +29,20 @@ jobs:
           persist-credentials: false
       - name: Trust the clone, which belongs to the runner's user
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         with:
           path: |
             /go/pkg/mod
             ~/.cache/go-build
           key: go-${{ hashFiles('**/go.sum') }}
           restore-keys: go-
-      - name: Install what unpacks micromamba
-        run: apt-get update -qq && apt-get install -y -qq bzip2
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
-          micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - run: .ci/run ${{ inputs.steps }}
 
   macos:
+    if: ${{ !inputs.steps }}
     strategy:
       fail-fast: false
       matrix:
@@ -62,6 +60,7 @@ jobs:
       - run: make build test
 
   vulnerabilities:
+    if: ${{ !inputs.steps }}
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     steps:

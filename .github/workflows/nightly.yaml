@@ -40,7 +40,7 @@ jobs:
       - run: make ${{ matrix.make }}
       - name: Keep the timelines and inputs that failed
         if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: failures-${{ strategy.job-index }}
           include-hidden-files: true

@@ -35,9 +35,9 @@ jobs:
           go-version: "1.26" # go.mod names its first release, which lacks the security patches
           check-latest: true
           cache: false
-      - uses: actions/setup-python@v6
+      - uses: mamba-org/setup-micromamba@v3 # the wheel is built with the tools that .ci/run has tested
         with:
-          python-version: "3.13"
+          init-shell: none
       - uses: actions/setup-node@v5
         with:
           node-version: 22
@@ -54,10 +54,10 @@ jobs:
         env:
           GH_TOKEN: "" # their build tools must not be able to publish
         run: |
-          python3 -m pip install build hatchling
+          micromamba create -y -q -p "$PWD/.cache/python" -c conda-forge python=3.13 hatchling python-build
           sed -i "s/^version = .*/version = \"$VERSION\"/" sdk/python/pyproject.toml
           npm version --prefix sdk/typescript --no-git-tag-version --allow-same-version "$VERSION"
-          make sdk
+          make sdk PYTHON="$PWD/.cache/python/bin/python3"
           cd dist && sha256sum ballastdb-* >>SHA256SUMS
       - name: Publish the image
         run: |
