@@ -162,6 +162,10 @@ test-lab: $(TOOLBIN)/nfpm ## Three hosts with systemd, from the package (root): 
 test-containers: ## The chart on a real kubelet, and the Compose file under podman (root): make test-containers RUN=TestCompose
 	$(GO) test -count=1 -timeout 60m -v -tags lab $(if $(RUN),-run '$(RUN)') ./tests/lab/containers $(ARGS)
 
+.PHONY: rehearse
+rehearse: ## Run GitHub's jobs for a tag in fresh Debian roots, and upload nothing (root): make rehearse JOBS="ci/ci publish"
+	@$(GO) build -o $(TOOLBIN)/ ./tests/rehearsal && $(TOOLBIN)/rehearsal -tag v$(VERSION) $(JOBS)
+
 # ---- checks ----
 
 # The linter's cache holds absolute paths. If checkouts share it, findings come back from files that no longer exist.
