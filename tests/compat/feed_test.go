@@ -74,7 +74,7 @@ func testOldReadersOfTheFeed(t *testing.T, r release) {
 		const progress = "SELECT schema_version, reread_after, callers_after, additions_after FROM ballast.position"
 		credittest.Same(t, "position", credittest.Rows(t, connect, progress), []string{"5   "})
 	}
-	if r == v050 {
+	if r == v050 || r == v060 {
 		must(t, sink(old, migrated)) // its tables are the newest
 		return
 	}

@@ -38,8 +38,9 @@ var (
 	v030 = release{commit: "a8addf12", clusterVersion: 3, lastEntry: time.Date(2026, 12, 26, 19, 2, 10, 0, time.UTC), backedUp: 41}
 	v040 = release{commit: "86921c26", clusterVersion: 4, lastEntry: time.Date(2026, 12, 28, 14, 22, 26, 0, time.UTC), backedUp: 41}
 	v050 = release{commit: "86b9007e", clusterVersion: 5, lastEntry: time.Date(2026, 12, 29, 11, 37, 45, 0, time.UTC), backedUp: 41}
+	v060 = release{commit: "575b0b32", clusterVersion: 6, lastEntry: time.Date(2026, 12, 30, 7, 0, 31, 0, time.UTC), backedUp: 44}
 
-	releases = []release{v010, v020, v030, v040, v050}
+	releases = []release{v010, v020, v030, v040, v050, v060}
 )
 
 // releasesFrom returns first and the later releases. Those between the oldest and the newest belong
