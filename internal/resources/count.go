@@ -60,11 +60,22 @@ func softLimit(resource int) uint64 {
 // OpenFileLimit returns how many files and connections this process may have open.
 func OpenFileLimit() uint64 { return softLimit(unix.RLIMIT_NOFILE) }
 
+// listOpenFiles returns the numbers of this process's open files. It reads only names: on macOS,
+// os.ReadDir fails at the kqueue of Go's runtime, because a kqueue in /dev/fd has no file status.
+func listOpenFiles() ([]string, error) {
+	dir, err := os.Open("/dev/fd")
+	if err != nil {
+		return nil, err
+	}
+	defer dir.Close()
+	return dir.Readdirnames(0)
+}
+
 // countOpenFiles reads the machine's numbers below root, which is "/" except in tests.
 func countOpenFiles(root string) Count {
 	c, limit := Count{Resource: OpenFiles}, OpenFileLimit()
 	const own, machine = "its LimitNOFILE or ulimit -n", "the machine's fs.file-max"
-	switch open, err := os.ReadDir("/dev/fd"); { // counting needs a file too
+	switch open, err := listOpenFiles(); { // counting needs a file too
 	case errors.Is(err, unix.EMFILE):
 		c.tighten(limit, limit, own)
 	case errors.Is(err, unix.ENFILE):
