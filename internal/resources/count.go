@@ -58,7 +58,7 @@ func softLimit(resource int) uint64 {
 }
 
 // OpenFileLimit returns how many files and connections this process may have open.
-func OpenFileLimit() uint64 { return softLimit(unix.RLIMIT_NOFILE) }
+func OpenFileLimit() uint64 { return min(softLimit(unix.RLIMIT_NOFILE), maxFilesPerProcess()) }
 
 // listOpenFiles returns the numbers of this process's open files. It reads only names: on macOS,
 // os.ReadDir fails at the kqueue of Go's runtime, because a kqueue in /dev/fd has no file status.
@@ -74,7 +74,7 @@ func listOpenFiles() ([]string, error) {
 // countOpenFiles reads the machine's numbers below root, which is "/" except in tests.
 func countOpenFiles(root string) Count {
 	c, limit := Count{Resource: OpenFiles}, OpenFileLimit()
-	const own, machine = "its LimitNOFILE or ulimit -n", "the machine's fs.file-max"
+	const own, machine = "its LimitNOFILE or ulimit -n", "the machine's " + fileLimitSetting
 	switch open, err := listOpenFiles(); { // counting needs a file too
 	case errors.Is(err, unix.EMFILE):
 		c.tighten(limit, limit, own)
@@ -100,9 +100,8 @@ func countThreads(root string) Count {
 	metrics.Read(sample)
 	c, own := Count{Resource: Threads}, sample[0].Value.Uint64()
 	c.tighten(own, maxGoThreads, "Go's runtime")
-	if os.Getuid() != 0 { // the kernel exempts root
-		c.tighten(own, softLimit(unix.RLIMIT_NPROC), "its LimitNPROC or ulimit -u")
-	}
+	limit, from := threadLimit()
+	c.tighten(own, limit, from)
 	for _, g := range controlGroups(root, "pids") {
 		c.tighten(readBytes(filepath.Join(g.dir, "pids.current")), readBytes(filepath.Join(g.dir, "pids.max")), "the control group "+g.name)
 	}

@@ -59,7 +59,7 @@ func TestOpenFilesAreCounted(t *testing.T) {
 		t.Errorf("%+v, and with 20 more: %+v", before, after)
 	}
 	machine := countOpenFiles(tree(t, map[string]string{"proc/sys/fs/file-nr": "9990\t0\t10000\n"}))
-	if machine.Free() != 10 || machine.From != "the machine's fs.file-max" {
+	if machine.Free() != 10 || machine.From != "the machine's "+fileLimitSetting {
 		t.Errorf("on a machine that is nearly out of files: %+v", machine)
 	}
 }
