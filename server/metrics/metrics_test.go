@@ -68,7 +68,7 @@ func everything() status.Facts {
 		Journal:         &status.JournalFacts{Entries: 4, Bytes: 400},
 		Verdict:         &leader.Verdict{Judgement: leader.Agreed, Index: 5},
 		Scrub:           []status.ScrubFacts{{Part: "memory", Last: time.Now()}},
-		Disk:            &status.DiskFacts{Free: 1, Size: 2, Writable: true},
+		Disk:            &status.DiskFacts{Free: 1, Size: 2, Writable: true, Took: time.Millisecond},
 		Memory:          &resources.MemoryUsage{Limit: resources.MemoryLimit{Bytes: 3}, Used: 2},
 		Counts:          []resources.Count{{Resource: resources.Inodes, Used: 1, Limit: 9, Level: resources.Ample}},
 		Connections:     []connlimit.Stats{{Name: "client", Open: 1, Limit: 9}},
@@ -144,6 +144,29 @@ func TestNothingIsToldOfWhatIsNotThere(t *testing.T) {
 	for _, there := range []string{`ballast_raft_state{state="follower"} 1`, `ballast_install_pages{kind="total"} 0`} {
 		if !strings.Contains(text, there) {
 			t.Errorf("%q is missing in:\n%s", there, text)
+		}
+	}
+}
+
+// A member on a read-only file system has not measured its disk, and a system may name no memory
+// limit. A 0 would look like a full disk, or like too little memory.
+func TestUnknownFiguresAreLeftOut(t *testing.T) {
+	m := metrics.New()
+	m.Collect(func() status.Facts {
+		return status.Facts{Disk: &status.DiskFacts{Problem: "read-only file system"}, Memory: &resources.MemoryUsage{Used: 2}}
+	})
+	text := scrape(m)
+	for _, unknown := range []string{
+		"ballast_disk_free_bytes", "ballast_disk_size_bytes", "ballast_disk_left_seconds", "ballast_disk_reserve_bytes",
+		"ballast_disk_room", "ballast_disk_probe_seconds", "ballast_memory_limit_bytes", "ballast_memory_room",
+	} {
+		if strings.Contains(text, "\n"+unknown) {
+			t.Errorf("%s is reported, although it is unknown", unknown)
+		}
+	}
+	for _, known := range []string{"ballast_disk_writable 0", "ballast_memory_used_bytes 2"} {
+		if !strings.Contains(text, known) {
+			t.Errorf("%q is missing", known)
 		}
 	}
 }

@@ -16,7 +16,11 @@ func memoryTable() []scrapedMetric {
 	}
 	return []scrapedMetric{
 		gauge("ballast_memory_limit_bytes", "Memory in bytes that this process may use: the lowest of the machine's memory, "+
-			"the control group's limit and GOMEMLIMIT.", memory(func(r *resources.MemoryUsage) uint64 { return r.Limit.Bytes })),
+			"the control group's limit and GOMEMLIMIT.", func(f *status.Facts, tell emitFunc) {
+			if memoryLimitIsKnown(f) {
+				tell(float64(f.Memory.Limit.Bytes))
+			}
+		}),
 		gauge("ballast_memory_used_bytes", "Memory in bytes that this process uses, including garbage that is not collected yet.",
 			memory(func(r *resources.MemoryUsage) uint64 { return r.Used })),
 		gauge("ballast_memory_state_bytes", "Memory in bytes for the state: accounts, holds, and operation ids or the room kept for them.",
@@ -27,7 +31,7 @@ func memoryTable() []scrapedMetric {
 			"because it keeps the old state until the new one is complete.", memory(func(r *resources.MemoryUsage) uint64 { return r.Install })),
 		gauge("ballast_memory_room", "How much memory is left: 1 for the current level, 0 for the others. Levels: ample, low, tight, full. "+
 			"See docs/runbooks/memory-low.md.", func(f *status.Facts, tell emitFunc) {
-			if f.Memory == nil {
+			if !memoryLimitIsKnown(f) {
 				return
 			}
 			for _, l := range resources.Levels() {
@@ -36,3 +40,5 @@ func memoryTable() []scrapedMetric {
 		}, "level"),
 	}
 }
+
+func memoryLimitIsKnown(f *status.Facts) bool { return f.Memory != nil && f.Memory.Limit.Bytes > 0 }

@@ -74,6 +74,13 @@ func integrityTable() []scrapedMetric {
 			}
 		}
 	}
+	space := func(value func(d *status.DiskFacts) float64) func(*status.Facts, emitFunc) {
+		return func(f *status.Facts, tell emitFunc) {
+			if spaceIsKnown(f) {
+				tell(value(f.Disk))
+			}
+		}
+	}
 	return []scrapedMetric{
 		gauge("ballast_journal_entries", "Entries in the journal, without expired ones but including missing ones.",
 			journal(func(j *status.JournalFacts) float64 { return float64(j.Entries) })),
@@ -118,19 +125,19 @@ func integrityTable() []scrapedMetric {
 			}
 		}, "part"),
 		gauge("ballast_disk_left_seconds", "Seconds until the growth of history makes the disk low. +Inf: not within ten years.",
-			disk(func(d *status.DiskFacts) float64 {
+			space(func(d *status.DiskFacts) float64 {
 				if !d.Growth.Fills {
 					return math.Inf(1)
 				}
 				return d.Growth.Left.Seconds()
 			})),
 		gauge("ballast_disk_free_bytes", "Free space in bytes on the file system of the data directory.",
-			disk(func(d *status.DiskFacts) float64 { return float64(d.Free) })),
+			space(func(d *status.DiskFacts) float64 { return float64(d.Free) })),
 		gauge("ballast_disk_size_bytes", "Size in bytes of the file system of the data directory.",
-			disk(func(d *status.DiskFacts) float64 { return float64(d.Size) })),
+			space(func(d *status.DiskFacts) float64 { return float64(d.Size) })),
 		gauge("ballast_disk_room", "How much disk space is left: 1 for the current level, 0 for the others. Levels: ample, low, tight, full. "+
 			"All are 0 if disk_low is 0. See docs/runbooks/disk-full.md.", func(f *status.Facts, tell emitFunc) {
-			if f.Disk == nil {
+			if !spaceIsKnown(f) {
 				return
 			}
 			for _, l := range resources.Levels() {
@@ -140,10 +147,17 @@ func integrityTable() []scrapedMetric {
 		gauge("ballast_disk_low_bytes", "Free space in bytes below which the disk counts as low; 0 if free space is not watched.",
 			disk(func(d *status.DiskFacts) float64 { return float64(d.Low) })),
 		gauge("ballast_disk_reserve_bytes", "Size in bytes of the reserve file, which this member shrinks when the disk is nearly full.",
-			disk(func(d *status.DiskFacts) float64 { return float64(d.Reserved) })),
+			space(func(d *status.DiskFacts) float64 { return float64(d.Reserved) })),
 		gauge("ballast_disk_writable", "1 if the last trial write to the data directory succeeded in time, 0 if not.",
 			disk(func(d *status.DiskFacts) float64 { return flag(d.Writable) })),
 		gauge("ballast_disk_probe_seconds", "Seconds that the last trial write to the data directory took, including the fsync.",
-			disk(func(d *status.DiskFacts) float64 { return d.Took.Seconds() })),
+			func(f *status.Facts, tell emitFunc) {
+				if f.Disk != nil && f.Disk.Took > 0 {
+					tell(f.Disk.Took.Seconds())
+				}
+			}),
 	}
 }
+
+// spaceIsKnown reports whether the member has measured its disk.
+func spaceIsKnown(f *status.Facts) bool { return f.Disk != nil && f.Disk.Size > 0 }
