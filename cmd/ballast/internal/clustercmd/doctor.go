@@ -212,7 +212,7 @@ type doctorMember struct {
 	DiskWrites         uint32        `json:"disk_writes"`
 	DiskMedianSeconds  *float64      `json:"disk_median_seconds"`
 	DiskSlowestSeconds *float64      `json:"disk_slowest_seconds"`
-	DiskFreeBytes      uint64        `json:"disk_free_bytes"`
+	DiskFreeBytes      *uint64       `json:"disk_free_bytes"`
 	CertificateEnds    string        `json:"certificate_ends"`
 	Version            string        `json:"version"`
 	Started            string        `json:"started"`
@@ -242,7 +242,7 @@ func viewDoctorMember(m *doctor.Member) doctorMember {
 	x := m.Examination
 	v := doctorMember{
 		Name: m.Name, Answered: m.Status != nil, Examined: x != nil, Version: m.Status.GetVersion(),
-		DiskFreeBytes: m.Status.GetDisk().GetFreeBytes(),
+		DiskFreeBytes: ifMeasured(m.Status.GetDisk(), m.Status.GetDisk().GetFreeBytes()),
 		DiskWrites:    x.GetDisk().GetWrites(), DiskMedianSeconds: secondsOf(x.GetDisk().GetMedian()),
 		DiskSlowestSeconds: secondsOf(x.GetDisk().GetSlowest()),
 		Reaches:            []doctorReach{},

@@ -214,8 +214,8 @@ func (v *statusView) grid() *render.Grid {
 			index = strconv.FormatUint(m.DigestIndex, 10)
 		}
 		limit, needed, used := "", "", ""
-		if m.Memory != nil && m.Memory.LimitBytes > 0 {
-			limit, needed, used = fmt.Sprint(m.Memory.LimitBytes), fmt.Sprint(m.Memory.InstallBytes), fmt.Sprint(m.Memory.UsedBytes)
+		if m.Memory != nil {
+			limit, needed, used = cli.Number(m.Memory.LimitBytes), fmt.Sprint(m.Memory.InstallBytes), fmt.Sprint(m.Memory.UsedBytes)
 		}
 		g.Add(m.Name, m.Role, phase, cli.Number(m.PID), cli.Number(m.AppliedIndex), cli.Number(m.LagEntries), cli.Number(m.LagBytes),
 			cli.Number(m.LagSeconds),

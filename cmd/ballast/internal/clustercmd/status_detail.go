@@ -106,15 +106,16 @@ type scrubView struct {
 }
 
 type diskView struct {
-	FreeBytes uint64 `json:"free_bytes"`
-	SizeBytes uint64 `json:"size_bytes"`
-	Problem   string `json:"problem"`
+	// FreeBytes, SizeBytes and ReserveBytes are null if the member has not measured its disk.
+	FreeBytes *uint64 `json:"free_bytes"`
+	SizeBytes *uint64 `json:"size_bytes"`
+	Problem   string  `json:"problem"`
 	// Room is "ample", "low", "tight", "full", or empty if the disk is not watched.
-	Room               string `json:"room"`
-	LowBytes           uint64 `json:"low_bytes"`
-	ReserveBytes       uint64 `json:"reserve_bytes"`
-	ReserveWantedBytes uint64 `json:"reserve_wanted_bytes"`
-	GrowthBytesPerDay  uint64 `json:"growth_bytes_per_day"`
+	Room               string  `json:"room"`
+	LowBytes           uint64  `json:"low_bytes"`
+	ReserveBytes       *uint64 `json:"reserve_bytes"`
+	ReserveWantedBytes uint64  `json:"reserve_wanted_bytes"`
+	GrowthBytesPerDay  uint64  `json:"growth_bytes_per_day"`
 	// LeftSeconds is the time until the disk is low, or null if history does not fill it.
 	LeftSeconds *float64 `json:"left_seconds"`
 }
@@ -152,12 +153,20 @@ func viewDetail(s *ballastv1.StatusResponse) memberDetail {
 	}
 	if k := s.GetDisk(); k != nil {
 		d.Disk = &diskView{
-			k.GetFreeBytes(), k.GetSizeBytes(), k.GetProblem(), words(k.GetRoom().String(), "DISK_ROOM_"), k.GetLowBytes(),
-			k.GetReserveBytes(), k.GetReserveWantedBytes(), k.GetGrowthBytesPerDay(), secondsOf(k.GetTimeLeft()),
+			ifMeasured(k, k.GetFreeBytes()), ifMeasured(k, k.GetSizeBytes()), k.GetProblem(), words(k.GetRoom().String(), "DISK_ROOM_"),
+			k.GetLowBytes(), ifMeasured(k, k.GetReserveBytes()), k.GetReserveWantedBytes(), k.GetGrowthBytesPerDay(), secondsOf(k.GetTimeLeft()),
 		}
 	}
 	d.Memory = viewMemory(s.GetMemory())
 	return d
+}
+
+// ifMeasured returns a figure of a disk, or nil if the member has not measured that disk.
+func ifMeasured(disk *ballastv1.DiskStatus, bytes uint64) *uint64 {
+	if disk.GetSizeBytes() == 0 {
+		return nil
+	}
+	return &bytes
 }
 
 func viewPages(p *ballastv1.Pages) *pagesView {
@@ -255,12 +264,13 @@ func (s *snapshotView) index() string {
 
 // memoryView is how much memory a member may use, and how much its state needs.
 type memoryView struct {
-	LimitBytes   uint64 `json:"limit_bytes"`
-	LimitFrom    string `json:"limit_from"`
-	UsedBytes    uint64 `json:"used_bytes"`
-	StateBytes   uint64 `json:"state_bytes"`
-	StartBytes   uint64 `json:"start_bytes"`
-	InstallBytes uint64 `json:"install_bytes"`
+	// LimitBytes is null if the limit is unknown.
+	LimitBytes   *uint64 `json:"limit_bytes"`
+	LimitFrom    string  `json:"limit_from"`
+	UsedBytes    uint64  `json:"used_bytes"`
+	StateBytes   uint64  `json:"state_bytes"`
+	StartBytes   uint64  `json:"start_bytes"`
+	InstallBytes uint64  `json:"install_bytes"`
 	// Room is "ample", "low", "tight", "full", or empty if the limit is unknown.
 	Room string `json:"room"`
 }
@@ -269,8 +279,12 @@ func viewMemory(m *ballastv1.MemoryStatus) *memoryView {
 	if m == nil {
 		return nil
 	}
+	var limit *uint64
+	if m.GetLimitBytes() > 0 {
+		limit = new(m.GetLimitBytes())
+	}
 	return &memoryView{
-		m.GetLimitBytes(), m.GetLimitFrom(), m.GetUsedBytes(), m.GetStateBytes(), m.GetStartBytes(), m.GetInstallBytes(),
+		limit, m.GetLimitFrom(), m.GetUsedBytes(), m.GetStateBytes(), m.GetStartBytes(), m.GetInstallBytes(),
 		words(m.GetRoom().String(), "MEMORY_ROOM_"),
 	}
 }
