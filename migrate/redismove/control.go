@@ -76,6 +76,10 @@ func (r *request) checkWanted(context.Context) error {
 	}
 }
 
+// maxDirLen is the longest path of a folder in which the socket fits: 100 bytes on Linux, and 96 on
+// macOS.
+const maxDirLen = len(unix.RawSockaddrUnix{}.Path) - len("/socket\x00")
+
 func socketIn(dir string) string { return filepath.Join(dir, "socket") }
 
 // listen locks the folder, and opens its socket for this user.
@@ -93,7 +97,7 @@ func listen(ctx context.Context, dir string) (listener net.Listener, unlock func
 	_ = os.Remove(socketIn(dir)) // of a mover that was killed; if it stays, Listen fails
 	listener, err = new(net.ListenConfig).Listen(ctx, "unix", socketIn(dir))
 	if err != nil {
-		return nil, nil, errors.Join(fmt.Errorf("%w (the path in --dir must not be longer than 100 bytes)", err), folder.Close())
+		return nil, nil, errors.Join(fmt.Errorf("%w (the path in --dir must not be longer than %d bytes)", err, maxDirLen), folder.Close())
 	}
 	unlock = func() { _ = errors.Join(listener.Close(), folder.Close()) } // neither has data to lose
 	if err := os.Chmod(socketIn(dir), 0o600); err != nil {
