@@ -12,6 +12,12 @@ import (
 // slowClients connect to a site and never finish their request, until the test ends.
 func slowClients(s *site, count int) {
 	for i := range count {
+		// macOS keeps at most 128 connections waiting for accept, and may reset further ones. An
+		// answer on a new connection shows that all earlier connections were accepted.
+		if i%100 == 99 {
+			s.own.CloseIdleConnections()
+			s.want(200, "POST", "/v1/credits", `{"account": "alice", "amount": "1"}`)
+		}
 		conn, err := net.Dial("tcp", testaddr.Of(s.host, 7431))
 		must(s.t, err)
 		s.t.Cleanup(func() { conn.Close() })
