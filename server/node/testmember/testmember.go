@@ -78,6 +78,7 @@ func initialise(t testing.TB, host string, settings map[string]string) config.Co
 	flags := map[string]string{
 		"data_dir": dir, "client_address": testaddr.Of(host, 7401),
 		"member_address": testaddr.Of(host, 7411), "operator_address": testaddr.Of(host, 7421),
+		"disk_reserve": "1MiB", // on macOS, a member writes and syncs every byte of it
 	}
 	maps.Copy(flags, settings)
 	loaded, err := config.Load(config.Input{LookupEnv: func(string) (string, bool) { return "", false }, Flags: flags})
