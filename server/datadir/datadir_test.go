@@ -116,6 +116,7 @@ func TestOpenRefusesAnotherOwner(t *testing.T) {
 // The kubelet gives a pod's volumes to its fsGroup, at every start of the pod.
 func TestOpenAcceptsWhatTheKubeletDoes(t *testing.T) {
 	dir := mustInit(t)
+	must(t, os.Chown(dir, -1, os.Getegid())) // on macOS, a new directory gets the group of its parent
 	must(t, os.Chmod(dir, 0o770|os.ModeSetgid))
 	d, err := Open(dir)
 	must(t, err)
