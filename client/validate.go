@@ -171,7 +171,7 @@ func validate(op *ballastv1.Operation) error {
 	case *ballastv1.Operation_CreateLedger:
 		return validateCreateLedger(kind.CreateLedger)
 	case *ballastv1.Operation_CreateAccount:
-		if k := kind.CreateAccount; op.GetReference() == limits.StandbyReference && k.GetAccount() == limits.StandbyAccount(k.GetLedger()) {
+		if k := kind.CreateAccount; op.GetReference() == limits.StandbyReference && isStandbyAccount(k) {
 			return checkLedger("create_account.ledger", k.GetLedger())
 		}
 		return validateCreateAccount(kind.CreateAccount)

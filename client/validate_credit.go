@@ -81,7 +81,7 @@ func validateAllowance(k *ballastv1.SetAllowance) error {
 	switch {
 	case k.GetName() != "" && !limits.IsAllowanceName(k.GetName()):
 		return invalidf("set_allowance.name", "%.40q, expected up to %d of a-z, 0-9, '-', '_', '.'", k.GetName(), limits.AllowanceName)
-	case k.GetOff() && !proto.Equal(k, &ballastv1.SetAllowance{Account: k.GetAccount(), Name: k.Name, Off: true, Prorate: k.Prorate}):
+	case k.GetOff() && setsTerms(k):
 		return invalidf("set_allowance.off", "together with other fields, expected only the account, the name and prorate")
 	case k.GetOff():
 		return nil
@@ -96,6 +96,15 @@ func validateAllowance(k *ballastv1.SetAllowance) error {
 		inField("set_allowance.only", limits.CheckOnly(k.GetOnly())), inField("set_allowance.alerts", limits.CheckAlerts(k.GetAlerts())))
 }
 
+// setsTerms reports whether k has more than the fields that may go with off. An empty currency and a
+// false all_codes count as absent.
+func setsTerms(k *ballastv1.SetAllowance) bool {
+	bare := &ballastv1.SetAllowance{
+		Account: k.GetAccount(), Name: k.Name, Off: k.GetOff(), Prorate: k.Prorate, Currency: k.Currency, AllCodes: k.AllCodes,
+	}
+	return k.GetCurrency() != "" || k.GetAllCodes() || !proto.Equal(k, bare)
+}
+
 func checkEvery(field, every string) error {
 	length, err := quantity.ParseDuration(every)
 	fixed := err == nil && int64(length) >= limits.MinFixedPeriod && int64(length) <= limits.MaxFixedPeriod
@@ -103,6 +112,12 @@ func checkEvery(field, every string) error {
 		return invalidf(field, "%.40q, expected day, week, month, year, 2months to 12months, or a length from 1h to 400d", every)
 	}
 	return nil
+}
+
+// isStandbyAccount reports whether k describes a ledger's standby account, which has no limits and
+// no parent.
+func isStandbyAccount(k *ballastv1.CreateAccount) bool {
+	return proto.Equal(k, &ballastv1.CreateAccount{Account: limits.StandbyAccount(k.GetLedger()), Ledger: k.GetLedger()})
 }
 
 func validateCreateAccount(k *ballastv1.CreateAccount) error {

@@ -58,6 +58,9 @@ func validateChargeback(k *ballastv1.Chargeback) error {
 		return invalidf("chargeback.payment", "expected either the id of a credit, a grant or a top-up, or the sequence number of its entry")
 	}
 	if k.GetSequence() == 0 {
+		if k.GetMadeBy() != "" {
+			return invalidf("chargeback.made_by", "together with the id of a payment, expected it only with a sequence number")
+		}
 		if err := checkText("chargeback.payment", k.GetPayment(), limits.ID); err != nil {
 			return err
 		}
