@@ -1,12 +1,14 @@
 package client
 
 import (
+	"strings"
 	"testing"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 	"pgregory.net/rapid"
 
+	"github.com/ballastdb/ballast/internal/limits"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -41,10 +43,21 @@ func TestFramesAreRequests(t *testing.T) {
 	})
 }
 
+// drawValid returns one of the kinds that appendSimple encodes, or a hold for all the others.
 func drawValid(t *rapid.T) *ballastv1.Operation {
-	for {
-		if op := drawOperation(t); validate(op) == nil {
-			return op
-		}
+	text := func(label string, limit int) string {
+		return rapid.SampledFrom([]string{"a", "a b", "é", "日本", strings.Repeat("x", limit)}).Draw(t, label)
 	}
+	account, amount := text("account", limits.Account), rapid.Int64Min(1).Draw(t, "amount")
+	op := rapid.SampledFrom([]*ballastv1.Operation{
+		NewCredit(account, amount), NewDebit(account, amount), NewTransfer(account, "b", amount),
+		NewHold(account, amount, HoldTerms{Timeout: time.Minute}),
+	}).Draw(t, "kind")
+	op.Id = text("id", limits.ID)
+	op.IssuedAt = rapid.Int64Min(1).Draw(t, "issued_at")
+	op.IfVersion = rapid.Uint64().Draw(t, "if_version")
+	if rapid.Bool().Draw(t, "has a reference") {
+		op.Reference = text("reference", limits.Reference)
+	}
+	return op
 }

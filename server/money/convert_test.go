@@ -68,6 +68,49 @@ func valueOf(fd protoreflect.FieldDescriptor) protoreflect.Value {
 	}
 }
 
+// validKinds returns a valid message for each kind of operation.
+func validKinds() map[protoreflect.Name]any {
+	return map[protoreflect.Name]any{
+		"credit": &ballastv1.Credit{Account: "x", Amount: 1}, "debit": &ballastv1.Debit{Account: "x", Amount: 1},
+		"transfer":       &ballastv1.Transfer{DebitAccount: "x", CreditAccount: "y", Amount: 1},
+		"create_ledger":  &ballastv1.CreateLedger{Name: "x", Asset: "X"},
+		"create_account": &ballastv1.CreateAccount{Account: "x", Ledger: "y"},
+		"set_limits":     &ballastv1.SetLimits{Account: "x", Floor: new(int64)},
+		"set_frozen":     &ballastv1.SetFrozen{Account: "x", Frozen: true},
+		"close_account":  &ballastv1.CloseAccount{Account: "x"},
+		"set_velocity": &ballastv1.SetVelocity{Account: "x", Caps: []*ballastv1.VelocityCap{
+			{Window: format.MinCapWindow, Limit: 7}, {Window: format.MaxCapWindow},
+		}, CalendarCaps: []*ballastv1.CalendarCap{
+			{Period: "day", Limit: 3, Alerts: []uint32{5, 100}},
+			{Period: "year", Timezone: "Asia/Tokyo", From: "2027-04-01", AlertPercent: 9},
+		}},
+		"add_extra":       &ballastv1.AddExtra{Account: "x", Period: "day", Amount: -1},
+		"set_low_balance": &ballastv1.SetLowBalance{Account: "x", Threshold: 1},
+		"transfer_up_to":  &ballastv1.TransferUpTo{DebitAccount: "x", Amount: 1},
+		"bounded_change":  &ballastv1.BoundedChange{Account: "x", Amount: -1},
+		"reverse":         &ballastv1.Reverse{Sequence: 5},
+		"refund":          &ballastv1.Refund{Charge: "x"},
+		"hold":            &ballastv1.Hold{Account: "x", Amount: 1, Timeout: 1},
+		"capture_hold":    &ballastv1.CaptureHold{Hold: "x"},
+		"void_hold":       &ballastv1.VoidHold{Hold: "x"},
+		"extend_hold":     &ballastv1.ExtendHold{Hold: "x", Timeout: 1},
+		"set_top_up_policy": &ballastv1.SetTopUpPolicy{
+			Account: "x", Threshold: 1, Amount: 1, BackOff: format.MinBackOff, KeyLifetime: format.MinKeyLifetime,
+			CountCap: &ballastv1.TopUpCount{
+				Window: format.MinCapWindow, Limit: 1,
+			}, SumCap: &ballastv1.VelocityCap{Window: format.MaxCapWindow, Limit: 9},
+		},
+		"create_grant":  &ballastv1.CreateGrant{Account: "x", Amount: 1, Priority: new(uint32)},
+		"extend_grant":  &ballastv1.ExtendGrant{Grant: "x", ExpiresIn: 1},
+		"revoke_grant":  &ballastv1.RevokeGrant{Grant: "x"},
+		"set_allowance": &ballastv1.SetAllowance{Account: "x", Amount: 1, Every: "week", Priority: new(uint32)},
+		"payout":        &ballastv1.Payout{Account: "x", Amount: 1},
+		"chargeback":    &ballastv1.Chargeback{Of: &ballastv1.Chargeback_Payment{Payment: "x"}},
+		"lease_top_up":  &ballastv1.LeaseTopUp{TopUp: "x", Timeout: format.MinLease},
+		"settle_top_up": &ballastv1.SettleTopUp{TopUp: "x", Outcome: ballastv1.TopUpOutcome_TOP_UP_OUTCOME_DECLINED},
+	}
+}
+
 // Every field of every kind of operation reaches the ledger's operation: converting it back gives
 // what was sent.
 func TestOperationConversionIsComplete(t *testing.T) {
@@ -120,45 +163,7 @@ func TestOperationConversionIsComplete(t *testing.T) {
 		}
 	}
 	kinds := (&ballastv1.Operation{}).ProtoReflect().Descriptor().Oneofs().ByName("kind").Fields()
-	valid := map[protoreflect.Name]any{
-		"credit": &ballastv1.Credit{Account: "x", Amount: 1}, "debit": &ballastv1.Debit{Account: "x", Amount: 1},
-		"transfer":       &ballastv1.Transfer{DebitAccount: "x", CreditAccount: "y", Amount: 1},
-		"create_ledger":  &ballastv1.CreateLedger{Name: "x", Asset: "X"},
-		"create_account": &ballastv1.CreateAccount{Account: "x", Ledger: "y"},
-		"set_limits":     &ballastv1.SetLimits{Account: "x", Floor: new(int64)},
-		"set_frozen":     &ballastv1.SetFrozen{Account: "x", Frozen: true},
-		"close_account":  &ballastv1.CloseAccount{Account: "x"},
-		"set_velocity": &ballastv1.SetVelocity{Account: "x", Caps: []*ballastv1.VelocityCap{
-			{Window: format.MinCapWindow, Limit: 7}, {Window: format.MaxCapWindow},
-		}, CalendarCaps: []*ballastv1.CalendarCap{
-			{Period: "day", Limit: 3, Alerts: []uint32{5, 100}},
-			{Period: "year", Timezone: "Asia/Tokyo", From: "2027-04-01", AlertPercent: 9},
-		}},
-		"add_extra":       &ballastv1.AddExtra{Account: "x", Period: "day", Amount: -1},
-		"set_low_balance": &ballastv1.SetLowBalance{Account: "x", Threshold: 1},
-		"transfer_up_to":  &ballastv1.TransferUpTo{DebitAccount: "x", Amount: 1},
-		"bounded_change":  &ballastv1.BoundedChange{Account: "x", Amount: -1},
-		"reverse":         &ballastv1.Reverse{Sequence: 5},
-		"refund":          &ballastv1.Refund{Charge: "x"},
-		"hold":            &ballastv1.Hold{Account: "x", Amount: 1, Timeout: 1},
-		"capture_hold":    &ballastv1.CaptureHold{Hold: "x"},
-		"void_hold":       &ballastv1.VoidHold{Hold: "x"},
-		"extend_hold":     &ballastv1.ExtendHold{Hold: "x", Timeout: 1},
-		"set_top_up_policy": &ballastv1.SetTopUpPolicy{
-			Account: "x", Threshold: 1, Amount: 1, BackOff: format.MinBackOff, KeyLifetime: format.MinKeyLifetime,
-			CountCap: &ballastv1.TopUpCount{
-				Window: format.MinCapWindow, Limit: 1,
-			}, SumCap: &ballastv1.VelocityCap{Window: format.MaxCapWindow, Limit: 9},
-		},
-		"create_grant":  &ballastv1.CreateGrant{Account: "x", Amount: 1, Priority: new(uint32)},
-		"extend_grant":  &ballastv1.ExtendGrant{Grant: "x", ExpiresIn: 1},
-		"revoke_grant":  &ballastv1.RevokeGrant{Grant: "x"},
-		"set_allowance": &ballastv1.SetAllowance{Account: "x", Amount: 1, Every: "week", Priority: new(uint32)},
-		"payout":        &ballastv1.Payout{Account: "x", Amount: 1},
-		"chargeback":    &ballastv1.Chargeback{Of: &ballastv1.Chargeback_Payment{Payment: "x"}},
-		"lease_top_up":  &ballastv1.LeaseTopUp{TopUp: "x", Timeout: format.MinLease},
-		"settle_top_up": &ballastv1.SettleTopUp{TopUp: "x", Outcome: ballastv1.TopUpOutcome_TOP_UP_OUTCOME_DECLINED},
-	}
+	valid := validKinds()
 	for i := range kinds.Len() {
 		name := kinds.Get(i).Name()
 		kind, ok := valid[name]
