@@ -130,8 +130,8 @@ func (g *staging) round() error {
 			t = &sourceRecord{}
 			g.trust[s.ID] = t
 		}
-		for before := len(g.wants) + 1; len(g.wants) > 0 && len(g.wants) < before && !t.left && !g.over(); {
-			before = len(g.wants)
+		for retry := true; retry && len(g.wants) > 0 && !t.left && !g.over(); {
+			before := len(g.wants)
 			err := g.pullFrom(s, t)
 			t.answered = err == nil
 			if t.answered {
@@ -141,7 +141,8 @@ func (g *staging) round() error {
 				break
 			}
 			t.failures++
-			if len(g.wants) < before {
+			retry = len(g.wants) < before
+			if retry {
 				// It makes progress; longer transfers just see more broken connections.
 				t.failures = 0
 			}
@@ -149,7 +150,7 @@ func (g *staging) round() error {
 			t.left = !s.Leader && (t.failures >= maxFailures || wrong && t.doubted)
 			if wrong && !t.doubted {
 				t.doubted = true
-				before = len(g.wants) + 1 // ask again at once, because a repair has only one round
+				retry = true // ask again at once, because a repair has only one round
 			}
 			g.store.Logger.Warn("cannot fetch snapshot pages from a member", "from", string(s.ID), "leader", s.Leader, "error", err, "left", t.left)
 		}
