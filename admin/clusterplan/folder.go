@@ -15,6 +15,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/ballastdb/ballast/internal/workerkind"
 	"github.com/ballastdb/ballast/workers/webhook"
 )
 
@@ -120,15 +121,15 @@ func (w *writer) allHosts(workers Workers) ([]string, error) {
 
 // installable adds a host's workers to its folder, and what ballast cluster install needs.
 func (w *writer) installable(f *Folder, workers Workers) error {
-	for _, k := range kinds {
-		dir := filepath.Join(f.Name, "workers", k.name)
-		if !slices.Contains(workers.hostsOf(k.name, w.Hosts), f.Host) {
+	for _, k := range workerkind.Kinds {
+		dir := filepath.Join(f.Name, "workers", k.Service)
+		if !slices.Contains(workers.hostsOf(k.Service, w.Hosts), f.Host) {
 			if err := os.RemoveAll(w.path(dir)); err != nil {
 				return err
 			}
 			continue
 		}
-		placed, err := w.worker(dir, f.Host, k, workers[k.name])
+		placed, err := w.worker(dir, f.Host, k, workers[k.Service])
 		if err != nil {
 			return err
 		}
@@ -139,16 +140,16 @@ func (w *writer) installable(f *Folder, workers Workers) error {
 
 // worker writes a worker's files for one host. Its certificates have one name on all hosts, because
 // a standby takes over what belongs to that name.
-func (w *writer) worker(dir, host string, k kind, settings Worker) (placed PlacedWorker, err error) {
+func (w *writer) worker(dir, host string, k workerkind.Kind, settings Worker) (placed PlacedWorker, err error) {
 	files := map[string][]byte{}
 	maps.Copy(files, settings.Files)
-	if k.signs {
+	if k.Signs {
 		if files[secretFile], err = w.signingSecrets(k); err != nil {
 			return placed, err
 		}
 	}
-	placed = PlacedWorker{Name: k.name, Files: slices.Concat(certificateFiles, slices.Sorted(maps.Keys(files)))}
-	if k.name == Archive || k.name == TrialRestore {
+	placed = PlacedWorker{Name: k.Service, Files: slices.Concat(certificateFiles, slices.Sorted(maps.Keys(files)))}
+	if k.Service == Archive || k.Service == TrialRestore {
 		placed.Writes = folderPath.FindString(settings.Target)
 	}
 	files[EnvironmentFile] = w.environment(host, k, settings)
@@ -157,12 +158,12 @@ func (w *writer) worker(dir, host string, k kind, settings Worker) (placed Place
 			return placed, err
 		}
 	}
-	return placed, w.certify(dir, "worker", k.role, k.name, nil)
+	return placed, w.certify(dir, "worker", k.Role, k.Service, nil)
 }
 
 // signingSecrets returns a worker's secrets. The first run makes one; an operator may edit them.
-func (w *writer) signingSecrets(k kind) ([]byte, error) {
-	name := filepath.Join("secrets", k.name)
+func (w *writer) signingSecrets(k workerkind.Kind) ([]byte, error) {
+	name := filepath.Join("secrets", k.Service)
 	key := make([]byte, 32)
 	if _, err := rand.Read(key); err != nil {
 		return nil, err
@@ -180,9 +181,9 @@ func (w *writer) signingSecrets(k kind) ([]byte, error) {
 	return secrets, nil
 }
 
-func (w *writer) environment(host string, k kind, settings Worker) []byte {
-	flags := []string{k.flags}
-	if k.name == Archive {
+func (w *writer) environment(host string, k workerkind.Kind, settings Worker) []byte {
+	flags := []string{k.Flags}
+	if k.Service == Archive {
 		flags = append(flags, "--status-address", net.JoinHostPort(host, archivePort))
 	}
 	env := map[string]string{

@@ -44,18 +44,18 @@ func (f *Former) awaitWorkers(ctx context.Context, list func(context.Context) (*
 // the archive is written. Other problems are warnings, because a receiver may be deployed later.
 func (f *Former) checkWorkers(reported []*ballastv1.Worker) (warnings []string, err error) {
 	var faults []string
-	for _, k := range kinds {
-		hosts := f.workers.hostsOf(k.name, f.plan.Hosts)
+	for _, k := range workerkind.Kinds {
+		hosts := f.workers.hostsOf(k.Service, f.plan.Hosts)
 		if len(hosts) == 0 {
 			continue
 		}
 		var running []string
-		for _, p := range k.processes(reported) {
+		for _, p := range processesOf(k, reported) {
 			running = append(running, p.GetHost())
-			text := fmt.Sprintf("%s fails on %s: %s", k.name, p.GetHost(), p.GetProblem())
+			text := fmt.Sprintf("%s fails on %s: %s", k.Service, p.GetHost(), p.GetProblem())
 			switch {
 			case p.GetProblem() == "":
-			case k.name == Archive:
+			case k.Service == Archive:
 				faults = append(faults, text)
 			default:
 				warnings = append(warnings, text)
@@ -67,7 +67,7 @@ func (f *Former) checkWorkers(reported []*ballastv1.Worker) (warnings []string, 
 				where = "only on " + strings.Join(running, " and ")
 			}
 			faults = append(faults, fmt.Sprintf("%s is planned for %s, but runs %s: see journalctl -u ballast-%[1]s",
-				k.name, strings.Join(hosts, " and "), where))
+				k.Service, strings.Join(hosts, " and "), where))
 		}
 	}
 	if len(faults) > 0 {
@@ -76,10 +76,10 @@ func (f *Former) checkWorkers(reported []*ballastv1.Worker) (warnings []string, 
 	return warnings, nil
 }
 
-// processes returns those of the worker of this kind that has the most.
-func (k kind) processes(reported []*ballastv1.Worker) (most []*ballastv1.WorkerProcess) {
+// processesOf returns the processes of the worker of this kind that has the most.
+func processesOf(k workerkind.Kind, reported []*ballastv1.Worker) (most []*ballastv1.WorkerProcess) {
 	for _, w := range reported {
-		if w.GetKind() == k.reported && len(w.GetProcesses()) > len(most) {
+		if w.GetKind() == k.Name && len(w.GetProcesses()) > len(most) {
 			most = w.GetProcesses()
 		}
 	}

@@ -15,46 +15,44 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"github.com/ballastdb/ballast/internal/pki"
-	"github.com/ballastdb/ballast/internal/tlsauth"
+	"github.com/ballastdb/ballast/internal/workerkind"
 	"github.com/ballastdb/ballast/workers/broker"
 	"github.com/ballastdb/ballast/workers/kafka"
 	"github.com/ballastdb/ballast/workers/nats"
 	"github.com/ballastdb/ballast/workers/webhook"
 )
 
-// Names of the two workers that use the archive.
-const (
-	Archive      = "archive"
-	TrialRestore = "trial-restore"
+// targetChecks check what only one kind of worker understands: its target, and flags that go with
+// the target. They are not in workerkind.Kinds, because members must not link the brokers' clients.
+var targetChecks = map[string]func(Worker) error{
+	workerkind.Archiver:     checkStore,
+	workerkind.TrialRestore: checkStore,
+	workerkind.Webhook:      checkURL,
+	workerkind.TopUp:        checkURL,
+	workerkind.Postgres:     checkDatabase,
+	workerkind.Kafka:        checkKafka,
+	workerkind.NATS:         checkNATS,
+}
+
+// Names in a plan of the two workers that use the archive.
+var (
+	Archive      = workerkind.Of(workerkind.Archiver).Service
+	TrialRestore = workerkind.Of(workerkind.TrialRestore).Service
 )
 
-// kind is a kind of worker. Its name is that of its section and its certificate. With "ballast-"
-// before it, it is that of its unit and its user.
-type kind struct {
-	name string
-	// reported is the kind in ballast status.
-	reported string
-	role     tlsauth.Role
-	// command is what its unit runs, and flags come before the operator's own.
-	command, flags string
-	// signs says that it needs a signing secret.
-	signs bool
-	check func(Worker) error
-}
-
-var kinds = []kind{
-	{Archive, "archiver", tlsauth.Archiver, "archive run", "--standby", false, checkStore},
-	{TrialRestore, "trial-restore", tlsauth.Archiver, "archive verify", "--every 24h", false, checkStore},
-	{"webhook", "webhook", tlsauth.Reader, "sink webhook", "--name webhook --secret-file secret", true, checkURL},
-	{"topup", "topup", tlsauth.Writer, "topup worker", "--secret-file secret", true, checkURL},
-	{"postgres", "postgres", tlsauth.Reader, "sink postgres", "--create-if-missing", false, checkDatabase},
-	{"kafka", "kafka", tlsauth.Reader, "sink kafka", "--name kafka", false, checkKafka},
-	{"nats", "nats", tlsauth.Reader, "sink nats", "--name nats", false, checkNATS},
-}
-
-// kindIndex returns a worker's place in kinds, or -1.
+// kindIndex returns a worker's place in workerkind.Kinds, or -1.
 func kindIndex(name string) int {
-	return slices.IndexFunc(kinds, func(k kind) bool { return k.name == name })
+	return slices.IndexFunc(workerkind.Kinds, func(k workerkind.Kind) bool { return k.Service == name })
+}
+
+// sectionNames lists the sections that a file of workers may have.
+func sectionNames() string {
+	var names []string
+	for _, k := range workerkind.Kinds {
+		names = append(names, k.Service)
+	}
+	last := len(names) - 1
+	return strings.Join(names[:last], ", ") + " or " + names[last]
 }
 
 // Worker has an operator's settings for one worker.
@@ -101,22 +99,22 @@ func ReadWorkers(path string, checkFlags func(command, flags []string) error) (W
 	}
 	for name := range workers {
 		if kindIndex(name) < 0 {
-			return nil, fmt.Errorf("unknown section [%s]: expected archive, trial-restore, webhook, topup, postgres, kafka or nats", name)
+			return nil, fmt.Errorf("unknown section [%s]: expected %s", name, sectionNames())
 		}
 	}
 	if err := workers.addTrial(); err != nil {
 		return nil, err
 	}
-	for _, k := range kinds {
-		w, planned := workers[k.name]
+	for _, k := range workerkind.Kinds {
+		w, planned := workers[k.Service]
 		if !planned {
 			continue
 		}
-		err := errors.Join(w.check(k), checkFlags(strings.Fields(k.command), strings.Fields(w.Flags)), w.readFiles(filepath.Dir(path)))
+		err := errors.Join(w.check(k), checkFlags(strings.Fields(k.Command), strings.Fields(w.Flags)), w.readFiles(filepath.Dir(path)))
 		if err != nil {
-			return nil, fmt.Errorf("[%s]: %w", k.name, err)
+			return nil, fmt.Errorf("[%s]: %w", k.Service, err)
 		}
-		workers[k.name] = w
+		workers[k.Service] = w
 	}
 	return workers, nil
 }
@@ -151,7 +149,7 @@ var (
 	password     = regexp.MustCompile(`password\s*=|://[^/@]*:[^/]*@`)
 )
 
-func (w *Worker) check(k kind) error {
+func (w *Worker) check(k workerkind.Kind) error {
 	if w.Target == "" || strings.ContainsFunc(w.Target, unicode.IsControl) {
 		return errors.New("target is missing, or has a control character")
 	}
@@ -174,7 +172,7 @@ func (w *Worker) check(k kind) error {
 			return fmt.Errorf("hosts: %s is named twice, but a standby must run on a different host", host)
 		}
 	}
-	return k.check(*w)
+	return targetChecks[k.Name](*w)
 }
 
 func checkStore(w Worker) error {

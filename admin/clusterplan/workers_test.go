@@ -13,6 +13,7 @@ import (
 
 	"github.com/ballastdb/ballast/internal/pki"
 	"github.com/ballastdb/ballast/internal/tlsauth"
+	"github.com/ballastdb/ballast/internal/workerkind"
 )
 
 const allWorkers = `
@@ -213,4 +214,12 @@ func TestOnlyANewClusterMayForm(t *testing.T) {
 	}
 	must(t, os.WriteFile(filepath.Join(f.Dir, formedFile), nil, 0o600))
 	wantError(t, check(), "this cluster existed")
+}
+
+func TestEveryKindHasATargetCheck(t *testing.T) {
+	for _, k := range workerkind.Kinds {
+		if targetChecks[k.Name] == nil {
+			t.Errorf("%s has no row in targetChecks", k.Name)
+		}
+	}
 }

@@ -36,7 +36,7 @@ func (w *rollout) workerStep(ctx context.Context) (wait *string, err error) {
 			old := worker.GetProcesses()[at]
 			w.toldWorker = name
 			return new(fmt.Sprintf("the worker %s still runs %s; on %s, install %s and run: systemctl restart %s",
-				name, doctor.WorkerVersion(old), old.GetHost(), w.To, workerkind.Kinds[worker.GetKind()].Unit)), nil
+				name, doctor.WorkerVersion(old), old.GetHost(), w.To, workerkind.Of(worker.GetKind()).Unit())), nil
 		}
 		if name == w.toldWorker && len(worker.GetProcesses()) == 0 {
 			return new(fmt.Sprintf("waiting until the worker %s reports version %s", name, w.To)), nil

@@ -6,9 +6,10 @@ case "${1:-}" in
 remove | 0)
 	if [ -d /run/systemd/system ]; then
 		systemctl disable --now ballastd.service >/dev/null 2>&1 || true
-		systemctl disable --now ballast-archive.service ballast-archive-verify.timer >/dev/null 2>&1 || true
-		systemctl disable --now ballast-trial-restore ballast-webhook ballast-topup ballast-postgres >/dev/null 2>&1 || true
-		systemctl disable --now ballast-kafka ballast-nats >/dev/null 2>&1 || true
+		systemctl disable --now ballast-archive-verify.timer >/dev/null 2>&1 || true
+		for worker in archive trial-restore webhook topup postgres kafka nats; do
+			systemctl disable --now "ballast-$worker.service" >/dev/null 2>&1 || true
+		done
 	fi
 	;;
 esac

@@ -23,22 +23,77 @@ const (
 
 // Kind is what all workers of one kind share.
 type Kind struct {
+	// Name is the kind in reports and in ballast status.
+	Name string
 	// Role is the least role that can do the work.
 	Role tlsauth.Role
-	// Unit is the systemd unit that runs it.
-	Unit string
+	// HasPosition means that the cluster keeps a position and a lease for each worker.
+	HasPosition bool
+	// Since is the cluster version from which all members accept the kind. 0: every version.
+	Since uint32
+
+	// Service names the kind's section in a plan, and its certificate. The unit and its user are
+	// named ballast-SERVICE, and Title describes both.
+	Service, Title string
+	// Command is the command of ballast that the unit runs. TargetFlag takes the plan's target. If
+	// TargetFlag is empty, the target is the command's argument.
+	Command, TargetFlag string
+	// Flags come before the operator's own flags.
+	Flags string
+	// Signs means that the worker needs a signing secret.
+	Signs bool
 }
 
-// Kinds has every kind by its name.
-var Kinds = map[string]Kind{
-	Archiver:     {tlsauth.Archiver, "ballast-archive"},
-	TrialRestore: {tlsauth.Archiver, "ballast-trial-restore"},
-	Webhook:      {tlsauth.Reader, "ballast-webhook"},
-	TopUp:        {tlsauth.Writer, "ballast-topup"},
-	Postgres:     {tlsauth.Reader, "ballast-postgres"},
-	Kafka:        {tlsauth.Reader, "ballast-kafka"},
-	NATS:         {tlsauth.Reader, "ballast-nats"},
+// Kinds has a row for each kind. The units, the users and the install scripts in deploy/ are
+// generated from it. Add new rows at the end, because a row's place chooses its default hosts.
+var Kinds = []Kind{
+	{
+		Name: Archiver, Role: tlsauth.Archiver,
+		Service: "archive", Title: "archiver", Command: "archive run", Flags: "--standby",
+	},
+	{
+		Name: TrialRestore, Role: tlsauth.Archiver,
+		Service: "trial-restore", Title: "trial restore", Command: "archive verify", Flags: "--every 24h",
+	},
+	{
+		Name: Webhook, Role: tlsauth.Reader, HasPosition: true,
+		Service: "webhook", Title: "webhook sink", Command: "sink webhook", TargetFlag: "--url",
+		Flags: "--name webhook --secret-file secret", Signs: true,
+	},
+	{
+		Name: TopUp, Role: tlsauth.Writer,
+		Service: "topup", Title: "top-up worker", Command: "topup worker", TargetFlag: "--processor",
+		Flags: "--secret-file secret", Signs: true,
+	},
+	{
+		Name: Postgres, Role: tlsauth.Reader,
+		Service: "postgres", Title: "PostgreSQL sink", Command: "sink postgres", TargetFlag: "--connect", Flags: "--create-if-missing",
+	},
+	{
+		Name: Kafka, Role: tlsauth.Reader, HasPosition: true, Since: 6,
+		Service: "kafka", Title: "Kafka sink", Command: "sink kafka", TargetFlag: "--brokers", Flags: "--name kafka",
+	},
+	{
+		Name: NATS, Role: tlsauth.Reader, HasPosition: true, Since: 6,
+		Service: "nats", Title: "NATS sink", Command: "sink nats", TargetFlag: "--url", Flags: "--name nats",
+	},
 }
+
+// Of returns the kind with this name, or the zero value.
+func Of(name string) Kind {
+	for _, k := range Kinds {
+		if k.Name == name {
+			return k
+		}
+	}
+	return Kind{}
+}
+
+// Known reports whether the kind has a row in Kinds.
+func (k Kind) Known() bool { return k.Service != "" }
+
+// Unit returns the name of a known kind's systemd unit, which is also the name of its user.
+func (k Kind) Unit() string { return "ballast-" + k.Service }
 
 const (
 	// Interval is the time between two reports of a process.
@@ -73,9 +128,6 @@ func OfRecord(record string) (kind, name string) {
 	return Webhook, record
 }
 
-// HasPosition reports whether workers of a kind keep a position and a lease in their record.
-func HasPosition(kind string) bool { return kind == Webhook || kind == Kafka || kind == NATS }
-
 var sinkName = regexp.MustCompile(`^[A-Za-z0-9._-]+$`)
 
 // CheckSinkName returns an error unless a worker with a position may have this name.
@@ -86,14 +138,11 @@ func CheckSinkName(kind, name string) error {
 	return nil
 }
 
-// brokersFrom is the cluster version from which all members know the kinds Kafka and NATS.
-const brokersFrom = 6
-
 // CheckVersion returns an error if some member of a cluster may not know a kind.
 func CheckVersion(kind string, clusterVersion uint32) error {
-	if (kind == Kafka || kind == NATS) && clusterVersion < brokersFrom {
+	if since := Of(kind).Since; clusterVersion < since {
 		return fmt.Errorf("ballast sink %s needs cluster version %d, but the cluster has version %d: upgrade all members to 0.6.0 or newer, "+
-			"then run ballast cluster raise-version", kind, brokersFrom, clusterVersion)
+			"then run ballast cluster raise-version", kind, since, clusterVersion)
 	}
 	return nil
 }

@@ -6,7 +6,8 @@ import (
 )
 
 func TestBrokerSinksNeedVersion6(t *testing.T) {
-	for kind := range Kinds {
+	for _, k := range Kinds {
+		kind := k.Name
 		err := CheckVersion(kind, 5)
 		if isBroker := kind == Kafka || kind == NATS; isBroker != (err != nil) || isBroker && !strings.Contains(err.Error(), "raise-version") {
 			t.Errorf("%s at version 5: %v", kind, err)

@@ -79,7 +79,7 @@ func (s *Sinks) ListSinks(ctx context.Context, r *ballastv1.ListSinksRequest) (*
 	}
 	answer := &ballastv1.ListSinksResponse{}
 	for _, found := range s.store.Sinks() {
-		if workerkind.HasPosition(workerOf(found.Name).Kind) && (r.GetName() == "" || r.GetName() == found.Name) {
+		if workerkind.Of(workerOf(found.Name).Kind).HasPosition && (r.GetName() == "" || r.GetName() == found.Name) {
 			answer.Sinks = append(answer.Sinks, s.sinkProto(&found))
 		}
 	}
@@ -271,7 +271,7 @@ func (s *Sinks) checkPosition(r *ballastv1.SaveSinkRequest) error {
 
 func sinkOf(p *ballastv1.Sink) (*sinks.Sink, error) {
 	kind, name := workerkind.OfRecord(p.GetName())
-	if !workerkind.HasPosition(kind) || workerkind.Record(kind, name) != p.GetName() {
+	if !workerkind.Of(kind).HasPosition || workerkind.Record(kind, name) != p.GetName() {
 		kind, name = workerkind.Webhook, p.GetName()
 	}
 	if err := workerkind.CheckSinkName(kind, name); err != nil {

@@ -91,8 +91,8 @@ func (w *Workers) ReportWorker(ctx context.Context, r *ballastv1.ReportWorkerReq
 }
 
 func checkReport(ctx context.Context, r *ballastv1.ReportWorkerRequest) error {
-	kind, known := workerkind.Kinds[r.GetKind()]
-	if !known {
+	kind := workerkind.Of(r.GetKind())
+	if !kind.Known() {
 		return outcome.Invalid("kind: this member knows no worker of the kind %q", outcome.Clip(r.GetKind()))
 	}
 	if caller, anonymous := tlsauth.FromContext(ctx); anonymous == nil && !caller.Role.Includes(kind.Role) {
@@ -118,7 +118,7 @@ func (w *Workers) remember(ctx context.Context, r *ballastv1.ReportWorkerRequest
 	s := w.sinks
 	record := &sinks.Sink{Name: workerkind.Record(r.GetKind(), r.GetName())}
 	_, exists := s.store.SinkNamed(record.Name)
-	if exists || r.GetStopped() || workerkind.HasPosition(r.GetKind()) || s.operator.cfg.Store.ClusterVersion() < proposal.Version5 {
+	if exists || r.GetStopped() || workerkind.Of(r.GetKind()).HasPosition || s.operator.cfg.Store.ClusterVersion() < proposal.Version5 {
 		return nil
 	}
 	return s.change(ctx, func(ctx context.Context) error {

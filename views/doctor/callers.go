@@ -48,7 +48,7 @@ func workerDown(w *ballastv1.Worker) Finding {
 	switch {
 	case len(w.GetProcesses()) > 0:
 		return f
-	case workerkind.HasPosition(w.GetKind()):
+	case workerkind.Of(w.GetKind()).HasPosition:
 		return f.Advise("start it, or if it is retired, run ballast sink delete %s", workerkind.Record(w.GetKind(), w.GetName()))
 	}
 	return f.Advise("start it, or if it is retired, run ballast cluster forget-worker %s %s", w.GetKind(), w.GetName())

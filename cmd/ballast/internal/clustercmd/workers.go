@@ -113,7 +113,7 @@ func newClusterForgetWorkerCommand(a *cli.App) *cobra.Command {
 	}
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
 		kind, name := args[0], args[1]
-		if workerkind.HasPosition(kind) {
+		if workerkind.Of(kind).HasPosition {
 			return cli.Usagef("A %s sink has a saved position, which would be lost. To delete the sink and its position, run: "+
 				"ballast sink delete %s",
 				kind, workerkind.Record(kind, name))
