@@ -110,7 +110,8 @@ func TestRedisClientsThroughTheDeathOfTheLeader(t *testing.T) {
 		leader, err := cluster.WaitLeader(ctx)
 		must(t, err)
 		must(t, leader.Kill())
-		time.Sleep(time.Second) // another one leads, without it
+		_, err = cluster.WaitLeader(ctx) // another member, while the old leader is down
+		must(t, err)
 		must(t, leader.Start())
 	}
 	paying.Wait()
