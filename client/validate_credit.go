@@ -96,8 +96,8 @@ func validateAllowance(k *ballastv1.SetAllowance) error {
 		inField("set_allowance.only", limits.CheckOnly(k.GetOnly())), inField("set_allowance.alerts", limits.CheckAlerts(k.GetAlerts())))
 }
 
-// setsTerms reports whether k has more than the fields that may go with off. An empty currency and a
-// false all_codes count as absent.
+// setsTerms reports whether k has more than the fields that may go with off. An empty currency and
+// a false all_codes count as absent.
 func setsTerms(k *ballastv1.SetAllowance) bool {
 	bare := &ballastv1.SetAllowance{
 		Account: k.GetAccount(), Name: k.Name, Off: k.GetOff(), Prorate: k.Prorate, Currency: k.Currency, AllCodes: k.AllCodes,

@@ -113,7 +113,7 @@ func checkAsServer(op *ballastv1.Operation) *outcome.Failure {
 	return failure
 }
 
-// rareForms returns valid operations that differ from those of validKinds in several fields at once.
+// rareForms returns valid operations that differ from those of validKinds in several fields.
 func rareForms() map[protoreflect.Name][]*ballastv1.Operation {
 	op := func(reference string, kind any) *ballastv1.Operation {
 		o := fakes.Op("id", kind)
@@ -211,7 +211,7 @@ func messageIn(m protoreflect.Message, fd protoreflect.FieldDescriptor) protoref
 	return list.Get(list.Len() - 1).Message()
 }
 
-// edgesOf returns values for a field on both sides of every limit that a field of its type may have.
+// edgesOf returns values on both sides of every limit that a field of this type may have.
 func edgesOf(fd protoreflect.FieldDescriptor) []protoreflect.Value {
 	switch fd.Kind() {
 	case protoreflect.MessageKind:
@@ -249,13 +249,16 @@ func textsFor(field protoreflect.Name) []string {
 	case "from":
 		return []string{"", "2027-01-31", "2027-01-31T06:30", "2027-01-31T06:30:00Z"}
 	case "every", "period":
-		return []string{"", "day", "week", "month", "year", "Day", "1months", "2months", "12months", "13months", "59m", "1h", "400d", "401d"}
+		return []string{
+			"", "day", "week", "month", "year", "Day", "1months", "2months", "12months", "13months", "59m", "1h", "400d", "401d",
+		}
 	case "currency":
 		return []string{"", "USD", "jpy", "US", "ABC", "USDT", "uſd"}
 	}
 	texts := []string{
-		"", "x", "y", "usd", "UPPER", "usd-1_x.y", "a b", "a\x00b", "\x7f", "a\u0085", "a\u00adb", "é", "日本", "\xff", "0", "7", "4294967296",
-		"@usd/credits", limits.StandbyAccount("usd"), limits.StandbyAccount("USD"), limits.StandbyReference, limits.AppliedReference,
+		"", "x", "y", "usd", "UPPER", "usd-1_x.y", "a b", "a\x00b", "\x7f", "a\u0085", "a\u00adb", "é", "日本", "\xff",
+		"0", "7", "4294967296", "@usd/credits",
+		limits.StandbyAccount("usd"), limits.StandbyAccount("USD"), limits.StandbyReference, limits.AppliedReference,
 		"01890a5d-ac96-874b-bcce-b302099a8057", "01890A5DAC96874BBCCEB302099A8057", // UUIDs of version 8
 	}
 	for _, limit := range []int{limits.Asset, limits.Ledger, limits.Account, limits.ID} {
