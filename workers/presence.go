@@ -41,7 +41,7 @@ type State struct {
 
 // Worker describes a process.
 type Worker struct {
-	// Kind is one of workerkind. Name is shortened if it is too long.
+	// Kind is the Name of a workerkind.Kind. Name is shortened if it is too long.
 	Kind, Name string
 	// TakesTurns lets the leader choose one process to work. If no leader answers, all work. So it
 	// is only for work that is harmless when done twice.

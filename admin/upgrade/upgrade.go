@@ -100,6 +100,8 @@ type rollout struct {
 	told       string // the member that the last instruction was about
 	toldWorker string // the same for workers
 	warned     bool   // of workers that do not report
+	// unknownSinks are the sinks of unknown kinds that the operator was warned of.
+	unknownSinks []string
 }
 
 // step checks the cluster and does the next step, if that is possible from here. It returns what

@@ -32,11 +32,18 @@ func (w *rollout) workerStep(ctx context.Context) (wait *string, err error) {
 	for _, worker := range list.GetWorkers() {
 		at := slices.IndexFunc(worker.GetProcesses(), func(p *ballastv1.WorkerProcess) bool { return !is(p.GetVersion(), w.To) })
 		name := worker.GetKind() + " " + worker.GetName()
+		kind := workerkind.Of(worker.GetKind())
+		if !kind.Known() {
+			if at >= 0 {
+				w.warnOfUnknownSink(name, worker.GetProcesses()[at])
+			}
+			continue
+		}
 		if at >= 0 {
 			old := worker.GetProcesses()[at]
 			w.toldWorker = name
 			return new(fmt.Sprintf("the worker %s still runs %s; on %s, install %s and run: systemctl restart %s",
-				name, doctor.WorkerVersion(old), old.GetHost(), w.To, workerkind.Of(worker.GetKind()).Unit())), nil
+				name, doctor.WorkerVersion(old), old.GetHost(), w.To, kind.Unit())), nil
 		}
 		if name == w.toldWorker && len(worker.GetProcesses()) == 0 {
 			return new(fmt.Sprintf("waiting until the worker %s reports version %s", name, w.To)), nil
@@ -46,6 +53,17 @@ func (w *rollout) workerStep(ctx context.Context) (wait *string, err error) {
 		return new("waiting until the new leader has heard from all workers"), nil
 	}
 	return nil, nil
+}
+
+// warnOfUnknownSink speaks once for each sink. The upgrade cannot wait for such a sink: its program
+// may have version numbers of its own, and the release may not contain it.
+func (w *rollout) warnOfUnknownSink(name string, p *ballastv1.WorkerProcess) {
+	if slices.Contains(w.unknownSinks, name) {
+		return
+	}
+	w.unknownSinks = append(w.unknownSinks, name)
+	w.Say(fmt.Sprintf("the sink %s runs %s on %s. This program does not know its kind, so the upgrade does not wait for it: "+
+		"check that the sink understands the entries of %s", name, p.GetVersion(), p.GetHost(), w.To))
 }
 
 // ReportsFrom is the cluster version of the first release whose workers report.

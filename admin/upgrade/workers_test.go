@@ -47,6 +47,21 @@ the worker webhook mail still runs 0.1.0; on web-1, install 0.2.0 and run: syste
 	}
 }
 
+func TestASinkOfAnUnknownKindIsNamedOnceAndNotAwaited(t *testing.T) {
+	c := newFake()
+	c.workers = []*ballastv1.ListWorkersResponse{mailSink("0.1.0"), mailSink("0.2.0")}
+	for _, list := range c.workers {
+		pulsar := &ballastv1.Worker{Kind: "pulsar", Name: "events", Processes: []*ballastv1.WorkerProcess{{Host: "web-2", Version: "3.1"}}}
+		list.Workers = append([]*ballastv1.Worker{pulsar}, list.Workers...)
+	}
+	result, said, err := run(t, c, nil)
+	got := strings.Join(said, "\n")
+	if err != nil || result.After != 2 || strings.Count(got, "the sink pulsar events runs 3.1 on web-2") != 1 ||
+		!strings.Contains(got, "restart ballast-webhook") {
+		t.Errorf("%v, %v:\n%s", result, err, got)
+	}
+}
+
 func TestWorkersThatDoNotReportAreNamedFirst(t *testing.T) {
 	for version, want := range map[uint32]int{4: 1, 5: 0} {
 		c := newFake()

@@ -2,6 +2,7 @@
 package workerkind
 
 import (
+	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -79,14 +80,18 @@ var Kinds = []Kind{
 	},
 }
 
-// Of returns the kind with this name, or the zero value.
+// unknownSince is the cluster version from which members accept kinds that have no row in Kinds.
+const unknownSince = 7
+
+// Of returns the kind with this name. A kind without a row in Kinds counts as a sink with a
+// position, so that a sink for a new broker needs no upgrade of the members.
 func Of(name string) Kind {
 	for _, k := range Kinds {
 		if k.Name == name {
 			return k
 		}
 	}
-	return Kind{}
+	return Kind{Name: name, Role: tlsauth.Reader, HasPosition: true, Since: unknownSince}
 }
 
 // Known reports whether the kind has a row in Kinds.
@@ -128,7 +133,19 @@ func OfRecord(record string) (kind, name string) {
 	return Webhook, record
 }
 
-var sinkName = regexp.MustCompile(`^[A-Za-z0-9._-]+$`)
+var (
+	// kindName allows 14 bytes, so that KIND/NAME fits the 63 bytes of a record's name.
+	kindName = regexp.MustCompile(`^[a-z][a-z0-9-]{0,13}$`)
+	sinkName = regexp.MustCompile(`^[A-Za-z0-9._-]+$`)
+)
+
+// CheckKind returns an error unless a kind may have this name.
+func CheckKind(kind string) error {
+	if !kindName.MatchString(kind) {
+		return errors.New("want 1 to 14 lower-case letters, digits and hyphens, beginning with a letter")
+	}
+	return nil
+}
 
 // CheckSinkName returns an error unless a worker with a position may have this name.
 func CheckSinkName(kind, name string) error {
@@ -138,11 +155,16 @@ func CheckSinkName(kind, name string) error {
 	return nil
 }
 
-// CheckVersion returns an error if some member of a cluster may not know a kind.
+// CheckVersion returns an error if some member of a cluster may not accept a kind.
 func CheckVersion(kind string, clusterVersion uint32) error {
-	if since := Of(kind).Since; clusterVersion < since {
-		return fmt.Errorf("ballast sink %s needs cluster version %d, but the cluster has version %d: upgrade all members to 0.6.0 or newer, "+
-			"then run ballast cluster raise-version", kind, since, clusterVersion)
+	k := Of(kind)
+	if clusterVersion >= k.Since {
+		return nil
 	}
-	return nil
+	what := "ballast " + k.Command
+	if !k.Known() {
+		what = fmt.Sprintf("a sink of the unknown kind %q", kind)
+	}
+	return fmt.Errorf("%s needs cluster version %d, but the cluster has version %d: upgrade all members, "+
+		"then run ballast cluster raise-version", what, k.Since, clusterVersion)
 }

@@ -17,3 +17,11 @@ func TestBrokerSinksNeedVersion6(t *testing.T) {
 		}
 	}
 }
+
+func TestEveryKindHasAValidNameOfItsOwn(t *testing.T) {
+	for _, k := range Kinds {
+		if err := CheckKind(k.Name); err != nil || Of(k.Name) != k || !k.Known() {
+			t.Errorf("%+v: %v", k, err)
+		}
+	}
+}

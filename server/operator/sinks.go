@@ -274,6 +274,9 @@ func sinkOf(p *ballastv1.Sink) (*sinks.Sink, error) {
 	if !workerkind.Of(kind).HasPosition || workerkind.Record(kind, name) != p.GetName() {
 		kind, name = workerkind.Webhook, p.GetName()
 	}
+	if err := workerkind.CheckKind(kind); err != nil {
+		return nil, outcome.Invalid("name: for the kind before the slash, %v, found %q", err, outcome.Clip(p.GetName()))
+	}
 	if err := workerkind.CheckSinkName(kind, name); err != nil {
 		return nil, outcome.Invalid("name: %v, found %q", err, outcome.Clip(p.GetName()))
 	}

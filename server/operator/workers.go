@@ -79,11 +79,14 @@ func (w *Workers) ReportWorker(ctx context.Context, r *ballastv1.ReportWorkerReq
 	if err := w.confirmLeader(ctx); err != nil {
 		return nil, err
 	}
+	cfg := &w.sinks.operator.cfg
+	if err := workerkind.CheckVersion(r.GetKind(), cfg.Store.ClusterVersion()); err != nil {
+		return nil, outcome.Precondition("%v", err)
+	}
 	standby, err := w.registry.Report(access.Caller(ctx), r)
 	if err != nil {
 		return nil, outcome.Precondition("%v", err)
 	}
-	cfg := &w.sinks.operator.cfg
 	if err := w.remember(ctx, r); err != nil { // the next report tries again
 		cfg.Logger.Debug("a worker is not recorded yet", "kind", r.GetKind(), "name", r.GetName(), "error", err)
 	}
@@ -93,7 +96,9 @@ func (w *Workers) ReportWorker(ctx context.Context, r *ballastv1.ReportWorkerReq
 func checkReport(ctx context.Context, r *ballastv1.ReportWorkerRequest) error {
 	kind := workerkind.Of(r.GetKind())
 	if !kind.Known() {
-		return outcome.Invalid("kind: this member knows no worker of the kind %q", outcome.Clip(r.GetKind()))
+		if err := checkUnknownKind(r); err != nil {
+			return err
+		}
 	}
 	if caller, anonymous := tlsauth.FromContext(ctx); anonymous == nil && !caller.Role.Includes(kind.Role) {
 		return outcome.NotDone(codes.PermissionDenied, fmt.Sprintf("a worker of the kind %s needs the role %s", r.GetKind(), kind.Role))
@@ -109,6 +114,21 @@ func checkReport(ctx context.Context, r *ballastv1.ReportWorkerRequest) error {
 		if len(text) > workerkind.MaxText || strings.ContainsFunc(text, unicode.IsControl) {
 			return outcome.Invalid("want texts of at most %d bytes without control characters, found %q", workerkind.MaxText, outcome.Clip(text))
 		}
+	}
+	return nil
+}
+
+// checkUnknownKind checks the report of a sink whose kind this member does not know. Its kind and
+// its name appear in metrics, and in commands that the doctor suggests.
+func checkUnknownKind(r *ballastv1.ReportWorkerRequest) error {
+	if err := workerkind.CheckKind(r.GetKind()); err != nil {
+		return outcome.Invalid("kind: %v, found %q", err, outcome.Clip(r.GetKind()))
+	}
+	if err := workerkind.CheckSinkName(r.GetKind(), r.GetName()); err != nil {
+		return outcome.Invalid("name: %v, found %q", err, outcome.Clip(r.GetName()))
+	}
+	if r.GetProcess().GetVersion() == "" { // it would be shown as a webhook sink that is too old to report
+		return outcome.Invalid("process: the version of the program is missing")
 	}
 	return nil
 }

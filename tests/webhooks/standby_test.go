@@ -152,7 +152,7 @@ func TestReportsOfWorkers(t *testing.T) {
 	p := &ballastv1.WorkerProcess{Id: "1"}
 	for says, report := range map[string]*ballastv1.ReportWorkerRequest{
 		"needs the role archiver":          {Kind: "archiver", Name: "a", Process: p},
-		"knows no worker":                  {Kind: "mail", Name: "a", Process: p},
+		"lower-case letters":               {Kind: "Mail", Name: "a", Process: p},
 		"1 to 48 bytes":                    {Kind: "postgres", Name: strings.Repeat("a", 49), Process: p},
 		"control characters":               {Kind: "postgres", Name: "a\n", Process: p},
 		"the id of the process is missing": {Kind: "postgres", Name: "a"},
@@ -166,6 +166,28 @@ func TestReportsOfWorkers(t *testing.T) {
 	_, err = reader.SaveSink(b.ctx(), &ballastv1.SaveSinkRequest{Sink: old})
 	must(t, err)
 	b.start(b.reader, "status").wantExit(0, "the worker webhook old on web-1 runs 0.4.0 or older")
+}
+
+func TestASinkOfAnUnknownKind(t *testing.T) {
+	b := openBank(t, 1)
+	reader, err := client.New(b.cluster.Endpoints(), client.WithToken(b.authority, b.token))
+	must(t, err)
+	t.Cleanup(func() { must(t, reader.Close()) })
+	_, err = reader.SaveSink(b.ctx(), &ballastv1.SaveSinkRequest{Sink: &ballastv1.Sink{Name: "pulsar/events"}})
+	must(t, err)
+	report := &ballastv1.ReportWorkerRequest{
+		Kind: "pulsar", Name: "events", Process: &ballastv1.WorkerProcess{Id: "1", Host: "web-1", Version: "3.1", Problem: "no broker"},
+	}
+	_, err = reader.ReportWorker(b.ctx(), report)
+	must(t, err)
+	b.start(b.reader, "status").wantExit(0, "the worker pulsar events on web-1 has a problem (no broker)")
+	_, err = reader.ReportWorker(b.ctx(), report)
+	must(t, err)
+	b.wantMetrics(`ballast_workers_failing{kind="pulsar",worker="events"} 1`)
+	b.start(b.reader, "sink", "list").wantExit(0, "pulsar/events")
+	b.start(b.operator, "cluster", "forget-worker", "pulsar", "events").wantExit(2, "ballast sink delete pulsar/events")
+	b.start(b.operator, "cluster", "forget-worker", "postgress", "books").wantExit(1, "there is no worker")
+	b.start(b.operator, "sink", "delete", "pulsar/events").wantExit(0)
 }
 
 func TestATokenIsAnnouncedAndReplacedUnderASink(t *testing.T) {

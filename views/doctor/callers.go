@@ -65,7 +65,8 @@ func (c *diagnosis) process(w *ballastv1.Worker, p *ballastv1.WorkerProcess) {
 	if ends := p.GetCertificateEnds(); ends != 0 {
 		c.add(conditions.WorkerCertificateEnding.New("the certificate of %s %s", who, conditions.Expiry(time.Unix(0, ends).Sub(c.At))))
 	}
-	if releaseOf(p.GetVersion()) != releaseOf(c.Callers.LeaderVersion) {
+	// A sink of an unknown kind comes from another release or another program.
+	if workerkind.Of(w.GetKind()).Known() && releaseOf(p.GetVersion()) != releaseOf(c.Callers.LeaderVersion) {
 		c.add(conditions.WorkerVersion.New("%s runs %s, and the leader %s", who, WorkerVersion(p), c.Callers.LeaderVersion))
 	}
 }

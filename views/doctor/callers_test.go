@@ -1,6 +1,9 @@
 package doctor
 
 import (
+	"fmt"
+	"strings"
+	"testing"
 	"time"
 
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
@@ -40,5 +43,17 @@ func callerStories() []story {
 		{"worker-certificate-ending", Warning, "", "in 3 days", worker(&process{Version: "0.5.0", CertificateEnds: in(3 * day)}), nil},
 		{"token-ending", Warning, "", "the token shop expires in 9 days", token(9*day, 9*day), nil},
 		{"token-ending", Critical, "", "an old secret of the token shop", token(90*day, time.Hour), nil},
+	}
+}
+
+func TestASinkOfAnUnknownKindMayRunAnyVersion(t *testing.T) {
+	running := &ballastv1.Worker{Kind: "pulsar", Name: "events", Processes: []*ballastv1.WorkerProcess{{Version: "3.1"}}}
+	retired := &ballastv1.Worker{Kind: "pulsar", Name: "old"}
+	c := &diagnosis{Evidence: &Evidence{Callers: Callers{
+		LeaderVersion: "0.7.0", Workers: &ballastv1.ListWorkersResponse{Workers: []*ballastv1.Worker{running, retired}},
+	}}}
+	checkCallers(c)
+	if len(c.found) != 1 || !strings.Contains(fmt.Sprint(c.found[0]), "ballast sink delete pulsar/old") {
+		t.Errorf("%+v", c.found)
 	}
 }

@@ -25,7 +25,8 @@ const (
 type Sink struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Its name: 1 to 63 letters, digits, dots, hyphens and underscores. From cluster version 6 on,
-	// also kafka/ or nats/ and 1 to 48 of those characters.
+	// also kafka/ or nats/ and 1 to 48 of those characters. From cluster version 7 on, any other
+	// kind of sink may stand before the slash: see Worker.kind.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// Changes with every save that changes the sink. 0: the sink does not exist yet.
 	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`

@@ -113,11 +113,6 @@ func newClusterForgetWorkerCommand(a *cli.App) *cobra.Command {
 	}
 	cmd.RunE = a.WithTimeout(func(ctx context.Context, c *client.Client, args []string) error {
 		kind, name := args[0], args[1]
-		if workerkind.Of(kind).HasPosition {
-			return cli.Usagef("A %s sink has a saved position, which would be lost. To delete the sink and its position, run: "+
-				"ballast sink delete %s",
-				kind, workerkind.Record(kind, name))
-		}
 		list, err := c.Operator().Workers(ctx)
 		if err != nil {
 			return cli.OperatorError(err)
@@ -125,6 +120,11 @@ func newClusterForgetWorkerCommand(a *cli.App) *cobra.Command {
 		at := slices.IndexFunc(list.GetWorkers(), func(w *ballastv1.Worker) bool { return w.GetKind() == kind && w.GetName() == name })
 		if at < 0 {
 			return fmt.Errorf("there is no worker %q: ballast status shows the workers", strings.Join(args, " "))
+		}
+		if workerkind.Of(kind).HasPosition {
+			return cli.Usagef("A %s sink has a saved position, which would be lost. To delete the sink and its position, run: "+
+				"ballast sink delete %s",
+				kind, workerkind.Record(kind, name))
 		}
 		if running := list.GetWorkers()[at].GetProcesses(); len(running) > 0 {
 			return fmt.Errorf("the worker still runs on %s: stop it first", running[0].GetHost())
