@@ -38,7 +38,7 @@ type DiskMonitorConfig struct {
 
 // DiskMonitor stops writes before the disks are full. If the leader's disk is low, it hands over to
 // a voter with room. If no majority of the voters has room, it refuses writes. It asks the other
-// voters at each check. Run is its only goroutine. docs/internals/disk-space.md has the rules.
+// voters at each check. Run is its only goroutine. docs/internals/resources.md has the rules.
 type DiskMonitor struct {
 	cfg DiskMonitorConfig
 

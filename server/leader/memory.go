@@ -32,8 +32,8 @@ type MemoryConfig struct {
 }
 
 // Memory keeps the state small enough for the smallest voter. It first reduces the memory for
-// operation ids, then refuses operations that make the state grow. docs/internals/memory.md has the
-// rules. Only Room's goroutine uses it. A nil Memory does nothing.
+// operation ids, then refuses operations that make the state grow. docs/internals/resources.md has
+// the rules. Only Room's goroutine uses it. A nil Memory does nothing.
 type Memory struct {
 	cfg MemoryConfig
 	// limits has the voters' last answers, because a voter that is down must be able to start
