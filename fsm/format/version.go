@@ -2,7 +2,7 @@ package format
 
 // Cluster versions. Members with different programs apply the same log, so a new kind, a new record
 // or a changed decision takes effect only once the version that brings it is in force.
-// docs/compatibility.md says what each version brings.
+// docs/older-versions.md says what each version brings.
 const (
 	Version1 = 1
 	Version2 = 2

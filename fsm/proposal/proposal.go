@@ -102,7 +102,7 @@ func (k Kind) String() string {
 // adds refunds, and version 6 opening balances.
 const FormatVersion = 6
 
-// Cluster versions. docs/compatibility.md says what each of them brings.
+// Cluster versions. docs/older-versions.md says what each of them brings.
 const (
 	// HistoryLookupVersion is the cluster version from which operation ids are looked up in
 	// history: see ledger.State.EnableHistoryLookup.
