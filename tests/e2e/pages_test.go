@@ -5,7 +5,7 @@ package e2e
 //
 //   - In a console block, "$ " begins a command. The lines up to the next one are its output.
 //   - A block of code whose first line is a comment with a file's name is saved under that name.
-//   - The sentence "Copy [NAME](PATH) into your folder" saves that file of the repository.
+//   - The sentence "Copy [NAME](PATH) into your folder" copies that file or folder.
 //   - After the line <!-- The numbers vary. --> a block's output is compared without its digits.
 //
 // With -update-pages, the test writes the output into the pages.
@@ -94,9 +94,7 @@ func newPageReader(t *testing.T, tools *pageTools, text string) *pageReader {
 	r := &pageReader{t: t, dir: t.TempDir()}
 	r.env = tools.prepare(t, r.dir, text)
 	for _, file := range copiedFile.FindAllStringSubmatch(text, -1) {
-		content, err := os.ReadFile(filepath.Join(repository, file[2]))
-		must(t, err)
-		must(t, os.WriteFile(filepath.Join(r.dir, file[1]), content, 0o644))
+		copyForReader(t, filepath.Join(repository, file[2]), filepath.Join(r.dir, file[1]))
 	}
 	program := filepath.Join(tools.programs, "ballast")
 	flags := []string{"--dir", filepath.Join(r.dir, ".ballast-dev")}
@@ -121,6 +119,19 @@ func newPageReader(t *testing.T, tools *pageTools, text string) *pageReader {
 	}
 	r.toOurs, r.toShown = strings.NewReplacer(ours...), strings.NewReplacer(address, "127.0.0.1:7431")
 	return r
+}
+
+// copyForReader copies a file, or a folder with all that is in it.
+func copyForReader(t *testing.T, from, to string) {
+	info, err := os.Stat(from)
+	must(t, err)
+	if info.IsDir() {
+		must(t, os.CopyFS(to, os.DirFS(from)))
+		return
+	}
+	content, err := os.ReadFile(from)
+	must(t, err)
+	must(t, os.WriteFile(to, content, 0o644))
 }
 
 // follow saves a block's file or runs its commands. It returns the block as it should be.
