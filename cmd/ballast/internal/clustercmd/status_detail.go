@@ -17,7 +17,7 @@ import (
 type memberDetail struct {
 	// Phase is what it is doing: "serving", "catching up from the log", "catching up from pages",
 	// "waiting for a turn", "backfilling the journal", "diverged", "no leader", "waiting for a
-	// cluster", "shutting down", "starting", "repairing".
+	// cluster", "shutting down", "starting", "repairing", "blank".
 	Phase string `json:"phase"`
 	// RecoveryEpoch is that of its data directory. Members with different epochs have different
 	// histories.
