@@ -18,10 +18,10 @@ jobs:
   ci:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
-    # .ci/run expects root on Debian. Its tests make namespaces and mounts, and keep their files in /dev/shm.
+    # .ci/run expects root on Debian. Its tests make namespaces and mounts.
     container:
       image: golang:1.26-bookworm
-      options: --privileged --init --shm-size=8g
+      options: --privileged --init
     steps:
       - uses: actions/checkout@v5
         with:
@@ -39,7 +39,10 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
-      - run: .ci/run ${{ inputs.steps }}
+      - name: Test
+        run: |
+          mount -o remount,exec,size=8g /dev/shm # for the tests' files and programs; Docker gives it 64 MiB and noexec
+          .ci/run ${{ inputs.steps }}
 
   macos:
     if: ${{ !inputs.steps }}

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs a command in a root, with its own mounts and processes. Whatever it has started ends with it.
 #   enter.sh ROOT COMMAND...
-# Environment: RUN_AS, the user (root); SHM_SIZE, that of /dev/shm (64m); OFFLINE=1 takes the network away.
+# Environment: RUN_AS, the user (root); SHM_OPTIONS, for mounting /dev/shm (Docker's); OFFLINE=1 takes the network away.
 set -euo pipefail
 if (($$ != 1)); then
 	exec unshare --mount --pid --fork --kill-child ${OFFLINE:+--net} "$BASH" "$0" "$@"
@@ -18,7 +18,7 @@ mount --bind "$root" "$root"
 mount -t proc proc "$root/proc"
 share /sys
 share /dev
-mount -t tmpfs -o "size=${SHM_SIZE:-64m}" shm "$root/dev/shm"
+mount -t tmpfs -o "${SHM_OPTIONS:-noexec,size=64m}" shm "$root/dev/shm"
 share "$(go env GOROOT)" /usr/local/go
 mount -o remount,bind,ro "$root/usr/local/go"
 share "$(go env GOMODCACHE)" /root/cache/modules # these two are used only after actions/cache

@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 )
 
@@ -81,7 +80,10 @@ func environment(j job, tag string) map[string]string {
 func (m machine) run(ctx context.Context, s step) error {
 	env := maps.Clone(m.env)
 	maps.Copy(env, s.Env)
-	flags, shell := m.isolation()
+	shell, flags := "sh", []string{"RUN_AS=root"} // as GitHub runs a script in a container
+	if m.job.Container.Image == "" {
+		shell, flags = "bash", []string{"RUN_AS=runner", "SHM_OPTIONS=size=50%"}
+	}
 	words := []string{shell, "-e", "-c", s.Run}
 	switch {
 	case s.Uses != "":
@@ -103,20 +105,6 @@ func (m machine) run(ctx context.Context, s step) error {
 		return err
 	}
 	return m.takeVariables()
-}
-
-var sharedMemorySize = regexp.MustCompile(`--shm-size[= ](\S+)`)
-
-// isolation returns the variables for enter.sh, and the shell in which GitHub runs a script.
-func (m machine) isolation() (flags []string, shell string) {
-	if m.job.Container.Image == "" {
-		return []string{"RUN_AS=runner", "SHM_SIZE=50%"}, "bash"
-	}
-	size := "64m" // Docker's default
-	if option := sharedMemorySize.FindStringSubmatch(m.job.Container.Options); option != nil {
-		size = option[1]
-	}
-	return []string{"RUN_AS=root", "SHM_SIZE=" + size}, "sh"
 }
 
 // takeVariables keeps the variables and the folders of PATH that a step has set for later steps.

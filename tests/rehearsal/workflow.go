@@ -19,7 +19,7 @@ type job struct {
 	Uses      string
 	With      map[string]string
 	RunsOn    string `yaml:"runs-on"`
-	Container struct{ Image, Options string }
+	Container struct{ Image string }
 	Env       map[string]string
 	Steps     []step
 }

@@ -30,7 +30,7 @@ func TestTheReleaseCanBeRehearsed(t *testing.T) {
 	if want := []string{"ci/ci", "ci/macos", "ci/vulnerabilities", "slow/ci", "publish"}; !slices.Equal(names, want) {
 		t.Errorf("the jobs are %q, want %q", names, want)
 	}
-	if !slices.Contains(commands, ".ci/run slow") {
+	if !strings.Contains(strings.Join(commands, ""), ".ci/run slow\n") {
 		t.Errorf("no step runs the slow tier: %q", commands)
 	}
 }

@@ -22,6 +22,9 @@ func scratch() string {
 	if unix.Statfs(memoryFiles, &files) != nil || unix.Sysinfo(&memory) != nil {
 		return ""
 	}
+	if files.Flags&unix.ST_NOEXEC != 0 { // as in Docker; tests start the programs that they build there
+		return ""
+	}
 	if files.Bavail*uint64(files.Bsize) < enoughMemory || memory.Totalram*uint64(memory.Unit) < 2*enoughMemory {
 		return ""
 	}
