@@ -22,6 +22,8 @@ jobs:
     container:
       image: golang:1.26-bookworm
       options: --privileged --init
+      volumes:
+        - /tmp # on a disk, because the container's overlay hides what the kernel has cached
     steps:
       - uses: actions/checkout@v5
         with:

@@ -11,12 +11,13 @@ import (
 )
 
 // Stat returns how many pages of a file are cached. It skips the test if that says nothing about a
-// disk. That is the case for file systems in memory, whose files are always there, and for kernels
-// before 6.5, which do not report it.
+// disk. That is the case for file systems in memory, whose files are always there, for overlays, which
+// always report 0, and for kernels before 6.5, which do not report it.
 func Stat(t testing.TB, file *os.File) (stat unix.Cachestat_t) {
 	t.Helper()
 	var system unix.Statfs_t
-	if err := unix.Fstatfs(int(file.Fd()), &system); err != nil || system.Type == unix.TMPFS_MAGIC {
+	err := unix.Fstatfs(int(file.Fd()), &system)
+	if err != nil || system.Type == unix.TMPFS_MAGIC || system.Type == unix.OVERLAYFS_SUPER_MAGIC {
 		t.Skipf("%s has no disk behind it, where this can be seen: set TMPDIR to a directory that has (%v)", file.Name(), err)
 	}
 	if err := unix.Cachestat(uint(file.Fd()), &unix.CachestatRange{}, &stat, 0); err != nil {
