@@ -36,7 +36,8 @@ jobs:
           path: |
             /go/pkg/mod
             ~/.cache/go-build
-          key: go-${{ hashFiles('**/go.sum') }}
+          # Without **, because the runner's user hashes again after the job, and cannot read the folders that root has made.
+          key: go-${{ hashFiles('go.sum', 'tests/go.sum', 'tools/*/go.sum') }}
           restore-keys: go-
       - uses: mamba-org/setup-micromamba@v3
         with:
