@@ -13,5 +13,9 @@ if [[ $version != 2* || $version < $oldest ]]; then
 		"upgrade the package tzdata, or set ZONE_FILES" >&2
 	exit 2
 fi
+if [[ ! -e $from/Canada/Pacific ]]; then
+	echo "deploy/zones.sh: $from lacks the older names of zones, such as Canada/Pacific: install the package tzdata-legacy, or set ZONE_FILES" >&2
+	exit 2
+fi
 mkdir -p "$out"
 tar -C "$from" --exclude=./posix --exclude=./right --exclude=./localtime -c . | tar -C "$out" --no-same-owner -x

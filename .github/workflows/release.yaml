@@ -47,7 +47,7 @@ jobs:
           echo "VERSION=${GITHUB_REF_NAME#v}" >>"$GITHUB_ENV"
           echo "REGISTRY=ghcr.io/${GITHUB_REPOSITORY_OWNER,,}" >>"$GITHUB_ENV"
       - name: Update what the image takes from this machine
-        run: sudo apt-get update && sudo apt-get install --yes tzdata ca-certificates
+        run: sudo apt-get update && sudo apt-get install --yes ca-certificates tzdata '?exact-name(tzdata-legacy)'
       - name: Build
         run: make release image chart VERSION="$VERSION" ARCHES="amd64 arm64"
       - name: Build the libraries for Python and TypeScript

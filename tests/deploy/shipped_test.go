@@ -46,7 +46,9 @@ func TestEveryLinkedLibraryHasItsLicence(t *testing.T) {
 func TestTheImageTakesNoOldTimeZones(t *testing.T) {
 	old := t.TempDir()
 	must(t, os.WriteFile(filepath.Join(old, "tzdata.zi"), []byte("# version 2025c\n"), 0o600))
-	for from, says := range map[string]string{old: "are 2025c", t.TempDir(): "are missing"} {
+	withoutLegacy := t.TempDir()
+	must(t, os.WriteFile(filepath.Join(withoutLegacy, "tzdata.zi"), []byte("# version 2026f\n"), 0o600))
+	for from, says := range map[string]string{old: "are 2025c", t.TempDir(): "are missing", withoutLegacy: "tzdata-legacy"} {
 		_, err := tool(t, "coreutils", "env", "ZONE_FILES="+from, folder+"zones.sh", t.TempDir())
 		if err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("got %v, want %q", err, says)
@@ -61,7 +63,7 @@ func TestTheImageTakesNoOldTimeZones(t *testing.T) {
 func TestTheImageKnowsVancouversTime(t *testing.T) {
 	zones := t.TempDir()
 	_, err := tool(t, "bash", "bash", folder+"zones.sh", zones)
-	if err != nil && strings.Contains(err.Error(), "upgrade the package") {
+	if err != nil && strings.Contains(err.Error(), "the package tzdata") {
 		t.Skip("a current tzdata is not installed")
 	}
 	must(t, err)
