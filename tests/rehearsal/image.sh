@@ -1,10 +1,13 @@
 #!/usr/bin/env bash
-# Fills an empty folder with a Debian 12 that has only what an image has, and with a copy of this repository.
+# Makes the folder ROOT with a Debian 12 that has only what an image has, and with a copy of this repository.
 #   image.sh IMAGE CACHE ROOT
 # An image is made once, and kept in CACHE until this script changes.
 set -euo pipefail
 image=$1 cache=$2 root=$3
 scripts=$(dirname "$0")
+if (($$ != 1)); then # if it is interrupted, its processes and debootstrap's mounts end with it
+	exec unshare --mount --pid --fork --mount-proc --kill-child "$BASH" "$0" "$@"
+fi
 
 case $image in
 golang:1.26-bookworm) # see the Dockerfiles of docker-library/golang and docker-library/buildpack-deps
@@ -30,6 +33,7 @@ make_image() {
 	apt-config dump | grep '^Acquire::\(Check-\|https\?::Proxy\)' >"$root/etc/apt/apt.conf.d/mirror" || true
 	cp -r /usr/local/share/ca-certificates "$root/usr/local/share/"
 	install -m 0755 <(printf '#!/bin/sh\nexit 101\n') "$root/usr/sbin/policy-rc.d" # as in Docker, packages start no services
+	echo force-unsafe-io >"$root/etc/dpkg/dpkg.cfg.d/speed"
 	install -D "$(command -v micromamba)" "$root/opt/rehearsal/micromamba"
 	inside apt-get update -qq
 	inside apt-get install -y -qq --no-install-recommends "${packages[@]}" >/dev/null
@@ -43,7 +47,7 @@ make_image() {
 }
 
 umask 022
-chmod 755 "$root"
+mkdir "$root"
 kept=$cache/${image//[:\/]/-}-$(cksum <"$0" | cut -d ' ' -f 1).tar
 if [[ -e $kept ]]; then
 	tar -xf "$kept" --numeric-owner --xattrs -C "$root"
@@ -55,8 +59,7 @@ else
 fi
 
 cp "$scripts"/{actions,uploads}.sh "$root/opt/rehearsal/"
-git init --quiet --bare --initial-branch=main "$root/opt/rehearsal/repository"
-git push --quiet "$root/opt/rehearsal/repository" HEAD:refs/heads/main
+git clone --quiet --bare --no-hardlinks . "$root/opt/rehearsal/repository"
 # The runner's user owns these, also where the steps run as root.
 cd "$root"
 install -d -o 1001 -g 1001 home/runner{,/work{,/ballast}} github/home opt/hostedtoolcache run/user/1001 opt/rehearsal/step

@@ -35,12 +35,13 @@ type machine struct {
 
 // rehearse runs a job's steps in a new root, up to the first that fails.
 func rehearse(ctx context.Context, j job, tag string) (err error) {
-	root, err := os.MkdirTemp("", "ballast-rehearsal-")
+	private, err := os.MkdirTemp("", "ballast-rehearsal-") // this machine's other users must not reach the root
 	if err != nil {
 		return err
 	}
+	root := filepath.Join(private, "root")
 	m := machine{job: j, root: root, env: environment(j, tag)}
-	defer func() { err = errors.Join(err, m.keepResults(context.WithoutCancel(ctx)), os.RemoveAll(root)) }()
+	defer func() { err = errors.Join(err, m.keepResults(context.WithoutCancel(ctx)), os.RemoveAll(private)) }()
 	fmt.Printf("\n#### %s: a fresh root like %s\n", j.name, j.image())
 	if err := command(ctx, scripts+"/image.sh", j.image(), cache, root).Run(); err != nil {
 		return fmt.Errorf("making its root: %w", err)

@@ -44,9 +44,16 @@ func run(ctx context.Context, file, tag string, names []string) error {
 	if os.Getuid() != 0 {
 		return errors.New("it needs root, because it makes namespaces and mounts")
 	}
+	if command(ctx, "git", "diff", "--quiet", "HEAD", "--", ".github").Run() != nil {
+		return errors.New("the workflows have changes that the commit HEAD lacks: commit them first")
+	}
 	var verdicts []string
 	var failures []error
 	for _, j := range jobs {
+		if ctx.Err() != nil {
+			failures = append(failures, fmt.Errorf("job %s was not started: %w", j.name, context.Cause(ctx)))
+			continue
+		}
 		start := time.Now()
 		verdict := "ok"
 		if err := rehearse(ctx, j, tag); err != nil {
