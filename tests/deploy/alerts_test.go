@@ -194,11 +194,12 @@ func (m *monitored) throttleReads() {
 	const throttle = `echo "$(findmnt -nro MAJ:MIN "$0") $2" >"$1/blkio.throttle.read_bps_device"`
 	m.t.Cleanup(func() {
 		m.run("sh", "-ec", throttle, m.leader.DataDir(), group, "0")
-		if m.leader.Running() {
-			must(m.t, m.leader.Kill())
-		} else {
-			_, err := m.leader.Wait(context.Background())
-			must(m.t, err)
+		// A member whose log hangs exits with 1, but its process ends only when its reads return.
+		killErr := m.leader.Kill()
+		code, err := m.leader.Wait(context.Background())
+		must(m.t, err)
+		if code != 1 {
+			must(m.t, killErr)
 		}
 		must(m.t, os.Remove(group))
 	})
