@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 
@@ -328,12 +329,12 @@ func TestTroubleOfTheHostIsNoDamage(t *testing.T) {
 	h := new(history).grow(200)
 	for _, errno := range []error{syscall.EMFILE, syscall.ENOMEM, syscall.EACCES} {
 		whole := storedDisk(t, h, errno == syscall.ENOMEM)
-		for call, calls := 1, 1; call <= calls; call++ {
-			calls = 0
+		var calls atomic.Int64 // Open reads the segments concurrently
+		for call := int64(1); call == 1 || call <= calls.Load(); call++ {
+			calls.Store(0)
 			disk := whole.Clone()
 			j, err := Open(compressing(failing{disk, func(_, _ int64) error {
-				calls++
-				if calls >= call {
+				if calls.Add(1) >= call {
 					return errno
 				}
 				return nil
