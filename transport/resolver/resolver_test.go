@@ -83,6 +83,7 @@ func TestASlowLookupDelaysOnceAndStillCounts(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		expect(t, r, slowLookup, "10.0.0.2")
 		time.Sleep(5 * time.Second)
+		synctest.Wait()
 		if dns.lookups != 2 {
 			t.Errorf("%d lookups, want 2", dns.lookups)
 		}
