@@ -11,8 +11,8 @@ import (
 )
 
 // Stat returns how many pages of a file are cached. It skips the test if that says nothing about a
-// disk. That is the case for file systems in memory, whose files are always there, for overlays, which
-// always report 0, and for kernels before 6.5, which do not report it.
+// disk. That is the case for file systems in memory, whose files are always there, for overlays,
+// which always report 0, and for kernels before 6.5, which do not report it.
 func Stat(t testing.TB, file *os.File) (stat unix.Cachestat_t) {
 	t.Helper()
 	var system unix.Statfs_t

@@ -215,7 +215,9 @@ func (v *statusView) grid() *render.Grid {
 		}
 		limit, needed, used := "", "", ""
 		if m.Memory != nil {
-			limit, needed, used = cli.Number(m.Memory.LimitBytes), fmt.Sprint(m.Memory.InstallBytes), fmt.Sprint(m.Memory.UsedBytes)
+			limit = cli.Number(m.Memory.LimitBytes)
+			needed = fmt.Sprint(m.Memory.InstallBytes)
+			used = fmt.Sprint(m.Memory.UsedBytes)
 		}
 		g.Add(m.Name, m.Role, phase, cli.Number(m.PID), cli.Number(m.AppliedIndex), cli.Number(m.LagEntries), cli.Number(m.LagBytes),
 			cli.Number(m.LagSeconds),
