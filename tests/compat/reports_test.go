@@ -32,7 +32,8 @@ func (b book) checkReports() {
 		}
 	}
 	sums := report.Totals.GetSums()
-	paid, used := sums.GetPaidIn()+sums.GetGranted()-sums.GetRevoked(), sums.GetUsed()-sums.GetRefunded()
+	paid := sums.GetPaidIn() + sums.GetOpeningBalances() + sums.GetGranted() - sums.GetRevoked()
+	used := sums.GetUsed() - sums.GetRefunded()
 	if used == 0 || paid != -posted["@usd/credits"] || used != posted["@usd/debits"] {
 		t.Errorf("the totals are %v, and the balances %v", sums, posted)
 	}
