@@ -14,7 +14,7 @@ actions/checkout)
 	git log -1 --format='%h %s'
 	;;
 actions/cache) # Go's caches of the machine that rehearses
-	printf 'GOMODCACHE=/root/cache/modules\nGOCACHE=/root/cache/build\n' >>"$GITHUB_ENV"
+	printf 'GOMODCACHE=/var/cache/go/modules\nGOCACHE=/var/cache/go/build\n' >>"$GITHUB_ENV"
 	;;
 actions/setup-go) # as in a first run, its cache is empty
 	echo /usr/local/go/bin >>"$GITHUB_PATH"

@@ -21,8 +21,8 @@ share /dev
 mount -t tmpfs -o "${SHM_OPTIONS:-noexec,size=64m}" shm "$root/dev/shm"
 share "$(go env GOROOT)" /usr/local/go
 mount -o remount,bind,ro "$root/usr/local/go"
-share "$(go env GOMODCACHE)" /root/cache/modules # these two are used only after actions/cache
-share "$(go env GOCACHE)" /root/cache/build
+share "$(go env GOMODCACHE)" /var/cache/go/modules # these two are used only after actions/cache
+share "$(go env GOCACHE)" /var/cache/go/build
 [[ -z ${BALLAST_BANK_DATA:-} ]] || share "$BALLAST_BANK_DATA"
 cp /etc/resolv.conf /etc/hosts "$root/etc/"
 
