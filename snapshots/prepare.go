@@ -1,6 +1,7 @@
 package snapshots
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"sync"
@@ -36,10 +37,15 @@ type preparing struct {
 // Prepare starts the snapshot of the state at index and term. Pass it the pages, then call Seal.
 // Call Drop after raft has been asked, or to give the snapshot up. Only one can be prepared at a
 // time; otherwise Prepare fails with ErrBusy. If the newest snapshot is identical and undamaged,
-// nothing is written. Prepare calls ended between pages, whose error stops the writing.
+// nothing is written. If the newest snapshot is damaged, Prepare first reads all of it. Prepare
+// calls ended between pages, whose error stops the writing.
 func (s *RaftStore) Prepare(index, term uint64, clusterVersion uint32, ended func() error) (*Prepared, error) {
 	p := &Prepared{store: s, index: index, term: term}
-	if at, its := s.Store.At(); at == index && its == term && index > 0 && s.Store.DamagedIndex() == 0 && guard.On(guardShouldSnapshot) {
+	if s.Store.DamagedIndex() > 0 {
+		if err := s.findAllDamage(ended); err != nil {
+			return nil, err
+		}
+	} else if at, its := s.Store.At(); at == index && its == term && index > 0 && guard.On(guardShouldSnapshot) {
 		return p, nil
 	}
 	w, err := s.Store.Begin(index, term, clusterVersion)
@@ -49,6 +55,28 @@ func (s *RaftStore) Prepare(index, term uint64, clusterVersion uint32, ended fun
 	w.ended, w.pace = ended, s.Pace
 	p.writer = w
 	return p, nil
+}
+
+// findAllDamage scrubs the newest snapshot in one go, so that the next snapshot reuses no damaged
+// page. Damage seldom hits a single page, and each later finding would cost all members another
+// snapshot. The only error is that of ended.
+func (s *RaftStore) findAllDamage(ended func() error) error {
+	scrub := s.Store.Scrub()
+	for more := true; more; {
+		if ended != nil {
+			if err := ended(); err != nil {
+				return err
+			}
+		}
+		var bytes int
+		// The packs remember their damage. Any other error ends the pass, and must not prevent the
+		// repair of the damage that is known.
+		bytes, more, _ = scrub.Next(context.Background())
+		if s.Pace != nil {
+			s.Pace(bytes)
+		}
+	}
+	return nil
 }
 
 // Configured sets the newest configuration at the snapshot's index, and the configuration's own
@@ -82,7 +110,11 @@ func (p *Prepared) Seal() error {
 		return errIncomplete
 	}
 	if p.writer != nil {
-		if err := p.writer.Prepare(); err != nil {
+		err := p.writer.Prepare()
+		if _, damaged := errors.AsType[*DamagedError](err); damaged { // in a page that had to be moved
+			p.store.Store.NoteDamage()
+		}
+		if err != nil {
 			return err
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"path"
 	"slices"
 	"testing"
+
+	"github.com/ballastdb/ballast/internal/vfs"
 )
 
 // pass is one walk of a scrub and the files that it found damaged.
@@ -102,4 +104,54 @@ func TestProbe(t *testing.T) {
 	if s.Probe(t.Context()) == nil {
 		t.Error("a store that cannot be read is good")
 	}
+}
+
+// One snapshot repairs all damage, although only one page was known to be damaged when it began.
+func TestOneSnapshotRepairsAllDamage(t *testing.T) {
+	for name, damage := range map[string]func(t *testing.T, m *member, first, second string){
+		"a range of zeros": func(_ *testing.T, m *member, first, _ string) {
+			clear(m.disk.Bytes(first)[packHeader+100:])
+		},
+		"a lost file, and a bit in another file": func(t *testing.T, m *member, first, second string) {
+			check(t, m.disk.Remove(first))
+			m.disk.Bytes(second)[packHeader+9] ^= 4
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := newMember(t)
+			st := state{index: 3, tables: [2][]uint64{slices.Repeat([]uint64{3}, 5*scrubPages), {3, 3}}}
+			check(t, m.persist(st))
+			st.index, st.tables[1][1] = 4, 4
+			check(t, m.persist(st))
+			scrub, packs := m.Store.Scrub(), m.Store.newest.packs
+			_, _, err := scrub.Next(t.Context()) // it has passed the checks of whole files
+			check(t, err)
+			damage(t, m, path.Join(dir, packName(packs[0].number)), path.Join(dir, packName(packs[len(packs)-1].number)))
+			if _, _, err := scrub.Next(t.Context()); !vfs.IsDamage(err) {
+				t.Fatalf("the scrub found %v", err)
+			}
+			m.Store.NoteDamage()
+			st.index = 5
+			check(t, m.persist(st))
+			if damaged, _ := pass(t, m.Store.Scrub(), nil); damaged != nil {
+				t.Fatalf("%d pages or files are still damaged", len(damaged))
+			}
+			memberOn(t, m.disk.Crash(1)).holds(t, st)
+		})
+	}
+}
+
+// A snapshot copies the last live pages out of a sparse pack. If those pages are damaged, the
+// snapshot fails, and the next one succeeds.
+func TestDamageInASparsePackFailsOneSnapshot(t *testing.T) {
+	m := newMember(t)
+	st := state{index: 4, tables: [2][]uint64{slices.Repeat([]uint64{4}, 5*scrubPages), nil}}
+	check(t, m.persist(st))
+	clear(m.disk.Bytes(path.Join(dir, packName(m.Store.newest.packs[0].number)))[packHeader:])
+	st.index, st.tables[0] = 5, st.tables[0][:8]
+	if err := m.persist(st); !vfs.IsDamage(err) {
+		t.Fatalf("the first snapshot: %v", err)
+	}
+	check(t, m.persist(st))
+	m.holds(t, st)
 }

@@ -17,7 +17,9 @@ import (
 
 	"github.com/ballastdb/ballast/internal/testing/slow"
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
+	"github.com/ballastdb/ballast/internal/vfs"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/snapshots"
 )
 
 // TestDamagedSnapshotIsRepairedFromAnother: whatever of a follower's newest snapshot is damaged
@@ -174,6 +176,42 @@ func TestDamagedSnapshotAndNobodyThere(t *testing.T) {
 	b.credit(4)
 	b.checkEqual()
 	b.check()
+}
+
+// A range of a running follower's snapshot reads as zeros, and another of its files is lost. The
+// repair costs the healthy members only a few snapshots.
+func TestMuchDamageCostsFewSnapshots(t *testing.T) {
+	slow.Test(t)
+	b := openBank(t, testcluster.Options{})
+	m, healthy := b.followers()[0], b.followers()[1]
+	b.accounts(30_000)
+	b.takeSnapshots()
+	large := newestFile(t, m, ".pack")
+	b.takeSnapshots()
+	taken := func() uint64 {
+		s, err := healthy.Status(b.ctx())
+		must(t, err)
+		return s.GetSnapshot().GetTaken()
+	}
+	before := taken()
+
+	file, err := os.OpenFile(large, os.O_WRONLY, 0)
+	must(t, err)
+	_, err = file.WriteAt(make([]byte, 1<<20), 64<<10)
+	must(t, errors.Join(err, file.Close(), os.Remove(newestFile(t, m, ".pack"))))
+	b.saysSoon(m, "the scrub found damage")
+	must(t, testcluster.Until(b.ctx(), "the snapshot is whole again", func(context.Context) error {
+		b.credit(1)
+		report, err := snapshots.Check(vfs.OS{}, filepath.Join(m.DataDir(), "snapshots"), true)
+		if err == nil && len(report.Damage) > 0 {
+			err = report.Damage[0]
+		}
+		return err
+	}))
+	if count := taken() - before; count > 3 {
+		t.Errorf("%s is healthy, and took %d snapshots", healthy.Name, count)
+	}
+	b.checkEqual()
 }
 
 // takeSnapshots has every member that runs take a snapshot, after some changes. One that is still
