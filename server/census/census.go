@@ -20,8 +20,8 @@ type Census struct {
 	mu sync.Mutex
 	// checkedBy has the members that have answered since the start.
 	checkedBy map[string]bool
-	// rollback is set for good once a witness has been found.
-	rollback *Verdict
+	// refusal is set for good once a witness has shown that the disk is a copy.
+	refusal  *Verdict
 	findings Findings
 }
 
@@ -52,9 +52,13 @@ type View struct {
 	// Leads means that a quorum confirmed this member as the leader after the report arrived, and
 	// that Committed was read after that.
 	Leads bool
+	// Running describes the opening of the process that answered under the reporting member's id at
+	// that member's address in Latest, after the report arrived. nil: no such answer is known.
+	Running *Report
 }
 
-// Answer answers another member's report, and remembers it if that member is listed.
+// Answer answers another member's report. It remembers the report if that member is listed, unless
+// the report comes from a duplicate.
 func (c *Census) Answer(report Report, view View) Answer {
 	answer := Answer{ID: c.opening.ID, Epoch: c.opening.Epoch}
 	if len(view.Latest) > 0 {
@@ -64,19 +68,36 @@ func (c *Census) Answer(report Report, view View) Answer {
 	if !guard.On("confirmed-members") && view.Committed.Index > 0 {
 		answer.Configuration, answer.Confirmed = view.Committed, true
 	}
-	if report.Epoch == c.opening.Epoch {
-		if view.Latest.Lists(report.ID) {
-			c.noteDisk(report)
-		} else {
-			report.QuestionOnly = true
-		}
-		answer.Remembered = c.Exchange(report)
+	if report.Epoch != c.opening.Epoch {
+		return answer
 	}
+	listed, isListed := view.Latest.withID(report.ID)
+	switch {
+	case !isListed || report.ID == c.opening.ID:
+		report.QuestionOnly = true
+	case c.duplicates(report, view.Running):
+		report.QuestionOnly = true
+		answer.Original = listed.Address
+	default:
+		c.noteDisk(report)
+	}
+	answer.Remembered = c.Exchange(report)
 	return answer
 }
 
-// Check compares what the others remember with this member's disk. It returns the verdict
-// RolledBack and true if any answer since the start has shown a rollback.
+// duplicates reports whether a report comes from a second process beside the running one. A running
+// process on a disk that was rolled back has no claim to its place.
+func (c *Census) duplicates(report Report, running *Report) bool {
+	if running == nil || running.sameOpening(report.Progress) {
+		return false
+	}
+	remembered, known := c.remembered(report.ID)
+	return !known || !running.Contradicts(remembered)
+}
+
+// Check compares what the others know with this member's disk. It returns the verdict Duplicate or
+// RolledBack, and true, if any answer since the start has shown that the disk is a copy. Duplicate
+// goes first, because the remedy for a rollback would remove the healthy original.
 func (c *Census) Check(answers []Answer) (Verdict, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -85,15 +106,18 @@ func (c *Census) Check(answers []Answer) (Verdict, bool) {
 			continue
 		}
 		c.checkedBy[a.ID] = true
-		if a.Remembered != nil && c.lacks(*a.Remembered) && c.rollback == nil && guard.On("rolled-back") {
-			c.rollback = &Verdict{Status: RolledBack, By: []string{Name(a.ID)}, Remembered: *a.Remembered}
+		if a.Remembered != nil && c.lacks(*a.Remembered) && c.refusal == nil && guard.On("rolled-back") {
+			c.refusal = &Verdict{Status: RolledBack, By: []string{Name(a.ID)}, Remembered: *a.Remembered}
 			c.findings.Forgotten = a.Remembered.Token
 		}
+		if a.Original != "" {
+			c.refusal = &Verdict{Status: Duplicate, By: []string{Name(a.ID)}, Original: a.Original}
+		}
 	}
-	if c.rollback == nil {
+	if c.refusal == nil {
 		return Verdict{}, false
 	}
-	return *c.rollback, true
+	return *c.refusal, true
 }
 
 // lacks reports whether this disk has lost something that another member remembers. An earlier
@@ -103,12 +127,13 @@ func (c *Census) lacks(remembered Progress) bool {
 }
 
 // MayVoteWith reports whether this member may vote for the member with this id, or ask for its
-// vote. It may if that member has answered since the start, and no answer has shown a rollback.
+// vote. It may if that member has answered since the start, and no answer has shown that its disk is a
+// copy.
 //
 // The rule needs no majority, so it never holds up an election: two members that can exchange a
 // vote can also exchange a report.
 func (c *Census) MayVoteWith(id string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.rollback == nil && (c.checkedBy[id] || !guard.On("census-before-vote"))
+	return c.refusal == nil && (c.checkedBy[id] || !guard.On("census-before-vote"))
 }

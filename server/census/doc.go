@@ -25,6 +25,9 @@
 //     each of them knows only the list in its snapshot to be committed.
 //  3. It was left behind by a recovery if a majority of a later recovery epoch answers, and no
 //     majority of its own epoch does.
+//  4. It is a duplicate if another process answers under its id at its recorded address, after
+//     this start. The others then do not remember its reports, which would count against the
+//     original.
 //
 // In all other cases the member keeps running, says why it waits, and asks again.
 //

@@ -10,7 +10,8 @@ import (
 )
 
 // Another member's answer stops this member only with sufficient grounds: that member remembers
-// what this one has forgotten, is a confirmed leader, or is a majority of a later recovery epoch.
+// what this one has forgotten, has found its original, is a confirmed leader, or is a majority of a
+// later recovery epoch.
 func FuzzCensus(f *testing.F) {
 	self := Report{ID: "node-1/" + uuid.Nil.String(), Progress: Progress{Boots: 3, Token: 7, Term: 5}, Last: 100}
 	for _, answer := range []*raftv1.CensusResponse{
@@ -43,6 +44,8 @@ func FuzzCensus(f *testing.F) {
 		switch v.Status {
 		case RolledBack:
 			grounds = answer.Remembered != nil && self.Contradicts(*answer.Remembered)
+		case Duplicate:
+			grounds = answer.Original != ""
 		case LeftBehind:
 			grounds = answer.Epoch > self.Epoch && answer.Lists(answer.ID)
 		}

@@ -27,7 +27,7 @@ func WasMember(id string, configurations []Configuration, committed uint64) bool
 
 // Judge decides this member's status from the others' answers. The package comment has the rules.
 func (c *Census) Judge(log Log, answers []Answer) Verdict {
-	if v, rolledBack := c.Check(answers); rolledBack {
+	if v, refused := c.Check(answers); refused {
 		return v
 	}
 	peers := c.ofEpoch(answers, c.opening.Epoch)

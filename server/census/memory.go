@@ -56,6 +56,14 @@ func (m *Memory) Contradicted(report Report) bool {
 	return known && report.Contradicts(before) && !m.previous[report.ID].sameOpening(report.Progress)
 }
 
+// remembered returns the most that a member has reported.
+func (m *Memory) remembered(id string) (_ Progress, known bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	p, known := m.progress[id]
+	return p, known
+}
+
 // Boots returns how often a member's data directory was opened, as far as it reported; 0 if it
 // never did.
 func (m *Memory) Boots(id string) uint64 {

@@ -65,6 +65,9 @@ type Answer struct {
 	Confirmed bool
 	// Remembered is the most that the asking member reported before its present opening, or nil.
 	Remembered *Progress
+	// Original is the member address at which another process answers under the asking member's id,
+	// or empty.
+	Original string
 }
 
 // Member is one member of a configuration.
@@ -86,6 +89,11 @@ type Members []Member
 // Lists reports whether the list has this server id.
 func (list Members) Lists(id string) bool {
 	return slices.ContainsFunc(list, func(m Member) bool { return m.ID == id })
+}
+
+// withID returns the member with this server id.
+func (list Members) withID(id string) (Member, bool) {
+	return list.find(func(m Member) bool { return m.ID == id })
 }
 
 // find returns the first member that matches.

@@ -160,7 +160,7 @@ func (ct *Taker) Opening() *raftv1.Opening { return openingToWire(ct.rules.Openi
 func (ct *Taker) First(ctx context.Context, members Ask) error {
 	report := ct.rules.Opening()
 	known := KnownPeers(ct.cfg.Dir, ct.cfg.ID, ct.snapshotConfiguration().Configuration, ct.cfg.Logger)
-	answers := ct.askMembers(ctx, members, report, known)
+	answers := ct.askBeforeStart(ctx, members, known)
 	log := Log{Empty: report.Last == 0}
 	ct.supersede(known, log, answers)
 	verdict, err := ct.judge(log, answers)
@@ -306,8 +306,11 @@ func (ct *Taker) BeforeVote(ctx context.Context, id raft.ServerID, address raft.
 		return nil
 	}
 	answers := askAll(ctx, ct.cfg.Ask, ct.rules.Opening(), ct.cfg.Identity, []raft.ServerAddress{address})
-	if _, rolledBack := ct.rules.Check(answers); rolledBack {
+	if v, refused := ct.rules.Check(answers); refused {
 		ct.soon()
+		if v.Status == Duplicate {
+			return fmt.Errorf("this copy of %s does not vote, because the original runs at %s", Name(string(ct.cfg.ID)), v.Original)
+		}
 		return fmt.Errorf("%s does not vote, because its disk is an older copy of its data", Name(string(ct.cfg.ID)))
 	}
 	if !ct.rules.MayVoteWith(string(id)) {

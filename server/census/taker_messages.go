@@ -22,7 +22,8 @@ const (
 	censusRounds = 3
 	// maxCensus bounds how many members are asked. A cluster has at most 128.
 	maxCensus = 128
-	// confirmTimeout bounds a leader's wait for its quorum, well within the asker's timeout.
+	// confirmTimeout bounds the wait for other members before an answer, well within the asker's
+	// timeout.
 	confirmTimeout = 500 * time.Millisecond
 )
 
@@ -106,7 +107,9 @@ func (ct *Taker) Answer(ctx context.Context, request *raftv1.CensusRequest) *raf
 		view = ct.censusView()
 		view.Leads = err == nil
 	}
+	view.Running = ct.askListedAddress(ctx, report, request.GetStartingAt(), view.Latest)
 	response := answerToWire(ct.rules.Answer(report, view))
+	response.Opening = ct.Opening()
 	response.OperatorAddress = ct.cfg.OperatorAddress
 	if request.GetWantsData() {
 		response.Data = ct.censusData()
@@ -191,7 +194,7 @@ func reportFromWire(r *raftv1.CensusRequest) Report {
 
 func answerToWire(a Answer) *raftv1.CensusResponse {
 	response := &raftv1.CensusResponse{
-		Id: []byte(a.ID), RecoveryEpoch: a.Epoch, ConfigurationIndex: a.Index, Confirmed: a.Confirmed,
+		Id: []byte(a.ID), RecoveryEpoch: a.Epoch, ConfigurationIndex: a.Index, Confirmed: a.Confirmed, OriginalAddress: a.Original,
 		Committed: a.Confirmed, // so that members of older releases stop only on the leader's word, too
 	}
 	for _, m := range a.Members {
@@ -204,7 +207,7 @@ func answerToWire(a Answer) *raftv1.CensusResponse {
 }
 
 func answerFromWire(r *raftv1.CensusResponse) Answer {
-	answer := Answer{ID: string(r.GetId()), Epoch: r.GetRecoveryEpoch(), Confirmed: r.GetConfirmed()}
+	answer := Answer{ID: string(r.GetId()), Epoch: r.GetRecoveryEpoch(), Confirmed: r.GetConfirmed(), Original: r.GetOriginalAddress()}
 	answer.Index = r.GetConfigurationIndex()
 	for _, m := range r.GetMembers() {
 		answer.Members = append(answer.Members, Member{ID: string(m.GetId()), Address: string(m.GetAddress()), Voter: m.GetVoter()})

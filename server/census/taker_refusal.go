@@ -10,10 +10,10 @@ import (
 	"github.com/ballastdb/ballast/server/datadir"
 )
 
-// refuse returns the refusal. If the disk was rolled back, this start is not counted on it.
+// refuse returns the refusal. If the disk is a copy, this start is not counted on it.
 // Otherwise, after enough starts, the count would reach the one that the others remember.
 func (ct *Taker) refuse(v Verdict, self Report) error {
-	if v.Status == RolledBack {
+	if v.Status == RolledBack || v.Status == Duplicate {
 		return errors.Join(ct.refusal(v, ct.rules.Opening()), ct.cfg.Dir.Uncount())
 	}
 	return ct.refusal(v, self)
@@ -32,6 +32,7 @@ func (ct *Taker) refusal(v Verdict, self Report) *datadir.RefusedError {
 	byInit := func(epoch uint64) string {
 		return fmt.Sprintf("%s && %s; start it; %s", move, ct.cfg.Dir.InitCommand(epoch), add)
 	}
+	renamed := func() string { return strings.Replace(byInit(self.Epoch), "--name "+id.Name, "--name OTHER_NAME", 1) }
 	anew := func(epoch uint64) string {
 		if len(ct.cfg.Peers) == 0 {
 			return byInit(epoch)
@@ -49,7 +50,7 @@ func (ct *Taker) refusal(v Verdict, self Report) *datadir.RefusedError {
 			by, id.Name, incarnation(v.Other.ID), v.Index)
 		if self.Last > 0 {
 			e.Remedy = "leave it stopped: this is the old disk of a member that has a new one; to add it as another member, give it another name: " +
-				strings.Replace(byInit(self.Epoch), "--name "+id.Name, "--name OTHER_NAME", 1)
+				renamed()
 			break
 		}
 		e.Found += ": this data directory is new, and a new disk under an old name is a new member"
@@ -72,6 +73,12 @@ func (ct *Taker) refusal(v Verdict, self Report) *datadir.RefusedError {
 		e.Remedy = fmt.Sprintf("never let it vote, because it has lost votes and entries that it confirmed; if the latest data still exists, "+
 			"restore all of it; otherwise replace the member: %s; %s",
 			remove, anew(self.Epoch))
+	case Duplicate:
+		e.Problem = datadir.Duplicate
+		e.Expected = fmt.Sprintf("no other process to run as member %s", id.Name)
+		e.Found = fmt.Sprintf("that %s answers at %s: this data directory is a copy of that member's disk", id.Name, v.Original)
+		e.Remedy = "leave this copy stopped; to move the member, stop it first and copy its disk again (docs/runbooks/addresses.md); " +
+			"to add this host as another member, give it its own addresses and another name: " + renamed()
 	case LeftBehind:
 		e.Problem = datadir.LeftBehind
 		e.Expected = fmt.Sprintf("a data directory of recovery epoch %d, as on %s", v.Epoch, by)

@@ -26,13 +26,15 @@ const (
 	AddressTaken Status = "address of another member"
 	// RolledBack: its disk lacks something that it had already reported to another member.
 	RolledBack Status = "rolled back"
+	// Duplicate: another process runs as this member, on the disk of which this one is a copy.
+	Duplicate Status = "already runs elsewhere"
 	// LeftBehind: the cluster was recovered from a lost majority without it.
 	LeftBehind Status = "before a recovery"
 )
 
 // Refused reports whether a member with this status must stop.
 func (s Status) Refused() bool {
-	return s == Removed || s == Replaced || s == AddressTaken || s == RolledBack || s == LeftBehind
+	return s == Removed || s == Replaced || s == AddressTaken || s == RolledBack || s == Duplicate || s == LeftBehind
 }
 
 // Verdict is the result of all answers together.
@@ -48,4 +50,6 @@ type Verdict struct {
 	Epoch uint64
 	// Remembered is what the witness remembers, for RolledBack.
 	Remembered Progress
+	// Original is the member address of the other process, for Duplicate.
+	Original string
 }

@@ -45,6 +45,8 @@ const (
 	// RolledBack: it lacks something that the member had reported to others, as an older copy
 	// would.
 	RolledBack Problem = "rolled back to an older copy"
+	// Duplicate: it is a copy of the disk of a member that still runs.
+	Duplicate Problem = "a copy of a running member"
 	// LeftBehind: the cluster was recovered from a lost majority without it.
 	LeftBehind Problem = "from before a recovery"
 	// Initialised: Init found a complete data directory.

@@ -2394,7 +2394,10 @@ type CensusRequest struct {
 	// Its disk at its start, so that it cannot hide a rollback by catching up.
 	Opening *Opening `protobuf:"bytes,10,opt,name=opening,proto3" json:"opening,omitempty"`
 	// Asks for `data` in the answer.
-	WantsData     bool `protobuf:"varint,11,opt,name=wants_data,json=wantsData,proto3" json:"wants_data,omitempty"`
+	WantsData bool `protobuf:"varint,11,opt,name=wants_data,json=wantsData,proto3" json:"wants_data,omitempty"`
+	// Its member address, if it asks before it answers calls there. Empty otherwise, and in releases
+	// up to 0.6.0.
+	StartingAt    string `protobuf:"bytes,12,opt,name=starting_at,json=startingAt,proto3" json:"starting_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2506,6 +2509,13 @@ func (x *CensusRequest) GetWantsData() bool {
 	return false
 }
 
+func (x *CensusRequest) GetStartingAt() string {
+	if x != nil {
+		return x.StartingAt
+	}
+	return ""
+}
+
 // CensusResponse is the receiver's view of the caller.
 type CensusResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2530,9 +2540,14 @@ type CensusResponse struct {
 	// configuration is committed. Only such an answer proves that a member was removed.
 	Confirmed bool `protobuf:"varint,8,opt,name=confirmed,proto3" json:"confirmed,omitempty"`
 	// The receiver's data, if the request wants it. Releases up to 0.3.0 leave it out.
-	Data          *CensusData `protobuf:"bytes,9,opt,name=data,proto3" json:"data,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Data *CensusData `protobuf:"bytes,9,opt,name=data,proto3" json:"data,omitempty"`
+	// The receiver's disk at its start. Releases up to 0.6.0 leave it out.
+	Opening *Opening `protobuf:"bytes,10,opt,name=opening,proto3" json:"opening,omitempty"`
+	// The member address at which another process answers under the asking member's id, so that the
+	// asking member runs on a copy of that process's disk. Empty: the receiver found none.
+	OriginalAddress string `protobuf:"bytes,11,opt,name=original_address,json=originalAddress,proto3" json:"original_address,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *CensusResponse) Reset() {
@@ -2626,6 +2641,20 @@ func (x *CensusResponse) GetData() *CensusData {
 		return x.Data
 	}
 	return nil
+}
+
+func (x *CensusResponse) GetOpening() *Opening {
+	if x != nil {
+		return x.Opening
+	}
+	return nil
+}
+
+func (x *CensusResponse) GetOriginalAddress() string {
+	if x != nil {
+		return x.OriginalAddress
+	}
+	return ""
 }
 
 // CensusData is what a recovery must know about a running member.
@@ -3164,7 +3193,7 @@ const file_raft_v1_raft_proto_rawDesc = "" +
 	"\x03ids\x18\x02 \x03(\fR\x03ids\x12\x18\n" +
 	"\athrough\x18\x03 \x01(\x04R\athrough\"1\n" +
 	"\x15SearchHistoryResponse\x12\x18\n" +
-	"\aentries\x18\x01 \x03(\fR\aentries\"\xe2\x02\n" +
+	"\aentries\x18\x01 \x03(\fR\aentries\"\x83\x03\n" +
 	"\rCensusRequest\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\fR\tclusterId\x12%\n" +
@@ -3181,7 +3210,9 @@ const file_raft_v1_raft_proto_rawDesc = "" +
 	"\aopening\x18\n" +
 	" \x01(\v2\x10.raft.v1.OpeningR\aopening\x12\x1d\n" +
 	"\n" +
-	"wants_data\x18\v \x01(\bR\twantsData\"\xf0\x02\n" +
+	"wants_data\x18\v \x01(\bR\twantsData\x12\x1f\n" +
+	"\vstarting_at\x18\f \x01(\tR\n" +
+	"startingAt\"\xc7\x03\n" +
 	"\x0eCensusResponse\x12%\n" +
 	"\x0erecovery_epoch\x18\x01 \x01(\x04R\rrecoveryEpoch\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\fR\x02id\x12/\n" +
@@ -3193,7 +3224,10 @@ const file_raft_v1_raft_proto_rawDesc = "" +
 	"remembered\x12)\n" +
 	"\x10operator_address\x18\a \x01(\tR\x0foperatorAddress\x12\x1c\n" +
 	"\tconfirmed\x18\b \x01(\bR\tconfirmed\x12'\n" +
-	"\x04data\x18\t \x01(\v2\x13.raft.v1.CensusDataR\x04data\"\x9b\x02\n" +
+	"\x04data\x18\t \x01(\v2\x13.raft.v1.CensusDataR\x04data\x12*\n" +
+	"\aopening\x18\n" +
+	" \x01(\v2\x10.raft.v1.OpeningR\aopening\x12)\n" +
+	"\x10original_address\x18\v \x01(\tR\x0foriginalAddress\"\x9b\x02\n" +
 	"\n" +
 	"CensusData\x12\x1d\n" +
 	"\n" +
@@ -3338,39 +3372,40 @@ var file_raft_v1_raft_proto_depIdxs = []int32{
 	38, // 35: raft.v1.CensusResponse.members:type_name -> raft.v1.CensusMember
 	39, // 36: raft.v1.CensusResponse.remembered:type_name -> raft.v1.CensusMemory
 	35, // 37: raft.v1.CensusResponse.data:type_name -> raft.v1.CensusData
-	36, // 38: raft.v1.CensusData.history:type_name -> raft.v1.CensusHistory
-	37, // 39: raft.v1.CensusHistory.holes:type_name -> raft.v1.CensusHole
-	4,  // 40: raft.v1.RaftService.AppendEntries:input_type -> raft.v1.AppendEntriesRequest
-	6,  // 41: raft.v1.RaftService.AppendEntriesPipeline:input_type -> raft.v1.AppendEntriesPipelineRequest
-	8,  // 42: raft.v1.RaftService.RequestVote:input_type -> raft.v1.RequestVoteRequest
-	10, // 43: raft.v1.RaftService.RequestPreVote:input_type -> raft.v1.RequestPreVoteRequest
-	12, // 44: raft.v1.RaftService.TimeoutNow:input_type -> raft.v1.TimeoutNowRequest
-	14, // 45: raft.v1.RaftService.InstallSnapshot:input_type -> raft.v1.InstallSnapshotRequest
-	20, // 46: raft.v1.RaftService.FetchPages:input_type -> raft.v1.FetchPagesRequest
-	22, // 47: raft.v1.RaftService.FetchManifest:input_type -> raft.v1.FetchManifestRequest
-	24, // 48: raft.v1.RaftService.FetchJournal:input_type -> raft.v1.FetchJournalRequest
-	26, // 49: raft.v1.RaftService.ConfirmTerm:input_type -> raft.v1.ConfirmTermRequest
-	28, // 50: raft.v1.RaftService.Checkpoints:input_type -> raft.v1.CheckpointsRequest
-	31, // 51: raft.v1.RaftService.SearchHistory:input_type -> raft.v1.SearchHistoryRequest
-	33, // 52: raft.v1.RaftService.Census:input_type -> raft.v1.CensusRequest
-	5,  // 53: raft.v1.RaftService.AppendEntries:output_type -> raft.v1.AppendEntriesResponse
-	7,  // 54: raft.v1.RaftService.AppendEntriesPipeline:output_type -> raft.v1.AppendEntriesPipelineResponse
-	9,  // 55: raft.v1.RaftService.RequestVote:output_type -> raft.v1.RequestVoteResponse
-	11, // 56: raft.v1.RaftService.RequestPreVote:output_type -> raft.v1.RequestPreVoteResponse
-	13, // 57: raft.v1.RaftService.TimeoutNow:output_type -> raft.v1.TimeoutNowResponse
-	17, // 58: raft.v1.RaftService.InstallSnapshot:output_type -> raft.v1.InstallSnapshotResponse
-	21, // 59: raft.v1.RaftService.FetchPages:output_type -> raft.v1.FetchPagesResponse
-	23, // 60: raft.v1.RaftService.FetchManifest:output_type -> raft.v1.FetchManifestResponse
-	25, // 61: raft.v1.RaftService.FetchJournal:output_type -> raft.v1.FetchJournalResponse
-	27, // 62: raft.v1.RaftService.ConfirmTerm:output_type -> raft.v1.ConfirmTermResponse
-	29, // 63: raft.v1.RaftService.Checkpoints:output_type -> raft.v1.CheckpointsResponse
-	32, // 64: raft.v1.RaftService.SearchHistory:output_type -> raft.v1.SearchHistoryResponse
-	34, // 65: raft.v1.RaftService.Census:output_type -> raft.v1.CensusResponse
-	53, // [53:66] is the sub-list for method output_type
-	40, // [40:53] is the sub-list for method input_type
-	40, // [40:40] is the sub-list for extension type_name
-	40, // [40:40] is the sub-list for extension extendee
-	0,  // [0:40] is the sub-list for field type_name
+	1,  // 38: raft.v1.CensusResponse.opening:type_name -> raft.v1.Opening
+	36, // 39: raft.v1.CensusData.history:type_name -> raft.v1.CensusHistory
+	37, // 40: raft.v1.CensusHistory.holes:type_name -> raft.v1.CensusHole
+	4,  // 41: raft.v1.RaftService.AppendEntries:input_type -> raft.v1.AppendEntriesRequest
+	6,  // 42: raft.v1.RaftService.AppendEntriesPipeline:input_type -> raft.v1.AppendEntriesPipelineRequest
+	8,  // 43: raft.v1.RaftService.RequestVote:input_type -> raft.v1.RequestVoteRequest
+	10, // 44: raft.v1.RaftService.RequestPreVote:input_type -> raft.v1.RequestPreVoteRequest
+	12, // 45: raft.v1.RaftService.TimeoutNow:input_type -> raft.v1.TimeoutNowRequest
+	14, // 46: raft.v1.RaftService.InstallSnapshot:input_type -> raft.v1.InstallSnapshotRequest
+	20, // 47: raft.v1.RaftService.FetchPages:input_type -> raft.v1.FetchPagesRequest
+	22, // 48: raft.v1.RaftService.FetchManifest:input_type -> raft.v1.FetchManifestRequest
+	24, // 49: raft.v1.RaftService.FetchJournal:input_type -> raft.v1.FetchJournalRequest
+	26, // 50: raft.v1.RaftService.ConfirmTerm:input_type -> raft.v1.ConfirmTermRequest
+	28, // 51: raft.v1.RaftService.Checkpoints:input_type -> raft.v1.CheckpointsRequest
+	31, // 52: raft.v1.RaftService.SearchHistory:input_type -> raft.v1.SearchHistoryRequest
+	33, // 53: raft.v1.RaftService.Census:input_type -> raft.v1.CensusRequest
+	5,  // 54: raft.v1.RaftService.AppendEntries:output_type -> raft.v1.AppendEntriesResponse
+	7,  // 55: raft.v1.RaftService.AppendEntriesPipeline:output_type -> raft.v1.AppendEntriesPipelineResponse
+	9,  // 56: raft.v1.RaftService.RequestVote:output_type -> raft.v1.RequestVoteResponse
+	11, // 57: raft.v1.RaftService.RequestPreVote:output_type -> raft.v1.RequestPreVoteResponse
+	13, // 58: raft.v1.RaftService.TimeoutNow:output_type -> raft.v1.TimeoutNowResponse
+	17, // 59: raft.v1.RaftService.InstallSnapshot:output_type -> raft.v1.InstallSnapshotResponse
+	21, // 60: raft.v1.RaftService.FetchPages:output_type -> raft.v1.FetchPagesResponse
+	23, // 61: raft.v1.RaftService.FetchManifest:output_type -> raft.v1.FetchManifestResponse
+	25, // 62: raft.v1.RaftService.FetchJournal:output_type -> raft.v1.FetchJournalResponse
+	27, // 63: raft.v1.RaftService.ConfirmTerm:output_type -> raft.v1.ConfirmTermResponse
+	29, // 64: raft.v1.RaftService.Checkpoints:output_type -> raft.v1.CheckpointsResponse
+	32, // 65: raft.v1.RaftService.SearchHistory:output_type -> raft.v1.SearchHistoryResponse
+	34, // 66: raft.v1.RaftService.Census:output_type -> raft.v1.CensusResponse
+	54, // [54:67] is the sub-list for method output_type
+	41, // [41:54] is the sub-list for method input_type
+	41, // [41:41] is the sub-list for extension type_name
+	41, // [41:41] is the sub-list for extension extendee
+	0,  // [0:41] is the sub-list for field type_name
 }
 
 func init() { file_raft_v1_raft_proto_init() }

@@ -1,0 +1,134 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"net"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/config"
+	"github.com/ballastdb/ballast/server/datadir"
+)
+
+// cloned returns a member's configuration with a copy of its data directory.
+func cloned(t *testing.T, c config.Config) config.Config {
+	t.Helper()
+	clone := filepath.Join(t.TempDir(), "clone")
+	if out, err := exec.CommandContext(t.Context(), "cp", "-a", c.DataDir, clone).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	c.DataDir = clone
+	return c
+}
+
+// dialUnless makes a member fail to reach the addresses that are cut off.
+func dialUnless(cutOff func(address string) bool) func(*Options) {
+	return func(o *Options) {
+		o.Host.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+			if cutOff(address) {
+				return nil, errors.New("cut off")
+			}
+			return new(net.Dialer).DialContext(ctx, "tcp", address)
+		}
+	}
+}
+
+// endsAsDuplicate waits until a clone is refused because of the original.
+func endsAsDuplicate(t *testing.T, clone *running, original config.Config) {
+	t.Helper()
+	defer func() { must(t, clone.conn.Close()) }()
+	select {
+	case err := <-clone.ended:
+		if !isRefused(err, datadir.Duplicate) || !strings.Contains(err.Error(), "answers at "+original.MemberAddress) ||
+			strings.Contains(err.Error(), "members remove") {
+			t.Fatalf("the clone ended with: %v", err)
+		}
+	case <-time.After(time.Minute):
+		clone.stop()
+		t.Fatalf("the clone was not refused: %v", <-clone.ended)
+	}
+}
+
+func TestCopyOfADiskNeverEvictsARunningMember(t *testing.T) {
+	for _, store := range []string{"wal", "boltdb"} {
+		t.Run(store, func(t *testing.T) {
+			c := withPeers(t)
+			var members []*running
+			for i := range c {
+				c[i].LogStore = store
+				members = append(members, start(t, c[i]))
+			}
+			defer func() {
+				for _, r := range members {
+					r.end(t)
+				}
+			}()
+			i := 0
+			if recorded(t, members...) == members[0] {
+				i = 1
+			}
+			original := c[i]
+			// If any member had remembered a clone, the original would be refused at its next start.
+			restart := func() {
+				for _, r := range members {
+					if lost := r.status(t).GetRolledBackMembers(); len(lost) > 0 {
+						t.Errorf("%s takes %v for rolled back", r.config.Name, lost)
+					}
+				}
+				members[i].end(t)
+				members[i] = start(t, original)
+				recorded(t, members...)
+			}
+			sameAddresses := func(o *Options) {
+				o.Host.Listen = func(address string) (net.Listener, error) {
+					_, port, _ := net.SplitHostPort(address)
+					return net.Listen("tcp", net.JoinHostPort(loopback(238), port))
+				}
+			}
+			old := cloned(t, original)
+
+			t.Log("the clone has other addresses")
+			endsAsDuplicate(t, start(t, at(cloned(t, original), 238)), original)
+
+			t.Log("the clone cannot reach the original")
+			firewall := dialUnless(func(address string) bool { return address == original.MemberAddress })
+			endsAsDuplicate(t, startWith(t, at(cloned(t, original), 238), firewall), original)
+
+			t.Log("the clone has the original's configuration, on another host")
+			endsAsDuplicate(t, startWith(t, cloned(t, original), sameAddresses), original)
+
+			t.Log("the clone gets its network after it has started")
+			var online atomic.Bool
+			late := startWith(t, at(cloned(t, original), 238), dialUnless(func(string) bool { return !online.Load() }))
+			eventually(t, "the clone runs", func() bool { return late.status(t).GetRaftState() != ballastv1.RaftState_RAFT_STATE_UNSPECIFIED })
+			online.Store(true)
+			endsAsDuplicate(t, late, original)
+			restart()
+
+			t.Log("an old clone is not told to remove the member")
+			endsAsDuplicate(t, startWith(t, old, sameAddresses), original)
+			restart()
+		})
+	}
+}
+
+func TestCopyOfTheOnlyMemberIsRefused(t *testing.T) {
+	c := initialised(t, loopback(239))
+	r := start(t, c)
+	defer r.end(t)
+	r.status(t)
+	_, err := ballastv1.NewOperatorServiceClient(r.conn).Bootstrap(t.Context(), &ballastv1.BootstrapRequest{})
+	must(t, err)
+	clone := at(cloned(t, c), 238)
+	boots := bootsOf(t, clone)
+	endsAsDuplicate(t, start(t, clone), c)
+	if after := bootsOf(t, clone); after != boots {
+		t.Errorf("the refused start was counted: %d, then %d", boots, after)
+	}
+}
