@@ -55,6 +55,27 @@ func withChecksums(logs []*raft.Log) []*raft.Log {
 	return stored
 }
 
+func hasChecksum(log *raft.Log) bool {
+	at := len(log.Extensions) - sumBytes
+	return at >= 0 && bytes.HasPrefix(log.Extensions[at:], []byte(sumMagic))
+}
+
+// stripChecksum checks a stored entry's checksum, if it has one, and removes it.
+func stripChecksum(log *raft.Log) error {
+	if !hasChecksum(log) {
+		return nil
+	}
+	at := len(log.Extensions) - sumBytes
+	if binary.BigEndian.Uint32(log.Extensions[at+len(sumMagic):]) != checksum(log) {
+		return errChecksum
+	}
+	log.Extensions = slices.Clip(log.Extensions[:at])
+	if at == 0 {
+		log.Extensions = nil
+	}
+	return nil
+}
+
 // read reads an entry from the files and checks it.
 func (s *Store) read(index uint64, log *raft.Log) (err error) {
 	defer func() {
@@ -69,15 +90,8 @@ func (s *Store) read(index uint64, log *raft.Log) (err error) {
 		}
 		return &DamagedError{index, err}
 	}
-	at := len(log.Extensions) - sumBytes
-	if at >= 0 && bytes.HasPrefix(log.Extensions[at:], []byte(sumMagic)) {
-		if binary.BigEndian.Uint32(log.Extensions[at+len(sumMagic):]) != checksum(log) {
-			return &DamagedError{index, errChecksum}
-		}
-		log.Extensions = slices.Clip(log.Extensions[:at])
-		if at == 0 {
-			log.Extensions = nil
-		}
+	if err := stripChecksum(log); err != nil {
+		return &DamagedError{index, err}
 	}
 	if log.Index != index {
 		return &DamagedError{index, fmt.Errorf("found entry %d at that position instead", log.Index)}

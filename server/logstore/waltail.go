@@ -89,9 +89,14 @@ func isZero(b []byte) bool { return bytes.Count(b, []byte{0}) == len(b) }
 
 // scanTail does the work of findEnd for the bytes of a segment whose first entry is base.
 func scanTail(data []byte, base uint64) (end uint64, damage error) {
+	return scanAppends(data, 0, base-1)
+}
+
+// scanAppends is scanTail from the append at start on, which follows the entry before.
+func scanAppends(data []byte, start int, before uint64) (end uint64, damage error) {
 	var last walAppend
-	next := readAppend(data, 0)
-	for end = base - 1; next.complete; next = readAppend(data, next.end) {
+	next := readAppend(data, start)
+	for end = before; next.complete; next = readAppend(data, next.end) {
 		if next.intact && next.entries > 0 && next.first != end+1 {
 			return end, fmt.Errorf("found entry %d at that position instead", next.first)
 		}
@@ -148,7 +153,7 @@ func readAppend(data []byte, start int) walAppend {
 		if a.invalid {
 			return a
 		}
-		a.end += frameHeader + (int(number)+frameHeader-1)/frameHeader*frameHeader
+		a.end += frameHeader + padded(int(number))
 	}
 	return a
 }

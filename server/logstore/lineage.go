@@ -1,0 +1,41 @@
+package logstore
+
+import "slices"
+
+// A lineage is what is known of the one log that ends with a certain entry: for each of its terms,
+// the highest index that is known to have that term.
+//
+// It follows from raft's log matching. One leader writes all entries of a term, so an entry belongs
+// to the log if a later entry of its term does. And if an entry of any member's log belongs to it,
+// so do all entries before that one.
+type lineage map[uint64]uint64
+
+func (l lineage) has(p place) bool { return p.index <= l[p.term] }
+
+// lineageOf returns the lineage of an entry. Each of logs has some entries of one valid log, by
+// index.
+func lineageOf(end place, logs [][]place) lineage {
+	line := lineage{end.term: end.index}
+	for grown := true; grown; {
+		grown = false
+		for _, log := range logs {
+			shared := false
+			for _, p := range slices.Backward(log) {
+				if shared = shared || line.has(p); shared && !line.has(p) {
+					line[p.term], grown = p.index, true
+				}
+			}
+		}
+	}
+	return line
+}
+
+// mostUpToDate returns the last entry of the log that would win an election.
+func mostUpToDate(logs [][]place) (end place) {
+	for _, log := range logs {
+		if n := len(log); n > 0 && (log[n-1].term > end.term || log[n-1].term == end.term && log[n-1].index > end.index) {
+			end = log[n-1]
+		}
+	}
+	return end
+}
