@@ -66,10 +66,9 @@ func (ct *Taker) refusal(v Verdict, self Report) *datadir.RefusedError {
 			Name(v.Other.ID), add)
 	case RolledBack:
 		e.Problem = datadir.RolledBack
-		e.Expected = fmt.Sprintf("data with at least boot count %d, term %d and log index %d, as this member reported to %s",
-			v.Remembered.Boots, v.Remembered.Term, v.Remembered.Applied, by)
-		e.Found = fmt.Sprintf("boot count %d, term %d, log index %d: this is an older copy of the disk, or a copy that also runs elsewhere",
-			self.Boots, self.Term, self.Last)
+		e.Expected = fmt.Sprintf("everything that this member reported to %s: boot count %d, term %d and log index %d",
+			by, v.Remembered.Boots, v.Remembered.Term, v.Remembered.Applied)
+		e.Found = shortfall(self, v.Remembered) + ": this is an older copy of the disk, or the member has since run on another copy"
 		e.Remedy = fmt.Sprintf("never let it vote, because it has lost votes and entries that it confirmed; if the latest data still exists, "+
 			"restore all of it; otherwise replace the member: %s; %s",
 			remove, anew(self.Epoch))
@@ -87,6 +86,19 @@ func (ct *Taker) refusal(v Verdict, self Report) *datadir.RefusedError {
 			anew(v.Epoch) + "; to give that recovery up instead: ballast cluster recover"
 	}
 	return e
+}
+
+// shortfall says what shows that the disk behind an opening was rolled back.
+func shortfall(opening Report, remembered Progress) string {
+	switch {
+	case opening.Last < remembered.Applied:
+		return fmt.Sprintf("a log that ends at index %d", opening.Last)
+	case opening.Term < remembered.Term:
+		return fmt.Sprintf("only term %d", opening.Term)
+	case opening.Boots <= remembered.Boots:
+		return fmt.Sprintf("boot count %d before this start, so this disk has missed the start that was reported", opening.Boots-1)
+	}
+	return "a disk that was refused at an earlier start because it lacked some of that"
 }
 
 func incarnation(id string) string {
