@@ -274,13 +274,15 @@ func (o *Service) mayRemove(c change, server raft.Server, force bool) *outcome.F
 			return failure
 		}
 	}
+	if careful {
+		if failure := o.safeWithout(c, server.ID); failure != nil {
+			return failure
+		}
+	}
 	if server.ID == o.localID() {
 		failure := outcome.Precondition("%s is the leader: transfer leadership first", cluster.Name(server.ID))
 		failure.Reason = ballastv1.Reason_REASON_MEMBER_LEADS
 		return failure
-	}
-	if careful {
-		return o.safeWithout(c, server.ID)
 	}
 	return nil
 }
@@ -314,7 +316,10 @@ func (o *Service) replaces(id, old raft.ServerID) bool {
 // healthy one, and the operator should remove the faulty one instead.
 func (o *Service) safeWithout(c change, id raft.ServerID) *outcome.Failure {
 	var others []raft.Server
-	well := 1 // this member, the leader
+	well := 0
+	if id != o.localID() {
+		well = 1 // this member, the leader
+	}
 	for _, s := range c.configuration.Servers {
 		if s.Suffrage == raft.Voter && s.ID != id && s.ID != o.localID() {
 			others = append(others, s)
@@ -328,6 +333,7 @@ func (o *Service) safeWithout(c change, id raft.ServerID) *outcome.Failure {
 		})
 	}
 	all.Wait()
+	voters := well + len(others)
 	var ails []string
 	for _, err := range behind {
 		if err == nil {
@@ -336,7 +342,6 @@ func (o *Service) safeWithout(c change, id raft.ServerID) *outcome.Failure {
 			ails = append(ails, err.Error())
 		}
 	}
-	voters := len(others) + 1
 	if majority := voters/2 + 1; well < majority {
 		return outcome.Precondition("only %d of the %d remaining voters would be up and caught up, but a majority is %d, "+
 			"so the cluster would stop: %s; bring it back first (a restart is always safe), or remove it instead if its disk is lost for good; "+

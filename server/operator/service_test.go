@@ -164,6 +164,10 @@ func TestRemoveMemberKeepsASafeMajority(t *testing.T) {
 	servertest.WantFailure(t, remove("a", true), codes.FailedPrecondition, "transfer leadership first")
 	servertest.WantFailure(t, remove("x", false), codes.NotFound)
 	m.Peers.Says(fakes.IDC, 5, 10)
+	// Without the leader, b and c remain, and b does not answer. Leadership must not move for that.
+	servertest.WantFailure(t, remove("a", false), codes.FailedPrecondition, "only 1 of the 2", "--force removes a")
+	m.Peers.Says(fakes.IDB, 5, 10)
+	servertest.WantFailure(t, remove("a", false), codes.FailedPrecondition, "transfer leadership first")
 	if err := remove("b", false); err != nil {
 		t.Fatal(err)
 	}
