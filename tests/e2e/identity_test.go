@@ -79,6 +79,11 @@ func TestRemovedMemberIsRefused(t *testing.T) {
 	b.endsRefused(away, "no longer a member", "mv "+away.DataDir())
 	b.credit(4)
 	b.check()
+
+	// The endpoints still list both. Only a member that does not answer makes a check incomplete.
+	wantBallast(b, program, 0, []string{"snapshot", "verify"}, "no damage")
+	must(t, followers[2].Kill())
+	wantBallast(b, program, 3, []string{"snapshot", "verify"}, followers[2].ClientAddress+" does not answer")
 }
 
 // Two of three disks are lost for good: the third goes on with all that it has, two new members

@@ -72,6 +72,8 @@ func inspectionCommand(
 				return notThere(args[0], list)
 			}
 			list = list[i : i+1]
+		} else {
+			list = onlyMembers(list)
 		}
 		if !all {
 			list = slices.DeleteFunc(list, func(m client.MemberStatus) bool { return m.Status == nil })
@@ -93,6 +95,27 @@ func inspectionCommand(
 	}
 	cmd.Flags().StringVar(&dir, "data-dir", "", dataDirHelp)
 	return cmd
+}
+
+// onlyMembers leaves out the endpoints that add no member of the cluster, such as the address of a
+// removed member. If no answer has a list of members, it keeps all.
+func onlyMembers(answers []client.MemberStatus) []client.MemberStatus {
+	members := newestStatus(answers).GetMembers()
+	if len(members) == 0 {
+		return answers
+	}
+	answered := map[string]bool{}
+	for _, a := range answers {
+		answered[a.Status.GetId()] = true
+	}
+	return slices.DeleteFunc(answers, func(a client.MemberStatus) bool {
+		return !slices.ContainsFunc(members, func(m *ballastv1.Member) bool {
+			if a.Status != nil {
+				return m.GetId() == a.Status.GetId()
+			}
+			return !answered[m.GetId()] && (m.GetClientAddress() == a.Endpoint || m.GetClientAddress() == "")
+		})
+	})
 }
 
 // notThere says that the named member is not among those that answered: it does not answer, or it
