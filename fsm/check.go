@@ -30,7 +30,15 @@ func CheckJournal(fsys vfs.FS, dir string, meta []byte) (r journal.Report, needs
 // SalvageJournal passes on all intact entries in a data directory, and changes nothing: see
 // journal.Salvage.
 func SalvageJournal(fsys vfs.FS, dir string, starts []journal.Position, yield func(from journal.Position, entries []byte) error) error {
-	return journal.Salvage([]journal.Config{{
-		Dir: filepath.Join(dir, "journal"), Marks: filepath.Join(dir, "derived", "marks"), FS: fsys, Format: entryFormat{},
-	}}, starts, yield)
+	return journal.Salvage([]journal.Config{journalIn(fsys, dir)}, starts, yield)
+}
+
+// SalvageSegments is SalvageJournal for entries that must be of the member's own history: see
+// journal.SalvageSegments.
+func SalvageSegments(fsys vfs.FS, dir string, starts []journal.Position, yield func(from journal.Position, entries []byte) error) error {
+	return journal.SalvageSegments(journalIn(fsys, dir), starts, yield)
+}
+
+func journalIn(fsys vfs.FS, dir string) journal.Config {
+	return journal.Config{Dir: filepath.Join(dir, "journal"), Marks: filepath.Join(dir, "derived", "marks"), FS: fsys, Format: entryFormat{}}
 }

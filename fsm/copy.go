@@ -20,6 +20,7 @@ type Copy struct {
 	header snapshotHeader
 	state  *state
 	at     journal.Position
+	later  laterNames
 	// Memory that Apply reuses.
 	decoder proposal.Decoder
 	out     ledger.Output

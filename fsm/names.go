@@ -16,7 +16,7 @@ func (f *FSM) name(entries []StatementEntry) {
 		part := entries[:min(namesAtOnce, len(entries))]
 		f.Read(func(s *ledger.State) {
 			for i := range part {
-				part[i].name(s)
+				part[i].nameWith(s.AccountNames)
 				part[i].nameCodes(f.state.codeNames)
 			}
 		})
@@ -24,22 +24,22 @@ func (f *FSM) name(entries []StatementEntry) {
 	}
 }
 
-func (e *StatementEntry) name(s *ledger.State) {
+func (e *StatementEntry) nameWith(names func(slot uint32) (id, ledger string, scale uint8, ok bool)) {
 	if e.HasDebit {
-		e.DebitAccount, e.LedgerName, e.LedgerScale, _ = s.AccountNames(e.DebitSlot)
+		e.DebitAccount, e.LedgerName, e.LedgerScale, _ = names(e.DebitSlot)
 	}
 	if e.HasCredit {
-		e.CreditAccount, e.LedgerName, e.LedgerScale, _ = s.AccountNames(e.CreditSlot)
+		e.CreditAccount, e.LedgerName, e.LedgerScale, _ = names(e.CreditSlot)
 	}
 	for _, level := range e.More().Levels {
-		id, _, _, _ := s.AccountNames(level.Slot)
+		id, _, _, _ := names(level.Slot)
 		e.Spenders = append(e.Spenders, id)
 	}
 	if len(e.Spenders) > 0 {
-		e.PayerAccount, _, _, _ = s.AccountNames(e.Extension.Payer)
+		e.PayerAccount, _, _, _ = names(e.Extension.Payer)
 	}
 	if e.Policy != nil && e.Policy.On {
-		e.SourceAccount, _, _, _ = s.AccountNames(e.Policy.Source)
+		e.SourceAccount, _, _, _ = names(e.Policy.Source)
 	}
 }
 

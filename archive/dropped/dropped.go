@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/ballastdb/ballast/archive/oldhistory"
@@ -41,6 +42,8 @@ const (
 	Refused   Status = "refused"
 	// NotRebuilt: its operation is gone, and the entry does not say enough.
 	NotRebuilt Status = "not_rebuilt"
+	// Unreadable: the source is damaged, and has nothing of the entry but its number.
+	Unreadable Status = "unreadable"
 	// Check: an operator must look at it, for the reason in its note.
 	Check Status = "check"
 )
@@ -102,6 +105,7 @@ func Find(ctx context.Context, c *client.Client, source Source, leaveOut []Patte
 		return nil, err
 	}
 	loss.classify()
+	loss.holdBackParts()
 	if err := leave(loss.Items, leaveOut); err != nil {
 		return nil, err
 	}
@@ -120,12 +124,18 @@ type entries interface {
 	Entry(ctx context.Context, sequence uint64, options ...client.ReadOption) (*ballastv1.Entry, error)
 }
 
-// lastShared returns the last entry that the cluster has in common with an old history.
+// lastShared returns the last readable entry that the cluster has in common with an old history.
 func lastShared(ctx context.Context, c entries, old *oldhistory.Outline) (uint64, error) {
 	low, high := old.After, old.After+uint64(len(old.Marks))
 	expired := false // the cluster does not have entry low any more
 	for low < high {
-		middle := high - (high-low)/2
+		half := high - (high-low)/2
+		readable := slices.IndexFunc(old.Marks[half-old.After-1:high-old.After], func(m uint64) bool { return m != oldhistory.Unreadable })
+		if readable < 0 {
+			high = half - 1
+			continue
+		}
+		middle := half + uint64(readable)
 		e, err := c.Entry(ctx, middle)
 		if err != nil && !errors.Is(err, client.ErrUnknownEntry) && !errors.Is(err, client.ErrExpired) {
 			return 0, err
@@ -135,7 +145,7 @@ func lastShared(ctx context.Context, c entries, old *oldhistory.Outline) (uint64
 			low = middle
 			expired = err != nil
 		} else {
-			high = middle - 1
+			high = half - 1
 		}
 	}
 	if expired {
@@ -162,6 +172,8 @@ func (l *Loss) classify() {
 			}
 		}
 		switch {
+		case step.Unreadable():
+			item.Status = Unreadable
 		case isPayment(step.Entry):
 		case item.endsRefund && reversal.Operation != nil:
 			item.Status = Automatic

@@ -66,6 +66,28 @@ func (j journal) Entry(_ context.Context, sequence uint64, _ ...client.ReadOptio
 	return &ballastv1.Entry{Amount: int64(sequence)}, nil
 }
 
+// The search passes over entries that cannot be read, wherever they are.
+func TestUnreadableEntriesAreNotShared(t *testing.T) {
+	const length = 8
+	for unreadable := 0; unreadable < 1<<length; unreadable += 2 { // a bit for each entry; the first is readable
+		old := &oldhistory.Outline{Marks: make([]uint64, length)}
+		for i := range int64(length) {
+			if unreadable>>i&1 == 0 {
+				old.Marks[i] = oldhistory.Mark(0, "", i+1, 0, 0)
+			}
+		}
+		for shared := uint64(1); shared <= length; shared++ {
+			want := shared
+			for old.Marks[want-1] == oldhistory.Unreadable {
+				want--
+			}
+			if got, err := lastShared(t.Context(), journal{0, shared, 2 * length}, old); err != nil || got != want {
+				t.Fatalf("%d are shared and %08b unreadable: got %d, %v, want %d", shared, unreadable, got, err, want)
+			}
+		}
+	}
+}
+
 // TestExpiredEntriesAreNotShared: they may be those of another cluster, or of an earlier Apply.
 func TestExpiredEntriesAreNotShared(t *testing.T) {
 	const length = 12

@@ -27,7 +27,7 @@ const numbersPrefix = ownPrefix + "numbers-"
 func (a *applier) useUpNumbers(ctx context.Context) error {
 	last, at := uint64(0), a.live.at.Sequence
 	for _, step := range a.Old.Steps {
-		if canBeTakenBack(step.Entry) {
+		if step.Unreadable() || canBeTakenBack(step.Entry) {
 			last = step.Entry.GetSequence()
 		}
 	}

@@ -93,10 +93,13 @@ func leave(items []*Item, patterns []Pattern) error {
 }
 
 // units splits items into atomic groups and single ones. An automatic entry that was written within
-// a group comes before the group.
+// a group comes before the group. Unreadable items are left out.
 func units(items []*Item) (all [][]*Item) {
 	var group []*Item
 	for _, item := range items {
+		if item.Status == Unreadable {
+			continue
+		}
 		if item.Status == Automatic || isPayment(item.Entry) {
 			all = append(all, []*Item{item})
 		} else {

@@ -21,16 +21,20 @@ type Tokens struct {
 	Renewed []string
 }
 
-// Tokens compares the tokens, which have no entries. It needs the role operator.
+// Tokens compares the tokens, which have no entries. It needs the role operator. If the state at
+// the old history's end is not known, it finds no difference.
 func (l *Loss) Tokens(ctx context.Context) (t Tokens, err error) {
+	if l.Old.Damage.EndUnknown {
+		return t, nil
+	}
 	live, err := l.client.Operator().Tokens(ctx)
 	if err != nil {
 		return t, err
 	}
 	// The old cluster may have run on beside this one. It never knew a token that was made here.
 	parted := l.Old.Time
-	if len(l.Old.Steps) > 0 {
-		parted = l.Old.Steps[0].Entry.GetLogTime()
+	if i := slices.IndexFunc(l.Old.Steps, func(s oldhistory.Step) bool { return !s.Unreadable() }); i >= 0 {
+		parted = l.Old.Steps[i].Entry.GetLogTime()
 	}
 	for _, token := range live {
 		at := slices.IndexFunc(l.Old.Tokens, func(old oldhistory.Token) bool {

@@ -19,8 +19,12 @@ import (
 type Outline struct {
 	// After is the sequence number before the first entry that has not expired.
 	After uint64
+	// Marks has Unreadable for an entry that cannot be read.
 	Marks []uint64
 }
+
+// Unreadable stands for the Mark of an entry that cannot be read.
+const Unreadable uint64 = 0
 
 // Mark tells an entry from one that another history has under its sequence number.
 func Mark(logTime int64, operationID string, amount, debitPosted, creditPosted int64) uint64 {
@@ -34,9 +38,19 @@ type Rest struct {
 	Steps []Step
 	// Time is the log time at its end, in Unix nanoseconds.
 	Time int64
-	// Cards and Tokens are those of the state at its end.
+	// Cards and Tokens are those of the state at its end. They are empty if Damage.EndUnknown.
 	Cards  []Card
 	Tokens []Token
+	Damage Damage
+}
+
+// Damage describes what cannot be read of a history.
+type Damage struct {
+	// Findings has a sentence for each gap.
+	Findings []string
+	// EndUnknown means that the log could not be applied to its end. The entries then end where the
+	// journal does, and the state at the history's end is not known.
+	EndUnknown bool
 }
 
 // Step is an entry, and the operation that asked for it. Operation is nil if there is none, or if
@@ -44,6 +58,12 @@ type Rest struct {
 type Step struct {
 	Entry     *ballastv1.Entry
 	Operation *ballastv1.Operation
+}
+
+// Unreadable reports whether the step only keeps the place of an entry that cannot be read. Its
+// Entry then has nothing but the sequence number.
+func (s Step) Unreadable() bool {
+	return s.Entry.GetKind() == ballastv1.EntryKind_ENTRY_KIND_UNSPECIFIED
 }
 
 // Card is an account with a top-up policy, and the charges that may have followed.
@@ -102,7 +122,7 @@ func (r *Rest) Write(w io.Writer) error {
 			return err
 		}
 		if len(part) == 0 {
-			return errors.Join(encoder.Encode(r.Time), encoder.Encode(r.Cards), encoder.Encode(r.Tokens))
+			return errors.Join(encoder.Encode(r.Time), encoder.Encode(r.Cards), encoder.Encode(r.Tokens), encoder.Encode(r.Damage))
 		}
 		steps = steps[len(part):]
 	}
@@ -117,7 +137,7 @@ func (r *Rest) Read(from io.Reader) error {
 			return err
 		}
 		if len(part) == 0 {
-			return errors.Join(decoder.Decode(&r.Time), decoder.Decode(&r.Cards), decoder.Decode(&r.Tokens))
+			return errors.Join(decoder.Decode(&r.Time), decoder.Decode(&r.Cards), decoder.Decode(&r.Tokens), decoder.Decode(&r.Damage))
 		}
 		for _, encoded := range part {
 			step := Step{Entry: &ballastv1.Entry{}}

@@ -5,7 +5,6 @@ import (
 	"errors"
 
 	"github.com/google/uuid"
-	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
 
 	"github.com/ballastdb/ballast/server/offline"
@@ -49,11 +48,10 @@ func historyCommand(io stdio) *cobra.Command {
 			return failed(write(ctx, offline.BackedUpHistory(args[0])))
 		}
 		if source.history == "" { // the folder has no archive
-			logger := hclog.New(&hclog.LoggerOptions{Name: "ballastd", Level: hclog.Warn, Output: io.err})
 			if entries {
-				return failed(pieces.Directory(ctx, args[0], logger))
+				return failed(pieces.Directory(ctx, args[0]))
 			}
-			history, err := offline.OpenStoppedHistory(args[0], logger)
+			history, err := offline.OpenStoppedHistory(args[0])
 			if err != nil {
 				return failed(err)
 			}

@@ -15,10 +15,24 @@ import (
 // next of starts, which are in order. A piece has at most MaxPiece bytes, and is valid until yield
 // returns.
 func Salvage(sources []Config, starts []Position, yield func(from Position, entries []byte) error) error {
-	waiting, err := salvageFiles(sources)
+	files, err := salvageFiles(sources, suffix, fillSuffix, damagedSuffix)
 	if err != nil {
 		return err
 	}
+	return salvage(files, starts, yield)
+}
+
+// SalvageSegments is Salvage without the files that were set aside or only partly received. Use it
+// if nothing checks the entries afterwards, because such a file may be of another history.
+func SalvageSegments(source Config, starts []Position, yield func(from Position, entries []byte) error) error {
+	files, err := salvageFiles([]Config{source}, suffix)
+	if err != nil {
+		return err
+	}
+	return salvage(files, starts, yield)
+}
+
+func salvage(waiting []*salvageFile, starts []Position, yield func(from Position, entries []byte) error) (err error) {
 	var open []*salvageFile
 	defer func() {
 		for _, f := range open {
@@ -73,10 +87,10 @@ type salvageFile struct {
 	ahead    []Position // index points that were not passed yet; nil: not read yet
 }
 
-// salvageFiles lists the files of all sources by their first entries. Among equals, segments come
-// first, because a file that was set aside may be of another history.
-func salvageFiles(sources []Config) (files []*salvageFile, err error) {
-	for _, want := range []string{suffix, fillSuffix, damagedSuffix} {
+// salvageFiles lists the files of all sources by their first entries, and equals in the order of
+// suffixes. Segments must come first, because a file that was set aside may be of another history.
+func salvageFiles(sources []Config, suffixes ...string) (files []*salvageFile, err error) {
+	for _, want := range suffixes {
 		for _, c := range sources {
 			j := &Journal{fs: vfs.ReadOnly(c.FS), dir: c.Dir, pointsDir: c.Marks, format: c.Format}
 			names, err := j.fs.ReadDir(c.Dir)

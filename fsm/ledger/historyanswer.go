@@ -60,6 +60,14 @@ func (s *State) setFoundInUnit(unit []Operation, entries []*Entry) {
 	}
 }
 
+// HaveFingerprintsOf reports whether entries have the fingerprints of a group's operations, or of a
+// single one. Unlike SetFound, it needs no state.
+func HaveFingerprintsOf(unit []Operation, entries []*Entry) bool {
+	return slices.EqualFunc(ids.Contents(unit), entries, func(content uint64, e *Entry) bool {
+		return e.Fingerprint != Fingerprint{} && e.Fingerprint.Content == content
+	})
+}
+
 // AnswerOf returns the answer that the operation behind an entry got, as a replay.
 func (s *State) AnswerOf(e *Entry) Result {
 	hasAmount := e.Hold != nil || e.TopUp != nil || e.Kind == EntryUpTo || e.Kind == EntryReversal

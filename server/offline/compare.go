@@ -315,6 +315,8 @@ func (s *Survivor) fit() error {
 // cluster must not continue anyway.
 func (s *Survivor) comparable(other *Survivor) error {
 	switch {
+	case other.Log != nil || len(other.Damage) > 0:
+		return s.notComparable(other)
 	case other.fit() != nil:
 		return fmt.Errorf("this data directory cannot be compared, so leave it out: %w", other.fit())
 	case other.Identity.ClusterID != s.Identity.ClusterID:

@@ -1,6 +1,7 @@
 package offline
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -11,16 +12,20 @@ import (
 	"github.com/ballastdb/ballast/fsm/journal"
 	"github.com/ballastdb/ballast/fsm/ledger"
 	"github.com/ballastdb/ballast/fsm/proposal"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/money"
 )
 
 // History is a history that a restore or a recovery has replaced.
 type History interface {
-	// Replay passes the whole journal on, and returns the state at its end.
+	// Replay passes the journal on, and returns the state at its end. A damaged history may pass
+	// entries twice, out of order or not at all, and may return an earlier state.
 	Replay(ctx context.Context, to replay.Journal) (*fsm.Copy, error)
 	// Commands passes the log's commands on, as far as it still has them. It may leave out those
 	// that wrote no entry after a sequence number.
 	Commands(ctx context.Context, after uint64, yield func(command []byte) error) error
+	// Damage describes what Replay could not read.
+	Damage() oldhistory.Damage
 }
 
 // OutlineOf returns the marks of all entries of a history.
@@ -29,45 +34,75 @@ func OutlineOf(ctx context.Context, h History) (*oldhistory.Outline, error) {
 	_, err := h.Replay(ctx, entryReader{
 		begin: func(at journal.Position) { *outline = oldhistory.Outline{After: at.Sequence} },
 		entry: func(e *format.Entry, _ []byte) {
-			outline.Marks = append(outline.Marks, oldhistory.Mark(e.Time, string(e.OperationID), e.Amount, e.DebitPosted, e.CreditPosted))
+			if e.Sequence > outline.After {
+				mark := oldhistory.Mark(e.Time, string(e.OperationID), e.Amount, e.DebitPosted, e.CreditPosted)
+				outline.Marks = place(outline.Marks, e.Sequence-outline.After-1, mark)
+			}
 		},
 	})
 	return outline, err
 }
 
+// place sets an element of a list that is still zero. It lengthens the list if necessary.
+func place[T comparable](list []T, at uint64, value T) []T {
+	var zero T
+	for uint64(len(list)) <= at {
+		list = append(list, zero)
+	}
+	list[at] = cmp.Or(list[at], value)
+	return list
+}
+
 // RestOf returns what a history has after an entry. It holds all of that in memory.
 func RestOf(ctx context.Context, h History, after uint64) (*oldhistory.Rest, error) {
-	var entries []*format.Entry
+	var entries []*format.Entry // nil for one that cannot be read
 	state, err := h.Replay(ctx, entryReader{
 		begin: func(journal.Position) { entries = nil },
 		entry: func(e *format.Entry, encoded []byte) {
 			if e.Sequence > after {
 				own, _, _ := format.DecodeEntry(slices.Clone(encoded)) // e aliases memory that is used again
-				entries = append(entries, &own)
+				entries = place(entries, e.Sequence-after-1, &own)
 			}
 		},
 	})
 	if err != nil {
 		return nil, err
 	}
-	rest := &oldhistory.Rest{Time: state.LogTime(), Cards: cardsOf(state.Books())}
-	for _, e := range entries {
-		rest.Steps = append(rest.Steps, oldhistory.Step{Entry: money.EntryProto(state.Named(e))})
+	if end := state.Journal().Sequence; end > after {
+		entries = place(entries, end-after-1, nil)
 	}
+	rest := &oldhistory.Rest{Time: state.LogTime(), Damage: h.Damage()}
+	for i, e := range entries {
+		step := oldhistory.Step{Entry: &ballastv1.Entry{Sequence: after + 1 + uint64(i)}}
+		if e != nil {
+			rest.Time = max(rest.Time, e.Time)
+			if named, ok := state.Named(e); ok {
+				step.Entry = money.EntryProto(named)
+			} else {
+				entries[i] = nil
+			}
+		}
+		rest.Steps = append(rest.Steps, step)
+	}
+	if !rest.Damage.EndUnknown { // an earlier state would have top-ups that have ended, and lack tokens
+		rest.Cards, rest.Tokens = cardsOf(state.Books()), tokensOf(state)
+	}
+	return rest, h.Commands(ctx, after, operationFinder(state, entries, rest.Steps))
+}
+
+func tokensOf(state *fsm.Copy) (tokens []oldhistory.Token) {
 	for _, token := range state.TokenSecrets() {
-		rest.Tokens = append(rest.Tokens, oldhistory.Token{
-			Name: token.Name, Created: token.Created, Expires: token.Expires, Replaced: token.Replaced,
-		})
+		tokens = append(tokens, oldhistory.Token{Name: token.Name, Created: token.Created, Expires: token.Expires, Replaced: token.Replaced})
 	}
-	return rest, h.Commands(ctx, after, operationFinder(state.Books(), entries, rest.Steps))
+	return tokens
 }
 
 // operationFinder returns a function that gives steps their operations from a command. The log also
 // has refused tries and retries, so an operation counts only if its content is that of the entry.
-func operationFinder(books *ledger.State, entries []*format.Entry, steps []oldhistory.Step) func([]byte) error {
+func operationFinder(state *fsm.Copy, entries []*format.Entry, steps []oldhistory.Step) func([]byte) error {
 	places := map[ledger.IDKey]int{}
 	for i, e := range slices.Backward(entries) { // an operation's own entry is its first
-		if format.Asked(e.Kind) {
+		if e != nil && format.Asked(e.Kind) {
 			places[ledger.KeyOfID(e.OperationID)] = i
 		}
 	}
@@ -88,17 +123,38 @@ func operationFinder(books *ledger.State, entries []*format.Entry, steps []oldhi
 				continue
 			}
 			unit = slices.Clone(unit)
-			books.SetFound(unit, found)
-			if slices.ContainsFunc(unit, func(op format.Operation) bool { return !op.Found.Same }) {
+			if !madeEntries(state, unit, found) {
 				continue
 			}
 			for i := range unit {
-				unit[i].Attempt = unit[i].Found.Attempt
-				steps[found[i].Sequence-entries[0].Sequence].Operation = money.OperationProto(&unit[i])
+				steps[places[ledger.KeyOfID(found[i].OperationID)]].Operation = money.OperationProto(&unit[i])
 			}
 		}
 		return nil
 	}
+}
+
+// madeEntries reports whether operations have the content of these entries, and if so sets their
+// attempts. An entry that follows the state is compared by its fingerprint. One without a
+// fingerprint says everything by itself.
+func madeEntries(state *fsm.Copy, unit []format.Operation, entries []*format.Entry) bool {
+	if slices.ContainsFunc(entries, func(e *format.Entry) bool { return e.Sequence > state.Journal().Sequence }) {
+		if !ledger.HaveFingerprintsOf(unit, entries) {
+			return false
+		}
+		for i := range unit {
+			unit[i].Attempt = entries[i].Fingerprint.Attempt
+		}
+		return true
+	}
+	state.Books().SetFound(unit, entries)
+	for i := range unit {
+		if !unit[i].Found.Same {
+			return false
+		}
+		unit[i].Attempt = unit[i].Found.Attempt
+	}
+	return true
 }
 
 // nextTopUps is how many top-ups of one account can be found after the end of a history.

@@ -3,20 +3,14 @@ package offline
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 
-	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
 	"github.com/ballastdb/ballast/archive"
+	"github.com/ballastdb/ballast/archive/oldhistory"
 	"github.com/ballastdb/ballast/archive/replay"
 	"github.com/ballastdb/ballast/fsm"
-	"github.com/ballastdb/ballast/fsm/journal"
-	"github.com/ballastdb/ballast/internal/vfs"
-	"github.com/ballastdb/ballast/server/datadir"
-	"github.com/ballastdb/ballast/server/logstore"
-	"github.com/ballastdb/ballast/snapshots"
 	"github.com/ballastdb/ballast/snapshots/backup"
 	"github.com/ballastdb/ballast/snapshots/backup/content"
 )
@@ -64,104 +58,8 @@ func (h ArchivedHistory) Commands(ctx context.Context, after uint64, yield func(
 	})
 }
 
-// StoppedHistory is the History in the data directory of a stopped member. It ends with the last
-// entry of the log, whether that was committed or not.
-type StoppedHistory struct {
-	dir *datadir.Dir
-	log *logstore.Store
-}
-
-// OpenStoppedHistory locks a data directory until Close. It refuses that of a running member.
-func OpenStoppedHistory(path string, logger hclog.Logger) (*StoppedHistory, error) {
-	dir, err := datadir.Inspect(path)
-	if err != nil {
-		return nil, err
-	}
-	log, err := openStopped(dir, logger)
-	if err != nil {
-		return nil, errors.Join(err, dir.Close())
-	}
-	return &StoppedHistory{dir: dir, log: log}, nil
-}
-
-// Close releases the directory.
-func (h *StoppedHistory) Close() error { return errors.Join(h.log.Close(), h.dir.Close()) }
-
-// Replay implements History.
-func (h *StoppedHistory) Replay(ctx context.Context, to replay.Journal) (*fsm.Copy, error) {
-	state, err := h.snapshot()
-	if err != nil {
-		return nil, fmt.Errorf("read the snapshot: %w", err)
-	}
-	if err := to.Begin(state); err != nil {
-		return nil, err
-	}
-	keep := func(entries []byte) error { return to.Import(entries, 0, journal.Hash{}) }
-	if err := state.ReadJournal(vfs.OS{}, h.dir.Journal(), keep); err != nil {
-		return nil, fmt.Errorf("read the journal: %w", err)
-	}
-	return state, h.each(ctx, state.Point().Index+1, func(entry *raft.Log) error {
-		applied, err := state.Apply(entry, fsm.AllOperations)
-		if err != nil {
-			return err
-		}
-		return keep(applied.Entries)
-	})
-}
-
-// snapshot returns the state in the latest snapshot, or the empty state if there is none.
-func (h *StoppedHistory) snapshot() (_ *fsm.Copy, err error) {
-	store, err := snapshots.Open(vfs.OS{}, h.dir.Snapshots())
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, store.Close()) }()
-	export, err := snapshots.NewRaftStore(snapshots.RaftConfig{Store: store}).Export()
-	if err != nil || export == nil {
-		return fsm.EmptyCopy(), err
-	}
-	defer export.Close()
-	state, err := fsm.NewCopy(export.Meta())
-	if err != nil {
-		return nil, err
-	}
-	pages, err := store.Newest()
-	if err != nil {
-		return nil, err
-	}
-	if err := errors.Join(pages.Walk(state.Page), pages.Close()); err != nil {
-		return nil, err
-	}
-	state.SkipJournal()
-	return state, state.Verify()
-}
-
-// Commands implements History.
-func (h *StoppedHistory) Commands(ctx context.Context, _ uint64, yield func([]byte) error) error {
-	first, err := h.log.FirstIndex()
-	if err != nil {
-		return err
-	}
-	return h.each(ctx, max(first, 1), func(entry *raft.Log) error {
-		if entry.Type != raft.LogCommand {
-			return nil
-		}
-		return yield(entry.Data)
-	})
-}
-
-// each passes the log's entries on, from an index to the end.
-func (h *StoppedHistory) each(ctx context.Context, from uint64, yield func(*raft.Log) error) error {
-	last, err := h.log.LastIndex()
-	for index := from; index <= last && err == nil; index++ {
-		var entry raft.Log
-		if err := h.log.GetLog(index, &entry); err != nil {
-			return fmt.Errorf("cannot read entry %d of the raft log: %w", index, err)
-		}
-		err = errors.Join(yield(&entry), ctx.Err())
-	}
-	return err
-}
+// Damage implements History. Replay refuses a damaged archive.
+func (ArchivedHistory) Damage() oldhistory.Damage { return oldhistory.Damage{} }
 
 // BackedUpHistory is the History in the backup file with this path. It has no log.
 type BackedUpHistory string
@@ -182,3 +80,6 @@ func (h BackedUpHistory) Replay(_ context.Context, to replay.Journal) (_ *fsm.Co
 
 // Commands implements History.
 func (BackedUpHistory) Commands(context.Context, uint64, func([]byte) error) error { return nil }
+
+// Damage implements History. Replay refuses a damaged backup.
+func (BackedUpHistory) Damage() oldhistory.Damage { return oldhistory.Damage{} }

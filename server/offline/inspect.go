@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -32,6 +33,8 @@ type Report struct {
 	Held    bool
 	// Log is the damage in the part of the raft log that a start needs, or nil.
 	Log *logstore.DamagedError
+	// logGaps names everything that cannot be read of a damaged log.
+	logGaps []string
 	// restore says how to replace a damaged snapshot if no other member is known, otherwise it is
 	// empty.
 	restore string
@@ -76,6 +79,14 @@ func LookAt(dir string, verify bool) (l *Report, err error) {
 	if err := verifyLog(d, l.Snapshots.Index); err != nil && !errors.As(err, &l.Log) {
 		return nil, fmt.Errorf("read the raft log: %w", err)
 	}
+	if l.Log != nil {
+		remains, err := logstore.ReadRemains(d.Raft())
+		if err != nil {
+			return nil, err
+		}
+		l.logGaps = logGaps(remains)
+		return l, remains.Close()
+	}
 	return l, nil
 }
 
@@ -115,7 +126,7 @@ func (l *Report) Findings() (list []Finding) {
 		snapshot = rewriteSnapshot
 	}
 	if l.Log != nil {
-		list = append(list, Finding{What: l.Log.Error(), Do: replaceLog})
+		list = append(list, Finding{What: strings.Join(append([]string{l.Log.Error()}, l.logGaps...), "; "), Do: replaceLog})
 	}
 	for _, d := range l.Snapshots.Damage {
 		what := fmt.Sprint(d.Reason)

@@ -5,11 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
-
-	"github.com/hashicorp/go-hclog"
-	"github.com/hashicorp/raft"
+	"strings"
 
 	"github.com/ballastdb/ballast/archive"
+	"github.com/ballastdb/ballast/archive/oldhistory"
 	"github.com/ballastdb/ballast/archive/replay"
 	"github.com/ballastdb/ballast/fsm"
 	"github.com/ballastdb/ballast/fsm/format"
@@ -137,36 +136,41 @@ func beginningOf(manifest []byte) (at journal.Position) {
 }
 
 // Directory reads the journal in a data directory, and then the entries that only its raft log has.
-func (s *Salvager) Directory(ctx context.Context, path string, logger hclog.Logger) error {
-	if err := fsm.SalvageJournal(vfs.OS{}, path, s.Starts, s.Yield); err != nil {
+// After that, it returns the directory's gaps as an error.
+func (s *Salvager) Directory(ctx context.Context, path string) error {
+	var read coverage
+	if err := fsm.SalvageJournal(vfs.OS{}, path, s.Starts, read.noting(s.Yield)); err != nil {
 		return err
 	}
-	err := s.raftLog(ctx, path, logger)
+	damage, err := s.raftLog(ctx, path, read)
 	if refused, ok := errors.AsType[*datadir.RefusedError](err); ok { // its remedy is for a start
-		err = fmt.Errorf("reading the raft log needs the whole data directory of a stopped member (%s: %s)", refused.Problem, refused.Found)
+		err = fmt.Errorf("reading the raft log needs the data directory of a stopped member (%s: %s)", refused.Problem, refused.Found)
 	}
 	if err != nil {
 		return fmt.Errorf("entries that only the raft log has were not read: %w", err)
 	}
+	if len(damage.Findings) > 0 {
+		return errors.New(strings.Join(damage.Findings, "; "))
+	}
 	return nil
 }
 
-func (s *Salvager) raftLog(ctx context.Context, path string, logger hclog.Logger) (err error) {
-	h, err := OpenStoppedHistory(path, logger)
+// raftLog passes on the entries that result from the log. read has those of the journal.
+func (s *Salvager) raftLog(ctx context.Context, path string, read coverage) (damage oldhistory.Damage, err error) {
+	h, err := OpenStoppedHistory(path)
 	if err != nil {
-		return err
+		return damage, err
 	}
 	defer func() { err = errors.Join(err, h.Close()) }()
-	state, err := h.snapshot()
+	h.read = read
+	state, err := h.loadState()
 	if err != nil {
-		return err
+		return damage, err
 	}
-	s.at = state.Journal()
-	return h.each(ctx, state.Point().Index+1, func(entry *raft.Log) error {
-		applied, err := state.Apply(entry, fsm.AllOperations)
-		if err != nil || len(applied.Entries) == 0 {
-			return err
-		}
-		return s.Import(applied.Entries, 0, journal.Hash{})
-	})
+	yield := h.read.noting(s.Yield)
+	if err := h.applyOlderLog(ctx, yield); err != nil {
+		return damage, err
+	}
+	err = h.applyNewerLog(ctx, state, yield)
+	return h.Damage(), err
 }

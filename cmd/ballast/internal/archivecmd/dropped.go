@@ -89,6 +89,7 @@ func newDroppedListCommand(a *cli.App) *cobra.Command {
 		misdirected := loss.Misdirected(f.checked)
 		switch {
 		case expired:
+			noteDamage(a, loss)
 			return writeLapses(a, loss.Lapses())
 		case sums:
 			err = writeDroppedSums(a, loss.Items)
@@ -175,7 +176,7 @@ func reportApplied(ctx context.Context, a *cli.App, c *client.Client, loss *drop
 	default:
 		a.Note("Cards may have been charged after that time too: add --processor to look those top-ups up.")
 	}
-	if len(open) > 0 {
+	if len(open) > 0 || loss.Incomplete() {
 		return cli.CodeError{Code: cli.ExitFailed}
 	}
 	return nil
@@ -189,6 +190,7 @@ func summarize(ctx context.Context, a *cli.App, c *client.Client, loss *dropped.
 		return cli.OperatorError(err)
 	}
 	noteLoss(a, loss, len(tokens.Revoked))
+	noteDamage(a, loss)
 	noteLapses(a, loss.Lapses())
 	notePrecautions(a, loss)
 	if n := len(misdirected); n > 0 {

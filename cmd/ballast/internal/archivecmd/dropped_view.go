@@ -62,6 +62,9 @@ func markOf(item *dropped.Item) string {
 func droppedViews(items []*dropped.Item) []droppedView {
 	views := []droppedView{}
 	for _, item := range items {
+		if item.Status == dropped.Unreadable { // noteDamage names them as ranges
+			continue
+		}
 		e := item.Entry
 		accounts := []string{activity.AccountOf(e)}
 		if other := e.GetCreditAccount(); other != "" && other != accounts[0] && !activity.IsSystem(other) {
@@ -188,6 +191,7 @@ func noteLoss(a *cli.App, loss *dropped.Loss, revokedTokens int) {
 	var counts []string
 	for _, status := range []dropped.Status{
 		dropped.Missing, dropped.Applied, dropped.Present, dropped.LeftOut, dropped.Automatic, dropped.Refused, dropped.NotRebuilt, dropped.Check,
+		dropped.Unreadable,
 	} {
 		if n := statuses[status]; n > 0 {
 			counts = append(counts, fmt.Sprint(n, " ", strings.ReplaceAll(string(status), "_", " ")))
@@ -196,5 +200,23 @@ func noteLoss(a *cli.App, loss *dropped.Loss, revokedTokens int) {
 	if len(counts) > 0 {
 		a.Note("%s. Dropped: %s, %s, %s.", strings.Join(counts, ", "), render.Count(marks[markFreeze], "freeze or thaw", "freezes or thaws"),
 			render.Count(marks[markRevocation], "revocation", "revocations"), render.Count(marks[markTopUp], "card payment", "card payments"))
+	}
+}
+
+// noteDamage names every gap of a damaged source, and says what is missing because of the gaps.
+func noteDamage(a *cli.App, loss *dropped.Loss) {
+	for _, finding := range loss.Old.Damage.Findings {
+		a.Note("The source is damaged: %s.", finding)
+	}
+	for _, gap := range loss.Gaps() {
+		a.Note("GAP: the cluster may lack the old entries %d to %d, because they or the names of their accounts cannot be read.",
+			gap.First, gap.Last)
+	}
+	if loss.Old.Damage.EndUnknown {
+		a.Note("The state at the old history's end is not known. So tokens were not compared, --processor cannot look up later " +
+			"top-ups, and HIGHEST may be too low.")
+	}
+	if loss.Incomplete() {
+		a.Note("Run the command with another member's data directory or with the archive too. If one of them is undamaged, apply it first.")
 	}
 }
