@@ -188,10 +188,10 @@ func TestMuchDamageCostsFewSnapshots(t *testing.T) {
 	b.takeSnapshots()
 	large := newestFile(t, m, ".pack")
 	b.takeSnapshots()
-	taken := func() uint64 {
-		s, err := healthy.Status(b.ctx())
+	taken := func() int {
+		log, err := os.ReadFile(healthy.LogPath())
 		must(t, err)
-		return s.GetSnapshot().GetTaken()
+		return strings.Count(string(log), "took a snapshot")
 	}
 	before := taken()
 
