@@ -11,7 +11,8 @@ func (c *Copy) Books() *ledger.State { return c.state.books }
 // Named returns an entry of the copy's history with the names behind its slots. ok is false if the
 // entry follows the state, and is about an account that neither the state nor NoteLater has seen.
 func (c *Copy) Named(e *format.Entry) (_ *StatementEntry, ok bool) {
-	named, ok := &StatementEntry{Entry: *e}, true
+	named := &StatementEntry{Entry: *e}
+	ok = true
 	named.nameWith(func(slot uint32) (string, string, uint8, bool) {
 		id, ledgerName, scale, known := c.state.books.AccountNames(slot)
 		if later, noted := c.later.accounts[slot]; noted {
