@@ -127,8 +127,8 @@ func (c *Census) lacks(remembered Progress) bool {
 }
 
 // MayVoteWith reports whether this member may vote for the member with this id, or ask for its
-// vote. It may if that member has answered since the start, and no answer has shown that its disk is a
-// copy.
+// vote. It may if that member has answered since the start, and no answer has shown that its disk
+// is a copy.
 //
 // The rule needs no majority, so it never holds up an election: two members that can exchange a
 // vote can also exchange a report.

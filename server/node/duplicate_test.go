@@ -74,7 +74,7 @@ func TestCopyOfADiskNeverEvictsARunningMember(t *testing.T) {
 				i = 1
 			}
 			original := c[i]
-			// If any member had remembered a clone, the original would be refused at its next start.
+			// If a member had remembered a clone, the original's next start would be refused.
 			restart := func() {
 				for _, r := range members {
 					if lost := r.status(t).GetRolledBackMembers(); len(lost) > 0 {
