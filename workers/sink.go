@@ -91,6 +91,8 @@ type sink struct {
 	SinkConfig
 	Cluster SinkCluster
 	Status  SinkStatus
+	// Created means that the cluster did not have the sink before this process.
+	Created bool
 	// holder identifies this process in the cluster's record.
 	holder string
 	// loggedAt is when the log last had Status.LastError.
@@ -138,6 +140,7 @@ func (s *sink) acquire(ctx context.Context) (*Turn, error) {
 			if saved.GetSaved() {
 				s.Logger.Info("sending events", "sink", s.Name, "after_entry", record.GetPosition())
 				s.Status.Standby = false
+				s.Created = s.Created || record.GetRevision() == 0
 				s.noteRecord(saved.GetSink(), saved.GetNewestSequence())
 				return newTurn(s, saved.GetSink(), asked), nil
 			}

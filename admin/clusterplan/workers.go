@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 
@@ -204,13 +205,18 @@ func checkDatabase(w Worker) error {
 }
 
 func checkKafka(w Worker) error {
-	config := kafka.Config{Brokers: w.Target, Topic: cmp.Or(w.flag("topic"), "ballast"), SASL: w.flag("sasl"), Security: w.security()}
+	config := kafka.Config{
+		Brokers: w.Target, Topic: cmp.Or(w.flag("topic"), "ballast"),
+		SASL: w.flag("sasl"), Security: w.security(),
+	}
 	return cmp.Or(config.Check(), w.checkBrokerFiles())
 }
 
 func checkNATS(w Worker) error {
+	inFlight, _ := strconv.Atoi(cmp.Or(w.flag("in-flight"), "1")) // 0 after an error, which Check refuses
 	config := nats.Config{
-		URL: w.Target, Subject: cmp.Or(w.flag("subject"), "ballast"), CredentialsFile: w.flag("credentials-file"), Security: w.security(),
+		URL: w.Target, Subject: cmp.Or(w.flag("subject"), "ballast"), InFlight: inFlight,
+		CredentialsFile: w.flag("credentials-file"), Security: w.security(),
 	}
 	return cmp.Or(config.Check(), w.checkBrokerFiles())
 }

@@ -19,18 +19,30 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 
 	"github.com/ballastdb/ballast/internal/childproc"
+	"github.com/ballastdb/ballast/internal/wait"
 )
 
 // broker is Kafka or NATS, with a topic or a stream for the sink's defaults.
 type broker interface {
-	// sinkArgs follow "ballast sink".
-	sinkArgs() []string
-	read() []message
+	destination
+	source
 	kill()
 	restart()
 }
 
+type destination interface {
+	// sinkArgs follow "ballast sink".
+	sinkArgs() []string
+}
+
+type source interface{ read() []message }
+
 type message struct{ id, kind, body string }
+
+// messages is a source that was read already.
+type messages []message
+
+func (all messages) read() []message { return all }
 
 // eachBroker runs a test with a new broker of each kind.
 func eachBroker(t *testing.T, test func(t *testing.T, start func() broker)) {
@@ -129,13 +141,19 @@ func kafkaInProcess(t *testing.T, options ...kfake.Opt) (kafkaServer, *kfake.Clu
 
 func (k kafkaServer) sinkArgs() []string { return []string{"kafka", "--brokers", k.address()} }
 
-func (k kafkaServer) read() (all []message) {
+func (k kafkaServer) read() []message {
+	k.t.Helper()
+	return k.readWith("kcat", "-C", "-b", k.address(), "-t", "ballast", "-e", "-q", "-f", `%p %h %s\n`)
+}
+
+// readWith runs a consumer that prints each message's partition, headers and body.
+func (k kafkaServer) readWith(name string, args ...string) (all messages) {
 	k.t.Helper()
 	ctx, cancel := context.WithTimeout(k.t.Context(), patience)
 	defer cancel()
-	kcat := exec.CommandContext(ctx, program(k.t, "kcat"), "-C", "-b", k.address(), "-t", "ballast", "-e", "-q", "-f", `%p %h %s\n`)
-	kcat.Stderr = k.t.Output()
-	text, err := kcat.Output()
+	consumer := exec.CommandContext(ctx, program(k.t, name), args...)
+	consumer.Stderr = k.t.Output()
+	text, err := consumer.Output()
 	must(k.t, err)
 	for line := range strings.Lines(string(text)) {
 		rest, first := strings.CutPrefix(strings.TrimSpace(line), "0 event-id=")
@@ -158,8 +176,14 @@ type natsServer struct {
 
 func startNATS(t *testing.T, config string, login ...nats.Option) natsServer {
 	t.Helper()
+	return startJetStream(t, "", config, login...)
+}
+
+// startJetStream starts a server with further settings in its block jetstream.
+func startJetStream(t *testing.T, settings, config string, login ...nats.Option) natsServer {
+	t.Helper()
 	s := newServer(t)
-	config = fmt.Sprintf("listen: %q\njetstream {store_dir: %q}\n%s\n", s.address(), t.TempDir(), config)
+	config = fmt.Sprintf("listen: %q\njetstream {\nstore_dir: %q\n%s\n}\n%s\n", s.address(), t.TempDir(), settings, config)
 	s.spec = childproc.Spec{Path: program(t, "nats-server"), Args: []string{"-c", writeFile(t, config)}}
 	s.restart()
 	return natsServer{s, login}
@@ -196,23 +220,41 @@ func (n natsServer) withStream(config jetstream.StreamConfig) natsServer {
 
 func (n natsServer) sinkArgs() []string { return []string{"nats", "--url", "nats://" + n.address()} }
 
-func (n natsServer) read() (all []message) {
+func (n natsServer) read() []message { return n.readStored("BALLAST", 0) }
+
+// readStored waits until a stream has at least so many messages, and reads all its messages.
+func (n natsServer) readStored(stream string, atLeast uint64) messages {
 	n.t.Helper()
-	config := jetstream.ConsumerConfig{AckPolicy: jetstream.AckNonePolicy}
-	consumer, err := n.connect().CreateConsumer(n.t.Context(), "BALLAST", config)
-	must(n.t, err)
+	return drain(n.t, newConsumer(n.t, n.connect(), stream, atLeast))
+}
+
+// newConsumer returns a consumer for which at least so many messages wait.
+func newConsumer(t *testing.T, js jetstream.JetStream, stream string, atLeast uint64) (consumer jetstream.Consumer) {
+	t.Helper()
+	config := jetstream.ConsumerConfig{AckPolicy: jetstream.AckNonePolicy, Replicas: 1, InactiveThreshold: time.Minute}
+	ask(t, stream+" has its messages", func(ctx context.Context) (err error) {
+		if consumer, err = js.CreateConsumer(ctx, stream, config); err != nil {
+			return err
+		}
+		if info := consumer.CachedInfo(); info.NumPending < atLeast {
+			return errors.Join(fmt.Errorf("it has %d of %d", info.NumPending, atLeast), wait.For(ctx, 500*time.Millisecond))
+		}
+		return nil
+	})
+	return consumer
+}
+
+func drain(t *testing.T, consumer jetstream.Consumer) (all messages) {
+	t.Helper()
 	for count := int(consumer.CachedInfo().NumPending); len(all) < count; {
 		batch, err := consumer.Fetch(min(1000, count-len(all)))
-		must(n.t, err)
+		must(t, err)
 		for m := range batch.Messages() {
-			id := m.Headers().Get("event-id")
-			if own := m.Headers().Get(jetstream.MsgIDHeader); own != id && strings.Count(m.Subject(), ".") == 1 {
-				n.t.Fatalf("the event %s has the id %s, although the sink has the stream to itself", id, own)
-			}
-			all = append(all, message{id, strings.TrimPrefix(m.Subject(), "ballast."), string(m.Data())})
+			_, kind, _ := strings.Cut(m.Subject(), ".")
+			all = append(all, message{m.Headers().Get("event-id"), kind, string(m.Data())})
 		}
 		if !errors.Is(batch.Error(), nats.ErrNoResponders) { // a cluster takes a moment to route to a new consumer
-			must(n.t, batch.Error())
+			must(t, batch.Error())
 		}
 	}
 	return all

@@ -59,6 +59,21 @@ func TestOneCluster(t *testing.T) {
 	}
 }
 
+// TestDestinations has more tests that share a cluster.
+func TestDestinations(t *testing.T) {
+	t.Parallel()
+	b := openBank(t, testcluster.Options{Members: 1})
+	for name, test := range map[string]func(*bank){
+		"kafka-settings":   testTopicSettings,
+		"kafka-advertised": testAdvertisedAddress, "kafka-proxy": testProxyHangsUp,
+		"nats-settings": testStreamSettings, "nats-interest": testInterest, "nats-unreadable": testUnreadableStream,
+		"nats-copies": testCopies,
+		"nats-silent": testSilentStream, "nats-other-stream": testOtherStream, "nats-in-flight": testInFlight, "nats-purged": testPurged,
+	} {
+		t.Run(name, func(t *testing.T) { test(b.in(t)) })
+	}
+}
+
 // testEvents compares the messages with what a webhook sink sends for the same filter.
 func testEvents(b *bank) {
 	var mu sync.Mutex
@@ -99,6 +114,7 @@ func testFlags(b *bank) {
 		"kafka --brokers ADDRESS --user me --password-file file": "needs --sasl",
 		"kafka --brokers ADDRESS --user me --sasl plain":         "--password-file",
 		"nats --url nats://me:secret@ADDRESS":                    "use --user and --password-file",
+		"nats --url nats://ADDRESS --in-flight 0":                "--in-flight",
 		"nats --url nats://ADDRESS --subject a.*":                "--subject",
 		"nats --url nats://ADDRESS --broker-cert file":           "--broker-key",
 	} {
@@ -199,11 +215,11 @@ func testKafkaLogin(b *bank) {
 		b.wantWork(to, mechanism, append(login, "--sasl", mechanism)...)
 	}
 	b.wantRefusal(to, "certificate is not trusted", "--tls")
-	b.wantRefusal(to, "check --tls")
-	b.wantRefusal(to, "the login", "--broker-ca", ca)
+	b.wantWait(to, "no-tls", "check --tls")
+	b.wantWait(to, "no-login", "the login", "--broker-ca", ca)
 	b.wantRefusal(to, "the file cannot be read", append(login, "--sasl=plain", "--password-file", password)...)
 	// kfake hangs up after a wrong password. Kafka answers with an error.
-	b.wantRefusal(to, "the login", append(login, "--sasl=plain", "--password-file", writeFile(b.t, "wrong"))...)
+	b.wantWait(to, "wrong-login", "the login", append(login, "--sasl=plain", "--password-file", writeFile(b.t, "wrong"))...)
 	cluster.ControlKey(int16(kmsg.SASLAuthenticate), func(request kmsg.Request) (kmsg.Response, error, bool) {
 		cluster.KeepControl()
 		answer := request.ResponseKind().(*kmsg.SASLAuthenticateResponse)
@@ -282,7 +298,7 @@ func testNATSLogin(b *bank) {
 	login := []string{"--broker-ca", ca, "--broker-cert", ca, "--broker-key", key, "--user=me", "--password-file", writeFile(b.t, password)}
 	b.wantBooks(to, b.wantWork(to, "login", login...))
 	b.wantRefusal(to, "refused the login", append(login, "--password-file", writeFile(b.t, "wrong"))...)
-	b.wantRefusal(to, "denies access", append(login, "--user=guest")...)
+	b.wantWait(to, "guest", "denies access", append(login, "--user=guest")...)
 	b.wantRefusal(to, "certificate is not trusted", "--tls")
 	b.wantRefusal(startNATS(b.t, ""), "does not use TLS", "--tls")
 }

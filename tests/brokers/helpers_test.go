@@ -164,7 +164,7 @@ func (b *bank) start(args ...string) *process {
 }
 
 // startSink starts a sink from the first entry, and returns the name of its record.
-func (b *bank) startSink(to broker, name string, flags ...string) (*process, string) {
+func (b *bank) startSink(to destination, name string, flags ...string) (*process, string) {
 	b.t.Helper()
 	args := to.sinkArgs()
 	return b.start(slices.Concat([]string{"sink"}, args, []string{"--name", name, "--after=0"}, flags)...), args[0] + "/" + name
@@ -218,7 +218,7 @@ type event struct {
 
 // wantBooks plays a consumer that drops repeats by their id. It checks that the consumer gets every
 // entry in order, and rebuilds every balance. It returns the number of repeats.
-func (b *bank) wantBooks(from broker, newest uint64) (repeats int) {
+func (b *bank) wantBooks(from source, newest uint64) (repeats int) {
 	b.t.Helper()
 	seen := map[string]bool{}
 	balances := map[string]int64{}

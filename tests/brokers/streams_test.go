@@ -1,16 +1,10 @@
 package brokers
 
 import (
-	"context"
-	"fmt"
 	"strings"
-	"testing"
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
-
-	"github.com/ballastdb/ballast/internal/testing/slow"
-	"github.com/ballastdb/ballast/internal/testing/testcluster"
 )
 
 // subjectOf is the part of a stream whose subjects continue with a word after "ballast.".
@@ -62,39 +56,31 @@ func testFullStream(b *bank) {
 	b.wantBooks(to, b.awaitSaved(name))
 }
 
-// TestReplicatedStream has a stream with three replicas refuse a part of a batch. From NATS 2.10
-// on, such a stream then refuses the ids of that part for its whole duplicate window.
-func TestReplicatedStream(t *testing.T) {
-	slow.Test(t)
-	t.Parallel()
-	b := openBank(t, testcluster.Options{Members: 1})
-	routes := []string{newServer(t).address(), newServer(t).address(), newServer(t).address()}
-	var to natsServer
-	for i, route := range routes {
-		to = startNATS(t, fmt.Sprintf(`server_name: n%d, cluster {name: test, listen: %q, routes: ["nats://%s"]}`,
-			i, route, strings.Join(routes, `", "nats://`)))
-	}
-	js := to.connect()
-	until(t, "the stream is created", func(ctx context.Context) error {
-		ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
-		defer cancel()
-		config := jetstream.StreamConfig{Name: "BALLAST", Subjects: []string{"ballast.>"}, Replicas: 3, Duplicates: time.Hour}
-		_, err := js.CreateStream(ctx, config)
-		return err
-	})
-	part := subjectOf{to, "events"}
-	sink, name := b.startSink(part, "events")
-	b.awaitSaved(name)
-	sink.Stop(patience)
-	sink.wantExit(0)
+// testOtherStream has a second stream take one of the sink's subjects.
+func testOtherStream(b *bank) {
+	to := startNATS(b.t, "").withStream(jetstream.StreamConfig{Subjects: []string{"ballast.credit"}})
+	_, err := to.connect().CreateStream(b.t.Context(), jetstream.StreamConfig{Name: "OTHER", Subjects: []string{"ballast.debit"}})
+	must(b.t, err)
+	must(b.t, b.load(1, 3))
+	b.wantWait(to, "other", "let only one stream take ballast.*", "--kind=credit,debit")
+}
 
-	// The first new entry follows repeats in its batch, but another message in the stream.
-	_, err := js.Publish(t.Context(), "ballast.other", nil)
-	must(t, err)
-	must(t, b.load(16, 300))
-	b.start("sink", "set", name, "--after=0").wantExit(0)
-	b.startSink(part, "events")
-	if repeats := b.wantBooks(part, b.awaitSaved(name)); repeats > 0 {
-		t.Errorf("%d repeats", repeats)
+// testInFlight checks that many messages in flight keep their order while nothing fails.
+func testInFlight(b *bank) {
+	must(b.t, b.load(16, 300))
+	to := startNATS(b.t, "").withStream(jetstream.StreamConfig{})
+	if repeats := b.wantBooks(to, b.wantWork(to, "in-flight", "--in-flight=100")); repeats > 0 {
+		b.t.Errorf("%d repeats", repeats)
 	}
+}
+
+// testPurged refills a stream that still remembers the ids of its purged messages.
+func testPurged(b *bank) {
+	to := startNATS(b.t, "").withStream(jetstream.StreamConfig{Duplicates: time.Hour})
+	b.wantWork(to, "before-purge")
+	stream, err := to.connect().Stream(b.t.Context(), "BALLAST")
+	must(b.t, err)
+	must(b.t, stream.Purge(b.t.Context()))
+	newest := b.wantWork(to, "after-purge")
+	b.wantBooks(to, newest)
 }

@@ -2,9 +2,9 @@
 // kafka and nats beside it make the connections.
 //
 // One batch is in flight at a time, and it begins with the oldest message that the broker has not
-// acknowledged. A Connection never stores a message without the one before it. So the first copies
-// of all entries are in order, even while a process that has lost the lease still publishes: all
-// that such a process can add out of turn is a repeat.
+// acknowledged. Kafka stores a batch whole or not at all, and by default a batch for NATS has one
+// message. So the first copies of all entries are in order, even while a process that has lost the
+// lease still publishes: all that such a process can add out of turn is a repeat.
 package broker
 
 import (
@@ -17,8 +17,12 @@ import (
 )
 
 const (
-	// maxBatch is how many messages may be in flight.
-	maxBatch = 2000
+	// MaxBatch is how many messages may be in flight.
+	MaxBatch = 2000
+	// ShortRetention is the age below which a destination's limit on age is worth a warning.
+	ShortRetention = 24 * time.Hour
+	// inspectInterval is how often the destination is inspected, also while there are no entries.
+	inspectInterval = 5 * time.Second
 	// Timeout limits connecting, and the wait for the acknowledgement of a batch.
 	Timeout = 30 * time.Second
 	// stopTimeout is how long a sink that stops still waits for that acknowledgement, so that the
@@ -39,17 +43,41 @@ type Message struct {
 	Body     []byte
 }
 
+// Destination describes a topic or a stream.
+type Destination struct {
+	// Name is a part of a sentence, such as "the topic ballast".
+	Name string
+	// End counts the messages that it has ever stored. It is nil if the broker does not say.
+	End *uint64
+	// Warnings describe the settings with which a consumer may not get every message.
+	Warnings []string
+}
+
+// Unreadable returns the warning for a destination whose settings cannot be read.
+func Unreadable(cause error) string {
+	return fmt.Sprintf("the sink cannot read the settings, so make sure that they drop no messages: %v", cause)
+}
+
+// Receipt says how many of the first messages of a batch the broker has acknowledged.
+type Receipt struct {
+	Count int
+	// End is the Destination's End after those messages, or 0 if they were repeats.
+	End uint64
+}
+
 // Connection is a connection to a broker. It is closed after its first error.
 type Connection interface {
-	// Publish stores the first messages of a batch in order, and returns how many the broker has
-	// acknowledged. That may be fewer than all, even without an error. An error is about the
-	// next message.
-	Publish(ctx context.Context, batch []Message) (acknowledged int, err error)
+	// Inspect returns an error if the destination is missing, or would drop messages. It is called
+	// before the first Publish.
+	Inspect(ctx context.Context) (Destination, error)
+	// Publish stores the first messages of a batch. That may be fewer than all, even without an
+	// error. An error is about the next message.
+	Publish(ctx context.Context, batch []Message) (Receipt, error)
 	Close()
 }
 
-// Dial connects to a broker, and checks that the topic or the stream exists.
-type Dial func(ctx context.Context) (Connection, error)
+// Dial makes a Connection.
+type Dial func() (Connection, error)
 
 // ErrTooLarge means that the broker refuses one message because of its size.
 var ErrTooLarge = errors.New("the message is too large")
@@ -57,60 +85,29 @@ var ErrTooLarge = errors.New("the message is too large")
 // refusal is an error that waiting is unlikely to end.
 type refusal struct{ error }
 
-// Refusef returns an error of Dial that needs a person, such as a wrong password.
+// Refusef returns an error that needs a person, such as a wrong password.
 func Refusef(format string, args ...any) error { return refusal{fmt.Errorf(format, args...)} }
 
 // Run publishes until ctx ends. A refusal ends it only at the start, also if it would stand by.
 // Later the sink waits, because the broker may be repaired under it.
 func Run(ctx context.Context, cluster workers.SinkCluster, c workers.SinkConfig, dial Dial) error {
-	p := &publisher{dial: dial}
+	p := &publisher{dial: dial, sink: c.Name, logger: c.Logger, warned: map[string]bool{}}
 	defer p.disconnect()
-	timed, cancel := context.WithTimeout(ctx, Timeout)
-	defer cancel()
-	err := p.connect(timed)
+	err := p.inspect(ctx)
 	if _, refused := errors.AsType[refusal](err); refused && ctx.Err() == nil {
 		return err
 	}
 	if err != nil && ctx.Err() == nil {
+		p.disconnect()
 		c.Logger.Warn("the sink starts without the broker, and entries will wait for it", "error", err)
 	}
-	return workers.RunSink(ctx, cluster, c, func(t *workers.Turn) workers.Delivery { return &delivery{Turn: t, publisher: p} })
-}
-
-// publisher keeps a connection from one batch to the next.
-type publisher struct {
-	dial       Dial
-	connection Connection
-}
-
-func (p *publisher) connect(ctx context.Context) (err error) {
-	if p.connection == nil {
-		p.connection, err = p.dial(ctx)
-	}
-	return err
-}
-
-func (p *publisher) disconnect() {
-	if p.connection != nil {
-		p.connection.Close()
-		p.connection = nil
-	}
-}
-
-func (p *publisher) publish(turn context.Context, batch []Message) (acknowledged int, err error) {
-	connecting, cancel := context.WithTimeout(turn, Timeout)
-	defer cancel()
-	if err := p.connect(connecting); err != nil {
-		return 0, err
-	}
-	ctx, stop := context.WithTimeout(context.WithoutCancel(turn), Timeout)
-	defer stop()
-	defer context.AfterFunc(turn, func() { time.AfterFunc(stopTimeout, stop) })()
-	if acknowledged, err = p.connection.Publish(ctx, batch); err != nil {
-		p.disconnect()
-	}
-	if errors.Is(err, context.DeadlineExceeded) {
-		err = fmt.Errorf("the broker acknowledged nothing for %s: check that it runs and has a quorum", Timeout)
-	}
-	return acknowledged, err
+	var previous *workers.Turn
+	return workers.RunSink(ctx, cluster, c, func(t *workers.Turn) workers.Delivery {
+		// If an operator or another process has changed the sink, the destination may be a new one.
+		if previous == nil || previous.Record.GetRevision() != t.Record.GetRevision() {
+			p.forgetDestination()
+		}
+		previous = t
+		return &delivery{Turn: t, publisher: p}
+	})
 }

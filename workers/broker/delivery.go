@@ -43,30 +43,36 @@ func (d *delivery) Send(ctx context.Context) time.Time {
 			return d.sentAt.Add(overdue)
 		}
 		d.Status.Waiting = true
-		d.NoteError("waiting for the broker", errOverdue, "entry", d.pending[0].Sequence)
+		d.NoteError("waiting for the broker", errOverdue, "after_entry", d.Record.GetPosition())
 	}
-	if d.InFlight() > 0 || len(d.pending) == 0 {
+	if d.InFlight() > 0 {
 		return time.Time{}
+	}
+	if len(d.pending) == 0 && time.Now().Before(d.publisher.inspectAt) {
+		return d.publisher.inspectAt
 	}
 	if time.Now().Before(d.retryAt) {
 		return d.retryAt
 	}
-	batch := d.pending[:min(len(d.pending), maxBatch)]
+	batch := d.pending[:min(len(d.pending), MaxBatch)]
+	resumed := !d.Created && d.Record.GetPosition() > 0
 	var acknowledged int
 	var err error
 	d.sentAt = time.Now()
-	d.Go(func() { acknowledged, err = d.publisher.publish(ctx, batch) }, func() { d.finish(ctx, acknowledged, err) })
+	d.Go(func() { acknowledged, err = d.publisher.publish(ctx, batch, resumed) }, func() { d.finish(ctx, acknowledged, err) })
 	return d.sentAt.Add(overdue)
 }
 
 func (d *delivery) finish(ctx context.Context, acknowledged int, err error) {
-	if acknowledged > 0 {
+	if acknowledged > 0 || err == nil {
 		if d.pause > firstPause {
 			d.Logger.Info("the broker accepts messages again")
 		}
+		d.pause = 0
+	}
+	if acknowledged > 0 {
 		clear(d.pending[:acknowledged])
 		d.pending = d.pending[acknowledged:]
-		d.pause = 0
 		d.Changed = true
 		d.Status.Broker.Delivered += uint64(acknowledged)
 	}
@@ -74,13 +80,13 @@ func (d *delivery) finish(ctx context.Context, acknowledged int, err error) {
 		return
 	}
 	d.Status.Broker.Errors++
-	next := d.pending[0]
 	if errors.Is(err, ErrTooLarge) {
+		next := d.pending[0]
 		d.Stop(fmt.Errorf("entry %d has %d bytes, and %w. To skip the entry instead, run ballast sink set %s --after %[1]d",
 			next.Sequence, len(next.Body), err, d.Name))
 		return
 	}
-	d.NoteError("waiting for the broker", err, "entry", next.Sequence)
+	d.NoteError("waiting for the broker", err, "after_entry", d.Record.GetPosition())
 	d.pause = min(max(2*d.pause, firstPause), maxPause)
 	d.retryAt = time.Now().Add(d.pause)
 }

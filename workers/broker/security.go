@@ -44,11 +44,9 @@ func (s *Security) Check(hosts ...string) error {
 // Load reads the files. The configuration is nil without TLS.
 func (s *Security) Load() (config *tls.Config, password string, err error) {
 	if s.PasswordFile != "" {
-		text, err := ReadSecret("--password-file", s.PasswordFile)
-		if err != nil {
+		if password, err = ReadSecret("--password-file", s.PasswordFile); err != nil {
 			return nil, "", err
 		}
-		password = strings.TrimRight(string(text), "\r\n")
 	}
 	if !s.usesTLS() {
 		return nil, password, nil
@@ -74,14 +72,14 @@ func (s *Security) Load() (config *tls.Config, password string, err error) {
 	return config, password, nil
 }
 
-// ReadSecret reads the file that a flag names. Its error leaves the name out, in case somebody gave
-// the secret in its place.
-func ReadSecret(flag, file string) ([]byte, error) {
+// ReadSecret reads the file that a flag names, without its last line break. Its error leaves the
+// name out, in case somebody gave the secret in its place.
+func ReadSecret(flag, file string) (string, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
-		return nil, Refusef("%s: the file cannot be read: %w", flag, errors.Unwrap(err))
+		return "", Refusef("%s: the file cannot be read: %w", flag, errors.Unwrap(err))
 	}
-	return text, nil
+	return strings.TrimRight(string(text), "\r\n"), nil
 }
 
 // ExplainDial describes a failure to connect that is not specific to one kind of broker.

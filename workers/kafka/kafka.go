@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"regexp"
 	"strconv"
@@ -86,7 +85,7 @@ func (c *Config) Check() error {
 }
 
 // Dial implements broker.Dial.
-func (c *Config) Dial(ctx context.Context) (broker.Connection, error) {
+func (c *Config) Dial() (broker.Connection, error) {
 	secure, password, err := c.Security.Load()
 	if err != nil {
 		return nil, err
@@ -109,55 +108,33 @@ func (c *Config) Dial(ctx context.Context) (broker.Connection, error) {
 	if err != nil {
 		return nil, broker.Refusef("%w", err)
 	}
-	if err := c.checkTopic(ctx, client); err != nil {
-		client.Close()
-		if c.SASL != "" && errors.Is(err, io.EOF) { // some brokers answer a wrong password so
-			return nil, broker.Refusef("the broker closed the connection: check --tls and the login: %w", err)
-		}
-		if secure != nil && errors.Is(err, context.DeadlineExceeded) { // without TLS, a broker may wait for the rest of a request
-			err = fmt.Errorf("check that the broker is running and uses TLS at this address: %w", err)
-		}
-		return nil, cmp.Or(c.refusal(err), broker.ExplainDial(err))
-	}
-	return &connection{config: c, client: client, batchBytes: maxBatchBytes}, nil
-}
-
-// checkTopic asks for the topic, without creating it.
-func (c *Config) checkTopic(ctx context.Context, client *kgo.Client) error {
-	request := kmsg.NewPtrMetadataRequest()
-	request.Topics = []kmsg.MetadataRequestTopic{{Topic: &c.Topic}}
-	answer, err := request.RequestWith(ctx, client)
-	if err != nil {
-		return err
-	}
-	if len(answer.Topics) == 0 {
-		return kerr.UnknownTopicOrPartition
-	}
-	return kerr.ErrorForCode(answer.Topics[0].ErrorCode)
+	return &connection{config: c, client: client, usesTLS: secure != nil, batchBytes: maxBatchBytes}, nil
 }
 
 // refusal says what to do about an error that needs a person. For other errors it returns nil.
 func (c *Config) refusal(err error) error {
-	_, hungUp := errors.AsType[*kgo.ErrFirstReadEOF](err)
 	switch {
 	case errors.Is(err, kerr.UnknownTopicOrPartition), errors.Is(err, kerr.UnknownTopicID):
 		return broker.Refusef("the topic %s does not exist: create it, or correct --topic", c.Topic)
-	case errors.Is(err, kerr.TopicAuthorizationFailed), errors.Is(err, kerr.ClusterAuthorizationFailed):
+	case errors.Is(err, kerr.ClusterAuthorizationFailed):
+		return broker.Refusef("the broker denies idempotent writes: allow this user IdempotentWrite on the cluster: %w", err)
+	case errors.Is(err, kerr.TopicAuthorizationFailed):
 		return broker.Refusef("the broker denies access to the topic %s: allow this user to write to it: %w", c.Topic, err)
 	case errors.Is(err, kerr.SaslAuthenticationFailed), errors.Is(err, kerr.UnsupportedSaslMechanism), errors.Is(err, kerr.IllegalSaslState):
 		return broker.Refusef("the broker refused the login: check --sasl, --user and --password-file: %w", err)
-	case hungUp:
-		return broker.Refusef("the broker refused the connection: check --tls and the login: %w", err)
 	case errors.Is(err, kerr.InvalidRecord):
-		return broker.Refusef("the topic %s refuses messages: use a topic that is not compacted, "+
-			"because the sink's messages have no key: %w", c.Topic, err)
+		return broker.Refusef("the topic %s refuses messages: use a topic that is not compacted and checks no schema: %w", c.Topic, err)
 	}
 	return nil
 }
 
 type connection struct {
-	config *Config
-	client *kgo.Client
+	config  *Config
+	client  *kgo.Client
+	usesTLS bool
+	// unreadable is why the topic's settings cannot be read. Each further try would add a line to
+	// the broker's audit log.
+	unreadable error
 	// batchBytes shrinks until the topic accepts a batch, since its limit applies to batches.
 	batchBytes int
 }
@@ -165,13 +142,13 @@ type connection struct {
 // Publish implements broker.Connection. It sends one record batch, which Kafka stores whole or not
 // at all. With several in flight, a broker that has forgotten the producer could refuse the first
 // and store the second.
-func (c *connection) Publish(ctx context.Context, batch []broker.Message) (int, error) {
+func (c *connection) Publish(ctx context.Context, batch []broker.Message) (broker.Receipt, error) {
 	count, size := 1, len(batch[0].Body)+recordBytes
 	for count < len(batch) && size+len(batch[count].Body)+recordBytes <= c.batchBytes {
 		size += len(batch[count].Body) + recordBytes
 		count++
 	}
-	acknowledged, err := c.produce(ctx, batch[:count])
+	receipt, err := c.produce(ctx, batch[:count])
 	switch tooLarge := errors.Is(err, kerr.MessageTooLarge) || errors.Is(err, kerr.RecordListTooLarge); {
 	case err == nil:
 	case tooLarge && count > 1:
@@ -181,25 +158,28 @@ func (c *connection) Publish(ctx context.Context, batch []broker.Message) (int, 
 	default:
 		err = cmp.Or(c.config.refusal(err), fmt.Errorf("the topic %s did not accept a batch: %w", c.config.Topic, err))
 	}
-	return acknowledged, err
+	return receipt, err
 }
 
-func (c *connection) produce(ctx context.Context, batch []broker.Message) (int, error) {
-	results := make(chan error, len(batch)) // in the order of the records, since they share a partition
-	done := func(_ *kgo.Record, err error) { results <- err }
+func (c *connection) produce(ctx context.Context, batch []broker.Message) (receipt broker.Receipt, err error) {
+	results := make(chan kgo.ProduceResult, len(batch)) // in the order of the records, since they share a partition
+	done := func(r *kgo.Record, err error) { results <- kgo.ProduceResult{Record: r, Err: err} }
 	for _, m := range batch {
 		headers := []kgo.RecordHeader{{Key: "event-id", Value: []byte(m.ID)}, {Key: "type", Value: []byte(m.Kind)}}
 		c.client.Produce(ctx, &kgo.Record{Value: m.Body, Headers: headers}, done)
 	}
 	if err := c.client.Flush(ctx); err != nil {
-		return 0, err
+		return receipt, err
 	}
-	for i := range batch {
-		if err := <-results; err != nil {
-			return i, err
+	for range batch {
+		result := <-results
+		if result.Err != nil {
+			return receipt, result.Err
 		}
+		receipt.Count++
+		receipt.End = uint64(max(result.Record.Offset+1, 0)) // the offset of a repeat can be -1
 	}
-	return len(batch), nil
+	return receipt, nil
 }
 
 // Close implements broker.Connection.

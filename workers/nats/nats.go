@@ -9,7 +9,6 @@ import (
 	"net/url"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -17,7 +16,6 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	"github.com/nats-io/nkeys"
 
-	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/workers/broker"
 )
 
@@ -25,15 +23,14 @@ const (
 	// serverTimeout limits connecting to one server, each write to it, and each question about the
 	// stream.
 	serverTimeout = 5 * time.Second
-	// wrongLastID is the server's code for a message whose predecessor is not the stream's last.
-	wrongLastID jetstream.ErrorCode = 10070
+	// ackTimeout limits the wait for one acknowledgement. A stream that changes its leader drops
+	// messages without an answer.
+	ackTimeout = 2 * time.Second
 	// idInProcess is the server's code for errNotStored.
 	idInProcess jetstream.ErrorCode = 10158
-	// replicationTime is ample time for a stream to store a message on its replicas.
-	replicationTime = time.Second
 )
 
-var errNotStored = errors.New("the stream reports the message as a duplicate, but has not stored it")
+var errNotStored = errors.New("the stream reports the message as a duplicate, but does not have it")
 
 // Config says where messages go.
 type Config struct {
@@ -42,6 +39,8 @@ type Config struct {
 	// Subject is the start of each subject. The kind of the entry follows, and nothing else of it,
 	// so no caller's text can change a subject.
 	Subject string
+	// InFlight is how many messages may be unacknowledged. Only 1 keeps the order through failures.
+	InFlight int
 	// CredentialsFile has a user's JWT and seed.
 	CredentialsFile string
 	Security        broker.Security
@@ -60,7 +59,8 @@ func plainHosts(servers string) (hosts []string, err error) {
 		case err != nil || u.Hostname() == "" || u.Scheme != "nats" && u.Scheme != "tls":
 			return nil, errors.New("expected a URL such as tls://nats.example:4222 or nats://localhost:4222, or several separated by commas")
 		case u.User != nil:
-			return nil, errors.New("the URL has a user name or password, which every user of this machine can read: use --user and --password-file")
+			return nil, errors.New("the URL has a login, which every user of this machine can read: " +
+				"use --user and --password-file")
 		case u.Scheme == "nats":
 			hosts = append(hosts, u.Hostname())
 		}
@@ -77,6 +77,8 @@ func (c *Config) Check() error {
 	case !subjectPrefix.MatchString(c.Subject) || len(c.Subject) > maxSubject:
 		return fmt.Errorf("--subject %q: expected up to %d letters, digits, hyphens and underscores, with dots between words",
 			c.Subject, maxSubject)
+	case c.InFlight < 1 || c.InFlight > broker.MaxBatch:
+		return fmt.Errorf("--in-flight: expected a number from 1 to %d", broker.MaxBatch)
 	case c.CredentialsFile != "" && c.Security.User != "":
 		return errors.New("give --credentials-file or --user, not both")
 	}
@@ -84,50 +86,63 @@ func (c *Config) Check() error {
 }
 
 // Dial implements broker.Dial.
-func (c *Config) Dial(ctx context.Context) (broker.Connection, error) {
-	options, err := c.login()
-	if err != nil {
-		return nil, err
-	}
-	broken, fail := context.WithCancelCause(context.Background())
-	// The client must not reconnect by itself: it would send from the middle of a batch.
-	options = append(options, nats.Name("ballast"), nats.NoReconnect(), nats.Timeout(serverTimeout), nats.FlusherTimeout(serverTimeout),
-		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) { fail(err) }),
-		nats.ClosedHandler(func(server *nats.Conn) { fail(cmp.Or(server.LastError(), nats.ErrConnectionClosed)) }))
-	server, err := nats.Connect(c.URL, options...)
-	if err != nil {
-		return nil, cmp.Or(c.refusal(err), broker.ExplainDial(err))
-	}
-	open := &connection{config: c, server: server, broken: broken, window: 1}
-	if err := open.findStream(ctx); err != nil {
-		server.Close()
-		return nil, cmp.Or(c.refusal(err), err)
-	}
-	return open, nil
-}
-
-func (c *Config) login() (options []nats.Option, err error) {
+func (c *Config) Dial() (broker.Connection, error) {
 	secure, password, err := c.Security.Load()
 	if err != nil {
 		return nil, err
 	}
+	login, err := c.login(password)
+	if err != nil {
+		return nil, err
+	}
+	broken, fail := context.WithCancelCause(context.Background())
+	lookups, deny := context.WithCancelCause(broken)
+	// The client must not reconnect by itself: it would send from the middle of a batch.
+	options := []nats.Option{
+		login, nats.Name("ballast"), nats.NoReconnect(), nats.Timeout(serverTimeout), nats.FlusherTimeout(serverTimeout),
+		nats.ClosedHandler(func(server *nats.Conn) {
+			fail(fmt.Errorf("the connection to the server has ended: %w", cmp.Or(server.LastError(), nats.ErrConnectionClosed)))
+		}),
+		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) {
+			if errors.Is(err, nats.ErrPermissionViolation) && strings.Contains(err.Error(), `Publish to "$JS.`) {
+				deny(err)
+			} else {
+				fail(err)
+			}
+		}),
+	}
 	if secure != nil {
 		options = append(options, nats.Secure(secure))
 	}
-	if c.Security.User != "" {
-		options = append(options, nats.UserInfo(c.Security.User, password))
+	open := &connection{config: c, broken: broken, lookups: lookups, idSuffix: "@" + c.Subject}
+	if open.server, err = nats.Connect(c.URL, options...); err != nil {
+		return nil, cmp.Or(c.refusal(err), broker.ExplainDial(err))
 	}
+	open.js, err = jetstream.New(open.server)
+	if err != nil {
+		open.Close()
+		return nil, err
+	}
+	return open, nil
+}
+
+func (c *Config) login(password string) (nats.Option, error) {
 	if c.CredentialsFile != "" {
-		text, err := broker.ReadSecret("--credentials-file", c.CredentialsFile)
-		if err != nil {
-			return nil, err
-		}
-		if _, err := nkeys.ParseDecoratedUserNKey(text); err != nil {
-			return nil, broker.Refusef("--credentials-file: expected a user's .creds file: %w", err)
-		}
-		options = append(options, nats.UserCredentialBytes(text))
+		text, _, err := readSeed("--credentials-file", c.CredentialsFile, "a user's .creds file")
+		return nats.UserCredentialBytes([]byte(text)), err
 	}
-	return options, nil
+	return nats.UserInfo(c.Security.User, password), nil
+}
+
+// readSeed returns the text of the file that a flag names, and the user's key in that text.
+func readSeed(flag, file, expected string) (text string, key nkeys.KeyPair, err error) {
+	if text, err = broker.ReadSecret(flag, file); err != nil {
+		return "", nil, err
+	}
+	if key, err = nkeys.ParseDecoratedUserNKey([]byte(text)); err != nil {
+		return "", nil, broker.Refusef("%s: expected %s: %w", flag, expected, err)
+	}
+	return text, key, nil
 }
 
 // refusal says what to do about an error that needs a person. For other errors it returns nil.
@@ -137,7 +152,8 @@ func (c *Config) refusal(err error) error {
 	}
 	switch {
 	case is(nats.ErrAuthorization, nats.ErrAuthExpired, nats.ErrAuthRevoked, nats.ErrAccountAuthExpired):
-		return broker.Refusef("the broker refused the login: check --credentials-file, or --user and --password-file: %w", err)
+		return broker.Refusef("the broker refused the login: check --user and --password-file, "+
+			"or --credentials-file: %w", err)
 	case is(nats.ErrPermissionViolation):
 		return broker.Refusef("the broker denies access: give this user the missing permission: %w", err)
 	case is(nats.ErrSecureConnWanted):
@@ -145,7 +161,7 @@ func (c *Config) refusal(err error) error {
 	case is(nats.ErrNoResponders, jetstream.ErrJetStreamNotEnabled, jetstream.ErrJetStreamNotEnabledForAccount):
 		return broker.Refusef("JetStream does not answer: enable it for the server and for this account: %w", err)
 	case is(jetstream.ErrStreamNotFound):
-		return broker.Refusef("no stream takes the subjects %s.*: create one, or correct --subject", c.Subject)
+		return broker.Refusef("no stream takes the subjects %s.*: create one, or check --subject", c.Subject)
 	}
 	return nil
 }
@@ -154,129 +170,78 @@ type connection struct {
 	config *Config
 	server *nats.Conn
 	js     jetstream.JetStream
+	// stream is empty if this user may not look it up.
 	stream string
-	// idSuffix sets this sink's ids apart in a stream that also takes other subjects. The stream
+	// first is the stream's oldest message, or 0 if consumers remove messages.
+	first uint64
+	// idSuffix sets this sink's ids apart in a stream that may also take other subjects. The stream
 	// would otherwise drop an event as a repeat if another sink has sent that event.
 	idSuffix string
-	// renamed counts, by the event's id, how often rename has given a message another id.
-	renamed map[string]int
-	// window is how many messages may be in flight. It grows while the stream stores them all.
-	window int
 	// broken ends when the connection is lost, or when the server reports an error outside a reply.
-	broken context.Context
+	// lookups ends with it, or when the server forbids a question about the stream.
+	broken, lookups context.Context
 }
 
-// findStream finds the stream for the subjects, and checks that its acknowledgements are durable.
-func (c *connection) findStream(ctx context.Context) (err error) {
-	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
-	defer cancel()
-	defer context.AfterFunc(c.broken, cancel)()
-	var stream jetstream.Stream
-	if c.js, err = jetstream.New(c.server); err != nil {
-		return err
-	}
-	if c.stream, err = c.js.StreamNameBySubject(ctx, c.config.Subject+".*"); err == nil {
-		stream, err = c.js.Stream(ctx, c.stream)
-	}
-	if err != nil {
-		return fmt.Errorf("the stream for %s.* cannot be looked up: %w", c.config.Subject, cmp.Or(context.Cause(c.broken), err))
-	}
-	settings := stream.CachedInfo().Config
-	if settings.Storage != jetstream.FileStorage || settings.NoAck || settings.PersistMode == jetstream.AsyncPersistMode {
-		return broker.Refusef("the stream %s could lose entries: create it with file storage, acknowledgements and the default persist mode",
-			c.stream)
-	}
-	if subjects := strings.Join(settings.Subjects, " "); subjects != c.config.Subject+".*" && subjects != c.config.Subject+".>" {
-		c.idSuffix = "@" + c.config.Subject
-	}
-	return nil
-}
-
-// Publish implements broker.Connection. Each message names the one before it, so if the stream
-// refuses or misses one, it also refuses the rest of the batch.
-func (c *connection) Publish(ctx context.Context, batch []broker.Message) (acknowledged int, err error) {
-	batch = batch[:min(len(batch), c.window)]
-	answers, unsent := c.send(batch)
-	var blocked []broker.Message
-	for i, answer := range answers {
-		switch err := c.await(ctx, answer); {
-		case err == nil && i == acknowledged:
-			acknowledged++
-			delete(c.renamed, batch[i].ID)
-		case errors.Is(err, errNotStored), codeOf(err) == idInProcess:
-			blocked = append(blocked, batch[i])
-		case i == acknowledged && codeOf(err) != wrongLastID, err != nil && codeOf(err) == 0: // without a code, it is no refusal
-			return acknowledged, c.explain(err, batch[acknowledged])
-		}
-	}
-	if unsent != nil && acknowledged == len(answers) {
-		return acknowledged, c.explain(unsent, batch[acknowledged])
-	}
-	if acknowledged == len(batch) {
-		c.window = max(c.window, 2*len(batch))
-	} else if len(blocked) == 0 { // another message came between two of the batch
-		c.window = max(1, acknowledged)
-	}
-	return acknowledged, c.rename(ctx, blocked)
-}
-
-// send sends messages until one cannot be sent.
-func (c *connection) send(batch []broker.Message) (answers []jetstream.PubAckFuture, err error) {
-	var previous []string
-	for _, m := range batch {
-		id := []string{c.messageID(m)}
-		header := nats.Header{"event-id": {m.ID}, jetstream.MsgIDHeader: id, jetstream.ExpectedStreamHeader: {c.stream}}
-		if previous != nil {
-			header[jetstream.ExpectedLastMsgIDHeader] = previous
-		}
-		answer, err := c.js.PublishMsgAsync(&nats.Msg{Subject: c.subject(m), Header: header, Data: m.Body}, jetstream.WithRetryAttempts(0))
-		if err != nil {
-			return answers, err
+// Publish implements broker.Connection. No message has a Nats-Expected header, which could keep the
+// order of several messages in flight. Replicas and mirrors check those headers again, against
+// their own state, and then drop messages that the stream has acknowledged.
+func (c *connection) Publish(ctx context.Context, batch []broker.Message) (receipt broker.Receipt, err error) {
+	var answers []jetstream.PubAckFuture
+	for _, m := range batch[:min(len(batch), c.config.InFlight)] {
+		answer, err := c.send(m, nats.Header{jetstream.MsgIDHeader: {m.ID + c.idSuffix}})
+		if err != nil && len(answers) == 0 {
+			return receipt, c.explain(err, m)
+		} else if err != nil { // the next batch begins with this message
+			break
 		}
 		answers = append(answers, answer)
-		previous = id
 	}
-	return answers, nil
+	for i, answer := range answers {
+		ack, err := c.await(ctx, answer)
+		// A stream can remember the id of a message that it never stored or has purged, and would
+		// block that id for the whole duplicate window.
+		if errors.Is(err, errNotStored) || codeOf(err) == idInProcess {
+			if answer, err = c.send(batch[i], nats.Header{}); err == nil {
+				ack, err = c.await(ctx, answer)
+			}
+		}
+		if err != nil {
+			return receipt, c.explain(err, batch[i])
+		}
+		receipt.Count++
+		if !ack.Duplicate {
+			receipt.End = ack.Sequence
+		}
+	}
+	return receipt, nil
 }
 
-// messageID returns the id by which the stream drops repeats. Every process comes to the same id.
-func (c *connection) messageID(m broker.Message) string {
-	if times := c.renamed[m.ID]; times > 0 {
-		return m.ID + c.idSuffix + "/" + strconv.Itoa(times)
-	}
-	return m.ID + c.idSuffix
-}
-
-// rename gives other ids to messages that the stream knows but has not stored. A stream with
-// replicas remembers the id of a message that it has refused, and would block that message for the
-// whole duplicate window. The first call only waits, because an earlier connection's copies may
-// still be on their way to the replicas.
-func (c *connection) rename(ctx context.Context, blocked []broker.Message) error {
-	if len(blocked) > 0 && c.renamed == nil {
-		c.renamed = map[string]int{}
-		return wait.For(ctx, replicationTime)
-	}
-	for _, m := range blocked {
-		c.renamed[m.ID]++
-	}
-	return nil
+func (c *connection) send(m broker.Message, header nats.Header) (jetstream.PubAckFuture, error) {
+	header.Set("event-id", m.ID)
+	return c.js.PublishMsgAsync(&nats.Msg{Subject: c.subject(m), Header: header, Data: m.Body}, jetstream.WithRetryAttempts(0))
 }
 
 func (c *connection) subject(m broker.Message) string { return c.config.Subject + "." + m.Kind }
 
-func (c *connection) await(ctx context.Context, answer jetstream.PubAckFuture) error {
+func (c *connection) await(ctx context.Context, answer jetstream.PubAckFuture) (*jetstream.PubAck, error) {
 	select {
 	case ack := <-answer.Ok():
-		if ack.Sequence == 0 { // some servers of 2.10 answer so for a repeat whose first copy they may never store
-			return errNotStored
+		switch {
+		case c.stream != "" && ack.Stream != c.stream:
+			return nil, fmt.Errorf("another stream, %s in the domain %q, takes that subject: let only one stream take %s.*",
+				ack.Stream, ack.Domain, c.config.Subject)
+		case ack.Duplicate && ack.Sequence < max(c.first, 1): // 2.10 answers with 0 for idInProcess
+			return nil, errNotStored
 		}
-		return nil
+		return ack, nil
 	case err := <-answer.Err():
-		return err
+		return nil, err
+	case <-time.After(ackTimeout):
+		return nil, fmt.Errorf("no acknowledgement came for %s: check that the stream has a leader and a quorum", ackTimeout)
 	case <-c.broken.Done():
-		return context.Cause(c.broken)
+		return nil, context.Cause(c.broken)
 	case <-ctx.Done():
-		return ctx.Err()
+		return nil, ctx.Err()
 	}
 }
 
@@ -294,12 +259,11 @@ func (c *connection) explain(err error, m broker.Message) error {
 	case errors.Is(err, nats.ErrMaxPayload):
 		return fmt.Errorf("%w for the server: raise the server's max_payload, and start the sink again", broker.ErrTooLarge)
 	case codeOf(err) == jetstream.JSErrCodeStreamMessageExceedsMaximum:
-		return fmt.Errorf("%w for the stream %s: raise the stream's max_msg_size, and start the sink again", broker.ErrTooLarge, c.stream)
+		return fmt.Errorf("%w for %s: raise the stream's max_msg_size, and start the sink again", broker.ErrTooLarge, c.name())
 	case errors.Is(err, jetstream.ErrNoStreamResponse):
-		return fmt.Errorf("no stream answers for the subject %s: "+
-			"check that the stream %s includes this subject and has a leader", c.subject(m), c.stream)
+		return fmt.Errorf("no stream answers for the subject %s: check that %s includes this subject and has a leader", c.subject(m), c.name())
 	}
-	return cmp.Or(c.config.refusal(err), fmt.Errorf("the stream %s did not accept a message: %w", c.stream, err))
+	return cmp.Or(c.config.refusal(err), fmt.Errorf("%s did not accept a message for %s: %w", c.name(), c.subject(m), err))
 }
 
 // Close implements broker.Connection.

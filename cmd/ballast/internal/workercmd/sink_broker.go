@@ -47,6 +47,8 @@ func newSinkNATSCommand(a *cli.App) *cobra.Command {
 	flags.StringVar(&config.URL, "url", "", "the servers' `URLs`, separated by commas")
 	flags.StringVar(&config.Subject, "subject", "ballast", "`prefix` of the subjects; the kind of the entry follows")
 	flags.StringVar(&config.CredentialsFile, "credentials-file", "", "log in with this .creds `file`")
+	flags.IntVar(&config.InFlight, "in-flight", 1, "`number` of messages sent at once; above 1, a failure can reorder them")
+	cli.MarkRare(flags, brokersPage, "in-flight")
 	return brokerCommand(a, cmd, workerkind.NATS, &config.Security, config.Check, config.Dial)
 }
 

@@ -1,0 +1,190 @@
+package brokers
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nats.go/jetstream"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/ballastdb/ballast/internal/testing/testcluster"
+)
+
+// warning begins each warning about a destination.
+const warning = "consumers may miss entries"
+
+// wantWarnings checks that a new sink publishes all entries, and warns once of each reason.
+func (b *bank) wantWarnings(to broker, name string, reasons []string, flags ...string) {
+	b.t.Helper()
+	sink, name := b.startSink(to, name, flags...)
+	defer sink.kill()
+	b.wantBooks(to, b.awaitSaved(name))
+	for _, reason := range reasons {
+		if !strings.Contains(sink.output(), reason) {
+			b.t.Errorf("no warning has %q", reason)
+		}
+	}
+	if got := strings.Count(sink.output(), warning); got != len(reasons) {
+		b.t.Errorf("%d warnings, want %d", got, len(reasons))
+	}
+}
+
+func testStreamSettings(b *bank) {
+	server := startNATS(b.t, "")
+	b.wantRefusal(server.withStream(jetstream.StreamConfig{MaxMsgsPerSubject: 5}), "only the last 5 entries of each kind")
+	b.wantRefusal(server.withStream(jetstream.StreamConfig{MaxMsgsPerSubject: 5, Discard: jetstream.DiscardNew}), "max_msgs_per_subject")
+	b.wantRefusal(server.withStream(jetstream.StreamConfig{NoAck: true}), "acknowledgements")
+	limits := jetstream.StreamConfig{MaxMsgs: 1e6, MaxMsgsPerSubject: 1e6, Discard: jetstream.DiscardNew, DiscardNewPerSubject: true}
+	b.wantWarnings(server.withStream(limits), "waits-if-full", nil)
+	limits = jetstream.StreamConfig{MaxBytes: 1e8, MaxAge: time.Hour}
+	b.wantWarnings(server.withStream(limits), "limits", []string{"max_bytes deletes", "max_age deletes messages after 1h"})
+	b.wantRefusal(server.withStream(jetstream.StreamConfig{Sealed: true}), "sealed")
+}
+
+// testInterest has a stream that drops the messages which no consumer wants.
+func testInterest(b *bank) {
+	to := startNATS(b.t, "").withStream(jetstream.StreamConfig{Retention: jetstream.InterestPolicy})
+	sink, name := b.startSink(to, "interest")
+	defer sink.kill()
+	sink.awaitOutput("waiting for the broker")
+	sink.awaitOutput("create a durable consumer")
+	_, err := to.connect().CreateConsumer(b.t.Context(), "BALLAST", jetstream.ConsumerConfig{Durable: "reader"})
+	must(b.t, err)
+	b.wantBooks(to, b.awaitSaved(name))
+}
+
+// testUnreadableStream has a user that may only publish.
+func testUnreadableStream(b *bank) {
+	config := fmt.Sprintf(`authorization {users: [
+		{user: admin, password: admin}
+		{user: me, password: %q, permissions: {publish: "ballast.*", subscribe: "_INBOX.>"}}
+	]}`, password)
+	server := startNATS(b.t, config, nats.UserInfo("admin", "admin")).withStream(jetstream.StreamConfig{})
+	sink, name := b.startSink(server, "unreadable", "--user=me", "--password-file", writeFile(b.t, password))
+	defer sink.kill()
+	newest := b.awaitSaved(name)
+	sink.awaitOutput("cannot read the settings")
+	b.wantBooks(server, newest)
+}
+
+// describe makes a broker report these settings for each topic. kfake itself lacks some of them.
+func describe(cluster *kfake.Cluster, code int16, settings map[string]string) {
+	cluster.ControlKey(int16(kmsg.DescribeConfigs), func(request kmsg.Request) (kmsg.Response, error, bool) {
+		cluster.KeepControl()
+		topic := kmsg.DescribeConfigsResponseResource{ErrorCode: code}
+		for name, value := range settings {
+			topic.Configs = append(topic.Configs, kmsg.DescribeConfigsResponseResourceConfig{Name: name, Value: &value})
+		}
+		answer := request.ResponseKind().(*kmsg.DescribeConfigsResponse)
+		answer.Resources = append(answer.Resources, topic)
+		return answer, nil, true
+	})
+}
+
+func testTopicSettings(b *bank) {
+	to, cluster := kafkaInProcess(b.t)
+	b.wantWarnings(to, "defaults", nil)
+	to.recreate(map[string]string{"cleanup.policy": "compact"})
+	b.wantRefusal(to, "set cleanup.policy=delete")
+
+	_, _, err := cluster.AddNode(-1, newServer(b.t).port)
+	must(b.t, err)
+	to.recreate(nil) // with two replicas
+	risks := map[string]string{
+		"retention.ms": "60000", "retention.bytes": "1000000000", "min.insync.replicas": "1",
+		"unclean.leader.election.enable": "true", "compression.type": "zstd",
+	}
+	describe(cluster, 0, risks)
+	var reasons []string
+	for name, value := range risks {
+		reasons = append(reasons, name+"="+value)
+	}
+	b.wantWarnings(to, "risks", reasons)
+
+	to, cluster = kafkaInProcess(b.t)
+	describe(cluster, kerr.TopicAuthorizationFailed.Code, nil)
+	b.wantWarnings(to, "unreadable", []string{"allow this user DescribeConfigs"})
+}
+
+// recreate replaces the topic with an empty one, which has a replica on each broker.
+func (k kafkaServer) recreate(settings map[string]string) {
+	k.t.Helper()
+	admin, err := kgo.NewClient(kgo.SeedBrokers(k.address()))
+	must(k.t, err)
+	defer admin.Close()
+	deletion := kmsg.NewPtrDeleteTopicsRequest()
+	deletion.Topics = []kmsg.DeleteTopicsRequestTopic{{Topic: new("ballast")}}
+	_, err = deletion.RequestWith(k.t.Context(), admin)
+	must(k.t, err)
+	topic := kmsg.CreateTopicsRequestTopic{Topic: "ballast", NumPartitions: 1, ReplicationFactor: int16(len(admin.DiscoveredBrokers()))}
+	for name, value := range settings {
+		topic.Configs = append(topic.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: name, Value: &value})
+	}
+	creation := kmsg.NewPtrCreateTopicsRequest()
+	creation.Topics = append(creation.Topics, topic)
+	answer, err := creation.RequestWith(k.t.Context(), admin)
+	must(k.t, err)
+	must(k.t, kerr.ErrorForCode(answer.Topics[0].ErrorCode))
+}
+
+func recreate(to broker) {
+	switch to := to.(type) {
+	case kafkaServer:
+		to.recreate(nil)
+	case natsServer:
+		must(to.t, to.connect().DeleteStream(to.t.Context(), "BALLAST"))
+		to.withStream(jetstream.StreamConfig{})
+	}
+}
+
+// TestRecreated replaces the destination of an idle sink, of a busy one and of a stopped one.
+func TestRecreated(t *testing.T) {
+	t.Parallel()
+	eachBroker(t, func(t *testing.T, startBroker func() broker) {
+		t.Parallel()
+		b, to := openBank(t, testcluster.Options{Members: 1}), startBroker()
+		sink, name := b.startSink(to, "events")
+		command := "ballast sink set " + name + " --after 0"
+		for _, newEntries := range []int{0, 3} {
+			saved := b.awaitSaved(name)
+			turns := strings.Count(sink.output(), "sending events")
+			recreate(to)
+			must(t, b.load(1, newEntries))
+			b.awaitStatus("was recreated, or has lost messages: .* refill it with " + command)
+			if at, _ := b.position(name); at != saved {
+				t.Errorf("the sink went on from entry %d to %d", saved, at)
+			}
+			recreate(to)
+			b.start(strings.Fields(command)[1:]...).wantExit(0)
+			until(t, "the sink starts again", func(context.Context) error {
+				if strings.Count(sink.output(), "sending events") == turns {
+					return errors.New("not yet")
+				}
+				return nil
+			})
+			b.wantBooks(to, b.awaitSaved(name))
+		}
+
+		sink.Stop(patience)
+		recreate(to)
+		sink, _ = b.startSink(to, "events")
+		sink.awaitOutput("if it was recreated, refill it with " + command)
+		sink.kill()
+
+		newest := b.awaitSaved(name)
+		sink, name = b.startSink(to, "new", fmt.Sprint("--after=", newest))
+		must(t, b.load(1, 1))
+		b.awaitSaved(name)
+		if strings.Contains(sink.output(), warning) {
+			t.Error("a new sink warns of its empty destination")
+		}
+	})
+}
