@@ -206,7 +206,7 @@ func checkDatabase(w Worker) error {
 
 func checkKafka(w Worker) error {
 	config := kafka.Config{
-		Brokers: w.Target, Topic: cmp.Or(w.flag("topic"), "ballast"),
+		Brokers: w.Target, Topic: cmp.Or(w.flag("topic"), "ballast"), Compression: cmp.Or(w.flag("compression"), "none"),
 		SASL: w.flag("sasl"), Security: w.security(),
 	}
 	return cmp.Or(config.Check(), w.checkBrokerFiles())

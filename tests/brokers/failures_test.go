@@ -64,7 +64,7 @@ func TestDestinations(t *testing.T) {
 	t.Parallel()
 	b := openBank(t, testcluster.Options{Members: 1})
 	for name, test := range map[string]func(*bank){
-		"kafka-settings":   testTopicSettings,
+		"kafka-settings": testTopicSettings, "kafka-compression": testCompression, "kafkajs": testKafkaJS,
 		"kafka-advertised": testAdvertisedAddress, "kafka-proxy": testProxyHangsUp,
 		"nats-settings": testStreamSettings, "nats-interest": testInterest, "nats-unreadable": testUnreadableStream,
 		"nats-copies": testCopies,
@@ -114,6 +114,7 @@ func testFlags(b *bank) {
 		"kafka --brokers ADDRESS --user me --password-file file": "needs --sasl",
 		"kafka --brokers ADDRESS --user me --sasl plain":         "--password-file",
 		"nats --url nats://me:secret@ADDRESS":                    "use --user and --password-file",
+		"kafka --brokers ADDRESS --compression zip":              "--compression",
 		"nats --url nats://ADDRESS --in-flight 0":                "--in-flight",
 		"nats --url nats://ADDRESS --subject a.*":                "--subject",
 		"nats --url nats://ADDRESS --broker-cert file":           "--broker-key",

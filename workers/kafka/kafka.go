@@ -37,12 +37,19 @@ type Config struct {
 	// Brokers has the addresses to ask first, as host:port, separated by commas.
 	Brokers string
 	Topic   string
+	// Compression is the codec of the batches, or "none".
+	Compression string
 	// SASL is the mechanism with which Security.User logs in.
 	SASL     string
 	Security broker.Security
 }
 
 var topicName = regexp.MustCompile(`^[A-Za-z0-9._-]{1,249}$`)
+
+var codecs = map[string]kgo.CompressionCodec{
+	"none": kgo.NoCompression(), "gzip": kgo.GzipCompression(), "snappy": kgo.SnappyCompression(),
+	"lz4": kgo.Lz4Compression(), "zstd": kgo.ZstdCompression(),
+}
 
 var mechanisms = map[string]func(user, password string) sasl.Mechanism{
 	"plain": func(user, password string) sasl.Mechanism {
@@ -71,11 +78,14 @@ func hostsOf(brokers string) (hosts []string, err error) {
 // Check returns an error if the configuration cannot work. It reads no file.
 func (c *Config) Check() error {
 	hosts, err := hostsOf(c.Brokers)
+	_, isCodec := codecs[c.Compression]
 	switch {
 	case err != nil:
 		return fmt.Errorf("--brokers: %w", err)
 	case !topicName.MatchString(c.Topic):
 		return fmt.Errorf("--topic %q: expected 1 to 249 letters, digits, dots, hyphens and underscores", c.Topic)
+	case !isCodec:
+		return fmt.Errorf("--compression %q: expected none, gzip, snappy, lz4 or zstd", c.Compression)
 	case (c.SASL != "" || c.Security.User != "") && mechanisms[strings.ToLower(c.SASL)] == nil:
 		return errors.New("a login needs --sasl plain, scram-sha-256 or scram-sha-512")
 	case c.SASL != "" && c.Security.User == "":
@@ -99,6 +109,7 @@ func (c *Config) Dial() (broker.Connection, error) {
 		kgo.SeedBrokers(strings.Split(c.Brokers, ",")...), kgo.ClientID("ballast"), kgo.DialTLSConfig(secure), kgo.DisableClientMetrics(),
 		kgo.DefaultProduceTopic(c.Topic), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.RequiredAcks(kgo.AllISRAcks()),
 		kgo.ManualFlushing(), kgo.MetadataMinAge(time.Second), kgo.RetryTimeout(retryTimeout), kgo.MaxVersions(versions),
+		kgo.ProducerBatchCompression(codecs[c.Compression]),
 		kgo.RecordDeliveryTimeout(broker.Timeout * 2 / 3), // comes first if it can, because its error names the cause
 	}
 	if c.SASL != "" {

@@ -32,6 +32,8 @@ func newSinkKafkaCommand(a *cli.App) *cobra.Command {
 	flags.StringVar(&config.Brokers, "brokers", "", "the brokers' `addresses`, separated by commas")
 	flags.StringVar(&config.Topic, "topic", "ballast", "`name` of the topic")
 	flags.StringVar(&config.SASL, "sasl", "", "log in with this `mechanism`: plain, scram-sha-256 or scram-sha-512")
+	flags.StringVar(&config.Compression, "compression", "none", "compress with this `codec`: gzip, snappy, lz4 or zstd")
+	cli.MarkRare(flags, brokersPage, "compression")
 	return brokerCommand(a, cmd, workerkind.Kafka, &config.Security, config.Check, config.Dial)
 }
 
