@@ -215,8 +215,8 @@ func checkKafka(w Worker) error {
 func checkNATS(w Worker) error {
 	inFlight, _ := strconv.Atoi(cmp.Or(w.flag("in-flight"), "1")) // 0 after an error, which Check refuses
 	config := nats.Config{
-		URL: w.Target, Subject: cmp.Or(w.flag("subject"), "ballast"), InFlight: inFlight,
-		CredentialsFile: w.flag("credentials-file"), Security: w.security(),
+		URL: w.Target, Subject: cmp.Or(w.flag("subject"), "ballast"), InFlight: inFlight, Domain: w.flag("domain"),
+		CredentialsFile: w.flag("credentials-file"), NKeyFile: w.flag("nkey-file"), TokenFile: w.flag("token-file"), Security: w.security(),
 	}
 	return cmp.Or(config.Check(), w.checkBrokerFiles())
 }
@@ -242,7 +242,7 @@ func (w *Worker) security() broker.Security {
 // checkBrokerFiles returns an error if a flag names a file that the worker's directory will lack.
 // The error leaves the name out, in case somebody gave the secret in its place.
 func (w *Worker) checkBrokerFiles() error {
-	for _, flag := range []string{"password-file", "credentials-file", "broker-ca", "broker-cert", "broker-key"} {
+	for _, flag := range []string{"password-file", "credentials-file", "nkey-file", "token-file", "broker-ca", "broker-cert", "broker-key"} {
 		name := w.flag(flag)
 		if name == "" || filepath.IsAbs(name) || slices.Contains(certificateFiles, filepath.Clean(name)) {
 			continue

@@ -103,6 +103,7 @@ func TestMistakesInTheWorkersAreRefused(t *testing.T) {
 		`kafka = {target = "a:1", flags = "--tls --user b"}`:   "--sasl",
 		`nats = {target = "tls://a", flags = "--subject=a.*"}`: "--subject",
 		`nats = {target = "tls://a", flags = "--broker-ca b"}`: "to the files list",
+		`nats = {target = "tls://a", flags = "--nkey-file b"}`: "to the files list",
 		`nats = {target = "tls://a", flags = "--in-flight 0"}`: "--in-flight",
 		`postgres.target = "host=a password=hush"`:             "PGPASSWORD",
 		`postgres.target = "postgres://me:hush@a/b"`:           "PGPASSWORD",

@@ -1,11 +1,15 @@
 package brokers
 
 import (
+	"context"
+	"fmt"
 	"net"
 	"sync"
 	"syscall"
 
+	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
+	"github.com/nats-io/nkeys"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -55,6 +59,48 @@ func testProxyHangsUp(b *bank) {
 	const cause = "the broker closed the connection"
 	b.wantWait(proxy, "proxy", cause)
 	b.wantWait(proxy, "proxy-login", cause, "--tls", "--sasl=plain", "--user=me", "--password-file", writeFile(b.t, password))
+}
+
+func testNATSToken(b *bank) {
+	to := startNATS(b.t, fmt.Sprintf("authorization {token: %q}", password), nats.Token(password)).withStream(jetstream.StreamConfig{})
+	b.wantBooks(to, b.wantWork(to, "token", "--token-file", writeFile(b.t, password+"\n")))
+	b.wantRefusal(to, "refused the login", "--token-file", writeFile(b.t, "wrong"))
+	b.wantRefusal(to, "--token-file: the file cannot be read", "--token-file", password)
+}
+
+func testNKey(b *bank) {
+	newUser := func() (key nkeys.KeyPair, public, seedFile string) {
+		key, err := nkeys.CreateUser()
+		must(b.t, err)
+		public, err = key.PublicKey()
+		must(b.t, err)
+		seed, err := key.Seed()
+		must(b.t, err)
+		return key, public, writeFile(b.t, string(seed)+"\n")
+	}
+	key, public, seedFile := newUser()
+	to := startNATS(b.t, fmt.Sprintf("authorization {users: [{nkey: %s}]}", public), nats.Nkey(public, key.Sign))
+	to.withStream(jetstream.StreamConfig{})
+	b.wantBooks(to, b.wantWork(to, "nkey", "--nkey-file", seedFile))
+	_, _, stranger := newUser()
+	b.wantRefusal(to, "refused the login", "--nkey-file", stranger)
+	b.wantRefusal(to, "expected a user's seed", "--nkey-file", writeFile(b.t, public))
+}
+
+// testDomain publishes through a leaf node to a stream in the domain of its hub.
+func testDomain(b *bank) {
+	link := newServer(b.t).address()
+	hub := startJetStream(b.t, "domain: hub", fmt.Sprintf("leafnodes {listen: %q}", link)).withStream(jetstream.StreamConfig{})
+	leaf := startJetStream(b.t, "domain: leaf", fmt.Sprintf(`leafnodes {remotes: [{url: "nats://%s"}]}`, link))
+	remote, err := jetstream.NewWithDomain(leaf.connect().Conn(), "hub")
+	must(b.t, err)
+	ask(b.t, "the leaf node has joined", func(ctx context.Context) error {
+		_, err := remote.Stream(ctx, "BALLAST")
+		return err
+	})
+	b.wantRefusal(leaf, "check --subject and --domain")
+	b.wantRefusal(leaf, "check --domain", "--domain=typo")
+	b.wantBooks(hub, b.wantWork(leaf, "domain", "--domain=hub"))
 }
 
 // testSilentStream has a server stop answering, as a stream does while it elects a leader.

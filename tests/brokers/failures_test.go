@@ -67,7 +67,7 @@ func TestDestinations(t *testing.T) {
 		"kafka-settings": testTopicSettings, "kafka-compression": testCompression, "kafkajs": testKafkaJS,
 		"kafka-advertised": testAdvertisedAddress, "kafka-proxy": testProxyHangsUp,
 		"nats-settings": testStreamSettings, "nats-interest": testInterest, "nats-unreadable": testUnreadableStream,
-		"nats-copies": testCopies,
+		"nats-token": testNATSToken, "nats-nkey": testNKey, "nats-domain": testDomain, "nats-copies": testCopies,
 		"nats-silent": testSilentStream, "nats-other-stream": testOtherStream, "nats-in-flight": testInFlight, "nats-purged": testPurged,
 	} {
 		t.Run(name, func(t *testing.T) { test(b.in(t)) })
@@ -116,6 +116,8 @@ func testFlags(b *bank) {
 		"nats --url nats://me:secret@ADDRESS":                    "use --user and --password-file",
 		"kafka --brokers ADDRESS --compression zip":              "--compression",
 		"nats --url nats://ADDRESS --in-flight 0":                "--in-flight",
+		"nats --url nats://ADDRESS --domain a.b":                 "--domain",
+		"nats --url nats://ADDRESS --token-file a --nkey-file b": "only one of",
 		"nats --url nats://ADDRESS --subject a.*":                "--subject",
 		"nats --url nats://ADDRESS --broker-cert file":           "--broker-key",
 	} {

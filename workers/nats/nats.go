@@ -41,9 +41,11 @@ type Config struct {
 	Subject string
 	// InFlight is how many messages may be unacknowledged. Only 1 keeps the order through failures.
 	InFlight int
-	// CredentialsFile has a user's JWT and seed.
-	CredentialsFile string
-	Security        broker.Security
+	// CredentialsFile has a user's JWT and seed, NKeyFile only a seed, and TokenFile a token.
+	CredentialsFile, NKeyFile, TokenFile string
+	// Domain is the JetStream domain of the stream. Empty: the domain of the server in URL.
+	Domain   string
+	Security broker.Security
 }
 
 var subjectPrefix = regexp.MustCompile(`^[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*$`)
@@ -60,7 +62,7 @@ func plainHosts(servers string) (hosts []string, err error) {
 			return nil, errors.New("expected a URL such as tls://nats.example:4222 or nats://localhost:4222, or several separated by commas")
 		case u.User != nil:
 			return nil, errors.New("the URL has a login, which every user of this machine can read: " +
-				"use --user and --password-file")
+				"use --user and --password-file, or --token-file")
 		case u.Scheme == "nats":
 			hosts = append(hosts, u.Hostname())
 		}
@@ -71,6 +73,7 @@ func plainHosts(servers string) (hosts []string, err error) {
 // Check returns an error if the configuration cannot work. It reads no file.
 func (c *Config) Check() error {
 	hosts, err := plainHosts(c.URL)
+	logins := []string{c.Security.User, c.CredentialsFile, c.NKeyFile, c.TokenFile}
 	switch {
 	case err != nil:
 		return fmt.Errorf("--url: %w", err)
@@ -79,8 +82,10 @@ func (c *Config) Check() error {
 			c.Subject, maxSubject)
 	case c.InFlight < 1 || c.InFlight > broker.MaxBatch:
 		return fmt.Errorf("--in-flight: expected a number from 1 to %d", broker.MaxBatch)
-	case c.CredentialsFile != "" && c.Security.User != "":
-		return errors.New("give --credentials-file or --user, not both")
+	case strings.ContainsAny(c.Domain, ".*> \t\r\n"):
+		return fmt.Errorf("--domain %q: expected a name without dots, wildcards and spaces", c.Domain)
+	case len(slices.DeleteFunc(logins, func(login string) bool { return login == "" })) > 1:
+		return errors.New("give only one of --user, --credentials-file, --nkey-file and --token-file")
 	}
 	return c.Security.Check(hosts...)
 }
@@ -118,7 +123,11 @@ func (c *Config) Dial() (broker.Connection, error) {
 	if open.server, err = nats.Connect(c.URL, options...); err != nil {
 		return nil, cmp.Or(c.refusal(err), broker.ExplainDial(err))
 	}
-	open.js, err = jetstream.New(open.server)
+	if c.Domain == "" {
+		open.js, err = jetstream.New(open.server)
+	} else {
+		open.js, err = jetstream.NewWithDomain(open.server, c.Domain)
+	}
 	if err != nil {
 		open.Close()
 		return nil, err
@@ -127,7 +136,18 @@ func (c *Config) Dial() (broker.Connection, error) {
 }
 
 func (c *Config) login(password string) (nats.Option, error) {
-	if c.CredentialsFile != "" {
+	switch {
+	case c.TokenFile != "":
+		token, err := broker.ReadSecret("--token-file", c.TokenFile)
+		return nats.Token(token), err
+	case c.NKeyFile != "":
+		_, key, err := readSeed("--nkey-file", c.NKeyFile, "a user's seed, which begins with SU")
+		if err != nil {
+			return nil, err
+		}
+		public, err := key.PublicKey()
+		return nats.Nkey(public, key.Sign), err
+	case c.CredentialsFile != "":
 		text, _, err := readSeed("--credentials-file", c.CredentialsFile, "a user's .creds file")
 		return nats.UserCredentialBytes([]byte(text)), err
 	}
@@ -153,15 +173,15 @@ func (c *Config) refusal(err error) error {
 	switch {
 	case is(nats.ErrAuthorization, nats.ErrAuthExpired, nats.ErrAuthRevoked, nats.ErrAccountAuthExpired):
 		return broker.Refusef("the broker refused the login: check --user and --password-file, "+
-			"or --credentials-file: %w", err)
+			"--credentials-file, --nkey-file or --token-file: %w", err)
 	case is(nats.ErrPermissionViolation):
 		return broker.Refusef("the broker denies access: give this user the missing permission: %w", err)
 	case is(nats.ErrSecureConnWanted):
 		return broker.Refusef("the broker does not use TLS at this address: %w", err)
 	case is(nats.ErrNoResponders, jetstream.ErrJetStreamNotEnabled, jetstream.ErrJetStreamNotEnabledForAccount):
-		return broker.Refusef("JetStream does not answer: enable it for the server and for this account: %w", err)
+		return broker.Refusef("JetStream does not answer: enable it for the server and for this account, and check --domain: %w", err)
 	case is(jetstream.ErrStreamNotFound):
-		return broker.Refusef("no stream takes the subjects %s.*: create one, or check --subject", c.Subject)
+		return broker.Refusef("no stream takes the subjects %s.*: create one, or check --subject and --domain", c.Subject)
 	}
 	return nil
 }
@@ -227,7 +247,7 @@ func (c *connection) await(ctx context.Context, answer jetstream.PubAckFuture) (
 	select {
 	case ack := <-answer.Ok():
 		switch {
-		case c.stream != "" && ack.Stream != c.stream:
+		case c.stream != "" && ack.Stream != c.stream, c.config.Domain != "" && ack.Domain != c.config.Domain:
 			return nil, fmt.Errorf("another stream, %s in the domain %q, takes that subject: let only one stream take %s.*",
 				ack.Stream, ack.Domain, c.config.Subject)
 		case ack.Duplicate && ack.Sequence < max(c.first, 1): // 2.10 answers with 0 for idInProcess

@@ -49,8 +49,11 @@ func newSinkNATSCommand(a *cli.App) *cobra.Command {
 	flags.StringVar(&config.URL, "url", "", "the servers' `URLs`, separated by commas")
 	flags.StringVar(&config.Subject, "subject", "ballast", "`prefix` of the subjects; the kind of the entry follows")
 	flags.StringVar(&config.CredentialsFile, "credentials-file", "", "log in with this .creds `file`")
+	flags.StringVar(&config.NKeyFile, "nkey-file", "", "log in with the nkey seed in this `file`")
+	flags.StringVar(&config.TokenFile, "token-file", "", "log in to NATS with the token in this `file`")
+	flags.StringVar(&config.Domain, "domain", "", "`name` of the stream's JetStream domain")
 	flags.IntVar(&config.InFlight, "in-flight", 1, "`number` of messages sent at once; above 1, a failure can reorder them")
-	cli.MarkRare(flags, brokersPage, "in-flight")
+	cli.MarkRare(flags, brokersPage, "nkey-file", "token-file", "domain", "in-flight")
 	return brokerCommand(a, cmd, workerkind.NATS, &config.Security, config.Check, config.Dial)
 }
 
