@@ -1,6 +1,8 @@
 package brokers
 
 import (
+	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -10,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/nats-io/nats.go/jetstream"
+
 	"github.com/ballastdb/ballast/internal/testing/testcluster"
 )
 
@@ -18,46 +22,52 @@ var measure = flag.Int("measure", 0, "measure the sinks with this many entries")
 // maxMemory is what a sink may take.
 const maxMemory = 200e6
 
-// TestMeasure compares each sink with ballast export entries, as A B B A. Then it runs the sink
-// beside 256 callers. All processes share this machine, and each time includes the program's start.
+// maxRun limits one run of a sink.
+const maxRun = 10 * time.Second
+
+// TestMeasure runs ballast export entries and each sink, and then all again in reverse order. NATS
+// has the settings that the manual advises. All processes share this machine, and each time
+// includes the program's start.
 func TestMeasure(t *testing.T) {
 	if *measure == 0 {
 		t.Skip("it takes minutes: add -measure ENTRIES")
 	}
-	eachBroker(t, func(t *testing.T, startBroker func() broker) {
-		b := openBank(t, testcluster.Options{Config: map[string]string{"log_level": "info"}})
-		must(t, b.load(256, *measure))
-		_, entries := b.position("")
-		export := func() {
-			begun := time.Now()
-			p := b.start("export", "entries", filepath.Join(t.TempDir(), "entries.ndjson"))
-			<-p.Exited()
-			p.wantExit(0)
-			t.Logf("export:  %7.0f entries/s, %s", float64(entries)/time.Since(begun).Seconds(), p.cost(entries))
-		}
-		publish := func(name string) {
-			to := startBroker()
-			defer to.kill()
-			begun := time.Now()
-			sink, name := b.startSink(to, name)
-			b.awaitPosition(name, entries)
-			t.Logf("sink:    %7.0f entries/s, %s", float64(entries)/time.Since(begun).Seconds(), sink.cost(entries))
-		}
-		export()
-		publish("first")
-		publish("second")
-		export()
-
-		sink, name := b.startSink(startBroker(), "live", fmt.Sprint("--after=", entries))
-		b.awaitSaved(name)
+	if syncSetting(t) == "" {
+		t.Fatal("this nats-server lacks sync_interval: put 2.10 or newer first on PATH")
+	}
+	b := openBank(t, testcluster.Options{Config: map[string]string{"log_level": "info"}})
+	must(t, b.load(256, *measure))
+	_, entries := b.position("")
+	export := func(b *bank) {
 		begun := time.Now()
-		must(t, b.load(256, *measure))
-		loaded := time.Since(begun)
-		at, newest := b.position(name)
-		b.awaitSaved(name)
-		t.Logf("callers: %7.0f entries/s for %.1f s; the sink was then %d entries behind, and had caught up %.2f s later; %s",
-			float64(*measure)/loaded.Seconds(), loaded.Seconds(), newest-at, (time.Since(begun) - loaded).Seconds(), sink.cost(newest-entries))
-	})
+		p := b.start("export", "entries", filepath.Join(b.t.TempDir(), "entries.ndjson"))
+		<-p.Exited()
+		p.wantExit(0)
+		b.t.Logf("%.0f entries/s, %s", float64(entries)/time.Since(begun).Seconds(), p.cost(entries))
+	}
+	sinks := 0
+	publish := func(b *bank, to destination, flags ...string) {
+		sinks++
+		begun := time.Now()
+		sink, name := b.startSink(to, fmt.Sprint("run-", sinks), flags...)
+		var at uint64
+		until(b.t, "the run is over", func(context.Context) error {
+			if at, _ = b.position(name); at == 0 || at < entries && time.Since(begun) < maxRun {
+				return errors.New("not yet")
+			}
+			return nil
+		})
+		b.t.Logf("%.0f entries/s, %s", float64(at)/time.Since(begun).Seconds(), sink.cost(at))
+	}
+	runs := map[string]func(*bank){
+		"export":   export,
+		"kafka":    func(b *bank) { publish(b, startKafka(b.t)) },
+		"nats":     func(b *bank) { publish(b, startNATSCluster(b.t, jetstream.StreamConfig{})) },
+		"nats-500": func(b *bank) { publish(b, startNATSCluster(b.t, jetstream.StreamConfig{}), "--in-flight=500") },
+	}
+	for _, name := range []string{"export", "kafka", "nats", "nats-500", "nats-500", "nats", "kafka", "export"} {
+		t.Run(name, func(t *testing.T) { runs[name](b.in(t)) })
+	}
 }
 
 // cost stops a process, and describes its CPU time and its peak memory. The peak of an ended
