@@ -52,7 +52,8 @@ func TestMeasure(t *testing.T) {
 		sink, name := b.startSink(to, fmt.Sprint("run-", sinks), flags...)
 		var at uint64
 		until(b.t, "the run is over", func(context.Context) error {
-			if at, _ = b.position(name); at == 0 || at < entries && time.Since(begun) < maxRun {
+			at, _ = b.position(name)
+			if at == 0 || at < entries && time.Since(begun) < maxRun {
 				return errors.New("not yet")
 			}
 			return nil

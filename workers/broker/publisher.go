@@ -34,7 +34,11 @@ func (p *publisher) disconnect() {
 	p.inspectAt = time.Time{}
 }
 
-func (p *publisher) forgetDestination() { p.end, p.lost, p.inspectAt = 0, nil, time.Time{} }
+func (p *publisher) forgetDestination() {
+	p.end = 0
+	p.lost = nil
+	p.inspectAt = time.Time{}
+}
 
 // inspect connects if necessary, and returns an error unless the destination can take messages.
 func (p *publisher) inspect(ctx context.Context) (err error) {
