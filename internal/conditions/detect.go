@@ -2,7 +2,6 @@ package conditions
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -38,15 +37,16 @@ func ofActivity(s *ballastv1.StatusResponse) (found []Condition) {
 	return []Condition{kind.New("it %s", Activity(s))}
 }
 
-// measured returns the conditions that follow from the measurements in a status.
-func measured(s *ballastv1.StatusResponse) (found []Condition) {
+// measured returns the conditions that follow from the measurements in a status. known has the
+// conditions that the member has found by other means.
+func measured(s *ballastv1.StatusResponse, known []Condition) (found []Condition) {
 	if s.GetDigestVerdict() == ballastv1.DigestVerdict_DIGEST_VERDICT_NO_MAJORITY {
 		found = append(found, NoTruth.New("writes are stopped, because no state has a majority: %s", s.GetDigestVerdictText()))
 	}
 	if problem := s.GetWriteProblem(); problem != "" {
 		found = append(found, WritesBlocked.New("it leads, but %s", problem))
 	}
-	if problem := s.GetDisk().GetProblem(); problem != "" {
+	if problem := s.GetDisk().GetProblem(); problem != "" && !slices.ContainsFunc(known, IsDiskFault) {
 		found = append(found, OfDiskProblem(problem))
 	}
 	for _, scrub := range s.GetScrubs() {
@@ -65,22 +65,6 @@ func measured(s *ballastv1.StatusResponse) (found []Condition) {
 			keys))
 	}
 	return slices.Concat(found, diskSpace(s.GetDisk()), memorySpace(s.GetMemory()))
-}
-
-// ranOut matches the errors of the operating system that mean a limit, and not a fault.
-var ranOut = regexp.MustCompile(`too many open files|quota exceeded|no space left|cannot allocate memory`)
-
-// OfDiskProblem returns the condition for the text of an error with which a write failed.
-func OfDiskProblem(problem string) Condition {
-	kind := DiskNotWritable
-	if strings.Contains(problem, "read-only file system") {
-		kind = DiskReadOnly
-	}
-	c := kind.New("it cannot write to its disk: %s", problem)
-	if ranOut.MatchString(problem) {
-		c.Do, c.Page = "the disk is not failing, but something has run out: free some, or raise its limit", InodesLow.Runbook
-	}
-	return c
 }
 
 // OfUnwell returns the condition of a member that a majority complains about.

@@ -10,7 +10,7 @@ import (
 // Report sets the conditions of a status, and its state. It detects those that follow from the
 // other fields, which must be set. found has the conditions that only the member's parts can see.
 func Report(s *ballastv1.StatusResponse, found []Condition) {
-	found = append(measured(s), found...)
+	found = append(measured(s, found), found...)
 	s.State = s.GetActivity()
 	for _, c := range found { // the command line of 0.5.0 and older shows only the state
 		s.State += "; " + c.String()
@@ -35,7 +35,7 @@ func Of(s *ballastv1.StatusResponse) (list []Condition) {
 		})
 	}
 	if s.GetActivity() == "" {
-		list = append(ofActivity(s), measured(s)...)
+		list = append(ofActivity(s), measured(s, nil)...)
 	}
 	for i := range list {
 		list[i].Member = cmp.Or(list[i].Member, s.GetName())

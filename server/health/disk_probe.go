@@ -39,7 +39,7 @@ type DiskProbe struct {
 	writes stopwatch.Watch
 
 	mu      sync.Mutex
-	problem string
+	failure error // of the last trial write
 	tried   bool
 }
 
@@ -88,10 +88,7 @@ func (d *DiskProbe) try() (took time.Duration, ok bool) {
 	err := writeProbe(filepath.Join(d.dir, probeName))
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.problem, d.tried = "", true
-	if err != nil {
-		d.problem = err.Error()
-	}
+	d.failure, d.tried = err, true
 	return d.writes.Stop(), err == nil
 }
 
@@ -113,6 +110,8 @@ type DiskFacts struct {
 	// is wrong.
 	Writable bool
 	Problem  string
+	// Err is the error behind Problem, or nil if there is none, as when a write hangs.
+	Err error
 	// Took is how long the last trial write took.
 	Took time.Duration
 }
@@ -123,9 +122,11 @@ func (d *DiskProbe) Facts() DiskFacts {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	writes := d.Writes()
-	f.Took, f.Problem = writes.Last, d.problem
+	f.Took = writes.Last
 	if writes.Running > d.limit {
 		f.Problem = fmt.Sprintf("a trial write has been hanging for %s", writes.Running.Round(time.Second))
+	} else if d.failure != nil {
+		f.Problem, f.Err = d.failure.Error(), d.failure
 	}
 	f.Writable = d.tried && f.Problem == ""
 	if !d.tried && f.Problem == "" {

@@ -37,9 +37,9 @@ func reportReadOnly(ctx context.Context, options Options, cause error) (err erro
 		return errors.Join(cause, err)
 	}
 	facts := status.StartingFacts(false, nil)
-	facts.Disk = &status.DiskFacts{Problem: cause.Error()}
+	facts.Disk = &status.DiskFacts{Problem: cause.Error(), Err: cause}
 	fr.answerWithoutRaft(func() status.Facts { return facts })
-	found := conditions.OfDiskProblem(cause.Error()).String()
+	found := conditions.OfDiskError(cause).String()
 	fr.Logger.Error("this member cannot start, and only answers requests for its status", "found", found)
 	fr.Systemd.Ready()
 	fr.spawn("end the reports to the service manager", func(ctx context.Context) {

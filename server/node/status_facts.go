@@ -44,7 +44,7 @@ func (mo *monitoring) ownFacts() status.Facts {
 
 func (mo *monitoring) diskFacts() *status.DiskFacts {
 	trial, s := mo.disk.Facts(), mo.room.Space.State()
-	f := &status.DiskFacts{Writable: trial.Writable, Problem: trial.Problem, Took: trial.Took}
+	f := &status.DiskFacts{Writable: trial.Writable, Problem: trial.Problem, Err: trial.Err, Took: trial.Took}
 	f.Free, f.Size, f.Room, f.Low, f.Reserved, f.ReserveWanted = s.Free, s.Size, s.Level, s.Low, s.Reserved, s.Reserve
 	f.Growth = mo.parts.history.GrowthFacts()
 	return f

@@ -27,6 +27,9 @@ func detect(f *Facts) (found []conditions.Condition) {
 	if !f.CertificateEnds.IsZero() {
 		found = conditions.OfCertificate(f.CertificateEnds.Add(-f.CertificateLife), f.CertificateEnds, time.Now())
 	}
+	if f.Disk != nil && f.Disk.Err != nil {
+		found = append(found, conditions.OfDiskError(f.Disk.Err))
+	}
 	found = append(found, atLimits(f)...)
 	if waiting := f.Calls.Waiting; suffers(waiting) {
 		found = append(found, conditions.CallsWait.New("its callers have waited for %.0f s of the last minute", waiting.Recent.Seconds()))

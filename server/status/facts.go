@@ -226,6 +226,8 @@ type DiskFacts struct {
 	// is wrong.
 	Writable bool
 	Problem  string
+	// Err is the error behind Problem, or nil if there is none, as when a write hangs.
+	Err error
 	// Took is how long the last trial write took.
 	Took time.Duration
 	// Room is the level of free space, Low the number of free bytes below which the disk is low.

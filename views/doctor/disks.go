@@ -24,6 +24,8 @@ const (
 func checkDisks(c *diagnosis) {
 	for _, m := range c.examined() {
 		switch trial := m.Examination.GetDisk(); {
+		case trial.GetProblem() != "" && slices.ContainsFunc(conditions.Of(m.Status), conditions.IsDiskFault):
+			// checkReported adds the member's own condition, which follows from the error's code.
 		case trial.GetProblem() != "":
 			c.add(conditions.OfDiskProblem(trial.GetProblem()).About(m.Name))
 		case trial.GetMedian() != nil:
