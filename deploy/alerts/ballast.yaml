@@ -13,6 +13,14 @@ groups:
         annotations:
           summary: no member that Prometheus reaches knows a leader
           runbook: docs/runbooks/quorum-lost.md#check-first
+      - alert: BallastNoMembers
+        # Service discovery lists no member, as when all pods are Pending. Every other rule needs the series of some member.
+        expr: absent(up{job="ballast"}) == 1
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: Prometheus finds no member, so no other alert can fire
+          runbook: docs/runbooks/quorum-lost.md#check-first
       - alert: BallastCallsFail
         # The rate is a share of time, so traffic cannot hide it.
         # One failover stays below a tenth. Blocked writes count even without callers.

@@ -376,6 +376,10 @@ var (
 
 // Trends, which only Prometheus detects.
 var (
+	_ = define("not-monitored", Critical, "quorum-lost.md", "BallastNoMembers",
+		"Prometheus has no member among its targets",
+		"run ballast status; if the members run, repair the job or the service discovery of Prometheus",
+		"do not silence the alert: no other alert can fire meanwhile")
 	_ = define("leader-changes", Warning, "leader-lost.md", "BallastLeaderChanges",
 		"there were more than three elections in 15 minutes",
 		"search the members' logs for the word unwell", "do not raise heartbeat_timeout to hide it")

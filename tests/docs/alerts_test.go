@@ -172,7 +172,7 @@ func checkExpression(expr string) error {
 	functions := []string{
 		"clamp_max",
 		"sum", "max", "min", "count", "rate", "increase", "changes", "max_over_time", "histogram_quantile", "time", "and", "or", "unless",
-		"quantile_over_time", "count_over_time",
+		"quantile_over_time", "count_over_time", "absent",
 	}
 	metric := false
 	for _, name := range word.FindAllString(rest, -1) {

@@ -1,4 +1,5 @@
-# Each test lists all alerts that fire in the ten minutes before its eval_time.
+# Each test lists all alerts that fire in the ten minutes before its eval_time. Most tests give no series "up", so they leave
+# out BallastNoMembers, which target_alerts.yaml tests.
 rule_files: [../../../deploy/alerts/ballast.yaml]
 evaluation_interval: 15s
 tests:
@@ -8,7 +9,7 @@ tests:
       - {series: 'ballast_calls_waiting_seconds_total{job="ballast", instance="a"}', values: "0+4.5x40"}
       - {series: 'ballast_calls_waiting_seconds_total{job="ballast", instance="b"}', values: "0x40"}
     promql_expr_test:
-      - expr: &fired group by (alertname, severity) (max_over_time(ALERTS{alertstate="firing"}[10m]))
+      - expr: &fired group by (alertname, severity) (max_over_time(ALERTS{alertstate="firing", alertname!="BallastNoMembers"}[10m]))
         eval_time: 10m
         exp_samples:
           - {labels: '{alertname="BallastCallsWait", severity="page"}', value: 1}
@@ -210,7 +211,7 @@ tests:
           - {labels: '{alertname="BallastNoSpareVoter", severity="page"}', value: 1}
           - {labels: '{alertname="BallastResourceLow", severity="ticket"}', value: 1}
           - {labels: '{alertname="BallastCondition", severity="ticket"}', value: 1}
-      - {expr: ALERTS, eval_time: 37m, exp_samples: []}
+      - {expr: 'ALERTS{alertname!="BallastNoMembers"}', eval_time: 37m, exp_samples: []}
   - name: a rolling restart in which each of three voters is away for 105 s
     interval: 15s
     input_series:

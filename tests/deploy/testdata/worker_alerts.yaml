@@ -2,6 +2,8 @@ rule_files: [../../../deploy/alerts/ballast.yaml]
 tests:
   - interval: 1m
     input_series:
+      - {series: 'up{job="ballast", instance="a"}', values: "1x200"}
+      - {series: 'ballast_raft_leader_known{job="ballast", instance="a"}', values: "1x200"}
       - {series: 'ballast_workers_active{job="ballast", kind="topup", worker="gone"}', values: "0x200"}
       - {series: 'ballast_workers_active{job="ballast", kind="postgres", worker="taken-over"}', values: "1x197 0 0 1"}
       - {series: 'ballast_workers_running{job="ballast", kind="webhook", worker="lost-standby"}', values: "2x150 1x50"}
