@@ -27,7 +27,6 @@ const (
 	headerTime     = 10 * time.Second
 	requestTime    = 30 * time.Second // to send the whole request, and to receive each piece of its answer
 	answerTime     = 10 * time.Second // to find the answer
-	idleTime       = 2 * time.Minute
 	maxHeaderBytes = 16 << 10
 )
 
@@ -44,6 +43,8 @@ type Config struct {
 	UnquoteKeys func() bool
 	// IDsInQuery reports whether all members take an id in the query.
 	IDsInQuery func() bool
+	// IdleTimeout is how long a connection without a request stays open. 0 means 30 s.
+	IdleTimeout time.Duration
 	// Home is the path to which a browser at / is sent. It may be empty.
 	Home   string
 	Logger hclog.Logger
@@ -73,7 +74,7 @@ func New(cfg Config) *Server {
 	mux.HandleFunc("/", s.unrouted)
 	s.http = &http.Server{
 		Handler:           connlimit.Handler(guardBrowsers(cfg.Caller == nil, keepIDs(mux))),
-		ReadHeaderTimeout: headerTime, ReadTimeout: requestTime, WriteTimeout: requestTime, IdleTimeout: idleTime,
+		ReadHeaderTimeout: headerTime, ReadTimeout: requestTime, WriteTimeout: requestTime, IdleTimeout: cfg.IdleTimeout,
 		MaxHeaderBytes: maxHeaderBytes, ErrorLog: cfg.Logger.StandardLogger(&hclog.StandardLoggerOptions{ForceLevel: hclog.Debug}),
 	}
 	return s

@@ -43,6 +43,8 @@ type Config struct {
 	Permit *forming.Permit
 	// HTTPAddress is the host:port that serves HTTP with JSON; empty if none does.
 	HTTPAddress string
+	// HTTPIdleTimeout is how long an HTTP connection without a request stays open.
+	HTTPIdleTimeout time.Duration
 	// RedisAddress is the host:port that serves the Redis protocol; empty if none does.
 	RedisAddress string
 	// RedisKeys map keys of the Redis protocol to accounts.

@@ -61,6 +61,10 @@ func Keys() []Key {
 			optional(address(func(c *Config) *string { return &c.HTTPAddress })),
 		},
 		{
+			"http_idle_timeout", "2m", "how long an HTTP connection without a request stays open, 1s to 24h",
+			duration(func(c *Config) *time.Duration { return &c.HTTPIdleTimeout }, time.Second, 24*time.Hour),
+		},
+		{
 			"redis_address", "", "host:port for the Redis protocol; none: the protocol is off",
 			optional(address(func(c *Config) *string { return &c.RedisAddress })),
 		},

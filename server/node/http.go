@@ -21,6 +21,7 @@ import (
 // member's own client address, which names the leader.
 func (ds *doors) serveHTTP(on net.Listener) {
 	cfg := httpapi.Config{Logger: ds.Logger.Named("http"), Connect: ds.doorClients(), AnyKey: ds.monitoring.anyKey, Home: console.Path}
+	cfg.IdleTimeout = ds.Config.HTTPIdleTimeout
 	cfg.UnquoteKeys = func() bool { return ds.starting.Ended() && ds.machine.ClusterVersion() >= proposal.Version3 }
 	cfg.IDsInQuery = func() bool { return ds.starting.Ended() && ds.machine.ClusterVersion() >= proposal.Version4 }
 	if ds.TLS != nil {
