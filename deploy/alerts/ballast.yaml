@@ -248,6 +248,23 @@ groups:
         annotations:
           summary: "callers with the token {{ $labels.token }} will soon be refused"
           runbook: docs/runbooks/certificate-ending.md#what-it-looks-like
+      - alert: BallastCallerCertificateEnding
+        expr: min by (job, identity) (ballast_caller_certificate_left_seconds{job="ballast"}) < 14 * 24 * 3600
+        for: 20m
+        labels: {severity: ticket}
+        annotations:
+          summary: "the certificate of the caller {{ $labels.identity }} ends soon, or has ended"
+          runbook: docs/runbooks/certificate-ending.md#what-it-looks-like
+      - alert: BallastCallerFails
+        # The members decide whether failures persist, and the counter names the caller.
+        expr: >-
+          sum by (job, caller, cause) (rate(ballast_caller_failures_total{job="ballast", cause!="token_unchecked"}[2m])
+          and on (job, instance) ballast_condition{job="ballast", name="caller-fails"} == 1) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "calls of {{ $labels.caller }} keep failing; cause: {{ $labels.cause }}"
+          runbook: docs/runbooks/caller-fails.md#what-it-looks-like
       - alert: BallastWorkerCertificateEnding
         expr: max by (job, kind, worker) (ballast_workers_certificates_ending{job="ballast"}) > 0
         for: 0m

@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/ballastdb/ballast/internal/callfailures"
 )
 
 // unrouted answers a request that no route takes: with 405 if its path has routes for other
@@ -18,6 +20,9 @@ func (s *Server) unrouted(w http.ResponseWriter, r *http.Request) {
 		if _, pattern := s.mux.Handler(&other); pattern != "/" {
 			allowed = append(allowed, method)
 		}
+	}
+	if strings.HasPrefix(r.URL.Path, "/v1/") { // browsers and health checks ask for other paths
+		s.config.failed(r, callfailures.BadRequest)
 	}
 	fromBrowser := r.Method == http.MethodGet && strings.Contains(r.Header.Get("Accept"), "text/html")
 	switch {

@@ -19,6 +19,7 @@ import (
 
 	"github.com/ballastdb/ballast/client"
 	"github.com/ballastdb/ballast/doors/callers"
+	"github.com/ballastdb/ballast/internal/callfailures"
 	"github.com/ballastdb/ballast/internal/connlimit"
 )
 
@@ -43,6 +44,8 @@ type Config struct {
 	UnquoteKeys func() bool
 	// IDsInQuery reports whether all members take an id in the query.
 	IDsInQuery func() bool
+	// Failed is called for each request that fails on its way in. May be nil.
+	Failed func(*http.Request, callfailures.Cause)
 	// IdleTimeout is how long a connection without a request stays open. 0 means 30 s.
 	IdleTimeout time.Duration
 	// Home is the path to which a browser at / is sent. It may be empty.
@@ -115,6 +118,7 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, route *route) {
 	if err := s.serve(w, r, route); err != nil {
 		p := s.config.answerTo(err)
 		s.config.Logger.Debug("a request failed", "path", route.path, "status", p.status, "code", p.code)
+		s.config.count(r, route, p)
 		p.write(w)
 	}
 }
@@ -155,6 +159,9 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, route *route) err
 	answer, err := route.serve(c)
 	if err != nil || answer == nil {
 		return err
+	}
+	if errors.Is(r.Context().Err(), context.Canceled) {
+		s.config.failed(r, callfailures.Deadline)
 	}
 	return c.send(answer)
 }

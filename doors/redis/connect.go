@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/client"
+	"github.com/ballastdb/ballast/internal/callfailures"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
@@ -59,6 +60,7 @@ func auth(c *session, args []string) reply {
 	ctx := c.callContext()
 	token := args[len(args)-1]
 	if err := check(ctx, token); err != nil {
+		c.failed(callfailures.TokenRefused, token)
 		return failure("WRONGPASS %v", err)
 	}
 	if err := c.setCaller(token); err != nil {
@@ -133,6 +135,7 @@ func reset(c *session, _ []string) reply {
 	if c.server.config.Check != nil && c.caller != nil {
 		c.server.callers.Leave(c.caller)
 		c.caller, c.opened, c.reader.limit = nil, time.Now(), maxBytesBeforeAuth
+		c.token = ""
 	}
 	return status("RESET")
 }

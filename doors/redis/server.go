@@ -19,6 +19,7 @@ import (
 	"github.com/ballastdb/ballast/doors/callers"
 	"github.com/ballastdb/ballast/doors/redis/keys"
 	"github.com/ballastdb/ballast/doors/redis/scripts"
+	"github.com/ballastdb/ballast/internal/callfailures"
 )
 
 // PlainWrites says which changes are accepted without an id. A client may repeat such changes by
@@ -43,6 +44,9 @@ type Config struct {
 	Connect func(token string) (*client.Client, error)
 	// Check returns why a token is refused. It is nil without TLS, and then no token is needed.
 	Check func(ctx context.Context, token string) error
+	// Failed is called for each command that fails on its way in, with its token if it has one. May
+	// be nil.
+	Failed func(conn net.Conn, cause callfailures.Cause, token string)
 	// AnyKey reports whether ids may lack their time.
 	AnyKey func() bool
 	// Name is this member's name, and Address its configured address, which Sentinel clients

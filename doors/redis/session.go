@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/ballastdb/ballast/doors/callers"
+	"github.com/ballastdb/ballast/internal/callfailures"
 	"github.com/ballastdb/ballast/internal/connlimit"
 )
 
@@ -48,6 +49,7 @@ type session struct {
 	cancelCalls context.CancelFunc
 
 	caller  *callers.Caller // nil: not authenticated
+	token   string          // of the caller
 	resp3   bool            // version 3 of the protocol
 	name    string          // chosen by the client
 	closing bool
@@ -89,8 +91,10 @@ func (c *session) serve() error {
 		var wrong protocolError
 		switch {
 		case errors.Is(err, errTooLarge):
+			c.failed(callfailures.BadRequest, c.token)
 			c.answer(failure("ERR The command has more than %d arguments or %d bytes. Nothing was done.", maxArguments, c.reader.limit))
 		case errors.As(err, &wrong):
+			c.failed(callfailures.BadRequest, c.token)
 			c.answer(failure("ERR Protocol error: %v", wrong))
 			c.closing = true
 		case err != nil:
@@ -110,6 +114,14 @@ func (c *session) serve() error {
 // waits for another command to arrive, and a pipeline takes few calls.
 func (c *session) Read(p []byte) (int, error) {
 	c.runPending()
+	if n := c.lookForClient(p); n > 0 {
+		if err := c.flush(); err != nil {
+			return 0, err
+		}
+		c.endCalls()
+		c.lastRead = time.Now()
+		return n, nil
+	}
 	for {
 		if c.subscribed.Load() {
 			c.publishNews()
@@ -166,6 +178,7 @@ func (c *session) setCaller(token string) error {
 		c.server.callers.Leave(c.caller)
 	}
 	c.caller, c.reader.limit = is, maxBytes
+	c.token = token
 	return nil
 }
 
@@ -181,6 +194,9 @@ func (c *session) dispatch(name string, args []string) {
 	}
 	switch {
 	case c.caller == nil && !command.beforeAuth:
+		if command.plan != nil { // health checks and libraries try other commands before AUTH
+			c.failed(callfailures.NoCredentials, "")
+		}
 		c.answer(failure("NOAUTH Authentication required: AUTH TOKEN. ballast token create makes one."))
 	case !known:
 		c.reject(unknownCommand(name))
@@ -244,6 +260,7 @@ func (c *session) endCalls() {
 
 // write adds an answer to the output.
 func (c *session) write(r reply) {
+	c.countDenial(r)
 	if c.writeErr != nil {
 		return
 	}

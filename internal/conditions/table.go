@@ -65,6 +65,9 @@ var (
 		"calls failed through the cluster's fault for 10 s of the last minute",
 		"unless another finding names the cause, read the callers' errors",
 		"do not repeat a failed write under a new id: it may have taken effect")
+	CallerFails = define("caller-fails", Warning, "caller-fails.md", "BallastCallerFails",
+		"a caller's calls keep failing on their way in, or the caller keeps giving up before the answer",
+		"repair that caller", "do not restart the member: that would not help the caller")
 	Unwell = define("unwell", Warning, "slow-member.md", "BallastMemberUnwell",
 		"a majority finds a member too slow to lead, or unable to read its history",
 		"look after its host; it may lead again as soon as it is well", "do not stop another voter before that")
@@ -296,6 +299,10 @@ var (
 		"the cluster runs without TLS",
 		"for anything but development, use TLS: ballast cluster plan creates the certificates, see docs/operating/security.md",
 		"do not forward the ports to other hosts")
+	CallerCertificateEnding = define("caller-certificate-ending", Warning, "certificate-ending.md", "BallastCallerCertificateEnding",
+		"a caller's certificate has less than 14 days and less than a quarter of its life left, or has expired",
+		"renew it: ballast certs renew --ca-dir ca FILE; if the caller has the new file already, restart the caller",
+		"do not wait until calls fail: open connections go on, and the next failover shuts the caller out")
 	TokenEnding = define("token-ending", Warning, "certificate-ending.md", "BallastTokenEnding",
 		"a token ends soon; critical within a day",
 		"give all its callers the new secret", "do not revoke it while a caller needs it")

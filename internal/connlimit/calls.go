@@ -41,6 +41,15 @@ func (c *Conn) Close() error {
 	return c.Conn.Close()
 }
 
+// Port returns the name of the Listener that has accepted the connection with this local address,
+// or "" if the connection is not from a Listener.
+func Port(local net.Addr) string {
+	if a, ok := local.(*address); ok {
+		return a.conn.listener.stats.Name
+	}
+	return ""
+}
+
 // Begin marks the start of a call on the connection with this local address. It returns nil if the
 // connection is not from a Listener.
 func Begin(local net.Addr) *Conn {

@@ -6,7 +6,6 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"time"
 
@@ -72,8 +71,8 @@ func FromContext(ctx context.Context) (Identity, error) {
 
 // Server returns the credentials of a gRPC server. A caller with a refused certificate still gets a
 // connection, but every call on it must be refused with the reason from FromContext. refused is
-// called for such connections, and for connections without TLS.
-func (s *Store) Server(refused func(remote net.Addr, why error)) credentials.TransportCredentials {
+// called for such connections, and for failed handshakes.
+func (s *Store) Server(refused func(net.Conn, error)) credentials.TransportCredentials {
 	return &serverSide{store: s, refused: refused}
 }
 
@@ -111,49 +110,37 @@ func authInfo(state tls.ConnectionState) AuthInfo {
 // certificates.
 type serverSide struct {
 	store   *Store
-	refused func(net.Addr, error)
+	refused func(net.Conn, error)
 }
 
 // ServerHandshake implements credentials.TransportCredentials.
 func (s *serverSide) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	b := s.store.current.Load()
-	began := false // the caller has sent its first message
-	conn := tls.Server(raw, &tls.Config{
-		MinVersion:   tls.VersionTLS13,
-		Certificates: []tls.Certificate{b.own},
-		NextProtos:   []string{"h2"},
-		// The certificate is verified below. The handshake could not give a reason for a refusal.
-		ClientAuth:             tls.RequestClientCert,
-		SessionTicketsDisabled: true,
-		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
-			began = true
-			return nil, nil // keeps this configuration
-		},
-	})
+	c := s.store.wrap(raw)
+	// The certificate is verified below. The handshake could not give a reason for a refusal.
+	h := s.store.newServerHandshake(c, "h2", tls.RequestClientCert)
+	conn := h.conn
 	if err := conn.Handshake(); err != nil {
-		var notTLS tls.RecordHeaderError
-		if errors.As(err, &notTLS) && notTLS.Conn != nil {
-			err = fmt.Errorf("the connection is not TLS, but this address accepts only TLS: %w", err)
+		if isPlaintext(err) {
 			_, _ = raw.Write([]byte(plaintextAnswer)) // the caller may not read it
 		}
-		if began || !errors.Is(err, io.EOF) { // otherwise the caller only checked that the port is open
-			s.refused(raw.RemoteAddr(), err)
+		if why := h.failure(err); why != nil {
+			s.refused(raw, why)
 		}
 		return nil, nil, err
 	}
 	info := authInfo(conn.ConnectionState())
-	info.Identity, info.Refused = b.verify(info.State.PeerCertificates, x509.ExtKeyUsageClientAuth, s.store.now())
+	info.Identity, info.Refused = s.store.admit(c, info.State.PeerCertificates, x509.ExtKeyUsageClientAuth)
 	if info.State.NegotiatedProtocol == "" && info.Refused == nil {
 		info.Refused = errors.New("the caller must use HTTP/2 (ALPN h2), but named no protocol in the TLS handshake")
 	}
 	if info.Refused != nil {
 		mayHaveToken := len(info.State.PeerCertificates) == 0
 		if !mayHaveToken {
-			s.refused(raw.RemoteAddr(), info.Refused)
+			s.refused(raw, info.Refused)
 		}
 		info.closing = time.AfterFunc(refusedFor, func() {
 			if mayHaveToken { // the caller may have a token, and has not sent it yet
-				s.refused(raw.RemoteAddr(), info.Refused)
+				s.refused(raw, info.Refused)
 			}
 			_ = raw.Close()
 		})
@@ -188,15 +175,17 @@ type clientSide struct {
 
 // ClientHandshake implements credentials.TransportCredentials.
 func (c *clientSide) ClientHandshake(ctx context.Context, authority string, raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	conn := tls.Client(raw, c.store.clientConfig(authority, c.expect))
+	listed := c.store.wrap(raw)
+	conn := tls.Client(listed, c.store.clientConfig(listed, authority, c.expect))
 	if err := conn.HandshakeContext(ctx); err != nil {
+		c.store.connections.remove(listed)
 		return nil, nil, explainHandshake(err, c.store.now())
 	}
 	return conn, authInfo(conn.ConnectionState()), nil
 }
 
 // clientConfig returns the configuration for one handshake with the member at authority.
-func (s *Store) clientConfig(authority string, expect func(Identity) error) *tls.Config {
+func (s *Store) clientConfig(c *connection, authority string, expect func(Identity) error) *tls.Config {
 	b := s.current.Load()
 	host, _, err := net.SplitHostPort(authority)
 	if err != nil {
@@ -210,7 +199,7 @@ func (s *Store) clientConfig(authority string, expect func(Identity) error) *tls
 		NextProtos:   []string{"h2"},
 		Time:         s.now,
 		VerifyConnection: func(state tls.ConnectionState) error {
-			id, err := b.verify(state.PeerCertificates, x509.ExtKeyUsageServerAuth, s.now())
+			id, err := s.admit(c, state.PeerCertificates, x509.ExtKeyUsageServerAuth)
 			switch {
 			case err != nil:
 				return err

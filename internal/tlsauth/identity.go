@@ -41,11 +41,14 @@ type Identity struct {
 
 // URI returns the identity in the form that certificates contain.
 func (i Identity) URI() *url.URL {
-	return &url.URL{Scheme: scheme, Host: i.Cluster.String(), Path: "/" + i.Role.String() + "/" + i.Name}
+	return &url.URL{Scheme: scheme, Host: i.Cluster.String(), Path: "/" + i.Path()}
 }
 
 // String returns the identity for people: "member node-1", "operator alice".
 func (i Identity) String() string { return i.Role.String() + " " + i.Name }
+
+// Path returns the identity as configurations and metrics write it: "operator/alice".
+func (i Identity) Path() string { return i.Role.String() + "/" + i.Name }
 
 // Check returns what is wrong with an identity for a new certificate.
 func (i Identity) Check() error {

@@ -17,6 +17,10 @@ type Store struct {
 
 	reloading sync.Mutex
 	current   atomic.Pointer[bundle]
+
+	withdrawn   atomic.Pointer[Withdrawn]
+	connections connections
+	ending      endingCertificates
 }
 
 // Open reads the files and checks that they fit each other and are valid. now is the clock for

@@ -5,13 +5,33 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/ballastdb/ballast/internal/callername"
+	"github.com/ballastdb/ballast/internal/callfailures"
 )
 
-// verify returns the identity in these certificates, or why they are refused.
+// verify returns the identity in these certificates, or why they are refused. If the only fault of
+// the first certificate is its time, verify returns the identity beside the error.
 func (b *bundle) verify(shown []*x509.Certificate, usage x509.ExtKeyUsage, now time.Time) (Identity, error) {
 	if len(shown) == 0 {
-		return Identity{}, errors.New("no certificate was shown: connect with a certificate of this cluster and its key (--ca, --cert, --key)")
+		return Identity{}, &callfailures.Error{
+			Cause: callfailures.NoCredentials,
+			Err:   errors.New("no certificate was shown: connect with a certificate of this cluster and its key (--ca, --cert, --key)"),
+		}
 	}
+	id, err := b.verifyAt(shown, usage, now)
+	if err == nil {
+		return id, nil
+	}
+	for _, then := range []time.Time{shown[0].NotAfter, shown[0].NotBefore} {
+		if id, errThen := b.verifyAt(shown, usage, then); errThen == nil {
+			return id, &callfailures.Error{Cause: callfailures.CertificateExpired, Caller: callername.OfCertificate(id.Name), Err: err}
+		}
+	}
+	return Identity{}, &callfailures.Error{Cause: callfailures.CertificateUntrusted, Err: err}
+}
+
+func (b *bundle) verifyAt(shown []*x509.Certificate, usage x509.ExtKeyUsage, now time.Time) (Identity, error) {
 	rest := x509.NewCertPool()
 	for _, c := range shown[1:] {
 		rest.AddCert(c)

@@ -19,6 +19,7 @@ import (
 	"google.golang.org/grpc/tap"
 
 	"github.com/ballastdb/ballast/internal/callername"
+	"github.com/ballastdb/ballast/internal/callfailures"
 	"github.com/ballastdb/ballast/internal/tlsauth"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
@@ -90,8 +91,14 @@ func refusal(code codes.Code, message string) error {
 	return detailed.Err()
 }
 
-// Guard checks every call on servers with TLS, and logs each refusal with its reason.
+// Guard checks every call on servers with TLS. It logs each refusal with its reason, and counts it.
 type Guard struct {
+	// Failures counts the calls that fail on their way in, at all ports, also without TLS.
+	Failures callfailures.Counter
+	// Withdrawn returns an error if an identity is withdrawn. It is asked about the callers of
+	// forwarded calls. Set it before the guard is used. May be nil.
+	Withdrawn func(tlsauth.Identity) error
+
 	logger hclog.Logger
 	table  Table
 	calls  activeCalls
@@ -128,10 +135,11 @@ func (g *Guard) check() grpc.ServerOption {
 	return grpc.InTapHandle(func(ctx context.Context, info *tap.Info) (context.Context, error) {
 		caller, refused := tlsauth.FromContext(ctx)
 		secret := secretOf(info.Header)
-		if secret != "" && g.calls.tokens != nil && tlsauth.Secured(ctx) {
+		if secret != "" && g.calls.tokens != nil && tlsauth.Secured(ctx) && !isWithdrawn(refused) {
 			of, err := g.calls.tokens(secret)
 			of.NoteUse()
 			if err != nil {
+				g.countToken(ctx, err)
 				return ctx, refusedToken(err)
 			}
 			caller, refused = of.Identity, nil
@@ -140,26 +148,42 @@ func (g *Guard) check() grpc.ServerOption {
 		if named := info.Header.Get(callerHeader); len(named) > 0 && refused == nil {
 			var err error
 			if caller, err = g.table.realCaller(info.FullMethodName, caller, named[0]); err != nil {
+				g.Count(ctx, callfailures.Denied)
 				return ctx, err
+			}
+			if g.Withdrawn != nil { // the member that forwards the call may lack the list
+				refused = g.Withdrawn(caller)
 			}
 			ctx = tlsauth.As(ctx, caller)
 		}
 		err := g.table.Check(info.FullMethodName, caller, refused)
-		if err == nil || refused != nil { // refusals at the handshake are logged there
-			return ctx, err
+		switch {
+		case err == nil:
+		case refused != nil: // the handshake has logged it
+			cause, name := callfailures.Of(refused, callfailures.Handshake)
+			g.count(ctx, cause, name)
+		default:
+			g.countDenied(ctx, info.FullMethodName, err)
+			g.say("a call was refused", fmt.Sprint(caller), peerHost(ctx), status.Convert(err).Message())
 		}
-		from := ""
-		if p, ok := peer.FromContext(ctx); ok {
-			from = host(p.Addr)
-		}
-		g.say("a call was refused", fmt.Sprint(caller), from, status.Convert(err).Message())
 		return ctx, err
 	})
 }
 
-// Refused logs a refused connection.
-func (g *Guard) Refused(remote net.Addr, why error) {
+// isWithdrawn reports whether a connection has a withdrawn certificate. No token makes up for that.
+func isWithdrawn(refused error) bool {
+	cause, _ := callfailures.Of(refused, "")
+	return cause == callfailures.CertificateWithdrawn
+}
+
+// Refused logs a refused connection. It counts a failed handshake; on other connections each call
+// is counted.
+func (g *Guard) Refused(conn net.Conn, why error) {
+	remote := conn.RemoteAddr().String()
 	g.say("a connection was refused", "unknown", host(remote), why.Error())
+	if cause, _ := callfailures.Of(why, ""); cause == callfailures.Handshake {
+		g.CountAt(conn.LocalAddr(), remote, cause, "")
+	}
 }
 
 // say logs each refusal once for each host, because refused callers keep trying.
@@ -177,13 +201,17 @@ func (g *Guard) say(what, caller, from, why string) {
 	g.logger.Warn(what, "caller", caller, "from", from, "reason", why)
 }
 
-func host(address net.Addr) string {
-	if address == nil {
-		return ""
+func peerHost(ctx context.Context) string {
+	if p, ok := peer.FromContext(ctx); ok {
+		return host(p.Addr.String())
 	}
-	name, _, err := net.SplitHostPort(address.String())
+	return ""
+}
+
+func host(address string) string {
+	name, _, err := net.SplitHostPort(address)
 	if err != nil {
-		return address.String()
+		return address
 	}
 	return name
 }

@@ -3,6 +3,7 @@ package access_test
 import (
 	"context"
 	"net"
+	"net/http/httptest"
 	"os"
 	"regexp"
 	"slices"
@@ -147,12 +148,12 @@ func TestWhoMayLookAtWhat(t *testing.T) {
 		}
 		for _, role := range []tlsauth.Role{tlsauth.Reader, tlsauth.Writer, tlsauth.Operator, tlsauth.Member} {
 			may := role.Includes(least) || role == tlsauth.Member && row[3] == "yes"
-			err := guard.CheckPage(row[1], "127.0.0.1:1", tlsauth.Identity{Role: role}, nil)
+			err := guard.CheckPage(httptest.NewRequest("GET", row[1], nil), tlsauth.Identity{Role: role}, nil)
 			if (err == nil) != may {
 				t.Errorf("%s by %s: %v", row[1], role, err)
 			}
 		}
-		if (guard.CheckPage(row[1], "127.0.0.1:1", tlsauth.Identity{}, context.Canceled) == nil) != public {
+		if (guard.CheckPage(httptest.NewRequest("GET", row[1], nil), tlsauth.Identity{}, context.Canceled) == nil) != public {
 			t.Errorf("%s: public %v, and a caller without a certificate gets something else", row[1], public)
 		}
 	}

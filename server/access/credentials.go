@@ -3,6 +3,7 @@ package access
 import (
 	"context"
 
+	"github.com/hashicorp/go-hclog"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
@@ -14,6 +15,15 @@ import (
 type Security struct {
 	Store *tlsauth.Store
 	Guard *Guard
+}
+
+// NewSecurity returns the Security for a member's certificates. store is nil without TLS.
+func NewSecurity(store *tlsauth.Store, logger hclog.Logger) *Security {
+	s := &Security{Store: store, Guard: NewGuard(logger)}
+	if store != nil {
+		s.Guard.Withdrawn = store.CheckWithdrawn
+	}
+	return s
 }
 
 // ServerOptions returns the options of every gRPC server of this member.

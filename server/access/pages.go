@@ -4,8 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"strings"
 
+	"github.com/ballastdb/ballast/internal/callername"
+	"github.com/ballastdb/ballast/internal/callfailures"
 	"github.com/ballastdb/ballast/internal/tlsauth"
 )
 
@@ -30,12 +33,13 @@ func Pages() Table {
 
 // CheckPage returns an error if the caller may not see a page. caller and refused come from
 // tlsauth.Store.Caller.
-func (g *Guard) CheckPage(path, from string, caller tlsauth.Identity, refused error) error {
-	if host, _, err := net.SplitHostPort(from); err == nil {
-		from = host
-	}
+func (g *Guard) CheckPage(r *http.Request, caller tlsauth.Identity, refused error) error {
+	path, from := r.URL.Path, host(r.RemoteAddr)
+	local, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
 	if refused != nil && !Pages()[path].Public {
 		g.say("a connection was refused", "unknown", from, refused.Error())
+		cause, name := callfailures.Of(refused, callfailures.Handshake)
+		g.CountAt(local, r.RemoteAddr, cause, name)
 		return refused
 	}
 	for page, rule := range Pages() {
@@ -47,6 +51,7 @@ func (g *Guard) CheckPage(path, from string, caller tlsauth.Identity, refused er
 		}
 		err := fmt.Errorf("%s needs the role %s, and this certificate belongs to %s: use another certificate", page, rule.Least, caller)
 		g.say("a page was refused", fmt.Sprint(caller), from, err.Error())
+		g.CountAt(local, r.RemoteAddr, callfailures.Denied, callername.OfCertificate(caller.Name))
 		return err
 	}
 	return errors.New("there is no such page")

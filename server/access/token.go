@@ -53,6 +53,9 @@ const recheck = 200 * time.Millisecond
 // status.
 type revokedError struct{ error }
 
+// WasEnded reports whether the guard has ended a call, and not its caller.
+func WasEnded(ctx context.Context) bool { return errors.As(context.Cause(ctx), new(revokedError)) }
+
 // instead returns the error of a call that the guard has ended. Its handler knows only that it was
 // cancelled, and what it may have done until then.
 func instead(ctx context.Context, err error) error {

@@ -49,14 +49,14 @@ func (tc *TokenCheck) Bearer(secret string) (Bearer, error) {
 	case !known:
 		return Bearer{}, errors.New("unknown token: it was revoked or belongs to another cluster (ballast token list)")
 	case t.Cluster != tc.Cluster:
-		return Bearer{}, fmt.Errorf("the token %s was created before this cluster was restored from a backup: an operator must confirm "+
-			"it (ballast token confirm %s)", t.Name, t.Name)
+		return Bearer{}, tokenError(t.Name, fmt.Errorf("the token %s was created before this cluster was restored from a backup: "+
+			"an operator must confirm it (ballast token confirm %s)", t.Name, t.Name))
 	case t.Replaced && !tc.Clock().Before(ends):
-		return Bearer{Used: used}, fmt.Errorf("the token %s was renewed, and this old secret expired on %s: use the new one",
-			t.Name, ends.UTC().Format(time.RFC3339))
+		return Bearer{Used: used}, tokenError(t.Name, fmt.Errorf("the token %s was renewed, and this old secret expired on %s: use the new one",
+			t.Name, ends.UTC().Format(time.RFC3339)))
 	case !tc.Clock().Before(ends):
-		return Bearer{Used: used}, fmt.Errorf("the token %s expired on %s: get a new secret (ballast token renew)",
-			t.Name, ends.UTC().Format(time.RFC3339))
+		return Bearer{Used: used}, tokenError(t.Name, fmt.Errorf("the token %s expired on %s: get a new secret (ballast token renew)",
+			t.Name, ends.UTC().Format(time.RFC3339)))
 	}
 	return Bearer{
 		Identity: tlsauth.Identity{

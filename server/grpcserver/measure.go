@@ -6,14 +6,17 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/ballastdb/ballast/internal/callfailures"
 	"github.com/ballastdb/ballast/internal/stopwatch"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/outcome"
 )
 
 // Measure returns the options with which a server measures the calls that should be answered at
 // once. A search or a report takes as long as its caller's question demands, so it is left out.
-// The requests on a stream are measured where they are served.
+// The requests on a stream are measured where they are served. A call whose caller has left is
+// counted, however short its deadline was.
 func (m *Starting) Measure(calls *stopwatch.Meter) []grpc.ServerOption {
 	prompt := map[string]bool{}
 	for _, service := range []grpc.ServiceDesc{
@@ -35,6 +38,9 @@ func (m *Starting) Measure(calls *stopwatch.Meter) []grpc.ServerOption {
 		call := calls.Start()
 		answer, err := handle(ctx, request)
 		stop(call, err)
+		if m.Count != nil && ctx.Err() != nil && !access.WasEnded(ctx) {
+			m.Count(ctx, callfailures.Deadline)
+		}
 		return answer, err
 	}
 	stream := func(service any, caller grpc.ServerStream, info *grpc.StreamServerInfo, handle grpc.StreamHandler) error {

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 
+	"github.com/ballastdb/ballast/internal/callfailures"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/outcome"
 	"github.com/ballastdb/ballast/server/status"
@@ -21,6 +22,8 @@ type Starting struct {
 	Identity status.Identity
 	// Facts returns what is known while the member starts.
 	Facts func() status.Facts
+	// Count counts a call that has failed on its way in. May be nil.
+	Count func(context.Context, callfailures.Cause)
 
 	over atomic.Bool
 }
@@ -39,7 +42,7 @@ func (m *Starting) Register(s grpc.ServiceRegistrar, of grpc.ServiceDesc, servic
 		handle := of.Methods[i].Handler
 		of.Methods[i].Handler = func(_ any, ctx context.Context, decode func(any) error, intercept grpc.UnaryServerInterceptor) (any, error) {
 			if m.Ended() {
-				return handle(service(), ctx, decode, intercept)
+				return handle(service(), ctx, func(request any) error { return m.countUnreadable(ctx, decode(request)) }, intercept)
 			}
 			return handle(nil, ctx, decode, func(ctx context.Context, request any, info *grpc.UnaryServerInfo, _ grpc.UnaryHandler) (any, error) {
 				return intercept(ctx, request, info, m.answer)
@@ -50,7 +53,7 @@ func (m *Starting) Register(s grpc.ServiceRegistrar, of grpc.ServiceDesc, servic
 		handle := of.Streams[i].Handler
 		of.Streams[i].Handler = func(_ any, stream grpc.ServerStream) error {
 			if m.Ended() {
-				return handle(service(), stream)
+				return handle(service(), countingStream{stream, m})
 			}
 			return m.refusal()
 		}

@@ -13,8 +13,10 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/ballastdb/ballast/fsm/format"
+	"github.com/ballastdb/ballast/internal/callfailures"
 	"github.com/ballastdb/ballast/internal/connlimit"
 	"github.com/ballastdb/ballast/internal/resources"
+	"github.com/ballastdb/ballast/internal/tlsauth"
 	"github.com/ballastdb/ballast/internal/unwell"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/health"
@@ -72,6 +74,9 @@ func everything() status.Facts {
 		Memory:          &resources.MemoryUsage{Limit: resources.MemoryLimit{Bytes: 3}, Used: 2},
 		Counts:          []resources.Count{{Resource: resources.Inodes, Used: 1, Limit: 9, Level: resources.Ample}},
 		Connections:     []connlimit.Stats{{Name: "client", Open: 1, Limit: 9}},
+		Callers: status.CallerFacts{
+			Failures: []callfailures.Series{{Total: 1}}, Ending: map[tlsauth.Identity]time.Time{{Role: tlsauth.Writer, Name: "shop"}: time.Now()},
+		},
 	}
 }
 

@@ -79,10 +79,11 @@ func (c PagesConfig) guarded(page http.Handler) http.Handler {
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		caller, refused := c.Caller(r.TLS)
-		if err := c.Guard.CheckPage(r.URL.Path, r.RemoteAddr, caller, refused); err != nil {
+		if err := c.Guard.CheckPage(r, caller, refused); err != nil {
 			code := http.StatusForbidden
 			if refused != nil {
 				code = http.StatusUnauthorized
+				w.Header().Set("Connection", "close") // the next connection may have a better certificate
 			}
 			http.Error(w, err.Error(), code)
 			return

@@ -55,7 +55,7 @@ func serve(t *testing.T, store *tlsauth.Store) *site {
 	if store != nil {
 		options = append(guard.ServerOptions(), grpc.Creds(store.Server(guard.Refused)))
 		cfg.Caller = store.Caller
-		pagesOn = tls.NewListener(pagesOn, store.HTTP())
+		pagesOn = store.ListenForCertificates(pagesOn, guard.Refused)
 	}
 	calls, pages := grpc.NewServer(options...), metrics.PagesServer(cfg)
 	grpc_health_v1.RegisterHealthServer(calls, health.NewServer())

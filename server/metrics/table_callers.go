@@ -7,7 +7,7 @@ import (
 	"github.com/ballastdb/ballast/server/status"
 )
 
-// callerTable is about the programs that call the cluster: workers, and those with tokens.
+// callerTable is about the programs that call the cluster: workers, and other callers.
 func callerTable() []scrapedMetric {
 	type process = *ballastv1.WorkerProcess
 	worker := func(name, help string, add func(sofar float64, p process) float64) scrapedMetric {
@@ -44,5 +44,17 @@ func callerTable() []scrapedMetric {
 					tell(time.Until(time.Unix(0, ends)).Seconds(), name)
 				}
 			}, "token"),
+		gauge("ballast_caller_certificate_left_seconds", "Seconds until a caller's certificate expires; negative if it has expired. "+
+			"Only for certificates that end soon.", func(f *status.Facts, tell emitFunc) {
+			for id, ends := range f.Callers.Ending {
+				tell(time.Until(ends).Seconds(), id.Path())
+			}
+		}, "identity"),
+		counter("ballast_caller_failures_total", "Calls that failed on their way in, or whose callers stopped waiting. "+
+			"docs/runbooks/caller-fails.md lists the causes.", func(f *status.Facts, tell emitFunc) {
+			for _, s := range f.Callers.Failures {
+				tell(float64(s.Total), s.Port, string(s.Cause), s.Caller)
+			}
+		}, "listener", "cause", "caller"),
 	}
 }

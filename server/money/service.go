@@ -75,6 +75,8 @@ type Config struct {
 	Logger    hclog.Logger
 	// Calls measures the requests on streams. May be nil.
 	Calls *stopwatch.Meter
+	// Abandoned is called for each such request whose caller has stopped waiting. May be nil.
+	Abandoned func(stream context.Context)
 	// Ready reports whether a leader's clock and state are up to date for its term. Before that,
 	// nothing is checked or proposed.
 	Ready func(term uint64) bool

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/semaphore"
 	"google.golang.org/grpc"
 
+	"github.com/ballastdb/ballast/internal/stopwatch"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/commit"
@@ -89,7 +90,7 @@ func (s *submitStream) begin(request *streamRequest) error {
 	call := s.money.cfg.Calls.Start()
 	queued, failure, err := s.admit(ctx, operations)
 	if err != nil || failure != nil {
-		failure.End(call)
+		s.end(call, failure)
 		defer done()
 		defer cancel()
 		if err != nil {
@@ -101,7 +102,7 @@ func (s *submitStream) begin(request *streamRequest) error {
 		defer done()
 		defer cancel()
 		applied, failure := s.money.settle(queued)
-		failure.End(call) // before sending, which may wait for the caller
+		s.end(call, failure) // before sending, which may wait for the caller
 		// If sending fails, the stream is over. RecvMsg then fails too and ends the handler.
 		if failure != nil {
 			_ = s.refuse(tag, failure)
@@ -110,6 +111,14 @@ func (s *submitStream) begin(request *streamRequest) error {
 		}
 	})
 	return nil
+}
+
+// end stops measuring a request. failure is nil after a success.
+func (s *submitStream) end(call *stopwatch.Call, failure *outcome.Failure) {
+	failure.End(call)
+	if count := s.money.cfg.Abandoned; count != nil && failure.IsAbandoned() {
+		count(s.stream.Context())
+	}
 }
 
 // answer sends the results of a request. It frees the request's memory first, because sending may

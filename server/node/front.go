@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -83,7 +82,7 @@ func (fr *front) facts() status.Facts {
 		return fr.starting.Facts()
 	}
 	f := fr.monitoring.progress.Facts(fr.monitoring.ownFacts())
-	f.Connections = fr.listeners.stats()
+	f.Connections, f.Callers = fr.listeners.stats(), fr.callerFacts()
 	f.Drift, f.Conditions = keysOf(fr.monitoring.drift.drifted), fr.monitoring.conditions()
 	return f
 }
@@ -116,7 +115,7 @@ func (fr *front) servePages(on net.Listener) {
 	}
 	if fr.TLS != nil {
 		cfg.Caller = fr.TLS.Caller
-		on = tls.NewListener(on, fr.TLS.HTTP())
+		on = fr.TLS.ListenForCertificates(on, fr.security.Guard.Refused)
 	}
 	pages := metrics.PagesServer(cfg)
 	done := make(chan struct{})

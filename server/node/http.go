@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -21,12 +20,12 @@ import (
 // member's own client address, which names the leader.
 func (ds *doors) serveHTTP(on net.Listener) {
 	cfg := httpapi.Config{Logger: ds.Logger.Named("http"), Connect: ds.doorClients(), AnyKey: ds.monitoring.anyKey, Home: console.Path}
-	cfg.IdleTimeout = ds.Config.HTTPIdleTimeout
+	cfg.Failed, cfg.IdleTimeout = ds.countHTTP, ds.Config.HTTPIdleTimeout
 	cfg.UnquoteKeys = func() bool { return ds.starting.Ended() && ds.machine.ClusterVersion() >= proposal.Version3 }
 	cfg.IDsInQuery = func() bool { return ds.starting.Ended() && ds.machine.ClusterVersion() >= proposal.Version4 }
 	if ds.TLS != nil {
 		cfg.Caller = ds.shownToken
-		on = tls.NewListener(on, ds.TLS.Open())
+		on = ds.TLS.Listen(on, ds.security.Guard.Refused)
 	}
 	server := httpapi.New(cfg)
 	sessions := access.LeaderSessions{Tokens: ds.parts.tokens, Call: ds.callMember, Leader: func() raft.ServerAddress {

@@ -55,7 +55,7 @@ func newProcess(options Options) *process {
 	options.Host = options.Host.withFaults(options.Logger).complete(newResolver(options))
 	return &process{
 		Options: options, gate: &gate.Gate{}, metrics: metrics.New(), started: time.Now(),
-		security: &access.Security{Store: options.TLS, Guard: access.NewGuard(options.Logger.Named("access"))},
+		security: access.NewSecurity(options.TLS, options.Logger.Named("access")),
 		undo:     stack{logger: options.Logger}, failed: make(chan error, 10),
 	}
 }

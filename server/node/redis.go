@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"crypto/tls"
 	"fmt"
 	"net"
 	"strings"
@@ -32,11 +31,11 @@ func (ds *doors) serveRedis(on net.Listener) {
 		Plain: redis.PlainWrites(ds.Config.RedisPlainWrites), Ledger: ds.Config.RedisLedger,
 		TTL: ds.Config.RedisTTL, Scripts: ds.Config.RedisScripts, AnswerTime: ds.RedisAnswerTime,
 		Name: cluster.Name(ds.id), Leader: ds.leaderName, ConnectAsMember: func() (*client.Client, error) { return connect("") },
-		LeaderIsMaster: ds.Config.RedisSentinelMaster == "leader",
+		LeaderIsMaster: ds.Config.RedisSentinelMaster == "leader", Failed: ds.countRedis,
 	}
 	if ds.TLS != nil {
 		cfg.Check = ds.parts.tokens.Check
-		on = tls.NewListener(on, ds.TLS.Open())
+		on = ds.TLS.Listen(on, ds.security.Guard.Refused)
 	}
 	server := redis.New(cfg)
 	ds.redis = server

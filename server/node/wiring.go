@@ -170,7 +170,7 @@ func (n *node) openTransport() (err error) {
 // answerCallers starts answering clients and operators. Until serveCallers, the only answer is how
 // far the start is.
 func (n *node) answerCallers() error {
-	n.starting = &grpcserver.Starting{Identity: n.who(), Facts: n.parts.loader.StartingFacts}
+	n.starting = &grpcserver.Starting{Identity: n.who(), Facts: n.parts.loader.StartingFacts, Count: n.security.Guard.Count}
 	n.metrics.Collect(n.front.facts)
 	options := grpcserver.Options(grpcserver.Config{Logger: n.Logger.Named("calls"), Fatal: n.Fatal, Observer: n.metrics})
 	options = append(options, n.starting.Measure(&n.calls)...)

@@ -10,13 +10,14 @@ import (
 
 	"github.com/ballastdb/ballast/fsm/ledger"
 	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+	"github.com/ballastdb/ballast/server/access"
 	"github.com/ballastdb/ballast/server/cluster"
 	"github.com/ballastdb/ballast/server/status"
 )
 
 // Status implements ballastv1.OperatorServiceServer. It asks no other member and waits only for the
 // state's lock.
-func (o *Service) Status(context.Context, *ballastv1.StatusRequest) (*ballastv1.StatusResponse, error) {
+func (o *Service) Status(ctx context.Context, _ *ballastv1.StatusRequest) (*ballastv1.StatusResponse, error) {
 	s, r := o.cfg.Status(), o.cfg.Raft
 	_, leader := r.LeaderWithID()
 	s.RaftState, s.Term, s.Leader = raftState(r.State()), r.CurrentTerm(), cluster.Name(leader)
@@ -43,6 +44,9 @@ func (o *Service) Status(context.Context, *ballastv1.StatusRequest) (*ballastv1.
 		}
 	}
 	facts := o.facts()
+	if len(access.Ledgers(ctx)) > 0 { // a tenant must not learn the names of other callers
+		facts.Callers = status.CallerFacts{}
+	}
 	s.Activity = o.sentence(s, &facts)
 	status.Show(s, &facts)
 	if o.cfg.Clock != nil {

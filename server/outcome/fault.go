@@ -13,10 +13,15 @@ func (f *Failure) End(call *stopwatch.Call) {
 	switch {
 	case f == nil:
 		call.Stop(false)
-	case f.Code == codes.DeadlineExceeded, f.Code == codes.Canceled:
+	case f.IsAbandoned():
 		call.Stop(call.IsSlow())
 	default:
 		call.Stop(f.Code == codes.Unavailable || f.Code == codes.Internal ||
 			f.Reason == ballastv1.Reason_REASON_DISK_LOW || f.Reason == ballastv1.Reason_REASON_MEMORY_LOW)
 	}
+}
+
+// IsAbandoned reports whether a call ended because its caller stopped waiting. f may be nil.
+func (f *Failure) IsAbandoned() bool {
+	return f != nil && (f.Code == codes.DeadlineExceeded || f.Code == codes.Canceled)
 }

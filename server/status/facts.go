@@ -75,7 +75,8 @@ type Facts struct {
 	// Conditions are those that the member's parts report.
 	Conditions []conditions.Condition
 	// Calls says for how long callers have waited or failed at this member.
-	Calls stopwatch.Totals
+	Calls   stopwatch.Totals
+	Callers CallerFacts
 }
 
 // SentFacts has the bytes of pages with records, of manifests, and of the journal.

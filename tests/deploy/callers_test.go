@@ -13,3 +13,8 @@ func TestAPageFiresIfNoMemberIsSeenAndNoneIfAHostIsReplaced(t *testing.T) {
 		t.Error("the guide must give Prometheus the new host before that host votes")
 	}
 }
+
+func TestFailingCallersAreTickets(t *testing.T) {
+	_, err := tool(t, "package prometheus", "promtool", "test", "rules", "testdata/caller_alerts.yaml")
+	must(t, err)
+}

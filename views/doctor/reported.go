@@ -16,6 +16,12 @@ func checkReported(c *diagnosis) {
 			switch f.Check {
 			case conditions.NoSpare.Name, conditions.TwoHistories.Name, conditions.WorkersWait.Name, conditions.LostNumbers.Name:
 				f.Member = "" // these are about the whole cluster
+			case conditions.CallerCertificateEnding.Name: // several members see each caller
+				f.Member = ""
+				if !slices.Contains(c.found, f) {
+					c.add(f)
+				}
+				continue
 			case conditions.Blank.Name:
 				f = f.CriticalIf(c.Leader == "")
 			}

@@ -28,7 +28,8 @@ type security struct {
 }
 
 func newSecurity(dir string, cluster uuid.UUID) (*security, error) {
-	authority, err := pki.NewAuthority(cluster, life, time.Now())
+	// It is older than the certificates that IssueFor dates back.
+	authority, err := pki.NewAuthority(cluster, 2*life, time.Now().Add(-life))
 	if err != nil {
 		return nil, err
 	}
@@ -67,17 +68,27 @@ func (c *Cluster) Issue(role tlsauth.Role, name string) (tlsauth.Files, error) {
 	return c.security.issue(tlsauth.Identity{Cluster: c.ID, Role: role, Name: name}, nil)
 }
 
+// IssueFor is Issue with a certificate that is a year old, and valid for the given time more. A
+// negative time means that it has expired.
+func (c *Cluster) IssueFor(role tlsauth.Role, name string, left time.Duration) (tlsauth.Files, error) {
+	files, err := c.Issue(role, name)
+	if err != nil {
+		return files, err
+	}
+	return files, c.renew(files, pki.DefaultLife, left)
+}
+
 // Renew replaces a member's certificate with a new one, in a cluster with TLS. The member uses it
 // within seconds, or at once after Hangup.
-func (c *Cluster) Renew(m *Member) error { return c.renew(m, 0, life) }
+func (c *Cluster) Renew(m *Member) error { return c.renew(m.TLS, 0, life) }
 
 // RenewFor is Renew with a certificate that is a year old, and valid for the given time more.
 func (c *Cluster) RenewFor(m *Member, left time.Duration) error {
-	return c.renew(m, pki.DefaultLife, left)
+	return c.renew(m.TLS, pki.DefaultLife, left)
 }
 
-func (c *Cluster) renew(m *Member, age, left time.Duration) error {
-	old, err := pki.Read(m.TLS.Certificate, m.TLS.Key)
+func (c *Cluster) renew(files tlsauth.Files, age, left time.Duration) error {
+	old, err := pki.Read(files.Certificate, files.Key)
 	if err != nil {
 		return err
 	}
@@ -85,7 +96,7 @@ func (c *Cluster) renew(m *Member, age, left time.Duration) error {
 	if err != nil {
 		return err
 	}
-	return pki.Replace(m.TLS.Certificate, renewed)
+	return pki.Replace(files.Certificate, renewed)
 }
 
 // operatorCredentials are the credentials of the test's own calls.

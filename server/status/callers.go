@@ -1,0 +1,52 @@
+package status
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/ballastdb/ballast/internal/callfailures"
+	"github.com/ballastdb/ballast/internal/conditions"
+	"github.com/ballastdb/ballast/internal/tlsauth"
+)
+
+// CallerFacts name callers, so a tenant must not see them.
+type CallerFacts struct {
+	// Failures has the calls that failed on their way in, the worst series first.
+	Failures []callfailures.Series
+	// Ending has the callers whose certificates end soon, each with that time.
+	Ending map[tlsauth.Identity]time.Time
+}
+
+// maxCallersShown bounds the conditions of each kind about callers. The metrics have all callers.
+const maxCallersShown = 5
+
+// ofCallers names the callers that keep failing, or soon will.
+func ofCallers(f CallerFacts) (found []conditions.Condition) {
+	for _, s := range f.Failures {
+		if s.Persistent && len(found) < maxCallersShown {
+			found = append(found, conditions.CallerFails.New("%d calls of %s to its %s port have failed in %s, the last from %s: %s",
+				s.Streak, callerText(s.Caller), s.Port, time.Since(s.Since).Round(time.Second), s.Host, s.Cause.Text()).
+				Advise("%s", s.Cause.Remedy()))
+		}
+	}
+	soonest := slices.SortedFunc(maps.Keys(f.Ending), func(a, b tlsauth.Identity) int {
+		return cmp.Or(f.Ending[a].Compare(f.Ending[b]), cmp.Compare(a.Path(), b.Path()))
+	})
+	for _, id := range soonest[:min(len(soonest), maxCallersShown)] {
+		found = append(found, conditions.CallerCertificateEnding.New("the certificate of the caller %s %s",
+			id.Path(), conditions.Expiry(time.Until(f.Ending[id]))))
+	}
+	return found
+}
+
+func callerText(caller string) string {
+	switch caller {
+	case callfailures.Unknown:
+		return "unknown callers"
+	case callfailures.Other:
+		return "other callers"
+	}
+	return caller
+}
