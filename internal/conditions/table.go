@@ -68,6 +68,10 @@ var (
 	CallerFails = define("caller-fails", Warning, "caller-fails.md", "BallastCallerFails",
 		"a caller's calls keep failing on their way in, or the caller keeps giving up before the answer",
 		"repair that caller", "do not restart the member: that would not help the caller")
+	AddressFails = define("address-fails", Warning, "caller-fails.md", "",
+		"the doctor fails at an address that callers use; a note if it only cannot connect to a member's HTTP or Redis port",
+		"if callers cannot connect either, check the name in DNS, the firewall and the load balancer",
+		"do not restart the members: they cannot see these callers")
 	Unwell = define("unwell", Warning, "slow-member.md", "BallastMemberUnwell",
 		"a majority finds a member too slow to lead, or unable to read its history",
 		"look after its host; it may lead again as soon as it is well", "do not stop another voter before that")

@@ -286,6 +286,36 @@ func TestCallersWithShortDeadlinesAreHeard(t *testing.T) {
 	p.statusSays("calls of token:shop to its http port have failed", "the caller stops waiting before the answer")
 }
 
+func TestTheDoctorTriesTheAddressesOfCallers(t *testing.T) {
+	t.Parallel()
+	p, _ := openPorts(t, 1)
+	closed, err := net.Listen("tcp", "127.0.0.1:0")
+	must(t, err)
+	must(t, closed.Close())
+	// A balancer at an address that the member's certificate does not list.
+	balancer, err := tls.Listen("tcp", "127.0.0.1:0", p.showing(p.member.TLS))
+	must(t, err)
+	defer balancer.Close()
+	go func() {
+		if conn, err := balancer.Accept(); err == nil {
+			_, _ = io.Copy(io.Discard, conn)
+			conn.Close()
+		}
+	}()
+	_, port, _ := net.SplitHostPort(balancer.Addr().String())
+	out, _, _ := p.line.ballast("cluster", "doctor", "-o", "csv",
+		"--address", closed.Addr().String(), "--address", "localhost:"+port, "--address", p.member.ClientAddress)
+	for _, want := range []string{"cannot connect to " + closed.Addr().String(), "handshake with localhost:" + port + " fails"} {
+		if !strings.Contains(out, want) || strings.Count(out, "warning,address-fails") != 2 || strings.Contains(out, "note,address-fails") {
+			t.Errorf("want %q and one more such warning:\n%s", want, out)
+		}
+	}
+	_, errs, code := p.line.ballast("cluster", "doctor", "--address", "https://example")
+	if code != 2 || !strings.Contains(errs, "HOST:PORT") {
+		t.Errorf("a URL as the address: exit %d, %s", code, errs)
+	}
+}
+
 func TestHTTPClosesIdleConnectionsAsConfigured(t *testing.T) {
 	t.Parallel()
 	cluster := testcluster.Start(t, testcluster.Options{Members: 1, HTTP: true, Config: map[string]string{"http_idle_timeout": "1s"}})

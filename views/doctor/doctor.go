@@ -54,6 +54,8 @@ type Evidence struct {
 	Sinks     []Sink
 	Archivers []Archiver
 	Callers   Callers
+	// Attempts are the connections that were made to the addresses of callers.
+	Attempts []Attempt
 	// NeedsTLS means that a member requires certificates, and the caller had none.
 	NeedsTLS bool
 }
@@ -61,7 +63,7 @@ type Evidence struct {
 // Judge returns all findings, the worst first.
 func Judge(e *Evidence) []Finding {
 	return diagnose(e, checkLayout, checkReplacements, checkExaminations, checkClocks, checkDisks, checkCertificates, checkWays,
-		checkConfiguration, checkVersions, checkSinks, checkArchivers, checkLedgers, checkRestore)
+		checkConfiguration, checkVersions, checkSinks, checkArchivers, checkLedgers, checkAttempts, checkRestore)
 }
 
 // Glance returns the findings that the status shows: what is wrong now, without advice on how the

@@ -28,7 +28,7 @@ const doctorTimeout = 20 * time.Second
 
 // NewDoctorCommand returns "ballast cluster doctor".
 func NewDoctorCommand(a *cli.App) *cobra.Command {
-	var sinks, archivers []string
+	var sinks, archivers, addresses []string
 	cmd := &cobra.Command{
 		Use:   "doctor",
 		Short: "Find out what is wrong, and what to do",
@@ -43,12 +43,18 @@ func NewDoctorCommand(a *cli.App) *cobra.Command {
 		if !cmd.Flags().Changed("timeout") {
 			a.Timeout = doctorTimeout
 		}
+		if err := checkAddressFlags(addresses); err != nil {
+			return err
+		}
 		return a.WithTimeout(func(ctx context.Context, c *client.Client, _ []string) error {
 			evidence, err := gatherEvidence(ctx, a, c)
 			if err != nil {
 				return err
 			}
 			evidence.Sinks, evidence.Archivers = sinkStatuses(ctx, sinks), archiverStatuses(ctx, archivers)
+			if evidence.Attempts, err = tryAddresses(ctx, a, evidence, addresses); err != nil {
+				return err
+			}
 			view := viewDoctor(evidence)
 			if err := writeDoctor(a, view); err != nil {
 				return err
@@ -58,6 +64,7 @@ func NewDoctorCommand(a *cli.App) *cobra.Command {
 	}
 	cmd.Flags().StringSliceVar(&sinks, "sink", nil, "also check the sink with this --status-address, a `host:port`; can be repeated")
 	cmd.Flags().StringSliceVar(&archivers, "archive", nil, "also check the archiver with this --status-address, a `host:port`")
+	cmd.Flags().StringSliceVar(&addresses, "address", nil, "also connect to this `host:port` that callers use, such as a load balancer")
 	return cmd
 }
 

@@ -1,0 +1,37 @@
+package doctor
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/ballastdb/ballast/internal/conditions"
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
+)
+
+func TestWhichDoorsAreTriedFromOutside(t *testing.T) {
+	member := func(name, clientAddress string, values ...string) *Member {
+		m := &Member{Name: name, Status: &ballastv1.StatusResponse{ClientAddress: clientAddress}, Examination: &ballastv1.ExamineResponse{}}
+		for pair := range slices.Chunk(values, 2) {
+			m.Examination.Configuration = append(m.Examination.Configuration, &ballastv1.ConfigurationValue{Key: pair[0], Value: pair[1]})
+		}
+		return m
+	}
+	got := Doors(&Evidence{Members: []*Member{
+		member("pod", "pod.example:7401", "advertise_host", "pod.example", "http_address", ":7431", "redis_address", ""),
+		member("proxied", "10.0.0.2:7401", "http_address", "127.0.0.1:7431", "redis_address", "10.0.0.2:7441"),
+		{Name: "silent"},
+	}})
+	want := []Attempt{
+		{Member: "pod", Key: "http_address", Address: "pod.example:7431"}, {Member: "proxied", Key: "redis_address", Address: "10.0.0.2:7441"},
+	}
+	if !slices.Equal(got, want) {
+		t.Fatalf("got %+v", got)
+	}
+	got[0].Err = "i/o timeout"
+	got[1].Err, got[1].Connected = "x509: certificate is valid for other names", true
+	c := &diagnosis{Evidence: &Evidence{Attempts: got}}
+	checkAttempts(c)
+	if len(c.found) != 2 || c.found[0].Severity != conditions.Note || c.found[1].Severity != conditions.Warning {
+		t.Errorf("found %+v", c.found)
+	}
+}
