@@ -12,16 +12,17 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/ballastdb/ballast/internal/tlsauth"
+	"github.com/ballastdb/ballast/internal/wait"
 	"github.com/ballastdb/ballast/server/config"
 	"github.com/ballastdb/ballast/server/node"
 )
 
-// reloadable is the only key that takes effect without a restart. The content of the certificate
+// logLevelKey and config.WithdrawnKey take effect without a restart. The content of the certificate
 // files does, too.
-const reloadable = "log_level"
+const logLevelKey = "log_level"
 
-// certificatePoll is how often the certificate files are read. Polling also works on the symbolic
-// links that Kubernetes swaps.
+// certificatePoll is how often the certificate files and the withdrawn certificates are read.
+// Polling also works on the symbolic links that Kubernetes swaps.
 const certificatePoll = 5 * time.Second
 
 // reloader handles SIGHUP and renewed certificates. If anything fails, nothing changes.
@@ -51,7 +52,7 @@ func (r *reloader) onHangup() (stop func()) {
 	}
 }
 
-// watchCertificates loads renewed certificates until stop is called.
+// watchCertificates loads renewed and withdrawn certificates until stop is called.
 func (r *reloader) watchCertificates(ctx context.Context) (stop func()) {
 	if r.certificates == nil {
 		return func() {}
@@ -60,11 +61,41 @@ func (r *reloader) watchCertificates(ctx context.Context) (stop func()) {
 	ticker := time.NewTicker(certificatePoll)
 	var running sync.WaitGroup
 	running.Go(func() { r.certificates.Watch(ctx, ticker.C, r.logCertificates) })
+	running.Go(func() { r.watchWithdrawn(ctx) })
 	return func() {
 		cancel()
 		ticker.Stop()
 		running.Wait()
 	}
+}
+
+// watchWithdrawn applies the configuration's withdrawn certificates until ctx ends.
+func (r *reloader) watchWithdrawn(ctx context.Context) {
+	logged := ""
+	for wait.For(ctx, wait.UntilTick(certificatePoll)) == nil {
+		r.mu.Lock()
+		loaded, err := r.load() // under the lock, so that an older list never replaces that of a SIGHUP
+		if err == nil {
+			logged = ""
+			r.withdraw(loaded)
+		} else if err.Error() != logged {
+			logged = err.Error()
+			r.logger.Error("the configuration is refused, so the withdrawn certificates stay as they are", "error", err)
+		}
+		r.mu.Unlock()
+	}
+}
+
+// withdraw applies the withdrawn certificates if they have changed. The caller holds the mutex.
+func (r *reloader) withdraw(loaded *config.Loaded) {
+	i := slices.IndexFunc(loaded.Values, func(v config.Value) bool { return v.Key == config.WithdrawnKey })
+	was, is := r.running[i], loaded.Values[i]
+	if is.Text == was.Text || r.certificates == nil || !loaded.TLS() { // an emptied file reinstates nobody
+		return
+	}
+	r.running[i] = is
+	closed := r.certificates.Withdraw(loaded.Withdrawn)
+	r.logger.Warn("the withdrawn certificates have changed", "was", was.Text, "is", is.Text, "closed_connections", closed)
 }
 
 // reload reads everything again and logs what it did.
@@ -79,6 +110,8 @@ func (r *reloader) reload() {
 }
 
 func (r *reloader) reloadConfig() (ok bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	loaded, err := r.load()
 	if err != nil {
 		r.logger.Error("the configuration is refused, so no setting was reloaded; the member keeps running with its old settings, "+
@@ -86,13 +119,12 @@ func (r *reloader) reloadConfig() (ok bool) {
 			"error", err)
 		return false
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
+	r.withdraw(loaded)
 	for i, v := range loaded.Values {
 		was := r.running[i]
 		switch {
 		case v.Text == was.Text:
-		case v.Key == reloadable:
+		case v.Key == logLevelKey:
 			r.running[i] = v
 			// Log the change at the lower of both levels. Otherwise it might not appear, and look
 			// as if nothing had happened.

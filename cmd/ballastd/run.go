@@ -20,8 +20,8 @@ func runCommand(io stdio, log *logqueue.Queue) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run [--config FILE] [--data-dir D]",
 		Short: "Run a member until SIGTERM or SIGINT",
-		Long: "Run a member until SIGTERM or SIGINT. It loads renewed certificates within\n" +
-			"5 seconds. SIGHUP applies them and a new log_level at once; the log says so.",
+		Long: "Run a member until SIGTERM or SIGINT. It loads renewed and withdrawn\n" +
+			"certificates within 5 seconds. SIGHUP applies them and a new log_level at once;\nthe log says so.",
 		Args: cobra.NoArgs,
 	}
 	load := configFlags(cmd, io)

@@ -326,7 +326,7 @@ var (
 		"the configuration has changed since the start",
 		"restart it when all other members are healthy, then check again", "do not restart two members at a time")
 	ConfiguredUnlike = define("configured-unlike", Warning, "bad-configuration.md", "",
-		"`heartbeat_timeout` or `election_timeout` differ between members",
+		"`heartbeat_timeout`, `election_timeout` or `withdrawn_certificates` differ between members",
 		"set the same value on every member, and restart one at a time",
 		"do not simply use the shortest value: every stall could cause an election")
 	ProgramsDiffer = define("programs-differ", Note, "", "",

@@ -14,6 +14,7 @@ import (
 
 	"github.com/ballastdb/ballast/doors/redis/keys"
 	"github.com/ballastdb/ballast/doors/redis/scripts"
+	"github.com/ballastdb/ballast/internal/tlsauth"
 	"github.com/ballastdb/ballast/server/forming"
 )
 
@@ -65,6 +66,8 @@ type Config struct {
 	// authorities, the member's own certificate, and its key. Either all or none are set. Without
 	// them, the member may only use loopback addresses.
 	TLSCA, TLSCertificate, TLSKey string
+	// Withdrawn lists the identities whose certificates are refused.
+	Withdrawn tlsauth.Withdrawn
 	// Login is how staff sign in to the console, beside links.
 	Login Login
 	// LogLevel is trace, debug, info, warn or error; LogFormat json or text.

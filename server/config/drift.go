@@ -11,7 +11,7 @@ type Difference struct {
 // Drift lists the values that differ from those of an earlier run, in the order of Keys. It omits
 // keys that only the earlier run knew, because this version does not use them. It also omits new
 // keys with their default, and a list of peers that has replaced another, which is a step of every
-// change of members.
+// change of members. Further withdrawn certificates are omitted too: they need no restart.
 func Drift(values []Value, earlier map[string]string) []Difference {
 	var list []Difference
 	for _, v := range values {
@@ -20,6 +20,9 @@ func Drift(values []Value, earlier map[string]string) []Difference {
 			continue
 		}
 		if v.Key == "peers" && was != "" && v.Text != "" {
+			continue
+		}
+		if v.Key == WithdrawnKey && staysWithdrawn(was, v.Text) {
 			continue
 		}
 		if was != v.Text {

@@ -97,6 +97,7 @@ func Keys() []Key {
 		},
 		{"tls_certificate", "", "PEM file of this member's certificate", path(func(c *Config) *string { return &c.TLSCertificate })},
 		{"tls_key", "", "PEM file of its private key", path(func(c *Config) *string { return &c.TLSKey })},
+		{WithdrawnKey, "", "identities whose certificates are refused, such as operator/anna, with commas between them", setWithdrawn},
 		{
 			"log_level", "info", "trace, debug, info, warn or error", oneOf(func(c *Config) *string {
 				return &c.LogLevel

@@ -26,6 +26,7 @@ func OpenTLS(c config.Config) (*tlsauth.Store, error) {
 	if err != nil {
 		return nil, &config.Error{Problems: []string{err.Error()}}
 	}
+	store.Withdraw(c.Withdrawn)
 	return store, nil
 }
 

@@ -1,7 +1,9 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/ballastdb/ballast/internal/conditions"
@@ -36,6 +38,31 @@ func checkConfiguration(c *diagnosis) {
 	}
 	for _, key := range common() {
 		c.same(key)
+	}
+	c.sameWithdrawn()
+}
+
+// sameWithdrawn reports members that accept a certificate which others refuse. A member that is too
+// old for the key accepts all.
+func (c *diagnosis) sameWithdrawn() {
+	const key = "withdrawn_certificates"
+	by := map[string][]string{}
+	for _, m := range c.examined() {
+		var listed []string
+		for _, v := range m.Examination.GetConfiguration() {
+			if v.GetKey() == key {
+				listed = strings.Fields(strings.ReplaceAll(v.GetValue(), ",", " "))
+			}
+		}
+		slices.Sort(listed)
+		text := cmp.Or(strings.Join(listed, ","), "none")
+		by[text] = append(by[text], m.Name)
+	}
+	if len(by) > 1 {
+		f := conditions.ConfiguredUnlike.New("%s is not the same everywhere: %s", key, groups(by))
+		f.Do = "give every member the same list; a member of 0.6.0 or older must be upgraded first"
+		f.DoNot = "do not count on a withdrawal before that: any member that lacks it still serves that caller"
+		c.add(f)
 	}
 }
 
