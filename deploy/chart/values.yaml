@@ -64,6 +64,9 @@ tls:
 clients: {}
 #  shop: charger
 
+# Identities whose certificates are refused, such as [operator/anna]. A change restarts no pod.
+withdrawnCertificates: []
+
 # Mounts an operator's certificate into the members' pods, so that `kubectl exec POD -- ballast ...` works.
 operatorInPods: true
 

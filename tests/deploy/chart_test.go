@@ -142,6 +142,10 @@ func TestChartConfiguresMembersCorrectly(t *testing.T) {
 	for _, v := range objects["StatefulSet/ballast"].Spec.Template.Spec.Containers[0].Env {
 		env[v.Name] = strings.ReplaceAll(v.Value, "$(POD)", "ballast-4")
 	}
+	if env[config.FileVariable] != "/etc/ballast/config/ballastd.toml" || objects["ConfigMap/ballast-config"].Data["ballastd.toml"] != "" {
+		t.Errorf("the configuration file is %q, or is not empty", env[config.FileVariable])
+	}
+	delete(env, config.FileVariable)
 	c := accepted(t, env)
 	const host = "ballast-4.ballast-members.billing.svc.cluster.local"
 	if c.RedisAddress != host+":7441" || c.Listen(c.ClientAddress) != "0.0.0.0:7401" || len(c.Peers) != 5 || c.LogLevel != "debug" {

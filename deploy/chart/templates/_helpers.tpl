@@ -93,3 +93,9 @@ securityContext:
 - {name: BALLAST_CERT, value: /etc/ballast/client/tls.crt}
 - {name: BALLAST_KEY, value: /etc/ballast/client/tls.key}
 {{- end -}}
+
+{{/* Not empty if the user gives the members a configuration file. */}}
+{{- define "ballast.ownConfigFile" -}}
+{{- if hasKey (.Values.config | default dict) "config" }}yes{{ end -}}
+{{- range .Values.env }}{{ if eq .name "BALLAST_CONFIG" }}yes{{ end }}{{ end -}}
+{{- end -}}

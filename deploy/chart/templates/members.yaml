@@ -54,6 +54,9 @@ spec:
           {{- include "ballast.container" . | nindent 10 }}
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            {{- if not (include "ballast.ownConfigFile" .) }}
+            - {name: BALLAST_CONFIG, value: /etc/ballast/config/ballastd.toml}
+            {{- end }}
             - {name: BALLAST_DATA_DIR, value: /var/lib/ballast/data}
             - {name: BALLAST_LISTEN_HOST, value: 0.0.0.0}
             - {name: BALLAST_ADVERTISE_HOST, value: "$(POD).{{ include "ballast.domain" . }}"}
@@ -109,6 +112,9 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /var/lib/ballast}
             - {name: tmp, mountPath: /tmp}
+            {{- if not (include "ballast.ownConfigFile" .) }}
+            - {name: ballast-config, mountPath: /etc/ballast/config, readOnly: true}
+            {{- end }}
             - {name: tls, mountPath: /etc/ballast/tls, readOnly: true}
             {{- if .Values.operatorInPods }}
             - {name: operator, mountPath: /etc/ballast/client, readOnly: true}
@@ -119,6 +125,7 @@ spec:
             {{- with concat (.Values.volumeMounts | default list) ($archive.volumeMounts | default list) | uniq }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         - {name: tmp, emptyDir: {}}
+        - {name: ballast-config, configMap: {name: {{ $name }}-config}}
         # All pods of a StatefulSet have the same volumes, so each picks its own certificate by its name.
         - name: tls
           projected:

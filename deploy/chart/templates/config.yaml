@@ -1,0 +1,13 @@
+{{- $withdrawn := .Values.withdrawnCertificates | default list -}}
+{{- if and $withdrawn (include "ballast.ownConfigFile" .) -}}
+{{- fail "withdrawnCertificates has no effect with your own configuration file: set withdrawn_certificates in that file instead" -}}
+{{- end -}}
+{{- if and $withdrawn (hasKey (.Values.config | default dict) "withdrawn_certificates") -}}
+{{- fail "withdrawnCertificates would be overridden: remove config.withdrawn_certificates" -}}
+{{- end -}}
+# What members apply while they run. A changed environment variable would restart them.
+apiVersion: v1
+kind: ConfigMap
+metadata: {{- include "ballast.metadata" (list . (printf "%s-config" (include "ballast.name" .)) "member") | nindent 2 }}
+data:
+  ballastd.toml: {{ $withdrawn | empty | ternary "" (printf "withdrawn_certificates = %q\n" (join "," $withdrawn)) | quote }}
