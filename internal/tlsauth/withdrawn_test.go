@@ -51,11 +51,12 @@ type echoing struct {
 	store   *tlsauth.Store
 	address string
 	ahead   atomic.Int64
-	open    sync.WaitGroup
+	// closed gets a value for each connection that the member has closed.
+	closed chan struct{}
 }
 
 func (i *issuer) echo() *echoing {
-	e := &echoing{}
+	e := &echoing{closed: make(chan struct{}, 64)}
 	request := i.request(tlsauth.Member, "node-1")
 	request.Life = 300 * 24 * time.Hour
 	var err error
@@ -68,7 +69,8 @@ func (i *issuer) echo() *echoing {
 	var accepting sync.WaitGroup
 	accepting.Go(func() {
 		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
-			e.open.Go(func() {
+			accepting.Go(func() {
+				defer func() { e.closed <- struct{}{} }()
 				defer conn.Close()
 				_ = conn.(*tls.Conn).Handshake()
 				if _, err := e.store.Caller(new(conn.(*tls.Conn).ConnectionState())); err == nil {
@@ -135,7 +137,7 @@ func TestWhichCertificatesAreAnnounced(t *testing.T) {
 	}
 	visit := func(files tlsauth.Files) {
 		member.connect(i, files).Close()
-		member.open.Wait()
+		<-member.closed
 	}
 	want := func(ahead time.Duration, names string) {
 		t.Helper()
@@ -153,7 +155,7 @@ func TestWhichCertificatesAreAnnounced(t *testing.T) {
 	want(85*day, "")
 	want(87*day, "writer/shop") // the connection is still open
 	conn.Close()
-	member.open.Wait()
+	<-member.closed
 	want(87*day, "")
 	visit(job)
 	want(88*day, "writer/job")

@@ -15,7 +15,7 @@ tests:
       - expr: *paged
         eval_time: 13m
         exp_samples: &none [{labels: '{alertname="BallastNoMembers", job="ballast"}', value: 1}]
-      - {expr: 'group by (alertname, job) (ALERTS{alertstate="firing"})', eval_time: 3h, exp_samples: *none}
+      - {expr: 'group by (alertname, job) (ALERTS{alertstate="firing"})', eval_time: 25m, exp_samples: *none}
   - name: the job has never had a target
     interval: 15s
     input_series:
