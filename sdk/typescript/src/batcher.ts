@@ -4,13 +4,15 @@
 // batch to fill. So changes wait in a queue, and only a few requests are in flight. While these are
 // on their way, new changes collect: batches grow with the load, and no timer is needed.
 //
+// Outside Node, a request may end with all that it has begun, as in Cloudflare Workers. So there a
+// batch has only the changes of one turn, which belong to one request, and waits for no other batch.
+//
 // A change counts as sent from the moment it is packed. If its time ends before that, it is never
 // sent. The batcher does not retry: see Call.
-import { performance } from "node:perf_hooks";
-import { clearTimeout, setImmediate, setTimeout } from "node:timers";
 import { isFragile } from "./encode.js";
 import type { Applied, BatchAnswer } from "./generated/types.js";
 import { type Members, problemOf, type Reply, type Request } from "./members.js";
+import { runtime } from "./runtime.js";
 
 /** The limits of POST /v1/batch are 1,000 changes and 1 MiB. A character has up to three bytes. */
 const maxChanges = 1000;
@@ -51,12 +53,12 @@ export class Batcher {
     return new Promise((resolve) => {
       const { path, key, attempt = 1, body } = request;
       const json = `{"path":"${path}","key":${JSON.stringify(key)},${attempt > 1 ? `"attempt":"${attempt}",` : ""}"body":${body}}`;
-      const timeout = setTimeout(() => {
+      const timeout = runtime.setTimeout(() => {
         resolve({ error: new Error("no answer in time"), sent: waiting.state === "sent" });
         waiting.state = "expired";
       }, leftMs);
       const settle = (reply: Reply) => {
-        clearTimeout(timeout);
+        runtime.clearTimer(timeout);
         resolve(reply);
       };
       const waiting: Waiting = { request, json, waitMs, state: "queued", settle };
@@ -69,7 +71,7 @@ export class Batcher {
   #schedule(): void {
     if (this.#scheduled || !this.#isDue()) return;
     this.#scheduled = true;
-    setImmediate(() => {
+    (runtime.setImmediate ?? queueMicrotask)(() => {
       this.#scheduled = false;
       while (this.#isDue()) void this.#sendNext();
     });
@@ -77,12 +79,13 @@ export class Batcher {
 
   #isDue(): boolean {
     const queued = this.#queue.length;
+    if (!runtime.setImmediate) return queued > 0;
     if (queued === 0 || this.#requestsInFlight >= maxInFlight) return false;
     return this.#requestsInFlight < usualInFlight || queued >= maxChanges;
   }
 
   async #sendNext(): Promise<void> {
-    const takesBatches = performance.now() >= (this.#singlesUntil.get(this.#members.current) ?? 0);
+    const takesBatches = runtime.now() >= (this.#singlesUntil.get(this.#members.current) ?? 0);
     const changes = this.#pack(takesBatches ? this.#batchSize() : maxSingles);
     this.#requestsInFlight++;
     this.#changesInFlight += changes.length;
@@ -128,7 +131,7 @@ export class Batcher {
       const answers = reply.body as BatchAnswer["answers"];
       answers.forEach(({ status, replayed, body }, i) => changes[i]!.settle({ member, status, replayed, body }));
     } else if (reply.status === 404 && problemOf(reply).code === "no_such_path") {
-      this.#singlesUntil.set(reply.member, performance.now() + askAgainMs);
+      this.#singlesUntil.set(reply.member, runtime.now() + askAgainMs);
       const waiting = changes.filter(({ state }) => state === "sent");
       for (const change of waiting) change.state = "queued";
       this.#queue = [...waiting, ...this.#queue];

@@ -2,12 +2,13 @@
 //
 // Each operation and its id follow from the bill and from answers that the cluster has recorded. So
 // any number of workers can book the same bill at once, and the money moves once.
-import { createHash } from "node:crypto";
 import { placesOf, readRoom, writeAmount } from "./amount.js";
+import { hex, utf8 } from "./bytes.js";
 import { maxIdBytes } from "./encode.js";
 import { type BallastError, RefusedError } from "./errors.js";
 import type { CaptureHoldOptions, DebitOptions, Routes } from "./generated/routes.js";
 import type { AppliedAmount } from "./generated/types.js";
+import { runtime } from "./runtime.js";
 
 export type ChargeOptions = Pick<DebitOptions, "id" | "reference" | "code">;
 
@@ -26,6 +27,9 @@ export interface Charge {
   /** If this is from `queueRefund`: the id of the charge. `uncharged` is then 0, and `error` tells a failure. */
   readonly refundOf?: string;
 }
+
+/** For so long, a bill in a directory is left to the worker that wrote it. */
+export const adoptAfterMs = 5000;
 
 export const holdStates = ["made", "maybe", "voided", "none", "refund"] as const;
 
@@ -53,11 +57,11 @@ export function costOf({ hold, amount }: Bill): string {
 }
 
 export function hashOf(id: string): string {
-  return createHash("sha256").update(id).digest("hex");
+  return hex(runtime.sha256(utf8(id)));
 }
 
 export function derivedId(id: string, suffix: string): string {
-  return (Buffer.byteLength(id + suffix) <= maxIdBytes ? id : hashOf(id)) + suffix;
+  return (utf8(id + suffix).length <= maxIdBytes ? id : hashOf(id)) + suffix;
 }
 
 /** Books as much as the debt limit covers. If that is only a part, it also returns the refusal of the whole. */

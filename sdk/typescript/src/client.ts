@@ -7,8 +7,10 @@ import { Members } from "./members.js";
 import { type Meter, type MeterOptions, OpenMeter } from "./meter.js";
 import { type ChargeStats, Queue, type QueueOptions } from "./queue.js";
 import type { QueueRefundOptions } from "./refund.js";
+import { variable } from "./runtime.js";
 import { tokenOf } from "./token.js";
 import { type AroundCall, Transport } from "./transport.js";
+import { isWorker, outlastRequest, workerTimeoutMs } from "./workers.js";
 
 export interface BallastOptions extends QueueOptions {
   /** The HTTP addresses of the members: a list, or text with commas. Default: BALLAST_URL, or else those of `ballast dev`. */
@@ -17,13 +19,15 @@ export interface BallastOptions extends QueueOptions {
   token?: string;
   /** A file with the token, which may be replaced at any time. Default: BALLAST_TOKEN_FILE. */
   tokenFile?: string;
-  /** How long a call may take with all its retries. Default: 30,000. */
+  /** How long a call may take with all its retries. Default: 30,000, and 15,000 in Cloudflare Workers. */
   timeoutMs?: number;
   /** Runs around each call, in the context of its caller. Use it for traces. */
   aroundCall?: AroundCall;
 }
 
-const optionNames = ["url", "token", "tokenFile", "timeoutMs", "aroundCall", "chargesDir", "maxPending", "onUncharged", "billLater"];
+const queueOptionNames = ["chargesDir", "maxPending", "onUncharged", "billLater", "serverless"];
+const optionNames = ["url", "token", "tokenFile", "timeoutMs", "aroundCall", ...queueOptionNames];
+const defaultTimeoutMs = isWorker ? workerTimeoutMs : 30_000;
 const devUrl = "http://127.0.0.1:7431,http://127.0.0.1:7432,http://127.0.0.1:7433";
 const longestTimerMs = 2 ** 31 - 1;
 
@@ -34,7 +38,7 @@ export class Ballast extends Routes {
   constructor(options: BallastOptions = {}) {
     const misspelt = Object.keys(optionsObject(options)!).find((name) => !optionNames.includes(name));
     if (misspelt) throw new TypeError(`There is no option ${misspelt}. There are: ${optionNames.join(", ")}.`);
-    const { url = process.env.BALLAST_URL || devUrl, token, tokenFile, timeoutMs = 30_000, aroundCall } = options;
+    const { url = variable("BALLAST_URL") || devUrl, token, tokenFile, timeoutMs = defaultTimeoutMs, aroundCall } = options;
     if (!(Number.isFinite(timeoutMs) && timeoutMs >= 1 && timeoutMs <= longestTimerMs)) {
       throw new TypeError(`timeoutMs: expected milliseconds from 1 to ${longestTimerMs}, found ${timeoutMs}.`);
     }
@@ -53,7 +57,7 @@ export class Ballast extends Routes {
    * });
    */
   hold<T>(account: string, amount: string, work: (hold: Hold) => T | Promise<T>, options?: HoldOptions): Promise<T> {
-    return withHold(this.#queue, account, amount, work, options);
+    return outlastRequest(withHold(this.#queue, account, amount, work, options));
   }
 
   /**

@@ -4,13 +4,11 @@ import { accessSync, constants, mkdirSync } from "node:fs";
 import { link, open, readdir, readFile, rm, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { readAmount } from "./amount.js";
-import { type Bill, type Charge, hashOf, holdStates } from "./charge.js";
+import { adoptAfterMs, type Bill, type Charge, hashOf, holdStates } from "./charge.js";
 import { checkId, encodeBody } from "./encode.js";
 import { warn } from "./warn.js";
 
 const version = 1;
-/** For so long, a bill is left to the worker that wrote it. */
-export const adoptAfterMs = 5000;
 /** Writes take turns in so many lines, so that a burst of charges cannot use up the process's open files. */
 const lines = 16;
 

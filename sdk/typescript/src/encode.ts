@@ -1,6 +1,7 @@
 // Turns the arguments of a call into a request. A slip that JSON or a URL would turn into another
 // valid request is a TypeError here. The member checks everything else.
-import { randomUUID } from "node:crypto";
+import { utf8 } from "./bytes.js";
+import { runtime } from "./runtime.js";
 
 export type Fields = Record<string, unknown>;
 
@@ -17,7 +18,7 @@ export function newId(): string {
     const time = now.toString(16).padStart(12, "0");
     [millisecond, idPrefix] = [now, `${time.slice(0, 8)}-${time.slice(8)}-7`];
   }
-  return idPrefix + randomUUID().slice(idPrefix.length);
+  return idPrefix + runtime.randomUUID().slice(idPrefix.length);
 }
 
 /** Returns the caller's id. A header would change spaces at its ends, and so name another change. */
@@ -25,7 +26,7 @@ export function checkId(id: unknown): string {
   if (typeof id !== "string" || /^$|^ | $|[\p{Cc}\p{Cs}]/u.test(id)) {
     throw new TypeError(`id: expected text without control characters or spaces at its ends, found ${show(id)}.`);
   }
-  if (Buffer.byteLength(id) > maxIdBytes) throw new TypeError(`id: it has more than ${maxIdBytes} bytes.`);
+  if (utf8(id).length > maxIdBytes) throw new TypeError(`id: it has more than ${maxIdBytes} bytes.`);
   return id;
 }
 

@@ -1,10 +1,9 @@
 // Follows the feed from member to member.
-import { clearTimeout, setTimeout } from "node:timers";
-import { setTimeout as sleep } from "node:timers/promises";
 import { checkPath, encodeQuery, type Fields, parseDuration } from "./encode.js";
 import type { WatchAnswer } from "./generated/types.js";
 import type { Members } from "./members.js";
 import { Call } from "./retry.js";
+import { runtime, sleep } from "./runtime.js";
 
 const reconnectPauseMs = 50;
 
@@ -31,9 +30,9 @@ export async function* watch(
         query = { ...query, after_sequence: part.sequence, after_link: part.link, from_now: undefined };
         yield part;
         if (token !== members.token()) break; // the old secret must go out of use
-        const silence = setTimeout(disconnect, silenceMs); // the caller's own time does not count
+        const silence = runtime.setTimeout(disconnect, silenceMs); // the caller's own time does not count
         part = await rest.next().then(({ value }) => value, ignore);
-        clearTimeout(silence);
+        runtime.clearTimer(silence);
       }
       signal?.throwIfAborted();
       disconnect();

@@ -1,4 +1,3 @@
-import { clearInterval, setInterval } from "node:timers";
 import { placesOf, readAmount, writeAmount } from "./amount.js";
 import { type Bill, type Charge, derivedId, outcome } from "./charge.js";
 import { checkId, newId, optionsObject, parseDuration } from "./encode.js";
@@ -7,6 +6,7 @@ import type { CaptureHoldOptions, CreateHoldOptions, Routes } from "./generated/
 import type { AppliedAmount } from "./generated/types.js";
 import type { Kept, Queue } from "./queue.js";
 import { unknownOutcome } from "./retry.js";
+import { runtime, type Timer, unref } from "./runtime.js";
 import { warn } from "./warn.js";
 
 export type HoldOptions = Omit<CreateHoldOptions, "in_parts" | "timeout"> & {
@@ -26,7 +26,7 @@ export interface Hold {
    *
    * It does not throw for an outage or a refusal. A charge without an answer is kept and sent again.
    * What the debt limit does not cover is a warning, and is passed to `onUncharged`. The result says
-   * which happened.
+   * which happened. A serverless client cannot keep a charge, so it throws if there is no answer.
    */
   charge(cost: string): Promise<Charge>;
   /** Debits the whole amount. */
@@ -70,7 +70,7 @@ export class OpenHold implements Hold {
   readonly #timeout: string;
   readonly #lost = new AbortController();
   readonly signal: AbortSignal = this.#lost.signal;
-  #timer: NodeJS.Timeout | undefined;
+  #timer: Timer | undefined;
   #state: Bill["hold"] = "maybe";
   #kept: Kept | undefined;
   #ended = false;
@@ -92,7 +92,7 @@ export class OpenHold implements Hold {
       hold.#state = "made";
       hold.amount = readAmount(held);
       hold.scale = placesOf(held);
-      hold.#timer = OpenHold.#keepExtending(new WeakRef(hold), intervalMs);
+      hold.#timer = OpenHold.#keepExtending(weakly(hold), intervalMs);
     }
     return hold;
   }
@@ -115,14 +115,14 @@ export class OpenHold implements Hold {
   }
 
   /** The timer does not keep the hold, so work that waits for something that can never happen lets it expire. */
-  static #keepExtending(weak: WeakRef<OpenHold>, intervalMs: number): NodeJS.Timeout {
-    const timer = setInterval(() => {
+  static #keepExtending(weak: Weak<OpenHold>, intervalMs: number): Timer {
+    const timer: Timer = runtime.setInterval(() => {
       const hold = weak.deref();
-      if (!hold) return clearInterval(timer);
+      if (!hold) return runtime.clearTimer(timer);
       // Extensions may overlap, so that one that hangs does not delay the next. They do not keep the hold either.
       hold.#routes.extendHold(hold.id, { timeout: hold.#timeout }).catch((error: unknown) => OpenHold.#notExtended(weak, error));
     }, intervalMs);
-    return timer.unref();
+    return unref(timer);
   }
 
   private constructor(queue: Queue, account: string, { id = newId(), timeout = "1m", reference, code, in_parts }: CreateHoldOptions) {
@@ -135,7 +135,7 @@ export class OpenHold implements Hold {
     this.#timeout = timeout;
   }
 
-  static async #notExtended(weak: WeakRef<OpenHold>, error: unknown): Promise<void> {
+  static async #notExtended(weak: Weak<OpenHold>, error: unknown): Promise<void> {
     const hold = weak.deref();
     if (!hold) return;
     await hold.#ending; // our own capture may be what ended the hold
@@ -232,9 +232,16 @@ export class OpenHold implements Hold {
 
   #end(): void {
     this.#ended = true;
-    clearInterval(this.#timer);
+    runtime.clearTimer(this.#timer);
     if (this.#state === "maybe" && !this.#kept) this.#queue.outage.release(this.#account, this.id);
   }
+}
+
+type Weak<T extends object> = Pick<WeakRef<T>, "deref">;
+
+/** A Worker with a compatibility date before May 2025 has no WeakRef. Its timers end with the request. */
+function weakly<T extends object>(target: T): Weak<T> {
+  return typeof WeakRef === "undefined" ? { deref: () => target } : new WeakRef(target);
 }
 
 function stillPending(id: string | undefined, cause: unknown): UnknownOutcomeError {

@@ -1,7 +1,9 @@
 // Sends one request to one member, and says what is known afterwards.
-import { clearTimeout, setTimeout } from "node:timers";
+import { latin1, utf8 } from "./bytes.js";
 import type { Problem } from "./generated/types.js";
+import { runtime } from "./runtime.js";
 import type { Token } from "./token.js";
+import { isWorker } from "./workers.js";
 
 /** How one try ended: with Ballast's own answer, or without one. */
 export type Reply = Answer | NoAnswer;
@@ -71,7 +73,7 @@ export class Members {
     controller = new AbortController(),
   ): Promise<Reply> {
     const member = this.current;
-    const timeout = setTimeout(() => controller.abort(new TimeoutError(`no answer within ${Math.round(waitMs)} ms`)), waitMs);
+    const timeout = runtime.setTimeout(() => controller.abort(new TimeoutError(`no answer within ${Math.round(waitMs)} ms`)), waitMs);
     try {
       const response = await fetch(member + request.path, {
         method: request.body === undefined ? "GET" : "POST",
@@ -87,7 +89,7 @@ export class Members {
       controller.abort();
       return noAnswer(member, thrown as Error);
     } finally {
-      clearTimeout(timeout);
+      runtime.clearTimer(timeout);
     }
   }
 
@@ -95,7 +97,8 @@ export class Members {
     const token = this.token();
     const headers: Record<string, string> = token ? { Authorization: `Bearer ${token}` } : {};
     if (body !== undefined) headers["Content-Type"] = "application/json";
-    if (key !== undefined) headers["Idempotency-Key"] = Buffer.from(key).toString("latin1"); // fetch sends a byte for each character
+    // fetch sends a byte for each character of a header, but that of a Worker sends UTF-8.
+    if (key !== undefined) headers["Idempotency-Key"] = isWorker ? key : latin1(utf8(key));
     if (attempt !== undefined) headers["Idempotency-Attempt"] = String(attempt);
     return headers;
   }

@@ -1,6 +1,5 @@
 // Charges for a stream as it goes: it holds a step, counts costs against it, captures them, and
 // holds the next.
-import { clearTimeout, setTimeout } from "node:timers";
 import { placesOf, readAmount, readRoom, writeAmount } from "./amount.js";
 import type { Bill, Charge } from "./charge.js";
 import { newId, optionsObject, parseDuration } from "./encode.js";
@@ -10,7 +9,9 @@ import type { CreateHoldOptions } from "./generated/routes.js";
 import { OpenHold } from "./hold.js";
 import { isOutage } from "./outage.js";
 import type { Queue } from "./queue.js";
+import { runtime, type Timer } from "./runtime.js";
 import { warn } from "./warn.js";
+import { isWorker, outlastRequest, workerIdleMs } from "./workers.js";
 
 export type MeterOptions = Pick<CreateHoldOptions, "reference" | "code"> & {
   /** After this time without a cost, the meter charges and releases its hold. Default: "1m". */
@@ -32,7 +33,7 @@ export interface Meter {
    * that a part stays uncharged.
    */
   add(cost: string, options?: { overrun?: boolean }): Promise<void>;
-  /** Charges what was added, and releases the rest. During an outage the client keeps the charge. */
+  /** Charges what was added, and releases the rest. During an outage the client keeps the charge, or throws if it is serverless. */
   close(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
@@ -43,6 +44,8 @@ interface Step {
   used: bigint;
   /** Its charge has begun, so `used` must not change. */
   ended: boolean;
+  /** Lets the request of a Worker end. */
+  releaseRequest: () => void;
 }
 
 const longestTimerMs = 2 ** 31 - 1;
@@ -63,7 +66,7 @@ export class OpenMeter implements Meter {
   #total = 0n;
   #step: Step | undefined;
   /** It keeps the process alive until the step is charged. */
-  #idle: NodeJS.Timeout | undefined;
+  #idle: Timer | undefined;
   /** The refusal of a charge for which no caller waited. The next call throws it. */
   #refusal: RefusedError | undefined;
   #closed = false;
@@ -85,7 +88,7 @@ export class OpenMeter implements Meter {
     this.#stepAmount = readAmount(step);
     this.#details = { reference, code };
     this.#timeout = timeout;
-    this.#idleMs = Math.min(parseDuration("timeout", timeout), longestTimerMs);
+    this.#idleMs = Math.min(parseDuration("timeout", timeout), isWorker ? workerIdleMs : longestTimerMs);
   }
 
   get total(): string {
@@ -150,7 +153,12 @@ export class OpenMeter implements Meter {
   #count(step: Step, amount: bigint): void {
     step.used += amount;
     this.#total += amount;
-    this.#idle?.refresh();
+    this.#restartIdle();
+  }
+
+  #restartIdle(): void {
+    runtime.clearTimer(this.#idle);
+    this.#idle = runtime.setTimeout(() => void this.#chargeUnasked(), this.#idleMs);
   }
 
   async #nextStep(least: bigint): Promise<Step> {
@@ -159,9 +167,11 @@ export class OpenMeter implements Meter {
     const room = this.#mayHaveCaps ? await this.#queue.outage.ask(() => this.#roomBelowCaps()) : undefined;
     const hold = await this.#hold(room && least <= room && room < amount ? room : amount, least);
     this.#scale ??= hold.scale;
-    this.#idle = setTimeout(() => void this.#chargeUnasked(), this.#idleMs);
+    this.#restartIdle();
     this.#queue.openSteps.add(this.#chargeUnasked);
-    return (this.#step = { hold, used: 0n, ended: false });
+    const step: Step = { hold, used: 0n, ended: false, releaseRequest() {} };
+    void outlastRequest(new Promise<void>((resolve) => (step.releaseRequest = resolve)));
+    return (this.#step = step);
   }
 
   /** Asks before a hold, because a hold that a cap refuses would tell its owner that work was refused. */
@@ -194,7 +204,7 @@ export class OpenMeter implements Meter {
   /** Charges when the meter is idle, or its client is closed. */
   readonly #chargeUnasked = (): Promise<void> =>
     this.#inTurn(async () => {
-      const charge = this.#step && (await this.#end(this.#step));
+      const charge = this.#step && (await this.#end(this.#step).catch(() => {})); // the loss is reported, and the next call tries again
       if (charge?.error instanceof RefusedError) this.#refusal = charge.error;
     });
 
@@ -207,10 +217,12 @@ export class OpenMeter implements Meter {
 
   /** Charges and forgets the step, unless its charge is turned away, as with a wrong token. The next call repeats that. */
   async #end(step: Step): Promise<Charge> {
-    clearTimeout(this.#idle);
+    runtime.clearTimer(this.#idle);
     step.ended = true;
-    const charge = await step.hold.charge(writeAmount(step.used, this.#scale));
-    this.#queue.openSteps.delete(this.#chargeUnasked);
+    const charge = await step.hold.charge(writeAmount(step.used, this.#scale)).finally(() => {
+      this.#queue.openSteps.delete(this.#chargeUnasked);
+      step.releaseRequest();
+    });
     if (!charge.pending || isOutage(charge.error)) this.#step = undefined;
     return charge;
   }

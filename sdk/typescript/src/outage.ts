@@ -1,8 +1,7 @@
 // Decides whether work may begin while the cluster is away.
-import { performance } from "node:perf_hooks";
-import { clearTimeout, setTimeout } from "node:timers";
 import { readAmount } from "./amount.js";
 import { NotDoneError, RefusedError, UnavailableError, UnknownOutcomeError } from "./errors.js";
+import { runtime } from "./runtime.js";
 
 export type BillLater = string | ((account: string) => string);
 
@@ -34,12 +33,12 @@ export class Outage {
   }
 
   note(isAway: boolean): void {
-    this.#failedAt = isAway && this.billsLater ? performance.now() : undefined;
+    this.#failedAt = isAway && this.billsLater ? runtime.now() : undefined;
   }
 
   /** Work should go on without waiting for the cluster. */
   get isOn(): boolean {
-    return this.#failedAt !== undefined && (this.#isWatched() || performance.now() - this.#failedAt < patienceMs);
+    return this.#failedAt !== undefined && (this.#isWatched() || runtime.now() - this.#failedAt < patienceMs);
   }
 
   /** Makes a call. Returns nothing if the cluster is away, the client bills later, and the caller can do without. */
@@ -48,8 +47,8 @@ export class Outage {
     if (this.isOn && canDoWithout()) return undefined;
     const calling = call();
     const isAway = await new Promise<boolean>((resolve) => {
-      const timer = setTimeout(resolve, patienceMs, true);
-      void calling.then(() => false, isOutage).then(resolve).then(() => clearTimeout(timer));
+      const timer = runtime.setTimeout(() => resolve(true), patienceMs);
+      void calling.then(() => false, isOutage).then(resolve).then(() => runtime.clearTimer(timer));
     });
     this.note(isAway);
     return isAway && canDoWithout() ? undefined : calling;

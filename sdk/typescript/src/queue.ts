@@ -1,10 +1,7 @@
 // Keeps each charge until the cluster has answered it.
-import { AsyncResource } from "node:async_hooks";
-import { performance } from "node:perf_hooks";
-import { setTimeout as sleep } from "node:timers/promises";
 import { placesOf, readAmount, writeAmount } from "./amount.js";
-import { type Bill, book, type Charge, costOf, outcome } from "./charge.js";
-import { adoptAfterMs, Directory } from "./directory.js";
+import { adoptAfterMs, type Bill, book, type Charge, costOf, outcome } from "./charge.js";
+import type { Directory } from "./directory.js";
 import { encodeBody } from "./encode.js";
 import { BallastError, InvalidRequestError, NotFoundError, RefusedError, UnavailableError } from "./errors.js";
 import { ConflictError, HoldCapturedError } from "./generated/refusals.js";
@@ -12,7 +9,10 @@ import type { Routes } from "./generated/routes.js";
 import type { AppliedAmount } from "./generated/types.js";
 import { type BillLater, isOutage, Outage } from "./outage.js";
 import { RefundWait } from "./refund.js";
+import { runtime, sleep, variable } from "./runtime.js";
+import { looksServerless } from "./serverless.js";
 import { warn } from "./warn.js";
+import { outlastRequest } from "./workers.js";
 
 export interface QueueOptions {
   /** Where pending charges outlive the process. Workers can share it. Default: BALLAST_CHARGES_DIR. */
@@ -23,6 +23,11 @@ export interface QueueOptions {
   onUncharged?: (charge: Charge) => unknown;
   /** How much each account gets during an outage, or a function of the account. Default: nothing. */
   billLater?: BillLater;
+  /**
+   * The process may be frozen or ended after each request, so a charge without an answer throws, and
+   * is not kept. Default: BALLAST_SERVERLESS, or else true in Cloudflare Workers, AWS Lambda and the like.
+   */
+  serverless?: boolean;
 }
 
 /** The state of a client's charges, for your metrics. */
@@ -50,9 +55,6 @@ export interface Kept {
 const pauseMs = 1000;
 const atOnce = 256;
 
-/** Calls in the background belong to no caller's trace. */
-const background = new AsyncResource("BallastQueue");
-
 /** The charges of one client. */
 export class Queue {
   /** The queues that have charges, which the end of the process must not drop silently. */
@@ -66,19 +68,25 @@ export class Queue {
   readonly #firstTries = new Set<Promise<Charge>>();
   readonly #directory: Directory | undefined;
   readonly #maxPending: number;
+  readonly #isServerless: boolean;
   readonly #onUncharged: QueueOptions["onUncharged"];
   #uncharged = 0;
   #sender: { closing: AbortController; done: Promise<void> } | undefined;
 
   constructor(
     readonly routes: Routes,
-    { chargesDir = process.env.BALLAST_CHARGES_DIR, maxPending = 10_000, onUncharged, billLater }: QueueOptions,
+    { chargesDir = variable("BALLAST_CHARGES_DIR"), maxPending = 10_000, onUncharged, billLater, serverless }: QueueOptions,
   ) {
     if (!(maxPending >= 1)) throw new TypeError(`maxPending: expected at least 1, found ${maxPending}.`);
     this.#maxPending = maxPending;
     this.#onUncharged = onUncharged;
+    this.#isServerless = serverless ?? looksServerless(chargesDir);
+    if (this.#isServerless && (chargesDir || billLater !== undefined)) {
+      warn("A serverless client keeps no charges, so it ignores chargesDir and billLater. If its process lives on, set serverless: false.");
+      chargesDir = billLater = undefined;
+    }
     this.outage = new Outage(billLater, () => this.#kept.size > 0);
-    this.#directory = chargesDir ? new Directory(chargesDir) : undefined;
+    this.#directory = chargesDir ? runtime.openDirectory(chargesDir) : undefined;
     if (this.#directory) this.#wake();
   }
 
@@ -116,11 +124,11 @@ export class Queue {
     return kept;
   }
 
-  /** Makes one try, and leaves further ones to the queue. */
+  /** Makes one try, and leaves further ones to the queue. A serverless client throws instead. */
   send(kept: Kept): Promise<Charge> {
-    const sending = this.#send(kept).finally(() => this.#firstTries.delete(sending));
+    const sending = (this.#isServerless ? this.#sendOrGiveUp(kept) : this.#send(kept)).finally(() => this.#firstTries.delete(sending));
     this.#firstTries.add(sending);
-    return sending;
+    return outlastRequest(sending);
   }
 
   async #defer(kept: Kept): Promise<void> {
@@ -136,7 +144,7 @@ export class Queue {
   /** Charges open meters, makes a last try, and reports what is left only in memory. */
   async close(): Promise<void> {
     await Promise.all([...this.openSteps].map((charge) => charge()));
-    await Promise.all(this.#firstTries);
+    await Promise.allSettled(this.#firstTries);
     this.#sender?.closing.abort();
     await this.#sender?.done;
   }
@@ -145,9 +153,11 @@ export class Queue {
     Queue.#busy.add(queue);
     if (Queue.#watchesExit) return;
     Queue.#watchesExit = true;
-    process.on("beforeExit", () => Queue.#busy.forEach((busy) => void busy.close()));
-    // Node emits no more warnings at this point.
-    process.on("exit", () => Queue.#busy.forEach((busy) => busy.#giveUp([...busy.#kept.values()], console.error)));
+    runtime.watchExit(
+      () => Queue.#busy.forEach((busy) => void busy.close()),
+      // Node emits no more warnings at this point.
+      () => Queue.#busy.forEach((busy) => busy.#giveUp([...busy.#kept.values()], console.error)),
+    );
   }
 
   async #send(kept: Kept): Promise<Charge> {
@@ -157,6 +167,14 @@ export class Queue {
       await this.#defer(kept);
     }
     return kept.charge;
+  }
+
+  /** Waits for the report of a loss too, because nothing may run after the request. */
+  async #sendOrGiveUp(kept: Kept): Promise<Charge> {
+    if (kept.charge.pending) await this.#try(kept).catch(() => {}); // the charge has the error
+    if (!kept.charge.pending) return kept.charge;
+    if (this.#remove(kept)) await this.#report({ ...kept.charge, uncharged: costOf(kept.bill) });
+    throw kept.charge.error!;
   }
 
   #refuseAsConflict(bill: Bill): Kept {
@@ -187,7 +205,9 @@ export class Queue {
     if (charge.pending) throw charge.error!;
     if (!this.#remove(kept)) return;
     const isFirst = await this.#directory?.settle(kept.bill, charge).catch(warnOfDisk);
-    if (charge.error && isFirst !== false) void this.#report(charge);
+    if (!charge.error || isFirst === false) return;
+    const reported = this.#report(charge);
+    if (this.#isServerless) await reported;
   }
 
   async #book(kept: Kept): Promise<Charge> {
@@ -235,7 +255,7 @@ export class Queue {
   #wake(): void {
     if (this.#sender) return;
     const closing = new AbortController();
-    this.#sender = { closing, done: background.runInAsyncScope(() => this.#keepSending(closing.signal)) };
+    this.#sender = { closing, done: runtime.inBackground(() => this.#keepSending(closing.signal)) };
   }
 
   #deferred(): Kept[] {
@@ -246,11 +266,11 @@ export class Queue {
     let nextScan = 0;
     let round = Promise.resolve();
     do {
-      if (performance.now() >= nextScan) {
+      if (runtime.now() >= nextScan) {
         await this.#adopt();
-        nextScan = performance.now() + adoptAfterMs;
+        nextScan = runtime.now() + adoptAfterMs;
       }
-      await sleep(pauseMs, undefined, { signal: closing, ref: false }).catch(() => {});
+      await sleep(pauseMs, { signal: closing, ref: false });
       if (closing.aborted) break;
       round = this.#sendDeferred(false);
       await new Promise((resolve) => {

@@ -1,11 +1,10 @@
 // A refund that waits in the queue of charges, until the cluster has answered and its charge has arrived.
-import { performance } from "node:perf_hooks";
 import { readAmount } from "./amount.js";
-import { type Bill, type Charge, type ChargeOptions, outcome } from "./charge.js";
-import { adoptAfterMs } from "./directory.js";
+import { adoptAfterMs, type Bill, type Charge, type ChargeOptions, outcome } from "./charge.js";
 import { NotFoundError } from "./errors.js";
 import { UnknownEntryError, UnknownHoldError } from "./generated/refusals.js";
 import type { Routes } from "./generated/routes.js";
+import { runtime } from "./runtime.js";
 
 export interface QueueRefundOptions extends ChargeOptions {
   /** A part of the charge. Default: all that is left. */
@@ -27,7 +26,7 @@ export class RefundWait {
   #nextTry = 0;
 
   get isDue(): boolean {
-    return performance.now() >= this.#nextTry;
+    return runtime.now() >= this.#nextTry;
   }
 
   /** Sends the refund, as a new attempt if it was refused before. It throws what is final. */
@@ -39,7 +38,7 @@ export class RefundWait {
       return outcome(bill, { amount: applied.amount });
     } catch (error) {
       if (!(error instanceof UnknownEntryError)) throw error;
-      const now = performance.now();
+      const now = runtime.now();
       this.#nextTry = now + Math.min(ageMs / 10, longestPauseMs);
       const hasEnded = !isChargeKept && (await this.#hasEnded(routes, charge, ageMs));
       this.#endedAt = hasEnded ? (this.#endedAt ?? now) : undefined;

@@ -1,9 +1,8 @@
 // Repeats a request until it is answered, and decides between refused, not done and unknown.
-import { performance } from "node:perf_hooks";
-import { setTimeout as sleep } from "node:timers/promises";
 import * as errors from "./errors.js";
 import { refusals } from "./generated/refusals.js";
 import { type Answer, type Members, problemOf, type Reply } from "./members.js";
+import { runtime, sleep } from "./runtime.js";
 
 const firstPauseMs = 20;
 const longestPauseMs = 1000;
@@ -24,7 +23,7 @@ export class Call {
   /** `change` is missing for a read, which never has an unknown outcome. */
   constructor(members: Members, timeoutMs: number, change?: { id?: string }) {
     this.#members = members;
-    this.#deadline = performance.now() + timeoutMs;
+    this.#deadline = runtime.now() + timeoutMs;
     this.#lastTry = this.#deadline - Math.min(timeoutMs / 8, longestPauseMs);
     this.#change = change;
     this.#waitMs = Math.min(timeoutMs / 4, firstWaitMs);
@@ -46,7 +45,7 @@ export class Call {
     let inDoubt = false;
     let failure: Error | undefined;
     for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(2 * pauseMs, longestPauseMs)) {
-      const leftMs = Math.max(Math.ceil(this.#deadline - performance.now()), 1);
+      const leftMs = Math.max(Math.ceil(this.#deadline - runtime.now()), 1);
       const reply = await send(Math.min(this.#waitMs, leftMs), leftMs);
       if (reply.status === 200 || (reply.status !== undefined && problemOf(reply).attempt !== undefined)) return reply;
 
@@ -62,8 +61,9 @@ export class Call {
       }
 
       const jittered = pauseMs * (0.5 + Math.random() / 2);
-      if (performance.now() + jittered >= this.#lastTry) throw inDoubt ? this.#unknown(failure) : this.#unavailable(failure);
-      await sleep(jittered, undefined, { signal });
+      if (runtime.now() + jittered >= this.#lastTry) throw inDoubt ? this.#unknown(failure) : this.#unavailable(failure);
+      await sleep(jittered, { signal });
+      signal?.throwIfAborted();
     }
   }
 

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
-import { Ballast } from "./client.js";
+import { Ballast } from "./index.js";
 
 const electionTimeoutMs = 30_000;
 

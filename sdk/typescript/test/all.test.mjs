@@ -7,8 +7,10 @@ import "./everyday.mjs";
 import "./faults.mjs";
 import "./holds.mjs";
 import "./meters.mjs";
+import "./serverless.mjs";
 import "./webhooks.mjs";
 import "./topups.mjs";
 import "./tracing.mjs";
+import "./workers.mjs";
 
 after(cluster.stop);

@@ -1,0 +1,15 @@
+export type { Charge, ChargeOptions } from "./charge.js";
+export { Ballast, type BallastOptions } from "./client.js";
+export { newId } from "./encode.js";
+export * from "./errors.js";
+export * from "./generated/refusals.js";
+export type * from "./generated/routes.js";
+export type * from "./generated/types.js";
+export type { CaptureOptions, Hold, HoldOptions } from "./hold.js";
+export type { Meter, MeterOptions } from "./meter.js";
+export type { Pages } from "./pages.js";
+export type { ChargeStats } from "./queue.js";
+export type { QueueRefundOptions } from "./refund.js";
+export { type ChargeOutcome, type LookupOutcome, type Processor, type TopUpHandler, topUpHandler } from "./topups.js";
+export type { AroundCall, CallInfo, ChangeOptions } from "./transport.js";
+export { type RawBody, type RequestHeaders, type Secrets, verifyWebhook, type WebhookEvent } from "./webhooks.js";
