@@ -25,7 +25,8 @@ type Charge struct {
 	// Pending is true if the cluster has not answered. The client sends the charge again by itself.
 	Pending bool
 	// Uncharged is the part of Amount that the cluster has refused, usually because of the debt
-	// limit. If Pending is true too, the client was closed first, and the charge may be booked.
+	// limit. If Pending is true too, the client was closed first or is serverless, and the charge
+	// may be booked.
 	Uncharged int64
 	// Err says why the charge is pending, or why something is uncharged.
 	Err error
@@ -40,6 +41,7 @@ type Charge struct {
 //
 // It waits for the client's timeout, even if ctx has ended. An outage or a refusal is not an error:
 // the Charge reports it. Errors: ErrInvalid, ErrQueueFull, ErrClosed. The cost is then not kept.
+// See also WithServerless.
 func (c *Client) Charge(ctx context.Context, account string, cost int64, options ...OpOption) (Charge, error) {
 	op := NewDebit(account, 1, options...)
 	if err := first(checkCost(cost), c.prepareOne(op)); err != nil {
@@ -56,7 +58,7 @@ func (c *Client) Charge(ctx context.Context, account string, cost int64, options
 	if err := c.charges.checkOpen(); err != nil {
 		return Charge{}, err
 	}
-	return c.charges.firstTry(c.charges.add(ctx, record)), nil
+	return c.charges.withError(c.charges.firstTry(c.charges.add(ctx, record)))
 }
 
 func checkCost(cost int64) error {
@@ -85,6 +87,9 @@ type chargeConfig struct {
 	maxPending  int
 	onUncharged func(Charge)
 	billLater   func(account string) int64 // nil: new work is refused in an outage
+
+	saidServerless *bool // nil: the environment decides
+	serverless     bool
 }
 
 // WithChargesDir keeps each charge in a file until the cluster has answered, so that it outlives

@@ -203,6 +203,9 @@ func (q *chargeQueue) firstTry(p *pendingCharge) Charge {
 	if p.turnedAway != nil {
 		return *p.turnedAway
 	}
+	if q.serverless {
+		return q.tryOrGiveUp(p)
+	}
 	q.start()
 	defer p.tried.Store(true)
 	charge := p.charge()

@@ -38,6 +38,7 @@ func TestDeliveredWorkIsChargedOnce(t *testing.T) {
 		"a refund outlasts an outage":               refundInAnOutage,
 		"closing sends a refund after its charge":   refundAtClose,
 		"a refund is tried again at one instant":    refundAtOneInstant,
+		"a serverless client returns errors":        serverlessInAnOutage,
 		"a cap of 0 lets running work pay":          suspended,
 	} {
 		t.Run(name, func(t *testing.T) { test(newCustomer(t, cluster)) })

@@ -82,6 +82,9 @@ func (m *Meter) Add(ctx context.Context, cost int64) error {
 // mayGoOn reports whether to ask for another step although the last one met an outage.
 func (m *Meter) mayGoOn(last Charge, cost int64) bool {
 	q := m.client.charges
+	if q.serverless {
+		return false
+	}
 	return q.find(last.ID) == nil || q.billLater != nil && q.room(last.Account, q.billLater(last.Account)) >= cost
 }
 
@@ -127,14 +130,14 @@ func (m *Meter) Total() int64 {
 }
 
 // Close charges what was counted, and releases the rest. An outage is not an error, because the
-// client keeps the charge. Every error is logged too, so you can defer it.
+// client keeps the charge, unless it is serverless. Every error is logged too, so you can defer it.
 func (m *Meter) Close() error {
 	m.mu.Lock()
 	m.closed = true
 	step := m.step
 	m.mu.Unlock()
 	charge := m.finish(step)
-	if charge.Pending && (isOutage(charge.Err) || m.client.charges.stopping.Err() != nil) {
+	if q := m.client.charges; charge.Pending && !q.serverless && (isOutage(charge.Err) || q.stopping.Err() != nil) {
 		return nil
 	}
 	return charge.Err

@@ -58,6 +58,7 @@ func (h *OpenHold) ID() string { return h.kept.record.ID }
 //
 // It waits for the client's timeout, even if ctx has ended. An outage or a refusal is not an error:
 // the Charge reports it. The error is ErrInvalid if the cost is below 0, or after Charge or Close.
+// See also WithServerless.
 func (h *OpenHold) Charge(ctx context.Context, cost int64) (Charge, error) {
 	if err := checkCost(cost); err != nil {
 		return Charge{}, err
@@ -66,7 +67,7 @@ func (h *OpenHold) Charge(ctx context.Context, cost int64) (Charge, error) {
 		return Charge{}, invalidf("hold", "%q was charged or closed before: for another cost, use Client.Charge", h.ID())
 	}
 	defer runtime.KeepAlive(h)
-	return h.kept.end(ctx, cost), nil
+	return h.kept.client.charges.withError(h.kept.end(ctx, cost))
 }
 
 // Close releases the money, unless Charge was called. If the cluster does not answer, the hold

@@ -81,6 +81,9 @@ func newConfig(options []Option) (*config, error) {
 	if c.timeout <= 0 {
 		return nil, fmt.Errorf("%w: timeout %v, expected more than 0", ErrInvalid, c.timeout)
 	}
+	if err := c.decideServerless(); err != nil {
+		return nil, err
+	}
 	return c, nil
 }
 

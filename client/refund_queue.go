@@ -28,7 +28,7 @@ const (
 // charge can no longer arrive: its hold was voided, it was refused, or 7 days have passed.
 //
 // An outage or a refusal is not an error: the Charge reports it, and has RefundOf set. Errors:
-// ErrInvalid, ErrQueueFull, ErrClosed. The refund is then not kept.
+// ErrInvalid, ErrQueueFull, ErrClosed. The refund is then not kept. See also WithServerless.
 func (c *Client) QueueRefund(ctx context.Context, charge string, amount int64, options ...OpOption) (Charge, error) {
 	op := refundOf(charge, amount, options...)
 	if err := c.prepareOne(op); err != nil {
@@ -42,7 +42,7 @@ func (c *Client) QueueRefund(ctx context.Context, charge string, amount int64, o
 	}
 	record := newRecord(op, "", holdRefund)
 	record.RefundOf, record.Amount = charge, amount
-	return c.charges.firstTry(c.charges.add(ctx, record)), nil
+	return c.charges.withError(c.charges.firstTry(c.charges.add(ctx, record)))
 }
 
 func refundOf(charge string, amount int64, options ...OpOption) *ballastv1.Operation {

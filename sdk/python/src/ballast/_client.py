@@ -20,6 +20,7 @@ from ._open_hold import OpenHold
 from ._outage import BillLater
 from ._queue import ChargeStats, Queue, QueueSettings
 from ._refund import QueueRefundOptions
+from ._serverless import looks_serverless
 from ._session import AroundCall, Session, checked_id
 from ._wire import Amount, as_sent, read_amount, to_text
 from .params import CreateHoldOptions
@@ -44,6 +45,7 @@ class _Charging(Client):
         max_pending: int = 10_000,
         on_uncharged: Callable[[Charge], object] | None = None,
         bill_later: BillLater | None = None,
+        serverless: bool | None = None,
     ) -> None:
         """Makes a client. It connects at its first call.
 
@@ -57,6 +59,8 @@ class _Charging(Client):
         max_pending: with so many pending charges, new work is refused.
         on_uncharged: is called for delivered work that will not be booked. It must not block.
         bill_later: how much each account gets during an outage, or a function of the account. Default: nothing.
+        serverless: the process may be frozen or ended after each request, so a charge without an answer raises, and is
+            not kept. Default: BALLAST_SERVERLESS, or else true in AWS Lambda and the like.
         """
         super().__init__(url, token=token, token_file=token_file, ca=ca, timeout=timeout, around_call=around_call)
         if max_pending < 1:
@@ -64,7 +68,14 @@ class _Charging(Client):
         if inspect.iscoroutinefunction(on_uncharged) or inspect.iscoroutinefunction(bill_later):
             raise TypeError("on_uncharged and bill_later are not awaited. Pass an ordinary function.")
         directory = os.environ.get("BALLAST_CHARGES_DIR") if charges_dir is None else charges_dir
-        self._queue_settings = QueueSettings(directory, max_pending, on_uncharged, bill_later)
+        serverless = looks_serverless(directory) if serverless is None else serverless
+        if serverless and (directory or bill_later is not None):
+            _background.log.warning(
+                "A serverless client keeps no charges, so it ignores charges_dir and bill_later. "
+                "If its process lives on, set serverless=False."
+            )
+            directory = bill_later = None
+        self._queue_settings = QueueSettings(directory, max_pending, on_uncharged, bill_later, serverless)
         self._queues: dict[int, Queue] = {}
         if directory or bill_later is not None:
             self._queue()  # it checks both, and sends what earlier workers have left
@@ -203,7 +214,7 @@ class _Default(Ballast):
 
     def _client(self) -> Ballast:
         names = ("BALLAST_URL", "BALLAST_TOKEN", "BALLAST_TOKEN_FILE", "BALLAST_CA", "BALLAST_CHARGES_DIR")
-        return _client_for(*map(os.environ.get, names))
+        return _client_for(*map(os.environ.get, (*names, "BALLAST_SERVERLESS")))
 
 
 @functools.lru_cache(maxsize=1)

@@ -55,7 +55,8 @@ class AsyncHold(_Block):
         """Charges for work that is delivered, even above the hold, and releases the rest. A cost of zero is free.
 
         It does not raise for an outage or a refusal. A charge without an answer is kept and sent again. What the debt
-        limit does not cover is logged, and passed to `on_uncharged`. The result says which happened.
+        limit does not cover is logged, and passed to `on_uncharged`. The result says which happened. A serverless
+        client cannot keep a charge, so it raises if there is no answer.
         """
         amount = read_amount(cost)
         return self._end_now(lambda: self._hold.charge(amount))

@@ -66,7 +66,7 @@ class _Step:
     def charge(self) -> asyncio.Task[Charge]:
         """Ends the step, and returns the task that charges it. If an earlier one got no answer, it tries again."""
         self.end()
-        if self._charging.done() and self._charging.result().pending:
+        if self._charging.done() and (self._charging.exception() or self._charging.result().pending):
             self._charging = self._hold.charge(self._used)
         return self._charging
 
@@ -117,7 +117,10 @@ class AsyncMeter:
             self.total = EXACT.add(self.total, amount)
 
     async def close(self) -> None:
-        """Charges what was added, and releases the rest. During an outage the client keeps the charge."""
+        """Charges what was added, and releases the rest. During an outage the client keeps the charge.
+
+        A serverless client cannot keep it, and raises.
+        """
         self._is_closed = True
         if step := self._step:
             await _background.outlast(charging := step.charge())
@@ -244,7 +247,7 @@ class Meter:
         # A forked child leaves the meter to its parent. Before Python shuts down, the library has charged it.
         if sys.is_finalizing() or os.getpid() != self._process:
             return
-        if error_type is GeneratorExit or _loop.in_finalizer():
+        if (error_type is GeneratorExit and not self._meter._queue.is_serverless) or _loop.in_finalizer():
             _loop.send(self._meter.__aexit__(GeneratorExit), "The end of a meter")
         else:
             _loop.run(self._meter.__aexit__(error_type), changes=True, keeps=True)

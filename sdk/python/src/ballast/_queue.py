@@ -39,6 +39,7 @@ class QueueSettings:
     max_pending: int
     on_uncharged: Callable[[Charge], object] | None
     bill_later: BillLater | None
+    is_serverless: bool
 
 
 @dataclass(frozen=True)
@@ -72,6 +73,7 @@ class Queue:
 
     def __init__(self, call: Call, settings: QueueSettings) -> None:
         self.call, self._settings = call, settings
+        self.is_serverless = settings.is_serverless
         self._kept: dict[str, Kept] = {}
         self.outage = Outage(settings.bill_later, lambda: bool(self._kept))
         self._directory = Directory(settings.directory) if settings.directory else None
@@ -115,6 +117,8 @@ class Queue:
 
     async def send(self, kept: Kept) -> Charge:
         """Makes one try, and leaves further ones to the queue. Run it in a background task."""
+        if self.is_serverless:
+            return await self._send_or_give_up(kept)
         if self._is_kept(kept) and not self.outage.is_on:
             await self._save(kept)
             trying = _background.start(self.call, self._try(kept))
@@ -122,6 +126,16 @@ class Queue:
             if not trying.done():
                 self.outage.note(is_away=True)
         await self._defer(kept)
+        return kept.charge
+
+    async def _send_or_give_up(self, kept: Kept) -> Charge:
+        """Raises if there is no answer, because nothing may run after the request. Its caller may send it again."""
+        if kept.charge.pending:
+            await self._try(kept)
+        if kept.charge.pending and kept.charge.error:
+            if self._remove(kept):
+                self._report(replace(kept.charge, uncharged=kept.bill.cost))
+            raise kept.charge.error
         return kept.charge
 
     async def _defer(self, kept: Kept) -> None:
