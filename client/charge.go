@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	ballastv1 "github.com/ballastdb/ballast/proto/ballast/v1"
 )
 
 // DefaultMaxPending is how many charges may wait to be sent before new work is turned away.
@@ -33,6 +35,9 @@ type Charge struct {
 	// RefundOf is set if this is a refund from Client.QueueRefund, and is the id of its charge.
 	// Account and Uncharged are then empty, and Err says whether the refund has failed.
 	RefundOf string
+	// Effect names the money that goes back to the customer, if credit has returned to a plan that
+	// was downgraded or cancelled. It is that of the operation's result, and usually nil.
+	Effect *ballastv1.Effect
 }
 
 // Charge books the cost of work that was delivered without a hold, in minor units. It is an

@@ -97,6 +97,7 @@ type settlement struct {
 	// booked is what has moved. shortfall is the refusal that made it less than the amount.
 	booked    int64
 	shortfall error
+	effect    *ballastv1.Effect
 }
 
 // settle books a charge as far as the cluster answers.
@@ -107,6 +108,7 @@ func (c *Client) settle(ctx context.Context, record chargeRecord) Charge {
 	switch {
 	case charge.Err == nil:
 		charge.Uncharged, charge.Err = record.Amount-s.booked, s.shortfall
+		charge.Effect = s.effect
 	case errors.Is(charge.Err, ErrRefused), errors.Is(charge.Err, ErrInvalid):
 		charge.Uncharged = record.Amount
 		if record.Hold != holdNone {
@@ -145,9 +147,10 @@ func (s *settlement) book(ctx context.Context, id string, operation func(amount 
 	for amount := s.record.Amount; ; {
 		op := operation(amount)
 		op.Id, op.IssuedAt = id, s.client.Now().UnixNano()
-		_, err := s.client.do(ctx, op)
+		result, err := s.client.do(ctx, op)
 		if err == nil {
 			s.booked = amount
+			s.effect = result.GetEffect()
 			return nil
 		}
 		less, possible := lowerAmount(err, 1, amount)

@@ -39,6 +39,7 @@ func TestDeliveredWorkIsChargedOnce(t *testing.T) {
 		"closing sends a refund after its charge":   refundAtClose,
 		"a refund is tried again at one instant":    refundAtOneInstant,
 		"a serverless client returns errors":        serverlessInAnOutage,
+		"money that goes back is named":             moneyGoesBack,
 		"a cap of 0 lets running work pay":          suspended,
 	} {
 		t.Run(name, func(t *testing.T) { test(newCustomer(t, cluster)) })
@@ -391,4 +392,23 @@ func TestARefundEndsWhenItsChargeCannotArrive(t *testing.T) {
 	u.cluster.Advance(8 * 24 * time.Hour)
 	waitFor(0)
 	u.settles(c, 0, 0)
+}
+
+func moneyGoesBack(u *customer) {
+	c, plan := u.connect(), client.Allowance{Amount: 1000, Every: client.FixedPeriod(365 * 24 * time.Hour)}
+	_, err := c.SetAllowance(u.Context(), u.account, plan, client.WithPrice(200, ""))
+	wantErr(u.T, err, nil)
+	_, err = c.Debit(u.Context(), u.account, 600, u.id("job"))
+	wantErr(u.T, err, nil)
+	hold := u.hold(c, 400)
+	_, err = c.EndAllowance(u.Context(), u.account, client.WithProrate())
+	wantErr(u.T, err, nil)
+	charge := u.charge(hold, 100)
+	refund, err := c.QueueRefund(u.Context(), u.account+"job", 100)
+	wantErr(u.T, err, nil)
+	for want, got := range map[int64]client.Charge{60: charge, 20: refund} {
+		if changes := got.Effect.GetChanges(); len(changes) != 1 || changes[0].GetRefund() != want {
+			u.Errorf("want a refund of %d in %+v", want, got)
+		}
+	}
 }

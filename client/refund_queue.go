@@ -78,6 +78,7 @@ func (q *chargeQueue) refund(ctx context.Context, p *pendingCharge) Charge {
 	switch {
 	case err == nil:
 		charge.Amount = result.GetAmount()
+		charge.Effect = result.GetEffect()
 	case errors.Is(err, ErrUnknownEntry):
 		charge.Pending = q.awaitsCharge(ctx, p)
 	default:

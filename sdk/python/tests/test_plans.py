@@ -53,3 +53,16 @@ def test_the_questions_of_a_dashboard(client: Ballast, alice: str) -> None:
     assert [one.account for one in client.list_spenders(alice, page_size=1)] == [f"{alice}-2", f"{alice}-1"]
     assert [one.id for one in client.list_accounts(ledger="usd", prefix=alice, below="5.00")] == [alice]
     assert not list(client.list_accounts(ledger="usd", prefix=alice, below="4.00"))
+
+
+def test_a_charge_and_a_queued_refund_name_the_money_that_goes_back(client: Ballast, alice: str) -> None:
+    client.set_allowance(alice, amount="100.00", every="30d", price="20.00")
+    client.debit(alice, "60.00", id=f"job-{alice}")
+    with client.hold(alice, "40.00") as hold:
+        client.set_allowance(alice, off=True, prorate=True)
+        charge = hold.charge("10.00")
+    refund = client.queue_refund(f"job-{alice}", amount="10.00")
+    assert charge.effect and str(charge.effect.changes[0].refund) == "6.00"
+    assert refund.effect and str(refund.effect.changes[0].refund) == "2.00"
+    known = client.get_operation(refund.id).result
+    assert known and known.effect == refund.effect

@@ -7,7 +7,7 @@ import { hex, utf8 } from "./bytes.js";
 import { maxIdBytes } from "./encode.js";
 import { type BallastError, RefusedError } from "./errors.js";
 import type { CaptureHoldOptions, DebitOptions, Routes } from "./generated/routes.js";
-import type { AppliedAmount } from "./generated/types.js";
+import type { Applied, AppliedAmount, Effect } from "./generated/types.js";
 import { runtime } from "./runtime.js";
 
 export type ChargeOptions = Pick<DebitOptions, "id" | "reference" | "code">;
@@ -26,6 +26,8 @@ export interface Charge {
   readonly error?: BallastError;
   /** If this is from `queueRefund`: the id of the charge. `uncharged` is then 0, and `error` tells a failure. */
   readonly refundOf?: string;
+  /** The money that goes back to the customer, if credit has returned to a plan that was downgraded or cancelled. */
+  readonly effect?: Effect;
 }
 
 /** For so long, a bill in a directory is left to the worker that wrote it. */
@@ -49,6 +51,11 @@ export interface Bill {
 export function outcome({ id, account, amount, details: { reference, charge } }: Bill, how?: Partial<Charge>): Charge {
   const refund = charge === undefined ? {} : { refundOf: charge };
   return { id, account, amount, reference, pending: false, uncharged: writeAmount(0n, placesOf(amount)), ...refund, ...how };
+}
+
+/** Returns the part of a Charge that passes on the effect of its operation. */
+export function effectOf({ effect }: Applied): Pick<Charge, "effect"> {
+  return effect ? { effect } : {};
 }
 
 /** Returns what stays uncharged if a bill is lost. */

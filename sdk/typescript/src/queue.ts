@@ -1,6 +1,6 @@
 // Keeps each charge until the cluster has answered it.
 import { placesOf, readAmount, writeAmount } from "./amount.js";
-import { adoptAfterMs, type Bill, book, type Charge, costOf, outcome } from "./charge.js";
+import { adoptAfterMs, type Bill, book, type Charge, costOf, effectOf, outcome } from "./charge.js";
 import type { Directory } from "./directory.js";
 import { encodeBody } from "./encode.js";
 import { BallastError, InvalidRequestError, NotFoundError, RefusedError, UnavailableError } from "./errors.js";
@@ -219,7 +219,8 @@ export class Queue {
       }
       const [applied, error] = await book(this.routes, bill);
       kept.applied = applied;
-      return outcome(bill, { uncharged: writeAmount(readAmount(bill.amount) - readAmount(applied.amount), placesOf(applied.amount)), error });
+      const uncharged = writeAmount(readAmount(bill.amount) - readAmount(applied.amount), placesOf(applied.amount));
+      return outcome(bill, { uncharged, error, ...effectOf(applied) });
     } catch (thrown) {
       const error = thrown instanceof BallastError ? thrown : new BallastError({ code: "internal", detail: String(thrown) }); // of a hook
       const isFinal = [RefusedError, InvalidRequestError, NotFoundError].some((kind) => error instanceof kind);

@@ -1,6 +1,6 @@
 // A refund that waits in the queue of charges, until the cluster has answered and its charge has arrived.
 import { readAmount } from "./amount.js";
-import { adoptAfterMs, type Bill, type Charge, type ChargeOptions, outcome } from "./charge.js";
+import { adoptAfterMs, type Bill, type Charge, type ChargeOptions, effectOf, outcome } from "./charge.js";
 import { NotFoundError } from "./errors.js";
 import { UnknownEntryError, UnknownHoldError } from "./generated/refusals.js";
 import type { Routes } from "./generated/routes.js";
@@ -35,7 +35,7 @@ export class RefundWait {
     const part = readAmount(bill.amount) > 0n ? { amount: bill.amount } : {};
     try {
       const applied = await routes.refund(charge, { ...details, ...part, id: bill.id, retry_refused: true });
-      return outcome(bill, { amount: applied.amount });
+      return outcome(bill, { amount: applied.amount, ...effectOf(applied) });
     } catch (error) {
       if (!(error instanceof UnknownEntryError)) throw error;
       const now = runtime.now();

@@ -170,3 +170,15 @@ test("a refund ends when its charge cannot arrive", async (t) => {
   await until(() => lost.length === 2);
   assert.equal(count("has given up the refund"), 2);
 });
+
+test("a charge and a queued refund name the money that goes back", async () => {
+  const account = await funded();
+  await ballast.setAllowance(account, { amount: "100.00", every: "30d", price: "20.00" });
+  await ballast.debit(account, "60.00", { id: `job-${account}` });
+  const charge = await ballast.hold(account, "40.00", async (hold) => {
+    await ballast.setAllowance(account, { off: true, prorate: true });
+    return hold.charge("10.00");
+  });
+  const refund = await ballast.queueRefund(`job-${account}`, { amount: "10.00" });
+  assert.deepEqual([charge.effect.changes[0].refund, refund.effect.changes[0].refund], ["6.00", "2.00"]);
+});

@@ -14,7 +14,7 @@ from ._errors import BallastError, RefusedError
 from ._methods import CAPTURE_HOLD, DEBIT, GET_OPERATION
 from ._session import MAX_ID_BYTES
 from ._wire import Fields, Route
-from .types import AppliedAmount
+from .types import AppliedAmount, Effect
 
 Call = Callable[[Route, Fields], Awaitable[Any]]
 """A client's way to make calls. It also stands for the client as the owner of background tasks."""
@@ -53,6 +53,8 @@ class Charge:
     """Why it is pending, or why something is uncharged."""
     refund_of: str | None = None
     """If this is from `queue_refund`: the id of the charge. `uncharged` is then 0, and `error` tells a failure."""
+    effect: Effect | None = None
+    """The money that goes back to the customer, if credit has returned to a plan that was downgraded or cancelled."""
 
 
 @dataclass(frozen=True)

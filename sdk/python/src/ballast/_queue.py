@@ -171,7 +171,8 @@ class Queue:
                 charge = await kept.wait.send(self.call, bill, time.time() - kept.since, is_charge_kept)
             else:
                 kept.applied, shortage = await book(self.call, bill)
-                charge = bill.outcome(uncharged=EXACT.subtract(amount, kept.applied.amount), error=shortage)
+                uncharged = EXACT.subtract(amount, kept.applied.amount)
+                charge = bill.outcome(uncharged=uncharged, error=shortage, effect=kept.applied.effect)
         except (RefusedError, InvalidRequestError, NotFoundError) as error:
             charge = bill.outcome(uncharged=amount, error=error)
             if bill.hold == "made":

@@ -47,7 +47,7 @@ class RefundWait:
             has_ended = not is_charge_kept and await self._has_ended(call, bill.details["charge"], age)
             self.ended_at = (self.ended_at or now) if has_ended else None
             return bill.outcome(pending=now - (self.ended_at or now) < GRACE, error=error)
-        return bill.outcome(amount=applied.amount)
+        return bill.outcome(amount=applied.amount, effect=applied.effect)
 
     async def _has_ended(self, call: Call, charge: str, age: float) -> bool:
         """Reports whether a charge's hold was voided, the charge was refused, or 7 days have passed."""
