@@ -1,0 +1,156 @@
+"""Plays coupons, refunds and customers who come back against the recipe's handler. The clock begins on 1 January 2027."""
+
+import itertools
+from datetime import datetime, timezone
+from typing import Any
+
+import billing
+import stripe
+
+import ballast
+
+Json = dict[str, Any]
+numbers = itertools.count()
+failures: list[str] = []
+BASIC, PRO, YEARLY = ("basic", 2000, "month"), ("pro", 5000, "month"), ("pro-yearly", 50000, "year")
+JANUARY, FEBRUARY, NOON = ("01-01", "02-01"), ("02-01", "03-01"), "01-16T12:00"
+now = "01-01"
+
+
+def at(day: str) -> int:
+    return int(datetime.fromisoformat("2027-" + day).replace(tzinfo=timezone.utc).timestamp())
+
+
+def advance(day: str) -> None:
+    global now
+    now = day
+    ballast.advance_clock(to=billing.instant(at(day)))
+
+
+def checked(kind: type, fields: Json) -> Json:
+    assert fields.keys() <= kind.__annotations__.keys(), f"Stripe's {kind.__name__} lacks one of {list(fields)}"
+    return fields
+
+
+def line(amount: int, off: int = 0, tax: int = 0, prorated: tuple[str, str] | None = None, of: str = "subscription") -> Json:
+    kind, period = of + "_item_details", prorated or JANUARY
+    fields = {"amount": amount, "discount_amounts": [{"amount": off}], "taxes": [{"amount": tax, "tax_behavior": "inclusive"}]}
+    fields |= {"parent": {"type": kind, kind: {"proration": bool(prorated)}}, "period": {"start": at(period[0]), "end": at(period[1])}}
+    return checked(stripe.InvoiceLineItem, fields)
+
+
+def invoice(reason: str, *lines: Json, **more: Any) -> Json:
+    fields = {"id": f"in_{next(numbers)}", "billing_reason": "subscription_" + reason, "status": "paid", "auto_advance": False}
+    return checked(stripe.Invoice, fields | {"created": at(now)} | ({"lines": {"data": lines}} if lines else {}) | more)
+
+
+def deliver(kind: str, about: Json, latest: Json | None) -> None:
+    event = {"id": f"evt_{next(numbers)}", "type": kind, "created": at(now), "data": {"object": about}}
+    for _ in range(2):  # Stripe may deliver any event again
+        billing.handle(event, latest)
+
+
+def send(customer: str, latest: Json, plan: tuple[str, int, str] = BASIC, period: tuple[str, str] = JANUARY, **more: Any) -> Json:
+    ballast.create_account(customer, ledger="usd", id="open-" + customer)
+    price = {"lookup_key": plan[0], "unit_amount": plan[1], "recurring": {"interval": plan[2]}}
+    item = {"price": price, "current_period_start": at(period[0]), "current_period_end": at(period[1])}
+    fields = {"customer": customer, "status": "active", "currency": "usd", "latest_invoice": latest["id"], "items": {"data": [item]}}
+    fields |= {"billing_cycle_anchor": at("01-01"), "cancel_at_period_end": False, "discounts": []}
+    for _ in range(2):  # any other change of the subscription sends its state again
+        deliver("customer.subscription.updated", checked(stripe.Subscription, fields | more), latest)
+    return latest
+
+
+def refund(payment: str, paid: int, refunded: int, latest: Json | None = None) -> None:
+    charge = {"id": "ch_" + payment, "payment_intent": payment, "amount": paid, "amount_refunded": refunded, "currency": "usd"}
+    deliver("charge.refunded", checked(stripe.Charge, charge), latest)
+
+
+def want(customer: str, sold: str, returned: str, posted: str) -> None:
+    rows = ballast.get_revenue("usd", accounts=[customer], from_=billing.instant(at("01-01"))).currencies
+    found = f"{sum(r.sold for r in rows):.2f}", f"{sum(r.returned for r in rows):.2f}", str(ballast.get_account(customer).posted)
+    if found != (sold, returned, posted):
+        failures.append(f"{customer} on {now}: sold, returned and posted are {found}, want {sold, returned, posted}")
+
+
+COUPON: Json = {"discounts": ["di_1"]}
+for name in ("forever", "repeating", "upgrade"):
+    send(name, invoice("create", line(2000, off=500)), **COUPON)
+    want(name, "15.00", "0.00", "100.00")
+send("once", invoice("create", line(2000, off=500)))
+send("totals", invoice("create", subtotal=2000, total_excluding_tax=1000, total_discount_amounts=[{"amount": 1000}]), **COUPON)
+send("taxed", invoice("create", line(9900, of="invoice"), line(2000, tax=319)))
+send("free_once", invoice("create", line(2000, off=2000)))
+send("free_ends", invoice("create", line(2000, off=2000)), **COUPON)
+want("once", "15.00", "0.00", "100.00")
+want("totals", "10.00", "0.00", "100.00")
+want("taxed", "16.81", "0.00", "100.00")
+want("free_once", "0.00", "0.00", "100.00")
+first = {
+    name: send(name, invoice("create", line(2000)))
+    for name in ("later", "free_later", "goodwill", "spent", "old", "paid_out", "back", "unordered", "not_prorated", "prorated")
+}
+
+# Refunds from the dashboard. These payments include 19% tax.
+for refunded in (595, 1190, 595):  # the last event is late
+    refund("pi_goodwill", 2380, refunded, first["goodwill"])
+want("goodwill", "20.00", "10.00", "50.00")
+refund("pi_goodwill", 2380, 2380, first["goodwill"])
+send("goodwill", first["goodwill"])
+want("goodwill", "20.00", "20.00", "0.00")
+ballast.debit("spent", "90.00")
+refund("pi_spent", 2380, 595, first["spent"])
+want("spent", "20.00", "5.00", "0.00")
+ballast.create_account("pack", ledger="usd")
+ballast.create_grant("pack", "100.00", price="77.77", id="pi_pack")
+ballast.debit("pack", "13.13")
+refund("pi_pack", 7777, 1001)
+want("pack", "77.77", "10.01", "73.99")
+
+advance(NOON)
+REST = (NOON, "02-01")
+send("upgrade", invoice("update", line(1875, prorated=REST), line(-750, prorated=REST)), PRO, **COUPON)
+want("upgrade", "26.25", "0.00", "250.00")
+send("days", invoice("create", line(1000, off=250, prorated=REST)), period=REST, billing_cycle_anchor=at("02-01"), **COUPON)
+want("days", "7.50", "0.00", "50.00")
+send("paid_out", invoice("update", line(-1000, prorated=REST), total=-1000), status="canceled", ended_at=at(NOON))
+refund("pi_paid_out", 2000, 1000, first["paid_out"])
+want("paid_out", "20.00", "10.00", "50.00")
+
+# Stripe gives the rest of the old period back only if the new invoice says so.
+YEAR: Json = {"plan": YEARLY, "period": (NOON, "12-31"), "billing_cycle_anchor": at(NOON)}
+send("back", first["back"], status="canceled", ended_at=at(NOON))
+send("back", invoice("create", subtotal=50000, total_excluding_tax=50000), **YEAR)
+send("unordered", invoice("create", line(50000)), **YEAR)  # the end of the old subscription has not arrived
+send("not_prorated", invoice("update", line(50000)), **YEAR)
+for name in ("back", "unordered", "not_prorated"):
+    want(name, "520.00", "0.00", "4900.00")
+send("prorated", invoice("update", line(-1000, prorated=REST), line(50000)), **YEAR)
+want("prorated", "520.00", "10.00", "4850.00")
+
+advance("02-01T00:05")
+for name in ("repeating", "later", "free_later", "free_ends"):
+    ballast.debit(name, "30.00")
+send("forever", invoice("cycle", line(2000, off=500)), period=FEBRUARY, **COUPON)
+send("later", invoice("cycle", line(2000, off=500)), period=FEBRUARY, **COUPON)
+send("free_later", invoice("cycle", line(2000, off=2000)), period=FEBRUARY, **COUPON)
+send("upgrade", invoice("cycle", line(5000, off=1250)), PRO, FEBRUARY, **COUPON)
+for name in ("once", "free_once", "repeating", "free_ends", "old"):
+    send(name, invoice("cycle", line(2000)), period=FEBRUARY)
+refund("pi_old", 2000, 2000, first["old"])
+want("forever", "30.00", "0.00", "100.00")
+want("upgrade", "63.75", "0.00", "400.00")
+want("once", "35.00", "0.00", "100.00")
+want("free_once", "20.00", "0.00", "100.00")
+want("old", "40.00", "20.00", "100.00")
+# These renewals had another price than the last invoice, so they are taken back and sold again.
+want("repeating", "50.00", "15.00", "70.00")
+want("later", "55.00", "20.00", "70.00")
+want("free_later", "40.00", "20.00", "70.00")
+want("free_ends", "20.00", "0.00", "70.00")
+for name in ("repeating", "free_ends"):  # the renewal's payment fails, and succeeds later
+    send(name, invoice("cycle", line(2000), status="open"), period=FEBRUARY, status="past_due")
+    send(name, invoice("cycle", line(2000)), period=FEBRUARY)
+want("repeating", "70.00", "35.00", "70.00")
+want("free_ends", "40.00", "20.00", "70.00")
+assert not failures, "\n".join(failures)
