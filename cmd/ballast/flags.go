@@ -15,6 +15,6 @@ func optionIf(set bool, option client.OpOption) client.OpOption {
 
 // Descriptions of flags that several commands have.
 const (
-	spendGrantsHelp = "let grants pay too; the money that they pay no longer expires"
+	spendGrantsHelp = "let grants pay too; their credit becomes cash that can be paid out"
 	ignoreHoldsHelp = "count held money as available, so that a hold alone does not cross the threshold"
 )

@@ -37,7 +37,8 @@ func (r *Refused) unusableCredit() string {
 	plainOnly := transfer != nil && !transfer.GetSpendGrants() || upTo.GetCreditAccount() != "" && !upTo.GetSpendGrants()
 	switch account := r.account; {
 	case plainOnly && account.GetGranted() > 0:
-		return fmt.Sprintf("; another %s is in grants, which a transfer spends only with %s",
+		return fmt.Sprintf("; another %s is in grants, which a transfer spends only with %s. "+
+			"That turns credit into cash that can be paid out, even if it was free or sold for less",
 			r.money(account.GetGranted()), r.spell("spend_grants"))
 	case account.GetRestricted() > 0:
 		return fmt.Sprintf("; %s of its credit pays only for charges with certain codes", r.money(account.GetRestricted()))
